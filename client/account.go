@@ -11,8 +11,8 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// Account returns what an address has; the zero address is the client's own. Others are for admins,
-// and for whoever may spend from them.
+// Account returns the account of an address; the zero address means the client's own. Any other
+// account requires the admin role or permission to spend from it.
 func (c *Client) Account(ctx context.Context, who abi.Address) (*cerberusv1.Purse, error) {
 	if _, err := c.connect(ctx, false); err != nil {
 		return nil, err
@@ -35,8 +35,8 @@ func (c *Client) Account(ctx context.Context, who abi.Address) (*cerberusv1.Purs
 	return resp.GetPurse(), nil
 }
 
-// Accounts lists the accounts that have something, or a budget, by address. It needs the admin
-// role.
+// Accounts lists the accounts that are not empty or have a budget, sorted by address. It needs the
+// admin role.
 func (c *Client) Accounts(ctx context.Context) ([]*cerberusv1.Purse, error) {
 	if _, err := c.connect(ctx, false); err != nil {
 		return nil, err
@@ -59,9 +59,9 @@ func (c *Client) Accounts(ctx context.Context) ([]*cerberusv1.Purse, error) {
 	}
 }
 
-// SetBudget says on whose account the questions of an address are booked, the zero address for its
-// own, and how much work may be booked on the address in a month, 0 for no limit. It needs the
-// admin role.
+// SetBudget sets the payer and the monthly limit of the address who. Its questions are booked on
+// payer's account, or on its own if payer is zero. monthlyWork limits the work that may be booked
+// on who in a month; 0 means no limit. It needs the admin role.
 func (c *Client) SetBudget(
 	ctx context.Context, who, payer abi.Address, monthlyWork uint64,
 ) error {
@@ -76,8 +76,7 @@ func (c *Client) SetBudget(
 	return wrapRPC("set the budget", err)
 }
 
-// EraseNames takes an address out of everything that the cluster keeps about receipts. It needs the
-// admin role.
+// EraseNames removes an address from all of the cluster's receipt records. It needs the admin role.
 func (c *Client) EraseNames(ctx context.Context, who abi.Address) error {
 	if _, err := c.connect(ctx, false); err != nil {
 		return err
@@ -86,9 +85,9 @@ func (c *Client) EraseNames(ctx context.Context, who abi.Address) error {
 	return wrapRPC("erase the address", err)
 }
 
-// BookedReceipts gives each receipt of the cluster that a request asks for to the caller, newest
-// first, however many there are, until that returns an error. Admins see all, others those that
-// name them. oldest is the number of the oldest receipt that the cluster still has.
+// BookedReceipts calls each for every receipt that matches req, newest first, until each returns an
+// error. Admins see all receipts; other callers see those that name them. oldest is the number of
+// the oldest receipt that the cluster retains.
 func (c *Client) BookedReceipts(
 	ctx context.Context, req *cerberusv1.ListReceiptsRequest, each func(*cerberusv1.Receipt) error,
 ) (oldest uint64, err error) {
@@ -116,8 +115,8 @@ func (c *Client) BookedReceipts(
 	}
 }
 
-// BookedReceipt returns a receipt of the cluster with what proves it. It is for those whom the
-// receipt names, and for admins.
+// BookedReceipt returns a receipt of the cluster with its inclusion proof. The caller must be named
+// in the receipt or be an admin.
 func (c *Client) BookedReceipt(
 	ctx context.Context, req *cerberusv1.GetReceiptRequest,
 ) (*cerberusv1.GetReceiptResponse, error) {
@@ -132,7 +131,7 @@ func (c *Client) BookedReceipt(
 	return resp, isAsked(req, r.GetNumber(), r.GetTask())
 }
 
-// isAsked returns [ErrVerification] for another receipt than the one that was asked for.
+// isAsked returns [ErrVerification] if a receipt is not the requested one.
 func isAsked(req *cerberusv1.GetReceiptRequest, number uint64, task []byte) error {
 	if len(req.GetTask()) > 0 && bytes.Equal(task, req.GetTask()) ||
 		len(req.GetTask()) == 0 && number == req.GetNumber() {

@@ -11,11 +11,11 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// signedActFor is how long typed data counts: nodes take it up to an hour ahead, and clocks differ.
+// signedActFor is the validity period of typed data. Nodes accept an expiry up to an hour ahead;
+// the margin allows for clock skew.
 const signedActFor = 55 * time.Minute
 
-// Act does something with the units or licences of the client's own address: it signs what is done
-// as typed data and hands it in.
+// Act signs an operation on the client's own units or licences as typed data, and submits it.
 func (c *Client) Act(ctx context.Context, what typed.What) (*cerberusv1.ActResponse, error) {
 	d, err := c.TypedData(ctx, c.Address(), what)
 	if err != nil {
@@ -25,8 +25,9 @@ func (c *Client) Act(ctx context.Context, what typed.What) (*cerberusv1.ActRespo
 	return c.ActSigned(ctx, d, signature[:])
 }
 
-// TypedData returns what the owner of an address has to sign to do something with his units or
-// licences, within an hour: his wallet shows [typed.Data.JSON]. [Client.ActSigned] hands it in.
+// TypedData returns the message that the owner of an address must sign to authorize an operation on
+// its units or licences. The message expires within an hour. Pass [typed.Data.JSON] to the owner's
+// wallet, and submit the signature with [Client.ActSigned].
 func (c *Client) TypedData(
 	ctx context.Context, from abi.Address, what typed.What,
 ) (*typed.Data, error) {
@@ -44,8 +45,7 @@ func (c *Client) TypedData(
 	return d, nil
 }
 
-// ActSigned hands in typed data that its owner signed, here or in a wallet. Done twice it does no
-// more than once.
+// ActSigned submits typed data that its owner has signed, locally or in a wallet. It is idempotent.
 func (c *Client) ActSigned(
 	ctx context.Context, d *typed.Data, signature []byte,
 ) (*cerberusv1.ActResponse, error) {
@@ -76,7 +76,7 @@ func (c *Client) ActSigned(
 	return resp, wrapRPC(doing(d.What), err)
 }
 
-// doing says what is done, for errors.
+// doing describes an operation for error messages.
 func doing(what typed.What) string {
 	switch what.(type) {
 	case *typed.Send:
@@ -98,7 +98,7 @@ func doing(what typed.What) string {
 	}
 }
 
-// writeAct writes what is done into a request.
+// writeAct encodes an operation into a request.
 func writeAct(req *cerberusv1.ActRequest, what typed.What) error {
 	switch w := what.(type) {
 	case *typed.Send:

@@ -106,8 +106,8 @@ func (c *Client) Retire(ctx context.Context, number abi.BrainID) error {
 	return wrapRPC("retire Brain", err)
 }
 
-// SetQuorum sets how many validators have to agree about the proofs of a Brain's tasks, at most
-// 32; 0 is the cluster's own number. It is for the Brain's author and for admins.
+// SetQuorum sets how many validators must agree on the proofs of a Brain's tasks, at most 32; 0
+// means the cluster's default. The caller must be the Brain's author or an admin.
 func (c *Client) SetQuorum(ctx context.Context, number abi.BrainID, validators uint32) error {
 	if _, err := c.connect(ctx, false); err != nil {
 		return err
@@ -124,18 +124,18 @@ func (c *Client) Brains(ctx context.Context) ([]*cerberusv1.Brain, error) {
 	return brains, err
 }
 
-// TasksListedMax is the most that one call lists.
+// TasksListedMax is the maximum number of tasks that one call lists.
 const TasksListedMax = 1000
 
-// Tasks lists up to limit tasks, newest first: this client's own or, with all set,
-// everybody's, which needs the admin role.
+// Tasks lists up to limit tasks, newest first: this client's own or, with all set, those of all
+// accounts, which needs the admin role.
 func (c *Client) Tasks(ctx context.Context, all bool, limit int) ([]*cerberusv1.Task, error) {
 	tasks, _, err := c.TasksBefore(ctx, all, limit, 0)
 	return tasks, err
 }
 
-// TasksBefore is [Client.Tasks] page by page: before is what the page before returned as next, 0
-// for the first. next is 0 when there are no more tasks.
+// TasksBefore is [Client.Tasks] with pagination. Pass 0 as before for the first page, and then the
+// previous page's next. next is 0 after the last page.
 func (c *Client) TasksBefore(
 	ctx context.Context, all bool, limit int, before uint64,
 ) (tasks []*cerberusv1.Task, next uint64, err error) {
@@ -183,8 +183,8 @@ func (c *Client) Cancel(ctx context.Context, id abi.TaskID) error {
 	return wrapRPC("cancel task", err)
 }
 
-// Roles lists the accounts that hold roles, sorted by address, and tells whether accounts
-// without any may act as clients.
+// Roles lists the accounts that hold roles, sorted by address, and reports whether accounts without
+// a role may act as clients.
 func (c *Client) Roles(ctx context.Context) (*cerberusv1.ListRolesResponse, error) {
 	resp, err := c.nodes.ListRoles(ctx, &cerberusv1.ListRolesRequest{})
 	return resp, wrapRPC("list roles", err)

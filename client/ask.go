@@ -10,18 +10,18 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// Bytes counts what crossed the network for one request.
+// Bytes is the network traffic of one request.
 type Bytes struct {
-	// Upload is the encrypted input, Keys the key set if it had to be sent, Download the
-	// encrypted result.
+	// Upload is the size of the encrypted input, Keys that of the key set if it was sent, and
+	// Download that of the encrypted result.
 	Upload   int64 `json:"upload"`
 	Keys     int64 `json:"keys"`
 	Download int64 `json:"download"`
 }
 
-// Timings are wall-clock milliseconds of the phases of one request. Queue, Infer and
-// Execute are the node's figures, the others the client's. Attest is the wait for the proof,
-// after the result was there, its download and its verification.
+// Timings holds the wall-clock duration of each phase of a request, in milliseconds. The node
+// reports Queue, Infer and Execute; the client measures the others. Attest covers waiting for the
+// proof once the result is ready, downloading it and verifying it.
 type Timings struct {
 	Encode   float64 `json:"encode"`
 	Keygen   float64 `json:"keygen"`
@@ -49,18 +49,18 @@ type Result struct {
 	// Precision is nil unless the Brain is sealed, or the answer was verified or rerun by the call
 	// that asked for it.
 	Precision *Precision `json:"precision,omitempty"`
-	// Engine is what the node says it computed with, Gas what it says the task cost; it signed both
-	// if the attestation is verified.
+	// Engine and Gas are the FHE engine and the task's gas, as reported by the node. If the
+	// attestation is verified, the node has signed both.
 	Engine string `json:"engine"`
 	Gas    uint64 `json:"gas"`
-	// BondedPool is the address of the stranger's pool that computed the answer, if one did: see
+	// BondedPool is the address of the third-party pool that computed the answer, if one did: see
 	// [OpenOptions.Outsource].
 	BondedPool string `json:"bonded_pool,omitempty"`
-	// Work is what the Plan costs, as this client counts it: products modulo a prime,
-	// squeeze.StepWork of which are an FHE step.
+	// Work is the cost of the Plan in modular multiplications, as counted by this client. One FHE
+	// step is squeeze.StepWork multiplications.
 	Work int64 `json:"work"`
-	// Place is where the task's vectors have the question if it answered several: see
-	// [Brain.AskMany]. The first one has 0.
+	// Place is the zero-based position of the question in the vectors of a task that answered
+	// several; see [Brain.AskMany].
 	Place int `json:"place,omitempty"`
 	// Vector is the answer of a language Brain with the task embed.
 	Vector []float32 `json:"vector,omitempty"`
@@ -71,16 +71,17 @@ type Result struct {
 	// Notices are those of [Brain.Notices]. A detached question has them in [Submitted] instead.
 	// An answer that is [Brain.Unchecked] has one more.
 	Notices []string `json:"notices,omitempty"`
-	// NotGiven is that of [Brain.NotGiven]; for a detached question see [Submitted].
+	// NotGiven lists the values that the request omits; see [Brain.NotGiven]. A detached question has
+	// them in [Submitted] instead.
 	NotGiven *NotGiven `json:"not_given,omitempty"`
-	// Cost is what the cluster booked for the question.
+	// Cost is the charge that the cluster booked for the question.
 	Cost
 }
 
-// Ask answers one request: encode, encrypt, upload, submit, wait, verify the
-// attestation, decrypt, decode. The request is a JSON document, or plain text if the Brain's
-// schema has exactly one text field. When a result's attestation was to be waited for
-// ([OpenOptions]) and does not verify, nothing is decrypted. Ask is safe for concurrent use.
+// Ask answers one request: encode, encrypt, upload, submit, wait, verify the attestation, decrypt,
+// decode. The request is a JSON document, or plain text if the Brain's schema has exactly one text
+// field. If the request waits for an attestation ([OpenOptions]) and that fails verification,
+// nothing is decrypted. Ask is safe for concurrent use.
 //
 // A request that the module or its ranges refuse is not sent. So that the node cannot tell, a task
 // runs on zeros in its place, and the error is returned at the end.

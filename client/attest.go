@@ -13,7 +13,7 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// AttestMode says what a request does about an attestation.
+// AttestMode selects how the result of a request is checked.
 type AttestMode string
 
 const (
@@ -28,13 +28,13 @@ const (
 	AttestLater AttestMode = "later"
 	// AttestNone asks for no proof.
 	AttestNone AttestMode = "none"
-	// AttestRerun asks for no proof and computes the answer here, too, while the node does. It is
-	// decrypted if both are the same, byte for byte. For Plans with few steps that costs less than
-	// a proof: see [Verification.Advice]. Nobody else is convinced by it.
+	// AttestRerun requests no proof and repeats the encrypted computation locally while the node runs
+	// it. The result is decrypted only if both are identical, byte for byte. For Plans with few steps
+	// this is cheaper than a proof (see [Verification.Advice]), but it convinces no third party.
 	AttestRerun AttestMode = "rerun"
 )
 
-// ParseAttestMode reads the word for a mode other than AttestDefault.
+// ParseAttestMode parses the name of a mode other than AttestDefault.
 func ParseAttestMode(word string) (AttestMode, error) {
 	switch m := AttestMode(word); m {
 	case AttestWait, AttestLater, AttestNone, AttestRerun:
@@ -44,51 +44,53 @@ func ParseAttestMode(word string) (AttestMode, error) {
 	}
 }
 
-// unproven reports whether the mode does without a proof.
+// unproven reports whether the mode requests no proof.
 func (m AttestMode) unproven() bool { return m == AttestNone || m == AttestRerun }
 
 // The states of an [Attestation].
 const (
-	// AttestationNone: no proof was asked for, the node is trusted.
+	// AttestationNone means that no proof was requested, so the node is trusted.
 	AttestationNone = "none"
-	// AttestationUnverified: a proof was asked for and not waited for.
+	// AttestationUnverified means that a proof was requested but not awaited.
 	AttestationUnverified = "unverified"
-	// AttestationVerified: the proof was verified by this client, before it decrypted.
+	// AttestationVerified means that this client verified the proof before decrypting.
 	AttestationVerified = "verified"
-	// AttestationRerun: this client computed the same, before it decrypted. There is no proof.
+	// AttestationRerun means that this client computed the same ciphertexts before decrypting. There
+	// is no proof.
 	AttestationRerun = "rerun"
-	// AttestationChecked: this client checked every matrix product of a language Brain before it used
-	// the product. There is no proof that would convince a third party.
+	// AttestationChecked means that this client checked every matrix product of a language Brain
+	// before it used the product. There is no proof that would convince a third party.
 	AttestationChecked = "checked"
-	// AttestationLocal: this client computed the answer of a language Brain without a node.
+	// AttestationLocal means that this client computed the answer of a language Brain without a node.
 	AttestationLocal = "local"
-	// AttestationMembers: members of a sealed Brain signed the answer, which has no proof.
+	// AttestationMembers means that members of a sealed Brain signed the answer, which has no proof.
 	AttestationMembers = "members"
 )
 
-// Attestation tells what vouches for a result.
+// Attestation describes how a result was checked.
 type Attestation struct {
-	// State is one of the constants above.
+	// State is one of the Attestation constants, such as [AttestationVerified].
 	State string `json:"state"`
 	// Setup is the digest of the proving setup; empty without a proof.
 	Setup string `json:"setup"`
 	// Kind is the setup's kind: "development", "operator", "ceremony" or "transparent"; empty
 	// unless verified.
 	Kind string `json:"kind"`
-	// ProveMS is how long the node says that it proved, VerifyMS how long this client
-	// verified or computed the answer again, in milliseconds.
+	// ProveMS is the proving time that the node reports, and VerifyMS the time that this client spent
+	// on verification or the rerun, in milliseconds.
 	ProveMS  float64 `json:"prove_ms"`
 	VerifyMS float64 `json:"verify_ms"`
-	// ProvenBits is the precision that the proof guarantees: the error of every value is at
-	// most 2^-ProvenBits. HonestBits is about what an honest node gives. Both are of the least
-	// precise output, and 0 unless verified.
+	// ProvenBits is the precision that the proof guarantees: the error of every value is at most
+	// 2^-ProvenBits. HonestBits is the approximate precision of an honest node's result. Both refer
+	// to the least precise output, and are 0 unless verified.
 	ProvenBits int `json:"proven_bits"`
 	HonestBits int `json:"honest_bits"`
 	// Members is the number of members that signed the answer of a sealed Brain.
 	Members int `json:"members,omitempty"`
 }
 
-// String returns the state, and the kind of a setup that is no ceremony's.
+// String describes the attestation for display. It includes the setup's kind for a verified proof,
+// unless that is "ceremony", and the number of signers for a sealed Brain.
 func (a Attestation) String() string {
 	if a.State == AttestationMembers {
 		if a.Members == 1 {
@@ -105,15 +107,15 @@ func (a Attestation) String() string {
 	return a.State + " (" + a.Kind + " setup)"
 }
 
-// proving is what a request does about its attestation, decided before anything is sent.
+// proving holds the attestation settings of a request, which are fixed before anything is sent.
 type proving struct {
 	digest abi.Digest
 	// setup verifies the proof before the result is decrypted; nil means later.
 	setup opening.Verifier
 }
 
-// proving decides about the attestation of a request; nil means that none is asked for. A
-// setup that is not to be trusted ends the request here, before anything is encrypted.
+// proving returns the attestation settings of a request, or nil if no proof is requested. An
+// untrusted setup fails the request here, before anything is encrypted.
 func (b *Brain) proving(ctx context.Context) (*proving, error) {
 	if b.attest.unproven() || b.attest == AttestDefault && b.setup.IsZero() {
 		return nil, nil //nolint:nilnil // no proof is normal, and no error
@@ -134,18 +136,17 @@ func (b *Brain) proving(ctx context.Context) (*proving, error) {
 	return p, nil
 }
 
-// trial reports whether any development setup will do.
+// trial reports whether all development setups are allowed.
 func (b *Brain) trial() bool { return b.development || b.client.development }
 
-// accepts reports whether the setup d will do even if it is a development setup.
+// accepts reports whether the setup d is allowed even if it is a development setup.
 func (b *Brain) accepts(d abi.Digest) bool {
 	return b.trial() || b.client.ownsSetup(hex.EncodeToString(b.cluster[:]), d)
 }
 
-// clusterSetup returns the verifier of the setup that the cluster proves under. The node
-// may send its verifying key, since the digest is checked; the node is no reason to trust
-// it. A development setup is a reason for no trust at all, so a caller who allows them
-// takes the cluster's own, at first use.
+// clusterSetup returns the verifier of the cluster's setup. The verifying key may come from the
+// node, since its digest is checked, but that does not make the setup trusted. A development setup
+// guarantees nothing anyway, so a caller that allows them accepts the cluster's on first use.
 func (c *Client) clusterSetup(
 	ctx context.Context, d abi.Digest, development bool,
 ) (opening.Verifier, error) {
@@ -160,7 +161,7 @@ func (c *Client) clusterSetup(
 		return c.trustedSetup(d, node, development)
 	}
 	v, err := c.findSetup(d, node)
-	if err != nil { // what kind it is makes no difference then
+	if err != nil { // the kind of setup is then irrelevant
 		_, untrusted := c.trustedSetup(d, nil, development)
 		return nil, fmt.Errorf("%w (%w)", untrusted, err)
 	}
@@ -176,7 +177,7 @@ func (c *Client) clusterSetup(
 	return c.trustedSetup(d, node, development)
 }
 
-// preparation makes what a proof is verified against, while the node computes.
+// preparation builds the materials for verifying a proof while the node computes.
 type preparation struct {
 	stop      context.CancelFunc
 	done      chan struct{}
@@ -184,8 +185,8 @@ type preparation struct {
 	err       error
 }
 
-// prepare begins to make what the proof is verified against, from what this client sent and
-// derived itself.
+// prepare starts to build the verification materials, from data that this client sent or derived
+// itself.
 func (b *Brain) prepare(ctx context.Context, s *sending) *preparation {
 	ctx, stop := context.WithCancel(ctx)
 	p := &preparation{stop: stop, done: make(chan struct{})}
@@ -196,13 +197,13 @@ func (b *Brain) prepare(ctx context.Context, s *sending) *preparation {
 	return p
 }
 
-// wait returns the materials when they are made.
+// wait blocks until the materials are ready, and returns them.
 func (p *preparation) wait() (*bundle.Materials, error) {
 	<-p.done
 	return p.materials, p.err
 }
 
-// close ends the preparation, also one that nobody waited for.
+// close stops the preparation, whether or not wait was called.
 func (p *preparation) close() {
 	p.stop()
 	<-p.done
@@ -267,14 +268,14 @@ func (b *Brain) attested(
 		return nil, err
 	}
 	r.Attestation, s.evidence.bounds = verified(report), provenBounds(report.Noise)
-	// The record may be of an earlier run, and nobody signed it.
+	// The record is unsigned, and may describe an earlier run.
 	said := report.Statement.Signed
 	r.Engine, r.Gas = clean(said.Engine), uint64(said.Gas)
 	return vouched(s.plan, got)
 }
 
-// watchProof follows a task that is done until its proof is there. What validators think of
-// it is not waited for: this client judges itself.
+// watchProof watches a finished task until its proof is available. It does not wait for the
+// validators' verdict, because this client verifies the proof itself.
 func (c *Client) watchProof(
 	ctx context.Context, task *cerberusv1.Task,
 ) (*cerberusv1.Task, error) {
@@ -326,7 +327,7 @@ func hasProof(task *cerberusv1.Task) error {
 	}
 }
 
-// AttestationWord is the word for the state of a task's attestation in the cluster.
+// AttestationWord returns the name of the state of a task's attestation in the cluster.
 func AttestationWord(s cerberusv1.AttestationState) string {
 	switch s {
 	case cerberusv1.AttestationState_ATTESTATION_STATE_PENDING:
@@ -366,14 +367,14 @@ func (c *Client) fetchSetup(ctx context.Context, d abi.Digest, limit int64) ([]b
 	return key, nil
 }
 
-// expect is what the bundle of a task must be about: this client's request, and the outputs
+// expect returns the values that a task's bundle must match: this client's request, and the outputs
 // that the cluster recorded.
 func (b *Brain) expect(s *sending, task *cerberusv1.Task) (*bundle.Expect, error) {
 	self := b.client.Address()
 	want := &bundle.Expect{
 		Module: b.module, Args: s.args, Task: (*[32]byte)(task.GetId()), Client: &self,
 	}
-	// Another run than the one that was reported first may be the one that was proven.
+	// The proven run may differ from the one that was reported first.
 	outputs := task.GetAttestation().GetOutputs()
 	if len(outputs) == 0 {
 		outputs = task.GetOutputs()

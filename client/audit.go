@@ -6,7 +6,7 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// auditRecordsMax bounds what a node can send without end; a cluster keeps fewer.
+// auditRecordsMax stops a node from sending records endlessly. A cluster keeps fewer.
 const auditRecordsMax = 1 << 16
 
 // AuditRecords returns the administrative commands with numbers above after, the oldest first, and
@@ -23,7 +23,7 @@ func (c *Client) AuditRecords(
 			return nil, 0, wrapRPC("read the audit log", err)
 		}
 		if latest == 0 {
-			latest = resp.GetLatest() // what is done meanwhile is for the next call
+			latest = resp.GetLatest() // newer records are left to the next call
 		}
 		before := after
 		for _, r := range resp.GetRecords() {

@@ -19,19 +19,19 @@ const (
 	bookedFormat = bookedKind + "1"
 )
 
-// Booked is a receipt of a cluster with what proves it, for whoever verifies it elsewhere.
+// Booked is a cluster's receipt with its inclusion proof, for offline verification.
 type Booked struct {
 	Format string `json:"format"`
-	// Number is its place in the tree of receipts.
+	// Number is the receipt's index in the tree of receipts.
 	Number uint64 `json:"number"`
-	// Leaf is the receipt, Names are the people in it, both in their canonical forms.
+	// Leaf is the receipt and Names lists its parties, both in canonical encoding.
 	Leaf  []byte `json:"leaf"`
 	Names []byte `json:"names,omitempty"`
-	// Path are the hashes from the leaf to the root that the checkpoint names.
+	// Path holds the hashes from the leaf to the root that the checkpoint names.
 	Path       []abi.Digest `json:"path"`
 	Checkpoint string       `json:"checkpoint"`
 	Signatures [][]byte     `json:"signatures"`
-	// Voters are who voted in the cluster, by the word of the node that was asked.
+	// Voters are the cluster's voters, as claimed by the queried node.
 	Voters []abi.Address `json:"voters"`
 }
 
@@ -44,12 +44,12 @@ func (b *Booked) Encode() ([]byte, error) {
 	return append(raw, '\n'), nil
 }
 
-// IsBooked reports whether a file looks like one of [Booked.Encode].
+// IsBooked reports whether a file appears to be the output of [Booked.Encode].
 func IsBooked(data []byte) bool {
 	return bytes.HasPrefix(data, []byte("{\n  \"format\": \""+bookedKind))
 }
 
-// ParseBooked reads what [Booked.Encode] returns. Errors wrap [ErrVerification].
+// ParseBooked parses the output of [Booked.Encode]. Errors wrap [ErrVerification].
 func ParseBooked(data []byte) (*Booked, error) {
 	if len(data) > BookedBytesMax {
 		return nil, fmt.Errorf("%w: the file has %d bytes, more than %d", ErrVerification, len(data),
@@ -65,8 +65,8 @@ func ParseBooked(data []byte) (*Booked, error) {
 	return b, nil
 }
 
-// Verify returns what the receipt says, if it is in the tree whose root more than half of these
-// voters signed. It calls nobody. Errors wrap [ErrVerification].
+// Verify checks that the receipt is in a tree whose root more than half of the given voters signed,
+// and returns its contents. It contacts no node. Errors wrap [ErrVerification].
 func (b *Booked) Verify(voters []abi.Address) (*receipt.Verified, error) {
 	proof := receipt.Proof{
 		Number: b.Number, Leaf: b.Leaf, Names: b.Names, Path: b.Path, Checkpoint: b.Checkpoint,
@@ -93,9 +93,9 @@ func (b *Booked) Reversal() (*cerberusv1.Reversal, error) {
 	return r, nil
 }
 
-// Booked returns a receipt with what proves it, after verifying that, and that the cluster's
-// receipts continue those that the client has seen before. It is for those whom the receipt names,
-// and for admins.
+// Booked returns a receipt with its inclusion proof. It verifies the proof, and that the cluster's
+// receipts extend those that the client has seen before. The caller must be named in the receipt or
+// be an admin.
 func (c *Client) Booked(
 	ctx context.Context, req *cerberusv1.GetReceiptRequest,
 ) (*Booked, error) {

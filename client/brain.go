@@ -19,31 +19,31 @@ import (
 
 // OpenOptions configure [Client.Open].
 type OpenOptions struct {
-	// AcceptNew accepts a cluster, setup or module that differs from the one of first use. A
+	// AcceptNew accepts a cluster, setup or module that differs from the one pinned at first use. A
 	// cluster that has stopped proving is accepted only with AttestNone and AttestRerun.
 	AcceptNew bool
 	// Key names the secret key to use; empty means "default". It is generated if missing.
 	Key string
-	// Attest says what requests do about attestations.
+	// Attest selects how results are checked.
 	Attest AttestMode
-	// Regions are where requests may run and their blobs may lie, as the nodes' operators
-	// declare; nil means everywhere.
+	// Regions restricts where requests run and their blobs are stored; nil means anywhere. A node's
+	// region is declared by its operator.
 	Regions []string
 	// GuestTime is the CPU time to which each run of the module's encode and decode is padded, to
 	// hide the request from a node that measures time. It also sets the gas limit of a run, at four
 	// units per nanosecond; only gas decides whether a run is stopped. 0 means that the client
 	// calibrates both on long synthetic requests.
 	GuestTime time.Duration
-	// AllowDevelopmentSetup takes attestations of this Brain's results that were made under a
-	// development setup, as [Config.AllowDevelopmentSetup] does for all.
+	// AllowDevelopmentSetup accepts attestations under a development setup for this Brain, as
+	// [Config.AllowDevelopmentSetup] does for all Brains.
 	AllowDevelopmentSetup bool
-	// Payment says what each question may cost. Without it, questions to a Brain with a price are
+	// Payment limits the price of each question. Without it, questions to a Brain with a price are
 	// refused with [ErrPrice] before anything is sent.
 	Payment Payment
-	// Outsource lets bonded pools, which may be strangers', work on questions with a price. They see
-	// the ciphertexts, the evaluation keys, the public arguments and the client's address. Their
-	// results must be checked before decryption, so [AttestNone], [AttestLater] and [Brain.Submit] are
-	// refused.
+	// Outsource lets bonded pools, which may belong to third parties, work on questions with a price.
+	// They see the ciphertexts, the evaluation keys, the public arguments and the client's address.
+	// Their results must be checked before decryption, so [AttestNone], [AttestLater] and
+	// [Brain.Submit] are refused.
 	Outsource bool
 	// Author, if not zero, requires the Brain to be sealed by this account. Otherwise the author of a
 	// sealed Brain is pinned at first use.
@@ -68,11 +68,11 @@ type Brain struct {
 	// setup is the digest of the setup that the cluster proves under; zero if it has none.
 	setup     abi.Digest
 	guestTime time.Duration
-	// development allows a development setup, whatever the client does.
+	// development allows a development setup, regardless of the client's setting.
 	development bool
-	// level was the cluster's when the Brain was opened: what all of its nodes know.
+	// level is the cluster level, which all nodes support, at the time the Brain was opened.
 	level uint32
-	// price is what a question costs; empty for nothing.
+	// price is the price of a question; empty if it is free.
 	price     string
 	payment   Payment
 	outsource bool
@@ -80,7 +80,7 @@ type Brain struct {
 	usual     Usual
 
 	manifest *abi.Manifest
-	// texts are nil if the module's are damaged: textsErr says how.
+	// texts is nil if the module's texts are corrupt; textsErr then holds the error.
 	texts    *about.Section
 	textsErr error
 	sandbox  *runtime.Module
@@ -107,10 +107,10 @@ func (b *Brain) Module() abi.Digest { return b.module }
 // Manifest returns the module's manifest, which must not be changed.
 func (b *Brain) Manifest() *abi.Manifest { return b.manifest }
 
-// About returns what to show to people about the Brain: a title, the names and units of what a
-// request holds, the names of answers. They are in the language of a BCP 47 tag, such as "de" or
-// "pt-BR", or else in English, or else the manifest's words. The author wrote them: they explain.
-// Only the ranges of numbers decide something: a request outside them is refused.
+// About returns the Brain's display texts: its title, the names and units of the request's fields,
+// and the names of its answers. They are in the language of a BCP 47 tag, such as "de" or "pt-BR",
+// falling back to English and then to the manifest. The texts come from the author and are
+// informational. Only the numeric ranges are enforced: a request outside them is refused.
 func (b *Brain) About(language string) about.Words {
 	w := b.texts.Words(language, b.manifest)
 	if b.textsErr != nil {
@@ -139,7 +139,7 @@ func (c *Client) Open(ctx context.Context, ref string, opts OpenOptions) (_ *Bra
 	if err != nil {
 		return nil, err
 	}
-	// Who accepts a new module has not given up proofs.
+	// Accepting a new module does not waive proofs.
 	accept := opts.AcceptNew && (!status.setup.IsZero() || opts.Attest.unproven())
 	if err := c.pinSetup(status.cluster, status.setup, accept); err != nil {
 		return nil, err
@@ -177,7 +177,7 @@ func (c *Client) Open(ctx context.Context, ref string, opts OpenOptions) (_ *Bra
 	return b, nil
 }
 
-// found is what a node tells of a Brain, and the version that is to be asked.
+// found holds a node's record of a Brain and the selected version.
 type found struct {
 	*cerberusv1.GetBrainResponse
 
@@ -205,7 +205,7 @@ func (c *Client) lookUp(ctx context.Context, name string, pin *abi.Digest) (*fou
 	return &found{resp, version, digest}, nil
 }
 
-// load fetches module and model, from the cache where they are, and checks them.
+// load fetches and checks the module and the model, using the cache if possible.
 func (b *Brain) load(ctx context.Context) error {
 	module, err := b.read(ctx)
 	if err != nil {
@@ -243,8 +243,8 @@ func (b *Brain) load(ctx context.Context) error {
 	return nil
 }
 
-// params returns a parameter set that is fit to encrypt under. Neither a node nor a Brain's
-// author may talk a client into a weak one.
+// params returns a parameter set that is safe for encryption. Neither a node nor a Brain's author
+// may downgrade the client to a weak one.
 func (c *Client) params(name string) (*fhe.Params, error) {
 	p, err := fhe.ParamsByName(name)
 	if err != nil {
@@ -271,7 +271,7 @@ func (c *Client) cached(ctx context.Context, d abi.Digest, limit int64) ([]byte,
 	return data, c.store.Write(name, data)
 }
 
-// cacheName is where the store keeps the blob of that digest.
+// cacheName returns the name of a cached blob in the store.
 func cacheName(d abi.Digest) string { return "cache/blobs/" + hexName(d) }
 
 // parseRef splits "NAME@sha256:…"; the pin is nil if there is none.
@@ -293,7 +293,7 @@ func parseRef(ref string) (string, *abi.Digest, error) {
 	return name, &pin, nil
 }
 
-// sameBrain refuses an answer about another Brain than the one asked for.
+// sameBrain rejects a response that is not about the requested Brain.
 func sameBrain(ref string, found *cerberusv1.Brain) error {
 	n, err := strconv.ParseUint(ref, 10, 32)
 	if err == nil && uint64(found.GetNumber()) == n || err != nil && found.GetName() == ref {

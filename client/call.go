@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	// callTimeout bounds one call: a chunk over a slow line, or the node's look at a
-	// submission's inputs.
+	// callTimeout bounds one call. It allows for a chunk on a slow link, or for the node's validation
+	// of a submission's inputs.
 	callTimeout = 2 * time.Minute
 	// registerTimeout bounds a registration, in which the node compiles every Plan.
 	registerTimeout = 30 * time.Minute
@@ -24,14 +24,14 @@ const (
 	longTaskTimeout = 4 * time.Minute
 	// longRunTimeout bounds the call in which a member bootstraps, after the runs in its queue.
 	longRunTimeout = time.Hour
-	// attemptsMax is how often a call is made that may be repeated.
+	// attemptsMax is the number of attempts at a retryable call.
 	attemptsMax = 3
 	// retryPause is the first pause between attempts; each one is four times longer.
 	retryPause = 100 * time.Millisecond
 )
 
-// policy is how every call is made: with a deadline, again if the connection broke and the call
-// may be repeated, and at another node if this one says that it is not the one to ask.
+// policy is the interceptor for all calls. It sets a deadline, retries an idempotent call after a
+// broken connection, and fails over if a node refers the client to another.
 type policy struct {
 	client *Client
 	nodes  *failover
@@ -133,9 +133,8 @@ func bounded(
 	return next(ctx, req)
 }
 
-// repeatable reports whether a call does no more when made twice than when made once. Each
-// attempt is signed anew, so the nonce is no obstacle. A status is asked for by callers that
-// wait on their own.
+// repeatable reports whether a call is idempotent. Each attempt is signed again, so the nonce does
+// not prevent a retry. Status calls are left to their callers, which poll.
 func repeatable(spec connect.Spec) bool {
 	switch spec.Procedure {
 	case cerberusv1connect.NodeServiceGetStatusProcedure:
@@ -145,7 +144,7 @@ func repeatable(spec connect.Spec) bool {
 		cerberusv1connect.BlobServiceCommitUploadProcedure,
 		cerberusv1connect.BrainServiceRegisterModuleProcedure, // a known module is not added again
 		cerberusv1connect.LibraryServiceScanProcedure,         // the same bytes again tell nothing new
-		cerberusv1connect.AccountServiceActProcedure,          // what is signed counts once
+		cerberusv1connect.AccountServiceActProcedure,          // a signed act applies once
 		cerberusv1connect.VoucherServicePayProcedure,
 		cerberusv1connect.VoucherServiceCloseSessionProcedure,
 		cerberusv1connect.TaskServiceSubmitTaskProcedure: // it has an idempotency key
@@ -155,7 +154,7 @@ func repeatable(spec connect.Spec) bool {
 		strings.HasPrefix(spec.Procedure, "/"+cerberusv1connect.StudyServiceName+"/")
 }
 
-// broken reports whether an attempt failed on the way, or on a node that asks to come back.
+// broken reports whether an attempt failed in transit, or the node asked for a retry.
 func broken(err error) bool {
 	var ce *connect.Error
 	var stranger *strangerError
@@ -171,7 +170,7 @@ func cut(err error) bool {
 	return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.As(err, &op)
 }
 
-// rest waits for a while, and reports false if ctx ended first.
+// rest sleeps for a duration, and returns false if ctx ends first.
 func rest(ctx context.Context, d time.Duration) bool {
 	timer := time.NewTimer(d)
 	defer timer.Stop()

@@ -15,12 +15,12 @@ import (
 	"github.com/cerberus-host/cerberus/host/identity"
 )
 
-// byAuthority is pinned for a node whose certificate this machine's authorities vouch for; for
-// others it is the node's address.
+// byAuthority is the pin of a node whose certificate was issued by a CA that this machine trusts.
+// Other nodes are pinned by their address.
 const byAuthority = "authority"
 
-// strangerError says why the client does not talk to whoever answers, or to nobody. It keeps what
-// it wraps on its way through the layers of the network, which take it for a broken connection.
+// strangerError is the client's refusal to talk to a peer, or to any peer. It preserves the wrapped
+// error through the network layers, which treat it as a broken connection.
 type strangerError struct{ cause error }
 
 // Error implements error.
@@ -40,7 +40,7 @@ func (r routes) RoundTrip(req *http.Request) (*http.Response, error) {
 	return http.DefaultTransport.RoundTrip(req)
 }
 
-// closeIdle ends the connections that no request uses.
+// closeIdle closes the idle connections.
 func (r routes) closeIdle() {
 	for _, t := range r {
 		if own, ok := t.(*http.Transport); ok {
@@ -49,10 +49,9 @@ func (r routes) closeIdle() {
 	}
 }
 
-// transport returns what calls the nodes by default. Over https a node may show a certificate
-// of its own instead of an authority's: then its address is pinned at first contact. In a
-// browser the browser decides, and takes authorities only. Where there are others to go to, no
-// connection may take long.
+// transport returns the default transport. Over HTTPS a node may present a self-signed certificate,
+// in which case its address is pinned at first contact. A browser does its own verification, and
+// accepts only certificates from a CA. With several nodes, the dial timeout is short.
 func (c *Client) transport(nodes []*url.URL, others bool) http.RoundTripper {
 	usual, ok := http.DefaultTransport.(*http.Transport)
 	if !ok || runtime.GOOS == "js" {
@@ -74,7 +73,7 @@ func (c *Client) transport(nodes []*url.URL, others bool) http.RoundTripper {
 		}
 		own.TLSClientConfig = &tls.Config{
 			MinVersion: tls.VersionTLS12,
-			// VerifyConnection does all that is skipped, and knows nodes besides.
+			// VerifyConnection performs the skipped checks, and also accepts pinned nodes.
 			InsecureSkipVerify: true, //nolint:gosec // see above
 			VerifyConnection:   func(s tls.ConnectionState) error { return c.checkNode(node, s) },
 		}
@@ -82,8 +81,7 @@ func (c *Client) transport(nodes []*url.URL, others bool) http.RoundTripper {
 	return r
 }
 
-// checkNode accepts a certificate that an authority vouches for, and a node's own if it is the
-// node that was there before.
+// checkNode accepts a certificate from a trusted CA, or a self-signed one that matches the pin.
 func (c *Client) checkNode(node *url.URL, s tls.ConnectionState) error {
 	host := strings.TrimSuffix(node.Hostname(), ".")
 	if s.ServerName != "" && s.ServerName != host {
@@ -115,7 +113,7 @@ func (c *Client) checkExpiry(node *url.URL, leaf *x509.Certificate) error {
 	return nil
 }
 
-// checkAuthority does what package tls does by default.
+// checkAuthority performs the default certificate verification of package tls.
 func (c *Client) checkAuthority(host string, s tls.ConnectionState) error {
 	between := x509.NewCertPool()
 	for _, cert := range s.PeerCertificates[1:] {
@@ -127,8 +125,7 @@ func (c *Client) checkAuthority(host string, s tls.ConnectionState) error {
 	return err
 }
 
-// acceptOthers lets another node take the place of the pinned one, once at each address, or no
-// longer.
+// acceptOthers grants or withdraws permission to replace the pinned node, once at each address.
 func (c *Client) acceptOthers(accept bool) {
 	c.lockMu.Lock()
 	defer c.lockMu.Unlock()
@@ -138,8 +135,8 @@ func (c *Client) acceptOthers(accept bool) {
 	}
 }
 
-// pinNode compares who answers at an address with who did at first contact. Authorities are
-// believed also in the place of a pinned node; a node of its own is not in theirs.
+// pinNode checks the peer at an address against the one pinned at first contact. A certificate from
+// a CA may replace a pinned node, but a self-signed one may not replace a CA's.
 func (c *Client) pinNode(node, who string) error {
 	c.lockMu.Lock()
 	defer c.lockMu.Unlock()

@@ -19,15 +19,15 @@ const checkpointsLock = "checkpoints.lock"
 type Checkpoint struct {
 	receipt.Checkpoint
 
-	// Voters are who votes, by the word of the node that was asked. More than half of them signed.
+	// Voters are the cluster's voters, as claimed by the queried node. More than half of them signed.
 	Voters []abi.Address
-	// Signatures are theirs, over [receipt.Checkpoint.SigningDigest].
+	// Signatures holds the voters' signatures of [receipt.Checkpoint.SigningDigest].
 	Signatures [][]byte
 }
 
-// Checkpoint returns the newest signed root of the cluster's receipts. The client remembers it, and
-// refuses one that does not continue what it has seen before: receipts were changed or dropped, or
-// the cluster was restored from a backup. Errors wrap [ErrVerification] then, and [ErrChanged].
+// Checkpoint returns and stores the newest signed root of the cluster's receipts. If the root does
+// not extend the stored one, the error wraps [ErrVerification] and [ErrChanged]: receipts were
+// changed or dropped, or the cluster was restored from a backup.
 func (c *Client) Checkpoint(ctx context.Context) (*Checkpoint, error) {
 	conn, err := c.connect(ctx, false)
 	if err != nil {
@@ -85,7 +85,7 @@ func (c *Client) ExportCheckpoint(ctx context.Context) (*Checkpoint, []byte, err
 	return now, append(data, '\n'), nil
 }
 
-// lastCheckpoint returns what the client remembers of a cluster, of size 0 if that is nothing.
+// lastCheckpoint returns the stored checkpoint of a cluster, or one of size 0 if there is none.
 func (c *Client) lastCheckpoint(cluster string) (*receipt.Checkpoint, error) {
 	c.lockMu.Lock()
 	defer c.lockMu.Unlock()
@@ -115,7 +115,7 @@ func (c *Client) keepCheckpoint(now *receipt.Checkpoint) error {
 	})
 }
 
-// checkpointSince asks for a checkpoint that continues another one; a zero one for any.
+// checkpointSince requests a checkpoint that extends the given one, or any if that is zero.
 func (c *Client) checkpointSince(
 	ctx context.Context, cluster string, last *receipt.Checkpoint,
 ) (*Checkpoint, error) {

@@ -40,20 +40,21 @@ const readBytesMax = 4 << 20
 // clusterIDBytes is the length of a cluster's id.
 const clusterIDBytes = 32
 
-// readyPause is the time between two looks at a node that is not ready yet.
+// readyPause is the polling interval for a node that is not ready yet.
 const readyPause = 200 * time.Millisecond
 
 // Config configures a [Client]. Every field is optional.
 type Config struct {
-	// Node is the base URL of any node of the cluster, or of several, separated by commas: when
-	// one cannot be reached, the client goes on with the next. Empty means [DefaultNode].
+	// Node is the base URL of any node of the cluster, or of several, separated by commas: when one
+	// cannot be reached, the client fails over to the next. Empty means [DefaultNode].
 	Node string
-	// Store keeps keys, pins and caches; nil means a [MemStore], which is gone with the client.
+	// Store keeps keys, pins and caches; nil means a [MemStore], which lasts only as long as the
+	// client.
 	Store Store
-	// Sandbox runs the modules' encode and decode; nil means one of the client's own.
+	// Sandbox runs the modules' encode and decode. If nil, the client creates its own.
 	Sandbox *Sandbox
-	// Transport carries the calls; nil means one like http.DefaultTransport, which also takes the
-	// certificates that nodes make themselves and pins their addresses.
+	// Transport makes the HTTP requests. If nil, the client uses one like http.DefaultTransport that
+	// also accepts nodes' self-signed certificates and pins their addresses.
 	Transport http.RoundTripper
 	// Rand is the source of keys, seeds and nonces; nil means crypto/rand.
 	Rand io.Reader
@@ -61,11 +62,10 @@ type Config struct {
 	Now func() time.Time
 	// AllowInsecureParams lets Brains ask for parameter sets below 128-bit security; for tests.
 	AllowInsecureParams bool
-	// Compilers are the versions of the compiler that the client tries, newest first; nil means all;
-	// for tests.
+	// Compilers lists the compiler versions to try, newest first; nil means all. It is for tests.
 	Compilers []squeeze.Version
-	// AllowDevelopmentSetup accepts attestations under a development setup, whose creator
-	// can forge them; for trying things out. [OpenOptions] allow it for one Brain.
+	// AllowDevelopmentSetup accepts attestations under a development setup, whose creator can forge
+	// them. It is for experiments only. [OpenOptions.AllowDevelopmentSetup] sets it for one Brain.
 	AllowDevelopmentSetup bool
 	// MaxStaleness, if not 0, allows reads that are stale by up to that long, at most a day, also
 	// from a node without a leader. Writes always use the newest state. The resolution is a
@@ -81,14 +81,14 @@ type Config struct {
 	// concurrently, and must not call the client. [WithEvents] is for one request.
 	OnEvent func(Event)
 	// TracerProvider receives OpenTelemetry spans for the calls of a question, and for calls whose
-	// context has a span. They hold only what the node observes: procedures, times and HTTP statuses.
-	// With nil the client records nothing and sends no trace header.
+	// context has a span. They hold only data that the node observes: procedures, times and HTTP
+	// statuses. With nil the client records nothing and sends no trace header.
 	TracerProvider trace.TracerProvider
 }
 
 // Client talks to one cluster, at one node at a time. It is safe for concurrent use.
 type Client struct {
-	// node is what the caller named, addresses are the base URLs in it.
+	// node is [Config.Node], and addresses holds the base URLs in it.
 	node      string
 	addresses []string
 	// config is the caller's, for [Client.WithIdentity].
@@ -96,23 +96,23 @@ type Client struct {
 
 	store   Store
 	sandbox *runtime.Runtime
-	// ownSandbox tells that the sandbox ends with the client.
+	// ownSandbox reports that Close must close the sandbox.
 	ownSandbox bool
 	rand       io.Reader
 	now        func() time.Time
 	// freeMemory and freeDisk are replaced in tests.
 	freeMemory func() int64
 	freeDisk   func(dir string) (int64, error)
-	// effort begins to measure the work of the calling thread.
+	// effort starts measuring the CPU time of the calling thread.
 	effort  func() effort
 	onEvent func(Event)
-	// insecure allows parameter sets that serve tests.
+	// insecure allows the weak parameter sets for tests.
 	insecure bool
 	// compilers are tried one after the other.
 	compilers []squeeze.Version
 	// development allows development setups.
 	development bool
-	// systems keeps what checking a proof needs of the Plans that were checked last.
+	// systems caches the verification data of recently checked Plans.
 	systems bundle.Systems
 	// projections keeps the matrix of the batch whose proof was checked last.
 	projections bundle.Projections
@@ -132,7 +132,7 @@ type Client struct {
 	blobs  cerberusv1connect.BlobServiceClient
 	brains cerberusv1connect.BrainServiceClient
 	tasks  cerberusv1connect.TaskServiceClient
-	// libraries publishes them. Questions go to single nodes.
+	// libraries is for publishing libraries. Questions use connections to single nodes.
 	libraries cerberusv1connect.LibraryServiceClient
 	seals     cerberusv1connect.SealServiceClient
 	studies   cerberusv1connect.StudyServiceClient
@@ -145,13 +145,14 @@ type Client struct {
 	history   cerberusv1connect.CheckpointServiceClient
 	workers   cerberusv1connect.WorkerServiceClient
 
-	// downloadedAtOnce is up to how many bytes the texts of a library are downloaded at its first
+	// downloadedAtOnce is the size in bytes up to which a library's texts are downloaded at its first
 	// question.
 	downloadedAtOnce int64
-	// checkOneIn is before how many questions to a library one checks the node; 0 means never again.
+	// checkOneIn is the mean number of library searches per spot check of the node; 0 disables all
+	// checks but the first.
 	checkOneIn int
 
-	// authorities are those that certificates are held to; nil means the machine's.
+	// authorities are the root CAs; nil means the system's.
 	authorities *x509.CertPool
 
 	// lockMu guards the pins in the store, acceptNodes, the addresses at which another node may take
@@ -163,14 +164,14 @@ type Client struct {
 	// paddingMu serialises updates of the padding levels in the store.
 	paddingMu sync.Mutex
 
-	// answers are those that the cluster need not keep any longer.
+	// answers collects the tasks whose results the cluster may discard.
 	answers confirming
 
 	// described holds the nodes' descriptions of Brains that were not opened yet.
 	described describedModules
 
 	keysMu ctxmutex.Mutex
-	// keys holds what was loaded, by the name of the key set; nil once the client is closed.
+	// keys caches the loaded keys by the name of their key set; nil once the client is closed.
 	keys map[string]*keys
 }
 
@@ -257,13 +258,13 @@ func (c *Client) dial(cfg Config, nodes []*url.URL) {
 		connect.WithInterceptors(connect.UnaryInterceptorFunc(asRPCErrors)), opts)
 }
 
-// stay follows no redirection: a node answers itself, and another one would carry requests to
-// somebody else.
+// stay disables HTTP redirects. A node never sends one, and following one would pass requests to a
+// third party.
 func stay(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
 
-// Close overwrites the secret keys that the client holds in memory and gives up its connections.
-// Requests under way may fail with [ErrClosed], later ones do. It leaves the store, and a sandbox
-// and a transport that the caller gave.
+// Close overwrites the secret keys in memory and closes the client's connections. Requests in
+// flight may fail with [ErrClosed], and later ones always do. Close does not affect the store, or a
+// sandbox or transport that the caller supplied.
 func (c *Client) Close() {
 	c.via.close()
 	c.lockMu.Lock()
@@ -282,21 +283,21 @@ func (c *Client) Close() {
 	}
 }
 
-// Node is the base URL of the node that the client talks to now.
+// Node returns the base URL of the node currently in use.
 func (c *Client) Node() string { return c.via.node(c.via.current.Load()).String() }
 
-// Address is the client's identity.
+// Address returns the address of the client's identity key.
 func (c *Client) Address() abi.Address { return c.identity.Address() }
 
-// closing gives an error that follows from [Client.Close] its real cause. A context that ended
-// is one of its own.
+// closing attributes an error to [Client.Close] if that caused it. Errors of an ended context are
+// left unchanged.
 func (c *Client) closing(ctx context.Context, err *error) {
 	if *err != nil && c.via.closed.Load() && ctx.Err() == nil && !errors.Is(*err, ErrClosed) {
 		*err = fmt.Errorf("%w: %s", ErrClosed, (*err).Error())
 	}
 }
 
-// connection is what a first call to a node tells.
+// connection holds the cluster information from the first call to a node.
 type connection struct {
 	id [clusterIDBytes]byte
 	// cluster is the id in hex.

@@ -22,11 +22,11 @@ func (c *Client) Nodes(ctx context.Context) ([]*cerberusv1.Node, error) {
 	return resp.GetNodes(), nil
 }
 
-// NodeRoles are what a node may be in a cluster.
+// NodeRoles are the roles that a node may have in a cluster.
 type NodeRoles struct{ Voter, Miner, Validator bool }
 
-// AddToken lets one node join within the given time, in at most the given roles: the one that
-// knows the secret whose SHA-256 is given. It needs the admin role.
+// AddToken registers a join token by the SHA-256 digest of its secret. One node that knows the
+// secret may join within life, with at most the given roles. It needs the admin role.
 func (c *Client) AddToken(
 	ctx context.Context, secret abi.Digest, roles NodeRoles, life time.Duration,
 ) error {
@@ -73,11 +73,10 @@ func (c *Client) TransferLeadership(ctx context.Context, to abi.Address) error {
 	return c.toLeader(ctx, wrapRPC("transfer leadership", err))
 }
 
-// notLeader is the reason of a node that does not lead, for what only the leader can do.
+// notLeader is the reason with which other nodes refuse a call that needs the leader.
 const notLeader = "not_leader"
 
-// toLeader tells the caller of a request that another node has to do where that one is. Other
-// errors stay as they are.
+// toLeader adds the leader's location to a notLeader error. It returns other errors unchanged.
 func (c *Client) toLeader(ctx context.Context, err error) error {
 	var refused *RPCError
 	if !errors.As(err, &refused) || refused.Reason != notLeader {
@@ -117,8 +116,8 @@ func (c *Client) Restore(ctx context.Context, backup []byte) error {
 }
 
 // RestoreNew gives a new cluster the roles, limits and Brains of a lost one, from its backup. The
-// new cluster keeps its name, nodes and admins; it has no Brains and tasks yet. It needs the admin
-// role.
+// new cluster keeps its name, nodes and admins; it must not have any Brains or tasks yet. It needs
+// the admin role.
 func (c *Client) RestoreNew(ctx context.Context, backup []byte) error {
 	return c.restore(ctx, backup, true)
 }

@@ -7,16 +7,16 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// confirmBatch is how many answers a client gathers before it tells the cluster that it has them.
+// confirmBatch is the number of answers that the client acknowledges in one call.
 const confirmBatch = 64
 
-// confirming has the tasks whose answers are here, and nothing else of which is wanted.
+// confirming collects the tasks whose answers have arrived and that the client no longer needs.
 type confirming struct {
 	mu    sync.Mutex
 	tasks [][]byte
 }
 
-// add notes one more, and returns all of them when they are enough for a call.
+// add records a task, and returns the batch once it is full.
 func (x *confirming) add(task []byte) [][]byte {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -28,20 +28,20 @@ func (x *confirming) add(task []byte) [][]byte {
 	return full
 }
 
-// answered notes that the answer to a question without a proof is here.
+// answered records that the answer to a question without a proof has arrived.
 func (c *Client) answered(ctx context.Context, task *cerberusv1.Task) {
 	c.confirm(ctx, c.answers.add(task.GetId())...)
 }
 
-// confirm tells the cluster that the answers to some tasks are here, so that these may make room
-// for others. It is called before an answer is decrypted: when a call comes must not tell how long
-// that takes. A cluster that does not hear of it keeps the tasks for their time.
+// confirm acknowledges the answers to some tasks, so that the cluster can evict those tasks. It
+// runs before decryption, whose duration the timing of a call must not reveal. The cluster keeps
+// unacknowledged tasks for the usual retention period.
 func (c *Client) confirm(ctx context.Context, tasks ...[]byte) {
 	if len(tasks) == 0 {
 		return
 	}
 	ctx, stop := context.WithTimeout(ctx, cancelWait)
 	defer stop()
-	// It is a courtesy, and older nodes do not know it.
+	// The call is best effort, and older nodes do not implement it.
 	_, _ = c.tasks.ConfirmTasks(ctx, &cerberusv1.ConfirmTasksRequest{Ids: tasks})
 }

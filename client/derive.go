@@ -18,7 +18,8 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// derived is what this client derived itself from module, model and public arguments.
+// derived holds the Plan and related data that this client derived itself from the module, the
+// model and the public arguments.
 type derived struct {
 	program *fhe.Program
 	plan    *fhe.Plan
@@ -28,22 +29,22 @@ type derived struct {
 	// compiled holds the encoded constants too; nil if the Plan came from the cache.
 	compiled *fhe.Compiled
 	pace     *pace
-	// key is what the Plan is for.
+	// key identifies the Plan.
 	key planKey
 	// fits is set once [Brain.checkMemory] has passed.
 	fits bool
 }
 
-// planKey tells the Plans of a Brain apart.
+// planKey identifies one of a Brain's Plans.
 type planKey struct {
 	args string
-	// many tells that the Plan is for many questions at once.
+	// many reports that the Plan is for many questions at once.
 	many bool
 }
 
-// derive makes the Program and the Plan for these public arguments: it runs infer here and
-// compiles, so that the node's word is needed for neither, and compares the digests with
-// the registered ones.
+// derive builds the Program and the Plan for the given public arguments. It runs infer and the
+// compiler locally, so neither requires trust in the node, and compares the digests with the
+// registered ones.
 func (b *Brain) derive(ctx context.Context, args abi.Args) (*derived, error) {
 	return b.deriveFor(ctx, args, false)
 }
@@ -79,16 +80,15 @@ func (b *Brain) loadPlan(ctx context.Context, args abi.Args, key planKey) (*deri
 	if b.sealed != nil {
 		return cmp.Or(b.sealed.row, b.sealed.block).derived(), nil
 	}
-	// A cached Plan that is damaged, or not registered any more, is made again before the node is
-	// blamed.
+	// Recompile a cached Plan that is corrupt or no longer registered before blaming the node.
 	if d, err := b.cachedPlan(key); err == nil && b.checkRegistered(args, d) == nil {
 		return d, nil
 	}
 	return b.compile(ctx, args, key.many, b.checkRegistered)
 }
 
-// compile makes a Plan that passes a check and stores it: with the newest version of the compiler,
-// or with an older one if the newest makes another Plan.
+// compile builds and stores a Plan that passes a check. It tries the newest compiler version first,
+// and older ones if that yields a different Plan.
 func (b *Brain) compile(
 	ctx context.Context, args abi.Args, many bool, check func(abi.Args, *derived) error,
 ) (*derived, error) {
@@ -129,12 +129,12 @@ func (b *Brain) compile(
 	if d.factorMax == 0 {
 		return d, b.client.store.Write(name+".plan", d.plan.Text())
 	}
-	// Under another name, since older clients would not hold requests to the bound.
+	// Use a different name, since older clients would not enforce the bound.
 	return d, b.client.store.Write(name+".bounded",
 		fmt.Appendf(nil, "%d\n%s", d.factorMax, d.plan.Text()))
 }
 
-// infer runs a module's infer and returns what it built.
+// infer runs a module's infer and returns the recorded Program.
 func infer(
 	ctx context.Context, sandbox *runtime.Module, args abi.Args,
 ) (*fhe.Program, error) {
@@ -145,7 +145,7 @@ func infer(
 	return program, nil
 }
 
-// compile makes the Plan of a version of the compiler.
+// compile builds the Plan with one compiler version.
 func compile(
 	program *fhe.Program, m *abi.Manifest, model fhe.Model, args abi.Args, version squeeze.Version,
 ) (*derived, error) {
@@ -162,9 +162,9 @@ func compile(
 	}, nil
 }
 
-// checkPrecision holds a Plan to the manifest's tolerance. A proof leaves a node as much room as
-// the Plan has noise, and the client does not rely on the node's check at registration. A Brain
-// that is checked by a rerun has no proofs.
+// checkPrecision checks a Plan against the manifest's tolerance. A proof lets a node deviate by up
+// to the Plan's noise bound, and the client does not rely on the node's check at registration. A
+// Brain that is checked by a rerun has no proofs.
 func checkPrecision(compiled *fhe.Compiled, m *abi.Manifest, args abi.Args) error {
 	if m.NeedsRerun() {
 		return nil
@@ -176,8 +176,8 @@ func checkPrecision(compiled *fhe.Compiled, m *abi.Manifest, args abi.Args) erro
 	return noise.Check(m.OutputsFor(args), m.ToleranceBits)
 }
 
-// constants returns the Plan with its encoded constants, which a cached Plan is without:
-// then they are made again, and must be those of the Plan.
+// constants returns the Plan with its encoded constants. A cached Plan lacks them, so they are
+// recomputed and must match it.
 func (b *Brain) constants(ctx context.Context, args abi.Args, d *derived) (*fhe.Compiled, error) {
 	if err := b.mu.LockContext(ctx); err != nil {
 		return nil, err
@@ -200,7 +200,7 @@ func (b *Brain) constants(ctx context.Context, args abi.Args, d *derived) (*fhe.
 	return d.compiled, nil
 }
 
-// cachedPlan reads what compile stored. The name binds module and public arguments, and
+// cachedPlan reads the Plan that compile stored. The name binds module and public arguments, and
 // the store is the client's own.
 func (b *Brain) cachedPlan(key planKey) (*derived, error) {
 	name := b.planName(key)
@@ -224,7 +224,7 @@ func (b *Brain) cachedPlan(key planKey) (*derived, error) {
 	if err != nil {
 		return nil, err
 	}
-	// It may have another set than the manifest, with smaller scales.
+	// The Plan's parameter set may differ from the manifest's, and have smaller scales.
 	if _, err := b.client.params(plan.Params.Name()); err != nil {
 		return nil, fmt.Errorf("%w: the cached Plan: %w", ErrStore, err)
 	}
@@ -255,8 +255,8 @@ func (b *Brain) planName(key planKey) string {
 	return fmt.Sprintf("cache/plans/%x", d[:])
 }
 
-// checkRegistered looks for what was derived here among the Plans that are registered for these
-// public arguments: there may be one of each version of the compiler.
+// checkRegistered checks that the locally derived Plan is registered for its public arguments. Each
+// compiler version may have a registered Plan.
 func (b *Brain) checkRegistered(args abi.Args, d *derived) error {
 	program := d.program.Digest()
 	var registered []string

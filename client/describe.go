@@ -9,20 +9,20 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// Description is what a Brain says about itself: enough to show it, and to make a form for it.
+// Description holds the metadata needed to display a Brain and to build a form for it.
 //
-// As long as the client has not fetched the module, this is the node's word. It could call a field
-// encrypted that is sent in clear. So [Client.Open] compares it with the module, and refuses a
-// Brain that was described falsely. Whoever asks has to look that [Brain.Module] is the one that
-// was described.
+// Until the client has fetched the module, the metadata is the node's unverified claim: it could
+// mark a field as encrypted that is sent as plaintext. [Client.Open] therefore compares it with the
+// module, and refuses a Brain that was described falsely. Before asking, the caller must check that
+// [Brain.Module] equals [Description.Module].
 type Description struct {
 	brain *Brain
-	// record is the node's.
+	// record is the node's record of the Brain.
 	record *cerberusv1.Brain
 }
 
-// Record returns what the cluster has about the Brain, as the node tells it: its number, versions
-// and price. A sealed Brain has no versions. It must not be changed.
+// Record returns the Brain's number, versions and price, as reported by the node. A sealed Brain
+// has no versions. The caller must not modify the record.
 func (d *Description) Record() *cerberusv1.Brain { return d.record }
 
 // Name returns the Brain's name in its cluster.
@@ -34,19 +34,19 @@ func (d *Description) Module() abi.Digest { return d.brain.module }
 // Manifest returns the module's manifest, which must not be changed.
 func (d *Description) Manifest() *abi.Manifest { return d.brain.manifest }
 
-// Price returns what a question costs now, in units; empty for nothing.
+// Price returns the current price of a question, in units; empty if it is free.
 func (d *Description) Price() string { return d.brain.price }
 
-// About is [Brain.About].
+// About returns the Brain's display texts; see [Brain.About].
 func (d *Description) About(language string) about.Words { return d.brain.About(language) }
 
-// Usual is [Brain.Usual].
+// Usual returns the Brain's recent latencies; see [Brain.Usual].
 func (d *Description) Usual() Usual { return d.brain.usual }
 
-// Describe tells what a Brain says about itself, by a reference as in [Client.Open]. It takes the
-// node's word where the module is not in the store, and fetches the module from nodes that do not
-// know. Nothing is compiled, which takes most of the time that Open takes. The version is not held
-// against the one of first use, since nothing is asked.
+// Describe returns the metadata of a Brain, given a reference as for [Client.Open]. If the module
+// is not in the store, it trusts the node's description, or fetches the module if the node has
+// none. It skips compilation, which takes most of Open's time. It does not check the version
+// against the pin, since it sends no question.
 func (c *Client) Describe(ctx context.Context, ref string) (_ *Description, err error) {
 	defer c.closing(ctx, &err)
 	name, pin, err := parseRef(ref)
@@ -68,7 +68,7 @@ func (c *Client) Describe(ctx context.Context, ref string) (_ *Description, err 
 		b.sealed = new(sealedBrain)
 	}
 	if len(found.GetManifest()) > 0 {
-		// First, so that whoever opens the Brain meanwhile finds it.
+		// Record the description first, so that a concurrent Open finds it.
 		c.described.add(b.module, found.GetManifest(), found.GetAbout())
 	}
 	_, missing := c.held(b.module, abi.ModuleBytesMax)
@@ -102,7 +102,7 @@ func (d *Description) Verified(ctx context.Context) (_ *Description, err error) 
 	return &Description{b, d.record}, nil
 }
 
-// believe takes what a node says that a module says about itself.
+// believe accepts a node's description of a module without verifying it.
 func (b *Brain) believe(found *found) (err error) {
 	if b.manifest, err = abi.ParseManifest(found.GetManifest()); err != nil {
 		return fmt.Errorf("%w: %w", ErrVerification, err)
@@ -114,7 +114,7 @@ func (b *Brain) believe(found *found) (err error) {
 	return b.sameName()
 }
 
-// read fetches the module, from the cache where it is, and checks what it says about itself.
+// read fetches the module, using the cache if possible, and validates its metadata.
 func (b *Brain) read(ctx context.Context) (module []byte, err error) {
 	b.client.event(ctx, Event{Phase: "fetch module"})
 	module, err = b.client.cached(ctx, b.module, abi.ModuleBytesMax)

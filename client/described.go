@@ -11,11 +11,11 @@ import (
 // have filled in a form based on such a description.
 type describedModules struct {
 	mu sync.Mutex
-	// of has a digest of what was told by that of the module; zero if different things were.
+	// of maps a module's digest to that of its description, or to zero if descriptions conflicted.
 	of map[abi.Digest]abi.Digest
 }
 
-// add remembers the sections of a module as a node told them.
+// add records the sections of a module as a node reported them.
 func (s *describedModules) add(module abi.Digest, manifest, about []byte) {
 	told := descriptionDigest(manifest, about)
 	s.mu.Lock()
@@ -29,8 +29,8 @@ func (s *describedModules) add(module abi.Digest, manifest, about []byte) {
 	s.of[module] = told
 }
 
-// check refuses a module of which something false was told. That lasts as long as the client: a
-// form may still be open somewhere.
+// check refuses a module that a node described falsely. The refusal lasts for the client's
+// lifetime, because a form may still be open.
 func (s *describedModules) check(name string, digest abi.Digest, module []byte) error {
 	s.mu.Lock()
 	told, known := s.of[digest]

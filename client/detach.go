@@ -23,16 +23,16 @@ type Submitted struct {
 	Module          abi.Digest        `json:"module"`
 	PublicArguments map[string]string `json:"public_arguments"`
 	Bytes           Bytes             `json:"bytes"`
-	// Notices are those of [Brain.Notices].
+	// Notices lists reasons to distrust the answer; see [Brain.Notices].
 	Notices []string `json:"notices,omitempty"`
-	// NotGiven is that of [Brain.NotGiven].
+	// NotGiven lists the values that the request omits; see [Brain.NotGiven].
 	NotGiven *NotGiven `json:"not_given,omitempty"`
-	// Cost is what the question costs.
+	// Cost is the charge for the question.
 	Cost
 }
 
-// Submit asks as [Brain.Ask] does and does not wait for the result. [Brain.Result] returns it, also
-// in another process with the same store, for as long as the cluster keeps ended tasks.
+// Submit is like [Brain.Ask] but does not wait for the result. [Brain.Result] returns it, even in
+// another process with the same store, for as long as the cluster keeps ended tasks.
 func (b *Brain) Submit(ctx context.Context, request []byte) (_ *Submitted, err error) {
 	defer b.client.closing(ctx, &err)
 	err = b.unlessSealed("its questions are calls to its members, which store no answer; ask " +
@@ -76,8 +76,8 @@ func (b *Brain) Submit(ctx context.Context, request []byte) (_ *Submitted, err e
 	return out, nil
 }
 
-// newTask makes an idempotency key and the id of the task that is submitted with it. Who submits
-// and the key make the id: the node cannot answer with another task.
+// newTask returns a new idempotency key and the id of its task. The id is derived from the
+// submitter and the key, so the node cannot substitute another task.
 func (b *Brain) newTask() (once []byte, id abi.TaskID, err error) {
 	once = make([]byte, 16)
 	if _, err := io.ReadFull(b.client.rand, once); err != nil {
@@ -103,10 +103,10 @@ func (c *Client) submitted(id abi.TaskID) (*Receipt, error) {
 	return receipt, nil
 }
 
-// Result waits for the result of a question that [Brain.Submit] sent, and decrypts it; if the
-// question asked to wait for the proof, only when that verifies. It can be called again; but
-// without a proof the cluster need not keep the answer for long once it was here. The Brain is that
-// of [Client.OpenTask].
+// Result waits for the result of a question that [Brain.Submit] sent, and decrypts it. If the
+// question asked to wait for the proof, it decrypts only after verifying that. Result may be called
+// repeatedly, but the cluster may discard an answer without a proof soon after its first delivery.
+// Use [Client.OpenTask] to get the Brain.
 func (b *Brain) Result(ctx context.Context, id abi.TaskID) (_ *Result, err error) {
 	c := b.client
 	defer c.closing(ctx, &err)
@@ -220,7 +220,7 @@ func (b *Brain) submittedOutputs(
 		if err != nil {
 			return nil, err
 		}
-		// A proof that comes later has to be of what the answer is decrypted from.
+		// A later proof must cover the outputs that were decrypted.
 		receipt.Outputs = digestsOf(digests)
 		return outputs, b.client.keepReceipt(receipt)
 	}
@@ -245,7 +245,8 @@ func (b *Brain) submittedOutputs(
 	return vouched(plan, proven)
 }
 
-// secretOnly loads a secret key and makes none: another one could not decrypt anything.
+// secretOnly loads a secret key but never generates one, since a new key could not decrypt the
+// result.
 func (c *Client) secretOnly(
 	ctx context.Context, name string, params *fhe.Params,
 ) (*keys, error) {

@@ -59,7 +59,7 @@ func (n nodeConn) address(ctx context.Context, op string) (abi.Address, error) {
 	return abi.Address(status.GetNodeAddress()), nil
 }
 
-// directTo returns the connection to one node. It ends with the client.
+// directTo returns the connection to one node. It is closed with the client.
 func (c *Client) directTo(node *url.URL) *failover {
 	c.lockMu.Lock()
 	defer c.lockMu.Unlock()

@@ -45,6 +45,11 @@
 // [OpenOptions.AllowDevelopmentSetup] or [Config.AllowDevelopmentSetup] is set, or the store is
 // the home directory of that `cerberus dev` ([Client.TrustOwnSetup]).
 //
+// # Tables
+//
+// [Brain.ReadRows] reads a table from CSV, xlsx or JSON, and [Brain.AskRow] answers one of its
+// rows. [RowOptions.Together] batches many rows into each task.
+//
 // # Libraries
 //
 // A library is a published collection of texts. [Client.Library] opens one by name, and
@@ -73,6 +78,17 @@
 // key. [Client.Seal] finds one by name, [Client.OpenList] opens it, and [List.Screen] asks about
 // one key or thousands. Only [NotListed] means that the list lacks a key: every failure yields
 // [NotAsked]. [VerifyScreenings] repeats recorded answers offline. Sealed lists are experimental.
+//
+// # Sealed Brains
+//
+// The model of a sealed Brain stays with the members, the nodes that its author chose. Open and ask
+// it like any other Brain. Its answers have no proof and rest on the members' signatures; see
+// [Brain.Ask] for the precautions that they need. Sealed Brains are experimental.
+//
+// # Studies
+//
+// [Client.OpenStudy], [Client.Contribute] and the related methods transport the messages of a
+// study. The caller creates and verifies their signatures. Studies are experimental.
 //
 // # Language models
 //

@@ -5,15 +5,15 @@ import (
 	"time"
 )
 
-// effort is the work of the thread that began it.
+// effort measures the CPU time of the thread that started it.
 type effort interface {
-	// spent returns the processor time that the thread has used; the guest has used that much gas.
+	// spent returns the thread's CPU time so far, given the gas that the guest has used.
 	spent(gas uint64) time.Duration
-	// useUp works until the thread has spent so much, or ctx ends.
+	// useUp spins until the thread has used the given CPU time, or ctx ends.
 	useUp(ctx context.Context, budget time.Duration)
 }
 
-// clockWork is for systems that do not tell the processor time of a thread.
+// clockWork is the fallback for systems that do not report a thread's CPU time.
 type clockWork struct {
 	now   func() time.Time
 	began time.Time

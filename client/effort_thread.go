@@ -9,8 +9,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// threadWork is the processor time that a thread had used when its work began. Waiting for a
-// processor is no part of it.
+// threadWork is a thread's CPU time at the start of a measurement. It excludes time spent waiting
+// for a CPU.
 type threadWork time.Duration
 
 func beginEffort(now func() time.Time) effort {

@@ -12,7 +12,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/runtime"
 )
 
-// encoded is a request on its way: the numbers to encrypt and the Plan to encrypt for.
+// encoded is an encoded request: the plaintext inputs and their Plan.
 type encoded struct {
 	*derived
 	args   abi.Args
@@ -75,7 +75,8 @@ func (b *Brain) encodeAll(
 	return list, err
 }
 
-// encodeOne fills in the inputs, or why there are none. An error is the caller's doing.
+// encodeOne sets the inputs, or the reason for the refusal. It returns an error only if ctx has
+// ended or the sandbox is closed.
 func (b *Brain) encodeOne(
 	ctx context.Context, s *share, req *hostcall.Request, enc *encoded,
 ) error {
@@ -115,9 +116,9 @@ func (b *Brain) check(ctx context.Context, enc *encoded) error {
 	return nil
 }
 
-// twin computes the results in clear. It refuses inputs for which that is not what a node's answer
-// is: what a result is, and what is said of its precision, holds for some only. That takes as long
-// for inputs that are refused.
+// twin computes the results on plaintext. It refuses inputs for which they would differ from a
+// node's answer, since the result and its stated precision are valid only for some inputs. Refused
+// inputs take the same time.
 func (b *Brain) twin(ctx context.Context, enc *encoded) (map[string][]float64, error) {
 	outputs := b.manifest.OutputsFor(enc.args)
 	results, refused := fhe.EvalWithin(enc.program, b.model, enc.inputs, outputs, enc.factorMax)
@@ -142,8 +143,8 @@ func (b *Brain) twin(ctx context.Context, enc *encoded) (map[string][]float64, e
 	return results, nil
 }
 
-// decode runs the module's decode in the sandbox, unless it is known already why there is no
-// answer. It takes the same time then.
+// decode runs the module's decode in the sandbox, unless the request was already refused. It takes
+// the same time either way.
 func (b *Brain) decode(
 	ctx context.Context, enc *encoded, values map[string][]float64, refused error,
 ) (answer hostcall.Answer, err error) {

@@ -58,7 +58,8 @@ func (b *Brain) decrypt(
 	return values, nil
 }
 
-// keyError tells of a key that was removed while a request needed it; other errors stay.
+// keyError explains the error for a key that was removed while a request was using it. It returns
+// other errors unchanged.
 func (b *Brain) keyError(err error) error {
 	if !errors.Is(err, lattigo.ErrSecret) {
 		return err

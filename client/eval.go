@@ -24,7 +24,7 @@ type EvalRow struct {
 // EvalReport compares plain and encrypted answers over many rows. Fractions lie in 0..1.
 type EvalReport struct {
 	Rows int `json:"rows"`
-	// AccuracyPlain is the accuracy of the clear twin of the registered Program.
+	// AccuracyPlain is the accuracy of the registered Program evaluated on plaintext.
 	AccuracyPlain     float64 `json:"accuracy_plain"`
 	AccuracyEncrypted float64 `json:"accuracy_encrypted"`
 	// Agreement is the fraction of rows where both give the same label.
@@ -37,13 +37,13 @@ type EvalReport struct {
 	Timings map[string]Percentiles `json:"timings_ms"`
 	// UploadBytesMax is the largest upload of one row, without keys.
 	UploadBytesMax int64 `json:"upload_bytes_max"`
-	// Unanswered are the labels of rows that no answer had, in order. They are spelled in
-	// another way than the Brain's, perhaps, and then the accuracies say nothing.
+	// Unanswered lists, in order, the expected labels that never occurred in an answer. They may be
+	// spelled differently from the Brain's, in which case the accuracies are meaningless.
 	Unanswered []string `json:"labels_unanswered,omitempty"`
-	// Refused are the rows that are no requests, or that the Brain cannot read. Rows does not count
-	// them.
+	// Refused are the rows that are not valid requests, or that the Brain cannot read. Rows does not
+	// count them.
 	Refused []RefusedRow `json:"refused,omitempty"`
-	// Price is what all questions cost together, in units; empty for nothing.
+	// Price is the total price of all questions, in units; empty if they were free.
 	Price string `json:"price,omitempty"`
 }
 
@@ -71,8 +71,9 @@ func (b *Brain) Eval(
 	return b.EvalRows(ctx, table, progress)
 }
 
-// EvalRows is [Brain.Eval] of rows that were read. It tells an unknown label before it asks
-// anything. A row that the Brain cannot read is counted as refused, and the others are asked.
+// EvalRows is [Brain.Eval] for a table that was already read. It reports an unknown label before
+// sending any question. A row that the Brain cannot read is counted as refused, and the others are
+// asked.
 func (b *Brain) EvalRows(
 	ctx context.Context, table *Rows, progress func(done int),
 ) (*EvalReport, error) {
@@ -114,7 +115,7 @@ func (b *Brain) EvalRows(
 	return s.finish()
 }
 
-// evalRow asks about a row. refused says why the row has no answer, if that is up to the row.
+// evalRow evaluates one row. refused is set if the row itself is why there is no answer.
 func (b *Brain) evalRow(
 	ctx context.Context, table *Rows, i int, label, original string, s *score,
 ) (refused, err error) {
@@ -147,7 +148,7 @@ func (b *Brain) evalRow(
 	return nil, nil
 }
 
-// score adds up what a report says.
+// score accumulates the figures of an [EvalReport].
 type score struct {
 	report  *EvalReport
 	samples map[string][]float64

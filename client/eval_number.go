@@ -8,26 +8,26 @@ import (
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
-// NumberScore compares the numbers that a Brain answered with the right ones, in their unit.
+// NumberScore compares the numbers that a Brain answered with the expected values, in their unit.
 type NumberScore struct {
-	// Name is the number that is compared: the one that the column with the right answers is named
-	// for, or else the first that the Brain answers.
+	// Name identifies the compared number: the one named like the column of expected values, or else
+	// the first in the Brain's answer.
 	Name string `json:"name"`
-	// MeanErrorPlain and MeanErrorEncrypted are means of absolute errors. The others are roots of
-	// mean squares, which large errors count more in.
+	// MeanErrorPlain and MeanErrorEncrypted are mean absolute errors. RMSErrorPlain and
+	// RMSErrorEncrypted are root mean square errors, which give large errors more weight.
 	MeanErrorPlain     float64 `json:"mean_error_plain"`
 	MeanErrorEncrypted float64 `json:"mean_error_encrypted"`
 	RMSErrorPlain      float64 `json:"rms_error_plain"`
 	RMSErrorEncrypted  float64 `json:"rms_error_encrypted"`
-	// R2Plain and R2Encrypted are the shares of the variance of the right answers that the Brain
-	// explains: 1 for one that is always right, 0 for one that always answers their mean. They are 0
-	// if all right answers are the same.
+	// R2Plain and R2Encrypted are the fractions of the expected values' variance that the Brain
+	// explains: 1 if it is always right, and 0 if it always answers their mean. They are 0 if all
+	// expected values are equal.
 	R2Plain     float64 `json:"r2_plain"`
 	R2Encrypted float64 `json:"r2_encrypted"`
 	// DifferenceMax is the largest difference between a plain and an encrypted answer.
 	DifferenceMax float64 `json:"difference_max"`
 
-	// rows, mean and spread are of the right answers; spread is the sum of squared distances from
+	// rows, mean and spread describe the expected values; spread is the sum of squared distances from
 	// the mean.
 	rows, mean, spread float64
 }
@@ -37,7 +37,8 @@ func (b *Brain) numeric() bool {
 	return len(b.manifest.Answer.Labels) == 0 && len(b.manifest.Answer.Numbers) > 0
 }
 
-// target is the number that a table has the right values of; empty for a Brain that answers labels.
+// target returns the name of the number for which a table has expected values, or "" for a Brain
+// that answers labels.
 func (b *Brain) target(table *Rows) string {
 	if !b.numeric() {
 		return ""

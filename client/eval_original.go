@@ -5,8 +5,8 @@ import (
 	"strconv"
 )
 
-// OriginalScore compares answers with those of another model, such as that which the Brain was made
-// of. Fractions lie in 0..1.
+// OriginalScore compares answers with those of another model, such as the one from which the Brain
+// was imported. Fractions lie in 0..1.
 type OriginalScore struct {
 	// Rows counts the rows that have an answer of the other model.
 	Rows int `json:"rows"`
@@ -14,7 +14,8 @@ type OriginalScore struct {
 	// Brain that answers a number.
 	AgreementPlain     float64 `json:"agreement_plain"`
 	AgreementEncrypted float64 `json:"agreement_encrypted"`
-	// DifferenceMean and DifferenceMax are how far encrypted numbers are from the other model's.
+	// DifferenceMean and DifferenceMax are the mean and the largest difference between the encrypted
+	// answers and the other model's.
 	DifferenceMean float64 `json:"difference_mean"`
 	DifferenceMax  float64 `json:"difference_max"`
 }
@@ -34,7 +35,7 @@ func (s *score) addOriginal(original string, plain, encrypted Answer) {
 	}
 	want, err := strconv.ParseFloat(original, 64)
 	if err != nil || math.IsNaN(want) || math.IsInf(want, 0) {
-		return // the reader of the table refuses what is no number; JSON can have a text there
+		return // the table reader rejects non-numeric cells, but JSON can have a string here
 	}
 	got, _ := encrypted.Get(s.target)
 	o.Rows++

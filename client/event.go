@@ -2,23 +2,22 @@ package client
 
 import "context"
 
-// Event tells a caller what the client is doing, for progress displays. It carries no
-// value of a request.
+// Event reports the progress of a call, for display. It contains no values from the request.
 //
 // [Client.Open] has "fetch module", "compile module" and, for a Brain with weights, "fetch model".
 //
-// A question takes these phases, in this order. Others come between them and tell more; later
-// versions may add some.
+// A question has these phases, in this order. More detailed phases occur between them, and later
+// versions may add others.
 //
 //   - "encode": the module turns the request into numbers. The first question compiles the Plan.
 //   - "make secret key" and "make evaluation keys", for the first question: Done counts keys.
 //   - "encrypt"
-//   - "upload": Done counts the bytes that the node has of keys and inputs. Those of each are
-//     told by "upload evaluation keys" and "upload encrypted NAME".
+//   - "upload": Done counts the bytes of keys and inputs that the node has. Single blobs are
+//     reported by "upload evaluation keys" and "upload encrypted NAME".
 //   - "task queued", "task running", "task failed" and "task cancelled"; "task done" comes if no
-//     proof was asked for. Detail says how long it takes until the proof is there, if one is waited
-//     for and the node knows.
-//   - "attestation pending" when the result is there, then "attestation proved", "attestation
+//     proof was asked for. Detail gives the expected wait for the proof, if one is awaited and
+//     the node has an estimate.
+//   - "attestation pending" when the result is ready, then "attestation proved", "attestation
 //     settled", "attestation rejected" or "attestation failed"
 //   - "verify": the client fetches the proof and checks it; "verify attestation" is the last part.
 //   - "decrypt"
@@ -27,7 +26,7 @@ import "context"
 // A Brain that bootstraps also has "compile Plan" and "rerun", where Done counts steps. Both can
 // come between the events of its task.
 //
-// "wait for the node" comes whenever it does not answer or is not ready. Detail says why.
+// "wait for the node" occurs whenever the node is unreachable or not ready. Detail says why.
 //
 // A language Brain has "enrol" or "fetch model" at first use, where Done counts bytes, and "load the
 // model on the nodes". An answer has "encode" and "read prompt", where Done counts slots, and then
@@ -45,13 +44,13 @@ type Event struct {
 	Done, Total int64
 }
 
-// listener is the key of a context's listener.
+// listener is the context key for an event callback.
 type listener struct{}
 
-// WithEvents returns a context whose calls say to tell what the client does for them, and for them
-// alone; [Config.OnEvent] and what an outer context names are told, too. What several calls need,
-// such as keys, is made by one of them, which has its events. tell may be called concurrently, and
-// must not call the client.
+// WithEvents returns a context that passes the events of the calls made with it, and of no others,
+// to tell. [Config.OnEvent] and the callbacks of outer contexts receive them too. Work that several
+// calls share, such as key generation, is reported only by the call that performs it. tell may be
+// called concurrently, and must not call the client.
 func WithEvents(ctx context.Context, tell func(Event)) context.Context {
 	outer, nested := ctx.Value(listener{}).(func(Event))
 	if !nested {
@@ -63,7 +62,7 @@ func WithEvents(ctx context.Context, tell func(Event)) context.Context {
 	})
 }
 
-// event tells those who listen to all calls, and those who listen to this one.
+// event sends an event to the client's callback and to those of the context.
 func (c *Client) event(ctx context.Context, e Event) {
 	if c.onEvent != nil {
 		c.onEvent(e)
@@ -73,7 +72,7 @@ func (c *Client) event(ctx context.Context, e Event) {
 	}
 }
 
-// transfer returns what tells of a transfer that is under way.
+// transfer returns a callback that reports the progress of a transfer.
 func (c *Client) transfer(ctx context.Context, phase string) func(done, total int64) {
 	return func(done, total int64) { c.event(ctx, Event{Phase: phase, Done: done, Total: total}) }
 }

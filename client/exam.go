@@ -133,7 +133,7 @@ func (c *Client) OpenExam(ctx context.Context, e *Exam, file []byte) error {
 	return c.endExam(ctx, "open the exam", e, salt[:])
 }
 
-// RemoveExam removes an exam with its scores. Its examiner and admins only.
+// RemoveExam removes an exam with its scores. The caller must be its examiner or an admin.
 func (c *Client) RemoveExam(ctx context.Context, e *Exam) error {
 	return c.endExam(ctx, "remove the exam", e, nil)
 }

@@ -11,11 +11,10 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// Export fetches the bundle of a task that was proven, and waits for a proof that is being
-// made. What a verification needs beside it
-// is fetched into the store where it is not there yet; if full is set, it is in the pack
-// too, with the setup's verifying key, so that the pack can be verified anywhere. Export
-// does not verify: [Client.Verify] does.
+// Export fetches the attestation bundle of a task, waiting for the proof if it is pending. It also
+// downloads into the store any missing blobs that verification needs. If full is set, the pack
+// includes those blobs and the setup's verifying key, so that it can be verified anywhere. Export
+// does not verify the bundle; use [Client.Verify].
 func (c *Client) Export(ctx context.Context, id abi.TaskID, full bool) (*Pack, error) {
 	task, err := c.Task(ctx, id)
 	if err != nil {
@@ -62,8 +61,8 @@ func (c *Client) Export(ctx context.Context, id abi.TaskID, full bool) (*Pack, e
 	return p, nil
 }
 
-// collect returns what a statement names: module, model, inputs, key set and commitments to
-// it, from the store or the node. They are in the store afterwards.
+// collect returns the blobs that a statement names: module, model, inputs, key set and key
+// commitments. It downloads and stores those that the store lacks.
 func (c *Client) collect(ctx context.Context, st *attest.Statement) ([][]byte, error) {
 	module, err := c.cached(ctx, st.Module, abi.ModuleBytesMax)
 	if err != nil {

@@ -18,15 +18,16 @@ import (
 )
 
 const (
-	// NodesMax bounds the addresses of [Config.Node].
+	// NodesMax is the maximum number of addresses in [Config.Node].
 	NodesMax = 16
-	// dialPatience is how long a connection to one of several nodes may take.
+	// dialPatience is the dial timeout when there are several nodes.
 	dialPatience = 5 * time.Second
 	// A connection that has been silent for pingInterval is closed unless the node answers a ping
 	// within pingTimeout.
 	pingInterval = 2 * time.Second
 	pingTimeout  = 6 * time.Second
-	// answerPatience is longer than a node waits for a new leader.
+	// answerPatience is the response timeout of short calls. It exceeds a node's wait for a new
+	// leader.
 	answerPatience = 15 * time.Second
 )
 
@@ -65,16 +66,16 @@ func addresses(nodes []*url.URL) []string {
 	return list
 }
 
-// failover sends requests to one of several nodes of a cluster. It stays with a node until that
-// one cannot be reached, breaks off or says that it is unavailable; then it goes on with the
-// next, and gives it the same request at once. That does no harm: what changes the cluster is
-// signed, and the log applies a signed request once, however many nodes are asked.
+// failover sends requests to one of several nodes of a cluster. It uses a node until that is
+// unreachable, drops the connection or reports itself unavailable, and then retries the request at
+// the next node immediately. This is safe because writes are signed, and the log applies a signed
+// request only once, however many nodes receive it.
 type failover struct {
 	base  http.RoundTripper
 	nodes []*url.URL
-	// patience is how long a node may take to begin its answer to a short question.
+	// patience is the timeout for the start of the response to a short call.
 	patience time.Duration
-	// current counts the nodes that were left; the one in use follows from it.
+	// current counts the failovers so far, which determines the node in use.
 	current atomic.Uint32
 	closed  atomic.Bool
 	// answered reports whether any node has answered a hedged request.
@@ -83,8 +84,8 @@ type failover struct {
 	remember func(*url.URL)
 }
 
-// close ends the connections that no request uses, those of a transport that the caller gave
-// apart, and refuses later requests.
+// close refuses later requests and closes the idle connections, except those of a transport that
+// the caller supplied.
 func (f *failover) close() {
 	f.closed.Store(true)
 	if own, ok := f.base.(routes); ok {
@@ -95,7 +96,7 @@ func (f *failover) close() {
 // RoundTrip implements http.RoundTripper.
 func (f *failover) RoundTrip(r *http.Request) (*http.Response, error) {
 	if f.closed.Load() {
-		// A request that the client's end cut off may still cancel its task.
+		// A request that Close interrupted may still cancel its task.
 		if r.URL.Path != cerberusv1connect.TaskServiceCancelTaskProcedure {
 			if r.Body != nil {
 				_ = r.Body.Close()
@@ -103,7 +104,7 @@ func (f *failover) RoundTrip(r *http.Request) (*http.Response, error) {
 			return nil, &strangerError{ErrClosed}
 		}
 		r = r.Clone(r.Context())
-		r.Close = true // nobody is there to end the connection
+		r.Close = true // nothing else would close the connection
 	}
 	if !f.several() {
 		resp, err := f.base.RoundTrip(r)
@@ -146,22 +147,21 @@ func (f *failover) RoundTrip(r *http.Request) (*http.Response, error) {
 	return nil, err
 }
 
-// unavailable reports whether a node said that another one may do better, or a proxy that it does
-// not reach the node.
+// unavailable reports whether a node suggested trying another, or a proxy could not reach the node.
 func unavailable(status int) bool {
 	return status == http.StatusBadGateway || status == http.StatusServiceUnavailable ||
 		status == http.StatusGatewayTimeout
 }
 
-// dismiss closes an answer that is not needed; nil is none.
+// dismiss closes an unneeded response, which may be nil.
 func dismiss(resp *http.Response) {
 	if resp != nil {
 		_ = resp.Body.Close()
 	}
 }
 
-// ask sends a request to one node. One that is frozen takes connections and never answers: a
-// short question does not wait for it for long.
+// ask sends a request to one node. Short calls time out early, because a frozen node accepts
+// connections but never responds.
 func (f *failover) ask(node *url.URL, r *http.Request, body []byte) (*http.Response, error) {
 	ctx, stop := context.WithCancel(r.Context())
 	out := r.Clone(ctx)
@@ -189,7 +189,7 @@ func (f *failover) ask(node *url.URL, r *http.Request, body []byte) (*http.Respo
 	return resp, nil
 }
 
-// endingBody ends a request's context with the answer's body.
+// endingBody cancels a request's context when the response body is closed.
 type endingBody struct {
 	io.ReadCloser
 
@@ -212,24 +212,23 @@ func (b *endingBody) Close() error {
 	return b.ReadCloser.Close()
 }
 
-// node returns the one in use after so many were left.
+// node returns the node in use after the given number of failovers.
 func (f *failover) node(left uint32) *url.URL { return f.nodes[int(left)%len(f.nodes)] }
 
 // several reports whether there is another node to go to.
 func (f *failover) several() bool { return len(f.nodes) > 1 }
 
-// leave has later requests go to the node after that one, unless another request has moved on
-// already.
+// leave advances to the next node, unless another request already has.
 func (f *failover) leave(at uint32) { f.current.CompareAndSwap(at, at+1) }
 
-// once reports whether a procedure would do more if it were called twice: it acts on the whole
-// cluster, beside the log.
+// once reports whether a procedure is unsafe to repeat, because it acts on the whole cluster
+// outside the log.
 func once(procedure string) bool {
 	return procedure == cerberusv1connect.NodeServiceTransferLeadershipProcedure ||
 		procedure == cerberusv1connect.NodeServiceRestoreBackupProcedure
 }
 
-// short reports whether the answer to a question is in what the node knows of the cluster.
+// short reports whether a node can answer a call from its copy of the cluster's state.
 func short(procedure string) bool {
 	switch procedure {
 	case cerberusv1connect.NodeServiceGetStatusProcedure,

@@ -18,7 +18,8 @@ func (c *Client) Health(ctx context.Context) (*cerberusv1.ClusterHealth, error) 
 }
 
 // HealthAfterRemoval predicts the result of [Client.Health] just after [Client.RemoveNode], or with
-// force after [Client.ForceRemoveNode]. The result is no prediction unless Surveyed is set in it.
+// force after [Client.ForceRemoveNode]. The result is a prediction only if its Surveyed field is
+// set.
 func (c *Client) HealthAfterRemoval(
 	ctx context.Context, node abi.Address, force bool,
 ) (*cerberusv1.ClusterHealth, error) {

@@ -12,7 +12,7 @@ import (
 // identityFile is the client's signing key in the store.
 const identityFile = "identity.key"
 
-// loadIdentity reads the client's signing key, or makes it.
+// loadIdentity reads the client's signing key, or generates it.
 func (c *Client) loadIdentity() (*identity.Key, error) {
 	raw, err := c.store.Read(identityFile)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -28,7 +28,7 @@ func (c *Client) loadIdentity() (*identity.Key, error) {
 	return key, nil
 }
 
-// newIdentity makes the signing key, unless another process was faster, and returns the
+// newIdentity generates the signing key, unless another process did so first, and returns the
 // file's content.
 func (c *Client) newIdentity() ([]byte, error) {
 	key, err := identity.GenerateKey(c.rand)
@@ -63,14 +63,15 @@ func (c *Client) WithIdentity(key *IdentityKey) (_ *Client, err error) {
 	return other, nil
 }
 
-// Sign signs a digest with the client's identity, as package identity does. What is signed
-// must be a digest under a label of its own, never one that somebody else chose.
+// Sign signs a digest with the client's identity, as package identity does. The digest must be
+// computed under its own domain separation label. Never sign a digest that another party chose.
 func (c *Client) Sign(digest abi.Digest) [identity.SignatureBytes]byte {
 	return c.identity.Sign(digest)
 }
 
-// UseIdentity makes a store's client sign with this key; a store that has one already keeps
-// it and is refused. A node in the same process registers Brains with its own key so.
+// UseIdentity stores key as the signing key for the clients of a store. If the store already has
+// one, it keeps that and returns an error. A node in the same process uses this to register Brains
+// with its own key.
 func UseIdentity(store Store, key *IdentityKey) error {
 	err := store.Create(identityFile, key.Marshal())
 	if errors.Is(err, fs.ErrExist) {

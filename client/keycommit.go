@@ -16,13 +16,14 @@ import (
 // commitmentsFolder holds key commitments that this client compared with their key sets.
 const commitmentsFolder = "keycommitments"
 
-// commitKeys completes materials with the key commitments that a statement names. Whoever
-// made them, they are compared with the key set, once: what is in the client's folder was.
+// commitKeys adds the key commitments that a statement names to the materials. Regardless of their
+// origin, they are checked against the key set once; those in commitmentsFolder have already
+// passed.
 func (c *Client) commitKeys(
 	ctx context.Context, m *bundle.Materials, st *attest.Statement, sources []Source,
 ) error {
 	if st.KeyCommitments.IsZero() || st.KeySet != m.KeySet || m.Keys == nil {
-		return nil // what is wrong then is said when the statement is checked
+		return nil // checking the statement reports any fault
 	}
 	file := path.Join(commitmentsFolder, hexName(st.KeyCommitments))
 	known, err := c.knownCommitments(file, m, st)
@@ -73,7 +74,7 @@ func (c *Client) knownCommitments(
 	if !abi.SumDigest(data).Equal(st.KeyCommitments) {
 		return nil, nil //nolint:nilnil // damaged
 	}
-	// Whether they are of this key set under this setup is asked when the bundle is verified.
+	// Verifying the bundle checks that they belong to this key set and setup.
 	known, err := keyset.Restore(m.Keys.Params, data)
 	if err != nil {
 		return nil, nil //nolint:nilerr,nilnil // not for these parameters

@@ -19,7 +19,7 @@ import (
 	"github.com/cerberus-host/cerberus/internal/level"
 )
 
-// DefaultKey is the name of the key that is used, and made, when none is named.
+// DefaultKey names the secret key that is used, and generated if missing, when none is specified.
 const DefaultKey = "default"
 
 const (
@@ -38,10 +38,10 @@ type KeyInfo struct {
 	KeySets int `json:"key_sets"`
 }
 
-// keys is the key material for one Plan. It is not changed after it was made.
+// keys is the key material for one Plan. It is immutable.
 type keys struct {
 	secret *lattigo.SecretKey
-	// mark tells the secret key from others, and does not reveal it.
+	// mark identifies the secret key without revealing it.
 	mark abi.Digest
 	// set is the encoded key set, nil when the Plan needs none, or when [Brain.Rest] left it to the
 	// store.
@@ -55,8 +55,8 @@ type keyOrder struct {
 	name   string
 	params *fhe.Params
 	need   fhe.KeyNeed
-	// regions are where the key set may lie. Each list of them has key sets of its own: a cluster
-	// binds a blob to the regions that it was first sent for.
+	// regions restricts where the key set is stored. Each list of regions has its own key sets,
+	// because a cluster binds a blob to the regions of its first upload.
 	regions []string
 }
 
@@ -71,8 +71,8 @@ func (b *Brain) keysFor(ctx context.Context, plan *fhe.Plan) (*keys, error) {
 	return b.client.keysFor(ctx, o)
 }
 
-// keysFor returns the secret key and the key set that are ordered, making what is missing. Of the
-// key sets that will do, the one with the fewest levels is taken.
+// keysFor returns the requested secret key and key set, generating them if necessary. It prefers
+// the sufficient key set with the fewest levels.
 func (c *Client) keysFor(ctx context.Context, o keyOrder) (*keys, error) {
 	if err := c.keysMu.LockContext(ctx); err != nil {
 		return nil, err
@@ -108,7 +108,7 @@ func (c *Client) keysFor(ctx context.Context, o keyOrder) (*keys, error) {
 	return k, nil
 }
 
-// heldKeys returns the keys in memory that will do, with the fewest levels; nil if there are none.
+// heldKeys returns the sufficient keys in memory with the fewest levels, or nil.
 func (c *Client) heldKeys(o keyOrder) *keys {
 	for level := o.need.Level(o.params); level <= o.params.MaxLevel(); level++ {
 		if k, ok := c.keys[o.held(level)]; ok {
@@ -118,12 +118,12 @@ func (c *Client) heldKeys(o keyOrder) *keys {
 	return nil
 }
 
-// held is the name in memory of the keys that are made for the levels up to one.
+// held returns the cache key of the key set that covers the levels up to the given one.
 func (o keyOrder) held(level int) string {
 	return fmt.Sprintf("%s%s %q", heldPrefix(o.name, o.params.Name()), o.list(level), o.regions)
 }
 
-// heldPrefix begins the names in memory of all that was made from one secret key.
+// heldPrefix returns the prefix of the cache keys of all material derived from one secret key.
 func heldPrefix(name, params string) string { return name + " " + params + " " }
 
 // wipeKeys overwrites and forgets the keys in memory whose names begin with prefix. The caller
@@ -138,7 +138,7 @@ func (c *Client) wipeKeys(prefix string) {
 	})
 }
 
-// secret loads a secret key, or makes it. mark tells keys apart and does not reveal them.
+// secret loads or generates a secret key. mark identifies the key without revealing it.
 func (c *Client) secret(
 	ctx context.Context, name string, params *fhe.Params,
 ) (_ *lattigo.SecretKey, mark abi.Digest, err error) {
@@ -148,7 +148,7 @@ func (c *Client) secret(
 	}
 	raw, err := c.store.Read(file)
 	if errors.Is(err, fs.ErrNotExist) {
-		// Another process may be faster; then its key is the one.
+		// If another process stores a key first, use that one.
 		if err = c.newSecret(ctx, file, params); err == nil || errors.Is(err, fs.ErrExist) {
 			raw, err = c.store.Read(file)
 		}
@@ -164,7 +164,7 @@ func (c *Client) secret(
 	return secret, abi.LabelledDigest(secretLabel, raw), nil
 }
 
-// newSecret makes a secret key and stores it; an error wraps fs.ErrExist if there is one.
+// newSecret generates and stores a secret key. The error wraps fs.ErrExist if one exists.
 func (c *Client) newSecret(ctx context.Context, file string, params *fhe.Params) error {
 	c.event(ctx, Event{Phase: "make secret key", Detail: params.Name()})
 	secret, err := lattigo.GenerateSecret(params, c.rand)
@@ -177,8 +177,8 @@ func (c *Client) newSecret(ctx context.Context, file string, params *fhe.Params)
 	return c.store.Create(file, raw)
 }
 
-// keySet loads a key set that will do into k, or makes it, and returns the highest level that it is
-// made for.
+// keySet loads a sufficient key set into k, or generates one, and returns the highest level that it
+// covers.
 func (c *Client) keySet(ctx context.Context, k *keys, o keyOrder) (level int, err error) {
 	least := o.need.Level(o.params)
 	for level := least; level <= o.params.MaxLevel(); level++ {
@@ -221,8 +221,8 @@ func (c *Client) storeKeySet(k *keys, file string, data []byte) error {
 	return c.store.Write(file, data)
 }
 
-// loadKeySet loads a key set into k, if it is there. The file ends with the digest of what is
-// before it; a damaged one counts as none.
+// loadKeySet loads a key set into k, if it exists. The file ends with a digest of its contents; a
+// corrupt file counts as missing.
 func (c *Client) loadKeySet(k *keys, file string) (found bool, err error) {
 	raw, err := c.store.Read(file)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -240,8 +240,8 @@ func (c *Client) loadKeySet(k *keys, file string) (found bool, err error) {
 	return true, nil
 }
 
-// list tells which keys a set has that is made for the levels up to one. A set for all levels has
-// the words that it had when there were no others.
+// list describes the keys of a set that covers the levels up to the given one. A set for all levels
+// keeps the description that predates partial sets.
 func (o keyOrder) list(level int) string {
 	text := fmt.Sprintf("%s relin=%t galois=%v", o.params.Name(), o.need.Relin, o.need.Galois)
 	if level < o.params.MaxLevel() {
@@ -250,9 +250,9 @@ func (o keyOrder) list(level int) string {
 	return text
 }
 
-// file is the name of a key set. It binds the set to the secret key, by its mark, to the list of
-// keys that it holds, and to its regions: a key that was replaced must not meet the sets of the one
-// before.
+// file returns the file name of a key set. It binds the set to the secret key, by its mark, to the
+// list of keys that it holds, and to its regions: a replacement key must not be paired with its
+// predecessor's sets.
 func (o keyOrder) file(mark abi.Digest, level int) string {
 	parts := [][]byte{[]byte(o.list(level)), mark[:]}
 	if len(o.regions) > 0 {
@@ -272,7 +272,7 @@ func secretName(name, params string) (string, error) {
 	return path.Join(secretFolder, name, params+secretSuffix), nil
 }
 
-// NewKey makes a secret key for a parameter set under a name that is not taken yet.
+// NewKey generates a secret key for a parameter set. The name must not be in use.
 func (c *Client) NewKey(name, params string) error {
 	p, err := c.params(params)
 	if err != nil {
@@ -317,8 +317,8 @@ func (c *Client) Keys() ([]KeyInfo, error) {
 	return out, nil
 }
 
-// ExportKey returns the secret key's bytes, for a caller that encrypts them at once under
-// a passphrase. The caller clears them.
+// ExportKey returns the bytes of a secret key. The caller must encrypt them under a passphrase
+// immediately, and then clear them.
 func (c *Client) ExportKey(name, params string) ([]byte, error) {
 	file, err := secretName(name, params)
 	if err != nil {
@@ -331,8 +331,8 @@ func (c *Client) ExportKey(name, params string) ([]byte, error) {
 	return raw, err
 }
 
-// ImportKey stores the bytes of an exported secret key under a name that is not taken yet. With
-// empty params it is for the parameter set that the key names.
+// ImportKey stores an exported secret key. The name must not be in use. If params is empty, the
+// parameter set is read from the key.
 func (c *Client) ImportKey(name, params string, raw []byte) error {
 	params = cmp.Or(params, lattigo.SecretParams(raw))
 	p, err := fhe.ParamsByName(params)

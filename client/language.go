@@ -218,7 +218,7 @@ func (l *Language) Close(ctx context.Context) error {
 	return l.remote.close(ctx)
 }
 
-// lock takes the right to compute.
+// lock acquires exclusive use of the model.
 func (l *Language) lock(ctx context.Context) error {
 	if err := l.mu.LockContext(ctx); err != nil {
 		return err

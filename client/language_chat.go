@@ -103,7 +103,7 @@ type ChatReply struct {
 	Slots        int `json:"slots"`
 	// CachedTokens counts the tokens of the earlier messages, which were not computed again.
 	CachedTokens int `json:"-"`
-	// Options repeat the answer for the same messages, with or without a node.
+	// Options reproduces this answer when passed with the same messages, with or without a node.
 	Options ChatOptions `json:"options"`
 }
 

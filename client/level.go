@@ -6,9 +6,9 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// RaiseLevel raises the level of the cluster, after which older programs take no part in it any
-// more, and returns the cluster's level then. 0 asks for the highest that every member knows. It
-// needs the admin role.
+// RaiseLevel raises the cluster level and returns the resulting level. Older releases can then no
+// longer take part in the cluster. Level 0 means the highest that all members support. It needs the
+// admin role.
 func (c *Client) RaiseLevel(ctx context.Context, level uint32) (uint32, error) {
 	if _, err := c.connect(ctx, false); err != nil {
 		return 0, err

@@ -11,15 +11,15 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// LibraryOptions steer [Client.Library].
+// LibraryOptions configure [Client.Library].
 type LibraryOptions struct {
-	// AcceptNew accepts a cluster or an author that differs from those of first use, and texts that
-	// are older than those that were seen.
+	// AcceptNew accepts a cluster or author other than the pinned one, and a version older than one
+	// seen before.
 	AcceptNew bool
-	// OneNode takes the word of one node where two have signed before.
+	// OneNode accepts a single node's signature even if two nodes have signed before.
 	OneNode bool
-	// NoDownload has nodes searched also where the texts are few enough to download, or questions have
-	// cost as much.
+	// NoDownload always searches on the nodes, even if the library is small enough to download or the
+	// questions have already cost as much traffic as a download.
 	NoDownload bool
 	// Padded pads the CPU time in which [Library.Ask] reads and ranks passages to a second. Set it if
 	// a call to a node follows at once, as when a chat Brain writes an answer: the moment of that call
@@ -44,10 +44,10 @@ type Library struct {
 // Name returns the library's name.
 func (l *Library) Name() string { return l.record.name }
 
-// Library finds a published collection of texts by its name. Two nodes have to sign the same
-// header, or it rests on one node's word, which [Found] says. The author is pinned at first use,
-// and texts that are older than those of an earlier use are refused. It sends no question yet, and
-// the context bounds the call only.
+// Library opens a published collection of texts by name. Two nodes must sign the same header;
+// otherwise the client trusts a single node, which [Found] reports. The author is pinned at first
+// use, and a version older than one seen before is refused. Library sends no question, and the
+// context bounds only this call.
 func (c *Client) Library(
 	ctx context.Context, name string, opts LibraryOptions,
 ) (_ *Library, err error) {

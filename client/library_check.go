@@ -10,11 +10,11 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/scan"
 )
 
-// scoreNoise is more than the error of an honest score ever is. What other texts than those of the
-// hints make of a question is spread over all scores that there can be, 128 times as far.
+// scoreNoise exceeds the error of any honest score. A search of texts that do not match the hints
+// yields scores spread over the whole range, which is 128 times as wide.
 const scoreNoise = scan.PassageLength * scan.QuestionLength / 128
 
-// checkOneIn is the mean number of searches of which one is a check.
+// checkOneIn is the mean number of searches per spot check.
 const checkOneIn = 16
 
 // checkNewNode checks a node before its first question about a version.
@@ -55,8 +55,9 @@ func (l *Library) checkAtRandom(ctx context.Context, parts *libraryParts, cost *
 }
 
 // askZeros asks for the scores of a question of zeros, which looks like any other. All are zero if
-// the node searches the texts that the hints belong to. A real question is never looked at in this
-// way: a node that adds to one score could see by what follows whether the question is near it.
+// the node searches the texts that the hints belong to. A real question is never checked in this
+// way: a node that adds to one score could see from the client's reaction whether the question is
+// near it.
 func (l *Library) askZeros(ctx context.Context, parts *libraryParts, cost *trafficSum) error {
 	q, err := parts.search.Ask(make([]int32, l.header.Numbers))
 	if err != nil {

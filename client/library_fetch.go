@@ -95,7 +95,7 @@ func (c *Client) hangUp() {
 	}
 }
 
-// noAnswer says who answered what cannot be opened.
+// noAnswer returns an error that names the node that signed an invalid answer.
 func (l *Library) noAnswer(err error) error {
 	return fmt.Errorf("%w: %s signed an invalid answer: %w", ErrVerification, l.nodes[0], err)
 }

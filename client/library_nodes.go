@@ -19,9 +19,9 @@ import (
 )
 
 const (
-	// signersWanted is how many nodes have to agree, where there are as many.
+	// signersWanted is the number of nodes that must agree, if the cluster has that many.
 	signersWanted = 2
-	// greetPatience is longer than a node waits for a library that it is making ready.
+	// greetPatience is the timeout of a greeting. It exceeds a node's wait for a library to load.
 	greetPatience = 30 * time.Second
 )
 
@@ -71,7 +71,7 @@ type libraryNode struct {
 // String names the node in errors.
 func (n *libraryNode) String() string { return fmt.Sprintf("node %s at %s", n.address, n.url) }
 
-// candidate is where a node may be. Its address is zero if the caller named the URL.
+// candidate is the possible location of a node. Its address is zero if the caller named the URL.
 type candidate struct {
 	url     string
 	address abi.Address
@@ -138,11 +138,11 @@ func (l *servedTable) has(node abi.Address) bool {
 	return slices.ContainsFunc(l.nodes, func(n *libraryNode) bool { return n.address == node })
 }
 
-// libraryLoading is the reason of a node that will have signed in a moment.
+// libraryLoading is the reason that a node gives while it is still loading the library.
 const libraryLoading = "library_loading"
 
-// absent reports whether a node could not be asked, or knows no libraries at all: that is no word
-// against what another one says.
+// absent reports whether a node is unreachable or does not support libraries. Neither contradicts
+// another node's response.
 func absent(err error) bool {
 	var refused *RPCError
 	return errors.Is(err, ErrUnreachable) && !refusedFor(err, libraryLoading) ||
@@ -159,7 +159,7 @@ func (c *Client) named() []candidate {
 	return list
 }
 
-// listed returns the nodes of the cluster as one of them lists them, the living first.
+// listed returns the nodes of the cluster as one of them lists them, live nodes first.
 func (c *Client) listed(ctx context.Context) ([]candidate, error) {
 	nodes, err := c.Nodes(ctx)
 	if err != nil {
@@ -214,7 +214,7 @@ func (l *servedTable) greet(ctx context.Context, at candidate, g greeting) error
 	return nil
 }
 
-// libraryRecord is what nodes say about a library, and what they have to agree about.
+// libraryRecord is the description of a library on which the nodes must agree.
 type libraryRecord struct {
 	name        string
 	author      abi.Address
@@ -228,7 +228,7 @@ func (r libraryRecord) String() string {
 	return fmt.Sprintf("%s %d by %s, %s", r.name, r.serial, r.author, r.digest.Short())
 }
 
-// readRecord checks that a node signed what it says, and that the header is the one that it names.
+// readRecord verifies a node's signature of a record, and that the header matches the record.
 func readRecord(
 	cluster, name string, resp *cerberusv1.GetLibraryResponse,
 ) (*libraryRecord, *library.Header, error) {
@@ -262,7 +262,7 @@ func readRecord(
 	return r, header, word.Verify(resp.GetSignature())
 }
 
-// libraryCalls returns the calls to one node, which go to no other.
+// libraryCalls returns a service client for one node, without failover.
 func (c *Client) libraryCalls(
 	node string, cluster [clusterIDBytes]byte,
 ) (cerberusv1connect.LibraryServiceClient, error) {

@@ -10,7 +10,7 @@ import (
 // joined by "/".
 const librariesLock = "libraries.lock"
 
-// libraryPin is what the client remembers of a library from its use.
+// libraryPin is the client's stored record of a library that it has used.
 type libraryPin struct {
 	Author abi.Address `json:"author"`
 	// Serial is the highest that was seen, and Header the digest of its header.
@@ -46,7 +46,7 @@ func (l *servedTable) pin(acceptNew bool) error {
 	})
 }
 
-// problem explains what allows refused.
+// problem attaches a [Problem] to an error of allows.
 func (p libraryPin) problem(r libraryRecord, err error) error {
 	if r.author == p.Author {
 		return explain(err, ProblemLibraryChanged, "library", r.name)
@@ -55,7 +55,7 @@ func (p libraryPin) problem(r libraryRecord, err error) error {
 		"old_author", p.Author.String())
 }
 
-// allows refuses another author, and anything but newer texts in the place of those that were seen.
+// allows refuses a different author, and any change of the texts other than a newer version.
 func (p libraryPin) allows(r libraryRecord) error {
 	const accept = "; if you expected that, retry with --accept-new"
 	switch {

@@ -34,7 +34,7 @@ type libraryParts struct {
 	// vectors are those of the texts, one after the other.
 	vectors []byte
 	index   *library.Index
-	// search and fetch encrypt what is asked of the two tables.
+	// search and fetch encrypt the queries to the two tables.
 	search, fetch *scan.Asker
 }
 
@@ -150,7 +150,7 @@ func (l *Library) readTexts(ctx context.Context, cost *trafficSum) (*libraryPart
 	return p, nil
 }
 
-// readHints fetches what it takes to ask nodes.
+// readHints fetches the hints that encrypted queries need.
 func (l *Library) readHints(ctx context.Context, cost *trafficSum) (*libraryParts, error) {
 	builtin := l.header.Embedding == embed.Digest() && l.header.Numbers == embed.Numbers
 	if l.model.encoder == nil && !builtin {
@@ -182,7 +182,7 @@ func (l *Library) readHints(ctx context.Context, cost *trafficSum) (*libraryPart
 	return p, nil
 }
 
-// authorsFault says who is at fault for what the header names with its right digest.
+// authorsFault blames the author for invalid data that matches the digest in the header.
 func (l *Library) authorsFault(err error) error {
 	return fmt.Errorf("%w: library %s %d is corrupt as published by its author, %s: %w",
 		ErrVerification,

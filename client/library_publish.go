@@ -13,12 +13,12 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// libraryPause is the time between two looks at whether a node has checked a library.
+// libraryPause is the polling interval while a node checks a library.
 const libraryPause = 2 * time.Second
 
 // PublishLibrary uploads the library in a file of size bytes, as `cerberus library build` writes
-// it, and makes it the newest of its name. What the cluster has already is not sent again, so that
-// a call that broke off is simply repeated. It needs the author role. A library with a sentence
+// it, and makes it the newest version under its name. It skips blobs that the cluster already has,
+// so an interrupted call can be retried. It needs the author role. A library with a sentence
 // encoder needs cluster level 5; the cluster keeps the encoder as long as the library.
 func (c *Client) PublishLibrary(
 	ctx context.Context, file io.ReaderAt, size int64,
@@ -62,7 +62,7 @@ func (c *Client) PublishLibrary(
 	return c.publishHeader(ctx, h, digest)
 }
 
-// publishHeader has a node check what was uploaded, which may take longer than a call.
+// publishHeader has a node check the uploaded blobs, which may take longer than a call.
 func (c *Client) publishHeader(
 	ctx context.Context, h *library.Header, digest abi.Digest,
 ) (*cerberusv1.LibraryRecord, error) {
@@ -80,8 +80,8 @@ func (c *Client) publishHeader(
 	}
 }
 
-// RemoveLibrary takes a library out of service with everything that was published under its name.
-// It is for its author and for admins.
+// RemoveLibrary takes all versions of a library out of service. The caller must be its author or an
+// admin.
 func (c *Client) RemoveLibrary(ctx context.Context, name string) error {
 	if _, err := c.connect(ctx, false); err != nil {
 		return err

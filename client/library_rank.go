@@ -122,7 +122,8 @@ func (p *libraryParts) shortlist(q *libraryQuestion) []scoredPassage {
 	return best
 }
 
-// rank returns the best passages, fit to be shown, and whether none seems to answer the question.
+// rank returns the best passages, sanitized for display, and whether none seems to answer the
+// question.
 func (p *libraryParts) rank(q *libraryQuestion, passages []scoredPassage) ([]Passage, bool) {
 	candidates := make([]search.Candidate, len(passages))
 	texts := make([]library.Passage, len(passages))

@@ -9,10 +9,10 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// errOtherAnswer is returned for a receipt that is right but for the answer.
+// errOtherAnswer is returned for an otherwise valid receipt that covers a different answer.
 var errOtherAnswer = errors.New("it is for another answer")
 
-// receiptFor returns what nodes have to sign for a question and the answers that came.
+// receiptFor returns the receipt that nodes must sign for a question and the received answers.
 func (l *Library) receiptFor(req *cerberusv1.ScanRequest, answers [][]byte) attest.ScanReceipt {
 	return attest.ScanReceipt{
 		Cluster: l.cluster, Header: l.record.digest,
@@ -21,8 +21,8 @@ func (l *Library) receiptFor(req *cerberusv1.ScanRequest, answers [][]byte) atte
 	}
 }
 
-// checkReceipt refuses a receipt that the node did not sign, or that is for something else than
-// what it has to be for. What the receipt says of itself counts only for the answer and the time.
+// checkReceipt rejects a receipt that the node did not sign, or that differs from the expected one.
+// Only the answer and the time are taken from the receipt itself.
 func checkReceipt(n *libraryNode, want attest.ScanReceipt, got *cerberusv1.ScanReceipt) error {
 	signed := want
 	signed.Node, signed.AtMS = n.address, got.GetAtMs()

@@ -12,16 +12,16 @@ const (
 	// rowsOfCall is the number of rows that one call fetches. A question to a library with a lexicon
 	// makes two such calls, because the rows that are best by words and by meaning often differ.
 	rowsOfCall = 4
-	// passagesRanked is how many of the best passages choose among rows, and passagesWeighed how many
-	// of them count before the others are looked at.
+	// passagesRanked is the number of top passages that vote for rows. The first passagesWeighed of
+	// them take precedence over the rest.
 	passagesRanked, passagesWeighed = 64, 10
 	// wordsWeighed is how many of the best passages by words alone count too. One of them may quote
 	// the question, which only its text shows.
 	wordsWeighed = 5
 )
 
-// rowsOf chooses the rows to fetch: those with most of the best passages, of which the better ones
-// count more. There are always as many, also if fewer would do or the collection has fewer. words
+// rowsOf chooses the rows to fetch: those with the most top passages, weighted by rank. It always
+// returns the same number of rows, even if fewer would suffice or the collection has fewer. words
 // is nil if the library has no lexicon.
 func rowsOf(scores, words []int32, index *library.Index, rows int) []int {
 	weights := make([]float64, rows)
@@ -51,12 +51,12 @@ func rowsOf(scores, words []int32, index *library.Index, rows int) []int {
 	return order[:count]
 }
 
-// bestScores returns the numbers of the highest scores, the highest first, and of equal ones the
-// first.
+// bestScores returns the indices of the highest scores, highest first, breaking ties by the lower
+// index.
 //
-// What comes after a search is sent when this is done, and an author decides which questions have
-// which scores. So the time must not depend on them: there are always as many passes over all of
-// the scores, and no pass branches on one.
+// The fetch is sent when this function returns, and an author controls which questions get which
+// scores. Its running time must therefore not depend on them: it makes a fixed number of passes
+// over all scores, and no pass branches on a score.
 func bestScores(scores []int32, most int) []int {
 	most = min(most, len(scores))
 	least := math.MinInt32 // the highest number that enough scores reach
@@ -71,7 +71,7 @@ func bestScores(scores []int32, most int) []int {
 	return best
 }
 
-// reached counts the scores of at least that.
+// reached counts the scores at or above a threshold.
 func reached(scores []int32, least int64) int {
 	below := int64(0)
 	for _, score := range scores {
@@ -80,7 +80,7 @@ func reached(scores []int32, least int64) int {
 	return len(scores) - int(below)
 }
 
-// gather returns the numbers of the first scores from low to high, at most so many.
+// gather returns the indices of the first scores between low and high, up to a limit.
 func gather(scores []int32, most int, low, high int64) []int {
 	found, count := make([]int, most+1), 0
 	for i, score := range scores {

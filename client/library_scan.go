@@ -10,7 +10,7 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// scan has a node answer encrypted questions, or sign for the answers only.
+// scan asks a node for the answers to encrypted questions, or only for its signature of them.
 func (n *libraryNode) scan(
 	ctx context.Context, req *cerberusv1.ScanRequest, cost *trafficSum,
 ) (*cerberusv1.ScanResponse, error) {
@@ -20,10 +20,10 @@ func (n *libraryNode) scan(
 	return resp, wrapRPC("ask "+n.String(), err)
 }
 
-// search sends an encrypted question to one node for the answer, and to another one for its
-// signature under the same answer, where two have signed the header. Both get the same bytes: what
-// they answer to two encryptions could not be compared. It returns the answer only if both have
-// signed it, and then whatever it is.
+// search sends an encrypted question to one node for the answer and, if two nodes signed the
+// header, to the other for its signature of that answer. Both get the same bytes, since answers to
+// different encryptions cannot be compared. It returns the answer only if both have signed it, and
+// then regardless of its content.
 func (l *Library) search(
 	ctx context.Context, question []byte, cost *trafficSum,
 ) (answer []byte, err error) {

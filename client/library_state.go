@@ -16,9 +16,9 @@ type libraryState struct {
 	Header abi.Digest `json:"header"`
 	// Blobs are those in the cache that the header names.
 	Blobs []abi.Digest `json:"blobs"`
-	// Checked are the nodes that answered the question whose answer is known.
+	// Checked lists the nodes that passed the known-answer check.
 	Checked []abi.Address `json:"checked"`
-	// Spent is how many bytes questions have cost, with what was fetched for all of them.
+	// Spent is the traffic of all questions in bytes, including the downloads that they share.
 	Spent int64 `json:"spent"`
 }
 
@@ -29,11 +29,11 @@ func (l *servedTable) stateName() string {
 	return "cache/libraries/" + l.cluster + "/" + l.record.name + ".json"
 }
 
-// readState reads the state of this version. That of another one ends, with its blobs.
+// readState reads the state of this version. It discards the state and blobs of any other version.
 func (l *servedTable) readState() error {
 	var s libraryState
 	if raw, err := l.client.store.Read(l.stateName()); err == nil {
-		_ = json.Unmarshal(raw, &s) // a cache: what is damaged is made again
+		_ = json.Unmarshal(raw, &s) // a corrupt cache is rebuilt
 	}
 	if s.Header != l.record.digest {
 		for _, old := range s.Blobs {
@@ -50,7 +50,7 @@ func (l *servedTable) readState() error {
 	return nil
 }
 
-// keepState writes what the client remembers. l.mu is held.
+// keepState stores the state. l.mu must be held.
 func (l *servedTable) keepState() error {
 	raw, err := json.MarshalIndent(l.state, "", "  ")
 	if err != nil {
@@ -59,7 +59,7 @@ func (l *servedTable) keepState() error {
 	return l.client.store.Write(l.stateName(), append(raw, '\n'))
 }
 
-// spend adds what a question has cost.
+// spend adds the traffic of a question to the state.
 func (l *servedTable) spend(ctx context.Context, cost Traffic) error {
 	if err := l.mu.LockContext(ctx); err != nil {
 		return err
@@ -74,7 +74,7 @@ func (l *servedTable) named(d abi.Digest) library.Blob {
 	return l.blobs[slices.IndexFunc(l.blobs, func(b library.Blob) bool { return b.Digest == d })]
 }
 
-// blob returns a blob that the header names, from the cache where it is.
+// blob returns a blob that the header names, using the cache if possible.
 func (l *servedTable) blob(ctx context.Context, d abi.Digest, cost *trafficSum) ([]byte, error) {
 	c, b := l.client, l.named(d)
 	data, err := c.store.Read(cacheName(d))
@@ -88,7 +88,7 @@ func (l *servedTable) blob(ctx context.Context, d abi.Digest, cost *trafficSum) 
 		return nil, wrapRPC(what, err)
 	}
 	cost.add(0, int64(len(data)))
-	// The state first: it tells later versions what to remove.
+	// Store the state first: it lists the blobs that later versions must remove.
 	l.state.Blobs = append(l.state.Blobs, d)
 	if err := l.keepState(); err != nil {
 		return nil, err

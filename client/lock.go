@@ -15,19 +15,19 @@ import (
 // lockFile is the name of the pins in the store.
 const lockFile = "brains.lock"
 
-// Lock is what the client pinned at first use. It is stored as indented JSON, so that
+// Lock holds the values that the client pinned at first use. It is stored as indented JSON, so that
 // people can read and review it.
 type Lock struct {
 	// Clusters maps a node's address, as it was typed, to the cluster's id in hex.
 	Clusters map[string]string `json:"clusters"`
-	// Nodes maps the https address of a node to the address of its key, as its certificate
-	// showed it at first contact, or to "authority" if an authority vouched for it.
+	// Nodes maps the https address of a node to the address of its key, as its certificate showed it
+	// at first contact, or to "authority" if a trusted CA issued the certificate.
 	Nodes map[string]string `json:"nodes,omitempty"`
 	// Brains maps a cluster's id and a Brain's name or number as it was typed, joined by "/",
 	// to the module digest.
 	Brains map[string]abi.Digest `json:"brains"`
-	// Setups maps a cluster's id to the digest of its proving setup. It tells a cluster that
-	// changed its setup, or no longer proves; it is no trust in that setup.
+	// Setups maps a cluster's id to the digest of its proving setup. The pin detects a cluster that
+	// changed its setup or stopped proving; it does not make the setup trusted.
 	Setups map[string]abi.Digest `json:"setups,omitempty"`
 }
 
@@ -87,8 +87,8 @@ func (c *Client) pinCluster(id string, acceptNew bool) error {
 	return c.writeLock(l)
 }
 
-// pinModule checks a Brain's module digest against the one of first use. ref is what the
-// user typed: the pin must not depend on a name that the node chooses.
+// pinModule checks a Brain's module digest against the pinned one. ref is the reference as the user
+// typed it: the pin must not depend on a name that the node chooses.
 func (c *Client) pinModule(cluster, ref string, module abi.Digest, acceptNew bool) error {
 	c.lockMu.Lock()
 	defer c.lockMu.Unlock()
@@ -111,8 +111,8 @@ func (c *Client) pinModule(cluster, ref string, module abi.Digest, acceptNew boo
 	return c.writeLock(l)
 }
 
-// pinSetup checks the digest of a cluster's proving setup, zero if it has none, against the
-// one of first use: a node must not talk a client out of attestations.
+// pinSetup checks the digest of a cluster's proving setup, zero if it has none, against the pinned
+// one, so that a node cannot turn off attestations.
 func (c *Client) pinSetup(cluster string, setup abi.Digest, acceptNew bool) error {
 	c.lockMu.Lock()
 	defer c.lockMu.Unlock()

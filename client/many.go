@@ -14,11 +14,11 @@ import (
 
 // Replies is the outcome of [Brain.AskMany].
 type Replies struct {
-	// Result is that of the task that answered all requests. It has no answer of its own; bytes,
-	// times and price are for all of them together.
+	// Result describes the task that answered all requests. It has no answer of its own; bytes, times
+	// and price are for all of them together.
 	Result
 
-	// List is in the order of the requests.
+	// List holds one reply for each request, in order.
 	List []Reply `json:"answers"`
 }
 
@@ -37,9 +37,9 @@ type Reply struct {
 // ErrRoom is returned for more requests than a Brain answers at once.
 var ErrRoom = errors.New("too many requests for one task")
 
-// Places returns how many requests [Brain.AskMany] takes with the public arguments of this one. It
-// is 1 for a Brain that answers one at a time: its vectors leave no room for another question, or
-// it was registered before there were Plans for many.
+// Places returns how many requests [Brain.AskMany] accepts with the same public arguments as the
+// given request. It is 1 for a Brain that answers one at a time: its vectors leave no room for
+// another question, or it was registered before there were Plans for many.
 func (b *Brain) Places(ctx context.Context, request []byte) (_ int, err error) {
 	defer b.client.closing(ctx, &err)
 	_, args, err := b.parse(request)
@@ -87,9 +87,9 @@ func (d *derived) layout() squeeze.Block {
 	return squeeze.Block{Rows: squeeze.Places(d.program, d.plan)}
 }
 
-// AskMany is [Brain.Ask] for several requests with the same public arguments, at most as many as
-// [Brain.Places] says. One task answers all of them, with one proof, for what a single question
-// costs. It is the same task for one request and for many; only the time before it tells of their
+// AskMany is [Brain.Ask] for several requests with the same public arguments, up to the limit of
+// [Brain.Places]. One task answers all of them, with one proof, at the cost of a single question.
+// The task looks the same for any number of requests; only the delay before it reveals their
 // number.
 //
 // A request that the module or its ranges refuse has an error in its place, and the others are
@@ -130,7 +130,7 @@ func (b *Brain) AskMany(ctx context.Context, requests [][]byte) (_ *Replies, err
 	return r, nil
 }
 
-// gathered are several requests in the vectors of one Plan.
+// gathered holds several requests packed into the vectors of one Plan.
 type gathered struct {
 	encoded
 

@@ -7,16 +7,16 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 )
 
-// rowReply is the answer to a row that was asked about with another one, or why there is none.
+// rowReply is the answer or error for a row that was batched with another.
 type rowReply struct {
 	result *Result
 	err    error
 }
 
-// AskRow is [Brain.Ask] for row i of a table. If the table was read to be asked about together
-// ([RowOptions]), the task answers the rows behind it, too, as many as the Brain has room for, and
-// their answers are kept until they are asked for. Each has the bytes and times of the whole task,
-// and the first answer its price. A table is not safe for concurrent use then.
+// AskRow is [Brain.Ask] for row i of a table. If the table was read with [RowOptions.Together], the
+// task also answers as many of the following rows as the Brain has room for, and the table caches
+// their answers for later calls. Each result then reports the traffic and timings of the whole
+// task, and the first reports its price. Such a table is not safe for concurrent use.
 //
 // A sealed Brain answers such rows in blocks, and each row has the price of a question.
 func (b *Brain) AskRow(ctx context.Context, table *Rows, i int) (*Result, error) {
@@ -37,7 +37,7 @@ func (b *Brain) AskRow(ctx context.Context, table *Rows, i int) (*Result, error)
 	return reply.result, reply.err
 }
 
-// askAhead has one task answer row i and the rows behind it.
+// askAhead has one task answer row i and the rows after it.
 func (b *Brain) askAhead(ctx context.Context, table *Rows, i int) error {
 	places, err := b.Places(ctx, table.List[i].Request)
 	if err != nil {
@@ -76,8 +76,8 @@ func (r *Replies) of(k int) rowReply {
 	return rowReply{result: &result}
 }
 
-// Tasks counts the tasks that asking about all rows of a table takes: each has the Brain's price.
-// For a sealed Brain it counts the questions.
+// Tasks returns the number of tasks needed to answer all rows of a table, each of which costs the
+// Brain's price. For a sealed Brain it returns the number of questions.
 func (b *Brain) Tasks(ctx context.Context, table *Rows) (int, error) {
 	if !table.together || b.sealed != nil {
 		return table.Requests(), nil
@@ -102,8 +102,7 @@ func (b *Brain) Tasks(ctx context.Context, table *Rows) (int, error) {
 	return tasks, nil
 }
 
-// alike returns row i of a table and those behind it that have its public arguments and were not
-// answered yet, at most so many.
+// alike returns row i and the later unanswered rows with the same public arguments, up to a limit.
 func (b *Brain) alike(table *Rows, i, most int) (rows []int, requests [][]byte, err error) {
 	args, err := b.argumentsOf(table.List[i].Request)
 	if err != nil {

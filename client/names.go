@@ -8,7 +8,7 @@ import (
 
 // Types that clients share with nodes, under names of this package.
 type (
-	// Answer is what a Brain answered: a label and named numbers.
+	// Answer is a Brain's decoded output: a label and named numbers.
 	Answer = hostcall.Answer
 	// Number is one of the numbers of an [Answer].
 	Number = hostcall.Number

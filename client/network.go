@@ -22,7 +22,7 @@ func (c *Client) SetNetwork(ctx context.Context, terms *cerberusv1.Terms) error 
 	return wrapRPC("change the rules for units", err)
 }
 
-// IssueUnits makes units, or pays them from the common fund, and returns the number of the
+// IssueUnits creates units, or pays them from the common fund, and returns the number of the
 // receipt. It needs the admin role.
 func (c *Client) IssueUnits(
 	ctx context.Context, req *cerberusv1.IssueUnitsRequest,

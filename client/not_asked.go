@@ -8,9 +8,9 @@ import (
 	"github.com/cerberus-host/cerberus/internal/seal"
 )
 
-// ErrNotAsked is returned, beside the cause, when the members of a seal gave no answer that can be
-// trusted: the seal has expired or was changed, a member is absent or lies, or the quota is used
-// up. Nothing was decrypted.
+// ErrNotAsked is returned, together with the cause, when the members of a seal gave no answer that
+// can be trusted: the seal has expired or was changed, a member is absent or lies, or the quota is
+// used up. Nothing was decrypted.
 var ErrNotAsked = errors.New("not asked")
 
 // ProblemNotAsked is the [Problem] of [ErrNotAsked], unless the cause has a more specific one.

@@ -23,16 +23,16 @@ const (
 	// packEntriesMax bounds the entries of a pack: a bundle, module, model, key set, setup
 	// and a task's inputs.
 	packEntriesMax = 32
-	// tarMagicAt is where a tar archive has its magic; a header takes a block, a file whole
-	// blocks, and two empty ones are the end.
+	// tarMagicAt is the offset of the magic number in a tar archive. A header takes one block, a file
+	// is padded to whole blocks, and two empty blocks end the archive.
 	tarMagicAt  = 257
 	tarBlock    = 512
 	tarEndBytes = 2 * tarBlock
 )
 
-// Pack is an attestation's bundle with whatever of module, model, key set, inputs and
-// setup travels with it. Nothing in it is trusted: blobs are found by the digests that the
-// bundle's statement names, the setup by a digest that the reader pinned before.
+// Pack is an attestation's bundle together with any of its module, model, key set, inputs and
+// setup. Nothing in it is trusted: blobs are found by the digests that the bundle's statement
+// names, the setup by a digest that the reader pinned before.
 type Pack struct {
 	// Bundle is the encoded bundle.
 	Bundle []byte
@@ -40,7 +40,7 @@ type Pack struct {
 	blobs map[abi.Digest][]byte
 }
 
-// Source finds the blobs that travel with the bundle.
+// Source returns a [Source] for the blobs in the pack.
 func (p *Pack) Source() Source {
 	return func(d abi.Digest, limit int64) ([]byte, error) {
 		data, ok := p.blobs[d]
@@ -51,7 +51,7 @@ func (p *Pack) Source() Source {
 	}
 }
 
-// Len is the number of blobs beside the bundle.
+// Len returns the number of blobs in the pack, excluding the bundle.
 func (p *Pack) Len() int { return len(p.blobs) }
 
 // Encode returns the file that [ParsePack] reads: the bundle alone, or, with blobs, a tar
@@ -86,8 +86,8 @@ func (p *Pack) Encode() ([]byte, error) {
 	return buf.Bytes(), nil
 }
 
-// ParsePack reads a bundle, alone or with what travels with it. It looks at the bundle no
-// further; every blob has the digest that names it. Errors wrap [ErrVerification].
+// ParsePack parses the output of [Pack.Encode]. It checks each blob against the digest that names
+// it, but does not inspect the bundle. Errors wrap [ErrVerification].
 func ParsePack(data []byte) (*Pack, error) {
 	if len(data) > PackBytesMax {
 		return nil, fmt.Errorf("%w: the file has %d bytes, more than %d", ErrVerification, len(data),
@@ -104,7 +104,7 @@ func ParsePack(data []byte) (*Pack, error) {
 	return p, nil
 }
 
-// readAll takes in an archive that has nothing behind its end.
+// readAll reads an archive, and rejects trailing data.
 func (p *Pack) readAll(data []byte) error {
 	r := tar.NewReader(bytes.NewReader(data))
 	end := tarEndBytes
@@ -127,7 +127,7 @@ func (p *Pack) readAll(data []byte) error {
 	}
 }
 
-// read takes in one entry; the first one is the bundle.
+// read adds one entry. The first is the bundle.
 func (p *Pack) read(r io.Reader, head *tar.Header, first bool) error {
 	if head.Typeflag != tar.TypeReg || first != (head.Name == packBundle) {
 		return fmt.Errorf("unexpected entry %.80q", head.Name)

@@ -7,18 +7,18 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 )
 
-// Pins returns what the client pinned at first use. The caller may change it: it is a copy.
+// Pins returns a copy of the client's pins, which the caller may modify.
 func (c *Client) Pins() (*Lock, error) {
 	c.lockMu.Lock()
 	defer c.lockMu.Unlock()
 	return c.readLock()
 }
 
-// AcceptChange pins what a problem names as new in the place of what it names as old, and nothing
-// else: whatever came after the person looked at the change is told again. The problem is one of
-// [ProblemBrainChanged], [ProblemClusterChanged], [ProblemCertificateChanged] and
-// [ProblemSetupChanged]; that a cluster proves nothing any more cannot be accepted so. It is
-// refused with [ErrChanged] if the old one is not pinned any more.
+// AcceptChange replaces the pin that p reports as "old" with the value that it reports as "new". It
+// accepts nothing else, so a further change since the user's review is reported again. p.Code must
+// be [ProblemBrainChanged], [ProblemClusterChanged], [ProblemCertificateChanged] or
+// [ProblemSetupChanged]. A cluster that has stopped proving cannot be accepted this way.
+// AcceptChange returns [ErrChanged] if the old value is no longer pinned.
 func (c *Client) AcceptChange(p Problem) error {
 	c.lockMu.Lock()
 	defer c.lockMu.Unlock()
@@ -62,13 +62,13 @@ func repin[V comparable](
 	return nil
 }
 
-// readCluster takes the id of a cluster.
+// readCluster parses a cluster id.
 func readCluster(id string) (string, error) {
 	_, err := abi.ParseDigest("sha256:" + id) // it has the same form
 	return id, err
 }
 
-// readNode takes what is pinned for a node.
+// readNode parses the pin of a node.
 func readNode(who string) (string, error) {
 	if who == byAuthority {
 		return who, nil

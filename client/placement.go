@@ -20,53 +20,53 @@ const (
 	// placementFormat is the version of that file.
 	placementKind   = "cerberus placement "
 	placementFormat = placementKind + "1"
-	// HoldingUnknown is the state of a blob on a node that gave no word that counts: its bytes
-	// may still be there.
+	// HoldingUnknown is the state of a blob on a node that gave no valid statement. The node may
+	// still store the blob.
 	HoldingUnknown = "unknown"
 )
 
-// Placement tells where blobs were, node by node. Each line is signed by its node. That no node
-// is left out is the word of the one that was asked.
+// Placement reports which nodes have stored some blobs. Each statement is signed by its node, but
+// the queried node is trusted not to omit any node.
 type Placement struct {
 	Format string `json:"format"`
 	// Cluster is the cluster's id in hex.
 	Cluster string `json:"cluster"`
-	// Task is the task's id in hex; empty if this is about a key.
+	// Task is the task's id in hex; empty in a report about a key.
 	Task  string       `json:"task,omitempty"`
 	Blobs []PlacedBlob `json:"blobs"`
 }
 
-// PlacedBlob is one blob and what the nodes say about it.
+// PlacedBlob holds the nodes' statements about one blob.
 type PlacedBlob struct {
-	// Name says what it is: "input features", "key set", "output sum", "proof".
+	// Name describes the blob, such as "input features", "key set", "output sum" or "proof".
 	Name   string     `json:"name"`
 	Digest abi.Digest `json:"digest"`
-	// Holdings are in the order of the nodes' addresses. Empty: no node was asked, because the
-	// cluster keeps the blob, or says that it never knew it.
+	// Holdings is sorted by node address. It is empty if no node was asked, because the cluster
+	// retains the blob or claims never to have known it.
 	Holdings []Holding `json:"holdings"`
 }
 
-// Holding is what one node says about one blob.
+// Holding is one node's statement about one blob.
 type Holding struct {
 	Node abi.Address `json:"node"`
-	// Region is where the node's operator declares that it stands; empty for undeclared.
+	// Region is the region that the node's operator declares, if any.
 	Region string `json:"region_declared"`
 	// State is present, deleted, absent (it never had the blob) or [HoldingUnknown].
 	State string `json:"state"`
-	// Stays are the times during which the node had the blob.
+	// Stays are the intervals during which the node stored the blob.
 	Stays []Stay `json:"stays,omitempty"`
 	// Omitted counts earlier stays that the node does not list.
 	Omitted int64 `json:"omitted,omitempty"`
-	// Text is what the node signed, as docs/FORMATS.md says, and Signature its signature in hex.
-	// Everything above was read from the text.
+	// Text is the signed statement, in the format of docs/FORMATS.md, and Signature is the node's
+	// signature in hex. The fields above are parsed from Text.
 	Text      string `json:"text,omitempty"`
 	Signature string `json:"signature,omitempty"`
-	// Missing says why there is no signed word; empty if there is one.
+	// Missing says why there is no signed statement; empty if there is one.
 	Missing string `json:"missing,omitempty"`
 }
 
-// Stay is a time during which a node had a blob, in milliseconds since 1970 of the cluster's log
-// time, with the words for why it came and went.
+// Stay is an interval during which a node stored a blob, with the reasons for its arrival and
+// removal. Times are the cluster's log time in Unix milliseconds.
 type Stay struct {
 	CameMS  int64  `json:"came_ms"`
 	CameWhy string `json:"came_why"`
@@ -75,8 +75,8 @@ type Stay struct {
 	WentWhy string `json:"went_why,omitempty"`
 }
 
-// Silent returns the nodes that gave no word about some blob, each once, in the order in which
-// they come.
+// Silent returns the nodes that gave no statement about some blob, without duplicates and in order
+// of appearance.
 func (p *Placement) Silent() []abi.Address {
 	var nodes []abi.Address
 	seen := make(map[abi.Address]bool)
@@ -103,13 +103,13 @@ func (p *Placement) Encode() ([]byte, error) {
 	return buf.Bytes(), nil
 }
 
-// IsPlacement reports whether a file looks like one of [Placement.Encode].
+// IsPlacement reports whether a file appears to be the output of [Placement.Encode].
 func IsPlacement(data []byte) bool {
 	return bytes.HasPrefix(data, []byte("{\n  \"format\": \""+placementKind))
 }
 
-// ParsePlacement reads what [Placement.Encode] returns and checks every signature in it. It
-// calls nobody. Errors wrap [ErrVerification].
+// ParsePlacement parses the output of [Placement.Encode] and verifies every signature in it. It
+// contacts no node. Errors wrap [ErrVerification].
 func ParsePlacement(data []byte) (*Placement, error) {
 	if len(data) > PlacementBytesMax {
 		return nil, fmt.Errorf("%w: the file has %d bytes, more than %d", ErrVerification, len(data),
@@ -139,7 +139,7 @@ func ParsePlacement(data []byte) (*Placement, error) {
 			b.Holdings[j] = read
 		}
 	}
-	// What was read from the signed texts has to be what the file says beside them.
+	// The file's unsigned fields must match the signed texts.
 	again, err := p.Encode()
 	if err == nil && !bytes.Equal(again, data) {
 		err = fmt.Errorf("%w: the file differs from the signed statements", ErrVerification)
@@ -147,8 +147,8 @@ func ParsePlacement(data []byte) (*Placement, error) {
 	return p, err
 }
 
-// readHolding checks one line of a report: that the node which it is about signed it, for this
-// blob and cluster.
+// readHolding verifies that a statement was signed by the node that it describes, for this blob and
+// cluster.
 func readHolding(cluster string, want abi.Digest, h *cerberusv1.Holding) (Holding, error) {
 	out := Holding{Node: abi.Address(h.GetNode()), State: HoldingUnknown}
 	if h.GetMissing() != "" || len(h.GetText()) == 0 {
@@ -176,7 +176,7 @@ func readHolding(cluster string, want abi.Digest, h *cerberusv1.Holding) (Holdin
 	return out, nil
 }
 
-// newPlacement sorts the lines of a report to the blobs that they are about.
+// newPlacement groups the statements of a report by blob.
 func newPlacement(
 	cluster, task string, blobs []PlacedBlob, lines []*cerberusv1.Holding,
 ) (*Placement, error) {
@@ -211,8 +211,8 @@ func newPlacement(
 	return p, nil
 }
 
-// taskBlobs names the blobs of a task. Inputs and key set are this client's own word if it
-// submitted the task.
+// taskBlobs names the blobs of a task. The inputs and the key set come from this client's own
+// receipt if it submitted the task.
 func (c *Client) taskBlobs(id abi.TaskID, task *cerberusv1.Task) ([]PlacedBlob, error) {
 	var blobs []PlacedBlob
 	var errs []error
@@ -255,8 +255,8 @@ func (c *Client) taskBlobs(id abi.TaskID, task *cerberusv1.Task) ([]PlacedBlob, 
 	return blobs, nil
 }
 
-// Placement asks every node that can have had bytes of a task when it had them. The task is this
-// client's own, or any for an admin.
+// Placement asks every node that may have stored a task's blobs when it stored them. The task must
+// be this client's own, unless the client is an admin.
 func (c *Client) Placement(ctx context.Context, id abi.TaskID) (*Placement, error) {
 	return c.placement(ctx, id, func() ([]*cerberusv1.Holding, error) {
 		resp, err := c.tasks.GetPlacement(ctx, &cerberusv1.GetPlacementRequest{Id: id[:]})
@@ -265,7 +265,7 @@ func (c *Client) Placement(ctx context.Context, id abi.TaskID) (*Placement, erro
 }
 
 // RemoveTask drops an ended task of this client and deletes its ciphertexts on every node, unless
-// other tasks name them. It returns the nodes' receipts; a blob without any is kept.
+// other tasks name them. It returns the nodes' receipts; a blob without receipts was retained.
 func (c *Client) RemoveTask(ctx context.Context, id abi.TaskID) (*Placement, error) {
 	return c.placement(ctx, id, func() ([]*cerberusv1.Holding, error) {
 		resp, err := c.tasks.RemoveTask(ctx, &cerberusv1.RemoveTaskRequest{Id: id[:]})

@@ -12,8 +12,8 @@ func (c *Client) Policy(ctx context.Context) (*cerberusv1.Policy, error) {
 	return resp.GetPolicy(), wrapRPC("read the policy", err)
 }
 
-// SetPolicy changes the limits that a request names, and returns all of them then. It needs the
-// admin role.
+// SetPolicy changes the limits that a request names, and returns all limits after the change. It
+// needs the admin role.
 func (c *Client) SetPolicy(
 	ctx context.Context, req *cerberusv1.SetPolicyRequest,
 ) (*cerberusv1.Policy, error) {

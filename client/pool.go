@@ -66,7 +66,7 @@ func (c *Client) SetPool(ctx context.Context, address abi.Address, terms PoolTer
 }
 
 // SetPoolStake sets the units that one assignment of a bonded pool puts at risk. "0" closes the
-// cluster to bonded pools. Admins only.
+// cluster to bonded pools. It needs the admin role.
 func (c *Client) SetPoolStake(ctx context.Context, units string) error {
 	if _, err := c.connect(ctx, false); err != nil {
 		return err
@@ -75,8 +75,8 @@ func (c *Client) SetPoolStake(ctx context.Context, units string) error {
 	return wrapRPC("set the stake", err)
 }
 
-// SetBrainMembers changes the accounts whose bonded pools may work for a Brain. Its owner and
-// admins only.
+// SetBrainMembers changes the accounts whose bonded pools may work for a Brain. The caller must be
+// its owner or an admin.
 func (c *Client) SetBrainMembers(
 	ctx context.Context, req *cerberusv1.SetBrainMembersRequest,
 ) error {
@@ -87,8 +87,8 @@ func (c *Client) SetBrainMembers(
 	return wrapRPC("set the members", err)
 }
 
-// WorkerService returns the calls of a worker, for a client whose identity is a pool's key. Call
-// [Client.Connect] first. Refusals are of the type [*RPCError].
+// WorkerService returns the service client of a worker, for a client whose identity is a pool's
+// key. Call [Client.Connect] first. Refusals are of the type [*RPCError].
 func (c *Client) WorkerService() cerberusv1connect.WorkerServiceClient { return c.workers }
 
 func asRPCErrors(next connect.UnaryFunc) connect.UnaryFunc {

@@ -11,12 +11,14 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// Payment says what questions may cost, and who pays.
+// Payment sets spending limits and the paying account.
 type Payment struct {
-	// MaxPrice is what each question may cost at most, in units, such as "0.05"; empty for nothing.
-	// For a language Brain it bounds the price of a unit of work, which is a block of 64 tokens.
+	// MaxPrice is the maximum price of a question, in units, such as "0.05". If it is empty, only
+	// free questions are allowed. For a language Brain it bounds the price of a unit of work, which
+	// is a block of 64 tokens.
 	MaxPrice string
-	// Payer is whose account pays; zero for the client's own. Another one has to allow it.
+	// Payer is the paying account; zero means the client's own. Any other account must have
+	// authorized the client.
 	Payer abi.Address
 	// MaxTotal bounds the sum of all vouchers that are signed for a language Brain or a seal under
 	// this Payment, in units; empty for no limit. Beyond it, calls fail with [ErrPrice]. Tasks do not
@@ -26,7 +28,7 @@ type Payment struct {
 	Budget Budget
 }
 
-// check returns [ErrUsage] for a price that is no amount in its one spelling, which is signed.
+// check returns [ErrUsage] unless the amounts are in canonical form, in which they are signed.
 func (p Payment) check() error {
 	if _, err := typed.ParseAmount(cmp.Or(p.MaxPrice, "0")); err != nil {
 		return fmt.Errorf("%w: Payment.MaxPrice: %w", ErrUsage, err)
@@ -37,10 +39,10 @@ func (p Payment) check() error {
 	return nil
 }
 
-// Price returns what a question to the Brain cost, in units, when it was opened; empty for nothing.
+// Price returns a question's price when the Brain was opened, in units; empty if it is free.
 func (b *Brain) Price() string { return b.price }
 
-// Paying returns the Brain with other orders about payment. Questions to b stay as they are.
+// Paying returns a copy of the Brain that uses the payment options p. It does not affect b.
 func (b *Brain) Paying(p Payment) (*Brain, error) {
 	if err := p.check(); err != nil {
 		return nil, err
@@ -50,7 +52,7 @@ func (b *Brain) Paying(p Payment) (*Brain, error) {
 	return &other, nil
 }
 
-// agreed returns [ErrPrice] unless the caller has agreed to what a question costs. It comes before
+// agreed returns [ErrPrice] unless the caller has agreed to the price of a question. It runs before
 // anything is computed.
 func (b *Brain) agreed() error { return b.payment.allows(b.name, b.price) }
 
@@ -75,7 +77,7 @@ func (p Payment) allows(name, priceText string) error {
 	return nil
 }
 
-// order writes into a request what the task may cost and who pays.
+// order sets the maximum price and the payer in a request.
 func (b *Brain) order(req *cerberusv1.SubmitTaskRequest) {
 	if b.price == "" {
 		return
@@ -86,22 +88,22 @@ func (b *Brain) order(req *cerberusv1.SubmitTaskRequest) {
 	}
 }
 
-// Cost is what a question cost.
+// Cost describes the charge for a question.
 type Cost struct {
-	// Price is in units, Payer is the account that has paid it or will; both are empty for a question
-	// that cost nothing.
+	// Price is the amount in units, and Payer the account that has paid or will pay it. Both are
+	// empty for a free question.
 	Price string `json:"price,omitempty"`
 	Payer string `json:"payer,omitempty"`
-	// Receipt is the number of the cluster's receipt; nil while the price is still open.
+	// Receipt is the number of the cluster's receipt; nil until the payment is settled.
 	Receipt *uint64 `json:"receipt,omitempty"`
-	// Refund is why the payer has the price back, in words; empty if not.
+	// Refund explains why the price was refunded; empty if it was not.
 	Refund string `json:"refund,omitempty"`
 	// Lost counts the questions to a seal whose replies were lost on the way. Their member may have
 	// charged them and counted them against the quota, so Price includes them.
 	Lost int `json:"lost,omitempty"`
 }
 
-// costOf tells what a task costs, by the cluster's record of it.
+// costOf returns a task's cost according to the cluster's record.
 func costOf(task *cerberusv1.Task) Cost {
 	c := Cost{Price: clean(task.GetPrice())}
 	if c.Price != "" {
@@ -132,7 +134,7 @@ func (c *Client) settle(ctx context.Context, task string, cost *Cost) {
 	cost.Refund = RefundText(resp.GetReceipt().GetRefund())
 }
 
-// refunded adds to the error of a task with a price why the payer has it back.
+// refunded adds the reason for the refund to the error of a priced task.
 func (c *Client) refunded(ctx context.Context, task *cerberusv1.Task, err error) error {
 	if err == nil || ctx.Err() != nil || task.GetPrice() == "" {
 		return err
@@ -145,7 +147,7 @@ func (c *Client) refunded(ctx context.Context, task *cerberusv1.Task, err error)
 		cost.Price, cost.Refund)}
 }
 
-// RefundText says why a payer has a price back; empty if it was paid.
+// RefundText explains why a price was refunded. It returns "" if the price was paid.
 func RefundText(r cerberusv1.RefundReason) string {
 	switch r {
 	case cerberusv1.RefundReason_REFUND_REASON_UNSPECIFIED:

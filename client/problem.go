@@ -8,89 +8,92 @@ import (
 	"github.com/cerberus-host/cerberus/host/hostcall"
 )
 
-// Problem says for programs what an error is about, so that they can explain it in their own words
-// and offer a way on:
+// Problem is a machine-readable description of an error, with which a program can write its own
+// message and offer a remedy:
 //
 //	var p client.Problem
 //	if errors.As(err, &p) && p.Code == client.ProblemBrainChanged {
 //		// show p.Values["old"] and p.Values["new"]
 //	}
 //
-// The error itself has the text to show where a program has none, and wraps the same Err… values as
-// ever. Errors that nobody but the caller can explain have no problem.
+// The error itself provides a fallback message, and still wraps the sentinel errors, such as
+// [ErrRefused]. Errors that only the caller can explain have no Problem.
 type Problem struct { //nolint:errname // it is about an error
-	// Code is one of the constants below.
+	// Code is one of the Problem constants, such as [ProblemBrainChanged].
 	Code string
-	// Values are named beside each code; one that is not known is missing. Some are texts of others:
-	// they are fit for a terminal, and a page has to escape them.
+	// Values holds the details that each code documents; unknown ones are omitted. Some are untrusted
+	// text, which is safe to print on a terminal but must be escaped in HTML.
 	Values map[string]string
 }
 
 // The codes of a [Problem]. Later versions may add some.
 const (
-	// ProblemBrainChanged: a Brain runs another module than at first use. Values: brain, old, new.
-	// [OpenOptions.AcceptNew] goes on.
+	// ProblemBrainChanged means that a Brain's module differs from the pinned one. Values: brain,
+	// old, new. To proceed, set [OpenOptions.AcceptNew].
 	ProblemBrainChanged = "brain_changed"
-	// ProblemClusterChanged: another cluster is at a node's address. Values: node, old, new.
+	// ProblemClusterChanged means that the cluster at a node's address differs from the pinned one.
+	// Values: node, old, new.
 	ProblemClusterChanged = "cluster_changed"
-	// ProblemCertificateChanged: another node is at an address. Values: node, old, new, which are
-	// addresses of nodes, or "authority" for a certificate of one.
+	// ProblemCertificateChanged means that the node at an address differs from the pinned one.
+	// Values: node; old and new, each a node's address, or "authority" for a certificate from a CA.
 	ProblemCertificateChanged = "certificate_changed"
-	// ProblemSetupChanged: a cluster proves under another setup than at first use, or, without new,
-	// no more. Values: old, new.
+	// ProblemSetupChanged means that a cluster's setup differs from the pinned one. Values: old; new,
+	// which is absent if the cluster has stopped proving.
 	ProblemSetupChanged = "setup_changed"
-	// ProblemLibraryChanged: a library has another author, or other texts than newer ones. Values:
-	// library; author and old_author if that is it.
+	// ProblemLibraryChanged means that a library has a different author, or different texts that are
+	// not a newer version. Values: library; author and old_author if the author changed.
 	ProblemLibraryChanged = "library_changed"
-	// ProblemOneNode: two nodes have to sign the answers of a library, list or sealed Brain, and
-	// one does. Values: library, list or seal; node. The option OneNode goes on.
+	// ProblemOneNode means that only one node signs for a library, list or sealed Brain that requires
+	// two. Values: library, list or seal; node. To proceed, set the option OneNode.
 	ProblemOneNode = "one_node"
-	// ProblemSetupUntrusted: the user does not trust the setup of a proof. Values: digest, kind.
-	// [Client.TrustSetupDigest] goes on.
+	// ProblemSetupUntrusted means that the user does not trust the setup of a proof. Values: digest,
+	// kind. To trust it, call [Client.TrustSetupDigest].
 	ProblemSetupUntrusted = "setup_untrusted"
-	// ProblemDevelopmentSetup: whoever made the setup can forge proofs. Values: digest, kind.
-	// [OpenOptions.AllowDevelopmentSetup] goes on.
+	// ProblemDevelopmentSetup means that the setup's creator can forge proofs. Values: digest, kind.
+	// To proceed, set [OpenOptions.AllowDevelopmentSetup].
 	ProblemDevelopmentSetup = "development_setup"
-	// ProblemProof: a proof does not hold. Nothing was decrypted.
+	// ProblemProof means that a proof is invalid. Nothing was decrypted.
 	ProblemProof = "proof_wrong"
-	// ProblemUnproven: there is no proof, because the cluster gave up or has not made it yet.
+	// ProblemUnproven means that there is no proof, because the cluster gave up or has not made it
+	// yet.
 	ProblemUnproven = "not_proven"
-	// ProblemRange: a number of the request makes no sense to the Brain. Values: field, with the key
-	// of a numbers field as "field.key"; value, min, max, unit; and limits, such as "18 to 120". If
-	// the value would be right in another unit, other_unit names that, and write is what it is then.
+	// ProblemRange means that a number in the request is outside the Brain's range. Values: field,
+	// with the key of a numbers field as "field.key"; value, min, max, unit; and limits, such as "18
+	// to 120". If the value would be valid in another unit, other_unit names that unit, and write is
+	// the converted value.
 	ProblemRange = "number_range"
-	// ProblemRequest: the request lacks something, or has something else than the Brain takes. Values:
-	// field, reason.
+	// ProblemRequest means that a field of the request is missing or invalid. Values: field, reason.
 	ProblemRequest = "request"
-	// ProblemInput: a table, a row or a picture cannot be read. Values: kind, one of [InputKinds];
-	// line and column, and cell in a workbook; and, depending on the kind, field, name, other,
-	// columns, choices and sheets.
+	// ProblemInput means that a table, a row or a picture cannot be read. Values: kind, one of
+	// [InputKinds]; line and column, and cell in a workbook; and, depending on the kind, field, name,
+	// other, columns, choices and sheets.
 	ProblemInput = "input"
-	// ProblemDeclined: the Brain cannot answer this request. Values: reason, in its author's words,
-	// which may quote the request.
+	// ProblemDeclined means that the Brain cannot answer this request. Values: reason, in its
+	// author's words, which may quote the request.
 	ProblemDeclined = "declined"
-	// ProblemWithheld: a sealed Brain's answer was decrypted and discarded, because its range flag is
-	// raised or a score exceeds its bound. The question was counted. Do not repeat or reword it: that
-	// tells the nodes one bit, which can depend on the request or the secret key.
+	// ProblemWithheld means that a sealed Brain's answer was decrypted and discarded, because its
+	// range flag is raised or a score exceeds its bound. The question was counted. Do not repeat or
+	// reword it: that tells the nodes one bit, which can depend on the request or the secret key.
 	ProblemWithheld = "withheld"
-	// ProblemMisdescribed: the node told something else about a Brain than its module does. Values:
-	// brain. The client does not open this version any more.
+	// ProblemMisdescribed means that the node's description of a Brain contradicts its module.
+	// Values: brain. The client refuses to open this version from then on.
 	ProblemMisdescribed = "misdescribed"
-	// ProblemPrice: a question costs more than was agreed to. Values: brain, price, allowed.
-	// [Brain.Paying] goes on.
+	// ProblemPrice means that a question costs more than the caller allows. Values: brain, price,
+	// allowed. To raise the limit, call [Brain.Paying].
 	ProblemPrice = "price"
-	// ProblemNoKey: there is no secret key of this name. Values: key, params.
+	// ProblemNoKey means that the named secret key does not exist. Values: key, params.
 	ProblemNoKey = "no_key"
-	// ProblemUnreachable: no node answers, or none is ready. Values: reason, message.
+	// ProblemUnreachable means that no node responds, or none is ready. Values: reason, message.
 	ProblemUnreachable = "unreachable"
-	// ProblemRefused: the node refused, or a task failed. Values: reason, one of docs/ERRORS.md;
-	// message, field and fix in the node's words.
+	// ProblemRefused means that the node refused a call, or a task failed. Values: reason, one of
+	// docs/ERRORS.md; message, field and fix in the node's words.
 	ProblemRefused = "refused"
-	// ProblemStore: the client's own files are damaged, or cannot be read or written. Values: file.
+	// ProblemStore means that the client's own files are corrupt, or cannot be read or written.
+	// Values: file.
 	ProblemStore = "store"
 )
 
-// Error implements error, which errors.As asks for.
+// Error implements error, as errors.As requires.
 func (p Problem) Error() string { return p.Code }
 
 // into is the As method of errors that have a problem.
@@ -119,7 +122,7 @@ func (e *explained) Unwrap() error { return e.error }
 // As implements errors.As for a [Problem].
 func (e *explained) As(target any) bool { return e.problem.into(target) }
 
-// explain gives an error a problem. values are names, each with its value.
+// explain attaches a [Problem] to an error. values holds alternating names and values.
 func explain(err error, code string, values ...string) error {
 	return &explained{err, newProblem(code, values...)}
 }
@@ -134,7 +137,7 @@ func newProblem(code string, values ...string) Problem {
 	return p
 }
 
-// kind is an Err… value that is a problem wherever it is wrapped.
+// kind is a sentinel error that provides a [Problem] wherever it is wrapped.
 type kind struct{ text, code string }
 
 // Error implements error.
@@ -153,7 +156,7 @@ func (e *RPCError) As(target any) bool {
 		"fix", e.Fix).into(target)
 }
 
-// requestProblem gives the error of a request the problem that it has.
+// requestProblem attaches the matching [Problem] to the error of a request.
 func requestProblem(err error) error {
 	if e, ok := errors.AsType[*hostcall.DeclinedError](err); ok {
 		return explain(err, ProblemDeclined, "reason", e.Reason)

@@ -17,8 +17,8 @@ func (b *Brain) Notices(request []byte) []string {
 	return b.texts.Notices(b.manifest, req)
 }
 
-// checkRanges refuses a request with a number that makes no sense to the Brain, such as one in
-// another unit: its answer would be wrong without a word. It comes before anything is encrypted.
+// checkRanges refuses a request with a number outside the Brain's ranges, such as one in the wrong
+// unit, whose answer would be silently wrong. It runs before anything is encrypted.
 func (b *Brain) checkRanges(req *hostcall.Request) error {
 	if err := b.texts.CheckNumbers(b.manifest, req.Number); err != nil {
 		return requestProblem(fmt.Errorf("%w: %w", ErrUsage, err))

@@ -22,8 +22,8 @@ type NamedDigest struct {
 	Digest abi.Digest `json:"digest"`
 }
 
-// Receipt is what the client keeps of a task that it submitted: what it asked for, in its
-// own words. A later verification holds an attestation against it.
+// Receipt is the client's own record of a task that it submitted. [Client.Verify] checks the task's
+// attestation against it.
 type Receipt struct {
 	// Task is the task's id in hex.
 	Task    string     `json:"task"`
@@ -36,13 +36,13 @@ type Receipt struct {
 	Inputs    []NamedDigest `json:"inputs"`
 	// KeySet is zero if the Plan needs no keys.
 	KeySet abi.Digest `json:"key_set"`
-	// Setup is the setup that a proof was asked for under; zero if none was asked for.
+	// Setup is the digest of the setup under which a proof was requested; zero if none was.
 	Setup abi.Digest `json:"setup"`
-	// Outputs are what an answer was decrypted from before its proof was there; empty for all
-	// other tasks.
+	// Outputs identifies the outputs that were decrypted before their proof was available; empty for
+	// all other tasks.
 	Outputs []NamedDigest `json:"outputs,omitempty"`
 
-	// The rest is of questions that nobody waited for, see [Brain.Submit].
+	// The remaining fields are for detached questions; see [Brain.Submit].
 
 	// Key is the name of the secret key that the result is for.
 	Key string `json:"key,omitempty"`
@@ -65,8 +65,8 @@ func (c *Client) keepReceipt(r *Receipt) error {
 	return c.store.Write(receiptName(r.Task), append(raw, '\n'))
 }
 
-// Receipt returns what the client kept of a task that it submitted. The error wraps
-// fs.ErrNotExist for any other task, and [ErrStore] if the receipt is damaged.
+// Receipt returns the client's record of a task that it submitted. The error wraps fs.ErrNotExist
+// for any other task, and [ErrStore] if the receipt is corrupt.
 func (c *Client) Receipt(id abi.TaskID) (*Receipt, error) {
 	raw, err := c.store.Read(receiptName(id.String()))
 	if err != nil {
@@ -81,7 +81,7 @@ func (c *Client) Receipt(id abi.TaskID) (*Receipt, error) {
 	return r, nil
 }
 
-// receiptIfAny is [Client.Receipt]; nil for a task of somebody else.
+// receiptIfAny is like [Client.Receipt], but returns nil for another client's task.
 func (c *Client) receiptIfAny(id abi.TaskID) (*Receipt, error) {
 	r, err := c.Receipt(id)
 	if errors.Is(err, fs.ErrNotExist) {

@@ -12,7 +12,7 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// wrongRegion is the reason of a node that stands elsewhere than a blob or task may be.
+// wrongRegion is the reason with which a node outside the allowed regions refuses a blob or task.
 const wrongRegion = "wrong_region"
 
 // parseRegions checks, sorts and copies the names of regions.
@@ -25,8 +25,8 @@ func parseRegions(list []string) ([]string, error) {
 	return slices.Compact(slices.Sorted(slices.Values(list))), nil
 }
 
-// whereTo tells the caller of a request that was refused for its regions which nodes are in
-// them. Other errors stay as they are.
+// whereTo adds the nodes in the allowed regions to a wrongRegion error. It returns other errors
+// unchanged.
 func (b *Brain) whereTo(ctx context.Context, err error) error {
 	var refused *RPCError
 	if len(b.regions) == 0 || !errors.As(err, &refused) || refused.Reason != wrongRegion {
@@ -41,8 +41,8 @@ func (b *Brain) whereTo(ctx context.Context, err error) error {
 	return &told
 }
 
-// regionFix names a node that stands in one of the regions, alive if there is one, or the
-// regions that there are.
+// regionFix suggests a node in one of the regions, preferably a live one, or else lists the
+// available regions.
 func regionFix(nodes []*cerberusv1.Node, wanted []string) string {
 	var there, silent, regions []string
 	for _, n := range nodes {
@@ -72,8 +72,8 @@ func regionFix(nodes []*cerberusv1.Node, wanted []string) string {
 	}
 }
 
-// EndpointURL returns the address by which clients reach a node's endpoint, HOST:PORT: nodes
-// speak plain HTTP on their own machine only.
+// EndpointURL returns the base URL for a node's endpoint, HOST:PORT. The scheme is http for a
+// loopback host, and https otherwise.
 func EndpointURL(endpoint string) string {
 	host, _, err := net.SplitHostPort(endpoint)
 	ip := net.ParseIP(host)

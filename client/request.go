@@ -9,7 +9,7 @@ import (
 	"github.com/cerberus-host/cerberus/internal/rows"
 )
 
-// parse reads a request in any form that people bring, and copies the public arguments out of it.
+// parse parses a request in any supported format, and extracts its public arguments.
 func (b *Brain) parse(request []byte) (*hostcall.Request, abi.Args, error) {
 	request, err := rows.Pictures(request, b.manifest, b.texts)
 	if err != nil {
@@ -34,7 +34,7 @@ func (b *Brain) parse(request []byte) (*hostcall.Request, abi.Args, error) {
 	return req, args, nil
 }
 
-// ParseValues makes a request of pairs such as "age=67". Names and values are read as the header
+// ParseValues builds a request from pairs such as "age=67". Names and values are read as the header
 // and the cells of a table are. Of the options, only Decimal applies.
 func (b *Brain) ParseValues(pairs []string, o RowOptions) ([]byte, error) {
 	options, err := o.internal()
@@ -48,14 +48,14 @@ func (b *Brain) ParseValues(pairs []string, o RowOptions) ([]byte, error) {
 	return request, nil
 }
 
-// PublicArguments tells what of a request would leave this machine in clear, before
-// anything does.
+// PublicArguments returns the fields of a request that would be sent as plaintext. It sends
+// nothing.
 func (b *Brain) PublicArguments(request []byte) (abi.Args, error) {
 	_, args, err := b.parse(request)
 	return args, err
 }
 
-// encodeError says whether the request or the Brain is to blame that there is nothing to encrypt.
+// encodeError attributes a failure of encode to either the request or the Brain.
 func (b *Brain) encodeError(err error) error {
 	if declined, ok := errors.AsType[*hostcall.DeclinedError](err); ok {
 		return requestProblem(fmt.Errorf("%w: %w; its intended use: %s", ErrUsage, declined,

@@ -29,8 +29,8 @@ func (b *Brain) resolveAttest() error {
 		"--attest=rerun, which is its default, or --attest=none", ErrUsage, b.name)
 }
 
-// repeater computes here what nodes computed. It keeps what it loaded last: most questions have the
-// Plan and the keys of the one before.
+// repeater reruns nodes' computations locally. It caches the last Plan and keys, which consecutive
+// questions usually share.
 type repeater struct {
 	ctxmutex.Mutex
 
@@ -50,8 +50,8 @@ type rerun struct {
 	err     error
 }
 
-// rerun begins to compute what the node is asked for, from what this client sent and derived
-// itself; nil if it is not asked to.
+// rerun starts the node's computation locally, from data that this client sent or derived itself.
+// It returns nil if no rerun was requested.
 func (b *Brain) rerun(ctx context.Context, s *sending) *rerun {
 	if b.attest != AttestRerun {
 		return nil
@@ -67,7 +67,7 @@ func (b *Brain) rerun(ctx context.Context, s *sending) *rerun {
 	return r
 }
 
-// close ends the run, also one that nobody waited for.
+// close stops the run, whether or not its result was awaited.
 func (r *rerun) close() {
 	if r != nil {
 		r.stop()
@@ -187,7 +187,7 @@ func rerunEngine(p *fhe.Params) (*native.Engine, error) {
 	return engine, nil
 }
 
-// rest gives back what the next request loads again.
+// rest releases the cached Plan and keys, which the next request reloads.
 func (a *repeater) rest() {
 	a.Lock()
 	defer a.Unlock()

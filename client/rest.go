@@ -1,8 +1,8 @@
 package client
 
-// Rest gives back the memory that makes the next question faster: key sets, which the store has as
-// well, and the constants of Plans. It is for programs that live long and ask seldom. The next
-// question reads or makes them again; those under way keep theirs.
+// Rest releases the in-memory caches of key sets and Plan constants. It is for long-running
+// programs that rarely ask. The next question reloads the key sets from the store and recomputes
+// the constants; questions in flight are unaffected.
 func (b *Brain) Rest() {
 	b.mu.Lock()
 	for _, d := range b.plans {

@@ -13,8 +13,8 @@ import (
 )
 
 // RevokeKeys deletes, on every node of the cluster, the key sets that this client made from a
-// secret key, and returns the nodes' receipts. Nobody can compute on what is encrypted under the
-// key until the next request sends a key set again. It is refused while an open task needs one.
+// secret key, and returns the nodes' receipts. No node can compute on the key's ciphertexts until
+// the next request sends a key set again. It is refused while an open task needs one.
 func (c *Client) RevokeKeys(ctx context.Context, name, params string) (*Placement, error) {
 	sets, err := c.madeKeySets(name, params)
 	if err != nil {
@@ -74,7 +74,7 @@ func (c *Client) madeKeySets(name, params string) ([]PlacedBlob, error) {
 		if err != nil {
 			return nil, err
 		}
-		// A damaged file would name another blob; nobody is asked about that one.
+		// Skip a corrupt file, whose digest would name a different blob.
 		n := max(0, len(raw)-abi.DigestBytes)
 		if d := abi.SumDigest(raw[:n]); string(raw[n:]) == string(d[:]) {
 			sets = append(sets, PlacedBlob{Name: "key set " + path.Base(f), Digest: d})

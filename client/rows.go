@@ -9,25 +9,24 @@ import (
 	"github.com/cerberus-host/cerberus/internal/rows"
 )
 
-// RowOptions say how [Brain.ReadRows] reads a table.
+// RowOptions configure [Brain.ReadRows].
 type RowOptions struct {
-	// Label is the name of the column with the right answers; empty means "label". The table needs
-	// none to be asked about.
+	// Label names the column of expected answers; empty means "label". Only evaluation needs it.
 	Label string
-	// Original is the name of a column with the answers of another model, such as that which the
-	// Brain was made of; empty means none.
+	// Original is the name of a column with the answers of another model, such as the one from which
+	// the Brain was imported; empty means none.
 	Original string
-	// Ignore names columns that the Brain is not to get, although they could be meant for it.
+	// Ignore names columns to withhold from the Brain, even if they look like its inputs.
 	Ignore []string
-	// Decimal is what stands before decimals, "." or ","; empty means what the table shows.
+	// Decimal is the decimal separator, "." or ",". If empty, it is inferred from the table.
 	Decimal string
-	// Limit is how many rows are wanted; 0 means all.
+	// Limit is the maximum number of rows to read; 0 means all.
 	Limit int
-	// Together has [Brain.AskRow] and [Brain.EvalRows] ask about as many rows in one task as the Brain
-	// has room for. A sealed Brain needs [Brain.HasBlocks] for that.
+	// Together makes [Brain.AskRow] and [Brain.EvalRows] batch as many rows into one task as the
+	// Brain has room for. A sealed Brain needs [Brain.HasBlocks] for that.
 	Together bool
-	// Columns assigns columns to inputs whose name they do not have: its keys are fields, or keys of
-	// fields with several numbers, and its values are names of columns.
+	// Columns assigns columns to inputs with a different name: its keys are fields, or keys of fields
+	// with several numbers, and its values are names of columns.
 	Columns map[string]string
 	// Encoding names the encoding of a file that is not Unicode, such as "shift_jis"; empty means
 	// that it is detected.
@@ -56,7 +55,7 @@ func (o RowOptions) internal() (rows.Options, error) {
 
 // Rows is a table, each row of which is a request of a Brain.
 type Rows struct {
-	// Columns are the names of all columns, Ignored those of which the Brain gets nothing.
+	// Columns names all columns, and Ignored those that are not passed to the Brain.
 	Columns, Ignored []string
 	List             []Row
 	// Encoding is the encoding in which a file that is not Unicode was read, such as "Shift_JIS".
@@ -76,8 +75,8 @@ type Rows struct {
 	// kept has the indices of the columns that [Rows.Kept] returns, and keptNames their names.
 	kept      []int
 	keptNames []string
-	// label is the name of the column with the right answers, original that of the other model's;
-	// they are empty if there is none.
+	// label names the column of expected answers, and original that of the other model's answers.
+	// Each is empty if its column is absent.
 	label, original string
 	together        bool
 	// ahead has answers to rows that [Brain.AskRow] was not asked about yet.
@@ -85,7 +84,7 @@ type Rows struct {
 	blocks blockState
 }
 
-// Requests counts the rows that are requests.
+// Requests returns the number of rows that are valid requests.
 func (r *Rows) Requests() (n int) {
 	for _, row := range r.List {
 		if row.Err == nil {
@@ -121,15 +120,15 @@ func (r *Rows) Kept(i int) (cells []KeptCell) {
 
 // Row is a row of a table.
 type Row struct {
-	// Line is where it is in the file.
+	// Line is the row's line number in the file.
 	Line int
-	// Cells are the texts under the columns.
+	// Cells holds the row's text for each column.
 	Cells []string
-	// Request is for [Brain.Ask].
+	// Request is the row as a request for [Brain.Ask].
 	Request []byte
-	// Label is the right answer as the table has it, Original that of the other model.
+	// Label is the expected answer and Original the other model's, as written in the table.
 	Label, Original string
-	// Err says why the row is no request; nil if it is one.
+	// Err is non-nil if the row is not a valid request.
 	Err error
 	// Numeric marks the cells that a workbook stores as numbers; it is nil for other files.
 	Numeric []bool
@@ -137,12 +136,12 @@ type Row struct {
 	File string
 }
 
-// ReadRows reads a table: an xlsx workbook, CSV as spreadsheets save it, with commas, semicolons
-// or tabs, or rows in JSON, one a line or in an array. Its columns are the fields of a request, and
+// ReadRows reads a table: an xlsx workbook, CSV as spreadsheets save it, with commas, semicolons or
+// tabs, or rows in JSON, one per line or in an array. Its columns are the fields of a request, and
 // the keys of fields that hold several numbers, by the manifest's names or those that [Brain.About]
 // has. Other columns stay on this machine, unless their name resembles that of an input without a
-// column. A fault of the table as a whole is an error; a row that is no request says so
-// itself. Both have a [ProblemInput].
+// column. An invalid table returns an error, whereas an invalid row only sets [Row.Err]. Both
+// errors have a [ProblemInput].
 func (b *Brain) ReadRows(r io.Reader, o RowOptions) (*Rows, error) {
 	if o.Together && b.Sealed() && !b.HasBlocks() {
 		return nil, b.unlessSealed("it was built without blocks, so its members answer one row at a " +
@@ -207,8 +206,8 @@ func (b *Brain) IsTable(file []byte) bool { return rows.IsTable(file, b.manifest
 // tableBytesMax bounds a file of rows, which may be UTF-16.
 const tableBytesMax = 2 * ingest.TableBytesMax
 
-// ExpectedLabels returns the right answer of each valid row, by the Brain's name for it. It refuses
-// a table without any, and labels that the Brain does not have: no answer could be right.
+// ExpectedLabels returns the expected answer of each valid row, by the Brain's name for it. It
+// refuses a table without any, and labels that the Brain does not have: no answer could be right.
 func (b *Brain) ExpectedLabels(table *Rows) ([]string, error) {
 	if table.label == "" {
 		return nil, fmt.Errorf("%w: no column has the expected answers; the columns are %s: name one "+

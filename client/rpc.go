@@ -14,14 +14,14 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// nodeTextMax bounds a text of the node's that is shown.
+// nodeTextMax bounds the displayed length of a node's message.
 const nodeTextMax = 1000
 
 // RPCError is a node's refusal, or why a task failed: the message, the stable reason, the field
 // at fault and the fix that the node suggests. docs/ERRORS.md lists the reasons. It unwraps to
 // [ErrRefused] or [ErrUnreachable], and to the transport's error if the node did not answer.
 type RPCError struct {
-	// Doing says what the client was about.
+	// Doing describes the operation that failed.
 	Doing string
 	// Code is the Connect code; 0 for a task that failed.
 	Code connect.Code
@@ -96,21 +96,21 @@ func wrapRPC(doing string, err error) error {
 		}
 	}
 	if ce.Code() == connect.CodeUnimplemented && (e.Reason == "" || e.Reason == unimplemented) {
-		// This client makes no calls but those that the nodes of its own release know.
+		// Nodes of this client's release implement every call that it makes.
 		e.Message, e.Fix = "the node is too old for this", "Install a newer cerberus there"
 	}
 	return e
 }
 
-// unimplemented is the reason of a node that does not know a call.
+// unimplemented is the reason for a call that the node does not support.
 const unimplemented = "unimplemented"
 
 func (e *RPCError) explain(d *cerberusv1.ErrorDetail) {
 	e.Reason, e.Field, e.Fix = clean(d.GetReason()), clean(d.GetField()), clean(d.GetFix())
 }
 
-// clean makes a text that a node sent fit for a terminal: a node must not move the cursor
-// or hide what the client prints.
+// clean sanitizes a node's text for a terminal, so that the node cannot move the cursor or hide the
+// client's output.
 func clean(s string) string {
 	// An error with several causes has a line for each.
 	return abi.Printable(strings.ReplaceAll(s, "\n", "; "), nodeTextMax)

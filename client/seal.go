@@ -22,12 +22,12 @@ const (
 	SealBrain = string(seal.Brain)
 )
 
-// ErrNoSeal is returned, beside [ErrRefused], when no seal has a name or number.
+// ErrNoSeal is returned, together with [ErrRefused], when no seal has the given name or number.
 var ErrNoSeal = errors.New("no such seal")
 
 // Seal describes a list or Brain whose secret stays with nodes that its author chose. The author
-// has signed all fields but Brain, Price and Bytes, which are the node's word. Seals are
-// experimental.
+// has signed all fields but Brain, Price and Bytes, which are the node's unverified claims. Seals
+// are experimental.
 type Seal struct {
 	Name string `json:"name"`
 	// Kind is [SealList] or [SealBrain].
@@ -44,7 +44,7 @@ type Seal struct {
 	Subject abi.Digest `json:"subject"`
 	// Brain is the slot under which questions are booked; 0 if the seal has none.
 	Brain abi.BrainID `json:"brain,omitempty"`
-	// Price is that of one question, in units; empty if questions are free.
+	// Price is the price of one question, in units; empty if questions are free.
 	Price string `json:"price,omitempty"`
 	// Bytes is the size of the seal's blobs.
 	Bytes int64 `json:"bytes"`
@@ -57,8 +57,8 @@ type SealOptions struct {
 	// Author, if not zero, must have signed the seal, and replaces the pinned author. Otherwise the
 	// author is pinned at first use.
 	Author abi.Address
-	// AcceptNew accepts another author than the pinned one, and another cluster. A lower serial of the
-	// same author is never accepted.
+	// AcceptNew accepts an author or cluster other than the pinned one. A lower serial of the same
+	// author is never accepted.
 	AcceptNew bool
 }
 

@@ -47,7 +47,7 @@ func (b *Brain) Sealed() bool { return b.sealed != nil }
 // counts and costs as much as its rows asked one by one, and takes much less time.
 func (b *Brain) HasBlocks() bool { return b.sealed != nil && b.sealed.block != nil }
 
-// Sealed is [Brain.Sealed].
+// Sealed reports whether the Brain is sealed; see [Brain.Sealed].
 func (d *Description) Sealed() bool { return d.brain.Sealed() }
 
 // findAny returns the public Brain or else the sealed Brain of a name or number. Only a seal has an
@@ -153,7 +153,7 @@ func (b *Brain) loadFace(module []byte) error {
 	return nil
 }
 
-// newSealedPlan returns the Plan of a face, or nil if the face is.
+// newSealedPlan returns the Plan of a face, or nil if the face is nil.
 func (b *Brain) newSealedPlan(f *face.Face) (*sealedPlan, error) {
 	if f == nil {
 		return nil, nil //nolint:nilnil // A module need not have both Plans.

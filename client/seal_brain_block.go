@@ -13,7 +13,7 @@ import (
 
 // blockState is the state of a table between its blocks.
 type blockState struct {
-	// more counts some of the rows behind those that are being asked.
+	// more counts some of the rows after those that are being asked.
 	more int
 	// singly counts the rows to ask one by one before another block is encoded.
 	singly int
@@ -48,7 +48,7 @@ func (t *blockState) settle(m *members, first abi.Address) {
 	}
 }
 
-// askBlockAhead has the members answer row i, and as many rows behind it as one block takes.
+// askBlockAhead has the members answer row i, and as many rows after it as one block takes.
 func (b *Brain) askBlockAhead(ctx context.Context, table *Rows, i int) (err error) {
 	defer b.client.closing(ctx, &err)
 	if err := b.agreed(); err != nil {

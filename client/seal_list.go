@@ -64,7 +64,7 @@ type ListInfo struct {
 	Values []string     `json:"values"`
 	// QuestionsPerKey is how many questions of the quota one key costs.
 	QuestionsPerKey int `json:"questions_per_key"`
-	// Price is that of one question, in units; empty if questions are free.
+	// Price is the price of one question, in units; empty if questions are free.
 	Price string `json:"price,omitempty"`
 }
 

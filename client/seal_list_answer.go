@@ -44,7 +44,7 @@ type Screening struct {
 	// Way is [LibraryAsked] if rows were fetched privately, and [LibraryDownloaded] if this machine
 	// has the whole table. It is empty if neither happened.
 	Way string `json:"way,omitempty"`
-	// Questions is how many were counted against the quota, including [Cost.Lost].
+	// Questions is the number of questions counted against the quota, including [Cost.Lost].
 	Questions int  `json:"questions"`
 	Cost      Cost `json:"cost"`
 	// Signed are the nodes that checked the hint with which rows were fetched. If there is only one,

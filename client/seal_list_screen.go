@@ -54,7 +54,7 @@ func (l *List) Questions(keys [][]string) (int, error) {
 // Screen asks the list about keys, each of which has one cell for each of [ListInfo.Keys].
 //
 // It always returns an answer for every key. If a valid key is [NotAsked], the error is the first
-// cause of that, and the other answers still hold. An invalid key is no error.
+// cause of that, and the other answers still hold. An invalid key is not an error.
 //
 // Nodes learn how many keys this account asks, and when. The calls and their sizes do not depend on
 // the keys or on the answers. Screen closes the client's idle connections, except those of a

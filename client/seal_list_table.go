@@ -69,7 +69,8 @@ func (c *Client) newListTable(
 	return t
 }
 
-// prepare returns the cheaper source for so many fetches. The choice depends on their number alone.
+// prepare returns the cheaper source for the given number of fetches. The choice depends on their
+// number alone.
 func (t *listTable) prepare(
 	ctx context.Context, fetches int, cost *trafficSum,
 ) (_ *rowSource, err error) {

@@ -18,8 +18,8 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// SealTerms say who holds the secret of a seal, and who may ask. A zero field keeps the value of
-// the previous record that this client's store has published under the name.
+// SealTerms specify a seal's members, quotas and price. A zero field keeps the value of the
+// previous record that this client's store has published under the name.
 type SealTerms struct {
 	// Name is the seal's name. Empty means that of the list or the Brain. [Client.SetSeal] ignores it.
 	Name string
@@ -39,8 +39,8 @@ type SealTerms struct {
 	// Brain is the slot under which questions are booked. A seal with a price and no slot takes the
 	// lowest available one.
 	Brain abi.BrainID
-	// Price is that of one question, in units, such as "0.1"; "0" makes questions free. It is set in
-	// the log just after the record, which does not contain it.
+	// Price is the price of one question, in units, such as "0.1"; "0" makes questions free. It is
+	// set in the log just after the record, which does not contain it.
 	Price string
 	// AllowCopy accepts quotas that are large enough to copy a linear model.
 	AllowCopy bool
@@ -195,8 +195,8 @@ func (c *Client) SetSeal(
 	return status, err
 }
 
-// RemoveSeal takes a seal out of service and frees its name and slot. It is for its author and for
-// admins. The store forgets the secret and the quotas; former members may keep them.
+// RemoveSeal takes a seal out of service and frees its name and slot. The caller must be its author
+// or an admin. The store forgets the secret and the quotas; former members may keep them.
 //
 // Members learn of a removal from the log, which a dishonest leader can hold back until the seal's
 // last day. With the store that published the seal, RemoveSeal therefore first publishes a record

@@ -14,7 +14,7 @@ import (
 type SealStatus struct {
 	*Seal
 
-	// Edition is that of a list; 0 for a Brain, or if the list's header cannot be read.
+	// Edition is the list's edition number; 0 for a Brain, or if the list's header cannot be read.
 	Edition uint64 `json:"edition,omitempty"`
 	// Problem says why clients refuse the seal, for example because it has expired; empty if valid.
 	Problem string `json:"problem,omitempty"`

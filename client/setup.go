@@ -23,14 +23,14 @@ const (
 // Setup is a proving setup that this client trusts.
 type Setup struct {
 	Digest abi.Digest `json:"digest"`
-	// Kind is "development", "operator", "ceremony" or "transparent"; empty while the verifying key
-	// is not at hand, which [Client.TrustSetupDigest] leaves for later.
+	// Kind is "development", "operator", "ceremony" or "transparent". It is empty until the store has
+	// the verifying key, which [Client.TrustSetupDigest] does not fetch.
 	Kind string `json:"kind"`
-	// Size is the number of elements of a committed vector; 0 while the key is not at hand.
+	// Size is the number of elements of a committed vector; 0 until the store has the verifying key.
 	Size int `json:"size"`
 }
 
-// ReadSetup tells what a verifying key says about itself, and trusts nothing.
+// ReadSetup returns the setup that a verifying key describes, without trusting it.
 func ReadSetup(key []byte) (Setup, error) {
 	v, err := readSetup(key)
 	if err != nil {
@@ -39,10 +39,9 @@ func ReadSetup(key []byte) (Setup, error) {
 	return setupOf(v), nil
 }
 
-// TrustSetup pins the setup whose verifying key this is, and keeps the key. Whoever knows
-// the secrets of a setup can forge attestations under it: trust a ceremony that you took
-// part in or checked, one whose digest came from a participant, or the setup of an operator
-// whom you trust.
+// TrustSetup pins the setup of a verifying key, and stores the key. Any party that knows the
+// secrets of a setup can forge attestations under it: trust a ceremony that you took part in or
+// checked, one whose digest came from a participant, or the setup of an operator whom you trust.
 func (c *Client) TrustSetup(key []byte) (Setup, error) {
 	v, err := readSetup(key)
 	if err != nil {
@@ -54,11 +53,11 @@ func (c *Client) TrustSetup(key []byte) (Setup, error) {
 	return setupOf(v), c.pinTrust(v.Digest())
 }
 
-// TrustSetupDigest pins a setup by its digest. Its verifying key is taken from the first
-// node, pack or folder that has it.
+// TrustSetupDigest pins a setup by its digest. Its verifying key is taken from the first node, pack
+// or directory that has it.
 func (c *Client) TrustSetupDigest(d abi.Digest) error { return c.pinTrust(d) }
 
-// RemoveSetup ends the trust in a setup and forgets its verifying key.
+// RemoveSetup stops trusting a setup and deletes its verifying key.
 func (c *Client) RemoveSetup(d abi.Digest) error {
 	trusted, err := c.TrustsSetup(d)
 	if err != nil {
@@ -106,7 +105,7 @@ func (c *Client) Setups() ([]Setup, error) {
 	return out, nil
 }
 
-// SetupKey returns the verifying key of a trusted setup, to hand it on.
+// SetupKey returns the verifying key of a trusted setup, for distribution.
 func (c *Client) SetupKey(d abi.Digest) ([]byte, error) {
 	raw, err := c.store.Read(setupName(d, setupSuffix))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -125,7 +124,7 @@ func (c *Client) TrustsSetup(d abi.Digest) (bool, error) {
 }
 
 // trustedSetup returns the verifier of a setup, if this client trusts it and may use it. A
-// development setup takes permission.
+// development setup requires explicit permission.
 func (c *Client) trustedSetup(
 	d abi.Digest, sources []Source, development bool,
 ) (opening.Verifier, error) {
@@ -143,7 +142,8 @@ func (c *Client) trustedSetup(
 	return v, allowed(v, development)
 }
 
-// untrusted refuses a setup. Its kind is empty where nobody has its verifying key.
+// untrusted returns the error for an untrusted setup. The kind is empty if the verifying key is
+// unavailable.
 func untrusted(d abi.Digest, kind opening.SetupKind) error {
 	condition := "if you have this digest from a trusted source"
 	if kind == opening.SetupOperator {
@@ -155,7 +155,7 @@ func untrusted(d abi.Digest, kind opening.SetupKind) error {
 		ProblemSetupUntrusted, "digest", d.String(), "kind", string(kind))
 }
 
-// allowed refuses a development setup to who was not told to take one.
+// allowed refuses a development setup unless the caller permits one.
 func allowed(v opening.Verifier, development bool) error {
 	if v.Kind() != opening.SetupDevelopment || development {
 		return nil
@@ -166,8 +166,8 @@ func allowed(v opening.Verifier, development bool) error {
 		ProblemDevelopmentSetup, "digest", v.Digest().String(), "kind", string(v.Kind()))
 }
 
-// findSetup looks for a verifying key in the store, then in sources; what a source had is
-// kept if the setup is trusted.
+// findSetup looks for a verifying key in the store, then in sources. A key from a source is stored
+// if the setup is trusted.
 func (c *Client) findSetup(d abi.Digest, sources []Source) (opening.Verifier, error) {
 	own := func(abi.Digest, int64) ([]byte, error) {
 		return c.store.Read(setupName(d, setupSuffix))
@@ -205,7 +205,7 @@ func setupName(d abi.Digest, suffix string) string {
 	return setupFolder + "/" + hexName(d) + suffix
 }
 
-// readSetup reads a verifying key, all of it.
+// readSetup parses a complete verifying key.
 func readSetup(key []byte) (opening.Verifier, error) {
 	v, err := opening.ParseVerifier(key)
 	if err != nil {

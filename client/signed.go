@@ -20,14 +20,14 @@ import (
 // typedHeader is the header of docs/FORMATS.md, "Typed data".
 const typedHeader = "Cerberus-Typed-Signature"
 
-// besideCall is a call that may have to be signed twice: the signature of the request is for the
-// node that takes it, the other one is in the log, and every replica checks it.
+// besideCall is a call that may need two signatures: one of the request, for the receiving node,
+// and one that is stored in the log and verified by every replica.
 type besideCall struct{ request any }
 
 type besideKey struct{}
 
-// signedBeside has calls signed a second time that administer, order a task with a price, or open a
-// study with pay.
+// signedBeside marks the calls that need a second signature: administrative commands, priced tasks
+// and the opening of paid studies.
 type signedBeside struct{}
 
 var _ connect.Interceptor = signedBeside{}
@@ -53,8 +53,7 @@ func (signedBeside) WrapStreamingHandler(
 	return next
 }
 
-// typedSigner adds that signature to requests that are signed already: it has their nonce and their
-// expiry.
+// typedSigner adds the second signature to a signed request, with the same nonce and expiry.
 type typedSigner struct {
 	next http.RoundTripper
 	key  *identity.Key

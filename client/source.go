@@ -14,19 +14,19 @@ import (
 )
 
 const (
-	// sourceFilesMax bounds how many files of a folder are looked at.
+	// sourceFilesMax bounds the number of files examined in a directory.
 	sourceFilesMax = 4096
-	// keySetBytesMax bounds a key set that is read from a store, a pack or a folder.
+	// keySetBytesMax bounds a key set that is read from a store, a pack or a directory.
 	keySetBytesMax = 1 << 30
 )
 
-// Source finds blobs by their digest: a pack, a folder, a store. It returns an error that
-// wraps fs.ErrNotExist for a blob that it lacks, and never more than limit bytes. What it
-// returns has that digest.
+// A Source looks up blobs by digest, for example in a pack, a directory or a store. The returned
+// blob matches the digest and has at most limit bytes. The error for a missing blob wraps
+// fs.ErrNotExist.
 type Source func(d abi.Digest, limit int64) ([]byte, error)
 
-// DirSource finds blobs among the files of a folder, not those of its subfolders: a file
-// that is named by its digest in hex, or one that ends in .wasm, .model or .vk and has it.
+// DirSource returns a [Source] for the files in a directory, excluding subdirectories. It finds
+// files named by their digest in hex, and .wasm, .model and .vk files whose content has the digest.
 func DirSource(dir string) Source {
 	return func(d abi.Digest, limit int64) ([]byte, error) {
 		entries, err := os.ReadDir(dir)
@@ -49,8 +49,7 @@ func DirSource(dir string) Source {
 	}
 }
 
-// isArtefact reports whether a name ends as those of the files that a Brain's author and an
-// operator hand out.
+// isArtefact reports whether a name has the extension of a module, a model or a verifying key.
 func isArtefact(name string) bool {
 	switch filepath.Ext(name) {
 	case ".wasm", ".model", ".vk":
@@ -110,7 +109,7 @@ func (c *Client) find(d abi.Digest, limit int64, sources []Source) ([]byte, erro
 		"--with directory", ErrMissing, d)
 }
 
-// findKeySet looks for an encoded key set, among those that this client made first.
+// findKeySet looks for an encoded key set, starting with those that this client generated.
 func (c *Client) findKeySet(d abi.Digest, sources []Source) ([]byte, error) {
 	files, err := c.store.List(keySetFolder)
 	if err != nil {

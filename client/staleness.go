@@ -11,7 +11,7 @@ import (
 // stalenessHeader is the header of docs/FORMATS.md, "Older answers".
 const stalenessHeader = "Cerberus-Max-Staleness"
 
-// staleReads tells a node by how many milliseconds its answers may be old; 0 for not at all.
+// staleReads sends the allowed staleness of reads to the node, in milliseconds; 0 allows none.
 type staleReads int64
 
 var _ connect.Interceptor = staleReads(0)

@@ -22,10 +22,10 @@ type Store interface {
 	Read(name string) ([]byte, error)
 	// Write replaces the content of name, atomically and readable by its owner only.
 	Write(name string, data []byte) error
-	// Create is Write for a name that must not be there yet: of several callers, in this
-	// process or others, one succeeds, and the others get an error that wraps fs.ErrExist.
+	// Create is like Write, but name must not exist: of several callers, in this process or others,
+	// one succeeds, and the others get an error that wraps fs.ErrExist.
 	Create(name string, data []byte) error
-	// Remove deletes name; a name that is not there is no error.
+	// Remove deletes name. It is not an error if name does not exist.
 	Remove(name string) error
 	// List returns the names below the directory prefix, sorted.
 	List(prefix string) ([]string, error)
@@ -142,8 +142,8 @@ func (d *DirStore) Remove(name string) error {
 	return nil
 }
 
-// removeTwins removes a file's temporary names, which a Create that was killed left: with them the
-// content, a secret key perhaps, would stay on disk.
+// removeTwins removes the temporary links to a file that an interrupted Create left behind. They
+// would keep its content, possibly a secret key, on disk.
 func removeTwins(path string) error {
 	info, err := os.Lstat(path)
 	if err != nil {

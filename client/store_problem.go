@@ -5,7 +5,7 @@ import (
 	"io/fs"
 )
 
-// tellingStore has the errors of a store say that they are about it.
+// tellingStore attaches [ProblemStore] to the errors of a store.
 type tellingStore struct{ Store }
 
 // Read implements [Store].
@@ -35,7 +35,7 @@ func (s tellingStore) List(prefix string) ([]string, error) {
 	return names, storeProblem(prefix, err)
 }
 
-// storeProblem leaves alone what callers ask for: whether a file is there.
+// storeProblem attaches [ProblemStore] to an error, unless that only reports whether a file exists.
 func storeProblem(name string, err error) error {
 	if err == nil || errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrExist) {
 		return err

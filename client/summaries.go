@@ -15,7 +15,7 @@ import (
 const (
 	// summaryProseBytesMax is where the longer texts of a summary are cut, as nodes cut them.
 	summaryProseBytesMax = 512
-	// describingMax bounds the Brains that are described at once for want of a summary.
+	// describingMax bounds the concurrent Describe calls for Brains without a summary.
 	describingMax = 4
 )
 

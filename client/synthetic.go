@@ -10,8 +10,8 @@ import (
 	"github.com/cerberus-host/cerberus/internal/rows"
 )
 
-// longRequest makes up a request with these public arguments that gives a module about as much to
-// do as any: texts are as long as they may be or have a picture, and all numbers are there.
+// longRequest returns a synthetic request with the given public arguments that roughly maximizes a
+// module's work: texts have their maximum length or hold a picture, and all numbers are present.
 func longRequest(
 	m *abi.Manifest, texts *about.Section, args abi.Args, text func(bytes int) string,
 ) ([]byte, error) {
@@ -70,7 +70,8 @@ func syntheticRequest(
 	return rows.Pictures(raw, m, texts)
 }
 
-// numberedWords returns so many bytes of words that are all different, and known to no module.
+// numberedWords returns a text of the given size whose words are distinct and unknown to any
+// module.
 func numberedWords(bytes int) string {
 	var b strings.Builder
 	for i := 0; b.Len() < bytes; i++ {
@@ -84,7 +85,7 @@ const common = "the story is a long and funny one about people who never have en
 	"actors are good and the music is beautiful. It was not what we wanted to see this year: too much " +
 	"work, bad weather, little money for the house, and no answer when they called the doctor. "
 
-// commonWords returns so many bytes of common words.
+// commonWords returns a text of the given size that consists of common words.
 func commonWords(bytes int) string {
 	return strings.Repeat(common, bytes/len(common)+1)[:bytes]
 }

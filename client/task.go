@@ -19,14 +19,14 @@ import (
 const (
 	// cancelWait bounds the call that cancels a task after its caller gave up.
 	cancelWait = 3 * time.Second
-	// taskLabel is what a task's id is made under, by nodes and clients alike.
+	// taskLabel is the domain separation label with which nodes and clients derive task ids.
 	taskLabel = "cerberus task v1"
 	// cipherBytesMax bounds one encrypted input or output.
 	cipherBytesMax = 64 << 20
 )
 
-// enclosedLevel is the cluster's level from which on inputs may come with their submission, and
-// enclosedBytesMax how many bytes they may have together.
+// enclosedLevel is the lowest cluster level at which a submission may include its inputs, and
+// enclosedBytesMax bounds their total size.
 const enclosedLevel, enclosedBytesMax = 4, 704 << 10
 
 // encloses reports whether inputs go with their submission, which saves three calls for each.
@@ -38,8 +38,8 @@ func (b *Brain) encloses(inputs []blob) bool {
 	return b.level >= enclosedLevel && total <= enclosedBytesMax
 }
 
-// uploadAll sends key set and inputs, whatever of them the node lacks. Inputs that go with the
-// submission are left to that: enclosed is to be called when the node has taken it.
+// uploadAll uploads the key set and the inputs, unless the node has them. It skips inputs that the
+// submission includes; call enclosed once the node has accepted that.
 func (b *Brain) uploadAll(
 	ctx context.Context, k *keys, inputs []blob, sent *Bytes,
 ) (enclosed func(), err error) {
@@ -90,7 +90,7 @@ func (b *Brain) uploadAll(
 	return func() {}, nil
 }
 
-// submit submits the task, whose id must be this one, and keeps its receipt.
+// submit submits the task, checks that it has the expected id, and stores its receipt.
 func (b *Brain) submit(
 	ctx context.Context, s *sending, once []byte, id abi.TaskID,
 ) (*cerberusv1.Task, error) {
@@ -107,7 +107,8 @@ func (b *Brain) submit(
 	return task, b.client.keepReceipt(b.receipt(s, id))
 }
 
-// submission is what is sent of a request: digests, public arguments, and small encrypted inputs.
+// submission returns the message that submits a request: digests, public arguments, and small
+// encrypted inputs.
 func (b *Brain) submission(s *sending, once []byte) *cerberusv1.SubmitTaskRequest {
 	req := &cerberusv1.SubmitTaskRequest{
 		Brain: uint32(b.number), ModuleDigest: b.module[:], PlanDigest: s.digest[:],
@@ -144,7 +145,7 @@ func (b *Brain) submission(s *sending, once []byte) *cerberusv1.SubmitTaskReques
 	return req
 }
 
-// receipt is what the client keeps of a request that it submitted.
+// receipt returns the client's record of a submitted request.
 func (b *Brain) receipt(s *sending, id abi.TaskID) *Receipt {
 	r := &Receipt{
 		Task: id.String(), Cluster: hex.EncodeToString(b.cluster[:]), Brain: b.name, Module: b.module,
@@ -166,8 +167,8 @@ func (b *Brain) receipt(s *sending, id abi.TaskID) *Receipt {
 	return r
 }
 
-// keepOutputs adds to a task's receipt what its answer is decrypted from, before anybody sees the
-// answer: a proof that comes later has to be of that, and not of what the node computes then.
+// keepOutputs records the outputs in a task's receipt before the caller sees the answer. A later
+// proof must cover these outputs, rather than ones that the node computes afterwards.
 func (b *Brain) keepOutputs(s *sending, task *cerberusv1.Task) error {
 	outputs, err := outputDigests(s.plan, task.GetOutputs())
 	if err != nil {
@@ -193,7 +194,7 @@ func taskError(task *cerberusv1.Task) error {
 	return e
 }
 
-// cancelTask tells the node that nobody waits any more; a failure changes nothing.
+// cancelTask asks the node to cancel an abandoned task. It ignores errors.
 func (c *Client) cancelTask(ctx context.Context, id []byte) {
 	ctx, stop := context.WithTimeout(context.WithoutCancel(ctx), cancelWait)
 	defer stop()
@@ -230,7 +231,7 @@ func stateWord(s cerberusv1.TaskState) string {
 	}
 }
 
-// progressOf tells how far a task is.
+// progressOf describes the progress of a task.
 func progressOf(t *cerberusv1.Task) string {
 	if t.GetState() == cerberusv1.TaskState_TASK_STATE_DONE && t.GetAttestation() != nil {
 		return "attestation " + AttestationWord(t.GetAttestation().GetState())
@@ -250,8 +251,8 @@ func waitOf(t *cerberusv1.Task) string {
 	return "its proof is expected in about " + wait.Round(time.Second).String()
 }
 
-// fetchOutputs downloads the encrypted outputs, checks their digests and decodes them;
-// their metadata is the Plan's, not what the blob says.
+// fetchOutputs downloads the encrypted outputs, checks their digests and decodes them; their
+// metadata comes from the Plan, not from the blob.
 func (b *Brain) fetchOutputs(
 	ctx context.Context, plan *fhe.Plan, task *cerberusv1.Task,
 ) (map[string]fhe.Ciphertext, int64, error) {

@@ -223,9 +223,9 @@ func (b *Brain) cachedPace(name string) (*pace, error) {
 	return p, json.Unmarshal(text, p)
 }
 
-// calibrate raises the budgets to cover runs on long synthetic requests and on results of zero.
-// It ignores what the module returns, but fails if a run was interrupted: the gas of such a run
-// depends on the load.
+// calibrate raises the budgets to cover runs on long synthetic requests and on results of zero. It
+// ignores the module's results, but fails if a run was interrupted: the gas of such a run depends
+// on the load.
 func (b *Brain) calibrate(ctx context.Context, args abi.Args, p *pace) error {
 	var interrupted error
 	note := func(_ any, err error) {

@@ -17,9 +17,9 @@ const (
 	chunkBytesMax = 1 << 20
 )
 
-// upload sends a blob in chunks, only those that the node lacks, and returns the bytes that
-// it sent. A blob that the node already has costs one call. An upload that broke off is
-// resumed a few times. With regions, the cluster never keeps the blob elsewhere.
+// upload sends a blob in chunks, only those that the node lacks, and returns the bytes that it
+// sent. A blob that the node already has costs one call. An interrupted upload is resumed a few
+// times. With regions, the cluster never keeps the blob elsewhere.
 func (c *Client) upload(
 	ctx context.Context, kind cerberusv1.BlobKind, digest abi.Digest, data []byte,
 	regions []string, progress func(done, total int64),
@@ -107,7 +107,7 @@ func (c *Client) download(ctx context.Context, digest abi.Digest, limit int64) (
 	return c.downloadTelling(ctx, digest, limit, func(int64, int64) {})
 }
 
-// downloadTelling is download for what takes long: tell gets the bytes that are there, and all.
+// downloadTelling is download with progress reports: tell receives the bytes so far and the total.
 func (c *Client) downloadTelling(
 	ctx context.Context, digest abi.Digest, limit int64, tell func(done, total int64),
 ) ([]byte, error) {
@@ -151,7 +151,7 @@ func (c *Client) downloadTelling(
 	return data, nil
 }
 
-// checkDigest refuses bytes that a node sent for another digest.
+// checkDigest rejects data from a node that does not match the digest.
 func checkDigest(data []byte, digest abi.Digest) error {
 	if got := abi.SumDigest(data); !got.Equal(digest) {
 		return fmt.Errorf("%w: the node sent %s for %s", ErrVerification, got, digest)

@@ -2,17 +2,17 @@ package client
 
 import "time"
 
-// Usual is how long the newest questions to a Brain took, as the node counts them: medians, and 0
-// where nothing is known. The client's own work is not in them.
+// Usual holds the median latencies of recent questions to a Brain, as measured by the node; 0 means
+// unknown. They exclude the client's own work.
 type Usual struct {
-	// Result is from asking to the result, Proof from there to the proof.
+	// Result is the time from submission to the result, and Proof from the result to the proof.
 	Result, Proof time.Duration
 }
 
-// Usual returns how long questions to the Brain took when it was opened.
+// Usual returns the Brain's recent latencies as of the time it was opened.
 func (b *Brain) Usual() Usual { return b.usual }
 
-// usualMaxMS is a week: a node can say anything.
+// usualMaxMS caps a reported latency at a week, since the node is untrusted.
 const usualMaxMS = 7 * 24 * 60 * 60 * 1000
 
 func usualOf(found *found) Usual {

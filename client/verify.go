@@ -21,9 +21,9 @@ type Verification struct {
 	Task   string      `json:"task"`
 	Client abi.Address `json:"client"`
 	Node   abi.Address `json:"node"`
-	// Own tells that this client asked for the task, so that the statement was held against
-	// its receipt. Of a task of somebody else it is known that the statement is true, not
-	// that somebody asked for it.
+	// Own reports that this client submitted the task, so the statement was checked against its
+	// receipt. For any other task, verification shows that the statement is true, but not that the
+	// task was ever requested.
 	Own bool `json:"own"`
 	// Brain is the name in the module's manifest.
 	Brain     string            `json:"brain"`
@@ -32,31 +32,31 @@ type Verification struct {
 	Params    string            `json:"params"`
 	Plan      abi.Digest        `json:"plan"`
 	KeySet    abi.Digest        `json:"key_set"`
-	// KeyCommitments stand for the key set in the proof, if they are there.
+	// KeyCommitments, if present, represent the key set in the proof.
 	KeyCommitments abi.Digest    `json:"key_commitments"`
 	Inputs         []NamedDigest `json:"inputs"`
 	Outputs        []NamedDigest `json:"outputs"`
-	// Engine is what the node says it computed with, Gas what it says the task cost; no proof
-	// covers them.
+	// Engine and Gas are the FHE engine and the task's gas, as reported by the node. The proof covers
+	// neither.
 	Engine string `json:"engine"`
 	Gas    int64  `json:"gas"`
-	// Counters are what the Plan costs, as this client counts it and the node says, too.
+	// Counters holds the cost of the Plan, on which this client and the node agree.
 	Counters    attest.Counters `json:"counters"`
 	Attestation Attestation     `json:"attestation"`
-	// Advice says what is cheaper for this Plan: "verify", "verify with committed keys", or
+	// Advice names the cheapest check for this Plan: "verify", "verify with committed keys", or
 	// "re-run".
 	Advice string `json:"advice"`
-	// Explain holds what the proof rests on, line by line.
+	// Explain describes the basis of the proof, in lines of text.
 	Explain []string `json:"explain"`
 }
 
-// Verify checks a bundle: that the outputs in it are what the module computes from the
-// inputs under the key set, within the noise that the Plan states. It calls no node. What
-// the statement names by digest is looked for in the client's store, in the pack itself and
-// in sources, in that order; the setup must be one that the client trusts.
+// Verify checks that a bundle's outputs are the result of the module on the inputs under the key
+// set, within the Plan's noise bound. It contacts no node. It looks for the blobs that the
+// statement names in the client's store, in the pack and in sources, in that order. The client must
+// trust the setup.
 //
-// Errors wrap [ErrVerification] if the bundle is wrong, and [ErrMissing] if something is not
-// to be found.
+// Errors wrap [ErrVerification] if the bundle is invalid, and [ErrMissing] if a blob cannot be
+// found.
 func (c *Client) Verify(
 	ctx context.Context, p *Pack, sources ...Source,
 ) (_ *Verification, err error) {
@@ -64,8 +64,8 @@ func (c *Client) Verify(
 	return c.verify(ctx, p, sources, c.development)
 }
 
-// Verify is [Client.Verify] for a result of this Brain, and takes a development setup if the Brain
-// was opened so ([OpenOptions.AllowDevelopmentSetup]).
+// Verify is [Client.Verify] for a result of this Brain. It accepts a development setup if the Brain
+// was opened with [OpenOptions.AllowDevelopmentSetup].
 func (b *Brain) Verify(
 	ctx context.Context, p *Pack, sources ...Source,
 ) (_ *Verification, err error) {
@@ -136,7 +136,7 @@ func (c *Client) verify(
 	}, nil
 }
 
-// parseBundle reads a bundle that may be anything.
+// parseBundle parses an untrusted bundle.
 func parseBundle(data []byte) (*bundle.Bundle, error) {
 	b, err := bundle.Parse(data)
 	if err == nil {
@@ -148,7 +148,7 @@ func parseBundle(data []byte) (*bundle.Bundle, error) {
 	return b, nil
 }
 
-// judge verifies a bundle against what this client asked for and derived itself.
+// judge verifies a bundle against this client's own request and locally derived materials.
 func (c *Client) judge(
 	ctx context.Context, b *bundle.Bundle, want bundle.Expect, m bundle.Materials,
 	development bool,
@@ -166,7 +166,7 @@ func (c *Client) judge(
 	}
 }
 
-// verified tells of an attestation that was verified just now.
+// verified returns the [Attestation] for a proof that has just been verified.
 func verified(r *bundle.Report) Attestation {
 	a := Attestation{
 		State: AttestationVerified, Setup: r.Statement.Setup.String(), Kind: string(r.Setup),
@@ -184,7 +184,7 @@ func verified(r *bundle.Report) Attestation {
 	return a
 }
 
-// sameTask holds a statement against the receipt of the task that it names.
+// sameTask checks a statement against the receipt of the task that it names.
 func sameTask(r *Receipt, st *attest.Statement) error {
 	if r == nil {
 		return nil
@@ -280,7 +280,7 @@ func (c *Client) findModule(
 	return &foundModule{m, d}, nil
 }
 
-// materials finds what the proof is verified against, the setup apart.
+// materials finds the data against which the proof is verified, except the setup.
 func (c *Client) materials(
 	st *attest.Statement, module *foundModule, sources []Source,
 ) (*bundle.Materials, error) {

@@ -13,15 +13,14 @@ import (
 )
 
 const (
-	// silenceMax is how long a stream may tell nothing before it is opened again. A task may
-	// take longer; what is bounded is how long a node can be gone without being noticed.
+	// silenceMax is the idle timeout after which a stream is reopened. It bounds the time to detect a
+	// lost node, not the duration of a task.
 	silenceMax = time.Minute
 	// watchPause is the time between two streams about the same task.
 	watchPause = 100 * time.Millisecond
 )
 
-// watch follows the task until it has ended. The node may put its outputs into it, if they are
-// wanted.
+// watch follows the task until it ends. If requested, the node may include the outputs in it.
 func (c *Client) watch(
 	ctx context.Context, task *cerberusv1.Task, outputs bool,
 ) (*cerberusv1.Task, error) {
@@ -41,9 +40,9 @@ func (c *Client) watch(
 	return task, nil
 }
 
-// until follows the task until it is over in the caller's sense. A stream that breaks, falls
-// silent or is refused by a node that is not ready is opened again, and begins with the present
-// state: the cluster keeps the task when a node fails.
+// until follows the task until the caller's condition holds. A stream that breaks, falls silent or
+// is refused by a node that is not ready is opened again, and begins with the present state: the
+// cluster keeps the task when a node fails.
 func (c *Client) until(
 	ctx context.Context, task *cerberusv1.Task, req *cerberusv1.WatchTaskRequest,
 	over func(*cerberusv1.Task) bool,
@@ -79,7 +78,7 @@ func (c *Client) until(
 	return task, nil
 }
 
-// unseen is the error of a watch that its context ended, with what was wrong with the node.
+// unseen returns the error for a watch whose context ended, including the node's last failure.
 func unseen(ctx context.Context, id []byte, trouble error) error {
 	if trouble == nil || errors.Is(ctx.Err(), context.Canceled) {
 		return fmt.Errorf("watch task %x: %w", id, ctx.Err())
@@ -87,13 +86,13 @@ func unseen(ctx context.Context, id []byte, trouble error) error {
 	return fmt.Errorf("watch task %x: %w: %w", id, ctx.Err(), trouble)
 }
 
-// silent reports whether a stream ended for no reason of the task's.
+// silent reports whether a stream ended for a reason unrelated to the task.
 func silent(err error) bool {
 	return broken(err) || connect.CodeOf(err) == connect.CodeDeadlineExceeded
 }
 
-// follow reads one stream until the task is over, or the stream, and returns the last state
-// that it told, nil if none.
+// follow reads one stream until the task or the stream ends, and returns the last state received,
+// or nil.
 func (c *Client) follow(
 	ctx context.Context, req *cerberusv1.WatchTaskRequest, over func(*cerberusv1.Task) bool,
 ) (*cerberusv1.Task, error) {
@@ -125,10 +124,10 @@ func (c *Client) follow(
 	return last, silence(ctx, errors.Join(stream.Err(), stream.Close()))
 }
 
-// errSilent ends a stream that told nothing for a long time.
+// errSilent ends a stream that has exceeded its idle timeout.
 var errSilent = errors.New("the node stopped responding")
 
-// silence gives an error that follows from the end of a silent stream its real cause.
+// silence attributes an error to the stream's idle timeout if that caused it.
 func silence(ctx context.Context, err error) error {
 	if err != nil && errors.Is(context.Cause(ctx), errSilent) {
 		return connect.NewError(connect.CodeDeadlineExceeded, errSilent)
