@@ -13,7 +13,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi/about"
 )
 
-// readAbout reads the texts for people in a Brain's folder; nil if there are none.
+// readAbout reads the display texts in a Brain's directory, or returns nil if there are none.
 func readAbout(dir string, m *abi.Manifest) (*about.Section, error) {
 	file, err := readText(filepath.Join(dir, AboutFile), about.BytesMax)
 	switch {
@@ -25,7 +25,7 @@ func readAbout(dir string, m *abi.Manifest) (*about.Section, error) {
 	return about.ParseSource(file, m)
 }
 
-// Texts are what a module says to people.
+// Texts holds a module's display texts.
 type Texts struct {
 	Languages map[string]about.Text `json:"languages"`
 	// Problem says why readers ignore the module's section; empty if they do not.
@@ -40,7 +40,7 @@ func readTexts(module []byte) Texts {
 	return Texts{Languages: maps.Collect(maps.All(s.Languages))}
 }
 
-// lines tells the author which languages there are, and what each lacks.
+// lines lists the languages and the texts that each lacks.
 func (t Texts) lines(m *abi.Manifest) []string {
 	if t.Problem != "" {
 		return []string{t.Problem}

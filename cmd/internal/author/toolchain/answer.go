@@ -11,8 +11,8 @@ import (
 	"github.com/cerberus-host/cerberus/host/hostcall"
 )
 
-// AnswerText renders an answer in a line: the label, with note behind it, or the text, then the
-// numbers. Those that the manifest names have their unit.
+// AnswerText formats an answer on one line: the label followed by note, or the text, and then the
+// numbers. Numbers that the manifest names are shown with their units.
 func AnswerText(m *abi.Manifest, words about.Words, a hostcall.Answer, note string) string {
 	var parts []string
 	if first := a.Label + note + a.Text; first != "" {
@@ -38,7 +38,7 @@ func sixDigits(v float64) string {
 	return strconv.FormatFloat(short, 'f', -1, 64)
 }
 
-// describeAnswer says what a Brain answers, and what people call it.
+// describeAnswer describes a Brain's answer, with its display names.
 func describeAnswer(m *abi.Manifest, words about.Words) string {
 	switch m.Task {
 	case abi.TaskChat:

@@ -23,9 +23,9 @@ import (
 )
 
 const (
-	// ManifestFile is the name of the manifest's source in a Brain's folder.
+	// ManifestFile is the name of the manifest's source in a Brain's directory.
 	ManifestFile = "manifest.json"
-	// AboutFile is the name of the file with texts for people, which a Brain's folder may have.
+	// AboutFile is the name of the optional file of display texts in a Brain's directory.
 	AboutFile = "about.json"
 )
 
@@ -34,21 +34,21 @@ const (
 	fileMode = 0o644
 )
 
-// BuildOptions say what to build.
+// BuildOptions configure [Build].
 type BuildOptions struct {
-	// Dir is the Brain's folder: a manifest.json, and a Go package main, a recipe.txt, a Rust package
-	// or C files.
+	// Dir is the Brain's directory: a manifest.json, and a Go package main, a recipe.txt, a Rust
+	// package or C files.
 	Dir string
-	// NewGuest takes the newest guest for a recipe, and not the one that the folder's report names.
-	// It must answer as that one does.
+	// NewGuest builds a recipe with the newest guest instead of the one that the directory's report
+	// names. Both guests must give the same answers.
 	NewGuest bool
-	// Data is a table whose rows the two are asked; empty means requests that are made up.
+	// Data is a table on whose rows the two guests are compared; empty means synthetic requests.
 	Data string
-	// Module and Manifest are files to take in place of a folder: a module that any compiler made,
-	// and the manifest that it is given. An about.json beside the manifest belongs to it.
+	// Module and Manifest replace Dir: they name a module from any compiler, and the manifest to
+	// attach to it. An about.json next to the manifest is attached too.
 	Module, Manifest string
-	// Out is the folder that the result is written to; it is made if it is missing. A name that
-	// ends in .wasm is that of the module itself.
+	// Out is the output directory, which is created if necessary. If it ends in .wasm, it is the path
+	// of the module itself.
 	Out string
 	// Go is the go command; empty means the one on the path.
 	Go string
@@ -72,15 +72,15 @@ type Built struct {
 	ModelPath  string     `json:"model_path,omitempty"`
 	Model      abi.Digest `json:"model"`
 	ModelBytes int64      `json:"model_bytes"`
-	// Programs are what infer records, one for each combination of public arguments.
+	// Programs holds the Program that infer records for each combination of public arguments.
 	Programs []BuiltProgram `json:"programs"`
 	// Language describes the graph of a language Brain, which has no Programs; nil for other Brains.
 	Language *cost.Summary `json:"language,omitempty"`
-	// Guest is the code that follows the Brain's recipe; zero for other Brains.
+	// Guest identifies the code that interprets the Brain's recipe; zero for other Brains.
 	Guest abi.Digest `json:"guest,omitzero"`
 	// Sealed reports that the model is secret, so the Brain is published with a seal.
 	Sealed bool `json:"sealed,omitempty"`
-	// Notes tell what the module has otherwise than the author wrote it.
+	// Notes describe where the module differs from the author's sources.
 	Notes []string `json:"notes,omitempty"`
 }
 
@@ -95,8 +95,8 @@ type BuiltProgram struct {
 	Bootstraps int `json:"bootstraps,omitempty"`
 }
 
-// Build makes a module of a Brain's folder. Errors wrap [ErrSource], [ErrToolchain], those
-// of packages abi, about and admit about the manifest, the texts and the module, those of package
+// Build builds a module from a Brain's directory. Errors wrap [ErrSource], [ErrToolchain], those of
+// packages abi, about and admit about the manifest, the texts and the module, those of package
 // registry about the parameter set, those of package runtime about infer, or those of packages fhe
 // and squeeze about the Program. Nothing is written unless all of it succeeds.
 func Build(ctx context.Context, o BuildOptions) (*Built, error) {
@@ -195,8 +195,8 @@ func (o BuildOptions) outputName(m *abi.Manifest) string {
 // code is a module without manifest and texts.
 type code struct {
 	module []byte
-	// guest is the one that follows the module's recipe, and known what it does; other modules have
-	// none.
+	// guest interprets the module's recipe, and known describes its behaviour. Both are unset for a
+	// module without a recipe.
 	guest abi.Digest
 	known brain.Brain
 }
@@ -232,8 +232,8 @@ func stripped(path string) ([]byte, error) {
 	return file, nil
 }
 
-// findModel looks beside the manifest for the model of a manifest that pins one without naming a
-// file, as those in modules do. It may be missing: the module can have its manifest all the same.
+// findModel looks next to the manifest for a model that is pinned without a file name, as in a
+// module's embedded manifest. A missing model does not prevent attaching the manifest.
 func findModel(b *brainsrc.Brain, dir string) error {
 	m := b.Manifest
 	if m.Model == nil || b.Model != nil {
@@ -258,8 +258,8 @@ func findModel(b *brainsrc.Brain, dir string) error {
 	return nil
 }
 
-// readSource reads the manifest and the model that it names, and fills in what the author
-// leaves out: the ABI's version and the model's digest and length.
+// readSource reads the manifest and the model that it names, and fills in the fields that the
+// author omits: the ABI's version and the model's digest and length.
 func readSource(path string) (*brainsrc.Brain, error) {
 	manifest, err := readText(path, abi.ManifestBytesMax)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -273,7 +273,7 @@ func readSource(path string) (*brainsrc.Brain, error) {
 	})
 }
 
-// withLog adds what the guest had logged to the error of a run: the text of a panic, in Go.
+// withLog adds the guest's log, such as a Go panic message, to the error of a run.
 func withLog(err error) error {
 	var run *runtime.RunError
 	if errors.As(err, &run) && run.Log != "" {
@@ -282,7 +282,7 @@ func withLog(err error) error {
 	return err
 }
 
-// checkPrecision holds a Plan to what the manifest promises, as registration does.
+// checkPrecision checks a Plan against the manifest's tolerance, as registration does.
 func checkPrecision(c *fhe.Compiled, m *abi.Manifest, args abi.Args) error {
 	if m.NeedsRerun() {
 		return nil
@@ -306,8 +306,8 @@ func readBounded(path string, limit int64) ([]byte, error) {
 	return os.ReadFile(path)
 }
 
-// readText reads a text file in any form that package ingest knows. It can have twice limit bytes,
-// as UTF-16 needs: who parses it checks its length.
+// readText reads a text file in any encoding that package ingest supports. It allows twice limit
+// bytes, for UTF-16, so the parser must check the decoded length.
 func readText(path string, limit int64) ([]byte, error) {
 	raw, err := readBounded(path, 2*limit)
 	if err != nil {

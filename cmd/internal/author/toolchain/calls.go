@@ -18,12 +18,13 @@ import (
 	brain "github.com/cerberus-host/cerberus/sdk-wasm/go"
 )
 
-// strangeCall are functions of the standard library that do in a Brain not what they do elsewhere.
+// strangeCall describes standard library functions that behave differently in a Brain.
 type strangeCall struct {
 	imports string // what the import path matches
 	names   string // what the function's name matches
 	says    string
-	// refused says that a module with them is refused: the others work, and mislead.
+	// refused reports that a module that calls them is rejected. Otherwise they run, with misleading
+	// results.
 	refused bool
 }
 
@@ -63,16 +64,16 @@ func strangeCalls() []strangeCall {
 	}
 }
 
-// foundCall is one place in an author's code.
+// foundCall is a call site in the author's code.
 type foundCall struct {
 	text    string
 	refused bool
 }
 
-// callsMax is how many places are told.
+// callsMax is the maximum number of call sites to report.
 const callsMax = 5
 
-// explain adds to the refusal of a module what its author called.
+// explain adds the offending calls to the error for a rejected module.
 func explain(err error, calls []foundCall) error {
 	if !errors.Is(err, abi.ErrModule) {
 		return err
@@ -132,7 +133,7 @@ func findCalls(o BuildOptions) []foundCall {
 	return out[:min(len(out), callsMax)]
 }
 
-// moduleOf returns the folder and the path of the module that a folder belongs to.
+// moduleOf returns the directory and the path of the module that a directory belongs to.
 func moduleOf(dir string) (root, module string) {
 	for root = dir; ; root = filepath.Dir(root) {
 		content, err := os.ReadFile(filepath.Join(root, "go.mod"))

@@ -19,30 +19,30 @@ import (
 	"github.com/cerberus-host/cerberus/host/runtime"
 )
 
-// CheckOptions say what to check.
+// CheckOptions configure [Check].
 type CheckOptions struct {
-	// Module is the path of the module file, Model that of its model; an empty Model lies
-	// beside the module, where [Build] puts it.
+	// Module is the path of the module file, Model that of its model. An empty Model means the file
+	// next to the module, where [Build] puts it.
 	Module, Model string
-	// Request is a request document to run encode with; nil means one that fits the
-	// manifest and says nothing.
+	// Request is a request document to run encode with; nil means a placeholder that fits the
+	// manifest.
 	Request []byte
 	// Compiler is as in [BuildOptions].
 	Compiler []string
-	// Advise, if set, says what checking a result of a Plan costs.
+	// Advise, if set, estimates the cost of checking a Plan's result.
 	Advise func(*fhe.Plan) (Attestation, error)
 }
 
-// CheckReport is what [Check] found out about a module file.
+// CheckReport is the result of [Check].
 type CheckReport struct {
 	File   string     `json:"file"`
 	Module abi.Digest `json:"module"`
 	Bytes  int64      `json:"bytes"`
-	// Refused tells that a registration would be refused; Reasons then has at least one
-	// entry, and first the one that the node would give.
+	// Refused reports that a node would reject the module. Reasons then has at least one entry, and
+	// starts with the one that the node would give.
 	Refused bool     `json:"refused"`
 	Reasons []Reason `json:"reasons"`
-	// What follows is as much as could be found out.
+	// The remaining fields are set as far as the check got.
 	Name      string `json:"name,omitempty"`
 	Version   string `json:"version,omitempty"`
 	Params    string `json:"params,omitempty"`
@@ -51,9 +51,9 @@ type CheckReport struct {
 	CheckedBy string   `json:"check,omitempty"`
 	Functions int      `json:"functions,omitempty"`
 	HostCalls []string `json:"host_functions,omitempty"`
-	// About has the texts for people, of which a registration takes no notice.
+	// About holds the display texts, which registration ignores.
 	About Texts `json:"about"`
-	// Recipe is what an imported model's module follows; nil for others.
+	// Recipe describes the recipe of an imported model; nil for other modules.
 	Recipe *RecipeFacts  `json:"recipe,omitempty"`
 	Plans  []CheckedPlan `json:"plans"`
 	// Language describes a language Brain, which has no Plans; nil for other Brains.
@@ -62,7 +62,7 @@ type CheckReport struct {
 	manifest *abi.Manifest
 }
 
-// CheckedPlan is the Plan for one combination of public arguments, and what it needs.
+// CheckedPlan is the Plan for one combination of public arguments, with its resource requirements.
 type CheckedPlan struct {
 	Args    string     `json:"public_arguments"`
 	Program abi.Digest `json:"program"`
@@ -73,59 +73,60 @@ type CheckedPlan struct {
 	Keys    KeyCost    `json:"keys"`
 	// Bootstraps is the number of bootstraps in the Plan.
 	Bootstraps int `json:"bootstraps,omitempty"`
-	// UploadBytes and DownloadBytes are what a task's inputs and results are on the wire.
+	// UploadBytes and DownloadBytes are the wire sizes of a task's inputs and results.
 	UploadBytes   int64 `json:"upload_bytes"`
 	DownloadBytes int64 `json:"download_bytes"`
-	// ClientMemoryBytes is what a client holds at once at most: the guest, the Plan's
-	// constants, the key set while it is made, the inputs. NodeMemoryBytes is a node's: the
-	// guest, Plan and keys in the engine's form, the registers of a run.
+	// ClientMemoryBytes is a client's peak memory: the guest, the Plan's constants, the key set
+	// during generation, and the inputs. NodeMemoryBytes is a node's: the guest, the Plan and keys in
+	// the engine's format, and the registers of a run.
 	ClientMemoryBytes int64   `json:"client_memory_bytes"`
 	NodeMemoryBytes   int64   `json:"node_memory_bytes"`
 	Gas               GasCost `json:"gas"`
-	// Work counts the products modulo a prime of a run.
+	// Work is the number of modular multiplications in a run.
 	Work      int64       `json:"work"`
 	Sample    Sample      `json:"sample"`
 	Precision []Precision `json:"precision"`
-	// Intervals tells that Precision holds for inputs on which Chebyshev series keep theirs.
+	// Intervals reports that Precision holds for inputs that keep the argument of each Chebyshev
+	// series within its interval.
 	Intervals bool `json:"intervals"`
-	// FactorMax, if not 0, tells that Precision holds for inputs on which the values that the Brain
-	// multiplies with each other are at most so large.
+	// FactorMax, if not 0, means that Precision holds for inputs on which the values that the Brain
+	// multiplies with each other do not exceed FactorMax.
 	FactorMax int          `json:"factor_max,omitempty"`
 	Attested  *Attestation `json:"attestation,omitempty"`
 	variant   *registry.Variant
 }
 
-// KeyCost is the key set that a client makes once.
+// KeyCost describes the key set that a client generates once.
 type KeyCost struct {
 	// Count is the number of keys, the relinearisation key included.
 	Count           int  `json:"count"`
 	Relinearisation bool `json:"relinearisation"`
 	Rotations       int  `json:"rotations"`
-	// Bytes are those of the key set on the wire, 0 for a Plan without keys.
+	// Bytes is the wire size of the key set; 0 for a Plan without keys.
 	Bytes int64 `json:"bytes"`
 }
 
-// GasCost is what the entry points are charged with the sample request, in units of gas; 0
-// for one that did not run. A task's record has the sum of Infer and Steps.
+// GasCost holds the gas that each entry point uses on the sample request; 0 for one that did not
+// run. A task's record has the sum of Infer and Steps.
 type GasCost struct {
 	Encode uint64 `json:"encode"`
 	Infer  uint64 `json:"infer"`
-	// Steps is what the recorded steps cost at the highest level of the parameter set.
+	// Steps is the gas of the recorded steps at the highest level of the parameter set.
 	Steps  uint64 `json:"steps"`
 	Decode uint64 `json:"decode"`
 }
 
-// Precision says how far values of one output can be off, in bits of the output's bound.
+// Precision bounds the error of one output, in bits relative to the output's bound.
 type Precision struct {
 	Output string `json:"output"`
 	Bound  int    `json:"bound"`
-	// ProvenBits hold whatever node passed the attestation, HonestBits on an honest one.
+	// ProvenBits holds for any node whose attestation verifies, and HonestBits for an honest node.
 	ProvenBits int `json:"proven_bits"`
 	HonestBits int `json:"honest_bits"`
 }
 
-// Attestation compares the ways in which a result can be checked: microseconds of one core,
-// from counts, within a factor of two.
+// Attestation compares the costs of the ways to check a result, in microseconds on one core. They
+// are estimated from operation counts, to within a factor of two.
 type Attestation struct {
 	Advice            string `json:"advice"`
 	VerifyUS          int64  `json:"verify_us"`
@@ -133,15 +134,15 @@ type Attestation struct {
 	RerunUS           int64  `json:"rerun_us"`
 }
 
-// checkTimeout leaves the end of a run to its gas, also on a machine that has much else to do: what
-// took too long here says nothing about the module.
+// checkTimeout is long enough that gas ends a run first, even on a busy machine. A timeout would
+// say nothing about the module.
 const checkTimeout = 2 * time.Minute
 
-// Check does with a module file, and the model beside it, what a node does when the module
-// is registered, and reports in words. A refusal is not an error: the error is of reading the
-// file or of this machine. It needs no node and no network.
+// Check runs a node's registration checks on a module file and its model, without a node or a
+// network. A rejected module is described in the report; an error means an unreadable file or
+// another local failure.
 func Check(ctx context.Context, o CheckOptions) (r *CheckReport, err error) {
-	// One byte more than is allowed tells a file that is too large.
+	// Read one byte beyond the limit to detect an oversized file.
 	file, err := readUpTo(o.Module, abi.ModuleBytesMax+1)
 	if err != nil {
 		return nil, fmt.Errorf("read module: %w", err)
@@ -164,7 +165,7 @@ func Check(ctx context.Context, o CheckOptions) (r *CheckReport, err error) {
 	return c.report, nil
 }
 
-// checker is one check.
+// checker holds the state of one call of [Check].
 type checker struct {
 	options  CheckOptions
 	file     []byte
@@ -177,8 +178,8 @@ type checker struct {
 	report *CheckReport
 }
 
-// plansBytes bounds the compiled Plans that are kept: those of the combinations are made once
-// and looked at twice.
+// plansBytes bounds the cache of compiled Plans. Each combination's Plan is compiled once and used
+// twice.
 const plansBytes = 1 << 30
 
 func (c *checker) run(ctx context.Context) error {
@@ -331,7 +332,7 @@ func checkedPlan(v *registry.Variant, m *abi.Manifest) CheckedPlan {
 	return p
 }
 
-// precisionOf turns bits of a value into bits of the bound.
+// precisionOf converts absolute precision to bits relative to the bound.
 func precisionOf(o fhe.OutputNoise, declared []abi.Output) Precision {
 	p := Precision{Output: o.Name, ProvenBits: o.ProvenBits, HonestBits: o.HonestBits}
 	for _, d := range declared {

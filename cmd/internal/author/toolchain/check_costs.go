@@ -15,13 +15,14 @@ import (
 	"github.com/cerberus-host/cerberus/internal/rows"
 )
 
-// Sample is what the three entry points did with a sample request, without encryption.
+// Sample is the result of running the three entry points on a sample request, without encryption.
 type Sample struct {
-	// Answer is what decode made of the Program's results, nil if the run ended before.
+	// Answer is the output of decode, or nil if the run ended earlier.
 	Answer *hostcall.Answer `json:"answer,omitempty"`
-	// Problem says why it ended: a Brain may refuse a request that was made up.
+	// Problem says why the run ended early. A Brain may refuse a synthetic request.
 	Problem string `json:"problem,omitempty"`
-	// MadeUp tells that the request was: none was given that has these public arguments.
+	// MadeUp reports that the request was synthetic, because none was given for these public
+	// arguments.
 	MadeUp bool `json:"made_up,omitempty"`
 }
 
@@ -84,14 +85,14 @@ func sealedCosts(m *abi.Manifest, p *CheckedPlan, guestBytes int64) error {
 	return nil
 }
 
-// unstable is the reason for a module whose infer records one Program now and another then.
+// unstable is the reason for a module whose infer records different Programs in different runs.
 func unstable(v *registry.Variant, prog *fhe.Program) Reason {
 	r, _ := newReason(v.Args.String(), fmt.Errorf("%w: Programs %s and %s", registry.ErrUnstable,
 		v.ProgramDigest.Short(), prog.Digest().Short()))
 	return r
 }
 
-// inputMemory is that of a task's ciphertexts.
+// inputMemory returns the memory of a task's ciphertexts.
 func inputMemory(p *fhe.Plan) int64 {
 	total := int64(0)
 	for _, in := range p.Inputs {
@@ -124,8 +125,8 @@ func (c *checker) sample(
 	return memory
 }
 
-// answer runs encode, the Program on plain numbers, and decode, as a client does: what it would
-// refuse is refused.
+// answer runs encode, the Program on plaintext, and decode. It refuses the same requests as a
+// client.
 func (c *checker) answer(
 	ctx context.Context, module *runtime.Module, v *registry.Variant, p *CheckedPlan,
 	request *hostcall.Request, memory *int64,
@@ -152,8 +153,8 @@ func (c *checker) answer(
 	return a, nil
 }
 
-// sampleRequests returns the request that was given, if it is one for these arguments, else
-// some that fit the manifest: a Brain may refuse a number that means nothing to it.
+// sampleRequests returns the given request if it has these arguments. Otherwise it returns several
+// that fit the manifest, since a Brain may refuse some numbers.
 func (c *checker) sampleRequests(m *abi.Manifest, args abi.Args) (
 	out []*hostcall.Request, madeUp bool, err error,
 ) {

@@ -15,30 +15,30 @@ import (
 	"github.com/cerberus-host/cerberus/internal/language/mask"
 )
 
-// Reason is one thing for which a registration would be refused.
+// A Reason is one cause for which a node would reject the module.
 type Reason struct {
-	// Reason is the word that a node answers with, see docs/ERRORS.md.
+	// Reason is the node's error code; see docs/ERRORS.md.
 	Reason api.Reason `json:"reason"`
-	// Args are the public arguments that it is about, empty if it is about all.
+	// Args are the affected public arguments; empty if all are affected.
 	Args string `json:"public_arguments,omitempty"`
-	// Section and Offset say where in the file it is; Offset is -1 if it is nowhere.
+	// Section and Offset locate the problem in the file. Offset is -1 if it has no location.
 	Section string `json:"section,omitempty"`
 	Offset  int    `json:"offset"`
-	// Value passed Limit, where there is one.
+	// Value is the quantity that exceeded Limit, if a limit applies.
 	Value uint64 `json:"value,omitempty"`
 	Limit uint64 `json:"limit,omitempty"`
-	// Problem says what is wrong, Fix what can be done about it.
+	// Problem describes the fault, and Fix suggests a remedy.
 	Problem string `json:"problem"`
 	Fix     string `json:"fix"`
-	// Log is what the guest had logged when its code failed.
+	// Log is the guest's log up to its failure.
 	Log string `json:"log,omitempty"`
 }
 
-// nowhere is the Offset of what is not in the file.
+// nowhere is the Offset of a problem without a location in the file.
 const nowhere = -1
 
-// reasonWord is the word that a node answers an error of registration with; false for errors
-// that are not the module's fault.
+// reasonWord returns a node's code for a registration error, or false if the error is not the
+// module's fault.
 func reasonWord(err error) (api.Reason, bool) {
 	for _, row := range []struct {
 		err    error
@@ -63,7 +63,7 @@ func reasonWord(err error) (api.Reason, bool) {
 	return "", false
 }
 
-// newReason turns an error of registration into words.
+// newReason converts a registration error to a [Reason].
 func newReason(args string, err error) (Reason, bool) {
 	word, ok := reasonWord(err)
 	r := Reason{Reason: word, Args: args, Offset: nowhere, Problem: err.Error(), Fix: fixOf(word, err)}
@@ -94,7 +94,7 @@ func newReason(args string, err error) (Reason, bool) {
 // longRowFix is the fix for a matrix with a row beyond the bound of the masking scheme.
 const longRowFix = `give the tensor a "from", and a name that does not end in .table or _table`
 
-// fixOf says what can be done about an error that does not say it itself, as a phrase.
+// fixOf returns a phrase that suggests a fix for an error that includes none.
 func fixOf(word api.Reason, err error) string {
 	switch {
 	case errors.Is(err, mask.ErrLongRow):
@@ -110,7 +110,7 @@ func fixOf(word api.Reason, err error) string {
 	return strings.ToLower(fix[:min(1, len(fix))]) + fix[min(1, len(fix)):]
 }
 
-// refuse adds a reason. It returns the error if it is none.
+// refuse adds the reason for an error, or returns the error if it is not the module's fault.
 func (c *checker) refuse(args string, err error) error {
 	for _, always := range []error{
 		registry.ErrParams, registry.ErrInsecure, registry.ErrEngine, registry.ErrModel,
@@ -127,7 +127,7 @@ func (c *checker) refuse(args string, err error) error {
 	return nil
 }
 
-// add adds a reason unless another says the same.
+// add adds a reason unless it is a duplicate.
 func (c *checker) add(r Reason) {
 	if !slices.ContainsFunc(c.report.Reasons, func(have Reason) bool {
 		return have.Section == r.Section && have.Problem == r.Problem && have.Args == r.Args

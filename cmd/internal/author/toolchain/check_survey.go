@@ -13,15 +13,14 @@ import (
 	"github.com/cerberus-host/cerberus/host/api"
 )
 
-// survey looks for more that is wrong with a module that admission has refused: admission
-// stops at the first problem, and an author wants to hear of all imports that are not there.
-// It decides nothing.
+// survey finds further problems in a rejected module, such as all of its unavailable imports, since
+// admission stops at the first. It does not affect the verdict.
 func (c *checker) survey() error {
 	if _, err := abi.ModuleManifest(c.file); err != nil {
 		if err := c.refuse("", err); err != nil {
 			return err
 		}
-		// What the code does wrong does not depend on the manifest.
+		// Faults in the code do not depend on the manifest.
 		if _, err := admit.Admit(withoutManifest(c.file)); err != nil {
 			if err := c.refuse("", err); err != nil {
 				return err
@@ -42,8 +41,8 @@ func (c *checker) survey() error {
 	return nil
 }
 
-// withoutManifest returns the file with a manifest that is in order, at its end, so that
-// offsets stay; the file's own gets another name.
+// withoutManifest renames the file's manifest section and appends a valid manifest, which preserves
+// all offsets.
 func withoutManifest(file []byte) []byte {
 	other := strings.ToUpper(abi.ManifestSection)
 	file = bytes.ReplaceAll(file, []byte(abi.ManifestSection), []byte(other))
@@ -87,7 +86,7 @@ func valueType(t abi.ValueType) string {
 	return map[abi.ValueType]string{abi.I32: "\x7f", abi.I64: "\x7e", abi.F64: "\x7c"}[t]
 }
 
-// surveyor reads what a module imports and exports.
+// surveyor reads a module's imports and exports.
 type surveyor struct {
 	known     map[string]wasm.FuncType
 	types     []wasm.FuncType
@@ -188,7 +187,7 @@ func (s *surveyor) readExport(r *wasm.Reader) error {
 	return err
 }
 
-// reasons returns what was found, that of missing exports included.
+// reasons returns the problems found, including missing exports.
 func (s *surveyor) reasons() []Reason {
 	if _, command := s.exports["_start"]; command {
 		s.reportf("export", s.exportsAt,

@@ -165,7 +165,7 @@ func (c *columns) row(cells ...any) {
 	c.table.WriteByte('\n')
 }
 
-// flush writes the table that there is. Writing into memory does not fail.
+// flush writes the current table. Writing to memory cannot fail.
 func (c *columns) flush() {
 	w := tabwriter.NewWriter(c.out, 0, 0, 2, ' ', 0)
 	_, _ = w.Write([]byte(c.table.String()))
@@ -182,7 +182,7 @@ func argumentsText(args string) string {
 	return args
 }
 
-// String says which keys these are.
+// String describes the keys in the set.
 func (k KeyCost) String() string {
 	switch {
 	case k.Rotations == 0 && !k.Relinearisation:
@@ -194,7 +194,7 @@ func (k KeyCost) String() string {
 	}
 }
 
-// text says what became of the sample.
+// text describes the outcome of the sample.
 func (s Sample) text(m *abi.Manifest) string {
 	var text strings.Builder
 	if s.MadeUp {
@@ -210,7 +210,7 @@ func bitsOf(n int) string { return fmt.Sprintf("2^%d of the bound", -n) }
 
 func micros(us int64) string { return fmt.Sprintf("%.1f ms", float64(us)/1000) }
 
-// quantity shows a number of bytes.
+// quantity formats a number of bytes.
 func quantity(n int64) string {
 	switch {
 	case n == 0:

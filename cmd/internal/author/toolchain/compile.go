@@ -14,7 +14,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 )
 
-// Compile returns the WebAssembly of a Brain's folder, without a manifest.
+// Compile returns the WebAssembly of a Brain's directory, without a manifest.
 func Compile(ctx context.Context, o BuildOptions) ([]byte, error) {
 	dir, err := filepath.Abs(o.Dir)
 	if err != nil {
@@ -55,13 +55,13 @@ func Compile(ctx context.Context, o BuildOptions) ([]byte, error) {
 // compiler is a program that compiles Brains in languages other than Go.
 type compiler struct {
 	name string
-	// install says what to do if it is missing, or cannot make WebAssembly.
+	// install is the advice for a compiler that is missing or cannot target WebAssembly.
 	install string
 	dir     string
 	env     []string
 }
 
-// run returns what the compiler printed for programs, or an error with what it printed for people.
+// run returns the compiler's standard output, or an error with its diagnostics.
 func (c compiler) run(ctx context.Context, args ...string) ([]byte, error) {
 	cmd := exec.CommandContext(ctx, c.name, args...)
 	cmd.Dir, cmd.Env = c.dir, c.env
@@ -78,7 +78,7 @@ func (c compiler) run(ctx context.Context, args ...string) ([]byte, error) {
 	return stdout.Bytes(), nil
 }
 
-// environment returns that of this process without the variables that begin with one of the
+// environment returns this process's environment without the variables that begin with one of the
 // prefixes: settings of the user that would change the result.
 func environment(without ...string) []string {
 	return slices.DeleteFunc(os.Environ(), func(variable string) bool {
@@ -96,7 +96,7 @@ func buildFlags() []string {
 	}
 }
 
-// compileGo returns the name of the module that it made of a Go package.
+// compileGo compiles a Go package and returns the module's file name.
 func compileGo(ctx context.Context, command, dir, temporary string) (string, error) {
 	t := toolchain{command: command, dir: dir}
 	if t.command == "" {
@@ -110,16 +110,16 @@ func compileGo(ctx context.Context, command, dir, temporary string) (string, err
 	return out, err
 }
 
-// toolchain runs the go command in a Brain's folder.
+// toolchain runs the go command in a Brain's directory.
 type toolchain struct {
 	command, dir string
 	workspace    string // GOWORK
 }
 
-// useSDK makes a workspace of the author's module and the SDK. A workspace, because it leaves the
-// author's go.mod alone and no path of this machine in the module, as a replacement would. In a
-// module that has the SDK, as this repository, or that names a folder relative to its own, the
-// author has decided already.
+// useSDK creates a workspace with the author's module and the SDK. Unlike a replace directive, a
+// workspace neither changes the author's go.mod nor embeds a local path in the module. It is not
+// needed if the module contains the SDK, as this repository does, or refers to it by a relative
+// path.
 func (t *toolchain) useSDK(ctx context.Context, temporary string) error {
 	t.workspace = "off"
 	vars, err := t.run(ctx, "env", "GOMOD", "GOVERSION")

@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// clangFlags make a module without a library of C and without what the host has no use for. Its
-// stack, of 1 MiB, lies below everything else: who overruns it is stopped.
+// clangFlags build a module without libc or anything else that the host does not use. The 1 MiB
+// stack is placed lowest in memory, so an overflow traps.
 func clangFlags() []string {
 	return []string{
 		"--target=wasm32", "-std=c17", "-O2", "-ffreestanding", "-nostdlib", "-nostdlibinc",
@@ -18,8 +18,8 @@ func clangFlags() []string {
 	}
 }
 
-// compileC returns the name of the module that clang made of all C files of a folder but its
-// tests, with the SDK in the folder sdk, or with the one of this program if there is none.
+// compileC compiles the C files of a directory, except tests, and returns the module's file name.
+// It uses the SDK in the subdirectory sdk, or else the embedded one.
 func compileC(ctx context.Context, dir, temporary string) (string, error) {
 	files, err := os.ReadDir(dir)
 	if err != nil {
@@ -47,7 +47,7 @@ func compileC(ctx context.Context, dir, temporary string) (string, error) {
 	return out, explainClang(err, c.install)
 }
 
-// explainClang adds to what clang says what an author can do about it.
+// explainClang adds a suggested fix to an error from clang.
 func explainClang(err error, install string) error {
 	if err == nil {
 		return nil

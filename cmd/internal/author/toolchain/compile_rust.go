@@ -13,26 +13,26 @@ import (
 )
 
 const (
-	// cargoFile is what makes a folder a Rust package.
+	// cargoFile marks a directory as a Rust package.
 	cargoFile = "Cargo.toml"
-	// rustTarget is the platform of a module that asks nothing of a system.
+	// rustTarget is the target for modules that need no operating system.
 	rustTarget = "wasm32-unknown-unknown"
 )
 
-// cargoMessage is a line that cargo prints for programs, as far as it matters here.
+// cargoMessage holds the relevant fields of a line of cargo's JSON output.
 type cargoMessage struct {
 	Reason    string   `json:"reason"`
 	Filenames []string `json:"filenames"`
 }
 
-// compileRust returns the name of the module that cargo made, below its own folder for what it
-// builds. The profile is that of Cargo.toml.
+// compileRust runs cargo with the profile in Cargo.toml, and returns the module's path in cargo's
+// target directory.
 func compileRust(ctx context.Context, dir string) (string, error) {
 	home := os.Getenv("CARGO_HOME")
 	if user, err := os.UserHomeDir(); home == "" && err == nil {
 		home = filepath.Join(user, ".cargo")
 	}
-	// Texts of panics name source files: no path of this machine belongs into a module.
+	// Panic messages name source files, and a module must not contain local paths.
 	flags := []string{"--remap-path-prefix=" + dir + "=.", "--remap-path-prefix=" + home + "=cargo"}
 	c := compiler{
 		name: "cargo", dir: dir,

@@ -14,13 +14,13 @@ import (
 	brain "github.com/cerberus-host/cerberus/sdk-wasm/go"
 )
 
-// sdkFolder is the folder with the SDK in a Brain's folder. It makes every command of a toolchain
-// work there without a network. For Go and C, [Build] does without it.
+// sdkFolder is the subdirectory of a Brain that holds the SDK, so that all toolchain commands work
+// offline. [Build] does not need it for Go or C.
 const sdkFolder = "sdk"
 
-// Create makes a folder with a small Brain and its test in it that [Build] takes as it is, for an
-// author to begin with. The Brain is called like the folder, and is the same in all languages.
-// Errors wrap [ErrSource] or are the disk's.
+// Create generates a directory with a small starter Brain and its test, ready for [Build]. The
+// Brain is named after the directory, and behaves the same in all languages. Errors wrap
+// [ErrSource] or come from the file system.
 func Create(dir string, language Language) error {
 	full, err := filepath.Abs(dir)
 	if err != nil {
@@ -99,7 +99,8 @@ func writeForeignSDK(dir string, language Language) error {
 	})
 }
 
-// writeTree writes files below dir as edit returns them. Where that is nothing, there is no file.
+// writeTree writes files below dir after passing them through edit. It skips those for which edit
+// returns nothing.
 func writeTree(dir string, files fs.FS, edit func(file, text string) string) error {
 	return fs.WalkDir(files, ".", func(file string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {

@@ -14,8 +14,8 @@ import (
 	"github.com/cerberus-host/cerberus/abi/about"
 )
 
-// Describe tells people who want to ask a Brain what it takes and answers, with an example. words
-// are the texts in their language.
+// Describe documents a Brain's request and answer for its users, with an example. words holds the
+// display texts in their language.
 func Describe(m *abi.Manifest, words about.Words) (string, error) {
 	form := sampleForm{1, 3}
 	if m.IsSealed() { // it was imported, and may need every column
@@ -51,7 +51,7 @@ func Describe(m *abi.Manifest, words about.Words) (string, error) {
 	return b.String(), nil
 }
 
-// describeField says what a field takes, and what people call it.
+// describeField describes a field's accepted values and display name.
 func describeField(f abi.Field, words map[string]about.Input) string {
 	text := fmt.Sprintf("%s: %s", f.Name, f.Type)
 	switch f.Type {
@@ -105,7 +105,7 @@ func keysHaveWords(f abi.Field, words map[string]about.Input) bool {
 	return false
 }
 
-// describeKeys gives each key of a numbers field a line, if people have words for them.
+// describeKeys gives each key of a numbers field a line, if the keys have display texts.
 func describeKeys(b *strings.Builder, f abi.Field, words map[string]about.Input) {
 	if !keysHaveWords(f, words) {
 		return
@@ -125,7 +125,7 @@ func describeKeys(b *strings.Builder, f abi.Field, words map[string]about.Input)
 	}
 }
 
-// describeInput says in people's words what an input is; empty if they have none for it.
+// describeInput describes an input with its display texts, or returns "" if it has none.
 func describeInput(name string, in about.Input) string {
 	var text string
 	if in.Label != name {
@@ -152,7 +152,7 @@ func describeInput(name string, in about.Input) string {
 	return strings.TrimLeft(text, " ;")
 }
 
-// byNumber sorts codes by their size, and other values by the alphabet.
+// byNumber orders codes numerically, and other values alphabetically.
 func byNumber(a, b string) int {
 	x, errX := strconv.ParseFloat(a, 64)
 	y, errY := strconv.ParseFloat(b, 64)
@@ -162,7 +162,7 @@ func byNumber(a, b string) int {
 	return cmp.Compare(x, y)
 }
 
-// beside puts what people call a thing beside its name.
+// beside joins a name and its display name.
 func beside(name, words string) string {
 	if words == "" || words == name {
 		return name

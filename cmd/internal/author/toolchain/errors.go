@@ -3,9 +3,9 @@ package toolchain
 import "errors"
 
 var (
-	// ErrSource is returned when the folder is not that of a Brain.
+	// ErrSource is returned when a directory does not hold the sources of a Brain.
 	ErrSource = errors.New("not a Brain directory")
-	// ErrLanguage is returned for a language that Brains are not written in.
+	// ErrLanguage is returned for an unsupported programming language.
 	ErrLanguage = errors.New("there is no SDK")
 	// ErrNoPlan is returned by [Squeeze] for a language Brain.
 	ErrNoPlan = errors.New("squeezing does not apply to a language Brain, which has no Plan; " +

@@ -17,20 +17,19 @@ import (
 	"github.com/cerberus-host/cerberus/internal/rows"
 )
 
-// ErrAnswers is returned when a new guest does not answer as the one before did, as far as requests
-// show.
+// ErrAnswers is returned when a new guest and the previous one answer a test request differently.
 var ErrAnswers = errors.New("the new guest could not be shown to give the same answers as the " +
 	"previous one, so nothing was written")
 
 const (
 	// guestRows bounds the requests that two guests are compared on.
 	guestRows = 100
-	// guestNear is how much numbers of an answer may differ, as a part of them: rounding.
+	// guestNear is the relative tolerance for rounding in the numbers of an answer.
 	guestNear = 1e-6
 )
 
-// compareGuest asks a Brain with the guest that its folder names and with the new one, before
-// anything is written. It returns a note of what it found.
+// compareGuest asks a Brain with the guest that its directory names and with the new one, before
+// anything is written. It returns a note with the outcome.
 func compareGuest(
 	ctx context.Context, o BuildOptions, b *brainsrc.Brain, texts *about.Section, file []byte,
 ) (note string, err error) {
@@ -57,7 +56,7 @@ func compareGuest(
 	return compareModules(ctx, o, b, texts, old, file)
 }
 
-// compareModules asks two modules of a Brain the same, without encryption.
+// compareModules runs two modules of a Brain on the same requests, without encryption.
 func compareModules(
 	ctx context.Context, o BuildOptions, b *brainsrc.Brain, texts *about.Section, files ...[]byte,
 ) (note string, err error) {
@@ -91,7 +90,7 @@ func compareModules(
 	return c.all(ctx, requests, what)
 }
 
-// requestsOf returns the rows of a table as requests; those that are none are left out.
+// requestsOf returns the rows of a table as requests, skipping invalid rows.
 func requestsOf(path string, m *abi.Manifest, texts *about.Section) (out [][]byte, err error) {
 	raw, err := readBounded(path, abi.ModelBytesMax)
 	if err != nil {
@@ -113,7 +112,7 @@ func requestsOf(path string, m *abi.Manifest, texts *about.Section) (out [][]byt
 type comparison struct {
 	modules []*runtime.Module
 	model   fhe.Model
-	// programs are what the modules record, by their place and the public arguments.
+	// programs caches the recorded Programs by module index and public arguments.
 	programs map[string]*fhe.Program
 }
 
@@ -158,8 +157,8 @@ func (c comparison) all(ctx context.Context, requests [][]byte, what string) (st
 	return note, nil
 }
 
-// ask runs a module as a client does, but on plain numbers. A refusal is the Brain's answer, too;
-// the error is of this machine.
+// ask runs a module as a client does, but on plaintext. A refusal counts as an answer; an error
+// means a local failure.
 func (c comparison) ask(
 	ctx context.Context, which int, document []byte,
 ) (a hostcall.Answer, refusal, err error) {
@@ -189,7 +188,7 @@ func (c comparison) ask(
 	return a, refusal, ctx.Err()
 }
 
-// sameAnswer reports whether two answers say the same, but for rounding.
+// sameAnswer reports whether two answers are equal up to rounding.
 func sameAnswer(a, b hostcall.Answer) bool {
 	return a.Label == b.Label && a.Text == b.Text &&
 		slices.EqualFunc(a.Numbers, b.Numbers, func(a, b hostcall.Number) bool {

@@ -18,13 +18,13 @@ import (
 	"github.com/cerberus-host/cerberus/internal/rows"
 )
 
-// requestMaker makes up requests that a recipe can answer: what it asks for says what there can be.
+// requestMaker generates requests that a recipe can answer, from the values that the recipe reads.
 type requestMaker struct {
 	// drawn is how many numbers were drawn.
 	drawn  uint64
 	inputs map[string]about.Input
-	// edges are the numbers that the recipe compares a value with, spans the least and the most that
-	// it takes, words what it looks for in a text, and only the texts that it takes.
+	// edges holds the thresholds with which the recipe compares a value, spans its accepted range,
+	// words the words that it looks for in a text, and only the texts that it accepts.
 	edges       map[recipe.Value][]float64
 	spans       map[recipe.Value][2]float64
 	words, only map[string][]string
@@ -32,7 +32,7 @@ type requestMaker struct {
 	features []recipe.Value
 }
 
-// madeUp returns requests for a module with a recipe, the same every time.
+// madeUp returns deterministic synthetic requests for a module with a recipe.
 func madeUp(file []byte, m *abi.Manifest, texts *about.Section, count int) ([][]byte, error) {
 	taken := pack.Take(file)
 	if taken == nil {
@@ -90,17 +90,17 @@ func (r *requestMaker) read(line recipe.Line) {
 	}
 }
 
-// below draws a whole number below n: the same ones every time.
+// below returns a deterministic pseudo-random integer less than n.
 func (r *requestMaker) below(n int) int {
 	r.drawn++
 	sum := sha256.Sum256(binary.LittleEndian.AppendUint64(nil, r.drawn))
 	return int(binary.LittleEndian.Uint64(sum[:]) % uint64(n))
 }
 
-// steps is how many different numbers there are between the least and the most of a value.
+// steps is the number of distinct values drawn from a range.
 const steps = 1 << 20
 
-// leaveOut says that one of so many values is left out, where that is allowed.
+// One in leaveOut optional values is omitted.
 const leaveOut = 10
 
 func (r *requestMaker) request(m *abi.Manifest, args abi.Args) map[string]any {
@@ -131,7 +131,7 @@ func (r *requestMaker) request(m *abi.Manifest, args abi.Args) map[string]any {
 	return request
 }
 
-// number returns one that the recipe takes. Every second is an edge, where there are some.
+// number returns a number that the recipe accepts. Half of them are thresholds, if there are any.
 func (r *requestMaker) number(of recipe.Value, in about.Input) float64 {
 	if codes := slices.Sorted(maps.Keys(in.Values)); len(codes) > 0 {
 		if v, err := strconv.ParseFloat(codes[r.below(len(codes))], 64); err == nil {

@@ -10,13 +10,13 @@ import (
 	"github.com/cerberus-host/cerberus/host/admit"
 )
 
-// Facts are what a module file says about itself and what admission counted.
+// Facts holds a module's metadata and the statistics from its admission.
 type Facts struct {
 	Module   abi.Digest    `json:"module"`
 	Manifest *abi.Manifest `json:"manifest"`
-	// About has the texts for people, in all languages.
+	// About holds the display texts in all languages.
 	About Texts `json:"about"`
-	// Recipe is what an imported model's module follows; nil for others.
+	// Recipe describes the recipe of an imported model; nil for other modules.
 	Recipe *RecipeFacts `json:"recipe,omitempty"`
 	Counts admit.Facts  `json:"counts"`
 }

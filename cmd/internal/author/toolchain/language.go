@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Language is one that Brains are written in.
+// Language is a programming language for Brains.
 type Language string
 
 // The languages with an SDK.
@@ -17,7 +17,7 @@ const (
 	C    Language = "c"
 )
 
-// Languages returns all of them.
+// Languages returns the supported languages.
 func Languages() []Language { return []Language{Go, Rust, C} }
 
 // ParseLanguage reads the name of a language. Its error wraps [ErrLanguage].
@@ -31,7 +31,7 @@ func ParseLanguage(name string) (Language, error) {
 		"`cerberus brain build --module`", ErrLanguage, name)
 }
 
-// languageOf tells in which language the Brain in a folder is written. It is Go if there is any.
+// languageOf detects the language of the Brain in a directory. Go takes precedence.
 func languageOf(dir string) Language {
 	files, err := os.ReadDir(dir)
 	if err != nil {

@@ -18,16 +18,16 @@ import (
 )
 
 const (
-	// RecipeFile is the name of the recipe that a Brain's folder can have in place of code.
+	// RecipeFile is the name of the recipe that a Brain's directory can have in place of code.
 	RecipeFile = "recipe.txt"
-	// ReportFile is the name of the file in which an import says what it found. Its member "guest"
-	// names the guest that the folder is built with.
+	// ReportFile is the name of the report that an import writes. Its member "guest" names the guest
+	// that the directory is built with.
 	ReportFile = "report.json"
 	// reportBytesMax bounds that file.
 	reportBytesMax = 16 << 20
 )
 
-// hasRecipe reports whether a folder has a recipe, and no code.
+// hasRecipe reports whether a directory has a recipe, and no code.
 func hasRecipe(dir string) (bool, error) {
 	if dir == "" || !isFile(filepath.Join(dir, RecipeFile)) {
 		return false, nil
@@ -39,7 +39,7 @@ func hasRecipe(dir string) (bool, error) {
 	return true, nil
 }
 
-// packRecipe returns the module of a folder's recipe.
+// packRecipe returns the module of a directory's recipe.
 func packRecipe(o BuildOptions, m *abi.Manifest) (c code, err error) {
 	text, err := readText(filepath.Join(o.Dir, RecipeFile), recipe.BytesMax)
 	if err != nil {
@@ -80,7 +80,7 @@ type report struct {
 	Plans []string `json:"plans"`
 }
 
-// readReport returns the report of a folder, which is empty if there is none.
+// readReport returns the report of a directory, which is empty if there is none.
 func readReport(dir string) (r report, err error) {
 	raw, err := readBounded(filepath.Join(dir, ReportFile), reportBytesMax)
 	if err == nil {
@@ -92,8 +92,8 @@ func readReport(dir string) (r report, err error) {
 	return r, nil
 }
 
-// namedGuest returns the guest that the folder's report names; zero if there is no report, or none
-// in it.
+// namedGuest returns the guest that the directory's report names; zero if there is no report, or
+// none in it.
 func namedGuest(dir string) (abi.Digest, error) {
 	report, err := readReport(dir)
 	if err != nil || report.Guest == "" {
@@ -106,8 +106,8 @@ func namedGuest(dir string) (abi.Digest, error) {
 	return guest, nil
 }
 
-// nameGuest writes into the folder's report which guest the module has now. Without a report the
-// folder follows the newest guest.
+// nameGuest records the module's current guest in the directory's report. A directory without a
+// report uses the newest guest.
 func nameGuest(dir string, guest abi.Digest) error {
 	old, err := namedGuest(dir)
 	if err != nil || old.Equal(guest) {
@@ -137,12 +137,12 @@ func nameGuest(dir string, guest abi.Digest) error {
 	return atomicfile.Write(path, []byte(before+member+after), fileMode)
 }
 
-// RecipeFacts say which recipe a module follows.
+// RecipeFacts describes a module's recipe.
 type RecipeFacts struct {
-	// Guest is the code that follows the recipe; zero for code that this program does not know, which
-	// need not do so.
+	// Guest identifies the code that interprets the recipe. It is zero for unknown code, which may
+	// ignore the recipe.
 	Guest abi.Digest `json:"guest,omitzero"`
-	// Lines is how many the recipe has, Text the recipe.
+	// Lines is the recipe's number of lines, and Text its source.
 	Lines int    `json:"lines"`
 	Text  string `json:"text"`
 }

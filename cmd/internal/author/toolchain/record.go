@@ -19,14 +19,14 @@ import (
 	brain "github.com/cerberus-host/cerberus/sdk-wasm/go"
 )
 
-// recorded is what infer records for one combination of public arguments.
+// recorded is the Program that infer records for one combination of public arguments.
 type recorded struct {
 	args    abi.Args
 	program *fhe.Program
 }
 
-// record makes the module file of its code, runs infer for every combination of public arguments
-// and compiles what it recorded, as registration will: what a node would refuse is refused here.
+// record assembles the module file, runs infer for every combination of public arguments, and
+// compiles the Programs as registration does. It rejects any module that a node would reject.
 func record(
 	ctx context.Context, o BuildOptions, code code, texts *about.Section, b *brainsrc.Brain,
 ) (file []byte, programs []BuiltProgram, err error) {
@@ -103,7 +103,7 @@ func attach(module []byte, m *abi.Manifest, texts *about.Section) ([]byte, error
 	return texts.Attach(file)
 }
 
-// inferKnown runs what a module's code is known to do, which spares compiling it.
+// inferKnown runs the known equivalent of a module's code, which avoids compiling the module.
 func inferKnown(known brain.Brain, file []byte, m *abi.Manifest) (found []recorded, err error) {
 	module, err := admit.Admit(file)
 	if err != nil {
@@ -149,8 +149,8 @@ func compileAll(
 	return programs, faces, nil
 }
 
-// compileOne also holds a Plan for one row to the precision that the manifest promises. One that
-// promises none is noted: a node refuses it, but it can be measured.
+// compileOne also checks a Plan for one row against the manifest's tolerance. A missing tolerance
+// only adds a note: a node rejects such a module, but it can still be measured.
 func compileOne(
 	r recorded, model fhe.Model, b *brainsrc.Brain, version squeeze.Version,
 ) (*fhe.Compiled, error) {

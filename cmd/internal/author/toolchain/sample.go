@@ -12,17 +12,18 @@ import (
 	"github.com/cerberus-host/cerberus/internal/rows"
 )
 
-// sampleText stands in text fields of requests that nobody wrote.
+// sampleText fills the text fields of synthetic requests.
 const sampleText = "a sample"
 
-// sampleForm says what the numbers of a request are: all the same where their ranges allow it, of a
-// numbers field the first keys only. With keys 0, optional number fields are left out, too.
+// sampleForm selects the numbers of a synthetic request. They are all equal where their ranges
+// allow, and a numbers field gets only its first keys. If keys is 0, optional number fields are
+// omitted too.
 type sampleForm struct {
 	number float64
 	keys   int
 }
 
-// request makes a request that a client sends, as inputs has the ranges of its numbers.
+// request builds a request that a client accepts, given the ranges in inputs.
 func (s sampleForm) request(
 	m *abi.Manifest, args abi.Args, inputs map[string]about.Input,
 ) map[string]any {

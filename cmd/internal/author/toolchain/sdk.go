@@ -15,7 +15,7 @@ import (
 // mainModule is the module that the SDK belongs to.
 const mainModule = "github.com/cerberus-host/cerberus"
 
-// goMod is what `go mod edit -json` tells, as far as it matters here.
+// goMod holds the relevant fields of the output of `go mod edit -json`.
 type goMod struct {
 	Module  modulePath    `json:"Module"`
 	Require []modulePath  `json:"Require"`
@@ -32,11 +32,10 @@ type modulePath struct {
 	Version string `json:"Version"`
 }
 
-// findSDK tells where the SDK of an author's module comes from. text is the module's go.mod as `go
-// mod edit -json` prints it, root its folder. decided says that the go command finds the SDK by
-// itself. Else dir is a folder of this machine with its full path, which the go command would write
-// into the module, or empty if there is none: a replacement that names a folder where no such
-// module is (any more) counts for nothing.
+// findSDK locates the SDK for an author's module. text is the output of `go mod edit -json`, and
+// root the module's directory. decided reports that the go command finds the SDK itself. Otherwise
+// dir is the SDK's absolute path, which the go command would embed in the module, or empty if there
+// is none. A replace directive whose directory does not hold the SDK is ignored.
 func findSDK(root, text string) (dir string, decided bool, err error) {
 	var m goMod
 	if err := json.Unmarshal([]byte(text), &m); err != nil {
@@ -79,7 +78,7 @@ func isFile(path string) bool {
 	return err == nil && info.Mode().IsRegular()
 }
 
-// writeSDK writes the embedded sources as a module of their own, without tests and folders.
+// writeSDK writes the embedded sources as a module of their own, without tests and directories.
 func writeSDK(dir string) error {
 	if err := os.Mkdir(dir, dirMode); err != nil {
 		return err
@@ -90,7 +89,7 @@ func writeSDK(dir string) error {
 		return err
 	}
 	for _, name := range names {
-		// sources.go embeds what is left out here; no Brain has it.
+		// sources.go embeds the files that are omitted here, and no Brain uses it.
 		if strings.HasSuffix(name, "_test.go") || name == "sources.go" {
 			continue
 		}

@@ -12,40 +12,40 @@ import (
 	"github.com/cerberus-host/cerberus/host/runtime"
 )
 
-// SqueezeOptions say what to squeeze.
+// SqueezeOptions configure [Squeeze].
 type SqueezeOptions struct {
 	// Module and Model are as in [CheckOptions].
 	Module, Model string
 	// Without lists passes to leave out, lossy ones too.
 	Without []squeeze.Pass
-	// RotationKeysMax, if not 0, takes the place of what the manifest says.
+	// RotationKeysMax, if not 0, overrides the manifest's limit.
 	RotationKeysMax int
 	// Compiler is as in [BuildOptions].
 	Compiler []string
-	// Time, if set, says how long a Plan runs, Commit what its prover commits to: nil for a Plan
-	// that cannot be proven.
+	// Time, if set, returns a Plan's running time. Commit returns the size of its prover's
+	// commitment, or nil for a Plan that cannot be proven.
 	Time   func(*fhe.Compiled) (RunTime, error)
 	Commit func(*fhe.Plan) (*Commitment, error)
 }
 
 // RunTime is how long a Plan runs.
 type RunTime struct {
-	// RunUS are microseconds of one core of this machine on the native engine, predicted from
-	// counts; MeasuredUS those that a run took, 0 if none was made.
+	// RunUS is the time on one core of this machine with the native engine, predicted from operation
+	// counts. MeasuredUS is the time of an actual run, or 0 if there was none. Both are microseconds.
 	RunUS      int64 `json:"predicted_us"`
 	MeasuredUS int64 `json:"measured_us"`
 }
 
-// Commitment is what the prover of a run commits to: polynomials, and the bits of their
-// coefficients.
+// Commitment is the size of a prover's commitment for one run: the polynomials, and the bits of
+// their coefficients.
 type Commitment struct {
 	Wires int   `json:"wires"`
 	Bits  int64 `json:"committed_bits"`
-	// ProveUS are microseconds of one core that a proof takes, predicted from counts.
+	// ProveUS is the proving time in microseconds on one core, predicted from operation counts.
 	ProveUS int64 `json:"predicted_prove_us"`
 }
 
-// SqueezeReport says what squeezing saves of a module's Plans.
+// SqueezeReport describes the savings of the compiler's passes on a module's Plans.
 type SqueezeReport struct {
 	File   string         `json:"file"`
 	Module abi.Digest     `json:"module"`
@@ -64,7 +64,7 @@ type SqueezedPlan struct {
 	Rows  []SqueezedRow `json:"rows"`
 	// Lossy shows the lossy passes; it is empty unless the manifest allows a loss.
 	Lossy []LossyRow `json:"lossy,omitempty"`
-	// Baseline and Squeezed are as precise, and cost a prover as much, as these say.
+	// Baseline and Squeezed give the precision and proving cost of the two Plans.
 	Baseline PlanQuality `json:"baseline"`
 	Squeezed PlanQuality `json:"squeezed"`
 }
@@ -75,14 +75,14 @@ type SqueezedRow struct {
 	// Params is the parameter set: without some passes a Program may need a larger one.
 	Params string  `json:"params"`
 	FHE    float64 `json:"steps"`
-	// Ratio is that to the steps of the baseline.
+	// Ratio compares the row's steps with those of the baseline.
 	Ratio      float64     `json:"ratio"`
 	Commitment *Commitment `json:"commitment"`
 	squeeze.Variant
 }
 
-// LossyRow is a line of the table of lossy passes: what the Plan costs if they run beside the
-// others, how far they change the results of the calibration inputs, and what they changed.
+// LossyRow is a row in the table of lossy passes: the Plan's cost when they run with the other
+// passes, their error on the calibration inputs, and the changes that they made.
 type LossyRow struct {
 	SqueezedRow
 
@@ -90,10 +90,11 @@ type LossyRow struct {
 	Changes []squeeze.Change     `json:"changes"`
 }
 
-// PlanQuality is what is known of a Plan beside its counters.
+// PlanQuality holds the properties of a Plan other than its counters.
 type PlanQuality struct {
 	// HonestBits and ProvenBits are the smallest of all outputs; see [fhe.OutputNoise]. With
-	// Intervals they hold for inputs on which Chebyshev series keep theirs.
+	// Intervals they hold for inputs that keep the argument of each Chebyshev series within its
+	// interval.
 	HonestBits int  `json:"honest_bits"`
 	ProvenBits int  `json:"proven_bits"`
 	Intervals  bool `json:"intervals"`
@@ -101,7 +102,7 @@ type PlanQuality struct {
 	Commitment *Commitment `json:"commitment"`
 }
 
-// Squeeze runs infer for the module's public arguments and compiles what it recorded with and
+// Squeeze runs infer for the module's public arguments and compiles the recorded Programs with and
 // without each pass.
 func Squeeze(ctx context.Context, o SqueezeOptions) (r *SqueezeReport, err error) {
 	file, err := readBounded(o.Module, abi.ModuleBytesMax)
@@ -213,8 +214,8 @@ func (p *SqueezedPlan) fill(
 	return err
 }
 
-// quality compiles a Program, bounds the noise of its Plan, and asks how long it runs and what its
-// prover commits to.
+// quality compiles a Program, bounds the noise of its Plan, and obtains its running time and
+// commitment size.
 func quality(
 	program *fhe.Program, model fhe.Model, options squeeze.Options, o SqueezeOptions,
 ) (plan *fhe.Plan, q PlanQuality, err error) {

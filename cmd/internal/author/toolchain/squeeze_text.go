@@ -64,16 +64,15 @@ func (r *SqueezeReport) Text(full bool) string {
 	return b.String()
 }
 
-// intervalsNote stands below errors that depend on the intervals of Chebyshev series.
+// intervalsNote is printed below errors that depend on the intervals of Chebyshev series.
 const intervalsNote = "Errors are for inputs on which every Chebyshev series keeps its interval: " +
 	"clients refuse others.\n"
 
-// factorsNote stands below errors that depend on a bound of factors.
+// factorsNote is printed below errors that depend on a bound of factors.
 const factorsNote = "%s: errors are for inputs on which the values that the Brain multiplies with " +
 	"each other are at most %d: clients refuse others.\n"
 
-// cells says what a prover commits to, and how much that is of what another Plan takes. Both may
-// be nil.
+// cells formats the size of a commitment, and its ratio to that of another Plan. Either may be nil.
 func (c *Commitment) cells(baseline *Commitment) (wires, committed, share string) {
 	if c == nil {
 		return "-", "-", "-"
@@ -85,7 +84,7 @@ func (c *Commitment) cells(baseline *Commitment) (wires, committed, share string
 	return fmt.Sprint(c.Wires), quantity(c.Bits / 8), share
 }
 
-// writeLossy shows the lossy passes, with a line for each output, and what they changed.
+// writeLossy shows the lossy passes, with a line for each output, and their changes.
 func (p *SqueezedPlan) writeLossy(t *columns) {
 	if len(p.Lossy) == 0 {
 		return
