@@ -20,9 +20,9 @@ func (s *State) may(a abi.Address, r Role) bool {
 	return false
 }
 
-// share is how much of a table's limit a signer may fill. In an open cluster anybody may submit
-// tasks under any number of addresses: those without a role of their own leave half of each table
-// to those that the cluster knows, its nodes and admins among them.
+// share returns how much of a table's limit a signer may fill. In an open cluster a client can
+// submit tasks under any number of addresses, so signers without a role must leave half of each
+// table to addresses with one, including nodes and admins.
 func (s *State) share(signer abi.Address, limit int) int {
 	if s.roles[signer] == 0 {
 		return (limit + 1) / 2
@@ -199,7 +199,7 @@ func (c *call) bootstrap(m *raftlogv1.Bootstrap) *Error {
 	return nil
 }
 
-// parseAdmins reads who administers the cluster from the beginning.
+// parseAdmins reads the cluster's initial admins.
 func parseAdmins(first abi.Address, more [][]byte) ([]abi.Address, *Error) {
 	if len(more) >= FirstAdminsMax {
 		return nil, refuse(CodeInvalidArgument, "admins", "%d additional admins, the limit is %d",
@@ -253,7 +253,7 @@ func (c *call) parseFounders(m *raftlogv1.Bootstrap, self abi.Address) ([]Node, 
 	return list, nil
 }
 
-// setRole grants or takes a role.
+// setRole grants or revokes a role.
 func (c *call) setRole(m *raftlogv1.SetRole) *Error {
 	if err := c.need(RoleAdmin); err != nil {
 		return err
@@ -300,9 +300,9 @@ func (c *call) setRole(m *raftlogv1.SetRole) *Error {
 	return nil
 }
 
-// setNodeRole makes a node by its role alone, as it was done before nodes had records and
-// tokens, and is done no longer once nodes reach each other. What it makes is what a role of an
-// older snapshot becomes; see [State.adopt].
+// setNodeRole adds or removes a node by its role alone, the method that predates node records and
+// join tokens. Adding is refused once any node has an endpoint. The new record is the same as for a
+// node role in an older snapshot; see [State.adopt].
 func (c *call) setNodeRole(who abi.Address, grant bool) *Error {
 	if !grant {
 		return c.dropNode(who)
@@ -319,7 +319,7 @@ func (c *call) setNodeRole(who abi.Address, grant bool) *Error {
 	return nil
 }
 
-// setValidator keeps the record of a node with its role.
+// setValidator keeps a node's record in sync with its validator role.
 func (c *call) setValidator(who abi.Address, grant bool) {
 	if old, ok := c.nodes[who]; ok {
 		next := *old
@@ -331,7 +331,7 @@ func (c *call) setValidator(who abi.Address, grant bool) {
 	}
 }
 
-// setRoles stores which roles somebody holds.
+// setRoles stores the roles of an address.
 func (s *State) setRoles(who abi.Address, held Roles) {
 	if held == 0 {
 		delete(s.roles, who)

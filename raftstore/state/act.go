@@ -9,7 +9,7 @@ import (
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 )
 
-// act does what the owner of units or of a licence signed.
+// act applies a transaction signed by the owner of units or of a licence.
 func (c *call) act(m *raftlogv1.Act) *Error {
 	if err := c.checkAct(m); err != nil {
 		return err
@@ -33,7 +33,7 @@ func (c *call) act(m *raftlogv1.Act) *Error {
 	return refuse(CodeInvalidArgument, "what", "no action is set")
 }
 
-// checkAct refuses what its signer has not signed.
+// checkAct refuses a transaction that lacks its signer's valid signature.
 func (c *call) checkAct(m *raftlogv1.Act) *Error {
 	what, err := signedAct(m)
 	if err != nil {
@@ -42,8 +42,8 @@ func (c *call) checkAct(m *raftlogv1.Act) *Error {
 	return c.checkSigned(what, m.GetSignature(), typed.NonceBytes, actPauseMS)
 }
 
-// signedAct returns the typed data that an act follows from. Every field of the act is in it, but
-// for the checkpoint of a release, which has signatures of its own.
+// signedAct returns the typed data of an act. Every field of the act is in it, except the
+// checkpoint of a release, which has signatures of its own.
 func signedAct(m *raftlogv1.Act) (typed.What, *Error) {
 	switch what := m.GetWhat().(type) {
 	case *raftlogv1.Act_Send:
@@ -82,7 +82,7 @@ func signedAct(m *raftlogv1.Act) (typed.What, *Error) {
 	return nil, refuse(CodeInvalidArgument, "what", "no action is set")
 }
 
-// mintRoutes are the ways to a licence as they are signed.
+// mintRoutes returns the name of each mint route in the signed data.
 func mintRoutes() map[raftlogv1.MintRoute]string {
 	return map[raftlogv1.MintRoute]string{
 		raftlogv1.MintRoute_MINT_ROUTE_BURN:  "burn",
@@ -91,7 +91,7 @@ func mintRoutes() map[raftlogv1.MintRoute]string {
 }
 
 // needSigned refuses a command whose signer has not signed the typed data Administer, in a cluster
-// where whoever administers could spend the units of others.
+// where an admin could spend the units of others.
 func (c *call) needSigned() *Error {
 	if c.network.terms.Free() {
 		return nil
@@ -108,9 +108,9 @@ func (c *call) needSignedAlways() *Error {
 
 const (
 	millisPerSecond = 1000
-	// After a restore from a backup, nobody knows which requests had been applied already. So what
-	// was signed before it must have expired. An act lives for an hour at most, what is signed
-	// beside a call for ten minutes.
+	// After a restore from a backup it is unknown which requests were already applied, so requests
+	// signed before it must expire first. An act is valid for at most an hour, and a call's
+	// detached signature for ten minutes.
 	actPauseMS  = RequestTTLMaxMS
 	callPauseMS = 10 * 60 * millisPerSecond
 )
@@ -188,8 +188,8 @@ func VerifyAct(cluster string, cmd *raftlogv1.Command) error {
 	return nil
 }
 
-// HasSomething reports whether an address has a role, units, a licence, or an allowance to end. All
-// others can do nothing with acts.
+// HasSomething reports whether an address has a role, units, a licence, or an allowance to end. An
+// address with none of these has no use for signed transactions.
 func (v *View) HasSomething(who abi.Address) bool {
 	books := &v.s.network.books
 	if _, has := books.purses[who]; has || v.s.roles[who] != 0 || len(books.allowances[who]) > 0 {

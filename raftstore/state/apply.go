@@ -9,7 +9,7 @@ import (
 // Response is the result of a command. It is recorded, without its message, and returned again
 // when the request is retried.
 type Response struct {
-	// Index is the entry that took effect; of a repetition, the first one's.
+	// Index is the index of the entry that took effect. For a retry it is that of the original.
 	Index Index
 	// Code is CodeOK, or why the command was refused.
 	Code Code
@@ -21,12 +21,12 @@ type Response struct {
 	// Task is the task of a task's command. For SubmitTask it may be an earlier task that
 	// the same idempotency key names.
 	Task abi.TaskID
-	// Fence is what LeaseTask hands out: the entry's index. Of a command that moves units it tells
-	// the receipt; see [Response.Receipt].
+	// Fence is the fencing token that LeaseTask returns: the entry's index. For a command that
+	// moves units it identifies the receipt; see [Response.Receipt].
 	Fence Index
-	// Count is how many things an expiring or pruning command touched.
+	// Count is the number of records that an expiring or pruning command touched.
 	Count uint32
-	// Existing is set when the command asked for what is already so; nothing changed.
+	// Existing reports that the state already matched the command, so nothing changed.
 	Existing bool
 	// Replayed is set when the same request was applied before, at Index.
 	Replayed bool
@@ -55,7 +55,7 @@ type call struct {
 	signer abi.Address
 	resp   Response
 	events []Event
-	// record is what the audit log is to say of the entry; nil for nothing.
+	// record is the entry's audit record, or nil.
 	record *AuditRecord
 	// dryRun asks for the checks of a command without its effect.
 	dryRun bool
@@ -106,14 +106,14 @@ func (s *State) Apply(index Index, entry []byte) (Response, []Event) {
 	if refused := c.dispatch(&cmd); refused != nil {
 		c.resp, c.events = refusal(index, refused), nil
 		if refused.Code == CodeNotSigned {
-			// Remembered, it would take the nonce from whoever the request only claims to be from.
+			// Recording a forged request would use up the nonce of its claimed signer.
 			return c.resp, nil
 		}
 	} else if c.record != nil && !c.resp.Existing {
 		s.audit.add(c.record, &cmd)
 	}
 	if s.Err() != nil {
-		return c.resp, nil // nobody may take this for the answer of the cluster
+		return c.resp, nil // must not be mistaken for the cluster's response
 	}
 	if s.setsTime(&cmd) && s.checkRequest(&cmd) != nil {
 		return c.resp, c.events // the table holds only requests that are valid at log time
@@ -128,8 +128,8 @@ func refusal(index Index, e *Error) Response {
 	return Response{Index: index, Code: e.Code, Field: e.Field, Message: e.Message}
 }
 
-// checkRequest refuses a request whose time is over or that cannot be remembered. Such a
-// request leaves no trace, so that it may be repeated.
+// checkRequest refuses a request that has expired or cannot be recorded. Such a request leaves no
+// trace, so it can be retried.
 func (s *State) checkRequest(cmd *command) *Error {
 	switch {
 	case cmd.expiryMS < s.nowMS:

@@ -8,7 +8,7 @@ import (
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 )
 
-// setSetup changes what new tasks are proved under.
+// setSetup changes the proving setup for new tasks.
 func (c *call) setSetup(m *raftlogv1.SetSetup) *Error {
 	digest, err := parseDigest("digest", m.GetDigest())
 	if err != nil {
@@ -31,7 +31,7 @@ func (c *call) setSetup(m *raftlogv1.SetSetup) *Error {
 	if err := c.need(RoleAdmin); err != nil && !first {
 		return err
 	}
-	// A node that is alone brings its operator's setup: there is nobody whom it could deceive.
+	// A single node installs its operator's setup, and has no other node to deceive.
 	if err := c.needSigned(); err != nil && !first && len(c.nodes) > 1 {
 		return err
 	}
@@ -52,7 +52,7 @@ func (c *call) setSetup(m *raftlogv1.SetSetup) *Error {
 	return nil
 }
 
-// awaitProof begins the time that the holder of the lease has for the proof of a task, a copy.
+// awaitProof starts the lease holder's proof deadline on a copied task.
 func (c *call) awaitProof(t *Task) {
 	a := &t.Attestation
 	if a.ByRerun {
@@ -65,9 +65,9 @@ func (c *call) awaitProof(t *Task) {
 	}
 }
 
-// finishAgain records what another run of a task, a copy, reported. The first result stays
-// until the proof of another one is settled: engines are bit-exact, so that other outputs
-// mean that one of the two runs went wrong, but not which.
+// finishAgain records the result of a rerun of a copied task. The first result stays until the
+// proof of another is settled: engines are bit-exact, so different outputs show that one of the two
+// runs went wrong, but not which.
 func (c *call) finishAgain(t Task, result Result) {
 	a := &t.Attestation
 	if !slices.Equal(result.Outputs, t.Outputs) {
@@ -81,7 +81,7 @@ func (c *call) finishAgain(t Task, result Result) {
 	}
 }
 
-// attestTask records a proof. The same one of the same lease again is no error.
+// attestTask records a proof. Repeating the same proof under the same lease is not an error.
 func (c *call) attestTask(m *raftlogv1.AttestTask) *Error {
 	old, err := c.checkLease(m.GetTaskId(), m.GetNode(), m.GetFence())
 	if err != nil {
@@ -127,7 +127,7 @@ func (c *call) attestTask(m *raftlogv1.AttestTask) *Error {
 	return nil
 }
 
-// checkAwaited refuses a proof that nobody waits for, or that cannot be the right one.
+// checkAwaited refuses a proof that is not expected, or that cannot be the right one.
 func (c *call) checkAwaited(t *Task, m *raftlogv1.AttestTask, bundle abi.Digest) *Error {
 	a := &t.Attestation
 	switch {
@@ -156,8 +156,8 @@ func (c *call) checkAwaited(t *Task, m *raftlogv1.AttestTask, bundle abi.Digest)
 	return c.holdWithin("bundle_digest", bundle, BlobBundle, t.Regions)
 }
 
-// endAttempt ends an attempt at a proof of a task, a copy: another run follows if that may
-// help and the policy allows it. No miner is marked for it.
+// endAttempt ends an attempt at a proof of a copied task: another run follows if that may help and
+// the policy allows it. No miner is marked for it.
 func (c *call) endAttempt(t Task, failure Failure, retry bool) {
 	t.Attestation.Failure = failure
 	if retry && t.Attestation.Attempts < c.proofAttemptsMax(&t) {
@@ -167,7 +167,7 @@ func (c *call) endAttempt(t Task, failure Failure, retry bool) {
 	c.endAttestation(t, AttestFailed)
 }
 
-// runAgain lets a task, a copy, wait for another run and its proof, or only for that.
+// runAgain queues a copied task for another run and its proof, or for the proof alone.
 func (c *call) runAgain(t Task) {
 	a, old := &t.Attestation, t.Attestation
 	if !a.Bundle.IsZero() {
@@ -181,7 +181,7 @@ func (c *call) runAgain(t Task) {
 	c.putTask(t)
 }
 
-// endAttestation stores a task, a copy, whose attestation has come to its end.
+// endAttestation stores a copied task whose attestation has come to its end.
 func (c *call) endAttestation(t Task, state AttestState) {
 	t.Attestation.State = state
 	t.Attestation.EndedMS = c.nowMS
@@ -197,8 +197,8 @@ func (c *call) endAttestation(t Task, state AttestState) {
 	c.putTask(t)
 }
 
-// expireProof ends what a task with a result, a copy, has waited for in vain: another run,
-// its proof, or verdicts.
+// expireProof handles the timeout of a rerun, a proof or the verdicts on a copied task that has a
+// result.
 func (c *call) expireProof(t Task) {
 	a := &t.Attestation
 	if a.State == AttestProved {

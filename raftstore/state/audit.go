@@ -14,8 +14,8 @@ const (
 	// snapshotAudit is the first snapshot version with the audit log.
 	snapshotAudit = snapshotClustered + level.AuditLog
 
-	// AuditMax is how many records of admins are kept, and as many of all others: an author who
-	// registers modules without end pushes out nothing that an admin did.
+	// AuditMax is the number of audit records kept for admins, and separately for all other
+	// signers, so that an author cannot evict an admin's records by registering many modules.
 	AuditMax = 4096
 	// auditDetailsMax bounds the details of a record, auditTextMax a detail's value.
 	auditDetailsMax = 16
@@ -26,23 +26,23 @@ const (
 
 // AuditRecord is an administrative command that changed something.
 type AuditRecord struct {
-	// Number counts the records from 1 on, those that are not kept any more included.
+	// Number is the record's sequence number, from 1. Evicted records count too.
 	Number uint64
 	// TimeMS is the log time of the entry.
 	TimeMS int64
 	Signer abi.Address
-	// Admin is whether the signer was an admin then.
+	// Admin reports whether the signer was an admin at the time.
 	Admin bool
-	// Action is a word for what was done, Details are to what or whom, and how.
+	// Action is the name of the operation, and Details lists its arguments.
 	Action  string
 	Details []AuditDetail
-	// Node took the call; zero if that is not known. Remote is the caller's network address as that
-	// node saw it, or empty.
+	// Node received the call; zero if that is not known. Remote is the caller's network address as
+	// that node saw it, or empty.
 	Node   abi.Address
 	Remote string
 }
 
-// AuditDetail is a part of a record. The names of one record are different.
+// AuditDetail is a named argument of an [AuditRecord]. Names are unique within a record.
 type AuditDetail struct{ Name, Value string }
 
 // auditLog has the latest records, in the order of their numbers. A record is never changed, and
@@ -59,7 +59,8 @@ func (l *auditLog) add(r *AuditRecord, cmd *command) {
 	l.append(r)
 }
 
-// append numbers a record and appends it. The oldest one of the same kind gives way.
+// append numbers a record and appends it. If the log is full, the oldest of the same kind is
+// evicted.
 func (l *auditLog) append(r *AuditRecord) {
 	l.latest++
 	r.Number = l.latest
@@ -77,8 +78,8 @@ func (l *auditLog) append(r *AuditRecord) {
 	l.records = append(l.records, r)
 }
 
-// note has the audit log name the command if it changes something. The pairs are names and values;
-// the words stay for ever, because they are part of the state.
+// note prepares the audit record that is written if the command changes the state. The pairs are
+// names and values. Their wording is part of the state and must never change.
 func (c *call) note(action string, pairs ...any) {
 	if c.level < level.AuditLog {
 		return
@@ -93,8 +94,8 @@ func (c *call) note(action string, pairs ...any) {
 	}
 }
 
-// auditText makes a text fit to be a value: printable ASCII, which is the same in every version of
-// Unicode, and not too long.
+// auditText truncates a value and restricts it to printable ASCII, which is the same in every
+// version of Unicode.
 func auditText(s string) string {
 	b := []byte(s[:min(len(s), auditTextMax)])
 	for i := range b {
@@ -105,15 +106,15 @@ func auditText(s string) string {
 	return string(b)
 }
 
-// noteFor is note for what an admin does to something of somebody else. What people do to their own
-// is no administration.
+// noteFor calls note unless the signer is the owner. Changes to one's own resources are not
+// audited.
 func (c *call) noteFor(owner abi.Address, action string, pairs ...any) {
 	if c.signer != owner {
 		c.note(action, append(pairs, "owner", owner)...)
 	}
 }
 
-// noteAction names what an admin does that is no command.
+// noteAction audits an administrative action that has no command of its own.
 func (c *call) noteAction(m *raftlogv1.NoteAction) *Error {
 	if err := c.need(RoleAdmin); err != nil {
 		return err
@@ -148,8 +149,8 @@ func (c *call) noteAction(m *raftlogv1.NoteAction) *Error {
 	return nil
 }
 
-// KeepAudit gives a state that is restored from a backup the audit log of the cluster, which does
-// not forget what was done since.
+// KeepAudit copies the cluster's audit log into a state restored from a backup, so that records
+// written since the backup survive.
 func (s *State) KeepAudit(from *Frozen) {
 	if s.level >= level.AuditLog && from.audit.latest > 0 {
 		s.audit = from.audit
@@ -175,7 +176,7 @@ func Audited(kind raftlogv1.CommandType) bool {
 	return !commandIndex().byKind[kind].has(unaudited)
 }
 
-// roleWords lists what a node is to be.
+// roleWords returns a node's duties as a comma-separated list.
 func roleWords(voter, miner, validator bool) string {
 	var words []string
 	for _, r := range []struct {
@@ -189,7 +190,7 @@ func roleWords(voter, miner, validator bool) string {
 	return strings.Join(words, ",")
 }
 
-// valid reports whether an origin can be one; the zero value can.
+// valid reports whether the origin is well formed. The zero value is valid.
 func (o origin) valid() bool {
 	return (len(o.node) == 0 && o.remote == "" ||
 		len(o.node) == abi.AddressBytes && !isZero(o.node)) && validRemote(o.remote)

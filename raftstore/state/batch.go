@@ -31,8 +31,8 @@ func JoinCommands(commands [][]byte) []byte {
 	return entry
 }
 
-// SplitCommands returns the encoded commands of a log entry, as parts of it. An entry that
-// is no batch, or a malformed one, is returned whole: [State.Apply] refuses the latter.
+// SplitCommands returns the encoded commands of a log entry, as subslices. An entry that is not a
+// batch, or is a malformed batch, is returned whole: [State.Apply] refuses the latter.
 func SplitCommands(entry []byte) [][]byte {
 	whole := [][]byte{entry}
 	if len(entry) < batchHeaderBytes || entry[0] != batchMark || entry[1] != batchVersion {
@@ -57,10 +57,10 @@ func SplitCommands(entry []byte) [][]byte {
 	return commands
 }
 
-// ApplyEntry applies every command of the log entry at a position, in order, and returns
-// one response for each. A command's index is the entry's position, or the next free one
-// where commands have run ahead of entries: indexes are unique and follow from the log
-// alone, but they are no positions in it.
+// ApplyEntry applies every command of the log entry at a position, in order, and returns one
+// response for each. A command's index is the entry's position, or the next free one where commands
+// have run ahead of entries: indexes are unique and follow from the log alone, but they are not
+// positions in it.
 func (s *State) ApplyEntry(position uint64, entry []byte) ([]Response, []Event) {
 	commands := SplitCommands(entry)
 	responses := make([]Response, len(commands))

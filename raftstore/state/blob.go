@@ -49,11 +49,11 @@ func (c *call) commitBlob(m *raftlogv1.CommitBlob) *Error {
 	return nil
 }
 
-// commitAgain merges a commit into the record of a blob. Of a revoked one it only checks what
-// was said before: the commit, which gets the regions, is then the first again.
+// commitAgain merges a commit into the record of a blob. For a revoked blob it only checks the
+// commit against the old record; the commit inherits the regions and then counts as the first.
 //
-// Where a blob may lie is never widened. It is not narrowed either: copies may lie beyond the
-// new regions, and tasks without regions may have been given it there.
+// A blob's regions are never widened. Nor are they narrowed: copies may exist outside the new
+// regions, and tasks without regions may have used the blob there.
 func (c *call) commitAgain(old, blob *Blob) *Error {
 	if old.SizeBytes != blob.SizeBytes {
 		return refuse(CodeBlobConflict, "size_bytes", "%s has %d bytes, not %d", old.Digest,
@@ -143,14 +143,14 @@ func (c *call) worksFor(client abi.Address) bool {
 	})
 }
 
-// prolongs reports whether the signer is a node and the blob is there already: its owner stays,
-// whoever is named.
+// prolongs reports whether the signer is a node and the blob already exists. The blob then keeps
+// its owner, regardless of the owner in the command.
 func (c *call) prolongs(d abi.Digest) bool {
 	b, ok := c.blobs[d]
 	return ok && !b.revoked && c.may(c.signer, RoleNode)
 }
 
-// mayCommit refuses clients and authors that commit what the cluster itself makes.
+// mayCommit refuses a blob kind that is reserved for roles that the signer lacks.
 func (c *call) mayCommit(kind BlobKind) *Error {
 	node := c.may(c.signer, RoleNode)
 	if kind == BlobEnvelope && !node && !c.may(c.signer, RoleAuthor) {
@@ -169,8 +169,8 @@ func (c *call) mayCommit(kind BlobKind) *Error {
 	return nil
 }
 
-// blobBytesLeft is what an owner may still commit; a voter stores what the cluster makes and
-// has no quota.
+// blobBytesLeft returns an owner's remaining quota. Voters store the cluster's own blobs and have
+// no quota.
 func (s *State) blobBytesLeft(owner abi.Address) uint64 {
 	if n, ok := s.nodes[owner]; ok && n.Voter {
 		return BlobBytesMax
@@ -212,7 +212,7 @@ func (c *call) dropBlob(blob *Blob) {
 	c.emit(Event{Kind: EventBlobForgotten, Blob: blob.Digest})
 }
 
-// own adds a blob to what its owner has committed, or takes it away.
+// own adds a blob's size to its owner's usage, or subtracts it.
 func (s *State) own(blob *Blob, sign int64) {
 	left := int64(s.owned[blob.Owner]) + sign*int64(blob.SizeBytes)
 	if left == 0 {
@@ -222,7 +222,7 @@ func (s *State) own(blob *Blob, sign int64) {
 	s.owned[blob.Owner] = uint64(left)
 }
 
-// expireBlobs forgets blobs whose time is over, the longest expired first.
+// expireBlobs forgets expired blobs, the longest expired first.
 func (c *call) expireBlobs(m *raftlogv1.ExpireBlobs) *Error {
 	if err := c.needTrusted(); err != nil {
 		return err

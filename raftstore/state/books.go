@@ -8,43 +8,43 @@ import (
 	"github.com/cerberus-host/cerberus/proofs/typed"
 )
 
-// pot is a place where units are.
+// pot is a category of balance.
 type pot uint8
 
 const (
 	potFree pot = iota
-	// potToday: earned today, and not to be spent yet. potBefore: earned the day before.
+	// potToday and potBefore hold today's and yesterday's earnings, which cannot be spent yet.
 	potToday
 	potBefore
-	// potBonds: behind nodes.
+	// potBonds holds the bonds of nodes and pools.
 	potBonds
-	// potLocked: staked for licences.
+	// potLocked holds the stakes for licences.
 	potLocked
-	// potOpen: the prices of open tasks, and the pay that studies hold.
+	// potOpen holds the prices of open tasks, and the pay reserved by studies.
 	potOpen
-	// potValidators: what validators get at the end of the day.
+	// potValidators holds the validators' share until the end of the day.
 	potValidators
 	potFund
 	potBurnt
 	pots
 )
 
-// ownPots is how many of them each account has; the others are the cluster's.
+// ownPots is the number of pots that each account has; the others are the cluster's.
 const ownPots = potValidators
 
-// purse is what an account has. It is there as long as something is in it, so that what it gets
-// back always finds room.
+// purse holds an account's balances. It exists while any of them is nonzero, so a refund never
+// needs a new row.
 type purse struct {
 	has [ownPots]uint64
-	// earned sums up what it was paid for work since the cluster began.
+	// earned is the total pay for work since the cluster began.
 	earned uint64
 }
 
-// books say where all units are.
+// books is the ledger of all units.
 type books struct {
 	// issued is the sum of all pots.
 	issued uint64
-	// pots sum up what is in them, whoever has it.
+	// pots holds the total of each pot over all accounts.
 	pots   [pots]uint64
 	purses map[abi.Address]purse
 	// allowances are sorted by spender, for each payer.
@@ -75,7 +75,7 @@ func (b *books) clone() books {
 	return c
 }
 
-// place is a pot of somebody, or one of the cluster's; then it does not matter who.
+// place identifies a pot of an account or of the cluster. For the latter, who is ignored.
 type place struct {
 	pot pot
 	who abi.Address
@@ -100,7 +100,7 @@ func (b *books) move(amount uint64, from, to place) bool {
 	return true
 }
 
-// add changes what is in a place. Taking away is adding a negative amount, which wraps around.
+// add changes the balance of a place. To subtract, pass the negated amount, which wraps around.
 func (b *books) add(p place, amount uint64) {
 	b.pots[p.pot] += amount
 	if p.pot < ownPots {
@@ -110,7 +110,7 @@ func (b *books) add(p place, amount uint64) {
 	}
 }
 
-// put stores what an account has; an empty one is no record.
+// put stores an account's purse, or deletes it if it is empty.
 func (b *books) put(who abi.Address, x purse) {
 	if x == (purse{}) {
 		delete(b.purses, who)
@@ -119,14 +119,14 @@ func (b *books) put(who abi.Address, x purse) {
 	b.purses[who] = x
 }
 
-// hasRoom reports whether somebody has an account or can get one, in a table of at most limit.
+// hasRoom reports whether an address has an account or can get one, in a table of at most limit.
 func (b *books) hasRoom(who abi.Address, limit int) bool {
 	_, there := b.purses[who]
 	return there || len(b.purses) < limit
 }
 
-// pay gives somebody what he has earned; he can spend it when the next day is over. If there is no
-// room for another account it goes to the fund, and pay returns false.
+// pay credits earnings to an account, which can spend them after the next day ends. If there is no
+// room for another account the amount goes to the fund, and pay returns false.
 func (b *books) pay(who abi.Address, amount uint64, from place) bool {
 	if !b.hasRoom(who, PursesMax) {
 		b.move(amount, from, place{pot: potFund})
@@ -153,7 +153,7 @@ func (s *State) tooFew(who abi.Address, need uint64) *Error {
 		typed.Amount(s.network.books.has(place{potFree, who})), typed.Amount(need))
 }
 
-// payBack makes units free that are in another pot of an account.
+// payBack moves units from another pot of an account to its free balance.
 func (c *call) payBack(to abi.Address, amount uint64, out pot) {
 	c.network.books.move(amount, place{out, to}, place{potFree, to})
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/cerberus-host/cerberus/raftstore/ledger"
 )
 
-// setNetwork changes the rules for units. Open tasks are paid for what they were to be paid for
-// when they were asked; the shares are those of the day on which they end.
+// setNetwork changes the rules for units. Open tasks keep the payment condition under which they
+// were submitted, but use the shares in force when they end.
 func (c *call) setNetwork(m *raftlogv1.SetNetwork) *Error {
 	if err := c.need(RoleAdmin); err != nil {
 		return err
@@ -70,7 +70,7 @@ func parseTerms(m *raftlogv1.Terms) (ledger.Terms, *Error) {
 	return t, nil
 }
 
-// mayUse refuses rules under which somebody could not get at his units any more.
+// mayUse refuses terms that would leave existing units inaccessible to their owners.
 func (c *call) mayUse(t ledger.Terms) *Error {
 	b := &c.network.books
 	owned := uint64(0)
@@ -200,7 +200,7 @@ type taking struct {
 	amount uint64
 }
 
-// take gives what somebody had earned to somebody else.
+// take moves one account's earnings to the free balance of another.
 func (b *books) take(x taking, to abi.Address) {
 	p := b.purses[x.from.who]
 	p.earned -= min(p.earned, x.amount) // the pay of a study may not count as earned
@@ -208,7 +208,7 @@ func (b *books) take(x taking, to abi.Address) {
 	b.move(x.amount, x.from, place{potFree, to})
 }
 
-// parseTakings reads who is to give how much of what he earned on the day of the receipt.
+// parseTakings reads the amount to take from each account's earnings on the day of the receipt.
 func (c *call) parseTakings(m *raftlogv1.CorrectUnits) ([]taking, *Error) {
 	if n := len(m.GetTakings()); n == 0 || n > TakingsMax {
 		return nil, refuse(CodeInvalidArgument, "takings", "%d entries, expected 1 to %d", n,

@@ -9,9 +9,9 @@ import (
 	"github.com/cerberus-host/cerberus/raftstore/ledger"
 )
 
-// endDay does what is due when a day of log time is over: what was earned before it can be spent,
-// and validators get their part. The first entry of the next day brings it about, also one that is
-// refused, so that nobody can hold it back.
+// endDay closes a day of log time: it releases the earnings from before that day and pays the
+// validators. The first entry of the next day triggers it, even a refused one, so no party can
+// delay it.
 func (c *call) endDay() {
 	b := &c.network.books
 	today := ledger.Day(c.nowMS)
@@ -32,8 +32,8 @@ func (c *call) endDay() {
 	c.payValidators()
 }
 
-// release makes free what was earned before the day that is over, or, if more than one is, all of
-// it.
+// release frees the earnings from before the day that has ended, or all earnings if more than one
+// day has passed.
 func (b *books) release(oneDay bool) {
 	// A move may take an account out of the table and put it back, where it would be met once more.
 	for who, x := range maps.Clone(b.purses) {
@@ -50,7 +50,7 @@ func (b *books) release(oneDay bool) {
 	}
 }
 
-// dropAllowances drops those that ended.
+// dropAllowances drops expired allowances.
 func (b *books) dropAllowances(nowSeconds uint64) {
 	for payer, list := range b.allowances {
 		b.setAllowances(payer, slices.DeleteFunc(slices.Clone(list), func(a Allowance) bool {
@@ -59,8 +59,8 @@ func (b *books) dropAllowances(nowSeconds uint64) {
 	}
 }
 
-// payValidators shares the validators' part of prices alike among the operators of those whom the
-// admins let judge. If there is nobody it stays.
+// payValidators divides the validators' share equally among the operators of all addresses with the
+// validator role. If there are none, the share stays in its pot.
 func (c *call) payValidators() {
 	b, pot := &c.network.books, place{pot: potValidators}
 	if b.has(pot) == 0 {

@@ -41,12 +41,12 @@ func (c *call) send(m *raftlogv1.Send) *Error {
 	return nil
 }
 
-// Allowance is what a key may spend of another one's account. Amounts are in micro-units.
+// Allowance permits a key to spend from another account. Amounts are in micro-units.
 type Allowance struct {
 	Spender abi.Address
-	// Monthly is how much in a calendar month, MaxPrice how much for one task.
+	// Monthly is the limit per calendar month, and MaxPrice the limit per task.
 	Monthly, MaxPrice uint64
-	// Until is when it ends, in seconds since 1970.
+	// Until is the expiry, in seconds since 1970.
 	Until uint64
 	// Used is how much was spent in Month.
 	Used  uint64
@@ -67,7 +67,7 @@ func findAllowance(list []Allowance, spender abi.Address) (int, bool) {
 	})
 }
 
-// allow lets another key spend of the signer's account.
+// allow lets another key spend from the signer's account.
 func (c *call) allow(m *raftlogv1.Allow) *Error {
 	spender, err := parseAddress("spender", m.GetSpender())
 	if err != nil {
@@ -82,7 +82,7 @@ func (c *call) allow(m *raftlogv1.Allow) *Error {
 		return refuse(CodeNoUnits, "", "this cluster has no units")
 	case spender == c.signer:
 		return refuse(CodeInvalidArgument, "spender", causeOwnAccount)
-	case !there && !known: // one that is known can be ended before there is something to spend again
+	case !there && !known: // an empty account can still end an existing allowance
 		return c.tooFew(c.signer, 1)
 	}
 	if m.GetMonthly() == 0 {
@@ -134,7 +134,7 @@ func (b *books) countAllowances() int {
 	return n
 }
 
-// useAllowance takes a price from what a key may spend of an account in this month.
+// useAllowance charges a price to a spender's allowance for this month.
 func (c *call) useAllowance(payer, spender abi.Address, price uint64) *Error {
 	old := c.network.books.allowances[payer]
 	i, known := findAllowance(old, spender)

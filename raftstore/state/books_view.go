@@ -9,29 +9,30 @@ import (
 	"github.com/cerberus-host/cerberus/raftstore/ledger"
 )
 
-// Purse is what an account has, in micro-units.
+// Purse holds the balances of an account, in micro-units.
 type Purse struct {
 	Address abi.Address
 	// Free can be spent. Held was earned today or the day before, and can still be taken back.
 	Free, Held uint64
-	// Bonded is behind nodes, Locked was staked for licences, Open are the prices of open tasks.
+	// Bonded is posted as bonds, Locked is staked for licences, and Open is reserved for open tasks
+	// and studies.
 	Bonded, Locked, Open uint64
-	// Earned sums up what it was paid for work since the cluster began.
+	// Earned is the total pay for work since the cluster began.
 	Earned uint64
 }
 
-// Books are the sums of a cluster's units, in micro-units: Issued is that of all others.
+// Books holds the cluster's totals, in micro-units. Issued is the sum of the other fields.
 type Books struct {
 	Issued, Free, Held, Bonded, Locked, Open, Validators, Fund, Burnt uint64
 }
 
-// HasUnits reports whether the cluster's rules know units.
+// HasUnits reports whether the cluster's terms use units.
 func (v *View) HasUnits() bool { return !v.s.network.terms.Free() }
 
 // Terms returns the rules for units.
 func (v *View) Terms() ledger.Terms { return v.s.network.terms }
 
-// Books returns where all units are.
+// Books returns the cluster's totals of units.
 func (v *View) Books() Books {
 	b := &v.s.network.books
 	return Books{
@@ -41,7 +42,7 @@ func (v *View) Books() Books {
 	}
 }
 
-// Purse returns what an address has.
+// Purse returns the balances of an address.
 func (v *View) Purse(who abi.Address) Purse {
 	x := v.s.network.books.purses[who]
 	return Purse{
@@ -50,8 +51,8 @@ func (v *View) Purse(who abi.Address) Purse {
 	}
 }
 
-// Purses returns at most limit accounts that have something, or a budget, with addresses above one,
-// sorted by address.
+// Purses returns at most limit accounts that have a balance or a budget, with addresses greater
+// than after, sorted by address.
 func (v *View) Purses(after abi.Address, limit int) []Purse {
 	n := &v.s.network
 	addresses := append(lowest(n.books.purses, after, limit),
@@ -65,8 +66,8 @@ func (v *View) Purses(after abi.Address, limit int) []Purse {
 	return list
 }
 
-// lowest returns at most limit addresses of a table above one, sorted. It keeps twice as many at
-// most, whatever the size of the table.
+// lowest returns the lowest addresses of a table that are greater than after, sorted and at most
+// limit. It buffers at most twice that many, regardless of the table's size.
 func lowest[V any](table map[abi.Address]V, after abi.Address, limit int) []abi.Address {
 	var list []abi.Address
 	cut := func() {
@@ -88,14 +89,14 @@ func lowest[V any](table map[abi.Address]V, after abi.Address, limit int) []abi.
 	return list
 }
 
-// PayerAllowance is an allowance with whose account it is of.
+// PayerAllowance is an allowance with the account that granted it.
 type PayerAllowance struct {
 	Payer abi.Address
 	Allowance
 }
 
-// Allowances returns what others may spend of an account and what its key may spend of others, with
-// what was used in this month, sorted by payer and spender.
+// Allowances returns the allowances that an address has granted or received, with this month's
+// usage, sorted by payer and spender.
 func (v *View) Allowances(who abi.Address) []PayerAllowance {
 	var list []PayerAllowance
 	for payer, of := range v.s.network.books.allowances {
@@ -112,7 +113,7 @@ func (v *View) Allowances(who abi.Address) []PayerAllowance {
 	return list
 }
 
-// NodeBacking is what stands behind a node.
+// NodeBacking is a node's address with its [Backing].
 type NodeBacking struct {
 	Node abi.Address
 	Backing
@@ -120,7 +121,7 @@ type NodeBacking struct {
 	Needed uint64
 }
 
-// Backings returns what stands behind the nodes that work for an account, sorted by node.
+// Backings returns the backings of the nodes that work for an account, sorted by node.
 func (v *View) Backings(operator abi.Address) []NodeBacking {
 	var list []NodeBacking
 	for _, node := range slices.SortedFunc(maps.Keys(v.s.network.books.backings), compareAddresses) {
@@ -131,7 +132,7 @@ func (v *View) Backings(operator abi.Address) []NodeBacking {
 	return list
 }
 
-// Backing returns what stands behind a node.
+// Backing returns the bond and the lapses of a node.
 func (v *View) Backing(node abi.Address) NodeBacking {
 	return NodeBacking{
 		node, v.s.network.books.backings[node], v.s.bondFor(v.s.taken[node]),

@@ -50,9 +50,9 @@ func (c *call) registerModule(m *raftlogv1.RegisterModule) *Error {
 	return c.addVersion(&brain, version)
 }
 
-// chooseSlot finds the slot of a registration: the one that is asked for, or for 0 the
-// one that has the name, or else the lowest free one; where a slot takes a licence, the lowest one
-// that the signer has a licence for and no Brain in.
+// chooseSlot finds the slot of a registration: the requested one, or for 0 the slot with that name,
+// or else the lowest free slot. If slots need licences, the last choice is the signer's lowest
+// licensed slot without a Brain.
 func (c *call) chooseSlot(number uint32, name string) (abi.BrainID, *Error) {
 	if number > abi.BrainsMax {
 		return 0, refuse(CodeBrainLimit, "brain", "slot %d exceeds the last slot, %d", number,
@@ -79,13 +79,13 @@ func (c *call) chooseSlot(number uint32, name string) (abi.BrainID, *Error) {
 	return 0, refuse(CodeBrainLimit, "brain", "all %d slots are in use", abi.BrainsMax)
 }
 
-// addVersion puts a version into a Brain, which is a copy that nobody else holds.
+// addVersion adds a version to a Brain, which must be an unshared copy.
 func (c *call) addVersion(brain *Brain, version Version) *Error {
 	c.resp.Brain = brain.ID
 	if i := brain.version(version.Module); i >= 0 {
 		old := brain.Versions[i]
 		if c.level >= level.AdminRegistration && c.may(c.signer, RoleAdmin) {
-			version.Author = old.Author // an admin brings back what was lost, whoever made it
+			version.Author = old.Author // an admin may restore any author's lost version
 		}
 		if old.State == ModuleVerified || old.State == ModuleActive {
 			if !sameVersion(&old, &version) || c.level >= level.RegisteredWork {
@@ -125,7 +125,7 @@ func (c *call) addVersion(brain *Brain, version Version) *Error {
 	return nil
 }
 
-// sameVersion compares what an author gives; state and times do not count.
+// sameVersion compares the fields that an author supplies, ignoring state and times.
 func sameVersion(a, b *Version) bool {
 	return sameModule(a, b) && slices.EqualFunc(a.Variants, b.Variants, sameVariant)
 }
@@ -232,8 +232,8 @@ func parseVariant(m *raftlogv1.Variant) (Variant, *Error) {
 	return v, nil
 }
 
-// compareArgs orders lists of arguments, pair by pair, by name and then by value; a
-// list comes after its own beginnings.
+// compareArgs orders lists of arguments, pair by pair, by name and then by value; a list comes
+// after its prefixes.
 func compareArgs(a, b abi.Args) int {
 	return slices.CompareFunc(a, b, func(x, y abi.Arg) int {
 		if x.Name != y.Name {
@@ -274,7 +274,8 @@ func (c *call) holdVersion(v *Version) *Error {
 	return nil
 }
 
-// ownBrain finds a slot in use that the signer may change, and did sign where that is needed.
+// ownBrain finds a slot in use that the signer may change, and checks the signature if one is
+// required.
 func (c *call) ownBrain(number uint32) (Brain, *Error) {
 	b, ok := c.brains[abi.BrainID(min(number, abi.BrainsMax+1))]
 	if !ok || !b.InUse() {
@@ -364,7 +365,7 @@ func (c *call) retireBrain(m *raftlogv1.RetireBrain) *Error {
 	return nil
 }
 
-// retire takes every version of a Brain out of service; the Brain is a copy that nobody else holds.
+// retire takes every version of a Brain out of service; the Brain must be an unshared copy.
 func (c *call) retire(brain Brain) {
 	brain.Retired = true
 	for i := range brain.Versions {

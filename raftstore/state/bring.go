@@ -11,8 +11,8 @@ import (
 // TakesBlobsWithTasks reports whether a submission may commit its inputs, and a result its outputs.
 func (v *View) TakesBlobsWithTasks() bool { return v.s.level >= level.InlineBlobs }
 
-// bring commits the ciphertexts that a command brings along, each of which it has to name, and then
-// applies the rest of the command. If anything is refused, none of them stays.
+// bring commits a command's inline ciphertexts, each of which the command must name, and then
+// applies the rest of the command. A refusal rolls all of them back.
 func (c *call) bring(blobs []*raftlogv1.CommitBlob, named []NamedBlob, rest func() *Error) (
 	err *Error,
 ) {
@@ -42,7 +42,8 @@ func (c *call) bring(blobs []*raftlogv1.CommitBlob, named []NamedBlob, rest func
 	return rest()
 }
 
-// uncommit takes back a commit that led from one record of a blob to another; nil is none.
+// uncommit rolls back a commit that changed a blob's record from before to after. before is nil for
+// a new blob.
 func (c *call) uncommit(before, after *Blob) {
 	if before == nil {
 		c.dropBlob(after)

@@ -8,7 +8,7 @@ import (
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 )
 
-// issueChallenge has the log begin to time a miner.
+// issueChallenge opens a challenge and starts timing its miner in log time.
 func (c *call) issueChallenge(m *raftlogv1.IssueChallenge) *Error {
 	x, err := c.parseChallenge(m)
 	if err != nil {
@@ -59,7 +59,7 @@ func (s *State) otherJudge(self abi.Address) bool {
 	return false
 }
 
-// parseChallenge reads a challenge that is asked now.
+// parseChallenge reads a new challenge.
 func (c *call) parseChallenge(m *raftlogv1.IssueChallenge) (x Challenge, err *Error) {
 	x = Challenge{Rounds: m.GetRounds(), IssuedMS: c.nowMS, DeadlineMS: m.GetDeadlineMs()}
 	if x.ID, err = parseChallengeID("id", m.GetId()); err != nil {
@@ -123,7 +123,8 @@ func (c *call) findChallenge(
 	return x, nil
 }
 
-// answerChallenge stops the time. Then the validator has as long as the miner could have had.
+// answerChallenge records the answer and stops the clock. The validator then has [ChallengeMaxMS]
+// to settle it.
 func (c *call) answerChallenge(m *raftlogv1.AnswerChallenge) *Error {
 	x, err := c.findChallenge(m.GetId(), "miner", m.GetMiner(),
 		func(x *Challenge) abi.Address { return x.Miner })
@@ -150,7 +151,7 @@ func (c *call) answerChallenge(m *raftlogv1.AnswerChallenge) *Error {
 }
 
 // settleChallenge opens the commitment and ends the challenge. A right answer sets the miner's
-// speed; of a wrong one it is counted that there was one.
+// speed; a wrong one is only counted.
 func (c *call) settleChallenge(m *raftlogv1.SettleChallenge) *Error {
 	x, err := c.findChallenge(m.GetId(), "validator", m.GetValidator(),
 		func(x *Challenge) abi.Address { return x.Validator })

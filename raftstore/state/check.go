@@ -218,7 +218,7 @@ func (s *State) checkTask(t *Task) error {
 	return nil
 }
 
-// wellFormed looks at the names in a result.
+// wellFormed reports whether the names in a result are valid and sorted.
 func (r *Result) wellFormed() bool {
 	return sortedNames(r.Timings, timingName) &&
 		sortedNames(r.Counters, func(x Counter) string { return x.Name }) &&

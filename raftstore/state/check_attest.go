@@ -42,7 +42,7 @@ func (s *State) checkAttestation(t *Task) error {
 	return checkVerdicts(t)
 }
 
-// checkRerun looks at what a later run reported.
+// checkRerun validates the result of a rerun.
 func checkRerun(t *Task) error {
 	a, r := &t.Attestation, &t.Attestation.Rerun
 	if !validNamed(r.Outputs) || !r.wellFormed() || !sortedNames(a.Timings, timingName) {
@@ -58,7 +58,7 @@ func checkRerun(t *Task) error {
 	return nil
 }
 
-// checkVerdicts holds the decision to the verdicts: a settled attestation has a quorum of
+// checkVerdicts checks the decision against the verdicts: a settled attestation has a quorum of
 // distinct validators that accepted, a rejected one a quorum of those that rejected.
 func checkVerdicts(t *Task) error {
 	a := &t.Attestation
@@ -84,8 +84,8 @@ func (v *Verdict) valid() bool {
 		(v.Accepted || validReason(v.Reason)) && v.Signature != [SignatureBytes]byte{}
 }
 
-// checkConduct looks at the record of a miner or validator: there is no mark without
-// rejecting verdicts of distinct validators.
+// checkConduct validates the record of a miner or validator: there is no mark without rejecting
+// verdicts of distinct validators.
 func (s *State) checkConduct(k *Conduct) error {
 	none := Conduct{Address: k.Address}
 	if k.Address.IsZero() || uint64(len(k.Marks)) != min(k.ProofsRejected, MarksKept) ||

@@ -46,7 +46,7 @@ func (s *State) checkNodes() error {
 	return s.checkChallenges()
 }
 
-// checkSeats: nobody has a seat who could not use it, and nowhere are more than there are.
+// checkSeats verifies that every seat's holder is eligible and that no row exceeds its capacity.
 func (s *State) checkSeats() error {
 	for row, seats := range s.seats {
 		if b, ok := s.brains[row.brain]; !ok || !b.InUse() || len(seats) > row.seats() {
@@ -88,8 +88,8 @@ func (s *State) checkChallenges() error {
 	return nil
 }
 
-// checkBlob: a blob lies nowhere but where it may, and nothing is left of a revoked one that
-// nothing names.
+// checkBlob verifies that a blob is stored only in its regions, and that a revoked blob is still
+// referenced.
 func (s *State) checkBlob(b *Blob) error {
 	if b.Digest.IsZero() || b.SizeBytes == 0 || b.SizeBytes > BlobBytesMax || b.Kinds == 0 ||
 		b.Kinds&^blobKindsAll(s.level) != 0 || b.Owner.IsZero() || !validRegions(b.Regions) {
@@ -108,8 +108,8 @@ func (s *State) checkBlob(b *Blob) error {
 	return nil
 }
 
-// checkPlace: what a task is given may lie wherever the task may run, what it makes lies nowhere
-// else, and whoever works on it is a member that stands there.
+// checkPlace verifies a task's regions: its inputs are allowed wherever it may run, its outputs are
+// allowed nowhere else, and its worker is a member in one of the regions or an assigned pool.
 func (s *State) checkPlace(t *Task) error {
 	if !validRegions(t.Regions) {
 		return broken("task %s has invalid regions", t.ID)

@@ -10,19 +10,19 @@ import (
 	"io"
 )
 
-// coder writes or reads the canonical form: every record type has one function that
-// names its fields in order, so that encoder and decoder cannot drift apart. Integers are
-// big endian and of fixed width, byte strings and lists are preceded by their length as
-// four bytes. The first error stays; what is read after it is zero. What is written belongs to
-// the live state: the coder changes a value only when it reads.
+// coder writes or reads the canonical form: every record type has one function that names its
+// fields in order, so that encoder and decoder cannot drift apart. Integers are big endian and of
+// fixed width, byte strings and lists are preceded by their length as four bytes. The first error
+// is sticky, and later reads yield zero. Encoded values belong to the live state, so the coder
+// modifies a value only when decoding.
 type coder struct {
 	w   *bufio.Writer
 	r   *bufio.Reader
 	sum hash.Hash
 	err error
-	// reading tells the direction.
+	// reading is set for a decoder.
 	reading bool
-	// version is that of the form.
+	// version is the snapshot version.
 	version uint16
 }
 
@@ -170,7 +170,7 @@ func (c *coder) length(n, limit int) int {
 	return int(u)
 }
 
-// allocMax bounds what a list allocates before its elements have been read.
+// allocMax bounds the capacity allocated for a list before its elements have been read.
 const allocMax = 1024
 
 // list codes a list of at most limit elements; an empty list is read as nil.

@@ -13,7 +13,7 @@ import (
 
 // Request identifies a signed request inside a command.
 type Request struct {
-	// Signer is who signed.
+	// Signer is the address that signed the request.
 	Signer abi.Address
 	// Nonce is 16 to 32 bytes that the signer never uses twice.
 	Nonce []byte

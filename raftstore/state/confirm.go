@@ -5,8 +5,8 @@ import (
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 )
 
-// confirmTasks notes that a client has the answers to tasks of its own. It tells nobody: a task
-// does not change by it for those who watch.
+// confirmTasks records that a client has received the answers to its tasks. It emits no event,
+// because the change does not concern watchers.
 func (c *call) confirmTasks(m *raftlogv1.ConfirmTasks) *Error {
 	if n := len(m.GetTaskIds()); n == 0 || n > ConfirmMax {
 		return refuse(CodeInvalidArgument, "task_ids", "%d tasks, expected 1 to %d", n, ConfirmMax)
@@ -30,10 +30,10 @@ func (c *call) confirmTasks(m *raftlogv1.ConfirmTasks) *Error {
 	return nil
 }
 
-// awaitsClient reports whether the task's client comes back for an answer that it does not have.
+// awaitsClient reports whether the task's client has yet to fetch a detached answer.
 func (t *Task) awaitsClient() bool { return t.Detached && !t.Confirmed }
 
-// countUnfetched adds delta to the answers that a client has not got yet, if a task is one.
+// countUnfetched adds delta to a client's count of unfetched answers, if the task has one.
 func (s *State) countUnfetched(t *Task, delta int) {
 	if t.awaitsClient() {
 		addCount(s.unfetched, t.Client, delta)
@@ -41,28 +41,28 @@ func (s *State) countUnfetched(t *Task, delta int) {
 	}
 }
 
-// mayAwait reports whether the answer to another question of a client can wait for it, whoever
-// needs the room. Where too many do already, it is kept as long as all others are.
+// mayAwait reports whether one more answer can be kept for a client even when space is short.
+// Beyond the limits, an answer has the ordinary retention.
 func (c *call) mayAwait(client abi.Address) bool {
 	return int(c.unfetchedTotal) < c.share(client, UnfetchedMax) &&
 		c.unfetched[client] < UnfetchedPerClientMax
 }
 
-// PruneScope says which tasks may go; the numbers are those of raftlog.v1.PruneScope.
+// PruneScope selects the tasks to prune; the numbers are those of raftlog.v1.PruneScope.
 type PruneScope uint8
 
 // The scopes.
 const (
-	// PruneAll: whatever is not open any more.
+	// PruneAll selects all closed tasks.
 	PruneAll PruneScope = 0
-	// PruneConfirmed: those whose clients have the answer, and asked for no proof. They may want to
-	// show a proof to somebody.
+	// PruneConfirmed selects tasks whose clients have the answer and requested no proof. A client
+	// may still need a proof to show to a third party.
 	PruneConfirmed PruneScope = 1
-	// PruneFetched: all but those whose clients come back for an answer that they do not have.
+	// PruneFetched selects all closed tasks except detached ones whose answers are unfetched.
 	PruneFetched PruneScope = 2
 )
 
-// has reports whether a task that ended may go.
+// has reports whether a task that ended is in the scope.
 func (p PruneScope) has(t *Task) bool {
 	switch p {
 	case PruneConfirmed:

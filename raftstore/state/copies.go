@@ -7,8 +7,8 @@ import (
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 )
 
-// copiesWanted is how many nodes are to hold a blob that is bound to regions: what the policy
-// asks for, or all nodes that may hold it.
+// copiesWanted returns the replica count for a blob bound to regions: the policy's, capped at the
+// number of eligible nodes.
 func (s *State) copiesWanted(regions []string) int {
 	possible := uint32(len(s.nodes))
 	if len(regions) > 0 {
@@ -44,7 +44,7 @@ func (c *call) parseHolders(list [][]byte, regions []string) ([]abi.Address, *Er
 	return out, nil
 }
 
-// mayHold refuses a holder that is no member, or that stands elsewhere.
+// mayHold refuses a holder that is not a member or is outside the regions.
 func (s *State) mayHold(field string, who abi.Address, regions []string) *Error {
 	n, ok := s.nodes[who]
 	if !ok {
@@ -155,8 +155,8 @@ func (c *call) dropCopies(who abi.Address, match func(*Blob) bool) {
 	}
 }
 
-// takeCopies makes a node a holder of every blob: before there was a table of nodes, nobody was
-// a node who had not everything.
+// takeCopies makes a node a holder of every blob: before there was a table of nodes, every node
+// held all blobs.
 func (c *call) takeCopies(who abi.Address) {
 	for d, b := range c.blobs {
 		i, has := b.holder(who)

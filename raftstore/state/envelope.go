@@ -29,7 +29,7 @@ type origin struct {
 }
 
 // readEnvelope reads an envelope strictly: every field that the cluster's level does not have
-// is a refusal.
+// causes a refusal.
 func readEnvelope(entry []byte, level int) (envelope, *Error) {
 	if e, ok := readPlainEnvelope(entry); ok {
 		return e, nil
@@ -47,9 +47,9 @@ func readEnvelope(entry []byte, level int) (envelope, *Error) {
 	}, nil
 }
 
-// readPlainEnvelope reads an envelope whose fields are there once at most and in order, as
+// readPlainEnvelope reads an envelope whose fields appear at most once and in order, as
 // [EncodeCommand] writes them, several times as fast as package proto. It reports false for
-// everything else, an origin among it, which few commands have.
+// everything else, including an origin, which few commands have.
 func readPlainEnvelope(b []byte) (e envelope, ok bool) {
 	fields := plainFields{rest: b}
 	e.kind = raftlogv1.CommandType(int32(fields.number(1)))
@@ -145,7 +145,7 @@ type command struct {
 	logTimeMS int64
 	key       requestKey
 	expiryMS  int64
-	// digest is of type and body as they stand in the entry, so that it does not depend
+	// digest covers the type and the body as they appear in the entry, so that it does not depend
 	// on how any version of an encoder would write them.
 	digest abi.Digest
 	body   []byte

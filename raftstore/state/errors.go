@@ -179,7 +179,7 @@ func Codes() []Code {
 
 // Error is a refused command. It carries names, numbers and digests only.
 type Error struct {
-	// Code says why; never CodeOK.
+	// Code is the reason; never CodeOK.
 	Code Code
 	// Field is the field of the command at fault, "" if none is.
 	Field string

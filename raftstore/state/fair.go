@@ -6,9 +6,9 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 )
 
-// LeaseFilter says what a node looks for.
+// LeaseFilter selects the tasks that [View.LeasableTasks] returns.
 type LeaseFilter struct {
-	// Node is who would lease.
+	// Node is the node that would take the leases.
 	Node abi.Address
 	// NoProofs leaves out the tasks whose proof the node would owe.
 	NoProofs bool
@@ -16,11 +16,11 @@ type LeaseFilter struct {
 	Leave func(t *Task) bool
 }
 
-// LeasableTasks returns at most limit tasks that a node may lease now, in the order in which
-// they should be: clients take turns, and one for whom nodes run or prove n tasks already waits
-// n turns. Among equals the one comes first who has waited for longest, since its last lease or
-// since it asked; of each client the oldest submission comes first. The cost is that of one look
-// at every client with tasks that wait, and at every task that the node may not have.
+// LeasableTasks returns at most limit tasks that a node may lease now, in fair order. Clients take
+// turns, and a client with n tasks already running or being proved waits n turns. Ties go to the
+// client that has waited longest since its last lease or its submission. Each client's tasks are
+// ordered oldest first. The call visits every client with waiting tasks, and every task that the
+// node may not lease, once.
 func (v *View) LeasableTasks(f LeaseFilter, limit int) []Task {
 	node, ok := v.s.machine(f.Node)
 	if !ok || !node.Miner || len(v.s.leases[f.Node]) >= LeasesPerNodeMax {

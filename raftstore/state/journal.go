@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// ReceiptDaysMS is how long the receipts of a page are kept; its root is kept for ever.
+	// ReceiptDaysMS is how long the receipts of a page are kept; its root is kept forever.
 	ReceiptDaysMS = 400 * 24 * 60 * 60 * 1000
 	// ReceiptsOpenMax is how many receipts may wait for their pages before tasks and sends are
 	// refused.
@@ -21,22 +21,23 @@ const (
 	erasuresMax = 4096
 )
 
-// journal has the receipts of what ended.
+// journal is the append-only log of receipts.
 type journal struct {
-	// size counts all that there ever were.
+	// size is the number of receipts ever written.
 	size uint64
 	// roots are those of the sealed pages, pages the newest of these that have blobs still.
 	roots []abi.Digest
 	pages []Page
 	// open are the receipts after the sealed pages.
 	open []*receipt.Entry
-	// erased are names that have to go from sealed pages, with the number of receipts before that.
+	// erased maps each address to be erased from sealed pages to the number of receipts at the time
+	// of the request.
 	erased map[abi.Address]uint64
 	// budgets are by client and account.
 	budgets map[abi.Address]Budget
 }
 
-// Page is a sealed page of receipts whose blobs are there.
+// Page is a sealed page of receipts whose blobs are still stored.
 type Page struct {
 	// Receipts and Names are the digests of its blobs.
 	Receipts, Names abi.Digest
@@ -50,7 +51,7 @@ func newJournal() journal {
 	return journal{erased: map[abi.Address]uint64{}, budgets: map[abi.Address]Budget{}}
 }
 
-// clone returns a picture that later entries do not change: lists only grow at their end, or are
+// clone returns a snapshot that later entries do not change: lists only grow at their end, or are
 // made anew.
 func (j *journal) clone() journal {
 	c := *j
@@ -142,7 +143,7 @@ func (j *journal) tree() *receipt.Tree {
 	return t
 }
 
-// rebuildReceipts computes what follows from the receipts.
+// rebuildReceipts recomputes the receipt tree and the pages' blob references.
 func (s *State) rebuildReceipts() {
 	s.tree = s.network.journal.tree()
 	for i := range s.network.journal.pages {
@@ -156,7 +157,7 @@ func (c *call) enter(r receipt.Receipt, people receipt.Names) uint64 {
 	return c.appendReceipt(r, people, c.cmd.key.nonce())
 }
 
-// appendReceipt appends a receipt. Nobody can guess the secret from it.
+// appendReceipt appends a receipt. The receipt does not reveal the secret.
 func (s *State) appendReceipt(r receipt.Receipt, people receipt.Names, secret []byte) uint64 {
 	j := &s.network.journal
 	number := j.size
@@ -172,13 +173,14 @@ func (s *State) appendReceipt(r receipt.Receipt, people receipt.Names, secret []
 	return number
 }
 
-// receiptsWait refuses what would add a receipt while the full pages cannot leave the state.
+// receiptsWait refuses a command that would add a receipt while the full pages cannot leave the
+// state.
 func (s *State) receiptsWait() *Error {
 	return refuse(CodeReceiptsWait, "",
 		"%d receipts are waiting for nodes to store their pages as blobs", len(s.network.journal.open))
 }
 
-// enterTask appends the receipt of a task that is not open any more.
+// enterTask appends the receipt of a task that is closed.
 func (c *call) enterTask(t *Task, p payment) {
 	if p.amount == 0 && p.refund == 0 && !t.Booking.Payer.IsZero() {
 		p.from = t.Booking.Payer
@@ -197,9 +199,9 @@ func (c *call) enterTask(t *Task, p payment) {
 	}, receipt.Names{Client: t.Client, Payer: p.from, Payee: p.payee, Owner: p.ownedBy})
 }
 
-// Restored says that the state is that of a backup, which replaces another one at a time. Log time
-// does not go back: the clock of another leader may have been ahead. The tree of the backup goes on
-// with a receipt that names the one before, so that everybody sees it.
+// Restored marks s as a backup that replaces the state from at time atMS. Log time does not go
+// back, because an earlier leader's clock may have been ahead. A receipt that names the replaced
+// tree is appended to the backup's tree, which makes the restore publicly visible.
 func (s *State) Restored(atMS int64, from *Frozen) {
 	if s.level < level.Network {
 		return
@@ -220,7 +222,7 @@ func (s *State) Restored(atMS int64, from *Frozen) {
 	}, receipt.Names{}, nil)
 }
 
-// endPages drops the blobs of the pages whose time is over.
+// endPages drops the blobs of expired pages.
 func (c *call) endPages() {
 	j := &c.network.journal
 	for len(j.pages) > 0 && j.pages[0].EndedMS < c.nowMS-ReceiptDaysMS {

@@ -18,27 +18,27 @@ const (
 	CounterWork = "gas"
 )
 
-// Budget says on whose account the questions of an address are booked, and how much work others and
-// it may book on its own in a month.
+// Budget names the account to which an address's questions are booked, and limits the work that may
+// be booked to the address's own account in a month, by any client.
 type Budget struct {
-	// Payer is zero for its own account.
+	// Payer is zero if the address uses its own account.
 	Payer abi.Address
 	// MonthlyWork is 0 for no limit.
 	MonthlyWork uint64
-	// Used is what was booked in Month, see [ledger.Month].
+	// Used is the work booked in Month; see [ledger.Month].
 	Month uint32
 	Used  uint64
 }
 
-// Booking is what a task has booked while it is open.
+// Booking is the work that an open task has reserved in a budget.
 type Booking struct {
-	// Payer is on whose account; zero for tasks of before there were bookings.
+	// Payer is the budget's account. It is zero for tasks that predate bookings.
 	Payer abi.Address
-	// Work is what the latest run of the same Plan took; 0 if there was none.
+	// Work is the work recorded for the task's Plan, or 0 if it is unknown; see [Variant.Work].
 	Work uint64
 }
 
-// setBudget books the questions of somebody elsewhere, or limits what is booked on him.
+// setBudget sets the payer and the monthly work limit of an address.
 func (c *call) setBudget(m *raftlogv1.SetBudget) *Error {
 	if err := c.need(RoleAdmin); err != nil {
 		return err
@@ -92,8 +92,7 @@ func (b Budget) at(nowMS int64) Budget {
 	return b
 }
 
-// checkBudget refuses a new task whose work would be more than may be booked, and says where it is
-// to be booked.
+// checkBudget refuses a new task that would exceed its budget, and sets the task's booking.
 func (c *call) checkBudget(t *Task) *Error {
 	if c.level < level.Network {
 		return nil
@@ -117,7 +116,8 @@ func (c *call) bookWork(t *Task) {
 	c.changeUsed(t, func(used uint64) uint64 { return used + t.Booking.Work })
 }
 
-// settleBooking counts what a task really took. What was asked in an earlier month stays there.
+// settleBooking replaces a task's expected work by its actual work. A task submitted in an earlier
+// month stays booked to that month.
 func (c *call) settleBooking(t *Task) {
 	c.changeUsed(t, func(used uint64) uint64 {
 		return used - min(used, t.Booking.Work) + t.work()
@@ -136,10 +136,10 @@ func (c *call) changeUsed(t *Task, change func(uint64) uint64) {
 	c.network.journal.budgets[t.Booking.Payer] = b
 }
 
-// workMax bounds what a run may report as its work, and what adds up in a month.
+// workMax bounds the reported work of a run, and the monthly total.
 const workMax = 1 << 62
 
-// work returns what a task took; 0 without a result.
+// work returns the work that a task reported; 0 without a result.
 func (t *Task) work() uint64 {
 	if t.State != TaskDone {
 		return 0
@@ -170,7 +170,7 @@ func (s *State) correctWork(t *Task, r *Result) {
 	}
 }
 
-// learnWork remembers what a run took, so that the next task of the same Plan books as much before
+// learnWork records the work of a run, so that the next task of the same Plan books as much before
 // it begins.
 func (c *call) learnWork(t *Task) {
 	work := (&Task{State: TaskDone, Result: t.Result}).work()
@@ -188,7 +188,7 @@ func (c *call) learnWork(t *Task) {
 	c.brains[b.ID] = &b
 }
 
-// variantOf finds what a task runs; nil if its version is gone.
+// variantOf returns the variant that a task runs; nil if its version is gone.
 func (s *State) variantOf(t *Task) *Variant {
 	b, ok := s.brains[t.Brain]
 	if !ok {

@@ -8,8 +8,8 @@ import (
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 )
 
-// sealPage takes the oldest full page out of the state, once enough nodes have its blobs. What has
-// to be in them the state knows itself.
+// sealPage takes the oldest full page out of the state, once enough nodes have its blobs. It checks
+// their digests against the receipts in the state.
 func (c *call) sealPage(m *raftlogv1.SealPage) *Error {
 	if err := c.needTrusted(); err != nil {
 		return err
@@ -42,7 +42,7 @@ func (c *call) sealPage(m *raftlogv1.SealPage) *Error {
 	return nil
 }
 
-// holdPage finds a blob of a page that is safe.
+// holdPage returns the digest of a page's blob, which must have enough holders.
 func (c *call) holdPage(field string, digest []byte) (abi.Digest, *Error) {
 	d, err := parseDigest(field, digest)
 	if err != nil {
@@ -86,7 +86,7 @@ func (c *call) eraseNames(m *raftlogv1.EraseNames) *Error {
 		return refuse(CodeAccountTableFull, "", "%d names are being erased: try again later",
 			erasuresMax)
 	}
-	c.note("erase_names") // whose is not for the audit log to keep
+	c.note("erase_names") // the audit log must not keep the address
 	j.open = slices.Clone(j.open)
 	for i, e := range j.open {
 		if e.People.Has(who) {
@@ -100,7 +100,7 @@ func (c *call) eraseNames(m *raftlogv1.EraseNames) *Error {
 	return nil
 }
 
-// replaceNames puts another blob of names in the place of one that had somebody who was erased.
+// replaceNames replaces a page's blob of names after an address in it was erased.
 func (c *call) replaceNames(m *raftlogv1.ReplaceNames) *Error {
 	if err := c.needTrusted(); err != nil {
 		return err

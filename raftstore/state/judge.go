@@ -8,8 +8,8 @@ import (
 	"github.com/cerberus-host/cerberus/raftstore/ledger"
 )
 
-// judgeTask records a verdict. One that comes too late is refused; one about nothing that
-// was ever to be judged is refused and counted.
+// judgeTask records a verdict. A late verdict is refused. A verdict on a proof that was never up
+// for judgement is refused and counted.
 func (c *call) judgeTask(m *raftlogv1.JudgeTask) *Error {
 	validator, err := parseAddress("validator", m.GetValidator())
 	if err != nil {
@@ -89,7 +89,7 @@ func (c *call) judge(m *raftlogv1.JudgeTask, validator abi.Address) *Error {
 	return nil
 }
 
-// mayJudge refuses a validator that is not the one for a task's proof.
+// mayJudge refuses a validator that is not eligible to judge a task's proof.
 func (s *State) mayJudge(t *Task, validator abi.Address) *Error {
 	switch {
 	case !InRegions(t.Regions, s.regionOf(validator)):
@@ -101,7 +101,7 @@ func (s *State) mayJudge(t *Task, validator abi.Address) *Error {
 	return s.mayJudgeForPay(t, validator)
 }
 
-// regionOf returns where somebody stands; "" if that is not declared.
+// regionOf returns the region of a node; "" if none is declared.
 func (s *State) regionOf(who abi.Address) string {
 	if n, ok := s.nodes[who]; ok {
 		return n.Region
@@ -109,7 +109,7 @@ func (s *State) regionOf(who abi.Address) string {
 	return ""
 }
 
-// otherValidator reports whether anybody but the one who proved a task could judge it.
+// otherValidator reports whether a validator other than a task's prover could judge it.
 func (s *State) otherValidator(t *Task) bool {
 	for who, held := range s.roles {
 		if held.Has(RoleValidator) && who != t.Attestation.Lease.Node &&
@@ -120,7 +120,7 @@ func (s *State) otherValidator(t *Task) bool {
 	return false
 }
 
-// parseVerdict reads what a verdict says.
+// parseVerdict reads a verdict's decision, reason and signature.
 func parseVerdict(m *raftlogv1.JudgeTask) (Verdict, *Error) {
 	v := Verdict{Accepted: m.GetAccepted(), Reason: m.GetReason()}
 	if v.Accepted && v.Reason != "" {
@@ -176,8 +176,7 @@ func checkSubject(t *Task, m *raftlogv1.JudgeTask) *Error {
 	return nil
 }
 
-// decide stores a task, a copy, that has a new verdict, and ends the judgement when a
-// quorum agrees.
+// decide stores a copied task that has a new verdict, and ends the judgement when a quorum agrees.
 func (c *call) decide(t Task) {
 	a := &t.Attestation
 	accepting, rejecting := a.tally()
@@ -202,22 +201,21 @@ func (s *State) quorum(id abi.BrainID) uint32 {
 	return s.policy.VerdictQuorum
 }
 
-// settle makes what was proved the result of a task, a copy.
+// settle makes the proved run the result of a copied task.
 func (c *call) settle(t Task) {
 	a := &t.Attestation
 	if len(a.Rerun.Outputs) > 0 {
 		t.Result, t.Lease = a.Rerun, a.Lease
 		if t.Charge.PaidOn == ledger.PaidOnResult {
 			t.Charge.Operator = c.operatorOf(a.Lease.Node)
-		} // where proofs are paid it is for whom the node worked when it took the task
+		} // if proofs are paid, the operator stays the one at the time of the lease
 		a.Rerun = Result{}
 	}
 	c.conduct(a.Lease.Node, func(k *Conduct) { k.ProofsSettled++ })
 	c.endAttestation(t, AttestSettled)
 }
 
-// reject marks the miner of a task, a copy, and has the task run again if the policy allows
-// it.
+// reject marks the miner of a copied task and has the task run again if the policy allows it.
 func (c *call) reject(t Task) {
 	a := &t.Attestation
 	mark := Mark{

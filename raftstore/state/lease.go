@@ -7,9 +7,9 @@ import (
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 )
 
-// leaseTask gives a task that waits for a node to the signing one: the first that it names and
-// may have. The entry's index is the fence: it grows with every lease, so that a result of an
-// earlier lease can be told apart.
+// leaseTask gives a task that waits for a node to the signer: the first that it names and may have.
+// The entry's index is the fence: it grows with every lease, so that a result of an earlier lease
+// can be told apart.
 func (c *call) leaseTask(m *raftlogv1.LeaseTask) *Error {
 	old, err := c.findTask(m.GetTaskId())
 	if err != nil && (err.Code != CodeUnknownTask || len(m.GetAlternatives()) == 0) {
@@ -45,7 +45,7 @@ func (c *call) leaseTask(m *raftlogv1.LeaseTask) *Error {
 	return nil
 }
 
-// grant starts the lease of a task, a copy, for a run or for its promised proof.
+// grant starts the lease of a copied task for a run or for its promised proof.
 func (c *call) grant(t Task, lease Lease, promise bool) {
 	t.Attempts++
 	c.takenBy(&t, lease.Node)
@@ -61,15 +61,15 @@ func (c *call) grant(t Task, lease Lease, promise bool) {
 		c.awaitProof(&t)
 	}
 	c.putTask(t)
-	// Logs of before there were clusters lead to states without this.
+	// Logs from single-node releases must replay to states without this record.
 	if _, more := c.waiting[t.Client]; more && !c.alone() && !promise {
 		c.served[t.Client] = c.index
 	}
 	c.resp.Fence = c.index
 }
 
-// chooseTask returns the first of the named tasks that a node may have, or why it may not have
-// the first one; that is nil if it is not there.
+// chooseTask returns the first of the named tasks that a node may lease, or the refusal for the
+// first task. first is nil if that task does not exist.
 func (c *call) chooseTask(first *Task, who abi.Address, m *raftlogv1.LeaseTask) (*Task, *Error) {
 	if n := len(m.GetAlternatives()); n > AlternativesMax {
 		return nil, refuse(CodeInvalidArgument, "alternatives", "%d tasks, the limit is %d", n,
@@ -118,8 +118,8 @@ func (s *State) mayLease(t *Task, n *Node, promise bool) *Error {
 	return s.needSeat(seatRow{brain: t.Brain}, n.Address)
 }
 
-// barred reports whether a task is to be run by anybody but this node, whose proof of it was
-// rejected. If nobody else could run it, the node may try again.
+// barred reports whether a node is excluded from a task because its proof was rejected. The node
+// may retry if no other miner is eligible.
 func (s *State) barred(t *Task, n *Node) bool {
 	if len(t.Attestation.Rejected) == 0 || s.alone() || !s.failed(t, n.Address) {
 		return false
@@ -142,8 +142,8 @@ func (s *State) failed(t *Task, miner abi.Address) bool {
 	})
 }
 
-// checkLease finds a task and refuses whoever holds neither the lease of its result nor
-// that of its proof.
+// checkLease finds a task and refuses a node that holds neither the lease of its result nor that of
+// its proof.
 func (c *call) checkLease(id, node []byte, fence uint64) (*Task, *Error) {
 	t, err := c.findTask(id)
 	if err != nil {
@@ -214,8 +214,8 @@ func (c *call) failTask(m *raftlogv1.FailTask) *Error {
 	return nil
 }
 
-// uncount takes back the latest attempt at a task, a copy. Of proofs it leaves one, as there is
-// with every result, and those that were rejected.
+// uncount takes back the latest attempt at a copied task. The count of proof attempts keeps the one
+// that comes with a result, and the rejected ones.
 func (t *Task) uncount() {
 	t.Attempts--
 	least := uint32(1)
@@ -227,7 +227,7 @@ func (t *Task) uncount() {
 	}
 }
 
-// requeue lets a task, a copy, wait for another attempt at its old place in the queue.
+// requeue lets a copied task wait for another attempt at its old place in the queue.
 func (c *call) requeue(t Task) {
 	t.State = TaskQueued
 	t.Lease = Lease{}
@@ -235,9 +235,9 @@ func (c *call) requeue(t Task) {
 	c.putTask(t)
 }
 
-// expireLeases ends the attempts whose lease is over, then those whose proof did not come in
-// time, then the attestations that too few validators judged in time, then what no node took; of
-// each the oldest submissions first. Challenges and abandoned assignments come last.
+// expireLeases ends the attempts whose lease is over, then those whose proof did not come in time,
+// then the attestations that too few validators judged in time, then the tasks that no node took;
+// in each group the oldest submissions first. Challenges and abandoned assignments come last.
 func (c *call) expireLeases(m *raftlogv1.ExpireLeases) *Error {
 	if err := c.needTrusted(); err != nil {
 		return err
@@ -276,7 +276,7 @@ func (s *State) overdue(nowMS int64, limit int) []*Task {
 	return s.unkept(s.forgotten(due, nowMS, limit), nowMS, limit)
 }
 
-// expire ends what a task, a copy, has waited for in vain.
+// expire handles a missed deadline of a copied task.
 func (c *call) expire(t Task) {
 	switch a, bonded := c.bondedMiner(&t); {
 	case bonded:

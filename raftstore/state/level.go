@@ -24,20 +24,21 @@ func CheckLevel(level int) error {
 		ErrLevel)
 }
 
-// Err returns [ErrLevel] after an entry that raises the cluster's level above [Level]. That
-// entry is not applied, and neither is any after it: the state is of no use any more.
+// Err returns [ErrLevel] after an entry that raises the cluster's level above [Level]. That entry
+// is not applied, and neither is any after it: the state is no longer usable.
 func (s *State) Err() error {
 	return CheckLevel(s.beyond)
 }
 
-// Level returns what members of the cluster may write into the log; it never sinks.
+// Level returns the cluster level, which determines the commands and fields that members may write
+// to the log. It never decreases.
 func (v *View) Level() int { return v.s.level }
 
 // HasLibraries reports whether the cluster's level has collections of texts.
 func (v *View) HasLibraries() bool { return v.s.level >= level.Libraries }
 
-// KeepLevel raises the level of a state that is restored from a backup to that of the cluster:
-// its members have written what older programs cannot read.
+// KeepLevel raises the level of a state that is restored from a backup to that of the cluster: its
+// members have written data that older programs cannot read.
 func (s *State) KeepLevel(level int) { s.level = max(s.level, level) }
 
 func (c *call) raiseLevel(m *raftlogv1.RaiseLevel) *Error {
@@ -86,10 +87,10 @@ func optionLevel(options proto.Message, option protoreflect.ExtensionType) int {
 	return int(level)
 }
 
-// withoutNewer returns an encoded message without the fields above a level, and whether it has
-// any. For a program of that level they are unknown, whatever is in them: also if they are
-// malformed, or zero, which a decoded message does not tell from absent. What is malformed
-// otherwise stays as it is, for the decoder to refuse.
+// withoutNewer returns an encoded message without the fields above a level, and whether it has any.
+// A program of that level treats them as unknown even if they are malformed or zero, and a decoded
+// message cannot distinguish zero from absent. Other malformed data is left for the decoder to
+// refuse.
 func withoutNewer(b []byte, m protoreflect.MessageDescriptor, level int) (rest []byte, newer bool) {
 	rest = make([]byte, 0, len(b))
 	for len(b) > 0 {

@@ -16,9 +16,9 @@ import (
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 )
 
-// The build tag "next" makes a program that knows one more level, to try what happens when a
-// cluster is raised. That level has a remark: a record in the snapshot, a command that sets it,
-// and a field inside another command that does so, too. None of it is ever released.
+// The build tag "next" makes a program that knows one more level, to test cluster upgrades. That
+// level has a remark: a record in the snapshot, a command that sets it, and a field inside another
+// command that does so, too. None of it is ever released.
 const (
 	// Level is one more than that of the program without the tag.
 	Level = 7
@@ -31,7 +31,7 @@ const (
 	remarkBytesMax = 64
 )
 
-// trial is what the state has from that level on.
+// trial holds the state that the trial level adds.
 type trial struct{ remark string }
 
 func (x *trial) code(c *coder) {

@@ -13,8 +13,8 @@ import (
 // know level 0.
 const Level = 6
 
-// trial is what the state has in a program that was built to try the next level; see
-// level_next.go. In all others it is empty.
+// trial holds the extra state of a build that tests the next level; see level_next.go. It is empty
+// in other builds.
 type trial struct{}
 
 func (*trial) code(*coder) {}

@@ -39,7 +39,7 @@ type Edition struct {
 	Header abi.Digest
 	// Parts are the blobs that the header names, sorted.
 	Parts []abi.Digest
-	// PublishedMS is the log time.
+	// PublishedMS is the log time of publication.
 	PublishedMS int64
 }
 
@@ -48,7 +48,7 @@ func (l *Library) Newest() Edition { return l.Editions[len(l.Editions)-1] }
 
 func (e *Edition) blobs() []abi.Digest { return append([]abi.Digest{e.Header}, e.Parts...) }
 
-// blobs lists what all collections need, repetitions included.
+// blobs lists the blobs that all collections need, duplicates included.
 func (l *Library) blobs() []abi.Digest {
 	var list []abi.Digest
 	for i := range l.Editions {
@@ -152,7 +152,7 @@ func (c *call) parseEdition(m *raftlogv1.PublishLibrary) (Edition, *Error) {
 	return e, nil
 }
 
-// removeLibrary frees a name. Its blobs go when their time is over.
+// removeLibrary frees a name. Its blobs are collected when they expire.
 func (c *call) removeLibrary(m *raftlogv1.RemoveLibrary) *Error {
 	if err := parseName("name", m.GetName()); err != nil {
 		return err
@@ -221,7 +221,7 @@ func (s *State) edition(header abi.Digest) (*Library, int, bool) {
 	return nil, 0, false
 }
 
-// keepNewest drops the collections that were replaced: nobody holds their blobs any more.
+// keepNewest drops the collections that were replaced: no node holds their blobs any more.
 func (s *State) keepNewest() {
 	for name, old := range s.libraries {
 		l := old.clone()

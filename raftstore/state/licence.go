@@ -10,29 +10,29 @@ import (
 // StakeLockMS is how long staked units stay locked: 90 days.
 const StakeLockMS = 90 * 24 * 60 * 60 * 1000
 
-// Route is how somebody came to a licence. The numbers are those of raftlog.v1.MintRoute, and one
-// more.
+// Route is how a licence was acquired. The numbers are those of raftlog.v1.MintRoute, plus
+// [RouteGranted].
 type Route uint8
 
 // The routes. Do not renumber.
 const (
 	RouteBurn  Route = 1
 	RouteStake Route = 2
-	// RouteGranted: he had the slot when licences were switched on.
+	// RouteGranted means that the owner held the slot when licences were enabled.
 	RouteGranted Route = 3
 )
 
-// String returns the route's word.
+// String returns the route's name.
 func (r Route) String() string {
 	return [...]string{"", "burn", "stake", "granted"}[min(r, RouteGranted)]
 }
 
-// Licence is the right to a slot. Where a slot takes one, its owner decides what runs there and
-// what it costs; whoever made the Brain and gave the licence away has no say any more.
+// Licence is the right to a slot. If slots need licences, the owner controls the slot's Brain and
+// its price. An author who transfers the licence loses that control.
 type Licence struct {
 	Owner abi.Address
 	Route Route
-	// Paid is what was burnt or staked, in micro-units.
+	// Paid is the amount burnt or staked, in micro-units.
 	Paid uint64
 	// SinceMS is when the number was taken, LockedUntilMS when a staked licence can be given back;
 	// it is 0 for the others.
@@ -41,7 +41,7 @@ type Licence struct {
 	Released bool
 }
 
-// licenceCost returns what the next licence costs.
+// licenceCost returns the cost of the next licence.
 func (s *State) licenceCost(route Route) uint64 {
 	if route == RouteStake {
 		return ledger.StakePrice
@@ -55,7 +55,7 @@ func (s *State) licenceCost(route Route) uint64 {
 	return ledger.BurnPrice(burnt)
 }
 
-// freeNumber returns the lowest number that nobody has a licence for, or 0.
+// freeNumber returns the lowest unlicensed slot number, or 0.
 func (s *State) freeNumber() abi.BrainID {
 	for id := abi.BrainID(1); id <= abi.BrainsMax; id++ {
 		if _, taken := s.network.licences[id]; !taken {
@@ -71,7 +71,7 @@ func (s *State) inUse(id abi.BrainID) bool {
 	return ok && b.InUse()
 }
 
-// needSlot refuses an author whose slot it is not. Admins may register for its owner.
+// needSlot refuses an author who does not own the slot. Admins may register for its owner.
 func (s *State) needSlot(author abi.Address, id abi.BrainID) *Error {
 	if err := s.refuseSealedSlot(CodeBrainTaken, id); err != nil {
 		return err
@@ -117,9 +117,9 @@ func (c *call) ownLicence(number uint32) (abi.BrainID, Licence, *Error) {
 	return id, l, c.refuseSealedSlot(CodeLicenceLocked, id)
 }
 
-// useLicences is called when the rules for units change. When licences are switched on, whoever has
-// a slot gets one for it. When they are switched off, what was staked comes back, and a Brain
-// belongs to whoever had its licence.
+// useLicences is called when the rules for units change. Enabling licences grants one to the author
+// of each occupied slot. Disabling them returns the stakes and makes each licence's owner the
+// author of its Brain.
 func (c *call) useLicences(on bool) {
 	for id := abi.BrainID(1); id <= abi.BrainsMax; id++ {
 		b := c.brains[id]
@@ -143,8 +143,9 @@ func (c *call) useLicences(on bool) {
 	}
 }
 
-// keepLicence is for a slot that lost its last tasks with its cluster. Nothing is left to wait for,
-// but units move in commands only: who had given the licence back has it again, and can repeat it.
+// keepLicence handles a slot that lost its last tasks with its cluster. Nothing is left to wait
+// for, but units move in commands only: an owner who had released the licence gets it back, and can
+// release it again.
 func (s *State) keepLicence(id abi.BrainID) {
 	delete(s.network.prices, id)
 	if l := s.network.licences[id]; l.Released {

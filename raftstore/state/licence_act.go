@@ -9,7 +9,7 @@ import (
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 )
 
-// mintBrain gives the lowest free number to whoever pays for it.
+// mintBrain sells the signer a licence for the lowest free slot.
 func (c *call) mintBrain(m *raftlogv1.MintBrain) *Error {
 	route := Route(m.GetRoute())
 	id := c.freeNumber()
@@ -150,7 +150,7 @@ func (s *State) voterList() []abi.Address {
 	return list
 }
 
-// endLicence frees the number of a licence. What was staked comes back.
+// endLicence frees the number of a licence and returns its stake.
 func (c *call) endLicence(id abi.BrainID) {
 	l := c.network.licences[id]
 	delete(c.network.licences, id)

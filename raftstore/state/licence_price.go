@@ -7,7 +7,7 @@ import (
 	"github.com/cerberus-host/cerberus/raftstore/ledger"
 )
 
-// priceOf returns what a run of a Brain costs, in micro-units; 0 for nothing.
+// priceOf returns the price of a Brain's run, in micro-units; 0 if it is free.
 func (s *State) priceOf(id abi.BrainID) uint64 {
 	if s.network.terms.PaidOn == ledger.PaidOnNothing {
 		return 0
@@ -15,8 +15,7 @@ func (s *State) priceOf(id abi.BrainID) uint64 {
 	return s.network.prices[id]
 }
 
-// ownerOf returns who owns a Brain: who has the licence of its slot, or its author where a slot
-// takes none.
+// ownerOf returns the owner of a Brain's licence, or its author if slots need no licence.
 func (s *State) ownerOf(b *Brain) abi.Address {
 	if l, ok := s.network.licences[b.ID]; ok {
 		return l.Owner
@@ -24,7 +23,7 @@ func (s *State) ownerOf(b *Brain) abi.Address {
 	return b.Author
 }
 
-// setPrice says what a run of a Brain costs from now on. Tasks that are open keep their price.
+// setPrice sets the price of a Brain's future runs. Tasks that are open keep their price.
 func (c *call) setPrice(m *raftlogv1.SetPrice) *Error {
 	id := abi.BrainID(min(m.GetBrain(), abi.BrainsMax+1))
 	name, owner, occupied := c.occupant(id)

@@ -17,7 +17,7 @@ const (
 	RequestTTLMaxMS = 60 * 60 * 1000
 	// LeaseMaxMS bounds the length of a lease.
 	LeaseMaxMS = 24 * 60 * 60 * 1000
-	// BatchMax bounds how many things one expiring or pruning command may touch.
+	// BatchMax bounds how many records one expiring or pruning command may touch.
 	BatchMax = 1024
 	// FailureBytesMax bounds the message of a failed attempt.
 	FailureBytesMax = 512
@@ -27,13 +27,13 @@ const (
 	ArgsMax = abi.FieldsMax
 	// ConstantsMax bounds the constant blobs of one variant.
 	ConstantsMax = 16
-	// TimingsMax and CountersMax bound what a finished task reports.
+	// TimingsMax bounds the timings of a finished task.
 	TimingsMax = 32
 	// CountersMax bounds the counters of a finished task.
 	CountersMax = 64
 	// SignatureBytes is the length of a validator's signature.
 	SignatureBytes = 65
-	// ReasonBytesMax bounds the word of a rejecting verdict.
+	// ReasonBytesMax bounds the reason of a rejecting verdict.
 	ReasonBytesMax = 40
 	// FirstAdminsMax bounds the admins that a cluster begins with.
 	FirstAdminsMax = 64
@@ -66,7 +66,7 @@ const (
 	BlobsMax = 1 << 18
 	// BlobBytesMax bounds one blob.
 	BlobBytesMax = 1 << 40
-	// VersionsMax bounds the versions of one Brain; the oldest removed one gives way.
+	// VersionsMax bounds the versions of one Brain; the oldest removed one is evicted.
 	VersionsMax = 32
 	// TasksMax bounds the tasks that are kept, ended ones included.
 	TasksMax = 1 << 17
@@ -74,14 +74,14 @@ const (
 	PromisesMax = TasksMax / 4
 	// PromisesPerClientMax bounds those of one client's tasks.
 	PromisesPerClientMax = 1 << 12
-	// UnfetchedMax bounds the answers that wait for their clients whoever needs the room.
+	// UnfetchedMax bounds the answers that are kept for their clients even when space is short.
 	UnfetchedMax = TasksMax / 4
 	// UnfetchedPerClientMax bounds those of one client.
 	UnfetchedPerClientMax = 1 << 12
 	// RequestsMax bounds the remembered requests.
 	RequestsMax = 1 << 20
-	// ConductsMax bounds the addresses with a record as miner or validator. What those
-	// beyond it do counts in the totals only.
+	// ConductsMax bounds the addresses with a record as miner or validator. Further addresses are
+	// counted in the totals only.
 	ConductsMax = AccountsMax
 	// MarksKept is how many of a miner's latest slash marks are kept; all are counted.
 	MarksKept = 16
@@ -106,7 +106,7 @@ const (
 	ChallengesMax = 4096
 	// ChallengesPerValidatorMax bounds those that one validator has open.
 	ChallengesPerValidatorMax = 64
-	// UnitsMax is how many micro-units there can be.
+	// UnitsMax is the maximum supply, in micro-units.
 	UnitsMax = 1<<63 - 1
 	// PursesMax bounds the accounts that have units.
 	PursesMax = 1 << 18
@@ -115,8 +115,8 @@ const (
 	AllowancesPerPayerMax = 1 << 10
 	// CorrectionsMax bounds the corrected payments of two days plus all reversed issues.
 	CorrectionsMax = 1 << 16
-	// VerdictsMax bounds the verdicts about one proof: one more on either side than what
-	// decides nothing.
+	// VerdictsMax bounds the verdicts about one proof: each side one short of a quorum, plus the
+	// deciding verdict.
 	VerdictsMax = 2*VerdictQuorumCeiling - 1
 )
 
@@ -147,7 +147,7 @@ const (
 	QueueDeadlineDefaultMS = 24 * 60 * 60 * 1000
 	// QueueDeadlineMaxMS is the most that a policy can allow.
 	QueueDeadlineMaxMS = 30 * 24 * 60 * 60 * 1000
-	// PromiseMS is how long a proof may take that nobody waits for.
+	// PromiseMS is the time allowed for a deferred proof.
 	PromiseMS = 24 * 60 * 60 * 1000
 	// ProofAttemptsDefault is how many proofs of one task are tried.
 	ProofAttemptsDefault = 3

@@ -13,13 +13,13 @@ const (
 	snapshotNetwork = snapshotClustered + level.Network
 )
 
-// network is what a cluster has from that level on.
+// network holds the state that [level.Network] adds.
 type network struct {
 	terms    ledger.Terms
 	journal  journal
 	books    books
 	licences map[abi.BrainID]Licence
-	// prices has what a run of a Brain costs, in micro-units; one without a price is not in it.
+	// prices holds the price of each Brain's run, in micro-units. Free Brains have no entry.
 	prices map[abi.BrainID]uint64
 	// restoredMS is the log time at which a backup was last restored, or log time was last set back;
 	// 0 for never.
@@ -34,7 +34,7 @@ func newNetwork() network {
 	}
 }
 
-// clone returns a picture that later entries do not change.
+// clone returns a snapshot that later entries do not change.
 func (n *network) clone() network {
 	return network{
 		n.terms, n.journal.clone(), n.books.clone(), maps.Clone(n.licences), maps.Clone(n.prices),

@@ -7,7 +7,7 @@ import (
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 )
 
-// addToken lets one node join. Tokens whose time is over give way.
+// addToken records a single-use join token and evicts expired ones.
 func (c *call) addToken(m *raftlogv1.AddToken) *Error {
 	if err := c.need(RoleAdmin); err != nil {
 		return err
@@ -145,11 +145,11 @@ func (s *State) voters() int {
 	return n
 }
 
-// alone reports whether no node can be reached by others: the cluster is one node, as every
-// cluster was before there was a table of nodes. It has nobody to share seats and copies with.
+// alone reports whether no node can be reached by others: the cluster is one node, as every cluster
+// was before there was a table of nodes. It has no peers to share seats and copies with.
 func (s *State) alone() bool { return s.reachable == 0 }
 
-// countNode adds delta to what is counted about nodes.
+// countNode adds delta to the counts of nodes per region and of reachable nodes.
 func (s *State) countNode(n *Node, delta int) {
 	addCount(s.places, n.Region, delta)
 	if n.Endpoint != "" {
@@ -164,8 +164,8 @@ func (s *State) addNode(n Node) {
 	s.setRoles(n.Address, nodeRoles(s.roles[n.Address], &n.NodeRecord))
 }
 
-// adopt makes a node of somebody of whom only the role is known: it runs tasks, and votes if
-// there is room.
+// adopt creates a record for an address that is known only by its roles. The node runs tasks, and
+// votes if there is room.
 func (s *State) adopt(who abi.Address) {
 	s.addNode(Node{NodeRecord: NodeRecord{
 		Address: who, Voter: s.voters() < VotersMax, Miner: true,
@@ -182,8 +182,7 @@ func nodeRoles(held Roles, r *NodeRecord) Roles {
 	return held
 }
 
-// putNode replaces the record of a member. The bond of one that works for another account now goes
-// back.
+// putNode replaces the record of a member. If its operator changes, the bond is returned.
 func (c *call) putNode(n Node) {
 	old := c.nodes[n.Address]
 	if old.Account != n.Account {
@@ -195,9 +194,9 @@ func (c *call) putNode(n Node) {
 	c.emit(Event{Kind: EventNode, Node: n.Address})
 }
 
-// changeNode replaces what a node says about itself. It may have itself do less; for more it
-// takes an admin, as it does for another region of a node that does not vote. A node that was
-// released and speaks for itself is there again.
+// changeNode replaces a node's record. A node may drop its own duties. Adding duties requires an
+// admin, as does changing the region of a non-voter. A released node that signs the command itself
+// becomes active again.
 func (c *call) changeNode(m *raftlogv1.ChangeNode) *Error {
 	record, err := parseNode("node", m.GetNode())
 	if err != nil {
@@ -230,7 +229,7 @@ func (c *call) changeNode(m *raftlogv1.ChangeNode) *Error {
 	case !record.sameDuties(&old.NodeRecord) && c.needSigned() != nil:
 		return c.needSigned()
 	case record.Region != old.Region && !c.trusted():
-		// Moving costs a look at every blob, and gives access to what is bound to a region.
+		// Changing the region scans every blob, and gives access to data bound to the new region.
 		return refuse(CodePermissionDenied, "node", "%s may not change its own region", c.signer)
 	case record.Voter && !old.Voter && c.voters() >= VotersMax:
 		return refuse(CodeVoterLimit, "node", "%d nodes vote", c.voters())
@@ -256,15 +255,15 @@ func (c *call) changeNode(m *raftlogv1.ChangeNode) *Error {
 	return nil
 }
 
-// sameDuties reports whether two records differ in nothing but where the node is reached and for
-// whom it works, which it has signed by itself. A leader that had others judge or vote no longer,
-// in their names, would soon decide alone what is paid.
+// sameDuties reports whether two records differ only in the endpoint and the operator, which the
+// node signs separately. A leader that could drop other nodes' validator or voter duties in their
+// names would soon decide all payments alone.
 func (r NodeRecord) sameDuties(old *NodeRecord) bool {
 	r.Endpoint, r.Account, r.AccountSinceMS = old.Endpoint, old.Account, old.AccountSinceMS
 	return r == *old
 }
 
-// leave takes from a node the seats and challenges of what it is not to do, or not any more.
+// leave drops a node's seats and challenges for the duties that it does not have.
 func (c *call) leave(n *Node) {
 	if !n.Miner {
 		c.dropSeats(n.Address, false)
@@ -299,7 +298,7 @@ func (c *call) removeNode(m *raftlogv1.RemoveNode) *Error {
 	return c.dropNode(who)
 }
 
-// dropNode takes a node out of every table, unless nobody would be left to vote.
+// dropNode takes a node out of every table, unless it is the last voter.
 func (c *call) dropNode(who abi.Address) *Error {
 	n, ok := c.nodes[who]
 	switch {
@@ -321,7 +320,7 @@ func (c *call) dropNode(who abi.Address) *Error {
 	return nil
 }
 
-// releaseNode has others run what a silent node has leased.
+// releaseNode releases the leases of an unresponsive node, so that others can run its tasks.
 func (c *call) releaseNode(m *raftlogv1.ReleaseNode) *Error {
 	if err := c.needTrusted(); err != nil {
 		return err
@@ -350,8 +349,8 @@ func (c *call) releaseNode(m *raftlogv1.ReleaseNode) *Error {
 	return nil
 }
 
-// giveBack has others run the tasks that a node runs or owes the proof of, as far as they
-// match. The attempt counts: a task that takes down every node that runs it has to end.
+// giveBack releases the matching tasks that a node runs or owes the proof of. The attempt counts: a
+// task that takes down every node that runs it has to end.
 func (c *call) giveBack(who abi.Address, match func(*Task) bool) uint32 {
 	count := uint32(0)
 	for _, r := range append(taskList(nil), c.leases[who]...) {
@@ -365,7 +364,7 @@ func (c *call) giveBack(who abi.Address, match func(*Task) bool) uint32 {
 	return count
 }
 
-// loseTask ends the attempt at a task, a copy, whose miner will not finish it.
+// loseTask ends the attempt at a copied task whose miner will not finish it.
 func (c *call) loseTask(t Task, why string) {
 	lost := Failure{Code: FailureInternal, Message: why}
 	switch {

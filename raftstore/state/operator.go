@@ -7,9 +7,8 @@ import (
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 )
 
-// parseOperator reads for whose account a node works. The node's own key has signed that: what it
-// earns goes there. A record that says nothing about it, or something older than what is known,
-// leaves it as it is.
+// parseOperator reads the account that receives a node's earnings, which the node's own key must
+// have signed. A missing or outdated declaration leaves the account unchanged.
 func (s *State) parseOperator(field string, m *raftlogv1.NodeRecord, r *NodeRecord) *Error {
 	if s.level < level.Network {
 		return nil // the record has no such fields
@@ -42,7 +41,7 @@ func (s *State) signedAccount(node, account abi.Address, sinceMS int64, sig []by
 	return signedBy(node, attest.AccountDigest(s.clusterID, node, account, sinceMS), sig)
 }
 
-// operatorOf returns for whose account somebody works: the one that he named as a node, or his own.
+// operatorOf returns the account that a node or pool works for, which defaults to its own address.
 func (s *State) operatorOf(who abi.Address) abi.Address {
 	if n, ok := s.nodes[who]; ok {
 		return n.operator()

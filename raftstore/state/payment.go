@@ -10,27 +10,28 @@ import (
 	"github.com/cerberus-host/cerberus/raftstore/ledger"
 )
 
-// Charge is what a task costs. The zero value is that of a task that costs nothing.
+// Charge holds a task's price and the parties to its payment. The zero value is that of a task that
+// costs nothing.
 type Charge struct {
-	// Price is in micro-units. As long as the task is open it is set aside: then it is shared, or the
-	// payer has all of it back.
+	// Price is in micro-units. It is held in escrow while the task is open, and then distributed or
+	// refunded in full.
 	Price uint64
-	// Payer is whose account pays.
+	// Payer is the account that pays.
 	Payer abi.Address
-	// PaidOn is what the task has to have before the price is paid.
+	// PaidOn is the condition for payment.
 	PaidOn ledger.PaidOn
-	// Operator is who gets the miner's part: for whom the node works that has the task, or had it
-	// last. Where a result is paid it stays that of the result's node.
+	// Operator receives the miner's share. It is the operator of the task's current or last node.
+	// If results are paid, it stays the operator of the node that produced the result.
 	Operator abi.Address
 	// Against are the operators whose validators rejected a proof of the task, sorted. They do not get
 	// to run it themselves.
 	Against []abi.Address
 }
 
-// payment is what became of the price of a task.
+// payment records how a task's price was distributed or refunded.
 type payment struct {
 	refund receipt.Refund
-	// amount is what was paid, in micro-units; the others are its shares.
+	// amount is the total paid, in micro-units; the others are its shares.
 	amount, miner, validators, owner, fund uint64
 	// from paid, payee is the miner's account, and ownedBy that of the Brain's owner.
 	from, payee, ownedBy abi.Address
@@ -40,7 +41,7 @@ type payment struct {
 	rerun  uint64
 }
 
-// charge takes the price of a run from whoever pays, before a task, which is new, is queued.
+// charge reserves the price of a run from the payer before a new task is queued.
 func (c *call) charge(t *Task, m *raftlogv1.SubmitTask) *Error {
 	price := c.priceOf(t.Brain)
 	if price == 0 {
@@ -85,7 +86,7 @@ func (c *call) charge(t *Task, m *raftlogv1.SubmitTask) *Error {
 	return c.spend(payer, price, potOpen)
 }
 
-// takenBy notes for whom a node works that gets a task, a copy.
+// takenBy records in a copied task the operator of the node that leases it.
 func (c *call) takenBy(t *Task, node abi.Address) {
 	if t.Charge.Price > 0 && (t.State == TaskQueued || t.Charge.PaidOn == ledger.PaidOnProof) {
 		t.Charge.Operator = c.operatorOf(node)
@@ -100,7 +101,7 @@ func (t *Task) credited() abi.Address {
 	return t.Lease.Node
 }
 
-// earned reports whether a task that is not open any more has what its price is paid for.
+// earned reports whether a task that is closed meets its condition for payment.
 func (t *Task) earned() bool {
 	if t.Charge.PaidOn == ledger.PaidOnProof {
 		return t.Attestation.State == AttestSettled
@@ -108,8 +109,8 @@ func (t *Task) earned() bool {
 	return t.State == TaskDone && t.Attestation.State != AttestRejected && !t.Attestation.refuted()
 }
 
-// settlePrice shares the price of a task that is not open any more, or gives it back. It cannot
-// fail: the price was set aside, and a part that finds no room goes to the fund.
+// settlePrice shares the price of a task that is closed, or gives it back. It cannot fail: the
+// price was set aside, and a part that finds no room goes to the fund.
 func (c *call) settlePrice(t *Task) payment {
 	x := t.Charge
 	if x.Price == 0 {

@@ -12,13 +12,14 @@ import (
 	"github.com/cerberus-host/cerberus/raftstore/ledger"
 )
 
-// Backing is what stands behind a node when it takes tasks with a price.
+// Backing holds a node's bond and its record of expired leases, which determine whether it may take
+// priced tasks.
 type Backing struct {
-	// Owner put up the bond, in micro-units.
+	// Owner put up Bond, which is in micro-units.
 	Owner abi.Address
 	Bond  uint64
-	// Lapses counts the leases of such tasks that it let lapse since it was last paid. It gets no
-	// other one until BarredMS, in log time.
+	// Lapses counts the node's leases of priced tasks that expired since it was last paid. The node
+	// is banned from such tasks until BarredMS, in log time.
 	Lapses   uint32
 	BarredMS int64
 }
@@ -30,7 +31,7 @@ const (
 	lapseMS = 10 * 60 * 1000
 )
 
-// setBond says how many units of the signer stand behind a node.
+// setBond sets the bond that the signer posts for a node.
 func (c *call) setBond(m *raftlogv1.SetBond) *Error {
 	node, err := parseAddress("node", m.GetNode())
 	if err != nil {
@@ -77,7 +78,7 @@ func (b *books) setBacking(node abi.Address, x Backing) {
 	b.backings[node] = x
 }
 
-// returnBond gives the bond of a node back that leaves, or that works for another account.
+// returnBond refunds the bond of a node that leaves or changes its operator.
 func (b *books) returnBond(node abi.Address) {
 	x := b.backings[node]
 	b.move(x.Bond, place{potBonds, x.Owner}, place{potFree, x.Owner})
@@ -117,7 +118,7 @@ func (s *State) mayEarn(t *Task, n *Node) *Error {
 	return nil
 }
 
-// inWords says to which regions something is bound, if it is to any.
+// inWords formats a region constraint for a message, or returns "" if there is none.
 func inWords(regions []string) string {
 	if len(regions) == 0 {
 		return ""
@@ -125,8 +126,8 @@ func inWords(regions []string) string {
 	return " in " + strings.Join(regions, ", ")
 }
 
-// lapse counts that a node has let the lease of a task with a price lapse. Those that it had beside
-// that one count with it.
+// lapse records that a node let the lease of a priced task expire. Concurrent leases count as one
+// lapse.
 func (c *call) lapse(t *Task) {
 	node := t.Current().Node
 	x := c.network.books.backings[node]
@@ -138,13 +139,13 @@ func (c *call) lapse(t *Task) {
 	c.network.books.setBacking(node, x)
 }
 
-// judgesBeside counts, up to a number, the operators beside one whose validators may judge what is
-// bound to regions.
+// judgesBeside counts, up to most, the other operators that have a validator in the regions.
 func (s *State) judgesBeside(operator abi.Address, regions []string, most int) int {
 	return s.countJudges(operator, regions, most, s.operatorOf)
 }
 
-// countJudges counts, up to a number, what those are who may judge beside an operator.
+// countJudges counts, up to most, the distinct addresses to which the given function maps other
+// operators' validators in the regions.
 func (s *State) countJudges(
 	operator abi.Address, regions []string, most int, what func(abi.Address) abi.Address,
 ) int {
@@ -161,20 +162,19 @@ func (s *State) countJudges(
 	return len(found)
 }
 
-// canJudge reports whether beside an operator there are as many whose validators judge as the
-// cluster wants to agree.
+// canJudge reports whether enough other operators have validators to reach the policy's quorum.
 func (s *State) canJudge(beside abi.Address, regions []string) bool {
 	need := int(s.policy.VerdictQuorum)
 	return s.judgesBeside(beside, regions, need) == need
 }
 
-// canBeJudged reports whether in some regions somebody runs tasks whose proofs enough other
-// operators can judge.
+// canBeJudged reports whether the regions have a miner whose proofs enough other operators can
+// judge.
 func (s *State) canBeJudged(regions []string) bool {
 	need := int(s.policy.VerdictQuorum)
 	switch all := s.judgesBeside(abi.Address{}, regions, need+1); {
 	case all > need:
-		return true // whoever runs it
+		return true // for any miner
 	case all < need:
 		return false
 	}
@@ -186,17 +186,18 @@ func (s *State) canBeJudged(regions []string) bool {
 	return false
 }
 
-// quorumWithOthers is how many operators have to judge alike for a price to be paid where so many
-// validators judge beside the miner's. A validator says itself for whom it works: if operators were
-// counted, one could name another's account, and decide alone.
+// quorumWithOthers is the number of operators that must agree before a price is paid, once there
+// are validatorsForTwo validators besides those of the miner's operator. The threshold counts
+// validators because each declares its own operator: if it counted operators, a validator could
+// name another's account and decide alone.
 const (
 	validatorsForTwo = 3
 	quorumWithOthers = 2
 )
 
-// quorumOf is how many validators have to agree about the proof of a task. Where it is paid for, it
-// is never less than the cluster asks for, whatever the Brain does; and a Brain cannot ask for more
-// than there are, or its answers would cost nothing.
+// quorumOf is how many validators have to agree about the proof of a task. For a paid proof it is
+// at least the policy's quorum, regardless of the Brain's. A Brain's quorum is capped at the number
+// of eligible operators, or its answers would never be paid for.
 func (s *State) quorumOf(t *Task) uint32 {
 	quorum := s.quorum(t.Brain)
 	if t.Charge.PaidOn != ledger.PaidOnProof {
@@ -233,7 +234,7 @@ func (s *State) mayJudgeForPay(t *Task, validator abi.Address) *Error {
 	return nil
 }
 
-// turnAway keeps those who rejected a proof of a task, a copy, from running it themselves.
+// turnAway keeps those who rejected a proof of a copied task from running it themselves.
 func (s *State) turnAway(t *Task) {
 	if t.Charge.PaidOn != ledger.PaidOnProof {
 		return
@@ -248,7 +249,7 @@ func (s *State) turnAway(t *Task) {
 	t.Charge.Against = slices.Compact(against)
 }
 
-// countPrice adds the price of a task to what the node that has it has taken, or takes it away.
+// countPrice adds an open task's price to the total of its node, or subtracts it.
 func (s *State) countPrice(t *Task, sign int64) {
 	if t == nil || !t.Open() || t.Current().Node.IsZero() {
 		return

@@ -29,8 +29,8 @@ func (p Policy) with(next Policy, changed []uint32) (Policy, *Error) {
 	return p, nil
 }
 
-// copyField copies what one pointer to a field points to, and returns whether it was another value
-// and which it is now.
+// copyField copies one policy field through pointers. It returns whether the value changed, and the
+// new value.
 func copyField(to, from any) (changed bool, now any) {
 	switch v := from.(type) {
 	case *bool:
@@ -76,8 +76,8 @@ func (c *call) notePolicy(next Policy) {
 	c.note("change_policy", changes...)
 }
 
-// setPolicy replaces the policy, or the fields that an admin names: so two admins who change
-// different ones at the same moment do not undo what the other did.
+// setPolicy replaces the policy, or the fields that an admin names, so that concurrent changes to
+// different fields do not overwrite each other.
 func (c *call) setPolicy(m *raftlogv1.SetPolicy) *Error {
 	if err := c.need(RoleAdmin); err != nil {
 		return err

@@ -12,10 +12,10 @@ const (
 	snapshotPromises = snapshotClustered + level.DeferredProofs
 )
 
-// unhurried reports whether nobody waits for what is still to happen to a task.
+// unhurried reports whether a task has its result and its proof is deferred.
 func (t *Task) unhurried() bool { return t.ProofLater && t.State == TaskDone }
 
-// owes reports whether a node that runs the task, which waits for one, owes its proof then.
+// owes reports whether the node that leases this waiting task must also prove it.
 func (t *Task) owes() bool {
 	return t.Attestation.OfProof() && (!t.ProofLater || t.State != TaskQueued)
 }
@@ -26,7 +26,7 @@ func (t *Task) mayPromise() bool {
 	return t.unhurried() && (state == AttestPending || state == AttestFailed)
 }
 
-// promiseProof stores a task, a copy, whose result is there and whose client does not wait for the
+// promiseProof stores a copied task whose result is there and whose client does not wait for the
 // proof. Where too many proofs are promised already, this one is not.
 func (c *call) promiseProof(t Task) {
 	full := len(c.promised) >= c.share(t.Client, PromisesMax) ||
@@ -38,15 +38,15 @@ func (c *call) promiseProof(t Task) {
 	}
 }
 
-// breakPromise ends the attestation of a task whose promised proof nobody will make.
+// breakPromise ends the attestation of a task whose promised proof will not be made.
 func (c *call) breakPromise(t *Task, code FailureCode, why string) {
 	next := *c.tasks[t.ID]
 	next.Attestation.Failure = Failure{Code: code, Message: why}
 	c.endAttestation(next, AttestFailed)
 }
 
-// breakPromises does so for every task that needs a blob, if nothing else does: firm is how many
-// things need it.
+// breakPromises calls breakPromise for every task that needs a blob, provided that nothing else
+// needs it. firm is the blob's count of firm references.
 func (c *call) breakPromises(d abi.Digest, firm uint32) bool {
 	var named []*Task
 	found := uint32(0)
@@ -108,7 +108,7 @@ func (s *State) countPromise(old, t *Task) {
 	}
 }
 
-// checkPromise returns ErrSnapshot if what a client said about waiting breaks an invariant.
+// checkPromise returns ErrSnapshot if a task's ProofLater or Confirmed flag breaks an invariant.
 func checkPromise(t *Task) error {
 	a := &t.Attestation
 	if t.ProofLater && (!a.Asked() || t.Charge.Price > 0) {
@@ -120,7 +120,7 @@ func checkPromise(t *Task) error {
 	return nil
 }
 
-// Promises counts the proofs that nobody waits for and no node makes yet.
+// Promises counts the deferred proofs that no node has leased yet.
 func (v *View) Promises() int { return len(v.s.promised) }
 
 // PromisedTasks returns at most limit tasks with a promised proof that a node may make now under a

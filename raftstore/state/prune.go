@@ -2,11 +2,11 @@ package state
 
 import raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 
-// pruneEventsMax is how many events one pruning entry may have, about: watchers keep a few
-// thousand, and one that misses some has to look at everything.
+// pruneEventsMax is the approximate limit on the events of one pruning entry. Watchers buffer a few
+// thousand, and must rescan the state if they miss any.
 const pruneEventsMax = 4096
 
-// pruneTasks drops tasks that are not open any more, the oldest submissions first.
+// pruneTasks drops tasks that are closed, the oldest submissions first.
 func (c *call) pruneTasks(m *raftlogv1.PruneTasks) *Error {
 	if err := c.needTrusted(); err != nil {
 		return err
@@ -43,7 +43,7 @@ func (c *call) pruneTasks(m *raftlogv1.PruneTasks) *Error {
 	return nil
 }
 
-// removeTask drops one task at its client's wish.
+// removeTask drops one task at its client's request.
 func (c *call) removeTask(m *raftlogv1.RemoveTask) *Error {
 	t, err := c.findTask(m.GetTaskId())
 	if err != nil {
@@ -66,9 +66,9 @@ func (c *call) removeTask(m *raftlogv1.RemoveTask) *Error {
 	return nil
 }
 
-// dropTask drops a task, and, if they are to go with it, its client's ciphertexts and bundles
-// that nothing else refers to. What belongs to others stays until it expires: anybody can name
-// any digest. The bundles of a task with a price belong to its nodes, and go, too.
+// dropTask drops a task, and, if forget is set, its client's ciphertexts and bundles that nothing
+// else refers to. Other owners' blobs stay until they expire, because a task can name any digest.
+// The bundles of a task with a price belong to its nodes, and are dropped too.
 func (c *call) dropTask(t *Task, forget bool) {
 	delete(c.tasks, t.ID)
 	c.countUnfetched(t, -1)

@@ -8,7 +8,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 )
 
-// requestKey identifies a request: nobody may use the same nonce twice.
+// requestKey identifies a request: a signer must not use the same nonce twice.
 type requestKey struct {
 	signer     abi.Address
 	nonceBytes uint8
@@ -24,7 +24,7 @@ func newRequestKey(signer abi.Address, nonce []byte) requestKey {
 
 func (k *requestKey) nonce() []byte { return k.nonceSpace[:k.nonceBytes] }
 
-// request is a remembered request: what it asked, by digest, and what was answered.
+// request is a remembered request: its digest and its response.
 type request struct {
 	key      requestKey
 	digest   abi.Digest
@@ -71,7 +71,7 @@ func newRequestTable() *requestTable {
 
 func (t *requestTable) len() int { return len(t.rows) }
 
-// clone returns a picture of the table for reading.
+// clone returns a snapshot of the table for reading.
 func (t *requestTable) clone() *requestTable {
 	return &requestTable{rows: maps.Clone(t.rows), fields: slices.Clip(t.fields)}
 }
@@ -161,7 +161,7 @@ func (t *requestTable) pop() {
 	}
 }
 
-// replay answers a repetition.
+// replay returns the recorded response to a retried request.
 func (r *request) replay() Response {
 	resp := r.response
 	resp.Replayed = true

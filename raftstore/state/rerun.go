@@ -9,8 +9,8 @@ import (
 // snapshotReruns is the first snapshot version with attestations by rerun.
 const snapshotReruns = snapshotClustered + level.Reruns
 
-// awaitRerun submits the reported outputs of a task, a copy, to the validators. The outputs take
-// the place of a proof, so the attestation goes straight to [AttestProved].
+// awaitRerun submits the reported outputs of a copied task to the validators. The outputs take the
+// place of a proof, so the attestation goes straight to [AttestProved].
 func (c *call) awaitRerun(t *Task) {
 	a := &t.Attestation
 	a.State, a.Reported, a.Failure = AttestProved, true, Failure{}

@@ -2,16 +2,16 @@ package state
 
 import "github.com/cerberus-host/cerberus/abi"
 
-// RoomTasks is how many tasks are kept before the oldest ended ones go early, RoomBlobs the same
-// for blobs, which go with them. Accounts without a role may fill half of each table, and a
-// sixteenth is room for what comes until somebody looks.
+// RoomTasks is how many tasks are kept before the oldest ended ones are pruned early, RoomBlobs the
+// same for blobs, which are pruned with them. Accounts without a role may fill half of each table,
+// and a sixteenth is headroom for growth between checks.
 const (
 	RoomTasks = TasksMax * 7 / 16
 	RoomBlobs = BlobsMax * 7 / 16
 )
 
-// Surplus returns how many of the oldest tasks of a scope that are closed since before a log time
-// should go to make room, at most limit. tasksMax is how many may stay.
+// Surplus returns how many of the oldest tasks in scope that closed before closedBeforeMS should be
+// pruned to make room, at most limit. tasksMax is the number of tasks that may stay.
 func (v *View) Surplus(scope PruneScope, closedBeforeMS int64, tasksMax, limit int) int {
 	// A task brings an input and a result at least.
 	wanted := min(limit, max(len(v.s.tasks)-tasksMax, (len(v.s.blobs)-RoomBlobs+1)/2))
@@ -30,10 +30,10 @@ func (v *View) Surplus(scope PruneScope, closedBeforeMS int64, tasksMax, limit i
 
 // Table says how full a table of the state is.
 type Table struct {
-	// Name is a word for what it has.
+	// Name identifies the table.
 	Name string
-	// Max is how many records whoever may submit tasks can fill it up to: in an open cluster half of
-	// a table is for those who have a role.
+	// Used is the number of records, and Max the number up to which any client can fill the table.
+	// An open cluster reserves half of a table for addresses with a role.
 	Used, Max int
 }
 

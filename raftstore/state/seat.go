@@ -23,9 +23,9 @@ func (r seatRow) seats() int {
 
 // seatTable lists who has a seat in a row, with the log time of its last use.
 //
-// A node has a seat at each Brain that it works for, as miner, as validator or as both. It
-// takes one with its first lease or verdict, without asking. When all are taken, the one that
-// was not used for the longest time gives way, if that is long enough.
+// A node has a seat at each Brain that it works for, as miner, as validator or as both. It takes
+// one with its first lease or verdict, implicitly. When all are taken, the least recently used seat
+// is reassigned if it has been idle for [SeatIdleMS].
 type seatTable map[seatRow]map[abi.Address]int64
 
 func (t seatTable) clone() seatTable {
@@ -45,7 +45,7 @@ func (t seatTable) count() int {
 	return n
 }
 
-// use gives somebody a seat, or renews the one that he has.
+// use gives an address a seat, or renews its seat.
 func (t seatTable) use(row seatRow, who abi.Address, nowMS int64) {
 	if t[row] == nil {
 		t[row] = map[abi.Address]int64{}
@@ -59,8 +59,8 @@ func (t seatTable) drop(row seatRow, who abi.Address) {
 	}
 }
 
-// findSeat returns whether somebody has a seat in a row or could take one, and whose seat he
-// would take; nobody's if one is free.
+// findSeat reports whether an address has a seat in a row or could take one. from is the holder to
+// evict, or zero if no eviction is needed.
 func (s *State) findSeat(row seatRow, who abi.Address) (from abi.Address, ok bool) {
 	seats := s.seats[row]
 	if _, has := seats[who]; has || len(seats) < row.seats() || s.alone() || s.isPool(who) {
@@ -75,7 +75,7 @@ func (s *State) findSeat(row seatRow, who abi.Address) (from abi.Address, ok boo
 	return from, s.nowMS-oldest >= SeatIdleMS
 }
 
-// needSeat refuses somebody for whom a Brain has no seat.
+// needSeat refuses an address for which a Brain has no seat.
 func (s *State) needSeat(row seatRow, who abi.Address) *Error {
 	if _, ok := s.findSeat(row, who); !ok {
 		return refuse(CodeSeatLimit, "", "all %d seats at slot %d are in use", row.seats(), row.brain)
@@ -83,7 +83,7 @@ func (s *State) needSeat(row seatRow, who abi.Address) *Error {
 	return nil
 }
 
-// takeSeat records that somebody works for a Brain now. There has to be a seat.
+// takeSeat records that an address works for a Brain now. A seat must be available.
 func (s *State) takeSeat(row seatRow, who abi.Address) {
 	if s.alone() || s.isPool(who) {
 		return
@@ -101,7 +101,7 @@ func (s *State) keepSeat(row seatRow, who abi.Address) {
 	}
 }
 
-// dropSeats frees the seats that somebody has as a miner or as a validator.
+// dropSeats frees the seats that an address has as a miner or as a validator.
 func (s *State) dropSeats(who abi.Address, validators bool) {
 	for row := range s.seats {
 		if row.validators == validators {

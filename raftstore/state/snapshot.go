@@ -22,7 +22,7 @@ const (
 	// snapshotClustered is the first version with nodes, copies and regions. Each level of the
 	// cluster has a version of its own after it, so that the version tells the level.
 	snapshotClustered = 3
-	// snapshotProofs is the first version with what a client can check of a task's proof.
+	// snapshotProofs is the first version with [Task.ProofVersion].
 	snapshotProofs = 4
 )
 
@@ -32,7 +32,7 @@ const snapshotMagic = "CERBSTAT"
 // levelOf returns the level of the cluster whose state has a version.
 func levelOf(version uint16) int { return max(0, int(version)-snapshotClustered) }
 
-// image is a state as sorted lists: what is written and read.
+// image is a state as sorted lists, the form that is encoded and decoded.
 type image struct {
 	index     Index
 	nowMS     int64
@@ -64,7 +64,7 @@ func (f *Frozen) Encode(w io.Writer) error {
 	return f.encodeAs(w, uint16(snapshotClustered+f.level))
 }
 
-// encodeAs writes a version. An older one leaves out what it does not know.
+// encodeAs writes a version. An older one leaves out newer fields.
 func (f *Frozen) encodeAs(w io.Writer, version uint16) error {
 	c := newEncoder(w, version)
 	im := f.image()
@@ -123,12 +123,12 @@ func compareRequests(a, b request) int {
 		bytes.Compare(a.key.nonce(), b.key.nonce()))
 }
 
-// Decode reads what [Frozen.Encode] wrote, to the end of r. It is strict: damage, another
-// order, trailing bytes and broken invariants are ErrSnapshot; read errors are returned
-// as they are. Memory grows with what was read, not with the lengths that it claims. It also
-// reads versions 1 and 2. What they lack has its default: no task of version 1 asked for a proof,
-// and whoever has the role of a node in either has every blob. A state whose level is above
-// [Level] is ErrLevel as well.
+// Decode reads the output of [Frozen.Encode], to the end of r. It returns ErrSnapshot for
+// corruption, wrong order, trailing bytes and broken invariants, and returns read errors unchanged.
+// Memory use grows with the bytes read, not with the lengths that they declare. Decode also reads
+// versions 1 and 2, with defaults for missing fields: no task of version 1 requests a proof, and in
+// both versions every address with the node role holds every blob. For a level above [Level] the
+// error also matches ErrLevel.
 func Decode(r io.Reader) (*State, error) {
 	c := newDecoder(r)
 	im := &image{network: newNetwork(), outside: newOutside(), standing: newStanding()}

@@ -34,7 +34,7 @@ type servedClient struct {
 
 func compareServed(a, b servedClient) int { return compareAddresses(a.client, b.client) }
 
-// clusterImage is what came with clusters of several nodes, as sorted lists.
+// clusterImage holds the tables of multi-node clusters, as sorted lists.
 type clusterImage struct {
 	nodes      []*Node
 	tokens     []token
@@ -97,8 +97,8 @@ func (im *clusterImage) restore(s *State) {
 	}
 }
 
-// adoptNodes makes the table of nodes of a state whose version has none: whoever had the role
-// has every blob. The same log, applied by this version, leads to the same state.
+// adoptNodes makes the table of nodes of a state whose version has none: each address with the node
+// role holds every blob. The same log, applied by this version, leads to the same state.
 func (s *State) adoptNodes() {
 	for _, a := range sortedAccounts(s.roles) {
 		if a.Roles.Has(RoleNode) && len(s.nodes) < NodesMax {

@@ -55,9 +55,9 @@ type State struct {
 	derived
 }
 
-// derived is what follows from the tables; a snapshot does not hold it.
+// derived holds the indexes computed from the tables; a snapshot does not include them.
 type derived struct {
-	// refs counts what refers to a blob: versions that are not removed, tasks, and the setup.
+	// refs counts the references to a blob: versions that are not removed, tasks, and the setup.
 	refs map[abi.Digest]references
 	// digests lists the blobs in order.
 	digests blobIndex
@@ -73,11 +73,11 @@ type derived struct {
 	// runs, proving those whose proof a node owes, and proved those whose proof waits for
 	// verdicts; each by SubmitIndex.
 	order, queue, running, proving, proved taskList
-	// promised lists the tasks whose proof nobody waits for and no node makes yet, promises counts
-	// them by client.
+	// promised lists the tasks whose deferred proof is not leased yet; promises counts them by
+	// client.
 	promised taskList
 	promises map[abi.Address]uint32
-	// unfetched counts the tasks of a client that comes back for their answers and has not got them.
+	// unfetched counts each client's detached tasks whose answers it has not confirmed.
 	unfetched      map[abi.Address]uint32
 	unfetchedTotal uint32
 	// open counts the open tasks of a version, live those that a client waits for.
@@ -88,7 +88,7 @@ type derived struct {
 	// owned sums the bytes of an owner's blobs.
 	owned map[abi.Address]uint64
 	// waiting lists the queue by client, leases the tasks that a node runs or owes the proof of;
-	// busy counts those by client that somebody waits for.
+	// busy counts the leased tasks by client, except deferred proofs.
 	waiting, leases taskLists
 	busy            map[abi.Address]uint32
 	// places counts the nodes of a region; reachable counts those that have an endpoint.
@@ -104,10 +104,10 @@ type derived struct {
 	tree *receipt.Tree
 }
 
-// references counts what refers to one blob.
+// references counts the references to one blob.
 type references struct {
 	all uint32
-	// firm are those that forbid to revoke it: all but those of tasks that are not open.
+	// firm counts the references that prevent revocation: all except those of closed tasks.
 	firm uint32
 }
 
@@ -166,7 +166,7 @@ func newDerived() derived {
 // Index returns the index of the last applied entry, 0 before the first.
 func (s *State) Index() Index { return s.index }
 
-// rebuild computes what follows from the tables.
+// rebuild recomputes the derived indexes from the tables.
 func (s *State) rebuild() {
 	s.derived = newDerived()
 	s.digests.fill(s.blobs)
@@ -257,7 +257,7 @@ func (s *State) place(old, t *Task) {
 	}
 }
 
-// countBusy adds delta to what nodes do for a task's client, unless nobody waits for it.
+// countBusy adds delta to a client's count of leased tasks, except for a deferred proof.
 func (s *State) countBusy(t *Task, delta int) {
 	if !t.unhurried() {
 		addCount(s.busy, t.Client, delta)
@@ -282,7 +282,8 @@ func (s *State) referTask(t *Task, delta int) {
 	}
 }
 
-// countReference also drops what is left of a revoked blob when nothing names it any more.
+// countReference adjusts a blob's reference counts, and drops the tombstone of a revoked blob with
+// its last reference.
 func (s *State) countReference(d abi.Digest, all, firm int) {
 	n := s.refs[d]
 	n.all = uint32(int(n.all) + all)
@@ -376,5 +377,5 @@ type Frozen struct {
 	trial trial
 }
 
-// Index returns the index of the last entry in the picture.
+// Index returns the index of the last entry in the snapshot.
 func (f *Frozen) Index() Index { return f.index }

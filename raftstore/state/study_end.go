@@ -104,7 +104,7 @@ func (c *call) payContributor(x *Study, i int) {
 	case c.roles[who] != 0:
 		b.pay(who, x.Pay, held)
 	default:
-		// A record of earnings would keep the account of a one-time address in the table for ever.
+		// A record of earnings would keep the account of a one-time address in the table forever.
 		b.move(x.Pay, held, place{potToday, who})
 	}
 	b.move(x.Fee, held, place{pot: potFund})

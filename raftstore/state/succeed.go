@@ -12,14 +12,14 @@ import (
 // ErrSucceed is returned by [State.Succeed] for a cluster that is in use.
 var ErrSucceed = errors.New("a backup of another cluster can only be restored into a new cluster")
 
-// Succeed makes a state from the backup of a cluster whose machines are all lost that of a new
-// cluster, which has nodes and admins and nothing else. Who holds which role, the policy, the
-// Brains and the audit log are those of the backup. Its nodes are gone, and with them every blob:
-// tasks are dropped, and what Brains need has no holder until somebody uploads it again. Name and
-// level stay those of the new cluster: clients see that it is another one. Seals keep their names,
-// slots and prices, but their authors have to sign them again for the new cluster. Studies are
-// bound to the old cluster, so they are dropped and their pay returns to their owners. So are
-// pools, with their bonds.
+// Succeed turns s, the backup of a cluster that lost all its machines, into the state of a new
+// cluster that has only nodes and admins. Roles, policy, Brains and the audit log come from the
+// backup. The old nodes are gone with all their blobs, so tasks are dropped, and the Brains' blobs
+// have no holder until they are uploaded again. The name is the new cluster's, so clients can tell
+// the two apart, and the level is the higher of their levels. Seals keep their names, slots and
+// prices, but their authors have to sign them again for the new cluster. Studies are bound to the
+// old cluster, so they are dropped and their pay returns to their owners. So are pools, with their
+// bonds.
 func (s *State) Succeed(now *Frozen) error {
 	if len(now.brains)+len(now.tasks)+len(now.libraries) > 0 {
 		return fmt.Errorf("%w: this one already has %d Brains, %d tasks and %d libraries", ErrSucceed,
@@ -76,7 +76,7 @@ func (s *State) inheritRoles(now *Frozen) {
 	maps.DeleteFunc(s.roles, func(_ abi.Address, held Roles) bool { return held == 0 })
 }
 
-// keepBrains takes out of service what was only there for tasks.
+// keepBrains removes the draining versions, which were kept only for open tasks.
 func (s *State) keepBrains() {
 	for id, old := range s.brains {
 		b := old.clone()
@@ -125,7 +125,7 @@ func (s *State) keepBlobs(now *Frozen) {
 	s.blobs = blobs
 }
 
-// returnUnits gives back what was set aside for tasks, studies and nodes that are no more.
+// returnUnits refunds the units reserved for tasks, studies and nodes that no longer exist.
 func (s *State) returnUnits(now *Frozen) {
 	b := &s.network.books
 	for _, t := range s.tasks {

@@ -144,8 +144,8 @@ func (t *Task) needs() []NamedBlob {
 	return list
 }
 
-// placeTask binds a task to the regions that its client asks for and that all it needs may lie
-// in. Blobs that are not there are refused later.
+// placeTask binds a task to the regions that its client asks for and that all its blobs allow.
+// Missing blobs are refused later.
 func (c *call) placeTask(t *Task) *Error {
 	asked := t.Regions
 	for _, x := range t.needs() {
@@ -286,8 +286,8 @@ func (c *call) checkQuota(client abi.Address) *Error {
 	return nil
 }
 
-// putTask stores a task, a copy, and keeps everything right that follows from its record:
-// references, lists, counts, and the life of its version.
+// putTask stores a copied task and updates the data derived from its record: references, lists,
+// counts, and the state of its version.
 func (c *call) putTask(t Task) {
 	t.ChangeIndex = c.index
 	old, known := c.tasks[t.ID]
@@ -357,7 +357,7 @@ func (c *call) cancelTask(m *raftlogv1.CancelTask) *Error {
 	return nil
 }
 
-// endTask stores a task, a copy, in a final state.
+// endTask stores a copied task in a final state.
 func (c *call) endTask(t Task, state TaskState) {
 	t.State = state
 	t.EndedMS = c.nowMS

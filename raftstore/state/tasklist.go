@@ -51,7 +51,7 @@ func (l *taskList) remove(t *Task) {
 	}
 }
 
-// taskLists are lists by what a task belongs to: a client or a node. None is empty.
+// taskLists holds a non-empty task list per client or node.
 type taskLists map[abi.Address]taskList
 
 // set adds a task to a list or removes it.

@@ -12,7 +12,7 @@ import (
 // Index is the position of an entry in the log, from 1.
 type Index uint64
 
-// Role is what an address may do. The numbers are those of raftlog.v1.Role.
+// Role is a set of permissions that an address can hold. The numbers are those of raftlog.v1.Role.
 type Role uint8
 
 // The roles. Do not renumber.
@@ -29,7 +29,7 @@ const (
 	RoleValidator Role = 5
 )
 
-// String returns the role's word.
+// String returns the role's name.
 func (r Role) String() string {
 	switch r {
 	case RoleAdmin:
@@ -55,7 +55,7 @@ type Roles uint8
 const rolesAll Roles = 1<<RoleAdmin | 1<<RoleAuthor | 1<<RoleClient | 1<<RoleNode |
 	1<<RoleValidator
 
-// Has reports whether the set holds r itself; what a role implies is [View.May]'s matter.
+// Has reports whether the set holds r itself. For implied roles, see [View.May].
 func (s Roles) Has(r Role) bool { return r.Valid() && s&(1<<r) != 0 }
 
 // List returns the roles in ascending order.
@@ -83,7 +83,7 @@ type Policy struct {
 	LiveTasksMax uint32
 	// AttemptsMax bounds how often a task is leased.
 	AttemptsMax uint32
-	// BlobBytesPerOwnerMax bounds the committed bytes of one owner that is no node.
+	// BlobBytesPerOwnerMax bounds the committed bytes of one owner that is not a voter.
 	BlobBytesPerOwnerMax uint64
 	// OpenClients makes every address a client.
 	OpenClients bool
@@ -99,11 +99,11 @@ type Policy struct {
 	// it if these are fewer.
 	BlobCopies uint32
 	// QueueDeadlineMS is how long a task may wait for a node; clusters below level 1 let it wait
-	// for ever.
+	// forever.
 	QueueDeadlineMS int64
 }
 
-// BlobKind says what a blob holds. The numbers are those of raftlog.v1.BlobKind.
+// BlobKind is the type of a blob's content. The numbers are those of raftlog.v1.BlobKind.
 type BlobKind uint8
 
 // The kinds. Do not renumber.
@@ -125,7 +125,7 @@ const (
 	BlobMembers    BlobKind = 15
 )
 
-// String returns the kind's word.
+// String returns the kind's name.
 func (k BlobKind) String() string {
 	words := [...]string{
 		BlobModule: "module", BlobModel: "model", BlobKeySet: "key set",
@@ -143,8 +143,8 @@ func (k BlobKind) String() string {
 // Valid reports whether k is one of the listed kinds.
 func (k BlobKind) Valid() bool { return k >= BlobModule && k <= BlobMembers }
 
-// BlobKinds is the set of kinds that one content was committed as. It is a set so that
-// nobody can block a module by committing its bytes as something else first.
+// BlobKinds is the set of kinds that one content was committed as. It is a set so that an attacker
+// cannot block a module by committing its bytes as another kind first.
 type BlobKinds uint16
 
 // blobKindsAll has the kinds that a cluster of a level knows.
@@ -184,7 +184,7 @@ type Blob struct {
 	// SizeBytes is the content's length, at least 1.
 	SizeBytes uint64
 	Kinds     BlobKinds
-	// Owner pays for it.
+	// Owner is the account whose quota the blob counts against.
 	Owner abi.Address
 	// ExpiresMS is the log time after which it may be forgotten; 0 for never.
 	ExpiresMS int64
@@ -193,12 +193,12 @@ type Blob struct {
 	// Holders are nodes that have it on stable storage, sorted, at most [HoldersMax]. A node that
 	// is not among them may delete its copy.
 	Holders []abi.Address
-	// Regions are the only ones that it may lie in, sorted; empty for everywhere. They stay as
-	// long as the blob is known.
+	// Regions lists the regions where the blob may be stored, sorted; empty means anywhere. They
+	// never change while the blob has a record.
 	Regions []string
 
-	// revoked marks what is left of a blob that every holder has to delete while tasks that
-	// ended still name it.
+	// revoked marks a tombstone: every holder must delete the blob, but ended tasks still refer to
+	// it.
 	revoked bool
 }
 
@@ -216,24 +216,24 @@ func (b *Blob) holder(node abi.Address) (int, bool) {
 
 func compareAddresses(a, b abi.Address) int { return bytes.Compare(a[:], b[:]) }
 
-// ModuleState is the life of a module version.
+// ModuleState is the lifecycle state of a module version.
 type ModuleState uint8
 
 // The states. Do not renumber.
 const (
-	// ModuleUploaded: the module's blob is committed, no Brain has the version.
+	// ModuleUploaded means that the module's blob is committed, but no Brain has the version.
 	ModuleUploaded ModuleState = 1
-	// ModuleVerified: admitted and compiled, may be activated.
+	// ModuleVerified means that the version is admitted and compiled, and may be activated.
 	ModuleVerified ModuleState = 2
-	// ModuleActive: the version that new tasks run.
+	// ModuleActive marks the version that new tasks run.
 	ModuleActive ModuleState = 3
-	// ModuleDraining: no new tasks; its open ones end with it.
+	// ModuleDraining means that the version finishes its open tasks but takes no new ones.
 	ModuleDraining ModuleState = 4
-	// ModuleRemoved: out of service; its blobs may be forgotten.
+	// ModuleRemoved means that the version is out of service; its blobs may be forgotten.
 	ModuleRemoved ModuleState = 5
 )
 
-// String returns the state's word.
+// String returns the state's name.
 func (m ModuleState) String() string {
 	switch m {
 	case ModuleUploaded:
@@ -250,7 +250,7 @@ func (m ModuleState) String() string {
 	return fmt.Sprintf("module_state_%d", uint8(m))
 }
 
-// Variant is one combination of public arguments and what was compiled for it.
+// Variant is one combination of public arguments and the Program and Plan compiled for it.
 type Variant struct {
 	Args      abi.Args
 	Program   abi.Digest
@@ -258,7 +258,8 @@ type Variant struct {
 	Constants []abi.Digest
 	// NeedsKeys reports whether a task must name a key set.
 	NeedsKeys bool
-	// Work is what the latest run of it reported; 0 before the first. From level 3 on.
+	// Work is the work of one run, as registered or as last reported by a trusted miner; 0 if it is
+	// unknown. It requires level 3.
 	Work uint64
 }
 
@@ -271,7 +272,7 @@ type Version struct {
 	// ModelParts lists the blobs that follow Model, in order. Only a language Brain has any.
 	ModelParts []abi.Digest
 	Params     string
-	// Name is the version's name for people.
+	// Name is the version's display name.
 	Name     string
 	Author   abi.Address
 	State    ModuleState

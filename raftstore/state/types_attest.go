@@ -13,15 +13,16 @@ type SetupKind uint8
 
 // The kinds. Do not renumber.
 const (
-	// SetupDevelopment: made by one party, who could forge every proof.
+	// SetupDevelopment is made by one party, who could forge every proof.
 	SetupDevelopment SetupKind = 1
-	// SetupCeremony: made by several parties, all of whom it takes to forge a proof.
+	// SetupCeremony is made by several parties, who would all have to collude to forge a proof.
 	SetupCeremony SetupKind = 2
-	// SetupOperator: made by the cluster's operator, who could forge proofs by keeping its secrets.
+	// SetupOperator is made by the cluster's operator, who could forge proofs by keeping its
+	// secrets.
 	SetupOperator SetupKind = 3
 )
 
-// String returns the kind's word.
+// String returns the kind's name.
 func (k SetupKind) String() string {
 	switch k {
 	case SetupDevelopment:
@@ -37,9 +38,10 @@ func (k SetupKind) String() string {
 // Valid reports whether k is one of the listed kinds.
 func (k SetupKind) Valid() bool { return k >= SetupDevelopment && k <= SetupOperator }
 
-// Setup names what proofs are made and verified under. The zero value is "none".
+// Setup identifies the parameters with which proofs are made and verified. The zero value is
+// "none".
 type Setup struct {
-	// Digest is what clients pin.
+	// Digest identifies the setup. Clients pin it.
 	Digest abi.Digest
 	Kind   SetupKind
 	// Key is the digest of the blob that holds the verifying part.
@@ -52,30 +54,30 @@ func (s Setup) IsZero() bool { return s == Setup{} }
 // valid reports whether s is a setup.
 func (s Setup) valid() bool { return !s.Digest.IsZero() && s.Kind.Valid() && !s.Key.IsZero() }
 
-// AttestState is the life of an attestation. The numbers are those of
+// AttestState is the lifecycle state of an attestation. The numbers are those of
 // cerberus.v1.AttestationState; 0 stands for "no proof was asked for".
 type AttestState uint8
 
 // The states. Do not renumber.
 const (
-	// AttestNone: the task has no result yet, or ended without one.
+	// AttestNone means that the task has no result yet, or ended without one.
 	AttestNone AttestState = 1
-	// AttestPending: the task has a result and waits for its proof, or for a node that runs
-	// it again; see [Attestation.Waiting], [Attestation.Rerunning], [Attestation.Proving] and
+	// AttestPending means that the task has a result and waits for its proof, or for a node that
+	// runs it again; see [Attestation.Waiting], [Attestation.Rerunning], [Attestation.Proving] and
 	// [Attestation.Promised].
 	AttestPending AttestState = 2
-	// AttestProved: the proof is there and waits for verdicts. With [Attestation.ByRerun] the outputs
-	// wait for them instead.
+	// AttestProved means that the proof is recorded and waits for verdicts. With
+	// [Attestation.ByRerun] the outputs wait for them instead.
 	AttestProved AttestState = 3
-	// AttestSettled: a quorum accepted the proof.
+	// AttestSettled means that a quorum accepted the proof.
 	AttestSettled AttestState = 4
-	// AttestRejected: a quorum rejected the last proof that was allowed.
+	// AttestRejected means that a quorum rejected the last proof that was allowed.
 	AttestRejected AttestState = 5
-	// AttestFailed: no proof was made, or too few verdicts came in time.
+	// AttestFailed means that no proof was made, or too few verdicts came in time.
 	AttestFailed AttestState = 6
 )
 
-// String returns the state's word.
+// String returns the state's name.
 func (s AttestState) String() string {
 	switch s {
 	case 0:
@@ -96,7 +98,7 @@ func (s AttestState) String() string {
 	return fmt.Sprintf("attest_state_%d", uint8(s))
 }
 
-// Verdict is what one validator found out about one proof.
+// Verdict is one validator's decision on one proof.
 type Verdict struct {
 	Validator abi.Address
 	Accepted  bool
@@ -110,33 +112,32 @@ type Verdict struct {
 	Signature [SignatureBytes]byte
 }
 
-// Attestation is what became of the proof of a task's result. The zero value is the one of
-// a task whose client asked for no proof.
+// Attestation tracks the proof of a task's result. The zero value means that the client asked for
+// no proof.
 type Attestation struct {
 	State AttestState
 	// ByRerun is set if no proof is made, and validators run the Plan again instead. There is then no
 	// Setup. Bundle and Rejected identify runs and are not blobs, and Statement covers the digests of
 	// the outputs. From level 5 on.
 	ByRerun bool
-	// Setup is the one to prove under: the cluster's when the task was submitted.
+	// Setup is the proving setup that the cluster had when the task was submitted.
 	Setup Setup
 	// Attempts counts the proofs that were tried, this one included.
 	Attempts uint32
-	// Lease says who proves, or proved, and by which fence; its deadline is that of the
-	// present step: the run, the proof, or the verdicts. It is zero while the task waits for
-	// a node.
+	// Lease identifies the prover and its fence; its deadline is that of the present step: the run,
+	// the proof, or the verdicts. It is zero while the task waits for a node.
 	Lease Lease
-	// Reported is set when the holder of the lease has reported outputs. If nobody has a lease, the
+	// Reported is set when the holder of the lease has reported outputs. If there is no lease, the
 	// proof of the task's outputs is promised.
 	Reported bool
-	// Rerun is what a later run reported, if its outputs are not the task's. It becomes the
+	// Rerun is the result of a later run, if its outputs differ from the task's. It becomes the
 	// task's result when its proof is settled.
 	Rerun Result
 	// Bundle and Statement are the digests of the proof under judgement, or judged; zero
 	// until there is one.
 	Bundle    abi.Digest
 	Statement abi.Digest
-	// Timings are what the proof took.
+	// Timings are the durations of the proof's phases.
 	Timings []Timing
 	// Verdicts are about Bundle, one per validator, in the order of their arrival.
 	Verdicts []Verdict
@@ -157,7 +158,7 @@ func (a *Attestation) Asked() bool { return a.State != 0 }
 // OfProof reports whether the client wants a proof.
 func (a *Attestation) OfProof() bool { return a.Asked() && !a.ByRerun }
 
-// Open reports whether something is still to come: a proof or verdicts.
+// Open reports whether a proof or verdicts are outstanding.
 func (a *Attestation) Open() bool {
 	return a.State == AttestPending || a.State == AttestProved
 }
@@ -167,7 +168,7 @@ func (a *Attestation) Waiting() bool {
 	return a.State == AttestPending && !a.Reported && a.Lease == Lease{}
 }
 
-// Promised reports whether the proof is to be made by whichever node has time: nobody waits for it.
+// Promised reports whether the proof is deferred until a node has time for it.
 func (a *Attestation) Promised() bool {
 	return a.State == AttestPending && a.Reported && a.Lease == Lease{}
 }
@@ -247,12 +248,12 @@ type Conduct struct {
 	ProofsSettled  uint64
 	ProofsRejected uint64
 	ProofsExpired  uint64
-	// VerdictsAccepting and VerdictsRejecting count what it judged as a validator;
-	// VerdictsRefused counts its verdicts about nothing that was to be judged.
+	// VerdictsAccepting and VerdictsRejecting count its verdicts as a validator; VerdictsRefused
+	// counts those on proofs that were never up for judgement.
 	VerdictsAccepting uint64
 	VerdictsRejecting uint64
 	VerdictsRefused   uint64
-	// ChallengesFailed counts the challenges that it answered otherwise than the validator, and
+	// ChallengesFailed counts the challenges that it answered differently from the validator, and
 	// ChallengesMissed those that it did not answer in time. Either side may be at fault.
 	ChallengesFailed uint64
 	ChallengesMissed uint64
@@ -269,10 +270,9 @@ func (k *Conduct) clone() Conduct {
 	return c
 }
 
-// Totals count what became of the cluster's attestations since it began; they outlive the
-// tasks.
+// Totals count the outcomes of the cluster's attestations since it began; they outlive the tasks.
 type Totals struct {
-	// Settled, Rejected and Failed count the attestations that ended so.
+	// Settled, Rejected and Failed count the attestations by final state.
 	Settled  uint64
 	Rejected uint64
 	Failed   uint64
@@ -282,6 +282,6 @@ type Totals struct {
 	Mismatches uint64
 	// ProofsExpired counts the proofs that did not come in time.
 	ProofsExpired uint64
-	// VerdictsRefused counts the verdicts about nothing that was to be judged.
+	// VerdictsRefused counts the verdicts on proofs that were never up for judgement.
 	VerdictsRefused uint64
 }

@@ -7,27 +7,26 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 )
 
-// NodeRecord is what a node says about itself; see raftlog.v1.NodeRecord. Two records are
-// equal if == says so.
+// NodeRecord is a node's description of itself; see raftlog.v1.NodeRecord. Records can be compared
+// with ==.
 type NodeRecord struct {
 	// Address is the node's identity: in the log, in raft and in its certificates.
 	Address abi.Address
 	// Endpoint is HOST:PORT, where other nodes reach it; "" for a node that is alone.
 	Endpoint string
-	// Voter, Miner and Validator say what it is to do: vote in raft once it has caught up, run
-	// tasks, judge proofs. A node that is a validator holds [RoleValidator], and the other way
-	// round.
+	// Voter, Miner and Validator are the node's duties: vote in raft once it has caught up, run
+	// tasks, judge proofs. A node that is a validator holds [RoleValidator], and vice versa.
 	Voter     bool
 	Miner     bool
 	Validator bool
-	// Region is where its operator says that it stands, a name; "" for undeclared.
+	// Region is the name of the region that the operator declared, or "".
 	Region string
 	// RegionSignature is the node key's over the declaration. It was checked before the record
 	// was proposed, and is zero without a region.
 	RegionSignature [SignatureBytes]byte
-	// Account is for whose account it works; zero for its own.
+	// Account is the operator's account, or zero if the node works for itself.
 	Account abi.Address
-	// AccountSinceMS is when the node said so, by its clock; 0 if it never said anything.
+	// AccountSinceMS is when the node declared Account, by its own clock, or 0 if it never did.
 	AccountSinceMS int64
 }
 
@@ -35,11 +34,10 @@ type NodeRecord struct {
 type Node struct {
 	NodeRecord
 
-	// JoinedMS is the log time at which it joined; 0 for a node that was there before there
-	// was a table of nodes.
+	// JoinedMS is the log time at which it joined; 0 for a node that predates the table of nodes.
 	JoinedMS int64
-	// Released is set when the leader gave back its leases because it was not heard of, until
-	// it leases a task or changes its record; the one that it has will do.
+	// Released is set when the leader has released the leases of the unresponsive node. It is
+	// cleared when the node leases a task or submits its record, even unchanged.
 	Released bool
 	// SpeedMilli is how many rounds of a validator's challenge it computes in a thousand
 	// seconds, as the log timed the latest one, at SpeedMS; 0 until it was measured.
@@ -49,8 +47,8 @@ type Node struct {
 
 func compareNodes(a, b *Node) int { return bytes.Compare(a.Address[:], b.Address[:]) }
 
-// InRegions reports whether a node that stands in a region may have what is bound to regions.
-// An empty list binds nothing; a node without a region gets nothing that is bound.
+// InRegions reports whether a node in region may receive data bound to regions. An empty list
+// allows every node; a node without a region gets no bound data.
 func InRegions(regions []string, region string) bool {
 	return len(regions) == 0 || slices.Contains(regions, region)
 }
@@ -69,7 +67,7 @@ func within(inner, outer []string) bool {
 type token struct {
 	digest    abi.Digest
 	expiresMS int64
-	// voter, miner and validator are what the joining node may be.
+	// voter, miner and validator are the duties that the joining node may have.
 	voter     bool
 	miner     bool
 	validator bool
@@ -80,15 +78,14 @@ func compareTokens(a, b token) int { return bytes.Compare(a.digest[:], b.digest[
 // ChallengeIDBytes is the length of a challenge's id, and of the salt of its commitment.
 const ChallengeIDBytes = 16
 
-// Challenge asks a miner to show how fast it is. It is there until its validator has settled
-// it, or until its time is over.
+// Challenge measures a miner's speed. It exists until its validator settles it or it expires.
 type Challenge struct {
 	ID [ChallengeIDBytes]byte
-	// Validator asks, Miner is asked.
+	// Validator issues the challenge, and Miner answers it.
 	Validator abi.Address
 	Miner     abi.Address
-	// Plan is executed Rounds times, first on what Seed expands to, then on what the last
-	// round gave.
+	// Plan is executed Rounds times, first on inputs expanded from Seed, then on the previous
+	// round's outputs.
 	Plan   abi.Digest
 	Seed   abi.Digest
 	Rounds uint32

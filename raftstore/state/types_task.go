@@ -7,24 +7,24 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 )
 
-// TaskState is the life of a task.
+// TaskState is the lifecycle state of a task.
 type TaskState uint8
 
 // The states. Do not renumber.
 const (
-	// TaskQueued: waits for a lease.
+	// TaskQueued means that the task waits for a lease.
 	TaskQueued TaskState = 1
-	// TaskRunning: leased to a node.
+	// TaskRunning means that the task is leased to a node.
 	TaskRunning TaskState = 2
-	// TaskDone: its result is recorded.
+	// TaskDone means that the task's result is recorded.
 	TaskDone TaskState = 3
-	// TaskFailed: ended without a result.
+	// TaskFailed means that the task ended without a result.
 	TaskFailed TaskState = 4
-	// TaskCancelled: ended by its client or an admin.
+	// TaskCancelled means that the task was ended by its client or an admin.
 	TaskCancelled TaskState = 5
 )
 
-// String returns the state's word.
+// String returns the state's name.
 func (t TaskState) String() string {
 	switch t {
 	case TaskQueued:
@@ -41,8 +41,8 @@ func (t TaskState) String() string {
 	return fmt.Sprintf("task_state_%d", uint8(t))
 }
 
-// Ended reports whether the task has its result or will never have one. What comes after a
-// result is its attestation; see [Task.Open].
+// Ended reports whether the task has its result or will never have one. Its attestation may still
+// be open; see [Task.Open].
 func (t TaskState) Ended() bool {
 	return t == TaskDone || t == TaskFailed || t == TaskCancelled
 }
@@ -61,13 +61,13 @@ const (
 	FailureEngine          FailureCode = 6
 	FailureResource        FailureCode = 7
 	FailureInternal        FailureCode = 8
-	// FailureAttempts: every attempt ended without a result.
+	// FailureAttempts means that every attempt ended without a result.
 	FailureAttempts FailureCode = 9
-	// FailureNotTaken: no node took the task in time.
+	// FailureNotTaken means that no node took the task in time.
 	FailureNotTaken FailureCode = 10
 )
 
-// String returns the failure's stable word.
+// String returns the failure's stable name.
 func (f FailureCode) String() string {
 	words := [...]string{
 		FailureGuest: "guest_failed", FailureDeadline: "deadline_exceeded",
@@ -100,7 +100,7 @@ type Counter struct {
 	Value uint64
 }
 
-// Result is what a run of a task reported.
+// Result holds the outputs and the measurements of one run of a task.
 type Result struct {
 	// Outputs are sorted by name.
 	Outputs  []NamedBlob
@@ -145,17 +145,17 @@ type Task struct {
 	KeySet         abi.Digest
 	Client         abi.Address
 	IdempotencyKey string
-	// Regions are the only ones that the task may run and its blobs may lie in, sorted; empty
-	// for everywhere. They are those that the client asked for, without those that an input or
-	// the key set may not lie in.
+	// Regions lists the regions where the task may run and its blobs may be stored, sorted; empty
+	// means anywhere. It is the intersection of the requested regions with those of the inputs and
+	// the key set.
 	Regions []string
 	// ProofVersion is the newest version of proofs that the client can check; 0 stands for 1.
 	ProofVersion uint32
-	// ProofLater is set if the client does not wait for the proof: any node makes it when it has time.
-	// Never with a price, which is for the node that ran the task.
+	// ProofLater is set if the client does not wait for the proof: any node makes it when it has
+	// time. It is never set for a priced task, whose price goes to the node that ran it.
 	ProofLater bool
-	// Detached is set if the client comes back for the answer and it is kept until then, Confirmed
-	// when the client has it.
+	// Detached is set if the answer is kept until the client fetches it, and Confirmed once the
+	// client has it.
 	Detached, Confirmed bool
 
 	State TaskState
@@ -177,18 +177,17 @@ type Task struct {
 	// Result is set when the state is TaskDone.
 	Result
 
-	// Attestation is what became of the result's proof.
+	// Attestation tracks the result's proof.
 	Attestation Attestation
 
-	// Charge is what the task costs, and who pays.
+	// Charge holds the task's price and payer.
 	Charge Charge
 
 	// Booking says on whose account the task's work is booked. From level 3 on.
 	Booking Booking
 }
 
-// Open reports whether something will still happen to the task: it has not ended, or its
-// attestation has not.
+// Open reports whether the task or its attestation is still in progress.
 func (t *Task) Open() bool { return !t.State.Ended() || t.Attestation.Open() }
 
 // Leasable reports whether the task waits for a node: for its first result, or for another
@@ -198,8 +197,8 @@ func (t *Task) Leasable() bool { return t.State == TaskQueued || t.Attestation.W
 // Executing reports whether a node runs the task, for its first result or again.
 func (t *Task) Executing() bool { return t.State == TaskRunning || t.Attestation.Rerunning() }
 
-// Current returns the lease under which somebody works on the task, or worked on it last.
-// It is zero while the task waits for a node.
+// Current returns the lease under which a node works on the task, or worked on it last. It is zero
+// while the task waits for a node.
 func (t *Task) Current() Lease {
 	if t.State == TaskDone && t.Attestation.Asked() {
 		return t.Attestation.Lease
@@ -207,7 +206,8 @@ func (t *Task) Current() Lease {
 	return t.Lease
 }
 
-// worker returns who runs the task or owes its proof; zero if nobody does, or for nil.
+// worker returns the node that runs the task or owes its proof. It is zero if there is none or t is
+// nil.
 func (t *Task) worker() abi.Address {
 	if t != nil && (t.Executing() || t.Attestation.Proving()) {
 		return t.Current().Node
@@ -223,7 +223,7 @@ func (t *Task) Proven() *Result {
 	return &t.Result
 }
 
-// closedMS returns the log time since which the task is not open any more.
+// closedMS returns the log time since which the task is closed.
 func (t *Task) closedMS() int64 { return max(t.EndedMS, t.Attestation.EndedMS) }
 
 func (t *Task) clone() Task {

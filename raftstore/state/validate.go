@@ -116,7 +116,7 @@ func validRegions(list []string) bool {
 	return sortedNames(list, func(r string) string { return r })
 }
 
-// parseNode reads what a node says about itself.
+// parseNode reads and validates a node's record.
 func parseNode(field string, m *raftlogv1.NodeRecord) (NodeRecord, *Error) {
 	who, err := parseAddress(field, m.GetAddress())
 	if err != nil {
@@ -144,8 +144,8 @@ func parseNode(field string, m *raftlogv1.NodeRecord) (NodeRecord, *Error) {
 	return r, nil
 }
 
-// validEndpoint reports whether s is HOST:PORT: a name or an address, an IPv6 one in brackets,
-// and a decimal port. Whether it leads anywhere shows when somebody dials it.
+// validEndpoint reports whether s is HOST:PORT: a name or an address, an IPv6 one in brackets, and
+// a decimal port. It does not check that the endpoint is reachable.
 func validEndpoint(s string) bool {
 	i := strings.LastIndexByte(s, ':')
 	if i <= 0 || len(s) > EndpointBytesMax {
@@ -188,7 +188,7 @@ func (s *State) hold(field string, d abi.Digest, kind BlobKind) *Error {
 	return nil
 }
 
-// holdPublic is hold for what every node has to have.
+// holdPublic is hold for a blob that every node needs, which must not be bound to regions.
 func (s *State) holdPublic(field string, d abi.Digest, kind BlobKind) *Error {
 	if err := s.hold(field, d, kind); err != nil {
 		return err
@@ -199,7 +199,7 @@ func (s *State) holdPublic(field string, d abi.Digest, kind BlobKind) *Error {
 	return nil
 }
 
-// holdWithin is hold for what a task makes: it may not lie beyond the task's regions.
+// holdWithin is hold for a task's output, which must be bound to the task's regions.
 func (s *State) holdWithin(field string, d abi.Digest, kind BlobKind, regions []string) *Error {
 	if err := s.hold(field, d, kind); err != nil {
 		return err

@@ -29,10 +29,10 @@ func (v *View) ClusterID() string { return v.s.clusterID }
 // Policy returns the limits in force.
 func (v *View) Policy() Policy { return v.s.policy }
 
-// Setup returns what new tasks are proved under; zero while there is no setup.
+// Setup returns the proving setup for new tasks; zero while there is no setup.
 func (v *View) Setup() Setup { return v.s.setup }
 
-// Totals returns what became of the attestations since the cluster began.
+// Totals returns the outcome counts of all attestations since the cluster began.
 func (v *View) Totals() Totals { return v.s.totals }
 
 // Conduct returns the record of an address as miner and validator, and false if it has
@@ -60,8 +60,8 @@ func (v *View) Conducts() []Conduct {
 // Roles returns the roles that an address holds itself.
 func (v *View) Roles(a abi.Address) Roles { return v.s.roles[a] }
 
-// May reports whether an address may act in a role: an admin may act as author and
-// client, and an open policy makes everybody a client.
+// May reports whether an address may act in a role: an admin may act as author and client, and an
+// open policy makes every address a client.
 func (v *View) May(a abi.Address, r Role) bool { return v.s.may(a, r) }
 
 // Accounts returns every address that holds a role, sorted by address.
@@ -98,7 +98,7 @@ func (v *View) Brains() []Brain {
 }
 
 // ModuleState returns the state of a module in a slot: ModuleUploaded if only its blob is
-// committed, and false if not even that.
+// committed, and false if the blob is missing too.
 func (v *View) ModuleState(id abi.BrainID, module abi.Digest) (ModuleState, bool) {
 	if b, ok := v.s.brains[id]; ok {
 		if i := b.version(module); i >= 0 {
@@ -116,8 +116,8 @@ func (v *View) OpenTasks(id abi.BrainID, module abi.Digest) uint32 {
 	return v.s.open[versionKey{id, module}]
 }
 
-// LiveTasks counts the open tasks of a client, see [Task.Open], without those that have their
-// result and a proof for which nobody waits.
+// LiveTasks counts a client's open tasks (see [Task.Open]), except those that have their result and
+// a deferred proof.
 func (v *View) LiveTasks(client abi.Address) uint32 { return v.s.live[client] }
 
 // Task returns a task.
@@ -188,8 +188,8 @@ func (v *View) ProvingTasks(limit int) []Task { return v.list(v.s.proving, limit
 func (v *View) ProvedTasks(limit int) []Task { return v.list(v.s.proved, limit) }
 
 // TasksToJudge returns at most limit tasks whose proof waits for the verdict of a validator, the
-// oldest submissions first: one that it has not judged, did not make itself unless nobody else
-// could judge it, and may have the blobs of.
+// oldest submissions first. It omits proofs that the validator has judged, proofs whose blobs it
+// may not hold, and its own proofs unless no other validator is eligible.
 func (v *View) TasksToJudge(validator abi.Address, limit int) []Task {
 	if !v.s.may(validator, RoleValidator) {
 		return nil
@@ -208,8 +208,8 @@ func (v *View) TasksToJudge(validator abi.Address, limit int) []Task {
 	return v.list(refs, limit)
 }
 
-// Validators returns who may judge proofs, sorted by address. Of an account that is no member
-// only the address is set.
+// Validators returns the accounts that may judge proofs, sorted by address. For a non-member, only
+// the address is set.
 func (v *View) Validators() []NodeRecord {
 	var list []NodeRecord
 	for who, held := range v.s.roles {
@@ -243,7 +243,7 @@ func (v *View) list(refs taskList, limit int) []Task {
 	return list
 }
 
-// Counts are the sizes of the tables, and of the lists of tasks by what they wait for.
+// Counts are the sizes of the tables, and of the lists of tasks in each stage.
 type Counts struct {
 	Accounts, Blobs, Brains, Tasks, Queued, Running, Requests int
 	Proving, Proved, Conducts                                 int

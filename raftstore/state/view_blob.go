@@ -16,8 +16,8 @@ func (v *View) Revoked(d abi.Digest) bool {
 	return ok && b.revoked
 }
 
-// Holds reports whether a node is recorded as a holder of a blob. It costs no copy: a node asks
-// it for everything that it has, and may delete what it is not to hold.
+// Holds reports whether a node is recorded as a holder of a blob. It does not copy the record,
+// because a node calls it for every local blob to find those that it may delete.
 func (v *View) Holds(node abi.Address, d abi.Digest) bool {
 	b, ok := v.s.blobs[d]
 	if !ok {
@@ -48,14 +48,13 @@ func (v *View) Blobs(after abi.Digest, limit int) []Blob {
 // OwnedBytes returns the bytes of the blobs that an address has committed.
 func (v *View) OwnedBytes(owner abi.Address) uint64 { return v.s.owned[owner] }
 
-// CopiesWanted returns how many nodes are to hold a blob that is bound to regions, none for
-// everywhere: what the policy asks for, or all nodes that may hold it if these are fewer.
+// CopiesWanted returns the replica count for a blob bound to regions: the policy's, capped at the
+// number of eligible nodes. An empty list means any region.
 func (v *View) CopiesWanted(regions []string) int { return v.s.copiesWanted(regions) }
 
-// ScarceBlobs goes through the next blobs after a digest, looked at most, and returns those that
-// too few nodes hold, and where to go on: the zero digest at the end of the table. Blobs that
-// are about to be forgotten are passed over. A blob without holders is lost, unless a node finds
-// that it still has it.
+// ScarceBlobs scans at most looked blobs after a digest. It returns the under-replicated ones and
+// the cursor for the next call, which is zero at the end of the table. Blobs that are about to be
+// forgotten are skipped. A blob without holders is lost, unless a node finds that it still has it.
 func (v *View) ScarceBlobs(after abi.Digest, looked int) (list []Blob, next abi.Digest) {
 	return v.scan(after, looked, func(b *Blob) bool {
 		dying := b.ExpiresMS != 0 && b.ExpiresMS <= v.s.nowMS && v.s.refs[b.Digest].all == 0
@@ -63,8 +62,8 @@ func (v *View) ScarceBlobs(after abi.Digest, looked int) (list []Blob, next abi.
 	})
 }
 
-// HeldBlobs goes through the next blobs after a digest, looked at most, and returns those that a
-// node is recorded to hold, and where to go on: the zero digest at the end of the table.
+// HeldBlobs scans at most looked blobs after a digest. It returns those that a node is recorded to
+// hold and the cursor for the next call, which is zero at the end of the table.
 func (v *View) HeldBlobs(
 	node abi.Address, after abi.Digest, looked int,
 ) (list []Blob, next abi.Digest) {

@@ -2,7 +2,7 @@ package state
 
 import "github.com/cerberus-host/cerberus/abi"
 
-// Price returns what a run of a Brain costs, in micro-units; 0 for nothing.
+// Price returns the price of a Brain's run, in micro-units; 0 if it is free.
 func (v *View) Price(id abi.BrainID) uint64 { return v.s.priceOf(id) }
 
 // Licence returns the licence for a slot, and false if there is none.
@@ -22,14 +22,14 @@ func (v *View) EmptySlots() []abi.BrainID {
 	return list
 }
 
-// LicenceCost returns what the next licence costs that is burnt or staked for, in micro-units, and
-// false where a slot takes none.
+// LicenceCost returns the cost of the next licence by a route, in micro-units, and whether slots
+// need licences.
 func (v *View) LicenceCost(route Route) (uint64, bool) {
 	return v.s.licenceCost(route), v.s.network.terms.Licences
 }
 
-// MayRegister returns the [*Error] that a registration in a slot is refused with because the slot
-// is not the author's, or nil.
+// MayRegister returns an [*Error] if the author may not register in a slot because it does not own
+// it, and nil otherwise.
 func (v *View) MayRegister(author abi.Address, id abi.BrainID) error {
 	if refused := v.s.needSlot(author, id); refused != nil {
 		return refused
@@ -37,8 +37,8 @@ func (v *View) MayRegister(author abi.Address, id abi.BrainID) error {
 	return nil
 }
 
-// WhyUnpaid returns the [*Error] that a node is refused with now when it wants to run a task for
-// the lowest price that a Brain has, or nil.
+// WhyUnpaid returns the [*Error] that a node would get now for a task at the lowest price of any
+// Brain, or nil.
 func (v *View) WhyUnpaid(node abi.Address) error {
 	n, ok := v.s.nodes[node]
 	if !ok || !n.Miner {
@@ -66,6 +66,5 @@ func (v *View) WhyUnpaid(node abi.Address) error {
 	return nil
 }
 
-// Owner returns who owns a Brain: who has the licence of its slot, or its author where a slot takes
-// none.
+// Owner returns the owner of a Brain's licence, or its author if slots need no licence.
 func (v *View) Owner(b *Brain) abi.Address { return v.s.ownerOf(b) }

@@ -26,7 +26,7 @@ func (v *View) Nodes() []Node {
 }
 
 // CheckJoin returns nil if a node could join now, or is a member with the same record, and an
-// [*Error] otherwise: nobody outside the cluster should be able to fill the log with refusals.
+// [*Error] otherwise. The check keeps outsiders from filling the log with refused joins.
 func (v *View) CheckJoin(m *raftlogv1.JoinNode) error {
 	if _, refused := v.s.checkJoin(m); refused != nil {
 		return refused
@@ -75,7 +75,8 @@ func (v *View) Seats(id abi.BrainID) (miners, validators int) {
 // Quorum returns how many validators have to agree about a proof of a Brain's task.
 func (v *View) Quorum(id abi.BrainID) uint32 { return v.s.quorum(id) }
 
-// Challenges returns the open challenges that a node asks or is asked, sorted by id.
+// Challenges returns the open challenges in which a node is the validator or the miner, sorted by
+// id.
 func (v *View) Challenges(node abi.Address) []Challenge {
 	var list []Challenge
 	for _, x := range v.s.challenges {

@@ -8,20 +8,20 @@ import (
 	"github.com/cerberus-host/cerberus/proofs/receipt"
 )
 
-// Receipts are where the receipts of a cluster are.
+// Receipts describes how a cluster's receipts are stored.
 type Receipts struct {
-	// Size counts all that there ever were. The first Sealed of them are in pages.
+	// Size is the number of receipts ever written. The first Sealed of them are in pages.
 	Size, Sealed uint64
 	// Pages are the newest sealed pages, those whose blobs are kept; the number of the first is
 	// FirstPage. The caller must not change them.
 	Pages     []Page
 	FirstPage uint64
-	// Erased are the names that are not to be shown of receipts with lower numbers, although pages
-	// may have them still.
+	// Erased maps each erased address to the receipt number below which it must be hidden, although
+	// pages may still contain it.
 	Erased map[abi.Address]uint64
 }
 
-// Receipts returns where the receipts are.
+// Receipts returns the size and the pages of the receipt log.
 func (v *View) Receipts() Receipts {
 	j := &v.s.network.journal
 	return Receipts{
@@ -40,19 +40,19 @@ func (v *View) OpenReceipts() []*receipt.Entry { return slices.Clip(v.s.network.
 // ReceiptRoot returns the root that the tree had at a size after the last sealed page.
 func (v *View) ReceiptRoot(size uint64) (abi.Digest, error) { return v.s.tree.Root(size) }
 
-// ProveReceipt returns the hashes from a receipt to the root of a tree of a size; page has those of
-// its page if that is sealed.
+// ProveReceipt returns the inclusion proof of a receipt in the tree of the given size. If the
+// receipt's page is sealed, page must hold its hashes.
 func (v *View) ProveReceipt(number, size uint64, page *receipt.Leaves) ([]abi.Digest, error) {
 	return v.s.tree.Prove(number, size, page)
 }
 
-// ProveReceipts returns what proves that the tree of a size continues an earlier one; page has the
-// hashes of the page in which that ends, if it is sealed.
+// ProveReceipts returns the consistency proof between the trees of sizes earlier and size. If the
+// earlier tree ends in a sealed page, page must hold its hashes.
 func (v *View) ProveReceipts(earlier, size uint64, page *receipt.Leaves) ([]abi.Digest, error) {
 	return v.s.tree.ProveGrowth(earlier, size, page)
 }
 
-// Budget returns the budget of an address in a month of log time, with what is booked by now.
+// Budget returns the budget of an address with its usage in the current month of log time.
 func (v *View) Budget(who abi.Address) (Budget, bool) {
 	b, ok := v.s.network.journal.budgets[who]
 	return b.at(v.s.nowMS), ok

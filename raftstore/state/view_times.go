@@ -7,8 +7,8 @@ import (
 )
 
 const (
-	// timesWanted is how many tasks medians are taken of, and timesLooked among how many of all
-	// Brains they are looked for.
+	// timesWanted is the sample size for medians, and timesLooked the number of recent tasks, of
+	// all Brains, that are searched for it.
 	timesWanted, timesLooked = 15, 4096
 )
 
@@ -35,7 +35,7 @@ func (v *View) UsualTimes(brain abi.BrainID) (resultMS, proofMS int64) {
 	return median(results), median(proofs)
 }
 
-// median returns the lower one where there are two, and 0 of nothing.
+// median returns the lower median, or 0 for an empty list.
 func median(list []int64) int64 {
 	if len(list) == 0 {
 		return 0

@@ -2,12 +2,12 @@ package state
 
 import "github.com/cerberus-host/cerberus/abi"
 
-// proofSpanMS is how far back the proofs lie that tell how much the cluster proves at once.
+// proofSpanMS is the window over which the cluster's proving concurrency is estimated.
 const proofSpanMS = 60_000
 
-// ProofWait returns about how long it takes from now until the proof of a task is there, in
-// milliseconds: what the latest proofs took, for this one and all that are to be made before it. It
-// is 0 if that is not known, and for a task without a proof or whose client does not wait for it.
+// ProofWait estimates the milliseconds until a task's proof is ready, by applying the latest
+// proving times to this proof and to those ahead of it. It is 0 if that is not known, and for a
+// task without a proof or whose client does not wait for it.
 func (v *View) ProofWait(t *Task) int64 {
 	a := &t.Attestation
 	if !a.OfProof() || t.ProofLater || a.State > AttestPending || (t.State.Ended() && !t.Open()) {
@@ -57,7 +57,7 @@ func (v *View) proofTimes() (took map[abi.Digest]int64, atOnce int64) {
 	return took, max(1, atOnce, lately/proofSpanMS)
 }
 
-// tookMS is what the node says that the proof took, in milliseconds.
+// tookMS returns the proving time that the node reported, in milliseconds.
 func (a *Attestation) tookMS() int64 {
 	sum := uint64(0)
 	for _, x := range a.Timings {

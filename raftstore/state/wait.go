@@ -34,8 +34,8 @@ func (s *State) forgotten(due []*Task, nowMS int64, limit int) []*Task {
 	return due
 }
 
-// giveUp ends a task, a copy, that no node took in time, or only its attestation if it has a
-// result. The reason is that of the latest attempt, if there was one.
+// giveUp ends a copied task that no node took in time, or only its attestation if it has a result.
+// The reason is that of the latest attempt, if there was one.
 func (c *call) giveUp(t Task) {
 	why := Failure{Code: FailureNotTaken, Message: c.whyNotTaken(&t)}
 	if t.State != TaskQueued {
