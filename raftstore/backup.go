@@ -209,8 +209,9 @@ func (n *Node) Restore(ctx context.Context, r io.ReaderAt, sizeBytes int64, fore
 	})
 }
 
-// RestoreNew gives a new cluster what a backup of a lost one has: see [state.State.Succeed]. It is
-// ErrBackup if this cluster is in use, or if the backup is its own. All else is as with Restore.
+// RestoreNew restores the backup of a lost cluster into a new one; see [state.State.Succeed]. It
+// returns ErrBackup if this cluster is in use or the backup is its own. Otherwise it behaves like
+// Restore.
 func (n *Node) RestoreNew(ctx context.Context, r io.ReaderAt, sizeBytes int64) error {
 	return n.restore(ctx, r, sizeBytes, func(b *Backup, restored *state.State, p present) error {
 		if p.cluster == "" || p.cluster == b.ClusterID {

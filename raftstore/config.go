@@ -12,7 +12,7 @@ import (
 
 // Defaults of a [Config].
 const (
-	// HeartbeatDefault is short, because a single voter has nobody to wait for.
+	// HeartbeatDefault is short, because a single voter has no peer to wait for.
 	HeartbeatDefault = 200 * time.Millisecond
 	// HeartbeatPeersDefault is that of a node with Peers: a dead leader is replaced after one
 	// to three of them, and a busy machine still answers in time.
@@ -47,12 +47,12 @@ type Config struct {
 	// that refuses it. It is called with nil for the time of a restore. If Stamp is nil, Now stamps
 	// commands, and one wrong clock can move log time by any amount.
 	Stamp func(cmd *raftlogv1.Command) (time.Time, error)
-	// OnFatal is called once when storage has failed, from the goroutine that found out:
-	// it must not call the node. What it usually does is to end the process.
+	// OnFatal is called once when storage has failed, from the goroutine that detected it: it must
+	// not call the node. It usually exits the process.
 	OnFatal func(error)
-	// OnLevel is told which level of the cluster the programs of all members have to know: before
-	// the first message to them, and before an entry is written or sent that raises it. From
-	// then on [Peers] must keep older programs out. It must not call the node. nil tells nobody.
+	// OnLevel is called with the cluster level that all members must support: before the first
+	// message to them, and before an entry is written or sent that raises it. From then on [Peers]
+	// must keep older programs out. It must not call the node. It may be nil.
 	OnLevel func(level uint32)
 	// Log receives messages; nil drops them.
 	Log *slog.Logger

@@ -5,10 +5,10 @@ import "io"
 // Disk is a node's durable storage: tables for the log and files for the snapshots. The default is
 // an operating system directory; a simulation provides its own. A Disk serves one node at a time.
 type Disk interface {
-	// OpenTables opens the tables, or returns ErrLocked if another process has them. Where
-	// there are none it makes them, with what fill writes; a crash on the way leaves none.
-	// Then, and before it changes anything, it runs check on what the tables hold, and
-	// returns the error that check returns. Damage that it finds itself is ErrCorrupt.
+	// OpenTables opens the tables, or returns ErrLocked if another process has them. If none exist
+	// it creates them and populates them with fill; a crash on the way leaves none. Then, and
+	// before it changes anything, it runs check on their contents, and returns the error that check
+	// returns. It returns ErrCorrupt for corruption that it detects itself.
 	OpenTables(fill func(TablesTx) error, check func(TablesView) error) (Tables, error)
 	// OpenFiles opens the files, and makes room for them if there never were any.
 	OpenFiles() (Files, error)
@@ -32,10 +32,9 @@ const (
 type Tables interface {
 	// View runs fn on the tables as the last transaction left them.
 	View(fn func(TablesView) error) error
-	// Update runs fn as one transaction. When it returns nil, all changes are on stable
-	// storage; when fn returns an error, it returns that error and nothing has changed.
-	// After any other error nobody knows what is on the disk, and the node stops. There is
-	// one Update at a time.
+	// Update runs fn as one transaction. When it returns nil, all changes are on stable storage;
+	// when fn returns an error, it returns that error and nothing has changed. After any other
+	// error the disk's contents are unknown, and the node stops. There is one Update at a time.
 	Update(fn func(TablesTx) error) error
 	// SizeBytes returns how much of the disk the tables take.
 	SizeBytes() int64
@@ -43,9 +42,8 @@ type Tables interface {
 	Close() error
 }
 
-// TablesView reads tables. It must not be used after the function that it was given to, nor
-// by another goroutine; the same holds for all bytes that it hands out, and nobody may
-// change them.
+// TablesView reads tables. It must not be used after the function that it was given to, nor by
+// another goroutine; the same holds for all bytes that it returns, which must not be modified.
 type TablesView interface {
 	// Get returns the value of a key, nil if there is none.
 	Get(t Table, key []byte) []byte
@@ -67,8 +65,8 @@ type TablesTx interface {
 	Clear(t Table) error
 }
 
-// Files are the files of one directory, named without a path. All methods are safe for
-// concurrent use. A crash may undo what was done to names since the last SyncNames.
+// Files are the files of one directory, named without a path. All methods are safe for concurrent
+// use. A crash may undo any creation, rename or removal since the last SyncNames.
 type Files interface {
 	// List returns the names of all files, in any order.
 	List() ([]string, error)
@@ -88,7 +86,7 @@ type Files interface {
 type FileWriter interface {
 	io.Writer
 	io.Closer
-	// Sync makes durable what was written.
+	// Sync flushes the written data to stable storage.
 	Sync() error
 }
 

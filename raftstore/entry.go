@@ -12,11 +12,11 @@ import (
 type Entry struct {
 	Index LogIndex
 	Term  uint64
-	// Commands are what state.ApplyEntry takes; nil for an entry of the raft library's own.
+	// Commands is the input of state.ApplyEntry, or nil for an internal entry of the raft library.
 	Commands []byte
 }
 
-// ParseEntry reads what is under a key of [TableLog]. Damage is ErrCorrupt.
+// ParseEntry decodes a record of [TableLog]. It returns ErrCorrupt if the record is damaged.
 func ParseEntry(key, value []byte) (Entry, error) {
 	if len(key) != 8 {
 		return Entry{}, fmt.Errorf("%w: a key of %d bytes", ErrCorrupt, len(key))

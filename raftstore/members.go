@@ -23,7 +23,7 @@ type Members struct {
 	changing ctxmutex.Mutex
 }
 
-// MemberStatus is a member and what this node knows about it.
+// MemberStatus is a member with its replication status as seen by this node.
 type MemberStatus struct {
 	Member
 
@@ -38,7 +38,7 @@ type MemberStatus struct {
 	Replicated  LogIndex
 }
 
-// Members returns the list of members and what changes it.
+// Members returns the handle for listing and changing the cluster's members.
 func (n *Node) Members() *Members { return n.members }
 
 // List returns the members in the order in which they were added, with the endpoints that the
@@ -63,9 +63,8 @@ func (m *Members) List() []MemberStatus {
 	return list
 }
 
-// Add makes a node a member that gets the log and does not vote, or changes the endpoint of
-// one that is a member already, be it a voter or not. What the state machine knows about a
-// node's endpoint goes before this one.
+// Add adds a non-voting member that replicates the log, or changes the endpoint of an existing
+// member, voter or not. An endpoint recorded in the state machine takes precedence.
 func (m *Members) Add(ctx context.Context, member Member) error {
 	if member.Address.IsZero() || member.Endpoint == "" {
 		return fmt.Errorf("%w: the address or the endpoint is missing", ErrMembership)
@@ -110,8 +109,8 @@ func (m *Members) Demote(ctx context.Context, id abi.Address) error {
 	})
 }
 
-// Remove ends a membership; nobody else does: a node that is stopped stays a member. A leader
-// that is removed stops leading. Removing a node that is no member changes nothing.
+// Remove ends a membership, and is the only way to do so: a stopped node stays a member. A leader
+// that is removed stops leading. Removing a node that is not a member changes nothing.
 func (m *Members) Remove(ctx context.Context, id abi.Address) error {
 	return m.change(ctx, func(r *raft.Raft) raft.IndexFuture {
 		return r.RemoveServer(raft.ServerID(id.String()), 0, 0)

@@ -61,11 +61,11 @@ type Node struct {
 	closed  error
 }
 
-// Open starts a node. An empty directory becomes a cluster of Config.Members, or waits for
-// the others to make contact if there are none; without Peers it becomes a cluster of this
-// one voter. A crash at any moment leaves a directory that can be opened again. It returns
-// ErrCorrupt, and serves nothing, if a file is damaged, [state.ErrLevel] if the cluster's level
-// is above what this program knows, and ErrLocked if another process has it open.
+// Open starts a node. An empty directory becomes a cluster of Config.Members, or waits for the
+// others to make contact if there are none; without Peers it becomes a cluster of this one voter. A
+// crash at any moment leaves a directory that can be opened again. It returns ErrCorrupt, and
+// serves nothing, if a file is damaged, [state.ErrLevel] if the cluster's level is above the
+// highest that this program supports, and ErrLocked if another process has it open.
 //
 // A leader is there after one to three heartbeats; see [Node.WaitReady].
 func Open(cfg Config) (*Node, error) {
@@ -185,8 +185,8 @@ func (n *Node) becomeReady(l *library) {
 	}
 }
 
-// Ready reports whether this node can answer proposals and reads as far as it knows: it leads
-// and has applied what was committed before, or it knows who leads.
+// Ready reports whether this node can answer proposals and reads as far as it knows: it leads and
+// has applied all earlier committed entries, or it knows the leader.
 func (n *Node) Ready() bool {
 	if n.usable() != nil {
 		return false
@@ -271,7 +271,7 @@ func (n *Node) Close() error {
 
 // Stats describes a node for operators.
 type Stats struct {
-	// Leads reports whether this node is the leader, Ready what [Node.Ready] does.
+	// Leads reports whether this node is the leader. Ready is the result of [Node.Ready].
 	Leads, Ready bool
 	Term         uint64
 	// CommitIndex is the last entry that this node knows to be committed, AppliedIndex the
@@ -281,7 +281,8 @@ type Stats struct {
 	FirstIndex, LastIndex LogIndex
 	// LogBytes is the size of the log on the disk.
 	LogBytes int64
-	// FreeBytes is the free space of the disk, FreeBytesFloor below what work is refused.
+	// FreeBytes is the free space of the disk, and FreeBytesFloor the threshold below which work is
+	// refused.
 	FreeBytes, FreeBytesFloor uint64
 	// Proposals counts those under way.
 	Proposals int

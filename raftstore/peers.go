@@ -20,22 +20,21 @@ type Member struct {
 	Endpoint string
 }
 
-// Peers connects a node with the other members of its cluster. Implementations
-// authenticate both ends: a connection that [Peers.Dial] returns leads to the member that
-// was asked for, and one that [Peers.Accept] returns comes from a node that is to vote: whoever
-// speaks for raft is believed to lead. All methods are safe for concurrent use.
+// Peers connects a node with the other members of its cluster. Implementations authenticate both
+// ends: a connection that [Peers.Dial] returns leads to the member that was asked for, and one that
+// [Peers.Accept] returns comes from a node that is to vote, because raft trusts any peer that
+// claims to lead. All methods are safe for concurrent use.
 type Peers interface {
 	// Dial opens a connection for raft's own messages.
 	Dial(ctx context.Context, to Member) (net.Conn, error)
 	// Accept waits for such a connection from another member, or for Close.
 	Accept() (net.Conn, error)
-	// Propose has the leader propose a command. Its errors are those of [Node.ProposeHere].
-	// What cannot be known, because the connection broke or the context ended after the
-	// command was sent, is [ErrMaybeApplied]; where nothing was sent it is ErrUnavailable.
+	// Propose has the leader propose a command. Its errors are those of [Node.ProposeHere]. It
+	// returns [ErrMaybeApplied] if the connection broke or the context ended after the command was
+	// sent, and ErrUnavailable if nothing was sent.
 	Propose(ctx context.Context, leader Member, cmd *raftlogv1.Command) (state.Response, error)
-	// ReadIndex asks the leader for an index that no acknowledged command lies beyond. Its
-	// errors are those of [Node.ReadIndexHere]; what a broken connection leaves open is
-	// ErrUnavailable.
+	// ReadIndex asks the leader for an index that covers every acknowledged command. Its errors are
+	// those of [Node.ReadIndexHere], or ErrUnavailable if the connection breaks.
 	ReadIndex(ctx context.Context, leader Member) (LogIndex, error)
 	// Close ends Accept and every connection that came from it.
 	Close() error

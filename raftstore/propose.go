@@ -78,9 +78,8 @@ func elsewhere(err error) error {
 	return fmt.Errorf("%w: %w", ErrMaybeApplied, err)
 }
 
-// ProposeHere is Propose on the leader alone: it stamps the command, see [Config.Stamp]. On
-// another node it returns ErrNotLeader, or ErrUnavailable while none leads. It is what
-// [Peers.Propose] asks for.
+// ProposeHere is Propose on the leader alone: it stamps the command, see [Config.Stamp]. On another
+// node it returns ErrNotLeader, or ErrUnavailable while none leads. It serves [Peers.Propose].
 func (n *Node) ProposeHere(ctx context.Context, cmd *raftlogv1.Command) (state.Response, error) {
 	if cmd.GetType() == raftlogv1.CommandType_COMMAND_TYPE_RAISE_LEVEL {
 		return n.raiseHere(ctx, cmd)

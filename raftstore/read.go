@@ -43,14 +43,14 @@ func (n *Node) Read(ctx context.Context, fn func(*state.View) error) error {
 	return n.fsm.view(fn)
 }
 
-// ReadIndexHere returns an index that no command lies beyond that was acknowledged, by
-// whichever node, before the call. Only the leader can: it is what [Peers.ReadIndex] asks
-// for. It returns ErrNotLeader on another node, and ErrUnavailable while the leader is not
-// ready or cannot show that it still leads.
+// ReadIndexHere returns an index that covers every command that any node acknowledged before the
+// call. It serves [Peers.ReadIndex], and works only on the leader. It returns ErrNotLeader on
+// another node, and ErrUnavailable while the leader is not ready or cannot show that it still
+// leads.
 //
-// It needs no disk. When this node became the leader it applied everything that was
-// committed before, and every command of its own term was applied here before it was
-// acknowledged; what remains to be shown is that it still leads in that term.
+// It needs no disk access. When this node became the leader it applied everything that was
+// committed before, and every command of its own term was applied here before it was acknowledged;
+// it only has to confirm that it still leads in that term.
 func (n *Node) ReadIndexHere(ctx context.Context) (LogIndex, error) {
 	if err := n.usable(); err != nil {
 		return 0, err

@@ -17,27 +17,26 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 )
 
-// Recovery says what [Recover] would do, or did.
+// Recovery describes the planned or completed effect of [Recover].
 type Recovery struct {
 	// Before are the members that the directory knows, After those that it has then.
 	Before, After []MemberStatus
 	// LastIndex and LastTerm are the last entry that this node has, LastTime is when a leader
-	// appended it. Whatever was acknowledged later, by nodes that are gone, is lost. Entries
-	// before it that no majority had are kept: their callers were told nothing.
+	// appended it. Later entries that the lost nodes acknowledged are lost. Entries before it that
+	// no majority had are kept: their callers got no response.
 	LastIndex LogIndex
 	LastTerm  uint64
 	LastTime  time.Time
 	// Needed is false if the members are as asked for already.
 	Needed bool
-	// Copy is the file with what was replaced; empty if nothing was.
+	// Copy is the file that holds the replaced data, or "" if nothing was replaced.
 	Copy string
 }
 
-// Recover makes a stopped node a voter of a cluster that has lost its majority for good: the
-// only one, or one of the given members. With dry it only says what it would do. The other
-// members of before must never be started again with their data: they would go on as a second
-// cluster. Nodes that live but are not among the given members join again with new
-// directories.
+// Recover makes a stopped node a voter of a cluster that has lost its majority for good: the only
+// one, or one of the given members. If dry is set it only reports the changes. The other former
+// members must never be started again with their data: they would go on as a second cluster.
+// Surviving nodes that are not among the given members join again with new directories.
 //
 // With several members the same list is recovered on each of them, and the one with the last
 // entry must be among them.

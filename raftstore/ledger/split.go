@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// Split shares an amount by weights. Each part is rounded down; what is left goes, one micro-unit
-// each, to the largest remainders, the first of equal ones first. The parts add up to the amount,
+// Split shares an amount by weights. Each part is rounded down; the rest goes, one micro-unit each,
+// to the largest remainders, with ties going to the earlier part. The parts add up to the amount,
 // unless all weights are 0: then they are 0.
 func Split(amount uint64, weights []uint32) []uint64 {
 	parts := make([]uint64, len(weights))

@@ -1,6 +1,6 @@
 package ledger
 
-// PaidOn is what a task has to have before its price is paid. The numbers are those of
+// PaidOn is the condition that a task must meet before its price is paid. The numbers are those of
 // raftlog.v1.PaidOn.
 type PaidOn uint8
 
@@ -17,7 +17,7 @@ type Terms struct {
 	PaidOn PaidOn
 	// Miner, Validators, Owner and Fund are the shares of a price, in hundredths.
 	Miner, Validators, Owner, Fund uint32
-	// BondPrices is how many times the prices of what a node has open its bond has to cover.
+	// BondPrices is the bond that a node needs, as a multiple of the total price of its open tasks.
 	BondPrices uint32
 	// Licences says that a slot takes a licence, which is burnt or staked for.
 	Licences bool

@@ -194,7 +194,7 @@ func (c *Cluster) Propose(on abi.Address, cmd *raftlogv1.Command) (state.Respons
 	return Propose(ctx, c.Node(on), cmd)
 }
 
-// Read reads on a node, again and again while nobody leads. fn may run more than once only if it
+// Read reads on a node, retrying while there is no leader. fn may run more than once only if it
 // returns ErrUnavailable itself.
 func (c *Cluster) Read(on abi.Address, fn func(*state.View) error) error {
 	ctx, cancel := context.WithTimeout(c.tb.Context(), patience)
@@ -244,8 +244,8 @@ func Propose(ctx context.Context, node *raftstore.Node, cmd *raftlogv1.Command,
 	}
 }
 
-// Agree waits until the given nodes, or all, have applied the same last command, and compares
-// their states. Nobody may propose meanwhile; commands whose callers have left are awaited.
+// Agree waits until the given nodes, or all, have applied the same last command, and compares their
+// states. No command may be proposed meanwhile; commands whose callers have left are awaited.
 func (c *Cluster) Agree(nodes ...abi.Address) {
 	c.tb.Helper()
 	if len(nodes) == 0 {

@@ -19,9 +19,9 @@ var errUnreachable = errors.New("connection refused")
 // way is a direction between two nodes.
 type way struct{ from, to abi.Address }
 
-// Network connects nodes in memory. What is sent on a way that is cut is lost, and whoever
-// waits for it waits on; when the way is healed, the connections that lost something break.
-// All methods are safe for concurrent use.
+// Network connects nodes in memory. Data sent on a cut link is lost, and its reader keeps waiting;
+// when the link heals, the connections that lost data break. All methods are safe for concurrent
+// use.
 type Network struct {
 	mu     sync.Mutex
 	listen map[string]*Peers

@@ -42,9 +42,9 @@ func NewAuditor() *Auditor {
 	return &Auditor{entries: make(map[place]noted), seen: make(map[*Disk]table)}
 }
 
-// Look reads what is new in the log on a disk, or in its cache. It returns ErrDiverged if
-// another log had something else in the same place, or before it: that is raft's log matching
-// property. Entries whose checksum is wrong are passed over; they are for the node to find.
+// Look reads the new entries of the log on a disk, or in its cache. It returns ErrDiverged if
+// another log had a different entry in the same place, or before it: that is raft's log matching
+// property. Entries whose checksum is wrong are skipped; they are for the node to find.
 func (a *Auditor) Look(d *Disk) error {
 	d.mu.Lock()
 	var log table

@@ -29,8 +29,8 @@ const (
 	writeBackMax = 5 * time.Second
 )
 
-// Disk is a simulated disk with a cache in front of it. Processes reach it through
-// [Disk.Attach]; all other methods are what happens to it. It is safe for concurrent use.
+// Disk is a simulated disk with a cache in front of it. Processes reach it through [Disk.Attach];
+// all other methods act on it from outside. It is safe for concurrent use.
 type Disk struct {
 	rand  *Rand
 	tally *Tally

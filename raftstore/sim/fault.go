@@ -8,17 +8,17 @@ type Fault uint8
 
 // The faults.
 const (
-	// FaultKill ends a process; what it wrote without fsync stays in the system's cache.
+	// FaultKill ends a process; its unsynced writes stay in the system's cache.
 	FaultKill Fault = iota
-	// FaultPower ends a process and loses what was not made durable.
+	// FaultPower ends a process and loses its unsynced writes.
 	FaultPower
 	// FaultLostWrite is a write that a loss of power undid.
 	FaultLostWrite
 	// FaultTornWrite is a write of which a loss of power left a part.
 	FaultTornWrite
-	// FaultRot flips one bit of what is durable.
+	// FaultRot flips one bit of durable data.
 	FaultRot
-	// FaultSync is an fsync that fails; nobody knows what it wrote.
+	// FaultSync is an fsync that fails; its effect on the disk is unknown.
 	FaultSync
 	// FaultFull is a write that the disk has no room for.
 	FaultFull

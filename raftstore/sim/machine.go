@@ -8,19 +8,19 @@ import (
 	"github.com/cerberus-host/cerberus/internal/clock/clocktest"
 )
 
-// Config is what a [World] is made of; all fields are required.
+// Config configures a [World]; all fields are required.
 type Config struct {
 	// Rand decides everything that is left to chance.
 	Rand *Rand
 	// Now is the true time; the machines' clocks differ from it.
 	Now func() time.Time
-	// Note is told what happens, a line without an end for each thing. It must be quick, and
-	// must not call the world.
+	// Note receives one line per event, without a newline. It must be quick, and must not call the
+	// world.
 	Note func(line string)
 }
 
-// World is what surrounds the nodes of a simulated cluster: machines with disks and clocks,
-// and the network between them. Its methods are safe for concurrent use.
+// World is the environment of a simulated cluster: machines with disks and clocks, and the network
+// between them. Its methods are safe for concurrent use.
 type World struct {
 	Tally
 
@@ -39,7 +39,7 @@ func NewWorld(cfg Config) *World { return &World{cfg: cfg, links: make(map[[2]in
 
 // Machine is a computer: it has a disk and a clock, and runs one process at a time.
 type Machine struct {
-	// Disk keeps what the processes store.
+	// Disk is the machine's persistent storage.
 	Disk *Disk
 
 	world  *World
@@ -91,8 +91,8 @@ func (m *Machine) Start() *Process {
 	return p
 }
 
-// Kill ends the process as the system does: what it wrote is still in the cache, and its
-// connections are closed.
+// Kill ends the process as the system does: its writes are still in the cache, and its connections
+// are closed.
 func (m *Machine) Kill() {
 	if p := m.end(); p != nil {
 		m.note("killed")
@@ -102,7 +102,7 @@ func (m *Machine) Kill() {
 	}
 }
 
-// PowerOff ends the process and loses what is not durable. Who talks to it is not told.
+// PowerOff ends the process and loses its unsynced writes. Its peers are not notified.
 func (m *Machine) PowerOff() {
 	p := m.end()
 	if p != nil {
@@ -172,8 +172,8 @@ func (m *Machine) Adjust() {
 // ErrKilled is returned by everything that a process does after its end.
 var ErrKilled = errors.New("the process was killed")
 
-// Process is one life of a program on a machine. What a node needs of its surroundings comes
-// from here, and stops working when the process ends.
+// Process is one run of a program on a machine. It provides a node's environment, which stops
+// working when the process ends.
 type Process struct {
 	machine *Machine
 	dead    chan struct{}
@@ -203,7 +203,7 @@ func (p *Process) Alive() bool {
 	}
 }
 
-// Now returns what the machine's clock shows.
+// Now returns the time on the machine's clock.
 func (p *Process) Now() time.Time { return p.machine.now() }
 
 func (m *Machine) now() time.Time {

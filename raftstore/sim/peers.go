@@ -16,7 +16,7 @@ import (
 // callMax is how long a node works on a question.
 const callMax = 5 * time.Second
 
-// Leader is what a node answers to the others while it leads; it is a [*raftstore.Node].
+// Leader is the interface that a leading node serves to its peers. [*raftstore.Node] implements it.
 type Leader interface {
 	ProposeHere(ctx context.Context, cmd *raftlogv1.Command) (state.Response, error)
 	ReadIndexHere(ctx context.Context) (raftstore.LogIndex, error)
