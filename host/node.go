@@ -125,9 +125,9 @@ type Node struct {
 	closeErr error
 }
 
-// Open opens the data directory and binds the address; nothing is served yet. The order is
-// that of what can fail because of another process or a damaged disk: key, log (which locks
-// the directory), blobs, sandbox, address.
+// Open opens the data directory and binds the address; nothing is served yet. The steps that
+// another process or a damaged disk can make fail run in this order: key, log (which locks the
+// directory), blobs, sandbox, address.
 func Open(ctx context.Context, opts Options) (*Node, error) {
 	opts, err := opts.withDefaults()
 	if err != nil {
@@ -154,9 +154,9 @@ func Open(ctx context.Context, opts Options) (*Node, error) {
 	return n, nil
 }
 
-// Start serves requests and begins to work. It does not wait: until the log has a leader
-// and the cluster an id, requests are answered with "not_ready". ctx carries values only;
-// [Node.Close] ends what Start began.
+// Start serves requests and begins to work. It does not wait: until the log has a leader and the
+// cluster an id, requests are answered with "not_ready". ctx carries values only; [Node.Close]
+// stops the work that Start began.
 func (n *Node) Start(ctx context.Context) error {
 	ctx, n.stop = context.WithCancel(context.WithoutCancel(ctx))
 	n.listening.Go(func() {

@@ -41,17 +41,17 @@ type Options struct {
 	Random io.Reader
 	// Log receives messages; nil drops them.
 	Log *slog.Logger
-	// Version is what GetStatus reports.
+	// Version is the version that GetStatus reports.
 	Version string
-	// Setup is what results are proved and proofs are judged under; nil means that this node
-	// does neither. An operator who gives a development setup accepts it.
+	// Setup is the setup for proving results and judging proofs; nil means that this node does
+	// neither. An operator who gives a development setup accepts it.
 	Setup *opening.Setup
 	// Prepared, if not nil, is closed by the caller when others may rely on the node: until then it
 	// serves and says that it is not ready.
 	Prepared <-chan struct{}
 	// Compiler is the command line of a process that compiles one module, which package
-	// host/runtime describes; nil means that modules are compiled in the node's process, and
-	// what kills the compiler kills the node.
+	// host/runtime describes; nil means that modules are compiled in the node's process, and a
+	// compiler crash kills the node.
 	Compiler []string
 	// LimitMemory holds the whole process to Config.MemoryBytes while the node runs, by setting the Go
 	// runtime's memory limit and shrinking caches. Leave it unset if the process does other work.

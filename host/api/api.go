@@ -50,8 +50,8 @@ type Config struct {
 	Debug Debug
 	// Interceptors wrap every call whose signature is valid or absent, and see its final error.
 	Interceptors []connect.Interceptor
-	// Authenticate wraps a handler with the check of signatures: it refuses what is forged
-	// and puts the caller into the context, where Caller finds it.
+	// Authenticate wraps a handler with the check of signatures: it refuses forged requests and
+	// puts the caller into the context, where Caller finds it.
 	Authenticate func(http.Handler) http.Handler
 	// Caller returns who signed, or the zero Caller.
 	Caller func(ctx context.Context) Caller

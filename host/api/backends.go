@@ -15,11 +15,11 @@ type Caller struct {
 	ExpiryMS int64
 	// Remote is the network address that the request came from, maybe a proxy's.
 	Remote string
-	// Typed is the signature of the header [TypedHeader], which nobody has checked; empty without.
+	// Typed is the unverified signature from the header [TypedHeader], or empty if there is none.
 	Typed []byte
 }
 
-// Anonymous reports whether nobody signed.
+// Anonymous reports whether the request was unsigned.
 func (c Caller) Anonymous() bool { return c.Address.IsZero() }
 
 // Nodes is the backend of NodeService. Its methods, like those of the other backends, reject a

@@ -19,11 +19,11 @@ import (
 // and digests.
 type Error struct {
 	Reason Reason
-	// Message says what is wrong.
+	// Message describes the problem.
 	Message string
 	// Field is the field of the request that is at fault, "" if none is.
 	Field string
-	// Fix says what the caller can do; "" takes the reason's own.
+	// Fix is advice for the caller. If it is empty, the reason's default is used.
 	Fix string
 }
 

@@ -30,7 +30,7 @@ type Language interface {
 		ctx context.Context, caller Caller, req *cerberusv1.LoadMatricesRequest,
 	) (*cerberusv1.LoadMatricesResponse, error)
 	// Talk serves a stream that nothing has authenticated or limited. It must set the deadlines and
-	// bound what it reads. Its error ends the stream.
+	// bound its reads. Its error ends the stream.
 	Talk(ctx context.Context, stream Stream) error
 }
 

@@ -107,7 +107,7 @@ type ReasonRow struct {
 	Reason Reason
 	// Code is the Connect code that the reason travels with.
 	Code connect.Code
-	// Meaning says when the reason is given, Fix what the caller can do about it.
+	// Meaning says when the reason is given, and Fix is advice for the caller.
 	Meaning, Fix string
 }
 
@@ -122,7 +122,7 @@ func (r Reason) row() ReasonRow {
 	return rows[0]
 }
 
-// Fix returns the sentence that says what a caller can do.
+// Fix returns a sentence of advice for the caller.
 func (r Reason) Fix() string { return r.row().Fix }
 
 // Reasons returns the whole table, the one map from reasons to Connect codes: the node's

@@ -43,9 +43,9 @@ func (s *Store) Drop(id UploadID, owner abi.Address) {
 	}
 }
 
-// Check reads a blob from the disk and compares it with its digest, whatever was found
-// before. pace is called with the number of bytes before each read and may wait; its error
-// ends the check. It returns [ErrUnknown], or [ErrDamaged] and moves the blob aside.
+// Check reads a blob from the disk and compares it with its digest, regardless of earlier checks.
+// pace is called with the number of bytes before each read and may wait; its error ends the check.
+// It returns [ErrUnknown], or [ErrDamaged] and moves the blob aside.
 func (s *Store) Check(ctx context.Context, d abi.Digest, pace func(bytes int) error) error {
 	size, ok := s.Has(d)
 	if !ok {
@@ -84,8 +84,8 @@ func digestPaced(ctx context.Context, r io.Reader, pace func(int) error) (abi.Di
 	}
 }
 
-// DropRest deletes what is left of a blob beside the blob itself: what was moved aside because it
-// was damaged, and unfinished uploads of that owner.
+// DropRest deletes a blob's leftovers, but not the blob itself: a quarantined corrupt copy, and
+// that owner's unfinished uploads.
 func (s *Store) DropRest(d abi.Digest, owner abi.Address) error {
 	s.mu.Lock()
 	var open []UploadID
@@ -105,8 +105,8 @@ func (s *Store) DropRest(d abi.Digest, owner abi.Address) error {
 	return nil
 }
 
-// Fail is for whoever keeps other files on the same disk: a failed fsync of theirs stops this
-// store too. It returns an error that wraps [ErrFailed].
+// Fail stops the store after a failed fsync of another file on the same disk. It returns an error
+// that wraps [ErrFailed].
 func (s *Store) Fail(doing string, err error) error { return s.fail(doing, err) }
 
 // Describe returns the description of an open or recently committed upload of that owner, or

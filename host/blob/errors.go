@@ -26,8 +26,8 @@ var (
 	ErrMismatch = errors.New("content does not have the announced digest")
 	// ErrSize is returned for a blob that is empty or too large.
 	ErrSize = errors.New("blob size")
-	// ErrLayout is returned when the store's directory holds what the store did not write.
+	// ErrLayout is returned when the store's directory holds files that the store did not write.
 	ErrLayout = errors.New("unexpected file in the blob store")
-	// ErrFailed is returned after a failed fsync: what is on disk is not known any more.
+	// ErrFailed is returned after a failed fsync, which leaves the disk's contents unknown.
 	ErrFailed = errors.New("blob store failed")
 )

@@ -28,12 +28,12 @@ const (
 	sidecarSumOffset   = sidecarHeaderBytes - 4
 )
 
-// Upload describes an upload: what was announced, and who may fill it.
+// Upload describes an upload: the announced blob, and the owner who may fill it.
 type Upload struct {
 	Digest abi.Digest
 	// Bytes is the size of the blob, 1 to [BytesMax].
 	Bytes int64
-	// Kind is the caller's word for what the blob holds; the store only keeps it.
+	// Kind is the caller's type tag for the blob; the store only keeps it.
 	Kind  uint8
 	Owner abi.Address
 	// Posted says that the chunks come in messages of clients and have [PostedBytes].
@@ -41,7 +41,7 @@ type Upload struct {
 }
 
 // UploadID names an upload. It follows from the upload's description, so that repeating
-// [Store.Start] finds what arrived before, also after a restart.
+// [Store.Start] resumes the upload, also after a restart.
 type UploadID [16]byte
 
 // ID returns the upload's id, which does not depend on the length of its chunks.

@@ -97,8 +97,8 @@ type Store struct {
 	failed  chan struct{}
 }
 
-// Open reads the directory, removes what a crash left half done, and returns the store.
-// It returns [ErrLayout] if the directory holds files that are not the store's.
+// Open reads the directory, removes partial files left by a crash, and returns the store. It
+// returns [ErrLayout] if the directory holds files that are not the store's.
 func Open(cfg Config) (*Store, error) {
 	cfg = cfg.withDefaults()
 	s := &Store{
@@ -180,7 +180,7 @@ func parseHex(name string, n int) ([]byte, bool) {
 	return raw, err == nil && len(raw) == n && strings.ToLower(name) == name
 }
 
-// Stats is what the store holds.
+// Stats describes the store's contents and disk space.
 type Stats struct {
 	Blobs, Uploads int
 	// Bytes are those of blobs, UploadBytes those that open uploads will have.
@@ -189,7 +189,7 @@ type Stats struct {
 	FreeBytes, FloorBytes int64
 }
 
-// Stats returns what the store holds and what the disk has left.
+// Stats returns the store's usage and the disk's free space.
 func (s *Store) Stats() (Stats, error) {
 	free, err := s.fs.Free(s.cfg.Dir)
 	if err != nil {
@@ -280,7 +280,7 @@ func (s *Store) admit(bytes int64) error {
 	return nil
 }
 
-// Delete removes a blob that nobody needs any more; an absent one is no error.
+// Delete removes a blob that is no longer needed. Deleting an absent blob is not an error.
 func (s *Store) Delete(d abi.Digest) error {
 	s.mu.Lock()
 	e, ok := s.blobs[d]

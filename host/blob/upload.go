@@ -331,9 +331,9 @@ func (u *upload) missingRanges() []Range {
 	return list
 }
 
-// Commit checks size and digest of a finished upload, makes it durable and returns what it
-// is; the blob can be read from then on. It returns [ErrIncomplete], or [ErrMismatch] and
-// drops the upload. Committing a Posted upload again succeeds while the store remembers it.
+// Commit checks size and digest of a finished upload, makes it durable and returns its description;
+// the blob can be read from then on. It returns [ErrIncomplete], or [ErrMismatch] and drops the
+// upload. Committing a Posted upload again succeeds while the store remembers it.
 func (s *Store) Commit(id UploadID, owner abi.Address) (Upload, error) {
 	return s.Finish(id, owner, func() {})
 }

@@ -54,14 +54,14 @@ func (n names) apply(c change) {
 	}
 }
 
-// Disk is a file system in memory that implements [blob.FS]. It is safe for concurrent use.
-// The exported fields may be changed while nobody uses the disk.
+// Disk is a file system in memory that implements [blob.FS]. It is safe for concurrent use. The
+// exported fields may be changed while the disk is not in use.
 type Disk struct {
 	// FreeBytes is the answer to the question for free space; 0 means plenty.
 	FreeBytes int64
-	// SyncErr, if not nil, is what every sync of a file returns.
+	// SyncErr, if not nil, is returned by every sync of a file.
 	SyncErr error
-	// WriteErr, if not nil, is what every write to a file returns.
+	// WriteErr, if not nil, is returned by every write to a file.
 	WriteErr error
 
 	mu      sync.Mutex
@@ -100,7 +100,7 @@ func (d *Disk) Changes() int {
 func (d *Disk) Kill() *Disk { return d.restart(func(int) int { return -1 }) }
 
 // PowerLoss ends the machine and returns the disk that it finds when it starts again. random
-// decides what of the unsynced changes survived; it returns a number below its argument.
+// decides which of the unsynced changes survived; it returns a number below its argument.
 func (d *Disk) PowerLoss(random func(n int) int) *Disk { return d.restart(random) }
 
 // restart copies what survived; random returning a negative number stands for all.
@@ -149,7 +149,7 @@ func (n *inode) survivor(random func(n int) int) []byte {
 	return long
 }
 
-// Damage changes one bit of a file, as a bad disk does: nobody is told.
+// Damage silently flips one bit of a file, as a failing disk does.
 func (d *Disk) Damage(name string, offset int) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()

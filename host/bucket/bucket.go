@@ -111,9 +111,9 @@ func google(host string) bool {
 	return strings.HasSuffix("."+strings.ToLower(host), ".googleapis.com")
 }
 
-// Check asks whether the bucket is there and forgets what is deleted. It returns [ErrAddress] or
-// [ErrVersioned] if it can never be used, and [ErrBucket] if it does not answer as it should. A
-// store that does not know what versions are has none.
+// Check verifies that the bucket exists and does not retain deleted objects. It returns
+// [ErrAddress] or [ErrVersioned] if it can never be used, and [ErrBucket] if it does not answer as
+// it should. A store that does not support versioning counts as unversioned.
 func (b *Bucket) Check(ctx context.Context) error {
 	ok, err := b.core.BucketExists(ctx, b.name)
 	if err != nil {
@@ -152,8 +152,8 @@ func failed(doing string, err error) error {
 
 func (b *Bucket) object(d abi.Digest) string { return b.prefix + hex.EncodeToString(d[:]) }
 
-// Put stores a blob of that size. It returns when the store has acknowledged the whole. What a busy
-// store refuses is sent again.
+// Put stores a blob of that size. It returns when the store has acknowledged the whole. Requests
+// that a busy store refuses are retried.
 func (b *Bucket) Put(ctx context.Context, d abi.Digest, content io.ReaderAt, bytes int64) error {
 	// The library repeats a request only if it can seek in the body, and closes one that it can.
 	body := io.NewSectionReader(content, 0, bytes)
@@ -202,7 +202,7 @@ func (b *Bucket) ReadBlob(
 	return data, nil
 }
 
-// Delete removes a blob, and what an interrupted [Bucket.Put] left of it.
+// Delete removes a blob, and any parts that an interrupted [Bucket.Put] left of it.
 func (b *Bucket) Delete(ctx context.Context, d abi.Digest) error {
 	err := b.core.RemoveObject(ctx, b.name, b.object(d), minio.RemoveObjectOptions{})
 	if err != nil && minio.ToErrorResponse(err).Code != minio.NoSuchKey {
@@ -214,8 +214,8 @@ func (b *Bucket) Delete(ctx context.Context, d abi.Digest) error {
 	return nil
 }
 
-// List returns the sizes of all blobs that are there, after [Bucket.Check]. What interrupted
-// calls of [Bucket.Put] left is deleted: it must not be called while one is under way.
+// List returns the sizes of all blobs that are there, after [Bucket.Check]. It deletes the parts
+// left by interrupted calls of [Bucket.Put], so it must not be called while one is under way.
 func (b *Bucket) List(ctx context.Context) (map[abi.Digest]int64, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel() // it ends the library's goroutines

@@ -16,8 +16,8 @@ const (
 	// RoundsMin is the least number of rounds of a challenge, and that of a miner's first:
 	// less than a second on one core of 2023.
 	RoundsMin = 4
-	// RoundsMax is the most that a challenge may ask for, and bounds what the validator has to
-	// compute on a processor when it measures a miner with something faster.
+	// RoundsMax is the most that a challenge may ask for, and bounds the validator's CPU work when
+	// it measures a miner with faster hardware.
 	RoundsMax = 512
 
 	inputDomain = "cerberus/challenge/input/v1"
@@ -28,7 +28,7 @@ const (
 type Spec struct {
 	// Plan is the digest of the Plan of one round.
 	Plan abi.Digest
-	// Seed is what the keys, and the inputs of the first round, are expanded from.
+	// Seed is expanded into the keys and the inputs of the first round.
 	Seed [fhe.SeedBytes]byte
 	// Rounds is the number of rounds, [RoundsMin] to [RoundsMax].
 	Rounds uint32
@@ -96,12 +96,12 @@ func (s *Solver) load(ctx context.Context) (fhe.LoadedPlan, error) {
 	return s.plan, err
 }
 
-// Solve returns the answer: the digest of what the last round gave. Its memory does not grow
-// with the rounds. rest, if not nil, is called before every round, for the caller to give way
-// to other work; an error of it ends the computation.
+// Solve returns the answer: the digest of the last round's outputs. Its memory does not grow with
+// the rounds. rest, if not nil, is called before every round, for the caller to yield to other
+// work; an error of it ends the computation.
 //
-// It returns [ErrSpec] for a challenge that it cannot answer, the context's error if that
-// ended it, and otherwise what the engine failed with, a panic included.
+// It returns [ErrSpec] for a challenge that it cannot answer, the context's error if that ended it,
+// and otherwise the engine's error, a panic included.
 func (s *Solver) Solve(
 	ctx context.Context, spec Spec, rest func(context.Context) error,
 ) (answer abi.Digest, err error) {

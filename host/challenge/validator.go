@@ -38,8 +38,8 @@ type ValidatorConfig struct {
 	// called before every round.
 	Busy func() bool
 	Now  func() time.Time
-	// Random is what ids, seeds, salts, and the choice of miner and moment come from. Nobody
-	// may be able to predict it.
+	// Random is the source of ids, seeds, salts, and the choice of miner and time. It must be
+	// unpredictable.
 	Random io.Reader
 	Logger *slog.Logger
 }
@@ -64,8 +64,8 @@ func NewValidator(cfg ValidatorConfig) *Validator {
 // changed in the log; without, the answer is found within seconds.
 func (v *Validator) Wake() { wake(v.woken) }
 
-// Run measures miners until ctx ends. What it was waiting for then is lost: nobody else knows
-// the salt, and the log drops the challenge when its time is over.
+// Run measures miners until ctx ends. A pending challenge is then lost, because only this validator
+// knows its salt; the log drops it when it expires.
 func (v *Validator) Run(ctx context.Context) {
 	for {
 		// The moment is random, so that a miner cannot borrow something fast for it.

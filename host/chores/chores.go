@@ -31,7 +31,7 @@ type Config struct {
 	Replicas *replica.Store
 	// Listeners hear of everything that the log decides.
 	Listeners []Listener
-	// Retention is how long tasks are kept, Interval how often what is old is collected.
+	// Retention is how long tasks are kept, and Interval how often expired data is collected.
 	Retention time.Duration
 	Interval  time.Duration
 	// TasksKept is how many tasks are kept before the oldest ended ones go early.
@@ -53,8 +53,8 @@ type Chores struct {
 // New returns the Chores of a node.
 func New(cfg Config) *Chores { return &Chores{Config: cfg} }
 
-// Follow tells the listeners what changed and deletes the blobs that the log forgot, until
-// ctx ends.
+// Follow notifies the listeners of changes and deletes the blobs that the log forgot, until ctx
+// ends.
 func (c *Chores) Follow(ctx context.Context, after state.Index) {
 	watcher := c.Raft.Watch(after)
 	for {
@@ -120,7 +120,7 @@ func (c *Chores) countMembers() {
 	c.members = now
 }
 
-// CatchUp does what missed events would have led to, and returns where to go on.
+// CatchUp resynchronises after missed events, and returns the index from which to resume watching.
 func (c *Chores) CatchUp(ctx context.Context) state.Index {
 	var index state.Index
 	err := c.Raft.ReadStale(func(v *state.View) error {

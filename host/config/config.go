@@ -19,13 +19,14 @@ const (
 	ListenDefault = "127.0.0.1:7411"
 	// TaskTimeoutDefault is long for one Plan on a slow machine.
 	TaskTimeoutDefault = 10 * time.Minute
-	// StopTimeoutDefault is below what service managers give a process before they kill it.
+	// StopTimeoutDefault is below the time that service managers give a process before they kill
+	// it.
 	StopTimeoutDefault = 20 * time.Second
 	// StopTimeoutMax is as long as a task may take.
 	StopTimeoutMax = TaskTimeoutMax
 	// TaskRetentionDefault gives a client a day to fetch a result, or to have it proven again.
 	TaskRetentionDefault = 24 * time.Hour
-	// DiskFloorDefault leaves the log room to record the end of what is under way.
+	// DiskFloorDefault leaves the log room to record the end of work in progress.
 	DiskFloorDefault int64 = 512 << 20
 	// BlobCacheDefault is enough for the key sets of some dozens of clients.
 	BlobCacheDefault int64 = 16 << 30

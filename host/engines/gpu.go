@@ -51,7 +51,7 @@ func (e *Set) openGPU(ctx context.Context, gate *engineGate, cfg Config) error {
 	return err
 }
 
-// Prover returns what proofs are made with: GPUs commit to the polynomials if there are any.
+// Prover returns the prover for a setup. It commits to the polynomials on GPUs if there are any.
 func (e *Set) Prover(setup *opening.Setup) opening.Prover {
 	if e.gpus == nil {
 		return setup

@@ -62,7 +62,7 @@ type Cluster interface {
 type Config struct {
 	// Path is the file of promises. Its directory is there.
 	Path string
-	// Self is what this node says about itself, with an endpoint that others reach.
+	// Self is this node's record, with an endpoint that others reach.
 	Self *raftlogv1.NodeRecord
 	// Level is the highest level of a cluster that this node's program knows.
 	Level uint32
@@ -70,8 +70,8 @@ type Config struct {
 	Expect int
 	// Endpoints are where other nodes may be, HOST:PORT each; one may be this node's own.
 	Endpoints []string
-	// Token is what the nodes share, or what an admin made for this node. Without one nobody is
-	// looked for, which is enough for a cluster of one, or that exists.
+	// Token is the nodes' shared secret, or a join token that an admin made for this node. Without
+	// one there is no discovery, which suffices for a single-node or existing cluster.
 	Token Token
 	// Peers calls other nodes.
 	Peers Peers
@@ -149,10 +149,10 @@ func New(cfg Config) (*Meeting, error) {
 	}, nil
 }
 
-// Vouches reports whether a node may make contact for raft although the log does not know it
-// yet: one that this node was promised to begin with, or that votes in the cluster that it is
-// joining. It does until [Meeting.Settle]: what a new member gets first may be a snapshot that is
-// older than the members who send it.
+// Vouches reports whether a node may make contact for raft although the log does not know it yet:
+// one that this node was promised to begin with, or that votes in the cluster that it is joining.
+// It does until [Meeting.Settle]: a new member may first receive a snapshot that is older than the
+// members who send it.
 func (m *Meeting) Vouches(node abi.Address) bool {
 	return slices.ContainsFunc(m.held().GetNodes(), func(n *raftlogv1.NodeRecord) bool {
 		return string(n.GetAddress()) == string(node[:])
@@ -184,7 +184,7 @@ func (m *Meeting) storeLocked(next *peerv1.Promise) error {
 	return nil
 }
 
-// Settle forgets what was promised, once the log has everything that was committed.
+// Settle discards the promises, once the log has everything that was committed.
 func (m *Meeting) Settle() error {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -30,11 +30,11 @@ const (
 	missesSilent = 120
 )
 
-// Run looks for other nodes until there is a cluster. If this node is to begin it, it returns
-// the members to begin with, sorted by address, this one among them, for raftstore.Node.Found;
-// if that fails, Run is called again. It returns none when the log is not empty, because it
-// never was or because a member made contact; [Meeting.Settle] then ends what was promised. It
-// returns the context's error, or that of the file of promises.
+// Run looks for other nodes until there is a cluster. If this node is to begin it, it returns the
+// members to begin with, sorted by address, this one among them, for raftstore.Node.Found; if that
+// fails, Run is called again. It returns none when the log is not empty, because it never was or
+// because a member made contact; [Meeting.Settle] then discards the promises. It returns the
+// context's error, or that of the file of promises.
 func (m *Meeting) Run(ctx context.Context) ([]raftstore.Member, error) {
 	// What this node asked for before it was started again came to nothing.
 	if held := m.held(); string(held.GetFounder()) == string(m.self[:]) {

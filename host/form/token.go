@@ -86,8 +86,8 @@ func (t Token) Text() string { return tokenLabel + hex.EncodeToString(t.secret[:
 // Secret returns the secret that a joining node sends. It is secret.
 func (t Token) Secret() []byte { return t.secret[:] }
 
-// Digest is what an admin has the cluster remember of a token: SHA-256 of the secret. Whoever
-// knows it can prove that, and cannot join with it.
+// Digest returns the SHA-256 of the secret, which an admin registers with the cluster. A party that
+// knows the digest can prove so, but cannot join with it.
 func (t Token) Digest() abi.Digest { return abi.SumDigest(t.secret[:]) }
 
 // IsZero reports whether there is no token.

@@ -5,7 +5,7 @@ import "errors"
 var (
 	// ErrFormat is returned by [Open] for a file that is no journal of a known version.
 	ErrFormat = errors.New("not a custody journal")
-	// ErrFailed is returned after a failed fsync, and after [Journal.Close]: what is on disk
-	// is not known any more, or does not change any more.
+	// ErrFailed is returned after a failed fsync, which leaves the disk's contents unknown, and
+	// after [Journal.Close].
 	ErrFailed = errors.New("custody journal failed")
 )

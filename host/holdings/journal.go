@@ -426,8 +426,8 @@ func (j *Journal) Err() error {
 	return j.failure
 }
 
-// Close waits for events under way and closes the file. [Journal.Add] returns [ErrFailed] from
-// then on; what was read before can still be asked for. It may be called more than once.
+// Close waits for events under way and closes the file. [Journal.Add] returns [ErrFailed] from then
+// on; records already loaded can still be queried. It may be called more than once.
 func (j *Journal) Close() error {
 	j.mu.Lock()
 	defer j.mu.Unlock()

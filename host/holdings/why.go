@@ -10,11 +10,11 @@ const (
 	Upload Why = 1
 	// Copy is one that this node keeps because another one asked it to.
 	Copy Why = 2
-	// Run is what a task was run with, or gave.
+	// Run marks a blob that a task's run used or produced.
 	Run Why = 3
-	// Verification is what a proof was checked with.
+	// Verification marks a blob that was used to verify a proof.
 	Verification Why = 4
-	// Read is what somebody read through this node.
+	// Read marks a blob that was read through this node.
 	Read Why = 5
 	// Repair is a good copy in the place of a damaged or lost one.
 	Repair Why = 6

@@ -9,8 +9,8 @@ import (
 	"github.com/cerberus-host/cerberus/host/admit"
 )
 
-// Memory is a guest's linear memory as host functions see it. What Read returns is a view
-// that is valid until the guest runs again; both report false for a range outside.
+// Memory is a guest's linear memory as host functions see it. Read returns a view that is valid
+// until the guest runs again; both methods report false for an out-of-bounds range.
 type Memory interface {
 	Read(offset, bytes uint32) ([]byte, bool)
 	Write(offset uint32, p []byte) bool
@@ -21,9 +21,9 @@ type Binding struct {
 	// Module is the import module.
 	Module string
 	abi.Function
-	// NoResult says that the function returns nothing, whatever Function.Result says.
+	// NoResult says that the function returns nothing, regardless of Function.Result.
 	NoResult bool
-	// Price is what a call is charged before its work is done.
+	// Price is charged before a call's work is done.
 	Price Price
 	// Call runs the function: the parameters lie in stack, one in each element, and the
 	// result replaces the first. mem is nil for a guest without memory. It does not panic.

@@ -13,7 +13,8 @@ var (
 	ErrGuest = errors.New("the Brain's code failed")
 	// ErrHostCalls is returned when a run made more than [abi.HostCallsMax] host calls.
 	ErrHostCalls = errors.New("too many host calls")
-	// ErrStopped is returned when the run's [Meter] refused a charge; whoever set it knows why.
+	// ErrStopped is returned when the run's [Meter] refused a charge; the meter's owner knows the
+	// cause.
 	ErrStopped = errors.New("the run was stopped")
 	// ErrInternal is returned when a host function itself broke: a bug of this program.
 	ErrInternal = errors.New("a host function failed")
@@ -32,7 +33,7 @@ type DeclinedError struct {
 // Error implements error.
 func (e *DeclinedError) Error() string { return "the Brain cannot read this request: " + e.Reason }
 
-// Unwrap returns what the error is a case of.
+// Unwrap returns [abi.ErrRequest] and [ErrGuest].
 func (e *DeclinedError) Unwrap() []error { return []error{abi.ErrRequest, ErrGuest} }
 
 // RequestError reports which field of a request does not fit the schema, but never its content. It
@@ -41,7 +42,7 @@ type RequestError struct {
 	// Field is the field's name, with the key of a numbers field as "field.key"; empty if
 	// the document as a whole is meant.
 	Field string
-	// Problem says what is wrong and what would be right.
+	// Problem describes the fault and the expected value.
 	Problem string
 }
 

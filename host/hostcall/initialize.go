@@ -25,8 +25,8 @@ func NewInitialize(module abi.Digest, m *abi.Manifest) *Run {
 	return &Run{manifest: m, wasi: newWASI(d)}
 }
 
-// Initialized returns what the guest did, for [Run.Continue]. The run must be one of
-// NewInitialize, be over, and have no error.
+// Initialized returns the host-side state after initialization, for [Run.Continue]. The run must
+// come from NewInitialize and have ended without an error.
 func (r *Run) Initialized() Initialized {
 	return Initialized{
 		calls: r.calls, charged: r.charged, clock: r.wasi.clock,

@@ -22,9 +22,9 @@ func (r *Run) SetMeter(m Meter) { r.meter = m }
 // meter; at most math.MaxUint64.
 func (r *Run) Charged() uint64 { return r.charged }
 
-// Stopped reports that the guest must not go on: the meter has refused a charge, there were
-// too many calls, or the guest asked to be ended. Whoever called the host function ends the
-// guest before it returns to it; until then every call is refused without work.
+// Stopped reports that the guest must not go on: the meter has refused a charge, there were too
+// many calls, or the guest asked to be ended. The caller of the host function must end the guest
+// instead of returning to it; until then every call is refused without work.
 func (r *Run) Stopped() bool { return r.refused || r.exited || r.tooManyCalls() }
 
 func (r *Run) tooManyCalls() bool { return r.calls > abi.HostCallsMax }

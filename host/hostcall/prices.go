@@ -12,17 +12,17 @@ import (
 // since the same run would then be charged another number of units.
 const PricesVersion = "prices-1"
 
-// Price is what one host function costs, in units of gas: a unit is about the time that a
-// plain WebAssembly operator takes, a nanosecond at most. It is charged before the call's
-// work and whatever comes of it. The price depends on what the guest passed and on nothing
-// else, so it is the same on every machine.
+// Price is the cost of one host function, in units of gas: a unit is about the time that a plain
+// WebAssembly operator takes, a nanosecond at most. It is charged before the call's work,
+// regardless of the outcome. The price depends only on the guest's arguments, so it is the same on
+// every machine.
 type Price struct {
 	// Module and Name are those of the import.
 	Module, Name string
 	// Base is charged for every call. It covers the call that is refused, too.
 	Base uint64
-	// PerByte is charged for every byte of the lengths that the guest passes: what it wants
-	// written and what it has room for.
+	// PerByte is charged for every byte of the lengths that the guest passes, for both data and
+	// output buffers.
 	PerByte uint64
 	// Lengths are the parameters that count these bytes.
 	Lengths []Length
@@ -34,8 +34,8 @@ type Length struct {
 	Bytes uint64
 }
 
-// The base prices, by what a call does at most. BenchmarkPrices compares them with the time
-// that calls take.
+// The base prices, by a call's worst-case work. BenchmarkPrices compares them with the time that
+// calls take.
 const (
 	// baseSystem is a call of the system interface that answers from the run's state.
 	baseSystem = 200
@@ -53,7 +53,7 @@ const (
 	byteRandom = 4
 )
 
-// Sizes of what the parameters count.
+// Sizes of the elements that length parameters count.
 const (
 	sizeByte         = 1
 	sizeNumber       = 8
@@ -135,8 +135,8 @@ func PricesDigest() abi.Digest {
 		[]byte(b.String()), []byte(stepsForm))
 }
 
-// String renders the price as one line: import, base, and for each length its parameter and
-// what an element of it costs.
+// String renders the price as one line: import, base, and for each length its parameter and its
+// cost per element.
 func (p Price) String() string {
 	var text strings.Builder
 	fmt.Fprintf(&text, "%s.%s %d", p.Module, p.Name, p.Base)

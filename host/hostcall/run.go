@@ -64,8 +64,8 @@ type decodeState struct {
 	answer   Answer
 }
 
-// NewEncode starts the run of encode for a request that was parsed with the manifest of the
-// module. module seeds what the guest takes for randomness, here and below.
+// NewEncode starts the run of encode for a request that was parsed with the manifest of the module.
+// module seeds the guest's pseudorandom source, here and below.
 func NewEncode(module abi.Digest, m *abi.Manifest, args abi.Args, req *Request) (*Run, error) {
 	r, err := newRun(abi.PhaseEncode, module, m, args)
 	if err != nil {
@@ -148,16 +148,15 @@ func (r *Run) Phase() abi.Phase { return r.phase }
 // Calls returns the number of host calls so far, those of the system interface included.
 func (r *Run) Calls() int { return r.calls }
 
-// Recorded returns the units of the FHE steps that the nodes recorded so far stand for, those
-// of nodes that no output needs included: what an engine will do, not what the run has cost.
-// It is at most [abi.RecordedGasMax].
+// Recorded returns the units of the FHE steps that the nodes recorded so far stand for, those of
+// nodes that no output needs included. It measures an engine's later work, not the cost of this
+// run. It is at most [abi.RecordedGasMax].
 func (r *Run) Recorded() uint64 { return r.infer.recorded }
 
 // Exited reports whether the guest has asked to be ended.
 func (r *Run) Exited() bool { return r.exited }
 
-// Log returns what the run has logged, made safe for a terminal, and the number of bytes
-// that did not fit.
+// Log returns the run's log, made safe for a terminal, and the number of bytes that did not fit.
 func (r *Run) Log() (string, int) { return printable(r.log.text), r.log.dropped }
 
 // Err returns why the run has failed so far, nil if it has not. An error of the guest wraps
@@ -185,8 +184,8 @@ func (r *Run) Err() error {
 	}
 }
 
-// Inputs returns the input vectors that encode made: every input of the manifest for the
-// run's arguments, in its length; what was never set is zero. The caller owns them.
+// Inputs returns the input vectors that encode made: every input of the manifest for the run's
+// arguments, in its length; unset elements are zero. The caller owns them.
 func (r *Run) Inputs() (map[string][]float64, error) {
 	if err := r.Err(); err != nil {
 		return nil, err
@@ -232,7 +231,7 @@ func (r *Run) Program() (*fhe.Program, error) {
 	return p, nil
 }
 
-// Answer returns what decode answered.
+// Answer returns the answer that decode produced.
 func (r *Run) Answer() (Answer, error) {
 	if err := r.Err(); err != nil {
 		return Answer{}, err

@@ -78,7 +78,7 @@ func (c *Client) Download(digest []byte) []byte {
 	return data
 }
 
-// Question is an encrypted input for [Square] and what is needed to read the answer.
+// Question is an encrypted input for [Square] and the data needed to read the answer.
 type Question struct {
 	Plan   *fhe.Plan
 	Secret *lattigo.SecretKey
@@ -139,8 +139,7 @@ func (q *Question) Read(tb testing.TB, data []byte) []float64 {
 	return values
 }
 
-// Plan fetches and parses the first Plan of a version; what it parses is the blob that the
-// Plan's digest names.
+// Plan fetches and parses the first Plan of a version from the blob that the Plan's digest names.
 func (c *Client) Plan(version *cerberusv1.ModuleVersion) *fhe.Plan {
 	c.tb.Helper()
 	raw := c.Download(version.GetPlans()[0].GetPlanDigest())

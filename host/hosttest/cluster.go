@@ -22,7 +22,7 @@ import (
 )
 
 const (
-	// Patience is how long a test waits for what has to happen, on a loaded machine.
+	// Patience is how long a test waits for an expected event, on a loaded machine.
 	Patience = 90 * time.Second
 	// clusterHeartbeat is long enough for two busy cores.
 	clusterHeartbeat = 400 * time.Millisecond
@@ -151,7 +151,7 @@ func (c *Cluster) Node(i int) *Node { return c.nodes[i] }
 // Endpoint returns where the others reach a node, for a dialer of [Cluster.Connect].
 func (c *Cluster) Endpoint(i int) string { return c.nodes[i].opts.Config.Advertise }
 
-// Connect opens a connection to the node with an endpoint for somebody who is no node.
+// Connect opens a connection to the node at an endpoint, as a client outside the cluster.
 func (c *Cluster) Connect(ctx context.Context, network, endpoint string) (net.Conn, error) {
 	return c.wires.dialer("")(ctx, network, endpoint)
 }
@@ -229,8 +229,8 @@ func (c *Cluster) Stop(i int) {
 	c.wires.drop(c.nodes[i].opts.Config.Advertise)
 }
 
-// Kill ends a node as the others see it when its machine loses power: in the middle of what it
-// does, without a word. What it goes on to do by itself reaches nobody.
+// Kill simulates a power loss as the other nodes see it: the node disappears in mid-operation,
+// without notice. Its later activity does not reach them.
 func (c *Cluster) Kill(i int) {
 	c.wires.drop(c.nodes[i].opts.Config.Advertise)
 	gone := c.nodes[i].Node
@@ -304,7 +304,7 @@ func (c *Cluster) Add(change func(*host.Options)) int {
 	return i
 }
 
-// Place prepares what Add starts, with a token that is good for every role.
+// Place prepares the node that Add starts, with a token that is valid for every role.
 func (c *Cluster) Place(change func(*host.Options)) int {
 	c.tb.Helper()
 	path := c.newToken()

@@ -97,13 +97,14 @@ func (k *Key) certify(now time.Time) (*tls.Certificate, error) {
 	return &tls.Certificate{Certificate: [][]byte{raw}, PrivateKey: private, Leaf: leaf}, nil
 }
 
-// PeerAddress returns the account that a node's certificate is bound to. chain is what the
-// other end of a TLS connection presented, now the time of day. It returns [ErrCertificate]
-// unless the chain is one certificate that is good now, signed by its own P-256 key, and has
-// the extension that binds this key to an account, in its one canonical form, and no other.
+// PeerAddress returns the account that a node's certificate is bound to. chain is the chain that
+// the other end of a TLS connection presented, and now the current time. It returns
+// [ErrCertificate] unless the chain is one certificate that is currently valid, signed by its own
+// P-256 key, and has the extension that binds this key to an account, in its one canonical form,
+// and no other.
 //
-// That says who made the certificate. That the other end has the certificate's key is what
-// the TLS handshake shows.
+// That identifies the certificate's maker. The TLS handshake proves that the other end has the
+// certificate's key.
 func PeerAddress(chain []*x509.Certificate, now time.Time) (abi.Address, error) {
 	if len(chain) != 1 {
 		return abi.Address{}, fmt.Errorf("%w: %d certificates were presented instead of one",

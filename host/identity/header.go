@@ -100,9 +100,9 @@ type Request struct {
 	ExpiryMS int64
 }
 
-// Digest is what gets signed: SHA-256 over the label "cerberus request v1" and the fields
-// in the order of [Request], each preceded by its length in 8 bytes, little endian; the
-// expiry is 8 bytes, little endian.
+// Digest returns the digest to sign: SHA-256 over the label "cerberus request v1" and the fields in
+// the order of [Request], each preceded by its length in 8 bytes, little endian; the expiry is 8
+// bytes, little endian.
 func (r Request) Digest() abi.Digest {
 	var expiry [8]byte
 	binary.LittleEndian.PutUint64(expiry[:], uint64(r.ExpiryMS))

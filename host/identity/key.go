@@ -27,8 +27,8 @@ const (
 // form of the same signature is accepted.
 type Signature [SignatureBytes]byte
 
-// Key is a secp256k1 private key. It is immutable and safe for concurrent use. Its text
-// form is what [Key.Marshal] returns; no other method gives it away.
+// Key is a secp256k1 private key. It is immutable and safe for concurrent use. [Key.Marshal]
+// returns its text form; no other method reveals it.
 type Key struct {
 	private *secp256k1.PrivateKey
 	address abi.Address

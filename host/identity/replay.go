@@ -34,9 +34,9 @@ func NewReplay(now func() time.Time, maxNonces int) *Replay {
 	return &Replay{now: now, max: max(1, maxNonces), seen: make(map[replayKey]struct{})}
 }
 
-// Use consumes the caller's nonce. It returns [ErrReplay] if it was used before. When there
-// is no room, the nonce that expires first gives way: somebody who fills the memory can
-// then repeat a captured call, which changes nothing, but cannot shut others out.
+// Use consumes the caller's nonce. It returns [ErrReplay] if it was used before. When there is no
+// room, the nonce that expires first is evicted: an attacker who fills the memory can then replay a
+// captured call, which changes nothing, but cannot shut others out.
 func (r *Replay) Use(c Caller) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -11,11 +11,12 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 )
 
-// ExpiryAheadMax bounds how far ahead of the node's clock a request may expire. It is what
-// a captured request can be used for at most, and how long a nonce has to be remembered.
+// ExpiryAheadMax bounds how far ahead of the node's clock a request may expire. It limits how long
+// a captured request is usable, and how long a nonce has to be remembered.
 const ExpiryAheadMax = 10 * time.Minute
 
-// Caller is the verified signer of a request, with what makes the request unique.
+// Caller is the verified signer of a request, with the nonce and expiry that make the request
+// unique.
 type Caller struct {
 	Address  abi.Address
 	Nonce    Nonce
@@ -41,7 +42,7 @@ func CallerFrom(ctx context.Context) (c Caller, ok bool) {
 type Call struct {
 	// Procedure is the path of the URL, ContentType the header of that name.
 	Procedure, ContentType string
-	// Body is the body as it was sent. Nobody may change it.
+	// Body is the body as it was sent. It must not be modified.
 	Body []byte
 	// Signature is the value of the header [Header].
 	Signature string
@@ -54,8 +55,8 @@ func WithCall(ctx context.Context, c Call) context.Context {
 	return context.WithValue(ctx, callKey{}, c)
 }
 
-// CallFrom returns the call that [Verifier.Wrap] or [WithCall] put into the context; ok is
-// false for an anonymous request, and for what no client asked for.
+// CallFrom returns the call that [Verifier.Wrap] or [WithCall] put into the context; ok is false
+// for an anonymous request, and for work that no client requested.
 func CallFrom(ctx context.Context) (c Call, ok bool) {
 	c, ok = ctx.Value(callKey{}).(Call)
 	return c, ok

@@ -21,13 +21,13 @@ import (
 const (
 	// PatienceDefault is how long a caller waits for a collection that is being loaded.
 	PatienceDefault = 20 * time.Second
-	// IdleMin is how long nobody asked for a collection that gives way to another one.
+	// IdleMin is how long a collection must be unused before it is evicted for another.
 	IdleMin = 10 * time.Minute
 	// WaitingMax bounds the collections that wait to be loaded.
 	WaitingMax = 16
 )
 
-// Blobs reads the blobs of the cluster. What it returns has been checked against the digest.
+// Blobs reads the blobs of the cluster. The returned data has been checked against the digest.
 type Blobs interface {
 	ReadAll(ctx context.Context, d abi.Digest, limit int64) ([]byte, error)
 	ReadRange(ctx context.Context, d abi.Digest, offset int64, limit int) ([]byte, error)
@@ -87,7 +87,7 @@ func New(cfg Config) *Shelf {
 	return s
 }
 
-// Close waits for what is being loaded. After it the shelf answers nothing.
+// Close waits for pending loads. After it the shelf answers nothing.
 func (s *Shelf) Close() {
 	s.mu.Lock()
 	s.stop()
@@ -110,7 +110,7 @@ func (s *Shelf) Header(ctx context.Context, digest abi.Digest) (*library.Header,
 
 // Ready returns nil when a collection can be asked. It loads one that is not in memory, and returns
 // [ErrLoading] if that takes long, [ErrMemory] if there is no room, and [ErrRefused] if its parts
-// are not what the header says.
+// do not match the header.
 func (s *Shelf) Ready(ctx context.Context, digest abi.Digest) error {
 	_, err := s.open(ctx, digest)
 	return err
@@ -145,7 +145,7 @@ func (s *Shelf) Answer(
 	return answers, err
 }
 
-// Prepare loads a collection that nobody waits for, and calls failed if that is not possible.
+// Prepare loads a collection in the background, and calls failed if that is not possible.
 func (s *Shelf) Prepare(digest abi.Digest, failed func(error)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -183,7 +183,7 @@ func (s *Shelf) Bytes() int64 {
 	return s.used
 }
 
-// Held lists what is in memory or on its way there.
+// Held lists the collections that are loaded or loading.
 func (s *Shelf) Held() []abi.Digest {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -91,8 +91,8 @@ func RetryWhile(ctx context.Context, retryable func(error) bool, do func() error
 	return retry.While(ctx, RepeatPause, retryable, do)
 }
 
-// Lasting returns a context for what is to be recorded before a moment, be it after the work was
-// ended from outside.
+// Lasting returns a context for recording an outcome before a deadline, even if the work itself was
+// cancelled.
 func (b *Book) Lasting(until time.Time) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(b.Last, until.Sub(b.LogTime()))
 }

@@ -9,15 +9,16 @@ import (
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
 
-// ReleaseLeases gives back what this node ran when its process ended without notice, so that the
-// tasks need not wait for the end of their leases. Proofs that it owes it makes now.
+// ReleaseLeases releases the tasks that this node was running when its process ended abruptly, so
+// that the tasks need not wait for the end of their leases. The node keeps the proofs that it owes,
+// and makes them now.
 func (m *Miner) ReleaseLeases(ctx context.Context) error {
 	return m.release(ctx, false, (*state.Task).Executing)
 }
 
-// HandBack gives what this node has leased to others, because it stops. A proof goes on after the
-// next start if nobody else could make it. Where all nodes stop at once there is soon no leader
-// to ask; a node that has leased nothing, as far as it knows, does not wait for one.
+// HandBack releases this node's leases at shutdown. A proof resumes after the next start if no
+// other node could make it. Where all nodes stop at once there is soon no leader to ask; a node
+// that has leased nothing, as far as it knows, does not wait for one.
 func (m *Miner) HandBack(ctx context.Context) error {
 	others, idle := false, false
 	look := func(v *state.View) error {

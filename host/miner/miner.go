@@ -33,10 +33,10 @@ type Config struct {
 	Registry *registry.Registry
 	Worker   *worker.Worker
 	Metrics  *telemetry.Metrics
-	// Keep stores and records what belongs to a task's proof.
+	// Keep stores and records a blob that belongs to a task's proof.
 	Keep func(ctx context.Context, data []byte, t *state.Task) (abi.Digest, error)
-	// Workers is how many tasks run at once, MemoryBytes what they may take together, and
-	// TaskTimeout how long one attempt may last.
+	// Workers is how many tasks run at once, MemoryBytes their total memory limit, and TaskTimeout
+	// how long one attempt may last.
 	Workers     int
 	MemoryBytes int64
 	TaskTimeout time.Duration
@@ -48,16 +48,17 @@ type Config struct {
 	// MinPrice is how many micro-units a task has to pay, if it pays anything; cheaper ones are left
 	// to other nodes.
 	MinPrice uint64
-	// Proofs says what results are proved with; without a setup the node proves nothing.
+	// Proofs configures proving; without a setup the node proves nothing.
 	Proofs Proofs
 }
 
 // Proofs configures how a [Miner] proves results.
 type Proofs struct {
-	// Setup is what key sets are committed under, Prover the same for proofs: GPUs may compute for it.
+	// Setup is the setup for committing to key sets. Prover is the same setup for proofs, and may
+	// use GPUs.
 	Setup, Prover opening.Prover
 	Cores         *cores.Pool
-	// MemoryBytes is what all proofs that are made at once may take.
+	// MemoryBytes limits the total memory of concurrent proofs.
 	MemoryBytes int64
 	// KeysDir keeps commitments to key sets, SpoolDir the witnesses that find no room in memory.
 	KeysDir, SpoolDir string
@@ -201,7 +202,7 @@ type Load struct {
 	KeySets int64
 }
 
-// Load returns what the miner is doing.
+// Load returns the counts of the miner's work in progress.
 func (m *Miner) Load() Load {
 	return Load{m.scheduler.Running(), m.attester.underWay(), m.attester.commits.count()}
 }

@@ -13,8 +13,8 @@ type Source interface {
 	Status(ctx context.Context) (Status, error)
 }
 
-// Status is a cluster as one node sees it. Zero values stand for what is not known. The page
-// keeps and changes nothing of it.
+// Status is a cluster as one node sees it. Zero values mean unknown. The page neither retains nor
+// modifies it.
 type Status struct {
 	// Cluster is the cluster's id; "" before the bootstrap.
 	Cluster string
@@ -26,13 +26,13 @@ type Status struct {
 	Brains       []Brain
 	Tasks        Tasks
 	Attestations Attestations
-	// Day is what ended within the last 24 hours.
+	// Day summarises the work that ended within the last 24 hours.
 	Day Day
 	// Network is nil in a cluster without units.
 	Network *Network
 }
 
-// Day counts what ended within 24 hours.
+// Day summarises the work that ended within 24 hours.
 type Day struct {
 	Tasks, Proven uint64
 	// Median and P95 are from asking to the result; 0 without a result.
@@ -47,7 +47,7 @@ type Refund struct {
 	Tasks  uint64
 }
 
-// Network is what a cluster says of its units. Amounts are texts, such as "12.5".
+// Network describes a cluster's units. Amounts are texts, such as "12.5".
 type Network struct {
 	// Preset names the rules.
 	Preset string
@@ -58,10 +58,10 @@ type Network struct {
 	// Earned and Held are those of the account that this node works for, which is Account.
 	Account      abi.Address
 	Earned, Held string
-	// Bond stands behind this node; Needed is what its open tasks need of it.
+	// Bond is this node's bond, and Needed the part that its open tasks require.
 	Bond, Needed string
-	// Unpaid says why this node gets no tasks with a price, and what to do; "" if it does. Command is
-	// the one for that, if there is one.
+	// Unpaid says why this node gets no tasks with a price, and how to fix that; "" if it does.
+	// Command is the command for the fix, if there is one.
 	Unpaid, Command string
 }
 
@@ -80,8 +80,8 @@ type Self struct {
 	Engine string
 	// Applied is the index of the last entry that this node's state has.
 	Applied uint64
-	// BlobBytes is what its blobs take, DiskFreeBytes what its disk has left, and DiskFloorBytes
-	// below what it refuses new work.
+	// BlobBytes is the size of the node's blobs, DiskFreeBytes its free disk space, and
+	// DiskFloorBytes the threshold below which it refuses new work.
 	BlobBytes      int64
 	DiskFreeBytes  int64
 	DiskFloorBytes int64
@@ -93,7 +93,7 @@ type Self struct {
 type Node struct {
 	Address  abi.Address
 	Endpoint string
-	// Region is what its operator declared; "" for nothing.
+	// Region is the region that the operator declared, or "".
 	Region                  string
 	Voter, Miner, Validator bool
 	Leader                  bool
@@ -129,9 +129,9 @@ type Brain struct {
 	// one can be given back.
 	Route       string
 	LockedUntil time.Time
-	// Price is what a run costs, in units; "" for nothing.
+	// Price is the price of a run, in units, or "" if it is free.
 	Price string
-	// Day is what ended of it.
+	// Day summarises the Brain's work that ended within 24 hours.
 	Day Day
 }
 
@@ -147,7 +147,7 @@ type Tasks struct {
 	Latest []Task
 }
 
-// Task is what anybody may know about a task.
+// Task holds the public information about a task.
 type Task struct {
 	ID    abi.TaskID
 	Brain abi.BrainID
@@ -157,7 +157,7 @@ type Task struct {
 	Submitted   time.Time
 }
 
-// Attestations says what became of all attestations since the cluster began.
+// Attestations counts the outcomes of all attestations since the cluster began.
 type Attestations struct {
 	Settled  uint64
 	Rejected uint64

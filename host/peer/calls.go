@@ -46,7 +46,7 @@ func ask[Req, Resp any](
 	return none, fmt.Errorf("node %s: %w", to.Address, remoteErr)
 }
 
-// Heartbeat tells the leader that this node is alive and what it does.
+// Heartbeat tells the leader that this node is alive, and reports its activity.
 func (p *Peers) Heartbeat(
 	ctx context.Context, leader raftstore.Member, beat *peerv1.HeartbeatRequest,
 ) error {
@@ -54,7 +54,7 @@ func (p *Peers) Heartbeat(
 	return err
 }
 
-// Beats returns what the leader last heard of the members.
+// Beats returns the latest heartbeat that the leader has from each member.
 func (p *Peers) Beats(ctx context.Context, leader raftstore.Member) ([]*peerv1.Beat, error) {
 	resp, err := ask(ctx, p, leader, callTimeout, &peerv1.ListBeatsRequest{}, (*link).ListBeats)
 	if err != nil {
@@ -95,7 +95,7 @@ func (p *Peers) ReadBlob(
 	return resp.GetData(), resp.GetTotalBytes(), nil
 }
 
-// Copy says what a node is to copy.
+// Copy describes a blob that a node is to copy.
 type Copy struct {
 	Digest abi.Digest
 	// Bytes is the size of the blob.

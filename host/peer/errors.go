@@ -15,8 +15,8 @@ import (
 var (
 	// ErrConfig is returned when a required field of a configuration is missing.
 	ErrConfig = errors.New("invalid peer service configuration")
-	// ErrRefused is returned when a node does not do what it was asked, because the caller is
-	// no member, the request is malformed, or nobody has signed for it. Nothing was changed.
+	// ErrRefused is returned when a node rejects a request because the caller is not a member, the
+	// request is malformed, or it is unsigned. Nothing was changed.
 	ErrRefused = errors.New("another node rejected the request")
 	// ErrAnswer is returned for an answer that no node gives that works as it should.
 	ErrAnswer = errors.New("another node sent a malformed response")

@@ -43,7 +43,7 @@ func (p *Peers) Announce(
 	return callee, nil, fmt.Errorf("node %s at %s: %w", callee, endpoint, remoteErr)
 }
 
-// Grant asks a node to promise that it begins a cluster with nobody else.
+// Grant asks a node to promise not to form a cluster with any other founder.
 func (p *Peers) Grant(ctx context.Context, to raftstore.Member, req *peerv1.GrantRequest) error {
 	_, err := ask(ctx, p, to, formingTimeout, req, (*link).Grant)
 	return err

@@ -30,8 +30,8 @@ const (
 type Config struct {
 	// Dialer opens the connections, with this node's certificates.
 	Dialer *port.Dialer
-	// Raft has the connections that members opened for raft, as port.Port.Raft; nil if nobody
-	// calls [Peers.Accept].
+	// Raft has the connections that members opened for raft, as port.Port.Raft; nil if
+	// [Peers.Accept] is never called.
 	Raft net.Listener
 	// Errors are those of other packages that cross the wire besides [Sentinels].
 	Errors []Sentinel
@@ -229,8 +229,8 @@ func (p *Peers) Close() error {
 	return errors.Join(errs...)
 }
 
-// Drop closes every connection that a node opened for raft. Whoever ends a membership calls
-// it: a node that is no member any more gets no new one.
+// Drop closes every connection that a node opened for raft. Call it when a membership ends; a
+// former member cannot open new connections.
 func (p *Peers) Drop(node abi.Address) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -16,10 +16,10 @@ type place struct {
 	instead string
 }
 
-// Look asks who is at some endpoints, and calls these nodes there from now on. It is for a cluster
-// whose nodes have all moved: none of them can tell the log where it is, because that takes a
-// majority, which finds itself only so. Who a node is it proves by its key, so that an endpoint of
-// somebody else does no harm.
+// Look discovers which nodes listen at the endpoints, and dials them there from now on. It is for a
+// cluster whose nodes have all moved: recording a new endpoint in the log needs a majority, which
+// could not form otherwise. Nodes authenticate by their keys, so a stranger's endpoint does no
+// harm.
 func (p *Peers) Look(ctx context.Context, endpoints []string) {
 	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
 	defer cancel()

@@ -24,7 +24,7 @@ import (
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
 
-// Log is what a raftstore.Node does for other nodes, as long as it leads.
+// Log is the interface that a leading raftstore.Node serves to other nodes.
 type Log interface {
 	ProposeHere(ctx context.Context, cmd *raftlogv1.Command) (state.Response, error)
 	ReadIndexHere(ctx context.Context) (raftstore.LogIndex, error)
@@ -34,7 +34,7 @@ type Log interface {
 type Beats interface {
 	Heartbeat(ctx context.Context, from abi.Address, beat *peerv1.HeartbeatRequest) error
 	Voters(ctx context.Context) ([]abi.Address, error)
-	// Latest returns what this node last heard of each member, if it leads.
+	// Latest returns each member's latest heartbeat, if this node leads.
 	Latest(ctx context.Context) ([]*peerv1.Beat, error)
 }
 
@@ -82,7 +82,7 @@ type ServerConfig struct {
 	Levels *port.Levels
 	// Errors are as in [Config].
 	Errors []Sentinel
-	// Messages receives errors that nobody foresaw; nil drops them.
+	// Messages receives unexpected errors; nil drops them.
 	Messages *slog.Logger
 }
 

@@ -16,8 +16,8 @@ import (
 
 // Defaults of a [Config].
 const (
-	// HandshakeTimeoutDefault is what a client may take from the first packet to the end of
-	// the handshake.
+	// HandshakeTimeoutDefault is the time that a client may take from the first packet to the end
+	// of the handshake.
 	HandshakeTimeoutDefault = 10 * time.Second
 	// HandshakesMaxDefault bounds the handshakes under way; each takes some 30 KB.
 	HandshakesMaxDefault = 2048
@@ -34,9 +34,9 @@ type Config struct {
 	Certificates *identity.Certificates
 	// Now is the time of day, which certificates are held to.
 	Now func() time.Time
-	// Member reports whether a node belongs to the cluster, Voter whether it may open
-	// connections for raft: whoever does is believed to lead, or to ask for votes. Both are
-	// called during handshakes, from any goroutine, and must be quick.
+	// Member reports whether a node belongs to the cluster, Voter whether it may open connections
+	// for raft: such a peer is trusted to lead, or to ask for votes. Both are called during
+	// handshakes, from any goroutine, and must be quick.
 	Member, Voter func(abi.Address) bool
 	// Levels are those that connections for raft have to be of; nil is a program that knows none.
 	Levels *Levels
@@ -113,7 +113,7 @@ func (p *Port) Raft() net.Listener { return p.raft }
 // Peers returns the HTTP connections of other nodes, members or not.
 func (p *Port) Peers() net.Listener { return p.peers }
 
-// Public returns the HTTP connections of everybody else.
+// Public returns the HTTP connections of all other callers.
 func (p *Port) Public() net.Listener { return p.public }
 
 // Addr returns the address that the port listens on.
@@ -123,8 +123,8 @@ func (p *Port) Addr() net.Addr { return p.cfg.Listener.Addr() }
 // usually lacks file descriptors.
 const acceptPause = 50 * time.Millisecond
 
-// Serve accepts connections until [Port.Close], and then returns nil. It returns an error
-// only if somebody else closed the listener.
+// Serve accepts connections until [Port.Close], and then returns nil. It returns an error only if
+// the listener was closed externally.
 func (p *Port) Serve() error {
 	for {
 		raw, err := p.cfg.Listener.Accept()
@@ -147,8 +147,9 @@ func (p *Port) Serve() error {
 	}
 }
 
-// Close stops accepting, drops the connections that nobody took yet, and ends the three
-// listeners. Connections that were taken are their owner's. It may be called more than once.
+// Close stops accepting, drops the connections that no listener has returned yet, and ends the
+// three listeners. Returned connections remain their owners' to close. It may be called more than
+// once.
 func (p *Port) Close() error {
 	p.stop()
 	err := p.cfg.Listener.Close()

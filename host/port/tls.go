@@ -12,9 +12,10 @@ const (
 	// RaftProtocol is the protocol (ALPN) of raft's own connections between programs that know
 	// no level; see [Levels].
 	RaftProtocol = raftProtocolPrefix + "1"
-	// ServerName is what a node asks for when it calls another node, whatever the name that
-	// it found it by: the other end then shows its own certificate and wants one. The name
-	// belongs to nobody (RFC 2606), so that no public certificate can be for it.
+	// ServerName is the TLS server name that a node requests from another node, regardless of the
+	// host name that it dialled: the other end then shows its own certificate and requires the
+	// caller's. The name is reserved (RFC 2606), so that no public certificate can be issued for
+	// it.
 	ServerName = "node.cerberus.invalid"
 
 	// protocolHTTP1 and protocolHTTP2 are the registered names.

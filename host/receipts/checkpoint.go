@@ -47,8 +47,8 @@ type signed struct {
 	last   *Signed
 }
 
-// Checkpoint returns a signed root of a tree that has at least so many receipts, or all that there
-// are. One that is younger than a minute serves everybody who does not need a newer one.
+// Checkpoint returns a signed root of a tree that has at least size receipts, or all that there
+// are. One that is younger than a minute is reused if it is large enough.
 func (s *Store) Checkpoint(ctx context.Context, size uint64) (*Signed, error) {
 	w, err := s.look()
 	if err != nil {

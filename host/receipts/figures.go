@@ -25,7 +25,7 @@ type Figures struct {
 	Tasks, Done, Proven uint64
 	// LatencyMedianMS and LatencyP95MS are from asking to the result, to 2 %.
 	LatencyMedianMS, LatencyP95MS int64
-	// Refunds counts by reason what was paid back.
+	// Refunds counts the refunds by reason.
 	Refunds map[receipt.Refund]uint64
 }
 

@@ -13,16 +13,16 @@ import (
 
 // Filter selects receipts. Its zero value selects all.
 type Filter struct {
-	// Viewer restricts to those that name somebody, or the node that he is; zero for whoever may see
-	// all.
+	// Viewer selects the receipts that have this address among their names or as their node. Zero
+	// selects all.
 	Viewer abi.Address
 	// Address restricts to those that name it as client, payer, payee or owner, unless it is zero.
 	Address abi.Address
 	// Node and Brain restrict to one of each, unless they are zero.
 	Node  abi.Address
 	Brain abi.BrainID
-	// FromMS and UntilMS restrict to what ended from one log time on, and before another; 0 for no
-	// bound.
+	// FromMS and UntilMS select receipts that ended at or after FromMS and before UntilMS, in log
+	// time; 0 means no bound.
 	FromMS, UntilMS int64
 }
 
@@ -212,8 +212,8 @@ func (s *Store) Prove(ctx context.Context, number, size uint64) ([]abi.Digest, e
 	})
 }
 
-// ProveGrowth returns what proves that the tree of a size continues an earlier one.
-// Anybody may ask for it, and a page takes a while: one is read at a time.
+// ProveGrowth returns the consistency proof between the trees of sizes earlier and size. Calls are
+// serialised, because any caller may request one and reading a page is slow.
 func (s *Store) ProveGrowth(ctx context.Context, earlier, size uint64) ([]abi.Digest, error) {
 	s.growth.Lock()
 	defer s.growth.Unlock()

@@ -43,7 +43,7 @@ type Config struct {
 	Log Log
 	Key *identity.Key
 	Now func() time.Time
-	// Messages gets what goes wrong in the background.
+	// Messages receives background errors.
 	Messages *slog.Logger
 	// Dir is the folder of the index.
 	Dir string

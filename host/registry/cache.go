@@ -169,7 +169,7 @@ func (c *Cache[K, V]) drop(key K) {
 	}
 }
 
-// Bytes returns the size of what is kept.
+// Bytes returns the size of the cached values.
 func (c *Cache[K, V]) Bytes() int64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()

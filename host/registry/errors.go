@@ -2,7 +2,7 @@ package registry
 
 import "errors"
 
-// What [Registry.Check] refuses a module for. A module that breaks an admission rule is
+// Errors with which [Registry.Check] refuses a module. A module that breaks an admission rule is
 // refused with abi.ErrModule or abi.ErrManifest instead.
 var (
 	// ErrParams is returned when the manifest names no known parameter set.

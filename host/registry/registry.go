@@ -86,7 +86,7 @@ func New(cfg Config) *Registry {
 // Shrink evicts some compiled Plans, and reports whether there were any.
 func (r *Registry) Shrink() bool { return r.cache.Shrink() }
 
-// Variant is one combination of public arguments and what was compiled for it.
+// Variant is one combination of public arguments and the Program and Plan compiled for it.
 type Variant struct {
 	Args     abi.Args
 	Program  *fhe.Program
@@ -98,13 +98,13 @@ type Variant struct {
 	// NeedsRerun reports that the Brain's results are checked by running the Plan again, and must not
 	// be proven.
 	NeedsRerun bool
-	// Noise is how far results can be from what the Program computes. It has no outputs if NeedsRerun
-	// is set.
+	// Noise is how far results can be from those of the Program. It has no outputs if NeedsRerun is
+	// set.
 	Noise fhe.Noise
 	// PeakBytes is an estimate of the memory that a run takes.
 	PeakBytes int64
-	// Gas is what a task costs, in units of gas: what the run of infer was charged, and what
-	// the steps cost that it recorded. It is the same number on every machine.
+	// Gas is a task's cost, in units of gas: the charge for the run of infer, plus the cost of the
+	// steps that it recorded. It is the same number on every machine.
 	Gas uint64
 }
 

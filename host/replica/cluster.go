@@ -8,7 +8,7 @@ import (
 	"github.com/cerberus-host/cerberus/proofs/attest"
 )
 
-// Blob is what the cluster knows about a blob.
+// Blob is the cluster's record of a blob.
 type Blob struct {
 	Digest abi.Digest
 	// Bytes is its size, at least 1.
@@ -37,7 +37,7 @@ type Node struct {
 	Alive bool
 }
 
-// Cluster is what this node knows about the others.
+// Cluster is this node's view of the cluster.
 type Cluster struct {
 	// ID is the cluster's id, "" before there is one.
 	ID string
@@ -58,9 +58,9 @@ func (c Cluster) node(a abi.Address) (Node, bool) {
 	return c.Nodes[i], true
 }
 
-// Directory is the replicated state as far as blobs go. All methods are safe for concurrent
-// use. Only Unknown and Hold ask the cluster; the others answer from what this node has
-// applied.
+// Directory is the part of the replicated state that concerns blobs. All methods are safe for
+// concurrent use. Only Unknown and Hold ask the cluster; the others answer from this node's applied
+// state.
 type Directory interface {
 	Cluster() (Cluster, error)
 	// Blob returns a committed blob, and false for an unknown one.

@@ -16,8 +16,8 @@ import (
 	"github.com/cerberus-host/cerberus/internal/retry"
 )
 
-// Cold is a store behind this node's disk, such as a bucket. It belongs to this node alone, and
-// what is in it counts as being on this node. All methods are safe for concurrent use.
+// Cold is a store behind this node's disk, such as a bucket. It belongs to this node alone, and its
+// blobs count as stored on this node. All methods are safe for concurrent use.
 type Cold interface {
 	// Check asks whether the store can be used. It costs little.
 	Check(ctx context.Context) error
@@ -26,7 +26,7 @@ type Cold interface {
 	// ReadBlob reads exactly limit bytes from offset on. An error that wraps [blob.ErrUnknown]
 	// says that the blob is not there, one that wraps [blob.ErrSize] that it is too short.
 	ReadBlob(ctx context.Context, d abi.Digest, offset int64, limit int) ([]byte, error)
-	// Delete removes a blob so that nobody can read it any more; an absent one is no error.
+	// Delete removes a blob permanently. Deleting an absent blob is not an error.
 	Delete(ctx context.Context, d abi.Digest) error
 	// List returns the size of every blob that is there.
 	List(ctx context.Context) (map[abi.Digest]int64, error)

@@ -75,8 +75,8 @@ func contains(sorted []abi.Digest, d abi.Digest) bool {
 // Recorded notes that the log names a blob. The node calls it for every such event.
 func (s *Store) Recorded(d abi.Digest) { s.fresh.settle(d) }
 
-// Forgotten deletes blobs that the log forgot. The node calls it with all of them that one look
-// at the events gave. What cannot go now goes with the next [Store.Collect].
+// Forgotten deletes blobs that the log forgot. The node calls it once per batch of events. Blobs
+// that cannot be deleted now are left to the next [Store.Collect].
 func (s *Store) Forgotten(ctx context.Context, digests ...abi.Digest) error {
 	digests = slices.DeleteFunc(slices.Clone(digests), func(d abi.Digest) bool {
 		return s.fresh.has(d) || !s.left(d) && s.dropRest(ctx, d)

@@ -9,7 +9,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 )
 
-// Stats counts what happened since the store was opened, and what there is.
+// Stats holds the store's current sizes and its counters since it was opened.
 type Stats struct {
 	// Fetched and FetchedBytes came from other nodes, Given and GivenBytes went to them.
 	Fetched, FetchedBytes, Given, GivenBytes int64
@@ -26,7 +26,7 @@ type Stats struct {
 	CheckedBytes int64
 	// AuditedBytes were read from other holders by audits.
 	AuditedBytes int64
-	// Lost counts blobs of this node that nobody could give back.
+	// Lost counts blobs of this node that could not be recovered.
 	Lost int64
 	// Wrong counts answers of other nodes that could not be right, by node.
 	Wrong map[abi.Address]int64

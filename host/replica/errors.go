@@ -16,12 +16,12 @@ var (
 	// ErrCopies is returned when too few nodes took a copy of a blob.
 	ErrCopies = errors.New("too few copies of the blob")
 	// ErrUnavailable is returned when no node that has a blob could give it. It wraps
-	// [blob.ErrUnknown]: for whoever reads, it is not there.
+	// [blob.ErrUnknown], so readers treat the blob as absent.
 	ErrUnavailable = fmt.Errorf("%w: no holder can serve it", blob.ErrUnknown)
 	// ErrPeer is returned for an answer of another node that cannot be right.
 	ErrPeer = errors.New("another node sent an invalid response")
-	// ErrRefused is what a [Record] and [Directory.Hold] wrap when the log will never take the
-	// entry. A blob that is refused is deleted at once; after any other error it stays for
-	// [Config.Grace].
+	// ErrRefused is wrapped by the errors of a [Record] and of [Directory.Hold] when the log will
+	// never take the entry. A blob that is refused is deleted at once; after any other error it
+	// stays for [Config.Grace].
 	ErrRefused = errors.New("the log rejected the blob")
 )

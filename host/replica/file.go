@@ -11,8 +11,8 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 )
 
-// Small files of this package are text: a line that says what it is, lines of content, and a
-// last line with the digest of all before it.
+// Small files of this package are text: a header line, lines of content, and a last line with the
+// digest of all before it.
 const (
 	planFile  = "collection"
 	scrubFile = "scrub"

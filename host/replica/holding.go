@@ -22,9 +22,9 @@ const (
 	gatherAtOnce  = 16
 )
 
-// ServeHolding answers another node's Peers.SignHolding: this node's signed word on whether
-// and when it had a blob. What the log has forgotten is deleted first, so that the answer is the
-// receipt of a deletion.
+// ServeHolding answers another node's Peers.SignHolding: this node's signed statement on whether
+// and when it had a blob. A blob that the log has forgotten is deleted first, so that the answer is
+// the receipt of a deletion.
 func (s *Store) ServeHolding(ctx context.Context, d abi.Digest) (
 	text []byte, sig attest.Signature, err error,
 ) {
@@ -85,8 +85,9 @@ func (s *Store) settle(ctx context.Context, d abi.Digest) error {
 // Question asks which nodes had a blob.
 type Question struct {
 	Blob abi.Digest
-	// Nodes are all that can have had it: its holders, and whoever ran, proved or judged a task
-	// with it. The asker reads them from the state before the blob is forgotten.
+	// Nodes lists the nodes that may have stored the blob: its holders, and the nodes that ran,
+	// proved or judged a task with it. The caller reads them from the state before the blob is
+	// forgotten.
 	Nodes []abi.Address
 }
 
@@ -94,7 +95,7 @@ type Question struct {
 type Answer struct {
 	Blob abi.Digest
 	Node abi.Address
-	// Holding is what the node said; Text and Signature are the form that others can check.
+	// Holding is the node's statement; Text and Signature are the form that others can check.
 	Holding   *attest.Holding
 	Text      []byte
 	Signature attest.Signature

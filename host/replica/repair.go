@@ -138,9 +138,9 @@ func (v *survey) holders(b Blob) (counting int, living []abi.Address) {
 	return counting, rank(b.Digest, living)
 }
 
-// Repair looks once at every blob of the cluster and does this node's part: it gets back what
-// it should have and does not, and copies what too few nodes have, if it is the first of those
-// that have it. [Store.Run] calls it now and then.
+// Repair makes one pass over the cluster's blobs. It fetches those that this node should hold but
+// lacks, and replicates under-replicated blobs of which it is the first holder. [Store.Run] calls
+// it periodically.
 func (s *Store) Repair(ctx context.Context) error {
 	s.repairing.Lock()
 	defer s.repairing.Unlock()

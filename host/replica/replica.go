@@ -19,15 +19,14 @@ import (
 
 // Defaults of a [Config].
 const (
-	// CacheBytesDefault is how much of what others hold is kept for the next use.
+	// CacheBytesDefault is the size of the cache for blobs that other nodes hold.
 	CacheBytesDefault = 16 << 30
 	// GraceDefault is longer than the longest time between the first copy of a blob and the
 	// log entry that names it: [CopyTimeoutMax] and the life of a signed request.
 	GraceDefault = time.Hour
-	// ChunkTimeoutDefault is how long another node may take for 1 MiB before somebody else is
-	// asked.
+	// ChunkTimeoutDefault is how long another node may take for 1 MiB before the next one is tried.
 	ChunkTimeoutDefault = 10 * time.Second
-	// RepairIntervalDefault is the time between two looks at who has what.
+	// RepairIntervalDefault is the time between repair passes.
 	RepairIntervalDefault = time.Minute
 	// RepairDelayDefault is how long a node may be away before its copies are replaced.
 	RepairDelayDefault = 10 * time.Minute
@@ -39,7 +38,7 @@ const (
 
 // Config configures a [Store]. Fields without a default are required.
 type Config struct {
-	// Local is this node's own store, Journal its record of what was in it.
+	// Local is this node's own store, and Journal the history of its contents.
 	Local   *blob.Store
 	Journal *holdings.Journal
 	// Directory and Peers connect it with the cluster.
@@ -54,7 +53,8 @@ type Config struct {
 	Dir string
 	FS  blob.FS
 
-	// Cold, if not nil, gets a copy of what this node holds. The copies on the disk may go then.
+	// Cold, if not nil, gets a copy of every blob that this node holds. The copies on the disk may
+	// then be evicted.
 	Cold Cold
 
 	// CacheBytesMax bounds the copies that this node fetched and does not hold, and those that
@@ -133,7 +133,7 @@ func New(cfg Config) (*Store, error) {
 	return s, s.reconcile()
 }
 
-// Close ends what is under way and waits for it. The local store and the journal stay open.
+// Close cancels pending operations and waits for them. The local store and the journal stay open.
 func (s *Store) Close() {
 	s.mu.Lock()
 	s.stop()
@@ -245,8 +245,8 @@ func (s *Store) PutSummed(
 	return d, err
 }
 
-// ReadAll reads a blob of at most limit bytes, from another node if it is not here. Its digest
-// was checked. why is what the journal gives as the reason of a fetched copy.
+// ReadAll reads a blob of at most limit bytes, from another node if it is not here. It verifies the
+// digest. why is the reason that the journal records for a fetched copy.
 func (s *Store) ReadAll(ctx context.Context, d abi.Digest, limit int64, why holdings.Why) (
 	data []byte, err error,
 ) {
@@ -280,7 +280,7 @@ func (s *Store) Open(ctx context.Context, d abi.Digest, why holdings.Why) (
 	return r, total, err
 }
 
-// Fetch brings blobs here, so that what follows need not wait for other nodes.
+// Fetch copies blobs to this node, so that later reads need not wait for other nodes.
 func (s *Store) Fetch(ctx context.Context, why holdings.Why, digests ...abi.Digest) error {
 	for _, d := range digests {
 		if _, here := s.local.Has(d); here {

@@ -15,8 +15,8 @@ const holdDelay = 200 * time.Millisecond
 // repairPauseFirst is the first pause between repairs after the nodes have changed.
 const repairPauseFirst = time.Second
 
-// Run keeps the copies in order until ctx ends: it tells the log what this node has, repairs
-// what lacks copies, and checks the copies on its own disk and on other nodes.
+// Run maintains the replicas until ctx ends: it records this node's blobs in the log, repairs
+// under-replicated blobs, and checks the copies on its own disk and on other nodes.
 func (s *Store) Run(ctx context.Context) {
 	var work sync.WaitGroup
 	defer work.Wait()

@@ -45,9 +45,9 @@ func (o *offers) has(d abi.Digest, node abi.Address) bool {
 	return o.open[offerKey{d, node}] > 0
 }
 
-// ServeRead answers another node's Peers.ReadBlob from what is here. A node gets what the log
-// knows and what it was asked to copy, and nothing that may not lie where it stands: it
-// returns [blob.ErrUnknown] or [ErrRegion] otherwise.
+// ServeRead answers another node's Peers.ReadBlob from this node's storage. It serves only blobs
+// that are committed or that the requester was asked to copy, and only if they are allowed in the
+// requester's region. Otherwise it returns [blob.ErrUnknown] or [ErrRegion].
 func (s *Store) ServeRead(
 	ctx context.Context, to abi.Address, d abi.Digest, offset int64, limit int,
 ) (data []byte, total int64, err error) {

@@ -125,9 +125,9 @@ func (s *Store) PublishAll(
 	return err
 }
 
-// Spread has enough nodes keep a copy of a blob that is stored here, and returns all that have
-// it on stable storage, this one included, sorted. Enough is what the cluster's policy says,
-// or all living nodes of the blob's regions if they are fewer.
+// Spread has enough nodes keep a copy of a blob that is stored here, and returns all that have it
+// on stable storage, this one included, sorted. The target is the replica count of the cluster's
+// policy, or all live nodes of the blob's regions if they are fewer.
 func (s *Store) Spread(ctx context.Context, b Blob) ([]abi.Address, error) {
 	cluster, err := s.mayHold(b)
 	if err != nil {

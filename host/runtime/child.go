@@ -14,18 +14,18 @@ import (
 	"github.com/cerberus-host/cerberus/host/admit"
 )
 
-// The limits of a process that compiles. What a module may cost to compile is bounded by
-// admission; these hold where that, or the compiler, has a hole.
+// The limits of a process that compiles. Admission bounds a module's compilation cost; these limits
+// are the backstop for a flaw in admission or in the compiler.
 const (
 	// CompileCPUSeconds is the processor time of one compilation, on all processors
 	// together. Modules that are built with Go take two or three, and more on a busy machine.
 	CompileCPUSeconds = 10
-	// CompileMemoryBytes is what one compilation may add to its process's address space.
+	// CompileMemoryBytes is the most that one compilation may add to its process's address space.
 	CompileMemoryBytes = 1 << 30
 )
 
-// Exit statuses of a process that compiles. Go's runtime ends with 2 itself, and
-// cmd/cerberus with what is below 10.
+// Exit statuses of a process that compiles. Go's runtime ends with 2 itself, and cmd/cerberus with
+// statuses below 10.
 const (
 	childDone    = 0
 	childRefused = 10 // the code is not valid
@@ -36,11 +36,10 @@ const (
 // compileHeapBytes is what a compilation may take before it collects garbage.
 const compileHeapBytes = 160 << 20
 
-// CompileChild is what the command in [Config.Compiler] runs, and all that it runs: a
-// compilation in a process of its own, which a hostile module may well kill. It first limits
-// the process; then it reads rewritten code from stdin and leaves native code in the current
-// directory, which is empty and nobody else's. args is what follows in the command line. The
-// result is the status to exit with.
+// CompileChild is the entire body of the command in [Config.Compiler]: a compilation in a process
+// of its own, which a hostile module may well kill. It first limits the process; then it reads
+// rewritten code from stdin and leaves native code in the current directory, which is empty and
+// private. args is the rest of the command line. The result is the status to exit with.
 //
 // On systems other than Linux, where no child is started, it returns a status that says so.
 func CompileChild(args []string, stdin io.Reader) int {

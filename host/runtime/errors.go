@@ -37,8 +37,8 @@ var (
 	ErrClosed = errors.New("the sandbox is closed")
 )
 
-// RunError says which run failed, and carries what the guest had logged. It wraps one of
-// this package's errors or of package hostcall's.
+// RunError says which run failed, and carries the guest's log. It wraps one of this package's
+// errors or of package hostcall's.
 type RunError struct {
 	Module abi.Digest
 	Phase  abi.Phase

@@ -31,9 +31,9 @@ type Config struct {
 	// CacheDir keeps compiled code; it is made with mode 0700 if it is missing. Empty means
 	// in memory only.
 	CacheDir string
-	// GasMax is how many units of gas one run may use, _initialize and host calls included, at
-	// most 2^53; 0 means what [abi.GasMax] says of its phase, and it is for tests to be
-	// something else: nodes with different bounds do not agree on what a module does.
+	// GasMax is how many units of gas one run may use, _initialize and host calls included, at most
+	// 2^53; 0 means [abi.GasMax] for the run's phase. Other values are for tests, because nodes
+	// with different limits disagree on a module's behaviour.
 	GasMax int64
 	// MemoryPages bounds a guest's memory in pages of 64 KiB, 1 to [abi.MemoryPagesMax]; 0
 	// means the latter.
@@ -44,11 +44,10 @@ type Config struct {
 	// running; 0 means [DefaultCompiledBytesMax].
 	CompiledBytesMax int64
 	// Compiler is the command line of a process that compiles one module and ends; the first
-	// element is the program's absolute path. The program calls [CompileChild]. What kills
-	// the compiler then costs the module, not this process. If it is the program that calls New,
-	// its file may be replaced or removed later. Nil means that modules are
-	// compiled in this process; so they are where there is nothing to compile, with the
-	// Interpreter, and on systems other than Linux.
+	// element is the program's absolute path. The program calls [CompileChild]. A compiler crash
+	// then fails the module, not this process. If it is the program that calls New, its file may be
+	// replaced or removed later. Nil means that modules are compiled in this process; so they are
+	// where there is nothing to compile, with the Interpreter, and on systems other than Linux.
 	Compiler []string
 	// CompileTimeout bounds the process of Compiler; 0 means [DefaultCompileTimeout].
 	CompileTimeout time.Duration
@@ -63,16 +62,15 @@ type Config struct {
 	Observe func(Report)
 }
 
-// Report is what is known about one run. It holds no value of a user but what the guest
-// logged.
+// Report describes one run. It holds no user data other than the guest's log.
 type Report struct {
 	Module abi.Digest
 	Phase  abi.Phase
-	// Gas is what the run was charged, host calls and _initialize included: the same number on
+	// Gas is the gas charged to the run, host calls and _initialize included: the same number on
 	// every machine, unless the run was stopped for another reason than its gas.
 	Gas uint64
-	// Recorded is what the steps cost that infer recorded, which an engine does later; see
-	// [hostcall.Run.Recorded]. It is no part of Gas.
+	// Recorded is the cost of the steps that infer recorded, which an engine does later; see
+	// [hostcall.Run.Recorded]. It is not part of Gas.
 	Recorded uint64
 	// HostCalls counts host calls, those of the system interface included.
 	HostCalls int
@@ -81,7 +79,7 @@ type Report struct {
 	// Restored says that the run began in an instance that had served another one, put back
 	// into the state after _initialize. The guest cannot tell.
 	Restored bool
-	// Log is the run's log, safe for a terminal; LogDropped counts what did not fit.
+	// Log is the run's log, safe for a terminal; LogDropped counts the bytes that did not fit.
 	Log        string
 	LogDropped int
 	// Err is the run's error, nil if it succeeded so far as the sandbox can tell.
@@ -189,27 +187,27 @@ func (m *Module) Manifest() *abi.Manifest { return m.admitted.Manifest }
 // Facts returns counts of the module, for people.
 func (m *Module) Facts() admit.Facts { return m.admitted.Facts }
 
-// Observed returns the module with a function that is called after every run of what is
-// returned, from the goroutine that ran it, and after the one of [Config].
+// Observed returns a copy of the module that calls f after each of its runs, on the run's goroutine
+// and after the observer in [Config].
 func (m *Module) Observed(f func(Report)) *Module {
 	with := *m
 	with.observe = f
 	return &with
 }
 
-// Supervised returns the module with a function that is asked whether a run of what is returned may
-// go on, beside the bounds of [Config]: when it begins, _initialize being over, and then after as
-// many units of gas as the function has returned, at most a million. An error ends the run. The
-// function gets the gas that was used. It is called from the goroutine that runs the guest, which
-// does not let others run in between.
+// Supervised returns a copy of the module whose runs ask the function f whether they may continue,
+// in addition to the limits of [Config]. The function is called when a run begins, after
+// _initialize, and then after as many units of gas as the function has returned, at most a million.
+// An error ends the run. The function gets the gas that was used. It is called from the goroutine
+// that runs the guest, which does not let others run in between.
 func (m *Module) Supervised(f func(used uint64) (units uint64, err error)) *Module {
 	with := *m
 	with.grant = f
 	return &with
 }
 
-// Close drops all compiled code and ends the runs that are under way, each where it next
-// looks at its gas. What they run is dropped when they have ended.
+// Close drops all compiled code and ends the runs that are under way, each at its next gas check.
+// Their code is dropped when they have ended.
 func (r *Runtime) Close(ctx context.Context) error {
 	r.close()
 	r.pool.close()

@@ -14,7 +14,7 @@ import (
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
 
-// Act implements api.Accounts. Anybody may hand in what its owner signed, whoever calls.
+// Act implements api.Accounts. Any caller may submit a transaction that its owner signed.
 func (b *Accounts) Act(
 	ctx context.Context, caller api.Caller, req *cerberusv1.ActRequest,
 ) (*cerberusv1.ActResponse, error) {

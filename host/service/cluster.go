@@ -32,8 +32,7 @@ var (
 	_ api.Surveyor = (*Nodes)(nil)
 )
 
-// Status implements api.Nodes. It answers also while the node is not ready, from what this
-// node knows.
+// Status implements api.Nodes. It answers even while the node is not ready, from local state.
 func (b *Nodes) Status(context.Context) (*cerberusv1.GetStatusResponse, error) {
 	self := b.Self()
 	out := &cerberusv1.GetStatusResponse{

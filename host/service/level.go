@@ -15,9 +15,9 @@ import (
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
 
-// RaiseLevel implements api.Nodes. Only the leader can do it: it hears what the programs of the
-// others know. One that is replaced by an older program after it was heard gets nothing any more
-// from the moment that the entry exists, see raftstore.Config.OnLevel.
+// RaiseLevel implements api.Nodes. Only the leader can do it: it learns which levels the other
+// members support. A member that is downgraded after its report receives nothing once the entry
+// exists; see raftstore.Config.OnLevel.
 func (b *Nodes) RaiseLevel(
 	ctx context.Context, caller api.Caller, req *cerberusv1.RaiseLevelRequest,
 ) (*cerberusv1.RaiseLevelResponse, error) {

@@ -294,7 +294,7 @@ func (b *Libraries) Hear(e state.Event) {
 	}
 }
 
-// Wake drops what is kept no longer. What is missing is loaded when somebody asks.
+// Wake unloads the collections that are no longer kept. Missing ones are loaded on demand.
 func (b *Libraries) Wake() {
 	kept := b.kept()
 	for _, header := range b.shelf.Held() {

@@ -81,8 +81,8 @@ func (b *Tasks) Placement(
 	return &cerberusv1.GetPlacementResponse{Holdings: b.blobs.gather(ctx, questions)}, nil
 }
 
-// RemoveTask implements api.Tasks. What it returns are receipts: a node deletes what the log
-// has forgotten before it answers.
+// RemoveTask implements api.Tasks. It returns deletion receipts: a node deletes the blobs that the
+// log has forgotten before it answers.
 func (b *Tasks) RemoveTask(
 	ctx context.Context, caller api.Caller, req *cerberusv1.RemoveTaskRequest,
 ) (*cerberusv1.RemoveTaskResponse, error) {

@@ -39,9 +39,9 @@ type Config struct {
 	Metrics  *telemetry.Metrics
 	// Shelf has the collections of texts that the node answers from.
 	Shelf *library.Shelf
-	// Receipts are those of what ended in the cluster.
+	// Receipts is the cluster's receipt store.
 	Receipts *receipts.Store
-	// Version and Engines are what the node's status says.
+	// Version and Engines are reported in the node's status.
 	Version string
 	Engines []string
 	// Workers is how many tasks the node runs at once; 0 if it runs none.
@@ -60,7 +60,7 @@ type Service struct {
 	Blobs  *Blobs
 	Brains *Brains
 	Tasks  *Tasks
-	// Libraries also hears what the log decides about them.
+	// Libraries also listens for changes to libraries in the log.
 	Libraries *Libraries
 	Accounts  *Accounts
 	Network   *Network
@@ -97,7 +97,7 @@ func New(cfg Config) *Service {
 	}
 }
 
-// Page tells the status page what this node knows.
+// Page returns the data source of the status page.
 func (s *Service) Page() page.Source {
 	return statusPage{s.Nodes, s.Network.receipts, s.workers}
 }

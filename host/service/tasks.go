@@ -43,8 +43,8 @@ type Tasks struct {
 
 var _ api.Tasks = (*Tasks)(nil)
 
-// SubmitTask implements api.Tasks. What is wrong with inputs or keys is refused here,
-// before the task is queued; what is wrong with the rest is refused by the log.
+// SubmitTask implements api.Tasks. It refuses invalid inputs and keys before the task is queued;
+// the state machine validates the rest.
 func (b *Tasks) SubmitTask(
 	ctx context.Context, caller api.Caller, req *cerberusv1.SubmitTaskRequest,
 ) (*cerberusv1.SubmitTaskResponse, error) {
@@ -455,7 +455,7 @@ func (b *Tasks) ConfirmTasks(
 	return err
 }
 
-// ListTasks implements api.Tasks: a client's own tasks, or for an admin everybody's.
+// ListTasks implements api.Tasks: a client's own tasks, or for an admin all tasks.
 func (b *Tasks) ListTasks(
 	ctx context.Context, caller api.Caller, req *cerberusv1.ListTasksRequest,
 ) (*cerberusv1.ListTasksResponse, error) {

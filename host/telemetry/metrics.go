@@ -59,7 +59,7 @@ func ProofPhases() []string {
 	return []string{"record", "commit", "divide", "project", "combine", "open"}
 }
 
-// ProofCost is what one proof took.
+// ProofCost holds the timings and sizes of one proof.
 type ProofCost struct {
 	// Record is the time of the run that is proved, Commit to Open are the prover's phases,
 	// Total is the time of all of these.
@@ -73,7 +73,7 @@ func VerdictOutcomes() []string {
 	return []string{VerdictAccepted, VerdictRejected, VerdictNone, VerdictLost}
 }
 
-// What comes of looking at a proof.
+// The outcomes of judging a proof.
 const (
 	VerdictAccepted = "accepted"
 	VerdictRejected = "rejected"
@@ -190,8 +190,7 @@ func (m *Metrics) zero() {
 	}
 }
 
-// Gauge registers a number that is read when somebody looks. read is called from any
-// goroutine.
+// Gauge registers a number that is read at each scrape. read is called from any goroutine.
 func (m *Metrics) Gauge(name, help string, read func() float64) error {
 	g := prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, read)
 	if err := m.registry.Register(g); err != nil {
@@ -200,8 +199,8 @@ func (m *Metrics) Gauge(name, help string, read func() float64) error {
 	return nil
 }
 
-// GaugeBy registers a number for each value of one label, read when somebody looks. read is
-// called from any goroutine; what it returns has to stay few.
+// GaugeBy registers a number for each value of one label, read at each scrape. read is called from
+// any goroutine, and must return few label values.
 func (m *Metrics) GaugeBy(
 	name, help, label string, read func() map[string]float64,
 ) error {
@@ -212,8 +211,8 @@ func (m *Metrics) GaugeBy(
 	return nil
 }
 
-// Counter registers a count that is read when somebody looks, with fixed labels; nil for none.
-// read is called from any goroutine.
+// Counter registers a count that is read at each scrape, with fixed labels; nil for none. read is
+// called from any goroutine.
 func (m *Metrics) Counter(
 	name, help string, labels map[string]string, read func() float64,
 ) error {
@@ -268,7 +267,7 @@ func (m *Metrics) Proof(outcome string) {
 	}
 }
 
-// ProofMade records what a finished proof took.
+// ProofMade records the cost of a finished proof.
 func (m *Metrics) ProofMade(c ProofCost) {
 	for i, d := range []time.Duration{
 		c.Record, c.Commit, c.Divide, c.Project, c.Combine, c.Open,

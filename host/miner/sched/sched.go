@@ -20,7 +20,7 @@ var ErrTaken = errors.New("task is not queued")
 // Candidate is a queued task.
 type Candidate struct {
 	ID abi.TaskID
-	// MemoryBytes is an estimate of what a run needs; 0 if it is not known.
+	// MemoryBytes is an estimate of the memory that a run needs; 0 if it is not known.
 	MemoryBytes int64
 	// Timeout replaces [Config.Timeout] if it is longer.
 	Timeout time.Duration
@@ -141,7 +141,7 @@ func (s *Scheduler) Running() int {
 	return len(s.running)
 }
 
-// Run schedules until ctx ends, then cancels what runs and waits for it.
+// Run schedules until ctx ends, then cancels the running tasks and waits for them.
 func (s *Scheduler) Run(ctx context.Context) {
 	tick := time.NewTicker(s.cfg.Interval)
 	defer tick.Stop()
@@ -159,8 +159,8 @@ func (s *Scheduler) Run(ctx context.Context) {
 	}
 }
 
-// Drain has the scheduler lease nothing more, and waits until what runs has ended, or until ctx
-// has. It is called once, before the context of [Scheduler.Run] ends.
+// Drain stops leasing, and waits until the running tasks end or ctx does. It is called once, before
+// the context of [Scheduler.Run] ends.
 func (s *Scheduler) Drain(ctx context.Context) {
 	select {
 	case s.filling <- struct{}{}:

@@ -17,8 +17,8 @@ import (
 // proof would be of another System than the others.
 var ErrNextBatch = errors.New("the task has to wait for the next batch")
 
-// Batch proves the results of several tasks of one Plan with one opening. Each gets what
-// [Worker.Prove] would give it, whatever becomes of the others. It is used once, by one goroutine.
+// Batch proves the results of several tasks of one Plan with one opening. Each gets the outcome
+// that [Worker.Prove] would give it, even if others fail. It is used once, by one goroutine.
 type Batch struct {
 	ctx     context.Context //nolint:containedctx // lives as long as the batch
 	worker  *Worker
@@ -44,7 +44,7 @@ type Outcome struct {
 	Err   error
 }
 
-// NewBatch returns an empty batch. What its tasks hold together is bounded by
+// NewBatch returns an empty batch. The total memory of its tasks is bounded by
 // Proving.WitnessBytesMax; only the first may take more, in a file.
 func (w *Worker) NewBatch(ctx context.Context, with Proving) *Batch {
 	with.shared = new(sharedPublics)
@@ -103,7 +103,7 @@ func heldBytes(s *identity.System) int64 {
 	return prover.HeldBytes(s) + coefficient*int64(own)*int64(s.Plan.Params.N())
 }
 
-// Prove runs the tasks again, makes their proofs and returns what became of each, in the order in
+// Prove runs the tasks again, makes their proofs and returns the outcome of each, in the order in
 // which they were added.
 func (b *Batch) Prove() []Outcome {
 	started := b.worker.cfg.Now()

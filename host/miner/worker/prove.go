@@ -50,7 +50,7 @@ type Proven struct {
 
 	ID     [32]byte
 	Client abi.Address
-	// Outputs are what was reported, ExecuteMicros is how long that run executed the Plan.
+	// Outputs are the reported outputs, and ExecuteMicros is how long that run executed the Plan.
 	Outputs       []attest.NamedDigest
 	ExecuteMicros int64
 }
@@ -59,13 +59,13 @@ type Proven struct {
 type Proof struct {
 	// Bundle is the encoded bundle, which the caller stores.
 	Bundle []byte
-	// Statement is the digest of what was proved.
+	// Statement is the digest of the proved statement.
 	Statement abi.Digest
-	// KeyCommitments are what stands for the key set in the proof, nil if it does itself. The
+	// KeyCommitments replace the key set in the proof; nil if the proof uses the keys directly. The
 	// caller stores them, too.
 	KeyCommitments *keyset.Checked
-	// Record is the time of the run that recorded the witness, Prove that of the proof. In a [Batch]
-	// both and the durations of Stats are the task's part of what all took together.
+	// Record is the time of the run that recorded the witness, Prove that of the proof. In a
+	// [Batch] both and the durations of Stats are the task's share of the total.
 	Record, Prove time.Duration
 	Stats         *prover.Stats
 	// Opening is how long the opening of a Batch took, Together how many tasks had a part in it; 0
@@ -74,9 +74,9 @@ type Proof struct {
 	Together int
 }
 
-// Prove runs a task again, records its integers and proves the run. The second run keeps the
-// first as fast as it is: a client has the result before the proof is begun, and nobody keeps
-// a witness while it waits for its turn. An error is a [*Error].
+// Prove runs a task again, records its integers and proves the run. The second run keeps the first
+// as fast as it is: a client has the result before the proof is begun, and no witness is kept while
+// the proof is queued. An error is a [*Error].
 func (w *Worker) Prove(ctx context.Context, t Proven, with Proving) (Proof, error) {
 	p, err := w.prove(ctx, t, with)
 	if err != nil {

@@ -17,7 +17,7 @@ const (
 )
 
 // Room returns how many bytes a task stores in its client's name: its outputs and, if it asks for a
-// proof, about what the bundle has. An error is a [*Error].
+// proof, the bundle's estimated size. An error is a [*Error].
 func (w *Worker) Room(ctx context.Context, t Task, proof bool) (int64, error) {
 	v, err := w.variant(ctx, t)
 	if err != nil {

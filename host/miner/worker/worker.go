@@ -126,7 +126,7 @@ type Result struct {
 	Timings Timings
 	// Steps is the number of steps of the Plan.
 	Steps int
-	// Gas is what the task costs, see [registry.Variant].
+	// Gas is the task's cost; see [registry.Variant].
 	Gas uint64
 }
 
