@@ -2,9 +2,9 @@ package attest
 
 import "fmt"
 
-// Counters holds the cost of a run of the Plan and the size of what its proof commits to. The
-// counters depend on the Plan, and Wires and CommittedBits also on whether commitments replace the
-// keys. They need not be trusted, because the verifier of a statement recomputes them.
+// Counters holds the cost of a run of the Plan and the size of the data that its proof commits to.
+// The counters depend on the Plan, and Wires and CommittedBits also on whether commitments replace
+// the keys. They need not be trusted, because the verifier of a statement recomputes them.
 type Counters struct {
 	// Work counts products modulo one prime. 14 * 2^13 of them are an FHE step: a
 	// number-theoretic transform of one limb of degree 2^14.

@@ -73,7 +73,7 @@ type Holding struct {
 	Stays []Stay
 }
 
-// State returns what the last stay says.
+// State returns the blob's state according to the last stay.
 func (h *Holding) State() HoldingState {
 	switch n := len(h.Stays); {
 	case n == 0:
@@ -153,10 +153,10 @@ func (h *Holding) Bytes() []byte {
 // String returns both times, as they stand in the text.
 func (m Moment) String() string { return fmt.Sprintf("%d %d", m.LogMS, m.ClockMS) }
 
-// SigningDigest returns what the node signs.
+// SigningDigest returns the digest that the node signs.
 func (h *Holding) SigningDigest() abi.Digest { return abi.LabelledDigest(holdingLabel, h.Bytes()) }
 
-// ParseHolding reads what [Holding.Bytes] returns and nothing else. Errors wrap [ErrFormat].
+// ParseHolding parses exactly the output of [Holding.Bytes]. Errors wrap [ErrFormat].
 func ParseHolding(text []byte) (*Holding, error) {
 	if len(text) > HoldingBytesMax {
 		return nil, formatError("length", "%d bytes, at most %d", len(text), HoldingBytesMax)

@@ -22,7 +22,7 @@ type LibraryCopy struct {
 	// Cluster is the cluster's id.
 	Cluster string
 	Node    abi.Address
-	// Name, Author, Serial and PublishedMS are what the cluster's log says of the library.
+	// Name, Author, Serial and PublishedMS come from the library's record in the cluster's log.
 	Name        string
 	Author      abi.Address
 	Serial      uint64
@@ -38,7 +38,7 @@ func (c *LibraryCopy) Bytes() []byte {
 		c.Header)
 }
 
-// SigningDigest returns what the node signs.
+// SigningDigest returns the digest that the node signs.
 func (c *LibraryCopy) SigningDigest() abi.Digest { return abi.LabelledDigest(copyLabel, c.Bytes()) }
 
 // Verify returns nil if the node signed the text, and [ErrSignature] otherwise.
@@ -67,7 +67,7 @@ func (r *ScanReceipt) Bytes() []byte {
 		receiptHeader, r.Cluster, r.Node, r.Header, r.Questions, r.Answers, r.AtMS)
 }
 
-// SigningDigest returns what the node signs.
+// SigningDigest returns the digest that the node signs.
 func (r *ScanReceipt) SigningDigest() abi.Digest {
 	return abi.LabelledDigest(receiptLabel, r.Bytes())
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 )
 
-// Versions that statements carry. What is proven depends on them, so a checker refuses a
+// Versions that statements carry. The meaning of a proof depends on them, so a checker refuses a
 // statement with versions that it does not know.
 const (
 	// ProtocolVersion names version 1 of the proofs; package identity has the names of all.
@@ -45,10 +45,9 @@ type NamedDigest struct {
 	Digest abi.Digest
 }
 
-// Statement is what a node attests: that the outputs are what a Plan computes from the
-// inputs under the keys, up to the Plan's proven noise. All fields but Signed are bound to
-// the proof. A Statement from [ParseStatement] is well-formed; others are checked by
-// [Statement.Check].
+// Statement is a node's claim that a Plan computes the outputs from the inputs under the keys, up
+// to the Plan's proven noise. All fields but Signed are bound to the proof. A Statement from
+// [ParseStatement] is well-formed; others are checked by [Statement.Check].
 type Statement struct {
 	// Protocol, Gnark, ABI and Squeezer are versions: 1 to [VersionBytesMax] printable
 	// bytes without spaces.
@@ -61,14 +60,14 @@ type Statement struct {
 	Module abi.Digest
 	Export string
 	Args   abi.Args
-	// Program and Plan are what they led to.
+	// Program and Plan are the digests of the resulting Program and Plan.
 	Program, Plan abi.Digest
 	// KeySet is the digest of the key set, zero if the Plan needs no keys.
 	KeySet abi.Digest
 	// KeyCommitments is the digest of the commitments that stand for the key set in the
 	// proof, zero if its polynomials do.
 	KeyCommitments abi.Digest
-	// Counters are what the Plan costs; a checker counts again.
+	// Counters describe the Plan's cost. A verifier recomputes them.
 	Counters Counters
 	// Inputs and Outputs are the canonical blobs, in the Plan's order: 1 to abi.InputsMax and
 	// 1 to abi.OutputsMax.
@@ -84,8 +83,8 @@ type Statement struct {
 type SignedOnly struct {
 	// Engine names the engine, Build the program; both like a version.
 	Engine, Build string
-	// Gas is what the task cost, in the units of docs/ABI.md: the run of infer and the steps
-	// that it recorded. Whoever runs infer gets the same number.
+	// Gas is the task's cost, in the units of docs/ABI.md: the run of infer and the steps that it
+	// recorded. Every run of infer gives the same number.
 	Gas int64
 	// ExecuteMicros and ProveMicros are durations in microseconds, 0 if not measured.
 	ExecuteMicros, ProveMicros int64
@@ -194,11 +193,11 @@ func validWord(s string) bool {
 	return true
 }
 
-// Digest returns the digest of the bound part: what a proof is about.
+// Digest returns the digest of the bound part, which the proof covers.
 func (s *Statement) Digest() abi.Digest { return abi.LabelledDigest(statementLabel, s.bound()) }
 
-// SigningDigest returns what the node signs: the digest of the whole text under a label of
-// its own.
+// SigningDigest returns the digest that the node signs: that of the whole text under a label of its
+// own.
 func (s *Statement) SigningDigest() abi.Digest {
 	return abi.LabelledDigest(signatureLabel, s.Bytes())
 }
@@ -240,8 +239,7 @@ func orNone(d abi.Digest) string {
 	return d.String()
 }
 
-// ParseStatement reads what [Statement.Bytes] returns and nothing else. Errors wrap
-// [ErrFormat].
+// ParseStatement parses exactly the output of [Statement.Bytes]. Errors wrap [ErrFormat].
 func ParseStatement(text []byte) (*Statement, error) {
 	if len(text) > StatementBytesMax {
 		return nil, formatError("length", "%d bytes, at most %d", len(text), StatementBytesMax)

@@ -78,10 +78,10 @@ func (v *Verdict) Bytes() []byte {
 		verdictHeader, abi.TaskID(v.Task), v.Statement, v.Bundle, v.Validator, outcome)
 }
 
-// SigningDigest returns what the validator signs.
+// SigningDigest returns the digest that the validator signs.
 func (v *Verdict) SigningDigest() abi.Digest { return abi.LabelledDigest(verdictLabel, v.Bytes()) }
 
-// ParseVerdict reads what [Verdict.Bytes] returns and nothing else. Errors wrap [ErrFormat].
+// ParseVerdict parses exactly the output of [Verdict.Bytes]. Errors wrap [ErrFormat].
 func ParseVerdict(text []byte) (*Verdict, error) {
 	if len(text) > VerdictBytesMax {
 		return nil, formatError("length", "%d bytes, at most %d", len(text), VerdictBytesMax)

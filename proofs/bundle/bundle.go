@@ -81,8 +81,8 @@ func errOutputs(have int, s *attest.Statement) error {
 	return fmt.Errorf("%w: %d outputs, the statement names %d", ErrFormat, have, len(s.Outputs))
 }
 
-// Parse reads what [Bundle.Encode] returns and nothing else. Errors wrap [ErrFormat]. The
-// Bundle shares memory with data, which must not be changed afterwards.
+// Parse decodes exactly the output of [Bundle.Encode]. Errors wrap [ErrFormat]. The Bundle shares
+// memory with data, which must not be changed afterwards.
 func Parse(data []byte) (*Bundle, error) {
 	h, rest, err := parseHeader(data)
 	if err != nil {

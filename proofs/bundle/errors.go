@@ -7,8 +7,8 @@ var (
 	ErrFormat = errors.New("malformed attestation bundle")
 	// ErrSignature is returned when the statement is not signed by the node that it names.
 	ErrSignature = errors.New("the attestation is not signed by its node")
-	// ErrStatement is returned when a field of the statement is not what the checker derived
-	// or asked for.
+	// ErrStatement is returned when a field of the statement differs from the value that the
+	// verifier derived or asked for.
 	ErrStatement = errors.New("the statement does not match")
 	// ErrSetup is returned when the statement is under another setup than the checker's.
 	ErrSetup = errors.New("the attestation uses a different setup")
@@ -16,13 +16,13 @@ var (
 	// policy does not allow that.
 	ErrDevelopmentSetup = errors.New("the setup is a development setup, whose creator can forge any " +
 		"attestation; to accept it, pass --allow-development-setup")
-	// ErrOutput is returned when an output's bytes are not a ciphertext with the metadata of
-	// the Plan, or not what the statement names.
+	// ErrOutput is returned when an output's bytes are not a ciphertext with the metadata of the
+	// Plan, or do not match the statement.
 	ErrOutput = errors.New("an output does not match the plan")
 	// ErrProof is returned when the proof is malformed or does not hold.
 	ErrProof = errors.New("the proof is invalid")
-	// ErrMaterials is returned when what the checker brought does not fit together or cannot be
-	// checked against; it is no fault of the bundle.
+	// ErrMaterials is returned when the verifier's own materials are inconsistent or unusable; it
+	// is not the fault of the bundle.
 	ErrMaterials = errors.New("invalid verification materials")
 )
 

@@ -13,7 +13,7 @@ import (
 // Run holds the inputs of [NewStatement]. All fields are required except KeySet, which is zero if
 // the Plan needs no keys, and KeyCommitments, which is zero if the proof does without.
 type Run struct {
-	// System is what the proof is about; it has the Plan.
+	// System is the relation to prove; it has the Plan.
 	System *identity.System
 	// Squeezer is the version of the compiler that made the Plan ([fhe.Compiled]); empty for
 	// attest.SqueezerVersion.
@@ -24,17 +24,16 @@ type Run struct {
 	// Plan's order.
 	Setup, KeySet, KeyCommitments abi.Digest
 	Inputs                        []attest.NamedDigest
-	// Outputs are what the engine returned, one per output of the Plan.
+	// Outputs are the engine's results, one per output of the Plan.
 	Outputs      []fhe.Ciphertext
 	Task         [32]byte
 	Client, Node abi.Address
 	Signed       attest.SignedOnly
 }
 
-// NewStatement returns the statement of a run and the canonical blobs of its outputs. The
-// statement's Digest is what the proof has to be about; the fields under Signed may be
-// completed until [Make] signs. The error wraps [ErrMaterials] if a field is missing or does
-// not fit the Plan.
+// NewStatement returns the statement of a run and the canonical blobs of its outputs. The proof
+// must cover the statement's Digest; the fields under Signed may be completed until [Make] signs.
+// The error wraps [ErrMaterials] if a field is missing or does not fit the Plan.
 func NewStatement(r Run) (*attest.Statement, [][]byte, error) {
 	if r.System == nil {
 		return nil, nil, fmt.Errorf("%w: no plan", ErrMaterials)

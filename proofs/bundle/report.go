@@ -31,11 +31,11 @@ type Report struct {
 	advice func() (identity.Advice, error)
 }
 
-// Advice compares what checking this proof costs with executing its Plan again.
+// Advice compares the cost of verifying this proof with that of executing its Plan again.
 func (r *Report) Advice() (identity.Advice, error) { return r.advice() }
 
-// Explain returns the report as lines of text for people: what was proven, what was only
-// said, under which setup, how precisely and how surely.
+// Explain returns the report as human-readable lines: the proven fields, the unproven claims, the
+// setup, the precision and the soundness.
 func (r *Report) Explain() []string {
 	s := r.Statement
 	out := []string{

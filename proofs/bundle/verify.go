@@ -25,8 +25,8 @@ type Materials struct {
 	Compiled *fhe.Compiled
 	// Inputs are the ciphertexts of all of the Plan's inputs, one input after the other.
 	Inputs []fhe.Ciphertext
-	// InputDigests, if not nil, are what the blobs of the inputs were named by, in the Plan's
-	// order; they are computed anew and compared.
+	// InputDigests, if not nil, are the expected digests of the input blobs, in the Plan's order;
+	// they are recomputed and compared.
 	InputDigests []attest.NamedDigest
 	// Keys is the key set, nil if the Plan needs no keys. KeySet is the digest of the blob
 	// that it was read from; if it is zero it is computed, which takes time.
@@ -37,9 +37,10 @@ type Materials struct {
 	KeyCommitments *keyset.Checked
 	// Setup is the one that the checker trusts.
 	Setup opening.Verifier
-	// Systems, if not nil, keeps what follows from a Plan for the next bundle.
+	// Systems, if not nil, caches the systems derived from a Plan for the next bundle.
 	Systems *Systems
-	// Projections, if not nil, keeps what bundles have in common whose proofs were made together.
+	// Projections, if not nil, caches the projection shared by bundles that were proved in one
+	// batch.
 	Projections *Projections
 }
 
@@ -66,7 +67,7 @@ type Expect struct {
 	NewestVersion identity.Version
 }
 
-// Policy configures what a verifier tolerates. The zero value is strict.
+// Policy configures a verifier's tolerance. The zero value is strict.
 type Policy struct {
 	// AllowDevelopmentSetup accepts a setup whose maker can forge every attestation.
 	AllowDevelopmentSetup bool
@@ -74,10 +75,9 @@ type Policy struct {
 	Now func() time.Time
 }
 
-// Verify checks a bundle against what the checker derived: the node's signature, every field
-// of the statement, the outputs' metadata and digests, and the proof. A Report is returned
-// only if all of it holds. Errors wrap those of this package ([Reason] has a word for each)
-// or the context's.
+// Verify checks a bundle against the verifier's own materials: the node's signature, every field of
+// the statement, the outputs' metadata and digests, and the proof. A Report is returned only if all
+// of it holds. Errors wrap those of this package ([Reason] has a word for each) or the context's.
 func Verify(ctx context.Context, b *Bundle, e Expect, m Materials, p Policy) (*Report, error) {
 	if b == nil || b.Statement == nil {
 		return nil, fmt.Errorf("%w: no statement", ErrFormat)

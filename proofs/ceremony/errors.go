@@ -8,8 +8,8 @@ var (
 	// ErrTranscript is returned when the folder's files do not make up a ceremony: one is
 	// missing, damaged, too many or out of its place.
 	ErrTranscript = errors.New("invalid ceremony transcript")
-	// ErrContribution is returned for a contribution that is malformed, not signed by whom it
-	// names, or does not build on the one before it.
+	// ErrContribution is returned for a contribution that is malformed, not signed by its named
+	// contributor, or does not build on the one before it.
 	ErrContribution = errors.New("invalid contribution")
 	// ErrRepeated is returned when an identity contributes to a phase a second time.
 	ErrRepeated = errors.New("identity has already contributed to this phase")

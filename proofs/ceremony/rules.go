@@ -39,7 +39,7 @@ type Rules struct {
 	Powers abi.Digest
 	// Source says where imported powers come from; empty if they are contributed.
 	Source string
-	// Beacon says which public random value ends a phase, so that anybody can look it up: the
+	// Beacon says which public random value ends a phase, so that any verifier can look it up: the
 	// first one published at or after the phase's end.
 	Beacon string
 	// End1 and End2 are when the phases end, in whole seconds, UTC. End1 is zero if the powers
@@ -131,7 +131,7 @@ func (r *Rules) Bytes() []byte {
 	return []byte(b.String())
 }
 
-// ParseRules reads what [Rules.Bytes] returns and nothing else.
+// ParseRules parses exactly the output of [Rules.Bytes].
 func ParseRules(text []byte) (*Rules, error) {
 	if len(text) > rulesBytesMax {
 		return nil, fmt.Errorf("%w: more than %d bytes", ErrRules, rulesBytesMax)

@@ -26,8 +26,8 @@ type Report struct {
 	Phase int
 	// Contributions are all of them, in order.
 	Contributions []Contribution
-	// Beacons are the values that ended phase 1 and 2, nil while a phase is open or if it was
-	// held elsewhere. Compare them with what the rules announce.
+	// Beacons are the values that ended phase 1 and 2, nil while a phase is open or if it was held
+	// elsewhere. Compare them with the beacon that the rules announce.
 	Beacons [2][]byte
 	// Powers is the digest of the result of phase 1; zero before that phase is finished. It links a
 	// ceremony that [InitFrom] began to the earlier one.

@@ -21,7 +21,7 @@ const (
 // figures are microseconds of one core of the machine that docs/benchmarks describes, from counts
 // and fixed prices: equal everywhere, and right within a factor of two. Verify is checking a proof,
 // VerifyCommitted checking one on a committed key set, and Rerun executing the Plan on the
-// reference engine, which everybody can run; `cerberus bench proofs` has the times of the native
+// reference engine, which runs everywhere; `cerberus bench proofs` has the times of the native
 // engine beside them.
 type Advice struct {
 	Verify, VerifyCommitted, Rerun int64

@@ -22,9 +22,9 @@ func liftBound(q uint64) int64 { return int64((q + 1) / 2) }
 // PolyBound returns the largest absolute value that a coefficient can have in an honest run.
 func (s *System) PolyBound(poly int) *big.Int { return big.NewInt(s.Polys[poly].Bound) }
 
-// ProvenSup returns what is known of the coefficients once a proof was accepted: of a public
-// polynomial its bound, since anybody can check it, of a wire what the projections show
-// ([ProvenBound]).
+// ProvenSup returns the bound on a polynomial's coefficients that an accepted proof establishes.
+// For a public polynomial it is the honest bound, which any verifier can check; for a wire it is
+// the bound from the projections ([ProvenBound]).
 func (s *System) ProvenSup(poly int) *big.Int {
 	b := s.PolyBound(poly)
 	if s.Polys[poly].Kind.Public() {
@@ -91,9 +91,9 @@ func (s *System) combinationBound(g Group, proven bool) *big.Int {
 // CombinationBound bounds the coefficients of a group's combinations in honest runs.
 func (s *System) CombinationBound(g Group) *big.Int { return s.combinationBound(g, false) }
 
-// Check returns [ErrBound] if an identity could wrap around modulo the field: for every
-// [Equation], what its terms and its quotient are proven to be below must together stay
-// under r/2. A verifier calls it, too: nothing that a prover says enters.
+// Check returns [ErrBound] if an identity could wrap around modulo the field: for every [Equation],
+// the proven bounds of its terms and its quotient must together stay under r/2. A verifier calls
+// it, too: it uses no input from the prover.
 func (s *System) Check() error {
 	for i, p := range s.Polys {
 		if p.Bound < 1 || bits.Len64(uint64(p.Bound)) > boundBits {

@@ -10,10 +10,11 @@ import (
 // Row names one of the combinations of a group.
 type Row struct{ Group, Round int }
 
-// Equation is what remains to be shown of some combinations, over the integers and modulo X^N+1.
-// With Q the product of their primes, which all differ: the sum of each combination times Q over
-// its prime is Q times the quotient. Modulo one of the primes that leaves one combination, so each
-// is a multiple of its own prime. In version 1 every equation has one combination.
+// Equation is the claim that remains to be proved about some combinations, over the integers and
+// modulo X^N+1. With Q the product of their primes, which all differ: the sum of each combination
+// times Q over its prime is Q times the quotient. Modulo one of the primes that leaves one
+// combination, so each is a multiple of its own prime. In version 1 every equation has one
+// combination.
 type Equation struct {
 	Rows []Row
 	// Quotient are the parts in base 2^48 of the quotient: indices of Polys.
@@ -47,7 +48,8 @@ func (s *System) Modulus(rows []Row) *big.Int {
 	return out
 }
 
-// Cofactor returns what combination i of an equation is multiplied with: the primes of the others.
+// Cofactor returns the multiplier of combination i in an equation: the product of the other
+// combinations' primes.
 func (s *System) Cofactor(rows []Row, i int) *big.Int {
 	return s.Modulus(slices.Delete(slices.Clone(rows), i, i+1))
 }

@@ -10,11 +10,11 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/rns"
 )
 
-// Publics are the public polynomials of one task. Inputs are the ciphertexts of all of the
-// Plan's inputs in order, Outputs one per output, Constants the encoded constants of the
-// Plan; Keys may be nil if the Plan needs none. It must not be changed once it is used and
-// is safe for concurrent use. The polynomials A of keys that were asked for are kept: they
-// take as much memory as what the key set holds of those keys.
+// Publics are the public polynomials of one task. Inputs are the ciphertexts of all of the Plan's
+// inputs in order, Outputs one per output, Constants the encoded constants of the Plan; Keys may be
+// nil if the Plan needs none. It must not be changed once it is used and is safe for concurrent
+// use. The polynomials A of keys are cached once requested: they take as much memory as the key
+// set's own part of those keys.
 type Publics struct {
 	Params          *fhe.Params
 	Inputs, Outputs []fhe.Ciphertext
@@ -101,8 +101,8 @@ func (p *Publics) Coeffs(s *System, poly int) ([]int64, error) {
 	return out, nil
 }
 
-// Residues returns what [Publics.Coeffs] lifts and the prime: the residues are shared and
-// must not be changed.
+// Residues returns the residues that [Publics.Coeffs] lifts, and their prime. The residues are
+// shared and must not be changed.
 func (p *Publics) Residues(s *System, poly int) ([]uint64, uint64, error) {
 	limb, prime, err := p.limb(s.Polys[poly])
 	if err != nil {
@@ -272,8 +272,8 @@ func ScaleLift(out, in []int64, by uint64, m rns.Modulus) {
 	}
 }
 
-// ScaleResidues writes the residues modulo m of what [Rotate] and then [ScaleLift] make of
-// the polynomial that in, residues modulo prime, is lifted to; by is below m.
+// ScaleResidues lifts in, a polynomial's residues modulo prime, applies [Rotate] and then
+// [ScaleLift], and writes the result modulo m to out. by must be below m.
 func ScaleResidues(out, in []uint64, prime, galois, by uint64, m rns.Modulus) {
 	n, q := uint64(len(in)), m.Value()
 	companion := m.Shoup(by)

@@ -36,7 +36,7 @@ const (
 	KindQuotient Kind = 9
 )
 
-// Public reports whether everybody who checks knows the polynomial.
+// Public reports whether every verifier knows the polynomial.
 func (k Kind) Public() bool { return k >= KindInput && k <= KindKey }
 
 // Poly is a polynomial of N integer coefficients that a System speaks of. Fields that its
@@ -45,8 +45,8 @@ type Poly struct {
 	Kind                         Kind
 	Step, Index, Component, Limb int
 	Galois                       uint64
-	// Bound is the largest absolute value that a coefficient can have in an honest run,
-	// whatever the inputs: below 2^60.
+	// Bound is the largest absolute value that a coefficient can have in an honest run, for any
+	// inputs. It is below 2^60.
 	Bound int64
 	// Committed polynomials are known to the verifier by a commitment only: all wires, and
 	// keys where the System was built so.
@@ -91,9 +91,9 @@ type Group struct {
 // Combinations returns the number of identities that remain of the group.
 func (g Group) Combinations() int { return max(1, g.Rounds) }
 
-// System is what an attestation of a Plan proves: identities between public polynomials
-// and wires. It is a function of the Plan and the options alone, immutable, and safe for
-// concurrent use.
+// System is the relation that an attestation of a Plan proves: identities between public
+// polynomials and wires. It is a function of the Plan and the options alone, immutable, and safe
+// for concurrent use.
 type System struct {
 	Plan    *fhe.Plan
 	Options Options
@@ -150,7 +150,7 @@ func Lift(c, q uint64) int64 {
 	return int64(c) - int64(q)
 }
 
-// ProvenBound returns what the projections prove of a wire of honest bound b: no
+// ProvenBound returns the bound that the projections prove for a wire of honest bound b: no
 // coefficient exceeds ceil(sqrt(4*337*N)) * b in absolute value (36.7 sqrt(N) b).
 func ProvenBound(n int, b *big.Int) *big.Int {
 	out := new(big.Int).SetUint64(sqrt(4*337*uint64(n)) + 1)

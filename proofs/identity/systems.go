@@ -29,7 +29,7 @@ type keptSystem struct {
 	system *System
 }
 
-// Build returns what the function [Build] returns.
+// Build is like the function [Build], but uses the cache.
 func (c *Systems) Build(plan *fhe.Plan, o Options) (*System, error) {
 	if c == nil {
 		return Build(plan, o)

@@ -21,7 +21,7 @@ func (k Kind) String() string {
 	return fmt.Sprintf("kind(%d)", k)
 }
 
-// String says what the polynomial is, with all that its kind uses.
+// String describes the polynomial by the fields that its kind uses.
 func (p Poly) String() string {
 	var out string
 	switch p.Kind {
@@ -74,8 +74,8 @@ func (t Term) appendTo(out []byte) []byte {
 	return out
 }
 
-// String lists polynomials, identities and groups, one a line. It is canonical: what
-// [System.Digest] is made of.
+// String lists polynomials, identities and groups, one a line. It is canonical, and is the input of
+// [System.Digest].
 func (s *System) String() string {
 	var w strings.Builder
 	fmt.Fprintf(&w, "cerberus system 1\nplan %s\ncommitted keys %t\nwires %d quotients %d\n",

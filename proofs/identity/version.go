@@ -44,7 +44,7 @@ func (v Version) Check() error {
 	return nil
 }
 
-// ParseVersion reads what [Version.String] returns. The error wraps [ErrVersion] if this binary
+// ParseVersion parses the output of [Version.String]. The error wraps [ErrVersion] if this binary
 // cannot verify proofs of the version.
 func ParseVersion(name string) (Version, error) {
 	number, err := strconv.ParseUint(strings.TrimPrefix(name, versionPrefix), 10, 31)

@@ -20,7 +20,8 @@ type Witness struct {
 // if they are in a file (see [Collector.Spool]). They are shared.
 func (w *Witness) Coeffs(poly int) []int64 { return w.wires[poly-w.first] }
 
-// Read returns what Coeffs does, wherever it is. What comes from a file is a new slice.
+// Read is like Coeffs, but also reads wires that were spooled to a file. For those it returns a new
+// slice.
 func (w *Witness) Read(poly int) ([]int64, error) {
 	at := poly - w.first
 	if at < 0 || at >= len(w.wires) {
@@ -84,19 +85,19 @@ func NewCollector(s *System) *Collector {
 	return c
 }
 
-// Spool bounds the memory of the collected coefficients: beyond so many bytes they go to a
-// temporary file in dir, or where the system keeps such files if it is empty. It is called
-// before the first Record; the Witness must be closed in the end, and the Collector if there
-// is none. Reading a wire back takes a fraction of what recording it again would.
+// Spool bounds the memory of the collected coefficients: beyond memory bytes they go to a temporary
+// file in dir, or in the system's temporary directory if dir is empty. It is called before the
+// first Record; the Witness must be closed in the end, and the Collector if there is none. Reading
+// a wire back takes a fraction of the time of recording it again.
 func (c *Collector) Spool(dir string, memory int64) { c.dir, c.memory = dir, memory }
 
 // Accelerate makes [Collector.Witness] compute modulo each prime q, in the ring of degree 2^logN,
 // with the arithmetic that fast returns. Where fast reports false, package rns is used.
 func (c *Collector) Accelerate(fast func(q uint64, logN int) (Arithmetic, bool)) { c.fast = fast }
 
-// Close removes the file of a Collector of which nobody has the Witness, because the run
-// failed. Once [Collector.Witness] has returned one, the file is the Witness's and Close does
-// nothing; it may be called twice. The Collector must not be used any more.
+// Close removes the file of a Collector that has not returned a Witness, because the run failed.
+// Once [Collector.Witness] has returned one, the file is the Witness's and Close does nothing; it
+// may be called twice. The Collector must not be used any more.
 func (c *Collector) Close() error {
 	s := c.spool
 	if c.spool = nil; s == nil {
@@ -176,10 +177,10 @@ func (c *Collector) Record(w fhe.Wire) error {
 	return nil
 }
 
-// Witness returns what was collected, with the values that identities define. It is called
-// once and takes the file over. public are the task's; outputs need not be there yet. It
-// returns [ErrWitness] if something was not recorded or exceeds its bound, and [ErrPublic] if
-// a public polynomial is missing.
+// Witness returns the collected wires, with the values that identities define. It is called once
+// and takes the file over. public are the task's; outputs need not be there yet. It returns
+// [ErrWitness] if a wire was not recorded or exceeds its bound, and [ErrPublic] if a public
+// polynomial is missing.
 func (c *Collector) Witness(public *Publics) (*Witness, error) {
 	s := c.system
 	w := &Witness{first: s.Wires, wires: c.wires}

@@ -50,8 +50,8 @@ type Options struct {
 	OnProgress func(done, total int)
 }
 
-// Blocks is the number of points of the commitments to a key set of that many keys: what
-// making them takes is proportional to it. Keys that are made for fewer levels than there are have
+// Blocks is the number of points of the commitments to a key set of that many keys. The cost of
+// computing them is proportional to it. Keys that are made for fewer levels than there are have
 // fewer.
 func Blocks(p *fhe.Params, keys, size int) int {
 	return newOrder(p, p.MaxLevel(), make([]uint64, keys)).blocks(size)
@@ -231,7 +231,7 @@ func Restore(p *fhe.Params, data []byte) (*Checked, error) {
 		len(c.points), len(c.elements))
 }
 
-// Digest is that of the encoded commitments: what a statement names.
+// Digest returns the digest of the encoded commitments, by which a statement names them.
 func (c *Checked) Digest() abi.Digest { return c.digest }
 
 // KeySet is the digest of the key set.

@@ -55,9 +55,9 @@ func appendPoints(out []byte, points []bn254.G1Affine) []byte {
 	return out
 }
 
-// Parse reads what [Commitments.Encode] returns and nothing else; it allocates no more than
-// a few times the length of data. Which keys they are of, and how many points they have, is
-// compared by [Commitments.Check]. Errors wrap [ErrFormat].
+// Parse decodes exactly the output of [Commitments.Encode]; it allocates no more than a few times
+// the length of data. Which keys they are of, and how many points they have, is compared by
+// [Commitments.Check]. Errors wrap [ErrFormat].
 func Parse(data []byte) (*Commitments, error) {
 	if len(data) < headBytes || len(data) > BytesMax || string(data[:len(magic)]) != magic {
 		return nil, fmt.Errorf("%w: %d bytes without a valid header", ErrFormat, len(data))

@@ -55,7 +55,7 @@ func (c *circuit) Define(api frontend.API) error {
 	return nil
 }
 
-// Compile returns the constraints of the opening circuit, the same for everybody.
+// Compile returns the constraints of the opening circuit, the same on every machine.
 func Compile(size int) (*cs.R1CS, error) {
 	if err := CheckSize(size); err != nil {
 		return nil, err

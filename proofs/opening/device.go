@@ -23,7 +23,7 @@ const (
 // form of the point (x/z^2, y/z^3).
 type DeviceCommit func(w []int64) ([deviceWords]uint64, error)
 
-// Multiples returns what a device needs to know of the basis: 1 to 8 times each point, x and y in
+// Multiples returns the table of the basis that a device needs: 1 to 8 times each point, x and y in
 // Montgomery form.
 func (s *Setup) Multiples() []uint64 {
 	points := s.basis.points

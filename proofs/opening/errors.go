@@ -3,7 +3,7 @@ package opening
 import "errors"
 
 var (
-	// ErrOpening is returned when an opening does not show what it is said to show.
+	// ErrOpening is returned when an opening does not prove its claim.
 	ErrOpening = errors.New("invalid opening")
 	// ErrSetup is returned for a setup that is malformed, damaged, of another version or size,
 	// or whose parts do not belong together.

@@ -26,7 +26,7 @@ import (
 // its own, and verifiers know both.
 const GnarkVersion = "v0.16.1"
 
-// The files of a setup. The verifying file is what digests and pins refer to:
+// The files of a setup. Digests and pins refer to the verifying file:
 //
 //	magic line, kind (1 byte), size (4 bytes), digest of the ceremony's transcript (32 bytes),
 //	G1: alpha, beta, delta, size+3 points K; G2: beta, delta, gamma, G, -sigma G

@@ -98,10 +98,10 @@ func generate(ctx context.Context, size int, kind SetupKind, onProgress Progress
 // generateSteps is the number of steps that generate reports.
 const generateSteps = 3
 
-// NewSetup puts a setup together from keys for the circuit of [Compile]. origin is the digest
-// of the ceremony's transcript, zero for other kinds: kind and origin are what the
-// caller says, and what a file says is what its maker said. The keys must not change
-// afterwards. It returns [ErrSetup] if they cannot be those of the circuit.
+// NewSetup puts a setup together from keys for the circuit of [Compile]. origin is the digest of
+// the ceremony's transcript, zero for other kinds. kind and origin are unverified claims of the
+// caller, as those in a file are of its maker. The keys must not change afterwards. It returns
+// [ErrSetup] if they cannot be those of the circuit.
 func NewSetup(size int, kind SetupKind, origin abi.Digest, system *cs.R1CS,
 	pk *groth16.ProvingKey, vk *groth16.VerifyingKey,
 ) (*Setup, error) {

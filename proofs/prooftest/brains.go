@@ -10,8 +10,8 @@ import (
 	"github.com/cerberus-host/cerberus/fhe"
 )
 
-// Brain is what a Brain records for one combination of public arguments, and what a compiler
-// needs beside it.
+// Brain holds the Program that a Brain records for one combination of public arguments, and the
+// compiler's other inputs.
 type Brain struct {
 	Name    string
 	Program *fhe.Program
@@ -19,9 +19,9 @@ type Brain struct {
 	Outputs []abi.Output
 }
 
-// Brains reads the Programs of the Brain in a folder from their golden file, which the Brain's
-// own tests hold to what its code records. If params is not empty, that set takes the place of
-// the manifest's.
+// Brains reads the Programs of the Brain in a directory from their golden file, which the Brain's
+// own tests compare with the Programs that its code records. If params is not empty, that set takes
+// the place of the manifest's.
 func Brains(t testing.TB, dir, params string) []Brain {
 	t.Helper()
 	read := func(name string) []byte {

@@ -18,7 +18,7 @@ import (
 	"github.com/cerberus-host/cerberus/proofs/protocol"
 )
 
-// Run is one run of a Plan and what a proof of it is about. A test may change it.
+// Run is one run of a Plan with the inputs of its proof. A test may change it.
 type Run struct {
 	System *identity.System
 	// Statement is the digest of nothing in particular.

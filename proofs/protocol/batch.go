@@ -29,9 +29,11 @@ type Product struct {
 type Place struct {
 	// Depth is the number of levels of every tree, Leaf the number of the task's leaf.
 	Depth, Leaf int
-	// Paths has, for each common challenge, what the task's seed is hashed with on each level.
+	// Paths has, for each common challenge, the sibling that the task's seed is hashed with on each
+	// level.
 	Paths [][][32]byte
-	// Products are what the task's own is joined with: a mask first, then one on each level.
+	// Products are the products that the task's own is joined with: a mask first, then one on each
+	// level.
 	Products []Product
 }
 
@@ -42,7 +44,7 @@ func (sh *Shape) Batched() bool { return sh.System.Options.Version >= identity.B
 // Common is the number of challenges that the tasks of a batch share.
 func (sh *Shape) Common() int { return commonBeforeRounds + sh.Rounds }
 
-// Meet returns what a [Session] asks for common challenges.
+// Meet returns the function that a [Session] calls for common challenges.
 func (p *Place) Meet() func(seed [32]byte) [32]byte {
 	next := 0
 	return func(seed [32]byte) [32]byte {
@@ -52,8 +54,8 @@ func (p *Place) Meet() func(seed [32]byte) [32]byte {
 	}
 }
 
-// Root returns what is opened for the whole batch, given the task's own product and the last common
-// challenge.
+// Root returns the product that is opened for the whole batch, given the task's own product and the
+// last common challenge.
 func (p *Place) Root(own Product, last [32]byte) Product {
 	join := func(level int, left, right Product) Product {
 		out, _ := JoinProducts(last, level, &left, &right)

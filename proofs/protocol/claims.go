@@ -20,7 +20,7 @@ type Combination struct {
 	Group, Round int
 }
 
-// Combinations lists what remains, in order.
+// Combinations lists the combinations of all groups, in order.
 func (sh *Shape) Combinations() []Combination {
 	var out []Combination
 	for i, g := range sh.System.Groups {
@@ -31,8 +31,8 @@ func (sh *Shape) Combinations() []Combination {
 	return out
 }
 
-// CombinationWeights returns what the combinations of each group are multiplied with in the sum of
-// all equations: power i of delta weighs equation i.
+// CombinationWeights returns the weights of each group's combinations in the sum of all equations:
+// power i of delta weighs equation i.
 func (sh *Shape) CombinationWeights(delta fr.Element) [][]fr.Element {
 	s := sh.System
 	out := make([][]fr.Element, len(s.Groups))
@@ -80,7 +80,7 @@ type Claim struct {
 	Target fr.Element
 }
 
-// Values are those at gamma of what is public and not committed.
+// Values provides the evaluations at gamma of the public, uncommitted polynomials.
 type Values struct {
 	// Factor returns the value of a factor in an identity modulo a prime.
 	Factor func(prime int, f identity.Factor) fr.Element
@@ -279,9 +279,9 @@ func EqWeights(x []fr.Element) []fr.Element {
 	return out
 }
 
-// Reduce returns the running claim of the sum-check after a round with the given values at
-// 0 and 2: the value at x of the polynomial of degree 2 that has them and at 1 what makes
-// the sum of its values at 0 and 1 the claim.
+// Reduce returns the running claim of the sum-check after a round with the given values at 0 and 2:
+// the value at x of the polynomial of degree 2 that has them and whose values at 0 and 1 add up to
+// the claim.
 func Reduce(claim fr.Element, round [2]fr.Element, x fr.Element) fr.Element {
 	zero, two := round[0], round[1]
 	var one fr.Element

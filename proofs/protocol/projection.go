@@ -37,7 +37,7 @@ type Projections struct {
 	last *Projection
 }
 
-// New returns what [NewProjection] returns.
+// New is like [NewProjection], but caches the latest result.
 func (c *Projections) New(seed [32]byte, n int) *Projection {
 	if c == nil {
 		return NewProjection(seed, n)

@@ -100,8 +100,8 @@ func appendScalars(out []byte, scalars []fr.Element) []byte {
 	return out
 }
 
-// Decode reads what Encode returns and nothing else. It allocates no more than a few times
-// the length of data.
+// Decode parses exactly the output of Encode. It allocates no more than a few times the length of
+// data.
 func Decode(sh *Shape, data []byte) (*Proof, error) {
 	rest, ok := bytes.CutPrefix(data, []byte(sh.magic()))
 	if !ok {

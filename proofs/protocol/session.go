@@ -137,8 +137,8 @@ func (s *Session) SumCheck(round [2]fr.Element) fr.Element {
 // it.
 func (s *Session) Last() [32]byte { return s.last }
 
-// Mask returns two numbers that nobody knows who has not seen the whole transcript: they hide a
-// task's claim from the others in its batch.
+// Mask returns two numbers that are unpredictable without the whole transcript: they hide a task's
+// claim from the others in its batch.
 func (s *Session) Mask() [2]fr.Element {
 	return [2]fr.Element{s.t.Scalar("mask"), s.t.Scalar("mask")}
 }

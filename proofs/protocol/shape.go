@@ -15,8 +15,8 @@ const (
 	Version = "cerberus-attestation/1"
 	// Rows is the number of rows of the projection matrix.
 	Rows = 256
-	// AcceptFactor times N times the square of a wire's bound is what the squares of its
-	// projections may add up to.
+	// AcceptFactor times N times the square of a wire's bound is the limit on the sum of the
+	// squares of its projections.
 	AcceptFactor = 337
 	// ProofBytesMax bounds the bytes of a proof.
 	ProofBytesMax = 1 << 30

@@ -29,7 +29,7 @@ type Batch struct {
 // Result is the outcome of one task of a [Batch].
 type Result struct {
 	Proof []byte
-	// Stats has durations that count what was done for others meanwhile.
+	// Stats has durations that include work done meanwhile for the batch's other tasks.
 	Stats *Stats
 	Err   error
 }
@@ -68,8 +68,8 @@ func (b *Batch) Drop(place int) { b.members[place].drop() }
 // Prove makes the proofs and returns them by their places.
 //
 // Each proof goes on by itself until it needs a challenge that all tasks share. There they meet: a
-// tree is made of their seeds, whose root is the challenge. In the end another tree joins what
-// they are folded into, and its root is opened. Who fails or is dropped is a dead leaf from the
+// tree is made of their seeds, whose root is the challenge. In the end another tree joins their
+// folded products, and its root is opened. A task that fails or is dropped is a dead leaf from the
 // next tree on.
 func (b *Batch) Prove() []Result {
 	depth := bits.Len(uint(max(1, len(b.members)) - 1))

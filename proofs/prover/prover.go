@@ -29,7 +29,7 @@ const (
 	PhaseDivide = "divide"
 	// PhaseProject commits to the quotients, then shows that wires and quotients are small.
 	PhaseProject = "project"
-	// PhaseCombine combines what remains and divides by X^N+1.
+	// PhaseCombine combines the remaining equations and divides by X^N+1.
 	PhaseCombine = "combine"
 	// PhaseOpen reduces all claims to one opening and makes it.
 	PhaseOpen = "open"
@@ -47,7 +47,7 @@ type Progress struct {
 type Config struct {
 	Setup opening.Prover
 	// Cores do the work, together with the caller; nil means that the caller works alone. The
-	// opening itself takes what its proof system takes.
+	// opening itself uses as many cores as its proof system chooses.
 	Cores *cores.Pool
 	// MemoryMax bounds the bytes of transforms and of public vectors that one proof keeps at
 	// a time; 0 means 512 MiB. A proof in less memory takes longer and has the same bytes.
@@ -135,11 +135,11 @@ type Stats struct {
 	Commit, Divide, Project, Combine, Reduce, Total time.Duration
 }
 
-// Prove returns the bytes of a proof. It returns [ErrRequest] for a request that lacks
-// something, identity.ErrPublic for public polynomials that are not the Plan's,
-// identity.ErrBound if the Plan cannot be proved, identity.ErrWitness, with the identity that
-// does not hold, if the witness is not that of a run on the public polynomials, and the
-// context's error. What it returns verifies if the key commitments are those of the task's keys.
+// Prove returns the bytes of a proof. It returns [ErrRequest] for an incomplete request,
+// identity.ErrPublic for public polynomials that are not the Plan's, identity.ErrBound if the Plan
+// cannot be proved, identity.ErrWitness, with the identity that does not hold, if the witness is
+// not that of a run on the public polynomials, and the context's error. The proof verifies if the
+// key commitments are those of the task's keys.
 func (p *Prover) Prove(ctx context.Context, r Request) ([]byte, *Stats, error) {
 	if r.System == nil || r.System.Options.Version < identity.Batched {
 		return p.prove(ctx, r, nil)

@@ -190,7 +190,7 @@ func ValidNote(s string) bool {
 	return true
 }
 
-// Digest is what the receipt has of the names.
+// Digest returns the digest by which a receipt commits to the names.
 func (n *Names) Digest() abi.Digest {
 	return abi.LabelledDigest(namesLabel, n.Append(make([]byte, 0, NamesBytesMax)))
 }
@@ -202,13 +202,13 @@ func Salt(secret []byte, number uint64) [SaltBytes]byte {
 	return [SaltBytes]byte(d[:])
 }
 
-// Has reports whether somebody is among the names.
+// Has reports whether an address is among the names.
 func (n *Names) Has(who abi.Address) bool {
 	return !who.IsZero() && (n.Client == who || n.Payer == who || n.Payee == who || n.Owner == who)
 }
 
-// Erase returns the names without somebody. The salt and the note go as well: with the salt,
-// whoever guesses a name could check it.
+// Erase returns the names without an address. The salt and the note are removed too, because the
+// salt would allow guessed names to be checked.
 func (n *Names) Erase(who abi.Address) Names {
 	next := *n
 	next.Salt, next.Note, next.Erased = [SaltBytes]byte{}, "", true

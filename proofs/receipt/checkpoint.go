@@ -33,7 +33,7 @@ func (c *Checkpoint) Text() string {
 		c.Size, c.Root, c.AtMS)
 }
 
-// SigningDigest returns what voters sign.
+// SigningDigest returns the digest that voters sign.
 func (c *Checkpoint) SigningDigest() abi.Digest {
 	return abi.LabelledDigest(checkpointLabel, []byte(c.Text()))
 }
@@ -111,7 +111,7 @@ type Proof struct {
 	Signatures [][]byte
 }
 
-// Verified is what a [Proof] proves.
+// Verified holds the data that a [Proof] proves.
 type Verified struct {
 	Receipt    Receipt
 	Checkpoint Checkpoint
@@ -119,8 +119,8 @@ type Verified struct {
 	Names *Names
 }
 
-// Verify returns what a proof proves to whoever knows who voted in the cluster, or [ErrVerify] or
-// [ErrFormat].
+// Verify checks the proof against the cluster's voters and returns the proven data, or [ErrVerify]
+// or [ErrFormat].
 func (p *Proof) Verify(voters []abi.Address) (*Verified, error) {
 	c, err := ParseCheckpoint(p.Checkpoint)
 	if err != nil {

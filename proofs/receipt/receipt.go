@@ -2,7 +2,8 @@ package receipt
 
 import "github.com/cerberus-host/cerberus/abi"
 
-// Kind is what happened. The numbers are those of cerberus.v1.ReceiptKind.
+// Kind is the type of event that a receipt records. The numbers are those of
+// cerberus.v1.ReceiptKind.
 type Kind uint8
 
 // The kinds. Do not renumber.
@@ -55,19 +56,19 @@ type Receipt struct {
 	Done, Proven bool
 	Brain        abi.BrainID
 	// AskedMS, AnsweredMS and EndedMS are log times: when a task was submitted, when it had its
-	// result, and when nothing could happen to it any more. The first two are 0 for what is no task.
+	// result, and when it was closed. The first two are 0 if the receipt is not a task's.
 	AskedMS, AnsweredMS, EndedMS int64
 	Task                         abi.TaskID
 	Module                       abi.Digest
-	// Statement is the digest of what was proven, or of the outputs that validators checked by a
-	// rerun. Of a [Restore] it is the root of the tree before.
+	// Statement is the digest of the proven statement, or of the outputs that validators checked by
+	// a rerun. For a [Restore] it is the root of the replaced tree.
 	Statement abi.Digest
 	// Node is the one whose result counts.
 	Node abi.Address
-	// Work is what the task cost, whoever computed it. Of a [Restore] it is the size of the tree
-	// before. For a [Correction], see [Receipt.Corrects].
+	// Work is the task's cost, which is the same on every node. For a [Restore] it is the size of
+	// the replaced tree. For a [Correction], see [Receipt.Corrects].
 	Work uint64
-	// Amount is what was paid or moved, in micro-units. The others are the shares of a price.
+	// Amount is the total paid or moved, in micro-units. The others are the shares of a price.
 	Amount, ToMiner, ToValidators, ToOwner, ToFund uint64
 	// Names is the digest of the [Names].
 	Names abi.Digest
@@ -87,13 +88,13 @@ const SaltBytes = 16
 
 // Names holds the parties of a receipt; an absent party is zero.
 type Names struct {
-	// Salt keeps everybody from guessing names that were deleted.
+	// Salt prevents erased names from being guessed.
 	Salt [SaltBytes]byte
 	// Client asked, Payer paid, Payee got the amount or the miner's share of it, and Owner had the
 	// licence of the Brain.
 	Client, Payer, Payee, Owner abi.Address
 	Note                        string
-	// Erased tells that somebody was taken out. What is left cannot be compared with the receipt any
-	// more.
+	// Erased reports that an address was removed. The remaining names can no longer be checked
+	// against the receipt.
 	Erased bool
 }

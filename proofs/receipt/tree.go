@@ -152,8 +152,8 @@ func (t *Tree) Prove(number, size uint64, page *Leaves) ([]abi.Digest, error) {
 	return digests(path), wrap(err)
 }
 
-// ProveGrowth returns what proves that the tree of a size continues that of an earlier size. The
-// hashes of the page in which the earlier one ends are needed if that is sealed, otherwise nil.
+// ProveGrowth returns the consistency proof between the trees of sizes earlier and size. If the
+// earlier tree ends in a sealed page, page must hold its hashes; otherwise it is nil.
 func (t *Tree) ProveGrowth(earlier, size uint64, page *Leaves) ([]abi.Digest, error) {
 	if size > t.Size() || earlier > size {
 		return nil, t.beyond(max(size, earlier))

@@ -29,7 +29,8 @@ func (a Amount) String() string {
 	return whole + "." + strings.TrimRight(fmt.Sprintf("%0*d", decimals, uint64(rest)), "0")
 }
 
-// ParseAmount reads what [Amount.String] returns and nothing else; it returns [ErrAmount].
+// ParseAmount parses exactly the output of [Amount.String]. It returns [ErrAmount] for any other
+// input.
 func ParseAmount(s string) (Amount, error) {
 	whole, rest, _ := strings.Cut(s, ".")
 	units, err := strconv.ParseUint(whole, 10, 64)

@@ -19,8 +19,8 @@ const NonceBytes = 32
 // any other.
 type Cluster [32]byte
 
-// ClusterOf returns what stands for the cluster with that id: the 32 bytes that its 64 hexadecimal
-// digits write. For any other text, which clusters of people never have, it is the SHA-256.
+// ClusterOf returns the binary identifier of the cluster with that id: the 32 bytes that its 64
+// hexadecimal digits encode. For any other text, which real clusters never have, it is the SHA-256.
 func ClusterOf(id string) Cluster {
 	var c Cluster
 	if len(id) == hex.EncodedLen(len(c)) {

@@ -16,7 +16,7 @@ const (
 	domainType    = "EIP712Domain"
 )
 
-// Digest returns what is signed: that of EIP-712.
+// Digest returns the EIP-712 digest to sign.
 func (d *Data) Digest() abi.Digest {
 	name, fields := d.describe()
 	domain := hashStruct(domainType, d.Cluster.fields())

@@ -63,8 +63,8 @@ func texts(fields []field) map[string]string {
 	return m
 }
 
-// ParseJSON reads what [Data.JSON] returns, with any white space and order of names. For everything
-// else it returns [ErrData].
+// ParseJSON parses the output of [Data.JSON], with any white space and order of names. For
+// everything else it returns [ErrData].
 func ParseJSON(b []byte) (*Data, error) {
 	if len(b) > jsonBytesMax {
 		return nil, fmt.Errorf("%w: it has %d bytes, the limit is %d", ErrData, len(b), jsonBytesMax)

@@ -11,8 +11,8 @@ import (
 
 // Report describes what was verified and with which soundness.
 type Report struct {
-	// Wires and Quotients are committed polynomials, Identities what was shown about them,
-	// Combinations what remained after identities were combined.
+	// Wires and Quotients count the committed polynomials, Identities the identities proved about
+	// them, and Combinations those that remain after combining.
 	Wires, Quotients, Identities, Combinations, Views, Claims int
 	// CommittedBits is the sum of the widths of the committed coefficients.
 	CommittedBits int
@@ -25,18 +25,18 @@ type Report struct {
 	Setup opening.SetupKind
 	// Soundness lists the ways in which a false proof could pass by chance.
 	Soundness []SoundnessLine
-	// StatisticalBits is what remains of all of them together: for every hash that a forger
+	// StatisticalBits is the combined bound of all lines of Soundness: for every hash that a forger
 	// computes, chance helps with probability at most 2^-StatisticalBits.
 	StatisticalBits int
-	// Assumptions lists what is not chance but belief.
+	// Assumptions lists the assumptions on which soundness rests, apart from chance.
 	Assumptions []string
 	Durations   Durations
 }
 
 // Durations holds the timings of a verification; all are 0 without a clock.
 type Durations struct {
-	// Decode includes the checks of what the caller gave, Public the evaluation of inputs,
-	// outputs, constants and keys, Fold that of everything that the opening is checked with.
+	// Decode includes the checks of the caller's inputs, Public the evaluation of inputs, outputs,
+	// constants and keys, Fold that of everything that the opening is checked with.
 	Decode, Transcript, Public, Fold, Opening time.Duration
 }
 

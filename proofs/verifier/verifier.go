@@ -22,8 +22,8 @@ import (
 type Request struct {
 	// System is that of the Plan which the caller derived.
 	System *identity.System
-	// Statement is the digest of the statement that the caller made from what it derived. It
-	// must cover everything in Public: the challenges depend on that through it alone.
+	// Statement is the digest of the statement that the caller built from its own data. It must
+	// cover everything in Public: the challenges depend on that through it alone.
 	Statement abi.Digest
 	// Public are inputs, outputs, constants and keys, whose digests the caller compared.
 	Public *identity.Publics
@@ -32,7 +32,7 @@ type Request struct {
 	// Keys are the commitments of the key polynomials, in the order of the System, if it was
 	// built with committed keys: those of a keyset.Checked.
 	Keys [][]bn254.G1Affine
-	// Projections, if not nil, keeps what the proofs of a batch have in common.
+	// Projections, if not nil, caches the projection that the proofs of a batch share.
 	Projections *protocol.Projections
 	// Now is the clock for timings; nil means that none are taken.
 	Now func() time.Time
