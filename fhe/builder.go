@@ -8,7 +8,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 )
 
-// Limits of what an input may declare; the manifest's form has the same.
+// Limits on an input's declaration. The manifest has the same limits.
 const (
 	inputBoundMax     = 1 << 30
 	inputScaleBitsMax = 50

@@ -21,9 +21,9 @@ type Ciphertext struct {
 	Level          int
 	Scale          Scale
 	C              [2]Poly
-	// Seed, if Seeded, is what C[1] was expanded from; such a ciphertext travels without
-	// C[1], which is there nevertheless wherever a Ciphertext is. Index is the position in
-	// the vector and tells apart the ciphertexts of one seed.
+	// Seed, if Seeded, is the seed from which C[1] was expanded. Such a ciphertext is encoded
+	// without C[1], but always has it in memory. Index is the position in the vector, and
+	// distinguishes the ciphertexts of one seed.
 	Seeded bool
 	Seed   [SeedBytes]byte
 	Index  int

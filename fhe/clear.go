@@ -9,10 +9,10 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 )
 
-// EvalClear is the clear twin: it evaluates a Program on plain numbers, in float64, and
-// returns its outputs by name. inputs holds every input of the Program under its name, with
-// its exact length. The result is what an encrypted run approximates; its last bits may
-// differ between machines, and no digest is ever made of it.
+// EvalClear is the clear twin: it evaluates a Program on plain numbers, in float64, and returns its
+// outputs by name. inputs holds every input of the Program under its name, with its exact length.
+// An encrypted run approximates the result. Its last bits may differ between machines, and no
+// digest is ever made of it.
 //
 // It returns [ErrName] for a missing or surplus input, [ErrType] for one of another length,
 // [ErrRange] for a number that is not finite or beyond the input's bound, and the errors of
@@ -71,10 +71,10 @@ func (w *Twin) EvalWithin(
 }
 
 // CheckLoss returns [ErrRange] if on these inputs the Plan's results would be farther from want,
-// those of the recorded Program, than the manifest allows a compiler to change them: by
-// 2^-lossBits of the bound that outputs declare. A compiler sees examples alone; for a request that
-// is unlike them, what it made can be off by any amount, even beyond the modulus, and the result
-// comes back as a wrong number. A quarter of the allowance is left for noise.
+// those of the recorded Program, than the manifest allows a compiler to change them: by 2^-lossBits
+// of the bound that outputs declare. A compiler sees examples alone; for a request that is unlike
+// them, its Plan can be off by any amount, even beyond the modulus, and the result comes back as a
+// wrong number. A quarter of the allowance is left for noise.
 //
 // The Program that the Plan computes must keep the intervals of its series, too, and its errors are
 // those of [EvalRequest]. Without a loss there is nothing to check.

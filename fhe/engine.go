@@ -27,10 +27,10 @@ type LoadedPlan interface {
 	Plan() *Plan
 	// Bytes is the memory that the loaded form occupies.
 	Bytes() int64
-	// Run executes the Plan on the inputs, in the order of the Plan's inputs, and
-	// returns one ciphertext per output. keys may be nil if the Plan needs none. It looks at
-	// ctx between steps. Inputs are checked against the Plan ([Plan.CheckInputs]) by
-	// [Execute], which is what callers use.
+	// Run executes the Plan on the inputs, in the order of the Plan's inputs, and returns one
+	// ciphertext per output. keys may be nil if the Plan needs none. It checks ctx between steps.
+	// Inputs are checked against the Plan ([Plan.CheckInputs]) by [Execute], which callers should
+	// use.
 	Run(ctx context.Context, keys LoadedKeys, inputs []Ciphertext, opts RunOptions) (
 		[]Ciphertext, error)
 }

@@ -5,14 +5,14 @@ import (
 	"fmt"
 )
 
-// Execute runs a loaded Plan: it checks the inputs, that every key that the Plan needs is
-// there, and what the engine returned. inputs are the ciphertexts of all of the Plan's
-// inputs, one input after the other. keys may be nil if the Plan needs none. The inputs
-// must not change while it runs; the results belong to the caller.
+// Execute runs a loaded Plan: it checks the inputs, the presence of every required key, and the
+// engine's outputs. inputs are the ciphertexts of all of the Plan's inputs, one input after the
+// other. keys may be nil if the Plan needs none. The inputs must not change while it runs; the
+// results belong to the caller.
 //
-// It returns [ErrOperand] for inputs that do not fit, [ErrMissingKey], [ErrForeign] for
-// something that another engine loaded, the context's error if that ended the run, the
-// recorder's error, and otherwise what the engine failed with.
+// It returns [ErrOperand] for inputs that do not fit, [ErrMissingKey], [ErrForeign] for a value
+// that another engine loaded, the context's error if that ended the run, the recorder's error, and
+// otherwise the engine's error.
 func Execute(ctx context.Context, plan LoadedPlan, keys LoadedKeys, inputs []Ciphertext,
 	opts RunOptions,
 ) ([]Ciphertext, error) {
@@ -43,9 +43,9 @@ func Execute(ctx context.Context, plan LoadedPlan, keys LoadedKeys, inputs []Cip
 	return outputs, nil
 }
 
-// CheckInputs returns [ErrOperand] unless cts are the ciphertexts of all inputs, one input
-// after the other, with the Plan's metadata and canonical polynomials. What a ciphertext
-// says about itself is compared and then forgotten: engines use the Plan's metadata.
+// CheckInputs returns [ErrOperand] unless cts are the ciphertexts of all inputs, one input after
+// the other, with the Plan's metadata and canonical polynomials. A ciphertext's own metadata is
+// only compared: engines use the Plan's metadata.
 func (p *Plan) CheckInputs(cts []Ciphertext) error {
 	next := 0
 	for _, in := range p.Inputs {

@@ -13,7 +13,7 @@ import (
 type FormatError struct {
 	// Field is the name of the field as docs/FORMATS.md has it.
 	Field string
-	// Reason is what was found and what would be right.
+	// Reason describes the actual and the expected value.
 	Reason string
 
 	kind error

@@ -34,10 +34,10 @@ func CiphertextBytes(p *Params, packing abi.Packing, length, level int, seeded b
 	return size + 2*count*poly
 }
 
-// EncodeCiphertexts returns the canonical blob of one named vector: cts are all its
-// ciphertexts in order, with equal metadata. Seeded ones travel without C[1], which must
-// be what [ExpandCiphertext] returns for their seed and position. It returns [ErrFormat] if
-// the metadata contradict each other or a residue is not reduced.
+// EncodeCiphertexts returns the canonical blob of one named vector: cts are all its ciphertexts in
+// order, with equal metadata. Seeded ones are encoded without C[1], which must be the result of
+// [ExpandCiphertext] for their seed and position. It returns [ErrFormat] if the metadata contradict
+// each other or a residue is not reduced.
 func EncodeCiphertexts(p *Params, cts []Ciphertext) ([]byte, error) {
 	if len(cts) == 0 {
 		return nil, formatError("count", "a vector has at least one ciphertext")

@@ -121,10 +121,10 @@ func appendKeySetHeader(dst []byte, k *KeySet) ([]byte, error) {
 	return dst, nil
 }
 
-// ReadKeySet reads a blob that [WriteKeySet] wrote for this parameter set, up to the end of
-// r: what follows the last key is an error. Errors that are not r's own are [*FormatError]
-// values that name the field. Memory is allocated as its content arrives, at most one limb
-// ahead; the caller bounds the length of r ([KeySetBytes]).
+// ReadKeySet reads a blob that [WriteKeySet] wrote for this parameter set, up to the end of r:
+// trailing data is an error. Errors that are not r's own are [*FormatError] values that name the
+// field. Memory is allocated as its content arrives, at most one limb ahead; the caller bounds the
+// length of r ([KeySetBytes]).
 func ReadKeySet(r io.Reader, p *Params) (*KeySet, error) {
 	in := bufio.NewReader(r)
 	k := &KeySet{Params: p}

@@ -59,8 +59,8 @@ func (k *KeySet) lifts() bool {
 	return down || up
 }
 
-// UpTo returns the set without what its keys need at the levels above one, 0 <= level: the very
-// set that is made for those levels under the same seed. It shares the polynomials' limbs.
+// UpTo returns the set truncated to the levels up to level, which must not be negative. The result
+// equals the set generated for those levels from the same seed. It shares the polynomials' limbs.
 func (k *KeySet) UpTo(level int) *KeySet {
 	own := k.Level()
 	if level >= own {

@@ -30,8 +30,8 @@ type OutputNoise struct {
 	// HonestBits: on an honest node the root mean square of the error is about 2^-HonestBits
 	// or less. It is an estimate: errors of different registers count as independent.
 	HonestBits int
-	// ProvenBits: whatever node passed the attestation, the error of every value is at most
-	// 2^-ProvenBits, except with probability 2^-40 over the client's secret and errors.
+	// ProvenBits bounds the error of any node that passed the attestation: the error of every value
+	// is at most 2^-ProvenBits, except with probability 2^-40 over the client's secret and errors.
 	ProvenBits int
 	// Proven is that bound before it is rounded up to a power of two.
 	Proven float64
@@ -123,12 +123,12 @@ const (
 //
 // Honest is a sum of variances: of fresh errors, of roundings, of key errors times digits.
 //
-// Proven is a sum of bounds over what an attestation leaves open. A projection accepts a
-// rounding or digit of norm up to 3.6 sqrt(N) times its honest bound, of any shape, so each
-// may push any slot by N times that bound, once plain and once times the secret, which the
-// node does not know; a digit counts by its share of P, times key errors. Bounds of later
-// products use the largest values that the inputs' bounds allow, and that the intervals of
-// Chebyshev series and curves leave.
+// Proven is a sum of bounds over the values that an attestation does not fix. A projection accepts
+// a rounding or digit of norm up to 3.6 sqrt(N) times its honest bound, of any shape, so each may
+// push any slot by N times that bound, once plain and once times the secret, which the node does
+// not know; a digit counts by its share of P, times key errors. Bounds of later products use the
+// largest values that the inputs' bounds allow, and that the intervals of Chebyshev series and
+// curves leave.
 //
 // These figures decide whether a Plan is admitted, so they never change for a released Plan. They
 // omit some errors; use [Compiled.Guarantee] to state the precision of a result.

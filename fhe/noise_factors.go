@@ -12,11 +12,11 @@ const factorBits = 30
 // BoundFactors sets FactorMax if the Plan needs it for [Noise.Check] to pass: to the largest power
 // of two with which it does.
 //
-// What a product does to an error depends on how large its factors are. The bounds of the inputs
-// alone allow factors that no real request has, and each layer of a network multiplies them. A
-// client evaluates the Program before it encrypts, so it can hold the factors to a bound instead.
+// The growth of an error in a product depends on how large its factors are. The bounds of the
+// inputs alone allow factors that no real request has, and each layer of a network multiplies them.
+// A client evaluates the Program before it encrypts, so it can hold the factors to a bound instead.
 //
-// If no bound is enough there is none, and the check says what is missing. The errors are those of
+// If no bound suffices, none is set, and the check reports the shortfall. The errors are those of
 // [Compiled.Noise].
 func (c *Compiled) BoundFactors(outputs []abi.Output, toleranceBits int) (err error) {
 	c.FactorMax, c.found = 0, foundNoise{}

@@ -56,8 +56,8 @@ func (h honestNoise) overSpecial() mag {
 	return special.inverse()
 }
 
-// SlotErrors are standard deviations of what an honest run adds to the real part of every slot, in
-// some unit. Errors of different slots and steps are nearly independent.
+// SlotErrors are standard deviations of the error that an honest run adds to the real part of every
+// slot, in some unit. Errors of different slots and steps are nearly independent.
 type SlotErrors struct {
 	// Inputs has one for each of the Plan's inputs.
 	Inputs []int64

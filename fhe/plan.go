@@ -9,7 +9,7 @@ import (
 // PlanVersion is the version of the Plan's form; do not renumber.
 const PlanVersion = 1
 
-// Limits of a Plan; a decoder refuses what exceeds them before it allocates.
+// Limits of a Plan. A decoder enforces them before it allocates.
 const (
 	PlanStepsMax     = 1 << 20
 	PlanRegistersMax = 1 << 20
@@ -157,9 +157,9 @@ func (c PlanConstant) Moduli(p *Params) []uint64 {
 	return p.Moduli(c.Level)
 }
 
-// EncodedDigest returns the digest of the canonical bytes of an encoded constant, what Encoded
-// must be. It returns [ErrFormat] for a polynomial of another shape or with residues that are not
-// reduced.
+// EncodedDigest returns the digest of the canonical bytes of an encoded constant, which Encoded
+// must equal. It returns [ErrFormat] for a polynomial of another shape or with residues that are
+// not reduced.
 func (c PlanConstant) EncodedDigest(p *Params, poly Poly) (abi.Digest, error) {
 	if c.Narrow {
 		return c.narrowDigest(p, poly)
@@ -256,9 +256,9 @@ type Compiled struct {
 	// changed.
 	Encoded []Poly
 	// Unit are the registers, ascending, whose slots lie in [-1, 1] on all inputs on which the
-	// Program keeps the intervals of its Chebyshev series ([EvalRequest]): the series'
-	// arguments, scaled, and the Chebyshev polynomials of them. The compiler knows them from the
-	// Program; a Plan's text does not have them, so nobody can be told wrong ones.
+	// Program keeps the intervals of its Chebyshev series ([EvalRequest]): the series' arguments,
+	// scaled, and the Chebyshev polynomials of them. The compiler knows them from the Program; a
+	// Plan's text does not have them, so they cannot be forged.
 	Unit []Reg
 	// Factors are the registers whose values the Program multiplies with each other, or takes powers
 	// of. FactorMax, if not 0, bounds these values: the figures of [Compiled.Noise] hold for inputs

@@ -132,8 +132,8 @@ func (s Step) append(b []byte) []byte {
 	return fmt.Appendf(b, " level %d scale %s\n", s.Level, s.Scale)
 }
 
-// ParsePlan reads what [Plan.Text] prints and nothing else, and checks the Plan. Errors
-// wrap [ErrFormat], or [ErrPlan] if the text is fine and the Plan is not.
+// ParsePlan parses exactly the output of [Plan.Text], and checks the Plan. Errors wrap [ErrFormat],
+// or [ErrPlan] if the text is fine and the Plan is not.
 func ParsePlan(text []byte) (*Plan, error) {
 	if len(text) > PlanBytesMax {
 		return nil, fmt.Errorf("%w: Plan of %d bytes, more than %d", ErrFormat, len(text),

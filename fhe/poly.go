@@ -85,9 +85,8 @@ func AppendPoly(dst []byte, p Poly, moduli []uint64) ([]byte, error) {
 	return out, nil
 }
 
-// ParsePoly reads what [AppendPoly] appends for n coefficients and nothing else. It returns
-// [ErrFormat] if data has another length, a padding bit is set or a residue is not below
-// its modulus.
+// ParsePoly parses exactly the output of [AppendPoly] for n coefficients. It returns [ErrFormat] if
+// data has another length, a padding bit is set or a residue is not below its modulus.
 func ParsePoly(data []byte, n int, moduli []uint64) (Poly, error) {
 	if size := PolyBytes(n, moduli); len(data) != size {
 		return Poly{}, fmt.Errorf("%w: %d bytes instead of %d", ErrFormat, len(data), size)

@@ -85,9 +85,9 @@ func (n Node) appendAttributes(b []byte) []byte {
 	}
 }
 
-// ParseProgram reads what [Program.Text] prints and nothing else. It records the nodes with
-// a [Builder], so that what it returns is valid. Errors wrap [ErrFormat] and, where a
-// Builder refused a node, also the Builder's error.
+// ParseProgram parses exactly the output of [Program.Text]. It records the nodes with a [Builder],
+// so that the result is valid. Errors wrap [ErrFormat] and, where a Builder refused a node, also
+// the Builder's error.
 func ParseProgram(text []byte) (*Program, error) {
 	if len(text) > ProgramBytesMax {
 		return nil, fmt.Errorf("%w: Program of %d bytes, more than %d", ErrFormat, len(text),

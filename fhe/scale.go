@@ -98,7 +98,7 @@ func (s Scale) RoundInt() *big.Int {
 // String returns the canonical text: 0x, 32 hex digits of the mantissa, p, the exponent.
 func (s Scale) String() string { return fmt.Sprintf("0x%016x%016xp%d", s.hi, s.lo, s.exp) }
 
-// ParseScale reads what String returns, and nothing else.
+// ParseScale parses exactly the output of [Scale.String].
 func ParseScale(text string) (Scale, error) {
 	mant, exp, ok := strings.Cut(strings.TrimPrefix(text, "0x"), "p")
 	bad := fmt.Errorf("%w: scale %.60q is not 0x<32 hex digits>p<exponent>", ErrFormat, text)

@@ -22,7 +22,7 @@ type Schedule struct {
 	Factor, Term []bool
 }
 
-// NewSchedule checks the Plan, so that no run reads what is not there, and plans its runs. It
+// NewSchedule checks the Plan, so that no run reads a missing operand, and plans its runs. It
 // returns [ErrPlan] for one that is not valid.
 func NewSchedule(p *Plan) (*Schedule, error) {
 	if err := p.Check(); err != nil {
@@ -64,7 +64,7 @@ func (s *Schedule) pass(operand, result Reg) {
 }
 
 // CheckShapes returns [ErrOperand] unless there is a ciphertext for each register that the Plan's
-// inputs fill, with as many limbs and coefficients as the Plan says: what an engine must know
+// inputs fill, with as many limbs and coefficients as the Plan says, which an engine must verify
 // before it reads them. [Plan.CheckInputs] checks everything.
 func (p *Plan) CheckShapes(inputs []Ciphertext) error {
 	next := 0

@@ -65,8 +65,7 @@ func sentinels() [codeCount]error {
 	}
 }
 
-// errProgram is a failure that the program could not name, errCancelled what it answers to
-// askCancel.
+// errProgram is a failure that the program could not name, errCancelled its reply to askCancel.
 var (
 	errProgram   = errors.New("the engine process failed")
 	errCancelled = errors.New("the run was cancelled")

@@ -17,10 +17,10 @@ const ProgramName = "cerberus-gpu"
 // Options configures the engine process.
 type Options struct {
 	// Program is the file to execute; empty means [ProgramName] beside this program. Arguments and
-	// Environment are added to what it gets.
+	// Environment are added to its arguments and environment.
 	Program                string
 	Arguments, Environment []string
-	// Stderr gets what the program prints; nil means the standard error of this one.
+	// Stderr receives the program's output; nil means the standard error of this one.
 	Stderr io.Writer
 	// StartTimeout bounds its start, during which the driver compiles the kernels; 0 means 2 minutes.
 	StartTimeout time.Duration

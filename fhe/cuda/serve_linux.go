@@ -18,8 +18,8 @@ type ServeOptions struct {
 	// node starts a program for each.
 	Device  string
 	Devices int
-	// MemoryBytes bounds the Plans and keys that are kept: what was not used for the longest time is
-	// closed first. 0 keeps all until the engine runs out of memory.
+	// MemoryBytes bounds the Plans and keys that are cached: the least recently used one is closed
+	// first. 0 keeps all until the engine runs out of memory.
 	MemoryBytes int64
 }
 

@@ -42,10 +42,10 @@ type Candidate struct {
 	Emulated bool
 }
 
-// Run is the conformance suite: it fails t wherever a candidate does not do what the reference
-// does, byte for byte and wire for wire, or what package fhe asks of every engine. Several
-// candidates share cases and the reference's answers, which are most of the work. Parameter sets
-// that a candidate does not support are skipped.
+// Run is the conformance suite: it fails t wherever a candidate differs from the reference, byte
+// for byte and wire for wire, or violates the engine contract of package fhe. Several candidates
+// share cases and the reference's answers, which are most of the work. Parameter sets that a
+// candidate does not support are skipped.
 //
 // Built with the tag slow it also goes through the named sets of 128-bit security, at some levels,
 // and through all ring degrees up to 2^16, which takes minutes.

@@ -8,11 +8,10 @@ import (
 	"github.com/cerberus-host/cerberus/fhe"
 )
 
-// PlanBuilder writes a Plan step by step and works out what follows from the steps: levels,
-// scales, registers, needed keys. It does not check; [fhe.Plan.Check] does. It is not safe
-// for concurrent use.
+// PlanBuilder writes a Plan step by step and derives its levels, scales, registers and needed keys.
+// It does not check; [fhe.Plan.Check] does. It is not safe for concurrent use.
 type PlanBuilder struct {
-	// Plan is what was built so far. A test may change it to make it wrong.
+	// Plan is the Plan built so far. A test may change it to make it invalid.
 	Plan *fhe.Plan
 	// Encoded are the constants.
 	Encoded []fhe.Poly

@@ -21,7 +21,7 @@ var answersText string
 var (
 	// ErrAnswer is returned when an engine's result is not the known answer: it must not be used.
 	ErrAnswer = errors.New("result differs from the known answer")
-	// ErrNone is returned when nobody knows the answer.
+	// ErrNone is returned when there is no known answer.
 	ErrNone = errors.New("no known answer")
 )
 

@@ -8,7 +8,7 @@ import (
 )
 
 // Operation is an operation on ciphertexts that benchmarks time by how much longer a Plan takes
-// that does it more often. So what a run costs apart from its steps does not count.
+// that does it more often. This excludes the fixed overhead of a run.
 type Operation struct {
 	Name string
 	// Do appends it to a Plan and returns its result.

@@ -163,9 +163,9 @@ func (l *loadedPlan) Plan() *fhe.Plan { return l.plan }
 // Bytes implements [fhe.LoadedPlan].
 func (l *loadedPlan) Bytes() int64 { return l.bytes }
 
-// LoadPlan implements [fhe.Engine]. Beside the constants it checks everything that a run
-// relies on, so that no Plan can make a run read what is not there; it returns [fhe.ErrPlan]
-// for one that it could not run.
+// LoadPlan implements [fhe.Engine]. Beside the constants it checks everything that a run relies on,
+// so that no Plan can make a run read a missing operand; it returns [fhe.ErrPlan] for one that it
+// could not run.
 func (e *Engine) LoadPlan(ctx context.Context, c *fhe.Compiled) (out fhe.LoadedPlan, err error) {
 	defer guard(&err)
 	if c == nil || c.Plan == nil {

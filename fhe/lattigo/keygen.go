@@ -49,10 +49,10 @@ func GenerateKeysFor(ctx context.Context, s *SecretKey, need fhe.KeyNeed, rand i
 	return addKeys(ctx, s, have, need, need.Level(s.Params()), progress)
 }
 
-// ExtendKeys returns a key set with the keys of have and those of need, of which only the
-// missing ones are made ([fhe.KeySet.Missing]). If need has higher levels than have, the keys of
-// have are made again, with what they need there. have must belong to the same secret key; it
-// is not changed. Errors are those of [GenerateKeys].
+// ExtendKeys returns a key set with the keys of have and those of need, of which only the missing
+// ones are made ([fhe.KeySet.Missing]). If need has higher levels than have, the keys of have are
+// made again for those levels. have must belong to the same secret key; it is not changed. Errors
+// are those of [GenerateKeys].
 func ExtendKeys(ctx context.Context, s *SecretKey, have *fhe.KeySet, need fhe.KeyNeed,
 	progress func(done, total int),
 ) (*fhe.KeySet, error) {

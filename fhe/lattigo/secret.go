@@ -158,8 +158,8 @@ func secretHeader(p *fhe.Params) []byte {
 	return append(out, p.Name()...)
 }
 
-// SecretParams returns the name of the parameter set that a secret key's bytes are for; empty for
-// what is no secret key. It looks at the header alone.
+// SecretParams returns the name of the parameter set that a secret key's bytes are for; empty if
+// data is not a secret key. It looks at the header alone.
 func SecretParams(data []byte) string {
 	begin := binary.LittleEndian.AppendUint16([]byte(secretMagic), secretVersion)
 	rest, ok := bytes.CutPrefix(data, begin)
@@ -169,9 +169,8 @@ func SecretParams(data []byte) string {
 	return string(rest[1 : 1+int(rest[0])])
 }
 
-// ParseSecret reads what [SecretKey.Bytes] returned for a key of that parameter set, and
-// nothing else. Errors are [ErrSecret] and say nothing about coefficients. The caller clears
-// data.
+// ParseSecret parses exactly the output of [SecretKey.Bytes] for a key of that parameter set.
+// Errors are [ErrSecret] and say nothing about coefficients. The caller clears data.
 func ParseSecret(p *fhe.Params, data []byte) (s *SecretKey, err error) {
 	defer guard(&err)
 	if err := supports(p); err != nil {

@@ -5,8 +5,8 @@ import (
 	"fmt"
 )
 
-// ErrInternal is returned when a run met what its Plan had ruled out: a fault of this package,
-// never of the caller's input.
+// ErrInternal is returned when a run reaches a state that its Plan had ruled out: a fault of this
+// package, never of the caller's input.
 var ErrInternal = errors.New("internal error of the native engine")
 
 // guard turns a panic, which the kernels raise before they would touch foreign memory, into an

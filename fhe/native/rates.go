@@ -9,9 +9,9 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/native/kernel"
 )
 
-// Rates predict how long runs take on one core of this machine, by what the kernels do in them
-// ([Count]) and how long each kind of call takes here. That is measured when a Plan needs it for
-// the first time: some 10 ms for the first Plan. Rates are not safe for concurrent use.
+// Rates predict how long runs take on one core of this machine, from their kernel calls ([Count])
+// and how long each kind of call takes here. That is measured when a Plan needs it for the first
+// time: some 10 ms for the first Plan. Rates are not safe for concurrent use.
 type Rates struct {
 	params *fhe.Params
 	clock  func() time.Duration

@@ -8,9 +8,9 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/native/kernel"
 )
 
-// Count returns what the kernels do in a run of a Plan on one core. It goes through the stages of
-// the run with primes that count and compute nothing, so it follows from the Plan alone. Errors
-// are those of [Engine.LoadPlan].
+// Count returns the kernel calls in a run of a Plan on one core. It goes through the stages of the
+// run with primes that count and compute nothing, so it follows from the Plan alone. Errors are
+// those of [Engine.LoadPlan].
 func Count(p *fhe.Plan) (tally kernel.Tally, err error) {
 	defer guard(&err)
 	if p == nil {

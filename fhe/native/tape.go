@@ -8,8 +8,8 @@ import (
 )
 
 // Tape is the layout of a Plan for engines that compute elsewhere: operations on numbered vectors
-// of N residues, one after the other. It is made from the stages that this engine runs, so that
-// what a step comes down to is written once. It is immutable.
+// of N residues, one after the other. It is made from the stages that this engine runs, so that the
+// lowering of each step is written once. It is immutable.
 type Tape struct {
 	Plan *fhe.Plan
 	// Vectors is the number of vectors. The first ones, Inputs in number, are the limbs of all inputs,
@@ -31,7 +31,8 @@ type Tape struct {
 // Vector numbers a vector of a [Tape].
 type Vector int32
 
-// OperationKind says what the units of an operation do. Residues are reduced before and after it.
+// OperationKind is the computation that an operation's units perform. Residues are reduced before
+// and after it.
 type OperationKind uint8
 
 // The kinds. Vectors are named as in [Unit].
@@ -47,11 +48,11 @@ const (
 	OpMul
 	// OpScale multiplies by Factor.
 	OpScale
-	// OpTensor sets Out to a0 b0, a0 b1 + a1 b0 and a1 b1, where In is a0, a1, b0, b1. A fourth vector
-	// of Out gets what OpInverse makes of the third.
+	// OpTensor sets Out to a0 b0, a0 b1 + a1 b0 and a1 b1, where In is a0, a1, b0, b1. A fourth
+	// vector of Out gets the result of OpInverse on the third.
 	OpTensor
-	// OpPrepare sets Out[0] to what [kernel.Basis.Split] makes of In[0], a residue of the integers of
-	// From.
+	// OpPrepare sets Out[0] to the result of [kernel.Basis.Split] on In[0], a residue of the
+	// integers of From.
 	OpPrepare
 	// OpExtend sets Out[0] to the transform of the integers of From, whose prepared residues In has;
 	// those of a single prime need no preparation.
@@ -65,8 +66,8 @@ const (
 	// OpDots sums products for two components: In has the common factors, as many others for each
 	// component, and More terms for each that are added.
 	OpDots
-	// OpDivide sets Out[0] to (In[0] - x) Factor, plus In[1] if From.Plus, where x is what OpExtend
-	// makes of the rest of In. Out[1] is there to compute in. If Galois is neither 0 nor
+	// OpDivide sets Out[0] to (In[0] - x) Factor, plus In[1] if From.Plus, where x is the result of
+	// OpExtend on the rest of In. Out[1] is scratch space. If Galois is neither 0 nor
 	// [fhe.RelinElement], the result is permuted as X -> X^Galois does.
 	OpDivide
 	// OpRound sets Out[0] to (In[0] - x) Factor in coefficient form, where x are the integers of
@@ -80,7 +81,7 @@ const (
 type Operation struct {
 	Kind  OperationKind
 	Units []Unit
-	// Once tells of an OpExtend that the next operation alone reads what it makes.
+	// Once marks an OpExtend whose output is read only by the next operation.
 	Once  bool
 	wires *wires
 }

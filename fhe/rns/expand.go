@@ -29,11 +29,10 @@ const (
 //	the number of indices, the indices in order,
 //	q.
 //
-// Let w = bits.Len64(q-1) and b = ceil(w/8). The output of SHAKE128 is cut into groups
-// of b bytes. A group is a little-endian integer of which the low w bits are kept; it
-// becomes the next residue if it is below q and is skipped otherwise. A shorter dst gets
-// a prefix of what a longer one gets. Since q enters the hash, limbs of different primes
-// are independent even with equal indices.
+// Let w = bits.Len64(q-1) and b = ceil(w/8). The output of SHAKE128 is cut into groups of b bytes.
+// A group is a little-endian integer of which the low w bits are kept; it becomes the next residue
+// if it is below q and is skipped otherwise. A shorter dst gets a prefix of the output for a longer
+// one. Since q enters the hash, limbs of different primes are independent even with equal indices.
 //
 // It returns [ErrModulus] for q outside [2, 2^56].
 func ExpandUniform(dst []uint64, q uint64, seed [SeedBytes]byte, domain string,

@@ -79,11 +79,10 @@ func wholeWords(size, n int, width uint) int {
 	return min(n, (size-wordBytes)*8/int(width)+1)
 }
 
-// Unpack reads len(coeffs) residues modulo q from src, which must be exactly what
-// [AppendPacked] writes. It returns [ErrModulus] for q outside [2, 2^56], [ErrLength] if
-// src is not exactly [PackedBytes] long, [ErrPadding] if an unused bit is set, and a
-// [ResidueError] if a residue is not below q. After an error the content of coeffs is
-// unspecified.
+// Unpack reads len(coeffs) residues modulo q from src, which must be exactly the output of
+// [AppendPacked]. It returns [ErrModulus] for q outside [2, 2^56], [ErrLength] if src is not
+// exactly [PackedBytes] long, [ErrPadding] if an unused bit is set, and a [ResidueError] if a
+// residue is not below q. After an error the content of coeffs is unspecified.
 func Unpack(src []byte, coeffs []uint64, q uint64) error {
 	width, err := packedWidth(q)
 	if err != nil {

@@ -27,10 +27,10 @@ const (
 // to 2^16.
 //
 // The values 26, 53, 106, 214, 430, 868, 1747 are Table 5.2 of "Security Guidelines for
-// Implementing Homomorphic Encryption" (Bossuat et al., IACR ePrint 2024/463), the
-// successor of the tables of the Homomorphic Encryption Standard (Albrecht et al.,
-// homomorphicencryption.org, 2018). The older table has 27, 54, 109, 218, 438, 881 and
-// ends at degree 2^15; what passes here passes there.
+// Implementing Homomorphic Encryption" (Bossuat et al., IACR ePrint 2024/463), the successor of the
+// tables of the Homomorphic Encryption Standard (Albrecht et al., homomorphicencryption.org, 2018).
+// The older table has 27, 54, 109, 218, 438, 881 and ends at degree 2^15; parameters that pass here
+// also pass there.
 func MaxLogQP(logN int) (int, error) {
 	limits := [...]int{26, 53, 106, 214, 430, 868, 1747}
 	if logN < minSecureLogN || logN > maxSecureLogN {

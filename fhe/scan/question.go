@@ -96,7 +96,8 @@ func (a *Asker) newSecret(random io.Reader) (*matrix, error) {
 // Forget removes the secret from memory. The question opens no answers after that.
 func (q *Question) Forget() { clear(q.secret.data) }
 
-// Bytes returns what is sent. The caller must not change it. It may be sent again, to others too.
+// Bytes returns the encoded question. The caller must not change it. It may be sent again, to
+// others too.
 func (q *Question) Bytes() []byte { return q.bytes }
 
 // Open decrypts an answer: for each vector of the table its product with the numbers that were

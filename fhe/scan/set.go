@@ -22,8 +22,8 @@ const (
 // Seed is the seed from which the public half of questions is expanded.
 type Seed [rns.SeedBytes]byte
 
-// NewSeed returns the seed for a label, which says what is asked, and the digest of the embedding
-// that makes the numbers. All questions with the same two share their public half.
+// NewSeed returns the seed for a label, which names the subject of the questions, and the digest of
+// the embedding that makes the numbers. All questions with the same two share their public half.
 func NewSeed(label string, embedding [32]byte) Seed {
 	prefix := sha256.Sum256([]byte("cerberus/scan/seed/v1"))
 	text := sha256.Sum256([]byte(label))

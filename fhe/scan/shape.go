@@ -34,8 +34,8 @@ type Shape struct {
 	Vectors int
 	// Numbers is how many each vector has, and a question: dimensions, or rows.
 	Numbers int
-	// Together is how many vectors lie in one polynomial, a power of two. Twice as many double what
-	// a question sends and halve the hint.
+	// Together is how many vectors lie in one polynomial, a power of two. Doubling it doubles the
+	// size of a question and halves the hint.
 	Together int
 	// Exact tells a fetch, whose answer is exactly one column of the table, from a search.
 	Exact bool

@@ -18,7 +18,7 @@ type Table struct {
 // NewTable reads the vectors of a table, in their order, and computes its hint. read fills in the
 // numbers of one vector. The table needs [Shape.TableBytes] of memory.
 //
-// It returns [ErrShape], [ErrVector], and what read returned.
+// It returns [ErrShape], [ErrVector], or the error from read.
 func NewTable(s Shape, seed Seed, read func(vector int, numbers []int8) error) (*Table, error) {
 	path, err := kernel.Detect()
 	if err != nil {
@@ -124,8 +124,8 @@ func (t *Table) makeHint(seed Seed) ([]byte, error) {
 // Shape returns the table's shape.
 func (t *Table) Shape() Shape { return t.shape }
 
-// Hint returns what a client needs to open answers. Its bytes follow from the table, the shape and
-// the seed, on every machine. The caller must not change them.
+// Hint returns the data that a client needs to open answers. Its bytes follow from the table, the
+// shape and the seed, on every machine. The caller must not change them.
 func (t *Table) Hint() []byte { return t.hint }
 
 // Answer multiplies the table with questions. Four at once cost about twice as much as one, for the

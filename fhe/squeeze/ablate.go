@@ -17,7 +17,7 @@ type Variant struct {
 	Plan *fhe.Plan `json:"-"`
 }
 
-// Ablation shows what every pass saves, alone and beside the others. Baseline runs no pass, All
+// Ablation shows the savings of each pass, alone and beside the others. Baseline runs no pass, All
 // every one but those that [Options] leave out. Entry i of Only runs nothing but All.Passes[i],
 // entry i of Without all but that one.
 type Ablation struct {
@@ -27,10 +27,10 @@ type Ablation struct {
 	Without  []Variant `json:"without"`
 }
 
-// Ablate compiles a Program with and without each lossless pass and counts the Plans. It encodes
-// no constant, and neither allows a loss nor bounds the keys; [AblateLossy] shows the lossy passes.
-// A Program that without a pass needs more levels than its parameter set has is counted in the next
-// set that has them: that is what its author would have to take. Errors are those of [CompileWith].
+// Ablate compiles a Program with and without each lossless pass and counts the Plans. It encodes no
+// constant, and neither allows a loss nor bounds the keys; [AblateLossy] shows the lossy passes. A
+// Program that without a pass needs more levels than its parameter set has is counted in the next
+// set that has them, which its author would have to use. Errors are those of [CompileWith].
 func Ablate(prog *fhe.Program, model fhe.Model, opts Options) (*Ablation, error) {
 	rules, err := opts.Version.rules()
 	if err != nil {

@@ -7,7 +7,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe"
 )
 
-// LossyVariant is a Plan that some lossy passes had a part in, with what they cost and did.
+// LossyVariant is a Plan compiled with some lossy passes, with their losses and changes.
 type LossyVariant struct {
 	Variant
 	// Losses are those of every output, in the Program's order.

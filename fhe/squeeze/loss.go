@@ -40,8 +40,8 @@ type Change struct {
 	After  int        `json:"after"`
 }
 
-// Limits of the search for what can be left out. They are counts, so that every machine comes to
-// the same end: that of evaluations of the Program, and that of their products and sums.
+// Limits of the lossy search: the number of evaluations of the Program, and of their products and
+// sums. They are counts so that every machine reaches the same result.
 const (
 	trialsMax    = 128
 	trialWorkMax = 1 << 33

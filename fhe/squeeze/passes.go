@@ -9,16 +9,16 @@ import (
 // Pass names an optional optimisation that makes a Plan cheaper.
 type Pass string
 
-// The lossless passes, which change nothing of what a Plan computes but its noise. Without any
-// pass a Plan is the baseline that savings are measured against: baby and giant steps of fixed
-// sizes, polynomials with the fewest products at minimal depth, a decomposition for every
-// rotation, a relinearisation and a rescale after every product.
+// The lossless passes, which change only the noise of a Plan's results. Without any pass a Plan is
+// the baseline that savings are measured against: baby and giant steps of fixed sizes, polynomials
+// with the fewest products at minimal depth, a decomposition for every rotation, a relinearisation
+// and a rescale after every product.
 const (
 	// PassFold multiplies numbers into constants that are there already, and saves levels. It
 	// skips Programs that need [Version5].
 	PassFold Pass = "fold"
-	// PassSplit chooses the baby and giant steps of matrices and polynomials by what they cost.
-	// From [Version5] on it also spreads inputs where that is cheaper.
+	// PassSplit chooses the baby and giant steps of matrices and polynomials by their cost. From
+	// [Version5] on it also spreads inputs where that is cheaper.
 	PassSplit Pass = "split"
 	// PassKeys turns all giant steps of a matrix by the same distance, with one key.
 	PassKeys Pass = "keys"

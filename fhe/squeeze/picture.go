@@ -24,8 +24,8 @@ const (
 type drawn struct{ stage, level, row int }
 
 // Picture draws a valid Plan as an SVG document: a band for each level, the highest on top, and
-// from left to right what has to wait for each other. It returns [fhe.ErrLimit] for a Plan of
-// more than [PictureStepsMax] steps.
+// dependent steps from left to right. It returns [fhe.ErrLimit] for a Plan of more than
+// [PictureStepsMax] steps.
 func Picture(p *fhe.Plan) (string, error) {
 	if len(p.Steps) > PictureStepsMax {
 		return "", fmt.Errorf("%w: a diagram of %d steps, more than %d", fhe.ErrLimit, len(p.Steps),

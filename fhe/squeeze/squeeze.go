@@ -21,10 +21,10 @@ type Options struct {
 	// Version is that of the compiler; empty for the newest. A Plan is made the same way for ever
 	// only by a version that is named.
 	Version Version
-	// Outputs, if not nil, are the results that the manifest declares for the Program's
-	// public arguments. The Program must make exactly these, in any order, and the scale of
-	// each must leave room for its bound. They decide whether a Program is refused and never
-	// what its Plan is.
+	// Outputs, if not nil, are the results that the manifest declares for the Program's public
+	// arguments. The Program must make exactly these, in any order, and the scale of each must
+	// leave room for its bound. They decide whether a Program is refused, but never affect its
+	// Plan.
 	Outputs []abi.Output
 	// ToleranceBits, if not 0, is the precision that the manifest asks for. Where the inputs' bounds
 	// alone do not allow to prove it, the compiler finds the largest [fhe.Compiled.FactorMax] with
@@ -42,12 +42,13 @@ type Options struct {
 	ConstantBytesMax int64
 }
 
-// OptionsFor returns what a manifest declares for a Program with these public arguments, for the
-// newest version of the compiler.
+// OptionsFor returns the options that a manifest declares for a Program with these public
+// arguments, for the newest version of the compiler.
 func OptionsFor(m *abi.Manifest, args abi.Args) Options { return newest.OptionsFor(m, args) }
 
-// OptionsFor returns what a manifest declares for a Program with these public arguments. Whoever
-// compiles a registered Brain takes these options, so that all have the same Plan.
+// OptionsFor returns the options that a manifest declares for a Program with these public
+// arguments. Every party that compiles a registered Brain uses these options, so that all get the
+// same Plan.
 func (v Version) OptionsFor(m *abi.Manifest, args abi.Args) Options {
 	o := Options{
 		Version: v, Outputs: m.OutputsFor(args), RotationKeysMax: m.RotationKeysMax,

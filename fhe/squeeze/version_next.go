@@ -2,8 +2,8 @@
 
 package squeeze
 
-// VersionNext is no version that is going to be released. It exists with the build tag "next", for
-// tests of what happens when the compiler changes: it lacks [PassHoist].
+// VersionNext is never released. It exists with the build tag "next", to test compiler upgrades: it
+// lacks [PassHoist].
 const VersionNext Version = "cerberus-squeeze/next"
 
 // newest is the version of [Options] that name none.

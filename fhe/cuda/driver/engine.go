@@ -56,13 +56,13 @@ func Open(o Options) (*Engine, error) {
 	return &Engine{device: d, layouts: layouts}, nil
 }
 
-// Device returns what the GPU says of itself.
+// Device returns the properties that the GPU reports.
 func (e *Engine) Device() Device { return e.device.Device }
 
 // Name implements [fhe.Engine].
 func (e *Engine) Name() string { return Name }
 
-// Supports implements [fhe.Engine]: the engine runs what the native one does.
+// Supports implements [fhe.Engine]: the engine supports the same parameter sets as the native one.
 func (e *Engine) Supports(p *fhe.Params) error { return e.layouts.Supports(p) }
 
 // set returns the tables of a parameter set.

@@ -47,8 +47,7 @@ func (k *loadedKeys) Close() error {
 	})
 }
 
-// LoadKeys implements [fhe.Engine]. It looks at ctx after each key. What it returns has a method
-// Close.
+// LoadKeys implements [fhe.Engine]. It checks ctx after each key. The result has a Close method.
 func (e *Engine) LoadKeys(ctx context.Context, k *fhe.KeySet) (fhe.LoadedKeys, error) {
 	if err := k.Check(); err != nil {
 		return nil, fmt.Errorf("load keys: %w", err)

@@ -66,8 +66,8 @@ func (e *Engine) RunBytes(p *fhe.Plan) (int64, error) {
 	return frameBytes(tape), nil
 }
 
-// LoadPlan implements [fhe.Engine]. It returns [fhe.ErrPlan] for a Plan that it could not run. What
-// it returns has a method Close.
+// LoadPlan implements [fhe.Engine]. It returns [fhe.ErrPlan] for a Plan that it could not run. The
+// result has a Close method.
 func (e *Engine) LoadPlan(ctx context.Context, c *fhe.Compiled) (fhe.LoadedPlan, error) {
 	if c == nil || c.Plan == nil {
 		return nil, fmt.Errorf("%w: none given", fhe.ErrPlan)

@@ -41,7 +41,7 @@ type Call struct {
 // so that work can be counted without doing it. It is not safe for concurrent use.
 type Tally map[Call]int64
 
-// Prime returns a prime that counts what it is asked for and leaves destinations as they are.
+// Prime returns a prime that counts its calls and leaves destinations as they are.
 func (t Tally) Prime(q uint64, logN int) (*Prime, error) {
 	m, err := rns.NewModulus(q)
 	if err != nil {

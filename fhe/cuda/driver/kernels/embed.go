@@ -28,7 +28,7 @@ func PTX() ([]byte, error) {
 // Kernel numbers a kernel.
 type Kernel uint8
 
-// The kernels; kernels.cu and transform.h say what each does.
+// The kernels; kernels.cu and transform.h describe them.
 const (
 	ForwardFirst Kernel = iota
 	ForwardSecond
@@ -98,7 +98,7 @@ const (
 	FromPrepared
 )
 
-// What becomes of those that ForwardSecond has.
+// The destinations of the results of ForwardSecond.
 const (
 	ToVector = iota
 	ToQuotient
@@ -110,7 +110,7 @@ const (
 	OfProduct
 )
 
-// What Pointwise does.
+// The operations of Pointwise.
 const (
 	Copy = iota
 	Add
