@@ -101,7 +101,7 @@ func (h *Header) Text() string {
 // Digest returns the digest of the header's text, which stands for the whole collection.
 func (h *Header) Digest() abi.Digest { return abi.SumDigest([]byte(h.Text())) }
 
-// ParseHeader reads a header's text. It accepts only what [Header.Text] writes.
+// ParseHeader reads a header's text. It accepts only the output of [Header.Text].
 func ParseHeader(text string) (*Header, error) {
 	if len(text) > HeaderBytesMax {
 		return nil, fmt.Errorf("%w: a header of %d bytes, more than %d", ErrFormat, len(text),
@@ -253,7 +253,7 @@ func blobs(count, size int) int { return (count + size - 1) / size }
 // rowsOfBlob returns how many rows one blob has at most.
 func (h *Header) rowsOfBlob() int { return BlobBytesMax / h.RowBytes }
 
-// What blobs hold.
+// The kinds of blobs.
 const (
 	vectorsBlob = "vectors"
 	textsBlob   = "texts"
@@ -266,7 +266,7 @@ const (
 
 // Blob is a blob that a header names.
 type Blob struct {
-	// What says what it holds, such as "vectors".
+	// What names the blob's content, such as "vectors".
 	What   string
 	Digest abi.Digest
 	Bytes  int64

@@ -27,11 +27,11 @@ type Passage struct {
 	Source string `json:"source"`
 	// Place is where in the document the passage stands: its headings, or a page.
 	Place string `json:"place,omitempty"`
-	// Text is what it says.
+	// Text is the body of the passage.
 	Text string `json:"text"`
 }
 
-// Whole returns title, place and text as one: what becomes a vector, and what is ranked.
+// Whole returns title, place and text as one string, which is embedded and ranked.
 func (p Passage) Whole() string {
 	if p.Place == "" {
 		return p.Title + "\n" + p.Text

@@ -14,7 +14,7 @@ const (
 	PassageLength = 640
 	// QuestionLength bounds that of the numbers of a question.
 	QuestionLength = 800_000
-	// MaxText is how many bytes of a text are read. What follows changes nothing.
+	// MaxText is how many bytes of a text are read. The rest is ignored.
 	MaxText = 1 << 14
 )
 
