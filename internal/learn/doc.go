@@ -9,7 +9,8 @@
 // same bytes on the same architecture; another architecture may fuse multiplications and additions,
 // and so differ in the last bits of a weight.
 //
-// The package serves the commands plugins/*/train and tests, and is not a general machine-learning
-// library. The product does not import it, and its results reach a Program or Plan only as the
+// The package serves the commands plugins/*/train, demos and tests, and is not a general
+// machine-learning library. The product uses only [Random]: in the model importer, in the Brains
+// built from studies and in benchmarks. Training results reach a Program or Plan only as the
 // committed integers of a model.
 package learn
