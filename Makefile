@@ -46,7 +46,13 @@ START ?= 1
 
 .PHONY: help
 help: ## List the targets
-	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  %-18s %s\n", $$1, $$2 }' Makefile
+	@awk -f tools/help.awk Makefile
+
+.PHONY: try
+try: ## Build the program, start a node and get one verified encrypted answer
+	@echo 'Building bin/cerberus, which takes a few minutes the first time.'
+	go build -o bin/cerberus ./cmd/cerberus
+	examples/try.sh
 
 .PHONY: deps
 deps: $(addprefix $(TOOLS)/,$(TOOL_NAMES)) ## Download the modules and install the linter
@@ -142,7 +148,7 @@ list-skipped:
 # The timeout catches hanging tests; a busy machine can exceed the default of 10 minutes. The
 # linters run vet, with more checks than `go test` does.
 .PHONY: test
-test: list-skipped ## Run the tests (small rings, a few minutes)
+test: list-skipped ## Run the tests (small rings; about 15 minutes on two cores)
 	mkdir -p bin
 	status=0
 	go test -vet=off -p $(PARALLEL) -timeout 40m $(LONGEST) ./... 2>&1 | tee bin/test.log || status=$$?
@@ -382,8 +388,7 @@ bench-peers: $(PEERS_ENV)/openfhe/installed $(PEERS_ENV)/seal/installed ## Compa
 bench-peers-bootstrap: $(PEERS_ENV)/openfhe/installed ## Compare and record only bootstrapping
 	go run ./$(PEERS) -environments $(PEERS_ENV) -record docs/benchmarks -params ''
 
-# bench-fhe, bench-proofs and so on measure one area and write nothing.
-bench-%: build
+bench-%: build ## Measure one area, such as fhe or proofs, and write nothing
 	bin/cerberus bench $*
 
 .PHONY: sandbox-compare
@@ -495,7 +500,7 @@ $(MCP_ENV)/installed: test/mcp/requirements.txt
 	touch $@
 
 .PHONY: test-mcp
-test-mcp: build $(MCP_ENV)/installed ## Run docs/AGENTS.md and test `cerberus mcp` with the official Python client
+test-mcp: build $(MCP_ENV)/installed ## Run docs/MCP.md and test `cerberus mcp` with the official Python client
 	$(MCP_ENV)/bin/python -B -m unittest discover --start-directory test/mcp
 
 .PHONY: test-openai
@@ -538,7 +543,7 @@ check-node: $(NODE_TOOLS) ## Lint the Node package and its tests, and check thei
 # default it packs a script that executes bin/cerberus, since npm takes 10 s to compress a program.
 PACKAGES ?=
 
-# With SLOW=1 the node proves its results, and the examples of docs/NODE.md run (about a minute).
+# With SLOW=1 the node proves its results, and the examples of docs/JAVASCRIPT.md run (about a minute).
 SLOW ?=
 
 .PHONY: test-node

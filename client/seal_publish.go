@@ -49,7 +49,7 @@ type SealTerms struct {
 	QuotasFrom string
 }
 
-// PublishList uploads the list in a file of size bytes, as `cerberus list build` writes it, and
+// PublishList uploads the list in a file of size bytes, as `cerberus seal build` writes it, and
 // seals its secret key to the members. It needs the author role and cluster level 5. The store
 // keeps key and quotas for [Client.SetSeal]. The result names the members that have not confirmed
 // the seal. An older edition than the published one is refused, and so is the name of a sealed
@@ -73,7 +73,7 @@ func (c *Client) PublishList(
 	if now := c.sealedHeader(ctx, d.current); now != nil && now.PublicKey == h.PublicKey &&
 		h.Edition < now.Edition {
 		return nil, fmt.Errorf("%w: the file has edition %d, but %s already serves edition %d: publish "+
-			"the newest file, or run `cerberus list build` again to go back to the earlier entries",
+			"the newest file, or run `cerberus seal build` again to go back to the earlier entries",
 			ErrUsage, h.Edition, d.record.Name, now.Edition)
 	}
 	subject := sealSubject{Kind: seal.List, Digest: h.Digest()}

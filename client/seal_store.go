@@ -134,7 +134,7 @@ func (h *secretHistory) addHolders(members []abi.Address) error {
 	for _, holder := range h.Holders {
 		if !slices.Contains(members, holder) {
 			return fmt.Errorf("%w: node %s has this list's key, so removing it as a member needs a new "+
-				"key: run `cerberus list build` with --new-key, and publish that file", ErrUsage, holder)
+				"key: run `cerberus seal build` with --new-key, and publish that file", ErrUsage, holder)
 		}
 	}
 	h.Holders = members

@@ -42,7 +42,7 @@ Acme Trading,"fraud, 2024"
 Borealis Shipping,"sanctions, 2025"
 Quillfeather Holdings,"forged invoices, 2023"
 CSV
-cerberus list build author/watch.csv --key name --value reason --out author/watch.list
+cerberus seal build author/watch.csv --key name --value reason --out author/watch.list
 cerberus seal publish author/watch.list "${members[@]}" --allow "$reader=384"
 
 say "The reader screens a table of customers, and keeps a record for an auditor."

@@ -26,7 +26,7 @@ func newRestoreRig(t *testing.T) *restoreRig {
 	node := hosttest.Start(t, time.Now, func(o *host.Options) { o.Config.SealsOf = o.Config.Admins })
 	r := &restoreRig{newPatient(t, node), t.TempDir()}
 	r.write("watch.csv", "name\nAcme\n")
-	r.do("list build ./watch.csv --key name=name --out ./watch.list")
+	r.do("seal build ./watch.csv --key name=name --out ./watch.list")
 	return r
 }
 
@@ -93,7 +93,7 @@ func TestRestoreAdvice(t *testing.T) {
 	r.do("role grant " + former + " author")
 	r.do("backup save ./backup")
 
-	r.do("list build ./watch.csv --key name=name --out ./watch.list --new-key")
+	r.do("seal build ./watch.csv --key name=name --out ./watch.list --new-key")
 	r.do("seal publish ./watch.list")
 	r.do("seal publish ./watch.list --name later")
 	r.do("seal set renewed")

@@ -17,44 +17,7 @@ except clients, gpu, import, language, sealed and study, which takes several
 minutes. Progress goes to standard error. After a failure, the completed figures
 are printed but not recorded.
 
-Some areas have further options or requirements:
-
-  clients    Compares the pipe, Python and Node with Go. Needs Go, Node.js, the
-             cerberus source after "npm ci && npx tsc" in node, and a Python
-             with pandas: python3, or the one that $CERBERUS_PYTHON names.
-  gpu        Experimental. Needs a GPU, and cerberus-gpu next to this binary.
-  import     Imports the trained models in the directory $CERBERUS_MODELS, each
-             a subdirectory with model.onnx and rows.csv. Compares with the
-             published results of Concrete ML; see docs/benchmarks/README.md.
-  language   Starts a loopback node with each --model, and chats with it over
-             TLS. MODEL=FILE.gguf also measures that file with llama-bench,
-             which comes with llama.cpp.
-  library    Measures 10,000 and 100,000 synthetic passages. --large adds a
-             million, which takes 4 GB of memory and several minutes. Also
-             measures the default encoders, which it downloads once (570 MB),
-             beside onnxruntime if $CERBERUS_PYTHON names a Python that has
-             onnxruntime, tokenizers and huggingface_hub. $CERBERUS_MANUALS adds
-             search quality; see docs/benchmarks/README.md.
-  proofs     Compares with the usual proof of a key switch, one circuit with a
-             range check per coefficient, in a small ring. --baseline uses the
-             Brains' ring, whose setup takes minutes and gigabytes of memory.
-             Also verifies under js/wasm if Node.js, Go and the cerberus source
-             are available.
-  questions  Starts loopback nodes of this binary and of release 73d09b4, and
-             compares their attested answers per CPU second. Without --released
-             it builds that release from the git history, which takes minutes
-             the first time.
-  sealed     Experimental. Starts a loopback node and asks a sealed list of a
-             million entries, most of them random fillers. --large adds ten
-             million, which takes 3 GB of memory. $CERBERUS_SANCTIONS, a
-             directory with the US Treasury's sdn.csv and alt.csv, adds the
-             names that the rule alike finds. $CERBERUS_MODELS adds the models
-             of the area import as sealed Brains.
-  squeeze    --block adds the benchmark plugins/block, which needs Go, the
-             cerberus source, 8 GB of memory and several minutes.
-  study      Experimental. Runs studies of sites and of people on synthetic
-             data. Compares with statsmodels if $CERBERUS_PYTHON names a Python
-             that has it.`
+docs/benchmarks/README.md lists the requirements and options of each area.`
 
 func newBench(g *globals) *cobra.Command {
 	var o bench.Options

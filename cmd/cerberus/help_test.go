@@ -74,7 +74,7 @@ func TestHelpBeginsWithExamples(t *testing.T) {
 	paths := make(map[string]bool)
 	for todo := []*cobra.Command{newRoot(streams{})}; len(todo) > 0; todo = todo[1:] {
 		c := todo[0]
-		if c.Hidden {
+		if c.Short == "" { // only the program itself runs it
 			continue
 		}
 		todo, paths[pathOf(c)] = append(todo, c.Commands()...), true

@@ -26,15 +26,15 @@ func newSeal(g *globals) *cobra.Command {
 		Use:   "seal",
 		Short: "Publish lists and Brains that stay secret (experimental)",
 		Long:  sealLong,
-		Example: "  cerberus list build watch.csv --key name=name --value reason\n" +
+		Example: "  cerberus seal build watch.csv --key name=name --value reason\n" +
 			"  cerberus seal publish watch.list --allow 0x31…aa=10000\n" +
 			"  cerberus ask watch \"Acme Trading\"",
 	}
-	c.AddCommand(newSealPublish(g), newSealShow(g), newSealSet(g), newSealRemove(g))
+	c.AddCommand(newListBuild(g), newSealPublish(g), newSealShow(g), newSealSet(g), newSealRemove(g))
 	return c
 }
 
-const sealPublishLong = `Publish seals a file from "cerberus list build", or a module from "cerberus brain
+const sealPublishLong = `Publish seals a file from "cerberus seal build", or a module from "cerberus brain
 import --sealed". The list's key or the model is encrypted to the members, whose
 operators must have named you with --seals-of. It requires the author role, and
 is experimental.
@@ -93,7 +93,7 @@ func (g *globals) publishSeal(c *cobra.Command, path, model string, terms client
 		publish, err = brainPublisher(path, model, terms)
 	default:
 		err = usageError{fmt.Errorf("%s is neither a list nor a module: pass the file that `cerberus "+
-			"list build` or `cerberus brain import --sealed` writes", path)}
+			"seal build` or `cerberus brain import --sealed` writes", path)}
 	}
 	if err != nil {
 		return err
@@ -161,7 +161,7 @@ const sealSetLong = `Set changes the members, quotas or price of your seal, and 
 It needs the --home with which the seal was published.
 
 A quota is a total that includes the questions already asked. Removing a member
-of a list needs a new key: run "cerberus list build" with --new-key, and publish
+of a list needs a new key: run "cerberus seal build" with --new-key, and publish
 that file. A former member of a Brain keeps its model.
 
 The command fails if a member has not confirmed the change, because that member

@@ -82,10 +82,10 @@ func newListBuild(g *globals) *cobra.Command {
 		Use:   "build FILE...",
 		Short: "Build a sealed list from a table or from lines (experimental)",
 		Long:  listBuildLong,
-		Example: "  cerberus list build watch.csv --key name --value reason\n" +
-			"  cerberus list build persons.xlsx --key first+last,aliases --key born\n" +
-			"  cerberus list build sdn.csv alt.csv --no-header --key sdn.csv:2,alt.csv:4\n" +
-			"  cerberus list build passwords.txt",
+		Example: "  cerberus seal build watch.csv --key name --value reason\n" +
+			"  cerberus seal build persons.xlsx --key first+last,aliases --key born\n" +
+			"  cerberus seal build sdn.csv alt.csv --no-header --key sdn.csv:2,alt.csv:4\n" +
+			"  cerberus seal build passwords.txt",
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(c *cobra.Command, args []string) error { return b.run(c.Context(), args) },
 	}

@@ -1,4 +1,4 @@
-// The examples of docs/NODE.md, as they are written there.
+// The examples of docs/JAVASCRIPT.md, as they are written there.
 
 import assert from 'node:assert/strict'
 import { cpSync, mkdirSync } from 'node:fs'

@@ -29,7 +29,7 @@ export interface Block {
 }
 
 function readGuide(): Block[] {
-  const text = readFileSync(join(root, 'docs/NODE.md'), 'utf8')
+  const text = readFileSync(join(root, 'docs/JAVASCRIPT.md'), 'utf8')
   const fences = /^## ([^\n]+)$|^```(\w+)\n(.*?)^```\n(?:\n```text\n(.*?)^```\n)?/gms
   const blocks: Block[] = []
   let heading = ''

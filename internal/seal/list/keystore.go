@@ -47,7 +47,7 @@ func ReadKey(home, name string) (*StoredKey, error) {
 	data, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%w: %s does not exist; use the --home that built the list, or run "+
-			"`cerberus list build` again", ErrNoKey, path)
+			"`cerberus seal build` again", ErrNoKey, path)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("read the list's secret key: %w", err)
@@ -83,7 +83,7 @@ func LoadKey(home string, h *Header) (*SecretKey, error) {
 	}
 	if stored.Key.Public() != h.PublicKey {
 		return nil, fmt.Errorf("%w: edition %d of %q was built with another key than the one in %s; "+
-			"use the newest file, or run `cerberus list build` again", ErrNoKey, h.Edition, h.Name,
+			"use the newest file, or run `cerberus seal build` again", ErrNoKey, h.Edition, h.Name,
 			keyPath(home, h.Name))
 	}
 	return stored.Key, nil

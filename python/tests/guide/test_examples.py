@@ -57,6 +57,12 @@ class ExampleTest(Case):
         self.assertEqual(blocks("python/README.md", "python"), [(source, output)])
         self.assertEqual(self.execute("env/bin/python", "-c", source), output)
 
+    def test_readme(self):
+        """The example of the project's README prints the line that follows it."""
+        [(source, output)] = blocks("README.md", "python")
+        got = self.execute(sys.executable, "-c", source)
+        self.assertEqual(got.splitlines()[-1], output.splitlines()[-1])
+
     def test_guide(self):
         """The examples run in order as one program, and print the output that follows them."""
         write_handbook(self.directory / "handbook")

@@ -1,4 +1,4 @@
-// Package build builds a sealed list from tables or files of lines, as `cerberus list build`
+// Package build builds a sealed list from tables or files of lines, as `cerberus seal build`
 // does. It finds the columns, manages the author's secret key and the edition's number, and words
 // the advice on the result. Package list has the format.
 package build
