@@ -52,6 +52,9 @@ type outage struct {
 
 // wait announces a failure, and pauses. It reports whether another attempt should follow.
 func (o *outage) wait(ctx context.Context, cause error) bool {
+	if e, ok := errors.AsType[*RPCError](cause); ok && e.Reason == "not_ready" {
+		e.Fix = "" // the node advises the retries that are under way
+	}
 	if o.expired == nil && o.timeout > 0 {
 		o.expired = time.After(o.timeout)
 	}

@@ -1,6 +1,6 @@
 // Package sched schedules the queued tasks that this node runs.
 //
-// [Scheduler.Run] takes tasks from a [Queue] in submission order, leases each for the duration
+// [Scheduler.Run] takes tasks from a [Queue] in the queue's order, leases each for the duration
 // of one attempt, and passes it to a [Runner]. It limits both concurrency and memory. A task
 // that is only waiting for disks frees its worker for the next task. [Scheduler.Cancel]
 // cancels the attempt at one task.
