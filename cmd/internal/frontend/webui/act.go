@@ -22,7 +22,7 @@ type actField struct {
 	Free bool
 
 	Value string
-	// Problem is the key of what is wrong with the value.
+	// Problem is the translation key of the value's validation error.
 	Problem string
 }
 
@@ -73,7 +73,7 @@ func (s *Server) showAct(v *visit) (part, error) {
 		return part{template: "act-none"}, nil
 	}
 	view.From = actField{Name: "from", Kind: "address", Free: true}
-	// The address names what is meant, never what a person typed.
+	// The URL holds only identifiers, never user input.
 	for i := range view.Fields {
 		f := &view.Fields[i]
 		switch f.Kind {
@@ -96,7 +96,7 @@ func (s *Server) showAct(v *visit) (part, error) {
 	return part{template: "act", data: view}, nil
 }
 
-// showMint fills in what the next licence costs.
+// showMint shows the mint form with the price of the next licence.
 func (s *Server) showMint(v *visit, view actView) (part, error) {
 	network, err := s.units.Network(v.Context())
 	if err != nil {
@@ -116,7 +116,7 @@ func (s *Server) showMint(v *visit, view actView) (part, error) {
 	return part{template: "act", data: view}, nil
 }
 
-// postAct reads the form of an act, and goes on to the page that shows what will be signed.
+// postAct parses a transaction form and redirects to the signing page.
 func (s *Server) postAct(v *visit) (part, error) {
 	view := actView{Do: v.PostFormValue("do"), Fields: actFields(v.PostFormValue("do"))}
 	if view.Fields == nil {
@@ -155,7 +155,7 @@ type actForm struct {
 	address abi.Address
 }
 
-// read reads the value of a field, or says what is wrong with it.
+// read parses a field's value, and sets its Problem if the value is invalid.
 func (a *actForm) read(f *actField, value string) {
 	f.Value = strings.TrimSpace(ascii(value))
 	if f.Kind == "note" {
@@ -242,8 +242,8 @@ func (a *actForm) what(do string, fields []actField) typed.What {
 	}
 }
 
-// allow fills in what an allowance has if nothing else is said: a question may cost all of a
-// month's units, and it ends in a year.
+// allow returns the allowance with its defaults: the price limit is the monthly limit, and it
+// expires in a year.
 func (a *actForm) allow() *typed.Allow {
 	what := &typed.Allow{Spender: a.addresses["spender"], Monthly: a.amounts["monthly"]}
 	if what.Monthly == 0 {

@@ -44,7 +44,7 @@ type brainEntry struct {
 	Seal string
 }
 
-// panel is what belongs to one Brain: its form, and the latest question to it.
+// panel holds a Brain's form and its latest question.
 type panel struct {
 	Form *form
 	// Job is nil without a question.
@@ -150,8 +150,8 @@ func (s *Server) firstBrain(brains []*cerberusv1.Brain, chats map[string]bool) (
 	return max(first, 0), false
 }
 
-// panel returns what the page has of a Brain: a page that was loaded again finds the latest
-// question. Without one, welcome fills in the author's example.
+// panel returns a Brain's panel with its latest question, which thus survives a reload. If there is
+// none and welcome is set, the form holds the author's example.
 func (s *Server) panel(v *visit, name string, welcome bool) (*panel, error) {
 	b, err := s.describe(v.Context(), name)
 	if err != nil {
@@ -202,8 +202,8 @@ func (s *Server) latest(b schema) *jobView {
 	return new(j.shown())
 }
 
-// posted reads the form that a browser sent. It is that of the version that was shown, so that what
-// was typed is still there when no node answers.
+// posted parses a submitted form against the Brain version that was displayed, so that the input is
+// preserved when no node responds.
 func (s *Server) posted(v *visit) (schema, filled, error) {
 	values, err := readFilled(v.Request)
 	if err != nil {

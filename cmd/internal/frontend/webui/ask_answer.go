@@ -13,7 +13,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 )
 
-// coinToss is below what a Brain with two labels knows little more than a coin.
+// coinToss is the confidence below which a binary answer is flagged as close to chance.
 const coinToss = .65
 
 // answerView is an answer as people read it. Its texts are the Brain's.
@@ -21,7 +21,7 @@ type answerView struct {
 	*client.Result
 
 	Title, NotFor string
-	// Label and Text are what the Brain answers, if it answers either.
+	// Label and Text are the Brain's answer. Either may be empty.
 	Label, Text string
 	Numbers     []numberView
 	// Sure is how sure the Brain says that it is of its label, if Says; Calibrated tells that this is
@@ -29,7 +29,7 @@ type answerView struct {
 	Sure             float64
 	Says, Calibrated bool
 	CoinToss         bool
-	// Proof is the name of what vouches for the answer, among the page's words.
+	// Proof selects the text that explains how the answer was verified.
 	Proof string
 	// Doubt is the key of a warning about the label, or empty.
 	Doubt string
@@ -129,7 +129,7 @@ func (q question) Failure(lang string) *failure {
 		return &failure{Accepted: true}
 	}
 	f := &failure{trouble: q.server.explain(lang, q.err), Moved: errors.Is(q.err, gateway.ErrModule)}
-	// The rows of a table have no steps. Who cannot reach a node knows what that means.
+	// Tables do not track steps, and the message for an unreachable node needs no addition.
 	f.Unsent = q.table == nil && q.steps.at < stepSend && !errors.Is(q.err, client.ErrUnreachable)
 	p, ok := errors.AsType[client.Problem](q.err)
 	switch {
@@ -166,7 +166,7 @@ type failure struct {
 	Withheld bool
 	// Declined is why the Brain cannot answer, in its author's words.
 	Declined string
-	// Change is what a person can accept.
+	// Change is a pin change that the user can accept.
 	Change *changeView
 	// Moved tells that the form is that of an earlier version, or has an earlier price.
 	Moved bool

@@ -20,7 +20,7 @@ const (
 	readyWait = 2 * time.Second
 )
 
-// asking keeps what the page knows of Brains for this run of the program.
+// asking holds the in-memory state of the Ask page.
 type asking struct {
 	mu sync.Mutex
 	// described are Brains by their module.
@@ -36,8 +36,8 @@ func (s *Server) open(ctx context.Context, name string) (*client.Brain, error) {
 	return s.gateway().Open(ctx, name)
 }
 
-// makeReady opens a Brain whose form somebody stays at, so that the first question need not wait
-// for it. A question tells why it cannot be opened.
+// makeReady opens a Brain if its form is still the latest after readyWait, to reduce the first
+// question's latency. It ignores errors, which the question will report.
 func (s *Server) makeReady(ctx context.Context, name string) {
 	want := func(change bool) bool {
 		s.ask.mu.Lock()
@@ -56,7 +56,7 @@ func (s *Server) makeReady(ctx context.Context, name string) {
 	})
 }
 
-// describe returns what a Brain says about itself now.
+// describe fetches and caches a Brain's current description.
 func (s *Server) describe(ctx context.Context, name string) (schema, error) {
 	d, err := s.client.Describe(ctx, name)
 	if err != nil {
@@ -87,7 +87,7 @@ func (a *asking) shown(module abi.Digest) *client.Description {
 	return a.described[module]
 }
 
-// learn looks for what the first Brains say about themselves, and does not wait for long.
+// learn caches the descriptions of the first titlesMax Brains, with a timeout of titlesWait.
 func (s *Server) learn(ctx context.Context, brains []*cerberusv1.Brain) {
 	ctx, stop := context.WithTimeout(ctx, titlesWait)
 	defer stop()

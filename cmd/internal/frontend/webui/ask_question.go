@@ -19,7 +19,7 @@ import (
 type question struct {
 	server  *Server
 	request []byte
-	// values are what the form had, so that a page that is loaded again has it, too.
+	// values restore the form after a reload.
 	values filled
 	price  string
 	// life is the time limit, unless there is a table.
@@ -45,7 +45,7 @@ func questionLife(m *abi.Manifest, rows int) time.Duration {
 	return time.Duration(min(max(rows, 1), rowsMax)) * gateway.BootstrapTimeout
 }
 
-// question asks a Brain, whether or not somebody looks.
+// question starts a job that asks a Brain. The job continues if the browser leaves.
 func (s *Server) question(name string, q question) *job {
 	begun := s.guard.now()
 	ctx, stop := context.WithTimeout(context.Background(), q.life)
@@ -96,8 +96,8 @@ func (s *Server) answer(
 	return a.Source, a.Result, nil
 }
 
-// askAgain does what a failed question waits for, and asks it again: it allows trial setups until
-// the program ends, or accepts the change that the person was shown.
+// askAgain retries a question that needed consent. It first allows trial setups until the program
+// exits, or accepts the pin change that the user saw.
 func (s *Server) askAgain(v *visit) (part, error) {
 	var q question
 	j := s.jobs.find(v.PathValue("id"))
@@ -162,7 +162,7 @@ type steps struct {
 	last client.Event
 }
 
-// event takes note of what the client does.
+// event records a progress event from the client.
 func (s *steps) event(e client.Event, now time.Duration) {
 	s.last = e
 	step := stepOf(e.Phase)

@@ -35,7 +35,7 @@ type stepView struct {
 	// State is "done", "now", "next", or "none" for one that this question did without.
 	State string
 	Time  string
-	// Note says more of what happens.
+	// Note selects a text with details of the current phase.
 	Note string
 	// Done and Total are there while something is counted.
 	Done, Total int64
@@ -88,7 +88,7 @@ func (q question) Steps(seconds int) []stepView {
 	return views
 }
 
-// noteOf names what happens in a phase that can take long; empty for the others.
+// noteOf returns the note for a slow phase, or "" for other phases.
 func noteOf(phase string) string {
 	for _, known := range []struct{ prefix, key string }{
 		{"fetch", "open"},

@@ -70,7 +70,7 @@ type tableView struct {
 	Fractions []string
 	// First says why the first refused row is no request.
 	First string
-	// Sum is what all rows cost, empty for nothing.
+	// Sum is the total price of the rows, or empty if they are free.
 	Sum string
 	// Fault says why nothing can be asked.
 	Fault string
@@ -78,7 +78,7 @@ type tableView struct {
 	Job *jobView
 }
 
-// postTable reads a table, and tells what it would ask.
+// postTable parses an uploaded table and previews its questions.
 func (s *Server) postTable(v *visit) (part, error) {
 	values, err := readFilled(v.Request)
 	if err != nil {

@@ -65,7 +65,7 @@ func TestBrainThatChanged(t *testing.T) {
 	}
 }
 
-// TestNothingIsAskedWithAFault: the form comes back with what was typed, and there is no question.
+// TestNothingIsAskedWithAFault checks that an invalid form keeps its input and sends no question.
 func TestNothingIsAskedWithAFault(t *testing.T) {
 	node := hosttest.Start(t, time.Now, nil)
 	node.Install(1, hosttest.Square(t, "square"))
@@ -81,8 +81,7 @@ func TestNothingIsAskedWithAFault(t *testing.T) {
 	}
 }
 
-// TestFormOutlivesItsNode: what was typed is still there, and the question says that no node
-// answers.
+// TestFormOutlivesItsNode checks that the form keeps its input and reports the unreachable node.
 func TestFormOutlivesItsNode(t *testing.T) {
 	node := hosttest.Start(t, time.Now, nil)
 	module := hosttest.Square(t, "square")

@@ -10,13 +10,13 @@ import (
 )
 
 const (
-	// pulseLife is how long what the node said is taken for true.
+	// pulseLife is how long the cluster's status is cached.
 	pulseLife = 3 * time.Second
 	// pulseWait is how long the bar waits for the node.
 	pulseWait = 2 * time.Second
 )
 
-// pulse is what the page knows of the cluster.
+// pulse is the cluster's last known status.
 type pulse struct {
 	read time.Time
 	// Trouble is why there is no use in asking now; nil if there is.
@@ -55,7 +55,7 @@ func (s *Server) pulse(ctx context.Context, lang string) pulse {
 		case failed == nil:
 			p.Units = network.GetBooks() != nil
 		case errors.Is(failed, client.ErrUnreachable) || ctx.Err() != nil:
-			err = failed // Connect may have asked nobody; older nodes lack this call, which is no trouble
+			err = failed // Connect may be cached; other errors are ignored, as older nodes lack this call
 		}
 	}
 	if err != nil {

@@ -100,7 +100,7 @@ type takeSet struct {
 	Parts []field
 }
 
-// takesOf says what a Brain takes, with the fields of its form.
+// takesOf describes a Brain's inputs, using the fields of its form.
 func (s *Server) takesOf(lang string, b schema) []takeView {
 	form := s.newForm(lang, b, filled{})
 	request := b.Manifest().Request
@@ -124,7 +124,7 @@ func (s *Server) takesOf(lang string, b schema) []takeView {
 	return out
 }
 
-// answersView says what a Brain answers, as people call it.
+// answersView lists a Brain's outputs by their display names.
 type answersView struct {
 	Labels, Numbers []string
 	// Text tells that it writes one.

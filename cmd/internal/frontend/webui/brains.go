@@ -16,20 +16,20 @@ import (
 // tasksCounted is how many of the latest tasks tell how a Brain usually does.
 const tasksCounted = 500
 
-// brainKeeper is what the page needs to tell of Brains.
+// brainKeeper lists and describes Brains.
 type brainKeeper interface {
 	Brains(ctx context.Context) ([]*cerberusv1.Brain, error)
 	Summaries(ctx context.Context, language string) ([]client.Summary, error)
 	Seals(ctx context.Context, language string) ([]gateway.Sealed, error)
 	Exams(ctx context.Context) ([]client.Exam, error)
-	// learn looks for what Brains say about themselves, and does not wait for long.
+	// learn caches the descriptions of Brains, with a short timeout.
 	learn(ctx context.Context, brains []*cerberusv1.Brain)
-	// said is what was learned; nil for nothing.
+	// said returns a cached description, or nil.
 	said(b *cerberusv1.Brain) schema
 	describe(ctx context.Context, name string) (schema, error)
 }
 
-// brainReader shares what the page for questions knows.
+// brainReader is a brainKeeper that shares the Ask page's description cache.
 type brainReader struct{ *Server }
 
 // Brains lists those of the cluster.
@@ -69,7 +69,7 @@ func (s *Server) brainsSection() section {
 // brainsView is the list of Brains.
 type brainsView struct {
 	Rows []brainRow
-	// Looked is what a person looks for; More tells that others fit, too.
+	// Looked is the search query. More reports that further Brains match.
 	Looked string
 	More   bool
 	// Priced and Owned tell that there is something to say in these columns.

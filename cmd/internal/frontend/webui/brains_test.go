@@ -68,7 +68,7 @@ func (f fakeBrains) said(*cerberusv1.Brain) schema {
 
 func (f fakeBrains) describe(context.Context, string) (schema, error) { return f.says, f.err }
 
-// talker is a Brain whose author writes whatever he likes.
+// talker returns a Brain with hostile markup in its texts.
 func talker(tb testing.TB) schema {
 	tb.Helper()
 	d := clinic(tb)

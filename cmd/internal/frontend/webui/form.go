@@ -12,7 +12,7 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 )
 
-// schema is what the page has to know of a Brain to make its form.
+// schema is the part of a Brain's description from which its form is built.
 type schema interface {
 	Manifest() *abi.Manifest
 	About(language string) about.Words
@@ -21,13 +21,13 @@ type schema interface {
 	Usual() client.Usual
 }
 
-// form is what a person fills in to ask a Brain.
+// form is the input form of a Brain.
 type form struct {
 	// Brain is the Brain's name, Module the digest of the version that the form is for.
 	Brain, Module string
 	Words         about.Words
 	Fields        []field
-	// Price is what a question costs, empty for nothing; Agree is where a person agrees to it.
+	// Price is the price of a question, or empty if it is free. Agree is its consent checkbox.
 	Price string
 	Agree field
 	// Usual is how long the nodes recently took for a result, and UsualProof how long for its proof.
@@ -38,7 +38,7 @@ type form struct {
 	ModelBytes int64
 	// Table reports whether the Brain can answer the rows of a table for a known sum.
 	Table bool
-	// Fault is what is wrong with the form as a whole.
+	// Fault is a validation error that belongs to no single field.
 	Fault string
 
 	say func(key string, values ...any) string
@@ -53,10 +53,10 @@ const (
 	kindGroup   = "group"
 )
 
-// field is a control of a form, or a group of them. What it says comes from the Brain's author.
+// field is a form control or a group of controls. Its texts come from the Brain's author.
 type field struct {
 	Kind string
-	// Name is what its value is sent as, ID what other parts of the page call it.
+	// Name and ID are the control's HTML name and id attributes.
 	Name, ID string
 	about.Input
 
@@ -72,9 +72,9 @@ type field struct {
 	Parts []field
 	// BytesMax bounds a text.
 	BytesMax int
-	// Readings are what a chosen file may say: its bytes do not tell which.
+	// Readings are the candidate decodings of a file whose encoding is ambiguous.
 	Readings []reading
-	// Fault says what is wrong with the value.
+	// Fault is the value's validation error.
 	Fault string
 
 	// key is the name of a part in the request.
@@ -132,7 +132,7 @@ func (s *Server) newForm(lang string, b schema, values filled) *form {
 	return f
 }
 
-// fieldName is what the value of a request's field is sent as, partName what that of a key is.
+// fieldName returns the control name of a request field; partName returns that of one of its keys.
 func fieldName(i int) string { return "f" + strconv.Itoa(i) }
 
 func partName(group, key string) string { return group + "/" + key }
@@ -207,7 +207,7 @@ func codes(in about.Input) []string {
 	})
 }
 
-// hint says in which unit a number is, and what it may be.
+// hint describes a number's unit and range.
 func (f *form) hint(in about.Input) string {
 	limits := ""
 	switch {
@@ -239,8 +239,8 @@ func (f *form) Labels(readable bool) []string {
 	return names
 }
 
-// kept returns the values of the fields, for a page that is loaded again. Files are in them as what
-// was made of them.
+// kept returns the values that restore the form after a reload. Uploaded files appear as their
+// decoded values.
 func (f *form) kept() filled {
 	out := filled{text: map[string]string{"brain": f.Brain, "module": f.Module}}
 	for _, e := range f.Fields {

@@ -13,7 +13,7 @@ import (
 // errFaults is returned for a form that cannot be sent as it is. Its fields say why.
 var errFaults = errors.New("the form has errors")
 
-// request reads what was filled in. If it returns [errFaults], the fields say what is wrong.
+// request builds a request from the form. If it returns [errFaults], the fields hold the errors.
 func (f *form) request() ([]byte, error) {
 	document := make(map[string]any)
 	faults := false
@@ -101,7 +101,7 @@ func (f *form) readGroup(e *field) any {
 	return nil
 }
 
-// number reads a number as people write it, or says what is wrong with it.
+// number parses a number typed by the user, or returns a validation message.
 func (f *form) number(text string, in about.Input) (v float64, fault string) {
 	v, err := ingest.Number(text, 0)
 	if err != nil {

@@ -19,13 +19,13 @@ import (
 const (
 	// bytesOfCharacter is how many bytes a text file has for one byte of UTF-8 at most.
 	bytesOfCharacter = 4
-	// pictureBytesMax bounds a picture that somebody chooses.
+	// pictureBytesMax bounds an uploaded image.
 	pictureBytesMax = 16 << 20
 	// firstLines is how many characters of a reading are shown.
 	firstLines = 200
 )
 
-// filled is what a browser sent for a form.
+// filled holds the submitted values of a form.
 type filled struct {
 	text  map[string]string
 	files map[string]*multipart.FileHeader
@@ -76,13 +76,13 @@ func readValues(r *http.Request) (map[string]string, error) {
 	}
 }
 
-// reading is what a text file says in one of the older encodings.
+// reading is a text file decoded with one legacy encoding.
 type reading struct {
 	// Key is the encoding's name among the page's words.
 	Key, Text string
 }
 
-// First returns the beginning of what the file says.
+// First returns the beginning of the decoded text.
 func (r reading) First() string {
 	first := []rune(r.Text)
 	if len(first) <= firstLines {
@@ -91,7 +91,7 @@ func (r reading) First() string {
 	return string(first[:firstLines]) + "…"
 }
 
-// FileMax bounds a file that somebody chooses for the field.
+// FileMax returns the field's upload limit in bytes.
 func (e field) FileMax() int64 {
 	if e.Kind == kindPicture {
 		return pictureBytesMax
@@ -99,7 +99,7 @@ func (e field) FileMax() int64 {
 	return int64(e.BytesMax+1) * bytesOfCharacter
 }
 
-// takeFile puts what a chosen file says, or what was drawn, in the place of a field's value.
+// takeFile replaces a field's value with the content of an uploaded file or a drawing.
 func (e *field) takeFile(say func(string, ...any) string, values filled) {
 	if text := values.text[e.Name+".as"]; text != "" {
 		e.Value = text // the person chose one of the readings
@@ -154,8 +154,8 @@ func readFile(file *multipart.FileHeader) (_ []byte, err error) {
 	return io.ReadAll(f)
 }
 
-// readText returns what a text file says, or, if its bytes do not tell that, what it may say. It
-// returns neither for what is no text.
+// readText decodes a text file, or returns the candidate decodings if its encoding is ambiguous. It
+// returns neither for binary data.
 func readText(raw []byte) (string, []reading) {
 	text, err := ingest.Text(raw)
 	if err == nil {

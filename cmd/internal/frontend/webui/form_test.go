@@ -16,7 +16,7 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 )
 
-// described is a Brain that nobody can ask.
+// described is a schema without a runnable Brain.
 type described struct {
 	m     *abi.Manifest
 	texts *about.Section
@@ -153,7 +153,7 @@ func TestFormAsksForThePrice(t *testing.T) {
 	}
 }
 
-// upload returns what the page reads of a form with a file.
+// upload returns the parsed values of a form with a file.
 func upload(t *testing.T, name, content string) filled {
 	t.Helper()
 	var body bytes.Buffer
@@ -199,7 +199,7 @@ func TestTextFiles(t *testing.T) {
 	}
 }
 
-// TestPictureFiles: the form keeps what the Brain takes, and says it of a file that is no picture.
+// TestPictureFiles checks that the form converts images for the Brain and rejects other files.
 func TestPictureFiles(t *testing.T) {
 	s, b := newVisitor(t).server, clinic(t)
 	e := s.newForm("en", b, upload(t, "f3.file", "P2 3 3 1 0 0 0 0 1 0 0 0 0")).Fields[3]
@@ -214,7 +214,7 @@ func TestPictureFiles(t *testing.T) {
 	}
 }
 
-// TestFormOfAHostileBrain: what an author wrote is text, wherever it stands.
+// TestFormOfAHostileBrain checks that all of an author's texts are escaped.
 func TestFormOfAHostileBrain(t *testing.T) {
 	const evil = `"><img src=x onerror=alert(1)>{{.}}`
 	name, err := json.Marshal(evil)
@@ -247,8 +247,8 @@ func TestFormOfAHostileBrain(t *testing.T) {
 	}
 }
 
-// TestRefusedRowsInTheReadersLanguage: what is wrong with a row is said in words of the page, with
-// the names that the Brain's author gave.
+// TestRefusedRowsInTheReadersLanguage checks that row errors are translated and use the author's
+// input labels.
 func TestRefusedRowsInTheReadersLanguage(t *testing.T) {
 	s, b := newVisitor(t).server, clinic(t)
 	problem := func(code string, values ...string) error {

@@ -20,7 +20,7 @@ const (
 	codeLife = 10 * time.Minute
 	// browsersMax bounds the browsers that are let in; the oldest goes first.
 	browsersMax = 32
-	// nonceBytesMax bounds what a browser asks the program to prove itself with.
+	// nonceBytesMax bounds the nonce with which a browser challenges the server.
 	nonceBytesMax = 128
 )
 
@@ -68,7 +68,7 @@ func (g *Guard) Invite() []string {
 	return links
 }
 
-// Invited reports whether a link still lets somebody in.
+// Invited reports whether a login link is still valid.
 func (g *Guard) Invited() bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -108,14 +108,14 @@ func (g *Guard) prove(id, nonce string) (string, bool) {
 	return "", false
 }
 
-// Idle is how long nobody has used the page.
+// Idle returns the time since the page was last used.
 func (g *Guard) Idle() time.Duration {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.now().Sub(g.used)
 }
 
-// touch says that somebody uses the page.
+// touch resets the idle time.
 func (g *Guard) touch() {
 	g.mu.Lock()
 	defer g.mu.Unlock()

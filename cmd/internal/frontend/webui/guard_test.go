@@ -137,7 +137,7 @@ func checkHead(t *testing.T, head http.Header) {
 	}
 }
 
-// TestCodeWorksOnceAndNotForLong: a link in a history or a log lets nobody in.
+// TestCodeWorksOnceAndNotForLong checks that used and expired links are rejected.
 func TestCodeWorksOnceAndNotForLong(t *testing.T) {
 	s, at := newPage(t)
 	first := s.guard.newCode()
@@ -162,7 +162,8 @@ func TestCodeWorksOnceAndNotForLong(t *testing.T) {
 	}
 }
 
-// TestProgramProvesItself: what took the program's port gets neither the key nor a question.
+// TestProgramProvesItself checks the challenge that keeps the key and questions from a process that
+// takes over the port.
 func TestProgramProvesItself(t *testing.T) {
 	s, _ := newPage(t)
 	b, _ := s.guard.enter(s.guard.newCode())

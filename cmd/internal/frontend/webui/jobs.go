@@ -26,7 +26,7 @@ const (
 // the answer, so that a closed tab must not lose it. Its answer is nowhere but in its memory.
 type job struct {
 	id string
-	// about is what the job belongs to, such as a Brain, so that its view finds the latest one.
+	// about is the job's subject, such as a Brain. Views look up their latest job by it.
 	about string
 	// template shows it, with a jobView.
 	template string
@@ -49,7 +49,7 @@ type jobView struct {
 	Data    any
 }
 
-// show replaces what the job's template sees.
+// show replaces the data of the job's template.
 func (j *job) show(data any) { j.change(func() { j.data = data }) }
 
 func (j *job) change(f func()) {
@@ -112,8 +112,8 @@ type jobs struct {
 	all []*job
 }
 
-// begin starts a job. run gets a context that does not end with the page's call, and shows each new
-// state; what it shows last stays.
+// begin starts a job. run gets a context that outlives the request, and shows each new state. The
+// last state remains after it returns.
 func (s *Server) begin(about, template string, data any, run func(context.Context, *job)) *job {
 	ctx, stop := context.WithTimeout(context.Background(), jobLife)
 	return s.beginWith(ctx, stop, about, template, data, run)
@@ -171,7 +171,7 @@ func (all *jobs) latest(about string) *job {
 	return nil
 }
 
-// drop stops and forgets the jobs about what begins with a text.
+// drop cancels and removes the jobs whose subject has the given prefix.
 func (all *jobs) drop(about string) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
@@ -184,7 +184,7 @@ func (all *jobs) drop(about string) {
 	})
 }
 
-// open reports whether a job is under way, or has ended with an answer that nobody saw.
+// open reports whether a job is running or has an unseen result.
 func (all *jobs) open() bool {
 	all.mu.Lock()
 	defer all.mu.Unlock()

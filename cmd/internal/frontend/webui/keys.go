@@ -15,7 +15,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/keybackup"
 )
 
-// passphraseBytesMax bounds what a person types as a passphrase.
+// passphraseBytesMax bounds the length of a passphrase.
 const passphraseBytesMax = 1 << 10
 
 // keysPage keeps the latest backup until it is saved. It is encrypted under its passphrase.
@@ -25,7 +25,7 @@ type keysPage struct {
 	backup []byte
 
 	pins pinKeeper
-	// work is what a guess at a passphrase takes.
+	// work is the work factor of the passphrase's key derivation.
 	work int
 }
 
@@ -62,11 +62,11 @@ type keyView struct {
 
 	// Path names it in addresses.
 	Path string
-	// Problem is the key of a text about what was typed.
+	// Problem is the translation key of a validation error.
 	Problem string
 	// Saved is the id of a backup that is ready.
 	Saved string
-	// Job asks the nodes to delete what they have of it.
+	// Job asks the nodes to delete the evaluation keys.
 	Job *jobView
 }
 
@@ -194,7 +194,7 @@ func (s *Server) removeKey(v *visit) (part, error) {
 	return part{next: "#/keys"}, err
 }
 
-// revokeKey has the nodes delete what they compute with for a key.
+// revokeKey asks the nodes to delete a key's evaluation keys.
 func (s *Server) revokeKey(v *visit) (part, error) {
 	k := newKeyView(client.KeyInfo{Name: v.PathValue("key"), Params: v.PathValue("params")})
 	work := taskWork{Doing: "keys.revoking", Did: "keys.revoked"}

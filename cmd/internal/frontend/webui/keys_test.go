@@ -141,7 +141,7 @@ func (f *fakePins) Brains(context.Context) ([]*cerberusv1.Brain, error) {
 	}, nil
 }
 
-// TestPinsChange: old and new stand side by side, and what is accepted is what was shown.
+// TestPinsChange checks that both values are shown, and that only the shown change is accepted.
 func TestPinsChange(t *testing.T) {
 	v := newVisitor(t)
 	old, now := abi.SumDigest([]byte("old")), abi.SumDigest([]byte("now"))

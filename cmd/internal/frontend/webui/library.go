@@ -21,7 +21,7 @@ const librariesMax = 100
 // searchMemory is added to the soft memory limit during a search, for a sentence encoder.
 const searchMemory = 512 << 20
 
-// shelf is what the page Library needs of a cluster.
+// shelf gives the Library page access to a cluster's libraries.
 type shelf interface {
 	// Libraries lists those that can be asked.
 	Libraries(ctx context.Context) ([]*cerberusv1.LibraryRecord, error)
@@ -53,14 +53,14 @@ func (l *librarian) Search(
 	return found.Found, nil
 }
 
-// libraryPage is what the page Library works with.
+// libraryPage holds the dependencies of the Library page.
 type libraryPage struct {
 	shelf shelf
-	// writer writes answers from passages; nil if nobody does.
+	// writer generates answers from passages. It may be nil.
 	writer rag.Writer
 }
 
-// AnswerWith has answers written from what libraries have. Call it before the page is served.
+// AnswerWith makes w generate answers from library passages. Call it before serving the page.
 func (s *Server) AnswerWith(w rag.Writer) {
 	s.library.writer = w
 	if l, ok := s.library.shelf.(*librarian); ok {
@@ -91,10 +91,10 @@ type libraryView struct {
 	libraryForm
 }
 
-// libraryForm is the form for a question, and what became of the latest one.
+// libraryForm holds the question form and the state of the latest search.
 type libraryForm struct {
 	Library string
-	// Problem is the key of what is wrong with the question.
+	// Problem is the translation key of the question's validation error.
 	Problem, Question string
 	// Writes tells that a model or a program writes an answer.
 	Writes bool
@@ -165,24 +165,24 @@ func (s *Server) postLibrary(v *visit) (part, error) {
 	return part{template: "library-form", data: form}, nil
 }
 
-// search is a question to a library, and what became of it.
+// search holds a library question with its progress and result.
 type search struct {
 	Library, Question string
-	// Step is the key of what happens now. Done and Total are bytes of a download.
+	// Step is the translation key of the current step. Done and Total count the bytes of a download.
 	Step        string
 	Done, Total int64
 	Found       *client.Found
 	// Committed reports that a chat Brain writes the answer. It does so even without passages, and
 	// cannot be cancelled, because a node would notice either.
 	Committed bool
-	// Answer is what was written from the passages; Unwritten is why nothing was.
+	// Answer is generated from the passages. Unwritten explains a missing answer.
 	Answer    *writtenAnswer
 	Unwritten *trouble
 	// NoRoom reports that the model spent all its tokens on reasoning.
 	NoRoom  bool
 	Trouble *trouble
-	// Agreed is what the person agreed to; Changed and Alone are what he can agree to now: other
-	// texts or another author than before, and the word of one node.
+	// Agreed holds the user's consent so far. Changed asks for consent to changed texts or a new
+	// author, and Alone to relying on a single node.
 	Agreed         client.LibraryOptions
 	Changed, Alone bool
 }
@@ -234,7 +234,7 @@ func (s *Server) search(ctx context.Context, j *job, q search, lang string) {
 	j.show(q)
 }
 
-// searchStep is the key of what a client does for a question.
+// searchStep returns the translation key of a client phase.
 func searchStep(phase string) string {
 	switch {
 	case strings.HasPrefix(phase, "fetch the texts"), strings.HasPrefix(phase, "fetch the vectors"):
@@ -254,7 +254,7 @@ func searchStep(phase string) string {
 	}
 }
 
-// write has an answer written. Whatever the writer says is text.
+// write generates an answer. The writer's output is treated as plain text.
 func (s *Server) write(
 	ctx context.Context, question string, found *client.Found,
 ) (*writtenAnswer, error) {

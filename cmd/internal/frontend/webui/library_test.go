@@ -16,10 +16,10 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// fakeShelf has one passage, whose author writes whatever he likes.
+// fakeShelf has one passage, which contains hostile markup.
 type fakeShelf struct {
 	names []string
-	// changed and alone are what a person has to agree to.
+	// changed and alone make a search require the user's consent.
 	changed, alone bool
 	asked          []string
 }

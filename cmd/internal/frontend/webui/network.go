@@ -14,7 +14,7 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// treasury is what the pages about units need of a client.
+// treasury is the part of a client that the pages about units use.
 type treasury interface {
 	billing.Cluster
 	billing.Names
@@ -57,7 +57,7 @@ type networkView struct {
 	Members     []member
 	// More tells that there are more members.
 	More bool
-	// Earned tells that this account may see what others earned.
+	// Earned reports whether this account may see the earnings of others.
 	Earned bool
 }
 
@@ -67,7 +67,7 @@ type member struct {
 
 	// Operator is whose account it works for.
 	Operator string
-	// Earned is what that account got since the cluster began, as far as this client may see it.
+	// Earned is the account's total earnings, as far as this client may see them.
 	Earned string
 }
 

@@ -17,7 +17,7 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// friend is somebody else's address.
+// friend is another user's address.
 const friend = "0x00000000000000000000000000000000000000aa"
 
 // fakeTreasury is a cluster where this account has 90 units, one Brain with a hostile name, and one
@@ -166,8 +166,8 @@ func TestNetworkPages(t *testing.T) {
 	}
 }
 
-// TestManyReceipts: an account with many of them gets its page at once, and the sums when they are
-// there. They keep no program alive that nobody uses.
+// TestManyReceipts checks that a large account's page appears before its totals, and that unseen
+// totals do not prevent the idle timeout.
 func TestManyReceipts(t *testing.T) {
 	v := newVisitor(t)
 	f := withUnits(v)
@@ -182,7 +182,7 @@ func TestManyReceipts(t *testing.T) {
 	}
 }
 
-// TestSavedReceiptsHaveNoFormula: spreadsheets run nothing that somebody else wrote.
+// TestSavedReceiptsHaveNoFormula checks that exported receipts cannot inject spreadsheet formulas.
 func TestSavedReceiptsHaveNoFormula(t *testing.T) {
 	v := newVisitor(t)
 	f := withUnits(v)
@@ -196,7 +196,8 @@ func TestSavedReceiptsHaveNoFormula(t *testing.T) {
 	}
 }
 
-// TestNothingIsSignedUnseen: a form signs nothing; the page after it signs what it showed, once.
+// TestNothingIsSignedUnseen checks that only the confirmation page signs, and that it signs the
+// displayed message once.
 func TestNothingIsSignedUnseen(t *testing.T) {
 	v := newVisitor(t)
 	f := withUnits(v)

@@ -79,7 +79,7 @@ func (v *visitor) send(r *http.Request) (int, string) {
 
 var jobPath = regexp.MustCompile(`data-follow="(/jobs/[A-Z0-9]+)"`)
 
-// last returns what the job of a page showed last.
+// last returns the final view of a page's job.
 func (v *visitor) last(page string) string {
 	v.tb.Helper()
 	found := jobPath.FindStringSubmatch(page)
@@ -95,7 +95,7 @@ func (v *visitor) last(page string) string {
 
 var tag = regexp.MustCompile(`<[^>]*>`)
 
-// plainText is what a person reads of a page.
+// plainText returns a page's text without markup.
 func plainText(page string) string {
 	return strings.Join(strings.Fields(html.UnescapeString(tag.ReplaceAllString(page, " "))), " ")
 }

@@ -19,7 +19,7 @@ import (
 // pinsWait bounds how long the page waits for a node that may not answer.
 const pinsWait = 3 * time.Second
 
-// pinKeeper is what the page needs of a client to tell what it remembers, and what changed.
+// pinKeeper is the part of a client that manages pins.
 type pinKeeper interface {
 	Pins() (*client.Lock, error)
 	AcceptChange(p client.Problem) error
@@ -27,7 +27,7 @@ type pinKeeper interface {
 	Brains(ctx context.Context) ([]*cerberusv1.Brain, error)
 }
 
-// pinsView is what this computer remembers of nodes and Brains, and what is another one now.
+// pinsView lists the pinned nodes and Brains, and those that have changed.
 type pinsView struct {
 	Known   []pinView
 	Changes []changeView
@@ -67,16 +67,16 @@ func (c changeView) Title() string {
 // Name is who changed.
 func (c changeView) Name() string { return cmp.Or(c.Values["brain"], c.Values["node"]) }
 
-// Old is what was there at first use.
+// Old returns the pinned value.
 func (c changeView) Old() string { return c.Values["old"] }
 
-// New is what is there now.
+// New returns the current value.
 func (c changeView) New() string { return c.Values["new"] }
 
 // changeFields are the values of a change, which the form for accepting it sends back.
 func changeFields() []string { return []string{"brain", "node", "old", "new"} }
 
-// node is what the node said when the page asked, or why it said nothing.
+// node holds a node's response, or the error of the request.
 type node struct {
 	status *cerberusv1.GetStatusResponse
 	brains []*cerberusv1.Brain
@@ -93,7 +93,7 @@ func (s *Server) askNode(ctx context.Context) (n node) {
 	return n
 }
 
-// viewPins compares what is remembered with what the node says.
+// viewPins compares the pins with the node's response.
 func (s *Server) viewPins(n node) (pinsView, error) {
 	l, err := s.keys.pins.Pins()
 	if err != nil {
@@ -113,7 +113,7 @@ func (s *Server) viewPins(n node) (pinsView, error) {
 	return out, nil
 }
 
-// knownPins lists what is remembered: all nodes, and the Brains of this cluster.
+// knownPins lists the pins of all nodes and of this cluster's Brains.
 func knownPins(l *client.Lock, cluster string) []pinView {
 	var out []pinView
 	for _, node := range slices.Sorted(maps.Keys(l.Clusters)) {
@@ -131,7 +131,7 @@ func knownPins(l *client.Lock, cluster string) []pinView {
 	return out[:min(len(out), rowsMax)]
 }
 
-// changesOf compares what is remembered of a cluster with what a node tells now.
+// changesOf returns the differences between a cluster's pins and a node's response.
 func changesOf(l *client.Lock, cluster string, n node) []changeView {
 	var out []changeView
 	tell := func(code string, old abi.Digest, now []byte, more map[string]string) {
@@ -160,7 +160,7 @@ func changesOf(l *client.Lock, cluster string, n node) []changeView {
 	return out
 }
 
-// acceptChange remembers what the person looked at, and nothing that came after it.
+// acceptChange pins the value that the user reviewed, never a later one.
 func (s *Server) acceptChange(v *visit) (part, error) {
 	p := client.Problem{Code: v.PostFormValue("code"), Values: make(map[string]string)}
 	for _, name := range changeFields() {

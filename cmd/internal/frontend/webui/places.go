@@ -8,14 +8,14 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 )
 
-// places say which node had what, in the words of its operator, and who gave no word.
+// places lists the data that each node declares, and the nodes that made no statement.
 type places struct {
 	Rows []placeRow
 	// Kept are parts that no node was asked about, because something else needs them.
 	Kept []string
 }
 
-// placeRow is what one node says about parts of a task, or of a key, that it treats alike.
+// placeRow groups the parts of a task or key that have the same state on one node.
 type placeRow struct {
 	Node, Region string
 	// State is present, deleted or unknown.

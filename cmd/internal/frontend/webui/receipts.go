@@ -20,7 +20,7 @@ import (
 const (
 	// monthsShown is how far back months can be chosen: receipts are kept for 400 days.
 	monthsShown = 14
-	// receiptsMax bounds the receipts that are added up while somebody waits for the page.
+	// receiptsMax bounds the receipts that are summed during a page request.
 	receiptsMax = 20_000
 	// accountsWait is how long a page waits for sums that are there at once for most people.
 	accountsWait = time.Second
@@ -44,7 +44,7 @@ type monthView struct {
 type brainSum struct {
 	Number uint32
 	Name   string
-	// Asked counts the account's own questions, Work is what they took, Paid what they cost.
+	// Asked counts the account's own questions. Work and Paid are their total work and cost.
 	Asked, Work uint64
 	Paid        billing.Quantity
 	// AsNode is the account's pay for mining, and AsOwner its share as the Brain's owner.
@@ -61,7 +61,7 @@ type receiptsView struct {
 	Job     jobView
 }
 
-// accounts are what a month's receipts add up to.
+// accounts holds the totals of a month's receipts.
 type accounts struct {
 	// Read counts the receipts that were read so far.
 	Read    int
@@ -93,7 +93,7 @@ type movement struct {
 func (s *Server) showReceipts(v *visit) (part, error) {
 	now := s.guard.now()
 	month, err := billing.ParseMonth(v.URL.Query().Get("month"), now)
-	if err != nil { // an old address, or one that somebody changed
+	if err != nil { // a stale or edited URL
 		month, err = billing.ParseMonth("", now)
 	}
 	if err != nil {
@@ -110,7 +110,7 @@ func (s *Server) showReceipts(v *visit) (part, error) {
 	about := "receipts of " + out.Name + " in " + v.lang
 	j := s.jobs.latest(about)
 	if j == nil || j.ended() {
-		s.jobs.drop("receipts of ") // nobody reads two months at once
+		s.jobs.drop("receipts of ") // only one month is shown at a time
 		j = s.begin(about, "accounts", accounts{}, func(ctx context.Context, j *job) {
 			sums, err := s.accounts(ctx, j, month, v.lang)
 			if err != nil {
@@ -119,7 +119,7 @@ func (s *Server) showReceipts(v *visit) (part, error) {
 			}
 			j.show(sums)
 		})
-		j.change(func() { j.seen = true }) // nobody waits for it when the page is left
+		j.change(func() { j.seen = true }) // do not delay the idle timeout
 	}
 	out.Job = j.wait(v.Context(), accountsWait)
 	return part{template: "receipts", data: out}, nil
@@ -206,7 +206,7 @@ func (s *Server) writeReceipts(ctx context.Context, out io.Writer, name string) 
 // errEnough ends a list of receipts.
 var errEnough = errors.New("enough receipts")
 
-// month adds up what the account did in a month, by Brain.
+// month sums the account's receipts for a month, by Brain.
 func (s *Server) month(
 	ctx context.Context, m billing.Month, brains []*cerberusv1.Brain,
 ) (monthView, error) {
@@ -329,7 +329,7 @@ func callsKey(r *cerberusv1.Receipt, who abi.Address) string {
 	}
 }
 
-// moved says what a movement of units was.
+// moved describes a movement of units.
 func (s *Server) moved(lang string, m billing.Moved) string {
 	r, who := m.Booked, s.units.Address()
 	spent := string(r.GetPayer()) == string(who[:])

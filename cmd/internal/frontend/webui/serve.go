@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	// headerTimeout bounds how long a browser takes to say what it wants.
+	// headerTimeout is the timeout for reading request headers.
 	headerTimeout = 10 * time.Second
 	// lookEvery is how often the program looks for browsers, links and questions.
 	lookEvery = time.Second
@@ -24,13 +24,13 @@ const (
 
 // Options are those of [Run].
 type Options struct {
-	// Port is the page's port; 0 takes a free one. The address is always this machine's own: whoever
-	// serves a page can read what is typed there.
+	// Port is the listening port; 0 selects a free one. The server listens only on loopback, because
+	// it can read the user's input.
 	Port uint16
-	// Idle is how long the page waits for somebody to use it.
+	// Idle is the period of inactivity after which the server exits.
 	Idle time.Duration
 	Now  func() time.Time
-	// Write writes answers from what libraries have; nil for none.
+	// Write generates answers from library passages. It may be nil.
 	Write rag.Writer
 	// Build selects the sentence encoder of libraries that are made on the page.
 	Build build.Options
@@ -43,8 +43,8 @@ type Options struct {
 	Invite func(links []string) error
 }
 
-// Run serves the page of a client until ctx ends, or nobody uses it any more. It never ends during
-// a question, nor before somebody saw its answer.
+// Run serves a client's page until ctx ends or the idle timeout expires. The timeout does not apply
+// while a question is running or its answer is unseen.
 func Run(ctx context.Context, c *client.Client, o Options) (err error) {
 	l, port, err := loopback.Listen(ctx, "127.0.0.1:"+strconv.Itoa(int(o.Port)))
 	if err != nil {
@@ -81,7 +81,7 @@ func Run(ctx context.Context, c *client.Client, o Options) (err error) {
 	return <-ended
 }
 
-// look invites browsers, until ctx ends or nobody uses the page any more.
+// look issues login links until ctx ends or the idle timeout expires.
 func (s *Server) look(ctx context.Context, o Options) error {
 	tick := time.NewTicker(min(lookEvery, max(o.Idle/4, time.Millisecond)))
 	defer tick.Stop()

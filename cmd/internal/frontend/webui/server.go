@@ -16,8 +16,8 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/keybackup"
 )
 
-// bodyBytesMax bounds what a form sends, with a picture or a table in it. All of it stays in
-// memory: net/http keeps forms there that are smaller than 32 MiB.
+// bodyBytesMax bounds a form's body, including an image or a table. It is below 32 MiB, so net/http
+// keeps the whole form in memory.
 const bodyBytesMax = 24 << 20
 
 // viewLife is how long a view waits for a node that does not answer.
@@ -60,7 +60,7 @@ type section struct {
 	show handler
 	// there tells whether the bar has the entry; nil for always.
 	there func(pulse) bool
-	// calls are what its forms and buttons do, by method and path, such as "POST /keys/remove".
+	// calls maps patterns, such as "POST /keys/remove", to the handlers of forms and buttons.
 	calls map[string]handler
 	// raw are calls that take an upload, or answer with something else than a part of the page.
 	raw map[string]http.HandlerFunc
@@ -172,7 +172,7 @@ func (s *Server) Close() error {
 	return s.gateway().ChatSlot().Close(context.Background())
 }
 
-// Idle is how long nobody has used the page; 0 while it works, or has an answer that nobody saw.
+// Idle returns the time since the page was last used, or 0 if a job is running or unseen.
 func (s *Server) Idle() time.Duration {
 	if s.jobs.open() {
 		s.guard.touch()
@@ -231,14 +231,14 @@ func writeJSON(w http.ResponseWriter, v map[string]string) {
 	_ = json.NewEncoder(w).Encode(v) //nolint:errchkjson // a browser that is gone needs no answer
 }
 
-// page shows what a handler returns, or what went wrong.
+// page renders a handler's result or error.
 func (s *Server) page(h handler) http.HandlerFunc { return s.limitedPage(bodyBytesMax, h) }
 
 // limitedPage is page for requests of at most limit bytes.
 func (s *Server) limitedPage(limit int64, h handler) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		r.Body = http.MaxBytesReader(w, r.Body, limit)
-		if r.Method == http.MethodGet { // what takes longer is a job
+		if r.Method == http.MethodGet { // slower work runs as a job
 			ctx, stop := context.WithTimeout(r.Context(), viewLife)
 			defer stop()
 			r = r.WithContext(ctx)

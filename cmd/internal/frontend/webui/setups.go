@@ -17,7 +17,7 @@ type setupsView struct {
 	Cluster string
 	// Trials tells that trial setups count until the program ends.
 	Trials bool
-	// Typed is what was typed, Problem the key of a text about it.
+	// Typed is the user's input, and Problem the translation key of its validation error.
 	Typed, Problem string
 }
 
@@ -58,7 +58,7 @@ func (s *Server) viewSetups(n node) (out setupsView, err error) {
 	return out, nil
 }
 
-// trustSetup trusts a setup by its digest, which the person has from somebody else.
+// trustSetup trusts a setup by a digest that the user obtained out of band.
 func (s *Server) trustSetup(v *visit) (part, error) {
 	typed := strings.TrimSpace(v.PostFormValue("digest"))
 	d, wrong := abi.ParseDigest(typed)

@@ -20,13 +20,13 @@ const (
 	pendingMax = 20
 )
 
-// pendingActs are messages that were shown, or will be, and that nobody has signed yet.
+// pendingActs holds the messages that await a signature.
 type pendingActs struct {
 	mu  sync.Mutex
 	all []pendingAct
 }
 
-// pendingAct is one of them. What is signed is this message and no other.
+// pendingAct holds the exact message to sign.
 type pendingAct struct {
 	id, do string
 	data   *typed.Data
@@ -59,18 +59,18 @@ func (p *pendingActs) remove(id string) {
 	p.all = slices.DeleteFunc(p.all, func(a pendingAct) bool { return a.id == id })
 }
 
-// signView is the page that shows what will be signed.
+// signView is the page on which the user reviews a message before signing it.
 type signView struct {
 	ID, Do string
-	// Words are what it means, the act itself first.
+	// Words describe the message, starting with its action.
 	Words []string
 	From  string
 	// UntilMS is how long the signature counts.
 	UntilMS int64
-	// JSON is what a wallet signs. Wallet tells that one has to.
+	// JSON is the message for a wallet to sign. Wallet reports whether a wallet is required.
 	JSON   string
 	Wallet bool
-	// Signature is what was typed, Problem the key of what is wrong with it.
+	// Signature is the user's input, and Problem the translation key of its validation error.
 	Signature, Problem string
 }
 
@@ -135,7 +135,7 @@ func (s *Server) cancelSign(v *visit) (part, error) {
 	return part{next: "#/network"}, nil
 }
 
-// actWords says what a message means.
+// actWords describes a message in the user's language.
 func (s *Server) actWords(lang string, what typed.What) []string {
 	say := func(key string, values ...any) string { return s.words.text(lang, key, values...) }
 	amount := func(a typed.Amount) string { return grouped(a.String()) }

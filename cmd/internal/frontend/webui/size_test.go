@@ -63,7 +63,7 @@ func compressed(tb testing.TB, text string) int {
 	return int(count)
 }
 
-// counter counts what is written to it.
+// counter counts the bytes written to it.
 type counter int
 
 func (c *counter) Write(p []byte) (int, error) {

@@ -19,7 +19,7 @@ const (
 	markup = `"><img src=x>`
 )
 
-// fakePerson has one study, and records what it is asked to do.
+// fakePerson has one study, and records its calls.
 type fakePerson struct {
 	grants    []*party.Grant
 	answers   map[string]string

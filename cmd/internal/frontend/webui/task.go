@@ -38,7 +38,7 @@ type taskStep struct {
 	Text, Note string
 	// When is 0 for a step without a time.
 	When int64
-	// Said is what a node wrote.
+	// Said is the node's message.
 	Said string
 }
 
@@ -199,7 +199,7 @@ func settledStep(w words, lang string, a *cerberusv1.Attestation) taskStep {
 	}
 }
 
-// saidBytesMax bounds what is shown of a node's message.
+// saidBytesMax bounds the displayed part of a node's message.
 const saidBytesMax = 1000
 
 // nodeText is the beginning of a node's address, which is enough to tell it from others.
@@ -224,18 +224,18 @@ func lasted(micros int64) string {
 	}
 }
 
-// taskWork is what a job about a task, or a key, has found out. Doing and Did are keys of texts.
+// taskWork is the state of a job on a task or key. Doing and Did are translation keys.
 type taskWork struct {
 	Doing, Did string
 
 	Verified *client.Verification
 	Places   *places
 	Trouble  *trouble
-	// Distrust tells that the person has not said that he believes such proofs.
+	// Distrust reports that the user has not chosen to trust such proofs.
 	Distrust bool
 }
 
-// fail shows what went wrong.
+// fail records an error for display.
 func (w *taskWork) fail(s *Server, lang string, err error) {
 	if err != nil {
 		why := s.explain(lang, err)

@@ -16,11 +16,11 @@ import (
 const (
 	// rowsMax is how many rows a list has.
 	rowsMax = 100
-	// tasksSearched is how many tasks a filter looks at before somebody has to ask for more.
+	// tasksSearched is the number of tasks that a filter scans in one request.
 	tasksSearched = 3000
 )
 
-// taskKeeper is what the page needs of a client to tell of tasks.
+// taskKeeper is the part of a client that the Tasks page uses.
 type taskKeeper interface {
 	TasksBefore(
 		ctx context.Context, all bool, limit int, before uint64,
@@ -48,7 +48,7 @@ func (s *Server) tasksSection() section {
 	}
 }
 
-// taskFilter is what a person looks for.
+// taskFilter holds the user's search criteria.
 type taskFilter struct {
 	// Brain is a part of a name, State one of taskStates.
 	Brain, State string
@@ -122,7 +122,7 @@ func (s *Server) showTasks(v *visit) (part, error) {
 	return part{template: "tasks", data: out}, err
 }
 
-// listTasks is the list after somebody has filtered it, or goes on.
+// listTasks renders the task list for a new filter or the next page.
 func (s *Server) listTasks(v *visit) (part, error) {
 	f := taskFilter{
 		Brain: abi.Printable(strings.TrimSpace(v.PostFormValue("brain")), abi.NameBytesMax),

@@ -92,8 +92,8 @@ func (f *fakeTasks) RemoveTask(ctx context.Context, id abi.TaskID) (*client.Plac
 
 func taskPath(i int) string { return fmt.Sprintf("/tasks/%04x%060x", i, 0) }
 
-// TestTaskList: a page has at most 100 rows, a filter looks at older tasks, too, and what a person
-// types there comes back as text.
+// TestTaskList checks that a page has at most 100 rows, that a filter covers older tasks, and that
+// its text is escaped.
 func TestTaskList(t *testing.T) {
 	v := newVisitor(t)
 	v.server.tasks = &fakeTasks{}
@@ -184,8 +184,8 @@ func TestRerunTask(t *testing.T) {
 	}
 }
 
-// TestTaskIsRemoved: the page says which node signed that it deleted what, and which gave no word,
-// also after the task is gone.
+// TestTaskIsRemoved checks that the page lists signed deletions and silent nodes, even after the
+// task is gone.
 func TestTaskIsRemoved(t *testing.T) {
 	v := newVisitor(t)
 	tasks := &fakeTasks{count: 20, bad: errors.New("no node")}

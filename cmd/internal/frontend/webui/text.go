@@ -55,7 +55,7 @@ func sentence(text string) string {
 	return text
 }
 
-// percent says how sure a Brain is; nobody is ever quite sure.
+// percent formats a confidence without rounding it up to certainty.
 func percent(share float64) string {
 	if share > .99 {
 		return "> 99 %"

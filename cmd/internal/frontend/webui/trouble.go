@@ -13,7 +13,7 @@ import (
 // trouble is an error as the page shows it: in plain words, with the exact message behind them.
 type trouble struct{ Text, Detail string }
 
-// explain says in plain words what went wrong, and what to do.
+// explain describes an error and its remedy in the user's language.
 func (s *Server) explain(lang string, err error) trouble {
 	key := "trouble.other"
 	p, _ := errors.AsType[client.Problem](err)

@@ -21,7 +21,7 @@ var files embed.FS
 // languages are those that the page speaks; the first is the default.
 var languages = []string{"en", "ja"} //nolint:gochecknoglobals // nothing changes it
 
-// language returns the reader's language: the one that he chose, or that of his browser.
+// language returns the language that the user chose, or else the browser's.
 func language(r *http.Request) string {
 	asked := cmp.Or(r.Header.Get("Cerberus-Language"), r.Header.Get("Accept-Language"))
 	for _, l := range languages {
