@@ -150,8 +150,7 @@ func (s *Server) firstBrain(brains []*cerberusv1.Brain, chats map[string]bool) (
 	return max(first, 0), false
 }
 
-// panel returns a Brain's panel with its latest question, which thus survives a reload. If there is
-// none and welcome is set, the form holds the author's example.
+// panel returns a Brain's panel, and prepares the Brain for a question.
 func (s *Server) panel(v *visit, name string, welcome bool) (*panel, error) {
 	b, err := s.describe(v.Context(), name)
 	if err != nil {
@@ -162,6 +161,12 @@ func (s *Server) panel(v *visit, name string, welcome bool) (*panel, error) {
 		return &panel{Chat: &brainEntry{Name: m.Name, Title: words.Title, Summary: words.Summary}}, nil
 	}
 	s.makeReady(v.Context(), name)
+	return s.restoredPanel(v.lang, b, welcome), nil
+}
+
+// restoredPanel returns a Brain's panel with its latest question, which thus survives a reload. If
+// there is none and welcome is set, the form holds the author's example.
+func (s *Server) restoredPanel(lang string, b schema, welcome bool) *panel {
 	var values filled
 	job := s.latest(b)
 	if job != nil {
@@ -169,11 +174,11 @@ func (s *Server) panel(v *visit, name string, welcome bool) (*panel, error) {
 			values = q.values
 		}
 	} else if welcome {
-		values = exampleOf(b, v.lang, filled{text: make(map[string]string)})
+		values = exampleOf(b, lang, filled{text: make(map[string]string)})
 	}
-	p := s.newPanel(v.lang, b, values)
+	p := s.newPanel(lang, b, values)
 	p.Job, p.Welcome = job, welcome && job == nil
-	return p, nil
+	return p
 }
 
 func (s *Server) newPanel(lang string, b schema, values filled) *panel {

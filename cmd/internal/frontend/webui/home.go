@@ -1,6 +1,11 @@
 package webui
 
-import "cmp"
+import (
+	"cmp"
+
+	"github.com/cerberus-host/cerberus/client"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+)
 
 // homeLinksMax bounds the links of each kind on the first page.
 const homeLinksMax = 8
@@ -9,6 +14,8 @@ const homeLinksMax = 8
 type homeView struct {
 	Kinds   []homeKind
 	Trouble *trouble
+	// Example is a form that is ready to send, or nil if no Brain is suitable.
+	Example *panel
 }
 
 // homeKind has the Brains, the lists, the libraries or the studies.
@@ -63,8 +70,29 @@ func (s *Server) showHome(v *visit) (part, error) {
 		studies.add("studies", key, st.Ref, st.Name, st.Purpose)
 	}
 	out := homeView{Kinds: []homeKind{brains, lists, libraries, studies}}
+	out.Example = s.homeExample(v, summaries)
 	if err := cmp.Or(errBrains, errSeals, errLibraries, errStudies); err != nil {
 		out.Trouble = new(s.explain(v.lang, err))
 	}
 	return part{template: "home", data: out}, nil
+}
+
+// homeExample returns the form of the first [inviting] Brain, or nil. Unlike the Ask page, it does
+// not open the Brain in advance, because the user has not chosen it.
+func (s *Server) homeExample(v *visit, summaries []client.Summary) *panel {
+	records := make([]*cerberusv1.Brain, len(summaries))
+	for i, b := range summaries {
+		records[i] = b.Record
+	}
+	s.brains.learn(v.Context(), records)
+	for _, r := range records {
+		if cached := s.brains.said(r); cached == nil || !inviting(cached) {
+			continue
+		}
+		// The cached price may be stale.
+		if b, err := s.brains.describe(v.Context(), r.GetName()); err == nil && inviting(b) {
+			return s.restoredPanel(v.lang, b, true)
+		}
+	}
+	return nil
 }

@@ -2,11 +2,15 @@ package webui
 
 import (
 	"context"
+	"os"
+	"strconv"
 	"strings"
 	"testing"
 
 	"connectrpc.com/connect"
 
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -51,4 +55,64 @@ func TestFirstPageNamesEveryKind(t *testing.T) {
 	reader.err = &client.RPCError{Code: connect.CodeUnimplemented}
 	_, page = v.call("GET /view/home", nil)
 	wantText(t, page, "!could not be listed")
+}
+
+func TestFirstPageOpensLikeREADME(t *testing.T) {
+	readme, err := os.ReadFile("../../../../README.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	title := newVisitor(t).server.words.text("en", "home.title")
+	if !strings.HasPrefix(string(readme), "# cerberus\n\n"+title+".") {
+		t.Errorf("README.md does not open with %q", title)
+	}
+}
+
+// staleBrains has a cached description that may differ from the current one.
+type staleBrains struct {
+	fakeBrains
+
+	cached schema
+}
+
+func (b staleBrains) said(*cerberusv1.Brain) schema { return b.cached }
+
+func TestFirstPageExample(t *testing.T) {
+	m := &abi.Manifest{Name: "brain-1", Request: []abi.Field{
+		{Name: "text", Type: abi.FieldText, MaxBytes: 200},
+	}}
+	const example = "</textarea><img src=x>"
+	texts, err := about.ParseSource([]byte(
+		`{"about":1,"languages":{"en":{"inputs":{"text":{"example":`+strconv.Quote(example)+`}}}}}`), m)
+	if err != nil {
+		t.Fatal(err)
+	}
+	free, priced := described{m: m, texts: texts}, described{m: m, texts: texts, price: "1"}
+	for name, c := range map[string]struct {
+		cached, current schema
+		err             error
+		want            bool
+	}{
+		"free":           {cached: free, current: free, want: true},
+		"priced":         {cached: priced, current: priced},
+		"newly priced":   {cached: free, current: priced},
+		"several inputs": {cached: clinic(t), current: clinic(t)},
+		"timeout":        {current: free},
+		"unreachable":    {cached: free, err: client.ErrUnreachable},
+	} {
+		t.Run(name, func(t *testing.T) {
+			v, _ := ownerVisitor(t)
+			v.server.brains = staleBrains{fakeBrains{count: 2, says: c.current, err: c.err}, c.cached}
+			v.server.library.shelf = stocked{}
+			_, page := v.call("GET /view/home", nil)
+			if c.want {
+				wantText(t, page, example, "Encrypt and ask", "!Try a Brain", "Sealed lists")
+			} else {
+				wantText(t, page, "!Encrypt and ask", "Try a Brain", "Sealed lists")
+			}
+			if v.server.jobs.open() || v.server.ask.wanted != "" {
+				t.Error("the page asked or opened a Brain without a click")
+			}
+		})
+	}
 }

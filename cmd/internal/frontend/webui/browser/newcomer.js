@@ -52,17 +52,16 @@ export async function asNewcomer(w, options, use) {
   }
 }
 
-/** askExample leads from the first page to an answer. @param {Page} page @param {Look} look */
+/** askExample sends the example of the first page. @param {Page} page @param {Look} look */
 export async function askExample(page, look) {
-  await look('first')
-  await page.click('main a[href="#/ask"]')
-  await page.waitForSelector('nav.brains')
-  // The view names only the Brains that describe themselves within a second.
+  // The example appears only if its Brain's description arrives within a second.
   while (!(await page.locator('textarea').count())) {
     await page.click('#bar [aria-pressed=true]')
     await settled(page)
   }
-  await look('welcome')
+  assert.equal(await page.locator('.kind').count(), 4, 'the first page is not shown')
+  assert.equal(await page.locator('.question').count(), 0, 'it asked without a click')
+  await look('first')
   await page.click('#ask')
   await page.waitForSelector('.question:not([data-follow])')
   assert.match((await page.textContent('.question')) ?? '', /\bfavourable|好意的/)
@@ -71,6 +70,8 @@ export async function askExample(page, look) {
   await page.click('#why')
   await page.waitForSelector('.reasons rect')
   await look('why')
+  await page.click('#bar nav a[href="#/ask"]')
+  await page.waitForSelector('main:has(nav.brains) .question .answer')
 }
 
 /** askTable matches the column of a table in Windows-1252. @param {Page} page @param {Look} look */

@@ -135,6 +135,12 @@ it('takes a person through a poll', { timeout: openMs + 600_000 }, async (t) => 
     await page.click('#get-key')
     const list = await makeList(await page.innerText('.member'))
 
+    // Listing Brains or describing the example would use the member's own key.
+    await w.open(page, 'home')
+    await page.waitForSelector('a[href="#/home?signed"]')
+    assert.equal(await page.locator('.kind, #home-example').count(), 0)
+    await look(page, 'member-home')
+
     // The user withdraws from one study.
     const first = await open('canteen', list, Date.now() + 86_400_000)
     await w.open(page, 'studies')
