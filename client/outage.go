@@ -16,7 +16,7 @@ import (
 )
 
 // Every call that waits follows one rule. A connection that fails its ping is closed. A call that
-// any node can answer moves to the next node, and is repeated while none answers ([Client.persist]).
+// any node can answer moves to the next node, and repeats while none answers ([Client.persist]).
 // A call to one particular node waits for the client's own link and is repeated there, where it
 // counts once ([Client.resume]); only then does its caller choose another node.
 

@@ -129,7 +129,7 @@ func TestMemberSignsOnlyOnRequest(t *testing.T) {
 	check(false, exitUsage, "join agm fee=yes", "join amg fee=yes", "join agm yes",
 		"join agm club.csv --names sites.csv", "join agm --answer fee", "result agm@1")
 	check(false, exitRefused, "join amg yes", "join amg club.csv", "show amg")
-	for _, command := range strings.Fields("join leave collect result endorse aggregate") {
+	for command := range strings.FieldsSeq("join leave collect result endorse aggregate") {
 		check(false, exitRefused, command+" agm", command+" amg")
 	}
 	if slowtest.Asked() {

@@ -98,7 +98,8 @@ func TestSuccessor(t *testing.T) {
 		p, _ := newLeader(t, &now)
 		var members []raftstore.MemberStatus
 		for _, node := range []abi.Address{p.Self(), a, b} {
-			members = append(members, raftstore.MemberStatus{Member: raftstore.Member{Address: node}, Voter: true})
+			members = append(members,
+				raftstore.MemberStatus{Member: raftstore.Member{Address: node}, Voter: true})
 		}
 		p.round, p.links = now, map[abi.Address]*link{a: {report: &peer.LinkReport{Linked: test.linked}}}
 		if _, ok := p.successor(members); ok {

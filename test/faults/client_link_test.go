@@ -10,6 +10,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/cerberus-host/cerberus/internal/retry"
 )
 
 const exitUnreachable = 5
@@ -33,10 +35,10 @@ func (s *shop) cutDuring(users []user, outage time.Duration, args ...string) []o
 		})
 		cuts.Go(func() {
 			for !ended.Load() && s.lan.Packets(u.host) <= limit {
-				time.Sleep(50 * time.Millisecond)
+				_ = retry.Sleep(s.t.Context(), 50*time.Millisecond)
 			}
 			if outage > 0 {
-				time.Sleep(outage)
+				_ = retry.Sleep(s.t.Context(), outage)
 				s.lan.CutAfter(u.host, 0)
 			}
 		})
@@ -102,12 +104,14 @@ func TestClientLinkDuringQuestion(t *testing.T) {
 func TestClientLinkDuringUpload(t *testing.T) {
 	s, users := buyers(t)
 	s.admin.must("brain", "register", "digits", "--brain", "2", "--activate")
-	blank, stroke := strings.Repeat("0 ", 4*28), strings.Repeat("0 ", 13)+"255 255 255 "+strings.Repeat("0 ", 12)
+	blank := strings.Repeat("0 ", 4*28)
+	stroke := strings.Repeat("0 ", 13) + "255 255 255 " + strings.Repeat("0 ", 12)
 	picture := "P2 28 28 255\n" + blank + strings.Repeat(stroke, 20) + blank
 	if err := os.WriteFile(filepath.Join(s.dir, "one.pgm"), []byte(picture), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	for _, o := range s.cutDuring(users[:4], 75*time.Second, "ask", "digits", "@one.pgm", "--json", "--wait", "3m") {
+	for _, o := range s.cutDuring(users[:4], 75*time.Second, "ask", "digits", "@one.pgm", "--json",
+		"--wait", "3m") {
 		if o.code != 0 || !strings.Contains(o.stdout, `"label": "1"`) {
 			t.Errorf("exit %d: %s%s", o.code, o.stdout, o.stderr)
 		}
@@ -138,7 +142,8 @@ func TestClientLinkDuringScreening(t *testing.T) {
 		return sum
 	}
 	counted := func() int {
-		return count(s.admin.must("seal", "show", "watch"), `(?m)^ *member +\S+ +\S+ +([\d,]+)`) / 100
+		return count(s.admin.must("seal", "show", "watch"),
+			`(?m)^ *member +\S+ +\S+ +([\d,]+)`) / 100
 	}
 	for _, outage := range []time.Duration{150 * time.Second, 0} {
 		before, printed := counted(), 0
@@ -146,13 +151,14 @@ func TestClientLinkDuringScreening(t *testing.T) {
 			"--wait", (2*outage + 5*time.Second).String()) {
 			cost := count(o.stdout+o.stderr, `questions? cost ([\d.]+) units`)
 			printed += cost
-			if answered := o.code == 0 && cost == keys && strings.Contains(o.stdout, "firm 700"); !answered &&
-				(outage > 0 || o.code != exitUnreachable) {
+			answered := o.code == 0 && cost == keys && strings.Contains(o.stdout, "firm 700")
+			if !answered && (outage > 0 || o.code != exitUnreachable) {
 				t.Errorf("exit %d, cost %d hundredths: %s", o.code, cost, o.stderr)
 			}
 		}
 		if n := counted() - before; n > printed || outage > 0 && n != printed {
-			t.Errorf("outage %v: the members counted %d keys, and the clients printed %d", outage, n, printed)
+			t.Errorf("outage %v: the members counted %d keys, and the clients printed %d",
+				outage, n, printed)
 		}
 	}
 
@@ -166,7 +172,8 @@ func TestClientLinkDuringScreening(t *testing.T) {
 				t.Errorf("without node %d: exit %d: %s", host, o.code, o.stderr)
 			}
 		}
-		t.Logf("figure: a client that cannot reach node %d screens in %v, then in %v", host, took[0], took[1])
+		t.Logf("figure: a client that cannot reach node %d screens in %v, then in %v",
+			host, took[0], took[1])
 		s.lan.Heal()
 	}
 }

@@ -13,6 +13,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/cerberus-host/cerberus/internal/retry"
 )
 
 // A linkFault blocks the port on links between the leader L and the followers F and G.
@@ -25,8 +27,16 @@ type linkFault struct {
 
 func linkFaults() []linkFault {
 	return []linkFault{
-		{"FL GL", "L"}, {"LF GF", "F"}, {"FL FG", "F"}, {"LF LG", "L"},
-		{"LF", "F"}, {"LG", "G"}, {"FL", "F"}, {"GL", "G"}, {"FG", ""}, {"GF", ""},
+		{"FL GL", "L"},
+		{"LF GF", "F"},
+		{"FL FG", "F"},
+		{"LF LG", "L"},
+		{"LF", "F"},
+		{"LG", "G"},
+		{"FL", "F"},
+		{"GL", "G"},
+		{"FG", ""},
+		{"GF", ""},
 	}
 }
 
@@ -42,7 +52,8 @@ func (s *shop) block(links string) map[byte]int {
 
 func (s *shop) get(host int, path string) (status int, body string) {
 	s.t.Helper()
-	req, err := http.NewRequestWithContext(s.t.Context(), http.MethodGet, s.monitor.urls[host]+path, nil)
+	req, err := http.NewRequestWithContext(s.t.Context(), http.MethodGet,
+		s.monitor.urls[host]+path, nil)
 	if err != nil {
 		s.t.Fatal(err)
 	}
@@ -62,7 +73,8 @@ func (s *shop) get(host int, path string) (status int, body string) {
 func (s *shop) term() (term int) {
 	for host := range s.nodes {
 		_, metrics := s.get(host, "/metrics")
-		n, _ := strconv.Atoi(regexp.MustCompile(`\ncerberus_raft_term (\d+)`).FindStringSubmatch(metrics)[1])
+		found := regexp.MustCompile(`\ncerberus_raft_term (\d+)`).FindStringSubmatch(metrics)
+		n, _ := strconv.Atoi(found[1])
 		term = max(term, n)
 	}
 	return term
@@ -128,7 +140,8 @@ func TestLinksBetweenNodes(t *testing.T) {
 		victim.kill()
 		ask()
 		if free := u.free(); free != balance {
-			t.Fatalf("%s: the balance is %d hundredths, but the printed costs leave %d", f.links, free, balance)
+			t.Fatalf("%s: the balance is %d hundredths, but the printed costs leave %d",
+				f.links, free, balance)
 		}
 		if !testing.Short() {
 			victim.start()
@@ -142,9 +155,9 @@ func TestRingOfLinksKeepsItsLeader(t *testing.T) {
 	const ring = "LF FG GL"
 	s := newShop(t, 0)
 	s.seesLinks(ring, s.block(ring))
-	time.Sleep(patience / 4)
+	_ = retry.Sleep(t.Context(), patience/4)
 	term := s.term()
-	time.Sleep(patience)
+	_ = retry.Sleep(t.Context(), patience)
 	if elections := s.term() - term; elections > 1 {
 		t.Errorf("%d elections under a lasting fault", elections)
 	}
