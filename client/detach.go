@@ -131,6 +131,9 @@ func (b *Brain) Result(ctx context.Context, id abi.TaskID) (_ *Result, err error
 			receipt.Plan, d.digest)
 	}
 	task, err := c.Task(ctx, id)
+	if e, ok := errors.AsType[*RPCError](err); ok && e.Reason == "unknown_task" {
+		e.Fix = "If its submission was interrupted, it never arrived and cost nothing. Ask again."
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -245,6 +245,9 @@ func (r *remote) place(ctx context.Context) error {
 		if ctx.Err() != nil {
 			return fmt.Errorf("load the model: %w", ctx.Err())
 		}
+		if r.brain.client.gaveUp(err) {
+			return err
+		}
 		if err != nil {
 			problems = append(problems, err)
 		}

@@ -242,6 +242,9 @@ func (r *remote) attempt(ctx context.Context, matrix int, try func(*productNode)
 		case r.brain.client.awaitLink(ctx, err) && r.mayRetry(n):
 			attempts = 0
 			r.closeIdle()
+		case r.brain.client.gaveUp(err):
+			r.dismiss(n, err)
+			return err
 		case attempts >= attemptsMax || errors.Is(err, errStalled) ||
 			errors.Is(err, ErrVerification) || !r.mayRetry(n):
 			r.dismiss(n, err)

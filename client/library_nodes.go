@@ -87,7 +87,7 @@ func (l *servedTable) meet(ctx context.Context, g greeting) error {
 	var away, against []error
 	tried := make(map[string]bool)
 	ask := func(list []candidate) error {
-		for _, at := range list {
+		for _, at := range silentLast(l.client, list, func(at candidate) string { return at.url }) {
 			if len(l.nodes) == wanted || l.has(at.address) || tried[at.url] {
 				continue
 			}
@@ -98,6 +98,7 @@ func (l *servedTable) meet(ctx context.Context, g greeting) error {
 			case ctx.Err() != nil:
 				return err
 			case absent(err):
+				l.client.noteSilence(at.url, err)
 				away = append(away, err)
 			case len(l.nodes) == 0:
 				return err

@@ -11,6 +11,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/library"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
@@ -294,4 +295,24 @@ func fetches(calls []scanCall) int {
 		}
 	}
 	return n
+}
+
+// A node without a leader costs a client one wait, and is asked last afterwards.
+func TestLeaderlessNodeIsAskedLast(t *testing.T) {
+	s := handbook(t, 1)
+	first, second, u := twoNodes(t, s)
+	first.others = append(first.others, newLibrarian(t, s, 2))
+	refusals := 0
+	u.wire.refuse = func(string, []byte) api.Reason {
+		if strings.Contains(u.wire.trail[len(u.wire.trail)-1], second.Listener.Addr().String()) {
+			refusals++
+			return api.NotReady
+		}
+		return ""
+	}
+	u.library(t, secretly())
+	before := refusals
+	if u.library(t, secretly()); before == 0 || refusals != before {
+		t.Errorf("the node was asked %d times, and then %d more", before, refusals-before)
+	}
 }

@@ -78,6 +78,12 @@ func (c *Client) outlasts(err error) bool {
 	return c.retryTimeout > 0 && c.online.Load() && interrupted(err)
 }
 
+// gaveUp reports whether err is part of an outage that has exceeded the retry timeout. Trying
+// further nodes would only delay the error.
+func (c *Client) gaveUp(err error) bool {
+	return errors.Is(err, ErrUnreachable) && c.retryTimeout > 0 && !c.online.Load()
+}
+
 // persist repeats a call to the cluster while an outage lasts.
 func (c *Client) persist(ctx context.Context, call func() error) error {
 	o := outage{client: c, timeout: c.retryTimeout}
@@ -97,7 +103,7 @@ func (c *Client) persist(ctx context.Context, call func() error) error {
 // whenever the client's own link was down.
 func (c *Client) resume(ctx context.Context, call func() error) error {
 	err := call()
-	for attempt := 1; broken(err) && attempt <= attemptsMax; attempt++ {
+	for attempt := 1; broken(err) && !leaderless(err) && attempt <= attemptsMax; attempt++ {
 		if !c.awaitLink(ctx, err) && attempt > 1 || !rest(ctx, retryPause) {
 			break
 		}
@@ -138,6 +144,9 @@ func interrupted(err error) bool {
 	}
 	return errors.Is(err, ErrUnreachable)
 }
+
+// leaderless reports whether a node refused a call after it had waited for a leader.
+func leaderless(err error) bool { return refusedFor(wrapRPC("", err), "not_ready") }
 
 // silentPeer reports whether a connection timed out, instead of being refused or reset. Trying the
 // same node again would take as long.

@@ -130,7 +130,7 @@ func (b *Brain) checkScores(values scores, rounding map[string]float64) error {
 // exchangeSealed sends a question to the members, and sets the answer that they have signed.
 func (b *Brain) exchangeSealed(
 	ctx context.Context, q *sealedQuestion, table *blockState, watch *stopwatch, r *Result,
-) (err error) {
+) error {
 	ctx, end := traceQuestion(ctx, "ask")
 	defer end()
 	m, err := b.reachMembers(ctx)
@@ -141,10 +141,7 @@ func (b *Brain) exchangeSealed(
 	}
 	defer func() {
 		table.settle(m, q.member)
-		cost := m.hangUp(ctx)
-		if r.Cost = cost.each(max(1, q.Rows)); err != nil && cost.Price != "" {
-			err = fmt.Errorf("%w (%s units were signed for this question)", err, cost.Price)
-		}
+		r.Cost = m.hangUp(ctx).each(max(1, q.Rows))
 	}()
 	if err == nil {
 		err = b.choosePlan(ctx, m, q, table)
@@ -231,7 +228,7 @@ func (b *Brain) reachMembers(ctx context.Context) (*members, error) {
 	var err error
 	if len(m.record.Members) == 1 {
 		err = b.client.checkAlwaysAlone(m.record)
-	} else if err = m.reach(ctx, 2); err != nil {
+	} else if err = m.reach(ctx, 2); err != nil && ctx.Err() == nil {
 		err = explain(fmt.Errorf("no second member can sign the answer (--one-node trusts one member "+
 			"alone): %w", err), ProblemOneNode, "seal", b.name, "reason", notAskedReason(err))
 	}

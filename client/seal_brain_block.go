@@ -181,6 +181,7 @@ func (b *Brain) revokeInputs(ctx context.Context, q *sealedQuestion) {
 
 // each returns the cost of one of the rows that c has paid for.
 func (c Cost) each(rows int) Cost {
+	c.Lost = (c.Lost + rows - 1) / rows
 	if total, err := typed.ParseAmount(c.Price); err == nil && rows > 1 {
 		c.Price = (total / typed.Amount(rows)).String()
 	}

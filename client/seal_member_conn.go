@@ -3,14 +3,11 @@ package client
 import (
 	"context"
 	"crypto/tls"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"net/http"
 	"net/url"
 	"slices"
-	"time"
 
 	"connectrpc.com/connect"
 
@@ -68,7 +65,7 @@ func (c *Client) dialMember(ctx context.Context, member abi.Address) (*memberCon
 	if ctx.Err() != nil || errors.Is(cause, ErrClosed) {
 		return nil, fmt.Errorf("connect to member %s: %w", member, errors.Join(ctx.Err(), cause))
 	}
-	c.noteSilence(member, cause)
+	c.noteSilence(member.String(), cause)
 	doing := "connect to member " + member.String()
 	if timedOut(cause) {
 		return nil, slowMember(doing)
@@ -160,41 +157,4 @@ func slowMember(doing string) *RPCError {
 		Fix: "Try again in a few minutes. If the error persists, ask the member's operator to give it " +
 			"more CPU time, or the author to name another member.",
 	}
-}
-
-// silentMembersName is the entry of the store with the times at which members last timed out. Like
-// a detour it only saves time, so errors of the store are ignored.
-const silentMembersName = "silent-members.json"
-
-// silentMembers returns the members whose connections timed out recently.
-func (c *Client) silentMembers() map[abi.Address]time.Time {
-	var stored map[abi.Address]time.Time
-	if data, err := c.store.Read(silentMembersName); err != nil ||
-		json.Unmarshal(data, &stored) != nil || stored == nil {
-		return make(map[abi.Address]time.Time)
-	}
-	maps.DeleteFunc(stored, func(_ abi.Address, at time.Time) bool {
-		return c.now().Sub(at).Abs() >= detourLifetime
-	})
-	return stored
-}
-
-// noteSilence records a member whose connection has timed out with err.
-func (c *Client) noteSilence(member abi.Address, err error) {
-	if !silentPeer(err) {
-		return
-	}
-	members := c.silentMembers()
-	members[member] = c.now()
-	if data, err := json.Marshal(members); err == nil {
-		_ = c.store.Write(silentMembersName, data)
-	}
-}
-
-// silentLast returns members in the order in which to ask them.
-func (c *Client) silentLast(members []abi.Address) []abi.Address {
-	since := c.silentMembers()
-	return slices.SortedStableFunc(slices.Values(members), func(a, b abi.Address) int {
-		return since[a].Compare(since[b])
-	})
 }

@@ -120,7 +120,7 @@ func (c *Client) newMembers(s *Seal, payment Payment, total *signedTotal) *membe
 
 func (m *members) newRound() {
 	m.list = nil
-	for _, address := range m.client.silentLast(m.record.Members) {
+	for _, address := range silentLast(m.client, m.record.Members, abi.Address.String) {
 		m.list = append(m.list, &memberState{address: address, mu: ctxmutex.New()})
 	}
 }
@@ -220,7 +220,7 @@ func (m *members) firstWithQuota(
 		switch {
 		case ctx.Err() != nil:
 			return nil, fmt.Errorf("ask %s: %w", m.record.Name, ctx.Err())
-		case errors.Is(failure, ErrUnreachable) && m.client.retryTimeout > 0 && !m.client.online.Load():
+		case m.client.gaveUp(failure):
 			return nil, &RPCError{
 				Doing: "ask " + m.record.Name, Code: connect.CodeUnavailable, Reason: memberAbsent,
 				Message: fmt.Sprintf("no node has answered for %s", m.client.retryTimeout),
@@ -288,6 +288,7 @@ func (m *members) sealCall(s *memberState) *cerberusv1.SealCall {
 
 // callError names the member in the error of a call, and gives a failed connection its reason.
 func (m *members) callError(s *memberState, err error) error {
+	m.client.noteSilence(s.address.String(), err)
 	doing := fmt.Sprintf("ask %s at member %s", m.record.Name, s.address)
 	err = wrapRPC(doing, err)
 	e, ok := errors.AsType[*RPCError](err)
@@ -330,7 +331,7 @@ func (m *members) callInTurn(
 		if err == nil {
 			return at.count, nil
 		}
-		if m.client.noteSilence(s.address, err); lost && d.use == useAnswer {
+		if lost && d.use == useAnswer {
 			m.lost.Add(uint64(at.count))
 		}
 		if err := m.afterFailure(ctx, s, d.use, at, m.callError(s, err)); err != nil {

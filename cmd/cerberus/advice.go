@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/internal/suggest"
 )
 
@@ -28,6 +29,11 @@ func (g *globals) addAdvice(c *cobra.Command) {
 }
 
 func (g *globals) advise(c *cobra.Command, args []string, err error) error {
+	if errors.Is(err, client.ErrUnreachable) {
+		if paid := gateway.Explain(err).Values["paid"]; paid != "" {
+			err = fmt.Errorf("%w\nin all, with the interrupted work, up to %s units are charged", err, paid)
+		}
+	}
 	ctx := c.Context()
 	if errors.Is(err, client.ErrUnreachable) && !errors.Is(err, errNoNode) && !g.starting() &&
 		g.nothingListens(ctx) {

@@ -120,7 +120,17 @@ func (g *globals) noticePrice(sheet *gateway.Sheet) error {
 		return g.noticeLine(fmt.Sprintf("%d answers and the rows that the Brain refused cost %s units",
 			answered, sheet.Charged))
 	case sheet.Price != "":
-		return g.noticeLine(fmt.Sprintf("%d answers cost %s units", answered, sheet.Price))
+		text := fmt.Sprintf("%s cost %s units", counted(answered, "answer"), sheet.Price)
+		var all client.Cost
+		for _, row := range sheet.Rows {
+			if row.Result != nil {
+				all.Lost += row.Lost
+			}
+		}
+		if all.Lost > 0 {
+			text += ": " + lostText(all)
+		}
+		return g.noticeLine(text)
 	}
 	return nil
 }

@@ -197,8 +197,12 @@ func (g *globals) askTable(
 		}
 		if done > 0 && table.List[done].File == "" {
 			first, _, _ := rowRange(cmp.Or(f.row, "1"))
-			err = errors.Join(err, g.noticeLine(fmt.Sprintf("to ask about the remaining rows, use --row %d-%d",
-				first+done, first+len(table.List)-1)))
+			advice := fmt.Sprintf("to ask about the remaining rows, use --row %d-%d", first+done,
+				first+len(table.List)-1)
+			if errors.Is(err, client.ErrUnreachable) && brain.Price() != "" {
+				advice += fmt.Sprintf("; row %d was interrupted, and may be paid already", first+done)
+			}
+			err = errors.Join(err, g.noticeLine(advice))
 		}
 	}
 	return g.finishTable(brain, table, sheet, f, err)

@@ -82,7 +82,7 @@ func (s *Store) audit(ctx context.Context, b Blob, holder abi.Address) error {
 	vanished := errors.Is(err, blob.ErrUnknown) && listed && b.heldBy(s.cfg.Self) && !s.has(b.Digest)
 	if vanished || errors.Is(err, blob.ErrDamaged) {
 		s.damaged(ctx, b.Digest, err)
-		s.mend(b.Digest)
+		s.replaceDamaged(b.Digest)
 	}
 	if err != nil {
 		return err

@@ -305,7 +305,7 @@ func (s *Store) archiveBlob(ctx context.Context, b Blob) error {
 	}
 	if errors.Is(err, blob.ErrDamaged) {
 		s.damaged(ctx, b.Digest, err)
-		s.mend(b.Digest)
+		s.replaceDamaged(b.Digest)
 		return nil
 	}
 	if err != nil {

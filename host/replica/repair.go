@@ -20,8 +20,8 @@ const (
 	repairsAtOnce = 4
 )
 
-// mend gets a good copy of a blob that was damaged here, in the background.
-func (s *Store) mend(d abi.Digest) {
+// replaceDamaged gets a good copy of a blob that was damaged here, in the background.
+func (s *Store) replaceDamaged(d abi.Digest) {
 	s.background(func() {
 		if err := s.fetch(s.life, d, blob.BytesMax, holdings.Repair); err != nil {
 			s.complain(s.life, "repairing a corrupt blob failed", d, err)

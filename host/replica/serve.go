@@ -66,7 +66,7 @@ func (s *Store) ServeRead(
 	}
 	if errors.Is(err, blob.ErrDamaged) {
 		s.damaged(ctx, d, err)
-		s.mend(d)
+		s.replaceDamaged(d)
 	}
 	if err == nil {
 		s.counts.givenBytes.Add(int64(len(data)))

@@ -88,7 +88,7 @@ func TestClientLinkDuringQuestion(t *testing.T) {
 				advice := regexp.MustCompile(`tasks result \w+`).FindString(o.stderr)
 				if paid == 0 {
 					continue
-				} else if advice == "" {
+				} else if advice == "" || !strings.Contains(o.stderr, "up to 1 units are charged") {
 					t.Fatalf("%d hundredths were charged without notice: %s", paid, o.stderr)
 				}
 				o = users[i].run(strings.Fields(advice + " --json")...)
@@ -162,18 +162,26 @@ func TestClientLinkDuringScreening(t *testing.T) {
 		}
 	}
 
-	u := users[0]
-	for host := range s.nodes {
-		s.lan.Block(u.host, host, port)
+	screen := func(u user, fault string) {
 		var took []time.Duration
-		for range 2 {
+		for range 3 {
 			o := u.run("ask", "watch", "firm 700", "--max-price", "0.01")
 			if took = append(took, o.took.Round(100*time.Millisecond)); o.code != 0 {
-				t.Errorf("without node %d: exit %d: %s", host, o.code, o.stderr)
+				t.Errorf("%s: exit %d: %s", fault, o.code, o.stderr)
 			}
 		}
-		t.Logf("figure: a client that cannot reach node %d screens in %v, then in %v",
-			host, took[0], took[1])
+		t.Logf("figure: %s: screenings take %v", fault, took)
+	}
+	for host := range s.nodes {
+		s.lan.Block(users[0].host, host, port)
+		screen(users[0], fmt.Sprintf("the client cannot reach node %d", host))
 		s.lan.Heal()
+	}
+	for host := range s.nodes {
+		s.lan.Block(host, (host+1)%3, port)
+		s.lan.Block(host, (host+2)%3, port)
+		screen(users[1+host], fmt.Sprintf("node %d cannot reach its peers", host))
+		s.lan.Heal()
+		s.monitor.awaitHealth()
 	}
 }

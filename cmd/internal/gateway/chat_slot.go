@@ -8,6 +8,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/internal/ctxmutex"
+	"github.com/cerberus-host/cerberus/proofs/typed"
 )
 
 // A ChatSource loads a chat model. Sources are compared with ==, and equal ones share a loaded
@@ -120,7 +121,9 @@ func (s *ChatSlot) reply(ctx context.Context, r ChatRequest) (*ChatResult, error
 	}
 	reply, err := s.conversations.reply(work, s.model, limit, r.Messages, r.Options)
 	if err != nil {
-		return nil, err
+		now, _ := typed.ParseAmount(s.model.Usage().Amount) // both are empty for a free Brain
+		before, _ := typed.ParseAmount(s.usage.Amount)
+		return nil, withPaid(err, now-min(now, before))
 	}
 	result := &ChatResult{
 		ChatReply: reply, Session: s.sessions, Usage: s.model.Usage(), Before: s.usage,
