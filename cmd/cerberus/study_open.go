@@ -1,12 +1,14 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
+	"github.com/cerberus-host/cerberus/internal/study"
 )
 
 const studyOpenLong = `Open publishes a study file in the cluster, and prints the name by which the
@@ -27,6 +29,10 @@ func newStudyOpen(g *globals) *cobra.Command {
 			file, err := readStudy(args[0])
 			if err != nil {
 				return err
+			}
+			if bytes.Contains(file.File(), []byte(study.DraftQuestion)) {
+				return usagef("%s still says %q; edit it first, because an opened study cannot change",
+					args[0], study.DraftQuestion)
 			}
 			if err := g.noticeUnchecked(file); err != nil {
 				return err

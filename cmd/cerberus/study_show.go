@@ -11,6 +11,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
+	"github.com/cerberus-host/cerberus/internal/study"
 )
 
 const studyShowLong = `Show describes a study: its purpose, what it releases, and the steps that each
@@ -73,6 +74,8 @@ type studyView struct {
 	// Contributions is the node's count, without the withdrawn ones.
 	Contributions uint32           `json:"contributions"`
 	Parties       []studyPartyView `json:"parties"`
+
+	file *study.Study
 }
 
 // studyPartyView has the steps of a site or an aggregator.
@@ -92,7 +95,7 @@ func viewStudy(s *party.Session, st *party.Study, known party.Names) *studyView 
 		Ref: st.Ref(), Name: st.File.Name, Digest: st.Digest, Purpose: st.File.Purpose, Kind: "sites",
 		Owner: st.Opening.Owner, Issuer: st.File.Issuer, Ends: st.File.Ends, Pay: st.File.Pay.String(),
 		Held: cmp.Or(node.GetHeld(), "0"), Releases: st.File.Releases(), State: st.State(now),
-		Status:        st.Status(now, known),
+		Status: st.Status(now, known), file: st.File,
 		Contributions: node.GetContributions() - min(node.GetWithdrawn(), node.GetContributions()),
 	}
 	if st.File.People() {
@@ -124,7 +127,13 @@ func (g *globals) printStudy(v *studyView) error {
 	t := newTable("SITE", "NAME", "ACCEPTED", "CONTRIBUTED", "SHARE")
 	if v.Kind == "people" {
 		line("issuer", v.Issuer)
+		for _, c := range v.file.Columns {
+			if c.Question != "" {
+				line("question", c.Name+": "+c.Question)
+			}
+		}
 		line("ballots", v.Contributions)
+		line("minimum", fmt.Sprint(v.file.Minimum, " ballots, or there is no result"))
 		t = newTable("AGGREGATOR", "NAME", "ACCEPTED", "CHECKED", "SHARE")
 	}
 	word := map[bool]string{true: "yes", false: "no"}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"runtime"
 	"runtime/debug"
 
@@ -19,7 +20,8 @@ func newVersion(g *globals) *cobra.Command {
 		RunE: func(*cobra.Command, []string) error {
 			path, err := kernel.Detect()
 			if err != nil {
-				path = "unknown" // doctor reports the error
+				path = "unknown"
+				fmt.Fprintln(g.err, "warning:", err)
 			}
 			v := map[string]string{
 				"version": version, "abi": abi.Version, "go": runtime.Version(),

@@ -83,12 +83,15 @@ func (d Draft) Poll(issuer abi.Address, list abi.Digest, n int, aggregators []st
   "most": %d,
   "ends": %q,
   "pay": "0",
-  "columns": [{"name": "motion", "question": "Write the question here", "values": ["yes", "no"]}],
+  "columns": [{"name": "motion", "question": %q, "values": ["yes", "no"]}],
   "analyses": [{"count": ["motion"]}]
 }
 `, slug(d.Name), issuer, list, quoted(aggregators...), min(max(n/2, PeopleMin), PeopleDefault),
-		min(n, PeopleMax), d.Ends.Format(time.DateOnly))
+		min(n, PeopleMax), d.Ends.Format(time.DateOnly), DraftQuestion)
 }
+
+// DraftQuestion is the placeholder for the question in a drafted poll.
+const DraftQuestion = "Write the question here"
 
 // identifier reports whether a column's name suggests that it identifies a person.
 func identifier(name string) bool {

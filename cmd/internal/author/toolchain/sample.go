@@ -32,6 +32,9 @@ func (s sampleForm) request(
 		switch f.Type {
 		case abi.FieldText:
 			request[f.Name] = sampleText[:min(len(sampleText), f.MaxBytes)]
+			if known := inputs[f.Name].Categories; len(known) > 0 && len(known[0]) <= f.MaxBytes {
+				request[f.Name] = known[0]
+			}
 			if inputs[f.Name].Image != nil {
 				request[f.Name] = rows.SamplePicture
 			}

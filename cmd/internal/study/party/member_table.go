@@ -121,7 +121,8 @@ func (t *MemberTable) readMember(row []ingest.Cell, columns []int) (credential.M
 		v, err := ingest.Number(row[at].Text, 0)
 		if err != nil || v < 0 || v > math.MaxUint32 || v != math.Trunc(v) {
 			return m, row[at].Errorf("%s is %.40q, but an attribute is a whole number from 0 to %d, "+
-				"in digits alone; correct it, or leave the column out of --attributes",
+				"in digits alone; correct it, or name only the other columns in --attributes "+
+				"(\"\" for none)",
 				t.Attributes[i], row[at].Text, uint32(math.MaxUint32))
 		}
 		m.Values[i] = uint32(v)
