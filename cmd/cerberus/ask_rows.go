@@ -200,7 +200,7 @@ func (g *globals) askTable(
 			advice := fmt.Sprintf("to ask about the remaining rows, use --row %d-%d", first+done,
 				first+len(table.List)-1)
 			if errors.Is(err, client.ErrUnreachable) && brain.Price() != "" {
-				advice += fmt.Sprintf("; row %d was interrupted, and may be paid already", first+done)
+				advice += fmt.Sprintf("; the task or block from row %d on may be paid already", first+done)
 			}
 			err = errors.Join(err, g.noticeLine(advice))
 		}

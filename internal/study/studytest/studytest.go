@@ -192,21 +192,12 @@ func (p *Play) Finish() (*protocol.Result, error) {
 
 // Sites plays a whole study of sites, with one vector for each.
 func Sites(file []byte, sums []fr.Vector) (*protocol.Result, error) {
-	return play(file, sums, (*Play).Contribute)
-}
-
-// People plays a whole study of people, with the choices of each.
-func People(file []byte, ballots [][]int) (*protocol.Result, error) {
-	return play(file, ballots, (*Play).Vote)
-}
-
-func play[T any](file []byte, all []T, add func(*Play, int, T) error) (*protocol.Result, error) {
 	p, err := Start(file)
 	if err != nil {
 		return nil, err
 	}
-	for i, one := range all {
-		if err := add(p, i, one); err != nil {
+	for i, one := range sums {
+		if err := p.Contribute(i, one); err != nil {
 			return nil, err
 		}
 	}
