@@ -8,6 +8,7 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"connectrpc.com/connect"
 
@@ -37,7 +38,7 @@ func TestSlowMemberIsNotCalledAbsent(t *testing.T) {
 		fail := doFunc(func(*http.Request) (*http.Response, error) { return nil, tt.cause })
 		_, err := cerberusv1connect.NewMemberServiceClient(fail, "http://127.0.0.1:1").
 			Run(t.Context(), new(cerberusv1.RunRequest))
-		m := &members{record: new(seal.Signed)}
+		m := &members{record: new(seal.Signed), client: &Client{store: NewMemStore(), now: time.Now}}
 		err = m.callError(new(memberState), err)
 		e, ok := errors.AsType[*RPCError](err)
 		if !ok || !strings.HasPrefix(e.Message, tt.want) || tt.want == slow && e.Fix == "" {

@@ -57,6 +57,7 @@ func commandLines(page string) []string {
 }
 
 func checkCommand(line string) error {
+	line = strings.ReplaceAll(line, "$AUTHOR", abi.Address{1}.String())
 	c, rest, err := newRoot(streams{}).Find(shellWords(line)[1:])
 	if err != nil {
 		return err

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
@@ -86,8 +87,8 @@ func (g *Gateway) unlessList(ctx context.Context, ref string, err error) error {
 		return err
 	}
 	seals, listErr := g.client.Seals(ctx)
-	if errors.Is(listErr, client.ErrUnreachable) && errors.Is(err, client.ErrUsage) {
-		return listErr // the name may be that of a list
+	if errors.Is(listErr, client.ErrUnreachable) && strings.Contains(err.Error(), "is a sealed list") {
+		return listErr // the caller would have screened the list
 	}
 	for _, s := range seals {
 		if s.Kind == client.SealList && (s.Name == ref || s.Brain != 0 && fmt.Sprint(s.Brain) == ref) {
