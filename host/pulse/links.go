@@ -101,7 +101,7 @@ func (p *Pulse) probe(ctx context.Context, node abi.Address, l *link) {
 		}
 	case l.failingSince.IsZero():
 		l.report, l.failingSince = nil, start
-	default:
+	case p.Now().Sub(l.failingSince) >= staleMax: // a node that has moved announces it sooner
 		known := l.unreachable
 		l.unreachable = running.After(l.failingSince) && start.Sub(running) < p.SilenceMax+reportAge
 		if l.unreachable && !known {
@@ -155,8 +155,12 @@ func (p *Pulse) peersWith(match func(*link) bool) (nodes [][]byte) {
 	return nodes[:min(len(nodes), unreachableMax)]
 }
 
-// Cut reports whether connections to a running node fail, and whether those from it do.
+// Cut reports whether this follower's connections to another running follower fail, and whether
+// those from it do. The result lags by a probe, so it leaves the leader's links as a last resort.
 func (p *Pulse) Cut(node abi.Address) (to, from bool) {
+	if leader, known := p.Raft.Leader(); !known || leader == node || leader == p.Self() {
+		return false, false
+	}
 	l := p.link(node)
 	return l.unreachable, l.blocked()
 }

@@ -69,8 +69,10 @@ func TestProbe(t *testing.T) {
 		{false, peer.ErrUnreachable, 0}, // it is down
 		{true, peer.ErrUnreachable, 1},
 		{true, nil, 0},
+		{true, peer.ErrUnreachable, 0},
+		{true, peer.ErrUnreachable, 0}, // it may have just moved
 	} {
-		if now = now.Add(time.Second); step.heard {
+		if now = now.Add(probeTimeout); step.heard {
 			p.hear(nodes[0].Address, nil)
 		}
 		p.Probe = func(context.Context, raftstore.Member) (peer.LinkReport, error) {
