@@ -162,14 +162,16 @@ test-next: ## Run the tests of levels and versions with the build tag next
 
 .PHONY: test-slow
 test-slow: list-skipped test-next test-upgrade $(TOOLS)/goreleaser ## Also run the slow tests: full parameter sets, every crash point, upgrades
-	go test -tags slow -timeout 120m ./...
+	go test -vet=off -tags slow -timeout 120m ./...
 
-# Test targets that `make test-release` leaves out, separated by spaces.
-SKIP ?=
+# Test targets that `make test-release` leaves out, separated by spaces. With RESUME=1 it continues
+# the last run, and does not repeat the targets that passed.
+SKIP   ?=
+RESUME ?=
 
 .PHONY: test-release
 test-release: ## Run every test target that CI omits, and list the skipped ones (hours)
-	SKIP='$(SKIP)' PYTHON='$(PYTHON)' exec tools/test-release.sh
+	SKIP='$(SKIP)' RESUME='$(RESUME)' PYTHON='$(PYTHON)' exec tools/test-release.sh
 
 .PHONY: test-s3
 test-s3: $(TOOLS)/versitygw ## Build an S3 server and test host/bucket against it

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Runs every test target that .ci/run omits, and prints the outcome of each. `make test-release` calls
-# it from the root of the repository. SKIP names targets to leave out.
+# it from the root of the repository. SKIP names targets to leave out. RESUME keeps the results of
+# the targets that have passed, each with the commit that it tested.
 #
 # A failure does not stop the run. An interrupt does, and the summary is still printed.
 set -euo pipefail
@@ -67,7 +68,7 @@ obstacles() {
   esac
 }
 
-rm -rf "$logs"
+[[ -n ${RESUME-} ]] || rm -rf "$logs"
 mkdir -p "$logs"
 summary=() status=0 interrupted=
 trap 'interrupted=1 status=1' INT TERM
@@ -75,13 +76,16 @@ mapfile -t list < <(targets)
 for entry in "${list[@]}"; do
   read -ra args <<<"$entry"
   target=${args[0]} start=$SECONDS
-  log=$logs/$target.log
-  if [[ -n $interrupted ]]; then
+  log=$logs/$target.log record=$logs/$target.result
+  if grep -qs '^passed' "$record"; then
+    result=$(<"$record")
+  elif [[ -n $interrupted ]]; then
     result='skipped: the run was interrupted'
   elif reasons=$(obstacles "$target") && [[ -n $reasons ]]; then
     result="skipped: ${reasons//$'\n'/; }"
   else
     echo "$target: running; the output is in $log"
+    commit=$(git describe --always --dirty)
     if make "${args[@]}" >"$log" 2>&1 </dev/null; then
       result=passed
     elif [[ -n $interrupted ]]; then
@@ -89,7 +93,12 @@ for entry in "${list[@]}"; do
     else
       result=FAILED status=1
     fi
-    result+=" after $((SECONDS - start)) s"
+    result+=" after $((SECONDS - start)) s at $commit"
+    echo "$result" >"$record"
+  fi
+  # Skipping a target does not hide its failure in the run that is being resumed.
+  if [[ $result == skipped* ]] && grep -qs '^FAILED' "$record"; then
+    result=$(<"$record") status=1
   fi
   echo "$target: $result"
   summary+=("$(printf '%-18s %s' "$target" "$result")")
