@@ -142,6 +142,9 @@ func TestNothingIsLost(t *testing.T) {
 					m.config = func(c *replica.Config) {
 						c.CacheBytesMax = -1 // what was read must not help
 						c.ScrubBytesPerSecond = 64 << 20
+						if seed%50 != 0 { // each failed audit hashes a whole blob twice
+							c.AuditInterval = 10 * time.Minute
+						}
 					}
 				}
 				w.run()
