@@ -26,7 +26,8 @@ const (
 	causePoolLimit     = "there is no room for another pool"
 	causeMemberLimit   = "the list of members is full"
 	causePoolTerms     = "bonded pools need terms that pay on proof"
-	causePoolJudges    = "bonded pools need a trusted miner, and validators of two operators"
+	causePoolJudges    = "bonded pools need validators of two operators"
+	causePoolMiner     = "bonded pools need a trusted miner with a quorum of other operators"
 	causeNoStake       = "the cluster is closed to bonded pools"
 	causeClosedBrain   = "the Brain is closed to this account"
 	causeBelowStake    = "the bond is below the stake"
@@ -78,7 +79,10 @@ func advice(message string) string {
 		{causeNumberFree, "Take it with `cerberus brain mint`."},
 		{causeLicenceUsed, "Try again then, or choose another number."},
 		{causePoolTerms, "An admin can choose them; see `cerberus network --help`."},
-		{causePoolJudges, "An admin can add nodes or admitted pools that work for other accounts."},
+		{causePoolJudges, "An admin can add a validator that works for another account: " +
+			"`cerberus pool add check.key --roles validator --account ADDRESS`."},
+		{causePoolMiner, "An admin can add a miner with `cerberus pool add lab.key --roles miner`. " +
+			"If there is one, add validators of other accounts to reach the policy's verdict_quorum."},
 		{causeNoStake, "An admin can open it with `cerberus pool stake UNITS`."},
 		{causeClosedBrain, "Its owner can add the account with `cerberus brain members`."},
 		{causeBelowStake, "Bond at least that many units."},

@@ -39,8 +39,10 @@ func (c *call) setPoolStake(m *raftlogv1.SetPoolStake) (effect, *Error) {
 		return nil, refuse(CodeInvalidArgument, "stake", "the stake exceeds the limit of units")
 	case stake > 0 && c.network.terms.PaidOn != ledger.PaidOnProof:
 		return nil, refuse(CodeNoUnits, "", causePoolTerms)
-	case stake > 0 && (!c.canContradict(abi.Address{}) || !c.canTakeOver()):
+	case stake > 0 && !c.canContradict(abi.Address{}):
 		return nil, refuse(CodeNoValidator, "", causePoolJudges)
+	case stake > 0 && !c.canTakeOver():
+		return nil, refuse(CodeNoValidator, "", causePoolMiner)
 	}
 	return func() {
 		c.note("set_pool_stake", "stake", typed.Amount(m.GetStake()))

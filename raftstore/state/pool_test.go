@@ -58,6 +58,16 @@ func TestPoolNeedsAnOpenCluster(t *testing.T) {
 	}
 }
 
+func TestStakeNamesTheMissingRole(t *testing.T) {
+	for node, want := range map[string]string{"J1": causePoolJudges, "M1": causePoolMiner} {
+		x := newPoolRun(t, "M1/m,J1/j,J2/j")
+		x.do("leave by=" + node)
+		if got := x.try("stake by=Alice amount=5"); !strings.Contains(got, want) {
+			t.Errorf("without %s: got %q, want %q", node, got, want)
+		}
+	}
+}
+
 func TestPoolGetsOnlyOutsourcedTasks(t *testing.T) {
 	x := newPoolRun(t, twoJudges)
 	x.do("blob by=n0 owner=Dora name=eu kind=ciphertext holders=M2 regions=eu",
