@@ -154,7 +154,19 @@ func (r *Report) section(i int, references bool) (s section) {
 	if a.Fit != nil && a.Fit.Approximate {
 		s.Title += " (approximate)"
 	}
+	s.Notes = append(r.questions(r.Study.Analyses[i]), s.Notes...)
 	return s
+}
+
+// questions returns the wording with which people were asked for the columns of an analysis.
+func (r *Report) questions(a study.Analysis) []string {
+	var texts []string
+	for _, name := range append([]string{a.Outcome}, a.On...) {
+		if c := r.Study.Column(name); c != nil && c.Question != "" {
+			texts = append(texts, "Question for "+r.label(name)+": "+c.Question)
+		}
+	}
+	return texts
 }
 
 // counts lists the cells of a table. Percentages add up over the values of the last column.

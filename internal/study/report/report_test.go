@@ -227,3 +227,16 @@ func TestNotesUseLabels(t *testing.T) {
 		t.Errorf("the report changed the results: %q", got)
 	}
 }
+
+func TestQuestionsAreQuoted(t *testing.T) {
+	t.Parallel()
+	r := rehearse(t, 3, "smoker", "yes")
+	r.Study.Column("smoker").Question = "Do you smoke <daily>?"
+	// Two of the four analyses use the column.
+	if text := r.Text(); strings.Count(text, "Question for smoker: Do you smoke <daily>?") != 2 {
+		t.Error(text)
+	}
+	if page := html(t, r); strings.Count(page, "Do you smoke &lt;daily&gt;?") != 2 {
+		t.Error(page)
+	}
+}
