@@ -35,6 +35,8 @@ func newPipe(g *globals) *cobra.Command {
 	}
 	f.add(g, c)
 	f.addAccept(g, c)
+	c.Flags().Var(authorFlag{&f.open.Author}, "author",
+		"ask only Brains and lists that this address has sealed")
 	// Not addWait: all commands share its variable, and a program needs an error at once.
 	c.Flags().Duration("wait", 0, "how long the first call waits for the node to be ready")
 	return c

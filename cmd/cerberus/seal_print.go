@@ -78,9 +78,34 @@ func (g *globals) printRemovedSeal(name string, unconfirmed []abi.Address) error
 	return g.printf("%s", text)
 }
 
+// copyWarningAnswers is the order of magnitude of the answers that copy a small model. The import's
+// own estimate depends on the model, and is not stored in the module.
+const copyWarningAnswers = 100
+
+// copyWarning returns a warning if the quotas of a Brain add up to copyWarningAnswers, or else "".
+func copyWarning(s *client.SealStatus) string {
+	if s.Kind != client.SealBrain || s.Quotas == nil {
+		return ""
+	}
+	total := min(s.Quotas.Anybody, copyWarningAnswers)
+	for _, quota := range s.Quotas.Accounts {
+		total += min(quota, copyWarningAnswers)
+	}
+	if total < copyWarningAnswers {
+		return ""
+	}
+	return "these quotas together may be enough to copy the model; the report of its import " +
+		"estimates how many answers that takes"
+}
+
 func (g *globals) printSeal(s *client.SealStatus) error {
+	warning := copyWarning(s)
 	if g.json {
-		return g.printJSON(s)
+		return g.printJSON(struct {
+			*client.SealStatus
+
+			Warning string `json:"warning,omitempty"`
+		}{s, warning})
 	}
 	var b strings.Builder
 	line := func(label, format string, args ...any) {
@@ -114,6 +139,9 @@ func (g *globals) printSeal(s *client.SealStatus) error {
 	}
 	for _, text := range quotaLines(s) {
 		line("quota", "%s", text)
+	}
+	if warning != "" {
+		line("warning", "%s", warning)
 	}
 	if s.Kind == client.SealBrain && len(s.Members) == 1 {
 		line("note", "with one member, no second member checks the answers")

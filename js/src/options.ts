@@ -27,6 +27,8 @@ export interface ClientOptions {
   acceptNew?: boolean | undefined
   /** Accept the word of one member of a seal, where a second one is absent. */
   oneNode?: boolean | undefined
+  /** Ask only Brains and lists that this address has sealed, instead of pinning their authors. */
+  author?: string | undefined
   /** How long a call waits for a node that is starting or has no leader, such as `10s`. */
   wait?: string | undefined
   /** The path of the cerberus program. The default is `programPath()`. */

@@ -2,6 +2,7 @@
 
 import json
 import os
+import warnings
 from collections.abc import Generator, Iterable, Mapping, Sequence
 from contextlib import closing
 from decimal import Decimal
@@ -102,6 +103,7 @@ class Client:
         allow_development_setup: bool = False,
         accept_new: bool = False,
         one_node: bool = False,
+        author: str | None = None,
         wait: float | None = None,
         timeout: float | None = None,
         program: StrPath | None = None,
@@ -124,6 +126,8 @@ class Client:
             allow_development_setup: Accept proofs under an insecure development setup.
             accept_new: Accept a Brain, node or cluster that changed since its first use.
             one_node: Accept the word of one member of a seal, where a second one is absent.
+            author: Ask only Brains and lists that this address has sealed. By default the author
+                of each seal is pinned at first use.
             wait: The seconds that a call waits for a node that is starting or has no leader.
             timeout: The seconds after which a call is canceled; by default there is no limit.
             program: The path of the program cerberus; by default the one of this package.
@@ -140,6 +144,7 @@ class Client:
             "allow-development-setup": "true" if allow_development_setup else None,
             "accept-new": "true" if accept_new else None,
             "one-node": "true" if one_node else None,
+            "author": author,
             "wait": None if wait is None else f"{seconds('wait', wait):f}s",
         }
         self._flags = [f"--{name}={value}" for name, value in flags.items() if value is not None]
@@ -323,7 +328,10 @@ class Client:
         flags += [f"--member={member}" for member in members]
         flags += [f"--allow={account}={count}" for account, count in (allow or {}).items()]
         command = ["seal", "publish", str(path("file", file)), "--json", *flags, *options]
-        return dict(json.loads(run_command(find_program(self._program), *command)))
+        status = dict(json.loads(run_command(find_program(self._program), *command)))
+        if "warning" in status:
+            warnings.warn(status["warning"], stacklevel=2)
+        return status
 
     def address(self) -> str:
         """Return this client's account, which the author of a seal needs to give it a quota."""

@@ -43,6 +43,18 @@ class ListTest(Case):
         self.assertEqual(self.client.ask("watch", {"name": "another firm"}).label, "not listed")
         self.raises(cerberus.NotAskedError, "key_not_asked", self.client.ask, "watch", " ")
 
+    def test_named_author(self):
+        """A client that names an author asks neither another's seal nor a public Brain."""
+        with shared_node().client(author=self.client.address()) as client:
+            self.assertEqual(client.ask("watch", "Acme Trading").label, "listed")
+            with self.assertRaisesRegex(cerberus.CerberusError, "seal"):
+                client.ask("sentiment", "a joy")
+        with (
+            shared_node().client(author="0x" + "1" * 40) as client,
+            self.assertRaisesRegex(cerberus.VerificationError, "not by 0x1111"),
+        ):
+            client.screen("watch", ["Acme Trading"])
+
     def test_keys_of_any_type(self):
         """Dates and numbers find the entry that a spreadsheet would write for them."""
         born = [datetime.datetime(1970, 1, 2, tzinfo=datetime.UTC), 19700102.0, 19700102, 19700103]
