@@ -23,6 +23,8 @@ type verifiedResult struct {
 	Aggregators []abi.Address  `json:"aggregators,omitempty"`
 	Refused     int            `json:"refused,omitempty"`
 	Results     *study.Results `json:"results"`
+	// Questions has the wording of a poll's questions, by column.
+	Questions map[string]string `json:"questions,omitempty"`
 	// Files and Brain are the output of `study result`.
 	Files []string     `json:"files,omitempty"`
 	Brain *resultBrain `json:"brain,omitempty"`
@@ -49,6 +51,12 @@ func verifyResult(name string, file []byte) (*verifiedResult, error) {
 	}
 	if s.File.People() {
 		v.Issuer, v.Aggregators, v.Refused = s.File.Issuer, s.File.Aggregators, result.Refused
+		v.Questions = make(map[string]string)
+		for _, c := range s.File.Columns {
+			if c.Question != "" {
+				v.Questions[c.Name] = c.Question
+			}
+		}
 	}
 	return v, nil
 }

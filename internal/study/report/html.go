@@ -40,7 +40,8 @@ func (r *Report) execute(name string) ([]byte, error) {
 	return b.Bytes(), nil
 }
 
-// pageSections begins with one table of the counts of single choices and the means of all rows.
+// pageSections begins with one table of the counts of single choices and the means of all rows. In a
+// poll, each analysis keeps its own section.
 func (r *Report) pageSections() (sections []section) {
 	table := section{
 		Title: "Characteristics", Labels: 2,
@@ -50,6 +51,9 @@ func (r *Report) pageSections() (sections []section) {
 	for i := range r.Results.Analyses {
 		a, s := r.labelled(i), r.section(i, true)
 		switch {
+		case r.Study.People():
+			sections = append(sections, s)
+			continue
 		case a.Kind == study.Count && len(a.Columns) == 1:
 			for _, row := range s.Rows {
 				table.add(a.Columns, append(row, "", "", "")...)

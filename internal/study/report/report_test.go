@@ -228,15 +228,21 @@ func TestNotesUseLabels(t *testing.T) {
 	}
 }
 
-func TestQuestionsAreQuoted(t *testing.T) {
+func TestPollQuotesItsQuestion(t *testing.T) {
 	t.Parallel()
 	r := rehearse(t, 3, "smoker", "yes")
+	r.Study.Sites, r.Study.Issuer = nil, abi.Address{1}
+	r.Study.Aggregators = []abi.Address{{2}, {3}}
 	r.Study.Column("smoker").Question = "Do you smoke <daily>?"
-	// Two of the four analyses use the column.
-	if text := r.Text(); strings.Count(text, "Question for smoker: Do you smoke <daily>?") != 2 {
+	r.Study.Analyses = []study.Analysis{{Kind: study.Count, On: []string{"smoker"}}}
+	r.Results.Analyses = []study.Result{{
+		Kind: study.Count, Columns: []string{"smoker"},
+		Cells: []study.Cell{{Values: []string{"yes"}, Count: 20}},
+	}}
+	if text := r.Text(); !strings.Contains(text, "Question for smoker: Do you smoke <daily>?") {
 		t.Error(text)
 	}
-	if page := html(t, r); strings.Count(page, "Do you smoke &lt;daily&gt;?") != 2 {
+	if page := html(t, r); !strings.Contains(page, "Do you smoke &lt;daily&gt;?") {
 		t.Error(page)
 	}
 }
