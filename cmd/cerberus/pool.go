@@ -172,7 +172,14 @@ func newPoolStake(g *globals) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return o.SetPoolStake(ctx, stake)
+			if err := o.SetPoolStake(ctx, stake); err != nil || g.quiet {
+				return err
+			}
+			if stake == "0" {
+				return g.noticeLine("the cluster is closed to bonded pools")
+			}
+			return g.noticeLine("bonded pools risk " + stake + " units for each task; an owner opens " +
+				"a Brain to them with `cerberus brain members`")
 		}),
 	}
 }

@@ -118,6 +118,10 @@ func (g *globals) showMembers(ctx context.Context, o *opened, id abi.BrainID) er
 	if g.json {
 		return g.printJSON(map[string]any{"miners": miners, "validators": validators, "pools": rows})
 	}
-	return cmp.Or(g.printf("miners      %s\nvalidators  %s\n\n", miners, validators),
+	var note string
+	if resp.GetStake() == "0" {
+		note = "note        the cluster is closed to bonded pools; see `cerberus pool stake`\n"
+	}
+	return cmp.Or(g.printf("miners      %s\nvalidators  %s\n%s\n", miners, validators, note),
 		g.printPools(rows))
 }

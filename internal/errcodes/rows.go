@@ -431,7 +431,8 @@ func network() []Row {
 		{
 			160, "too_few_units", ResourceExhausted,
 			"The account has too few spendable units.",
-			"Check the account: `cerberus account`. Units earned today are held for a day.",
+			"Check the account: `cerberus account`. Units earned today are held for a day. " +
+				"Units come from an admin (`cerberus network issue`) or another account.",
 		},
 		{
 			161, "price_rose", FailedPrecondition,

@@ -80,7 +80,8 @@ func advice(message string) string {
 		{causeLicenceUsed, "Try again then, or choose another number."},
 		{causePoolTerms, "An admin can choose them; see `cerberus network --help`."},
 		{causePoolJudges, "An admin can add a validator that works for another account: " +
-			"`cerberus pool add check.key --roles validator --account ADDRESS`."},
+			"`cerberus pool add check.key --roles validator --account ADDRESS`. " +
+			"Keep `cerberus validate --pool check.key` running."},
 		{causePoolMiner, "An admin can add a miner with `cerberus pool add lab.key --roles miner`. " +
 			"If there is one, add validators of other accounts to reach the policy's verdict_quorum."},
 		{causeNoStake, "An admin can open it with `cerberus pool stake UNITS`."},
