@@ -72,6 +72,8 @@ func (c *Client) findAny(
 	switch {
 	case public != nil && errors.Is(err, ErrNoSeal):
 		return nil, nil, public
+	case errors.Is(err, ErrNoSeal):
+		return nil, nil, fmt.Errorf("%w. Naming an author excludes public Brains", err)
 	case errors.Is(err, ErrVerification), errors.Is(err, seal.ErrExpired):
 		return nil, nil, notAsked(ctx, name, err)
 	case err != nil:

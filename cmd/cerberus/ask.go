@@ -274,7 +274,11 @@ type authorFlag struct{ address *abi.Address }
 
 // Set implements pflag.Value.
 func (f authorFlag) Set(text string) (err error) {
-	*f.address, err = abi.ParseAddress(text)
+	if *f.address, err = abi.ParseAddress(text); err == nil && f.address.IsZero() {
+		// In the client's options, zero means that no author was named.
+		return errors.New("the zero address signs nothing; the author's `cerberus role whoami` " +
+			"prints the address")
+	}
 	return err
 }
 

@@ -57,7 +57,16 @@ type Variant struct {
 
 // Describe describes a Brain from its module, which it fetches and verifies but does not compile.
 // The price, and which module is active, are the node's word. It also describes a sealed list.
+//
+// If the options name an author, it first opens the Brain, which checks the seal's signer.
 func (g *Gateway) Describe(ctx context.Context, r DescribeRequest) (*Description, error) {
+	if !g.options.Open.Author.IsZero() {
+		if _, err := g.Open(ctx, r.Name); IsList(err) {
+			return g.describeList(ctx, r.Name)
+		} else if err != nil {
+			return nil, err
+		}
+	}
 	d, err := g.client.Describe(ctx, r.Name)
 	if IsList(g.unlessList(ctx, r.Name, err)) {
 		return g.describeList(ctx, r.Name)

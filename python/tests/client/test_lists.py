@@ -47,13 +47,14 @@ class ListTest(Case):
         """A client that names an author asks neither another's seal nor a public Brain."""
         with shared_node().client(author=self.client.address()) as client:
             self.assertEqual(client.ask("watch", "Acme Trading").label, "listed")
-            with self.assertRaisesRegex(cerberus.CerberusError, "seal"):
-                client.ask("sentiment", "a joy")
-        with (
-            shared_node().client(author="0x" + "1" * 40) as client,
-            self.assertRaisesRegex(cerberus.VerificationError, "not by 0x1111"),
-        ):
-            client.screen("watch", ["Acme Trading"])
+            self.assertEqual(client.describe("watch").columns, ("name",))
+            for call, *request in [(client.ask, "a joy"), (client.model,)]:
+                with self.assertRaisesRegex(cerberus.RefusedError, "excludes public Brains"):
+                    call("sentiment", *request)
+        with shared_node().client(author="0x" + "1" * 40) as client:
+            for call, *request in [(client.screen, ["Acme Trading"]), (client.describe,)]:
+                with self.assertRaisesRegex(cerberus.VerificationError, "not by 0x1111"):
+                    call("watch", *request)
 
     def test_keys_of_any_type(self):
         """Dates and numbers find the entry that a spreadsheet would write for them."""
