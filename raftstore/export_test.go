@@ -29,3 +29,14 @@ func (n *Node) Transfer(to abi.Address) error {
 		}
 	}
 }
+
+// RestartWhileClosing starts a worker that restarts raft once Close has stopped it, as the worker
+// of a stuck follower may. The channel receives the result.
+func RestartWhileClosing(n *Node) <-chan error {
+	result, l := make(chan error, 1), n.library.Load()
+	n.workers.Go(func() {
+		<-l.ended
+		result <- n.restartLibrary()
+	})
+	return result
+}

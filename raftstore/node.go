@@ -257,8 +257,9 @@ func (n *Node) Close() error {
 		n.handOver()
 		n.stop.Do(func() { close(n.stopped) })
 		n.starting.Lock()
-		defer n.starting.Unlock()
 		err := n.library.Load().wait()
+		// A worker may be waiting to restart raft. It now finds the node stopped, and returns.
+		n.starting.Unlock()
 		if n.cfg.Peers != nil {
 			err = errors.Join(err, n.cfg.Peers.Close())
 		}

@@ -3,6 +3,7 @@ package raftstore_test
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -134,5 +135,18 @@ func TestIssue697SnapshotOverOldEntries(t *testing.T) {
 				t.Errorf("the log has entries %d to %d: %v", stats.FirstIndex, stats.LastIndex, err)
 			}
 		})
+	}
+}
+
+// Close waits for the node's workers, so it must not hold a lock that a restart needs.
+func TestCloseDuringRestart(t *testing.T) {
+	c := raftstoretest.NewCluster(t, 0, nil)
+	n := c.Node(c.Blank().Address)
+	restarted := raftstore.RestartWhileClosing(n)
+	if err := n.Close(); err != nil {
+		t.Fatal(err)
+	}
+	if err := <-restarted; !errors.Is(err, raftstore.ErrClosed) {
+		t.Errorf("restart: got %v, want %v", err, raftstore.ErrClosed)
 	}
 }
