@@ -40,8 +40,8 @@ func (r *Report) execute(name string) ([]byte, error) {
 	return b.Bytes(), nil
 }
 
-// pageSections begins with one table of the counts of single choices and the means of all rows. In a
-// poll, each analysis keeps its own section.
+// pageSections begins with one table of the counts of single choices and the means of all rows.
+// In a poll, each analysis keeps its own section.
 func (r *Report) pageSections() (sections []section) {
 	table := section{
 		Title: "Characteristics", Labels: 2,
