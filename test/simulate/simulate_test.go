@@ -1,22 +1,16 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"io"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
-const (
-	// seedsTested takes minutes; `make sim` plays as many seeds as it is asked for.
-	seedsTested = 300
-	// bugSeedsMax is within how many seeds a planted bug has to show.
-	bugSeedsMax = 200
-)
+// bugSeedsMax is the number of seeds within which a planted bug must be found.
+const bugSeedsMax = 200
 
 // shared returns the compiled guest, which every test needs and none changes.
 var shared = sync.OnceValues(func() (*engine, error) {
@@ -33,27 +27,6 @@ func guest(t *testing.T) *engine {
 		t.Fatal(err)
 	}
 	return e
-}
-
-// TestClustersSurvive plays clusters through faults: nothing acknowledged is lost, nothing takes
-// effect twice, and every cluster comes to rest.
-func TestClustersSurvive(t *testing.T) {
-	var out bytes.Buffer
-	c := campaign{seeds: seedsTested, start: 1, seconds: secondsDefault, out: &out, now: time.Now}
-	sum, err := c.run(t.Context(), guest(t))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := sum.write(&out); err != nil {
-		t.Fatal(err)
-	}
-	t.Log(out.String())
-	if len(sum.failed) > 0 {
-		t.Errorf("%d of %d seeds failed", len(sum.failed), sum.seeds)
-	}
-	if idle := sum.idle(); len(idle) > 0 {
-		t.Errorf("these never struck: %q", idle)
-	}
 }
 
 // TestSeedsRepeat asserts that a seed gives the same story, to the byte, and another seed
