@@ -1,6 +1,6 @@
 // A whole poll from the page, against a real node: `make test-web-poll` runs it. Twenty people make
 // real proofs and the study must reach its end, so it takes too long for `make test-web`.
-// With PICTURES=FOLDER it saves screenshots. POLL_SECONDS is how long the study stays open.
+// With PICTURES=FOLDER it saves screenshots. The study stays open for at least POLL_SECONDS.
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { mkdtemp, readFile, writeFile } from 'node:fs/promises'
@@ -124,7 +124,7 @@ async function answer(page, name) {
 /** outcome waits for the end of an action. @param {Page} page */
 const outcome = (page) => page.locator('main :is(.says, .trouble)').first().innerText()
 
-it('takes a person through a poll', { timeout: openMs + 600_000 }, async (t) => {
+it('takes a person through a poll', { timeout: openMs + 1_200_000 }, async (t) => {
   await run('node-home', 'network', 'use', 'community')
   const owner = await addressOf('node-home')
   await run('node-home', 'network', 'issue', owner, '1000')
@@ -149,13 +149,16 @@ it('takes a person through a poll', { timeout: openMs + 600_000 }, async (t) => 
     assert.match(await page.innerText('main'), /Is your pay fair\? × Which shift.*5 units/s)
     await look(page, 'study')
     await lookOnPhone(`studies?study=${first}`, 'study')
+    const began = Date.now()
     await answer(page, 'canteen')
+    const joinMs = Date.now() - began
     await page.getByRole('button', { name: 'Withdraw' }).click()
     await page.getByRole('button', { name: 'Yes' }).click()
     await page.locator('.says').getByText('You withdrew').waitFor()
 
-    // The other runs to its end. Only the user says "no".
-    const ends = Date.now() + openMs
+    // The other runs to its end. Only the user says "no". On a slow or busy machine, it stays open
+    // long enough for thirty ballots.
+    const ends = Date.now() + Math.max(openMs, 30 * joinMs)
     const ref = await open('wages', list, ends)
     await w.open(page, `studies?study=${ref}`)
     assert.equal(await page.innerText('.lead'), markup)
