@@ -38,9 +38,11 @@ func withRecovery(ctx context.Context, err error) error {
 }
 
 // lostToNetwork reports whether the cluster gave up a task or its proof because nodes could not
-// reach each other. The log has no code for that, so it goes by the message that nodes display.
+// reach each other. The log has no code for that, so it matches the failure message, both as
+// older nodes send it and as newer nodes reword it.
 func lostToNetwork(failure string) bool {
-	return strings.Contains(failure, "node that held the lease is gone") ||
+	return strings.Contains(failure, "node that had it is gone") ||
+		strings.Contains(failure, "node that held the lease is gone") ||
 		strings.Contains(failure, "node that held the last lease is gone") ||
 		strings.Contains(failure, "could not be stored: too_few_copies") ||
 		strings.Contains(failure, "could not be stored: not_ready")

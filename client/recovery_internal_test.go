@@ -9,15 +9,17 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// Nodes reword the stored failures, so the client must recognise the displayed texts.
+// Older nodes send the stored failure and newer ones reword it, so the client must recognise both.
 func TestTaskOfALostNodeIsUnreachable(t *testing.T) {
 	for stored, displayed := range errcodes.FailureTexts() {
 		want := ErrRefused
 		if strings.HasSuffix(stored, "node that had it is gone") {
 			want = ErrUnreachable
 		}
-		if err := taskError(&cerberusv1.Task{FailureMessage: displayed}); !errors.Is(err, want) {
-			t.Errorf("%q is not %q", err, want)
+		for _, text := range []string{stored, displayed} {
+			if err := taskError(&cerberusv1.Task{FailureMessage: text}); !errors.Is(err, want) {
+				t.Errorf("%q is not %q", err, want)
+			}
 		}
 	}
 }
