@@ -66,7 +66,9 @@ type Port struct {
 
 	serving context.Context //nolint:containedctx // it is the port's own life
 	stop    context.CancelFunc
-	work    sync.WaitGroup
+	// mu orders the start of each handshake with stop, so that Close waits for all of them.
+	mu   sync.Mutex
+	work sync.WaitGroup
 }
 
 // New returns a port; nothing is accepted before [Port.Serve]. It returns [ErrConfig] if
@@ -130,9 +132,7 @@ func (p *Port) Serve() error {
 		raw, err := p.cfg.Listener.Accept()
 		switch {
 		case err == nil:
-			c := &conn{Conn: raw, host: hostOf(raw.RemoteAddr())}
-			p.arriving.push(c)
-			p.work.Go(func() { p.admit(c) })
+			p.startHandshake(&conn{Conn: raw, host: hostOf(raw.RemoteAddr())})
 		case p.serving.Err() != nil:
 			return nil //nolint:nilerr // that is how accepting ends
 		case errors.Is(err, net.ErrClosed):
@@ -147,11 +147,25 @@ func (p *Port) Serve() error {
 	}
 }
 
+// startHandshake admits c in a new goroutine, or drops it if the port is closed.
+func (p *Port) startHandshake(c *conn) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.serving.Err() != nil {
+		c.drop()
+		return
+	}
+	p.arriving.push(c)
+	p.work.Go(func() { p.admit(c) })
+}
+
 // Close stops accepting, drops the connections that no listener has returned yet, and ends the
 // three listeners. Returned connections remain their owners' to close. It may be called more than
 // once.
 func (p *Port) Close() error {
+	p.mu.Lock()
 	p.stop()
+	p.mu.Unlock()
 	err := p.cfg.Listener.Close()
 	if errors.Is(err, net.ErrClosed) {
 		err = nil
