@@ -231,6 +231,8 @@ func TestNothingIsFetchedBeforeTheSecondReceipt(t *testing.T) {
 		<-ctx.Done()
 	}
 	_, err := l.Ask(ctx, "tax0ish")
+	first.mu.Lock() // the canceled search may still be running there
+	defer first.mu.Unlock()
 	if n := fetches(first.calls); !errors.Is(err, context.Canceled) || n != 2 {
 		t.Errorf("%v after %d fetches", err, n)
 	}
