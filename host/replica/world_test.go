@@ -139,9 +139,11 @@ func (m *member) start() {
 	if m.config != nil {
 		m.config(&cfg)
 	}
-	if m.store, err = replica.New(cfg); err != nil {
+	store, err := replica.New(cfg)
+	if err != nil {
 		t.Fatal(err)
 	}
+	m.setStore(store)
 	ctx, cancel := context.WithCancel(context.Background())
 	if m.halt = cancel; m.running {
 		m.work.Go(func() { m.store.Run(ctx) })
@@ -162,7 +164,14 @@ func (m *member) end() {
 	m.work.Wait()
 	m.store.Close()
 	_ = m.journal.Close()
-	m.store = nil
+	m.setStore(nil)
+}
+
+// setStore takes the lock, because the other nodes read the store in [link.reach].
+func (m *member) setStore(s *replica.Store) {
+	m.world.mu.Lock()
+	defer m.world.mu.Unlock()
+	m.store = s
 }
 
 // crash ends the node's machine and starts it again.
@@ -314,8 +323,10 @@ func (v view) Hold(ctx context.Context, digests []abi.Digest, held bool) error {
 // link is the network as a node sees it.
 type link struct{ m *member }
 
-// reach finds the other end and what it does to the caller.
-func (l link) reach(ctx context.Context, method string, to abi.Address) (*member, fault, error) {
+// reach returns the store of the other node, and the fault that it shows to the caller.
+func (l link) reach(
+	ctx context.Context, method string, to abi.Address,
+) (*replica.Store, fault, error) {
 	w := l.m.world
 	w.mu.Lock()
 	i := slices.IndexFunc(w.nodes, func(m *member) bool { return m.address() == to })
@@ -325,7 +336,8 @@ func (l link) reach(ctx context.Context, method string, to abi.Address) (*member
 	}
 	m := w.nodes[i]
 	w.calls[method]++
-	f, cut := m.fault, l.m.cut[to] || m.cut[l.m.address()] || m.store == nil
+	store := m.store
+	f, cut := m.fault, l.m.cut[to] || m.cut[l.m.address()] || store == nil
 	if f == halfway {
 		if m.given++; m.given > 2 {
 			f = gone
@@ -339,17 +351,17 @@ func (l link) reach(ctx context.Context, method string, to abi.Address) (*member
 	if f == gone || cut {
 		return nil, f, errGone
 	}
-	return m, f, nil
+	return store, f, nil
 }
 
 func (l link) ReadBlob(
 	ctx context.Context, node abi.Address, d abi.Digest, offset int64, limit int,
 ) ([]byte, int64, error) {
-	m, f, err := l.reach(ctx, "ReadBlob", node)
+	store, f, err := l.reach(ctx, "ReadBlob", node)
 	if err != nil {
 		return nil, 0, err
 	}
-	data, total, err := m.store.ServeRead(ctx, l.m.address(), d, offset, limit)
+	data, total, err := store.ServeRead(ctx, l.m.address(), d, offset, limit)
 	switch {
 	case err != nil:
 	case f == lying:
@@ -361,24 +373,24 @@ func (l link) ReadBlob(
 }
 
 func (l link) CopyBlob(ctx context.Context, node abi.Address, b replica.Blob) error {
-	m, _, err := l.reach(ctx, "CopyBlob", node)
+	store, _, err := l.reach(ctx, "CopyBlob", node)
 	if err != nil {
 		return err
 	}
 	if l.m.world.copying != nil {
 		l.m.world.copying(b.Digest)
 	}
-	return m.store.ServeCopy(ctx, l.m.address(), b)
+	return store.ServeCopy(ctx, l.m.address(), b)
 }
 
 func (l link) SignHolding(
 	ctx context.Context, node abi.Address, d abi.Digest,
 ) ([]byte, attest.Signature, error) {
-	m, f, err := l.reach(ctx, "SignHolding", node)
+	store, f, err := l.reach(ctx, "SignHolding", node)
 	if err != nil {
 		return nil, attest.Signature{}, err
 	}
-	text, sig, err := m.store.ServeHolding(ctx, d)
+	text, sig, err := store.ServeHolding(ctx, d)
 	if f == lying && err == nil {
 		text = bytes.Replace(text, []byte("state present"), []byte("state deleted"), 1)
 	}
