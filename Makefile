@@ -493,7 +493,11 @@ test-python: ## Import models from Python, and PIPELINES random ones from START 
 	export PATH="$(CURDIR)/bin:$$PATH" PYTHONPATH=python OMP_NUM_THREADS=1
 	KERAS_BACKEND=torch PIPELINES=$(PIPELINES) START=$(START) \
 		$(PYTHON) -W ignore -m unittest discover --start-directory python/tests
-	KERAS_BACKEND=tensorflow $(PYTHON) -W ignore python/tests/test_keras.py
+	if $(PYTHON) -c 'import tensorflow, tf2onnx' 2>/dev/null; then
+		KERAS_BACKEND=tensorflow $(PYTHON) -W ignore python/tests/test_keras.py
+	else
+		echo 'test-python: skipped: Keras on TensorFlow (tensorflow and tf2onnx)'
+	fi
 
 MCP_ENV := bin/mcp-env
 
