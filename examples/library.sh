@@ -5,7 +5,7 @@ set -euo pipefail
 # shellcheck source-path=SCRIPTDIR
 source "$(dirname "$0")/lib.sh"
 goroot=$(cd "$repo" && go env GOROOT)
-question="stop a goroutine when the caller gives up"
+question="cancel a request when its deadline passes"
 
 say "Start three nodes and admit two users. Libraries need no proving setup."
 start_cluster ""
@@ -20,7 +20,7 @@ cerberus library publish go.library
 say "A reader searches the library without downloading it."
 as reader
 cerberus ask go "$question" --no-download --quiet --json >found.json
-check found.json '.passages | length >= 3'
+check found.json 'any(.passages[:3][]; .source == "context/context.go")'
 jq -r '(.passages[:3][] | "  \(.title) (\(.source))"),
   "  Searched all \(.searched) passages; signatures: \(.signed | length)",
   "  The nodes learned: \(.nodes_learned)"' found.json

@@ -45,8 +45,8 @@ as author
 cerberus library build "$goroot/src" --name go --out go.library --encoder builtin
 cerberus library publish go.library
 as client
-cerberus ask go "stop a goroutine when the caller gives up" --no-download --quiet --json >found.json
-check found.json '.passages | length >= 3'
+cerberus ask go "cancel a request when its deadline passes" --no-download --quiet --json >found.json
+check found.json 'any(.passages[:3][]; .source == "context/context.go")'
 jq -r '(.passages[:3][] | "  \(.title) (\(.source))"), "  The node learned: \(.nodes_learned)"' \
   found.json
 
