@@ -4,6 +4,7 @@ import json
 import statistics
 import sys
 import time
+from pathlib import Path
 
 import numpy
 import onnxruntime
@@ -11,9 +12,10 @@ from huggingface_hub import hf_hub_download
 from tokenizers import Tokenizer
 
 model, runs, text = sys.argv[1:]
-tokenizer = Tokenizer.from_file(hf_hub_download(model, "tokenizer.json"))
-tokenizer.no_padding()
-tokenizer.no_truncation()
+settings = json.loads(Path(hf_hub_download(model, "tokenizer.json")).read_bytes())
+tokenizer = Tokenizer.from_str(json.dumps(settings | {"padding": None, "truncation": None}))
+if hasattr(tokenizer, "compile"):  # Since tokenizers 1.0, only a compiled tokenizer encodes.
+    tokenizer = tokenizer.compile()
 options = onnxruntime.SessionOptions()
 options.intra_op_num_threads = options.inter_op_num_threads = 1
 session = onnxruntime.InferenceSession(
