@@ -1,4 +1,4 @@
-"""Writes unicode.txt to standard output. It needs the packages tokenizers and regex.
+"""Writes unicode.txt to standard output. It needs the packages tokenizers<1 and regex.
 
 The tokenizers library takes its character data from several sources, each with its own version of
 Unicode, and models were trained with exactly that mixture. This script therefore observes the

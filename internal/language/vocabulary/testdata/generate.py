@@ -1,4 +1,4 @@
-"""Writes the test data of this directory with the packages tokenizers and transformers.
+"""Writes the test data of this directory with the packages tokenizers<1 and transformers.
 
     python generate.py          trains the tokenisers in tiny, and records their tokens
     python generate.py MODELS   records in real the tokens of the models in the directory MODELS
