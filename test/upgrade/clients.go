@@ -25,11 +25,14 @@ const (
 // user is a command-line client: a binary with its own home directory.
 type user struct {
 	binary, home, nodes string
+	// dir is the working directory.
+	dir string
 }
 
 // cerberus runs one command and returns its standard output.
 func (p user) cerberus(ctx context.Context, args ...string) ([]byte, error) {
 	cmd := exec.CommandContext(ctx, p.binary, args...)
+	cmd.Dir = p.dir
 	cmd.Env = append(environment(), "CERBERUS_HOME="+p.home, "CERBERUS_NODE="+p.nodes)
 	out, err := oldbuild.Output(cmd)
 	if err != nil {
@@ -51,7 +54,12 @@ type answer struct {
 
 // ask sends the question and checks the answer.
 func (p user) ask(ctx context.Context, flags ...string) (answer, error) {
-	out, err := p.cerberus(ctx, append([]string{"ask", brain, question, "--json"}, flags...)...)
+	return p.askFor(ctx, expected, append([]string{brain, question}, flags...)...)
+}
+
+// askFor runs `cerberus ask` with the arguments, and checks that the answer has the label.
+func (p user) askFor(ctx context.Context, label string, args ...string) (answer, error) {
+	out, err := p.cerberus(ctx, append([]string{"ask", "--json"}, args...)...)
 	if err != nil {
 		return answer{}, err
 	}
@@ -59,8 +67,8 @@ func (p user) ask(ctx context.Context, flags ...string) (answer, error) {
 	if err := json.Unmarshal(out, &a); err != nil {
 		return answer{}, fmt.Errorf("read answer: %w", err)
 	}
-	if a.Answer.Label != expected {
-		return answer{}, fmt.Errorf("the answer is %q instead of %q", a.Answer.Label, expected)
+	if a.Answer.Label != label {
+		return answer{}, fmt.Errorf("the answer is %q instead of %q", a.Answer.Label, label)
 	}
 	return a, nil
 }

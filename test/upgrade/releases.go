@@ -16,6 +16,10 @@ type release struct {
 	// verifyFlags are the flags that `cerberus verify` needs for the archived bundle.
 	verifyFlags []string
 	bundle      string
+	// sealed, if not nil, has the arguments of `cerberus ask` with which the archive's reader gets
+	// sealedLabel. They replace the usual question, whose Brain the archived node lacks.
+	sealed      []string
+	sealedLabel string
 }
 
 // releases lists the releases, oldest first.
@@ -33,6 +37,11 @@ func releases() []release {
 			},
 		},
 		{commit: "872348e", bundle: "operator.bundle"},
+		{
+			commit: "27f603a", bundle: "pool.bundle", verifyFlags: []string{"--with", "brains"},
+			nodeFlags: []string{"--seals-of", "0xa38b6545ea27e1406f6f9aeb553a6e81a6f6b3c5"},
+			sealed:    []string{"cellar", "@brains/wines.csv", "--row", "1"}, sealedLabel: "third",
+		},
 	}
 }
 

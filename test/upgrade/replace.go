@@ -14,7 +14,7 @@ const pollInterval = 200 * time.Millisecond
 
 // user returns a client with the named home directory.
 func (t *trial) user(binary, name string) user {
-	p := user{binary: binary, home: filepath.Join(t.dir, name)}
+	p := user{binary: binary, home: filepath.Join(t.dir, name), dir: t.dir}
 	if t.cluster != nil {
 		p.nodes = t.cluster.urls()
 	}

@@ -35,8 +35,7 @@ func (t *trial) openStored(ctx context.Context) (err error) {
 	for _, binary := range []string{t.old, t.current} {
 		client := t.user(binary, "home")
 		client.nodes = n.url
-		// The node runs without a setup, so it cannot prove.
-		if _, err := client.ask(ctx, "--attest=none"); err != nil {
+		if err := t.askStored(ctx, binary, n.url); err != nil {
 			return err
 		}
 		if _, err := client.cerberus(ctx, verify...); err != nil {
@@ -51,11 +50,25 @@ func (t *trial) openStored(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	if _, err := admin.ask(ctx, "--attest=none"); err != nil {
+	if err := t.askStored(ctx, t.current, n.url); err != nil {
 		return fmt.Errorf("after the backup was restored: %w", err)
 	}
 	fmt.Println("   its backup is restored")
 	return nil
+}
+
+// askStored checks that the archived node answers a client that runs a binary.
+func (t *trial) askStored(ctx context.Context, binary, node string) error {
+	client := t.user(binary, "home")
+	client.nodes = node
+	if t.from.sealed == nil {
+		// The node runs without a setup, so it cannot prove.
+		_, err := client.ask(ctx, "--attest=none")
+		return err
+	}
+	client.home = filepath.Join(t.dir, "homes", "reader")
+	_, err := client.askFor(ctx, t.from.sealedLabel, t.from.sealed...)
+	return err
 }
 
 // proveToOld has a node of the current binary prove a result to a client of the release.

@@ -1,6 +1,6 @@
 // Command api records the public Go API of a release in the directory api; see package compat.
 //
-//	go run ./tools/api -release 872348e [-from dir]
+//	go run ./tools/api -release 27f603a [-from dir]
 package main
 
 import (
@@ -15,7 +15,7 @@ import (
 	"github.com/cerberus-host/cerberus/tools/internal/compat"
 )
 
-var errName = errors.New("name the release, for example -release 872348e")
+var errName = errors.New("name the release, for example -release 27f603a")
 
 func main() {
 	release := flag.String("release", "", "name of the release and its archive")
