@@ -16,7 +16,7 @@ func (b *Brain) parse(request []byte) (*hostcall.Request, abi.Args, error) {
 		return nil, nil, invalidInput(err)
 	}
 	req, err := hostcall.ParseRequest(b.manifest, request)
-	if err != nil {
+	if err != nil || rows.HasUnknownCategory(req, b.manifest, b.texts) {
 		if loose, failed := rows.Loosen(request, b.manifest, b.texts); failed == nil {
 			req, err = hostcall.ParseRequest(b.manifest, loose)
 		}

@@ -49,7 +49,7 @@ func (g *globals) noticeTable(table *client.Rows) error {
 	if named := slices.DeleteFunc(slices.Clone(table.Ignored), unnamed); len(named) > 0 {
 		lines = append(lines, "columns that stay on this machine: "+strings.Join(named, ", "))
 	}
-	if len(table.Unassigned) > 0 && len(table.List) > 0 && len(table.Kept(0)) > 0 {
+	if len(table.Unassigned) > 0 {
 		lines = append(lines, "fields without a column: "+ingest.List(table.Unassigned)+
 			"; assign one with --column FIELD=COLUMN")
 	}

@@ -209,7 +209,11 @@ func (r *reader) cell(to place, c ingest.Cell) (v any, there bool, err error) {
 		if known == nil {
 			return c.Shown(), c.Text != "" || !f.Optional, nil
 		}
-		if category, ok := match(c.Text, known, func(string) []string { return nil }); ok {
+		category, ok, err := r.category(c, known, nil)
+		switch {
+		case err != nil:
+			return nil, false, inCell(c, f.Name, err)
+		case ok:
 			return category, true, nil
 		}
 		return c.Text, strings.TrimSpace(c.Text) != "", nil
@@ -217,8 +221,11 @@ func (r *reader) cell(to place, c ingest.Cell) (v any, there bool, err error) {
 		if strings.TrimSpace(c.Text) == "" {
 			return nil, false, nil
 		}
-		v, ok := r.value(f, c.Text)
-		if !ok {
+		v, ok, err := r.value(f, c)
+		switch {
+		case err != nil:
+			return nil, false, inCell(c, f.Name, err)
+		case !ok:
 			return nil, false, notAChoice(c, f.Name, f.Values)
 		}
 		return v, true, nil
@@ -286,17 +293,21 @@ func (r *reader) namedCodes(name string) (list []string) {
 
 // numberOf reads a number as the table writes them.
 func (r *reader) numberOf(c ingest.Cell) (float64, error) {
-	decimal := r.decimal
-	either := r.table.Separator == ';' || r.table.Separator == '\t' || r.table.Sheet != ""
-	if decimal == 0 && !either && !strings.Contains(c.Text, ",") {
-		decimal = '.' // who writes points between thousands has no commas between cells
-	}
-	return ingest.Number(c.Text, decimal)
+	return ingest.Number(c.Text, r.decimalOf(c))
 }
 
-// value returns the value of an enum that a text means.
-func (r *reader) value(f abi.Field, text string) (string, bool) {
-	return match(text, f.Values, func(value string) []string {
+// decimalOf returns the decimal separator of a cell, or 0 if it is unknown.
+func (r *reader) decimalOf(c ingest.Cell) ingest.Decimal {
+	either := r.table.Separator == ';' || r.table.Separator == '\t' || r.table.Sheet != ""
+	if r.decimal == 0 && !either && !strings.Contains(c.Text, ",") {
+		return '.' // Locales with points between thousands do not separate cells with commas.
+	}
+	return r.decimal
+}
+
+// value returns the value of an enum that a cell means.
+func (r *reader) value(f abi.Field, c ingest.Cell) (string, bool, error) {
+	return r.category(c, f.Values, func(value string) []string {
 		return said(r.texts, func(t about.Text) string { return t.Inputs[f.Name].Values[value] })
 	})
 }

@@ -237,7 +237,7 @@ func (r *reader) uses(field, value string) bool {
 	f, _ := r.manifest.Field(field)
 	i, ok := r.columnOf(place{field: field})
 	return !ok || slices.ContainsFunc(r.table.Rows, func(row []ingest.Cell) bool {
-		v, _ := r.value(f, row[i].Text)
+		v, _, _ := r.value(f, row[i])
 		return v == value
 	})
 }

@@ -6,6 +6,8 @@
 // because silently dropping a value would change the answer. [ReadHeader] lists the columns in
 // either case.
 //
+// A category matches in any case, and as the same number or Boolean in another spelling.
+//
 // [Values] and [Loosen] read NAME=VALUE pairs and JSON requests by the same rules as cells.
 //
 // [ReadKeys] reads the keys with which a sealed list is asked, from a table or from lines.

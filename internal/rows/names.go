@@ -3,10 +3,7 @@ package rows
 import (
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
-
-	"golang.org/x/text/width"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
@@ -98,55 +95,19 @@ func (n *names) find(name string) (place, bool) {
 	return p, ok && !n.unclear[key]
 }
 
-// match returns the one of the known values that a text means: itself, or without case and spaces,
-// or what people call it, or an integer with ".0" appended, as pandas writes a column with gaps.
-// called returns a value's names for people.
-func match(text string, known []string, called func(value string) []string) (string, bool) {
-	text = strings.TrimSpace(text)
-	if slices.Contains(known, text) {
-		return text, true
-	}
-	same := func(s string) string {
-		return strings.Join(strings.Fields(strings.ToLower(width.Fold.String(s))), "")
-	}
-	for _, names := range []func(string) []string{
-		func(value string) []string { return []string{value} }, called, asFloat,
-	} {
-		var found []string
-		for _, value := range known {
-			if slices.ContainsFunc(names(value), func(s string) bool { return same(s) == same(text) }) {
-				found = append(found, value)
-			}
-		}
-		if len(found) == 1 {
-			return found[0], true
-		}
-	}
-	return "", false
-}
-
-// asFloat returns the spelling of an integer as a floating-point number, if the value is one.
-func asFloat(value string) []string {
-	const exact = 1 << 53
-	n, err := strconv.ParseInt(value, 10, 64)
-	if err != nil || strconv.FormatInt(n, 10) != value || n >= exact || n <= -exact {
-		return nil
-	}
-	return []string{value + ".0"}
-}
-
 // Label returns the label of a Brain's answers that a text means: case and spaces do not count, and
 // people's names for labels do. A Brain without labels takes every text.
 func Label(text string, m *abi.Manifest, texts *about.Section) (string, bool) {
 	if len(m.Answer.Labels) == 0 {
 		return strings.TrimSpace(text), true
 	}
-	if v, ok := ingest.Truth(text); ok && slices.Equal(m.Answer.Labels, []string{"0", "1"}) {
-		return m.Answer.Labels[int(v)], true // Exporters number Boolean classes.
-	}
-	return match(text, m.Answer.Labels, func(label string) []string {
+	label, ok := match(text, m.Answer.Labels, func(label string) []string {
 		return said(texts, func(t about.Text) string { return t.Labels[label] })
 	})
+	if !ok {
+		label, ok, _ = matchNumber(ingest.Cell{Text: text}, '.', m.Answer.Labels)
+	}
+	return label, ok
 }
 
 // said collects what each language says of something.

@@ -89,8 +89,11 @@ func Read(raw []byte, m *abi.Manifest, texts *about.Section, o Options) (*List, 
 	r.findDecimal()
 	list := &List{
 		Columns: r.columnNames(), Ignored: r.ignored, Labelled: r.label >= 0,
-		Kept: r.kept, KeptNames: r.keptNames(), Unassigned: r.open(),
+		Kept: r.kept, KeptNames: r.keptNames(),
 		Encoding: r.file.Encoding, Sheets: r.file.Sheets(), Sheet: r.table.Sheet,
+	}
+	if !m.IsLanguage() { // Its optional fields are settings.
+		list.Unassigned = r.open()
 	}
 	rows := r.table.Rows
 	if o.Limit > 0 {

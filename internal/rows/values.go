@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -35,6 +36,19 @@ func Values(pairs []string, m *abi.Manifest, texts *about.Section, o Options) ([
 	}
 	r.findDecimal()
 	return r.request(r.table.Rows[0])
+}
+
+// HasUnknownCategory reports whether a request has a text that is not among its field's categories.
+// [Loosen] may find the category under another spelling.
+func HasUnknownCategory(r about.Request, m *abi.Manifest, texts *about.Section) bool {
+	return slices.ContainsFunc(m.Request, func(f abi.Field) bool {
+		if f.Type != abi.FieldText {
+			return false
+		}
+		text, given := r.Text(f.Name)
+		known := texts.Categories(f.Name)
+		return given && known != nil && !slices.Contains(known, text)
+	})
 }
 
 // errNotOneObject is returned by [Loosen] for a document that it does not apply to.

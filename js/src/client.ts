@@ -101,7 +101,9 @@ export class Client implements AsyncDisposable {
       )
     }
     const question = typeof request === 'string' ? { text: request } : { request }
-    return this.#call('ask', { name, ...question }, options)
+    const result = await this.#call<Result>('ask', { name, ...question }, options)
+    warn(result.notices)
+    return result
   }
 
   /**
@@ -121,6 +123,7 @@ export class Client implements AsyncDisposable {
     const fields = { ...toFields(options), name, table, progress: onProgress && true }
     const sheet = await this.#pipe.call<Sheet>('rows', fields, signal, { onProgress })
     for (const { error } of sheet.rows) if (error) error.text = nameOptions(error.text)
+    warn(sheet.warnings)
     return sheet
   }
 
@@ -197,6 +200,11 @@ export class Client implements AsyncDisposable {
   #call<T>(name: string, fields: object, { signal, ...options }: CallOptions): Promise<T> {
     return this.#pipe.call(name, { ...toFields(options), ...fields }, signal)
   }
+}
+
+/** Emits each text as a warning of the process. */
+function warn(texts: readonly string[] = []): void {
+  for (const text of texts) process.emitWarning(text, 'CerberusWarning')
 }
 
 /** Returns the exact difference of two decimal amounts, of which the first is not the smaller. */

@@ -189,6 +189,8 @@ export interface Sheet {
   /** The columns that stayed on this machine. */
   ignored?: string[]
   not_for?: string
+  /** Names the inputs without a column, and summarises the notices of the rows. */
+  warnings?: string[]
 }
 
 /** An edition of a sealed list. */

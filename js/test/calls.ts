@@ -23,6 +23,17 @@ import { gone, until } from './system.js'
 
 const { BudgetError, CerberusError, RefusedError, RowError, UsageError } = cerberus
 
+/** Returns the warnings of the package that a call emits. */
+async function warningsOf(call: () => Promise<unknown>): Promise<string[]> {
+  const texts: string[] = []
+  const listen = ({ name, message }: Error) => name === 'CerberusWarning' && texts.push(message)
+  process.on('warning', listen)
+  await call()
+  await new Promise(setImmediate)
+  process.off('warning', listen)
+  return texts
+}
+
 /** Returns the part of a value that has the keys of the pattern. */
 function select(value: unknown, pattern: unknown): unknown {
   if (typeof value !== 'object' || typeof pattern !== 'object' || !value || !pattern) return value
@@ -174,6 +185,20 @@ describe('one client', { concurrency: true }, () => {
     }
     assert.deepEqual(await Promise.all([ask(), ask()]), ['positive', 'positive'])
   })
+})
+
+test('absent columns and notices become warnings', async () => {
+  const model = join(root, 'cmd/internal/author/importer/testdata/trained/shop')
+  const flags = [`--data=${join(model, 'rows.csv')}`, '--name=shop']
+  await command('brain', 'import', join(model, 'model.onnx'), ...flags)
+  await using client = await (await localNode).client({ attest: 'none' })
+  await client.register('shop.wasm')
+  const predict = (row: object) => warningsOf(() => client.model('shop').predict([row]))
+  assert.deepEqual(await predict({ shop: 'SHOP 24', days: 17 }), [])
+  assert.match(String(await predict({ shop: 'shop 24' })), /^the table has no column for "days"/)
+  const unknown = { shop: 'kiosk', days: 17 }
+  assert.match(String(await predict(unknown)), /^1 of 1 rows have notices.*shop is "kiosk"/)
+  assert.match(String(await warningsOf(() => client.ask('shop', unknown))), /^shop is "kiosk"/)
 })
 
 test('a changed Brain is refused until it is accepted', slowOnly, async () => {

@@ -9,6 +9,7 @@ from decimal import Decimal
 from typing import Any, Literal, Protocol, Self, TypeAlias, TypedDict, Unpack, overload
 
 from cerberus_host._advice import ANSWERED_ROWS, BUDGET_OF_COPY, call_error
+from cerberus_host._answers import frame_of, warn
 from cerberus_host._errors import CerberusError, NotAskedError, RowError, UsageError, row_error
 from cerberus_host._lists import frame_of_screening, has_time, read_key, read_keys
 from cerberus_host._model import Errors, Model
@@ -31,7 +32,7 @@ from cerberus_host._results import (
     read_proof,
     read_screening,
 )
-from cerberus_host._tables import Table, frame_of, plain, read_table
+from cerberus_host._tables import Table, plain, read_table
 
 Amount: TypeAlias = str | int | float | Decimal
 Request: TypeAlias = str | Mapping[str, Any]
@@ -195,6 +196,9 @@ class Client:
         A DataFrame is answered with a DataFrame that has the same index, and so is a Series of
         values for a Brain with one input. Any other Series is one row.
 
+        Absent columns, unknown categories and unusual values cause a warning. A DataFrame then has
+        the column "notices".
+
         With why=True, the answer to one request has an Explanation. Sealed Brains refuse that.
         """
         options: dict[str, Any] = {"name": name, "language": self._language}
@@ -203,12 +207,13 @@ class Client:
         if hasattr(request, "to_frame"):
             request = self._row_or_frame(name, request)
         if isinstance(request, str):
-            return read_answer(self._call("ask", text=request, **options))
+            return self._answer(text=request, **options)
         if hasattr(request, "columns") and not hasattr(request, "to_frame"):
             if why:
                 raise UsageError("why=True takes one request, such as frame.iloc[0]")
             try:
-                return frame_of(self.rows(name, request, errors=errors), request)
+                answers = self.rows(name, request, errors=errors)
+                return frame_of(answers, request, coerced=errors == "coerce")
             except UsageError as error:
                 if error.code != "is_list":
                     raise
@@ -217,7 +222,7 @@ class Client:
             raise UsageError("a request is a text, a dict or a DataFrame; pass a list to rows")
         is_key = has_time(request) and self.describe(name).kind == "list"
         fields = read_key(request) if is_key else plain(request)
-        return read_answer(self._call("ask", request=fields, **options))
+        return self._answer(request=fields, **options)
 
     def rows(
         self, name: str, table: Any, *, errors: Errors = "raise", together: bool = True
@@ -379,6 +384,12 @@ class Client:
         with closing(self._exchange({"do": do, **fields})) as messages:
             return next(m["result"] for m in messages if "event" not in m)
 
+    def _answer(self, **fields: Any) -> Answer:
+        """Call "ask", and warn of the answer's notices."""
+        answer = read_answer(self._call("ask", **fields))
+        warn(answer.notices)
+        return answer
+
     def _sheet(self, name: str, fields: Mapping[str, Any]) -> Any:
         """Call "rows", with a progress bar if a person may be watching."""
         call = {"do": "rows", "name": name, **fields} | ({"progress": True} if is_watched() else {})
@@ -389,7 +400,7 @@ class Client:
             return message["result"]
 
     def _rows(
-        self, name: str, table: Table, errors: Errors, **fields: Any
+        self, name: str, table: Table, errors: Errors, *, quiet: bool = False, **fields: Any
     ) -> list[Answer | RowError]:
         checked_errors(errors)
         if not table.index:
@@ -406,6 +417,7 @@ class Client:
             if error.partial:
                 refused.args = (f"{refused}. {ANSWERED_ROWS.format(len(error.partial))}",)
             raise refused from None
+        warn(() if quiet else sheet.get("warnings", ()))
         return [
             row_error(call_error(row["error"]), row["index"], table.index)
             if row.get("error")

@@ -2,14 +2,14 @@
 
 import math
 import re
-import warnings
 from collections.abc import Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Literal, NoReturn, TypeAlias
 
+from cerberus_host._answers import warn
 from cerberus_host._errors import RowError, UsageError
 from cerberus_host._labels import quote, unquote
 from cerberus_host._results import Answer, Description
-from cerberus_host._tables import Table, read_table, spellings
+from cerberus_host._tables import Table, cell, native, read_table
 
 if TYPE_CHECKING:
     from cerberus_host._client import Client
@@ -75,8 +75,7 @@ class Model:
 
     def answers(self, X: Any, *, errors: Errors = "raise") -> list[Answer | RowError]:
         """Return the whole answer to each row, with its numbers, proof and notices."""
-        name, module = self.description.name, self.description.module
-        return self.client._rows(name, self._select(read_table(X)), errors, module=module)
+        return self._answers(X, errors, quiet=True)
 
     def predict(self, X: Any, *, errors: Errors = "raise") -> Any:
         """Return the label or the targets of each row. A coerced row has None or NaN."""
@@ -122,13 +121,14 @@ class Model:
             return Tags("classifier", TargetTags(required=True), classifier_tags=ClassifierTags())
         return Tags("regressor", TargetTags(required=True), regressor_tags=RegressorTags())
 
+    def _answers(self, X: Any, errors: Errors, *, quiet: bool) -> list[Answer | RowError]:
+        name, module = self.description.name, self.description.module
+        table = self._select(read_table(X))
+        return self.client._rows(name, table, errors, quiet=quiet, module=module)
+
     def _ask(self, X: Any, errors: Errors) -> list[Answer | None]:
         """Return an answer or None for each row, and warn of notices, which arrays cannot hold."""
-        answers = [a if isinstance(a, Answer) else None for a in self.answers(X, errors=errors)]
-        if notices := [a.notices[0] for a in answers if a and a.notices]:
-            text = f"{len(notices)} of {len(answers)} rows have notices, such as {notices[0]!r}"
-            warnings.warn(f"{text}; Model.answers returns them all", stacklevel=3)
-        return answers
+        return [a if isinstance(a, Answer) else None for a in self._answers(X, errors, quiet=False)]
 
     def _select(self, table: Table) -> Table:
         """Return the columns that the Brain reads, under the Brain's names."""
@@ -139,12 +139,12 @@ class Model:
         if not by_name:
             if table.named and not all(name.isdigit() for name in columns):
                 read = ", ".join(map(repr, list(columns)[: self.n_features_in_]))
-                warnings.warn(
+                text = (
                     f"X has column names, but {self.description.name} was exported without any; "
                     f"it reads the columns {read} by position. Export it with a DataFrame to match "
-                    "columns by name, or pass an array",
-                    stacklevel=4,
+                    "columns by name, or pass an array"
                 )
+                warn([text])
             columns = self._by_position(list(columns.values()))
         if missing := [name for name in self._columns if name not in columns]:
             raise UsageError(
@@ -154,10 +154,6 @@ class Model:
             )
         chosen = {name: columns[name] for name in self._columns}
         chosen |= {name: [value] * len(table.index) for name, value in self._fixed.items()}
-        for name, field in self.description.schema.get("properties", {}).items():
-            if name in chosen and field.get("type") == "string":
-                choices = set(field.get("enum", ()))
-                chosen[name] = [spelled(value, choices) for value in chosen[name]]
         return Table(chosen, table.index, named=True)
 
     def _by_position(self, columns: list[list[Any]]) -> dict[str, list[Any]]:
@@ -216,8 +212,13 @@ def typed_classes(labels: Sequence[str], given: Iterable[Any] | None) -> dict[st
 
 
 def spelled(value: Any, choices: set[str]) -> str:
-    """Return the choice that stands for a value, or else the text that the exporter gives it."""
-    texts = spellings(value)
+    """Return the label that stands for a class, such as 1, 1.0 or True, or else its text."""
+    value = native(value)
+    number = int(value) if isinstance(value, bool) else cell(value)
+    texts = [str(cell(value))]
+    if not isinstance(number, str) and number == int(number):
+        texts += [str(value), str(int(number)), str(float(number))]
+        texts += [str(bool(number))] if number in (0, 1) else []
     texts += [quote(text) for text in texts]
     return next((text for text in texts if text in choices), texts[0])
 

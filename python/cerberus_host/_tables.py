@@ -9,8 +9,7 @@ from numbers import Real
 from typing import Any
 
 from cerberus_host._errors import UsageError
-from cerberus_host._frames import column_names, column_values, frame_like
-from cerberus_host._results import Answer
+from cerberus_host._frames import column_names, column_values
 
 
 @dataclass(frozen=True)
@@ -23,9 +22,18 @@ class Table:
 
     def text(self) -> str:
         """Return the rows as JSON Lines, in which no separator or decimal mark is guessed."""
-        rows = zip(*(map(cell, column) for column in self.columns.values()), strict=True)
-        names, encode = list(self.columns), json.JSONEncoder(ensure_ascii=False).encode
-        return "\n".join(encode(dict(zip(names, row, strict=True))) for row in rows)
+        encode = json.JSONEncoder(ensure_ascii=False).encode
+
+        def literal(value: Any) -> str:
+            # A Decimal keeps its digits, with which the exporter has recorded a category.
+            exact = isinstance(value, Decimal) and value.is_finite()
+            return str(value) if exact else encode(cell(value))
+
+        columns = (
+            [f"{key}: {literal(value)}" for value in column]
+            for key, column in zip(map(encode, self.columns), self.columns.values(), strict=True)
+        )
+        return "\n".join("{" + ", ".join(row) + "}" for row in zip(*columns, strict=True))
 
 
 def read_table(data: Any) -> Table:
@@ -89,12 +97,16 @@ def is_missing(value: Any) -> bool:
 
 
 def cell(value: Any) -> str | int | float:
-    """Convert a value as the exporter does: a missing one is empty, and True is 1."""
+    """Convert a value for JSON. The program matches it with a number or a category."""
     value = native(value)
     if is_missing(value):
         return ""
+    if isinstance(value, bool):
+        return str(value)
     if isinstance(value, int):
         return int(value)
+    if isinstance(value, Decimal) and value.is_finite() and 2**53 <= abs(value) < 2**128:
+        return int(value)  # A float would round an identifier.
     if isinstance(value, Real | Decimal) and math.isfinite(value):
         return float(value)
     return str(value)
@@ -108,25 +120,3 @@ def plain(value: Any) -> Any:
     if isinstance(value, list | tuple):
         return [plain(item) for item in value]
     return None if is_missing(value) else cell(value)
-
-
-def spellings(value: Any) -> list[str]:
-    """Return the texts that can stand for a category or a label, such as 1, 1.0 and True."""
-    number = cell(value)
-    if isinstance(number, str) or number != int(number):
-        return [str(number)]
-    truth = [str(bool(number))] if number in (0, 1) else []
-    return [str(value), str(int(number)), str(float(number)), *truth]
-
-
-def frame_of(answers: Sequence[Answer | Exception], like: Any) -> Any:
-    """Return answers as a DataFrame that resembles `like`."""
-    records: list[dict[str, Any]] = []
-    for answer in answers:
-        if isinstance(answer, Exception):
-            records.append({"error": str(answer)})
-        else:
-            label = {} if answer.label is None else {"label": answer.label}
-            records.append({**label, **answer.numbers, "proof": answer.proof.state})
-    names = sorted(dict.fromkeys(k for r in records for k in r), key=lambda k: k == "error")
-    return frame_like({name: [record.get(name) for record in records] for name in names}, like)

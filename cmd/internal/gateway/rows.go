@@ -55,6 +55,8 @@ type Sheet struct {
 	// Ignored names the columns that stayed on this machine.
 	Ignored []string `json:"ignored,omitempty"`
 	NotFor  string   `json:"not_for,omitempty"`
+	// Warnings name the inputs without a column, and summarise the notices of the rows.
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 // Row is the answer to a row of a table.
@@ -104,6 +106,7 @@ func (g *Gateway) Rows(ctx context.Context, t Table) (*Sheet, error) {
 		err = t.ask(ctx, paying, r, table, sheet)
 		var signed bool
 		paid, signed = r.release()
+		sheet.warn(table.Unassigned)
 		refused := func(row Row) bool { return errors.Is(row.Why, client.ErrNoAnswer) }
 		if paid > 0 && slices.ContainsFunc(sheet.Rows, refused) {
 			sheet.Charged = paid.String()

@@ -1,6 +1,7 @@
 """The node that the tests share, and ways to observe processes."""
 
 import functools
+import re
 import socket
 import subprocess
 import sys
@@ -8,6 +9,7 @@ import tempfile
 import textwrap
 import time
 import unittest
+import warnings
 from pathlib import Path
 
 import cerberus_host as cerberus
@@ -30,6 +32,13 @@ def shared_node():
 def shared_client():
     """Return a client of the shared node, which has its Brains open after their first use."""
     return shared_node().client()
+
+
+def blocks(page, language, text=None):
+    """Return a page's examples, each with the output that the page shows for it, or None."""
+    pattern = rf"^```{language}\n(.*?)^```\n(?:\n```text\n(.*?)^```\n)?"
+    text = (ROOT / page).read_text(encoding="utf-8") if text is None else text
+    return [match.groups() for match in re.finditer(pattern, text, re.DOTALL | re.MULTILINE)]
 
 
 def write_handbook(directory):
@@ -67,8 +76,18 @@ class Case(unittest.TestCase):
     """A test with a directory of its own."""
 
     def setUp(self):
-        """Create the directory."""
+        """Create the directory. Many tests ask about patients of whom little is known."""
+        self.enterContext(warnings.catch_warnings())
+        warnings.filterwarnings("ignore", "the table has no column for")
         self.directory = Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def execute(self, *command):
+        """Run a command in the directory, and return its output."""
+        done = subprocess.run(
+            command, cwd=self.directory, capture_output=True, text=True, check=False
+        )
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        return done.stdout
 
     def raises(self, kind, code, call, *arguments, **options):
         """Check the class and the code of a call's error, and return the error."""

@@ -111,7 +111,8 @@ class EstimatorTest(Case):
         frame = shared_client().ask("people", X, errors="coerce")
         assert_equal(frame.index, X.index)
         assert_equal(frame.label.isna(), frame.error.notna())
-        self.assertEqual(list(frame), ["label", *model.classes_, "confidence", "proof", "error"])
+        columns = [name for name in frame if name != "notices"]
+        self.assertEqual(columns, ["label", *model.classes_, "confidence", "proof", "error"])
 
     def test_arrays(self):
         """An array keeps its width although the model ignores columns, and labels their type."""

@@ -7,7 +7,6 @@ import os
 import re
 import runpy
 import shutil
-import subprocess
 import sys
 from pathlib import Path
 
@@ -18,6 +17,7 @@ from support import (
     ROOT,
     TINY_CHAT,
     Case,
+    blocks,
     publish_handbook,
     shared_client,
     shared_node,
@@ -28,55 +28,29 @@ EXAMPLES = ROOT / "python/examples"
 END_OF_BLOCK = "-- end of block --"
 
 
-def blocks(page, language):
-    """Return a page's examples, each with the output that the page shows for it, or None."""
-    pattern = rf"^```{language}\n(.*?)^```\n(?:\n```text\n(.*?)^```\n)?"
-    text = (ROOT / page).read_text(encoding="utf-8")
-    return [match.groups() for match in re.finditer(pattern, text, re.DOTALL | re.MULTILINE)]
+def check_guide(case, guide, retriever):
+    """Run a guide's examples as one program, and check the output that follows each."""
+    write_handbook(case.directory / "handbook")
+    (case.directory / "langchain_retriever.py").write_text(retriever, encoding="utf-8")
+    # A directory of the same name replaces the download.
+    shutil.copytree(TINY_CHAT, case.directory / "HuggingFaceTB/SmolLM2-135M-Instruct")
+    examples = blocks("docs/PYTHON.md", "python", guide)
+    program = "".join(f"{source}\nprint({END_OF_BLOCK!r})\n" for source, _ in examples)
+    outputs = case.execute(sys.executable, "-c", program).split(END_OF_BLOCK + "\n")
+    flags = doctest.ELLIPSIS | doctest.NORMALIZE_WHITESPACE
+    for (source, want), got in zip(examples, outputs[:-1], strict=True):
+        with case.subTest(source):
+            matches = want is None or doctest.OutputChecker().check_output(want, got, flags)
+            case.assertTrue(matches, f"the guide shows\n{want}but the output is\n{got}")
 
 
 class ExampleTest(Case):
     """Examples run in an empty directory."""
 
-    def execute(self, *command, **options):
-        """Run a command and return its output."""
-        done = subprocess.run(
-            command, cwd=self.directory, capture_output=True, text=True, check=False, **options
-        )
-        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        return done.stdout
-
-    def test_installation(self):
-        """The guide's command installs into an empty environment, and its first example runs."""
-        (self.directory / "dist").symlink_to(ROOT / "bin/wheels")
-        self.execute(sys.executable, "-m", "venv", "env")
-        [(commands, _)] = blocks("docs/PYTHON.md", "sh")
-        commands = commands.removeprefix("make wheel\n")
-        self.execute("sh", "-ec", f". env/bin/activate\n{commands}\ncerberus version")
-        source, output = blocks("docs/PYTHON.md", "python")[0]
-        self.assertEqual(blocks("python/README.md", "python"), [(source, output)])
-        self.assertEqual(self.execute("env/bin/python", "-c", source), output)
-
-    def test_readme(self):
-        """The example of the project's README prints the line that follows it."""
-        [(source, output)] = blocks("README.md", "python")
-        got = self.execute(sys.executable, "-c", source)
-        self.assertEqual(got.splitlines()[-1], output.splitlines()[-1])
-
     def test_guide(self):
-        """The examples run in order as one program, and print the output that follows them."""
-        write_handbook(self.directory / "handbook")
-        shutil.copy(EXAMPLES / "langchain_retriever.py", self.directory)
-        # A directory of the same name replaces the download.
-        shutil.copytree(TINY_CHAT, self.directory / "HuggingFaceTB/SmolLM2-135M-Instruct")
-        examples = blocks("docs/PYTHON.md", "python")
-        program = "".join(f"{source}\nprint({END_OF_BLOCK!r})\n" for source, _ in examples)
-        outputs = self.execute(sys.executable, "-c", program).split(END_OF_BLOCK + "\n")
-        flags = doctest.ELLIPSIS | doctest.NORMALIZE_WHITESPACE
-        for (source, want), got in zip(examples, outputs[:-1], strict=True):
-            with self.subTest(source):
-                matches = want is None or doctest.OutputChecker().check_output(want, got, flags)
-                self.assertTrue(matches, f"the guide shows\n{want}but the output is\n{got}")
+        """The guide's examples run. The first is also that of the package's README."""
+        self.assertEqual(blocks("python/README.md", "python"), blocks("docs/PYTHON.md", "python")[:1])
+        check_guide(self, None, (EXAMPLES / "langchain_retriever.py").read_text(encoding="utf-8"))
 
     def test_notebook(self):
         """The notebook's predictions are proven and equal scikit-learn's. Its plot goes to bin."""

@@ -68,6 +68,8 @@ type tableView struct {
 	Requests, Refused, Incomplete, Hidden int
 	// Fractions names the inputs whose percentages are read as fractions.
 	Fractions []string
+	// Absent names the inputs that no column feeds.
+	Absent []string
 	// First says why the first refused row is no request.
 	First string
 	// Sum is the total price of the rows, or empty if they are free.
@@ -202,6 +204,7 @@ func (s *Server) countRows(ctx context.Context, lang string, t *table, view *tab
 		view.Fault = s.words.text(lang, "table.none-fits", view.First)
 	}
 	view.Hidden, view.Fractions = t.rows.Hidden, inputLabels(t.brain.About(lang), t.rows.Fractions)
+	view.Absent = inputLabels(t.brain.About(lang), t.rows.Unassigned)
 	if t.brain.Price() == "" {
 		return nil
 	}

@@ -284,3 +284,10 @@ func TestKeptColumnsComeBackAsText(t *testing.T) {
 		t.Errorf("the saved table is %s", saved)
 	}
 }
+
+func TestTableNamesAbsentColumns(t *testing.T) {
+	page := tableVisitor(t).chooseTable("text,weight\ngood,70\n")
+	if !regexp.MustCompile(`no column for: (<bdi>)?height(</bdi>)?</p>`).MatchString(page) {
+		t.Errorf("the page does not name the column height:\n%s", page)
+	}
+}

@@ -108,13 +108,16 @@ func Write(out io.Writer, table *client.Rows, answers []Answer, separator rune) 
 	}
 	w := csv.NewWriter(out)
 	w.Comma = separator
-	head := slices.Concat([]string{"line"}, table.Columns, []string{"answer"}, numbers,
-		[]string{"attestation", "refused"})
+	trailing := []string{"attestation", "refused"}
 	incomplete := slices.ContainsFunc(answers, func(a Answer) bool { return notGiven(a) != "" })
 	if incomplete {
-		head = append(head, "not given")
+		trailing = append(trailing, "not given")
 	}
-	rows := [][]string{cellTexts(head)}
+	noticed := slices.ContainsFunc(answers, func(a Answer) bool { return notices(a) != "" })
+	if noticed {
+		trailing = append(trailing, "notices")
+	}
+	rows := [][]string{header(table.Columns, numbers, trailing)}
 	for i, a := range answers {
 		row := append([]string{strconv.Itoa(a.Line)}, rowTexts(table.List[i], separator)...)
 		if a.Result == nil {
@@ -129,6 +132,9 @@ func Write(out io.Writer, table *client.Rows, answers []Answer, separator rune) 
 		}
 		if row = append(row, Cell(a.Refused)); incomplete {
 			row = append(row, notGiven(a))
+		}
+		if noticed {
+			row = append(row, notices(a))
 		}
 		rows = append(rows, row)
 	}
@@ -158,6 +164,14 @@ func notGiven(a Answer) string {
 	}
 	n := a.NotGiven
 	return fmt.Sprintf("%d of %d: %s", len(n.Names), n.Of, strings.Join(n.Names, ", "))
+}
+
+// notices returns the cell with a row's notices.
+func notices(a Answer) string {
+	if a.Result == nil {
+		return ""
+	}
+	return Cell(strings.Join(a.Notices, "; "))
 }
 
 // rowTexts returns the cells of a row, with the numbers of a workbook written as the answers' are.

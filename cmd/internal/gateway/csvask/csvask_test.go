@@ -43,3 +43,29 @@ func TestRegressionFillsTheAnswerColumn(t *testing.T) {
 		t.Errorf("%q, %v", out.String(), err)
 	}
 }
+
+func TestColumnsHaveDistinctNames(t *testing.T) {
+	for _, c := range []struct{ table, numbers, want string }{
+		{"age", "yes,no", "line,age,answer,yes,no,attestation,refused,notices"},
+		{"age", "refused", "line,age,answer,refused (2),attestation,refused,notices"},
+		{"age", "answer", "line,age,answer,answer (2),attestation,refused,notices"},
+		{"price", "price,price (2)", "line,price,answer,price (3),price (2),attestation,refused,notices"},
+		{"line,notices", "x", "line (2),line,notices,answer,x,attestation,refused,notices (2)"},
+		{"a,a,answer", "x", "line,a,a (2),answer,answer (2),x,attestation,refused,notices"},
+	} {
+		columns := strings.Split(c.table, ",")
+		table := &client.Rows{Columns: columns, List: []client.Row{{Cells: columns}}}
+		result := &client.Result{Notices: []string{"=age is unusual", "so is x"}}
+		for name := range strings.SplitSeq(c.numbers, ",") {
+			result.Answer.Numbers = append(result.Answer.Numbers, client.Number{Name: name})
+		}
+		var out strings.Builder
+		if err := csvask.Write(&out, table, []csvask.Answer{{Result: result}}, ','); err != nil {
+			t.Fatal(err)
+		}
+		head, row, _ := strings.Cut(strings.TrimPrefix(out.String(), csvask.ByteOrderMark), "\n")
+		if head != c.want || !strings.HasSuffix(row, ",'=age is unusual; so is x\n") {
+			t.Errorf("got %s, want the header %s", out.String(), c.want)
+		}
+	}
+}

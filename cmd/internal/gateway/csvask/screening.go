@@ -21,11 +21,11 @@ func WriteScreening(
 		return fmt.Errorf("write output: %w", err)
 	}
 	columns := entryColumns(&s.ListInfo)
-	head := slices.Concat([]string{"line"}, table.Columns, []string{"answer"})
-	for _, c := range columns {
-		head = append(head, c.name)
+	names := make([]string, len(columns))
+	for i, c := range columns {
+		names[i] = c.name
 	}
-	rows := [][]string{cellTexts(append(head, "note", "edition"))}
+	rows := [][]string{header(table.Columns, names, []string{"note", "edition"})}
 	for i := range s.Answers {
 		a, cells := &s.Answers[i], make([]string, len(columns))
 		for j, c := range columns {

@@ -1,0 +1,45 @@
+package gateway
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/cerberus-host/cerberus/internal/ingest"
+)
+
+// noticesQuoted is the number of notices that the warning about a table quotes.
+const noticesQuoted = 5
+
+// warn sets the sheet's warnings from the absent columns and the notices of its rows.
+//
+// It quotes one notice for each input and cause, so that a column with many gaps does not hide an
+// unknown category in another.
+func (s *Sheet) warn(absent []string) {
+	if len(absent) > 0 {
+		s.Warnings = append(s.Warnings, fmt.Sprintf("the table has no column for %s, which the Brain "+
+			"reads; add or rename the column if the values are known", ingest.List(absent)))
+	}
+	var quoted []string
+	seen, count := make(map[[2]string]bool), 0
+	for _, row := range s.Rows {
+		if row.Result == nil || len(row.Notices) == 0 {
+			continue
+		}
+		count++
+		for _, notice := range row.Notices {
+			// A notice has the form "INPUT is VALUE, CAUSE", and the causes end in different words.
+			input, _, found := strings.Cut(notice, " is ")
+			key := [2]string{input, notice[strings.LastIndex(notice, " ")+1:]}
+			if !found || strings.Contains(notice, " missing, ") {
+				key[0] = ""
+			}
+			if !seen[key] && len(quoted) < noticesQuoted {
+				seen[key], quoted = true, append(quoted, notice)
+			}
+		}
+	}
+	if count > 0 {
+		s.Warnings = append(s.Warnings, fmt.Sprintf("%d of %d rows have notices, such as: %s", count,
+			len(s.Rows), strings.Join(quoted, "; ")))
+	}
+}

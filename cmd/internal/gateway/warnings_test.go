@@ -1,0 +1,36 @@
+package gateway
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway/csvask"
+)
+
+func TestWarningsQuoteEachCause(t *testing.T) {
+	const (
+		gap     = "age is missing, so the model answered without it"
+		unknown = `country is "USA", a category that the model was not trained on`
+	)
+	sheet := &Sheet{Rows: []Row{{}}}
+	for _, notices := range [][]string{
+		nil,
+		{gap},
+		{"income is missing, so the model answered without it"},
+		{unknown, gap},
+		{`country is "UK", a category that the model was not trained on`},
+	} {
+		result := &client.Result{Notices: notices}
+		sheet.Rows = append(sheet.Rows, Row{Answer: csvask.Answer{Result: result}})
+	}
+	sheet.warn([]string{"zone"})
+	want := []string{
+		`the table has no column for "zone", which the Brain reads; add or rename the column if the ` +
+			`values are known`,
+		"4 of 6 rows have notices, such as: " + gap + "; " + unknown,
+	}
+	if !slices.Equal(sheet.Warnings, want) {
+		t.Errorf("got %q, want %q", sheet.Warnings, want)
+	}
+}

@@ -1,0 +1,50 @@
+"""Present the answers to a table: as a DataFrame, and as warnings."""
+
+import inspect
+import warnings
+from collections.abc import Iterable, Sequence
+from pathlib import Path
+from typing import Any
+
+from cerberus_host._frames import frame_like
+from cerberus_host._results import Answer
+
+
+def frame_of(answers: Sequence[Answer | Exception], like: Any, *, coerced: bool) -> Any:
+    """Return answers as a DataFrame that resembles `like`.
+
+    A number keeps its name unless that is "proof", or "error" in a call that can report errors. The
+    names therefore do not depend on which rows have failed.
+    """
+    results = [a if isinstance(a, Answer) else None for a in answers]
+    columns: dict[str, list[Any]] = {}
+    if any(a and "label" in a.raw["answer"] for a in results):
+        columns["label"] = [a and (a.label or "") for a in results]  # A regression's are empty.
+    numbers = dict.fromkeys(name for a in results if a for name in a.numbers)
+    reserved = {"proof", "error"} if coerced else {"proof"}
+    for name in numbers:
+        column = unused(name, {*numbers, *columns}) if name in reserved else name
+        columns[column] = [a and a.numbers.get(name) for a in results]
+    if any(results):
+        columns["proof"] = [a and a.proof.state for a in results]
+    if not all(results):
+        columns["error"] = [None if isinstance(a, Answer) else str(a) for a in answers]
+    notices = ["; ".join(a.notices) if a and a.notices else None for a in results]
+    if any(notices):
+        columns[unused("notices", set(columns))] = notices
+    return frame_like(columns, like)
+
+
+def unused(name: str, taken: set[str]) -> str:
+    """Return a name, with the first suffix such as " (2)" that makes it a new one."""
+    candidates = (f"{name} ({i})" if i > 1 else name for i in range(1, len(taken) + 2))
+    return next(candidate for candidate in candidates if candidate not in taken)
+
+
+def warn(texts: Iterable[str]) -> None:
+    """Issue a UserWarning for each text, at the line that has called this package."""
+    level, frame, package = 1, inspect.currentframe(), Path(__file__).parent
+    while frame and Path(frame.f_code.co_filename).is_relative_to(package):
+        level, frame = level + 1, frame.f_back
+    for text in texts:
+        warnings.warn(text, stacklevel=level)

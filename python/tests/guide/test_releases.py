@@ -1,0 +1,47 @@
+"""The Python examples of each release print with today's package what that release showed."""
+
+import re
+import subprocess
+import sys
+
+from support import ROOT, Case, blocks
+from test_examples import check_guide
+
+# The example of 0.2.0 leaves its model and rows to the reader.
+MODEL = """
+from sklearn.datasets import load_wine
+from sklearn.tree import DecisionTreeClassifier
+X, y = load_wine(return_X_y=True)
+model = DecisionTreeClassifier(max_depth=2, random_state=0).fit(X, y)
+"""
+
+
+def released(commit, path):
+    """Return a file of a release, or an empty string if it had none."""
+    command = ["git", "-C", ROOT, "show", f"{commit}:{path}"]
+    return subprocess.run(command, capture_output=True, encoding="utf-8", check=False).stdout
+
+
+class ReleaseTest(Case):
+    """The releases are those whose API is recorded. They need the repository's history."""
+
+    def test_examples(self):
+        """Each release's examples run in a directory of their own."""
+        base = self.directory
+        for commit in sorted(path.stem for path in ROOT.glob("api/*.zip")):
+            self.assertTrue(released(commit, "go.mod"), "run git fetch --unshallow")
+            self.directory = base / commit
+            self.directory.mkdir()
+            with self.subTest(commit):
+                self.check_release(commit)
+
+    def check_release(self, commit):
+        """Run the examples of the two READMEs, and those of the guide."""
+        for page in ("README.md", "python/README.md"):
+            for source, want in blocks(page, "python", released(commit, page)):
+                prelude = MODEL if re.search(r"^cerberus\.export\(model", source, re.M) else ""
+                got = self.execute(sys.executable, "-c", prelude + source)
+                if want:
+                    self.assertEqual(got.splitlines()[-1], want.splitlines()[-1], source)
+        if guide := released(commit, "docs/PYTHON.md"):
+            check_guide(self, guide, released(commit, "python/examples/langchain_retriever.py"))
