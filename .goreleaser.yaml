@@ -16,7 +16,8 @@ builds:
     main: ./cmd/cerberus
     binary: cerberus
     flags: [-trimpath, -buildvcs=false]
-    ldflags: ["-s -w -buildid= -X main.version={{ .Env.RELEASE_VERSION }}"]
+    ldflags:
+      - -s -w -buildid= -X main.version={{ .Env.RELEASE_VERSION }} -X main.commit={{ .Env.RELEASE_COMMIT }}
     mod_timestamp: "{{ .Env.RELEASE_EPOCH }}"
   - <<: *cerberus
     id: linux-amd64-gpu

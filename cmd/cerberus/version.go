@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"runtime"
 	"runtime/debug"
@@ -9,10 +10,27 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe/native/kernel"
+	source "github.com/cerberus-host/cerberus/internal/version"
 )
 
-// version is set by the release build.
-var version = "devel"
+// A release build sets version and commit. Other builds record their commit in the build info.
+var version, commit = source.Number, ""
+
+// buildCommit returns the abbreviated commit of the program, with the suffix "-dirty" if the tree
+// had changes. It is "unknown" for a build outside a repository.
+func buildCommit() string {
+	settings := make(map[string]string)
+	if info, ok := debug.ReadBuildInfo(); ok {
+		for _, s := range info.Settings {
+			settings[s.Key] = s.Value
+		}
+	}
+	revision := fmt.Sprintf("%.7s", settings["vcs.revision"])
+	if settings["vcs.modified"] == "true" {
+		revision += "-dirty"
+	}
+	return cmp.Or(commit, revision, "unknown")
+}
 
 func newVersion(g *globals) *cobra.Command {
 	return &cobra.Command{
@@ -24,7 +42,7 @@ func newVersion(g *globals) *cobra.Command {
 				fmt.Fprintln(g.err, "warning:", err)
 			}
 			v := map[string]string{
-				"version": version, "abi": abi.Version, "go": runtime.Version(),
+				"version": version, "commit": buildCommit(), "abi": abi.Version, "go": runtime.Version(),
 				"platform": runtime.GOOS + "/" + runtime.GOARCH, "kernels": string(path),
 			}
 			if info, ok := debug.ReadBuildInfo(); ok {
@@ -39,8 +57,8 @@ func newVersion(g *globals) *cobra.Command {
 			if g.json {
 				return g.printJSON(v)
 			}
-			return g.printf("cerberus %s (%s), %s, %s, %s kernels\n",
-				version, abi.Version, v["go"], v["platform"], path)
+			return g.printf("cerberus %s (%s), %s, %s, %s kernels, commit %s\n",
+				version, abi.Version, v["go"], v["platform"], path, v["commit"])
 		},
 	}
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 	"time"
@@ -28,8 +30,12 @@ type platform struct{ os, arch string }
 
 func (p platform) String() string { return p.os + "/" + p.arch }
 
-// parsePlatforms returns the platforms in a comma-separated list, or all for an empty one.
+// parsePlatforms returns the platforms in a comma-separated list, or all for an empty one. The
+// list "host" is this machine, for which pip can build even if there is no release for it.
 func parsePlatforms(list string) ([]platform, error) {
+	if list == "host" {
+		return []platform{{runtime.GOOS, runtime.GOARCH}}, nil
+	}
 	all := []platform{
 		{"linux", "amd64"}, {"linux", "arm64"}, {"darwin", "arm64"}, {"windows", "amd64"},
 	}
@@ -71,20 +77,21 @@ type builder struct {
 	// tools is the absolute path of the folder with GoReleaser and the other tools.
 	tools string
 	// prebuilt is the file of a program to package instead of building one; it may be empty.
-	prebuilt  string
-	version   string
-	stamp     time.Time
-	platforms []platform
+	prebuilt string
+	// python is the interpreter whose pip builds the wheels.
+	python          string
+	version, commit string
+	stamp           time.Time
+	platforms       []platform
 }
 
 // newBuilder returns a builder for the working directory.
 func newBuilder(ctx context.Context, o options) (b builder, err error) {
-	b = builder{folder: ".", version: o.version, prebuilt: o.program}
-	if b.version == "" {
-		if b.version, err = gitOutput(ctx, "describe", "--tags", "--always", "--dirty"); err != nil {
-			return builder{}, fmt.Errorf("no -version given: %w", err)
-		}
+	b = builder{folder: ".", prebuilt: o.program, python: o.python}
+	if b.version, b.commit, err = describe(ctx); err != nil {
+		return builder{}, err
 	}
+	b.version, b.commit = cmp.Or(o.version, b.version), cmp.Or(o.commit, b.commit)
 	// The version is also the image's tag.
 	if !regexp.MustCompile(`^[0-9A-Za-z][0-9A-Za-z.-]{1,99}$`).MatchString(b.version) {
 		return builder{}, fmt.Errorf("invalid version %q: use letters, digits, dots and hyphens",
@@ -99,7 +106,9 @@ func newBuilder(ctx context.Context, o options) (b builder, err error) {
 	if b.tools, err = filepath.Abs(o.tools); err != nil {
 		return builder{}, err
 	}
-	b.stamp, err = commitTime(ctx)
+	if o.only == "" || o.only == "npm" {
+		b.stamp, err = commitTime(ctx)
+	}
 	return b, err
 }
 
@@ -156,22 +165,35 @@ func (b builder) build(ctx context.Context) (files, error) {
 	return built, nil
 }
 
-// executable returns the stripped program for a platform. The flags are those of .goreleaser.yaml,
-// so packages for other languages hold the same bytes as the archives.
+// executable returns the stripped program for a platform.
 func (b builder) executable(ctx context.Context, p platform) ([]byte, error) {
-	if b.prebuilt != "" {
-		return os.ReadFile(b.prebuilt)
-	}
 	file, err := filepath.Abs(b.work("programs", p.os+"_"+p.arch, p.executableName()))
 	if err != nil {
 		return nil, err
 	}
-	_, err = b.goOutput(ctx, p, "build", "-trimpath", "-buildvcs=false", "-o", file,
-		"-ldflags=-s -w -buildid= -X main.version="+b.version, "./cmd/cerberus")
-	if err != nil {
+	if err := b.buildProgram(ctx, p, file); err != nil {
 		return nil, err
 	}
 	return os.ReadFile(file)
+}
+
+// buildProgram writes the stripped program for a platform to a file. The flags are those of
+// .goreleaser.yaml, so packages for other languages hold the same bytes as the archives.
+func (b builder) buildProgram(ctx context.Context, p platform, file string) error {
+	if b.prebuilt == "" {
+		_, err := b.goOutput(ctx, p, "build", "-trimpath", "-buildvcs=false", "-o", file,
+			"-ldflags=-s -w -buildid= -X main.version="+b.version+" -X main.commit="+b.commit,
+			"./cmd/cerberus")
+		return err
+	}
+	data, err := os.ReadFile(b.prebuilt)
+	if err != nil {
+		return err
+	}
+	if err := writeFile(file, data); err != nil {
+		return err
+	}
+	return os.Chmod(file, 0o755)
 }
 
 // writeInputs writes the shipped Brains and each platform's licences to an empty working folder.
@@ -210,6 +232,7 @@ func (b builder) goreleaser(ctx context.Context) error {
 	}
 	cmd.Env = append(cmd.Env,
 		"RELEASE_VERSION="+b.version,
+		"RELEASE_COMMIT="+b.commit,
 		"RELEASE_NAME="+program+"_"+b.number(),
 		"RELEASE_PACKAGE_VERSION="+packageVersion(b.version, b.stamp),
 		"RELEASE_TARGETS="+fmt.Sprint(b.platforms),

@@ -13,6 +13,7 @@ import (
 	"os/exec"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 )
@@ -200,4 +201,17 @@ func layer(entries []entry, stamp time.Time) ([]byte, error) {
 		return nil, fmt.Errorf("layer: %w", err)
 	}
 	return out.Bytes(), nil
+}
+
+// entry is one file of an image.
+type entry struct {
+	name       string
+	data       []byte
+	executable bool
+}
+
+func sorted(entries []entry) []entry {
+	return slices.SortedFunc(slices.Values(entries), func(a, b entry) int {
+		return strings.Compare(a.name, b.name)
+	})
 }

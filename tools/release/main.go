@@ -6,9 +6,9 @@
 //	make wheel [TARGETS=linux/amd64] [VERSION=v0.1.0]
 //	make npm [TARGETS=linux/amd64] [VERSION=v0.1.0]
 //
-// GoReleaser makes the archives and packages, crane the image, and Syft the SBOMs. This command
-// prepares their inputs and checks the result. It refuses a Go version older than the toolchain in
-// go.mod, and a program that govulncheck finds vulnerable.
+// GoReleaser makes the archives and packages, crane the image, Syft the SBOMs, and pip the
+// wheels. This command prepares their inputs and checks the result. It refuses a Go version older
+// than the toolchain in go.mod, and a program that govulncheck finds vulnerable.
 //
 // To verify that the build is reproducible, everything is built twice: in place, and from a copy of
 // the sources in another directory with an empty build cache. The release fails if any file
@@ -40,20 +40,23 @@ var errNotReproducible = errors.New("two builds of the same sources differ")
 // options are the flags of the command.
 type options struct {
 	out, version, targets, tools, database string
-	only, program                          string
+	only, program, commit, python          string
 	once                                   bool
 }
 
 func main() {
 	var o options
 	flag.StringVar(&o.out, "out", "dist", "directory to write the release to")
-	flag.StringVar(&o.version, "version", "", "version to stamp (default: git describe)")
+	flag.StringVar(&o.version, "version", "", "version to stamp (default: that of the sources)")
+	flag.StringVar(&o.commit, "commit", "", "commit to stamp (default: HEAD)")
+	flag.StringVar(&o.python, "python", "python3", "interpreter whose pip builds the wheels")
 	flag.StringVar(&o.targets, "targets", "", "comma-separated OS/ARCH pairs (default: all)")
 	flag.StringVar(&o.tools, "tools", "bin/tools", "directory with the tools of .ci/tools.txt")
 	flag.StringVar(&o.database, "vulndb", "https://vuln.go.dev",
 		`URL of the vulnerability database, or "off"`)
 	flag.BoolVar(&o.once, "once", false, "skip the second build, which verifies reproducibility")
-	flag.StringVar(&o.only, "only", "", "build only these packages, once and unchecked: wheel or npm")
+	flag.StringVar(&o.only, "only", "", "build only these packages, once and unchecked: wheel or npm;\n"+
+		"or a part of a wheel: version or program")
 	flag.StringVar(&o.program, "program", "", "with -only, package this program instead of building one")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
@@ -70,7 +73,14 @@ func run(ctx context.Context, o options) error {
 	if err != nil {
 		return err
 	}
-	if o.only != "" {
+	switch o.only {
+	case "":
+	case "version":
+		fmt.Println(wheelVersion(b.version))
+		return nil
+	case "program":
+		return b.writeProgram(ctx, o.out)
+	default:
 		return b.writeOnly(ctx, o.only, o.out)
 	}
 	if err := b.checkToolchain(ctx); err != nil {

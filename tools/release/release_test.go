@@ -2,7 +2,6 @@ package main
 
 import (
 	"archive/tar"
-	"archive/zip"
 	"bytes"
 	"errors"
 	"fmt"
@@ -15,60 +14,7 @@ import (
 	"time"
 )
 
-func samples() []entry {
-	return []entry{
-		{name: "x/cerberus", data: bytes.Repeat([]byte("binary"), 9000)},
-		{name: "x/LICENSE", data: []byte("terms")},
-		{name: "x/README.md", data: nil},
-	}
-}
-
-// reversed gives the same entries in another order.
-func reversed() []entry {
-	e := samples()
-	e[0], e[2] = e[2], e[0]
-	return e
-}
-
 func stampTime() time.Time { return time.Date(2026, 1, 2, 3, 4, 6, 0, time.UTC) }
-
-func TestZip(t *testing.T) {
-	data, err := zipBytes(samples(), stampTime())
-	if err != nil {
-		t.Fatal(err)
-	}
-	again, err := zipBytes(reversed(), stampTime().In(time.FixedZone("east", 3600)))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if !bytes.Equal(data, again) {
-		t.Error("the order of the entries or the time zone changed the archive")
-	}
-	archive, err := zip.NewReader(bytes.NewReader(data), int64(len(data)))
-	if err != nil {
-		t.Fatal(err)
-	}
-	want := sorted(samples())
-	if len(archive.File) != len(want) {
-		t.Fatalf("%d entries, want %d", len(archive.File), len(want))
-	}
-	for i, f := range archive.File {
-		reader, err := f.Open()
-		if err != nil {
-			t.Fatal(err)
-		}
-		got, err := io.ReadAll(reader)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if f.Name != want[i].name || !bytes.Equal(got, want[i].data) {
-			t.Errorf("entry %s is not %s", f.Name, want[i].name)
-		}
-		if !f.Modified.Equal(stampTime()) {
-			t.Errorf("%s: time %v", f.Name, f.Modified)
-		}
-	}
-}
 
 func TestTargets(t *testing.T) {
 	all, err := parsePlatforms("")
@@ -103,6 +49,7 @@ func TestPackageVersion(t *testing.T) {
 		"v0.1.0-7-gabc123-dirty": "0.1.0+7.gabc123.dirty",
 		"v0.2.0-rc.1":            "0.2.0-rc.1",
 		"v0.2.0-rc.1-7-gabc123":  "0.2.0-rc.1+7.gabc123",
+		"0.5.0-dev-812-gabc123":  "0.5.0-dev+812.gabc123",
 		"ab3d09b":                "0.0.0+20260102030406.ab3d09b",
 	} {
 		if got := packageVersion(version, stampTime()); got != want {
