@@ -40,7 +40,7 @@ FUZZ_TIME ?= 30s
 # What `make api` records.
 RELEASE ?=
 
-# The seeds that `make sim` plays, and the first of them, which is also that of `make test-python`.
+# The seeds that `make sim` plays, and the first of them, which is also the seed of the Python tests.
 SEEDS ?= 200
 START ?= 1
 
@@ -49,7 +49,7 @@ help: ## List the targets
 	@awk -f tools/help.awk Makefile
 
 .PHONY: try
-try: ## Build the program, start a node and get one verified encrypted answer
+try: ## Build the program, get a verified encrypted answer, and score a table with a sealed model
 	@echo 'Building bin/cerberus, which takes a few minutes the first time.'
 	go build -o bin/cerberus ./cmd/cerberus
 	examples/try.sh
@@ -147,31 +147,49 @@ list-skipped:
 
 # The timeout catches hanging tests; a busy machine can exceed the default of 10 minutes. The
 # linters run vet, with more checks than `go test` does.
+GO_TEST := go test -json -vet=off -p $(PARALLEL) -timeout 40m
+
+# With CLUSTER=1, `make test` includes the tests that call slowtest.Heavy.
+CLUSTER ?=
+
 .PHONY: test
-test: list-skipped ## Run the tests (small rings; about 15 minutes on two cores)
-	mkdir -p bin
-	status=0
-	go test -vet=off -p $(PARALLEL) -timeout 40m $(LONGEST) ./... 2>&1 | tee bin/test.log || status=$$?
-	$(TEST_NEXT) $(NEXT_PACKAGES) 2>&1 | tee -a bin/test.log || status=$$?
-	awk -f tools/summary.awk bin/test.log
-	exit $$status
+test: list-skipped ## Run the tests, except most of those that start nodes (minutes)
+	go build -o bin/testreport ./tools/testreport
+	export CERBERUS_QUICK=$(if $(CLUSTER),,1)
+	{
+		status=0
+		$(GO_TEST) $(LONGEST) ./... || status=$$?
+		$(TEST_NEXT) -json $(NEXT_PACKAGES) || status=$$?
+		[[ -n '$(CLUSTER)' ]] || CERBERUS_QUICK= $(GO_TEST) -run '^TestMainJobs$$' ./cmd/cerberus || status=$$?
+		exit $$status
+	} 2>&1 | tee bin/test.json | bin/testreport
+
+.PHONY: test-cluster
+test-cluster: ## Run `make test` with the tests that start nodes and build guests, as CI does
+	$(MAKE) test CLUSTER=1
 
 .PHONY: test-next
 test-next: ## Run the tests of levels and versions with the build tag next
 	$(TEST_NEXT) ./proofs/... ./fhe/squeeze ./raftstore/... ./client ./host/...
 
+# `make test-slow` and `make race` test the packages that match ONLY and not EXCEPT.
+ONLY     ?= ./...
+EXCEPT   ?=
+SELECTED  = $(filter-out $(if $(EXCEPT),$(shell go list $(EXCEPT))),$(shell go list $(ONLY)))
+
 .PHONY: test-slow
 test-slow: list-skipped test-next test-upgrade $(TOOLS)/goreleaser ## Also run the slow tests: full parameter sets, every crash point, upgrades
-	go test -vet=off -tags slow -timeout 120m ./...
+	@go test -vet=off -tags slow -timeout 120m $(SELECTED)
 
-# Test targets that `make test-release` leaves out, separated by spaces. With RESUME=1 it continues
-# the last run, and does not repeat the targets that passed.
+# PART is the part of `make test-release` to run, and SKIP names targets to leave out, separated by
+# spaces. With RESUME=1 it continues the last run, and does not repeat the targets that passed.
+PART   ?=
 SKIP   ?=
 RESUME ?=
 
 .PHONY: test-release
-test-release: ## Run every test target that CI omits, and list the skipped ones (hours)
-	SKIP='$(SKIP)' RESUME='$(RESUME)' PYTHON='$(PYTHON)' exec tools/test-release.sh
+test-release: ## Run every test target that CI omits (hours), or only PART=N; list the skipped ones
+	PART='$(PART)' SKIP='$(SKIP)' RESUME='$(RESUME)' PYTHON='$(PYTHON)' exec tools/test-release.sh
 
 .PHONY: test-s3
 test-s3: $(TOOLS)/versitygw ## Build an S3 server and test host/bucket against it
@@ -270,8 +288,9 @@ check: $(addprefix $(TOOLS)/,$(TOOL_NAMES)) ## Formatting, linters, generated co
 	fi
 
 .PHONY: check-scripts
-check-scripts: ## Lint the shell scripts (needs shellcheck)
+check-scripts: $(TOOLS)/actionlint ## Lint the shell scripts and the GitHub workflow (needs shellcheck)
 	shellcheck -x -P SCRIPTDIR .ci/run examples/*.sh tools/*.sh deploy/systemd/*.sh test/*/*.sh
+	$(TOOLS)/actionlint .github/workflows/*.yml
 
 PYTHON_TOOLS := $(TOOLS)/python
 
@@ -283,10 +302,10 @@ $(PYTHON_TOOLS)/installed: .ci/python-tools.txt
 
 .PHONY: check-python
 check-python: $(PYTHON_TOOLS)/installed ## Lint all Python, and check the package's types (installs ruff and mypy)
-	$(PYTHON_TOOLS)/bin/ruff format --no-cache --diff --quiet python test/mcp $(PEERS)
+	$(PYTHON_TOOLS)/bin/ruff format --no-cache --diff --quiet python examples test/mcp $(PEERS)
 	$(PYTHON_TOOLS)/bin/ruff check --no-cache .
 	$(PYTHON_TOOLS)/bin/mypy --config-file python/pyproject.toml --cache-dir bin/mypy-cache \
-		python/cerberus python/cerberus_host test/mcp $(PEERS)
+		python/cerberus python/cerberus_host python/hatch_build.py examples/tumour test/mcp $(PEERS)
 
 # What passes here is recorded beside the generated code, by digest. So `make check` notices every
 # schema that did not pass, without the minutes that it takes to build buf.
@@ -418,16 +437,20 @@ race: ## Run the short tests under the race detector (an hour or more; needs a C
 	export CGO_ENABLED=1
 	go test -race -vet=off -run TestConcurrent ./fhe/lattigo ./fhe/encode
 	go test -race -vet=off -short -timeout 3h \
-		$(foreach p,$(UNINSTRUMENTED),'-gcflags=github.com/$(p)=-dwarf=false -race=false') ./...
+		$(foreach p,$(UNINSTRUMENTED),'-gcflags=github.com/$(p)=-dwarf=false -race=false') $(SELECTED)
 
-.PHONY: cross
-cross: ## Build for every other target; compare the golden digests on other machines
+.PHONY: cross cross-build cross-golden
+cross: cross-build cross-golden ## Build for every other target; compare the golden digests on other machines
+
+cross-build:
 	GOOS=linux GOARCH=arm64 go build ./...
 	# Nothing reuses or runs these two builds, so they are not optimised.
 	GOOS=darwin GOARCH=arm64 go build '-gcflags=all=-N -l -dwarf=false' ./...
 	GOOS=windows GOARCH=amd64 go build '-gcflags=all=-N -l -dwarf=false' ./...
 	GOOS=js GOARCH=wasm go build ./client/...
 	GOOS=wasip1 GOARCH=wasm go build ./abi/... $(SDK)
+
+cross-golden:
 	for level in v1 v3; do
 		GOAMD64=$$level go test -count=1 -run Golden $(GOLDEN_PACKAGES)
 	done
@@ -515,19 +538,20 @@ test-openai: ## Call `cerberus chat --serve` from Python; PYTHON has openai
 	CERBERUS_PYTHON=$$(command -v $(PYTHON)) go test -count=1 -v -run '^TestServeWithOpenAIPackage$$' ./cmd/cerberus
 
 # The release's OS/ARCH pairs, separated by commas, and its version. Empty values mean all targets
-# and the output of `git describe`. VULNDB is govulncheck's database: a URL, file:///DIRECTORY or off.
+# and the version of the sources. VULNDB is govulncheck's database: a URL, file:///DIRECTORY or off.
 TARGETS ?=
 VERSION ?=
 VULNDB  ?= https://vuln.go.dev
 
 .PHONY: release
 release: $(addprefix $(TOOLS)/,$(RELEASERS)) ## Write reproducible archives, packages, images, SBOMs and checksums to dist
-	go run ./tools/release -out dist -targets '$(TARGETS)' -version '$(VERSION)' -vulndb '$(VULNDB)'
+	go run ./tools/release -out dist -targets '$(TARGETS)' -version '$(VERSION)' -vulndb '$(VULNDB)' \
+		-python '$(PYTHON)'
 
 .PHONY: wheel
 wheel: ## Write the Python wheels of TARGETS, with the program inside, to dist
 	rm -f dist/cerberus_*.whl
-	go run ./tools/release -only wheel -out dist -targets '$(TARGETS)' -version '$(VERSION)'
+	go run ./tools/release -only wheel -out dist -targets '$(TARGETS)' -version '$(VERSION)' -python '$(PYTHON)'
 
 NODE_TOOLS := js/node_modules/.package-lock.json
 NODE_TEST  := bin/node-test
@@ -571,17 +595,28 @@ test-node: $(NODE_TOOLS) ## Install the npm packages, and test them; SLOW=1 also
 define install-wheels
 	go build -o bin/cerberus ./cmd/cerberus
 	rm -rf bin/wheels
-	go run ./tools/release -only wheel -out bin/wheels -program bin/cerberus -version v0.0.0 \
-		-targets "$$(go env GOOS)/$$(go env GOARCH)"
+	go run ./tools/release -only wheel -out bin/wheels -program bin/cerberus -targets host \
+		-python $(CURDIR)/$(PYTHON_TOOLS)/bin/python
 	$(PYTHON_TOOLS)/bin/python -m pip --python $(1) install --quiet --no-compile --no-index \
 		--force-reinstall --find-links bin/wheels cerberus-export
 endef
 
+# Runs the tests in python/tests/$(2) with the interpreter $(1).
+python-tests = OMP_NUM_THREADS=1 PYTHONPATH=$(CURDIR)/python/tests/client \
+	$(1) -m unittest discover --start-directory python/tests/$(2)
+
 .PHONY: test-wheel
-test-wheel: $(PYTHON_TOOLS)/installed ## Install the wheel into an empty environment, and ask a local node from Python
+test-wheel: $(PYTHON_TOOLS)/installed ## Install the wheel into an empty environment; test the client, README's example and tables
 	python3 -m venv --clear --without-pip bin/wheel-env
 	$(call install-wheels,bin/wheel-env)
-	bin/wheel-env/bin/python -W error -m unittest discover --start-directory python/tests/client
+	$(call python-tests,bin/wheel-env/bin/python -W error,client)
+	$(PYTHON_TOOLS)/bin/python -m pip --python bin/wheel-env install --quiet --no-compile \
+		"$$(echo bin/wheels/cerberus_host-*.whl)[export]" -r python/tests/models/requirements.txt
+	START=$(START) $(call python-tests,bin/wheel-env/bin/python,models)
+
+.PHONY: test-pip
+test-pip: ## Install the last commit with pip, from a clone and a git URL, and compare with `make wheel`
+	PYTHONPATH=python:python/tests/client $(PYTHON) -B -m unittest discover --start-directory python/tests/install
 
 GUIDE_ENV := bin/python-guide-env
 
@@ -591,10 +626,9 @@ $(GUIDE_ENV)/installed: python/tests/guide/requirements.txt
 	touch $@
 
 .PHONY: test-python-guide
-test-python-guide: $(PYTHON_TOOLS)/installed $(GUIDE_ENV)/installed ## Run the Python guide, the notebook and the retrievers (PYTHON is 3.12)
+test-python-guide: $(PYTHON_TOOLS)/installed $(GUIDE_ENV)/installed ## Run the Python guide of today and of each release, the notebook and the retrievers (PYTHON is 3.12)
 	$(call install-wheels,$(GUIDE_ENV))
-	OMP_NUM_THREADS=1 PYTHONPATH=$(CURDIR)/python/tests/client \
-		$(GUIDE_ENV)/bin/python -m unittest discover --start-directory python/tests/guide
+	$(call python-tests,$(GUIDE_ENV)/bin/python,guide)
 
 KUBERNETES := $(TOOLS)/kubernetes
 

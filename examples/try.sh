@@ -1,19 +1,57 @@
 #!/usr/bin/env bash
-# Start a development node, ask one encrypted question, and stop. Unlike the demos it needs no jq.
+# Start a development node, ask one encrypted question, score a table with a sealed model, and stop.
+# Unlike the demos it needs no jq.
 set -euo pipefail
-PATH=$(cd "$(dirname "$0")/../bin" && pwd):$PATH
+examples=$(cd "$(dirname "$0")" && pwd)
+PATH=$examples/../bin:$PATH
 work=$(mktemp -d)
+cd "$work"
+unset CERBERUS_NODE
 export CERBERUS_HOME=$work/home
 
 echo '$ cerberus dev'
-mkfifo "$work/ready"
-cerberus dev --listen 127.0.0.1:0 --json >"$work/ready" 2>"$work/log" &
+mkfifo ready
+cerberus dev --listen 127.0.0.1:0 --json >ready 2>log &
 trap 'kill $! 2>/dev/null || true; wait; rm -rf "$work"' EXIT
-exec <"$work/ready"
+exec <ready
 address='"node": ?"([^"]+)"'
 until [[ ${line-} =~ $address ]]; do
-  read -r line || { cat "$work/log" >&2 && exit 1; }
+  read -r line || { cat log >&2 && exit 1; }
 done
+export CERBERUS_NODE=${BASH_REMATCH[1]}
 
 echo '$ cerberus ask sentiment "a joy from start to end"'
-cerberus ask sentiment "a joy from start to end" --attest=wait --node "${BASH_REMATCH[1]}"
+cerberus ask sentiment "a joy from start to end" --attest=wait
+
+# quietly ARG... prints a command and runs it. Its output goes to the file out, and its messages are
+# shown only if it fails.
+quietly() {
+  echo "\$ cerberus $*"
+  cerberus "$@" >out 2>err || { cat err >&2 && exit 1; }
+}
+
+cp "$examples"/tumour/{model.onnx,*.csv} .
+printf '\n# An author seals boosted trees. Only the node gets their thresholds and leaves.\n'
+quietly brain import model.onnx --data held-out.csv --name tumour --sealed
+quietly seal publish tumour.wasm
+printf '\n# A client scores its table. The node sees neither the rows nor the scores.\n'
+quietly ask tumour @patients.csv --csv
+
+echo
+LC_ALL=C awk -F , '
+  NR == 1 {
+    for (i = 1; i <= NF; i++) column[$i] = i
+    print "                      probability of malignant"
+    print "  patient  answer     encrypted  scikit-learn"
+    next
+  }
+  {
+    got = $(column["malignant"])
+    want = $(column["expected"])
+    printf "  %-8s %-10s %-10.3f %.3f\n", $(column["patient"]), $(column["answer"]), got, want
+    near += got != "" && got - want < 0.005 && want - got < 0.005
+  }
+  END {
+    printf "\n%d of %d scores are within 0.005 of the trained model\047s.\n", near, NR - 1
+    exit NR < 2 || near < NR - 1
+  }' out

@@ -1,11 +1,19 @@
 #!/usr/bin/env bash
 # Lints the packages that changed since a revision, and runs the light tests of those packages and
-# of their direct importers. `make quick` calls it from the root of the repository.
+# of their direct importers. It also lints changed Markdown, Python and TypeScript. `make quick`
+# calls it from the root of the repository.
 set -euo pipefail
 base=${1:-HEAD}
 module=$(go list -m)
 
 files=$(git diff --name-only --no-renames "$base" -- && git ls-files --others --exclude-standard)
+
+status=0
+if grep -qE '\.md$|^docs/budgets\.txt$' <<<"$files"; then
+  go test -count=1 -vet=off -run '^TestRepository$' ./tools/internal/lint || status=$?
+fi
+if grep -q '\.py$' <<<"$files"; then make check-python || status=$?; fi
+if grep -q '^js/' <<<"$files"; then make check-node || status=$?; fi
 
 # A file belongs to the nearest package above it, which covers testdata and embedded files. Only a
 # change outside the tests affects the importers.
@@ -36,13 +44,18 @@ while read -r role package; do
 done <<<"$selection"
 if ((${#changed[@]} == 0)); then
   echo "quick: no package changed since $base; for committed work, run make quick BASE=main"
-  exit 0
+  exit "$status"
 fi
 
-echo "quick: ${changed[*]}, and $((${#tested[@]} - ${#changed[@]})) importers"
+importers=$((${#tested[@]} - ${#changed[@]}))
+if ((importers > 20)); then
+  echo "quick: ${changed[*]}; make test also tests their $importers importers"
+  tested=("${changed[@]}")
+else
+  echo "quick: ${changed[*]}, and $importers importers"
+fi
 bin/tools/golangci-lint run "${changed[@]}" &
-status=0
-CERBERUS_QUICK=1 go test -short -vet=off "${tested[@]}" 2>&1 | tee bin/quick.log || status=$?
+CERBERUS_QUICK=1 go test -json -short -vet=off "${tested[@]}" 2>&1 |
+  go run ./tools/testreport -slowest 5 || status=$?
 wait $! || status=$?
-awk -f tools/summary.awk bin/quick.log
 exit "$status"

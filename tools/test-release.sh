@@ -1,26 +1,58 @@
 #!/usr/bin/env bash
 # Runs every test target that .ci/run omits, and prints the outcome of each. `make test-release` calls
-# it from the root of the repository. SKIP names targets to leave out. RESUME keeps the results of
-# the targets that have passed, each with the commit that it tested.
+# it from the root of the repository. PART selects one part, and SKIP names targets to leave out.
+# RESUME keeps the results of the targets that have passed, each with the commit that it tested.
 #
 # A failure does not stop the run. An interrupt does, and the summary is still printed.
 set -euo pipefail
 logs=bin/test-release
 python=${PYTHON:-python3}
 
-# targets prints the arguments of make for each target. Targets that the Makefile gains are included
-# without a change here.
-targets() {
-  local known=(test-next test-upgrade test-slow) target
-  while read -r target; do
-    if [[ " ${known[*]} test-release " != *" $target "* ]] &&
-      ! grep -qE "^make( .*)? $target( |$)" .ci/run; then
-      echo "$target"
-    fi
-  done < <(sed -nE 's/^(test-[a-z0-9-]+):.*/\1/p' Makefile)
-  # CI runs a part of the first three. The longest come last.
-  printf '%s\n' 'test-node SLOW=1' 'test-arm64 SLOW=1' test-upgrade test-next cross sim \
-    'test-slow --assume-old=test-next --assume-old=test-upgrade' race
+# shards TARGET PART GROUP... prints a step for each group of packages, and one for all others, each
+# in a part of its own from PART on. No package can be left out, or be tested twice.
+shards() {
+  local target=$1 part=$2 group earlier=
+  for group in "${@:3}" ./...; do
+    echo "$part|$target-$part|$target|ONLY=$group|EXCEPT=$earlier"
+    part=$((part + 1)) earlier+="$group "
+  done
+}
+
+# steps prints a line for each step: its part, its name and the arguments of make, separated by "|".
+# Test targets that the Makefile gains join part 1 without a change here.
+steps() {
+  local listed target
+  listed=$(
+    # CI runs the first three in part.
+    cat <<END
+1|test-node|test-node|SLOW=1
+2|test-arm64|test-arm64|SLOW=1
+3|test-upgrade|test-upgrade
+2|test-next|test-next
+4|test-faults|test-faults
+4|test-alerts|test-alerts
+5|test-python|test-python
+6|test-pip|test-pip
+6|test-packages|test-packages
+7|cross-build|cross-build
+8|cross-golden|cross-golden
+9|sim|sim
+END
+    shards race 10 './host/... ./raftstore/... ./test/...' './cmd/... ./client/...'
+    shards test-slow 13 ./fhe/... './raftstore/... ./test/...' ./host/... \
+      './cmd/internal/author/... ./cmd/internal/bert/...' './cmd/... ./client/...' |
+      sed 's/$/|--assume-old=test-next|--assume-old=test-upgrade/'
+  )
+  {
+    while read -r target; do
+      # CI runs test-cluster as `make test CLUSTER=1`.
+      if [[ "$listed|test-release|test-cluster|" != *"|$target"[$'|\n']* ]] &&
+        ! grep -qE "^make( .*)? $target( |$)" .ci/run; then
+        echo "1|$target|$target"
+      fi
+    done < <(sed -nE 's/^(test-[a-z0-9-]+):.*/\1/p' Makefile)
+    echo "$listed"
+  } | sort -s -n -t '|' -k 1,1
 }
 
 programs() {
@@ -44,7 +76,7 @@ browser() {
 
 # obstacles prints the reasons for which a target cannot run on this machine.
 obstacles() {
-  [[ " ${SKIP-} " != *" $1 "* ]] || echo 'SKIP names it'
+  [[ " ${SKIP-} " != *" $1 "* && " ${SKIP-} " != *" ${1/#cross-*/cross} "* ]] || echo 'SKIP names it'
   case $1 in
   test-web-*) browser ;;
   test-node) programs npm ;;
@@ -63,25 +95,31 @@ obstacles() {
     root
     programs micromamba curl debootstrap ip jq openssl rpm runc skopeo systemd-nspawn umoci
     ;;
-  cross) [[ -z $(root) ]] || programs qemu-aarch64-static ;;
+  cross-golden) [[ -z $(root) ]] || programs qemu-aarch64-static ;;
   race) programs "$(go env CC)" ;;
   esac
 }
 
-[[ -n ${RESUME-} ]] || rm -rf "$logs"
+mapfile -t list < <(steps)
+last=${list[-1]%%|*}
+if [[ -n ${PART-} ]] && ! [[ $PART =~ ^[1-9][0-9]?$ && $PART -le $last ]]; then
+  echo "test-release: PART must be a number from 1 to $last" >&2
+  exit 2
+fi
 mkdir -p "$logs"
 summary=() status=0 interrupted=
 trap 'interrupted=1 status=1' INT TERM
-mapfile -t list < <(targets)
 for entry in "${list[@]}"; do
-  read -ra args <<<"$entry"
-  target=${args[0]} start=$SECONDS
+  IFS='|' read -ra args <<<"$entry"
+  part=${args[0]} target=${args[1]} args=("${args[@]:2}") start=$SECONDS
+  [[ ${PART:-$part} == "$part" ]] || continue
   log=$logs/$target.log record=$logs/$target.result
+  [[ -n ${RESUME-} ]] || rm -f "$log" "$record"
   if grep -qs '^passed' "$record"; then
     result=$(<"$record")
   elif [[ -n $interrupted ]]; then
     result='skipped: the run was interrupted'
-  elif reasons=$(obstacles "$target") && [[ -n $reasons ]]; then
+  elif reasons=$(obstacles "${args[0]}") && [[ -n $reasons ]]; then
     result="skipped: ${reasons//$'\n'/; }"
   else
     echo "$target: running; the output is in $log"
@@ -108,5 +146,5 @@ for entry in "${list[@]}"; do
   done < <(grep -E '^([a-z0-9 -]+: )?skipped: ' "$log" | sort -u)
 done
 echo
-printf '%s\n' "${summary[@]}" | tee "$logs/summary.txt"
+printf '%s\n' "${summary[@]}" | tee "$logs/summary${PART:+-$PART}.txt"
 exit "$status"

@@ -2,10 +2,12 @@ package main
 
 import (
 	"bytes"
+	"encoding/csv"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -24,8 +26,8 @@ import (
 // TestScripts runs testdata/script against one node with the test Brains. A script finds in
 // its environment the node's address, the admin's key file ($ADMIN), the folder of built
 // Brains ($BRAINS), that of their sources ($SRC), the verifying key of a small development
-// setup ($SETUP), a date ($NEXT_WEEK), and its own empty store. Its commands beyond those of
-// testscript:
+// setup ($SETUP), the examples ($EXAMPLES), a date ($NEXT_WEEK), and its own empty store. Its
+// commands beyond those of testscript:
 //
 //	exits CODE COMMAND [ARG…]    run a command, which must end with that code
 //	members [PATH] NAME…         the JSON object at PATH (a.b.0) of the last output has
@@ -37,9 +39,15 @@ import (
 //	eventually COMMAND [ARG…]    run a command until it succeeds, for a while
 //	craft HOW FROM TO            spoil a built module, see brain_check_test.go
 //	replace FILE OLD NEW         replace a text in a file
+//	near COLUMN OTHER LIMIT      two columns of the last output, a CSV table, differ by at
+//	                             most LIMIT
 //
 // Lines that begin with [slow] are left to the slow tests: other tests have what takes long there.
 func TestScripts(t *testing.T) { runScripts(t, "script", startDev(t)) }
+
+// TestMainJobs runs testdata/main: one public and one sealed answer. `make test` runs it although it
+// skips the other tests that start a node.
+func TestMainJobs(t *testing.T) { runScripts(t, "main", startDev(t)) }
 
 // TestProvingScripts runs testdata/proving in the same way, against a node that proves.
 func TestProvingScripts(t *testing.T) {
@@ -70,6 +78,7 @@ func runScripts(t *testing.T, folder string, node *devNode) {
 			e.Setenv("ADMIN", filepath.Join(node.DataDir, "dev-admin.key"))
 			e.Setenv("BRAINS", built.dir)
 			e.Setenv("SRC", src)
+			e.Setenv("EXAMPLES", filepath.Join(src, "..", "..", "..", "..", "examples"))
 			e.Setenv("SETUP", setup)
 			e.Setenv("NEXT_WEEK", time.Now().AddDate(0, 0, 7).Format(time.DateOnly))
 			e.Setenv("EXAM", built.exam.Module.String())
@@ -79,7 +88,7 @@ func runScripts(t *testing.T, folder string, node *devNode) {
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			"exits": cmdExits, "members": cmdMembers, "value": cmdValue, "keep": cmdKeep,
 			"liar": cmdLiar, "uploads": cmdUploads, "eventually": cmdEventually,
-			"craft": cmdCraft, "replace": cmdReplace,
+			"craft": cmdCraft, "replace": cmdReplace, "near": cmdNear,
 		},
 	})
 }
@@ -244,6 +253,24 @@ func cmdKeep(ts *testscript.TestScript, neg bool, args []string) {
 		ts.Fatalf("usage: keep VARIABLE PATH")
 	}
 	ts.Setenv(args[0], fmt.Sprint(find(ts, args[1])))
+}
+
+func cmdNear(ts *testscript.TestScript, neg bool, args []string) {
+	table, err := csv.NewReader(strings.NewReader(ts.ReadFile("stdout"))).ReadAll()
+	if neg || len(args) != 3 || err != nil || len(table) < 2 {
+		ts.Fatalf("usage, after a table with rows: near COLUMN OTHER LIMIT")
+	}
+	number := func(text string) float64 {
+		v, err := strconv.ParseFloat(text, 64)
+		ts.Check(err)
+		return v
+	}
+	for _, row := range table[1:] {
+		a, b := row[slices.Index(table[0], args[0])], row[slices.Index(table[0], args[1])]
+		if math.Abs(number(a)-number(b)) > number(args[2]) {
+			ts.Fatalf("%s is %s, but %s is %s", args[0], a, args[1], b)
+		}
+	}
 }
 
 // liarKey is where a script's liar is kept.

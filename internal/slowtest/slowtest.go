@@ -37,13 +37,15 @@ func Or[T any](quick, thorough T) T {
 // tests that were built with the tag slow check them; run those on an idle machine.
 func Late(latency, limit time.Duration) bool { return Asked() && latency > limit }
 
-// Heavy skips a test under `make quick`, which sets CERBERUS_QUICK. Helpers call it before they
-// start a node or a process, build a guest or generate a setup.
+// Heavy skips a test under `make test` and `make quick`, which set CERBERUS_QUICK; `make
+// test-cluster` runs it. Helpers call Heavy before they start a node or a process, build a guest or
+// generate a setup.
 //
 // It ignores -short, because other modules use some of these helpers, and `make race` needs them.
 func Heavy(tb testing.TB) {
 	tb.Helper()
+	tb.Attr("heavy", "true") // for the output of go test -json
 	if os.Getenv("CERBERUS_QUICK") != "" {
-		tb.Skip("too heavy for make quick")
+		tb.Skip("heavy test: make test-cluster runs it")
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
+	"strings"
 	"testing"
 	"testing/fstest"
 )
@@ -27,7 +29,6 @@ func TestResumeReleaseRun(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	const others = "test-node test-arm64 test-upgrade test-next cross sim test-slow race "
 	for i, run := range []struct{ resume, skip, once, later string }{
 		{"", "", "passed", "FAILED"},
 		{"1", "test-later", "passed", "FAILED"},
@@ -37,12 +38,66 @@ func TestResumeReleaseRun(t *testing.T) {
 		cmd := exec.CommandContext(t.Context(), script)
 		cmd.Dir = dir
 		cmd.Env = []string{
-			"PATH=" + dir + ":" + os.Getenv("PATH"), "RESUME=" + run.resume, "SKIP=" + others + run.skip,
+			"PATH=" + dir + ":" + os.Getenv("PATH"), "RESUME=" + run.resume, "PART=1",
+			"SKIP=test-node " + run.skip,
 		}
 		out, err := cmd.CombinedOutput()
 		want := `test-once +` + run.once + ` after \d+ s at abc1234\ntest-later +` + run.later
 		if !regexp.MustCompile(want).Match(out) || (err == nil) != (run.once == run.later) {
 			t.Fatalf("run %d: error %v, want a match for %q in:\n%s", i, err, want, out)
+		}
+	}
+}
+
+// TestPartsLeaveOutNothing runs the parts that the workflow lists, with every step skipped, and
+// compares their steps with those of a whole run and with the Makefile.
+func TestPartsLeaveOutNothing(t *testing.T) {
+	script, err := filepath.Abs("../test-release.sh")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if exec.CommandContext(t.Context(), "bash", "-c", "type mapfile").Run() != nil {
+		t.Skip("the script needs bash 4")
+	}
+	tree := make(fstest.MapFS)
+	for _, name := range []string{"Makefile", ".ci/run", ".github/workflows/ci.yml"} {
+		data, err := os.ReadFile(filepath.Join("..", "..", name))
+		if err != nil {
+			t.Fatal(err)
+		}
+		tree[name] = &fstest.MapFile{Data: data}
+	}
+	dir := t.TempDir()
+	if err := os.CopyFS(dir, tree); err != nil {
+		t.Fatal(err)
+	}
+	targets := regexp.MustCompile(`(?m)^test-[a-z0-9-]+`).FindAllString(string(tree["Makefile"].Data), -1)
+	steps := func(part string) []string {
+		cmd := exec.CommandContext(t.Context(), script)
+		cmd.Dir = dir
+		cmd.Env = []string{
+			"PATH=" + os.Getenv("PATH"), "PART=" + part, "PYTHON=false",
+			"SKIP=cross sim race " + strings.Join(targets, " "),
+		}
+		out, err := cmd.Output()
+		if err != nil {
+			t.Fatalf("part %q: %v", part, err)
+		}
+		return regexp.MustCompile(`(?m)^[a-z0-9-]+:`).FindAllString(string(out), -1)
+	}
+	var inParts []string
+	matrix := regexp.MustCompile(`part: \[(.*)\]`).FindSubmatch(tree[".github/workflows/ci.yml"].Data)
+	for part := range strings.SplitSeq(string(matrix[1]), ", ") {
+		inParts = append(inParts, steps(part)...)
+	}
+	if whole := steps(""); !slices.Equal(inParts, whole) {
+		t.Errorf("the parts run %v, but a whole run has %v", inParts, whole)
+	}
+	for _, target := range targets {
+		elsewhere := target == "test-release" || target == "test-cluster" ||
+			slices.Contains(strings.Fields(string(tree[".ci/run"].Data)), target)
+		if !elsewhere && !slices.ContainsFunc(inParts, regexp.MustCompile(`^`+target+`(-\d+)?:`).MatchString) {
+			t.Errorf("no part runs %s", target)
 		}
 	}
 }

@@ -1,0 +1,136 @@
+// Command testreport reads the events of `go test -json` from standard input. It prints the output
+// that `go test` prints without that flag, and then the slowest tests and those that failed. It
+// exits with status 1 if a package has failed.
+//
+//	go test -json ./... | go run ./tools/testreport [-slowest N]
+package main
+
+import (
+	"bufio"
+	"cmp"
+	"encoding/json"
+	"flag"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"path"
+	"slices"
+	"strings"
+)
+
+const module = "github.com/cerberus-host/cerberus/"
+
+func main() {
+	slowest := flag.Int("slowest", 30, "number of tests to list")
+	flag.Parse()
+	if !run(os.Stdin, os.Stdout, *slowest) {
+		os.Exit(1)
+	}
+}
+
+// A test identifies a test, or the whole package if name is empty.
+type test struct{ pkg, name string }
+
+func (t test) String() string {
+	return strings.TrimSpace(strings.TrimPrefix(t.pkg, module) + " " + t.name)
+}
+
+// An event is a line of the input; see `go doc cmd/test2json`.
+type event struct {
+	Action  string  `json:"Action"`
+	Package string  `json:"Package"`
+	Test    string  `json:"Test"`
+	Output  string  `json:"Output"`
+	Elapsed float64 `json:"Elapsed"`
+}
+
+type report struct {
+	out io.Writer
+	// output has the lines of each package so far, and passed the tests whose lines are not printed.
+	output  map[string][]event
+	passed  map[test]bool
+	seconds map[test]float64
+	failed  []test
+}
+
+// run reports whether the input was complete and no package has failed.
+func run(in io.Reader, out io.Writer, slowest int) bool {
+	r := &report{
+		out: out, output: make(map[string][]event), passed: make(map[test]bool),
+		seconds: make(map[test]float64),
+	}
+	for lines := bufio.NewReader(in); ; {
+		line, err := lines.ReadBytes('\n')
+		var e event
+		if json.Unmarshal(line, &e) == nil {
+			r.add(e)
+		} else {
+			fmt.Fprintf(out, "%s", line) // a message of the go command
+		}
+		if err != nil {
+			break
+		}
+	}
+	for _, pkg := range slices.Sorted(maps.Keys(r.output)) { // The run was interrupted.
+		r.add(event{Action: "fail", Package: pkg})
+	}
+	r.summarise(slowest)
+	return len(r.failed) == 0
+}
+
+func (r *report) add(e event) {
+	t := test{e.Package, e.Test}
+	switch e.Action {
+	case "build-output":
+		fmt.Fprint(r.out, e.Output)
+	case "output":
+		r.output[t.pkg] = append(r.output[t.pkg], e)
+	case "pass", "skip", "fail":
+		if r.passed[t] = e.Action != "fail"; !r.passed[t] {
+			r.failed = append(r.failed, t)
+		}
+		if t.name == "" {
+			r.finish(t)
+		} else {
+			r.seconds[t] = e.Elapsed
+		}
+	}
+}
+
+// finish prints the result line of a package that has passed. For any other it prints all output
+// except that of passed tests, since a test that has panicked or timed out has no result.
+func (r *report) finish(pkg test) {
+	for _, e := range r.output[pkg.pkg] {
+		show := e.Test == "" || !r.passed[test{e.Package, e.Test}]
+		if r.passed[pkg] {
+			show = e.Test == "" && strings.HasPrefix(e.Output, "ok  \t")
+		}
+		if show && !strings.HasPrefix(e.Output, "=== ") {
+			fmt.Fprint(r.out, e.Output)
+		}
+	}
+	delete(r.output, pkg.pkg)
+}
+
+func (r *report) summarise(slowest int) {
+	// The time of a test includes that of its subtests, unless they run in parallel.
+	list := slices.DeleteFunc(slices.Collect(maps.Keys(r.seconds)), func(t test) bool {
+		return r.seconds[t] <= r.seconds[test{t.pkg, path.Dir(t.name)}]
+	})
+	slices.SortFunc(list, func(a, b test) int {
+		return cmp.Or(cmp.Compare(r.seconds[b], r.seconds[a]), cmp.Compare(a.String(), b.String()))
+	})
+	if list = list[:min(len(list), slowest)]; len(list) > 0 {
+		fmt.Fprintln(r.out, "\nSlowest tests:")
+	}
+	for _, t := range list {
+		fmt.Fprintf(r.out, "%8.1f s  %s\n", r.seconds[t], t)
+	}
+	if len(r.failed) > 0 {
+		fmt.Fprintln(r.out, "\nFailed:")
+	}
+	for _, t := range r.failed {
+		fmt.Fprintln(r.out, " ", t)
+	}
+}
