@@ -103,3 +103,29 @@ func TestGenerated(t *testing.T) {
 	delete(files, "proto/a/v1/a.proto")
 	expect(t, lint.CheckGenerated(lint.FromFiles(files)), "generated")
 }
+
+func TestBudgets(t *testing.T) {
+	const budgets = "# limits\n[guides]\n5 a.md\n[references]\n5 b.md\n"
+	for _, test := range []struct {
+		name, path, text string
+		rules            []string
+	}{
+		{"at the limit", "a.md", "# A\n\none two three\n", nil},
+		{"long guide", "a.md", "# A\n\none two\n```\nthree\n", []string{"budget"}},
+		{"long reference", "b.md", "# B\n\none two three four\n", []string{"budget"}},
+		{"generated block", "a.md", "# A\n<!-- x -->\n1 2 3 4 5\n<!-- /x -->\n", nil},
+		{"unclosed block", "a.md", "# A\n<!-- x -->\n1 2 3 4 5\n<!-- /y -->\n", []string{"budget"}},
+		{"no budget", "c.md", "# C\n", []string{"budget"}},
+		{"no page", "docs/budgets.txt", budgets + "5 c.md\n", []string{"budget"}},
+		{"listed twice", "docs/budgets.txt", budgets + "9 a.md\n", []string{"budget"}},
+		{"commit in a guide", "a.md", "# A\nrelease 872348e.\n", []string{"commit"}},
+		{"commit in a reference", "b.md", "# B\nrelease 872348e.\n", nil},
+		{"word and number", "a.md", "# A\ndefaced\n1234567\n", nil},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			files := map[string]string{"docs/budgets.txt": budgets, "a.md": "# A\n", "b.md": "# B\n"}
+			files[test.path] = test.text
+			expect(t, lint.CheckBudgets(lint.FromFiles(files)), test.rules...)
+		})
+	}
+}

@@ -21,6 +21,7 @@ func TestRepository(t *testing.T) {
 		importFindings(t),
 		lint.CheckWords(tree),
 		lint.CheckMarkdown(tree),
+		lint.CheckBudgets(tree),
 		lint.CheckDependencies(tree),
 	)
 	for _, f := range findings {
