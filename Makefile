@@ -165,7 +165,7 @@ test: list-skipped ## Run the tests, except most of those that start nodes (minu
 	} 2>&1 | tee bin/test.json | bin/testreport
 
 .PHONY: test-cluster
-test-cluster: ## Run `make test` with the tests that start nodes and build guests, as CI does
+test-cluster: ## Run `make test` with the tests that start nodes or take long, as CI does
 	$(MAKE) test CLUSTER=1
 
 .PHONY: test-next

@@ -25,7 +25,7 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// TestMain skips the examples that start a node under `make quick`. They cannot skip themselves.
+// TestMain skips the examples that start a node under `make test`. They cannot skip themselves.
 func TestMain(m *testing.M) {
 	if os.Getenv("CERBERUS_QUICK") != "" {
 		if err := flag.Set("test.skip", "^Example."); err != nil {

@@ -17,6 +17,7 @@ import (
 	"github.com/cerberus-host/cerberus/internal/ctxmutex"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 	"github.com/cerberus-host/cerberus/internal/recipe/pack"
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 	"github.com/cerberus-host/cerberus/plugins"
 )
 
@@ -81,6 +82,7 @@ func costlyRequests(t *testing.T, b *Brain, args abi.Args) (list [][]byte) {
 // TestHonestBrainsHaveGasToSpare checks that, on costly requests, shipped and imported Brains use
 // at most half of the gas that a request adds to a shared budget, so that no table is refused.
 func TestHonestBrainsHaveGasToSpare(t *testing.T) {
+	slowtest.Heavy(t)
 	if testing.Short() {
 		t.Skip("compiles the shipped modules")
 	}
@@ -163,6 +165,7 @@ func checkSpareGas(t *testing.T, b *Brain, chosen []abi.Arg) {
 // TestOnlyKnownGuestsShareAnInstance also runs a table of long texts in one instance, whose garbage
 // collections must fit the budget.
 func TestOnlyKnownGuestsShareAnInstance(t *testing.T) {
+	slowtest.Heavy(t)
 	if testing.Short() {
 		t.Skip("compiles the guest")
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/fhetest"
 	"github.com/cerberus-host/cerberus/fhe/known"
 	"github.com/cerberus-host/cerberus/fhe/lattigo"
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
 // start starts the program on the stub, with faults of it.
@@ -36,6 +37,7 @@ func start(t testing.TB, o cuda.Options, faults ...string) *cuda.Engine {
 // binding and the kernels. Package driver goes through the kernels' cases; here known answers do,
 // unless all is asked for.
 func TestConformance(t *testing.T) {
+	slowtest.Heavy(t)
 	if wholeSuite() {
 		fhetest.Run(t, fhetest.Candidate{
 			Name: "stub", New: func() fhe.Engine { return start(t, cuda.Options{}) }, Emulated: true,

@@ -16,6 +16,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/lattigo"
 	"github.com/cerberus-host/cerberus/fhe/native"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
 func sure[T any](v T, err error) T {
@@ -143,6 +144,7 @@ func checkBlock(t *testing.T, prog *fhe.Program, engines ...fhe.Engine) *fhe.Pla
 }
 
 func TestBlockOfForest(t *testing.T) {
+	slowtest.Heavy(t)
 	for columns := 1; columns <= 31; columns++ {
 		s := forestShape{20 + 9*columns, 3 + 31*(columns%5), columns, 1 + columns%3}
 		t.Run(fmt.Sprint(s), func(t *testing.T) {

@@ -21,6 +21,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/host/runtime"
 	w "github.com/cerberus-host/cerberus/host/wasmtest"
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
 // good is the child that a node has.
@@ -261,6 +262,7 @@ func TestCompilesAfterUpdate(t *testing.T) {
 }
 
 func TestCompilesInAChild(t *testing.T) {
+	slowtest.Heavy(t)
 	tiny := w.Attach(t, w.Brain(nil, nil, nil).Bytes())
 	for _, test := range []struct {
 		child  string
@@ -297,6 +299,7 @@ func TestCompilesInAChild(t *testing.T) {
 // TestChildren: whatever becomes of the child, loading ends in time with an error that says so,
 // nothing of it stays, and the next module compiles.
 func TestChildren(t *testing.T) {
+	slowtest.Heavy(t)
 	t.Parallel()
 	file := w.Attach(t, w.Brain(nil, nil, nil).Bytes())
 	for name := range children() {

@@ -39,12 +39,11 @@ func Late(latency, limit time.Duration) bool { return Asked() && latency > limit
 
 // Heavy skips a test under `make test` and `make quick`, which set CERBERUS_QUICK; `make
 // test-cluster` runs it. Helpers call Heavy before they start a node or a process, build a guest or
-// generate a setup.
+// generate a setup, and so do other tests that take more than about ten seconds.
 //
 // It ignores -short, because other modules use some of these helpers, and `make race` needs them.
 func Heavy(tb testing.TB) {
 	tb.Helper()
-	tb.Attr("heavy", "true") // for the output of go test -json
 	if os.Getenv("CERBERUS_QUICK") != "" {
 		tb.Skip("heavy test: make test-cluster runs it")
 	}

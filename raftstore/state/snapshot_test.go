@@ -12,6 +12,7 @@ import (
 	"testing/iotest"
 
 	"github.com/cerberus-host/cerberus/internal/goldentest"
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
 // The golden files are states as versions 1 to 8 wrote them. They stay, and stay readable.
@@ -403,6 +404,7 @@ func TestOlderVersionsAreReadWithDefaults(t *testing.T) {
 
 // Flipped bytes and cuts are refused.
 func TestDamagedSnapshots(t *testing.T) {
+	slowtest.Heavy(t)
 	t.Parallel()
 	for _, b := range smallStates(t) {
 		damage(t, b)
@@ -446,6 +448,7 @@ func resum(b []byte) []byte {
 // A wrong state with a right checksum is refused as well, or is a state that holds every
 // invariant and has no other encoding.
 func TestForgedSnapshots(t *testing.T) {
+	slowtest.Heavy(t)
 	t.Parallel()
 	for _, b := range smallStates(t) {
 		forge(t, b)

@@ -20,6 +20,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/known"
 	"github.com/cerberus-host/cerberus/fhe/lattigo"
 	"github.com/cerberus-host/cerberus/fhe/rns"
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
 // smallLogN is log2 of the smallest ring degree that the engine supports.
@@ -147,6 +148,7 @@ func (e scoped) closeLater(loaded any) {
 // TestEverySet runs every kind of step under every named parameter set that the engine supports.
 // The quick tests take only the secure sets, and use their lower primes on a small ring.
 func TestEverySet(t *testing.T) {
+	slowtest.Heavy(t)
 	const quickLevelMax = 8
 	for _, name := range fhe.ParamsNames() {
 		t.Run(name, func(t *testing.T) {

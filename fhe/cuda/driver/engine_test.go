@@ -19,6 +19,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/known"
 	"github.com/cerberus-host/cerberus/fhe/native"
 	"github.com/cerberus-host/cerberus/fhe/rns"
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
 // open returns an engine on the stub.
@@ -53,6 +54,7 @@ func closing[T any](loaded T, err error) (T, error) {
 // Those that count with words are for GPUs whose floats are slow; on the stub, known answers cover
 // their steps.
 func TestConformance(t *testing.T) {
+	slowtest.Heavy(t)
 	candidate := func(a kernels.Arithmetic) fhetest.Candidate {
 		return fhetest.Candidate{
 			Name: string(a), New: func() fhe.Engine { return forgetful{open(t, a)} },

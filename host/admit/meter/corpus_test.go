@@ -18,6 +18,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/admit/meter"
 	"github.com/cerberus-host/cerberus/host/admit/validate"
 	"github.com/cerberus-host/cerberus/host/admit/wasm"
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
 // corpus returns the folder of the specification's tests that ship with the runtime, as a
@@ -185,6 +186,7 @@ type tally struct {
 // after rewriting, and use the same gas in compiler and interpreter. What is not the same is
 // the sign and payload of NaNs, which must be the canonical ones.
 func TestCorpus(t *testing.T) {
+	slowtest.Heavy(t)
 	n := tally{refused: map[string]int{}}
 	for _, version := range corpusVersions() {
 		folder := filepath.Join(corpus(t), version, "testdata")

@@ -6,11 +6,14 @@ import (
 
 	"github.com/tetratelabs/wazero"
 	"github.com/tetratelabs/wazero/imports/wasi_snapshot_preview1"
+
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
 // TestGoGuest: a Go guest computes the same after rewriting, and for the same gas in
 // compiler and interpreter.
 func TestGoGuest(t *testing.T) {
+	slowtest.Heavy(t)
 	ctx := context.Background()
 	plain := goModule(t)
 	r := rewrite(t, plain)

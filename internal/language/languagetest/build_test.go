@@ -8,6 +8,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/hostcall"
 	"github.com/cerberus-host/cerberus/host/runtime"
 	"github.com/cerberus-host/cerberus/internal/language/languagetest"
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
 func load(t *testing.T, o languagetest.Options) *runtime.Module {
@@ -29,6 +30,7 @@ func load(t *testing.T, o languagetest.Options) *runtime.Module {
 }
 
 func TestVariantsRecordTheirGraphs(t *testing.T) {
+	slowtest.Heavy(t)
 	for _, c := range []struct {
 		options  languagetest.Options
 		matrices int

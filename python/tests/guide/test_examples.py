@@ -49,7 +49,9 @@ class ExampleTest(Case):
 
     def test_guide(self):
         """The guide's examples run. The first is also that of the package's README."""
-        self.assertEqual(blocks("python/README.md", "python"), blocks("docs/PYTHON.md", "python")[:1])
+        self.assertEqual(
+            blocks("python/README.md", "python"), blocks("docs/PYTHON.md", "python")[:1]
+        )
         check_guide(self, None, (EXAMPLES / "langchain_retriever.py").read_text(encoding="utf-8"))
 
     def test_notebook(self):

@@ -4,8 +4,9 @@ import re
 import subprocess
 import sys
 
-from support import ROOT, Case, blocks
 from test_examples import check_guide
+
+from support import ROOT, Case, blocks
 
 # The example of 0.2.0 leaves its model and rows to the reader.
 MODEL = """

@@ -204,7 +204,11 @@ class ValueTest(Case):
         answers, _ = observed(lambda: self.client.ask("premium", frame))
         self.assertEqual([row["notices"] for row in got], answers.notices.fillna("").tolist())
 
-        request = {"features": {"income": 50, "age": 30, "insured": 1}, "zone": "20.0", "rate": "2.50"}
+        request = {
+            "features": {"income": 50, "age": 30, "insured": 1},
+            "zone": "20.0",
+            "rate": "2.50",
+        }
         request |= {"owner": "true", "country": "de"}
         text = shared_node().run("ask", "premium", json.dumps(request), "--json")
         self.assertNotIn("notices", json.loads(text))
@@ -229,7 +233,9 @@ class ValueTest(Case):
 
         renamed = rows.rename(columns={"country": "nation"})
         for name in ("ask", "rows"):
-            self.assertIn('no column for "country"', observed(self.entry_points(renamed)[name])[1][0])
+            self.assertIn(
+                'no column for "country"', observed(self.entry_points(renamed)[name])[1][0]
+            )
         with self.assertRaisesRegex(cerberus.UsageError, "lacks columns .*country"):
             self.model.predict(renamed)
 
@@ -239,7 +245,9 @@ class NameTest(Case):
 
     def test_names(self):
         """A class is renamed only if the call can have another column of its name."""
-        X = pd.DataFrame(np.random.default_rng(0).uniform(0, 9, (600, 2)), columns=["debt", "years"])
+        X = pd.DataFrame(
+            np.random.default_rng(0).uniform(0, 9, (600, 2)), columns=["debt", "years"]
+        )
         y = np.select([X.debt > 7, X.years < 2, X.years < 4], ["notices", "error", "proof"], "ok")
         trained = LogisticRegression().fit(X[:400], y[:400])
         register(trained, X[400:], y[400:], "loan")

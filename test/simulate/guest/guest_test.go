@@ -44,6 +44,7 @@ func play(t *testing.T, seed uint64, planted bug) (r Report, end string) {
 // TestClustersSurvive plays clusters through faults: nothing acknowledged is lost, nothing takes
 // effect twice, and every cluster comes to rest.
 func TestClustersSurvive(t *testing.T) {
+	slowtest.Heavy(t)
 	for seed := range uint64(seedsTested()) {
 		if r, end := play(t, seed, ""); r.Failure != "" {
 			t.Errorf("seed %d: %s\n%s", seed, r.Failure, end)

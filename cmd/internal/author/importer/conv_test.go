@@ -12,6 +12,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
 	"github.com/cerberus-host/cerberus/internal/learn"
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 	format "github.com/cerberus-host/cerberus/proto/gen/onnx"
 )
 
@@ -88,6 +89,7 @@ func lines(t *testing.T) (data string, right []string) {
 
 // TestConvolution imports a convolution whose matrix is too large for one constant.
 func TestConvolution(t *testing.T) {
+	slowtest.Heavy(t)
 	t.Parallel()
 	data, right := lines(t)
 	r := keepsAnswers(t, stripes(t, 1, 1), data, right, importer.EdgesData)

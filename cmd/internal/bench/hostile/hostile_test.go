@@ -52,6 +52,7 @@ func caseName(c hostile.Case) string {
 // TestHostile runs every case against the whole sandbox: each ends as it must, soon, and the
 // process goes on meanwhile.
 func TestHostile(t *testing.T) {
+	slowtest.Heavy(t)
 	tr := newTrial(t, runtime.Config{RunTimeout: deadline})
 	for _, c := range hostile.Cases() {
 		if c.Large && !all() {

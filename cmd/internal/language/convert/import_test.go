@@ -22,6 +22,7 @@ var interpreted = runtime.Config{Interpreter: true}
 
 // TestArchitectures compares each architecture with the transformers library.
 func TestArchitectures(t *testing.T) {
+	slowtest.Heavy(t)
 	for _, name := range []string{
 		"llama", "mistral", "qwen2", "qwen3", "gpt2",
 		"bert", "bert-classifier", "distilbert", "distilbert-encoder",
