@@ -504,7 +504,7 @@ python-env: ## Install the packages of `make test-python` into bin/python-env (P
 
 .PHONY: test-python
 test-python: ## Import models from Python, and PIPELINES random ones from START (needs `make python-env`)
-	if ! $(PYTHON) -c 'import catboost, lightgbm, onnxmltools, onnxruntime, onnxscript, polars, pyarrow, skl2onnx, torch, xgboost'; then
+	if ! $(PYTHON) -c 'import catboost, lightgbm, mlflow, onnxmltools, onnxruntime, onnxscript, polars, pyarrow, skl2onnx, torch, xgboost'; then
 		echo 'test-python needs the packages in python/requirements.txt:' >&2
 		echo 'run `make python-env`, or set PYTHON to an interpreter that has them' >&2
 		exit 1

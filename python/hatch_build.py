@@ -62,7 +62,7 @@ class VersionHook(MetadataHookInterface):
             metadata["dependencies"] = [f"cerberus-host=={metadata['version']}"]
 
 
-class ProgramHook(BuildHookInterface[Any, Any]):
+class ProgramHook(BuildHookInterface[Any]):
     """Adds the program and the licences of its dependencies to the wheel of cerberus-host."""
 
     def initialize(self, version: str, build_data: dict[str, Any]) -> None:

@@ -83,7 +83,7 @@ obstacles() {
   test-arm64) programs qemu-aarch64 jq clang wasm-ld ;;
   test-alerts) programs promtool ;;
   test-openai) modules openai '' ;;
-  test-python) modules 'catboost, lightgbm, onnxmltools, polars, pyarrow, skl2onnx, torch, xgboost' ' (make python-env)' ;;
+  test-python) modules 'catboost, lightgbm, mlflow, onnxmltools, polars, pyarrow, skl2onnx, torch, xgboost' ' (make python-env)' ;;
   test-python-guide)
     "$python" -c 'import sys; sys.exit(sys.version_info < (3, 12))' || echo 'it needs a PYTHON of 3.12'
     ;;

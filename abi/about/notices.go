@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 
@@ -78,8 +79,12 @@ func unseenNotice(name, value string) string {
 }
 
 func (in Input) outsideNotice(name string, v float64) string {
+	value := number(v)
+	if math.Abs(v) == math.MaxFloat64 { // It stands for infinity in a request.
+		value = "infinite"
+	}
 	return fmt.Sprintf("%s is %s, outside its usual range of %s: check the value and its unit", name,
-		number(v), strings.TrimSpace(in.Limits()+" "+in.Unit))
+		value, strings.TrimSpace(in.Limits()+" "+in.Unit))
 }
 
 func missingNotice(names []string) string {

@@ -160,21 +160,40 @@ func (g *globals) register(
 	return g.printf("Brain %d: registered %s, Plans: %d%s\n", id, digest, len(v.GetPlans()), state)
 }
 
-// slotAdvice names a free slot if the given one holds a Brain with another name than the module's.
-func slotAdvice(ctx context.Context, o *opened, id abi.BrainID, module []byte) string {
-	m, invalid := abi.ModuleManifest(module)
+// takenSlots returns the slot of the Brain with a name, or 0, and the slots of all Brains and seals.
+func takenSlots(
+	ctx context.Context, o *opened, name string,
+) (own abi.BrainID, taken map[abi.BrainID]bool, err error) {
 	brains, err := o.Brains(ctx)
-	if invalid != nil || err != nil {
-		return ""
+	if err != nil {
+		return 0, nil, err
 	}
-	names := make(map[abi.BrainID]string)
+	taken = make(map[abi.BrainID]bool)
 	for _, b := range brains {
-		if names[abi.BrainID(b.GetNumber())] = b.GetName(); b.GetName() == m.Name {
-			return ""
+		if taken[abi.BrainID(b.GetNumber())] = b.GetName() != ""; b.GetName() == name {
+			own = abi.BrainID(b.GetNumber())
 		}
 	}
+	seals, _ := o.Seals(ctx) // If they cannot be listed, the cluster still refuses their slots.
+	for _, s := range seals {
+		taken[s.Brain] = true
+	}
+	return own, taken, nil
+}
+
+// slotAdvice names a free slot if the given one holds a seal, or a Brain with another name than the
+// module's.
+func slotAdvice(ctx context.Context, o *opened, id abi.BrainID, module []byte) string {
+	m, err := abi.ModuleManifest(module)
+	if err != nil {
+		return ""
+	}
+	own, taken, err := takenSlots(ctx, o, m.Name)
+	if err != nil || own != 0 {
+		return ""
+	}
 	free := id
-	for names[free] != "" {
+	for taken[free] {
 		free++
 	}
 	if free == id || free > abi.BrainsMax {

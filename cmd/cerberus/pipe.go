@@ -134,7 +134,7 @@ func (h *pipeHandler) register(ctx context.Context, c *pipe.Call) (any, error) {
 }
 
 // slotFor returns the given slot or, for 0, that of the Brain with this name, or else the first
-// that has no name.
+// that holds neither a Brain nor a seal.
 func slotFor(ctx context.Context, o *opened, name string, given int) (abi.BrainID, error) {
 	if given < 0 || given > abi.BrainsMax {
 		return 0, fmt.Errorf("%w: brain must be from 1 to %d", client.ErrUsage, abi.BrainsMax)
@@ -142,16 +142,9 @@ func slotFor(ctx context.Context, o *opened, name string, given int) (abi.BrainI
 	if given > 0 {
 		return abi.BrainID(given), nil
 	}
-	brains, err := o.Brains(ctx)
-	if err != nil {
-		return 0, err
-	}
-	taken := make(map[abi.BrainID]bool)
-	for _, b := range brains {
-		if b.GetName() == name {
-			return abi.BrainID(b.GetNumber()), nil
-		}
-		taken[abi.BrainID(b.GetNumber())] = b.GetName() != ""
+	own, taken, err := takenSlots(ctx, o, name)
+	if err != nil || own != 0 {
+		return own, err
 	}
 	for id := abi.BrainID(1); id <= abi.BrainsMax; id++ {
 		if !taken[id] {

@@ -38,6 +38,16 @@ func Truth(text string) (v float64, ok bool) {
 	return 0, false
 }
 
+// Infinity returns the sign of a text that spells an infinite number, as Python and databases do.
+func Infinity(text string) (sign float64, ok bool) {
+	text, negative := strings.CutPrefix(strings.ToLower(strings.TrimSpace(narrow(text))), "-")
+	if sign = 1; negative {
+		sign = -1
+	}
+	text = strings.TrimPrefix(text, "+")
+	return sign, text == "inf" || text == "infinity" || text == "∞"
+}
+
 // reading is what a text means if it is a number.
 type reading struct {
 	// whole and fraction are the digits before and behind the mark.

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"maps"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -254,6 +255,9 @@ func (r *reader) numberFor(name string, c ingest.Cell) (any, error) {
 	if err == nil {
 		return n, nil
 	}
+	if sign, ok := ingest.Infinity(c.Text); ok {
+		return r.infinite(name, c, sign)
+	}
 	if code, ok := r.code(name, c.Text); ok {
 		return json.Number(code), nil
 	}
@@ -264,6 +268,20 @@ func (r *reader) numberFor(name string, c ingest.Cell) (any, error) {
 		return nil, notAChoice(c, name, choices)
 	}
 	return nil, inCell(c, name, err)
+}
+
+// infinite returns the number that stands for an infinite cell. JSON has no infinity, but the largest
+// float lies beyond every threshold of a tree too. Only an input with an advisory range takes it.
+func (r *reader) infinite(name string, c ingest.Cell, sign float64) (any, error) {
+	if r.texts != nil {
+		for _, t := range r.texts.Languages {
+			if t.Inputs[name].Advisory {
+				return sign * math.MaxFloat64, nil
+			}
+		}
+	}
+	return nil, ingest.Coded(ingest.CodeNumber, c.Errorf("%s: the number is infinite, which this Brain "+
+		"cannot read: use a finite one, or leave the cell empty", name), "field", name)
 }
 
 // notAChoice returns the error for a cell that has none of a field's choices.

@@ -32,7 +32,7 @@ from cerberus_host._results import (
     read_proof,
     read_screening,
 )
-from cerberus_host._tables import Table, plain, read_table
+from cerberus_host._tables import Table, plain, read_table, reject_lazy
 
 Amount: TypeAlias = str | int | float | Decimal
 Request: TypeAlias = str | Mapping[str, Any]
@@ -201,6 +201,7 @@ class Client:
 
         With why=True, the answer to one request has an Explanation. Sealed Brains refuse that.
         """
+        reject_lazy(request)
         options: dict[str, Any] = {"name": name, "language": self._language}
         if why:
             options["why"] = True

@@ -8,6 +8,16 @@ def is_arrow(data: Any) -> bool:
     return hasattr(data, "column_names") and hasattr(data, "schema")
 
 
+def collect_advice(data: Any) -> str:
+    """Say how to get the rows of a lazy table. Return the empty string for any other value."""
+    methods = {"duckdb": "df()", "dask": "compute()", "pyspark": "toPandas()"}
+    library = type(data).__module__.split(".")[0].strip("_").removesuffix("_expr")
+    method = "collect()" if type(data).__name__ == "LazyFrame" else methods.get(library)
+    if not method:
+        return ""
+    return f"a {type(data).__name__} has not computed its rows; collect them with .{method}"
+
+
 def column_names(frame: Any) -> list[str]:
     """Return the names of a table's columns."""
     return [str(name) for name in (frame.column_names if is_arrow(frame) else frame.columns)]

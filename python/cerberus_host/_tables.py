@@ -9,7 +9,7 @@ from numbers import Real
 from typing import Any
 
 from cerberus_host._errors import UsageError
-from cerberus_host._frames import column_names, column_values
+from cerberus_host._frames import collect_advice, column_names, column_values
 
 
 @dataclass(frozen=True)
@@ -38,6 +38,7 @@ class Table:
 
 def read_table(data: Any) -> Table:
     """Read a DataFrame, an Arrow table, a Series, an array, or a list of rows or values."""
+    reject_lazy(data)
     if hasattr(data, "columns"):
         names = column_names(data)
         if len(set(names)) != len(names):
@@ -65,6 +66,12 @@ def read_table(data: Any) -> Table:
         raise UsageError(f"the rows have different lengths: {sorted(widths)}", "input")
     columns = {f"x{i}": list(column) for i, column in enumerate(zip(*rows, strict=True))}
     return Table(columns, index, named=False)
+
+
+def reject_lazy(data: Any) -> None:
+    """Raise UsageError for a table that describes a query instead of holding rows."""
+    if advice := collect_advice(data):
+        raise UsageError(advice, "input")
 
 
 def index_of(data: Any) -> Sequence[Hashable]:

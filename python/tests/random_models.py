@@ -20,6 +20,8 @@ from sklearn.impute import SimpleImputer
 from sklearn.multioutput import MultiOutputRegressor
 from sklearn.pipeline import make_pipeline
 
+import objectives
+from cerberus_host._export.libraries import MARGINS, last_step
 from random_settings import vary
 from random_tables import ROWS, TRAIN, Data, make_amounts, make_classes, make_table, pick
 
@@ -43,6 +45,10 @@ class Case:
     exact: bool = True
     # Whether the library's own exporter writes a file that computes the model.
     plain: bool = True
+    # A pattern for the refusal of a model that cannot be exported.
+    refusal: str = ""
+    # Flags for the import.
+    options: tuple[str, ...] = ()
 
 
 def mixed_table(random, **more):
@@ -294,6 +300,37 @@ def make_case(seed):
     return kind.__name__, case
 
 
+def make_objective_case(seed):
+    """Return a trained pipeline that ends in an entry of module objectives, taken in turn.
+
+    Half of the tables have a column of identifiers that 32-bit floats cannot tell apart.
+    """
+    np.random.seed(seed)
+    random = np.random.default_rng(seed)
+    estimator, kind, settings, *refusal = objectives.ENTRIES[seed % len(objectives.ENTRIES)]
+    data = mixed_table(random)
+    rename(data, lambda column: column.replace(",", "").replace('"', ""))
+    signal = np.asarray(make_amounts(random, data, unit=True), dtype=float).ravel()
+    if random.random() < 0.5:
+        steps = random.integers(0, 40, ROWS)
+        data.X["serial"], signal = pick(random, [20261200, 1798569795]) + steps, signal + steps % 3
+        data.numbers.append("serial")
+    last = objectives.make(estimator, settings, int(random.integers(4, 16)))
+    scale, impute, ordinal = random.random(3) < 0.4
+    gaps = not estimator.__name__.startswith("Gradient") and "init" not in settings
+    model = prepared(
+        random, data, last, scale=scale, impute=impute or not gaps, ordinal=ordinal and gaps
+    )
+    for _, step in getattr(model, "steps", [])[:-1]:
+        vary(random, step)
+    y = pd.Series(objectives.target(kind, signal), name="target")
+    objectives.fit(model, data.X[:TRAIN], y[:TRAIN])
+    # By default the node evaluates such small trees, which takes seconds to compile.
+    options = ("--edges=walk",) if random.random() < 0.8 else ()
+    case = Case(model, data, y, plain=False, refusal="".join(refusal), options=options)
+    return estimator.__name__, case
+
+
 def train(case):
     """Fit the model to the first rows."""
     model, y = case.model, None if case.y is None else case.y[:TRAIN]
@@ -336,6 +373,9 @@ def predict(case, X):
         classes = pd.api.types.is_integer_dtype(case.y)
         return numbers.argmax(axis=1).astype(str) if classes else None, numbers
     predicted = np.asarray(model.predict(X))
+    if (edge := MARGINS.get(getattr(last_step(model), "objective", None))) is not None:
+        margins = model.predict(X, output_margin=True) - edge
+        return predicted.astype(str), np.stack([-margins, margins], 1)
     if predicted.dtype.kind == "f":
         return None, predicted.reshape(len(X), -1)
     method = next(

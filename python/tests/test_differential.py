@@ -37,7 +37,7 @@ from sklearn.pipeline import Pipeline
 import brains
 import cerberus_host as cerberus
 from cerberus_host._export import brain
-from random_models import KINDS, make_case, predict, train
+from random_models import KINDS, make_case, make_objective_case, predict, train
 from random_tables import IMPORT, TRAIN, unusual_rows
 
 PIPELINES = int(os.environ.get("PIPELINES") or len(KINDS))
@@ -62,11 +62,19 @@ class DifferentialTest(unittest.TestCase):
 
     def test_pipelines(self):
         """Every model imports, and its Brain keeps to its report."""
+        self.check_seeds(make_case)
+
+    def test_objectives(self):
+        """So does each objective and booster that the reference lists as exported."""
+        self.check_seeds(make_objective_case)
+
+    def check_seeds(self, make):
+        """Check the models that a function makes of the seeds, and print the outcomes."""
         self.counts = Counter()
         for seed in range(START, START + PIPELINES):
             directory = Path(tempfile.mkdtemp(prefix=f"cerberus-seed-{seed}-"))
             with self.subTest(seed=seed, directory=str(directory)):
-                self.check_seed(seed, directory)
+                self.check_seed(seed, directory, *make(seed))
                 shutil.rmtree(directory)
         for outcome, count in sorted(self.counts.items()):
             print(f"{count:6} {outcome}")
@@ -92,14 +100,16 @@ class DifferentialTest(unittest.TestCase):
             if fault != "refused":
                 self.assertTrue(found.disagreements(report["bounds"]["errors"]))
 
-    def check_seed(self, seed, directory):
-        """Train, import and ask one model."""
-        kind, case = make_case(seed)
+    def check_seed(self, seed, directory, kind, case):
+        """Import and ask one model."""
         (directory / "model.txt").write_text(repr(case.model), encoding="utf-8")
         plain = seed % PLAIN in (0, 3) and case.plain and export_plain(case, directory)
         try:
-            module = import_case(case, f"seed{seed}", directory, plain)
+            module = import_case(case, f"seed{seed}", directory, plain, case.options)
         except cerberus.ExportError as err:
+            if case.refusal and re.search(case.refusal, str(err)):
+                self.counts["refused by the name of a setting"] += 1
+                return
             if seed in UNCENTRED and re.fullmatch(UNCENTRED_REFUSAL, str(err)):
                 self.counts["refused, k-means on uncentred columns"] += 1
                 case.model.set_params(standardscaler__with_mean=True)

@@ -301,7 +301,7 @@ class ClientTest(Exporting):
         with self.assertWarnsRegex(UserWarning, "reads the columns 'visits', 'age' by position"):
             model.predict(X[NUMBERS[::-1]][:1])
         answers = self.client.ask("unnamed", pd.DataFrame({"x0": [30], "x1": [40]}))
-        self.assertEqual(list(answers), ["age", "proof"])
+        self.assertEqual(list(answers), ["label", "age", "proof"])
         self.assertEqual(model.description.summary, "Ages.")
 
     def test_class_names(self):

@@ -1,5 +1,6 @@
 """Invalid input is rejected with a reason, and no files are left behind."""
 
+import dataclasses
 import sys
 import tempfile
 import unittest
@@ -25,7 +26,7 @@ from sklearn.preprocessing import (
 from sklearn.tree import DecisionTreeClassifier, DecisionTreeRegressor
 
 import cerberus_host as cerberus
-from cerberus_host._export import boosters, exporters, nodes, repairs
+from cerberus_host._export import ensembles, exporters, nodes, repairs
 from cerberus_host._export.table import read_table
 
 
@@ -85,7 +86,8 @@ class RefusalTest(unittest.TestCase):
         self.refused("column 'day' contains times", self.model, frame, self.y)
         self.refused("cannot be read: ValueError", self.model, [[1, 2], [3]], self.y)
         self.refused("at least 30", self.model, self.X[:20], self.y[:20])
-        self.refused("is not a scikit-learn", "model", self.X, self.y)
+        self.refused("is not a scikit-learn", object(), self.X, self.y)
+        self.refused("Pass a model, or an MLflow model's directory", "model", self.X, self.y)
 
     def test_failures_of_libraries(self) -> None:
         """The exceptions of the model, the exporter and onnxruntime come with a fix."""
@@ -98,7 +100,7 @@ class RefusalTest(unittest.TestCase):
         made = exporters.from_sklearn(self.model, self.X, read_table(self.X, self.y))
         made.graph.node[0].op_type = "Unknown"
         with mock.patch.object(exporters, "from_sklearn", lambda *_: made):
-            self.refused("onnxruntime cannot run.*\nTry another", self.model, self.X, self.y)
+            self.refused("onnxruntime cannot run.*\nUpgrade both", self.model, self.X, self.y)
 
     def test_wrong_trees(self) -> None:
         """Only rows on a threshold are excused when a file with trees differs."""
@@ -119,7 +121,10 @@ class RefusalTest(unittest.TestCase):
         model = LGBMRegressor(zero_as_missing=True, min_child_samples=3, verbose=-1).fit(
             zeros, self.y
         )
-        with mock.patch.object(boosters, "repair_lightgbm", lambda *_: []):
+        read = ensembles.read_lightgbm
+        with mock.patch.object(
+            ensembles, "read_lightgbm", lambda m: dataclasses.replace(read(m), sentinel=np.nan)
+        ):
             self.refused("with 0.0 in column", model, X, self.y)
 
         def strict(*arguments):

@@ -37,8 +37,8 @@ class TableTest(Exporting):
 
     def check(self, client, module, X, sizes=SIZES):
         """Ask about tables of each size. The fourth row is refused."""
-        X = X[-max(sizes) :].astype({"region": object})
-        X.iloc[3, 0] = np.inf
+        X = X[-max(sizes) :].astype({"region": object, X.columns[0]: object})
+        X.iloc[3, 0] = "much"
         want = brains.ask_clear(module, X)
         self.assertIsInstance(want[3], str)
         for size in sizes:

@@ -1,10 +1,13 @@
 package gateway
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
+	"strings"
 	"unicode/utf8"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -23,6 +26,8 @@ type Question struct {
 	Request []byte
 	// Literal makes Request a plain text even if it looks like JSON.
 	Literal bool
+	// Row lets Request have members that the Brain does not take, as a row of a table may.
+	Row bool
 	// Language, if not empty, replaces that of the options.
 	Language string
 	// Consent, if not nil, takes the place of a price limit that the options do not set.
@@ -69,7 +74,7 @@ func NotFor(b *client.Brain, language string) string {
 func (g *Gateway) Ask(ctx context.Context, q Question) (*Answer, error) {
 	a, err := g.ask(ctx, q)
 	if err == nil && q.Why {
-		request, _ := q.request(a.Source.Manifest()) // ask has checked it
+		request, _ := q.requestFor(a.Source) // ask has checked it
 		a.Explain(ctx, request)
 	}
 	return a, err
@@ -87,7 +92,7 @@ func (g *Gateway) ask(ctx context.Context, q Question) (*Answer, error) {
 	var answer *Answer
 	var paid typed.Amount
 	err := g.withBrain(ctx, q.Name, q.Module, func(b *client.Brain) (bool, error) {
-		request, err := q.request(b.Manifest())
+		request, err := q.requestFor(b)
 		if err == nil && q.Why {
 			err = b.CanExplain()
 		}
@@ -108,6 +113,27 @@ func (g *Gateway) ask(ctx context.Context, q Question) (*Answer, error) {
 		return signed, err
 	})
 	return answer, withPaid(err, paid)
+}
+
+// requestFor returns the request for a Brain. That of a Row lacks the members that stay on this
+// machine. A misspelt member is kept, so that the Brain's check reports it.
+func (q Question) requestFor(b *client.Brain) ([]byte, error) {
+	if !q.Row || q.Literal {
+		return q.request(b.Manifest())
+	}
+	if _, err := b.PublicArguments(q.Request); err != nil {
+		nested := func(column string) bool {
+			field, _, _ := strings.Cut(column, ".")
+			_, known := b.Manifest().Field(field)
+			return known
+		}
+		table, err := b.ReadRows(bytes.NewReader(q.Request), client.RowOptions{})
+		if err == nil && len(table.List) == 1 && table.List[0].Request != nil &&
+			!slices.ContainsFunc(table.Ignored, nested) {
+			return table.List[0].Request, nil
+		}
+	}
+	return q.Request, nil
 }
 
 // request returns the request as the client reads it.

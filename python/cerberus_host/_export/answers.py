@@ -11,10 +11,14 @@ from typing import Any
 
 import numpy as np
 
-from cerberus_host._export.exporters import as_tensor, evaluating, is_regressor, library_of
+from cerberus_host._export.exporters import as_tensor, evaluating
+from cerberus_host._export.libraries import has_probabilities, is_regressor, library_of
 from cerberus_host._export.nodes import (
     LABEL_BIAS,
-    set_attribute,
+    append_node,
+    attribute,
+    is_wide,
+    set_thresholds,
     thresholds_of,
     tree_nodes,
 )
@@ -100,7 +104,7 @@ def of_model(model: Any, X: Any, table: Table) -> Answers:
             return Answers(None, matrix(predicted, rows))
         if predicted.size != rows:
             raise ExportError("a Brain answers one label; export one classifier for each target")
-        if hasattr(model, "predict_proba"):
+        if has_probabilities(model):
             return Answers(predicted.ravel(), matrix(model.predict_proba(X), rows))
         distances = matrix(model.transform(X), rows) if hasattr(model, "transform") else None
         return Answers(predicted.ravel(), None, distances)
@@ -114,19 +118,21 @@ def matrix(numbers: Any, rows: int) -> np.ndarray:
 def check(want: Answers, table: Table, path: Path, exporter: str) -> Table:
     """Raise ExportError if the file's prediction for a row differs from the model's.
 
-    Return the columns that the file reads, with the model's predictions. A row on a tree's
-    threshold may differ, because float32 decides its branch; the import counts such rows.
+    Return the columns that the file reads, with the model's predictions. A row on the threshold of
+    a feature that the file computes may differ, because float32 decides its branch; the import
+    counts such rows.
     """
-    advice = f"{large_integers(table)}Try another version of {exporter} or of onnxruntime."
-    with explained(f"onnxruntime cannot run the file from {exporter}", advice):
+    advice = large_integers(table) or "Train the model with default settings."
+    with explained(f"onnxruntime cannot run the file from {exporter}", "Upgrade both packages."):
         file = File(path, table)
         got = file.answers()
-        wrong = file.wrong(want, table, want.scale()) & (not file.isotonic)
+        wrong = file.wrong(want, table, want.scale(), 1, file.direct_features())
+        wrong &= not file.isotonic
     if wrong.any():
         row = int(wrong.argmax())
         raise ExportError(
             f"row {row} of X: the model predicts {want.show(row)}, but the file from {exporter} "
-            f"predicts {got.show(row)}\n{advice} Otherwise train with default settings."
+            f"predicts {got.show(row)}\n{advice.strip()}"
         )
     return file.table.with_original(want.columns())
 
@@ -166,7 +172,8 @@ class File:
             for feature in set(features[features >= 0]) - set(fixed[i] if fixed else ()):
                 at = (features == feature) & np.isfinite(thresholds)
                 thresholds[at] += shift * np.abs(thresholds[at]).max(initial=0)
-            set_attribute(node, "nodes_values", thresholds.tolist())
+            set_thresholds(node, thresholds.astype(float if is_wide(node) else np.float32))
+        replace_wide_imputers(model.graph)
         inputs = [value for value in model.graph.input if value.name not in constants]
         single = all(
             len(s := i.type.tensor_type.shape.dim) == 2 and s[1].dim_value == 1 for i in inputs
@@ -225,12 +232,18 @@ class File:
         model.graph.output.extend(
             map(need("onnx").helper.make_empty_tensor_value_info, set(inputs))
         )
-        found = []
-        for features in open_session(model).run(inputs, self.feed(self.table)):
+        # A feature that was rounded on its way to 64-bit trees lacks the bits that are added here.
+        columns = {
+            name: column.astype(float) * (1 + 2.0**-40)
+            for name, column in self.table.inputs.items()
+            if not is_text(column)
+        }
+        table, found = replace(self.table, inputs=self.table.inputs | columns), []
+        for features in open_session(model).run(inputs, self.feed(table)):
             direct: dict[int, str] = {}
-            for name, column in self.table.inputs.items():
-                if not is_text(column) and (at := np.isfinite(column) & (column != 0)).any():
-                    same = (features[at] == column[at, None].astype(np.float32)).all(axis=0)
+            for name, column in columns.items():
+                if (at := np.isfinite(column) & (column != 0)).any():
+                    same = (features[at] == column[at, None].astype(features.dtype)).all(axis=0)
                     direct |= dict.fromkeys(np.flatnonzero(same).tolist(), name)
             found.append(direct)
         return found
@@ -268,6 +281,16 @@ def open_session(model: Any) -> Any:
     return runtime.InferenceSession(
         model.SerializeToString(), quiet, providers=["CPUExecutionProvider"]
     )
+
+
+def replace_wide_imputers(graph: Any) -> None:
+    """Replace the imputers before 64-bit trees, which onnxruntime has only for 32 bits."""
+    inputs = {node.input[0] for node in tree_nodes(graph) if is_wide(node)}
+    for node in [n for n in graph.node if n.op_type == "Imputer" and n.output[0] in inputs]:
+        given, fills = node.input[0], attribute(node, "imputed_value_floats")
+        missing = append_node(graph, "Equal", given, attribute(node, "replaced_value_float"))
+        filled = append_node(graph, "Where", missing, fills, given)
+        node.CopyFrom(need("onnx").helper.make_node("Identity", [filled], node.output))
 
 
 def tied(scores: np.ndarray, slack: float) -> np.ndarray:

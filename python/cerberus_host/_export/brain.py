@@ -29,7 +29,8 @@ def export(
 ) -> Path:
     """Convert a trained model to a Brain, and return the path of its module.
 
-    X and y are held-out rows and their targets; y is None for a clustering. labels are the class
+    model may also be an MLflow model or its directory. X and y are held-out rows and their targets;
+    y is None for a clustering, and is ignored for ranks and survival scores. labels are the class
     names in the model's output order, for models that do not record them. summary says what the
     Brain is for, in listings and searches. options are additional flags for `cerberus brain
     import`, such as "--agree=0.95". The model is not modified, and no rows are left on disk. Every
@@ -48,8 +49,9 @@ def export(
     need("numpy")
     from cerberus_host._export import answers, exporters, probes, table
 
-    rows = table.read_table(X, y)
     model = exporters.as_estimator(model)
+    X, y = exporters.as_numbers(model, X, y)
+    rows = table.read_table(X, y)
     if not exporters.can_drop_columns(model):
         rows.reject_times()
     expected = answers.of_model(model, X, rows)
@@ -64,7 +66,7 @@ def export(
         if expected.labels is not None and table.is_text(expected.labels):
             exporters.quote_classes(file, model.classes_)
             rows = rows.with_quoted_labels()
-        rows.write(data)
+        rows.without_infinities().write(data)
         command = [found, "brain", "import", str(file), f"--data={data}", f"--name={name}"]
         command += ["--quiet", f"--out={out}", f"--original={table.listed(rows.original)}"]
         if rows.answers:

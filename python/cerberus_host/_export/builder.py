@@ -24,7 +24,7 @@ class Builder:
         """Add a node, and return its output. An input that is not a name is a constant."""
         output: str = self.scope.get_unique_variable_name(kind)
         if kind in CLASSICAL:
-            version = 2 if kind == "LabelEncoder" else 1
+            version = {"LabelEncoder": 2, "TreeEnsembleRegressor": 3}.get(kind, 1)
             attributes |= {"op_domain": "ai.onnx.ml", "op_version": version}
         names = [value if isinstance(value, str) else self.constant(value) for value in inputs]
         name = self.scope.get_unique_operator_name(kind)

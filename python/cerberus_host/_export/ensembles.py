@@ -1,147 +1,232 @@
-"""Convert the boosted trees of HistGradientBoosting and CatBoost."""
+"""Read boosted trees from each library's own description of them."""
 
 import json
 import tempfile
-from collections import defaultdict
-from collections.abc import Sequence
+from itertools import pairwise
 from pathlib import Path
 from typing import Any
 
 import numpy as np
-from sklearn.ensemble import HistGradientBoostingClassifier, HistGradientBoostingRegressor
-from sklearn.pipeline import Pipeline, make_pipeline
+from sklearn import dummy, ensemble
 
-from cerberus_host._export.builder import Builder
-from cerberus_host._export.nodes import at_most
+from cerberus_host._export.forests import Forest
+from cerberus_host._export.libraries import MARGINS, booster_library, is_regressor, libraries_of
 from cerberus_host._export.problem import ExportError
 
-HISTOGRAMS = (HistGradientBoostingClassifier, HistGradientBoostingRegressor)
+HISTOGRAMS = (ensemble.HistGradientBoostingClassifier, ensemble.HistGradientBoostingRegressor)
+GRADIENTS = (ensemble.GradientBoostingClassifier, ensemble.GradientBoostingRegressor)
 
 
-class Trees:
-    """The attributes of a TreeEnsembleRegressor. Node 0 of each tree is its root."""
+def links(**objectives: str) -> dict[str, str]:
+    """Return the link function of each objective, given the objectives of each link."""
+    return {name: link for link, names in objectives.items() for name in names.split()}
 
-    def __init__(self) -> None:
-        """Start without trees."""
-        self.attributes: dict[str, list[Any]] = defaultdict(list)
 
-    def branch(
-        self,
-        at: tuple[int, int],
-        mode: str,
-        test: tuple[int, float],
-        to: tuple[int, int],
-        gap: bool,
-    ) -> None:
-        """Add a test of a feature against a number, with the nodes for true and for false.
+XGBOOST_LINKS = links(
+    Identity="reg:squarederror reg:squaredlogerror reg:pseudohubererror reg:absoluteerror "
+    "reg:quantileerror reg:expectileerror rank:ndcg rank:map rank:pairwise binary:logitraw",
+    Exp="count:poisson reg:gamma reg:tweedie survival:cox survival:aft",
+    Sigmoid="binary:logistic reg:logistic",
+    Softmax="multi:softprob multi:softmax",
+    Margin="binary:hinge",
+)
+LIGHTGBM_LINKS = links(
+    Identity="regression regression_l1 huber fair quantile mape lambdarank rank_xendcg custom",
+    Exp="poisson gamma tweedie",
+    Sigmoid="binary cross_entropy multiclassova",
+    Softplus="cross_entropy_lambda",
+    Softmax="multiclass",
+)
 
-        gap is the outcome for a missing value.
-        """
-        values = *at, mode, test[0], float(test[1]), *to, int(gap)
-        names = "treeids nodeids modes featureids values truenodeids falsenodeids"
-        for name, value in zip([*names.split(), "missing_value_tracks_true"], values, strict=True):
-            self.attributes[f"nodes_{name}"].append(value)
 
-    def leaf(self, at: tuple[int, int], values: Sequence[float], first: int = 0) -> None:
-        """Add a leaf with a value for each score, from the score `first` on."""
-        self.branch(at, "LEAF", (0, 0), (0, 0), False)
-        for score, value in enumerate(values, first):
-            for name, item in ("treeids", at[0]), ("nodeids", at[1]), ("ids", score):
-                self.attributes[f"target_{name}"].append(item)
-            self.attributes["target_weights"].append(float(value))
+def reader_of(model: Any) -> Any:
+    """Return the function that reads a model's trees, or None if it is no boosted model."""
+    if library := booster_library(model):
+        return read_xgboost if library == "xgboost" else read_lightgbm
+    if "catboost" in libraries_of(model):
+        return read_catboost
+    if isinstance(model, HISTOGRAMS):
+        return read_histograms
+    return read_gradients if isinstance(model, GRADIENTS) else None
 
-    def scores(self, builder: Builder, base: Any) -> str:
-        """Add the node that sums the trees and a number for each score."""
-        base = np.ravel(base).astype(float).tolist()
-        features = builder.operator.inputs[0].full_name
-        return builder.add(
-            "TreeEnsembleRegressor",
-            features,
-            base_values=base,
-            n_targets=len(base),
-            **self.attributes,
+
+def link_of(model: Any, objective: str, known: dict[str, str], usual: str) -> str:
+    """Return the link of an objective, if it suits the kind of estimator."""
+    link, name = known.get(objective), type(model).__name__
+    if link is None:
+        problem = "is unknown to this version of cerberus; train with another objective"
+    elif is_regressor(model) and link in ("Margin", "Softmax"):
+        problem = "predicts classes; train the library's classifier"
+    elif not (is_regressor(model) or link in ("Sigmoid", "Softmax") or objective in MARGINS):
+        problem = f"gives no probabilities; use objective={usual!r}, or the library's regressor"
+    else:
+        return link
+    raise ExportError(f"{name} cannot be exported, because objective={objective!r} {problem}")
+
+
+def xgboost_learner(model: Any) -> Any:
+    """Return XGBoost's description of a model, and the part of it that lists the trees."""
+    learner = json.loads(model.get_booster().save_raw("json"))["learner"]
+    booster = learner["gradient_booster"]
+    if booster["name"] == "gblinear":
+        raise ExportError(
+            'XGBoost with booster="gblinear" has no trees to export; use booster="gbtree", or '
+            "scikit-learn's ElasticNet or LogisticRegression for a linear model"
         )
+    return learner, booster.get("gbtree", booster)["model"]
 
 
-def wants_logits(builder: Builder) -> bool:
-    """Report whether a calibration reads the classifier's decision_function."""
-    model = builder.operator.raw_operator
-    if not hasattr(model, "decision_function"):
-        return False
-    return bool(builder.container.get_options(model, {"raw_scores": False})["raw_scores"])
+def read_xgboost(model: Any) -> Forest:
+    """Read the trees that predict uses, which end at the best round after early stopping."""
+    learner, listed = xgboost_learner(model)
+    objective, sizes = learner["objective"]["name"], learner["learner_model_param"]
+    link = link_of(model, objective, XGBOOST_LINKS, "binary:logistic")
+    scores = max(int(sizes["num_class"]), int(sizes["num_target"]))
+    # The intercept is stored after the link.
+    base = np.broadcast_to(np.float32(json.loads(sizes["base_score"])), scores).astype(float)
+    if link in ("Exp", "Sigmoid"):
+        base = np.log(base / (1 - base) if link == "Sigmoid" else base)
+    if objective in MARGINS and not is_regressor(model):
+        base, link = base - MARGINS[objective], "Margin"
+    forest = Forest(base, link, sentinel=float(np.nan if model.missing is None else model.missing))
+    best = learner["attributes"].get("best_iteration")
+    trees = listed["trees"][: None if best is None else listed["iteration_indptr"][int(best) + 1]]
+    weights = learner["gradient_booster"].get("weight_drop") or listed.get("weight_drop")
+    for number, tree in enumerate(trees):
+        weight = weights[number] if weights else 1
+        add_xgboost_tree(forest, number, tree, listed["tree_info"][number], weight)
+    return forest
 
 
-def finish_classifier(builder: Builder, scores: str, classes: np.ndarray) -> None:
-    """Output the label and the probabilities for logits, of which two classes have only one."""
-    if wants_logits(builder):
-        shares = scores
-        if len(classes) == 2:
-            shares = builder.add("Concat", builder.add("Neg", scores), scores, axis=1)
-    elif len(classes) == 2:
-        positive = builder.add("Sigmoid", scores)
-        shares = builder.add("Concat", builder.add("Sub", 1.0, positive), positive, axis=1)
-    else:
-        shares = builder.add("Softmax", scores, axis=1)
-    best = builder.add("ArgMax", shares, axis=1, keepdims=0)
-    classes = classes if classes.dtype.kind in "OU" else classes.astype(np.int64)
-    builder.finish(builder.add("Gather", classes, best), shares)
-
-
-def with_encoder(model: Any) -> Any:
-    """Make the encoder inside a HistGradientBoosting with categories a step of a pipeline."""
-    if isinstance(model, Pipeline):
-        name, last = model.steps[-1]
-        model.steps[-1] = name, with_encoder(last)
-        return model
-    if not isinstance(model, HISTOGRAMS) or model.is_categorical_ is None:
-        return model
-    encoder = model._preprocessor
-    encoder.transformers_ = [
-        (name, "passthrough" if name == "numerical" else step, columns)
-        for name, step, columns in encoder.transformers_
-    ]
-    encoder.transformers = encoder.transformers_
-    return make_pipeline(encoder, model)
-
-
-def convert_histograms(scope: Any, operator: Any, container: Any) -> None:
-    """Add the trees of a HistGradientBoosting; skl2onnx omits its categories and its link."""
-    model, builder, trees = operator.raw_operator, Builder(scope, operator, container), Trees()
-    predictors = [pair for stage in model._predictors for pair in enumerate(stage)]
-    for tree, (score, predictor) in enumerate(predictors):
-        add_histogram_tree(trees, tree, score, predictor)
-    scores = trees.scores(builder, model._baseline_prediction)
-    if len(operator.outputs) > 1:
-        finish_classifier(builder, scores, model.classes_)
-    elif type(model._loss.link).__name__ == "LogLink":
-        builder.finish(builder.add("Exp", scores))
-    else:
-        builder.finish(scores)
-
-
-def add_histogram_tree(trees: Trees, tree: int, score: int, predictor: Any) -> None:
-    """Add one tree. A set of categories becomes a chain of tests for equality."""
-    spare = len(predictor.nodes)
-    edges = at_most(predictor.nodes["num_threshold"])
-    for i, node in enumerate(predictor.nodes):
-        feature, gap = int(node["feature_idx"]), bool(node["missing_go_to_left"])
-        left, right = int(node["left"]), int(node["right"])
-        if node["is_leaf"]:
-            trees.leaf((tree, i), [node["value"]], score)
-        elif not node["is_categorical"]:
-            trees.branch((tree, i), "BRANCH_LEQ", (feature, edges[i]), (left, right), gap)
+def add_xgboost_tree(forest: Forest, number: int, tree: Any, score: int, weight: float) -> None:
+    """Add the nodes that can be reached; pruned ones stay in XGBoost's lists."""
+    size, conditions = int(tree["tree_param"]["size_leaf_vector"]), tree["split_conditions"]
+    spans = zip(tree["categories_segments"], tree["categories_sizes"], strict=True)
+    codes = [tree["categories"][start : start + length] for start, length in spans]
+    categories = dict(zip(tree["categories_nodes"], codes, strict=True))
+    waiting = [0]
+    for i in waiting:
+        left, right = tree["left_children"][i], tree["right_children"][i]
+        feature, gap = tree["split_indices"][i], bool(tree["default_left"][i])
+        if left < 0:
+            values = [conditions[i]]
+            if size > 1:  # Since version 3.2, the right child of a leaf is the row of its values.
+                name, row = ("leaf_weights", right) if right >= 0 else ("base_weights", i)
+                values = tree[name][row * size : (row + 1) * size]
+            forest.leaf((number, i), weight * np.array(values), score)
+            continue
+        waiting += [left, right]
+        if i in categories:
+            forest.choice((number, i), feature, categories[i], (right, left), not gap)
         else:
-            words = predictor.raw_left_cat_bitsets[node["bitset_idx"]]
-            codes = [c for c in range(32 * len(words)) if words[c // 32] >> c % 32 & 1] or [-1]
-            chain = [i, *range(spare, spare + len(codes) - 1), right]
-            spare += len(codes) - 1
-            for k, code in enumerate(codes):
-                to = left, chain[k + 1]
-                trees.branch((tree, chain[k]), "BRANCH_EQ", (feature, code), to, gap and k == 0)
+            test = feature, float(np.float32(conditions[i]))
+            forest.branch((number, i), "BRANCH_LT", test, (left, right), gap)
 
 
-def read_catboost(model: Any) -> Any:
-    """Return a CatBoost model in its JSON format, or raise ExportError if it is unsupported."""
+def xgboost_categories(model: Any, X: Any) -> list[list[Any]]:
+    """Return the categories of each `category` column, in the order of their codes in training."""
+    stored = xgboost_learner(model)[1].get("cats", {}).get("enc")
+    if not stored:  # Before version 3.1, XGBoost uses the codes of X.
+        return [list(kind.categories) for kind in X.dtypes if kind.name == "category"]
+    known = []
+    for kind, column in zip(model.get_booster().feature_types, stored, strict=True):
+        if kind == "c" and "offsets" in column:
+            text = bytes(v % 256 for v in column["values"])
+            known.append([text[a:b].decode() for a, b in pairwise(column["offsets"])])
+        elif kind == "c":
+            known.append(column["values"])
+    return known
+
+
+def read_lightgbm(model: Any) -> Forest:
+    """Read the trees that predict uses. The intercept is part of the first ones."""
+    dump = model.booster_.dump_model()
+    objective, *words = dump.get("objective", "custom").split()
+    settings = dict(word.partition(":")[::2] for word in words)
+    if "sqrt" in settings:
+        raise ExportError("a Brain cannot undo LightGBM's reg_sqrt=True; train without it")
+    scores, trees = dump["num_tree_per_iteration"], dump["tree_info"]
+    forest = Forest(np.zeros(scores), link_of(model, objective, LIGHTGBM_LINKS, "binary"))
+    forest.wide = not getattr(model, "reads_integers_", False)
+    forest.scale = float(settings.get("sigmoid", 1))
+    forest.scale /= len(trees) // scores if dump["average_output"] else 1
+    zeros = [False] * (dump["max_feature_idx"] + 1)
+    for number, tree in enumerate(trees):
+        waiting = [tree["tree_structure"]]
+        for i, node in enumerate(waiting):
+            if node.get("leaf_coeff") is not None:
+                raise ExportError(
+                    "LightGBM with linear_tree=True has a linear model in each leaf, which a Brain "
+                    "cannot hold; train it with linear_tree=False"
+                )
+            if "split_feature" not in node:
+                forest.leaf((number, i), [node["leaf_value"]], number % scores)
+                continue
+            feature, threshold, missing = (
+                node[name] for name in ("split_feature", "threshold", "missing_type")
+            )
+            to = len(waiting), len(waiting) + 1
+            waiting += [node["left_child"], node["right_child"]]
+            if node["decision_type"] == "==":
+                codes = [int(code) for code in threshold.split("||")]
+                forest.choice((number, i), feature, codes, to, False)
+                continue
+            zeros[feature] |= missing == "Zero"
+            # Without gaps in training, a missing value counts as zero. The dump has no infinity.
+            gap = threshold >= 0 if missing == "None" else node["default_left"]
+            test = feature, threshold if abs(threshold) < 1e300 else threshold * np.inf
+            forest.branch((number, i), "BRANCH_LEQ", test, to, gap)
+    if any(zeros):
+        forest.sentinel, forest.sentinel_features = 0.0, zeros
+    return forest
+
+
+def read_histograms(model: Any) -> Forest:
+    """Read a HistGradientBoosting of scikit-learn."""
+    link = {"LogLink": "Exp", "LogitLink": "Sigmoid", "MultinomialLogit": "Softmax"}
+    name = type(model._loss.link).__name__
+    forest = Forest(model._baseline_prediction, link.get(name, "Identity"), wide=True)
+    predictors = [pair for stage in model._predictors for pair in enumerate(stage)]
+    for number, (score, predictor) in enumerate(predictors):
+        for i, node in enumerate(predictor.nodes):
+            feature, gap = node["feature_idx"], bool(node["missing_go_to_left"])
+            to = node["left"], node["right"]
+            if node["is_leaf"]:
+                forest.leaf((number, i), [node["value"]], score)
+            elif node["is_categorical"]:
+                words = predictor.raw_left_cat_bitsets[node["bitset_idx"]]
+                codes = [c for c in range(32 * len(words)) if words[c // 32] >> c % 32 & 1]
+                forest.choice((number, i), feature, codes, to, gap)
+            else:
+                forest.branch((number, i), "BRANCH_LEQ", (feature, node["num_threshold"]), to, gap)
+    return forest
+
+
+def read_gradients(model: Any) -> Forest:
+    """Read a GradientBoosting of scikit-learn."""
+    constant = dummy.DummyClassifier, dummy.DummyRegressor, str
+    if not isinstance(model.init_, constant):
+        raise ExportError(
+            f"{type(model).__name__} with init={type(model.init_).__name__}() is more than a sum "
+            "of trees; train it without init"
+        )
+    forest = Forest(model._raw_predict_init(np.zeros((1, model.n_features_in_))))
+    if not is_regressor(model):
+        forest.link = "Sigmoid" if len(model.classes_) == 2 else "Softmax"
+        forest.scale = 2 if model.loss == "exponential" else 1
+    for number, estimator in enumerate(model.estimators_.flat):
+        tree, score = estimator.tree_, number % model.estimators_.shape[1]
+        for i, to in enumerate(zip(tree.children_left, tree.children_right, strict=True)):
+            if to[0] < 0:
+                forest.leaf((number, i), model.learning_rate * tree.value[i].ravel(), score)
+            else:
+                test = tree.feature[i], tree.threshold[i]
+                forest.branch((number, i), "BRANCH_LEQ", test, to, False)
+    return forest
+
+
+def read_catboost(model: Any) -> Forest:
+    """Read the trees of CatBoost."""
     if model.get_cat_feature_indices() or model.get_text_feature_indices():
         raise ExportError(
             "CatBoost's cat_features and text_features cannot be exported, because it encodes them "
@@ -151,31 +236,37 @@ def read_catboost(model: Any) -> Any:
         path = Path(directory, "model.json")
         model.save_model(str(path), format="json")
         found = json.loads(path.read_bytes())
-    if "oblivious_trees" not in found:
-        raise ExportError("CatBoost's grow_policy must be 'SymmetricTree', which is the default")
-    return found
-
-
-def convert_catboost(scope: Any, operator: Any, container: Any) -> None:
-    """Add the symmetric trees of CatBoost, in which all nodes of a level have the same test."""
-    model, builder, trees = operator.raw_operator, Builder(scope, operator, container), Trees()
-    found = read_catboost(model)
     scale, base = found["scale_and_bias"]
     features = {f["feature_index"]: f for f in found["features_info"]["float_features"]}
-    for tree, given in enumerate(found["oblivious_trees"]):
-        splits = (given["splits"] or [])[::-1]  # The last split is a leaf's highest bit.
-        leaves = scale * np.reshape(given["leaf_values"], (2 ** len(splits), -1))
-        for i in range(len(leaves) - 1):
-            split = splits[(i + 1).bit_length() - 1]
-            feature = features[split["float_feature_index"]]
-            test = feature["flat_feature_index"], split["border"]
-            gap = feature["nan_value_treatment"] != "AsTrue"
-            trees.branch((tree, i), "BRANCH_LEQ", test, (2 * i + 1, 2 * i + 2), gap)
-        for i, values in enumerate(leaves, len(leaves) - 1):
-            trees.leaf((tree, i), values)
-    scores = trees.scores(builder, np.broadcast_to(base, leaves.shape[1]))
+    forest = Forest(base)
+    for number, tree in enumerate(found.get("trees") or map(unfolded, found["oblivious_trees"])):
+        waiting = [tree]
+        for i, node in enumerate(waiting):
+            if "split" not in node:
+                values = scale * np.ravel(node["value"])
+                forest.leaf((number, i), values)
+                continue
+            feature = features[node["split"]["float_feature_index"]]
+            test = feature["flat_feature_index"], float(np.float32(node["split"]["border"]))
+            to, gap = (len(waiting), len(waiting) + 1), feature["nan_value_treatment"] != "AsTrue"
+            forest.branch((number, i), "BRANCH_LEQ", test, to, gap)
+            waiting += [node["left"], node["right"]]
+    forest.base = np.broadcast_to(base, len(values))
     loss = model.get_all_params()["loss_function"].partition(":")[0]
-    if len(operator.outputs) > 1:
-        finish_classifier(builder, scores, np.asarray(model.classes_))
+    if is_regressor(model):
+        forest.link = "Exp" if loss in ("Poisson", "Tweedie") else "Identity"
     else:
-        builder.finish(builder.add("Exp", scores) if loss in ("Poisson", "Tweedie") else scores)
+        forest.link = "Softmax" if loss == "MultiClass" else "Sigmoid"
+    return forest
+
+
+def unfolded(tree: Any) -> Any:
+    """Return a symmetric tree of CatBoost, which has one split for each level, as nested nodes."""
+    splits = tree["splits"] or []
+    nodes = [
+        {"value": values} for values in np.reshape(tree["leaf_values"], (2 ** len(splits), -1))
+    ]
+    for split in splits:  # The first split is a leaf's lowest bit.
+        pairs = zip(nodes[::2], nodes[1::2], strict=True)
+        nodes = [{"split": split, "left": left, "right": right} for left, right in pairs]
+    return nodes[0]

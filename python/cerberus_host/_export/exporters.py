@@ -1,6 +1,5 @@
 """Export a model to an ONNX file with its library's exporter."""
 
-import json
 from collections.abc import Iterator
 from contextlib import contextmanager
 from functools import partial
@@ -9,67 +8,53 @@ from typing import Any
 
 import numpy as np
 
+from cerberus_host._export.libraries import (
+    EXPORTERS,
+    OPSET,
+    from_mlflow,
+    is_ranking,
+    library_of,
+    parts,
+)
 from cerberus_host._export.problem import ExportError, explained, need
+from cerberus_host._export.rows import is_number, with_numbers
 from cerberus_host._export.table import Table
+from cerberus_host._frames import collect_advice
 from cerberus_host._labels import quote
-
-# The newest opset that both the exporters and the importer support.
-OPSET = 17
-
-# The exporter of each library. The boosting libraries come first, because their models can derive
-# from scikit-learn's classes.
-EXPORTERS = {
-    "xgboost": "onnxmltools",
-    "lightgbm": "onnxmltools",
-    "catboost": "skl2onnx",
-    "torch": "torch.onnx",
-    "keras": "Keras",
-    "sklearn": "skl2onnx",
-}
-
-
-def libraries_of(model: Any) -> set[str]:
-    """Return the packages that define a model's class and its base classes."""
-    return {c.__module__.split(".")[0] for c in type(model).__mro__}
-
-
-def library_of(model: Any) -> str:
-    """Return the name of the library that a model belongs to."""
-    for name in EXPORTERS:
-        if name in libraries_of(model):
-            return name
-    raise ExportError(
-        f"{type(model).__name__} is not a scikit-learn, PyTorch, Keras, XGBoost, LightGBM or "
-        "CatBoost model; export it as ONNX yourself and run: cerberus brain import"
-    )
-
-
-def is_regressor(model: Any) -> bool:
-    """Report whether a model with scikit-learn's interface predicts numbers."""
-    while type(model).__name__ == "Pipeline":
-        model = model[-1]
-    if "catboost" in libraries_of(model):  # It lacks scikit-learn's tags.
-        return not hasattr(model, "predict_proba")
-    return bool(need("sklearn.base").is_regressor(model))
 
 
 def as_estimator(model: Any) -> Any:
-    """Return a Booster of XGBoost's own interface as an estimator, and any other model as it is."""
-    if library_of(model) != "xgboost" or hasattr(model, "get_params"):
+    """Return a Booster or an MLflow model as an estimator, and any other model as it is."""
+    model = from_mlflow(model)
+    if library_of(model) not in ("xgboost", "lightgbm") or hasattr(model, "get_params"):
         return model
-    booster, xgboost = model.copy(), need("xgboost")
-    booster.set_attr(best_iteration=None, scikit_learn=None)  # Booster.predict uses all trees.
-    objective = json.loads(booster.save_config())["learner"]["objective"]["name"]
-    classifies = objective in ("binary:logistic", "multi:softprob", "multi:softmax")
-    estimator = (xgboost.XGBClassifier if classifies else xgboost.XGBRegressor)()
-    estimator.load_model(bytearray(booster.save_raw()))
-    return estimator.set_params(enable_categorical="c" in (booster.feature_types or ()))
+    need("skl2onnx")
+    from cerberus_host._export import boosters
+
+    return boosters.estimator_of(model)
+
+
+def as_numbers(model: Any, X: Any, y: Any) -> tuple[Any, Any]:
+    """Return rows and targets in which numbers have a numeric type, unless they are categories."""
+    for data in (X, y):
+        if advice := collect_advice(data):
+            raise ExportError(advice)
+    categories = {
+        category
+        for part in parts(model)
+        for known in getattr(part, "categories_", ())
+        if known.dtype == object
+        for category in known
+        if is_number(category)
+    }
+    if not hasattr(model, "classes_"):
+        y = None if is_ranking(model) else with_numbers(y, set())
+    return with_numbers(X, categories), y
 
 
 def can_drop_columns(model: Any) -> bool:
     """Report whether a model contains a ColumnTransformer."""
-    parts = model.get_params().values() if hasattr(model, "get_params") else []
-    return any(type(part).__name__ == "ColumnTransformer" for part in [model, *parts])
+    return any(type(part).__name__ == "ColumnTransformer" for part in parts(model))
 
 
 def write_onnx(model: Any, X: Any, table: Table, path: Path) -> str:
@@ -84,10 +69,8 @@ def write_onnx(model: Any, X: Any, table: Table, path: Path) -> str:
             write_torch(model, X, path)
         elif library == "keras":
             write_keras(model, path)
-        elif hasattr(model, "get_params"):
-            path.write_bytes(from_sklearn(model, X, table).SerializeToString())
         else:
-            path.write_bytes(from_booster(model, table).SerializeToString())
+            path.write_bytes(from_sklearn(as_estimator(model), X, table).SerializeToString())
     return exporter
 
 
@@ -115,15 +98,7 @@ def from_sklearn(model: Any, X: Any, table: Table) -> Any:
 
 def from_booster(model: Any, table: Table) -> Any:
     """Export a Booster of LightGBM's own interface."""
-    onnxmltools = need("onnxmltools", "skl2onnx")
-    types = need("onnxmltools.convert.common.data_types")
-    inputs = [("x", types.FloatTensorType([None, len(table.inputs)]))]
-    made = onnxmltools.convert_lightgbm(model, initial_types=inputs, zipmap=False)
-    from cerberus_host._export import boosters
-
-    for i, node in enumerate(boosters.repair_lightgbm(made.graph.node, model)):
-        made.graph.node.insert(i, node)
-    return made
+    return from_sklearn(as_estimator(model), np.stack(list(table.inputs.values()), axis=1), table)
 
 
 def write_torch(model: Any, X: Any, path: Path) -> None:

@@ -2,7 +2,6 @@
 
 import copy
 import re
-from collections.abc import Iterator
 from typing import Any
 
 import numpy as np
@@ -12,6 +11,7 @@ from skl2onnx.common._registration import get_converter
 from skl2onnx.common.data_types import FloatTensorType, StringTensorType
 from skl2onnx.common.exceptions import MissingShapeCalculator
 from sklearn.compose import ColumnTransformer, TransformedTargetRegressor
+from sklearn.impute import SimpleImputer
 from sklearn.pipeline import Pipeline
 from sklearn.preprocessing import (
     FunctionTransformer,
@@ -20,12 +20,13 @@ from sklearn.preprocessing import (
     SplineTransformer,
     StandardScaler,
 )
+from sklearn.tree import BaseDecisionTree
 
 from cerberus_host._export import boosters, ensembles, repairs, steps, thresholds, wrappers
-from cerberus_host._export.exporters import OPSET, is_regressor
-from cerberus_host._export.nodes import attribute
+from cerberus_host._export.libraries import OPSET, is_regressor, last_step, parts
+from cerberus_host._export.nodes import PRODUCER, attribute
 from cerberus_host._export.problem import ExportError
-from cerberus_host._export.table import Table, is_text
+from cerberus_host._export.table import Table, gaps_of, is_text
 
 
 def convert(model: Any, X: Any, table: Table, by_name: bool = False) -> Any:
@@ -52,14 +53,17 @@ def convert_pipeline(model: Any, X: Any, table: Table, by_name: bool) -> Any:
     inverse: repairs.Operators = []
     if isinstance(model, TransformedTargetRegressor):
         model, inverse = model.regressor_, inverse_of(model.transformer_)
-    model = boosters.prepare(model, X, table)
+    model = boosters.with_encoder(boosters.prepare(model, X, table))
+    names, (before, last) = column_order(model, table), wrappers.split(model)
     # The converters change estimators, after which they cannot transform rows.
-    scaled = thresholds.scaled_features(model, X, table)
-    model = ensembles.with_encoder(model)
+    front = thresholds.Front(copy.deepcopy(before), X, table, names)
     by_name |= any(map(is_text, table.inputs.values()))
+    nones = gaps_of(X, table) == {"None"}
     for part in parts(model):
         boosters.register(part)
         check_supported(part)
+        if isinstance(part, SimpleImputer):  # By default it takes None for a category.
+            part.keeps_gaps_ = nones and str(part.missing_values) == "nan"
         if isinstance(part, KBinsDiscretizer) and hasattr(part, "bin_edges_"):
             steps.prepare_bins(part, follows_scaler(part, model))
         if isinstance(part, SplineTransformer):
@@ -72,14 +76,18 @@ def convert_pipeline(model: Any, X: Any, table: Table, by_name: bool) -> Any:
         if isinstance(part, ColumnTransformer) and hasattr(part, "transformers_"):
             select_by_position(part)
             by_name = True
-    names = column_order(model, table)
+    if any(isinstance(p, BaseDecisionTree) or ensembles.reader_of(p) for p in parts(last)):
+        skl2onnx.update_registered_converter(
+            thresholds.Front, "Front", thresholds.declare_front, thresholds.convert_front
+        )
+        model = Pipeline([(f"step{i}", step) for i, step in enumerate([*before, front, last])])
     inputs = [(f"column{i}_", type_of(table.inputs.get(name))) for i, name in enumerate(names)]
     try:
         made = skl2onnx.convert_sklearn(
             model,
             initial_types=inputs if by_name else [("x", FloatTensorType([None, len(names)]))],
             target_opset={"": OPSET, "ai.onnx.ml": 3},
-            options=without_zipmap(boosters.last_step(model)),
+            options=without_zipmap(last_step(model)),
             custom_conversion_functions=repairs.CONVERTERS,
             custom_shape_calculators={OneHotEncoder: steps.declare_one_hot},
         )
@@ -89,8 +97,9 @@ def convert_pipeline(model: Any, X: Any, table: Table, by_name: bool) -> Any:
             f"{found[1] if found else 'a step'} cannot be exported, because skl2onnx has no "
             "converter for it; replace it, or apply it to X and export the steps after it"
         ) from err
-    thresholds.separate(made.graph, scaled)
     widen_codes(made.graph)
+    if not front.width or thresholds.fold(made, front):
+        made.producer_name = PRODUCER
     if by_name:
         name_inputs(made.graph, names)
     if targets > 1:
@@ -106,16 +115,6 @@ def without_zipmap(last: Any) -> dict[int, dict[str, bool]]:
     except RuntimeError:  # The conversion reports an unknown estimator.
         return {}
     return {id(last): {"zipmap": False} if "zipmap" in (allowed or {}) else {}}
-
-
-def parts(value: Any) -> Iterator[Any]:
-    """Yield an estimator and the estimators in its public attributes."""
-    if isinstance(value, (list, tuple)):
-        for element in value:
-            yield from parts(element)
-    elif hasattr(value, "get_params") and not isinstance(value, type):
-        yield value
-        yield from parts([v for name, v in vars(value).items() if not name.startswith("_")])
 
 
 def follows_scaler(step: Any, model: Any) -> bool:

@@ -1,24 +1,33 @@
 """Compare the ONNX file with the model on rows that the held-out rows may lack.
 
 An exporter can ignore a setting that matters only for a zero, a missing value, a rare category or
-an extreme number. Each probe is a held-out row with one such value.
+an extreme number. Each probe is a held-out row with one such value. Nothing is chosen at random.
 """
 
 import warnings
 from collections.abc import Iterator
+from contextlib import suppress
 from dataclasses import dataclass
 from typing import Any
 
 import numpy as np
 
 from cerberus_host._export import answers
-from cerberus_host._export.nodes import attribute, is_short, shortest, thresholds_of, tree_nodes
+from cerberus_host._export.libraries import booster_library
+from cerberus_host._export.nodes import (
+    attribute,
+    is_short,
+    is_wide,
+    shortest,
+    thresholds_of,
+    tree_nodes,
+)
 from cerberus_host._export.problem import ExportError
 from cerberus_host._export.rows import cells, changed_rows
-from cerberus_host._export.table import Table, is_text, read_table, text_of
+from cerberus_host._export.table import Table, gaps_of, is_text, read_table, text_of
 
 # Bounds on the work: the columns of a wide model, the values of a column, and the cells of one
-# comparison. Beyond them the probes are a sample.
+# comparison. Beyond them the probes are evenly spaced.
 COLUMNS_MAX, VALUES_MAX, CELLS_MAX = 128, 1000, 2_000_000
 
 # The number of rows that get a value. Whether trees test it depends on the rest of the row.
@@ -58,8 +67,13 @@ class Prober:
 
     def __post_init__(self) -> None:
         """Find the columns that trees compare without arithmetic."""
-        self.random = np.random.default_rng(0)
         self.names = list(self.table.inputs)
+        # XGBoost reads a category that it was not trained on as a neighbouring one. A Brain reads
+        # it as missing, with a notice.
+        self.recodes = booster_library(self.model) == "xgboost"
+        # A missing text is None in Polars and Arrow, and elsewhere NaN unless X has a None.
+        nones = "None" in gaps_of(self.X, self.table)
+        self.gap = None if nones or not hasattr(self.X, "ndim") else np.nan
         self.direct = self.file.direct_features()
         self.scale = answers.of_model(self.model, self.X, self.table).scale()
 
@@ -75,9 +89,9 @@ class Prober:
         }
         yield [(i, [0.0]) for i in numbers]
         yield [(i, [np.nan]) for i in numbers]
-        yield [(i, [None]) for i in texts]
+        yield [(i, [self.gap]) for i in texts]
         yield [(i, self.sample(self.categories(i), VALUES_MAX)) for i in texts]
-        yield [(i, ["unseen"]) for i in texts]
+        yield [(i, ["unseen"]) for i in texts if not self.recodes]
         yield [(i, beyond(values.min(), values)) for i, values in numbers.items()]
         yield [(i, beyond(values.max(), values)) for i, values in numbers.items()]
         for known in self.known("cats_int64s", "keys_int64s", "keys_floats"):
@@ -86,8 +100,9 @@ class Prober:
         yield [(i, self.sample(self.thresholds(i), VALUES_MAX)) for i in numbers]
 
     def sample(self, values: list[Any], most: int) -> list[Any]:
-        """Return the values, or a random sample of them."""
-        return [values[i] for i in sorted(self.random.permutation(len(values))[:most])]
+        """Return the values, or the given number of evenly spaced ones."""
+        count = min(most, len(values))
+        return [values[i * len(values) // count] for i in range(count)]
 
     def known(self, *names: str) -> list[list[Any]]:
         """Return the lists of categories in the given attributes of the file's encoders."""
@@ -106,17 +121,24 @@ class Prober:
             for keys in self.known("cats_strings", "keys_strings"):
                 texts = [key.decode() for key in keys if key]
                 found += texts if seen.intersection(texts) else []
+        if self.recodes:
+            known = {key.decode() for keys in self.known("keys_strings") for key in keys}
+            found = [v for v in found if str(v) in known]
         return list(dict.fromkeys(found))
 
     def thresholds(self, position: int) -> list[float]:
-        """Return the short decimals with which trees compare a column."""
+        """Return a column's 64-bit thresholds and the floats beside them, or its short decimals."""
         found: set[float] = set()
         for node, direct in zip(tree_nodes(self.file.graph), self.direct, strict=True):
             features, values = thresholds_of(node)
             own = [feature for feature, name in direct.items() if name == self.names[position]]
             values = values[np.isin(features, own) & np.isfinite(values) & (np.abs(values) > TINY)]
-            decimals = shortest(np.unique(values))
-            found.update(decimals[is_short(decimals)].tolist())
+            if is_wide(node):
+                beside = [np.nextafter(values, end) for end in (-np.inf, np.inf)]
+                found.update(np.concatenate([values, *beside]).tolist())
+            else:
+                decimals = shortest(np.unique(values))
+                found.update(decimals[is_short(decimals)].tolist())
         return sorted(found)
 
     def compare(self, changes: list[Change]) -> None:
@@ -128,15 +150,16 @@ class Prober:
         if not probes:
             return
         try:
-            rows = self.rows(probes)
-            table = read_table(rows, None)
-            want, got = answers.of_model(self.model, rows, table), self.file.answers(table)
+            want, got, wrong = self.differences(probes)
         except Exception:  # The model has no answer to compare with, or the Brain will refuse.
             for change in changes if len(changes) > 1 else []:
                 self.compare([change])
             return
-        wrong = self.file.wrong(want, table, self.scale, SLACK, self.direct)
-        if (wrong := wrong & want.finite() & got.finite()).any():
+        if wrong.any() and probes[0][1] is self.gap and not gaps_of(self.X, self.table):
+            # X has no gap that shows which of the two kinds the model was trained on.
+            with suppress(Exception):
+                wrong &= self.differences([(i, None) for i, _ in probes])[2]
+        if wrong.any():
             row = int(wrong.argmax())
             position, value = probes[row]
             shown = repr(value) if text_of(value) else "a missing value"
@@ -150,20 +173,30 @@ class Prober:
                 + advice.strip()
             )
 
+    def differences(self, probes: list[tuple[int, Any]]) -> tuple[Any, Any, np.ndarray]:
+        """Return the answers of the model and of the file, and the probes at which they differ."""
+        rows = self.rows(probes)
+        table = read_table(rows, None)
+        want, got = answers.of_model(self.model, rows, table), self.file.answers(table)
+        wrong = self.file.wrong(want, table, self.scale, SLACK, self.direct)
+        return want, got, wrong & want.finite() & got.finite()
+
     def rows(self, probes: list[tuple[int, Any]]) -> Any:
-        """Return a random row of X for each probe, with the probe's value in its column."""
-        index = self.random.integers(len(self.table), size=len(probes))
+        """Return a row of X for each probe, with the probe's value in its column."""
+        # Multiples of the golden ratio spread evenly, also among the repetitions of one probe.
+        index = (np.arange(len(probes)) * (5**0.5 - 1) / 2 % 1 * len(self.table)).astype(int)
         positions = np.array([position for position, _ in probes])
-        # Trees of float64 may split between a number and its rounding, which the file cannot do.
-        direct = {self.names.index(name) for found in self.direct for name in found.values()}
+        # A model may split between a number and its rounding, which 32-bit trees cannot do.
+        narrow = zip(tree_nodes(self.file.graph), self.direct, strict=True)
+        names = (name for node, found in narrow if not is_wide(node) for name in found.values())
+        direct = set(map(self.names.index, names))
         columns: dict[int, Any] = {}
         for position in direct | set(positions.tolist()):
             column = self.table.inputs[self.names[position]]
             if column.dtype.kind == "b":
                 continue
             if is_text(column):
-                given = zip(cells(self.X, position), column, strict=True)
-                values = np.fromiter((v if text else None for v, text in given), dtype=object)
+                values = np.fromiter(cells(self.X, position), dtype=object)
             else:
                 values = shortest(column) if position in direct else column.astype(float)
             values = values[index]

@@ -15,7 +15,8 @@ from sklearn.feature_extraction import text
 from sklearn.impute import SimpleImputer
 from sklearn.preprocessing import FunctionTransformer, MaxAbsScaler, OneHotEncoder, OrdinalEncoder
 
-from cerberus_host._export import ensembles, steps
+from cerberus_host._export import boosters, ensembles, steps
+from cerberus_host._export.builder import Builder
 from cerberus_host._export.nodes import attribute, set_attribute
 from cerberus_host._export.problem import ExportError
 from cerberus_host._export.table import text_of
@@ -71,6 +72,10 @@ def convert_imputer(scope: Any, operator: Any, container: Any) -> None:
     model = operator.raw_operator
     missing = model.missing_values
     if isinstance(operator.inputs[0].type, StringTensorType):
+        if getattr(model, "keeps_gaps_", False):
+            builder = Builder(scope, operator, container)
+            builder.finish(builder.add("Concat", *operator.input_full_names, axis=1))
+            return
         model.missing_values = missing if isinstance(missing, str) else ""
         model.statistics_ = np.array([str(v) for v in model.statistics_], dtype=object)
     else:
@@ -182,8 +187,7 @@ CONVERTERS: dict[type, Callable[[Any, Any, Any], None]] = {
     tree.ExtraTreeRegressor: convert_trees,
     ensemble.ExtraTreesClassifier: convert_trees,
     ensemble.ExtraTreesRegressor: convert_trees,
-    ensemble.HistGradientBoostingClassifier: ensembles.convert_histograms,
-    ensemble.HistGradientBoostingRegressor: ensembles.convert_histograms,
     ensemble.RandomForestClassifier: convert_trees,
     ensemble.RandomForestRegressor: convert_trees,
+    **dict.fromkeys((*ensembles.HISTOGRAMS, *ensembles.GRADIENTS), boosters.convert),
 }

@@ -12,9 +12,10 @@ from typing import Any
 import numpy as np
 
 from cerberus_host._export.problem import ExportError, explained
-from cerberus_host._export.rows import as_array
+from cerberus_host._export.rows import as_array, cells
 from cerberus_host._frames import column_names, column_values
 from cerberus_host._labels import quote
+from cerberus_host._tables import is_missing
 
 
 @dataclass(frozen=True)
@@ -32,6 +33,13 @@ class Table:
     def only(self, names: Iterable[str]) -> "Table":
         """Return the table without the features that the model does not read."""
         return replace(self, inputs={name: self.inputs[name] for name in names})
+
+    def without_infinities(self) -> "Table":
+        """Return the rows whose features are finite or missing, which alone show a usual range."""
+        infinite = [np.isinf(c) for c in self.inputs.values() if c.dtype.kind == "f"]
+        kept = ~np.any([*infinite, np.zeros(len(self), dtype=bool)], axis=0)
+        groups = self.inputs, self.answers, self.original
+        return Table(*({name: c[kept] for name, c in group.items()} for group in groups))
 
     def reject_times(self) -> None:
         """Raise ExportError if a feature contains times, which a Brain cannot read."""
@@ -60,9 +68,9 @@ class Table:
     def write(self, path: Path) -> None:
         """Write the rows as JSON, whose number format is unambiguous."""
         columns = self.inputs | self.answers | self.original
-        cells = zip(*(map(plain, c.tolist()) for c in columns.values()), strict=True)
+        rows = zip(*(map(plain, c.tolist()) for c in columns.values()), strict=True)
         with path.open("w", encoding="utf-8") as file:
-            json.dump([dict(zip(columns, row, strict=True)) for row in cells], file)
+            json.dump([dict(zip(columns, row, strict=True)) for row in rows], file)
 
 
 def read_table(X: Any, y: Any) -> Table:
@@ -116,8 +124,7 @@ def read_series(series: Any) -> np.ndarray:
     if kind in "mM":
         return np.asarray(series.values)
     if kind not in "iufb":
-        cells = zip(series, series.isna(), strict=True)
-        return np.array(["" if gone else str(v) for v, gone in cells], dtype=object)
+        return np.array([text_of(v) for v in series], dtype=object)
     if series.isna().any():
         return np.asarray(series.to_numpy(dtype="float64", na_value=np.nan))
     return np.asarray(series.to_numpy(dtype=getattr(series.dtype, "numpy_dtype", series.dtype)))
@@ -138,13 +145,20 @@ def read_objects(column: np.ndarray) -> np.ndarray:
     """Return a column of an object array as numbers if it contains only numbers, or as strings."""
     if all(isinstance(v, Real) for v in column):
         return np.array(column.tolist())
+    if all(v is None or isinstance(v, float | Decimal) for v in column):
+        return np.array(column.tolist(), dtype=float)
     return np.array([text_of(v) for v in column], dtype=object)
 
 
 def text_of(value: Any) -> str:
     """Return a category as a string. A missing category is the empty string."""
-    missing = value is None or (isinstance(value, float) and np.isnan(value))
-    return "" if missing else str(value)
+    return "" if is_missing(value) else str(value)
+
+
+def gaps_of(X: Any, table: Table) -> set[str]:
+    """Return the ways in which X writes a missing text, such as "None" and "nan"."""
+    texts = [i for i, column in enumerate(table.inputs.values()) if is_text(column)]
+    return {str(value) for i in texts for value in cells(X, i) if is_missing(value)}
 
 
 def is_text(column: np.ndarray) -> bool:

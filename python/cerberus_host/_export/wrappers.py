@@ -11,7 +11,7 @@ from sklearn.calibration import CalibratedClassifierCV
 from sklearn.ensemble import VotingClassifier
 from sklearn.pipeline import Pipeline, make_pipeline
 
-from cerberus_host._export.nodes import LABEL_BIAS, append_node
+from cerberus_host._export.nodes import LABEL_BIAS, PRODUCER, append_node, sort_nodes, widen_inputs
 from cerberus_host._export.problem import ExportError
 
 # A probability that equals the threshold gives the positive class. The margin keeps it there after
@@ -69,6 +69,11 @@ def check_voters(voting: Any) -> None:
     forests = [bool(re.search("Forest|Tree", name)) for name in names]
     boosted = [bool(re.search("Boost|^XGB|^LGBM", name)) for name in names]
     trees = sum(forests) + sum(boosted)
+    if "GaussianNB" in names:
+        raise ExportError(
+            "a VotingClassifier with a GaussianNB cannot be exported; leave that voter out, or "
+            "export each voter and average their probabilities"
+        )
     if 0 < trees < len(names) and not any(name.startswith("Calibrated") for name in names):
         problem = "mixes trees with other models"
     elif len(voting.classes_) > 2 and any(boosted) and len(names) > 1:
@@ -85,9 +90,13 @@ def average(files: Sequence[Any], weights: Sequence[float], classes: np.ndarray)
     """Return a classifier that averages the probabilities of others with the same inputs."""
     made = onnx.helper.make_model(onnx.helper.make_graph([], "average", [], []))
     made.ir_version, graph = files[0].ir_version, made.graph
+    made.producer_name = PRODUCER if all(f.producer_name == PRODUCER for f in files) else ""
     versions: dict[str, int] = {"": 13}
     shares = []
+    types = {value.type.tensor_type.elem_type for file in files for value in file.graph.input}
     for i, file in enumerate(files):
+        if onnx.TensorProto.DOUBLE in types:
+            widen_inputs(file.graph)
         member = onnx.compose.add_prefix_graph(file.graph, f"member{i}/", rename_inputs=False)
         graph.input.extend(v for v in member.input if v.name not in {w.name for w in graph.input})
         graph.node.extend(member.node)
@@ -143,9 +152,4 @@ def set_outputs(graph: Any, shares: str, classes: np.ndarray, bias: Any = None) 
     label = describe(append_node(graph, "Gather", classes, best), kind, [None])
     del graph.output[:]
     graph.output.extend([label, describe(shares, onnx.TensorProto.FLOAT, [None, len(classes)])])
-    needed = {output.name for output in graph.output}
-    for node in reversed(list(graph.node)):
-        if needed.intersection(node.output):
-            needed.update(node.input)
-        else:
-            graph.node.remove(node)
+    sort_nodes(graph)

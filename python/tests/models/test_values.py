@@ -239,6 +239,45 @@ class ValueTest(Case):
         with self.assertRaisesRegex(cerberus.UsageError, "lacks columns .*country"):
             self.model.predict(renamed)
 
+    def test_single_rows(self):
+        """One row may have a column that the Brain does not read, and an infinite number."""
+        rows = as_trained(customers(np.random.default_rng(3), 20)).dropna()[:1]
+        row = rows.iloc[0].to_dict()
+        answer = self.client.ask("premium", row | {"id": 7})
+        assert_close(answer.numbers["answer"], self.trained.predict(rows), atol=0.5)
+        row["incom"] = row.pop("income")
+        self.assertRaises(cerberus.UsageError, self.client.ask, "premium", row)
+        rows = rows.assign(income=np.inf)
+        got, [text] = observed(lambda: self.model.predict(rows))
+        assert_close(got, self.trained.predict(rows), atol=0.5)
+        self.assertIn("income is infinite", text)
+
+    def test_lazy_table(self):
+        """The error names the call that computes the rows."""
+        for call in self.entry_points(pl.LazyFrame({"income": [1]})).values():
+            self.assertRaisesRegex(cerberus.UsageError, r"\.collect\(\)", call)
+
+
+class SlotTest(Case):
+    """Slots that the caller does not choose."""
+
+    def test_beside_a_priced_seal(self):
+        """A new Brain takes a slot that no seal holds."""
+        X = pd.DataFrame(np.random.default_rng(0).normal(size=(300, 2)), columns=["a", "b"])
+        trained = LogisticRegression().fit(X, X.a > X.b)
+        with contextlib.redirect_stdout(io.StringIO()):
+            sealed, public = (
+                cerberus.export(
+                    trained, X, X.a > X.b, name, out=self.directory, sealed=name == "sold"
+                )
+                for name in ("sold", "free")
+            )
+        with cerberus.LocalNode(proofs=False) as node, node.client() as client:
+            node.run("network", "use", "market")
+            node.run("network", "issue", client.address(), "1000")
+            status = client.publish_seal(sealed, options=["--price=0.01"])
+            self.assertEqual(client.register(public).brain, status["brain"] + 1)
+
 
 class NameTest(Case):
     """Classes that are named like the other columns of a result."""

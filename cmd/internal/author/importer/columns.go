@@ -29,6 +29,8 @@ type column struct {
 	unseen []string
 	// codes are the numbers that an encoder knows as categories.
 	codes []float64
+	// cuts are the sorted thresholds of trees that compare the number's rank; see [ensemble.rank].
+	cuts []float64
 	// low and high are the ends of the range, and whole is set if all numbers are integers.
 	low, high float64
 	whole     bool
@@ -210,7 +212,7 @@ func (c *client) vector(row []cell) []float64 {
 		case slotSquare:
 			out[i] = out[s.of] * out[s.of]
 		case slotStep:
-			out[i] = float64(btoi(float32(v.number) > s.edge))
+			out[i] = float64(btoi(c.columns[s.column].compared(v.number) > s.edge))
 		}
 	}
 	return out

@@ -19,7 +19,7 @@
 //     their degrees, cheapest first, and deploy.go a parameter set and a budget of keys;
 //   - deep*.go import a network with bootstrapping instead, as DESIGN.md describes;
 //   - ensemble.go collects decision trees; forest.go turns them into layers, and walk.go lets
-//     clients traverse them;
+//     clients traverse them; tree_ranks.go keeps thresholds of 64 bits;
 //   - sealed*.go keep the parameters of a sealed model out of the recipe, and bound its values for
 //     all requests;
 //   - draft.go, encode.go, write.go, decode.go and manifest.go write the Brain; layout.go,

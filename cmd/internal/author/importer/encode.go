@@ -2,6 +2,7 @@ package importer
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
@@ -9,7 +10,7 @@ import (
 // lines returns the recipe's lines that encode a request as a vector of the given length.
 func (c *client) lines(length int) []recipe.Line {
 	out := []recipe.Line{&recipe.Vector{Name: inputVector, Length: length}}
-	out = append(append(out, c.requestLines()...), c.formulaLines()...)
+	out = slices.Concat(out, c.requestLines(), c.formulaLines(), c.rankLines())
 	for i, s := range c.slots {
 		to := recipe.Place{Vector: inputVector, Slot: i}
 		value := c.columns[s.column].value()
@@ -80,7 +81,7 @@ func oneOf(out []recipe.Line, to recipe.Place, field, value string) []recipe.Lin
 // stepLines adds a slot that compares a number with a threshold to the recipe's lines.
 func (c *client) stepLines(out []recipe.Line, at int) []recipe.Line {
 	s := c.slots[at]
-	value, edge, comparison := c.columns[s.column].value(), s.edge, recipe.Above
+	value, edge, comparison := c.comparedValue(s.column), s.edge, recipe.Above
 	if s.reached {
 		edge, comparison = after(edge), recipe.AtLeast
 	}

@@ -19,6 +19,10 @@ type ensemble struct {
 	positive bool
 	// doubtful is set if [source.doubtful] holds for some branch.
 	doubtful bool
+	// narrowed has the columns that are rounded to 32 bits, although the trained model may not.
+	// trusted is set if the file's trees round only where the model does.
+	narrowed map[int]bool
+	trusted  bool
 	// reaches has a key for each feature that is tested. Its value is true if the model asks only
 	// whether the feature reaches a number, as XGBoost does, and not whether it exceeds one.
 	reaches map[feature]bool
@@ -60,7 +64,7 @@ func (m *mapper) ensemble(ctx context.Context, v *view) (*ensemble, error) {
 	scores = scores.mixed(v.ending)
 	e := &ensemble{
 		offset: slices.Clone(scores.offset), gains: slices.Repeat([]float64{1}, len(scores.offset)),
-		reaches: make(map[feature]bool),
+		reaches: make(map[feature]bool), narrowed: make(map[int]bool), trusted: m.model.Producer == exporter,
 	}
 	known := make(map[string][]source)
 	for _, part := range scores.parts {
@@ -138,6 +142,9 @@ func (e *ensemble) add(n *onnx.Node, t onnx.Tree, from []source, c *client, scor
 		if len(q.thresholds) == 0 && !q.missing {
 			open = append(open, visit{no, -1, v.depth})
 			continue
+		}
+		if s.codes == nil && (s.scaled || !n.Forest.Exact && !e.trusted) {
+			e.narrowed[s.column] = true
 		}
 		e.doubtful = e.doubtful || s.doubtful(b)
 		reaches, seen := e.reaches[q.feature]

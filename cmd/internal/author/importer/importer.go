@@ -212,8 +212,8 @@ type draft struct {
 	recipe   *recipe.Recipe
 	model    []byte
 	report   *Report
-	// notes are added to those of the report.
-	notes []string
+	// notes and warnings are added to those of the report.
+	notes, warnings []string
 	// factorMax is that of the compiled Plan, see [fhe.Compiled].
 	factorMax int
 	judge     *judge

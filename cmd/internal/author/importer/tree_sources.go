@@ -179,6 +179,8 @@ func (s *source) observe(p probe, col *column, unit, first, v float64) {
 type question struct {
 	feature
 	thresholds []float32
+	// exact has the thresholds in full, if the model compares the feature as a float64.
+	exact []float64
 	// missing is the answer for an empty cell, and for the sentinels.
 	missing   bool
 	sentinels []float64
@@ -242,7 +244,7 @@ func (s *source) question(f *onnx.Forest, b *onnx.Branch, col *column) (q questi
 	case s.factor == 0:
 		inverted = s.holds(f, b, s.offset)
 	default:
-		q.thresholds, inverted = s.thresholds(f, b)
+		inverted = s.setThresholds(&q, f, b, f.Exact && !s.scaled && col.numeric())
 		// Behind other arithmetic, a sentinel would reveal the scaler's parameters.
 		if s.offset == 0 && (s.factor == 1 || slices.Equal(f.Absent, []float64{0})) {
 			q.sentinels = f.Absent
@@ -252,16 +254,17 @@ func (s *source) question(f *onnx.Forest, b *onnx.Branch, col *column) (q questi
 	return q, inverted
 }
 
-// thresholds returns the numbers, in the column's unit, above which a branch changes its answer,
-// and the answer below the first.
-func (s *source) thresholds(f *onnx.Forest, b *onnx.Branch) (list []float32, first bool) {
+// setThresholds gives a question the numbers, in the column's unit, above which a branch changes its
+// answer, and returns the answer below the first. wide is set if the element is the column itself,
+// as a float64.
+func (s *source) setThresholds(q *question, f *onnx.Forest, b *onnx.Branch, wide bool) (first bool) {
 	points := slices.Concat(b.Members, f.Absent)
 	if b.Test != "in" {
 		points = append(points, b.Edge)
 	}
 	points = slices.DeleteFunc(points, func(p float64) bool { return !finite(p) })
 	if len(points) == 0 {
-		return nil, b.Holds(0) // An infinite threshold separates only missing values.
+		return b.Holds(0) // An infinite threshold separates only missing values.
 	}
 	slices.Sort(points)
 	points = slices.Compact(points)
@@ -278,16 +281,22 @@ func (s *source) thresholds(f *onnx.Forest, b *onnx.Branch) (list []float32, fir
 			at = b.MissingYes
 		}
 		centre, width := (p-s.offset)/s.factor, s.tolerance(p)/math.Abs(s.factor)
+		add := func(exact float64, rounded float32) {
+			if wide {
+				q.exact, rounded = append(q.exact, exact), narrow(exact)
+			}
+			q.thresholds = append(q.thresholds, writable(rounded))
+		}
 		if at != below {
-			list = append(list, writable(before(float32(centre-width))))
+			add(math.Nextafter(p, math.Inf(-1)), before(float32(centre-width)))
 		}
 		if above != at {
-			list = append(list, writable(float32(centre+width)))
+			add(p, float32(centre+width))
 		}
 		below = above
 	}
-	slices.Sort(list)
-	return list, first
+	slices.Sort(q.thresholds)
+	return first
 }
 
 func before(v float32) float32 { return math.Nextafter32(v, float32(math.Inf(-1))) }

@@ -71,12 +71,19 @@ func (s *search) lowerTrees(ctx context.Context, m *mapper, v *view, t *table) (
 	if err := e.normalise(s.judge.labels == nil); err != nil {
 		return nil, err
 	}
+	if s.options.Sealed || s.options.Edges == EdgesData { // Their grids have 32 bits.
+		for q := range e.branches {
+			e.narrowed[q.column] = e.narrowed[q.column] || q.exact != nil
+		}
+	} else {
+		e.rank(t.client)
+	}
 	d, note, err := s.placeTrees(ctx, e, t)
 	if err != nil {
 		return nil, err
 	}
 	d.recipe.Decode = e.decode(d.recipe.Decode, d.report, s.judge.ending.bias == nil)
-	d.notes = append(d.notes, note)
+	d.notes, d.warnings = append(d.notes, note), e.roundingWarnings(t)
 	if e.doubtful {
 		d.notes = append(d.notes, "some rows lie exactly on a threshold behind a scaler, where the "+
 			"library's rounding can choose the other branch; trees need no scaler, and without one "+

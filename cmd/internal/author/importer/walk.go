@@ -76,7 +76,7 @@ func (f feature) line(c *client) recipe.Line {
 	case col.values != nil:
 		return &recipe.Feature{Kind: recipe.FeatureCategory, Of: col.value(), Values: col.values}
 	default:
-		return &recipe.Feature{Kind: recipe.FeatureNumber, Of: col.value()}
+		return &recipe.Feature{Kind: recipe.FeatureNumber, Of: c.comparedValue(f.column)}
 	}
 }
 

@@ -12,6 +12,8 @@ type Model struct {
 	// Unknown are the nodes in the end part that Run cannot evaluate. Read refuses a file
 	// that has such nodes before its last weights.
 	Unknown []*Node
+	// Producer names the program that wrote the file.
+	Producer string
 
 	maker map[string]int // the node that makes a tensor
 	types map[string]element

@@ -88,7 +88,9 @@ func read(file []byte, dir string, budget *runner) (*Model, error) {
 		return nil, fmt.Errorf("%w: it has no graph; is it an ONNX file?", ErrFile)
 	}
 	r := &reader{
-		model:      &Model{Constants: map[string]*Tensor{}, maker: map[string]int{}},
+		model: &Model{
+			Constants: map[string]*Tensor{}, Producer: p.GetProducerName(), maker: map[string]int{},
+		},
 		table:      operators(),
 		rewrites:   rewrites(),
 		attributes: knownAttributes(),
