@@ -30,6 +30,7 @@ import skl2onnx
 import torch
 import xgboost
 from scipy import stats
+from scipy.sparse import issparse
 from skl2onnx.common.data_types import FloatTensorType, StringTensorType
 from sklearn.compose import ColumnTransformer
 from sklearn.pipeline import Pipeline
@@ -53,6 +54,9 @@ ENCRYPTED, PLAIN = 11, 5
 # These seeds may be refused in these words, and must then import after the advised change.
 UNCENTRED = {268}
 UNCENTRED_REFUSAL = r"cerberus: the file's distance for row \d+ is NaN, .*; centre the columns, .*"
+
+# XGBoost takes the zeros of a sparse matrix for gaps, so its scalers keep 32 bits in the file.
+SPARSE_REFUSAL = "Column 'serial' has integers that the file's 32-bit floats cannot tell apart"
 
 HELD_OUT, LATER = slice(TRAIN, TRAIN + IMPORT), slice(TRAIN + IMPORT, None)
 
@@ -109,6 +113,11 @@ class DifferentialTest(unittest.TestCase):
         except cerberus.ExportError as err:
             if case.refusal and re.search(case.refusal, str(err)):
                 self.counts["refused by the name of a setting"] += 1
+                return
+            if re.search(SPARSE_REFUSAL, str(err)) and issparse(
+                case.model[:-1].transform(case.data.X)
+            ):
+                self.counts["refused, a scaled identifier in a sparse matrix"] += 1
                 return
             if seed in UNCENTRED and re.fullmatch(UNCENTRED_REFUSAL, str(err)):
                 self.counts["refused, k-means on uncentred columns"] += 1

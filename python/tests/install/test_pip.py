@@ -22,7 +22,7 @@ class PipTest(Case):
         [(source, output)] = blocks("README.md", "python")
         for name, install in {
             "local": f"cd clone && {command}",
-            "url": f"pip install 'cerberus-host[export] @ git+{clone.as_uri()}'",
+            "url": f"pip install 'cerberus-host[export] @ git+file://localhost{clone}'",
         }.items():
             with self.subTest(name):
                 env = self.directory / name
