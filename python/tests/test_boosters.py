@@ -215,6 +215,21 @@ class ThresholdTest(Case):
         for edges in ("walk", "model"):
             self.assert_answers(self.export(model, X, y, options=[f"--edges={edges}"]), model, rows)
 
+    def test_features_that_stay_in_the_file(self):
+        """Tenths behind an imputer of -1 keep their branch beside a column that is folded."""
+        X, signal = drivers()
+        X = X.assign(age=np.where(X.age % 11, X.age / 10, -1))
+        steps = make_column_transformer(
+            (SimpleImputer(missing_values=-1), ["age"]), (StandardScaler(), ["claims"])
+        )
+        for last, y in [
+            (xgboost.XGBRegressor(n_estimators=20), signal),
+            (lightgbm.LGBMRegressor(**LIGHT), signal),
+            (ensemble.RandomForestClassifier(5, random_state=0), signal > -0.6),
+        ]:
+            model = make_pipeline(steps, last).fit(X[TRAIN], y[TRAIN] * 1)
+            self.assert_answers(self.export(model, X, y * 1, options=["--edges=walk"]), model, X)
+
     def test_array_of_integers(self):
         """LightGBM rounds an array of integers to 32 bits, and so does its Brain."""
         X, y = ledger(2)

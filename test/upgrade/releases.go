@@ -16,7 +16,9 @@ type release struct {
 	// verifyFlags are the flags that `cerberus verify` needs for the archived bundle.
 	verifyFlags []string
 	bundle      string
-	// sealed, if not nil, has the arguments of `cerberus ask` with which the archive's reader gets
+	// reader is the home directory of the client that asked, if that is not the admin.
+	reader string
+	// sealed, if not nil, has the arguments of `cerberus ask` with which that client gets
 	// sealedLabel. They replace the usual question, whose Brain the archived node lacks.
 	sealed      []string
 	sealedLabel string
@@ -38,7 +40,8 @@ func releases() []release {
 		},
 		{commit: "872348e", bundle: "operator.bundle"},
 		{
-			commit: "27f603a", bundle: "pool.bundle", verifyFlags: []string{"--with", "brains"},
+			commit: "27f603a", reader: "homes/reader",
+			bundle: "pool.bundle", verifyFlags: []string{"--with", "brains"},
 			nodeFlags: []string{"--seals-of", "0xa38b6545ea27e1406f6f9aeb553a6e81a6f6b3c5"},
 			sealed:    []string{"cellar", "@brains/wines.csv", "--row", "1"}, sealedLabel: "third",
 		},

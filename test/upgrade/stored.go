@@ -1,9 +1,11 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 )
 
@@ -33,9 +35,8 @@ func (t *trial) openStored(ctx context.Context) (err error) {
 	}
 	verify := append([]string{"verify", filepath.Join(t.dir, t.from.bundle)}, t.from.verifyFlags...)
 	for _, binary := range []string{t.old, t.current} {
-		client := t.user(binary, "home")
-		client.nodes = n.url
-		if err := t.askStored(ctx, binary, n.url); err != nil {
+		client := t.reader(binary, n)
+		if err := t.askStored(ctx, client); err != nil {
 			return err
 		}
 		if _, err := client.cerberus(ctx, verify...); err != nil {
@@ -50,31 +51,44 @@ func (t *trial) openStored(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	if err := t.askStored(ctx, t.current, n.url); err != nil {
+	if err := t.askStored(ctx, t.reader(t.current, n)); err != nil {
 		return fmt.Errorf("after the backup was restored: %w", err)
 	}
 	fmt.Println("   its backup is restored")
 	return nil
 }
 
-// askStored checks that the archived node answers a client that runs a binary.
-func (t *trial) askStored(ctx context.Context, binary, node string) error {
-	client := t.user(binary, "home")
-	client.nodes = node
+// reader returns the archived client that asked the archived node.
+func (t *trial) reader(binary string, n *node) user {
+	client := t.user(binary, cmp.Or(t.from.reader, "home"))
+	client.nodes = n.url
+	return client
+}
+
+// askStored checks that the archived node answers that client.
+func (t *trial) askStored(ctx context.Context, client user) error {
 	if t.from.sealed == nil {
 		// The node runs without a setup, so it cannot prove.
 		_, err := client.ask(ctx, "--attest=none")
 		return err
 	}
-	client.home = filepath.Join(t.dir, "homes", "reader")
 	_, err := client.askFor(ctx, t.from.sealedLabel, t.from.sealed...)
 	return err
 }
 
 // proveToOld has a node of the current binary prove a result to a client of the release.
 func (t *trial) proveToOld(ctx context.Context) (err error) {
-	n := t.alone("prover", "dev", "--data-dir", filepath.Join(t.dir, "prover"),
-		"--brains", filepath.Join(t.dir, "brains"))
+	// The archive may also have sealed Brains, which a development node cannot register.
+	brains := filepath.Join(t.dir, "proven")
+	if err := os.Mkdir(brains, 0o700); err != nil {
+		return err
+	}
+	for _, name := range []string{brain + ".wasm", brain + ".model"} {
+		if err := os.Link(filepath.Join(t.dir, "brains", name), filepath.Join(brains, name)); err != nil {
+			return err
+		}
+	}
+	n := t.alone("prover", "dev", "--data-dir", filepath.Join(t.dir, "prover"), "--brains", brains)
 	defer func() { err = errors.Join(err, n.stop()) }()
 	if err := n.start(ctx, t.current); err != nil {
 		return err

@@ -227,11 +227,11 @@ def fold_node(node: Any, entry: Any, own: dict[int, Source], front: Front) -> No
     if folded.any() and any(source.scaled for source in own.values()):
         cuts = front.bisect(ordered[folded], limits[folded], dtype)
         values[folded] = np.where(strict[folded], np.nextafter(cuts, np.inf), cuts)
-    if is_wide(node):
-        # The other features have 32 bits in the file. Their thresholds move between two of those.
-        rest = (ordered >= 0) & ~folded
-        single = at_most(values[rest])
-        values[rest] = (single.astype(float) + np.nextafter(single, np.inf)) / 2
+    # The other features have 32 bits in the file. Their thresholds move between two such numbers.
+    rest = (ordered >= 0) & ~folded & np.isfinite(values)
+    single = at_most(values[rest]) if is_wide(node) else values[rest].astype(np.float32)
+    beside = np.nextafter(single, np.where(strict[rest], -np.inf, np.inf).astype(np.float32))
+    values[rest] = (single.astype(float) + beside) / 2
     set_attribute(node, "nodes_missing_value_tracks_true", gaps.tolist())
     set_thresholds(node, values)
 
