@@ -3,11 +3,13 @@ package rows
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"maps"
 	"math"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
@@ -257,6 +259,10 @@ func (r *reader) numberFor(name string, c ingest.Cell) (any, error) {
 	}
 	if sign, ok := ingest.Infinity(c.Text); ok {
 		return r.infinite(name, c, sign)
+	}
+	if _, err := time.Parse(time.DateOnly, fmt.Sprintf("%.10s", c.Text)); err == nil {
+		return nil, ingest.Coded(ingest.CodeNumber, c.Errorf("%s: the value is a date: convert the "+
+			"column to the numbers that the model was trained on", name), "field", name)
 	}
 	if code, ok := r.code(name, c.Text); ok {
 		return json.Number(code), nil

@@ -92,18 +92,20 @@ func TestCategoriesThatDifferInSpaces(t *testing.T) {
 	}
 }
 
-func TestInfiniteCells(t *testing.T) {
+func TestInfinitiesAndDates(t *testing.T) {
 	m := &abi.Manifest{Request: []abi.Field{
 		{Name: "ratio", Type: abi.FieldNumber}, {Name: "age", Type: abi.FieldNumber},
 	}}
 	inputs := map[string]about.Input{"ratio": {Range: about.Range{Advisory: true}}}
 	texts := &about.Section{Languages: map[string]about.Text{"en": {Inputs: inputs}}}
-	list, err := rows.Read([]byte("ratio,age\n-Infinity,1\n1,inf\n"), m, texts, rows.Options{})
+	const table = "ratio,age\n-Infinity,1\n1,inf\n1,2026-12-05 00:00:00\n"
+	list, err := rows.Read([]byte(table), m, texts, rows.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	if r := list.Rows; string(r[0].Request) != `{"age":1,"ratio":-1.7976931348623157e+308}` ||
-		r[1].Err == nil || !strings.Contains(r[1].Err.Error(), "age: the number is infinite") {
+		r[1].Err == nil || !strings.Contains(r[1].Err.Error(), "age: the number is infinite") ||
+		r[2].Err == nil || !strings.Contains(r[2].Err.Error(), "age: the value is a date") {
 		t.Errorf("got %s", requests(list))
 	}
 }

@@ -16,8 +16,12 @@ const noticesQuoted = 5
 // unknown category in another.
 func (s *Sheet) warn(absent []string) {
 	if len(absent) > 0 {
+		advice := "add it if the values are known"
+		if len(s.Ignored) > 0 {
+			advice = "add it, or rename one of the unused columns " + ingest.List(s.Ignored)
+		}
 		s.Warnings = append(s.Warnings, fmt.Sprintf("the table has no column for %s, which the Brain "+
-			"reads; add or rename the column if the values are known", ingest.List(absent)))
+			"reads; %s", ingest.List(absent), advice))
 	}
 	var quoted []string
 	seen, count := make(map[[2]string]bool), 0

@@ -13,7 +13,7 @@ func TestWarningsQuoteEachCause(t *testing.T) {
 		gap     = "age is missing, so the model answered without it"
 		unknown = `country is "USA", a category that the model was not trained on`
 	)
-	sheet := &Sheet{Rows: []Row{{}}}
+	sheet := &Sheet{Rows: []Row{{}}, Ignored: []string{"area"}}
 	for _, notices := range [][]string{
 		nil,
 		{gap},
@@ -26,8 +26,8 @@ func TestWarningsQuoteEachCause(t *testing.T) {
 	}
 	sheet.warn([]string{"zone"})
 	want := []string{
-		`the table has no column for "zone", which the Brain reads; add or rename the column if the ` +
-			`values are known`,
+		`the table has no column for "zone", which the Brain reads; add it, or rename one of the ` +
+			`unused columns "area"`,
 		"4 of 6 rows have notices, such as: " + gap + "; " + unknown,
 	}
 	if !slices.Equal(sheet.Warnings, want) {
