@@ -160,7 +160,7 @@ func (g *globals) register(
 	return g.printf("Brain %d: registered %s, Plans: %d%s\n", id, digest, len(v.GetPlans()), state)
 }
 
-// takenSlots returns the slot of the Brain with a name, or 0, and the slots of all Brains and seals.
+// takenSlots returns the slot of the Brain with a name, or 0, and those of all Brains and seals.
 func takenSlots(
 	ctx context.Context, o *opened, name string,
 ) (own abi.BrainID, taken map[abi.BrainID]bool, err error) {

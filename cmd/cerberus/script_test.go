@@ -45,8 +45,8 @@ import (
 // Lines that begin with [slow] are left to the slow tests: other tests have what takes long there.
 func TestScripts(t *testing.T) { runScripts(t, "script", startDev(t)) }
 
-// TestMainJobs runs testdata/main: one public and one sealed answer. `make test` runs it although it
-// skips the other tests that start a node.
+// TestMainJobs runs testdata/main: one public and one sealed answer. `make test` runs it although
+// it skips the other tests that start a node.
 func TestMainJobs(t *testing.T) { runScripts(t, "main", startDev(t)) }
 
 // TestProvingScripts runs testdata/proving in the same way, against a node that proves.

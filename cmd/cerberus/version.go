@@ -14,7 +14,7 @@ import (
 )
 
 // A release build sets version and commit. Other builds record their commit in the build info.
-var version, commit = source.Number, ""
+var version, commit = source.Number, "" //nolint:gochecknoglobals // The linker sets them.
 
 // buildCommit returns the abbreviated commit of the program, with the suffix "-dirty" if the tree
 // had changes. It is "unknown" for a build outside a repository.

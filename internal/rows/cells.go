@@ -276,8 +276,8 @@ func (r *reader) numberFor(name string, c ingest.Cell) (any, error) {
 	return nil, inCell(c, name, err)
 }
 
-// infinite returns the number that stands for an infinite cell. JSON has no infinity, but the largest
-// float lies beyond every threshold of a tree too. Only an input with an advisory range takes it.
+// infinite returns the number that stands for an infinite cell. JSON has no infinity, but the
+// largest float lies beyond a tree's thresholds too. Only an input with an advisory range takes it.
 func (r *reader) infinite(name string, c ingest.Cell, sign float64) (any, error) {
 	if r.texts != nil {
 		for _, t := range r.texts.Languages {

@@ -193,7 +193,7 @@ func (b builder) buildProgram(ctx context.Context, p platform, file string) erro
 	if err := writeFile(file, data); err != nil {
 		return err
 	}
-	return os.Chmod(file, 0o755)
+	return os.Chmod(file, 0o755) //nolint:gosec // It is a program for all users.
 }
 
 // writeInputs writes the shipped Brains and each platform's licences to an empty working folder.

@@ -205,9 +205,8 @@ func layer(entries []entry, stamp time.Time) ([]byte, error) {
 
 // entry is one file of an image.
 type entry struct {
-	name       string
-	data       []byte
-	executable bool
+	name string
+	data []byte
 }
 
 func sorted(entries []entry) []entry {

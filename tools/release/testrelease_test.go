@@ -96,7 +96,8 @@ func TestPartsLeaveOutNothing(t *testing.T) {
 	for _, target := range targets {
 		elsewhere := target == "test-release" || target == "test-cluster" ||
 			slices.Contains(strings.Fields(string(tree[".ci/run"].Data)), target)
-		if !elsewhere && !slices.ContainsFunc(inParts, regexp.MustCompile(`^`+target+`(-\d+)?:`).MatchString) {
+		step := regexp.MustCompile(`^` + target + `(-\d+)?:`)
+		if !elsewhere && !slices.ContainsFunc(inParts, step.MatchString) {
 			t.Errorf("no part runs %s", target)
 		}
 	}

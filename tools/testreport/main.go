@@ -54,7 +54,7 @@ type report struct {
 	failed  []test
 }
 
-// run reports whether the input was complete and no package has failed.
+// run prints the report, and reports whether every package has finished without a failure.
 func run(in io.Reader, out io.Writer, slowest int) bool {
 	r := &report{
 		out: out, output: make(map[string][]event), passed: make(map[test]bool),
@@ -66,7 +66,7 @@ func run(in io.Reader, out io.Writer, slowest int) bool {
 		if json.Unmarshal(line, &e) == nil {
 			r.add(e)
 		} else {
-			fmt.Fprintf(out, "%s", line) // a message of the go command
+			r.printf("%s", line) // a message of the go command
 		}
 		if err != nil {
 			break
@@ -79,11 +79,14 @@ func run(in io.Reader, out io.Writer, slowest int) bool {
 	return len(r.failed) == 0
 }
 
+// printf ignores errors, since the exit status reports the outcome without the text.
+func (r *report) printf(format string, args ...any) { _, _ = fmt.Fprintf(r.out, format, args...) }
+
 func (r *report) add(e event) {
 	t := test{e.Package, e.Test}
 	switch e.Action {
 	case "build-output":
-		fmt.Fprint(r.out, e.Output)
+		r.printf("%s", e.Output)
 	case "output":
 		r.output[t.pkg] = append(r.output[t.pkg], e)
 	case "pass", "skip", "fail":
@@ -107,7 +110,7 @@ func (r *report) finish(pkg test) {
 			show = e.Test == "" && strings.HasPrefix(e.Output, "ok  \t")
 		}
 		if show && !strings.HasPrefix(e.Output, "=== ") {
-			fmt.Fprint(r.out, e.Output)
+			r.printf("%s", e.Output)
 		}
 	}
 	delete(r.output, pkg.pkg)
@@ -122,15 +125,15 @@ func (r *report) summarise(slowest int) {
 		return cmp.Or(cmp.Compare(r.seconds[b], r.seconds[a]), cmp.Compare(a.String(), b.String()))
 	})
 	if list = list[:min(len(list), slowest)]; len(list) > 0 {
-		fmt.Fprintln(r.out, "\nSlowest tests:")
+		r.printf("\nSlowest tests:\n")
 	}
 	for _, t := range list {
-		fmt.Fprintf(r.out, "%8.1f s  %s\n", r.seconds[t], t)
+		r.printf("%8.1f s  %s\n", r.seconds[t], t)
 	}
 	if len(r.failed) > 0 {
-		fmt.Fprintln(r.out, "\nFailed:")
+		r.printf("\nFailed:\n")
 	}
 	for _, t := range r.failed {
-		fmt.Fprintln(r.out, " ", t)
+		r.printf("  %s\n", t)
 	}
 }

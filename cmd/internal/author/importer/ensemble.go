@@ -64,7 +64,8 @@ func (m *mapper) ensemble(ctx context.Context, v *view) (*ensemble, error) {
 	scores = scores.mixed(v.ending)
 	e := &ensemble{
 		offset: slices.Clone(scores.offset), gains: slices.Repeat([]float64{1}, len(scores.offset)),
-		reaches: make(map[feature]bool), narrowed: make(map[int]bool), trusted: m.model.Producer == exporter,
+		reaches: make(map[feature]bool), narrowed: make(map[int]bool),
+		trusted: m.model.Producer == exporter,
 	}
 	known := make(map[string][]source)
 	for _, part := range scores.parts {

@@ -79,7 +79,8 @@ func (d *draft) examine(ctx context.Context, raw []byte, progress func(string)) 
 		r.NumbersReference = ReferenceOriginal
 	}
 	r.Probabilities = j.labels != nil && !j.ending.alone && probabilities(j.original)
-	r.Notes, r.Warnings = slices.Concat(j.notes, r.Notes, d.notes), slices.Concat(j.warnings, d.warnings)
+	r.Notes = slices.Concat(j.notes, r.Notes, d.notes)
+	r.Warnings = slices.Concat(j.warnings, d.warnings)
 	return r.verdict()
 }
 

@@ -14,7 +14,7 @@ import (
 // day is a date that a float32 rounds down.
 const day = 20261205
 
-// dayTrees returns trees that answer 1 after day, plus 10 if the second column exceeds 0.1, and rows.
+// dayTrees returns trees that answer 1 after day, plus 10 if column 1 exceeds 0.1, and rows.
 func dayTrees() (trees []*split, rows [][]float64) {
 	trees = []*split{
 		{mode: "LEQ", threshold: day, missingYes: true, yes: leafOf(0), no: leafOf(1)},

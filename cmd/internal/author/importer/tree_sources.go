@@ -254,10 +254,12 @@ func (s *source) question(f *onnx.Forest, b *onnx.Branch, col *column) (q questi
 	return q, inverted
 }
 
-// setThresholds gives a question the numbers, in the column's unit, above which a branch changes its
-// answer, and returns the answer below the first. wide is set if the element is the column itself,
-// as a float64.
-func (s *source) setThresholds(q *question, f *onnx.Forest, b *onnx.Branch, wide bool) (first bool) {
+// setThresholds gives a question the numbers, in the column's unit, above which a branch changes
+// its answer, and returns the answer below the first. wide is set if the element is the column
+// itself, as a float64.
+func (s *source) setThresholds(
+	q *question, f *onnx.Forest, b *onnx.Branch, wide bool,
+) (first bool) {
 	points := slices.Concat(b.Members, f.Absent)
 	if b.Test != "in" {
 		points = append(points, b.Edge)
