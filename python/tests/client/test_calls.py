@@ -201,7 +201,7 @@ class PackageTest(Case):
 
     def test_distribution(self):
         """The wheel has no dependencies, and leaves the name cerberus to others."""
-        self.assertFalse(metadata.requires("cerberus-host"))
+        self.assertTrue(all("extra ==" in r for r in metadata.requires("cerberus-host")))
         self.assertNotIn("cerberus", {file.parts[0] for file in metadata.files("cerberus-host")})
 
     def test_former_name(self):

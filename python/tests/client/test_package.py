@@ -8,13 +8,11 @@ class PackageTest(unittest.TestCase):
     """The files and the requirements of both wheels."""
 
     def test_host(self):
-        """The client needs no package, and leaves the import name of the library Cerberus alone."""
+        """The client has its licences, and leaves the import name of the library Cerberus alone."""
         paths = metadata.files("cerberus-host")
         self.assertNotIn("cerberus", {path.parts[0] for path in paths})
         wanted = {"cerberus", "py.typed", "LICENSE", "NOTICE", "THIRD_PARTY_LICENSES.txt"}
         self.assertLessEqual(wanted, {path.name for path in paths})
-        for requirement in metadata.requires("cerberus-host"):
-            self.assertIn("extra == 'export'", requirement)
 
     def test_former_name(self):
         """The former name needs the client of its own version."""

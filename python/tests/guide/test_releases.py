@@ -1,19 +1,24 @@
 """The Python examples of each release print with today's package what that release showed."""
 
-import re
+import os
 import subprocess
 import sys
+from unittest import mock
 
 from test_examples import check_guide
 
-from support import ROOT, Case, blocks
+from support import ROOT, Case, blocks, shared_node
 
-# The example of 0.2.0 leaves its model and rows to the reader.
+# The examples of 0.2.0 and 0.3.0 leave a model, its rows and its registration to the reader.
 MODEL = """
 from sklearn.datasets import load_wine
-from sklearn.tree import DecisionTreeClassifier
-X, y = load_wine(return_X_y=True)
-model = DecisionTreeClassifier(max_depth=2, random_state=0).fit(X, y)
+from sklearn.linear_model import RidgeClassifier
+X, y = load_wine(return_X_y=True, as_frame=True)
+model, df = RidgeClassifier().fit(X, y), X[:2]
+"""
+REGISTER = """
+import cerberus_host
+cerberus_host.Client().register(cerberus_host.export(model, X, y, "heart"))
 """
 
 
@@ -38,10 +43,13 @@ class ReleaseTest(Case):
 
     def check_release(self, commit):
         """Run the examples of the two READMEs, and those of the guide."""
+        # The README of 0.3.0 expects `cerberus dev` to be running.
+        default = {"CERBERUS_NODE": shared_node().url, "CERBERUS_HOME": str(shared_node().home)}
         for page in ("README.md", "python/README.md"):
             for source, want in blocks(page, "python", released(commit, page)):
-                prelude = MODEL if re.search(r"^cerberus\.export\(model", source, re.M) else ""
-                got = self.execute(sys.executable, "-c", prelude + source)
+                prelude = MODEL + REGISTER * ('model("heart")' in source)
+                with mock.patch.dict(os.environ, default):
+                    got = self.execute(sys.executable, "-c", prelude + source)
                 if want:
                     self.assertEqual(got.splitlines()[-1], want.splitlines()[-1], source)
         if guide := released(commit, "docs/PYTHON.md"):
