@@ -189,13 +189,13 @@ describe('one client', { concurrency: true }, () => {
 
 test('absent columns and notices become warnings', async () => {
   const model = join(root, 'cmd/internal/author/importer/testdata/trained/shop')
-  const flags = [`--data=${join(model, 'rows.csv')}`, '--name=shop']
+  const flags = [`--data=${join(model, 'rows.csv')}`, '--name=shop', '--edges=walk']
   await command('brain', 'import', join(model, 'model.onnx'), ...flags)
   await using client = await (await localNode).client({ attest: 'none' })
   await client.register('shop.wasm')
   const predict = (row: object) => warningsOf(() => client.model('shop').predict([row]))
   assert.deepEqual(await predict({ shop: 'SHOP 24', days: 17 }), [])
-  assert.match(String(await predict({ shop: 'shop 24' })), /^the table has no column for "days"/)
+  assert.match(String(await predict({ days: 17 })), /^the table has no column for "shop"/)
   const unknown = { shop: 'kiosk', days: 17 }
   assert.match(String(await predict(unknown)), /^1 of 1 rows have notices.*shop is "kiosk"/)
   assert.match(String(await warningsOf(() => client.ask('shop', unknown))), /^shop is "kiosk"/)

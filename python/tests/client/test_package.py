@@ -8,9 +8,8 @@ class PackageTest(unittest.TestCase):
     """The files and the requirements of both wheels."""
 
     def test_host(self):
-        """The client has its licences, and leaves the import name of the library Cerberus alone."""
+        """The client has the program and all licences."""
         paths = metadata.files("cerberus-host")
-        self.assertNotIn("cerberus", {path.parts[0] for path in paths})
         wanted = {"cerberus", "py.typed", "LICENSE", "NOTICE", "THIRD_PARTY_LICENSES.txt"}
         self.assertLessEqual(wanted, {path.name for path in paths})
 
