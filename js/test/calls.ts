@@ -195,10 +195,11 @@ test('absent columns and notices become warnings', async () => {
   await client.register('shop.wasm')
   const predict = (row: object) => warningsOf(() => client.model('shop').predict([row]))
   assert.deepEqual(await predict({ shop: 'SHOP 24', days: 17 }), [])
-  assert.match(String(await predict({ days: 17 })), /^the table has no column for "shop"/)
-  const unknown = { shop: 'kiosk', days: 17 }
-  assert.match(String(await predict(unknown)), /^1 of 1 rows have notices.*shop is "kiosk"/)
-  assert.match(String(await warningsOf(() => client.ask('shop', unknown))), /^shop is "kiosk"/)
+  const unusual = { shop: 'shop 24', days: 400 }
+  assert.match(String(await predict(unusual)), /^1 of 1 rows have notices.*days is 400/)
+  assert.match(String(await warningsOf(() => client.ask('shop', unusual))), /^days is 400/)
+  const absent = await warningsOf(() => client.rows('medical', [{ exam: 'heart', age: 67 }]))
+  assert.match(String(absent), /^the table has no column for .*"sex"/)
 })
 
 test('a changed Brain is refused until it is accepted', slowOnly, async () => {
