@@ -14,6 +14,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/blob"
 	"github.com/cerberus-host/cerberus/host/holdings"
 	"github.com/cerberus-host/cerberus/host/replica"
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
 const fourChunks = 3*blob.ChunkBytes + 1000
@@ -21,6 +22,7 @@ const fourChunks = 3*blob.ChunkBytes + 1000
 // inWorld runs a test in a bubble whose clock jumps over every wait.
 func inWorld(t *testing.T, copies int, regions []string, test func(t *testing.T, w *world)) {
 	t.Helper()
+	slowtest.Heavy(t) // a skip inside the bubble would not end the caller
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, copies, regions...)
 		defer w.close()

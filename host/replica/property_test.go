@@ -11,6 +11,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/blob"
 	"github.com/cerberus-host/cerberus/host/blobtest"
 	"github.com/cerberus-host/cerberus/host/replica"
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
 // story is one random life of a cluster.
@@ -129,6 +130,7 @@ func rest() { pass(replica.RepairDelayDefault + 65*time.Minute) }
 // TestNothingIsLost is the promise of this package: a blob that was committed with k holders is
 // read equal whatever happens to k-1 nodes, again and again.
 func TestNothingIsLost(t *testing.T) {
+	slowtest.Heavy(t)
 	const copies, rounds = 3, 5
 	struck := make(map[string]int)
 	for seed := range uint64(stories()) {
