@@ -122,6 +122,7 @@ func Functions() []Function {
 	out = append(out, languageFunctions()...)
 	out = append(out, curvesFunction())
 	out = append(out, deepFunctions()...)
+	out = append(out, forestFunction())
 	for i := range out {
 		out[i].Since = Version
 	}
@@ -283,6 +284,22 @@ func deepFunctions() []Function {
 				"a[(i + offsets[k]) mod p]. Element j of the result is the sum of the w[i] with " +
 				"i mod r = j. " + needs + "Errors: fault, handle, type, range, depth, limit.",
 		},
+	}
+}
+
+// forestFunction returns the row of "forest".
+func forestFunction() Function {
+	return Function{
+		Name: "forest",
+		Params: with(handles("x", "table"), Param{"shape_ptr", I32}, Param{"count", I32},
+			Param{"score", I32}),
+		Result: I64, Phases: PhaseInfer, Cost: CostNode,
+		Doc: "Returns one score of a sum of decision trees, a vector of length 1. The input x holds " +
+			"the columns' keys, the model's table holds the trees, and shape is their public " +
+			"description as count i64 (little-endian); see Forests in docs/FORMATS.md. All outputs must " +
+			"be scores of one forest, with the bound 1. It needs a sealed Brain with the parameter set " +
+			"ckks-14s30, and a module that imports it needs cluster level 7. Errors: fault, handle, " +
+			"type, range, limit.",
 	}
 }
 

@@ -25,6 +25,9 @@ func (m *Manifest) Level() int {
 	if m.Bootstraps() {
 		need = max(need, level.Bootstrapping)
 	}
+	if m.Params == ParamsForest {
+		need = max(need, level.Forests)
+	}
 	return need
 }
 
@@ -37,6 +40,8 @@ func FunctionLevel(name string) int {
 		return level.Curves
 	case name == "bound", name == "diagonals":
 		return level.Bootstrapping
+	case name == "forest":
+		return level.Forests
 	case slices.ContainsFunc(languageFunctions(), func(f Function) bool { return f.Name == name }):
 		return level.Language
 	default:

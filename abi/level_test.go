@@ -61,7 +61,7 @@ func TestRerunNeedsLevel5(t *testing.T) {
 
 func TestFunctionLevel(t *testing.T) {
 	for name, want := range map[string]int{
-		"chebyshev": 0, "fd_write": 0, "pool": 5, "curves": 5, "bound": 6, "diagonals": 6,
+		"chebyshev": 0, "fd_write": 0, "pool": 5, "curves": 5, "bound": 6, "diagonals": 6, "forest": 7,
 	} {
 		if got := abi.FunctionLevel(name); got != want {
 			t.Errorf("FunctionLevel(%q) = %d, want %d", name, got, want)
@@ -78,5 +78,12 @@ func TestBootstrappingNeedsRerun(t *testing.T) {
 	m.CheckedBy = abi.CheckRerun
 	if err := m.Check(); err != nil || m.Level() != 6 {
 		t.Errorf("level %d, error %v", m.Level(), err)
+	}
+}
+
+func TestForestNeedsSeal(t *testing.T) {
+	m := sampleManifest(t)
+	if m.Params = abi.ParamsForest; m.Check() == nil || m.Level() != 7 {
+		t.Errorf("a public manifest has level %d, and the error %v", m.Level(), m.Check())
 	}
 }

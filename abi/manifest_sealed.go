@@ -20,6 +20,10 @@ const (
 	SealedRandomBytes = 32
 )
 
+// ParamsForest is the parameter set of a Brain that calls the host function "forest". Such a Brain
+// must be sealed.
+const ParamsForest = "ckks-14s30"
+
 // IsSealed reports whether the Brain's model is secret.
 func (m *Manifest) IsSealed() bool { return m.Model != nil && m.Model.Sealed != nil }
 
@@ -33,6 +37,10 @@ func (m *Model) TensorsEnd() (end int64) {
 
 // checkSealed checks the field "model.sealed" and the fields that it rules out.
 func (m *Manifest) checkSealed() error {
+	if !m.IsSealed() && m.Params == ParamsForest {
+		return manifestError("params", "is %s, which serves only sealed trees; set model.sealed, or name "+
+			"ckks-14", ParamsForest)
+	}
 	if !m.IsSealed() {
 		return nil
 	}

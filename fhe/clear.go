@@ -141,6 +141,8 @@ func (t *clearTwin) eval(inputs map[string][]float64) (map[string][]float64, err
 		case NodeInput:
 			used++
 			t.values[id], err = clearInput(n, inputs)
+		case NodeForest:
+			t.values[id], err = t.forest(NodeID(id), n)
 		default:
 			t.values[id], err = t.node(n)
 		}

@@ -34,9 +34,9 @@ type Params struct {
 }
 
 // ParamsByName returns the set of that name: "ckks-13" to "ckks-16" reach 128-bit security
-// at ring degree 2^13 to 2^16, and so do "ckks-14s26" with small scales and "ckks-14m32" with mixed
-// primes, and "ckks-16b" for bootstrapping; names that begin with "insecure-" do not and serve
-// tests. It returns [ErrParams] for any other name.
+// at ring degree 2^13 to 2^16, and so do "ckks-14s26" with small scales, "ckks-14m32" with mixed
+// primes, "ckks-14s30" for forests and "ckks-16b" for bootstrapping; names that begin with
+// "insecure-" do not and serve tests. It returns [ErrParams] for any other name.
 func ParamsByName(name string) (*Params, error) {
 	known, _ := named.Load(name)
 	if p, ok := known.(*Params); ok {
@@ -271,6 +271,12 @@ func (p *Params) SmallScales() bool { return p.set.Small() }
 func (p *Params) MixedPrimes() bool {
 	return !p.Bootstraps() && slices.ContainsFunc(p.set.Q, p.set.Short)
 }
+
+// Forests reports whether the set has the scale that the Plans of [Builder.Forest] are made for.
+func (p *Params) Forests() bool { return p.set.ScaleBits == forestScaleBits }
+
+// NarrowConstants reports whether Plans of the set may have [PlanConstant.Narrow].
+func (p *Params) NarrowConstants() bool { return p.Bootstraps() || p.Forests() }
 
 // DefaultScale returns the scale that inputs have unless their Program says otherwise. Every
 // prime of Q but the first and the short ones ([Params.MixedPrimes]) is close to it: within 2^-16

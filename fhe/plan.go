@@ -145,7 +145,7 @@ type PlanConstant struct {
 	// the special primes, too.
 	Extended bool
 	// Narrow constants are stored as integers instead of limbs, see [NarrowBits]. Only sets with
-	// [Params.Bootstraps] have them.
+	// [Params.NarrowConstants] have them.
 	Narrow bool
 }
 

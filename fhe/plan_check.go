@@ -157,8 +157,8 @@ func (c *planChecker) constants() error {
 			err = fmt.Errorf("%d fractional bits, outside 0 to %d", k.Frac, abi.FracBitsMax)
 		case k.Values.IsZero() || k.Encoded.IsZero():
 			err = errors.New("lacks a digest")
-		case k.Narrow && (!c.plan.Params.Bootstraps() || !k.inSlots()):
-			err = errors.New("is narrow, but not a slot constant of a set for bootstrapping")
+		case k.Narrow && (!c.plan.Params.NarrowConstants() || !k.inSlots()):
+			err = errors.New("is narrow, but not a slot constant of a set for bootstrapping or forests")
 		case k.inSlots():
 			if ferr := checkShape(c.plan.Params, abi.PackSlots, 1, k.Period); ferr != nil {
 				err = ferr

@@ -30,6 +30,7 @@ const (
 	NodeCurves    NodeOp = "curves"
 	NodeBound     NodeOp = "bound"
 	NodeDiagonals NodeOp = "diagonals"
+	NodeForest    NodeOp = "forest"
 )
 
 // VectorType is the type of a node; it describes the vector, not its value.
@@ -72,12 +73,13 @@ type Node struct {
 	Name      string
 	Bound     int
 	ScaleBits int
-	// Values and Frac are an inline constant's mantissas and fractional bits.
+	// Values and Frac are an inline constant's mantissas and fractional bits. The Values of a forest
+	// are its shape.
 	Values []int64
 	Frac   int
 	// Model is the range that a model node names.
 	Model ModelRange
-	// By is a rotation's distance to the left, in [0, period).
+	// By is a rotation's distance to the left, in [0, period), or the index of a forest's score.
 	By int
 	// Rows and Cols are a matrix's shape. Batch is the number of vectors that it is multiplied
 	// with at once, a power of two; 0 unless the kind is matmul.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/forest"
 )
 
 // ProgramBytesMax bounds the canonical text of a Program: every node at its longest and
@@ -73,6 +74,12 @@ func (n Node) appendAttributes(b []byte) []byte {
 		return fmt.Appendf(b, " degree %d", n.Degree)
 	case NodeBound:
 		return fmt.Appendf(b, " by %d", n.Bound)
+	case NodeForest:
+		b = fmt.Appendf(b, " score %d shape", n.By)
+		for _, v := range n.Values {
+			b = strconv.AppendInt(append(b, ' '), v, 10)
+		}
+		return b
 	case NodeDiagonals:
 		d := n.Diagonals
 		b = fmt.Appendf(b, " blocks %d repeat %d length %d offsets", d.Blocks, d.Repeat, d.Length)
@@ -219,6 +226,11 @@ func parseBinary(b *Builder, f *fieldReader, op NodeOp) {
 			d.Offsets = append(d.Offsets, int(offset))
 		}
 		f.record(func() (NodeID, error) { return b.Diagonals(x, y, d) })
+	case NodeForest:
+		score := f.labelled("score")
+		f.literal("shape")
+		shape := f.integers(forest.ShapeWordsMax)
+		f.record(func() (NodeID, error) { return b.Forest(x, y, shape, score) })
 	default:
 		f.failf("node kind %.20q is unknown", op)
 	}

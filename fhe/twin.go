@@ -13,12 +13,22 @@ type Twin struct {
 	model Model
 	// matrices has the converted constants by their nodes.
 	matrices map[NodeID]*clearMatrix
+	// forests has the decoded trees by their forest nodes.
+	forests map[NodeID]*clearForest
 }
 
 // NewTwin returns the Twin of a Program. Its errors are those of [Model.Values].
 func NewTwin(prog *Program, model Model) (*Twin, error) {
 	w, kept := &Twin{prog: prog, model: model, matrices: make(map[NodeID]*clearMatrix)}, 0
-	for _, n := range prog.Nodes {
+	w.forests = make(map[NodeID]*clearForest)
+	for id, n := range prog.Nodes {
+		if n.Op == NodeForest && kept <= twinWeightsMax {
+			f, err := newClearForest(prog, model, n)
+			if err != nil {
+				return nil, err
+			}
+			w.forests[NodeID(id)], kept = f, kept+prog.Nodes[n.B].Type.Length
+		}
 		if n.Op != NodeMatVec || w.matrices[n.A] != nil || kept > twinWeightsMax {
 			continue
 		}

@@ -56,7 +56,12 @@ func (c Case) Execute(ctx context.Context, e fhe.Engine, opts fhe.RunOptions,
 // HalfBits and WideBits are scales for inputs of hand-written Plans, as powers of two: the
 // product of two of the first fits below the first prime and can be rescaled, one of the
 // second can be rescaled by itself.
-func HalfBits(p *fhe.Params) int { return (p.ScaleBits() + 4) / 2 }
+func HalfBits(p *fhe.Params) int {
+	if p.Forests() { // The first prime has just under four bits more than the others.
+		return (p.ScaleBits() + 2) / 2
+	}
+	return (p.ScaleBits() + 4) / 2
+}
 
 // WideBits is described at [HalfBits].
 func WideBits(p *fhe.Params) int { return p.ScaleBits() + 3 }

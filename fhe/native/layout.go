@@ -73,7 +73,9 @@ type layout struct {
 
 // newLayout lays out a valid Plan for a number of cores.
 func newLayout(p *fhe.Plan, s *fhe.Schedule, cores int) *layout {
-	return layOut(p, s, cores, p.Params.Bootstraps())
+	// Only the tiled stages multiply by narrow constants.
+	narrow := slices.ContainsFunc(p.Constants, func(c fhe.PlanConstant) bool { return c.Narrow })
+	return layOut(p, s, cores, p.Params.Bootstraps() || narrow)
 }
 
 func layOut(p *fhe.Plan, s *fhe.Schedule, cores int, tiled bool) *layout {

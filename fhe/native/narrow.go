@@ -153,7 +153,7 @@ func (c *constants) narrowAt(s slot) *narrowLimb {
 
 // narrowScratch returns the number of scratch vectors for computing that many limbs at once.
 func narrowScratch(p *fhe.Params, limbs int) int {
-	if !p.Bootstraps() {
+	if !p.NarrowConstants() {
 		return 0
 	}
 	return limbs

@@ -97,7 +97,7 @@ func supports(p *fhe.Params) error {
 	case p.LogN() < logDegreeMin || p.LogN() > logDegreeMax:
 		return fmt.Errorf("%w: ring degree 2^%d, from 2^%d to 2^%d", fhe.ErrUnsupported, p.LogN(),
 			logDegreeMin, logDegreeMax)
-	case p.Bootstraps() && p.Digits(p.MaxLevel()) > kernel.TileTermsMax:
+	case p.NarrowConstants() && p.Digits(p.MaxLevel()) > kernel.TileTermsMax:
 		return fmt.Errorf("%w: more than %d digits", fhe.ErrUnsupported, kernel.TileTermsMax)
 	case p.Alpha() > kernel.BasisMax:
 		return fmt.Errorf("%w: digits of %d primes, at most %d", fhe.ErrUnsupported, p.Alpha(),

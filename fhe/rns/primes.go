@@ -21,7 +21,7 @@ type PrimeSet struct {
 	ScaleBits int
 	// Q are the ciphertext primes; a ciphertext at level l uses Q[0] to Q[l]. Q[0] has
 	// six bits more than the scale, so that values up to 2^5 survive at level 0; five bits
-	// and 2^4 if the set is small.
+	// and 2^4 if the set is small, and four in the set for forests.
 	Q []uint64
 	// P are the special primes of key switching. A digit of a key switch takes len(P)
 	// primes of Q, and their product stays below the product of P.

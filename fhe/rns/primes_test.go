@@ -25,6 +25,7 @@ func namedShapes() map[string]rns.PrimeShape {
 
 		"ckks-14s26": shape(14, 31, 26, 30, 14, 2),
 		"ckks-14m32": shape(14, 46, 40, 44, 6, 2), // and the short primes
+		"ckks-14s30": shape(14, 34, 30, 33, 1, 2), // and the primes below 2^30
 
 		"insecure-10-4":  shape(10, 46, 40, 50, 4, 1),
 		"insecure-10-8":  shape(10, 46, 40, 50, 8, 2),
@@ -64,6 +65,13 @@ func TestNamedPrimesAreFoundAgain(t *testing.T) {
 			for i, level := range []int{1, 4, 8} {
 				got.Q = slices.Insert(got.Q, level, short[i])
 			}
+		}
+		if name == "ckks-14s30" {
+			rest, err := rns.PrimesBelow(30, shape.LogN, 11)
+			if err != nil {
+				t.Fatal(err)
+			}
+			got.Q = append(got.Q, slices.Sorted(slices.Values(rest))...)
 		}
 		if got.LogN != want.LogN || got.ScaleBits != want.ScaleBits ||
 			!slices.Equal(got.Q, want.Q) || !slices.Equal(got.P, want.P) {
@@ -148,6 +156,9 @@ func checkDigits(t *testing.T, name string, set rns.PrimeSet) {
 	if set.Small() {
 		want = 5
 	}
+	if name == "ckks-14s30" { // its outputs are at most 1
+		want = 4
+	}
 	if headroom := new(big.Int).SetUint64(set.Q[0]).BitLen() - set.ScaleBits; headroom != want {
 		t.Errorf("%s: first prime leaves %d bits above the scale", name, headroom)
 	}
@@ -156,6 +167,9 @@ func checkDigits(t *testing.T, name string, set rns.PrimeSet) {
 // TestScaleDrift squares a scale and rescales it down the whole chain.
 func TestScaleDrift(t *testing.T) {
 	for _, name := range rns.PrimeSetNames() {
+		if name == "ckks-14s30" {
+			continue // A forest's Plan chooses the scale of each value.
+		}
 		set, most := named(t, name), 0x1p-16
 		if set.Small() {
 			most = 0x1p-5
@@ -183,7 +197,7 @@ func TestScaleDrift(t *testing.T) {
 func TestSetWidths(t *testing.T) {
 	want := map[string]int{
 		"ckks-13": 214, "ckks-14": 426, "ckks-15": 867, "ckks-16": 1362, "ckks-14s26": 430,
-		"ckks-14m32": 430,
+		"ckks-14m32": 430, "ckks-14s30": 430,
 	}
 	for name, width := range want {
 		if got := named(t, name).LogQP(); got != width {

@@ -77,6 +77,18 @@ func primeSets() []PrimeSet {
 			},
 		},
 		{
+			// The primes of levels 1 to 11 are the largest below 2^30, the largest at the top.
+			Name: "ckks-14s30", LogN: 14, ScaleBits: 30,
+			Q: []uint64{
+				17179672577, 1070432257, 1070727169, 1071087617,
+				1071415297, 1071513601, 1072496641, 1072857089,
+				1073053697, 1073184769, 1073479681, 1073643521,
+			},
+			P: []uint64{
+				8589475841, 8589279233,
+			},
+		},
+		{
 			// The widest primes are below 7 * 2^44, so that all of them take the faster transform of
 			// the AVX2 kernels.
 			Name: "ckks-16b", LogN: 16, ScaleBits: 40, Bootstrap: true,

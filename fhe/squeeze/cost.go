@@ -85,7 +85,8 @@ func workOf(p *fhe.Plan, at func(p *fhe.Params, level int) work) int64 {
 				w = w.extended()
 			}
 			total += w.plaintextProduct()
-			if p.Params.Bootstraps() && transformedOnUse(p.Params, p.Constants[s.Const].Period) {
+			if p.Params.Bootstraps() && transformedOnUse(p.Params, p.Constants[s.Const].Period) ||
+				p.Params.Forests() && p.Constants[s.Const].Narrow {
 				total += w.limbs * w.transform
 			}
 		case fhe.StepLift:

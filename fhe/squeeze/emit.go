@@ -393,13 +393,17 @@ func (e *emitter) constant(use constantUse) int {
 	e.plan.Constants = append(e.plan.Constants, fhe.PlanConstant{
 		Arrangement: c.arrangement, Period: c.period, Frac: c.frac, Level: use.level,
 		Scale: use.scale, Values: c.digest, Extended: use.extended,
-		// No coefficient exceeds the largest slot.
-		Narrow: e.prog.Params.Bootstraps() &&
-			widestBits(c.values)-c.frac+use.scale.Log2Floor()+1 < fhe.NarrowBits,
+		Narrow: e.prog.Params.Bootstraps() && fitsNarrow(c, use.scale),
 	})
 	e.constants[use] = i
 	e.from = append(e.from, use.konst)
 	return i
+}
+
+// fitsNarrow reports whether a constant can be narrow at a scale. No coefficient exceeds the
+// largest slot.
+func fitsNarrow(c constant, scale fhe.Scale) bool {
+	return widestBits(c.values)-c.frac+scale.Log2Floor()+1 < fhe.NarrowBits
 }
 
 // encode encodes the Plan's constants, on all cores.

@@ -44,7 +44,12 @@ type Options struct {
 
 // OptionsFor returns the options that a manifest declares for a Program with these public
 // arguments, for the newest version of the compiler.
-func OptionsFor(m *abi.Manifest, args abi.Args) Options { return newest.OptionsFor(m, args) }
+func OptionsFor(m *abi.Manifest, args abi.Args) Options {
+	if m.Params == abi.ParamsForest {
+		return VersionForest.OptionsFor(m, args)
+	}
+	return newest.OptionsFor(m, args)
+}
 
 // OptionsFor returns the options that a manifest declares for a Program with these public
 // arguments. Every party that compiles a registered Brain uses these options, so that all get the
@@ -163,6 +168,9 @@ func relaxedPlan(prog *fhe.Program, model fhe.Model, opts Options) (*emitter, *r
 		return nil, nil, err
 	}
 	plan := func(prog *fhe.Program) (*emitter, error) {
+		if hasForest(prog) {
+			return forestPlan(prog, model, rules.block, bounds)
+		}
 		if rules.block {
 			return blockPlan(prog, model, passes, bounds)
 		}

@@ -38,6 +38,9 @@ func ParamsLevel(p *fhe.Params) int {
 	if p.Bootstraps() {
 		return level.Bootstrapping
 	}
+	if p.Forests() {
+		return level.Forests
+	}
 	if p.MixedPrimes() {
 		return level.MixedPrimes
 	}
@@ -55,7 +58,11 @@ func ProgramLevel(prog *fhe.Program) int {
 
 // For returns the version whose rules v applies to a Program: an older one in place of [Version5]
 // or [Version6] if that accepts the Program. Both make the same Plan, so one compilation is enough.
+// For a Program with a forest, the empty version stands for [VersionForest].
 func (v Version) For(prog *fhe.Program) Version {
+	if v == "" && hasForest(prog) {
+		return VersionForest
+	}
 	one, many := cmp.Or(v, newest).one()
 	if one == Version6 && ProgramLevel(prog) < level.Bootstrapping {
 		one = Version5
@@ -152,6 +159,9 @@ func (v Version) rules() (*rules, error) {
 	if v == VersionBlock {
 		return blockRules(), nil
 	}
+	if v == VersionForest {
+		return forestRules(), nil
+	}
 	one, many := v.one()
 	list := all()
 	i := slices.IndexFunc(list, func(r *rules) bool { return r.version == one })
@@ -167,6 +177,9 @@ func (v Version) rules() (*rules, error) {
 // rulesFor returns the rules by which a version compiles a Program. They are precise only for
 // Programs that [Version4] refuses, so that all others keep their Plans and bounds.
 func (v Version) rulesFor(prog *fhe.Program) (*rules, error) {
+	if prog.Params.Forests() || v == VersionForest {
+		return v.forestRulesFor(prog)
+	}
 	r, err := v.rules()
 	if err != nil {
 		return nil, err
@@ -191,7 +204,7 @@ func (v Version) rulesFor(prog *fhe.Program) (*rules, error) {
 // they have and try, and a new version changes it only for the Plans that it changes.
 func firstMaker(made *fhe.Plan, prog *fhe.Program, model fhe.Model, opts Options) Version {
 	maker := opts.Version.For(prog)
-	if maker == VersionBlock {
+	if maker == VersionBlock || maker == VersionForest {
 		return maker
 	}
 	one, many := maker.one()

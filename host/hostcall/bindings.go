@@ -102,7 +102,7 @@ func functions() map[string]implementation {
 		"neg": callNeg, "rotate": callRotate, "sum": callSum, "dot": callDot,
 		"matvec": callMatVec, "matmul": callMatMul, "poly": callPoly,
 		"chebyshev": callChebyshev, "curves": callCurves, "output": callOutput,
-		"bound": callBound, "diagonals": callDiagonals,
+		"bound": callBound, "diagonals": callDiagonals, "forest": callForest,
 
 		"result": callResult, "answer_label": callAnswerLabel,
 		"answer_number": callAnswerNumber,

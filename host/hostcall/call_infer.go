@@ -7,6 +7,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/internal/forest"
 	"github.com/cerberus-host/cerberus/internal/language/graph"
 )
 
@@ -171,6 +172,24 @@ func callDiagonals(c call) int64 {
 	n := recordedNode{op: fhe.NodeDiagonals, rows: shape.Length, diagonals: len(shape.Offsets)}
 	return c.binary(n, func(a, table fhe.NodeID) (fhe.NodeID, error) {
 		return c.infer.builder.Diagonals(a, table, shape)
+	})
+}
+
+func callForest(c call) int64 {
+	if c.u32(3) > forest.ShapeWordsMax {
+		return c.refuse(abi.ErrnoRange, "a shape of %d integers, at most %d", c.u32(3),
+			forest.ShapeWordsMax)
+	}
+	raw, ok := c.bytes(2, sizeNumber)
+	if !ok {
+		return -int64(abi.ErrnoFault)
+	}
+	shape := make([]int64, len(raw)/sizeNumber)
+	for i := range shape {
+		shape[i] = int64(binary.LittleEndian.Uint64(raw[sizeNumber*i:]))
+	}
+	return c.binary(nodeOf(fhe.NodeForest), func(x, table fhe.NodeID) (fhe.NodeID, error) {
+		return c.infer.builder.Forest(x, table, shape, int(c.i32(4)))
 	})
 }
 

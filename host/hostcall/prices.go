@@ -104,6 +104,7 @@ func Prices() []Price {
 		{brain, "curves", baseNode, 0, nil},
 		{brain, "bound", baseNode, 0, nil},
 		{brain, "diagonals", baseNode, byteCopied, one(3, sizeNumber)},
+		{brain, "forest", baseNode, byteCopied, one(3, sizeNumber)},
 		{system, "args_get", baseSystem, 0, nil},
 		{system, "args_sizes_get", baseSystem, 0, nil},
 		{system, "environ_get", baseSystem, 0, nil},

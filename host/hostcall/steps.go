@@ -99,6 +99,8 @@ func (s steps) cost(n recordedNode) uint64 {
 		return bootstrapSwitches*s.keySwitch + bootstrapDiagonals*s.diagonal()
 	case fhe.NodeDiagonals:
 		return s.diagonals(n)
+	case fhe.NodeForest: // a branch takes at least four numbers of the table
+		return uint64(n.b.Length/4+1) * s.times()
 	default: // constants are encoded when the Program is compiled
 		return 0
 	}

@@ -199,7 +199,7 @@ func readKeySet(r io.Reader, size int64, opening int) (*fhe.KeySet, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errNotCommitted, err)
 	}
-	if params.Bootstraps() {
+	if params.Bootstraps() || params.Forests() {
 		return nil, fmt.Errorf("%w: %s has no proofs", errNotCommitted, name)
 	}
 	// A blob of the right length has at most that many keys.

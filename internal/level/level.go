@@ -93,3 +93,10 @@ const (
 	// IdleLicences records the last use of each licence, so that idle ones can be reclaimed.
 	IdleLicences = 6
 )
+
+// Features of level 7.
+const (
+	// Forests allows sealed Brains that evaluate decision trees exactly: their parameter set, and the
+	// host function "forest".
+	Forests = 7
+)

@@ -21,6 +21,7 @@ var (
 	_ brain.Host       = (*host)(nil)
 	_ brain.CurvesHost = (*host)(nil)
 	_ brain.DeepHost   = (*host)(nil)
+	_ brain.ForestHost = (*host)(nil)
 )
 
 func newHost(run *hostcall.Run) (*host, error) {
@@ -180,6 +181,12 @@ func (h *host) Diagonals(a, table int64, offsets []int64, blocks, repeat, length
 	at := h.numbers(len(offsets), func(i int) uint64 { return uint64(offsets[i]) })
 	return h.call("diagonals", uint64(a), uint64(table), at, uint64(len(offsets)), i32(blocks),
 		i32(repeat), i32(length))
+}
+
+func (h *host) Forest(x, table int64, shape []int64, score int32) int64 {
+	h.begin()
+	at := h.numbers(len(shape), func(i int) uint64 { return uint64(shape[i]) })
+	return h.call("forest", uint64(x), uint64(table), at, uint64(len(shape)), i32(score))
 }
 
 func (h *host) Output(name string, a int64) int32 {

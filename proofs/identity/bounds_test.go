@@ -24,7 +24,7 @@ func sets(t *testing.T) []*fhe.Params {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if !p.Bootstraps() {
+		if !p.Bootstraps() && !p.Forests() {
 			out = append(out, p)
 		}
 	}

@@ -309,6 +309,19 @@ int64_t cerberus1_diagonals(int64_t a,
                             int32_t repeat,
                             int32_t length);
 
+// Callable in infer. Returns one score of a sum of decision trees, a vector of length 1.
+// The input x holds the columns' keys, the model's table holds the trees, and shape is
+// their public description as count i64 (little-endian); see Forests in docs/FORMATS.md.
+// All outputs must be scores of one forest, with the bound 1. It needs a sealed Brain with
+// the parameter set ckks-14s30, and a module that imports it needs cluster level 7. Errors:
+// fault, handle, type, range, limit.
+BRAIN_IMPORT(forest)
+int64_t cerberus1_forest(int64_t x,
+                         int64_t table,
+                         const int64_t *shape,
+                         int32_t count,
+                         int32_t score);
+
 // End of what is generated.
 
 // What an author writes.

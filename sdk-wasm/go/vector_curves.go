@@ -1,6 +1,6 @@
 package brain
 
-// The names of the files for Curves sort last in this package. Even unreachable code in an earlier
+// The names of the files for Curves sort late in this package. Even unreachable code in an earlier
 // file reorders the symbols that it shares with later ones, which changes every Brain's digest.
 
 // Curves evaluates a separate polynomial at each of the n elements of the slot vector a, which must

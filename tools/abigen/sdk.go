@@ -71,6 +71,16 @@ func curvesInterface(rows []row, _ map[string]string) ([]byte, error) {
 	return source(&b)
 }
 
+// forestInterface makes the Go form of the function "forest".
+func forestInterface(rows []row, _ map[string]string) ([]byte, error) {
+	var b bytes.Buffer
+	b.WriteString(header + "package brain\n\n")
+	writeComment(&b, "", "ForestHost holds the host function behind [Forest]. A [Host] that runs a "+
+		"Brain with it natively must also implement it.")
+	writeInterface(&b, "ForestHost", rowsOf(rows, "ForestHost"))
+	return source(&b)
+}
+
 // rowsOf returns the functions of the named interface of the SDK. The interfaces have separate
 // types in a guest too, because the linker keeps the method table of every type that a module uses:
 // another method would change the digest of every Brain.
@@ -85,6 +95,8 @@ func rowsOf(rows []row, name string) []row {
 			in = "CurvesHost"
 		case "bound", "diagonals":
 			in = "DeepHost"
+		case "forest":
+			in = "ForestHost"
 		}
 		if in == name {
 			out = append(out, r)
@@ -165,6 +177,15 @@ func curvesStubs(rows []row, _ map[string]string) ([]byte, error) {
 	b.WriteString(header + "package brain\n\n")
 	writeComment(&b, "", "guestCurvesHost is the CurvesHost of a module: its method is one import.")
 	writeStubs(&b, "guestCurvesHost", rowsOf(rows, "CurvesHost"))
+	return source(&b)
+}
+
+// forestStubs is like importStubs for the function "forest".
+func forestStubs(rows []row, _ map[string]string) ([]byte, error) {
+	var b bytes.Buffer
+	b.WriteString(header + "package brain\n\nimport \"unsafe\"\n\n")
+	writeComment(&b, "", "guestForestHost is the ForestHost of a module: its method is one import.")
+	writeStubs(&b, "guestForestHost", rowsOf(rows, "ForestHost"))
 	return source(&b)
 }
 

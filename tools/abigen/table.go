@@ -53,7 +53,7 @@ func element(function, param string) string {
 	switch function + "." + param {
 	case "encode_put.values", "result.buf":
 		return "float64"
-	case "constant.values", "diagonals.offsets":
+	case "constant.values", "diagonals.offsets", "forest.shape":
 		return "int64"
 	default:
 		return "byte"

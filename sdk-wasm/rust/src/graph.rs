@@ -205,6 +205,19 @@ impl Graph {
         vector("diagonals", "", result)
     }
 
+    /// Returns one score of the decision trees in a table of the model, for the keys in the input x;
+    /// docs/ABI.md has the details. It needs a sealed Brain with ckks-14s30 and cluster level 7.
+    pub fn forest(
+        &self,
+        x: Vector,
+        table: Constant,
+        shape: &[i64],
+        score: usize,
+    ) -> Result<Vector, HostError> {
+        let score = fit("forest", "", score)?;
+        vector("forest", "", host::forest(x.0, table.0, shape, score))
+    }
+
     /// Makes a the output vector of that name; its length must be the manifest's. Every output that
     /// the manifest lists for the run's public arguments must be made once.
     pub fn output(&self, name: &str, a: Vector) -> Result<(), HostError> {

@@ -300,6 +300,12 @@ pub fn diagonals(a: i64, table: i64, offsets: &[i64], blocks: i32, repeat: i32, 
     })
 }
 
+/// A table has 64-bit thresholds, which this host's floats cannot hold. `cerberus brain check`
+/// evaluates such a Brain.
+pub fn forest(x: i64, table: i64, _shape: &[i64], _score: i32) -> i64 {
+    binary(x, table, |_, _| Err(Errno::Type))
+}
+
 pub fn output(name: &str, a: i64) -> i32 {
     with(|run| {
         let values = run.get(a)?.clone();

@@ -63,6 +63,7 @@ mod import {
             repeat: i32,
             length: i32,
         ) -> i64;
+        pub fn forest(x: i64, table: i64, shape_ptr: *const i64, count: i32, score: i32) -> i64;
     }
 }
 
@@ -358,4 +359,14 @@ pub fn diagonals(
             length,
         )
     }
+}
+
+/// Callable in infer. Returns one score of a sum of decision trees, a vector of length 1.
+/// The input x holds the columns' keys, the model's table holds the trees, and shape is
+/// their public description as count i64 (little-endian); see Forests in docs/FORMATS.md.
+/// All outputs must be scores of one forest, with the bound 1. It needs a sealed Brain with
+/// the parameter set ckks-14s30, and a module that imports it needs cluster level 7.
+/// Errors: fault, handle, type, range, limit.
+pub fn forest(x: i64, table: i64, shape: &[i64], score: i32) -> i64 {
+    unsafe { import::forest(x, table, shape.as_ptr(), shape.len() as i32, score) }
 }

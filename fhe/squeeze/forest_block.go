@@ -1,0 +1,200 @@
+package squeeze
+
+import (
+	"fmt"
+	"math/bits"
+	"slices"
+
+	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/internal/forest"
+)
+
+const (
+	// moveBaby is the number of baby steps of the matrix that moves scores into coefficients, and
+	// moveFrac the number of fractional bits of its cosines.
+	moveBaby, moveFrac = 16, 30
+	// sumScaleBits is the scale of a block's sums, whose values are integers up to 2^forest.Frac. A
+	// larger scale would reduce the noise of the trees, and leave less for the matrix after them.
+	sumScaleBits = 10
+)
+
+// block writes the Plan for a block, and returns the scores with each row in one coefficient.
+//
+// It compares all columns with all their thresholds, one threshold in each lane at a time. It then
+// evaluates the trees on results that are rotated into the first lane, and moves that lane into
+// coefficients. The other lanes compute meaningless values, which the last matrix removes.
+func (c *forestCompiler) block(scores []int) ([]*operand, error) {
+	layout, err := c.shape.BlockLayout(c.params.Slots())
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", fhe.ErrLimit, err)
+	}
+	height := 1
+	for _, t := range c.trees {
+		height = max(height, t.Height())
+	}
+	top := 1 + bits.Len(uint(height))
+	digits, err := c.inputs(layout, top, c.params.DefaultScale())
+	if err != nil {
+		return nil, err
+	}
+	// The face lists the keys, so they must not depend on the trees.
+	first := c.drop(digits[0], digits[0].level-1)
+	c.relin(c.tensor(first, first))
+	for lane := range layout.Groups[0].Columns {
+		c.rotate(c.drop(first, 0), nil, lane*layout.Rows)
+	}
+	results := c.compareBlock(layout, digits, top)
+	sums := newTreeEvaluator(c.assembler, results, top).sums(c.trees, scores, c.drop(digits[0], 2))
+	firstMove := len(c.plan.Constants)
+	for i, x := range sums {
+		if !c.failed() {
+			sums[i] = c.moveLane(x, layout.Rows)
+		}
+	}
+	c.narrow(firstMove)
+	return sums, nil
+}
+
+// A cut is a threshold of a column.
+type cut struct {
+	column    int
+	threshold uint64
+}
+
+// A laneResult is a lane of a ciphertext that tells whether the rows' keys are above a threshold.
+type laneResult struct {
+	x *operand
+	// by is the distance of the lane from the first one.
+	by int
+}
+
+// blockResults has the results of all comparisons. The threshold 0 is compared in every lane of its
+// column, so that the test for a missing value needs no rotation of its own.
+type blockResults map[cut][]laneResult
+
+// compareBlock compares the digits of all groups with their columns' thresholds.
+func (c *forestCompiler) compareBlock(layout *forest.BlockLayout, digits []*operand, level int) blockResults {
+	thresholds := forest.Thresholds(c.trees, len(c.shape.Columns))
+	copies, dealt := make([]int, len(thresholds)), make([]int, len(thresholds))
+	for _, g := range layout.Groups {
+		for _, column := range g.Columns {
+			copies[column]++
+		}
+	}
+	masks := make([]int, len(layout.Groups[0].Columns))
+	for lane := range masks {
+		mask := make([]int64, c.params.Slots())
+		copy(mask[lane*layout.Rows:], slices.Repeat([]int64{1}, layout.Rows))
+		masks[lane] = c.slots(0, mask...)
+	}
+	results := make(blockResults)
+	for _, g := range layout.Groups {
+		queues, longest := make([][]uint64, len(g.Columns)), 0
+		for lane, column := range g.Columns {
+			for i, t := range thresholds[column] {
+				if t == 0 || i%copies[column] == dealt[column] {
+					queues[lane] = append(queues[lane], t)
+				}
+			}
+			dealt[column]++
+			longest = max(longest, len(queues[lane]))
+		}
+		table := &digitTable{
+			assembler: c.assembler, Numeral: g.Numeral, masks: masks, greater: digits[:g.Ciphertexts()],
+			equal: make([]*operand, g.Digits*g.Radix),
+		}
+		for i := 0; i < longest && !c.failed(); i++ {
+			x := table.compare(queues, i, level)
+			for lane, queue := range queues {
+				if i < len(queue) {
+					at := cut{g.Columns[lane], queue[i]}
+					results[at] = append(results[at], laneResult{x, lane * layout.Rows})
+				}
+			}
+		}
+		digits = digits[g.Ciphertexts():]
+	}
+	return results
+}
+
+// A digitTable holds the digits of one group of lanes.
+type digitTable struct {
+	*assembler
+	forest.Numeral
+
+	// masks has an interned constant for each lane that is 1 in that lane alone.
+	masks []int
+	// greater has the group's inputs. equal caches whether digit d equals v, at d*Radix + v.
+	greater, equal []*operand
+}
+
+// entry returns whether digit d equals v or, unless equal is set, whether it is above v.
+func (t *digitTable) entry(d, v int, equal bool) *operand {
+	greater, cached := t.greater[d*(t.Radix-1):][:t.Radix-1], &t.equal[d*t.Radix+v]
+	switch {
+	case !equal && v == len(greater):
+		return nil
+	case !equal:
+		return greater[v]
+	case *cached != nil:
+	case v == 0:
+		*cached = t.not(greater[0])
+	case v == len(greater):
+		*cached = greater[v-1]
+	default:
+		*cached = t.sub(greater[v-1], greater[v])
+	}
+	return *cached
+}
+
+// compare returns, at a level, whether the keys in each lane are above threshold i of its queue.
+func (t *digitTable) compare(queues [][]uint64, i, level int) *operand {
+	c := &comparison{assembler: t.assembler, top: t.greater[0].level}
+	c.lookup = func(d int, equal bool, level int, scale fhe.Scale) (sum *operand) {
+		entries := make([]*operand, len(queues))
+		for lane, queue := range queues {
+			if i >= len(queue) {
+				continue
+			}
+			if x := t.entry(d, t.Digit(queue[i], d), equal); x != nil {
+				entries[lane] = t.drop(x, level)
+			}
+		}
+		for lane, x := range entries { // Engines fuse a sum of products that no other steps interrupt.
+			if x != nil {
+				sum = t.add(sum, t.times(x, t.masks[lane], scale))
+			}
+		}
+		return sum
+	}
+	return c.beyond(0, t.Digits, level, t.params.DefaultScale())
+}
+
+// moveLane returns the ciphertext whose coefficient jN/2n is slot j of x times 2^-forest.Frac, for
+// the first n slots. x has level 1.
+//
+// Slot k of such a polynomial m is m_0 + 2 Σ m_j cos(π 5^k j/2n), with the period n. A band of n
+// diagonals computes the terms for j < n in slots that are congruent to k, and a fold over the
+// lanes adds them up.
+func (c *forestCompiler) moveLane(x *operand, n int) *operand {
+	slots, cos, roots := c.params.Slots(), cosines(n, moveFrac), make([]int, n)
+	for k, root := 0, 1; k < n; k, root = k+1, root*5%(4*n) {
+		roots[k] = root
+	}
+	turned := []*operand{x}
+	for len(turned) < moveBaby {
+		turned = append(turned, c.rotate(turned[len(turned)-1], nil, 1))
+	}
+	m := band{count: n, stride: 1, frac: moveFrac + forest.Frac, entry: func(i, diagonal int) int64 {
+		j := (i + diagonal) & (slots - 1)
+		if j >= n {
+			return 0
+		}
+		return int64(min(j+1, 2)) * cos[roots[i&(n-1)]*j&(4*n-1)]
+	}}
+	sum := c.timesBand(turned, m, 1, c.above(c.outputScale(), 1))
+	for by := slots / 2; by >= n; by /= 2 {
+		sum = c.add(sum, c.rotate(sum, nil, by))
+	}
+	return c.rescale(sum)
+}

@@ -1,0 +1,218 @@
+package squeeze_test
+
+import (
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"math"
+	"reflect"
+	"slices"
+	"strconv"
+	"testing"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/fhe/encode"
+	"github.com/cerberus-host/cerberus/fhe/lattigo"
+	"github.com/cerberus-host/cerberus/fhe/native"
+	"github.com/cerberus-host/cerberus/fhe/rns"
+	"github.com/cerberus-host/cerberus/fhe/squeeze"
+	"github.com/cerberus-host/cerberus/internal/forest"
+	"github.com/cerberus-host/cerberus/internal/forest/foresttest"
+	"github.com/cerberus-host/cerberus/internal/slowtest"
+)
+
+// forestParams returns the primes for forests in a ring of degree 2^logN.
+func forestParams(logN int) *fhe.Params {
+	set := sure(rns.NamedPrimes(abi.ParamsForest))
+	set.Name, set.LogN = "insecure-forest", logN
+	return sure(fhe.NewParams(set))
+}
+
+// forestRun is a loaded Plan of a forest, with keys.
+type forestRun struct {
+	compiled *fhe.Compiled
+	layout   forest.Layout
+	secret   *lattigo.SecretKey
+	// runs has a function for each engine that executes the Plan.
+	runs []func([]fhe.Ciphertext) []fhe.Ciphertext
+}
+
+func newForestRun(
+	t *testing.T, f *foresttest.Forest, p *fhe.Params, version squeeze.Version, engines ...fhe.Engine,
+) *forestRun {
+	t.Helper()
+	prog, model, err := f.Program(p)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := &forestRun{secret: sure(lattigo.GenerateSecret(p, rand.Reader))}
+	if r.compiled, err = squeeze.CompileWith(prog, model, encode.New(), squeeze.Options{Version: version}); err != nil {
+		t.Fatal(err)
+	}
+	if r.layout = sure(f.Shape.RowLayout(p.Slots())); version == squeeze.VersionBlock {
+		r.layout = sure(f.Shape.BlockLayout(p.Slots()))
+	}
+	set := sure(lattigo.GenerateKeysFor(t.Context(), r.secret, r.compiled.Plan.KeyNeed(), rand.Reader, nil))
+	for _, engine := range append(engines, sure(native.New(native.Options{}))) {
+		plan, keys := sure(engine.LoadPlan(t.Context(), r.compiled)), sure(engine.LoadKeys(t.Context(), set))
+		r.runs = append(r.runs, func(inputs []fhe.Ciphertext) []fhe.Ciphertext {
+			return sure(fhe.Execute(t.Context(), plan, keys, inputs, fhe.RunOptions{}))
+		})
+	}
+	return r
+}
+
+// check compares the coefficients that a member would release with the twin's scores.
+func (r *forestRun) check(t *testing.T, f *foresttest.Forest, rows [][]uint64) {
+	t.Helper()
+	plan, slots := r.compiled.Plan, r.layout.Spread(rows)
+	var inputs []fhe.Ciphertext
+	for _, in := range plan.Inputs {
+		inputs = append(inputs, sure(lattigo.EncryptVector(r.secret, in, slots[:in.Length], rand.Reader))...)
+		slots = slots[in.Length:]
+	}
+	outputs := r.runs[0](inputs)
+	for _, run := range r.runs[1:] {
+		if !reflect.DeepEqual(run(inputs), outputs) {
+			t.Error("the engines return different ciphertexts")
+		}
+	}
+	prog, model, _ := f.Program(plan.Params)
+	twin := sure(fhe.NewTwin(prog, model))
+	for k, ct := range outputs {
+		stride := plan.Params.Slots() / ct.Period
+		ct.Packing, ct.Length, ct.Period = abi.PackCoeffs, plan.Params.N(), 0
+		shape := fhe.PlanOutput{Packing: ct.Packing, Length: ct.Length, Scale: ct.Scale}
+		coeffs := sure(lattigo.DecryptVector(r.secret, shape, ct))
+		for i, keys := range rows {
+			want := sure(twin.EvalWithin(map[string][]float64{"x": f.Vector(keys)}, nil, 0))[strconv.Itoa(k)][0]
+			if got := coeffs[i*stride]; !(math.Abs(got-want) < 2e-4) {
+				t.Fatalf("score %d of row %d is %.6f, want %.6f; keys %v", k, i, got, want, keys)
+			}
+		}
+	}
+}
+
+func randomRows(f *foresttest.Forest, n int) [][]uint64 {
+	rows := make([][]uint64, n)
+	for i := range rows {
+		rows[i] = f.Row()
+	}
+	return rows
+}
+
+// checkForest runs both Plans of a forest on rows that lie on and beside its thresholds.
+func checkForest(t *testing.T, f *foresttest.Forest, p *fhe.Params, engines ...fhe.Engine) {
+	t.Helper()
+	row := newForestRun(t, f, p, squeeze.VersionForest, engines...)
+	for _, keys := range randomRows(f, 6) {
+		row.check(t, f, [][]uint64{keys})
+	}
+	newForestRun(t, f, p, squeeze.VersionBlock, engines...).check(t, f, randomRows(f, f.Shape.Rows))
+}
+
+func TestForest(t *testing.T) {
+	base := foresttest.Options{
+		Trees: 6, Leaves: 9, Scores: 1, Height: 5, Columns: 5, Bits: []int{9}, Lanes: 64, Rows: 64,
+	}
+	for name, change := range map[string]func(*foresttest.Options){
+		"stumps":         func(o *foresttest.Options) { o.Height = 1 },
+		"single leaves":  func(o *foresttest.Options) { o.Leaves = 1 },
+		"one column":     func(o *foresttest.Options) { o.Columns, o.Lanes = 1, 16 },
+		"three scores":   func(o *foresttest.Options) { o.Scores, o.Rows = 3, 32 },
+		"mixed widths":   func(o *foresttest.Options) { o.Bits, o.Lanes, o.Rows = []int{1, 13, 64, 4, 32}, 32, 256 },
+		"several rounds": func(o *foresttest.Options) { o.Trees, o.Leaves = 60, 24 },
+	} {
+		t.Run(name, func(t *testing.T) {
+			o := base
+			change(&o)
+			checkForest(t, foresttest.New(o, 1), forestParams(10))
+		})
+	}
+	t.Run("reference engine", func(t *testing.T) {
+		checkForest(t, foresttest.New(base, 2), forestParams(10), lattigo.New())
+	})
+}
+
+func TestForestOfEveryHeight(t *testing.T) {
+	slowtest.Heavy(t)
+	for _, height := range []int{2, 3, 4, 6, 7, 8, 14, 15, 16, 30, 31, 32, 63} {
+		t.Run(fmt.Sprint(height), func(t *testing.T) {
+			o := foresttest.Options{
+				Trees: 3, Leaves: 20, Scores: 1, Height: height, Columns: 24, Bits: []int{8}, Lanes: 128, Rows: 64,
+			}
+			checkForest(t, foresttest.New(o, uint64(height)), forestParams(10))
+		})
+	}
+	t.Run("200 columns", func(t *testing.T) {
+		o := foresttest.Options{
+			Trees: 20, Leaves: 30, Scores: 1, Height: 50, Columns: 200, Bits: []int{4}, Lanes: 1024, Rows: 64,
+		}
+		checkForest(t, foresttest.New(o, 1), forestParams(12))
+	})
+}
+
+func previewForest(f *foresttest.Forest, p *fhe.Params, version squeeze.Version) (*fhe.Plan, error) {
+	prog, model, err := f.Program(p)
+	if err != nil {
+		return nil, err
+	}
+	return squeeze.Preview(prog, model, squeeze.Options{Version: version})
+}
+
+func TestForestKeysHideTheTrees(t *testing.T) {
+	o := foresttest.Options{
+		Trees: 30, Leaves: 9, Scores: 1, Height: 2, Columns: 12, Bits: []int{9}, Lanes: 64, Rows: 32,
+	}
+	large := foresttest.New(o, 1)
+	o.Trees = 1
+	small := foresttest.New(o, 2)
+	for _, version := range []squeeze.Version{squeeze.VersionForest, squeeze.VersionBlock} {
+		a, b := sure(previewForest(large, forestParams(10), version)), sure(previewForest(small, forestParams(10), version))
+		if !reflect.DeepEqual(a.KeyNeed(), b.KeyNeed()) || !slices.Equal(a.Inputs, b.Inputs) {
+			t.Errorf("%s: forests of one shape need the keys %v and %v", version, a.KeyNeed(), b.KeyNeed())
+		}
+	}
+}
+
+func TestForestRefused(t *testing.T) {
+	base := foresttest.Options{
+		Trees: 2, Leaves: 9, Scores: 1, Height: 5, Columns: 5, Bits: []int{9}, Lanes: 32, Rows: 64,
+	}
+	for name, c := range map[string]struct {
+		change  func(*foresttest.Options)
+		version squeeze.Version
+		want    error
+	}{
+		"released compiler": {func(*foresttest.Options) {}, squeeze.Version6, squeeze.ErrTooOld},
+		"too few lanes":     {func(o *foresttest.Options) { o.Columns = 40 }, "", fhe.ErrLimit},
+		"too many rounds":   {func(o *foresttest.Options) { o.Trees = 9000 }, "", fhe.ErrLimit},
+		"too many rows":     {func(o *foresttest.Options) { o.Rows = 512 }, squeeze.VersionBlock, fhe.ErrLimit},
+		"too high":          {func(o *foresttest.Options) { o.Height = 64 }, squeeze.VersionBlock, fhe.ErrRange},
+		"too deep": {
+			func(o *foresttest.Options) { o.Height, o.Bits = 32, []int{64} }, squeeze.VersionBlock, fhe.ErrDepth,
+		},
+	} {
+		o := base
+		c.change(&o)
+		if _, err := previewForest(foresttest.New(o, 1), forestParams(10), c.version); !errors.Is(err, c.want) {
+			t.Errorf("%s: got %v, want %v", name, err, c.want)
+		}
+	}
+}
+
+// Members of different releases must make the same Plans, or their signatures would differ.
+func TestFrozenForestPlans(t *testing.T) {
+	f := foresttest.New(foresttest.Options{
+		Trees: 40, Leaves: 20, Scores: 2, Height: 9, Columns: 11, Bits: []int{9, 20}, Lanes: 64, Rows: 64,
+	}, 1)
+	for version, want := range map[squeeze.Version]string{
+		squeeze.VersionForest: "6bde20a52c12",
+		squeeze.VersionBlock:  "c0215b128e82",
+	} {
+		if got := sure(previewForest(f, forestParams(10), version)).Digest().Short(); got != want {
+			t.Errorf("%s makes the Plan %s, want %s", version, got, want)
+		}
+	}
+}
