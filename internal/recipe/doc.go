@@ -112,6 +112,9 @@
 //	tree VECTOR SLOT STEP...
 //	  Puts 1 into the slot of the leaf to which answers lead, from SLOT on. The first STEP is a
 //	  question; behind it come the steps after a no, and then those after a yes. A leaf is a dot.
+//	key VECTOR SLOT FIELD KEY FLOAT BITS [PER WINDOW [signed]]
+//	  Puts the value's key for the line forest, which has BITS bits and takes an element for each
+//	  32 of them. [Lattice] defines the key; that of a missing value is 0.
 //	sphere VECTOR FACTOR RADIUS CENTRE WEIGHT [CENTRE WEIGHT]...
 //	  Replaces each of the first elements x with u * t * RADIUS, where u = (x - CENTRE) * WEIGHT
 //	  and t = 1 / sqrt(1 + the sum of all u^2), and puts t into the first element of the vector
@@ -150,6 +153,9 @@
 //	RESULT diagonals WEIGHTS BLOCKS REPEAT LENGTH A OFFSET...
 //	  Adds up the rotations of A by each OFFSET, each times a diagonal, into LENGTH elements. A
 //	  diagonal has BLOCKS + REPEAT weights, as in the host function of this name.
+//	RESULT forest WEIGHTS COUNT SCORE A SHAPE...
+//	  One score of the decision trees in the weights, for the keys in the input A, as in the host
+//	  function of this name.
 //	OUTPUT output A
 //	  Makes an output of the manifest.
 //

@@ -17,6 +17,7 @@ var inferKinds = [...]kind{
 		"RESULT diagonals WEIGHTS BLOCKS REPEAT LENGTH A OFFSET...",
 		func() Line { return new(Diagonals) },
 	},
+	{"RESULT forest WEIGHTS COUNT SCORE A SHAPE...", func() Line { return new(Forest) }},
 	{"OUTPUT output A", func() Line { return new(Output) }},
 }
 

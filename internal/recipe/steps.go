@@ -10,6 +10,7 @@ var treeKinds = [...]kind{
 	{"tree VECTOR SLOT STEP...", func() Line { return new(Tree) }},
 	{"feature KIND SOURCE...", func() Line { return new(Feature) }},
 	{"walk VECTOR SLOT NODES", func() Line { return new(Walk) }},
+	{"key VECTOR SLOT FIELD KEY FLOAT BITS [PER WINDOW [signed]]", func() Line { return new(Key) }},
 }
 
 // The comparisons of [Steps] and [Question]. Only a Question can use Equal.

@@ -109,6 +109,9 @@ func (r *recording) record(line recipe.Line) (result string, node fhe.NodeID, er
 	case *recipe.Diagonals:
 		node, err = r.diagonals(l)
 		return l.Result, node, err
+	case *recipe.Forest:
+		node, err = r.forest(l)
+		return l.Result, node, err
 	case *recipe.Output:
 		return "", 0, r.output(l)
 	default:
@@ -195,6 +198,18 @@ func (r *recording) weighted(l *recipe.Weighted) (fhe.NodeID, error) {
 	default:
 		return r.builder.Chebyshev(a, w, -1, 1, 0)
 	}
+}
+
+func (r *recording) forest(l *recipe.Forest) (fhe.NodeID, error) {
+	table, err := r.weights(l.Weights, l.Count)
+	if err != nil {
+		return 0, err
+	}
+	x, err := r.node(l.A)
+	if err != nil {
+		return 0, err
+	}
+	return r.builder.Forest(x, table, l.Shape, l.Score)
 }
 
 func (r *recording) output(l *recipe.Output) error {

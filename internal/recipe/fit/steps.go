@@ -28,6 +28,13 @@ func (e *encoding) treeLine(line recipe.Line) {
 	case *recipe.Steps:
 		e.fill(l, l.To, len(l.Edges))
 		e.value(l, l.Of)
+	case *recipe.Key:
+		if e.value(l, l.Of); l.Valid() {
+			e.fill(l, l.To, l.Elements())
+		} else {
+			e.wrongf(l, "FLOAT must be 32 or 64, and WINDOW 1 or 4; BITS must equal FLOAT without PER, "+
+				"and with it be from 2 to 22 or 50")
+		}
 	case *recipe.Question:
 		e.value(l, l.Of)
 	case *recipe.Is:

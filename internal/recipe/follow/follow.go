@@ -62,6 +62,9 @@ func (f follower) Infer(g *brain.Graph) error {
 		case *recipe.Diagonals:
 			table := g.Model(l.Weights.Tensor, l.Weights.Offset, l.Count())
 			v[l.Result] = brain.Diagonals(g, v[l.A], table, l.Offsets, l.Blocks, l.Repeat, l.Length)
+		case *recipe.Forest:
+			table := g.Model(l.Weights.Tensor, l.Weights.Offset, l.Count)
+			v[l.Result] = brain.Forest(g, v[l.A], table, l.Shape, l.Score)
 		case *recipe.Output:
 			g.Output(l.Output, v[l.A])
 		default:

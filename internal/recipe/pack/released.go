@@ -43,9 +43,35 @@ func vocabulary(guest abi.Digest, s recipe.Section) []string {
 	}
 }
 
+// lastWithoutForests is the newest guest that lacks the lines key and forest, and follows all others
+// as the newest guest does.
+const lastWithoutForests = "b910f9a30a02"
+
+// hasForest reports whether a recipe has a line key or forest.
+func hasForest(r *recipe.Recipe) bool {
+	return slices.ContainsFunc(slices.Concat(r.Encode, r.Infer), func(l recipe.Line) bool {
+		_, key := l.(*recipe.Key)
+		_, forest := l.(*recipe.Forest)
+		return key || forest
+	})
+}
+
+// GuestFor returns the guest for new modules of a recipe. The newest one needs cluster level 7,
+// because it imports the host function "forest", so it serves only the recipes that need it.
+func GuestFor(r *recipe.Recipe) abi.Digest {
+	all := Guests()
+	if hasForest(r) {
+		return all[len(all)-1]
+	}
+	return all[slices.IndexFunc(all, func(d abi.Digest) bool { return d.Short() == lastWithoutForests })]
+}
+
 // CheckLines returns an error that wraps [ErrOldGuest] if a guest does not know a line of the
 // recipe.
 func CheckLines(guest abi.Digest, r *recipe.Recipe) error {
+	if guest.Short() == lastWithoutForests && hasForest(r) {
+		return fmt.Errorf("%w: guest %s does not know the lines key and forest", ErrOldGuest, guest.Short())
+	}
 	sections := []recipe.Section{recipe.Encode, recipe.Infer, recipe.Decode}
 	for i, lines := range [][]recipe.Line{r.Encode, r.Infer, r.Decode} {
 		known := vocabulary(guest, sections[i])

@@ -43,3 +43,17 @@ func TestSecondGuestCannotBootstrap(t *testing.T) {
 		}
 	}
 }
+
+// Modules without a forest keep the guest that clusters of level 6 accept.
+func TestGuestFor(t *testing.T) {
+	all := pack.Guests()
+	for line, want := range map[string]int{"u bound 1 h": 2, "u forest w 1 0 x 1": len(all) - 1} {
+		r, err := recipe.Parse("cerberus recipe 1\nencode\ninfer\n" + line + "\ndecode")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := pack.GuestFor(r); got != all[want] || (pack.CheckLines(all[2], r) == nil) != (want == 2) {
+			t.Errorf("%s: got guest %s, want %s", line, got, all[want])
+		}
+	}
+}

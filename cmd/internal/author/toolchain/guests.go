@@ -34,7 +34,7 @@ func compareGuest(
 	ctx context.Context, o BuildOptions, b *brainsrc.Brain, texts *about.Section, file []byte,
 ) (note string, err error) {
 	named, err := namedGuest(o.Dir)
-	if all := pack.Guests(); err != nil || named.IsZero() || named == all[len(all)-1] {
+	if err != nil || named.IsZero() || named == pack.Take(file).Guest {
 		return "", err
 	}
 	o.NewGuest = false

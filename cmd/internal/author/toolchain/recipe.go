@@ -1,6 +1,7 @@
 package toolchain
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -57,7 +58,8 @@ func packRecipe(o BuildOptions, m *abi.Manifest) (c code, err error) {
 			return c, err
 		}
 	}
-	c.module, c.guest, err = pack.Guest(c.guest)
+	current := pack.GuestFor(r)
+	c.module, c.guest, err = pack.Guest(cmp.Or(c.guest, current))
 	if errors.Is(err, pack.ErrGuest) {
 		return c, fmt.Errorf("%w, which %s names: build with the binary that created the directory, or "+
 			"switch to the current guest with --new-guest", err, ReportFile)
@@ -65,7 +67,7 @@ func packRecipe(o BuildOptions, m *abi.Manifest) (c code, err error) {
 	if err != nil {
 		return c, err
 	}
-	if all := pack.Guests(); c.guest == all[len(all)-1] { // it does what this program does
+	if c.guest == current { // it does what this program does
 		c.known = follow.New(r.Text)
 	} else if err := pack.CheckLines(c.guest, r); err != nil {
 		return c, fmt.Errorf("%s: %w; switch to the current guest with --new-guest", RecipeFile, err)
@@ -107,7 +109,7 @@ func namedGuest(dir string) (abi.Digest, error) {
 }
 
 // nameGuest records the module's current guest in the directory's report. A directory without a
-// report uses the newest guest.
+// report uses the current guest.
 func nameGuest(dir string, guest abi.Digest) error {
 	old, err := namedGuest(dir)
 	if err != nil || old.Equal(guest) {

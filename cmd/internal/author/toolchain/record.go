@@ -159,7 +159,7 @@ func compileOne(
 	if err != nil {
 		return nil, fmt.Errorf("compile the Program for %q: %w", r.args.String(), err)
 	}
-	if version == squeeze.VersionBlock {
+	if version == squeeze.VersionBlock || compiled.Plan.Params.Forests() {
 		return compiled, nil
 	}
 	err = checkPrecision(compiled, m, r.args)

@@ -1,0 +1,65 @@
+package recipe
+
+import (
+	"math"
+	"math/rand/v2"
+	"testing"
+)
+
+// TestKeysKeepTheOrder checks that x > t exactly if the key of x is above that of the cut t.
+func TestKeysKeepTheOrder(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 1))
+	for _, l := range []Lattice{
+		{Float: 32, Bits: 32},
+		{Float: 64, Bits: 64},
+		{Float: 32, Bits: 2, Per: 1, Window: 1},
+		{Float: 32, Bits: 22, Per: 1000, Window: 1, Signed: true},
+		{Float: 32, Bits: 22, Per: 2, Window: WindowWide},
+		{Float: 64, Bits: 9, Per: 200, Window: WindowWide, Signed: true},
+		{Float: 64, Bits: 50, Per: 2000000, Window: WindowWide},
+	} {
+		round, next := func(v float64) float64 { return v }, math.Nextafter
+		if l.Float == 32 {
+			round = func(v float64) float64 { return float64(float32(v)) }
+			next = func(v, to float64) float64 { return float64(math.Nextafter32(float32(v), float32(to))) }
+		}
+		numbers := []float64{math.Copysign(0, -1), 1e-40, math.MaxFloat64, -math.MaxFloat64}
+		for _, v := range []float64{0, 1, -1, lightZero, -lightZero} {
+			numbers = append(numbers, v, next(v, 9), next(v, -9))
+		}
+		for range 40 {
+			multiple := float64(random.Uint64()>>(64-min(l.Bits, 50)))/float64(max(1, l.Window)) - 9
+			v := round(math.Round(multiple) / float64(max(1, l.Per)))
+			numbers = append(numbers, v, next(v, math.Inf(1)), next(v, math.Inf(-1)), v*(1+1e-5))
+		}
+		cuts := 0
+		for _, cut := range numbers {
+			if cut != round(cut) || !l.Has(cut) {
+				continue
+			}
+			cuts++
+			for _, x := range numbers {
+				key := l.KeyOf(x)
+				if (round(x) > cut) != (key > l.KeyOf(cut)) || key == 0 || l.Bits < 64 && key >= 1<<l.Bits {
+					t.Fatalf("%+v: %v has the key %d, and the cut %v has %d", l, x, key, cut, l.KeyOf(cut))
+				}
+			}
+		}
+		if !l.Valid() || cuts < 2 {
+			t.Errorf("%+v: valid %t, with %d cuts", l, l.Valid(), cuts)
+		}
+	}
+}
+
+// Stored modules have their own guest, but their keys must mean the same to every compiler.
+func TestKnownKeys(t *testing.T) {
+	cents := Lattice{Float: 64, Bits: 12, Per: 200, Window: WindowWide, Signed: true}
+	for v, want := range map[float64]uint64{-1e9: 1, -1e-36: 2050, 0: 2051, 0.01: 2058, 0.012: 2061, 1e9: 4095} {
+		if got := cents.KeyOf(v); got != want {
+			t.Errorf("KeyOf(%v) = %d, want %d", v, got, want)
+		}
+	}
+	if cents.Has(0.012) || (Lattice{Float: 32, Bits: 23, Per: 1, Window: 1}).Valid() {
+		t.Error("a number between the multiples is a cut, or multiples may touch")
+	}
+}
