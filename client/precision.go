@@ -28,7 +28,19 @@ type Precision struct {
 	// some corners of their bound, which suffices for thresholds, softmax and changes of unit. It is
 	// false for an imported model, for which they cover all scores within the bound.
 	Sampled bool `json:"sampled,omitempty"`
+	// Model is [ModelExact] or [ModelApproximate] for a sealed Brain, and otherwise empty.
+	Model string `json:"model,omitempty"`
 }
+
+// The values of [Precision.Model].
+const (
+	// ModelExact means that the Brain computes the trained model itself, so the bounds also hold
+	// against that model's own answer.
+	ModelExact = "exact"
+	// ModelApproximate means that the Brain may differ from the trained model by more than the bounds,
+	// for example because its thresholds lie on a grid or its activations are polynomials.
+	ModelApproximate = "approximate"
+)
 
 // unboundedNotice warns of an answer for which the bound of the scores implies nothing.
 const unboundedNotice = "the error of this answer has no known bound: its scores are too close " +
@@ -60,6 +72,8 @@ type evidence struct {
 	rerun bool
 	// rounding has the largest error of each output of a sealed Brain; it is nil for other Brains.
 	rounding map[string]float64
+	// exact is that of [Brain.exact].
+	exact bool
 	// recipe is nil unless the Brain is an imported model.
 	recipe *recipe.Recipe
 }
@@ -114,6 +128,8 @@ func (s *share) precision(
 		}
 		bounds, values = e.bounds, enc.plain
 		answer, err = s.decode(ctx, enc, values, nil)
+	} else if p.Model = ModelApproximate; e.exact {
+		p.Model = ModelExact
 	}
 	for _, bound := range bounds {
 		p.Scores = max(p.Scores, bound)

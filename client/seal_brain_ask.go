@@ -36,6 +36,9 @@ type sealedQuestion struct {
 	answer *blind.Answer
 }
 
+// answered returns the number of rows that get an answer. A block can count more than it has.
+func (q *sealedQuestion) answered() int { return max(1, min(q.Rows, len(q.rows))) }
+
 // askSealed is [Brain.Ask] for a sealed Brain.
 func (b *Brain) askSealed(ctx context.Context, request []byte) (*Result, error) {
 	parsed, _, err := b.parse(request)
@@ -78,7 +81,8 @@ func (b *Brain) askMembers(
 	if err != nil {
 		return nil, b.keyError(err)
 	}
-	e, values := evidence{rounding: q.scheme.Errors()}, make([]scores, max(1, q.Rows))
+	e, values := evidence{rounding: q.scheme.Errors()}, make([]scores, q.answered())
+	e.exact = b.exact()
 	if b.manifest.Bootstraps() {
 		rows[0].refused = cmp.Or(rows[0].refused, checkFlag(q.scheme, opened))
 		// The flag is not a score, so it enters neither the answer nor its precision.
@@ -141,7 +145,7 @@ func (b *Brain) exchangeSealed(
 	}
 	defer func() {
 		table.settle(m, q.member)
-		r.Cost = m.hangUp(ctx).each(max(1, q.Rows))
+		r.Cost = m.hangUp(ctx).each(q.answered())
 	}()
 	if err == nil {
 		err = b.choosePlan(ctx, m, q, table)
@@ -150,6 +154,9 @@ func (b *Brain) exchangeSealed(
 		return notAsked(ctx, b.name, err)
 	}
 	watch.lap(&r.Timings.Queue)
+	if ctx, err = b.prepareForest(ctx, q); err != nil {
+		return err
+	}
 	defer b.revokeInputs(ctx, q)
 	if err := b.encryptSealed(ctx, q, watch, r); err != nil {
 		return err
@@ -254,7 +261,16 @@ func (b *Brain) encryptSealed(
 ) (err error) {
 	f := q.plan.face
 	enc := &encoded{derived: q.plan.derived(), inputs: q.rows[0].inputs}
-	if f.IsBlock() {
+	switch {
+	case f.Forest != nil:
+		vectors := make([][]float64, len(q.rows))
+		for i, row := range q.rows {
+			vectors[i] = row.inputs[b.manifest.Inputs[0].Name]
+		}
+		if enc.inputs, err = f.Spread(vectors); err != nil {
+			return err
+		}
+	case f.IsBlock():
 		enc.inputs = packRows(f.Inputs, f.Block, q.rows)
 	}
 	q.keys, err = b.client.keysFor(ctx, keyOrder{name: b.keyName, params: f.Params, need: f.Keys})

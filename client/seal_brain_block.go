@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/seal/face"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -89,7 +90,11 @@ func (b *Brain) choosePlan(
 			return err
 		}
 		least := s.rowsMin()
-		room, err := m.room(ctx, s.demand(m, n))
+		room, err := m.room(ctx, s.demand(m, max(n, least)))
+		if s.row == nil && err == nil && room < least {
+			err = fmt.Errorf("%w: a block of %s counts at least %d rows, but a member's --credit covers %d; "+
+				"ask its operator to raise it", ErrRefused, b.name, least, room)
+		}
 		if s.row == nil && err != nil {
 			return err
 		}
@@ -97,7 +102,7 @@ func (b *Brain) choosePlan(
 			room = n + more - least
 		}
 		if room >= least {
-			q.plan, q.Rows, q.rows = s.block, room, q.rows[:room]
+			q.plan, q.Rows, q.rows = s.block, room, q.rows[:min(room, n)]
 			return nil
 		}
 	}
@@ -166,10 +171,10 @@ func (m *members) capacity(ctx context.Context, s *memberState, d demand) (int, 
 	return int(count), nil
 }
 
-// revokeInputs deletes the inputs of a block or a bootstrapping run from the cluster, where they
-// would fill the account's quota of blobs. It ignores errors, because unused blobs expire anyway.
+// revokeInputs deletes the inputs of a block, a forest or a bootstrapping run from the cluster, where
+// they would fill the account's quota of blobs. It ignores errors, because unused blobs expire.
 func (b *Brain) revokeInputs(ctx context.Context, q *sealedQuestion) {
-	if q.Rows == 0 && !b.manifest.Bootstraps() {
+	if q.Rows == 0 && q.plan.face.Cost == (face.Cost{}) {
 		return
 	}
 	ctx, stop := context.WithTimeout(context.WithoutCancel(ctx), receiptWait)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/identity"
+	"github.com/cerberus-host/cerberus/internal/seal/blind"
 	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
 )
 
@@ -100,7 +101,8 @@ func (c *Client) dialMemberAt(
 	}
 	return &memberConn{
 		url: conn.url, via: via,
-		calls:    cerberusv1connect.NewMemberServiceClient(conn.http, conn.url, conn.options),
+		calls: cerberusv1connect.NewMemberServiceClient(conn.http, conn.url, conn.options,
+			connect.WithReadMaxBytes(blind.ForestAnswerBytesMax+readBytesMax)),
 		vouchers: cerberusv1connect.NewVoucherServiceClient(conn.http, conn.url, conn.options),
 	}, nil
 }

@@ -146,8 +146,12 @@ func (c *Client) PublishSealedBrain(
 		return nil, err
 	}
 	if has, need := int(d.conn.status.GetLevel()), manifest.Level(); has < need {
-		return nil, fmt.Errorf("%w: this cluster has level %d, and %s needs level %d: upgrade all "+
-			"nodes and run `cerberus cluster upgrade`", ErrRefused, has, manifest.Name, need)
+		fix := "upgrade all nodes and run `cerberus cluster upgrade`"
+		if manifest.Params == abi.ParamsForest {
+			fix += ", or import the model again with --grid 1024, which makes its answers approximate"
+		}
+		return nil, fmt.Errorf("%w: this cluster has level %d, and %s needs level %d: %s", ErrRefused, has,
+			manifest.Name, need, fix)
 	}
 	return d.publish(ctx, subject, model, terms, func() error {
 		_, err := c.upload(ctx, cerberusv1.BlobKind_BLOB_KIND_MODULE, subject.Digest, module, nil,

@@ -132,6 +132,8 @@ export interface Result {
   public_arguments: Record<string, string>
   /** The bounds on the answer's error that the proof guarantees; if `sampled`, only `scores`. */
   precision?: {
+    /** For a sealed Brain: whether the errors also hold against the trained model. */
+    model?: "exact" | "approximate"
     scores: number
     numbers?: Record<string, number>
     label?: string

@@ -6,11 +6,13 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
+	"sort"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/rns"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
+	"github.com/cerberus-host/cerberus/internal/forest"
 	"github.com/cerberus-host/cerberus/internal/seal/face"
 )
 
@@ -24,6 +26,9 @@ const (
 	AnswerBitsMax = 256
 	// KeyBytes is the length of the model's secret from which a member derives its randomness.
 	KeyBytes = 32
+
+	// ForestAnswerBytesMax bounds the answer to a block of a forest, which has up to 4,096 rows.
+	ForestAnswerBytesMax = 64 << 20
 
 	// answerBytesMax lets an answer fit into one message.
 	answerBytesMax = 3 << 20
@@ -51,6 +56,8 @@ type Scheme struct {
 	params  *fhe.Params
 	outputs []output
 	bits    int
+	// noise bounds the error of an output before it is blinded. Only forests state one.
+	noise float64
 	// block is zero in the Scheme of a Plan for one row. rows is the number of rows that are released.
 	block squeeze.Block
 	rows  int
@@ -85,7 +92,10 @@ func New(f *face.Face, declared []abi.Output) (*Scheme, error) {
 	for _, d := range declared {
 		bounds[d.Name] = d.Bound
 	}
-	s := &Scheme{params: p, bits: bits, block: f.Block}
+	s, bytesMax := &Scheme{params: p, bits: bits, block: f.Block}, answerBytesMax
+	if f.Forest != nil {
+		s.noise, bytesMax = math.Ldexp(float64(f.Forest.Noise), -forest.Frac), ForestAnswerBytesMax
+	}
 	for _, o := range outputs {
 		out, err := newOutput(p, o, bounds[o.Name])
 		if err != nil {
@@ -97,9 +107,12 @@ func New(f *face.Face, declared []abi.Output) (*Scheme, error) {
 		}
 		s.outputs = append(s.outputs, out)
 	}
-	s.split(f.Block.Rows)
-	for s.rows > 1 && s.AnswerBytes() > answerBytesMax {
-		s.split(s.rows - 1)
+	tooMany := func(rows int) bool {
+		s.split(rows)
+		return rows > 1 && s.AnswerBytes() > bytesMax
+	}
+	if tooMany(f.Block.Rows) {
+		s.split(sort.Search(f.Block.Rows, tooMany) - 1)
 	}
 	switch {
 	case len(outputs) == 0 || len(bounds) > 0:
@@ -107,9 +120,9 @@ func New(f *face.Face, declared []abi.Output) (*Scheme, error) {
 	case s.Bits() > AnswerBitsMax:
 		return nil, fmt.Errorf("%w: %d numbers of %d bits exceed %d bits", ErrLength, s.Bits()/bits,
 			bits, AnswerBitsMax)
-	case s.AnswerBytes() > answerBytesMax:
+	case s.AnswerBytes() > bytesMax:
 		return nil, fmt.Errorf("%w: %d outputs of %s exceed %d MiB", ErrLength, len(outputs), p.Name(),
-			answerBytesMax>>20)
+			bytesMax>>20)
 	}
 	return s, nil
 }
@@ -186,7 +199,8 @@ func (s *Scheme) AnswerBytes() int {
 	return size
 }
 
-// Errors returns, for each output, the most that blinding changes one of its values.
+// Errors returns, for each output, the most that blinding changes one of its values. For a forest
+// it includes the noise of encryption.
 func (s *Scheme) Errors() map[string]float64 {
 	noise := noiseFactor * math.Sqrt(float64(s.params.N()))
 	bounds := make(map[string]float64, len(s.outputs))
@@ -195,7 +209,7 @@ func (s *Scheme) Errors() map[string]float64 {
 		for j := 1; j < o.kept && s.rows == 0; j++ {
 			weight += 2 * math.Cos(math.Pi*float64(j)/float64(2*o.kept))
 		}
-		bounds[o.Name] = weight * (s.step()/2 + noise) / o.unit()
+		bounds[o.Name] = weight*(s.step()/2+noise)/o.unit() + s.noise
 	}
 	return bounds
 }

@@ -30,8 +30,8 @@ const (
 // FlagOutput returns the manifest's entry for the range flag.
 func FlagOutput() abi.Output { return abi.Output{Name: Flag, Length: FlagLength, Bound: FlagBound} }
 
-// Cost is the author's estimate for one run of a Plan that bootstraps. It is rounded up coarsely,
-// so that it says little about the weights.
+// Cost is the author's estimate for one run of a Plan that bootstraps or has a forest. It is rounded
+// up coarsely, so that it says little about the weights.
 type Cost struct {
 	Megabytes int64 `json:"megabytes"`
 	Steps     int64 `json:"steps"`
@@ -41,6 +41,9 @@ type Cost struct {
 const costMax = 1 << 32
 
 func costOf(plan *fhe.Plan) Cost {
+	if plan.Params.Forests() {
+		return forestCost(plan)
+	}
 	if !plan.Params.Bootstraps() {
 		return Cost{}
 	}
@@ -55,8 +58,9 @@ func costOf(plan *fhe.Plan) Cost {
 func (c Cost) MemberMegabytes() int64 { return (5*c.Megabytes + 1) / 2 }
 
 func (c Cost) check(p *fhe.Params) error {
-	if p.Bootstraps() && min(c.Megabytes, c.Steps) > 0 && max(c.Megabytes, c.Steps) <= costMax ||
-		!p.Bootstraps() && c == (Cost{}) {
+	stated := p.Bootstraps() || p.Forests()
+	if stated && min(c.Megabytes, c.Steps) > 0 && max(c.Megabytes, c.Steps) <= costMax ||
+		!stated && c == (Cost{}) {
 		return nil
 	}
 	return fmt.Errorf("the cost is invalid for %s", p.Name())

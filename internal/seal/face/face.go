@@ -16,6 +16,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
+	"github.com/cerberus-host/cerberus/internal/forest"
 )
 
 // The names of the custom sections that hold the faces of the Plans for one row and for a block.
@@ -44,8 +45,10 @@ type Face struct {
 	Linear bool
 	// Block is zero in the face of the Plan for one row.
 	Block squeeze.Block
-	// Cost is zero unless the Plan bootstraps.
+	// Cost is zero unless the Plan bootstraps or has a forest.
 	Cost Cost
+	// Forest is nil unless the Plan evaluates a forest. Its inputs are then those of [Face.Spread].
+	Forest *forest.Shape
 }
 
 // New returns the face of a Plan that was compiled from the Program of a sealed Brain.
@@ -66,6 +69,9 @@ func describe(prog *fhe.Program, plan *fhe.Plan, compiler string, answerBits int
 		Compiler: compiler, Params: plan.Params, Inputs: slices.Clone(plan.Inputs),
 		Outputs: slices.Clone(plan.Outputs), Keys: plan.KeyNeed(), AnswerBits: answerBits,
 		Linear: !slices.ContainsFunc(plan.Steps, func(s fhe.Step) bool { return s.Op == fhe.StepTensor }),
+	}
+	if plan.Params.Forests() {
+		f.Forest = shapeOf(prog)
 	}
 	if squeeze.Version(compiler) == squeeze.VersionBlock {
 		f.Block = squeeze.BlockOf(prog, plan)
@@ -110,7 +116,8 @@ func (f *Face) Check(m *abi.Manifest) error {
 		differs = "parameter set"
 	case f.AnswerBits != m.Model.Sealed.AnswerBits:
 		differs = "bits of an answer"
-	case len(f.Inputs) != len(m.Inputs) || !all(m.Inputs, hasInput):
+	case f.Forest == nil && (len(f.Inputs) != len(m.Inputs) || !all(m.Inputs, hasInput)),
+		f.Forest != nil && (len(m.Inputs) != 1 || m.Inputs[0].Length != f.Forest.Length()):
 		differs = "inputs"
 	case len(f.Outputs) != len(m.Outputs) || !all(m.Outputs, hasOutput):
 		differs = "outputs"

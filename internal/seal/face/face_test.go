@@ -112,7 +112,7 @@ func TestRead(t *testing.T) {
 func TestChangedFace(t *testing.T) {
 	m, c, section := encoded(t, false)
 	for _, change := range []struct{ old, changed, reason string }{
-		{`"face":1`, `"face":3`, "version 3"},
+		{`"face":1`, `"face":4`, "version 4"},
 		{`{"face"`, `{ "face"`, "canonical"},
 		{`"cerberus-squeeze/4"`, `"\u001b[2J"`, "not a version"},
 		{`"ckks-13"`, `"ckks-99"`, "ckks-99"},
@@ -197,6 +197,10 @@ func FuzzParse(f *testing.F) {
 		f.Add(block.Encode())
 	}
 	f.Add([]byte(flagged))
+	for _, v := range []squeeze.Version{squeeze.VersionForest, squeeze.VersionBlock} {
+		made, _, _, _ := forestFace(f, v)
+		f.Add(made.Encode())
+	}
 	f.Fuzz(func(t *testing.T, section []byte) {
 		parsed, err := face.Parse(section)
 		if err != nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
+	"github.com/cerberus-host/cerberus/internal/forest"
 )
 
 const (
@@ -18,6 +19,8 @@ const (
 	version = 1
 	// versionFlag is that of a Plan that bootstraps. Its readers must check the range flag.
 	versionFlag = 2
+	// versionForest is that of a Plan with a forest. Its readers must spread the keys.
+	versionForest = 3
 	// bytesMax bounds an encoded face.
 	bytesMax = 64 << 10
 )
@@ -37,6 +40,7 @@ type document struct {
 	Rows       int      `json:"rows,omitempty"`
 	Stride     int      `json:"stride,omitempty"`
 	Cost       Cost     `json:"cost,omitzero"`
+	Forest     []int64  `json:"forest,omitempty"`
 }
 
 type vector struct {
@@ -65,6 +69,9 @@ func (f *Face) Encode() []byte {
 	}
 	if f.Params.Bootstraps() {
 		d.Face = versionFlag
+	}
+	if f.Forest != nil {
+		d.Face, d.Forest = versionForest, f.Forest.Encode()
 	}
 	for _, in := range f.Inputs {
 		d.Inputs = append(d.Inputs, input{
@@ -127,7 +134,14 @@ func parse(encoded []byte) (*Face, error) {
 		}
 		f.Outputs = append(f.Outputs, parsed)
 	}
-	if err := cmp.Or(checkKeys(p, f.Keys), f.checkBlock(), f.Cost.check(p)); err != nil {
+	checkVectors := f.checkBlock
+	if d.Face == versionForest || p.Forests() {
+		if f.Forest, err = forest.ParseShape(d.Forest); err != nil {
+			return nil, err
+		}
+		checkVectors = f.checkForest
+	}
+	if err := cmp.Or(checkKeys(p, f.Keys), checkVectors(), f.Cost.check(p)); err != nil {
 		return nil, err
 	}
 	if !bytes.Equal(f.Encode(), encoded) {
@@ -138,8 +152,8 @@ func parse(encoded []byte) (*Face, error) {
 
 func (d *document) checkHeader() error {
 	switch {
-	case d.Face != version && d.Face != versionFlag:
-		return fmt.Errorf("version %d, but this program reads versions up to %d", d.Face, versionFlag)
+	case d.Face < version || d.Face > versionForest:
+		return fmt.Errorf("version %d, but this program reads versions up to %d", d.Face, versionForest)
 	case d.Compiler == "" || abi.Printable(d.Compiler, abi.NameBytesMax) != d.Compiler:
 		return fmt.Errorf("%.64q is not a version of the compiler", d.Compiler)
 	case len(d.Inputs) < 1 || len(d.Inputs) > abi.InputsMax:

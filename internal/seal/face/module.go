@@ -38,6 +38,9 @@ func Read(module []byte) (*Module, error) {
 		return nil, fmt.Errorf("%w: the module has no %q section: build it with `cerberus brain "+
 			"build`", ErrFace, Section)
 	}
+	if m.Row != nil && m.Block != nil && (m.Row.Forest == nil) != (m.Block.Forest == nil) {
+		return nil, fmt.Errorf("%w: only one of the two faces has a forest", ErrFace)
+	}
 	return m, nil
 }
 
@@ -66,19 +69,27 @@ func (f *Face) Section() string {
 }
 
 // RowsMin returns the fewest rows that members answer as a block, whose answer has room for most.
+// For a forest it is the number of single rows that cost as much as a block.
 func (m *Module) RowsMin(most int) int {
-	if m.Row == nil || m.Block.Block.Stride > 0 {
+	switch {
+	case m.Block.Forest != nil && m.Row != nil:
+		return int(min((m.Block.callSteps()-1)/m.Row.callSteps()+1, int64(most)))
+	case m.Block.Forest == nil && (m.Row == nil || m.Block.Block.Stride > 0):
 		return 1
 	}
 	return min(blockRowsMin, most)
 }
 
-// CopiedBy returns the number of one row's inputs, and whether the model is linear in them, as
-// regressions, scorecards and trees of depth 1 are. Each answer of such a model is an equation in
-// its weights, so about that many answers copy it.
+// CopiedBy reports whether the model is linear in a few numbers, as regressions, scorecards and
+// trees of depth 1 are, and returns how many there are. Each answer of such a model is an equation
+// in its weights, so about that many answers copy it.
 func (m *Module) CopiedBy() (inputs int, linear bool) {
+	f := cmp.Or(m.Row, m.Block)
+	if f.Forest != nil {
+		return f.Forest.Copies, f.Forest.Copies > 0
+	}
 	for _, in := range m.Manifest.Inputs {
 		inputs += in.Length
 	}
-	return inputs, cmp.Or(m.Row, m.Block).Linear
+	return inputs, f.Linear
 }

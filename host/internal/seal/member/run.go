@@ -51,7 +51,7 @@ func (m *Member) Run(
 	if err := b.check(q, task); err != nil {
 		return nil, err
 	}
-	leave, err := b.enqueue()
+	leave, err := b.enqueue(a.question.caller.Address)
 	if err != nil {
 		return nil, err
 	}

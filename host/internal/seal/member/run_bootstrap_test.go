@@ -3,13 +3,18 @@ package member
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/fhe/squeeze"
 	"github.com/cerberus-host/cerberus/host/api"
+	"github.com/cerberus-host/cerberus/internal/forest"
 	"github.com/cerberus-host/cerberus/internal/seal/blind/blindtest"
 	"github.com/cerberus-host/cerberus/internal/seal/face"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -21,13 +26,13 @@ func TestLongRunsTakeTurns(t *testing.T) {
 		b := &sealedPlan{sealedBrain: &sealedBrain{runner: newRunner(RunConfig{}, nil, nil)}, face: f}
 		var leave func()
 		for range longRunsMax {
-			leave = must(b.enqueue())
+			leave = must(b.enqueue(abi.Address{}))
 		}
-		if _, err := b.enqueue(); reasonOf(err) != api.Busy {
+		if _, err := b.enqueue(abi.Address{}); reasonOf(err) != api.Busy {
 			t.Errorf("a full queue: %v", err)
 		}
 		leave()
-		must(b.enqueue())
+		must(b.enqueue(abi.Address{}))
 
 		freed := 0
 		a := &admission{freeSlot: func() { freed++ }}
@@ -40,6 +45,68 @@ func TestLongRunsTakeTurns(t *testing.T) {
 		done()
 		must(b.awaitTurn(t.Context(), a))
 	})
+}
+
+// An account with several blocks must not keep another one waiting for more than one of them.
+func TestBlocksOfAccountsAlternate(t *testing.T) {
+	f := &face.Face{
+		Params: must(fhe.ParamsByName(abi.ParamsForest)), Forest: new(forest.Shape), Block: squeeze.Block{Rows: 256},
+	}
+	synctest.Test(t, func(t *testing.T) {
+		b := &sealedPlan{sealedBrain: &sealedBrain{runner: newRunner(RunConfig{}, nil, nil)}, face: f}
+		var order []byte
+		var calls sync.WaitGroup
+		for _, account := range []byte{1, 1, 1, 2} {
+			calls.Go(func() {
+				a := &admission{freeSlot: func() {}, question: question{caller: api.Caller{Address: abi.Address{account}}}}
+				defer must(b.enqueue(abi.Address{account}))()
+				defer must(b.awaitTurn(t.Context(), a))()
+				order = append(order, account)
+				time.Sleep(time.Minute)
+			})
+			synctest.Wait()
+		}
+		if calls.Wait(); !slices.Equal(order, []byte{1, 2, 1, 1}) {
+			t.Errorf("the accounts ran in the order %v", order)
+		}
+	})
+}
+
+func TestQueueOfBlocksIsBounded(t *testing.T) {
+	r := newRunner(RunConfig{}, nil, nil)
+	var leave func()
+	for i := range blocksMax {
+		account := abi.Address{byte(i / accountBlocksMax)}
+		leave = must(r.enqueueBlock(account))
+		if i == accountBlocksMax-1 {
+			if _, err := r.enqueueBlock(account); reasonOf(err) != api.Busy {
+				t.Errorf("a block beyond the account's share: %v", err)
+			}
+		}
+	}
+	if _, err := r.enqueueBlock(abi.Address{0xff}); reasonOf(err) != api.Busy {
+		t.Errorf("a full queue: %v", err)
+	}
+	leave()
+	must(r.enqueueBlock(abi.Address{0xff}))
+}
+
+func TestBlockOfForestIsRefusedBeforeAnyWork(t *testing.T) {
+	w := blindtest.New(t, blindtest.WithBlock(t))
+	b := &sealedBrain{
+		runner: newRunner(RunConfig{MemoryBytes: 100e6}, nil, nil),
+		faces:  &face.Module{Manifest: w.Manifest, Row: w.Face, Block: w.BlockFace},
+	}
+	b.block = must(b.newPlan(w.BlockFace, w.Model))
+	w.BlockFace.Forest, w.Face.Cost.Steps, w.BlockFace.Cost = new(forest.Shape), 1e7, face.Cost{Megabytes: 100, Steps: 39.5e7}
+	if _, err := b.planFor(39); reasonOf(err) != api.InvalidArgument {
+		t.Errorf("a block that costs more than its rows: %v", err)
+	}
+	must(b.planFor(40))
+	w.BlockFace.Cost.Megabytes++
+	if _, err := b.planFor(40); !strings.Contains(fmt.Sprint(err), "too little memory for blocks") {
+		t.Errorf("a block beyond the memory: %v", err)
+	}
 }
 
 func TestTooLittleMemoryIsNamedFirst(t *testing.T) {

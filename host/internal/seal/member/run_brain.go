@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -66,6 +67,11 @@ type runner struct {
 	// queue has an element for each call that bootstraps, and turn is held by the one that runs.
 	queue chan struct{}
 	turn  ctxmutex.Mutex
+
+	mu sync.Mutex
+	// blocks is the number of running and waiting blocks of forests, and accounts has their callers.
+	blocks   int
+	accounts map[abi.Address]*accountQueue
 }
 
 func newRunner(cfg RunConfig, now func() time.Time, log *slog.Logger) *runner {
@@ -73,6 +79,7 @@ func newRunner(cfg RunConfig, now func() time.Time, log *slog.Logger) *runner {
 		RunConfig: cfg, now: now, log: log,
 		programs: registry.NewCache[*sealedPlan, *program](cfg.MemoryBytes),
 		queue:    make(chan struct{}, longRunsMax), turn: ctxmutex.New(),
+		accounts: make(map[abi.Address]*accountQueue),
 	}
 }
 
@@ -156,7 +163,7 @@ func (b *sealedBrain) planFor(rows int) (*sealedPlan, error) {
 		return nil, api.Refuse(api.InvalidArgument, "rows", "a block has %d to %d rows, not %d",
 			b.faces.RowsMin(most), most, rows)
 	}
-	return b.block, nil
+	return b.block, b.runner.checkCost(b.block.face.Cost, "blocks of "+b.name)
 }
 
 // Close drops the compiled Plans.

@@ -1,0 +1,48 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/cerberus-host/cerberus/internal/planmem"
+)
+
+// noticedTime is the predicted time of a member from which a question is announced.
+const noticedTime = 5 * time.Second
+
+// exact reports whether the stated errors of a sealed Brain also hold against the trained model.
+// Only a forest can promise that.
+func (b *Brain) exact() bool {
+	f := cmp.Or(b.sealed.faces.Row, b.sealed.faces.Block)
+	return f.Forest != nil && !f.Forest.Approximate
+}
+
+// prepareForest checks that this machine has the memory for a question to a forest, and announces a
+// long one. It returns a context in which the member's call may take that long.
+func (b *Brain) prepareForest(ctx context.Context, q *sealedQuestion) (context.Context, error) {
+	f := q.plan.face
+	if f.Forest == nil {
+		return ctx, nil
+	}
+	upload := f.UploadBytes()
+	// Before it is packed, a ciphertext has two polynomials with 64 bits for each residue of 30.
+	const unpacked = 5
+	need := unpacked*min(upload, 128<<20) + upload + f.Keys.Bytes(f.Params)
+	if free := b.client.freeMemory(); f.IsBlock() && free < need {
+		fix := "free some memory"
+		if b.sealed.row != nil {
+			fix += ", or ask row by row with --together=false"
+		}
+		return ctx, fmt.Errorf("%w: a block of Brain %s needs %d MB of memory, but this machine has %d MB "+
+			"available: %s", ErrRefused, b.name, planmem.Megabytes(need), free/1e6, fix)
+	}
+	estimate := ""
+	if took := time.Duration(f.Cost.Steps) * stepTime; took >= noticedTime {
+		estimate = fmt.Sprintf("%d MB to upload, and roughly %v of a member's CPU time",
+			planmem.Megabytes(upload), took.Round(time.Second))
+		b.client.event(ctx, Event{Phase: "prepare", Detail: estimate})
+	}
+	return context.WithValue(ctx, longTaskKey{}, estimate), nil
+}
