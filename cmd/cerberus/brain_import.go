@@ -58,11 +58,11 @@ cannot read requests or answers.
 
 With --sealed (experimental), NAME.wasm has no trained parameters, and only the
 nodes that you name in "cerberus seal publish" get NAME.model. They round each
-score to --answer-bits. Thresholds move to a public grid of round numbers, and
-models without trees refuse numbers outside their columns' ranges. The report
-lists the public parts, and says about how many answers copy the model. Members
-answer a table in blocks of up to 256 rows; for trees, a smaller --grid makes
-their upload smaller.
+score to --answer-bits. Trees give the trained model's own answer on every row,
+and need cluster level 7; --grid instead moves their thresholds to a public grid,
+which is approximate. Models without trees refuse numbers outside their columns'
+ranges. The report lists the public parts and the costs, and says about how many
+answers copy the model.
 
 Decision trees are imported exactly. By default the node evaluates trees that
 have at most 1,024 leaves in all and a depth of at most 7, and the client walks
@@ -95,7 +95,7 @@ func newBrainImport(g *globals) *cobra.Command {
 			if o.Data == "" && isLanguageModel(args[0]) {
 				return g.importLanguageModel(c, args[0], o.Name, o.Out)
 			}
-			if c.Flags().Changed("answer-bits") && !o.Sealed {
+			if o.ChooseBits = !c.Flags().Changed("answer-bits"); !o.ChooseBits && !o.Sealed {
 				return usagef("--answer-bits applies only with --sealed")
 			}
 			if err := cmp.Or(checkImportSource(args[0]), checkImport(o)); err != nil {
@@ -239,9 +239,9 @@ func importFlags(c *cobra.Command, o *importer.Options) {
 		"for a number outside its column's range: warn, refuse or clamp (default: by model)")
 	f.BoolVar(&o.Sealed, "sealed", false, "keep the model secret from clients (experimental)")
 	f.IntVar(&o.AnswerBits, "answer-bits", importer.DefaultAnswerBits,
-		"for a sealed ONNX model: bits of each score, 8 to 16")
+		"for a sealed ONNX model: bits of each score, 8 to 16; exact trees choose from 12 to 16")
 	f.IntVar(&o.Grid, "grid", 0,
-		"with --sealed trees: comparisons in a request, up to 4096 (default: as accuracy needs)")
+		"with --sealed trees: approximate them with this many comparisons, up to 4096 (default: exact)")
 }
 
 // priceImport adds what a run takes on this machine.

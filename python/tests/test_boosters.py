@@ -41,7 +41,7 @@ TRAIN, HELD_OUT, LATER = slice(600), slice(600, 850), slice(850, None)
 
 
 def drivers(seed=0):
-    """Return 900 rows of small integers, on which sealed trees are exact too, and a signal."""
+    """Return 900 rows of small integers, and a signal."""
     random = np.random.default_rng(seed)
     X = pd.DataFrame({"age": random.integers(18, 80, 900), "claims": random.integers(0, 9, 900)})
     return X, (X.claims / 4 - X.age / 30 + random.normal(0, 0.2, 900)).to_numpy()
@@ -121,7 +121,7 @@ class ObjectiveTest(Case):
                         self.export(model, X, y)
                     continue
                 self.assert_answers(self.export(model, X, y), model, X[LATER])
-                self.assert_answers(self.export(model, X, y, sealed=True), model, X[LATER], 0.01)
+                self.assert_answers(self.export(model, X, y, sealed=True), model, X[LATER])
         rows = [
             f"| `{name}` | {', '.join(a)} | {', '.join(b)} |\n" for name, (a, b) in listed.items()
         ]
@@ -244,7 +244,7 @@ class ThresholdTest(Case):
         for settings in ({}, {"zero_as_missing": True}):
             model = lightgbm.LGBMRegressor(**LIGHT, **settings).fit(X[TRAIN], signal[TRAIN])
             self.assert_answers(self.export(model, X, signal), model, X + np.array([0.05, 0.5]))
-            self.assert_answers(self.export(model, X, signal, sealed=True), model, X[LATER], 0.01)
+            self.assert_answers(self.export(model, X, signal, sealed=True), model, X[LATER])
 
     def test_bare_file(self):
         """A file with 32-bit thresholds is imported with a warning that names the columns."""

@@ -72,13 +72,19 @@ class DifferentialTest(unittest.TestCase):
         """So does each objective and booster that the reference lists as exported."""
         self.check_seeds(make_objective_case)
 
-    def check_seeds(self, make):
+    def test_sealed_objectives(self):
+        """Sealed, each of them is exact, and agrees with its model before the rounding."""
+        self.check_seeds(make_objective_case, sealed=True)
+
+    def check_seeds(self, make, sealed=False):
         """Check the models that a function makes of the seeds, and print the outcomes."""
         self.counts = Counter()
         for seed in range(START, START + PIPELINES):
             directory = Path(tempfile.mkdtemp(prefix=f"cerberus-seed-{seed}-"))
             with self.subTest(seed=seed, directory=str(directory)):
-                self.check_seed(seed, directory, *make(seed))
+                kind, case = make(seed)
+                case.options = ("--sealed",) if sealed else case.options
+                self.check_seed(seed, directory, kind, case)
                 shutil.rmtree(directory)
         for outcome, count in sorted(self.counts.items()):
             print(f"{count:6} {outcome}")
@@ -134,6 +140,8 @@ class DifferentialTest(unittest.TestCase):
         self.counts[f"imported, {kind}"] += 1
         self.counts["imported from the library's own exporter"] += plain
         report = brains.read_report(module)
+        if sealed := report.get("sealed"):
+            self.assertTrue(sealed["exact"], report.get("warnings"))
         later = case.data.X[LATER]
         unusual = answerable(case, seed, plain) if case.exact else {}
         answers = brains.ask_clear(module, pd.concat([later, *unusual.values()]))
@@ -145,7 +153,7 @@ class DifferentialTest(unittest.TestCase):
             faults += found.disagreements(report["bounds"]["errors"])
         for (what, row), answer in zip(unusual.items(), answers[len(later) :], strict=True):
             faults += check_unusual(case, report, what, row, answer)
-        if seed % ENCRYPTED == 0 and not faults:
+        if seed % ENCRYPTED == 0 and not faults and not sealed:
             faults += self.check_encrypted(module, report, later[:10], answers[:10])
         if faults:
             self.fail(f"{kind}:\n" + "\n".join(faults))

@@ -61,8 +61,9 @@ class TableTest(Exporting):
             module, allow={asker.address(): 1000}, options=["--allow-copy"]
         )
         answer = self.check(asker, module, X)[0]
-        trees = isinstance(model, XGBClassifier | LGBMClassifier)
-        self.assertEqual("near a threshold" in (answer.not_for or ""), trees)
+        self.assertEqual("near a threshold" in (answer.not_for or ""), bool(options))
+        exact = not options and name != "sealed-network"
+        self.assertEqual(answer.raw["precision"]["model"], "exact" if exact else "approximate")
         return brains.read_report(module)
 
     def test_public_linear(self):
@@ -97,7 +98,7 @@ class TableTest(Exporting):
         """Gaps, a category and three classes."""
         model = XGBClassifier(n_estimators=8, max_depth=4, enable_categorical=True)
         report = self.check_sealed("sealed-xgboost", model, *gappy())
-        self.assertEqual((report["plans"], report["block"]["rows"]), (["row", "block"], 64))
+        self.assertEqual((report["plans"], report["block"]["rows"]), (["row", "block"], 256))
 
     def test_sealed_lightgbm(self):
         """A grid of the author's choice."""
@@ -106,14 +107,15 @@ class TableTest(Exporting):
         self.check_sealed("sealed-lightgbm", model, X, y % 2, ["--grid=160"])
 
     def test_forest_out_of_reach(self):
-        """The refusal names settings that fit."""
+        """The refusal of a grid names settings that fit, and an exact Brain needs none."""
         X, y = customers()
         X = X.drop(columns="region")
         forest = RandomForestClassifier(random_state=0).fit(X[TRAIN], y[TRAIN])
         with self.assertRaisesRegex(cerberus.ExportError, "max_leaf_nodes=81 .* max_depth=15"):
-            self.export(forest, X, y, sealed=True)
+            self.export(forest, X, y, sealed=True, options=["--edges=data"])
+        self.assertTrue(brains.read_report(self.export(forest, X, y, sealed=True))["sealed"]["exact"])
         forest.set_params(max_leaf_nodes=81, max_depth=15).fit(X[TRAIN], y[TRAIN])
-        self.export(forest, X, y, sealed=True)
+        self.export(forest, X, y, sealed=True, options=["--edges=data"])
 
 
 if __name__ == "__main__":

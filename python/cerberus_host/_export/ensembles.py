@@ -38,6 +38,9 @@ LIGHTGBM_LINKS = links(
     Softmax="multiclass",
 )
 
+# LightGBM reads numbers up to this magnitude as zero.
+LIGHTGBM_ZERO = float(np.float32(1e-35))
+
 
 def reader_of(model: Any) -> Any:
     """Return the function that reads a model's trees, or None if it is no boosted model."""
@@ -172,6 +175,8 @@ def read_lightgbm(model: Any) -> Forest:
                 forest.choice((number, i), feature, codes, to, False)
                 continue
             zeros[feature] |= missing == "Zero"
+            if threshold == -LIGHTGBM_ZERO:  # That number itself counts as zero.
+                threshold = np.nextafter(threshold, -1)
             # Without gaps in training, a missing value counts as zero. The dump has no infinity.
             gap = threshold >= 0 if missing == "None" else node["default_left"]
             test = feature, threshold if abs(threshold) < 1e300 else threshold * np.inf

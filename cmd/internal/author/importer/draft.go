@@ -126,7 +126,7 @@ func (s *search) matrices(
 // files makes the recipe and the manifest. With dots each score is an output by itself.
 func (s *search) files(t *table, f *fitted, w *writer, dots bool) *draft {
 	d := &draft{
-		manifest: s.manifest(t, f, w), model: w.blob.Bytes(),
+		manifest: s.manifest(t, w), model: w.blob.Bytes(),
 		forest: s.options.Sealed && s.network == nil, block: s.blockOnly,
 	}
 	notFor := ""
@@ -138,7 +138,7 @@ func (s *search) files(t *table, f *fitted, w *writer, dots bool) *draft {
 		t.addReferences(d.about)
 	}
 	m := d.manifest
-	if dots {
+	if m.Outputs = []abi.Output{f.output()}; dots {
 		m.Inputs[0].Packing = abi.PackCoeffs
 		o := m.Outputs[0]
 		m.Outputs = nil

@@ -10,6 +10,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/hostcall"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 	"github.com/cerberus-host/cerberus/internal/rows"
+	"github.com/cerberus-host/cerberus/internal/seal/face"
 )
 
 var (
@@ -124,4 +125,14 @@ func (d *Draft) Parts(t *testing.T) (public, secret string) {
 	}
 	return string(files["recipe.txt"]) + string(files[manifestFile]) + string(files[aboutFile]),
 		string(files[modelFile])
+}
+
+// Faces returns the faces of a sealed draft without their costs.
+func (d *Draft) Faces() (text string) {
+	for _, f := range d.draft.faces {
+		plain := *f
+		plain.Cost = face.Cost{}
+		text += string(plain.Encode())
+	}
+	return text
 }

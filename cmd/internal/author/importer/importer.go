@@ -68,7 +68,10 @@ type Options struct {
 	// answer to AnswerBits bits.
 	Sealed     bool
 	AnswerBits int
-	// Grid, if not 0, is the number of comparisons that a client of sealed trees sends for a row.
+	// ChooseBits lets exact trees take more than AnswerBits, as their precision needs.
+	ChooseBits bool
+	// Grid, if not 0, moves the thresholds of sealed trees to a public grid. It is the number of
+	// comparisons that a client sends for a row.
 	Grid int
 	// Compiler is as in [toolchain.BuildOptions].
 	Compiler []string

@@ -9,16 +9,20 @@ import (
 	"github.com/cerberus-host/cerberus/abi/about"
 )
 
-func (s *search) manifest(t *table, f *fitted, w *writer) *abi.Manifest {
+// output returns the manifest's entry for the scores of a network.
+func (f *fitted) output() abi.Output {
+	return abi.Output{
+		Name: scoreVector, Length: len(f.layers[len(f.layers)-1].arguments[0].offset), Bound: bound(f.limit),
+	}
+}
+
+// manifest returns the Brain's manifest without its outputs.
+func (s *search) manifest(t *table, w *writer) *abi.Manifest {
 	m := &abi.Manifest{
 		Manifest: abi.ManifestVersion, Name: s.options.Name, Version: "1.0.0", Task: abi.TaskClassify,
 		Request: t.client.request(),
 		Inputs: []abi.Input{{
 			Name: inputVector, Packing: abi.PackSlots, Length: max(w.length, len(t.client.slots)), Bound: 1,
-		}},
-		Outputs: []abi.Output{{
-			Name: scoreVector, Length: len(f.layers[len(f.layers)-1].arguments[0].offset),
-			Bound: bound(f.limit),
 		}},
 		Model:       &abi.Model{File: modelFile, Tensors: w.tensors},
 		Answer:      abi.Answer{Labels: s.judge.labels, Numbers: s.judge.numbers},

@@ -149,6 +149,9 @@ func (r *Report) plansText(line func(label, format string, args ...any)) {
 	if r.Block != nil {
 		plan(fmt.Sprint(r.Block.Rows, " rows"), r.Block)
 	}
+	if n := r.Sealed.BlockRowsMin; n > 1 && r.Costs.Rows == 0 {
+		line("a table", "of fewer than %d rows is cheaper row by row, and clients ask it so", n)
+	}
 }
 
 // seconds formats microseconds with about two significant digits.

@@ -17,6 +17,11 @@ type Sealed struct {
 	Bits       int `json:"bits"`
 	// Rounding is the most that rounding changes a score, such as a logit, in the score's unit.
 	Rounding float64 `json:"rounding"`
+	// Exact reports that the Brain computes trees with their own thresholds. Rounding then bounds
+	// the whole error of a score.
+	Exact bool `json:"exact"`
+	// BlockRowsMin is the number of rows from which clients of an exact Brain ask for a block.
+	BlockRowsMin int `json:"block_rows_min,omitempty"`
 	// Corners is the largest error of a network's scores at some corners of the columns' ranges, as a
 	// share of the largest score there. The polynomials are fitted to the rows, which lie far inside.
 	Corners float64 `json:"corners,omitempty"`
@@ -104,8 +109,12 @@ func (r *Sealed) text(line func(label, format string, args ...any)) {
 			percent(math.Ceil(1000*r.Corners)/1000))
 	}
 	line("public", "%s", strings.Join(r.Public, "; "))
-	line("an answer", "%s of %d bits; rounding changes a score by at most %s",
-		some(r.Numbers, "number"), r.AnswerBits, brief(r.Rounding))
+	cause := "rounding changes"
+	if r.Exact {
+		cause = "rounding and noise change"
+	}
+	line("an answer", "%s of %d bits; %s a score by at most %s", some(r.Numbers, "number"),
+		r.AnswerBits, cause, brief(r.Rounding))
 	if r.Linear {
 		line("a copy", "takes about %d answers, because the model is linear; a seal cannot keep it "+
 			"from an account with that quota", r.CopyAnswers)

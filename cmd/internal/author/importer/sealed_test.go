@@ -24,6 +24,12 @@ func sealed(o importer.Options) importer.Options {
 	return o
 }
 
+// onGrid seals trees on a grid that the importer chooses.
+func onGrid(o importer.Options) importer.Options {
+	o.Edges = importer.EdgesData
+	return sealed(o)
+}
+
 // diagonal returns a table whose two columns are nearly equal, so that two corners of their ranges
 // are far from all rows.
 func diagonal() string {
@@ -206,8 +212,8 @@ func TestSealedTrees(t *testing.T) {
 		g := newGrower(1, 100)
 		trees, rows := g.forest(4, depth), g.rows(90)
 		rows[0][0], rows[1][1], rows[3][2] = math.NaN(), math.NaN(), math.NaN()
-		m := importTrees(t, sealed(treeOptions(t, rows, regressor(trees, "X", "p"))))
-		if m.Sealed.Linear != (depth == 1) {
+		m := importTrees(t, onGrid(treeOptions(t, rows, regressor(trees, "X", "p"))))
+		if m.Sealed.Linear != (depth == 1) || m.Sealed.Exact || !m.noted("approximate: ") {
 			t.Errorf("depth %d: %+v", depth, m.Sealed)
 		}
 		_, later := corners(m.Draft, true)
@@ -243,10 +249,12 @@ func TestSealedSentinel(t *testing.T) {
 		tree := &split{mode: "LEQ", threshold: -500, missingYes: true, yes: leafOf(1), no: leafOf(3)}
 		forest := regressor([]*split{tree}, p.replaced(in, 0, fills...), "tree")
 		p.nodes = append(p.nodes, forest)
-		d := converted(t, sealed(p.options(t, tableOf(points, "", nil), "tree")))
-		for u, want := range map[float64]float64{-0.01: 3, 0: 1, 0.01: 3} {
-			if got := askAt(t, d, u, 0.5).Numbers[0].Value; math.Abs(got-want) > 0.01 {
-				t.Errorf("case %d at %v: got %v, want %v", i, u, got, want)
+		o := p.options(t, tableOf(points, "", nil), "tree")
+		for _, d := range []*importer.Draft{converted(t, onGrid(o)), converted(t, sealed(o))} {
+			for u, want := range map[float64]float64{-0.01: 3, 0: 1, 0.01: 3} {
+				if got := askAt(t, d, u, 0.5).Numbers[0].Value; math.Abs(got-want) > 0.01 {
+					t.Errorf("case %d, exact %t, at %v: got %v, want %v", i, d.Sealed.Exact, u, got, want)
+				}
 			}
 		}
 	}
@@ -318,6 +326,9 @@ func TestSealedSecrets(t *testing.T) {
 				p := &plane{}
 				o := p.options(t, tableOf(points, "", nil), c.build(p, x))
 				o.MaxError, o.Degree, o.Sealed, o.AnswerBits = 1000, 2, seal, importer.DefaultAnswerBits
+				if seal { // Exact trees have tests of their own.
+					o = onGrid(o)
+				}
 				d = converted(t, o)
 				public, secret = d.Parts(t)
 				return d, public, secret

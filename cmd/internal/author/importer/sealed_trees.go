@@ -10,7 +10,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 )
 
-// A sealed Brain finds leaves as forest.go describes, but on the cells of public grids. All
+// A sealed Brain with a grid finds leaves as forest.go describes, but on the cells of public grids. All
 // questions about one column on the path to a leaf make one condition, so the degree of the
 // polynomial is the number of columns on a path, and not its length.
 
@@ -43,9 +43,10 @@ type box struct {
 	values []float64
 }
 
-// sealTrees makes the Brain in which the node finds the leaves on the coarsest grids that keep the
+// sealOnGrid makes the Brain in which the node finds the leaves on the coarsest grids that keep the
 // answers.
-func (s *search) sealTrees(ctx context.Context, e *ensemble, t *table) (*draft, error) {
+func (s *search) sealOnGrid(ctx context.Context, e *ensemble, t *table) (*draft, error) {
+	e.narrow()
 	if p := (treeLimits{sealedLeavesMax, math.MaxInt}).exceeded(e, t.client); p.What != "" {
 		if e.leaves > sealedLeavesMax && len(e.trees) <= sealedLeavesMax/8 {
 			p.Try = fmt.Sprintf("train the %d trees with max_leaf_nodes=%d (max_leaves in XGBoost, num_leaves "+

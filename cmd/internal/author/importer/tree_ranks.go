@@ -47,6 +47,13 @@ func (e *ensemble) rank(c *client) {
 	}
 }
 
+// narrow records that a grid of 32-bit floats replaces the 64-bit thresholds.
+func (e *ensemble) narrow() {
+	for q := range e.branches {
+		e.narrowed[q.column] = e.narrowed[q.column] || q.exact != nil
+	}
+}
+
 // compared returns the number that trees compare with their thresholds.
 func (c *column) compared(v float64) float32 {
 	if c.cuts == nil || math.IsNaN(v) {
@@ -132,7 +139,7 @@ func (e *ensemble) roundingWarnings(t *table) []string {
 	}
 	return []string{fmt.Sprintf("32-bit floats cannot tell neighbouring values apart in %s, so a row "+
 		"can take another branch than in the trained model; subtract an offset before training, or "+
-		"import public trees with Python's export, which keeps 64 bits behind scalers and imputers",
+		"use Python's export without a grid, which keeps 64 bits behind scalers and imputers",
 		list(names))}
 }
 

@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
@@ -71,11 +72,11 @@ func (s *search) lowerTrees(ctx context.Context, m *mapper, v *view, t *table) (
 	if err := e.normalise(s.judge.labels == nil); err != nil {
 		return nil, err
 	}
-	if s.options.Sealed || s.options.Edges == EdgesData { // Their grids have 32 bits.
-		for q := range e.branches {
-			e.narrowed[q.column] = e.narrowed[q.column] || q.exact != nil
-		}
-	} else {
+	switch {
+	case s.options.Sealed:
+	case s.options.Edges == EdgesData:
+		e.narrow()
+	default:
 		e.rank(t.client)
 	}
 	d, note, err := s.placeTrees(ctx, e, t)
@@ -83,7 +84,7 @@ func (s *search) lowerTrees(ctx context.Context, m *mapper, v *view, t *table) (
 		return nil, err
 	}
 	d.recipe.Decode = e.decode(d.recipe.Decode, d.report, s.judge.ending.bias == nil)
-	d.notes, d.warnings = append(d.notes, note), e.roundingWarnings(t)
+	d.notes, d.warnings = append(d.notes, note), append(d.warnings, e.roundingWarnings(t)...)
 	if e.doubtful {
 		d.notes = append(d.notes, "some rows lie exactly on a threshold behind a scaler, where the "+
 			"library's rounding can choose the other branch; trees need no scaler, and without one "+
@@ -106,8 +107,7 @@ func (s *search) placeTrees(
 			"alone. With --sealed the node does the work and the trees stay secret"
 	)
 	if s.options.Sealed {
-		d, err = s.sealTrees(ctx, e, t)
-		return d, sealedNote, err
+		return s.sealTrees(ctx, e, t)
 	}
 	why := ""
 	switch edges := s.options.Edges; edges {
@@ -139,10 +139,6 @@ func (s *search) placeTrees(
 	return d, fmt.Sprintf(onClient, why), err
 }
 
-// sealedNote tells the author how sealed trees differ from the model.
-const sealedNote = "each threshold has moved to the grid, so a number between the two takes the " +
-	"other branch; all other requests get the trees' exact scores before rounding"
-
 // walkOr begins the advice for trees that a node cannot evaluate.
 const walkOr = "omit --edges, so that clients walk the trees, or "
 
@@ -156,6 +152,9 @@ func (e *ensemble) fitted(layers ...fittedLayer) *fitted {
 // rounding errors of many sealed numbers hardly ever add up to their bound.
 func (e *ensemble) tieWidth(r *Report) float64 {
 	const leastBits, spareBits = 18, 3
+	if r.Costs.Params == abi.ParamsForest {
+		return 2 * r.Sealed.Rounding
+	}
 	width := math.Ldexp(slices.Max(e.gains)*scoreSize, -min(leastBits, r.Costs.HonestBits-spareBits))
 	if r.Sealed != nil {
 		width += 2 * r.Sealed.Rounding / max(1, math.Sqrt(float64(r.Sealed.Numbers))/2)

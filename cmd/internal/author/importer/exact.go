@@ -1,0 +1,281 @@
+package importer
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/forest"
+	"github.com/cerberus-host/cerberus/internal/recipe"
+)
+
+// The notes tell the author how sealed trees differ from the model.
+const (
+	exactNote = "exact: members compare encrypted digits with the trees' own thresholds, so every row " +
+		"takes the model's branches. Repeated questions can find a threshold, which may be a value of " +
+		"the training data"
+	inexactNote = "approximate: members compare encrypted digits with the file's own thresholds, but a row " +
+		"that is clamped, or rounded to 32 bits near a threshold, can take another branch in the trained " +
+		"model. Repeated questions can find a threshold, which may be a value of the training data"
+	gridNote = "approximate: each threshold has moved to the grid, so a number between the two takes " +
+		"the other branch; all other requests get the trees' exact scores before rounding"
+)
+
+// sealTrees makes a sealed Brain of trees. It is exact, unless the options ask for a grid or only a
+// grid can hold the trees.
+func (s *search) sealTrees(ctx context.Context, e *ensemble, t *table) (*draft, string, error) {
+	o := s.options
+	if o.Grid != 0 || o.Edges == EdgesData || o.Params != "" && o.Params != abi.ParamsForest {
+		d, err := s.sealOnGrid(ctx, e, t)
+		return d, gridNote, err
+	}
+	d, err := s.sealExactly(ctx, e, t)
+	limit, ok := errors.AsType[exactLimit](err)
+	switch {
+	case err == nil && !d.report.Sealed.Exact:
+		return d, inexactNote, nil
+	case !ok:
+		return d, exactNote, err
+	}
+	if d, err = s.sealOnGrid(ctx, e, t); errors.Is(err, ErrModel) {
+		return nil, "", Problem{limit.What, limit.Try + orPublic}
+	}
+	if err == nil {
+		d.warnings = append(d.warnings, fmt.Sprintf("the answers are approximate, because %s; for exact "+
+			"ones, %s", limit.What, limit.Try))
+	}
+	return d, gridNote, err
+}
+
+// exactLimit is the refusal of trees that an exact Brain cannot hold, although a grid might.
+type exactLimit struct{ Problem }
+
+// An exactForest holds trees over the keys of their columns.
+type exactForest struct {
+	columns []*keyColumn
+	shape   forest.Shape
+	trees   []*forest.Tree
+	// A score of the model is its offset plus its gain times the forest's score. If mirrored is set,
+	// the model has two scores with opposite gains, and the forest computes one for both.
+	offsets, gains []float64
+	mirrored       bool
+}
+
+// sealExactly makes the Brain in which members compare keys with the trees' own thresholds.
+func (s *search) sealExactly(ctx context.Context, e *ensemble, t *table) (*draft, error) {
+	switch {
+	case e.countsWords(t.client):
+		return nil, exactLimit{Problem{"the trees split on counted words", "use a linear model"}}
+	case e.depth > forest.HeightMax:
+		return nil, tooHigh(e.depth)
+	case len(e.offset) > forest.ScoresMax:
+		return nil, exactLimit{Problem{
+			fmt.Sprintf("the model has %d scores, more than %d", len(e.offset), forest.ScoresMax),
+			"merge rare classes, or train several models",
+		}}
+	}
+	s.options.Progress("choosing the keys of the columns")
+	f := new(exactForest)
+	tests, err := f.chooseKeys(ctx, e, t, s.known)
+	if err != nil {
+		return nil, err
+	}
+	f.shape.Approximate = e.doubtful || t.client.outside == OutsideClamp || e.roundingWarnings(t) != nil
+	f.convert(e, tests, s.judge.labels == nil)
+	if err := f.describe(); err != nil {
+		return nil, err
+	}
+	d, err := s.draftForest(ctx, f, t)
+	if err == nil {
+		e.offset, e.gains = f.offsets, f.gains
+	}
+	return d, err
+}
+
+func tooHigh(depth int) exactLimit {
+	return exactLimit{Problem{
+		fmt.Sprintf("the trees have depth %d, which is too deep to compare their columns exactly", depth),
+		"train them with max_depth=30",
+	}}
+}
+
+// convert translates the trees, and scales their leaves so that no row has a score beyond 1. With
+// separate, each score gets a gain of its own.
+func (f *exactForest) convert(e *ensemble, tests map[*question]keyTest, separate bool) {
+	const room, gainBits = 1 + 0x1p-10, 4
+	n := len(e.offset)
+	low, high := make([]float64, n), make([]float64, n)
+	f.mirrored = n == 2 && e.gains[0] == e.gains[1]
+	for _, t := range e.trees {
+		for k := range n {
+			least, greatest := math.Inf(1), math.Inf(-1)
+			for values := range t.leaves {
+				least, greatest = min(least, values[k]), max(greatest, values[k])
+				f.mirrored = f.mirrored && math.Abs(values[0]+values[1]) < 0x1p-26
+			}
+			low[k], high[k] = low[k]+least, high[k]+greatest
+		}
+	}
+	// The offset is public, so it is a round number near the middle of the range. An exact middle
+	// would be a sum of leaves.
+	middles, spans := make([]float64, n), make([]float64, n)
+	for k := range n {
+		half, middle := (high[k]-low[k])/2*e.gains[k], e.offset[k]+float64((low[k]+high[k])/2*e.gains[k])
+		_, exponent := math.Frexp(max(half, math.Abs(middle)*0x1p-24))
+		offset := math.Ldexp(math.Round(math.Ldexp(middle, gainBits+1-exponent)), exponent-gainBits-1)
+		f.offsets = append(f.offsets, offset)
+		middles[k], spans[k] = (e.offset[k]-offset)/e.gains[k], half+math.Abs(middle-offset)
+	}
+	if f.mirrored { // The scores share the last tree too, so their offsets must keep their sum.
+		f.offsets[0], spans[0] = float64(float32(e.offset[0]+e.offset[1]))-f.offsets[1], spans[1]
+	}
+	for _, span := range spans {
+		if !separate {
+			span = slices.Max(spans)
+		}
+		part, exponent := math.Frexp(max(span*room, 0x1p-200))
+		f.gains = append(f.gains, math.Ldexp(math.Ceil(math.Ldexp(part, gainBits)), exponent-gainBits))
+	}
+	leaf := func(values []float64) *forest.Tree {
+		out := make([]int64, n)
+		for k, v := range values {
+			out[k] = int64(math.Round(math.Ldexp(v*e.gains[k]/f.gains[k], forest.Frac)))
+		}
+		return &forest.Tree{Values: out[btoi(f.mirrored):]}
+	}
+	var subtree func(t tree, at int) *forest.Tree
+	subtree = func(t tree, at int) *forest.Tree {
+		if t[at].values != nil {
+			return leaf(t[at].values)
+		}
+		test, no, yes := tests[&t[at].question], at+1, t[at].yes
+		if test.inverted {
+			no, yes = yes, no
+		}
+		if len(test.set) == 0 {
+			return subtree(t, no)
+		}
+		return &forest.Tree{Column: test.column, Set: test.set, No: subtree(t, no), Yes: subtree(t, yes)}
+	}
+	for _, t := range e.trees {
+		f.trees = append(f.trees, subtree(t, 0))
+	}
+	f.trees, f.shape.Scores = append(f.trees, leaf(middles)), n-btoi(f.mirrored)
+	if f.mirrored {
+		f.gains[0] = -f.gains[1]
+	}
+}
+
+// describe completes the shape, except for the lanes and the size of a block. The shape is public,
+// so all counts are rounded up coarsely.
+func (f *exactForest) describe() error {
+	if len(f.columns) > forest.ColumnsMax {
+		return exactLimit{Problem{
+			fmt.Sprintf("the trees test %d columns, more than %d", len(f.columns), forest.ColumnsMax),
+			"train on fewer columns",
+		}}
+	}
+	probes, leaves, depth := make([]int, len(f.columns)), 0, 0
+	for _, t := range f.trees[:len(f.trees)-1] {
+		for path := range t.Paths {
+			leaves, depth = leaves+1, max(depth, len(path.Conditions))
+			for _, c := range path.Conditions { // The threshold 0 shares a probe with the next one.
+				probes[c.Column] = max(probes[c.Column], len(c.Set)-btoi(c.Set[0] == 0))
+			}
+		}
+	}
+	for i, thresholds := range forest.Thresholds(f.trees, len(f.columns)) {
+		c := forest.Column{Bits: f.columns[i].lattice.Bits, Lanes: period(max(2, probes[i]))}
+		if n := len(f.columns[i].col.values); n > 1 {
+			c.Lanes = min(c.Lanes, n-1)
+		}
+		for 1<<(2*c.Weight) < len(thresholds) {
+			c.Weight++
+		}
+		c.Lanes = min(c.Lanes, forest.LanesMax)
+		f.shape.Columns = append(f.shape.Columns, c)
+	}
+	if depth <= 1 {
+		f.shape.Copies = period(4 * leaves)
+	}
+	f.shape.Noise = noiseBound(f.trees, f.shape.Scores, depth)
+	return nil
+}
+
+// tableTensor is the name of the model's tensor that holds the trees.
+const tableTensor = "trees"
+
+// draftForest makes all files of the Brain.
+func (s *search) draftForest(ctx context.Context, f *exactForest, t *table) (*draft, error) {
+	table := forest.Table(f.trees)
+	if len(table) > abi.VectorLengthMax {
+		return nil, f.tooLarge()
+	}
+	table = append(table, make([]int64, period(len(table))-len(table))...)
+	d := &draft{about: t.client.about(s.options.Name, "")}
+	for _, v := range table {
+		d.model = binary.LittleEndian.AppendUint64(d.model, uint64(v))
+	}
+	w := &writer{length: f.shape.Length()}
+	w.tensors = []abi.Tensor{{Name: tableTensor, Type: abi.Int64, Shape: []int{len(table)}}}
+	m := s.manifest(t, w)
+	m.Params, m.CheckedBy, m.Inputs[0].Length = abi.ParamsForest, abi.CheckRerun, w.length
+	m.Model.Sealed.AnswerBits = s.answerBits(f)
+	for k := range f.shape.Scores {
+		m.Outputs = append(m.Outputs, abi.Output{Name: scoreName(k, f.shape.Scores), Length: 1, Bound: 1})
+	}
+	decoded := &fitted{gain: slices.Max(f.gains)}
+	d.manifest, d.recipe = m, &recipe.Recipe{
+		Decode: s.judge.lines(decoded, slices.Repeat(m.Outputs, 1+btoi(f.mirrored))),
+	}
+	// The Plans are chosen with a copy of the client, which a grid still needs if they fail.
+	client := *t.client
+	client.columns = slices.Clone(client.columns)
+	d.recipe.Encode = f.lines(&client)
+	if recipeBytes(d.recipe.Encode) > recipe.BytesMax-restBytes {
+		return nil, exactLimit{Problem{
+			"the categories do not fit into a module", "merge rare categories before training",
+		}}
+	}
+	row, block, err := s.choosePlans(ctx, f, d)
+	if err != nil {
+		return nil, err
+	}
+	d.report = s.report(t, decoded, forest.Frac, Costs{})
+	return d, s.finishForest(d, f, &client, row, block)
+}
+
+// exactError is the error of a probability within which the bits of an answer are chosen.
+const exactError = 0.001
+
+// answerBits returns the fewest bits that keep a probability within [exactError]. Other
+// numbers get the most.
+func (s *search) answerBits(f *exactForest) int {
+	if !s.options.ChooseBits {
+		return s.options.AnswerBits
+	}
+	if s.judge.labels == nil || !s.judge.ending.shares() {
+		return abi.AnswerBitsMax
+	}
+	// slope bounds the change of a probability if all scores move by 1.
+	slope := 2.0
+	if steps := s.judge.ending.steps; len(steps) == 1 {
+		if form, ok := steps[0].(*recipe.Form); ok && form.Form == recipe.Sigmoid {
+			slope = 0.25
+		} else if ok && form.Form == recipe.Softmax {
+			slope = 0.5
+		}
+	}
+	// A rounded score is off by half a step, of which its range has 0.94 * 2^bits, and by a little noise.
+	const halfSteps = 1.11
+	bits, noise := s.options.AnswerBits, math.Ldexp(float64(f.shape.Noise), -forest.Frac)
+	for bits < abi.AnswerBitsMax &&
+		slope*slices.Max(f.gains)*(math.Ldexp(halfSteps, -bits)+noise) > exactError {
+		bits++
+	}
+	return bits
+}

@@ -1,0 +1,111 @@
+"""Sealed trees give the trained model's own answer, also on and beside their thresholds."""
+
+import json
+import unittest
+import warnings
+
+import catboost
+import lightgbm
+import numpy as np
+import pandas as pd
+import xgboost
+from sklearn import ensemble
+
+import brains
+import cerberus_host as cerberus
+from test_boosters import LIGHT, SMALL, TRAIN, Case, ledger
+
+
+def table():
+    """Return amounts with cents, counts, ratios and gaps, and a label that depends on them."""
+    random = np.random.default_rng(0)
+    X = pd.DataFrame(
+        {
+            "amount": random.integers(-5000, 5000, 900) / 100,
+            "count": random.integers(-2, 6, 900).astype(float),
+            "ratio": random.normal(size=900),
+            "age": np.where(random.random(900) < 0.2, np.nan, random.integers(18, 90, 900)),
+        }
+    )
+    signal = X.amount / 30 + (X["count"] == 0) + X.ratio + X.age.fillna(70) / 30 - 2
+    return X, (signal + random.normal(0, 0.3, 900) > 0).astype(int)
+
+
+def thresholds(model, X):
+    """Return the pairs of a column and a threshold, as the model's own library lists them."""
+    if isinstance(model, xgboost.XGBModel):
+        splits = model.get_booster().trees_to_dataframe().dropna(subset="Split")
+        return zip(splits.Feature, splits.Split, strict=True)
+    if isinstance(model, lightgbm.LGBMModel):
+        splits = model.booster_.trees_to_dataframe().dropna(subset="threshold")
+        return zip(splits.split_feature, splits.threshold, strict=True)
+    if isinstance(model, catboost.CatBoost):
+        return [(X.columns[i], b) for i, borders in model.get_borders().items() for b in borders]
+    if hasattr(model, "_predictors"):
+        nodes = np.concatenate([tree.nodes for stage in model._predictors for tree in stage])
+        nodes = nodes[nodes["is_leaf"] == 0]
+        return zip(X.columns[nodes["feature_idx"]], nodes["num_threshold"], strict=True)
+    trees = [estimator.tree_ for estimator in model.estimators_]
+    pairs = [pair for t in trees for pair in zip(t.feature, t.threshold, strict=True)]
+    return [(X.columns[feature], threshold) for feature, threshold in pairs if feature >= 0]
+
+
+def hard_rows(model, X):
+    """Return rows on thresholds and one float beside them, and rows with extreme numbers."""
+    changes = [
+        (name, float(np.nextafter(kind(t), kind(to))))
+        for name, t in sorted(set(thresholds(model, X)))
+        if abs(t) < 1e30
+        for kind in (np.float32, np.float64)
+        for to in (-np.inf, t, np.inf)
+    ]
+    changes += [(name, v) for name in X for v in (0.0, -0.0, 1e-45, -1e-45, 3e38, -3e38, 0.123)]
+    rows = X.sample(len(changes), replace=True, random_state=0).astype(float)
+    rows = rows.reset_index(drop=True)
+    for i, (name, value) in enumerate(changes):
+        rows.loc[i, name] = value
+    return rows
+
+
+class ExactTest(Case):
+    """Each library is compared in the clear on all hard rows, and under encryption on some."""
+
+    def check(self, client, name, model, X, y):
+        """Seal a model, and ask it single rows and a block."""
+        module = self.export(model.fit(X[TRAIN], y[TRAIN]), X, y, sealed=True)
+        report, rows = brains.read_report(module), hard_rows(model, X)
+        self.assertEqual((report["sealed"]["exact"], report["plans"]), (True, ["row", "block"]))
+        self.assert_answers(module, model, rows, 2e-6)
+        client.publish_seal(module, options=[f"--name={name}"])
+        for size in (2, 256):
+            some = rows.sample(size, replace=True, random_state=size)
+            want = getattr(model, "predict_proba", model.predict)(some).reshape(size, -1)
+            for answer, numbers in zip(client.rows(name, some), want, strict=True):
+                precision = answer.raw["precision"]
+                self.assertEqual(precision["model"], "exact")
+                for (key, got), number in zip(answer.numbers.items(), numbers, strict=False):
+                    limit = precision["numbers"][key] + 1e-6 * max(1, abs(number))
+                    self.assertLessEqual(abs(got - number), limit, json.dumps(answer.raw))
+
+    def test_libraries(self):
+        """All five libraries, and LightGBM on dates, cents, Unix times and identifiers."""
+        small = SMALL | {"random_state": 0}
+        cases = {
+            "xgboost": (xgboost.XGBClassifier(**SMALL), *table()),
+            "lightgbm": (lightgbm.LGBMClassifier(**LIGHT), *table()),
+            "histograms": (ensemble.HistGradientBoostingClassifier(max_iter=8), *table()),
+            "forest": (ensemble.RandomForestClassifier(**small), *table()),
+            "catboost": (
+                catboost.CatBoostClassifier(verbose=0, allow_writing_files=False, **SMALL),
+                *table(),
+            ),
+            "ledger": (lightgbm.LGBMRegressor(**LIGHT), *ledger(0)),
+        }
+        with cerberus.LocalNode() as node, node.client() as client:
+            for name, case in cases.items():
+                with self.subTest(name), warnings.catch_warnings(action="ignore"):
+                    self.check(client, name, *case)
+
+
+if __name__ == "__main__":
+    unittest.main()
