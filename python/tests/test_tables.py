@@ -113,7 +113,9 @@ class TableTest(Exporting):
         forest = RandomForestClassifier(random_state=0).fit(X[TRAIN], y[TRAIN])
         with self.assertRaisesRegex(cerberus.ExportError, "max_leaf_nodes=81 .* max_depth=15"):
             self.export(forest, X, y, sealed=True, options=["--edges=data"])
-        self.assertTrue(brains.read_report(self.export(forest, X, y, sealed=True))["sealed"]["exact"])
+        self.assertTrue(
+            brains.read_report(self.export(forest, X, y, sealed=True))["sealed"]["exact"]
+        )
         forest.set_params(max_leaf_nodes=81, max_depth=15).fit(X[TRAIN], y[TRAIN])
         self.export(forest, X, y, sealed=True, options=["--edges=data"])
 

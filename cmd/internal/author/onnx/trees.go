@@ -12,6 +12,9 @@ const (
 	featureMax = 1 << 26
 	// nearZero bounds the thresholds by which LightGBM separates zero from other values.
 	nearZero = 1.001e-35
+	// belowZero is the largest number that LightGBM does not read as zero. Python's export writes it
+	// only for a column that the trees compare in full, so it needs no tolerance.
+	belowZero = -1.0000000180025096e-35
 )
 
 // treeModes returns the modes of a branch, in the order in which TreeEnsemble numbers them, and the
@@ -28,7 +31,7 @@ func newBranch(test string, column int, edge float64, missingYes bool) (Branch, 
 	if column < 0 || column > featureMax {
 		return Branch{}, fmt.Errorf("a node splits on invalid feature %d", column)
 	}
-	if test == "<=" && edge < 0 && edge >= -nearZero {
+	if test == "<=" && edge < 0 && edge >= -nearZero && edge != belowZero {
 		test, edge = "<", 0 // In this form the test survives a tolerance around its threshold.
 	}
 	// NaN is unequal to every threshold.
