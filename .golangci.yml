@@ -136,6 +136,7 @@ linters:
             - "!**/test/simulate/engine.go"
             - "!**/cmd/internal/bench/library_texts.go"
             - "!**/cmd/internal/bench/clients_tables.go"
+            - "!**/internal/forest/foresttest/*.go"
             # An import simulates rounding errors from a fixed seed. Members draw nothing from it.
             - "!**/cmd/internal/author/importer/sealed.go"
             - "!**/internal/seal/blind/scheme.go"

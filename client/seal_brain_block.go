@@ -171,8 +171,9 @@ func (m *members) capacity(ctx context.Context, s *memberState, d demand) (int, 
 	return int(count), nil
 }
 
-// revokeInputs deletes the inputs of a block, a forest or a bootstrapping run from the cluster, where
-// they would fill the account's quota of blobs. It ignores errors, because unused blobs expire.
+// revokeInputs deletes the inputs of a block, a forest or a bootstrapping run from the cluster,
+// where they would fill the account's quota of blobs. It ignores errors, because unused blobs
+// expire.
 func (b *Brain) revokeInputs(ctx context.Context, q *sealedQuestion) {
 	if q.Rows == 0 && q.plan.face.Cost == (face.Cost{}) {
 		return

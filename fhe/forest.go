@@ -82,5 +82,6 @@ func (t *clearTwin) forest(id NodeID, n Node) ([]float64, error) {
 	if err != nil {
 		return nil, err
 	}
-	return []float64{math.Ldexp(float64(forest.Score(f.trees, f.shape.Keys(x), n.By)), -forest.Frac)}, nil
+	score := forest.Score(f.trees, f.shape.Keys(x), n.By)
+	return []float64{math.Ldexp(float64(score), -forest.Frac)}, nil
 }

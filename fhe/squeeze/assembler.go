@@ -80,7 +80,9 @@ func (a *assembler) narrow(first int) {
 	}
 }
 
-func cached(cache map[[2]fhe.Scale]fhe.Scale, s, t fhe.Scale, op func(s, t fhe.Scale) fhe.Scale) fhe.Scale {
+func cached(
+	cache map[[2]fhe.Scale]fhe.Scale, s, t fhe.Scale, op func(s, t fhe.Scale) fhe.Scale,
+) fhe.Scale {
 	r, ok := cache[[2]fhe.Scale{s, t}]
 	if !ok {
 		r = op(s, t)
@@ -90,7 +92,9 @@ func cached(cache map[[2]fhe.Scale]fhe.Scale, s, t fhe.Scale, op func(s, t fhe.S
 }
 
 // over returns s / t.
-func (a *assembler) over(s, t fhe.Scale) fhe.Scale { return cached(a.quotients, s, t, fhe.Scale.Div) }
+func (a *assembler) over(s, t fhe.Scale) fhe.Scale {
+	return cached(a.quotients, s, t, fhe.Scale.Div)
+}
 
 // above returns the scale that becomes s when it is rescaled from a level.
 func (a *assembler) above(s fhe.Scale, level int) fhe.Scale {
@@ -143,7 +147,8 @@ func (a *assembler) sub(x, y *operand) *operand {
 func (a *assembler) not(x *operand) *operand { return a.plus(a.sub(nil, x), a.slots(0, 1)) }
 
 func (a *assembler) tensor(x, y *operand) *operand {
-	return a.emit(fhe.Step{Op: fhe.StepTensor, Scale: cached(a.products, x.scale, y.scale, fhe.Scale.Mul)}, x, y)
+	scale := cached(a.products, x.scale, y.scale, fhe.Scale.Mul)
+	return a.emit(fhe.Step{Op: fhe.StepTensor, Scale: scale}, x, y)
 }
 
 func (a *assembler) relin(x *operand) *operand {
@@ -237,8 +242,8 @@ func (a *assembler) times(x *operand, konst int, scale fhe.Scale) *operand {
 // A band is a matrix with count diagonals that are stride slots apart.
 type band struct {
 	count, stride int
-	// entry returns the weight, with frac fractional bits, with which slot i + j*stride of the operand
-	// enters slot i of the result.
+	// entry returns the weight, with frac fractional bits, with which slot i + j*stride of the
+	// operand enters slot i of the result.
 	entry func(i, j int) int64
 	frac  int
 }
@@ -246,7 +251,9 @@ type band struct {
 // timesBand multiplies a vector by a band, with baby and giant steps. turned has the vector rotated
 // by the first multiples of the stride; their number must divide that of the diagonals. The result
 // has the level and scale, and is not rescaled.
-func (a *assembler) timesBand(turned []*operand, m band, level int, scale fhe.Scale) (sum *operand) {
+func (a *assembler) timesBand(
+	turned []*operand, m band, level int, scale fhe.Scale,
+) (sum *operand) {
 	n, baby := a.params.Slots(), len(turned)
 	for _, x := range turned { // Engines fuse a sum of products that no other steps interrupt.
 		a.drop(x, level)

@@ -94,7 +94,9 @@ func forestPlan(prog *fhe.Program, model fhe.Model, block bool, bounds []int) (*
 
 // inputs declares the inputs of a layout, so that comparisons end at the given level, and returns
 // their ciphertexts.
-func (c *forestCompiler) inputs(layout forest.Layout, level int, scale fhe.Scale) ([]*operand, error) {
+func (c *forestCompiler) inputs(
+	layout forest.Layout, level int, scale fhe.Scale,
+) ([]*operand, error) {
 	var all []*operand
 	for _, in := range layout.Inputs() {
 		if need := level + in.Levels; need > c.params.MaxLevel() {

@@ -73,7 +73,9 @@ type laneResult struct {
 type blockResults map[cut][]laneResult
 
 // compareBlock compares the digits of all groups with their columns' thresholds.
-func (c *forestCompiler) compareBlock(layout *forest.BlockLayout, digits []*operand, level int) blockResults {
+func (c *forestCompiler) compareBlock(
+	layout *forest.BlockLayout, digits []*operand, level int,
+) blockResults {
 	thresholds := forest.Thresholds(c.trees, len(c.shape.Columns))
 	copies, dealt := make([]int, len(thresholds)), make([]int, len(thresholds))
 	for _, g := range layout.Groups {

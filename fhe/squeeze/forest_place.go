@@ -44,14 +44,16 @@ func newLeaf(shape *forest.Shape, path forest.Path) leaf {
 			l.offset, sign = l.offset+1, -1
 		}
 		if set[0] == 0 {
-			p := probe{used: true, atMost: true, column: c.Column, threshold: shape.Columns[c.Column].KeyMax()}
+			largest := shape.Columns[c.Column].KeyMax()
+			p := probe{used: true, atMost: true, column: c.Column, threshold: largest}
 			if set = set[1:]; len(set) > 0 {
 				p.threshold, set = set[0], set[1:]
 			}
 			l.terms = append(l.terms, leafTerm{probe: p, sign: sign})
 		}
 		for _, t := range set {
-			l.terms = append(l.terms, leafTerm{probe: probe{used: true, column: c.Column, threshold: t}, sign: sign})
+			above := probe{used: true, column: c.Column, threshold: t}
+			l.terms = append(l.terms, leafTerm{probe: above, sign: sign})
 			sign = -sign
 		}
 	}

@@ -96,7 +96,8 @@ func (c *forestCompiler) compareRow(
 			}
 			return 0
 		}
-		return c.timesBand(turned[d], band{count: layout.Radix, stride: lanes, entry: entry}, level, scale)
+		masks := band{count: layout.Radix, stride: lanes, entry: entry}
+		return c.timesBand(turned[d], masks, level, scale)
 	}
 	return cmp.beyond(0, layout.Digits, level, fhe.ScaleOfBits(probeScaleBits))
 }
@@ -114,7 +115,8 @@ func (c *forestCompiler) countFailures(r *round, lanes int, tests *operand, shri
 	}}
 	scale := c.above(c.params.DefaultScale(), tests.level)
 	count := c.rescale(c.timesBand(c.rotations(tests, 1, countBaby), m, tests.level, scale))
-	return c.plus(count, c.slots(shrinkFrac, r.collect(func(l *leaf) int64 { return l.offset * shrink })...))
+	offsets := r.collect(func(l *leaf) int64 { return l.offset * shrink })
+	return c.plus(count, c.slots(shrinkFrac, offsets...))
 }
 
 // weigh returns the product of the parts of a [selector] and an interned constant, at the given

@@ -47,15 +47,18 @@ func newForestRun(
 		t.Fatal(err)
 	}
 	r := &forestRun{secret: sure(lattigo.GenerateSecret(p, rand.Reader))}
-	if r.compiled, err = squeeze.CompileWith(prog, model, encode.New(), squeeze.Options{Version: version}); err != nil {
+	r.compiled, err = squeeze.CompileWith(prog, model, encode.New(), squeeze.Options{Version: version})
+	if err != nil {
 		t.Fatal(err)
 	}
 	if r.layout = sure(f.Shape.RowLayout(p.Slots())); version == squeeze.VersionBlock {
 		r.layout = sure(f.Shape.BlockLayout(p.Slots()))
 	}
-	set := sure(lattigo.GenerateKeysFor(t.Context(), r.secret, r.compiled.Plan.KeyNeed(), rand.Reader, nil))
+	need := r.compiled.Plan.KeyNeed()
+	set := sure(lattigo.GenerateKeysFor(t.Context(), r.secret, need, rand.Reader, nil))
 	for _, engine := range append(engines, sure(native.New(native.Options{}))) {
-		plan, keys := sure(engine.LoadPlan(t.Context(), r.compiled)), sure(engine.LoadKeys(t.Context(), set))
+		plan := sure(engine.LoadPlan(t.Context(), r.compiled))
+		keys := sure(engine.LoadKeys(t.Context(), set))
 		r.runs = append(r.runs, func(inputs []fhe.Ciphertext) []fhe.Ciphertext {
 			return sure(fhe.Execute(t.Context(), plan, keys, inputs, fhe.RunOptions{}))
 		})
@@ -69,7 +72,8 @@ func (r *forestRun) check(t *testing.T, f *foresttest.Forest, rows [][]uint64) {
 	plan, slots := r.compiled.Plan, r.layout.Spread(rows)
 	var inputs []fhe.Ciphertext
 	for _, in := range plan.Inputs {
-		inputs = append(inputs, sure(lattigo.EncryptVector(r.secret, in, slots[:in.Length], rand.Reader))...)
+		vector := sure(lattigo.EncryptVector(r.secret, in, slots[:in.Length], rand.Reader))
+		inputs = append(inputs, vector...)
 		slots = slots[in.Length:]
 	}
 	outputs := r.runs[0](inputs)
@@ -86,7 +90,8 @@ func (r *forestRun) check(t *testing.T, f *foresttest.Forest, rows [][]uint64) {
 		shape := fhe.PlanOutput{Packing: ct.Packing, Length: ct.Length, Scale: ct.Scale}
 		coeffs := sure(lattigo.DecryptVector(r.secret, shape, ct))
 		for i, keys := range rows {
-			want := sure(twin.EvalWithin(map[string][]float64{"x": f.Vector(keys)}, nil, 0))[strconv.Itoa(k)][0]
+			plain := map[string][]float64{"x": f.Vector(keys)}
+			want := sure(twin.EvalWithin(plain, nil, 0))[strconv.Itoa(k)][0]
 			if got := coeffs[i*stride]; !(math.Abs(got-want) < 2e-4) {
 				t.Fatalf("score %d of row %d is %.6f, want %.6f; keys %v", k, i, got, want, keys)
 			}
@@ -140,20 +145,24 @@ func TestForestOfEveryHeight(t *testing.T) {
 	for _, height := range []int{2, 3, 4, 6, 7, 8, 14, 15, 16, 30, 31, 32, 63} {
 		t.Run(fmt.Sprint(height), func(t *testing.T) {
 			o := foresttest.Options{
-				Trees: 3, Leaves: 20, Scores: 1, Height: height, Columns: 24, Bits: []int{8}, Lanes: 128, Rows: 64,
+				Trees: 3, Leaves: 20, Scores: 1, Height: height, Columns: 24, Bits: []int{8},
+				Lanes: 128, Rows: 64,
 			}
 			checkForest(t, foresttest.New(o, uint64(height)), forestParams(10))
 		})
 	}
 	t.Run("200 columns", func(t *testing.T) {
 		o := foresttest.Options{
-			Trees: 20, Leaves: 30, Scores: 1, Height: 50, Columns: 200, Bits: []int{4}, Lanes: 1024, Rows: 64,
+			Trees: 20, Leaves: 30, Scores: 1, Height: 50, Columns: 200, Bits: []int{4},
+			Lanes: 1024, Rows: 64,
 		}
 		checkForest(t, foresttest.New(o, 1), forestParams(12))
 	})
 }
 
-func previewForest(f *foresttest.Forest, p *fhe.Params, version squeeze.Version) (*fhe.Plan, error) {
+func previewForest(
+	f *foresttest.Forest, p *fhe.Params, version squeeze.Version,
+) (*fhe.Plan, error) {
 	prog, model, err := f.Program(p)
 	if err != nil {
 		return nil, err
@@ -169,7 +178,8 @@ func TestForestKeysHideTheTrees(t *testing.T) {
 	o.Trees = 1
 	small := foresttest.New(o, 2)
 	for _, version := range []squeeze.Version{squeeze.VersionForest, squeeze.VersionBlock} {
-		a, b := sure(previewForest(large, forestParams(10), version)), sure(previewForest(small, forestParams(10), version))
+		a := sure(previewForest(large, forestParams(10), version))
+		b := sure(previewForest(small, forestParams(10), version))
 		if !reflect.DeepEqual(a.KeyNeed(), b.KeyNeed()) || !slices.Equal(a.Inputs, b.Inputs) {
 			t.Errorf("%s: forests of one shape need the keys %v and %v", version, a.KeyNeed(), b.KeyNeed())
 		}
@@ -187,16 +197,19 @@ func TestForestRefused(t *testing.T) {
 	}{
 		"released compiler": {func(*foresttest.Options) {}, squeeze.Version6, squeeze.ErrTooOld},
 		"too few lanes":     {func(o *foresttest.Options) { o.Columns = 40 }, "", fhe.ErrLimit},
+		"too large a set":   {func(o *foresttest.Options) { o.Members = 100 }, "", fhe.ErrLimit},
 		"too many rounds":   {func(o *foresttest.Options) { o.Trees = 9000 }, "", fhe.ErrLimit},
 		"too many rows":     {func(o *foresttest.Options) { o.Rows = 512 }, squeeze.VersionBlock, fhe.ErrLimit},
 		"too high":          {func(o *foresttest.Options) { o.Height = 64 }, squeeze.VersionBlock, fhe.ErrRange},
 		"too deep": {
-			func(o *foresttest.Options) { o.Height, o.Bits = 32, []int{64} }, squeeze.VersionBlock, fhe.ErrDepth,
+			func(o *foresttest.Options) { o.Height, o.Bits = 32, []int{64} },
+			squeeze.VersionBlock, fhe.ErrDepth,
 		},
 	} {
 		o := base
 		c.change(&o)
-		if _, err := previewForest(foresttest.New(o, 1), forestParams(10), c.version); !errors.Is(err, c.want) {
+		_, err := previewForest(foresttest.New(o, 1), forestParams(10), c.version)
+		if !errors.Is(err, c.want) {
 			t.Errorf("%s: got %v, want %v", name, err, c.want)
 		}
 	}

@@ -13,17 +13,18 @@ import (
 const (
 	// keptTests is the number of the most frequent tests that stay in memory between trees.
 	keptTests = 400
-	// subtreeLevelsMax bounds the levels of a subtree that is multiplied as a whole before its path is
-	// full. Higher ones would save products, but move work to higher levels, where it costs more.
+	// subtreeLevelsMax bounds the levels of a subtree that is multiplied as a whole before its path
+	// is full. Higher ones would save products, but move work to higher levels, where it costs more.
 	subtreeLevelsMax = 2
 )
 
-// A treeEvaluator evaluates trees on the results of comparisons, with one ciphertext for each value.
+// A treeEvaluator evaluates trees on the results of comparisons, with one ciphertext for each
+// value.
 //
-// A tree of height h takes ceil(log2(h+1)) levels. With k levels, it is written as a [polynomial]: a
-// sum of terms, each the indicator of a path of at most 2^(k-1) branches times a constant or times a
-// subtree that takes k-1 levels. An indicator is the product of those of its path's two halves.
-// Equal paths within a tree are computed once.
+// A tree of height h takes ceil(log2(h+1)) levels. With k levels, it is written as a [polynomial]:
+// a sum of terms, each the indicator of a path of at most 2^(k-1) branches times a constant or
+// times a subtree that takes k-1 levels. An indicator is the product of those of its path's two
+// halves. Equal paths within a tree are computed once.
 type treeEvaluator struct {
 	*assembler
 
@@ -98,7 +99,8 @@ func (e *treeEvaluator) sums(trees []*forest.Tree, scores []int, spare *operand)
 	for _, t := range trees {
 		tests = e.addTests(tests, t)
 	}
-	polynomials, indicators := make([][]polynomial, len(trees)), make([]map[indicatorKey]*indicator, len(trees))
+	polynomials := make([][]polynomial, len(trees))
+	indicators := make([]map[indicatorKey]*indicator, len(trees))
 	for i, t := range trees {
 		e.indicators = make(map[indicatorKey]*indicator)
 		for _, score := range scores {
@@ -185,7 +187,9 @@ func (e *treeEvaluator) require(path []indicatorKey, level int) *indicator {
 	key := path[0]
 	if len(path) > 1 {
 		half := 1 << (bits.Len(uint(len(path)-1)) - 1)
-		key = indicatorKey{first: e.require(path[:half], level+1), second: e.require(path[half:], level+1)}
+		key = indicatorKey{
+			first: e.require(path[:half], level+1), second: e.require(path[half:], level+1),
+		}
 	}
 	v := e.indicators[key]
 	if v == nil {
@@ -273,9 +277,9 @@ func (e *treeEvaluator) total(s lazySum) *operand {
 
 // accumulate adds terms to a sum of the given level and scale.
 //
-// The values are integers, so a term with a value needs no encoded constant. The terms with the same
-// scale are added first, and then raised to the sum's by an integer. That integer is rounded, which
-// each value compensates for.
+// The values are integers, so a term with a value needs no encoded constant. The terms with the
+// same scale are added first, and then raised to the sum's by an integer. That integer is rounded,
+// which each value compensates for.
 func (e *treeEvaluator) accumulate(sum *lazySum, terms []pathTerm, level int, scale fhe.Scale) {
 	const ratioBits = 31
 	var linear []*operand

@@ -14,7 +14,8 @@ import (
 
 func sample(seed uint64) *foresttest.Forest {
 	return foresttest.New(foresttest.Options{
-		Trees: 4, Leaves: 20, Scores: 2, Height: 9, Columns: 4, Bits: []int{3, 64, 33, 12}, Lanes: 32, Rows: 64,
+		Trees: 4, Leaves: 20, Scores: 2, Height: 9, Columns: 4, Bits: []int{3, 64, 33, 12},
+		Lanes: 32, Rows: 64,
 	}, seed)
 }
 
@@ -41,7 +42,9 @@ func TestFormat(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	trees, err := shape.ParseTable([]int64{2048, 0, 5, -1, 10, 1025, -1 << 63, -1, 20, -1, 30, -1, 1, 0})
+	trees, err := shape.ParseTable([]int64{
+		2048, 0, 5, -1, 10, 1025, -1 << 63, -1, 20, -1, 30, -1, 1, 0,
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -89,7 +92,8 @@ func TestPaths(t *testing.T) {
 			keys, sum, reached := f.Row(), int64(0), 0
 			for _, tree := range f.Trees {
 				for path := range tree.Paths {
-					if !slices.ContainsFunc(path.Conditions, func(c forest.Condition) bool { return !c.Holds(keys[c.Column]) }) {
+					fails := func(c forest.Condition) bool { return !c.Holds(keys[c.Column]) }
+					if !slices.ContainsFunc(path.Conditions, fails) {
 						sum, reached = sum+path.Values[1], reached+1
 					}
 				}
@@ -139,7 +143,9 @@ func FuzzParse(f *testing.F) {
 func TestDigit(t *testing.T) {
 	for radix := uint64(2); radix <= 32; radix++ {
 		n := forest.Numeral{Digits: 16, Radix: int(radix)}
-		for _, key := range []uint64{0, radix - 1, radix, radix * radix, 1 << 63, math.MaxUint64 / radix * radix, math.MaxUint64} {
+		for _, key := range []uint64{
+			0, radix - 1, radix, radix * radix, 1 << 63, math.MaxUint64 / radix * radix, math.MaxUint64,
+		} {
 			for d, rest := n.Digits-1, key; d >= 0; d, rest = d-1, rest/radix {
 				if got := n.Digit(key, d); got != int(rest%radix) {
 					t.Errorf("digit %d of %d in radix %d is %d, want %d", d, key, radix, got, rest%radix)

@@ -112,7 +112,8 @@ func (s *Shape) RowLayout(slots int) (*RowLayout, error) {
 	if spare < 0 || runs < 2 {
 		return nil, fmt.Errorf("%w into %d lanes of %d slots", ErrLayout, s.Lanes, slots)
 	}
-	l := &RowLayout{Numeral: numeralFor(width, min(runs, rowRadixMax), min(runs, radixMax)), slots: slots}
+	numeral := numeralFor(width, min(runs, rowRadixMax), min(runs, radixMax))
+	l := &RowLayout{Numeral: numeral, slots: slots}
 	l.Radix = 1 << bits.Len(uint(l.Radix-1))
 	s.share(lanes, spare)
 
@@ -194,12 +195,15 @@ func (s *Shape) BlockLayout(slots int) (*BlockLayout, error) {
 	})
 	l := &BlockLayout{Rows: s.Rows}
 	for columns := range slices.Chunk(order, size) {
-		widest := slices.MaxFunc(columns, func(a, b int) int { return s.Columns[a].Bits - s.Columns[b].Bits })
+		widest := slices.MaxFunc(columns, func(a, b int) int {
+			return s.Columns[a].Bits - s.Columns[b].Bits
+		})
 		g := Group{numeral(widest), columns}
 		l.Groups = append(l.Groups, g)
 		for range g.Ciphertexts() {
 			n := len(l.inputs)
-			if n == 0 || l.inputs[n-1].Levels != g.Levels() || l.inputs[n-1].Ciphertexts == inputCiphertextsMax {
+			if n == 0 || l.inputs[n-1].Levels != g.Levels() ||
+				l.inputs[n-1].Ciphertexts == inputCiphertextsMax {
 				l.inputs, n = append(l.inputs, Input{Name: inputName(n), Levels: g.Levels()}), n+1
 			}
 			l.inputs[n-1].Ciphertexts++

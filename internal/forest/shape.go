@@ -8,16 +8,20 @@ import (
 	"slices"
 )
 
+// The limits of a forest, and the units of its numbers.
 const (
 	// Frac is the number of fractional bits of leaf values and of [Shape.Noise]. Every score must lie
 	// in [-1, 1].
 	Frac = 28
 	// ColumnsMax and ScoresMax bound the columns and scores of a forest.
-	ColumnsMax, ScoresMax = 1024, 16
+	ColumnsMax = 1024
+	ScoresMax  = 16
 	// LanesMin and LanesMax bound [Shape.Lanes].
-	LanesMin, LanesMax = 16, 1024
+	LanesMin = 16
+	LanesMax = 1024
 	// RowsMin and RowsMax bound [Shape.Rows].
-	RowsMin, RowsMax = 16, 4096
+	RowsMin = 16
+	RowsMax = 4096
 	// ElementBits is the largest part of a key that one element of the input vector holds.
 	ElementBits = 32
 
@@ -92,7 +96,8 @@ func (s *Shape) Keys(vector []float64) []uint64 {
 // 1, followed by Bits, Lanes and Weight of each column.
 func (s *Shape) Encode() []int64 {
 	out := []int64{
-		int64(s.Scores), int64(s.Lanes), int64(s.Rows), int64(s.Noise), int64(s.Copies), int64(bit(s.Approximate)),
+		int64(s.Scores), int64(s.Lanes), int64(s.Rows), int64(s.Noise), int64(s.Copies),
+		int64(bit(s.Approximate)),
 	}
 	for _, c := range s.Columns {
 		out = append(out, int64(c.Bits), int64(c.Lanes), int64(c.Weight))

@@ -17,8 +17,8 @@ type Lattice struct {
 	Float int
 	// Bits is the width of the keys.
 	Bits int
-	// The cuts lie at the multiples of 1/Per: from 0 on or, with Signed, on both sides of it. If Per is
-	// 0, every float is a cut, and Bits equals Float.
+	// The cuts lie at the multiples of 1/Per: from 0 on or, with Signed, on both sides of it. If Per
+	// is 0, every float is a cut, and Bits equals Float.
 	Per int
 	// Window is the number of cuts at each multiple, 1 or [WindowWide]. They are consecutive floats,
 	// beginning with the one before the multiple.

@@ -54,7 +54,9 @@ func TestKeysKeepTheOrder(t *testing.T) {
 // Stored modules have their own guest, but their keys must mean the same to every compiler.
 func TestKnownKeys(t *testing.T) {
 	cents := Lattice{Float: 64, Bits: 12, Per: 200, Window: WindowWide, Signed: true}
-	for v, want := range map[float64]uint64{-1e9: 1, -1e-36: 2050, 0: 2051, 0.01: 2058, 0.012: 2061, 1e9: 4095} {
+	for v, want := range map[float64]uint64{
+		-1e9: 1, -1e-36: 2050, 0: 2051, 0.01: 2058, 0.012: 2061, 1e9: 4095,
+	} {
 		if got := cents.KeyOf(v); got != want {
 			t.Errorf("KeyOf(%v) = %d, want %d", v, got, want)
 		}

@@ -21,21 +21,25 @@ type Options struct {
 	Columns     int
 	Bits        []int
 	Lanes, Rows int
+	// Members is the number of further thresholds in each branch, as a set of categories has them.
+	Members int
 }
 
 // A Forest is a random forest whose scores lie in [-1, 1]. A third of its branches treat missing
 // values like large ones, and some test an interval.
 type Forest struct {
-	Shape  *forest.Shape
-	Trees  []*forest.Tree
-	random *rand.Rand
+	Shape   *forest.Shape
+	Trees   []*forest.Tree
+	random  *rand.Rand
+	members int
 }
 
 // New returns the forest of a seed.
 func New(o Options, seed uint64) *Forest {
 	f := &Forest{
-		Shape:  &forest.Shape{Scores: o.Scores, Lanes: o.Lanes, Rows: o.Rows},
-		random: rand.New(rand.NewPCG(seed, 0)), //nolint:gosec // It must be reproducible.
+		Shape:   &forest.Shape{Scores: o.Scores, Lanes: o.Lanes, Rows: o.Rows},
+		members: o.Members,
+		random:  rand.New(rand.NewPCG(seed, 0)), //nolint:gosec // It must be reproducible.
 	}
 	for i := range o.Columns {
 		c := forest.Column{Bits: o.Bits[i%len(o.Bits)], Lanes: max(1, o.Lanes/o.Columns), Weight: i % 2}
@@ -66,6 +70,9 @@ func (f *Forest) tree(leaves, height int, chain bool, largest int64) *forest.Tre
 	case 0, 1, 2:
 		t.Set = append(t.Set, 0)
 	case 3:
+		t.Set = append(t.Set, f.random.Uint64N(keys))
+	}
+	for range f.members {
 		t.Set = append(t.Set, f.random.Uint64N(keys))
 	}
 	slices.Sort(t.Set)
@@ -126,7 +133,9 @@ func (f *Forest) Program(p *fhe.Params) (*fhe.Program, fhe.Model, error) {
 	if err != nil {
 		return nil, model, err
 	}
-	table, err := b.Model(fhe.ModelRange{Digest: model.Digest(), Type: abi.Int64, Count: len(blob) / 8})
+	table, err := b.Model(fhe.ModelRange{
+		Digest: model.Digest(), Type: abi.Int64, Count: len(blob) / 8,
+	})
 	for score := 0; err == nil && score < f.Shape.Scores; score++ {
 		var node fhe.NodeID
 		if node, err = b.Forest(x, table, f.Shape.Encode(), score); err == nil {

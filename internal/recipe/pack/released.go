@@ -43,8 +43,8 @@ func vocabulary(guest abi.Digest, s recipe.Section) []string {
 	}
 }
 
-// lastWithoutForests is the newest guest that lacks the lines key and forest, and follows all others
-// as the newest guest does.
+// lastWithoutForests is the newest guest that lacks the lines key and forest, and follows all
+// others as the newest guest does.
 const lastWithoutForests = "b910f9a30a02"
 
 // hasForest reports whether a recipe has a line key or forest.
@@ -63,7 +63,8 @@ func GuestFor(r *recipe.Recipe) abi.Digest {
 	if hasForest(r) {
 		return all[len(all)-1]
 	}
-	return all[slices.IndexFunc(all, func(d abi.Digest) bool { return d.Short() == lastWithoutForests })]
+	at := slices.IndexFunc(all, func(d abi.Digest) bool { return d.Short() == lastWithoutForests })
+	return all[at]
 }
 
 // CheckLines returns an error that wraps [ErrOldGuest] if a guest does not know a line of the

@@ -52,7 +52,8 @@ func TestGuestFor(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := pack.GuestFor(r); got != all[want] || (pack.CheckLines(all[2], r) == nil) != (want == 2) {
+		got := pack.GuestFor(r)
+		if got != all[want] || (pack.CheckLines(all[2], r) == nil) != (want == 2) {
 			t.Errorf("%s: got guest %s, want %s", line, got, all[want])
 		}
 	}

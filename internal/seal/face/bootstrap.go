@@ -30,8 +30,8 @@ const (
 // FlagOutput returns the manifest's entry for the range flag.
 func FlagOutput() abi.Output { return abi.Output{Name: Flag, Length: FlagLength, Bound: FlagBound} }
 
-// Cost is the author's estimate for one run of a Plan that bootstraps or has a forest. It is rounded
-// up coarsely, so that it says little about the weights.
+// Cost is the author's estimate for one run of a Plan that bootstraps or has a forest. It is
+// rounded up coarsely, so that it says little about the weights.
 type Cost struct {
 	Megabytes int64 `json:"megabytes"`
 	Steps     int64 `json:"steps"`

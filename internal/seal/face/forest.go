@@ -13,7 +13,8 @@ import (
 
 // shapeOf returns the shape of the forest of a Program that has been compiled.
 func shapeOf(prog *fhe.Program) *forest.Shape {
-	shape, _ := forest.ParseShape(prog.Nodes[prog.Outputs[0].Node].Values) // The Builder has checked it.
+	// The Builder has checked the shape.
+	shape, _ := forest.ParseShape(prog.Nodes[prog.Outputs[0].Node].Values)
 	return shape
 }
 
@@ -61,8 +62,9 @@ func (f *Face) checkForest() error {
 	output := func(o fhe.PlanOutput) bool {
 		return o.Packing == abi.PackSlots && o.Period == max(1, rows) && o.Length == o.Period
 	}
-	if !f.Params.Forests() || f.Compiler != string(compiler) || f.Block != (squeeze.Block{Rows: rows}) ||
-		!slices.EqualFunc(f.Inputs, layout.Inputs(), input) || !all(f.Outputs, output) {
+	if !f.Params.Forests() || f.Compiler != string(compiler) ||
+		f.Block != (squeeze.Block{Rows: rows}) || !slices.EqualFunc(f.Inputs, layout.Inputs(), input) ||
+		!all(f.Outputs, output) {
 		return errors.New("its vectors do not suit its forest")
 	}
 	return nil

@@ -14,7 +14,9 @@ import (
 )
 
 // forestFace returns the face of a small forest, with its manifest, Program and Plan.
-func forestFace(t testing.TB, v squeeze.Version) (*face.Face, *abi.Manifest, *fhe.Program, *fhe.Plan) {
+func forestFace(
+	t testing.TB, v squeeze.Version,
+) (*face.Face, *abi.Manifest, *fhe.Program, *fhe.Plan) {
 	t.Helper()
 	f := foresttest.New(foresttest.Options{
 		Trees: 2, Leaves: 4, Scores: 1, Height: 3, Columns: 2, Bits: []int{8}, Lanes: 16, Rows: 64,
@@ -32,8 +34,9 @@ func forestFace(t testing.TB, v squeeze.Version) (*face.Face, *abi.Manifest, *fh
 		t.Fatal(err)
 	}
 	m := &abi.Manifest{
-		Params: abi.ParamsForest, Inputs: []abi.Input{{Length: 2}}, Outputs: []abi.Output{{Name: "0", Length: 1}},
-		Model: &abi.Model{Sealed: &abi.Sealed{AnswerBits: 12}},
+		Params: abi.ParamsForest, Inputs: []abi.Input{{Length: 2}},
+		Outputs: []abi.Output{{Name: "0", Length: 1}},
+		Model:   &abi.Model{Sealed: &abi.Sealed{AnswerBits: 12}},
 	}
 	made, err := face.New(m, prog, &fhe.Compiled{Plan: plan, Squeezer: string(v)})
 	if err != nil {
@@ -42,8 +45,8 @@ func forestFace(t testing.TB, v squeeze.Version) (*face.Face, *abi.Manifest, *fh
 	return made, m, prog, plan
 }
 
-// TestChangedForestFace changes the fields that a client uses as indices, and the stated noise, which
-// only a member can check.
+// TestChangedForestFace changes the fields that a client uses as indices, and the stated noise,
+// which only a member can check.
 func TestChangedForestFace(t *testing.T) {
 	for _, v := range []squeeze.Version{squeeze.VersionForest, squeeze.VersionBlock} {
 		made, m, prog, plan := forestFace(t, v)
@@ -82,11 +85,12 @@ func TestChangedForestFace(t *testing.T) {
 }
 
 func TestRowsMinOfForest(t *testing.T) {
-	row, _, _, _ := forestFace(t, squeeze.VersionForest)
-	block, _, _, _ := forestFace(t, squeeze.VersionBlock)
+	row, _, _, _ := forestFace(t, squeeze.VersionForest)  //nolint:dogsled // Only the face matters.
+	block, _, _, _ := forestFace(t, squeeze.VersionBlock) //nolint:dogsled // Only the face matters.
 	row.Cost.Steps, block.Cost.Steps = 1e9, 40.5e9
 	both := &face.Module{Row: row, Block: block}
-	if a, b, c := both.RowsMin(64), both.RowsMin(30), (&face.Module{Block: block}).RowsMin(64); a != 41 || b != 30 || c != 16 {
+	a, b, c := both.RowsMin(64), both.RowsMin(30), (&face.Module{Block: block}).RowsMin(64)
+	if a != 41 || b != 30 || c != 16 {
 		t.Errorf("got %d, %d and %d rows, want 41, 30 and 16", a, b, c)
 	}
 	row.Cost.Steps, block.Cost.Steps = 1, 1

@@ -34,7 +34,7 @@ func (s *search) sealTrees(ctx context.Context, e *ensemble, t *table) (*draft, 
 		return d, gridNote, err
 	}
 	d, err := s.sealExactly(ctx, e, t)
-	limit, ok := errors.AsType[exactLimit](err)
+	limit, ok := errors.AsType[inexactError](err)
 	switch {
 	case err == nil && !d.report.Sealed.Exact:
 		return d, inexactNote, nil
@@ -51,8 +51,8 @@ func (s *search) sealTrees(ctx context.Context, e *ensemble, t *table) (*draft, 
 	return d, gridNote, err
 }
 
-// exactLimit is the refusal of trees that an exact Brain cannot hold, although a grid might.
-type exactLimit struct{ Problem }
+// inexactError is the refusal of trees that an exact Brain cannot hold, although a grid might.
+type inexactError struct{ Problem }
 
 // An exactForest holds trees over the keys of their columns.
 type exactForest struct {
@@ -69,11 +69,11 @@ type exactForest struct {
 func (s *search) sealExactly(ctx context.Context, e *ensemble, t *table) (*draft, error) {
 	switch {
 	case e.countsWords(t.client):
-		return nil, exactLimit{Problem{"the trees split on counted words", "use a linear model"}}
+		return nil, inexactError{Problem{"the trees split on counted words", "use a linear model"}}
 	case e.depth > forest.HeightMax:
 		return nil, tooHigh(e.depth)
 	case len(e.offset) > forest.ScoresMax:
-		return nil, exactLimit{Problem{
+		return nil, inexactError{Problem{
 			fmt.Sprintf("the model has %d scores, more than %d", len(e.offset), forest.ScoresMax),
 			"merge rare classes, or train several models",
 		}}
@@ -84,7 +84,8 @@ func (s *search) sealExactly(ctx context.Context, e *ensemble, t *table) (*draft
 	if err != nil {
 		return nil, err
 	}
-	f.shape.Approximate = e.doubtful || t.client.outside == OutsideClamp || e.roundingWarnings(t) != nil
+	f.shape.Approximate = e.doubtful || t.client.outside == OutsideClamp ||
+		e.roundingWarnings(t) != nil
 	f.convert(e, tests, s.judge.labels == nil)
 	if err := f.describe(); err != nil {
 		return nil, err
@@ -96,8 +97,8 @@ func (s *search) sealExactly(ctx context.Context, e *ensemble, t *table) (*draft
 	return d, err
 }
 
-func tooHigh(depth int) exactLimit {
-	return exactLimit{Problem{
+func tooHigh(depth int) inexactError {
+	return inexactError{Problem{
 		fmt.Sprintf("the trees have depth %d, which is too deep to compare their columns exactly", depth),
 		"train them with max_depth=30",
 	}}
@@ -174,7 +175,7 @@ func (f *exactForest) convert(e *ensemble, tests map[*question]keyTest, separate
 // so all counts are rounded up coarsely.
 func (f *exactForest) describe() error {
 	if len(f.columns) > forest.ColumnsMax {
-		return exactLimit{Problem{
+		return inexactError{Problem{
 			fmt.Sprintf("the trees test %d columns, more than %d", len(f.columns), forest.ColumnsMax),
 			"train on fewer columns",
 		}}
@@ -237,7 +238,7 @@ func (s *search) draftForest(ctx context.Context, f *exactForest, t *table) (*dr
 	client.columns = slices.Clone(client.columns)
 	d.recipe.Encode = f.lines(&client)
 	if recipeBytes(d.recipe.Encode) > recipe.BytesMax-restBytes {
-		return nil, exactLimit{Problem{
+		return nil, inexactError{Problem{
 			"the categories do not fit into a module", "merge rare categories before training",
 		}}
 	}
@@ -270,7 +271,8 @@ func (s *search) answerBits(f *exactForest) int {
 			slope = 0.5
 		}
 	}
-	// A rounded score is off by half a step, of which its range has 0.94 * 2^bits, and by a little noise.
+	// A rounded score is off by half a step, of which its range has 0.94 * 2^bits, and by a little
+	// noise.
 	const halfSteps = 1.11
 	bits, noise := s.options.AnswerBits, math.Ldexp(float64(f.shape.Noise), -forest.Frac)
 	for bits < abi.AnswerBitsMax &&

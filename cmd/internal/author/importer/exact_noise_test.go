@@ -28,7 +28,9 @@ func sure[T any](v T, err error) T {
 
 // worstErrors asks a forest under so many keys, and returns the largest error of a blinded score as
 // a share of the stated one, for 12 and 16 bits.
-func worstErrors(t *testing.T, f *foresttest.Forest, version squeeze.Version, keys, calls int) (worst [2]float64) {
+func worstErrors(
+	t *testing.T, f *foresttest.Forest, version squeeze.Version, keys, calls int,
+) (worst [2]float64) {
 	t.Helper()
 	depth := 0
 	for _, tree := range f.Trees {
@@ -59,14 +61,17 @@ func worstErrors(t *testing.T, f *foresttest.Forest, version squeeze.Version, ke
 			var inputs []fhe.Ciphertext
 			spread := sure(made.Spread(vectors))
 			for _, in := range made.Inputs {
-				inputs = append(inputs, sure(lattigo.EncryptVector(secret, in, spread[in.Name], rand.Reader))...)
+				vector := sure(lattigo.EncryptVector(secret, in, spread[in.Name], rand.Reader))
+				inputs = append(inputs, vector...)
 			}
-			output := sure(fhe.EncodeCiphertexts(p, sure(fhe.Execute(t.Context(), plan, loaded, inputs, fhe.RunOptions{}))))
+			results := sure(fhe.Execute(t.Context(), plan, loaded, inputs, fhe.RunOptions{}))
+			output := sure(fhe.EncodeCiphertexts(p, results))
 			for k, bits := range []int{12, 16} {
 				made.AnswerBits = bits
 				scheme := sure(blind.New(made, m.Outputs))
 				q := &blind.Question{Zero: sure(scheme.EncryptZero(secret, rand.Reader)), Rows: scheme.Rows()}
-				answer := sure(sure(blind.NewBlinder(scheme, [blind.KeyBytes]byte{})).Blind(q, [][]byte{output}))
+				blinder := sure(blind.NewBlinder(scheme, [blind.KeyBytes]byte{}))
+				answer := sure(blinder.Blind(q, [][]byte{output}))
 				for i, got := range sure(scheme.Open(secret, sure(scheme.Parse(answer))))["0"] {
 					want := math.Ldexp(float64(forest.Score(f.Trees, f.Shape.Keys(vectors[i]), 0)), -forest.Frac)
 					worst[k] = max(worst[k], math.Abs(got-want)/scheme.Errors()["0"])
@@ -81,16 +86,23 @@ func worstErrors(t *testing.T, f *foresttest.Forest, version squeeze.Version, ke
 // large leaves has the most noise, which exceeds the rounding to 16 bits.
 func TestStatedError(t *testing.T) {
 	slowtest.Heavy(t)
-	keys, all := 1, []foresttest.Options{{Trees: 2, Leaves: 8, Height: 4, Columns: 4, Bits: []int{8}, Rows: 256}}
+	keys, all := 1, []foresttest.Options{
+		{Trees: 2, Leaves: 8, Height: 4, Columns: 4, Bits: []int{8}, Rows: 256},
+	}
 	if slowtest.Asked() {
 		keys, all[0].Rows = 20, 1024
 		all = append(all,
 			foresttest.Options{Trees: 1, Leaves: 2, Height: 1, Columns: 1, Bits: []int{64}, Rows: 256},
+			foresttest.Options{
+				Trees: 1, Leaves: 2, Height: 1, Columns: 1, Bits: []int{10}, Rows: 256, Members: 200,
+			},
 			foresttest.Options{Trees: 1, Leaves: 32, Height: 31, Columns: 24, Bits: []int{12}, Rows: 256})
 	}
 	for i, o := range all {
-		o.Scores, o.Lanes = 1, period(max(16, 4*o.Columns))
-		for version, calls := range map[squeeze.Version]int{squeeze.VersionForest: 3, squeeze.VersionBlock: 1} {
+		o.Scores, o.Lanes = 1, period(max(16, (4+o.Members)*o.Columns))
+		for version, calls := range map[squeeze.Version]int{
+			squeeze.VersionForest: 3, squeeze.VersionBlock: 1,
+		} {
 			t.Run(fmt.Sprint(i, version), func(t *testing.T) {
 				worst := worstErrors(t, foresttest.New(o, 1), version, keys, calls)
 				if t.Logf("errors of %.2f times the stated ones", worst); !(max(worst[0], worst[1]) <= 1) {

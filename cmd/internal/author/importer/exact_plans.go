@@ -46,14 +46,17 @@ const blockGain = 1.3
 
 // choosePlans sets the lanes and the size of a block in the draft's recipe, and returns the two
 // Plans. One of them can be nil.
-func (s *search) choosePlans(ctx context.Context, f *exactForest, d *draft) (row, block *forestPlan, err error) {
+func (s *search) choosePlans(
+	ctx context.Context, f *exactForest, d *draft,
+) (row, block *forestPlan, err error) {
 	s.options.Progress("compiling for one row")
 	lanes, rows, needed := forest.LanesMin, blockSizes()[0].rows, 0
 	for _, c := range f.shape.Columns {
 		needed += c.Lanes
 	}
 	var refusal error
-	for f.shape.Rows, f.shape.Lanes = rows, max(lanes, period(needed)); f.shape.Lanes <= forest.LanesMax; f.shape.Lanes *= 2 {
+	f.shape.Rows, f.shape.Lanes = rows, max(lanes, period(needed))
+	for ; f.shape.Lanes <= forest.LanesMax; f.shape.Lanes *= 2 {
 		p, err := f.preview(ctx, d, false)
 		if beyondLimits(err) {
 			refusal = err
@@ -128,7 +131,7 @@ func (f *exactForest) fewerLeaves() string {
 		shiftFor(float64(fastLeaves/trees+1))-1)
 }
 
-func (f *exactForest) tooLarge() exactLimit {
+func (f *exactForest) tooLarge() inexactError {
 	p := Problem{
 		fmt.Sprintf("%d leaves on %s are too many to evaluate exactly", f.leaves(),
 			some(len(f.columns), "column")), f.fewerLeaves(),
@@ -136,7 +139,7 @@ func (f *exactForest) tooLarge() exactLimit {
 	if f.leaves() <= fastLeaves {
 		p.Try = "train on fewer columns, or round them to a few decimals"
 	}
-	return exactLimit{p}
+	return inexactError{p}
 }
 
 // writeInfer sets the infer section of the draft's recipe for the present shape.
@@ -239,7 +242,8 @@ func (f *exactForest) costWarnings(p *forestPlan) (warnings []string) {
 			continuous = append(continuous, k.col.name)
 		}
 	}
-	if rows := int64(p.scheme.Rows()); rows > 0 && p.cost.InputBytes > rows*largeRow && continuous != nil {
+	rows := int64(p.scheme.Rows())
+	if rows > 0 && p.cost.InputBytes > rows*largeRow && continuous != nil {
 		warnings = append(warnings, fmt.Sprintf("a table uploads %s a row, because the thresholds of %s "+
 			"have all digits of a float; round those columns before training and do not scale them, or "+
 			"use --grid", size(p.cost.InputBytes/rows), list(continuous)))
@@ -297,9 +301,9 @@ func noiseBound(trees []*forest.Tree, scores, depth int) int {
 type leafMeasures struct {
 	// leaves sums over all leaves, and largest over the largest one of each tree.
 	leaves, largest float64
-	// spans sums over all branches. paths sums over the worst path of each tree, and multiplies a span
-	// by those of all branches with the same test, whose noise is the same, and by the test's number of
-	// thresholds.
+	// spans sums over all branches. paths sums over the worst path of each tree, and multiplies a
+	// span by those of all branches with the same test, whose noise is the same, and by the test's
+	// number of thresholds.
 	spans, paths float64
 }
 

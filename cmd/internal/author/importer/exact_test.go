@@ -9,8 +9,8 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
 )
 
-// beside returns, for each threshold of the trees, rows whose number in that column is on it and one
-// float32 beside it.
+// beside returns, for each threshold of the trees, rows whose number in that column is on it and
+// one float32 beside it.
 func beside(g grower, trees []*split) (rows [][]float64) {
 	for _, s := range trees {
 		if s.values != nil {
@@ -26,9 +26,9 @@ func beside(g grower, trees []*split) (rows [][]float64) {
 	return rows
 }
 
-// TestExactTrees covers every mode of a branch, a set of codes, a split on whether a value is missing,
-// and two targets in different units. Later rows lie on and beside thresholds, between and far
-// beyond the known numbers, and have gaps.
+// TestExactTrees covers every mode of a branch, a set of codes, a split on whether a value is
+// missing, and two targets in different units. Later rows lie on and beside thresholds, between and
+// far beyond the known numbers, and have gaps.
 func TestExactTrees(t *testing.T) {
 	t.Parallel()
 	g := newGrower(1e5, 1e-3)
@@ -37,9 +37,12 @@ func TestExactTrees(t *testing.T) {
 		set = &split{mode: "EQ", column: 2, threshold: code, yes: member, no: set}
 	}
 	trees := append(g.forest(3, 3), set)
-	later := append(beside(g, trees), []float64{nan, nan, nan}, []float64{nan, 3.3, 4}, []float64{2.7, nan, 7},
-		[]float64{1e30, -1e300, 1e9}, []float64{math.Copysign(0, -1), 1e-45, -1e-45})
-	trees = append(trees, &split{mode: "LEQ", threshold: float32(math.Inf(1)), yes: g.tree(1), no: g.tree(0)})
+	later := append(beside(g, trees), []float64{nan, nan, nan}, []float64{nan, 3.3, 4},
+		[]float64{2.7, nan, 7}, []float64{1e30, -1e300, 1e9},
+		[]float64{math.Copysign(0, -1), 1e-45, -1e-45})
+	trees = append(trees, &split{
+		mode: "LEQ", threshold: float32(math.Inf(1)), yes: g.tree(1), no: g.tree(0),
+	})
 	m := importTrees(t, sealed(treeOptions(t, g.rows(60), regressor(trees, "X", "p"))))
 	m.checkNumbers(t, later, func(row []float64) []float64 { return predict(trees, row) }, 1e4, 1e-4)
 	if !m.Sealed.Exact || !m.noted("exact: ") || len(m.Plans) != 2 || m.Sealed.BlockRowsMin < 2 {
@@ -79,7 +82,8 @@ func tenths() string {
 func TestThresholdOffItsLatticeWidensTheKey(t *testing.T) {
 	t.Parallel()
 	for threshold, key := range map[float32]string{
-		math.Nextafter32(0.3, 0): " 10 1 signed", 0.35: " 20 4 signed", 0.3217: " 20000 4 signed", 0.32178912: " 32 32",
+		math.Nextafter32(0.3, 0): " 10 1 signed", 0.35: " 20 4 signed",
+		0.3217: " 20000 4 signed", 0.32178912: " 32 32",
 	} {
 		p := &plane{}
 		d := converted(t, sealed(p.options(t, tenths(), p.stump(threshold, 3, false))))

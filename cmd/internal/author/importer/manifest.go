@@ -12,7 +12,8 @@ import (
 // output returns the manifest's entry for the scores of a network.
 func (f *fitted) output() abi.Output {
 	return abi.Output{
-		Name: scoreVector, Length: len(f.layers[len(f.layers)-1].arguments[0].offset), Bound: bound(f.limit),
+		Name: scoreVector, Length: len(f.layers[len(f.layers)-1].arguments[0].offset),
+		Bound: bound(f.limit),
 	}
 }
 

@@ -10,8 +10,8 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 )
 
-// A sealed Brain with a grid finds leaves as forest.go describes, but on the cells of public grids. All
-// questions about one column on the path to a leaf make one condition, so the degree of the
+// A sealed Brain with a grid finds leaves as forest.go describes, but on the cells of public grids.
+// All questions about one column on the path to a leaf make one condition, so the degree of the
 // polynomial is the number of columns on a path, and not its length.
 
 const (

@@ -102,9 +102,9 @@ func (r *runner) enqueueBlock(account abi.Address) (leave func(), err error) {
 	}, nil
 }
 
-// awaitTurn waits for earlier long runs, if this is one. It frees the call's work slot, so that other
-// seals are served meanwhile. A block first waits for those of its own account, so that an account
-// with many blocks takes turns with the others.
+// awaitTurn waits for earlier long runs, if this is one. It frees the call's work slot, so that
+// other seals are served meanwhile. A block first waits for those of its own account, so that an
+// account with many blocks takes turns with the others.
 func (b *sealedPlan) awaitTurn(ctx context.Context, a *admission) (done func(), err error) {
 	r := b.runner
 	if b.face.Params.Bootstraps() {

@@ -50,7 +50,8 @@ func TestLongRunsTakeTurns(t *testing.T) {
 // An account with several blocks must not keep another one waiting for more than one of them.
 func TestBlocksOfAccountsAlternate(t *testing.T) {
 	f := &face.Face{
-		Params: must(fhe.ParamsByName(abi.ParamsForest)), Forest: new(forest.Shape), Block: squeeze.Block{Rows: 256},
+		Params: must(fhe.ParamsByName(abi.ParamsForest)), Forest: new(forest.Shape),
+		Block: squeeze.Block{Rows: 256},
 	}
 	synctest.Test(t, func(t *testing.T) {
 		b := &sealedPlan{sealedBrain: &sealedBrain{runner: newRunner(RunConfig{}, nil, nil)}, face: f}
@@ -58,11 +59,12 @@ func TestBlocksOfAccountsAlternate(t *testing.T) {
 		var calls sync.WaitGroup
 		for _, account := range []byte{1, 1, 1, 2} {
 			calls.Go(func() {
-				a := &admission{freeSlot: func() {}, question: question{caller: api.Caller{Address: abi.Address{account}}}}
+				a := &admission{freeSlot: func() {}}
+				a.question.caller.Address[0] = account
 				defer must(b.enqueue(abi.Address{account}))()
 				defer must(b.awaitTurn(t.Context(), a))()
 				order = append(order, account)
-				time.Sleep(time.Minute)
+				<-time.After(time.Minute)
 			})
 			synctest.Wait()
 		}
@@ -98,7 +100,8 @@ func TestBlockOfForestIsRefusedBeforeAnyWork(t *testing.T) {
 		faces:  &face.Module{Manifest: w.Manifest, Row: w.Face, Block: w.BlockFace},
 	}
 	b.block = must(b.newPlan(w.BlockFace, w.Model))
-	w.BlockFace.Forest, w.Face.Cost.Steps, w.BlockFace.Cost = new(forest.Shape), 1e7, face.Cost{Megabytes: 100, Steps: 39.5e7}
+	w.BlockFace.Forest, w.Face.Cost.Steps = new(forest.Shape), 1e7
+	w.BlockFace.Cost = face.Cost{Megabytes: 100, Steps: 39.5e7}
 	if _, err := b.planFor(39); reasonOf(err) != api.InvalidArgument {
 		t.Errorf("a block that costs more than its rows: %v", err)
 	}
