@@ -22,7 +22,7 @@ func (b *bench) measureSealedBrains(ctx context.Context, f *benchfile.File) erro
 		r, err := importer.Import(ctx, importer.Options{
 			Model: file, Data: filepath.Join(dir, "rows.csv"), Name: name, Out: b.scratch,
 			Agree: importer.DefaultAgree, Compiler: b.compiler, Sealed: true,
-			AnswerBits: importer.DefaultAnswerBits,
+			AnswerBits: importer.DefaultAnswerBits, ChooseBits: true,
 		})
 		switch {
 		case errors.Is(err, importer.ErrModel), errors.Is(err, onnx.ErrFile):

@@ -35,7 +35,7 @@ func TestMeasureSealedBrains(t *testing.T) {
 	for _, r := range f.Rows {
 		got = append(got, r.String())
 	}
-	want := "a: answers that stay: 100 %; a: levels: 3 levels; b: refused: 1 model; " +
+	want := "a: answers that stay: 100 %; a: levels: 6 levels; b: refused: 1 model; " +
 		"models that are sealed: 1 models"
 	if strings.Join(got, "; ") != want || f.Rows[0].Asked == "" || f.Rows[2].Reference == "" {
 		t.Errorf("%+v", f.Rows)

@@ -18,6 +18,8 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/encode"
 	"github.com/cerberus-host/cerberus/fhe/known"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
+	"github.com/cerberus-host/cerberus/internal/forest/foresttest"
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
 // recorder is a [fhe.Builder] that fails the test on an error.
@@ -201,17 +203,43 @@ func TestEveryPass(t *testing.T) {
 	})
 }
 
+func smallForest(t *testing.T) (*fhe.Program, fhe.Model) {
+	t.Helper()
+	prog, model, err := foresttest.New(foresttest.Options{
+		Trees: 1, Leaves: 2, Scores: 1, Height: 1, Columns: 1, Bits: []int{4}, Lanes: 16, Rows: 16,
+	}, 1).Program(onSmallRing(t, abi.ParamsForest))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return prog, model
+}
+
+// TestForest runs both Plans of a forest, which have compilers of their own.
+func TestForest(t *testing.T) {
+	slowtest.Heavy(t)
+	prog, model := smallForest(t)
+	for _, v := range []squeeze.Version{squeeze.VersionForest, squeeze.VersionBlock} {
+		c, err := squeeze.CompileWith(prog, model, encode.New(), squeeze.Options{Version: v})
+		if err != nil {
+			t.Fatal(err)
+		}
+		compare(t, compiledCase(t, c), false)
+	}
+}
+
 // TestProgramsHaveEveryNode fails if package fhe declares a kind of node that no Program here has.
 func TestProgramsHaveEveryNode(t *testing.T) {
 	var used []string
-	for _, prog := range programs(t) {
+	all := programs(t)
+	all["forest"], _ = smallForest(t)
+	for _, prog := range all {
 		for _, n := range prog.Nodes {
 			used = append(used, strconv.Quote(string(n.Op)))
 		}
 	}
 	slices.Sort(used)
-	if used, all := slices.Compact(used), declaredNodes(t); !slices.Equal(used, all) {
-		t.Errorf("the Programs have the nodes\n%v, but package fhe declares\n%v", used, all)
+	if used, want := slices.Compact(used), declaredNodes(t); !slices.Equal(used, want) {
+		t.Errorf("the Programs have the nodes\n%v, but package fhe declares\n%v", used, want)
 	}
 }
 

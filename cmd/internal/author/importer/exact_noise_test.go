@@ -103,7 +103,7 @@ func TestStatedError(t *testing.T) {
 		for version, calls := range map[squeeze.Version]int{
 			squeeze.VersionForest: 3, squeeze.VersionBlock: 1,
 		} {
-			t.Run(fmt.Sprint(i, version), func(t *testing.T) {
+			t.Run(fmt.Sprint(i, "/", version), func(t *testing.T) {
 				worst := worstErrors(t, foresttest.New(o, 1), version, keys, calls)
 				if t.Logf("errors of %.2f times the stated ones", worst); !(max(worst[0], worst[1]) <= 1) {
 					t.Fail()

@@ -65,7 +65,7 @@ func TestExactThresholdsOf64Bits(t *testing.T) {
 	}, func(row []float64) []float64 {
 		return []float64{float64(btoi(row[0] > later) + 10*btoi(!(row[1] <= 0.1)))}
 	}, 1)
-	if public, _ := m.Parts(t); !strings.Contains(public, `"c0" 64 28 2 4`) || len(m.Warnings) > 0 {
+	if public, _ := m.Parts(t); !strings.Contains(public, `"c0" 64 28 2 4`) || !m.Sealed.Exact {
 		t.Errorf("%s\n%s", public, m.Text())
 	}
 }
