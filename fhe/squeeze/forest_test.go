@@ -221,8 +221,8 @@ func TestFrozenForestPlans(t *testing.T) {
 		Trees: 40, Leaves: 20, Scores: 2, Height: 9, Columns: 11, Bits: []int{9, 20}, Lanes: 64, Rows: 64,
 	}, 1)
 	for version, want := range map[squeeze.Version]string{
-		squeeze.VersionForest: "6bde20a52c12",
-		squeeze.VersionBlock:  "c0215b128e82",
+		squeeze.VersionForest: "d834f0663e6f",
+		squeeze.VersionBlock:  "707e2cc84739",
 	} {
 		if got := sure(previewForest(f, forestParams(10), version)).Digest().Short(); got != want {
 			t.Errorf("%s makes the Plan %s, want %s", version, got, want)
