@@ -77,7 +77,7 @@ class ExactTest(Case):
         self.assertEqual((report["sealed"]["exact"], report["plans"]), (True, ["row", "block"]))
         self.assert_answers(module, model, rows, 2e-6)
         client.publish_seal(module, options=[f"--name={name}"])
-        for size in (2, 128):
+        for size in (2, 300):
             some = rows.sample(size, replace=True, random_state=size)
             want = getattr(model, "predict_proba", model.predict)(some).reshape(size, -1)
             for answer, numbers in zip(client.rows(name, some), want, strict=True):

@@ -387,7 +387,7 @@ const file_cerberus_v1_voucher_proto_rawDesc = "" +
 	"PayRequest\x126\n" +
 	"\avoucher\x18\x01 \x01(\v2\x14.cerberus.v1.VoucherB\x06\xbaH\x03\xc8\x01\x01R\avoucher\x12\x1d\n" +
 	"\x05token\x18\x02 \x01(\fB\a\xbaH\x04z\x02\x18@R\x05token\x12+\n" +
-	"\fcount_wanted\x18\x03 \x01(\rB\b\xbaH\x05*\x03\x18\x80\x02R\vcountWanted\"a\n" +
+	"\fcount_wanted\x18\x03 \x01(\rB\b\xbaH\x05*\x03\x18\x80 R\vcountWanted\"a\n" +
 	"\vPayResponse\x12\x14\n" +
 	"\x05token\x18\x01 \x01(\fR\x05token\x12\x1b\n" +
 	"\tcount_max\x18\x02 \x01(\x04R\bcountMax\x12\x1f\n" +
