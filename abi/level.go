@@ -28,6 +28,9 @@ func (m *Manifest) Level() int {
 	if m.Params == ParamsForest {
 		need = max(need, level.Forests)
 	}
+	if m.StatesErrors() {
+		need = max(need, level.StatedErrors)
+	}
 	return need
 }
 

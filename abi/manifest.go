@@ -165,6 +165,9 @@ type Output struct {
 	// Bound is the largest absolute value that an element may have.
 	Bound int               `json:"bound"`
 	When  map[string]string `json:"when,omitempty"`
+	// ErrorPPM is the author's bound on the difference of an element from that of the trained model,
+	// in millionths of Bound. Only a sealed Brain can have one. Clients add it to the stated error.
+	ErrorPPM int `json:"error_ppm,omitempty"`
 }
 
 // Model describes the weights blob.

@@ -311,6 +311,9 @@ func (m *Manifest) checkOutputs() error {
 		if o.Bound < 1 || o.Bound > boundMax {
 			return manifestError(at+".bound", "is %d, outside 1 to %d", o.Bound, boundMax)
 		}
+		if o.ErrorPPM != 0 && (o.ErrorPPM < 0 || o.ErrorPPM > million || !m.IsSealed()) {
+			return manifestError(at+".error_ppm", "needs model.sealed and a number up to %d", million)
+		}
 		if err := m.checkWhen(at, o.When); err != nil {
 			return err
 		}

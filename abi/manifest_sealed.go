@@ -27,6 +27,14 @@ const ParamsForest = "ckks-14s30"
 // IsSealed reports whether the Brain's model is secret.
 func (m *Manifest) IsSealed() bool { return m.Model != nil && m.Model.Sealed != nil }
 
+// million is the [Output.ErrorPPM] of an error as large as the bound.
+const million = 1_000_000
+
+// StatesErrors reports whether an output has an [Output.ErrorPPM].
+func (m *Manifest) StatesErrors() bool {
+	return slices.ContainsFunc(m.Outputs, func(o Output) bool { return o.ErrorPPM != 0 })
+}
+
 // TensorsEnd returns the offset of the first byte after all tensors.
 func (m *Model) TensorsEnd() (end int64) {
 	for _, t := range m.Tensors {

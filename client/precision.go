@@ -28,7 +28,8 @@ type Precision struct {
 	// some corners of their bound, which suffices for thresholds, softmax and changes of unit. It is
 	// false for an imported model, for which they cover all scores within the bound.
 	Sampled bool `json:"sampled,omitempty"`
-	// Model is [ModelExact] or [ModelApproximate] for a sealed Brain, and otherwise empty.
+	// Model is [ModelExact], [ModelBounded] or [ModelApproximate] for a sealed Brain, and otherwise
+	// empty.
 	Model string `json:"model,omitempty"`
 }
 
@@ -37,8 +38,11 @@ const (
 	// ModelExact means that the Brain computes the trained model itself, so the bounds also hold
 	// against that model's own answer.
 	ModelExact = "exact"
+	// ModelBounded means that the Brain approximates the trained model, and the bounds include the
+	// difference that its author has declared. Imported linear models and ReLU networks do.
+	ModelBounded = "bounded"
 	// ModelApproximate means that the Brain may differ from the trained model by more than the bounds,
-	// for example because its thresholds lie on a grid or its activations are polynomials.
+	// for example because its thresholds lie on a grid.
 	ModelApproximate = "approximate"
 )
 
@@ -72,8 +76,6 @@ type evidence struct {
 	rerun bool
 	// rounding has the largest error of each output of a sealed Brain; it is nil for other Brains.
 	rounding map[string]float64
-	// exact is that of [Brain.exact].
-	exact bool
 	// recipe is nil unless the Brain is an imported model.
 	recipe *recipe.Recipe
 }
@@ -128,8 +130,8 @@ func (s *share) precision(
 		}
 		bounds, values = e.bounds, enc.plain
 		answer, err = s.decode(ctx, enc, values, nil)
-	} else if p.Model = ModelApproximate; e.exact {
-		p.Model = ModelExact
+	} else {
+		p.Model = s.brain.fidelity()
 	}
 	for _, bound := range bounds {
 		p.Scores = max(p.Scores, bound)

@@ -168,6 +168,17 @@ func (b *Brain) newSealedPlan(f *face.Face) (*sealedPlan, error) {
 	return &sealedPlan{f, scheme}, err
 }
 
+// fidelity returns the [Precision.Model] of a sealed Brain.
+func (b *Brain) fidelity() string {
+	switch f := cmp.Or(b.sealed.faces.Row, b.sealed.faces.Block); {
+	case f.Forest != nil && !f.Forest.Approximate:
+		return ModelExact
+	case b.manifest.StatesErrors():
+		return ModelBounded
+	}
+	return ModelApproximate
+}
+
 // rowsMin returns the fewest rows of a block.
 func (s *sealedBrain) rowsMin() int { return s.faces.RowsMin(s.block.scheme.Rows()) }
 

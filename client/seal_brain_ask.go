@@ -82,7 +82,9 @@ func (b *Brain) askMembers(
 		return nil, b.keyError(err)
 	}
 	e, values := evidence{rounding: q.scheme.Errors()}, make([]scores, q.answered())
-	e.exact = b.exact()
+	for _, o := range b.manifest.Outputs {
+		e.rounding[o.Name] += float64(o.ErrorPPM) / 1e6 * float64(o.Bound)
+	}
 	if b.manifest.Bootstraps() {
 		rows[0].refused = cmp.Or(rows[0].refused, checkFlag(q.scheme, opened))
 		// The flag is not a score, so it enters neither the answer nor its precision.

@@ -1,7 +1,6 @@
 package client
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -11,13 +10,6 @@ import (
 
 // noticedTime is the predicted time of a member from which a question is announced.
 const noticedTime = 5 * time.Second
-
-// exact reports whether the stated errors of a sealed Brain also hold against the trained model.
-// Only a forest can promise that.
-func (b *Brain) exact() bool {
-	f := cmp.Or(b.sealed.faces.Row, b.sealed.faces.Block)
-	return f.Forest != nil && !f.Forest.Approximate
-}
 
 // prepareForest checks that this machine has the memory for a question to a forest, and announces a
 // long one. It returns a context in which the member's call may take that long.

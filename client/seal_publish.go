@@ -149,6 +149,8 @@ func (c *Client) PublishSealedBrain(
 		fix := "upgrade all nodes and run `cerberus cluster upgrade`"
 		if manifest.Params == abi.ParamsForest {
 			fix += ", or import the model again with --grid 1024, which makes its answers approximate"
+		} else if manifest.StatesErrors() {
+			fix += ", or import the model again with --outside refuse, which refuses unusual rows"
 		}
 		return nil, fmt.Errorf("%w: this cluster has level %d, and %s needs level %d: %s", ErrRefused, has,
 			manifest.Name, need, fix)

@@ -21,9 +21,12 @@ func rounding(r *client.Result) string {
 // printSealedResult prints a sealed Brain's result with its formatted answer.
 func (g *globals) printSealedResult(r *client.Result, text string) error {
 	text += "\n" + noticeLines(r.Notices) + "  attestation: " + r.Attestation.String() + "\n"
-	if r.Precision.Model == client.ModelExact {
+	switch r.Precision.Model {
+	case client.ModelExact:
 		text += "  exact: the trained model's own answer, within the stated error\n"
-	} else {
+	case client.ModelBounded:
+		text += "  bounded: the stated error covers the difference from the trained model\n"
+	default:
 		text += "  approximate: the stated error does not cover differences from the trained model\n"
 	}
 	if r.Precision.Sampled && rounding(r) != "" {

@@ -99,4 +99,6 @@ const (
 	// Forests allows sealed Brains that evaluate decision trees exactly: their parameter set, and the
 	// host function "forest".
 	Forests = 7
+	// StatedErrors allows sealed Brains whose outputs declare their difference from the trained model.
+	StatedErrors = 7
 )

@@ -133,7 +133,7 @@ export interface Result {
   /** The bounds on the answer's error that the proof guarantees; if `sampled`, only `scores`. */
   precision?: {
     /** For a sealed Brain: whether the errors also hold against the trained model. */
-    model?: 'exact' | 'approximate'
+    model?: 'exact' | 'bounded' | 'approximate'
     scores: number
     numbers?: Record<string, number>
     label?: string

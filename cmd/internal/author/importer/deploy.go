@@ -147,7 +147,9 @@ func deployDots(ctx context.Context, d *draft, params *fhe.Params, frac int) (de
 	m := d.manifest
 	m.Params, m.ToleranceBits = params.Name(), toleranceBits
 	for scale := dotBits - frac; scale >= dotScaleMin; scale-- {
-		m.Inputs[0].ScaleBits = scale
+		for i := range m.Inputs {
+			m.Inputs[i].ScaleBits = scale
+		}
 		out, err := price(ctx, d)
 		if ctx.Err() != nil {
 			return deployment{}, ctx.Err()

@@ -138,8 +138,7 @@ func (s *search) files(t *table, f *fitted, w *writer, dots bool) *draft {
 		t.addReferences(d.about)
 	}
 	m := d.manifest
-	if m.Outputs = []abi.Output{f.output()}; dots {
-		m.Inputs[0].Packing = abi.PackCoeffs
+	if m.Outputs = []abi.Output{f.output()}; dots || f.errors != nil {
 		o := m.Outputs[0]
 		m.Outputs = nil
 		for i := range o.Length {
@@ -159,7 +158,12 @@ func (s *search) files(t *table, f *fitted, w *writer, dots bool) *draft {
 		Decode: s.judge.lines(f, m.Outputs),
 	}
 	if f.sphere != nil {
-		f.sphere.declare(d)
+		f.sphere.declare(d, w.results[factorAtom])
+	}
+	for i := range m.Inputs {
+		if dots {
+			m.Inputs[i].Packing = abi.PackCoeffs
+		}
 	}
 	return d
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/host/hostcall"
 	"github.com/cerberus-host/cerberus/internal/recipe"
+	"github.com/cerberus-host/cerberus/internal/recipe/enclosure"
 	"github.com/cerberus-host/cerberus/internal/rows"
 	"github.com/cerberus-host/cerberus/internal/seal/face"
 )
@@ -135,4 +136,23 @@ func (d *Draft) Faces() (text string) {
 		text += string(plain.Encode())
 	}
 	return text
+}
+
+// BoundedAsker returns a function that answers a request to a sealed regression without encryption
+// or rounding. It also returns the error that follows from the manifest.
+func (d *Draft) BoundedAsker(t *testing.T) func(request string) (value, stated float64) {
+	t.Helper()
+	w, bounds := sure(newTwin(d.draft)), make(map[string]float64)
+	for _, o := range w.manifest.Outputs {
+		bounds[o.Name] = float64(o.ErrorPPM*o.Bound) / 1e6
+	}
+	return func(request string) (value, stated float64) {
+		results, err := w.results([]byte(request))
+		if err != nil {
+			t.Fatalf("%s: %v", request, err)
+		}
+		n := sure(w.decode(results)).Numbers[0]
+		ends := enclosure.Decode(d.draft.recipe.Decode, results, bounds).Numbers[n.Name]
+		return n.Value, max(n.Value-ends[0], ends[1]-n.Value)
+	}
 }

@@ -19,6 +19,9 @@ type fitted struct {
 	// over is nil unless the client divides the scores, and sphere unless it projects its vector.
 	over   *over
 	sphere *sphere
+	// errors is nil unless the network is sealed and projected. It bounds the error that
+	// the polynomials cause in each score, before the gain.
+	errors []float64
 	// exact keeps the weights at full precision, however many there are.
 	exact bool
 }

@@ -38,9 +38,20 @@ func (s *search) lowerNetwork(ctx context.Context, m *mapper, v *view, t *table)
 		if err = cmp.Or(err, s.conceal(t)); err != nil {
 			return nil, err
 		}
-		s.domain = t.client.domain()
 	}
 	s.x = t.client.vectors(t.rows)
+	if s.options.Sealed {
+		if d, err := s.sealProjected(ctx, t); !errors.Is(err, errUnprojected) {
+			return d, err
+		}
+		if s.options.Outside == OutsideWarn {
+			return nil, Problem{
+				"this sealed model cannot answer outside its columns' ranges, because clients cannot " +
+					"tell whether its scores overflow", "omit --outside, or use --outside clamp",
+			}
+		}
+		s.domain = t.client.domain()
+	}
 	if len(s.network.layers) == 1 {
 		return s.draft(ctx, t, s.linear(t.client))
 	}

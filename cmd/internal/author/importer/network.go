@@ -2,6 +2,7 @@ package importer
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
 )
@@ -60,6 +61,15 @@ func (m *mapper) layersOf(a *analysis) (*network, error) {
 
 // fitsLine reports whether the matrix is small enough for one line of a recipe.
 func (m matrix) fitsLine() bool { return m.rows <= abi.VectorLengthMax/m.cols }
+
+// clone returns a copy whose dense matrices can be changed.
+func (n *network) clone() *network {
+	out := &network{layers: slices.Clone(n.layers)}
+	for i, l := range n.layers {
+		out.layers[i].arguments = cloneMaps(l.arguments)
+	}
+	return out
+}
 
 // scores returns the map that computes the scores.
 func (n *network) scores() *affineMap { return &n.layers[len(n.layers)-1].arguments[0] }

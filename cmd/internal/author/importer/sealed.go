@@ -40,15 +40,9 @@ func (o Options) checkSealed() error {
 	return nil
 }
 
-// checkSealed refuses a model whose ranges or last steps rule out a seal. The affine step of a
+// checkSealed refuses a model whose last steps rule out a seal. The affine step of a
 // sigmoid calibration is not among those, because it is part of the last weights.
-func (v *view) checkSealed(o Options) error {
-	if o.Outside == OutsideWarn && len(forests(v.model, v.ending.scores)) == 0 {
-		return Problem{
-			"a sealed model without trees cannot answer outside its columns' ranges, because clients " +
-				"cannot tell whether its scores overflow", "omit --outside, or use --outside clamp",
-		}
-	}
+func (v *view) checkSealed() error {
 	for _, line := range v.ending.steps {
 		step, ok := line.(*recipe.Apply)
 		if !ok || step.Function == recipe.ApplyPower && usualExponent(step.Numbers[0]) {
@@ -100,6 +94,11 @@ func (s *search) checkAnswer(scores int, linear bool) error {
 func (s *search) seal(t *table, f *fitted, out deployment) error {
 	d := out.draft
 	d.manifest.ToleranceBits, d.manifest.CheckedBy = 0, abi.CheckRerun
+	if f.errors != nil {
+		if err := f.stateErrors(out, t.client.slots); err != nil {
+			return err
+		}
+	}
 	var err error
 	if d.rounding, err = d.addFace(out, &d.report.Costs); err != nil {
 		return err

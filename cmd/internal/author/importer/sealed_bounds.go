@@ -39,6 +39,8 @@ type domain struct {
 	client *client
 	// spans has the values of each slot for a number, a square or a term.
 	spans []span
+	// With sphere, the vector and its factor have the norm 1 together, and spans is nil.
+	sphere bool
 }
 
 // domain returns the vectors of all requests that are not refused.
@@ -140,7 +142,12 @@ func (d *domain) of(a affineMap, atoms map[string][]span) []span {
 	for r, v := range a.offset {
 		out[r] = point(v)
 	}
+	squares := make([]float64, len(out))
 	for _, p := range a.parts {
+		if d.sphere && (p.atom == clientVector || p.atom == factorAtom) {
+			p.each(func(row, _ int, w *float64) { squares[row] += float64(*w * *w) })
+			continue
+		}
 		if p.atom == clientVector {
 			for r, s := range d.product(p) {
 				out[r] = out[r].plus(s)
@@ -149,6 +156,9 @@ func (d *domain) of(a affineMap, atoms map[string][]span) []span {
 		}
 		values := atoms[p.atom]
 		p.each(func(row, col int, w *float64) { out[row] = out[row].plus(values[col].scaled(*w)) })
+	}
+	for r, sum := range squares {
+		out[r] = out[r].plus(span{-1, 1}.scaled(math.Sqrt(sum)))
 	}
 	return out
 }
@@ -219,6 +229,8 @@ func (f *fitted) bounds(d *domain) (reach float64, inside bool) {
 			for i, s := range within(d.of(l.arguments[1], atoms), factorMax) {
 				values[i] = values[i].times(s)
 			}
+		case d.sphere: // The arguments of all units fill the interval.
+			values = slices.Repeat([]span{image(l.series, span{-1, 1})}, len(within(values, 1)))
 		case len(l.series) > 0:
 			for i, s := range within(values, 1) {
 				values[i] = image(l.series, s)

@@ -176,6 +176,21 @@ type hiddenSlot struct {
 	scan *scan
 }
 
+// bends reports whether a function of a number leaves its line, within the range or far beyond it.
+func (h hiddenSlot) bends() bool {
+	const spans, tolerance = 256, 1e-3
+	slope, offset, ok := h.scan.line()
+	if !ok {
+		return true
+	}
+	low, high := float64(h.scan.x[0]), float64(h.scan.x[len(h.scan.x)-1])
+	far := float64(spans * (high - low))
+	return slices.ContainsFunc([]float64{low - far, high + far}, func(x float64) bool {
+		want := float64(slope*x) + offset
+		return !(math.Abs(h.of(cell{number: x})-want) <= tolerance*(1+math.Abs(want)))
+	})
+}
+
 // hiddenSlots returns the slots with secret formulas by the axes of their sources, which are in the
 // order of the slots.
 func (s *search) hiddenSlots(t *table) (axes []*axis, hidden map[*axis][]hiddenSlot, err error) {
@@ -233,6 +248,7 @@ func (s *search) conceal(t *table) error {
 		if !r.addAffine(c, a, hidden[a]) {
 			stepped = append(stepped, a)
 		}
+		s.ranged = s.ranged || a.col.ranged() && slices.ContainsFunc(hidden[a], hiddenSlot.bends)
 	}
 	const stepsPerColumn = 128
 	r.to = newGrids(stepped).choose(r.to, min(stepsPerColumn*len(stepped), stepsMax/2))
@@ -250,6 +266,7 @@ func (s *search) conceal(t *table) error {
 		}
 	}
 	if slices.ContainsFunc(r.to, func(s slot) bool { return s.kind == slotStep }) {
+		s.ranged = true
 		s.judge.notes = append(s.judge.notes, fmt.Sprintf("the first steps (%s) have trained "+
 			"parameters, so the node computes them on the grid, with one value for each cell",
 			list(c.front.operators)))

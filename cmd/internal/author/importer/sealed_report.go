@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/cerberus-host/cerberus/abi"
 )
 
 // Sealed describes the information that the module and the answers of a sealed Brain reveal.
@@ -20,6 +22,9 @@ type Sealed struct {
 	// Exact reports that the Brain computes trees with their own thresholds. Rounding then bounds
 	// the whole error of a score.
 	Exact bool `json:"exact"`
+	// Error is 0 unless clients project their rows. It is then the stated error of a score, with
+	// the rounding, for a row at the centre. A typical row has 2.5 times as much.
+	Error float64 `json:"error,omitempty"`
 	// BlockRowsMin is the number of rows from which clients of an exact Brain ask for a block.
 	BlockRowsMin int `json:"block_rows_min,omitempty"`
 	// Corners is the largest error of a network's scores at some corners of the columns' ranges, as a
@@ -45,6 +50,12 @@ func (s *search) sealedReport(c *client, f *fitted, d *draft) *Sealed {
 		scores, _ := f.answers(s.corners)
 		addScaled(scores.v, -1, s.atCorners.v)
 		r.Corners = most(scores.v) / largest
+	}
+	if f.errors != nil {
+		o := d.manifest.Outputs
+		r.Error = r.Rounding + f.gain*float64(o[0].Bound)/1e6*float64(
+			slices.MaxFunc(o, func(a, b abi.Output) int { return a.ErrorPPM - b.ErrorPPM }).ErrorPPM)
+		r.Public = append(r.Public, "each column's rough mean and deviation", "the scores' error")
 	}
 	units, weights := 0, 0
 	var widths []string
@@ -109,12 +120,14 @@ func (r *Sealed) text(line func(label, format string, args ...any)) {
 			percent(math.Ceil(1000*r.Corners)/1000))
 	}
 	line("public", "%s", strings.Join(r.Public, "; "))
-	cause := "rounding changes"
+	effect := "rounding changes a score by at most " + brief(r.Rounding)
 	if r.Exact {
-		cause = "rounding and noise change"
+		effect = "rounding and noise change a score by at most " + brief(r.Rounding)
+	} else if r.Error > 0 {
+		effect = fmt.Sprintf("the stated error of a score is %s for a typical row, and grows with a "+
+			"row's distance from the others", brief(r.Error*math.Sqrt(typicalSquares+1)))
 	}
-	line("an answer", "%s of %d bits; %s a score by at most %s", some(r.Numbers, "number"),
-		r.AnswerBits, cause, brief(r.Rounding))
+	line("an answer", "%s of %d bits; %s", some(r.Numbers, "number"), r.AnswerBits, effect)
 	if r.Linear {
 		line("a copy", "takes about %d answers, because the model is linear; a seal cannot keep it "+
 			"from an account with that quota", r.CopyAnswers)

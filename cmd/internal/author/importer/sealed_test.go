@@ -158,7 +158,7 @@ func TestSealedCorners(t *testing.T) {
 			t.Parallel()
 			p := &plane{}
 			o := sealed(p.options(t, diagonal(), c.build(p)))
-			o.MaxError, o.Degree = 1000, 8
+			o.MaxError, o.Degree, o.Outside = 1000, 8, importer.OutsideRefuse
 			d := converted(t, o)
 			requests, rows := corners(d, c.missing)
 			largest := 0.0
@@ -431,7 +431,7 @@ func TestSealedRefusals(t *testing.T) {
 		"--edges model puts": {linear, func(o *importer.Options) { o.Edges = importer.EdgesModel }},
 		"--answer-bits is 7": {linear, func(o *importer.Options) { o.AnswerBits = 7 }},
 		"cannot answer outside": {
-			linear, func(o *importer.Options) { o.Outside = importer.OutsideWarn },
+			cornerModels["product"].build, func(o *importer.Options) { o.Outside = importer.OutsideWarn },
 		},
 		"use --answer-bits 16": {linear, func(o *importer.Options) { o.MaxError = 0.02 }},
 		"use --answer-bits 8": {build: func(p *plane) string {

@@ -33,6 +33,8 @@ type search struct {
 	domain             *domain
 	corners, atCorners grid
 	tried              []Tried
+	// ranged is set if a sealed model's first steps are known only within the columns' ranges.
+	ranged bool
 	// blockOnly is set for sealed trees with too many weights for a Plan for one row.
 	blockOnly bool
 }

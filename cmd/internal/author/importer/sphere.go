@@ -36,13 +36,19 @@ func (n *network) homogeneous() bool {
 	})
 }
 
-// project rewrites a homogeneous network for projected vectors. The biases become weights of the
-// factor. x has the client's vectors of the rows that are not held out.
+// project rewrites a homogeneous network for projected vectors. x has the client's vectors of the
+// rows that are not held out.
 func (n *network) project(x grid) {
 	n.sphere = &sphere{Vector: inputVector, Factor: factorVector, Radius: 1, Axes: n.axes(x)}
 	n.sphere.scale(x)
 	n.sphere.enlarge(x)
-	inline := n.hasSpareColumn()
+	n.absorb(n.hasSpareColumn())
+}
+
+// absorb moves the axes into the first weights, and makes the biases weights of the factor. With
+// inline, the first layer finds the factor behind the client's vector.
+func (n *network) absorb(inline bool) {
+	last := len(n.sphere.Axes) / 2
 	if inline { // An element that is 0 before the projection becomes a copy of the factor.
 		n.sphere.Axes = append(n.sphere.Axes, -1, 1/n.sphere.Radius)
 	}
@@ -58,7 +64,7 @@ func (n *network) project(x grid) {
 			switch {
 			case first >= 0 && inline:
 				for r, b := range bias {
-					a.parts[first].weights[r*(x.cols+1)+x.cols] = b
+					a.parts[first].weights[r*(last+1)+last] = b
 				}
 			case most(bias) > 0:
 				a.parts = append(a.parts, matrix{atom: factorAtom, rows: len(bias), cols: 1, weights: bias})
@@ -144,18 +150,18 @@ func (s *sphere) absorb(p matrix, bias []float64) matrix {
 }
 
 // declare adds the projection to a draft. Decoding has no access to the request, so the factor goes
-// to the node as an input and comes back as an output.
-func (s *sphere) declare(d *draft) {
+// to the node as an input and comes back as an output, which is the result echo.
+func (s *sphere) declare(d *draft, echo string) {
 	m, r := d.manifest, d.recipe
 	m.Inputs = append(m.Inputs, abi.Input{
 		Name: factorVector, Packing: abi.PackSlots, Length: 1, Bound: 1,
 	})
 	m.Outputs = append(m.Outputs, abi.Output{Name: factorVector, Length: 1, Bound: 1})
 	r.Encode = append(r.Encode, &recipe.Vector{Name: factorVector, Length: 1}, (*recipe.Sphere)(s))
-	r.Infer = append(r.Infer, &recipe.Output{Output: factorVector, A: factorVector})
+	r.Infer = append(r.Infer, &recipe.Output{Output: factorVector, A: echo})
 	// The line divides the scores by a square root, so it is needed twice.
 	root := &recipe.Over{Output: factorVector, Gain: 1, Least: recipe.SphereFactorMin / 2}
-	r.Decode = slices.Insert(r.Decode, 1, recipe.Line(root), recipe.Line(root))
+	r.Decode = slices.Insert(r.Decode, len(m.Outputs)-1, recipe.Line(root), recipe.Line(root))
 }
 
 // atoms returns the atoms that the client makes of its vectors x. A nil sphere changes nothing.

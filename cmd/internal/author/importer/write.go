@@ -30,15 +30,20 @@ func (w *writer) name(prefix string) string {
 	return fmt.Sprintf("%s%d", prefix, w.count)
 }
 
-// network writes the lines that compute the scores, for ciphertexts with that many slots.
-func (w *writer) network(f *fitted, slots int) error {
+// inputs writes the lines that name the client's vectors.
+func (w *writer) inputs(f *fitted) {
 	w.results = map[string]string{clientVector: "x"}
-	w.layouts, w.rotations = make(map[string]layout), make(map[string]string)
 	w.lines = append(w.lines, &recipe.Input{Result: "x", Vector: inputVector})
 	if f.sphere != nil {
 		w.results[factorAtom] = factorVector
 		w.lines = append(w.lines, &recipe.Input{Result: factorVector, Vector: factorVector})
 	}
+}
+
+// network writes the lines that compute the scores, for ciphertexts with that many slots.
+func (w *writer) network(f *fitted, slots int) error {
+	w.layouts, w.rotations = make(map[string]layout), make(map[string]string)
+	w.inputs(f)
 	spreads := f.spreads(slots)
 	if spreads == len(f.layers) {
 		return Problem{
@@ -54,6 +59,12 @@ func (w *writer) network(f *fitted, slots int) error {
 		}
 	}
 	for i, l := range f.layers {
+		if l.kind == stepScores && f.errors != nil {
+			w.separately(l.arguments[0], false)
+			// In a block, an input cannot be an output.
+			w.results[factorAtom] = w.weighted(recipe.Scale, []float64{1}, factorVector)
+			break
+		}
 		args := make([]string, len(l.arguments))
 		for at, a := range l.arguments {
 			if i >= spreads {
@@ -81,11 +92,9 @@ func (w *writer) activate(l fittedLayer, args []string) string {
 		w.lines = append(w.lines, &recipe.Output{Output: scoreVector, A: args[0]})
 		return args[0]
 	case l.kind == stepProduct:
-		result := w.name("r")
-		w.lines = append(w.lines, &recipe.Pair{Result: result, Do: recipe.Times, A: args[0], B: args[1]})
-		return result
+		return w.times(args[0], args[1])
 	case len(l.series) > 0:
-		return w.weighted(recipe.Curve, l.series, args[0])
+		return w.series(l.series, args[0], len(l.arguments[0].offset))
 	}
 	var table []float64
 	for k := range l.table.rows {
@@ -146,9 +155,13 @@ func (m matrix) within(l layout) matrix {
 // no key. The weights share the smallest modulus with the client's numbers, so they have fewer
 // bits.
 func (w *writer) dots(f *fitted) {
+	if f.sphere != nil {
+		w.projectedDots(f)
+		return
+	}
 	a := f.layers[0].arguments[0]
 	p := a.parts[0]
-	w.lines = append(w.lines, &recipe.Input{Result: "x", Vector: inputVector})
+	w.inputs(f)
 	w.fracMax = dotFraction(p.weights)
 	w.put("w", p.weights, offsetBits, p.rows, p.cols)
 	w.put("b", a.offset, offsetBits, len(a.offset))

@@ -1,0 +1,205 @@
+package importer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/internal/seal/blind"
+)
+
+// The client of a sealed linear model or ReLU network projects its vector onto the unit [sphere].
+// By the Cauchy-Schwarz inequality, a unit of the first layer is then at most the Euclidean norm of
+// its weights, for every request. The bounds of a [domain] therefore hold without ranges, and are
+// several times tighter. The client divides the scores by its factor, and their errors with them,
+// so one bound of the error on the sphere gives the error of each row.
+
+// projectedDegreeMax is the highest degree of a projected network's polynomials. Those are even, so
+// it takes the levels of degree 511.
+const projectedDegreeMax = 510
+
+// errUnprojected is returned for a sealed model that needs its columns' ranges.
+var errUnprojected = errors.New("the model cannot be projected")
+
+// projects reports whether the options and the kind of a sealed model allow a projection. The axes
+// would publish the frequencies of a text's terms.
+func (s *search) projects(c *client) bool {
+	n := s.network
+	scores := len(n.scores().offset)
+	return (s.options.Outside == "" || s.options.Outside == OutsideWarn) && !s.ranged &&
+		(len(n.layers) == 1 || n.homogeneous()) && len(c.words) == 0 && len(c.slots) <= sphereMax &&
+		scores < abi.OutputsMax && (scores+1)*s.options.AnswerBits <= blind.AnswerBitsMax &&
+		!slices.ContainsFunc(n.parts(), func(p matrix) bool { return p.ends != nil })
+}
+
+// sealProjected makes the Brain of a sealed model whose client projects its vector. It returns
+// [errUnprojected] if the model rules that out, or no polynomials are accurate enough.
+func (s *search) sealProjected(ctx context.Context, t *table) (*draft, error) {
+	if !s.projects(t.client) {
+		return nil, errUnprojected
+	}
+	// A failure must leave the search and the client as they are.
+	own, c := *s, *t.client
+	own.network, own.domain = s.network.clone(), &domain{client: t.client, sphere: true}
+	if own.options.ChooseBits {
+		own.options.AnswerBits = abi.AnswerBitsMax
+	}
+	own.network.sphere = publicSphere(s.x.some(s.known), c.slots)
+	own.network.absorb(len(own.network.layers) > 1 && own.network.hasSpareColumn())
+	f, err := own.fitProjected(ctx)
+	if err != nil {
+		return nil, err
+	}
+	t.client.outside, t.client.extrapolates = s.options.Outside, true
+	d, err := own.draft(ctx, t, f)
+	if errors.Is(err, ErrModel) {
+		*t.client = c
+		return nil, errUnprojected
+	}
+	return d, err
+}
+
+// publicSphere returns axes that depend on the rows alone: each element's standard deviation as a
+// power of two, and its mean in quarters of that. A few hundred rows understate the deviation of a
+// sparse column, so it counts as at least an eighth of the range.
+func publicSphere(x grid, slots []slot) *sphere {
+	s := &sphere{Vector: inputVector, Factor: factorVector, Radius: 1}
+	means, deviations := moments([]grid{x})
+	for c, mean := range means {
+		seen := point(x.v[c])
+		for i := range x.rows {
+			seen = seen.with(point(x.row(i)[c]))
+		}
+		unit := math.Ldexp(1, shiftFor(max(deviations[c], (seen.high-seen.low)/8)/math.Sqrt2))
+		if seen.low == seen.high { // Other rows may differ by 1, or by the number itself.
+			unit = math.Ldexp(1, max(0, shiftFor(max(1, math.Abs(slots[c].middle)))-slots[c].shift))
+		}
+		s.Axes = append(s.Axes, math.Round(4*mean/unit)*unit/4, 1/unit)
+	}
+	s.scale(x)
+	return s
+}
+
+// fitProjected returns the network with the least degree at which every known row is within a
+// twentieth of the limit. If there is none, it takes the highest degree that fits.
+func (s *search) fitProjected(ctx context.Context) (*fitted, error) {
+	const margin = 20
+	degrees := []int{14, 30, 62, 126, 254, projectedDegreeMax}
+	switch d := s.options.Degree; {
+	case s.network.curves() == 0:
+		return s.projected(nil), nil
+	case d > projectedDegreeMax+1 || d != 0 && d < degrees[0]:
+		return nil, errUnprojected
+	case d != 0:
+		degrees = []int{d &^ 1}
+	}
+	var best *fitted
+	for _, degree := range degrees {
+		all := slices.Repeat([]int{degree}, s.network.curves())
+		if len(s.sets(all)) == 0 {
+			break
+		}
+		s.options.Progress(fmt.Sprint("trying polynomials of degree ", degree))
+		f := s.projected(all)
+		scores, refused, err := s.answers(ctx, f)
+		if err != nil {
+			return nil, err
+		}
+		same := s.agreement(scores, refused)
+		if !s.enough(same) || slices.Max(f.errors) > f.limit/2 {
+			continue
+		}
+		best = f
+		if !slices.ContainsFunc(same.Numbers, func(n NumberError) bool { return margin*n.Largest > n.Limit }) {
+			break
+		}
+	}
+	if best == nil {
+		return nil, errUnprojected
+	}
+	return best, nil
+}
+
+// projected returns the network with polynomials of those degrees, in the node's units. Each unit
+// is divided by its bound, so a layer shares one polynomial on [-1, 1]. Interval arithmetic carries
+// both the values and the errors of the polynomials from layer to layer.
+func (s *search) projected(degrees []int) *fitted {
+	f := &fitted{degrees: degrees, sphere: s.network.sphere, gain: 1}
+	values, errs, sizes := map[string][]span{}, map[string][]span{}, map[string][]float64{}
+	inherited := func(a affineMap) []span {
+		a.parts = slices.DeleteFunc(slices.Clone(a.parts), func(p matrix) bool { return errs[p.atom] == nil })
+		return s.domain.of(a, errs)
+	}
+	for i, l := range s.network.layers {
+		a := l.arguments[0].scaled(sizes, []float64{1})
+		own := fittedLayer{kind: l.kind, out: l.out, arguments: []affineMap{a}}
+		if l.kind == stepCurve {
+			for _, v := range s.domain.of(a, values) {
+				sizes[l.out] = append(sizes[l.out], max(v.reach()*sealedMargin, 0x1p-20))
+			}
+			own.arguments[0] = a.scaled(nil, sizes[l.out])
+			ends, _ := l.activation.at([]float64{-1, 1}) // A homogeneous function cannot fail.
+			var off span
+			own.series, off = bentSeries(ends[0], ends[1], degrees[i])
+			values[l.out] = slices.Repeat([]span{image(own.series, span{-1, 1})}, len(a.offset))
+			for _, e := range inherited(own.arguments[0]) {
+				errs[l.out] = append(errs[l.out], e.scaled(-ends[0]).with(e.scaled(ends[1])).plus(off))
+			}
+		}
+		f.layers = append(f.layers, own)
+	}
+	f.boundScores(s.domain)
+	for _, e := range inherited(f.layers[len(f.layers)-1].arguments[0]) {
+		f.errors = append(f.errors, e.reach())
+	}
+	return f
+}
+
+// bentSeries returns the Chebyshev series of an even degree for the two lines from the origin to
+// the given values at -1 and 1, and the range of its error.
+//
+// The function is a line plus a multiple of |x| = 2/π - 4/π Σ (-1)^k T_2k(x)/(4k² - 1). The terms
+// beyond degree n add up to -2/(π(n+1)) at 0, and never to more than 0.4 times as much with the
+// other sign. A fit to the rows is no more accurate, and would have no such bound.
+func bentSeries(left, right float64, degree int) (c []float64, off span) {
+	even := (left + right) / math.Pi
+	c = make([]float64, degree+1)
+	c[0], c[1] = even, (right-left)/2
+	for k := 1; 2*k <= degree; k++ {
+		c[2*k] = even * float64(k%2*4-2) / float64(4*k*k-1)
+	}
+	return c, span{-0.4, 1}.scaled(even / float64(degree+1))
+}
+
+// stateErrors declares the error of each output of a projected Brain. To the error of the
+// polynomials it adds the noise of encryption, the quantisation of a dot product's weights, and the
+// precision of the 32-bit floats in the model's file, whose scaler subtracts the centres.
+func (f *fitted) stateErrors(out deployment, slots []slot) error {
+	noise, err := out.compiled.Noise()
+	if err != nil {
+		return err
+	}
+	m, squares := out.draft.manifest, 1.0
+	for c, s := range slots {
+		centre := (f.sphere.Axes[2*c] + math.Ldexp(s.middle, -s.shift)) * f.sphere.Axes[2*c+1]
+		squares += float64(centre * centre)
+	}
+	floats, weights := math.Ldexp(math.Sqrt(squares), -23), 0.0
+	if m.Inputs[0].Packing == abi.PackCoeffs {
+		weights = math.Ldexp(math.Sqrt(float64(len(slots)+1)), -1-m.Model.Tensors[0].Frac)
+	}
+	for k := range m.Outputs {
+		o := &m.Outputs[k]
+		at := slices.IndexFunc(noise.Outputs, func(n fhe.OutputNoise) bool { return n.Name == o.Name })
+		off := math.Ldexp(noiseDeviations, -noise.Outputs[at].HonestBits)
+		if k < len(f.errors) {
+			off += float64(floats*float64(o.Bound)) + f.errors[k] + weights
+		}
+		o.ErrorPPM = int(math.Ceil(min(coarse(off/float64(o.Bound)*1e6), 1e6)))
+	}
+	return nil
+}
