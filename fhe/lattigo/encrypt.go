@@ -7,6 +7,7 @@ import (
 	"io"
 	"math"
 	"math/big"
+	"slices"
 
 	"github.com/tuneinsight/lattigo/v5/core/rlwe"
 	"github.com/tuneinsight/lattigo/v5/ring"
@@ -152,22 +153,46 @@ func (s *SecretKey) encode(
 		}
 		return nil
 	}
-	pt := s.plaintext(in.Level, in.Period, in.Scale, message)
-	pt.IsNTT = in.Period < s.rings.params.Slots() // a full vector needs no transform and its inverse
-	padded := make([]float64, in.Period)
+	padded := make([]complex128, in.Period)
 	defer clear(padded)
 	for slot := range padded {
 		if i := k*in.Period + in.Spread.Element(slot); i < len(values) {
-			padded[slot] = values[i]
+			padded[slot] = complex(values[i], 0)
 		}
 	}
+	if in.Period == s.rings.params.Slots() {
+		return s.encodeFull(padded, in.Scale, at, message)
+	}
+	pt := s.plaintext(in.Level, in.Period, in.Scale, message)
+	pt.IsNTT = true
 	if err := s.encoder.ShallowCopy().Encode(padded, pt); err != nil {
 		return fmt.Errorf("%w: encode: %w", ErrLibrary, err)
 	}
-	if pt.IsNTT {
-		at.INTT(message, message)
-	} else {
-		at.Reduce(message, message)
+	at.INTT(message, message)
+	return nil
+}
+
+// encodeFull writes the coefficients of a vector that fills all slots, and overwrites the vector.
+// It rounds as the library's encoder does, which allocates memory for every coefficient.
+func (s *SecretKey) encodeFull(
+	slots []complex128, scale fhe.Scale, at *ring.Ring, message ring.Poly,
+) error {
+	if err := s.encoder.IFFT(slots, log2(len(slots))); err != nil {
+		return fmt.Errorf("%w: encode: %w", ErrLibrary, err)
+	}
+	by, _ := scale.Float().Float64()
+	for i, v := range slots {
+		for half, x := range [2]float64{real(v), imag(v)} {
+			rounded := int64(math.Copysign(float64(math.Abs(x)*by)+0.5, x))
+			message.Coeffs[0][half*len(slots)+i] = uint64(rounded)
+		}
+	}
+	// The first limb holds the integers, so it comes last. A multiple of q makes them positive.
+	for l, sub := range slices.Backward(at.SubRings[:at.Level()+1]) {
+		offset := (encodedMax/sub.Modulus + 1) * sub.Modulus
+		for i, v := range message.Coeffs[0] {
+			message.Coeffs[l][i] = ring.BRedAdd(v+offset, sub.Modulus, sub.BRedConstant)
+		}
 	}
 	return nil
 }
