@@ -2,6 +2,7 @@ package squeeze
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -131,31 +132,76 @@ type comparison struct {
 	lookup func(d int, equal bool, level int, scale fhe.Scale) *operand
 	// top is the level of the digits.
 	top int
+	// known has the partial results that are still valid; see [comparison.forget].
+	known map[partialResult]*operand
 }
 
-// equal returns whether the count digits from first on equal those of the threshold. high is the
-// result for the first half of them, or nil if that is not known yet.
-func (c *comparison) equal(first, count int, high *operand) *operand {
-	if count == 1 {
-		return c.rescale(c.lookup(first, true, c.top, c.above(c.params.DefaultScale(), c.top)))
+// A partialResult names a value that depends on the count digits of the threshold from first on.
+type partialResult struct {
+	kind         partialKind
+	first, count int
+}
+
+type partialKind int
+
+const (
+	partialEqual partialKind = iota
+	partialBeyond
+	// partialLookup and partialProducts are the terms of a partialBeyond that begins at the same digit.
+	partialLookup
+	partialProducts
+)
+
+func newComparison(a *assembler, top int) *comparison {
+	return &comparison{assembler: a, top: top, known: make(map[partialResult]*operand)}
+}
+
+// reuse returns a partial result, which it computes unless it is known. Within one comparison, each
+// is needed at only one level and scale.
+func (c *comparison) reuse(kind partialKind, first, count int, compute func() *operand) *operand {
+	key := partialResult{kind, first, count}
+	x, ok := c.known[key]
+	if !ok {
+		x = compute()
+		c.known[key] = x
 	}
-	if high == nil {
-		high = c.equal(first, count/2, nil)
-	}
-	return c.product(high, c.equal(first+count/2, count/2, nil))
+	return x
+}
+
+// forget drops the partial results that depend on the digits from d on, before a comparison with a
+// threshold that shares only the earlier ones.
+func (c *comparison) forget(d int) {
+	maps.DeleteFunc(c.known, func(r partialResult, _ *operand) bool { return r.first+r.count > d })
+}
+
+// equal returns whether the count digits from first on equal those of the threshold.
+func (c *comparison) equal(first, count int) *operand {
+	return c.reuse(partialEqual, first, count, func() *operand {
+		if count == 1 {
+			return c.rescale(c.lookup(first, true, c.top, c.above(c.params.DefaultScale(), c.top)))
+		}
+		return c.product(c.equal(first, count/2), c.equal(first+count/2, count/2))
+	})
 }
 
 // beyond returns, at a level and scale, whether the count digits from first on are beyond those of
 // the threshold. It expands beyond(high) in the formula above, so that all products of the sum are
 // relinearised and rescaled once.
 func (c *comparison) beyond(first, count, level int, scale fhe.Scale) *operand {
-	wide := c.above(scale, level+1)
-	var products, equal *operand
-	for half := 1; half < count; half *= 2 {
-		equal = c.equal(first, half, equal)
-		if low := c.beyond(first+half, half, level+1, c.over(wide, equal.scale)); low != nil {
-			products = c.add(products, c.tensor(c.drop(equal, level+1), low))
+	return c.reuse(partialBeyond, first, count, func() *operand {
+		wide := c.above(scale, level+1)
+		var products *operand
+		for half := 1; half < count; half *= 2 {
+			products = c.reuse(partialProducts, first, 2*half, func() *operand {
+				equal := c.equal(first, half)
+				if low := c.beyond(first+half, half, level+1, c.over(wide, equal.scale)); low != nil {
+					return c.add(products, c.tensor(c.drop(equal, level+1), low))
+				}
+				return products
+			})
 		}
-	}
-	return c.rescale(c.add(c.relin(products), c.lookup(first, false, level+1, wide)))
+		return c.rescale(c.add(c.relin(products), c.reuse(partialLookup, first, 1, func() *operand {
+			return c.lookup(first, false, level+1, wide)
+		})))
+	})
 }

@@ -102,16 +102,15 @@ func (c *forestCompiler) compareBlock(
 			longest = max(longest, len(queues[lane]))
 		}
 		table := &digitTable{
-			assembler: c.assembler, Numeral: g.Numeral, masks: masks, greater: digits[:g.Ciphertexts()],
-			equal: make([]*operand, g.Digits*g.Radix),
+			comparison: newComparison(c.assembler, digits[0].level), Numeral: g.Numeral, masks: masks, greater: digits[:g.Ciphertexts()],
+			equals: make([]*operand, g.Digits*g.Radix), current: make(map[int]uint64),
 		}
-		for i := 0; i < longest && !c.failed(); i++ {
-			x := table.compare(queues, i, level)
-			for lane, queue := range queues {
-				if i < len(queue) {
-					at := cut{g.Columns[lane], queue[i]}
-					results[at] = append(results[at], laneResult{x, lane * layout.Rows})
-				}
+		for left := longest; left > 0 && !c.failed(); left-- {
+			lanes := table.advance(queues, left)
+			x := table.compare(level)
+			for _, lane := range lanes {
+				at := cut{g.Columns[lane], table.current[lane]}
+				results[at] = append(results[at], laneResult{x, lane * layout.Rows})
 			}
 		}
 		digits = digits[g.Ciphertexts():]
@@ -121,18 +120,20 @@ func (c *forestCompiler) compareBlock(
 
 // A digitTable holds the digits of one group of lanes.
 type digitTable struct {
-	*assembler
+	*comparison
 	forest.Numeral
 
 	// masks has an interned constant for each lane that is 1 in that lane alone.
 	masks []int
-	// greater has the group's inputs. equal caches whether digit d equals v, at d*Radix + v.
-	greater, equal []*operand
+	// greater has the group's inputs. equals caches whether digit d equals v, at d*Radix + v.
+	greater, equals []*operand
+	// current has the threshold of each lane that is in use.
+	current map[int]uint64
 }
 
 // entry returns whether digit d equals v or, unless equal is set, whether it is above v.
 func (t *digitTable) entry(d, v int, equal bool) *operand {
-	greater, cached := t.greater[d*(t.Radix-1):][:t.Radix-1], &t.equal[d*t.Radix+v]
+	greater, cached := t.greater[d*(t.Radix-1):][:t.Radix-1], &t.equals[d*t.Radix+v]
 	switch {
 	case !equal && v == len(greater):
 		return nil
@@ -149,16 +150,46 @@ func (t *digitTable) entry(d, v int, equal bool) *operand {
 	return *cached
 }
 
-// compare returns, at a level, whether the keys in each lane are above threshold i of its queue.
-func (t *digitTable) compare(queues [][]uint64, i, level int) *operand {
-	c := &comparison{assembler: t.assembler, top: t.greater[0].level}
-	c.lookup = func(d int, equal bool, level int, scale fhe.Scale) (sum *operand) {
-		entries := make([]*operand, len(queues))
-		for lane, queue := range queues {
-			if i >= len(queue) {
+// advance moves some lanes to their next thresholds, and returns those lanes. left is the number of
+// remaining comparisons.
+//
+// A comparison costs less the more high digits it shares with the previous one, in all lanes. A
+// lane that has time to spare therefore waits until its first new digit is computed anyway.
+func (t *digitTable) advance(queues [][]uint64, left int) (lanes []int) {
+	shared := func(lane int) (d int) {
+		old, ok := t.current[lane]
+		for ok && d < t.Digits && t.Digit(old, d) == t.Digit(queues[lane][0], d) {
+			d++
+		}
+		return d
+	}
+	first := t.Digits
+	for lane, queue := range queues {
+		if len(queue) == left {
+			first = min(first, shared(lane))
+		}
+	}
+	t.forget(first)
+	for lane, queue := range queues {
+		if len(queue) == 0 {
+			delete(t.current, lane)
+		} else if shared(lane) >= first {
+			t.current[lane], queues[lane], lanes = queue[0], queue[1:], append(lanes, lane)
+		}
+	}
+	return lanes
+}
+
+// compare returns, at a level, whether the keys in each lane are above its current threshold.
+func (t *digitTable) compare(level int) *operand {
+	t.lookup = func(d int, equal bool, level int, scale fhe.Scale) (sum *operand) {
+		entries := make([]*operand, len(t.masks))
+		for lane := range entries {
+			threshold, ok := t.current[lane]
+			if !ok {
 				continue
 			}
-			if x := t.entry(d, t.Digit(queue[i], d), equal); x != nil {
+			if x := t.entry(d, t.Digit(threshold, d), equal); x != nil {
 				entries[lane] = t.drop(x, level)
 			}
 		}
@@ -169,7 +200,7 @@ func (t *digitTable) compare(queues [][]uint64, i, level int) *operand {
 		}
 		return sum
 	}
-	return c.beyond(0, t.Digits, level, t.params.DefaultScale())
+	return t.beyond(0, t.Digits, level, t.params.DefaultScale())
 }
 
 // moveLane returns the ciphertext whose coefficient jN/2n is slot j of x times 2^-forest.Frac, for

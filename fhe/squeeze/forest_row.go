@@ -75,7 +75,7 @@ func (c *forestCompiler) row(scores []int) ([]*operand, error) {
 func (c *forestCompiler) compareRow(
 	r *round, layout *forest.RowLayout, turned [][]*operand, level int,
 ) *operand {
-	lanes, cmp := len(layout.Columns), &comparison{assembler: c.assembler, top: turned[0][0].level}
+	lanes, cmp := len(layout.Columns), newComparison(c.assembler, turned[0][0].level)
 	cmp.lookup = func(d int, equal bool, level int, scale fhe.Scale) *operand {
 		digits := make([]int, len(r.probes))
 		for i, p := range r.probes {

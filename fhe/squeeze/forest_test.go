@@ -142,7 +142,11 @@ func TestForest(t *testing.T) {
 
 func TestForestOfEveryHeight(t *testing.T) {
 	slowtest.Heavy(t)
-	for _, height := range []int{2, 3, 4, 6, 7, 8, 14, 15, 16, 30, 31, 32, 63} {
+	heights := []int{3, 8, 63}
+	if slowtest.Asked() {
+		heights = []int{2, 3, 4, 6, 7, 8, 14, 15, 16, 30, 31, 32, 63}
+	}
+	for _, height := range heights {
 		t.Run(fmt.Sprint(height), func(t *testing.T) {
 			o := foresttest.Options{
 				Trees: 3, Leaves: 20, Scores: 1, Height: height, Columns: 24, Bits: []int{8},
@@ -152,6 +156,7 @@ func TestForestOfEveryHeight(t *testing.T) {
 		})
 	}
 	t.Run("200 columns", func(t *testing.T) {
+		slowtest.Only(t)
 		o := foresttest.Options{
 			Trees: 20, Leaves: 30, Scores: 1, Height: 50, Columns: 200, Bits: []int{4},
 			Lanes: 1024, Rows: 64,
@@ -183,6 +188,22 @@ func TestForestKeysHideTheTrees(t *testing.T) {
 		if !reflect.DeepEqual(a.KeyNeed(), b.KeyNeed()) || !slices.Equal(a.Inputs, b.Inputs) {
 			t.Errorf("%s: forests of one shape need the keys %v and %v", version, a.KeyNeed(), b.KeyNeed())
 		}
+	}
+}
+
+// Thresholds that differ only in their low digits must share the work on the high ones.
+func TestForestSharesHighDigits(t *testing.T) {
+	relins := func(step uint64) int {
+		f := foresttest.New(foresttest.Options{
+			Trees: 64, Leaves: 2, Scores: 1, Height: 1, Columns: 1, Bits: []int{16}, Lanes: 16, Rows: 256,
+		}, 1)
+		for i, tree := range f.Trees[:64] {
+			tree.Set = forest.Set{1 + uint64(i)*step}
+		}
+		return sure(previewForest(f, forestParams(10), squeeze.VersionBlock)).Cost().Relins
+	}
+	if near, far := relins(1), relins(1000); 3*near > 2*far {
+		t.Errorf("%d relinearisations for adjacent thresholds, and %d for distant ones", near, far)
 	}
 }
 
@@ -221,8 +242,8 @@ func TestFrozenForestPlans(t *testing.T) {
 		Trees: 40, Leaves: 20, Scores: 2, Height: 9, Columns: 11, Bits: []int{9, 20}, Lanes: 64, Rows: 64,
 	}, 1)
 	for version, want := range map[squeeze.Version]string{
-		squeeze.VersionForest: "d834f0663e6f",
-		squeeze.VersionBlock:  "707e2cc84739",
+		squeeze.VersionForest: "023b38e90290",
+		squeeze.VersionBlock:  "57f09ec9ee0d",
 	} {
 		if got := sure(previewForest(f, forestParams(10), version)).Digest().Short(); got != want {
 			t.Errorf("%s makes the Plan %s, want %s", version, got, want)
