@@ -14,8 +14,13 @@ func TestSealedManifest(t *testing.T) {
 		"is 7, outside":   func(m *abi.Manifest) { m.Model.Sealed.AnswerBits = 7 },
 		"is 17, outside":  func(m *abi.Manifest) { m.Model.Sealed.AnswerBits = 17 },
 		"32 random bytes": func(m *abi.Manifest) { m.Model.Bytes-- },
-		"public fields":   func(m *abi.Manifest) { m.Request[0].Public = true },
-		"loss_bits":       func(m *abi.Manifest) { m.LossBits, m.Inputs[0].Calibration = 8, "w" },
+		"error_ppm":       func(m *abi.Manifest) { m.Outputs[0].ErrorPPM = -1 },
+		"up to 1000000":   func(m *abi.Manifest) { m.Outputs[0].ErrorPPM = 1000001 },
+		"needs model.sealed": func(m *abi.Manifest) {
+			m.Outputs[0].ErrorPPM, m.Model.Sealed = 1, nil
+		},
+		"public fields": func(m *abi.Manifest) { m.Request[0].Public = true },
+		"loss_bits":     func(m *abi.Manifest) { m.LossBits, m.Inputs[0].Calibration = 8, "w" },
 		"language Brain": func(m *abi.Manifest) {
 			*m = *chatManifest()
 			m.Model.Sealed = &abi.Sealed{AnswerBits: 12}
@@ -27,9 +32,11 @@ func TestSealedManifest(t *testing.T) {
 		m.Answer = abi.Answer{Labels: []string{"ill", "well"}}
 		m.Model.Bytes += abi.SealedRandomBytes
 		m.Model.Sealed = &abi.Sealed{AnswerBits: 12}
+		m.Outputs[0].ErrorPPM = 160
 		change(m)
 		parsed, err := abi.ParseManifest(canonical(t, m))
-		if want == "" && (err != nil || !parsed.IsSealed()) ||
+		if want == "" && (err != nil || !parsed.IsSealed() || parsed.Level() != 7 ||
+			!strings.Contains(string(canonical(t, parsed)), `"error_ppm":160`)) ||
 			want != "" && (!errors.Is(err, abi.ErrManifest) || !strings.Contains(err.Error(), want)) {
 			t.Errorf("got %v, want %q", err, want)
 		}

@@ -145,21 +145,29 @@ func (c *Client) PublishSealedBrain(
 	if err != nil {
 		return nil, err
 	}
-	if has, need := int(d.conn.status.GetLevel()), manifest.Level(); has < need {
-		fix := "upgrade all nodes and run `cerberus cluster upgrade`"
-		if manifest.Params == abi.ParamsForest {
-			fix += ", or import the model again with --grid 1024, which makes its answers approximate"
-		} else if manifest.StatesErrors() {
-			fix += ", or import the model again with --outside refuse, which refuses unusual rows"
-		}
-		return nil, fmt.Errorf("%w: this cluster has level %d, and %s needs level %d: %s", ErrRefused, has,
-			manifest.Name, need, fix)
+	if err := checkSealedLevel(manifest, int(d.conn.status.GetLevel())); err != nil {
+		return nil, err
 	}
 	return d.publish(ctx, subject, model, terms, func() error {
 		_, err := c.upload(ctx, cerberusv1.BlobKind_BLOB_KIND_MODULE, subject.Digest, module, nil,
 			c.transfer(ctx, "upload module"))
 		return wrapRPC("upload the module", err)
 	})
+}
+
+// checkSealedLevel refuses a sealed Brain that needs a higher level than a cluster has.
+func checkSealedLevel(m *abi.Manifest, has int) error {
+	if has >= m.Level() {
+		return nil
+	}
+	fix := "upgrade all nodes and run `cerberus cluster upgrade`"
+	if m.Params == abi.ParamsForest {
+		fix += ", or import the model again with --grid 1024, which makes its answers approximate"
+	} else if m.StatesErrors() {
+		fix += ", or import the model again with --outside refuse, which refuses unusual rows"
+	}
+	return fmt.Errorf("%w: this cluster has level %d, and %s needs level %d: %s", ErrRefused, has,
+		m.Name, m.Level(), fix)
 }
 
 // SetSeal publishes a new record of a seal with changed terms, and with a new last day in any case.

@@ -60,9 +60,10 @@ With --sealed (experimental), NAME.wasm has no trained parameters, and only the
 nodes that you name in "cerberus seal publish" get NAME.model. They round each
 score to --answer-bits. Trees give the trained model's own answer on every row,
 and need cluster level 7; --grid instead moves their thresholds to a public grid,
-which is approximate. Models without trees refuse numbers outside their columns'
-ranges. The report lists the public parts and the costs, and says about how many
-answers copy the model.
+which is approximate. Linear models and ReLU networks state each row's error, and
+also need level 7, unless --outside is refuse or clamp. Other models refuse numbers
+outside their columns' ranges. The report lists the public parts and the costs,
+and says about how many answers copy the model.
 
 Decision trees are imported exactly. By default the node evaluates trees that
 have at most 1,024 leaves in all and a depth of at most 7, and the client walks
@@ -239,7 +240,7 @@ func importFlags(c *cobra.Command, o *importer.Options) {
 		"for a number outside its column's range: warn, refuse or clamp (default: by model)")
 	f.BoolVar(&o.Sealed, "sealed", false, "keep the model secret from clients (experimental)")
 	f.IntVar(&o.AnswerBits, "answer-bits", importer.DefaultAnswerBits,
-		"for a sealed ONNX model: bits of each score, 8 to 16; exact trees choose from 12 to 16")
+		"for a sealed ONNX model: bits of each score, 8 to 16; most models choose from 12 to 16")
 	f.IntVar(&o.Grid, "grid", 0,
 		"with --sealed trees: approximate them with this many comparisons, up to 4096 (default: exact)")
 }

@@ -1,4 +1,4 @@
-"""Sealed trees give the trained model's own answer, also on and beside their thresholds."""
+"""Sealed models give the trained model's own answer, also beside thresholds and far from rows."""
 
 import json
 import unittest
@@ -9,7 +9,7 @@ import lightgbm
 import numpy as np
 import pandas as pd
 import xgboost
-from sklearn import ensemble
+from sklearn import ensemble, impute, linear_model, neural_network, pipeline, preprocessing
 
 import brains
 import cerberus_host as cerberus
@@ -67,6 +67,17 @@ def hard_rows(model, X):
     return rows
 
 
+def assert_stated(case, answers, model, rows, kind):
+    """Check that the answers are of a kind, and within their stated errors of the model's."""
+    want = getattr(model, "predict_proba", model.predict)(rows).reshape(len(rows), -1)
+    for answer, numbers in zip(answers, want, strict=True):
+        precision = answer.raw["precision"]
+        case.assertEqual(precision["model"], kind)
+        for (key, got), number in zip(answer.numbers.items(), numbers, strict=False):
+            limit = precision["numbers"][key] + 1e-6 * max(1, abs(number))
+            case.assertLessEqual(abs(got - number), limit, json.dumps(answer.raw))
+
+
 class ExactTest(Case):
     """Each library is compared in the clear on all hard rows, and under encryption on some."""
 
@@ -79,13 +90,7 @@ class ExactTest(Case):
         client.publish_seal(module, options=[f"--name={name}"])
         for size in (2, 300):
             some = rows.sample(size, replace=True, random_state=size)
-            want = getattr(model, "predict_proba", model.predict)(some).reshape(size, -1)
-            for answer, numbers in zip(client.rows(name, some), want, strict=True):
-                precision = answer.raw["precision"]
-                self.assertEqual(precision["model"], "exact")
-                for (key, got), number in zip(answer.numbers.items(), numbers, strict=False):
-                    limit = precision["numbers"][key] + 1e-6 * max(1, abs(number))
-                    self.assertLessEqual(abs(got - number), limit, json.dumps(answer.raw))
+            assert_stated(self, client.rows(name, some), model, some, "exact")
 
     def test_libraries(self):
         """All five libraries, and LightGBM on dates, cents, Unix times and identifiers."""
@@ -105,6 +110,30 @@ class ExactTest(Case):
             for name, case in cases.items():
                 with self.subTest(name), warnings.catch_warnings(action="ignore"):
                     self.check(client, name, *case)
+
+
+class ProjectedTest(Case):
+    """Linear models and networks answer ordinary and distant rows within each row's error."""
+
+    def test_models(self):
+        """One score and three, probabilities and prices, as single rows and in a block."""
+        X, y = table()
+        grades, prices = y + (X.amount > 20), 2e5 + 900 * X.amount + 3e4 * y
+        cases = {
+            "logistic": (linear_model.LogisticRegression(), grades),
+            "ridge": (linear_model.Ridge(), prices),
+            "network": (neural_network.MLPClassifier((8,), max_iter=400, random_state=0), grades),
+        }
+        rows = pd.concat([X[850:], X[850:860] * 10, X[850:855] * -60])
+        with cerberus.LocalNode() as node, node.client() as client:
+            for name, (last, target) in cases.items():
+                with self.subTest(name), warnings.catch_warnings(action="ignore"):
+                    steps = impute.SimpleImputer(), preprocessing.StandardScaler(), last
+                    model = pipeline.make_pipeline(*steps).fit(X[TRAIN], target[TRAIN])
+                    module = self.export(model, X, target, sealed=True)
+                    client.publish_seal(module, options=[f"--name={name}"])
+                    for some in (rows[-2:], rows):
+                        assert_stated(self, client.rows(name, some), model, some, "bounded")
 
 
 if __name__ == "__main__":

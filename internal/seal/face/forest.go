@@ -9,6 +9,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
 	"github.com/cerberus-host/cerberus/internal/forest"
+	"github.com/cerberus-host/cerberus/internal/planmem"
 )
 
 // shapeOf returns the shape of the forest of a Program that has been compiled.
@@ -85,12 +86,13 @@ func (f *Face) callSteps() int64 {
 	return f.Cost.Steps + f.UploadBytes()/bytesPerStep
 }
 
-// forestCost returns the cost of a forest's Plan. A member keeps the constants twice, and needs as
-// much memory again for a run, whose engine works on an eighth more than the registers.
+// forestCost returns the cost of a forest's Plan. A member keeps the constants twice and both
+// polynomials of one client's keys. It needs as much memory again for a run, whose engine works on
+// an eighth more than the registers.
 func forestCost(plan *fhe.Plan) Cost {
 	const memoryBits, stepBits, working = 4, 3, 64e6
 	cost := plan.Cost()
-	memory := max(2*cost.EncodedBytes+2*cost.KeyBytes, cost.Peak+cost.Peak/8+working)
+	memory := max(2*cost.EncodedBytes+2*planmem.Keys(plan), cost.Peak+cost.Peak/8+working)
 	return Cost{
 		Megabytes: roundUp(memory/1e6+1, memoryBits),
 		Steps:     roundUp(squeeze.Work(plan)/squeeze.StepWork+1, stepBits),

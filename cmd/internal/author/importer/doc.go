@@ -21,7 +21,7 @@
 //   - ensemble.go collects decision trees; forest.go turns them into layers, and walk.go lets
 //     clients traverse them; tree_ranks.go keeps thresholds of 64 bits;
 //   - sealed*.go keep the parameters of a sealed model out of the recipe, and bound its values for
-//     all requests;
+//     all requests: exact*.go for trees, and projected*.go for linear models and ReLU networks;
 //   - draft.go, encode.go, write.go, decode.go and manifest.go write the Brain; layout.go,
 //     diagonals.go and spread.go write large matrices, such as those of convolutions;
 //   - reference.go takes the model's answers from the file or the table; twin.go and examine.go run

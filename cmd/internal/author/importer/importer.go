@@ -68,7 +68,7 @@ type Options struct {
 	// answer to AnswerBits bits.
 	Sealed     bool
 	AnswerBits int
-	// ChooseBits lets exact trees take more than AnswerBits, as their precision needs.
+	// ChooseBits lets exact trees and projected models take more than AnswerBits.
 	ChooseBits bool
 	// Grid, if not 0, moves the thresholds of sealed trees to a public grid. It is the number of
 	// comparisons that a client sends for a row.

@@ -8,6 +8,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
+	"github.com/cerberus-host/cerberus/internal/planmem"
 	"github.com/cerberus-host/cerberus/internal/seal/blind"
 )
 
@@ -20,9 +21,9 @@ const rowMemoryMax = 16e9
 
 // memberBytes returns the --memory-bytes with which a member runs a Plan. It has two fifths of them
 // for a run, and as much for one client's keys and for the constants, before and after loading.
-func memberBytes(cost fhe.PlanCost) int64 {
+func memberBytes(cost fhe.PlanCost, keyBytes int64) int64 {
 	const fifths, step = 5, 100e6
-	need := fifths * max(2*cost.EncodedBytes+cost.KeyBytes, cost.Peak) / 2
+	need := fifths * max(2*cost.EncodedBytes+keyBytes, cost.Peak) / 2
 	return (need/step + 1) * step
 }
 
@@ -38,7 +39,8 @@ func (d *draft) dropLargeRow(ctx context.Context) error {
 		}
 		return squeeze.Preview(p, blob, options)
 	})
-	if errors.Is(err, fhe.ErrLimit) || err == nil && memberBytes(plan.Cost()) > rowMemoryMax {
+	if errors.Is(err, fhe.ErrLimit) ||
+		err == nil && memberBytes(plan.Cost(), plan.Cost().KeyBytes) > rowMemoryMax {
 		d.block = true
 		return nil
 	}
@@ -59,7 +61,9 @@ func (d *draft) addFace(out deployment, costs *Costs) (*blind.Scheme, error) {
 		plan = toolchain.PlanBlock
 	}
 	d.faces, d.report.Plans = append(d.faces, f), append(d.report.Plans, plan)
-	costs.Rows, costs.MemberBytes = scheme.Rows(), memberBytes(out.compiled.Plan.Cost())
+	// With less room than for the loaded keys, a member would load them again for every question.
+	costs.MemberBytes = memberBytes(out.compiled.Plan.Cost(), 2*planmem.Keys(out.compiled.Plan))
+	costs.Rows = scheme.Rows()
 	costs.ProvenBits, costs.ProveUS = 0, 0
 	if f.IsBlock() {
 		costs.DownloadBytes = int64(scheme.AnswerBytes())
