@@ -87,7 +87,7 @@ func (b *Brain) encodeOne(
 	if err == nil {
 		return nil
 	}
-	err = b.encodeError(err)
+	err = b.encodeError(err, enc.notices...)
 	if ctx.Err() != nil || errors.Is(err, runtime.ErrClosed) {
 		return err
 	}

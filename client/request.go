@@ -3,6 +3,7 @@ package client
 import (
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/hostcall"
@@ -56,8 +57,13 @@ func (b *Brain) PublicArguments(request []byte) (abi.Args, error) {
 }
 
 // encodeError attributes a failure of encode to either the request or the Brain.
-func (b *Brain) encodeError(err error) error {
+func (b *Brain) encodeError(err error, notices ...string) error {
+	const noticesMax = 3
 	if declined, ok := errors.AsType[*hostcall.DeclinedError](err); ok {
+		if b.manifest.StatesErrors() && len(notices) > 0 { // They name the columns of a distant row.
+			return requestProblem(fmt.Errorf("%w: %w; %s", ErrUsage, declined,
+				strings.Join(notices[:min(len(notices), noticesMax)], "; ")))
+		}
 		return requestProblem(fmt.Errorf("%w: %w; its intended use: %s", ErrUsage, declined,
 			clean(b.manifest.IntendedUse)))
 	}

@@ -98,6 +98,11 @@ class Answer(Result):
     why: Explanation | None = field(default=None, repr=False)
     why_error: str = field(default="", repr=False)
 
+    @property
+    def stated_errors(self) -> Mapping[str, float]:
+        """The largest error of each number, in its own unit. It is empty if none is known."""
+        return dict((self.raw.get("precision") or {}).get("numbers") or {})
+
 
 def read_answer(data: Mapping[str, Any]) -> Answer:
     """Return the answer in a result of `ask`, or in a row of `rows`."""

@@ -71,10 +71,9 @@ def assert_stated(case, answers, model, rows, kind):
     """Check that the answers are of a kind, and within their stated errors of the model's."""
     want = getattr(model, "predict_proba", model.predict)(rows).reshape(len(rows), -1)
     for answer, numbers in zip(answers, want, strict=True):
-        precision = answer.raw["precision"]
-        case.assertEqual(precision["model"], kind)
+        case.assertEqual(answer.raw["precision"]["model"], kind)
         for (key, got), number in zip(answer.numbers.items(), numbers, strict=False):
-            limit = precision["numbers"][key] + 1e-6 * max(1, abs(number))
+            limit = answer.stated_errors[key] + 1e-6 * max(1, abs(number))
             case.assertLessEqual(abs(got - number), limit, json.dumps(answer.raw))
 
 
@@ -124,7 +123,7 @@ class ProjectedTest(Case):
             "ridge": (linear_model.Ridge(), prices),
             "network": (neural_network.MLPClassifier((8,), max_iter=400, random_state=0), grades),
         }
-        rows = pd.concat([X[850:], X[850:860] * 10, X[850:855] * -60])
+        rows = pd.concat([X[850:], X[850:860] * 10, X[850:855] * -20])
         with cerberus.LocalNode() as node, node.client() as client:
             for name, (last, target) in cases.items():
                 with self.subTest(name), warnings.catch_warnings(action="ignore"):
@@ -134,6 +133,18 @@ class ProjectedTest(Case):
                     client.publish_seal(module, options=[f"--name={name}"])
                     for some in (rows[-2:], rows):
                         assert_stated(self, client.rows(name, some), model, some, "bounded")
+            stated = client.ask("ridge", rows)["stated error"].to_numpy()
+            self.assertGreater(stated[-1], 5 * stated[0])
+            with self.assertRaisesRegex(cerberus.UsageError, "too far.* amount is 1.*usual range"):
+                client.ask("ridge", {"amount": 1e6, "count": 1, "ratio": 0, "age": 40})
+
+    def test_nearly_constant_column(self):
+        """A column whose spread is lost in 32 bits is named."""
+        X, y = table()
+        X = X[["amount"]].assign(rate=1234.5 + X.ratio / 1000)
+        steps = preprocessing.StandardScaler(), linear_model.LogisticRegression()
+        with self.assertRaisesRegex(cerberus.ExportError, "'rate' varies too little"):
+            self.export(pipeline.make_pipeline(*steps).fit(X, y), X, y, sealed=True)
 
 
 if __name__ == "__main__":

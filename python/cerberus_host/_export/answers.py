@@ -122,7 +122,7 @@ def check(want: Answers, table: Table, path: Path, exporter: str) -> Table:
     a feature that the file computes may differ, because float32 decides its branch; the import
     counts such rows.
     """
-    advice = large_integers(table) or "Train the model with default settings."
+    advice = large_integers(table) or narrow(table) or "Train the model with default settings."
     with explained(f"onnxruntime cannot run the file from {exporter}", "Upgrade both packages."):
         file = File(path, table)
         got = file.answers()
@@ -145,6 +145,19 @@ def large_integers(table: Table) -> str:
                 f"Column {name!r} has integers that the file's 32-bit floats cannot tell apart: "
                 "convert codes to text, and subtract an offset from other numbers. "
             )
+    return ""
+
+
+def narrow(table: Table) -> str:
+    """Return advice on the first column whose spread float32 blurs, or the empty string."""
+    for name, column in table.inputs.items():
+        for values in column.reshape(len(column), -1).T if column.dtype.kind == "f" else ():
+            known = values[np.isfinite(values)].astype(np.float64)
+            if known.size and 0 < np.ptp(known) < 1e-4 * np.abs(known).max():
+                return (
+                    f"Column {name!r} varies too little for the file's 32-bit floats: subtract its "
+                    "typical value before training, or drop it."
+                )
     return ""
 
 

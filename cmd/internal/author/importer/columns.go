@@ -120,8 +120,8 @@ type client struct {
 	outside      string
 	extrapolates bool
 	headroom     int
-	// sealed is as in [Options].
-	sealed bool
+	// sealed is as in [Options]. projected is set if a sealed Brain's client projects its vector.
+	sealed, projected bool
 	// picture is set if the columns form a picture or a series, whose numbers share ranges.
 	picture bool
 }

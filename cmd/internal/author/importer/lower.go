@@ -41,14 +41,13 @@ func (s *search) lowerNetwork(ctx context.Context, m *mapper, v *view, t *table)
 	}
 	s.x = t.client.vectors(t.rows)
 	if s.options.Sealed {
-		if d, err := s.sealProjected(ctx, t); !errors.Is(err, errUnprojected) {
+		d, err := s.sealProjected(ctx, t)
+		reason, ok := errors.AsType[unprojectedError](err)
+		if !ok {
 			return d, err
 		}
-		if s.options.Outside == OutsideWarn {
-			return nil, Problem{
-				"this sealed model cannot answer outside its columns' ranges, because clients cannot " +
-					"tell whether its scores overflow", "omit --outside, or use --outside clamp",
-			}
+		if err := s.keepRanges(reason); err != nil {
+			return nil, err
 		}
 		s.domain = t.client.domain()
 	}

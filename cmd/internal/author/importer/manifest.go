@@ -101,8 +101,12 @@ func (c *client) about(name, notFor string) *about.Section {
 // rangesMax is the largest number of columns whose ranges fit into a module's texts.
 const rangesMax = 500
 
-// statesRanges reports whether the module's texts can have the ranges of the columns.
-func (c *client) statesRanges() bool { return !c.picture && c.asked() <= rangesMax }
+// statesRanges reports whether the module's texts can have the ranges of the columns. A projected
+// model needs them only for warnings, which many ordinary rows of an embedding would get by chance.
+func (c *client) statesRanges() bool {
+	const warnedMax = 127
+	return !c.picture && c.asked() <= rangesMax && (!c.projected || c.asked() <= warnedMax)
+}
 
 // describe returns a column's range or categories. There is no range for clamped numbers, which
 // clients must not refuse, nor for pixels or very many columns. A number that is too large for the

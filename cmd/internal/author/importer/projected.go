@@ -9,7 +9,6 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
-	"github.com/cerberus-host/cerberus/internal/seal/blind"
 )
 
 // The client of a sealed linear model or ReLU network projects its vector onto the unit [sphere].
@@ -22,25 +21,41 @@ import (
 // it takes the levels of degree 511.
 const projectedDegreeMax = 510
 
-// errUnprojected is returned for a sealed model that needs its columns' ranges.
-var errUnprojected = errors.New("the model cannot be projected")
+// unprojectedError is the reason why a sealed model needs its columns' ranges.
+type unprojectedError string
 
-// projects reports whether the options and the kind of a sealed model allow a projection. The axes
-// would publish the frequencies of a text's terms.
-func (s *search) projects(c *client) bool {
+func (e unprojectedError) Error() string { return string(e) }
+
+// checkProjection returns an [unprojectedError] if the options or the kind of model rule out a
+// projection.
+func (s *search) checkProjection(c *client) error {
 	n := s.network
-	scores := len(n.scores().offset)
-	return (s.options.Outside == "" || s.options.Outside == OutsideWarn) && !s.ranged &&
-		(len(n.layers) == 1 || n.homogeneous()) && len(c.words) == 0 && len(c.slots) <= sphereMax &&
-		scores < abi.OutputsMax && (scores+1)*s.options.AnswerBits <= blind.AnswerBitsMax &&
-		!slices.ContainsFunc(n.parts(), func(p matrix) bool { return p.ends != nil })
+	switch scores := len(n.scores().offset); {
+	case s.options.Outside != "" && s.options.Outside != OutsideWarn:
+		return unprojectedError("--outside is " + s.options.Outside)
+	case len(n.layers) > 1 && !n.homogeneous():
+		return unprojectedError("the model is neither linear nor a ReLU network")
+	case s.ranged != "":
+		return unprojectedError("a trained step on the column " + s.ranged + " is not linear")
+	case len(c.words) > 0: // The axes would publish the frequencies of the terms.
+		return unprojectedError("the model counts words")
+	case len(c.slots) > sphereMax ||
+		slices.ContainsFunc(n.parts(), func(p matrix) bool { return p.ends != nil }):
+		return unprojectedError("the model's layers are too wide")
+	case scores >= abi.OutputsMax:
+		return unprojectedError("the model has too many scores")
+	}
+	return nil
 }
 
-// sealProjected makes the Brain of a sealed model whose client projects its vector. It returns
-// [errUnprojected] if the model rules that out, or no polynomials are accurate enough.
+// errInaccurate is the [unprojectedError] of a network for which no polynomials serve.
+const errInaccurate = unprojectedError("no polynomials that fit are accurate for all rows")
+
+// sealProjected makes the Brain of a sealed model whose client projects its vector. It returns an
+// [unprojectedError] if that is not possible.
 func (s *search) sealProjected(ctx context.Context, t *table) (*draft, error) {
-	if !s.projects(t.client) {
-		return nil, errUnprojected
+	if err := s.checkProjection(t.client); err != nil {
+		return nil, err
 	}
 	// A failure must leave the search and the client as they are.
 	own, c := *s, *t.client
@@ -54,13 +69,27 @@ func (s *search) sealProjected(ctx context.Context, t *table) (*draft, error) {
 	if err != nil {
 		return nil, err
 	}
-	t.client.outside, t.client.extrapolates = s.options.Outside, true
+	t.client.outside, t.client.extrapolates, t.client.projected = s.options.Outside, true, true
 	d, err := own.draft(ctx, t, f)
 	if errors.Is(err, ErrModel) {
 		*t.client = c
-		return nil, errUnprojected
+		return nil, errInaccurate
 	}
 	return d, err
+}
+
+// keepRanges tells the author that a sealed model is bounded by its columns' ranges, or refuses it
+// if the options ask for answers outside them.
+func (s *search) keepRanges(reason error) error {
+	if s.options.Outside == OutsideWarn {
+		return Problem{
+			fmt.Sprint("this sealed model cannot answer outside its columns' ranges, because ", reason),
+			"omit --outside, or use --outside clamp",
+		}
+	}
+	s.judge.notes = append(s.judge.notes, fmt.Sprint("approximate: clients must keep to the columns' "+
+		"ranges, and the stated error covers only the rounding, because ", reason))
+	return nil
 }
 
 // publicSphere returns axes that depend on the rows alone: each element's standard deviation as a
@@ -93,7 +122,7 @@ func (s *search) fitProjected(ctx context.Context) (*fitted, error) {
 	case s.network.curves() == 0:
 		return s.projected(nil), nil
 	case d > projectedDegreeMax+1 || d != 0 && d < degrees[0]:
-		return nil, errUnprojected
+		return nil, unprojectedError("--degree is not from 14 to 511")
 	case d != 0:
 		degrees = []int{d &^ 1}
 	}
@@ -119,7 +148,7 @@ func (s *search) fitProjected(ctx context.Context) (*fitted, error) {
 		}
 	}
 	if best == nil {
-		return nil, errUnprojected
+		return nil, errInaccurate
 	}
 	return best, nil
 }
@@ -183,12 +212,21 @@ func (f *fitted) stateErrors(out deployment, slots []slot) error {
 	if err != nil {
 		return err
 	}
-	m, squares := out.draft.manifest, 1.0
+	m, centres, weights := out.draft.manifest, make([]float64, len(slots)), 0.0
 	for c, s := range slots {
-		centre := (f.sphere.Axes[2*c] + math.Ldexp(s.middle, -s.shift)) * f.sphere.Axes[2*c+1]
-		squares += float64(centre * centre)
+		centres[c] = (f.sphere.Axes[2*c] + math.Ldexp(s.middle, -s.shift)) * f.sphere.Axes[2*c+1]
 	}
-	floats, weights := math.Ldexp(math.Sqrt(squares), -23), 0.0
+	// terms returns the size of the terms that a score's centres add, and at least its bound.
+	terms := func(score int, bound float64) float64 {
+		if len(f.layers) > 1 {
+			return bound * math.Sqrt(1+dot(centres, centres))
+		}
+		_, row := f.layers[0].arguments[0].parts[0].row(score)
+		for c, w := range row {
+			bound += math.Abs(w * centres[c])
+		}
+		return bound
+	}
 	if m.Inputs[0].Packing == abi.PackCoeffs {
 		weights = math.Ldexp(math.Sqrt(float64(len(slots)+1)), -1-m.Model.Tensors[0].Frac)
 	}
@@ -197,7 +235,7 @@ func (f *fitted) stateErrors(out deployment, slots []slot) error {
 		at := slices.IndexFunc(noise.Outputs, func(n fhe.OutputNoise) bool { return n.Name == o.Name })
 		off := math.Ldexp(noiseDeviations, -noise.Outputs[at].HonestBits)
 		if k < len(f.errors) {
-			off += float64(floats*float64(o.Bound)) + f.errors[k] + weights
+			off += math.Ldexp(terms(k, float64(o.Bound)), -23) + f.errors[k] + weights
 		}
 		o.ErrorPPM = int(math.Ceil(min(coarse(off/float64(o.Bound)*1e6), 1e6)))
 	}

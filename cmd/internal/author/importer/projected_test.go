@@ -69,8 +69,10 @@ func TestAxesDoNotDependOnWeights(t *testing.T) {
 // TestProjectedConstantColumn asks other values of a column that has only one in the table.
 func TestProjectedConstantColumn(t *testing.T) {
 	t.Parallel()
-	for _, constant := range []float64{0, 2026} {
-		points, c := scatter(60), cornerModels["linear"]
+	for constant, name := range map[float64]string{
+		0: "linear with an imputer", 3: "linear with an imputer", 2026: "linear",
+	} {
+		points, c := scatter(60), cornerModels[name]
 		for i := range points {
 			points[i][1] = constant
 		}
@@ -101,7 +103,7 @@ func TestUnprojectedModels(t *testing.T) {
 		o.Outside, o.MaxError = c.outside, 1000
 		d := converted(t, o)
 		_, err := d.Ask(`{"features":{"u":30,"v":30}}`)
-		if err == nil || slices.ContainsFunc(d.Manifest().Outputs, func(o abi.Output) bool {
+		if err == nil || !strings.Contains(d.Text(), "approximate: ") || slices.ContainsFunc(d.Manifest().Outputs, func(o abi.Output) bool {
 			return o.ErrorPPM != 0
 		}) {
 			t.Errorf("%s: a row beyond the ranges is answered, or an error is stated", name)

@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -123,6 +124,9 @@ func (a *axis) scan(of func(cell) float64) *scan {
 	}
 	for _, code := range a.col.codes {
 		x = append(x, float32(code))
+	}
+	if a.col.low == a.col.high { // A line needs a second point.
+		x = append(x, float32(a.col.low+max(1, math.Abs(a.col.low))))
 	}
 	slices.Sort(x)
 	s := &scan{}
@@ -248,7 +252,10 @@ func (s *search) conceal(t *table) error {
 		if !r.addAffine(c, a, hidden[a]) {
 			stepped = append(stepped, a)
 		}
-		s.ranged = s.ranged || a.col.ranged() && slices.ContainsFunc(hidden[a], hiddenSlot.bends)
+		if a.col.ranged() && (slices.Contains(stepped, a) ||
+			slices.ContainsFunc(hidden[a], hiddenSlot.bends)) {
+			s.ranged = a.col.name
+		}
 	}
 	const stepsPerColumn = 128
 	r.to = newGrids(stepped).choose(r.to, min(stepsPerColumn*len(stepped), stepsMax/2))
@@ -266,7 +273,7 @@ func (s *search) conceal(t *table) error {
 		}
 	}
 	if slices.ContainsFunc(r.to, func(s slot) bool { return s.kind == slotStep }) {
-		s.ranged = true
+		s.ranged = cmp.Or(s.ranged, stepped[0].col.name)
 		s.judge.notes = append(s.judge.notes, fmt.Sprintf("the first steps (%s) have trained "+
 			"parameters, so the node computes them on the grid, with one value for each cell",
 			list(c.front.operators)))

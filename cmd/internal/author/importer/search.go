@@ -33,8 +33,8 @@ type search struct {
 	domain             *domain
 	corners, atCorners grid
 	tried              []Tried
-	// ranged is set if a sealed model's first steps are known only within the columns' ranges.
-	ranged bool
+	// ranged names a column for which a sealed model's first steps are known only within its range.
+	ranged string
 	// blockOnly is set for sealed trees with too many weights for a Plan for one row.
 	blockOnly bool
 }

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -117,6 +118,10 @@ func Write(out io.Writer, table *client.Rows, answers []Answer, separator rune) 
 	if noticed {
 		trailing = append(trailing, "notices")
 	}
+	bounded := slices.ContainsFunc(answers, isBounded)
+	if bounded {
+		trailing = append(trailing, "stated error")
+	}
 	rows := [][]string{header(table.Columns, numbers, trailing)}
 	for i, a := range answers {
 		row := append([]string{strconv.Itoa(a.Line)}, rowTexts(table.List[i], separator)...)
@@ -136,6 +141,9 @@ func Write(out io.Writer, table *client.Rows, answers []Answer, separator rune) 
 		if noticed {
 			row = append(row, notices(a))
 		}
+		if bounded {
+			row = append(row, statedError(a, separator))
+		}
 		rows = append(rows, row)
 	}
 	if err := w.WriteAll(rows); err != nil {
@@ -150,6 +158,24 @@ func numberCell(a Answer, name string, separator rune) string {
 	if !ok {
 		return ""
 	}
+	return formatNumber(v, separator)
+}
+
+// isBounded reports whether an answer is one whose error grows with its row's distance from the
+// usual ones.
+func isBounded(a Answer) bool {
+	return a.Result != nil && a.Precision != nil && a.Precision.Model == client.ModelBounded
+}
+
+// statedError returns the cell with the largest stated error among an answer's numbers.
+func statedError(a Answer, separator rune) string {
+	if !isBounded(a) || len(a.Precision.Numbers) == 0 {
+		return ""
+	}
+	return formatNumber(slices.Max(slices.Collect(maps.Values(a.Precision.Numbers))), separator)
+}
+
+func formatNumber(v float64, separator rune) string {
 	cell := strconv.FormatFloat(v, 'f', -1, 64)
 	if separator == ';' {
 		cell = strings.Replace(cell, ".", ",", 1)

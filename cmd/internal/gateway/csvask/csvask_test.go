@@ -69,3 +69,21 @@ func TestColumnsHaveDistinctNames(t *testing.T) {
 		}
 	}
 }
+
+func TestBoundedAnswersStateTheirError(t *testing.T) {
+	table := &client.Rows{Columns: []string{"x"}, List: make([]client.Row, 2)}
+	table.List[0].Cells, table.List[1].Cells = []string{"1"}, []string{"2"}
+	precision := &client.Precision{
+		Model: client.ModelBounded, Numbers: map[string]float64{"a": 0.25, "b": 0.5},
+	}
+	answers := []csvask.Answer{{Result: &client.Result{Precision: precision}}, {Refused: "no"}}
+	var out strings.Builder
+	if err := csvask.Write(&out, table, answers, ';'); err != nil {
+		t.Fatal(err)
+	}
+	for _, end := range []string{";refused;stated error\n", ";;0,5\n", ";no;\n"} {
+		if !strings.Contains(out.String(), end) {
+			t.Errorf("no line ends with %q:\n%s", end, &out)
+		}
+	}
+}
