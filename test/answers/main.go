@@ -133,6 +133,10 @@ func load(ctx context.Context, sandbox *runtime.Runtime, path string) (*brain, e
 	if b.program, err = nativerun.Infer(b.native.infer, abi.Digest{}, m, nil); err != nil {
 		return nil, err
 	}
+	if m.Params == abi.ParamsForest { // Its Plan takes seconds to compile, and refuses no row.
+		b.compiled = new(fhe.Compiled)
+		return b, nil
+	}
 	b.compiled, err = squeeze.CompileWith(b.program, b.model, encode.New(), squeeze.OptionsFor(m, nil))
 	return b, err
 }

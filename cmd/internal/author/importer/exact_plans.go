@@ -32,7 +32,7 @@ type forestPlan struct {
 // blockSizes lists the sizes of a block, each with the most bytes that it may upload and the most
 // --memory-bytes that it may need.
 func blockSizes() []blockSize {
-	return []blockSize{{256, 1024e6, 32e9}, {1024, 256e6, 24e9}, {4096, 128e6, 6e9}}
+	return []blockSize{{256, 1024e6, 32e9}, {1024, 256e6, 32e9}, {4096, 128e6, 6e9}}
 }
 
 type blockSize struct {
