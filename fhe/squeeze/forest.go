@@ -147,7 +147,7 @@ type partialKind int
 const (
 	partialEqual partialKind = iota
 	partialBeyond
-	// partialLookup and partialProducts are the terms of a partialBeyond that begins at the same digit.
+	// partialLookup and partialProducts are the terms of a partialBeyond with the same first digit.
 	partialLookup
 	partialProducts
 )

@@ -102,8 +102,9 @@ func (c *forestCompiler) compareBlock(
 			longest = max(longest, len(queues[lane]))
 		}
 		table := &digitTable{
-			comparison: newComparison(c.assembler, digits[0].level), Numeral: g.Numeral, masks: masks, greater: digits[:g.Ciphertexts()],
-			equals: make([]*operand, g.Digits*g.Radix), current: make(map[int]uint64),
+			comparison: newComparison(c.assembler, digits[0].level), Numeral: g.Numeral, masks: masks,
+			greater: digits[:g.Ciphertexts()], equals: make([]*operand, g.Digits*g.Radix),
+			current: make(map[int]uint64),
 		}
 		for left := longest; left > 0 && !c.failed(); left-- {
 			lanes := table.advance(queues, left)

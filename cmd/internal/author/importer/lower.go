@@ -54,6 +54,11 @@ func (s *search) lowerNetwork(ctx context.Context, m *mapper, v *view, t *table)
 	if len(s.network.layers) == 1 {
 		return s.draft(ctx, t, s.linear(t.client))
 	}
+	return s.lowerHidden(ctx, v, t)
+}
+
+// lowerHidden fits polynomials to the activations of a network with hidden layers.
+func (s *search) lowerHidden(ctx context.Context, v *view, t *table) (*draft, error) {
 	if err := s.checkDepth(); err != nil {
 		return nil, err
 	}

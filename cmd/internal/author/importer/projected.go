@@ -143,7 +143,8 @@ func (s *search) fitProjected(ctx context.Context) (*fitted, error) {
 			continue
 		}
 		best = f
-		if !slices.ContainsFunc(same.Numbers, func(n NumberError) bool { return margin*n.Largest > n.Limit }) {
+		rough := func(n NumberError) bool { return margin*n.Largest > n.Limit }
+		if !slices.ContainsFunc(same.Numbers, rough) {
 			break
 		}
 	}
@@ -160,7 +161,8 @@ func (s *search) projected(degrees []int) *fitted {
 	f := &fitted{degrees: degrees, sphere: s.network.sphere, gain: 1}
 	values, errs, sizes := map[string][]span{}, map[string][]span{}, map[string][]float64{}
 	inherited := func(a affineMap) []span {
-		a.parts = slices.DeleteFunc(slices.Clone(a.parts), func(p matrix) bool { return errs[p.atom] == nil })
+		sent := func(p matrix) bool { return errs[p.atom] == nil }
+		a.parts = slices.DeleteFunc(slices.Clone(a.parts), sent)
 		return s.domain.of(a, errs)
 	}
 	for i, l := range s.network.layers {

@@ -3,11 +3,9 @@ package importer_test
 import (
 	"fmt"
 	"math"
-	"slices"
 	"strings"
 	"testing"
 
-	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
 	"github.com/cerberus-host/cerberus/internal/level"
 )
@@ -55,7 +53,8 @@ func TestAxesDoNotDependOnWeights(t *testing.T) {
 	t.Parallel()
 	axes := func(weight float32) string {
 		d := projected(t, func(p *plane) string {
-			return p.dense(p.relu(p.dense("X", []float32{weight, -2, -3, 2.5}, weight, 0)), []float32{1, 2}, 0)
+			hidden := p.dense("X", []float32{weight, -2, -3, 2.5}, weight, 0)
+			return p.dense(p.relu(hidden), []float32{1, 2}, 0)
 		}, diagonal(), 14)
 		_, rest, _ := strings.Cut(d.Source(), "\nsphere ")
 		line, _, _ := strings.Cut(rest, "\n")
@@ -103,9 +102,7 @@ func TestUnprojectedModels(t *testing.T) {
 		o.Outside, o.MaxError = c.outside, 1000
 		d := converted(t, o)
 		_, err := d.Ask(`{"features":{"u":30,"v":30}}`)
-		if err == nil || !strings.Contains(d.Text(), "approximate: ") || slices.ContainsFunc(d.Manifest().Outputs, func(o abi.Output) bool {
-			return o.ErrorPPM != 0
-		}) {
+		if err == nil || !strings.Contains(d.Text(), "approximate: ") || d.Manifest().StatesErrors() {
 			t.Errorf("%s: a row beyond the ranges is answered, or an error is stated", name)
 		}
 	}

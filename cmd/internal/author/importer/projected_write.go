@@ -18,7 +18,9 @@ func (w *writer) separately(a affineMap, dots bool) {
 		for r := range p.rows {
 			result, in := w.name("r"), w.results[p.atom]
 			row := recipe.Weights{Tensor: tensor, Offset: r * p.cols}
-			var line recipe.Line = &recipe.Matrix{Result: result, Weights: row, Rows: 1, Columns: p.cols, A: in}
+			var line recipe.Line = &recipe.Matrix{
+				Result: result, Weights: row, Rows: 1, Columns: p.cols, A: in,
+			}
 			if dots {
 				line = &recipe.Weighted{Result: result, Do: recipe.Dot, Weights: row, Count: p.cols, A: in}
 			}
