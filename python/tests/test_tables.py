@@ -62,8 +62,8 @@ class TableTest(Exporting):
         )
         answer = self.check(asker, module, X)[0]
         self.assertEqual("near a threshold" in (answer.not_for or ""), bool(options))
-        exact = not options and name != "sealed-network"
-        self.assertEqual(answer.raw["precision"]["model"], "exact" if exact else "approximate")
+        kinds = {"sealed-xgboost": "exact", "sealed-linear": "bounded"}
+        self.assertEqual(answer.raw["precision"]["model"], kinds.get(name, "approximate"))
         return brains.read_report(module)
 
     def test_public_linear(self):
