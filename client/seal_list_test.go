@@ -186,7 +186,7 @@ func testListAnswers(t *testing.T, r *listRig) {
 			(len(s.Signed) == 2) != o.NoDownload {
 			t.Errorf("%+v", s)
 		}
-		if w.sent("ACME") || w.sent("another") {
+		if w.sent(acme) || w.sent("another") {
 			t.Error("a key was sent in clear")
 		}
 	}

@@ -1,6 +1,8 @@
 package webui
 
 import (
+	"fmt"
+	"math"
 	"net/http"
 	"net/url"
 	"regexp"
@@ -131,7 +133,14 @@ func TestSealedBrainShowsTheWordOfItsMember(t *testing.T) {
 		fieldName(0): {"0.5"},
 	}
 	_, page = v.call("POST /ask", form)
-	wantText(t, v.last(page), "yes", "0.78", "± ~0.0", "The word of one member, not a proof", "!Prove")
+	page = v.last(page)
+	wantText(t, page, "yes", "± ~0.007", "The word of one member, not a proof", "!Prove")
+	// Blinding is random, so the score is known only within the stated error.
+	var score float64
+	_, shown, _ := strings.Cut(plainText(page), "score ")
+	if _, err := fmt.Sscan(shown, &score); err != nil || math.Abs(score-math.Pi/4) > 0.008 {
+		t.Errorf("the page shows the score %q, want π/4", shown)
+	}
 	_, page = v.call("POST /ask", form)
 	wantText(t, v.last(page), "No answer", "You have no questions left", "!yes")
 }
