@@ -62,6 +62,7 @@ func TestSealedBrain(t *testing.T) {
 		run  func(*testing.T)
 	}{
 		{"answers", r.answers},
+		{"adds the declared error", r.addsDeclaredError},
 		{"refuses options", r.refusesOptions},
 		{"checks the face", r.checksFace},
 		{"has a key for each author and module", r.hasOwnKeys},
@@ -127,6 +128,28 @@ func (r *sealedRig) answers(t *testing.T) {
 		client.SealTerms{Name: "alone", Members: r.members[:1], Anybody: new(uint64(1))})
 	if a := ask(t, u, "alone", `{"x": 1}`).Attestation; a.String() != "the word of 1 member" {
 		t.Errorf("a seal with one member gives %v", a)
+	}
+}
+
+// addsDeclaredError checks that an answer's stated error covers both the blinding and the author's
+// bound on the difference from the trained model.
+func (r *sealedRig) addsDeclaredError(t *testing.T) {
+	const declared = 0.1 // 25,000 millionths of the output's bound, which is 4
+	bounded := blindtest.New(t, func(b *blindtest.Brain) { b.Manifest.Outputs[0].ErrorPPM = 25_000 })
+	r.seal(t, r.author, bounded,
+		client.SealTerms{Name: "bounded", Members: r.members[:1], Anybody: new(uint64(1))})
+	u := r.asker(t)
+	base := ask(t, u, "risk", `{"x": 0.1}`).Precision
+	got := ask(t, u, "bounded", `{"x": 0.1}`).Precision
+	if base.Model != client.ModelApproximate || got.Model != client.ModelBounded {
+		t.Errorf("the models are %s and %s, want approximate and bounded", base.Model, got.Model)
+	}
+	if added := got.Numbers["score"] - base.Numbers["score"]; math.Abs(added-declared) > 1e-9 {
+		t.Errorf("the stated error grew by %g, want %g", added, declared)
+	}
+	// The score is 0.03, which exceeds the error of blinding but not the declared error.
+	if base.Label != client.LabelSettled || got.Label != client.LabelOpen {
+		t.Errorf("the labels are %s and %s, want settled and open", base.Label, got.Label)
 	}
 }
 
