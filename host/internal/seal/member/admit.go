@@ -3,6 +3,7 @@ package member
 import (
 	"context"
 	"crypto/rand"
+	"errors"
 	"sync"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -141,11 +142,15 @@ func (a *admission) count(ctx context.Context) error {
 
 // countCompilation counts one question for a call that has caused a compilation, but was then
 // canceled or not paid for. Plans can evict each other, so a caller could otherwise repeat that
-// without limit. The call itself stays uncounted, so that its repetition is not free.
+// without limit. The call itself stays uncounted, so that its repetition is not free. A call that
+// is a repetition needs no quota, so it uses up one of its repetitions instead.
 func (a *admission) countCompilation() {
-	c := a.charge
+	store, now, c := a.member.store, a.member.cfg.Now(), a.charge
+	if _, err := store.count(c, now, func() error { return errors.New("no repetition") }); err == nil {
+		return
+	}
 	c.count, c.call = 1, abi.SumDigest([]byte(rand.Text()))
-	_, _ = a.member.store.count(c, a.member.cfg.Now(), func() error { return nil })
+	_, _ = store.count(c, now, func() error { return nil })
 }
 
 // release ends the call's use of the secret and frees its work slot.
