@@ -180,10 +180,10 @@ func (f *exactForest) describe() error {
 			"train on fewer columns",
 		}}
 	}
-	probes, leaves, depth := make([]int, len(f.columns)), 0, 0
+	probes, depth := make([]int, len(f.columns)), 0
 	for _, t := range f.trees[:len(f.trees)-1] {
 		for path := range t.Paths {
-			leaves, depth = leaves+1, max(depth, len(path.Conditions))
+			depth = max(depth, len(path.Conditions))
 			for _, c := range path.Conditions { // The threshold 0 shares a probe with the next one.
 				probes[c.Column] = max(probes[c.Column], len(c.Set)-btoi(c.Set[0] == 0))
 			}
@@ -199,9 +199,9 @@ func (f *exactForest) describe() error {
 		}
 		c.Lanes = min(c.Lanes, forest.LanesMax)
 		f.shape.Columns = append(f.shape.Columns, c)
-	}
-	if depth <= 1 {
-		f.shape.Copies = period(4 * leaves)
+		if depth <= 1 { // The score has one unknown step for each threshold, however many trees test it.
+			f.shape.Copies += 1 << (2 * c.Weight)
+		}
 	}
 	f.shape.Noise = noiseBound(f.trees, f.shape.Scores, depth)
 	return nil
