@@ -215,7 +215,8 @@ func (s *search) finishForest(d *draft, f *exactForest, c *client, row, block *f
 		Exact:    !f.shape.Approximate, Linear: f.shape.Copies > 0, CopyAnswers: roughly(f.leaves()),
 		Public: append(c.publicParts(), "each tested column's decimals, magnitude and kind of threshold",
 			"its number of thresholds as a power of four, and its most on a path as a power of two",
-			"the depth as a power of two", "roughly the size of the trees, the scores' range and the noise"),
+			"the depth and the most columns on a path as powers of two",
+			"roughly the size of the trees, the scores' range and the noise"),
 	}
 	if r.Sealed.Linear {
 		r.Sealed.CopyAnswers = f.shape.Copies + 1

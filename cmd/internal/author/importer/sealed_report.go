@@ -55,7 +55,8 @@ func (s *search) sealedReport(c *client, f *fitted, d *draft) *Sealed {
 		o := d.manifest.Outputs
 		r.Error = r.Rounding + f.gain*float64(o[0].Bound)/1e6*float64(
 			slices.MaxFunc(o, func(a, b abi.Output) int { return a.ErrorPPM - b.ErrorPPM }).ErrorPPM)
-		r.Public = append(r.Public, "each column's rough mean and deviation", "the scores' error")
+		r.Public = append(r.Public, "each column's rough mean and deviation, and each category's share",
+			"each score's error, which follows the size of its weights")
 	}
 	units, weights := 0, 0
 	var widths []string
