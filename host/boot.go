@@ -76,6 +76,7 @@ func (n *Node) boot(ctx context.Context) error {
 	n.work.Go(func() { n.nameAccount(ctx) })
 	n.work.Go(func() { n.pulse.WatchEndpoints(ctx, n.net.endpoint) })
 	n.work.Go(func() { n.member.Audit(ctx) })
+	n.work.Go(func() { n.member.Recover(ctx) })
 	n.work.Go(func() { n.measures.Run(ctx) })
 	n.work.Go(func() { n.miner.Prove(ctx) })
 	n.work.Go(func() { n.judge.Run(ctx) })

@@ -14,6 +14,7 @@ func sealLimits() []limit {
 		{"one quota", uint64(seal.QuotaMax)},
 		{"keys of a list in one call", list.BatchMax},
 		{"time in which the same call is counted once", member.RepeatWindow},
+		{"the same for a block of rows", member.BlockRepeatWindow},
 		{"repetitions of one call", member.RepeatsMax},
 		{"authors of one member", config.SealAuthorsMax},
 		{"secrets in a member's memory", member.LoadedMax},

@@ -161,11 +161,7 @@ func (b *Book) grant(view *state.View, v *voucher) (uint64, error) {
 	if n := len(b.sessions); n >= SessionsMax || (n >= SessionsMax/2 && view.Roles(v.client) == 0) {
 		return 0, api.Refuse(api.Busy, "", "%d sessions are open", n)
 	}
-	credit, ok := order.Times(creditShare*sessionCountMin, v.price())
-	if !ok {
-		credit = state.UnitsMax
-	}
-	credit = max(credit, uint64(b.cfg.Credit))
+	credit := b.credit(v.price())
 	open, left := 0, credit
 	for _, s := range b.sessions {
 		if s.voucher.Payer == v.Payer {
@@ -178,13 +174,31 @@ func (b *Book) grant(view *state.View, v *voucher) (uint64, error) {
 		return 0, api.Refuse(api.SessionLimit, "", "%s has %d sessions at this node", v.Payer, open)
 	case v.price() == 0:
 		return sessionCountMax, nil
-	case left/v.price() < sessionCountMin:
+	case left/v.price() < sessionCountMin,
+		left/v.price() < v.Count && v.Count <= min(v.wanted, credit/v.price()):
 		return 0, api.Refuse(api.SessionLimit, "",
 			"the %d sessions of %s have used up its credit of %s units at this node", open, v.Payer,
 			typed.Amount(credit))
 	}
 	units := left / v.price()
 	return min(max(units/creditShare, min(v.wanted, units), sessionCountMin), sessionCountMax), nil
+}
+
+// credit returns the bound on an account's unredeemed vouchers, at a price for one unit of work.
+func (b *Book) credit(price uint64) uint64 {
+	credit, ok := order.Times(creditShare*sessionCountMin, price)
+	if !ok {
+		credit = state.UnitsMax
+	}
+	return max(credit, uint64(b.cfg.Credit))
+}
+
+// CountMax returns the most units of work that one session can have at a price.
+func (b *Book) CountMax(price uint64) uint64 {
+	if price == 0 {
+		return sessionCountMax
+	}
+	return min(b.credit(price)/price, sessionCountMax)
 }
 
 // isLimit reports whether err is a refusal that the end of another session may lift.

@@ -6,9 +6,13 @@ import (
 	"fmt"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/logbook"
 	"github.com/cerberus-host/cerberus/internal/retry"
+	"github.com/cerberus-host/cerberus/proofs/typed"
+	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
@@ -100,26 +104,63 @@ func (b *Book) end(s *session) {
 	})
 }
 
-// redeem books the work of a session and returns the number of its receipt. It retries the same
-// command, which takes effect once, until the voucher expires.
-func (b *Book) redeem(v *voucher, used uint64) (*uint64, error) {
-	ctx, cancel := context.WithTimeout(b.cfg.Last, v.expiry.Sub(b.cfg.Now()))
-	defer cancel()
-	var resp state.Response
+// redeem books the work of a session and returns the number of its receipt.
+func (b *Book) redeem(v *voucher, used uint64) (receipt *uint64, err error) {
 	cmd, err := v.command(used)
 	if err == nil {
-		err = logbook.RetryWhile(ctx, isRetryable, func() (err error) {
-			resp, err = b.cfg.Log.Propose(ctx, cmd)
-			return err
-		})
+		receipt, err = b.propose(b.cfg.Last, cmd)
 	}
 	if err != nil {
-		b.cfg.Messages.WarnContext(ctx, "redeeming a voucher failed", "payer", v.Payer, "brain", v.Brain,
-			"amount", v.Amount, "error", err)
+		b.cfg.Messages.WarnContext(b.cfg.Last, "redeeming a voucher failed", "payer", v.Payer,
+			"brain", v.Brain, "amount", v.Amount, "error", err)
 		return nil, fmt.Errorf("redeem the voucher: %w", err)
 	}
+	return receipt, nil
+}
+
+// propose retries a redemption, which takes effect once, until its voucher expires.
+func (b *Book) propose(ctx context.Context, cmd *raftlogv1.Command) (*uint64, error) {
+	ctx, cancel := context.WithTimeout(ctx, b.timeLeft(cmd))
+	defer cancel()
+	var resp state.Response
+	err := logbook.RetryWhile(ctx, isRetryable, func() (err error) {
+		resp, err = b.cfg.Log.Propose(ctx, cmd)
+		return err
+	})
 	number, _ := resp.Receipt()
-	return &number, nil
+	return &number, err
+}
+
+func (b *Book) timeLeft(cmd *raftlogv1.Command) time.Duration {
+	return time.UnixMilli(cmd.GetRequest().GetExpiryMs()).Sub(b.cfg.Now())
+}
+
+// Redemption returns the encoded command that books the work of a session so far. It returns nil if
+// the session has left the book, or has nothing to pay. Sessions are kept in memory only, so a
+// caller that stores the command can pass it to [Book.Recover] after a crash.
+func (b *Book) Redemption(id [typed.NonceBytes]byte) []byte {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	s := b.sessions[id]
+	if s == nil || s.used == 0 {
+		return nil
+	}
+	cmd, err := s.voucher.command(s.used)
+	if err != nil {
+		return nil
+	}
+	encoded, _ := proto.Marshal(cmd) // The message has no field that could be invalid.
+	return encoded
+}
+
+// Recover proposes a result of [Book.Redemption] from an earlier process, unless it has expired.
+func (b *Book) Recover(ctx context.Context, redemption []byte) error {
+	cmd := new(raftlogv1.Command)
+	if err := proto.Unmarshal(redemption, cmd); err != nil || b.timeLeft(cmd) <= 0 {
+		return err
+	}
+	_, err := b.propose(ctx, cmd)
+	return err
 }
 
 func isRetryable(err error) bool {

@@ -4,7 +4,10 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"slices"
 	"sync"
+
+	"go.etcd.io/bbolt"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/api"
@@ -29,6 +32,8 @@ type question struct {
 	count int
 	// digest covers every input that determines the response.
 	digest abi.Digest
+	// block reports that the questions are the rows of a block.
+	block bool
 }
 
 // An admission is a call that may use a secret once it has been counted.
@@ -65,10 +70,15 @@ func (m *Member) admit(ctx context.Context, q question) (_ *admission, err error
 	if err != nil {
 		return nil, err
 	}
+	subject := q.call.GetSealDigest()
+	if q.block { // Its answer stays the same when the author changes a quota or a price.
+		id := e.record.ID()
+		subject = slices.Concat(id[:], e.record.Subject[:])
+	}
 	a := &admission{member: m, question: q, listing: listing, charge: charge{
-		quota: quota, use: q.use, count: uint64(q.count), expiryMS: q.caller.ExpiryMS,
-		call: abi.LabelledDigest(callLabel, q.call.GetSealDigest(), q.caller.Address[:],
-			[]byte{byte(q.use)}, q.digest[:]),
+		quota: quota, use: q.use, count: uint64(q.count), expiryMS: q.caller.ExpiryMS, block: q.block,
+		call: abi.LabelledDigest(callLabel, subject, q.caller.Address[:], []byte{byte(q.use)},
+			q.digest[:]),
 	}}
 	repeat, err := m.store.check(a.charge, m.cfg.Now())
 	if err != nil {
@@ -120,14 +130,17 @@ func (a *admission) count(ctx context.Context) error {
 		return err
 	}
 	fresh := false
-	left, err := m.store.count(c, m.cfg.Now(), func() error {
+	left, err := m.store.count(c, m.cfg.Now(), func(tx *bbolt.Tx) error {
 		fresh = true
 		// The call may have been admitted as a repetition, without this check.
 		if err := a.checkSession(); err != nil || a.listing.Brain == 0 {
 			return err
 		}
-		_, err := m.cfg.Sessions.Spend(ctx, a.question.call.GetSession(), c.count*order.Unit)
-		return err
+		token := a.question.call.GetSession()
+		if _, err := m.cfg.Sessions.Spend(ctx, token, c.count*order.Unit); err != nil {
+			return err
+		}
+		return saveRedemption(tx, m.cfg.Sessions, token)
 	})
 	if err != nil {
 		m.refused.Add(1)
@@ -146,11 +159,12 @@ func (a *admission) count(ctx context.Context) error {
 // is a repetition needs no quota, so it uses up one of its repetitions instead.
 func (a *admission) countCompilation() {
 	store, now, c := a.member.store, a.member.cfg.Now(), a.charge
-	if _, err := store.count(c, now, func() error { return errors.New("no repetition") }); err == nil {
+	refuse := func(*bbolt.Tx) error { return errors.New("no repetition") }
+	if _, err := store.count(c, now, refuse); err == nil {
 		return
 	}
-	c.count, c.call = 1, abi.SumDigest([]byte(rand.Text()))
-	_, _ = store.count(c, now, func() error { return nil })
+	c.count, c.block, c.call = 1, false, abi.SumDigest([]byte(rand.Text()))
+	_, _ = store.count(c, now, func(*bbolt.Tx) error { return nil })
 }
 
 // release ends the call's use of the secret and frees its work slot.

@@ -20,6 +20,8 @@ import (
 const (
 	// RepeatWindow is how long after a call was counted the same call is served without a count.
 	RepeatWindow = 10 * time.Minute
+	// BlockRepeatWindow replaces it for a block, so that a table can be resumed days later.
+	BlockRepeatWindow = 7 * 24 * time.Hour
 	// RepeatsMax bounds those repetitions, because they cost the member work and the caller nothing.
 	RepeatsMax = 4
 	// callRetention is how long a call is remembered: until the signature of its last possible
@@ -81,10 +83,14 @@ type charge struct {
 	call abi.Digest
 	// expiryMS is the expiry of the call's signature.
 	expiryMS int64
+	// block reports that the call is for a block of rows.
+	block bool
 }
 
 // A recentCall records a counted call.
 type recentCall struct {
+	// countedMS is [RepeatWindow] before the end of the call's window. For a block it is therefore
+	// later than the time of the count.
 	countedMS int64
 	// expiryMS is the latest expiry of the signatures under which the call was served.
 	expiryMS int64
@@ -163,8 +169,9 @@ func (s *store) check(c charge, now time.Time) (repeat bool, err error) {
 
 // count writes a charge to disk, and returns the remainder of the quota. Unless the call is a
 // repetition, it calls pay last before it commits, and counts nothing if pay fails.
-func (s *store) count(c charge, now time.Time, pay func() error) (left tally, err error) {
-	err = s.db.Update(func(tx *bbolt.Tx) error {
+func (s *store) count(c charge, now time.Time, pay func(*bbolt.Tx) error) (tally, error) {
+	var left tally
+	err := s.db.Update(func(tx *bbolt.Tx) error {
 		if err := prune(tx, now.Add(-callRetention).UnixMilli()); err != nil {
 			return err
 		}
@@ -173,6 +180,10 @@ func (s *store) count(c charge, now time.Time, pay func() error) (left tally, er
 			return err
 		}
 		left = c.left(v.used)
+		// Blocks may fill a quarter of the table for long. Further ones get the short window.
+		if c.block && !v.repeat && tx.Bucket([]byte(callsBucket)).Sequence() < s.rowsMax/4 {
+			v.call.countedMS += (BlockRepeatWindow - RepeatWindow).Milliseconds()
+		}
 		if err := s.remember(tx, c, v.call); err != nil || v.repeat {
 			return err
 		}
@@ -180,7 +191,7 @@ func (s *store) count(c charge, now time.Time, pay func() error) (left tally, er
 		if err != nil {
 			return err
 		}
-		return pay()
+		return pay(tx)
 	})
 	return left, err
 }

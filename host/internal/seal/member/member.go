@@ -18,6 +18,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/internal/voucher"
 	"github.com/cerberus-host/cerberus/internal/ctxmutex"
 	"github.com/cerberus-host/cerberus/internal/seal"
+	"github.com/cerberus-host/cerberus/proofs/typed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -48,6 +49,9 @@ type Cluster interface {
 type Sessions interface {
 	Lookup(token []byte) (voucher.Session, error)
 	Spend(ctx context.Context, token []byte, work uint64) (voucher.Session, error)
+	CountMax(price uint64) uint64
+	Redemption(id [typed.NonceBytes]byte) []byte
+	Recover(ctx context.Context, redemption []byte) error
 }
 
 // Config configures a [Member]. All fields but Authors are required.
@@ -202,7 +206,7 @@ func (m *Member) ConfirmSeal(
 func (m *Member) GetQuota(
 	ctx context.Context, caller api.Caller, req *cerberusv1.GetQuotaRequest,
 ) (*cerberusv1.GetQuotaResponse, error) {
-	e, _, err := m.find(ctx, caller, req.GetCall())
+	e, listing, err := m.find(ctx, caller, req.GetCall())
 	if err != nil {
 		return nil, err
 	}
@@ -219,6 +223,7 @@ func (m *Member) GetQuota(
 	}
 	return &cerberusv1.GetQuotaResponse{
 		QuestionsLeft: left[useAnswer], SignaturesLeft: left[useSignature], Blocks: true,
+		QuestionsPerSession: m.cfg.Sessions.CountMax(listing.Price),
 	}, nil
 }
 

@@ -37,7 +37,7 @@ func (m *Member) Run(
 	// The digest lacks the module, which follows from the seal that the call names.
 	a, err := m.admit(ctx, question{
 		caller: caller, call: req.GetCall(), kind: seal.Brain, use: use, count: max(1, q.Rows),
-		digest: q.Digest(),
+		digest: q.Digest(), block: q.Rows > 0,
 	})
 	if err != nil {
 		return nil, err

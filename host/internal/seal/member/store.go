@@ -40,12 +40,17 @@ const (
 	callsBucket = "calls"
 	// agesBucket orders the recent calls. Its keys are a time and the digest of a call.
 	agesBucket = "ages"
+	// redemptionsBucket maps the ID of a voucher session to the command that redeems it. Databases of
+	// earlier releases lack it.
+	redemptionsBucket = "redemptions"
 )
 
 // store is a member's durable state. It is safe for concurrent use.
 type store struct {
 	db  *bbolt.DB
 	key *seal.Key
+	// recovered has the redemptions that the database held when it was opened.
+	recovered [][]byte
 	// rowsMax is [RowsMax], except in tests.
 	rowsMax uint64
 }
@@ -84,8 +89,10 @@ func (s *store) load(tx *bbolt.Tx) (err error) {
 	if format := meta.Get([]byte("format")); string(format) != storeFormat {
 		return fmt.Errorf("the format %.40q is unknown to this release", format)
 	}
-	s.key, err = seal.ParseKey(meta.Get([]byte("key")))
-	return err
+	if s.key, err = seal.ParseKey(meta.Get([]byte("key"))); err != nil {
+		return err
+	}
+	return s.loadRedemptions(tx)
 }
 
 func initialize(tx *bbolt.Tx) error {

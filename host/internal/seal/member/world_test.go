@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"fmt"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -17,6 +18,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/host/internal/voucher"
+	"github.com/cerberus-host/cerberus/internal/order"
 	"github.com/cerberus-host/cerberus/internal/seal"
 	"github.com/cerberus-host/cerberus/internal/seal/list"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -143,6 +145,21 @@ func (w *world) Spend(_ context.Context, token []byte, work uint64) (voucher.Ses
 	w.spent += work
 	return s, nil
 }
+
+func (*world) CountMax(uint64) uint64 { return 16 }
+
+// Redemption names the session and the work of all sessions so far.
+func (w *world) Redemption(id [32]byte) []byte {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	token := bytes.TrimRight(id[:], "\x00")
+	if _, open := w.sessions[string(token)]; !open {
+		return nil
+	}
+	return fmt.Appendf(nil, "%s %d", token, w.spent/order.Unit)
+}
+
+func (*world) Recover(context.Context, []byte) error { return nil }
 
 // publish lists a seal of the world's list key with the next serial. change may adjust it first.
 func (w *world) publish(

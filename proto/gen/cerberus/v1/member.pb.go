@@ -393,9 +393,11 @@ type GetQuotaResponse struct {
 	QuestionsLeft  uint64                 `protobuf:"varint,1,opt,name=questions_left,json=questionsLeft,proto3" json:"questions_left,omitempty"`
 	SignaturesLeft uint64                 `protobuf:"varint,2,opt,name=signatures_left,json=signaturesLeft,proto3" json:"signatures_left,omitempty"`
 	// The member supports RunRequest.rows.
-	Blocks        bool `protobuf:"varint,3,opt,name=blocks,proto3" json:"blocks,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Blocks bool `protobuf:"varint,3,opt,name=blocks,proto3" json:"blocks,omitempty"`
+	// The most questions that the credit of one account covers at this member; 0 if it is not stated.
+	QuestionsPerSession uint64 `protobuf:"varint,4,opt,name=questions_per_session,json=questionsPerSession,proto3" json:"questions_per_session,omitempty"`
+	unknownFields       protoimpl.UnknownFields
+	sizeCache           protoimpl.SizeCache
 }
 
 func (x *GetQuotaResponse) Reset() {
@@ -447,6 +449,13 @@ func (x *GetQuotaResponse) GetBlocks() bool {
 		return x.Blocks
 	}
 	return false
+}
+
+func (x *GetQuotaResponse) GetQuestionsPerSession() uint64 {
+	if x != nil {
+		return x.QuestionsPerSession
+	}
+	return 0
 }
 
 type EvaluateRequest struct {
@@ -744,11 +753,12 @@ const file_cerberus_v1_member_proto_rawDesc = "" +
 	"signatures\x18\x03 \x01(\x04R\n" +
 	"signatures\"D\n" +
 	"\x0fGetQuotaRequest\x121\n" +
-	"\x04call\x18\x01 \x01(\v2\x15.cerberus.v1.SealCallB\x06\xbaH\x03\xc8\x01\x01R\x04call\"z\n" +
+	"\x04call\x18\x01 \x01(\v2\x15.cerberus.v1.SealCallB\x06\xbaH\x03\xc8\x01\x01R\x04call\"\xae\x01\n" +
 	"\x10GetQuotaResponse\x12%\n" +
 	"\x0equestions_left\x18\x01 \x01(\x04R\rquestionsLeft\x12'\n" +
 	"\x0fsignatures_left\x18\x02 \x01(\x04R\x0esignaturesLeft\x12\x16\n" +
-	"\x06blocks\x18\x03 \x01(\bR\x06blocks\"m\n" +
+	"\x06blocks\x18\x03 \x01(\bR\x06blocks\x122\n" +
+	"\x15questions_per_session\x18\x04 \x01(\x04R\x13questionsPerSession\"m\n" +
 	"\x0fEvaluateRequest\x121\n" +
 	"\x04call\x18\x01 \x01(\v2\x15.cerberus.v1.SealCallB\x06\xbaH\x03\xc8\x01\x01R\x04call\x12'\n" +
 	"\belements\x18\x02 \x01(\fB\v\xbaH\bz\x06\x10 \x18\x80\x80\x02R\belements\"X\n" +
