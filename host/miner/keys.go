@@ -35,7 +35,7 @@ const (
 	versionMark = ".v"
 )
 
-// keyCommitter commits to the key sets that clients upload, one after the other on one core,
+// keyCommitter commits to the key sets of submitted tasks, one after the other on one core,
 // so that whoever verifies proofs under them need not touch their polynomials. A proof that
 // comes before its key set's commitments does without.
 type keyCommitter struct {

@@ -186,8 +186,8 @@ func (m *Miner) Wake() {
 // Drain takes no more tasks, and returns when those that run have ended or ctx has.
 func (m *Miner) Drain(ctx context.Context) { m.scheduler.Drain(ctx) }
 
-// CommitKeys asks for commitments to a key set that was uploaded here, for the version of proofs
-// that the newest clients get.
+// CommitKeys asks for commitments to the key set of a task, for the version of proofs that the
+// newest clients get.
 func (m *Miner) CommitKeys(d abi.Digest) {
 	if m.attester.commits != nil {
 		m.attester.commits.want(keysFor{d, m.attester.version(math.MaxUint32)})

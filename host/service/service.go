@@ -48,8 +48,10 @@ type Config struct {
 	Workers int
 	// Ready returns nil, or why the node takes no tasks now.
 	Ready func() error
-	// Uploaded is told of every key set that was uploaded.
+	// Uploaded, if not nil, is told of every key set that was uploaded.
 	Uploaded func(abi.Digest)
+	// Submitted, if not nil, is told of the key set of every task that is submitted here.
+	Submitted func(abi.Digest)
 	// Serving ends when the node stops; streams end with it.
 	Serving context.Context //nolint:containedctx // it is the node's life, not a request's
 }
@@ -89,7 +91,7 @@ func New(cfg Config) *Service {
 		},
 		Tasks: &Tasks{
 			base: f, blobs: blobs, worker: cfg.Worker, registry: cfg.Registry,
-			prepares: make(chan struct{}, preparesMax), serving: cfg.Serving,
+			prepares: make(chan struct{}, preparesMax), serving: cfg.Serving, onKeySet: &cfg.Submitted,
 		},
 		Libraries: &Libraries{base: f, shelf: cfg.Shelf, blobs: blobs},
 		Accounts:  &Accounts{base: f, receipts: cfg.Receipts},

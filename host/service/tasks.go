@@ -37,6 +37,8 @@ type Tasks struct {
 	registry *registry.Registry
 	// prepares has a seat for each submission whose inputs are being looked at.
 	prepares chan struct{}
+	// onKeySet points to [Config.Submitted], because Tasks must stay comparable.
+	onKeySet *func(abi.Digest)
 	// serving ends when the node stops; streams end with it.
 	serving context.Context //nolint:containedctx // it is the node's life, not a request's
 }
@@ -79,6 +81,9 @@ func (b *Tasks) SubmitTask(
 	resp, err := b.submit(ctx, caller, cmd, task.Enclosed)
 	if err != nil {
 		return nil, err
+	}
+	if b.onKeySet != nil && *b.onKeySet != nil && len(req.GetKeySet()) == len(abi.Digest{}) {
+		(*b.onKeySet)(abi.Digest(req.GetKeySet()))
 	}
 	out := &cerberusv1.SubmitTaskResponse{}
 	err = b.read(ctx, func(v *state.View) error {
