@@ -72,7 +72,7 @@ func requestLimits() []limit {
 func fileLimits() []limit {
 	return []limit{
 		{"request", bytesOf(abi.RequestBytesMax)},
-		{"table of requests, as UTF-8", bytesOf(ingest.TableBytesMax)},
+		{"table of requests that is not read as a stream, as UTF-8", bytesOf(ingest.TableBytesMax)},
 		{"cells of a table", ingest.CellsMax},
 		{"XML unpacked from a workbook", bytesOf(ingest.WorkbookBytesMax)},
 		{"image", bytesOf(picture.BytesMax)},

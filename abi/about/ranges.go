@@ -158,10 +158,15 @@ func (s *Section) tags() []string {
 // rules returns the range, the unit, the categories and the reference of each input. They apply to
 // all languages, even if only one declares them.
 func (s *Section) rules() map[string]Input {
-	out := make(map[string]Input)
 	if s == nil {
-		return out
+		return nil
 	}
+	for _, text := range s.Languages {
+		if len(s.Languages) == 1 { // Every row of a table needs the rules, so they are not copied.
+			return text.Inputs
+		}
+	}
+	out := make(map[string]Input)
 	for _, tag := range s.tags() {
 		for name, in := range s.Languages[tag].Inputs {
 			have := out[name]

@@ -57,6 +57,17 @@ func DecryptVector(s *SecretKey, out fhe.PlanOutput, ct fhe.Ciphertext,
 // decodeCoeffs reads the first coefficients of a transformed polynomial, centred.
 func (s *SecretKey) decodeCoeffs(out fhe.PlanOutput, message ring.Poly) ([]float64, error) {
 	s.rings.q.AtLevel(out.Level).INTT(message, message)
+	// If both operands are exact as float64, its division rounds as the exact one below does.
+	q := s.rings.params.Q(0)
+	if scale, accuracy := out.Scale.Float().Float64(); out.Level == 0 && accuracy == big.Exact &&
+		q < 1<<54 {
+		values := make([]float64, out.Length)
+		for i, c := range message.Coeffs[0][:out.Length] {
+			above := (q/2 - c) >> 63 // 1 if the residue stands for a negative number
+			values[i] = float64(int64(c-above*q)) / scale
+		}
+		return values, nil
+	}
 	basis, err := rns.NewBasis(s.rings.params.Moduli(out.Level))
 	if err != nil {
 		return nil, fmt.Errorf("output %q: %w", out.Name, err)

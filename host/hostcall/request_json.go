@@ -37,14 +37,13 @@ type value struct {
 // parser reads the one form that a request can have: an object whose members are strings,
 // numbers and objects of numbers. encoding/json alone would let a later member replace an
 // earlier one of the same name.
-type parser struct{ dec *json.Decoder }
+type parser struct{ dec ingest.Tokenizer }
 
 func parseObject(doc string) (map[string]value, error) {
-	if err := checkJSON(doc); err != nil {
-		return nil, err
+	dec, valid := ingest.NewTokenizer(doc)
+	if !valid {
+		return nil, syntaxError(doc)
 	}
-	dec := json.NewDecoder(strings.NewReader(doc))
-	dec.UseNumber()
 	p := parser{dec}
 	if t, err := dec.Token(); err != nil || t != json.Delim('{') {
 		return nil, requestError("", "is not a JSON object")
@@ -65,11 +64,11 @@ func parseObject(doc string) (map[string]value, error) {
 	return members, nil
 }
 
-// checkJSON says where a document is not JSON, and what often is the reason. It quotes nothing.
-func checkJSON(doc string) error {
+// syntaxError says where a document is not JSON, and what often is the reason. It quotes nothing.
+func syntaxError(doc string) error {
 	var syntax *json.SyntaxError
 	if !errors.As(json.Unmarshal([]byte(doc), new(json.RawMessage)), &syntax) {
-		return nil
+		return requestError("", "is not JSON")
 	}
 	if strings.TrimSpace(doc) == "" {
 		return requestError("", "is empty, not JSON")
@@ -120,16 +119,15 @@ func (p parser) object(name string) (value, error) {
 		if err != nil {
 			return value{}, err
 		}
-		at := name + "." + key
 		if _, twice := numbers[key]; twice {
-			return value{}, requestError(at, "is given twice")
+			return value{}, requestError(name+"."+key, "is given twice")
 		}
 		t, err := p.dec.Token()
 		n, ok := t.(json.Number)
 		if err != nil || !ok {
-			return value{}, requestError(at, "is not a number")
+			return value{}, requestError(name+"."+key, "is not a number")
 		}
-		if numbers[key], err = number(at, n); err != nil {
+		if numbers[key], err = number(name+"."+key, n); err != nil {
 			return value{}, err
 		}
 	}

@@ -29,14 +29,27 @@ type series struct {
 //
 // After a trap or a stop, the remaining runs fail with [ErrSeries].
 func (m *Module) Series(ctx context.Context, runs func(*Module)) {
-	with := *m
-	with.series = new(series)
-	defer with.endSeries(ctx)
-	runs(&with)
+	with := m.BeginSeries()
+	defer with.EndSeries(ctx)
+	runs(with)
 }
 
-func (m *Module) endSeries(ctx context.Context) {
+// BeginSeries returns the module of a [Module.Series] that lasts until [Module.EndSeries].
+func (m *Module) BeginSeries() *Module {
+	with := *m
+	with.series = new(series)
+	return &with
+}
+
+// InSeries reports whether m is the module of a series that has neither ended nor been stopped.
+func (m *Module) InSeries() bool { return m.series != nil && !m.series.broken }
+
+// EndSeries restores or closes the instance of a series. It does nothing for another module.
+func (m *Module) EndSeries(ctx context.Context) {
 	s := m.series
+	if s == nil {
+		return
+	}
 	if s.instance != nil {
 		m.retire(ctx, s.entry, s.instance, !s.broken)
 		m.runtime.cache.release(s.entry)

@@ -59,7 +59,35 @@ type reading struct {
 	either bool
 }
 
-func readNumber(text string) (r reading, ok bool) {
+// readPlain reads digits with an optional minus and one point, as most numbers are written. It is
+// much faster than [readFormatted], and agrees with it.
+func readPlain(text string) (r reading, ok bool) {
+	text, r.negative = strings.CutPrefix(text, "-")
+	var point bool
+	r.whole, r.fraction, point = strings.Cut(text, ".")
+	for i := range len(text) {
+		if (text[i] < '0' || text[i] > '9') && i != len(r.whole) {
+			return r, false
+		}
+	}
+	if point {
+		r.decimal = '.'
+	}
+	if r.whole == "" {
+		return r, false
+	}
+	r.either = len(r.fraction) == 3 && len(r.whole) <= 3 && r.whole[0] != '0'
+	return r, true
+}
+
+func readNumber(text string) (reading, bool) {
+	if r, ok := readPlain(text); ok {
+		return r, true
+	}
+	return readFormatted(text)
+}
+
+func readFormatted(text string) (r reading, ok bool) {
 	text = strings.TrimSpace(narrow(text))
 	if !numberForm.MatchString(text) {
 		return r, false

@@ -28,10 +28,10 @@ func ReadObjects(text string) (*Table, error) {
 		return nil, largeTable()
 	}
 	r := &objects{
-		text: text, decoder: json.NewDecoder(strings.NewReader(text)), places: cutter{text: text},
-		columns: make(map[string]int), nested: make(map[int][]string),
+		text: text, places: cutter{text: text}, columns: make(map[string]int),
+		nested: make(map[int][]string),
 	}
-	r.decoder.UseNumber()
+	r.decoder, _ = NewTokenizer(text)
 	inArray := strings.HasPrefix(strings.TrimSpace(text), "[")
 	if inArray {
 		if _, err := r.token(); err != nil {
@@ -70,7 +70,7 @@ func ReadObjects(text string) (*Table, error) {
 // objects reads rows token by token, so that each cell has its place.
 type objects struct {
 	text    string
-	decoder *json.Decoder
+	decoder Tokenizer
 	places  cutter
 	// columns has the place of each name in names.
 	columns map[string]int
@@ -133,8 +133,8 @@ func (r *objects) object(row map[int]Cell, path string, depth int) error {
 		at, ok := r.columns[name]
 		if !ok {
 			at = len(r.names)
-			r.columns[name] = at
-			r.names = append(r.names, Cell{Text: name, Line: cell.Line, Column: cell.Column})
+			r.columns[strings.Clone(name)] = at
+			r.names = append(r.names, Cell{Text: strings.Clone(name), Line: cell.Line, Column: cell.Column})
 		}
 		if _, twice := row[at]; twice {
 			return cell.Errorf("duplicate key %.80q in a row", name)

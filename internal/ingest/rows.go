@@ -231,10 +231,15 @@ func (p *pieces) extend(text string, length int) (string, error) {
 
 func (p *pieces) next() (string, error) {
 	more, err := io.ReadAll(io.LimitReader(p.from, int64(p.size)))
+	raw := slices.Concat(p.pending, more)
+	if end := bytes.LastIndexByte(raw, '\n'); err != nil && end > 0 {
+		// The complete lines come first, and the next call returns the error.
+		p.from, p.pending = failingReader{err}, nil
+		return p.decode(raw[:end+1])
+	}
 	if err != nil {
 		return "", err
 	}
-	raw := slices.Concat(p.pending, more)
 	if p.ended = len(more) < p.size; p.ended {
 		text, ok := bytes.CutSuffix(bytes.TrimRight(raw, "\r\n"), []byte(endOfFile))
 		if ok && !p.verbatim {
@@ -257,6 +262,10 @@ func (p *pieces) next() (string, error) {
 	p.pending = raw[end:]
 	return p.decode(raw[:end])
 }
+
+type failingReader struct{ err error }
+
+func (r failingReader) Read([]byte) (int, error) { return 0, r.err }
 
 func (p *pieces) decode(raw []byte) (string, error) {
 	if at := bytes.Index(raw, []byte("\ufffd")); p.utf16 && at >= 0 {

@@ -60,8 +60,11 @@ func (c Cell) Errorf(format string, args ...any) error {
 
 // Shown returns the text of the cell, with a percentage written as one.
 func (c Cell) Shown() string {
+	if c.Kind != CellPercent {
+		return c.Text
+	}
 	v, err := strconv.ParseFloat(c.Text, 64)
-	if c.Kind != CellPercent || err != nil {
+	if err != nil {
 		return c.Text
 	}
 	return strconv.FormatFloat(100*v, 'g', 15, 64) + "%"

@@ -148,6 +148,7 @@ func kindOf(raw []byte) string {
 		{"II*\x00", "a TIFF image (save it as PNG)"},
 		{"MM\x00*", "a TIFF image (save it as PNG)"},
 		{"\x1f\x8b", "a compressed file (unpack it first)"},
+		{"PAR1\x15", "a Parquet file (ask a Brain about it with `cerberus ask NAME @FILE`, or from Python)"},
 		{"\x00asm", "a WebAssembly module"},
 	} {
 		if bytes.HasPrefix(raw, []byte(k.magic)) {

@@ -23,6 +23,7 @@ func (r *reader) findDecimal() {
 	}
 	seen := make(map[ingest.Decimal]bool)
 	look := func(column int) {
+		maps.Copy(seen, r.decimals[column])
 		for _, row := range r.table.Rows {
 			if !row[column].Exact {
 				seen[ingest.DecimalOf(row[column].Text)] = true
@@ -73,7 +74,7 @@ func (r *reader) row(cells []ingest.Cell) Row {
 
 // shown returns a row with its cells, and with an error if it has too many.
 func (r *reader) shown(cells []ingest.Cell) Row {
-	out := Row{Line: int(cells[0].Line)}
+	out := Row{Line: int(cells[0].Line), Cells: make([]string, 0, len(r.table.Columns))}
 	for _, c := range cells[:len(r.table.Columns)] {
 		out.Cells = append(out.Cells, c.Shown())
 		if r.table.Sheet != "" {

@@ -71,6 +71,8 @@ type Row struct {
 	Err             error
 	// Numeric marks the cells that a workbook stores as numbers; it is nil for other files.
 	Numeric []bool
+	// JSONNumbers marks the numbers of JSON Lines; it is nil unless the row is from a [Stream].
+	JSONNumbers []bool
 }
 
 // Read reads a table in any form that package ingest knows, for a Brain with that manifest and
@@ -80,6 +82,28 @@ func Read(raw []byte, m *abi.Manifest, texts *about.Section, o Options) (*List, 
 	if err := r.load(raw); err != nil {
 		return nil, err
 	}
+	list, err := r.describe()
+	if err != nil {
+		return nil, err
+	}
+	list.Encoding, list.Sheets, list.Sheet = r.file.Encoding, r.file.Sheets(), r.table.Sheet
+	rows := r.table.Rows
+	if o.Limit > 0 {
+		rows = rows[:min(o.Limit, len(rows))]
+	}
+	for i, cells := range rows {
+		row := r.checkedRow(cells, r.table.Objects[i], i > 0 && i == len(r.table.Rows)-1)
+		if _, hidden := slices.BinarySearch(r.table.Hidden, row.Line); hidden {
+			list.Hidden++
+		}
+		list.Rows = append(list.Rows, row)
+	}
+	list.Fractions = r.fractions
+	return list, nil
+}
+
+// describe assigns the columns, and returns a list without rows.
+func (r *reader) describe() (*List, error) {
 	if err := r.sortColumns(); err != nil {
 		return nil, err
 	}
@@ -90,32 +114,26 @@ func Read(raw []byte, m *abi.Manifest, texts *about.Section, o Options) (*List, 
 	list := &List{
 		Columns: r.columnNames(), Ignored: r.ignored, Labelled: r.label >= 0,
 		Kept: r.kept, KeptNames: r.keptNames(),
-		Encoding: r.file.Encoding, Sheets: r.file.Sheets(), Sheet: r.table.Sheet,
 	}
-	if !m.IsLanguage() { // Its optional fields are settings.
+	if !r.manifest.IsLanguage() { // Its optional fields are settings.
 		list.Unassigned = r.open()
 	}
-	rows := r.table.Rows
-	if o.Limit > 0 {
-		rows = rows[:min(o.Limit, len(rows))]
-	}
-	for i, cells := range rows {
-		row := r.row(cells)
-		if k := slices.IndexFunc(r.table.Objects[i], r.takesScalar); k >= 0 {
-			row.Request, row.Err = nil, notScalar(cells[0], r.table.Objects[i][k])
-		}
-		if last := i > 0 && i == len(r.table.Rows)-1; last && r.isTotal(cells) {
-			row.Request = nil
-			row.Err = ingest.Coded(CodeTotal, cells[0].Errorf("the row is a total of the rows above; "+
-				"if it is not, change its label"))
-		}
-		if _, hidden := slices.BinarySearch(r.table.Hidden, row.Line); hidden {
-			list.Hidden++
-		}
-		list.Rows = append(list.Rows, row)
-	}
-	list.Fractions = r.fractions
 	return list, nil
+}
+
+// checkedRow makes a request of a row, whose members with the given names are objects. The last of
+// several rows may be their total.
+func (r *reader) checkedRow(cells []ingest.Cell, objects []string, last bool) Row {
+	row := r.row(cells)
+	if k := slices.IndexFunc(objects, r.takesScalar); k >= 0 {
+		row.Request, row.Err = nil, notScalar(cells[0], objects[k])
+	}
+	if last && r.isTotal(cells) {
+		row.Request = nil
+		row.Err = ingest.Coded(CodeTotal, cells[0].Errorf("the row is a total of the rows above; "+
+			"if it is not, change its label"))
+	}
+	return row
 }
 
 // reader knows what the columns of a table mean.
@@ -136,6 +154,8 @@ type reader struct {
 	kept      []int
 	fractions []string
 	decimal   ingest.Decimal
+	// decimals has the separators that each column of a [Stream] shows.
+	decimals map[int]map[ingest.Decimal]bool
 }
 
 func newReader(m *abi.Manifest, texts *about.Section, o Options) *reader {

@@ -1,0 +1,210 @@
+package rows
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"iter"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/abi/about"
+	"github.com/cerberus-host/cerberus/internal/ingest"
+)
+
+// sampleCells bounds the first rows of a stream, from which the roles of its columns follow. A
+// long cell counts once for every cellBytes.
+const sampleCells, cellBytes = 1 << 15, 256
+
+// A Source is delimited text or JSON Lines that can be read several times.
+type Source struct {
+	// Open returns the text from its beginning.
+	Open func() (io.ReadCloser, error)
+	// Columns, if not nil, are the keys of JSON Lines, and Count is the number of their rows. The text
+	// is then read only once.
+	Columns []string
+	Count   int
+}
+
+// A Stream is a table of any length as requests.
+type Stream struct {
+	// List describes the table, but has no rows.
+	List
+	// Count is the number of rows that can be read. Err is the error that follows them, if any.
+	Count int
+	Err   error
+
+	reader *reader
+	source Source
+	// columns are those of JSON Lines.
+	columns []ingest.Cell
+}
+
+// OpenStream reads a table as [Read] does, but keeps only its first rows. It makes one pass over
+// the rest, to count them and to find all keys and the decimal separator.
+func OpenStream(
+	ctx context.Context, source Source, m *abi.Manifest, texts *about.Section, o Options,
+) (*Stream, error) {
+	r := newReader(m, texts, o)
+	s := &Stream{reader: r, source: source}
+	for _, name := range source.Columns {
+		s.columns = append(s.columns, ingest.Cell{Text: ingest.Normal(name)})
+	}
+	if err := s.survey(ctx); err != nil {
+		return nil, err
+	}
+	if s.Count == 0 {
+		return nil, cmp.Or(s.Err, ingest.Coded(ingest.CodeEmpty,
+			&ingest.InputError{Text: "the table has no rows"}))
+	}
+	list, err := r.describe()
+	if err != nil {
+		return nil, err
+	}
+	list.Encoding = s.Encoding
+	s.List = *list
+	return s, nil
+}
+
+// open begins a pass over the table.
+func (s *Stream) open() (*ingest.Stream, io.Closer, error) {
+	file, err := s.source.Open()
+	if err != nil {
+		return nil, nil, err
+	}
+	r := s.reader
+	in, err := ingest.OpenStream(file, r.options.Encoding, slices.Clip(s.columns),
+		strings.Join(Fields(r.manifest), ", "), r.known)
+	if err != nil {
+		return nil, nil, errors.Join(err, file.Close())
+	}
+	return in, file, nil
+}
+
+// survey sets the count, the sample and the decimal separators of each column.
+func (s *Stream) survey(ctx context.Context) error {
+	in, file, err := s.open()
+	if err != nil {
+		return err
+	}
+	defer func() { _ = file.Close() }()
+	r, cells := s.reader, 0
+	r.decimals = make(map[int]map[ingest.Decimal]bool)
+	var sample [][]ingest.Cell
+	whole, seen := s.source.Columns == nil || HasKeySets(r.manifest), make(map[[2]string]bool)
+	for ; ctx.Err() == nil && (cells < sampleCells || whole); s.Count++ {
+		row, _, err := in.Next()
+		if err == nil && in.Truncated {
+			err = ingest.Coded(ingest.CodeSyntax, row[len(row)-1].Errorf("the file ends in the middle of "+
+				"this row: copy the file again, or end the row with a line break"))
+		} else if err == nil && row != nil && row[0].Line >= math.MaxInt32/2 {
+			err = ingest.Coded(ingest.CodeTooLarge, row[0].Errorf("the table is too long: split it"))
+		}
+		if s.Err = err; row == nil || err != nil {
+			break
+		}
+		if r.selectsNewKeys(in.Columns, row, seen) || cells < sampleCells {
+			sample = append(sample, row)
+			for _, c := range row {
+				cells += 1 + len(c.Text)/cellBytes
+			}
+		}
+		r.noteDecimals(row)
+	}
+	if !whole && s.Err == nil && s.Count > 0 {
+		s.Count = s.source.Count
+	}
+	if in.IsJSON() {
+		s.columns = in.Columns
+	}
+	for i, row := range sample { // JSON Lines may have gained columns since.
+		sample[i] = append(row, make([]ingest.Cell, max(0, len(in.Columns)-len(row)))...)
+	}
+	r.table = &ingest.Table{Columns: in.Columns, Separator: in.Separator, Rows: sample}
+	if s.Encoding = in.Encoding; len(in.Columns) == 0 {
+		s.Count = 0
+	}
+	return ctx.Err()
+}
+
+// HasKeySets reports whether a field of a request selects the keys of another.
+func HasKeySets(m *abi.Manifest) bool {
+	return slices.ContainsFunc(m.Request, func(f abi.Field) bool { return f.KeysBy != "" })
+}
+
+// selectsNewKeys reports whether a row is the first with its text in a column that may select keys.
+// The columns that the table needs depend on those texts.
+func (r *reader) selectsNewKeys(columns, row []ingest.Cell, seen map[[2]string]bool) (first bool) {
+	const textsMax = 256
+	for _, f := range r.manifest.Request {
+		for i := 0; f.KeysBy != "" && i < len(columns) && len(seen) < textsMax; i++ {
+			name := columns[i].Text
+			if to, _ := r.names.find(name); to.field != f.KeysBy &&
+				!ingest.SameColumn(name, r.options.Columns[f.KeysBy]) {
+				continue
+			}
+			key := [2]string{name, row[i].Text}
+			first, seen[key] = first || !seen[key], true
+		}
+	}
+	return first
+}
+
+// noteDecimals records the decimal separators that the cells of a row show.
+func (r *reader) noteDecimals(row []ingest.Cell) {
+	for i, c := range row[:min(len(row), sampleCells)] {
+		if c.Exact {
+			continue
+		}
+		if d := ingest.DecimalOf(c.Text); d != 0 && !r.decimals[i][d] {
+			if r.decimals[i] == nil {
+				r.decimals[i] = make(map[ingest.Decimal]bool)
+			}
+			r.decimals[i][d] = true
+		}
+	}
+}
+
+// All yields the rows from the first on, and then [Stream.Err] if there is one. Those before the
+// index from have only their lines and cells.
+func (s *Stream) All(from int) iter.Seq2[Row, error] {
+	return func(yield func(Row, error) bool) {
+		in, file, err := s.open()
+		if err != nil {
+			yield(Row{}, err)
+			return
+		}
+		defer func() { _ = file.Close() }()
+		for i := range s.Count {
+			cells, objects, err := in.Next()
+			if err == nil && (cells == nil || len(in.Columns) != len(s.Columns)) {
+				err = &ingest.InputError{Text: "the file changed while it was read"}
+			}
+			if err != nil {
+				yield(Row{}, err)
+				return
+			}
+			var numbers []bool
+			for k := 0; in.IsJSON() && k < len(cells); k++ {
+				if numbers = append(numbers, cells[k].Exact); s.source.Columns != nil {
+					cells[k].Column = 0 // The text is a conversion, whose columns mean nothing to the user.
+				}
+			}
+			var row Row
+			if i < from {
+				row = s.reader.shown(cells)
+			} else {
+				row = s.reader.checkedRow(cells, objects, i > 0 && i == s.Count-1 && s.Err == nil)
+			}
+			if row.JSONNumbers = numbers; !yield(row, nil) {
+				return
+			}
+		}
+		if s.Err != nil {
+			yield(Row{}, s.Err)
+		}
+	}
+}
