@@ -1,12 +1,11 @@
 package client
 
 import (
-	"cmp"
 	"context"
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/fhe/squeeze"
+	"github.com/cerberus-host/cerberus/host/hostcall"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -102,39 +101,21 @@ func (b *Brain) Ask(ctx context.Context, request []byte) (_ *Result, err error) 
 	if b.sealed != nil {
 		return b.askSealed(ctx, request)
 	}
-	r := &Result{
-		Brain: b.name, Module: b.module, Attestation: Attestation{State: AttestationNone},
-	}
-	watch := stopwatch{now: b.client.now, last: b.client.now()}
-	started := watch.last
-
-	enc, err := b.encode(ctx, request, false)
+	parsed, args, err := b.parse(request)
 	if err != nil {
 		return nil, err
 	}
-	if err := b.check(ctx, enc); err != nil {
-		return nil, err
-	}
-	r.PublicArguments, r.Work = argsMap(enc.args), squeeze.Work(enc.plan)
-	watch.lap(&r.Timings.Encode)
-
-	sent := &sending{encoded: enc, single: true}
-	outputs, err := b.exchange(ctx, sent, &watch, r)
+	task, err := b.runTask(ctx, []*hostcall.Request{parsed}, args, taskOptions{})
 	if err != nil {
 		return nil, err
 	}
-	values, err := b.decrypt(ctx, enc.plan, sent.keys, outputs)
-	enc.refused = cmp.Or(enc.refused, err)
-	reply := b.decodeAll(ctx, []*encoded{enc}, []scores{values}, sent.evidence)[0]
-	r.Answer, r.Precision, r.Notices = reply.Answer, reply.Precision, enc.notices
-	r.NotGiven = enc.notGiven
-	watch.lap(&r.Timings.Decrypt)
-	r.Timings.Total = millis(b.client.now().Sub(started))
-	b.client.settle(ctx, r.Task, &r.Cost) // also without an answer, because the node sees the call
-	if reply.Err != nil {
-		return nil, reply.Err
+	replies, err := b.openTask(ctx, task)
+	b.client.settle(ctx, replies.Task, &replies.Cost) // also without an answer: the node sees the call
+	if err != nil {
+		return nil, noAnswer(err)
 	}
-	return r, nil
+	reply := replies.of(0)
+	return reply.result, reply.err
 }
 
 // Plain answers the request by evaluating the registered Program on plaintext, on this

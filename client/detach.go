@@ -78,9 +78,10 @@ func (b *Brain) Submit(ctx context.Context, request []byte) (_ *Submitted, err e
 
 // newTask returns a new idempotency key and the id of its task. The id is derived from the
 // submitter and the key, so the node cannot substitute another task.
-func (b *Brain) newTask() (once []byte, id abi.TaskID, err error) {
+func (b *Brain) newTask(s *sending) (once []byte, id abi.TaskID, err error) {
 	once = make([]byte, 16)
-	if _, err := io.ReadFull(b.client.rand, once); err != nil {
+	random := b.randomFor(s.keys, s.nonce, "task"+joinDigests(s.inputs), nil)
+	if _, err := io.ReadFull(random, once); err != nil {
 		return nil, id, fmt.Errorf("generate idempotency key: %w", err)
 	}
 	self := b.client.Address()

@@ -48,7 +48,9 @@
 // # Tables
 //
 // [Brain.ReadRows] reads a table from CSV, xlsx or JSON, and [Brain.AskRow] answers one of its
-// rows. [RowOptions.Together] batches many rows into each task.
+// rows. [RowOptions.Together] batches many rows into each task. For a table of any length,
+// [Brain.OpenRows] reads CSV or JSON Lines as a stream, and [Brain.AskStream] answers it in
+// constant memory.
 //
 // # Libraries
 //

@@ -30,6 +30,8 @@ type encoded struct {
 	local bool
 	// budgets are those of the series that the request is part of.
 	budgets *pace
+	// nonce, if not nil, makes the encryption repeatable: see [Brain.randomFor].
+	nonce []byte
 }
 
 // encode checks the request against the schema, copies the public arguments out of it and

@@ -34,6 +34,8 @@ type sending struct {
 
 	// evidence is set when the outputs have passed their check.
 	evidence evidence
+	// unconfirmed is the ID of a repeatable task that the caller must confirm.
+	unconfirmed []byte
 }
 
 // send encrypts a request, uploads it and submits its task. It calls uploaded just before the
@@ -59,7 +61,7 @@ func (b *Brain) send(
 	}
 	watch.lap(&r.Timings.Encrypt)
 
-	enclosed, err := b.uploadAll(ctx, s.keys, s.inputs, &r.Bytes)
+	enclosed, err := b.uploadAll(ctx, b.client.blobs, s.keys, s.inputs, &r.Bytes)
 	if err != nil {
 		return nil, b.whereTo(ctx, err)
 	}
@@ -69,7 +71,7 @@ func (b *Brain) send(
 	}
 	uploaded()
 
-	once, id, err := b.newTask()
+	once, id, err := b.newTask(s)
 	if err != nil {
 		return nil, err
 	}
@@ -190,7 +192,7 @@ func (b *Brain) checkedOutputs(
 		watch.lap(&r.Timings.Attest)
 		if err == nil {
 			s.evidence.rerun = true
-			b.client.answered(ctx, task)
+			b.answered(ctx, s, task)
 		}
 		return outputs, err
 	}
@@ -200,11 +202,20 @@ func (b *Brain) checkedOutputs(
 	case s.proof != nil:
 		err = b.keepOutputs(s, task)
 	default:
-		b.client.answered(ctx, task)
+		b.answered(ctx, s, task)
 	}
 	r.Bytes.Download = n
 	watch.lap(&r.Timings.Download)
 	return outputs, err
+}
+
+// answered lets the cluster discard a task, unless a resumed table may need it.
+func (b *Brain) answered(ctx context.Context, s *sending, task *cerberusv1.Task) {
+	if s.nonce != nil {
+		s.unconfirmed = task.GetId()
+	} else {
+		b.client.answered(ctx, task)
+	}
 }
 
 // ciphertexts returns the inputs that were sent, one after the other.

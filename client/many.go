@@ -100,41 +100,26 @@ func (b *Brain) AskMany(ctx context.Context, requests [][]byte) (_ *Replies, err
 	if err := b.agreed(); err != nil {
 		return nil, err
 	}
-	r := &Replies{Result: Result{
-		Brain: b.name, Module: b.module, Attestation: Attestation{State: AttestationNone},
-	}}
-	watch := stopwatch{now: b.client.now, last: b.client.now()}
-	started := watch.last
-	all, err := b.gather(ctx, requests)
+	if len(requests) == 0 {
+		return nil, fmt.Errorf("%w: there is no request", ErrUsage)
+	}
+	parsed, args, err := b.parseAll(requests)
 	if err != nil {
 		return nil, err
 	}
-	r.PublicArguments, r.Work = argsMap(all.args), squeeze.Work(all.plan)
-	watch.lap(&r.Timings.Encode)
-	sent := &sending{encoded: &all.encoded}
-	outputs, err := b.exchange(ctx, sent, &watch, &r.Result)
+	task, err := b.runTask(ctx, parsed, args, taskOptions{many: true})
 	if err != nil {
 		return nil, err
 	}
-	values, err := b.decryptPlaces(ctx, all.derived, sent.keys, outputs)
+	r, err := b.openTask(ctx, task)
 	if err != nil {
 		return nil, err
 	}
-	r.List = b.decodeAll(ctx, all.questions, values, sent.evidence)
 	if ctx.Err() != nil {
 		return nil, fmt.Errorf("decode answers: %w", ctx.Err())
 	}
-	watch.lap(&r.Timings.Decrypt)
-	r.Timings.Total = millis(b.client.now().Sub(started))
 	b.client.settle(ctx, r.Task, &r.Cost)
 	return r, nil
-}
-
-// gathered holds several requests packed into the vectors of one Plan.
-type gathered struct {
-	encoded
-
-	questions []*encoded
 }
 
 // decryptPlaces returns the results at each place of a Plan.
@@ -153,39 +138,6 @@ func (b *Brain) decryptPlaces(
 		}
 	}
 	return parts, err
-}
-
-// gather encodes all requests and checks them: a value for which the Plan has no room would spoil
-// the answers to the others.
-func (b *Brain) gather(ctx context.Context, requests [][]byte) (*gathered, error) {
-	if len(requests) == 0 {
-		return nil, fmt.Errorf("%w: there is no request", ErrUsage)
-	}
-	parsed, args, err := b.parseAll(requests)
-	if err != nil {
-		return nil, err
-	}
-	d, err := b.deriveMany(ctx, args)
-	if err != nil {
-		return nil, err
-	}
-	if most := d.places(); len(requests) > most {
-		return nil, fmt.Errorf("%w: %w: %d were given, Brain %s takes %d", ErrUsage, ErrRoom,
-			len(requests), b.name, most)
-	}
-	all := &gathered{encoded: encoded{derived: d, args: args}}
-	b.client.event(ctx, Event{Phase: "encode"})
-	if all.questions, err = b.encodeAll(ctx, parsed, args, false); err != nil {
-		return nil, err
-	}
-	for _, one := range all.questions {
-		one.derived = d
-		if err := b.check(ctx, one); err != nil {
-			return nil, err
-		}
-	}
-	all.inputs = packRows(d.plan.Inputs, d.layout(), all.questions)
-	return all, nil
 }
 
 // packRows returns the inputs of a Plan for several questions. A place without a question, or with

@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -79,25 +80,41 @@ func (r *Replies) of(k int) rowReply {
 // Tasks returns the number of tasks needed to answer all rows of a table, each of which costs the
 // Brain's price. For a sealed Brain it returns the number of questions.
 func (b *Brain) Tasks(ctx context.Context, table *Rows) (int, error) {
-	if !table.together || b.sealed != nil {
-		return table.Requests(), nil
-	}
-	tasks, room := 0, make(map[string]int)
-	for _, row := range table.List {
+	return b.StreamTasks(ctx, Stream{Rows: table.All(0), Together: table.together})
+}
+
+// StreamTasks is [Brain.Tasks] for a stream, whose rows it reads up to their first error.
+func (b *Brain) StreamTasks(ctx context.Context, table Stream) (int, error) {
+	tasks, index, segment := 0, table.First-1, b.segment(&table)
+	places, room := make(map[string]int), make(map[string]int)
+	for row, err := range table.Rows {
+		if index++; segment > 0 && index%segment == 0 {
+			clear(room)
+		}
+		if err != nil || ctx.Err() != nil {
+			break
+		}
 		if row.Err != nil {
 			continue
 		}
-		args, err := b.argumentsOf(row.Request)
-		if err != nil {
-			return 0, err
-		}
-		if room[args.String()] == 0 {
+		if !table.Together || b.sealed != nil {
 			tasks++
-			if room[args.String()], err = b.Places(ctx, row.Request); err != nil {
+			continue
+		}
+		args, err := b.argumentsOf(row.Request)
+		key := args.String()
+		if err == nil && places[key] == 0 {
+			if places[key], err = b.Places(ctx, row.Request); err != nil && !errors.Is(err, ErrUsage) {
 				return 0, err
 			}
 		}
-		room[args.String()]--
+		if err != nil { // The request is invalid.
+			continue
+		}
+		if room[key] == 0 {
+			tasks, room[key] = tasks+1, places[key]
+		}
+		room[key]--
 	}
 	return tasks, nil
 }
@@ -122,8 +139,12 @@ func (b *Brain) alike(table *Rows, i, most int) (rows []int, requests [][]byte, 
 
 // argumentsOf returns the public arguments of a row. It parses the row only if there can be any.
 func (b *Brain) argumentsOf(request []byte) (abi.Args, error) {
-	if !slices.ContainsFunc(b.manifest.Request, func(f abi.Field) bool { return f.Public }) {
+	if !b.hasPublicFields() {
 		return nil, nil
 	}
 	return b.PublicArguments(request)
+}
+
+func (b *Brain) hasPublicFields() bool {
+	return slices.ContainsFunc(b.manifest.Request, func(f abi.Field) bool { return f.Public })
 }

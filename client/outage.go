@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net"
@@ -46,8 +47,11 @@ func retryTimeoutOf(cfg Config, nodes []*url.URL) time.Duration {
 type outage struct {
 	client  *Client
 	timeout time.Duration
+	// partial means that other nodes or calls may work meanwhile.
+	partial bool
 	pause   time.Duration
 	expired <-chan time.Time
+	over    bool
 }
 
 // wait announces a failure, and pauses. It reports whether another attempt should follow.
@@ -60,16 +64,43 @@ func (o *outage) wait(ctx context.Context, cause error) bool {
 	}
 	select {
 	case <-o.expired:
-		o.client.online.Store(false)
-		return false
-	case <-ctx.Done():
-		return false
+		if o.over = true; !o.partial {
+			o.client.online.Store(false)
+		}
 	default:
+	}
+	if o.over || ctx.Err() != nil {
+		return false
 	}
 	detail := strings.TrimPrefix(withRecovery(ctx, cause).Error(), waitPhase+": ")
 	o.client.event(ctx, Event{Phase: waitPhase, Detail: detail})
-	o.pause = min(max(2*o.pause, retryPause), outagePauseMax)
+	if o.partial {
+		o.pause = min(max(2*o.pause, retryPause/8), outagePauseMax/4)
+	} else {
+		o.pause = min(max(2*o.pause, retryPause), outagePauseMax)
+	}
 	return rest(ctx, o.pause)
+}
+
+// turnTimeouts is the number of retry timeouts for which a call waits for credit or for a place in
+// a member's queue. By default, that outlasts the session of a client that was killed.
+const turnTimeouts = 4
+
+// awaitTurn repeats a call while a node refuses it for a reason that other calls are the cause of.
+func (c *Client) awaitTurn(ctx context.Context, reason string, call func() error) error {
+	o := outage{
+		client: c, timeout: turnTimeouts * cmp.Or(c.retryTimeout, DefaultRetryTimeout), partial: true,
+	}
+	for {
+		err := call()
+		e, ok := errors.AsType[*RPCError](wrapRPC("", err))
+		if !ok || e.Reason != reason || o.timeout < 0 {
+			return err
+		}
+		if !o.wait(ctx, errors.New(e.Message)) {
+			return cmp.Or(ctx.Err(), err)
+		}
+	}
 }
 
 // outlasts reports whether a call waits for the end of an outage. It does not before any node has
@@ -99,11 +130,19 @@ func (c *Client) persist(ctx context.Context, call func() error) error {
 	}
 }
 
+// exhaustedError is the error of a call that has already been repeated for the retry timeout.
+type exhaustedError struct{ error }
+
+func (e exhaustedError) Unwrap() error { return e.error }
+
 // resume repeats a call to one node after its connection broke: once in any case, and again
 // whenever the client's own link was down.
 func (c *Client) resume(ctx context.Context, call func() error) error {
 	err := call()
 	for attempt := 1; broken(err) && !leaderless(err) && attempt <= attemptsMax; attempt++ {
+		if errors.As(err, new(exhaustedError)) {
+			break
+		}
 		if !c.awaitLink(ctx, err) && attempt > 1 || !rest(ctx, retryPause) {
 			break
 		}

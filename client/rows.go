@@ -81,7 +81,9 @@ type Rows struct {
 	together        bool
 	// ahead has answers to rows that [Brain.AskRow] was not asked about yet.
 	ahead  map[int]rowReply
-	blocks blockState
+	blocks *blockState
+	// stream replaces List in a result of [Brain.OpenRows].
+	stream *rows.Stream
 }
 
 // Requests returns the number of rows that are valid requests.
@@ -111,12 +113,7 @@ type KeptCell struct{ Column, Text string }
 // to show them beside the answer. Columns that [RowOptions] ignores are left out, and so are those
 // with expected answers, which could be taken for the Brain's. The names are distinct and not
 // empty.
-func (r *Rows) Kept(i int) (cells []KeptCell) {
-	for k, column := range r.kept {
-		cells = append(cells, KeptCell{r.keptNames[k], r.List[i].Cells[column]})
-	}
-	return cells
-}
+func (r *Rows) Kept(i int) []KeptCell { return r.KeptOf(r.List[i]) }
 
 // Row is a row of a table.
 type Row struct {
@@ -132,6 +129,8 @@ type Row struct {
 	Err error
 	// Numeric marks the cells that a workbook stores as numbers; it is nil for other files.
 	Numeric []bool
+	// JSONNumbers marks the numbers of JSON Lines; it is nil unless the row is from [Brain.OpenRows].
+	JSONNumbers []bool
 	// File is the name of the row's file, if it is from [Brain.ReadFiles].
 	File string
 }
@@ -143,9 +142,8 @@ type Row struct {
 // column. An invalid table returns an error, whereas an invalid row only sets [Row.Err]. Both
 // errors have a [ProblemInput].
 func (b *Brain) ReadRows(r io.Reader, o RowOptions) (*Rows, error) {
-	if o.Together && b.Sealed() && !b.HasBlocks() {
-		return nil, b.unlessSealed("it was built without blocks, so its members answer one row at a " +
-			"time; ask without --together")
+	if err := b.checkTogether(o); err != nil {
+		return nil, err
 	}
 	raw, options, err := readRowFile(r, o)
 	if err != nil {
@@ -155,6 +153,34 @@ func (b *Brain) ReadRows(r io.Reader, o RowOptions) (*Rows, error) {
 	if err != nil {
 		return nil, invalidInput(err)
 	}
+	out := newRows(list, o)
+	for _, row := range list.Rows {
+		if row.Err == nil {
+			_, _, row.Err = b.parse(row.Request)
+		}
+		out.List = append(out.List, newRow(row))
+	}
+	return out, nil
+}
+
+func (b *Brain) checkTogether(o RowOptions) error {
+	if !o.Together || b.HasBlocks() {
+		return nil
+	}
+	return b.unlessSealed("it was built without blocks, so its members answer one row at a time; ask " +
+		"without --together")
+}
+
+func newRow(row rows.Row) Row {
+	return Row{
+		Line: row.Line, Cells: row.Cells, Request: row.Request, Label: row.Label,
+		Original: row.Original, Err: inputProblem(row.Err), Numeric: row.Numeric,
+		JSONNumbers: row.JSONNumbers,
+	}
+}
+
+// newRows returns the description of a table, without its rows.
+func newRows(list *rows.List, o RowOptions) *Rows {
 	out := &Rows{
 		Columns: list.Columns, Ignored: list.Ignored, Encoding: list.Encoding, Sheets: list.Sheets,
 		Sheet: list.Sheet, Hidden: list.Hidden, Fractions: list.Fractions, Unassigned: list.Unassigned,
@@ -167,16 +193,7 @@ func (b *Brain) ReadRows(r io.Reader, o RowOptions) (*Rows, error) {
 			out.label = o.Label
 		}
 	}
-	for _, row := range list.Rows {
-		if row.Err == nil {
-			_, _, row.Err = b.parse(row.Request)
-		}
-		out.List = append(out.List, Row{
-			Line: row.Line, Cells: row.Cells, Request: row.Request, Label: row.Label,
-			Original: row.Original, Err: inputProblem(row.Err), Numeric: row.Numeric,
-		})
-	}
-	return out, nil
+	return out
 }
 
 // readRowFile reads the file of a table, and checks the options.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/internal/seal/face"
@@ -12,31 +13,46 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// blockState is the state of a table between its blocks.
+// blockState is the state of a table between its blocks. It is safe for concurrent use, apart from
+// singly.
 type blockState struct {
-	// more counts some of the rows after those that are being asked.
-	more int
-	// singly counts the rows to ask one by one before another block is encoded.
+	// singly counts the rows that [Brain.AskRow] asks one by one before another block is encoded.
 	singly int
+
+	mu sync.Mutex
 	// unanswered counts, for each member, the questions that it was paid for and has not answered.
+	// slack is the number of those that restarts can explain.
 	unanswered map[abi.Address]uint64
+	slack      uint64
 }
 
 // distrust moves the members that have left paid questions unanswered behind the others. It returns
 // an error if one has done so for more than a block, since it could do so for every block.
 func (t *blockState) distrust(m *members, block int) error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	excess := func(s *memberState) uint64 { return max(t.unanswered[s.address], t.slack) - t.slack }
 	slices.SortStableFunc(m.list, func(a, b *memberState) int {
-		return cmp.Compare(t.unanswered[a.address], t.unanswered[b.address])
+		return cmp.Compare(excess(a), excess(b))
 	})
-	if last := m.list[len(m.list)-1].address; t.unanswered[last] > uint64(block) {
+	if last := m.list[len(m.list)-1]; excess(last) > uint64(block) {
 		return fmt.Errorf("%w: member %s was paid for %d rows that it did not answer; tell the author of %s",
-			ErrRefused, last, t.unanswered[last], m.record.Name)
+			ErrRefused, last.address, t.unanswered[last.address], m.record.Name)
 	}
 	return nil
 }
 
+// allow raises the slack.
+func (t *blockState) allow(questions int) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.slack += uint64(questions)
+}
+
 // settle records the unanswered questions of a round, before its members hang up.
 func (t *blockState) settle(m *members, first abi.Address) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	if t.unanswered == nil {
 		t.unanswered = make(map[abi.Address]uint64)
 	}
@@ -55,7 +71,8 @@ func (b *Brain) askBlockAhead(ctx context.Context, table *Rows, i int) (err erro
 	if err := b.agreed(); err != nil {
 		return err
 	}
-	state, size, more := &table.blocks, 1, 0
+	table.blocks = cmp.Or(table.blocks, new(blockState))
+	state, size, more := table.blocks, 1, 0
 	if state.singly = max(0, state.singly-1); state.singly == 0 && b.HasBlocks() {
 		size, more = b.sealed.block.scheme.Rows(), b.sealed.rowsMin()
 	}
@@ -68,8 +85,7 @@ func (b *Brain) askBlockAhead(ctx context.Context, table *Rows, i int) (err erro
 	if err != nil {
 		return err
 	}
-	state.more = len(rows) - size
-	replies, err := b.askMembers(ctx, parsed, state)
+	replies, err := b.askMembers(ctx, parsed, len(rows)-size, state)
 	if err != nil {
 		return err
 	}
@@ -79,12 +95,12 @@ func (b *Brain) askBlockAhead(ctx context.Context, table *Rows, i int) (err erro
 	return nil
 }
 
-// choosePlan sets the Plan of a question, and shortens it to the rows that the members can answer
-// in one call. It leaves enough of a table's rows for a last block, if it can.
+// choosePlan sets the Plan of a question, and reduces its size to the rows that the members can
+// answer in one call. If more rows follow, it leaves enough of them for a last block, if it can.
 func (b *Brain) choosePlan(
-	ctx context.Context, m *members, q *sealedQuestion, t *blockState,
+	ctx context.Context, m *members, q *sealedQuestion, more int, t *blockState,
 ) error {
-	s, n, more := b.sealed, len(q.rows), t.more
+	s, n := b.sealed, q.size
 	if s.row == nil || s.block != nil && n >= max(2, s.rowsMin()) {
 		if err := t.distrust(m, s.block.scheme.Rows()); err != nil {
 			return err
@@ -102,11 +118,11 @@ func (b *Brain) choosePlan(
 			room = n + more - least
 		}
 		if room >= least {
-			q.plan, q.Rows, q.rows = s.block, room, q.rows[:min(room, n)]
+			q.plan, q.Rows, q.size = s.block, room, min(room, n)
 			return nil
 		}
 	}
-	q.plan, q.rows, t.singly = s.row, q.rows[:1], max(t.singly, n-1)
+	q.plan, q.size = s.row, 1
 	return nil
 }
 
@@ -154,16 +170,18 @@ func (m *members) next(
 	return first, d, nil
 }
 
-// capacity returns how many of the demanded questions one call to a member can have. It opens the
-// session for them, with a voucher for one question. A member that fails to open it will fail at
-// the call, too, which then goes to the next one.
+// capacity returns how many of the demanded questions one call to a member can have. If the member
+// does not state its credit, it opens the session for them, with a voucher for one question. A
+// member that fails to open it will fail at the call, too, which then goes to the next one.
 func (m *members) capacity(ctx context.Context, s *memberState, d demand) (int, error) {
 	if err := s.mu.LockContext(ctx); err != nil {
 		return 0, err
 	}
 	defer s.mu.Unlock()
 	count := min(uint64(d.most), s.left[d.use])
-	if m.tariffs[d.use].number != 0 {
+	if most := s.payers[d.use].countMax; most > 0 {
+		count = min(count, most)
+	} else if m.tariffs[d.use].number != 0 {
 		if session, err := s.payers[d.use].open(ctx, 1, count); err == nil {
 			count = min(count, session.countMax)
 		}

@@ -11,6 +11,13 @@ import (
 // noticedTime is the predicted time of a member from which a question is announced.
 const noticedTime = 5 * time.Second
 
+// encryptionBytes returns the memory for encrypting inputs with the given encoded size.
+func encryptionBytes(upload int64) int64 {
+	// Before it is packed, a ciphertext has two polynomials with 64 bits for each residue of 30.
+	const unpacked = 5
+	return unpacked*min(upload, 128<<20) + upload
+}
+
 // prepareForest checks that this machine has the memory for a question to a forest, and announces a
 // long one. It returns a context in which the member's call may take that long.
 func (b *Brain) prepareForest(ctx context.Context, q *sealedQuestion) (context.Context, error) {
@@ -19,9 +26,7 @@ func (b *Brain) prepareForest(ctx context.Context, q *sealedQuestion) (context.C
 		return ctx, nil
 	}
 	upload := f.UploadBytes()
-	// Before it is packed, a ciphertext has two polynomials with 64 bits for each residue of 30.
-	const unpacked = 5
-	need := unpacked*min(upload, 128<<20) + upload + f.Keys.Bytes(f.Params)
+	need := encryptionBytes(upload) + f.Keys.Bytes(f.Params)
 	if free := b.client.freeMemory(); f.IsBlock() && free < need {
 		fix := "free some memory"
 		if b.sealed.row != nil {

@@ -28,6 +28,7 @@ type memberConn struct {
 	url      string
 	calls    cerberusv1connect.MemberServiceClient
 	vouchers cerberusv1connect.VoucherServiceClient
+	blobs    cerberusv1connect.BlobServiceClient
 	via      *failover
 }
 
@@ -104,6 +105,7 @@ func (c *Client) dialMemberAt(
 		calls: cerberusv1connect.NewMemberServiceClient(conn.http, conn.url, conn.options,
 			connect.WithReadMaxBytes(blind.ForestAnswerBytesMax+readBytesMax)),
 		vouchers: cerberusv1connect.NewVoucherServiceClient(conn.http, conn.url, conn.options),
+		blobs:    cerberusv1connect.NewBlobServiceClient(conn.http, conn.url, conn.options),
 	}, nil
 }
 

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/cerberus-host/cerberus/internal/order"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
 // A prepayer pays one member for each call just before it is made, and nothing beyond it. Its
@@ -16,15 +18,26 @@ type prepayer struct {
 	till till
 	// current is the session that new calls use, or nil.
 	current *voucherSession
+	// countMax is the most questions that the member grants a session, or 0 if it does not say.
+	countMax uint64
+	// patient makes open wait for credit, because the call needs this member.
+	patient bool
 }
 
-// pay pays for least to want questions. It returns their number and their session.
-func (p *prepayer) pay(ctx context.Context, least, want uint64) (*voucherSession, uint64, error) {
+// sessionLimit is the reason for which a node refuses a session while others hold the credit.
+const sessionLimit = "session_limit"
+
+// pay pays for least to want questions. It returns their number and their session. The questions of
+// a block cannot be divided among sessions.
+func (p *prepayer) pay(
+	ctx context.Context, least, want uint64, block bool,
+) (*voucherSession, uint64, error) {
 	s := p.current
 	if s == nil || s.spent/order.Unit+least > s.countMax ||
 		!p.till.tariff.client.now().Before(s.renewAt) {
 		wanted := uint64(0)
-		if least > 1 { // the call cannot be divided among sessions
+		if block {
+			want = min(want, cmp.Or(p.countMax, want))
 			wanted = want
 		}
 		var err error
@@ -35,7 +48,7 @@ func (p *prepayer) pay(ctx context.Context, least, want uint64) (*voucherSession
 	if s.countMax < least {
 		return nil, 0, &RPCError{
 			Doing: "pay for " + p.till.tariff.name, Code: connect.CodeResourceExhausted,
-			Reason: "session_limit", kind: ErrRefused,
+			Reason: sessionLimit, kind: ErrRefused,
 			Message: fmt.Sprintf("the account's credit there covers %d of %d rows", s.countMax, least),
 		}
 	}
@@ -56,8 +69,10 @@ func (p *prepayer) pay(ctx context.Context, least, want uint64) (*voucherSession
 	return s, count - used, nil
 }
 
-// open replaces the current session. The first voucher is for no more than every node must accept.
-// If wanted is not 0, the node is asked to reserve credit for that many questions.
+// open replaces the current session. If wanted is not 0, the node is asked to reserve credit for
+// that many questions. The first voucher is for all of them if the node has stated its limit, and
+// otherwise for no more than every node must accept. While it waits for credit, open repeats that
+// voucher, so waiting signs nothing more.
 func (p *prepayer) open(ctx context.Context, want, wanted uint64) (*voucherSession, error) {
 	if old := p.current; old != nil {
 		// Closing returns the credit that the session has reserved. If it fails, the session expires.
@@ -66,15 +81,29 @@ func (p *prepayer) open(ctx context.Context, want, wanted uint64) (*voucherSessi
 	}
 	start := p.till.tariff.client.now().Round(0)
 	s, err := p.till.newSession(start)
+	if hook := p.till.tariff.newSession; hook != nil && err == nil {
+		s, err = hook(p.till.node.address, s)
+	}
 	if err != nil {
 		return nil, err
 	}
 	s.wanted = wanted
 	count := min(want, sessionCountMin)
-	resp, err := p.till.send(ctx, s, count)
-	if err != nil && payerFault(err) && count > 1 {
-		count = 1
-		resp, err = p.till.send(ctx, s, count)
+	if wanted > 0 && p.countMax > 0 {
+		count = want
+	}
+	var resp *cerberusv1.PayResponse
+	send := func() (err error) {
+		if resp, err = p.till.send(ctx, s, count); err != nil && payerFault(err) && count > 1 {
+			count = 1
+			resp, err = p.till.send(ctx, s, count)
+		}
+		return err
+	}
+	if p.patient {
+		err = p.till.tariff.client.awaitTurn(ctx, sessionLimit, send)
+	} else {
+		err = send()
 	}
 	if err != nil {
 		return nil, err

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -29,6 +30,9 @@ const (
 	sealExpired  = "seal_expired"
 	sealReplaced = "seal_replaced"
 )
+
+// rankLabel separates the ranks of members from every other digest.
+const rankLabel = "cerberus client member rank v1"
 
 // A memberUse is the kind of a member's reply to a question. Each use has its own quota and
 // vouchers.
@@ -59,6 +63,11 @@ type members struct {
 	client  *Client
 	record  *seal.Signed
 	tariffs [memberUses]*tariff
+
+	// table is nil unless the calls are those of a block of [Brain.AskStream].
+	table *sealedStream
+	// planning makes greet subtract the quota that the table's other blocks will use.
+	planning bool
 
 	// round is read-locked by calls, and locked by hangUp.
 	round sync.RWMutex
@@ -118,9 +127,17 @@ func (c *Client) newMembers(s *Seal, payment Payment, total *signedTotal) *membe
 	return m
 }
 
+// newRound lists the members in an order that follows from the client's address. Clients thus
+// spread over the members, and each keeps its keys at the same ones.
 func (m *members) newRound() {
+	self := m.client.Address()
+	ranked := slices.SortedFunc(slices.Values(m.record.Members), func(a, b abi.Address) int {
+		x := abi.LabelledDigest(rankLabel, self[:], a[:])
+		y := abi.LabelledDigest(rankLabel, self[:], b[:])
+		return bytes.Compare(x[:], y[:])
+	})
 	m.list = nil
-	for _, address := range silentLast(m.client, m.record.Members, abi.Address.String) {
+	for _, address := range silentLast(m.client, ranked, abi.Address.String) {
 		m.list = append(m.list, &memberState{address: address, mu: ctxmutex.New()})
 	}
 }
@@ -264,21 +281,39 @@ func (m *members) notAsked(candidates int, failures []error) error {
 
 // greet connects to a member and asks for the caller's quota. s.mu must be held.
 func (m *members) greet(ctx context.Context, s *memberState) error {
-	conn, err := m.client.dialMember(ctx, s.address)
+	dial := m.client.dialMember
+	if m.table != nil {
+		dial = m.table.dial
+	}
+	conn, err := dial(ctx, s.address)
 	if err != nil {
 		return err
 	}
 	resp, err := conn.calls.GetQuota(ctx, &cerberusv1.GetQuotaRequest{Call: m.sealCall(s)})
 	if err != nil {
-		conn.close()
+		m.release(conn)
 		return m.callError(s, err)
 	}
 	s.conn, s.left = conn, [memberUses]uint64{resp.GetQuestionsLeft(), resp.GetSignaturesLeft()}
 	s.blocks = resp.GetBlocks()
 	for use, t := range m.tariffs {
 		s.payers[use].till = till{tariff: t, node: candidate{conn.url, s.address}, calls: conn.vouchers}
+		s.payers[use].countMax = resp.GetQuestionsPerSession()
+		if m.planning {
+			s.left[use] -= min(s.left[use], m.table.pending(s.address, memberUse(use)))
+		}
+	}
+	if signer := &s.payers[useSignature]; signer.countMax > 0 {
+		signer.countMax = list.BatchMax // Signatures have no price, so they take no credit.
 	}
 	return nil
+}
+
+// release closes a connection, unless the blocks of a table share it.
+func (m *members) release(conn *memberConn) {
+	if m.table == nil {
+		conn.close()
+	}
 }
 
 func (m *members) sealCall(s *memberState) *cerberusv1.SealCall {
@@ -315,7 +350,9 @@ func (m *members) callInTurn(
 		if err != nil {
 			return 0, err
 		}
-		at, err := m.reserve(ctx, s, d)
+		// A member that has refused a call is not asked to sign it either.
+		patient := m.table != nil || d.signed || s == candidates[len(candidates)-1]
+		at, err := m.reserve(ctx, s, d, patient)
 		if err != nil {
 			return 0, err
 		}
@@ -342,7 +379,9 @@ func (m *members) callInTurn(
 
 // reserve takes the demanded questions from a member's quota and pays for them. Their count is 0 if
 // the member cannot take enough. An error ends the caller's questions.
-func (m *members) reserve(ctx context.Context, s *memberState, d demand) (memberCall, error) {
+func (m *members) reserve(
+	ctx context.Context, s *memberState, d demand, patient bool,
+) (memberCall, error) {
 	if err := s.mu.LockContext(ctx); err != nil {
 		return memberCall{}, err
 	}
@@ -354,7 +393,8 @@ func (m *members) reserve(ctx context.Context, s *memberState, d demand) (member
 	at := memberCall{calls: s.conn.calls, call: m.sealCall(s), member: s.address}
 	if m.tariffs[use].number != 0 {
 		var err error
-		at.session, count, err = s.payers[use].pay(ctx, uint64(d.least), count)
+		s.payers[use].patient = patient
+		at.session, count, err = s.payers[use].pay(ctx, uint64(d.least), count, d.block)
 		if err != nil && (ctx.Err() != nil || payerFault(err)) {
 			return memberCall{}, err
 		}
@@ -434,20 +474,25 @@ func (m *members) hangUp(ctx context.Context) Cost {
 			receipt = number
 		}
 		s.payers[useSignature].close(ctx)
-		s.conn.close()
+		m.release(s.conn)
 	}
 	m.newRound()
-	t := m.tariffs[useAnswer]
-	price, err := typed.ParseAmount(t.price)
-	amount, ok := order.Times(answered, uint64(price))
-	if err != nil || !ok || amount == 0 {
-		return Cost{Lost: int(lost)}
+	price, _ := typed.ParseAmount(m.tariffs[useAnswer].price) // A free seal has none.
+	cost := m.costOf(price, int(answered))
+	if cost.Lost = int(lost); cost.Price != "" {
+		cost.Receipt = receipt
 	}
-	payer := cmp.Or(t.payment.Payer, m.client.Address())
-	return Cost{
-		Price: typed.Amount(amount).String(), Payer: fmt.Sprintf("0x%x", payer[:]), Receipt: receipt,
-		Lost: int(lost),
+	return cost
+}
+
+// costOf returns the cost of some questions at a price.
+func (m *members) costOf(price typed.Amount, questions int) Cost {
+	amount, ok := order.Times(uint64(questions), uint64(price))
+	if !ok || amount == 0 {
+		return Cost{}
 	}
+	payer := cmp.Or(m.tariffs[useAnswer].payment.Payer, m.client.Address())
+	return Cost{Price: typed.Amount(amount).String(), Payer: fmt.Sprintf("0x%x", payer[:])}
 }
 
 // notAskedReason returns the stable word for why a question to a seal was not asked: a reason of

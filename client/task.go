@@ -14,6 +14,7 @@ import (
 	"github.com/cerberus-host/cerberus/proofs/attest"
 	"github.com/cerberus-host/cerberus/proofs/bundle"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
 )
 
 const (
@@ -41,7 +42,7 @@ func (b *Brain) encloses(inputs []blob) bool {
 // uploadAll uploads the key set and the inputs, unless the node has them. It skips inputs that the
 // submission includes; call enclosed once the node has accepted that.
 func (b *Brain) uploadAll(
-	ctx context.Context, k *keys, inputs []blob, sent *Bytes,
+	ctx context.Context, to cerberusv1connect.BlobServiceClient, k *keys, inputs []blob, sent *Bytes,
 ) (enclosed func(), err error) {
 	all, done := int64(len(k.set)), int64(0)
 	for _, in := range inputs {
@@ -53,7 +54,7 @@ func (b *Brain) uploadAll(
 		kind cerberusv1.BlobKind, what string, digest abi.Digest, data []byte,
 	) (int64, error) {
 		part := b.client.transfer(ctx, "upload "+what)
-		n, err := b.client.upload(ctx, kind, digest, data, b.regions, func(now, size int64) {
+		n, err := b.client.uploadTo(ctx, to, kind, digest, data, b.regions, func(now, size int64) {
 			whole(done+now, all)
 			part(now, size)
 		})

@@ -69,6 +69,9 @@ type budget struct {
 	Around time.Duration `json:"around"`
 	// Again is the time that each further run adds to a shared budget.
 	Again time.Duration `json:"again"`
+	// Warm replaces all of those for each run in an instance that earlier series have used, if it is
+	// not 0: see [warmPool].
+	Warm time.Duration `json:"warm,omitempty"`
 	// Gas is the limit of one run, without _initialize. It is 0 in the files of earlier releases.
 	Gas uint64 `json:"gas"`
 	// GasAgain is the gas that each further run adds to a shared budget.
@@ -122,10 +125,13 @@ func (b *Brain) paced(ctx context.Context, p *pace, of series, runs func(*share)
 	defer goruntime.UnlockOSThread()
 	work := b.client.effort()
 	if p.Shared {
-		b.sandbox.Series(ctx, func(m *runtime.Module) {
-			s.module = m
-			runs(s)
-		})
+		pool, _ := ctx.Value(warmPoolKey{}).(*warmPool)
+		var warm bool
+		if s.module, warm = pool.get(b.sandbox, of.phase); warm && limit.Warm > 0 {
+			total = warmRoom + time.Duration(of.count+min(of.extra, of.count))*limit.Warm
+		}
+		runs(s)
+		pool.put(ctx, b.sandbox, of.phase, s.module)
 	} else {
 		runs(s)
 	}
@@ -252,7 +258,12 @@ func (b *Brain) calibrate(ctx context.Context, args abi.Args, p *pace) error {
 		if err != nil {
 			return err
 		}
-		encode := func(m *runtime.Module) { note(m.RunEncode(ctx, args, req)) }
+		encode := func(m *runtime.Module) {
+			note(m.RunEncode(ctx, args, req))
+			if p.Shared { // These are a small part of a single run's budget only.
+				_, _ = b.texts.Notices(b.manifest, req), b.notGiven(req)
+			}
+		}
 		p.Encode.cover(measure(encode, encodeRoom+requestRoom*time.Duration(size)))
 	}
 	if err := ctx.Err(); err != nil {
@@ -286,7 +297,7 @@ func (b *Brain) syntheticRequest(
 // cover raises each part of the budget to that of another.
 func (l *budget) cover(other budget) {
 	l.Guest, l.Around = max(l.Guest, other.Guest), max(l.Around, other.Around)
-	l.Again = max(l.Again, other.Again)
+	l.Again, l.Warm = max(l.Again, other.Again), max(l.Warm, other.Warm)
 	l.Gas, l.GasAgain = max(l.Gas, other.Gas), max(l.GasAgain, other.GasAgain)
 }
 

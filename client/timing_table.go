@@ -26,6 +26,8 @@ const (
 	// collectRoom is added once to the budget of a table, for a garbage collection that calibration
 	// did not see.
 	collectRoom = 10 * time.Millisecond
+	// warmRoom replaces it in an instance that earlier series have used.
+	warmRoom = 2 * time.Millisecond
 	// Calibration ends after tableRuns runs, or earlier if they have used tableGas.
 	tableRuns, tableGas = 256, 1 << 30
 )
@@ -89,6 +91,62 @@ func (b *Brain) measureShared(ctx context.Context, run func(*runtime.Module)) (l
 		}
 		l.Again = 2*work.spent(gas)/time.Duration(runs) + tableRoom
 		l.GasAgain = gasFactor*gas/uint64(runs) + gasFor(tableRoom)
+		// The guest's heap has now grown to its size.
+		work, gas = b.client.effort(), 0
+		for range runs {
+			began = math.MaxUint64
+			run(m)
+		}
+		l.Warm = 2 * work.spent(gas) / time.Duration(runs)
 	})
 	return l
+}
+
+// A warmPool keeps the instances of a stream between its series, because making an instance and
+// growing its heap takes as long as the runs for a block. Encoding and decoding have their own, so
+// that neither affects the other's budget. A nil pool keeps none.
+type warmPool struct {
+	mu   sync.Mutex
+	idle map[abi.Phase][]*runtime.Module
+}
+
+// warmPoolKey is the context key of a stream's pool.
+type warmPoolKey struct{}
+
+// get returns the module for a series, and reports whether an earlier series has put it back.
+func (p *warmPool) get(sandbox *runtime.Module, phase abi.Phase) (m *runtime.Module, warm bool) {
+	if p != nil {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		if last := len(p.idle[phase]) - 1; last >= 0 {
+			m, p.idle[phase] = p.idle[phase][last], p.idle[phase][:last]
+			return m, true
+		}
+	}
+	return sandbox.BeginSeries(), false
+}
+
+// put keeps a module. One that was stopped is replaced, and the next series may then overrun its
+// budget, as the stopped run did.
+func (p *warmPool) put(
+	ctx context.Context, sandbox *runtime.Module, phase abi.Phase, m *runtime.Module,
+) {
+	if p == nil || !m.InSeries() {
+		m.EndSeries(ctx)
+		m = sandbox.BeginSeries()
+	}
+	if p != nil {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		p.idle[phase] = append(p.idle[phase], m)
+	}
+}
+
+// close erases the instances. No series may be running.
+func (p *warmPool) close(ctx context.Context) {
+	for _, modules := range p.idle {
+		for _, m := range modules {
+			m.EndSeries(ctx)
+		}
+	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
 )
 
 const (
@@ -24,10 +25,18 @@ func (c *Client) upload(
 	ctx context.Context, kind cerberusv1.BlobKind, digest abi.Digest, data []byte,
 	regions []string, progress func(done, total int64),
 ) (int64, error) {
+	return c.uploadTo(ctx, c.blobs, kind, digest, data, regions, progress)
+}
+
+// uploadTo is [Client.upload] to a particular node.
+func (c *Client) uploadTo(
+	ctx context.Context, to cerberusv1connect.BlobServiceClient, kind cerberusv1.BlobKind,
+	digest abi.Digest, data []byte, regions []string, progress func(done, total int64),
+) (int64, error) {
 	var sent int64
 	pause := retryPause
 	for attempt := 1; ; attempt++ {
-		n, err := c.uploadMissing(ctx, kind, digest, data, regions, progress)
+		n, err := uploadMissing(ctx, to, kind, digest, data, regions, progress)
 		sent += n
 		again := broken(err) && c.retryTimeout <= 0 || endedElsewhere(err)
 		if err == nil || !again || attempt == attemptsMax || !rest(ctx, pause) {
@@ -48,11 +57,11 @@ func endedElsewhere(err error) bool {
 }
 
 // uploadMissing makes one attempt at an upload.
-func (c *Client) uploadMissing(
-	ctx context.Context, kind cerberusv1.BlobKind, digest abi.Digest, data []byte,
-	regions []string, progress func(done, total int64),
+func uploadMissing(
+	ctx context.Context, to cerberusv1connect.BlobServiceClient, kind cerberusv1.BlobKind,
+	digest abi.Digest, data []byte, regions []string, progress func(done, total int64),
 ) (int64, error) {
-	start, err := c.blobs.StartUpload(ctx, &cerberusv1.StartUploadRequest{
+	start, err := to.StartUpload(ctx, &cerberusv1.StartUploadRequest{
 		Digest: digest[:], Bytes: int64(len(data)), Kind: kind, Regions: regions,
 	})
 	if err != nil {
@@ -77,7 +86,7 @@ func (c *Client) uploadMissing(
 		for i := int(r.GetFirst()); i < int(r.GetEnd()); i++ {
 			part := data[i*size : min((i+1)*size, len(data))]
 			d := abi.SumDigest(part)
-			_, err := c.blobs.PutChunk(ctx, &cerberusv1.PutChunkRequest{
+			_, err := to.PutChunk(ctx, &cerberusv1.PutChunkRequest{
 				UploadId: start.GetUploadId(), Index: int32(i), Data: part, Digest: d[:],
 			})
 			if err != nil {
@@ -89,7 +98,7 @@ func (c *Client) uploadMissing(
 			}
 		}
 	}
-	done, err := c.blobs.CommitUpload(ctx, &cerberusv1.CommitUploadRequest{
+	done, err := to.CommitUpload(ctx, &cerberusv1.CommitUploadRequest{
 		UploadId: start.GetUploadId(), Regions: regions,
 	})
 	if err != nil {

@@ -42,6 +42,9 @@ type tariff struct {
 	work    uint64
 	payment Payment
 	total   *signedTotal
+	// newSession, if not nil, is called before the first voucher of a seal's session is signed, and
+	// returns that session or an earlier one.
+	newSession func(member abi.Address, s *voucherSession) (*voucherSession, error)
 }
 
 // tariff returns the tariff of a language Brain.

@@ -35,7 +35,7 @@ func (c *Client) watch(
 		return nil, err
 	}
 	if task.GetState() != cerberusv1.TaskState_TASK_STATE_DONE {
-		return nil, c.refunded(ctx, task, taskError(task))
+		return nil, c.refunded(ctx, task, endedError{taskError(task)})
 	}
 	return task, nil
 }

@@ -5,7 +5,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"slices"
+	"iter"
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
@@ -29,14 +29,19 @@ type Table struct {
 	// Strict makes a refused row an [ErrRow]. If the row is invalid, nothing is sent. If the Brain
 	// refuses it, the other rows are still asked, because a node must not learn of the refusal.
 	Strict bool
-	// OnRow, if not nil, receives the rows in order. An error ends the call. The rows of a sealed
-	// Brain come after the last question, so that no answer can delay or end the calls to its members.
-	// So do those of a Brain that is [client.Brain.Unchecked].
+	// OnRow, if not nil, receives the rows in order, while later ones are asked. An error ends the
+	// call.
 	OnRow func(Row) error
+	// OnRows, if not nil, receives the rows in groups instead, and the Sheet does not keep them.
+	OnRows func([]Row) error
+	// First and Count select rows of Read by their index, if Count is not 0.
+	First, Count int
+	// Journal is that of [client.Stream].
+	Journal string
 	// OnAsked, if not nil, receives the number of rows that are done after each task or block.
 	OnAsked func(done, total int)
-	// Closing Stop ends the call with [context.Canceled] before the next task or block. Canceling the
-	// context would also lose the answers of the current one, which may have been paid for.
+	// Closing Stop ends the call with [context.Canceled] after the running tasks or blocks.
+	// Canceling the context would lose their answers, which may have been paid for.
 	Stop <-chan struct{}
 }
 
@@ -57,6 +62,11 @@ type Sheet struct {
 	NotFor  string   `json:"not_for,omitempty"`
 	// Warnings name the inputs without a column, and summarise the notices of the rows.
 	Warnings []string `json:"warnings,omitempty"`
+
+	// rows counts the rows so far, and declined reports that the Brain has refused one.
+	rows     int
+	declined bool
+	notices  noticeSummary
 }
 
 // Row is the answer to a row of a table.
@@ -71,15 +81,6 @@ type Row struct {
 	Error *Error `json:"error,omitempty"`
 }
 
-// Answers returns the rows as package csvask writes them.
-func (s *Sheet) Answers() []csvask.Answer {
-	list := make([]csvask.Answer, len(s.Rows))
-	for i, row := range s.Rows {
-		list[i] = row.Answer
-	}
-	return list
-}
-
 // Rows asks about every row of a table, and reserves the price of all its tasks first. With an
 // error it also returns the rows that were finished; the Sheet is nil if the asking never began.
 func (g *Gateway) Rows(ctx context.Context, t Table) (*Sheet, error) {
@@ -91,7 +92,7 @@ func (g *Gateway) Rows(ctx context.Context, t Table) (*Sheet, error) {
 		if err != nil {
 			return false, err
 		}
-		tasks, err := b.Tasks(ctx, table)
+		tasks, err := t.tasks(ctx, b, table)
 		if err != nil {
 			return false, err
 		}
@@ -99,19 +100,15 @@ func (g *Gateway) Rows(ctx context.Context, t Table) (*Sheet, error) {
 		if err != nil {
 			return false, err
 		}
-		sheet = &Sheet{
-			Rows: make([]Row, 0, len(table.List)), Tasks: tasks, Ignored: table.Ignored,
-			NotFor: NotFor(b, t.Language),
-		}
+		sheet = &Sheet{Rows: []Row{}, Tasks: tasks, Ignored: table.Ignored, NotFor: NotFor(b, t.Language)}
 		err = t.ask(ctx, paying, r, table, sheet)
 		var signed bool
 		paid, signed = r.release()
 		sheet.warn(table.Unassigned)
-		refused := func(row Row) bool { return errors.Is(row.Why, client.ErrNoAnswer) }
-		if paid > 0 && slices.ContainsFunc(sheet.Rows, refused) {
+		if paid > 0 && sheet.declined {
 			sheet.Charged = paid.String()
 		}
-		return signed || len(sheet.Rows) > 0, err
+		return signed || sheet.rows > 0, err
 	})
 	if err != nil || !t.Strict {
 		return sheet, withPaid(err, paid)
@@ -145,74 +142,87 @@ func (t *Table) read(b *client.Brain) (table *client.Rows, err error) {
 	return table, nil
 }
 
-// ask adds the answers to the sheet. Those of a sealed or unchecked Brain are added after its last
-// call, so that their work cannot tell the nodes which rows were answered.
+// Selected yields the selected rows of a table. An error in its text follows the last of all rows.
+func (t *Table) Selected(table *client.Rows) iter.Seq2[client.Row, error] {
+	return func(yield func(client.Row, error) bool) {
+		i := 0
+		for row, err := range table.All(t.First) {
+			if i++; (i > t.First || err != nil) && !yield(row, err) {
+				return
+			}
+			if i == t.First+t.Count && t.Count > 0 && i < table.Len() {
+				return
+			}
+		}
+	}
+}
+
+// stream returns the selected rows of a table as a stream without callbacks.
+func (t *Table) stream(table *client.Rows) client.Stream {
+	return client.Stream{
+		Rows: t.Selected(table), First: t.First, Count: cmp.Or(t.Count, table.Len()),
+		Together: table.Together(), Journal: t.Journal, Stop: t.Stop,
+	}
+}
+
+// tasks returns the number of tasks or questions for the selected rows. Unless a pass over the rows
+// is cheap or necessary, it assumes that all are valid.
+func (t *Table) tasks(ctx context.Context, b *client.Brain, table *client.Rows) (int, error) {
+	s := t.stream(table)
+	if table.List == nil && (b.Sealed() || !s.Together) {
+		return s.Count, nil
+	}
+	return b.StreamTasks(ctx, s)
+}
+
+// ask adds the answers to the sheet.
 func (t *Table) ask(
 	ctx context.Context, b *client.Brain, r *reservation, table *client.Rows, sheet *Sheet,
-) (err error) {
-	words, done := b.About(t.Language), 0
-	var held []csvask.Outcome
-	for i := 0; i < len(table.List) && err == nil; i++ {
-		needsTask := table.List[i].Err == nil && !table.IsAhead(i)
-		if t.stopped() && (needsTask || table.Ahead() == 0) {
-			err = context.Canceled
-			break
-		}
-		var o csvask.Outcome
-		if o, err = csvask.Ask(ctx, b, table, i); err != nil {
-			break
-		}
-		if asked := i + 1 + table.Ahead(); asked > done && t.OnAsked != nil {
-			done = asked
-			t.OnAsked(done, len(table.List))
-		}
-		if settle(r, b, o.Result); b.Sealed() || b.Unchecked() {
-			held = append(held, o)
-		} else {
-			err = sheet.add(o.Answer(table, i, words))
-			err = cmp.Or(err, t.report(sheet.Rows[i]))
+) error {
+	words, s, shown := b.About(t.Language), t.stream(table), 0
+	s.OnProgress = func(done int) {
+		if done > shown && t.OnAsked != nil {
+			shown = done
+			t.OnAsked(done, s.Count)
 		}
 	}
-	for i, o := range held {
-		err = cmp.Or(err, sheet.add(o.Answer(table, i, words)))
-	}
-	for _, row := range sheet.Rows[:len(held)] {
-		if failed := t.report(row); failed != nil {
-			return errors.Join(err, failed)
+	s.OnAnswers = func(answers []client.RowAnswer) (err error) {
+		rows := make([]Row, len(answers))
+		for i, a := range answers {
+			settle(r, b, a.Result)
+			if rows[i], err = sheet.add(csvask.NewAnswer(table, a, words)); err != nil {
+				return err
+			}
 		}
+		if t.OnRows != nil {
+			return t.OnRows(rows)
+		}
+		sheet.Rows = append(sheet.Rows, rows...)
+		for i := 0; t.OnRow != nil && err == nil && i < len(rows); i++ {
+			err = t.OnRow(rows[i])
+		}
+		return err
 	}
-	return err
+	return b.AskStream(ctx, s)
 }
 
-func (t *Table) stopped() bool {
-	select {
-	case <-t.Stop:
-		return true
-	default:
-		return false
-	}
-}
-
-func (t *Table) report(row Row) error {
-	if t.OnRow == nil {
-		return nil
-	}
-	return t.OnRow(row)
-}
-
-// add appends the next row, and adds its price to the sum.
-func (s *Sheet) add(a csvask.Answer) error {
-	row := Row{Index: len(s.Rows), Answer: a, Error: Explain(a.Why)}
+// add counts the next row, and adds its price to the sum.
+func (s *Sheet) add(a csvask.Answer) (Row, error) {
+	row := Row{Index: s.rows, Answer: a, Error: Explain(a.Why)}
+	s.rows++
 	if a.Result == nil {
-		s.Refused++
-	} else {
-		row.Proof = new(ProofOf(a.Attestation))
+		s.declined = s.declined || errors.Is(a.Why, client.ErrNoAnswer)
+		if !errors.Is(a.Why, client.ErrNotAsked) {
+			s.Refused++
+		}
+		return row, nil
 	}
-	if s.Rows = append(s.Rows, row); a.Result == nil || a.Price == "" {
-		return nil
+	s.notices.add(a.Notices)
+	if row.Proof = new(ProofOf(a.Attestation)); a.Price == "" {
+		return row, nil
 	}
 	sum := billing.Quantity(cmp.Or(s.Price, "0"))
 	err := sum.Add(billing.Quantity(a.Price))
 	s.Price = string(sum)
-	return err
+	return row, err
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"math"
+	"net/http"
 	"testing"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -76,16 +77,24 @@ func TestRefusedRowsAreInTheTotal(t *testing.T) {
 	}
 }
 
+// afterFirstTask calls f when the next task has been submitted.
+func (r *rig) afterFirstTask(f func()) {
+	first := r.submits.Load() + 1
+	r.alter = func(number int32, resp *http.Response) (*http.Response, error) {
+		if number == first {
+			f()
+		}
+		return resp, nil
+	}
+}
+
 // TestChangeDuringRows checks that a table is not asked again after some of its rows were paid.
 func TestChangeDuringRows(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
 	g := r.gateway(gateway.Options{Budget: "1"})
 	rows := table("a\nab\nabc\n", false)
-	rows.OnRow = func(gateway.Row) error {
-		r.setPrice(1, "0.06")
-		return nil
-	}
+	r.afterFirstTask(func() { r.setPrice(1, "0.06") })
 	sheet, err := g.Rows(t.Context(), rows)
 	if e := wantCode(t, err, client.ProblemRefused); e.Values["reason"] != "price_rose" ||
 		len(sheet.Rows) != 1 {
@@ -102,7 +111,8 @@ func TestStopKeepsPaidAnswers(t *testing.T) {
 	for together, want := range map[bool]int{false: 1, true: 3} {
 		stop := make(chan struct{})
 		three := table("a\nab\nabc\n", together)
-		three.Stop, three.OnAsked = stop, func(int, int) { close(stop) }
+		three.Stop = stop
+		r.afterFirstTask(func() { close(stop) })
 		sheet, err := g.Rows(t.Context(), three)
 		if len(sheet.Rows) != want || errors.Is(err, context.Canceled) == together {
 			t.Errorf("together %t: got %d rows and %v, want %d rows", together, len(sheet.Rows), err, want)
@@ -120,12 +130,8 @@ func TestStopStartsNoTaskBetweenAnswers(t *testing.T) {
 	stop := make(chan struct{})
 	mixed := table("", true)
 	mixed.Data = []byte("text,kind\na,p\nab,q\nabc,p\n")
-	mixed.Stop, mixed.OnRow = stop, func(row gateway.Row) error {
-		if row.Index == 0 {
-			close(stop)
-		}
-		return nil
-	}
+	mixed.Stop = stop
+	r.afterFirstTask(func() { close(stop) })
 	_, err := r.gateway(gateway.Options{Budget: "1"}).Rows(t.Context(), mixed)
 	if n := r.submits.Load(); n != 1 || !errors.Is(err, context.Canceled) {
 		t.Errorf("got %d tasks and %v, want 1 task and a cancellation", n, err)
@@ -149,13 +155,61 @@ func TestUncheckedRows(t *testing.T) {
 	}
 	r.broken.Store(false)
 	r.submits.Store(0)
-	rows.OnRow = func(row gateway.Row) error {
-		if r.submits.Load() != 2 {
-			t.Errorf("row %d was reported before the last question", row.Index)
+	asked := make(chan struct{})
+	r.alter = func(number int32, resp *http.Response) (*http.Response, error) {
+		if number == 2 {
+			close(asked)
 		}
+		return resp, nil
+	}
+	rows.OnRow = func(gateway.Row) error { // The second task must not wait for this.
+		<-asked
 		return nil
 	}
 	if sheet, err := g.Rows(t.Context(), rows); err != nil || sheet.Refused != 1 {
 		t.Errorf("got %+v, %v", sheet, err)
+	}
+}
+
+// TestFailedTaskEndsEveryTable checks that a node which fails a task cannot tell from the next call
+// whether the Brain has refused that row.
+func TestFailedTaskEndsEveryTable(t *testing.T) {
+	t.Parallel()
+	r := newRig(t)
+	g := r.gateway(gateway.Options{Budget: "1"})
+	r.broken.Store(true)
+	for _, rows := range []string{"a\nab\n", "abcdef\nab\n"} {
+		r.submits.Store(0)
+		sheet, err := g.Rows(t.Context(), table(rows, false))
+		if err == nil || len(sheet.Rows) != 0 || r.submits.Load() != 1 {
+			t.Errorf("%q: %d rows and %d tasks; %v", rows, len(sheet.Rows), r.submits.Load(), err)
+		}
+	}
+}
+
+// TestJournalRepeatsTasksForFree resumes a table whose answers the caller could not write. Its rows
+// alternate between two public arguments.
+func TestJournalRepeatsTasksForFree(t *testing.T) {
+	t.Parallel()
+	r := newRig(t)
+	kind := abi.Field{Name: "kind", Type: abi.FieldEnum, Public: true, Values: []string{"p", "q"}}
+	r.install(1, squares(t, "2", kind), nil)
+	g, mixed, full := r.gateway(gateway.Options{Budget: "1"}), table("", true), errors.New("disk full")
+	mixed.Data, mixed.Journal = []byte("text,kind\na,p\nab,q\nabc,p\n"), "run"
+	mixed.OnRows = func([]gateway.Row) error { return full }
+	if _, err := g.Rows(t.Context(), mixed); !errors.Is(err, full) {
+		t.Fatal(err)
+	}
+	mixed.OnRows = nil
+	sheet, err := g.Rows(t.Context(), mixed)
+	r.check(err)
+	for i, row := range sheet.Rows {
+		if z, _ := row.Result.Answer.Get("z"); math.Abs(z-float64((i+1)*(i+1))) > 0.1 {
+			t.Errorf("row %d: got %g", i, z)
+		}
+	}
+	if len(sheet.Rows) != 3 || sheet.Price != "0.1" || r.submits.Load() != 4 ||
+		r.charged() != r.amount("0.1") {
+		t.Errorf("%d submissions cost %s: %+v", r.submits.Load(), r.charged(), sheet)
 	}
 }

@@ -1,7 +1,6 @@
 package gateway_test
 
 import (
-	"errors"
 	"net/http"
 	"slices"
 	"testing"
@@ -89,19 +88,15 @@ func TestAnswersOfASealedBrainChangeNoCall(t *testing.T) {
 		t.Errorf("found %+v", matches[0])
 	}
 
-	// The caller stops at the first answer, as a closed pipe does.
-	stop := errors.New("stop")
 	table := gateway.Table{
 		Name: "renamed", Data: []byte("x\n0.5\n0.1\n1\n"), Options: client.RowOptions{Together: true},
-		OnRow: func(gateway.Row) error { return stop },
 	}
 	sheet, err := g.Rows(t.Context(), table)
-	if !errors.Is(err, stop) || len(sheet.Rows) != 3 || sheet.Rows[0].Proof.State != "member" {
-		t.Fatalf("a table that is stopped by its first answer: %+v, %v", sheet, err)
+	if err != nil || len(sheet.Rows) != 3 || sheet.Rows[0].Proof.State != "member" {
+		t.Fatalf("%+v, %v", sheet, err)
 	}
 
 	// A used-up quota ends the table, instead of refusing its rows one by one.
-	table.OnRow = nil
 	sheet, err = g.Rows(t.Context(), table)
 	if wantCode(t, err, client.ProblemNotAsked); len(sheet.Rows) != 1 || sheet.Refused != 0 {
 		t.Errorf("beyond the quota: %+v", sheet)

@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/cerberus-host/cerberus/internal/ingest"
@@ -10,10 +11,40 @@ import (
 // noticesQuoted is the number of notices that the warning about a table quotes.
 const noticesQuoted = 5
 
+// A noticeSummary quotes one notice for each input and cause, so that a column with many gaps does
+// not hide an unknown category in another.
+type noticeSummary struct {
+	// rows counts the rows with notices.
+	rows   int
+	quoted []string
+	seen   [][2]string
+}
+
+func (n *noticeSummary) add(notices []string) {
+	n.rows += min(len(notices), 1)
+	for _, notice := range notices {
+		// A notice has the form "INPUT is VALUE, CAUSE", and the causes end in different words.
+		input, _, found := strings.Cut(notice, " is ")
+		key := [2]string{input, notice[strings.LastIndex(notice, " ")+1:]}
+		if !found || strings.Contains(notice, " missing, ") {
+			key[0] = ""
+		}
+		if !slices.Contains(n.seen, key) && len(n.quoted) < noticesQuoted {
+			n.seen, n.quoted = append(n.seen, key), append(n.quoted, notice)
+		}
+	}
+}
+
+// NoticeSummary describes the notices of the rows in one sentence, or returns "".
+func (s *Sheet) NoticeSummary() string {
+	if s.notices.rows == 0 {
+		return ""
+	}
+	return fmt.Sprintf("%d of %d rows have notices, such as: %s", s.notices.rows, s.rows,
+		strings.Join(s.notices.quoted, "; "))
+}
+
 // warn sets the sheet's warnings from the absent columns and the notices of its rows.
-//
-// It quotes one notice for each input and cause, so that a column with many gaps does not hide an
-// unknown category in another.
 func (s *Sheet) warn(absent []string) {
 	if len(absent) > 0 {
 		advice := "add it if the values are known"
@@ -23,27 +54,7 @@ func (s *Sheet) warn(absent []string) {
 		s.Warnings = append(s.Warnings, fmt.Sprintf("the table has no column for %s, which the Brain "+
 			"reads; %s", ingest.List(absent), advice))
 	}
-	var quoted []string
-	seen, count := make(map[[2]string]bool), 0
-	for _, row := range s.Rows {
-		if row.Result == nil || len(row.Notices) == 0 {
-			continue
-		}
-		count++
-		for _, notice := range row.Notices {
-			// A notice has the form "INPUT is VALUE, CAUSE", and the causes end in different words.
-			input, _, found := strings.Cut(notice, " is ")
-			key := [2]string{input, notice[strings.LastIndex(notice, " ")+1:]}
-			if !found || strings.Contains(notice, " missing, ") {
-				key[0] = ""
-			}
-			if !seen[key] && len(quoted) < noticesQuoted {
-				seen[key], quoted = true, append(quoted, notice)
-			}
-		}
-	}
-	if count > 0 {
-		s.Warnings = append(s.Warnings, fmt.Sprintf("%d of %d rows have notices, such as: %s", count,
-			len(s.Rows), strings.Join(quoted, "; ")))
+	if summary := s.NoticeSummary(); summary != "" {
+		s.Warnings = append(s.Warnings, summary)
 	}
 }

@@ -13,7 +13,7 @@ func TestWarningsQuoteEachCause(t *testing.T) {
 		gap     = "age is missing, so the model answered without it"
 		unknown = `country is "USA", a category that the model was not trained on`
 	)
-	sheet := &Sheet{Rows: []Row{{}}, Ignored: []string{"area"}}
+	sheet := &Sheet{rows: 1, Ignored: []string{"area"}}
 	for _, notices := range [][]string{
 		nil,
 		{gap},
@@ -22,7 +22,9 @@ func TestWarningsQuoteEachCause(t *testing.T) {
 		{`country is "UK", a category that the model was not trained on`},
 	} {
 		result := &client.Result{Notices: notices}
-		sheet.Rows = append(sheet.Rows, Row{Answer: csvask.Answer{Result: result}})
+		if _, err := sheet.add(csvask.Answer{Result: result}); err != nil {
+			t.Fatal(err)
+		}
 	}
 	sheet.warn([]string{"zone"})
 	want := []string{

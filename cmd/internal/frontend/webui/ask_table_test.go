@@ -265,10 +265,11 @@ func TestKeptColumnsComeBackAsText(t *testing.T) {
 		t.Errorf("a cell became markup: %s", page)
 	}
 	read := v.server.ask.table
+	good, bad := read.rows.List[0], read.rows.List[1]
 	q := question{server: v.server, brain: read.brain, table: &tableRun{
 		rows: read.rows, kept: []int{0}, answers: []csvask.Answer{
-			{Line: 2, Result: &client.Result{NotGiven: read.brain.NotGiven(read.rows.List[0].Request)}},
-			{Line: 3, Why: read.rows.List[1].Err, Refused: read.rows.List[1].Err.Error()},
+			{Line: 2, Row: good, Result: &client.Result{NotGiven: read.brain.NotGiven(good.Request)}},
+			{Line: 3, Row: bad, Why: bad.Err, Refused: bad.Err.Error()},
 		},
 	}}
 	page = v.rendered("question", jobView{Over: true, Data: q})

@@ -26,7 +26,8 @@ func TestWorkbookNumbersFollowTheSeparator(t *testing.T) {
 		List:    []client.Row{{Cells: []string{"1.5", "1.5"}, Numeric: []bool{true, false}}},
 	}
 	var out strings.Builder
-	err := csvask.Write(&out, table, []csvask.Answer{{Line: 2, Refused: "no"}}, ';')
+	answers := []csvask.Answer{{Line: 2, Refused: "no", Row: table.List[0]}}
+	err := csvask.Write(&out, table, answers, ';')
 	if err != nil || !strings.HasSuffix(out.String(), "\n2;1,5;1.5;;;no\n") {
 		t.Errorf("%q, %v", out.String(), err)
 	}
@@ -38,7 +39,8 @@ func TestRegressionFillsTheAnswerColumn(t *testing.T) {
 	result := &client.Result{}
 	result.Answer.Numbers = []client.Number{{Name: "answer", Value: -1.5}}
 	var out strings.Builder
-	err := csvask.Write(&out, table, []csvask.Answer{{Line: 2, Result: result}}, ',')
+	answers := []csvask.Answer{{Line: 2, Result: result, Row: table.List[0]}}
+	err := csvask.Write(&out, table, answers, ',')
 	if err != nil || !strings.Contains(out.String(), "\n2,41,-1.5,-1.5,") {
 		t.Errorf("%q, %v", out.String(), err)
 	}
@@ -60,7 +62,8 @@ func TestColumnsHaveDistinctNames(t *testing.T) {
 			result.Answer.Numbers = append(result.Answer.Numbers, client.Number{Name: name})
 		}
 		var out strings.Builder
-		if err := csvask.Write(&out, table, []csvask.Answer{{Result: result}}, ','); err != nil {
+		answers := []csvask.Answer{{Result: result, Row: table.List[0]}}
+		if err := csvask.Write(&out, table, answers, ','); err != nil {
 			t.Fatal(err)
 		}
 		head, row, _ := strings.Cut(strings.TrimPrefix(out.String(), csvask.ByteOrderMark), "\n")
@@ -76,7 +79,10 @@ func TestBoundedAnswersStateTheirError(t *testing.T) {
 	precision := &client.Precision{
 		Model: client.ModelBounded, Numbers: map[string]float64{"a": 0.25, "b": 0.5},
 	}
-	answers := []csvask.Answer{{Result: &client.Result{Precision: precision}}, {Refused: "no"}}
+	answers := []csvask.Answer{
+		{Result: &client.Result{Precision: precision}, Row: table.List[0]},
+		{Refused: "no", Row: table.List[1]},
+	}
 	var out strings.Builder
 	if err := csvask.Write(&out, table, answers, ';'); err != nil {
 		t.Fatal(err)

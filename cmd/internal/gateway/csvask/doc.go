@@ -1,8 +1,6 @@
-// Package csvask queries a Brain for each row of a table, and writes the rows with their answers as
-// CSV for spreadsheets.
+// Package csvask writes the rows of a table with their answers as CSV for spreadsheets.
 //
-// [Ask] queries one row. If the Brain cannot read the row, the [Answer] gives the reason; an error
-// means that the remaining rows would fail too. [Write] writes the table.
+// [Write] chooses the columns that some answers need. A [Layout] fixes them before any is known.
 //
 // # Caveats
 //

@@ -5,18 +5,19 @@ import (
 	"slices"
 )
 
-// header returns the first row of a result: "line", the table's columns, "answer", the answer's
-// values, and the columns that describe the answer.
+// distinct returns the first row of a result: "line", the table's columns, the answer's column if
+// there is one, the answer's values, and the columns that describe the answer.
 //
 // No two columns have the same name. The table's columns keep theirs, then the fixed columns, then
 // the values. A column that loses its name gets the first free suffix, as in "price (2)".
-func header(table, values, trailing []string) []string {
-	names := cellTexts(slices.Concat([]string{"line"}, table, []string{"answer"}, values, trailing))
+func distinct(table, label, values, trailing []string) []string {
+	names := slices.Concat([]string{"line"}, table, label, values, trailing)
 	answer, rest := 1+len(table), len(names)-len(trailing)
+	first := answer + len(label)
 	taken := make(map[string]bool)
 	var renamed []int
 	for _, span := range [][2]int{
-		{1, answer}, {0, 1}, {answer, answer + 1}, {rest, len(names)}, {answer + 1, rest},
+		{1, answer}, {0, 1}, {answer, first}, {rest, len(names)}, {first, rest},
 	} {
 		for i := span[0]; i < span[1]; i++ {
 			if taken[names[i]] {

@@ -25,7 +25,8 @@ func WriteScreening(
 	for i, c := range columns {
 		names[i] = c.name
 	}
-	rows := [][]string{header(table.Columns, names, []string{"note", "edition"})}
+	rows := [][]string{distinct(cellTexts(table.Columns), []string{"answer"}, cellTexts(names),
+		[]string{"note", "edition"})}
 	for i := range s.Answers {
 		a, cells := &s.Answers[i], make([]string, len(columns))
 		for j, c := range columns {
@@ -37,7 +38,8 @@ func WriteScreening(
 		}
 		note := cmp.Or(a.Cause, a.Incomplete())
 		rows = append(rows, slices.Concat(
-			[]string{strconv.Itoa(table.List[i].Line)}, rowTexts(table.List[i], separator),
+			[]string{strconv.Itoa(table.List[i].Line)},
+			spreadsheetCells(table.List[i].Cells, table.List[i].Numeric, separator),
 			[]string{string(a.Status)}, cells, []string{Cell(note), strconv.FormatUint(s.Edition, 10)}))
 	}
 	w := csv.NewWriter(out)

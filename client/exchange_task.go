@@ -1,0 +1,97 @@
+package client
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/fhe/squeeze"
+	"github.com/cerberus-host/cerberus/host/hostcall"
+)
+
+// taskOptions configure [Brain.runTask].
+type taskOptions struct {
+	// many selects the Plan for many questions.
+	many bool
+	// nonce, if not nil, makes the task repeatable: see [Brain.randomFor].
+	nonce []byte
+}
+
+// A finishedTask is a task whose outputs have arrived and passed their check.
+type finishedTask struct {
+	Replies
+
+	questions []*encoded
+	sent      sending
+	outputs   map[string]fhe.Ciphertext
+	watch     stopwatch
+	started   time.Time
+}
+
+// runTask has one task answer requests with the same public arguments. It decrypts nothing.
+//
+// Every request is checked first: a value for which the Plan has no room would spoil the answers to
+// the others.
+func (b *Brain) runTask(
+	ctx context.Context, requests []*hostcall.Request, args abi.Args, o taskOptions,
+) (_ *finishedTask, err error) {
+	t := &finishedTask{watch: stopwatch{now: b.client.now, last: b.client.now()}}
+	t.started = t.watch.last
+	derive := b.derive
+	if o.many {
+		derive = b.deriveMany
+	}
+	b.client.event(ctx, Event{Phase: "encode"})
+	d, err := derive(ctx, args)
+	if err != nil {
+		return nil, err
+	}
+	if o.many && len(requests) > d.places() {
+		return nil, fmt.Errorf("%w: %w: %d were given, Brain %s takes %d", ErrUsage, ErrRoom,
+			len(requests), b.name, d.places())
+	}
+	if t.questions, err = b.encodeAll(ctx, requests, args, false); err != nil {
+		return nil, err
+	}
+	for _, q := range t.questions {
+		q.derived = d
+		if err := b.check(ctx, q); err != nil {
+			return nil, err
+		}
+	}
+	t.sent = sending{encoded: t.questions[0], single: true}
+	if o.many {
+		inputs := packRows(d.plan.Inputs, d.layout(), t.questions)
+		t.sent = sending{encoded: &encoded{derived: d, args: args, inputs: inputs}}
+	}
+	t.sent.nonce = o.nonce
+	t.Result = Result{
+		Brain: b.name, Module: b.module, Attestation: Attestation{State: AttestationNone},
+		PublicArguments: argsMap(args), Work: squeeze.Work(d.plan),
+	}
+	t.watch.lap(&t.Timings.Encode)
+	t.outputs, err = b.exchange(ctx, &t.sent, &t.watch, &t.Result)
+	return t, err
+}
+
+// openTask decrypts and decodes the outputs of a task. Its error does not depend on the requests.
+// With an error, the replies have no list.
+func (b *Brain) openTask(ctx context.Context, t *finishedTask) (_ *Replies, err error) {
+	values := make([]scores, 1)
+	t.watch.skip()
+	if t.sent.single {
+		values[0], err = b.decrypt(ctx, t.sent.plan, t.sent.keys, t.outputs)
+	} else {
+		values, err = b.decryptPlaces(ctx, t.sent.derived, t.sent.keys, t.outputs)
+	}
+	replies := t.Replies
+	if err != nil {
+		return &replies, err
+	}
+	replies.List = b.decodeAll(ctx, t.questions, values, t.sent.evidence)
+	t.watch.lap(&replies.Timings.Decrypt)
+	replies.Timings.Total = millis(b.client.now().Sub(t.started))
+	return &replies, nil
+}

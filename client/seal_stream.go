@@ -1,0 +1,311 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"runtime"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/ctxmutex"
+	"github.com/cerberus-host/cerberus/proofs/typed"
+)
+
+const (
+	// encryptionBytesMax bounds the memory of the blocks that are encrypted or uploaded at once. One
+	// block may need more.
+	encryptionBytesMax = 2 << 30
+	// awayBlocks is the number of blocks for which a member that has failed is tried last.
+	awayBlocks = 32
+)
+
+// sealedStream sends the rows of a stream to the members of a seal.
+//
+// Blocks are planned one after another, each with a round of its own, and then run concurrently.
+// Planning subtracts the quota that running blocks will use. When the rest does not cover a whole
+// block, it waits for them, so a quota ends at one row and leaves no gap.
+type sealedStream struct {
+	brain   *Brain
+	journal *journal
+	// size is the most rows of a block, and width the number of members that get blocks.
+	size, width int
+	state       blockState
+	// proven is set when a block has been answered.
+	proven atomic.Bool
+	// preparing bounds the blocks that are encrypted or uploaded, and uploadingKeys lets one of them
+	// upload the keys.
+	preparing, uploadingKeys ctxmutex.Mutex
+
+	mu      sync.Mutex
+	members map[abi.Address]*memberLoad
+	conns   []*memberConn
+	// planned counts the blocks so far.
+	planned int
+}
+
+// memberLoad is a stream's record of one member.
+type memberLoad struct {
+	// conn is nil until the member has been reached, and after it has failed.
+	conn *memberConn
+	// pending counts the questions of running blocks, and assigned those of all blocks.
+	pending, assigned [memberUses]uint64
+	// backAt is the number of the block from which on the member is tried again.
+	backAt int
+}
+
+func newSealedStream(b *Brain, table Stream, log *journal) *sealedStream {
+	t := &sealedStream{
+		brain: b, journal: log, size: 1, members: make(map[abi.Address]*memberLoad),
+		uploadingKeys: ctxmutex.New(),
+	}
+	plan := cmp.Or(b.sealed.row, b.sealed.block)
+	if table.Together && b.HasBlocks() {
+		plan, t.size = b.sealed.block, b.sealed.block.scheme.Rows()
+	}
+	// Each block goes to two members. A member repays its copy of the keys if it gets as many bytes of
+	// inputs.
+	f, calls := plan.face, int64(2*((table.Count+t.size-1)/t.size))
+	width := min(calls, calls*f.UploadBytes()/max(1, f.Keys.Bytes(f.Params)))
+	t.width = int(min(max(width, 2), int64(len(b.sealed.seal.Load().signed.Members))))
+	room := min(encryptionBytesMax, b.client.freeMemory()/2) / encryptionBytes(f.UploadBytes())
+	t.preparing = ctxmutex.NewCounting(int(min(max(room, 1), int64(runtime.GOMAXPROCS(0)+1))))
+	t.state.allow(2 * (2*t.width + 1) * t.size)
+	return t
+}
+
+// window gives each member a block to run and one in its queue, while a further one is encrypted.
+// The first block runs alone, so that members who give no valid answers are paid for no other.
+func (t *sealedStream) window() int {
+	if t.brain.manifest.Bootstraps() || !t.proven.Load() {
+		return 1
+	}
+	return 2*t.width + 1
+}
+
+func (t *sealedStream) lookahead(context.Context, *streamRow) (int, error) {
+	if t.size == 1 {
+		return 1, nil
+	}
+	return t.size + t.brain.sealed.rowsMin(), nil
+}
+
+func (t *sealedStream) plan(ctx context.Context, rows []*streamRow, busy bool) (int, job, error) {
+	if err := t.brain.agreed(); err != nil {
+		return 0, nil, err
+	}
+	t.closeSessions(ctx)
+	block, err := t.planBlock(ctx, rows, busy)
+	if err != nil {
+		return 0, nil, err
+	}
+	rows = slices.Clone(rows[:block.size])
+	return len(rows), func(ctx context.Context) (parts []part, err error) {
+		// A member may answer only the first rows of a block.
+		for {
+			if err := block.send(ctx, rows[:block.size]); err != nil {
+				return parts, err
+			}
+			if block.answer != nil {
+				parts, rows = append(parts, block.open), rows[block.answered():]
+			}
+			if len(rows) == 0 {
+				return parts, nil
+			}
+			if block, err = t.planAfter(ctx, block, rows); err != nil {
+				return parts, err
+			}
+		}
+	}, nil
+}
+
+// closeSessions ends the sessions of an earlier run, which would hold the account's credit until
+// they expire. A member returns a session's token for a voucher that it has already accepted.
+func (t *sealedStream) closeSessions(ctx context.Context) {
+	for _, old := range t.journal.takeSessions() {
+		conn, err := t.dial(ctx, old.Member)
+		if err != nil {
+			continue
+		}
+		paying := till{
+			tariff: t.brain.newMembers().tariffs[old.Use], node: candidate{conn.url, old.Member},
+			calls: conn.vouchers,
+		}
+		s := &voucherSession{id: [typed.NonceBytes]byte(old.ID), expires: old.Expires, signed: 1}
+		if resp, err := paying.send(ctx, s, 1); err == nil {
+			_, _ = paying.closeSession(ctx, resp.GetToken(), 0) // Otherwise it expires.
+		}
+	}
+}
+
+// planAfter plans a block for the rows that an earlier one has left without an answer.
+func (t *sealedStream) planAfter(
+	ctx context.Context, earlier *streamBlock, rows []*streamRow,
+) (*streamBlock, error) {
+	if earlier.answer != nil {
+		return t.planBlock(ctx, rows, false)
+	}
+	block, err := t.planNew(ctx, len(rows), 0, false)
+	if err == nil {
+		block.addCost(earlier.result.Cost)
+	}
+	return block, err
+}
+
+// planBlock plans a block for the first of some rows, or finds it in the journal.
+func (t *sealedStream) planBlock(
+	ctx context.Context, rows []*streamRow, busy bool,
+) (*streamBlock, error) {
+	entry, n, found := t.journal.find(rows)
+	if s := t.brain.sealed; found {
+		block := &streamBlock{sealedQuestion: t.brain.newSealedQuestion(n), table: t, entry: entry}
+		if block.Rows, block.plan = entry.Rows, s.row; entry.Rows > 0 {
+			block.plan = s.block
+		}
+		return block, nil
+	}
+	size := min(n, t.size)
+	return t.planNew(ctx, size, n-size, busy)
+}
+
+// planNew chooses the members and the Plan for at most size rows, which more rows follow.
+func (t *sealedStream) planNew(
+	ctx context.Context, size, more int, busy bool,
+) (*streamBlock, error) {
+	b := t.brain
+	for o := t.newOutage(); ; {
+		block := &streamBlock{sealedQuestion: b.newSealedQuestion(size), table: t}
+		m, err := b.reachMembers(ctx, func() *members { return t.newRound(busy) })
+		if err == nil {
+			err = b.choosePlan(ctx, m, block.sealedQuestion, more, &t.state)
+		}
+		if err == nil {
+			if err = block.assign(ctx, m, size, busy); err == nil {
+				return block, nil
+			}
+		}
+		t.hangUp(ctx, m, abi.Address{})
+		switch {
+		case busy:
+			return nil, errAfterOthers
+		case !t.hasBegun() || !t.waitsFor(m, err) || !o.wait(ctx, err):
+			return nil, notAsked(ctx, b.name, cmp.Or(ctx.Err(), err))
+		}
+	}
+}
+
+// newRound returns the members for one block. The first two have the least work, and of those the
+// first has given fewer answers, which spreads the pay and the use of the quota.
+func (t *sealedStream) newRound(planning bool) *members {
+	m := t.brain.newMembers()
+	m.table, m.planning = t, planning
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	load := func(s *memberState) *memberLoad { return t.load(s.address) }
+	sum := func(n [memberUses]uint64) uint64 { return n[useAnswer] + n[useSignature] }
+	away := func(s *memberState) int { return count(load(s).backAt > t.planned) }
+	slices.SortStableFunc(m.list, func(a, b *memberState) int { return away(a) - away(b) })
+	used := m.list[:min(t.width, len(m.list))]
+	slices.SortStableFunc(used, func(a, b *memberState) int {
+		return cmp.Or(away(a)-away(b), cmp.Compare(sum(load(a).pending), sum(load(b).pending)),
+			cmp.Compare(sum(load(a).assigned), sum(load(b).assigned)))
+	})
+	if len(used) > 1 && away(used[1]) == 0 &&
+		load(used[1]).assigned[useAnswer] < load(used[0]).assigned[useAnswer] {
+		used[0], used[1] = used[1], used[0]
+	}
+	return m
+}
+
+// load returns the record of a member. t.mu must be held.
+func (t *sealedStream) load(member abi.Address) *memberLoad {
+	t.members[member] = cmp.Or(t.members[member], new(memberLoad))
+	return t.members[member]
+}
+
+// pending returns the questions that running blocks have for a member.
+func (t *sealedStream) pending(member abi.Address, use memberUse) uint64 {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.load(member).pending[use]
+}
+
+// book adds a block's questions to the load of its members, and returns the function that ends it.
+func (t *sealedStream) book(members []*memberState, questions uint64) (end func()) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.planned++
+	for use, s := range members {
+		t.load(s.address).pending[use] += questions
+		t.load(s.address).assigned[use] += questions
+	}
+	return func() {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		for use, s := range members {
+			t.load(s.address).pending[use] -= questions
+		}
+	}
+}
+
+// hasBegun reports whether the members have been reached. Before that, an absent one is an error
+// at once.
+func (t *sealedStream) hasBegun() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.planned > 0
+}
+
+// newOutage returns the pace of the attempts at one member.
+func (t *sealedStream) newOutage() *outage {
+	c := t.brain.client
+	return &outage{client: c, timeout: c.retryTimeout, partial: true}
+}
+
+// waitsFor reports whether an error may end when a member has restarted. Without a journal, a lone
+// member is waited for exactly as a node is, and so not if its port on this machine is closed.
+func (t *sealedStream) waitsFor(m *members, err error) bool {
+	c := t.brain.client
+	return c.retryTimeout > 0 && errors.Is(err, ErrUnreachable) && !c.gaveUp(err) &&
+		(len(m.record.Members) > 1 || t.journal != nil || c.outlasts(err))
+}
+
+// dial returns the connection to a member that all blocks share.
+func (t *sealedStream) dial(ctx context.Context, member abi.Address) (conn *memberConn, err error) {
+	t.mu.Lock()
+	conn = t.load(member).conn
+	t.mu.Unlock()
+	if conn != nil {
+		return conn, nil
+	}
+	if conn, err = t.brain.client.dialMember(ctx, member); err != nil {
+		return nil, err
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.load(member).conn, t.conns = conn, append(t.conns, conn)
+	return conn, nil
+}
+
+// hangUp ends a round in which first was asked for an answer, and returns its cost.
+func (t *sealedStream) hangUp(ctx context.Context, m *members, first abi.Address) Cost {
+	t.state.settle(m, first)
+	t.mu.Lock()
+	for _, s := range m.list {
+		if load := t.load(s.address); s.failure != nil {
+			load.conn, load.backAt = nil, t.planned+awayBlocks
+		} else if s.conn != nil {
+			load.backAt = 0
+		}
+	}
+	t.mu.Unlock()
+	return m.hangUp(ctx)
+}
+
+func (t *sealedStream) close() {
+	for _, conn := range t.conns {
+		conn.close()
+	}
+}

@@ -1,0 +1,353 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"iter"
+	goruntime "runtime"
+	"slices"
+	"sync"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/host/hostcall"
+	"github.com/cerberus-host/cerberus/host/runtime"
+	"github.com/cerberus-host/cerberus/internal/ctxmutex"
+)
+
+// A stream is a pipeline with three stages.
+//
+//  1. One goroutine reads rows and divides them into jobs, each of which is a task or a block.
+//  2. Each job has a goroutine, which sends the rows and then decrypts and decodes the answers.
+//  3. The caller's goroutine passes the answers on in the order of the rows.
+//
+// A job leaves the window of concurrent calls before it decrypts anything, so the next call does
+// not wait for a score. Memory is bounded by two backlogs. If too many jobs wait to be decoded, the
+// first stage continues when one of them has used up its padded time, which is the same for all
+// scores. If too many rows wait for the caller, it continues when the caller does. That is the only
+// way in which the caller's work can delay a call.
+
+const (
+	// decodeBacklog is the number of jobs that may wait to be decoded.
+	decodeBacklog = 8
+	// outputBacklog is the number of rows that may wait for the caller, beyond those of running jobs.
+	outputBacklog = 8192
+	// Rows with the same public arguments share a task only within a segment of this many rows. With a
+	// journal the segments are shorter, because answers are passed on only between tasks.
+	segmentRows, journaledSegmentRows = 1 << 16, 1 << 11
+)
+
+// A Stream is a table of any length for [Brain.AskStream].
+type Stream struct {
+	// Rows yields the rows. An error ends the table, after the rows before it were answered.
+	Rows iter.Seq2[Row, error]
+	// First is the index in the table of the first of Rows, and Count is their number, or 0 if it is
+	// unknown. A long table is spread over more members of a seal.
+	First, Count int
+	// Together is as in [RowOptions].
+	Together bool
+	// Journal, if not empty, is a name of letters and digits under which the client's store records
+	// each task or block, from before its payment until OnAnswers has returned for its rows. If a
+	// stream with the same Journal continues at the first row that OnAnswers did not accept, it
+	// fetches the recorded answers again without paying for them.
+	Journal string
+	// Closing Stop ends the stream with [context.Canceled] once the running tasks or blocks are
+	// answered. Canceling the context loses their answers.
+	Stop <-chan struct{}
+	// OnAnswers receives all rows in order, on the caller's goroutine. An error ends the stream.
+	//
+	// Nodes notice if it falls thousands of rows behind, or ends the stream, so neither may depend on
+	// an answer.
+	OnAnswers func([]RowAnswer) error
+	// OnProgress, if not nil, receives the number of rows that are done, on the same goroutine.
+	OnProgress func(done int)
+}
+
+// A RowAnswer is the outcome of one row of a [Stream].
+type RowAnswer struct {
+	Row Row
+	// Result is nil if Err says why there is no answer.
+	Result *Result
+	Err    error
+	// Cost is the row's part of the table's cost. A row that the Brain refused has one too.
+	Cost Cost
+}
+
+// AskStream asks about the rows of a table, with several tasks or blocks under way at once, and in
+// constant memory. It spreads blocks over the members of a seal, and waits for one that restarts.
+//
+// A row that is invalid, or that the Brain refuses, does not end the table. A failed task does,
+// whichever rows it had. Without a journal, a sealed Brain may by then have answered later rows;
+// they are passed on too, and the rows before them that lack an answer have [ErrNotAsked].
+func (b *Brain) AskStream(ctx context.Context, table Stream) (err error) {
+	defer b.client.closing(ctx, &err)
+	s := &stream{Stream: table, brain: b, decoding: ctxmutex.NewCounting(goruntime.GOMAXPROCS(0))}
+	s.changed.L, s.segment = &s.mu, b.segment(&table)
+	log, err := b.client.openJournal(table.Journal, table.First)
+	if err != nil {
+		return err
+	}
+	defer log.close()
+	if b.sealed != nil {
+		s.planner = newSealedStream(b, table, log)
+	} else {
+		s.planner = &publicStream{
+			brain: b, together: table.Together, journal: log, unconfirmed: make(map[int][]byte),
+		}
+	}
+	defer s.planner.close()
+	pool := &warmPool{idle: make(map[abi.Phase][]*runtime.Module)}
+	defer pool.close(context.WithoutCancel(ctx))
+	ctx = context.WithValue(ctx, warmPoolKey{}, pool)
+	s.wg.Go(func() {
+		err := s.plan(ctx)
+		s.update(func() { s.planned, s.planErr = true, err })
+	})
+	err = s.deliver(log)
+	s.update(func() { s.failed = true })
+	s.wg.Wait()
+	return cmp.Or(err, s.planErr)
+}
+
+// A jobPlanner divides the rows of a stream into jobs. Only one goroutine calls its methods, but
+// the jobs run concurrently.
+type jobPlanner interface {
+	// window returns the number of jobs that may make calls at once.
+	window() int
+	// lookahead returns the number of valid rows that plan needs to see, from a row on.
+	lookahead(ctx context.Context, first *streamRow) (int, error)
+	// plan returns the job for the first n of some valid rows with the same public arguments. If other
+	// jobs are running, it may return errAfterOthers.
+	plan(ctx context.Context, rows []*streamRow, busy bool) (n int, _ job, _ error)
+	close()
+}
+
+// errAfterOthers means that the next job can be planned only when a running one has ended.
+var errAfterOthers = errors.New("wait for the running blocks")
+
+// A job makes the calls for its rows. With an error, the parts cover only the first of them.
+type job func(ctx context.Context) ([]part, error)
+
+// A part decrypts and decodes the answers to the next rows of a job.
+type part func(ctx context.Context) ([]RowAnswer, error)
+
+// A streamRow is a row on its way through a stream.
+type streamRow struct {
+	RowAnswer
+
+	index   int
+	request *hostcall.Request
+	args    abi.Args
+	// The stream's mutex guards the rest. last is the index of the last row of the same job. A row
+	// that is done has a failure if its job ended without an answer to it.
+	last    int
+	done    bool
+	failure error
+}
+
+// stream is the state of one call of [Brain.AskStream].
+type stream struct {
+	Stream
+
+	brain   *Brain
+	planner jobPlanner
+	// segment is that of [Brain.segment].
+	segment int
+	// decoding bounds the jobs that decode at once.
+	decoding ctxmutex.Mutex
+	wg       sync.WaitGroup
+
+	mu      sync.Mutex
+	changed sync.Cond
+	// rows have been read but not delivered.
+	rows []*streamRow
+	// calling counts the jobs that make calls, and running those that have not ended. ready counts the
+	// rows of ended jobs that were not delivered, and delivered the others.
+	calling, running, ready, delivered int
+	// failed stops the first stage, which then sets planned and planErr.
+	failed, planned bool
+	planErr         error
+}
+
+// update changes the state under the mutex.
+func (s *stream) update(change func()) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	change()
+	s.changed.Broadcast()
+}
+
+// plan is the first stage. It returns when all rows have a job, or no further job may start.
+func (s *stream) plan(ctx context.Context) error {
+	next, stop := iter.Pull2(s.Rows)
+	defer stop()
+	q := rowQueue{stream: s, next: next, index: s.First}
+	for {
+		rows, err := q.fill(ctx)
+		if len(rows) == 0 || err != nil {
+			return cmp.Or(err, q.err)
+		}
+		calling, ok := s.awaitRoom(rows[0].index)
+		if err := s.interrupted(ctx); err != nil || !ok {
+			return err
+		}
+		n, send, err := s.planner.plan(ctx, rows, calling > 0)
+		if errors.Is(err, errAfterOthers) {
+			s.update(func() {
+				for s.calling >= calling {
+					s.changed.Wait()
+				}
+			})
+			continue
+		}
+		if err != nil {
+			return err
+		}
+		rows = slices.Clone(rows[:n])
+		q.remove(rows)
+		s.update(func() {
+			s.calling++
+			s.running++
+			for _, row := range rows {
+				row.last = rows[n-1].index
+			}
+		})
+		s.wg.Go(func() { s.run(ctx, rows, send) })
+	}
+}
+
+// interrupted returns an error if the caller has stopped the stream.
+func (s *stream) interrupted(ctx context.Context) error {
+	select {
+	case <-s.Stop:
+		return context.Canceled
+	default:
+		return ctx.Err()
+	}
+}
+
+// segment returns the number of consecutive rows among which a job may choose, or 0 if it takes the
+// next ones.
+func (b *Brain) segment(s *Stream) int {
+	switch {
+	case !s.Together || !b.hasPublicFields():
+		return 0
+	case s.Journal != "":
+		return journaledSegmentRows
+	}
+	return segmentRows
+}
+
+// awaitRoom waits until a job may start at a row, and returns the number of jobs that make calls.
+// It reports false if the stream has failed.
+func (s *stream) awaitRoom(index int) (calling int, ok bool) {
+	window := s.planner.window
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for !s.failed && (s.calling >= window() || s.running >= window()+decodeBacklog ||
+		s.ready > outputBacklog+s.segment && s.rows[0].index < index) {
+		s.changed.Wait()
+	}
+	return s.calling, !s.failed
+}
+
+// run is the second stage for one job.
+func (s *stream) run(ctx context.Context, rows []*streamRow, send job) {
+	parts, failure := send(ctx)
+	s.update(func() { s.calling, s.failed = s.calling-1, s.failed || failure != nil })
+	// These answers are paid for, so they are decoded even if the caller has given up.
+	ctx = context.WithoutCancel(ctx)
+	_ = s.decoding.LockContext(ctx)
+	var answers []RowAnswer
+	for _, open := range parts {
+		opened, err := open(ctx)
+		if answers = append(answers, opened...); err != nil {
+			failure = err
+			break
+		}
+	}
+	s.decoding.Unlock()
+	s.update(func() {
+		s.running, s.ready, s.failed = s.running-1, s.ready+len(rows), s.failed || failure != nil
+		for i, row := range rows {
+			if row.done, row.request = true, nil; i < len(answers) {
+				row.Result, row.Err, row.Cost = answers[i].Result, answers[i].Err, answers[i].Cost
+			} else {
+				row.failure = failure
+			}
+		}
+	})
+}
+
+// deliver is the third stage. It returns the error of the first row that was not answered.
+func (s *stream) deliver(log *journal) error {
+	for ended := false; !ended; {
+		var rows []*streamRow
+		var done int
+		rows, done, ended = s.take()
+		if s.OnProgress != nil && done > 0 {
+			s.OnProgress(done)
+		}
+		if err := s.pass(rows); err != nil {
+			return err
+		}
+		if len(rows) > 0 {
+			log.forget(rows[len(rows)-1].index + 1)
+		}
+		s.update(func() {
+			clear(s.rows[:len(rows)])
+			s.rows, s.ready, s.delivered = s.rows[len(rows):], s.ready-len(rows), s.delivered+len(rows)
+		})
+	}
+	var failure error
+	last := 0
+	for i, row := range s.rows {
+		switch {
+		case row.failure != nil || !row.done:
+			failure = cmp.Or(failure, row.failure)
+			row.Err = ErrNotAsked
+		case row.Result != nil || errors.Is(row.Err, ErrNoAnswer):
+			last = i + 1
+		}
+	}
+	if s.brain.sealed == nil || log != nil {
+		return failure
+	}
+	return errors.Join(failure, s.pass(s.rows[:last]))
+}
+
+// take waits for rows that can be delivered, and returns them with the number of all rows that are
+// done. ended reports that no job is left.
+func (s *stream) take() (rows []*streamRow, done int, ended bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for ready := s.ready; ; s.changed.Wait() {
+		reach := -1
+		for i, row := range s.rows {
+			if !row.done || row.failure != nil {
+				break
+			}
+			// A resumed stream could not repeat a job that began before its first row.
+			if reach = max(reach, row.last); reach <= row.index || s.Journal == "" || s.segment == 0 {
+				rows = s.rows[:i+1]
+			}
+		}
+		if ended = s.planned && s.running == 0; ended || len(rows) > 0 || s.ready != ready {
+			if len(rows) == 0 && (ended || s.failed) {
+				return nil, 0, ended
+			}
+			return rows, s.delivered + s.ready, ended
+		}
+	}
+}
+
+func (s *stream) pass(rows []*streamRow) error {
+	if len(rows) == 0 {
+		return nil
+	}
+	answers := make([]RowAnswer, len(rows))
+	for i, row := range rows {
+		answers[i] = row.RowAnswer
+	}
+	return s.OnAnswers(answers)
+}

@@ -1,0 +1,53 @@
+package client
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/cerberus-host/cerberus/proofs/typed"
+)
+
+// storedEntry is a journal entry of the format's first version.
+var storedEntry = strings.NewReplacer("NONCE", "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8=",
+	"MEMBER", "0x58070775e7a7abf3e58e608c22c2cb258d384928").Replace(`{"nonce":"NONCE","size":143,
+"member":"MEMBER","rows":143,"price":"0.01",
+"sessions":[{"member":"MEMBER","use":1,"id":"NONCE","expires":1798632000}]}`)
+
+func openEntry(t *testing.T, entry string) (*journal, error) {
+	t.Helper()
+	c := &Client{store: NewMemStore()}
+	if err := c.store.Write("tables/run/286", []byte(entry)); err != nil {
+		t.Fatal(err)
+	}
+	return c.openJournal("run", 286)
+}
+
+func TestStoredJournal(t *testing.T) {
+	j, err := openEntry(t, storedEntry)
+	if err != nil {
+		t.Fatal(err)
+	}
+	e, sessions := j.entries[286], j.takeSessions()
+	if e.Nonce[15] != 15 || e.Size != 143 || e.Rows != 143 || e.Price != "0.01" ||
+		e.Member[0] != 0x58 || len(sessions) != 1 || sessions[0].Use != useSignature ||
+		sessions[0].Expires != 1798632000 {
+		t.Errorf("the journal has %+v and %+v", e, sessions)
+	}
+}
+
+func FuzzJournal(f *testing.F) {
+	f.Add(storedEntry)
+	f.Add(strings.Replace(storedEntry, `"use":1`, `"use":2`, 1))
+	f.Add(strings.Replace(storedEntry, `"id":"AAEC`, `"id":"`, 1))
+	f.Fuzz(func(t *testing.T, entry string) {
+		j, err := openEntry(t, entry)
+		if err != nil {
+			return
+		}
+		for _, s := range j.takeSessions() {
+			if len(s.ID) != typed.NonceBytes || s.Use < 0 || s.Use >= memberUses {
+				t.Errorf("the session %+v was accepted", s)
+			}
+		}
+	})
+}

@@ -1,0 +1,140 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"sync"
+)
+
+// tasksAtOnce is the number of a table's tasks that are under way at once.
+const tasksAtOnce = 4
+
+// publicStream sends the rows of a stream as tasks.
+type publicStream struct {
+	brain    *Brain
+	together bool
+	journal  *journal
+
+	mu sync.Mutex
+	// unconfirmed has the tasks that the journal may still need, by the index of their first row.
+	unconfirmed map[int][]byte
+}
+
+// window is 1 for tasks that need much memory, and where a failure would lose the later answers
+// although they were paid for.
+func (p *publicStream) window() int {
+	b := p.brain
+	if b.language != nil || b.manifest.NeedsRerun() || b.attest == AttestRerun ||
+		p.journal == nil && (b.price != "" || !p.together) {
+		return 1
+	}
+	return tasksAtOnce
+}
+
+func (p *publicStream) lookahead(ctx context.Context, first *streamRow) (int, error) {
+	if !p.together {
+		return 1, nil
+	}
+	d, err := p.brain.deriveMany(ctx, first.args)
+	if err != nil {
+		return 0, err
+	}
+	return d.places(), nil
+}
+
+func (p *publicStream) plan(ctx context.Context, rows []*streamRow, _ bool) (int, job, error) {
+	if p.brain.language != nil {
+		return 1, func(ctx context.Context) ([]part, error) { return p.askLanguage(ctx, rows[0]) }, nil
+	}
+	if err := p.brain.agreed(); err != nil {
+		return 0, nil, err
+	}
+	places, err := p.lookahead(ctx, rows[0])
+	entry, n, found := p.journal.find(rows)
+	requests, first := requestsOf(rows[:n]), rows[0]
+	return n, func(ctx context.Context) ([]part, error) {
+		b, o := p.brain, taskOptions{many: places > 1, nonce: entry.Nonce}
+		var task *finishedTask
+		var err error
+		if found {
+			task, err = b.runTask(ctx, requests, first.args, o)
+		}
+		// A recorded task that has failed or was canceled stays so, and was refunded.
+		if !found || errors.As(err, new(endedError)) {
+			if entry, err = p.journal.newEntry(n); err == nil {
+				err = p.journal.write(first.index, entry)
+			}
+			if o.nonce = entry.Nonce; err == nil {
+				task, err = b.runTask(ctx, requests, first.args, o)
+			}
+		}
+		if err != nil {
+			return nil, err
+		}
+		b.client.settle(ctx, task.Task, &task.Cost)
+		p.confirm(ctx, first.index, places, task.sent.unconfirmed)
+		return []part{func(ctx context.Context) ([]RowAnswer, error) { return p.open(ctx, task) }}, nil
+	}, err
+}
+
+// confirm notes a task, and lets the cluster discard those whose rows must have been delivered,
+// because they are further back than any backlog. The time of that call does not depend on the
+// caller.
+func (p *publicStream) confirm(ctx context.Context, index, places int, task []byte) {
+	if task == nil {
+		return
+	}
+	var batch [][]byte
+	p.mu.Lock()
+	if p.unconfirmed[index] = task; len(p.unconfirmed)%confirmBatch == 0 {
+		backlog := outputBacklog + 2*journaledSegmentRows + (tasksAtOnce+decodeBacklog+1)*places
+		for first, id := range p.unconfirmed {
+			if first < index-backlog && len(batch) < confirmBatch {
+				batch = append(batch, id)
+				delete(p.unconfirmed, first)
+			}
+		}
+	}
+	p.mu.Unlock()
+	p.brain.client.confirm(ctx, batch...)
+}
+
+// open returns the answers of a task. The first result reports the task's price.
+func (p *publicStream) open(ctx context.Context, task *finishedTask) ([]RowAnswer, error) {
+	replies, err := p.brain.openTask(ctx, task)
+	if err != nil {
+		return nil, err
+	}
+	answers := make([]RowAnswer, len(replies.List))
+	answers[0].Cost = replies.Cost
+	for i := range answers {
+		reply := replies.of(i)
+		if answers[i].Result, answers[i].Err = reply.result, reply.err; reply.err == nil {
+			reply.result.Place, replies.Cost = i, Cost{}
+		}
+	}
+	return answers, nil
+}
+
+// askLanguage asks a language Brain about one row. The row is refused if this client, and not a
+// node, is the source of the error.
+func (p *publicStream) askLanguage(ctx context.Context, row *streamRow) ([]part, error) {
+	result, err := p.brain.Ask(ctx, row.Row.Request)
+	answer := RowAnswer{Result: result, Err: err}
+	switch {
+	case err == nil:
+		answer.Cost = result.Cost
+	case ctx.Err() != nil || errors.As(err, new(*RPCError)) || errors.Is(err, ErrPrice),
+		errors.Is(err, ErrVerification), errors.Is(err, ErrUnreachable),
+		!errors.Is(err, ErrUsage) && !errors.Is(err, ErrRefused) && !errors.Is(err, ErrNoAnswer):
+		return nil, err
+	}
+	return []part{func(context.Context) ([]RowAnswer, error) { return []RowAnswer{answer}, nil }}, nil
+}
+
+func (*publicStream) close() {}
+
+// endedError is the error of a task that has failed or was canceled.
+type endedError struct{ error }
+
+func (e endedError) Unwrap() error { return e.error }

@@ -1,0 +1,170 @@
+package csvask
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/csv"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/cerberus-host/cerberus/client"
+)
+
+// A Layout is the columns of a result: "line", some of the table's columns, "answer", the answer's
+// numbers, and the columns that describe the answer.
+type Layout struct {
+	// Numbers names the answer's numbers. Any other is written among the notices.
+	Numbers []string
+	// Unlabeled omits "answer". The others add "not given", "notices" and "stated error".
+	Unlabeled, NotGiven, Notices, Bounded bool
+
+	// copied has the indices of the table's columns, and names their names.
+	copied []int
+	names  []string
+}
+
+// NewLayout returns a layout that copies the columns with the given indices, or all if those are
+// nil.
+func NewLayout(columns []string, copied []int) Layout {
+	l := Layout{copied: copied}
+	for i := 0; copied == nil && i < len(columns); i++ {
+		l.copied = append(l.copied, i)
+	}
+	for _, i := range l.copied {
+		l.names = append(l.names, columns[i])
+	}
+	return l
+}
+
+// pick returns the values of the optional columns that the layout has.
+func (l *Layout) pick(notGiven, notices, bounded string) (list []string) {
+	for i, has := range []bool{l.NotGiven, l.Notices, l.Bounded} {
+		if has {
+			list = append(list, []string{notGiven, notices, bounded}[i])
+		}
+	}
+	return list
+}
+
+// label returns the value of the column "answer", if the layout has it.
+func (l *Layout) label(value string) []string {
+	if l.Unlabeled {
+		return nil
+	}
+	return []string{value}
+}
+
+func (l *Layout) trailing() []string {
+	optional := l.pick("not given", "notices", "stated error")
+	return append([]string{"attestation", "refused"}, optional...)
+}
+
+// Names returns the distinct names of the columns.
+func (l *Layout) Names() []string {
+	return distinct(l.names, l.label("answer"), l.Numbers, l.trailing())
+}
+
+// Numeric reports for each column whether it has numbers of the answer.
+func (l *Layout) Numeric() []bool {
+	numeric := slices.Concat(make([]bool, 1+len(l.copied)+len(l.label(""))),
+		slices.Repeat([]bool{true}, len(l.Numbers)), make([]bool, len(l.trailing())))
+	numeric[len(numeric)-1] = l.Bounded
+	return numeric
+}
+
+// IsJSONNumber reports whether column i of the layout is copied from a number of JSON Lines.
+func (l *Layout) IsJSONNumber(row client.Row, i int) bool {
+	return i > 0 && i <= len(l.copied) && row.JSONNumbers != nil && row.JSONNumbers[l.copied[i-1]]
+}
+
+// Cells returns the text of an answer for each column.
+func (l *Layout) Cells(a Answer) []string {
+	cells := []string{strconv.Itoa(a.Line)}
+	for _, i := range l.copied {
+		cells = append(cells, a.Row.Cells[i])
+	}
+	if a.Result == nil {
+		return slices.Concat(cells, l.label(""), make([]string, len(l.Numbers)), []string{"", a.Refused},
+			l.pick("", "", ""))
+	}
+	number := func(name string) string {
+		if v, ok := a.Answer.Get(name); ok {
+			return formatNumber(v)
+		}
+		return ""
+	}
+	// A regression has no label, and its number may have the name of the label's column.
+	cells = append(cells, l.label(cmp.Or(a.Answer.Label, number("answer")))...)
+	for _, name := range l.Numbers {
+		cells = append(cells, number(name))
+	}
+	notices, notGiven, stated := slices.Clip(a.Notices), "", ""
+	for _, n := range a.Answer.Numbers {
+		if !slices.Contains(l.Numbers, n.Name) {
+			notices = append(notices, n.Name+" = "+formatNumber(n.Value))
+		}
+	}
+	if n := a.NotGiven; n != nil {
+		notGiven = fmt.Sprintf("%d of %d: %s", len(n.Names), n.Of, strings.Join(n.Names, ", "))
+	}
+	if p := a.Precision; p != nil && p.Model == client.ModelBounded && len(p.Numbers) > 0 {
+		stated = formatNumber(slices.Max(slices.Collect(maps.Values(p.Numbers))))
+	}
+	return append(append(cells, a.Attestation.String(), ""),
+		l.pick(notGiven, strings.Join(notices, "; "), stated)...)
+}
+
+func formatNumber(v float64) string { return strconv.FormatFloat(v, 'f', -1, 64) }
+
+// Header returns the first line of CSV for spreadsheets.
+func (l *Layout) Header(separator rune) []byte {
+	names := distinct(cellTexts(l.names), l.label("answer"), cellTexts(l.Numbers), l.trailing())
+	return append([]byte(ByteOrderMark), encode([][]string{names}, separator)...)
+}
+
+// Rows returns answers as lines of CSV for spreadsheets. With semicolons decimals have a comma:
+// countries that write the one write the other.
+func (l *Layout) Rows(answers []Answer, separator rune) []byte {
+	records := make([][]string, len(answers))
+	for i, a := range answers {
+		cells, numeric := l.Cells(a), l.Numeric()
+		for k, column := range l.copied {
+			numeric[1+k] = column < len(a.Row.Numeric) && a.Row.Numeric[column]
+		}
+		if !l.Unlabeled && a.Result != nil && a.Answer.Label == "" {
+			numeric[1+len(l.copied)] = true
+		}
+		records[i] = spreadsheetCells(cells, numeric, separator)
+	}
+	return encode(records, separator)
+}
+
+// spreadsheetCells escapes some cells, and writes the numeric ones as the separator implies.
+func spreadsheetCells(cells []string, numeric []bool, separator rune) []string {
+	cells = cellTexts(cells)
+	for i := range numeric {
+		if numeric[i] && separator == ';' {
+			cells[i] = strings.Replace(cells[i], ".", ",", 1)
+		}
+	}
+	return cells
+}
+
+func cellTexts(cells []string) []string {
+	out := make([]string, len(cells))
+	for i, c := range cells {
+		out[i] = Cell(c)
+	}
+	return out
+}
+
+func encode(records [][]string, separator rune) []byte {
+	var text bytes.Buffer
+	w := csv.NewWriter(&text)
+	w.Comma = separator
+	_ = w.WriteAll(records) // A buffer does not fail.
+	return text.Bytes()
+}
