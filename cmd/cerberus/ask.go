@@ -1,11 +1,10 @@
 package main
 
 import (
-	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"strings"
 	"time"
@@ -16,6 +15,7 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/library/rag"
+	"github.com/cerberus-host/cerberus/cmd/internal/table/output"
 )
 
 const askLong = `The request is encrypted on this machine. It is JSON, or plain text if the Brain
@@ -29,6 +29,7 @@ docs/ASKING.md, docs/LIBRARIES.md and docs/SEALED.md.`
 const askExample = `  cerberus ask sentiment "a joy from start to end"
   cerberus ask medical exam=heart age=67 sex=male
   cerberus ask sentiment @reviews.csv --csv >answers.csv
+  cerberus ask risk @applicants.parquet --out scores.parquet
   cerberus ask handbook "who approves travel?"
   cerberus ask handbook @question.txt --answer-with http://localhost:11434 --model qwen3`
 
@@ -55,6 +56,8 @@ type askFlags struct {
 	rows    rowFlags
 	sheet   string
 	row     string
+	out     string
+	keep    []string
 	detach  bool
 	why     bool
 	local   bool
@@ -89,6 +92,8 @@ func newAsk(g *globals) *cobra.Command {
 	c.Flags().StringVar(&f.sheet, "csv", "", "print rows and answers as CSV with this separator")
 	c.Flags().Lookup("csv").NoOptDefVal = ","
 	c.Flags().StringVar(&f.row, "row", "", "ask only this row or range, such as 3 or 1-100")
+	c.Flags().StringVar(&f.out, "out", "", "write a table's answers to this file, or continue it")
+	c.Flags().StringSliceVar(&f.keep, "keep", nil, "columns to copy to --out, or to read from Parquet")
 	g.addDevelopment(c)
 	f.pay.add(c)
 	addOutsource(c, &f.Outsource)
@@ -98,7 +103,7 @@ func newAsk(g *globals) *cobra.Command {
 	groupFlags(c,
 		flagGroup{"Verification Flags", []string{"allow-development-setup", "accept-new"}},
 		flagGroup{"Table Flags", []string{
-			"row", "ignore", "column", "sheet", "encoding", "decimal", "strict",
+			"out", "keep", "row", "ignore", "column", "sheet", "encoding", "decimal", "strict",
 		}},
 		flagGroup{"Library Flags", libraryOnly()},
 		flagGroup{"Seal Flags (experimental)", append([]string{"author", "one-node"}, listOnly()...)},
@@ -133,7 +138,7 @@ func (g *globals) ask(c *cobra.Command, args []string, f *askFlags) (err error) 
 	if f.why && (f.detach || f.sheet != "") {
 		return usagef("--why cannot be combined with --detach or --csv")
 	}
-	if err := checkSheet("csv", f.sheet); err != nil {
+	if err := cmp.Or(checkSheet("csv", f.sheet), f.checkOut()); err != nil {
 		return err
 	}
 	if f.Payment, err = f.pay.payment(); err != nil {
@@ -143,7 +148,8 @@ func (g *globals) ask(c *cobra.Command, args []string, f *askFlags) (err error) 
 	if err != nil {
 		return err
 	}
-	request, err := g.readFirst(args[1:])
+	request, done, err := g.openFirst(args[1:])
+	defer done()
 	if err != nil {
 		return err
 	}
@@ -152,7 +158,11 @@ func (g *globals) ask(c *cobra.Command, args []string, f *askFlags) (err error) 
 		if err := oneRequest(args); err != nil {
 			return err
 		}
-		if err := refuseFlags(c, []string{"why"}, args[0], "a file", "registered Brains"); err != nil {
+		err := refuseFlags(c, []string{"why", "out", "keep"}, args[0], "a file", "registered Brains")
+		if err == nil {
+			request, err = request.load()
+		}
+		if err != nil {
 			return err
 		}
 		return g.askBuilt(c, args[0], request, f)
@@ -163,6 +173,16 @@ func (g *globals) ask(c *cobra.Command, args []string, f *askFlags) (err error) 
 	}
 	defer func() { err = errors.Join(err, o.close(c.Context())) }()
 	return g.askNamed(c, o, args, request, f, write)
+}
+
+func (f *askFlags) checkOut() error {
+	switch {
+	case f.out == "":
+		return nil
+	case f.why || f.detach || f.local:
+		return usagef("--out cannot be combined with --why, --detach or --local")
+	}
+	return output.CheckName(f.out)
 }
 
 // askNamed asks whatever the cluster has under the name args[0].
@@ -182,12 +202,17 @@ func (g *globals) askNamed(
 		return g.askList(c, o, args, request, f)
 	}
 	if noBrain(err) {
+		if request.parquet || f.out != "" || len(f.keep) > 0 { // No library takes those.
+			return err
+		}
 		if request.file != "" {
-			text, err := g.decodeRequest(request, f.rows.Encoding)
-			if err != nil {
-				return err
+			var failed error
+			if request, failed = request.load(); failed == nil {
+				request.bytes, failed = g.decodeRequest(request, f.rows.Encoding)
 			}
-			request.bytes = text
+			if failed != nil {
+				return failed
+			}
 		}
 		return g.askLibrary(c, o, args, request, f, write, err)
 	}
@@ -216,21 +241,24 @@ func (g *globals) askBrain(
 	c *cobra.Command, o *opened, brain *client.Brain, request request, f *askFlags,
 ) error {
 	language, rows := brain.Manifest().IsLanguage(), c.Flags().Changed("row")
+	if _, _, err := rowRange(f.row); rows && err != nil {
+		return err
+	}
 	if f.local && !language {
 		return usagef("--local applies only to language Brains, and %s is not one", plain(brain.Name()))
 	}
-	if language && (f.local || !rows && !isTable(brain, request)) {
-		return g.askLanguage(c, o, brain, request, f)
-	}
-	if rows {
-		return g.askSome(c.Context(), o, brain, request, f)
-	}
-	if isTable(brain, request) && !f.detach {
-		table, err := brain.ReadRows(bytes.NewReader(request.bytes), f.rows.RowOptions)
+	if language && f.out == "" && (f.local || !rows && !isTable(brain, request)) {
+		request, err := request.load()
 		if err != nil {
 			return err
 		}
-		return g.askTable(c.Context(), o, brain, table, f)
+		return g.askLanguage(c, o, brain, request, f)
+	}
+	if rows || isTable(brain, request) && !f.detach {
+		return g.askFile(c.Context(), o, brain, request, f)
+	}
+	if f.out != "" {
+		return usagef("--out takes a table, such as @rows.csv")
 	}
 	return g.askOnce(c.Context(), o, brain, request, f)
 }
@@ -370,66 +398,3 @@ func shellQuote(text string) string {
 
 // pathBytesMax bounds what is taken for the name of a file.
 const pathBytesMax = 4096
-
-// sourceBytesMax bounds what a request is read from: a table, or a picture that the client makes
-// smaller.
-const sourceBytesMax = 64 << 20
-
-// request is what was given to ask about.
-type request struct {
-	bytes []byte
-	// file is where it was read, empty for an argument.
-	file string
-}
-
-// readFirst is [readSource], with a hint for a person who has left out the request.
-func (g *globals) readFirst(args []string) (request, error) {
-	if len(args) == 0 && isTerminal(g.in) {
-		if err := g.noticeLine("type the request, then Enter and Ctrl-D (Windows: Ctrl-Z)"); err != nil {
-			return request{}, err
-		}
-	}
-	return readSource(g.in, args)
-}
-
-// readRequest reads one request from the argument, a file or standard input.
-func readRequest(in io.Reader, args []string) ([]byte, error) {
-	r, err := readSource(in, args)
-	if err == nil && len(r.bytes) > abi.RequestBytesMax {
-		err = usagef("the request is %d bytes; the limit is %d", len(r.bytes), abi.RequestBytesMax)
-	}
-	return r.bytes, err
-}
-
-// readSource reads what to ask about from the argument, a file or standard input.
-func readSource(in io.Reader, args []string) (request, error) {
-	src := "-"
-	if len(args) > 0 {
-		src = args[0]
-	}
-	file, isFile := strings.CutPrefix(src, "@")
-	switch {
-	case src == "-":
-		return readBounded(in, "standard input")
-	case isFile:
-		f, err := os.Open(file)
-		if err != nil {
-			return request{}, usagef("open request: %w", err)
-		}
-		r, err := readBounded(f, file)
-		return r, errors.Join(err, f.Close())
-	default:
-		return request{bytes: []byte(src)}, nil
-	}
-}
-
-func readBounded(r io.Reader, name string) (request, error) {
-	b, err := io.ReadAll(io.LimitReader(r, sourceBytesMax+1))
-	if err != nil {
-		return request{}, fmt.Errorf("read request from %s: %w", name, err)
-	}
-	if len(b) > sourceBytesMax {
-		return request{}, usagef("%s is larger than %d MiB", name, sourceBytesMax>>20)
-	}
-	return request{b, name}, nil
-}

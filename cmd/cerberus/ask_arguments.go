@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"slices"
@@ -49,11 +48,7 @@ func (g *globals) askArgumentList(
 		if f.local {
 			return usagef("--local takes one request, but %s is a table", plain(first.file))
 		}
-		table, err := brain.ReadRows(bytes.NewReader(first.bytes), f.rows.RowOptions)
-		if err != nil {
-			return err
-		}
-		return g.askTable(c.Context(), o, brain, table, f)
+		return g.askFile(c.Context(), o, brain, first, f)
 	default:
 		first.bytes, err = g.decodeRequest(first, f.rows.Encoding)
 	}
@@ -90,6 +85,8 @@ func (g *globals) askFiles(
 ) error {
 	if f.row != "" || f.local {
 		return usagef("--row and --local take one file, not %d", len(args))
+	} else if f.out != "" {
+		return usagef("--out takes one table, not %d; give each its own command and --out", len(args))
 	}
 	names := make([]string, len(args))
 	for i, arg := range args {
@@ -108,5 +105,5 @@ func (g *globals) askFiles(
 	if err != nil {
 		return err
 	}
-	return g.askTable(ctx, o, brain, table, f)
+	return g.askTable(ctx, o, brain, &inputTable{Rows: table, name: "the files", short: true}, f)
 }

@@ -112,29 +112,6 @@ func (g *globals) askToPay(p gateway.Priced, questions int) error {
 	return nil
 }
 
-// noticePrice tells what the answers to a table's rows cost together.
-func (g *globals) noticePrice(sheet *gateway.Sheet) error {
-	switch answered := len(sheet.Rows) - sheet.Refused; {
-	case g.quiet:
-	case sheet.Charged != "":
-		return g.noticeLine(fmt.Sprintf("%d answers and the rows that the Brain refused cost %s units",
-			answered, sheet.Charged))
-	case sheet.Price != "":
-		text := fmt.Sprintf("%s cost %s units", counted(answered, "answer"), sheet.Price)
-		var all client.Cost
-		for _, row := range sheet.Rows {
-			if row.Result != nil {
-				all.Lost += row.Lost
-			}
-		}
-		if all.Lost > 0 {
-			text += ": " + lostText(all)
-		}
-		return g.noticeLine(text)
-	}
-	return nil
-}
-
 // lostText explains the part of a cost that bought no answer.
 func lostText(c client.Cost) string {
 	return "the reply to " + counted(c.Lost, "question") + " was lost, and its member stayed away; " +

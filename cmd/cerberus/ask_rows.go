@@ -1,13 +1,8 @@
 package main
 
 import (
-	"bytes"
-	"cmp"
-	"context"
 	"errors"
 	"fmt"
-	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -15,7 +10,6 @@ import (
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
-	"github.com/cerberus-host/cerberus/cmd/internal/gateway/csvask"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
@@ -85,42 +79,7 @@ func (f *rowFlags) unanswered(refused, rows int) error {
 
 // isTable reports whether a request is a file of many: by its name, or else by what is in it.
 func isTable(brain *client.Brain, r request) bool {
-	switch strings.ToLower(filepath.Ext(r.file)) {
-	case ".csv", ".tsv", ".tab", ".jsonl", ".ndjson", ".xlsx", ".xlsm", ".xls":
-		return true
-	}
-	return r.file != "" && brain.IsTable(r.bytes)
-}
-
-// askSome asks about the rows of a table that --row names. Without --csv, the answer to a single
-// row is printed as that to a request.
-func (g *globals) askSome(
-	ctx context.Context, o *opened, brain *client.Brain, r request, f *askFlags,
-) error {
-	first, last, err := rowRange(f.row)
-	if err != nil {
-		return err
-	}
-	options := f.rows.RowOptions
-	options.Limit = last
-	table, err := brain.ReadRows(bytes.NewReader(r.bytes), options)
-	if err != nil {
-		return err
-	}
-	if last > len(table.List) {
-		return usagef("--row %s is out of range: the table has the rows 1 to %d", f.row, len(table.List))
-	}
-	table.List = table.List[first-1:]
-	if first < last || f.sheet != "" && !f.detach {
-		return g.askTable(ctx, o, brain, table, f)
-	}
-	if row := table.List[0]; row.Err != nil {
-		return usagef("%w", row.Err)
-	}
-	if err := g.noticeTable(table); err != nil {
-		return err
-	}
-	return g.askOnce(ctx, o, brain, request{bytes: table.List[0].Request}, f)
+	return r.unread != nil || hasTableName(r.file) || r.file != "" && brain.IsTable(r.bytes)
 }
 
 // rowRange reads "3" or "1-100".
@@ -139,111 +98,4 @@ func rowRange(text string) (first, last int, err error) {
 			text)
 	}
 	return first, last, nil
-}
-
-// askTable asks about the rows of a table.
-func (g *globals) askTable(
-	ctx context.Context, o *opened, brain *client.Brain, table *client.Rows, f *askFlags,
-) error {
-	if f.detach {
-		return usagef("--detach takes one request, not several rows")
-	}
-	if f.why {
-		return g.explainRow(ctx, o, brain, table, f)
-	}
-	if err := errors.Join(g.showPublicFields(o, brain), g.noticeTable(table)); err != nil {
-		return err
-	}
-	terminal := isTerminal(g.err)
-	if terminal {
-		if err := g.suggestTogether(ctx, brain, table, f); err != nil {
-			return err
-		}
-	}
-	work := ctx
-	if brain.HasBlocks() || f.rows.Together {
-		var stop context.CancelFunc
-		work, stop = secondInterrupt(ctx, func() {
-			fmt.Fprintln(g.err, "\nfinishing the current rows, which count once they are sent; "+
-				"interrupt again to stop now")
-		})
-		defer stop()
-	}
-	o.progress.expect(g, brain)
-	o.progress.rows(0, len(table.List))
-	sheet, err := o.gateway.Rows(work, gateway.Table{
-		Name: f.ref, Module: brain.Module().String(), Read: table, OnAsked: o.progress.rows,
-		Stop: ctx.Done(),
-		OnRow: func(row gateway.Row) error {
-			o.progress.done()
-			if f.sheet != "" {
-				return nil
-			}
-			return g.printRow(brain, row.Answer)
-		},
-	})
-	o.progress.rows(0, 0)
-	if errors.Is(err, client.ErrPrice) && !terminal {
-		err = errors.Join(err, g.suggestTogether(ctx, brain, table, f))
-	}
-	if sheet == nil {
-		return err
-	}
-	if done := len(sheet.Rows); err != nil && done < len(table.List) {
-		err = fmt.Errorf("%s: %w", rowName(table.List[done].Line, table.List[done].File), err)
-		if brain.Sealed() {
-			err = fmt.Errorf("%d of %d rows were not asked, from %w", len(table.List)-done,
-				len(table.List), err)
-		}
-		if done > 0 && table.List[done].File == "" {
-			first, _, _ := rowRange(cmp.Or(f.row, "1"))
-			advice := fmt.Sprintf("to ask about the remaining rows, use --row %d-%d", first+done,
-				first+len(table.List)-1)
-			if errors.Is(err, client.ErrUnreachable) && brain.Price() != "" {
-				advice += fmt.Sprintf("; the task or block from row %d on may be paid already", first+done)
-			}
-			err = errors.Join(err, g.noticeLine(advice))
-		}
-	}
-	return g.finishTable(brain, table, sheet, f, err)
-}
-
-// suggestTogether prints a notice if --together would make a long table much faster and cheaper.
-func (g *globals) suggestTogether(
-	ctx context.Context, brain *client.Brain, table *client.Rows, f *askFlags,
-) error {
-	const long = 20
-	first := slices.IndexFunc(table.List, func(r client.Row) bool { return r.Err == nil })
-	if f.rows.Together || brain.Sealed() || table.Requests() < long {
-		return nil
-	}
-	if places, err := brain.Places(ctx, table.List[first].Request); err == nil && places > 1 {
-		return g.noticeLine(fmt.Sprintf("with --together, one task and one price would answer up to %d "+
-			"rows", places))
-	}
-	return nil
-}
-
-// finishTable prints the spreadsheet and the notices of a table, also if err has ended it early.
-func (g *globals) finishTable(
-	brain *client.Brain, table *client.Rows, sheet *gateway.Sheet, f *askFlags, err error,
-) error {
-	answers, refused := sheet.Answers(), sheet.Refused
-	if brain.Sealed() {
-		answers = csvask.Complete(table, answers)
-	}
-	if f.sheet != "" {
-		err = errors.Join(csvask.Write(g.out, table, answers, rune(f.sheet[0])), err)
-		err = errors.Join(err, g.noticeRows(answers))
-	}
-	err = errors.Join(err, g.noticePrice(sheet))
-	switch {
-	case err != nil:
-		return err
-	case refused == len(answers):
-		return usagef("all %d rows were rejected; first error: %s", refused, plain(answers[0].Refused))
-	case refused > 0 && !f.rows.strict:
-		err = g.noticeLine(fmt.Sprintf("no answer for %d of %d rows", refused, len(answers)))
-	}
-	return errors.Join(err, g.noticeLine(limitsLine(brain)), f.rows.unanswered(refused, len(answers)))
 }

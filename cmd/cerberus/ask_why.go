@@ -12,19 +12,6 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 )
 
-// explainRow asks about a table with one row.
-func (g *globals) explainRow(
-	ctx context.Context, o *opened, brain *client.Brain, table *client.Rows, f *askFlags,
-) error {
-	if len(table.List) != 1 {
-		return usagef("--why takes one request, not %d; choose one with --row", len(table.List))
-	}
-	if err := cmp.Or(g.noticeTable(table), table.List[0].Err); err != nil {
-		return usageError{err}
-	}
-	return g.askOnce(ctx, o, brain, request{bytes: table.List[0].Request}, f)
-}
-
 // printWithReasons prints an answer and its explanation.
 func (g *globals) printWithReasons(
 	ctx context.Context, o *opened, a *gateway.Answer, request []byte,

@@ -27,3 +27,12 @@ func secondInterrupt(ctx context.Context, notify func()) (context.Context, conte
 	}()
 	return work, stop
 }
+
+// withHangup returns a context that also ends when the terminal is closed, unless nohup is in
+// effect.
+func withHangup(ctx context.Context) (context.Context, context.CancelFunc) {
+	if signal.Ignored(syscall.SIGHUP) {
+		return context.WithCancel(ctx)
+	}
+	return signal.NotifyContext(ctx, syscall.SIGHUP)
+}

@@ -23,7 +23,8 @@ import (
 // TestMain lets the test binary stand in for cerberus: children that are started under that
 // name run main.
 func TestMain(m *testing.M) {
-	if len(os.Args) == 2 && os.Args[1] == renderTemplate { // started by an import in this process
+	// An import or a table in this process has started it.
+	if len(os.Args) > 1 && (os.Args[1] == renderTemplate || os.Args[1] == readParquet) {
 		main()
 	}
 	testscript.Main(suite{m}, map[string]func(){"cerberus": mainOnce})

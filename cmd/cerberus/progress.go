@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"io"
+	"math"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -11,6 +12,7 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/internal/clock"
+	"github.com/cerberus-host/cerberus/proofs/typed"
 )
 
 // logInterval is the least time between two lines about one phase in a pipe.
@@ -24,6 +26,7 @@ type progress struct {
 	shown bool
 	// prefix precedes the client's events while a table is asked about.
 	prefix string
+	table  tableProgress
 	// paused ignores the client's events, while the caller selects those to show.
 	paused atomic.Bool
 	// rates has the progress of each phase that shows its remaining time.
@@ -79,6 +82,9 @@ func (p *progress) show(e client.Event) {
 	if p.out == nil && p.log == nil || part && p.phase == "upload" {
 		return
 	}
+	if p.table.busy && p.out != nil && !strings.HasPrefix(e.Phase, "wait") {
+		e = client.Event{}
+	}
 	now := clock.System()
 	text := p.prefix + e.Phase
 	if e.Detail != "" {
@@ -133,13 +139,66 @@ func (p *progress) steps(done, total int, what string) {
 	p.event(client.Event{Phase: what, Done: int64(done), Total: int64(total)})
 }
 
+// tableProgress is the state of a table's bar.
+type tableProgress struct {
+	// first is the number of rows that were done at the time start.
+	start time.Time
+	first int
+	cost  typed.Amount
+	// busy reports that several blocks may be under way, whose phases would alternate.
+	busy bool
+	// log, if not nil, gets a line from time to time because there is no terminal.
+	log    io.Writer
+	logged time.Time
+}
+
+// beginTable shows a table of which some rows are done. With log, a pipe gets its progress too.
+func (p *progress) beginTable(g *globals, done, total int, log bool) {
+	p.mu.Lock()
+	p.table = tableProgress{start: clock.System(), first: done, logged: clock.System()}
+	if log && p.out == nil && !g.quiet {
+		p.table.log = g.err
+	}
+	p.mu.Unlock()
+	p.rows(done, total)
+}
+
+// paid sets the cost of a table so far.
+func (p *progress) paid(cost typed.Amount) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.table.cost = cost
+}
+
+// text returns the bar with the rows, and then their rate and cost and the remaining time.
+func (t *tableProgress) text(done, total int, now time.Time) string {
+	text := fmt.Sprintf("%s %d of %d rows", bar(int64(done), int64(total)), done, total)
+	elapsed := now.Sub(t.start)
+	if t.start.IsZero() || done <= t.first || elapsed < time.Second {
+		return text
+	}
+	rate := float64(done-t.first) / elapsed.Seconds()
+	text += fmt.Sprintf(", %.*f/s", int(min(max(2-math.Log10(rate), 0), 3)), rate)
+	if t.cost > 0 {
+		text += fmt.Sprintf(", %s units", t.cost)
+	}
+	left := time.Duration(math.Ceil(float64(total-done)/rate)) * time.Second
+	return fmt.Sprintf("%s, %v left", text, left)
+}
+
 // rows shows how many rows of a table are done, also in front of later events. A total of 0 ends
 // that.
 func (p *progress) rows(done, total int) {
 	p.mu.Lock()
 	if p.prefix = ""; total > 0 {
-		p.prefix = fmt.Sprintf("%s %d of %d rows  ", bar(int64(done), int64(total)), done, total)
+		t, now := &p.table, clock.System()
+		p.prefix = t.text(done, total, now) + "  "
+		if t.log != nil && now.Sub(t.logged) >= logInterval {
+			t.logged = now
+			fmt.Fprintln(t.log, strings.TrimSpace(p.prefix))
+		}
 	}
+	p.table.busy = total > 0 && !p.table.start.IsZero() && done > p.table.first
 	p.mu.Unlock()
 	if total > 0 {
 		p.event(client.Event{})

@@ -51,6 +51,18 @@ func (g *globals) askList(
 	if err := refuseFlags(c, notForLists(), args[0], "a list", "Brains or libraries"); err != nil {
 		return err
 	}
+	if f.out != "" || len(f.keep) > 0 {
+		return usagef("%s is a list, which takes neither --out nor --keep; use --csv, and --record DIR "+
+			"so that a second run pays only for new keys", plain(args[0]))
+	}
+	if r.parquet {
+		r, err = loadParquet(ctx, r)
+	} else {
+		r, err = r.load()
+	}
+	if err != nil {
+		return err
+	}
 	batch := gateway.Batch{
 		Name: args[0], NoDownload: f.library.NoDownload, Threshold: f.list.threshold,
 	}

@@ -1,0 +1,166 @@
+package main
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/table/parquet"
+)
+
+const (
+	// sourceBytesMax bounds a file that is read into memory: a workbook, or a picture that the client
+	// makes smaller.
+	sourceBytesMax = 64 << 20
+	// streamedBytesMin is the size from which a table is read as a stream.
+	streamedBytesMin = 1 << 20
+)
+
+// request is what was given to ask about.
+type request struct {
+	bytes []byte
+	// file is where it was read, empty for an argument.
+	file string
+	// unread, if not nil, is a table of the given size that is not in bytes.
+	unread  *os.File
+	size    int64
+	parquet bool
+}
+
+// hasTableName reports whether a file's extension is that of a table.
+func hasTableName(name string) bool {
+	return slices.Contains([]string{
+		".csv", ".tsv", ".tab", ".jsonl", ".ndjson", ".xlsx", ".xlsm", ".xls", ".parquet",
+	}, strings.ToLower(filepath.Ext(name)))
+}
+
+// openFirst is like [readSource], but leaves a long table or a Parquet file on disk. The caller
+// must call done.
+func (g *globals) openFirst(args []string) (_ request, done func(), err error) {
+	done = func() {}
+	name, in := "standard input", g.in
+	switch {
+	case len(args) == 0 && isTerminal(g.in):
+		err = g.noticeLine("type the request, then Enter and Ctrl-D (Windows: Ctrl-Z)")
+	case len(args) == 0 || args[0] == "-":
+	case !isFile(args[0]):
+		return request{bytes: []byte(args[0])}, done, nil
+	default:
+		var f *os.File
+		if name = args[0][1:]; isDirectory(name) {
+			return request{}, done, usagef("%s is a directory; ask about each of its files, or score all "+
+				"with Dask or Spark (docs/TABLES.md)", plain(name))
+		} else if f, err = os.Open(name); err != nil {
+			return request{}, done, usagef("open request: %w", err)
+		}
+		in, done = f, func() { _ = f.Close() }
+		if r, ok := leaveOnDisk(f, name); ok {
+			return r, done, nil
+		}
+	}
+	head, failed := io.ReadAll(io.LimitReader(in, sourceBytesMax+1))
+	if failed != nil || err != nil {
+		return request{}, done, fmt.Errorf("read request from %s: %w", name, errors.Join(err, failed))
+	}
+	if len(head) <= sourceBytesMax && !parquet.Is(head) {
+		return request{bytes: head, file: name, size: int64(len(head))}, done, nil
+	}
+	defer done()
+	return spool(io.MultiReader(bytes.NewReader(head), in), name)
+}
+
+func isDirectory(name string) bool {
+	info, err := os.Stat(name)
+	return err == nil && info.IsDir()
+}
+
+// leaveOnDisk returns the request for a regular file that is read as a stream.
+func leaveOnDisk(f *os.File, name string) (request, bool) {
+	info, err := f.Stat()
+	if err != nil || !info.Mode().IsRegular() {
+		return request{}, false
+	}
+	head := make([]byte, 16)
+	n, _ := f.ReadAt(head, 0) // A later read reports the error.
+	r := request{file: name, unread: f, size: info.Size(), parquet: parquet.Is(head[:n])}
+	return r, r.parquet || r.size > sourceBytesMax || r.size >= streamedBytesMin && hasTableName(name)
+}
+
+// spool copies a pipe to a temporary file, because a table is read twice.
+func spool(in io.Reader, name string) (_ request, done func(), err error) {
+	f, err := os.CreateTemp("", "cerberus-table-")
+	if err != nil {
+		return request{}, func() {}, fmt.Errorf("copy %s: %w", name, err)
+	}
+	_ = os.Remove(f.Name()) // Except on Windows, it then vanishes even if the process is killed.
+	done = func() { _, _ = f.Close(), os.Remove(f.Name()) }
+	if _, err := io.Copy(f, in); err != nil {
+		return request{}, done, fmt.Errorf("copy %s to a temporary file: %w", name, err)
+	}
+	r, _ := leaveOnDisk(f, name)
+	return r, done, nil
+}
+
+// open returns the content from its beginning.
+func (r request) open() (io.ReadCloser, error) {
+	if r.unread != nil {
+		return io.NopCloser(io.NewSectionReader(r.unread, 0, r.size)), nil
+	}
+	return io.NopCloser(bytes.NewReader(r.bytes)), nil
+}
+
+// load returns the request with its bytes in memory.
+func (r request) load() (request, error) {
+	if r.unread == nil {
+		return r, nil
+	}
+	return readBounded(io.NewSectionReader(r.unread, 0, r.size), r.file)
+}
+
+// readRequest reads one request from the argument, a file or standard input.
+func readRequest(in io.Reader, args []string) ([]byte, error) {
+	r, err := readSource(in, args)
+	if err == nil && len(r.bytes) > abi.RequestBytesMax {
+		err = usagef("the request is %d bytes; the limit is %d", len(r.bytes), abi.RequestBytesMax)
+	}
+	return r.bytes, err
+}
+
+// readSource reads what to ask about from the argument, a file or standard input.
+func readSource(in io.Reader, args []string) (request, error) {
+	src := "-"
+	if len(args) > 0 {
+		src = args[0]
+	}
+	file, isFile := strings.CutPrefix(src, "@")
+	switch {
+	case src == "-":
+		return readBounded(in, "standard input")
+	case isFile:
+		f, err := os.Open(file)
+		if err != nil {
+			return request{}, usagef("open request: %w", err)
+		}
+		r, err := readBounded(f, file)
+		return r, errors.Join(err, f.Close())
+	default:
+		return request{bytes: []byte(src)}, nil
+	}
+}
+
+func readBounded(r io.Reader, name string) (request, error) {
+	b, err := io.ReadAll(io.LimitReader(r, sourceBytesMax+1))
+	if err != nil {
+		return request{}, fmt.Errorf("read request from %s: %w", name, err)
+	}
+	if len(b) > sourceBytesMax {
+		return request{}, usagef("%s is larger than %d MiB", name, sourceBytesMax>>20)
+	}
+	return request{bytes: b, file: name, size: int64(len(b))}, nil
+}

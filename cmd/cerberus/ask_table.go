@@ -1,0 +1,263 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway/csvask"
+	"github.com/cerberus-host/cerberus/cmd/internal/table/output"
+)
+
+// A tableRun is the state of a table that is being asked.
+type tableRun struct {
+	*globals
+
+	brain *client.Brain
+	table *inputTable
+	flags *askFlags
+	// selection has the rows that --row names, or all.
+	selection gateway.Table
+	// progress counts the rows so far, including those that an earlier run has written.
+	progress output.Progress
+	// gap is the first row that was not asked although a later one was, and its position. gaps counts
+	// such rows.
+	gap     csvask.Answer
+	gapAt   int
+	gaps    int
+	answers answerSink
+}
+
+// An answerSink takes the answers to a table in order.
+type answerSink interface {
+	add(answers []csvask.Answer) error
+	// finish ends the output. complete reports that the table has no further rows.
+	finish(complete bool) error
+}
+
+// askTable asks about the rows of a table that --row names, or all. Without --csv or --out, the
+// answer to a single selected row is printed as that to a request.
+func (g *globals) askTable(
+	ctx context.Context, o *opened, brain *client.Brain, table *inputTable, f *askFlags,
+) (err error) {
+	t := &tableRun{globals: g, brain: brain, table: table, flags: f}
+	t.selection = gateway.Table{
+		Name: f.ref, Module: brain.Module().String(), Read: table.Rows, Count: table.Len(),
+	}
+	if f.row != "" {
+		first, last, err := rowRange(f.row)
+		if err == nil && last > table.Len() {
+			err = cmp.Or(table.Err(), usagef("--row %s is out of range: the table has the rows 1 to %d",
+				f.row, table.Len()))
+		}
+		if err != nil {
+			return err
+		}
+		t.selection.First, t.selection.Count = first-1, last-first+1
+	}
+	one := t.selection.Count == 1
+	switch {
+	case one && (f.why && !f.detach || f.row != "" && f.out == "" && (f.sheet == "" || f.detach)):
+		row, err := t.rowAt(0)
+		if err = cmp.Or(err, row.Err); err != nil {
+			return usageError{err}
+		}
+		if err := g.noticeTable(table.Rows); err != nil {
+			return err
+		}
+		return g.askOnce(ctx, o, brain, request{bytes: row.Request}, f)
+	case f.detach:
+		return usagef("--detach takes one request, not several rows")
+	case f.why:
+		return usagef("--why takes one request, not %d; choose one with --row", t.selection.Count)
+	}
+	if err := errors.Join(g.showPublicFields(o, brain), g.noticeTable(table.Rows)); err != nil {
+		return err
+	}
+	return t.run(ctx, o)
+}
+
+// rowAt returns a selected row by its position.
+func (t *tableRun) rowAt(position int) (row client.Row, err error) {
+	rest := gateway.Table{First: t.selection.First + position, Count: 1}
+	for row, err = range rest.Selected(t.table.Rows) {
+		break
+	}
+	return row, err
+}
+
+func (t *tableRun) run(ctx context.Context, o *opened) (err error) {
+	f, job := t.flags, t.selection
+	if f.out != "" {
+		file, err := t.openOutput(ctx)
+		if err != nil {
+			return err
+		}
+		t.answers, t.progress, job.Journal = fileSink{file}, file.Progress(), file.ID()
+	} else if t.answers, err = t.newPrinter(ctx); err != nil {
+		return err
+	}
+	earlier := t.progress.Rows
+	job.First, job.Count = job.First+earlier, job.Count-earlier
+	if job.Count <= 0 {
+		return t.finish(new(gateway.Sheet), t.table.Err())
+	}
+	terminal := isTerminal(t.err)
+	if terminal {
+		if err := t.suggestTogether(ctx); err != nil {
+			return err
+		}
+	}
+	ctx, stop := withHangup(ctx)
+	defer stop()
+	work := ctx
+	if t.brain.HasBlocks() || f.rows.Together || f.out != "" {
+		work, stop = secondInterrupt(ctx, func() {
+			fmt.Fprintln(t.err, "\nfinishing the current rows, which count once they are sent; "+
+				"interrupt again to stop now")
+		})
+		defer stop()
+	}
+	o.progress.expect(t.globals, t.brain)
+	o.progress.beginTable(t.globals, earlier, t.selection.Count, f.out != "")
+	job.Stop = ctx.Done()
+	job.OnAsked = func(done, _ int) { o.progress.rows(earlier+done, t.selection.Count) }
+	job.OnRows = func(rows []gateway.Row) error {
+		if f.out == "" {
+			o.progress.done()
+		}
+		err := t.add(rows)
+		o.progress.paid(t.progress.Cost)
+		return err
+	}
+	sheet, err := o.gateway.Rows(work, job)
+	o.progress.rows(0, 0)
+	if errors.Is(err, client.ErrPrice) && !terminal {
+		err = errors.Join(err, t.suggestTogether(ctx))
+	}
+	if sheet == nil {
+		if f.out != "" {
+			err = errors.Join(err, t.answers.finish(false))
+		}
+		return err
+	}
+	return t.finish(sheet, err)
+}
+
+// add passes the next rows to the sink, and counts them if it takes them.
+func (t *tableRun) add(rows []gateway.Row) error {
+	answers := make([]csvask.Answer, len(rows))
+	for i, row := range rows {
+		answers[i] = row.Answer
+	}
+	if err := t.answers.add(answers); err != nil {
+		return err
+	}
+	for i, a := range answers {
+		if !errors.Is(a.Why, client.ErrNotAsked) {
+			t.progress.Add(answers[i : i+1])
+		} else if t.gaps++; t.gaps == 1 {
+			t.gap, t.gapAt = a, t.progress.Rows
+		}
+	}
+	return nil
+}
+
+// suggestTogether prints a notice if --together would make a long table much faster and cheaper.
+func (t *tableRun) suggestTogether(ctx context.Context) error {
+	const long = 20
+	if t.flags.rows.Together || t.brain.Sealed() {
+		return nil
+	}
+	valid := 0
+	for row, err := range t.selection.Selected(t.table.Rows) {
+		if err != nil || row.Err != nil {
+			continue
+		}
+		if valid++; valid < long {
+			continue
+		}
+		if places, err := t.brain.Places(ctx, row.Request); err == nil && places > 1 {
+			return t.noticeLine(fmt.Sprintf("with --together, one task and one price would answer up to %d "+
+				"rows", places))
+		}
+		break
+	}
+	return nil
+}
+
+// finish ends the output and prints the notices of a table, also if err has ended it early.
+func (t *tableRun) finish(sheet *gateway.Sheet, err error) error {
+	f, p, total := t.flags, t.progress, t.selection.Count
+	if p.Rows >= total && f.row != "" { // A later error of the text is beyond the selection.
+		err = nil
+	}
+	if err != nil && p.Rows < total {
+		err = t.explainRest(err)
+	}
+	err = errors.Join(t.answers.finish(err == nil), err)
+	if f.out != "" {
+		err = errors.Join(err, t.noticeLine(sheet.NoticeSummary()), t.reportOutput())
+		if sheet.Charged = ""; p.Declined > 0 && p.Lost == 0 {
+			sheet.Charged = p.Cost.String()
+		}
+	}
+	if p.Cost > 0 {
+		err = errors.Join(err, t.noticeLine(costText(p, sheet.Charged)))
+	}
+	switch {
+	case err != nil:
+		return err
+	case p.Refused == p.Rows:
+		return usagef("all %d rows were rejected; first error: %s", p.Rows, plain(p.FirstError))
+	case p.Refused > 0 && !f.rows.strict:
+		err = t.noticeLine(fmt.Sprintf("no answer for %d of %d rows", p.Refused, p.Rows))
+	}
+	return errors.Join(err, t.noticeLine(limitsLine(t.brain)), f.rows.unanswered(p.Refused, p.Rows))
+}
+
+// explainRest adds the first row without an answer to the error that ended the table, and says how
+// to continue.
+func (t *tableRun) explainRest(err error) error {
+	total, at, row := t.selection.Count, t.progress.Rows, t.gap.Row
+	if t.gaps > 0 {
+		at = t.gapAt
+	} else if row, _ = t.rowAt(at); row.Line == 0 {
+		return err // The text has an error there, which names its place.
+	}
+	err = fmt.Errorf("%s: %w", rowName(row.Line, row.File), err)
+	if t.brain.Sealed() {
+		err = fmt.Errorf("%d of %d rows were not asked, from %w", total-t.progress.Rows, total, err)
+	}
+	first := t.selection.First + at + 1
+	advice := fmt.Sprintf("to ask about the remaining rows, use --row %d-%d", first,
+		t.selection.First+total)
+	switch {
+	case t.flags.out != "":
+		advice = "the same command continues the table, and pays for no row twice"
+	case at == 0 || row.File != "":
+		return err
+	case t.gaps > 0:
+		advice += "; some of them have answers already, and would be paid for again"
+	case errors.Is(err, client.ErrUnreachable) && t.brain.Price() != "":
+		advice += fmt.Sprintf("; the task or block from row %d on may be paid already", first)
+	}
+	return errors.Join(err, t.noticeLine(advice))
+}
+
+// costText says what the rows of a table cost together. charged, if not empty, replaces their sum.
+func costText(p output.Progress, charged string) string {
+	answered := p.Rows - p.Refused
+	if charged != "" {
+		return fmt.Sprintf("%d answers and the rows that the Brain refused cost %s units", answered,
+			charged)
+	}
+	text := fmt.Sprintf("%s cost %s units", counted(answered, "answer"), p.Cost)
+	if p.Lost > 0 {
+		text += ": " + lostText(client.Cost{Lost: p.Lost})
+	}
+	return text
+}

@@ -1,0 +1,222 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/table/parquet"
+	"github.com/cerberus-host/cerberus/internal/ingest"
+	"github.com/cerberus-host/cerberus/internal/rows"
+)
+
+// readParquet is the name of the hidden command that reads a Parquet file.
+const readParquet = "read-parquet"
+
+// identifier matches the names of the columns that are read from Parquet without --keep.
+var identifier = regexp.MustCompile(`(?i:(^|[_ .-])(id|uuid))$|[a-z](Id|ID)$`)
+
+// newReadParquet returns the command of the process that reads the Parquet file on its standard
+// input.
+func newReadParquet(g *globals) *cobra.Command {
+	return &cobra.Command{
+		Use: readParquet, Hidden: true, DisableFlagParsing: true,
+		Run: func(_ *cobra.Command, args []string) {
+			if err := parquet.Child(os.Stdin, args, g.out); err != nil {
+				fmt.Fprintln(g.err, err)
+				os.Exit(exitUsage)
+			}
+		},
+	}
+}
+
+// An inputTable is a table with its source.
+type inputTable struct {
+	*client.Rows
+
+	name string
+	// info is nil unless the table is a file.
+	info fs.FileInfo
+	// short reports that the table is text or a workbook of at most sourceBytesMax.
+	short bool
+	// kinds has the kind of each column of a Parquet file.
+	kinds []parquet.Kind
+}
+
+// askFile asks about the table in a file.
+func (g *globals) askFile(
+	ctx context.Context, o *opened, brain *client.Brain, r request, f *askFlags,
+) (err error) {
+	table := &inputTable{name: r.file, info: statOf(r), short: !r.parquet && r.size <= sourceBytesMax}
+	o.progress.event(client.Event{Phase: "read the table"})
+	var unread []string
+	switch {
+	case r.parquet:
+		unread, err = table.openParquet(context.WithoutCancel(ctx), brain, r, f)
+	case len(f.keep) > 0 && f.out == "":
+		err = usagef("--keep applies to Parquet files and to --out")
+	default:
+		table.Rows, err = openText(ctx, brain, r, f)
+	}
+	if o.progress.done(); err != nil {
+		return err
+	}
+	if len(unread) > 0 {
+		err = g.noticeLine("columns that are not read: " + ingest.List(unread) +
+			"; --keep names all columns to copy to the result")
+	}
+	return errors.Join(err, g.askTable(ctx, o, brain, table, f))
+}
+
+// openText reads a table that is not Parquet. A stream takes only CSV and JSON Lines, and may end
+// in an error. A short file is then read as a whole, so that an error costs nothing, unless --out
+// can continue after it.
+func openText(
+	ctx context.Context, brain *client.Brain, r request, f *askFlags,
+) (stream *client.Rows, err error) {
+	options := f.rows.RowOptions
+	if (r.unread != nil || f.out != "") && options.Sheet == "" {
+		stream, err = brain.OpenRows(ctx, client.RowSource{Open: r.open}, options)
+		if r.size > sourceBytesMax || err == nil && (stream.Err() == nil || f.out != "") {
+			return stream, err
+		}
+	}
+	if r, err = r.load(); err != nil {
+		return nil, err
+	}
+	if f.row != "" {
+		if _, options.Limit, err = rowRange(f.row); err != nil {
+			return nil, err
+		}
+	}
+	whole, err := brain.ReadRows(bytes.NewReader(r.bytes), options)
+	if e, ok := errors.AsType[*ingest.InputError](err); ok && e.Code == ingest.CodeTooLarge &&
+		stream != nil {
+		return stream, nil
+	}
+	return whole, err
+}
+
+func openParquet(ctx context.Context, r request) (*parquet.File, error) {
+	self, err := os.Executable()
+	if err != nil {
+		return nil, fmt.Errorf("find this program: %w", err)
+	}
+	file, err := parquet.Open(ctx, r.unread, []string{self, readParquet})
+	if err != nil {
+		return nil, usagef("%s: %w", plain(r.file), err)
+	}
+	return file, nil
+}
+
+// openParquet opens the columns of a Parquet file that the Brain reads or that are kept, and
+// returns the names of the others.
+func (t *inputTable) openParquet(
+	ctx context.Context, brain *client.Brain, r request, f *askFlags,
+) (unread []string, _ error) {
+	file, err := openParquet(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	all := make([]string, len(file.Columns))
+	for i, c := range file.Columns {
+		all[i] = c.Name
+	}
+	// One empty row shows which columns the Brain reads.
+	header, err := brain.OpenRows(ctx, client.RowSource{
+		Open: request{bytes: []byte("{}")}.open, Columns: all, Count: 1,
+	}, f.rows.RowOptions)
+	if err != nil {
+		return nil, err
+	}
+	kept, err := findColumns(all, f.keep)
+	if err != nil {
+		return nil, err
+	}
+	source := client.RowSource{Columns: []string{}, Count: file.Rows}
+	var indices []int
+	for i, c := range file.Columns {
+		needed := !slices.Contains(header.Ignored, header.Columns[i]) || slices.Contains(kept, i)
+		if rows.HasKeySets(brain.Manifest()) && c.Kind != parquet.Unsupported { // The rows decide.
+			needed = needed || !ingest.HasColumn(c.Name, f.rows.Ignore)
+		}
+		nested := slices.ContainsFunc(c.Members, func(name string) bool {
+			return ingest.HasColumn(name, header.Unassigned)
+		}) && !ingest.HasColumn(c.Name, f.rows.Ignore)
+		switch {
+		case c.Kind == parquet.Unsupported && (needed || nested):
+			return nil, usagef("the column %.80q of %s is nested or binary; write its values as columns of "+
+				"numbers or texts", c.Name, plain(r.file))
+		case needed && slices.Contains(source.Columns, c.Name):
+			return nil, usagef("%s has two columns %.80q; rename one", plain(r.file), c.Name)
+		case needed || len(f.keep) == 0 && c.Kind != parquet.Unsupported &&
+			identifier.MatchString(c.Name) && !ingest.HasColumn(c.Name, f.rows.Ignore):
+			indices, source.Columns = append(indices, i), append(source.Columns, c.Name)
+			t.kinds = append(t.kinds, c.Kind)
+		default:
+			unread = append(unread, c.Name)
+		}
+	}
+	if len(indices) == 0 {
+		return nil, usagef("%s has no column that %s reads; its columns are %s", plain(r.file),
+			plain(brain.Name()), ingest.List(all))
+	}
+	source.Open = func() (io.ReadCloser, error) { return file.Read(ctx, indices) }
+	t.Rows, err = brain.OpenRows(ctx, source, f.rows.RowOptions)
+	return unread, err
+}
+
+// loadParquet returns the flat columns of a Parquet file as JSON Lines in memory.
+func loadParquet(ctx context.Context, r request) (request, error) {
+	file, err := openParquet(ctx, r)
+	if err != nil {
+		return r, err
+	}
+	var flat []int
+	for i, c := range file.Columns {
+		if c.Kind != parquet.Unsupported {
+			flat = append(flat, i)
+		}
+	}
+	if len(flat) == 0 {
+		return r, usagef("%s has only nested or binary columns", plain(r.file))
+	}
+	lines, err := file.Read(ctx, flat)
+	if err != nil {
+		return r, err
+	}
+	defer func() { _ = lines.Close() }()
+	return readBounded(lines, strings.TrimSuffix(r.file, ".parquet")+".jsonl")
+}
+
+// keptColumns returns the indices of the columns to copy to an output: the named ones, or else
+// those that the Brain does not read.
+func (t *inputTable) keptColumns(names []string) ([]int, error) {
+	if len(names) == 0 {
+		return append([]int{}, t.KeptColumns()...), nil
+	}
+	return findColumns(t.Columns, names)
+}
+
+func findColumns(columns, names []string) ([]int, error) {
+	indices := []int{}
+	for _, name := range names {
+		i, _ := ingest.FindColumn(ingest.Normal(name), columns) // An ambiguous name is no column.
+		if i < 0 {
+			return nil, usagef("--keep: there is no column %.80q; the columns are %s", name,
+				ingest.List(columns))
+		}
+		indices = append(indices, i)
+	}
+	return indices, nil
+}

@@ -1,0 +1,218 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"iter"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway/csvask"
+	"github.com/cerberus-host/cerberus/cmd/internal/table/output"
+	"github.com/cerberus-host/cerberus/cmd/internal/table/parquet"
+)
+
+// layout returns the columns of the result, with those of the table that have the given indices.
+func (t *tableRun) layout(
+	ctx context.Context, copied []int,
+) (_ csvask.Layout, fixed bool, _ error) {
+	shape, err := t.brain.AnswerShape(ctx)
+	l := csvask.NewLayout(t.table.Columns, copied)
+	l.Numbers, l.Bounded = shape.Numbers, shape.Model == client.ModelBounded
+	l.NotGiven, l.Notices = true, true
+	return l, shape.Fixed, err
+}
+
+// fileSink writes to the file of --out.
+type fileSink struct{ *output.File }
+
+func (s fileSink) add(answers []csvask.Answer) error { return s.Append(answers) }
+
+func (s fileSink) finish(complete bool) error { return s.Close(complete) }
+
+// openOutput opens the file of --out, and says how many rows an earlier run has written.
+func (t *tableRun) openOutput(ctx context.Context) (*output.File, error) {
+	f, in := t.flags, t.table
+	kept, err := in.keptColumns(f.keep)
+	if err != nil {
+		return nil, err
+	}
+	run := output.Run{
+		Brain: t.brain.Name(), Module: t.brain.Module().String(), Options: f.tableOptions(),
+		Input: plain(in.name), Source: in.info,
+		Columns: abi.SumDigest(fmt.Appendf(nil, "%q", in.Columns)).String(),
+	}
+	if run.Layout, _, err = t.layout(ctx, kept); err != nil {
+		return nil, err
+	}
+	if run.Layout.Unlabeled = len(t.brain.Manifest().Answer.Labels) == 0; f.sheet != "" {
+		run.Separator = rune(f.sheet[0])
+	}
+	for _, i := range kept {
+		if run.Kinds = append(run.Kinds, parquet.Text); in.kinds != nil {
+			run.Kinds[len(run.Kinds)-1] = in.kinds[i]
+		}
+	}
+	file, err := output.Open(f.out, run, func(n int) iter.Seq2[client.Row, error] {
+		return func(yield func(client.Row, error) bool) {
+			i := 0
+			for row, err := range in.All(t.selection.First + n + 1) {
+				if i++; (i > t.selection.First || err != nil) && !yield(row, err) {
+					return
+				}
+			}
+		}
+	})
+	if err != nil {
+		return nil, err
+	}
+	if done := file.Progress().Rows; done > 0 && done < t.selection.Count {
+		if err = file.Extensible(); err == nil {
+			err = t.noticeLine(fmt.Sprintf("%s has %d of %d rows; continuing", f.out, done,
+				t.selection.Count))
+		}
+	}
+	if err != nil {
+		return nil, errors.Join(err, file.Close(false))
+	}
+	return file, nil
+}
+
+// tableOptions returns the flags on which the rows of an output depend.
+func (f *askFlags) tableOptions() string {
+	var flags []string
+	add := func(name string, values ...string) {
+		for _, v := range values {
+			if v != "" {
+				flags = append(flags, shellQuote("--"+name+"="+v))
+			}
+		}
+	}
+	for _, field := range slices.Sorted(maps.Keys(f.rows.Columns)) {
+		add("column", field+"="+f.rows.Columns[field])
+	}
+	add("ignore", f.rows.Ignore...)
+	add("keep", f.keep...)
+	add("decimal", f.rows.Decimal)
+	add("encoding", f.rows.Encoding)
+	add("sheet", f.rows.Sheet)
+	add("csv", f.sheet)
+	add("row", f.row)
+	return strings.Join(flags, " ")
+}
+
+// reportOutput says how many rows the file of --out has.
+func (t *tableRun) reportOutput() error {
+	p := t.progress
+	if !t.json && t.table.Err() != nil && p.Rows == t.selection.Count && t.flags.row == "" {
+		return t.noticeLine(fmt.Sprintf("%s has the %d rows before an error in the input; after its "+
+			"repair, the same command continues", t.flags.out, p.Rows))
+	} else if !t.json {
+		return t.noticeLine(fmt.Sprintf("%s has %d of %d rows", t.flags.out, p.Rows, t.selection.Count))
+	}
+	return json.NewEncoder(t.out).Encode(map[string]any{
+		"out": t.flags.out, "rows": p.Rows, "total": t.selection.Count, "refused": p.Refused,
+		"price": p.Cost.String(), "lost": p.Lost,
+	})
+}
+
+// A printer writes answers to standard output.
+type printer struct {
+	*tableRun
+
+	// layout is nil unless CSV is printed as it arrives. begun reports that it has its header.
+	layout *csvask.Layout
+	begun  bool
+	// held has the answers for CSV whose columns depend on them.
+	held []csvask.Answer
+}
+
+// newPrinter returns the sink for standard output. CSV of a short table has the columns "not given"
+// and "notices" only if a row needs them, which a pass over the rows decides.
+func (t *tableRun) newPrinter(ctx context.Context) (*printer, error) {
+	p := &printer{tableRun: t}
+	if t.flags.sheet == "" {
+		return p, nil
+	}
+	l, fixed, err := t.layout(ctx, nil)
+	if err != nil || !fixed && t.table.short {
+		return p, err
+	}
+	if p.layout = &l; !t.table.short {
+		return p, nil
+	}
+	l.NotGiven, l.Notices = false, t.brain.Unchecked()
+	for row, err := range t.selection.Selected(t.table.Rows) {
+		if err != nil || l.NotGiven && l.Notices || ctx.Err() != nil {
+			break
+		}
+		l.NotGiven = l.NotGiven || row.Err == nil && t.brain.NotGiven(row.Request) != nil
+		l.Notices = l.Notices || row.Err == nil && len(t.brain.Notices(row.Request)) > 0
+	}
+	return p, nil
+}
+
+func (p *printer) add(answers []csvask.Answer) error {
+	switch {
+	case p.layout != nil:
+		return errors.Join(p.printCSV(answers), p.noticeRows(answers))
+	case p.flags.sheet != "":
+		p.held = append(p.held, answers...)
+		return nil
+	}
+	for _, a := range answers {
+		if errors.Is(a.Why, client.ErrNotAsked) {
+			continue
+		}
+		if err := p.printRow(p.brain, a); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (p *printer) printCSV(answers []csvask.Answer) error {
+	separator, text := rune(p.flags.sheet[0]), []byte(nil)
+	if !p.begun {
+		p.begun, text = true, p.layout.Header(separator)
+	}
+	return p.printf("%s%s", text, p.layout.Rows(answers, separator))
+}
+
+// finish completes CSV. That of a short table and a sealed Brain lists the rows that were not
+// asked.
+func (p *printer) finish(bool) error {
+	if p.flags.sheet == "" {
+		return nil
+	}
+	done := p.progress.Rows + p.gaps
+	rest := gateway.Table{First: p.selection.First + done, Count: p.selection.Count - done}
+	if p.brain.Sealed() && p.table.short && rest.Count > 0 {
+		for row, err := range rest.Selected(p.table.Rows) {
+			if err != nil {
+				break
+			}
+			if err := p.add([]csvask.Answer{csvask.NotAsked(row)}); err != nil {
+				return err
+			}
+		}
+	}
+	if p.layout != nil {
+		return p.printCSV(nil)
+	}
+	return errors.Join(csvask.Write(p.out, p.table.Rows, p.held, rune(p.flags.sheet[0])),
+		p.noticeRows(p.held))
+}
+
+// statOf returns the description of a request's file, or nil.
+func statOf(r request) os.FileInfo {
+	info, _ := os.Stat(r.file) // A pipe has none.
+	return info
+}

@@ -1,0 +1,318 @@
+// Package output writes the answers to a table as they arrive, so that a later run can continue.
+//
+// Rows are appended to a data file: the output itself for CSV and JSON Lines, and a hidden file for
+// Parquet, which is unreadable until it has its footer. After each append is on disk, a hidden
+// checkpoint records the rows so far, their cost, and digests of their inputs and of the data file.
+// A later run checks both digests, and cuts off the data that was written after the checkpoint.
+package output
+
+import (
+	"cmp"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"hash"
+	"io"
+	"io/fs"
+	"iter"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway/csvask"
+	"github.com/cerberus-host/cerberus/cmd/internal/table/parquet"
+	"github.com/cerberus-host/cerberus/internal/atomicfile"
+	"github.com/cerberus-host/cerberus/proofs/typed"
+)
+
+const (
+	checkpointFormat   = "cerberus table checkpoint 1"
+	checkpointBytesMax = 1 << 20
+)
+
+// A Run describes the job that an output belongs to.
+type Run struct {
+	Brain  string `json:"brain"`
+	Module string `json:"module"`
+	// Options has the flags that change how the input is read.
+	Options string `json:"options"`
+	// Columns identifies the names of the input's columns, in their order.
+	Columns string `json:"columns"`
+	// Input names the input in messages. It may be moved between runs.
+	Input string `json:"input"`
+	// Source, if not nil, is the input's file.
+	Source fs.FileInfo `json:"-"`
+	// Layout has the columns, and Kinds the kinds of those that it copies from the input.
+	Layout csvask.Layout  `json:"-"`
+	Kinds  []parquet.Kind `json:"-"`
+	// Separator is that of CSV, or 0 for the default.
+	Separator rune `json:"-"`
+}
+
+// Progress counts the rows of an output.
+type Progress struct {
+	Rows    int `json:"rows"`
+	Refused int `json:"refused"`
+	// Declined counts the refused rows that were paid for, because the Brain refused them.
+	Declined int `json:"declined,omitempty"`
+	// Cost is in millionths of a unit. Lost counts the questions in it whose replies were lost.
+	Cost typed.Amount `json:"cost"`
+	Lost int          `json:"lost"`
+	// FirstError is the reason for the first refused row.
+	FirstError string `json:"first_error,omitempty"`
+}
+
+// Add counts some rows.
+func (p *Progress) Add(answers []csvask.Answer) {
+	for _, a := range answers {
+		price, _ := typed.ParseAmount(a.Paid.Price) // A free row has none.
+		if p.Rows, p.Lost = p.Rows+1, p.Lost+a.Paid.Lost; a.Paid.Refund == "" {
+			p.Cost += price
+		}
+		if a.Result == nil {
+			if p.Refused++; price > 0 {
+				p.Declined++
+			}
+			p.FirstError = cmp.Or(p.FirstError, a.Refused)
+		}
+	}
+}
+
+// checkpoint is the content of the hidden file NAME.resume.
+type checkpoint struct {
+	Format string `json:"format"`
+	// ID names the run's journal in the client's store.
+	ID string `json:"id"`
+	Run
+	Progress
+	// Inputs is the SHA-256 of the cells of the rows, and Data that of the first Bytes of the data
+	// file.
+	Inputs string `json:"inputs"`
+	Data   string `json:"data"`
+	Bytes  int64  `json:"bytes"`
+	// Closed reports that the last run ended in order, so that further data is another program's.
+	Closed bool `json:"closed,omitempty"`
+	// Complete reports that a Parquet file has all rows, and needs no data file.
+	Complete bool `json:"complete,omitempty"`
+}
+
+// File is an open output.
+type File struct {
+	path    string
+	encoder *encoder
+	data    *os.File
+	state   checkpoint
+	// inputs and written are the running digests of the checkpoint.
+	inputs, written hash.Hash
+}
+
+// CheckName returns an error unless a path has the extension of a format that [Open] writes.
+func CheckName(path string) error {
+	if formatOf(path) == "" {
+		return usagef("--out %s: the name must end in .csv, .tsv, .jsonl or .parquet", path)
+	}
+	return nil
+}
+
+// Open creates an output, or opens it to continue the same run. rows(n) yields the input from its
+// first row on, of which Open checks the n rows that the output has. It changes no file of another
+// run.
+func Open(
+	path string, run Run, rows func(n int) iter.Seq2[client.Row, error],
+) (_ *File, err error) {
+	f := &File{path: path, encoder: newEncoder(path, run), inputs: sha256.New(), written: sha256.New()}
+	if info, err := os.Stat(path); err == nil && run.Source != nil && os.SameFile(info, run.Source) {
+		return nil, usagef("%s is the input; choose another --out", path)
+	}
+	if _, err := os.Stat(filepath.Dir(path)); err != nil {
+		return nil, usagef("--out: %w; create that directory", err)
+	}
+	old, err := f.readCheckpoint()
+	if err != nil {
+		return nil, err
+	}
+	published, err := f.checkOwner(old.ID)
+	if err != nil {
+		return nil, err
+	}
+	if f.state = old; old.Complete && published {
+		return f, cmp.Or(f.checkRun(run), f.checkInputs(run, rows(old.Rows)))
+	}
+	//nolint:gosec // The umask decides who may read it, as with a redirection.
+	f.data, err = os.OpenFile(f.dataPath(), os.O_RDWR|os.O_CREATE, 0o666)
+	if err != nil {
+		return nil, usagef("--out: %w", err)
+	}
+	defer func() {
+		if err != nil {
+			err = errors.Join(err, f.data.Close())
+		}
+	}()
+	if !tryLock(f.data) {
+		return nil, usagef("another process is writing %s; wait for it, or choose another --out", path)
+	}
+	if f.state, err = f.readCheckpoint(); err != nil { // That process may have just ended.
+		return nil, err
+	}
+	info, err := f.data.Stat()
+	switch {
+	case err != nil:
+		return nil, err
+	case f.state.ID == "" || f.state.Complete || f.state.Rows > 0 && info.Size() == 0 && !published:
+		return f, f.begin(run, rand.Text())
+	case f.state.Closed && info.Size() > f.state.Bytes:
+		return nil, f.changed()
+	case f.state.Rows == 0: // Its first blocks may be in the journal.
+		if info.Size() > 0 && (!f.hasData() || f.state.Bytes == 0 && !f.beginsAsOutput()) {
+			return nil, f.changed()
+		}
+		return f, f.begin(run, f.state.ID)
+	}
+	if err := f.checkRun(run); err != nil {
+		return nil, err
+	}
+	if err := cmp.Or(f.checkData(), f.checkInputs(run, rows(f.state.Rows))); err != nil {
+		return nil, err
+	}
+	f.state.Closed = false
+	return f, cmp.Or(f.save(), f.data.Truncate(f.state.Bytes))
+}
+
+// hidden returns the path of a file beside the output. Readers of a directory of tables skip it.
+func (f *File) hidden(suffix string) string {
+	return filepath.Join(filepath.Dir(f.path), "."+filepath.Base(f.path)+suffix)
+}
+
+func (f *File) dataPath() string {
+	if f.encoder.format == formatParquet {
+		return f.hidden(".rows")
+	}
+	return f.path
+}
+
+// begin starts the output with its header. The checkpoint comes first, because an output without
+// one would belong to another run.
+func (f *File) begin(run Run, id string) error {
+	f.written.Reset()
+	f.state = checkpoint{Format: checkpointFormat, ID: strings.ToLower(id), Run: run}
+	f.sum()
+	if err := cmp.Or(f.save(), f.data.Truncate(0)); err != nil {
+		return err
+	}
+	return f.write(f.encoder.header())
+}
+
+// ID returns the name of the run's [client.Stream.Journal].
+func (f *File) ID() string { return f.state.ID }
+
+// Progress returns the rows that are on disk, including those of earlier runs.
+func (f *File) Progress() Progress { return f.state.Progress }
+
+// Append adds the next rows. They are on disk when it returns; after an error, the File must be
+// closed.
+func (f *File) Append(answers []csvask.Answer) error {
+	before := f.state
+	for _, a := range answers {
+		f.addInput(a.Row)
+	}
+	f.state.Add(answers)
+	err := f.write(f.encoder.rows(answers))
+	if err != nil {
+		f.state = before
+	}
+	return err
+}
+
+// Extensible returns an error if no rows can be appended.
+func (f *File) Extensible() error {
+	if f.data != nil {
+		return nil
+	}
+	return usagef("the input has changed: it has more than the %d rows of the finished %s; ask the "+
+		"others with --row and another --out", f.state.Rows, f.path)
+}
+
+// write appends to the data file, and then saves the checkpoint.
+func (f *File) write(data []byte) error {
+	_, err := f.data.WriteAt(data, f.state.Bytes)
+	if err == nil {
+		err = f.data.Sync()
+	}
+	if err == nil {
+		f.written.Write(data)
+		f.state.Bytes += int64(len(data))
+		f.sum()
+		err = f.save()
+	}
+	if err != nil {
+		return fmt.Errorf("write %s: %w", f.path, err)
+	}
+	return nil
+}
+
+// sum sets the digests of the checkpoint.
+func (f *File) sum() {
+	f.state.Inputs = hex.EncodeToString(f.inputs.Sum(nil))
+	f.state.Data = hex.EncodeToString(f.written.Sum(nil))
+}
+
+func (f *File) save() error {
+	text, err := json.MarshalIndent(f.state, "", "\t")
+	if err != nil {
+		return fmt.Errorf("encode the checkpoint: %w", err)
+	}
+	return atomicfile.WriteVia(f.hidden(".resume.tmp"), f.hidden(".resume"), append(text, '\n'), 0o600)
+}
+
+// Close leaves an output with exactly the rows of the checkpoint. complete reports that those are
+// all.
+func (f *File) Close(complete bool) error {
+	if f.data == nil {
+		return nil
+	}
+	err := f.data.Truncate(f.state.Bytes)
+	if f.state.Closed = true; err == nil {
+		_ = f.save() // On a full disk, the last checkpoint holds as after a crash.
+	}
+	if err != nil || f.encoder.format != formatParquet || f.state.Rows == 0 {
+		return errors.Join(err, f.data.Close())
+	}
+	if err = f.publish(); err == nil && complete {
+		f.state.Complete = true
+		err = f.save()
+	}
+	if err = errors.Join(err, f.data.Close()); err == nil && complete {
+		err = os.Remove(f.dataPath())
+	}
+	return err
+}
+
+// publish replaces the Parquet file with one that has the rows of the data file.
+func (f *File) publish() error {
+	info, err := f.data.Stat()
+	if err != nil {
+		return err
+	}
+	metadata := map[string]string{
+		"cerberus.run": f.state.ID, "cerberus.brain": f.state.Brain, "cerberus.module": f.state.Module,
+	}
+	err = atomicfile.WriteFunc(f.path, info.Mode().Perm(), func(out *os.File) error {
+		return parquet.Write(out, f.encoder.columns, metadata,
+			spooledRows(io.NewSectionReader(f.data, 0, f.state.Bytes)))
+	})
+	if err != nil {
+		return fmt.Errorf("write %s: %w", f.path, err)
+	}
+	return nil
+}
+
+// usageError is an error in the choice of files or flags.
+type usageError struct{ error }
+
+func (usageError) Is(target error) bool { return target == client.ErrUsage }
+
+func usagef(format string, args ...any) error { return usageError{fmt.Errorf(format, args...)} }

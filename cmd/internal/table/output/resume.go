@@ -1,0 +1,143 @@
+package output
+
+import (
+	"cmp"
+	"encoding/binary"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"io"
+	"io/fs"
+	"iter"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client"
+)
+
+// readCheckpoint returns the zero value if there is none.
+func (f *File) readCheckpoint() (c checkpoint, _ error) {
+	file, err := os.Open(f.hidden(".resume"))
+	if errors.Is(err, fs.ErrNotExist) {
+		return c, nil
+	} else if err != nil {
+		return c, usagef("--out: %w", err)
+	}
+	defer func() { _ = file.Close() }()
+	if json.NewDecoder(io.LimitReader(file, checkpointBytesMax)).Decode(&c) != nil ||
+		c.Format != checkpointFormat || !abi.ValidName(c.ID) || c.Rows < 0 || c.Bytes < 0 {
+		return c, usagef("%s is corrupt, or from a later release; choose another --out", file.Name())
+	}
+	return c, nil
+}
+
+// checkOwner refuses an output that no run has begun. It reports whether the output is a Parquet
+// file of the run with the given ID, which is in its footer.
+func (f *File) checkOwner(id string) (published bool, _ error) {
+	file, err := os.Open(f.path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return false, nil
+	} else if err != nil {
+		return false, usagef("--out: %w", err)
+	}
+	defer func() { _ = file.Close() }()
+	size, _ := file.Seek(0, io.SeekEnd)
+	tail := make([]byte, min(size, 1<<14))
+	_, _ = file.ReadAt(tail, size-int64(len(tail))) // An unreadable file is another run's.
+	isParquet := f.encoder.format == formatParquet
+	if size > 0 && (id == "" || isParquet && !strings.Contains(string(tail), id)) {
+		return false, usagef("%s exists, and is not the output of this run; remove it, or choose another "+
+			"--out", f.path)
+	}
+	return size > 0 && isParquet, nil
+}
+
+// restart returns the end of an error about a run that cannot continue.
+func (f *File) restart() string {
+	files := f.path
+	if _, err := os.Stat(f.dataPath()); err == nil && f.dataPath() != f.path {
+		files += " and " + f.dataPath()
+	}
+	return "choose another --out, or remove " + files + " to ask all rows again"
+}
+
+func (f *File) checkRun(run Run) error {
+	switch old := f.state.Run; {
+	case old.Brain != run.Brain:
+		return usagef("%s has the answers of %s, not of %s; %s", f.path, old.Brain, run.Brain, f.restart())
+	case old.Module != run.Module:
+		return usagef("the model has changed: %s has the answers of %s at %s, which now runs %s; %s",
+			f.path, old.Brain, old.Module, run.Module, f.restart())
+	case old.Options != run.Options:
+		return usagef("%s was begun with %s, not with %s; use the same flags, or %s", f.path,
+			cmp.Or(old.Options, "no table flags"), cmp.Or(run.Options, "none"), f.restart())
+	case old.Columns != run.Columns:
+		return usagef("the input has changed: the columns of %s are not those of %s that %s answers; %s",
+			run.Input, old.Input, f.path, f.restart())
+	}
+	return nil
+}
+
+// hasData reports whether the data file begins with the bytes of the checkpoint.
+func (f *File) hasData() bool {
+	_, err := io.CopyN(f.written, f.data, f.state.Bytes)
+	return err == nil && hex.EncodeToString(f.written.Sum(nil)) == f.state.Data
+}
+
+// beginsAsOutput reports whether the data file begins as this run would write it.
+func (f *File) beginsAsOutput() bool {
+	want := f.encoder.header()
+	if want == nil {
+		want = append([]byte("{"), marshal(f.encoder.columns[0].Name)...)
+	}
+	start := make([]byte, len(want))
+	n, _ := f.data.ReadAt(start, 0) // It may be shorter.
+	return slices.Equal(start[:n], want[:n])
+}
+
+func (f *File) changed() error {
+	return usagef("%s was changed after its answers were written; %s", f.dataPath(), f.restart())
+}
+
+// checkData compares the data file with the checkpoint, and its header with that of this run.
+func (f *File) checkData() error {
+	if !f.hasData() {
+		return f.changed()
+	}
+	header := f.encoder.header()
+	start := make([]byte, len(header))
+	if _, err := f.data.ReadAt(start, 0); err != nil || !slices.Equal(start, header) {
+		return usagef("the input has changed: its columns are not those in %s; %s", f.path, f.restart())
+	}
+	return nil
+}
+
+// checkInputs compares the rows that have answers with the checkpoint. Later rows may have changed.
+func (f *File) checkInputs(run Run, rows iter.Seq2[client.Row, error]) error {
+	n := 0
+	for row, err := range rows {
+		if n == f.state.Rows {
+			break
+		} else if err != nil {
+			return err
+		}
+		f.addInput(row)
+		n++
+	}
+	if hex.EncodeToString(f.inputs.Sum(nil)) != f.state.Inputs {
+		return usagef("the input has changed: the first %d rows of %s differ from those that %s has from "+
+			"%s; restore them, and ask about corrected rows in a table of their own; or %s", f.state.Rows,
+			run.Input, f.path, f.state.Input, f.restart())
+	}
+	return nil
+}
+
+func (f *File) addInput(row client.Row) {
+	text := binary.AppendUvarint(nil, uint64(len(row.Cells)))
+	for _, cell := range row.Cells {
+		text = append(binary.AppendUvarint(text, uint64(len(cell))), cell...)
+	}
+	f.inputs.Write(text)
+}
