@@ -625,6 +625,18 @@ $(GUIDE_ENV)/installed: python/tests/guide/requirements.txt
 	$(GUIDE_ENV)/bin/python -m pip install --quiet --no-compile -r $<
 	touch $@
 
+SCALE_ENV := bin/python-scale-env
+
+$(SCALE_ENV)/installed: python/tests/scale/requirements.txt
+	$(PYTHON) -m venv --clear $(SCALE_ENV)
+	$(SCALE_ENV)/bin/python -m pip install --quiet --no-compile -r $<
+	touch $@
+
+.PHONY: test-scale
+test-scale: $(PYTHON_TOOLS)/installed $(SCALE_ENV)/installed ## Score tables from Spark and Dask, and kill clients and members in 50 runs (needs Java 17)
+	$(call install-wheels,$(SCALE_ENV))
+	START=$(START) $(call python-tests,$(SCALE_ENV)/bin/python,scale)
+
 .PHONY: test-python-guide
 test-python-guide: $(PYTHON_TOOLS)/installed $(GUIDE_ENV)/installed ## Run the Python guide of today and of each release, the notebook and the retrievers (PYTHON is 3.12)
 	$(call install-wheels,$(GUIDE_ENV))

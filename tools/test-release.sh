@@ -33,6 +33,7 @@ steps() {
 4|test-alerts|test-alerts
 5|test-python|test-python
 6|test-pip|test-pip
+6|test-scale|test-scale
 6|test-packages|test-packages
 7|cross-build|cross-build
 8|cross-golden|cross-golden
@@ -82,6 +83,7 @@ obstacles() {
   test-node) programs npm ;;
   test-arm64) programs qemu-aarch64 jq clang wasm-ld ;;
   test-alerts) programs promtool ;;
+  test-scale) programs java ;;
   test-openai) modules openai '' ;;
   test-python) modules 'catboost, lightgbm, mlflow, onnxmltools, polars, pyarrow, skl2onnx, torch, xgboost' ' (make python-env)' ;;
   test-python-guide)

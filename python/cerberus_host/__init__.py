@@ -41,6 +41,7 @@ from cerberus_host._results import (
     Reply,
     Screening,
 )
+from cerberus_host._scorer import Scorer
 
 __all__ = [
     "Answer",
@@ -67,6 +68,7 @@ __all__ = [
     "Registration",
     "Reply",
     "RowError",
+    "Scorer",
     "Screening",
     "UnreachableError",
     "UsageError",

@@ -28,7 +28,7 @@ ANSWERED_ROWS = (
 )
 BUDGET_OF_COPY = (
     "the call has a price, but a client that was copied by fork or pickle has no budget; use "
-    "threads, or create a Client(budget=...) in this process"
+    "threads or model.scorer(budget=...), or create a Client(budget=...) in this process"
 )
 
 

@@ -5,6 +5,7 @@ import os
 import warnings
 from collections.abc import Generator, Iterable, Mapping, Sequence
 from contextlib import closing
+from copy import copy
 from decimal import Decimal
 from typing import Any, Literal, Protocol, Self, TypeAlias, TypedDict, Unpack, overload
 
@@ -37,6 +38,9 @@ from cerberus_host._tables import Table, plain, read_table, reject_lazy
 Amount: TypeAlias = str | int | float | Decimal
 Request: TypeAlias = str | Mapping[str, Any]
 Messages: TypeAlias = str | Sequence[Mapping[str, str]]
+
+# The most cells of one call, and those of each call for a longer table.
+CELLS_MAX, PART_CELLS = 4 << 20, 1 << 19
 
 
 class Frame(Protocol):
@@ -406,10 +410,14 @@ class Client:
         checked_errors(errors)
         if not table.index:
             return []
-        fields |= {"table": table.text(), "strict": errors == "raise", "language": self._language}
+        if len(table.index) * len(table.columns) > CELLS_MAX:
+            return self._long_rows(name, table, errors, quiet=quiet, **fields)
+        call = {"table": table.text(), "strict": errors == "raise", "language": self._language}
         try:
-            sheet = self._sheet(name, fields)
+            sheet = self._sheet(name, fields | call)
         except CerberusError as error:
+            if error.code == "too_large" and len(table.index) > 1:
+                return self._long_rows(name, table, errors, quiet=quiet, **fields)
             if error.code != "row_refused":
                 raise
             error.code = error.values.get("cause", error.code)
@@ -425,6 +433,42 @@ class Client:
             else read_answer({"not_for": sheet.get("not_for")} | row)
             for row in sheet["rows"]
         ]
+
+    def _long_rows(
+        self, name: str, table: Table, errors: Errors, **options: Any
+    ) -> list[Answer | RowError]:
+        """Ask about a table that exceeds one call, in parts. A refused row ends none of them."""
+        size = max(1, min(len(table.index) // 2, PART_CELLS // len(table.columns)))
+        answers: list[Answer | RowError] = []
+        try:
+            for start in range(0, len(table.index), size):
+                part = self._rows(name, table.part(start, start + size), "coerce", **options)
+                for answer in part:
+                    if isinstance(answer, RowError):
+                        answer.position += start
+                answers += part
+        except (CerberusError, KeyboardInterrupt) as error:
+            later = {len(answers) + i: a for i, a in getattr(error, "partial", {}).items()}
+            vars(error)["partial"] = answered(answers) | later
+            raise
+        refused = next((a for a in answers if isinstance(a, RowError)), None)
+        if refused and errors == "raise":
+            refused.partial = answered(answers)
+            raise refused
+        return answers
+
+    def _copy(self, budget: Decimal, price: Decimal) -> "Client":
+        """Return a client with the same options, its own budget, and by default a price limit."""
+        other = copy(self)
+        if not any(flag.startswith("--max-price=") for flag in self._flags):
+            other._flags = [*self._flags, f"--max-price={price:f}"]
+        other._limit, other._own = budget, Session(self._program, other._flags, budget)
+        return other
+
+
+def answered(answers: Sequence[Answer | RowError]) -> dict[int, Answer]:
+    """Return the rows that have an answer, by their position."""
+    return {i: answer for i, answer in enumerate(answers) if isinstance(answer, Answer)}
 
 
 class ChatStream:

@@ -8,11 +8,13 @@ from typing import TYPE_CHECKING, Any, Literal, NoReturn, TypeAlias
 from cerberus_host._answers import warn
 from cerberus_host._errors import RowError, UsageError
 from cerberus_host._labels import quote, unquote
+from cerberus_host._options import amount
 from cerberus_host._results import Answer, Description
+from cerberus_host._scorer import Scorer
 from cerberus_host._tables import Table, cell, native, read_table
 
 if TYPE_CHECKING:
-    from cerberus_host._client import Client
+    from cerberus_host._client import Amount, Client
 
 Errors: TypeAlias = Literal["raise", "coerce"]
 
@@ -98,6 +100,16 @@ class Model:
         ]
         return matrix(rows, len(labels))
 
+    def scorer(self, *, keep: Sequence[str] = (), budget: "Amount | None" = None) -> Scorer:
+        """Return a function for tables of any length, which Spark and Dask can send to workers.
+
+        keep names columns to copy to the result, such as an identifier. With a budget, each process
+        that uses the scorer starts one client, which may spend that many units at no more than the
+        current price. Without one, only this process can pay, from the budget of its client.
+        """
+        limit = None if budget is None else amount("budget", budget)
+        return Scorer(self, [keep] if isinstance(keep, str) else keep, limit)
+
     def score(self, X: Any, y: Any, sample_weight: Any = None) -> float:
         """Return a classifier's accuracy or a regressor's R². This needs scikit-learn."""
         from sklearn.metrics import accuracy_score, r2_score
@@ -123,7 +135,7 @@ class Model:
 
     def _answers(self, X: Any, errors: Errors, *, quiet: bool) -> list[Answer | RowError]:
         name, module = self.description.name, self.description.module
-        table = self._select(read_table(X))
+        table = self._select(read_table(X, self._columns))
         return self.client._rows(name, table, errors, quiet=quiet, module=module)
 
     def _ask(self, X: Any, errors: Errors) -> list[Answer | None]:

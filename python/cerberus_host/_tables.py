@@ -20,6 +20,11 @@ class Table:
     index: Sequence[Hashable]
     named: bool
 
+    def part(self, start: int, stop: int) -> "Table":
+        """Return a range of the rows."""
+        columns = {name: column[start:stop] for name, column in self.columns.items()}
+        return Table(columns, self.index[start:stop], self.named)
+
     def text(self) -> str:
         """Return the rows as JSON Lines, in which no separator or decimal mark is guessed."""
         encode = json.JSONEncoder(ensure_ascii=False).encode
@@ -36,15 +41,19 @@ class Table:
         return "\n".join("{" + ", ".join(row) + "}" for row in zip(*columns, strict=True))
 
 
-def read_table(data: Any) -> Table:
-    """Read a DataFrame, an Arrow table, a Series, an array, or a list of rows or values."""
+def read_table(data: Any, wanted: Sequence[str] = ()) -> Table:
+    """Read a DataFrame, an Arrow table, a Series, an array, or a list of rows or values.
+
+    Of a DataFrame that has all the wanted columns, only those are read.
+    """
     reject_lazy(data)
     if hasattr(data, "columns"):
         names = column_names(data)
         if len(set(names)) != len(names):
             twice = next(name for name in names if names.count(name) > 1)
             raise UsageError(f"two columns are called {twice!r}; rename one", "input")
-        columns = {name: column_values(data, i) for i, name in enumerate(names)}
+        read = set(wanted) if wanted and set(wanted) <= set(names) else set(names)
+        columns = {name: column_values(data, i) for i, name in enumerate(names) if name in read}
         return Table(columns, index_of(data), named=True)
     if hasattr(data, "to_pylist"):
         data = data.to_pylist()

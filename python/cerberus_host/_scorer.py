@@ -1,0 +1,174 @@
+"""Score the batches or partitions of a table, in this process or in those of Spark and Dask."""
+
+import os
+import threading
+import uuid
+from collections import deque
+from collections.abc import Iterable, Iterator, Sequence
+from concurrent.futures import Future, ThreadPoolExecutor
+from copy import copy
+from decimal import Decimal
+from typing import TYPE_CHECKING, Any
+
+from cerberus_host._answers import unused
+from cerberus_host._errors import CerberusError, RowError, UsageError
+from cerberus_host._frames import column_names, is_arrow
+from cerberus_host._results import Answer
+from cerberus_host._tables import reject_lazy
+
+if TYPE_CHECKING:
+    from cerberus_host._client import Client
+    from cerberus_host._model import Model
+
+# The number of batches that are asked about at once. The second keeps the members busy while the
+# caller works on the answers to the first.
+BATCHES_AT_ONCE = 2
+
+# The client of each scorer with a budget, by process and scorer. It outlives the copies of the
+# scorer that Spark and Dask make for their tasks.
+clients: dict[tuple[int, str], "Client"] = {}
+clients_lock = threading.Lock()
+
+
+class Scorer:
+    """A function from a table to its scores, whose columns depend only on the model and on `keep`.
+
+    `Model.scorer` returns it. It takes DataFrames of pandas and Polars, and Arrow batches and
+    tables. A refused row has a text in the column "error", and raises no exception.
+    """
+
+    def __init__(self, model: "Model", keep: Sequence[str], budget: Decimal | None) -> None:
+        """Choose the columns of the result."""
+        self._model, self._keep, self._budget = model, list(keep), budget
+        self._token = uuid.uuid4().hex
+        about = model.description
+        self._numbers = about.numbers or (*about.classes, "confidence")
+        # A column's source is the name of a number or of an attribute, and says which.
+        sources = [("label", False)] * bool(about.classes) + [(n, True) for n in self._numbers]
+        sources += [(name, False) for name in ("proof", "error", "notices", "stated error")]
+        names: dict[tuple[str, bool], str] = {}
+        for source in sorted(sources, key=lambda source: source[1]):
+            names[source] = unused(source[0], {*self._keep, *names.values()})
+        self._columns = [(names[s], s, s[1] or s[0] == "stated error") for s in sources]
+
+    def __repr__(self) -> str:
+        """Show the Brain's name."""
+        return f"Scorer({self._model.description.name!r})"
+
+    @property
+    def schema(self) -> str:
+        """The columns after the kept ones, as Spark's DDL."""
+        return ", ".join(
+            f"`{name.replace('`', '``')}` {'double' if numeric else 'string'}"
+            for name, _, numeric in self._columns
+        )
+
+    def meta(self, frame: Any) -> Any:
+        """Return the empty result for a Dask frame. Without it, Dask would score sample rows."""
+        return self._frame(getattr(frame, "_meta", frame).iloc[:0], [])
+
+    def __call__(self, frame: Any) -> Any:
+        """Return the kept columns of a table and its scores, as a table of the same library."""
+        return self._frame(frame, self._ask(frame))
+
+    def batches(self, source: Iterable[Any]) -> Iterator[Any]:
+        """Yield the result for each table of an iterable, in order, in constant memory.
+
+        The next table is scored while the caller has the last one. If a call fails, the error's
+        `partial` has the answers that were not yielded, by their position among all rows.
+        """
+        running: deque[tuple[Any, Future[list[Answer | RowError]]]] = deque()
+        tables, position = iter(source), 0
+        failure: Exception | None = None
+
+        def fill() -> None:
+            nonlocal failure
+            while not failure and len(running) < BATCHES_AT_ONCE:
+                try:
+                    frame = next(tables)
+                except Exception as error:  # The batches before it may have been paid for.
+                    failure = error
+                else:
+                    running.append((frame, pool.submit(self._ask, frame)))
+
+        with ThreadPoolExecutor(BATCHES_AT_ONCE, "cerberus batches") as pool:
+            fill()
+            while running:
+                try:
+                    answers = running[0][1].result()
+                except CerberusError as error:
+                    error.partial = remaining_answers(running, position)
+                    raise
+                frame, _ = running.popleft()
+                fill()
+                position += len(answers)
+                yield self._frame(frame, answers)
+        if failure and not isinstance(failure, StopIteration):
+            raise failure
+
+    def _ask(self, frame: Any) -> list[Answer | RowError]:
+        reject_lazy(frame)
+        if not hasattr(frame, "columns"):
+            raise UsageError(f"expected a DataFrame or an Arrow batch, not {type(frame).__name__}")
+        if missing := [name for name in self._keep if name not in column_names(frame)]:
+            raise UsageError(f"the table lacks the columns {missing} of keep", "input")
+        model = copy(self._model)
+        if self._budget is not None:
+            with clients_lock:
+                key = os.getpid(), self._token
+                if key not in clients:
+                    clients[key] = model.client._copy(self._budget, model.description.price)
+                model.client = clients[key]
+        return model.answers(frame, errors="coerce")
+
+    def _value(self, answer: Answer | RowError, name: str, is_number: bool) -> str | float | None:
+        if not isinstance(answer, Answer):
+            return str(answer) if name == "error" and not is_number else None
+        if is_number:
+            return answer.numbers.get(name)
+        if name == "notices":
+            others = [f"{n} = {v}" for n, v in answer.numbers.items() if n not in self._numbers]
+            return "; ".join([*answer.notices, *others]) or None
+        if name == "stated error":
+            return max(answer.stated_errors.values(), default=None)
+        return {"label": answer.label, "proof": answer.proof.state}.get(name)
+
+    def _frame(self, like: Any, answers: Sequence[Answer | RowError]) -> Any:
+        columns = [
+            (name, [self._value(answer, *source) for answer in answers], numeric)
+            for name, source, numeric in self._columns
+        ]
+        if is_arrow(like):
+            import pyarrow as pa
+
+            result = like.select(self._keep)
+            for name, values, numeric in columns:
+                result = result.append_column(
+                    name, pa.array(values, pa.float64() if numeric else pa.string())
+                )
+            return result
+        if hasattr(like, "iloc"):
+            import pandas
+
+            return like[self._keep].assign(
+                **{
+                    name: pandas.array(values, dtype="float64" if numeric else "string")
+                    for name, values, numeric in columns
+                }
+            )
+        data = {name: like[name] for name in self._keep} | {name: v for name, v, _ in columns}
+        types = {name: float if numeric else str for name, _, numeric in columns}
+        return type(like)(data, schema_overrides=types)
+
+
+def remaining_answers(
+    running: Iterable[tuple[Any, Future[list[Answer | RowError]]]], position: int
+) -> dict[int, Answer]:
+    """Wait for some batches, and return their answers by position, counted from `position`."""
+    found: dict[int, Answer] = {}
+    for frame, call in running:
+        error = call.exception()
+        answers = getattr(error, "partial", {}) if error else dict(enumerate(call.result()))
+        found |= {position + i: a for i, a in answers.items() if isinstance(a, Answer)}
+        position += len(frame)
+    return found

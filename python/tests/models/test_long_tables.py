@@ -1,0 +1,146 @@
+"""Batches, copies in other processes, and Parquet files."""
+
+import pickle
+import random
+import re
+import subprocess
+from decimal import Decimal
+from unittest import mock
+
+import pandas as pd
+import polars as pl
+import pyarrow as pa
+import pyarrow.parquet as pq
+
+import cerberus_host as cerberus
+from cerberus_host._process import find_program
+from loans import applicants, check_parquet, check_scores, sell_linear, typed_rows
+from support import PATIENCE, Case, shared_node
+
+COLUMNS = ["id", "label", "0", "1", "confidence", "proof", "error", "notices", "stated error"]
+
+
+class ScorerTest(Case):
+    """`Model.scorer` with a priced seal."""
+
+    def test_batches(self):
+        """All batches have one schema, also an empty one and one whose rows are refused."""
+        rows = applicants(300, 1)
+        scorer = sell_linear().model("risk").scorer(keep="id")
+        refused = pa.record_batch({"id": [7], "debt": ["much"], "years": [1.0]})
+        batches = pa.Table.from_pandas(rows).to_batches(110)
+        *scored, empty, failed = scorer.batches([*batches, batches[0][:0], refused])
+        check_scores(pa.Table.from_batches([*scored, empty]).to_pandas(), rows)
+        self.assertEqual((failed.schema, failed.schema.names), (scored[0].schema, COLUMNS))
+        self.assertIn("not a number", failed["error"][0].as_py())
+        for frame in (rows[5:9], pl.from_pandas(rows[5:9])):
+            self.assertEqual(list(scorer(frame).columns), COLUMNS)
+            check_scores(scorer(frame), rows[5:9])
+
+    def test_source_fails(self):
+        """The batches before an error of their source are yielded."""
+        rows, scored = applicants(3, 1), []
+        source = (rows for i in range(3) if 1 / (2 - i))
+        with self.assertRaises(ZeroDivisionError):
+            scored.extend(sell_linear().model("risk").scorer().batches(source))
+        self.assertEqual(len(scored), 2)
+
+    def test_copies_share_one_budget(self):
+        """The copies in a process use one client, and keep the answers that were paid for."""
+        rows, model = applicants(120, 2), sell_linear().model("risk")
+        self.raises(
+            cerberus.BudgetError, "budget", pickle.loads(pickle.dumps(model.scorer())), rows
+        )
+        sent = pickle.dumps(model.scorer(keep=["id"], budget="0.25"))
+        check_scores(pickle.loads(sent)(rows), rows)
+        batches = pickle.loads(sent).batches([pd.concat([rows, rows]), rows])
+        error = self.raises(cerberus.BudgetError, "budget", list, batches)
+        self.assertEqual(list(error.partial), list(range(240, 360)))
+
+    def test_table_beyond_one_call(self):
+        """A long table is asked in parts, and a refused row ends none of them."""
+        rows, client = applicants(90, 3).astype({"debt": object}), sell_linear()
+        rows.loc[40, "debt"], spent = "much", client.budget().spent
+        with mock.patch.multiple("cerberus_host._client", CELLS_MAX=100, PART_CELLS=60):
+            error = self.raises(cerberus.RowError, "input", client.model("risk").predict, rows)
+        self.assertEqual((error.position, len(error.partial)), (40, 89))
+        self.assertEqual(client.budget().spent - spent, Decimal("0.089"))
+
+
+class ParquetTest(Case):
+    """`cerberus ask` with Parquet files."""
+
+    def ask(self, file, *flags):
+        """Ask "risk" about a file, and return the error."""
+        sell_linear()
+        with self.assertRaises(cerberus.UsageError) as caught:
+            shared_node().run("ask", "risk", f"@{file}", "--max-price=1", *flags)
+        return str(caught.exception)
+
+    def test_writers(self):
+        """The files of pyarrow and Polars get the model's answers."""
+        table, frame = typed_rows(12, 1)
+        pq.write_table(table, self.directory / "arrow.parquet", row_group_size=5)
+        pl.from_arrow(table).write_parquet(self.directory / "polars.parquet")
+        for name in ("arrow.parquet", "polars.parquet"):
+            with self.subTest(name):
+                check_parquet(self.directory / name, table, frame)
+
+    def test_damage_keeps_earlier_answers(self):
+        """The error names the row, and the repaired file continues the output."""
+        rows, file, out = (
+            applicants(300, 4),
+            self.directory / "a.parquet",
+            self.directory / "b.parquet",
+        )
+        rows.assign(unread="x").to_parquet(file, row_group_size=200, write_page_checksum=True)
+        whole, groups = file.read_bytes(), pq.read_metadata(file)
+        data = bytearray(whole)
+        for column in (groups.row_group(1).column(1), groups.row_group(0).column(3)):
+            data[column.dictionary_page_offset + column.total_compressed_size - 1] ^= 1
+        file.write_bytes(data)
+        self.assertIn('row 201, column "debt"', self.ask(file, f"--out={out}"))
+        check_scores(pd.read_parquet(out), rows[:200])
+        file.write_bytes(whole)
+        shared_node().run("ask", "risk", f"@{file}", "--max-price=1", f"--out={out}")
+        check_scores(pd.read_parquet(out), rows)
+        file.write_bytes(whole[:-99])
+        self.assertIn("truncated", self.ask(file))
+
+    def test_refusals(self):
+        """Nested inputs, huge row groups and huge values are refused."""
+        file, many = self.directory / "a.parquet", 2**26 + 1
+        for want, columns in {
+            "is binary": {"id": [b"\xff"], "debt": [1.0], "years": [1.0]},
+            "nested": {"debt": [[1.0]], "years": [1.0]},
+            "exceeds 256 KiB": {"debt": ["1" * 2**20], "years": [1.0]},
+        }.items():
+            pq.write_table(pa.table(columns), file)
+            self.assertIn(want, self.ask(file))
+        pq.write_table(
+            pa.table({"debt": pa.nulls(many - 1), "years": pa.nulls(many - 1)}), file, many
+        )
+        # Thrift has the counts as zigzag varints, and pyarrow writes no larger group.
+        file.write_bytes(file.read_bytes().replace(b"\x80\x80\x80\x40", b"\x82\x80\x80\x40"))
+        self.assertIn(f"has {many} rows", self.ask(file))
+
+    def test_mutations(self):
+        """The reader ends on every file, although its library loops on corrupt LZ4."""
+        file, choose, errors = self.directory / "a.parquet", random.Random(1), []
+        for codec in ("lz4", "zstd", "snappy"):
+            pq.write_table(typed_rows(300, 2)[0], file, compression=codec)
+            whole = file.read_bytes()
+            pages = len(whole) - pq.read_metadata(file).serialized_size - 8
+            for _ in range(8):
+                data = bytearray(whole)
+                for _ in range(20):
+                    data[choose.randrange(4, pages)] = 255
+                file.write_bytes(data)
+                with file.open("rb") as source:
+                    command = [find_program(), "read-parquet", *map(str, range(8))]
+                    done = subprocess.run(
+                        command, stdin=source, capture_output=True, timeout=PATIENCE, check=False
+                    )
+                errors += done.stderr.decode().splitlines()[:1]
+        self.assertEqual([e for e in errors if not re.match(r'row \d+, column "', e)], [])
+        self.assertTrue(any("needs more than 1024 MiB" in error for error in errors), errors)
