@@ -36,6 +36,7 @@ admin=$(cerberus cluster init cluster --json | jq -r .admin)
 kubectl create secret generic cerberus-token --from-file=token=cluster/founding.token >/dev/null
 chart=archive/deploy/helm/cerberus
 values=(--set "image.repository=cerberus,tokenSecret=cerberus-token,admins={$admin}"
+  --set "seals.authors={$admin},seals.memoryBytes=3GB,seals.credit=50"
   --set-string "image.tag=$version" --set setup.volume.persistentVolumeClaim.claimName=cerberus-setup)
 helm lint --strict --quiet $chart "${values[@]}"
 helm template other $chart "${values[@]}" --set tlsSecret=tls,bucket.credentialsSecret=bucket \

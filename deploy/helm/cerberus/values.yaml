@@ -40,6 +40,15 @@ setup:
   # Containers that fill the volume, which is named "setup", if it is an emptyDir.
   initContainers: []
 
+seals:
+  # The addresses of the authors whose seals the nodes serve as members, in quotes.
+  authors: []
+  # The node's memory budget, such as 6GB: at least what the model's report names. Keep it well below
+  # the memory limit in resources. Empty means half of that limit.
+  memoryBytes: ""
+  # The units that one account may owe a member, such as "50": at least the price of two blocks.
+  credit: ""
+
 # Further flags of `cerberus node`, such as --region=eu-de, and further environment variables.
 extraArgs: []
 extraEnv: []

@@ -69,6 +69,17 @@ spec:
             {{- if .Values.bucket.credentialsSecret }}
             - --bucket-credentials=/etc/cerberus/bucket/credentials
             {{- end }}
+            {{- with .Values.seals }}
+            {{- with .authors }}
+            - --seals-of={{ join "," . }}
+            {{- end }}
+            {{- with .memoryBytes }}
+            - --memory-bytes={{ . }}
+            {{- end }}
+            {{- with .credit }}
+            - --credit={{ . }}
+            {{- end }}
+            {{- end }}
             {{- range .Values.extraArgs }}
             - {{ quote . }}
             {{- end }}
