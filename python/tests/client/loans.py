@@ -96,12 +96,12 @@ def typed_rows(count, seed):
 
 @functools.cache
 def typed_model():
-    """Seal "premium", whose answer depends on all columns of `typed_rows`; return its model."""
+    """Seal "typed", whose answer depends on all columns of `typed_rows`; return its model."""
     _, X = typed_rows(900, 0)
     y = X.income.fillna(9000) / 300 + X.age / 4 + sum(20 * X[name].cat.codes for name in CATEGORIES)
     model = lightgbm.LGBMRegressor(n_estimators=8, num_leaves=8, learning_rate=0.6, verbose=-1)
     model.fit(X[:600], y[:600])
-    shared_node().run("seal", "publish", export(model, X[600:], y[600:], "premium", sealed=True))
+    shared_node().run("seal", "publish", export(model, X[600:], y[600:], "typed", sealed=True))
     return model
 
 
@@ -109,7 +109,7 @@ def check_parquet(file, table, frame):
     """Check the scores of a file with the rows of `typed_rows`, and the columns that are copied."""
     want, out = typed_model().predict(frame), file.with_suffix(".scores.parquet")
     copied = ["loan_id", "income", "opened", "seen", "owner"]
-    shared_node().run("ask", "premium", f"@{file}", f"--out={out}", f"--keep={','.join(copied)}")
+    shared_node().run("ask", "typed", f"@{file}", f"--out={out}", f"--keep={','.join(copied)}")
     got = pd.read_parquet(out)
     np.testing.assert_allclose(got["answer"], want, atol=0.1)
     for name in copied:
