@@ -32,6 +32,9 @@ const (
 	batchRows = 256
 )
 
+var errMemory = fmt.Errorf("the Parquet file needs more than %d MiB of memory: it is corrupt, or "+
+	"must be written with smaller pages and row groups", MemoryBytesMax>>20)
+
 // Child is the main function of the process that reads a file. Without arguments it prints the
 // schema, and otherwise the columns with those indices. The process must exit when Child returns,
 // because a reader that has exceeded the memory limit is still running.
@@ -54,8 +57,7 @@ func Child(file *os.File, args []string, stdout io.Writer) error {
 		case <-poll:
 		}
 		if metrics.Read(memory); memory[0].Value.Uint64()-memory[1].Value.Uint64() > MemoryBytesMax {
-			return fmt.Errorf("%sthe Parquet file needs more than %d MiB of memory: it is corrupt, or must "+
-				"be written with smaller pages and row groups", r.place(), MemoryBytesMax>>20)
+			return fmt.Errorf("%s%w", r.place(), errMemory)
 		}
 	}
 }

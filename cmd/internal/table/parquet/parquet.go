@@ -117,6 +117,8 @@ func (c *child) Read(p []byte) (int, error) {
 		text, _, _ := strings.Cut(c.stderr.String(), "\n")
 		if text == "" {
 			text = "the reader of Parquet ended with " + c.cmd.ProcessState.String()
+		} else if strings.HasPrefix(text, "fatal error: ") && strings.HasSuffix(text, "out of memory") {
+			text = errMemory.Error() // A reservation failed before the child checked its limit.
 		}
 		c.err = ingest.Coded(ingest.CodeDamaged, &ingest.InputError{Text: abi.Printable(text, textMax)})
 	}

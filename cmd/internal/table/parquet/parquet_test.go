@@ -14,11 +14,15 @@ import (
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
-const childArgument = "read-parquet"
+const childArgument, failArgument = "read-parquet", "fail"
 
 func TestMain(m *testing.M) {
 	if len(os.Args) < 2 || os.Args[1] != childArgument {
 		os.Exit(m.Run())
+	}
+	if os.Args[len(os.Args)-1] == failArgument {
+		fmt.Fprintln(os.Stderr, "fatal error: runtime: out of memory")
+		os.Exit(2)
 	}
 	if err := Child(os.Stdin, os.Args[2:], os.Stdout); err != nil {
 		fmt.Fprintln(os.Stderr, err)
@@ -81,6 +85,13 @@ func TestRoundTrip(t *testing.T) {
 `
 	if got, err := readAll(t, sample(t)); err != nil || string(got) != want {
 		t.Errorf("got %s, %v; want %s", got, err, want)
+	}
+}
+
+func TestFailedReservation(t *testing.T) {
+	command := []string{os.Args[0], childArgument, failArgument}
+	if _, err := Open(t.Context(), os.Stdin, command); err == nil || err.Error() != errMemory.Error() {
+		t.Errorf("got %v, want %v", err, errMemory)
 	}
 }
 
