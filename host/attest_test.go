@@ -263,7 +263,7 @@ func verifyBundle(t *testing.T, c *hosttest.Client, q *hosttest.Question,
 	return err
 }
 
-// TestKeySetsAreCommitted: an uploaded key set is committed once, and from then on, also
+// TestKeySetsAreCommitted: the key set of a task is committed once, and from then on, also
 // after a restart, stands for itself in no proof; validator and client accept the commitments
 // only after they compared them.
 func TestKeySetsAreCommitted(t *testing.T) {
@@ -272,6 +272,7 @@ func TestKeySetsAreCommitted(t *testing.T) {
 	version := n.Install(1, hosttest.Square(t, "square"))
 	c := n.Stranger()
 	q, req := proofRequest(t, c, version)
+	c.Await(submit(t, c, c.Request(1, version, q)))
 	awaitMetric(t, n, "cerberus_key_sets_committed", "1")
 	again := func() *cerberusv1.Task {
 		t.Helper()

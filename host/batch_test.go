@@ -31,6 +31,7 @@ func newAskers(t *testing.T, before func(context.Context) error) (*hosttest.Node
 	n := provingNode(t, hosttest.Setup(t), clock, before, nil)
 	a := &askers{Client: n.Stranger(), version: n.Install(1, hosttest.Square(t, "square"))}
 	a.question, _ = proofRequest(t, a.Client, a.version)
+	a.Await(submit(t, a.Client, a.Request(1, a.version, a.question)))
 	awaitMetric(t, n, "cerberus_key_sets_committed", "1")
 	return n, a
 }
