@@ -22,10 +22,10 @@ const (
 	streamedBytesMin = 1 << 20
 )
 
-// request is what was given to ask about.
+// A request is the input of a question or table.
 type request struct {
 	bytes []byte
-	// file is where it was read, empty for an argument.
+	// file is the name of its source, or empty for an argument.
 	file string
 	// unread, if not nil, is a table of the given size that is not in bytes.
 	unread  *os.File
@@ -132,7 +132,7 @@ func readRequest(in io.Reader, args []string) ([]byte, error) {
 	return r.bytes, err
 }
 
-// readSource reads what to ask about from the argument, a file or standard input.
+// readSource reads the input from the argument, a file or standard input.
 func readSource(in io.Reader, args []string) (request, error) {
 	src := "-"
 	if len(args) > 0 {

@@ -248,7 +248,7 @@ func (t *tableRun) explainRest(err error) error {
 	return errors.Join(err, t.noticeLine(advice))
 }
 
-// costText says what the rows of a table cost together. charged, if not empty, replaces their sum.
+// costText describes the total cost of a table. charged, if not empty, replaces their sum.
 func costText(p output.Progress, charged string) string {
 	answered := p.Rows - p.Refused
 	if charged != "" {
