@@ -45,6 +45,8 @@ type Result struct {
 	PublicArguments map[string]string `json:"public_arguments"`
 	Bytes           Bytes             `json:"bytes"`
 	Timings         Timings           `json:"timings_ms"`
+	// Version is the author's name for the module, from its manifest.
+	Version string `json:"version,omitempty"`
 	// Precision is nil unless the Brain is sealed, or the answer was verified or rerun by the call
 	// that asked for it.
 	Precision *Precision `json:"precision,omitempty"`

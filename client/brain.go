@@ -150,7 +150,11 @@ func (c *Client) Open(ctx context.Context, ref string, opts OpenOptions) (_ *Bra
 		return nil, err
 	}
 	if pin == nil {
-		if err := c.pinModule(status.cluster, name, found.module, opts.AcceptNew); err != nil {
+		err := c.pinModule(status.cluster, name, found.module, opts.AcceptNew)
+		if err != nil && s != nil {
+			err = c.adviseOnVersion(ctx, s, err)
+		}
+		if err != nil {
 			return nil, err
 		}
 	}

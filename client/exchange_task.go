@@ -69,7 +69,7 @@ func (b *Brain) runTask(
 	t.sent.nonce = o.nonce
 	t.Result = Result{
 		Brain: b.name, Module: b.module, Attestation: Attestation{State: AttestationNone},
-		PublicArguments: argsMap(args), Work: squeeze.Work(d.plan),
+		PublicArguments: argsMap(args), Work: squeeze.Work(d.plan), Version: b.manifest.Version,
 	}
 	t.watch.lap(&t.Timings.Encode)
 	t.outputs, err = b.exchange(ctx, &t.sent, &t.watch, &t.Result)

@@ -79,7 +79,9 @@ func (l *Language) compute(ctx context.Context, request []byte) (*question, erro
 		return nil, err
 	}
 	defer l.mu.Unlock()
-	q := &question{before: l.Usage(), result: &Result{Brain: b.name, Module: b.module}}
+	q := &question{before: l.Usage(), result: &Result{
+		Brain: b.name, Module: b.module, Version: b.manifest.Version,
+	}}
 	watch := stopwatch{now: b.client.now, last: b.client.now()}
 	b.client.event(ctx, Event{Phase: "encode"})
 	if err := l.encodeQuestion(ctx, &q.prompt, m); err != nil {

@@ -3,6 +3,7 @@ package client
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -26,6 +27,16 @@ type Payment struct {
 	MaxTotal string
 	// Budget, if not nil, must cover every task and voucher. A task counts with MaxPrice.
 	Budget Budget
+	// Approver, if not nil, decides whether to go on paying if the price of an open sealed Brain rises
+	// above MaxPrice. Its author can raise it at any time, also within a table.
+	Approver PriceApprover
+}
+
+// A PriceApprover decides about a price before a voucher is signed for it.
+type PriceApprover interface {
+	// ApprovePrice returns nil if a question may cost the price. It is called for each voucher,
+	// possibly concurrently, and may block.
+	ApprovePrice(price typed.Amount) error
 }
 
 // check returns [ErrUsage] unless the amounts are in canonical form, in which they are signed.
@@ -75,6 +86,17 @@ func (p Payment) allows(name, priceText string) error {
 			ProblemPrice, "brain", name, "price", price.String(), "allowed", most.String())
 	}
 	return nil
+}
+
+// allows is [Payment.allows] for vouchers, which are signed for the price itself and can therefore
+// have an approved one above the limit.
+func (t *tariff) allows() error {
+	err := t.payment.allows(t.name, t.price)
+	if t.payment.Approver == nil || !errors.Is(err, ErrPrice) {
+		return err
+	}
+	price, _ := typed.ParseAmount(t.price) // It was compared with the limit.
+	return t.payment.Approver.ApprovePrice(price)
 }
 
 // order sets the maximum price and the payer in a request.

@@ -81,8 +81,12 @@ func (c *Client) findAny(
 	case s.Kind != SealBrain:
 		return nil, nil, fmt.Errorf("%w: %s is a sealed list, not a Brain", ErrUsage, s.Name)
 	case pin != nil && *pin != s.Subject:
-		return nil, nil, fmt.Errorf("%w: Brain %s runs %s, not the pinned %s", ErrRefused, s.Name,
-			s.Subject, pin)
+		kept := c.findVersion(ctx, s, *pin)
+		if kept == nil {
+			return nil, nil, fmt.Errorf("%w: Brain %s runs %s, not the pinned %s, which its author no "+
+				"longer offers", ErrRefused, s.Name, s.Subject, pin)
+		}
+		s = kept
 	}
 	record := &cerberusv1.Brain{Number: uint32(s.Brain), Name: s.Name, Price: s.Price}
 	return &found{GetBrainResponse: &cerberusv1.GetBrainResponse{Brain: record}, module: s.Subject},
@@ -111,11 +115,13 @@ func (b *Brain) openSealed(ctx context.Context, s *Seal, oneNode bool) (*Brain, 
 	return b, nil
 }
 
-// renewSeal takes over a newer seal of the same author and module, and reports whether it did.
-// Authors replace a seal whenever they extend it or change a quota.
-func (b *Brain) renewSeal(ctx context.Context, old *seal.Signed) bool {
+// renewSeal takes over a newer seal or price of the same author and module than those of m, and
+// reports whether it did. Authors replace a seal whenever they extend it or change a quota.
+func (b *Brain) renewSeal(ctx context.Context, m *members) bool {
+	old := m.record
 	s, err := b.client.Seal(ctx, old.Name, SealOptions{Author: old.Author})
-	if err != nil || s.Serial <= old.Serial || s.Kind != SealBrain || s.Subject != old.Subject {
+	if err != nil || s.Kind != SealBrain || s.Subject != old.Subject ||
+		s.Serial <= old.Serial && s.Price == m.tariffs[useAnswer].price {
 		return false
 	}
 	b.sealed.seal.Store(s)

@@ -47,8 +47,10 @@ func (b *Brain) newSealedQuestion(size int) *sealedQuestion {
 	now := b.client.now()
 	return &sealedQuestion{
 		Question: blind.Question{Module: b.module}, size: size,
-		result: Result{Brain: b.name, Module: b.module, PublicArguments: argsMap(nil)},
-		watch:  stopwatch{now: b.client.now, last: now}, started: now,
+		result: Result{
+			Brain: b.name, Module: b.module, Version: b.manifest.Version, PublicArguments: argsMap(nil),
+		},
+		watch: stopwatch{now: b.client.now, last: now}, started: now,
 	}
 }
 

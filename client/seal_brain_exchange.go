@@ -150,7 +150,7 @@ func (b *Brain) reachMembers(ctx context.Context, newMembers func() *members) (*
 	m := newMembers()
 	err := b.reach(ctx, m)
 	// The members of an old seal may be absent, or refuse it for any reason.
-	if err != nil && b.renewSeal(ctx, m.record) {
+	if err != nil && b.renewSeal(ctx, m) {
 		m.hangUp(ctx)
 		m = newMembers()
 		err = b.reach(ctx, m)

@@ -315,7 +315,7 @@ func (c *Client) checkSealPrice(ctx context.Context, terms SealTerms) (typed.Amo
 	}
 	if network.GetTerms().GetPaidOn() == cerberusv1.PaidOn_PAID_ON_UNSPECIFIED {
 		return 0, fmt.Errorf("%w: nothing has a price in this cluster: leave out --price, or ask an "+
-			"admin to run `cerberus network use shared`", ErrRefused)
+			"admin to run `cerberus network use vendor`", ErrRefused)
 	}
 	return price, nil
 }

@@ -143,10 +143,7 @@ func (m *members) newRound() {
 }
 
 // agreed returns [ErrPrice] unless the caller has agreed to the price of a question.
-func (m *members) agreed() error {
-	t := m.tariffs[useAnswer]
-	return t.payment.allows(t.name, t.price)
-}
+func (m *members) agreed() error { return m.tariffs[useAnswer].allows() }
 
 // check returns why no member can be asked, as far as that is known without a request.
 func (m *members) check() error {
@@ -264,8 +261,8 @@ func (m *members) notAsked(candidates int, failures []error) error {
 		return &RPCError{
 			Doing: "ask " + name, Code: connect.CodeResourceExhausted, Reason: quotaUsedUp,
 			Message: fmt.Sprintf("the quota of %s is used up, or it has none", m.client.Address()),
-			Fix: fmt.Sprintf("Ask the author for more: `cerberus seal set %s --allow %s=N`, where N "+
-				"includes the questions asked so far.", name, m.client.Address()),
+			Fix: fmt.Sprintf("Ask the author for more: `cerberus seal sell %s %s N`, or `cerberus seal set "+
+				"%[1]s --allow %[2]s=N` with a new total.", name, m.client.Address()),
 			kind: ErrRefused,
 		}
 	}

@@ -176,37 +176,51 @@ func (c *Client) SetSeal(
 	ctx context.Context, name string, terms SealTerms,
 ) (_ *SealStatus, err error) {
 	defer c.closing(ctx, &err)
-	d, err := c.draftSeal(ctx, name)
+	d, secret, err := c.draftRenewal(ctx, name)
 	if err != nil {
 		return nil, err
-	}
-	republish := fmt.Sprintf("run `cerberus seal publish FILE --name %q` with the newest file", name)
-	switch {
-	case d.current == nil && d.previous != nil:
-		return nil, fmt.Errorf("%w; if a restore has dropped it, %s", noSealError(name), republish)
-	case d.current == nil:
-		return nil, noSealError(name)
-	case d.current.Cluster != d.conn.cluster && d.previous == nil:
-		return nil, fmt.Errorf("%w: seal %s was restored from another cluster, without its files: %s",
-			ErrUsage, name, republish)
-	}
-	secret, err := c.store.Read(d.stored.path + ".secret")
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, err
-	}
-	if d.previous == nil || !abi.SumDigest(secret).Equal(d.previous.Secret) {
-		return nil, fmt.Errorf("%w: this store does not have the secret and quotas of the newest seal "+
-			"%s: use the --home that published it, or run `cerberus seal publish` with all quotas",
-			ErrUsage, name)
 	}
 	status, err := d.publish(ctx, d.previous.sealSubject, secret, terms, func() error { return nil })
 	if refused, ok := errors.AsType[*RPCError](err); ok && refused.Reason == "unknown_blob" {
 		advised := *refused
 		advised.Message = "the cluster does not have the seal's newest files, as after a restore"
-		advised.Field, advised.Fix = "", "To upload them, "+republish
+		advised.Field, advised.Fix = "", "To upload them, "+republishAdvice(name)
 		return nil, &advised
 	}
 	return status, err
+}
+
+func republishAdvice(name string) string {
+	return fmt.Sprintf("run `cerberus seal publish FILE --name %q` with the newest file", name)
+}
+
+// draftRenewal begins the next record of a seal that this store has published, and returns its
+// secret.
+func (c *Client) draftRenewal(ctx context.Context, name string) (*sealDraft, []byte, error) {
+	d, err := c.draftSeal(ctx, name)
+	if err != nil {
+		return nil, nil, err
+	}
+	switch {
+	case d.current == nil && d.previous != nil:
+		return nil, nil, fmt.Errorf("%w; if a restore has dropped it, %s", noSealError(name),
+			republishAdvice(name))
+	case d.current == nil:
+		return nil, nil, noSealError(name)
+	case d.current.Cluster != d.conn.cluster && d.previous == nil:
+		return nil, nil, fmt.Errorf("%w: seal %s was restored from another cluster, without its files: %s",
+			ErrUsage, name, republishAdvice(name))
+	}
+	secret, err := c.store.Read(d.stored.path + ".secret")
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, nil, err
+	}
+	if d.previous == nil || !abi.SumDigest(secret).Equal(d.previous.Secret) {
+		return nil, nil, fmt.Errorf("%w: this store does not have the secret and quotas of the newest seal "+
+			"%s: use the --home that published it, or run `cerberus seal publish` with all quotas",
+			ErrUsage, name)
+	}
+	return d, secret, nil
 }
 
 // RemoveSeal takes a seal out of service and frees its name and slot. The caller must be its author

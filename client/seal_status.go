@@ -10,12 +10,18 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// SealStatus is a seal with the details that only its author can learn.
+// SealStatus is a seal with the details that the caller can learn.
 type SealStatus struct {
 	*Seal
 
 	// Edition is the list's edition number; 0 for a Brain, or if the list's header cannot be read.
 	Edition uint64 `json:"edition,omitempty"`
+	// Version is the author's name for a Brain's model; empty for a list, or if the module cannot be
+	// read.
+	Version string `json:"version,omitempty"`
+	// Quota is the remainder of the caller's own quota. It is nil for the author, and if no member
+	// responds.
+	Quota *Quota `json:"quota,omitempty"`
 	// Problem says why clients refuse the seal, for example because it has expired; empty if valid.
 	Problem string `json:"problem,omitempty"`
 	// Quotas is nil unless this client's store has published the record.
@@ -63,8 +69,8 @@ type MemberReport struct {
 }
 
 // SealStatus returns the seal with a name or a slot's number, even if it has expired. It verifies
-// the signature but pins nothing. For the seal's author it also asks each member for its
-// confirmation and its counts.
+// the signature but pins nothing. It also asks each member for its confirmation and its counts if
+// the caller is the author, and otherwise for the caller's quota.
 func (c *Client) SealStatus(ctx context.Context, ref string) (_ *SealStatus, err error) {
 	defer c.closing(ctx, &err)
 	conn, err := c.connect(ctx, false)
@@ -92,6 +98,7 @@ func (c *Client) sealStatus(
 	if h := c.sealedHeader(ctx, s.signed); h != nil {
 		status.Edition = h.Edition
 	}
+	status.Version = c.SealVersion(ctx, s)
 	if p := stored.Published; p != nil && p.Record == s.signed.Digest() {
 		status.Quotas = (*SealQuotas)(&p.Quotas)
 		if p.Quotas.Total() == 0 {
@@ -99,6 +106,7 @@ func (c *Client) sealStatus(
 		}
 	}
 	if s.Author != c.Address() {
+		status.Quota = c.Quota(ctx, s)
 		return status
 	}
 	c.event(ctx, Event{Phase: "ask the members to confirm", Detail: s.Name})

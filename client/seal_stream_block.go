@@ -103,7 +103,7 @@ func (q *streamBlock) send(ctx context.Context, rows []*streamRow) (err error) {
 			}
 			return nil
 		}
-		if !b.renewSeal(ctx, m.record) && (!t.waitsFor(m, err) || !o.wait(ctx, err)) {
+		if !b.renewSeal(ctx, m) && (!t.waitsFor(m, err) || !o.wait(ctx, err)) {
 			return b.unanswered(ctx, q.sealedQuestion, cmp.Or(ctx.Err(), err))
 		}
 		q.addCost(t.hangUp(ctx, m, q.member))

@@ -96,7 +96,7 @@ func (t *till) send(
 	ctx context.Context, s *voucherSession, count uint64,
 ) (*cerberusv1.PayResponse, error) {
 	b := t.tariff
-	if err := b.payment.allows(b.name, b.price); err != nil {
+	if err := b.allows(); err != nil {
 		return nil, err
 	}
 	price, err := typed.ParseAmount(cmp.Or(b.price, "0"))

@@ -1,0 +1,87 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/cerberus-host/cerberus/abi"
+)
+
+// CopySeal offers the current model or list of a seal under a second name, with the same members,
+// quotas and price, so that it stays available when the first name gets a new one. Both names count
+// against the same quotas. It needs the store with which the seal was last published.
+func (c *Client) CopySeal(ctx context.Context, name, newName string) (_ *SealStatus, err error) {
+	defer c.closing(ctx, &err)
+	from, secret, err := c.draftRenewal(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	to, err := c.draftSeal(ctx, newName)
+	if err != nil {
+		return nil, err
+	}
+	old := from.previous
+	if newName == name || to.current != nil && to.current.Subject != old.Digest {
+		return nil, fmt.Errorf("%w: the seal %s exists; choose another name for the previous version",
+			ErrUsage, newName)
+	}
+	// A price takes effect after its record, so the quotas follow in a second one.
+	terms := SealTerms{Members: old.members(), Valid: old.Valid, Price: from.price}
+	_, err = to.publish(ctx, old.sealSubject, secret, terms, func() error { return nil })
+	if err != nil {
+		return nil, err
+	}
+	return c.SetSeal(ctx, newName, SealTerms{Allow: old.Quotas.Accounts, Anybody: &old.Quotas.Anybody})
+}
+
+// SealVersion returns the version in the module of a sealed Brain, which it fetches unless the
+// store has it. It returns "" for a list, and if the module cannot be read.
+func (c *Client) SealVersion(ctx context.Context, s *Seal) string {
+	if s.Kind != SealBrain {
+		return ""
+	}
+	module, err := c.cached(ctx, s.Subject, abi.ModuleBytesMax)
+	if err != nil {
+		return ""
+	}
+	manifest, err := abi.ModuleManifest(module)
+	if err != nil {
+		return ""
+	}
+	return manifest.Version
+}
+
+// findVersion returns the seal under which the author of s offers a module, or nil.
+func (c *Client) findVersion(ctx context.Context, s *Seal, module abi.Digest) *Seal {
+	seals, _ := c.Seals(ctx) // Without the listing, the module is reported as not offered.
+	for _, other := range seals {
+		if other.Kind != SealBrain || other.Subject != module || other.Author != s.Author {
+			continue
+		}
+		found, err := c.Seal(ctx, other.Name, SealOptions{})
+		if err == nil && found.Author == s.Author && found.Subject == module {
+			return found
+		}
+	}
+	return nil
+}
+
+// adviseOnVersion rewrites the error for a seal whose module differs from the pinned one. Unlike a
+// public Brain, a seal has only one module, so the pinned one is available only under another name.
+func (c *Client) adviseOnVersion(ctx context.Context, s *Seal, err error) error {
+	p, _ := errors.AsType[Problem](err)
+	old, invalid := abi.ParseDigest(p.Values["old"])
+	if p.Code != ProblemBrainChanged || invalid != nil {
+		return err
+	}
+	earlier := "The author no longer offers the earlier model"
+	if kept := c.findVersion(ctx, s, old); kept != nil {
+		earlier = fmt.Sprintf("To keep the earlier model, ask %q instead", kept.Name)
+	}
+	return explain(fmt.Errorf("%w: %w: %s has a new model, %s; `cerberus seal show %q` names its "+
+		"version and price. To use it, retry with --accept-new. %s", ErrRefused, ErrChanged, s.Name,
+		s.Subject, s.Name, earlier),
+		ProblemBrainChanged, "brain", p.Values["brain"], "old", old.String(), "new", s.Subject.String(),
+		"earlier", earlier)
+}
