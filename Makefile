@@ -90,7 +90,7 @@ demo-library: build ## Start three nodes, search Go's documentation privately, c
 	examples/library.sh
 
 .PHONY: demo-sealed
-demo-sealed: build ## Start three nodes, sell answers of a hidden model, screen against a hidden list, search the disks
+demo-sealed: build ## Sell the answers of a hidden model in four commands, screen against a hidden list, search the disks
 	examples/sealed.sh
 
 .PHONY: demo-study

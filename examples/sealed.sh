@@ -1,39 +1,43 @@
 #!/usr/bin/env bash
-# Sell answers of a hidden model and screen a table against a hidden list on three nodes, then
-# search the disks of the client and of the node that is no member for the secrets.
+# Sell the answers of a hidden model as docs/SELLING.md does, and screen a table against a hidden
+# list. Then search the disks of the client and of a node that is no member for the secrets.
 set -euo pipefail
 # shellcheck source-path=SCRIPTDIR
 source "$(dirname "$0")/lib.sh"
 command -v perl >/dev/null || die "perl is required; install it with your package manager"
 trained=$repo/cmd/internal/author/importer/testdata/trained/iris
 author=$(address_of author)
-reader=$(address_of reader)
 
-say "Start three nodes that accept the author's seals. Seals need no proving setup."
-CERBERUS_SEALS_OF=$author start_cluster ""
-members=(--member "$(node_address 1)" --member "$(node_address 2)")
-cerberus network use market
-cerberus role grant "$author" author
-cerberus role grant "$reader" client
-cerberus network issue "$reader" 10 --note for-the-reader
-
-say "The author seals boosted trees for nodes 1 and 2, and sells 10 answers at 0.05 units."
-as author
-mkdir author
-cp "$trained"/{model.onnx,rows.csv} author
-cerberus brain import author/model.onnx --data author/rows.csv --name iris --sealed --out author
-cerberus seal publish author/iris.wasm "${members[@]}" --allow "$reader=10" --price 0.05
-
-say "The reader buys three answers. The members see neither the flowers nor the answers."
+say "The reader prints its address, and sends it to the author."
 as reader
 mkdir reader
 head -n 4 "$trained/rows.csv" >reader/flowers.csv
-cerberus ask iris @reader/flowers.csv --author "$author" --max-price 0.05
+reader=$(cerberus role whoami)
 
-say "The author, who had no units, has earned a tenth of each price."
+say "The author starts a node, seals boosted trees, and sells 10 answers at 0.05 units."
 as author
-wait_for "the author's share" holds '.earned == "0.015"' account
-cerberus account statement
+mkdir author
+cp "$trained"/{model.onnx,rows.csv} author
+start_node 1 node --vendor
+cerberus brain import author/model.onnx --data author/rows.csv --name iris --version 2027-01 \
+  --sealed --out author
+cerberus seal publish author/iris.wasm --price 0.05
+cerberus seal sell iris "$reader" 10
+
+say "The reader buys three answers. The node sees neither the flowers nor the answers."
+as reader
+cerberus ask iris @reader/flowers.csv --out reader/scores.csv --author "$author" --max-price 0.05
+cat reader/scores.csv
+
+say "The author's export is the basis of the invoice."
+as author
+wait_for "the payment" holds '.[0] | .rows == 3 and .to_owner == "0.135"' account export --by payer
+cerberus account export --by payer,brain
+
+say "A second node joins. It stores the cluster's data, but is no member of the seals."
+members=(--member "$(node_address 1)")
+cerberus cluster token token-2 --roles miner
+start_node 2 node --join "${CERBERUS_NODE#*://}" --token-file token-2 --roles miner
 
 say "The author seals a watch list, of which the reader may test 24 names (96 questions)."
 cat >author/watch.csv <<'CSV'
@@ -56,7 +60,9 @@ CSV
 cerberus ask watch @reader/customers.csv --author "$author" --record reader/screened
 
 say "A user without a quota is told \"not asked\", which is never \"not listed\"."
-as admin
+as author
+cerberus role grant "$(address_of stranger)" client
+as stranger
 fails_with 3 cerberus ask watch "Acme Trading"
 
 say "With all nodes stopped, an auditor verifies every answer from the record alone."
@@ -85,8 +91,8 @@ hidden() {
     "$(find "${@:4}" -type f | grep -c .)"
 }
 
-say "Search the disks of the reader and of node 3, which is no member, for the author's secrets."
-others=(reader home/reader node-3 node-3.log)
+say "Search the disks of the reader and of node 2, which is no member, for the author's secrets."
+others=(reader home/reader node-2 node-2.log)
 # The block of weights with the most distinct bytes cannot occur by chance.
 perl -0777 -ne 'sub variety { my %seen = map { $_ => 1 } split //, shift; scalar keys %seen }
   print +(sort { variety($b) <=> variety($a) } unpack "(a64)*", substr $_, 0, -32)[0]' \
@@ -105,4 +111,4 @@ say "Search the disks of all nodes for the reader's questions."
 printf 'Tamarind' >secret
 hidden "a customer's name" secret reader node-?{,.log}
 
-say "Done. Nodes 1 and 2 can open the secrets, and enough answers copy a model: see docs/SEALED.md."
+say "Done. Node 1 can open the secrets, and answers can train an imitation: see docs/SEALED.md."

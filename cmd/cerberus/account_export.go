@@ -20,6 +20,9 @@ question. With --by it prints totals instead, for example per payer or node.
 Admins see all questions; other users see their own. With ADDRESS, only the
 questions that the address asked, paid for or was paid for are included.
 
+A row for a seal covers a session of many questions, which the column "questions"
+counts as one. The column "rows" has the number that were paid for.
+
 A payment that an admin corrected keeps its row. As in a statement, the refund
 follows on the day of the correction: rows in the state "corrected", with
 negative amounts. A refund names only the payer and the account that returned
@@ -43,7 +46,8 @@ func newAccountExport(g *globals) *cobra.Command {
 		Use: "export [ADDRESS]", Short: "Export a month's questions or totals as CSV",
 		Long: accountExportLong, Args: cobra.MaximumNArgs(1),
 		Example: "  cerberus account export --month 2026-12 >december.csv\n" +
-			"  cerberus account export --month 2026-12 --by payer,node --names sites.csv >december.csv",
+			"  cerberus account export --month 2026-12 --by payer,node --names sites.csv >december.csv\n" +
+			"  cerberus account export --by payer,brain >invoices.csv",
 	}
 	c.RunE = func(c *cobra.Command, args []string) error {
 		e, err := newExport(g, f, time.Now())
@@ -202,6 +206,8 @@ type total struct {
 	Refunded  uint64            `json:"refunded"`
 	Work      uint64            `json:"work"`
 	billing.Shares
+	// Rows counts the questions to seals that were paid for.
+	Rows int64 `json:"rows"`
 
 	key []string
 }
@@ -219,6 +225,7 @@ func (t *total) add(b *billing.Question) error {
 	if b.Refunded {
 		t.Refunded++
 	}
+	t.Rows += b.Rows
 	if t.Work += b.Work; t.Work < b.Work {
 		return fmt.Errorf("the total work of %s overflows; use a finer grouping with --by",
 			strings.Join(t.key, ", "))
@@ -267,14 +274,14 @@ func (e *export) sums(ctx context.Context, req *cerberusv1.ListReceiptsRequest) 
 		headers = append(headers, by.name)
 	}
 	w := e.newSheet(append(headers, "questions", "done", "proven", "refunded", "work",
-		"price", "to_miner", "to_validators", "to_owner", "to_fund")...)
+		"price", "to_miner", "to_validators", "to_owner", "to_fund", "rows")...)
 	for _, t := range list {
 		var cells []any
 		for _, k := range t.key {
 			cells = append(cells, k)
 		}
 		w.Row(append(cells, t.Questions, t.Done, t.Proven, t.Refunded, t.Work, t.Price, t.ToMiner,
-			t.ToValidators, t.ToOwner, t.ToFund)...)
+			t.ToValidators, t.ToOwner, t.ToFund, t.Rows)...)
 	}
 	return w.End()
 }

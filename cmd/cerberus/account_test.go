@@ -189,7 +189,8 @@ func TestExport(t *testing.T) {
 		separator: ";", names: sites, by: []string{"payer", "node"},
 	})
 	const want = "\ufeffpayer;node;questions;done;proven;refunded;work;price;to_miner;to_validators;" +
-		"to_owner;to_fund\n'=1+1;Keller;3;2;2;1;2000;0,3;0,24;0;0;0\nOst;Keller;1;1;1;0;1000;0,5;0,4;0;0;0\n"
+		"to_owner;to_fund;rows\n'=1+1;Keller;3;2;2;1;2000;0,3;0,24;0;0;0;0\n" +
+		"Ost;Keller;1;1;1;0;1000;0,5;0,4;0;0;0;0\n"
 	if got != want {
 		t.Errorf("sums:\n%s\nwant\n%s", got, want)
 	}

@@ -6,16 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/term"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
-	"github.com/cerberus-host/cerberus/proofs/typed"
 )
 
 // paymentFlags are the flags of the commands that ask.
@@ -65,51 +62,111 @@ func (g *globals) setGateway(o *opened, opts client.OpenOptions) (err error) {
 	opts.AcceptNew = g.accept
 	o.gateway, err = gateway.New(o.Client, gateway.Options{
 		Open: opts, Budget: gateway.Unlimited, Language: userLanguage(),
-		Confirm: func(ctx context.Context, b gateway.Priced, questions int, limited bool) error {
-			if !limited {
-				o.progress.done()
-				if err := g.askToPay(b, questions); err != nil {
-					return err
-				}
+		Confirm: func(ctx context.Context, e gateway.Estimate) error {
+			if err := g.review(o, e); err != nil {
+				return err
 			}
-			if b.Brain == nil || b.Brain.Sealed() || b.Brain.Manifest().IsLanguage() || opts.Outsource {
+			if b := e.Brain; e.Price == "" || b == nil || b.Sealed() || b.Manifest().IsLanguage() ||
+				opts.Outsource {
 				return nil // vouchers and bonded pools need no node's bond
 			}
-			return g.noticeBonds(ctx, o, b.Price)
+			return g.noticeBonds(ctx, o, e.Price)
 		},
 	})
 	return err
 }
 
-// askToPay asks somebody at the terminal about the price.
+// review shows the cost of some questions. It asks a person at the terminal if the price has no
+// limit, or if a table cannot be completed. A script is only warned of the latter.
+func (g *globals) review(o *opened, e gateway.Estimate) error {
+	unlimited := e.Price != "" && !e.Limited
+	line := estimateLine(e)
+	if !unlimited && line == "" && len(e.Warnings) == 0 {
+		return nil
+	}
+	o.progress.done()
+	if err := g.noticeLine(line); err != nil {
+		return err
+	}
+	g.printWarnings(e)
+	switch {
+	case unlimited:
+		return g.askToPay(e.Priced, e.Covered)
+	case e.Covered == e.Questions || e.Covered == 0 || !isTerminal(g.in) || !isTerminal(g.err):
+		return nil
+	}
+	yes, err := g.askYes(fmt.Sprintf("Ask the first %d", e.Covered))
+	if err == nil && !yes {
+		err = fmt.Errorf("%w: you declined, so nothing was sent; the author of %s can raise your quota "+
+			"and your balance", client.ErrRefused, plain(e.Name))
+	}
+	return err
+}
+
+// printWarnings writes the warnings of an estimate to standard error. They are about money, so
+// --quiet does not suppress them.
+func (g *globals) printWarnings(e gateway.Estimate) {
+	for _, w := range e.Warnings {
+		fmt.Fprintln(g.err, "warning:", plain(w.Text))
+	}
+}
+
+// estimateLine states the cost of a table and the remaining quota, or returns "".
+func estimateLine(e gateway.Estimate) string {
+	var parts []string
+	if e.Table && e.Price != "" {
+		parts = append(parts, fmt.Sprintf("cost: at most %s units, for %s at %s", e.Cost(e.Questions),
+			counted(e.Questions, "question"), e.Price))
+	}
+	if text := quotaText(e.Quota); text != "" {
+		parts = append(parts, "quota: "+text)
+	}
+	return strings.Join(parts, "; ")
+}
+
+// quotaText describes the remainder of a quota, or returns "" if it is unknown or unlimited.
+func quotaText(q *client.Quota) string {
+	if q == nil || q.Unlimited {
+		return ""
+	}
+	text := counted(int(q.Left), "question") + " left"
+	if q.Absent > 0 {
+		text += ", without the share of " + counted(q.Absent, "absent member")
+	}
+	return text
+}
+
+// askToPay asks a person at the terminal about the price.
 func (g *globals) askToPay(p gateway.Priced, questions int) error {
 	costs := fmt.Sprintf("a question to %s costs %s units", plain(p.Name), plain(p.Price))
 	if p.Brain != nil && p.Brain.Manifest().IsLanguage() {
 		costs = fmt.Sprintf("each block of %d tokens of %s costs %s units", blockTokens,
 			plain(p.Name), plain(p.Price))
 	} else if questions > 1 {
-		price, err := typed.ParseAmount(p.Price)
-		if err != nil {
-			return fmt.Errorf("%w: invalid price: %w", client.ErrVerification, err)
-		}
-		costs += fmt.Sprintf(", and %d questions cost %s", questions, price*typed.Amount(questions))
+		costs += fmt.Sprintf(", and %d questions cost %s", questions, p.Cost(questions))
 	}
 	refuse := func(why string) error {
 		return fmt.Errorf("%w: %w: %s; %s", client.ErrRefused, client.ErrPrice, costs, why)
 	}
-	in, ok := g.in.(*os.File)
-	if !ok || !term.IsTerminal(int(in.Fd())) {
+	if !isTerminal(g.in) {
 		return refuse("to accept, rerun with --max-price " + plain(p.Price))
 	}
-	fmt.Fprintf(g.err, "%s. Pay? [y/N] ", costs)
-	line, err := bufio.NewReader(io.LimitReader(in, 1<<10)).ReadString('\n')
+	yes, err := g.askYes(costs + ". Pay")
+	if err == nil && !yes {
+		err = refuse("you declined, so nothing was sent at that price")
+	}
+	return err
+}
+
+// askYes asks a question at the terminal, and reports whether the answer is yes.
+func (g *globals) askYes(question string) (bool, error) {
+	fmt.Fprintf(g.err, "%s? [y/N] ", question)
+	line, err := bufio.NewReader(io.LimitReader(g.in, 1<<10)).ReadString('\n')
 	if err != nil && !errors.Is(err, io.EOF) {
-		return fmt.Errorf("read answer: %w", err)
+		return false, fmt.Errorf("read answer: %w", err)
 	}
-	if word := strings.ToLower(strings.TrimSpace(line)); word != "y" && word != "yes" {
-		return refuse("you declined, so nothing was sent")
-	}
-	return nil
+	word := strings.ToLower(strings.TrimSpace(line))
+	return word == "y" || word == "yes", nil
 }
 
 // lostText explains the part of a cost that bought no answer.

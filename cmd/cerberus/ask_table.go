@@ -10,6 +10,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway/csvask"
 	"github.com/cerberus-host/cerberus/cmd/internal/table/output"
+	"github.com/cerberus-host/cerberus/proofs/typed"
 )
 
 // A tableRun is the state of a table that is being asked.
@@ -23,6 +24,8 @@ type tableRun struct {
 	selection gateway.Table
 	// progress counts the rows so far, including those that an earlier run has written.
 	progress output.Progress
+	// earlier is the cost of the rows of earlier runs.
+	earlier typed.Amount
 	// gap is the first row that was not asked although a later one was, and its position. gaps counts
 	// such rows.
 	gap     csvask.Answer
@@ -101,6 +104,7 @@ func (t *tableRun) run(ctx context.Context, o *opened) (err error) {
 		return err
 	}
 	earlier := t.progress.Rows
+	t.earlier = t.progress.Cost
 	job.First, job.Count = job.First+earlier, job.Count-earlier
 	if job.Count <= 0 {
 		return t.finish(new(gateway.Sheet), t.table.Err())
@@ -205,8 +209,15 @@ func (t *tableRun) finish(sheet *gateway.Sheet, err error) error {
 			sheet.Charged = p.Cost.String()
 		}
 	}
+	if t.brain.Sealed() && p.Rows > p.Refused {
+		err = errors.Join(err, t.noticeLine("answered by "+modelName(t.brain)))
+	}
 	if p.Cost > 0 {
-		err = errors.Join(err, t.noticeLine(costText(p, sheet.Charged)))
+		text := costText(p, sheet.Charged)
+		if t.earlier > 0 {
+			text = "with the earlier runs, " + text
+		}
+		err = errors.Join(err, t.noticeLine(text))
 	}
 	switch {
 	case err != nil:
@@ -236,6 +247,8 @@ func (t *tableRun) explainRest(err error) error {
 	advice := fmt.Sprintf("to ask about the remaining rows, use --row %d-%d", first,
 		t.selection.First+total)
 	switch {
+	case t.flags.out != "" && errors.Is(err, client.ErrPrice):
+		advice = "once you accept the price, the same --out continues the table"
 	case t.flags.out != "":
 		advice = "the same command continues the table, and pays for no row twice"
 	case at == 0 || row.File != "":

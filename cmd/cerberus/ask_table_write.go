@@ -27,6 +27,7 @@ func (t *tableRun) layout(
 	l := csvask.NewLayout(t.table.Columns, copied)
 	l.Numbers, l.Bounded = shape.Numbers, shape.Model == client.ModelBounded
 	l.NotGiven, l.Notices = true, true
+	l.Versioned = csvask.NamesVersion(t.brain.Sealed(), t.brain.Manifest().Version)
 	return l, shape.Fixed, err
 }
 
@@ -48,6 +49,9 @@ func (t *tableRun) openOutput(ctx context.Context) (*output.File, error) {
 		Brain: t.brain.Name(), Module: t.brain.Module().String(), Options: f.tableOptions(),
 		Input: plain(in.name), Source: in.info,
 		Columns: abi.SumDigest(fmt.Appendf(nil, "%q", in.Columns)).String(),
+	}
+	if t.brain.Sealed() {
+		run.Version = t.brain.Manifest().Version
 	}
 	if run.Layout, _, err = t.layout(ctx, kept); err != nil {
 		return nil, err
@@ -120,6 +124,7 @@ func (t *tableRun) reportOutput() error {
 	return json.NewEncoder(t.out).Encode(map[string]any{
 		"out": t.flags.out, "rows": p.Rows, "total": t.selection.Count, "refused": p.Refused,
 		"price": p.Cost.String(), "lost": p.Lost,
+		"version": t.brain.Manifest().Version, "module": t.brain.Module(),
 	})
 }
 

@@ -87,7 +87,7 @@ func (g *globals) importOneRound(c *cobra.Command, source string, o importer.Opt
 		}
 	}
 	report, err := oneround.Import(c.Context(), dir, oneround.Options{
-		Name: o.Name, Out: o.Out, Summary: o.IntendedUse,
+		Name: o.Name, Version: o.Version, Out: o.Out, Summary: o.IntendedUse,
 		Source: origin.Source, Commit: origin.Commit, Licence: origin.Licence,
 		BaseSource: from.Source, BaseCommit: from.Commit, BaseLicence: from.Licence,
 		Data: o.Data, Encoding: o.Encoding, Sheet: o.Sheet,

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/estimate"
@@ -63,7 +64,7 @@ and need cluster level 7; --grid instead moves their thresholds to a public grid
 which is approximate. Linear models and ReLU networks state each row's error, and
 also need level 7, unless --outside is refuse or clamp. Other models refuse numbers
 outside their columns' ranges. The report lists the public parts and the costs,
-and says about how many answers copy the model.
+and says about how many answers train an imitation of the model.
 
 Decision trees are imported exactly. By default the node evaluates trees that
 have at most 1,024 leaves in all and a depth of at most 7, and the client walks
@@ -201,6 +202,9 @@ func checkImport(o importer.Options) error {
 		return usagef("invalid --max-error %v: it must be a positive number", o.MaxError)
 	case len(o.IntendedUse) > about.ProseBytesMax:
 		return usagef("--summary has %d bytes; shorten it to %d", len(o.IntendedUse), about.ProseBytesMax)
+	case o.Version != "" && !abi.ValidName(o.Version):
+		return usagef("invalid --version %.80q: use up to 64 letters, digits, spaces, _, - and ., as in "+
+			"2027-01", o.Version)
 	case !slices.Contains(edges, o.Edges):
 		return usagef("invalid --edges %.20q: choose data, model or walk", o.Edges)
 	case !slices.Contains([]string{
@@ -221,6 +225,7 @@ func importFlags(c *cobra.Command, o *importer.Options) {
 	f.StringSliceVar(&o.Ignore, "ignore", nil, "columns to ignore")
 	f.StringSliceVar(&o.Labels, "labels", nil, "output labels, in the model's order")
 	f.StringVar(&o.Name, "name", "", "name of the Brain (default: derived from the model's)")
+	f.StringVar(&o.Version, "version", "", "name of this model among the Brain's (default 1.0.0)")
 	f.StringVar(&o.IntendedUse, "summary", "", "purpose of the Brain, for listings and searches")
 	f.StringVarP(&o.Out, "out", "o", ".", "output directory")
 	f.StringSliceVar(&o.Original, "original", nil,

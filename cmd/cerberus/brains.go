@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -56,15 +57,21 @@ func (g *globals) describeBrain(ctx context.Context, o *opened, ref string) erro
 	if err != nil {
 		return err
 	}
+	var quota *client.Quota
+	if brain.Sealed() {
+		_, quota, _ = o.gateway.Quota(ctx, brain.Name()) // The description is useful without it.
+	}
 	o.progress.done()
 	words := brain.About(userLanguage())
 	if g.json {
 		return g.printJSON(struct {
 			*abi.Manifest
 
-			About about.Words `json:"about"`
-			Price string      `json:"price,omitempty"`
-		}{brain.Manifest(), words, brain.Price()})
+			About  about.Words   `json:"about"`
+			Price  string        `json:"price,omitempty"`
+			Module abi.Digest    `json:"module"`
+			Quota  *client.Quota `json:"quota,omitempty"`
+		}{brain.Manifest(), words, brain.Price(), brain.Module(), quota})
 	}
 	if err := g.noticeIgnored(words); err != nil {
 		return err
@@ -78,17 +85,18 @@ func (g *globals) describeBrain(ctx context.Context, o *opened, ref string) erro
 			return err
 		}
 	}
+	var terms string
 	if brain.Sealed() {
-		err := g.printf("  sealed   the model stays with the members in `cerberus seal show %s`\n",
-			plain(brain.Name()))
-		if err != nil {
-			return err
-		}
+		terms = fmt.Sprintf("  sealed   the model stays with the members in `cerberus seal show %s`\n"+
+			"  module   %s\n", plain(brain.Name()), brain.Module())
 	}
 	if brain.Price() != "" {
-		return g.printf("  price    %s units for a question\n", plain(brain.Price()))
+		terms += "  price    " + plain(brain.Price()) + " units for a question\n"
 	}
-	return nil
+	if text := quotaText(quota); text != "" {
+		terms += "  quota    " + text + "\n"
+	}
+	return g.printf("%s", terms)
 }
 
 func newBrainList(g *globals) *cobra.Command {
@@ -108,10 +116,12 @@ type brainRow struct {
 	Brain   uint32 `json:"brain"`
 	Name    string `json:"name"`
 	Version string `json:"version"`
-	Module  string `json:"module"`
-	State   string `json:"state"`
-	Params  string `json:"params"`
-	Plans   int    `json:"plans"`
+	// ModelVersion is the author's version of a sealed Brain, whose Version is the seal's serial.
+	ModelVersion string `json:"model_version,omitempty"`
+	Module       string `json:"module"`
+	State        string `json:"state"`
+	Params       string `json:"params"`
+	Plans        int    `json:"plans"`
 	// Quorum is how many validators have to agree about a proof.
 	Quorum uint32 `json:"verdict_quorum"`
 	slotRow
@@ -137,7 +147,7 @@ func (g *globals) listBrains() func(*cobra.Command, []string) error {
 		for _, b := range empty {
 			rows = append(rows, brainRow{Brain: b.GetNumber(), State: "empty", slotRow: newSlotRow(b)})
 		}
-		seals, err := o.Seals(ctx)
+		seals, err := gateway.Seals(ctx, o.Client, "")
 		if err != nil {
 			return err
 		}
@@ -164,7 +174,7 @@ func printBrains(g *globals, rows []brainRow) error {
 	}
 	t := newTable(headers...)
 	for _, r := range rows {
-		cells := []any{r.Brain, r.Name, r.Version, r.State, r.Params, r.Module}
+		cells := []any{r.Brain, r.Name, cmp.Or(r.ModelVersion, r.Version), r.State, r.Params, r.Module}
 		if priced {
 			cells = append(cells, cmp.Or(r.Price, "0"))
 		}

@@ -11,7 +11,6 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
-	"github.com/cerberus-host/cerberus/raftstore/ledger"
 )
 
 const networkLong = `Network shows the cluster's payment rules, where its units are, and its activity
@@ -87,7 +86,7 @@ type dayView struct {
 func newNetworkView(n *cerberusv1.GetNetworkResponse) *networkView {
 	day := n.GetDay()
 	v := &networkView{
-		Preset: n.GetPreset(), Terms: newTermsView(n.GetTerms()), BurnCost: n.GetBurnCost(),
+		Preset: presetName(n.GetTerms()), Terms: newTermsView(n.GetTerms()), BurnCost: n.GetBurnCost(),
 		StakeCost: n.GetStakeCost(), Brains: n.GetBrains(), Nodes: n.GetNodes(),
 		NodesAlive: n.GetNodesAlive(), Receipts: n.GetReceipts(),
 		Day: dayView{
@@ -240,21 +239,4 @@ func (v termsView) shares() string {
 		}
 	}
 	return strings.Join(parts, ", ")
-}
-
-// presetTerms returns the rules that a preset stands for.
-func presetTerms(name string) (*cerberusv1.Terms, error) {
-	var names []string
-	for _, p := range ledger.Presets() {
-		if p.Name == name {
-			t := p.Terms
-			return &cerberusv1.Terms{
-				PaidOn: cerberusv1.PaidOn(t.PaidOn), MinerShare: t.Miner, ValidatorShare: t.Validators,
-				OwnerShare: t.Owner, FundShare: t.Fund, BondPrices: t.BondPrices, Licences: t.Licences,
-				Transfers: t.Transfers,
-			}, nil
-		}
-		names = append(names, p.Name)
-	}
-	return nil, usagef("unknown preset %.20q: choose %s", name, strings.Join(names, ", "))
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -9,7 +10,6 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
-	"github.com/cerberus-host/cerberus/raftstore/ledger"
 )
 
 const useLong = `Use switches the cluster to a preset of payment rules:
@@ -23,46 +23,73 @@ const useLong = `Use switches the cluster to a preset of payment rules:
              the Brain's owner and a fund.
   community  Like market, but each Brain slot needs a licence, bought by
              burning or staking units.
+  vendor     For selling the answers of a sealed model. Admins issue units;
+             the Brain's owner receives 90 % of a price, and the node 10 %.
+
+--shares divides a price differently, under a preset or under the current rules.
 
 Open questions finish under the previous rules. Once the cluster has units,
 validators are trusted with them; see docs/NETWORK.md.`
 
 func newNetworkUse(g *globals) *cobra.Command {
 	var dry bool
-	names := make([]cobra.Completion, 0, len(ledger.Presets()))
-	for _, p := range ledger.Presets() {
+	var values []string
+	var names []cobra.Completion
+	for _, p := range presets() {
 		names = append(names, p.Name)
 	}
 	c := &cobra.Command{
-		Use: "use free|shared|market|community", Short: "Switch to a preset of payment rules (admins)",
-		Long: useLong, Args: cobra.ExactArgs(1),
+		Use: "use [free|shared|market|community|vendor]", Long: useLong, Args: cobra.MaximumNArgs(1),
+		Short:             "Choose the payment rules and the shares of a price (admins)",
+		Example:           "  cerberus network use vendor\n  cerberus network use --shares owner=70,node=30",
 		ValidArgsFunction: cobra.FixedCompletions(names, cobra.ShellCompDirectiveNoFileComp),
 	}
-	c.RunE = func(c *cobra.Command, args []string) error {
-		terms, err := presetTerms(args[0])
+	c.RunE = func(c *cobra.Command, args []string) (err error) {
+		var terms *cerberusv1.Terms
+		var own *shares
+		if len(args) > 0 {
+			terms, err = presetTerms(args[0])
+		} else if len(values) == 0 {
+			err = usagef("name a preset, or give --shares; see `cerberus network use --help`")
+		}
+		if err == nil && len(values) > 0 {
+			own = new(shares)
+			*own, err = parseShares(values)
+		}
 		if err != nil {
 			return err
 		}
 		return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
-			now, err := o.Network(ctx)
-			if err != nil {
-				return err
-			}
-			if !dry {
-				if err := o.SetNetwork(ctx, terms); err != nil {
-					return err
-				}
-			}
-			o.progress.done()
-			return g.printChange(termsChange{
-				Changed: !dry, From: now.GetPreset(), To: args[0], Before: newTermsView(now.GetTerms()),
-				After: newTermsView(terms),
-			})
+			return g.useTerms(ctx, o, terms, own, dry)
 		})(c, nil)
 	}
 	g.addWait(c)
 	c.Flags().BoolVar(&dry, "dry-run", false, "show the changes without applying them")
+	c.Flags().StringSliceVar(&values, "shares", nil,
+		"`percentages` of a price for owner, node, validators and fund, which add up to 100")
 	return c
+}
+
+// useTerms sets some terms, or the current ones if those are nil, with own shares unless those are
+// nil.
+func (g *globals) useTerms(
+	ctx context.Context, o *opened, terms *cerberusv1.Terms, own *shares, dry bool,
+) error {
+	now, err := o.Network(ctx)
+	if terms = cmp.Or(terms, now.GetTerms()); err == nil && own != nil {
+		terms, err = own.apply(terms)
+	}
+	if err == nil && !dry {
+		err = o.SetNetwork(ctx, terms)
+	}
+	if err != nil {
+		return err
+	}
+	o.progress.done()
+	return g.printChange(termsChange{
+		Changed: !dry, From: presetName(now.GetTerms()), To: presetName(terms),
+		Before: newTermsView(now.GetTerms()), After: newTermsView(terms),
+	})
 }
 
 // termsChange is what `network use --json` prints.

@@ -29,7 +29,11 @@ operate them.
 With a proving setup (--setup-dir), the node proves results for clients that
 request it. See "cerberus setup --help" to generate a setup.
 
-Each setting below is also an environment variable and a key in the
+With --vendor, the node sells the answers of your seals. Your account becomes its
+admin, may seal models to it and receives its earnings. A cluster without prices
+gets the payment rules "vendor", and --credit is 1000000. See docs/SELLING.md.
+
+Each other setting below is also an environment variable and a key in the
 configuration file: --data-dir is CERBERUS_DATA_DIR and "data_dir". Flags
 override the environment, which overrides the file. To listen on anything but
 loopback, a node must have --admins or join an existing cluster.`
@@ -114,8 +118,12 @@ func newNode(g *globals) *cobra.Command {
 		Args:  cobra.NoArgs,
 	}
 	flags := addNodeFlags(c)
+	vendor := c.Flags().Bool("vendor", false, "sell the answers of your own seals from this node")
 	c.RunE = func(c *cobra.Command, _ []string) (err error) {
 		cfg, err := flags.load(c, nil)
+		if *vendor {
+			cfg, err = g.vendorConfig(c, flags)
+		}
 		if err != nil {
 			return err
 		}
@@ -137,7 +145,11 @@ func newNode(g *globals) *cobra.Command {
 			return err
 		}
 		defer func() { err = errors.Join(err, closeNode(n)) }()
-		started()
+		if started(); *vendor {
+			if err := g.useVendorTerms(c.Context(), n); err != nil {
+				return err
+			}
+		}
 		if err := g.announceNode(n, cfg); err != nil {
 			return err
 		}

@@ -20,6 +20,8 @@ type gatewayFlags struct {
 	// allowanceOnly and onSpend are those of [gateway.Options]. The command sets them.
 	allowanceOnly bool
 	onSpend       func(context.Context)
+	// warn receives the warnings of a call. If it is nil, they go to standard error.
+	warn func(context.Context, gateway.Warning)
 }
 
 func (f *gatewayFlags) add(g *globals, c *cobra.Command) {
@@ -44,6 +46,16 @@ func (f *gatewayFlags) addAccept(g *globals, c *cobra.Command) {
 func (f *gatewayFlags) options(g *globals) (o gateway.Options, err error) {
 	o = gateway.Options{
 		Open: f.open, Language: userLanguage(), AllowanceOnly: f.allowanceOnly, OnSpend: f.onSpend,
+	}
+	o.Confirm = func(ctx context.Context, e gateway.Estimate) error {
+		if f.warn == nil {
+			g.printWarnings(e)
+			return nil
+		}
+		for _, w := range e.Warnings {
+			f.warn(ctx, w)
+		}
+		return nil
 	}
 	o.Open.AcceptNew = g.accept
 	if o.Open.Attest, err = f.attest.mode(); err != nil {

@@ -48,7 +48,7 @@ func (g *globals) runPipe(c *cobra.Command, f *gatewayFlags) (err error) {
 	if g.wait, err = c.Flags().GetDuration("wait"); err != nil {
 		return usageError{err}
 	}
-	if f.budget != "" {
+	if f.warn = pipe.Warn; f.budget != "" {
 		f.onSpend = pipe.ReportBudget
 	}
 	gw, err := g.openGateway(ctx, f)

@@ -1,11 +1,13 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"os"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -16,7 +18,7 @@ import (
 
 const sealLong = `A seal keeps a list's key or a Brain's model with the nodes that you choose, its
 members. They count each client's questions and see none of them. Members are
-trusted with the secret, and enough answers make a copy of it.
+trusted with the secret. As with any scoring API, answers can train an imitation.
 
 Seals are experimental: no outside cryptographer has reviewed them. For details,
 see docs/SEALED.md.`
@@ -30,7 +32,8 @@ func newSeal(g *globals) *cobra.Command {
 			"  cerberus seal publish watch.list --allow 0x31…aa=10000\n" +
 			"  cerberus ask watch \"Acme Trading\"",
 	}
-	c.AddCommand(newListBuild(g), newSealPublish(g), newSealShow(g), newSealSet(g), newSealRemove(g))
+	c.AddCommand(newListBuild(g), newSealPublish(g), newSealSell(g), newSealShow(g), newSealSet(g),
+		newSealRemove(g))
 	return c
 }
 
@@ -45,12 +48,15 @@ one key or model, and is never renewed. Publishing a name again keeps its
 members, quotas and price unless flags change them. A price takes effect a
 moment after the quotas, so set it first if no question may be free.
 
+A new model replaces the old one, and each client must accept it. With
+--keep-previous, the old one stays available under a second name.
+
 The command fails if a member has not confirmed the seal, which is published
 nevertheless.`
 
 func newSealPublish(g *globals) *cobra.Command {
 	var flags sealFlags
-	var model string
+	var model, previous string
 	c := &cobra.Command{
 		Use:   "publish FILE",
 		Short: "Seal a list or a Brain to its members (authors)",
@@ -64,18 +70,22 @@ func newSealPublish(g *globals) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return g.publishSeal(c, args[0], model, terms)
+			return g.publishSeal(c, args[0], model, previous, terms)
 		},
 	}
 	g.addWait(c)
 	flags.add(c)
 	c.Flags().StringVar(&flags.name, "name", "", "name of the seal (default: the list's or Brain's)")
 	c.Flags().StringVar(&model, "model", "", "model file (default: NAME.model next to the module)")
+	c.Flags().StringVar(&previous, "keep-previous", "",
+		"go on offering the model that this one replaces, under this `name`")
 	return c
 }
 
 // publishSeal opens the file before it connects, so that a wrong path is reported at once.
-func (g *globals) publishSeal(c *cobra.Command, path, model string, terms client.SealTerms) error {
+func (g *globals) publishSeal(
+	c *cobra.Command, path, model, previous string, terms client.SealTerms,
+) error {
 	f, err := os.Open(path)
 	if err != nil {
 		return usageError{fmt.Errorf("open the file to publish: %w", err)}
@@ -85,12 +95,12 @@ func (g *globals) publishSeal(c *cobra.Command, path, model string, terms client
 	n, _ := io.ReadFull(f, head) // a short or unreadable file is neither kind
 	var publish sealPublisher
 	switch isList := list.IsFile(head[:n]); {
-	case isList && model != "":
-		err = usageError{errors.New("a list has no model: leave out --model")}
+	case isList && (model != "" || previous != ""):
+		err = usageError{errors.New("a list has no model: leave out --model and --keep-previous")}
 	case isList:
 		publish, err = g.listPublisher(f, terms)
 	case string(head[:4]) == "\x00asm":
-		publish, err = brainPublisher(path, model, terms)
+		publish, err = g.brainPublisher(path, model, previous, terms)
 	default:
 		err = usageError{fmt.Errorf("%s is neither a list nor a module: pass the file that `cerberus "+
 			"seal build` or `cerberus brain import --sealed` writes", path)}
@@ -103,7 +113,7 @@ func (g *globals) publishSeal(c *cobra.Command, path, model string, terms client
 		if err != nil {
 			return sealAdvice(err)
 		}
-		return g.printPublishedSeal(o, status)
+		return g.printPublishedSeal(ctx, o, status)
 	})(c, nil)
 }
 
@@ -131,7 +141,9 @@ func (g *globals) listPublisher(f *os.File, terms client.SealTerms) (sealPublish
 	}, nil
 }
 
-func brainPublisher(path, modelFile string, terms client.SealTerms) (sealPublisher, error) {
+func (g *globals) brainPublisher(
+	path, modelFile, previous string, terms client.SealTerms,
+) (sealPublisher, error) {
 	module, weights, err := openModule(path, modelFile)
 	if err != nil {
 		return nil, err
@@ -142,8 +154,55 @@ func brainPublisher(path, modelFile string, terms client.SealTerms) (sealPublish
 		return nil, fmt.Errorf("read the model: %w", err)
 	}
 	return func(ctx context.Context, o *opened) (*client.SealStatus, error) {
-		return o.PublishSealedBrain(ctx, module, model, terms)
+		notice, err := keepPrevious(ctx, o, module, terms.Name, previous)
+		if err != nil {
+			return nil, err
+		}
+		status, err := o.PublishSealedBrain(ctx, module, model, terms)
+		if err != nil {
+			return nil, err
+		}
+		o.progress.done()
+		return status, g.noticeLine(notice)
 	}, nil
+}
+
+// keepPrevious copies the seal that a module will replace to the name keep, unless that is empty.
+// It returns a notice about the replacement, or "" if there will be none.
+func keepPrevious(
+	ctx context.Context, o *opened, module []byte, name, keep string,
+) (notice string, _ error) {
+	manifest, err := abi.ModuleManifest(module)
+	if err != nil {
+		return "", usageError{err}
+	}
+	name = cmp.Or(name, manifest.Name)
+	seals, err := o.Seals(ctx)
+	i := slices.IndexFunc(seals, func(s *client.Seal) bool {
+		return s.Name == name && s.Kind == client.SealBrain && s.Subject != abi.SumDigest(module)
+	})
+	switch {
+	case err != nil:
+		return "", err
+	case i < 0 && keep != "":
+		return "", usagef("%s has no other model to keep: leave out --keep-previous", name)
+	case i < 0:
+		return "", nil
+	}
+	old := o.SealVersion(ctx, seals[i])
+	notice = fmt.Sprintf("replaced version %s; the counts of new weights begin at 0, and each client "+
+		"must accept the new model with --accept-new",
+		cmp.Or(old, "unknown"))
+	if keep != "" {
+		if _, err := o.CopySeal(ctx, name, keep); err != nil {
+			return "", fmt.Errorf("--keep-previous: %w", err)
+		}
+		notice += ", or ask " + keep + " for the old one"
+	}
+	if old == manifest.Version {
+		notice += "; to tell models apart, import each with its own --version"
+	}
+	return notice, nil
 }
 
 // sealAdvice names the flag that resolves a node's refusal of a name.
@@ -186,7 +245,7 @@ func newSealSet(g *globals) *cobra.Command {
 				if err != nil {
 					return err
 				}
-				return g.printPublishedSeal(o, status)
+				return g.printPublishedSeal(ctx, o, status)
 			})(c, nil)
 		},
 	}
@@ -195,9 +254,9 @@ func newSealSet(g *globals) *cobra.Command {
 	return c
 }
 
-const sealShowLong = `Show lists the cluster's seals, or describes one. Its author also sees the
-quotas, which members have confirmed the seal, and how many questions they have
-counted. Seals are experimental.`
+const sealShowLong = `Show lists the cluster's seals, or describes one. A client sees the remainder of
+its quota. The author sees all quotas, which members have confirmed the seal, and
+how many questions they have counted. Seals are experimental.`
 
 func newSealShow(g *globals) *cobra.Command {
 	c := &cobra.Command{
@@ -212,8 +271,7 @@ func newSealShow(g *globals) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			o.progress.done()
-			return g.printSeal(status)
+			return g.printSeal(ctx, o, status)
 		}),
 	}
 	g.addWait(c)

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway/csvask"
 )
 
 // roundedWarning is the doubt about a sealed Brain's label.
@@ -16,6 +17,11 @@ func rounding(r *client.Result) string {
 		return ""
 	}
 	return " ± " + roundUp(slices.Max(slices.Collect(maps.Values(r.Precision.Numbers))))
+}
+
+// modelName returns the name, version and digest of a Brain.
+func modelName(b *client.Brain) string {
+	return b.Name() + " " + b.Manifest().Version + " (" + b.Module().String() + ")"
 }
 
 // printSealedResult prints a sealed Brain's result with its formatted answer.
@@ -34,6 +40,9 @@ func (g *globals) printSealedResult(r *client.Result, text string) error {
 	}
 	if r.Precision.Label == client.LabelOpen {
 		text += "  warning: " + roundedWarning + "\n"
+	}
+	if csvask.NamesVersion(true, r.Version) {
+		text += "  model: " + plain(r.Brain+" "+r.Version) + " (" + r.Module.String() + ")\n"
 	}
 	if err := g.printf("%s%s", text, costLine(r.Cost, "")); err != nil || !g.verbose {
 		return err

@@ -7,9 +7,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 )
+
+// titleBytesMax bounds a summary that stands in for a title.
+const titleBytesMax = 72
 
 // sealTitle returns the description of a seal in the brief listing.
 func sealTitle(s gateway.Sealed) string {
@@ -18,6 +21,9 @@ func sealTitle(s gateway.Sealed) string {
 		return s.Text.Title + " (sealed list)"
 	case s.IsList():
 		return "Sealed list, published " + s.Seal.Date.Format(time.DateOnly)
+	case s.Text.Title == s.Seal.Name && s.Text.Summary != "":
+		first, _, _ := strings.Cut(s.Text.Summary, ". ")
+		return abi.Printable(strings.TrimSuffix(first, "."), titleBytesMax) + " (sealed)"
 	case s.Text.Title == s.Seal.Name:
 		return "Sealed Brain"
 	default:
@@ -26,13 +32,14 @@ func sealTitle(s gateway.Sealed) string {
 }
 
 // withSeals adds seals to the listing of versions. A seal without a slot has the number 0.
-func withSeals(rows []brainRow, seals []*client.Seal) []brainRow {
-	for _, s := range seals {
+func withSeals(rows []brainRow, seals []gateway.Sealed) []brainRow {
+	for _, sealed := range seals {
+		s := sealed.Seal
 		row := brainRow{
 			Brain: uint32(s.Brain), Name: s.Name, Version: fmt.Sprint(s.Serial),
 			Module: s.Subject.String(), State: "sealed " + s.Kind,
 		}
-		row.Price = s.Price
+		row.Price, row.ModelVersion = s.Price, sealed.Version
 		i := slices.IndexFunc(rows, func(r brainRow) bool { return r.Brain == row.Brain })
 		if s.Brain != 0 && i >= 0 && rows[i].Module == "" { // the slot has no module of its own
 			row.slotRow, rows = rows[i].slotRow, slices.Delete(rows, i, i+1)
@@ -48,8 +55,9 @@ func (g *globals) describeList(ctx context.Context, o *opened, ref string) error
 	if err != nil {
 		return err
 	}
-	o.progress.done()
 	info := list.Info()
+	_, quota, _ := o.gateway.Quota(ctx, info.Name) // The description is useful without it.
+	o.progress.done()
 	if g.json {
 		return g.printJSON(info)
 	}
@@ -74,6 +82,7 @@ func (g *globals) describeList(ctx context.Context, o *opened, ref string) error
 		{"key", strings.Join(rules, "; ")},
 		{"values", strings.Join(info.Values, ", ")},
 		{"quota", "a key takes " + counted(info.QuestionsPerKey, "question")},
+		{"", quotaText(quota)},
 		{"price", price},
 		{"example", "cerberus ask " + info.Name + " " + strings.Join(example, " ")},
 	} {

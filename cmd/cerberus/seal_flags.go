@@ -40,7 +40,11 @@ func (f *sealFlags) add(c *cobra.Command) {
 	flags.StringVar(&f.price, "price", "", "price of a question in `units`; 0 for free")
 	flags.Uint16Var(&f.brain, "brain", 0,
 		"`slot` under which questions are booked (default with a price: the lowest available)")
-	flags.BoolVar(&f.allowCopy, "allow-copy", false,
+	addAllowCopy(c, &f.allowCopy)
+}
+
+func addAllowCopy(c *cobra.Command, allow *bool) {
+	c.Flags().BoolVar(allow, "allow-copy", false,
 		"accept quotas that are large enough to copy a linear model")
 }
 

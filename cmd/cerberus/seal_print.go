@@ -12,6 +12,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/billing"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
 	"github.com/cerberus-host/cerberus/host/config"
 	"github.com/cerberus-host/cerberus/internal/order"
@@ -41,11 +42,11 @@ func (g *globals) listSeals(ctx context.Context, o *opened) error {
 
 // printPublishedSeal prints a new record, and returns an error that names the members that have not
 // confirmed it.
-func (g *globals) printPublishedSeal(o *opened, s *client.SealStatus) error {
-	o.progress.done()
-	if err := g.printSeal(s); err != nil {
-		return err
-	}
+func (g *globals) printPublishedSeal(ctx context.Context, o *opened, s *client.SealStatus) error {
+	return cmp.Or(g.printSeal(ctx, o, s), unconfirmedError(s))
+}
+
+func unconfirmedError(s *client.SealStatus) error {
 	missing := s.Unconfirmed()
 	if len(missing) == 0 {
 		return nil
@@ -78,8 +79,8 @@ func (g *globals) printRemovedSeal(name string, unconfirmed []abi.Address) error
 	return g.printf("%s", text)
 }
 
-// copyWarningAnswers is the order of magnitude of the answers that copy a small model. The import's
-// own estimate depends on the model, and is not stored in the module.
+// copyWarningAnswers is the order of magnitude of the answers that imitate a small model. The
+// import's own estimate depends on the model, and is not stored in the module.
 const copyWarningAnswers = 100
 
 // copyWarning returns a warning if the quotas of a Brain add up to copyWarningAnswers, or else "".
@@ -94,18 +95,43 @@ func copyWarning(s *client.SealStatus) string {
 	if total < copyWarningAnswers {
 		return ""
 	}
-	return "these quotas together may be enough to copy the model; the report of its import " +
-		"estimates how many answers that takes"
+	return "as with any scoring API, answers can train an imitation; forbid that in your contract"
 }
 
-func (g *globals) printSeal(s *client.SealStatus) error {
+// authorPart returns the author's part of a question's price and its percentage. The part is empty
+// for a free seal, for other accounts, and if the cluster's terms cannot be read.
+func authorPart(ctx context.Context, o *opened, s *client.Seal) (part string, percent uint32) {
+	price, err := typed.ParseAmount(s.Price)
+	if err != nil || s.Author != o.Address() {
+		return "", 0
+	}
+	network, err := o.Network(ctx)
+	if err != nil {
+		return "", 0
+	}
+	percent = network.GetTerms().GetOwnerShare()
+	return billing.Part(price, percent), percent
+}
+
+// partText describes the author's part of a price, with advice unless that is most of it.
+func partText(part string, percent uint32) string {
+	text := fmt.Sprintf("%s units of each question (%d %%)", part, percent)
+	if percent <= 50 {
+		text += "; an admin can change that with `cerberus network use`"
+	}
+	return text
+}
+
+func (g *globals) printSeal(ctx context.Context, o *opened, s *client.SealStatus) error {
 	warning := copyWarning(s)
-	if g.json {
+	part, percent := authorPart(ctx, o, s.Seal)
+	if o.progress.done(); g.json {
 		return g.printJSON(struct {
 			*client.SealStatus
 
-			Warning string `json:"warning,omitempty"`
-		}{s, warning})
+			AuthorPart string `json:"author_part,omitempty"`
+			Warning    string `json:"warning,omitempty"`
+		}{s, part, warning})
 	}
 	var b strings.Builder
 	line := func(label, format string, args ...any) {
@@ -123,14 +149,20 @@ func (g *globals) printSeal(s *client.SealStatus) error {
 	if s.Problem != "" {
 		line("problem", "%s", plain(s.Problem))
 	}
+	if s.Kind == client.SealBrain {
+		line("version", "%s (%s)", plain(cmp.Or(s.Version, "unknown")), s.Subject)
+	}
 	line("author", "%s", s.Author)
 	if s.Brain != 0 {
 		line("price", "%s units for a question, in slot %d", cmp.Or(s.Price, "0"), s.Brain)
 	}
-	if price, err := typed.ParseAmount(s.Price); err == nil && s.Kind == client.SealBrain &&
-		price > config.CreditDefault/squeeze.BlockScoresMax {
+	if part != "" {
+		line("you get", "%s", partText(part, percent))
+	}
+	if price, err := typed.ParseAmount(s.Price); err == nil && s.Author == o.Address() &&
+		s.Kind == client.SealBrain && price > config.CreditDefault/squeeze.BlockScoresMax {
 		if credit, ok := order.Times(squeeze.BlockScoresMax, uint64(price)); ok {
-			line("credit", "blocks of %d rows need members with --credit %s; with less they are shorter",
+			line("credit", "blocks of %d rows need members with --vendor or --credit %s; with less they are shorter",
 				squeeze.BlockScoresMax, typed.Amount(credit))
 		}
 	}
@@ -141,7 +173,7 @@ func (g *globals) printSeal(s *client.SealStatus) error {
 		line("quota", "%s", text)
 	}
 	if warning != "" {
-		line("warning", "%s", warning)
+		line("note", "%s", warning)
 	}
 	if s.Kind == client.SealBrain && len(s.Members) == 1 {
 		line("note", "with one member, no second member checks the answers")
@@ -180,13 +212,16 @@ func confirmationText(s *client.SealStatus, i int) string {
 
 // quotaLines describes each quota, with the questions that the confirming members have counted.
 func quotaLines(s *client.SealStatus) []string {
+	if text := quotaText(s.Quota); text != "" {
+		return []string{text}
+	}
 	q := s.Quotas
 	if q == nil {
 		return nil
 	}
 	if len(q.Accounts) == 0 && q.Anybody == 0 {
-		return []string{fmt.Sprintf("only you may ask; to admit others: cerberus seal set %q --allow "+
-			"ADDRESS=N", s.Name)}
+		return []string{fmt.Sprintf("only you may ask; to admit others: cerberus seal sell %q ADDRESS N, "+
+			"or cerberus seal set %[1]q --allow ADDRESS=N", s.Name)}
 	}
 	asked, pool := map[abi.Address]uint64{}, uint64(0)
 	for _, r := range s.Reports {

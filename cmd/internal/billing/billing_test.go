@@ -80,6 +80,10 @@ func (*nameless) BookedReceipts(
 	return 0, nil
 }
 
+func (*nameless) SealNames(context.Context) (map[abi.Digest]string, error) {
+	return SealNames{}, nil
+}
+
 // TestNoStatement: an account whose receipts never make what it has is an error, and no statement.
 func TestNoStatement(t *testing.T) {
 	m, err := ParseMonth("", time.Now())
@@ -105,7 +109,7 @@ func TestStudyPay(t *testing.T) {
 		site:  "100 pay from a study of " + owner.String(),
 	} {
 		micro, err := effect(r, who)
-		if m := newMoved(r, micro, who); err != nil || m.Amount+" "+m.What != want {
+		if m := (&Statement{who: who}).newMoved(r, micro); err != nil || m.Amount+" "+m.What != want {
 			t.Errorf("got %s %s, %v, want %s", m.Amount, m.What, err, want)
 		}
 	}
@@ -124,7 +128,7 @@ func TestCalls(t *testing.T) {
 		owner:    "0.1 your part as owner of Brain 7, not fully covered",
 	} {
 		micro, err := effect(r, who)
-		if m := newMoved(r, micro, who); err != nil || m.Amount+" "+m.What != want {
+		if m := (&Statement{who: who}).newMoved(r, micro); err != nil || m.Amount+" "+m.What != want {
 			t.Errorf("got %s %s, %v, want %s", m.Amount, m.What, err, want)
 		}
 	}

@@ -39,6 +39,9 @@ type Question struct {
 	Proof string `json:"proof"`
 	Work  uint64 `json:"work"`
 	Shares
+	// Rows is the number of questions to a seal that Price is for; see [SealNames.Sold]. It is
+	// negative in a correction.
+	Rows int64 `json:"rows"`
 
 	// Refunded reports whether the row counts as a refunded question. A payment that was taken back
 	// from two accounts has two rows of corrections, and counts once.
@@ -80,6 +83,7 @@ type Export struct {
 
 	// brains and versions have the names of modules, regions those of nodes.
 	brains, versions, regions map[string]string
+	seals                     SealNames
 }
 
 // Learn fetches the names of modules, seals and nodes.
@@ -96,11 +100,10 @@ func (e *Export) Learn(ctx context.Context, o Names) error {
 			e.brains[digest], e.versions[digest] = b.GetName(), v.GetVersion()
 		}
 	}
-	seals, err := o.SealNames(ctx)
-	if err != nil {
+	if e.seals, err = o.SealNames(ctx); err != nil {
 		return err
 	}
-	for id, name := range seals {
+	for id, name := range e.seals {
 		// A session can span editions, so its receipt names none. The digest tells authors apart.
 		digest := digestText(id[:])
 		e.brains[digest], e.versions[digest] = name, digest
@@ -157,7 +160,9 @@ func (e *Export) correction(c *Correction) *Question {
 	q.Ended, q.Receipt = TimeText(c.Receipt.GetEndedMs()), c.Receipt.GetNumber()
 	q.Payer = e.person(c.Receipt, c.Receipt.GetPayee())
 	q.State, q.Reason, q.Proof, q.Work, q.Refunded = StateCorrected, StateCorrected, "none", 0, c.First
-	q.Shares = c.Shares()
+	if q.Shares, q.Rows = c.Shares(), -q.Rows; !c.First {
+		q.Rows = 0
+	}
 	return q
 }
 
@@ -198,6 +203,7 @@ func (e *Export) question(r *cerberusv1.Receipt) *Question {
 	if r.GetProven() {
 		b.Proof = "accepted"
 	}
+	_, b.Rows = e.seals.Sold(r)
 	b.Refunded = b.Reason != "" && !IsCalls(r)
 	return b
 }
@@ -234,7 +240,7 @@ func (e *Export) Days(
 func Heads() []string {
 	return []string{
 		"ended", "receipt", "task", "brain", "version", "client", "payer", "node", "region", "state",
-		"reason", "proof", "work", "price", "to_miner", "to_validators", "to_owner", "to_fund",
+		"reason", "proof", "work", "price", "to_miner", "to_validators", "to_owner", "to_fund", "rows",
 	}
 }
 
@@ -243,7 +249,7 @@ func (q *Question) Cells() []any {
 	ended := strings.TrimSuffix(strings.Replace(q.Ended, "T", " ", 1), "Z")
 	return []any{
 		ended, q.Receipt, q.Task, q.Brain, q.Version, q.Client, q.Payer, q.Node, q.Region, q.State,
-		q.Reason, q.Proof, q.Work, q.Price, q.ToMiner, q.ToValidators, q.ToOwner, q.ToFund,
+		q.Reason, q.Proof, q.Work, q.Price, q.ToMiner, q.ToValidators, q.ToOwner, q.ToFund, q.Rows,
 	}
 }
 

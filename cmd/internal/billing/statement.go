@@ -21,6 +21,7 @@ type Cluster interface {
 	BookedReceipts(
 		ctx context.Context, req *cerberusv1.ListReceiptsRequest, each func(*cerberusv1.Receipt) error,
 	) (oldest uint64, err error)
+	SealNames(ctx context.Context) (map[abi.Digest]string, error)
 }
 
 // statementTries is how often an account is looked at that changes at the same moment.
@@ -33,8 +34,9 @@ var errMoved = fmt.Errorf("%w: the account", client.ErrVerification)
 func Settled(
 	ctx context.Context, c Cluster, who abi.Address, m Month,
 ) (s *Statement, err error) {
+	seals, _ := c.SealNames(ctx) // A seal without a name is listed by its slot.
 	for range statementTries {
-		s = &Statement{Account: who.String(), Month: m.String(), Span: m, who: who}
+		s = &Statement{Account: who.String(), Month: m.String(), Span: m, who: who, seals: seals}
 		var purse *cerberusv1.Purse
 		if purse, err = c.Account(ctx, who); err != nil {
 			return nil, err
@@ -66,7 +68,8 @@ type Statement struct {
 	// Span is the month.
 	Span Month `json:"-"`
 
-	who abi.Address
+	who   abi.Address
+	seals SealNames
 	// before, within and after are the sums of receipts, in micro-units.
 	before, within, after int64
 }
@@ -82,6 +85,10 @@ type Moved struct {
 	// Reason is why a price came back, or not_covered for calls that were not paid in full.
 	Reason string `json:"refund,omitempty"`
 	Note   string `json:"note,omitempty"`
+	// Seal and Rows are the results of [SealNames.Sold], and Payer has paid for those rows.
+	Seal  string `json:"seal,omitempty"`
+	Rows  int64  `json:"rows,omitempty"`
+	Payer string `json:"payer,omitempty"`
 	// Amount is below zero for what the account spent, Balance what it had then.
 	Amount  string   `json:"amount"`
 	Balance Quantity `json:"balance"`
@@ -106,7 +113,7 @@ func (s *Statement) take(r *cerberusv1.Receipt) error {
 	default:
 		s.within += micro
 		if micro != 0 || r.GetRefund() != 0 || !IsWork(r) {
-			s.Rows = append(s.Rows, newMoved(r, micro, s.who))
+			s.Rows = append(s.Rows, s.newMoved(r, micro))
 		}
 	}
 	return nil
@@ -188,12 +195,16 @@ func signed(micro int64) string {
 	return typed.Amount(micro).String()
 }
 
-func newMoved(r *cerberusv1.Receipt, micro int64, who abi.Address) Moved {
+func (s *Statement) newMoved(r *cerberusv1.Receipt, micro int64) Moved {
 	m := Moved{
 		Time: TimeText(r.GetEndedMs()), Receipt: r.GetNumber(), Kind: KindWord(r.GetKind()),
 		Reason: RefundWord(r.GetRefund()), Note: r.GetNote(), Amount: signed(micro), micro: micro,
 		Booked: r,
-		What:   movedText(r, who),
+		What:   movedText(r, s.who),
+	}
+	if m.Seal, m.Rows = s.seals.Sold(r); m.Seal != "" {
+		m.Payer = AddressText(r.GetPayer())
+		m.What = soldText(r, s.who, m)
 	}
 	if r.GetKind() == cerberusv1.ReceiptKind_RECEIPT_KIND_TASK {
 		m.Task = fmt.Sprintf("%x", r.GetTask())
@@ -262,6 +273,27 @@ func movedText(r *cerberusv1.Receipt, who abi.Address) string {
 	default:
 		return KindWord(r.GetKind())
 	}
+}
+
+// soldText describes the questions to a seal, with the parts that an account has in them.
+func soldText(r *cerberusv1.Receipt, who abi.Address, m Moved) string {
+	text := fmt.Sprintf("%d questions to %s", m.Rows, m.Seal)
+	if m.Rows == 1 {
+		text = "1 question to " + m.Seal
+	}
+	if m.Payer != "" && m.Payer != AddressText(who[:]) {
+		text += ", paid by " + m.Payer
+	}
+	if string(r.GetOwner()) == string(who[:]) {
+		text += fmt.Sprintf("; %s as its author", QuantityOf(r.GetToOwner()))
+	}
+	if string(r.GetPayee()) == string(who[:]) {
+		text += fmt.Sprintf("; %s for node %s", QuantityOf(r.GetToMiner()), AddressText(r.GetNode()))
+	}
+	if r.GetRefund() == cerberusv1.RefundReason_REFUND_REASON_NOT_COVERED {
+		text += ", not fully covered"
+	}
+	return text
 }
 
 // callsText describes calls from the side of an account, which may be a client that did not pay.

@@ -99,7 +99,7 @@ func (g *Gateway) ask(ctx context.Context, q Question) (*Answer, error) {
 		if err != nil {
 			return false, err
 		}
-		paying, r, err := g.reserve(ctx, b, 1, q.Consent)
+		paying, r, err := g.reserve(ctx, priced(b), 1, q.Consent)
 		if err != nil {
 			return false, err
 		}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math"
 	"sync"
+	"sync/atomic"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
 	"github.com/cerberus-host/cerberus/proofs/typed"
@@ -82,6 +83,8 @@ func (b *budget) reserve(price typed.Amount, questions int) (*reservation, error
 // budget, because the number of a language Brain's blocks is not known in advance.
 type reservation struct {
 	budget *budget
+	// left is the number of the call's questions without an answer, for its [priceWatch].
+	left *atomic.Int64
 
 	mu           sync.Mutex
 	unused, paid typed.Amount

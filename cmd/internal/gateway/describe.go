@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"slices"
+	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
@@ -44,6 +45,12 @@ type Description struct {
 	Example json.RawMessage `json:"example"`
 	// List is the edition of a sealed list.
 	List *client.ListInfo `json:"list,omitempty"`
+	// Author has signed a seal, which is valid through LastDay.
+	Author  string `json:"author,omitempty"`
+	LastDay string `json:"last_day,omitempty"`
+	// Quota is the number of questions to a seal that the client has left. It is nil for the author,
+	// and if no member responds.
+	Quota *uint64 `json:"quota,omitempty"`
 	// Bootstraps is [abi.Manifest.Bootstraps].
 	Bootstraps bool `json:"-"`
 }
@@ -80,7 +87,23 @@ func (g *Gateway) Describe(ctx context.Context, r DescribeRequest) (*Description
 	words := d.About(cmp.Or(r.Language, g.options.Language))
 	out := newDescription(d.Manifest(), words, d.About(""))
 	out.Name, out.Module, out.Price = d.Name(), d.Module().String(), listedPrice(d.Record())
+	g.addTerms(ctx, out)
 	return out, nil
+}
+
+// addTerms completes the description of a seal, and notes the price that the user is shown.
+func (g *Gateway) addTerms(ctx context.Context, d *Description) {
+	if g.knownPrice(d.Name, d.Module, d.Price); !d.Sealed {
+		return
+	}
+	s, quota, err := g.Quota(ctx, d.Name)
+	if err != nil {
+		return
+	}
+	d.Author, d.LastDay = s.Author.String(), s.LastDay.Format(time.DateOnly)
+	if quota != nil && !quota.Unlimited {
+		d.Quota = &quota.Left
+	}
 }
 
 // newDescription describes a module by its manifest, and its texts for the user and in English.

@@ -71,6 +71,9 @@ func advise(e *Error, text string) string {
 	const again = "start the client again with "
 	switch v := e.Values; e.Code {
 	case client.ProblemBrainChanged:
+		if v["earlier"] != "" { // The message about a seal names both choices.
+			return text
+		}
 		return fmt.Sprintf("Brain %s now runs %s, not %s as at first use; review it with `cerberus "+
 			"brains %[1]s`, then accept it by asking once with `cerberus ask %[1]s REQUEST --accept-new`, "+
 			"using the same --home and --node", v["brain"], v["new"], v["old"])

@@ -24,9 +24,9 @@ type Options struct {
 	OnSpend func(ctx context.Context)
 	// Language is the BCP 47 tag of the language for an author's texts; empty means English.
 	Language string
-	// Confirm, if not nil, can refuse to pay for a number of questions that have a price.
-	// limited reports whether the options, an allowance or the caller have set a price limit.
-	Confirm func(ctx context.Context, p Priced, questions int, limited bool) error
+	// Confirm, if not nil, is called before questions are sent, and can refuse them. If the budget is
+	// [Unlimited], it is called again when a sealed Brain's price rises during a call.
+	Confirm func(ctx context.Context, e Estimate) error
 }
 
 // A Gateway asks the Brains, libraries and lists of one client. It is safe for concurrent use.
@@ -37,6 +37,8 @@ type Gateway struct {
 	payers  payers
 	chat    *ChatSlot
 	lists   openLists
+	// prices has the result of [Gateway.knownPrice] by name.
+	prices sync.Map
 
 	mu     sync.Mutex
 	brains map[string]*slot

@@ -150,6 +150,9 @@ func (g *Gateway) Screen(ctx context.Context, b Batch) (_ *Screening, err error)
 	if questions > 0 { // a record can have all answers already
 		priced.Price = l.Price()
 	}
+	if priced.Table = len(b.Keys) > 1 && questions > 0; priced.Table && g.options.Confirm != nil {
+		_, priced.Quota, _ = g.Quota(ctx, l.Name()) // The first question reports a failure.
+	}
 	p, r, err := g.payment(ctx, priced, questions, b.Consent)
 	if err != nil {
 		g.payers.forgetAfter(err)
@@ -211,7 +214,7 @@ func (g *Gateway) describeList(ctx context.Context, name string) (*Description, 
 		return nil, err
 	}
 	info := l.Info()
-	return &Description{
+	d := &Description{
 		Match: Match{
 			Name: name, Kind: KindList, Sealed: true, Title: cmp.Or(info.Title, name),
 			Summary: info.Source, Price: cmp.Or(info.Price, "0"), Module: info.Header.String(),
@@ -219,7 +222,9 @@ func (g *Gateway) describeList(ctx context.Context, name string) (*Description, 
 		Version: fmt.Sprint(info.Edition), PublicFields: []string{}, Columns: keyColumns(info),
 		Classes: []string{string(client.Listed), string(client.Alike), string(client.NotListed)},
 		Numbers: []string{}, Variants: []Variant{}, Schema: keySchema(info), List: &info,
-	}, nil
+	}
+	g.addTerms(ctx, d)
+	return d, nil
 }
 
 func keyColumns(info client.ListInfo) []string {

@@ -31,9 +31,13 @@ type Priced struct {
 	Name, Price string
 	// Brain is nil for a list.
 	Brain *client.Brain
+	// Table reports that the questions are those of a table. Quota is then the remainder of the
+	// client's quota for a seal, or nil if that is unknown.
+	Table bool
+	Quota *client.Quota
 }
 
-func priced(b *client.Brain) Priced { return Priced{b.Name(), b.Price(), b} }
+func priced(b *client.Brain) Priced { return Priced{Name: b.Name(), Price: b.Price(), Brain: b} }
 
 // Pay returns b with a payer and a price limit, for a caller that uses the Brain itself. It fails
 // unless the budget covers the number of questions now, but reserves nothing: each task or voucher
@@ -60,11 +64,13 @@ func (g *Gateway) Payment(
 	return p, err
 }
 
-// reserve returns b with a reservation for a number of questions, which the caller must release.
+// reserve returns a Brain with a reservation for a number of questions, which the caller must
+// release.
 func (g *Gateway) reserve(
-	ctx context.Context, b *client.Brain, questions int, consent *Consent,
+	ctx context.Context, of Priced, questions int, consent *Consent,
 ) (*client.Brain, *reservation, error) {
-	p, r, err := g.payment(ctx, priced(b), questions, consent)
+	b := of.Brain
+	p, r, err := g.payment(ctx, of, max(questions, min(questions, 1)*b.QuestionsMin()), consent)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -88,12 +94,20 @@ func (g *Gateway) payment(
 			return p, nil, err
 		}
 	}
+	if err := g.confirm(ctx, b, questions, p); err != nil {
+		return p, nil, err
+	}
+	watch := g.watch(ctx, b, p)
+	watch.left.Store(int64(questions))
+	p.MaxPrice = cmp.Or(p.MaxPrice, b.Price)
 	limit, err := parsePrice(p.MaxPrice)
 	switch {
 	case err != nil:
 		return p, nil, fmt.Errorf("%w: price limit: %w", client.ErrUsage, err)
 	case price > limit:
 		questions = 0 // the client refuses the price, and that is the error to report
+	case price > 0 && b.Brain != nil && b.Brain.Sealed() && g.options.Confirm != nil:
+		p.MaxPrice, p.Approver = b.Price, watch
 	case !g.budget.unlimited:
 		p.MaxPrice = b.Price // the cluster may charge up to the signed limit if the price rises
 	}
@@ -101,6 +115,7 @@ func (g *Gateway) payment(
 	if err != nil {
 		return p, nil, err
 	}
+	r.left = &watch.left
 	p.Budget = g.announce(r, func() context.Context { return ctx })
 	return p, r, nil
 }
@@ -128,7 +143,7 @@ func (a announcing) Take(amount typed.Amount) error {
 	return err
 }
 
-// terms returns the payer and the price limit for questions with a price.
+// terms returns the payer and the price limit, if there is one, for questions with a price.
 func (g *Gateway) terms(
 	ctx context.Context, b Priced, price typed.Amount, questions int, consent *Consent,
 ) (client.Payment, error) {
@@ -158,12 +173,6 @@ func (g *Gateway) terms(
 			}
 		}
 	}
-	if confirm := g.options.Confirm; confirm != nil {
-		if err := confirm(ctx, b, questions, p.MaxPrice != ""); err != nil {
-			return p, err
-		}
-	}
-	p.MaxPrice = cmp.Or(p.MaxPrice, b.Price)
 	return p, nil
 }
 

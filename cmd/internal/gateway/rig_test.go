@@ -97,8 +97,10 @@ type rig struct {
 	// alter, if set, replaces the node's response to the submission with that number, from 1.
 	alter func(number int32, resp *http.Response) (*http.Response, error)
 	// alterRun, if set, changes a member's response to a question.
-	alterRun  func(resp *http.Response)
-	transport http.Transport
+	alterRun func(resp *http.Response)
+	// afterSession, if set, is called before the user learns that a session has ended.
+	afterSession func()
+	transport    http.Transport
 }
 
 type breakableEngine struct {
@@ -148,6 +150,9 @@ func (r *rig) RoundTrip(req *http.Request) (*http.Response, error) {
 	resp, err := r.transport.RoundTrip(req)
 	if path == cerberusv1connect.MemberServiceRunProcedure && r.alterRun != nil && err == nil {
 		r.alterRun(resp)
+	}
+	if path == cerberusv1connect.VoucherServiceCloseSessionProcedure && r.afterSession != nil {
+		r.afterSession()
 	}
 	if !submit || err != nil {
 		return resp, err

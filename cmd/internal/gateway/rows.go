@@ -96,7 +96,11 @@ func (g *Gateway) Rows(ctx context.Context, t Table) (*Sheet, error) {
 		if err != nil {
 			return false, err
 		}
-		paying, r, err := g.reserve(ctx, b, tasks, t.Consent)
+		of, err := g.pricedTable(ctx, b)
+		if err != nil {
+			return false, err
+		}
+		paying, r, err := g.reserve(ctx, of, tasks, t.Consent)
 		if err != nil {
 			return false, err
 		}
@@ -181,6 +185,7 @@ func (t *Table) ask(
 ) error {
 	words, s, shown := b.About(t.Language), t.stream(table), 0
 	s.OnProgress = func(done int) {
+		r.left.Store(int64(s.Count - done))
 		if done > shown && t.OnAsked != nil {
 			shown = done
 			t.OnAsked(done, s.Count)

@@ -21,6 +21,8 @@ type Sealed struct {
 	Seal *client.Seal
 	// Summary has the name as its title if there is no other. A list's summary is its source.
 	client.Summary
+	// Version is that of a Brain's module; empty if it was not read.
+	Version string
 }
 
 // IsList reports whether the seal is that of a list.
@@ -35,7 +37,7 @@ func Seals(ctx context.Context, c *client.Client, language string) ([]Sealed, er
 	out, described := make([]Sealed, len(seals)), 0
 	for i, seal := range seals {
 		name := client.SummaryText{Title: seal.Name}
-		out[i] = Sealed{seal, client.Summary{
+		out[i] = Sealed{Seal: seal, Summary: client.Summary{
 			Record: &cerberusv1.Brain{Number: uint32(seal.Brain), Name: seal.Name, Price: seal.Price},
 			Text:   name, English: name,
 		}}
@@ -49,7 +51,7 @@ func Seals(ctx context.Context, c *client.Client, language string) ([]Sealed, er
 				out[i].Text, out[i].English = text, text
 			}
 		} else if d, err := c.Describe(ctx, seal.Name); err == nil {
-			out[i].Task = d.Manifest().Task
+			out[i].Task, out[i].Version = d.Manifest().Task, d.Manifest().Version
 			out[i].Text, out[i].English = summaryText(d.About(language)), summaryText(d.About(""))
 		}
 	}

@@ -39,6 +39,8 @@ type Options struct {
 	Labels []string
 	// Name is the name of the Brain, and Out the parent of its directory.
 	Name, Out string
+	// Version is the author's name for this model. If it is empty, it is 1.0.0.
+	Version string
 	// Original names the columns with the trained model's own answers, which then replace the file's
 	// outputs as the reference: its label, its numbers in the model's order, or both.
 	Original []string

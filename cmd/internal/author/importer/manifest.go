@@ -20,8 +20,8 @@ func (f *fitted) output() abi.Output {
 // manifest returns the Brain's manifest without its outputs.
 func (s *search) manifest(t *table, w *writer) *abi.Manifest {
 	m := &abi.Manifest{
-		Manifest: abi.ManifestVersion, Name: s.options.Name, Version: "1.0.0", Task: abi.TaskClassify,
-		Request: t.client.request(),
+		Manifest: abi.ManifestVersion, Name: s.options.Name, Task: abi.TaskClassify,
+		Version: cmp.Or(s.options.Version, "1.0.0"), Request: t.client.request(),
 		Inputs: []abi.Input{{
 			Name: inputVector, Packing: abi.PackSlots, Length: max(w.length, len(t.client.slots)), Bound: 1,
 		}},

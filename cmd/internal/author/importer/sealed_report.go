@@ -134,6 +134,7 @@ func (r *Sealed) text(line func(label, format string, args ...any)) {
 			"from an account with that quota", r.CopyAnswers)
 		return
 	}
-	line("a copy", "with most of the same labels takes roughly %d answers, and fewer for an easy task "+
-		"or a dishonest client; keep the quotas well below", r.CopyAnswers)
+	line("the seal", "keeps the exact model from clients, and counts its use")
+	line("imitation", "roughly %d answers train a model with most of the same labels, and fewer for an "+
+		"easy task or a dishonest client; as with any scoring API, forbid that by contract", r.CopyAnswers)
 }

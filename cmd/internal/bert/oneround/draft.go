@@ -101,8 +101,9 @@ func (c *circuit) manifest(o Options, params string, tokensMax int) *abi.Manifes
 		use += credit("Imported", o.Source, o.Commit, o.Licence)
 	}
 	return &abi.Manifest{
-		Manifest: abi.ManifestVersion, ABI: abi.Version, Name: o.Name, Version: "1.0.0",
-		Task: abi.TaskClassify, Params: params, CheckedBy: abi.CheckRerun,
+		Manifest: abi.ManifestVersion, ABI: abi.Version, Name: o.Name,
+		Version: cmp.Or(o.Version, "1.0.0"),
+		Task:    abi.TaskClassify, Params: params, CheckedBy: abi.CheckRerun,
 		Request: []abi.Field{{Name: bert.Field, Type: abi.FieldText, MaxBytes: textBytesMax}},
 		Inputs:  c.inputs,
 		Outputs: []abi.Output{{Name: bert.Output, Length: len(labels), Bound: outputBound}},

@@ -33,6 +33,8 @@ const (
 type Options struct {
 	// Name is the Brain's name, and Out the directory for NAME.wasm and NAME.model.
 	Name, Out string
+	// Version is the author's name for this model. If it is empty, it is 1.0.0.
+	Version string
 	// Summary, Source, Commit and Licence are recorded in the manifest if they are known.
 	Summary, Source, Commit, Licence string
 	// BaseSource, BaseCommit and BaseLicence describe Base. A sealed Brain records them instead of

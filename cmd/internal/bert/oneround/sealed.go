@@ -99,6 +99,7 @@ func (s *Sealed) text(line func(title, format string, args ...any)) {
 	line("an answer", "%d bits with its range flag; rounding changes a logit by at most %.2g", s.Bits,
 		s.Rounding)
 	line("a copy", "of BERT-tiny gave the same label for 75 %% of new texts after 250 answers, and "+
-		"for 89 %% after 1,000; a dishonest client may need fewer")
+		"for 89 %% after 1,000; a dishonest client may need fewer; as with any scoring API, forbid "+
+		"that by contract")
 	line("members", "need --memory-bytes %dMB", s.MemberBytes/1e6)
 }

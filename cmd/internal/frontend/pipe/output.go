@@ -15,15 +15,17 @@ import (
 
 // message is a line of output: a reply or an event.
 type message struct {
-	ID      int64           `json:"id"`
-	Event   string          `json:"event,omitempty"`
-	Text    string          `json:"text,omitempty"`
-	Done    int             `json:"done,omitempty"`
-	Total   int             `json:"total,omitempty"`
-	Result  any             `json:"result,omitempty"`
-	Error   *gateway.Error  `json:"error,omitempty"`
-	Partial any             `json:"partial,omitempty"`
-	Budget  *gateway.Budget `json:"budget,omitempty"`
+	ID      int64             `json:"id"`
+	Event   string            `json:"event,omitempty"`
+	Text    string            `json:"text,omitempty"`
+	Code    string            `json:"code,omitempty"`
+	Values  map[string]string `json:"values,omitempty"`
+	Done    int               `json:"done,omitempty"`
+	Total   int               `json:"total,omitempty"`
+	Result  any               `json:"result,omitempty"`
+	Error   *gateway.Error    `json:"error,omitempty"`
+	Partial any               `json:"partial,omitempty"`
+	Budget  *gateway.Budget   `json:"budget,omitempty"`
 
 	// withBudget has Budget set just before the line is written, so that a later line never has an
 	// older budget.
@@ -137,3 +139,9 @@ func emit(ctx context.Context, m message) {
 // ReportBudget writes the event "budget" for the call that ctx belongs to, and returns when it is
 // written. The gateway calls it before it pays.
 func ReportBudget(ctx context.Context) { emit(ctx, message{Event: "budget", withBudget: true}) }
+
+// Warn writes the event "warning" for the call that ctx belongs to, and returns when it is written.
+// The gateway calls it before it pays.
+func Warn(ctx context.Context, w gateway.Warning) {
+	emit(ctx, message{Event: "warning", Text: w.Text, Code: w.Code, Values: w.Values})
+}

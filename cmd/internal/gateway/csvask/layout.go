@@ -20,6 +20,8 @@ type Layout struct {
 	Numbers []string
 	// Unlabeled omits "answer". The others add "not given", "notices" and "stated error".
 	Unlabeled, NotGiven, Notices, Bounded bool
+	// Versioned adds "version" and "module", which identify the model of an answer.
+	Versioned bool
 
 	// copied has the indices of the table's columns, and names their names.
 	copied []int
@@ -40,14 +42,22 @@ func NewLayout(columns []string, copied []int) Layout {
 }
 
 // pick returns the values of the optional columns that the layout has.
-func (l *Layout) pick(notGiven, notices, bounded string) (list []string) {
-	for i, has := range []bool{l.NotGiven, l.Notices, l.Bounded} {
+func (l *Layout) pick(notGiven, notices, bounded, version, module string) (list []string) {
+	for i, has := range []bool{l.NotGiven, l.Notices, l.Bounded, l.Versioned, l.Versioned} {
 		if has {
-			list = append(list, []string{notGiven, notices, bounded}[i])
+			list = append(list, []string{notGiven, notices, bounded, version, module}[i])
 		}
 	}
 	return list
 }
+
+// NamesVersion reports whether the answers of a Brain have the columns of [Layout.Versioned] in
+// every kind of output. Programs expect those of a model with the default version to end without
+// them.
+func NamesVersion(sealed bool, version string) bool { return sealed && version != VersionDefault }
+
+// VersionDefault is the version of an imported model whose author names none.
+const VersionDefault = "1.0.0"
 
 // label returns the value of the column "answer", if the layout has it.
 func (l *Layout) label(value string) []string {
@@ -58,7 +68,7 @@ func (l *Layout) label(value string) []string {
 }
 
 func (l *Layout) trailing() []string {
-	optional := l.pick("not given", "notices", "stated error")
+	optional := l.pick("not given", "notices", "stated error", "version", "module")
 	return append([]string{"attestation", "refused"}, optional...)
 }
 
@@ -71,7 +81,9 @@ func (l *Layout) Names() []string {
 func (l *Layout) Numeric() []bool {
 	numeric := slices.Concat(make([]bool, 1+len(l.copied)+len(l.label(""))),
 		slices.Repeat([]bool{true}, len(l.Numbers)), make([]bool, len(l.trailing())))
-	numeric[len(numeric)-1] = l.Bounded
+	if l.Bounded {
+		numeric[len(numeric)-len(l.trailing())+slices.Index(l.trailing(), "stated error")] = true
+	}
 	return numeric
 }
 
@@ -88,7 +100,7 @@ func (l *Layout) Cells(a Answer) []string {
 	}
 	if a.Result == nil {
 		return slices.Concat(cells, l.label(""), make([]string, len(l.Numbers)), []string{"", a.Refused},
-			l.pick("", "", ""))
+			l.pick("", "", "", "", ""))
 	}
 	number := func(name string) string {
 		if v, ok := a.Answer.Get(name); ok {
@@ -114,7 +126,7 @@ func (l *Layout) Cells(a Answer) []string {
 		stated = formatNumber(slices.Max(slices.Collect(maps.Values(p.Numbers))))
 	}
 	return append(append(cells, a.Attestation.String(), ""),
-		l.pick(notGiven, strings.Join(notices, "; "), stated)...)
+		l.pick(notGiven, strings.Join(notices, "; "), stated, a.Version, a.Module.String())...)
 }
 
 func formatNumber(v float64) string { return strconv.FormatFloat(v, 'f', -1, 64) }

@@ -35,6 +35,7 @@ type encoder struct {
 }
 
 func newEncoder(path string, run Run) *encoder {
+	run.Layout.Versioned = run.Version != ""
 	e := &encoder{format: formatOf(path), layout: run.Layout, separator: cmp.Or(run.Separator, ',')}
 	if e.format == formatTSV {
 		e.separator = '\t'

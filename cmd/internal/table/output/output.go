@@ -38,6 +38,8 @@ const (
 type Run struct {
 	Brain  string `json:"brain"`
 	Module string `json:"module"`
+	// Version is that of a sealed Brain, whose answers then have the columns "version" and "module".
+	Version string `json:"version,omitempty"`
 	// Options has the flags that change how the input is read.
 	Options string `json:"options"`
 	// Columns identifies the names of the input's columns, in their order.
@@ -175,6 +177,8 @@ func Open(
 	if err := f.checkRun(run); err != nil {
 		return nil, err
 	}
+	run.Version = f.state.Version // The output keeps the columns with which it was begun.
+	f.encoder = newEncoder(path, run)
 	if err := cmp.Or(f.checkData(), f.checkInputs(run, rows(f.state.Rows))); err != nil {
 		return nil, err
 	}
@@ -299,6 +303,9 @@ func (f *File) publish() error {
 	}
 	metadata := map[string]string{
 		"cerberus.run": f.state.ID, "cerberus.brain": f.state.Brain, "cerberus.module": f.state.Module,
+	}
+	if f.state.Version != "" {
+		metadata["cerberus.version"] = f.state.Version
 	}
 	err = atomicfile.WriteFunc(f.path, info.Mode().Perm(), func(out *os.File) error {
 		return parquet.Write(out, f.encoder.columns, metadata,

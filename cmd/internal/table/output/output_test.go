@@ -98,6 +98,24 @@ func TestStoredCheckpoints(t *testing.T) {
 	}
 }
 
+// TestColumnsStayAsBegun continues an output that has no columns for the model's version.
+func TestColumnsStayAsBegun(t *testing.T) {
+	path, versioned := filepath.Join(t.TempDir(), "a.csv"), run("a")
+	if err := extend(t, path, 2).Close(false); err != nil {
+		t.Fatal(err)
+	}
+	versioned.Version = "2"
+	f, err := Open(path, versioned, input)
+	if err != nil {
+		t.Fatal(err)
+	}
+	err = f.Append([]csvask.Answer{{Line: 2, Row: row(2), Result: &client.Result{Version: "2"}}})
+	if err := errors.Join(err, f.Close(true)); err != nil ||
+		strings.Contains(read(t, path), "sha256") {
+		t.Errorf("%v:\n%s", err, read(t, path))
+	}
+}
+
 // TestAReplacedOutputIsKept has another program write the output, with and without earlier answers.
 func TestAReplacedOutputIsKept(t *testing.T) {
 	for _, name := range []string{"a.csv", "a.jsonl", "a.parquet"} {

@@ -65,7 +65,7 @@ func (f *File) restart() string {
 
 func (f *File) checkRun(run Run) error {
 	switch old := f.state.Run; {
-	case old.Brain != run.Brain:
+	case old.Brain != run.Brain && old.Module != run.Module: // A model can get a new name.
 		return usagef("%s has the answers of %s, not of %s; %s", f.path, old.Brain, run.Brain, f.restart())
 	case old.Module != run.Module:
 		return usagef("the model has changed: %s has the answers of %s at %s, which now runs %s; %s",

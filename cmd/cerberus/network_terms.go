@@ -1,0 +1,84 @@
+package main
+
+import (
+	"strconv"
+	"strings"
+
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+	"github.com/cerberus-host/cerberus/raftstore/ledger"
+)
+
+// presetVendor names the terms under which an author sells the answers of a seal.
+const presetVendor = "vendor"
+
+// presets returns the named terms. Nodes write the names of [ledger.Presets] into the replicated
+// audit log, so a later preset is known only here, and nodes call it "own".
+func presets() []ledger.Preset {
+	vendor := ledger.Terms{PaidOn: ledger.PaidOnResult, Miner: 10, Owner: 90}
+	return append(ledger.Presets(), ledger.Preset{Name: presetVendor, Terms: vendor})
+}
+
+// presetTerms returns the rules that a preset stands for.
+func presetTerms(name string) (*cerberusv1.Terms, error) {
+	var names []string
+	for _, p := range presets() {
+		if p.Name == name {
+			t := p.Terms
+			return &cerberusv1.Terms{
+				PaidOn: cerberusv1.PaidOn(t.PaidOn), MinerShare: t.Miner, ValidatorShare: t.Validators,
+				OwnerShare: t.Owner, FundShare: t.Fund, BondPrices: t.BondPrices, Licences: t.Licences,
+				Transfers: t.Transfers,
+			}, nil
+		}
+		names = append(names, p.Name)
+	}
+	return nil, usagef("unknown preset %.20q: choose %s", name, strings.Join(names, ", "))
+}
+
+// presetName returns the name of the preset with some terms, or "own".
+func presetName(t *cerberusv1.Terms) string {
+	for _, p := range presets() {
+		if terms, _ := presetTerms(p.Name); newTermsView(terms) == newTermsView(t) {
+			return p.Name
+		}
+	}
+	return "own"
+}
+
+// shares are the percentages of a price that --shares names.
+type shares struct{ node, validators, owner, fund uint32 }
+
+// parseShares reads values such as "owner=90". A party that is not named gets nothing.
+func parseShares(values []string) (s shares, _ error) {
+	parties := map[string]*uint32{
+		"owner": &s.owner, "author": &s.owner, "node": &s.node, "miner": &s.node,
+		"validators": &s.validators, "fund": &s.fund,
+	}
+	seen := make(map[*uint32]bool)
+	for _, text := range values {
+		name, value, _ := strings.Cut(text, "=")
+		percent, err := strconv.ParseUint(strings.TrimSuffix(value, "%"), 10, 8)
+		share := parties[strings.TrimSpace(name)]
+		if err != nil || share == nil || seen[share] {
+			return s, usagef("invalid --shares %.40q: name each of owner, node, validators and fund at "+
+				"most once, with a whole percentage, as in owner=80,node=20", text)
+		}
+		*share, seen[share] = uint32(percent), true
+	}
+	if sum := s.node + s.validators + s.owner + s.fund; sum != 100 {
+		return s, usagef("the --shares add up to %d, not to 100", sum)
+	}
+	return s, nil
+}
+
+// apply returns a copy of some terms with these shares.
+func (s shares) apply(t *cerberusv1.Terms) (*cerberusv1.Terms, error) {
+	if t.GetPaidOn() == cerberusv1.PaidOn_PAID_ON_UNSPECIFIED {
+		return nil, usagef("--shares needs terms with prices; name a preset such as vendor")
+	}
+	return &cerberusv1.Terms{
+		PaidOn: t.GetPaidOn(), MinerShare: s.node, ValidatorShare: s.validators, OwnerShare: s.owner,
+		FundShare: s.fund, BondPrices: t.GetBondPrices(), Licences: t.GetLicences(),
+		Transfers: t.GetTransfers(),
+	}, nil
+}
