@@ -204,7 +204,7 @@ func (v *view) look(s *Status) {
 		v.Names[b.ID] = b.Name
 		v.Licensed = v.Licensed || b.Route != ""
 		v.Priced = v.Priced || b.Price != ""
-		if b.Name != "" {
+		if b.Name != "" && b.ID != 0 {
 			v.AllBrains++
 		}
 	}

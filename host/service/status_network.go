@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -21,7 +22,7 @@ func pageTime(ms int64) time.Time {
 	return time.UnixMilli(ms)
 }
 
-// pageBrains lists the slots in use, and those that somebody has a licence for.
+// pageBrains lists the Brains, the seals, and the empty slots that have a licence.
 func pageBrains(v *state.View, figures map[abi.BrainID]receipts.Figures) []page.Brain {
 	var list []page.Brain
 	for _, b := range v.Brains() {
@@ -40,8 +41,17 @@ func pageBrains(v *state.View, figures map[abi.BrainID]receipts.Figures) []page.
 		}
 		list = append(list, row)
 	}
+	for _, x := range v.Seals() {
+		row := page.Brain{ID: x.Brain, Name: x.Name, Owner: x.Author, Sealed: true}
+		if price := v.Price(x.Brain); price > 0 {
+			row.Price = units(price)
+		}
+		list = append(list, row)
+	}
 	for _, id := range v.EmptySlots() {
-		list = append(list, page.Brain{ID: id})
+		if !slices.ContainsFunc(list, func(b page.Brain) bool { return b.ID == id }) {
+			list = append(list, page.Brain{ID: id})
+		}
 	}
 	for i := range list {
 		if l, ok := v.Licence(list[i].ID); ok {

@@ -5,7 +5,9 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+	"github.com/cerberus-host/cerberus/internal/rows"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -22,6 +24,7 @@ func (s *Server) askSection() section {
 		},
 		raw: map[string]http.HandlerFunc{
 			"GET /ask/answers/{id}/{kind}": s.saveAnswers, "GET /list/answers/{id}/{kind}": s.saveScreening,
+			"GET /ask/template": s.saveTemplate,
 		},
 	}
 }
@@ -56,7 +59,11 @@ type panel struct {
 	// With [Options.Outsource], one of these reports whether bonded pools can get the questions.
 	Outsourced, NotOutsourced bool
 	// Sealed reports that the model stays with the seal's members.
-	Sealed  bool
+	Sealed bool
+	// Quota is the remainder of the user's quota for a seal, or nil.
+	Quota *client.Quota
+	// Wide reports that the Brain has so many inputs that a table comes before the form.
+	Wide    bool
 	Table   tableView
 	Trouble *trouble
 	// Chat is set instead of the other fields for a chat Brain.
@@ -161,7 +168,11 @@ func (s *Server) panel(v *visit, name string, welcome bool) (*panel, error) {
 		return &panel{Chat: &brainEntry{Name: m.Name, Title: words.Title, Summary: words.Summary}}, nil
 	}
 	s.makeReady(v.Context(), name)
-	return s.restoredPanel(v.lang, b, welcome), nil
+	p := s.restoredPanel(v.lang, b, welcome)
+	if p.Sealed {
+		p.Quota = s.quota(v.Context(), name)
+	}
+	return p, nil
 }
 
 // restoredPanel returns a Brain's panel with its latest question, which thus survives a reload. If
@@ -186,8 +197,19 @@ func (s *Server) newPanel(lang string, b schema, values filled) *panel {
 	return &panel{
 		Outsourced: s.outsource && eligible, NotOutsourced: s.outsource && !eligible,
 		Form: s.newForm(lang, b, values), Example: hasExample(b), Sealed: b.Manifest().IsSealed(),
+		Wide:  isWide(b.Manifest()),
 		Table: tableView{Brain: nameOf(b), FileMax: tableBytesMax},
 	}
+}
+
+// formInputsMax is the most inputs that people would rather type than upload.
+const formInputsMax = 8
+
+// isWide reports whether every request to a Brain has more than formInputsMax inputs. A Brain whose
+// inputs depend on a choice keeps its form first, because no one template fits it.
+func isWide(m *abi.Manifest) bool {
+	return len(rows.Fields(m)) > formInputsMax &&
+		!slices.ContainsFunc(m.Request, func(f abi.Field) bool { return f.KeysBy != "" })
 }
 
 // nameOf returns a Brain's name in its cluster. That of a sealed one can differ from its module's.

@@ -41,7 +41,7 @@ type answerView struct {
 	Embedding string
 }
 
-type numberView struct{ Label, Value, Unit string }
+type numberView struct{ name, Label, Value, Unit string }
 
 type readableView struct{ Label, Value string }
 
@@ -93,7 +93,7 @@ func viewAnswer(b schema, r *client.Result, lang string) *answerView {
 			continue
 		}
 		label, unit := words.Quantity(n.Name)
-		v.Numbers = append(v.Numbers, numberView{label, numberText(r, n.Name, n.Value), unit})
+		v.Numbers = append(v.Numbers, numberView{n.Name, label, numberText(r, n.Name, n.Value), unit})
 	}
 	return v
 }
@@ -131,6 +131,7 @@ func (q question) Failure(lang string) *failure {
 	f := &failure{trouble: q.server.explain(lang, q.err), Moved: errors.Is(q.err, gateway.ErrModule)}
 	// Tables do not track steps, and the message for an unreachable node needs no addition.
 	f.Unsent = q.table == nil && q.steps.at < stepSend && !errors.Is(q.err, client.ErrUnreachable)
+	f.Partial = q.table != nil && len(q.table.answers) > 0
 	p, ok := errors.AsType[client.Problem](q.err)
 	switch {
 	case !ok:
@@ -156,6 +157,8 @@ type failure struct {
 
 	// Unsent tells that nothing of the question left this computer.
 	Unsent bool
+	// Partial reports that earlier rows of the table have answers.
+	Partial bool
 	// Trial tells that the cluster proves under a trial setup, which a person can allow.
 	Trial bool
 	// Untrusted tells that a person has to trust a setup first.

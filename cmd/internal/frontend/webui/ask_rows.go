@@ -1,15 +1,21 @@
 package webui
 
 import (
+	"cmp"
 	"context"
+	"encoding/csv"
+	"io"
+	"math"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway/csvask"
+	"github.com/cerberus-host/cerberus/internal/rows"
 )
 
 const (
@@ -106,7 +112,12 @@ type rowsView struct {
 	Proofs []string
 	// Left is about how long the rest takes; empty before the first answer.
 	Left string
-	Rows []rowView
+	// Numbers are the headings of the columns for the answers' numbers, such as one for each class.
+	Numbers []string
+	Rows    []rowView
+	// Histogram is nil until the table is complete. Model is a result that names a sealed model.
+	Histogram *histogram
+	Model     *client.Result
 	// More counts answers that are not shown.
 	More int
 }
@@ -117,7 +128,15 @@ type rowView struct {
 	// Answer is nil if Refused says why there is none.
 	Answer  *answerView
 	Refused string
+	// Numbers has a cell for each of the table's columns of numbers.
+	Numbers []numberCell
 }
+
+// numberCell is a number, and its error if it has one.
+type numberCell struct{ Value, Error string }
+
+// numberColumnsMax bounds the columns of numbers. Further numbers are written beside the label.
+const numberColumnsMax = 16
 
 // Rows returns the answers to the rows of a table; nil if one request was asked about.
 func (q question) Rows(lang string) *rowsView {
@@ -132,33 +151,107 @@ func (q question) Rows(lang string) *rowsView {
 	for _, column := range q.table.kept {
 		v.Kept = append(v.Kept, q.server.columnName(lang, q.table.rows.Columns[column], column))
 	}
-	for i, a := range q.table.answers {
-		if a.Result != nil {
-			v.Answered++
-			v.Proofs = appendNew(v.Proofs, gateway.ProofOf(a.Attestation).State)
+	var names []string
+	for _, a := range q.table.answers {
+		if a.Result == nil {
+			continue
 		}
-		if i < rowsShown {
-			v.Rows = append(v.Rows, q.viewRow(lang, i))
+		v.Answered++
+		v.Proofs = appendNew(v.Proofs, gateway.ProofOf(a.Attestation).State)
+		if q.brain.Sealed() {
+			v.Model = a.Result
+		}
+		for _, n := range a.Answer.Numbers {
+			if n.Name != confidence && len(names) < numberColumnsMax {
+				names = appendNew(names, n.Name)
+			}
 		}
 	}
-	if v.Answered > 0 {
-		v.NotFor = q.brain.About(lang).NotFor
+	for i := range min(len(q.table.answers), rowsShown) {
+		v.Rows = append(v.Rows, q.viewRow(lang, i, names))
+	}
+	if v.Answered == 0 {
+		return v
+	}
+	words := q.brain.About(lang)
+	for _, name := range names {
+		label, unit := words.Quantity(name)
+		if unit != "" {
+			label += " (" + unit + ")"
+		}
+		v.Numbers = append(v.Numbers, label)
+	}
+	if v.NotFor = words.NotFor; len(q.table.answers) == v.Total || q.err != nil {
+		v.Histogram = q.histogram(lang, names, v.Numbers)
 	}
 	return v
 }
 
-func (q question) viewRow(lang string, i int) rowView {
+// histogram returns the distribution of the table's main score: that of the second of two classes,
+// the confidence among more classes, or else the first number. labels are those of the names.
+func (q question) histogram(lang string, names, labels []string) *histogram {
+	name, label := confidence, q.server.words.text(lang, "table.confidence")
+	classes := q.brain.Manifest().Answer.Labels
+	switch i := slices.Index(names, cmp.Or(classes[min(len(classes), 1):]...)); {
+	case len(classes) == 2 && i >= 0:
+		name, label = names[i], labels[i]
+	case len(classes) == 0 && len(names) > 0:
+		name, label = names[0], labels[0]
+	}
+	var scores []float64
+	probabilities := len(classes) > 0
+	for _, a := range q.table.answers {
+		if a.Result == nil {
+			continue
+		}
+		if score, found := a.Answer.Get(name); found && !math.IsNaN(score) && !math.IsInf(score, 0) {
+			const noise = 0.01
+			scores, probabilities = append(scores, score), probabilities && math.Abs(score-0.5) < 0.5+noise
+		}
+	}
+	return newHistogram(label, scores, probabilities)
+}
+
+// viewRow returns row i, with a cell for each of the named numbers.
+func (q question) viewRow(lang string, i int, names []string) rowView {
 	a := q.table.answers[i]
-	row := rowView{Line: a.Line}
+	row := rowView{Line: a.Line, Numbers: make([]numberCell, len(names))}
 	for _, column := range q.table.kept {
 		row.Kept = append(row.Kept, abi.Printable(q.table.rows.List[i].Cells[column], cellBytesShown))
 	}
-	if a.Result != nil {
-		row.Answer = viewAnswer(q.brain, a.Result, lang)
-	} else if a.Why != nil {
-		row.Refused = q.server.refusal(lang, q.brain, a.Why)
+	if a.Result == nil {
+		if a.Why != nil {
+			row.Refused = q.server.refusal(lang, q.brain, a.Why)
+		}
+		return row
 	}
+	row.Answer = viewAnswer(q.brain, a.Result, lang)
+	row.Answer.Numbers = slices.DeleteFunc(row.Answer.Numbers, func(n numberView) bool {
+		column := slices.Index(names, n.name)
+		if column >= 0 {
+			cell := &row.Numbers[column]
+			cell.Value, cell.Error, _ = strings.Cut(n.Value, " ±")
+		}
+		return column >= 0
+	})
 	return row
+}
+
+// saveTemplate writes the header of a table for a Brain.
+func (s *Server) saveTemplate(w http.ResponseWriter, r *http.Request) {
+	b, err := s.describe(r.Context(), r.URL.Query().Get("brain"))
+	if err != nil {
+		s.refuse(w, r, err)
+		return
+	}
+	var names []string
+	for _, name := range rows.Fields(b.Manifest()) {
+		names = append(names, csvask.Cell(name))
+	}
+	w.Header().Set("Content-Type", "text/csv; charset=utf-8")
+	// An error means that the browser is gone.
+	_, _ = io.WriteString(w, csvask.ByteOrderMark)
+	_ = csv.NewWriter(w).WriteAll([][]string{names})
 }
 
 // saveAnswers writes a table with its answers, as the person's spreadsheet reads it.

@@ -74,6 +74,10 @@ type tableView struct {
 	First string
 	// Sum is the total price of the rows, or empty if they are free.
 	Sum string
+	// Quota is the remainder of the user's quota for a seal, or nil. Short reports that the table
+	// exceeds it.
+	Quota *client.Quota
+	Short bool
 	// Fault says why nothing can be asked.
 	Fault string
 	// Job asks about the rows.
@@ -87,7 +91,10 @@ func (s *Server) postTable(v *visit) (part, error) {
 		return part{}, err
 	}
 	t := table{file: rand.Text()}
-	if t.brain, err = s.open(v.Context(), values.text["brain"]); err != nil {
+	if t.brain, err = s.open(v.Context(), values.text["brain"]); err == nil && t.brain.Sealed() {
+		t.brain, err = s.gateway().Current(v.Context(), values.text["brain"]) // for its price
+	}
+	if err != nil {
 		return part{}, err
 	}
 	if file := values.files["table"]; file != nil {
@@ -205,12 +212,19 @@ func (s *Server) countRows(ctx context.Context, lang string, t *table, view *tab
 	}
 	view.Hidden, view.Fractions = t.rows.Hidden, inputLabels(t.brain.About(lang), t.rows.Fractions)
 	view.Absent = inputLabels(t.brain.About(lang), t.rows.Unassigned)
+	if t.brain.Sealed() {
+		view.Quota = s.quota(ctx, t.brain.Name())
+		view.Short = view.Quota != nil && view.Quota.Left < uint64(view.Requests)
+	}
 	if t.brain.Price() == "" {
 		return nil
 	}
 	tasks, err := t.brain.Tasks(ctx, t.rows)
+	if view.Short {
+		tasks = int(view.Quota.Left)
+	}
 	if err == nil {
-		view.Sum, err = sum(t.brain.Price(), tasks)
+		view.Sum, err = sum(t.brain.Price(), max(tasks, min(tasks, 1)*t.brain.QuestionsMin()))
 	}
 	return err
 }

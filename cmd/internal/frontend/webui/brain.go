@@ -3,6 +3,7 @@ package webui
 import (
 	"context"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -36,6 +37,11 @@ func (s *Server) showBrain(v *visit, name string) (part, error) {
 		return part{}, err
 	}
 	i := slices.IndexFunc(brains, func(b *cerberusv1.Brain) bool { return b.GetName() == name })
+	if i < 0 {
+		if p, err := s.showSeal(v, name); !errors.Is(err, client.ErrNoSeal) {
+			return p, err
+		}
+	}
 	if i < 0 || activeVersion(brains[i]) == nil {
 		return part{}, fmt.Errorf("%w: there is no Brain %.80q", client.ErrRefused, name)
 	}

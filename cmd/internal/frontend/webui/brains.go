@@ -21,6 +21,7 @@ type brainKeeper interface {
 	Brains(ctx context.Context) ([]*cerberusv1.Brain, error)
 	Summaries(ctx context.Context, language string) ([]client.Summary, error)
 	Seals(ctx context.Context, language string) ([]gateway.Sealed, error)
+	SealStatus(ctx context.Context, name string) (*client.SealStatus, error)
 	Exams(ctx context.Context) ([]client.Exam, error)
 	// learn caches the descriptions of Brains, with a short timeout.
 	learn(ctx context.Context, brains []*cerberusv1.Brain)
@@ -45,6 +46,11 @@ func (r brainReader) Summaries(ctx context.Context, language string) ([]client.S
 // Seals lists the sealed lists and Brains.
 func (r brainReader) Seals(ctx context.Context, language string) ([]gateway.Sealed, error) {
 	return gateway.Seals(ctx, r.client, language)
+}
+
+// SealStatus describes a seal.
+func (r brainReader) SealStatus(ctx context.Context, name string) (*client.SealStatus, error) {
+	return r.client.SealStatus(ctx, name)
 }
 
 // Exams lists those of the cluster.
@@ -195,9 +201,9 @@ func (s *Server) findBrains(v *visit, text string) (brainsView, error) {
 	if err != nil {
 		return out, err
 	}
-	kinds := make(map[string]string)
+	sealed := make(map[string]gateway.Sealed)
 	for _, seal := range seals {
-		brains, kinds[seal.Seal.Name] = append(brains, seal.Summary), sealWord(seal)
+		brains, sealed[seal.Seal.Name] = append(brains, seal.Summary), seal
 	}
 	if text != "" {
 		brains = rankBrains(text, brains)
@@ -205,7 +211,9 @@ func (s *Server) findBrains(v *visit, text string) (brainsView, error) {
 	for i, b := range brains {
 		row := newBrainRow(v.lang, b.Record, nil)
 		row.Title, row.Summary, row.track = b.Text.Title, b.Text.Summary, tracks[row.Number]
-		row.Seal = kinds[row.Name]
+		if seal, found := sealed[row.Name]; found {
+			row.Seal, row.Version = sealWord(seal), seal.Version
+		}
 		switch {
 		case i >= gateway.MatchesDefault && !row.contains(text):
 		case len(out.Rows) == rowsMax:

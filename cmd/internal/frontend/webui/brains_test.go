@@ -51,6 +51,10 @@ func (f fakeBrains) Summaries(ctx context.Context, language string) ([]client.Su
 
 func (f fakeBrains) Seals(context.Context, string) ([]gateway.Sealed, error) { return nil, nil }
 
+func (f fakeBrains) SealStatus(context.Context, string) (*client.SealStatus, error) {
+	return nil, client.ErrNoSeal
+}
+
 func (f fakeBrains) Exams(context.Context) ([]client.Exam, error) {
 	return []client.Exam{{Name: "hidden-set", Rows: 4, Scores: []client.ExamScore{
 		{Brain: "entrant", Right: 2, Accuracy: .5, Low: .15, High: .85},

@@ -217,7 +217,8 @@ func (s *Server) month(
 	}
 	out.Units = network.GetBooks() != nil
 	sums := make(brainSums)
-	if out.Capped, err = s.sumMonth(ctx, m, sums); err != nil {
+	seals, _ := s.units.SealNames(ctx) // A seal without a name is listed by its slot.
+	if out.Capped, err = s.sumMonth(ctx, m, sums, seals); err != nil {
 		return out, err
 	}
 	for _, b := range brains {
@@ -247,7 +248,9 @@ func (sums brainSums) of(number uint32) *brainSum {
 }
 
 // sumMonth adds the account's receipts of a month to sums, and reports whether it left out some.
-func (s *Server) sumMonth(ctx context.Context, m billing.Month, sums brainSums) (bool, error) {
+func (s *Server) sumMonth(
+	ctx context.Context, m billing.Month, sums brainSums, seals billing.SealNames,
+) (bool, error) {
 	who, seen := s.units.Address(), 0
 	var found billing.Corrections
 	_, err := s.units.BookedReceipts(ctx, &cerberusv1.ListReceiptsRequest{
@@ -258,7 +261,7 @@ func (s *Server) sumMonth(ctx context.Context, m billing.Month, sums brainSums) 
 		}
 		switch found.Note(r); {
 		case billing.IsWork(r):
-			return sums.of(r.GetBrain()).add(r, who)
+			return sums.of(r.GetBrain()).add(r, who, seals)
 		case billing.IsRerunPay(r) && bytes.Equal(r.GetPayee(), who[:]):
 			return sums.of(r.GetBrain()).AsValidator.Add(billing.QuantityOf(r.GetAmount()))
 		case billing.IsForfeit(r) && bytes.Equal(r.GetPayer(), who[:]):
@@ -290,10 +293,15 @@ func (b *brainSum) correct(c *billing.Correction, who abi.Address) (err error) {
 	return err
 }
 
-// add adds the receipt of a question, or of a session of calls, which counts as one question.
-func (b *brainSum) add(r *cerberusv1.Receipt, who abi.Address) error {
+// add adds the receipt of a question or a session. That of a seal counts as the questions that it
+// charges, and any other as one.
+func (b *brainSum) add(r *cerberusv1.Receipt, who abi.Address, seals billing.SealNames) error {
+	name, questions := seals.Sold(r)
+	if b.Name = cmp.Or(b.Name, name); name == "" {
+		questions = 1
+	}
 	if string(r.GetClient()) == string(who[:]) {
-		b.Asked++
+		b.Asked += uint64(questions)
 		b.Work += r.GetWork()
 	}
 	for _, p := range []struct {
@@ -353,6 +361,9 @@ func (s *Server) moved(lang string, m billing.Moved) string {
 			return say("receipts.owned", r.GetBrain())
 		}
 	case cerberusv1.ReceiptKind_RECEIPT_KIND_CALLS:
+		if m.Seal != "" && r.GetRefund() == cerberusv1.RefundReason_REFUND_REASON_UNSPECIFIED {
+			return say("receipts.sold", m.Rows, m.Seal, other(r.GetPayer()))
+		}
 		return say(callsKey(r, who), r.GetBrain())
 	case cerberusv1.ReceiptKind_RECEIPT_KIND_ISSUE:
 		return say("receipts.issued")

@@ -36,7 +36,7 @@ func TestMonthlySumsIncludeCorrections(t *testing.T) {
 		t.Fatal(err)
 	}
 	sums := make(brainSums)
-	if _, err := v.server.sumMonth(t.Context(), month, sums); err != nil {
+	if _, err := v.server.sumMonth(t.Context(), month, sums, nil); err != nil {
 		t.Fatal(err)
 	}
 	want := brainSum{

@@ -9,6 +9,7 @@ import { guarding } from './guard.js'
 import { listing } from './lists.js'
 import { looking } from './look.js'
 import { arriving } from './newcomer.js'
+import { selling } from './selling.js'
 import { studying } from './sites.js'
 import { World } from './world.js'
 
@@ -33,6 +34,7 @@ describe('the page in Chromium', { timeout: 900_000, skip }, () => {
     looking(world)
   })
   describe('with a seal', () => listing(world))
+  describe('with a vendor', () => selling(world))
   describe('with a study', () => studying(world))
   describe('one by one', () => changing(world))
 })

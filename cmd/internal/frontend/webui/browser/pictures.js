@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { publishWatch, screenTable } from './lists.js'
 import { entries } from './look.js'
 import { askExample, askLibrary, askTable, asNewcomer, makeLibrary } from './newcomer.js'
+import { sell } from './selling.js'
 import { desktop, phone, settled, World } from './world.js'
 
 /**
@@ -16,15 +17,18 @@ try {
   await publishWatch(world)
   for (const [width, size] of Object.entries({ desktop, phone })) {
     for (const locale of ['en', 'ja']) {
+      /** @param {Page} page @param {string} view */
+      const shoot = async (page, view) => {
+        for (const colorScheme of /** @type {const} */ (['dark', 'light'])) {
+          await page.emulateMedia({ colorScheme })
+          const path = join(folder, `${view}-${width}-${colorScheme}-${locale}.png`)
+          await page.screenshot({ path, fullPage: true })
+        }
+      }
+      await sell(world, { ...size, locale }, shoot, `sale-${width}-${locale}`)
       await asNewcomer(world, { ...size, locale }, async (page) => {
         /** @type {Look} */
-        const look = async (view) => {
-          for (const colorScheme of /** @type {const} */ (['dark', 'light'])) {
-            await page.emulateMedia({ colorScheme })
-            const path = join(folder, `${view}-${width}-${colorScheme}-${locale}.png`)
-            await page.screenshot({ path, fullPage: true })
-          }
-        }
+        const look = (view) => shoot(page, view)
         await askExample(page, look)
         await askTable(page, look)
         await makeLibrary(world, page, `handbook-${width}-${locale}`, look)

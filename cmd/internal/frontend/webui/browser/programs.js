@@ -90,6 +90,23 @@ export async function startNode(binary, folder, more = [], listen = undefined) {
 }
 
 /**
+ * startVendor starts a node that sells the seals of a user, who has a folder of that name.
+ * @param {string} binary
+ * @param {string} folder
+ * @param {string} name
+ */
+export function startVendor(binary, folder, name) {
+  const args = [
+    'node',
+    '--vendor',
+    '--listen=127.0.0.1:0',
+    '--data-dir',
+    join(folder, `${name}-node`),
+  ]
+  return start(binary, args, join(folder, name), /listens on (http\S+)\n/)
+}
+
+/**
  * startPage starts the page of a new user.
  * @param {string} binary
  * @param {string} folder
