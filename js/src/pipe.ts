@@ -128,7 +128,9 @@ export class Pipe {
     if (!call) return
     if (message.event !== undefined) {
       if (message.event === 'text') call.stream?.onText?.(message.text ?? '')
-      if (message.event === 'wait') process.emitWarning(message.text ?? '', 'CerberusWarning')
+      if (message.event === 'wait' || message.event === 'warning') {
+        process.emitWarning(message.text ?? '', 'CerberusWarning')
+      }
       if (message.event === 'progress') {
         call.stream?.onProgress?.(message.done ?? 0, message.total ?? 0)
       }

@@ -58,6 +58,11 @@ export interface Description extends Match {
   example: Record<string, unknown> | null
   /** The edition and the rules of a sealed list. */
   list?: ListInfo
+  /** The author of a seal, and the last day on which it is valid. */
+  author?: string
+  last_day?: string
+  /** The questions to a seal that the client has left; absent for its author, or if unknown. */
+  quota?: number
 }
 
 /** The decrypted answer. Its numbers are fields beside the label. */
@@ -128,6 +133,8 @@ export interface Result {
     proven_bits: number
     honest_bits: number
   }
+  /** The author's name for the module. */
+  version?: string
   /** The fields that were sent in plaintext. */
   public_arguments: Record<string, string>
   /** The bounds on the answer's error that the proof guarantees; if `sampled`, only `scores`. */

@@ -26,6 +26,10 @@ ANSWERED_ROWS = (
     "{} other rows were answered and are in this error's partial; asking about them again would "
     'repeat any charge. With errors="coerce", a refused row raises no error'
 )
+PARTIAL_ROWS = (
+    "The answers to {} rows are in this error's partial; asking about them again would repeat any "
+    "charge"
+)
 BUDGET_OF_COPY = (
     "the call has a price, but a client that was copied by fork or pickle has no budget; use "
     "threads or model.scorer(budget=...), or create a Client(budget=...) in this process"

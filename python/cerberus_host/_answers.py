@@ -9,6 +9,10 @@ from typing import Any
 from cerberus_host._frames import frame_like
 from cerberus_host._results import Answer
 
+# The version of an imported model whose author names none. Programs expect its DataFrames to have
+# no columns for the model.
+VERSION_DEFAULT = "1.0.0"
+
 
 def frame_of(answers: Sequence[Answer | Exception], like: Any, *, coerced: bool) -> Any:
     """Return answers as a DataFrame that resembles `like`.
@@ -35,7 +39,16 @@ def frame_of(answers: Sequence[Answer | Exception], like: Any, *, coerced: bool)
     if any(a and (a.raw.get("precision") or {}).get("model") == "bounded" for a in results):
         stated = [a and max(a.stated_errors.values(), default=None) for a in results]
         columns[unused("stated error", set(columns))] = stated
-    return frame_like(columns, like)
+    first = next((a for a in results if a), None)
+    model = {"version": first.version, "module": first.module} if first else {}
+    sealed = first and first.proof.state in ("member", "members")
+    if sealed and model["version"] not in ("", VERSION_DEFAULT):
+        for name, value in model.items():
+            columns[unused(name, set(columns))] = [a and value for a in results]
+    frame = frame_like(columns, like)
+    if first and hasattr(frame, "iloc"):
+        frame.attrs.update(brain=first.brain, **model)
+    return frame
 
 
 def unused(name: str, taken: set[str]) -> str:

@@ -9,9 +9,16 @@ from copy import copy
 from decimal import Decimal
 from typing import Any, Literal, Protocol, Self, TypeAlias, TypedDict, Unpack, overload
 
-from cerberus_host._advice import ANSWERED_ROWS, BUDGET_OF_COPY, call_error
+from cerberus_host._advice import ANSWERED_ROWS, BUDGET_OF_COPY, PARTIAL_ROWS, call_error
 from cerberus_host._answers import frame_of, warn
-from cerberus_host._errors import CerberusError, NotAskedError, RowError, UsageError, row_error
+from cerberus_host._errors import (
+    CerberusError,
+    NotAskedError,
+    RowError,
+    UsageError,
+    printable,
+    row_error,
+)
 from cerberus_host._lists import frame_of_screening, has_time, read_key, read_keys
 from cerberus_host._model import Errors, Model
 from cerberus_host._options import amount, path, seconds, switch
@@ -156,6 +163,7 @@ class Client:
         self._program = None if program is None else os.fspath(program)
         self._node, self._language, self._timeout = node, language, seconds("timeout", timeout)
         self._limit = amount("budget", budget)
+        self._risen: dict[str, Decimal] = {}  # The last price that was warned of, by name.
         self._owner: object = None  # Keeps a LocalNode running as long as its client is in use.
         self._own = Session(self._program, self._flags, self._limit)
 
@@ -177,7 +185,7 @@ class Client:
 
     def __setstate__(self, state: dict[str, Any]) -> None:
         """Restore the options, without a budget."""
-        vars(self).update(state)
+        vars(self).update({"_risen": {}} | state)
         self._own = Session(self._program, self._flags, Decimal(0))
 
     def __deepcopy__(self, _: object) -> Self:
@@ -375,6 +383,10 @@ class Client:
         session = self._session()
         with closing(session.pipe().call(call, self._timeout)) as messages:
             for message in messages:
+                if message.get("event") == "warning":
+                    if message["code"] == "price_rose":
+                        self._risen[message["values"]["name"]] = Decimal(message["values"]["new"])
+                    warn([printable(message["text"])])
                 if "error" in message:
                     error = call_error(message["error"])
                     error.partial = read_partial(message)
@@ -419,6 +431,9 @@ class Client:
             if error.code == "too_large" and len(table.index) > 1:
                 return self._long_rows(name, table, errors, quiet=quiet, **fields)
             if error.code != "row_refused":
+                if error.partial:
+                    text = str(error).rstrip(".")
+                    error.args = (f"{text}. {PARTIAL_ROWS.format(len(error.partial))}",)
                 raise
             error.code = error.values.get("cause", error.code)
             refused = row_error(error, int(error.values["index"]), table.index)
@@ -447,7 +462,7 @@ class Client:
                     if isinstance(answer, RowError):
                         answer.position += start
                 answers += part
-        except (CerberusError, KeyboardInterrupt) as error:
+        except (CerberusError, KeyboardInterrupt, Warning) as error:
             later = {len(answers) + i: a for i, a in getattr(error, "partial", {}).items()}
             vars(error)["partial"] = answered(answers) | later
             raise

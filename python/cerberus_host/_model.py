@@ -3,13 +3,15 @@
 import math
 import re
 from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import replace
+from decimal import Decimal
 from typing import TYPE_CHECKING, Any, Literal, NoReturn, TypeAlias
 
 from cerberus_host._answers import warn
 from cerberus_host._errors import RowError, UsageError
 from cerberus_host._labels import quote, unquote
 from cerberus_host._options import amount
-from cerberus_host._results import Answer, Description
+from cerberus_host._results import Answer, Description, Estimate
 from cerberus_host._scorer import Scorer
 from cerberus_host._tables import Table, cell, native, read_table
 
@@ -75,6 +77,15 @@ class Model:
             return max((int(name[1:]) + 1 for name in self._columns), default=0)
         return len(self._columns)
 
+    def estimate(self, X: Any) -> Estimate:
+        """Return the cost of a table or of a number of rows, and the remaining quota.
+
+        Nothing is sent or paid. The rows of a public Brain can cost less, because they share tasks.
+        """
+        rows = X if isinstance(X, int) else len(read_table(X, self._columns).index)
+        now = self.client.describe(self.description.name)
+        return Estimate(rows=rows, price=now.price, cost=rows * now.price, quota=now.quota)
+
     def answers(self, X: Any, *, errors: Errors = "raise") -> list[Answer | RowError]:
         """Return the whole answer to each row, with its numbers, proof and notices."""
         return self._answers(X, errors, quiet=True)
@@ -136,7 +147,11 @@ class Model:
     def _answers(self, X: Any, errors: Errors, *, quiet: bool) -> list[Answer | RowError]:
         name, module = self.description.name, self.description.module
         table = self._select(read_table(X, self._columns))
-        return self.client._rows(name, table, errors, quiet=quiet, module=module)
+        try:
+            return self.client._rows(name, table, errors, quiet=quiet, module=module)
+        finally:
+            if (price := self.client._risen.get(name, 0)) > self.description.price:
+                self.description = replace(self.description, price=Decimal(price))
 
     def _ask(self, X: Any, errors: Errors) -> list[Answer | None]:
         """Return an answer or None for each row, and warn of notices, which arrays cannot hold."""

@@ -93,6 +93,7 @@ class Answer(Result):
     not_for: str = field(default="", repr=False)
     public_arguments: Mapping[str, str] = field(default_factory=dict, repr=False)
     brain: str = field(default="", repr=False)
+    version: str = field(default="", repr=False)
     module: str = field(default="", repr=False)
     task: str = field(default="", repr=False)
     why: Explanation | None = field(default=None, repr=False)
@@ -203,9 +204,16 @@ class Match(Result):
 
 @dataclass(frozen=True, kw_only=True)
 class Description(Match):
-    """A Brain's inputs and outputs. `schema` is the JSON Schema of a request."""
+    """A Brain's inputs and outputs. `schema` is the JSON Schema of a request.
+
+    A seal has an `author` and a `last_day`. `quota` is the number of questions that the client had
+    left when it was described; it is None for the author, and if no member responded.
+    """
 
     version: str = ""
+    quota: int | None = field(default=None, compare=False)
+    author: str = field(default="", repr=False)
+    last_day: str = field(default="", repr=False, compare=False)
     classes: tuple[str, ...] = ()
     numbers: tuple[str, ...] = field(default=(), repr=False)
     columns: tuple[str, ...] = field(default=(), repr=False)
@@ -213,6 +221,16 @@ class Description(Match):
     variants: tuple[Mapping[str, Any], ...] = field(default=(), repr=False)
     schema: Mapping[str, Any] = field(default_factory=dict, repr=False)
     example: Mapping[str, Any] | None = field(default=None, repr=False)
+
+
+@dataclass(frozen=True, kw_only=True)
+class Estimate:
+    """The most that a table costs at the current price, and the `quota` of its `Description`."""
+
+    rows: int
+    price: Decimal
+    cost: Decimal
+    quota: int | None
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -46,6 +46,7 @@ class Scorer:
         # A column's source is the name of a number or of an attribute, and says which.
         sources = [("label", False)] * bool(about.classes) + [(n, True) for n in self._numbers]
         sources += [(name, False) for name in ("proof", "error", "notices", "stated error")]
+        sources += [("version", False), ("module", False)] * about.sealed
         names: dict[tuple[str, bool], str] = {}
         for source in sorted(sources, key=lambda source: source[1]):
             names[source] = unused(source[0], {*self._keep, *names.values()})
@@ -131,7 +132,8 @@ class Scorer:
             return "; ".join([*answer.notices, *others]) or None
         if name == "stated error":
             return max(answer.stated_errors.values(), default=None)
-        return {"label": answer.label, "proof": answer.proof.state}.get(name)
+        model = {"version": answer.version, "module": answer.module}
+        return {"label": answer.label, "proof": answer.proof.state, **model}.get(name)
 
     def _frame(self, like: Any, answers: Sequence[Answer | RowError]) -> Any:
         columns = [

@@ -22,6 +22,7 @@ def export(
     out: str | Path = ".",
     labels: Sequence[Any] = (),
     summary: str = "",
+    version: str = "",
     sealed: bool = False,
     bootstrap: bool = False,
     program: str | Path | None = None,
@@ -32,9 +33,9 @@ def export(
     model may also be an MLflow model or its directory. X and y are held-out rows and their targets;
     y is None for a clustering, and is ignored for ranks and survival scores. labels are the class
     names in the model's output order, for models that do not record them. summary says what the
-    Brain is for, in listings and searches. options are additional flags for `cerberus brain
-    import`, such as "--agree=0.95". The model is not modified, and no rows are left on disk. Every
-    failure is an ExportError.
+    Brain is for, in listings and searches. version, such as "2027-01", names this model in every
+    answer. options are additional flags for `cerberus brain import`, such as "--agree=0.95". The
+    model is not modified, and no rows are left on disk. Every failure is an ExportError.
 
     A sealed Brain (experimental) is published with `Client.publish_seal`, and its weights stay with
     the nodes that you choose.
@@ -75,6 +76,8 @@ def export(
             command.append(f"--labels={table.listed(labels)}")
         if summary:
             command.append(f"--summary={summary}")
+        if version:
+            command.append(f"--version={version}")
         if sealed:
             command.append("--sealed")
         if bootstrap:

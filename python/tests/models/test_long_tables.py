@@ -18,6 +18,7 @@ from loans import applicants, check_parquet, check_scores, sell_linear, typed_ro
 from support import PATIENCE, Case, shared_node
 
 COLUMNS = ["id", "label", "0", "1", "confidence", "proof", "error", "notices", "stated error"]
+COLUMNS += ["version", "module"]
 
 
 class ScorerTest(Case):
