@@ -412,7 +412,8 @@ func TestSealedModule(t *testing.T) {
 				t.Errorf("%s: %v, %v", file, info, err)
 			}
 		}
-		for _, line := range []string{"\n  public ", "\n  an answer ", "\n  a copy "} {
+		worth := map[bool]string{true: "\n  a copy ", false: "\n  imitation "}[r.Sealed.Linear]
+		for _, line := range []string{"\n  public ", "\n  an answer ", worth} {
 			if !strings.Contains(r.Text(), line) {
 				t.Errorf("the report lacks %q:\n%s", line, r.Text())
 			}
