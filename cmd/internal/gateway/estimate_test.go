@@ -112,8 +112,10 @@ func TestWarningsComeBeforePayment(t *testing.T) {
 	kept := riskTable(3)
 	kept.Name = "kept"
 	sheet, err := r.gateway(options).Rows(t.Context(), kept)
-	if r.want("2 at 0.4 price_rose balance"); err == nil || len(sheet.Rows) != 2 {
-		t.Errorf("a balance for 2 rows gave %d, and %v", len(sheet.Rows), err)
+	// The last two rows are asked concurrently, so either may find the balance too low.
+	if r.want("2 at 0.4 price_rose balance"); err == nil ||
+		sheet.Price != "0.4" && sheet.Price != "0.8" {
+		t.Errorf("a balance for 2 rows paid %s, and %v", sheet.Price, err)
 	}
 }
 
