@@ -101,4 +101,7 @@ const (
 	Forests = 7
 	// StatedErrors allows sealed Brains whose outputs declare their difference from the trained model.
 	StatedErrors = 7
+	// VoterOutages excuses the assignments of workers when a voter fails, and counts no attempt for an
+	// excused one.
+	VoterOutages = 7
 )

@@ -1,7 +1,6 @@
 package state
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -81,45 +80,4 @@ func (c *call) liftBan(m *raftlogv1.LiftBan) *Error {
 	c.note("lift_ban", "node", node)
 	c.emit(Event{Kind: EventNode, Node: node})
 	return nil
-}
-
-// WhyQueued returns why no node can take a task that waits for one. It returns "" if a node can,
-// or if the task does not wait. The text is for people and may change.
-func (v *View) WhyQueued(t *Task) string {
-	if !t.Leasable() {
-		return ""
-	}
-	var silent bool
-	var first *Node
-	var why *Error
-	for n := range v.s.machines() {
-		if !n.Miner || !InRegions(t.Regions, n.Region) {
-			continue
-		}
-		// The state does not know idle workers, but one would have taken the task.
-		if n.Released || v.s.isPool(n.Address) && len(v.s.leases[n.Address]) == 0 &&
-			v.s.nowMS-t.waitsSince() > OutageMS {
-			silent = true
-			continue
-		}
-		refused := v.s.mayRun(t, n)
-		if refused == nil {
-			return ""
-		}
-		if first == nil || compareAddresses(n.Address, first.Address) < 0 {
-			first, why = n, refused
-		}
-	}
-	switch {
-	case first == nil && silent:
-		return "every miner" + inWords(t.Regions) + " is down"
-	case first == nil:
-		return "the cluster has no miner" + inWords(t.Regions)
-	case why.Code == CodeNodeLapsed:
-		const minuteMS = 60 * 1000
-		left := v.s.network.books.backings[first.Address].BarredMS - v.s.nowMS
-		return fmt.Sprintf("miner %s let a lease expire and is banned for another %d min",
-			first.Address, (left+minuteMS-1)/minuteMS)
-	}
-	return "no miner may take it: " + why.Message
 }

@@ -307,6 +307,9 @@ func (c *call) dropNode(who abi.Address) *Error {
 	case n.Voter && c.voters() == 1:
 		return refuse(CodeLastVoter, "address", "%s is the only voter", who)
 	}
+	if n.Voter && !n.Released {
+		c.voterFailed()
+	}
 	c.resp.Count = c.giveBack(who, func(*Task) bool { return true })
 	c.dropCopies(who, func(*Blob) bool { return true })
 	c.leave(&Node{NodeRecord: NodeRecord{Address: who}})
@@ -341,6 +344,9 @@ func (c *call) releaseNode(m *raftlogv1.ReleaseNode) *Error {
 	next := *old
 	next.Released = true
 	c.putNode(next)
+	if old.Voter {
+		c.voterFailed()
+	}
 	for _, r := range c.leases[who] {
 		c.lapse(c.tasks[r.id])
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/level"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 )
@@ -31,12 +32,12 @@ type Assignment struct {
 	HeardMS int64
 
 	deadlineMS int64
-	// stake is 0 for an admitted pool, which uses none of the later fields.
+	// stake is 0 for an admitted pool, which uses only excused of the later fields.
 	stake uint64
 	// claim is the digest of the result that the pool signed.
 	claim abi.Digest
 	// ended is set when the job is over, failed if trusted machines had to repeat it, refuted if two
-	// operators rejected it, and excused if the cluster had an outage meanwhile.
+	// operators rejected it, and excused if the cluster or a voter had an outage meanwhile.
 	ended, failed, refuted, excused bool
 }
 
@@ -175,6 +176,11 @@ func (c *call) assignWork(m *raftlogv1.AssignWork) *Error {
 	if err := c.mayAssign(old, p, m.GetVerdict()); err != nil {
 		return err
 	}
+	if n := c.nodes[c.signer]; n != nil && n.Released && c.level >= level.VoterOutages {
+		back := *n // so that its next failure is released too, which excuses this assignment
+		back.Released = false
+		c.putNode(back)
+	}
 	t, allowed := *old, c.assignmentMS(old, p)
 	a := Assignment{
 		Task: t.ID, Fence: c.index, Pool: who, Worker: m.GetWorker(), Verdict: m.GetVerdict(),
@@ -197,7 +203,7 @@ func (c *call) assignWork(m *raftlogv1.AssignWork) *Error {
 	return nil
 }
 
-// renewWork records heartbeats. It ignores assignments that are over.
+// renewWork records heartbeats, or a voter's outage. It ignores assignments that are over.
 func (c *call) renewWork(m *raftlogv1.RenewWork) *Error {
 	if err := c.needTrusted(); err != nil {
 		return err
@@ -213,7 +219,18 @@ func (c *call) renewWork(m *raftlogv1.RenewWork) *Error {
 			c.putAssignment(a)
 		}
 	}
+	if m.GetOutage() {
+		c.voterFailed()
+	}
 	return nil
+}
+
+// voterFailed excuses all assignments, because the state does not record which voter serves which
+// worker. Only voters and admins can cause this, so a worker cannot excuse itself.
+func (s *State) voterFailed() {
+	if s.level >= level.VoterOutages {
+		s.excuseAssignments(shift{s.nowMS, s.nowMS})
+	}
 }
 
 // abandoned returns at most limit assignments whose workers are silent, or whose verdicts are late.
@@ -231,7 +248,8 @@ func (s *State) abandoned(nowMS int64, limit int) []Assignment {
 	return due[:min(len(due), max(0, limit))]
 }
 
-// takeBack leaves the job of an assignment to other machines. A bonded pool uses up no attempt.
+// takeBack leaves the job of an assignment to other machines. A bonded pool uses up no attempt,
+// and neither does an excused assignment.
 func (c *call) takeBack(a Assignment, why string) {
 	a.ended, a.failed, a.HeardMS = true, true, c.nowMS
 	c.putAssignment(a)
@@ -240,8 +258,11 @@ func (c *call) takeBack(a Assignment, why string) {
 		c.putTask(t) // wakes the other validators
 		return
 	}
-	if a.stake > 0 && t.State == TaskRunning {
+	switch {
+	case a.stake > 0 && t.State == TaskRunning:
 		t.Attempts--
+	case a.stake == 0 && a.excused && c.level >= level.VoterOutages:
+		t.uncount()
 	}
 	c.loseTask(t, why)
 }

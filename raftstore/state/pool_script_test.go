@@ -21,7 +21,7 @@ import (
 //	stake by=Alice amount=100
 //	members by=Bob roles=j open=yes close=yes add=Pat remove=Quin
 //	assign by=n0 who=P task=t roles=j
-//	renew by=n0 who=P,Q
+//	renew by=n0 who=P,Q outage=yes
 //	report by=n0 who=P task=t output=right work=5
 //	report-proof by=n0 who=P task=t bundle=b1
 //	verdict by=n0 who=P task=t reason=proof output=right
@@ -52,7 +52,7 @@ func (x *script) buildPool(verb string, f fields, r Request) (*raftlogv1.Command
 			TaskId: x.digest(f["task"]), Pool: x.address(who), Worker: 7, Verdict: validator,
 		})
 	case "renew":
-		m := &raftlogv1.RenewWork{}
+		m := &raftlogv1.RenewWork{Outage: f["outage"] == "yes"}
 		for _, name := range words(who) {
 			for _, a := range x.s.View().Assignments(x.who(name)) {
 				m.TaskIds = append(m.TaskIds, a.Task[:])

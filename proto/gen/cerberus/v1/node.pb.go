@@ -767,7 +767,9 @@ type ClusterHealth struct {
 	// Whether the node has made the survey that the request asked for. Earlier releases make none.
 	Surveyed bool `protobuf:"varint,7,opt,name=surveyed,proto3" json:"surveyed,omitempty"`
 	// The findings of the survey, other than those in unavailable.
-	Risks         []*Risk `protobuf:"bytes,8,rep,name=risks,proto3" json:"risks,omitempty"`
+	Risks []*Risk `protobuf:"bytes,8,rep,name=risks,proto3" json:"risks,omitempty"`
+	// The work that no machine takes. Only a survey reports it.
+	Stalls        []*Stall `protobuf:"bytes,9,rep,name=stalls,proto3" json:"stalls,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -858,6 +860,86 @@ func (x *ClusterHealth) GetRisks() []*Risk {
 	return nil
 }
 
+func (x *ClusterHealth) GetStalls() []*Stall {
+	if x != nil {
+		return x.Stalls
+	}
+	return nil
+}
+
+// Stall describes tasks that have waited for at least a minute for the same reason.
+type Stall struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The role that they wait for: "miner" or "validator".
+	Role string `protobuf:"bytes,1,opt,name=role,proto3" json:"role,omitempty"`
+	// Their number, up to 1,024.
+	Tasks uint32 `protobuf:"varint,2,opt,name=tasks,proto3" json:"tasks,omitempty"`
+	// How long the oldest has waited.
+	WaitedMs int64 `protobuf:"varint,3,opt,name=waited_ms,json=waitedMs,proto3" json:"waited_ms,omitempty"`
+	// The reason, for people. It names the pools and nodes that could take them.
+	Reason        string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Stall) Reset() {
+	*x = Stall{}
+	mi := &file_cerberus_v1_node_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Stall) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Stall) ProtoMessage() {}
+
+func (x *Stall) ProtoReflect() protoreflect.Message {
+	mi := &file_cerberus_v1_node_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Stall.ProtoReflect.Descriptor instead.
+func (*Stall) Descriptor() ([]byte, []int) {
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *Stall) GetRole() string {
+	if x != nil {
+		return x.Role
+	}
+	return ""
+}
+
+func (x *Stall) GetTasks() uint32 {
+	if x != nil {
+		return x.Tasks
+	}
+	return 0
+}
+
+func (x *Stall) GetWaitedMs() int64 {
+	if x != nil {
+		return x.WaitedMs
+	}
+	return 0
+}
+
+func (x *Stall) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
 // Risk is something that cannot be used, or that has too little redundancy.
 type Risk struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -877,7 +959,7 @@ type Risk struct {
 
 func (x *Risk) Reset() {
 	*x = Risk{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[5]
+	mi := &file_cerberus_v1_node_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -889,7 +971,7 @@ func (x *Risk) String() string {
 func (*Risk) ProtoMessage() {}
 
 func (x *Risk) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[5]
+	mi := &file_cerberus_v1_node_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -902,7 +984,7 @@ func (x *Risk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Risk.ProtoReflect.Descriptor instead.
 func (*Risk) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{5}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Risk) GetCheck() string {
@@ -967,7 +1049,7 @@ type Unavailable struct {
 
 func (x *Unavailable) Reset() {
 	*x = Unavailable{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[6]
+	mi := &file_cerberus_v1_node_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -979,7 +1061,7 @@ func (x *Unavailable) String() string {
 func (*Unavailable) ProtoMessage() {}
 
 func (x *Unavailable) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[6]
+	mi := &file_cerberus_v1_node_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -992,7 +1074,7 @@ func (x *Unavailable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unavailable.ProtoReflect.Descriptor instead.
 func (*Unavailable) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{6}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Unavailable) GetKind() string {
@@ -1049,7 +1131,7 @@ type Ban struct {
 
 func (x *Ban) Reset() {
 	*x = Ban{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[7]
+	mi := &file_cerberus_v1_node_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1061,7 +1143,7 @@ func (x *Ban) String() string {
 func (*Ban) ProtoMessage() {}
 
 func (x *Ban) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[7]
+	mi := &file_cerberus_v1_node_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1074,7 +1156,7 @@ func (x *Ban) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ban.ProtoReflect.Descriptor instead.
 func (*Ban) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{7}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Ban) GetNode() []byte {
@@ -1107,7 +1189,7 @@ type Table struct {
 
 func (x *Table) Reset() {
 	*x = Table{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[8]
+	mi := &file_cerberus_v1_node_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1119,7 +1201,7 @@ func (x *Table) String() string {
 func (*Table) ProtoMessage() {}
 
 func (x *Table) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[8]
+	mi := &file_cerberus_v1_node_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1132,7 +1214,7 @@ func (x *Table) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Table.ProtoReflect.Descriptor instead.
 func (*Table) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{8}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Table) GetName() string {
@@ -1168,7 +1250,7 @@ type Setup struct {
 
 func (x *Setup) Reset() {
 	*x = Setup{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[9]
+	mi := &file_cerberus_v1_node_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1180,7 +1262,7 @@ func (x *Setup) String() string {
 func (*Setup) ProtoMessage() {}
 
 func (x *Setup) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[9]
+	mi := &file_cerberus_v1_node_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1193,7 +1275,7 @@ func (x *Setup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Setup.ProtoReflect.Descriptor instead.
 func (*Setup) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{9}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Setup) GetDigest() []byte {
@@ -1242,7 +1324,7 @@ type AttestationCounts struct {
 
 func (x *AttestationCounts) Reset() {
 	*x = AttestationCounts{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[10]
+	mi := &file_cerberus_v1_node_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1254,7 +1336,7 @@ func (x *AttestationCounts) String() string {
 func (*AttestationCounts) ProtoMessage() {}
 
 func (x *AttestationCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[10]
+	mi := &file_cerberus_v1_node_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1267,7 +1349,7 @@ func (x *AttestationCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttestationCounts.ProtoReflect.Descriptor instead.
 func (*AttestationCounts) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{10}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *AttestationCounts) GetPending() uint64 {
@@ -1345,7 +1427,7 @@ type SetRoleRequest struct {
 
 func (x *SetRoleRequest) Reset() {
 	*x = SetRoleRequest{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[11]
+	mi := &file_cerberus_v1_node_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1357,7 +1439,7 @@ func (x *SetRoleRequest) String() string {
 func (*SetRoleRequest) ProtoMessage() {}
 
 func (x *SetRoleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[11]
+	mi := &file_cerberus_v1_node_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1370,7 +1452,7 @@ func (x *SetRoleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRoleRequest.ProtoReflect.Descriptor instead.
 func (*SetRoleRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{11}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *SetRoleRequest) GetAddress() []byte {
@@ -1402,7 +1484,7 @@ type SetRoleResponse struct {
 
 func (x *SetRoleResponse) Reset() {
 	*x = SetRoleResponse{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[12]
+	mi := &file_cerberus_v1_node_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1414,7 +1496,7 @@ func (x *SetRoleResponse) String() string {
 func (*SetRoleResponse) ProtoMessage() {}
 
 func (x *SetRoleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[12]
+	mi := &file_cerberus_v1_node_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1427,7 +1509,7 @@ func (x *SetRoleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRoleResponse.ProtoReflect.Descriptor instead.
 func (*SetRoleResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{12}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{13}
 }
 
 type ListRolesRequest struct {
@@ -1438,7 +1520,7 @@ type ListRolesRequest struct {
 
 func (x *ListRolesRequest) Reset() {
 	*x = ListRolesRequest{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[13]
+	mi := &file_cerberus_v1_node_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1450,7 +1532,7 @@ func (x *ListRolesRequest) String() string {
 func (*ListRolesRequest) ProtoMessage() {}
 
 func (x *ListRolesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[13]
+	mi := &file_cerberus_v1_node_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1463,7 +1545,7 @@ func (x *ListRolesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRolesRequest.ProtoReflect.Descriptor instead.
 func (*ListRolesRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{13}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{14}
 }
 
 type Account struct {
@@ -1476,7 +1558,7 @@ type Account struct {
 
 func (x *Account) Reset() {
 	*x = Account{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[14]
+	mi := &file_cerberus_v1_node_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1488,7 +1570,7 @@ func (x *Account) String() string {
 func (*Account) ProtoMessage() {}
 
 func (x *Account) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[14]
+	mi := &file_cerberus_v1_node_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1501,7 +1583,7 @@ func (x *Account) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Account.ProtoReflect.Descriptor instead.
 func (*Account) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{14}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Account) GetAddress() []byte {
@@ -1529,7 +1611,7 @@ type ListRolesResponse struct {
 
 func (x *ListRolesResponse) Reset() {
 	*x = ListRolesResponse{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[15]
+	mi := &file_cerberus_v1_node_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1541,7 +1623,7 @@ func (x *ListRolesResponse) String() string {
 func (*ListRolesResponse) ProtoMessage() {}
 
 func (x *ListRolesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[15]
+	mi := &file_cerberus_v1_node_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1554,7 +1636,7 @@ func (x *ListRolesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRolesResponse.ProtoReflect.Descriptor instead.
 func (*ListRolesResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{15}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ListRolesResponse) GetAccounts() []*Account {
@@ -1583,7 +1665,7 @@ type ListNodesRequest struct {
 
 func (x *ListNodesRequest) Reset() {
 	*x = ListNodesRequest{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[16]
+	mi := &file_cerberus_v1_node_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1595,7 +1677,7 @@ func (x *ListNodesRequest) String() string {
 func (*ListNodesRequest) ProtoMessage() {}
 
 func (x *ListNodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[16]
+	mi := &file_cerberus_v1_node_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1608,7 +1690,7 @@ func (x *ListNodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListNodesRequest.ProtoReflect.Descriptor instead.
 func (*ListNodesRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{16}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ListNodesRequest) GetSurvey() bool {
@@ -1668,7 +1750,7 @@ type Node struct {
 
 func (x *Node) Reset() {
 	*x = Node{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[17]
+	mi := &file_cerberus_v1_node_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1680,7 +1762,7 @@ func (x *Node) String() string {
 func (*Node) ProtoMessage() {}
 
 func (x *Node) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[17]
+	mi := &file_cerberus_v1_node_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1693,7 +1775,7 @@ func (x *Node) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Node.ProtoReflect.Descriptor instead.
 func (*Node) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{17}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Node) GetAddress() []byte {
@@ -1861,7 +1943,7 @@ type ListNodesResponse struct {
 
 func (x *ListNodesResponse) Reset() {
 	*x = ListNodesResponse{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[18]
+	mi := &file_cerberus_v1_node_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1873,7 +1955,7 @@ func (x *ListNodesResponse) String() string {
 func (*ListNodesResponse) ProtoMessage() {}
 
 func (x *ListNodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[18]
+	mi := &file_cerberus_v1_node_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1886,7 +1968,7 @@ func (x *ListNodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListNodesResponse.ProtoReflect.Descriptor instead.
 func (*ListNodesResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{18}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ListNodesResponse) GetNodes() []*Node {
@@ -1919,7 +2001,7 @@ type AddTokenRequest struct {
 
 func (x *AddTokenRequest) Reset() {
 	*x = AddTokenRequest{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[19]
+	mi := &file_cerberus_v1_node_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1931,7 +2013,7 @@ func (x *AddTokenRequest) String() string {
 func (*AddTokenRequest) ProtoMessage() {}
 
 func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[19]
+	mi := &file_cerberus_v1_node_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1944,7 +2026,7 @@ func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddTokenRequest.ProtoReflect.Descriptor instead.
 func (*AddTokenRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{19}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *AddTokenRequest) GetSecretDigest() []byte {
@@ -1990,7 +2072,7 @@ type AddTokenResponse struct {
 
 func (x *AddTokenResponse) Reset() {
 	*x = AddTokenResponse{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[20]
+	mi := &file_cerberus_v1_node_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2002,7 +2084,7 @@ func (x *AddTokenResponse) String() string {
 func (*AddTokenResponse) ProtoMessage() {}
 
 func (x *AddTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[20]
+	mi := &file_cerberus_v1_node_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2015,7 +2097,7 @@ func (x *AddTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddTokenResponse.ProtoReflect.Descriptor instead.
 func (*AddTokenResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{20}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{21}
 }
 
 type RemoveNodeRequest struct {
@@ -2029,7 +2111,7 @@ type RemoveNodeRequest struct {
 
 func (x *RemoveNodeRequest) Reset() {
 	*x = RemoveNodeRequest{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[21]
+	mi := &file_cerberus_v1_node_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2041,7 +2123,7 @@ func (x *RemoveNodeRequest) String() string {
 func (*RemoveNodeRequest) ProtoMessage() {}
 
 func (x *RemoveNodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[21]
+	mi := &file_cerberus_v1_node_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2054,7 +2136,7 @@ func (x *RemoveNodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveNodeRequest.ProtoReflect.Descriptor instead.
 func (*RemoveNodeRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{21}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *RemoveNodeRequest) GetAddress() []byte {
@@ -2079,7 +2161,7 @@ type RemoveNodeResponse struct {
 
 func (x *RemoveNodeResponse) Reset() {
 	*x = RemoveNodeResponse{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[22]
+	mi := &file_cerberus_v1_node_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2091,7 +2173,7 @@ func (x *RemoveNodeResponse) String() string {
 func (*RemoveNodeResponse) ProtoMessage() {}
 
 func (x *RemoveNodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[22]
+	mi := &file_cerberus_v1_node_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2104,7 +2186,7 @@ func (x *RemoveNodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveNodeResponse.ProtoReflect.Descriptor instead.
 func (*RemoveNodeResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{22}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{23}
 }
 
 type TransferLeadershipRequest struct {
@@ -2117,7 +2199,7 @@ type TransferLeadershipRequest struct {
 
 func (x *TransferLeadershipRequest) Reset() {
 	*x = TransferLeadershipRequest{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[23]
+	mi := &file_cerberus_v1_node_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2129,7 +2211,7 @@ func (x *TransferLeadershipRequest) String() string {
 func (*TransferLeadershipRequest) ProtoMessage() {}
 
 func (x *TransferLeadershipRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[23]
+	mi := &file_cerberus_v1_node_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2142,7 +2224,7 @@ func (x *TransferLeadershipRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeadershipRequest.ProtoReflect.Descriptor instead.
 func (*TransferLeadershipRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{23}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *TransferLeadershipRequest) GetAddress() []byte {
@@ -2160,7 +2242,7 @@ type TransferLeadershipResponse struct {
 
 func (x *TransferLeadershipResponse) Reset() {
 	*x = TransferLeadershipResponse{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[24]
+	mi := &file_cerberus_v1_node_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2172,7 +2254,7 @@ func (x *TransferLeadershipResponse) String() string {
 func (*TransferLeadershipResponse) ProtoMessage() {}
 
 func (x *TransferLeadershipResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[24]
+	mi := &file_cerberus_v1_node_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2185,7 +2267,7 @@ func (x *TransferLeadershipResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeadershipResponse.ProtoReflect.Descriptor instead.
 func (*TransferLeadershipResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{24}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{25}
 }
 
 type CreateBackupRequest struct {
@@ -2196,7 +2278,7 @@ type CreateBackupRequest struct {
 
 func (x *CreateBackupRequest) Reset() {
 	*x = CreateBackupRequest{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[25]
+	mi := &file_cerberus_v1_node_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2208,7 +2290,7 @@ func (x *CreateBackupRequest) String() string {
 func (*CreateBackupRequest) ProtoMessage() {}
 
 func (x *CreateBackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[25]
+	mi := &file_cerberus_v1_node_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2221,7 +2303,7 @@ func (x *CreateBackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateBackupRequest.ProtoReflect.Descriptor instead.
 func (*CreateBackupRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{25}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{26}
 }
 
 type CreateBackupResponse struct {
@@ -2237,7 +2319,7 @@ type CreateBackupResponse struct {
 
 func (x *CreateBackupResponse) Reset() {
 	*x = CreateBackupResponse{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[26]
+	mi := &file_cerberus_v1_node_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2249,7 +2331,7 @@ func (x *CreateBackupResponse) String() string {
 func (*CreateBackupResponse) ProtoMessage() {}
 
 func (x *CreateBackupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[26]
+	mi := &file_cerberus_v1_node_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2262,7 +2344,7 @@ func (x *CreateBackupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateBackupResponse.ProtoReflect.Descriptor instead.
 func (*CreateBackupResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{26}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *CreateBackupResponse) GetDigest() []byte {
@@ -2299,7 +2381,7 @@ type RestoreBackupRequest struct {
 
 func (x *RestoreBackupRequest) Reset() {
 	*x = RestoreBackupRequest{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[27]
+	mi := &file_cerberus_v1_node_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2311,7 +2393,7 @@ func (x *RestoreBackupRequest) String() string {
 func (*RestoreBackupRequest) ProtoMessage() {}
 
 func (x *RestoreBackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[27]
+	mi := &file_cerberus_v1_node_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2324,7 +2406,7 @@ func (x *RestoreBackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreBackupRequest.ProtoReflect.Descriptor instead.
 func (*RestoreBackupRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{27}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *RestoreBackupRequest) GetDigest() []byte {
@@ -2349,7 +2431,7 @@ type RestoreBackupResponse struct {
 
 func (x *RestoreBackupResponse) Reset() {
 	*x = RestoreBackupResponse{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[28]
+	mi := &file_cerberus_v1_node_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2361,7 +2443,7 @@ func (x *RestoreBackupResponse) String() string {
 func (*RestoreBackupResponse) ProtoMessage() {}
 
 func (x *RestoreBackupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[28]
+	mi := &file_cerberus_v1_node_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2374,7 +2456,7 @@ func (x *RestoreBackupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreBackupResponse.ProtoReflect.Descriptor instead.
 func (*RestoreBackupResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{28}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{29}
 }
 
 type RaiseLevelRequest struct {
@@ -2387,7 +2469,7 @@ type RaiseLevelRequest struct {
 
 func (x *RaiseLevelRequest) Reset() {
 	*x = RaiseLevelRequest{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[29]
+	mi := &file_cerberus_v1_node_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2399,7 +2481,7 @@ func (x *RaiseLevelRequest) String() string {
 func (*RaiseLevelRequest) ProtoMessage() {}
 
 func (x *RaiseLevelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[29]
+	mi := &file_cerberus_v1_node_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2412,7 +2494,7 @@ func (x *RaiseLevelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseLevelRequest.ProtoReflect.Descriptor instead.
 func (*RaiseLevelRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{29}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *RaiseLevelRequest) GetLevel() uint32 {
@@ -2432,7 +2514,7 @@ type RaiseLevelResponse struct {
 
 func (x *RaiseLevelResponse) Reset() {
 	*x = RaiseLevelResponse{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[30]
+	mi := &file_cerberus_v1_node_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2444,7 +2526,7 @@ func (x *RaiseLevelResponse) String() string {
 func (*RaiseLevelResponse) ProtoMessage() {}
 
 func (x *RaiseLevelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[30]
+	mi := &file_cerberus_v1_node_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2457,7 +2539,7 @@ func (x *RaiseLevelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseLevelResponse.ProtoReflect.Descriptor instead.
 func (*RaiseLevelResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{30}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *RaiseLevelResponse) GetLevel() uint32 {
@@ -2475,7 +2557,7 @@ type GetPolicyRequest struct {
 
 func (x *GetPolicyRequest) Reset() {
 	*x = GetPolicyRequest{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[31]
+	mi := &file_cerberus_v1_node_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2487,7 +2569,7 @@ func (x *GetPolicyRequest) String() string {
 func (*GetPolicyRequest) ProtoMessage() {}
 
 func (x *GetPolicyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[31]
+	mi := &file_cerberus_v1_node_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2500,7 +2582,7 @@ func (x *GetPolicyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPolicyRequest.ProtoReflect.Descriptor instead.
 func (*GetPolicyRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{31}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{32}
 }
 
 // The limits of the cluster that admins may change.
@@ -2532,7 +2614,7 @@ type Policy struct {
 
 func (x *Policy) Reset() {
 	*x = Policy{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[32]
+	mi := &file_cerberus_v1_node_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2544,7 +2626,7 @@ func (x *Policy) String() string {
 func (*Policy) ProtoMessage() {}
 
 func (x *Policy) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[32]
+	mi := &file_cerberus_v1_node_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2557,7 +2639,7 @@ func (x *Policy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Policy.ProtoReflect.Descriptor instead.
 func (*Policy) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{32}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Policy) GetOpenToClients() bool {
@@ -2646,7 +2728,7 @@ type GetPolicyResponse struct {
 
 func (x *GetPolicyResponse) Reset() {
 	*x = GetPolicyResponse{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[33]
+	mi := &file_cerberus_v1_node_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2658,7 +2740,7 @@ func (x *GetPolicyResponse) String() string {
 func (*GetPolicyResponse) ProtoMessage() {}
 
 func (x *GetPolicyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[33]
+	mi := &file_cerberus_v1_node_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2671,7 +2753,7 @@ func (x *GetPolicyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPolicyResponse.ProtoReflect.Descriptor instead.
 func (*GetPolicyResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{33}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *GetPolicyResponse) GetPolicy() *Policy {
@@ -2702,7 +2784,7 @@ type SetPolicyRequest struct {
 
 func (x *SetPolicyRequest) Reset() {
 	*x = SetPolicyRequest{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[34]
+	mi := &file_cerberus_v1_node_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2714,7 +2796,7 @@ func (x *SetPolicyRequest) String() string {
 func (*SetPolicyRequest) ProtoMessage() {}
 
 func (x *SetPolicyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[34]
+	mi := &file_cerberus_v1_node_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2727,7 +2809,7 @@ func (x *SetPolicyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPolicyRequest.ProtoReflect.Descriptor instead.
 func (*SetPolicyRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{34}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *SetPolicyRequest) GetOpenToClients() bool {
@@ -2817,7 +2899,7 @@ type SetPolicyResponse struct {
 
 func (x *SetPolicyResponse) Reset() {
 	*x = SetPolicyResponse{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[35]
+	mi := &file_cerberus_v1_node_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2829,7 +2911,7 @@ func (x *SetPolicyResponse) String() string {
 func (*SetPolicyResponse) ProtoMessage() {}
 
 func (x *SetPolicyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[35]
+	mi := &file_cerberus_v1_node_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2842,7 +2924,7 @@ func (x *SetPolicyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPolicyResponse.ProtoReflect.Descriptor instead.
 func (*SetPolicyResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{35}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *SetPolicyResponse) GetPolicy() *Policy {
@@ -2864,7 +2946,7 @@ type ListAuditRecordsRequest struct {
 
 func (x *ListAuditRecordsRequest) Reset() {
 	*x = ListAuditRecordsRequest{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[36]
+	mi := &file_cerberus_v1_node_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2876,7 +2958,7 @@ func (x *ListAuditRecordsRequest) String() string {
 func (*ListAuditRecordsRequest) ProtoMessage() {}
 
 func (x *ListAuditRecordsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[36]
+	mi := &file_cerberus_v1_node_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2889,7 +2971,7 @@ func (x *ListAuditRecordsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditRecordsRequest.ProtoReflect.Descriptor instead.
 func (*ListAuditRecordsRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{36}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ListAuditRecordsRequest) GetAfter() uint64 {
@@ -2930,7 +3012,7 @@ type AuditRecord struct {
 
 func (x *AuditRecord) Reset() {
 	*x = AuditRecord{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[37]
+	mi := &file_cerberus_v1_node_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2942,7 +3024,7 @@ func (x *AuditRecord) String() string {
 func (*AuditRecord) ProtoMessage() {}
 
 func (x *AuditRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[37]
+	mi := &file_cerberus_v1_node_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2955,7 +3037,7 @@ func (x *AuditRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditRecord.ProtoReflect.Descriptor instead.
 func (*AuditRecord) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{37}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *AuditRecord) GetNumber() uint64 {
@@ -3017,7 +3099,7 @@ type AuditDetail struct {
 
 func (x *AuditDetail) Reset() {
 	*x = AuditDetail{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[38]
+	mi := &file_cerberus_v1_node_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3029,7 +3111,7 @@ func (x *AuditDetail) String() string {
 func (*AuditDetail) ProtoMessage() {}
 
 func (x *AuditDetail) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[38]
+	mi := &file_cerberus_v1_node_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3042,7 +3124,7 @@ func (x *AuditDetail) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditDetail.ProtoReflect.Descriptor instead.
 func (*AuditDetail) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{38}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *AuditDetail) GetName() string {
@@ -3070,7 +3152,7 @@ type ListAuditRecordsResponse struct {
 
 func (x *ListAuditRecordsResponse) Reset() {
 	*x = ListAuditRecordsResponse{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[39]
+	mi := &file_cerberus_v1_node_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3082,7 +3164,7 @@ func (x *ListAuditRecordsResponse) String() string {
 func (*ListAuditRecordsResponse) ProtoMessage() {}
 
 func (x *ListAuditRecordsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[39]
+	mi := &file_cerberus_v1_node_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3095,7 +3177,7 @@ func (x *ListAuditRecordsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditRecordsResponse.ProtoReflect.Descriptor instead.
 func (*ListAuditRecordsResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{39}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ListAuditRecordsResponse) GetRecords() []*AuditRecord {
@@ -3168,7 +3250,7 @@ const file_cerberus_v1_node_proto_rawDesc = "" +
 	"\x10unreachable_from\x18\x0e \x03(\fB\x0f\xbaH\f\x92\x01\t\x10\x80\x02\"\x04z\x02h\x14R\x0funreachableFrom\"O\n" +
 	"\vRefusedSeal\x12\x1f\n" +
 	"\x06digest\x18\x01 \x01(\fB\a\xbaH\x04z\x02h R\x06digest\x12\x1f\n" +
-	"\x06reason\x18\x02 \x01(\tB\a\xbaH\x04r\x02\x18(R\x06reason\"\xc7\x02\n" +
+	"\x06reason\x18\x02 \x01(\tB\a\xbaH\x04r\x02\x18(R\x06reason\"\xf3\x02\n" +
 	"\rClusterHealth\x12\x1e\n" +
 	"\vlog_time_ms\x18\x01 \x01(\x03R\tlogTimeMs\x12\x17\n" +
 	"\atime_ms\x18\x02 \x01(\x03R\x06timeMs\x12:\n" +
@@ -3177,7 +3259,13 @@ const file_cerberus_v1_node_proto_rawDesc = "" +
 	"\funmet_limits\x18\x05 \x03(\tR\vunmetLimits\x123\n" +
 	"\x16prices_paused_until_ms\x18\x06 \x01(\x03R\x13pricesPausedUntilMs\x12\x1a\n" +
 	"\bsurveyed\x18\a \x01(\bR\bsurveyed\x12'\n" +
-	"\x05risks\x18\b \x03(\v2\x11.cerberus.v1.RiskR\x05risks\"\xa9\x01\n" +
+	"\x05risks\x18\b \x03(\v2\x11.cerberus.v1.RiskR\x05risks\x12*\n" +
+	"\x06stalls\x18\t \x03(\v2\x12.cerberus.v1.StallR\x06stalls\"f\n" +
+	"\x05Stall\x12\x12\n" +
+	"\x04role\x18\x01 \x01(\tR\x04role\x12\x14\n" +
+	"\x05tasks\x18\x02 \x01(\rR\x05tasks\x12\x1b\n" +
+	"\twaited_ms\x18\x03 \x01(\x03R\bwaitedMs\x12\x16\n" +
+	"\x06reason\x18\x04 \x01(\tR\x06reason\"\xa9\x01\n" +
 	"\x04Risk\x12\x14\n" +
 	"\x05check\x18\x01 \x01(\tR\x05check\x121\n" +
 	"\bseverity\x18\x02 \x01(\x0e2\x15.cerberus.v1.SeverityR\bseverity\x12\x12\n" +
@@ -3403,7 +3491,7 @@ func file_cerberus_v1_node_proto_rawDescGZIP() []byte {
 }
 
 var file_cerberus_v1_node_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_cerberus_v1_node_proto_msgTypes = make([]protoimpl.MessageInfo, 40)
+var file_cerberus_v1_node_proto_msgTypes = make([]protoimpl.MessageInfo, 41)
 var file_cerberus_v1_node_proto_goTypes = []any{
 	(Severity)(0),                      // 0: cerberus.v1.Severity
 	(SetupKind)(0),                     // 1: cerberus.v1.SetupKind
@@ -3414,96 +3502,98 @@ var file_cerberus_v1_node_proto_goTypes = []any{
 	(*NodeHealth)(nil),                 // 6: cerberus.v1.NodeHealth
 	(*RefusedSeal)(nil),                // 7: cerberus.v1.RefusedSeal
 	(*ClusterHealth)(nil),              // 8: cerberus.v1.ClusterHealth
-	(*Risk)(nil),                       // 9: cerberus.v1.Risk
-	(*Unavailable)(nil),                // 10: cerberus.v1.Unavailable
-	(*Ban)(nil),                        // 11: cerberus.v1.Ban
-	(*Table)(nil),                      // 12: cerberus.v1.Table
-	(*Setup)(nil),                      // 13: cerberus.v1.Setup
-	(*AttestationCounts)(nil),          // 14: cerberus.v1.AttestationCounts
-	(*SetRoleRequest)(nil),             // 15: cerberus.v1.SetRoleRequest
-	(*SetRoleResponse)(nil),            // 16: cerberus.v1.SetRoleResponse
-	(*ListRolesRequest)(nil),           // 17: cerberus.v1.ListRolesRequest
-	(*Account)(nil),                    // 18: cerberus.v1.Account
-	(*ListRolesResponse)(nil),          // 19: cerberus.v1.ListRolesResponse
-	(*ListNodesRequest)(nil),           // 20: cerberus.v1.ListNodesRequest
-	(*Node)(nil),                       // 21: cerberus.v1.Node
-	(*ListNodesResponse)(nil),          // 22: cerberus.v1.ListNodesResponse
-	(*AddTokenRequest)(nil),            // 23: cerberus.v1.AddTokenRequest
-	(*AddTokenResponse)(nil),           // 24: cerberus.v1.AddTokenResponse
-	(*RemoveNodeRequest)(nil),          // 25: cerberus.v1.RemoveNodeRequest
-	(*RemoveNodeResponse)(nil),         // 26: cerberus.v1.RemoveNodeResponse
-	(*TransferLeadershipRequest)(nil),  // 27: cerberus.v1.TransferLeadershipRequest
-	(*TransferLeadershipResponse)(nil), // 28: cerberus.v1.TransferLeadershipResponse
-	(*CreateBackupRequest)(nil),        // 29: cerberus.v1.CreateBackupRequest
-	(*CreateBackupResponse)(nil),       // 30: cerberus.v1.CreateBackupResponse
-	(*RestoreBackupRequest)(nil),       // 31: cerberus.v1.RestoreBackupRequest
-	(*RestoreBackupResponse)(nil),      // 32: cerberus.v1.RestoreBackupResponse
-	(*RaiseLevelRequest)(nil),          // 33: cerberus.v1.RaiseLevelRequest
-	(*RaiseLevelResponse)(nil),         // 34: cerberus.v1.RaiseLevelResponse
-	(*GetPolicyRequest)(nil),           // 35: cerberus.v1.GetPolicyRequest
-	(*Policy)(nil),                     // 36: cerberus.v1.Policy
-	(*GetPolicyResponse)(nil),          // 37: cerberus.v1.GetPolicyResponse
-	(*SetPolicyRequest)(nil),           // 38: cerberus.v1.SetPolicyRequest
-	(*SetPolicyResponse)(nil),          // 39: cerberus.v1.SetPolicyResponse
-	(*ListAuditRecordsRequest)(nil),    // 40: cerberus.v1.ListAuditRecordsRequest
-	(*AuditRecord)(nil),                // 41: cerberus.v1.AuditRecord
-	(*AuditDetail)(nil),                // 42: cerberus.v1.AuditDetail
-	(*ListAuditRecordsResponse)(nil),   // 43: cerberus.v1.ListAuditRecordsResponse
+	(*Stall)(nil),                      // 9: cerberus.v1.Stall
+	(*Risk)(nil),                       // 10: cerberus.v1.Risk
+	(*Unavailable)(nil),                // 11: cerberus.v1.Unavailable
+	(*Ban)(nil),                        // 12: cerberus.v1.Ban
+	(*Table)(nil),                      // 13: cerberus.v1.Table
+	(*Setup)(nil),                      // 14: cerberus.v1.Setup
+	(*AttestationCounts)(nil),          // 15: cerberus.v1.AttestationCounts
+	(*SetRoleRequest)(nil),             // 16: cerberus.v1.SetRoleRequest
+	(*SetRoleResponse)(nil),            // 17: cerberus.v1.SetRoleResponse
+	(*ListRolesRequest)(nil),           // 18: cerberus.v1.ListRolesRequest
+	(*Account)(nil),                    // 19: cerberus.v1.Account
+	(*ListRolesResponse)(nil),          // 20: cerberus.v1.ListRolesResponse
+	(*ListNodesRequest)(nil),           // 21: cerberus.v1.ListNodesRequest
+	(*Node)(nil),                       // 22: cerberus.v1.Node
+	(*ListNodesResponse)(nil),          // 23: cerberus.v1.ListNodesResponse
+	(*AddTokenRequest)(nil),            // 24: cerberus.v1.AddTokenRequest
+	(*AddTokenResponse)(nil),           // 25: cerberus.v1.AddTokenResponse
+	(*RemoveNodeRequest)(nil),          // 26: cerberus.v1.RemoveNodeRequest
+	(*RemoveNodeResponse)(nil),         // 27: cerberus.v1.RemoveNodeResponse
+	(*TransferLeadershipRequest)(nil),  // 28: cerberus.v1.TransferLeadershipRequest
+	(*TransferLeadershipResponse)(nil), // 29: cerberus.v1.TransferLeadershipResponse
+	(*CreateBackupRequest)(nil),        // 30: cerberus.v1.CreateBackupRequest
+	(*CreateBackupResponse)(nil),       // 31: cerberus.v1.CreateBackupResponse
+	(*RestoreBackupRequest)(nil),       // 32: cerberus.v1.RestoreBackupRequest
+	(*RestoreBackupResponse)(nil),      // 33: cerberus.v1.RestoreBackupResponse
+	(*RaiseLevelRequest)(nil),          // 34: cerberus.v1.RaiseLevelRequest
+	(*RaiseLevelResponse)(nil),         // 35: cerberus.v1.RaiseLevelResponse
+	(*GetPolicyRequest)(nil),           // 36: cerberus.v1.GetPolicyRequest
+	(*Policy)(nil),                     // 37: cerberus.v1.Policy
+	(*GetPolicyResponse)(nil),          // 38: cerberus.v1.GetPolicyResponse
+	(*SetPolicyRequest)(nil),           // 39: cerberus.v1.SetPolicyRequest
+	(*SetPolicyResponse)(nil),          // 40: cerberus.v1.SetPolicyResponse
+	(*ListAuditRecordsRequest)(nil),    // 41: cerberus.v1.ListAuditRecordsRequest
+	(*AuditRecord)(nil),                // 42: cerberus.v1.AuditRecord
+	(*AuditDetail)(nil),                // 43: cerberus.v1.AuditDetail
+	(*ListAuditRecordsResponse)(nil),   // 44: cerberus.v1.ListAuditRecordsResponse
 }
 var file_cerberus_v1_node_proto_depIdxs = []int32{
-	13, // 0: cerberus.v1.GetStatusResponse.setup:type_name -> cerberus.v1.Setup
-	14, // 1: cerberus.v1.GetStatusResponse.attestations:type_name -> cerberus.v1.AttestationCounts
-	12, // 2: cerberus.v1.GetStatusResponse.tables:type_name -> cerberus.v1.Table
+	14, // 0: cerberus.v1.GetStatusResponse.setup:type_name -> cerberus.v1.Setup
+	15, // 1: cerberus.v1.GetStatusResponse.attestations:type_name -> cerberus.v1.AttestationCounts
+	13, // 2: cerberus.v1.GetStatusResponse.tables:type_name -> cerberus.v1.Table
 	6,  // 3: cerberus.v1.GetStatusResponse.health:type_name -> cerberus.v1.NodeHealth
 	7,  // 4: cerberus.v1.NodeHealth.refused_seals:type_name -> cerberus.v1.RefusedSeal
-	10, // 5: cerberus.v1.ClusterHealth.unavailable:type_name -> cerberus.v1.Unavailable
-	11, // 6: cerberus.v1.ClusterHealth.bans:type_name -> cerberus.v1.Ban
-	9,  // 7: cerberus.v1.ClusterHealth.risks:type_name -> cerberus.v1.Risk
-	0,  // 8: cerberus.v1.Risk.severity:type_name -> cerberus.v1.Severity
-	1,  // 9: cerberus.v1.Setup.kind:type_name -> cerberus.v1.SetupKind
-	2,  // 10: cerberus.v1.SetRoleRequest.role:type_name -> cerberus.v1.Role
-	2,  // 11: cerberus.v1.Account.roles:type_name -> cerberus.v1.Role
-	18, // 12: cerberus.v1.ListRolesResponse.accounts:type_name -> cerberus.v1.Account
-	25, // 13: cerberus.v1.ListNodesRequest.after_removal:type_name -> cerberus.v1.RemoveNodeRequest
-	3,  // 14: cerberus.v1.Node.suffrage:type_name -> cerberus.v1.Suffrage
-	6,  // 15: cerberus.v1.Node.health:type_name -> cerberus.v1.NodeHealth
-	21, // 16: cerberus.v1.ListNodesResponse.nodes:type_name -> cerberus.v1.Node
-	8,  // 17: cerberus.v1.ListNodesResponse.health:type_name -> cerberus.v1.ClusterHealth
-	36, // 18: cerberus.v1.GetPolicyResponse.policy:type_name -> cerberus.v1.Policy
-	36, // 19: cerberus.v1.SetPolicyResponse.policy:type_name -> cerberus.v1.Policy
-	42, // 20: cerberus.v1.AuditRecord.details:type_name -> cerberus.v1.AuditDetail
-	41, // 21: cerberus.v1.ListAuditRecordsResponse.records:type_name -> cerberus.v1.AuditRecord
-	4,  // 22: cerberus.v1.NodeService.GetStatus:input_type -> cerberus.v1.GetStatusRequest
-	15, // 23: cerberus.v1.NodeService.SetRole:input_type -> cerberus.v1.SetRoleRequest
-	17, // 24: cerberus.v1.NodeService.ListRoles:input_type -> cerberus.v1.ListRolesRequest
-	20, // 25: cerberus.v1.NodeService.ListNodes:input_type -> cerberus.v1.ListNodesRequest
-	23, // 26: cerberus.v1.NodeService.AddToken:input_type -> cerberus.v1.AddTokenRequest
-	25, // 27: cerberus.v1.NodeService.RemoveNode:input_type -> cerberus.v1.RemoveNodeRequest
-	27, // 28: cerberus.v1.NodeService.TransferLeadership:input_type -> cerberus.v1.TransferLeadershipRequest
-	29, // 29: cerberus.v1.NodeService.CreateBackup:input_type -> cerberus.v1.CreateBackupRequest
-	31, // 30: cerberus.v1.NodeService.RestoreBackup:input_type -> cerberus.v1.RestoreBackupRequest
-	33, // 31: cerberus.v1.NodeService.RaiseLevel:input_type -> cerberus.v1.RaiseLevelRequest
-	35, // 32: cerberus.v1.NodeService.GetPolicy:input_type -> cerberus.v1.GetPolicyRequest
-	38, // 33: cerberus.v1.NodeService.SetPolicy:input_type -> cerberus.v1.SetPolicyRequest
-	40, // 34: cerberus.v1.NodeService.ListAuditRecords:input_type -> cerberus.v1.ListAuditRecordsRequest
-	5,  // 35: cerberus.v1.NodeService.GetStatus:output_type -> cerberus.v1.GetStatusResponse
-	16, // 36: cerberus.v1.NodeService.SetRole:output_type -> cerberus.v1.SetRoleResponse
-	19, // 37: cerberus.v1.NodeService.ListRoles:output_type -> cerberus.v1.ListRolesResponse
-	22, // 38: cerberus.v1.NodeService.ListNodes:output_type -> cerberus.v1.ListNodesResponse
-	24, // 39: cerberus.v1.NodeService.AddToken:output_type -> cerberus.v1.AddTokenResponse
-	26, // 40: cerberus.v1.NodeService.RemoveNode:output_type -> cerberus.v1.RemoveNodeResponse
-	28, // 41: cerberus.v1.NodeService.TransferLeadership:output_type -> cerberus.v1.TransferLeadershipResponse
-	30, // 42: cerberus.v1.NodeService.CreateBackup:output_type -> cerberus.v1.CreateBackupResponse
-	32, // 43: cerberus.v1.NodeService.RestoreBackup:output_type -> cerberus.v1.RestoreBackupResponse
-	34, // 44: cerberus.v1.NodeService.RaiseLevel:output_type -> cerberus.v1.RaiseLevelResponse
-	37, // 45: cerberus.v1.NodeService.GetPolicy:output_type -> cerberus.v1.GetPolicyResponse
-	39, // 46: cerberus.v1.NodeService.SetPolicy:output_type -> cerberus.v1.SetPolicyResponse
-	43, // 47: cerberus.v1.NodeService.ListAuditRecords:output_type -> cerberus.v1.ListAuditRecordsResponse
-	35, // [35:48] is the sub-list for method output_type
-	22, // [22:35] is the sub-list for method input_type
-	22, // [22:22] is the sub-list for extension type_name
-	22, // [22:22] is the sub-list for extension extendee
-	0,  // [0:22] is the sub-list for field type_name
+	11, // 5: cerberus.v1.ClusterHealth.unavailable:type_name -> cerberus.v1.Unavailable
+	12, // 6: cerberus.v1.ClusterHealth.bans:type_name -> cerberus.v1.Ban
+	10, // 7: cerberus.v1.ClusterHealth.risks:type_name -> cerberus.v1.Risk
+	9,  // 8: cerberus.v1.ClusterHealth.stalls:type_name -> cerberus.v1.Stall
+	0,  // 9: cerberus.v1.Risk.severity:type_name -> cerberus.v1.Severity
+	1,  // 10: cerberus.v1.Setup.kind:type_name -> cerberus.v1.SetupKind
+	2,  // 11: cerberus.v1.SetRoleRequest.role:type_name -> cerberus.v1.Role
+	2,  // 12: cerberus.v1.Account.roles:type_name -> cerberus.v1.Role
+	19, // 13: cerberus.v1.ListRolesResponse.accounts:type_name -> cerberus.v1.Account
+	26, // 14: cerberus.v1.ListNodesRequest.after_removal:type_name -> cerberus.v1.RemoveNodeRequest
+	3,  // 15: cerberus.v1.Node.suffrage:type_name -> cerberus.v1.Suffrage
+	6,  // 16: cerberus.v1.Node.health:type_name -> cerberus.v1.NodeHealth
+	22, // 17: cerberus.v1.ListNodesResponse.nodes:type_name -> cerberus.v1.Node
+	8,  // 18: cerberus.v1.ListNodesResponse.health:type_name -> cerberus.v1.ClusterHealth
+	37, // 19: cerberus.v1.GetPolicyResponse.policy:type_name -> cerberus.v1.Policy
+	37, // 20: cerberus.v1.SetPolicyResponse.policy:type_name -> cerberus.v1.Policy
+	43, // 21: cerberus.v1.AuditRecord.details:type_name -> cerberus.v1.AuditDetail
+	42, // 22: cerberus.v1.ListAuditRecordsResponse.records:type_name -> cerberus.v1.AuditRecord
+	4,  // 23: cerberus.v1.NodeService.GetStatus:input_type -> cerberus.v1.GetStatusRequest
+	16, // 24: cerberus.v1.NodeService.SetRole:input_type -> cerberus.v1.SetRoleRequest
+	18, // 25: cerberus.v1.NodeService.ListRoles:input_type -> cerberus.v1.ListRolesRequest
+	21, // 26: cerberus.v1.NodeService.ListNodes:input_type -> cerberus.v1.ListNodesRequest
+	24, // 27: cerberus.v1.NodeService.AddToken:input_type -> cerberus.v1.AddTokenRequest
+	26, // 28: cerberus.v1.NodeService.RemoveNode:input_type -> cerberus.v1.RemoveNodeRequest
+	28, // 29: cerberus.v1.NodeService.TransferLeadership:input_type -> cerberus.v1.TransferLeadershipRequest
+	30, // 30: cerberus.v1.NodeService.CreateBackup:input_type -> cerberus.v1.CreateBackupRequest
+	32, // 31: cerberus.v1.NodeService.RestoreBackup:input_type -> cerberus.v1.RestoreBackupRequest
+	34, // 32: cerberus.v1.NodeService.RaiseLevel:input_type -> cerberus.v1.RaiseLevelRequest
+	36, // 33: cerberus.v1.NodeService.GetPolicy:input_type -> cerberus.v1.GetPolicyRequest
+	39, // 34: cerberus.v1.NodeService.SetPolicy:input_type -> cerberus.v1.SetPolicyRequest
+	41, // 35: cerberus.v1.NodeService.ListAuditRecords:input_type -> cerberus.v1.ListAuditRecordsRequest
+	5,  // 36: cerberus.v1.NodeService.GetStatus:output_type -> cerberus.v1.GetStatusResponse
+	17, // 37: cerberus.v1.NodeService.SetRole:output_type -> cerberus.v1.SetRoleResponse
+	20, // 38: cerberus.v1.NodeService.ListRoles:output_type -> cerberus.v1.ListRolesResponse
+	23, // 39: cerberus.v1.NodeService.ListNodes:output_type -> cerberus.v1.ListNodesResponse
+	25, // 40: cerberus.v1.NodeService.AddToken:output_type -> cerberus.v1.AddTokenResponse
+	27, // 41: cerberus.v1.NodeService.RemoveNode:output_type -> cerberus.v1.RemoveNodeResponse
+	29, // 42: cerberus.v1.NodeService.TransferLeadership:output_type -> cerberus.v1.TransferLeadershipResponse
+	31, // 43: cerberus.v1.NodeService.CreateBackup:output_type -> cerberus.v1.CreateBackupResponse
+	33, // 44: cerberus.v1.NodeService.RestoreBackup:output_type -> cerberus.v1.RestoreBackupResponse
+	35, // 45: cerberus.v1.NodeService.RaiseLevel:output_type -> cerberus.v1.RaiseLevelResponse
+	38, // 46: cerberus.v1.NodeService.GetPolicy:output_type -> cerberus.v1.GetPolicyResponse
+	40, // 47: cerberus.v1.NodeService.SetPolicy:output_type -> cerberus.v1.SetPolicyResponse
+	44, // 48: cerberus.v1.NodeService.ListAuditRecords:output_type -> cerberus.v1.ListAuditRecordsResponse
+	36, // [36:49] is the sub-list for method output_type
+	23, // [23:36] is the sub-list for method input_type
+	23, // [23:23] is the sub-list for extension type_name
+	23, // [23:23] is the sub-list for extension extendee
+	0,  // [0:23] is the sub-list for field type_name
 }
 
 func init() { file_cerberus_v1_node_proto_init() }
@@ -3511,14 +3601,14 @@ func file_cerberus_v1_node_proto_init() {
 	if File_cerberus_v1_node_proto != nil {
 		return
 	}
-	file_cerberus_v1_node_proto_msgTypes[34].OneofWrappers = []any{}
+	file_cerberus_v1_node_proto_msgTypes[35].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cerberus_v1_node_proto_rawDesc), len(file_cerberus_v1_node_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   40,
+			NumMessages:   41,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

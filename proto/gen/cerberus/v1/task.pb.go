@@ -326,7 +326,8 @@ type Task struct {
 	// proofs took and what is to be proved before it. 0 if that is not known, and for a task without
 	// a proof or whose client does not wait for it.
 	ProofWaitMs int64 `protobuf:"varint,25,opt,name=proof_wait_ms,json=proofWaitMs,proto3" json:"proof_wait_ms,omitempty"`
-	// Why no node can take the task, for people; empty if one can, or if the task does not wait.
+	// Why no miner or validator takes the task, for people; empty if one will, or if the task does
+	// not wait.
 	Waiting string `protobuf:"bytes,26,opt,name=waiting,proto3" json:"waiting,omitempty"`
 	// Set if the node is a bonded pool, whose result validators may still replace.
 	Bonded        bool `protobuf:"varint,27,opt,name=bonded,proto3" json:"bonded,omitempty"`

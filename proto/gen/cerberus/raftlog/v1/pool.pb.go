@@ -340,7 +340,10 @@ type RenewWork struct {
 	// The tasks of their assignments, at most 1024.
 	TaskIds [][]byte `protobuf:"bytes,1,rep,name=task_ids,json=taskIds,proto3" json:"task_ids,omitempty"`
 	// The fence of each assignment.
-	Fences        []uint64 `protobuf:"varint,2,rep,packed,name=fences,proto3" json:"fences,omitempty"`
+	Fences []uint64 `protobuf:"varint,2,rep,packed,name=fences,proto3" json:"fences,omitempty"`
+	// Reports that the signer can no longer serve its workers, which excuses every assignment in
+	// progress.
+	Outage        bool `protobuf:"varint,3,opt,name=outage,proto3" json:"outage,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -389,11 +392,18 @@ func (x *RenewWork) GetFences() []uint64 {
 	return nil
 }
 
+func (x *RenewWork) GetOutage() bool {
+	if x != nil {
+		return x.Outage
+	}
+	return false
+}
+
 var File_cerberus_raftlog_v1_pool_proto protoreflect.FileDescriptor
 
 const file_cerberus_raftlog_v1_pool_proto_rawDesc = "" +
 	"\n" +
-	"\x1ecerberus/raftlog/v1/pool.proto\x12\x13cerberus.raftlog.v1\"\xaf\x01\n" +
+	"\x1ecerberus/raftlog/v1/pool.proto\x12\x13cerberus.raftlog.v1\x1a\x1fcerberus/raftlog/v1/level.proto\"\xaf\x01\n" +
 	"\aSetPool\x12\x12\n" +
 	"\x04pool\x18\x01 \x01(\fR\x04pool\x12\x18\n" +
 	"\aaccount\x18\x02 \x01(\fR\aaccount\x12\x14\n" +
@@ -418,10 +428,11 @@ const file_cerberus_raftlog_v1_pool_proto_rawDesc = "" +
 	"\atask_id\x18\x01 \x01(\fR\x06taskId\x12\x12\n" +
 	"\x04pool\x18\x02 \x01(\fR\x04pool\x12\x16\n" +
 	"\x06worker\x18\x03 \x01(\x06R\x06worker\x12\x18\n" +
-	"\averdict\x18\x04 \x01(\bR\averdict\">\n" +
+	"\averdict\x18\x04 \x01(\bR\averdict\"\\\n" +
 	"\tRenewWork\x12\x19\n" +
 	"\btask_ids\x18\x01 \x03(\fR\ataskIds\x12\x16\n" +
-	"\x06fences\x18\x02 \x03(\x04R\x06fencesBKZIgithub.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1;raftlogv1b\x06proto3"
+	"\x06fences\x18\x02 \x03(\x04R\x06fences\x12\x1c\n" +
+	"\x06outage\x18\x03 \x01(\bB\x04\xa0\xbb\x18\aR\x06outageBKZIgithub.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1;raftlogv1b\x06proto3"
 
 var (
 	file_cerberus_raftlog_v1_pool_proto_rawDescOnce sync.Once
@@ -456,6 +467,7 @@ func file_cerberus_raftlog_v1_pool_proto_init() {
 	if File_cerberus_raftlog_v1_pool_proto != nil {
 		return
 	}
+	file_cerberus_raftlog_v1_level_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
