@@ -52,7 +52,7 @@ func (n *Node) wireWork(
 	}
 	n.relay = pool.New(pool.Config{
 		Catalog: records, Registry: reg, Keep: cfg.Keep, Setup: n.opts.Setup, Release: n.opts.Version,
-		Serving: n.serving.Done(),
+		Ready: n.accepting, Serving: n.serving.Done(),
 	})
 	if err := errors.Join(n.relay.Register(metrics), n.wireJudge(reg, w, metrics)); err != nil {
 		return err

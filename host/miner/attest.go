@@ -15,6 +15,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/logbook"
 	"github.com/cerberus-host/cerberus/host/miner/worker"
 	"github.com/cerberus-host/cerberus/host/telemetry"
+	"github.com/cerberus-host/cerberus/internal/errcodes"
 	"github.com/cerberus-host/cerberus/proofs/identity"
 	"github.com/cerberus-host/cerberus/proofs/prover"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
@@ -267,7 +268,7 @@ func (a *attester) store(
 	}
 	if err != nil {
 		err = &worker.Error{
-			Cause: worker.CauseResource, Err: fmt.Errorf("the bundle could not be stored: %w", err),
+			Cause: worker.CauseResource, Err: fmt.Errorf(errcodes.BundleNotStored+"%w", err),
 			// A node that is not cut off may succeed.
 			Retryable: canRetryPublish(err) || errors.Is(err, &api.Error{Reason: api.TooFewCopies}) ||
 				errors.Is(err, &api.Error{Reason: api.NotReady}),

@@ -10,6 +10,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/host/blob"
+	"github.com/cerberus-host/cerberus/host/internal/pool"
 	"github.com/cerberus-host/cerberus/internal/feasible"
 	"github.com/cerberus-host/cerberus/internal/health"
 	"github.com/cerberus-host/cerberus/internal/remedy"
@@ -101,10 +102,15 @@ func (b *Nodes) survey(
 		time.AfterFunc(min(surveyRest*b.Now().Sub(began), surveyRestMax), b.surveying.Unlock)
 	}()
 	out := &cerberusv1.ListNodesResponse{}
-	list := b.lister(heard, out)
+	list, nowMS := b.lister(heard, out), b.LogTime().UnixMilli()
 	return out, refusal(b.Raft.ReadStale(func(v *state.View) error {
 		err := list(v)
 		b.blobs.examine(v, out.GetNodes(), removal).Survey(out.GetHealth())
+		for _, s := range v.Stalls(nowMS) {
+			out.Health.Stalls = append(out.Health.Stalls, &cerberusv1.Stall{
+				Role: pool.Role(s.Verdict), Tasks: uint32(s.Tasks), WaitedMs: s.WaitedMS, Reason: s.Reason,
+			})
+		}
 		return err
 	}))
 }

@@ -91,16 +91,16 @@ func (b *Tasks) SubmitTask(
 		if !ok {
 			return api.Refuse(api.UnknownTask, "", "task %s was pruned concurrently", resp.Task)
 		}
-		out.Task = waitingTask(v, &t)
+		out.Task = b.waitingTask(v, &t)
 		return nil
 	})
 	return out, err
 }
 
 // waitingTask shows a task to a client that may wait for its proof.
-func waitingTask(v *state.View, t *state.Task) *cerberusv1.Task {
+func (b *Tasks) waitingTask(v *state.View, t *state.Task) *cerberusv1.Task {
 	out := protoTask(v, t)
-	out.ProofWaitMs, out.Waiting = v.ProofWait(t), v.WhyQueued(t)
+	out.ProofWaitMs, out.Waiting = v.ProofWait(t), v.WhyWaiting(t, b.LogTime().UnixMilli())
 	return out
 }
 
@@ -328,7 +328,7 @@ func (b *Tasks) GetTask(
 	err := b.read(ctx, func(v *state.View) error {
 		t, err := find(v, caller, req.GetId())
 		if err == nil {
-			out.Task = waitingTask(v, &t)
+			out.Task = b.waitingTask(v, &t)
 		}
 		return err
 	})
@@ -358,6 +358,7 @@ func (b *Tasks) watch(
 	send func(*cerberusv1.Task) error,
 ) error {
 	var seen state.Index
+	var why string
 	enclose := req.GetWithOutputs()
 	for {
 		var now state.Task
@@ -367,7 +368,10 @@ func (b *Tasks) watch(
 			var err error
 			now, err = find(v, caller, req.GetId())
 			if err == nil {
-				shown = waitingTask(v, &now)
+				shown = b.waitingTask(v, &now)
+			}
+			if err == nil && seen != 0 && now.ChangeIndex != seen {
+				shown.Waiting = v.WhyWaiting(&now, 0) // no machine has had the time to take it again
 			}
 			index = v.Index()
 			return err
@@ -379,26 +383,40 @@ func (b *Tasks) watch(
 			enclose = false
 			b.encloseOutputs(ctx, shown)
 		}
-		if now.ChangeIndex != seen {
+		if now.ChangeIndex != seen || shown.GetWaiting() != why {
 			if err := send(shown); err != nil {
 				return err
 			}
-			seen = now.ChangeIndex
+			seen, why = now.ChangeIndex, shown.GetWaiting()
 		}
 		if now.State.Ended() && (!req.GetUntilSettled() || !now.Attestation.Open()) {
 			return nil
 		}
-		if err := b.awaitChange(ctx, now.ID, index); err != nil {
+		if err := b.awaitChange(ctx, &now, index, why); err != nil {
 			return err
 		}
 	}
 }
 
-// awaitChange waits until an entry after an index changed the task. It fails once this node is cut
-// off, so that the client asks another one.
-func (b *Tasks) awaitChange(ctx context.Context, id abi.TaskID, after state.Index) error {
-	watcher := b.Raft.Watch(after)
+// awaitChange waits until an entry after an index changed the task, or until the reason for its
+// wait has twice in a row differed from why. It fails once this node is cut off, so that the client
+// asks another one.
+func (b *Tasks) awaitChange(
+	ctx context.Context, t *state.Task, after state.Index, why string,
+) error {
+	watcher, looked, differed := b.Raft.Watch(after), b.Now(), false
 	for {
+		if now := b.Now(); now.Sub(looked).Abs() >= time.Second {
+			differs := false
+			_ = b.Raft.ReadStale(func(v *state.View) error { // the watcher reports a closed log
+				differs = v.WhyWaiting(t, b.LogTime().UnixMilli()) != why
+				return nil
+			})
+			if differs && differed {
+				return nil
+			}
+			looked, differed = now, differs
+		}
 		if _, stale := api.Staleness(ctx); !stale && b.pulse != nil {
 			if err := b.pulse.Detached(); err != nil {
 				return api.Refuse(api.NotReady, "", "%s", err)
@@ -416,7 +434,7 @@ func (b *Tasks) awaitChange(ctx context.Context, id abi.TaskID, after state.Inde
 		if err != nil {
 			return refusal(err)
 		}
-		if slices.ContainsFunc(events, func(e state.Event) bool { return e.Task == id }) {
+		if slices.ContainsFunc(events, func(e state.Event) bool { return e.Task == t.ID }) {
 			return nil
 		}
 	}

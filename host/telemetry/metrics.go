@@ -204,7 +204,19 @@ func (m *Metrics) Gauge(name, help string, read func() float64) error {
 func (m *Metrics) GaugeBy(
 	name, help, label string, read func() map[string]float64,
 ) error {
-	c := labelled{prometheus.NewDesc(name, help, []string{label}, nil), read}
+	return m.GaugeByLabels(name, help, []string{label}, func(emit func(float64, ...string)) {
+		for value, n := range read() {
+			emit(n, value)
+		}
+	})
+}
+
+// GaugeByLabels is [Metrics.GaugeBy] for several labels. read calls emit once for each series, with
+// a value for each label.
+func (m *Metrics) GaugeByLabels(
+	name, help string, labels []string, read func(emit func(n float64, values ...string)),
+) error {
+	c := labelled{prometheus.NewDesc(name, help, labels, nil), read}
 	if err := m.registry.Register(c); err != nil {
 		return fmt.Errorf("register metric %s: %w", name, err)
 	}
@@ -225,10 +237,10 @@ func (m *Metrics) Counter(
 	return nil
 }
 
-// labelled is a collector for [Metrics.GaugeBy].
+// labelled is a collector for [Metrics.GaugeByLabels].
 type labelled struct {
 	desc *prometheus.Desc
-	read func() map[string]float64
+	read func(emit func(n float64, values ...string))
 }
 
 // Describe implements prometheus.Collector.
@@ -236,13 +248,13 @@ func (c labelled) Describe(to chan<- *prometheus.Desc) { to <- c.desc }
 
 // Collect implements prometheus.Collector.
 func (c labelled) Collect(to chan<- prometheus.Metric) {
-	for value, n := range c.read() {
-		m, err := prometheus.NewConstMetric(c.desc, prometheus.GaugeValue, n, value)
+	c.read(func(n float64, values ...string) {
+		m, err := prometheus.NewConstMetric(c.desc, prometheus.GaugeValue, n, values...)
 		if err != nil {
 			m = prometheus.NewInvalidMetric(c.desc, err)
 		}
 		to <- m
-	}
+	})
 }
 
 // TaskAttempt counts the end of one attempt; outcome is one of [TaskOutcomes].

@@ -1,5 +1,28 @@
 package errcodes
 
+import "strings"
+
+// The stored messages of attempts that were lost with their machine, and the start of a miner's
+// message about a proof that it could not replicate.
+const (
+	nodeGone        = "the node that had it is gone"
+	lastNodeGone    = "the last node that had it is gone"
+	workerGone      = "the worker that had it is gone"
+	BundleNotStored = "the bundle could not be stored: "
+)
+
+// LostToNetwork reports whether a failure message, in its stored or displayed wording, says that
+// machines of the cluster could not reach each other. The log has no code for that cause.
+func LostToNetwork(message string) bool {
+	for _, stored := range []string{nodeGone, lastNodeGone, workerGone} {
+		if message == stored || message == FailureText(stored) {
+			return true
+		}
+	}
+	return strings.HasPrefix(message, BundleNotStored+"too_few_copies") ||
+		strings.HasPrefix(message, BundleNotStored+"not_ready")
+}
+
 // FailureTexts maps the failure messages that the state machine stores with a task to the wording
 // that users see. The keys are part of the replicated state and never change; the values may.
 func FailureTexts() map[string]string {
@@ -13,8 +36,8 @@ func FailureTexts() map[string]string {
 		"no node had time for the proof":    "no node generated the proof before the deadline",
 		"what the proof needs was revoked":  "a blob that the proof needs was revoked",
 		"its client removed the task":       "the client removed the task",
-		"the node that had it is gone":      "the node that held the lease is gone",
-		"the last node that had it is gone": "the node that held the last lease is gone",
+		nodeGone:                            "the node that held the lease is gone",
+		lastNodeGone:                        "the node that held the last lease is gone",
 		"no node in its regions runs tasks": "no node in the task's regions runs tasks",
 
 		"more proofs were asked for than nodes can make": "too many deferred proofs are pending",

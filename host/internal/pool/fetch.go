@@ -22,8 +22,11 @@ func (r *Relay) Fetch(
 	ctx context.Context, who abi.Address, req *cerberusv1.FetchRequest,
 ) (*cerberusv1.FetchResponse, error) {
 	d, allowed := abi.Digest(req.GetDigest()), false
+	var public bool
 	var bundles []abi.Digest
 	err := r.read(ctx, who, func(v *state.View, p state.Pool) error {
+		b, _ := v.Blob(d)
+		public = b.Kinds.Has(state.BlobModule) || b.Kinds.Has(state.BlobModel)
 		allowed, bundles = readable(v, p, d)
 		return nil
 	})
@@ -32,21 +35,21 @@ func (r *Relay) Fetch(
 		return nil, err
 	case req.GetSetup():
 		return r.fetchSetup(d, req.GetOffset())
-	case !allowed && !r.namesCommitments(ctx, bundles, d):
+	case !public && !allowed && !r.namesCommitments(ctx, bundles, d):
 		// An absent blob gets the same answer, so that a digest cannot be tested.
 		return nil, api.Refuse(api.PermissionDenied, "digest", "no assignment of %s needs blob %s", who,
 			d)
 	}
 	data, total, err := r.Replicas.ReadRange(ctx, d, req.GetOffset(), fetchBytes, holdings.Read)
+	if !public { // any pool could provoke a fault with a model that this node has no room for
+		err = r.blame(err)
+	}
 	return &cerberusv1.FetchResponse{Data: data, TotalBytes: total}, err
 }
 
-// readable reports whether a blob is public or named by one of a pool's assignments. If not, it
-// returns the bundles that the pool verifies.
+// readable reports whether a blob is named by one of a pool's assignments. If not, it returns the
+// bundles that the pool verifies.
 func readable(v *state.View, p state.Pool, d abi.Digest) (ok bool, bundles []abi.Digest) {
-	if b, _ := v.Blob(d); b.Kinds.Has(state.BlobModule) || b.Kinds.Has(state.BlobModel) {
-		return true, nil
-	}
 	for _, a := range v.Assignments(p.Address) {
 		t, _ := v.Task(a.Task)
 		if t.KeySet == d ||

@@ -1,6 +1,7 @@
 package pool
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -51,6 +52,9 @@ type poll struct {
 func (r *Relay) Poll(
 	ctx context.Context, who abi.Address, req *cerberusv1.PollRequest,
 ) (resp *cerberusv1.PollResponse, err error) {
+	if err := r.ready(); err != nil {
+		return nil, err
+	}
 	r.supersede(ctx, who, req.GetWorker())
 	wait := min(idleWait, time.Duration(req.GetWaitMs())*time.Millisecond)
 	if len(req.GetFences()) > 0 {
@@ -207,9 +211,10 @@ func (r *Relay) assign(ctx context.Context, p *poll, id abi.TaskID) error {
 		delete(r.offered, id)
 		r.Wake()
 	}()
-	if err := ctx.Err(); err != nil {
+	if err := cmp.Or(ctx.Err(), r.ready()); err != nil {
 		return err
 	}
+	r.excused.Store(false)
 	ctx, stop := context.WithTimeout(context.WithoutCancel(ctx), logTimeout)
 	defer stop()
 	_, err := logbook.ProposeOwn(ctx, r.Book, &raftlogv1.AssignWork{

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -12,7 +13,6 @@ import (
 	"github.com/cerberus-host/cerberus/host/catalog"
 	"github.com/cerberus-host/cerberus/host/logbook"
 	"github.com/cerberus-host/cerberus/host/registry"
-	"github.com/cerberus-host/cerberus/host/telemetry"
 	"github.com/cerberus-host/cerberus/internal/retry"
 	"github.com/cerberus-host/cerberus/proofs/opening"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
@@ -37,6 +37,8 @@ type Config struct {
 	Setup *opening.Setup
 	// Release is the version of this program.
 	Release string
+	// Ready returns nil, or why the node takes no tasks.
+	Ready func() error
 	// Serving is closed when the node stops.
 	Serving <-chan struct{}
 }
@@ -49,6 +51,10 @@ type Relay struct {
 	setupFile func() ([]byte, error)
 	// rests keeps a pool from getting a proof again on which it just reached no verdict.
 	rests *logbook.Rests
+	// fault is the latest failure of this node's storage, or nil.
+	fault atomic.Pointer[fault]
+	// excused is set if no task was assigned here since this node last reported an outage.
+	excused atomic.Bool
 
 	// mu may be locked during a read of the state, so it must not be held when one begins.
 	mu sync.Mutex
@@ -76,7 +82,7 @@ func New(cfg Config) *Relay {
 	return r
 }
 
-// Run assigns work and records heartbeats until ctx ends.
+// Run assigns work, and records heartbeats and outages, until ctx ends.
 func (r *Relay) Run(ctx context.Context) {
 	var work sync.WaitGroup
 	defer work.Wait()
@@ -84,6 +90,7 @@ func (r *Relay) Run(ctx context.Context) {
 		for retry.Sleep(ctx, time.Second) == nil {
 			r.dropUploads()
 			r.recordBeats(ctx)
+			r.reportOutage(ctx)
 		}
 	})
 	timer := time.NewTimer(0)
@@ -171,32 +178,4 @@ func (r *Relay) withPool(
 		}
 		return fn(v, p)
 	}
-}
-
-// Register adds the gauges of workers and of pending work.
-func (r *Relay) Register(m *telemetry.Metrics) error {
-	err := m.Gauge("cerberus_workers_polling", "Workers whose polls this node holds.",
-		func() (n float64) {
-			r.mu.Lock()
-			defer r.mu.Unlock()
-			for _, polls := range r.polls {
-				n += float64(len(polls))
-			}
-			return n
-		})
-	if err != nil {
-		return err
-	}
-	return m.GaugeBy("cerberus_work_pending",
-		"Queued and running work in the cluster, for miners and for validators.", "role",
-		func() map[string]float64 {
-			pending := map[string]float64{}
-			_ = r.Raft.ReadStale(func(v *state.View) error { // a closed log has no figures
-				c := v.Counts()
-				pending["miner"] = float64(c.Queued + c.Running + c.Proving + v.Promises())
-				pending["validator"] = float64(c.Proved)
-				return nil
-			})
-			return pending
-		})
 }

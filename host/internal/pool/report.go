@@ -47,7 +47,7 @@ func (r *Relay) Report(
 	if errors.Is(err, errEnded) {
 		return &cerberusv1.ReportResponse{Ended: true}, nil
 	}
-	return &cerberusv1.ReportResponse{Offset: offset}, err
+	return &cerberusv1.ReportResponse{Offset: offset}, r.blame(err)
 }
 
 func (r *Relay) report(
