@@ -289,9 +289,8 @@ func (c *Client) watchProof(
 	}
 	if err := hasProof(task); err != nil {
 		kind, a := ErrVerification, task.GetAttestation()
-		if a.GetState() == cerberusv1.AttestationState_ATTESTATION_STATE_FAILED &&
-			lostToNetwork(a.GetFailureMessage()) {
-			kind = ErrUnreachable
+		if a.GetState() == cerberusv1.AttestationState_ATTESTATION_STATE_FAILED {
+			kind = failureKind(a.GetFailureMessage(), kind)
 		}
 		return nil, explain(fmt.Errorf("%w: %w: %w", kind, ErrAttestation,
 			c.refunded(ctx, task, err)), ProblemUnproven)

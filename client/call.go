@@ -54,7 +54,7 @@ func (p policy) WrapUnary(next connect.UnaryFunc) connect.UnaryFunc {
 		default:
 			err = p.client.resume(ctx, call)
 		}
-		return resp, err
+		return resp, p.explainClock(ctx, err)
 	}
 }
 
@@ -73,7 +73,7 @@ func (p policy) try(
 		case err == nil:
 			p.client.online.Store(true)
 			return resp, nil
-		case moves < len(p.nodes.nodes) && misplaced(err):
+		case moves < len(p.nodes.all()) && (misplaced(err) || lacksSpace(req.Spec(), err)):
 			moves++
 			p.nodes.leave(at)
 		case p.nodes.several() || !broken(err) || silentPeer(err) || !repeatable(req.Spec()) ||
@@ -111,6 +111,14 @@ func timeoutOf(ctx context.Context, procedure string) time.Duration {
 func misplaced(err error) bool {
 	err = wrapRPC("", err)
 	return refusedFor(err, wrongRegion) || refusedFor(err, notLeader)
+}
+
+// lacksSpace reports whether a node with a full disk refused to begin an upload or a task, which
+// another node may accept.
+func lacksSpace(spec connect.Spec, err error) bool {
+	return (spec.Procedure == cerberusv1connect.BlobServiceStartUploadProcedure ||
+		spec.Procedure == cerberusv1connect.TaskServiceSubmitTaskProcedure) &&
+		refusedFor(wrapRPC("", err), "disk_full")
 }
 
 // WrapStreamingClient implements connect.Interceptor.

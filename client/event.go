@@ -26,11 +26,13 @@ import "context"
 // A Brain that bootstraps also has "compile Plan" and "rerun", where Done counts steps. Both can
 // come between the events of its task.
 //
-// "wait for the node" occurs whenever the node is unreachable or not ready. Detail says why.
+// "wait for the node" occurs whenever the node is unreachable or not ready, and "wait for a
+// machine" after the event of a task that no miner or validator takes. Detail says why.
 //
-// A language Brain has "enrol" or "fetch model" at first use, where Done counts bytes, and "load the
-// model on the nodes". An answer has "encode" and "read prompt", where Done counts slots, and then
-// "answer" for each token of a strict answer, or "pad answer" for each slot after the text has ended.
+// A language Brain has "enrol" or "fetch model" at first use, where Done counts bytes, and "load
+// the model on the nodes". An answer has "encode" and "read prompt", where Done counts slots, and
+// then "answer" for each token of a strict answer, or "pad answer" for each slot after the text has
+// ended.
 //
 // A question to a library has "fetch the PARTS of library NAME", where Done counts bytes, and
 // "check the nodes" at first, then "search" and "read passages".

@@ -73,6 +73,8 @@ func addresses(nodes []*url.URL) []string {
 type failover struct {
 	base  http.RoundTripper
 	nodes []*url.URL
+	// learned is nil unless [Client.LearnVoters] was called.
+	learned atomic.Pointer[learnedVoters]
 	// patience is the timeout for the start of the response to a short call.
 	patience time.Duration
 	// current counts the failovers so far, which determines the node in use.
@@ -90,6 +92,9 @@ func (f *failover) close() {
 	f.closed.Store(true)
 	if own, ok := f.base.(routes); ok {
 		own.closeIdle()
+	}
+	if f.learned.Load() != nil {
+		f.learn(nil)
 	}
 }
 
@@ -121,14 +126,14 @@ func (f *failover) RoundTrip(r *http.Request) (*http.Response, error) {
 		return f.hedge(r, body)
 	}
 	var sorry *http.Response // of a node that answered that it is unavailable
-	for range f.nodes {
+	for range f.all() {
 		at := f.current.Load()
 		var resp *http.Response
-		resp, err = f.ask(f.node(at), r, body)
+		resp, err = f.ask(at, r, body)
 		if f.remember != nil && silentPeer(err) {
 			f.remember(f.node(at + 1))
 		}
-		if r.Context().Err() != nil || err == nil && !unavailable(resp.StatusCode) {
+		if r.Context().Err() != nil || err == nil && !triesNext(r.URL.Path, resp.StatusCode) {
 			dismiss(sorry)
 			return resp, err
 		}
@@ -153,6 +158,18 @@ func unavailable(status int) bool {
 		status == http.StatusGatewayTimeout
 }
 
+// triesNext reports whether another node may succeed after a response with a status. A worker's
+// stake depends on its fetches and reports, so they move on after more kinds of failure.
+func triesNext(procedure string, status int) bool {
+	switch procedure {
+	case cerberusv1connect.WorkerServiceFetchProcedure:
+		return status != http.StatusOK
+	case cerberusv1connect.WorkerServiceReportProcedure:
+		return status >= http.StatusInternalServerError
+	}
+	return unavailable(status)
+}
+
 // dismiss closes an unneeded response, which may be nil.
 func dismiss(resp *http.Response) {
 	if resp != nil {
@@ -160,9 +177,10 @@ func dismiss(resp *http.Response) {
 	}
 }
 
-// ask sends a request to one node. Short calls time out early, because a frozen node accepts
-// connections but never responds.
-func (f *failover) ask(node *url.URL, r *http.Request, body []byte) (*http.Response, error) {
+// ask sends a request to the node in use after at failovers. Short calls time out early, because a
+// frozen node accepts connections but never responds.
+func (f *failover) ask(at uint32, r *http.Request, body []byte) (*http.Response, error) {
+	node, transport := f.route(at)
 	ctx, stop := context.WithCancel(r.Context())
 	out := r.Clone(ctx)
 	out.URL.Scheme, out.URL.Host, out.Host = node.Scheme, node.Host, ""
@@ -177,7 +195,7 @@ func (f *failover) ask(node *url.URL, r *http.Request, body []byte) (*http.Respo
 			stop()
 		}).Stop()
 	}
-	resp, err := f.base.RoundTrip(out)
+	resp, err := transport.RoundTrip(out)
 	if err != nil {
 		stop()
 		if late.Load() {
@@ -213,10 +231,13 @@ func (b *endingBody) Close() error {
 }
 
 // node returns the node in use after the given number of failovers.
-func (f *failover) node(left uint32) *url.URL { return f.nodes[int(left)%len(f.nodes)] }
+func (f *failover) node(left uint32) *url.URL {
+	node, _ := f.route(left)
+	return node
+}
 
 // several reports whether there is another node to go to.
-func (f *failover) several() bool { return len(f.nodes) > 1 }
+func (f *failover) several() bool { return len(f.all()) > 1 }
 
 // leave advances to the next node, unless another request already has.
 func (f *failover) leave(at uint32) { f.current.CompareAndSwap(at, at+1) }

@@ -92,6 +92,10 @@ const (
 // TestFailover says of each kind of trouble at the first of three nodes who is asked then, and
 // what the caller gets.
 func TestFailover(t *testing.T) {
+	const (
+		fetch  = cerberusv1connect.WorkerServiceFetchProcedure
+		report = cerberusv1connect.WorkerServiceReportProcedure
+	)
 	for _, test := range []struct {
 		name      string
 		procedure string
@@ -108,6 +112,10 @@ func TestFailover(t *testing.T) {
 		{"frozen", harmless, [3]node{frozen, says(200)}, "a b", "200 b"},
 		{"no leader", harmless, [3]node{unreachable, says(503), unreachable}, "a b c", "503 b"},
 		{"none", harmless, [3]node{unreachable, frozen, gone}, "a b c", ""},
+		{"fetch", fetch, [3]node{says(429), says(500), says(200)}, "a b c", "200 c"},
+		{"fetch, denied", fetch, [3]node{says(403), says(403), unreachable}, "a b c", "403 b"},
+		{"report", report, [3]node{says(500), says(200)}, "a b", "200 b"},
+		{"report, refused", report, [3]node{says(400)}, "a", "400 a"},
 		// What the log does not hold to one time is not repeated, unless nothing was sent.
 		{"once, gone half way", beside, [3]node{gone, says(200)}, "a", ""},
 		{"once, unavailable", beside, [3]node{says(503), says(200)}, "a", "503 a"},

@@ -67,19 +67,20 @@ type attempt struct {
 // hedge sends a read to one node after another, and returns the first response. It moves on when a
 // node fails or has been silent for hedgeDelay. A silent node may still answer first.
 func (f *failover) hedge(r *http.Request, body []byte) (*http.Response, error) {
-	at, attempts := f.current.Load(), make(chan attempt, len(f.nodes))
+	nodes := len(f.all())
+	at, attempts := f.current.Load(), make(chan attempt, nodes)
 	pending := make(map[int]context.CancelFunc) // by offset
 	defer func() { abandon(pending, attempts) }()
 	timer := time.NewTimer(hedgeDelay)
 	defer timer.Stop()
 	var failed attempt
 	for next := 0; ; {
-		if offset := next; offset < len(f.nodes) && (offset == 0 || r.Context().Err() == nil) {
+		if offset := next; offset < nodes && (offset == 0 || r.Context().Err() == nil) {
 			ctx, cancel := context.WithCancel(r.Context()) //nolint:gosec // abandon cancels it
 			pending[offset] = cancel
 			go func() {
 				//nolint:bodyclose // the receiver of the attempt closes it
-				resp, err := f.ask(f.node(at+uint32(offset)), r.WithContext(ctx), body)
+				resp, err := f.ask(at+uint32(offset), r.WithContext(ctx), body)
 				attempts <- attempt{offset, resp, err}
 			}()
 			next++

@@ -4,10 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"sync"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/errcodes"
 )
 
 // recoveryKey is the context key of a function that returns advice about a submitted task.
@@ -31,19 +31,23 @@ func (b *Brain) recoverable(ctx context.Context, s *sending, id abi.TaskID) cont
 // withRecovery adds the advice of [Brain.recoverable] to a network error.
 func withRecovery(ctx context.Context, err error) error {
 	advice, ok := ctx.Value(recoveryKey{}).(func() string)
-	if !ok || !errors.Is(err, ErrUnreachable) || lostToNetwork(err.Error()) {
+	if !ok || !errors.Is(err, ErrUnreachable) || errors.As(err, new(lostError)) {
 		return err
 	}
 	return fmt.Errorf("%w; %s", err, advice())
 }
 
-// lostToNetwork reports whether the cluster gave up a task or its proof because nodes could not
-// reach each other. The log has no code for that, so it matches the failure message, both as
-// older nodes send it and as newer nodes reword it.
-func lostToNetwork(failure string) bool {
-	return strings.Contains(failure, "node that had it is gone") ||
-		strings.Contains(failure, "node that held the lease is gone") ||
-		strings.Contains(failure, "node that held the last lease is gone") ||
-		strings.Contains(failure, "could not be stored: too_few_copies") ||
-		strings.Contains(failure, "could not be stored: not_ready")
+// A lostError is the [ErrUnreachable] of a task or proof that the cluster gave up because its
+// machines could not reach each other. The task is over, so there is no answer to recover.
+type lostError struct{ error }
+
+func (e lostError) Unwrap() error { return e.error }
+
+// failureKind returns the kind of error for the failure message of a task or its proof: a
+// [lostError] if the network caused it, and otherwise the given kind.
+func failureKind(message string, otherwise error) error {
+	if errcodes.LostToNetwork(message) {
+		return lostError{ErrUnreachable}
+	}
+	return otherwise
 }

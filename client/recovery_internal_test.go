@@ -1,7 +1,9 @@
 package client
 
 import (
+	"context"
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -21,5 +23,30 @@ func TestTaskOfALostNodeIsUnreachable(t *testing.T) {
 				t.Errorf("%q is not %q", err, want)
 			}
 		}
+	}
+}
+
+// Only the cluster's own failures count as lost, and a lost task gets no advice to fetch its
+// answer.
+func TestLostTasks(t *testing.T) {
+	ctx := context.WithValue(t.Context(), recoveryKey{}, func() string { return "fetch it" })
+	for message, lost := range map[string]bool{
+		"the worker that had it is gone":                                      true,
+		"the bundle could not be stored: too_few_copies: 1 of 2":              true,
+		"the bundle could not be stored: not_ready: no leader":                true,
+		"the bundle could not be stored: disk_full: 0 bytes":                  false,
+		"infer failed: the Brain says that the node that had it is gone":      false,
+		"infer failed: the bundle could not be stored: not_ready, says guest": false,
+	} {
+		err := withRecovery(ctx, taskError(&cerberusv1.Task{FailureMessage: message}))
+		if errors.Is(err, ErrUnreachable) != lost || errors.Is(err, ErrRefused) == lost ||
+			strings.Contains(err.Error(), "fetch it") {
+			t.Errorf("%q: got %q, want lost = %t", message, err, lost)
+		}
+	}
+	// A proxy's page may have any text.
+	broken := fmt.Errorf("%w: the node that had it is gone", ErrUnreachable)
+	if err := withRecovery(ctx, broken); !strings.HasSuffix(err.Error(), "fetch it") {
+		t.Errorf("%q has no advice", err)
 	}
 }

@@ -187,11 +187,9 @@ func taskError(task *cerberusv1.Task) error {
 	if task.GetFailure() == nil && task.GetFailureMessage() == "" {
 		return fmt.Errorf("%w: %s", ErrRefused, text)
 	}
-	e := &RPCError{Doing: text, Message: clean(task.GetFailureMessage()), kind: ErrRefused}
+	message := task.GetFailureMessage()
+	e := &RPCError{Doing: text, Message: clean(message), kind: failureKind(message, ErrRefused)}
 	e.explain(task.GetFailure())
-	if lostToNetwork(e.Message) {
-		e.kind = ErrUnreachable
-	}
 	return e
 }
 

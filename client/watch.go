@@ -120,6 +120,9 @@ func (c *Client) follow(
 			detail, _ = ctx.Value(longTaskKey{}).(string)
 		}
 		c.event(ctx, Event{Phase: progressOf(last), Detail: detail})
+		if last.GetWaiting() != "" {
+			c.event(ctx, Event{Phase: "wait for a machine", Detail: detail})
+		}
 	}
 	return last, silence(ctx, errors.Join(stream.Err(), stream.Close()))
 }
