@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"connectrpc.com/connect"
@@ -38,7 +39,12 @@ func (f *findings) checkQuestion(
 	}
 	bounded, stop := context.WithTimeout(ctx, questionTimeout)
 	defer stop()
-	text, err := g.askSample(bounded, o, s.GetSetup(), name)
+	var stall atomic.Value
+	text, err := g.askSample(client.WithEvents(bounded, func(e client.Event) {
+		if e.Phase == "wait for a machine" {
+			stall.Store(e.Detail)
+		}
+	}), o, s.GetSetup(), name)
 	refusal, refused := errors.AsType[*client.RPCError](err)
 	problem, _ := errors.AsType[client.Problem](err)
 	switch {
@@ -55,6 +61,9 @@ func (f *findings) checkQuestion(
 	case problem.Code == client.ProblemSetupChanged, problem.Code == client.ProblemPrice,
 		refused && (refusal.Code == connect.CodePermissionDenied || refusal.Reason == "budget_spent"):
 		f.skip(check, fmt.Sprintf("you cannot ask %s: %s", name, err))
+	case bounded.Err() != nil && ctx.Err() == nil && stall.Load() != nil:
+		f.fail(check, fmt.Errorf("%s has not answered in %s: %s; %s", name, questionTimeout, stall.Load(),
+			stallFix))
 	case bounded.Err() != nil && ctx.Err() == nil:
 		f.fail(check, fmt.Errorf("%s has not answered in %s: `cerberus tasks` shows where the task "+
 			"waits, and `cerberus cluster nodes` which nodes mine", name, questionTimeout))
@@ -75,8 +84,8 @@ func (f *findings) checkMiners(
 	pools, _ := o.Pools(ctx, 0, abi.Address{}) // a node of an earlier release has none
 	for _, p := range pools.GetPools() {
 		if p.GetMiner() && p.GetBrain() == 0 {
-			f.skip("miners", "only pools mine, so questions wait unless `cerberus mine` runs; the metric "+
-				"cerberus_workers_polling counts the workers")
+			f.skip("miners", "only pools mine, so questions wait unless `cerberus mine` runs; doctor "+
+				"fails once one has waited for a minute")
 			return
 		}
 	}

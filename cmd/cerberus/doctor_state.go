@@ -2,14 +2,17 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/internal/health"
+	"github.com/cerberus-host/cerberus/internal/retry"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -30,6 +33,7 @@ func (f *findings) checkState(
 	f.add("log-time", checkLogTime(time.UnixMilli(h.GetLogTimeMs()), time.Now().Add(trueOffset)),
 		"not ahead of the clocks")
 	f.checkRisks(h, nodes)
+	f.fail("work", checkStalls(ctx, o, h.GetStalls()))
 	f.fail("bans", checkBans(h.GetBans(), nodes))
 	var unmet error
 	if len(h.GetUnmetLimits()) > 0 {
@@ -42,6 +46,29 @@ func (f *findings) checkState(
 			"run `cerberus doctor` again", utcText(until)))
 	}
 }
+
+// checkStalls names the work that no machine takes. It asks a second time, because a busy machine
+// looks idle between two tasks.
+func checkStalls(ctx context.Context, o *opened, first []*cerberusv1.Stall) error {
+	if len(first) == 0 {
+		return nil
+	}
+	_ = retry.Sleep(ctx, time.Second) // the call looks at ctx
+	h, err := o.Health(ctx)
+	var stalls []string
+	for _, s := range h.GetStalls() {
+		if slices.ContainsFunc(first, func(x *cerberusv1.Stall) bool {
+			return x.GetReason() == s.GetReason()
+		}) {
+			stalls = append(stalls, fmt.Sprintf("tasks that wait for a %s: %d, for up to %s: %s",
+				s.GetRole(), s.GetTasks(), time.Duration(s.GetWaitedMs()/1000)*time.Second, s.GetReason()))
+		}
+	}
+	return cmp.Or(err, problems(stalls, stallFix))
+}
+
+const stallFix = "start the missing nodes or workers (`cerberus mine`, `cerberus validate`); the " +
+	"log of a running one says why it takes no tasks"
 
 // checkLogTime fails if log time is in the future. It may be far behind in an idle cluster.
 func checkLogTime(log, now time.Time) error {

@@ -45,7 +45,7 @@ func TestMonitoringMetricsExist(t *testing.T) {
 	label := regexp.MustCompile(`\w+="[^$"]+"`)
 	for _, file := range []string{
 		"deploy/prometheus/alerts.yml", "deploy/grafana/cerberus.json", "docs/MONITORING.md",
-		"docs/OPERATING.md",
+		"docs/OPERATING.md", "docs/reference/metrics.md",
 	} {
 		text := strings.NewReplacer(`\"`, `"`, `!="`, `="`).Replace(repositoryText(t, file))
 		used := selector.FindAllStringSubmatch(text, -1)

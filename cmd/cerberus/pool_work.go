@@ -4,13 +4,16 @@ import (
 	"cmp"
 	"context"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"log/slog"
 	"os"
+	"os/signal"
 	"path/filepath"
 	"runtime"
 	"runtime/debug"
 	"slices"
+	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -22,10 +25,12 @@ import (
 	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/internal/bytesize"
 	"github.com/cerberus-host/cerberus/internal/sysinfo"
+	"github.com/cerberus-host/cerberus/proofs/typed"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-const workerLong = `A worker needs no open port, and keeps only a cache. List all voters in --node,
-so that it survives the loss of one.
+const workerLong = `A worker needs no open port, and keeps only a cache. It learns the cluster's
+other voters from those in --node, and moves to them when its own fails.
 
 With --pool, it works for a pool that an admin has admitted. With --brain and
 --bond, it creates a bonded pool from your account's units: a wrong result then
@@ -64,7 +69,7 @@ func newWorker(g *globals, verb, short, role string) *cobra.Command {
 	flags := c.Flags()
 	flags.StringVar(&f.pool, "pool", "", "`file` with the pool's key")
 	flags.StringVar(&f.brain, "brain", "", "`number` of the Brain that a bonded pool works for")
-	flags.StringVar(&f.bond, "bond", "", "`units` to bond; a larger bond gets more work")
+	flags.StringVar(&f.bond, "bond", "", "least `units` to bond; a larger bond gets more work")
 	flags.IntVar(&f.Slots, "slots", 0, "tasks at once (default: one for two cores)")
 	flags.Var((*bytesize.Value)(&f.MemoryBytes), "memory-bytes",
 		"memory limit (default: half of the available memory)")
@@ -72,7 +77,7 @@ func newWorker(g *globals, verb, short, role string) *cobra.Command {
 	flags.StringVar(&f.CacheDir, "cache-dir", "", "`directory` for key sets (default: in --home)")
 	flags.StringVar(&f.setupDir, "setup-dir", "", "`directory` of the setup (default: download it)")
 	flags.DurationVar(&f.StopTimeout, "stop-timeout", 10*time.Minute,
-		"time to finish tasks after SIGTERM or Ctrl-C")
+		"time to finish tasks after SIGTERM, SIGHUP or Ctrl-C")
 	g.addWait(c)
 	return c
 }
@@ -102,6 +107,9 @@ func (f *workerFlags) check() (err error) {
 
 // work runs a worker until it is stopped.
 func (g *globals) work(ctx context.Context, o *opened, f *workerFlags) (err error) {
+	ctx, stop := withHangup(ctx)
+	defer stop()
+	signal.Ignore(syscall.SIGPIPE) // the reader of the log may be gone before the last task
 	cfg := f.Config
 	o.progress.done()
 	options := &slog.HandlerOptions{}
@@ -124,22 +132,18 @@ func (g *globals) work(ctx context.Context, o *opened, f *workerFlags) (err erro
 		return err
 	}
 	cfg.Node, cfg.Cluster = pool.WorkerService(), hex.EncodeToString(status.GetClusterId())
+	cfg.LearnVoters = pool.LearnVoters
 	cfg.Validator, cfg.Sandbox, cfg.Release = f.role == roleValidator, o.sandbox, version
 	cfg.CacheDir = cmp.Or(cfg.CacheDir, filepath.Join(g.home, "cache"))
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(cfg.MemoryBytes))
 	return worker.Run(ctx, cfg)
 }
 
-// joinPool returns the pool's key. With --bond it creates a bonded pool, or changes its bond.
+// joinPool returns the pool's key. With --bond it creates a bonded pool, or raises its bond.
 func (g *globals) joinPool(ctx context.Context, o *opened, f *workerFlags) (*identity.Key, error) {
 	id, err := parseBrainNumber(f.brain)
 	if err != nil && f.brain != "" {
 		return nil, err
-	}
-	if f.bond != "" && f.role == roleValidator {
-		if err := checkRerunBrain(ctx, o, f.brain); err != nil {
-			return nil, err
-		}
 	}
 	path := cmp.Or(f.pool, filepath.Join(g.home, fmt.Sprintf("pool-%s-%d.key", f.role, id)))
 	key, err := poolKey(path, f.brain != "")
@@ -159,15 +163,41 @@ func (g *globals) joinPool(ctx context.Context, o *opened, f *workerFlags) (*ide
 		return key, g.noticeLine("ignoring --bond, because the pool has forfeited units: check this " +
 			"machine, then run `cerberus pool bond`")
 	}
-	err = o.SetPool(ctx, key.Address(), client.PoolTerms{
+	notice, err := f.setBond(ctx, o, old, client.PoolTerms{
 		Miner:     old.GetMiner() || f.role == roleMiner,
 		Validator: old.GetValidator() || f.role == roleValidator, Brain: id, Bond: f.bond, Key: key,
-	})
+	}, shellQuote(path))
 	if err != nil || g.quiet {
 		return key, err
 	}
-	return key, g.noticeLine(fmt.Sprintf("%s units are bonded; `cerberus pool remove %s` returns them",
-		f.bond, shellQuote(path)))
+	return key, g.noticeLine(notice)
+}
+
+// setBond applies --bond to a pool whose key is in a file, and describes the outcome. The same
+// command line runs at every restart, so it never withdraws units, and a refusal is not an error if
+// the pool can already work.
+func (f *workerFlags) setBond(
+	ctx context.Context, o *opened, old *cerberusv1.Pool, terms client.PoolTerms, file string,
+) (notice string, err error) {
+	usable := old.GetBrain() == uint32(terms.Brain) && old.GetMiner() == terms.Miner &&
+		old.GetValidator() == terms.Validator
+	had, _ := typed.ParseAmount(old.GetBond()) // a new pool has none
+	asked, _ := typed.ParseAmount(f.bond)      // check has validated it
+	terms.Bond = max(had, asked).String()
+	if !usable && f.role == roleValidator {
+		err = checkRerunBrain(ctx, o, f.brain)
+	}
+	if err == nil && (!usable || asked > had) {
+		err = o.SetPool(ctx, terms.Key.Address(), terms)
+	}
+	switch {
+	case usable && errors.Is(err, client.ErrRefused):
+		return fmt.Sprintf("leaving the bond at %s units: %s", had, err), nil
+	case had > asked:
+		return fmt.Sprintf("leaving the bond at %s units, above --bond; `cerberus pool bond %s %s` "+
+			"lowers it, with the same --home", had, file, asked), err
+	}
+	return fmt.Sprintf("%s units are bonded; `cerberus pool remove %s` returns them", asked, file), err
 }
 
 // checkRerunBrain fails unless a Brain can have work for a bonded validator.

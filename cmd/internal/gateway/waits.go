@@ -14,21 +14,29 @@ const BootstrapTimeout = 3 * time.Hour
 const (
 	// waitPhase is the event that the client repeats while no node answers.
 	waitPhase = "wait for the node"
+	// stallPhase is the event of a task that no miner or validator takes.
+	stallPhase = "wait for a machine"
 	// waitDelay is how long a wait goes unreported, and waitInterval the time between two reports.
 	waitDelay    = 8 * time.Second
 	waitInterval = 30 * time.Second
 )
 
-// ReportWaits returns a receiver of events that reports a long wait for a node as a line of text,
-// for frontends that show no progress.
+// ReportWaits returns a receiver of events that reports a long wait for a node, a miner or a
+// validator as a line of text, for frontends that show no progress.
 func ReportWaits(now func() time.Time, report func(line string)) func(client.Event) {
 	var mu sync.Mutex
 	var due time.Time // zero while the client does not wait
+	var stallDue time.Time
 	return func(e client.Event) {
 		mu.Lock()
 		defer mu.Unlock()
 		switch {
 		case e.Phase == "rerun": // local work says nothing about the node
+		case e.Phase == stallPhase:
+			if !now().Before(stallDue) {
+				stallDue = now().Add(waitInterval)
+				report("the task waits: " + e.Detail)
+			}
 		case e.Phase != waitPhase:
 			due = time.Time{}
 		case due.IsZero():

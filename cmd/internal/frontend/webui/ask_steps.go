@@ -99,6 +99,7 @@ func noteOf(phase string) string {
 		{"upload evaluation", "send-keys"},
 		{"wait for the node", "wait"},
 		{"task queued", "queue"},
+		{"wait for a machine", "queue"},
 	} {
 		if strings.HasPrefix(phase, known.prefix) {
 			return known.key

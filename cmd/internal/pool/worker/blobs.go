@@ -193,5 +193,5 @@ func (b *blobs) copy(
 func transient(err error) bool {
 	e, ok := errors.AsType[*client.RPCError](err)
 	return errors.Is(err, client.ErrUnreachable) ||
-		ok && slices.Contains([]string{"", "busy", "not_leader", "nonce_reused"}, e.Reason)
+		ok && slices.Contains([]string{"", "busy", "disk_full", "not_leader", "nonce_reused"}, e.Reason)
 }

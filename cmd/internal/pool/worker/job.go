@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"slices"
 	"strings"
 	"syscall"
@@ -138,7 +139,9 @@ func (j *job) perform(ctx context.Context) (done string, err error) {
 		// Another release may round differently, which could cost an honest pool its stake.
 		return "", errors.New("a rerun needs the node's release; install it")
 	}
-	if err := j.blobs.cache(ctx, j.KeySet); err != nil {
+	if err := j.blobs.cache(ctx, j.KeySet); errors.Is(err, errCache) {
+		j.Log.WarnContext(ctx, "keeping a key set only in memory", "error", err)
+	} else if err != nil {
 		return "", err
 	}
 	if j.Validator {
@@ -268,10 +271,11 @@ func (j *job) failure(ctx context.Context, err error) *cerberusv1.WorkReport {
 	switch failure, known := errors.AsType[*runner.Error](err); {
 	case errors.Is(context.Cause(ctx), context.Canceled):
 		m.Message = "the worker is stopping"
-	case errors.Is(err, errCache), errors.Is(err, syscall.ENOSPC):
+	case errors.As(err, new(*fs.PathError)), errors.Is(err, syscall.ENOSPC): // the file of a witness
 		rest := pause
-		if j.bonded {
-			rest = unablePause // each failure freezes a stake
+		if j.bonded { // each failure freezes a stake
+			rest = unablePause
+			j.backOff(ctx, j.Plan, errCache)
 		}
 		j.Log.WarnContext(ctx, "taking no tasks", "error", errCache, "retry_after", rest)
 		j.change(func() { j.paused = clock.System().Add(rest) })

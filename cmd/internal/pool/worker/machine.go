@@ -57,6 +57,8 @@ type Config struct {
 	Release string
 	Log     *slog.Logger
 
+	// LearnVoters is optional. It is [client.Client.LearnVoters] of the client behind Node.
+	LearnVoters func(context.Context) (known, voters int, err error)
 	// Engine is optional, and names the engine as a node's configuration does.
 	Engine string
 	// Setup is optional. Without it, the worker downloads the cluster's setup.
@@ -86,6 +88,8 @@ type worker struct {
 	ready  map[abi.Digest]bool
 	unable map[abi.Digest]time.Time
 	paused time.Time
+	// cacheFails is set while the cache directory cannot be written.
+	cacheFails bool
 	// backoff has the last pause of each Plan whose latest assignment put a stake at risk.
 	backoff map[abi.Digest]time.Duration
 	// interrupt ends the current poll, so that the next one tells of a change.
@@ -152,6 +156,9 @@ func Run(ctx context.Context, cfg Config) (err error) {
 	})()
 	w.Log.InfoContext(ctx, "started; tasks with larger key sets need more --memory-bytes",
 		"slots", cfg.Slots, "key_set_bytes", w.share())
+	if w.watchCache(life); cfg.LearnVoters != nil {
+		w.watchVoters(life)
+	}
 	return w.poll(life, func() bool { return ctx.Err() != nil })
 }
 

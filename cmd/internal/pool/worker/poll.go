@@ -94,7 +94,7 @@ func (p *poller) request(interrupt context.CancelFunc) *cerberusv1.PollRequest {
 		Worker: p.id, Validator: p.Validator, Release: p.Release, KeyBytesMax: uint64(p.share()),
 		Setup: p.proofs.Load().proving.Setup[:], WaitMs: uint32(p.wait.Milliseconds()),
 	}
-	if now.After(p.paused) {
+	if now.After(p.paused) && !p.cacheFails {
 		req.Slots = uint32(p.Slots)
 	}
 	for _, a := range p.last.GetAssignments() {

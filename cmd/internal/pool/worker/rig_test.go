@@ -344,6 +344,7 @@ func (w *process) await(text string) {
 type tap struct {
 	cerberusv1connect.WorkerServiceClient
 
+	polling func(*cerberusv1.PollRequest)
 	polled  func(*cerberusv1.PollResponse) error
 	fetch   func(context.Context)
 	report  func(context.Context, *cerberusv1.ReportRequest) error
@@ -358,6 +359,9 @@ func (x tap) install(c *worker.Config) {
 func (x tap) Poll(
 	ctx context.Context, req *cerberusv1.PollRequest,
 ) (*cerberusv1.PollResponse, error) {
+	if x.polling != nil {
+		x.polling(req)
+	}
 	resp, err := x.WorkerServiceClient.Poll(ctx, req)
 	if err == nil && x.polled != nil {
 		err = x.polled(resp)

@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"io"
 	"log/slog"
 	"net/http"
@@ -292,25 +291,6 @@ func TestProxyCutsPolls(t *testing.T) {
 	t.Cleanup(proxy.Close)
 	r.dial(r.lab.key, proxy.URL).start().await("raise the timeout of the proxy")
 	r.ask(free, unchecked)()
-}
-
-func TestUnusableCache(t *testing.T) {
-	slowtest.Only(t)
-	t.Parallel()
-	r, dir := newRig(t, 1), filepath.Join(t.TempDir(), "cache")
-	cache := func(c *worker.Config) { c.CacheDir = dir }
-	w := r.lab.start(cache)
-	w.await("waiting for tasks")
-	must(t, errors.Join(os.RemoveAll(dir), os.WriteFile(dir, nil, 0o600)))
-	answer := r.ask(free, unchecked)
-	w.await("--cache-dir")
-	if err := receive(t, r.lab.start(cache).done); !strings.Contains(fmt.Sprint(err), "--cache-dir") {
-		t.Errorf("Run with a file as its cache: %v", err)
-	}
-	r.annex.start()
-	if n := answer().GetAttempts(); n != 1 {
-		t.Errorf("the task took %d attempts, want 1", n)
-	}
 }
 
 func TestDamagedCache(t *testing.T) {
