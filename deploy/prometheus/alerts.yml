@@ -16,6 +16,18 @@ groups:
             The node has exited, is frozen or is cut off. Read its log and restart it. Run `cerberus
             doctor` for the state of the others.
 
+      # Service discovery drops the series of a deleted pod, so CerberusNodeDown does not see it. The
+      # first part names a cluster for a day, and the second lasts while there is none at all.
+      - alert: CerberusClusterMissing
+        expr: >-
+          (group by (job) (last_over_time(up{job=~".*cerberus.*"}[1d])) unless group by (job) (up))
+          or on () absent(up{job=~".*cerberus.*"})
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "Prometheus has no target for the cluster {{ $labels.job }}"
+          description: "Its pods are deleted or not scheduled, or the scrape configuration is wrong."
+
       - alert: CerberusNodeNotReady
         expr: cerberus_ready == 0
         for: 1m
@@ -224,6 +236,16 @@ groups:
 
   - name: cerberus-work
     rules:
+      - alert: CerberusWorkStalled
+        expr: max by (job, role, pool) (cerberus_work_stalled) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: >-
+            {{ $value }} tasks wait, and no {{ $labels.role }}
+            {{- with $labels.pool }} of the pool {{ . }}{{ end }} takes them
+          description: "Start the missing nodes or workers. Run `cerberus doctor`, which gives the cause."
+
       - alert: CerberusSetupMismatch
         expr: cerberus_setup_mismatch == 1
         for: 5m

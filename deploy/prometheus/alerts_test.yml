@@ -16,6 +16,7 @@ tests:
   - name: CerberusNodeNotReady
     interval: 1m
     input_series:
+      - &up {series: 'up{job="cerberus",instance="a"}', values: 1+0x3000}
       - series: cerberus_ready{job="cerberus",instance="a"}
         values: 1+0x70 0+0x20
     promql_expr_test:
@@ -27,6 +28,7 @@ tests:
   - name: CerberusNoLeader
     interval: 1m
     input_series:
+      - *up
       - series: cerberus_raft_leads{job="cerberus",instance="a"}
         values: 1+0x70 0+0x20
     promql_expr_test:
@@ -38,6 +40,7 @@ tests:
   - name: CerberusNodeSilent
     interval: 1m
     input_series:
+      - *up
       - series: cerberus_nodes{state="silent",job="cerberus",instance="a"}
         values: 0+0x70 1+0x20
     promql_expr_test:
@@ -49,6 +52,7 @@ tests:
   - name: CerberusNodesFlapping
     interval: 1m
     input_series:
+      - *up
       - series: cerberus_nodes_released_total{job="cerberus",instance="a"}
         values: 0+0x70 3+0x20
     promql_expr_test:
@@ -60,6 +64,7 @@ tests:
   - name: CerberusNodeBehind
     interval: 1m
     input_series:
+      - *up
       - series: cerberus_raft_behind_seconds{job="cerberus",instance="a"}
         values: 60+0x70 61+0x20
     promql_expr_test:
@@ -71,6 +76,7 @@ tests:
   - name: CerberusLeaderChanges
     interval: 1m
     input_series:
+      - *up
       - series: cerberus_raft_leader_changes_total{job="cerberus",instance="a"}
         values: 1+0x70 8+0x20
     promql_expr_test:
@@ -82,6 +88,7 @@ tests:
   - name: CerberusServerErrors
     interval: 1m
     input_series:
+      - *up
       - series: cerberus_requests_total{status="5xx",procedure="/cerberus.v1.TaskService/SubmitTask",job="cerberus",instance="a"}
         values: 4+0x70 5+1x20
     promql_expr_test:
@@ -93,6 +100,7 @@ tests:
   - name: CerberusClockWrong
     interval: 1m
     input_series:
+      - *up
       - series: cerberus_clock_seconds{job="cerberus",instance="a"}
         values: 59+60x70 0+60x20
     promql_expr_test:
@@ -104,6 +112,7 @@ tests:
   - name: CerberusLogTimeAhead
     interval: 1m
     input_series:
+      - *up
       - series: cerberus_log_time_seconds{job="cerberus",instance="a"}
         values: 0+0x70 90000+0x20
     promql_expr_test:
@@ -115,6 +124,7 @@ tests:
   - name: CerberusDiskLow
     interval: 1m
     input_series:
+      - *up
       - series: cerberus_disk_free_bytes{job="cerberus",instance="a"}
         values: 200+0x70 199+0x20
       - series: cerberus_disk_floor_bytes{job="cerberus",instance="a"}
@@ -128,6 +138,7 @@ tests:
   - name: CerberusDiskStalled
     interval: 1m
     input_series:
+      - *up
       - series: cerberus_disk_stalled{job="cerberus",instance="a"}
         values: 0+0x70 1+0x20
     promql_expr_test:
@@ -139,6 +150,7 @@ tests:
   - name: CerberusBlobsDamaged
     interval: 1m
     input_series:
+      - *up
       - series: cerberus_blobs_damaged_total{job="cerberus",instance="a"}
         values: _x71 1+0x20
     promql_expr_test:
@@ -150,6 +162,7 @@ tests:
   - name: CerberusBlobsLost
     interval: 1m
     input_series:
+      - *up
       - series: cerberus_blobs_lost_total{job="cerberus",instance="a"}
         values: 2+0x70 3+0x20
     promql_expr_test:
@@ -161,6 +174,7 @@ tests:
   - name: CerberusBlobsScarce
     interval: 1m
     input_series:
+      - *up
       - series: cerberus_blobs_scarce{job="cerberus",instance="a"}
         values: 0+0x70 1+0x20
     promql_expr_test:
@@ -172,6 +186,7 @@ tests:
   - name: CerberusUnavailable
     interval: 1m
     input_series:
+      - *up
       - series: cerberus_unavailable{kind="brain",job="cerberus",instance="a"}
         values: 0+0x70 1+0x20
     promql_expr_test:
@@ -183,6 +198,7 @@ tests:
   - name: CerberusBucketFailing
     interval: 1m
     input_series:
+      - *up
       - series: cerberus_bucket_failing{job="cerberus",instance="a"}
         values: 0+0x70 1+0x20
     promql_expr_test:
@@ -194,6 +210,7 @@ tests:
   - name: CerberusTableFull
     interval: 1m
     input_series:
+      - *up
       - series: cerberus_table_fill_ratio{table="tasks",job="cerberus",instance="a"}
         values: 0.9+0x70 0.91+0x20
     promql_expr_test:
@@ -205,6 +222,7 @@ tests:
   - name: CerberusBackupOverdue
     interval: 1m
     input_series:
+      - *up
       - series: cerberus_backup_last_success_timestamp_seconds{job="cerberus",instance="a"}
         values: 0+60x70 0+0x20
       - series: cerberus_backup_interval_seconds{job="cerberus",instance="a"}
@@ -218,6 +236,7 @@ tests:
   - name: CerberusSetupMismatch
     interval: 1m
     input_series:
+      - *up
       - series: cerberus_setup_mismatch{job="cerberus",instance="a"}
         values: 0+0x70 1+0x20
     promql_expr_test:
@@ -229,6 +248,7 @@ tests:
   - name: CerberusNodeBanned
     interval: 1m
     input_series:
+      - *up
       - series: cerberus_nodes_banned{job="cerberus",instance="a"}
         values: 0+0x70 1+0x20
     promql_expr_test:
@@ -240,6 +260,7 @@ tests:
   - name: CerberusLimitsUnmet
     interval: 1m
     input_series:
+      - *up
       - series: cerberus_limits_unmet{job="cerberus",instance="a"}
         values: 0+0x70 1+0x20
     promql_expr_test:
@@ -251,6 +272,7 @@ tests:
   - name: CerberusPricesPaused
     interval: 1m
     input_series:
+      - *up
       - series: cerberus_prices_paused{job="cerberus",instance="a"}
         values: 0+0x70 1+0x20
     promql_expr_test:
@@ -262,6 +284,7 @@ tests:
   - name: CerberusTasksFailing
     interval: 1m
     input_series:
+      - *up
       - series: cerberus_task_attempts_total{outcome="failed",job="cerberus",instance="a"}
         values: 0+0x70 0+2x20
       - series: cerberus_task_attempts_total{outcome="done",job="cerberus",instance="a"}
@@ -275,6 +298,7 @@ tests:
   - name: CerberusEngineOff
     interval: 1m
     input_series:
+      - *up
       - series: cerberus_engine_off{job="cerberus",instance="a"}
         values: 0+0x70 1+0x20
     promql_expr_test:
@@ -286,6 +310,7 @@ tests:
   - name: CerberusGPUFallback
     interval: 1m
     input_series:
+      - *up
       - series: cerberus_engine_moves_total{job="cerberus",instance="a"}
         values: 0+0x70 1+0x20
     promql_expr_test:
@@ -297,6 +322,7 @@ tests:
   - name: CerberusProofsLagging
     interval: 1m
     input_series:
+      - *up
       - series: cerberus_proofs_owed{job="cerberus",instance="a"}
         values: 3+0x70 4+1x80
     promql_expr_test:
@@ -308,6 +334,7 @@ tests:
   - name: CerberusDeferredProofsLagging
     interval: 1m
     input_series:
+      - *up
       - series: cerberus_proofs_promised{job="cerberus",instance="a"}
         values: 0+0x70 1+1x730
     promql_expr_test:
@@ -319,6 +346,7 @@ tests:
   - name: CerberusProofsRejected
     interval: 1m
     input_series:
+      - *up
       - series: cerberus_verdicts_total{outcome="rejected",job="cerberus",instance="a"}
         values: 0+0x70 1+0x20
     promql_expr_test:
@@ -330,6 +358,7 @@ tests:
   - name: CerberusMemoryOverLimit
     interval: 1m
     input_series:
+      - *up
       - series: process_resident_memory_bytes{job="cerberus",instance="a"}
         values: 120+0x70 121+0x20
       - series: cerberus_memory_limit_bytes{job="cerberus",instance="a"}
@@ -343,6 +372,7 @@ tests:
   - name: CerberusAtRisk
     interval: 1m
     input_series:
+      - *up
       - series: cerberus_risk{subject="seal watch",job="cerberus",instance="a"}
         values: 0+0x70 2+0x20
     promql_expr_test:
@@ -354,6 +384,7 @@ tests:
   - name: CerberusNeedsAttention
     interval: 1m
     input_series:
+      - *up
       - series: cerberus_risk{subject="seal watch",job="cerberus",instance="a"}
         values: 0+0x70 1+0x20
     promql_expr_test:
@@ -365,6 +396,7 @@ tests:
   - name: CerberusLinkDown
     interval: 1m
     input_series:
+      - *up
       - series: cerberus_link_down{job="cerberus",instance="a",link="a to b"}
         values: 0+0x70 1+0x20
     promql_expr_test:
@@ -376,6 +408,7 @@ tests:
   - name: CerberusCertificateExpiring
     interval: 1m
     input_series:
+      - *up
       - series: cerberus_certificate_expiring{job="cerberus",instance="a"}
         values: 0+0x70 1+0x20
     promql_expr_test:
@@ -387,6 +420,7 @@ tests:
   - name: CerberusCertificateExpired
     interval: 1m
     input_series:
+      - *up
       - series: cerberus_certificate_expiry_timestamp_seconds{job="cerberus",instance="a"}
         values: 0+0x70 4800+0x20
     promql_expr_test:
@@ -394,3 +428,69 @@ tests:
       - eval_time: 90m
         expr: count by (alertname) (ALERTS{alertstate="firing"})
         exp_samples: [{labels: '{alertname="CerberusCertificateExpired"}', value: 1}]
+
+  - name: CerberusClusterMissing, while another cluster runs
+    interval: 1m
+    input_series:
+      - *up
+      - series: up{job="cerberus-lab",instance="b"}
+        values: 1+0x70 stale
+      - series: up{job="other",instance="c"}
+        values: 1+0x70 stale
+    promql_expr_test:
+      - {eval_time: 70m, expr: ALERTS, exp_samples: []}
+      - eval_time: 90m
+        expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        exp_samples: [{labels: '{alertname="CerberusClusterMissing",job="cerberus-lab"}', value: 1}]
+
+  - name: CerberusClusterMissing, for more than a day
+    interval: 1m
+    input_series:
+      - series: up{job="cerberus",instance="a"}
+        values: 1+0x70 stale
+      - series: cerberus_raft_leads{job="cerberus",instance="a"}
+        values: 1+0x70 stale
+    promql_expr_test:
+      - {eval_time: 70m, expr: ALERTS, exp_samples: []}
+      - &missing
+        eval_time: 75m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples: [{labels: '{alertname="CerberusClusterMissing"}', value: 1}]
+      - {<<: *missing, eval_time: 26h}
+
+  - name: A pod with a new address is no fault
+    interval: 1m
+    input_series:
+      - series: up{job="cerberus",instance="a"}
+        values: 1+0x70 stale
+      - series: up{job="cerberus",instance="b"}
+        values: _x72 1+0x20
+    promql_expr_test:
+      - {eval_time: 90m, expr: 'max_over_time(ALERTS{alertstate="firing"}[90m])', exp_samples: []}
+
+  - name: CerberusWorkStalled
+    interval: 1m
+    input_series:
+      - *up
+      - series: cerberus_work_stalled{job="cerberus",instance="a",role="validator"}
+        values: 0+0x70 2+0x20
+      - series: cerberus_work_stalled{job="cerberus",instance="a",role="miner",pool="0x12"}
+        values: _x71 3+0x20
+      - series: cerberus_work_stalled{job="cerberus",instance="b",role="miner",pool="0x12"}
+        values: _x71 3+0x20
+    promql_expr_test:
+      - {eval_time: 70m, expr: ALERTS, exp_samples: []}
+      - eval_time: 90m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples: [{labels: '{alertname="CerberusWorkStalled"}', value: 2}]
+    alert_rule_test:
+      - eval_time: 90m
+        alertname: CerberusWorkStalled
+        exp_alerts:
+          - exp_labels: {job: cerberus, role: miner, pool: "0x12", severity: critical}
+            exp_annotations:
+              summary: 3 tasks wait, and no miner of the pool 0x12 takes them
+              description: &advice >-
+                Start the missing nodes or workers. Run `cerberus doctor`, which gives the cause.
+          - exp_labels: {job: cerberus, role: validator, severity: critical}
+            exp_annotations: {summary: "2 tasks wait, and no validator takes them", description: *advice}

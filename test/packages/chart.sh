@@ -47,6 +47,17 @@ helm install cerberus $chart "${values[@]}" >helm.log
 eventually kubectl get pod cerberus-{0,1,2}
 ok "the API server accepts the chart, and admits its pods under the restricted security standard"
 
+# sized SETTINGS prints the threads, slots and autoscaler target of a miner, and its eviction and disk.
+sized() {
+  helm template sized $chart "${values[@]}" --show-only templates/workers.yaml --set "$1" \
+    --set workers.poolSecret=pool,workers.miner.enabled=true,workers.miner.autoscaling.enabled=true |
+    tr -s ' \n' ' '
+}
+expect 'evict: "true".*--slots=1 .*GOMAXPROCS value: "2".*ephemeral-storage.*averageValue: "1"' sized a=b
+expect 'slots=4 .*GOMAXPROCS value: "8".*averageValue: "4"' sized workers.miner.resources.requests.cpu=7500m
+expect 'slots=3 .*averageValue: "5"' sized workers.miner.slots=3,workers.miner.autoscaling.workPerPod=5
+ok "a worker's threads, slots and share of the work follow its CPU request"
+
 pod_template() { kubectl get statefulset cerberus --output 'jsonpath={.spec.template}'; }
 template=$(pod_template)
 helm upgrade cerberus $chart --reuse-values --set founding=false,replicas=4,updateStrategy=OnDelete >/dev/null

@@ -80,23 +80,27 @@ workers:
   # The name of a Secret whose key "key" holds the file that `cerberus pool add` creates.
   poolSecret: ""
 
-  # Each role is a Deployment. Autoscaling replaces replicas: it runs one pod for every workPerPod
-  # queued or running tasks, and needs an adapter for external metrics.
+  # Each role is a Deployment. A pod has a thread for each CPU that it requests, and by default a
+  # slot for every two; set slots to change that. Its cache of key sets can grow to its memory limit,
+  # so raise ephemeral-storage together with the memory.
+  #
+  # Autoscaling replaces replicas, and needs an adapter for external metrics. It runs enough pods to
+  # give each queued or running task a slot, or one pod for every autoscaling.workPerPod tasks.
   miner:
     enabled: false
     replicas: 1
-    autoscaling: { enabled: false, minReplicas: 1, maxReplicas: 10, workPerPod: 2 }
+    autoscaling: { enabled: false, minReplicas: 1, maxReplicas: 10 }
     extraArgs: []
     resources:
-      requests: { cpu: "2", memory: 4Gi }
+      requests: { cpu: "2", memory: 4Gi, ephemeral-storage: 6Gi }
       limits: { memory: 4Gi }
   validator:
     enabled: false
     replicas: 1
-    autoscaling: { enabled: false, minReplicas: 1, maxReplicas: 10, workPerPod: 2 }
+    autoscaling: { enabled: false, minReplicas: 1, maxReplicas: 10 }
     extraArgs: []
     resources:
-      requests: { cpu: "2", memory: 4Gi }
+      requests: { cpu: "2", memory: 4Gi, ephemeral-storage: 6Gi }
       limits: { memory: 4Gi }
 
   # Further labels that select this cluster's cerberus_work_pending, if its namespace has several.

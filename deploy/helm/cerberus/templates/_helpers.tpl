@@ -33,3 +33,9 @@ app.kubernetes.io/name: cerberus-worker
 app.kubernetes.io/instance: {{ .release | quote }}
 app.kubernetes.io/component: {{ .role }}
 {{- end }}
+
+{{/* The CPUs of a container's resources, rounded up: its request, or else its limit, or else 2. */}}
+{{- define "cerberus.cpus" -}}
+{{- $cpu := coalesce (.requests).cpu (.limits).cpu 2 | toString -}}
+{{- divf (trimSuffix "m" $cpu) (hasSuffix "m" $cpu | ternary 1000 1) | ceil | int | max 1 -}}
+{{- end }}

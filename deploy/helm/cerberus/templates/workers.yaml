@@ -8,6 +8,14 @@
 {{- $selector := include "cerberus.workerSelector" (dict "release" $.Release.Name "role" $role) }}
 {{- $labels := merge (fromYaml $selector) (include "cerberus.labels" $ | fromYaml) }}
 {{- $nodes := print "https://" (include "cerberus.nodes" $ | replace "," ",https://") }}
+{{- $cpus := include "cerberus.cpus" ($own.resources | default dict) | int }}
+{{- $slots := $own.slots | default (div $cpus 2 | max 1 | min 256) }}
+{{- /* Go would size itself by the host, unless the pod has a CPU limit. */}}
+{{- $env := list (dict "name" "GOMAXPROCS" "value" (toString $cpus)) }}
+{{- range $workers.extraEnv }}
+{{- if eq .name "GOMAXPROCS" }}{{ $env = list }}{{ end }}
+{{- end }}
+{{- $evict := dict "cluster-autoscaler.kubernetes.io/safe-to-evict" "true" }}
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -28,10 +36,9 @@ spec:
     metadata:
       labels:
         {{- $selector | nindent 8 }}
-      {{- with $workers.podAnnotations }}
+      # The volumes hold only a cache, and a worker finishes its tasks before it stops.
       annotations:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
+        {{- merge (dict) ($workers.podAnnotations | default dict) $evict | toYaml | nindent 8 }}
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
@@ -53,13 +60,12 @@ spec:
             - --home=/var/lib/cerberus/home
             - --cache-dir=/var/lib/cerberus/cache
             - --stop-timeout={{ $timeout }}s
+            - --slots={{ $slots }}
             {{- range $own.extraArgs }}
             - {{ quote . }}
             {{- end }}
-          {{- with $workers.extraEnv }}
           env:
-            {{- toYaml . | nindent 12 }}
-          {{- end }}
+            {{- concat $env ($workers.extraEnv | default list) | toYaml | nindent 12 }}
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
@@ -113,7 +119,7 @@ spec:
           selector:
             matchLabels:
               {{- merge (dict "role" $role) ($workers.metricLabels | default dict) | toYaml | nindent 14 }}
-        target: { type: AverageValue, averageValue: {{ quote $own.autoscaling.workPerPod }} }
+        target: { type: AverageValue, averageValue: {{ $own.autoscaling.workPerPod | default $slots | quote }} }
 {{- end }}
 {{- end }}
 {{- end }}
