@@ -55,13 +55,13 @@ func (s *shop) cutDuring(users []user, outage time.Duration, args ...string) []o
 }
 
 // buyers returns a shop's clients: few with -short.
-func buyers(t *testing.T) (*shop, []user) {
+func buyers(t *testing.T, flags ...string) (*shop, []user) {
 	t.Helper()
 	users := make([]user, 12)
 	if testing.Short() {
 		users = users[:4]
 	}
-	s := newShop(t, len(users))
+	s := newShop(t, len(users), flags...)
 	for i := range users {
 		users[i] = s.newBuyer(firstClient + i)
 	}
@@ -78,10 +78,7 @@ func TestClientLinkDuringQuestion(t *testing.T) {
 	}
 	for _, outage := range outages {
 		args := append(askSentiment(), "--wait", (3*outage + 5*time.Second).String())
-		var balances []int
-		for _, u := range users {
-			balances = append(balances, u.free())
-		}
+		balances := balances(users)
 		for i, o := range s.cutDuring(users, outage, args...) {
 			paid := balances[i] - users[i].free()
 			if outage == 0 && o.code == exitUnreachable {

@@ -45,7 +45,8 @@ type outcome struct {
 // firstClient is the host of a shop's first client. The admin's is the one before.
 const firstClient = 4
 
-func newShop(t *testing.T, clients int) *shop {
+// newShop starts the nodes, with further flags.
+func newShop(t *testing.T, clients int, flags ...string) *shop {
 	t.Helper()
 	s := &shop{dir: t.TempDir(), cluster: newClusterWithClients(t, 3, 1+clients)}
 	s.admin = s.newUser("admin", firstClient-1)
@@ -54,6 +55,7 @@ func newShop(t *testing.T, clients int) *shop {
 			"--admins", s.admin.address, "--seals-of", s.admin.address,
 			"--account", s.newUser(fmt.Sprint("operator", i), s.admin.host).address,
 		}
+		n.more = append(n.more, flags...)
 		n.start()
 	}
 	s.monitor = watch(s.cluster)
@@ -104,6 +106,9 @@ func (s *shop) decode(text string, v any) {
 	}
 }
 
+// homeDir stands for the user's home directory in the arguments of a command.
+const homeDir = "$HOME"
+
 // run runs a command with the addresses of all nodes. It may be called from any goroutine.
 func (u user) run(args ...string) outcome {
 	var urls []string
@@ -113,6 +118,9 @@ func (u user) run(args ...string) outcome {
 	ctx, stop := context.WithTimeout(u.t.Context(), 4*patience)
 	defer stop()
 	cmd := exec.CommandContext(ctx, program(u.t), args...)
+	for i, arg := range cmd.Args {
+		cmd.Args[i] = strings.Replace(arg, homeDir, u.home, 1)
+	}
 	cmd.Env = append(cmd.Environ(), "CERBERUS_HOME="+u.home, "CERBERUS_NODE="+strings.Join(urls, ","))
 	var stdout, stderr bytes.Buffer
 	cmd.Dir, cmd.Stdout, cmd.Stderr = u.dir, &stdout, &stderr
@@ -128,7 +136,7 @@ func (u user) must(args ...string) string {
 	u.t.Helper()
 	o := u.run(args...)
 	if o.code != 0 {
-		u.t.Fatalf("%v: exit %d: %s", args, o.code, o.stderr)
+		u.t.Fatalf("%v: exit %d: %s%s", args, o.code, o.stdout, o.stderr)
 	}
 	return o.stdout
 }
@@ -144,6 +152,14 @@ func (u user) free() int {
 	var account struct{ Free string }
 	u.decode(u.admin.must("account", u.address, "--json"), &account)
 	return hundredths(account.Free)
+}
+
+// balances returns the balance of each user.
+func balances(users []user) (list []int) {
+	for _, u := range users {
+		list = append(list, u.free())
+	}
+	return list
 }
 
 func askSentiment() []string {

@@ -36,7 +36,7 @@ func command(ctx context.Context, args []string, out io.Writer) error {
 	flags.Uint64Var(&c.start, "start", 1, "the first seed")
 	flags.IntVar(&c.seconds, "seconds", secondsDefault, "virtual seconds with faults")
 	flags.StringVar(&c.bug, "bug", "",
-		"inject a bug: no-fsync, no-fence, no-dedupe, no-survey or wall-clock")
+		"inject a bug: no-fsync, no-fence, no-dedupe, no-survey, no-excuse or wall-clock")
 	story := flags.Bool("story", false, "run only the first seed and print its event trace")
 	if err := flags.Parse(args); err != nil {
 		return fmt.Errorf("read flags: %w", err)

@@ -52,6 +52,7 @@ func TestPlantedBugsAreFound(t *testing.T) {
 	e := guest(t)
 	for bug, first := range map[string]uint64{
 		"no-fsync": 1, "no-fence": 3, "no-dedupe": 1, "wall-clock": 1, "no-survey": 1,
+		"no-excuse": 2,
 	} {
 		found := false
 		for seed := first; seed < first+bugSeedsMax && !found; seed++ {

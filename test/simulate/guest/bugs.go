@@ -27,11 +27,13 @@ const (
 	bugWallClock bug = "wall-clock"
 	// bugNoSurvey has doctor ignore the members of seals.
 	bugNoSurvey bug = "no-survey"
+	// bugNoExcuse keeps the failure of a worker's voter from the log.
+	bugNoExcuse bug = "no-excuse"
 )
 
 func parseBug(s string) (bug, error) {
 	switch b := bug(s); b {
-	case bugNoFsync, bugNoFence, bugNoDedupe, bugWallClock, bugNoSurvey:
+	case bugNoFsync, bugNoFence, bugNoDedupe, bugWallClock, bugNoSurvey, bugNoExcuse:
 		return b, nil
 	}
 	return "", fmt.Errorf("unknown bug %q", s)

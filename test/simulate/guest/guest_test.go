@@ -56,8 +56,10 @@ func TestClustersSurvive(t *testing.T) {
 func TestPlantedBugsAreFound(t *testing.T) {
 	slowtest.Heavy(t)
 	// Few seeds show some of the bugs, so each search begins at one that does.
-	first := map[bug]uint64{bugNoFence: 12, bugWallClock: 27, bugNoSurvey: 3}
-	for _, planted := range []bug{bugNoFsync, bugNoFence, bugNoDedupe, bugWallClock, bugNoSurvey} {
+	first := map[bug]uint64{bugNoFence: 12, bugWallClock: 27, bugNoSurvey: 3, bugNoExcuse: 10}
+	for _, planted := range []bug{
+		bugNoFsync, bugNoFence, bugNoDedupe, bugWallClock, bugNoSurvey, bugNoExcuse,
+	} {
 		seed := first[planted]
 		for ; seed < bugSeedsMax; seed++ {
 			if r, _ := play(t, seed, planted); r.Failure != "" {

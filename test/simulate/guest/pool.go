@@ -26,9 +26,14 @@ type player struct {
 	// A forger mines wrong outputs, a guesser signs them as a validator, and a staller sends only
 	// heartbeats.
 	admitted, forges, guesses, stalls bool
+	// oneAddress is set if each worker knows only the voter that gave it its assignment.
+	oneAddress bool
 	// Of this many workers, one dies at once and one before its proof. If it is 0, none dies.
 	deaths state.Index
 }
+
+// honest reports whether the pool's workers keep running and do their work.
+func (p *player) honest() bool { return !p.forges && !p.guesses && !p.stalls && p.deaths == 0 }
 
 // hasPools reports whether a seed plays pools. They replace studies and seals, to limit its cost.
 func (p plan) hasPools() bool { return p.seed%4 == 2 }
@@ -50,7 +55,13 @@ func forged(t *state.Task) bool { return t.Proven().Outputs[0].Digest == wrongOu
 
 func (r *run) meetPlayers() {
 	r.players = []player{
-		{admitted: true, deaths: 8}, {}, {deaths: 2}, {forges: true}, {guesses: true}, {stalls: true},
+		{admitted: true, deaths: 8},
+		{},
+		{deaths: 2},
+		{forges: true},
+		{guesses: true},
+		{stalls: true},
+		{oneAddress: true},
 	}
 	for i := range r.players {
 		p, name := &r.players[i], "pool "+string(rune('a'+i))
@@ -109,7 +120,7 @@ func (r *run) skipWait() {
 			stuck := false
 			for _, p := range r.players {
 				if a, ok := p.assignment(v, t.ID); ok {
-					idle := p.stalls || p.dead(a, &t)
+					idle := p.stalls || p.dead(a, &t) || r.stranded(&p, a)
 					stuck, works = stuck || idle, works || !idle
 				}
 			}

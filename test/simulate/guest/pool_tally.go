@@ -71,13 +71,17 @@ func (t *tally) payMiner(task *state.Task, share uint64) {
 	}
 }
 
-// checkPools checks that only cheats have forfeited, and that no cheat or staller was paid.
+// checkPools checks that only cheats have forfeited, that no cheat or staller was paid, and that no
+// honest pool has frozen units.
 func (r *run) checkPools(v *state.View) error {
 	for _, x := range v.Pools() {
 		p := r.player(x.Address)
 		if cheat := p.forges || p.guesses; x.Forfeited > 0 && !cheat ||
 			x.Earned > 0 && (cheat || p.stalls) {
 			return fmt.Errorf("pool %s forfeited %d and earned %d", x.Address, x.Forfeited, x.Earned)
+		}
+		if p.honest() && x.Frozen() > 0 {
+			return fmt.Errorf("the honest pool %s has %d frozen", x.Address, x.Frozen())
 		}
 	}
 	return nil

@@ -59,9 +59,15 @@ func (r *run) dispatch() {
 // nextStep returns the next step of some worker at a task, or nil. Later polls repeat lost steps.
 func (l *life) nextStep(v *state.View, t *state.Task) func(context.Context) {
 	r := l.run
+	if r.failing.Load() == l.member {
+		return nil
+	}
 	for _, p := range r.players {
 		switch a, ok := p.assignment(v, t.ID); {
-		case !ok || p.dead(a, t):
+		case !ok || p.dead(a, t), p.oneAddress && a.Worker != l.workerID():
+		case p.oneAddress && a.Fence%4 != 0 && r.failing.CompareAndSwap(nil, l.member):
+			go l.failVoter(a)
+			return nil
 		case !p.stalls:
 			return func(ctx context.Context) { l.runWorker(ctx, &p, a, t) }
 		case v.NowMS()-a.HeardMS > state.WorkerSilenceMS/3:
@@ -78,7 +84,9 @@ func (l *life) nextStep(v *state.View, t *state.Task) func(context.Context) {
 		!verdict && t.Attestation.ByRerun && r.rand.Chance(930) {
 		return nil
 	}
-	m := &raftlogv1.AssignWork{TaskId: t.ID[:], Pool: p.Address[:], Worker: 1, Verdict: verdict}
+	m := &raftlogv1.AssignWork{
+		TaskId: t.ID[:], Pool: p.Address[:], Worker: l.workerID(), Verdict: verdict,
+	}
 	return func(ctx context.Context) { _, _ = propose(ctx, l, m) }
 }
 
