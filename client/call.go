@@ -113,10 +113,11 @@ func misplaced(err error) bool {
 	return refusedFor(err, wrongRegion) || refusedFor(err, notLeader)
 }
 
-// lacksSpace reports whether a node with a full disk refused to begin an upload or a task, which
+// lacksSpace reports whether a node with a full disk refused a read, a new upload or a task, which
 // another node may accept.
 func lacksSpace(spec connect.Spec, err error) bool {
-	return (spec.Procedure == cerberusv1connect.BlobServiceStartUploadProcedure ||
+	return (spec.IdempotencyLevel == connect.IdempotencyNoSideEffects ||
+		spec.Procedure == cerberusv1connect.BlobServiceStartUploadProcedure ||
 		spec.Procedure == cerberusv1connect.TaskServiceSubmitTaskProcedure) &&
 		refusedFor(wrapRPC("", err), "disk_full")
 }
