@@ -231,9 +231,15 @@ func (l *load) submit(ctx context.Context, worker, node int, task string) {
 	l.tasks[task] = abi.TaskID(
 		abi.LabelledDigest("cerberus task v1", a.cluster, self[:], request.GetIdempotencyKey()))
 	l.mu.Unlock()
-	done := l.rec.Begin(worker, history.Submit{Key: task})
+	// A node writes the task and then reads it, and other clients may see it in between.
+	written := l.rec.Begin(worker, history.Submit{Key: task})
+	read := l.rec.Begin(worker, history.Look{Key: task})
 	resp, err := a.tasks.SubmitTask(ctx, request)
-	done(l.answer(err, view(resp.GetTask())))
+	if written(l.answer(err, history.Yes)); err != nil {
+		read(history.Never)
+		return
+	}
+	read(view(resp.GetTask()))
 }
 
 // view is what a client sees of a task.

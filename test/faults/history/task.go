@@ -52,7 +52,7 @@ func (s state) observe(a Answer) (state, bool) {
 }
 
 // Submit submits a task; a repetition with the same key is the same task. The answer is
-// a [TaskView].
+// [Yes] or a [TaskView].
 type Submit struct{ Key string }
 
 func (s Submit) object() string { return "task " + s.Key }
