@@ -36,6 +36,9 @@ var (
 	ErrDevice = errors.New("the engine's device failed")
 	// ErrDeviceMemory is the [ErrDevice] after which the device goes on working.
 	ErrDeviceMemory = fmt.Errorf("%w: out of memory", ErrDevice)
+	// ErrDeviceTooSmall is the [ErrDeviceMemory] for a Plan that would not fit on the empty device,
+	// so that a retry is pointless.
+	ErrDeviceTooSmall = fmt.Errorf("%w: the device is too small", ErrDeviceMemory)
 	// ErrUnsupported is returned when an engine cannot run a parameter set or a step.
 	ErrUnsupported = errors.New("not supported by this engine")
 )

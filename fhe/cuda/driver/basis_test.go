@@ -37,9 +37,9 @@ func TestCommit(t *testing.T) {
 	}
 	const size = 1100
 	bases := map[string]func(i int) *big.Int{
-		"different points": func(i int) *big.Int { return big.NewInt(int64(i)*1_000_003 + 1) },
-		"one point":        func(int) *big.Int { return big.NewInt(1) },
-		"opposite points":  func(i int) *big.Int { return big.NewInt(int64(i%2)*2 - 1) },
+		"distinct points": func(i int) *big.Int { return big.NewInt(int64(i)*1_000_003 + 1) },
+		"one point":       func(int) *big.Int { return big.NewInt(1) },
+		"opposite points": func(i int) *big.Int { return big.NewInt(int64(i%2)*2 - 1) },
 	}
 	for name, factor := range bases {
 		t.Run(name, func(t *testing.T) {
@@ -72,7 +72,7 @@ func TestCommit(t *testing.T) {
 					X: fp.Element(sum[:4]), Y: fp.Element(sum[4:8]), Z: fp.Element(sum[8:]),
 				})
 				if expected.ScalarMultiplication(&g, want); !got.Equal(&expected) {
-					t.Errorf("%d integers such as %d: another sum", len(w), w[1])
+					t.Errorf("%d integers such as %d: the sum differs from gnark-crypto's", len(w), w[1])
 				}
 			}
 			if _, err := basis.Commit(t.Context(), make([]int64, size+1)); !errors.Is(err,

@@ -10,8 +10,6 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/ebitengine/purego"
-
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/cuda/stubtest"
 	"github.com/cerberus-host/cerberus/fhe/known"
@@ -41,12 +39,8 @@ type crowd struct {
 	cancel []context.CancelFunc
 }
 
-func newCrowd(t *testing.T, size int) *crowd {
+func newCrowd(t *testing.T, e *Engine, size int) *crowd {
 	t.Helper()
-	e, err := Open(Options{Library: stubtest.Library(t)})
-	if err != nil {
-		t.Fatal(err)
-	}
 	p, err := fhe.ParamsByName("insecure-10-4")
 	if err != nil {
 		t.Fatal(err)
@@ -132,7 +126,7 @@ func (c *crowd) check(t *testing.T, errs []error) {
 
 // TestBatch asserts that runs that wait are done together, each with its own keys and inputs.
 func TestBatch(t *testing.T) {
-	c := newCrowd(t, 11)
+	c := newCrowd(t, OpenTest(t, ""), 11)
 	sizes, errs := c.run(func() {})
 	c.check(t, errs)
 	if want := []int{8, 2, 1}; !slices.Equal(sizes, want) {
@@ -150,7 +144,7 @@ func TestBatch(t *testing.T) {
 // TestBatchCancelled asserts that contexts that end concern nobody else: that of a task that waits
 // still, and those of tasks whose batch has begun, the first one of it among them.
 func TestBatchCancelled(t *testing.T) {
-	c := newCrowd(t, 7)
+	c := newCrowd(t, OpenTest(t, ""), 7)
 	gone := []int{0, 2, 6}
 	_, errs := c.run(func() {
 		for _, i := range gone {
@@ -171,7 +165,7 @@ func TestBatchCancelled(t *testing.T) {
 func TestBatchMemory(t *testing.T) {
 	for _, room := range []int64{0, 1, 3} {
 		t.Run(fmt.Sprint(room), func(t *testing.T) {
-			c := newCrowd(t, 4)
+			c := newCrowd(t, OpenTest(t, ""), 4)
 			leave(t, c.engine, room*frameBytes(c.plan.tape))
 			_, errs := c.run(func() {})
 			if room > 0 {
@@ -211,29 +205,13 @@ func leave(t *testing.T, e *Engine, bytes int64) (back func()) {
 
 // TestBatchLost asserts that everybody hears of a device that is lost during a batch.
 func TestBatchLost(t *testing.T) {
-	c := newCrowd(t, 4)
-	stubFault(t, "lost:5")
+	c := newCrowd(t, OpenTest(t, ""), 4)
+	setFault(t, stubtest.Library(t), "lost:5")
+	defer setFault(t, stubtest.Library(t), "")
 	_, errs := c.run(func() {})
 	for i, err := range errs {
 		if !errors.Is(err, fhe.ErrDevice) || errors.Is(err, fhe.ErrDeviceMemory) {
 			t.Errorf("task %d: %v", i, err)
 		}
 	}
-}
-
-// stubFault has the stub fail until the test ends.
-func stubFault(t *testing.T, fault string) {
-	t.Helper()
-	handle, err := purego.Dlopen(stubtest.Library(t), purego.RTLD_NOW)
-	if err != nil {
-		t.Fatal(err)
-	}
-	address, err := purego.Dlsym(handle, "stubFault")
-	if err != nil {
-		t.Skip("a driver of a GPU has no faults to choose from")
-	}
-	var set func(text string)
-	purego.RegisterFunc(&set, address)
-	set(fault)
-	t.Cleanup(func() { set("") })
 }

@@ -11,20 +11,28 @@ import (
 
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/cuda/driver/kernels"
-	"github.com/cerberus-host/cerberus/fhe/cuda/stubtest"
 	"github.com/cerberus-host/cerberus/fhe/known"
 )
+
+// benchSets returns the parameter sets to time.
+func benchSets() []string {
+	if testing.Short() {
+		return []string{"insecure-10-4"}
+	}
+	return []string{"ckks-14", "ckks-15", "ckks-16"}
+}
+
+// saturated is the time from which the overhead of launches no longer matters, so that repeating
+// the work or batching it would only prolong the benchmark.
+const saturated = 10 * time.Millisecond
 
 // BenchmarkTransform times forward transforms of many limbs at once, without any copy. With
 // CERBERUS_CUDA_LIBRARY=libcuda.so.1 it runs on a GPU.
 func BenchmarkTransform(b *testing.B) {
 	const limbs = 240
 	for _, a := range []kernels.Arithmetic{kernels.Floats, kernels.Words} {
-		e, err := Open(Options{Library: stubtest.Library(b), Arithmetic: a})
-		if err != nil {
-			b.Fatal(err)
-		}
-		for _, name := range []string{"ckks-14", "ckks-15", "ckks-16"} {
+		e := OpenTest(b, a)
+		for _, name := range benchSets() {
 			b.Run(fmt.Sprintf("%s/%s", a, name), func(b *testing.B) {
 				p, err := fhe.ParamsByName(name)
 				if err != nil {
@@ -45,15 +53,12 @@ func benchTransform(b *testing.B, e *Engine, p *fhe.Params, count int) error {
 		return err
 	}
 	d := e.device
-	vectors, err := d.allocate(int64(count*p.N()) * wordBytes)
+	// Zeros are as much work as any other residues.
+	vectors, err := d.place(make([]uint64, count*p.N()))
 	if err != nil {
 		return err
 	}
 	defer d.free(vectors)
-	// Zeros are as much work as any other residues.
-	if err := d.upload(0, vectors.address, make([]uint64, count*p.N())); err != nil {
-		return err
-	}
 	list := make([]limb, count)
 	for i := range list {
 		list[i] = limb{at: i, prime: i % len(t.moduli)}
@@ -63,10 +68,16 @@ func benchTransform(b *testing.B, e *Engine, p *fhe.Params, count int) error {
 		return err
 	}
 	defer w.close()
-	if err := w.run(); err != nil {
-		return err
+	// The first run also loads the kernels.
+	var took time.Duration
+	for range 2 {
+		start := time.Now()
+		if err := w.run(); err != nil {
+			return err
+		}
+		took = time.Since(start)
 	}
-	const burst = 64 // launches in a row hide what a launch costs
+	burst := int(min(64, 1+10*saturated/took))
 	b.ResetTimer()
 	for b.Loop() {
 		for range burst {
@@ -88,28 +99,36 @@ func benchTransform(b *testing.B, e *Engine, p *fhe.Params, count int) error {
 // BenchmarkOperations times operations with a key switch, within a Plan that does many of them, for
 // one run and for each of several that are done together.
 func BenchmarkOperations(b *testing.B) {
-	e, err := Open(Options{Library: stubtest.Library(b)})
-	if err != nil {
-		b.Fatal(err)
-	}
-	for _, name := range []string{"ckks-14", "ckks-15", "ckks-16"} {
+	e := OpenTest(b, "")
+	for _, name := range benchSets() {
 		p, err := fhe.ParamsByName(name)
 		if err != nil {
 			b.Fatal(err)
 		}
 		for _, o := range known.Operations() {
 			for _, runs := range []int{1, 8, 32} {
+				var each time.Duration
 				b.Run(fmt.Sprintf("%s/%s/%d", name, o.Name, runs), func(b *testing.B) {
-					benchOperation(b, e, o, p, runs)
+					each = benchOperation(b, e, o, p, runs)
 				})
+				if each > saturated {
+					break
+				}
 			}
 		}
 	}
 }
 
-func benchOperation(b *testing.B, e *Engine, o known.Operation, p *fhe.Params, runs int) {
+// benchOperation reports and returns the time of one operation.
+func benchOperation(
+	b *testing.B, e *Engine, o known.Operation, p *fhe.Params, runs int,
+) time.Duration {
 	const times = 33
 	short, long := runner(b, e, o, p, 1, runs), runner(b, e, o, p, times, runs)
+	// The first run allocates memory and captures graphs.
+	if err := errors.Join(short(), long()); err != nil {
+		b.Fatal(err)
+	}
 	var least [2]time.Duration
 	for b.Loop() {
 		for i, run := range []func() error{short, long} {
@@ -124,6 +143,7 @@ func benchOperation(b *testing.B, e *Engine, o known.Operation, p *fhe.Params, r
 	}
 	each := float64((least[1] - least[0]).Nanoseconds()) / float64((times-1)*runs)
 	b.ReportMetric(each/1000, "µs/operation")
+	return time.Duration(each)
 }
 
 // runner returns a function that runs a Plan with the operation a number of times, for some clients
@@ -153,10 +173,7 @@ func runner(b *testing.B, e *Engine, o known.Operation, p *fhe.Params, times, ru
 
 // BenchmarkCommit times a commitment of a proof.
 func BenchmarkCommit(b *testing.B) {
-	e, err := Open(Options{Library: stubtest.Library(b)})
-	if err != nil {
-		b.Fatal(err)
-	}
+	e := OpenTest(b, "")
 	const size = 8192
 	// What the numbers are does not matter for the time.
 	table := make([]uint64, size*basisMultiples*affineWords)

@@ -26,12 +26,15 @@ import (
 // smallLogN is log2 of the smallest ring degree that the engine supports.
 const smallLogN = 10
 
-// fullSize reports whether the tests can afford large rings: in the slow tests, and on a GPU.
-func fullSize() bool { return wholeSuite() || os.Getenv(stubtest.LibraryVariable) != "" }
+// fullSize reports whether the tests can afford large rings: in the slow tests, and on a GPU
+// unless -short is given.
+func fullSize() bool {
+	return wholeSuite() || os.Getenv(stubtest.LibraryVariable) != "" && !testing.Short()
+}
 
 // arithmetics returns the kernels to test. The integer kernels are slow on the stub.
 func arithmetics() []kernels.Arithmetic {
-	if fullSize() {
+	if wholeSuite() || os.Getenv(stubtest.LibraryVariable) != "" {
 		return []kernels.Arithmetic{kernels.Floats, kernels.Words}
 	}
 	return []kernels.Arithmetic{kernels.Floats}

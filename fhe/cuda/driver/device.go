@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"runtime"
+	"sync/atomic"
 	"unsafe"
 
 	"github.com/cerberus-host/cerberus/fhe/cuda/driver/kernels"
@@ -23,6 +24,12 @@ type Device struct {
 	Devices int
 	// Driver is the version of CUDA that the driver is for, 13000 for 13.0.
 	Driver int
+}
+
+// String returns a description of the device in one line.
+func (d Device) String() string {
+	return fmt.Sprintf("%s, compute capability %d.%d, %d MB free, driver for CUDA %d.%d", d.Name,
+		d.Major, d.Minor, d.MemoryBytes/1e6, d.Driver/1000, d.Driver%1000/10)
 }
 
 // The attributes of a device that are asked for, by the driver's numbers.
@@ -50,8 +57,12 @@ const errorLogBytes = 2048
 // 2, others 32 and more.
 const floatRatioMax = 4
 
-// majorMin is the least compute capability that the kernels are compiled for.
-const majorMin = 8
+// capabilityMin is ten times the compute capability that the kernels are compiled for.
+const capabilityMin = 75
+
+// gadgetTeamsMax limits the teams in a block of kernels.Gadget. The kernel allows one more, but its
+// tiles would not fit in the 64 KiB of shared memory that compute capability 7.5 has.
+const gadgetTeamsMax = 7
 
 // device is an opened GPU. Its methods have to be called within do.
 type device struct {
@@ -61,37 +72,54 @@ type device struct {
 	arithmetic kernels.Arithmetic
 	context    uintptr
 	kernels    [kernels.Count]uintptr
+	// allocated is the size of all regions. The driver's own figure for free memory also changes
+	// with its page size and with other processes.
+	allocated atomic.Int64
+}
+
+// deviceCount initializes the driver and returns the number of GPUs.
+func (l *library) deviceCount() (int, error) {
+	var count int32
+	if err := l.call(cuInit, 0); err != nil {
+		return 0, fmt.Errorf("%w: %w", ErrLibrary, err)
+	}
+	if err := l.call(cuDeviceGetCount, uintptr(unsafe.Pointer(&count))); err != nil {
+		return 0, fmt.Errorf("%w: %w", ErrLibrary, err)
+	}
+	return int(count), nil
 }
 
 // openDevice opens a GPU by its number and loads the kernels, which takes seconds the first time.
 func openDevice(l *library, number int, a kernels.Arithmetic) (*device, error) {
 	d := &device{library: l, arithmetic: a}
-	var count, handle int32
-	if err := l.call(cuInit, 0); err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrLibrary, err)
+	count, err := l.deviceCount()
+	if err != nil {
+		return nil, err
 	}
-	if err := l.call(cuDeviceGetCount, uintptr(unsafe.Pointer(&count))); err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrLibrary, err)
-	}
-	if number < 0 || number >= int(count) {
+	if number < 0 || number >= count {
 		return nil, fmt.Errorf("%w: no device number %d, found %d devices", ErrLibrary, number, count)
 	}
-	d.Devices = int(count)
+	d.Devices = count
+	var handle int32
 	if err := l.call(cuDeviceGet, uintptr(unsafe.Pointer(&handle)), uintptr(number)); err != nil {
 		return nil, err
 	}
 	if err := d.describe(uintptr(handle)); err != nil {
 		return nil, err
 	}
-	if d.Major < majorMin {
-		return nil, fmt.Errorf("%w: %s has compute capability %d.%d, at least %d.0 is needed",
-			ErrLibrary, d.Name, d.Major, d.Minor, majorMin)
+	if d.Major*10+d.Minor < capabilityMin {
+		return nil, fmt.Errorf("%w: %s has compute capability %d.%d, at least %d.%d is needed",
+			ErrLibrary, d.Name, d.Major, d.Minor, capabilityMin/10, capabilityMin%10)
 	}
 	if err := l.call(cuDevicePrimaryCtxRetain, uintptr(unsafe.Pointer(&d.context)),
 		uintptr(handle)); err != nil {
 		return nil, err
 	}
-	return d, d.do(d.load)
+	text, err := kernels.PTX()
+	if err != nil {
+		return nil, err
+	}
+	return d, d.do(func() error { return d.load(text) })
 }
 
 // describe asks the device what it is.
@@ -129,12 +157,8 @@ func (d *device) describe(handle uintptr) error {
 }
 
 // load compiles the kernels and asks for the free memory.
-func (d *device) load() error {
-	text, err := kernels.PTX()
-	if err != nil {
-		return err
-	}
-	module, err := d.loadModule(text)
+func (d *device) load(ptx []byte) error {
+	module, err := d.loadModule(ptx)
 	if err != nil {
 		return fmt.Errorf("load the kernels: %w", err)
 	}
@@ -148,7 +172,7 @@ func (d *device) load() error {
 			continue
 		}
 		if err := d.call(cuFuncSetAttribute, d.kernels[i], functionShared,
-			max(kernels.ColumnsTeams*kernels.ColumnsBytes, kernels.RowsTeams*kernels.RowsBytes),
+			max(kernels.ColumnsTeams*kernels.ColumnsBytes, gadgetTeamsMax*kernels.RowsBytes),
 		); err != nil {
 			return fmt.Errorf("load kernel %s: %w", name, err)
 		}
@@ -208,6 +232,7 @@ func (d *device) allocate(bytes int64) (region, error) {
 	if err != nil {
 		return region{}, fmt.Errorf("allocate %d bytes: %w", bytes, err)
 	}
+	d.allocated.Add(r.bytes)
 	return r, nil
 }
 
@@ -216,6 +241,7 @@ func (d *device) free(regions ...region) {
 	for _, r := range regions {
 		if r.address != 0 {
 			_ = d.call(cuMemFree, r.address)
+			d.allocated.Add(-r.bytes)
 		}
 	}
 }

@@ -13,17 +13,13 @@ import (
 	"github.com/ebitengine/purego"
 
 	"github.com/cerberus-host/cerberus/fhe"
-	"github.com/cerberus-host/cerberus/fhe/cuda/stubtest"
 	"github.com/cerberus-host/cerberus/fhe/known"
 )
 
 // TestUploadsOutliveTheWait wraps two functions of the driver. It collects garbage during each
 // wait, and checks that the memory of the pending uploads survives.
 func TestUploadsOutliveTheWait(t *testing.T) {
-	e, err := Open(Options{Library: stubtest.Library(t)})
-	if err != nil {
-		t.Fatal(err)
-	}
+	e := OpenTest(t, "")
 	p, err := fhe.ParamsByName("insecure-10-4")
 	if err != nil {
 		t.Fatal(err)
@@ -84,11 +80,8 @@ func TestUploadsOutliveTheWait(t *testing.T) {
 }
 
 func TestRejectedModuleShowsTheLog(t *testing.T) {
-	e, err := Open(Options{Library: stubtest.Library(t)})
-	if err != nil {
-		t.Fatal(err)
-	}
-	err = e.device.do(func() error {
+	e := OpenTest(t, "")
+	err := e.device.do(func() error {
 		_, err := e.device.loadModule([]byte("not PTX"))
 		return err
 	})

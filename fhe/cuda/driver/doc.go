@@ -17,9 +17,9 @@
 //
 // The kernels directory holds their source, CUDA C++ that any C++17 compiler also accepts: on the
 // host, a loop replaces the threads of a block. They are committed as PTX, which the driver
-// compiles for the device it finds; `make cuda` regenerates it. The tests compile the same source
-// for the host and put it behind a stub libcuda (fhe/cuda/stubtest), so everything except the GPU
-// itself runs on any machine.
+// compiles for the device it finds; `make cuda` regenerates it. The tests use a stub libcuda
+// (fhe/cuda/stubtest), which either runs the same source compiled for the host or interprets the
+// PTX, so everything except the GPU itself runs on any machine.
 //
 // # Key switching
 //

@@ -65,6 +65,20 @@ func (e *Engine) Name() string { return Name }
 // Supports implements [fhe.Engine]: the engine supports the same parameter sets as the native one.
 func (e *Engine) Supports(p *fhe.Params) error { return e.layouts.Supports(p) }
 
+// capacity returns the device memory that is free once all Plans and keys are closed.
+func (e *Engine) capacity() int64 {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	bytes := e.device.MemoryBytes
+	for _, t := range e.sets {
+		bytes -= t.primes.bytes
+		for _, r := range t.roots {
+			bytes -= r.bytes
+		}
+	}
+	return bytes
+}
+
 // set returns the tables of a parameter set.
 func (e *Engine) set(p *fhe.Params) (*tables, error) {
 	if err := e.Supports(p); err != nil {

@@ -22,15 +22,7 @@ import (
 	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
-// open returns an engine on the stub.
-func open(t testing.TB, a kernels.Arithmetic) *driver.Engine {
-	t.Helper()
-	e, err := driver.Open(driver.Options{Library: stubtest.Library(t), Arithmetic: a})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return e
-}
+func open(t testing.TB, a kernels.Arithmetic) *driver.Engine { return driver.OpenTest(t, a) }
 
 // forgetful closes what it loaded when nobody has it any more.
 type forgetful struct{ *driver.Engine }
@@ -58,7 +50,7 @@ func TestConformance(t *testing.T) {
 	candidate := func(a kernels.Arithmetic) fhetest.Candidate {
 		return fhetest.Candidate{
 			Name: string(a), New: func() fhe.Engine { return forgetful{open(t, a)} },
-			Emulated: os.Getenv(stubtest.LibraryVariable) == "",
+			Emulated: os.Getenv(stubtest.LibraryVariable) == "" || testing.Short(),
 		}
 	}
 	if fullSize() {
@@ -71,15 +63,15 @@ func TestConformance(t *testing.T) {
 	}
 }
 
-// TestManyPrimes holds the engine to the native one for key switches of more digits than a block
-// transforms, and for digits of so many primes that their sums have to be settled on the way.
+// TestManyPrimes holds the engine to the native one for key switches of as many digits as a block
+// transforms and more, and for digits of so many primes that their sums have to be settled on the way.
 func TestManyPrimes(t *testing.T) {
 	reference, err := native.New(native.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	const primes = 10
-	for _, special := range []int{1, primes} {
+	for _, shape := range [][2]int{{7, 1}, {8, 1}, {10, 1}, {10, 10}} {
+		primes, special := shape[0], shape[1]
 		set, err := rns.GeneratePrimes(rns.PrimeShape{
 			LogN: 10, FirstBits: 46, ScaleBits: 40, SpecialBits: 50, QCount: primes, PCount: special,
 		})

@@ -75,9 +75,14 @@ func (e *Engine) LoadKeys(ctx context.Context, k *fhe.KeySet) (fhe.LoadedKeys, e
 	return loaded, nil
 }
 
+// keyWords returns the size of one key on the device.
+func (t *tables) keyWords() int {
+	return 2 * t.params.Digits(t.params.MaxLevel()) * len(t.moduli) * t.params.N()
+}
+
 func (e *Engine) loadKey(t *tables, set *fhe.KeySet, key fhe.EvalKey) (region, error) {
 	n, digits, level := t.params.N(), t.params.Digits(t.params.MaxLevel()), set.Level()
-	words := make([]uint64, 2*digits*len(t.moduli)*n)
+	words := make([]uint64, t.keyWords())
 	errs := make([]error, len(key.B))
 	var wg sync.WaitGroup
 	for d := range key.B {

@@ -44,16 +44,27 @@ func (l *loadedPlan) Bytes() int64 {
 
 // Close frees the memory. No run may be under way.
 func (l *loadedPlan) Close() error {
-	l.mu.Lock()
-	defer l.mu.Unlock()
+	l.Trim()
 	return l.engine.device.do(func() error {
-		for _, f := range l.frames {
-			f.close()
-		}
-		l.frames = nil
 		l.engine.device.free(l.units, l.lists, l.words, l.constants)
 		return nil
 	})
+}
+
+// Trim frees the memory that the Plan keeps for future runs, and reports whether there was any.
+func (l *loadedPlan) Trim() bool {
+	l.mu.Lock()
+	frames := l.frames
+	l.frames = nil
+	l.mu.Unlock()
+	// The call fails only on a lost device, whose memory is gone anyway.
+	_ = l.engine.device.do(func() error {
+		for _, f := range frames {
+			f.close()
+		}
+		return nil
+	})
+	return len(frames) > 0
 }
 
 // RunBytes returns the memory of the device that a run of a Plan takes, inputs and results among
@@ -66,8 +77,9 @@ func (e *Engine) RunBytes(p *fhe.Plan) (int64, error) {
 	return frameBytes(tape), nil
 }
 
-// LoadPlan implements [fhe.Engine]. It returns [fhe.ErrPlan] for a Plan that it could not run. The
-// result has a Close method.
+// LoadPlan implements [fhe.Engine]. It returns [fhe.ErrPlan] for a Plan that it could not run, and
+// [fhe.ErrDeviceTooSmall] for one whose constants, keys and run together exceed the device's
+// memory. The result has a Close method.
 func (e *Engine) LoadPlan(ctx context.Context, c *fhe.Compiled) (fhe.LoadedPlan, error) {
 	if c == nil || c.Plan == nil {
 		return nil, fmt.Errorf("%w: none given", fhe.ErrPlan)
@@ -100,6 +112,10 @@ func (l *loadedPlan) load(encoded []fhe.Poly) (err error) {
 	if l.program, err = newProgram(t, l.tape); err != nil {
 		return err
 	}
+	if need, have := l.footprint(), l.engine.capacity(); need > have {
+		return fmt.Errorf("%w: with its keys and one run the Plan needs %d MB, and %s has %d MB",
+			fhe.ErrDeviceTooSmall, (need+1e6-1)/1e6, l.engine.device.Name, have/1e6)
+	}
 	d, p := l.engine.device, l.program
 	for _, put := range []struct {
 		to    *region
@@ -114,6 +130,15 @@ func (l *loadedPlan) load(encoded []fhe.Poly) (err error) {
 	// The device has them now.
 	p.units, p.lists, p.words = nil, nil, nil
 	return l.loadConstants(t, encoded)
+}
+
+// footprint returns the device memory for the Plan, its keys and one run. It must be called before
+// the program is uploaded.
+func (l *loadedPlan) footprint() int64 {
+	p := l.program
+	words := len(p.units)*unitWords + (len(p.lists)+1)/2 + len(p.words) +
+		len(p.constants)*l.plan.Params.N() + len(p.keys)*p.tables.keyWords()
+	return int64(words)*wordBytes + frameBytes(l.tape)
 }
 
 // packed returns pairs of numbers as words, the first one in the lower half.

@@ -184,7 +184,7 @@ func (p *program) add(kernel kernels.Kernel, units []unit) {
 		case kernels.Gadget:
 			l.blocks = n / kernels.Rows
 			for _, u := range part {
-				l.teams = max(l.teams, 2, min(int(u.count), kernels.RowsTeams))
+				l.teams = max(l.teams, 2, min(int(u.count), gadgetTeamsMax))
 			}
 		default:
 			l.blocks = n / kernels.Stretch
@@ -240,7 +240,7 @@ func (p *program) forward(o native.Operation) {
 	// Teams of a block that carry the same integers to different primes read them once.
 	slices.SortStableFunc(first, func(a, b unit) int { return cmp.Compare(a.c, b.c) })
 	p.add(kernels.ForwardFirst, first)
-	if o.Once && p.tables.params.Digits(p.tables.params.MaxLevel()) <= kernels.RowsTeams {
+	if o.Once && p.tables.params.Digits(p.tables.params.MaxLevel()) <= gadgetTeamsMax {
 		for _, u := range o.Units {
 			p.halfway[u.Out[0]] = true
 		}

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"strings"
 	"testing"
 
 	"github.com/cerberus-host/cerberus/fhe"
@@ -14,12 +15,10 @@ import (
 )
 
 // TestMemory holds the memory that a run, a Plan and keys take to what was said of them, and
-// asserts that closing gives all of it back.
+// asserts that closing gives all of it back. It counts the engine's allocations, since the driver's
+// figure for free memory moves in pages and includes other processes.
 func TestMemory(t *testing.T) {
-	e, err := Open(Options{Library: stubtest.Library(t)})
-	if err != nil {
-		t.Fatal(err)
-	}
+	e := OpenTest(t, "")
 	p, err := fhe.ParamsByName("ckks-13")
 	if err != nil {
 		t.Fatal(err)
@@ -32,11 +31,11 @@ func TestMemory(t *testing.T) {
 	if err := e.device.do(func() error { _, err := e.set(p); return err }); err != nil {
 		t.Fatal(err)
 	}
-	free := func() int64 { return freeBytes(t, e) }
-	start := free()
+	used := e.device.allocated.Load
+	start := used()
 	took := func(what string, before, said int64) {
 		t.Helper()
-		if got := before - free(); got < said || got > said+said/10 {
+		if got := used() - before; got < said || got > said+said/10 {
 			t.Errorf("%s took %d bytes, said were %d", what, got, said)
 		}
 	}
@@ -45,13 +44,13 @@ func TestMemory(t *testing.T) {
 		t.Fatal(err)
 	}
 	took("the Plan", start, plan.Bytes())
-	before := free()
+	before := used()
 	keys, err := e.LoadKeys(t.Context(), c.Keys)
 	if err != nil {
 		t.Fatal(err)
 	}
 	took("the keys", before, keys.Bytes())
-	before = free()
+	before = used()
 	said, err := e.RunBytes(c.Compiled.Plan)
 	if err != nil {
 		t.Fatal(err)
@@ -76,7 +75,7 @@ func TestMemory(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	if left := start - free(); left != 0 {
+	if left := used() - start; left != 0 {
 		t.Errorf("%d bytes were not given back", left)
 	}
 }
@@ -101,10 +100,7 @@ func TestLittleMemory(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	e, err := Open(Options{Library: stubtest.Library(t)})
-	if err != nil {
-		t.Fatal(err)
-	}
+	e := OpenTest(t, "")
 	basis := func() error {
 		b, err := e.LoadBasis(t.Context(), make([]uint64, 100*basisMultiples*affineWords))
 		if err != nil {
@@ -115,7 +111,10 @@ func TestLittleMemory(t *testing.T) {
 	}
 	for name, do := range map[string]func() error{
 		"basis": basis,
-		"run":   func() error { return once(t.Context(), e, c) },
+		"run": func() error {
+			_, err := once(t.Context(), e, c)
+			return err
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			const step = 16 << 10 // less than anything that is allocated but for lists
@@ -142,18 +141,32 @@ func TestLittleMemory(t *testing.T) {
 	}
 }
 
-// once loads what a case needs, runs it and closes all.
-func once(ctx context.Context, e *Engine, c known.Case) error {
+// once loads a case, runs it and closes everything.
+func once(ctx context.Context, e *Engine, c known.Case) ([]fhe.Ciphertext, error) {
 	plan, err := e.LoadPlan(ctx, c.Compiled)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	keys, err := e.LoadKeys(ctx, c.Keys)
 	if err != nil {
-		return errors.Join(err, plan.(io.Closer).Close())
+		return nil, errors.Join(err, plan.(io.Closer).Close())
 	}
-	_, err = plan.Run(ctx, keys, c.Inputs, fhe.RunOptions{})
-	return errors.Join(err, plan.(io.Closer).Close(), keys.(io.Closer).Close())
+	out, err := plan.Run(ctx, keys, c.Inputs, fhe.RunOptions{})
+	return out, errors.Join(err, plan.(io.Closer).Close(), keys.(io.Closer).Close())
+}
+
+// TestCapability checks the oldest supported GPU and the one before it. The stub has the shared
+// memory of the former.
+func TestCapability(t *testing.T) {
+	t.Setenv("CERBERUS_STUB_DEVICES", "2")
+	t.Setenv("CERBERUS_STUB_CAPABILITY", "75,70")
+	if _, err := Open(Options{Library: stubtest.Library(t)}); err != nil {
+		t.Errorf("compute capability 7.5: %v", err)
+	}
+	_, err := Open(Options{Library: stubtest.Library(t), Device: 1})
+	if !errors.Is(err, ErrLibrary) || !strings.Contains(err.Error(), "at least 7.5") {
+		t.Errorf("compute capability 7.0: %v", err)
+	}
 }
 
 // refuses is a recorder that refuses every wire.
@@ -169,10 +182,7 @@ func TestUnsupported(t *testing.T) {
 	if _, err := Open(Options{Library: stubtest.Library(t), Device: 4}); !errors.Is(err, ErrLibrary) {
 		t.Errorf("a device that is not there: %v", err)
 	}
-	e, err := Open(Options{Library: stubtest.Library(t)})
-	if err != nil {
-		t.Fatal(err)
-	}
+	e := OpenTest(t, "")
 	if _, err := e.LoadPlan(context.Background(), nil); !errors.Is(err, fhe.ErrPlan) {
 		t.Errorf("no Plan: %v", err)
 	}

@@ -33,18 +33,32 @@ func Library(t testing.TB) string {
 	if name := os.Getenv(LibraryVariable); name != "" {
 		return name
 	}
+	return stub(t, "-O1") // more optimization takes longer than the tests gain
+}
+
+// Interpreter returns the path of a stub that executes the PTX that it is given, and checks every
+// memory access. It is about thirty times slower than [Library], and reports a kernel's fault as a
+// lost device.
+func Interpreter(t testing.TB) string {
+	t.Helper()
+	return stub(t, "-O2", "-DINTERPRET")
+}
+
+// stub returns the path of the stub that is compiled with the given additional flags.
+func stub(t testing.TB, flags ...string) string {
+	t.Helper()
 	if runtime.GOOS != "linux" || runtime.GOARCH != "amd64" {
 		t.Skip("the stub is built only on linux/amd64")
 	}
 	compiler, err := exec.LookPath("g++")
 	if err != nil {
-		t.Skip("no g++ to compile the kernels for the host: ", err)
+		t.Skip("no g++ to compile the stub: ", err)
 	}
 	root, err := moduleRoot()
 	if err != nil {
 		t.Fatal(err)
 	}
-	path, err := build(t.Context(), compiler, root)
+	path, err := build(t.Context(), compiler, root, append(compilerFlags(), flags...))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -104,7 +118,7 @@ var built struct { //nolint:gochecknoglobals // it is about the process
 
 // build compiles the stub into the folder for what is built, under the digest of its source and of
 // how it is compiled. Test binaries that run at the same time wait for the one that builds.
-func build(ctx context.Context, compiler, root string) (string, error) {
+func build(ctx context.Context, compiler, root string, flags []string) (string, error) {
 	built.Lock()
 	defer built.Unlock()
 	source := filepath.Join(root, folder, "stubtest/testdata/stub.cpp")
@@ -112,10 +126,13 @@ func build(ctx context.Context, compiler, root string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("build the stub: %w", err)
 	}
-	flags := compilerFlags()
+	own, err := filepath.Glob(filepath.Join(filepath.Dir(source), "*"))
+	if err != nil {
+		return "", fmt.Errorf("build the stub: %w", err)
+	}
 	digest := sha256.New()
 	digest.Write([]byte(strings.Join(flags, " ")))
-	for _, name := range append(parts, source) {
+	for _, name := range append(parts, own...) {
 		data, err := os.ReadFile(name)
 		if err != nil {
 			return "", fmt.Errorf("build the stub: %w", err)
@@ -145,10 +162,10 @@ func build(ctx context.Context, compiler, root string) (string, error) {
 }
 
 // compilerFlags are those of this processor: without instructions that multiply and add at once,
-// the kernels call a function for each. More optimization takes longer than the tests gain.
+// the kernels call a function for each.
 func compilerFlags() []string {
 	flags := []string{
-		"-std=c++17", "-O1", "-ffp-contract=off", "-fPIC", "-shared", "-Wall", "-Wno-unused",
+		"-std=c++17", "-ffp-contract=off", "-fPIC", "-shared", "-Wall", "-Wno-unused",
 		"-Wno-unknown-pragmas",
 	}
 	if cpu.X86.HasAVX2 && cpu.X86.HasFMA {

@@ -102,7 +102,7 @@ func TestPTX(t *testing.T) {
 	if !goldentest.Update() && !strings.HasPrefix(committed(t), want) {
 		t.Error("kernels.ptx.gz is not from this source: make cuda")
 	}
-	oldest := compile(t, "sm_80")
+	oldest := compile(t, "sm_75")
 	if goldentest.Update() {
 		write(t, want+oldest)
 	} else if committed(t) != want+oldest {
@@ -112,8 +112,10 @@ func TestPTX(t *testing.T) {
 		_, rest, _ := strings.Cut(text, ".address_size")
 		return rest
 	}
-	if body(compile(t, "sm_90")) != body(oldest) {
-		t.Error("the kernels for sm_90 differ from those for sm_80: commit both")
+	for _, later := range []string{"sm_80", "sm_90"} {
+		if body(compile(t, later)) != body(oldest) {
+			t.Errorf("the kernels for %s differ from those for sm_75: commit both", later)
+		}
 	}
 }
 

@@ -1,31 +1,38 @@
-// A libcuda without a GPU: the functions that package driver calls, over memory of the host, and the
-// kernels compiled for it. Launches run at once, in the thread that makes them. It is as strict as
-// the real one where a mistake would go unnoticed otherwise.
+// A libcuda without a GPU: the functions that package driver calls, over host memory. Launches run
+// at once, in the calling thread. The stub has the limits of the smallest supported card, a T4, and
+// is as strict as the real driver where a mistake would otherwise go unnoticed. With -DINTERPRET it
+// executes the PTX; otherwise it runs the kernels compiled for the host.
 //
-// CERBERUS_STUB_FAULT, or stubFault() within the process, names what goes wrong after a number of
-// launches: "memory", "lost", "hang", or "wrong", which flips a bit of a result. Its form is
-// "lost:100". CERBERUS_STUB_MEMORY is the memory of the device in bytes, CERBERUS_STUB_DEVICES the
-// number of devices.
+// The environment configures it. A list has one value per device, separated by commas, and its last
+// value also applies to the remaining devices.
+//
+//   CERBERUS_STUB_DEVICES     the number of devices
+//   CERBERUS_STUB_CAPABILITY  a list of compute capabilities, such as 75
+//   CERBERUS_STUB_MEMORY      a list of memory sizes in bytes
+//   CERBERUS_STUB_PAGE        the size that allocations are rounded up to
+//   CERBERUS_STUB_FAULT       a list of faults, each with the number of launches before it, as in
+//                             "lost:100": "memory", "lost", "hang", "wrong", which flips a bit of
+//                             every result, or "wrongsum", which does so for commitments only
+//
+// stubFault sets the fault from within the process.
 #include <atomic>
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
 #include <map>
 #include <mutex>
+#include <stdexcept>
 #include <string>
 #include <unistd.h>
 #include <vector>
 
-#include "../../driver/kernels/kernels.cu"
+#ifdef INTERPRET
+#include "interpreted.h"
+#else
+#include "compiled.h"
+#endif
 
-typedef void (*Kernel)(void **, u32, u32, u32);
-
-struct Launch {
-    Kernel kernel;
-    u32 blocks, rows, teams;
-    Run run;
-    const Unit *units;
-};
+using device::Launch;
 
 struct Stream {
     bool capturing = false;
@@ -37,8 +44,9 @@ enum Result { success = 0, invalid = 1, out_of_memory = 2, no_binary = 209, not_
 static std::mutex lock;
 static std::map<char *, size_t> memory;
 static std::map<void *, unsigned> shared_most;
-static size_t used = 0, limit = size_t(4) << 30;
-static std::string fault;
+static size_t used = 0, limit, page;
+static int capability;
+static std::string fault, kernel_fault;
 static std::atomic<long> launches_left{-1};
 static std::atomic<bool> lost{false};
 static thread_local void *current = nullptr;
@@ -50,7 +58,7 @@ extern "C" void stubFault(const char *text) {
     const size_t colon = s.find(':');
     fault = s.substr(0, colon);
     launches_left = fault.empty() ? -1 : colon == std::string::npos ? 0 : atol(s.c_str() + colon + 1);
-    lost = false;
+    lost = false, kernel_fault.clear();
 }
 
 // due reports whether the fault of that name has come.
@@ -64,35 +72,44 @@ static int check() {
     return current == &context ? success : 201; // no context is current
 }
 
+// execute runs a launch. A fault of a kernel loses the device, as it does on a GPU.
 static void execute(const Launch &l) {
+    if (lost) return;
     if (launches_left > 0) launches_left--;
-    Run run;
-    void *arguments[2] = {&run, const_cast<Unit **>(&l.units)};
-    // Nobody may rely on the order of blocks and threads.
-    order ^= threads - 1;
-    const u32 count = l.rows * l.blocks;
-    for (u32 i = 0; i < count; i++) {
-        const u32 at = order ? count - 1 - i : i;
-        run = run_of(l.run, at % l.blocks);
-        l.kernel(arguments, block_of(l.run, at % l.blocks), at / l.blocks, l.teams);
+    try {
+        l.execute();
+    } catch (const std::exception &e) {
+        std::lock_guard<std::mutex> hold(lock);
+        kernel_fault = e.what(), lost = true;
     }
 }
 
+// setting returns a device's value in a list in the environment.
+static std::string setting(const char *name, int ordinal, const char *fallback) {
+    const char *text = getenv(name);
+    if (!text) return fallback;
+    for (; ordinal > 0 && strchr(text, ','); ordinal--) text = strchr(text, ',') + 1;
+    return std::string(text, strcspn(text, ","));
+}
+
+static size_t in_pages(size_t bytes) { return (bytes + page - 1) / page * page; }
+
 extern "C" {
 
-int cuInit(unsigned flags) {
-    if (const char *text = getenv("CERBERUS_STUB_FAULT")) stubFault(text);
-    if (const char *text = getenv("CERBERUS_STUB_MEMORY")) limit = strtoull(text, nullptr, 10);
-    return flags == 0 ? success : invalid;
-}
+int cuInit(unsigned flags) { return flags == 0 ? success : invalid; }
 
 int cuDriverGetVersion(int *version) { return *version = 12000, success; }
-int cuDeviceGetCount(int *count) {
-    const char *text = getenv("CERBERUS_STUB_DEVICES");
-    return *count = text ? atoi(text) : 1, success;
-}
+int cuDeviceGetCount(int *count) { return *count = stoi(setting("CERBERUS_STUB_DEVICES", 0, "1")), success; }
 
-int cuDeviceGet(int *device, int) { return *device = 7, success; }
+// A process uses one device at a time. Its handle differs from its ordinal, to expose a confusion.
+int cuDeviceGet(int *device, int ordinal) {
+    if (getenv("CERBERUS_STUB_FAULT")) stubFault(setting("CERBERUS_STUB_FAULT", ordinal, "").c_str());
+    std::lock_guard<std::mutex> hold(lock);
+    limit = stoull(setting("CERBERUS_STUB_MEMORY", ordinal, "4294967296"));
+    page = stoull(setting("CERBERUS_STUB_PAGE", ordinal, "1"));
+    capability = stoi(setting("CERBERUS_STUB_CAPABILITY", ordinal, "75"));
+    return *device = 7, success;
+}
 
 int cuDeviceGetName(char *name, int size, int device) {
     strncpy(name, "stub", size);
@@ -100,7 +117,7 @@ int cuDeviceGetName(char *name, int size, int device) {
 }
 
 int cuDeviceGetAttribute(int *value, int attribute, int device) {
-    *value = attribute == 75 ? 9 : 0;
+    *value = attribute == 75 ? capability / 10 : attribute == 76 ? capability % 10 : 0;
     return device == 7 ? success : 101;
 }
 
@@ -112,35 +129,25 @@ int cuModuleLoadDataEx(void **module, const void *image, unsigned count, int *op
     const char *text = static_cast<const char *>(image);
     // CU_JIT_ERROR_LOG_BUFFER and CU_JIT_ERROR_LOG_BUFFER_SIZE_BYTES.
     if (count != 2 || options[0] != 5 || options[1] != 6) return invalid;
-    if (!strstr(text, ".version") || !strstr(text, ".target sm_80")) {
-        snprintf(static_cast<char *>(values[0]), size_t(values[1]), "ptxas fatal: missing directive\n");
+    try {
+        const char *target = strstr(text, ".target sm_");
+        if (!strstr(text, ".version") || !target) throw std::runtime_error("missing directive");
+        if (atoi(target + 11) > capability) throw std::runtime_error("the target is a later GPU");
+        *module = device::load(text);
+    } catch (const std::exception &e) {
+        snprintf(static_cast<char *>(values[0]), size_t(values[1]), "ptxas fatal: %s\n", e.what());
         return no_binary;
     }
-    *module = const_cast<char *>(text);
     return check();
 }
 
-int cuModuleGetFunction(void **function, void *, const char *name) {
-    static const std::map<std::string, Kernel> kernels = {
-        {"forward_first_words", forward_first_words}, {"forward_second_words", forward_second_words},
-        {"inverse_first_words", inverse_first_words}, {"inverse_second_words", inverse_second_words},
-        {"forward_first_floats", forward_first_floats}, {"forward_second_floats", forward_second_floats},
-        {"inverse_first_floats", inverse_first_floats}, {"inverse_second_floats", inverse_second_floats},
-        {"pointwise", pointwise}, {"tensor", tensor}, {"gadget_words", gadget_words},
-        {"gadget_floats", gadget_floats},
-        {"points", points}, {"gather", gather},
-        {"dots", dots},
-    };
-    const auto found = kernels.find(name);
-    if (found == kernels.end()) return not_found;
-    *function = reinterpret_cast<void *>(found->second);
-    return check();
+int cuModuleGetFunction(void **function, void *module, const char *name) {
+    return (*function = device::find(module, name)) ? check() : not_found;
 }
 
-// Without this a launch may have 48 KiB of shared memory; no GPU that the kernels run on gives less
-// than 99 KiB.
+// Without this a launch may have 48 KiB of shared memory. A T4 allows 64 KiB.
 int cuFuncSetAttribute(void *function, int attribute, int value) {
-    if (attribute != 8 || value > 99 << 10) return invalid;
+    if (attribute != 8 || value > 64 << 10) return invalid;
     std::lock_guard<std::mutex> hold(lock);
     shared_most[function] = value;
     return check();
@@ -156,10 +163,11 @@ int cuMemAlloc_v2(char **address, size_t bytes) {
     if (const int r = check()) return r;
     std::lock_guard<std::mutex> hold(lock);
     if (bytes == 0) return invalid;
-    if (due("memory") || bytes > limit - used) return out_of_memory;
-    *address = static_cast<char *>(malloc(bytes));
+    if (due("memory") || in_pages(bytes) > limit - used) return out_of_memory;
+    *address = static_cast<char *>(aligned_alloc(256, (bytes + 255) / 256 * 256));
+    device::allocated(*address, bytes);
     memset(*address, 0xA5, bytes < 4096 ? bytes : 4096);
-    memory[*address] = bytes, used += bytes;
+    memory[*address] = bytes, used += in_pages(bytes);
     return success;
 }
 
@@ -167,8 +175,9 @@ int cuMemFree_v2(char *address) {
     std::lock_guard<std::mutex> hold(lock);
     const auto found = memory.find(address);
     if (found == memory.end()) return invalid;
-    used -= found->second;
+    used -= in_pages(found->second);
     memory.erase(found);
+    device::freed(address);
     free(address);
     return success;
 }
@@ -189,6 +198,7 @@ int cuMemcpyHtoDAsync_v2(char *to, const void *from, size_t bytes, Stream *s) {
     if (s && s->capturing) return 900;
     if (!inside(to, bytes)) return invalid;
     memcpy(to, from, bytes);
+    device::copied(to, bytes);
     return check();
 }
 
@@ -196,7 +206,8 @@ int cuMemcpyDtoHAsync_v2(char *to, const char *from, size_t bytes, Stream *s) {
     if (s && s->capturing) return 900;
     if (!inside(from, bytes)) return invalid;
     memcpy(to, from, bytes);
-    if (due("wrong")) to[0] ^= 1;
+    constexpr size_t point_bytes = 96;
+    if (due("wrong") || (due("wrongsum") && bytes == point_bytes)) to[0] ^= 1;
     return check();
 }
 
@@ -221,7 +232,7 @@ int cuStreamEndCapture(Stream *s, std::vector<Launch> **graph) {
     return check();
 }
 
-int cuGraphInstantiateWithFlags(std::vector<Launch> **out, const std::vector<Launch> *graph, u64) {
+int cuGraphInstantiateWithFlags(std::vector<Launch> **out, const std::vector<Launch> *graph, unsigned long long) {
     return *out = new std::vector<Launch>(*graph), check();
 }
 
@@ -236,7 +247,7 @@ int cuGraphDestroy(std::vector<Launch> *graph) { return delete graph, success; }
 
 int cuLaunchKernel(void *function, unsigned x, unsigned y, unsigned z, unsigned bx, unsigned by,
                    unsigned bz, unsigned shared, Stream *s, void **arguments, void **extra) {
-    if (x == 0 || y == 0 || y > 65535 || z != 1 || bx > threads || by == 0 || bx * by > 512 || bz != 1 ||
+    if (x == 0 || y == 0 || y > 65535 || z != 1 || bx == 0 || bx > 128 || by == 0 || bx * by > 512 || bz != 1 ||
         extra != nullptr) {
         return invalid;
     }
@@ -245,8 +256,7 @@ int cuLaunchKernel(void *function, unsigned x, unsigned y, unsigned z, unsigned 
         const auto most = shared_most.find(function);
         if (shared > (most == shared_most.end() ? 48u << 10 : most->second)) return invalid;
     }
-    const Launch l = {reinterpret_cast<Kernel>(function), x, y, by, *static_cast<Run *>(arguments[0]),
-                      *static_cast<const Unit **>(arguments[1])};
+    const Launch l(function, x, y, bx, by, shared, arguments);
     if (const int r = check()) return r;
     if (s->capturing) {
         s->captured.push_back(l);
@@ -256,7 +266,10 @@ int cuLaunchKernel(void *function, unsigned x, unsigned y, unsigned z, unsigned 
     return success;
 }
 
+// After a fault of a kernel, the name of the error describes the fault.
 int cuGetErrorName(int error, const char **name) {
+    std::lock_guard<std::mutex> hold(lock);
+    if (error == failed && !kernel_fault.empty()) return *name = kernel_fault.c_str(), success;
     *name = error == failed ? "CUDA_ERROR_LAUNCH_FAILED" : "CUDA_ERROR_OF_THE_STUB";
     return success;
 }
