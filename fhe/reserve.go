@@ -5,13 +5,15 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 )
 
 // WithReserve returns an engine that computes with first and falls back to reserve when first fails
 // with [ErrDevice]. The run is retried there and has the same result, because engines return the
 // same bytes. The engine has the name of first and supports the parameter sets that both support.
 // failed, if not nil, is called for every such failure. Loaded Plans and keys retain their source,
-// so that the reserve can load them on demand.
+// so that the reserve can load them on demand. After [ErrDeviceTooSmall] a Plan runs only on the
+// reserve.
 func WithReserve(first, reserve Engine, failed func(ctx context.Context, err error)) Engine {
 	if failed == nil {
 		failed = func(context.Context, error) {}
@@ -68,6 +70,8 @@ type reservedPlan struct {
 	engine         *reserved
 	source         *Compiled
 	first, reserve lazily[LoadedPlan]
+	// tooLarge is set once the first engine has refused the Plan for its size.
+	tooLarge atomic.Bool
 }
 
 type reservedKeys struct {
@@ -81,13 +85,21 @@ type reservedKeys struct {
 func (e *reserved) LoadPlan(ctx context.Context, c *Compiled) (LoadedPlan, error) {
 	p := &reservedPlan{engine: e, source: c}
 	_, err := p.in(ctx, e.Engine, &p.first)
-	if e.again(ctx, err) {
+	if p.again(ctx, err) {
 		_, err = p.in(ctx, e.reserve, &p.reserve)
 	}
 	if err != nil {
 		return nil, err
 	}
 	return p, nil
+}
+
+// again is [reserved.again] for an error of this Plan.
+func (p *reservedPlan) again(ctx context.Context, err error) bool {
+	if errors.Is(err, ErrDeviceTooSmall) {
+		p.tooLarge.Store(true)
+	}
+	return p.engine.again(ctx, err)
 }
 
 func (p *reservedPlan) in(
@@ -139,9 +151,12 @@ func (p *reservedPlan) Run(ctx context.Context, keys LoadedKeys, inputs []Cipher
 			return nil, fmt.Errorf("%w: load the key set with this engine", ErrForeign)
 		}
 	}
+	if p.tooLarge.Load() {
+		return p.run(ctx, k, inputs, opts, true)
+	}
 	told := &told{opts: opts}
 	out, err := p.run(ctx, k, inputs, told.options(), false)
-	if p.engine.again(ctx, err) {
+	if p.again(ctx, err) {
 		out, err = p.run(ctx, k, inputs, told.options(), true)
 	}
 	return out, err

@@ -57,10 +57,8 @@ func run(args []string) error {
 		}
 		d := e.Device()
 		return engine{e}, cuda.ServeOptions{
-			Device: fmt.Sprintf("%s, compute capability %d.%d, driver for CUDA %d.%d", d.Name, d.Major,
-				d.Minor, d.Driver/1000, d.Driver%1000/10),
-			Devices: d.Devices,
-			// Runs need memory, too.
+			Device: fmt.Sprintf("GPU %d: %s", *device, d), Devices: d.Devices,
+			// The other half is left for batches.
 			MemoryBytes: d.MemoryBytes / 2,
 		}, nil
 	})

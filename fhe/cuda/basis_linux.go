@@ -52,28 +52,15 @@ func (b *Basis) Commit(ctx context.Context, integers []int64) (sum [PointWords]u
 	for i, v := range integers {
 		m.words[i] = uint64(v)
 	}
-	s, done, err := b.engine.take()
-	if err != nil {
-		return sum, err
+	err = b.engine.onSeat(func(s *seat) error {
+		return s.ask(ctx, message{kind: askCommit, keys: b.digest}, m, func(answer) error {
+			return b.send(ctx, s)
+		})
+	})
+	if err == nil {
+		copy(sum[:], m.words[len(integers):])
 	}
-	defer done()
-	for range triesMax {
-		a, err := s.ask(ctx, message{kind: askCommit, keys: b.digest}, m, nil)
-		switch {
-		case err != nil:
-			return sum, err
-		case a.kind == tellDone:
-			copy(sum[:], m.words[len(integers):])
-			return sum, nil
-		case a.kind != tellMissing:
-			return sum, fmt.Errorf("%w: unexpected message kind %d in response to a commitment request",
-				errMessage, a.kind)
-		}
-		if err := b.send(ctx, s); err != nil {
-			return sum, err
-		}
-	}
-	return sum, fmt.Errorf("%w: the basis does not fit", fhe.ErrDeviceMemory)
+	return sum, err
 }
 
 func (b *Basis) send(ctx context.Context, to *seat) error {
@@ -82,8 +69,7 @@ func (b *Basis) send(ctx context.Context, to *seat) error {
 		return err
 	}
 	defer m.close()
-	_, err = to.ask(ctx, message{kind: askBasis, keys: b.digest}, m, nil)
-	return err
+	return to.ask(ctx, message{kind: askBasis, keys: b.digest}, m, nil)
 }
 
 func (s *server) loadBasis(ctx context.Context, m message, with *memory) error {
@@ -99,16 +85,16 @@ func (s *server) loadBasis(ctx context.Context, m message, with *memory) error {
 	})
 }
 
-// commit answers askCommit, or returns the message that says that the basis is missing.
-func (s *server) commit(ctx context.Context, m message, with *memory) (message, error) {
-	found, done := s.cache.use(m.keys)
+// commit answers askCommit.
+func (s *server) commit(ctx context.Context, m message, with *memory, run *asked) error {
+	held, done := s.cache.hold(m.keys)
 	defer done()
-	basis, ok := found.(LoadedBasis)
-	if !ok {
-		return message{kind: tellMissing, id: m.id, keys: m.keys}, nil
+	basis, err := fetch[LoadedBasis](ctx, s, run, held, message{keys: m.keys})
+	if err != nil {
+		return err
 	}
 	if len(with.words) < PointWords {
-		return message{}, fmt.Errorf("%w: the buffer is too small for the sum", errMessage)
+		return fmt.Errorf("%w: the buffer is too small for the sum", errMessage)
 	}
 	integers := make([]int64, len(with.words)-PointWords)
 	for i := range integers {
@@ -119,5 +105,5 @@ func (s *server) commit(ctx context.Context, m message, with *memory) (message, 
 		sum, err = basis.Commit(ctx, integers)
 	}
 	copy(with.words[len(integers):], sum[:])
-	return message{}, err
+	return err
 }

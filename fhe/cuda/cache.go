@@ -55,8 +55,8 @@ func (c *cache) hold(d abi.Digest) (i *item, done func()) {
 	}
 }
 
-// load loads what is not there. If the engine has no memory left, it tries again after closing all
-// that nobody uses.
+// load calls f unless the item is cached. If the device is out of memory, load shrinks the cache
+// and retries, unless the item could never fit.
 func (c *cache) load(d abi.Digest, f func() (loaded, error)) error {
 	i, done := c.hold(d)
 	defer done()
@@ -66,7 +66,7 @@ func (c *cache) load(d abi.Digest, f func() (loaded, error)) error {
 		return nil
 	}
 	what, err := f()
-	if errors.Is(err, fhe.ErrDeviceMemory) && c.shrink() {
+	if errors.Is(err, fhe.ErrDeviceMemory) && !errors.Is(err, fhe.ErrDeviceTooSmall) && c.shrink() {
 		what, err = f()
 	}
 	if err != nil {
@@ -80,16 +80,26 @@ func (c *cache) load(d abi.Digest, f func() (loaded, error)) error {
 	return nil
 }
 
-// use returns what was loaded, or nil. It is not closed before done was called.
-func (c *cache) use(d abi.Digest) (what loaded, done func()) {
-	i, done := c.hold(d)
+// get returns the loaded value of a held item, or nil.
+func (i *item) get() loaded {
 	i.loading.Lock()
 	defer i.loading.Unlock()
-	return i.what, done
+	return i.what
 }
 
-// shrink closes all that nobody uses and reports whether there was anything.
-func (c *cache) shrink() bool { return c.shrinkTo(-1) }
+// shrink closes all idle items, frees the spare memory of the others, and reports whether that
+// freed anything.
+func (c *cache) shrink() bool {
+	freed := c.shrinkTo(-1)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, i := range c.items {
+		if t, ok := i.what.(interface{ Trim() bool }); ok && t.Trim() {
+			freed = true
+		}
+	}
+	return freed
+}
 
 // shrinkTo closes what nobody uses, longest unused first, until at most that many bytes are left. 0
 // closes nothing.

@@ -10,8 +10,9 @@
 // The two processes communicate over a Unix socket pair, with one message for each Plan, key set
 // and run (message.go). Large payloads pass through shared memory, whose descriptor a message
 // carries (memory_linux.go). Plans and key sets are identified by digest: cerberus-gpu caches them
-// while it has memory, and reports a miss when a request names one that it has evicted. Neither
-// side therefore has to announce evictions, and a restarted process is sent whatever it lacks.
+// while it has memory. When a run names one that is not cached, cerberus-gpu reports the miss and
+// keeps the run open until the node has sent it. Neither side therefore has to announce evictions,
+// and a restarted process is sent whatever it lacks.
 //
 // # Failures
 //

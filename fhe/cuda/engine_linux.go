@@ -4,9 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 
-	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
 )
 
@@ -16,10 +16,9 @@ import (
 // including a restarted one.
 type Engine struct {
 	options Options
-
-	mu     sync.Mutex
-	seats  []*seat
-	closed bool
+	seats   []*seat
+	// mu guards the seats. It is shared with the engines that Cards returns.
+	mu *sync.Mutex
 }
 
 // seat is a GPU with the program that has it. The engine's lock guards it.
@@ -29,6 +28,8 @@ type seat struct {
 	program *program
 	// failures counts those since the last success, runs those that are under way.
 	failures, runs int
+	// closed is set when the GPU is taken out of service for good.
+	closed bool
 }
 
 // Start starts the engine processes and returns the engine. It returns [fhe.ErrDevice] if the
@@ -42,7 +43,7 @@ func Start(ctx context.Context, o Options) (*Engine, error) {
 	if err != nil {
 		return nil, err
 	}
-	e := &Engine{options: o}
+	e := &Engine{options: o, mu: new(sync.Mutex)}
 	e.seats = append(e.seats, &seat{engine: e, program: first})
 	for number := 1; number < min(first.devices, devicesMax); number++ {
 		// One that is too old or taken is left out; its program said why.
@@ -60,11 +61,25 @@ const devicesMax = 64
 func (e *Engine) Close() error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.closed = true
 	for _, s := range e.seats {
+		s.closed = true
 		s.program.kill()
 	}
 	return nil
+}
+
+// Cards returns an engine for each GPU that is in service, so that each can be tested by itself.
+// They share the processes of e, and closing one takes its GPU out of e's service.
+func (e *Engine) Cards() []*Engine {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	var cards []*Engine
+	for _, s := range e.seats {
+		if !s.closed {
+			cards = append(cards, &Engine{options: e.options, seats: []*seat{s}, mu: e.mu})
+		}
+	}
+	return cards
 }
 
 // Devices returns the names of the devices.
@@ -93,25 +108,37 @@ func (e *Engine) Supports(p *fhe.Params) error {
 	return nil
 }
 
-// take returns the usable seat with the fewest runs, until done is called.
-func (e *Engine) take() (s *seat, done func(), err error) {
+// errNoSeat is returned when no GPU can take a request.
+var errNoSeat = fmt.Errorf("%w: no GPU is left in service", fhe.ErrDevice)
+
+// onSeat calls f with the seat that has the fewest runs, among those in service and not in except.
+func (e *Engine) onSeat(f func(s *seat) error, except ...*seat) error {
 	e.mu.Lock()
-	defer e.mu.Unlock()
-	for _, other := range e.seats {
-		if other.failures < e.options.FailuresMax && (s == nil || other.runs < s.runs) {
-			s = other
+	var best *seat
+	for _, s := range e.seats {
+		if !s.closed && !slices.Contains(except, s) && (best == nil || s.runs < best.runs) {
+			best = s
 		}
 	}
-	if s == nil || e.closed {
-		return nil, nil, fmt.Errorf("%w: cerberus-gpu failed %d times in a row and will not be restarted",
-			fhe.ErrDevice, e.options.FailuresMax)
+	if best == nil {
+		e.mu.Unlock()
+		return errNoSeat
 	}
-	s.runs++
-	return s, func() {
+	best.runs++
+	e.mu.Unlock()
+	defer func() {
 		e.mu.Lock()
 		defer e.mu.Unlock()
-		s.runs--
-	}, nil
+		best.runs--
+	}()
+	return f(best)
+}
+
+// fail counts a failure, and closes the seat after too many. The caller holds the engine's lock.
+func (s *seat) fail() {
+	if s.failures++; s.failures >= s.engine.options.FailuresMax {
+		s.closed = true
+	}
 }
 
 // running returns the program of a seat, which it starts again if it ended.
@@ -123,13 +150,13 @@ func (s *seat) running(ctx context.Context) (*program, error) {
 	default:
 		return s.program, nil
 	}
-	if s.engine.closed {
-		return nil, fmt.Errorf("%w: the engine is closed", fhe.ErrDevice)
+	if s.closed {
+		return nil, errNoSeat
 	}
 	p, err := startProgram(ctx, s.engine.options, s.number)
 	if err != nil {
 		if ctx.Err() == nil {
-			s.failures++
+			s.fail()
 		}
 		return nil, err
 	}
@@ -137,18 +164,24 @@ func (s *seat) running(ctx context.Context) (*program, error) {
 	return p, nil
 }
 
-// ask asks the program and turns a failure into an error. A program whose device failed is ended,
+// ask sends a request to the program and waits for its result. take handles the answers that are
+// not final, and may be nil for a request that has none. A program whose device failed is ended,
 // because the driver does not recover from that.
-func (s *seat) ask(ctx context.Context, m message, with *memory, take func(answer) error) (
-	message, error,
-) {
+func (s *seat) ask(ctx context.Context, m message, with *memory, take func(answer) error) error {
 	p, err := s.running(ctx)
 	if err != nil {
-		return message{}, err
+		return err
+	}
+	if take == nil {
+		take = func(a answer) error { return unexpected(a.message) }
 	}
 	a, err := p.ask(ctx, s.engine.options.Patience, m, with, take)
-	if err == nil && a.kind == tellFailed {
+	switch {
+	case err != nil:
+	case a.kind == tellFailed:
 		err = a.err()
+	case a.kind != tellDone:
+		err = unexpected(a)
 	}
 	s.engine.mu.Lock()
 	defer s.engine.mu.Unlock()
@@ -159,220 +192,14 @@ func (s *seat) ask(ctx context.Context, m message, with *memory, take func(answe
 		// Others may have met the same failure.
 		if !p.blamed {
 			p.blamed = true
-			s.failures++
+			s.fail()
 			p.kill()
 		}
 	}
-	return a, err
-}
-
-// loadedPlan is a Plan that the program has or gets when it is needed.
-type loadedPlan struct {
-	engine   *Engine
-	compiled *fhe.Compiled
-	digest   abi.Digest
-}
-
-// loadedKeys is a key set that the program has or gets when it is needed.
-type loadedKeys struct {
-	engine *Engine
-	set    *fhe.KeySet
-	digest abi.Digest
-}
-
-// LoadPlan implements [fhe.Engine].
-func (e *Engine) LoadPlan(ctx context.Context, c *fhe.Compiled) (fhe.LoadedPlan, error) {
-	if c == nil || c.Plan == nil {
-		return nil, fmt.Errorf("%w: none given", fhe.ErrPlan)
-	}
-	if err := e.Supports(c.Plan.Params); err != nil {
-		return nil, err
-	}
-	if err := c.Plan.Check(); err != nil {
-		return nil, err
-	}
-	if err := c.CheckConstants(); err != nil {
-		return nil, err
-	}
-	s, done, err := e.take()
-	if err != nil {
-		return nil, err
-	}
-	defer done()
-	l := &loadedPlan{engine: e, compiled: c, digest: c.Plan.Digest()}
-	if err := l.send(ctx, s); err != nil {
-		return nil, err
-	}
-	return l, nil
-}
-
-// send gives a program the Plan.
-func (l *loadedPlan) send(ctx context.Context, to *seat) error {
-	m, err := planMemory(l.compiled)
-	if err != nil {
-		return err
-	}
-	defer m.close()
-	_, err = to.ask(ctx, message{kind: askPlan, plan: l.digest}, m, nil)
 	return err
 }
 
-// LoadKeys implements [fhe.Engine].
-func (e *Engine) LoadKeys(ctx context.Context, k *fhe.KeySet) (fhe.LoadedKeys, error) {
-	if err := k.Check(); err != nil {
-		return nil, fmt.Errorf("load keys: %w", err)
-	}
-	if err := e.Supports(k.Params); err != nil {
-		return nil, err
-	}
-	s, done, err := e.take()
-	if err != nil {
-		return nil, err
-	}
-	defer done()
-	l := &loadedKeys{engine: e, set: k}
-	if err := l.send(ctx, s); err != nil {
-		return nil, err
-	}
-	return l, nil
-}
-
-func (l *loadedKeys) send(ctx context.Context, to *seat) error {
-	m, err := keysMemory(l.set)
-	if err != nil {
-		return err
-	}
-	defer m.close()
-	if l.digest == (abi.Digest{}) {
-		l.digest = keysDigest(l.set.Params, m)
-	}
-	_, err = to.ask(ctx, message{
-		kind: askKeys, keys: l.digest, text: l.set.Params.Name(),
-	}, m, nil)
-	return err
-}
-
-// Missing implements [fhe.LoadedKeys].
-func (l *loadedKeys) Missing(need fhe.KeyNeed) fhe.KeyNeed { return l.set.Missing(need) }
-
-// Bytes implements [fhe.LoadedKeys]: it is the memory of the node that the key set keeps.
-func (l *loadedKeys) Bytes() int64 {
-	return int64(len(l.set.Keys)*keyWords(l.set.Params, l.set.Level())) * wordBytes
-}
-
-// Plan implements [fhe.LoadedPlan].
-func (l *loadedPlan) Plan() *fhe.Plan { return l.compiled.Plan }
-
-// Bytes implements [fhe.LoadedPlan]: it is the memory of the node that the constants keep.
-func (l *loadedPlan) Bytes() int64 { return int64(constantWords(l.compiled.Plan)) * wordBytes }
-
-// keysFor returns the keys of a run, or why they cannot be used.
-func (l *loadedPlan) keysFor(keys fhe.LoadedKeys) (*loadedKeys, error) {
-	need := l.Plan().KeyNeed()
-	if need.IsEmpty() {
-		return nil, nil //nolint:nilnil // a run without keys
-	}
-	if keys == nil {
-		return nil, fmt.Errorf("%w: no keys given", fhe.ErrMissingKey)
-	}
-	k, ok := keys.(*loadedKeys)
-	if !ok || k.engine != l.engine {
-		return nil, fmt.Errorf("%w: load the key set with this engine", fhe.ErrForeign)
-	}
-	if !k.set.Params.Equal(l.Plan().Params) {
-		return nil, fmt.Errorf("%w: keys are for %s, the plan is for %s", fhe.ErrParams, k.set.Params,
-			l.Plan().Params)
-	}
-	if missing := k.Missing(need); !missing.IsEmpty() {
-		return nil, fmt.Errorf("%w: %v", fhe.ErrMissingKey, missing)
-	}
-	return k, nil
-}
-
-// triesMax is how often a run is asked for: Plan and keys may each be missing, more than once if
-// the device has little memory.
-const triesMax = 6
-
-// Run implements [fhe.LoadedPlan]. Progress is told when the program is done.
-func (l *loadedPlan) Run(ctx context.Context, keys fhe.LoadedKeys, inputs []fhe.Ciphertext,
-	opts fhe.RunOptions,
-) ([]fhe.Ciphertext, error) {
-	k, err := l.keysFor(keys)
-	if err != nil {
-		return nil, err
-	}
-	if err := l.Plan().CheckShapes(inputs); err != nil {
-		return nil, err
-	}
-	if err := ctx.Err(); err != nil {
-		return nil, err
-	}
-	m, err := newMemory(runWords(l.Plan()))
-	if err != nil {
-		return nil, err
-	}
-	defer m.close()
-	shared, err := readRun(m, l.Plan())
-	if err != nil {
-		return nil, err
-	}
-	copyPolys(shared.inputs, inputs)
-	if err := l.run(ctx, k, m, opts); err != nil {
-		return nil, err
-	}
-	out := make([]fhe.Ciphertext, len(shared.results))
-	for i, r := range shared.results {
-		out[i] = r
-		out[i].C = [2]fhe.Poly{r.C[0].Clone(), r.C[1].Clone()}
-	}
-	for i := range l.Plan().Steps {
-		if opts.Progress != nil {
-			opts.Progress(i + 1)
-		}
-	}
-	return out, nil
-}
-
-// run has a program run the Plan in the memory, and gives it what it lacks.
-func (l *loadedPlan) run(
-	ctx context.Context, keys *loadedKeys, m *memory, opts fhe.RunOptions,
-) error {
-	question := message{kind: askRun, plan: l.digest, record: opts.Recorder != nil}
-	if keys != nil {
-		question.keys = keys.digest
-	}
-	take := func(a answer) error {
-		if opts.Recorder == nil {
-			return fmt.Errorf("%w: received a wire for a run that is not recorded", errMessage)
-		}
-		w, err := readWire(a.message, a.with, l.Plan().Params.N())
-		if err != nil {
-			return err
-		}
-		return opts.Recorder.Record(w)
-	}
-	s, done, err := l.engine.take()
-	if err != nil {
-		return err
-	}
-	defer done()
-	for range triesMax {
-		a, err := s.ask(ctx, question, m, take)
-		switch {
-		case err != nil:
-			return err
-		case a.kind == tellDone:
-			return nil
-		case a.kind != tellMissing:
-			return fmt.Errorf("%w: unexpected message kind %d in response to a run", errMessage, a.kind)
-		case a.plan == l.digest:
-			err = l.send(ctx, s)
-		case keys != nil && a.keys == keys.digest:
-			err = keys.send(ctx, s)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return fmt.Errorf("%w: the Plan and the keys do not fit together in memory", fhe.ErrDeviceMemory)
+// unexpected returns the error for an answer that does not fit its request.
+func unexpected(m message) error {
+	return fmt.Errorf("%w: unexpected answer of kind %d", errMessage, m.kind)
 }

@@ -28,5 +28,8 @@ type Basis struct{ LoadedBasis }
 // NewBasis returns [fhe.ErrUnsupported].
 func (e *Engine) NewBasis([]uint64) (*Basis, error) { return nil, fhe.ErrUnsupported }
 
+// Cards returns nothing.
+func (e *Engine) Cards() []*Engine { return nil }
+
 // Devices returns nothing.
 func (e *Engine) Devices() []string { return nil }

@@ -5,6 +5,7 @@ package cuda_test
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -239,8 +240,8 @@ func TestDevices(t *testing.T) {
 		})
 	}
 	runs.Wait()
-	if busy := cuda.Busy(e); len(busy) != 3 {
-		t.Errorf("runs were on devices %v", busy)
+	if requests := cuda.Requests(e); slices.Min(requests) < 2 {
+		t.Errorf("the devices received %v requests", requests)
 	}
 }
 
@@ -303,23 +304,6 @@ func (m *meeting) Record(fhe.Wire) error {
 		m.all.Wait()
 	}
 	return nil
-}
-
-// TestLittleMemory asserts that Plans and keys make room for each other.
-func TestLittleMemory(t *testing.T) {
-	c := someCase(t)
-	want := digest(t, c, lattigo.New(), fhe.RunOptions{})
-	e := start(t, cuda.Options{}, "CERBERUS_STUB_MEMORY=12000000")
-	for level := range 4 {
-		other, err := known.StepsCase(c.Compiled.Plan.Params, level)
-		if err != nil {
-			t.Fatal(err)
-		}
-		digest(t, other, e, fhe.RunOptions{})
-		if digest(t, c, e, fhe.RunOptions{}) != want {
-			t.Error("the results differ from the reference's")
-		}
-	}
 }
 
 // TestNoGPU asserts that whoever starts the program hears why it cannot work.

@@ -9,16 +9,14 @@ func Ended(e *Engine) <-chan struct{} {
 	return e.seats[0].program.ended
 }
 
-// Busy lists the devices whose programs were asked more than once.
-func Busy(e *Engine) (numbers []int) {
+// Requests returns the number of requests that the program of each device has received.
+func Requests(e *Engine) (counts []uint64) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	for _, s := range e.seats {
 		s.program.mu.Lock()
-		if s.program.last > 1 {
-			numbers = append(numbers, s.number)
-		}
+		counts = append(counts, s.program.last)
 		s.program.mu.Unlock()
 	}
-	return numbers
+	return counts
 }

@@ -25,14 +25,15 @@ const (
 	// Both name the basis by keys.
 	askBasis
 	askCommit
-	// askNext is the answer to tellWire, askCancel ends a run.
+	// askNext is the answer to tellWire and tellMissing, askCancel ends a run.
 	askNext
 	askCancel
 	// tellReady is the first message of the program, with the name of the device in text and the
 	// number of devices of the machine in index.
 	tellReady
 	tellDone
-	// tellMissing names what the program does not have: plan or keys, the other one is zero.
+	// tellMissing names the plan or the keys that a request lacks; the other field is zero. The
+	// request continues when the node has loaded them.
 	tellMissing
 	// tellFailed has the reason in code and text.
 	tellFailed
@@ -53,6 +54,7 @@ const (
 	codeOperand
 	codeKey
 	codeCancelled
+	codeTooSmall
 	codeCount
 )
 
@@ -61,7 +63,7 @@ func sentinels() [codeCount]error {
 	return [codeCount]error{
 		codeOther: errProgram, codeDevice: fhe.ErrDevice, codeMemory: fhe.ErrDeviceMemory,
 		codeUnsupported: fhe.ErrUnsupported, codePlan: fhe.ErrPlan, codeOperand: fhe.ErrOperand,
-		codeKey: fhe.ErrMissingKey, codeCancelled: errCancelled,
+		codeKey: fhe.ErrMissingKey, codeCancelled: errCancelled, codeTooSmall: fhe.ErrDeviceTooSmall,
 	}
 }
 
@@ -71,10 +73,11 @@ var (
 	errCancelled = errors.New("the run was cancelled")
 )
 
-// codeOf returns the code of the first sentinel that an error wraps, memory before device.
+// codeOf returns the code of the most specific sentinel that an error wraps.
 func codeOf(err error) code {
 	for _, c := range []code{
-		codeMemory, codeDevice, codeUnsupported, codePlan, codeOperand, codeKey, codeCancelled,
+		codeTooSmall, codeMemory, codeDevice, codeUnsupported, codePlan, codeOperand, codeKey,
+		codeCancelled,
 	} {
 		if errors.Is(err, sentinels()[c]) {
 			return c
@@ -102,7 +105,7 @@ type message struct {
 
 const (
 	// messageVersion changes with the form of messages or memory.
-	messageVersion = 1
+	messageVersion = 2
 	textMax        = 384
 	messageBytes   = 128 + textMax
 	// memoryMax bounds the words of attached memory: 1 TiB.
@@ -159,10 +162,22 @@ func parseMessage(b []byte) (message, error) {
 	return m, nil
 }
 
+// final reports whether m is the last answer to its request.
+func (m message) final() bool { return m.kind != tellWire && m.kind != tellMissing }
+
 // failure is the message for an error.
 func failure(id uint64, err error) message {
 	return message{kind: tellFailed, id: id, code: codeOf(err), text: err.Error()}
 }
 
-// err is the error of a failure. It wraps what the other side's did.
-func (m message) err() error { return fmt.Errorf("%w: %s", sentinels()[m.code], m.text) }
+// err returns the error of a failure, with the text and the sentinel of the original.
+func (m message) err() error { return remoteError{sentinels()[m.code], m.text} }
+
+// remoteError is an error from the other process.
+type remoteError struct {
+	sentinel error
+	text     string
+}
+
+func (e remoteError) Error() string { return e.text }
+func (e remoteError) Unwrap() error { return e.sentinel }

@@ -3,6 +3,7 @@
 package cuda
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"os"
@@ -110,10 +111,11 @@ func TestServerRefuses(t *testing.T) {
 		{"keys of another set", message{kind: askKeys, text: "ckks-13"}, keys, tellFailed, codeOther},
 		{"keys that are none", message{kind: askKeys, text: p.Name()}, small, tellFailed, codeOther},
 		{"an unknown Plan", message{kind: askRun, plan: digest}, small, tellMissing, codeOther},
+		{"a run that goes on without it", message{kind: askNext, id: 5}, nil, tellFailed, codeOther},
 		{"a good Plan", message{kind: askPlan, plan: digest}, plan, tellDone, codeOther},
 		{"a run without memory", message{kind: askRun, plan: digest}, small, tellFailed, codeOther},
 	} {
-		q.m.id = uint64(i + 1)
+		q.m.id = cmp.Or(q.m.id, uint64(i+1))
 		if err := l.send(q.m, q.with); err != nil {
 			t.Fatal(err)
 		}

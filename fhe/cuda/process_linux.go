@@ -133,7 +133,7 @@ func (p *program) next(ctx context.Context, from chan answer) (answer, error) {
 	}
 }
 
-// ask sends a question and returns its last answer. take gets the wires that come before it. If
+// ask sends a question and returns its last answer. take gets the ones that come before it. If
 // there is no answer within the time, the program is killed: its device hangs.
 func (p *program) ask(ctx context.Context, patience time.Duration, m message, with *memory,
 	take func(answer) error,
@@ -150,7 +150,7 @@ func (p *program) ask(ctx context.Context, patience time.Duration, m message, wi
 	}
 	for {
 		a, err := p.wait(ctx, patience, answers)
-		if err == nil && a.kind != tellWire {
+		if err == nil && a.final() {
 			a.with.close()
 			p.forget(m.id)
 			return a.message, nil
@@ -186,7 +186,7 @@ func (p *program) cancel(
 	for {
 		a, err := p.wait(ctx, patience, answers)
 		a.with.close()
-		if err != nil || a.kind != tellWire {
+		if err != nil || a.final() {
 			return
 		}
 	}

@@ -19,7 +19,7 @@ type ServeOptions struct {
 	Device  string
 	Devices int
 	// MemoryBytes bounds the Plans and keys that are cached: the least recently used one is closed
-	// first. 0 keeps all until the engine runs out of memory.
+	// first, but never one that a run needs. 0 keeps all until the engine runs out of memory.
 	MemoryBytes int64
 }
 
@@ -74,9 +74,39 @@ type server struct {
 
 // asked is a question that is being answered.
 type asked struct {
+	id     uint64
 	cancel context.CancelFunc
-	// next tells that the node took a wire.
+	// next receives a value for each askNext.
 	next chan struct{}
+}
+
+// tell sends an answer that is not final, and waits until the node has handled it.
+func (s *server) tell(ctx context.Context, run *asked, m message, with *memory) error {
+	m.id = run.id
+	if err := s.send(m, with); err != nil {
+		return err
+	}
+	select {
+	case <-run.next:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// fetch returns the value of a held item. If the item is empty, fetch first asks the node to load
+// the Plan or the keys that missing names.
+func fetch[T any](ctx context.Context, s *server, run *asked, i *item, missing message) (T, error) {
+	if value, ok := i.get().(T); ok {
+		return value, nil
+	}
+	missing.kind = tellMissing
+	err := s.tell(ctx, run, missing, nil)
+	value, ok := i.get().(T)
+	if err == nil && !ok {
+		err = fmt.Errorf("%w: request %d continued without its operands", errMessage, run.id)
+	}
+	return value, err
 }
 
 // take begins to answer a message.
@@ -107,7 +137,7 @@ func (s *server) take(ctx context.Context, m message, with *memory) error {
 		return fmt.Errorf("%w: unexpected message kind %d from the node", errMessage, m.kind)
 	}
 	ctx, cancel := context.WithCancel(ctx)
-	run = &asked{cancel: cancel, next: make(chan struct{}, 1)}
+	run = &asked{id: m.id, cancel: cancel, next: make(chan struct{}, 1)}
 	s.runs[m.id] = run
 	go func() {
 		defer cancel()
@@ -133,15 +163,9 @@ func (s *server) answer(ctx context.Context, m message, with *memory, run *asked
 	case askBasis:
 		err = s.loadBasis(ctx, m, with)
 	case askCommit:
-		var missing message
-		if missing, err = s.commit(ctx, m, with); missing.kind != 0 {
-			return missing
-		}
+		err = s.commit(ctx, m, with, run)
 	default:
-		var missing message
-		if missing, err = s.run(ctx, m, with, run); missing.kind != 0 {
-			return missing
-		}
+		err = s.run(ctx, m, with, run)
 	}
 	if ctx.Err() != nil {
 		err = errCancelled
@@ -175,70 +199,60 @@ func (s *server) loadKeys(ctx context.Context, m message, with *memory) error {
 	})
 }
 
-// run executes a Plan, or returns the message that says what is missing for it.
-func (s *server) run(
-	ctx context.Context, m message, with *memory, run *asked,
-) (missing message, err error) {
-	first, done := s.cache.use(m.plan)
+// run executes a Plan. It holds the Plan and the keys before either is loaded, so that neither
+// evicts the other, and no other request evicts them before the run.
+func (s *server) run(ctx context.Context, m message, with *memory, run *asked) error {
+	planItem, done := s.cache.hold(m.plan)
 	defer done()
-	plan, ok := first.(fhe.LoadedPlan)
-	if !ok {
-		return message{kind: tellMissing, id: m.id, plan: m.plan}, nil
+	keysItem, done := s.cache.hold(m.keys)
+	defer done()
+	plan, err := fetch[fhe.LoadedPlan](ctx, s, run, planItem, message{plan: m.plan})
+	if err != nil {
+		return err
 	}
 	var keys fhe.LoadedKeys
 	if m.keys != (abi.Digest{}) {
-		second, done := s.cache.use(m.keys)
-		defer done()
-		if keys, ok = second.(fhe.LoadedKeys); !ok {
-			return message{kind: tellMissing, id: m.id, keys: m.keys}, nil
+		if keys, err = fetch[fhe.LoadedKeys](ctx, s, run, keysItem, message{keys: m.keys}); err != nil {
+			return err
 		}
 	}
 	o, err := readRun(with, plan.Plan())
 	if err != nil {
-		return message{}, err
+		return err
 	}
-	opts := fhe.RunOptions{}
+	opts, recorder := fhe.RunOptions{}, &teller{server: s, ctx: ctx, run: run}
 	if m.record {
-		opts.Recorder = &teller{server: s, ctx: ctx, id: m.id, next: run.next}
+		opts.Recorder = recorder
 	}
 	out, err := fhe.Execute(ctx, plan, keys, o.inputs, opts)
-	if errors.Is(err, fhe.ErrDeviceMemory) && !m.record && s.cache.shrink() {
+	if errors.Is(err, fhe.ErrDeviceMemory) && !recorder.started && s.cache.shrink() {
 		out, err = fhe.Execute(ctx, plan, keys, o.inputs, opts)
 	}
 	if err != nil {
-		return message{}, err
+		return err
 	}
 	copyPolys(o.results, out)
-	return message{}, nil
+	return nil
 }
 
 // teller is a recorder that sends wires to the node, one after the other.
 type teller struct {
-	*server
-
-	ctx  context.Context //nolint:containedctx // an [fhe.Recorder] gets none
-	id   uint64
-	next chan struct{}
+	server *server
+	ctx    context.Context //nolint:containedctx // an [fhe.Recorder] gets none
+	run    *asked
+	// started is set by the first wire, after which the run cannot be repeated.
+	started bool
 }
 
 // Record implements [fhe.Recorder]. It returns when the node took the wire.
 func (t *teller) Record(w fhe.Wire) error {
+	t.started = true
 	m, width, err := wireMemory(w)
 	if err != nil {
 		return err
 	}
 	defer m.close()
-	err = t.send(message{
-		kind: tellWire, id: t.id, wire: w.Kind, step: uint32(w.Step), index: uint32(w.Index),
-		width: width,
+	return t.server.tell(t.ctx, t.run, message{
+		kind: tellWire, wire: w.Kind, step: uint32(w.Step), index: uint32(w.Index), width: width,
 	}, m)
-	if err != nil {
-		return err
-	}
-	select {
-	case <-t.next:
-		return nil
-	case <-t.ctx.Done():
-		return t.ctx.Err()
-	}
 }

@@ -45,7 +45,7 @@ type Set struct {
 // Open opens the engine in Config.Own if there is one, and otherwise the engines that the operator
 // selected.
 func Open(ctx context.Context, cfg Config) (*Set, error) {
-	gate, gpu := &engineGate{log: cfg.Log}, &engineGate{log: cfg.Log}
+	gate, gpu := &engineGate{log: cfg.Log, test: known.Check}, &engineGate{log: cfg.Log}
 	err := cfg.Metrics.Gauge("cerberus_engine_off",
 		"1 if an engine returned a wrong result and the next engine replaces it.",
 		func() float64 { return telemetry.Truth(gate.fault.Load() != nil || gpu.fault.Load() != nil) })
@@ -100,9 +100,8 @@ var errEngine = errors.New("the engine cannot be used on this machine")
 // gives a wrong one. What it serves by then it goes on serving: Plans and keys are loaded there.
 type engineGate struct {
 	log *slog.Logger
-	// held is what has to give the answers, nil for the engine itself: one with a reserve would have
-	// them from there.
-	held fhe.Engine
+	// test checks an engine against the known answers of a parameter set.
+	test func(ctx context.Context, e fhe.Engine, p *fhe.Params) error
 	// fault is the first wrong answer.
 	fault atomic.Pointer[error]
 }
@@ -137,11 +136,7 @@ func (g *engineGate) accept(ctx context.Context, e fhe.Engine, p *fhe.Params) er
 	if fault := g.fault.Load(); fault != nil {
 		return *fault
 	}
-	held := e
-	if g.held != nil {
-		held = g.held
-	}
-	err := known.Check(ctx, held, p)
+	err := g.test(ctx, e, p)
 	switch {
 	case err == nil:
 		g.log.InfoContext(ctx, "engine chosen", "params", p, "engine", e.Name())

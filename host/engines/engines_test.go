@@ -78,7 +78,7 @@ func TestWrongEngineIsSwitchedOff(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			gate := &engineGate{log: log}
+			gate := &engineGate{log: log, test: known.Check}
 			engines, err := gate.choose(t.Context(), liar{lattigo.New(), c.about}, lattigo.New(), false)
 			if err != nil {
 				t.Fatal(err)
@@ -108,7 +108,7 @@ func TestInsistingOnAWrongEngine(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	gate := &engineGate{log: log}
+	gate := &engineGate{log: log, test: known.Check}
 	wrong := liar{lattigo.New(), []string{"ckks-13"}}
 	_, err = gate.choose(t.Context(), wrong, lattigo.New(), true)
 	if !errors.Is(err, errEngine) || !errors.Is(err, known.ErrAnswer) {

@@ -2,6 +2,7 @@ package engines
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"math/bits"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/cuda"
+	"github.com/cerberus-host/cerberus/fhe/known"
 	"github.com/cerberus-host/cerberus/host/config"
 	"github.com/cerberus-host/cerberus/proofs/opening"
 )
@@ -24,10 +26,29 @@ type gpus struct {
 // failed counts and tells what the processor does in their place. A proof alone has thousands of
 // commitments, so it tells less and less often.
 func (g *gpus) failed(ctx context.Context, err error) {
-	if times := g.moved.Add(1); bits.OnesCount64(uint64(times)) == 1 {
+	times := g.moved.Add(1)
+	if errors.Is(err, fhe.ErrDeviceTooSmall) {
+		g.log.WarnContext(ctx, "a Plan is too large for the GPU and runs on the CPU", "error", err)
+	} else if bits.OnesCount64(uint64(times)) == 1 {
 		g.log.WarnContext(ctx, "a GPU failed; falling back to the CPU", "times", times,
 			"error", err)
 	}
+}
+
+// testEach runs a self-test on every GPU, and takes each one that computes a wrong result out of
+// service.
+func (g *gpus) testEach(test func(card *cuda.Engine) error) error {
+	var errs []error
+	for _, card := range g.Cards() {
+		err := test(card)
+		if errors.Is(err, known.ErrAnswer) || errors.Is(err, opening.ErrDevice) {
+			err = errors.Join(err, card.Close())
+		}
+		if err != nil {
+			errs = append(errs, fmt.Errorf("%s: %w", card.Devices()[0], err))
+		}
+	}
+	return errors.Join(errs...)
 }
 
 // openGPU puts GPUs before the engines that the node has. These take over what the GPUs fail at.
@@ -46,9 +67,29 @@ func (e *Set) openGPU(ctx context.Context, gate *engineGate, cfg Config) error {
 		return err
 	}
 	rest := e.Choice
-	gate.held = gpu
-	e.Choice, err = gate.choose(ctx, fhe.WithReserve(gpu, rest, e.gpus.failed), rest, true)
+	// The test must not go through the reserve, which would answer for a GPU that fails.
+	gate.test = func(ctx context.Context, _ fhe.Engine, p *fhe.Params) error {
+		return e.gpus.testEach(func(card *cuda.Engine) error { return known.Check(ctx, card, p) })
+	}
+	both := offload{Engine: fhe.WithReserve(gpu, rest, e.gpus.failed), cpu: rest}
+	e.Choice, err = gate.choose(ctx, both, rest, true)
 	return err
+}
+
+// offload is a GPU engine that leaves Plans without key switches on the CPU, which runs them in
+// less time than it takes to copy their operands to a GPU. Such Plans ignore the keys of a run.
+type offload struct {
+	fhe.Engine
+
+	cpu fhe.Engine
+}
+
+// LoadPlan implements [fhe.Engine].
+func (o offload) LoadPlan(ctx context.Context, c *fhe.Compiled) (fhe.LoadedPlan, error) {
+	if c.Plan.KeyNeed().IsEmpty() {
+		return o.cpu.LoadPlan(ctx, c)
+	}
+	return o.Engine.LoadPlan(ctx, c)
 }
 
 // Prover returns the prover for a setup. It commits to the polynomials on GPUs if there are any.
@@ -56,21 +97,37 @@ func (e *Set) Prover(setup *opening.Setup) opening.Prover {
 	if e.gpus == nil {
 		return setup
 	}
-	basis, err := e.gpus.NewBasis(setup.Multiples())
-	if err != nil {
-		e.gpus.failed(context.Background(), err)
-		return setup
-	}
-	p, err := opening.WithDevice(setup, func(w []int64) ([cuda.PointWords]uint64, error) {
-		sum, err := basis.Commit(context.Background(), w)
-		if err != nil {
-			e.gpus.failed(context.Background(), err)
-		}
-		return sum, err
+	multiples := setup.Multiples()
+	failed := func(err error) { e.gpus.failed(context.Background(), err) }
+	err := e.gpus.testEach(func(card *cuda.Engine) error {
+		_, err := deviceProver(card, setup, multiples, func(error) {})
+		return err
 	})
+	var p opening.Prover
+	if err == nil {
+		p, err = deviceProver(e.gpus.Engine, setup, multiples, failed)
+	}
 	if err != nil {
-		e.gpus.failed(context.Background(), err)
+		failed(err)
 		return setup
 	}
 	return p
+}
+
+// deviceProver returns a prover that commits on an engine, after it has compared one commitment
+// with the CPU's. It calls failed for each commitment that falls back to the CPU.
+func deviceProver(
+	e *cuda.Engine, setup *opening.Setup, multiples []uint64, failed func(error),
+) (opening.Prover, error) {
+	basis, err := e.NewBasis(multiples)
+	if err != nil {
+		return nil, err
+	}
+	return opening.WithDevice(setup, func(w []int64) ([cuda.PointWords]uint64, error) {
+		sum, err := basis.Commit(context.Background(), w)
+		if err != nil {
+			failed(err)
+		}
+		return sum, err
+	})
 }

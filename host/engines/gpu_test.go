@@ -6,21 +6,25 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"strconv"
 	"strings"
 	"testing"
 
+	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/cuda"
 	"github.com/cerberus-host/cerberus/fhe/cuda/stubtest"
 	"github.com/cerberus-host/cerberus/fhe/fhetest"
 	"github.com/cerberus-host/cerberus/fhe/known"
+	"github.com/cerberus-host/cerberus/host/challenge"
 	"github.com/cerberus-host/cerberus/host/config"
 	"github.com/cerberus-host/cerberus/host/telemetry"
 	"github.com/cerberus-host/cerberus/internal/cores"
 	"github.com/cerberus-host/cerberus/proofs/opening"
 )
 
-// withGPU opens the engines of a node whose GPU has a fault. They log to log.
+// withGPU opens the engines of a node with one GPU for each fault in a comma-separated list. They
+// log to log.
 func withGPU(
 	t *testing.T, fault string, log io.Writer, metrics *telemetry.Metrics,
 ) (*Set, error) {
@@ -36,7 +40,10 @@ func withGPU(
 		Choice: config.EngineCUDA, Cores: pool, Metrics: metrics, Log: logger,
 		GPU: cuda.Options{
 			Program: path, Arguments: arguments, Stderr: io.Discard,
-			Environment: []string{"CERBERUS_STUB_FAULT=" + fault},
+			Environment: []string{
+				"CERBERUS_STUB_FAULT=" + fault,
+				"CERBERUS_STUB_DEVICES=" + strconv.Itoa(1+strings.Count(fault, ",")),
+			},
 		},
 	})
 	if err == nil {
@@ -49,10 +56,7 @@ func withGPU(
 func TestGPU(t *testing.T) {
 	// The known answers of two parameter sets take fewer launches than that, the runs below more.
 	var log bytes.Buffer
-	metrics, err := telemetry.NewMetrics(nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	metrics := newMetrics(t)
 	engines, err := withGPU(t, "lost:900", &log, metrics)
 	if err != nil {
 		t.Fatal(err)
@@ -100,10 +104,7 @@ func TestGPU(t *testing.T) {
 // TestGPURefusesSet checks that the CPU runs a parameter set that the GPU engine does not support,
 // and that this does not count as a failure of the GPU.
 func TestGPURefusesSet(t *testing.T) {
-	metrics, err := telemetry.NewMetrics(nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	metrics := newMetrics(t)
 	engines, err := withGPU(t, "", io.Discard, metrics)
 	if err != nil {
 		t.Fatal(err)
@@ -136,10 +137,7 @@ func TestGPUCommits(t *testing.T) {
 	}
 	// The known answers take about 300 launches.
 	var log bytes.Buffer
-	metrics, err := telemetry.NewMetrics(nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	metrics := newMetrics(t)
 	engines, err := withGPU(t, "lost:500", &log, metrics)
 	if err != nil {
 		t.Fatal(err)
@@ -163,14 +161,90 @@ func TestGPUCommits(t *testing.T) {
 	}
 }
 
-// TestWrongGPU: a node does not start with a GPU that computes wrongly.
-func TestWrongGPU(t *testing.T) {
+func newMetrics(t *testing.T) *telemetry.Metrics {
+	t.Helper()
 	metrics, err := telemetry.NewMetrics(nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, err = withGPU(t, "wrong:0", io.Discard, metrics)
-	if !errors.Is(err, errEngine) || !errors.Is(err, known.ErrAnswer) {
-		t.Errorf("error %v", err)
+	return metrics
+}
+
+// TestWrongGPU checks that a node does not start if any of its GPUs computes a wrong result.
+func TestWrongGPU(t *testing.T) {
+	for faults, name := range map[string]string{"wrong:0": "GPU 0: ", ",,wrong:0": "GPU 2: "} {
+		_, err := withGPU(t, faults, io.Discard, newMetrics(t))
+		if !errors.Is(err, errEngine) || !errors.Is(err, known.ErrAnswer) ||
+			!strings.Contains(err.Error(), name) {
+			t.Errorf("faults %q: error is %v, want one that names %s", faults, err, name)
+		}
+	}
+}
+
+// TestGPUFailsLaterTest checks that a second GPU that fails the test of a later parameter set, or
+// of commitments, is taken out of service.
+func TestGPUFailsLaterTest(t *testing.T) {
+	p, err := fhe.ParamsByName("insecure-10-8")
+	if err != nil {
+		t.Fatal(err)
+	}
+	setup, err := opening.NewDevelopment(t.Context(), 256, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	// The test at the start takes about 300 launches.
+	for fault, usesGPU := range map[string]func(*Set) bool{
+		"wrong:400": func(s *Set) bool {
+			e, err := s.For(t.Context(), p)
+			return err != nil || e.Name() == cuda.Name
+		},
+		"wrongsum:0": func(s *Set) bool { return s.Prover(setup) != opening.Prover(setup) },
+	} {
+		engines, err := withGPU(t, ","+fault, io.Discard, newMetrics(t))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if usesGPU(engines) {
+			t.Errorf("%s: the work was given to the GPUs", fault)
+		}
+		if cards := engines.gpus.Cards(); len(cards) != 1 {
+			t.Errorf("%s: %d GPUs are in service, want 1", fault, len(cards))
+		}
+	}
+}
+
+// TestSmallPlansStayOnCPU checks that a Plan without key switches does not touch the GPU, even if
+// its run is given keys.
+func TestSmallPlansStayOnCPU(t *testing.T) {
+	engines, err := withGPU(t, "", io.Discard, newMetrics(t))
+	if err != nil {
+		t.Fatal(err)
+	}
+	p, err := fhe.ParamsByName(challenge.StandardParams)
+	if err != nil {
+		t.Fatal(err)
+	}
+	// Any use of the GPU now counts as a failure.
+	if err := engines.gpus.Close(); err != nil {
+		t.Fatal(err)
+	}
+	large, err := known.Operations()[0].Repeated(p, 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	b := known.NewPlanBuilder(p, abi.PackSlots)
+	b.Output(b.Unary(fhe.StepNeg, b.Input(1, p.ScaleBits())))
+	small, err := known.NewCase("negation", b, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	small.Keys = large.Keys
+	for i, c := range []known.Case{small, large} {
+		if _, err := c.Execute(t.Context(), engines, fhe.RunOptions{}); err != nil {
+			t.Fatal(err)
+		}
+		if tried := engines.gpus.moved.Load() > 0; tried != (i == 1) {
+			t.Errorf("%s: sent to the GPU: %t", c.Name, tried)
+		}
 	}
 }
