@@ -289,7 +289,7 @@ check: $(addprefix $(TOOLS)/,$(TOOL_NAMES)) ## Formatting, linters, generated co
 
 .PHONY: check-scripts
 check-scripts: $(TOOLS)/actionlint ## Lint the shell scripts and the GitHub workflow (needs shellcheck)
-	shellcheck -x -P SCRIPTDIR .ci/run examples/*.sh tools/*.sh deploy/systemd/*.sh test/*/*.sh
+	shellcheck -x -P SCRIPTDIR .ci/run examples/*.sh tools/*.sh deploy/systemd/*.sh fhe/cuda/*.sh test/*/*.sh
 	$(TOOLS)/actionlint .github/workflows/*.yml
 
 PYTHON_TOOLS := $(TOOLS)/python
@@ -369,17 +369,25 @@ $(CUDA_TOOLS)/ptxas:
 .PHONY: cuda-tools
 cuda-tools: $(CUDA_TOOLS)/ptxas ## Fetch NVIDIA's assembler and put the kernels through it (needs apt-get)
 	gunzip -c $(KERNELS)/kernels.ptx.gz >$(CUDA_TOOLS)/kernels.ptx
-	for architecture in sm_80 sm_90; do
+	for architecture in sm_75 sm_80 sm_90; do
 		$(CUDA_TOOLS)/ptxas -v -arch=$$architecture -o $(CUDA_TOOLS)/$$architecture.cubin \
 			$(CUDA_TOOLS)/kernels.ptx
 	done
 
+SHORT ?=
+
 .PHONY: gpu-check
-gpu-check: ## Build bin/gpu-check, whose program run checks and measures a machine with a GPU
-	rm -rf bin/gpu-check
+gpu-check: ## Check and time this machine's GPUs, and print a report; SHORT=1 uses only small rings
 	mkdir -p bin/gpu-check
 	go test -c -trimpath -ldflags '-s -w' -o bin/gpu-check/conformance ./fhe/cuda/driver
 	cp fhe/cuda/gpu-check.sh bin/gpu-check/run
+	git describe --always --dirty >bin/gpu-check/version 2>/dev/null || echo unknown >bin/gpu-check/version
+	if [[ -n $${CERBERUS_CUDA_LIBRARY-} ]] || command -v nvidia-smi >/dev/null; then
+		bin/gpu-check/run $(if $(SHORT),-short)
+	else
+		echo 'gpu-check: nothing was checked, because this machine has no NVIDIA driver (nvidia-smi).'
+		echo 'Copy the directory bin/gpu-check to a machine with a GPU, and start ./run in it.'
+	fi
 
 .PHONY: bench
 bench: build ## Measure and write docs/benchmarks
