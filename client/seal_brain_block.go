@@ -95,8 +95,27 @@ func (b *Brain) askBlockAhead(ctx context.Context, table *Rows, i int) (err erro
 	return nil
 }
 
-// choosePlan sets the Plan of a question, and reduces its size to the rows that the members can
-// answer in one call. If more rows follow, it leaves enough of them for a last block, if it can.
+// choosePlan decides whether the next rows are asked as a block or singly, and sets q.plan. On
+// entry, q.size is the number of rows on offer, at most one block, and more is the number of
+// rows that are known to follow. On return, q.size is the number of rows to encrypt. q.Rows,
+// which must be 0 on entry, becomes the number of questions to pay for if the Plan is that of a
+// block.
+//
+// A block costs a member the same work however few rows it has, so members refuse one that
+// counts fewer than [sealedBrain.rowsMin]. It is also paid from a single session, and is useless
+// without the second signature, if one is required. [members.room] finds the most rows that the
+// quotas and the credit allow. If only one row is on offer, or the rows or the room fall short
+// of the minimum, one row is asked with the Plan for one row. A Brain without that Plan pads a
+// short block instead, so that q.Rows exceeds q.size, and fails if the room is too small.
+//
+// A full block could leave a remainder below the minimum, which would be slow or padded. If
+// there are enough rows for two blocks, the first therefore shrinks. For example, with room for
+// 256 rows and a minimum of 16, 260 rows become blocks of 244 and 16.
+//
+// The choice depends only on numbers of rows and on the members' responses, never on the rows'
+// values, since members see its outcome. It reserves no quota, although it may open a session.
+// The call can thus still be shortened by [members.reserve], and callers must take the number of
+// answered rows from [sealedQuestion.answered].
 func (b *Brain) choosePlan(
 	ctx context.Context, m *members, q *sealedQuestion, more int, t *blockState,
 ) error {

@@ -95,8 +95,24 @@ func (c *Client) draftSeal(ctx context.Context, name string) (*sealDraft, error)
 	return d, err
 }
 
-// publish completes the draft and publishes it. It calls upload for the subject's blobs only after
-// the terms and the members have been checked.
+// publish completes the draft, encrypts the secret to the members, and has the cluster log the
+// signed record. upload sends the subject's public blobs. A draft must not be published twice.
+//
+// No transaction spans the author's store and the cluster, and an envelope cannot be taken back,
+// so the steps are ordered to limit the harm of a failure between them:
+//
+//  1. The terms, the price and the members' keys are checked before anything is uploaded.
+//  2. The serial and the secret's history are stored before the envelope or the record leaves
+//     this machine. A node may keep both and still report an error. If the serial were used
+//     again, two records would share it, and a member that has seen one refuses the other. If
+//     the history were lost, a later record could grant a linear model's quotas once more at
+//     other members (see [secretHistory.grant]).
+//  3. The terms and the secret become the defaults of the next record only after the cluster has
+//     accepted this one, so a rejected record changes no default.
+//
+// The price is not part of the record, and is set by a second command. Until then the seal is in
+// service at its earlier price, or for free. An error from that command or from the last writes
+// to the store therefore says that the serial is published.
 func (d *sealDraft) publish(
 	ctx context.Context, subject sealSubject, secret []byte, terms SealTerms, upload func() error,
 ) (*SealStatus, error) {

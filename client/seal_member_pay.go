@@ -27,8 +27,27 @@ type prepayer struct {
 // sessionLimit is the reason for which a node refuses a session while others hold the credit.
 const sessionLimit = "session_limit"
 
-// pay pays for least to want questions. It returns their number and their session. The questions of
-// a block cannot be divided among sessions.
+// pay pays for least to want questions, and returns their session and their number. The caller
+// must serialize its calls, and treat the questions as spent.
+//
+// The vouchers of a session are cumulative: each states the total so far, and the member redeems
+// only the last. Signing a total again, or a lower one, therefore costs nothing more. Counted in
+// questions, a session keeps
+//
+//	spent <= count <= countMax
+//
+// where spent were given to calls, count were accepted by the member, and countMax is its limit.
+// pay signs for spent plus the new questions and never ahead of them, because a member can
+// redeem a voucher without answering. It sends nothing if count already covers them.
+//
+// The questions of one call cannot be divided among sessions. If the current session has no room
+// for least, or is due for renewal, pay replaces it, and for a block asks the member to reserve
+// credit for all rows. A session with room for least but not for want yields fewer questions.
+//
+// If the payer cannot afford the total, pay halves the new questions, down to least. For
+// example, after 100 questions a call for 256 tries the totals 356, 228, 164 and so on. A
+// voucher that was sent and refused stays charged to the budget, since the member holds its
+// signature.
 func (p *prepayer) pay(
 	ctx context.Context, least, want uint64, block bool,
 ) (*voucherSession, uint64, error) {

@@ -337,8 +337,26 @@ func (m *members) callError(s *memberState, err error) error {
 	return err
 }
 
-// callInTurn makes one call at the first of the candidates that has quota and responds, and returns
-// the number of its questions.
+// callInTurn makes one call at the first of the candidates that has quota and responds, and
+// returns the number of its questions, from d.least to d.most. m.round must be read-locked.
+//
+// A call is paid for before it is sent, and a broken connection does not show whether the member
+// has counted it. Turning to another member at once could pay twice. So the call is first
+// repeated at the same member ([Client.resume]), which recognizes it and charges nothing,
+// provided that send makes the same request for the same memberCall. If that fails too, and a
+// request for an answer may have arrived, its questions are added to m.lost, so that the
+// reported cost includes them.
+//
+// A member must not be able to collect payments by failing again and again. After a failed call,
+// [members.afterFailure] excludes it for the round, with two exceptions. A member that has lost
+// its session gets one new session. A member that reports an exhausted quota keeps the payment
+// for the next call, and its remainder shrinks below the size of the refused one. Failures that
+// would be the same everywhere, such as a lack of funds or a replaced seal, end the loop at
+// once.
+//
+// The client waits for credit only if it cannot simply move on: in a table, for an answer that
+// must be signed, and at the last candidate. d.least must not exceed [list.BatchMax], the most
+// that [members.reserve] grants, or the loop makes no progress.
 func (m *members) callInTurn(
 	ctx context.Context, candidates []*memberState, d demand, send memberFunc,
 ) (int, error) {

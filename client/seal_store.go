@@ -141,8 +141,22 @@ func (h *secretHistory) addHolders(members []abi.Address) error {
 	return nil
 }
 
-// grant records the members' shares of a linear model with the given number of inputs. It refuses
-// them if, together with the earlier ones, they allow enough answers to solve for the weights.
+// grant records the members' shares of the quotas q for a linear model with the given number of
+// inputs. It refuses them if, together with all earlier shares, they allow more answers than
+// that. Each answer is a linear equation in the weights, so that many answers copy the model.
+//
+// Checking q alone would not suffice. Each member counts for itself, by secret and account, and
+// never resets a count. A new record thus renews nothing at an old member, but a new member or
+// account begins at zero, and a former one may already have used its share. The answers that can
+// have been given are bounded by the sum, over all members and accounts, of the highest share
+// that each pair ever had. h.Granted holds those maxima, with the pool as one more account.
+//
+// For example, let the model have 100 inputs, and an account a quota of 80 at the only member.
+// Raising the quota to 90 is accepted. Moving the quota of 80 to another member is refused,
+// because the two could give 160 answers.
+//
+// A refusal leaves h unchanged. After a success, the caller must store h before the envelope
+// leaves this machine. allowCopy ends the check for this secret, also for all later records.
 func (h *secretHistory) grant(r *seal.Record, q seal.Quotas, inputs uint64, allowCopy bool) error {
 	if h.AllowCopy || allowCopy {
 		h.Granted, h.AllowCopy = nil, true

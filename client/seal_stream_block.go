@@ -74,8 +74,24 @@ func (q *streamBlock) assign(ctx context.Context, m *members, wanted int, busy b
 	return nil
 }
 
-// send gets the signed answer to the block. A block of an earlier run that no member has counted
-// gets none, and no error.
+// send gets the signed answer to the block, ends its round, and adds the cost of all attempts to
+// q.result. rows must be exactly the q.size rows of the block. A member may answer only the
+// first [sealedQuestion.answered] of them, and the caller plans another block for the rest.
+//
+// The rows are encrypted and uploaded once, before the first attempt. Members recognize a paid
+// call by the digests of its ciphertexts, so encrypting with new randomness would make it a new
+// question with a new price. A block of an earlier run, which has no round, reproduces its
+// ciphertexts from the journal's nonce, and is offered without payment to the recorded member.
+// If that member has not counted it or stays away, send returns nil and leaves q.answer nil.
+//
+// An attempt that fails is followed by a new round if the seal was renewed or a member may be
+// restarting. An answer that has arrived is kept, so that only its signature is sought again.
+// Each round can cost a voucher, so [blockState.distrust] ends the attempts once a member has
+// been paid for too many rows without answering.
+//
+// send decrypts nothing, so none of its calls depends on a score. q.answer can be set although
+// send fails. It then lacks the second signature and must not be opened, because a single
+// dishonest member could have chosen it.
 func (q *streamBlock) send(ctx context.Context, rows []*streamRow) (err error) {
 	t, b := q.table, q.table.brain
 	ctx, end := traceQuestion(ctx, "ask")
@@ -197,9 +213,28 @@ func (q *streamBlock) exchange(ctx context.Context) (err error) {
 	return b.getSignature(ctx, m, q.sealedQuestion, q.call)
 }
 
-// call sends the block to one member, and waits for a place in its queue. A call for the answer is
-// recorded first. Once it may have been counted, it is repeated at the same member, which serves it
-// without another payment, until that member has been away for the retry timeout.
+// call sends the block to one member, and repeats the request while that member's queue is full.
+// at.count is the number of questions that were just paid for, or 0 if a recorded call is
+// fetched again.
+//
+// Only the member that has counted an answer serves it again for free. So a paid call for an
+// answer is written to the journal before it is sent; in the other order, a crash in between
+// would make the next run pay again. For the same reason, once such a call may have arrived, an
+// outage does not send it to another member. It is repeated here until the retry timeout ends,
+// and then fails with an [exhaustedError], which keeps [Client.resume] from repeating it
+// further. A signature has no price, and a first attempt that never connected cannot have been
+// counted, so their errors are returned at once.
+//
+// If the member comes back with a refusal, the reason decides the fate of the earlier attempt:
+//
+//   - An unknown session or an exhausted quota shows that the member has no count of it, since a
+//     repetition needs neither.
+//   - A replaced seal leaves the question open. q.recorded is set, so that the next round asks
+//     the same member under the new record before it pays another.
+//   - After any other refusal, the questions are reported as lost.
+//
+// A member that cannot read the blobs yet has still used one of the call's few free repetitions,
+// so the pause after that failure triples each time.
 func (q *streamBlock) call(
 	ctx context.Context, at memberCall, use memberUse,
 ) (resp *cerberusv1.RunResponse, err error) {

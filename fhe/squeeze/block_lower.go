@@ -73,8 +73,29 @@ func (l *lowerer) elementwise(id fhe.NodeID, n fhe.Node) ([]valueID, error) {
 // a constant costs no level when it is applied to quotient and rest.
 type halves struct{ quotient, power, rest valueID }
 
-// widePolynomial lowers a polynomial of a wide vector, and records its halves if they save a level.
-// Only the values that are used become steps.
+// widePolynomial lowers a polynomial of a wide vector, and returns a value for each ciphertext.
+// The node's operand must already be lowered.
+//
+// Element e lies in ciphertext e mod C, so the ciphertexts are evaluated independently, but may
+// hold different numbers of elements. Each gets an [evaluator] whose constants cover only its
+// own elements. The constant term would otherwise fill the remaining lanes, which must stay
+// zero.
+//
+// A polynomial is often followed by a matrix, as when it selects the leaves of trees on a grid,
+// and the product with the weights w costs one more level. That level can be saved. Let m = 2^k
+// be the largest power of two up to the degree, and p = q*b + r, where b is x^m or the Chebyshev
+// polynomial T_m. If m is at least 4 and the degree of q is below m/2, then q takes at most k-1
+// levels, and b and r at most k. So
+//
+//	w*p = (w*q)*b + w*r
+//
+// takes k+1 levels, no more than p alone. For example, the degrees 16 to 23 take five levels
+// with the weights instead of six. Nothing is gained if p itself takes only k levels.
+//
+// The consumer is not known yet, so widePolynomial builds both forms, and records q, b and r in
+// l.halves under the value of p. Only the values that are used become steps. An entry must equal
+// its key in every slot, because [lowerer.blockMatrix] substitutes one for the other without a
+// check. It does so only where it does not rotate its operand.
 func (l *lowerer) widePolynomial(id fhe.NodeID, n fhe.Node) ([]valueID, error) {
 	s, err := l.series(id)
 	if err != nil {

@@ -72,7 +72,26 @@ type laneResult struct {
 // column, so that the test for a missing value needs no rotation of its own.
 type blockResults map[cut][]laneResult
 
-// compareBlock compares the digits of all groups with their columns' thresholds.
+// compareBlock compares the keys of all rows with every distinct threshold of their columns, and
+// returns the ciphertext and the lane of each result, at the given level. digits must hold the
+// ciphertexts of all groups in the order of the layout.
+//
+// One comparison serves a whole group, with another threshold in each lane, so a group takes as
+// many comparisons as its busiest lane has thresholds. A column's thresholds are therefore dealt
+// out in turn among its lanes, even if those lie in several groups. The threshold 0, which tests
+// for a missing value, goes to all of them. For example, a column with the thresholds 0, 5, 9
+// and 12 and two lanes gets the queues [0 9] and [0 5 12].
+//
+// Each queue ascends, so successive thresholds tend to share their high digits and the partial
+// results for them. [digitTable.advance] lets a short queue wait for a cheap moment, but always
+// moves a lane whose queue is as long as the number of remaining comparisons. No queue is ever
+// longer than that number, so every threshold gets a result, on which [treeEvaluator.answers]
+// relies.
+//
+// A result is recorded only for the lanes that have just advanced. The other lanes of the same
+// ciphertext hold other comparisons or meaningless values, and must not be read as that result.
+// The thresholds decide only which digits the masks select. They affect neither the layout nor
+// any rotation key, both of which are public.
 func (c *forestCompiler) compareBlock(
 	layout *forest.BlockLayout, digits []*operand, level int,
 ) blockResults {

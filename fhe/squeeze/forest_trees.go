@@ -148,10 +148,27 @@ func (e *treeEvaluator) addTests(tests []*branchTest, t *forest.Tree) []*branchT
 	return tests
 }
 
-// expand writes one score of a tree as a polynomial whose value will have the given level.
+// expand writes one score of a tree as a polynomial whose value will have the given level. It
+// emits no steps, but records in e.indicators the paths that the terms need, and at which
+// levels.
 //
-// A branch is worth no + indicator(yes) * (yes - no), so each branch adds one term. The side whose
-// indicator the deeper branches need anyway is taken for the term.
+// A branch is worth no + indicator(yes) * (yes - no). Applied from the leaves up, this gives
+// each subtree a constant, which is one of its leaves, and adds at most one term for each
+// branch: the indicator of the whole path to one side, times the difference of the two sides'
+// constants. For example, "if a then (if b then 7 else 3) else 1" is 1 + 2a + 4ab. For any row,
+// the terms along its path telescope to its leaf, and all others are zero. Either side can carry
+// the term. If only one side has further branches, it is taken, since those need its indicator
+// anyway.
+//
+// With k = e.top - level, the tree's height must be below 2^k. The indicator of 2^(k-1) branches
+// takes k-1 levels, which leaves one for its product with a value or a subtree. A path is
+// therefore cut at that length. The subtree below it has a height below 2^(k-1), so it can be
+// expanded with k-1 levels, and the bound holds by induction. A higher tree would need the
+// results of comparisons above the level at which they exist. Low subtrees are cut off earlier,
+// to save products (see [subtreeLevelsMax]).
+//
+// All trees must be expanded before the first is evaluated, because a test that is kept between
+// trees is computed only once, at the highest level that any of them has recorded.
 func (e *treeEvaluator) expand(root *forest.Tree, score, level int) (p polynomial) {
 	levels := e.top - level
 	var walk func(n *forest.Tree, path []indicatorKey) int64
@@ -209,7 +226,25 @@ func (e *treeEvaluator) require(path []indicatorKey, level int) *indicator {
 	return v
 }
 
-// value returns an indicator at a level.
+// value returns an indicator at a level. Only its first lane is meaningful.
+//
+// An indicator is computed once, at v.level, and dropped for each use at a lower level. A
+// ciphertext cannot regain a level, so [treeEvaluator.require] must have recorded every use
+// before the first call, and level must not exceed v.level. e.indicators must be the map of v's
+// tree.
+//
+// The yes of a single branch is the answer to its test, and the no is 1 minus that. A longer
+// path is the product of its halves, which require has requested one level higher. Relinearising
+// that product takes a key switch, the expensive part. If the second half is a single branch b,
+// the path shares the key switch with its sibling, which takes the other direction there,
+// because
+//
+//	first * (1-b) = first - first*b
+//
+// So v.wide keeps each product as it was before rescaling. If the sibling's product exists at a
+// level above v.level, value raises first to that product's scale, subtracts, and rescales the
+// difference. The result has the level that a product of its own would have. A second half of
+// several branches has no opposite, so the search for its sibling finds nothing.
 func (e *treeEvaluator) value(v *indicator, level int) *operand {
 	switch {
 	case v.x != nil:

@@ -81,7 +81,26 @@ func (g *Gateway) reserve(
 	return b, r, nil
 }
 
-// payment decides who pays how much, and reserves the price of a number of questions.
+// payment decides who pays and up to which price, has the front end confirm the questions, and
+// reserves their price. The caller must release the reservation.
+//
+// The whole amount is taken from the budget before anything is signed. Concurrent calls thus
+// cannot count on the same units, and a table that the budget does not cover fails before its
+// first row. The returned Payment draws on the reservation first, and on the budget beyond it.
+//
+// The reservation is made at the present price, but an author can raise that within a table. The
+// Payment's MaxPrice therefore depends on who can agree to more:
+//
+//   - For a sealed Brain with a price and a front end that confirms, it is the present price,
+//     and a [priceWatch] decides about a higher one. The watch is made before MaxPrice is
+//     lowered, so that it enforces the user's own limit. Under a limited budget it refuses every
+//     rise.
+//   - Otherwise, under a limited budget, it is the present price too, because the cluster may
+//     charge a task up to the signed limit, which the reservation would not cover.
+//   - Otherwise it is the limit from [Gateway.terms], or the present price if there is none.
+//
+// If the price already exceeds the limit, payment reserves nothing and succeeds. The client then
+// refuses the price, and that error is not hidden behind one about the budget.
 func (g *Gateway) payment(
 	ctx context.Context, b Priced, questions int, consent *Consent,
 ) (p client.Payment, _ *reservation, err error) {

@@ -135,8 +135,28 @@ func (b *Blinder) sample(seed []byte) (u, e []uint64) {
 	return u, e
 }
 
-// blind returns the new c1 and the numbers at the given indices of an output. The polynomials of
-// zero are transformed. It overwrites c, u and e.
+// blind rerandomises one piece of an output. It returns the new c1, and the coefficients of the
+// new c0 at the given indices, rounded to b.bits bits.
+//
+// The output (c0, c1) decrypts to m = c0 + c1*s under the client's key s, and zero = (z0, z1) to
+// a small error d. With the gain g, the new ciphertext is (g*c0 + z0*u, g*c1 + z1*u + e), which
+// decrypts to
+//
+//	g*m + d*u + e*s
+//
+// The last two terms are small, so the scores survive. The original c1 is a function of the
+// weights and of inputs that the client knows. The mask z1*u + e is an RLWE sample that hides
+// it, provided that z1 was expanded from a seed, as [Blinder.parseZero] ensures. A client can
+// choose z0 freely, so nothing relies on the mask of c0: only the few rounded numbers limit its
+// leak. internal/seal/DESIGN.md has the argument.
+//
+// u and e must not be used for any other output or piece. Two answers with the same masks would
+// reveal the difference of their unmasked c1, and two pieces with the same masks could together
+// exceed [AnswerBitsMax].
+//
+// All polynomials have level 0. Those of zero must be in the NTT domain, and c, u and e in
+// coefficients. blind overwrites c and returns part of it as c1, so each piece needs a freshly
+// parsed output. It clears c0, u and e.
 func (b *Blinder) blind(
 	gain uint64, at []int, c, zero fhe.Ciphertext, u, e []uint64,
 ) (c1, kept []uint64) {

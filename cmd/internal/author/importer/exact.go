@@ -25,8 +25,24 @@ const (
 		"the other branch; all other requests get the trees' exact scores before rounding"
 )
 
-// sealTrees makes a sealed Brain of trees. It is exact, unless the options ask for a grid or only a
-// grid can hold the trees.
+// sealTrees makes a sealed Brain of a normalised ensemble, and returns a note that tells the
+// author how its answers differ from the model's.
+//
+// The thresholds must stay secret, so the client cannot compare its row with them. There are two
+// ways around that. In an exact Brain ([search.sealExactly]), the client encrypts the digits of
+// each column's key, and members compare them with the trees' own thresholds. On a grid
+// ([search.sealOnGrid]), the client compares its row with public numbers and the thresholds move
+// to those, so some rows take another branch. docs/reference/sealed-trees.md compares the two.
+//
+// The grid is used at once if the options ask for one or name a parameter set other than that of
+// forests. Otherwise it is tried only after an [inexactError], and the draft then gets a
+// warning, so that an author never receives a grid unawares. If the grid refuses the model too,
+// the error describes the limit of the exact method, which is the default.
+//
+// The fallback reuses e and t, so a failed sealExactly must leave the ensemble and the client as
+// it found them. In particular, it replaces e.offset and e.gains only on success: the caller
+// writes them into the recipe's decode section, where they would scale a grid's scores wrongly.
+// sealOnGrid makes no such promise, and must therefore come last.
 func (s *search) sealTrees(ctx context.Context, e *ensemble, t *table) (*draft, string, error) {
 	o := s.options
 	if o.Grid != 0 || o.Edges == EdgesData || o.Params != "" && o.Params != abi.ParamsForest {
@@ -104,8 +120,29 @@ func tooHigh(depth int) inexactError {
 	}}
 }
 
-// convert translates the trees, and scales their leaves so that no row has a score beyond 1. With
-// separate, each score gets a gain of its own.
+// convert translates the ensemble into trees over keys with integer leaves, and sets the offsets
+// and gains with which a client recovers the model's scores:
+//
+//	score of the model = offset + gain * score of the forest
+//
+// Every score of the forest must lie in [-1, 1] for every row, because the Plan fills the last
+// modulus with that range, and a larger score could wrap around unnoticed. The sums of each
+// tree's least and greatest leaves bound the score without any knowledge of the rows.
+//
+// The offset and the gain are public, and the exact middle and width of that range would reveal
+// sums of leaves. So the offset is a round number near the middle, and the gain is rounded up to
+// four significant bits. For example, scores from 10 to 13.1 get the offset 11.5625 and the gain
+// 1.625. The difference between the ensemble's offset and the public one stays secret in an
+// extra tree of one leaf. That tree comes last, where other methods of f expect it.
+//
+// With separate, each score gets a gain of its own; otherwise all share the largest. If there
+// are two scores with the same gain and opposite values in every leaf, the forest keeps only the
+// second, and the first is recovered with the negated gain.
+//
+// The ensemble must be normalised, and is not modified. tests must come from
+// [exactForest.chooseKeys] for the same ensemble, since it is indexed by the addresses of the
+// questions. A missing entry would look like a test with a constant answer, whose branch is
+// replaced with one of its subtrees.
 func (f *exactForest) convert(e *ensemble, tests map[*question]keyTest, separate bool) {
 	const room, gainBits = 1 + 0x1p-10, 4
 	n := len(e.offset)

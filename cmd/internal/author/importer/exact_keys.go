@@ -139,9 +139,26 @@ func floor32(v float64) float32 {
 // decimalsMax bounds the decimals of a lattice.
 const decimalsMax = 6
 
-// chooseLattice sets the smallest lattice that has the rows' numbers as multiples and the
-// thresholds as cuts. XGBoost splits just below a number of its training data, and the other
-// libraries halfway between two. If no lattice fits, every float is a cut.
+// chooseLattice sets the public lattice from which clients compute the column's key. k.cuts must
+// already hold the thresholds of all questions about the column.
+//
+// Comparing keys equals comparing numbers only if every threshold is a cut of the lattice (see
+// [recipe.Lattice]). Otherwise numbers on both sides of a threshold would share a key, and some
+// would take the wrong branch. The lattice of all floats always qualifies, but its keys have 32
+// or 64 bits, and the upload grows with their width. It has 32 bits if each threshold is
+// equivalent to a comparison of 32-bit floats.
+//
+// Columns usually have a few decimals, and libraries put thresholds in predictable places. So
+// for each number of decimals that can express the known rows, fewest first, chooseLattice tries
+// two lattices. One has a cut just below each multiple, where XGBoost splits. The other has a
+// window of cuts around each half multiple, because the other libraries split halfway between
+// two values, with some rounding. The first valid lattice that has every threshold is taken. For
+// example, whole ages up to 90 with the threshold 30.5 get a window at each multiple of 1/2, and
+// keys of 10 bits.
+//
+// The rows only guide the search. Each threshold is verified, so the keys are exact also for
+// numbers with more decimals or beyond the known range. The choice reveals the column's
+// decimals, sign and magnitude and the kind of its thresholds, but does not list them.
 func (k *keyColumn) chooseLattice() {
 	slices.Sort(k.cuts)
 	k.cuts = slices.Compact(k.cuts)

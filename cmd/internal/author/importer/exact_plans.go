@@ -44,8 +44,25 @@ type blockSize struct {
 // for a whole block.
 const blockGain = 1.3
 
-// choosePlans sets the lanes and the size of a block in the draft's recipe, and returns the two
-// Plans. One of them can be nil.
+// choosePlans chooses the number of lanes of the Plan for one row and the number of rows of a
+// block, and returns previews of the two Plans. One of them is nil if no setting fits it. If
+// neither fits, the error is an [inexactError], after which the caller may try a grid.
+//
+// The cost of a Plan depends on how the leaves and thresholds happen to pack, so each candidate
+// is compiled, without encoding its constants. The lanes begin at the least power of two that
+// gives every column its minimum. More lanes can let more leaves share a round but make each
+// round dearer, so they are doubled until the work stops falling. A number that exceeds a limit
+// is skipped, since a larger one may fit. Blocks are tried in the order of [blockSizes]. The
+// search ends at the first size that exceeds a limit, whose answer has no room for all rows, or
+// that is not [blockGain] times cheaper for each row than the previous one.
+//
+// The two searches are independent because the Plan for one row does not read Shape.Rows, and
+// that for a block does not read Shape.Lanes. The faces of the previews may nevertheless hold a
+// stale value of the other field, which [search.finishForest] replaces.
+//
+// Every preview overwrites the infer section of d's recipe, and the last one is often a rejected
+// candidate. On success, f.shape and the recipe hold the chosen values again. Members compile
+// from the recipe, and would refuse a Brain whose faces describe another shape.
 func (s *search) choosePlans(
 	ctx context.Context, f *exactForest, d *draft,
 ) (row, block *forestPlan, err error) {

@@ -50,8 +50,25 @@ type admission struct {
 	freeSlot func()
 }
 
-// admit checks that a call is valid, paid for and within its quota, and waits for a work slot. It
-// counts nothing. The caller must release the admission.
+// admit checks that a call names the newest record of a seal that this member serves and, unless
+// it is a repetition, that it is within its quota and has any session that the seal requires. It
+// then waits for a work slot, and acquires the secret. The caller must release the admission.
+//
+// admit counts nothing and spends nothing. It only refuses hopeless calls before they take a
+// slot, so concurrent calls can all be admitted against the same remainder of a quota.
+// [admission.count] decides again in a write transaction, and must succeed before anything is
+// computed from both the secret and the inputs.
+//
+// admit also derives the digest by which a repetition is recognized. It covers the seal, the
+// caller, the use and q.digest, but not the session or the signature, so a client that has lost
+// an answer can fetch it again without a session. q.digest must cover every input that
+// determines the response. Otherwise a new question would pass as a repetition, and reveal more
+// of the secret without count or payment. The use is covered so that a counted signature does
+// not make the answer free.
+//
+// For a block, the seal's ID and its module stand in for the digest of the record. An author
+// replaces the record to change a quota or the last day, and a table that is resumed afterwards
+// would otherwise pay twice for the same answer.
 func (m *Member) admit(ctx context.Context, q question) (_ *admission, err error) {
 	defer func() {
 		if err != nil {

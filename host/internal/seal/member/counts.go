@@ -120,7 +120,26 @@ type verdict struct {
 	call recentCall
 }
 
-// judge decides a charge without writing.
+// judge decides whether a charge is a repetition, is a new call within its quota, or must be
+// refused, and returns the rows as they would be afterwards. It writes nothing. A verdict may be
+// stored only in the transaction that produced it; otherwise two calls could both take the last
+// questions of a quota. For the same reason judge checks the serial again, since a newer record
+// with a lower quota may have arrived after the call was admitted.
+//
+// A repetition needs neither quota nor payment. That reveals nothing new, because the same call
+// always gets the same bytes. It does cost work, so at most [RepeatsMax] are served. A recorded
+// call is a repetition in two cases:
+//
+//   - Its window is still open. The client may have lost the answer.
+//   - Its signature expires no later than one under which the call was served. It may then be a
+//     captured request, whose replay must not use up the caller's quota or money.
+//
+// For example, a single question is counted at 12:00, and repeated at 12:09 with a signature
+// that expires at 12:19. Its window closes at 12:10, but a replay of the second request at 12:15
+// is still a repetition. A request that expires at 12:25 is then counted anew, and opens a new
+// window. The second case works only while the row exists, which [callRetention] ensures.
+//
+// A new call is counted whole or not at all, against the tally of its own use.
 func (c charge) judge(tx *bbolt.Tx, nowMS int64) (verdict, error) {
 	if _, err := checkSerial(tx, c.record); err != nil {
 		return verdict{}, err

@@ -208,8 +208,26 @@ func (b *sealedBrain) logFailure(ctx context.Context, err error) bool {
 	return lasting
 }
 
-// compile makes the Plan, compares it with the face, and returns the most memory that the program
-// can keep.
+// compile compiles the Plan from the secret model, loads it into an engine, and returns it with
+// the most memory that it can keep, which the runner's cache charges for it.
+//
+// It uses a registry of its own, whose only blobs are this seal's module and model. In a shared
+// registry, any module could name the model's digest and have it run without blinding. The
+// worker's store likewise refuses to write, so no unblinded output reaches the disk. The
+// compiler's version is the one that the face names, because two members must produce the same
+// bytes.
+//
+// The client lays out its inputs and keys from the face alone, and the [blind.Blinder] takes the
+// scales and positions of the scores from it. Only a member has the model, so only a member can
+// check that the face describes the real Plan. Without that check, a wrong face could yield
+// wrong scores that both members sign.
+//
+// The memory is that of the constants plus room for clients' keys, which the worker caches up to
+// that bound. compile returns [registry.ErrMemory] if one key set does not fit beside the
+// constants, or if a run would exceed the runner's limit.
+//
+// The compiler's errors can quote weights, so they must reach neither a client nor the log.
+// Callers go through [sealedPlan.program], which replaces them.
 func (b *sealedPlan) compile(ctx context.Context) (*program, int64, error) {
 	r, bootstraps := b.runner, b.face.Params.Bootstraps()
 	constantsMax := r.MemoryBytes / 2
