@@ -36,7 +36,7 @@ func TestGPUCheck(t *testing.T) {
 	}{
 		{
 			"sound", "FAULT=", 0,
-			[]string{"every check passed", "| 1 | known-answers | ok", "| memory | ok", "µs/operation"},
+			[]string{"every check passed", "| 1 | known-answers | ok", "| memory | ok", "µs/commitment"},
 			nil,
 		},
 		{

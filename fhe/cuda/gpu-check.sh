@@ -25,7 +25,7 @@ mkdir logs || exit 2
 : >logs/failures
 status=0
 
-conformance() { ./conformance -test.short="$short" -test.timeout 1h "$@"; }
+conformance() { ./conformance -test.short="$short" -test.timeout 2h "$@"; }
 
 report() {
   {

@@ -65,6 +65,9 @@ func TestMemory(t *testing.T) {
 		t.Fatal(err)
 	}
 	took("four runs together", before, 4*said)
+	if trimmed := plan.(*loadedPlan).Trim(); !trimmed || used() != before {
+		t.Errorf("Trim returned %t and left %d bytes of runs", trimmed, used()-before)
+	}
 	refusal := errors.New("enough")
 	opts := fhe.RunOptions{Recorder: refuses{refusal}}
 	if _, err := plan.Run(t.Context(), keys, c.Inputs, opts); !errors.Is(err, refusal) {
