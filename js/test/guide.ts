@@ -1,4 +1,4 @@
-// The examples of docs/JAVASCRIPT.md, as they are written there.
+// The examples of docs/JAVASCRIPT.md and docs/reference/javascript.md, as they are written there.
 
 import assert from 'node:assert/strict'
 import { cpSync, mkdirSync } from 'node:fs'
@@ -41,9 +41,9 @@ test('the examples type-check against the installed package', async () => {
 })
 
 describe('the guide', { concurrency: true, ...slowOnly }, () => {
-  cpSync(join(root, 'cmd/internal/author/importer/testdata/trained/petal'), '.', {
-    recursive: true,
-  })
+  const trained = join(root, 'cmd/internal/author/importer/testdata/trained')
+  cpSync(join(trained, 'petal'), '.', { recursive: true })
+  cpSync(join(trained, 'iris'), 'sample', { recursive: true })
   mkdirSync('handbook')
   write('handbook/travel.md', '# Travel\n\nYour team lead approves travel before you book it.\n')
   write('handbook/kitchen.md', '# Kitchen\n\nThe dishwasher runs every evening at six.\n')

@@ -28,8 +28,8 @@ export interface Block {
   output: string | undefined
 }
 
-function readGuide(): Block[] {
-  const text = readFileSync(join(root, 'docs/JAVASCRIPT.md'), 'utf8')
+function readPage(page: string): Block[] {
+  const text = readFileSync(join(root, page), 'utf8')
   const fences = /^## ([^\n]+)$|^```(\w+)\n(.*?)^```\n(?:\n```text\n(.*?)^```\n)?/gms
   const blocks: Block[] = []
   let heading = ''
@@ -40,9 +40,9 @@ function readGuide(): Block[] {
   return blocks
 }
 
-const [install, ...rest] = readGuide()
+const [install, ...rest] = ['docs/JAVASCRIPT.md', 'docs/reference/javascript.md'].flatMap(readPage)
 assert.ok(install)
-/** The guide's blocks after the installation. */
+/** The blocks of the guide after the installation, and those of its reference page. */
 export const guide = rest
 
 // Every process inherits a home of its own, an empty npm cache, and no default node.

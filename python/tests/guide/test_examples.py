@@ -1,4 +1,4 @@
-"""The guide, the notebook and the retrievers run as they are written."""
+"""The guide, its reference page, the notebook and the retrievers run as they are written."""
 
 import asyncio
 import base64
@@ -29,7 +29,7 @@ END_OF_BLOCK = "-- end of block --"
 
 
 def check_guide(case, guide, retriever):
-    """Run a guide's examples as one program, and check the output that follows each."""
+    """Run the examples in a page's text as one program, and check the output that follows each."""
     write_handbook(case.directory / "handbook")
     (case.directory / "langchain_retriever.py").write_text(retriever, encoding="utf-8")
     # A directory of the same name replaces the download.
@@ -47,12 +47,21 @@ def check_guide(case, guide, retriever):
 class ExampleTest(Case):
     """Examples run in an empty directory."""
 
+    def check_page(self, page):
+        """Run a page of this checkout."""
+        retriever = (EXAMPLES / "langchain_retriever.py").read_text(encoding="utf-8")
+        check_guide(self, (ROOT / page).read_text(encoding="utf-8"), retriever)
+
     def test_guide(self):
         """The guide's examples run. The first is also that of the package's README."""
         self.assertEqual(
             blocks("python/README.md", "python"), blocks("docs/PYTHON.md", "python")[:1]
         )
-        check_guide(self, None, (EXAMPLES / "langchain_retriever.py").read_text(encoding="utf-8"))
+        self.check_page("docs/PYTHON.md")
+
+    def test_reference(self):
+        """The examples of the reference page run."""
+        self.check_page("docs/reference/python.md")
 
     def test_notebook(self):
         """The notebook's predictions are proven and equal scikit-learn's. Its plot goes to bin."""
