@@ -1,11 +1,13 @@
 package main
 
 import (
+	"io/fs"
 	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -20,6 +22,20 @@ func repositoryText(t *testing.T, path string) string {
 		t.Fatal(err)
 	}
 	return string(text)
+}
+
+// manualPages returns the paths of the guides and reference pages, from the repository's root.
+func manualPages(t *testing.T) []string {
+	t.Helper()
+	var pages []string
+	for _, pattern := range []string{"docs/*.md", "docs/reference/*.md"} {
+		found, err := fs.Glob(os.DirFS(filepath.Join("..", "..")), pattern)
+		if err != nil || len(found) == 0 {
+			t.Fatalf("found no %s: %v", pattern, err)
+		}
+		pages = append(pages, found...)
+	}
+	return pages
 }
 
 // Every metric that the rules, the dashboard and the docs name is exposed by a real node, with
@@ -43,13 +59,24 @@ func TestMonitoringMetricsExist(t *testing.T) {
 	}
 	selector := regexp.MustCompile(`\b((?:cerberus|process|go)_[a-z0-9_]+)(\{[^}]*\})?`)
 	label := regexp.MustCompile(`\w+="[^$"]+"`)
-	for _, file := range []string{
+	// The manual's names of Python packages, exports, fields and errors that look like metrics.
+	notMetrics := []string{
+		"cerberus_host", "cerberus_export", "cerberus_abi_v1", "cerberus_chat", "process_ended",
+	}
+	aboutMetrics := []string{
 		"deploy/prometheus/alerts.yml", "deploy/grafana/cerberus.json", "docs/MONITORING.md",
-		"docs/OPERATING.md", "docs/reference/metrics.md",
-	} {
+		"docs/reference/metrics.md",
+	}
+	files := slices.Concat(aboutMetrics, manualPages(t))
+	slices.Sort(files)
+	for _, file := range slices.Compact(files) {
 		text := strings.NewReplacer(`\"`, `"`, `!="`, `="`).Replace(repositoryText(t, file))
 		used := selector.FindAllStringSubmatch(text, -1)
-		if len(used) == 0 {
+		if !slices.Contains(aboutMetrics, file) {
+			used = slices.DeleteFunc(used, func(m []string) bool {
+				return slices.Contains(notMetrics, m[1])
+			})
+		} else if len(used) == 0 {
 			t.Errorf("%s names no metric", file)
 		}
 		for _, m := range used {
@@ -66,7 +93,7 @@ func TestMonitoringMetricsExist(t *testing.T) {
 
 func TestMonitoringAlertsAreTestedAndDocumented(t *testing.T) {
 	tests := repositoryText(t, "deploy/prometheus/alerts_test.yml")
-	page := repositoryText(t, "docs/MONITORING.md")
+	page := repositoryText(t, "docs/reference/metrics.md")
 	alerts := regexp.MustCompile(`alert: Cerberus(\w+)`).
 		FindAllStringSubmatch(repositoryText(t, "deploy/prometheus/alerts.yml"), -1)
 	if len(alerts) == 0 {
@@ -77,7 +104,7 @@ func TestMonitoringAlertsAreTestedAndDocumented(t *testing.T) {
 			t.Errorf("%s has no unit test", m[1])
 		}
 		if !strings.Contains(page, "`"+m[1]+"`") {
-			t.Errorf("%s is not in MONITORING.md", m[1])
+			t.Errorf("%s is not in docs/reference/metrics.md", m[1])
 		}
 	}
 }
@@ -87,6 +114,7 @@ func TestMonitoringAdviceExists(t *testing.T) {
 	command := regexp.MustCompile("`cerberus((?:\\s+[a-z][a-z-]*)+)")
 	for _, file := range []string{
 		"deploy/prometheus/alerts.yml", "deploy/grafana/cerberus.json", "docs/MONITORING.md",
+		"docs/reference/monitoring.md", "docs/reference/metrics.md",
 		"cmd/cerberus/doctor_nodes.go", "cmd/cerberus/doctor_state.go", "internal/remedy/remedy.go",
 		"internal/health/survey.go", "internal/health/seals.go",
 	} {
