@@ -28,7 +28,7 @@ import (
 	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
 )
 
-// majority builds the example of docs/BRAINS.md for the small ring.
+// majority builds the example of docs/reference/brains.md for the small ring.
 func majority(t *testing.T) []byte {
 	t.Helper()
 	slowtest.Heavy(t)
@@ -40,9 +40,9 @@ func majority(t *testing.T) []byte {
 		return data
 	}
 	infer := regexp.MustCompile(`(?s)func \(majority\) Infer.*?\n}`)
-	if !bytes.Equal(infer.Find(read("../docs/BRAINS.md")),
+	if !bytes.Equal(infer.Find(read("../docs/reference/brains.md")),
 		infer.Find(read("testdata/majority/main.go"))) {
-		t.Error("docs/BRAINS.md shows another Infer")
+		t.Error("docs/reference/brains.md shows another Infer")
 	}
 	out := filepath.Join(t.TempDir(), "majority.wasm")
 	cmd := exec.CommandContext(t.Context(), "go", "build", "-buildmode=c-shared", "-trimpath",

@@ -92,7 +92,7 @@ func shellWords(line string) []string {
 
 // TestDocumentedManifest: an author finds every member of the manifest explained.
 func TestDocumentedManifest(t *testing.T) {
-	page, err := os.ReadFile(filepath.Join("..", "..", "docs", "BRAINS.md"))
+	page, err := os.ReadFile(filepath.Join("..", "..", "docs", "reference", "manifest.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -110,9 +110,9 @@ func TestDocumentedManifest(t *testing.T) {
 	}
 }
 
-// TestDocumentedTexts: the about.json of the guide has every member, and the build takes it.
+// TestDocumentedTexts: the about.json of the reference has every member, and the build takes it.
 func TestDocumentedTexts(t *testing.T) {
-	page, err := os.ReadFile(filepath.Join("..", "..", "docs", "BRAINS.md"))
+	page, err := os.ReadFile(filepath.Join("..", "..", "docs", "reference", "manifest.md"))
 	if err != nil {
 		t.Fatal(err)
 	}

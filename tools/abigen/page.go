@@ -40,15 +40,15 @@ this command adds both sections and checks the Brain:
 cerberus brain build --module scorer.wasm --manifest manifest.json -o out/scorer.wasm
 ` + "```" + `
 
-[BRAINS.md](BRAINS.md#the-manifest) explains manifest.json. The descriptions come from an
+The [reference](reference/manifest.md) explains manifest.json. The descriptions come from an
 about.json in the same directory.
 
-A [sealed Brain](BRAINS.md#sealed-brains) has a third section, ` + "`cerberus.face`" + `,
+A [sealed Brain](reference/brains.md#sealed-brains) has a third section, ` + "`cerberus.face`" + `,
 which the command also writes. It is canonical JSON of at most 64 KiB with the compiler's version,
 the parameter set, the shape, level and scale of each input and output, the keys, the bits of an
 answer, and whether the Plan is linear. Clients use it in place of the Plan, and members refuse a
 face that is not their Plan's. The face of a Brain that bootstraps also estimates its memory and
-work, and needs the [range flag](TRANSFORMERS.md#the-range-flag) as an output. Members do not check
+work, and needs the [range flag](reference/transformers.md#the-range-flag) as an output. Members do not check
 that estimate against the Plan.
 
 ## Conventions

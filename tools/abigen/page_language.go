@@ -15,7 +15,7 @@ const languageSection = `
 
 A Brain whose input has the packing ~tokens~ is a language Brain. Its ~infer~ records a graph
 that the client executes in float32; only the matrix products go to a node.
-[BRAINS.md](BRAINS.md#language-brains) has an example.
+The [reference](reference/language.md#writing-a-language-brain) has an example.
 
 The context consists of slots. A slot holds a token, or is dead: it takes the same work, but
 attention and pooling ignore it. A value has one row of numbers for each slot, until ~pool~
