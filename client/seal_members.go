@@ -15,6 +15,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/internal/ctxmutex"
+	"github.com/cerberus-host/cerberus/internal/forest"
 	"github.com/cerberus-host/cerberus/internal/order"
 	"github.com/cerberus-host/cerberus/internal/seal"
 	"github.com/cerberus-host/cerberus/internal/seal/list"
@@ -301,7 +302,8 @@ func (m *members) greet(ctx context.Context, s *memberState) error {
 		}
 	}
 	if signer := &s.payers[useSignature]; signer.countMax > 0 {
-		signer.countMax = list.BatchMax // Signatures have no price, so they take no credit.
+		// Signatures have no price, so they take no credit.
+		signer.countMax = max(list.BatchMax, forest.RowsMax)
 	}
 	return nil
 }
@@ -355,8 +357,8 @@ func (m *members) callError(s *memberState, err error) error {
 // once.
 //
 // The client waits for credit only if it cannot simply move on: in a table, for an answer that
-// must be signed, and at the last candidate. d.least must not exceed [list.BatchMax], the most
-// that [members.reserve] grants, or the loop makes no progress.
+// must be signed, and at the last candidate. Except for a block, d.least must not exceed
+// [list.BatchMax], the most that [members.reserve] grants, or the loop makes no progress.
 func (m *members) callInTurn(
 	ctx context.Context, candidates []*memberState, d demand, send memberFunc,
 ) (int, error) {
@@ -401,7 +403,10 @@ func (m *members) reserve(
 		return memberCall{}, err
 	}
 	defer s.mu.Unlock()
-	use, count := d.use, min(uint64(d.most), list.BatchMax, s.left[d.use])
+	use, count := d.use, min(uint64(d.most), s.left[d.use])
+	if !d.block {
+		count = min(count, list.BatchMax)
+	}
 	if count < uint64(d.least) || s.failure != nil {
 		return memberCall{}, nil
 	}

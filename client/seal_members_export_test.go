@@ -69,6 +69,26 @@ func (m MembersProbe) AnswerForSignature(ctx context.Context, first abi.Address)
 	return reason
 }
 
+// PayForBlock pays for the answer to a block and for its signature, but sends no call. It returns
+// the number of rows that each covers.
+func (m MembersProbe) PayForBlock(ctx context.Context, rows int) (answered, signed int, err error) {
+	var first abi.Address
+	d := demand{use: useAnswer, block: true, signed: true, least: 1, most: rows}
+	answered, err = m.members.askOnce(ctx, d, func(_ context.Context, at memberCall) error {
+		first = at.member
+		return nil
+	})
+	if err != nil {
+		return 0, 0, err
+	}
+	d.least, d.most = answered, answered
+	err = m.members.cosign(ctx, first, d, func(_ context.Context, at memberCall) error {
+		signed = at.count
+		return nil
+	})
+	return answered, signed, err
+}
+
 func (m MembersProbe) HangUp(ctx context.Context) Cost { return m.members.hangUp(ctx) }
 
 func (c *Client) MemberTransport(node *url.URL, member abi.Address) http.RoundTripper {

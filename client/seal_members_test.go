@@ -26,6 +26,7 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/api"
+	"github.com/cerberus-host/cerberus/internal/forest"
 	"github.com/cerberus-host/cerberus/internal/seal/list"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -145,6 +146,7 @@ func TestMembers(t *testing.T) {
 		{"quotas", testMemberQuotas},
 		{"certificate", testMemberCertificate},
 		{"prices", testMemberPrices},
+		{"largest block", testLargestBlock},
 		{"secrets", func(t *testing.T, r *memberRig) { t.Helper(); testMemberSecrets(t, r, log) }},
 		{"absent", testMemberAbsent},
 	} {
@@ -278,6 +280,27 @@ func testMemberPrices(t *testing.T, r *memberRig) {
 		purse, err := r.author.Account(ctx, r.author.Address())
 		return err == nil && purse.GetHeld() == "1.725"
 	})
+}
+
+// testLargestBlock checks that the limit on a list's batch does not shorten a forest's block. It
+// runs after testMemberPrices, which sets the terms.
+func testLargestBlock(t *testing.T, r *memberRig) {
+	u := r.user()
+	payer := u.Address()
+	_, err := r.author.IssueUnits(t.Context(), &cerberusv1.IssueUnitsRequest{To: payer[:], Amount: "1"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, price := range map[string]string{"free-block": "", "priced-block": "0.0001"} {
+		key := r.publishPlanted(client.SealTerms{Name: name, Anybody: new(uint64(20_000)), Price: price})
+		m := probeMembers(t, u, name, key, client.Payment{MaxPrice: price})
+		answered, signed, err := m.PayForBlock(t.Context(), forest.RowsMax)
+		if err != nil || answered != forest.RowsMax || signed != forest.RowsMax {
+			t.Errorf("%s: %d rows are answered and %d signed, want %d: %v", name, answered, signed,
+				forest.RowsMax, err)
+		}
+		m.HangUp(t.Context())
+	}
 }
 
 // testMemberSecrets searches all that leaves the members' memory for planted secrets.
