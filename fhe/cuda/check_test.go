@@ -49,6 +49,7 @@ func TestGPUCheck(t *testing.T) {
 			[]string{"| 1 | known-answers | did not finish", "| timing | ok"},
 			[]string{"WRONG"},
 		},
+		{"second GPU too old", "CAPABILITY=75,70", 2, []string{"is unusable", "| timing | ok"}, nil},
 		{"too old", "CAPABILITY=70", 2, []string{"no usable GPU", "at least 7.5"}, nil},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

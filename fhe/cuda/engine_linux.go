@@ -33,7 +33,8 @@ type seat struct {
 }
 
 // Start starts the engine processes and returns the engine. It returns [fhe.ErrDevice] if the
-// binary is missing or cannot use the first GPU.
+// binary is missing or cannot use the first GPU. It leaves out any other GPU that cannot be used,
+// and writes the reason to [Options.Stderr].
 func Start(ctx context.Context, o Options) (*Engine, error) {
 	o, err := o.complete()
 	if err != nil {
@@ -46,10 +47,12 @@ func Start(ctx context.Context, o Options) (*Engine, error) {
 	e := &Engine{options: o, mu: new(sync.Mutex)}
 	e.seats = append(e.seats, &seat{engine: e, program: first})
 	for number := 1; number < min(first.devices, devicesMax); number++ {
-		// One that is too old or taken is left out; its program said why.
-		if p, err := startProgram(ctx, o, number); err == nil {
-			e.seats = append(e.seats, &seat{engine: e, number: number, program: p})
+		p, err := startProgram(ctx, o, number)
+		if err != nil {
+			_, _ = fmt.Fprintf(o.Stderr, "%s: not using GPU %d: %v\n", ProgramName, number, err)
+			continue
 		}
+		e.seats = append(e.seats, &seat{engine: e, number: number, program: p})
 	}
 	return e, nil
 }
@@ -179,7 +182,7 @@ func (s *seat) ask(ctx context.Context, m message, with *memory, take func(answe
 	switch {
 	case err != nil:
 	case a.kind == tellFailed:
-		err = a.err()
+		err = fmt.Errorf("GPU %d: %w", s.number, a.err())
 	case a.kind != tellDone:
 		err = unexpected(a)
 	}

@@ -5,6 +5,8 @@ package cuda_test
 import (
 	"context"
 	"errors"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -304,6 +306,22 @@ func (m *meeting) Record(fhe.Wire) error {
 		m.all.Wait()
 	}
 	return nil
+}
+
+// TestUnusableGPU checks that a second GPU that is too old is left out with a message.
+func TestUnusableGPU(t *testing.T) {
+	// A file, unlike a buffer, is safe for the writes of several processes.
+	stderr, err := os.Create(filepath.Join(t.TempDir(), "stderr"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer stderr.Close()
+	e := start(t, cuda.Options{Stderr: stderr}, "CERBERUS_STUB_DEVICES=2",
+		"CERBERUS_STUB_CAPABILITY=75,70")
+	text, err := os.ReadFile(stderr.Name())
+	if err != nil || len(e.Devices()) != 1 || !strings.Contains(string(text), "not using GPU 1") {
+		t.Errorf("the devices are %q, and the messages %q: %v", e.Devices(), text, err)
+	}
 }
 
 // TestNoGPU asserts that whoever starts the program hears why it cannot work.

@@ -8,7 +8,7 @@
 # in the same directory, it also times the shipped Brains and writes gpu.json.
 #
 # The exit status is 0 if every check passed, 1 for a wrong result, which stops the remaining
-# checks, and 2 if a check could not finish.
+# checks, and 2 if a GPU is unusable or a check could not finish.
 set -u
 cd "$(dirname "$0")" || exit 2
 case "$*" in
@@ -23,7 +23,7 @@ rm -rf logs report.md
 mkdir logs || exit 2
 : >logs/checks
 : >logs/failures
-status=0
+status=0 first=
 
 conformance() { ./conformance -test.short="$short" -test.timeout 2h "$@"; }
 
@@ -37,7 +37,11 @@ report() {
     cat logs/checks
     printf '\n```text\n'
     cat logs/failures
-    cat logs/*.log 2>/dev/null | sed -n 's/^Benchmark\([^ 	]*\).* ns\/op/\1/p' | tr -s ' \t' ' '
+    if [ -f "logs/$first-timing.log" ]; then
+      echo 'Transform/ARITHMETIC/PARAMETERS; Operations/PARAMETERS/OPERATION/RUNS IN A BATCH'
+      sed -n 's/^Benchmark\([^[:space:]]*\).* ns\/op/\1/p' "logs/$first-timing.log" |
+        tr -s ' \t' ' ' | sed 's/-[0-9]* / /'
+    fi
     printf '```\n'
   } >report.md
   printf '\nPaste this report into an issue. It is also in %s.\n\n' "$PWD/report.md" >&2
@@ -55,15 +59,16 @@ check() {
   if ! "$@" >"$log" 2>&1; then
     result='did not finish' status=2
     if grep -q 'differ' "$log"; then result='WRONG RESULT' status=1; fi
-    { echo "$log:" && grep -v '^Benchmark\|^ *--- FAIL' "$log" | head -n 12 | cut -c 1-300; } >>logs/failures
+    { echo "$log:" && grep -v ^Benchmark "$log" | awk '!seen[$1 == "---" ? $3 : $1]++' | head -n 20 | cut -c 1-300; } >>logs/failures
   fi
   echo "$result" >&2
   echo "| $gpu | $name | $result | $(($(date +%s) - start)) |" >>logs/checks
   [ "$status" != 1 ] || report "GPU $gpu computed a wrong result"
 }
 
+trap 'status=2 && report interrupted' INT TERM
 echo 'Loading the kernels, which can take a minute.' >&2
-conformance -test.run '^TestListDevices$' >logs/devices 2>&1
+conformance -test.run '^TestListDevices$' >logs/devices 2>&1 || status=2
 gpus=$(sed -n 's/^GPU \([0-9]*\): .*MB free.*/\1/p' logs/devices)
 if [ -z "$gpus" ]; then
   status=2
@@ -82,4 +87,4 @@ if [ -x cerberus ]; then
   check "$first" brains sh -c './cerberus bench gpu --brains brains --json >gpu.json'
 fi
 if [ "$status" = 0 ]; then report 'every check passed'; fi
-report 'no wrong result, but a check did not finish'
+report 'no wrong result, but a GPU is unusable or a check did not finish'

@@ -45,7 +45,14 @@ type Set struct {
 // Open opens the engine in Config.Own if there is one, and otherwise the engines that the operator
 // selected.
 func Open(ctx context.Context, cfg Config) (*Set, error) {
-	gate, gpu := &engineGate{log: cfg.Log, test: known.Check}, &engineGate{log: cfg.Log}
+	gate := &engineGate{
+		log: cfg.Log, test: known.Check,
+		fix: "with --engine " + config.EngineAuto + " the node falls back to the reference engine",
+	}
+	gpu := &engineGate{
+		log: cfg.Log,
+		fix: "hide that GPU with CUDA_VISIBLE_DEVICES, or use the CPU with --engine " + config.EngineAuto,
+	}
 	err := cfg.Metrics.Gauge("cerberus_engine_off",
 		"1 if an engine returned a wrong result and the next engine replaces it.",
 		func() float64 { return telemetry.Truth(gate.fault.Load() != nil || gpu.fault.Load() != nil) })
@@ -102,6 +109,8 @@ type engineGate struct {
 	log *slog.Logger
 	// test checks an engine against the known answers of a parameter set.
 	test func(ctx context.Context, e fhe.Engine, p *fhe.Params) error
+	// fix tells an operator who insists on the engine how to start the node after a failed test.
+	fix string
 	// fault is the first wrong answer.
 	fault atomic.Pointer[error]
 }
@@ -124,8 +133,7 @@ func (g *engineGate) choose(
 	case fault == nil:
 		return both, nil
 	case insist:
-		return nil, fmt.Errorf("%w: %w; with --engine %s the node falls back to the reference engine",
-			errEngine, *fault, config.EngineAuto)
+		return nil, fmt.Errorf("%w: %w; %s", errEngine, *fault, g.fix)
 	default:
 		return fhe.FirstOf(nil, reference), nil
 	}
@@ -143,12 +151,11 @@ func (g *engineGate) accept(ctx context.Context, e fhe.Engine, p *fhe.Params) er
 	case ctx.Err() != nil:
 	case errors.Is(err, fhe.ErrUnsupported), errors.Is(err, known.ErrNone):
 		g.log.InfoContext(ctx,
-			"using the reference engine for a parameter set that the faster engine does not support",
+			"using the next engine for a parameter set that the faster engine does not support",
 			"params", p, "engine", e.Name(), "reason", err)
 	default:
 		g.fault.CompareAndSwap(nil, &err)
-		g.log.ErrorContext(ctx,
-			"an engine failed its self-test and is disabled; falling back to the slower reference engine",
+		g.log.ErrorContext(ctx, "an engine failed its self-test and is disabled",
 			"params", p, "engine", e.Name(), "error", err)
 	}
 	return err

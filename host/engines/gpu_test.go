@@ -175,7 +175,8 @@ func TestWrongGPU(t *testing.T) {
 	for faults, name := range map[string]string{"wrong:0": "GPU 0: ", ",,wrong:0": "GPU 2: "} {
 		_, err := withGPU(t, faults, io.Discard, newMetrics(t))
 		if !errors.Is(err, errEngine) || !errors.Is(err, known.ErrAnswer) ||
-			!strings.Contains(err.Error(), name) {
+			!strings.Contains(err.Error(), name) ||
+			!strings.Contains(err.Error(), "CUDA_VISIBLE_DEVICES") {
 			t.Errorf("faults %q: error is %v, want one that names %s", faults, err, name)
 		}
 	}
