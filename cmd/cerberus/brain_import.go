@@ -23,19 +23,21 @@ import (
 const importLong = `Import creates a Brain from a trained model, and writes NAME.wasm and NAME.model.
 It needs no Go or Python.
 
-A language model is a name on the Hugging Face Hub, optionally with @REVISION, or
-a directory with config.json, a tokeniser and safetensors. Llama, Mistral, Qwen2,
-Qwen3, GPT-2, BERT and DistilBERT are supported. Downloads are cached under
---home, and honour HF_ENDPOINT, HF_HUB_OFFLINE, and HF_TOKEN or the token of
-"hf auth login". Only --name and --out apply.
-
-With --one-round, a classifier of BERT-tiny's size becomes a Brain that a node
-runs entirely under encryption, for texts of up to 64 tokens. --data is a table
-of typical texts, and --columns names their column. See docs/TRANSFORMERS.md.
-
 An ONNX model is a file exported from scikit-learn, PyTorch, Keras or XGBoost.
 For it, import also writes the directory NAME, which you can edit and rebuild
 with "cerberus brain build NAME".
+
+Without --sealed, the weights are visible to nodes and to anyone who may ask the
+Brain. In either case, nodes cannot read requests or answers.
+
+With --sealed (experimental), NAME.wasm has no trained parameters, and only the
+nodes that you name in "cerberus seal publish" get NAME.model. They round each
+score to --answer-bits. Trees give the trained model's own answer on every row,
+and need cluster level 7; --grid instead moves their thresholds to a public grid,
+which is approximate. Linear models and ReLU networks state each row's error, and
+also need level 7, unless --outside is refuse or clamp. Other models refuse numbers
+outside their columns' ranges. The report lists the public parts and the costs,
+and says about how many answers train an imitation of the model.
 
 The --data file holds rows that the model was not trained on, with a column for
 each input and one for the expected answer. The rows are not stored. Import holds
@@ -54,18 +56,6 @@ With --bootstrap, a network can be deep, recurrent or have max pooling. It canno
 be sealed, and an answer takes up to minutes and has no proof. Without the flag,
 the refusal of such a network states the costs.
 
-The weights are visible to nodes and to anyone who may ask the Brain. Nodes
-cannot read requests or answers.
-
-With --sealed (experimental), NAME.wasm has no trained parameters, and only the
-nodes that you name in "cerberus seal publish" get NAME.model. They round each
-score to --answer-bits. Trees give the trained model's own answer on every row,
-and need cluster level 7; --grid instead moves their thresholds to a public grid,
-which is approximate. Linear models and ReLU networks state each row's error, and
-also need level 7, unless --outside is refuse or clamp. Other models refuse numbers
-outside their columns' ranges. The report lists the public parts and the costs,
-and says about how many answers train an imitation of the model.
-
 Decision trees are imported exactly. By default the node evaluates trees that
 have at most 1,024 leaves in all and a depth of at most 7, and the client walks
 larger ones. --edges overrides that choice:
@@ -76,19 +66,29 @@ larger ones. --edges overrides that choice:
          needs no keys for up to 16 scores
   data   like model, with round, evenly spaced thresholds; answers can change
 
+A language model is a name on the Hugging Face Hub, optionally with @REVISION, or
+a directory with config.json, a tokeniser and safetensors. Llama, Mistral, Qwen2,
+Qwen3, GPT-2, BERT and DistilBERT are supported. Downloads are cached under
+--home, and honour HF_ENDPOINT, HF_HUB_OFFLINE, and HF_TOKEN or the token of
+"hf auth login". Only --name and --out apply.
+
+With --one-round, a classifier of BERT-tiny's size becomes a Brain that a node
+runs entirely under encryption, for texts of up to 64 tokens. --data is a table
+of typical texts, and --columns names their column. See docs/TRANSFORMERS.md.
+
 For details, see docs/IMPORT.md.`
 
 func newBrainImport(g *globals) *cobra.Command {
 	var o importer.Options
 	var explain, oneRound bool
 	c := &cobra.Command{
-		Use:   "import {OWNER/NAME | DIRECTORY | MODEL.onnx --data ROWS.csv}",
-		Short: "Create a Brain from a language model or an ONNX model",
+		Use:   "import {MODEL.onnx --data ROWS.csv | OWNER/NAME | DIRECTORY}",
+		Short: "Create a Brain from an ONNX model or a language model",
 		Long:  importLong,
-		Example: "  cerberus brain import HuggingFaceTB/SmolLM2-135M-Instruct\n" +
-			"  cerberus brain import bert-tiny-sst2/ --one-round --data train.tsv\n" +
-			"  cerberus brain import heart.onnx --data rows.csv\n" +
-			"  cerberus brain import digits.onnx --data rows.csv --label digit --name digits",
+		Example: "  cerberus brain import risk.onnx --data held-out.csv --sealed  # a secret model\n" +
+			"  cerberus brain import digits.onnx --data rows.csv --label digit --name digits\n" +
+			"  cerberus brain import HuggingFaceTB/SmolLM2-135M-Instruct\n" +
+			"  cerberus brain import bert-tiny-sst2/ --one-round --data train.tsv",
 		Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			if oneRound {

@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -29,6 +30,9 @@ func TestDocumentedCommands(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		if strings.HasPrefix(string(text), "<!-- Code generated ") {
+			continue
+		}
 		for _, line := range commandLines(string(text)) {
 			found++
 			if err := checkCommand(line); err != nil {
@@ -41,27 +45,32 @@ func TestDocumentedCommands(t *testing.T) {
 	}
 }
 
-// commandLines returns the lines of fenced code that run cerberus, with continued ones joined.
+// commandLines returns the lines of fenced code that run cerberus, with continued ones joined. In a
+// console block, lines without a prompt are output.
 func commandLines(page string) []string {
 	var lines []string
 	page = strings.ReplaceAll(page, "\\\n", " ")
-	inside := false
+	fence := ""
 	for line := range strings.SplitSeq(page, "\n") {
-		line = strings.TrimPrefix(strings.TrimSpace(line), "bin/")
-		if strings.HasPrefix(line, "```") {
-			inside = !inside
-		}
-		if inside && strings.HasPrefix(line, "cerberus ") {
-			command, _, _ := strings.Cut(line, "  #")
-			command, _, _ = strings.Cut(command, " >") // a file of the shell's
-			lines = append(lines, strings.TrimSpace(command))
+		line, prompt := strings.CutPrefix(strings.TrimSpace(line), "$ ")
+		switch line = strings.TrimPrefix(line, "bin/"); {
+		case strings.HasPrefix(line, "```") && fence == "":
+			fence = line
+		case strings.HasPrefix(line, "```"):
+			fence = ""
+		case fence != "" && (prompt || fence != "```console") && strings.HasPrefix(line, "cerberus "):
+			for _, end := range []string{"  #", " >", " | "} {
+				line, _, _ = strings.Cut(line, end)
+			}
+			lines = append(lines, strings.TrimSpace(line))
 		}
 	}
 	return lines
 }
 
 func checkCommand(line string) error {
-	line = strings.ReplaceAll(line, "$AUTHOR", abi.Address{1}.String())
+	// Variables in capitals stand for addresses.
+	line = regexp.MustCompile(`\$[A-Z_]+`).ReplaceAllString(line, abi.Address{1}.String())
 	c, rest, err := newRoot(streams{}).Find(shellWords(line)[1:])
 	if err != nil {
 		return err

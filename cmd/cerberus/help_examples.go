@@ -141,8 +141,8 @@ func examplesOf(c *cobra.Command) string {
 // usualFlags returns, for the commands with many flags, those that their help lists first.
 func usualFlags() map[string][]string {
 	return map[string][]string{
-		"ask":            {"attest", "csv", "together", "detach", "answer-with"},
-		"brain import":   {"data", "label", "name", "out", "explain"},
+		"ask":            {"out", "csv", "author", "max-price", "attest"},
+		"brain import":   {"data", "sealed", "label", "name", "out"},
 		"chat":           {"system", "max-tokens", "temperature", "strict", "serve"},
 		"cluster policy": {"open-to-clients", "blob-copies", "blob-bytes-per-owner-max"},
 		"dev":            {"model", "brains", "data-dir", "listen", "setup-dir", "attached"},
