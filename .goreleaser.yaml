@@ -57,6 +57,7 @@ archives:
         strip_parent: true
         info: *text
       - { src: bin/release/input/brains, dst: share/brains, info: *text }
+      - { src: bin/release/input/manual, dst: manual, info: *text }
       - { src: deploy, info: *text }
 
 nfpms:
@@ -99,6 +100,7 @@ nfpms:
         file_info: *public
       - { src: deploy/grafana/*, dst: /usr/share/cerberus/grafana/, file_info: *public }
       - { src: docs/*.md, dst: /usr/share/doc/cerberus/, file_info: *public }
+      - { src: docs/reference/*.md, dst: /usr/share/doc/cerberus/reference/, file_info: *public }
       - { src: LICENSE, dst: /usr/share/doc/cerberus/copyright, file_info: *public }
       - { src: NOTICE, dst: /usr/share/doc/cerberus/NOTICE, file_info: *public }
       - src: bin/release/input/{{ .Os }}_{{ .Arch }}/THIRD_PARTY_LICENSES.txt

@@ -302,10 +302,28 @@ $(PYTHON_TOOLS)/installed: .ci/python-tools.txt
 
 .PHONY: check-python
 check-python: $(PYTHON_TOOLS)/installed ## Lint all Python, and check the package's types (installs ruff and mypy)
-	$(PYTHON_TOOLS)/bin/ruff format --no-cache --diff --quiet python examples test/mcp $(PEERS)
+	$(PYTHON_TOOLS)/bin/ruff format --no-cache --diff --quiet python examples test/mcp tools/site $(PEERS)
 	$(PYTHON_TOOLS)/bin/ruff check --no-cache .
 	$(PYTHON_TOOLS)/bin/mypy --config-file python/pyproject.toml --cache-dir bin/mypy-cache \
-		python/cerberus python/cerberus_host python/hatch_build.py examples/tumour test/mcp $(PEERS)
+		python/cerberus python/cerberus_host python/hatch_build.py examples/tumour test/mcp $(PEERS) \
+		tools/site/build.py tools/site/python_api.py
+
+SITE_TOOLS := $(TOOLS)/site
+
+# The directory that `make docs` writes.
+SITE ?= bin/site
+
+$(SITE_TOOLS)/installed: tools/site/requirements.txt
+	python3 -m venv --clear $(SITE_TOOLS)
+	$(SITE_TOOLS)/bin/python -m pip install --quiet --no-compile -r $<
+	(cd $(SITE_TOOLS) && tar -xzf "$$(npm pack --silent iframe-worker@1.0.4)")
+	touch $@
+
+.PHONY: docs
+docs: $(SITE_TOOLS)/installed ## Build the manual as a site in bin/site, and check its links (needs Python and npm)
+	$(SITE_TOOLS)/bin/python -B -m unittest discover --quiet --start-directory tools/site
+	$(SITE_TOOLS)/bin/python -B tools/site/build.py $(SITE) $(SITE_TOOLS)/package
+	echo 'Open $(SITE)/index.html in a browser.'
 
 # What passes here is recorded beside the generated code, by digest. So `make check` notices every
 # schema that did not pass, without the minutes that it takes to build buf.
@@ -333,6 +351,7 @@ golden: ## Regenerate all golden files; review the diff before you commit it
 	list=$$(go list -f '{{.ImportPath}} {{.TestImports}} {{.XTestImports}}' ./... |
 		awk '/internal\/goldentest/ { print $$1 }')
 	go test -p 1 $$list -update
+	python3 tools/site/python_api.py >docs/reference/python-api.md
 
 # Also after a rebase that meets another such change: take either file, and run this.
 .PHONY: brains

@@ -8,7 +8,8 @@ for file in "$stem".*; do
   grep -qF "  ${file##*/}" "$RELEASE/SHA256SUMS" || die "SHA256SUMS lacks $file"
 done
 expect "cerberus v?$version " cerberus version
-ok "the checksums match, and the archive's program runs"
+[[ -s archive/manual/index.html && -s archive/manual/reference/commands.html ]] || die "the archive lacks the manual"
+ok "the checksums match, the archive's program runs, and its manual is there"
 
 modules=$(go version -m archive/cerberus archive/cerberus-gpu | awk '$1 == "dep" { print $2, $3 }')
 listed=$(jq -r '.components[] | "\(.name) \(.version)"' "$stem.cdx.json")

@@ -196,9 +196,13 @@ func (b builder) buildProgram(ctx context.Context, p platform, file string) erro
 	return os.Chmod(file, 0o755) //nolint:gosec // It is a program for all users.
 }
 
-// writeInputs writes the shipped Brains and each platform's licences to an empty working folder.
+// writeInputs writes the shipped Brains, the manual and each platform's licences to an empty
+// working folder.
 func (b builder) writeInputs(ctx context.Context) error {
 	if err := os.RemoveAll(b.work()); err != nil {
+		return err
+	}
+	if _, err := output(b.command(ctx, "make", "docs", "SITE="+workFolder+"/input/manual")); err != nil {
 		return err
 	}
 	brains, err := plugins.Shipped()

@@ -14,6 +14,8 @@ const (
 	budgetsPath = "docs/budgets.txt"
 	// guides is the section of that file whose pages may not grow.
 	guides = "guides"
+	// readingPathMax bounds the sum of the budgets of the guides in docs.
+	readingPathMax = 22_000
 )
 
 // A budget is the limit of one page.
@@ -26,6 +28,7 @@ type budget struct {
 // guides that name a commit.
 func CheckBudgets(t *Tree) []Finding {
 	budgets, findings := readBudgets(t)
+	findings = append(findings, checkReadingPath(budgets)...)
 	commit := regexp.MustCompile("(?:^|[\\s(`])([0-9a-f]{7,8})(?:$|[\\s)`.,;:])")
 	for _, f := range t.Files {
 		if path.Ext(f.Path) != ".md" {
@@ -54,6 +57,21 @@ func CheckBudgets(t *Tree) []Finding {
 		})
 	}
 	return findings
+}
+
+// checkReadingPath reports budgets of guides that add up to more than readingPathMax.
+func checkReadingPath(budgets map[string]budget) []Finding {
+	total := 0
+	for name, b := range budgets {
+		if b.section == guides && path.Dir(name) == "docs" {
+			total += b.words
+		}
+	}
+	if total <= readingPathMax {
+		return nil
+	}
+	return []Finding{{Rule: "budget", Path: budgetsPath, Text: fmt.Sprintf(
+		"the guides' budgets add up to %d words, above %d: lower another one", total, readingPathMax)}}
 }
 
 // check describes how a page of that many words breaks its budget, or returns "".

@@ -104,6 +104,15 @@ func TestGenerated(t *testing.T) {
 	expect(t, lint.CheckGenerated(lint.FromFiles(files)), "generated")
 }
 
+func TestReadingPath(t *testing.T) {
+	for budget, rules := range map[string][]string{"12000": nil, "12001": {"budget"}} {
+		expect(t, lint.CheckBudgets(lint.FromFiles(map[string]string{
+			"docs/budgets.txt": "[guides]\n10000 docs/a.md\n" + budget + " docs/b.md\n",
+			"docs/a.md":        "# A\n", "docs/b.md": "# B\n",
+		})), rules...)
+	}
+}
+
 func TestBudgets(t *testing.T) {
 	const budgets = "# limits\n[guides]\n5 a.md\n[references]\n5 b.md\n"
 	for _, test := range []struct {
