@@ -321,7 +321,7 @@ $(SITE_TOOLS)/installed: tools/site/requirements.txt
 
 .PHONY: docs
 docs: $(SITE_TOOLS)/installed ## Build the manual as a site in bin/site, and check its links (needs Python and npm)
-	$(SITE_TOOLS)/bin/python -B -m unittest discover --quiet --start-directory tools/site
+	@$(SITE_TOOLS)/bin/python -B -m unittest discover --quiet --start-directory tools/site
 	$(SITE_TOOLS)/bin/python -B tools/site/build.py $(SITE) $(SITE_TOOLS)/package
 	echo 'Open $(SITE)/index.html in a browser.'
 
@@ -397,7 +397,8 @@ SHORT ?=
 
 .PHONY: gpu-check
 gpu-check: ## Check and time this machine's GPUs, and print a report; SHORT=1 uses only small rings
-	mkdir -p bin/gpu-check
+	@mkdir -p bin/gpu-check
+	echo "Building bin/gpu-check."
 	go test -c -trimpath -ldflags '-s -w' -o bin/gpu-check/conformance ./fhe/cuda/driver
 	cp fhe/cuda/gpu-check.sh bin/gpu-check/run
 	git describe --always --dirty >bin/gpu-check/version 2>/dev/null || echo unknown >bin/gpu-check/version

@@ -26,7 +26,7 @@ a request. A library returns passages, and a sealed list looks up keys.
 rerun recomputes the answer locally, and none trusts the node. For details, see
 docs/ASKING.md, docs/LIBRARIES.md and docs/SEALED.md.`
 
-const askExample = `  cerberus ask risk @rows.csv --out scores.csv --author $AUTHOR  # a sealed model
+const askExample = `  cerberus ask risk @rows.csv --out scores.csv --author $AUTHOR  # sealed model
   cerberus ask sentiment "a joy from start to end"
   cerberus ask medical exam=heart age=67 sex=male
   cerberus ask sentiment @reviews.csv --csv >answers.csv

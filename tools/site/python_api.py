@@ -5,6 +5,7 @@ It reads the sources instead of importing them, so that signatures appear as the
 
 import ast
 import copy
+import re
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -69,9 +70,16 @@ def split_parameters(text: str) -> list[str]:
     return [p.replace("=", " = ", 1) for p in parameters]
 
 
+def docstring(node: Function | ast.ClassDef) -> str:
+    """Return a docstring as Markdown, with a list for the section "Args"."""
+    text, _, arguments = (ast.get_docstring(node) or "").partition("\nArgs:\n")
+    items = re.sub(r"^    (\w+):", r"- `\1`:", arguments, flags=re.M)
+    return text + ("\n" + re.sub(r"^ +", "  ", items, flags=re.M) if items else "")
+
+
 def entry(level: int, name: str, code: list[str], node: Function | ast.ClassDef) -> str:
     """Return the section for a definition."""
-    parts = [f"{'#' * level} `{name}`", ast.get_docstring(node) or ""]
+    parts = [f"{'#' * level} `{name}`", docstring(node)]
     if code:
         parts.insert(1, "```python\n" + "\n".join(code) + "\n```")
     return "\n\n".join(filter(None, parts)) + "\n"
@@ -90,7 +98,7 @@ def class_entries(node: ast.ClassDef) -> Iterator[str]:
     yield entry(2, node.name, code, node)
     for method in methods:
         # A one-line docstring of a constructor only repeats the class's.
-        if method.name == "__init__" and "\n" in (text := ast.get_docstring(method) or ""):
+        if method.name == "__init__" and "\n" in (text := docstring(method)):
             yield text + "\n"
     public = [m for m in methods if not m.name.startswith("_") or m.name == "__call__"]
     for method in public:
