@@ -287,7 +287,8 @@ func testMemberPrices(t *testing.T, r *memberRig) {
 func testLargestBlock(t *testing.T, r *memberRig) {
 	u := r.user()
 	payer := u.Address()
-	_, err := r.author.IssueUnits(t.Context(), &cerberusv1.IssueUnitsRequest{To: payer[:], Amount: "1"})
+	_, err := r.author.IssueUnits(t.Context(),
+		&cerberusv1.IssueUnitsRequest{To: payer[:], Amount: "1"})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -48,8 +48,8 @@ which the command also writes. It is canonical JSON of at most 64 KiB with the c
 the parameter set, the shape, level and scale of each input and output, the keys, the bits of an
 answer, and whether the Plan is linear. Clients use it in place of the Plan, and members refuse a
 face that is not their Plan's. The face of a Brain that bootstraps also estimates its memory and
-work, and needs the [range flag](reference/transformers.md#the-range-flag) as an output. Members do not check
-that estimate against the Plan.
+work, and needs the [range flag](reference/transformers.md#the-range-flag) as an output.
+Members do not check that estimate against the Plan.
 
 ## Conventions
 

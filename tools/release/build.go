@@ -202,7 +202,8 @@ func (b builder) writeInputs(ctx context.Context) error {
 	if err := os.RemoveAll(b.work()); err != nil {
 		return err
 	}
-	if _, err := output(b.command(ctx, "make", "docs", "SITE="+workFolder+"/input/manual")); err != nil {
+	manual := b.command(ctx, "make", "docs", "SITE="+workFolder+"/input/manual")
+	if _, err := output(manual); err != nil {
 		return err
 	}
 	brains, err := plugins.Shipped()

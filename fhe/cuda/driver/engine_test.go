@@ -64,7 +64,8 @@ func TestConformance(t *testing.T) {
 }
 
 // TestManyPrimes holds the engine to the native one for key switches of as many digits as a block
-// transforms and more, and for digits of so many primes that their sums have to be settled on the way.
+// transforms and more, and for digits of so many primes that their sums have to be settled on
+// the way.
 func TestManyPrimes(t *testing.T) {
 	reference, err := native.New(native.Options{})
 	if err != nil {

@@ -144,7 +144,9 @@ func batchWorkload() workload {
 }
 
 // mulRelin is a case with one product and one key switch, which uses every transform.
-func mulRelin(p *fhe.Params, _ int) (known.Case, error) { return known.Operations()[0].Repeated(p, 1) }
+func mulRelin(p *fhe.Params, _ int) (known.Case, error) {
+	return known.Operations()[0].Repeated(p, 1)
+}
 
 // workloads returns the workloads from the cheapest on. The quick ones use every kernel on the
 // smallest ring. Each transform has separate code for 5, 6, 7 and 8 layers, so the slow ones add
@@ -259,7 +261,7 @@ func isRace(err error) bool {
 		(strings.Contains(err.Error(), "race with") || strings.Contains(err.Error(), "uninitialized"))
 }
 
-// TestPTXFaults plants one fault of each kind in a kernel, and checks that the interpreter names it.
+// TestPTXFaults plants each kind of fault in a kernel, and checks that the interpreter names it.
 func TestPTXFaults(t *testing.T) {
 	const (
 		// The kernel's second parameter is the address of its units.
