@@ -170,6 +170,9 @@ func workloads(t *testing.T) []workload {
 			t.Fatal(err)
 		}
 		if !strings.HasPrefix(name, "insecure-") {
+			if set.Bootstrap { // Only a bootstrap has operands at the higher levels.
+				set.Q = set.Q[:fhe.BootstrapCeiling+1]
+			}
 			set.LogN, set.Bootstrap = 10, false
 			list = append(list, planWorkloads(name, set, known.StepsCase)...)
 		}
