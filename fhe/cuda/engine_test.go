@@ -293,6 +293,22 @@ func TestClients(t *testing.T) {
 	}
 }
 
+// TestProgramEndsDuringRun checks that a run falls back to the reserve if the program ends while
+// the node handles one of its intermediate answers.
+func TestProgramEndsDuringRun(t *testing.T) {
+	c, gpu := someCase(t), start(t, cuda.Options{})
+	opts := fhe.RunOptions{Recorder: closing{gpu}}
+	got := digest(t, c, fhe.WithReserve(gpu, lattigo.New(), nil), opts)
+	if got != digest(t, c, lattigo.New(), fhe.RunOptions{}) {
+		t.Error("the results differ from the reference's")
+	}
+}
+
+// closing is a recorder that closes an engine.
+type closing struct{ engine *cuda.Engine }
+
+func (c closing) Record(fhe.Wire) error { return c.engine.Close() }
+
 // meeting is a recorder that waits for others at its first wire.
 type meeting struct {
 	all  *sync.WaitGroup

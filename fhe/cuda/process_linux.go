@@ -144,9 +144,9 @@ func (p *program) ask(ctx context.Context, patience time.Duration, m message, wi
 	m.id = p.last
 	p.waiting[m.id] = answers
 	p.mu.Unlock()
-	if err := p.link.send(m, with); err != nil {
+	if err := p.send(m, with); err != nil {
 		p.forget(m.id)
-		return message{}, fmt.Errorf("%w: %w", fhe.ErrDevice, err)
+		return message{}, err
 	}
 	for {
 		a, err := p.wait(ctx, patience, answers)
@@ -160,13 +160,22 @@ func (p *program) ask(ctx context.Context, patience time.Duration, m message, wi
 			a.with.close()
 		}
 		if err == nil {
-			err = p.link.send(message{kind: askNext, id: m.id}, nil)
+			err = p.send(message{kind: askNext, id: m.id}, nil)
 		}
 		if err != nil {
 			go p.cancel(context.WithoutCancel(ctx), m.id, patience, answers)
 			return message{}, err
 		}
 	}
+}
+
+// send sends a message. A failure means that the program has ended, for example because its device
+// failed under another run, so the error wraps [fhe.ErrDevice].
+func (p *program) send(m message, with *memory) error {
+	if err := p.link.send(m, with); err != nil {
+		return fmt.Errorf("%w: %w", fhe.ErrDevice, err)
+	}
+	return nil
 }
 
 func (p *program) forget(id uint64) {
