@@ -37,7 +37,7 @@ func Library(t testing.TB) string {
 }
 
 // Interpreter returns the path of a stub that executes the PTX that it is given, and checks every
-// memory access. It is about thirty times slower than [Library], and reports a kernel's fault as a
+// memory access. It is much slower than [Library], and reports a kernel's fault as a
 // lost device.
 func Interpreter(t testing.TB) string {
 	t.Helper()

@@ -32,8 +32,8 @@ def export(
 
     model may also be an MLflow model or its directory. X and y are held-out rows and their targets;
     y is None for a clustering, and is ignored for ranks and survival scores. labels are the class
-    names in the model's output order, for models that do not record them. summary says what the
-    Brain is for, in listings and searches. version, such as "2027-01", names this model in every
+    names in the model's output order, for models that do not record them. summary states the
+    Brain's purpose in listings and searches. version, such as "2027-01", names this model in every
     answer. options are additional flags for `cerberus brain import`, such as "--agree=0.95". The
     model is not modified, and no rows are left on disk. Every failure is an ExportError.
 
