@@ -3,11 +3,14 @@ package client
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"strings"
 
+	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/internal/seal"
 )
+
+// inheritedLabel separates the keys of inherited grants from every other digest.
+const inheritedLabel = "cerberus client inherited grant v1"
 
 // quotasElsewhere returns the quotas that the store has published under a name in other clusters,
 // by cluster ID. They serve as a hint, so unreadable files are skipped.
@@ -56,10 +59,22 @@ func (d *sealDraft) inheritGrants(cluster string) error {
 	if err != nil {
 		return err
 	}
-	d.history.AllowCopy = d.history.AllowCopy || old.AllowCopy
-	if old.Granted != nil {
-		maps.Copy(old.Granted, d.history.Granted)
-		d.history.Granted = old.Granted
+	if cluster != d.record.Cluster {
+		d.history.inherit(cluster, old)
 	}
 	return nil
+}
+
+// inherit adds the grants of another cluster to h. A node that is a member in both clusters counts
+// from zero in each, so the old shares are kept under a key that also depends on the cluster.
+// Inheriting the same grants again changes nothing.
+func (h *secretHistory) inherit(cluster string, old *secretHistory) {
+	h.AllowCopy = h.AllowCopy || old.AllowCopy
+	for member, shares := range old.Granted {
+		if h.Granted == nil {
+			h.Granted = map[abi.Address]seal.Quotas{}
+		}
+		key := abi.LabelledDigest(inheritedLabel, []byte(cluster), member[:])
+		h.Granted[abi.Address(key[:abi.AddressBytes])] = shares
+	}
 }

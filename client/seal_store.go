@@ -60,7 +60,7 @@ type secretHistory struct {
 	// Holders are the nodes that received the key of a list.
 	Holders []abi.Address `json:"holders,omitempty"`
 	// Granted has, for each node that was ever a member of a linear model, the highest share of each
-	// account. It is dropped when AllowCopy is set.
+	// account, and the shares inherited from other clusters. It is dropped when AllowCopy is set.
 	Granted   map[abi.Address]seal.Quotas `json:"granted,omitempty"`
 	AllowCopy bool                        `json:"allow_copy,omitempty"`
 

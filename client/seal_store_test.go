@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"os"
 	"testing"
 	"time"
@@ -106,4 +107,22 @@ func FuzzSealStore(f *testing.F) {
 			t.Error("a lower serial was accepted")
 		}
 	})
+}
+
+// A node that keeps its key in a new cluster counts from zero there.
+func TestInheritedGrantsOfSameMember(t *testing.T) {
+	const inputs = 100
+	record := &seal.Record{Members: []abi.Address{{6}}}
+	var old, h secretHistory
+	if err := old.grant(record, seal.Quotas{Anybody: 60}, inputs, false); err != nil {
+		t.Fatal(err)
+	}
+	h.inherit("old", &old)
+	if err := h.grant(record, seal.Quotas{Anybody: 41}, inputs, false); !errors.Is(err, ErrUsage) {
+		t.Errorf("grant of 60 and 41 answers = %v, want ErrUsage", err)
+	}
+	h.inherit("old", &old)
+	if err := h.grant(record, seal.Quotas{Anybody: 40}, inputs, false); err != nil {
+		t.Errorf("grant of 60 and 40 answers = %v", err)
+	}
 }
