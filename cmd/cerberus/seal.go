@@ -190,9 +190,8 @@ func keepPrevious(
 		return "", nil
 	}
 	old := o.SealVersion(ctx, seals[i])
-	notice = fmt.Sprintf("replaced version %s; the counts of new weights begin at 0, and each client "+
-		"must accept the new model with --accept-new",
-		cmp.Or(old, "unknown"))
+	notice = fmt.Sprintf("replaced version %s; if the weights changed, the counts begin at 0; each "+
+		"client must accept the new model with --accept-new", cmp.Or(old, "unknown"))
 	if keep != "" {
 		if _, err := o.CopySeal(ctx, name, keep); err != nil {
 			return "", fmt.Errorf("--keep-previous: %w", err)

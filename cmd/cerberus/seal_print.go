@@ -231,12 +231,24 @@ func quotaLines(s *client.SealStatus) []string {
 		}
 	}
 	var lines []string
+	absent := len(s.Unconfirmed())
 	for _, account := range slices.SortedFunc(maps.Keys(q.Accounts), seal.CompareAddresses) {
-		lines = append(lines, fmt.Sprintf("%s  %d of %d asked", account, asked[account],
-			q.Accounts[account]))
+		lines = append(lines, account.String()+"  "+usageText(asked[account], q.Accounts[account], absent))
 	}
 	if q.Anybody > 0 {
-		lines = append(lines, fmt.Sprintf("%s else  %d of %d asked", sealPool, pool, q.Anybody))
+		lines = append(lines, sealPool+" else  "+usageText(pool, q.Anybody, absent))
 	}
 	return lines
+}
+
+// usageText describes the use of a quota. The counts of absent members are missing from asked.
+func usageText(asked, quota uint64, absent int) string {
+	text := fmt.Sprintf("%d of %d asked", asked, quota)
+	if asked > quota {
+		text = fmt.Sprintf("%d asked; the quota is now %d", asked, quota)
+	}
+	if absent > 0 {
+		text = fmt.Sprintf("at least %s (%s did not report)", text, counted(absent, "member"))
+	}
+	return text
 }

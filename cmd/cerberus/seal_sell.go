@@ -105,7 +105,7 @@ func (s *sale) run(ctx context.Context, o *opened, allowCopy bool) (*client.Seal
 	if err == nil && units > 0 {
 		rest, s.Receipt = rest[1:], new(uint64)
 		*s.Receipt, err = o.IssueUnits(ctx, &cerberusv1.IssueUnitsRequest{
-			To: s.Client[:], Amount: s.Units, Note: fmt.Sprintf("%d questions to %s", s.Questions, s.Seal),
+			To: s.Client[:], Amount: s.Units, Note: counted(int(s.Questions), "question") + " to " + s.Seal,
 		})
 	}
 	if err != nil {
