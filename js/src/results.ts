@@ -175,6 +175,8 @@ interface RowPosition {
 
 /** A row with an answer. */
 export interface AnsweredRow extends RowPosition, Omit<Result, 'proof' | 'not_for'> {
+  /** How the answer was checked. */
+  proof?: Proof
   error?: undefined
 }
 
