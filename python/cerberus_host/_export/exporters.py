@@ -96,11 +96,6 @@ def from_sklearn(model: Any, X: Any, table: Table) -> Any:
     return pipelines.convert(model, X, table)
 
 
-def from_booster(model: Any, table: Table) -> Any:
-    """Export a Booster of LightGBM's own interface."""
-    return from_sklearn(as_estimator(model), np.stack(list(table.inputs.values()), axis=1), table)
-
-
 def write_torch(model: Any, X: Any, path: Path) -> None:
     """Export a PyTorch module with a dynamic batch size.
 
