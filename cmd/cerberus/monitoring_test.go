@@ -132,8 +132,9 @@ func TestMonitoringFiresIsStrict(t *testing.T) {
 	if _, err := exec.LookPath("promtool"); err != nil {
 		t.Skip("promtool is not in PATH")
 	}
-	const series = `cerberus_ready{job="cerberus",instance="0"}`
-	ready, not := alerttest.Scrape{series: 1}, alerttest.Scrape{series: 0}
+	const labels = `{job="cerberus",instance="0"}`
+	ready := alerttest.Scrape{"up" + labels: 1, "cerberus_ready" + labels: 1}
+	not := alerttest.Scrape{"up" + labels: 1, "cerberus_ready" + labels: 0}
 	if err := alerttest.Fires(t, ready, not, "CerberusNodeNotReady"); err != nil {
 		t.Error(err)
 	}
