@@ -233,7 +233,8 @@ func quotaLines(s *client.SealStatus) []string {
 	var lines []string
 	absent := len(s.Unconfirmed())
 	for _, account := range slices.SortedFunc(maps.Keys(q.Accounts), seal.CompareAddresses) {
-		lines = append(lines, account.String()+"  "+usageText(asked[account], q.Accounts[account], absent))
+		usage := usageText(asked[account], q.Accounts[account], absent)
+		lines = append(lines, account.String()+"  "+usage)
 	}
 	if q.Anybody > 0 {
 		lines = append(lines, sealPool+" else  "+usageText(pool, q.Anybody, absent))
