@@ -23,7 +23,8 @@ const (
 	heartbeat = 150 * time.Millisecond
 	// patience is how long a cluster may take for anything on a loaded machine.
 	patience = 60 * time.Second
-	// repeatPause is how long a caller waits before it proposes a command again.
+	// repeatPause is the delay before a retry. Every retry loop must sleep, because the clock of a
+	// synctest bubble advances only while all goroutines are blocked.
 	repeatPause = 5 * time.Millisecond
 )
 
@@ -178,6 +179,7 @@ func (c *Cluster) Leader(among ...abi.Address) abi.Address {
 		if leader, ok := c.Node(from).Leader(); ok {
 			return leader
 		}
+		time.Sleep(repeatPause)
 	}
 }
 
@@ -223,6 +225,7 @@ func (c *Cluster) Change(first abi.Address, change func(context.Context, *raftst
 		if !again || ctx.Err() != nil {
 			return err
 		}
+		time.Sleep(repeatPause)
 	}
 }
 
@@ -277,5 +280,6 @@ func (c *Cluster) Agree(nodes ...abi.Address) {
 		if ctx.Err() != nil {
 			c.tb.Fatalf("the nodes do not end with the same command: %v", states)
 		}
+		time.Sleep(repeatPause)
 	}
 }
