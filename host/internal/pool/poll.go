@@ -214,12 +214,14 @@ func (r *Relay) assign(ctx context.Context, p *poll, id abi.TaskID) error {
 	if err := cmp.Or(ctx.Err(), r.ready()); err != nil {
 		return err
 	}
-	r.excused.Store(false)
 	ctx, stop := context.WithTimeout(context.WithoutCancel(ctx), logTimeout)
 	defer stop()
 	_, err := logbook.ProposeOwn(ctx, r.Book, &raftlogv1.AssignWork{
 		TaskId: id[:], Pool: p.pool.Address[:], Worker: p.GetWorker(), Verdict: p.GetValidator(),
 	})
+	// An outage that was reported during the proposal may precede the assignment in the log, and
+	// then does not excuse it.
+	r.excused.Store(false)
 	if _, refused := errors.AsType[*state.Error](err); err != nil && !refused {
 		return err
 	}
