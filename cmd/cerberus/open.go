@@ -6,12 +6,14 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/host/runtime"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
 const (
@@ -120,8 +122,19 @@ func (g *globals) await(ctx context.Context, o *opened) error {
 	if !g.accept {
 		return nil
 	}
-	_, err := o.Connect(ctx, true)
+	_, err := g.connect(ctx, o)
 	return err
+}
+
+// connect pins the cluster and returns a node's status. With --accept-new it first pins the node at
+// every address, because a later failover or redirect would reject a node that has changed.
+func (g *globals) connect(ctx context.Context, o *opened) (*cerberusv1.GetStatusResponse, error) {
+	if addresses := strings.Split(g.node, ","); g.accept && len(addresses) > 1 {
+		for _, a := range addresses {
+			_, _ = g.contact(ctx, strings.TrimSpace(a)) // an unreachable node keeps its old pin
+		}
+	}
+	return o.Connect(ctx, g.accept)
 }
 
 // printJSON prints one value as indented JSON.

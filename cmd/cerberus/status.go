@@ -76,7 +76,7 @@ func newStatus(g *globals) *cobra.Command {
 				return err
 			}
 			defer func() { err = errors.Join(err, o.close(c.Context())) }()
-			s, err := o.Connect(c.Context(), g.accept)
+			s, err := g.connect(c.Context(), o)
 			if err != nil {
 				return err
 			}
