@@ -141,7 +141,8 @@ func absentMember(doing string, cause error) error {
 	return &RPCError{
 		Doing: doing, Code: connect.CodeUnavailable, Reason: memberAbsent,
 		Message: "the member is absent: " + clean(cause.Error()), kind: ErrUnreachable,
-		Fix: fix + " the author to name another member: `cerberus seal set NAME --member NODE`.",
+		Fix: fix + " the author to name another member: `cerberus seal set NAME --member NODE`, " +
+			"repeating --member for each member that stays.",
 	}
 }
 

@@ -34,7 +34,8 @@ func (f *findings) checkQuestion(
 	const check = "question"
 	name, found := cheapestBrain(brains)
 	if !found {
-		f.skip(check, "no Brain is active, free and answered by a task")
+		f.skip(check, "no Brain is active, free and answered by a task; "+
+			"test a sealed model with `cerberus ask`")
 		return
 	}
 	bounded, stop := context.WithTimeout(ctx, questionTimeout)

@@ -135,6 +135,7 @@ func TestSeals(t *testing.T) {
 		{"list", "aas", "13", 0, "2 seals: seal x has 1 of 2 members.*0x03.* is silent"},
 		{"brain", "aas", "13", 0, "3 seals: seal x cannot be asked"},
 		{"list", "aaa", "4", 0, "3 seals: .*0x04.* is not in the cluster.*seal set x --member"},
+		{"brain", "aas", "123", 0, "2 seals: .*`cerberus seal set x`.*repeating --member"},
 		{"list", "aar", "3", 0, "3 seals: .*--seals-of"},
 		{"list", "a", "1", 30, "1 seals: seal x expires after 2030-01-31"},
 		{"list", "a", "1", 31, "3 seals: .*its last day was 2030-01-31"},

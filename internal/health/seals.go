@@ -46,8 +46,9 @@ func (c *Cluster) membersRisk(a *Asset) *cerberusv1.Risk {
 	if r.Kind == seal.Brain && len(r.Members) > 1 {
 		needed = 2 // a second member signs each answer
 	}
-	fix := fmt.Sprintf("Its author %s can seal it anew, for these or other members: "+
-		"`cerberus seal set %s --member NODE`", a.Author, a.Name)
+	fix := fmt.Sprintf("Its author %s can renew it with `cerberus seal set %s`, or replace its "+
+		"members with `cerberus seal set %[2]s --member NODE`, repeating --member for each node that "+
+		"is to serve it", a.Author, a.Name)
 	switch causes := strings.Join(absent, ", "); {
 	case serving < needed:
 		return newRisk(a, CheckSeals, Unavailable, "cannot be asked: "+causes, fix)
