@@ -51,7 +51,7 @@ func (g *globals) noticeTable(table *client.Rows) error {
 	}
 	if len(table.Unassigned) > 0 {
 		lines = append(lines, "fields without a column: "+ingest.List(table.Unassigned)+
-			"; assign one with --column FIELD=COLUMN")
+			"; assign one with --column FIELD=COLUMN, or every row is answered without them")
 	}
 	for _, line := range lines {
 		if err := g.noticeLine(line); err != nil {

@@ -225,7 +225,11 @@ func (t *tableRun) finish(sheet *gateway.Sheet, err error) error {
 	case p.Refused == p.Rows:
 		return usagef("all %d rows were rejected; first error: %s", p.Rows, plain(p.FirstError))
 	case p.Refused > 0 && !f.rows.strict:
-		err = t.noticeLine(fmt.Sprintf("no answer for %d of %d rows", p.Refused, p.Rows))
+		text := fmt.Sprintf("no answer for %d of %d rows", p.Refused, p.Rows)
+		if f.out != "" {
+			text += "; first error: " + plain(p.FirstError)
+		}
+		err = t.noticeLine(text)
 	}
 	return errors.Join(err, t.noticeLine(limitsLine(t.brain)), f.rows.unanswered(p.Refused, p.Rows))
 }
