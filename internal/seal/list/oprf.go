@@ -18,8 +18,6 @@ const (
 	ElementBytes = 32
 	// ProofBytes is the length of the proof for a batch.
 	ProofBytes = 2 * scalarBytes
-	// SecretKeyBytes is the length of an encoded [SecretKey].
-	SecretKeyBytes = scalarBytes
 	// BatchMax bounds the keys that are evaluated under one proof.
 	BatchMax = 1024
 
