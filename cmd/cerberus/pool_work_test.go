@@ -4,7 +4,9 @@ import (
 	"bufio"
 	"errors"
 	"fmt"
+	"os"
 	"os/exec"
+	"os/signal"
 	"path/filepath"
 	"runtime"
 	"strings"
@@ -47,6 +49,11 @@ func TestWorkerHangup(t *testing.T) {
 		t.Skip("Windows has no SIGHUP")
 	}
 	t.Parallel()
+	// Under nohup the worker would inherit an ignored SIGHUP, and never exit. A signal that this
+	// process handles has its default action in a child.
+	hangups := make(chan os.Signal, 1)
+	signal.Notify(hangups, syscall.SIGHUP)
+	defer signal.Stop(hangups)
 	p, key := newPatient(t, hosttest.Start(t, time.Now, nil)), filepath.Join(t.TempDir(), "lab.key")
 	p.must("pool", "add", key)
 	cmd, closeOutput := p.start("waiting for tasks", "mine", "--pool", key)
