@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/retry"
 	"github.com/cerberus-host/cerberus/internal/slowtest"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 	"github.com/cerberus-host/cerberus/raftstore"
@@ -179,7 +180,7 @@ func (c *Cluster) Leader(among ...abi.Address) abi.Address {
 		if leader, ok := c.Node(from).Leader(); ok {
 			return leader
 		}
-		time.Sleep(repeatPause)
+		_ = retry.Sleep(c.tb.Context(), repeatPause)
 	}
 }
 
@@ -225,7 +226,7 @@ func (c *Cluster) Change(first abi.Address, change func(context.Context, *raftst
 		if !again || ctx.Err() != nil {
 			return err
 		}
-		time.Sleep(repeatPause)
+		_ = retry.Sleep(ctx, repeatPause)
 	}
 }
 
@@ -280,6 +281,6 @@ func (c *Cluster) Agree(nodes ...abi.Address) {
 		if ctx.Err() != nil {
 			c.tb.Fatalf("the nodes do not end with the same command: %v", states)
 		}
-		time.Sleep(repeatPause)
+		_ = retry.Sleep(ctx, repeatPause)
 	}
 }
