@@ -168,6 +168,9 @@ func TestRestoreIntoNewCluster(t *testing.T) {
 	r.do("seal show watch", reader+"=100")
 	r.follow(published, "counts that begin at 0", "")
 	r.do("ask watch Acme --home ./reader")
+	// The old cluster's envelope stays lost until it expires.
+	r.sick(exitOK, "blobs: the cluster has no copy of 1 .*replaced versions need no action")
+	r.do("doctor --no-question", "0 Brains and 1 seal")
 }
 
 // TestExportNamesSeals books questions to two seals that have the same slot in turn.

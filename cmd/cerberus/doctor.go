@@ -275,7 +275,12 @@ func (f *findings) checkCluster(
 	}
 	brains, empty, err := o.Slots(ctx)
 	f.checkNotices(o.Address(), slices.Concat(brains, empty))
-	f.add("brains", err, fmt.Sprintf("%d Brains", len(brains)))
+	text = fmt.Sprintf("%d Brains", len(brains))
+	// The nodes report the faults of seals, so a failure here only omits the count.
+	if seals, _ := o.Seals(ctx); len(seals) > 0 {
+		text += " and " + counted(len(seals), "seal")
+	}
+	f.add("brains", err, text)
 	if slices.ContainsFunc(brains, func(b *cerberusv1.Brain) bool { return b.GetPrice() != "" }) {
 		n, err := nodeBonds(ctx, o)
 		f.add("prices", cmp.Or(err, checkBonds(n, brains)), "bonds cover the prices of questions")

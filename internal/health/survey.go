@@ -212,6 +212,8 @@ func (c *Cluster) blobRisks() (list []*cerberusv1.Risk) {
 	}
 	add(scarce, CheckCopies, Degraded, "too few copies", awaitRepair)
 	add(lost, CheckBlobs, Warning, "no copy",
-		"Results and receipts among them cannot be read, and clients must submit those tasks again")
+		"A Brain, library or seal that needs one is reported by name, and files of replaced versions "+
+			"need no action. Lost results and receipts cannot be read, and clients must submit those "+
+			"tasks again")
 	return list
 }
