@@ -94,7 +94,7 @@ func (g *globals) describeBrain(ctx context.Context, o *opened, ref string) erro
 		terms += "  price    " + plain(brain.Price()) + " units for a question\n"
 	}
 	if text := quotaText(quota); text != "" {
-		terms += "  quota    " + text + "\n"
+		terms += "  quota    you have " + text + "\n"
 	}
 	return g.printf("%s", terms)
 }

@@ -213,7 +213,7 @@ func confirmationText(s *client.SealStatus, i int) string {
 // quotaLines describes each quota, with the questions that the confirming members have counted.
 func quotaLines(s *client.SealStatus) []string {
 	if text := quotaText(s.Quota); text != "" {
-		return []string{text}
+		return []string{"you have " + text}
 	}
 	q := s.Quotas
 	if q == nil {

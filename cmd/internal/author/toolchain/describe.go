@@ -40,6 +40,9 @@ func Describe(m *abi.Manifest, words about.Words) (string, error) {
 		line("request", describeField(f, words.Inputs))
 		describeKeys(&b, f, words.Inputs)
 	}
+	if words.WarnMissing {
+		line("missing", "a missing value gets a notice if the model accepts it, and an error otherwise")
+	}
 	line("answers", describeAnswer(m, words))
 	if m.NeedsRerun() && !m.IsSealed() {
 		line("check", rerunText)

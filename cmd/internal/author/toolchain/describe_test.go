@@ -34,7 +34,8 @@ func TestDescribe(t *testing.T) {
 			`{"about":1,"languages":{"de":{"title":"Risiko","not_for":"Nicht für Pferde.","inputs":{
 			"exam":{"label":"Organ","values":{"eye":"Auge"}},
 			"age":{"label":"Alter","unit":"Jahre","min":18,"max":120,"help":"Geschätzt genügt."},
-			"sex":{"values":{"10":"andere","2":"weiblich"}}},"labels":{"high":"hoch"}}}}`,
+			"sex":{"values":{"10":"andere","2":"weiblich"}}},"labels":{"high":"hoch"},
+			"warn_missing":true}}}`,
 			`risk 1.0.0: Risiko
   about    Tests.
   limits   Nicht für Pferde.
@@ -46,6 +47,7 @@ func TestDescribe(t *testing.T) {
            for heart
              age  Alter (18 to 120 Jahre); Geschätzt genügt.
              sex  2 = weiblich, 10 = andere
+  missing  a missing value gets a notice if the model accepts it, and an error otherwise
   answers  low, high (hoch)
 ` + fmt.Sprintf(example, `46,"sex":2`) + "  texts    de\n",
 		},
