@@ -450,8 +450,6 @@ sandbox-compare: ## Run hostile modules in other hosts, too, and write the table
 eval: build ## Score the Brains on their held-out data, plain and encrypted
 	go run ./tools/eval
 
-# Every package must be instrumented: with -race=false for some, the detector reports false races in
-# the standard library.
 # The race detector makes the inner loops of these packages many times slower, so `race` instruments
 # them only in the tests that share an engine or an encoder among goroutines. Do not add a package
 # that instantiates the generic types behind sync.Map (`go tool nm` shows them): the linker may
