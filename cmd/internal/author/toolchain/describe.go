@@ -41,7 +41,7 @@ func Describe(m *abi.Manifest, words about.Words) (string, error) {
 		describeKeys(&b, f, words.Inputs)
 	}
 	if words.WarnMissing {
-		line("missing", "a missing value gets a notice if the model accepts it, and an error otherwise")
+		line("missing", "the model accepts missing values in some or all inputs, with a notice")
 	}
 	line("answers", describeAnswer(m, words))
 	if m.NeedsRerun() && !m.IsSealed() {

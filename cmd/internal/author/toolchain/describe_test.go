@@ -47,7 +47,7 @@ func TestDescribe(t *testing.T) {
            for heart
              age  Alter (18 to 120 Jahre); Geschätzt genügt.
              sex  2 = weiblich, 10 = andere
-  missing  a missing value gets a notice if the model accepts it, and an error otherwise
+  missing  the model accepts missing values in some or all inputs, with a notice
   answers  low, high (hoch)
 ` + fmt.Sprintf(example, `46,"sex":2`) + "  texts    de\n",
 		},
