@@ -45,12 +45,13 @@ Use --new-cluster when all machines of the backed-up cluster are lost, with
 --node pointing to a new cluster that has no Brains or tasks. The new cluster
 gets the backup's roles, limits, Brains and audit log, and keeps its own
 identity, nodes, admins and proving setup. Tasks, studies and their results are
-not restored. Clients must accept the new cluster with --accept-new.
+not restored. This mode asks for no confirmation. Clients must accept the new
+cluster with --accept-new.
 
 Restore then lists each Brain, library, seal and setup to supply again.
-In a cluster with units, priced questions and the commands of admins and authors
-are then refused for up to ten minutes, and transfers for up to an hour, so that
-none is applied twice.`
+In a cluster with units, priced questions, admin commands and changes to Brains
+and prices are then refused for up to ten minutes, and transfers for up to an
+hour, so that none is applied twice. Seals can be published at once.`
 
 func newBackup(g *globals) *cobra.Command {
 	c := &cobra.Command{

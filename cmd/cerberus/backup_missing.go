@@ -98,12 +98,16 @@ func (g *globals) printRestore(
 	for _, m := range r.Missing {
 		text += fmt.Sprintf("  %s is missing. %s\n", plain(m.subject), plain(m.Fix))
 	}
+	if newCluster && v.Seals > 0 {
+		text += "with several nodes, `seal publish` needs --member for each member; it then prints how " +
+			"to grant the old quotas\n"
+	}
 	if r.PricesPausedUntil != "" {
 		text += "priced questions and admin commands are refused until " + r.PricesPausedUntil +
 			", so that none is applied twice\n"
 	}
 	if newCluster {
-		text += "clients accept the new cluster once: `cerberus doctor --accept-new`\n"
+		text += "clients accept the new cluster once: `cerberus status --accept-new`\n"
 	}
 	return g.printf("%s", text)
 }

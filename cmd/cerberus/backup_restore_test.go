@@ -161,8 +161,10 @@ func TestRestoreIntoNewCluster(t *testing.T) {
 	r.nodes[0] = hosttest.Start(t, time.Now, func(o *host.Options) {
 		o.Config.Admins, o.Config.SealsOf = append(o.Config.Admins, author), []abi.Address{author}
 	})
-	out := r.do("backup restore ./backup --new-cluster --accept-new")
+	out := r.do("backup restore ./backup --new-cluster --accept-new", "needs --member")
 	r.follow(out, "study heart of "+author.String()+" is dropped", "./heart.json")
+	r.follow(out, "clients accept the new cluster", "")
+	r.sick(exitFailure, "seals: seal watch cannot be asked: it is not signed[^`]*`[^`]*publish FILE`\n")
 	_, refusal, _ := r.run("seal", "set", "watch")
 	published := r.follow(refusal, "restored from another cluster", "./watch.list")
 	r.do("seal show watch", reader+"=100")

@@ -36,6 +36,9 @@ func (c *Cluster) validityRisk(a *Asset) *cerberusv1.Risk {
 // membersRisk reports a seal that lacks a member or cannot spare one.
 func (c *Cluster) membersRisk(a *Asset) *cerberusv1.Risk {
 	r := seal.Peek(a.Record)
+	if r.Cluster != c.State.ClusterID() {
+		return nil // It can only be published again, which validityRisk reports.
+	}
 	var absent []string
 	for _, member := range r.Members {
 		if why := absence(c.nodes[member], abi.SumDigest(a.Record)); why != "" {
