@@ -45,8 +45,9 @@ func TestBlobsAreOnTwoNodes(t *testing.T) {
 	if _, err := rand.Read(large); err != nil {
 		t.Fatal(err)
 	}
+	leader := c.Node(c.Leader(0))
 	appended := func() int {
-		text := metric(t, c.Node(c.Leader(0)), "cerberus_raft_appended_bytes_total")
+		text := metric(t, leader, "cerberus_raft_appended_bytes_total")
 		n, err := strconv.ParseFloat(text, 64)
 		if err != nil {
 			t.Fatal(err)
@@ -58,7 +59,8 @@ func TestBlobsAreOnTwoNodes(t *testing.T) {
 	if n := len(disks.holders(digest[:])); n < 2 {
 		t.Fatalf("%d nodes have the blob when its client is told that it is stored", n)
 	}
-	if grown := appended() - before; grown > 1024 {
+	// The limit leaves room for the entries of an election during the upload.
+	if grown := appended() - before; grown > 8<<10 {
 		t.Errorf("the log grew by %d bytes for one blob", grown)
 	}
 	dies := disks.holders(digest[:])[1]
