@@ -163,6 +163,9 @@ func (m *Module) call(
 	report.MemoryBytes = int64(i.memory.Size())
 	if m.series != nil {
 		m.series.broken, m.series.done = err != nil, m.series.done.After(c.run)
+		if i.halfFull() {
+			m.releaseShared(ctx)
+		}
 	} else {
 		m.retire(ctx, e, i, err == nil)
 	}

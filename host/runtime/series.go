@@ -27,6 +27,9 @@ type series struct {
 // of the time of a short run. So a run can read and change the data of the others: use Series only
 // for code that is known not to.
 //
+// A Go guest's heap can grow without bound after many thousands of runs. So that no run fails
+// because of earlier ones, the instance is replaced once its memory has grown to half of the limit.
+//
 // After a trap or a stop, the remaining runs fail with [ErrSeries].
 func (m *Module) Series(ctx context.Context, runs func(*Module)) {
 	with := m.BeginSeries()
@@ -46,15 +49,29 @@ func (m *Module) InSeries() bool { return m.series != nil && !m.series.broken }
 
 // EndSeries restores or closes the instance of a series. It does nothing for another module.
 func (m *Module) EndSeries(ctx context.Context) {
-	s := m.series
-	if s == nil {
-		return
+	if m.series != nil {
+		m.releaseShared(ctx)
+		m.series.broken = true
 	}
+}
+
+// releaseShared restores or closes the instance of a series. A further run gets another one.
+func (m *Module) releaseShared(ctx context.Context) {
+	s := m.series
 	if s.instance != nil {
 		m.retire(ctx, s.entry, s.instance, !s.broken)
 		m.runtime.cache.release(s.entry)
 	}
-	*s = series{broken: true}
+	*s = series{broken: s.broken}
+}
+
+// halfFull reports whether the instance's memory has grown to half of its limit.
+func (i *instance) halfFull() bool {
+	const pageBytes = 64 << 10
+	definition := i.memory.Definition()
+	limit, _ := definition.Max()
+	pages := i.memory.Size() / pageBytes
+	return pages > definition.Min() && pages >= limit/2
 }
 
 // hold keeps the instance of the first run, which is about to enter the guest.

@@ -47,6 +47,26 @@ func TestSeries(t *testing.T) {
 	}
 }
 
+// TestSeriesOutlastsItsMemory runs a guest that takes a page in every run, and traps without one.
+func TestSeriesOutlastsItsMemory(t *testing.T) {
+	const pages, memoryGrow, i32Eq = 16, 0x40, 0x46
+	grow := w.Cat(w.I32Const(1), []byte{memoryGrow, 0}, w.I32Const(-1), []byte{i32Eq}, unless)
+	config, last := observed(runtime.Config{MemoryPages: pages})
+	m := load(t, newRuntime(t, config), w.Attach(t, withInitialize(w.Brain(grow, nil, nil), nil)))
+	var most int64
+	m.Series(t.Context(), func(s *runtime.Module) {
+		for i := range 3 * pages {
+			if _, err := s.RunEncode(t.Context(), mode(t, "plain"), request(t, s, "plain")); err != nil {
+				t.Fatalf("run %d: %v", i, err)
+			}
+			most = max(most, last.MemoryBytes>>16)
+		}
+	})
+	if most != pages/2 {
+		t.Errorf("the memory grew to %d pages, want %d", most, pages/2)
+	}
+}
+
 // TestModulesShareCodeButNoData loads modules that differ in a data segment, which they log.
 func TestModulesShareCodeButNoData(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "cache")
