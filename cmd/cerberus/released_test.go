@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"math"
 	"math/big"
 	"os"
 	"path/filepath"
@@ -26,6 +27,7 @@ import (
 //
 //	keeps FILE [PATH…]     compare the last output with older JSON; see [cmdKeeps]
 //	cells FILE             compare the last output with an older CSV table
+//	scores FILE EXPECTED   compare a table's probabilities with the trained model's
 //	sum TOTAL PATH…        check the sum of amounts in the last output
 //	[before:YYYY-MM-DD]    a condition for checks of data that the cluster expires on that day
 func TestReleased(t *testing.T) {
@@ -40,7 +42,7 @@ func TestReleased(t *testing.T) {
 	}
 	commands := clusterCommands()
 	commands["keeps"], commands["cells"], commands["sum"] = cmdKeeps, cmdCells, cmdSum
-	commands["replace"] = cmdReplace
+	commands["replace"], commands["scores"] = cmdReplace, cmdScores
 	testscript.Run(t, testscript.Params{
 		Files:               files,
 		RequireExplicitExec: true,
@@ -110,6 +112,49 @@ func cmdCells(ts *testscript.TestScript, neg bool, args []string) {
 			ts.Fatalf("row %d is %q, want the prefix %q", i+1, got[i], row)
 		}
 	}
+}
+
+// cmdScores checks that two tables have the same ids, and the same probabilities in the column
+// "default".
+func cmdScores(ts *testscript.TestScript, neg bool, args []string) {
+	if neg || len(args) != 2 {
+		ts.Fatalf("usage: scores FILE EXPECTED")
+	}
+	got, want := readScores(ts, args[0]), readScores(ts, args[1])
+	if len(got) != len(want) {
+		ts.Fatalf("got %d rows, want %d", len(got), len(want))
+	}
+	for i, row := range want {
+		if got[i].ID != row.ID || math.Abs(got[i].Default-row.Default) > 0.002 {
+			ts.Fatalf("row %d is %v, want %v", i+1, got[i], row)
+		}
+	}
+}
+
+type scoredRow struct {
+	ID      json.Number `json:"id"`
+	Default float64     `json:"default"`
+}
+
+// readScores reads a table in JSON Lines or CSV.
+func readScores(ts *testscript.TestScript, file string) (rows []scoredRow) {
+	text := ts.ReadFile(file)
+	if strings.HasPrefix(text, "{") {
+		for line := range strings.Lines(text) {
+			var row scoredRow
+			ts.Check(json.Unmarshal([]byte(line), &row))
+			rows = append(rows, row)
+		}
+		return rows
+	}
+	table, err := csv.NewReader(strings.NewReader(text)).ReadAll()
+	ts.Check(err)
+	for _, cells := range table[1:] {
+		p, err := strconv.ParseFloat(cells[slices.Index(table[0], "default")], 64)
+		ts.Check(err)
+		rows = append(rows, scoredRow{json.Number(cells[slices.Index(table[0], "id")]), p})
+	}
+	return rows
 }
 
 // cmdKeeps checks that the last output has every member of the JSON value in a file, with the same

@@ -13,7 +13,9 @@ type release struct {
 	commit string
 	// nodeFlags are the flags that the archived node needs besides its data directory.
 	nodeFlags []string
-	// verifyFlags are the flags that `cerberus verify` needs for the archived bundle.
+	// vendor reports that the archived node is a vendor's, which needs the archived home directory.
+	vendor bool
+	// verifyFlags are the flags that `cerberus verify` needs for the archived bundle or receipt.
 	verifyFlags []string
 	bundle      string
 	// reader is the home directory of the client that asked, if that is not the admin.
@@ -44,6 +46,13 @@ func releases() []release {
 			bundle: "pool.bundle", verifyFlags: []string{"--with", "brains"},
 			nodeFlags: []string{"--seals-of", "0xa38b6545ea27e1406f6f9aeb553a6e81a6f6b3c5"},
 			sealed:    []string{"cellar", "@brains/wines.csv", "--row", "1"}, sealedLabel: "third",
+		},
+		{
+			commit: "2554319", reader: "homes/buyer", vendor: true,
+			bundle:      "rows.receipt",
+			verifyFlags: []string{"--voters", "0x3239830efef0f7a20298b805b09f0eb1665f8528"},
+			sealed:      []string{"lin", "@tables/short.csv", "--row", "1", "--max-price", "0.01"},
+			sealedLabel: "default",
 		},
 	}
 }

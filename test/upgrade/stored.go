@@ -29,6 +29,9 @@ func (t *trial) stored(ctx context.Context) error {
 func (t *trial) openStored(ctx context.Context) (err error) {
 	n := t.alone("stored", "node", "--data-dir", filepath.Join(t.dir, "node"))
 	n.args = append(n.args, t.from.nodeFlags...)
+	if t.from.vendor {
+		n.args = append(n.args, "--vendor", "--home", filepath.Join(t.dir, "home"))
+	}
 	defer func() { err = errors.Join(err, n.stop()) }()
 	if err := n.start(ctx, t.current); err != nil {
 		return err
