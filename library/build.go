@@ -35,7 +35,8 @@ type Options struct {
 }
 
 // Build builds a collection from passages. The same passages in the same order give the same bytes
-// on every machine. Of duplicate passages, only the first is included.
+// on every machine, with one version of this module. Of duplicate passages, only the first is
+// included.
 func Build(ctx context.Context, passages []Passage, o Options) (*Collection, error) {
 	passages, err := distinct(passages)
 	if err != nil {

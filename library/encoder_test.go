@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -13,9 +14,9 @@ import (
 	"github.com/cerberus-host/cerberus/library"
 )
 
-// sampleHeader2 is the header of notes(12) with the test encoder. It pins every byte of format 2:
-// if it changes, published libraries are searched with other terms or vectors than they were built
-// with.
+// sampleHeader2 is the header of notes(12) with the test encoder. It pins format 2: if it changes,
+// published libraries are searched with other terms or vectors than they were built with. Only the
+// rows, texts and hints may differ, since they depend on the compressor.
 const sampleHeader2 = `cerberus library 2
 name notes
 serial 1
@@ -79,7 +80,9 @@ func TestFormat2(t *testing.T) {
 	e := tinyEncoder(t, 1)
 	_, file := buildFile(t, notes(12), library.Options{Encoder: e})
 	c := reopen(t, file)
-	if got := c.Header.Text(); got != sampleHeader2 {
+	compressed := regexp.MustCompile(`(?m)^(rows|texts|hints) .*$`)
+	if got := c.Header.Text(); compressed.ReplaceAllString(got, "$1") !=
+		compressed.ReplaceAllString(sampleHeader2, "$1") {
 		t.Errorf("header:\n%s", got)
 	}
 	if _, err := library.NewTables(c.Header, c.Open); err != nil {

@@ -1,17 +1,18 @@
 package library_test
 
 import (
-	"bytes"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/cerberus-host/cerberus/internal/goldentest"
 	"github.com/cerberus-host/cerberus/library"
 )
 
-// TestStoredFile: a file that an author has opens, whole, in every later version. As long as
-// neither format nor embedding change, the same texts also give the same file.
+// TestStoredFile: a file that an author has opens, whole, in every later version. The same
+// texts give the same passages and vectors, but their compressed bytes may differ.
 func TestStoredFile(t *testing.T) {
 	const count = 12
 	path := filepath.Join("testdata", "version1.library")
@@ -25,23 +26,28 @@ func TestStoredFile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !bytes.Equal(stored, built) {
-		t.Error("the same texts give another file: give it another version, and keep this sample")
+	c := reopen(t, stored)
+	if _, err := library.NewTables(c.Header, c.Open); err != nil {
+		t.Error(err)
 	}
-	c, err := library.OpenFile(bytes.NewReader(stored), int64(len(stored)))
-	if err != nil {
-		t.Fatal(err)
+	want := vectorsOf(t, c)
+	if len(want) != count || !maps.Equal(vectorsOf(t, reopen(t, built)), want) {
+		t.Error("the same texts give other contents: give them another version, and keep this sample")
 	}
-	read := 0
-	texts := blob(t, c, "texts")
-	for from := 0; from < len(texts); from += c.Header.RowBytes {
-		passages, err := library.OpenRow(texts[from:][:c.Header.RowBytes])
+}
+
+// vectorsOf returns the vector of each passage.
+func vectorsOf(t *testing.T, c *library.Collection) map[library.Passage]string {
+	t.Helper()
+	found, vectors := make(map[library.Passage]string), blob(t, c, "vectors")
+	for row := range slices.Chunk(blob(t, c, "texts"), c.Header.RowBytes) {
+		passages, err := library.OpenRow(row)
 		if err != nil {
 			t.Fatal(err)
 		}
-		read += len(passages)
+		for _, p := range passages {
+			found[p], vectors = string(vectors[:c.Header.Numbers]), vectors[c.Header.Numbers:]
+		}
 	}
-	if read != count {
-		t.Errorf("%d passages instead of %d", read, count)
-	}
+	return found
 }

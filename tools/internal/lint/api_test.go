@@ -2,8 +2,10 @@ package lint_test
 
 import (
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"google.golang.org/protobuf/reflect/protoregistry"
@@ -40,29 +42,18 @@ func TestPublicAPI(t *testing.T) {
 // starts with the name of the release.
 func incompatibleChanges(t *testing.T) []string {
 	t.Helper()
-	current, err := compat.Load(t.Context(), root)
-	if err != nil {
-		t.Fatal(err)
-	}
 	versions, err := fixtures.Versions()
 	if err != nil {
 		t.Fatal(err)
 	}
-	var lines []string
-	for _, version := range versions {
-		archive, err := os.ReadFile(filepath.Join(root, "api", version+".zip"))
-		if err != nil {
-			t.Fatalf("%v; record the release with make api", err)
-		}
-		released, err := compat.Unmarshal(archive)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, line := range compat.Breaks(released, current) {
-			lines = append(lines, version+" "+line)
-		}
+	var stderr strings.Builder
+	cmd := exec.CommandContext(t.Context(), "go", append([]string{"run", "."}, versions...)...)
+	cmd.Dir, cmd.Stderr = filepath.Join(root, "tools", "api"), &stderr
+	out, err := cmd.Output()
+	if err != nil {
+		t.Fatalf("%v: %s", err, &stderr)
 	}
-	return lines
+	return strings.FieldsFunc(string(out), func(r rune) bool { return r == '\n' })
 }
 
 // stricterRules compares the public messages with those of the last release.

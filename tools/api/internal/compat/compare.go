@@ -1,7 +1,6 @@
 package compat
 
 import (
-	"errors"
 	"fmt"
 	"go/types"
 	"reflect"
@@ -10,9 +9,6 @@ import (
 
 	"golang.org/x/exp/apidiff"
 )
-
-// ErrExcept is returned for an exception that has no reason.
-var ErrExcept = errors.New("compat: invalid exceptions")
 
 // Breaks returns the incompatible changes from released to current, sorted and one per line.
 func Breaks(released, current API) []string {
@@ -66,41 +62,4 @@ func jsonNames(packages []*types.Package) map[string]string {
 		}
 	}
 	return names
-}
-
-// Exceptions parses a list of permitted breaks. Each needs a reason: a comment above it, with no
-// empty line in between.
-func Exceptions(data []byte) ([]string, error) {
-	var lines []string
-	reason := false
-	for line := range strings.Lines(string(data)) {
-		switch line = strings.TrimRight(line, "\r\n"); {
-		case line == "":
-			reason = false
-		case strings.HasPrefix(line, "#"):
-			reason = reason || strings.Trim(line, "# ") != ""
-		case !reason:
-			return nil, fmt.Errorf("%w: %q has no comment with its reason", ErrExcept, line)
-		default:
-			lines = append(lines, line)
-		}
-	}
-	return lines, nil
-}
-
-// Permit returns the breaks that no exception permits, and the exceptions that permit no break. An
-// exception that ends in * permits every break with that prefix.
-func Permit(breaks, exceptions []string) (forbidden, unused []string) {
-	forbidden = slices.Clone(breaks)
-	for _, e := range exceptions {
-		prefix, wildcard := strings.CutSuffix(e, "*")
-		before := len(forbidden)
-		forbidden = slices.DeleteFunc(forbidden, func(line string) bool {
-			return line == e || wildcard && strings.HasPrefix(line, prefix)
-		})
-		if len(forbidden) == before {
-			unused = append(unused, e)
-		}
-	}
-	return forbidden, unused
 }
