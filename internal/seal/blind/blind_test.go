@@ -120,7 +120,7 @@ func TestOpenAgreesWithLattigo(t *testing.T) {
 
 // TestGainAndBounds pins the figures for one score and for three, with the bound 8.
 func TestGainAndBounds(t *testing.T) {
-	for period, want := range map[int]float64{1: -11.6, 4: -9.3} {
+	for period, want := range map[int]float64{1: -11.6, 4: -9.25} {
 		s := must(scheme("ckks-14", 12, shape("y", period, period)))
 		got := math.Log2(s.Errors()["y"] / 8)
 		if s.outputs[0].gain != 3 || s.Bits() != 12*period || math.Abs(got-want) > 0.06 {

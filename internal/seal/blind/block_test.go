@@ -64,6 +64,25 @@ func TestBlockReleasesItsRows(t *testing.T) {
 	}
 }
 
+// TestOpenRounds checks that no digit below 1/64 of a step leaves Open. With all digits, each score
+// would be an exact linear equation in the secret key.
+func TestOpenRounds(t *testing.T) {
+	b, y := blockBlinder(testParams)
+	p, source := b.params, seeded(2)
+	secret := must(lattigo.GenerateSecret(p, source))
+	ct := encrypted(secret, fhe.PlanOutput{Packing: abi.PackCoeffs, Length: p.N(), Scale: y.Scale},
+		make([]float64, p.N()), source)
+	ct.Packing, ct.Length, ct.Period = y.Packing, y.Length, y.Period
+	q := &Question{Zero: must(b.EncryptZero(secret, source)), Rows: 64}
+	for i, v := range must(b.Open(secret, must(b.Parse(must(b.Blind(q, encoded(p, ct)))))))["y"] {
+		grains := v * b.outputs[0].unit() / b.step() * 64
+		if math.Abs(grains-math.Round(grains)) > 1e-9 || v == 0 && math.Signbit(v) ||
+			math.Abs(v) > b.Errors()["y"] {
+			t.Fatalf("score %d is %g, or %g times 1/64 of a step", i, v, grains)
+		}
+	}
+}
+
 // TestPiecesShareNoMask blinds one output for several numbers of rows. Equal masks would give an
 // equal c1. A c1 of the client's choice must not show through any of them.
 func TestPiecesShareNoMask(t *testing.T) {

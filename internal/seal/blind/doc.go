@@ -11,10 +11,10 @@
 //     have the period p, or coefficient 0 for a dot product;
 //  4. rounds them to their leading bits.
 //
-// The client decrypts the rest ([Scheme.Open]). A member uses integers only, and derives u and e
-// from a secret of the model and from everything that determines the output. All members therefore
-// return the same bytes, while two different outputs never share u, which would reveal their
-// difference.
+// The client decrypts the rest and rounds it again ([Scheme.Open]). A member uses only integers,
+// and derives u and e from a secret of the model and from all that determines the output. All
+// members therefore return the same bytes, while two different outputs never share u, which would
+// reveal their difference.
 //
 // The Plan of a block leaves each score of each row in one coefficient. A member keeps those of the
 // rows that it has counted, and cuts them into pieces of at most [AnswerBitsMax] bits. Each piece

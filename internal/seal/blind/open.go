@@ -3,6 +3,7 @@ package blind
 import (
 	"fmt"
 	"io"
+	"math"
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -57,8 +58,10 @@ func (s *Scheme) Parse(data []byte) (*Answer, error) {
 // Open decrypts an answer that s has parsed, and returns the values of each output, row after row.
 // It succeeds for every such answer unless the key was wiped.
 //
-// Members that lie together can make the values depend on the secret key. They must never see the
-// values, or anything that depends on them.
+// A decrypted coefficient is c0 + c1 s, and the member made c0 and c1, so all its digits would be a
+// linear equation in the secret key. Open therefore rounds it to [Scheme.grain]. The noise that
+// remains still depends on the key, and members that lie together can put more of the key into the
+// values. They must never see the values, or anything that depends on them.
 func (s *Scheme) Open(secret *lattigo.SecretKey, a *Answer) (map[string][]float64, error) {
 	coeffs := make([][]float64, len(s.outputs))
 	for i, p := range s.pieces {
@@ -80,7 +83,9 @@ func (s *Scheme) Open(secret *lattigo.SecretKey, a *Answer) (map[string][]float6
 			return nil, fmt.Errorf("decrypt output %s: %w", o.Name, err)
 		}
 		for _, at := range p.kept {
-			coeffs[p.output] = append(coeffs[p.output], all[at])
+			// The sign of a zero would be a further digit.
+			grains := int64(math.Round(all[at] / s.grain()))
+			coeffs[p.output] = append(coeffs[p.output], float64(grains)*s.grain())
 		}
 		clear(all) // the other coefficients are those of c1 times the secret key
 	}

@@ -37,6 +37,8 @@ const (
 	// noiseFactor times the square root of N bounds the noise that rerandomisation adds to a
 	// coefficient. It is 8.5 standard deviations.
 	noiseFactor = 32
+	// grainsPerStep is the number of values that a client distinguishes within a member's step.
+	grainsPerStep = 64
 )
 
 var (
@@ -199,8 +201,8 @@ func (s *Scheme) AnswerBytes() int {
 	return size
 }
 
-// Errors returns, for each output, the most that blinding changes one of its values. For a forest
-// it includes the noise of encryption.
+// Errors returns, for each output, the most that blinding and opening change one of its values. For
+// a forest it includes the noise of encryption.
 func (s *Scheme) Errors() map[string]float64 {
 	noise := noiseFactor * math.Sqrt(float64(s.params.N()))
 	bounds := make(map[string]float64, len(s.outputs))
@@ -209,7 +211,7 @@ func (s *Scheme) Errors() map[string]float64 {
 		for j := 1; j < o.kept && s.rows == 0; j++ {
 			weight += 2 * math.Cos(math.Pi*float64(j)/float64(2*o.kept))
 		}
-		bounds[o.Name] = weight*(s.step()/2+noise)/o.unit() + s.noise
+		bounds[o.Name] = weight*((s.step()+s.grain())/2+noise)/o.unit() + s.noise
 	}
 	return bounds
 }
@@ -248,6 +250,9 @@ func (s *Scheme) Simulate(values map[string][]float64, rng *rand.Rand) map[strin
 
 // step returns the distance between two rounded coefficients.
 func (s *Scheme) step() float64 { return math.Ldexp(float64(s.params.Q(0)), -s.bits) }
+
+// grain returns the distance between two opened coefficients.
+func (s *Scheme) grain() float64 { return s.step() / grainsPerStep }
 
 // unit returns the integer that represents the value 1 after the gain.
 func (o output) unit() float64 {
