@@ -133,9 +133,11 @@ func checkAdmin(ctx context.Context, o *opened) error {
 		"`cerberus role grant` and `cerberus network issue`", client.ErrRefused, o.Address())
 }
 
-// clientCommand returns the command with which a client asks a seal about a table.
+// clientCommand returns the command with which a client asks a seal about a table. It pins a
+// Brain's module, because a job with a new home directory for each run has no other record of it.
 func clientCommand(ctx context.Context, o *opened, s *client.Seal) string {
-	command := "cerberus ask " + shellQuote(s.Name) + " @rows.csv --out scores.csv"
+	pinned := shellQuote(s.Name + "@" + s.Subject.String())
+	command := "cerberus ask " + pinned + " @rows.csv --out scores.csv"
 	if s.Kind == client.SealList {
 		command = "cerberus ask " + shellQuote(s.Name) + " @rows.csv --csv"
 	}
