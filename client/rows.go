@@ -153,6 +153,9 @@ func (b *Brain) ReadRows(r io.Reader, o RowOptions) (*Rows, error) {
 	if err != nil {
 		return nil, invalidInput(err)
 	}
+	if err := b.checkRequired(list); err != nil {
+		return nil, err
+	}
 	out := newRows(list, o)
 	for _, row := range list.Rows {
 		if row.Err == nil {

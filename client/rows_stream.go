@@ -36,6 +36,9 @@ func (b *Brain) OpenRows(ctx context.Context, source RowSource, o RowOptions) (*
 	if err != nil {
 		return nil, streamError(err)
 	}
+	if err := b.checkRequired(&s.List); err != nil {
+		return nil, err
+	}
 	out := newRows(&s.List, o)
 	out.stream = s
 	return out, nil

@@ -53,10 +53,8 @@ func (g *globals) openFirst(args []string) (_ request, done func(), err error) {
 		return request{bytes: []byte(args[0])}, done, nil
 	default:
 		var f *os.File
-		if name = args[0][1:]; isDirectory(name) {
-			return request{}, done, usagef("%s is a directory; ask about each of its files, or score all "+
-				"with Dask or Spark (docs/TABLES.md)", plain(name))
-		} else if f, err = os.Open(name); err != nil {
+		name = args[0][1:]
+		if f, err = os.Open(name); err != nil {
 			return request{}, done, usagef("open request: %w", err)
 		}
 		in, done = f, func() { _ = f.Close() }
@@ -75,14 +73,13 @@ func (g *globals) openFirst(args []string) (_ request, done func(), err error) {
 	return spool(io.MultiReader(bytes.NewReader(head), in), name)
 }
 
-func isDirectory(name string) bool {
-	info, err := os.Stat(name)
-	return err == nil && info.IsDir()
-}
-
-// leaveOnDisk returns the request for a regular file that is read as a stream.
+// leaveOnDisk returns the request for a regular file that is read as a stream, or for a directory,
+// which is a Parquet table.
 func leaveOnDisk(f *os.File, name string) (request, bool) {
 	info, err := f.Stat()
+	if err == nil && info.IsDir() {
+		return request{file: name, unread: f, parquet: true}, true
+	}
 	if err != nil || !info.Mode().IsRegular() {
 		return request{}, false
 	}
@@ -119,6 +116,9 @@ func (r request) open() (io.ReadCloser, error) {
 func (r request) load() (request, error) {
 	if r.unread == nil {
 		return r, nil
+	}
+	if r.parquet && r.size == 0 {
+		return r, usagef("%s is a directory; name one of its files", plain(r.file))
 	}
 	return readBounded(io.NewSectionReader(r.unread, 0, r.size), r.file)
 }

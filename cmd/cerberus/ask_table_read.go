@@ -51,6 +51,10 @@ type inputTable struct {
 	short bool
 	// kinds has the kind of each column of a Parquet file.
 	kinds []parquet.Kind
+	// inPath lists the columns that come from the names of directories.
+	inPath []string
+	// uneven has a notice for each copied column that a file of the directory lacks.
+	uneven []string
 }
 
 // askFile asks about the table in a file.
@@ -62,7 +66,7 @@ func (g *globals) askFile(
 	var unread []string
 	switch {
 	case r.parquet:
-		unread, err = table.openParquet(context.WithoutCancel(ctx), brain, r, f)
+		unread, err = table.openParquet(ctx, brain, r, f)
 	case len(f.keep) > 0 && f.out == "":
 		err = usagef("--keep applies to Parquet files and to --out")
 	default:
@@ -74,6 +78,12 @@ func (g *globals) askFile(
 	if len(unread) > 0 {
 		err = g.noticeLine("columns that are not read: " + ingest.List(unread) +
 			"; --keep names all columns to copy to the result")
+	}
+	if len(table.inPath) > 0 && err == nil {
+		err = g.noticeLine("columns from the names of directories: " + ingest.List(table.inPath))
+	}
+	for _, line := range table.uneven {
+		err = errors.Join(err, g.noticeLine(line))
 	}
 	return errors.Join(err, g.askTable(ctx, o, brain, table, f))
 }
@@ -137,7 +147,7 @@ func (t *inputTable) openParquet(
 		Open: request{bytes: []byte("{}")}.open, Columns: all, Count: 1,
 	}, f.rows.RowOptions)
 	if err != nil {
-		return nil, err
+		return nil, withUnevenFiles(err, file.Columns)
 	}
 	kept, err := findColumns(all, f.keep)
 	if err != nil {
@@ -159,11 +169,13 @@ func (t *inputTable) openParquet(
 				"numbers or texts", c.Name, plain(r.file))
 		case needed && slices.Contains(source.Columns, c.Name):
 			return nil, usagef("%s has two columns %.80q; rename one", plain(r.file), c.Name)
-		case needed || len(f.keep) == 0 && c.Kind != parquet.Unsupported &&
-			identifier.MatchString(c.Name) && !ingest.HasColumn(c.Name, f.rows.Ignore):
+		case c.AbsentFrom != "" && !slices.Contains(header.Ignored, header.Columns[i]):
+			return nil, usagef("%s: %s, which others have; add the column, or move the file",
+				plain(r.file), absence(c))
+		case needed || t.copiesByDefault(c, f):
 			indices, source.Columns = append(indices, i), append(source.Columns, c.Name)
-			t.kinds = append(t.kinds, c.Kind)
-		default:
+			t.note(c)
+		case !c.InPath || t.info.IsDir():
 			unread = append(unread, c.Name)
 		}
 	}
@@ -171,9 +183,58 @@ func (t *inputTable) openParquet(
 		return nil, usagef("%s has no column that %s reads; its columns are %s", plain(r.file),
 			plain(brain.Name()), ingest.List(all))
 	}
+	if err := verifyParquet(ctx, file, indices, r.file, f.row); err != nil {
+		return nil, err
+	}
+	ctx = context.WithoutCancel(ctx) // After an interrupt, the rows that were sent are still written.
 	source.Open = func() (io.ReadCloser, error) { return file.Read(ctx, indices) }
 	t.Rows, err = brain.OpenRows(ctx, source, f.rows.RowOptions)
 	return unread, err
+}
+
+// note records a column that is read.
+func (t *inputTable) note(c parquet.Column) {
+	t.kinds = append(t.kinds, c.Kind)
+	if c.InPath {
+		t.inPath = append(t.inPath, c.Name)
+	}
+	if c.AbsentFrom != "" {
+		t.uneven = append(t.uneven, absence(c)+", so the result has empty cells in it")
+	}
+}
+
+func absence(c parquet.Column) string {
+	return fmt.Sprintf("the file %.200q lacks the column %.80q", c.AbsentFrom, c.Name)
+}
+
+// withUnevenFiles adds a likely cause to an error about the columns of a directory: one of its
+// files spells a name differently.
+func withUnevenFiles(err error, columns []parquet.Column) error {
+	i := slices.IndexFunc(columns, func(c parquet.Column) bool { return c.AbsentFrom != "" })
+	if i < 0 {
+		return err
+	}
+	return fmt.Errorf("%w; %s, so give all files the same names", err, absence(columns[i]))
+}
+
+// copiesByDefault reports whether a column that the Brain does not read is an identifier to copy.
+// The directories above a single file need not belong to its table.
+func (t *inputTable) copiesByDefault(c parquet.Column, f *askFlags) bool {
+	return len(f.keep) == 0 && c.Kind != parquet.Unsupported && identifier.MatchString(c.Name) &&
+		!ingest.HasColumn(c.Name, f.rows.Ignore) && (!c.InPath || t.info.IsDir())
+}
+
+// verifyParquet compares some columns with the file's statistics, up to the last row that the value
+// of --row selects.
+func verifyParquet(ctx context.Context, file *parquet.File, columns []int, name, row string) error {
+	_, last, err := rowRange(row)
+	if err != nil { // There is no range, or it is refused later.
+		last = file.Rows
+	}
+	if err = file.Verify(ctx, columns, last); err != nil && ctx.Err() == nil {
+		return usagef("%s: %w", plain(name), err)
+	}
+	return err
 }
 
 // loadParquet returns the flat columns of a Parquet file as JSON Lines in memory.
@@ -184,12 +245,15 @@ func loadParquet(ctx context.Context, r request) (request, error) {
 	}
 	var flat []int
 	for i, c := range file.Columns {
-		if c.Kind != parquet.Unsupported {
+		if c.Kind != parquet.Unsupported && (!c.InPath || r.size == 0) {
 			flat = append(flat, i)
 		}
 	}
 	if len(flat) == 0 {
 		return r, usagef("%s has only nested or binary columns", plain(r.file))
+	}
+	if err := verifyParquet(ctx, file, flat, r.file, ""); err != nil {
+		return r, err
 	}
 	lines, err := file.Read(ctx, flat)
 	if err != nil {

@@ -126,7 +126,7 @@ class ParquetTest(Case):
         self.assertIn(f"has {many} rows", self.ask(file))
 
     def test_mutations(self):
-        """The reader ends on every file, although its library loops on corrupt LZ4."""
+        """The reader ends on every corrupt file, and names the place."""
         file, choose, errors = self.directory / "a.parquet", random.Random(1), []
         for codec in ("lz4", "zstd", "snappy"):
             pq.write_table(typed_rows(300, 2)[0], file, compression=codec)
@@ -146,4 +146,14 @@ class ParquetTest(Case):
         # A reservation can fail before the reader has noticed that it exceeds the limit.
         known = r'row \d+, column "|fatal error: .*out of memory'
         self.assertEqual([e for e in errors if not re.match(known, e)], [])
-        self.assertTrue(any("memory" in error for error in errors), errors)
+        self.assertGreater(len(errors), 12)
+
+    def test_memory_limit(self):
+        """A small file with a page of more than 1 GiB is refused."""
+        file, table = self.directory / "a.parquet", pa.table({"a": ["a" * 2**20] * 1100})
+        pages = {"data_page_size": 2**31 - 1, "use_dictionary": False, "write_statistics": False}
+        pq.write_table(table, file, compression="zstd", write_batch_size=1100, **pages)
+        with file.open("rb") as source:
+            command = [find_program(), "read-parquet", "0"]
+            done = subprocess.run(command, stdin=source, capture_output=True, check=False)
+        self.assertIn(b"memory", done.stderr)

@@ -46,7 +46,7 @@ type Run struct {
 	Columns string `json:"columns"`
 	// Input names the input in messages. It may be moved between runs.
 	Input string `json:"input"`
-	// Source, if not nil, is the input's file.
+	// Source, if not nil, is the input's file or directory.
 	Source fs.FileInfo `json:"-"`
 	// Layout has the columns, and Kinds the kinds of those that it copies from the input.
 	Layout csvask.Layout  `json:"-"`
@@ -127,11 +127,8 @@ func Open(
 	path string, run Run, rows func(n int) iter.Seq2[client.Row, error],
 ) (_ *File, err error) {
 	f := &File{path: path, encoder: newEncoder(path, run), inputs: sha256.New(), written: sha256.New()}
-	if info, err := os.Stat(path); err == nil && run.Source != nil && os.SameFile(info, run.Source) {
-		return nil, usagef("%s is the input; choose another --out", path)
-	}
-	if _, err := os.Stat(filepath.Dir(path)); err != nil {
-		return nil, usagef("--out: %w; create that directory", err)
+	if err := f.checkPlace(run.Source); err != nil {
+		return nil, err
 	}
 	old, err := f.readCheckpoint()
 	if err != nil {
@@ -184,6 +181,29 @@ func Open(
 	}
 	f.state.Closed = false
 	return f, cmp.Or(f.save(), f.data.Truncate(f.state.Bytes))
+}
+
+// checkPlace refuses an output that could not be written, or that would become part of the input.
+func (f *File) checkPlace(source fs.FileInfo) error {
+	if n := len(f.encoder.columns); f.encoder.format == formatParquet && n > parquet.ColumnsMax {
+		return usagef("%s would have %d columns, but a Parquet output has at most %d; choose fewer "+
+			"with --keep", f.path, n, parquet.ColumnsMax)
+	}
+	dir, err := filepath.EvalSymlinks(filepath.Dir(f.path))
+	if err != nil {
+		return usagef("--out: %w; create that directory", err)
+	}
+	path, err := filepath.Abs(filepath.Join(dir, filepath.Base(f.path)))
+	for ; err == nil && source != nil; path = filepath.Dir(path) {
+		if info, err := os.Stat(path); err == nil && os.SameFile(info, source) && source.IsDir() {
+			return usagef("%s is inside the input's directory; choose another --out", f.path)
+		} else if err == nil && os.SameFile(info, source) {
+			return usagef("%s is the input; choose another --out", f.path)
+		} else if path == filepath.Dir(path) {
+			break
+		}
+	}
+	return err
 }
 
 // hidden returns the path of a file beside the output. Readers of a directory of tables skip it.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway/csvask"
+	"github.com/cerberus-host/cerberus/cmd/internal/table/parquet"
 )
 
 func row(i int) client.Row { return client.Row{Line: i, Cells: []string{strconv.Itoa(i)}} }
@@ -177,4 +178,22 @@ func FuzzCheckpoint(f *testing.F) {
 			t.Errorf("an empty output has %+v", out.Progress())
 		}
 	})
+}
+
+// TestRefusedBeforeTheFirstRow covers the outputs that would fail only after a payment.
+func TestRefusedBeforeTheFirstRow(t *testing.T) {
+	dir, wide, inside := t.TempDir(), run("a"), run("a")
+	for i := range parquet.ColumnsMax {
+		wide.Layout.Numbers = append(wide.Layout.Numbers, strconv.Itoa(i))
+	}
+	var err error
+	if inside.Source, err = os.Stat(filepath.Dir(dir)); err != nil {
+		t.Fatal(err)
+	}
+	for want, r := range map[string]Run{"has at most 65534": wide, "inside the input's": inside} {
+		_, err := Open(filepath.Join(dir, "a.parquet"), r, input)
+		if !errors.Is(err, client.ErrUsage) || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+	}
 }

@@ -2,20 +2,23 @@ package parquet
 
 import (
 	"bufio"
+	"cmp"
+	"encoding/gob"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"math"
 	"os"
 	"runtime/debug"
 	"runtime/metrics"
 	"strconv"
+	"strings"
 	"sync/atomic"
 	"time"
 	"unicode/utf8"
 
 	pq "github.com/parquet-go/parquet-go"
+	"github.com/parquet-go/parquet-go/encoding"
 	meta "github.com/parquet-go/parquet-go/format"
 )
 
@@ -28,25 +31,24 @@ const (
 	RowBytesMax = 256 << 10
 	// The values of a file may have inflationMax times its size, and inflationBytes more.
 	inflationMax, inflationBytes = 1000, 1 << 30
-	// batchRows is the number of values that are taken from a page at once.
-	batchRows = 256
+
+	// With datasetFlag, the child's input is a [dataset] in gob. With verifyFlag and a number of rows,
+	// it prints only a contradiction between the columns and the file's statistics.
+	datasetFlag, verifyFlag = "--dataset", "--verify="
 )
 
 var errMemory = fmt.Errorf("the Parquet file needs more than %d MiB of memory: it is corrupt, or "+
 	"must be written with smaller pages and row groups", MemoryBytesMax>>20)
 
-// Child is the main function of the process that reads a file. Without arguments it prints the
-// schema, and otherwise the columns with those indices. The process must exit when Child returns,
-// because a reader that has exceeded the memory limit is still running.
-func Child(file *os.File, args []string, stdout io.Writer) error {
-	info, err := file.Stat()
-	if err != nil {
-		return err
-	}
+// Child is the main function of the process that reads a table. Without the indices of columns as
+// arguments it prints the schema, and otherwise those columns. The process must exit when Child
+// returns, because a reader that has exceeded the memory limit is still running.
+func Child(stdin *os.File, args []string, stdout io.Writer) error {
 	debug.SetMemoryLimit(MemoryBytesMax / 2)
 	debug.SetMaxStack(MemoryBytesMax / 8)
-	r, done := &reader{out: bufio.NewWriterSize(stdout, 2*RowBytesMax)}, make(chan error, 1)
-	go func() { done <- r.read(file, info.Size(), args) }()
+	r := &reader{stdin: stdin, out: bufio.NewWriterSize(stdout, 2*RowBytesMax), room: inflationBytes}
+	done := make(chan error, 1)
+	go func() { done <- r.run(args) }()
 	memory := []metrics.Sample{
 		{Name: "/memory/classes/total:bytes"}, {Name: "/memory/classes/heap/released:bytes"},
 	}
@@ -62,117 +64,207 @@ func Child(file *os.File, args []string, stdout io.Writer) error {
 	}
 }
 
-// reader converts a file.
+// reader converts a table.
 type reader struct {
+	stdin *os.File
 	// out is flushed only at the end of a row.
 	out *bufio.Writer
-	// row is the number of the row that is being read, from 1, and column the name of its column.
-	row    atomic.Int64
-	column atomic.Pointer[string]
+	// verify is the number of rows that remain to be verified, if verifies is set.
+	verify   int64
+	verifies bool
+	// file and column are the names of those that are being read, and row is the number of the row in
+	// that file, from 1.
+	file, column atomic.Pointer[string]
+	row          atomic.Int64
 	// room is the number of bytes that further values may have.
 	room int64
 }
 
 // place returns the beginning of an error's text.
-func (r *reader) place() string {
-	if name := r.column.Load(); name != nil {
-		return fmt.Sprintf("row %d, column %.80q: ", r.row.Load(), *name)
+func (r *reader) place() (text string) {
+	if name := r.file.Load(); name != nil && *name != "" {
+		text = fmt.Sprintf("file %.200q: ", *name)
 	}
-	return ""
+	if name := r.column.Load(); name != nil {
+		text += fmt.Sprintf("row %d, column %.80q: ", r.row.Load(), *name)
+	}
+	return text
 }
 
-// limitError is the error of a file that may be valid.
-type limitError struct{ error }
+// plainError is an error that already names its cause and a fix.
+type plainError struct{ error }
 
-func (r *reader) read(file io.ReaderAt, size int64, args []string) (err error) {
+// errVerified ends a verification before the end of the table.
+var errVerified = errors.New("verified")
+
+func (r *reader) run(args []string) (err error) {
 	defer func() {
 		if cause := recover(); cause != nil {
 			err = fmt.Errorf("%v", cause)
 		}
-		if err != nil && !errors.As(err, new(limitError)) {
-			err = fmt.Errorf("the Parquet file is truncated, corrupt or encrypted (%.200w): copy or write it "+
-				"again", err)
-		}
-		if err != nil {
-			err = fmt.Errorf("%s%w", r.place(), err)
-		}
-		err = errors.Join(err, r.out.Flush())
+		err = errors.Join(r.explain(err), r.out.Flush())
 	}()
-	f, err := pq.OpenFile(file, size, pq.SkipPageIndex(true), pq.SkipBloomFilters(true))
-	if err != nil {
-		return err
+	d, indices := &dataset{Parts: []part{{}}}, []int(nil)
+	for _, arg := range args {
+		rows, verifies := strings.CutPrefix(arg, verifyFlag)
+		n, _ := strconv.Atoi(rows) // The parent has written it.
+		switch {
+		case arg == datasetFlag:
+			d = new(dataset)
+			if err := gob.NewDecoder(r.stdin).Decode(d); err != nil {
+				return err
+			}
+		case verifies:
+			r.verify, r.verifies = int64(n), true
+		default:
+			indices = append(indices, n)
+		}
 	}
-	schema, err := describe(f)
-	if err != nil {
-		return err
+	if d.Columns == nil {
+		schema, err := r.describe(d)
+		if err != nil {
+			return err
+		}
+		if d.Columns = schema.Columns; indices == nil {
+			return json.NewEncoder(r.out).Encode(schema)
+		}
 	}
-	if len(args) == 0 {
-		return json.NewEncoder(r.out).Encode(schema)
+	return r.each(d, func(p *part, f *pq.File) error { return r.readFile(d, indices, p, f) })
+}
+
+// explain adds the place, the cause and a fix to an error.
+func (r *reader) explain(err error) error {
+	switch {
+	case err == nil || errors.Is(err, errVerified):
+		return nil
+	case errors.As(err, new(plainError)):
+	case errors.Is(err, encoding.ErrNotSupported) || strings.Contains(err.Error(), "unsupported"):
+		err = fmt.Errorf("the Parquet file uses a feature that is not supported (%.200w): write it "+
+			"again with pyarrow's default settings", err)
+	default:
+		err = fmt.Errorf("the Parquet file is truncated, corrupt or encrypted (%.200w): copy or write it "+
+			"again", err)
 	}
-	columns := make([]*cursor, len(args))
-	for i, arg := range args {
-		index, _ := strconv.Atoi(arg) // The parent has written it.
-		columns[i] = newCursor(f.Root().Columns()[index])
-	}
-	r.room = inflationBytes + inflationMax*size
-	for _, group := range f.RowGroups() {
-		if err := r.readGroup(group, columns); err != nil {
+	return fmt.Errorf("%s%w", r.place(), err)
+}
+
+// each opens the files of a dataset in turn.
+func (r *reader) each(d *dataset, use func(*part, *pq.File) error) error {
+	for i := range d.Parts {
+		r.file.Store(&d.Parts[i].Name)
+		r.column.Store(nil)
+		r.row.Store(0)
+		if err := r.open(&d.Parts[i], use); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func describe(f *pq.File) (*File, error) {
-	schema := new(File)
-	for i, group := range f.RowGroups() {
-		n := group.NumRows()
-		if schema.Rows += int(n); n < 0 || n > GroupRowsMax || schema.Rows > math.MaxInt32/2 {
-			return nil, limitError{fmt.Errorf("row group %d of the Parquet file has %d rows; the limits are "+
-				"%d for a group and %d for a file: write smaller ones", i+1, n, GroupRowsMax, math.MaxInt32/2)}
+func (r *reader) open(p *part, use func(*part, *pq.File) error) (err error) {
+	file := r.stdin
+	if p.Path != "" {
+		if file, err = os.Open(p.Path); err != nil {
+			return plainError{err}
+		}
+		defer func() { _ = file.Close() }()
+	}
+	info, err := file.Stat()
+	if err != nil {
+		return plainError{err}
+	}
+	head := make([]byte, len("PAR1"))
+	_, _ = file.ReadAt(head, 0) // OpenFile reports the error.
+	switch {
+	case p.Path != "" && (info.Size() != p.Size || info.ModTime().UnixNano() != p.Modified):
+		return plainError{errors.New("the file changed while it was read")}
+	case string(head) == "PARE":
+		return plainError{errors.New("encrypted Parquet is not supported: write a decrypted copy")}
+	case p.Name != "" && string(head) != "PAR1":
+		return plainError{errors.New("a directory is read as one Parquet table, but this file is not " +
+			"Parquet: move it, or ask about each file")}
+	}
+	f, err := pq.OpenFile(file, info.Size(), pq.SkipPageIndex(true), pq.SkipBloomFilters(true))
+	if err != nil {
+		return err
+	}
+	r.room += inflationMax * info.Size()
+	return use(p, f)
+}
+
+func (r *reader) readFile(d *dataset, indices []int, p *part, f *pq.File) error {
+	var columns, stored []*cursor
+	for g, group := range f.RowGroups() {
+		if group.NumRows() == 0 {
+			continue
+		}
+		for _, i := range indices[len(columns):] {
+			c := newCursor(d, i, p, f)
+			if columns = append(columns, c); c.column != nil {
+				stored = append(stored, c)
+			}
+		}
+		for _, c := range stored {
+			c.pages, c.page, c.values = group.ColumnChunks()[c.column.Index()].Pages(), nil, nil
+			chunk := &f.Metadata().RowGroups[g].Columns[c.column.Index()].MetaData
+			c.onlyNulls = chunk.Statistics.NullCount == group.NumRows()
+		}
+		var err error
+		if r.verifies {
+			err = r.verifyGroup(f.Metadata(), g, stored)
+		} else {
+			err = r.readGroup(group.NumRows(), columns)
+		}
+		for _, c := range stored {
+			_ = c.pages.Close()
+		}
+		if err != nil {
+			return err
 		}
 	}
-	for _, c := range f.Root().Columns() {
-		kind, _ := formatOf(c)
-		schema.Columns = append(schema.Columns, Column{Name: c.Name(), Kind: kind, Members: members(c)})
-	}
-	return schema, nil
+	return nil
 }
 
-func members(c *pq.Column) (names []string) {
-	for _, inner := range c.Columns() {
-		names = append(append(names, inner.Name()), members(inner)...)
-	}
-	return names
-}
-
-func (r *reader) readGroup(group pq.RowGroup, columns []*cursor) error {
+// verifyGroup decodes a row group, and prints the first contradiction with its statistics. It goes
+// row by row, so that it covers all rows before a page that cannot be decoded.
+func (r *reader) verifyGroup(m *meta.FileMetaData, g int, columns []*cursor) (err error) {
+	group := &m.RowGroups[g]
 	for _, c := range columns {
-		c.pages, c.page, c.values = group.ColumnChunks()[c.index].Pages(), nil, nil
-		defer func() { _ = c.pages.Close() }()
+		recorded := &group.Columns[c.column.Index()].MetaData.Statistics
+		c.summary = newSummary(c.column, recorded, len(m.ColumnOrders) > 0)
 	}
+	for row := int64(0); row < group.NumRows && err == nil; row++ {
+		for i := 0; i < len(columns) && err == nil; i++ {
+			var v pq.Value
+			if v, err = columns[i].next(r.out); err == nil {
+				columns[i].summary.add(v)
+			}
+		}
+	}
+	for _, c := range columns {
+		if wrong := c.summary.check(err == nil); wrong != nil {
+			_, err = fmt.Fprintf(r.out, "%scolumn %.80q of row group %d has %v, which the file's statistics "+
+				"record: the file is corrupt or is decoded wrongly; copy it again, or rewrite it with "+
+				"pyarrow\n", r.place(), c.name, g+1, wrong)
+			return cmp.Or(err, errVerified)
+		}
+	}
+	if r.verify -= group.NumRows; r.verify <= 0 {
+		return errVerified
+	}
+	return err
+}
+
+func (r *reader) readGroup(rows int64, columns []*cursor) (err error) {
 	var line []byte
-	for range group.NumRows() {
+	for range rows {
 		r.row.Add(1)
 		line = append(line[:0], '{')
 		for _, c := range columns {
 			r.column.Store(&c.name)
-			if len(c.values) == 0 {
-				if err := c.fill(r.out); err != nil {
-					return err
-				}
+			if line, err = r.appendMember(line, c); err != nil {
+				return err
 			}
-			v := c.values[0]
-			if c.values = c.values[1:]; v.IsNull() {
-				continue
-			}
-			if err := r.check(c, v, len(line)); err != nil {
-				return limitError{fmt.Errorf("%w: leave the column out with --ignore", err)}
-			}
-			if len(line) > 1 {
-				line = append(line, ',')
-			}
-			line = c.format(append(line, c.key...), v)
 		}
 		if r.out.Available() <= len(line)+1 {
 			_ = r.out.Flush() // Write returns the error.
@@ -182,6 +274,29 @@ func (r *reader) readGroup(group pq.RowGroup, columns []*cursor) error {
 		}
 	}
 	return nil
+}
+
+// appendMember adds a column's next value to a row, unless it is null.
+func (r *reader) appendMember(line []byte, c *cursor) (_ []byte, err error) {
+	var v pq.Value
+	if c.column != nil {
+		if v, err = c.next(r.out); err != nil {
+			return nil, err
+		}
+	}
+	if v.IsNull() && c.constant == nil {
+		return line, nil
+	}
+	if len(line) > 1 {
+		line = append(line, ',')
+	}
+	if line = append(line, c.key...); c.constant != nil {
+		return append(line, c.constant...), nil
+	}
+	if err := r.check(c, v, len(line)); err != nil {
+		return nil, plainError{fmt.Errorf("%w: leave the column out with --ignore", err)}
+	}
+	return c.format(line, v), nil
 }
 
 // check counts the bytes of a value that follows others in its row.
@@ -198,55 +313,4 @@ func (r *reader) check(c *cursor, v pq.Value, before int) error {
 		return errors.New("the value is binary, not UTF-8 text")
 	}
 	return nil
-}
-
-// A cursor reads the values of a flat column, with one page in memory.
-type cursor struct {
-	name string
-	// key is the name as that of a JSON member, with its colon.
-	key    []byte
-	index  int
-	format format
-	// isText reports that the bytes of a value are its text.
-	isText bool
-
-	pages  pq.Pages
-	page   pq.Page
-	reader pq.ValueReader
-	// values are the unread ones in buffer.
-	values []pq.Value
-	buffer [batchRows]pq.Value
-}
-
-func newCursor(c *pq.Column) *cursor {
-	_, f := formatOf(c)
-	_, isDecimal := logicalType(c).(*meta.DecimalType)
-	return &cursor{
-		name: c.Name(), key: append(appendText(nil, c.Name()), ':'), index: c.Index(), format: f,
-		isText: c.Type().Kind() == pq.ByteArray && !isDecimal,
-	}
-}
-
-// fill reads further values. It flushes the rows so far before it decodes a page, which may end the
-// process.
-func (c *cursor) fill(out *bufio.Writer) (err error) {
-	for {
-		if c.page != nil {
-			n, err := c.reader.ReadValues(c.buffer[:])
-			if c.values = c.buffer[:n]; n > 0 {
-				return nil
-			}
-			if !errors.Is(err, io.EOF) {
-				return errors.Join(io.ErrNoProgress, err)
-			}
-			pq.Release(c.page)
-		}
-		if err := out.Flush(); err != nil {
-			return err
-		}
-		if c.page, err = c.pages.ReadPage(); err != nil {
-			return fmt.Errorf("read a page: %w", err)
-		}
-		c.reader = c.page.Values()
-	}
 }

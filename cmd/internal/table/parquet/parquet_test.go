@@ -2,6 +2,7 @@ package parquet
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -9,7 +10,13 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
+	"testing/fstest"
+
+	pq "github.com/parquet-go/parquet-go"
+	"github.com/parquet-go/parquet-go/encoding/thrift"
+	meta "github.com/parquet-go/parquet-go/format"
 
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
@@ -71,6 +78,9 @@ func readAll(t *testing.T, data []byte) ([]byte, error) {
 			flat = append(flat, i)
 		}
 	}
+	if err := f.Verify(t.Context(), flat, f.Rows); err != nil {
+		return nil, err
+	}
 	lines, err := f.Read(t.Context(), flat)
 	if err != nil {
 		t.Fatal(err)
@@ -111,6 +121,127 @@ func FuzzRead(f *testing.F) {
 		for line := range bytes.Lines(lines) {
 			if !json.Valid(line) {
 				t.Errorf("the row %q is not JSON", line)
+			}
+		}
+	})
+}
+
+// changed returns the sample with other bytes in place of the first occurrence of some.
+func changed(t *testing.T, old, with []byte) []byte {
+	t.Helper()
+	if !bytes.Contains(sample(t), old) {
+		t.Fatalf("the sample lacks %q", old)
+	}
+	return bytes.Replace(sample(t), old, with, 1)
+}
+
+// TestSummary changes the values of a column, but not the statistics that were recorded for them.
+func TestSummary(t *testing.T) {
+	data := sample(t)
+	f, err := pq.OpenFile(bytes.NewReader(data), int64(len(data)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	exact := thrift.Null[bool]{V: true, Valid: true}
+	recorded := meta.Statistics{
+		NullCount: 1, MinValue: pq.Int64Value(-5).Bytes(), MaxValue: pq.Int64Value(7).Bytes(),
+		IsMaxValueExact: exact,
+	}
+	const missing = 99
+	for _, c := range []struct {
+		values []int64
+		whole  bool
+		want   string
+	}{
+		{[]int64{-5, missing, 7}, true, ""},
+		{[]int64{0, missing, 7}, true, ""}, // The minimum is only a bound.
+		{[]int64{0}, false, ""},
+		{[]int64{-6}, false, `the minimum "-6" instead of "-5"`},
+		{[]int64{0, 8}, false, `the maximum "8" instead of "7"`},
+		{[]int64{0, missing, 0}, true, `the maximum "0" instead of "7"`},
+		{[]int64{-5, 7}, true, "0 nulls instead of 1"},
+		{[]int64{missing, missing}, false, "2 nulls instead of 1"},
+	} {
+		s := newSummary(f.Root().Column("z"), &recorded, true)
+		for _, v := range c.values {
+			s.add(map[bool]pq.Value{false: pq.Int64Value(v)}[v == missing])
+		}
+		if err := s.check(c.whole); fmt.Sprint(err) != cmp.Or(c.want, "<nil>") {
+			t.Errorf("%v: got %v, want %q", c.values, err, c.want)
+		}
+	}
+}
+
+func TestEncryptedFile(t *testing.T) {
+	_, err := readAll(t, changed(t, []byte("PAR1"), []byte("PARE")))
+	if err == nil || !strings.Contains(err.Error(), "encrypted Parquet is not supported") {
+		t.Errorf("got %v", err)
+	}
+}
+
+// openDirectory writes the sample to each path below a new directory, and opens that.
+func openDirectory(t *testing.T, paths ...string) (f *File, dir string) {
+	t.Helper()
+	tree := make(fstest.MapFS)
+	for _, path := range paths {
+		tree[path] = &fstest.MapFile{Data: sample(t)}
+	}
+	dir = t.TempDir()
+	if err := os.CopyFS(dir, tree); err != nil {
+		t.Fatal(err)
+	}
+	file, err := os.Open(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = file.Close() })
+	if f, err = Open(t.Context(), file, []string{os.Args[0], childArgument}); err != nil {
+		t.Fatal(err)
+	}
+	return f, dir
+}
+
+func TestKeysOfDirectories(t *testing.T) {
+	f, dir := openDirectory(t, "n=10/zip=007/k=a%2Fb/1", "n=2.5/zip=10/k=50%/1", "_tmp/1", ".hidden",
+		"n="+hiveNull+"/zip=1/k=/z=5/1")
+	const want = `{"z":-9007199254740993,"n":10,"zip":"007","k":"a/b"}
+{"n":10,"zip":"007","k":"a/b"}
+{"z":-9007199254740993,"n":2.5,"zip":"10","k":"50%"}
+{"n":2.5,"zip":"10","k":"50%"}
+{"z":-9007199254740993,"zip":"1","k":""}
+{"zip":"1","k":""}
+`
+	got, err := f.output(t.Context(), nil, []int{0, 4, 5, 6})
+	if err != nil || string(got) != want || f.Rows != 6 || f.Columns[4].Kind != Float {
+		t.Errorf("got %s, %v, and the columns %v", got, err, f.Columns)
+	}
+	if err := os.WriteFile(filepath.Join(dir, "n=10/zip=007/k=a%2Fb/1"), nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	_, err = f.output(t.Context(), nil, []int{0})
+	if !strings.Contains(fmt.Sprint(err), "changed while") {
+		t.Errorf("a changed file gives %v", err)
+	}
+}
+
+// FuzzKey checks that the name of a directory yields valid JSON.
+func FuzzKey(f *testing.F) {
+	for _, name := range []string{
+		"a=1", "a=-0", "a=1.", "a=1.5e999", "a=%ff", "a=true", "=", "a=0x1.8p1",
+	} {
+		f.Add(name, "a=2")
+	}
+	f.Fuzz(func(t *testing.T, first, second string) {
+		d := &dataset{Parts: []part{{Path: first + "/1"}, {Path: second + "/1"}}}
+		for i := range d.Parts {
+			d.addKeys(&d.Parts[i])
+		}
+		for _, key := range d.Keys {
+			for _, p := range d.Parts {
+				text, ok := p.Values[key.Name]
+				if value := keyValue(text, key.Kind); ok && value != nil && !json.Valid(value) {
+					t.Errorf("%q is the %s %s", text, key.Kind, value)
+				}
 			}
 		}
 	})

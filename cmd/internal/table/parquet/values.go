@@ -34,7 +34,7 @@ func formatOf(c *pq.Column) (Kind, format) {
 	}
 	switch t := logicalType(c).(type) {
 	case *meta.NullType:
-		return Text, func(b []byte, _ pq.Value) []byte { return append(b, "null"...) }
+		return null, func(b []byte, _ pq.Value) []byte { return append(b, "null"...) }
 	case *meta.DecimalType:
 		if t.Scale < 0 || t.Scale > decimalDigitsMax {
 			return Unsupported, nil
@@ -53,6 +53,8 @@ func formatOf(c *pq.Column) (Kind, format) {
 			u := v.ByteArray()
 			return fmt.Appendf(b, `"%x-%x-%x-%x-%x"`, u[:4], u[4:6], u[6:8], u[8:10], u[10:])
 		}
+	case *meta.Float16Type:
+		return Float, func(b []byte, v pq.Value) []byte { return appendFloat(b, half(v.ByteArray())) }
 	case *meta.IntType:
 		if !t.IsSigned && t.BitWidth == 64 { // It may not fit an Integer.
 			return Text, func(b []byte, v pq.Value) []byte { return strconv.AppendUint(b, v.Uint64(), 10) }
@@ -97,6 +99,21 @@ func integer(v pq.Value) int64 {
 		return int64(v.Int32())
 	}
 	return v.Int64()
+}
+
+// half returns the value of a little-endian IEEE 754 number of 16 bits.
+func half(b []byte) float64 {
+	sign, exponent := 1-2*float64(b[1]>>7), int(b[1]>>2&31)
+	fraction := float64(int(b[1]&3)<<8 | int(b[0]))
+	switch {
+	case exponent == 0:
+		return sign * math.Ldexp(fraction, -24)
+	case exponent < 31:
+		return sign * math.Ldexp(1024+fraction, exponent-25)
+	case fraction == 0:
+		return math.Inf(int(sign))
+	}
+	return math.NaN()
 }
 
 func appendText(b []byte, text string) []byte {

@@ -13,6 +13,9 @@ import (
 // writtenGroupRows is the number of rows in a written row group, which is kept in memory.
 const writtenGroupRows = 1 << 15
 
+// ColumnsMax is the largest number of columns that [Write] takes.
+const ColumnsMax = pq.MaxColumnIndex
+
 // Write writes a table whose cells are given as texts, with metadata for its footer. An empty text
 // is null. The columns have distinct names, and no kind is [Unsupported].
 func Write(
@@ -21,6 +24,8 @@ func Write(
 	options := []pq.WriterOption{
 		pq.NewSchema("scores", newGroup(columns)), pq.Compression(&pq.Snappy),
 		pq.MaxRowsPerRowGroup(writtenGroupRows), pq.PageBufferSize(64 << 10),
+		// Some readers, such as fastparquet, know only these.
+		pq.DataPageVersion(1), pq.DefaultEncoding(&pq.Plain),
 	}
 	for key, value := range metadata {
 		options = append(options, pq.KeyValueMetadata(key, value))

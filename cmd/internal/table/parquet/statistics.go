@@ -1,0 +1,109 @@
+package parquet
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"math"
+
+	pq "github.com/parquet-go/parquet-go"
+	meta "github.com/parquet-go/parquet-go/format"
+)
+
+// A summary has the statistics of the values that were decoded from a column chunk. Comparing them
+// with those that the writer recorded reveals damage without a checksum, and faults of the decoder.
+type summary struct {
+	// recorded is from the file's footer.
+	recorded *meta.Statistics
+	kind     pq.Kind
+	// compare is nil if the recorded bounds cannot be used.
+	compare func(a, b pq.Value) int
+
+	nulls     int64
+	low, high pq.Value
+}
+
+// newSummary returns an empty summary. ordered reports that the file defines the order of its
+// bounds. The deprecated fields min and max are not used, since writers disagreed on their order.
+func newSummary(c *pq.Column, recorded *meta.Statistics, ordered bool) *summary {
+	s := &summary{recorded: recorded, kind: c.Type().Kind()}
+	if ordered {
+		s.compare = orderOf(c)
+	}
+	return s
+}
+
+// orderOf returns the order of a column's values, or nil for a type whose bounds are undefined or
+// were written wrongly by common libraries.
+func orderOf(c *pq.Column) func(a, b pq.Value) int {
+	t, isInt := logicalType(c).(*meta.IntType)
+	_, isDecimal := logicalType(c).(*meta.DecimalType)
+	switch kind := c.Type().Kind(); {
+	case isInt && !t.IsSigned:
+		return func(a, b pq.Value) int { return cmp.Compare(uint64(integer(a)), uint64(integer(b))) }
+	case kind == pq.Boolean, kind == pq.Int32, kind == pq.Int64:
+		return func(a, b pq.Value) int { return cmp.Compare(integer(a), integer(b)) }
+	case kind == pq.Float, kind == pq.Double:
+		return func(a, b pq.Value) int { return cmp.Compare(float(a), float(b)) }
+	case kind == pq.ByteArray && !isDecimal:
+		return func(a, b pq.Value) int { return bytes.Compare(a.ByteArray(), b.ByteArray()) }
+	}
+	return nil
+}
+
+// float returns a floating-point value, or 0 for any other.
+func float(v pq.Value) float64 {
+	switch v.Kind() { //nolint:exhaustive // The others are not floating-point.
+	case pq.Float:
+		return float64(v.Float())
+	case pq.Double:
+		return v.Double()
+	}
+	return 0
+}
+
+func (s *summary) add(v pq.Value) {
+	switch {
+	case v.IsNull():
+		s.nulls++
+	case s.compare == nil || math.IsNaN(float(v)):
+	case s.low.IsNull():
+		s.low, s.high = v.Clone(), v.Clone()
+	case s.compare(v, s.low) < 0:
+		s.low = v.Clone()
+	case s.compare(v, s.high) > 0:
+		s.high = v.Clone()
+	}
+}
+
+// check compares the summary with the recorded statistics. whole reports that it has all values of
+// the chunk. A bound that is not marked as exact need not be a value.
+func (s *summary) check(whole bool) error {
+	r := s.recorded
+	// An absent count is decoded as 0, but a writer that records bounds also counts nulls.
+	if counted := r.NullCount > 0 || r.MinValue != nil; counted &&
+		(s.nulls > r.NullCount || whole && s.nulls < r.NullCount) {
+		return fmt.Errorf("%d nulls instead of %d", s.nulls, r.NullCount)
+	}
+	for _, end := range []struct {
+		name     string
+		decoded  pq.Value
+		recorded []byte
+		exact    bool
+		outward  int
+	}{
+		{"minimum", s.low, r.MinValue, r.IsMinValueExact.V, -1},
+		{"maximum", s.high, r.MaxValue, r.IsMaxValueExact.V, 1},
+	} {
+		if end.decoded.IsNull() || len(end.recorded) == 0 ||
+			s.kind != pq.ByteArray && len(end.recorded) != len(end.decoded.Bytes()) {
+			continue
+		}
+		bound := s.kind.Value(end.recorded)
+		if order := s.compare(end.decoded, bound); !math.IsNaN(float(bound)) &&
+			(order == end.outward || order != 0 && whole && end.exact) {
+			return fmt.Errorf("the %s %.40q instead of %.40q", end.name, end.decoded, bound)
+		}
+	}
+	return nil
+}
