@@ -308,7 +308,7 @@ linters:
         text: fmt\.Fprint
       # Tools of developers and authors call go and git with arguments of their own, and
       # read and write source files, which everyone may read.
-      - path: ^(tools|test/(simulate|upgrade)|cmd/internal/(bench|compileonce|author/toolchain)|internal/(goldentest|learn)|sdk-wasm/braintest)/
+      - path: ^(tools|test/(simulate|upgrade)|cmd/internal/(bench|author/toolchain)|internal/(compileonce|goldentest|learn)|sdk-wasm/braintest)/
         linters:
           - gosec
         text: G(204|301|306|703)

@@ -14,6 +14,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/hostcall"
 	"github.com/cerberus-host/cerberus/host/hosttest"
 	"github.com/cerberus-host/cerberus/host/runtime"
+	"github.com/cerberus-host/cerberus/internal/compileonce"
 	"github.com/cerberus-host/cerberus/internal/ctxmutex"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 	"github.com/cerberus-host/cerberus/internal/recipe/pack"
@@ -90,7 +91,9 @@ func TestHonestBrainsHaveGasToSpare(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	sandbox, err := runtime.New(t.Context(), runtime.Config{RunTimeout: time.Hour})
+	sandbox, err := runtime.New(t.Context(), runtime.Config{
+		RunTimeout: time.Hour, Compiler: compileonce.Command(),
+	})
 	if err != nil {
 		t.Fatal(err)
 	}

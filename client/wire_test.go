@@ -18,6 +18,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/host/hosttest"
 	"github.com/cerberus-host/cerberus/host/runtime"
+	"github.com/cerberus-host/cerberus/internal/compileonce"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
 )
@@ -191,7 +192,9 @@ func newUserWith(tb testing.TB, url string, store client.Store, development bool
 // newUserBy makes a client that has a sandbox of its own and takes insecure parameter sets.
 func newUserBy(tb testing.TB, cfg client.Config) *user {
 	tb.Helper()
-	sandbox, err := runtime.New(tb.Context(), runtime.Config{RunTimeout: time.Hour})
+	sandbox, err := runtime.New(tb.Context(), runtime.Config{
+		RunTimeout: time.Hour, Compiler: compileonce.Command(),
+	})
 	if err != nil {
 		tb.Fatal(err)
 	}

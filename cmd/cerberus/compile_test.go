@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cerberus-host/cerberus/cmd/internal/compileonce"
 	"github.com/cerberus-host/cerberus/host/runtime"
+	"github.com/cerberus-host/cerberus/internal/compileonce"
 )
 
 // compilesItself is in the environment of a cerberus that really compiles.

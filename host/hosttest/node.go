@@ -16,6 +16,7 @@ import (
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/config"
 	"github.com/cerberus-host/cerberus/host/identity"
+	"github.com/cerberus-host/cerberus/internal/compileonce"
 	"github.com/cerberus-host/cerberus/internal/slowtest"
 	"github.com/cerberus-host/cerberus/proofs/opening"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -55,7 +56,7 @@ func Options(dir string, admin *identity.Key, now func() time.Time) host.Options
 	cfg.DiskFloorBytes = 1 << 20
 	return host.Options{
 		Config: cfg, Engine: lattigo.New(), Now: now, Version: "test",
-		AllowInsecureParams: true,
+		AllowInsecureParams: true, Compiler: compileonce.Command(),
 	}
 }
 

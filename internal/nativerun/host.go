@@ -3,6 +3,7 @@ package nativerun
 import (
 	"encoding/binary"
 	"math"
+	"sync"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/hostcall"
@@ -24,18 +25,26 @@ var (
 	_ brain.ForestHost = (*host)(nil)
 )
 
-func newHost(run *hostcall.Run) (*host, error) {
+// functions returns the host ABI by name. All runs share the map, and only read it.
+//
+//nolint:gochecknoglobals // It is a constant that is costly to compute.
+var functions = sync.OnceValues(func() (map[string]hostcall.Binding, error) {
 	bindings, err := hostcall.Bindings()
+	byName := make(map[string]hostcall.Binding)
+	for _, b := range bindings {
+		if b.Module == abi.ImportModule {
+			byName[b.Name] = b
+		}
+	}
+	return byName, err
+})
+
+func newHost(run *hostcall.Run) (*host, error) {
+	byName, err := functions()
 	if err != nil {
 		return nil, err
 	}
-	h := &host{run: run, functions: map[string]hostcall.Binding{}}
-	for _, b := range bindings {
-		if b.Module == abi.ImportModule {
-			h.functions[b.Name] = b
-		}
-	}
-	return h, nil
+	return &host{run: run, functions: byName}, nil
 }
 
 // memory is what one call's arguments lie in.

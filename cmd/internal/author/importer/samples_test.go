@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/internal/compileonce"
 	format "github.com/cerberus-host/cerberus/proto/gen/onnx"
 )
 
@@ -136,6 +137,7 @@ func people(t *testing.T, n int, header string) string {
 func options(t *testing.T, model, data string) importer.Options {
 	t.Helper()
 	return importer.Options{
-		Model: model, Data: data, Out: t.TempDir(), Agree: 0.99,
+		Compiler: compileonce.Command(),
+		Model:    model, Data: data, Out: t.TempDir(), Agree: 0.99,
 	}
 }

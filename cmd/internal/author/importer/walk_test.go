@@ -8,6 +8,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
 	"github.com/cerberus-host/cerberus/host/hostcall"
 	"github.com/cerberus-host/cerberus/host/runtime"
+	"github.com/cerberus-host/cerberus/internal/compileonce"
 	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
@@ -46,7 +47,7 @@ func TestWalkGas(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	sandbox, err := runtime.New(t.Context(), runtime.Config{})
+	sandbox, err := runtime.New(t.Context(), runtime.Config{Compiler: compileonce.Command()})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
-	"github.com/cerberus-host/cerberus/cmd/internal/compileonce"
+	"github.com/cerberus-host/cerberus/internal/compileonce"
 	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
@@ -36,7 +36,7 @@ func TestBuildOfAModule(t *testing.T) {
 	want, out := build(t, dir), filepath.Join(t.TempDir(), "new", "mine.wasm")
 	o := toolchain.BuildOptions{
 		Module: old.ModulePath, Manifest: filepath.Join(dir, "manifest.json"), Out: out,
-		Compiler: compileonce.Command(t),
+		Compiler: compileonce.Command(),
 	}
 	got, err := toolchain.Build(t.Context(), o)
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
-	"github.com/cerberus-host/cerberus/cmd/internal/compileonce"
+	"github.com/cerberus-host/cerberus/internal/compileonce"
 	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
@@ -36,7 +36,7 @@ func TestBuildTellsStrangeCalls(t *testing.T) {
 	write(t, filepath.Join(dir, "more.go"), "package main\n\nimport \"os\"\n\n"+
 		"var table, errTable = os.ReadFile(\"table.txt\")\n\nfunc init() { println(table, errTable) }\n")
 	_, err := toolchain.Build(t.Context(), toolchain.BuildOptions{
-		Dir: dir, Out: t.TempDir(), Compiler: compileonce.Command(t),
+		Dir: dir, Out: t.TempDir(), Compiler: compileonce.Command(),
 	})
 	if !errors.Is(err, abi.ErrModule) || !strings.Contains(err.Error(),
 		"more.go:5 uses os.ReadFile: a Brain has no file system; embed the file with go:embed") {

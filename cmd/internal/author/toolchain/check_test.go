@@ -12,16 +12,16 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
-	"github.com/cerberus-host/cerberus/cmd/internal/compileonce"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/host/api"
 	w "github.com/cerberus-host/cerberus/host/wasmtest"
+	"github.com/cerberus-host/cerberus/internal/compileonce"
 	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
 func check(t *testing.T, o toolchain.CheckOptions) *toolchain.CheckReport {
 	t.Helper()
-	o.Compiler = compileonce.Command(t)
+	o.Compiler = compileonce.Command()
 	r, err := toolchain.Check(context.Background(), o)
 	if err != nil {
 		t.Fatal(err)

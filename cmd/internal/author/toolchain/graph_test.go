@@ -15,10 +15,10 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
-	"github.com/cerberus-host/cerberus/cmd/internal/compileonce"
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/host/hostcall"
 	"github.com/cerberus-host/cerberus/host/runtime"
+	"github.com/cerberus-host/cerberus/internal/compileonce"
 	"github.com/cerberus-host/cerberus/internal/language/executor"
 	"github.com/cerberus-host/cerberus/internal/language/languagetest"
 	"github.com/cerberus-host/cerberus/internal/slowtest"
@@ -53,7 +53,7 @@ func gemma(t *testing.T, language toolchain.Language) string {
 
 func loadBuilt(t *testing.T, b *toolchain.Built) *runtime.Module {
 	t.Helper()
-	sandbox, err := runtime.New(t.Context(), runtime.Config{Compiler: compileonce.Command(t)})
+	sandbox, err := runtime.New(t.Context(), runtime.Config{Compiler: compileonce.Command()})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -186,7 +186,7 @@ func TestBuildGraphErrors(t *testing.T) {
 		write(t, path, strings.Replace(original, test.old, test.changed, 1))
 		_, err := toolchain.Build(t.Context(), toolchain.BuildOptions{
 			Module: built.ModulePath, Manifest: filepath.Join(dir, toolchain.ManifestFile), Out: out,
-			Compiler: compileonce.Command(t),
+			Compiler: compileonce.Command(),
 		})
 		if err == nil || !strings.Contains(err.Error(), test.says) {
 			t.Errorf("%q: error %v, want %q", test.changed, err, test.says)
@@ -226,14 +226,14 @@ func TestBuildPinnedGraph(t *testing.T) {
 	manifest := filepath.Join(filepath.Dir(path), toolchain.ManifestFile)
 	write(t, manifest, string(text))
 	built, err := toolchain.Build(t.Context(), toolchain.BuildOptions{
-		Module: path, Manifest: manifest, Out: t.TempDir(), Compiler: compileonce.Command(t),
+		Module: path, Manifest: manifest, Out: t.TempDir(), Compiler: compileonce.Command(),
 	})
 	if err != nil || built.Module != facts.Module ||
 		built.ModelBytes != int64(len(readFile(t, built.ModelPath))) {
 		t.Errorf("built %+v (%v), want the module %s", built, err, facts.Module)
 	}
 	_, err = toolchain.Squeeze(t.Context(), toolchain.SqueezeOptions{
-		Module: path, Compiler: compileonce.Command(t),
+		Module: path, Compiler: compileonce.Command(),
 	})
 	if !errors.Is(err, toolchain.ErrNoPlan) {
 		t.Errorf("squeeze: error %v, want %v", err, toolchain.ErrNoPlan)

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cerberus-host/cerberus/cmd/internal/compileonce"
 	"github.com/cerberus-host/cerberus/host/hostcall"
+	"github.com/cerberus-host/cerberus/internal/compileonce"
 	"github.com/cerberus-host/cerberus/internal/recipe/sample"
 	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
@@ -25,7 +25,7 @@ func TestCompareModules(t *testing.T) {
 		t.Fatal(err)
 	}
 	brain := sample.Affine()
-	dir, compiler := brain.Write(t), compileonce.Command(t)
+	dir, compiler := brain.Write(t), compileonce.Command()
 	old := builtModule(t, dir)
 	brain.Recipe = strings.Replace(brain.Recipe, `"age (years)" 50`, `"age (years)" 49`, 1)
 	b, err := readSource(filepath.Join(dir, ManifestFile))

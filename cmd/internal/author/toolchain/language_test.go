@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
-	"github.com/cerberus-host/cerberus/cmd/internal/compileonce"
+	"github.com/cerberus-host/cerberus/internal/compileonce"
 )
 
 // needCompiler skips a test where a language cannot be compiled to WebAssembly.
@@ -166,7 +166,7 @@ func TestMissingCompilers(t *testing.T) {
 		dir := create(t, language)
 		t.Setenv("PATH", t.TempDir())
 		_, err := toolchain.Build(t.Context(), toolchain.BuildOptions{
-			Dir: dir, Out: t.TempDir(), Compiler: compileonce.Command(t),
+			Dir: dir, Out: t.TempDir(), Compiler: compileonce.Command(),
 		})
 		if !errors.Is(err, toolchain.ErrToolchain) || !strings.Contains(err.Error(), text) {
 			t.Errorf("error %v, want %q", err, text)

@@ -10,7 +10,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
-	"github.com/cerberus-host/cerberus/cmd/internal/compileonce"
+	"github.com/cerberus-host/cerberus/internal/compileonce"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 	"github.com/cerberus-host/cerberus/internal/recipe/fit"
 	"github.com/cerberus-host/cerberus/internal/recipe/pack"
@@ -44,7 +44,7 @@ func TestBuildRecipe(t *testing.T) {
 		t.Errorf("inspect says %+v", got)
 	}
 	report, err := toolchain.Check(t.Context(), toolchain.CheckOptions{
-		Module: first.ModulePath, Compiler: compileonce.Command(t),
+		Module: first.ModulePath, Compiler: compileonce.Command(),
 		Request: []byte(`{"features": {"age (years)": 66}, "sex": "male"}`),
 	})
 	if err != nil || report.Refused || !strings.Contains(report.Text(), "21 lines, followed by guest "+
@@ -72,7 +72,7 @@ func TestBuildRefusesRecipes(t *testing.T) {
 	} {
 		dir := sample.Affine().Write(t)
 		write(t, filepath.Join(dir, c.file), c.content)
-		o := toolchain.BuildOptions{Dir: dir, Out: t.TempDir(), Compiler: compileonce.Command(t)}
+		o := toolchain.BuildOptions{Dir: dir, Out: t.TempDir(), Compiler: compileonce.Command()}
 		if _, err := toolchain.Build(context.Background(), o); !errors.Is(err, c.want) {
 			t.Errorf("%s %q: %v", c.file, c.content, err)
 		}
@@ -86,7 +86,7 @@ func TestNewGuest(t *testing.T) {
 	report := filepath.Join(dir, "report.json")
 	write(t, report, `{"accuracy": 0.9, "guest": "`+gone+`"}`)
 	built, err := toolchain.Build(context.Background(), toolchain.BuildOptions{
-		Dir: dir, Out: t.TempDir(), NewGuest: true, Compiler: compileonce.Command(t),
+		Dir: dir, Out: t.TempDir(), NewGuest: true, Compiler: compileonce.Command(),
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -15,11 +15,11 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
-	"github.com/cerberus-host/cerberus/cmd/internal/compileonce"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/host/hostcall"
 	"github.com/cerberus-host/cerberus/host/registry"
 	"github.com/cerberus-host/cerberus/host/runtime"
+	"github.com/cerberus-host/cerberus/internal/compileonce"
 	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
@@ -54,7 +54,7 @@ func build(t *testing.T, dir string) *toolchain.Built {
 	t.Helper()
 	slowtest.Heavy(t)
 	b, err := toolchain.Build(context.Background(), toolchain.BuildOptions{
-		Dir: dir, Out: t.TempDir(), Compiler: compileonce.Command(t),
+		Dir: dir, Out: t.TempDir(), Compiler: compileonce.Command(),
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -111,7 +111,7 @@ func builtModuleRuns(t *testing.T, b *toolchain.Built) {
 	if abi.SumDigest(file) != b.Module || abi.SumDigest(model) != b.Model || len(b.Programs) != 1 {
 		t.Errorf("built %+v", b)
 	}
-	sandbox, err := runtime.New(ctx, runtime.Config{Compiler: compileonce.Command(t)})
+	sandbox, err := runtime.New(ctx, runtime.Config{Compiler: compileonce.Command()})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -231,7 +231,7 @@ func TestBuildErrors(t *testing.T) {
 			dir, out := author(t), t.TempDir()
 			c.change(dir)
 			_, err := toolchain.Build(context.Background(), toolchain.BuildOptions{
-				Dir: dir, Out: out, Compiler: compileonce.Command(t),
+				Dir: dir, Out: out, Compiler: compileonce.Command(),
 			})
 			if !errors.Is(err, c.want) || !strings.Contains(err.Error(), c.text) {
 				t.Errorf("error %v, want %v and %q", err, c.want, c.text)
@@ -262,7 +262,7 @@ func TestBuildReadsEveryForm(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err := toolchain.Build(t.Context(), toolchain.BuildOptions{
-		Dir: dir, Out: t.TempDir(), Compiler: compileonce.Command(t),
+		Dir: dir, Out: t.TempDir(), Compiler: compileonce.Command(),
 	})
 	if !errors.Is(err, toolchain.ErrSource) || !strings.Contains(err.Error(), "go mod init") {
 		t.Errorf("error %v", err)

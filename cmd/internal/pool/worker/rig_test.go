@@ -25,6 +25,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/hosttest"
 	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/host/runtime"
+	"github.com/cerberus-host/cerberus/internal/compileonce"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
@@ -77,7 +78,7 @@ func newRig(t *testing.T, nodes int, more ...func(*host.Options)) *rig {
 	}
 	r.urls += r.node.URL
 	var err error
-	r.sandbox, err = runtime.New(ctx, runtime.Config{})
+	r.sandbox, err = runtime.New(ctx, runtime.Config{Compiler: compileonce.Command()})
 	must(t, err)
 	t.Cleanup(func() { r.sandbox.Close(context.Background()) })
 	for brain := free; brain <= rerun; brain++ {

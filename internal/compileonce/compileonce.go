@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/cerberus-host/cerberus/host/runtime"
@@ -16,30 +17,34 @@ import (
 // command is what a test binary is called with to compile.
 const command = "compile-once"
 
-// Main runs the tests of a package, or what [Command] starts, and returns the status to exit with.
+// compiler is the result of [Command]. [Main] sets it before any test runs.
+var compiler []string //nolint:gochecknoglobals // Test helpers have no other way to reach it.
+
+// Main runs the tests of a package, or the compiler that [Command] starts, and returns the exit
+// status.
 func Main(m *testing.M) int {
+	if len(os.Args) > 2 && os.Args[1] == command {
+		return Compile(os.Args[2], os.Args[3:], os.Stdin, runtime.CompileChild)
+	}
 	program, err := os.Executable()
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		return 1
 	}
-	folder := program + ".compiled"
-	if len(os.Args) > 1 && os.Args[1] == command {
-		return Compile(folder, os.Args[2:], os.Stdin, runtime.CompileChild)
+	// The packages of one go test command share its work directory, which it removes.
+	work := filepath.Dir(filepath.Dir(program))
+	cache := filepath.Join(work, "compiled")
+	if !strings.HasPrefix(filepath.Base(work), "go-build") {
+		cache = program + ".compiled"
+		defer func() { _ = os.RemoveAll(cache) }()
 	}
-	defer func() { _ = os.RemoveAll(folder) }() // it lies in a temporary folder, beside the program
+	compiler = []string{program, command, cache}
 	return m.Run()
 }
 
-// Command returns the compiler for the configuration of a sandbox, in tests that [Main] runs.
-func Command(tb testing.TB) []string {
-	tb.Helper()
-	program, err := os.Executable()
-	if err != nil {
-		tb.Fatal(err)
-	}
-	return []string{program, command}
-}
+// Command returns the compiler for the configuration of a sandbox. Outside of [Main] it returns
+// nil, with which a sandbox compiles in its own process.
+func Command() []string { return compiler }
 
 // Compile stands in for compile, which is as [runtime.CompileChild]. What that made is kept in a
 // folder.
@@ -62,7 +67,7 @@ func Compile(folder string, args []string, code io.Reader,
 	if err := os.MkdirAll(folder, 0o700); err != nil {
 		return failed
 	}
-	// Others must never see a part of it. Whoever comes second finds the place taken.
+	// Others must never see a part of it. A second process finds the place taken.
 	stage, err := os.MkdirTemp(folder, "new-")
 	if err == nil {
 		err = os.CopyFS(stage, os.DirFS("."))
