@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"math"
 	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
@@ -137,7 +138,7 @@ func (a *analysis) node(n *onnx.Node) fact {
 	case n.Forest != nil:
 		return fact{kind: affine} // search.lowerTrees handles it
 	case kind == onnx.Linear || kind == onnx.Product && len(varying) == 1 && !divides(n, varying[0]) ||
-		prepares(n):
+		prepares(n) && (categories(n) != nil || n.Op == "Imputer" && math.IsNaN(n.Float("missing", 0))):
 		for _, in := range varying {
 			a.atom(in)
 		}

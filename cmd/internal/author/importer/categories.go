@@ -22,7 +22,9 @@ func (c *client) findCategories(m *onnx.Model, rows *ingest.Table) error {
 	}
 	for i := range c.columns {
 		if col := &c.columns[i]; encoders[i] != nil {
-			col.learn(m, encoders[i], cellsOf(rows, col.name))
+			if col.learn(m, encoders[i], cellsOf(rows, col.name)); c.sealed {
+				slices.Sort(col.values[btoi(col.open):]) // An encoder's order can be a ranking by risk.
+			}
 		}
 	}
 	return nil

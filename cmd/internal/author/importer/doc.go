@@ -11,7 +11,8 @@
 //     categories.go, missing.go and ranges.go decide which requests are answered;
 //   - trace*.go turn the steps before the first weights into formulas, and front*.go write them
 //     into the recipe; words.go, tokens.go and counts.go do the same for text;
-//   - outputs.go and tail*.go find the scores, after which the model runs in plaintext;
+//   - outputs.go and tail*.go find the scores, after which the model runs in plaintext, and check
+//     those steps against the graph;
 //   - analyse.go classifies the operators in between: affine, curve, product or unsupported;
 //   - matrices.go and curves.go recover a network's coefficients by evaluating parts of the model;
 //     sphere.go rewrites ReLU networks for inputs of unit norm;

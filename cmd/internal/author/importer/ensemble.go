@@ -17,8 +17,8 @@ type ensemble struct {
 	leaves, depth int
 	// positive is set if no score can be negative.
 	positive bool
-	// doubtful is set if [source.doubtful] holds for some branch.
-	doubtful bool
+	// doubtful has the columns in which [source.doubtful] holds for some branch.
+	doubtful map[int]bool
 	// narrowed has the columns that are rounded to 32 bits, although the trained model may not.
 	// trusted is set if the file's trees round only where the model does.
 	narrowed map[int]bool
@@ -48,7 +48,7 @@ func forests(m *onnx.Model, tensor string) []*onnx.Node {
 func (m *mapper) ensemble(ctx context.Context, v *view) (*ensemble, error) {
 	nodes, atoms := forests(m.model, v.ending.scores), []string{clientVector}
 	if len(v.found.steps) > 1 {
-		return nil, combined(nodes[0])
+		return nil, m.nonlinear(v, nodes[0])
 	}
 	for _, n := range nodes {
 		if len(m.shape(n.Inputs[0])) == 0 || m.shape(n.Outputs[0]) == nil {
@@ -65,7 +65,7 @@ func (m *mapper) ensemble(ctx context.Context, v *view) (*ensemble, error) {
 	e := &ensemble{
 		offset: slices.Clone(scores.offset), gains: slices.Repeat([]float64{1}, len(scores.offset)),
 		reaches: make(map[feature]bool), narrowed: make(map[int]bool),
-		trusted: m.model.Producer == exporter,
+		doubtful: make(map[int]bool), trusted: m.model.Producer == exporter,
 	}
 	known := make(map[string][]source)
 	for _, part := range scores.parts {
@@ -75,7 +75,7 @@ func (m *mapper) ensemble(ctx context.Context, v *view) (*ensemble, error) {
 		}
 		n, input, weights := nodes[at], nodes[at].Inputs[0], part.dense()
 		if known[input] == nil {
-			if known[input], err = m.sources(ctx, input, gridOf(v.values[input])); err != nil {
+			if known[input], err = m.sources(ctx, input); err != nil {
 				return nil, err
 			}
 		}
@@ -95,6 +95,21 @@ func (m *mapper) ensemble(ctx context.Context, v *view) (*ensemble, error) {
 		}
 	}
 	return e, nil
+}
+
+// nonlinear returns the refusal of trees with a step that is neither affine nor the client's. It
+// names the last operator that is a function of one number, since others combine the trees.
+func (m *mapper) nonlinear(v *view, trees *onnx.Node) Problem {
+	for _, n := range slices.Backward(needed(m.model, v.ending.scores)) {
+		if n.Kind() == onnx.Curve && len(forests(m.model, n.Outputs[0])) < 2 &&
+			!slices.Contains([]string{"Sigmoid", "Exp"}, n.Op) {
+			return problemOr(n, Problem{
+				"neither clients nor nodes can apply it exactly before or after trees",
+				"export the model without this step, and apply it to the table or to the answers",
+			})
+		}
+	}
+	return combined(trees)
 }
 
 // combined is the refusal of a model whose scores are more than a weighted sum of trees.
@@ -144,10 +159,13 @@ func (e *ensemble) add(n *onnx.Node, t onnx.Tree, from []source, c *client, scor
 			open = append(open, visit{no, -1, v.depth})
 			continue
 		}
-		if s.codes == nil && (s.scaled || !n.Forest.Exact && !e.trusted) {
+		rounded := s.scaled || !n.Forest.Exact && !e.trusted
+		if s.codes == nil && (rounded || c.columns[s.column].calculated()) {
 			e.narrowed[s.column] = true
 		}
-		e.doubtful = e.doubtful || s.doubtful(b)
+		if s.doubtful(b) {
+			e.doubtful[s.column] = true
+		}
 		reaches, seen := e.reaches[q.feature]
 		e.reaches[q.feature] = (reaches || !seen) && (b.Test == "<" || b.Test == ">=") == (s.factor > 0)
 		open = append(open, visit{yes, len(out), v.depth + 1}, visit{no, -1, v.depth + 1})

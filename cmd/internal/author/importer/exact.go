@@ -100,7 +100,7 @@ func (s *search) sealExactly(ctx context.Context, e *ensemble, t *table) (*draft
 	if err != nil {
 		return nil, err
 	}
-	f.shape.Approximate = e.doubtful || t.client.outside == OutsideClamp ||
+	f.shape.Approximate = len(e.doubtful) > 0 || t.client.outside == OutsideClamp ||
 		e.roundingWarnings(t) != nil
 	f.convert(e, tests, s.judge.labels == nil)
 	if err := f.describe(); err != nil {
@@ -309,8 +309,8 @@ func (s *search) answerBits(f *exactForest) int {
 		}
 	}
 	// A rounded score is off by half a step, of which its range has 0.94 * 2^bits, and by a little
-	// noise.
-	const halfSteps = 1.11
+	// noise and the client's own rounding.
+	const halfSteps = 1.13
 	bits, noise := s.options.AnswerBits, math.Ldexp(float64(f.shape.Noise), -forest.Frac)
 	for bits < abi.AnswerBitsMax &&
 		slope*slices.Max(f.gains)*(math.Ldexp(halfSteps, -bits)+noise) > exactError {

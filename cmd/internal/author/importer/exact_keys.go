@@ -68,6 +68,10 @@ func (f *exactForest) chooseKeys(
 		rows[i] = t.rows[at]
 	}
 	features, bySource := make(map[int]*pullback), make(map[int]*keyColumn)
+	cuts := make(map[int][]float64)
+	for q := range e.branches {
+		cuts[q.column] = append(cuts[q.column], q.stepFunction().cuts...)
+	}
 	for at := range c.columns {
 		if _, tested := e.reaches[feature{column: at}]; !tested {
 			continue
@@ -80,7 +84,7 @@ func (f *exactForest) chooseKeys(
 			k := &keyColumn{index: g.source, col: &c.columns[g.source], values: finiteIn(rows, g.source)}
 			bySource[g.source], f.columns = k, append(f.columns, k)
 		}
-		features[at] = newPullback(g, bySource[g.source])
+		features[at] = newPullback(g, bySource[g.source], cuts[at])
 	}
 	functions := make(map[*question]stepFunction)
 	for q := range e.branches {
@@ -243,9 +247,15 @@ type pullback struct {
 	known           map[string]stepFunction
 }
 
-// newPullback samples the function at the numbers of the rows, across the column's range and far
-// beyond it, and at its own constants, where steps such as bins and imputers change.
-func newPullback(g *function, k *keyColumn) *pullback {
+// newPullback samples the function so that no answer changes twice between two samples. cuts are
+// those of all questions about the feature.
+//
+// Unless the function [formula.rounds], it only passes on the number, its magnitude or an integer
+// beside it, or chooses by comparing those with constants. An answer can then change only at such a
+// constant or a cut, at its negative, or at a multiple of 1/2 beside these. The samples include all
+// those places and a number between any two. For other functions, which make a Brain approximate,
+// they also include the numbers of the rows, and others within and far beyond the column's range.
+func newPullback(g *function, k *keyColumn, cuts []float64) *pullback {
 	p := &pullback{function: g, key: k, known: make(map[string]stepFunction)}
 	if g.calculator == nil || !k.col.numeric() {
 		return p
@@ -260,12 +270,23 @@ func newPullback(g *function, k *keyColumn) *pullback {
 		x = append(x, far, -far)
 	}
 	for _, f := range g.calculator.order {
-		if f.kind == formulaConstant && math.Abs(f.number) < math.MaxFloat32 {
-			x = append(x, f.number, -f.number, shortest(float32(f.number)))
+		if f.kind == formulaConstant {
+			cuts = append(cuts, f.number, shortest(float32(f.number)))
 		}
 	}
-	slices.Sort(x)
-	p.samples = slices.Compact(x)
+	for _, v := range slices.Compact(slices.Sorted(slices.Values(cuts))) {
+		below, above := math.Floor(v), math.Ceil(v)
+		for _, near := range []float64{v, below - 1, below, above, above + 1} {
+			if math.Abs(v) < math.MaxFloat32 {
+				x = append(x, near, -near)
+			}
+		}
+	}
+	x = slices.Compact(slices.Sorted(slices.Values(x)))
+	for i := range x[1:] {
+		x = append(x, (x[i]+x[i+1])/2)
+	}
+	p.samples = slices.Compact(slices.Sorted(slices.Values(x)))
 	for _, v := range p.samples {
 		p.images = append(p.images, g.at(cell{number: v}))
 	}

@@ -61,6 +61,42 @@ func identical(a, b float64) bool { return a == b || math.IsNaN(a) && math.IsNaN
 // is reports whether the formula is the constant v.
 func (f *formula) is(v float64) bool { return f.kind == formulaConstant && f.number == v }
 
+// rounds reports whether a formula, which may be nil, does inexact arithmetic on a column's number.
+// Selecting, comparing and rounding to an integer are exact, and so is arithmetic on the results of
+// comparisons, which have few values.
+func (f *formula) rounds() bool {
+	if f == nil {
+		return false
+	}
+	continuous := make(map[*formula]bool)
+	for _, g := range inOrder([]*formula{f}) {
+		x := g.operands
+		if g.op == recipe.OpIf {
+			x = x[1:]
+		}
+		continuous[g] = g.kind == formulaColumn ||
+			slices.ContainsFunc(x, func(x *formula) bool { return continuous[x] })
+		switch g.op {
+		case recipe.OpMissing, recipe.OpLess, recipe.OpAtMost, recipe.OpEqual:
+			continuous[g] = false
+		case recipe.OpIf, recipe.OpSingle, recipe.OpRound, recipe.OpTrunc, recipe.OpFloor, recipe.OpCeil,
+			recipe.OpAbs, recipe.OpMin, recipe.OpMax:
+		default:
+			if continuous[g] && g.kind != formulaColumn && !g.splitsDigits() {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// splitsDigits reports whether a formula is x + x or x - round(x), which are exact.
+func (f *formula) splitsDigits() bool {
+	x := f.operands
+	return f.op == recipe.OpAdd && x[0] == x[1] ||
+		f.op == recipe.OpSub && x[1].op == recipe.OpRound && x[1].operands[0] == x[0]
+}
+
 // formulaKey identifies a constant, a pick or an operation.
 type formulaKey struct {
 	bits     uint64

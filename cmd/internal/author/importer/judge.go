@@ -62,6 +62,7 @@ func newJudge(v *view, t *table, o Options) (*judge, error) {
 	}
 	j.setLimits(o, cut(len(t.rows)).known)
 	j.ending.mix = nil // The node computes the mix.
+	j.warnOfBias()
 	if len(t.originals) > 0 {
 		return j, j.faithful(file, v.lostGaps())
 	}

@@ -78,7 +78,7 @@ func syntheticTable(m *onnx.Model) *table {
 }
 
 // evaluate returns all tensors of the model. To save memory, only those that can belong to the
-// ending, and the features of trees, have all rows of the table; the others have two.
+// ending have all rows of the table; the others have two.
 func evaluate(
 	ctx context.Context, m *onnx.Model, t *table, a answer,
 ) (map[string]*onnx.Tensor, error) {
@@ -95,9 +95,6 @@ func evaluate(
 	full := a.outputs()
 	for _, n := range needed(m, a.outputs()...) {
 		all = append(all, n.Outputs...)
-		if n.Forest != nil {
-			full = append(full, n.Inputs[0])
-		}
 	}
 	all = slices.DeleteFunc(all, func(t string) bool { return t == "" })
 	const few = 2

@@ -121,6 +121,26 @@ func (j *judge) plausible(t *table, o Options) error {
 	}
 }
 
+// warnOfBias warns if the mean of a regression's answers is far from that of its targets, and
+// chance does not explain it. A model that was trained with an offset does not record that.
+func (j *judge) warnOfBias() {
+	const deviations, share = 3, 0.2
+	rows := sequence(j.right.rows)
+	for c := range j.right.cols {
+		errs, have, want := j.values(c, rows), 0.0, 0.0
+		for i := range rows {
+			have, want = have+errs[i]/float64(len(rows)), want+j.right.row(i)[c]/float64(len(rows))
+			errs[i] -= j.right.row(i)[c]
+		}
+		if chance := deviations * math.Sqrt(variance(errs)/float64(len(rows))); math.Abs(have-want) >
+			max(chance, share*math.Abs(want)) {
+			j.warnings = append(j.warnings, fmt.Sprintf("the model's mean prediction of %s is %.3g, but the "+
+				"mean target is %.3g; if it was trained with a base_margin or init_score, name that column "+
+				"with offset= in Python's export", j.numbers[c], have, want))
+		}
+	}
+}
+
 // namedClasses reports whether a file names its classes, so that --labels cannot reorder them.
 func namedClasses(classes []string) bool { return classes != nil && !integers(classes) }
 

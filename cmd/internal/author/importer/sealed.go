@@ -41,11 +41,13 @@ func (o Options) checkSealed() error {
 }
 
 // checkSealed refuses a model whose last steps rule out a seal. The affine step of a
-// sigmoid calibration is not among those, because it is part of the last weights.
+// sigmoid calibration is not among those, because it is part of the last weights. Neither is a
+// clip, whose bounds the answers show anyway.
 func (v *view) checkSealed() error {
 	for _, line := range v.ending.steps {
 		step, ok := line.(*recipe.Apply)
-		if !ok || step.Function == recipe.ApplyPower && usualExponent(step.Numbers[0]) {
+		if !ok || step.Function == recipe.ApplyClip ||
+			step.Function == recipe.ApplyPower && usualExponent(step.Numbers[0]) {
 			continue
 		}
 		if step.Function == recipe.ApplyInterpolate || slices.ContainsFunc(step.Numbers, trained) {

@@ -174,24 +174,51 @@ func (c *client) send(slots []slot) {
 
 // hiddenSlot is a slot of the client's vector that the node computes instead.
 type hiddenSlot struct {
-	index int
-	of    func(cell) float64
+	index   int
+	formula *formula
+	of      func(cell) float64
 	// scan is nil for a function of a category.
 	scan *scan
 }
 
-// bends reports whether a function of a number leaves its line, within the range or far beyond it.
-func (h hiddenSlot) bends() bool {
-	const spans, tolerance = 256, 1e-3
-	slope, offset, ok := h.scan.line()
-	if !ok {
+// bends reports whether a function of a number leaves its line anywhere, except at the number that
+// stands for a missing value.
+func (h hiddenSlot) bends(sentinel float64) bool {
+	if _, _, ok := h.scan.line(); !ok {
 		return true
 	}
-	low, high := float64(h.scan.x[0]), float64(h.scan.x[len(h.scan.x)-1])
-	far := float64(spans * (high - low))
-	return slices.ContainsFunc([]float64{low - far, high + far}, func(x float64) bool {
-		want := float64(slope*x) + offset
-		return !(math.Abs(h.of(cell{number: x})-want) <= tolerance*(1+math.Abs(want)))
+	return slices.ContainsFunc(inOrder([]*formula{h.formula}), func(f *formula) bool {
+		constant := func(x *formula) bool { return x.kind == formulaConstant }
+		switch f.op { //nolint:exhaustive // The other operators are not linear.
+		case "", recipe.OpAdd, recipe.OpSub, recipe.OpSingle, recipe.OpMissing, recipe.OpIf:
+			return f.kind == formulaPick
+		case recipe.OpMul:
+			return !slices.ContainsFunc(f.operands, constant)
+		case recipe.OpDiv:
+			return !constant(f.operands[1])
+		case recipe.OpEqual:
+			return !slices.ContainsFunc(f.operands, func(x *formula) bool {
+				return constant(x) && float32(x.number) == float32(sentinel)
+			}) && f.operands[0].op != recipe.OpMissing
+		}
+		return true
+	})
+}
+
+// indicates reports whether a formula only tells whether a column has one of some codes. Those are
+// public, so a client can compute it, and no grid makes a known code of 1.4.
+func (f *formula) indicates() bool {
+	flag := func(x *formula) bool {
+		return x.op == recipe.OpIf || x.op == recipe.OpEqual ||
+			x.kind == formulaConstant && !trained(x.number)
+	}
+	return flag(f) && !slices.ContainsFunc(inOrder([]*formula{f}), func(g *formula) bool {
+		if g.op == recipe.OpIf {
+			return !flag(g.operands[1]) || !flag(g.operands[2])
+		}
+		return g.kind != formulaConstant && g.kind != formulaColumn && !slices.Contains([]recipe.Operator{
+			recipe.OpTrunc, recipe.OpSingle, recipe.OpEqual, recipe.OpMissing, recipe.OpMax,
+		}, g.op)
 	})
 }
 
@@ -205,14 +232,16 @@ func (s *search) hiddenSlots(t *table) (axes []*axis, hidden map[*axis][]hiddenS
 		if err != nil {
 			return nil, nil, err
 		}
-		if g.calculator == nil {
+		f := c.columns[own.column].formula
+		if g.calculator == nil || f.indicates() {
 			continue
 		}
 		at := slices.IndexFunc(axes, func(a *axis) bool { return a.column == g.source })
 		if at < 0 {
 			at, axes = len(axes), append(axes, newAxis(t, s.known, g.source))
 		}
-		h := hiddenSlot{index: i, of: func(v cell) float64 { return own.valueOf(g.at(v), slots) }}
+		h := hiddenSlot{index: i, formula: f}
+		h.of = func(v cell) float64 { return own.valueOf(g.at(v), slots) }
 		if axes[at].col.numeric() {
 			h.scan = axes[at].scan(h.of)
 		}
@@ -252,8 +281,8 @@ func (s *search) conceal(t *table) error {
 		if !r.addAffine(c, a, hidden[a]) {
 			stepped = append(stepped, a)
 		}
-		if a.col.ranged() && (slices.Contains(stepped, a) ||
-			slices.ContainsFunc(hidden[a], hiddenSlot.bends)) {
+		bends := func(h hiddenSlot) bool { return h.bends(a.col.missingNumber()) }
+		if a.col.ranged() && (slices.Contains(stepped, a) || slices.ContainsFunc(hidden[a], bends)) {
 			s.ranged = a.col.name
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
 // Sealed describes the information that the module and the answers of a sealed Brain reveal.
@@ -43,7 +44,7 @@ func (s *search) sealedReport(c *client, f *fitted, d *draft) *Sealed {
 	r := &Sealed{
 		AnswerBits: s.options.AnswerBits, Bits: d.rounding.Bits(), Linear: len(f.layers) == 1,
 		Rounding: f.gain * slices.Max(slices.Collect(maps.Values(d.rounding.Errors()))),
-		Public:   c.publicParts(),
+		Public:   append(c.publicParts(), s.judge.ending.publicParts()...),
 	}
 	r.Numbers = r.Bits / r.AnswerBits
 	if largest := most(s.atCorners.v); largest > 0 && finite(largest) {
@@ -94,7 +95,15 @@ func roughly(n int) int {
 
 // publicParts describes the information in the client's part of a sealed model.
 func (c *client) publicParts() []string {
-	parts := []string{some(c.asked(), "column") + " with their ranges and categories"}
+	parts, names := []string{some(c.asked(), "column") + " with their ranges"}, 0
+	for _, col := range c.columns {
+		if col.asked() {
+			names += len(col.choices()) + len(col.codes)
+		}
+	}
+	if names > 0 {
+		parts[0] += " and " + some(names, "category name")
+	}
 	steps, stepped := 0, make(map[int]bool)
 	for _, s := range c.slots {
 		if s.kind == slotStep {
@@ -110,6 +119,27 @@ func (c *client) publicParts() []string {
 	}
 	if len(c.front.calculator.order) > 0 {
 		parts = append(parts, "the first steps, which have no trained parameters")
+	}
+	return parts
+}
+
+// publicParts describes the parameters of the client's last steps.
+func (e ending) publicParts() (parts []string) {
+	var bounds []string
+	for _, line := range e.steps {
+		if step, ok := line.(*recipe.Apply); ok && step.Function == recipe.ApplyClip {
+			for _, v := range step.Numbers {
+				if math.Abs(v) < math.MaxFloat32 {
+					bounds = append(bounds, number(shortest(float32(v))))
+				}
+			}
+		}
+	}
+	if bounds != nil {
+		parts = append(parts, "the limits of its last steps ("+list(distinct(bounds))+")")
+	}
+	if len(e.bias) == 2 {
+		parts = append(parts, fmt.Sprintf("the decision threshold (%.4g)", (1+e.bias[0]-e.bias[1])/2))
 	}
 	return parts
 }

@@ -27,6 +27,8 @@ type ending struct {
 	classes []string
 	// alone reports that the Brain answers the label without the numbers.
 	alone bool
+	// coupled reports that the model only approximates the numbers, by iteration.
+	coupled bool
 }
 
 // forms returns the lines that apply the named forms.
@@ -162,7 +164,8 @@ func cuts(m *onnx.Model, outputs ...string) []string {
 	return slices.Compact(out)
 }
 
-// tail searches for the ending of a model. It tests candidates against the model's outputs.
+// tail searches for the ending of a model. It tests candidates against the model's outputs for the
+// rows, and then against its graph.
 type tail struct {
 	*view
 	answer answer
@@ -202,8 +205,8 @@ func (v *view) findEnding(n int) error {
 	}
 }
 
-// search returns an ending that reproduces the outputs on all rows. It takes the earliest tensor
-// from which one of [endings] does.
+// search returns an ending that reproduces the outputs. It takes the earliest tensor from which one
+// of [endings] does.
 func (t *tail) search() (ending, bool) {
 	all := cuts(t.model, t.answer.outputs()...)
 	if t.answer.numbers == "" {
@@ -230,7 +233,7 @@ func (t *tail) search() (ending, bool) {
 			for _, steps := range endings() {
 				for _, least := range []bool{false, true} {
 					e := ending{scores: cut, mix: mix, steps: steps, least: least, bias: bias}
-					if t.fits(&e, scores, exact) {
+					if t.fits(t.model, &e, scores) {
 						return e, true
 					}
 				}
@@ -285,13 +288,13 @@ func computable(m *onnx.Model, tensor string) bool {
 // for each pair of them.
 func (t *tail) votes() (ending, bool) {
 	labelOnly := *t
-	labelOnly.want.numbers = grid{rows: t.want.numbers.rows}
+	labelOnly.answer.numbers, labelOnly.want.numbers = "", grid{rows: t.want.numbers.rows}
 	for _, n := range needed(t.model, t.answer.label) {
 		if classes := n.Int("classes", 0); n.Op == "Votes" && classes > 2 && t.want.labels != nil {
 			steps := []recipe.Line{&recipe.Votes{Classes: classes}}
 			e := ending{scores: n.Inputs[0], steps: steps, alone: true}
 			scores, ok := t.rowsOf(e.scores)
-			ok = ok && labelOnly.fits(&e, scores, exact)
+			ok = ok && labelOnly.fits(t.model, &e, scores)
 			return e, ok
 		}
 	}
@@ -319,14 +322,15 @@ func (t *tail) platt(cut string, scores grid) (ending, bool) {
 	factor := (all*xy - x*y) / (all*xx - x*x)
 	e := ending{
 		scores: cut, steps: forms(recipe.Sigmoid), mix: []float64{factor}, plus: (y - factor*x) / all,
+		coupled: true,
 	}
 	unbiased := e
 	atZero := e.numbers([]float64{0})
 	e.bias = []float64{atZero[1], atZero[0]}
-	if t.fits(&e, scores, coupled) {
+	if t.fits(t.model, &e, scores) {
 		return e, true
 	}
-	ok := t.fits(&unbiased, scores, coupled)
+	ok := t.fits(t.model, &unbiased, scores)
 	return unbiased, ok
 }
 
@@ -337,39 +341,54 @@ const (
 	coupled = 5e-3
 )
 
-// fits reports whether an ending reproduces the outputs on all rows. If so, it sets the ending's
-// classes.
-func (t *tail) fits(e *ending, scores grid, tolerance float64) bool {
-	within := func(have, want float64) bool { // false for NaN
-		return have == want || math.Abs(have-want) <= tolerance*max(1, math.Abs(want))
-	}
+// fits reports whether an ending reproduces the outputs of a model, on the rows and on all others.
+// It may set the ending's classes.
+func (t *tail) fits(m *onnx.Model, e *ending, scores grid) bool {
 	var numbers [][]float64
 	for i := range scores.rows {
-		have, want := e.numbers(scores.row(i)), t.want.numbers.row(i)
-		numbers = append(numbers, have)
-		if len(want) == 1 && len(have) == 2 && e.endsIn(recipe.Sigmoid, recipe.Margin) {
-			have = have[1:] // The second of two classes stands for both.
-		}
-		if have == nil || e.bias != nil && len(e.bias) != len(numbers[i]) ||
-			len(want) > 0 && !slices.EqualFunc(have, want, within) {
+		numbers = append(numbers, e.numbers(scores.row(i)))
+		if !e.reproduces(numbers[i], t.want.numbers.row(i), 1) {
 			return false
 		}
 	}
 	if t.want.labels == nil {
-		return !e.least
+		return !e.least && t.accounts(m, *e)
 	}
 	classes := t.classes(*e, numbers)
 	if len(classes) < 2 || len(classes) != len(numbers[0]) {
 		return false
 	}
 	for i, row := range numbers {
-		at, top := slices.Index(classes, t.want.labels[i]), e.merit(row, e.best(row))
-		if at < 0 || !(top-e.merit(row, at) <= exact*max(1, math.Abs(top))) {
+		if !e.allows(row, classes, t.want.labels[i]) {
 			return false
 		}
 	}
 	e.classes = classes
-	return true
+	return t.accounts(m, *e)
+}
+
+// reproduces reports whether the ending's numbers for a row are those of the model, if it has any.
+// The error of a number below unit is relative to unit.
+func (e ending) reproduces(numbers, want []float64, unit float64) bool {
+	tolerance := exact
+	if e.coupled {
+		tolerance = coupled
+	}
+	if numbers == nil || e.bias != nil && len(e.bias) != len(numbers) {
+		return false
+	}
+	if len(want) == 1 && len(numbers) == 2 && e.endsIn(recipe.Sigmoid, recipe.Margin) {
+		numbers = numbers[1:] // The second of two classes stands for both.
+	}
+	return len(want) == 0 || slices.EqualFunc(numbers, want, func(have, want float64) bool {
+		return have == want || math.Abs(have-want) <= tolerance*max(unit, math.Abs(want)) // false for NaN
+	})
+}
+
+// allows reports whether a label is the one that the ending picks, or is tied with it.
+func (e ending) allows(numbers []float64, classes []string, label string) bool {
+	at, top := slices.Index(classes, label), e.merit(numbers, e.best(numbers))
+	return at >= 0 && top-e.merit(numbers, at) <= exact*max(1, math.Abs(top))
 }
 
 // classes returns the file's label for each number. If the graph does not show them, they are the

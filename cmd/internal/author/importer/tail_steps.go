@@ -114,7 +114,7 @@ func (r *tracer) adopt(ends []element, then ...recipe.Line) (bool, error) {
 	if err != nil {
 		return false, fmt.Errorf("%w: join the scores: %w", ErrModel, err)
 	}
-	if !r.fits(&e, gridOf(joined[name]), exact) {
+	if !r.fits(m, &e, gridOf(joined[name])) {
 		return false, nil
 	}
 	r.model, r.ending = m, e
@@ -225,6 +225,13 @@ func (r *tracer) function(n *onnx.Node) (argument string, steps []recipe.Apply) 
 		steps = call(recipe.ApplyPower, scalar(1, 1))
 	case "Clip":
 		steps = call(recipe.ApplyClip, scalar(1, -math.MaxFloat64), scalar(2, math.MaxFloat64))
+	case "Max", "Min":
+		if len(n.Inputs) == 2 {
+			bound := btoi(r.model.Constants[argument] == nil)
+			limits := []float64{-math.MaxFloat64, math.MaxFloat64}
+			limits[btoi(n.Op == "Min")] = scalar(bound, 0)
+			argument, steps = n.Inputs[1-bound], call(recipe.ApplyClip, limits...)
+		}
 	case "Mul":
 		if n.Inputs[1] == argument {
 			steps = call(recipe.ApplyPower, 2)

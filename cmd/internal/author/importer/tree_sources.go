@@ -31,8 +31,6 @@ type source struct {
 	codes []float64
 	// missing is the element for an empty cell, which is NaN unless the model imputes it.
 	missing float64
-	// seen holds the sorted values of the element in the table's rows, if it is a scaled number.
-	seen []float64
 }
 
 // probe is a row that differs from the base row of [mapper.sources] in one feature.
@@ -86,9 +84,8 @@ func (p probe) row(c *client, base []cell) []cell {
 	return row
 }
 
-// sources returns the source of each element of a tensor, by evaluating the model up to there. rows
-// is the tensor for the table's rows.
-func (m *mapper) sources(ctx context.Context, tensor string, rows grid) ([]source, error) {
+// sources returns the source of each element of a tensor, by evaluating the model up to there.
+func (m *mapper) sources(ctx context.Context, tensor string) ([]source, error) {
 	c := m.client
 	base, probes := c.probes()
 	run := func(cells [][]cell) (grid, error) {
@@ -126,14 +123,9 @@ func (m *mapper) sources(ctx context.Context, tensor string, rows grid) ([]sourc
 	inexact := func(v float64) bool { return !identical(v, float64(float32(v))) }
 	for i := range out {
 		s := &out[i]
-		plain := s.factor == 1 && s.offset == 0 && !c.columns[s.column].calculated()
+		col := &c.columns[s.column]
+		plain := s.factor == 1 && s.offset == 0 && !col.text && !col.formula.rounds()
 		s.scaled = s.factor != 0 && !plain || slices.ContainsFunc(s.codes, inexact)
-		if s.scaled && c.columns[s.column].numeric() {
-			for r := range rows.rows {
-				s.seen = append(s.seen, rows.row(r)[i])
-			}
-			slices.Sort(s.seen)
-		}
 	}
 	return out, nil
 }
@@ -205,13 +197,17 @@ func (s *source) tolerance(threshold float64) float64 {
 	return rounding * (math.Abs(threshold) + math.Abs(s.offset))
 }
 
-// doubtful reports whether a row lies on a scaled threshold of scikit-learn's form, which is the
-// midpoint of two values of the training data. The library's rounding decides the side of such a
-// row, and the file does not record it.
+// doubtful reports whether rounding can decide a branch. The library has computed the element with
+// another precision than the file records, so a number on the threshold can take either side. That
+// is common: scikit-learn splits midway between two values of the training data, where a later row
+// can have a third. Categories have only so many codes, which are all tested.
 func (s *source) doubtful(b *onnx.Branch) bool {
-	width := s.tolerance(b.Edge)
-	at, _ := slices.BinarySearch(s.seen, b.Edge-width)
-	return b.Test == "<=" && at < len(s.seen) && s.seen[at] <= b.Edge+width
+	if s.codes == nil {
+		return s.scaled
+	}
+	return s.scaled && b.Test == "<=" && slices.ContainsFunc(s.codes, func(v float64) bool {
+		return math.Abs(v-b.Edge) <= s.tolerance(b.Edge)
+	})
 }
 
 // holds reports whether a branch sends an element to Yes.

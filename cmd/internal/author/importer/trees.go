@@ -85,10 +85,18 @@ func (s *search) lowerTrees(ctx context.Context, m *mapper, v *view, t *table) (
 	}
 	d.recipe.Decode = e.decode(d.recipe.Decode, d.report, s.judge.ending.bias == nil)
 	d.notes, d.warnings = append(d.notes, note), append(d.warnings, e.roundingWarnings(t)...)
-	if e.doubtful {
-		d.notes = append(d.notes, "some rows lie exactly on a threshold behind a scaler, where the "+
-			"library's rounding can choose the other branch; trees need no scaler, and without one "+
-			"these rows are exact too")
+	var names []string
+	for i, col := range t.client.columns {
+		if e.doubtful[i] && col.formula != nil {
+			names = append(names, t.client.readBy(col.formula)...)
+		} else if e.doubtful[i] {
+			names = append(names, col.name)
+		}
+	}
+	if names != nil {
+		d.notes = append(d.notes, "the trees test numbers that are computed from "+list(distinct(names))+
+			", so rounding can decide the branch of a row on a threshold. For exact answers, train the "+
+			"trees on the table's own columns; Python's export also undoes scalers")
 	}
 	return d, nil
 }

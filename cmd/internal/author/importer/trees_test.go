@@ -79,7 +79,7 @@ func TestTreesBehindScaler(t *testing.T) {
 	o.Edges, o.MaxError = importer.EdgesWalk, 0.01
 	m := importTrees(t, o)
 	m.checkNumbers(t, rows, func(row []float64) []float64 { return predict(trees, scaled(row)) }, 10)
-	if !m.noted("some rows lie exactly on a threshold") {
+	if !m.noted("the trees test numbers that are computed from c0, c1, c2") {
 		t.Error(m.Text())
 	}
 }
