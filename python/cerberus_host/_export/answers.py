@@ -92,7 +92,9 @@ def of_model(model: Any, X: Any, table: Table) -> Answers:
     """Return the model's predictions, with its probabilities or distances if it has any."""
     library, rows = library_of(model), len(table)
     with explained(
-        "the model cannot predict X", "Pass a trained model, and rows in the format of training."
+        "the model cannot predict X",
+        "Pass a trained model, and rows in the format of training. If a column is a booster's "
+        "base_margin or init_score, name it with offset=.",
     ):
         if library == "torch":
             with evaluating(model), need("torch").no_grad():
@@ -299,6 +301,7 @@ def open_session(model: Any) -> Any:
 def replace_wide_imputers(graph: Any) -> None:
     """Replace the imputers before 64-bit trees, which onnxruntime has only for 32 bits."""
     inputs = {node.input[0] for node in tree_nodes(graph) if is_wide(node)}
+    inputs |= {n.input[2] for n in graph.node if n.op_type == "Where" and n.output[0] in inputs}
     for node in [n for n in graph.node if n.op_type == "Imputer" and n.output[0] in inputs]:
         given, fills = node.input[0], attribute(node, "imputed_value_floats")
         missing = append_node(graph, "Equal", given, attribute(node, "replaced_value_float"))

@@ -18,7 +18,14 @@ from sklearn.preprocessing import OrdinalEncoder
 
 from cerberus_host._export import ensembles
 from cerberus_host._export.builder import Builder
-from cerberus_host._export.libraries import booster_library, is_regressor, last_step, libraries_of
+from cerberus_host._export.libraries import (
+    booster_library,
+    is_regressor,
+    last_step,
+    libraries_of,
+    parts,
+)
+from cerberus_host._export.nodes import append_node, attribute, is_wide, sort_nodes, tree_nodes
 from cerberus_host._export.problem import need
 from cerberus_host._export.table import Table, is_text
 
@@ -107,6 +114,30 @@ def category_codes(table: Table, known: list[list[Any]]) -> Any:
         steps.append((step, [i]))
     rows = np.stack([c.astype(object) for c in table.inputs.values()], axis=1)
     return make_column_transformer(*steps).fit(rows)
+
+
+def truncate_codes(graph: Any, last: Any, width: int) -> None:
+    """Round the features that trees test for equality, as the library does with a category's code.
+
+    LightGBM rounds toward zero. XGBoost does too, but rejects every negative code, so it rounds
+    down.
+    """
+    libraries = set(filter(None, map(booster_library, parts(last))))
+    for node in tree_nodes(graph) if libraries else ():
+        tests = zip(
+            attribute(node, "nodes_modes"), attribute(node, "nodes_featureids"), strict=True
+        )
+        if not (coded := [feature for mode, feature in tests if mode == b"BRANCH_EQ"]):
+            continue
+        features, zero = node.input[0], np.zeros(1, float if is_wide(node) else np.float32)
+        rounded = append_node(graph, "Floor", features)
+        if "lightgbm" in libraries:
+            negative = append_node(graph, "Less", features, zero)
+            raised = append_node(graph, "Ceil", features)
+            rounded = append_node(graph, "Where", negative, raised, rounded)
+        mask = np.isin(np.arange(width), coded)
+        node.input[0] = append_node(graph, "Where", mask, rounded, features)
+        sort_nodes(graph)
 
 
 def with_encoder(model: Any) -> Any:

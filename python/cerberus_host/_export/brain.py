@@ -25,6 +25,8 @@ def export(
     version: str = "",
     sealed: bool = False,
     bootstrap: bool = False,
+    offset: str | float | None = None,
+    missing: float | None = None,
     program: str | Path | None = None,
     options: Sequence[str] = (),
 ) -> Path:
@@ -42,6 +44,10 @@ def export(
 
     bootstrap admits deep and recurrent networks and max pooling. An answer then takes up to
     minutes, and has no proof.
+
+    XGBoost and LightGBM do not store two settings of training, so state them here. offset is the
+    column of X that was the base_margin or init_score, such as the logarithm of an exposure, or a
+    number for all rows. missing is the number that a DMatrix read as a missing value.
     """
     try:
         found = find_program(program)
@@ -50,7 +56,7 @@ def export(
     need("numpy")
     from cerberus_host._export import answers, exporters, probes, table
 
-    model = exporters.as_estimator(model)
+    model, X = exporters.as_trained(exporters.as_estimator(model), X, offset, missing)
     X, y = exporters.as_numbers(model, X, y)
     rows = table.read_table(X, y)
     if not exporters.can_drop_columns(model):

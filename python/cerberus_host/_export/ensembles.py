@@ -2,7 +2,7 @@
 
 import json
 import tempfile
-from itertools import pairwise
+from itertools import accumulate, pairwise
 from pathlib import Path
 from typing import Any
 
@@ -11,7 +11,7 @@ from sklearn import dummy, ensemble
 
 from cerberus_host._export.forests import Forest
 from cerberus_host._export.libraries import MARGINS, booster_library, is_regressor, libraries_of
-from cerberus_host._export.problem import ExportError
+from cerberus_host._export.problem import ExportError, need
 
 HISTOGRAMS = (ensemble.HistGradientBoostingClassifier, ensemble.HistGradientBoostingRegressor)
 GRADIENTS = (ensemble.GradientBoostingClassifier, ensemble.GradientBoostingRegressor)
@@ -132,13 +132,34 @@ def xgboost_categories(model: Any, X: Any) -> list[list[Any]]:
     if not stored:  # Before version 3.1, XGBoost uses the codes of X.
         return [list(kind.categories) for kind in X.dtypes if kind.name == "category"]
     known = []
-    for kind, column in zip(model.get_booster().feature_types, stored, strict=True):
+    kinds = zip(model.get_booster().feature_types, stored, strict=True)
+    for position, (kind, column) in enumerate(kinds):
         if kind == "c" and "offsets" in column:
             text = bytes(v % 256 for v in column["values"])
-            known.append([text[a:b].decode() for a, b in pairwise(column["offsets"])])
+            known.append(stored_names(text, column["offsets"], X, position))
         elif kind == "c":
             known.append(column["values"])
     return known
+
+
+def stored_names(text: bytes, offsets: list[int], X: Any, position: int) -> list[str]:
+    """Return the names that XGBoost has stored for a column of X.
+
+    Before version 3.4, the offsets for a pandas column count characters, and the text ends after as
+    many bytes. Names that are not ASCII must then come from the column's type.
+    """
+    if not text.isascii() and hasattr(X, "iloc"):
+        names = list(map(str, getattr(X.dtypes.iloc[position], "categories", ())))
+        ends = list(accumulate(map(len, names), initial=0))
+        if ends == offsets and "".join(names).encode().startswith(text):
+            return names
+        if tuple(map(int, need("xgboost").__version__.split(".")[:2])) < (3, 4):
+            raise ExportError(
+                f"XGBoost has not stored the whole names of the categories of "
+                f"{X.columns[position]!r}; give that column the CategoricalDtype of the training "
+                "rows, or train the model with XGBoost 3.4 or later"
+            )
+    return [text[a:b].decode() for a, b in pairwise(offsets)]
 
 
 def read_lightgbm(model: Any) -> Forest:

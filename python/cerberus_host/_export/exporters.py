@@ -8,6 +8,7 @@ from typing import Any
 
 import numpy as np
 
+from cerberus_host._export import columns
 from cerberus_host._export.libraries import (
     EXPORTERS,
     OPSET,
@@ -19,7 +20,7 @@ from cerberus_host._export.libraries import (
 from cerberus_host._export.problem import ExportError, explained, need
 from cerberus_host._export.rows import is_number, with_numbers
 from cerberus_host._export.table import Table
-from cerberus_host._frames import collect_advice
+from cerberus_host._frames import collect_advice, column_names
 from cerberus_host._labels import quote
 
 
@@ -32,6 +33,29 @@ def as_estimator(model: Any) -> Any:
     from cerberus_host._export import boosters
 
     return boosters.estimator_of(model)
+
+
+def as_trained(
+    model: Any, X: Any, offset: str | float | None, missing: float | None
+) -> tuple[Any, Any]:
+    """Return the model with the settings that it does not store, and X in the order of training."""
+    if advice := collect_advice(X):
+        raise ExportError(advice)
+    if offset is None and missing is None:
+        return model, columns.in_training_order(model, X)
+    need("skl2onnx")
+    from cerberus_host._export import offsets
+
+    model = getattr(model, "best_estimator_", model)
+    model = model if missing is None else offsets.with_missing(model, missing)
+    if offset is None:
+        return model, columns.in_training_order(model, X)
+    shifted = offsets.WithOffset(model, offset)
+    shifted.check(X)
+    features = columns.in_training_order(model, shifted.features(X))
+    if isinstance(offset, str):
+        features = columns.select(X, list(dict.fromkeys([*column_names(features), offset])))
+    return shifted, features
 
 
 def as_numbers(model: Any, X: Any, y: Any) -> tuple[Any, Any]:

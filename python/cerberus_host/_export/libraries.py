@@ -52,6 +52,8 @@ def booster_library(model: Any) -> str | None:
 
 def last_step(model: Any) -> Any:
     """Return the final estimator of a pipeline, or the model itself."""
+    if type(model).__name__ == "WithOffset":
+        return last_step(model.model)
     return last_step(model.steps[-1][1]) if hasattr(model, "named_steps") else model
 
 

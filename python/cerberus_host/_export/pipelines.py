@@ -22,16 +22,21 @@ from sklearn.preprocessing import (
 )
 from sklearn.tree import BaseDecisionTree
 
-from cerberus_host._export import boosters, ensembles, repairs, steps, thresholds, wrappers
+from cerberus_host._export import boosters, ensembles, offsets, repairs, steps, thresholds, wrappers
 from cerberus_host._export.libraries import OPSET, is_regressor, last_step, parts
 from cerberus_host._export.nodes import PRODUCER, attribute
 from cerberus_host._export.problem import ExportError
-from cerberus_host._export.table import Table, gaps_of, is_text
+from cerberus_host._export.table import Table, gaps_of, is_text, text_of
 
 
 def convert(model: Any, X: Any, table: Table, by_name: bool = False) -> Any:
     """Return the ONNX model. Its inputs are one matrix, or the columns that it reads, by name."""
     model = getattr(model, "best_estimator_", model)
+    if isinstance(model, offsets.WithOffset):
+        named = isinstance(model.offset, str)
+        made = convert(model.model, model.features(X), model.table(X, table), named)
+        model.add_to(made.graph)
+        return made
     if found := wrappers.without_threshold(model):
         made = convert(found[0], X, table, by_name)
         classes = np.asarray(found[0].classes_)
@@ -58,7 +63,7 @@ def convert_pipeline(model: Any, X: Any, table: Table, by_name: bool) -> Any:
     # The converters change estimators, after which they cannot transform rows.
     front = thresholds.Front(copy.deepcopy(before), X, table, names)
     by_name |= any(map(is_text, table.inputs.values()))
-    nones = gaps_of(X, table) == {"None"}
+    nones = (gaps_of(X, table) or encoded_gaps(model)) == {"None"}
     for part in parts(model):
         boosters.register(part)
         check_supported(part)
@@ -100,12 +105,19 @@ def convert_pipeline(model: Any, X: Any, table: Table, by_name: bool) -> Any:
     widen_codes(made.graph)
     if not front.width or thresholds.fold(made, front):
         made.producer_name = PRODUCER
+    boosters.truncate_codes(made.graph, last, front.width)
     if by_name:
         name_inputs(made.graph, names)
     if targets > 1:
         widen_output(made.graph, targets)
     append_operators(made, inverse)
     return made
+
+
+def encoded_gaps(model: Any) -> set[str]:
+    """Return the missing values that a model's encoders know as categories, as texts."""
+    known = (categories for part in parts(model) for categories in getattr(part, "categories_", ()))
+    return {str(c) for categories in known for c in categories if not text_of(c)}
 
 
 def without_zipmap(last: Any) -> dict[int, dict[str, bool]]:

@@ -1,7 +1,8 @@
 """Compare the ONNX file with the model on rows that the held-out rows may lack.
 
-An exporter can ignore a setting that matters only for a zero, a missing value, a rare category or
-an extreme number. Each probe is a held-out row with one such value. Nothing is chosen at random.
+An exporter can ignore a setting that matters only for a zero, a missing value, a rare category, a
+fractional code or an extreme number. Each probe is a held-out row with one such value. Nothing is
+chosen at random.
 """
 
 import warnings
@@ -70,7 +71,7 @@ class Prober:
         self.names = list(self.table.inputs)
         # XGBoost reads a category that it was not trained on as a neighbouring one. A Brain reads
         # it as missing, with a notice.
-        self.recodes = booster_library(self.model) == "xgboost"
+        self.recodes = booster_library(getattr(self.model, "model", self.model)) == "xgboost"
         # A missing text is None in Polars and Arrow, and elsewhere NaN unless X has a None.
         nones = "None" in gaps_of(self.X, self.table)
         self.gap = None if nones or not hasattr(self.X, "ndim") else np.nan
@@ -98,6 +99,7 @@ class Prober:
             codes = shortest(known).tolist() if isinstance(known[0], float) else known
             yield [(i, codes) for i, values in numbers.items() if np.isin(values, codes).all()]
         yield [(i, self.sample(self.thresholds(i), VALUES_MAX)) for i in numbers]
+        yield [(i, fractions(values)) for i, values in numbers.items()]
 
     def sample(self, values: list[Any], most: int) -> list[Any]:
         """Return the values, or the given number of evenly spaced ones."""
@@ -109,6 +111,18 @@ class Prober:
         found = (attribute(node, name) for node in self.file.graph.node for name in names)
         return [list(keys) for keys in dict.fromkeys(tuple(keys) for keys in found if keys)]
 
+    def encoders(self) -> dict[str, set[str]]:
+        """Return the texts that an encoder knows, by the input from which they are copied."""
+        makers = {node.output[0]: node for node in self.file.graph.node}
+        found = {}
+        for node in self.file.graph.node:
+            if keys := attribute(node, "keys_strings"):
+                name = node.input[0]
+                while name in makers:
+                    name = makers[name].input[0]
+                found[name] = {key.decode() for key in keys}
+        return found
+
     def categories(self, position: int) -> list[Any]:
         """Return a column's categories: those of its rows, of its type, and of its encoders."""
         column = self.table.inputs[self.names[position]]
@@ -116,14 +130,14 @@ class Prober:
         if hasattr(self.X, "iloc") and self.X.ndim > 1:
             found += list(getattr(self.X.dtypes.iloc[position], "categories", ()))
         found = [v for v in found if isinstance(v, str | int | float)]
-        if all(isinstance(v, str) for v in found):
+        if self.recodes:  # Its only encoder lists the categories of training.
+            trained = self.encoders().get(self.names[position], ())
+            found = [v for v in found if str(v) in trained]
+        elif all(isinstance(v, str) for v in found):
             seen = set(found)
             for keys in self.known("cats_strings", "keys_strings"):
                 texts = [key.decode() for key in keys if key]
                 found += texts if seen.intersection(texts) else []
-        if self.recodes:
-            known = {key.decode() for keys in self.known("keys_strings") for key in keys}
-            found = [v for v in found if str(v) in known]
         return list(dict.fromkeys(found))
 
     def thresholds(self, position: int) -> list[float]:
@@ -204,6 +218,12 @@ class Prober:
                 values[row] = probes[row][1]
             columns[position] = values.tolist() if is_text(column) else values
         return changed_rows(self.X, index, columns)
+
+
+def fractions(values: np.ndarray) -> list[float]:
+    """Return numbers between the integers of a column, which may be the codes of categories."""
+    codes = np.unique(values[(values == values.round()) & (np.abs(values) < 2**16)])
+    return [-0.375, *(codes[:REPEATS] + 0.375).tolist()]
 
 
 def beyond(end: float, values: np.ndarray) -> list[float]:

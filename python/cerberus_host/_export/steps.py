@@ -33,8 +33,16 @@ def is_plain(encoder: Any) -> bool:
     return (
         encoder.handle_unknown in ("error", "ignore")
         and all(categories is None for categories in rare)
-        and all((c == c.round()).all() for c in encoder.categories_ if c.dtype.kind == "f")
+        and all(c.dtype.kind not in "iuf" or is_large(c) for c in encoder.categories_)
     )
+
+
+def is_large(codes: np.ndarray) -> bool:
+    """Report whether categories are integers that float32 cannot all represent.
+
+    Only those are looked up as integers, which would make a known category of 1.4.
+    """
+    return all(float(c).is_integer() for c in codes) and max(map(abs, map(float, codes))) > 2**24
 
 
 def convert_one_hot(scope: Any, operator: Any, container: Any) -> None:
@@ -45,7 +53,7 @@ def convert_one_hot(scope: Any, operator: Any, container: Any) -> None:
         categories = encoder.categories_[feature]
         if isinstance(kind, StringTensorType):
             name, keys = "keys_strings", np.array([text_of(c) for c in categories], dtype=object)
-        elif all(float(c).is_integer() for c in categories):
+        elif is_large(categories):
             name, keys = "keys_int64s", categories.astype(np.int64)
             column = builder.add("Cast", column, to=INT64)
         else:
@@ -54,8 +62,9 @@ def convert_one_hot(scope: Any, operator: Any, container: Any) -> None:
         for group in kept:
             default = float(group == unknown)
             listed = groups != group if default else groups == group
-            if group == kept[0]:  # It lists every category, and clients refuse infinity.
-                listed[:] = True
+            if group == kept[0]:  # It lists the known categories, and clients refuse infinity.
+                listed = groups != unknown  # Pooled names can identify rows of training.
+                listed[0] |= not listed.any()
                 default = np.inf if encoder.handle_unknown == "error" else default
             table = {name: keys[listed].tolist(), "default_float": default}
             values = (groups[listed] == group).astype(float).tolist()
