@@ -127,7 +127,7 @@ func TestWaitingForKeysEnds(t *testing.T) {
 		if !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("%v", err)
 		}
-	case <-time.After(20 * time.Second):
+	case <-time.After(hosttest.Patience):
 		t.Error("the request did not end with its deadline")
 	}
 	close(goOn)

@@ -401,7 +401,7 @@ func TestClosedNodeAnswersNobody(t *testing.T) {
 	if err := node.Close(); err != nil {
 		t.Fatal(err)
 	}
-	ctx, stop := context.WithTimeout(t.Context(), 5*time.Second)
+	ctx, stop := context.WithTimeout(t.Context(), hosttest.Patience)
 	defer stop()
 	_, err := c.Blobs.ReadBlob(ctx, &cerberusv1.ReadBlobRequest{
 		Digest: version.GetModuleDigest(), Limit: 1,

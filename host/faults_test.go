@@ -60,6 +60,7 @@ func TestTasksSurviveDeaths(t *testing.T) {
 	run, proof := newTrap(), newTrap()
 	setup := hosttest.Setup(t)
 	c := hosttest.StartCluster(t, time.Now, 3, func(i int, o *host.Options) {
+		o.Heartbeat = 0 // the leader fails
 		o.Setup = setup
 		o.Engine = hosttest.Recorded(gatedEngine{lattigo.New(), run.pass(i)}, proof.pass(i))
 	})
@@ -132,6 +133,7 @@ func TestLateWorkerChangesNothing(t *testing.T) {
 	t.Parallel() // it waits for most of its time
 	run := newTrap()
 	c := hosttest.StartCluster(t, time.Now, 3, func(i int, o *host.Options) {
+		o.Heartbeat = 0 // the leader fails
 		o.Engine = gatedEngine{lattigo.New(), run.pass(i)}
 	})
 	installed := c.Node(0).Install(1, hosttest.Square(t, "square"))

@@ -103,9 +103,10 @@ func TestUpgradingACluster(t *testing.T) {
 		connect.CodePermissionDenied {
 		t.Errorf("a stranger: %v", err)
 	}
-	follower := c.Others(c.Leader(0))[0]
-	if _, err := raise(t.Context(), c.Node(follower).Admin, 0); connect.CodeOf(err) !=
-		connect.CodeUnavailable {
+	if err := withLeader(c, func(leader int) error {
+		_, err := raise(t.Context(), c.Node(c.Others(leader)[0]).Admin, 0)
+		return err
+	}); connect.CodeOf(err) != connect.CodeUnavailable {
 		t.Errorf("by a follower: %v", err)
 	}
 	for range 2 { // it may be repeated

@@ -115,12 +115,12 @@ func TestNodesComeAndGo(t *testing.T) {
 		t.Fatal(err)
 	}
 	peers, dialer := callAs(t, c, key)
-	leader := c.Leader(0)
-	if err := peers.Heartbeat(ctx, memberOf(c, leader), &peerv1.HeartbeatRequest{}); !errors.Is(err,
-		peer.ErrRefused) {
+	if err := withLeader(c, func(leader int) error {
+		return peers.Heartbeat(ctx, memberOf(c, leader), &peerv1.HeartbeatRequest{})
+	}); !errors.Is(err, peer.ErrRefused) {
 		t.Errorf("a removed node's sign of life: %v", err)
 	}
-	refusedByRaft(t, c, dialer, leader)
+	refusedByRaft(t, c, dialer, c.Leader(0))
 	testRemovedWhileAway(ctx, t, c)
 }
 
@@ -152,12 +152,14 @@ func testImposture(
 	}
 	peers, dialer := callAs(t, c, key)
 	self, other, victim := key.Address(), c.Node(0).Address(), client.Key.Address()
-	leader := memberOf(c, c.Leader(0))
 	propose := func(cmd *raftlogv1.Command, err error) error {
-		if err == nil {
-			_, err = peers.Propose(t.Context(), leader, cmd)
+		if err != nil {
+			return err
 		}
-		return err
+		return withLeader(c, func(leader int) error {
+			_, err := peers.Propose(t.Context(), memberOf(c, leader), cmd)
+			return err
+		})
 	}
 	request := func(signer abi.Address, nonce byte) state.Request {
 		return state.Request{
@@ -261,5 +263,15 @@ func TestStrangersAreRefused(t *testing.T) {
 		Address: self[:],
 	}); err != nil {
 		t.Error(err)
+	}
+}
+
+// withLeader calls f with the leader, and again if another node leads afterwards.
+func withLeader(c *hosttest.Cluster, f func(leader int) error) error {
+	for {
+		leader := c.Leader(0)
+		if err := f(leader); c.Leader(0) == leader {
+			return err
+		}
 	}
 }

@@ -19,10 +19,12 @@ func TestStaleReads(t *testing.T) {
 	away := c.Others(c.Leader(0))[0]
 	list := func(age string) error {
 		ctx, call := connect.NewClientContext(t.Context())
+		timeout := 2 * time.Second // Only a call for the newest state waits for the leader.
 		if age != "" {
 			call.RequestHeader().Set(api.StalenessHeader, age)
+			timeout = hosttest.Patience
 		}
-		ctx, stop := context.WithTimeout(ctx, 2*time.Second)
+		ctx, stop := context.WithTimeout(ctx, timeout)
 		defer stop()
 		_, err := c.Node(away).Admin.Nodes.ListNodes(ctx, &cerberusv1.ListNodesRequest{})
 		return err

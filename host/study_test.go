@@ -50,6 +50,7 @@ func TestStudySurvivesItsLeader(t *testing.T) {
 	t.Parallel()
 	disks := make(directories, 3)
 	c := hosttest.StartCluster(t, time.Now, 3, func(i int, o *host.Options) {
+		o.Heartbeat = 0 // the leader fails
 		disks.remember(i, o)
 		closedToClients(o)
 	})

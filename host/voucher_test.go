@@ -68,7 +68,9 @@ func firstVoucher(
 func TestVouchersAtAFollower(t *testing.T) {
 	t.Parallel()
 	ctx, key := t.Context(), hosttest.Key(t)
-	c := hosttest.StartCluster(t, time.Now, 3, nil)
+	c := hosttest.StartCluster(t, time.Now, 3, func(_ int, o *host.Options) {
+		o.Heartbeat = 0 // the leader fails
+	})
 	leader := c.Leader(0)
 	follower, third := c.Others(leader)[0], c.Others(leader)[1]
 	c.Await("the founders' level", func() bool { return statusOf(t, c.Node(leader)).GetLevel() >= 5 })

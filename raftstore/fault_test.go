@@ -60,7 +60,7 @@ func runWithFault(t *testing.T, cfg Config, acked map[int]state.Index) error {
 		if _, err := n.Propose(t.Context(), &raftlogv1.Command{}); !errors.Is(err, ErrFailed) {
 			t.Errorf("propose to a failed node: %v", err)
 		}
-		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
 		if err := n.WaitReady(ctx); !errors.Is(err, ErrFailed) {
 			t.Errorf("wait for a failed node: %v", err)

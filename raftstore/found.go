@@ -1,6 +1,9 @@
 package raftstore
 
-import "fmt"
+import (
+	"errors"
+	"fmt"
+)
 
 // Found begins a cluster with the given voters, this node among them, on a node that was opened
 // with Peers and without Members. Exactly one of the founders calls it. It changes nothing on a
@@ -23,5 +26,22 @@ func (n *Node) Found(members []Member) error {
 	if err := n.bootstrap(members); err != nil {
 		return err
 	}
-	return n.startLibrary()
+	if err := n.startLibrary(); err != nil {
+		return err
+	}
+	return n.library.Load().campaign()
+}
+
+// campaign starts the first election of a new cluster at once, since there is no leader to wait
+// for. The library has no such call, but a follower checks its last contact when its heartbeat
+// timeout is lowered.
+func (l *library) campaign() error {
+	if l.raft.LastIndex() > 1 {
+		return nil
+	}
+	usual := l.raft.ReloadableConfig()
+	longer := usual
+	longer.HeartbeatTimeout++
+	longer.ElectionTimeout++
+	return errors.Join(l.raft.ReloadConfig(longer), l.raft.ReloadConfig(usual))
 }

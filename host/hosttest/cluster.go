@@ -24,8 +24,9 @@ import (
 const (
 	// Patience is how long a test waits for an expected event, on a loaded machine.
 	Patience = 90 * time.Second
-	// clusterHeartbeat is long enough for two busy cores.
-	clusterHeartbeat = 400 * time.Millisecond
+	// clusterHeartbeat is so long that a busy machine causes no election. A test that stops its leader
+	// can set [host.Options.Heartbeat] to 0, which is the default of production.
+	clusterHeartbeat = 3 * time.Second
 	// clusterSilence is how long a node of a test may be silent.
 	clusterSilence = 3 * time.Second
 	// pollPause is the time between two looks at something that will change.

@@ -36,6 +36,7 @@ func startRig(t *testing.T, nodes int) *rig {
 	admin := r.sessionWith(home, client.Config{Node: "http://127.0.0.1:1"}).Client.Address()
 	r.cluster = hosttest.StartCluster(t, r.now, nodes, func(_ int, o *host.Options) {
 		o.Config.Admins = append(o.Config.Admins, admin)
+		o.Heartbeat = 0 // a test kills the leader
 	})
 	r.admin = r.session(home, nil)
 	r.cluster.Await("the level of studies", func() bool {
