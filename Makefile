@@ -25,6 +25,10 @@ RELEASERS  := $(shell awk '$$4 == "release" { print $$1 }' $(TOOL_LIST))
 SDK        := ./sdk-wasm/go/...
 FAULTS     := test/faults
 
+# `make rust` installs a toolchain here if the machine's cannot build Brains.
+RUST       := $(TOOLS)/rust
+export PATH := $(CURDIR)/$(RUST)/bin:$(PATH)
+
 # One workspace for both modules, so that the linters go through what they share only once.
 LINT_WORK  := $(CURDIR)/bin/lint.work
 
@@ -58,6 +62,17 @@ try: ## Build the program, get a verified encrypted answer, and score a table wi
 deps: $(addprefix $(TOOLS)/,$(TOOL_NAMES)) ## Download the modules and install the linter
 	go mod download
 	(cd $(FAULTS) && go mod download)
+
+.PHONY: rust
+rust: ## Install Rust's target for Brains, with rustup or from conda-forge
+	[[ ! -d $$(rustc --print target-libdir --target wasm32-unknown-unknown 2>/dev/null) ]] || exit 0
+	if command -v micromamba >/dev/null; then
+		micromamba create -y -q -p $(CURDIR)/$(RUST) -c conda-forge rust=1.96.0 rust-std-wasm32-unknown-unknown=1.96.0
+	elif command -v rustup >/dev/null; then
+		rustup target add wasm32-unknown-unknown
+	else
+		echo 'rust: skipped: it needs micromamba or rustup'
+	fi
 
 .PHONY: install
 install: ## Install cerberus into GOBIN (default: ~/go/bin)
@@ -141,7 +156,7 @@ list-skipped:
 	[[ -n $${CERBERUS_PYTHON-} ]] ||
 		echo "skipped: the test with OpenAI's Python package (make test-openai)"
 	[[ -d $$(rustc --print target-libdir --target wasm32-unknown-unknown 2>/dev/null) ]] ||
-		echo 'skipped: the SDK for Rust (cargo with the target wasm32-unknown-unknown)'
+		echo 'skipped: the SDK for Rust (make rust)'
 	{ command -v clang && command -v wasm-ld; } >/dev/null ||
 		echo 'skipped: the SDK for C (clang and lld)'
 
@@ -172,14 +187,33 @@ test-cluster: ## Run `make test` with the tests that start nodes or take long, a
 test-next: ## Run the tests of levels and versions with the build tag next
 	$(TEST_NEXT) ./proofs/... ./fhe/squeeze ./raftstore/... ./client ./host/...
 
-# `make test-slow` and `make race` test the packages that match ONLY and not EXCEPT.
+# `make test-slow` and `make race` test those packages that match ONLY and not EXCEPT, and that have
+# a file which matches the pattern $(1). `make test CLUSTER=1` covers the others as well as they could.
 ONLY     ?= ./...
 EXCEPT   ?=
-SELECTED  = $(filter-out $(if $(EXCEPT),$(shell go list $(EXCEPT))),$(shell go list $(ONLY)))
+matching  = $(shell grep -rlE --include='*.go' '$(1)' . | xargs dirname | sed 's|^\.|$(shell go list -m)|')
+selected  = $(filter $(call matching,$(1)),$(filter-out $(if $(EXCEPT),$(shell go list $(EXCEPT))),$(shell go list $(ONLY))))
+
+# Files that read the tag slow, and files that run goroutines, or nodes which do.
+SLOW_FILES       := slowtest\.(Only|Or|Asked|Late)\b|go:build.*slow|/fhe/fhetest"
+CONCURRENT_FILES := ^\s*go \w|\.Go\b|"sync(/atomic)?"|/(hosttest|raftstoretest)"|slowtest\.Heavy
 
 .PHONY: test-slow
-test-slow: list-skipped test-next test-upgrade $(TOOLS)/goreleaser ## Also run the slow tests: full parameter sets, every crash point, upgrades
-	@go test -vet=off -tags slow -timeout 120m $(SELECTED)
+test-slow: list-skipped test-next test-upgrade $(TOOLS)/goreleaser ## Run the slow tests: full parameter sets, every crash point, upgrades
+	@go test -vet=off -tags slow -timeout 120m $(call selected,$(SLOW_FILES))
+
+# PKG is the package that `make stress` tests, RUN a pattern for its tests, and COUNT their runs.
+PKG   ?=
+RUN   ?= .
+COUNT ?= 20
+
+.PHONY: stress
+stress: ## Run the tests RUN of the package PKG 20 times beside two busy loops
+	[[ -n '$(PKG)' ]] || { echo 'stress: name a package, as in make stress PKG=./host RUN=TestStaleReads' >&2; exit 2; }
+	go test -vet=off -run '^$$' '$(PKG)' >/dev/null
+	trap 'kill $$(jobs -p)' EXIT
+	for _ in 1 2; do while :; do :; done & done
+	go test -vet=off -count=$(COUNT) -failfast -timeout 0 -run '$(RUN)' '$(PKG)'
 
 # PART is the part of `make test-release` to run, and SKIP names targets to leave out, separated by
 # spaces. With RESUME=1 it continues the last run, and does not repeat the targets that passed.
@@ -228,13 +262,13 @@ test-web-client: ## Ask with package client from a web page in Chromium (builds 
 	npm ci --silent
 	CERBERUS_BINARY=$(CURDIR)/bin/cerberus CERBERUS_WASM=$(CURDIR)/bin node --test-reporter=spec origin.js
 
-# Empty values run all steps from every release; FROM is a commit or `latest`. A shallow clone lacks
-# the releases' commits.
+# Empty values run all steps from the oldest and the latest release; FROM is a commit, `latest` or
+# `all`. A shallow clone lacks the releases' commits.
 STEPS ?=
 FROM  ?=
 
 .PHONY: test-upgrade
-test-upgrade: ## Upgrade a cluster from each release (or FROM), node by node, and roll it back
+test-upgrade: ## Upgrade a cluster from the oldest and the latest release (or FROM), and roll it back
 	go run ./test/upgrade $(if $(STEPS),-steps $(STEPS)) $(if $(FROM),-from $(FROM))
 
 define need-namespaces
@@ -278,6 +312,7 @@ check: $(addprefix $(TOOLS)/,$(TOOL_NAMES)) ## Formatting, linters, generated co
 	rm -f $(LINT_WORK)
 	GOWORK=$(LINT_WORK) go work init . ./$(FAULTS)
 	GOWORK=$(LINT_WORK) $(TOOLS)/golangci-lint run ./... ./$(FAULTS)/...
+	(cd tools/api && go mod tidy -diff && $(abspath $(TOOLS))/golangci-lint run ./... && go test ./...)
 	# Without the caller's flags, as Brains are built: so the tests find the standard library compiled.
 	GOFLAGS= GOOS=wasip1 GOARCH=wasm go vet $(SDK)
 	go test -count=1 ./tools/internal/lint/...
@@ -340,7 +375,7 @@ generate: $(addprefix $(TOOLS)/,$(GENERATORS)) ## Check the schemas, regenerate 
 
 .PHONY: api
 api: $(TOOLS)/buf ## Record the public API of a release: RELEASE=COMMIT
-	go run ./tools/api -release '$(RELEASE)'
+	go -C tools/api run . -release '$(RELEASE)'
 	# The guest of recipes stays in the program from then on.
 	sed -i 's/^sha256:[0-9a-f]*$$/& $(RELEASE)/' internal/recipe/pack/guests/list.txt
 	$(TOOLS)/buf build --exclude-source-info -o proto/image.binpb
@@ -464,7 +499,8 @@ race: ## Run the short tests under the race detector (an hour or more; needs a C
 	export CGO_ENABLED=1
 	go test -race -vet=off -run TestConcurrent ./fhe/lattigo ./fhe/encode
 	go test -race -vet=off -short -timeout 3h \
-		$(foreach p,$(UNINSTRUMENTED),'-gcflags=github.com/$(p)=-dwarf=false -race=false') $(SELECTED)
+		$(foreach p,$(UNINSTRUMENTED),'-gcflags=github.com/$(p)=-dwarf=false -race=false') \
+		$(call selected,$(CONCURRENT_FILES))
 
 .PHONY: cross cross-build cross-golden
 cross: cross-build cross-golden ## Build for every other target; compare the golden digests on other machines
@@ -521,7 +557,7 @@ fuzz: ## Run every fuzz target for FUZZ_TIME (30s)
 PYTHON_ENV := bin/python-env
 PYTHON     ?= $(firstword $(wildcard $(CURDIR)/$(PYTHON_ENV)/bin/python) python3)
 
-# How many random pipelines `make test-python` tests, from the seed START. Empty is one of each kind.
+# How many random pipelines the Python tests import, from the seed START. Empty is one of each kind.
 PIPELINES ?=
 
 .PHONY: python-env
@@ -629,17 +665,26 @@ define install-wheels
 endef
 
 # Runs the tests in python/tests/$(2) with the interpreter $(1).
-python-tests = OMP_NUM_THREADS=1 PYTHONPATH=$(CURDIR)/python/tests/client \
+python-tests = OMP_NUM_THREADS=1 PYTHONPATH=$(CURDIR)/python/tests/client:$(CURDIR)/python/tests \
 	$(1) -m unittest discover --start-directory python/tests/$(2)
 
+# How many random Parquet files `make test-wheel` reads. Empty is one for each writer and codec.
+TABLES ?=
+
 .PHONY: test-wheel
-test-wheel: $(PYTHON_TOOLS)/installed ## Install the wheel into an empty environment; test the client, README's example and tables
+test-wheel: $(PYTHON_TOOLS)/installed ## Install the wheel into an empty environment; test the client, README's example, tables and models
 	python3 -m venv --clear --without-pip bin/wheel-env
 	$(call install-wheels,bin/wheel-env)
 	$(call python-tests,bin/wheel-env/bin/python -W error,client)
 	$(PYTHON_TOOLS)/bin/python -m pip --python bin/wheel-env install --quiet --no-compile \
 		"$$(echo bin/wheels/cerberus_host-*.whl)[export]" -r python/tests/models/requirements.txt
-	START=$(START) $(call python-tests,bin/wheel-env/bin/python,models)
+	go build -o bin/wheel-env/tools/ ./test/answers
+	PATH=$(CURDIR)/bin/wheel-env/tools:$$PATH START=$(START) PIPELINES=$(PIPELINES) TABLES=$(TABLES) \
+		$(call python-tests,bin/wheel-env/bin/python,models)
+
+.PHONY: test-peers
+test-peers: ## Run test-wheel with 360 random Parquet files and 140 random pipelines
+	$(MAKE) test-wheel TABLES=360 PIPELINES=140
 
 .PHONY: test-pip
 test-pip: ## Install the last commit with pip, from a clone and a git URL, and compare with `make wheel`

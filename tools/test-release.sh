@@ -23,7 +23,7 @@ shards() {
 steps() {
   local listed target
   listed=$(
-    # CI runs the first three in part.
+    # CI runs the first in part.
     cat <<END
 1|test-node|test-node|SLOW=1
 2|test-arm64|test-arm64|SLOW=1
@@ -48,7 +48,7 @@ END
     while read -r target; do
       # CI runs test-cluster as `make test CLUSTER=1`.
       if [[ "$listed|test-release|test-cluster|" != *"|$target"[$'|\n']* ]] &&
-        ! grep -qE "^make( .*)? $target( |$)" .ci/run; then
+        ! grep -qE "^timed make( .*)? $target( |$)" .ci/run; then
         echo "1|$target|$target"
       fi
     done < <(sed -nE 's/^(test-[a-z0-9-]+):.*/\1/p' Makefile)
@@ -89,7 +89,7 @@ obstacles() {
   test-python-guide)
     "$python" -c 'import sys; sys.exit(sys.version_info < (3, 12))' || echo 'it needs a PYTHON of 3.12'
     ;;
-  test-faults)
+  test-faults | test-links)
     root
     [[ -w /dev/fuse && -w /dev/net/tun ]] || echo 'it needs /dev/fuse and /dev/net/tun'
     ;;

@@ -32,6 +32,12 @@ jobs:
         uses: actions/setup-node@v4
         with:
           node-version: 20
+      - &mamba
+        uses: mamba-org/setup-micromamba@v2
+        with:
+          environment-name: tests
+          create-args: python=3.12 pip
+          init-shell: none
       - run: .ci/run
 
   release:
@@ -53,13 +59,10 @@ jobs:
           apt-get -qq install -y --no-install-recommends binutils-aarch64-linux-gnu bzip2 \
             chromium-headless-shell clang debootstrap fonts-noto-cjk fuse3 iproute2 jq lld nftables \
             prometheus python3-venv qemu-user qemu-user-static rpm runc skopeo systemd-container umoci
-      - uses: mamba-org/setup-micromamba@v2
-        with:
-          environment-name: tests
-          create-args: python=3.12 pip
-          init-shell: none
-      - name: Install the Python packages
+      - *mamba
+      - name: Install Rust and the Python packages
         run: |
+          make rust
           micromamba run -n tests python -m venv bin/python-env
           bin/python-env/bin/python -m pip install openai
           if [ "${{ matrix.part }}" = 5 ]; then make python-env; fi

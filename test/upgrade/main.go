@@ -1,4 +1,4 @@
-// Command upgrade tests rolling upgrades from each release to the working tree. It starts a cluster
+// Command upgrade tests rolling upgrades from releases to the working tree. It starts a cluster
 // of the released binary, upgrades it node by node while clients of both versions send questions,
 // rolls it back, raises the cluster level, and opens the data that the release stored.
 // `make test-upgrade` runs it.
@@ -67,7 +67,8 @@ func steps() []step {
 
 func run(ctx context.Context, args []string) error {
 	flags := flag.NewFlagSet("upgrade", flag.ContinueOnError)
-	from := flags.String("from", "", "`commit` of the release to upgrade from, or latest (default: all)")
+	from := flags.String("from", "", "`commit` of the release to upgrade from, latest or all "+
+		"(default: the oldest and the latest)")
 	count := flags.Int("steps", len(steps()), "number of steps to run")
 	binaries := flags.String("programs", filepath.Join("bin", "upgrade"),
 		"`directory` for the binaries; released ones are cached there")

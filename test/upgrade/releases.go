@@ -57,17 +57,20 @@ func releases() []release {
 	}
 }
 
-// selectReleases returns the release with the given commit, the last one for "latest", or all
-// releases if commit is empty.
+// selectReleases returns the release with the given commit, the last one for "latest", or all for
+// "all". If commit is empty, it returns the oldest and the latest; the data of the others is opened
+// by TestReleased.
 func selectReleases(commit string) ([]release, error) {
 	all := releases()
 	switch commit {
 	case "":
+		return []release{all[0], all[len(all)-1]}, nil
+	case "all":
 		return all, nil
 	case "latest":
 		return all[len(all)-1:], nil
 	}
-	known := []string{"latest"}
+	known := []string{"latest", "all"}
 	for _, r := range all {
 		if r.commit == commit {
 			return []release{r}, nil

@@ -7,13 +7,13 @@ import (
 	"github.com/cerberus-host/cerberus/internal/fixtures"
 )
 
-// TestSelectReleases checks that every archived release runs by default and can be selected alone.
+// TestSelectReleases checks that every archived release can be selected, alone or with all others.
 func TestSelectReleases(t *testing.T) {
 	archived, err := fixtures.Versions()
 	if err != nil {
 		t.Fatal(err)
 	}
-	all, err := selectReleases("")
+	all, err := selectReleases("all")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -27,6 +27,9 @@ func TestSelectReleases(t *testing.T) {
 	}
 	if one, _ := selectReleases("latest"); len(one) != 1 || one[0].commit != commits[len(all)-1] {
 		t.Errorf("the latest release is %v", one)
+	}
+	if two, _ := selectReleases(""); len(two) != 2 || two[0].commit != firstRelease {
+		t.Errorf("the default releases are %v", two)
 	}
 	slices.Sort(commits)
 	if !slices.Equal(commits, archived) {

@@ -1,6 +1,6 @@
 // Command testreport reads the events of `go test -json` from standard input. It prints the output
-// that `go test` prints without that flag, and then the slowest tests and those that failed. It
-// exits with status 1 if a package has failed.
+// that `go test` prints without that flag, and then the slowest packages and tests, and those
+// that failed. It exits with status 1 if a package has failed.
 //
 //	go test -json ./... | go run ./tools/testreport [-slowest N]
 package main
@@ -22,7 +22,7 @@ import (
 const module = "github.com/cerberus-host/cerberus/"
 
 func main() {
-	slowest := flag.Int("slowest", 30, "number of tests to list")
+	slowest := flag.Int("slowest", 30, "number of packages and of tests to list")
 	flag.Parse()
 	if !run(os.Stdin, os.Stdout, *slowest) {
 		os.Exit(1)
@@ -93,10 +93,8 @@ func (r *report) add(e event) {
 		if r.passed[t] = e.Action != "fail"; !r.passed[t] {
 			r.failed = append(r.failed, t)
 		}
-		if t.name == "" {
+		if r.seconds[t] += e.Elapsed; t.name == "" { // A package can run with several build tags.
 			r.finish(t)
-		} else {
-			r.seconds[t] = e.Elapsed
 		}
 	}
 }
@@ -116,20 +114,28 @@ func (r *report) finish(pkg test) {
 	delete(r.output, pkg.pkg)
 }
 
-func (r *report) summarise(slowest int) {
-	// The time of a test includes that of its subtests, unless they run in parallel.
+// list prints the slowest of the tests or packages that are selected.
+func (r *report) list(title string, most int, selected func(test) bool) {
 	list := slices.DeleteFunc(slices.Collect(maps.Keys(r.seconds)), func(t test) bool {
-		return r.seconds[t] <= r.seconds[test{t.pkg, path.Dir(t.name)}]
+		return !selected(t)
 	})
 	slices.SortFunc(list, func(a, b test) int {
 		return cmp.Or(cmp.Compare(r.seconds[b], r.seconds[a]), cmp.Compare(a.String(), b.String()))
 	})
-	if list = list[:min(len(list), slowest)]; len(list) > 0 {
-		r.printf("\nSlowest tests:\n")
+	if list = list[:min(len(list), most)]; len(list) > 0 {
+		r.printf("\n%s:\n", title)
 	}
 	for _, t := range list {
 		r.printf("%8.1f s  %s\n", r.seconds[t], t)
 	}
+}
+
+func (r *report) summarise(slowest int) {
+	r.list("Slowest packages", slowest, func(t test) bool { return t.name == "" && r.seconds[t] > 0 })
+	// The time of a test includes that of its subtests, unless they run in parallel.
+	r.list("Slowest tests", slowest, func(t test) bool {
+		return t.name != "" && r.seconds[t] > r.seconds[test{t.pkg, path.Dir(t.name)}]
+	})
 	if len(r.failed) > 0 {
 		r.printf("\nFailed:\n")
 	}

@@ -13,9 +13,10 @@ func TestReport(t *testing.T) {
 {"Action":"pass","Package":"a","Test":"TestB","Elapsed":0.5}
 {"Action":"output","Package":"a","Output":"PASS\n"}
 {"Action":"output","Package":"a","Output":"ok  \ta\t9s\n"}
-{"Action":"pass","Package":"a"}
+{"Action":"pass","Package":"a","Elapsed":9.5}
 `
-	const slowest = "\nSlowest tests:\n     9.0 s  a TestA/parallel\n     2.0 s  a TestA\n"
+	const slowest = "\nSlowest packages:\n     9.5 s  a\n" +
+		"\nSlowest tests:\n     9.0 s  a TestA/parallel\n     2.0 s  a TestA\n"
 	for _, c := range []struct{ name, events, output, failed string }{
 		{name: "passed"},
 		{"failed", `{"Action":"output","Package":"b","Test":"TestC","Output":"=== RUN TestC\n"}
