@@ -9,7 +9,6 @@ import math
 import os
 import subprocess
 import uuid
-from contextlib import suppress
 from decimal import Decimal
 
 import duckdb
@@ -129,6 +128,17 @@ def read(file, *arguments):
     return done.stdout.splitlines()
 
 
+def refusal(file, column):
+    """Return the reason for which the reader refuses a column, if it does."""
+    try:
+        if contradiction := read(file, "--verify=100000", column):
+            return contradiction[0].decode()
+        read(file, column)
+    except AssertionError as err:
+        return str(err)
+    return ""
+
+
 def expected(column):
     """Return pyarrow's values of a column as the reader's JSON has them."""
     if pa.types.is_timestamp(column.type) and column.type.tz:
@@ -180,10 +190,27 @@ class ReaderTest(Case):
             chosen = random.permutation(len(columns))[:12]
             table = pa.table({f"c{i}": columns[i] for i in chosen})
             write(random, table, file, codec)
-            with suppress(OSError):  # pyarrow rejects a few of DuckDB's delta encodings.
-                table = pq.read_table(file)
             with self.subTest(seed=seed, writer=write.__name__, codec=codec):
-                self.assertEqual(self.compare(file, table), len(chosen))
+                valid = {}
+                for i, name in enumerate(table.column_names):
+                    try:
+                        valid[name] = pq.read_table(file, columns=[name])[name]
+                    except OSError:  # pyarrow rejects some of DuckDB's delta encodings.
+                        self.assertRegex(refusal(file, i), "DuckDB writes wrongly|out of range")
+                skipped = set(table.column_names) - set(valid)
+                self.assertEqual(self.compare(file, pa.table(valid), skipped), len(valid))
+
+    def test_wide_deltas(self):
+        """DuckDB's differences of 33 bits are refused, even if the statistics hold."""
+        file, values = self.directory / "table.parquet", np.random.default_rng(0).permutation(3000)
+        table = pa.table({"a": pa.array([-(2**31), 2**31 - 1, *values], pa.int32())})
+        for version in "v2", "v1":
+            with duckdb.connect() as database:
+                database.register("rows", table)
+                database.execute(f"copy rows to '{file}' (parquet_version {version})")
+            if version == "v2":
+                self.assertIn("PARQUET_VERSION V1", refusal(file, 0))
+        self.compare(file, table)
 
     def test_pandas(self):
         """Booleans with pandas' defaults, and numbers that LZ4 cannot compress."""

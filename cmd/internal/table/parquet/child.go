@@ -242,6 +242,11 @@ func (r *reader) verifyGroup(m *meta.FileMetaData, g int, columns []*cursor) (er
 		}
 	}
 	for _, c := range columns {
+		if c.summary.overflows(m.CreatedBy, &group.Columns[c.column.Index()].MetaData) {
+			_, err = fmt.Fprintf(r.out, "%scolumn %.80q has a delta encoding that DuckDB writes wrongly "+
+				"for such large differences; write the file with PARQUET_VERSION V1\n", r.place(), c.name)
+			return cmp.Or(err, errVerified)
+		}
 		if wrong := c.summary.check(err == nil); wrong != nil {
 			_, err = fmt.Fprintf(r.out, "%scolumn %.80q of row group %d has %v, which the file's statistics "+
 				"record: the file is corrupt or is decoded wrongly; copy it again, or rewrite it with "+

@@ -3,8 +3,11 @@ package parquet
 import (
 	"bytes"
 	"cmp"
+	"encoding/binary"
 	"fmt"
 	"math"
+	"slices"
+	"strings"
 
 	pq "github.com/parquet-go/parquet-go"
 	meta "github.com/parquet-go/parquet-go/format"
@@ -21,6 +24,9 @@ type summary struct {
 
 	nulls     int64
 	low, high pq.Value
+	// last is the latest 32-bit integer, and leap the largest distance between two that are adjacent.
+	last pq.Value
+	leap uint32
 }
 
 // newSummary returns an empty summary. ordered reports that the file defines the order of its
@@ -63,6 +69,12 @@ func float(v pq.Value) float64 {
 }
 
 func (s *summary) add(v pq.Value) {
+	if s.kind == pq.Int32 && s.compare != nil && !v.IsNull() {
+		if !s.last.IsNull() {
+			s.leap = max(s.leap, (v.Uint32()-s.last.Uint32())*uint32(s.compare(v, s.last)))
+		}
+		s.last = v
+	}
 	switch {
 	case v.IsNull():
 		s.nulls++
@@ -106,4 +118,17 @@ func (s *summary) check(whole bool) error {
 		}
 	}
 	return nil
+}
+
+// overflows reports whether a chunk may have differences of 33 bits between its 32-bit integers.
+// DuckDB writes those, against the specification. pyarrow rejects them, but our library decodes
+// other values, which may even lie within the recorded bounds.
+func (s *summary) overflows(writer string, chunk *meta.ColumnMetaData) bool {
+	if s.leap < 1<<30 || !strings.HasPrefix(writer, "DuckDB") ||
+		!slices.Contains(chunk.Encoding, meta.DeltaBinaryPacked) {
+		return false
+	}
+	low, high := s.recorded.MinValue, s.recorded.MaxValue
+	return len(low) != 4 || len(high) != 4 ||
+		binary.LittleEndian.Uint32(high)-binary.LittleEndian.Uint32(low) >= 1<<31
 }
