@@ -221,8 +221,13 @@ def fold_node(node: Any, entry: Any, own: dict[int, Source], front: Front) -> No
         for feature, fill in zip(imputed, fills.astype(dtype), strict=True):
             missing = entry is not node and fill == attribute(entry, "replaced_value_float")
             if not (missing and np.isnan(attribute(entry, "imputed_value_floats")[feature])):
-                at = ids == feature
-                gaps[at] = np.where(ordered[at] < 0, fill == values[at], fill <= limits[at])
+                at, code = ids == feature, np.trunc(fill)  # Boosters truncate a category's code.
+                gaps[at] = np.where(ordered[at] < 0, code == values[at], fill <= limits[at])
+        # ONNX Runtime merges a chain of tests for equality, and keeps the gap of its first test.
+        trees, targets = (attribute(node, f"nodes_{name}") for name in ("treeids", "truenodeids"))
+        chains = np.unique([trees, targets], axis=1, return_inverse=True)[1].ravel()
+        equal = modes == b"BRANCH_EQ"
+        gaps |= equal & np.isin(chains, chains[equal & (gaps > 0)])
     folded = np.isin(ordered, list(own))
     if folded.any() and any(source.scaled for source in own.values()):
         cuts = front.bisect(ordered[folded], limits[folded], dtype)

@@ -180,6 +180,11 @@ class RandomTest(UnseenCase):
             with self.subTest(seed=seed, kind=KINDS[seed % len(KINDS)].__name__):
                 self.check_seed(seed, KINDS[seed % len(KINDS)])
 
+    def test_codes(self):
+        """An unknown code is missing behind an encoder, and an imputed one is truncated."""
+        self.check_seed(18, histograms)
+        self.check_seed(26, imputed_codes)
+
     def check_seed(self, seed, kind):
         """Import one model with its usual rows."""
         random = np.random.default_rng(seed)

@@ -184,19 +184,22 @@ func (c *client) shareRanges(n int) {
 
 // widenComputed extends the ranges of the computed columns to requests that the rows lack: those
 // with a rare category, a missing value, or numbers at the ends of their ranges. A computed column
-// stays optional only if it is missing for one of these.
+// stays optional only if it is missing for one of these or for an unknown code; clients refuse any
+// other request for which it is. They do not compute a secret column, which so stays optional.
 func (c *client) widenComputed(rows [][]cell) {
 	if len(c.front.calculator.order) == 0 {
 		return
 	}
 	rare, extreme := c.unusualRows(rows)
+	unknown := [][]cell{c.withUnknownCodes(rows[0])}
 	for i := range c.columns {
 		col := &c.columns[i]
 		if col.formula == nil {
 			continue
 		}
 		gap := func(row []cell) bool { return math.IsNaN(row[i].number) }
-		col.empty = col.empty && (slices.ContainsFunc(rows, gap) || slices.ContainsFunc(rare, gap))
+		col.empty = col.empty && (c.sealed && col.formula.secret() ||
+			slices.ContainsFunc(slices.Concat(rows, rare, unknown), gap))
 		// A step such as a logarithm can be far steeper at the end of a range than among the rows.
 		// Following it there would cost all rows their precision.
 		const spans = 2
@@ -212,6 +215,18 @@ func (c *client) widenComputed(rows [][]cell) {
 			col.low, col.high = min(col.low, 0), max(col.high, 1)
 		}
 	}
+}
+
+// withUnknownCodes returns a copy of a row in which no code is one that the model knows.
+func (c *client) withUnknownCodes(row []cell) []cell {
+	row = slices.Clone(row)
+	for i, col := range c.columns {
+		if col.values == nil && len(col.codes) > 0 {
+			row[i].number = 2*most(col.codes) + 1
+		}
+	}
+	c.compute(row, false)
+	return row
 }
 
 // unusualRows varies the rows. The rare ones have all categories and missing values between them,

@@ -359,7 +359,7 @@ func (t *tail) fits(m *onnx.Model, e *ending, scores grid) bool {
 		return false
 	}
 	for i, row := range numbers {
-		if !e.allows(row, classes, t.want.labels[i]) {
+		if !e.allows(row, classes, t.want.labels[i], 0) {
 			return false
 		}
 	}
@@ -385,10 +385,11 @@ func (e ending) reproduces(numbers, want []float64, unit float64) bool {
 	})
 }
 
-// allows reports whether a label is the one that the ending picks, or is tied with it.
-func (e ending) allows(numbers []float64, classes []string, label string) bool {
+// allows reports whether a label is the one that the ending picks, or is tied with it up to
+// rounding and a further slack.
+func (e ending) allows(numbers []float64, classes []string, label string, slack float64) bool {
 	at, top := slices.Index(classes, label), e.merit(numbers, e.best(numbers))
-	return at >= 0 && top-e.merit(numbers, at) <= exact*max(1, math.Abs(top))
+	return at >= 0 && top-e.merit(numbers, at) <= exact*max(1, math.Abs(top))+slack
 }
 
 // classes returns the file's label for each number. If the graph does not show them, they are the

@@ -255,7 +255,7 @@ func (s *sweep) compare(ends map[string]*onnx.Tensor, at []float64) (points []st
 		scores := gridOf(values[s.ending.scores])
 		for i, position := range batch {
 			numbers := s.ending.numbers(scores.row(i))
-			if !s.agrees(numbers, out, i) {
+			if !s.agrees(numbers, most(scores.row(i)), out, i) {
 				return nil, false
 			}
 			p := stop{position, s.conditions(values, i, rows)}
@@ -313,13 +313,13 @@ func (s *sweep) conditions(values map[string]*onnx.Tensor, row, rows int) (out [
 }
 
 // agrees reports whether an ending's numbers are those of a row of the outputs, or the model has no
-// answer there. Ties decide no label.
-func (s *sweep) agrees(numbers []float64, out outputs, row int) bool {
+// answer there. Ties decide no label, and a file compares scores of the given size as float32s.
+func (s *sweep) agrees(numbers []float64, size float64, out outputs, row int) bool {
 	if !finite(most(out.numbers.row(row))) || out.numbers.cols == 0 && !finite(most(numbers)) {
 		return true
 	}
 	// The unit of small numbers, such as rates of claims, is that of the rows.
 	unit := min(1, most(s.want.numbers.v))
-	return s.ending.reproduces(numbers, out.numbers.row(row), unit) &&
-		(out.labels == nil || s.ending.allows(numbers, s.ending.classes, out.labels[row]))
+	return s.ending.reproduces(numbers, out.numbers.row(row), unit) && (out.labels == nil ||
+		s.ending.allows(numbers, s.ending.classes, out.labels[row], size*0x1p-22))
 }

@@ -142,3 +142,17 @@ func TestCodeBeyondTheRows(t *testing.T) {
 		}
 	}
 }
+
+// TestTieOfLargeScores has a softmax of scores that grow together. Far from the rows, the file's
+// label changes a rounding error away from the tie, which must not cost the probabilities.
+func TestTieOfLargeScores(t *testing.T) {
+	t.Parallel()
+	p := &plane{}
+	u, v := p.dense("X", []float32{1, 0.5}, 900), p.dense("X", []float32{-0.5, 1}, 900.25)
+	scores := p.op("Concat", u, v, p.dense("X", []float32{0.25, -1}, 900.5), integer("axis", 1))
+	label := p.op("ArgMax", scores, integer("axis", 1))
+	d := converted(t, p.options(t, tenths(), label, p.op("Softmax", scores)))
+	if got := askAt(t, d, 0, 0).Numbers; len(got) != 4 {
+		t.Errorf("got the numbers %v, want 3 probabilities and the confidence", got)
+	}
+}
