@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 )
 
 // alone configures a single-node cluster.
@@ -54,7 +55,10 @@ func (t *trial) openStored(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	if err := t.askStored(ctx, t.reader(t.current, n)); err != nil {
+	// A vendor's seals have prices, and a restored cluster takes no payments for some minutes.
+	err = t.askStored(ctx, t.reader(t.current, n))
+	paused := t.from.vendor && strings.Contains(fmt.Sprint(err), "too soon after a restore")
+	if err != nil && !paused {
 		return fmt.Errorf("after the backup was restored: %w", err)
 	}
 	fmt.Println("   its backup is restored")

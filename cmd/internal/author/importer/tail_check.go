@@ -320,6 +320,9 @@ func (s *sweep) agrees(numbers []float64, size float64, out outputs, row int) bo
 	}
 	// The unit of small numbers, such as rates of claims, is that of the rows.
 	unit := min(1, most(s.want.numbers.v))
+	if s.ending.coupled { // A sweep finds libsvm's largest error, which adds to that of the fit.
+		unit = 2
+	}
 	return s.ending.reproduces(numbers, out.numbers.row(row), unit) && (out.labels == nil ||
 		s.ending.allows(numbers, s.ending.classes, out.labels[row], size*0x1p-22))
 }
