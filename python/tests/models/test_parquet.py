@@ -196,20 +196,21 @@ class ReaderTest(Case):
                     try:
                         valid[name] = pq.read_table(file, columns=[name])[name]
                     except OSError:  # pyarrow rejects some of DuckDB's delta encodings.
-                        self.assertRegex(refusal(file, i), "DuckDB writes wrongly|out of range")
+                        self.assertRegex(refusal(file, i), "DuckDB writes wrongly")
                 skipped = set(table.column_names) - set(valid)
                 self.assertEqual(self.compare(file, pa.table(valid), skipped), len(valid))
 
     def test_wide_deltas(self):
         """DuckDB's differences of 33 bits are refused, even if the statistics hold."""
         file, values = self.directory / "table.parquet", np.random.default_rng(0).permutation(3000)
-        table = pa.table({"a": pa.array([-(2**31), 2**31 - 1, *values], pa.int32())})
+        signed = pa.array([-(2**31), 2**31 - 1, *values], pa.int32())
+        table = pa.table({"a": signed, "b": pa.array(2**31 + np.arange(3002), pa.uint32())})
         for version in "v2", "v1":
             with duckdb.connect() as database:
                 database.register("rows", table)
                 database.execute(f"copy rows to '{file}' (parquet_version {version})")
-            if version == "v2":
-                self.assertIn("PARQUET_VERSION V1", refusal(file, 0))
+            for column in range(2) if version == "v2" else ():
+                self.assertIn("PARQUET_VERSION V1", refusal(file, column))
         self.compare(file, table)
 
     def test_pandas(self):

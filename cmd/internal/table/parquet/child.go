@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"os"
 	"runtime/debug"
 	"runtime/metrics"
@@ -238,13 +239,15 @@ func (r *reader) verifyGroup(m *meta.FileMetaData, g int, columns []*cursor) (er
 			var v pq.Value
 			if v, err = columns[i].next(r.out); err == nil {
 				columns[i].summary.add(v)
+			} else if strings.Contains(err.Error(), "first value out of range") {
+				columns[i].summary.leap = math.MaxUint32 // DuckDB has widened an unsigned number too.
 			}
 		}
 	}
 	for _, c := range columns {
 		if c.summary.overflows(m.CreatedBy, &group.Columns[c.column.Index()].MetaData) {
 			_, err = fmt.Fprintf(r.out, "%scolumn %.80q has a delta encoding that DuckDB writes wrongly "+
-				"for such large differences; write the file with PARQUET_VERSION V1\n", r.place(), c.name)
+				"for such large numbers; write the file with PARQUET_VERSION V1\n", r.place(), c.name)
 			return cmp.Or(err, errVerified)
 		}
 		if wrong := c.summary.check(err == nil); wrong != nil {

@@ -129,6 +129,6 @@ func (s *summary) overflows(writer string, chunk *meta.ColumnMetaData) bool {
 		return false
 	}
 	low, high := s.recorded.MinValue, s.recorded.MaxValue
-	return len(low) != 4 || len(high) != 4 ||
+	return s.leap == math.MaxUint32 || len(low) != 4 || len(high) != 4 ||
 		binary.LittleEndian.Uint32(high)-binary.LittleEndian.Uint32(low) >= 1<<31
 }
