@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"maps"
 	"runtime"
 	"slices"
 	"sync"
@@ -17,7 +16,6 @@ import (
 	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/host/internal/voucher"
 	"github.com/cerberus-host/cerberus/internal/ctxmutex"
-	"github.com/cerberus-host/cerberus/internal/seal"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -172,34 +170,6 @@ func (m *Member) checkAuthor(author abi.Address) error {
 		Message: fmt.Sprintf("node %s does not serve the seals of %s", m.cfg.Key.Address(), author),
 		Fix:     fmt.Sprintf("Ask its operator to start it with --seals-of %s.", author),
 	}
-}
-
-// ConfirmSeal implements api.Member. Once it has returned, no call of an older seal is counted.
-func (m *Member) ConfirmSeal(
-	ctx context.Context, caller api.Caller, req *cerberusv1.ConfirmSealRequest,
-) (*cerberusv1.ConfirmSealResponse, error) {
-	e, _, err := m.find(ctx, caller, req.GetCall())
-	if err != nil {
-		return nil, err
-	}
-	if caller.Address != e.record.Author {
-		return nil, api.Refuse(api.PermissionDenied, "", "only %s, the author of %s, may confirm it",
-			e.record.Author, e.record.Name)
-	}
-	t, err := m.terms(ctx, e)
-	if err != nil {
-		return nil, err
-	}
-	if err := m.runner.checkMemory(e); err != nil {
-		return nil, err
-	}
-	accounts := append(slices.Collect(maps.Keys(t.quotas.Accounts)), abi.Address{}, caller.Address)
-	slices.SortFunc(accounts, seal.CompareAddresses)
-	counts, err := m.store.counts(t.secret, slices.Compact(accounts))
-	if err != nil {
-		return nil, m.storeError(ctx, err)
-	}
-	return &cerberusv1.ConfirmSealResponse{Signature: e.record.Confirm(m.cfg.Key), Counts: counts}, nil
 }
 
 // GetQuota implements api.Member.

@@ -185,8 +185,11 @@ func (x *SealCall) GetSession() []byte {
 }
 
 type ConfirmSealRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Call          *SealCall              `protobuf:"bytes,1,opt,name=call,proto3" json:"call,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Call  *SealCall              `protobuf:"bytes,1,opt,name=call,proto3" json:"call,omitempty"`
+	// Return the seal's quotas and the counts of all accounts instead of a signature. This also
+	// works for a seal that has expired.
+	ReportOnly    bool `protobuf:"varint,2,opt,name=report_only,json=reportOnly,proto3" json:"report_only,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -228,12 +231,22 @@ func (x *ConfirmSealRequest) GetCall() *SealCall {
 	return nil
 }
 
+func (x *ConfirmSealRequest) GetReportOnly() bool {
+	if x != nil {
+		return x.ReportOnly
+	}
+	return false
+}
+
 type ConfirmSealResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The node's signature of the seal's digest.
 	Signature []byte `protobuf:"bytes,1,opt,name=signature,proto3" json:"signature,omitempty"`
 	// The questions that this member has counted under the seal's secret, sorted by account.
-	Counts        []*SealCount `protobuf:"bytes,2,rep,name=counts,proto3" json:"counts,omitempty"`
+	Counts []*SealCount `protobuf:"bytes,2,rep,name=counts,proto3" json:"counts,omitempty"`
+	// With report_only, the quotas in the seal's envelope, sorted by account. The pool is always
+	// listed, so an empty list means that the member does not support report_only.
+	Quotas        []*SealQuota `protobuf:"bytes,3,rep,name=quotas,proto3" json:"quotas,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -282,6 +295,67 @@ func (x *ConfirmSealResponse) GetCounts() []*SealCount {
 	return nil
 }
 
+func (x *ConfirmSealResponse) GetQuotas() []*SealQuota {
+	if x != nil {
+		return x.Quotas
+	}
+	return nil
+}
+
+type SealQuota struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Empty for the pool of the accounts that have no quota of their own.
+	Account []byte `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
+	// The questions that the account may ask at all members together.
+	Questions     uint64 `protobuf:"varint,2,opt,name=questions,proto3" json:"questions,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SealQuota) Reset() {
+	*x = SealQuota{}
+	mi := &file_cerberus_v1_member_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SealQuota) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SealQuota) ProtoMessage() {}
+
+func (x *SealQuota) ProtoReflect() protoreflect.Message {
+	mi := &file_cerberus_v1_member_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SealQuota.ProtoReflect.Descriptor instead.
+func (*SealQuota) Descriptor() ([]byte, []int) {
+	return file_cerberus_v1_member_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *SealQuota) GetAccount() []byte {
+	if x != nil {
+		return x.Account
+	}
+	return nil
+}
+
+func (x *SealQuota) GetQuestions() uint64 {
+	if x != nil {
+		return x.Questions
+	}
+	return 0
+}
+
 type SealCount struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Empty for the pool of the accounts that have no quota of their own.
@@ -295,7 +369,7 @@ type SealCount struct {
 
 func (x *SealCount) Reset() {
 	*x = SealCount{}
-	mi := &file_cerberus_v1_member_proto_msgTypes[5]
+	mi := &file_cerberus_v1_member_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -307,7 +381,7 @@ func (x *SealCount) String() string {
 func (*SealCount) ProtoMessage() {}
 
 func (x *SealCount) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_member_proto_msgTypes[5]
+	mi := &file_cerberus_v1_member_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -320,7 +394,7 @@ func (x *SealCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealCount.ProtoReflect.Descriptor instead.
 func (*SealCount) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_member_proto_rawDescGZIP(), []int{5}
+	return file_cerberus_v1_member_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *SealCount) GetAccount() []byte {
@@ -353,7 +427,7 @@ type GetQuotaRequest struct {
 
 func (x *GetQuotaRequest) Reset() {
 	*x = GetQuotaRequest{}
-	mi := &file_cerberus_v1_member_proto_msgTypes[6]
+	mi := &file_cerberus_v1_member_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -365,7 +439,7 @@ func (x *GetQuotaRequest) String() string {
 func (*GetQuotaRequest) ProtoMessage() {}
 
 func (x *GetQuotaRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_member_proto_msgTypes[6]
+	mi := &file_cerberus_v1_member_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -378,7 +452,7 @@ func (x *GetQuotaRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetQuotaRequest.ProtoReflect.Descriptor instead.
 func (*GetQuotaRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_member_proto_rawDescGZIP(), []int{6}
+	return file_cerberus_v1_member_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *GetQuotaRequest) GetCall() *SealCall {
@@ -402,7 +476,7 @@ type GetQuotaResponse struct {
 
 func (x *GetQuotaResponse) Reset() {
 	*x = GetQuotaResponse{}
-	mi := &file_cerberus_v1_member_proto_msgTypes[7]
+	mi := &file_cerberus_v1_member_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -414,7 +488,7 @@ func (x *GetQuotaResponse) String() string {
 func (*GetQuotaResponse) ProtoMessage() {}
 
 func (x *GetQuotaResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_member_proto_msgTypes[7]
+	mi := &file_cerberus_v1_member_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -427,7 +501,7 @@ func (x *GetQuotaResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetQuotaResponse.ProtoReflect.Descriptor instead.
 func (*GetQuotaResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_member_proto_rawDescGZIP(), []int{7}
+	return file_cerberus_v1_member_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *GetQuotaResponse) GetQuestionsLeft() uint64 {
@@ -469,7 +543,7 @@ type EvaluateRequest struct {
 
 func (x *EvaluateRequest) Reset() {
 	*x = EvaluateRequest{}
-	mi := &file_cerberus_v1_member_proto_msgTypes[8]
+	mi := &file_cerberus_v1_member_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -481,7 +555,7 @@ func (x *EvaluateRequest) String() string {
 func (*EvaluateRequest) ProtoMessage() {}
 
 func (x *EvaluateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_member_proto_msgTypes[8]
+	mi := &file_cerberus_v1_member_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -494,7 +568,7 @@ func (x *EvaluateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EvaluateRequest.ProtoReflect.Descriptor instead.
 func (*EvaluateRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_member_proto_rawDescGZIP(), []int{8}
+	return file_cerberus_v1_member_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *EvaluateRequest) GetCall() *SealCall {
@@ -525,7 +599,7 @@ type EvaluateResponse struct {
 
 func (x *EvaluateResponse) Reset() {
 	*x = EvaluateResponse{}
-	mi := &file_cerberus_v1_member_proto_msgTypes[9]
+	mi := &file_cerberus_v1_member_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -537,7 +611,7 @@ func (x *EvaluateResponse) String() string {
 func (*EvaluateResponse) ProtoMessage() {}
 
 func (x *EvaluateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_member_proto_msgTypes[9]
+	mi := &file_cerberus_v1_member_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -550,7 +624,7 @@ func (x *EvaluateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EvaluateResponse.ProtoReflect.Descriptor instead.
 func (*EvaluateResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_member_proto_rawDescGZIP(), []int{9}
+	return file_cerberus_v1_member_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *EvaluateResponse) GetElements() []byte {
@@ -586,14 +660,18 @@ type RunRequest struct {
 	// Compute the answer and sign it, but do not send it.
 	SignatureOnly bool `protobuf:"varint,5,opt,name=signature_only,json=signatureOnly,proto3" json:"signature_only,omitempty"`
 	// The rows of a block to answer, each of which counts as a question; 0 selects the Plan for one row.
-	Rows          uint32 `protobuf:"varint,6,opt,name=rows,proto3" json:"rows,omitempty"`
+	Rows uint32 `protobuf:"varint,6,opt,name=rows,proto3" json:"rows,omitempty"`
+	// If not 0, respond with `pending` when the run has not ended after this time.
+	WaitMs uint32 `protobuf:"varint,7,opt,name=wait_ms,json=waitMs,proto3" json:"wait_ms,omitempty"`
+	// This is the session's only call: redeem its voucher at once, and return the booking.
+	Redeem        bool `protobuf:"varint,8,opt,name=redeem,proto3" json:"redeem,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RunRequest) Reset() {
 	*x = RunRequest{}
-	mi := &file_cerberus_v1_member_proto_msgTypes[10]
+	mi := &file_cerberus_v1_member_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -605,7 +683,7 @@ func (x *RunRequest) String() string {
 func (*RunRequest) ProtoMessage() {}
 
 func (x *RunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_member_proto_msgTypes[10]
+	mi := &file_cerberus_v1_member_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -618,7 +696,7 @@ func (x *RunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunRequest.ProtoReflect.Descriptor instead.
 func (*RunRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_member_proto_rawDescGZIP(), []int{10}
+	return file_cerberus_v1_member_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *RunRequest) GetCall() *SealCall {
@@ -663,6 +741,20 @@ func (x *RunRequest) GetRows() uint32 {
 	return 0
 }
 
+func (x *RunRequest) GetWaitMs() uint32 {
+	if x != nil {
+		return x.WaitMs
+	}
+	return 0
+}
+
+func (x *RunRequest) GetRedeem() bool {
+	if x != nil {
+		return x.Redeem
+	}
+	return false
+}
+
 type RunResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The blinded outputs; empty if only the signature was requested.
@@ -670,14 +762,18 @@ type RunResponse struct {
 	// The node's signature of seal, inputs, key set and the answer's digest.
 	Signature []byte `protobuf:"bytes,2,opt,name=signature,proto3" json:"signature,omitempty"`
 	// The questions that remain of the caller's share at this member.
-	Left          uint64 `protobuf:"varint,3,opt,name=left,proto3" json:"left,omitempty"`
+	Left uint64 `protobuf:"varint,3,opt,name=left,proto3" json:"left,omitempty"`
+	// The run continues, and no other field is set. Repeat the call to get its answer.
+	Pending bool `protobuf:"varint,4,opt,name=pending,proto3" json:"pending,omitempty"`
+	// The payment for the call that was counted, if it had `redeem` and is in the log by now.
+	Booking       *Booking `protobuf:"bytes,5,opt,name=booking,proto3" json:"booking,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RunResponse) Reset() {
 	*x = RunResponse{}
-	mi := &file_cerberus_v1_member_proto_msgTypes[11]
+	mi := &file_cerberus_v1_member_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -689,7 +785,7 @@ func (x *RunResponse) String() string {
 func (*RunResponse) ProtoMessage() {}
 
 func (x *RunResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_member_proto_msgTypes[11]
+	mi := &file_cerberus_v1_member_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -702,7 +798,7 @@ func (x *RunResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunResponse.ProtoReflect.Descriptor instead.
 func (*RunResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_member_proto_rawDescGZIP(), []int{11}
+	return file_cerberus_v1_member_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *RunResponse) GetAnswer() []byte {
@@ -726,6 +822,75 @@ func (x *RunResponse) GetLeft() uint64 {
 	return 0
 }
 
+func (x *RunResponse) GetPending() bool {
+	if x != nil {
+		return x.Pending
+	}
+	return false
+}
+
+func (x *RunResponse) GetBooking() *Booking {
+	if x != nil {
+		return x.Booking
+	}
+	return nil
+}
+
+// The log's record of a payment.
+type Booking struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Receipt uint64                 `protobuf:"varint,1,opt,name=receipt,proto3" json:"receipt,omitempty"`
+	// The amount that the payer was charged, such as "0.4". It is less than the voucher's if the price
+	// has fallen.
+	Amount        string `protobuf:"bytes,2,opt,name=amount,proto3" json:"amount,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Booking) Reset() {
+	*x = Booking{}
+	mi := &file_cerberus_v1_member_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Booking) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Booking) ProtoMessage() {}
+
+func (x *Booking) ProtoReflect() protoreflect.Message {
+	mi := &file_cerberus_v1_member_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Booking.ProtoReflect.Descriptor instead.
+func (*Booking) Descriptor() ([]byte, []int) {
+	return file_cerberus_v1_member_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *Booking) GetReceipt() uint64 {
+	if x != nil {
+		return x.Receipt
+	}
+	return 0
+}
+
+func (x *Booking) GetAmount() string {
+	if x != nil {
+		return x.Amount
+	}
+	return ""
+}
+
 var File_cerberus_v1_member_proto protoreflect.FileDescriptor
 
 const file_cerberus_v1_member_proto_rawDesc = "" +
@@ -740,12 +905,18 @@ const file_cerberus_v1_member_proto_rawDesc = "" +
 	"\vseal_digest\x18\x02 \x01(\fB\a\xbaH\x04z\x02h R\n" +
 	"sealDigest\x12\x1f\n" +
 	"\x06member\x18\x03 \x01(\fB\a\xbaH\x04z\x02h\x14R\x06member\x12!\n" +
-	"\asession\x18\x04 \x01(\fB\a\xbaH\x04z\x02\x18@R\asession\"G\n" +
+	"\asession\x18\x04 \x01(\fB\a\xbaH\x04z\x02\x18@R\asession\"h\n" +
 	"\x12ConfirmSealRequest\x121\n" +
-	"\x04call\x18\x01 \x01(\v2\x15.cerberus.v1.SealCallB\x06\xbaH\x03\xc8\x01\x01R\x04call\"c\n" +
+	"\x04call\x18\x01 \x01(\v2\x15.cerberus.v1.SealCallB\x06\xbaH\x03\xc8\x01\x01R\x04call\x12\x1f\n" +
+	"\vreport_only\x18\x02 \x01(\bR\n" +
+	"reportOnly\"\x93\x01\n" +
 	"\x13ConfirmSealResponse\x12\x1c\n" +
 	"\tsignature\x18\x01 \x01(\fR\tsignature\x12.\n" +
-	"\x06counts\x18\x02 \x03(\v2\x16.cerberus.v1.SealCountR\x06counts\"c\n" +
+	"\x06counts\x18\x02 \x03(\v2\x16.cerberus.v1.SealCountR\x06counts\x12.\n" +
+	"\x06quotas\x18\x03 \x03(\v2\x16.cerberus.v1.SealQuotaR\x06quotas\"C\n" +
+	"\tSealQuota\x12\x18\n" +
+	"\aaccount\x18\x01 \x01(\fR\aaccount\x12\x1c\n" +
+	"\tquestions\x18\x02 \x01(\x04R\tquestions\"c\n" +
 	"\tSealCount\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\fR\aaccount\x12\x1c\n" +
 	"\tquestions\x18\x02 \x01(\x04R\tquestions\x12\x1e\n" +
@@ -765,7 +936,7 @@ const file_cerberus_v1_member_proto_rawDesc = "" +
 	"\x10EvaluateResponse\x12\x1a\n" +
 	"\belements\x18\x01 \x01(\fR\belements\x12\x14\n" +
 	"\x05proof\x18\x02 \x01(\fR\x05proof\x12\x12\n" +
-	"\x04left\x18\x03 \x01(\x04R\x04left\"\x81\x02\n" +
+	"\x04left\x18\x03 \x01(\x04R\x04left\"\xb2\x02\n" +
 	"\n" +
 	"RunRequest\x121\n" +
 	"\x04call\x18\x01 \x01(\v2\x15.cerberus.v1.SealCallB\x06\xbaH\x03\xc8\x01\x01R\x04call\x12 \n" +
@@ -774,11 +945,18 @@ const file_cerberus_v1_member_proto_rawDesc = "" +
 	"\xbaH\a\x92\x01\x04\b\x01\x10\x10R\x06inputs\x12\x1d\n" +
 	"\x04zero\x18\x04 \x01(\fB\t\xbaH\x06z\x04\x18\x80\x80 R\x04zero\x12%\n" +
 	"\x0esignature_only\x18\x05 \x01(\bR\rsignatureOnly\x12\x1c\n" +
-	"\x04rows\x18\x06 \x01(\rB\b\xbaH\x05*\x03\x18\x80 R\x04rows\"W\n" +
+	"\x04rows\x18\x06 \x01(\rB\b\xbaH\x05*\x03\x18\x80 R\x04rows\x12\x17\n" +
+	"\await_ms\x18\a \x01(\rR\x06waitMs\x12\x16\n" +
+	"\x06redeem\x18\b \x01(\bR\x06redeem\"\xa1\x01\n" +
 	"\vRunResponse\x12\x16\n" +
 	"\x06answer\x18\x01 \x01(\fR\x06answer\x12\x1c\n" +
 	"\tsignature\x18\x02 \x01(\fR\tsignature\x12\x12\n" +
-	"\x04left\x18\x03 \x01(\x04R\x04left2\x91\x03\n" +
+	"\x04left\x18\x03 \x01(\x04R\x04left\x12\x18\n" +
+	"\apending\x18\x04 \x01(\bR\apending\x12.\n" +
+	"\abooking\x18\x05 \x01(\v2\x14.cerberus.v1.BookingR\abooking\";\n" +
+	"\aBooking\x12\x18\n" +
+	"\areceipt\x18\x01 \x01(\x04R\areceipt\x12\x16\n" +
+	"\x06amount\x18\x02 \x01(\tR\x06amount2\x91\x03\n" +
 	"\rMemberService\x12X\n" +
 	"\fGetRecipient\x12 .cerberus.v1.GetRecipientRequest\x1a!.cerberus.v1.GetRecipientResponse\"\x03\x90\x02\x01\x12U\n" +
 	"\vConfirmSeal\x12\x1f.cerberus.v1.ConfirmSealRequest\x1a .cerberus.v1.ConfirmSealResponse\"\x03\x90\x02\x02\x12L\n" +
@@ -798,44 +976,48 @@ func file_cerberus_v1_member_proto_rawDescGZIP() []byte {
 	return file_cerberus_v1_member_proto_rawDescData
 }
 
-var file_cerberus_v1_member_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
+var file_cerberus_v1_member_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
 var file_cerberus_v1_member_proto_goTypes = []any{
 	(*GetRecipientRequest)(nil),  // 0: cerberus.v1.GetRecipientRequest
 	(*GetRecipientResponse)(nil), // 1: cerberus.v1.GetRecipientResponse
 	(*SealCall)(nil),             // 2: cerberus.v1.SealCall
 	(*ConfirmSealRequest)(nil),   // 3: cerberus.v1.ConfirmSealRequest
 	(*ConfirmSealResponse)(nil),  // 4: cerberus.v1.ConfirmSealResponse
-	(*SealCount)(nil),            // 5: cerberus.v1.SealCount
-	(*GetQuotaRequest)(nil),      // 6: cerberus.v1.GetQuotaRequest
-	(*GetQuotaResponse)(nil),     // 7: cerberus.v1.GetQuotaResponse
-	(*EvaluateRequest)(nil),      // 8: cerberus.v1.EvaluateRequest
-	(*EvaluateResponse)(nil),     // 9: cerberus.v1.EvaluateResponse
-	(*RunRequest)(nil),           // 10: cerberus.v1.RunRequest
-	(*RunResponse)(nil),          // 11: cerberus.v1.RunResponse
-	(*NamedBlob)(nil),            // 12: cerberus.v1.NamedBlob
+	(*SealQuota)(nil),            // 5: cerberus.v1.SealQuota
+	(*SealCount)(nil),            // 6: cerberus.v1.SealCount
+	(*GetQuotaRequest)(nil),      // 7: cerberus.v1.GetQuotaRequest
+	(*GetQuotaResponse)(nil),     // 8: cerberus.v1.GetQuotaResponse
+	(*EvaluateRequest)(nil),      // 9: cerberus.v1.EvaluateRequest
+	(*EvaluateResponse)(nil),     // 10: cerberus.v1.EvaluateResponse
+	(*RunRequest)(nil),           // 11: cerberus.v1.RunRequest
+	(*RunResponse)(nil),          // 12: cerberus.v1.RunResponse
+	(*Booking)(nil),              // 13: cerberus.v1.Booking
+	(*NamedBlob)(nil),            // 14: cerberus.v1.NamedBlob
 }
 var file_cerberus_v1_member_proto_depIdxs = []int32{
 	2,  // 0: cerberus.v1.ConfirmSealRequest.call:type_name -> cerberus.v1.SealCall
-	5,  // 1: cerberus.v1.ConfirmSealResponse.counts:type_name -> cerberus.v1.SealCount
-	2,  // 2: cerberus.v1.GetQuotaRequest.call:type_name -> cerberus.v1.SealCall
-	2,  // 3: cerberus.v1.EvaluateRequest.call:type_name -> cerberus.v1.SealCall
-	2,  // 4: cerberus.v1.RunRequest.call:type_name -> cerberus.v1.SealCall
-	12, // 5: cerberus.v1.RunRequest.inputs:type_name -> cerberus.v1.NamedBlob
-	0,  // 6: cerberus.v1.MemberService.GetRecipient:input_type -> cerberus.v1.GetRecipientRequest
-	3,  // 7: cerberus.v1.MemberService.ConfirmSeal:input_type -> cerberus.v1.ConfirmSealRequest
-	6,  // 8: cerberus.v1.MemberService.GetQuota:input_type -> cerberus.v1.GetQuotaRequest
-	8,  // 9: cerberus.v1.MemberService.Evaluate:input_type -> cerberus.v1.EvaluateRequest
-	10, // 10: cerberus.v1.MemberService.Run:input_type -> cerberus.v1.RunRequest
-	1,  // 11: cerberus.v1.MemberService.GetRecipient:output_type -> cerberus.v1.GetRecipientResponse
-	4,  // 12: cerberus.v1.MemberService.ConfirmSeal:output_type -> cerberus.v1.ConfirmSealResponse
-	7,  // 13: cerberus.v1.MemberService.GetQuota:output_type -> cerberus.v1.GetQuotaResponse
-	9,  // 14: cerberus.v1.MemberService.Evaluate:output_type -> cerberus.v1.EvaluateResponse
-	11, // 15: cerberus.v1.MemberService.Run:output_type -> cerberus.v1.RunResponse
-	11, // [11:16] is the sub-list for method output_type
-	6,  // [6:11] is the sub-list for method input_type
-	6,  // [6:6] is the sub-list for extension type_name
-	6,  // [6:6] is the sub-list for extension extendee
-	0,  // [0:6] is the sub-list for field type_name
+	6,  // 1: cerberus.v1.ConfirmSealResponse.counts:type_name -> cerberus.v1.SealCount
+	5,  // 2: cerberus.v1.ConfirmSealResponse.quotas:type_name -> cerberus.v1.SealQuota
+	2,  // 3: cerberus.v1.GetQuotaRequest.call:type_name -> cerberus.v1.SealCall
+	2,  // 4: cerberus.v1.EvaluateRequest.call:type_name -> cerberus.v1.SealCall
+	2,  // 5: cerberus.v1.RunRequest.call:type_name -> cerberus.v1.SealCall
+	14, // 6: cerberus.v1.RunRequest.inputs:type_name -> cerberus.v1.NamedBlob
+	13, // 7: cerberus.v1.RunResponse.booking:type_name -> cerberus.v1.Booking
+	0,  // 8: cerberus.v1.MemberService.GetRecipient:input_type -> cerberus.v1.GetRecipientRequest
+	3,  // 9: cerberus.v1.MemberService.ConfirmSeal:input_type -> cerberus.v1.ConfirmSealRequest
+	7,  // 10: cerberus.v1.MemberService.GetQuota:input_type -> cerberus.v1.GetQuotaRequest
+	9,  // 11: cerberus.v1.MemberService.Evaluate:input_type -> cerberus.v1.EvaluateRequest
+	11, // 12: cerberus.v1.MemberService.Run:input_type -> cerberus.v1.RunRequest
+	1,  // 13: cerberus.v1.MemberService.GetRecipient:output_type -> cerberus.v1.GetRecipientResponse
+	4,  // 14: cerberus.v1.MemberService.ConfirmSeal:output_type -> cerberus.v1.ConfirmSealResponse
+	8,  // 15: cerberus.v1.MemberService.GetQuota:output_type -> cerberus.v1.GetQuotaResponse
+	10, // 16: cerberus.v1.MemberService.Evaluate:output_type -> cerberus.v1.EvaluateResponse
+	12, // 17: cerberus.v1.MemberService.Run:output_type -> cerberus.v1.RunResponse
+	13, // [13:18] is the sub-list for method output_type
+	8,  // [8:13] is the sub-list for method input_type
+	8,  // [8:8] is the sub-list for extension type_name
+	8,  // [8:8] is the sub-list for extension extendee
+	0,  // [0:8] is the sub-list for field type_name
 }
 
 func init() { file_cerberus_v1_member_proto_init() }
@@ -850,7 +1032,7 @@ func file_cerberus_v1_member_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cerberus_v1_member_proto_rawDesc), len(file_cerberus_v1_member_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   12,
+			NumMessages:   14,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -59,7 +59,8 @@ type MemberServiceClient interface {
 	GetQuota(context.Context, *v1.GetQuotaRequest) (*v1.GetQuotaResponse, error)
 	// Evaluates the OPRF of a list on blinded keys. Each key counts as one question.
 	Evaluate(context.Context, *v1.EvaluateRequest) (*v1.EvaluateResponse, error)
-	// Runs a sealed Brain on one question.
+	// Runs a sealed Brain on one question. The run continues if the call ends, and a repetition of
+	// the call joins it or gets its stored answer.
 	Run(context.Context, *v1.RunRequest) (*v1.RunResponse, error)
 }
 
@@ -176,7 +177,8 @@ type MemberServiceHandler interface {
 	GetQuota(context.Context, *v1.GetQuotaRequest) (*v1.GetQuotaResponse, error)
 	// Evaluates the OPRF of a list on blinded keys. Each key counts as one question.
 	Evaluate(context.Context, *v1.EvaluateRequest) (*v1.EvaluateResponse, error)
-	// Runs a sealed Brain on one question.
+	// Runs a sealed Brain on one question. The run continues if the call ends, and a repetition of
+	// the call joins it or gets its stored answer.
 	Run(context.Context, *v1.RunRequest) (*v1.RunResponse, error)
 }
 

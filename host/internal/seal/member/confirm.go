@@ -1,0 +1,40 @@
+package member
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/host/api"
+	"github.com/cerberus-host/cerberus/internal/seal"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+)
+
+// ConfirmSeal implements api.Member. Once it has returned, no call of an older seal is counted.
+func (m *Member) ConfirmSeal(
+	ctx context.Context, caller api.Caller, req *cerberusv1.ConfirmSealRequest,
+) (*cerberusv1.ConfirmSealResponse, error) {
+	e, _, err := m.find(ctx, caller, req.GetCall())
+	if err != nil {
+		return nil, err
+	}
+	if caller.Address != e.record.Author {
+		return nil, api.Refuse(api.PermissionDenied, "", "only %s, the author of %s, may confirm it",
+			e.record.Author, e.record.Name)
+	}
+	t, err := m.terms(ctx, e)
+	if err != nil {
+		return nil, err
+	}
+	if err := m.runner.checkMemory(e); err != nil {
+		return nil, err
+	}
+	accounts := append(slices.Collect(maps.Keys(t.quotas.Accounts)), abi.Address{}, caller.Address)
+	slices.SortFunc(accounts, seal.CompareAddresses)
+	counts, err := m.store.counts(t.secret, slices.Compact(accounts))
+	if err != nil {
+		return nil, m.storeError(ctx, err)
+	}
+	return &cerberusv1.ConfirmSealResponse{Signature: e.record.Confirm(m.cfg.Key), Counts: counts}, nil
+}
