@@ -1,11 +1,15 @@
 package host
 
 import (
+	"context"
 	"errors"
 
 	"github.com/cerberus-host/cerberus/host/holdings"
 	"github.com/cerberus-host/cerberus/host/internal/seal/member"
+	"github.com/cerberus-host/cerberus/host/logbook"
 	"github.com/cerberus-host/cerberus/host/telemetry"
+	"github.com/cerberus-host/cerberus/proofs/typed"
+	"github.com/cerberus-host/cerberus/raftstore/state"
 )
 
 // openMember creates the backend of MemberService and registers its metrics.
@@ -13,7 +17,7 @@ func (n *Node) openMember(metrics *telemetry.Metrics) (err error) {
 	n.member, err = member.Open(member.Config{
 		Dir: n.opts.path("seals"), Authors: n.opts.Config.SealsOf, Key: n.book.Key,
 		Cluster: n.service.MemberCluster(n.replicas), Sessions: n.vouchers, Now: n.book.Time,
-		Log: n.opts.Log, Serving: n.serving, MemoryBytes: n.opts.share(),
+		Log: n.opts.Log, Serving: n.serving, MemoryBytes: n.opts.share(), Booked: n.bookedAmount,
 		Run: member.RunConfig{
 			Sandbox: n.sandbox, Blobs: n.replicas.For(holdings.Run), Engines: n.engines.CPU,
 			RunBytes: n.engines.RunBytes, AllowInsecure: n.opts.AllowInsecureParams,
@@ -36,4 +40,20 @@ func (n *Node) openMember(metrics *telemetry.Metrics) (err error) {
 		metrics.Gauge("cerberus_seal_secrets", "Secrets of seals in memory.",
 			func() float64 { return float64(stats().Loaded) }),
 	)
+}
+
+// bookedAmount returns the amount of a receipt that the log has committed.
+func (n *Node) bookedAmount(ctx context.Context, number uint64) (typed.Amount, error) {
+	// A follower may not have applied the receipt yet.
+	err := logbook.Retry(ctx, func() error {
+		return n.book.Raft.Read(ctx, func(*state.View) error { return nil })
+	})
+	if err != nil {
+		return 0, err
+	}
+	r, err := n.receipts.Get(ctx, number)
+	if err != nil {
+		return 0, err
+	}
+	return typed.Amount(r.Amount), nil
 }

@@ -76,7 +76,8 @@ type Book struct {
 	mu sync.Mutex
 	// sessions holds each session until its redemption has ended.
 	sessions map[sessionID]*session
-	stopped  bool
+	// failed is set once a redemption has failed.
+	stopped, failed bool
 
 	redemptions sync.WaitGroup
 }

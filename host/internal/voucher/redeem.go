@@ -99,6 +99,7 @@ func (b *Book) end(s *session) {
 		}
 		b.mu.Lock()
 		delete(b.sessions, v.session)
+		b.failed = b.failed || s.err != nil
 		b.mu.Unlock()
 		close(s.done)
 	})
@@ -137,7 +138,7 @@ func (b *Book) timeLeft(cmd *raftlogv1.Command) time.Duration {
 
 // Redemption returns the encoded command that books the work of a session so far. It returns nil if
 // the session has left the book, or has nothing to pay. Sessions are kept in memory only, so a
-// caller that stores the command can pass it to [Book.Recover] after a crash.
+// caller that stores the command can pass it to [Book.Redeem] after a crash.
 func (b *Book) Redemption(id [typed.NonceBytes]byte) []byte {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -153,14 +154,47 @@ func (b *Book) Redemption(id [typed.NonceBytes]byte) []byte {
 	return encoded
 }
 
-// Recover proposes a result of [Book.Redemption] from an earlier process, unless it has expired.
-func (b *Book) Recover(ctx context.Context, redemption []byte) error {
+// ErrExpired is returned by [Book.Redeem] for a voucher that the log no longer accepts.
+var ErrExpired = errors.New("the voucher has expired")
+
+// Redeem books the session of a result of [Book.Redemption], which may be from an earlier process,
+// and returns the number of its receipt. It ends the session if that is still open. It can be
+// repeated until the voucher expires.
+func (b *Book) Redeem(ctx context.Context, redemption []byte) (uint64, error) {
 	cmd := new(raftlogv1.Command)
-	if err := proto.Unmarshal(redemption, cmd); err != nil || b.timeLeft(cmd) <= 0 {
-		return err
+	if err := proto.Unmarshal(redemption, cmd); err != nil {
+		return 0, fmt.Errorf("parse a redemption: %w", err)
 	}
-	_, err := b.propose(ctx, cmd)
-	return err
+	var id sessionID
+	copy(id[:], cmd.GetRequest().GetNonce())
+	b.mu.Lock()
+	s := b.sessions[id]
+	if s != nil {
+		b.end(s)
+	}
+	b.mu.Unlock()
+	if s != nil {
+		select {
+		case <-s.done:
+		case <-ctx.Done():
+			return 0, ctx.Err()
+		}
+		if s.receipt != nil {
+			return *s.receipt, nil
+		}
+	}
+	if b.timeLeft(cmd) <= 0 {
+		return 0, ErrExpired
+	}
+	receipt, err := b.propose(ctx, cmd)
+	return *receipt, err
+}
+
+// Settled reports whether all sessions so far have ended, and were booked.
+func (b *Book) Settled() bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return len(b.sessions) == 0 && !b.failed
 }
 
 func isRetryable(err error) bool {

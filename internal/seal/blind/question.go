@@ -42,7 +42,12 @@ func (q *Question) Digest() abi.Digest {
 
 // Statement returns the digest that a member signs for its answer under the given seal.
 func (q *Question) Statement(seal abi.Digest, answer []byte) abi.Digest {
-	question, sum := q.Digest(), abi.SumDigest(answer)
+	return q.StatementOf(seal, abi.SumDigest(answer))
+}
+
+// StatementOf is [Question.Statement] for the answer with the given digest.
+func (q *Question) StatementOf(seal, sum abi.Digest) abi.Digest {
+	question := q.Digest()
 	return abi.LabelledDigest(statementLabel, seal[:], question[:], sum[:])
 }
 

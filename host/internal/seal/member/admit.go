@@ -34,6 +34,8 @@ type question struct {
 	digest abi.Digest
 	// block reports that the questions are the rows of a block.
 	block bool
+	// redeem reports that the call's session has no other calls, and is to be booked at once.
+	redeem bool
 }
 
 // An admission is a call that may use a secret once it has been counted.
@@ -41,8 +43,11 @@ type admission struct {
 	seal *opened
 	// left is the remainder of the caller's share of answers, once the call has been counted.
 	left uint64
+	// redemption books the payment of the counted call, if that asked for it.
+	redemption []byte
 
 	member   *Member
+	entry    *entry
 	question question
 	listing  Listing
 	charge   charge
@@ -50,31 +55,27 @@ type admission struct {
 	freeSlot func()
 }
 
-// admit checks that a call names the newest record of a seal that this member serves and, unless
-// it is a repetition, that it is within its quota and has any session that the seal requires. It
-// then waits for a work slot, and acquires the secret. The caller must release the admission.
+// admit is [Member.identify] followed by [admission.admit].
+func (m *Member) admit(ctx context.Context, q question) (*admission, error) {
+	a, err := m.identify(ctx, q)
+	if err != nil {
+		return nil, err
+	}
+	return a, a.admit(ctx)
+}
+
+// identify checks that a call names the newest record of a seal that this member serves, and
+// derives the digest by which a repetition is recognized.
 //
-// admit counts nothing and spends nothing. It only refuses hopeless calls before they take a
-// slot, so concurrent calls can all be admitted against the same remainder of a quota.
-// [admission.count] decides again in a write transaction, and must succeed before anything is
-// computed from both the secret and the inputs.
-//
-// admit also derives the digest by which a repetition is recognized. It covers the seal, the
-// caller, the use and q.digest, but not the session or the signature, so a client that has lost
-// an answer can fetch it again without a session. q.digest must cover every input that
-// determines the response. Otherwise a new question would pass as a repetition, and reveal more
-// of the secret without count or payment. The use is covered so that a counted signature does
-// not make the answer free.
-//
-// For a block, the seal's ID and its module stand in for the digest of the record. An author
-// replaces the record to change a quota or the last day, and a table that is resumed afterwards
-// would otherwise pay twice for the same answer.
-func (m *Member) admit(ctx context.Context, q question) (_ *admission, err error) {
-	defer func() {
-		if err != nil {
-			m.refused.Add(1)
-		}
-	}()
+// That digest covers the secret, the module or list, the caller, the use and q.digest. It omits the
+// session and the signature, so a client that has lost an answer can fetch it again without a
+// session. It also omits the record and its name: the answer stays the same when the author sells,
+// renews, or moves the model to another name. q.digest must cover every input that determines the
+// response. Otherwise a new question would pass as a repetition, and reveal more of the secret
+// without count or payment. The use is covered so that a counted signature does not make the answer
+// free.
+func (m *Member) identify(ctx context.Context, q question) (_ *admission, err error) {
+	defer m.noteRefusal(&err)
 	e, listing, err := m.find(ctx, q.caller, q.call)
 	if err != nil {
 		return nil, err
@@ -87,34 +88,60 @@ func (m *Member) admit(ctx context.Context, q question) (_ *admission, err error
 	if err != nil {
 		return nil, err
 	}
-	subject := q.call.GetSealDigest()
-	if q.block { // Its answer stays the same when the author changes a quota or a price.
-		id := e.record.ID()
-		subject = slices.Concat(id[:], e.record.Subject[:])
+	digest := func(subject ...[]byte) abi.Digest {
+		return abi.LabelledDigest(callLabel, slices.Concat(subject...), q.caller.Address[:],
+			[]byte{byte(q.use)}, q.digest[:])
 	}
-	a := &admission{member: m, question: q, listing: listing, charge: charge{
+	// Members up to release 0.5 recorded a block by the seal's ID, and other calls by the record.
+	call := digest(q.call.GetSealDigest())
+	if id := e.record.ID(); q.block {
+		call = digest(id[:], e.record.Subject[:])
+	}
+	if !m.store.hasCall(call) {
+		call = digest(quota.secret[:], e.record.Subject[:])
+	}
+	return &admission{member: m, entry: e, question: q, listing: listing, charge: charge{
 		quota: quota, use: q.use, count: uint64(q.count), expiryMS: q.caller.ExpiryMS, block: q.block,
-		call: abi.LabelledDigest(callLabel, subject, q.caller.Address[:], []byte{byte(q.use)},
-			q.digest[:]),
-	}}
+		call: call,
+	}}, nil
+}
+
+// noteRefusal counts an error for the metrics, unless the caller has only stopped waiting.
+func (m *Member) noteRefusal(err *error) {
+	if *err != nil && !errors.Is(*err, context.DeadlineExceeded) {
+		m.refused.Add(1)
+	}
+}
+
+// admit checks that a call is a repetition, or else is within its quota and has any session that
+// the seal requires. It then waits for a work slot, and acquires the secret. Unless it fails, the
+// caller must release the admission.
+//
+// admit counts nothing and spends nothing. It only refuses hopeless calls before they take a
+// slot, so concurrent calls can all be admitted against the same remainder of a quota.
+// [admission.count] decides again in a write transaction, and must succeed before anything is
+// computed from both the secret and the inputs.
+func (a *admission) admit(ctx context.Context) (err error) {
+	m := a.member
+	defer m.noteRefusal(&err)
 	repeat, err := m.store.check(a.charge, m.cfg.Now())
 	if err != nil {
-		return nil, m.storeError(ctx, err)
+		return m.storeError(ctx, err)
 	}
 	if !repeat {
 		if err := a.checkSession(); err != nil {
-			return nil, err
+			return err
 		}
 	}
 	if err := m.slots.LockContext(ctx); err != nil {
-		return nil, err
+		return err
 	}
-	if a.seal, err = m.acquire(ctx, e); err != nil {
+	if a.seal, err = m.acquire(ctx, a.entry); err != nil {
 		m.slots.Unlock()
-		return nil, err
+		return err
 	}
 	a.freeSlot = sync.OnceFunc(m.slots.Unlock)
-	return a, nil
+	return nil
 }
 
 // checkSession refuses a call for a seal with a slot unless it has a session that pays for it.
@@ -146,42 +173,47 @@ func (a *admission) count(ctx context.Context) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	fresh := false
-	left, err := m.store.count(c, m.cfg.Now(), func(tx *bbolt.Tx) error {
-		fresh = true
+	v, err := m.store.count(c, m.cfg.Now(), func(tx *bbolt.Tx) ([]byte, error) {
 		// The call may have been admitted as a repetition, without this check.
 		if err := a.checkSession(); err != nil || a.listing.Brain == 0 {
-			return err
+			return nil, err
 		}
 		token := a.question.call.GetSession()
 		if _, err := m.cfg.Sessions.Spend(ctx, token, c.count*order.Unit); err != nil {
-			return err
+			return nil, err
 		}
-		return saveRedemption(tx, m.cfg.Sessions, token)
+		redemption, err := saveRedemption(tx, m.cfg.Sessions, token)
+		if !a.question.redeem {
+			return nil, err
+		}
+		return redemption, err
 	})
 	if err != nil {
 		m.refused.Add(1)
 		return m.storeError(ctx, err)
 	}
-	if fresh {
+	if !v.repeat {
 		m.counted[c.use].Add(c.count)
 	}
-	a.left = left[useAnswer]
+	a.left, a.redemption = c.left(v.used)[useAnswer], v.call.redemption
 	return nil
 }
 
-// countCompilation counts one question for a call that has caused a compilation, but was then
-// canceled or not paid for. Plans can evict each other, so a caller could otherwise repeat that
-// without limit. The call itself stays uncounted, so that its repetition is not free. A call that
-// is a repetition needs no quota, so it uses up one of its repetitions instead.
+// freeCompilations is the number of compilations for unpaid calls that a record tolerates. A client
+// that is interrupted causes such a call, and its count would appear on no invoice.
+const freeCompilations = 8
+
+// countCompilation counts one question for a call that has caused a compilation, but was then not
+// paid for. Plans can evict each other, so a caller could otherwise repeat that without limit. The
+// call itself stays uncounted, so that its repetition is not free.
 func (a *admission) countCompilation() {
-	store, now, c := a.member.store, a.member.cfg.Now(), a.charge
-	refuse := func(*bbolt.Tx) error { return errors.New("no repetition") }
-	if _, err := store.count(c, now, refuse); err == nil {
+	if a.entry.unpaid.Add(1) <= freeCompilations {
 		return
 	}
+	c := a.charge
 	c.count, c.block, c.call = 1, false, abi.SumDigest([]byte(rand.Text()))
-	_, _ = store.count(c, now, func(*bbolt.Tx) error { return nil })
+	free := func(*bbolt.Tx) ([]byte, error) { return nil, nil }
+	_, _ = a.member.store.count(c, a.member.cfg.Now(), free)
 }
 
 // release ends the call's use of the secret and frees its work slot.

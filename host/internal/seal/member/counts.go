@@ -20,7 +20,7 @@ import (
 const (
 	// RepeatWindow is how long after a call was counted the same call is served without a count.
 	RepeatWindow = 10 * time.Minute
-	// BlockRepeatWindow replaces it for a block, so that a table can be resumed days later.
+	// BlockRepeatWindow replaces it for a Brain, so that a table can be resumed days later.
 	BlockRepeatWindow = 7 * 24 * time.Hour
 	// RepeatsMax bounds those repetitions, because they cost the member work and the caller nothing.
 	RepeatsMax = 4
@@ -89,18 +89,21 @@ type charge struct {
 
 // A recentCall records a counted call.
 type recentCall struct {
-	// countedMS is [RepeatWindow] before the end of the call's window. For a block it is therefore
+	// countedMS is [RepeatWindow] before the end of the call's window. For a Brain it is therefore
 	// later than the time of the count.
 	countedMS int64
 	// expiryMS is the latest expiry of the signatures under which the call was served.
 	expiryMS int64
 	repeats  byte
+	// redemption is the result of [voucher.Book.Redemption] if the call was to be booked at once.
+	redemption []byte
 }
 
 func parseRecentCall(row []byte) (c recentCall) {
 	if row != nil {
 		c = recentCall{
 			int64(binary.BigEndian.Uint64(row)), int64(binary.BigEndian.Uint64(row[8:])), row[16],
+			bytes.Clone(row[17:]),
 		}
 	}
 	return c
@@ -108,7 +111,8 @@ func parseRecentCall(row []byte) (c recentCall) {
 
 func (c recentCall) row() []byte {
 	row := binary.BigEndian.AppendUint64(nil, uint64(c.countedMS))
-	return append(binary.BigEndian.AppendUint64(row, uint64(c.expiryMS)), c.repeats)
+	row = append(binary.BigEndian.AppendUint64(row, uint64(c.expiryMS)), c.repeats)
+	return append(row, c.redemption...)
 }
 
 // A verdict is the effect of a charge that is within its quota.
@@ -134,7 +138,7 @@ type verdict struct {
 //   - Its signature expires no later than one under which the call was served. It may then be a
 //     captured request, whose replay must not use up the caller's quota or money.
 //
-// For example, a single question is counted at 12:00, and repeated at 12:09 with a signature
+// For example, a call to a list is counted at 12:00, and repeated at 12:09 with a signature
 // that expires at 12:19. Its window closes at 12:10, but a replay of the second request at 12:15
 // is still a repetition. A request that expires at 12:25 is then counted anew, and opens a new
 // window. The second case works only while the row exists, which [callRetention] ensures.
@@ -186,21 +190,32 @@ func (s *store) check(c charge, now time.Time) (repeat bool, err error) {
 	return repeat, err
 }
 
-// count writes a charge to disk, and returns the remainder of the quota. Unless the call is a
-// repetition, it calls pay last before it commits, and counts nothing if pay fails.
-func (s *store) count(c charge, now time.Time, pay func(*bbolt.Tx) error) (tally, error) {
-	var left tally
-	err := s.db.Update(func(tx *bbolt.Tx) error {
+// hasCall reports whether a call is recorded.
+func (s *store) hasCall(call abi.Digest) (found bool) {
+	_ = s.db.View(func(tx *bbolt.Tx) error { // The next use of the database reports its error.
+		found = tx.Bucket([]byte(callsBucket)).Get(call[:]) != nil
+		return nil
+	})
+	return found
+}
+
+// count writes a charge to disk. Unless the call is a repetition, it calls pay last before it
+// commits, and counts nothing if pay fails. The redemption is stored with the call.
+func (s *store) count(
+	c charge, now time.Time, pay func(*bbolt.Tx) (redemption []byte, _ error),
+) (v verdict, err error) {
+	err = s.db.Update(func(tx *bbolt.Tx) (err error) {
 		if err := prune(tx, now.Add(-callRetention).UnixMilli()); err != nil {
 			return err
 		}
-		v, err := c.judge(tx, now.UnixMilli())
-		if err != nil {
+		if v, err = c.judge(tx, now.UnixMilli()); err != nil {
 			return err
 		}
-		left = c.left(v.used)
-		// Blocks may fill a quarter of the table for long. Further ones get the short window.
-		if c.block && !v.repeat && tx.Bucket([]byte(callsBucket)).Sequence() < s.rowsMax/4 {
+		// Blocks get the long window while the table is less than a quarter full. Single rows stop
+		// earlier, so that they cannot displace blocks.
+		calls := tx.Bucket([]byte(callsBucket))
+		if n := calls.Sequence(); !v.repeat &&
+			(c.block && n < s.rowsMax/4 || c.record.Kind == seal.Brain && n < s.rowsMax/8) {
 			v.call.countedMS += (BlockRepeatWindow - RepeatWindow).Milliseconds()
 		}
 		if err := s.remember(tx, c, v.call); err != nil || v.repeat {
@@ -210,9 +225,12 @@ func (s *store) count(c charge, now time.Time, pay func(*bbolt.Tx) error) (tally
 		if err != nil {
 			return err
 		}
-		return pay(tx)
+		if v.call.redemption, err = pay(tx); err != nil {
+			return err
+		}
+		return calls.Put(c.call[:], v.call.row())
 	})
-	return left, err
+	return v, err
 }
 
 // remember records a call. Anybody can call from the pool, so it gets only half of the table.

@@ -9,6 +9,8 @@
 //  3. count charges the voucher and writes the count to disk.
 //  4. The handler computes the response.
 //
+// For a Brain, steps 2 to 4 outlive the call, and the answer is stored for its repetitions.
+//
 // The log only tells a member which seal to look at. A member verifies the author's signature,
 // keeps the highest serial of every name, and counts by itself, so a dishonest leader can neither
 // renew a quota nor bring back a replaced seal.

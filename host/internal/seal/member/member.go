@@ -49,7 +49,8 @@ type Sessions interface {
 	Spend(ctx context.Context, token []byte, work uint64) (voucher.Session, error)
 	CountMax(price uint64) uint64
 	Redemption(id [typed.NonceBytes]byte) []byte
-	Recover(ctx context.Context, redemption []byte) error
+	Redeem(ctx context.Context, redemption []byte) (receipt uint64, _ error)
+	Settled() bool
 }
 
 // Config configures a [Member]. All fields but Authors are required.
@@ -62,12 +63,15 @@ type Config struct {
 	Key      *identity.Key
 	Cluster  Cluster
 	Sessions Sessions
+	// Booked returns the amount of a receipt.
+	Booked func(ctx context.Context, receipt uint64) (typed.Amount, error)
 	// Now returns cluster time.
 	Now func() time.Time
 	Log *slog.Logger
 	// Serving ends when the node stops serving.
 	Serving context.Context //nolint:containedctx // it is the node's life, not a request's
-	// MemoryBytes bounds the secrets in memory. The most recently used one always stays.
+	// MemoryBytes bounds the secrets in memory. The most recently used one always stays. Stored
+	// answers take up to a quarter as much, or the size of one.
 	MemoryBytes int64
 	Run         RunConfig
 }
@@ -80,6 +84,9 @@ type Member struct {
 	// slots bounds the admitted calls.
 	slots  ctxmutex.Mutex
 	runner *runner
+	runs   *runTable
+	// recovered is set once the redemptions of the previous process are booked or expired.
+	recovered atomic.Bool
 
 	counted [uses]atomic.Uint64
 	refused atomic.Uint64
@@ -105,7 +112,7 @@ func Open(cfg Config) (_ *Member, err error) {
 	m := &Member{
 		cfg: cfg, slots: ctxmutex.NewCounting(2 * runtime.GOMAXPROCS(0)),
 		entries: make(map[abi.Digest]*entry), runner: newRunner(cfg.Run, cfg.Now, cfg.Log),
-		changed: make(chan struct{}, 1),
+		changed: make(chan struct{}, 1), runs: newRunTable(cfg.MemoryBytes / 4),
 	}
 	if len(cfg.Authors) == 0 {
 		return m, nil
@@ -124,11 +131,12 @@ func (m *Member) Close() error {
 	m.mu.Lock()
 	m.closed = true
 	m.mu.Unlock()
+	m.runs.close()
 	m.retain(nil)
 	if m.store == nil {
 		return nil
 	}
-	return m.store.db.Close()
+	return errors.Join(m.forgetRedeemed(), m.store.db.Close())
 }
 
 // Stats holds the figures for a node's metrics. They name no seal and no account.

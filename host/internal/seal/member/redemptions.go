@@ -3,11 +3,15 @@ package member
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
+	"time"
 
 	"go.etcd.io/bbolt"
 
+	"github.com/cerberus-host/cerberus/host/internal/voucher"
 	"github.com/cerberus-host/cerberus/proofs/typed"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
 // A call that was counted is repeated without payment, so its payment must survive a crash as its
@@ -25,9 +29,9 @@ func (s *store) loadRedemptions(tx *bbolt.Tx) error {
 	})
 }
 
-// saveRedemption stores the redemption of the session with a token. It also deletes those of the
-// next few sessions that have ended; IDs are random, so every row has its turn.
-func saveRedemption(tx *bbolt.Tx, sessions Sessions, token []byte) error {
+// saveRedemption stores and returns the redemption of the session with a token. It also deletes
+// those of the next few sessions that have ended; IDs are random, so every row has its turn.
+func saveRedemption(tx *bbolt.Tx, sessions Sessions, token []byte) (own []byte, _ error) {
 	type sessionID = [typed.NonceBytes]byte
 	var id sessionID
 	copy(id[:], token)
@@ -47,13 +51,35 @@ func saveRedemption(tx *bbolt.Tx, sessions Sessions, token []byte) error {
 		if redemption := sessions.Redemption(id); redemption == nil {
 			err = b.Delete(id[:])
 		} else if i == 0 {
-			err = b.Put(id[:], redemption)
+			own, err = redemption, b.Put(id[:], redemption)
 		}
 		if err != nil {
-			return fmt.Errorf("store a redemption: %w", err)
+			return nil, fmt.Errorf("store a redemption: %w", err)
 		}
 	}
-	return nil
+	return own, nil
+}
+
+// bookingTimeout bounds how long an answer waits for its booking.
+const bookingTimeout = 15 * time.Second
+
+// book redeems the payment of a counted call, if the call asked for that, and returns the log's
+// record of it or nil. A redemption takes effect once, so a repetition gets the same record.
+func (a *admission) book(ctx context.Context) *cerberusv1.Booking {
+	if len(a.redemption) == 0 {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, bookingTimeout)
+	defer cancel()
+	receipt, err := a.member.cfg.Sessions.Redeem(ctx, a.redemption)
+	if err != nil {
+		return nil
+	}
+	amount, err := a.member.cfg.Booked(ctx, receipt)
+	if err != nil {
+		return nil
+	}
+	return &cerberusv1.Booking{Receipt: receipt, Amount: amount.String()}
 }
 
 // Recover redeems the sessions that an earlier process may have left open.
@@ -61,9 +87,31 @@ func (m *Member) Recover(ctx context.Context) {
 	if m.store == nil {
 		return
 	}
+	expired, failed := 0, false
 	for _, redemption := range m.store.recovered {
-		if err := m.cfg.Sessions.Recover(ctx, redemption); err != nil && ctx.Err() == nil {
+		switch _, err := m.cfg.Sessions.Redeem(ctx, redemption); {
+		case errors.Is(err, voucher.ErrExpired):
+			expired++
+		case ctx.Err() != nil:
+			return
+		case err != nil:
+			failed = true
 			m.cfg.Log.WarnContext(ctx, "redeeming a voucher after a restart failed", "error", err)
 		}
 	}
+	if m.recovered.Store(!failed); expired > 0 {
+		m.cfg.Log.WarnContext(ctx, "vouchers expired after a crash, so counted rows may be missing from "+
+			"invoices; authors can check with `cerberus seal reconcile`", "vouchers", expired)
+	}
+}
+
+// forgetRedeemed deletes the redemptions of sessions that are booked, so that an orderly shutdown
+// leaves none to warn of.
+func (m *Member) forgetRedeemed() error {
+	if !m.recovered.Swap(false) || !m.cfg.Sessions.Settled() {
+		return nil
+	}
+	return m.store.db.Update(func(tx *bbolt.Tx) error {
+		return tx.DeleteBucket([]byte(redemptionsBucket))
+	})
 }

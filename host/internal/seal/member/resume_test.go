@@ -2,6 +2,7 @@ package member
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -19,18 +20,13 @@ func TestBlocksAreRepeatedForDays(t *testing.T) {
 	w := newWorld(t, 1)
 	store, record := w.members[0].store, w.publish("watch", allow(99))
 	store.rowsMax = 8
-	isFresh := func(call byte) (fresh bool) {
+	isFresh := func(call byte) bool {
 		c := charge{
 			quota: quota{record: record, Allowance: seal.Allowance{Account: alice(), Share: 99}},
 			count: 1, call: abi.Digest{call}, expiryMS: w.now().UnixMilli(), block: true,
 		}
-		if _, err := store.count(c, w.now(), func(*bbolt.Tx) error {
-			fresh = true
-			return nil
-		}); err != nil {
-			t.Fatal(err)
-		}
-		return fresh
+		free := func(*bbolt.Tx) ([]byte, error) { return nil, nil }
+		return !must(store.count(c, w.now(), free)).repeat
 	}
 	got := []bool{isFresh(1), isFresh(2), isFresh(3)}
 	w.wait(BlockRepeatWindow - time.Second)
@@ -52,7 +48,8 @@ func TestRedemptionsOfOpenSessionsSurvive(t *testing.T) {
 			delete(w.sessions, "c")
 		}
 		if err := m.store.db.Update(func(tx *bbolt.Tx) error {
-			return saveRedemption(tx, w, []byte(token))
+			_, err := saveRedemption(tx, w, []byte(token))
+			return err
 		}); err != nil {
 			t.Fatal(err)
 		}
@@ -60,5 +57,29 @@ func TestRedemptionsOfOpenSessionsSurvive(t *testing.T) {
 	if got := w.kill(m).store.recovered; len(got) != 2 || string(got[0]) != "a 0" ||
 		string(got[1]) != "b 0" {
 		t.Errorf("recovered %q, want the sessions a and b", got)
+	}
+	m = w.kill(m)
+	if m.Recover(t.Context()); !strings.Contains(w.log.String(), "seal reconcile") {
+		t.Errorf("after the vouchers have expired, the log has %q", &w.log)
+	}
+	if err := m.Close(); err != nil || len(w.open(m.cfg).store.recovered) > 0 {
+		t.Errorf("an orderly shutdown left redemptions; %v", err)
+	}
+}
+
+// TestCallsOfEarlierReleases repeats a block that is recorded by the ID of its seal.
+func TestCallsOfEarlierReleases(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, 1)
+	m, s, account := w.members[0], w.publish("watch", allow(1)), alice()
+	q := question{caller: w.caller(account), call: callOf(m, s), kind: seal.List, count: 1, block: true}
+	old, id := must(m.identify(t.Context(), q)), s.ID()
+	old.charge.call = abi.LabelledDigest("cerberus member call v1", slices.Concat(id[:], s.Subject[:]),
+		account[:], []byte{0}, q.digest[:])
+	for range 2 {
+		if err := old.count(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		old = must(m.identify(t.Context(), q))
 	}
 }

@@ -1,11 +1,14 @@
 package member
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"time"
+
+	"google.golang.org/protobuf/proto"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/api"
@@ -21,8 +24,8 @@ import (
 const compileTimeout = 15 * time.Minute
 
 // Run answers one question or a block of rows to a sealed Brain with blinded outputs and signs the
-// answer, or returns only the signature. A question is counted before its keys and inputs are read,
-// because loading a key set costs as much as a run, even if the set is then refused.
+// answer, or returns only the signature. Once admitted, the work continues if the caller hangs up,
+// and a repetition of the call joins it.
 func (m *Member) Run(
 	ctx context.Context, caller api.Caller, req *cerberusv1.RunRequest,
 ) (*cerberusv1.RunResponse, error) {
@@ -35,58 +38,108 @@ func (m *Member) Run(
 		use = useSignature
 	}
 	// The digest lacks the module, which follows from the seal that the call names.
-	a, err := m.admit(ctx, question{
+	a, err := m.identify(ctx, question{
 		caller: caller, call: req.GetCall(), kind: seal.Brain, use: use, count: max(1, q.Rows),
-		digest: q.Digest(), block: q.Rows > 0,
+		digest: q.Digest(), block: q.Rows > 0, redeem: req.GetRedeem(),
 	})
 	if err != nil {
 		return nil, err
 	}
-	defer a.release()
+	q.Module = a.entry.record.Subject
+	wait := time.Duration(req.GetWaitMs()) * time.Millisecond
+	waiting, cancel := context.WithTimeout(ctx, cmp.Or(wait, runTimeout))
+	defer cancel()
+	r, err := m.awaitRun(waiting, a, q, task)
+	switch {
+	case errors.Is(err, context.DeadlineExceeded) && wait > 0 && ctx.Err() == nil:
+		return &cerberusv1.RunResponse{Pending: true}, nil
+	case err != nil:
+		return nil, err
+	case r.err != nil && m.cfg.Serving.Err() != nil:
+		return nil, errStopping()
+	case r.err != nil:
+		return nil, r.err
+	}
+	signature := m.cfg.Key.Sign(q.StatementOf(a.entry.record.Digest(), r.outcome.sum))
+	return &cerberusv1.RunResponse{
+		Answer: r.outcome.answer, Signature: signature[:], Left: r.outcome.left,
+		Booking: r.outcome.booking,
+	}, nil
+}
+
+// awaitRun joins or starts the run for a call, and returns it when it has ended.
+func (m *Member) awaitRun(
+	ctx context.Context, a *admission, q *blind.Question, task worker.Task,
+) (*run, error) {
+	for {
+		r, err := m.runs.join(ctx, a.charge.call)
+		// The failure of a run under another record or session need not apply to this call.
+		if err != nil || r != nil && (r.err == nil || proto.Equal(r.call, a.question.call)) {
+			return r, err
+		}
+		if err := a.admit(ctx); err != nil {
+			return nil, err
+		}
+		r = &run{id: a.charge.call, account: a.question.caller.Address, call: a.question.call}
+		if m.runs.start(r, func(ctx context.Context) (outcome, error) {
+			defer a.release()
+			return m.work(ctx, a, q, task)
+		}) {
+			return r, m.runs.wait(ctx, r)
+		}
+		a.release()
+	}
+}
+
+// work counts an admitted question and computes its answer. A question is counted before its keys
+// and inputs are read, because loading a key set costs as much as a run, even if the set is then
+// refused.
+func (m *Member) work(
+	ctx context.Context, a *admission, q *blind.Question, task worker.Task,
+) (o outcome, _ error) {
 	b, err := m.planOf(ctx, a, q.Rows)
 	if err != nil {
-		return nil, err
+		return o, err
 	}
-	q.Module = b.module
 	if err := b.check(q, task); err != nil {
-		return nil, err
+		return o, err
 	}
 	leave, err := b.enqueue(a.question.caller.Address)
 	if err != nil {
-		return nil, err
+		return o, err
 	}
 	defer leave()
-	// A caller that hangs up must not be able to make the member start over.
-	compiling, cancel := context.WithTimeout(context.WithoutCancel(ctx), compileTimeout)
+	compiling, cancel := context.WithTimeout(ctx, compileTimeout)
 	defer cancel()
 	defer context.AfterFunc(m.cfg.Serving, cancel)()
 	_, compiled := m.runner.programs.Peek(b)
 	p, err := b.program(compiling)
 	if err != nil {
-		return nil, err
+		return o, err
 	}
 	task.Module, task.Program, task.Plan = b.module, p.variant.ProgramDigest, p.variant.PlanDigest
 	if err := a.count(ctx); err != nil {
 		if !compiled {
 			a.countCompilation()
 		}
-		return nil, err
+		return o, err
 	}
+	booked := make(chan *cerberusv1.Booking, 1)
+	go func() { booked <- a.book(ctx) }()
+	defer func() { o.booking = <-booked }()
 	done, err := b.awaitTurn(ctx, a)
 	if err != nil {
-		return nil, err
+		return o, err
 	}
 	defer done()
 	answer, err := b.answer(ctx, p, q, task)
 	if err != nil {
-		return nil, runRefusal(ctx, err)
+		return o, runRefusal(ctx, err)
 	}
-	signature := m.cfg.Key.Sign(q.Statement(abi.Digest(req.GetCall().GetSealDigest()), answer))
-	resp := &cerberusv1.RunResponse{Signature: signature[:], Left: a.left}
-	if !req.GetSignatureOnly() {
-		resp.Answer = answer
+	if o.sum, o.left = abi.SumDigest(answer), a.left; a.question.use == useAnswer {
+		o.answer = answer
 	}
-	return resp, nil
+	return o, nil
 }
 
 func (m *Member) planOf(ctx context.Context, a *admission, rows int) (*sealedPlan, error) {

@@ -271,61 +271,6 @@ func TestRunRefusesHostileQuestions(t *testing.T) {
 	w.expectLeft(w.members[0], s, alice(), 100-6)
 }
 
-// TestRunCompilesOnce has the caller hang up during the compilation. That counts as a question.
-func TestRunCompilesOnce(t *testing.T) {
-	w := newBrainWorld(t)
-	m, s, req := w.members[0], w.sealBrain("risk", w.brain, 4), w.question()
-	ctx, hangUp := context.WithCancel(t.Context())
-	defer hangUp()
-	compilations := 0
-	m.runner.RunBytes = func(*fhe.Plan) (int64, error) {
-		compilations++
-		hangUp()
-		return 1, nil
-	}
-	req.Call = callOf(m, s)
-	if _, err := m.Run(ctx, w.caller(alice()), req); !errors.Is(err, context.Canceled) {
-		t.Errorf("after hanging up: %v", err)
-	}
-	w.expectLeft(m, s, alice(), 1)
-	if must(w.run(0, s, req)); compilations != 1 {
-		t.Errorf("the Brain was compiled %d times", compilations)
-	}
-	w.expectLeft(m, s, alice(), 0)
-}
-
-// TestRunLimitsCanceledRepetitions has a caller without quota repeat its last call, and hang up
-// while the member compiles the evicted Plan again.
-func TestRunLimitsCanceledRepetitions(t *testing.T) {
-	w := newBrainWorld(t)
-	m, s, req := w.members[0], w.sealBrain("risk", w.brain, 2), w.question()
-	must(w.run(0, s, req))
-	w.expectLeft(m, s, alice(), 0)
-	req.Call = callOf(m, s)
-	a := must(m.admit(t.Context(), question{
-		caller: w.caller(alice()), call: req.GetCall(), kind: seal.Brain, use: useSignature, count: 1,
-	}))
-	plan := must(m.planOf(t.Context(), a, 0))
-	a.release()
-	compilations := 0
-	for range RepeatsMax + 2 {
-		ctx, hangUp := context.WithCancel(t.Context())
-		m.runner.programs.Remove(plan)
-		m.runner.RunBytes = func(*fhe.Plan) (int64, error) {
-			compilations++
-			hangUp()
-			return 1, nil
-		}
-		if _, err := m.Run(ctx, w.caller(alice()), req); err == nil {
-			t.Error("the canceled call was answered")
-		}
-		hangUp()
-	}
-	if compilations != RepeatsMax {
-		t.Errorf("the Brain was compiled %d more times, want %d", compilations, RepeatsMax)
-	}
-}
-
 // TestRunNeedsInputsInOrder swaps the names of two inputs. That question would have another answer,
 // but the same digest, and would be free as a repetition.
 func TestRunNeedsInputsInOrder(t *testing.T) {

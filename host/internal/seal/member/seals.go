@@ -1,7 +1,10 @@
 package member
 
 import (
+	"bytes"
 	"context"
+	"crypto/subtle"
+	"encoding/hex"
 	"errors"
 	"io"
 	"slices"
@@ -31,6 +34,8 @@ type entry struct {
 	opening ctxmutex.Mutex
 	// cost is nil until the module of a Brain has been read.
 	cost atomic.Pointer[face.Cost]
+	// unpaid counts the compilations for calls that were not paid for.
+	unpaid atomic.Int64
 
 	// The fields below are guarded by Member.mu. Once the envelope has been tried, terms or invalid
 	// is set for good, so that a caller without quota cannot make the member decrypt it again.
@@ -47,7 +52,7 @@ type terms struct {
 	secret abi.Digest
 }
 
-// opened is a seal with its secret, which must not be changed.
+// opened is a seal with its secret, which must not be changed. Records of the same model share it.
 type opened struct {
 	record *seal.Signed
 	secret []byte
@@ -55,7 +60,7 @@ type opened struct {
 	// attaching guards attached.
 	attaching ctxmutex.Mutex
 	attached  io.Closer
-	// users counts the admitted calls, and one more while the seal is in Member.loaded. It is guarded
+	// users counts the admitted calls, and the entries in Member.loaded that share it. It is guarded
 	// by Member.mu.
 	users int
 }
@@ -217,12 +222,23 @@ func (m *Member) load(e *entry, contents *seal.Contents) *opened {
 	t := &terms{quotas: contents.Quotas, secret: e.record.SecretID(contents.Secret)}
 	m.mu.Lock()
 	e.terms = t
+	// Every sale replaces the record, which must not cost a compilation and the clients' keys.
+	if i := slices.IndexFunc(m.loaded, func(other *entry) bool {
+		return sameModule(other.record, e.record) &&
+			subtle.ConstantTimeCompare(other.open.secret, o.secret) == 1
+	}); i >= 0 {
+		o = m.loaded[i].open
+		o.users++
+	}
 	// The seal may have been removed meanwhile.
 	if !m.closed && m.entries[e.record.Digest()] == e {
 		e.open, m.loaded = o, append(m.loaded, e)
 		o.users++
 	}
 	m.mu.Unlock()
+	m.evict(func(old *entry) bool {
+		return m.entries[old.record.Digest()] != old && e.open != nil && sameModule(old.record, e.record)
+	})
 	m.evict(func(*entry) bool {
 		var total int64
 		for _, e := range m.loaded {
@@ -231,6 +247,11 @@ func (m *Member) load(e *entry, contents *seal.Contents) *opened {
 		return len(m.loaded) > LoadedMax || len(m.loaded) > 1 && total > m.cfg.MemoryBytes
 	})
 	return o
+}
+
+// sameModule reports whether two records offer the same sealed Brain of one author.
+func sameModule(a, b *seal.Signed) bool {
+	return a.Kind == seal.Brain && b.Kind == a.Kind && b.Author == a.Author && b.Subject == a.Subject
 }
 
 // release ends one use of a seal.
@@ -264,10 +285,11 @@ func (m *Member) evict(drop func(*entry) bool) bool {
 	return len(evicted) > 0
 }
 
-// Shrink evicts the least recently used secret, and reports whether there was one.
+// Shrink evicts the stored answers, or else the least recently used secret. It reports whether
+// there was anything to evict.
 func (m *Member) Shrink() bool {
 	seen := 0
-	return m.evict(func(*entry) bool {
+	return m.runs.shrink() || m.evict(func(*entry) bool {
 		seen++
 		return seen == 1
 	})
@@ -295,7 +317,8 @@ func (m *Member) prune() {
 	}
 }
 
-// retain forgets all seals but those with the given records.
+// retain forgets all seals but those with the given records. A replaced Brain stays loaded if one
+// of the records offers it at this member, until a call names that record.
 func (m *Member) retain(records [][]byte) {
 	digests := make([]abi.Digest, len(records))
 	for i, text := range records {
@@ -310,5 +333,14 @@ func (m *Member) retain(records [][]byte) {
 	}
 	m.entries = kept
 	m.mu.Unlock()
-	m.evict(func(e *entry) bool { return m.entries[e.record.Digest()] != e })
+	m.evict(func(e *entry) bool {
+		subject := hex.AppendEncode(nil, e.record.Subject[:])
+		return m.entries[e.record.Digest()] != e && !slices.ContainsFunc(records, func(text []byte) bool {
+			if !bytes.Contains(text, subject) { // Parsing verifies a signature, which is slow.
+				return false
+			}
+			r, err := seal.Parse(text)
+			return err == nil && sameModule(e.record, r) && r.HasMember(m.cfg.Key.Address())
+		})
+	})
 }

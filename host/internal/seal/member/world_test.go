@@ -159,7 +159,10 @@ func (w *world) Redemption(id [32]byte) []byte {
 	return fmt.Appendf(nil, "%s %d", token, w.spent/order.Unit)
 }
 
-func (*world) Recover(context.Context, []byte) error { return nil }
+// Redeem finds every voucher expired.
+func (*world) Redeem(context.Context, []byte) (uint64, error) { return 0, voucher.ErrExpired }
+
+func (*world) Settled() bool { return true }
 
 // publish lists a seal of the world's list key with the next serial. change may adjust it first.
 func (w *world) publish(

@@ -1,0 +1,211 @@
+package member
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/host/api"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+)
+
+const (
+	// runTimeout bounds a run, including its compilation and its time in a queue.
+	runTimeout = 2 * time.Hour
+	// answerLifetime is how long an answer is stored, and servingsMax how often it is sent.
+	answerLifetime = 10 * time.Minute
+	servingsMax    = 8
+	// answersMax bounds the stored answers, and accountAnswersMax those of one account.
+	answersMax, accountAnswersMax = 1024, 64
+	// accountShare is the fraction of the answers' memory that one account may fill.
+	accountShare = 4
+	// accountJoinsMax bounds the calls of one account that wait for the runs of earlier calls.
+	accountJoinsMax = 64
+)
+
+// An outcome is the result of a run. It does not depend on the seal's record.
+type outcome struct {
+	// answer is nil if only a signature was requested; sum is its digest in any case.
+	answer  []byte
+	sum     abi.Digest
+	left    uint64
+	booking *cerberusv1.Booking
+}
+
+// A run is the work for one call and all its repetitions.
+type run struct {
+	// id is the digest of the call, which covers the account and the use.
+	id      abi.Digest
+	account abi.Address
+	// call is that of the request that started the run.
+	call *cerberusv1.SealCall
+
+	// done is closed when outcome and err are set.
+	done    chan struct{}
+	outcome outcome
+	err     error
+
+	// The table's mutex guards the rest. expiry is nil unless the answer has been stored.
+	expiry   *time.Timer
+	servings int
+}
+
+// A runTable holds the runs in progress and the answers of recent ones, so that a call that a proxy
+// has cut off loses no work. The work slots and queues of the [Member] bound the runs in progress.
+// An evicted answer is not lost: a repetition of its call computes it again.
+type runTable struct {
+	bytesMax int64
+	// open is the parent of the runs' contexts, and stop cancels it.
+	open    context.Context //nolint:containedctx // Runs outlive the calls that start them.
+	stop    context.CancelFunc
+	running sync.WaitGroup
+
+	mu   sync.Mutex
+	runs map[abi.Digest]*run
+	// stored lists the runs that have an answer, the oldest first.
+	stored []*run
+	joins  map[abi.Address]int
+}
+
+func newRunTable(bytesMax int64) *runTable {
+	t := &runTable{
+		bytesMax: bytesMax, runs: make(map[abi.Digest]*run), joins: make(map[abi.Address]int),
+	}
+	t.open, t.stop = context.WithCancel(context.Background())
+	return t
+}
+
+// start calls work in a new goroutine. It reports false, and does not, if the table is closed or
+// has a run with the same id.
+func (t *runTable) start(r *run, work func(context.Context) (outcome, error)) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.open.Err() != nil || t.runs[r.id] != nil {
+		return false
+	}
+	t.runs[r.id], r.done = r, make(chan struct{})
+	t.running.Go(func() {
+		ctx, cancel := context.WithTimeout(t.open, runTimeout)
+		defer cancel()
+		defer t.finish(r)
+		defer func() {
+			// The server recovers only its handlers. The panic's value could quote weights.
+			if recover() != nil {
+				r.err = errBrainFailed()
+			}
+		}()
+		r.outcome, r.err = work(ctx)
+	})
+	return true
+}
+
+// finish stores the answer of a run, or forgets a run that has failed.
+func (t *runTable) finish(r *run) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	defer close(r.done)
+	if r.err != nil {
+		delete(t.runs, r.id)
+		return
+	}
+	size := int64(len(r.outcome.answer))
+	t.trim(accountAnswersMax-1, t.bytesMax/accountShare-size,
+		func(other *run) bool { return other.account == r.account })
+	t.trim(answersMax-1, t.bytesMax-size, func(*run) bool { return true })
+	t.stored = append(t.stored, r)
+	r.expiry = time.AfterFunc(answerLifetime, func() {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		t.evict(r)
+	})
+}
+
+// trim evicts matching answers until they are within a count and a size. It prefers those that have
+// been sent, and then the oldest. t.mu must be held.
+func (t *runTable) trim(count int, bytes int64, match func(*run) bool) {
+	var sent, unsent []*run
+	for _, r := range t.stored {
+		switch {
+		case !match(r):
+			continue
+		case r.servings > 0:
+			sent = append(sent, r)
+		default:
+			unsent = append(unsent, r)
+		}
+		count, bytes = count-1, bytes-int64(len(r.outcome.answer))
+	}
+	for _, r := range append(sent, unsent...) {
+		if count >= 0 && bytes >= 0 {
+			break
+		}
+		count, bytes = count+1, bytes+int64(len(r.outcome.answer))
+		t.evict(r)
+	}
+}
+
+// evict forgets an answer, if it is stored. t.mu must be held.
+func (t *runTable) evict(r *run) {
+	if i := slices.Index(t.stored, r); i >= 0 {
+		t.stored = slices.Delete(t.stored, i, i+1)
+		delete(t.runs, r.id)
+		r.expiry.Stop()
+	}
+}
+
+// join is [runTable.wait] for the run with an id. It returns nil at once if there is none.
+func (t *runTable) join(ctx context.Context, id abi.Digest) (*run, error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	r := t.runs[id]
+	if r == nil {
+		return nil, nil //nolint:nilnil // The caller starts a run.
+	}
+	if t.joins[r.account] == accountJoinsMax {
+		return nil, api.Refuse(api.Busy, "", "%d repeated calls of this account are already waiting",
+			accountJoinsMax)
+	}
+	t.joins[r.account]++
+	t.mu.Unlock()
+	err := t.wait(ctx, r)
+	t.mu.Lock()
+	if t.joins[r.account]--; t.joins[r.account] == 0 {
+		delete(t.joins, r.account)
+	}
+	return r, err
+}
+
+// wait returns nil when a run has ended, and counts that as one serving of its answer.
+func (t *runTable) wait(ctx context.Context, r *run) error {
+	select {
+	case <-r.done:
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if r.servings++; r.servings == servingsMax {
+		t.evict(r)
+	}
+	return nil
+}
+
+// shrink evicts all answers, and reports whether there were any.
+func (t *runTable) shrink() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	found := len(t.stored) > 0
+	t.trim(0, 0, func(*run) bool { return true })
+	return found
+}
+
+// close cancels the runs, and waits for them.
+func (t *runTable) close() {
+	t.mu.Lock()
+	t.stop()
+	t.mu.Unlock()
+	t.running.Wait()
+	t.shrink()
+}
