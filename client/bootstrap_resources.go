@@ -76,6 +76,11 @@ func (b *Brain) withLongTask(ctx context.Context, plan *fhe.Plan) context.Contex
 	if !plan.Params.Bootstraps() {
 		return ctx
 	}
+	return context.WithValue(ctx, longTaskKey{}, b.bootstrapEstimate(plan))
+}
+
+// bootstrapEstimate describes the duration of a Plan that bootstraps.
+func (b *Brain) bootstrapEstimate(plan *fhe.Plan) string {
 	took, format := b.usual.Result, "it usually takes %v"
 	if b.sealed != nil {
 		took = time.Duration(b.sealed.row.face.Cost.Steps) * stepTime
@@ -84,7 +89,7 @@ func (b *Brain) withLongTask(ctx context.Context, plan *fhe.Plan) context.Contex
 		took = time.Duration(squeeze.Work(plan)/squeeze.StepWork) * stepTime
 		format = "it takes roughly %v of CPU time"
 	}
-	return context.WithValue(ctx, longTaskKey{}, fmt.Sprintf(format, took.Round(time.Second)))
+	return fmt.Sprintf(format, took.Round(time.Second))
 }
 
 // rerunProgress returns a function that reports each further percent of a rerun, or nil unless the

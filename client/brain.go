@@ -170,7 +170,7 @@ func (c *Client) Open(ctx context.Context, ref string, opts OpenOptions) (_ *Bra
 		again: repeater{Mutex: ctxmutex.New()},
 	}
 	if s != nil {
-		return b.openSealed(ctx, s, opts.OneNode)
+		return b.openSealed(ctx, s, opts.OneNode, pin != nil)
 	}
 	if err := b.load(ctx); err != nil {
 		return nil, err

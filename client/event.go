@@ -29,6 +29,9 @@ import "context"
 // "wait for the node" occurs whenever the node is unreachable or not ready, and "wait for a
 // machine" after the event of a task that no miner or validator takes. Detail says why.
 //
+// "pay again" precedes a second payment for rows whose paid answers cannot be fetched. Detail is a
+// warning for the user.
+//
 // A language Brain has "enrol" or "fetch model" at first use, where Done counts bytes, and "load
 // the model on the nodes". An answer has "encode" and "read prompt", where Done counts slots, and
 // then "answer" for each token of a strict answer, or "pad answer" for each slot after the text has

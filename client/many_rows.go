@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -21,6 +22,10 @@ type rowReply struct {
 //
 // A sealed Brain answers such rows in blocks, and each row has the price of a question.
 func (b *Brain) AskRow(ctx context.Context, table *Rows, i int) (*Result, error) {
+	if i < 0 || i >= len(table.List) {
+		return nil, fmt.Errorf("%w: row %d is not among the %d of Rows.List; ask a table of OpenRows with "+
+			"AskStream", ErrUsage, i, len(table.List))
+	}
 	if !table.together {
 		return b.Ask(ctx, table.List[i].Request)
 	}

@@ -24,11 +24,12 @@ const sealedPrefix = "sealed-"
 // sealedBrain replaces the model and Plans of a [Brain] that is sealed. It is empty in a
 // [Description].
 type sealedBrain struct {
-	// seal is the newest known seal of the same author and module.
-	seal atomic.Pointer[Seal]
-	// oneNode is that of [OpenOptions].
-	oneNode bool
-	faces   *face.Module
+	seal *sealRef
+	// oneNode is that of [OpenOptions]. pinned reports that the Brain was opened by its digest.
+	oneNode, pinned bool
+	// pollWait, if not 0, is the duration that replaces the constant of that name behind a proxy.
+	pollWait atomic.Int64
+	faces    *face.Module
 	// row and block are the Plans for one row and for a block. One of them can be nil.
 	row, block *sealedPlan
 }
@@ -94,9 +95,8 @@ func (c *Client) findAny(
 }
 
 // openSealed finishes [Client.Open] for the Brain of a seal.
-func (b *Brain) openSealed(ctx context.Context, s *Seal, oneNode bool) (*Brain, error) {
-	b.sealed = &sealedBrain{oneNode: oneNode}
-	b.sealed.seal.Store(s)
+func (b *Brain) openSealed(ctx context.Context, s *Seal, oneNode, pinned bool) (*Brain, error) {
+	b.sealed = &sealedBrain{seal: newSealRef(s), oneNode: oneNode, pinned: pinned}
 	if b.attest != AttestDefault {
 		return nil, b.unlessSealed("a proof or a rerun needs the model, so its members sign the answer " +
 			"instead; ask without --attest")
@@ -113,19 +113,6 @@ func (b *Brain) openSealed(ctx context.Context, s *Seal, oneNode bool) (*Brain, 
 		return nil, err
 	}
 	return b, nil
-}
-
-// renewSeal takes over a newer seal or price of the same author and module than those of m, and
-// reports whether it did. Authors replace a seal whenever they extend it or change a quota.
-func (b *Brain) renewSeal(ctx context.Context, m *members) bool {
-	old := m.record
-	s, err := b.client.Seal(ctx, old.Name, SealOptions{Author: old.Author})
-	if err != nil || s.Kind != SealBrain || s.Subject != old.Subject ||
-		s.Serial <= old.Serial && s.Price == m.tariffs[useAnswer].price {
-		return false
-	}
-	b.sealed.seal.Store(s)
-	return true
 }
 
 // unlessSealed returns a usage error with the given reason if the Brain is sealed.

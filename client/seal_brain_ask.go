@@ -20,6 +20,8 @@ type sealedQuestion struct {
 	blind.Question
 
 	plan *sealedPlan
+	// estimate describes the duration of a long run, for events.
+	estimate string
 	// size is the number of rows in the inputs, and rows has them once they are encoded. A member may
 	// answer only the first of a block's rows.
 	size int
@@ -30,23 +32,21 @@ type sealedQuestion struct {
 	inputs []*cerberusv1.NamedBlob
 	// uploaded are the inputs that are sent as blobs.
 	uploaded []blob
-	// member is the last that was asked for the answer. blinded is the answer that it has signed, and
-	// scheme is that of the answer.
-	member  abi.Address
-	blinded []byte
-	scheme  *blind.Scheme
-	answer  *blind.Answer
+	// member has sent the answer, and scheme is that of the answer.
+	member abi.Address
+	scheme *blind.Scheme
+	answer *blind.Answer
 
 	result  Result
 	watch   stopwatch
 	started time.Time
 }
 
-// newSealedQuestion returns a question of at most size rows.
-func (b *Brain) newSealedQuestion(size int) *sealedQuestion {
+// newSealedQuestion returns a question of the given shape.
+func (b *Brain) newSealedQuestion(s blockShape) *sealedQuestion {
 	now := b.client.now()
 	return &sealedQuestion{
-		Question: blind.Question{Module: b.module}, size: size,
+		Question: blind.Question{Module: b.module, Rows: s.billed}, plan: s.plan, size: s.encrypted,
 		result: Result{
 			Brain: b.name, Module: b.module, Version: b.manifest.Version, PublicArguments: argsMap(nil),
 		},
@@ -63,48 +63,47 @@ func (b *Brain) askSealed(ctx context.Context, request []byte) (*Result, error) 
 	if err != nil {
 		return nil, err
 	}
-	replies, err := b.askMembers(ctx, []*hostcall.Request{parsed}, 0, new(blockState))
+	// A restart, a release and a higher price can each cost one voucher.
+	answers, err := b.askBlock(ctx, []*hostcall.Request{parsed}, false, &blockState{slack: 2})
 	if err != nil {
 		return nil, err
 	}
-	reply := replies.of(0)
-	return reply.result, reply.err
+	return answers[0].Result, answers[0].Err
 }
 
-// askMembers has the first of some requests answered, and as many of the others as one block can
-// take now. more counts some of the rows after them. The cost is that of each reply. It decrypts
-// only after its last call, so no call depends on a score.
-func (b *Brain) askMembers(
-	ctx context.Context, requests []*hostcall.Request, more int, table *blockState,
-) (*Replies, error) {
-	q := b.newSealedQuestion(len(requests))
-	ctx, err := b.encodeSealed(ctx, q, requests)
-	if err != nil {
+// askBlock has the first of some requests answered, and as many of the others as one block can take
+// now. It decrypts only after its last call, so no call depends on a score.
+func (b *Brain) askBlock(
+	ctx context.Context, requests []*hostcall.Request, together bool, state *blockState,
+) ([]RowAnswer, error) {
+	rows := make([]*streamRow, len(requests))
+	for i, request := range requests {
+		rows[i] = &streamRow{index: i, request: request}
+	}
+	t := newSealedStream(b, Stream{Count: 1, Together: together}, nil, state)
+	block, err := t.planBlock(ctx, rows, false)
+	if err == nil {
+		block, err = t.answer(ctx, block, rows)
+	}
+	if t.close(ctx); err != nil {
 		return nil, err
 	}
-	if err := b.exchangeSealed(ctx, q, more, table); err != nil {
-		return nil, err
-	}
-	if q.Rows == 0 {
-		table.singly = max(table.singly, len(requests)-1)
-	}
-	q.result.Cost = q.result.each(q.answered())
-	return b.openSealedAnswer(ctx, q)
+	return block.open(ctx)
 }
 
-// encodeSealed sets the rows of a question. It returns the context for the question's calls.
+// encodeSealed sets the rows of a question.
 func (b *Brain) encodeSealed(
 	ctx context.Context, q *sealedQuestion, requests []*hostcall.Request,
-) (_ context.Context, err error) {
+) (err error) {
 	b.client.event(ctx, Event{Phase: "encode"})
 	if q.rows, err = b.encodeAll(ctx, requests, nil, false); err != nil {
-		return ctx, err
+		return err
 	}
-	if err := b.checkMemory(ctx, q.rows[0].derived); err != nil {
-		return ctx, err
+	if plan := q.rows[0].plan; plan.Params.Bootstraps() {
+		q.estimate = b.bootstrapEstimate(plan)
 	}
 	q.watch.lap(&q.result.Timings.Encode)
-	return b.withLongTask(ctx, q.rows[0].plan), nil
+	return b.checkMemory(ctx, q.rows[0].derived)
 }
 
 // openSealedAnswer decrypts and decodes the signed answer to a question.

@@ -9,21 +9,16 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/internal/seal/face"
-	"github.com/cerberus-host/cerberus/proofs/typed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// blockState is the state of a table between its blocks. It is safe for concurrent use, apart from
-// singly.
+// blockState is the state of a table between its blocks. It is safe for concurrent use.
 type blockState struct {
-	// singly counts the rows that [Brain.AskRow] asks one by one before another block is encoded.
-	singly int
-
 	mu sync.Mutex
 	// unanswered counts, for each member, the questions that it was paid for and has not answered.
-	// slack is the number of those that restarts can explain.
-	unanswered map[abi.Address]uint64
-	slack      uint64
+	// Restarts can explain slack of those, and one more for every restartShare of answered.
+	unanswered      map[abi.Address]uint64
+	slack, answered uint64
 }
 
 // distrust moves the members that have left paid questions unanswered behind the others. It returns
@@ -31,7 +26,8 @@ type blockState struct {
 func (t *blockState) distrust(m *members, block int) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	excess := func(s *memberState) uint64 { return max(t.unanswered[s.address], t.slack) - t.slack }
+	slack := t.slack + t.answered/restartShare
+	excess := func(s *memberState) uint64 { return max(t.unanswered[s.address], slack) - slack }
 	slices.SortStableFunc(m.list, func(a, b *memberState) int {
 		return cmp.Compare(excess(a), excess(b))
 	})
@@ -42,13 +38,6 @@ func (t *blockState) distrust(m *members, block int) error {
 	return nil
 }
 
-// allow raises the slack.
-func (t *blockState) allow(questions int) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.slack += uint64(questions)
-}
-
 // settle records the unanswered questions of a round, before its members hang up.
 func (t *blockState) settle(m *members, first abi.Address) {
 	t.mu.Lock()
@@ -56,6 +45,7 @@ func (t *blockState) settle(m *members, first abi.Address) {
 	if t.unanswered == nil {
 		t.unanswered = make(map[abi.Address]uint64)
 	}
+	t.answered += m.answered.Load()
 	for _, s := range m.list {
 		signed := s.payers[useAnswer].till.signed
 		if s.address == first {
@@ -72,41 +62,42 @@ func (b *Brain) askBlockAhead(ctx context.Context, table *Rows, i int) (err erro
 		return err
 	}
 	table.blocks = cmp.Or(table.blocks, new(blockState))
-	state, size, more := table.blocks, 1, 0
-	if state.singly = max(0, state.singly-1); state.singly == 0 && b.HasBlocks() {
-		size, more = b.sealed.block.scheme.Rows(), b.sealed.rowsMin()
+	most := 1
+	if b.HasBlocks() {
+		most = b.sealed.block.scheme.Rows() + b.sealed.rowsMin()
 	}
-	rows, requests, err := b.alike(table, i, size+more)
+	rows, requests, err := b.alike(table, i, most)
 	if err != nil {
 		return err
 	}
-	size = min(size, len(rows))
-	parsed, _, err := b.parseAll(requests[:size])
+	parsed, _, err := b.parseAll(requests)
 	if err != nil {
 		return err
 	}
-	replies, err := b.askMembers(ctx, parsed, len(rows)-size, state)
-	if err != nil {
-		return err
+	answers, err := b.askBlock(ctx, parsed, true, table.blocks)
+	for k, a := range answers {
+		table.ahead[rows[k]] = rowReply{a.Result, a.Err}
 	}
-	for k := range replies.List {
-		table.ahead[rows[k]] = replies.of(k)
-	}
-	return nil
+	return err
 }
 
-// choosePlan decides whether the next rows are asked as a block or singly, and sets q.plan. On
-// entry, q.size is the number of rows on offer, at most one block, and more is the number of
-// rows that are known to follow. On return, q.size is the number of rows to encrypt. q.Rows,
-// which must be 0 on entry, becomes the number of questions to pay for if the Plan is that of a
-// block.
+// A blockShape is the Plan of a question, with its numbers of rows.
+type blockShape struct {
+	plan *sealedPlan
+	// encrypted is the number of rows to encrypt. billed is the number of questions to pay for, or 0
+	// with the Plan for one row.
+	encrypted, billed int
+}
+
+// choosePlan decides whether the next rows are asked as a block or singly. n is the number of rows
+// on offer, at most one block, and more is the number of rows that are known to follow.
 //
 // A block costs a member the same work however few rows it has, so members refuse one that
 // counts fewer than [sealedBrain.rowsMin]. It is also paid from a single session, and is useless
 // without the second signature, if one is required. [members.room] finds the most rows that the
 // quotas and the credit allow. If only one row is on offer, or the rows or the room fall short
 // of the minimum, one row is asked with the Plan for one row. A Brain without that Plan pads a
-// short block instead, so that q.Rows exceeds q.size, and fails if the room is too small.
+// short block instead, billing more rows than it encrypts, and fails if the room is too small.
 //
 // A full block could leave a remainder below the minimum, which would be slow or padded. If
 // there are enough rows for two blocks, the first therefore shrinks. For example, with room for
@@ -116,39 +107,32 @@ func (b *Brain) askBlockAhead(ctx context.Context, table *Rows, i int) (err erro
 // values, since members see its outcome. It reserves no quota, although it may open a session.
 // The call can thus still be shortened by [members.reserve], and callers must take the number of
 // answered rows from [sealedQuestion.answered].
-func (b *Brain) choosePlan(
-	ctx context.Context, m *members, q *sealedQuestion, more int, t *blockState,
-) error {
-	s, n := b.sealed, q.size
+func (b *Brain) choosePlan(ctx context.Context, m *members, n, more int) (blockShape, error) {
+	s := b.sealed
 	if s.row == nil || s.block != nil && n >= max(2, s.rowsMin()) {
-		if err := t.distrust(m, s.block.scheme.Rows()); err != nil {
-			return err
-		}
 		least := s.rowsMin()
-		room, err := m.room(ctx, s.demand(m, max(n, least)))
+		room, err := m.room(ctx, s.demand(m, least, max(n, least)))
 		if s.row == nil && err == nil && room < least {
 			err = fmt.Errorf("%w: a block of %s counts at least %d rows, but a member's --credit covers %d; "+
 				"ask its operator to raise it", ErrRefused, b.name, least, room)
 		}
 		if s.row == nil && err != nil {
-			return err
+			return blockShape{}, err
 		}
 		if rest := n + more - room; rest > 0 && rest < least && n+more >= 2*least {
 			room = n + more - least
 		}
 		if room >= least {
-			q.plan, q.Rows, q.size = s.block, room, min(room, n)
-			return nil
+			return blockShape{s.block, min(room, n), room}, nil
 		}
 	}
-	q.plan, q.size = s.row, 1
-	return nil
+	return blockShape{plan: s.row, encrypted: 1}, nil
 }
 
 // demand returns the demand for the answer to a block.
-func (s *sealedBrain) demand(m *members, rows int) demand {
+func (s *sealedBrain) demand(m *members, least, most int) demand {
 	return demand{
-		use: useAnswer, block: true, least: s.rowsMin(), most: rows,
+		use: useAnswer, block: true, least: least, most: most,
 		signed: !s.oneNode && len(m.record.Members) > 1,
 	}
 }
@@ -220,13 +204,4 @@ func (b *Brain) revokeInputs(ctx context.Context, q *sealedQuestion) {
 	for _, in := range q.uploaded {
 		_, _ = b.client.blobs.RevokeBlob(ctx, &cerberusv1.RevokeBlobRequest{Digest: in.digest[:]})
 	}
-}
-
-// each returns the cost of one of the rows that c has paid for.
-func (c Cost) each(rows int) Cost {
-	c.Lost = (c.Lost + rows - 1) / rows
-	if total, err := typed.ParseAmount(c.Price); err == nil && rows > 1 {
-		c.Price = (total / typed.Amount(rows)).String()
-	}
-	return c
 }

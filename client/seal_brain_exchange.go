@@ -3,51 +3,18 @@ package client
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/internal/seal"
+	"github.com/cerberus-host/cerberus/internal/seal/blind"
+	"github.com/cerberus-host/cerberus/proofs/typed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
 // runEnclosedBytesMax is how many bytes of inputs fit into a call beside the encryption of zero.
 const runEnclosedBytesMax = 3 << 20
-
-// exchangeSealed sends a question to the members, and sets the answer that they have signed.
-func (b *Brain) exchangeSealed(
-	ctx context.Context, q *sealedQuestion, more int, table *blockState,
-) error {
-	ctx, end := traceQuestion(ctx, "ask")
-	defer end()
-	m, err := b.reachMembers(ctx, b.newMembers)
-	defer func() {
-		table.settle(m, q.member)
-		q.result.Cost = m.hangUp(ctx)
-	}()
-	if err == nil {
-		err = b.choosePlan(ctx, m, q, more, table)
-	}
-	if err != nil {
-		return notAsked(ctx, b.name, err)
-	}
-	q.rows = q.rows[:q.size]
-	q.watch.lap(&q.result.Timings.Queue)
-	if ctx, err = b.prepareForest(ctx, q); err != nil {
-		return err
-	}
-	defer b.revokeInputs(ctx, q)
-	if err := b.encryptSealed(ctx, q); err != nil {
-		return err
-	}
-	if _, err := b.uploadAll(ctx, b.client.blobs, q.keys, q.uploaded, &q.result.Bytes); err != nil {
-		return err
-	}
-	q.watch.lap(&q.result.Timings.Upload)
-	if err = b.getAnswer(ctx, m, q, q.run); err == nil {
-		err = b.getSignature(ctx, m, q, q.run)
-	}
-	return b.unanswered(ctx, q, err)
-}
 
 // unanswered explains the error of a question's calls, if there is one.
 func (b *Brain) unanswered(ctx context.Context, q *sealedQuestion, err error) error {
@@ -60,104 +27,88 @@ func (b *Brain) unanswered(ctx context.Context, q *sealedQuestion, err error) er
 	return notAsked(ctx, b.name, err)
 }
 
-// A runFunc sends a question to one member, as [sealedQuestion.run] does.
-type runFunc func(context.Context, memberCall, memberUse) (*cerberusv1.RunResponse, error)
-
 // demandOf returns the demand for the answer to a question.
 func (s *sealedBrain) demandOf(m *members, q *sealedQuestion) demand {
-	if q.Rows > 0 {
-		return s.demand(m, q.Rows)
+	d := s.demand(m, 1, max(1, q.Rows))
+	if d.block = q.Rows > 0; d.block {
+		d.least = s.rowsMin()
 	}
-	return demand{use: useAnswer, least: 1, most: 1}
+	return d
 }
 
-// getAnswer gets the answer from one member.
-func (b *Brain) getAnswer(ctx context.Context, m *members, q *sealedQuestion, run runFunc) error {
+// getAnswer pays one member, and gets the answer.
+func (q *streamBlock) getAnswer(ctx context.Context) error {
+	b, m := q.table.brain, q.round
+	b.client.event(ctx, Event{Phase: "task running", Detail: q.estimate})
 	var resp *cerberusv1.RunResponse
-	estimate, _ := ctx.Value(longTaskKey{}).(string)
-	b.client.event(ctx, Event{Phase: "task running", Detail: estimate})
-	d := b.sealed.demandOf(m, q)
+	var last memberCall
+	d := b.sealed.demandOf(m, q.sealedQuestion)
 	_, err := m.askOnce(ctx, d, func(ctx context.Context, at memberCall) (err error) {
-		if q.member = at.member; d.block {
+		if last = at; d.block {
 			q.Rows = at.count
 		}
-		resp, err = run(ctx, at, useAnswer)
+		resp, err = q.call(ctx, at, useAnswer)
 		return err
 	})
 	if err != nil {
 		return err
 	}
-	return b.takeAnswer(m, q, resp)
+	return q.takeAnswer(last, resp)
 }
 
-// takeAnswer checks the response of q.member, and sets the answer.
-func (b *Brain) takeAnswer(
-	m *members, q *sealedQuestion, resp *cerberusv1.RunResponse,
-) (err error) {
+// takeAnswer checks the response to a call, and sets the answer and its cost.
+func (q *streamBlock) takeAnswer(at memberCall, resp *cerberusv1.RunResponse) (err error) {
 	q.watch.lap(&q.result.Timings.Execute)
-	statement := q.Statement(m.record.Digest(), resp.GetAnswer())
+	e, sum := &q.entry, abi.SumDigest(resp.GetAnswer())
+	var answer *blind.Answer
 	if q.scheme, err = q.plan.scheme.First(q.Rows); err == nil {
-		q.answer, err = q.scheme.Parse(resp.GetAnswer())
+		answer, err = q.scheme.Parse(resp.GetAnswer())
 	}
-	if err != nil || !signedBy(q.member, statement, resp.GetSignature()) {
+	if q.member = at.member; err != nil || !q.signedBy(at, sum, resp) {
 		return fmt.Errorf("%w: the answer of member %s is malformed or lacks its signature; tell "+
-			"the author of %s", ErrVerification, q.member, b.name)
+			"the author of %s", ErrVerification, q.member, q.table.brain.name)
 	}
-	q.blinded = resp.GetAnswer()
+	if amount, err := typed.ParseAmount(resp.GetBooking().GetAmount()); err == nil {
+		e.Booked, q.result.Receipt = &amount, new(resp.GetBooking().GetReceipt())
+	}
+	q.answer, e.Answer = answer, sum
 	q.result.Attestation = Attestation{State: AttestationMembers, Members: 1}
-	return nil
+	return q.table.journal.write(q.first, q.entry)
 }
 
 // getSignature has a second member sign the answer, if one must. It does not look for a third
 // member if the two disagree: either of them could be the one that lies.
-func (b *Brain) getSignature(
-	ctx context.Context, m *members, q *sealedQuestion, run runFunc,
-) error {
-	if b.sealed.oneNode || len(m.record.Members) == 1 {
+func (q *streamBlock) getSignature(ctx context.Context) error {
+	b, m := q.table.brain, q.round
+	if b.sealed.oneNode {
 		return nil
+	} else if len(m.record.Members) == 1 {
+		return b.client.checkAlwaysAlone(m.record)
 	}
-	estimate, _ := ctx.Value(longTaskKey{}).(string)
-	b.client.event(ctx, Event{Phase: "verify", Detail: estimate})
+	b.client.event(ctx, Event{Phase: "verify", Detail: q.estimate})
 	var resp *cerberusv1.RunResponse
-	var second abi.Address
-	d := b.sealed.demandOf(m, q)
+	var second memberCall
+	d := b.sealed.demandOf(m, q.sealedQuestion)
 	d.least = d.most
 	err := m.cosign(ctx, q.member, d, func(ctx context.Context, at memberCall) (err error) {
-		second = at.member
-		resp, err = run(ctx, at, useSignature)
+		second = at
+		resp, err = q.call(ctx, at, useSignature)
 		return err
 	})
 	if err != nil {
 		return fmt.Errorf("no second member signed the answer: %w", err)
 	}
-	if !signedBy(second, q.Statement(m.record.Digest(), q.blinded), resp.GetSignature()) {
+	if !q.signedBy(second, q.entry.Answer, resp) {
 		return fmt.Errorf("%w: members %s and %s did not sign the same answer; tell the "+
-			"author of %s", ErrVerification, q.member, second, b.name)
+			"author of %s", ErrVerification, q.member, second.member, b.name)
 	}
 	q.watch.lap(&q.result.Timings.Attest)
 	q.result.Attestation.Members++
 	return nil
 }
 
-// newMembers returns the caller of the members of the newest known seal.
-func (b *Brain) newMembers() *members {
-	return b.client.newMembers(b.sealed.seal.Load(), b.payment, b.signed)
-}
-
-// reachMembers connects to as many members as an answer needs, so that no key is made and no quota
-// is spent in vain. The caller must hang up, also after an error.
-func (b *Brain) reachMembers(ctx context.Context, newMembers func() *members) (*members, error) {
-	m := newMembers()
-	err := b.reach(ctx, m)
-	// The members of an old seal may be absent, or refuse it for any reason.
-	if err != nil && b.renewSeal(ctx, m) {
-		m.hangUp(ctx)
-		m = newMembers()
-		err = b.reach(ctx, m)
-	}
-	return m, err
-}
-
+// reach connects to as many members as an answer needs, so that no key is made and no quota is
+// spent in vain.
 func (b *Brain) reach(ctx context.Context, m *members) error {
 	if err := m.reach(ctx, 1); err != nil || b.sealed.oneNode {
 		return err
@@ -234,14 +185,14 @@ func (b *Brain) encryptSealed(ctx context.Context, q *sealedQuestion) (err error
 	return nil
 }
 
-// run sends the question to one member.
+// run sends the question to one member, which responds after the given time at the latest.
 func (q *sealedQuestion) run(
-	ctx context.Context, at memberCall, use memberUse,
+	ctx context.Context, at memberCall, use memberUse, wait time.Duration,
 ) (*cerberusv1.RunResponse, error) {
 	traffic := &q.result.Bytes
 	req := &cerberusv1.RunRequest{
 		Call: at.call, Inputs: q.inputs, Zero: q.Zero, SignatureOnly: use == useSignature,
-		Rows: uint32(q.Rows),
+		Rows: uint32(q.Rows), WaitMs: uint32(wait.Milliseconds()), Redeem: true,
 	}
 	if !q.KeySet.IsZero() {
 		req.KeySet = q.KeySet[:]
@@ -255,11 +206,12 @@ func (q *sealedQuestion) run(
 	return resp, err
 }
 
-// signedBy reports whether signature is the member's signature of the statement.
-func signedBy(member abi.Address, statement abi.Digest, signature []byte) bool {
-	if len(signature) != len(identity.Signature{}) {
+// signedBy reports whether a response has the called member's signature of the answer with a digest.
+func (q *sealedQuestion) signedBy(at memberCall, sum abi.Digest, resp *cerberusv1.RunResponse) bool {
+	if len(resp.GetSignature()) != len(identity.Signature{}) {
 		return false
 	}
-	signer, err := identity.Recover(statement, identity.Signature(signature))
-	return err == nil && signer == member
+	statement := q.StatementOf(abi.Digest(at.call.GetSealDigest()), sum)
+	signer, err := identity.Recover(statement, identity.Signature(resp.GetSignature()))
+	return err == nil && signer == at.member
 }

@@ -19,11 +19,11 @@ func encryptionBytes(upload int64) int64 {
 }
 
 // prepareForest checks that this machine has the memory for a question to a forest, and announces a
-// long one. It returns a context in which the member's call may take that long.
-func (b *Brain) prepareForest(ctx context.Context, q *sealedQuestion) (context.Context, error) {
+// long one.
+func (b *Brain) prepareForest(ctx context.Context, q *sealedQuestion) error {
 	f := q.plan.face
 	if f.Forest == nil {
-		return ctx, nil
+		return nil
 	}
 	upload := f.UploadBytes()
 	need := encryptionBytes(upload) + f.Keys.Bytes(f.Params)
@@ -32,14 +32,13 @@ func (b *Brain) prepareForest(ctx context.Context, q *sealedQuestion) (context.C
 		if b.sealed.row != nil {
 			fix += ", or ask row by row with --together=false"
 		}
-		return ctx, fmt.Errorf("%w: a block of Brain %s needs %d MB of memory, but this machine has %d MB "+
+		return fmt.Errorf("%w: a block of Brain %s needs %d MB of memory, but this machine has %d MB "+
 			"available: %s", ErrRefused, b.name, planmem.Megabytes(need), free/1e6, fix)
 	}
-	estimate := ""
 	if took := time.Duration(f.Cost.Steps) * stepTime; took >= noticedTime {
-		estimate = fmt.Sprintf("%d MB to upload, and roughly %v of a member's CPU time",
+		q.estimate = fmt.Sprintf("%d MB to upload, and roughly %v of a member's CPU time",
 			planmem.Megabytes(upload), took.Round(time.Second))
-		b.client.event(ctx, Event{Phase: "prepare", Detail: estimate})
+		b.client.event(ctx, Event{Phase: "prepare", Detail: q.estimate})
 	}
-	return context.WithValue(ctx, longTaskKey{}, estimate), nil
+	return nil
 }

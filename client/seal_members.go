@@ -62,10 +62,14 @@ type demand struct {
 // same round, so it can keep the payment of at most two calls that it did not answer.
 type members struct {
 	client  *Client
-	record  *seal.Signed
 	tariffs [memberUses]*tariff
+	// record is the one with which the round began, and newest the one that its calls name: see
+	// [members.following].
+	record *seal.Signed
+	newest atomic.Pointer[seal.Signed]
+	ref    *sealRef
 
-	// table is nil unless the calls are those of a block of [Brain.AskStream].
+	// table is nil for a list, whose rounds have their own connections.
 	table *sealedStream
 	// planning makes greet subtract the quota that the table's other blocks will use.
 	planning bool
@@ -124,6 +128,8 @@ func (c *Client) newMembers(s *Seal, payment Payment, total *signedTotal) *membe
 	free := paid
 	free.price = ""
 	m := &members{client: c, record: s.signed, tariffs: [memberUses]*tariff{&paid, &free}}
+	m.ref = newSealRef(s)
+	m.newest.Store(s.signed)
 	m.newRound()
 	return m
 }
@@ -167,7 +173,7 @@ func (m *members) ask(ctx context.Context, n int, send memberFunc) (done int, er
 		count, err = m.askOnce(ctx, demand{use: useAnswer, least: 1, most: n - done},
 			func(ctx context.Context, at memberCall) error {
 				at.first = done
-				return send(ctx, at)
+				return m.following(ctx, at.call, func() error { return send(ctx, at) })
 			})
 		done += count
 	}
@@ -287,7 +293,7 @@ func (m *members) greet(ctx context.Context, s *memberState) error {
 	if err != nil {
 		return err
 	}
-	resp, err := conn.calls.GetQuota(ctx, &cerberusv1.GetQuotaRequest{Call: m.sealCall(s)})
+	resp, err := m.getQuota(ctx, conn.calls, s)
 	if err != nil {
 		m.release(conn)
 		return m.callError(s, err)
@@ -308,6 +314,17 @@ func (m *members) greet(ctx context.Context, s *memberState) error {
 	return nil
 }
 
+func (m *members) getQuota(
+	ctx context.Context, calls cerberusv1connect.MemberServiceClient, s *memberState,
+) (resp *cerberusv1.GetQuotaResponse, err error) {
+	req := &cerberusv1.GetQuotaRequest{Call: m.sealCall(s)}
+	err = m.following(ctx, req.GetCall(), func() (err error) {
+		resp, err = calls.GetQuota(ctx, req)
+		return err
+	})
+	return resp, err
+}
+
 // release closes a connection, unless the blocks of a table share it.
 func (m *members) release(conn *memberConn) {
 	if m.table == nil {
@@ -316,7 +333,7 @@ func (m *members) release(conn *memberConn) {
 }
 
 func (m *members) sealCall(s *memberState) *cerberusv1.SealCall {
-	digest := m.record.Digest()
+	digest := m.newest.Load().Digest()
 	return &cerberusv1.SealCall{Name: m.record.Name, SealDigest: digest[:], Member: s.address[:]}
 }
 
@@ -356,8 +373,8 @@ func (m *members) callError(s *memberState, err error) error {
 // would be the same everywhere, such as a lack of funds or a replaced seal, end the loop at
 // once.
 //
-// The client waits for credit only if it cannot simply move on: in a table, for an answer that
-// must be signed, and at the last candidate. Except for a block, d.least must not exceed
+// The client waits for credit only if it cannot simply move on: for a Brain, and at the last
+// candidate. Except for a block, d.least must not exceed
 // [list.BatchMax], the most that [members.reserve] grants, or the loop makes no progress.
 func (m *members) callInTurn(
 	ctx context.Context, candidates []*memberState, d demand, send memberFunc,
@@ -368,7 +385,7 @@ func (m *members) callInTurn(
 			return 0, err
 		}
 		// A member that has refused a call is not asked to sign it either.
-		patient := m.table != nil || d.signed || s == candidates[len(candidates)-1]
+		patient := m.table != nil || s == candidates[len(candidates)-1]
 		at, err := m.reserve(ctx, s, d, patient)
 		if err != nil {
 			return 0, err
@@ -434,8 +451,8 @@ func (m *members) afterFailure(
 	ctx context.Context, s *memberState, use memberUse, at memberCall, cause error,
 ) error {
 	// These would be the same at every member.
-	if ctx.Err() != nil || payerFault(cause) ||
-		refusedFor(cause, sealReplaced) {
+	if ctx.Err() != nil || payerFault(cause) || refusedFor(cause, sealReplaced) ||
+		refusedFor(cause, "unknown_seal") {
 		return cause
 	}
 	if err := s.mu.LockContext(ctx); err != nil {
@@ -452,7 +469,7 @@ func (m *members) afterFailure(
 	if at.session != nil {
 		at.session.spent -= uint64(at.count) * order.Unit
 	}
-	resp, err := at.calls.GetQuota(ctx, &cerberusv1.GetQuotaRequest{Call: m.sealCall(s)})
+	resp, err := m.getQuota(ctx, at.calls, s)
 	if err != nil {
 		s.failure = m.callError(s, err)
 	}
@@ -497,8 +514,7 @@ func (m *members) hangUp(ctx context.Context) Cost {
 		m.release(s.conn)
 	}
 	m.newRound()
-	price, _ := typed.ParseAmount(m.tariffs[useAnswer].price) // A free seal has none.
-	cost := m.costOf(price, int(answered))
+	cost := m.costOf(amountOf(m.tariffs[useAnswer].price), int(answered))
 	if cost.Lost = int(lost); cost.Price != "" {
 		cost.Receipt = receipt
 	}

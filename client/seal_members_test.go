@@ -195,13 +195,13 @@ func testMemberQuotas(t *testing.T, r *memberRig) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	wantEvaluated(t, m, 1, 0, "seal_replaced")
+	wantEvaluated(t, m, 1, 1, "") // It follows the new record.
 	m = probeMembers(t, u, "quotas", key, client.Payment{})
 	spy.evaluate = refuseAll(api.QuotaUsedUp) //nolint:bodyclose // The client closes the body.
 	wantEvaluated(t, m, 9, 0, "quota_used_up")
 	m.HangUp(t.Context())
 	spy.evaluate = nil
-	wantEvaluated(t, m, 9, 4, "quota_used_up")
+	wantEvaluated(t, m, 9, 3, "quota_used_up")
 }
 
 func testMemberCertificate(t *testing.T, r *memberRig) {

@@ -22,7 +22,8 @@ const (
 	awayBlocks = 32
 )
 
-// sealedStream sends the rows of a stream to the members of a seal.
+// sealedStream sends the rows of a stream to the members of a seal. A single question is a stream
+// of one block.
 //
 // Blocks are planned one after another, each with a round of its own, and then run concurrently.
 // Planning subtracts the quota that running blocks will use. When the rest does not cover a whole
@@ -30,9 +31,11 @@ const (
 type sealedStream struct {
 	brain   *Brain
 	journal *journal
+	// seal is that of the Brain, until the stream follows its module to another name.
+	seal atomic.Pointer[sealRef]
 	// size is the most rows of a block, and width the number of members that get blocks.
 	size, width int
-	state       blockState
+	state       *blockState
 	// proven is set when a block has been answered.
 	proven atomic.Bool
 	// preparing bounds the blocks that are encrypted or uploaded, and uploadingKeys lets one of them
@@ -56,7 +59,8 @@ type memberLoad struct {
 	backAt int
 }
 
-func newSealedStream(b *Brain, table Stream, log *journal) *sealedStream {
+// newSealedStream returns a stream that continues a state, or has its own if that is nil.
+func newSealedStream(b *Brain, table Stream, log *journal, state *blockState) *sealedStream {
 	t := &sealedStream{
 		brain: b, journal: log, size: 1, members: make(map[abi.Address]*memberLoad),
 		uploadingKeys: ctxmutex.New(),
@@ -72,9 +76,13 @@ func newSealedStream(b *Brain, table Stream, log *journal) *sealedStream {
 	t.width = int(min(max(width, 2), int64(len(b.sealed.seal.Load().signed.Members))))
 	room := min(encryptionBytesMax, b.client.freeMemory()/2) / encryptionBytes(f.UploadBytes())
 	t.preparing = ctxmutex.NewCounting(int(min(max(room, 1), int64(runtime.GOMAXPROCS(0)+1))))
-	t.state.allow(2 * (2*t.width + 1) * t.size)
+	t.state = cmp.Or(state, &blockState{slack: uint64(2 * (2*t.width + 1) * t.billedMax())})
+	t.seal.Store(b.sealed.seal)
 	return t
 }
+
+// billedMax returns the most questions of one call.
+func (t *sealedStream) billedMax() int { return max(t.size, t.brain.QuestionsMin()) }
 
 // window gives each member a block to run and one in its queue, while a further one is encrypted.
 // The first block runs alone, so that members who give no valid answers are paid for no other.
@@ -105,20 +113,34 @@ func (t *sealedStream) plan(ctx context.Context, rows []*streamRow, busy bool) (
 	return len(rows), func(ctx context.Context) (parts []part, err error) {
 		// A member may answer only the first rows of a block.
 		for {
-			if err := block.send(ctx, rows[:block.size]); err != nil {
+			if block, err = t.answer(ctx, block, rows); err != nil {
 				return parts, err
 			}
-			if block.answer != nil {
-				parts, rows = append(parts, block.open), rows[block.answered():]
-			}
-			if len(rows) == 0 {
+			if parts, rows = append(parts, block.open), rows[block.answered():]; len(rows) == 0 {
 				return parts, nil
 			}
-			if block, err = t.planAfter(ctx, block, rows); err != nil {
+			if block, err = t.planBlock(ctx, rows, false); err != nil {
 				return parts, err
 			}
 		}
 	}, nil
+}
+
+// answer sends a block for the first of some rows, and returns it with its answer. If the answer to
+// a recorded payment cannot be fetched, a new block takes over its rows and its losses.
+func (t *sealedStream) answer(
+	ctx context.Context, block *streamBlock, rows []*streamRow,
+) (*streamBlock, error) {
+	for {
+		if err := block.send(ctx, rows[:block.size]); err != nil || block.answer != nil {
+			return block, err
+		}
+		next, err := t.planNew(ctx, len(rows), false)
+		if err != nil {
+			return nil, err
+		}
+		block = next.replacing(block)
+	}
 }
 
 // closeSessions ends the sessions of an earlier run, which would hold the account's credit until
@@ -130,7 +152,7 @@ func (t *sealedStream) closeSessions(ctx context.Context) {
 			continue
 		}
 		paying := till{
-			tariff: t.brain.newMembers().tariffs[old.Use], node: candidate{conn.url, old.Member},
+			tariff: t.newRound(false).tariffs[old.Use], node: candidate{conn.url, old.Member},
 			calls: conn.vouchers,
 		}
 		s := &voucherSession{id: [typed.NonceBytes]byte(old.ID), expires: old.Expires, signed: 1}
@@ -140,67 +162,73 @@ func (t *sealedStream) closeSessions(ctx context.Context) {
 	}
 }
 
-// planAfter plans a block for the rows that an earlier one has left without an answer.
-func (t *sealedStream) planAfter(
-	ctx context.Context, earlier *streamBlock, rows []*streamRow,
-) (*streamBlock, error) {
-	if earlier.answer != nil {
-		return t.planBlock(ctx, rows, false)
-	}
-	block, err := t.planNew(ctx, len(rows), 0, false)
-	if err == nil {
-		block.addCost(earlier.result.Cost)
-	}
-	return block, err
-}
-
 // planBlock plans a block for the first of some rows, or finds it in the journal.
 func (t *sealedStream) planBlock(
 	ctx context.Context, rows []*streamRow, busy bool,
 ) (*streamBlock, error) {
 	entry, n, found := t.journal.find(rows)
-	if s := t.brain.sealed; found {
-		block := &streamBlock{sealedQuestion: t.brain.newSealedQuestion(n), table: t, entry: entry}
-		if block.Rows, block.plan = entry.Rows, s.row; entry.Rows > 0 {
-			block.plan = s.block
-		}
-		return block, nil
+	shape := blockShape{t.brain.sealed.row, n, entry.Rows}
+	if entry.Rows > 0 {
+		shape.plan = t.brain.sealed.block
 	}
-	size := min(n, t.size)
-	return t.planNew(ctx, size, n-size, busy)
+	recorded := &streamBlock{
+		sealedQuestion: t.brain.newSealedQuestion(shape), table: t, entry: entry, first: rows[0].index,
+	}
+	if found && shape.plan != nil && n <= max(1, shape.plan.scheme.Rows()) {
+		return recorded, nil
+	}
+	block, err := t.planNew(ctx, n, busy)
+	if err != nil {
+		return nil, err
+	}
+	recorded.forfeit("the input, the model or --together has changed")
+	return block.replacing(recorded), nil
 }
 
-// planNew chooses the members and the Plan for at most size rows, which more rows follow.
-func (t *sealedStream) planNew(
-	ctx context.Context, size, more int, busy bool,
-) (*streamBlock, error) {
-	b := t.brain
-	for o := t.newOutage(); ; {
-		block := &streamBlock{sealedQuestion: b.newSealedQuestion(size), table: t}
-		m, err := b.reachMembers(ctx, func() *members { return t.newRound(busy) })
+// planNew chooses the members and the Plan for the first of a number of rows.
+func (t *sealedStream) planNew(ctx context.Context, rows int, busy bool) (*streamBlock, error) {
+	for o, renewals := t.newOutage(), 0; ; {
+		m := t.newRound(busy)
+		block, err := t.planRound(ctx, m, rows)
 		if err == nil {
-			err = b.choosePlan(ctx, m, block.sealedQuestion, more, &t.state)
-		}
-		if err == nil {
-			if err = block.assign(ctx, m, size, busy); err == nil {
-				return block, nil
-			}
+			return block, nil
 		}
 		t.hangUp(ctx, m, abi.Address{})
 		switch {
 		case busy:
 			return nil, errAfterOthers
+		case renewals < renewalsMax && t.renew(ctx, m): // An old seal can fail for any reason.
+			renewals++
 		case !t.hasBegun() || !t.waitsFor(m, err) || !o.wait(ctx, err):
-			return nil, notAsked(ctx, b.name, cmp.Or(ctx.Err(), err))
+			return nil, notAsked(ctx, t.brain.name, cmp.Or(ctx.Err(), err))
 		}
 	}
+}
+
+// planRound is one attempt of planNew.
+func (t *sealedStream) planRound(ctx context.Context, m *members, rows int) (*streamBlock, error) {
+	b, size, began := t.brain, min(rows, t.size), t.brain.client.now()
+	if err := t.state.distrust(m, t.billedMax()); err != nil {
+		return nil, err
+	}
+	if err := b.reach(ctx, m); err != nil {
+		return nil, err
+	}
+	shape, err := b.choosePlan(ctx, m, size, rows-size)
+	if err != nil {
+		return nil, err
+	}
+	block := &streamBlock{sealedQuestion: b.newSealedQuestion(shape), table: t}
+	block.started, block.watch.last = began, began
+	return block, block.assign(ctx, m, size)
 }
 
 // newRound returns the members for one block. The first two have the least work, and of those the
 // first has given fewer answers, which spreads the pay and the use of the quota.
 func (t *sealedStream) newRound(planning bool) *members {
-	m := t.brain.newMembers()
-	m.table, m.planning = t, planning
+	b, ref := t.brain, t.seal.Load()
+	m := b.client.newMembers(ref.Load(), b.payment, b.signed)
+	m.ref, m.table, m.planning = ref, t, planning
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	load := func(s *memberState) *memberLoad { return t.load(s.address) }
@@ -294,7 +322,7 @@ func (t *sealedStream) hangUp(ctx context.Context, m *members, first abi.Address
 	t.state.settle(m, first)
 	t.mu.Lock()
 	for _, s := range m.list {
-		if load := t.load(s.address); s.failure != nil {
+		if load := t.load(s.address); s.failure != nil && !refusedFor(s.failure, sealReplaced) {
 			load.conn, load.backAt = nil, t.planned+awayBlocks
 		} else if s.conn != nil {
 			load.backAt = 0
@@ -304,7 +332,7 @@ func (t *sealedStream) hangUp(ctx context.Context, m *members, first abi.Address
 	return m.hangUp(ctx)
 }
 
-func (t *sealedStream) close() {
+func (t *sealedStream) close(context.Context) {
 	for _, conn := range t.conns {
 		conn.close()
 	}

@@ -6,20 +6,14 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/proofs/typed"
-	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
 // restartShare is the number of answered rows for which a member may keep the voucher of one more
 // row without answering it. A restart costs the vouchers of the blocks that were under way.
 const restartShare = 16
-
-// repeatPause is the first pause before a call is repeated that a member has counted but could not
-// run.
-const repeatPause = 5 * time.Second
 
 // A streamBlock is a question of a [sealedStream].
 type streamBlock struct {
@@ -30,9 +24,15 @@ type streamBlock struct {
 	round *members
 	// first is the index of its first row.
 	first int
+	// entry has the block's payments, also without a journal. One is open while entry.Member is set
+	// and the answer is not: that member may have counted it, and must be asked before any other.
 	entry journalEntry
-	// recorded means that entry.Member may have counted the block, and must be asked before any other.
-	recorded bool
+	// arrived reports that a call for the open payment may have reached its member.
+	arrived bool
+	// polls counts the responses that the run was pending.
+	polls int
+	// warning, if not empty, is to be announced before the next payment.
+	warning string
 	// unopened has the sessions whose first voucher was not accepted. It is sent again, so that
 	// waiting signs nothing more.
 	unopened map[sessionKey]*voucherSession
@@ -41,14 +41,14 @@ type streamBlock struct {
 }
 
 type sessionKey struct {
-	member abi.Address
-	use    memberUse
-	price  string
+	member      abi.Address
+	use         memberUse
+	name, price string
 }
 
 // assign books a planned block with the members of a round. If other blocks are running, it refuses
 // members whose quota may not cover the wanted rows.
-func (q *streamBlock) assign(ctx context.Context, m *members, wanted int, busy bool) (err error) {
+func (q *streamBlock) assign(ctx context.Context, m *members, wanted int) (err error) {
 	d := q.table.brain.sealed.demandOf(m, q.sealedQuestion)
 	var chosen []*memberState
 	for d.use = range memberUses {
@@ -63,7 +63,7 @@ func (q *streamBlock) assign(ctx context.Context, m *members, wanted int, busy b
 		if err != nil {
 			return err
 		}
-		if chosen = append(chosen, s); busy && s.left[d.use] < uint64(wanted) {
+		if chosen = append(chosen, s); m.planning && s.left[d.use] < uint64(wanted) {
 			return errAfterOthers
 		}
 	}
@@ -74,8 +74,14 @@ func (q *streamBlock) assign(ctx context.Context, m *members, wanted int, busy b
 	return nil
 }
 
-// send gets the signed answer to the block, ends its round, and adds the cost of all attempts to
-// q.result. rows must be exactly the q.size rows of the block. A member may answer only the
+// replacing returns q with the losses of an earlier block for the same rows.
+func (q *streamBlock) replacing(old *streamBlock) *streamBlock {
+	q.entry.Lost, q.entry.LostPrice, q.warning = old.entry.Lost, old.entry.LostPrice, old.warning
+	return q
+}
+
+// send gets the signed answer to the block, and ends its round.
+// rows must be exactly the q.size rows of the block. A member may answer only the
 // first [sealedQuestion.answered] of them, and the caller plans another block for the rest.
 //
 // The rows are encrypted and uploaded once, before the first attempt. Members recognize a paid
@@ -97,57 +103,71 @@ func (q *streamBlock) send(ctx context.Context, rows []*streamRow) (err error) {
 	ctx, end := traceQuestion(ctx, "ask")
 	defer end()
 	q.first, q.nonce, q.unopened = rows[0].index, q.entry.Nonce, make(map[sessionKey]*voucherSession)
-	if q.recorded = q.round == nil; q.recorded {
+	resumed := q.round == nil
+	if resumed {
 		q.round, q.end = t.newRound(false), t.book(nil, 0)
 	}
 	defer q.end()
-	defer func() { q.addCost(t.hangUp(ctx, q.round, q.member)) }()
-	if q.recorded && (q.entry.Member.IsZero() || q.plan == nil) {
+	defer q.hangUp(ctx)
+	if resumed && q.entry.Member.IsZero() {
 		return nil
 	}
+	if f := q.plan.face; f.Forest != nil || f.Params.Bootstraps() {
+		ctx = context.WithValue(ctx, longTaskKey{}, "") // It extends the timeouts.
+	}
+	q.warn(ctx)
 	defer b.revokeInputs(ctx, q.sealedQuestion)
-	if ctx, err = q.prepare(ctx, rows); err != nil {
+	if err := q.prepare(ctx, rows); err != nil || resumed && q.entry.Member.IsZero() {
 		return err
 	}
-	for o := t.newOutage(); ; {
+	for o, renewals := t.newOutage(), 0; ; {
 		m := q.round
-		err := q.exchange(ctx)
-		if err == nil {
-			if q.inputs, q.blinded = nil, nil; q.answer != nil {
-				t.proven.Store(true)
-				t.state.allow(q.answered() / restartShare)
-			}
+		switch err := q.exchange(ctx); {
+		case err == nil:
+			q.inputs = nil
+			t.proven.CompareAndSwap(false, q.answer != nil)
 			return nil
-		}
-		if !b.renewSeal(ctx, m) && (!t.waitsFor(m, err) || !o.wait(ctx, err)) {
+		case errors.Is(err, ErrVerification):
+			return b.unanswered(ctx, q.sealedQuestion, err)
+		case renewals < renewalsMax && t.renew(ctx, m):
+			renewals++
+		case !t.waitsFor(m, err) || !o.wait(ctx, err):
 			return b.unanswered(ctx, q.sealedQuestion, cmp.Or(ctx.Err(), err))
 		}
-		q.addCost(t.hangUp(ctx, m, q.member))
+		q.hangUp(ctx)
 		q.round = t.newRound(false)
-		if err := t.state.distrust(q.round, t.size); err != nil {
+		if err := t.state.distrust(q.round, t.billedMax()); err != nil {
 			return notAsked(ctx, b.name, err)
 		}
 	}
 }
 
-// prepare encrypts the rows and uploads them. It returns the context for the calls to members.
-func (q *streamBlock) prepare(
-	ctx context.Context, rows []*streamRow,
-) (_ context.Context, err error) {
+// hangUp ends the current round. A member of an earlier release names the receipt only then.
+func (q *streamBlock) hangUp(ctx context.Context) {
+	q.result.Receipt = cmp.Or(q.result.Receipt, q.table.hangUp(ctx, q.round, q.member).Receipt)
+}
+
+// prepare encrypts the rows and uploads them. It forfeits a recorded payment for other ciphertexts.
+func (q *streamBlock) prepare(ctx context.Context, rows []*streamRow) (err error) {
 	t, b := q.table, q.table.brain
 	if err := t.preparing.LockContext(ctx); err != nil {
-		return ctx, err
+		return err
 	}
 	defer t.preparing.Unlock()
 	q.watch.lap(&q.result.Timings.Queue)
-	if ctx, err = b.encodeSealed(ctx, q.sealedQuestion, requestsOf(rows)); err != nil {
-		return ctx, err
+	if err := b.encodeSealed(ctx, q.sealedQuestion, requestsOf(rows)); err != nil {
+		return err
 	}
-	if ctx, err = b.prepareForest(ctx, q.sealedQuestion); err != nil {
-		return ctx, err
+	if err := b.prepareForest(ctx, q.sealedQuestion); err != nil {
+		return err
 	}
 	if err := b.encryptSealed(ctx, q.sealedQuestion); err != nil {
-		return ctx, err
+		return err
+	}
+	if recorded := q.entry.Question; !recorded.IsZero() && recorded != q.Digest() {
+		q.forfeit("the input or the model has changed, or the key is in another --home")
+		q.uploaded = nil
+		return nil
 	}
 	for o := t.newOutage(); ; {
 		if err = q.upload(ctx); !t.waitsFor(q.round, err) || !o.wait(ctx, err) {
@@ -158,20 +178,15 @@ func (q *streamBlock) prepare(
 		q.uploaded[i].data = nil
 	}
 	q.watch.lap(&q.result.Timings.Upload)
-	return ctx, err
+	return err
 }
 
 // upload sends the keys to the cluster, and the inputs to the member that will answer, so that no
 // node has to relay all blocks.
 func (q *streamBlock) upload(ctx context.Context) error {
-	t, b, traffic := q.table, q.table.brain, &q.result.Bytes
-	if err := t.uploadingKeys.LockContext(ctx); err != nil {
-		return err
-	}
-	var sent Bytes
-	_, err := b.uploadAll(ctx, b.client.blobs, q.keys, nil, &sent)
-	t.uploadingKeys.Unlock()
-	if traffic.Keys += sent.Keys; err != nil || len(q.uploaded) == 0 {
+	b, traffic := q.table.brain, &q.result.Bytes
+	err := q.uploadKeys(ctx)
+	if err != nil || len(q.uploaded) == 0 {
 		return err
 	}
 	if s := q.round.list[0]; s.conn != nil {
@@ -183,12 +198,25 @@ func (q *streamBlock) upload(ctx context.Context) error {
 	return err
 }
 
+// uploadKeys sends the key set, unless the cluster has it.
+func (q *streamBlock) uploadKeys(ctx context.Context) error {
+	t, b := q.table, q.table.brain
+	if err := t.uploadingKeys.LockContext(ctx); err != nil {
+		return err
+	}
+	defer t.uploadingKeys.Unlock()
+	var sent Bytes
+	_, err := b.uploadAll(ctx, b.client.blobs, q.keys, nil, &sent)
+	q.result.Bytes.Keys += sent.Keys
+	return err
+}
+
 // exchange makes the calls that the block still needs in the current round.
 func (q *streamBlock) exchange(ctx context.Context) (err error) {
 	m, b := q.round, q.table.brain
 	for use, t := range m.tariffs {
 		t.newSession = func(member abi.Address, s *voucherSession) (*voucherSession, error) {
-			key := sessionKey{member, memberUse(use), t.price}
+			key := sessionKey{member, memberUse(use), t.name, t.price}
 			if old := q.unopened[key]; old != nil && old.token == nil {
 				return old, nil
 			}
@@ -202,130 +230,15 @@ func (q *streamBlock) exchange(ctx context.Context) (err error) {
 		return fmt.Errorf("%w: member %s was removed from %s before its answer was signed", ErrRefused,
 			q.member, b.name)
 	case q.answer != nil:
-	case q.recorded:
+	case !q.entry.Member.IsZero():
 		err = q.fetchAgain(ctx)
 	default:
-		err = b.getAnswer(ctx, m, q.sealedQuestion, q.call)
+		err = q.getAnswer(ctx)
 	}
 	if err != nil || q.answer == nil {
 		return err
 	}
-	return b.getSignature(ctx, m, q.sealedQuestion, q.call)
-}
-
-// call sends the block to one member, and repeats the request while that member's queue is full.
-// at.count is the number of questions that were just paid for, or 0 if a recorded call is
-// fetched again.
-//
-// Only the member that has counted an answer serves it again for free. So a paid call for an
-// answer is written to the journal before it is sent; in the other order, a crash in between
-// would make the next run pay again. For the same reason, once such a call may have arrived, an
-// outage does not send it to another member. It is repeated here until the retry timeout ends,
-// and then fails with an [exhaustedError], which keeps [Client.resume] from repeating it
-// further. A signature has no price, and a first attempt that never connected cannot have been
-// counted, so their errors are returned at once.
-//
-// If the member comes back with a refusal, the reason decides the fate of the earlier attempt:
-//
-//   - An unknown session or an exhausted quota shows that the member has no count of it, since a
-//     repetition needs neither.
-//   - A replaced seal leaves the question open. q.recorded is set, so that the next round asks
-//     the same member under the new record before it pays another.
-//   - After any other refusal, the questions are reported as lost.
-//
-// A member that cannot read the blobs yet has still used one of the call's few free repetitions,
-// so the pause after that failure triples each time.
-func (q *streamBlock) call(
-	ctx context.Context, at memberCall, use memberUse,
-) (resp *cerberusv1.RunResponse, err error) {
-	t, m := q.table, q.round
-	if use == useAnswer && at.count > 0 {
-		q.entry.Member, q.entry.Rows, q.entry.Price = at.member, q.Rows, m.tariffs[useAnswer].price
-		if err := t.journal.write(q.first, q.entry); err != nil {
-			return nil, err
-		}
-	}
-	var lost error
-	for o, pause := t.newOutage(), repeatPause; ; {
-		err = t.brain.client.awaitTurn(ctx, "busy", func() (err error) {
-			resp, err = q.run(ctx, at, use)
-			return err
-		})
-		cause := wrapRPC("ask member "+at.member.String(), err)
-		switch {
-		case use != useAnswer || err == nil || lost == nil && unsent(err) && at.count > 0:
-			return resp, err
-		case !t.waitsFor(m, cause):
-			if lost == nil || refusedFor(cause, unknownSession) || refusedFor(cause, quotaUsedUp) {
-				return nil, err
-			}
-			if broken(err) { // The caller counts the lost call, and must not repeat it.
-				return nil, exhaustedError{lost}
-			}
-			if q.recorded = refusedFor(cause, sealReplaced); !q.recorded {
-				m.lost.Add(uint64(at.count))
-			}
-			return nil, err
-		case refusedFor(cause, "holders_away"): // The member has served a repetition, and has few left.
-			rest(ctx, min(pause, o.timeout))
-			pause *= 3
-		}
-		if lost = cmp.Or(lost, err); !o.wait(ctx, cause) {
-			return nil, exhaustedError{cmp.Or(ctx.Err(), lost)}
-		}
-	}
-}
-
-// fetchAgain repeats the call of an earlier run without a session. It sets no answer if the member
-// has not counted that call, or has stayed away.
-func (q *streamBlock) fetchAgain(ctx context.Context) error {
-	t, m := q.table, q.round
-	i := slices.IndexFunc(m.list, func(s *memberState) bool { return s.address == q.entry.Member })
-	if i < 0 {
-		return nil
-	}
-	var resp *cerberusv1.RunResponse
-	var conn *memberConn
-	var err error
-	for o := t.newOutage(); ; {
-		if conn, err = t.dial(ctx, q.entry.Member); !t.waitsFor(m, err) || !o.wait(ctx, err) {
-			break
-		}
-	}
-	if err == nil {
-		at := memberCall{calls: conn.calls, call: m.sealCall(m.list[i]), member: q.entry.Member}
-		resp, err = q.call(ctx, at, useAnswer)
-		err = wrapRPC("ask member "+at.member.String(), err)
-	}
-	price, _ := typed.ParseAmount(q.entry.Price) // A free block has none.
-	cost := m.costOf(price, max(1, q.Rows))
-	switch {
-	case err == nil:
-		q.member = q.entry.Member
-		q.addCost(cost)
-		return t.brain.takeAnswer(m, q.sealedQuestion, resp)
-	case ctx.Err() != nil || refusedFor(err, sealReplaced):
-		return err
-	case errors.Is(err, ErrUnreachable) || refusedFor(err, "repeat_limit"):
-		cost.Lost = max(1, q.Rows)
-		q.addCost(cost)
-	case !refusedFor(err, unknownSession) && !refusedFor(err, quotaUsedUp):
-		return err
-	}
-	return nil
-}
-
-// addCost adds the cost of a round to that of the block.
-func (q *streamBlock) addCost(c Cost) {
-	sum := &q.result.Cost
-	if sum.Lost += c.Lost; c.Price == "" {
-		return
-	}
-	have, _ := typed.ParseAmount(sum.Price)
-	more, _ := typed.ParseAmount(c.Price)
-	if sum.Price, sum.Payer, sum.Receipt = (have + more).String(), c.Payer, c.Receipt; have > 0 {
-		sum.Receipt = nil // No single receipt covers the sum.
-	}
+	return q.getSignature(ctx)
 }
 
 // open returns the block's answers. The first row has the part of the cost that does not divide.
@@ -334,13 +247,16 @@ func (q *streamBlock) open(ctx context.Context) ([]RowAnswer, error) {
 	if err != nil {
 		return nil, err
 	}
-	total, n := replies.Cost, len(replies.List)
-	answers := make([]RowAnswer, n)
+	e, n := &q.entry, len(replies.List)
+	total, answers := e.amount()+e.LostPrice, make([]RowAnswer, n)
 	for i := range answers {
-		replies.Cost = total.each(n)
-		replies.Lost = total.Lost/n + count(i < total.Lost%n)
-		if price, err := typed.ParseAmount(total.Price); err == nil && i == 0 {
-			replies.Price = (price/typed.Amount(n) + price%typed.Amount(n)).String()
+		price := total / typed.Amount(n)
+		if i == 0 {
+			price += total % typed.Amount(n)
+		}
+		replies.Cost = q.round.costOf(price, 1)
+		if replies.Lost = e.Lost/n + count(i < e.Lost%n); price > 0 && e.Lost == 0 {
+			replies.Receipt = q.result.Receipt
 		}
 		reply := replies.of(i)
 		answers[i] = RowAnswer{Result: reply.result, Err: reply.err, Cost: replies.Cost}

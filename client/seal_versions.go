@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -52,19 +53,31 @@ func (c *Client) SealVersion(ctx context.Context, s *Seal) string {
 	return manifest.Version
 }
 
-// findVersion returns the seal under which the author of s offers a module, or nil.
+// findVersion returns the seal under which the author of s offers a module, or nil. Of several, it
+// returns the one at which this client has the largest quota.
 func (c *Client) findVersion(ctx context.Context, s *Seal, module abi.Digest) *Seal {
 	seals, _ := c.Seals(ctx) // Without the listing, the module is reported as not offered.
+	var offers []*Seal
 	for _, other := range seals {
 		if other.Kind != SealBrain || other.Subject != module || other.Author != s.Author {
 			continue
 		}
 		found, err := c.Seal(ctx, other.Name, SealOptions{})
 		if err == nil && found.Author == s.Author && found.Subject == module {
-			return found
+			offers = append(offers, found)
 		}
 	}
-	return nil
+	var best *Seal
+	var most uint64
+	for _, offer := range offers {
+		if best = cmp.Or(best, offer); len(offers) == 1 {
+			break
+		}
+		if quota := c.Quota(ctx, offer); quota != nil && quota.Left > most {
+			best, most = offer, quota.Left
+		}
+	}
+	return best
 }
 
 // adviseOnVersion rewrites the error for a seal whose module differs from the pinned one. Unlike a

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"iter"
 	goruntime "runtime"
 	"slices"
@@ -51,6 +52,10 @@ type Stream struct {
 	// stream with the same Journal continues at the first row that OnAnswers did not accept, it
 	// fetches the recorded answers again without paying for them.
 	Journal string
+	// JournalDir, if not empty, is a directory that holds the journal instead of the store. A client
+	// with the same identity but another store can then continue the stream. If it cannot decrypt a
+	// recorded answer, it sends the event "pay again", and reports those rows in [Cost.Lost].
+	JournalDir string
 	// Closing Stop ends the stream with [context.Canceled] once the running tasks or blocks are
 	// answered. Canceling the context loses their answers.
 	Stop <-chan struct{}
@@ -81,21 +86,25 @@ type RowAnswer struct {
 // they are passed on too, and the rows before them that lack an answer have [ErrNotAsked].
 func (b *Brain) AskStream(ctx context.Context, table Stream) (err error) {
 	defer b.client.closing(ctx, &err)
+	if table.Rows == nil || table.OnAnswers == nil {
+		return fmt.Errorf("%w: a Stream needs Rows and OnAnswers", ErrUsage)
+	}
 	s := &stream{Stream: table, brain: b, decoding: ctxmutex.NewCounting(goruntime.GOMAXPROCS(0))}
 	s.changed.L, s.segment = &s.mu, b.segment(&table)
-	log, err := b.client.openJournal(table.Journal, table.First)
+	log, err := b.client.openJournal(table)
 	if err != nil {
 		return err
 	}
 	defer log.close()
 	if b.sealed != nil {
-		s.planner = newSealedStream(b, table, log)
+		s.planner = newSealedStream(b, table, log, nil)
 	} else {
 		s.planner = &publicStream{
 			brain: b, together: table.Together, journal: log, unconfirmed: make(map[int][]byte),
+			store: log.storeID(),
 		}
 	}
-	defer s.planner.close()
+	defer s.planner.close(ctx)
 	pool := &warmPool{idle: make(map[abi.Phase][]*runtime.Module)}
 	defer pool.close(context.WithoutCancel(ctx))
 	ctx = context.WithValue(ctx, warmPoolKey{}, pool)
@@ -119,7 +128,7 @@ type jobPlanner interface {
 	// plan returns the job for the first n of some valid rows with the same public arguments. If other
 	// jobs are running, it may return errAfterOthers.
 	plan(ctx context.Context, rows []*streamRow, busy bool) (n int, _ job, _ error)
-	close()
+	close(ctx context.Context)
 }
 
 // errAfterOthers means that the next job can be planned only when a running one has ended.

@@ -1,14 +1,17 @@
 package client
 
 import (
+	"crypto/rand"
 	"encoding/json"
 	"fmt"
 	"io"
+	"io/fs"
 	"path"
 	"strconv"
 	"sync"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/order"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 )
 
@@ -27,8 +30,41 @@ type journalEntry struct {
 	Member abi.Address `json:"member,omitzero"`
 	Rows   int         `json:"rows,omitempty"`
 	Price  string      `json:"price,omitempty"`
+	// Question is the digest of that call's question, and Time is when it was first sent, in seconds
+	// since 1970. Answer is the digest of its answer, once that has arrived, and Booked is the amount
+	// that the log has charged for it.
+	Question abi.Digest    `json:"question,omitzero"`
+	Time     int64         `json:"time,omitempty"`
+	Answer   abi.Digest    `json:"answer,omitzero"`
+	Booked   *typed.Amount `json:"booked,omitempty"`
+	// Lost counts the questions of earlier payments for the same rows, and LostPrice is their total.
+	Lost      int          `json:"lost,omitempty"`
+	LostPrice typed.Amount `json:"lost_price,omitempty"`
+	// Store identifies the store with the key of a task: see [journal.storeID].
+	Store string `json:"store,omitempty"`
 	// Sessions may still be open, and hold the account's credit.
 	Sessions []journalSession `json:"sessions,omitempty"`
+}
+
+// amount returns the price of the entry's call.
+func (e *journalEntry) amount() typed.Amount {
+	signed, _ := order.Times(uint64(max(1, e.Rows)), uint64(amountOf(e.Price)))
+	if e.Booked != nil {
+		return min(*e.Booked, typed.Amount(signed))
+	}
+	return typed.Amount(signed)
+}
+
+// payAgainPhase is the phase of the event that precedes a second payment.
+const payAgainPhase = "pay again"
+
+// payAgainWarning returns the detail of that event for the rows from an index on.
+func payAgainWarning(rows, first int, reason string) string {
+	which := fmt.Sprintf("%d rows from row %d on", rows, first+1)
+	if rows == 1 {
+		which = fmt.Sprintf("row %d", first+1)
+	}
+	return fmt.Sprintf("%s may be counted and paid for a second time, because %s", which, reason)
 }
 
 type journalSession struct {
@@ -42,6 +78,7 @@ type journalSession struct {
 // nothing.
 type journal struct {
 	client *Client
+	files  journalFiles
 	dir    string
 
 	mu      sync.Mutex
@@ -50,16 +87,24 @@ type journal struct {
 	sessions []journalSession
 }
 
-// openJournal reads the entries from a row on. It returns nil if the name is empty.
-func (c *Client) openJournal(name string, first int) (*journal, error) {
-	if name == "" {
+// openJournal reads the entries of a stream's rows. It returns nil if the stream has no journal.
+func (c *Client) openJournal(s Stream) (*journal, error) {
+	if s.Journal == "" {
 		return nil, nil //nolint:nilnil // A nil journal is valid.
 	}
-	if !abi.ValidName(name) {
-		return nil, fmt.Errorf("%w: %.80q is not a valid name of a journal", ErrUsage, name)
+	if !abi.ValidName(s.Journal) || !fs.ValidPath(s.Journal) || s.Journal == "." {
+		return nil, fmt.Errorf("%w: %.80q is not a valid name of a journal", ErrUsage, s.Journal)
 	}
-	j := &journal{client: c, dir: path.Join(journalFolder, name), entries: map[int]journalEntry{}}
-	files, err := c.store.List(j.dir)
+	j := &journal{
+		client: c, files: c.store, dir: path.Join(journalFolder, s.Journal),
+		entries: map[int]journalEntry{},
+	}
+	files, err := j.files.List(j.dir)
+	// A journal that was begun in the store stays there.
+	if err == nil && len(files) == 0 && s.JournalDir != "" {
+		j.files, j.dir = journalDir(s.JournalDir), s.Journal
+		files, err = j.files.List(j.dir)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -68,20 +113,37 @@ func (c *Client) openJournal(name string, first int) (*journal, error) {
 		if err != nil {
 			continue
 		}
-		text, err := c.store.Read(file)
+		text, err := j.files.Read(file)
 		if err != nil {
 			return nil, err
 		}
 		var e journalEntry
 		if json.Unmarshal(text, &e) != nil || !e.valid() {
+			if dir, ok := j.files.(journalDir); ok {
+				file = dir.path(file)
+			}
 			return nil, fmt.Errorf("%w: %s is corrupt; remove it, and its rows are paid for again", ErrStore,
 				file)
 		}
 		j.sessions, e.Sessions = append(j.sessions, e.Sessions...), nil
 		j.entries[index] = e
 	}
-	j.forget(first)
+	j.forget(s.First)
 	return j, nil
+}
+
+// storeID returns a random name of the client's store, or "" if the journal lies in that store.
+func (j *journal) storeID() string {
+	if j == nil {
+		return ""
+	}
+	if _, outside := j.files.(journalDir); !outside {
+		return ""
+	}
+	const file = "store.id"
+	_ = j.client.store.Create(file, []byte(rand.Text())) // It usually exists.
+	id, _ := j.client.store.Read(file)
+	return string(id)
 }
 
 func (e *journalEntry) valid() bool {
@@ -90,7 +152,7 @@ func (e *journalEntry) valid() bool {
 			return false
 		}
 	}
-	return len(e.Nonce) == typed.NonceBytes && e.Size > 0 && e.Rows >= 0
+	return len(e.Nonce) == typed.NonceBytes && e.Size > 0 && e.Rows >= 0 && e.Lost >= 0
 }
 
 // takeSessions returns the sessions of earlier runs, once.
@@ -115,7 +177,7 @@ func (j *journal) newEntry(size int) (journalEntry, error) {
 }
 
 // find returns the entry that begins at the first of some rows, if it has no more than those.
-// Otherwise it returns the number of rows before the next entry.
+// Otherwise it returns the number of rows before the next entry, and any entry that has too many.
 func (j *journal) find(rows []*streamRow) (e journalEntry, n int, found bool) {
 	if j == nil {
 		return e, len(rows), false
@@ -128,7 +190,7 @@ func (j *journal) find(rows []*streamRow) (e journalEntry, n int, found bool) {
 	for n = 1; n < len(rows) && j.entries[rows[n].index].Size == 0; {
 		n++
 	}
-	return journalEntry{}, n, false
+	return e, n, false
 }
 
 // write stores the entry that begins at a row.
@@ -143,13 +205,13 @@ func (j *journal) write(index int, e journalEntry) error {
 	j.mu.Lock()
 	j.entries[index] = e
 	j.mu.Unlock()
-	return j.client.store.Write(path.Join(j.dir, strconv.Itoa(index)), text)
+	return j.files.Write(path.Join(j.dir, strconv.Itoa(index)), text)
 }
 
 // close removes the journal's directory if it is empty.
 func (j *journal) close() {
 	if j != nil && len(j.entries) == 0 {
-		_ = j.client.store.Remove(j.dir)
+		_ = j.files.Remove(j.dir)
 	}
 }
 
@@ -168,6 +230,6 @@ func (j *journal) forget(before int) {
 	}
 	j.mu.Unlock()
 	for _, index := range done {
-		_ = j.client.store.Remove(path.Join(j.dir, strconv.Itoa(index)))
+		_ = j.files.Remove(path.Join(j.dir, strconv.Itoa(index)))
 	}
 }

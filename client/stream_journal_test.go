@@ -19,7 +19,7 @@ func openEntry(t *testing.T, entry string) (*journal, error) {
 	if err := c.store.Write("tables/run/286", []byte(entry)); err != nil {
 		t.Fatal(err)
 	}
-	return c.openJournal("run", 286)
+	return c.openJournal(Stream{Journal: "run", First: 286, JournalDir: "unused"})
 }
 
 func TestStoredJournal(t *testing.T) {

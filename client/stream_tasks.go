@@ -14,6 +14,8 @@ type publicStream struct {
 	brain    *Brain
 	together bool
 	journal  *journal
+	// store is the result of [journal.storeID].
+	store string
 
 	mu sync.Mutex
 	// unconfirmed has the tasks that the journal may still need, by the index of their first row.
@@ -56,12 +58,23 @@ func (p *publicStream) plan(ctx context.Context, rows []*streamRow, _ bool) (int
 		b, o := p.brain, taskOptions{many: places > 1, nonce: entry.Nonce}
 		var task *finishedTask
 		var err error
+		lost, lostPrice := entry.Lost, entry.LostPrice
+		if found && entry.Store != p.store {
+			if found = false; entry.Price != "" {
+				lost, lostPrice = lost+1, lostPrice+entry.amount()
+				b.client.event(ctx, Event{
+					Phase:  payAgainPhase,
+					Detail: payAgainWarning(n, first.index, "the key of their task is in another --home"),
+				})
+			}
+		}
 		if found {
 			task, err = b.runTask(ctx, requests, first.args, o)
 		}
 		// A recorded task that has failed or was canceled stays so, and was refunded.
 		if !found || errors.As(err, new(endedError)) {
 			if entry, err = p.journal.newEntry(n); err == nil {
+				entry.Store, entry.Price, entry.Lost, entry.LostPrice = p.store, b.price, lost, lostPrice
 				err = p.journal.write(first.index, entry)
 			}
 			if o.nonce = entry.Nonce; err == nil {
@@ -72,6 +85,9 @@ func (p *publicStream) plan(ctx context.Context, rows []*streamRow, _ bool) (int
 			return nil, err
 		}
 		b.client.settle(ctx, task.Task, &task.Cost)
+		if task.Lost = lost; lost > 0 {
+			task.Price = (amountOf(task.Price) + lostPrice).String()
+		}
 		p.confirm(ctx, first.index, places, task.sent.unconfirmed)
 		return []part{func(ctx context.Context) ([]RowAnswer, error) { return p.open(ctx, task) }}, nil
 	}, err
@@ -132,7 +148,7 @@ func (p *publicStream) askLanguage(ctx context.Context, row *streamRow) ([]part,
 	return []part{func(context.Context) ([]RowAnswer, error) { return []RowAnswer{answer}, nil }}, nil
 }
 
-func (*publicStream) close() {}
+func (*publicStream) close(context.Context) {}
 
 // endedError is the error of a task that has failed or was canceled.
 type endedError struct{ error }

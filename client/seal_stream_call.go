@@ -1,0 +1,205 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"connectrpc.com/connect"
+
+	"github.com/cerberus-host/cerberus/abi"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+)
+
+const (
+	// pollWait is how long a member holds a call whose run has not ended, unless a proxy needs less.
+	// The client polls at most once in pollInterval.
+	pollWait     = 20 * time.Second
+	pollInterval = 250 * time.Millisecond
+	// proxyTimeoutsMax is the number of consecutive timeouts of a proxy that make an outage.
+	proxyTimeoutsMax = 4
+	// repeatPause is the first pause before a call is repeated that a member has counted but could not
+	// run.
+	repeatPause = 5 * time.Second
+	// repeatWindow is how long a member serves a counted call again without payment.
+	repeatWindow = 7 * 24 * time.Hour
+)
+
+// call sends the block to one member. at.count is the number of questions that were just paid for,
+// or 0 if an open payment is fetched again.
+//
+// Only the member that has counted an answer serves it again for free. So the payment is written to
+// the journal before the call is sent; in the other order, a crash in between would make the next
+// run pay again. It stays open until the answer arrives, or a refusal shows that it was not
+// counted. Any refusal shows that if no attempt can have been counted. Otherwise only one that a
+// repetition never gets does: see [notCounted].
+func (q *streamBlock) call(
+	ctx context.Context, at memberCall, use memberUse,
+) (*cerberusv1.RunResponse, error) {
+	if e := &q.entry; use == useAnswer && at.count > 0 {
+		if e.Member != at.member || e.Rows != q.Rows {
+			q.forfeit(fmt.Sprintf("member %s did not answer", e.Member))
+			e.Member, e.Rows, e.Price = at.member, q.Rows, q.round.tariffs[useAnswer].price
+			e.Question, e.Time = q.Digest(), q.table.brain.client.now().Unix()
+		}
+		q.warn(ctx)
+		if err := q.table.journal.write(q.first, q.entry); err != nil {
+			return nil, err
+		}
+	}
+	resp, err := q.insist(ctx, at, use)
+	if err != nil && use == useAnswer && at.count > 0 && (!q.arrived || notCounted(err)) {
+		q.entry.Member, q.arrived = abi.Address{}, false
+	}
+	return resp, err
+}
+
+// notCounted reports whether a refusal shows that the member has no count of the call, because a
+// repetition needs neither a session nor a quota.
+func notCounted(err error) bool {
+	err = wrapRPC("", err)
+	return refusedFor(err, unknownSession) || refusedFor(err, quotaUsedUp) ||
+		refusedFor(err, "price_rose")
+}
+
+// insist repeats a call for an answer that may have been counted while its member is away, because
+// another member would have to be paid again. After the retry timeout it returns an
+// [exhaustedError], which keeps [Client.resume] from repeating the call further.
+//
+// A member that cannot read the blobs yet has still used one of the call's few free repetitions,
+// so the pause after that failure triples each time.
+func (q *streamBlock) insist(
+	ctx context.Context, at memberCall, use memberUse,
+) (resp *cerberusv1.RunResponse, err error) {
+	t, m := q.table, q.round
+	for o, pause, uploads := t.newOutage(), repeatPause, 0; ; {
+		polls := q.polls
+		err = t.brain.client.awaitTurn(ctx, "busy", func() error {
+			return m.following(ctx, at.call, func() (err error) {
+				resp, err = q.poll(ctx, at, use)
+				return err
+			})
+		})
+		cause := wrapRPC("ask member "+at.member.String(), err)
+		missing := refusedFor(cause, "unknown_blob")
+		q.arrived = q.arrived || missing || errors.Is(cause, ErrUnreachable) && !unsent(err)
+		// Another process with the same key may have revoked its key set.
+		if uploads += count(missing); missing && uploads < attemptsMax && q.uploadKeys(ctx) == nil {
+			continue
+		}
+		if use != useAnswer || err == nil || !q.arrived || !t.waitsFor(m, cause) {
+			return resp, err
+		}
+		if refusedFor(cause, "holders_away") {
+			rest(ctx, min(pause, o.timeout))
+			pause *= 3
+		}
+		if q.polls > polls { // The member was working, so this is a new outage.
+			o = t.newOutage()
+		}
+		if !o.wait(ctx, cause) {
+			return nil, exhaustedError{cmp.Or(ctx.Err(), err)}
+		}
+	}
+}
+
+// poll sends the question until the member's run has ended. If a proxy ends a call first, later
+// calls to the same Brain ask the member to respond in half that time.
+func (q *streamBlock) poll(
+	ctx context.Context, at memberCall, use memberUse,
+) (*cerberusv1.RunResponse, error) {
+	c, learned := q.table.brain.client, &q.table.brain.sealed.pollWait
+	for timeouts := 0; ; {
+		wait, began := cmp.Or(time.Duration(learned.Load()), pollWait), c.now()
+		resp, err := q.run(ctx, at, use, wait)
+		took := c.now().Sub(began)
+		// Some proxies close the connection without a status.
+		if proxyTimeout(err) || broken(err) && !connect.IsWireError(err) && took > pollWait/10 {
+			learned.Store(int64(max(min(wait, took/2), time.Millisecond)))
+		}
+		switch {
+		case proxyTimeout(err):
+			if timeouts++; timeouts == proxyTimeoutsMax {
+				return nil, connect.NewError(connect.CodeUnavailable, fmt.Errorf("a proxy timed out after %v; "+
+					"ask the member's operator to raise its timeout (proxy_read_timeout in nginx)",
+					took.Round(time.Millisecond)))
+			}
+		case err != nil || !resp.GetPending():
+			return resp, err
+		case c.now().Sub(q.watch.last) > longRunTimeout:
+			return nil, connect.NewError(connect.CodeDeadlineExceeded, context.DeadlineExceeded)
+		default:
+			q.polls, timeouts = q.polls+1, 0
+		}
+		if q.arrived = true; !rest(ctx, pollInterval-took) {
+			return nil, ctx.Err()
+		}
+	}
+}
+
+// proxyTimeout reports whether a call got the HTTP status 504.
+func proxyTimeout(err error) bool {
+	e, ok := errors.AsType[*connect.Error](err)
+	return ok && !connect.IsWireError(e) && slices.Contains(strings.Fields(e.Message()), "504")
+}
+
+// fetchAgain repeats the call of an open payment without a session. It sets no answer if the rows
+// must be paid for in a new block.
+func (q *streamBlock) fetchAgain(ctx context.Context) error {
+	t, m, e := q.table, q.round, &q.entry
+	i := slices.IndexFunc(m.list, func(s *memberState) bool { return s.address == e.Member })
+	if i < 0 {
+		q.forfeit(fmt.Sprintf("member %s has left the seal", e.Member))
+		return nil
+	}
+	var resp *cerberusv1.RunResponse
+	var conn *memberConn
+	var err error
+	for o := t.newOutage(); ; {
+		if conn, err = t.dial(ctx, e.Member); !t.waitsFor(m, err) || !o.wait(ctx, err) {
+			break
+		}
+	}
+	at := memberCall{call: m.sealCall(m.list[i]), member: e.Member}
+	if q.Rows, q.arrived = e.Rows, true; err == nil {
+		at.calls = conn.calls
+		resp, err = q.call(ctx, at, useAnswer)
+		err = wrapRPC("ask member "+at.member.String(), err)
+	}
+	replaceable := len(m.list) > 2 || len(m.list) == 2 && t.brain.sealed.oneNode
+	expired := e.Time != 0 && t.brain.client.now().Sub(time.Unix(e.Time, 0)) > repeatWindow
+	switch {
+	case err == nil:
+		return q.takeAnswer(at, resp)
+	case ctx.Err() == nil && errors.Is(err, ErrUnreachable) && replaceable:
+		q.forfeit(fmt.Sprintf("member %s is absent", e.Member))
+	case refusedFor(err, "repeat_limit"), notCounted(err) && (expired || !e.Answer.IsZero()):
+		q.forfeit(fmt.Sprintf("member %s no longer repeats their answers", e.Member))
+	case !notCounted(err):
+		return err
+	}
+	return nil
+}
+
+// forfeit gives up the open payment, if there is one, and adds it to the lost ones.
+func (q *streamBlock) forfeit(reason string) {
+	e := &q.entry
+	if q.arrived = false; e.Member.IsZero() {
+		return
+	}
+	q.warning = payAgainWarning(min(e.Size, max(1, e.Rows)), q.first, reason)
+	e.Lost, e.LostPrice = e.Lost+max(1, e.Rows), e.LostPrice+e.amount()
+	e.Member, e.Answer, e.Booked = abi.Address{}, abi.Digest{}, nil
+}
+
+// warn announces a second payment for the block's rows.
+func (q *streamBlock) warn(ctx context.Context) {
+	if q.warning != "" {
+		q.table.brain.client.event(ctx, Event{Phase: payAgainPhase, Detail: q.warning})
+	}
+	q.warning = ""
+}
