@@ -51,6 +51,9 @@ type Config struct {
 	// Store keeps keys, pins and caches; nil means a [MemStore], which lasts only as long as the
 	// client.
 	Store Store
+	// Identity, if not nil, is the signing key, and is never written to the store. By default the
+	// client uses the store's key. [identity.ParseKey] parses the content of a key file.
+	Identity *IdentityKey
 	// Sandbox runs the modules' encode and decode. If nil, the client creates its own.
 	Sandbox *Sandbox
 	// Transport makes the HTTP requests. If nil, the client uses one like http.DefaultTransport that
@@ -175,9 +178,9 @@ type Client struct {
 	keys map[string]*keys
 }
 
-// New creates a client, and generates its signing key if the store has none. It does not contact
-// a node.
-func New(cfg Config) (*Client, error) { return newClient(cfg, nil) }
+// New creates a client, and generates its signing key if neither cfg nor the store has one. It
+// does not contact a node.
+func New(cfg Config) (*Client, error) { return newClient(cfg, cfg.Identity) }
 
 // newClient creates a client that signs with key, or with the store's key if that is nil.
 func newClient(cfg Config, key *identity.Key) (*Client, error) {

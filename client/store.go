@@ -72,7 +72,8 @@ func (d *DirStore) Path(name string) (string, error) {
 func (d *DirStore) Root() string { return d.root }
 
 // Read implements [Store]. A file that others may read or change is refused with
-// [ErrStore]: a restored backup may have lost its mode.
+// [ErrStore]: a restored backup may have lost its mode. The identity and the pins may also have
+// mode 0440, with which Kubernetes mounts a Secret.
 func (d *DirStore) Read(name string) (_ []byte, err error) {
 	path, err := d.Path(name)
 	if err != nil {
@@ -90,7 +91,8 @@ func (d *DirStore) Read(name string) (_ []byte, err error) {
 	if !info.Mode().IsRegular() {
 		return nil, fmt.Errorf("%w: %s is not a file", ErrStore, path)
 	}
-	if isShared(info.Mode()) {
+	mounted := info.Mode().Perm() == 0o440 && (name == identityFile || name == lockFile)
+	if isShared(info.Mode()) && !mounted {
 		return nil, fmt.Errorf("%w: other users can read or change %s: run chmod 600 on it", ErrStore,
 			path)
 	}

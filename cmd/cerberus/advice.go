@@ -22,7 +22,7 @@ func (g *globals) addAdvice(c *cobra.Command) {
 	}
 	if run := c.RunE; run != nil {
 		c.RunE = func(c *cobra.Command, args []string) error {
-			g.waitGiven = c.Flags().Changed("wait")
+			g.command, g.waitGiven = pathOf(c), c.Flags().Changed("wait")
 			return g.advise(c, args, run(c, args))
 		}
 	}

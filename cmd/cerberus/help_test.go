@@ -54,7 +54,7 @@ func TestGroupedHelpListsEveryFlag(t *testing.T) {
 				t.Errorf("the help of %s lists --%s %d times", name, flag, n)
 			}
 		}
-		if !strings.Contains(help, "Global Flags: --home, --json, --node, --quiet") {
+		if !strings.Contains(help, "Global Flags: --home, --identity, --json, --node, --quiet") {
 			t.Errorf("the help of %s does not name the global flags:\n%s", name, help)
 		}
 	}

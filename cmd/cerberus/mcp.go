@@ -63,6 +63,9 @@ func (g *globals) serveMCP(ctx context.Context, flags *gatewayFlags, o mcp.Optio
 		return usagef("%s holds your own key, and an agent needs a separate one; name another "+
 			"directory, as in `cerberus --home ~/agent mcp`", g.home)
 	}
+	if g.identity != "" && g.identity == os.Getenv("CERBERUS_IDENTITY") {
+		return usagef("an agent needs a separate key, and must not inherit CERBERUS_IDENTITY; unset it")
+	}
 	if strings.HasPrefix(g.home, "~") {
 		return usagef("--home %q was not expanded by a shell; write the path in full", g.home)
 	}

@@ -5,12 +5,14 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"path/filepath"
+	"os"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+	"github.com/cerberus-host/cerberus/cmd/internal/home"
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/host/runtime"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -20,6 +22,8 @@ const (
 	defaultNode = client.DefaultNode
 	// staleMax is the most that nodes let a reader ask for.
 	staleMax = api.StalenessMax
+
+	memoryNotice = "new keys and pins stay in memory: --home is not a private, writable directory"
 )
 
 // opened is a client and what has to be closed with it.
@@ -27,6 +31,8 @@ type opened struct {
 	*client.Client
 	// gateway is nil unless [globals.setGateway] was called.
 	gateway  *gateway.Gateway
+	store    client.Store
+	key      *client.IdentityKey
 	progress *progress
 	sandbox  *runtime.Runtime
 	// stopTracing exports the remaining spans.
@@ -57,18 +63,49 @@ const (
 	smallPoolBytes     = 8 << 20
 )
 
+// openStore returns the client's store, and the key of --identity or nil.
+func (g *globals) openStore() (store client.Store, key *client.IdentityKey, err error) {
+	if g.identity != "" {
+		if key, err = home.ReadIdentity(g.identity); err != nil {
+			return nil, nil, usagef("--identity: %w", err)
+		}
+	}
+	// Other commands save data that must not be lost, such as a seal's secret.
+	group, _, _ := strings.Cut(g.command, " ")
+	job := g.command == "seal show" ||
+		slices.Contains([]string{"account", "ask", "brains", "doctor", "pipe", "role", "status"}, group)
+	if job && key != nil {
+		store, err = home.Open(g.home)
+		return store, key, err
+	}
+	dir, err := g.homeDir()
+	if err == nil {
+		store, err = client.NewDirStore(dir)
+	}
+	if job && err == nil && !home.Writable(dir) {
+		_, err = store.Read("identity.key") // A new identity would be lost.
+		store = home.Overlay(store)
+	}
+	if job && err != nil {
+		err = fmt.Errorf("%w; in a container, pass your key with --identity FILE", err)
+	}
+	return store, key, err
+}
+
 // open makes the client of the command line's globals.
 func (g *globals) open(ctx context.Context) (*opened, error) {
-	home, err := g.homeDir()
+	store, key, err := g.openStore()
 	if err != nil {
 		return nil, err
 	}
-	store, err := client.NewDirStore(home)
-	if err != nil {
-		return nil, err
+	config := runtime.Config{Compiler: compilerCommand()}
+	if dir, ok := store.(*client.DirStore); ok {
+		config.CacheDir = home.CompiledDir(dir.Root())
+	} else if !home.Writable(os.TempDir()) {
+		config.Compiler = nil // A child process needs a directory for its output.
 	}
-	config := runtime.Config{
-		CacheDir: filepath.Join(store.Root(), "cache", "compiled"), Compiler: compilerCommand(),
+	if config.CacheDir == "" && !g.quiet && g.command == "ask" {
+		_, _ = fmt.Fprintln(g.err, memoryNotice)
 	}
 	if g.small {
 		config.CompiledBytesMax, config.PoolBytesMax = smallCompiledBytes, smallPoolBytes
@@ -80,7 +117,7 @@ func (g *globals) open(ctx context.Context) (*opened, error) {
 	p := newProgress(g)
 	tracer, stopTracing := g.clientTracing(ctx)
 	c, err := client.New(client.Config{
-		Node: g.node, Store: store, Sandbox: sandbox, OnEvent: p.event,
+		Node: g.node, Store: store, Identity: key, Sandbox: sandbox, OnEvent: p.event,
 		RetryTimeout:          g.retryTimeout(),
 		AllowDevelopmentSetup: g.development, MaxStaleness: g.stale, TracerProvider: tracer,
 	})
@@ -88,7 +125,9 @@ func (g *globals) open(ctx context.Context) (*opened, error) {
 		stopTracing(ctx)
 		return nil, errors.Join(err, sandbox.Close(ctx))
 	}
-	return &opened{Client: c, progress: p, sandbox: sandbox, stopTracing: stopTracing}, nil
+	return &opened{
+		Client: c, store: store, key: key, progress: p, sandbox: sandbox, stopTracing: stopTracing,
+	}, nil
 }
 
 // openReady makes the client and waits until the node is ready; a --wait of 0 takes the

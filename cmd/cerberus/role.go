@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"golang.org/x/crypto/sha3"
 
 	"github.com/cerberus-host/cerberus/abi"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -42,16 +43,40 @@ func newRole(g *globals) *cobra.Command {
 		g.addWait(sub)
 		c.AddCommand(sub)
 	}
-	c.AddCommand(&cobra.Command{
+	c.AddCommand(newWhoami(g))
+	return c
+}
+
+func newWhoami(g *globals) *cobra.Command {
+	var checksum bool
+	c := &cobra.Command{
 		Use: "whoami", Short: "Show the address that you sign with", Args: cobra.NoArgs,
 		RunE: g.withKeys(func(o *opened, _ []string) error {
-			if g.json {
-				return g.printJSON(map[string]abi.Address{"address": o.Address()})
+			address := o.Address().String()
+			if checksum {
+				address = withChecksum(o.Address())
 			}
-			return g.printf("%s\n", o.Address())
+			if g.json {
+				return g.printJSON(map[string]string{"address": address})
+			}
+			return g.printf("%s\n", address)
 		}),
-	})
+	}
+	c.Flags().BoolVar(&checksum, "checksum", false,
+		"use mixed case (EIP-55), so that a mistyped copy is refused")
 	return c
+}
+
+// withChecksum returns an address in the mixed case of EIP-55.
+func withChecksum(a abi.Address) string {
+	digits, hash := hex.AppendEncode(nil, a[:]), sha3.NewLegacyKeccak256()
+	hash.Write(digits)
+	for i, h := range hex.EncodeToString(hash.Sum(nil))[:len(digits)] {
+		if digits[i] >= 'a' && h >= '8' {
+			digits[i] -= 'a' - 'A'
+		}
+	}
+	return "0x" + string(digits)
 }
 
 // roleRow is an account in the listing.

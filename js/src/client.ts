@@ -41,9 +41,13 @@ export class Client implements AsyncDisposable {
   readonly #pipe: Pipe
   readonly #limit: string | undefined
 
-  private constructor({ program, budget, node, home, ...flags }: ClientOptions) {
+  private constructor({ program, budget, node, home, identity, ...flags }: ClientOptions) {
     // A restarted child gets the same settings, even if the directory or environment changed.
-    const settings = { node: node && [node].flat().join(','), home: home && toPath(home) }
+    const settings = {
+      node: node && [node].flat().join(','),
+      home: home && toPath(home),
+      identity: identity && toPath(identity),
+    }
     const args = ['pipe', ...toFlags({ ...settings, ...flags })]
     this.#limit = budget
     this.#pipe = new Pipe(

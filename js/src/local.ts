@@ -67,7 +67,7 @@ export class LocalNode implements AsyncDisposable {
   /** Opens a client that is the node's admin. It is closed with the node. */
   async client(options: ClientOptions & CallOptions = {}): Promise<Client> {
     if (this.#closing) throw usageError('closed', 'the local node is closed; start a new one')
-    const own = { node: this.url, home: this.home, program: this.#program }
+    const own = { node: this.url, home: this.home, identity: '', program: this.#program }
     const client = Client.open({ ...own, ...options })
     this.#clients.add(client)
     return client

@@ -4,6 +4,8 @@ export interface ClientOptions {
   node?: string | readonly string[] | undefined
   /** The directory of keys, pins and caches. The default is that of the command line. */
   home?: string | undefined
+  /** The file of the signing key. The default is `$CERBERUS_IDENTITY`, then the home's. */
+  identity?: string | undefined
   /** The most that this client spends in total. By default it asks only free Brains. */
   budget?: string | undefined
   /** The price limit of a question. The default is that of the key's allowance. */

@@ -27,6 +27,8 @@ test('invalid options and programs are refused by open', async () => {
   assert.match(amount.message, /budget/)
   const name = await failure(Client.open({ node, ...{ max_price: '1' } }), UsageError, 'options')
   assert.equal(name.message, 'unknown option max_price; write maxPrice')
+  const key = await failure(Client.open({ node, identity: 'absent.key' }), UsageError, 'options')
+  assert.match(key.message, /identity.*[/\\]absent\.key/)
   await failure(Client.open({ program: './absent' }), ProcessError, 'no_program')
   await failure(LocalNode.start({ program: './absent' }), ProcessError, 'no_program')
 })
