@@ -40,6 +40,7 @@ from cerberus_host._results import (
     read_proof,
     read_screening,
 )
+from cerberus_host._scorer import stop_scorers
 from cerberus_host._tables import Table, plain, read_table, reject_lazy
 
 Amount: TypeAlias = str | int | float | Decimal
@@ -104,6 +105,7 @@ class Client:
         node: str | None = None,
         *,
         home: StrPath | None = None,
+        identity: StrPath | None = None,
         budget: Amount = 0,
         max_price: Amount | None = None,
         payer: str | None = None,
@@ -125,6 +127,8 @@ class Client:
         Args:
             node: A node's URL, or several with commas; by default $CERBERUS_NODE or the local one.
             home: The directory of keys and pins; by default that of the command line.
+            identity: A read-only file with the signing key; by default $CERBERUS_IDENTITY, or else
+                the key in home. A copy of the client in another process reads the same path.
             budget: The units that this client may spend in total.
             max_price: The price limit per question; by default that of the key's allowance.
             payer: The account that pays, if it gave the key an allowance.
@@ -147,6 +151,7 @@ class Client:
         flags = {
             "node": node,
             "home": None if home is None else path("home", home),
+            "identity": None if identity is None else path("identity", identity),
             "max-price": None if max_price is None else f"{amount('max_price', max_price):f}",
             "payer": payer,
             "attest": attest,
@@ -193,8 +198,12 @@ class Client:
         return self
 
     def close(self) -> None:
-        """Cancel open calls and end the program. Garbage collection and exit do the same."""
+        """Cancel open calls and end the program, and those of the client's scorers.
+
+        Garbage collection and exit do the same.
+        """
         self._session().close()
+        stop_scorers(self._session().scorers)
 
     @overload
     def ask(self, name: str, request: Request, *, why: bool = False) -> Answer: ...
@@ -342,7 +351,7 @@ class Client:
         members are the addresses of the nodes that get the secret. allow maps addresses, or
         "anybody", to numbers of questions. options are further flags. This needs the author role.
         """
-        flags = [flag for flag in self._flags if flag.startswith(("--node=", "--home="))]
+        flags = [f for f in self._flags if f.startswith(("--node=", "--home=", "--identity="))]
         flags += [f"--member={member}" for member in members]
         flags += [f"--allow={account}={count}" for account, count in (allow or {}).items()]
         command = ["seal", "publish", str(path("file", file)), "--json", *flags, *options]
@@ -353,7 +362,7 @@ class Client:
 
     def address(self) -> str:
         """Return this client's account, which the author of a seal needs to give it a quota."""
-        flags = [flag for flag in self._flags if flag.startswith("--home=")]
+        flags = [flag for flag in self._flags if flag.startswith(("--home=", "--identity="))]
         output = run_command(find_program(self._program), "role", "whoami", "--json", *flags)
         return str(json.loads(output)["address"])
 

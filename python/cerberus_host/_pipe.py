@@ -194,6 +194,7 @@ class Session:
         self.pid = os.getpid()
         self.budget = budget
         self.closed = False
+        self.scorers: set[str] = set()  # The tokens of the client's scorers that have a budget.
         self._program, self._flags = program, flags
         self._lock = threading.Lock()
         self._pipe: Pipe | None = None
@@ -220,5 +221,9 @@ class Session:
         """End the pipe for good."""
         with self._lock:
             self.closed = True
+        self.stop()
+
+    def stop(self) -> None:
+        """End the pipe until the next call."""
         if self._pipe:
             self._pipe.close()

@@ -3,6 +3,7 @@
 import os
 import threading
 import uuid
+import weakref
 from collections import deque
 from collections.abc import Iterable, Iterator, Sequence
 from concurrent.futures import Future, ThreadPoolExecutor
@@ -30,6 +31,20 @@ clients: dict[tuple[int, str], "Client"] = {}
 clients_lock = threading.Lock()
 
 
+def stop_scorers(tokens: set[str]) -> None:
+    """End the programs of some scorers. One that is used again has the rest of its budget."""
+    for token in tokens.copy():
+        if client := clients.get((os.getpid(), token)):
+            client._session().stop()
+
+
+def release_scorer(token: str, tokens: set[str]) -> None:
+    """End and forget a scorer's client. The garbage collector calls this, so it takes no lock."""
+    stop_scorers({token})
+    clients.pop((os.getpid(), token), None)
+    tokens.discard(token)
+
+
 class Scorer:
     """A function from a table to its scores, whose columns depend only on the model and on `keep`.
 
@@ -41,6 +56,10 @@ class Scorer:
         """Choose the columns of the result."""
         self._model, self._keep, self._budget = model, list(keep), budget
         self._token = uuid.uuid4().hex
+        if budget is not None:
+            tokens = model.client._session().scorers
+            tokens.add(self._token)
+            self._finalizer = weakref.finalize(self, release_scorer, self._token, tokens)
         about = model.description
         self._numbers = about.numbers or (*about.classes, "confidence")
         # A column's source is the name of a number or of an attribute, and says which.
@@ -55,6 +74,12 @@ class Scorer:
     def __repr__(self) -> str:
         """Show the Brain's name."""
         return f"Scorer({self._model.description.name!r})"
+
+    def __getstate__(self) -> dict[str, Any]:
+        """Keep the client after this scorer is collected, because its copies share the budget."""
+        if finalizer := vars(self).pop("_finalizer", None):
+            finalizer.detach()
+        return vars(self)
 
     @property
     def schema(self) -> str:

@@ -1,9 +1,11 @@
 """Batches, copies in other processes, and Parquet files."""
 
+import os
 import pickle
 import random
 import re
 import subprocess
+import tempfile
 from decimal import Decimal
 from unittest import mock
 
@@ -14,8 +16,9 @@ import pyarrow.parquet as pq
 
 import cerberus_host as cerberus
 from cerberus_host._process import find_program
+from cerberus_host._scorer import clients
 from loans import applicants, check_parquet, check_scores, sell_linear, typed_rows
-from support import PATIENCE, Case, shared_node
+from support import PATIENCE, Case, process_of, shared_node
 
 COLUMNS = ["id", "label", "0", "1", "confidence", "proof", "error", "notices", "stated error"]
 COLUMNS += ["version", "module"]
@@ -57,6 +60,23 @@ class ScorerTest(Case):
         batches = pickle.loads(sent).batches([pd.concat([rows, rows]), rows])
         error = self.raises(cerberus.BudgetError, "budget", list, batches)
         self.assertEqual(list(error.partial), list(range(240, 360)))
+
+    def test_programs_end(self):
+        """A scorer has its client's identity. Its program ends with the scorer or the client."""
+        rows, address, node = applicants(2, 2), sell_linear().address(), shared_node()
+        home = self.enterContext(tempfile.TemporaryDirectory())
+        client = node.client(home=home, identity=node.home / "identity.key")
+        self.assertEqual(client.address(), address)
+        scorers = [client.model("risk").scorer(budget="0.002") for _ in range(2)]
+        self.assertEqual([len(scorer(rows)) for scorer in scorers], [2, 2])
+        kept, dropped = [process_of(clients[os.getpid(), s._token]) for s in scorers]
+        scorers.pop()
+        self.assertEqual((kept.poll(), dropped.poll()), (None, 0))
+        sent = pickle.dumps(scorers.pop())
+        self.assertIsNone(kept.poll())
+        client.close()
+        self.assertEqual(kept.poll(), 0)
+        self.raises(cerberus.BudgetError, "budget", pickle.loads(sent), rows)
 
     def test_table_beyond_one_call(self):
         """A long table is asked in parts, and a refused row ends none of them."""
