@@ -139,7 +139,15 @@ func need(v *state.View, caller api.Caller, role state.Role) error {
 	if v.May(caller.Address, role) {
 		return nil
 	}
-	return api.Refuse(api.PermissionDenied, "", "%s lacks the role %s", caller.Address, role)
+	err := &api.Error{
+		Reason: api.PermissionDenied, Message: fmt.Sprintf("%s lacks the role %s", caller.Address, role),
+	}
+	if role == state.RoleClient {
+		err.Fix = fmt.Sprintf("If your account has another key, name its file with --identity. "+
+			"Otherwise ask an admin for `cerberus role grant %s client`, and a seal's author for "+
+			"`cerberus seal set NAME --allow %[1]s=N`.", caller.Address)
+	}
+	return err
 }
 
 // permit refuses a caller that has none of some roles before a command of his reaches the log,
