@@ -12,7 +12,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/billing"
 	"github.com/cerberus-host/cerberus/fhe/native/kernel"
+	"github.com/cerberus-host/cerberus/proofs/typed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -21,7 +23,8 @@ and names the next step for each fault. It exits with 0 unless a check fails.
 
 If all other checks pass, it asks the smallest free Brain a sample question and
 verifies the proof, if the cluster makes one. That stores a key named "doctor"
-and runs one task. It never spends units.`
+and runs one task. It also asks each Brain that you have sealed. It spends no
+units unless you pass --max-price, which your seals with a price need.`
 
 const (
 	// statusTimeout is how long doctor waits for the status of one address.
@@ -32,13 +35,18 @@ const (
 
 func newDoctor(g *globals) *cobra.Command {
 	var noQuestion bool
+	var maxPrice string
 	c := &cobra.Command{
 		Use:   "doctor",
 		Short: "Diagnose problems with this client and the cluster",
 		Long:  doctorLong,
 		Args:  cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			checks := g.diagnose(c.Context(), !noQuestion)
+			limit, err := billing.ReadAmount(maxPrice)
+			if err != nil {
+				return usagef("--max-price: %w", err)
+			}
+			checks := g.diagnose(c.Context(), !noQuestion, limit)
 			if err := checks.print(g); err != nil {
 				return err
 			}
@@ -46,6 +54,8 @@ func newDoctor(g *globals) *cobra.Command {
 		},
 	}
 	c.Flags().BoolVar(&noQuestion, "no-question", false, "do not ask a sample question")
+	c.Flags().StringVar(&maxPrice, "max-price", "0",
+		"`units` to pay at most for the question to each of your own seals")
 	g.addAccept(c)
 	return c
 }
@@ -126,10 +136,13 @@ func (f *findings) print(g *globals) error {
 }
 
 // diagnose runs the checks. Without ask it changes nothing in the cluster.
-func (g *globals) diagnose(ctx context.Context, ask bool) (out findings) {
+func (g *globals) diagnose(ctx context.Context, ask bool, maxPrice typed.Amount) (out findings) {
 	o, err := g.open(ctx)
 	if !out.add("store", err, g.home) {
 		return out
+	}
+	if _, saved := o.store.(*client.DirStore); !saved {
+		out.warn("home", memoryNotice)
 	}
 	list, err := o.Keys()
 	out.add("keys", err, fmt.Sprintf("%d secret keys", len(list)))
@@ -162,7 +175,7 @@ func (g *globals) diagnose(ctx context.Context, ask bool) (out findings) {
 		case out.err() != nil:
 			out.skip("question", "another check failed")
 		default:
-			out.checkQuestion(ctx, &one, o, via.status, brains)
+			out.checkQuestions(ctx, &one, o, via.status.GetSetup(), brains, maxPrice)
 		}
 	}
 	return out

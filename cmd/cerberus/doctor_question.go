@@ -5,9 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"slices"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -15,7 +13,9 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/home"
 	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/proofs/typed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -26,18 +26,46 @@ const (
 	questionKey = "doctor"
 )
 
-// checkQuestion asks the cheapest free Brain a sample question, from encryption to decryption.
+var errBlocksOnly = errors.New("the model answers only whole blocks")
+
+// checkQuestions asks the cheapest free Brain, and each sealed Brain of the user that costs at most
+// maxPrice.
+func (f *findings) checkQuestions(
+	ctx context.Context, g *globals, o *opened, setup *cerberusv1.Setup, brains []*cerberusv1.Brain,
+	maxPrice typed.Amount,
+) {
+	before := len(*f)
+	if name, found := cheapestBrain(brains); found {
+		f.checkQuestion(ctx, g, o, setup, name, client.OpenOptions{})
+	}
+	seals, err := o.Seals(ctx)
+	if !errors.Is(err, client.ErrRefused) {
+		f.fail("question", err)
+	}
+	for _, s := range seals {
+		switch price, _ := typed.ParseAmount(s.Price); { // A free seal has none.
+		case s.Author != o.Address() || s.Kind != client.SealBrain:
+		case price > maxPrice:
+			f.skip("question", fmt.Sprintf("%s has a price; `cerberus doctor --max-price %s` asks it, "+
+				"and pays from your own account", s.Name, price))
+		default:
+			f.checkQuestion(ctx, g, o, setup, s.Name, client.OpenOptions{
+				Author: s.Author, AcceptNew: true, Payment: client.Payment{MaxPrice: s.Price},
+			})
+		}
+	}
+	if len(*f) == before {
+		f.skip("question", "no Brain is active, free and answered by a task; "+
+			"test another author's sealed model with `cerberus ask`")
+	}
+}
+
+// checkQuestion asks a Brain a sample question, from encryption to decryption.
 func (f *findings) checkQuestion(
-	ctx context.Context, g *globals, o *opened, s *cerberusv1.GetStatusResponse,
-	brains []*cerberusv1.Brain,
+	ctx context.Context, g *globals, o *opened, setup *cerberusv1.Setup, name string,
+	opts client.OpenOptions,
 ) {
 	const check = "question"
-	name, found := cheapestBrain(brains)
-	if !found {
-		f.skip(check, "no Brain is active, free and answered by a task; "+
-			"test a sealed model with `cerberus ask`")
-		return
-	}
 	bounded, stop := context.WithTimeout(ctx, questionTimeout)
 	defer stop()
 	var stall atomic.Value
@@ -45,7 +73,7 @@ func (f *findings) checkQuestion(
 		if e.Phase == "wait for a machine" {
 			stall.Store(e.Detail)
 		}
-	}), o, s.GetSetup(), name)
+	}), o, setup, name, opts)
 	refusal, refused := errors.AsType[*client.RPCError](err)
 	problem, _ := errors.AsType[client.Problem](err)
 	switch {
@@ -62,6 +90,13 @@ func (f *findings) checkQuestion(
 	case problem.Code == client.ProblemSetupChanged, problem.Code == client.ProblemPrice,
 		refused && (refusal.Code == connect.CodePermissionDenied || refusal.Reason == "budget_spent"):
 		f.skip(check, fmt.Sprintf("you cannot ask %s: %s", name, err))
+	case refused && refusal.Reason == "too_few_units":
+		f.skip(check, fmt.Sprintf(
+			"you cannot pay for %s; an admin can run `cerberus network issue %s %s`",
+			name, o.Address(), opts.Payment.MaxPrice))
+	case errors.Is(err, errBlocksOnly),
+		bounded.Err() != nil && ctx.Err() == nil && !opts.Author.IsZero():
+		f.warn(check, name+" takes too long for a sample question; test it with `cerberus ask`")
 	case bounded.Err() != nil && ctx.Err() == nil && stall.Load() != nil:
 		f.fail(check, fmt.Errorf("%s has not answered in %s: %s; %s", name, questionTimeout, stall.Load(),
 			stallFix))
@@ -118,18 +153,12 @@ func cheapestBrain(brains []*cerberusv1.Brain) (name string, found bool) {
 // askSample asks a Brain and describes the outcome. The answer is discarded, so the proof is
 // verified under the cluster's setup whether the user trusts it or not.
 func (g *globals) askSample(
-	ctx context.Context, o *opened, setup *cerberusv1.Setup, name string,
+	ctx context.Context, o *opened, setup *cerberusv1.Setup, name string, opts client.OpenOptions,
 ) (string, error) {
-	home, err := g.homeDir()
-	if err != nil {
-		return "", err
-	}
-	store, err := client.NewDirStore(home)
-	if err != nil {
-		return "", err
-	}
+	// Keys and caches are saved for the next run; pins, trust and receipts stay in memory.
+	store := home.Overlay(o.store, "keys", "keysets", "keycommitments", "cache")
 	c, err := client.New(client.Config{
-		Node: g.node, Store: trialStore{store, client.NewMemStore()}, Sandbox: o.sandbox,
+		Node: g.node, Store: store, Identity: o.key, Sandbox: o.sandbox,
 		AllowDevelopmentSetup: true, OnEvent: o.progress.event,
 	})
 	if err != nil {
@@ -143,7 +172,7 @@ func (g *globals) askSample(
 			return "", err
 		}
 	}
-	r, err := askActive(ctx, c, name)
+	r, err := askActive(ctx, c, name, opts)
 	if err != nil {
 		return "", err
 	}
@@ -156,8 +185,10 @@ func (g *globals) askSample(
 }
 
 // askActive asks the active version of a Brain, even if the user has pinned another.
-func askActive(ctx context.Context, c *client.Client, name string) (*client.Result, error) {
-	opts := client.OpenOptions{Key: questionKey}
+func askActive(
+	ctx context.Context, c *client.Client, name string, opts client.OpenOptions,
+) (*client.Result, error) {
+	opts.Key = questionKey
 	b, err := c.Open(ctx, name, opts)
 	if p, _ := errors.AsType[client.Problem](err); p.Code == client.ProblemBrainChanged {
 		b, err = c.Open(ctx, name+"@"+p.Values["new"], opts)
@@ -165,47 +196,12 @@ func askActive(ctx context.Context, c *client.Client, name string) (*client.Resu
 	if err != nil {
 		return nil, err
 	}
+	if b.QuestionsMin() > 1 {
+		return nil, errBlocksOnly
+	}
 	request, err := b.SampleRequest()
 	if err != nil {
 		return nil, err
 	}
 	return b.Ask(ctx, request)
-}
-
-// trialStore is the user's store as the sample question sees it. Keys and caches are saved for the
-// next run; pins, trust and receipts stay in memory.
-type trialStore struct {
-	client.Store
-
-	memory client.Store
-}
-
-// Read implements client.Store.
-func (s trialStore) Read(name string) ([]byte, error) {
-	if data, err := s.memory.Read(name); !errors.Is(err, fs.ErrNotExist) {
-		return data, err
-	}
-	return s.Store.Read(name)
-}
-
-// Write implements client.Store.
-func (s trialStore) Write(name string, data []byte) error {
-	return s.target(name).Write(name, data)
-}
-
-// Create implements client.Store.
-func (s trialStore) Create(name string, data []byte) error {
-	return s.target(name).Create(name, data)
-}
-
-// Remove implements client.Store.
-func (s trialStore) Remove(name string) error { return s.target(name).Remove(name) }
-
-func (s trialStore) target(name string) client.Store {
-	switch dir, _, _ := strings.Cut(name, "/"); dir {
-	case "keys", "keysets", "keycommitments", "cache":
-		return s.Store
-	default:
-		return s.memory
-	}
 }
