@@ -2,6 +2,7 @@ package webui
 
 import (
 	"cmp"
+	"strings"
 
 	"github.com/cerberus-host/cerberus/client"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -48,11 +49,12 @@ func (s *Server) showHome(v *visit) (part, error) {
 	seals, errSeals := s.brains.Seals(v.Context(), v.lang)
 	lists := homeKind{Name: "lists", Section: "brains", Failed: errSeals != nil}
 	for _, seal := range seals {
-		kind := &brains
+		// The versions of a model have the same title.
+		kind, title := &brains, strings.TrimSpace(seal.Seal.Name+" "+seal.Version)
 		if seal.IsList() {
-			kind = &lists
+			kind, title = &lists, seal.Text.Title
 		}
-		kind.add("ask", "brain", seal.Seal.Name, seal.Text.Title, seal.Text.Summary)
+		kind.add("ask", "brain", seal.Seal.Name, title, seal.Text.Summary)
 	}
 	records, errLibraries := s.library.shelf.Libraries(v.Context())
 	errLibraries = unlessTooOld(errLibraries)

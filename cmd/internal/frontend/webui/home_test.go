@@ -25,7 +25,9 @@ type stocked struct {
 func (stocked) Seals(context.Context, string) ([]gateway.Sealed, error) {
 	list := gateway.Sealed{Seal: new(client.Seal)}
 	list.Seal.Name, list.Seal.Kind, list.Text.Title = "watch", client.SealList, markup
-	return []gateway.Sealed{list}, nil
+	kept := gateway.Sealed{Seal: new(client.Seal), Version: "2027-01"}
+	kept.Seal.Name, kept.Seal.Kind, kept.Text.Title = "risk-old", client.SealBrain, "risk"
+	return []gateway.Sealed{list, kept}, nil
 }
 
 func (stocked) Libraries(context.Context) ([]*cerberusv1.LibraryRecord, error) {
@@ -48,6 +50,9 @@ func TestFirstPageNamesEveryKind(t *testing.T) {
 			t.Errorf("no link to %s, or text became markup: %s", view, page)
 		}
 	}
+	v.server.brains = stocked{}
+	_, page = v.call("GET /view/home", nil)
+	wantText(t, page, "risk-old 2027-01")
 	v.server.brains, reader.list, reader.err = fakeBrains{}, nil, client.ErrUnreachable
 	_, page = v.call("GET /view/home", nil)
 	wantText(t, page, "no Brain yet", "no list yet", "handbook", "could not be listed",
