@@ -46,6 +46,7 @@ func TestSelling(t *testing.T) {
 		}
 		return string(out)
 	}
+	testCronJob(t, url, vendor, wine+"/rows.csv", run)
 	buyer := t.TempDir()
 	run(vendor, "seal", "sell", "wine", strings.TrimSpace(run(buyer, "role", "whoami")), "3")
 	for _, step := range []struct{ reply, left string }{{"n", "3 questions"}, {"y", "0 questions"}} {

@@ -31,6 +31,10 @@ kube-controller-manager --kubeconfig "$KUBECONFIG" --leader-elect=false --secure
 kubectl create namespace test >/dev/null
 kubectl label namespace test pod-security.kubernetes.io/{enforce,warn}=restricted >/dev/null
 
+kubectl apply --dry-run=server --validate=strict --warnings-as-errors \
+  -f archive/deploy/kubernetes/cronjob.yaml >/dev/null
+ok "the API server accepts the CronJob under the restricted security standard"
+
 # The steps of docs/DEPLOY.md.
 admin=$(cerberus cluster init cluster --json | jq -r .admin)
 kubectl create secret generic cerberus-token --from-file=token=cluster/founding.token >/dev/null
