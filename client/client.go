@@ -176,6 +176,8 @@ type Client struct {
 	keysMu ctxmutex.Mutex
 	// keys caches the loaded keys by the name of their key set; nil once the client is closed.
 	keys map[string]*keys
+
+	sealedKeys sealedKeys
 }
 
 // New creates a client, and generates its signing key if neither cfg nor the store has one. It
@@ -267,8 +269,10 @@ func stay(*http.Request, []*http.Request) error { return http.ErrUseLastResponse
 
 // Close overwrites the secret keys in memory and closes the client's connections. Requests in
 // flight may fail with [ErrClosed], and later ones always do. Close does not affect the store, or a
-// sandbox or transport that the caller supplied.
+// sandbox or transport that the caller supplied. If the store may not last, Close first deletes the
+// key sets that the client has generated for sealed Brains from the cluster.
 func (c *Client) Close() {
+	c.revokeTemporaryKeys()
 	c.via.close()
 	c.lockMu.Lock()
 	for _, via := range c.direct {

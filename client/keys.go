@@ -47,6 +47,8 @@ type keys struct {
 	// store.
 	set    []byte
 	digest abi.Digest
+	// generated reports that this client has generated the set.
+	generated bool
 }
 
 // keyOrder says which keys a request needs.
@@ -58,6 +60,10 @@ type keyOrder struct {
 	// regions restricts where the key set is stored. Each list of regions has its own key sets,
 	// because a cluster binds a blob to the regions of its first upload.
 	regions []string
+	// seed, if not zero, determines a renewed key and its key set, in place of the stored key.
+	// transient keeps that key set out of the store.
+	seed      abi.Digest
+	transient bool
 }
 
 // keysFor returns the keys for a Plan of the Brain.
@@ -90,7 +96,7 @@ func (c *Client) keysFor(ctx context.Context, o keyOrder) (*keys, error) {
 		k.secret, k.mark = held.secret, held.mark
 	} else {
 		var err error
-		if k.secret, k.mark, err = c.secret(ctx, o.name, o.params); err != nil {
+		if k.secret, k.mark, err = c.secretFor(ctx, o); err != nil {
 			return nil, err
 		}
 	}
@@ -120,7 +126,12 @@ func (c *Client) heldKeys(o keyOrder) *keys {
 
 // held returns the cache key of the key set that covers the levels up to the given one.
 func (o keyOrder) held(level int) string {
-	return fmt.Sprintf("%s%s %q", heldPrefix(o.name, o.params.Name()), o.list(level), o.regions)
+	return fmt.Sprintf("%s%s %q", o.heldPrefix(), o.list(level), o.regions)
+}
+
+// heldPrefix returns the prefix of the cache keys of the ordered secret key.
+func (o keyOrder) heldPrefix() string {
+	return heldPrefix(o.name, o.params.Name()) + o.mark().String()
 }
 
 // heldPrefix returns the prefix of the cache keys of all material derived from one secret key.
@@ -136,6 +147,15 @@ func (c *Client) wipeKeys(prefix string) {
 		}
 		return gone
 	})
+}
+
+// secretFor derives a renewed key, or else is [Client.secret].
+func (c *Client) secretFor(ctx context.Context, o keyOrder) (*lattigo.SecretKey, abi.Digest, error) {
+	if o.seed.IsZero() {
+		return c.secret(ctx, o.name, o.params)
+	}
+	secret, err := lattigo.GenerateSecret(o.params, o.random("secret"))
+	return secret, o.mark(), err
 }
 
 // secret loads or generates a secret key. mark identifies the key without revealing it.
@@ -190,7 +210,11 @@ func (c *Client) keySet(ctx context.Context, k *keys, o keyOrder) (level int, er
 	if err := c.checkDisk(o); err != nil {
 		return 0, err
 	}
-	set, err := lattigo.GenerateKeysFor(ctx, k.secret, o.need, c.rand, func(done, total int) {
+	random := c.rand
+	if !o.seed.IsZero() {
+		random = o.random("key set")
+	}
+	set, err := lattigo.GenerateKeysFor(ctx, k.secret, o.need, random, func(done, total int) {
 		c.event(ctx, Event{Phase: "make evaluation keys", Done: int64(done), Total: int64(total)})
 	})
 	if err != nil {
@@ -204,7 +228,9 @@ func (c *Client) keySet(ctx context.Context, k *keys, o keyOrder) (level int, er
 	n := buf.Len()
 	k.digest = abi.SumDigest(buf.Bytes())
 	buf.Write(k.digest[:])
-	k.set = buf.Bytes()[:n:n]
+	if k.set, k.generated = buf.Bytes()[:n:n], true; o.transient {
+		return least, nil
+	}
 	return least, c.storeKeySet(k, o.file(k.mark, least), buf.Bytes())
 }
 

@@ -16,6 +16,6 @@ func (b *Brain) Rest() {
 	b.client.keysMu.Lock()
 	defer b.client.keysMu.Unlock()
 	for name, k := range b.client.keys {
-		b.client.keys[name] = &keys{secret: k.secret, mark: k.mark}
+		b.client.keys[name] = &keys{secret: k.secret, mark: k.mark, digest: k.digest}
 	}
 }

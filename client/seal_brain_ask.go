@@ -27,7 +27,9 @@ type sealedQuestion struct {
 	size int
 	rows []*encoded
 	// nonce, if not nil, makes the encryption repeatable: see [Brain.randomFor].
-	nonce  []byte
+	nonce []byte
+	// key is the order for keys.
+	key    keyOrder
 	keys   *keys
 	inputs []*cerberusv1.NamedBlob
 	// uploaded are the inputs that are sent as blobs.
@@ -111,7 +113,7 @@ func (b *Brain) openSealedAnswer(ctx context.Context, q *sealedQuestion) (*Repli
 	r, rows := &Replies{Result: q.result}, q.rows
 	q.watch.skip()
 	b.client.event(ctx, Event{Phase: "decrypt"})
-	opened, err := q.scheme.Open(q.keys.secret, q.answer)
+	opened, err := b.decryptSealed(ctx, q)
 	if err != nil {
 		return nil, b.keyError(err)
 	}
@@ -139,6 +141,20 @@ func (b *Brain) openSealedAnswer(ctx context.Context, q *sealedQuestion) (*Repli
 	q.watch.lap(&r.Timings.Decrypt)
 	r.Timings.Total = millis(b.client.now().Sub(q.started))
 	return r, nil
+}
+
+// decryptSealed decrypts an answer. A renewed key is released with the question's last call, so that
+// the time of its revocation does not depend on a score; it is derived again here.
+func (b *Brain) decryptSealed(ctx context.Context, q *sealedQuestion) (scores, error) {
+	if q.key.seed.IsZero() {
+		return q.scheme.Open(q.keys.secret, q.answer)
+	}
+	secret, _, err := b.client.secretFor(ctx, q.key)
+	if err != nil {
+		return nil, err
+	}
+	defer secret.Wipe()
+	return q.scheme.Open(secret, q.answer)
 }
 
 // checkFlag refuses the scores if the range flag is raised. The error omits the flag's numbers.

@@ -68,6 +68,11 @@ func (q *streamBlock) takeAnswer(at memberCall, resp *cerberusv1.RunResponse) (e
 		return fmt.Errorf("%w: the answer of member %s is malformed or lacks its signature; tell "+
 			"the author of %s", ErrVerification, q.member, q.table.brain.name)
 	}
+	// The key's count covers only one answer to these rows.
+	if !e.Answer.IsZero() && e.Answer != sum {
+		return fmt.Errorf("%w: member %s has answered the same rows differently before; tell the "+
+			"author of %s", ErrVerification, q.member, q.table.brain.name)
+	}
 	if amount, err := typed.ParseAmount(resp.GetBooking().GetAmount()); err == nil {
 		e.Booked, q.result.Receipt = &amount, new(resp.GetBooking().GetReceipt())
 	}
@@ -153,11 +158,6 @@ func (b *Brain) encryptSealed(ctx context.Context, q *sealedQuestion) (err error
 	case f.IsBlock():
 		enc.inputs = packRows(f.Inputs, f.Block, q.rows)
 	}
-	q.keys, err = b.client.keysFor(ctx, keyOrder{name: b.keyName, params: f.Params, need: f.Keys})
-	if err != nil {
-		return err
-	}
-	q.watch.lap(&q.result.Timings.Keygen)
 	inputs, err := b.encrypt(ctx, enc, q.keys)
 	if err != nil {
 		return err

@@ -35,7 +35,11 @@ type sealedStream struct {
 	seal atomic.Pointer[sealRef]
 	// size is the most rows of a block, and width the number of members that get blocks.
 	size, width int
-	state       *blockState
+	// rows is [Stream.Count].
+	rows int
+	// rings has the stream's own sources of keys. The mutex of the client's [sealedKeys] guards it.
+	rings map[string]*keyRing
+	state *blockState
 	// proven is set when a block has been answered.
 	proven atomic.Bool
 	// preparing bounds the blocks that are encrypted or uploaded, and uploadingKeys lets one of them
@@ -45,6 +49,8 @@ type sealedStream struct {
 	mu      sync.Mutex
 	members map[abi.Address]*memberLoad
 	conns   []*memberConn
+	// held has the keys of recorded blocks.
+	held []keyOrder
 	// planned counts the blocks so far.
 	planned int
 }
@@ -63,7 +69,7 @@ type memberLoad struct {
 func newSealedStream(b *Brain, table Stream, log *journal, state *blockState) *sealedStream {
 	t := &sealedStream{
 		brain: b, journal: log, size: 1, members: make(map[abi.Address]*memberLoad),
-		uploadingKeys: ctxmutex.New(),
+		uploadingKeys: ctxmutex.New(), rows: table.Count,
 	}
 	plan := cmp.Or(b.sealed.row, b.sealed.block)
 	if table.Together && b.HasBlocks() {
@@ -332,7 +338,11 @@ func (t *sealedStream) hangUp(ctx context.Context, m *members, first abi.Address
 	return m.hangUp(ctx)
 }
 
-func (t *sealedStream) close(context.Context) {
+func (t *sealedStream) close(ctx context.Context) {
+	for _, r := range t.rings {
+		t.holdKey(r.current)
+	}
+	t.brain.client.releaseKeys(ctx, t.held...)
 	for _, conn := range t.conns {
 		conn.close()
 	}

@@ -116,6 +116,10 @@ func (q *streamBlock) send(ctx context.Context, rows []*streamRow) (err error) {
 		ctx = context.WithValue(ctx, longTaskKey{}, "") // It extends the timeouts.
 	}
 	q.warn(ctx)
+	if err := q.chooseKey(ctx, resumed); err != nil {
+		return err
+	}
+	defer b.client.releaseKeys(ctx, q.key)
 	defer b.revokeInputs(ctx, q.sealedQuestion)
 	if err := q.prepare(ctx, rows); err != nil || resumed && q.entry.Member.IsZero() {
 		return err
@@ -124,7 +128,7 @@ func (q *streamBlock) send(ctx context.Context, rows []*streamRow) (err error) {
 		m := q.round
 		switch err := q.exchange(ctx); {
 		case err == nil:
-			q.inputs = nil
+			q.inputs, q.keys = nil, &keys{secret: q.keys.secret} // The rest is large.
 			t.proven.CompareAndSwap(false, q.answer != nil)
 			return nil
 		case errors.Is(err, ErrVerification):
@@ -161,6 +165,10 @@ func (q *streamBlock) prepare(ctx context.Context, rows []*streamRow) (err error
 	if err := b.prepareForest(ctx, q.sealedQuestion); err != nil {
 		return err
 	}
+	if err := q.loadKeys(ctx); err != nil {
+		return err
+	}
+	q.watch.lap(&q.result.Timings.Keygen)
 	if err := b.encryptSealed(ctx, q.sealedQuestion); err != nil {
 		return err
 	}

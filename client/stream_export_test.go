@@ -1,6 +1,7 @@
 package client
 
 import (
+	"context"
 	"crypto/rand"
 	"io"
 	"testing"
@@ -41,4 +42,15 @@ func RepeatableRandomness(t *testing.T) []string {
 		draw(&k[0], "n", "x", 1, 2), draw(&k[1], "n", "x", 1, 2), draw(&k[0], "m", "x", 1, 2),
 		draw(&k[0], "n", "y", 1, 2), draw(&k[0], "n", "x", 1, 3),
 	}
+}
+
+// RenewAllKeys sets whether the client renews the keys of every sealed Brain.
+func (c *Client) RenewAllKeys(all bool) { c.sealedKeys.renewAll = all }
+
+func (c *Client) RevokeKeySet(ctx context.Context, set abi.Digest) { c.revokeKeySet(ctx, set) }
+
+// HasBlob reports whether the cluster serves a blob.
+func (c *Client) HasBlob(ctx context.Context, d abi.Digest) bool {
+	_, err := c.download(ctx, d, 1<<30)
+	return err == nil
 }

@@ -19,10 +19,13 @@ import (
 // by the index of its first row.
 const journalFolder = "tables"
 
-// A journalEntry records a task or a block that may have been paid for. It has no secret.
+// A journalEntry records a task or a block that may have been paid for. It has no secret in
+// clear.
 type journalEntry struct {
 	// Nonce makes the encryption repeatable: see [Brain.randomFor].
 	Nonce []byte `json:"nonce"`
+	// Key, if not zero, is the seed of a renewed key, encrypted by [Brain.wrapSeed].
+	Key abi.Digest `json:"key,omitzero"`
 	// Size is the number of rows in the inputs.
 	Size int `json:"size"`
 	// Member, if not zero, may have counted the answer. Rows is that of the call, and Price is that of

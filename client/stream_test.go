@@ -46,6 +46,8 @@ type buyer struct {
 	// calls counts the calls of each member, and shapes those with each number of rows and size.
 	calls  map[abi.Address]int
 	shapes map[string]int
+	// keySets has the rows of each question, by its key set and its encryption of zero.
+	keySets map[abi.Digest]map[abi.Digest]int
 	// around, if set, makes each call in place of send.
 	around func(req *cerberusv1.RunRequest, send sendFunc) (*http.Response, error)
 }
@@ -65,6 +67,11 @@ func (u *buyer) RoundTrip(r *http.Request) (*http.Response, error) {
 	u.mu.Lock()
 	u.calls[abi.Address(req.GetCall().GetMember())]++
 	u.shapes[fmt.Sprint(req.GetRows(), req.GetSignatureOnly(), len(body))]++
+	set := abi.Digest(req.GetKeySet())
+	if u.keySets[set] == nil {
+		u.keySets[set] = map[abi.Digest]int{}
+	}
+	u.keySets[set][abi.SumDigest(req.GetZero())] = max(1, int(req.GetRows()))
 	around := u.around
 	u.mu.Unlock()
 	send := func() (*http.Response, error) {
@@ -104,7 +111,7 @@ func (r *streamRig) sell(t *testing.T, members int, price string, quota uint64) 
 	t.Helper()
 	u := &buyer{
 		store: client.NewMemStore(), base: r.transport(), calls: map[abi.Address]int{},
-		shapes: map[string]int{},
+		shapes: map[string]int{}, keySets: map[abi.Digest]map[abi.Digest]int{},
 	}
 	u.Client = r.userBy(client.Config{Store: u.store, Transport: u, RetryTimeout: 5 * time.Minute})
 	r.slots++
@@ -130,8 +137,8 @@ func (r *streamRig) sell(t *testing.T, members int, price string, quota uint64) 
 
 // A tally checks the answers of a stream whose rows have the inputs of blockX.
 type tally struct {
-	rows int
-	cost typed.Amount
+	rows, lost int
+	cost       typed.Amount
 }
 
 func (y *tally) stream(t *testing.T, count int, x func(int) float64) client.Stream {
@@ -157,7 +164,7 @@ func (y *tally) stream(t *testing.T, count int, x func(int) float64) client.Stre
 					t.Errorf("row %d: got row %d with %v, %v", y.rows, a.Row.Line, score, a.Err)
 				}
 				price, _ := typed.ParseAmount(a.Cost.Price)
-				y.rows, y.cost = y.rows+1, y.cost+price
+				y.rows, y.cost, y.lost = y.rows+1, y.cost+price, y.lost+a.Cost.Lost
 			}
 			return nil
 		},
@@ -235,6 +242,16 @@ func TestStream(t *testing.T) {
 	t.Run("waiting signs one voucher", r.waitingSignsOnce)
 	t.Run("gives up a member", r.givesUp)
 	t.Run("waits for a lone member", r.waitsForLoneMember)
+	t.Run("a row outlasts a sale", r.rowOutlastsSale)
+	t.Run("follows a release", r.followsRelease)
+	t.Run("resumes under a kept name", r.resumesUnderKeptName)
+	t.Run("resumes with a new store", r.resumesWithNewStore)
+	t.Run("behind a proxy", r.behindProxy)
+	t.Run("refuses misuse", r.refusesMisuse)
+	t.Run("renews keys", r.renewsKeys)
+	t.Run("resumes an old journal", r.resumesOldJournal)
+	t.Run("refuses a second answer", r.refusesSecondAnswer)
+	t.Run("outlasts a revocation", r.outlastsRevocation)
 	t.Run("outlasts a crash", r.outlastsCrash)
 }
 

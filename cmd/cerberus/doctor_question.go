@@ -156,7 +156,7 @@ func (g *globals) askSample(
 	ctx context.Context, o *opened, setup *cerberusv1.Setup, name string, opts client.OpenOptions,
 ) (string, error) {
 	// Keys and caches are saved for the next run; pins, trust and receipts stay in memory.
-	store := home.Overlay(o.store, "keys", "keysets", "keycommitments", "cache")
+	store := home.Overlay(o.store, "keys", "keysets", "keycounts", "keycommitments", "cache")
 	c, err := client.New(client.Config{
 		Node: g.node, Store: store, Identity: o.key, Sandbox: o.sandbox,
 		AllowDevelopmentSetup: true, OnEvent: o.progress.event,

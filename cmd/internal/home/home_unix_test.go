@@ -114,4 +114,8 @@ func TestOverlay(t *testing.T) {
 	if len(old) > 0 || string(changed) != "new" || !slices.Equal(names, []string{"pins/a", "pins/b"}) {
 		t.Errorf("the base has %q, and the overlay %q and %v", old, changed, names)
 	}
+	must(t, base.Write("keycounts/k/row/1", nil))
+	if names, _ := store.List("keycounts/k/row"); len(names) > 0 {
+		t.Error("the overlay continues a count that it cannot save")
+	}
 }

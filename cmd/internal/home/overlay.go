@@ -39,6 +39,10 @@ func (s overlay) Remove(name string) error { return s.target(name).Remove(name) 
 
 // List implements client.Store.
 func (s overlay) List(prefix string) ([]string, error) {
+	// Processes that cannot save a key's count of scores would all continue from the same one.
+	if strings.HasPrefix(prefix, "keycounts/") {
+		return s.target(prefix).List(prefix)
+	}
 	names, err := s.base.List(prefix)
 	added, _ := s.memory.List(prefix) // It cannot fail.
 	return slices.Compact(slices.Sorted(slices.Values(append(names, added...)))), err

@@ -1,0 +1,280 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha3"
+	"crypto/subtle"
+	"fmt"
+	"io"
+	"os"
+	"path"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client/internal/keycount"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+)
+
+// Each decrypted score that reaches a member is an equation in the secret key. Keys that are cheap
+// to replace therefore open a bounded number of scores. The Brain's stored key is then only a root:
+// the seed of each key is a digest of the root, the Plan and a nonce that [keycount] renews.
+
+const (
+	// keyCountFolder has a [keycount.Counter] for each key name and Plan.
+	keyCountFolder = "keycounts"
+	// coefficientsPerScore is the ratio of a key's coefficients to the scores that it may open.
+	coefficientsPerScore = 4
+	// revokeTimeout bounds the wait for a revocation. A key set that stays expires in time.
+	revokeTimeout = 5 * time.Second
+
+	keySeedLabel   = "cerberus client renewed key seed v1"
+	keyStreamLabel = "cerberus client renewed key stream v1"
+	keyWrapLabel   = "cerberus client journal key wrap v1"
+)
+
+// sealedKeys is a client's record of its keys for sealed Brains. The zero value is ready for use.
+type sealedKeys struct {
+	mu sync.Mutex
+	// rings has the rings of the store by their directories, and users the number of references to
+	// each renewed key by its seed.
+	rings map[string]*keyRing
+	users map[abi.Digest]int
+	// temporary has the digests of the key sets that [Client.Close] revokes.
+	temporary map[abi.Digest]bool
+	// renewAll is set by tests, whose Brains are too small to qualify.
+	renewAll bool
+}
+
+// A keyRing supplies the renewed keys for one Plan.
+type keyRing struct {
+	mu      sync.Mutex
+	counter keycount.Counter
+	// current is the order for the latest key, to which the ring holds a reference. Its seed is zero
+	// before the first claim.
+	current keyOrder
+}
+
+// renews reports whether the keys for a Plan are renewed.
+func (c *Client) renews(p *sealedPlan) bool {
+	return p.face.Forest != nil || p.face.Keys.IsEmpty() || c.sealedKeys.renewAll
+}
+
+// keyOrder returns the order for the Brain's stored key and a Plan.
+func (b *Brain) keyOrder(p *sealedPlan) keyOrder {
+	return keyOrder{name: b.keyName, params: p.face.Params, need: p.face.Keys}
+}
+
+// scoresPerRow returns the number of scores that are decrypted for a row.
+func (b *Brain) scoresPerRow() (n int) {
+	for _, o := range b.manifest.Outputs {
+		n += o.Length
+	}
+	return n
+}
+
+// ring returns the source of a Plan's keys. Single rows and short tables share the store's key with
+// other processes. A table that uses up a key has its own ring, so that it revokes no shared key.
+func (t *sealedStream) ring(p *sealedPlan) *keyRing {
+	b, c := t.brain, t.brain.client
+	plan := "row"
+	if p.face.IsBlock() {
+		plan = "block"
+	}
+	host, err := os.Hostname()
+	r := &keyRing{current: b.keyOrder(p), counter: keycount.Counter{
+		Store: c.store, Dir: path.Join(keyCountFolder, b.keyName, plan),
+		Host: host, Limit: p.face.Params.N() / coefficientsPerScore, Rand: c.rand,
+	}}
+	c.sealedKeys.mu.Lock()
+	defer c.sealedKeys.mu.Unlock()
+	rings := &c.sealedKeys.rings
+	long := t.rows*b.scoresPerRow() >= r.counter.Limit
+	if long {
+		rings = &t.rings
+	}
+	if long || err != nil || p.face.Keys.IsEmpty() {
+		r.detach()
+	}
+	if *rings == nil {
+		*rings = make(map[string]*keyRing)
+	}
+	(*rings)[r.counter.Dir] = cmp.Or((*rings)[r.counter.Dir], r)
+	return (*rings)[r.counter.Dir]
+}
+
+// detach makes the ring count in memory, from a new key on.
+func (r *keyRing) detach() { r.counter.Store, r.current.transient = NewMemStore(), true }
+
+// claim returns the key for some scores. The caller must release it, and the retired ones.
+func (r *keyRing) claim(
+	ctx context.Context, c *Client, scores int,
+) (_ keyOrder, retired []keyOrder, _ error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	root, err := c.keysFor(ctx, keyOrder{name: r.current.name, params: r.current.params})
+	if err != nil {
+		return keyOrder{}, nil, err
+	}
+	secret := root.secret.Bytes()
+	defer clear(secret)
+	retain := func(nonce []byte) keyOrder {
+		o := r.current
+		o.seed = abi.LabelledDigest(keySeedLabel, secret, []byte(r.counter.Dir), nonce)
+		return c.retainKey(o)
+	}
+	old := r.current
+	nonce, replaced, err := r.counter.Claim(scores)
+	// The store may be read-only. If another machine is using it too, the two would replace each
+	// other's key at every claim.
+	if err != nil || !old.seed.IsZero() && slices.ContainsFunc(replaced,
+		func(other keycount.Record) bool { return other.Host != r.counter.Host }) {
+		r.detach()
+		if nonce, _, err = r.counter.Claim(scores); err != nil {
+			return keyOrder{}, nil, err
+		}
+	}
+	for _, other := range replaced {
+		retired = append(retired, retain(other.Nonce))
+	}
+	r.current = retain(nonce)
+	return retain(nonce), append(retired, old), nil
+}
+
+// retainKey adds a reference to a renewed key.
+func (c *Client) retainKey(o keyOrder) keyOrder {
+	s := &c.sealedKeys
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.users == nil {
+		s.users = make(map[abi.Digest]int)
+	}
+	s.users[o.seed]++
+	return o
+}
+
+// releaseKeys drops a reference to each of the keys that is a renewed one. After the last, it
+// deletes the key from memory, and its key set from the store and the cluster.
+func (c *Client) releaseKeys(ctx context.Context, orders ...keyOrder) {
+	s := &c.sealedKeys
+	for _, o := range orders {
+		if o.seed.IsZero() {
+			continue
+		}
+		var set abi.Digest
+		s.mu.Lock()
+		if s.users[o.seed]--; s.users[o.seed] == 0 {
+			set = c.discardKeys(o)
+			delete(s.users, o.seed)
+			delete(s.temporary, set)
+		}
+		s.mu.Unlock()
+		c.revokeKeySet(ctx, set)
+	}
+}
+
+// discardKeys deletes a renewed key from memory and from the store, and returns the digest of its
+// key set, if either had one.
+func (c *Client) discardKeys(o keyOrder) abi.Digest {
+	c.keysMu.Lock()
+	defer c.keysMu.Unlock()
+	k, file := *cmp.Or(c.heldKeys(o), new(keys)), o.file(o.mark(), o.need.Level(o.params))
+	if k.digest.IsZero() {
+		_, _ = c.loadKeySet(&k, file) // An unreadable set cannot be revoked.
+	}
+	_ = c.store.Remove(file)
+	c.wipeKeys(o.heldPrefix())
+	return k.digest
+}
+
+// revokeKeySet deletes a key set from the cluster, unless its digest is zero.
+func (c *Client) revokeKeySet(ctx context.Context, set abi.Digest) {
+	if set.IsZero() {
+		return
+	}
+	ctx, stop := context.WithTimeout(context.WithoutCancel(ctx), revokeTimeout)
+	defer stop()
+	_, _ = c.blobs.RevokeBlob(ctx, &cerberusv1.RevokeBlobRequest{Digest: set[:]})
+}
+
+// revokeTemporaryKeys revokes the key sets that may never be used again.
+func (c *Client) revokeTemporaryKeys() {
+	c.sealedKeys.mu.Lock()
+	sets := c.sealedKeys.temporary
+	c.sealedKeys.temporary = nil
+	c.sealedKeys.mu.Unlock()
+	var wg sync.WaitGroup
+	for set := range sets {
+		wg.Go(func() { c.revokeKeySet(context.Background(), set) })
+	}
+	wg.Wait()
+}
+
+// chooseKey sets the block's key, which the caller must release. A block of an earlier run gets the
+// key of its journal entry, or the stored one if that has none.
+func (q *streamBlock) chooseKey(ctx context.Context, resumed bool) (err error) {
+	t, b, c := q.table, q.table.brain, q.table.brain.client
+	switch q.key = b.keyOrder(q.plan); {
+	case resumed && !q.entry.Key.IsZero():
+		q.key.seed, q.key.transient = b.wrapSeed(q.entry.Key, q.entry.Nonce), true
+		c.retainKey(q.key)
+		t.holdKey(c.retainKey(q.key)) // The next entries probably have it too.
+	case !resumed && c.renews(q.plan):
+		var retired []keyOrder
+		q.key, retired, err = t.ring(q.plan).claim(ctx, c, max(1, q.Rows)*b.scoresPerRow())
+		c.releaseKeys(ctx, retired...)
+		q.entry.Key = b.wrapSeed(q.key.seed, q.entry.Nonce)
+	}
+	return err
+}
+
+// wrapSeed encrypts or decrypts a seed for the journal entry with a nonce. Only the same identity
+// can read it, and only for the same author and module.
+func (b *Brain) wrapSeed(seed abi.Digest, nonce []byte) abi.Digest {
+	secret := b.client.identity.Marshal()
+	defer clear(secret)
+	pad := abi.LabelledDigest(keyWrapLabel, secret, []byte(b.keyName), nonce)
+	subtle.XORBytes(seed[:], seed[:], pad[:])
+	return seed
+}
+
+// holdKey takes over a reference to a key until the stream ends.
+func (t *sealedStream) holdKey(o keyOrder) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.held = append(t.held, o)
+}
+
+// loadKeys generates or loads the block's keys. A job may get a new store for each run, so a key set
+// that a job has generated is revoked when its client is closed. If the store does last, the next
+// run uploads the set again and leaves it there.
+func (q *streamBlock) loadKeys(ctx context.Context) (err error) {
+	t, c := q.table, q.table.brain.client
+	if q.keys, err = c.keysFor(ctx, q.key); err != nil || !q.keys.generated {
+		return err
+	}
+	_, lasting := c.config.Store.(*DirStore)
+	if lasting && !q.key.transient && c.config.Identity == nil &&
+		(t.journal == nil || t.rows == 1 || q.key.params.Bootstraps()) {
+		return nil
+	}
+	c.sealedKeys.mu.Lock()
+	defer c.sealedKeys.mu.Unlock()
+	if c.sealedKeys.temporary == nil {
+		c.sealedKeys.temporary = make(map[abi.Digest]bool)
+	}
+	c.sealedKeys.temporary[q.keys.digest] = true
+	return nil
+}
+
+// mark identifies a renewed key without revealing it.
+func (o keyOrder) mark() abi.Digest { return abi.LabelledDigest(secretLabel, o.seed[:]) }
+
+// random returns the randomness for one part of a renewed key.
+func (o keyOrder) random(part string) io.Reader {
+	random := sha3.NewCSHAKE256(nil, fmt.Appendf(nil, "%s %s", keyStreamLabel, part))
+	_, _ = random.Write(o.seed[:]) // It never fails.
+	return random
+}
