@@ -38,10 +38,12 @@ type progress struct {
 	phase string
 	// waits, if not nil, gets the events that are not shown.
 	waits func(client.Event)
+	// warnings, if not nil, gets the events that must stay visible.
+	warnings io.Writer
 }
 
 func newProgress(g *globals) *progress {
-	p := &progress{}
+	p := &progress{warnings: g.err}
 	if !g.quiet && isTerminal(g.err) {
 		p.out = g.err
 	}
@@ -63,6 +65,11 @@ func (p *progress) expect(g *globals, brain *client.Brain) {
 func (p *progress) pause(paused bool) { p.paused.Store(paused) }
 
 func (p *progress) event(e client.Event) {
+	if w, ok := gateway.WarningOf(e); ok && p.warnings != nil {
+		p.done()
+		fmt.Fprintln(p.warnings, "warning:", w.Text)
+		return
+	}
 	paused := p.paused.Load()
 	if !paused {
 		p.show(e)

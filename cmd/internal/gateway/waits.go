@@ -47,3 +47,11 @@ func ReportWaits(now func() time.Time, report func(line string)) func(client.Eve
 		}
 	}
 }
+
+// WarningPayAgain is the code of the warning before rows are paid for a second time.
+const WarningPayAgain = "pay_again"
+
+// WarningOf returns the warning that an event of the client carries, if any.
+func WarningOf(e client.Event) (Warning, bool) {
+	return Warning{Code: WarningPayAgain, Text: e.Detail}, e.Phase == "pay again"
+}

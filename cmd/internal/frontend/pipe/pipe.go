@@ -203,7 +203,12 @@ func (s *server) run(pipe, ctx context.Context, c *Call) {
 				emit(ctx, message{Event: "wait", Text: line})
 			}
 		})
-		result, err = s.Handle(client.WithEvents(ctx, waits), c)
+		result, err = s.Handle(client.WithEvents(ctx, func(e client.Event) {
+			if w, ok := gateway.WarningOf(e); ok {
+				Warn(ctx, w)
+			}
+			waits(e)
+		}), c)
 	}
 	s.mu.Lock()
 	delete(s.open, c.ID) // the client may reuse the id as soon as it has the reply
