@@ -279,10 +279,11 @@ func (s *search) draftForest(ctx context.Context, f *exactForest, t *table) (*dr
 			"the categories do not fit into a module", "merge rare categories before training",
 		}}
 	}
-	row, block, err := s.choosePlans(ctx, f, d)
+	shape, row, block, err := s.choosePlans(ctx, f, d)
 	if err != nil {
 		return nil, err
 	}
+	f.shape, d.recipe = shape, d.forestRecipe(shape)
 	d.report = s.report(t, decoded, forest.Frac, Costs{})
 	return d, s.finishForest(d, f, &client, row, block)
 }

@@ -45,8 +45,8 @@ type blockSize struct {
 const blockGain = 1.3
 
 // choosePlans chooses the number of lanes of the Plan for one row and the number of rows of a
-// block, and returns previews of the two Plans. One of them is nil if no setting fits it. If
-// neither fits, the error is an [inexactError], after which the caller may try a grid.
+// block, and returns that shape and previews of the two Plans. One of them is nil if no setting
+// fits it. If neither fits, the error is an [inexactError], after which the caller may try a grid.
 //
 // The cost of a Plan depends on how the leaves and thresholds happen to pack, so each candidate
 // is compiled, without encoding its constants. The lanes begin at the least power of two that
@@ -59,61 +59,57 @@ const blockGain = 1.3
 // The two searches are independent because the Plan for one row does not read Shape.Rows, and
 // that for a block does not read Shape.Lanes. The faces of the previews may nevertheless hold a
 // stale value of the other field, which [search.finishForest] replaces.
-//
-// Every preview overwrites the infer section of d's recipe, and the last one is often a rejected
-// candidate. On success, f.shape and the recipe hold the chosen values again. Members compile
-// from the recipe, and would refuse a Brain whose faces describe another shape.
 func (s *search) choosePlans(
 	ctx context.Context, f *exactForest, d *draft,
-) (row, block *forestPlan, err error) {
+) (chosen forest.Shape, row, block *forestPlan, err error) {
 	s.options.Progress("compiling for one row")
-	lanes, rows, needed := forest.LanesMin, blockSizes()[0].rows, 0
+	chosen, needed := f.shape, 0
+	chosen.Lanes, chosen.Rows = forest.LanesMin, blockSizes()[0].rows
 	for _, c := range f.shape.Columns {
 		needed += c.Lanes
 	}
 	var refusal error
-	f.shape.Rows, f.shape.Lanes = rows, max(lanes, period(needed))
-	for ; f.shape.Lanes <= forest.LanesMax; f.shape.Lanes *= 2 {
-		p, err := f.preview(ctx, d, false)
+	shape := chosen
+	shape.Lanes = max(shape.Lanes, period(needed))
+	for ; shape.Lanes <= forest.LanesMax; shape.Lanes *= 2 {
+		p, err := previewForest(ctx, *d, shape, false)
 		if beyondLimits(err) {
 			refusal = err
 			continue
 		}
 		if err != nil {
-			return nil, nil, err
+			return chosen, nil, nil, err
 		}
 		if row != nil && p.work >= row.work {
 			break
 		}
-		row, lanes = p, f.shape.Lanes
+		row, chosen = p, shape
 	}
-	f.shape.Lanes = lanes
+	shape = chosen
 	for _, size := range blockSizes() {
 		s.options.Progress(fmt.Sprintf("compiling for blocks of %d rows", size.rows))
-		f.shape.Rows = size.rows
-		p, err := f.preview(ctx, d, true)
+		shape.Rows = size.rows
+		p, err := previewForest(ctx, *d, shape, true)
 		if beyondLimits(err) {
 			refusal = err
 			break
 		}
 		if err != nil {
-			return nil, nil, err
+			return chosen, nil, nil, err
 		}
 		if p.cost.InputBytes > size.upload || p.face.Cost.MemberMegabytes()*1e6 > size.memory ||
 			p.scheme.Rows() < size.rows || block != nil && p.work*blockGain > block.work {
 			break
 		}
-		block, rows = p, size.rows
+		block, chosen = p, shape
 	}
-	f.shape.Rows = rows
-	f.writeInfer(d)
 	switch {
 	case row != nil || block != nil:
-		return row, block, nil
+		return chosen, row, block, nil
 	case errors.Is(refusal, fhe.ErrDepth):
-		return nil, nil, tooHigh(f.height())
+		return chosen, nil, nil, tooHigh(f.height())
 	}
-	return nil, nil, f.tooLarge()
+	return chosen, nil, nil, f.tooLarge()
 }
 
 func beyondLimits(err error) bool {
@@ -159,22 +155,25 @@ func (f *exactForest) tooLarge() inexactError {
 	return inexactError{p}
 }
 
-// writeInfer sets the infer section of the draft's recipe for the present shape.
-func (f *exactForest) writeInfer(d *draft) {
-	d.recipe.Infer = []recipe.Line{&recipe.Input{Result: "x", Vector: inputVector}}
+// forestRecipe returns a copy of the draft's recipe with the infer section for a shape.
+func (d *draft) forestRecipe(shape forest.Shape) *recipe.Recipe {
+	r := *d.recipe
+	r.Infer = []recipe.Line{&recipe.Input{Result: "x", Vector: inputVector}}
 	for k, o := range d.manifest.Outputs {
 		result := fmt.Sprint("r", k+1)
-		d.recipe.Infer = append(d.recipe.Infer, &recipe.Forest{
+		r.Infer = append(r.Infer, &recipe.Forest{
 			Result: result, Weights: recipe.Weights{Tensor: tableTensor},
-			Count: d.manifest.Model.Tensors[0].Count(), Score: k, A: "x", Shape: f.shape.Encode(),
+			Count: d.manifest.Model.Tensors[0].Count(), Score: k, A: "x", Shape: shape.Encode(),
 		}, &recipe.Output{Output: o.Name, A: result})
 	}
+	return &r
 }
 
-// preview compiles one of the Plans for the present shape.
-func (f *exactForest) preview(ctx context.Context, d *draft, block bool) (*forestPlan, error) {
-	f.writeInfer(d)
-	d.block = block
+// previewForest compiles the Plan for one row or for a block with a candidate shape.
+func previewForest(
+	ctx context.Context, d draft, shape forest.Shape, block bool,
+) (*forestPlan, error) {
+	d.recipe, d.block = d.forestRecipe(shape), block
 	return interruptible(ctx, func() (*forestPlan, error) {
 		prog, model, options, err := d.program()
 		if err != nil {
