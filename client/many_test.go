@@ -133,6 +133,7 @@ func TestRowsTogether(t *testing.T) {
 	node := startNode(t)
 	node.Install(1, lengths(t))
 	brain := newUser(t, node.URL).open(t, "lengths")
+	checkOpenRows(t, brain)
 	table, err := brain.ReadRows(strings.NewReader("text\na\naaaaaaa\naaa\n"),
 		client.RowOptions{Together: true})
 	if err != nil {

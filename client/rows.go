@@ -3,6 +3,7 @@ package client
 import (
 	"fmt"
 	"io"
+	"iter"
 	"strings"
 
 	"github.com/cerberus-host/cerberus/internal/ingest"
@@ -35,12 +36,14 @@ type RowOptions struct {
 	Sheet string
 	// NoHeader has [List.ReadKeys] name the columns "1", "2" and so on. Brains need a header.
 	NoHeader bool
+	// AllowEmpty makes a Brain accept a table that has columns but no rows.
+	AllowEmpty bool
 }
 
 func (o RowOptions) internal() (rows.Options, error) {
 	options := rows.Options{
 		Label: o.Label, Original: o.Original, Ignore: o.Ignore, Limit: o.Limit,
-		Columns: o.Columns, Encoding: o.Encoding, Sheet: o.Sheet,
+		Columns: o.Columns, Encoding: o.Encoding, Sheet: o.Sheet, AllowEmpty: o.AllowEmpty,
 	}
 	switch o.Decimal {
 	case "":
@@ -84,12 +87,21 @@ type Rows struct {
 	blocks *blockState
 	// stream replaces List in a result of [Brain.OpenRows].
 	stream *rows.Stream
+	// brain checks the requests of stream and subset.
+	brain *Brain
+	// subset, if not nil, yields the count rows of a result of [Rows.Subset].
+	subset iter.Seq2[Row, error]
+	count  int
 }
 
-// Requests returns the number of rows that are valid requests.
+// Requests returns the number of rows that are valid requests. For a result of [Brain.OpenRows], it
+// reads the table again.
 func (r *Rows) Requests() (n int) {
-	for _, row := range r.List {
-		if row.Err == nil {
+	for row, err := range r.All(0) {
+		if err == nil && row.Err == nil && r.brain != nil {
+			_, _, err = r.brain.parse(row.Request)
+		}
+		if err == nil && row.Err == nil {
 			n++
 		}
 	}
@@ -133,6 +145,9 @@ type Row struct {
 	JSONNumbers []bool
 	// File is the name of the row's file, if it is from [Brain.ReadFiles].
 	File string
+	// Verbatim has the original text of each cell that was trimmed or normalized, by its index in
+	// Cells. It also has the empty strings of JSON; any other empty cell is a missing value.
+	Verbatim map[int]string
 }
 
 // ReadRows reads a table: an xlsx workbook, CSV as spreadsheets save it, with commas, semicolons or
@@ -178,7 +193,7 @@ func newRow(row rows.Row) Row {
 	return Row{
 		Line: row.Line, Cells: row.Cells, Request: row.Request, Label: row.Label,
 		Original: row.Original, Err: inputProblem(row.Err), Numeric: row.Numeric,
-		JSONNumbers: row.JSONNumbers,
+		JSONNumbers: row.JSONNumbers, Verbatim: row.Verbatim,
 	}
 }
 

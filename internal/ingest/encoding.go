@@ -30,17 +30,23 @@ const (
 // that is plausible in none of them. legacy is the name of the encoding that was used, for a notice
 // to the user, or empty if the file identified its encoding.
 func Decode(raw []byte, name string) (text, legacy string, err error) {
+	text, legacy, err = toUTF8(raw, name)
+	return Normal(text), legacy, err
+}
+
+// toUTF8 is [Decode] without [Normal].
+func toUTF8(raw []byte, name string) (text, legacy string, err error) {
 	if err := CheckEncoding(name); err != nil {
 		return "", "", err
 	}
 	unicodeText := utf8.Valid(raw) && bytes.IndexByte(raw, 0) < 0 && !isISO2022(raw)
 	if unicodeText || hasMark(raw) || kindOf(raw) != "" {
-		text, err = Text(raw)
+		text, err = decode(raw)
 		return text, "", err
 	}
 	if legacy = cmp.Or(name, detect(raw)); legacy == "" {
 		if bytes.IndexByte(raw, 0) >= 0 {
-			text, err = Text(raw)
+			text, err = decode(raw)
 			return text, "", err
 		}
 		return "", "", Coded(CodeEncoding, At(string(raw), int64(invalidAt(string(raw))),
@@ -52,7 +58,7 @@ func Decode(raw []byte, name string) (text, legacy string, err error) {
 		return "", "", Coded(CodeEncoding, At(text, int64(at), "a character is not valid in %s: save "+
 			"the file as UTF-8, or name another encoding with --encoding", legacy))
 	}
-	return Normal(text), legacy, nil
+	return text, legacy, nil
 }
 
 // CheckEncoding returns an error unless name is empty or an encoding that [Decode] knows.

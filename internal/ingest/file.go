@@ -30,8 +30,8 @@ func Open(raw []byte, encoding, sheet string) (*File, error) {
 	if IsWorkbook(raw) {
 		f.book, err = openWorkbook(raw)
 	} else {
-		f.text, f.Encoding, err = Decode(raw, encoding)
-		f.text = unfenced(f.text)
+		f.text, f.Encoding, err = toUTF8(raw, encoding)
+		f.text = unfenced(trimEndOfFile(unixLines(f.text)))
 	}
 	if err != nil {
 		return nil, err
@@ -49,7 +49,7 @@ func unfenced(text string) string {
 	const fence = "```"
 	body, closed := strings.CutSuffix(strings.TrimRight(text, " \n"), "\n"+fence)
 	if at := strings.IndexByte(body, '\n'); closed && at >= 0 && strings.HasPrefix(body, fence) {
-		return body[at:]
+		return body[at:] + "\n"
 	}
 	return text
 }

@@ -4,7 +4,10 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"slices"
 	"strings"
+
+	"golang.org/x/text/unicode/norm"
 )
 
 // depthMax bounds how deep an object of a row may lie in others.
@@ -104,6 +107,7 @@ func (r *objects) object(row map[int]Cell, path string, depth int) error {
 		}
 		name, _ := token.(string) // the decoder lets nothing else pass
 		name = path + Normal(name)
+		from := r.decoder.InputOffset()
 		if token, err = r.token(); err != nil {
 			return err
 		}
@@ -112,7 +116,10 @@ func (r *objects) object(row map[int]Cell, path string, depth int) error {
 		case nil:
 			continue
 		case string:
-			cell.Text = Normal(v)
+			if cell.Text = Normal(v); cell.Text != v || v == "" {
+				cell.Verbatim = new(v)
+				cell.Changed = !norm.NFC.IsNormalString(r.text[from:r.decoder.InputOffset()])
+			}
 		case json.Number:
 			cell.Text, cell.Exact = v.String(), true
 		case bool:
@@ -161,13 +168,65 @@ func (r *objects) table(err error) (*Table, error) {
 	}
 	t := &Table{Columns: r.names, Rows: make([][]Cell, len(r.rows)), Objects: r.nested}
 	for i, row := range r.rows {
-		t.Rows[i] = make([]Cell, len(r.names))
-		for at := range t.Rows[i] {
-			t.Rows[i][at] = r.begins[i]
-		}
-		for at, cell := range row {
-			t.Rows[i][at] = cell
-		}
+		t.Rows[i] = r.row(row, r.begins[i])
 	}
 	return t, nil
 }
+
+// row returns a cell for each column. Those that an object lacks are blank, at its beginning.
+func (r *objects) row(members map[int]Cell, begin Cell) []Cell {
+	row := slices.Repeat([]Cell{begin}, max(1, len(r.names)))
+	for at, cell := range members {
+		row[at] = cell
+	}
+	return row
+}
+
+// readJSONLines makes r read one object from each line.
+func (r *Rows) readJSONLines(p *pieces, text string, columns []Cell) {
+	o := &objects{columns: make(map[string]int), names: columns, nested: make(map[int][]string)}
+	for i, c := range columns {
+		o.columns[c.Text] = i
+	}
+	r.Columns, r.JSONLines = columns, true
+	number := 0
+	r.next = func() (row []Cell, err error) {
+		for line := ""; ; number++ {
+			if !strings.Contains(text, "\n") {
+				text, err = p.extend(text, len(text)+1)
+			}
+			if err != nil || text == "" {
+				return nil, err
+			}
+			if line, text, _ = strings.Cut(text, "\n"); strings.TrimSpace(line) != "" {
+				row, err = o.line(line, number)
+				number++
+				r.Columns, r.Nested = o.names, o.nested[0]
+				return row, err
+			}
+		}
+	}
+}
+
+// line reads the object on a line, whose number counts from 0.
+func (r *objects) line(text string, number int) ([]Cell, error) {
+	var valid bool
+	r.text, r.places, r.cells = text, cutter{text: text, line: number}, 0
+	clear(r.nested)
+	r.decoder, valid = NewTokenizer(text)
+	if token, _ := r.decoder.Token(); !valid || token != json.Delim('{') {
+		return nil, Coded(CodeSyntax, r.places.place(0).Errorf("the line is not one valid JSON object"))
+	}
+	begin, cells := r.places.place(int(r.decoder.InputOffset())), make(map[int]Cell, len(r.names))
+	if err := r.object(cells, "", 1); err != nil {
+		return nil, err
+	}
+	if len(r.names) > streamColumnsMax {
+		return nil, Coded(CodeTooLarge, begin.Errorf("the rows have more than %d different keys: use "+
+			"the same keys in every row", streamColumnsMax))
+	}
+	return r.row(cells, begin), nil
+}
+
+// streamColumnsMax bounds the keys of JSON Lines.
+const streamColumnsMax = 1 << 14

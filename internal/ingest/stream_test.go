@@ -61,15 +61,9 @@ func TestPlainNumbersReadAsFormattedOnes(t *testing.T) {
 	}
 }
 
-func readStream(from io.Reader) (rows [][]Cell, s *Stream, err error) {
+func readStream(from io.Reader) (rows [][]Cell, s *Rows, err error) {
 	s, err = OpenStream(from, "", nil, "x", func(name string) bool { return name == "x" })
-	for err == nil {
-		var row []Cell
-		if row, _, err = s.Next(); row == nil {
-			break
-		}
-		rows = append(rows, row)
-	}
+	rows, err = allRows(s, err)
 	return rows, s, err
 }
 
@@ -85,7 +79,7 @@ func FuzzStream(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		rows, s, err := readStream(strings.NewReader(text))
 		file, openErr := Open([]byte(text), "", "")
-		if err != nil || openErr != nil || strings.ContainsAny(text, "`\x1a") || len(s.Columns) == 0 {
+		if err != nil || openErr != nil || len(s.Columns) == 0 {
 			return
 		}
 		want, err := file.Table("x", func(name string) bool { return name == "x" })

@@ -5,6 +5,8 @@ import (
 	"strconv"
 	"strings"
 	"unicode/utf8"
+
+	"golang.org/x/text/unicode/norm"
 )
 
 const (
@@ -32,13 +34,16 @@ const (
 // Cell is a cell of a table, and where it begins.
 type Cell struct {
 	Text string
+	// Verbatim, if not nil, is the text before it was trimmed and normalised. It is also set for an
+	// empty string of JSON, which is not a missing value.
+	Verbatim *string
 	// Line and Column count from 1. In a workbook they are the cell's row and column.
 	Line, Column int32
 	// Exact tells that the text is a number of JSON, which has one way to write it.
 	Exact bool
 	Kind  CellKind
-	// Changed reports that Text may differ from the bytes in delimited text: spaces around it were
-	// removed, or, from [OpenRows], its characters were composed.
+	// Changed reports that Text differs from the bytes in the file: spaces around it were
+	// removed, or its characters were composed.
 	Changed bool
 
 	inSheet bool
@@ -106,19 +111,24 @@ func manyCells() error {
 // them, as spreadsheets write them. known reports whether a name can be that of a column: it tells
 // the header from titles above it, and the separator from what stands in texts. A line "sep=;"
 // names the separator. Blank rows, and those that repeat the header, are left out. An error about a
-// header that is missing shows example.
+// header that is missing shows example. With a malformed row, it returns the rows before it too.
 func ReadTable(text, example string, known func(name string) bool) (*Table, error) {
 	if len(text) > TableBytesMax {
 		return nil, largeTable()
 	}
-	c, header, names := newCutter(text, known)
-	rows, err := c.rows(CellsMax)
-	if err != nil {
+	r := new(Rows)
+	if err := r.readDelimited(&pieces{ended: true}, text, example, known); err != nil {
 		return nil, err
 	}
-	t := &Table{Separator: c.separator}
-	if err := t.fill(rows, header, names, example); err != nil {
-		return nil, err
+	t, cells := &r.Table, len(r.Columns)
+	for row, err := range r.All() {
+		if err != nil {
+			return t, err
+		}
+		if cells += len(row); cells > CellsMax {
+			return nil, manyCells()
+		}
+		t.Rows = append(t.Rows, slices.Clone(row)) // without the blank cells beyond its end
 	}
 	return t, nil
 }
@@ -211,8 +221,9 @@ func (t *Table) fill(rows [][]Cell, header, names int, example string) error {
 }
 
 // complete returns a row with a cell for each column, or nil if the row is not data.
-func (t *Table) complete(row []Cell) []Cell {
-	if row = trimmed(row); filled(row) == 0 {
+func (t *Table) complete(cells []Cell) []Cell {
+	row := trimmed(cells)
+	if filled(row) == 0 {
 		return nil
 	}
 	if !t.numbered && same(row, t.Columns) && (!t.keepsLoneName || filled(row) > 1) {
@@ -225,6 +236,10 @@ func (t *Table) complete(row []Cell) []Cell {
 		blank := Cell{Line: row[0].Line, Column: row[0].Column, inSheet: row[0].inSheet}
 		if blank.inSheet {
 			blank.Column = int32(len(row) + 1)
+		} else if i := len(row); i < len(cells) {
+			if blank.Verbatim = cells[i].Verbatim; cells[i].Text != "" {
+				blank.Verbatim = new(cells[i].Text)
+			}
 		}
 		row = append(row, blank)
 	}
@@ -283,6 +298,8 @@ type cutter struct {
 	at        int
 	separator byte
 	cells     int
+	// padded reports that spaces around cells are layout, and not part of [Cell.Verbatim].
+	padded bool
 	// line and column are the place of counted, from 0.
 	line, column, counted int
 }
@@ -339,15 +356,25 @@ func (c *cutter) cell() (Cell, error) {
 		quoted, after, closed := c.quoted(open + 1)
 		switch {
 		case after >= 0:
-			c.at, cell.Text = after, quoted
-			return cell, nil
+			c.at = after
+			return cell.withText(quoted, quoted), nil
 		case !closed && c.separator != '\t': // programs write tabs without any quoting
 			return Cell{}, Coded(CodeSyntax,
 				c.place(open).Errorf("unterminated quote; write a quote inside a cell twice"))
 		}
 	}
-	c.at, cell.Text, cell.Changed = end, text, len(text) < end-from
-	return cell, nil
+	if c.at, cell.Changed = end, len(text) < end-from; c.padded {
+		return cell.withText(text, text), nil
+	}
+	return cell.withText(text, c.text[from:end]), nil
+}
+
+// withText returns the cell with the composed form of text, which was read from verbatim.
+func (c Cell) withText(text, verbatim string) Cell {
+	if c.Text = norm.NFC.String(text); c.Text != verbatim {
+		c.Verbatim, c.Changed = new(verbatim), true
+	}
+	return c
 }
 
 // quoted reads the text behind an opening quote. after is where the cell ends, -1 if it is not

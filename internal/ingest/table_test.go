@@ -4,6 +4,7 @@ import (
 	"encoding/csv"
 	"errors"
 	"fmt"
+	"reflect"
 	"strings"
 	"testing"
 
@@ -30,6 +31,73 @@ func flat(t *ingest.Table) string {
 	return b.String()
 }
 
+// read reads a table through every entry point, and checks that they agree.
+func read(t *testing.T, text string) (*ingest.Table, error) {
+	t.Helper()
+	const example = "text,label"
+	file, err := ingest.Open([]byte(text), "", "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	want, wantErr := file.Table(example, known)
+	check := func(r *ingest.Rows, err error) {
+		var rows [][]ingest.Cell
+		for err == nil {
+			var row []ingest.Cell
+			if row, err = r.Next(); row == nil {
+				break
+			}
+			rows = append(rows, row)
+		}
+		if r != nil && r.JSONLines && err != nil && wantErr != nil {
+			return // Its errors are about lines.
+		}
+		if fmt.Sprint(err) != fmt.Sprint(wantErr) || err == nil &&
+			(!reflect.DeepEqual(rows, want.Rows) || !reflect.DeepEqual(r.Columns, want.Columns)) {
+			t.Errorf("%q: got %v, %v; want %v, %v", text, rows, err, want, wantErr)
+		}
+	}
+	check(ingest.OpenRows(strings.NewReader(text), "", "", example, known))
+	if !file.IsArray() {
+		check(ingest.OpenStream(strings.NewReader(text), "", nil, example, known))
+	}
+	return want, wantErr
+}
+
+func TestShortLastRows(t *testing.T) {
+	for text, want := range map[string]string{
+		"text,label\na,b\nc\n":         "a|b/c|/",
+		"text,label\na,b\nc,":          "a|b/c|/",
+		"text,label\na,b\nc\x1a":       "a|b/c|/",
+		"```\ntext,label\na,b\nc\n```": "a|b/c|/",
+		"text,label\na\nb,c\nd":        "a|/b|c/d|/",
+		"text,label\na":                "a|/",
+	} {
+		if table, err := read(t, text); err != nil || flat(table) != "text|label/"+want {
+			t.Errorf("%q: %+v, %v", text, table, err)
+		}
+	}
+}
+
+func TestVerbatimCells(t *testing.T) {
+	for text, want := range map[string][2]string{
+		"text,label\na, e\u0301 \n":             {"é", " e\u0301 "},
+		"text, label\na, e\u0301 \n":            {"é", "e\u0301"},
+		"text,label\na,\"e\u0301\"\n":           {"é", "e\u0301"},
+		"text,label\na,\" \"\n":                 {"", " "},
+		`{"text":1,"label":""}`:                 {"", ""},
+		"{\"text\":1,\"label\":\"e\u0301\\r\"}": {"é\n", "e\u0301\r"},
+	} {
+		table, err := read(t, text)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if c := table.Rows[0][1]; c.Verbatim == nil || [2]string{c.Text, *c.Verbatim} != want {
+			t.Errorf("%q: got %+v, want %q", text, c, want)
+		}
+	}
+}
+
 func TestTablesOfSpreadsheets(t *testing.T) {
 	const want = "text|label/a joy, \"really\"|positive/dull;\nslow|negative/"
 	for name, text := range map[string]string{
@@ -47,20 +115,14 @@ func TestTablesOfSpreadsheets(t *testing.T) {
 		"lines":         "{\"text\":\"a joy, \\\"really\\\"\",\"label\":\"positive\"}\n\n{\"label\":\"negative\",\"text\":\"dull;\\r\\nslow\"}\n",
 		"array":         "[{\"text\":\"a joy, \\\"really\\\"\",\"label\":\"positive\"},\n{\"text\":\"dull;\\nslow\",\"label\":\"negative\"}]",
 	} {
-		read := func(text string) (*ingest.Table, error) {
-			if ingest.IsJSON(text) {
-				return ingest.ReadObjects(text)
-			}
-			return ingest.ReadTable(text, "text,label", known)
-		}
-		if table, err := read(text); err != nil || flat(table) != want {
+		if table, err := read(t, text); err != nil || flat(table) != want {
 			t.Errorf("%s: %+v, %v", name, table, err)
 		}
 	}
 }
 
 func TestTableOfOneColumn(t *testing.T) {
-	table, err := ingest.ReadTable("Text\ndull, slow; far too long\n\"a\njoy\"\n", "", known)
+	table, err := read(t, "Text\ndull, slow; far too long\n\"a\njoy\"\n")
 	if err != nil || flat(table) != "Text/dull, slow; far too long/a\njoy/" {
 		t.Errorf("%+v, %v", table, err)
 	}
@@ -87,14 +149,10 @@ func TestTableErrors(t *testing.T) {
 		{"[1]", 1, 3, "a row must be an object"},
 		{"{\"text\":1,\n\"text\":2}", 2, 9, "duplicate key"},
 		{"{\"a\":{\"a\":{\"a\":{\"a\":{\"a\":1}}}}}", 1, 22, "not arrays"},
+		{"text,label\na,b\nc", 3, 1, "ends in the middle of this row"},
 		{"[]", 0, 0, "empty"},
 	} {
-		var err error
-		if ingest.IsJSON(c.text) {
-			_, err = ingest.ReadObjects(c.text)
-		} else {
-			_, err = ingest.ReadTable(c.text, "text,label", known)
-		}
+		_, err := read(t, c.text)
 		var e *ingest.InputError
 		if !errors.As(err, &e) || e.Line != c.line || e.Column != c.column ||
 			!strings.Contains(e.Text, c.problem) {

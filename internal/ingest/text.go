@@ -26,14 +26,16 @@ func Text(raw []byte) (string, error) {
 }
 
 // Normal gives a text that is UTF-8 already the one form that [Text] returns.
-func Normal(text string) string {
+func Normal(text string) string { return norm.NFC.String(unixLines(text)) }
+
+// unixLines removes byte order marks, and ends each line with "\n".
+func unixLines(text string) string {
 	text = strings.TrimPrefix(text, mark)
 	if strings.Contains(text, "\r") {
 		text = strings.ReplaceAll(strings.ReplaceAll(text, "\r\n", "\n"), "\r", "\n")
 	}
 	// Files that were put together from several have a mark where each begins.
-	text = strings.ReplaceAll(text, "\n"+mark, "\n")
-	return norm.NFC.String(text)
+	return strings.ReplaceAll(text, "\n"+mark, "\n")
 }
 
 // decode turns the bytes of a file into UTF-8.
@@ -148,6 +150,8 @@ func kindOf(raw []byte) string {
 		{"II*\x00", "a TIFF image (save it as PNG)"},
 		{"MM\x00*", "a TIFF image (save it as PNG)"},
 		{"\x1f\x8b", "a compressed file (unpack it first)"},
+		{"\x28\xb5\x2f\xfd", "a compressed file (unpack it first)"},
+		{"\xfd7zXZ\x00", "a compressed file (unpack it first)"},
 		{"PAR1\x15", "a Parquet file (ask a Brain about it with `cerberus ask NAME @FILE`, or from Python)"},
 		{"\x00asm", "a WebAssembly module"},
 	} {

@@ -75,7 +75,13 @@ func (r *reader) row(cells []ingest.Cell) Row {
 // shown returns a row with its cells, and with an error if it has too many.
 func (r *reader) shown(cells []ingest.Cell) Row {
 	out := Row{Line: int(cells[0].Line), Cells: make([]string, 0, len(r.table.Columns))}
-	for _, c := range cells[:len(r.table.Columns)] {
+	for i, c := range cells[:len(r.table.Columns)] {
+		if c.Verbatim != nil {
+			if out.Verbatim == nil {
+				out.Verbatim = make(map[int]string)
+			}
+			out.Verbatim[i] = *c.Verbatim
+		}
 		out.Cells = append(out.Cells, c.Shown())
 		if r.table.Sheet != "" {
 			out.Numeric = append(out.Numeric, c.Exact)

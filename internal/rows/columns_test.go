@@ -50,7 +50,7 @@ func TestNearMisses(t *testing.T) {
 		"血圧": "trestbps", "Cholesterin": "chol",
 	} {
 		table := []byte("exam,age," + column + "\nheart,67,1\n")
-		list, err := rows.Read(table, m, texts, rows.Options{})
+		list, err := readBoth(t, table, m, texts, rows.Options{})
 		e, refused := errors.AsType[*ingest.InputError](err)
 		switch {
 		case near == "" && (err != nil || !slices.Equal(list.KeptNames, []string{column}) ||
@@ -121,7 +121,7 @@ func TestColumnMapping(t *testing.T) {
 		{"Reviews\n\ntext\ngood\n", nil, `{"text":"good"}`},
 		{"```csv\ntext\ngood\n```\n", nil, `{"text":"good"} ` + "\n[]"},
 	} {
-		list, err := rows.Read([]byte(c.table), m, texts, rows.Options{Columns: c.columns})
+		list, err := readBoth(t, []byte(c.table), m, texts, rows.Options{Columns: c.columns})
 		got := fmt.Sprint(err)
 		if err == nil {
 			got = requests(list) + fmt.Sprint(list.KeptNames)
@@ -149,7 +149,7 @@ func TestWorkbooksOfOtherPrograms(t *testing.T) {
 		},
 		"xlsxwriter": {"cell C2: oldpeak: the formula has no saved result", `"oldpeak":1.5`},
 	} {
-		list, err := rows.Read(file(t, "testdata/"+name+".xlsx"), m, texts, rows.Options{})
+		list, err := readBoth(t, file(t, "testdata/"+name+".xlsx"), m, texts, rows.Options{})
 		if err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
@@ -170,14 +170,14 @@ func TestPercentages(t *testing.T) {
 	m, texts := shipped(t, "medical")
 	book := file(t, "testdata/libreoffice.xlsx")
 	o := rows.Options{Columns: map[string]string{"oldpeak": "risk"}, Limit: 1}
-	list, err := rows.Read(book, m, texts, o)
+	list, err := readBoth(t, book, m, texts, o)
 	if err != nil || !strings.Contains(requests(list), `"oldpeak":0.125,`) ||
 		!slices.Equal(list.Fractions, []string{"oldpeak"}) {
 		t.Errorf("%+v, %v", list, err)
 	}
 	texts.Languages["en"].Inputs["oldpeak"] = about.Input{Unit: "%"}
 	for _, table := range [][]byte{book, []byte("exam;risk;sex\nheart;12,5%;1\n")} {
-		list, err = rows.Read(table, m, texts, o)
+		list, err = readBoth(t, table, m, texts, o)
 		if err != nil || !strings.Contains(requests(list), `"oldpeak":12.5,`) || list.Fractions != nil {
 			t.Errorf("in percent: %+v, %v", list, err)
 		}

@@ -31,7 +31,7 @@ func ReadHeader(raw []byte, m *abi.Manifest, texts *about.Section, o Options) (*
 		r.options.Sheet = e.Values["first"]
 		err = r.load(raw)
 	}
-	if err != nil {
+	if err != nil && !r.hasRows(1) {
 		return nil, err
 	}
 	if r.mapping() != nil {

@@ -54,7 +54,7 @@ func TestCategorySpellings(t *testing.T) {
 		object, text := []byte(`{"c":`+c.value+`}`), strings.Trim(c.value, `"`)
 		got := make(map[string][]byte)
 		for form, table := range map[string][]byte{"JSON": object, "CSV": []byte("c\n" + text + "\n")} {
-			list, err := rows.Read(table, m, texts, rows.Options{})
+			list, err := readBoth(t, table, m, texts, rows.Options{})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -73,7 +73,7 @@ func TestCategorySpellings(t *testing.T) {
 
 func TestCategoriesWithDecimalComma(t *testing.T) {
 	m, texts := withCategories([]string{"1.0", "2.5", "1000.0"})
-	list, err := rows.Read([]byte("id;c\n1;2,5\n2;1.000\n3;7.000\n"), m, texts, rows.Options{})
+	list, err := readBoth(t, []byte("id;c\n1;2,5\n2;1.000\n3;7.000\n"), m, texts, rows.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -86,7 +86,7 @@ func TestCategoriesWithDecimalComma(t *testing.T) {
 
 func TestCategoriesThatDifferInSpaces(t *testing.T) {
 	m, texts := withCategories([]string{"a", " a"})
-	list, err := rows.Read([]byte(`{"c":" a"}`), m, texts, rows.Options{})
+	list, err := readBoth(t, []byte(`{"c":" a"}`), m, texts, rows.Options{})
 	if err != nil || string(list.Rows[0].Request) != `{"c":" a"}` {
 		t.Errorf("got %+v, %v", list, err)
 	}
@@ -99,7 +99,7 @@ func TestInfinitiesAndDates(t *testing.T) {
 	inputs := map[string]about.Input{"ratio": {Range: about.Range{Advisory: true}}}
 	texts := &about.Section{Languages: map[string]about.Text{"en": {Inputs: inputs}}}
 	const table = "ratio,age\n-Infinity,1\n1,inf\n1,2026-12-05 00:00:00\n"
-	list, err := rows.Read([]byte(table), m, texts, rows.Options{})
+	list, err := readBoth(t, []byte(table), m, texts, rows.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

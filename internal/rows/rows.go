@@ -31,6 +31,8 @@ type Options struct {
 	Columns map[string]string
 	// Encoding and Sheet are passed to [ingest.Open].
 	Encoding, Sheet string
+	// AllowEmpty accepts a table that has columns but no rows.
+	AllowEmpty bool
 }
 
 // List is a table as requests.
@@ -73,31 +75,31 @@ type Row struct {
 	Numeric []bool
 	// JSONNumbers marks the numbers of JSON Lines; it is nil unless the row is from a [Stream].
 	JSONNumbers []bool
+	// Verbatim has each [ingest.Cell.Verbatim] by the index of its column.
+	Verbatim map[int]string
 }
 
 // Read reads a table in any form that package ingest knows, for a Brain with that manifest and
 // those texts, which may be nil. An error is about the table as a whole.
 func Read(raw []byte, m *abi.Manifest, texts *about.Section, o Options) (*List, error) {
 	r := newReader(m, texts, o)
-	if err := r.load(raw); err != nil {
-		return nil, err
+	malformed := r.load(raw)
+	if malformed != nil && (o.Limit <= 0 || !r.hasRows(o.Limit)) {
+		return nil, malformed
 	}
 	list, err := r.describe()
 	if err != nil {
 		return nil, err
 	}
 	list.Encoding, list.Sheets, list.Sheet = r.file.Encoding, r.file.Sheets(), r.table.Sheet
-	rows := r.table.Rows
-	if o.Limit > 0 {
-		rows = rows[:min(o.Limit, len(rows))]
-	}
-	for i, cells := range rows {
-		row := r.checkedRow(cells, r.table.Objects[i], i > 0 && i == len(r.table.Rows)-1)
+	s := &Stream{List: *list, Count: len(r.table.Rows), Err: malformed, reader: r}
+	s.each(r.table.Stream(), 0, func(row Row, _ error) bool { // The limit precedes the only error.
 		if _, hidden := slices.BinarySearch(r.table.Hidden, row.Line); hidden {
 			list.Hidden++
 		}
 		list.Rows = append(list.Rows, row)
-	}
+		return len(list.Rows) != o.Limit
+	})
 	list.Fractions = r.fractions
 	return list, nil
 }
@@ -176,11 +178,14 @@ func (r *reader) load(raw []byte) (err error) {
 			r.table, err = guess, nil
 		}
 	}
-	if err == nil && len(r.table.Rows) == 0 {
+	if err == nil && len(r.table.Rows) == 0 && !r.options.AllowEmpty {
 		return ingest.Coded(ingest.CodeEmpty, r.table.Columns[0].Errorf("no rows follow the header"))
 	}
 	return err
 }
+
+// hasRows reports whether load has read n rows, even if an error followed them.
+func (r *reader) hasRows(n int) bool { return r.table != nil && len(r.table.Rows) >= n }
 
 // known reports whether a cell can be the name of a column.
 func (r *reader) known(name string) bool {
@@ -199,7 +204,7 @@ func IsTable(raw []byte, m *abi.Manifest, texts *about.Section) bool {
 		return true
 	}
 	r := newReader(m, texts, Options{})
-	if r.load(raw) != nil {
+	if r.load(raw) != nil && !r.hasRows(1) {
 		return false
 	}
 	known := 0

@@ -39,7 +39,7 @@ func read(t *testing.T, manifest, text string, o rows.Options) (*rows.List, erro
 			t.Fatal(err)
 		}
 	}
-	return rows.Read([]byte(text), m, texts, o)
+	return readBoth(t, []byte(text), m, texts, o)
 }
 
 // requests writes the rows in a line each: the request, or the error, and the label.

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"io"
 	"iter"
-	"math"
 	"slices"
 	"strings"
 
@@ -56,7 +55,7 @@ func OpenStream(
 	if err := s.survey(ctx); err != nil {
 		return nil, err
 	}
-	if s.Count == 0 {
+	if s.Count == 0 && (!o.AllowEmpty || s.Err != nil || len(r.table.Columns) == 0) {
 		return nil, cmp.Or(s.Err, ingest.Coded(ingest.CodeEmpty,
 			&ingest.InputError{Text: "the table has no rows"}))
 	}
@@ -70,7 +69,7 @@ func OpenStream(
 }
 
 // open begins a pass over the table.
-func (s *Stream) open() (*ingest.Stream, io.Closer, error) {
+func (s *Stream) open() (*ingest.Rows, io.Closer, error) {
 	file, err := s.source.Open()
 	if err != nil {
 		return nil, nil, err
@@ -96,13 +95,7 @@ func (s *Stream) survey(ctx context.Context) error {
 	var sample [][]ingest.Cell
 	whole, seen := s.source.Columns == nil || HasKeySets(r.manifest), make(map[[2]string]bool)
 	for ; ctx.Err() == nil && (cells < sampleCells || whole); s.Count++ {
-		row, _, err := in.Next()
-		if err == nil && in.Truncated {
-			err = ingest.Coded(ingest.CodeSyntax, row[len(row)-1].Errorf("the file ends in the middle of "+
-				"this row: copy the file again, or end the row with a line break"))
-		} else if err == nil && row != nil && row[0].Line >= math.MaxInt32/2 {
-			err = ingest.Coded(ingest.CodeTooLarge, row[0].Errorf("the table is too long: split it"))
-		}
+		row, err := in.Next()
 		if s.Err = err; row == nil || err != nil {
 			break
 		}
@@ -117,7 +110,7 @@ func (s *Stream) survey(ctx context.Context) error {
 	if !whole && s.Err == nil && s.Count > 0 {
 		s.Count = s.source.Count
 	}
-	if in.IsJSON() {
+	if in.JSONLines {
 		s.columns = in.Columns
 	}
 	for i, row := range sample { // JSON Lines may have gained columns since.
@@ -178,33 +171,38 @@ func (s *Stream) All(from int) iter.Seq2[Row, error] {
 			return
 		}
 		defer func() { _ = file.Close() }()
-		for i := range s.Count {
-			cells, objects, err := in.Next()
-			if err == nil && (cells == nil || len(in.Columns) != len(s.Columns)) {
-				err = &ingest.InputError{Text: "the file changed while it was read"}
-			}
-			if err != nil {
-				yield(Row{}, err)
-				return
-			}
-			var numbers []bool
-			for k := 0; in.IsJSON() && k < len(cells); k++ {
-				if numbers = append(numbers, cells[k].Exact); s.source.Columns != nil {
-					cells[k].Column = 0 // The text is a conversion, whose columns mean nothing to the user.
-				}
-			}
-			var row Row
-			if i < from {
-				row = s.reader.shown(cells)
-			} else {
-				row = s.reader.checkedRow(cells, objects, i > 0 && i == s.Count-1 && s.Err == nil)
-			}
-			if row.JSONNumbers = numbers; !yield(row, nil) {
-				return
+		s.each(in, from, yield)
+	}
+}
+
+// each makes one pass for [Stream.All].
+func (s *Stream) each(in *ingest.Rows, from int, yield func(Row, error) bool) {
+	for i := range s.Count {
+		cells, err := in.Next()
+		if err == nil && (cells == nil || len(in.Columns) != len(s.Columns)) {
+			err = &ingest.InputError{Text: "the file changed while it was read"}
+		}
+		if err != nil {
+			yield(Row{}, err)
+			return
+		}
+		var numbers []bool
+		for k := 0; in.JSONLines && k < len(cells); k++ {
+			if numbers = append(numbers, cells[k].Exact); s.source.Columns != nil {
+				cells[k].Column = 0 // The text is a conversion, whose columns mean nothing to the user.
 			}
 		}
-		if s.Err != nil {
-			yield(Row{}, s.Err)
+		var row Row
+		if i < from {
+			row = s.reader.shown(cells)
+		} else {
+			row = s.reader.checkedRow(cells, in.Nested, i > 0 && i == s.Count-1 && s.Err == nil)
 		}
+		if row.JSONNumbers = numbers; !yield(row, nil) {
+			return
+		}
+	}
+	if s.Err != nil {
+		yield(Row{}, s.Err)
 	}
 }

@@ -6,6 +6,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/abi/about"
+	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/internal/rows"
 )
 
@@ -22,30 +25,50 @@ func TestStreamReadsAsTheWholeTable(t *testing.T) {
 		"near miss": "exam,radius,cholesterol\n" + strings.Repeat("breast,12,\n", many) +
 			"heart,,200\n",
 	} {
-		want, wantErr := rows.Read([]byte(text), m, texts, rows.Options{})
-		s, err := rows.OpenStream(t.Context(), source(text), m, texts, rows.Options{})
-		if (wantErr != nil) != (name == "near miss") || fmt.Sprint(err) != fmt.Sprint(wantErr) {
-			t.Fatalf("%s: got %v, want %v", name, err, wantErr)
-		} else if err != nil {
-			continue
-		}
-		got := s.List
-		for row, err := range s.All(0) {
-			row.JSONNumbers = nil
-			if got.Rows = append(got.Rows, row); err != nil {
-				t.Fatal(err)
-			}
-		}
-		if fmt.Sprint(&got) != fmt.Sprint(want) {
-			t.Errorf("%s: the stream differs from the table; it begins with %s", name, got.Rows[0].Request)
+		_, err := readBoth(t, []byte(text), m, texts, rows.Options{})
+		if (err != nil) != (name == "near miss") {
+			t.Errorf("%s: %v", name, err)
 		}
 	}
 }
 
+// readBoth returns the result of Read, and checks that a stream has the same rows or fails too.
+func readBoth(
+	t *testing.T, raw []byte, m *abi.Manifest, texts *about.Section, o rows.Options,
+) (*rows.List, error) {
+	t.Helper()
+	want, wantErr := rows.Read(raw, m, texts, o)
+	if ingest.IsWorkbook(raw) || strings.HasPrefix(string(raw), "[") || o.Limit > 0 || o.Sheet != "" {
+		return want, wantErr
+	}
+	s, err := rows.OpenStream(t.Context(), source(string(raw)), m, texts, o)
+	var got rows.List
+	if err == nil {
+		got = s.List
+		for row, failed := range s.All(0) {
+			row.JSONNumbers = nil
+			got.Rows, err = append(got.Rows, row), failed
+		}
+	}
+	if (err == nil) != (wantErr == nil) || err == nil && fmt.Sprint(&got) != fmt.Sprint(want) {
+		t.Errorf("%.80q: the stream (%v) differs from the table (%v)", raw, err, wantErr)
+	}
+	return want, wantErr
+}
+
 func TestStreamEndsBeforeATruncatedRow(t *testing.T) {
 	m, texts := shipped(t, "medical")
-	s, err := rows.OpenStream(t.Context(), source("exam,age,chol\nheart,50,200\nheart,5"), m, texts,
-		rows.Options{})
+	const text = "exam,age,chol\nheart,50,200\nheart,5"
+	for limit := range 3 {
+		_, err := readBoth(t, []byte(text), m, texts, rows.Options{Limit: limit})
+		if (err == nil) != (limit == 1) {
+			t.Errorf("with the limit %d: %v", limit, err)
+		}
+	}
+	if !rows.IsTable([]byte(text), m, texts) {
+		t.Error("a truncated table is taken for one request")
+	}
+	s, err := rows.OpenStream(t.Context(), source(text), m, texts, rows.Options{})
 	if err != nil || s.Count != 1 || s.Err == nil || !strings.HasPrefix(s.Err.Error(), "line 3, ") {
 		t.Errorf("got %+v, %v", s, err)
 	}
