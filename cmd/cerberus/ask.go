@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -66,6 +67,8 @@ type askFlags struct {
 	// author is the address that must have signed a seal; zero for the one of first use.
 	author abi.Address
 	list   listFlags
+	// keepTypes gives the copied columns of a Parquet output their types in the input.
+	keepTypes bool
 }
 
 func newAsk(g *globals) *cobra.Command {
@@ -94,6 +97,7 @@ func newAsk(g *globals) *cobra.Command {
 	c.Flags().StringVar(&f.row, "row", "", "ask only this row or range, such as 3 or 1-100")
 	c.Flags().StringVar(&f.out, "out", "", "write a table's answers to this file, or continue it")
 	c.Flags().StringSliceVar(&f.keep, "keep", nil, "columns to copy to --out, or to read from Parquet")
+	c.Flags().BoolVar(&f.keepTypes, "keep-types", false, "keep column types from Parquet to Parquet")
 	g.addDevelopment(c)
 	f.pay.add(c)
 	addOutsource(c, &f.Outsource)
@@ -103,7 +107,7 @@ func newAsk(g *globals) *cobra.Command {
 	groupFlags(c,
 		flagGroup{"Verification Flags", []string{"allow-development-setup", "accept-new"}},
 		flagGroup{"Table Flags", []string{
-			"out", "keep", "row", "ignore", "column", "sheet", "encoding", "decimal", "strict",
+			"out", "keep", "keep-types", "row", "ignore", "column", "sheet", "encoding", "decimal", "strict",
 		}},
 		flagGroup{"Library Flags", libraryOnly()},
 		flagGroup{"Seal Flags (experimental)", append([]string{"author", "one-node"}, listOnly()...)},
@@ -150,6 +154,9 @@ func (g *globals) ask(c *cobra.Command, args []string, f *askFlags) (err error) 
 	}
 	request, done, err := g.openFirst(args[1:])
 	defer done()
+	if err == nil {
+		request, err = request.decompress(c.Context())
+	}
 	if err != nil {
 		return err
 	}
@@ -177,6 +184,8 @@ func (g *globals) ask(c *cobra.Command, args []string, f *askFlags) (err error) 
 
 func (f *askFlags) checkOut() error {
 	switch {
+	case f.keepTypes && !strings.EqualFold(filepath.Ext(f.out), ".parquet"):
+		return usagef("--keep-types needs a Parquet output, such as --out scores.parquet")
 	case f.out == "":
 		return nil
 	case f.why || f.detach || f.local:
@@ -254,7 +263,7 @@ func (g *globals) askBrain(
 		}
 		return g.askLanguage(c, o, brain, request, f)
 	}
-	if rows || isTable(brain, request) && !f.detach {
+	if rows || f.out != "" && request.file != "" || isTable(brain, request) && !f.detach {
 		return g.askFile(c.Context(), o, brain, request, f)
 	}
 	if f.out != "" {

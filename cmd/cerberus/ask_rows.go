@@ -79,7 +79,7 @@ func (f *rowFlags) unanswered(refused, rows int) error {
 
 // isTable reports whether a request is a file of many: by its name, or else by what is in it.
 func isTable(brain *client.Brain, r request) bool {
-	return r.unread != nil || hasTableName(r.file) || r.file != "" && brain.IsTable(r.bytes)
+	return r.unread != nil || hasTableName(r.contentName()) || r.file != "" && brain.IsTable(r.bytes)
 }
 
 // rowRange reads "3" or "1-100".

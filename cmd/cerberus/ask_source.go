@@ -2,15 +2,18 @@ package main
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/table/compressed"
 	"github.com/cerberus-host/cerberus/cmd/internal/table/parquet"
 )
 
@@ -31,6 +34,22 @@ type request struct {
 	unread  *os.File
 	size    int64
 	parquet bool
+	// compression is the format of a compressed file. size and bytes are then those of its content.
+	compression compressed.Format
+}
+
+// contentName returns the name that the file would have without its compression.
+func (r request) contentName() string {
+	if r.compression == nil {
+		return r.file
+	}
+	return compressed.TrimExtension(r.file)
+}
+
+// long reports whether the content is read as a stream.
+func (r request) long() bool {
+	return r.size > sourceBytesMax ||
+		r.size >= streamedBytesMin && (r.compression != nil || hasTableName(r.file))
 }
 
 // hasTableName reports whether a file's extension is that of a table.
@@ -40,8 +59,8 @@ func hasTableName(name string) bool {
 	}, strings.ToLower(filepath.Ext(name)))
 }
 
-// openFirst is like [readSource], but leaves a long table or a Parquet file on disk. The caller
-// must call done.
+// openFirst is like [readSource], but leaves a long table, a Parquet file or a compressed file on
+// disk. The caller must call done.
 func (g *globals) openFirst(args []string) (_ request, done func(), err error) {
 	done = func() {}
 	name, in := "standard input", g.in
@@ -66,7 +85,7 @@ func (g *globals) openFirst(args []string) (_ request, done func(), err error) {
 	if failed != nil || err != nil {
 		return request{}, done, fmt.Errorf("read request from %s: %w", name, errors.Join(err, failed))
 	}
-	if len(head) <= sourceBytesMax && !parquet.Is(head) {
+	if len(head) <= sourceBytesMax && !parquet.Is(head) && compressed.Detect(head) == nil {
 		return request{bytes: head, file: name, size: int64(len(head))}, done, nil
 	}
 	defer done()
@@ -86,7 +105,22 @@ func leaveOnDisk(f *os.File, name string) (request, bool) {
 	head := make([]byte, 16)
 	n, _ := f.ReadAt(head, 0) // A later read reports the error.
 	r := request{file: name, unread: f, size: info.Size(), parquet: parquet.Is(head[:n])}
-	return r, r.parquet || r.size > sourceBytesMax || r.size >= streamedBytesMin && hasTableName(name)
+	r.compression = compressed.Detect(head[:n])
+	return r, r.parquet || r.compression != nil || r.long()
+}
+
+// decompress verifies a compressed file, and loads its content unless that is long.
+func (r request) decompress(ctx context.Context) (_ request, err error) {
+	if r.compression == nil {
+		return r, nil
+	}
+	r.size, err = r.compression.Verify(ctx, io.NewSectionReader(r.unread, 0, r.size))
+	if err != nil && ctx.Err() == nil {
+		return r, usagef("%s: %w", plain(r.file), err)
+	} else if err != nil || r.long() {
+		return r, err
+	}
+	return r.load()
 }
 
 // spool copies a pipe to a temporary file, because a table is read twice.
@@ -106,7 +140,9 @@ func spool(in io.Reader, name string) (_ request, done func(), err error) {
 
 // open returns the content from its beginning.
 func (r request) open() (io.ReadCloser, error) {
-	if r.unread != nil {
+	if r.unread != nil && r.compression != nil {
+		return r.compression(io.NewSectionReader(r.unread, 0, math.MaxInt64))
+	} else if r.unread != nil {
 		return io.NopCloser(io.NewSectionReader(r.unread, 0, r.size)), nil
 	}
 	return io.NopCloser(bytes.NewReader(r.bytes)), nil
@@ -120,7 +156,13 @@ func (r request) load() (request, error) {
 	if r.parquet && r.size == 0 {
 		return r, usagef("%s is a directory; name one of its files", plain(r.file))
 	}
-	return readBounded(io.NewSectionReader(r.unread, 0, r.size), r.file)
+	content, err := r.open()
+	if err != nil {
+		return r, err
+	}
+	loaded, err := readBounded(content, r.file)
+	loaded.compression = r.compression
+	return loaded, errors.Join(err, content.Close())
 }
 
 // readRequest reads one request from the argument, a file or standard input.

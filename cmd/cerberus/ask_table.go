@@ -32,6 +32,8 @@ type tableRun struct {
 	gapAt   int
 	gaps    int
 	answers answerSink
+	// file is that of --out, or nil.
+	file *output.File
 }
 
 // An answerSink takes the answers to a table in order.
@@ -95,24 +97,83 @@ func (t *tableRun) rowAt(position int) (row client.Row, err error) {
 func (t *tableRun) run(ctx context.Context, o *opened) (err error) {
 	f, job := t.flags, t.selection
 	if f.out != "" {
-		file, err := t.openOutput(ctx)
-		if err != nil {
+		if t.file, err = t.openOutput(ctx); err != nil {
 			return err
 		}
-		t.answers, t.progress, job.Journal = fileSink{file}, file.Progress(), file.ID()
+		t.answers, t.progress, job.Journal = fileSink{t.file}, t.file.Progress(), t.file.ID()
 	} else if t.answers, err = t.newPrinter(ctx); err != nil {
 		return err
 	}
 	earlier := t.progress.Rows
 	t.earlier = t.progress.Cost
 	job.First, job.Count = job.First+earlier, job.Count-earlier
-	if job.Count <= 0 {
-		return t.finish(new(gateway.Sheet), t.table.Err())
+	sheet, err := new(gateway.Sheet), t.table.Err()
+	if job.Count > 0 {
+		sheet, err = t.ask(ctx, o, job, earlier, t.add)
 	}
-	terminal := isTerminal(t.err)
+	if t.progress.Rows >= t.selection.Count && f.row != "" {
+		err = nil // A later error of the text is beyond the selection.
+	}
+	if err == nil && t.file != nil {
+		err = t.askCorrected(ctx, o)
+	}
+	if sheet != nil {
+		return t.finish(sheet, err)
+	} else if t.file != nil {
+		err = errors.Join(err, t.file.Close(false))
+	}
+	return err
+}
+
+// askCorrected asks about the refused rows of the output that have changed in the input.
+func (t *tableRun) askCorrected(ctx context.Context, o *opened) error {
+	count, corrected := t.file.Corrections()
+	if count == 0 {
+		return nil
+	}
+	if err := t.noticeLine("asking about " + counted(count, "corrected row")); err != nil {
+		return err
+	}
+	job := t.selection
+	job.First, job.Count, job.Journal = t.file.Progress().Corrected, count, t.file.CorrectionsID()
+	job.Read = t.table.Subset(job.First+count, func(yield func(client.Row, error) bool) {
+		for range job.First { // The job skips the corrections of earlier runs.
+			if !yield(client.Row{}, nil) {
+				return
+			}
+		}
+		i, left := 0, count
+		for row, err := range t.selection.Selected(t.table.Rows) {
+			if corrected(i) || err != nil {
+				if left--; !yield(row, err) || left == 0 {
+					return
+				}
+			}
+			i++
+		}
+	})
+	sheet, err := t.ask(ctx, o, job, 0, func(answers []csvask.Answer) error {
+		err := t.file.Correct(answers)
+		t.progress = t.file.Progress()
+		return err
+	})
+	if sheet != nil {
+		err = errors.Join(err, t.noticeLine(sheet.NoticeSummary()))
+	}
+	if err != nil {
+		return fmt.Errorf("ask about the corrected rows: %w", err)
+	}
+	return nil
+}
+
+// ask passes the answers of a job to add. The progress bar begins at the earlier rows.
+func (t *tableRun) ask(
+	ctx context.Context, o *opened, job gateway.Table, earlier int, add func([]csvask.Answer) error,
+) (*gateway.Sheet, error) {
+	f, total, terminal := t.flags, earlier+job.Count, isTerminal(t.err)
 	if terminal {
 		if err := t.suggestTogether(ctx); err != nil {
-			return err
+			return nil, err
 		}
 	}
 	ctx, stop := withHangup(ctx)
@@ -126,14 +187,18 @@ func (t *tableRun) run(ctx context.Context, o *opened) (err error) {
 		defer stop()
 	}
 	o.progress.expect(t.globals, t.brain)
-	o.progress.beginTable(t.globals, earlier, t.selection.Count, f.out != "")
+	o.progress.beginTable(t.globals, earlier, total, f.out != "")
 	job.Stop = ctx.Done()
-	job.OnAsked = func(done, _ int) { o.progress.rows(earlier+done, t.selection.Count) }
+	job.OnAsked = func(done, _ int) { o.progress.rows(earlier+done, total) }
 	job.OnRows = func(rows []gateway.Row) error {
 		if f.out == "" {
 			o.progress.done()
 		}
-		err := t.add(rows)
+		answers := make([]csvask.Answer, len(rows))
+		for i, row := range rows {
+			answers[i] = row.Answer
+		}
+		err := add(answers)
 		o.progress.paid(t.progress.Cost)
 		return err
 	}
@@ -142,21 +207,11 @@ func (t *tableRun) run(ctx context.Context, o *opened) (err error) {
 	if errors.Is(err, client.ErrPrice) && !terminal {
 		err = errors.Join(err, t.suggestTogether(ctx))
 	}
-	if sheet == nil {
-		if f.out != "" {
-			err = errors.Join(err, t.answers.finish(false))
-		}
-		return err
-	}
-	return t.finish(sheet, err)
+	return sheet, err
 }
 
 // add passes the next rows to the sink, and counts them if it takes them.
-func (t *tableRun) add(rows []gateway.Row) error {
-	answers := make([]csvask.Answer, len(rows))
-	for i, row := range rows {
-		answers[i] = row.Answer
-	}
+func (t *tableRun) add(answers []csvask.Answer) error {
 	if err := t.answers.add(answers); err != nil {
 		return err
 	}
@@ -196,14 +251,12 @@ func (t *tableRun) suggestTogether(ctx context.Context) error {
 // finish ends the output and prints the notices of a table, also if err has ended it early.
 func (t *tableRun) finish(sheet *gateway.Sheet, err error) error {
 	f, p, total := t.flags, t.progress, t.selection.Count
-	if p.Rows >= total && f.row != "" { // A later error of the text is beyond the selection.
-		err = nil
-	}
 	if err != nil && p.Rows < total {
 		err = t.explainRest(err)
 	}
 	err = errors.Join(t.answers.finish(err == nil), err)
 	if f.out != "" {
+		p.FirstError = t.file.Progress().FirstError // Corrections change it.
 		err = errors.Join(err, t.noticeLine(sheet.NoticeSummary()), t.reportOutput())
 		if sheet.Charged = ""; p.Declined > 0 && p.Lost == 0 {
 			sheet.Charged = p.Cost.String()
@@ -222,7 +275,7 @@ func (t *tableRun) finish(sheet *gateway.Sheet, err error) error {
 	switch {
 	case err != nil:
 		return err
-	case p.Refused == p.Rows:
+	case p.Refused == p.Rows && p.Rows > 0:
 		return usagef("all %d rows were rejected; first error: %s", p.Rows, plain(p.FirstError))
 	case p.Refused > 0 && !f.rows.strict:
 		text := fmt.Sprintf("no answer for %d of %d rows", p.Refused, p.Rows)

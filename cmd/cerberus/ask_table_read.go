@@ -8,6 +8,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -49,12 +50,12 @@ type inputTable struct {
 	info fs.FileInfo
 	// short reports that the table is text or a workbook of at most sourceBytesMax.
 	short bool
-	// kinds has the kind of each column of a Parquet file.
-	kinds []parquet.Kind
+	// schema has the columns that are read from a Parquet file.
+	schema []parquet.Column
 	// inPath lists the columns that come from the names of directories.
 	inPath []string
-	// uneven has a notice for each copied column that a file of the directory lacks.
-	uneven []string
+	// notices describe the columns that are missing from the result, or from some of its rows.
+	notices []string
 }
 
 // askFile asks about the table in a file.
@@ -63,12 +64,17 @@ func (g *globals) askFile(
 ) (err error) {
 	table := &inputTable{name: r.file, info: statOf(r), short: !r.parquet && r.size <= sourceBytesMax}
 	o.progress.event(client.Event{Phase: "read the table"})
+	f.rows.AllowEmpty = f.out != ""
 	var unread []string
 	switch {
 	case r.parquet:
 		unread, err = table.openParquet(ctx, brain, r, f)
 	case len(f.keep) > 0 && f.out == "":
 		err = usagef("--keep applies to Parquet files and to --out")
+	case f.keepTypes:
+		err = usagef("--keep-types needs a Parquet input, which %s is not", plain(r.file))
+	case f.out != "" && isEmptyJSON(r):
+		table.Rows = &client.Rows{Columns: f.keep}
 	default:
 		table.Rows, err = openText(ctx, brain, r, f)
 	}
@@ -82,15 +88,24 @@ func (g *globals) askFile(
 	if len(table.inPath) > 0 && err == nil {
 		err = g.noticeLine("columns from the names of directories: " + ingest.List(table.inPath))
 	}
-	for _, line := range table.uneven {
+	for _, line := range table.notices {
 		err = errors.Join(err, g.noticeLine(line))
 	}
 	return errors.Join(err, g.askTable(ctx, o, brain, table, f))
 }
 
+// isEmptyJSON reports whether a file is JSON without rows, which has no columns either. Any other
+// empty file lacks its header, as after a failed export.
+func isEmptyJSON(r request) bool {
+	text := string(bytes.Trim(r.bytes, "\ufeff \t\r\n"))
+	ext := strings.ToLower(filepath.Ext(r.contentName()))
+	return text == "[]" ||
+		text == "" && r.unread == nil && slices.Contains([]string{".jsonl", ".ndjson", ".json"}, ext)
+}
+
 // openText reads a table that is not Parquet. A stream takes only CSV and JSON Lines, and may end
 // in an error. A short file is then read as a whole, so that an error costs nothing, unless --out
-// can continue after it.
+// can continue after it. A long compressed file never is, because few bytes could fill the memory.
 func openText(
 	ctx context.Context, brain *client.Brain, r request, f *askFlags,
 ) (stream *client.Rows, err error) {
@@ -99,6 +114,12 @@ func openText(
 		stream, err = brain.OpenRows(ctx, client.RowSource{Open: r.open}, options)
 		if r.size > sourceBytesMax || err == nil && (stream.Err() == nil || f.out != "") {
 			return stream, err
+		}
+		if r.compression != nil && r.long() {
+			if err == nil {
+				err = stream.Err()
+			}
+			return nil, err
 		}
 	}
 	if r, err = r.load(); err != nil {
@@ -157,8 +178,8 @@ func (t *inputTable) openParquet(
 	var indices []int
 	for i, c := range file.Columns {
 		needed := !slices.Contains(header.Ignored, header.Columns[i]) || slices.Contains(kept, i)
-		if rows.HasKeySets(brain.Manifest()) && c.Kind != parquet.Unsupported { // The rows decide.
-			needed = needed || !ingest.HasColumn(c.Name, f.rows.Ignore)
+		if rows.HasKeySets(brain.Manifest()) && c.Kind != parquet.Unsupported && !c.Range {
+			needed = needed || !ingest.HasColumn(c.Name, f.rows.Ignore) // The rows decide.
 		}
 		nested := slices.ContainsFunc(c.Members, func(name string) bool {
 			return ingest.HasColumn(name, header.Unassigned)
@@ -175,6 +196,9 @@ func (t *inputTable) openParquet(
 		case needed || t.copiesByDefault(c, f):
 			indices, source.Columns = append(indices, i), append(source.Columns, c.Name)
 			t.note(c)
+		case c.Range:
+			t.notices = append(t.notices, fmt.Sprintf("the pandas index %.80q is not copied to the result; "+
+				"name it in --keep", c.Name))
 		case !c.InPath || t.info.IsDir():
 			unread = append(unread, c.Name)
 		}
@@ -194,12 +218,12 @@ func (t *inputTable) openParquet(
 
 // note records a column that is read.
 func (t *inputTable) note(c parquet.Column) {
-	t.kinds = append(t.kinds, c.Kind)
+	t.schema = append(t.schema, c)
 	if c.InPath {
 		t.inPath = append(t.inPath, c.Name)
 	}
 	if c.AbsentFrom != "" {
-		t.uneven = append(t.uneven, absence(c)+", so the result has empty cells in it")
+		t.notices = append(t.notices, absence(c)+", so the result has empty cells in it")
 	}
 }
 
@@ -221,7 +245,7 @@ func withUnevenFiles(err error, columns []parquet.Column) error {
 // The directories above a single file need not belong to its table.
 func (t *inputTable) copiesByDefault(c parquet.Column, f *askFlags) bool {
 	return len(f.keep) == 0 && c.Kind != parquet.Unsupported && identifier.MatchString(c.Name) &&
-		!ingest.HasColumn(c.Name, f.rows.Ignore) && (!c.InPath || t.info.IsDir())
+		!ingest.HasColumn(c.Name, f.rows.Ignore) && (!c.InPath || t.info.IsDir()) && !c.Range
 }
 
 // verifyParquet compares some columns with the file's statistics, up to the last row that the value
@@ -245,7 +269,7 @@ func loadParquet(ctx context.Context, r request) (request, error) {
 	}
 	var flat []int
 	for i, c := range file.Columns {
-		if c.Kind != parquet.Unsupported && (!c.InPath || r.size == 0) {
+		if c.Kind != parquet.Unsupported && (!c.InPath || r.size == 0) && !c.Range {
 			flat = append(flat, i)
 		}
 	}

@@ -47,7 +47,7 @@ func (t *tableRun) openOutput(ctx context.Context) (*output.File, error) {
 	}
 	run := output.Run{
 		Brain: t.brain.Name(), Module: t.brain.Module().String(), Options: f.tableOptions(),
-		Input: plain(in.name), Source: in.info,
+		Input: plain(in.name), Source: in.info, Names: in.Columns,
 		Columns: abi.SumDigest(fmt.Appendf(nil, "%q", in.Columns)).String(),
 	}
 	if t.brain.Sealed() {
@@ -60,14 +60,18 @@ func (t *tableRun) openOutput(ctx context.Context) (*output.File, error) {
 		run.Separator = rune(f.sheet[0])
 	}
 	for _, i := range kept {
-		if run.Kinds = append(run.Kinds, parquet.Text); in.kinds != nil {
-			run.Kinds[len(run.Kinds)-1] = in.kinds[i]
+		c := parquet.Column{Kind: parquet.Text}
+		if f.keepTypes {
+			c = in.schema[i]
+		} else if in.schema != nil {
+			c.Kind = in.schema[i].Kind
 		}
+		run.Copied = append(run.Copied, c)
 	}
 	file, err := output.Open(f.out, run, func(n int) iter.Seq2[client.Row, error] {
 		return func(yield func(client.Row, error) bool) {
 			i := 0
-			for row, err := range in.All(t.selection.First + n + 1) {
+			for row, err := range in.All(t.selection.First + n) {
 				if i++; (i > t.selection.First || err != nil) && !yield(row, err) {
 					return
 				}
@@ -109,6 +113,9 @@ func (f *askFlags) tableOptions() string {
 	add("sheet", f.rows.Sheet)
 	add("csv", f.sheet)
 	add("row", f.row)
+	if f.keepTypes {
+		flags = append(flags, "--keep-types")
+	}
 	return strings.Join(flags, " ")
 }
 

@@ -140,7 +140,7 @@ func readKeys(
 	if f.list.lines || piped {
 		table, err = l.ReadLines(r.bytes, options)
 	} else {
-		table, err = l.ReadKeys(r.bytes, r.file, options)
+		table, err = l.ReadKeys(r.bytes, r.contentName(), options)
 	}
 	if err != nil {
 		return nil, false, err

@@ -4,6 +4,7 @@ TABLES is the number of random tables, and START the first seed.
 """
 
 import datetime
+import gzip
 import json
 import math
 import os
@@ -337,3 +338,53 @@ class TableTest(Case):
         ):
             check_scores(got, rows)
             self.assertEqual([*got.name, *got.new], [*rows.name, *rows.new])
+
+    def test_copied_keys(self):
+        """Texts are copied exactly, and --keep-types keeps every other type."""
+        file, texts = self.directory / "a.parquet", ["Jose\u0301", "", None, "\ufeff a\r\n"] * 5
+        columns = [pa.array(texts), *random_columns(np.random.default_rng(3), len(texts))]
+        keys = {f"c{i}": c for i, c in enumerate(columns) if not pa.types.is_dictionary(c.type)}
+        pq.write_table(pa.table(keys | applicants(len(texts)).to_dict("list")), file)
+        got = pq.read_table(self.ask(file, "--keep-types", "--keep=" + ",".join(keys)))
+        for name, column in keys.items():
+            self.assertEqual((got[name].type, expected(got[name])), (column.type, expected(column)))
+        plain = pq.read_table(self.ask(file, "--keep=c0,c8", out="plain.parquet"))
+        self.assertEqual((plain["c0"].to_pylist(), plain["c8"].type), (texts, pa.string()))
+        lines = self.ask(file, "--keep=c0", out="a.jsonl").read_bytes().splitlines()
+        self.assertEqual([json.loads(line)["c0"] for line in lines], texts)
+
+    def test_range_index(self):
+        """An index that is only in the metadata can be copied."""
+        rows, file = applicants(5).drop(columns="id"), self.directory / "a.parquet"
+        rows.index = pd.RangeIndex(100, 87, -3, name="id")
+        rows.to_parquet(file, row_group_size=2)
+        check_scores(pd.read_parquet(self.ask(file, "--keep=id")), rows.reset_index())
+
+    def test_empty_and_compressed(self):
+        """An empty table has the usual schema, and a truncated archive yields no row."""
+        rows = applicants(5)
+        file, packed = self.directory / "a.parquet", self.directory / "a.csv.gz"
+        rows.to_csv(packed, index=False)
+        check_scores(pd.read_csv(self.ask(packed, out="a.csv")), rows)
+        packed.write_bytes(packed.read_bytes()[:-1])
+        self.refuses("truncated or corrupt", packed)
+        packed.write_bytes(gzip.compress(b"debt,years\n" + b"," * 2**23))
+        self.refuses("the line is too long", packed)
+        rows[:0].to_parquet(file)
+        empty = pq.read_table(self.ask(file))
+        rows.to_parquet(file)
+        self.assertEqual(empty, pq.read_table(self.ask(file))[:0])
+
+    def test_corrections(self):
+        """Each corrected row is paid for once, even if it reorders the keys of JSON Lines."""
+        rows, file = applicants(9), self.directory / "a.jsonl"
+        invalid = {0: {"years": "x"}, 7: {"debt": "4o"}}
+        out = self.directory / "a.parquet"
+        command = ["ask", "risk", f"@{file}", "--max-price=1", f"--out={out}", "--json"]
+        sell_linear()
+        for refused in [0, 7], [7], []:
+            lines = [invalid[r["id"]] if r["id"] in refused else r for r in rows.to_dict("records")]
+            file.write_text("\n".join(map(json.dumps, lines)))
+            report, n = json.loads(shared_node().run(*command)), len(refused)
+            self.assertEqual((report["refused"], report["price"]), (n, f"0.00{9 - n}"))
+        check_scores(pd.read_parquet(out).astype({"id": int}), rows)

@@ -22,6 +22,8 @@ type Layout struct {
 	Unlabeled, NotGiven, Notices, Bounded bool
 	// Versioned adds "version" and "module", which identify the model of an answer.
 	Versioned bool
+	// Verbatim copies the texts of [client.Row.Verbatim].
+	Verbatim bool
 
 	// copied has the indices of the table's columns, and names their names.
 	copied []int
@@ -92,11 +94,32 @@ func (l *Layout) IsJSONNumber(row client.Row, i int) bool {
 	return i > 0 && i <= len(l.copied) && row.JSONNumbers != nil && row.JSONNumbers[l.copied[i-1]]
 }
 
+// Values is like [Layout.Cells], with nil for a missing value.
+func (l *Layout) Values(a Answer) []*string {
+	cells := l.Cells(a)
+	values := make([]*string, len(cells))
+	for i := range cells {
+		if cells[i] != "" {
+			values[i] = &cells[i]
+		}
+	}
+	for k, i := range l.copied {
+		if _, ok := a.Row.Verbatim[i]; ok && l.Verbatim {
+			values[1+k] = &cells[1+k]
+		}
+	}
+	return values
+}
+
 // Cells returns the text of an answer for each column.
 func (l *Layout) Cells(a Answer) []string {
 	cells := []string{strconv.Itoa(a.Line)}
 	for _, i := range l.copied {
-		cells = append(cells, a.Row.Cells[i])
+		text, ok := a.Row.Verbatim[i]
+		if !ok || !l.Verbatim {
+			text = a.Row.Cells[i]
+		}
+		cells = append(cells, text)
 	}
 	if a.Result == nil {
 		return slices.Concat(cells, l.label(""), make([]string, len(l.Numbers)), []string{"", a.Refused},

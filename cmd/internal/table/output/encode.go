@@ -25,8 +25,8 @@ func formatOf(path string) string {
 	}[strings.ToLower(filepath.Ext(path))]
 }
 
-// An encoder returns the bytes of a data file. That of Parquet has a JSON array of texts on each
-// line.
+// An encoder returns the bytes of a data file. That of Parquet has a JSON array of texts and
+// nulls on each line.
 type encoder struct {
 	format    string
 	layout    csvask.Layout
@@ -34,24 +34,24 @@ type encoder struct {
 	columns   []parquet.Column
 }
 
-func newEncoder(path string, run Run) *encoder {
-	run.Layout.Versioned = run.Version != ""
+func newEncoder(path string, run Run, version string) *encoder {
+	run.Layout.Versioned, run.Layout.Verbatim = run.Version != "", version != checkpointFormat1
 	e := &encoder{format: formatOf(path), layout: run.Layout, separator: cmp.Or(run.Separator, ',')}
 	if e.format == formatTSV {
 		e.separator = '\t'
 	}
 	numeric := e.layout.Numeric()
 	for i, name := range e.layout.Names() {
-		kind := parquet.Text
+		c := parquet.Column{Name: name, Kind: parquet.Text}
 		switch {
 		case i == 0:
-			kind = parquet.Integer
-		case i <= len(run.Kinds):
-			kind = run.Kinds[i-1]
+			c.Kind = parquet.Integer
+		case i <= len(run.Copied):
+			c.Kind, c.Type = run.Copied[i-1].Kind, run.Copied[i-1].Type
 		case numeric[i]:
-			kind = parquet.Float
+			c.Kind = parquet.Float
 		}
-		e.columns = append(e.columns, parquet.Column{Name: name, Kind: kind})
+		e.columns = append(e.columns, c)
 	}
 	return e
 }
@@ -66,49 +66,49 @@ func (e *encoder) header() []byte {
 	return e.layout.Header(e.separator)
 }
 
-func (e *encoder) rows(answers []csvask.Answer) (data []byte) {
-	if e.format == formatCSV || e.format == formatTSV {
-		return e.layout.Rows(answers, e.separator)
+func (e *encoder) row(a csvask.Answer) []byte {
+	switch e.format {
+	case formatLines:
+		return e.object(a.Row, e.layout.Values(a))
+	case formatParquet:
+		return append(marshal(e.layout.Values(a)), '\n')
 	}
-	for _, a := range answers {
-		if cells := e.layout.Cells(a); e.format == formatParquet {
-			data = append(data, marshal(cells)...)
-		} else {
-			data = e.appendObject(data, a.Row, cells)
-		}
-		data = append(data, '\n')
-	}
-	return data
+	return e.layout.Rows([]csvask.Answer{a}, e.separator)
 }
 
-func (e *encoder) appendObject(data []byte, row client.Row, cells []string) []byte {
+func (e *encoder) object(row client.Row, cells []*string) []byte {
 	members := make([][]byte, len(cells))
 	for i, cell := range cells {
-		value := []byte(cmp.Or(cell, "null"))
+		value := marshal(cell)
 		text := e.columns[i].Kind == parquet.Text && !e.layout.IsJSONNumber(row, i)
-		if cell != "" && (text || !json.Valid(value)) {
-			value = marshal(cell)
+		if cell != nil && !text && json.Valid([]byte(*cell)) {
+			value = []byte(*cell)
 		}
 		members[i] = slices.Concat(marshal(e.columns[i].Name), []byte(":"), value)
 	}
-	return append(append(append(data, '{'), bytes.Join(members, []byte(","))...), '}')
+	return slices.Concat([]byte("{"), bytes.Join(members, []byte(",")), []byte("}\n"))
 }
 
-// marshal encodes a value that consists of strings.
+// marshal encodes a value that consists of strings and integers.
 func marshal(v any) []byte {
-	text, _ := json.Marshal(v) //nolint:errchkjson // Strings cannot fail.
+	text, _ := json.Marshal(v) //nolint:errchkjson // Those cannot fail.
 	return text
 }
 
 // spooledRows yields the rows of the data file for Parquet.
-func spooledRows(data io.Reader) iter.Seq2[[]string, error] {
-	return func(yield func([]string, error) bool) {
+func (e *encoder) spooledRows(data io.Reader) iter.Seq2[[]*string, error] {
+	return func(yield func([]*string, error) bool) {
 		lines := json.NewDecoder(data)
 		err := lines.Decode(new(json.RawMessage)) // the header
 		for err != nil || lines.More() {
-			var cells []string
+			var cells []*string
 			if err == nil {
 				err = lines.Decode(&cells)
+			}
+			for i, cell := range cells {
+				if !e.layout.Verbatim && cell != nil && *cell == "" {
+					cells[i] = nil
+				}
 			}
 			if !yield(cells, err) || err != nil {
 				return

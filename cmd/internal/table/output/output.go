@@ -4,6 +4,7 @@
 // Parquet, which is unreadable until it has its footer. After each append is on disk, a hidden
 // checkpoint records the rows so far, their cost, and digests of their inputs and of the data file.
 // A later run checks both digests, and cuts off the data that was written after the checkpoint.
+// Refused rows are listed in a hidden log instead of the digest, so that they can be corrected.
 package output
 
 import (
@@ -30,7 +31,9 @@ import (
 )
 
 const (
-	checkpointFormat   = "cerberus table checkpoint 1"
+	checkpointFormat = "cerberus table checkpoint 2"
+	// An output with checkpointFormat1 continues in it: it has no log, and normalizes copied texts.
+	checkpointFormat1  = "cerberus table checkpoint 1"
 	checkpointBytesMax = 1 << 20
 )
 
@@ -42,15 +45,17 @@ type Run struct {
 	Version string `json:"version,omitempty"`
 	// Options has the flags that change how the input is read.
 	Options string `json:"options"`
-	// Columns identifies the names of the input's columns, in their order.
-	Columns string `json:"columns"`
+	// Columns is the digest of the names of the input's columns, in their order. New outputs replace
+	// it with that of the sorted Names, because a correction can reorder the keys of JSON Lines.
+	Columns string   `json:"columns"`
+	Names   []string `json:"-"`
 	// Input names the input in messages. It may be moved between runs.
 	Input string `json:"input"`
 	// Source, if not nil, is the input's file or directory.
 	Source fs.FileInfo `json:"-"`
-	// Layout has the columns, and Kinds the kinds of those that it copies from the input.
-	Layout csvask.Layout  `json:"-"`
-	Kinds  []parquet.Kind `json:"-"`
+	// Layout has the columns, and Copied the kinds and types of those that it copies from the input.
+	Layout csvask.Layout    `json:"-"`
+	Copied []parquet.Column `json:"-"`
 	// Separator is that of CSV, or 0 for the default.
 	Separator rune `json:"-"`
 }
@@ -59,11 +64,13 @@ type Run struct {
 type Progress struct {
 	Rows    int `json:"rows"`
 	Refused int `json:"refused"`
-	// Declined counts the refused rows that were paid for, because the Brain refused them.
+	// Declined counts the refusals by the Brain, which were paid for, including corrected ones.
 	Declined int `json:"declined,omitempty"`
 	// Cost is in millionths of a unit. Lost counts the questions in it whose replies were lost.
 	Cost typed.Amount `json:"cost"`
 	Lost int          `json:"lost"`
+	// Corrected counts the times that a refused row was asked again.
+	Corrected int `json:"corrected,omitempty"`
 	// FirstError is the reason for the first refused row.
 	FirstError string `json:"first_error,omitempty"`
 }
@@ -91,14 +98,17 @@ type checkpoint struct {
 	ID string `json:"id"`
 	Run
 	Progress
-	// Inputs is the SHA-256 of the cells of the rows, and Data that of the first Bytes of the data
-	// file.
-	Inputs string `json:"inputs"`
-	Data   string `json:"data"`
-	Bytes  int64  `json:"bytes"`
+	// Inputs is the SHA-256 of the cells of the rows that are not in the log, and Data that of the
+	// first Bytes of the data file.
+	Inputs string   `json:"inputs"`
+	Data   string   `json:"data"`
+	Bytes  int64    `json:"bytes"`
+	Log    logState `json:"log,omitzero"`
+	// Next is the checkpoint of a data file that is about to replace this one.
+	Next *checkpoint `json:"next,omitempty"`
 	// Closed reports that the last run ended in order, so that further data is another program's.
 	Closed bool `json:"closed,omitempty"`
-	// Complete reports that a Parquet file has all rows, and needs no data file.
+	// Complete reports that a Parquet file has all rows. Its data file stays only for corrections.
 	Complete bool `json:"complete,omitempty"`
 }
 
@@ -108,8 +118,15 @@ type File struct {
 	encoder *encoder
 	data    *os.File
 	state   checkpoint
-	// inputs and written are the running digests of the checkpoint.
-	inputs, written hash.Hash
+	// inputs, written and logged are the running digests of the checkpoint.
+	inputs, written, logged hash.Hash
+	// order has the indices of a row's cells in the order in which they are hashed, or is nil.
+	order []int
+	// log is nil until a row is refused.
+	log *os.File
+	// corrected has the refused rows whose input has changed. Those before nextRow were asked again.
+	corrected rowSet
+	nextRow   int
 }
 
 // CheckName returns an error unless a path has the extension of a format that [Open] writes.
@@ -121,12 +138,20 @@ func CheckName(path string) error {
 }
 
 // Open creates an output, or opens it to continue the same run. rows(n) yields the input from its
-// first row on, of which Open checks the n rows that the output has. It changes no file of another
-// run.
+// first row on, of which the first n need only their cells. Open checks the rows that the output
+// has. It changes no file of another run.
 func Open(
 	path string, run Run, rows func(n int) iter.Seq2[client.Row, error],
 ) (_ *File, err error) {
-	f := &File{path: path, encoder: newEncoder(path, run), inputs: sha256.New(), written: sha256.New()}
+	f := &File{
+		path: path, encoder: newEncoder(path, run, checkpointFormat),
+		inputs: sha256.New(), written: sha256.New(), logged: sha256.New(),
+	}
+	defer func() {
+		if err != nil {
+			err = errors.Join(err, f.closeFiles())
+		}
+	}()
 	if err := f.checkPlace(run.Source); err != nil {
 		return nil, err
 	}
@@ -138,30 +163,24 @@ func Open(
 	if err != nil {
 		return nil, err
 	}
-	if f.state = old; old.Complete && published {
-		return f, cmp.Or(f.checkRun(run), f.checkInputs(run, rows(old.Rows)))
+	_, noData := os.Stat(f.dataPath())
+	if f.state = old; old.Complete && published && (noData != nil || !f.correctable()) {
+		return f, f.resume(run, rows)
 	}
-	//nolint:gosec // The umask decides who may read it, as with a redirection.
-	f.data, err = os.OpenFile(f.dataPath(), os.O_RDWR|os.O_CREATE, 0o666)
-	if err != nil {
-		return nil, usagef("--out: %w", err)
-	}
-	defer func() {
-		if err != nil {
-			err = errors.Join(err, f.data.Close())
-		}
-	}()
-	if !tryLock(f.data) {
-		return nil, usagef("another process is writing %s; wait for it, or choose another --out", path)
+	if err := f.openData(); err != nil {
+		return nil, err
 	}
 	if f.state, err = f.readCheckpoint(); err != nil { // That process may have just ended.
 		return nil, err
+	}
+	if next := f.state.Next; next != nil && hasDigest(f.written, f.data, 0, next.Bytes, next.Data) {
+		f.state = *next
 	}
 	info, err := f.data.Stat()
 	switch {
 	case err != nil:
 		return nil, err
-	case f.state.ID == "" || f.state.Complete || f.state.Rows > 0 && info.Size() == 0 && !published:
+	case f.state.ID == "" || !published && (f.state.Complete || f.state.Rows > 0 && info.Size() == 0):
 		return f, f.begin(run, rand.Text())
 	case f.state.Closed && info.Size() > f.state.Bytes:
 		return nil, f.changed()
@@ -171,16 +190,34 @@ func Open(
 		}
 		return f, f.begin(run, f.state.ID)
 	}
-	if err := f.checkRun(run); err != nil {
-		return nil, err
-	}
-	run.Version = f.state.Version // The output keeps the columns with which it was begun.
-	f.encoder = newEncoder(path, run)
-	if err := cmp.Or(f.checkData(), f.checkInputs(run, rows(f.state.Rows))); err != nil {
+	if err := f.resume(run, rows); err != nil {
 		return nil, err
 	}
 	f.state.Closed = false
 	return f, cmp.Or(f.save(), f.data.Truncate(f.state.Bytes))
+}
+
+// openData opens and locks the data file, in place of one that it has replaced.
+func (f *File) openData() error {
+	//nolint:gosec // The umask decides who may read it, as with a redirection.
+	data, err := os.OpenFile(f.dataPath(), os.O_RDWR|os.O_CREATE, 0o666)
+	if err != nil {
+		return usagef("--out: %w", err)
+	}
+	_ = f.data.Close() // It may be nil or closed.
+	if f.data = data; !tryLock(data) {
+		return usagef("another process is writing %s; wait for it, or choose another --out", f.path)
+	}
+	return nil
+}
+
+func (f *File) closeFiles() (err error) {
+	for _, file := range []*os.File{f.log, f.data} {
+		if file != nil {
+			err = errors.Join(err, file.Close())
+		}
+	}
+	return err
 }
 
 // checkPlace refuses an output that could not be written, or that would become part of the input.
@@ -222,12 +259,13 @@ func (f *File) dataPath() string {
 // one would belong to another run.
 func (f *File) begin(run Run, id string) error {
 	f.written.Reset()
-	f.state = checkpoint{Format: checkpointFormat, ID: strings.ToLower(id), Run: run}
-	f.sum()
+	f.state = checkpoint{Format: checkpointFormat, ID: strings.ToLower(id), Run: f.sortColumns(run)}
+	f.state.Inputs, f.state.Data = sum(f.inputs), sum(f.written)
 	if err := cmp.Or(f.save(), f.data.Truncate(0)); err != nil {
 		return err
 	}
-	return f.write(f.encoder.header())
+	_ = os.Remove(f.hidden(logSuffix)) // If an old log stays, it is overwritten.
+	return f.write(f.state, f.encoder.header(), nil)
 }
 
 // ID returns the name of the run's [client.Stream.Journal].
@@ -239,16 +277,21 @@ func (f *File) Progress() Progress { return f.state.Progress }
 // Append adds the next rows. They are on disk when it returns; after an error, the File must be
 // closed.
 func (f *File) Append(answers []csvask.Answer) error {
-	before := f.state
-	for _, a := range answers {
-		f.addInput(a.Row)
+	var data, records []byte
+	next := f.state
+	for i, a := range answers {
+		row := f.encoder.row(a)
+		if a.Result != nil || next.Format == checkpointFormat1 {
+			f.inputs.Write(f.cells(a.Row))
+		} else {
+			r := f.newRecord(next.Rows+i, a)
+			r.Offset, r.Length = next.Bytes+int64(len(data)), int64(len(row))
+			records = append(records, r.encode()...)
+		}
+		data = append(data, row...)
 	}
-	f.state.Add(answers)
-	err := f.write(f.encoder.rows(answers))
-	if err != nil {
-		f.state = before
-	}
-	return err
+	next.Add(answers)
+	return f.write(next, data, records)
 }
 
 // Extensible returns an error if no rows can be appended.
@@ -260,29 +303,25 @@ func (f *File) Extensible() error {
 		"others with --row and another --out", f.state.Rows, f.path)
 }
 
-// write appends to the data file, and then saves the checkpoint.
-func (f *File) write(data []byte) error {
-	_, err := f.data.WriteAt(data, f.state.Bytes)
-	if err == nil {
-		err = f.data.Sync()
-	}
-	if err == nil {
+// write appends to the data file and the log, and then saves next as their checkpoint.
+func (f *File) write(next checkpoint, data, records []byte) error {
+	before := f.state
+	_, err := f.data.WriteAt(data, next.Bytes)
+	if err = cmp.Or(err, f.data.Sync(), f.appendLog(&next.Log, records)); err == nil {
 		f.written.Write(data)
-		f.state.Bytes += int64(len(data))
-		f.sum()
+		next.Bytes += int64(len(data))
+		next.Inputs, next.Data, next.Complete = sum(f.inputs), sum(f.written), false
+		f.state = next
 		err = f.save()
 	}
 	if err != nil {
+		f.state = before
 		return fmt.Errorf("write %s: %w", f.path, err)
 	}
 	return nil
 }
 
-// sum sets the digests of the checkpoint.
-func (f *File) sum() {
-	f.state.Inputs = hex.EncodeToString(f.inputs.Sum(nil))
-	f.state.Data = hex.EncodeToString(f.written.Sum(nil))
-}
+func sum(h hash.Hash) string { return hex.EncodeToString(h.Sum(nil)) }
 
 func (f *File) save() error {
 	text, err := json.MarshalIndent(f.state, "", "\t")
@@ -295,21 +334,22 @@ func (f *File) save() error {
 // Close leaves an output with exactly the rows of the checkpoint. complete reports that those are
 // all.
 func (f *File) Close(complete bool) error {
-	if f.data == nil {
-		return nil
+	if err := f.merge(); err != nil || f.data == nil {
+		return errors.Join(err, f.closeFiles())
 	}
 	err := f.data.Truncate(f.state.Bytes)
 	if f.state.Closed = true; err == nil {
 		_ = f.save() // On a full disk, the last checkpoint holds as after a crash.
 	}
-	if err != nil || f.encoder.format != formatParquet || f.state.Rows == 0 {
-		return errors.Join(err, f.data.Close())
+	if err != nil || f.encoder.format != formatParquet || f.state.Complete ||
+		f.state.Rows == 0 && !complete {
+		return errors.Join(err, f.closeFiles())
 	}
 	if err = f.publish(); err == nil && complete {
-		f.state.Complete = true
+		f.state.Complete = f.state.Rows > 0 // Rows that arrive late may replace an empty table.
 		err = f.save()
 	}
-	if err = errors.Join(err, f.data.Close()); err == nil && complete {
+	if err = errors.Join(err, f.closeFiles()); err == nil && complete && !f.correctable() {
 		err = os.Remove(f.dataPath())
 	}
 	return err
@@ -329,7 +369,7 @@ func (f *File) publish() error {
 	}
 	err = atomicfile.WriteFunc(f.path, info.Mode().Perm(), func(out *os.File) error {
 		return parquet.Write(out, f.encoder.columns, metadata,
-			spooledRows(io.NewSectionReader(f.data, 0, f.state.Bytes)))
+			f.encoder.spooledRows(io.NewSectionReader(f.data, 0, f.state.Bytes)))
 	})
 	if err != nil {
 		return fmt.Errorf("write %s: %w", f.path, err)

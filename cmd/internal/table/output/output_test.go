@@ -16,9 +16,9 @@ import (
 
 func row(i int) client.Row { return client.Row{Line: i, Cells: []string{strconv.Itoa(i)}} }
 
-func input(n int) iter.Seq2[client.Row, error] {
+func input(int) iter.Seq2[client.Row, error] {
 	return func(yield func(client.Row, error) bool) {
-		for i := range n {
+		for i := range 9 {
 			if !yield(row(i), nil) {
 				return
 			}
@@ -93,7 +93,18 @@ func TestStoredCheckpoints(t *testing.T) {
 		if p := f.Progress(); p.Rows != 2 || p.Cost.String() != "0.5" {
 			t.Errorf("%s has %+v", name, p)
 		}
-		if err := f.Close(true); err != nil {
+		if name == "a.parquet" {
+			for cells := range f.encoder.spooledRows(strings.NewReader(read(t, f.dataPath()))) {
+				if cells[len(cells)-1] != nil {
+					t.Error("an empty cell is not null")
+				}
+			}
+		}
+		err := f.Append([]csvask.Answer{{Line: 2, Row: row(2), Refused: "invalid"}})
+		if err := errors.Join(err, f.Close(false)); err != nil {
+			t.Fatal(err)
+		}
+		if err := extend(t, f.path, 4).Close(true); err != nil {
 			t.Fatal(err)
 		}
 	}

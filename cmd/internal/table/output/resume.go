@@ -3,9 +3,9 @@ package output
 import (
 	"cmp"
 	"encoding/binary"
-	"encoding/hex"
 	"encoding/json"
 	"errors"
+	"hash"
 	"io"
 	"io/fs"
 	"iter"
@@ -26,11 +26,48 @@ func (f *File) readCheckpoint() (c checkpoint, _ error) {
 		return c, usagef("--out: %w", err)
 	}
 	defer func() { _ = file.Close() }()
-	if json.NewDecoder(io.LimitReader(file, checkpointBytesMax)).Decode(&c) != nil ||
-		c.Format != checkpointFormat || !abi.ValidName(c.ID) || c.Rows < 0 || c.Bytes < 0 {
+	if json.NewDecoder(io.LimitReader(file, checkpointBytesMax)).Decode(&c) != nil || !c.valid() {
 		return c, usagef("%s is corrupt, or from a later release; choose another --out", file.Name())
 	}
 	return c, nil
+}
+
+func (c *checkpoint) valid() bool {
+	return (c.Format == checkpointFormat || c.Format == checkpointFormat1) && abi.ValidName(c.ID) &&
+		min(c.Rows, c.Corrected) >= 0 && min(c.Bytes, c.Log.Offset, c.Log.Bytes, c.Log.Pending) >= 0 &&
+		c.Log.Pending <= c.Log.Bytes && (c.Log.Pending == 0 || !c.Complete) &&
+		(c.Next == nil || c.Next.valid())
+}
+
+// resume checks that a run continues the output, and finds its corrected rows.
+func (f *File) resume(run Run, rows func(n int) iter.Seq2[client.Row, error]) error {
+	if f.state.Format != checkpointFormat1 {
+		run = f.sortColumns(run)
+	}
+	run.Version = f.state.Version // The output keeps the columns with which it was begun.
+	f.encoder = newEncoder(f.path, run, f.state.Format)
+	if err := cmp.Or(f.checkRun(run), f.checkData(), f.checkLog()); err != nil {
+		return err
+	}
+	if err := f.merge(); err != nil {
+		return err
+	}
+	if f.log != nil { // Its digests depend on the requests.
+		return f.checkInputs(run, rows(0))
+	}
+	return f.checkInputs(run, rows(f.state.Rows+1))
+}
+
+// sortColumns makes the digests of the columns and rows independent of the order of the columns.
+func (f *File) sortColumns(run Run) Run {
+	for i := range run.Names {
+		f.order = append(f.order, i)
+	}
+	slices.SortStableFunc(f.order, func(a, b int) int {
+		return cmp.Compare(run.Names[a], run.Names[b])
+	})
+	run.Columns = abi.SumDigest(f.cells(client.Row{Cells: run.Names})).String()
+	return run
 }
 
 // checkOwner refuses an output that no run has begun. It reports whether the output is a Parquet
@@ -82,8 +119,14 @@ func (f *File) checkRun(run Run) error {
 
 // hasData reports whether the data file begins with the bytes of the checkpoint.
 func (f *File) hasData() bool {
-	_, err := io.CopyN(f.written, f.data, f.state.Bytes)
-	return err == nil && hex.EncodeToString(f.written.Sum(nil)) == f.state.Data
+	return hasDigest(f.written, f.data, 0, f.state.Bytes, f.state.Data)
+}
+
+// hasDigest resets h to n bytes of a file from an offset on, and compares its sum with want.
+func hasDigest(h hash.Hash, file *os.File, offset, n int64, want string) bool {
+	h.Reset()
+	_, err := io.CopyN(h, io.NewSectionReader(file, offset, n), n)
+	return err == nil && sum(h) == want
 }
 
 // beginsAsOutput reports whether the data file begins as this run would write it.
@@ -103,6 +146,9 @@ func (f *File) changed() error {
 
 // checkData compares the data file with the checkpoint, and its header with that of this run.
 func (f *File) checkData() error {
+	if f.data == nil {
+		return nil
+	}
 	if !f.hasData() {
 		return f.changed()
 	}
@@ -114,30 +160,46 @@ func (f *File) checkData() error {
 	return nil
 }
 
-// checkInputs compares the rows that have answers with the checkpoint. Later rows may have changed.
+// checkInputs compares the rows that have answers with the checkpoint, and notes the refused ones
+// that have changed. Later rows may have changed too.
 func (f *File) checkInputs(run Run, rows iter.Seq2[client.Row, error]) error {
-	n := 0
+	n, same, refusals := 0, true, f.readLog(0, f.state.Log.Bytes)
 	for row, err := range rows {
 		if n == f.state.Rows {
 			break
 		} else if err != nil {
 			return err
 		}
-		f.addInput(row)
+		switch r, logged := refusals.take(n); {
+		case !logged:
+			f.inputs.Write(f.cells(row))
+		case r.Input == f.rowDigest(row):
+		case r.Answered || f.data == nil:
+			same = false
+		default:
+			f.corrected.add(n)
+		}
 		n++
 	}
-	if hex.EncodeToString(f.inputs.Sum(nil)) != f.state.Inputs {
-		return usagef("the input has changed: the first %d rows of %s differ from those that %s has from "+
-			"%s; restore them, and ask about corrected rows in a table of their own; or %s", f.state.Rows,
-			run.Input, f.path, f.state.Input, f.restart())
+	if refusals.err != nil || same && n == f.state.Rows && sum(f.inputs) == f.state.Inputs {
+		return refusals.err
 	}
-	return nil
+	advice := "restore them, and ask about corrected rows in a table of their own"
+	if f.correctable() && f.data != nil {
+		advice = "change only refused rows, and remove none"
+	}
+	return usagef("the input has changed: the first %d rows of %s differ from those that %s has from "+
+		"%s; %s; or %s", f.state.Rows, run.Input, f.path, f.state.Input, advice, f.restart())
 }
 
-func (f *File) addInput(row client.Row) {
+// cells encodes the cells of a row for a digest.
+func (f *File) cells(row client.Row) []byte {
 	text := binary.AppendUvarint(nil, uint64(len(row.Cells)))
-	for _, cell := range row.Cells {
+	for i, cell := range row.Cells {
+		if f.order != nil {
+			cell = row.Cells[f.order[i]]
+		}
 		text = append(binary.AppendUvarint(text, uint64(len(cell))), cell...)
 	}
-	f.inputs.Write(text)
+	return text
 }

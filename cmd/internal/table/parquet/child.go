@@ -291,6 +291,8 @@ func (r *reader) appendMember(line []byte, c *cursor) (_ []byte, err error) {
 		if v, err = c.next(r.out); err != nil {
 			return nil, err
 		}
+	} else if x := c.index; x != nil {
+		c.constant = strconv.AppendInt(c.constant[:0], x.Start+(r.row.Load()-1)*x.Step, 10)
 	}
 	if v.IsNull() && c.constant == nil {
 		return line, nil

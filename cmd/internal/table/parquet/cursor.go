@@ -22,6 +22,8 @@ type cursor struct {
 	column   *pq.Column
 	constant []byte
 	format   format
+	// index, if not nil, supplies the constant of each row.
+	index *rangeIndex
 	// isText reports that the bytes of a value are its text.
 	isText bool
 	// onlyNulls reports that the statistics of the current row group count every value as null.
@@ -50,6 +52,8 @@ func newCursor(d *dataset, i int, p *part, f *pq.File) *cursor {
 		c.isText = c.column.Type().Kind() == pq.ByteArray && !isDecimal
 	} else if value, ok := p.Values[name]; ok {
 		c.constant = keyValue(value, d.Keys[indexOf(d.Keys, name)].Kind)
+	} else if index := rangeIndexOf(f); index != nil && index.Name == name {
+		c.index = index
 	}
 	return c
 }

@@ -153,6 +153,12 @@ func merge(columns []Column, c Column) []Column {
 	if i < 0 {
 		return append(columns, c)
 	}
+	columns[i].Range = columns[i].Range && c.Range
+	if columns[i].Kind == null {
+		columns[i].Type = c.Type
+	} else if c.Kind != null && c.Type != columns[i].Type {
+		columns[i].Type = Type{}
+	}
 	switch have := &columns[i].Kind; {
 	case c.Kind == *have || c.Kind == null:
 	case *have == null || c.Kind == Unsupported:

@@ -51,6 +51,9 @@ const (
 type Column struct {
 	Name string `json:"name"`
 	Kind Kind   `json:"kind"`
+	Type Type   `json:"type,omitzero"`
+	// Range reports that the column is a range index of pandas, which only the metadata holds.
+	Range bool `json:"range,omitempty"`
 	// Members are the names of the columns inside a nested one.
 	Members []string `json:"members,omitempty"`
 	// InPath reports that the values are in the names of directories, as NAME=VALUE.

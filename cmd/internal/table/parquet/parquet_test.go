@@ -46,9 +46,9 @@ func sample(t testing.TB) []byte {
 		{Name: "x", Kind: Float},
 		{Name: "w", Kind: Boolean},
 	}
-	err := Write(&file, columns, nil, func(yield func([]string, error) bool) {
-		_ = yield([]string{"-9007199254740993", "Köln\n", "0.1", "true"}, nil) &&
-			yield(make([]string, len(columns)), nil)
+	err := Write(&file, columns, nil, func(yield func([]*string, error) bool) {
+		_ = yield([]*string{new("-9007199254740993"), new("Köln\n"), new("0.1"), new("true")}, nil) &&
+			yield(make([]*string, len(columns)), nil)
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -95,6 +95,37 @@ func TestRoundTrip(t *testing.T) {
 `
 	if got, err := readAll(t, sample(t)); err != nil || string(got) != want {
 		t.Errorf("got %s, %v; want %s", got, err, want)
+	}
+}
+
+// TestTypes writes and reads the extreme values of each type.
+func TestTypes(t *testing.T) {
+	for value, typ := range map[string]Type{
+		`""`:                                     {},
+		`-128`:                                   {Name: typeInt, Size: 8},
+		`4294967295`:                             {Name: typeUint, Size: 32},
+		`18446744073709551615`:                   {Name: typeUint, Size: 64},
+		`"-inf"`:                                 {Name: typeFloat32},
+		`-0.05`:                                  {Name: typeDecimal, Size: 76, Scale: 2},
+		`"5881580-07-11"`:                        {Name: typeDate},
+		`"-0004-02-29"`:                          {Name: typeDate},
+		`"23:59:59.999000"`:                      {Name: typeTime, Scale: 3, UTC: true},
+		`"1677-09-21 00:12:43.145224192"`:        {Name: typeTimestamp, Scale: 9},
+		`"294247-01-10 04:00:54.775807"`:         {Name: typeTimestamp, Scale: 6},
+		`"1500-12-31 23:59:59.000000001"`:        {Name: typeInt96},
+		`"00112233-4455-6677-8899-aabbccddeeff"`: {Name: typeUUID},
+	} {
+		var file bytes.Buffer
+		err := Write(&file, []Column{{Name: "a", Kind: Text, Type: typ}}, nil,
+			func(yield func([]*string, error) bool) { yield([]*string{new(strings.Trim(value, `"`))}, nil) })
+		f, failed := pq.OpenFile(bytes.NewReader(file.Bytes()), int64(file.Len()))
+		if err := errors.Join(err, failed); err != nil {
+			t.Fatal(value, err)
+		}
+		got, err := readAll(t, file.Bytes())
+		if stored := typeOf(f.Root().Column("a")); stored != typ || string(got) != `{"a":`+value+"}\n" {
+			t.Errorf("%s is read as the %v %s, %v", value, stored, got, err)
+		}
 	}
 }
 

@@ -1,6 +1,8 @@
 package parquet
 
 import (
+	"cmp"
+	"encoding/json"
 	"fmt"
 	"math"
 	"slices"
@@ -51,11 +53,14 @@ func (f *File) addPart(own []Column, name, first string) {
 	}
 }
 
-// columnsOf returns the columns of a file, and then the keys in its path that it lacks.
+// columnsOf returns the columns of a file, the keys in its path that it lacks, and its index.
 func columnsOf(d *dataset, p *part, f *pq.File) (columns []Column) {
 	for _, c := range f.Root().Columns() {
 		kind, _ := formatOf(c)
 		columns = append(columns, Column{Name: c.Name(), Kind: kind, Members: members(c)})
+		if kind != Unsupported {
+			columns[len(columns)-1].Type = typeOf(c)
+		}
 	}
 	for _, key := range d.Keys {
 		same := func(c Column) bool { return strings.EqualFold(c.Name, key.Name) }
@@ -63,7 +68,37 @@ func columnsOf(d *dataset, p *part, f *pq.File) (columns []Column) {
 			columns = append(columns, key)
 		}
 	}
+	if index := rangeIndexOf(f); index != nil && indexOf(columns, index.Name) < 0 {
+		columns = append(columns, Column{Name: index.Name, Kind: Integer, Range: true})
+	}
 	return columns
+}
+
+// A rangeIndex is an index of pandas whose values are evenly spaced.
+type rangeIndex struct {
+	Name  string `json:"name"`
+	Start int64  `json:"start"`
+	Stop  int64  `json:"stop"`
+	Step  int64  `json:"step"`
+}
+
+// rangeIndexOf returns the range index of a file, or nil. It ignores the default index, and like
+// pyarrow one of the wrong length, which remains in the metadata when rows are filtered.
+func rangeIndexOf(f *pq.File) *rangeIndex {
+	var pandas struct {
+		Indexes []rangeIndex `json:"index_columns"`
+	}
+	text, _ := f.Lookup("pandas")
+	if json.Unmarshal([]byte(text), &pandas) != nil || len(pandas.Indexes) != 1 {
+		return nil
+	}
+	x := &pandas.Indexes[0]
+	if x.Step == 0 || x.Name == "" && x.Start == 0 && x.Step == 1 ||
+		(x.Stop-x.Start+x.Step-int64(cmp.Compare(x.Step, 0)))/x.Step != f.NumRows() {
+		return nil
+	}
+	x.Name = cmp.Or(x.Name, "__index_level_0__") // pyarrow's name for such a column
+	return x
 }
 
 func members(c *pq.Column) (names []string) {

@@ -16,6 +16,9 @@ import (
 // decimalDigitsMax bounds the scale and the length of a decimal. Arrow's widest has 76 digits.
 const decimalDigitsMax = 76
 
+// unixJulianDay is the Julian day of 1970-01-01.
+const unixJulianDay, daySeconds = 2_440_588, 24 * 60 * 60
+
 // A format appends a value that is not null as JSON. Dates and times are written as Python prints
 // them, which is how a model has recorded them as categories.
 type format func(b []byte, v pq.Value) []byte
@@ -42,7 +45,7 @@ func formatOf(c *pq.Column) (Kind, format) {
 		return Text, func(b []byte, v pq.Value) []byte { return appendDecimal(b, v, int(t.Scale)) }
 	case *meta.DateType:
 		return Text, func(b []byte, v pq.Value) []byte {
-			return appendText(b, time.Unix(integer(v)*24*60*60, 0).UTC().Format(time.DateOnly))
+			return appendText(b, time.Unix(integer(v)*daySeconds, 0).UTC().Format(time.DateOnly))
 		}
 	case *meta.TimeType:
 		return Text, timeFormat(t.Unit, time.TimeOnly, false)
@@ -84,9 +87,8 @@ func physicalFormat(kind pq.Kind) (Kind, format) {
 		return Text, func(b []byte, v pq.Value) []byte { return appendText(b, string(v.ByteArray())) }
 	case pq.Int96: // Spark's timestamp: the nanoseconds of a Julian day
 		return Text, func(b []byte, v pq.Value) []byte {
-			const unixDay = 2_440_588
 			n := v.Int96()
-			t := time.Unix((int64(n[2])-unixDay)*24*60*60, int64(n[1])<<32|int64(n[0]))
+			t := time.Unix((int64(n[2])-unixJulianDay)*daySeconds, int64(n[1])<<32|int64(n[0]))
 			return appendTime(b, t, time.DateTime, false)
 		}
 	default:

@@ -5,7 +5,6 @@ import (
 	"io"
 	"iter"
 	"slices"
-	"strconv"
 
 	pq "github.com/parquet-go/parquet-go"
 )
@@ -16,13 +15,14 @@ const writtenGroupRows = 1 << 15
 // ColumnsMax is the largest number of columns that [Write] takes.
 const ColumnsMax = pq.MaxColumnIndex
 
-// Write writes a table whose cells are given as texts, with metadata for its footer. An empty text
+// Write writes a table whose cells are given as texts, with metadata for its footer. A nil cell
 // is null. The columns have distinct names, and no kind is [Unsupported].
 func Write(
-	out io.Writer, columns []Column, metadata map[string]string, rows iter.Seq2[[]string, error],
+	out io.Writer, columns []Column, metadata map[string]string, rows iter.Seq2[[]*string, error],
 ) error {
+	schema := newGroup(columns)
 	options := []pq.WriterOption{
-		pq.NewSchema("scores", newGroup(columns)), pq.Compression(&pq.Snappy),
+		pq.NewSchema("scores", schema), pq.Compression(&pq.Snappy),
 		pq.MaxRowsPerRowGroup(writtenGroupRows), pq.PageBufferSize(64 << 10),
 		// Some readers, such as fastparquet, know only these.
 		pq.DataPageVersion(1), pq.DefaultEncoding(&pq.Plain),
@@ -36,8 +36,8 @@ func Write(
 			err = fmt.Errorf("a row has %d cells instead of %d", len(cells), len(columns))
 		}
 		for i := 0; err == nil && i < len(cells); i++ {
-			if row[i] = pq.NullValue().Level(0, 0, i); cells[i] != "" {
-				row[i], err = parseValue(cells[i], columns[i].Kind)
+			if row[i] = pq.NullValue().Level(0, 0, i); cells[i] != nil {
+				row[i], err = columns[i].Type.parse(*cells[i], schema.fields[i].Type())
 				row[i] = row[i].Level(0, 1, i)
 			}
 		}
@@ -51,21 +51,6 @@ func Write(
 	return w.Close()
 }
 
-func parseValue(text string, kind Kind) (pq.Value, error) {
-	switch kind {
-	case Integer:
-		n, err := strconv.ParseInt(text, 10, 64)
-		return pq.Int64Value(n), err
-	case Float:
-		v, err := strconv.ParseFloat(text, 64)
-		return pq.DoubleValue(v), err
-	case Boolean:
-		return pq.BooleanValue(text == "true"), nil
-	default:
-		return pq.ByteArrayValue([]byte(text)), nil
-	}
-}
-
 // A group keeps the order of its columns, which [pq.Group] sorts by name.
 type group struct {
 	pq.Group
@@ -77,10 +62,7 @@ func newGroup(columns []Column) group {
 	g, position := group{Group: make(pq.Group)}, make(map[string]int)
 	for i, c := range columns {
 		position[c.Name] = i
-		g.Group[c.Name] = pq.Optional(map[Kind]pq.Node{
-			Text: pq.String(), Integer: pq.Int(64), Float: pq.Leaf(pq.DoubleType),
-			Boolean: pq.Leaf(pq.BooleanType),
-		}[c.Kind])
+		g.Group[c.Name] = pq.Optional(c.node())
 	}
 	g.fields = g.Group.Fields()
 	slices.SortFunc(g.fields, func(a, b pq.Field) int {
