@@ -3,6 +3,7 @@ package client_test
 import (
 	"context"
 	"fmt"
+	"io"
 	"strings"
 
 	"github.com/cerberus-host/cerberus/client"
@@ -171,6 +172,49 @@ func ExampleBrain_Ask_sealed() {
 	score, _ := result.Answer.Get("score")
 	fmt.Printf("%s (score %.1f), on %s\n", result.Answer.Label, score, result.Attestation)
 	// Output: yes (score 0.8), on the word of 1 member
+}
+
+// This example scores a table of any length with a sealed Brain.
+func ExampleBrain_AskStream() {
+	node := startExampleNode()
+	defer node.stop()
+	author := node.serveSealedBrain()
+
+	ctx := context.Background()
+	c, err := client.New(client.Config{Node: node.url, AllowInsecureParams: true})
+	if err != nil {
+		panic(err)
+	}
+	defer c.Close()
+	brain, err := c.Open(ctx, "risk", client.OpenOptions{Author: author})
+	if err != nil {
+		panic(err)
+	}
+	source := client.RowSource{Open: func() (io.ReadCloser, error) {
+		return io.NopCloser(strings.NewReader("id,x\n17,0.5\n18,1\n")), nil
+	}}
+	table, err := brain.OpenRows(ctx, source, client.RowOptions{Together: brain.HasBlocks()})
+	if err != nil {
+		panic(err)
+	}
+	stream := table.Stream()
+	stream.OnAnswers = func(answers []client.RowAnswer) error {
+		for _, a := range answers {
+			if a.Err != nil {
+				fmt.Println(a.Row.Cells[0], a.Err)
+				continue
+			}
+			score, _ := a.Result.Answer.Get("score")
+			fmt.Printf("%s %.1f\n", a.Row.Cells[0], score)
+		}
+		return nil
+	}
+	if err := brain.AskStream(ctx, stream); err != nil {
+		panic(err)
+	}
+	// Output:
+	// 17 0.8
+	// 18 3.1
 }
 
 // This example opens a study and reads its progress. This package only transports a study's

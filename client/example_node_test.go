@@ -145,9 +145,9 @@ func (n *exampleNode) serveWatchList() abi.Address {
 
 // serveSealedBrain publishes the sealed Brain "risk" and returns its author.
 func (n *exampleNode) serveSealedBrain() abi.Address {
-	b := blindtest.New(n.tb)
+	b := blindtest.New(n.tb, blindtest.WithBlock(n.tb))
 	_, err := n.author.PublishSealedBrain(n.tb.Context(), b.Module, b.Model,
-		client.SealTerms{Anybody: new(uint64(1))})
+		client.SealTerms{Anybody: new(uint64(2))})
 	n.tb.check(err)
 	return n.author.Address()
 }

@@ -3,7 +3,6 @@ package client
 import (
 	"fmt"
 	"io"
-	"iter"
 	"strings"
 
 	"github.com/cerberus-host/cerberus/internal/ingest"
@@ -87,11 +86,8 @@ type Rows struct {
 	blocks *blockState
 	// stream replaces List in a result of [Brain.OpenRows].
 	stream *rows.Stream
-	// brain checks the requests of stream and subset.
+	// brain checks the requests of stream.
 	brain *Brain
-	// subset, if not nil, yields the count rows of a result of [Rows.Subset].
-	subset iter.Seq2[Row, error]
-	count  int
 }
 
 // Requests returns the number of rows that are valid requests. For a result of [Brain.OpenRows], it

@@ -57,7 +57,7 @@ func (r *Rows) Len() int {
 	if r.stream != nil {
 		return r.stream.Count
 	}
-	return len(r.List) + r.count
+	return len(r.List)
 }
 
 // Err returns the error that follows the last row of a result of [Brain.OpenRows], or nil.
@@ -76,21 +76,10 @@ func (r *Rows) Stream() Stream {
 	return Stream{Rows: r.All(0), Count: r.Len(), Together: r.together}
 }
 
-// Subset returns a table with the columns and options of r, and with count of its rows. Like a
-// result of [Brain.OpenRows], it has no [Rows.List], and ranges over rows for each pass.
-func (r *Rows) Subset(count int, rows iter.Seq2[Row, error]) *Rows {
-	s := *r
-	s.List, s.stream, s.subset, s.count = nil, nil, rows, count
-	return &s
-}
-
 // All yields the rows from the first on, and then an error if the text has one. The rows before the
 // index from may have only their lines and cells, which is faster. A row without an error may still
 // be an invalid request.
 func (r *Rows) All(from int) iter.Seq2[Row, error] {
-	if r.subset != nil {
-		return r.subset
-	}
 	return func(yield func(Row, error) bool) {
 		if r.stream == nil {
 			slices.Values(r.List)(func(row Row) bool { return yield(row, nil) })

@@ -136,12 +136,7 @@ func (t *tableRun) askCorrected(ctx context.Context, o *opened) error {
 	}
 	job := t.selection
 	job.First, job.Count, job.Journal = t.file.Progress().Corrected, count, t.file.CorrectionsID()
-	job.Read = t.table.Subset(job.First+count, func(yield func(client.Row, error) bool) {
-		for range job.First { // The job skips the corrections of earlier runs.
-			if !yield(client.Row{}, nil) {
-				return
-			}
-		}
+	job.Subset = func(yield func(client.Row, error) bool) {
 		i, left := 0, count
 		for row, err := range t.selection.Selected(t.table.Rows) {
 			if corrected(i) || err != nil {
@@ -151,7 +146,7 @@ func (t *tableRun) askCorrected(ctx context.Context, o *opened) error {
 			}
 			i++
 		}
-	})
+	}
 	sheet, err := t.ask(ctx, o, job, 0, func(answers []csvask.Answer) error {
 		err := t.file.Correct(answers)
 		t.progress = t.file.Progress()
@@ -188,7 +183,9 @@ func (t *tableRun) ask(
 	}
 	o.progress.expect(t.globals, t.brain)
 	o.progress.beginTable(t.globals, earlier, total, f.out != "")
-	job.Stop = ctx.Done()
+	if job.Stop = ctx.Done(); t.file != nil {
+		job.JournalDir = t.file.JournalDir()
+	}
 	job.OnAsked = func(done, _ int) { o.progress.rows(earlier+done, total) }
 	job.OnRows = func(rows []gateway.Row) error {
 		if f.out == "" {

@@ -36,8 +36,10 @@ type Table struct {
 	OnRows func([]Row) error
 	// First and Count select rows of Read by their index, if Count is not 0.
 	First, Count int
-	// Journal is that of [client.Stream].
-	Journal string
+	// Subset, if not nil, yields the Count selected rows instead. First only numbers them.
+	Subset iter.Seq2[client.Row, error]
+	// Journal and JournalDir are those of [client.Stream].
+	Journal, JournalDir string
 	// OnAsked, if not nil, receives the number of rows that are done after each task or block.
 	OnAsked func(done, total int)
 	// Closing Stop ends the call with [context.Canceled] after the running tasks or blocks.
@@ -148,6 +150,9 @@ func (t *Table) read(b *client.Brain) (table *client.Rows, err error) {
 
 // Selected yields the selected rows of a table. An error in its text follows the last of all rows.
 func (t *Table) Selected(table *client.Rows) iter.Seq2[client.Row, error] {
+	if t.Subset != nil {
+		return t.Subset
+	}
 	return func(yield func(client.Row, error) bool) {
 		i := 0
 		for row, err := range table.All(t.First) {
@@ -165,7 +170,7 @@ func (t *Table) Selected(table *client.Rows) iter.Seq2[client.Row, error] {
 func (t *Table) stream(table *client.Rows) client.Stream {
 	return client.Stream{
 		Rows: t.Selected(table), First: t.First, Count: cmp.Or(t.Count, table.Len()),
-		Together: table.Together(), Journal: t.Journal, Stop: t.Stop,
+		Together: table.Together(), Journal: t.Journal, JournalDir: t.JournalDir, Stop: t.Stop,
 	}
 }
 

@@ -271,6 +271,9 @@ func (f *File) begin(run Run, id string) error {
 // ID returns the name of the run's [client.Stream.Journal].
 func (f *File) ID() string { return f.state.ID }
 
+// JournalDir returns the run's [client.Stream.JournalDir], which lies beside the output.
+func (f *File) JournalDir() string { return f.hidden(".journal") }
+
 // Progress returns the rows that are on disk, including those of earlier runs.
 func (f *File) Progress() Progress { return f.state.Progress }
 
