@@ -12,9 +12,6 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// sealNotice is how long before its last day a seal is reported, at most.
-const sealNotice = 7 * 24 * time.Hour
-
 // validityRisk reports a seal that members refuse by its record alone, or will soon.
 func (c *Cluster) validityRisk(a *Asset) *cerberusv1.Risk {
 	r := seal.Peek(a.Record)
@@ -27,7 +24,7 @@ func (c *Cluster) validityRisk(a *Asset) *cerberusv1.Risk {
 	case err != nil:
 		return newRisk(a, CheckSeals, Unavailable, "cannot be asked: it is not signed for this cluster",
 			fmt.Sprintf("Its author %s must run `cerberus seal publish FILE`", a.Author))
-	case r.LastDay.Sub(c.Now) < min(sealNotice, r.LastDay.Sub(r.Date)/4):
+	case r.ExpiresSoon(c.Now):
 		return newRisk(a, CheckSeals, Warning, "expires after "+last, renew)
 	}
 	return nil

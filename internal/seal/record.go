@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -85,6 +86,12 @@ func (r *Record) Check(cluster, name string, now time.Time) error {
 			"`cerberus seal set`", ErrExpired, r.Name, r.LastDay.Format(time.DateOnly))
 	}
 	return nil
+}
+
+// ExpiresSoon reports whether the record has reached its last week, or the last quarter of its
+// period if that is shorter.
+func (r *Record) ExpiresSoon(now time.Time) bool {
+	return r.LastDay.Sub(now) < min(7*day, r.LastDay.Sub(r.Date)/4)
 }
 
 // validate checks the fields that do not depend on the reader.
@@ -244,6 +251,26 @@ func (s *Signed) Confirmed(member abi.Address, signature []byte) bool {
 func (s *Signed) confirmation() abi.Digest {
 	digest := s.Digest()
 	return sha256.Sum256(fmt.Appendf(nil, "cerberus seal confirmation 1\nseal %x\n", digest[:]))
+}
+
+// Report returns a member's signature that the record's envelope has the quotas q.
+func (s *Signed) Report(node *identity.Key, q Quotas) []byte {
+	signature := node.Sign(s.report(q))
+	return signature[:]
+}
+
+// Reported reports whether signature is the result of [Signed.Report] with the key of member.
+func (s *Signed) Reported(member abi.Address, q Quotas, signature []byte) bool {
+	return signedBy(member, s.report(q), signature)
+}
+
+func (s *Signed) report(q Quotas) abi.Digest {
+	digest := s.Digest()
+	text := fmt.Appendf(nil, "cerberus seal report 1\nseal %x\nanybody %d\n", digest[:], q.Anybody)
+	for _, account := range slices.SortedFunc(maps.Keys(q.Accounts), CompareAddresses) {
+		text = fmt.Appendf(text, "0x%x %d\n", account[:], q.Accounts[account])
+	}
+	return sha256.Sum256(text)
 }
 
 func signedBy(signer abi.Address, digest abi.Digest, signature []byte) bool {

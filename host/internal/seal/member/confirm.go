@@ -2,6 +2,7 @@ package member
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 
@@ -16,6 +17,15 @@ func (m *Member) ConfirmSeal(
 	ctx context.Context, caller api.Caller, req *cerberusv1.ConfirmSealRequest,
 ) (*cerberusv1.ConfirmSealResponse, error) {
 	e, _, err := m.find(ctx, caller, req.GetCall())
+	if r, ok := errors.AsType[*api.Error](err); ok && r.Reason == api.SealExpired &&
+		req.GetReportOnly() {
+		// find has checked all else, and has cached the entry unless it was replaced meanwhile.
+		m.mu.Lock()
+		if e = m.entries[abi.Digest(req.GetCall().GetSealDigest())]; e != nil {
+			err = nil
+		}
+		m.mu.Unlock()
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -26,6 +36,12 @@ func (m *Member) ConfirmSeal(
 	t, err := m.terms(ctx, e)
 	if err != nil {
 		return nil, err
+	}
+	if err := m.store.link(e.record.ID(), t.secret); err != nil {
+		return nil, m.storeError(ctx, err)
+	}
+	if req.GetReportOnly() {
+		return m.report(ctx, e.record, t)
 	}
 	if err := m.runner.checkMemory(e); err != nil {
 		return nil, err

@@ -187,7 +187,7 @@ func (x *SealCall) GetSession() []byte {
 type ConfirmSealRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Call  *SealCall              `protobuf:"bytes,1,opt,name=call,proto3" json:"call,omitempty"`
-	// Return the seal's quotas and the counts of all accounts instead of a signature. This also
+	// Return the seal's quotas and the counts of all accounts instead of a confirmation. This also
 	// works for a seal that has expired.
 	ReportOnly    bool `protobuf:"varint,2,opt,name=report_only,json=reportOnly,proto3" json:"report_only,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -240,13 +240,17 @@ func (x *ConfirmSealRequest) GetReportOnly() bool {
 
 type ConfirmSealResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The node's signature of the seal's digest.
+	// The node's signature of the seal's digest, or with report_only of the digest and the quotas.
 	Signature []byte `protobuf:"bytes,1,opt,name=signature,proto3" json:"signature,omitempty"`
 	// The questions that this member has counted under the seal's secret, sorted by account.
 	Counts []*SealCount `protobuf:"bytes,2,rep,name=counts,proto3" json:"counts,omitempty"`
 	// With report_only, the quotas in the seal's envelope, sorted by account. The pool is always
 	// listed, so an empty list means that the member does not support report_only.
-	Quotas        []*SealQuota `protobuf:"bytes,3,rep,name=quotas,proto3" json:"quotas,omitempty"`
+	Quotas []*SealQuota `protobuf:"bytes,3,rep,name=quotas,proto3" json:"quotas,omitempty"`
+	// With report_only, the IDs of this seal and of all that have shared a secret with one of them.
+	Seals [][]byte `protobuf:"bytes,4,rep,name=seals,proto3" json:"seals,omitempty"`
+	// With report_only, the counts under all secrets that those seals have had, sorted by account.
+	Totals        []*SealCount `protobuf:"bytes,5,rep,name=totals,proto3" json:"totals,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -298,6 +302,20 @@ func (x *ConfirmSealResponse) GetCounts() []*SealCount {
 func (x *ConfirmSealResponse) GetQuotas() []*SealQuota {
 	if x != nil {
 		return x.Quotas
+	}
+	return nil
+}
+
+func (x *ConfirmSealResponse) GetSeals() [][]byte {
+	if x != nil {
+		return x.Seals
+	}
+	return nil
+}
+
+func (x *ConfirmSealResponse) GetTotals() []*SealCount {
+	if x != nil {
+		return x.Totals
 	}
 	return nil
 }
@@ -909,11 +927,13 @@ const file_cerberus_v1_member_proto_rawDesc = "" +
 	"\x12ConfirmSealRequest\x121\n" +
 	"\x04call\x18\x01 \x01(\v2\x15.cerberus.v1.SealCallB\x06\xbaH\x03\xc8\x01\x01R\x04call\x12\x1f\n" +
 	"\vreport_only\x18\x02 \x01(\bR\n" +
-	"reportOnly\"\x93\x01\n" +
+	"reportOnly\"\xd9\x01\n" +
 	"\x13ConfirmSealResponse\x12\x1c\n" +
 	"\tsignature\x18\x01 \x01(\fR\tsignature\x12.\n" +
 	"\x06counts\x18\x02 \x03(\v2\x16.cerberus.v1.SealCountR\x06counts\x12.\n" +
-	"\x06quotas\x18\x03 \x03(\v2\x16.cerberus.v1.SealQuotaR\x06quotas\"C\n" +
+	"\x06quotas\x18\x03 \x03(\v2\x16.cerberus.v1.SealQuotaR\x06quotas\x12\x14\n" +
+	"\x05seals\x18\x04 \x03(\fR\x05seals\x12.\n" +
+	"\x06totals\x18\x05 \x03(\v2\x16.cerberus.v1.SealCountR\x06totals\"C\n" +
 	"\tSealQuota\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\fR\aaccount\x12\x1c\n" +
 	"\tquestions\x18\x02 \x01(\x04R\tquestions\"c\n" +
@@ -998,26 +1018,27 @@ var file_cerberus_v1_member_proto_depIdxs = []int32{
 	2,  // 0: cerberus.v1.ConfirmSealRequest.call:type_name -> cerberus.v1.SealCall
 	6,  // 1: cerberus.v1.ConfirmSealResponse.counts:type_name -> cerberus.v1.SealCount
 	5,  // 2: cerberus.v1.ConfirmSealResponse.quotas:type_name -> cerberus.v1.SealQuota
-	2,  // 3: cerberus.v1.GetQuotaRequest.call:type_name -> cerberus.v1.SealCall
-	2,  // 4: cerberus.v1.EvaluateRequest.call:type_name -> cerberus.v1.SealCall
-	2,  // 5: cerberus.v1.RunRequest.call:type_name -> cerberus.v1.SealCall
-	14, // 6: cerberus.v1.RunRequest.inputs:type_name -> cerberus.v1.NamedBlob
-	13, // 7: cerberus.v1.RunResponse.booking:type_name -> cerberus.v1.Booking
-	0,  // 8: cerberus.v1.MemberService.GetRecipient:input_type -> cerberus.v1.GetRecipientRequest
-	3,  // 9: cerberus.v1.MemberService.ConfirmSeal:input_type -> cerberus.v1.ConfirmSealRequest
-	7,  // 10: cerberus.v1.MemberService.GetQuota:input_type -> cerberus.v1.GetQuotaRequest
-	9,  // 11: cerberus.v1.MemberService.Evaluate:input_type -> cerberus.v1.EvaluateRequest
-	11, // 12: cerberus.v1.MemberService.Run:input_type -> cerberus.v1.RunRequest
-	1,  // 13: cerberus.v1.MemberService.GetRecipient:output_type -> cerberus.v1.GetRecipientResponse
-	4,  // 14: cerberus.v1.MemberService.ConfirmSeal:output_type -> cerberus.v1.ConfirmSealResponse
-	8,  // 15: cerberus.v1.MemberService.GetQuota:output_type -> cerberus.v1.GetQuotaResponse
-	10, // 16: cerberus.v1.MemberService.Evaluate:output_type -> cerberus.v1.EvaluateResponse
-	12, // 17: cerberus.v1.MemberService.Run:output_type -> cerberus.v1.RunResponse
-	13, // [13:18] is the sub-list for method output_type
-	8,  // [8:13] is the sub-list for method input_type
-	8,  // [8:8] is the sub-list for extension type_name
-	8,  // [8:8] is the sub-list for extension extendee
-	0,  // [0:8] is the sub-list for field type_name
+	6,  // 3: cerberus.v1.ConfirmSealResponse.totals:type_name -> cerberus.v1.SealCount
+	2,  // 4: cerberus.v1.GetQuotaRequest.call:type_name -> cerberus.v1.SealCall
+	2,  // 5: cerberus.v1.EvaluateRequest.call:type_name -> cerberus.v1.SealCall
+	2,  // 6: cerberus.v1.RunRequest.call:type_name -> cerberus.v1.SealCall
+	14, // 7: cerberus.v1.RunRequest.inputs:type_name -> cerberus.v1.NamedBlob
+	13, // 8: cerberus.v1.RunResponse.booking:type_name -> cerberus.v1.Booking
+	0,  // 9: cerberus.v1.MemberService.GetRecipient:input_type -> cerberus.v1.GetRecipientRequest
+	3,  // 10: cerberus.v1.MemberService.ConfirmSeal:input_type -> cerberus.v1.ConfirmSealRequest
+	7,  // 11: cerberus.v1.MemberService.GetQuota:input_type -> cerberus.v1.GetQuotaRequest
+	9,  // 12: cerberus.v1.MemberService.Evaluate:input_type -> cerberus.v1.EvaluateRequest
+	11, // 13: cerberus.v1.MemberService.Run:input_type -> cerberus.v1.RunRequest
+	1,  // 14: cerberus.v1.MemberService.GetRecipient:output_type -> cerberus.v1.GetRecipientResponse
+	4,  // 15: cerberus.v1.MemberService.ConfirmSeal:output_type -> cerberus.v1.ConfirmSealResponse
+	8,  // 16: cerberus.v1.MemberService.GetQuota:output_type -> cerberus.v1.GetQuotaResponse
+	10, // 17: cerberus.v1.MemberService.Evaluate:output_type -> cerberus.v1.EvaluateResponse
+	12, // 18: cerberus.v1.MemberService.Run:output_type -> cerberus.v1.RunResponse
+	14, // [14:19] is the sub-list for method output_type
+	9,  // [9:14] is the sub-list for method input_type
+	9,  // [9:9] is the sub-list for extension type_name
+	9,  // [9:9] is the sub-list for extension extendee
+	0,  // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_cerberus_v1_member_proto_init() }
