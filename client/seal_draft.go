@@ -29,10 +29,12 @@ type sealDraft struct {
 	current *seal.Signed
 	// price is that of current; empty if it is free.
 	price string
-	// previous is the last record that the store has published. It is nil if the cluster has a newer
-	// one. Defaults come from here and never from the node, which could send a record with a former
-	// member.
+	// previous is the last record that the store has published, or the result of
+	// [sealDraft.recoverTerms] if the cluster has a newer one. Defaults come from here and never from
+	// the node, which could send a record with a former member.
 	previous *publishedSeal
+	// lost is the reason for which the quotas of current are unknown.
+	lost error
 
 	record  seal.Record
 	next    publishedSeal
@@ -86,13 +88,31 @@ func (c *Client) draftSeal(ctx context.Context, name string) (*sealDraft, error)
 				"publish yours with another --name", ErrRefused, name, s.Author)
 		}
 	}
-	if p := stored.Published; p != nil && p.Serial >= newest {
-		d.previous = p
+	return d, d.findPrevious(ctx, newest)
+}
+
+// findPrevious sets the previous record and the next serial, given the cluster's highest serial.
+func (d *sealDraft) findPrevious(ctx context.Context, listed uint64) error {
+	stored, r := d.stored, &d.record
+	pins, err := readTable[sealPin](d.client.store, sealsLock)
+	if err != nil {
+		return err
 	}
-	pins, err := readTable[sealPin](c.store, sealsLock)
-	pinned := pins[conn.cluster+"/"+name].Newest[c.Address()].Serial
-	d.record.Serial = max(newest, stored.Serial, pinned) + 1
-	return d, err
+	newest := max(listed, pins[r.Cluster+"/"+r.Name].Newest[r.Author].Serial)
+	r.Serial = max(newest, stored.Serial) + 1
+	if p := stored.Pending; p != nil && d.current != nil && p.Record == d.current.Digest() {
+		stored.Published = p
+	}
+	switch p := stored.Published; {
+	case p != nil && p.Serial >= listed:
+		d.previous = p
+	case d.current == nil || d.current.Cluster != r.Cluster:
+	case d.current.Serial < newest:
+		d.lost = fmt.Errorf("the node has serial %d, but %d was seen before", d.current.Serial, newest)
+	default:
+		return d.recoverTerms(ctx)
+	}
+	return nil
 }
 
 // publish completes the draft, encrypts the secret to the members, and has the cluster log the
@@ -139,7 +159,8 @@ func (d *sealDraft) publish(
 		return nil, err
 	}
 	// From here on the serial is used and the members may have the secret, whatever the node responds.
-	d.stored.Serial = signed.Serial
+	d.next.Record = signed.Digest()
+	d.stored.Serial, d.stored.Pending = signed.Serial, &d.next
 	err = errors.Join(c.writeAuthored(d.stored), c.writeSealFile(d.history.path, d.history))
 	if err != nil {
 		return nil, err
@@ -165,11 +186,19 @@ func (d *sealDraft) publish(
 	}
 	status := c.sealStatus(ctx, d.conn, published, d.stored)
 	status.MembersChanged = d.previous != nil && d.previous.SecretID == d.next.SecretID &&
-		!slices.Equal(d.previous.members(), signed.Members)
+		!slices.Equal(d.formerMembers(), signed.Members)
 	if d.previous == nil && terms.QuotasFrom == "" {
 		status.QuotasElsewhere = c.quotasElsewhere(signed.Cluster, signed.Name)
 	}
 	return status, nil
+}
+
+// formerMembers returns the members of d.previous, even if they are no default.
+func (d *sealDraft) formerMembers() []abi.Address {
+	if len(d.previous.Recipients) == 0 && d.current != nil {
+		return d.current.Members
+	}
+	return d.previous.members()
 }
 
 // applyTerms fills the record from the terms and the previous record, and checks it against the
@@ -184,6 +213,19 @@ func (d *sealDraft) applyTerms(
 	if d.previous != nil && d.previous.Kind != subject.Kind {
 		d.previous = nil // an admin has removed that seal
 	}
+	if d.lost != nil && len(terms.Allow) == 0 && terms.Anybody == nil && terms.QuotasFrom == "" {
+		return d.lostQuotasError()
+	}
+	if d.lost != nil && terms.Warn != nil {
+		terms.Warn(fmt.Sprintf("all quotas of %s but the given ones are dropped, because they cannot be "+
+			"recovered: %v", d.record.Name, d.lost))
+	}
+	if name := terms.VersionOf; name != "" && name != d.record.Name {
+		s, err := d.client.findSeal(ctx, name)
+		if err != nil || s.Name != name || s.Author != d.record.Author {
+			return cmp.Or(err, fmt.Errorf("%w: %s is not the name of one of your seals", ErrUsage, name))
+		}
+	}
 	previous := cmp.Or(d.previous, &publishedSeal{Valid: defaultSealValid})
 	quotas, err := d.inheritQuotas(terms.QuotasFrom, previous.Quotas)
 	if err != nil {
@@ -192,6 +234,10 @@ func (d *sealDraft) applyTerms(
 	d.next = publishedSeal{
 		sealSubject: subject, Serial: d.record.Serial, Secret: abi.SumDigest(secret),
 		Quotas: terms.quotas(quotas), Valid: cmp.Or(terms.Valid, previous.Valid),
+		VersionOf: cmp.Or(terms.VersionOf, previous.VersionOf), Orders: previous.Orders, Renewable: true,
+	}
+	if d.current == nil {
+		d.next.VersionOf = cmp.Or(d.next.VersionOf, d.record.Name)
 	}
 	if err := d.next.Quotas.Validate(); err != nil {
 		return fmt.Errorf("%w: %w", ErrUsage, err)
@@ -243,8 +289,12 @@ func (d *sealDraft) chooseMembers(ctx context.Context, given []abi.Address) ([]a
 			len(members))
 	case len(members) > 0:
 		return members, nil
-	case d.previous != nil:
+	case d.previous != nil && len(d.previous.Recipients) > 0:
 		return d.previous.members(), nil
+	case d.previous != nil && d.stored.Published != nil:
+		return nil, fmt.Errorf("%w: the members of %s have changed since this store published it: check "+
+			"them with `cerberus seal show`, and pass each to `cerberus seal set` or `publish` with "+
+			"--member", ErrUsage, d.record.Name)
 	}
 	nodes, err := d.client.Nodes(ctx)
 	if err != nil {
@@ -300,8 +350,7 @@ func (d *sealDraft) remember(signed *seal.Signed, secret []byte) error {
 	if err := c.store.Write(d.stored.path+".secret", secret); err != nil {
 		return err
 	}
-	d.next.Record = signed.Digest()
-	d.stored.Published = &d.next
+	d.stored.Published, d.stored.Pending = &d.next, nil
 	if err := c.writeAuthored(d.stored); err != nil {
 		return err
 	}

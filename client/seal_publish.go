@@ -19,7 +19,8 @@ import (
 )
 
 // SealTerms specify a seal's members, quotas and price. A zero field keeps the value of the
-// previous record that this client's store has published under the name.
+// previous record that this client's store has published under the name. A store that has missed
+// a record gets its quotas from the members. If that fails, terms without any quota are refused.
 type SealTerms struct {
 	// Name is the seal's name. Empty means that of the list or the Brain. [Client.SetSeal] ignores it.
 	Name string
@@ -47,6 +48,11 @@ type SealTerms struct {
 	// QuotasFrom is the ID of another cluster, such as a lost one, in which this client's store has
 	// published the name. Accounts without a quota get the one that they had there. Counts begin at 0.
 	QuotasFrom string
+	// VersionOf makes the seal a kept version of another, whose sales then cover it; see
+	// [Client.KeptSeals]. The seal's own name undoes that.
+	VersionOf string
+	// Warn, if not nil, is called before a record drops quotas that the store could not recover.
+	Warn func(text string) `json:"-"`
 }
 
 // PublishList uploads the list in a file of size bytes, as `cerberus seal build` writes it, and
@@ -171,7 +177,7 @@ func checkSealedLevel(m *abi.Manifest, has int) error {
 }
 
 // SetSeal publishes a new record of a seal with changed terms, and with a new last day in any case.
-// It needs the store with which the seal was last published.
+// It needs a store that has published the seal's current list or model.
 func (c *Client) SetSeal(
 	ctx context.Context, name string, terms SealTerms,
 ) (_ *SealStatus, err error) {
@@ -180,11 +186,18 @@ func (c *Client) SetSeal(
 	if err != nil {
 		return nil, err
 	}
+	return d.renew(ctx, secret, terms)
+}
+
+// renew publishes the result of [Client.draftRenewal].
+func (d *sealDraft) renew(
+	ctx context.Context, secret []byte, terms SealTerms,
+) (*SealStatus, error) {
 	status, err := d.publish(ctx, d.previous.sealSubject, secret, terms, func() error { return nil })
 	if refused, ok := errors.AsType[*RPCError](err); ok && refused.Reason == "unknown_blob" {
 		advised := *refused
 		advised.Message = "the cluster does not have the seal's newest files, as after a restore"
-		advised.Field, advised.Fix = "", "To upload them, "+republishAdvice(name)
+		advised.Field, advised.Fix = "", "To upload them, "+republishAdvice(d.record.Name)
 		return nil, &advised
 	}
 	return status, err
@@ -207,6 +220,8 @@ func (c *Client) draftRenewal(ctx context.Context, name string) (*sealDraft, []b
 			republishAdvice(name))
 	case d.current == nil:
 		return nil, nil, noSealError(name)
+	case d.lost != nil:
+		return nil, nil, d.lostQuotasError()
 	case d.current.Cluster != d.conn.cluster && d.previous == nil:
 		return nil, nil, fmt.Errorf("%w: seal %s was restored from another cluster, without its files: %s",
 			ErrUsage, name, republishAdvice(name))
@@ -216,9 +231,8 @@ func (c *Client) draftRenewal(ctx context.Context, name string) (*sealDraft, []b
 		return nil, nil, err
 	}
 	if d.previous == nil || !abi.SumDigest(secret).Equal(d.previous.Secret) {
-		return nil, nil, fmt.Errorf("%w: this store does not have the secret and quotas of the newest seal "+
-			"%s: use the --home that published it, or run `cerberus seal publish` with all quotas",
-			ErrUsage, name)
+		return nil, nil, fmt.Errorf("%w: this store does not have the newest file of %s: use the "+
+			"--home that published it, or %s, which keeps the quotas", ErrUsage, name, republishAdvice(name))
 	}
 	return d, secret, nil
 }
@@ -240,7 +254,7 @@ func (c *Client) RemoveSeal(ctx context.Context, name string,
 	if err != nil {
 		return nil, err
 	}
-	unconfirmed = c.closeSeal(ctx, conn, s)
+	unconfirmed = c.closeSeal(ctx, s)
 	if _, err := c.seals.RemoveSeal(ctx, &cerberusv1.RemoveSealRequest{Name: s.Name}); err != nil {
 		return nil, wrapRPC("remove seal", err)
 	}
@@ -248,20 +262,20 @@ func (c *Client) RemoveSeal(ctx context.Context, name string,
 	if err != nil || stored.Published == nil {
 		return unconfirmed, err
 	}
-	stored.Published = nil
+	stored.Published, stored.Pending = nil, nil
 	return unconfirmed, errors.Join(c.writeAuthored(stored), c.store.Remove(stored.path+".secret"),
 		c.refuseUnsealed(s.Name, true))
 }
 
 // closeSeal tries to publish a record without quotas, and returns the members that have not
 // confirmed it. A failure must not prevent the removal, so it only leaves all members unconfirmed.
-func (c *Client) closeSeal(ctx context.Context, conn *connection, s *Seal) []abi.Address {
-	stored, err := c.readAuthored(conn.cluster, s.Name)
-	if err != nil || stored.Published == nil {
+func (c *Client) closeSeal(ctx context.Context, s *Seal) []abi.Address {
+	d, secret, err := c.draftRenewal(ctx, s.Name)
+	if err != nil {
 		return s.Members
 	}
-	closed, err := c.SetSeal(ctx, s.Name, SealTerms{
-		Anybody: new(uint64), Pooled: slices.Collect(maps.Keys(stored.Published.Quotas.Accounts)),
+	closed, err := d.renew(ctx, secret, SealTerms{
+		Anybody: new(uint64), Pooled: slices.Collect(maps.Keys(d.previous.Quotas.Accounts)),
 	})
 	if err != nil {
 		return s.Members

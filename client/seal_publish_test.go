@@ -51,8 +51,9 @@ func (r *replacer) RoundTrip(req *http.Request) (*http.Response, error) {
 type sealAuthor struct {
 	*client.Client
 
-	t    *testing.T
-	node *replacer
+	t     *testing.T
+	node  *replacer
+	store client.Store
 }
 
 func newSealAuthor(r *memberRig) *sealAuthor {
@@ -61,7 +62,7 @@ func newSealAuthor(r *memberRig) *sealAuthor {
 	if err := store.Write("identity.key", r.author.SigningKey().Marshal()); err != nil {
 		r.t.Fatal(err)
 	}
-	return &sealAuthor{r.userBy(client.Config{Store: store, Transport: node}), r.t, node}
+	return &sealAuthor{r.userBy(client.Config{Store: store, Transport: node}), r.t, node, store}
 }
 
 // publishList builds an edition of one entry under key, and publishes it.
@@ -121,6 +122,9 @@ func TestPublishingSeals(t *testing.T) {
 		{"lying member", testSealRecipients},
 		{"removal held back", testSealRemoval},
 		{"blobs", testSealBlobs},
+		{"restored store", testSealRecovery},
+		{"restored linear model", testSealRecoveredCopies},
+		{"orders", testSealOrders},
 		{"absent member", testSealAbsentMember},
 	} {
 		t.Run(part.name, func(t *testing.T) {
@@ -412,8 +416,10 @@ func testSealBlobs(t *testing.T, r *memberRig, a *sealAuthor) {
 func testSealAbsentMember(t *testing.T, r *memberRig, a *sealAuthor) {
 	a.published(a.publishList(list.NewSecretKey(),
 		client.SealTerms{Name: "absent", Members: r.members}))
+	stale := a.backup(r)
+	a.published(a.SetSeal(t.Context(), "absent", allowing(1, 10)))
 	r.cluster.Stop(1)
-	s, err := a.SetSeal(t.Context(), "absent", client.SealTerms{})
+	s, err := stale.SetSeal(t.Context(), "absent", client.SealTerms{})
 	if err != nil {
 		t.Fatal(err)
 	}

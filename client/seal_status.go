@@ -7,7 +7,6 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/internal/seal"
-	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
 // SealStatus is a seal with the details that the caller can learn.
@@ -24,7 +23,8 @@ type SealStatus struct {
 	Quota *Quota `json:"quota,omitempty"`
 	// Problem says why clients refuse the seal, for example because it has expired; empty if valid.
 	Problem string `json:"problem,omitempty"`
-	// Quotas is nil unless this client's store has published the record.
+	// Quotas is nil unless this client's store has published the record, or the members report
+	// them to the author.
 	Quotas *SealQuotas `json:"quotas,omitempty"`
 	// Reports has one element for each member if this client is the author, and is empty otherwise.
 	Reports []MemberReport `json:"reports,omitempty"`
@@ -109,6 +109,9 @@ func (c *Client) sealStatus(
 		status.Quota = c.Quota(ctx, s)
 		return status
 	}
+	if status.Quotas == nil {
+		status.Quotas, _ = agreedQuotas(c.SealUsage(ctx, s)) // The confirmations name a failure.
+	}
 	c.event(ctx, Event{Phase: "ask the members to confirm", Detail: s.Name})
 	status.Reports = make([]MemberReport, len(s.Members))
 	inParallel(s.Members, func(i int, member abi.Address) {
@@ -123,29 +126,16 @@ func (c *Client) sealStatus(
 
 // confirmSeal completes the report of the member at report.Address.
 func (c *Client) confirmSeal(ctx context.Context, s *seal.Signed, report *MemberReport) error {
-	conn, err := c.dialMember(ctx, report.Address)
+	resp, err := c.callConfirm(ctx, s, report.Address, false)
 	if err != nil {
 		return err
-	}
-	defer conn.close()
-	digest := s.Digest()
-	resp, err := conn.calls.ConfirmSeal(ctx, &cerberusv1.ConfirmSealRequest{
-		Call: &cerberusv1.SealCall{Name: s.Name, SealDigest: digest[:], Member: report.Address[:]},
-	})
-	if err != nil {
-		return wrapRPC("confirm the seal", err)
 	}
 	if !s.Confirmed(report.Address, resp.GetSignature()) {
 		return fmt.Errorf("%w: the confirmation is not signed by the member", ErrVerification)
 	}
-	report.Confirmed, report.Asked = true, map[abi.Address]uint64{}
-	for _, count := range resp.GetCounts() {
-		if account := count.GetAccount(); len(account) == abi.AddressBytes {
-			report.Asked[abi.Address(account)] = count.GetQuestions()
-		} else {
-			report.AskedByAnybody = count.GetQuestions()
-		}
-	}
+	report.Confirmed, report.Asked = true, byAccount(resp.GetCounts())
+	report.AskedByAnybody = report.Asked[abi.Address{}]
+	delete(report.Asked, abi.Address{})
 	return nil
 }
 

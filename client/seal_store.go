@@ -13,7 +13,7 @@ import (
 	"github.com/cerberus-host/cerberus/internal/seal"
 )
 
-// authoredFormat is the format of the files [authored] and [secretHistory].
+// authoredFormat is the format of the files [authored], [secretHistory] and [orderBook].
 const authoredFormat = 1
 
 // authored is the author's stored record of one seal in one cluster, in seals/ID.json. The
@@ -25,6 +25,8 @@ type authored struct {
 	Serial uint64 `json:"serial"`
 	// Published is nil before the first record was published, and after the seal was removed.
 	Published *publishedSeal `json:"published,omitempty"`
+	// Pending is a record that was sent without a response. It applies if the cluster has it.
+	Pending *publishedSeal `json:"pending,omitempty"`
 
 	// path is the file's name without its extension.
 	path string
@@ -51,6 +53,13 @@ type publishedSeal struct {
 	Valid    time.Duration `json:"valid_ns"`
 	// Recipients has one element for each member. It lets the author sign while a member is absent.
 	Recipients []seal.Recipient `json:"recipients"`
+	// VersionOf is the seal of which this is a kept version, or else its own name. It is empty if
+	// another store or an earlier release began the seal.
+	VersionOf string `json:"version_of,omitempty"`
+	// Renewable is false in the records of releases without automatic renewal.
+	Renewable bool `json:"renewable,omitempty"`
+	// Orders lists the sales that Quotas include, and that may still be incomplete.
+	Orders []string `json:"orders,omitempty"`
 }
 
 // secretHistory records the disclosures by one secret's envelopes in one cluster, under any name.
@@ -155,6 +164,9 @@ func (h *secretHistory) addHolders(members []abi.Address) error {
 // Raising the quota to 90 is accepted. Moving the quota of 80 to another member is refused,
 // because the two could give 160 answers.
 //
+// A record that adds no answers is always accepted, because a restored store can recover shares
+// beyond the limit.
+//
 // A refusal leaves h unchanged. After a success, the caller must store h before the envelope
 // leaves this machine. allowCopy ends the check for this secret, also for all later records.
 func (h *secretHistory) grant(r *seal.Record, q seal.Quotas, inputs uint64, allowCopy bool) error {
@@ -162,25 +174,35 @@ func (h *secretHistory) grant(r *seal.Record, q seal.Quotas, inputs uint64, allo
 		h.Granted, h.AllowCopy = nil, true
 		return nil
 	}
-	granted := map[abi.Address]seal.Quotas{}
-	maps.Copy(granted, h.Granted)
+	next := secretHistory{Granted: maps.Clone(h.Granted)}
 	for _, member := range r.Members {
-		shares := r.Shares(q, member)
-		shares.Anybody = max(shares.Anybody, granted[member].Anybody)
-		for account, n := range granted[member].Accounts {
-			shares.Accounts[account] = max(shares.Accounts[account], n)
-		}
-		granted[member] = shares
+		next.raise(member, r.Shares(q, member))
 	}
-	var total uint64
-	for _, shares := range granted {
-		total += shares.Total()
-	}
-	if total > inputs {
+	if total := next.total(); total > max(inputs, h.total()) {
 		return fmt.Errorf("%w: the model is linear in %d inputs, so about as many answers make a copy, "+
 			"and its quotas so far allow %d: lower them, or accept that with --allow-copy", ErrUsage,
 			inputs, total)
 	}
-	h.Granted = granted
+	h.Granted = next.Granted
 	return nil
+}
+
+// raise increases the shares that are recorded for a member to at least q.
+func (h *secretHistory) raise(member abi.Address, q seal.Quotas) {
+	if h.Granted == nil {
+		h.Granted = map[abi.Address]seal.Quotas{}
+	}
+	old, accounts := h.Granted[member], map[abi.Address]uint64{}
+	maps.Copy(accounts, old.Accounts)
+	for account, n := range q.Accounts {
+		accounts[account] = max(accounts[account], n)
+	}
+	h.Granted[member] = seal.Quotas{Accounts: accounts, Anybody: max(old.Anybody, q.Anybody)}
+}
+
+func (h *secretHistory) total() (answers uint64) {
+	for _, shares := range h.Granted {
+		answers += shares.Total()
+	}
+	return answers
 }

@@ -28,6 +28,8 @@ func (c *Client) SendSeal(ctx context.Context, req *cerberusv1.PublishSealReques
 const (
 	authoredSample = "testdata/formats/v1/seal-terms.json"
 	historySample  = "testdata/formats/v1/seal-history.json"
+	pendingSample  = "testdata/formats/v1/seal-pending.json"
+	ordersSample   = "testdata/formats/v1/seal-orders.json"
 	sealPinsSample = "testdata/formats/v1/seals.lock"
 )
 
@@ -44,6 +46,13 @@ func TestStoredSealFormats(t *testing.T) {
 				Recipients: []seal.Recipient{{Member: abi.Address{6}, Text: "age1pq1", Signature: []byte{7}}},
 			},
 		}, new(authored)},
+		pendingSample: {&authored{
+			Format:  authoredFormat,
+			Pending: &publishedSeal{VersionOf: "risk", Renewable: true, Orders: []string{"A-1"}},
+		}, new(authored)},
+		ordersSample: {&orderBook{Format: authoredFormat, ReadMS: 9, Orders: map[string]storedOrder{
+			"A-1": {abi.Address{1}, "5 questions to risk, order A-1", true, "0.05", new(uint64(3))},
+		}}, new(orderBook)},
 		historySample: {&secretHistory{
 			Format: authoredFormat, Holders: []abi.Address{{6}}, AllowCopy: true,
 			Granted: map[abi.Address]seal.Quotas{{6}: quotas},

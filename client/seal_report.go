@@ -1,0 +1,123 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/seal"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+)
+
+// SealUsage is a member's report to the author of a seal.
+type SealUsage struct {
+	Member abi.Address
+	// Err is the reason for which the member has not reported. The fields below are then empty.
+	Err error
+	// Quotas are those of the seal's current record.
+	Quotas SealQuotas
+	// Seals are the seal and all others that have shared a key or model with one of them at this
+	// member, each by the digest that its receipts have in place of a module.
+	Seals []abi.Digest
+	// Asked has the questions that the member has counted for Seals, under all their keys or models.
+	// The zero address is the pool.
+	Asked map[abi.Address]uint64
+
+	// current is the part of Asked under the seal's current secret.
+	current map[abi.Address]uint64
+}
+
+// SealUsage asks each member of a seal for its report, even if the seal has expired. The client
+// must be the author, and the seal a result of this client.
+func (c *Client) SealUsage(ctx context.Context, s *Seal) []SealUsage {
+	return c.sealUsage(ctx, s.signed)
+}
+
+func (c *Client) sealUsage(ctx context.Context, s *seal.Signed) []SealUsage {
+	list := make([]SealUsage, len(s.Members))
+	_, err := c.connect(ctx, false)
+	inParallel(s.Members, func(i int, member abi.Address) {
+		if list[i] = (SealUsage{Member: member, Err: err}); err == nil {
+			list[i].Err = c.readUsage(ctx, s, &list[i])
+		}
+	})
+	return list
+}
+
+// readUsage completes the report of u.Member.
+func (c *Client) readUsage(ctx context.Context, s *seal.Signed, u *SealUsage) error {
+	resp, err := c.callConfirm(ctx, s, u.Member, true)
+	if err != nil {
+		return err
+	}
+	if len(resp.GetQuotas()) == 0 {
+		return fmt.Errorf("%w: member %s needs an upgrade to report quotas", ErrRefused, u.Member)
+	}
+	q := seal.Quotas{Accounts: byAccount(resp.GetQuotas())}
+	q.Anybody = q.Accounts[abi.Address{}]
+	delete(q.Accounts, abi.Address{})
+	if q.Validate() != nil || !s.Reported(u.Member, q, resp.GetSignature()) {
+		return fmt.Errorf("%w: the quotas are invalid or not signed by %s", ErrVerification, u.Member)
+	}
+	u.Quotas, u.Asked = SealQuotas(q), byAccount(resp.GetTotals())
+	u.current = byAccount(resp.GetCounts())
+	for _, id := range resp.GetSeals() {
+		if digest, err := abi.DigestFromBytes(id); err == nil {
+			u.Seals = append(u.Seals, digest)
+		}
+	}
+	return nil
+}
+
+func (c *Client) callConfirm(
+	ctx context.Context, s *seal.Signed, member abi.Address, reportOnly bool,
+) (*cerberusv1.ConfirmSealResponse, error) {
+	conn, err := c.dialMember(ctx, member)
+	if err != nil {
+		return nil, err
+	}
+	defer conn.close()
+	digest := s.Digest()
+	resp, err := conn.calls.ConfirmSeal(ctx, &cerberusv1.ConfirmSealRequest{
+		Call:       &cerberusv1.SealCall{Name: s.Name, SealDigest: digest[:], Member: member[:]},
+		ReportOnly: reportOnly,
+	})
+	return resp, wrapRPC("confirm the seal", err)
+}
+
+// byAccount returns quotas or counts as a map, with the pool under the zero address.
+func byAccount[T interface {
+	GetAccount() []byte
+	GetQuestions() uint64
+}](list []T) map[abi.Address]uint64 {
+	m := map[abi.Address]uint64{}
+	for _, item := range list {
+		var account abi.Address
+		copy(account[:], item.GetAccount())
+		m[account] = min(item.GetQuestions(), seal.QuotaMax)
+	}
+	return m
+}
+
+// agreedQuotas returns the quotas on which all reporting members agree. They read the same
+// envelope, so one report suffices, unless another member knows of a newer record.
+func agreedQuotas(reports []SealUsage) (q *SealQuotas, err error) {
+	for _, u := range reports {
+		switch {
+		case refusedFor(u.Err, "seal_replaced"):
+			return nil, u.Err
+		case u.Err != nil:
+			err = errors.Join(err, u.Err)
+		case q == nil:
+			q = &u.Quotas
+		case q.Anybody != u.Quotas.Anybody || !maps.Equal(q.Accounts, u.Quotas.Accounts):
+			return nil, fmt.Errorf("%w: the members report different quotas", ErrVerification)
+		}
+	}
+	if q == nil {
+		return nil, err
+	}
+	return q, nil
+}
