@@ -22,6 +22,8 @@ const (
 	// covered.
 	WarningQuota   = "quota"
 	WarningBalance = "balance"
+	// WarningExpiry means that a seal is in its last week. Values: name, last_day.
+	WarningExpiry = "expiry"
 )
 
 // A Warning describes a change or a limit that the user should know before paying.
@@ -108,6 +110,7 @@ func (g *Gateway) confirm(ctx context.Context, b Priced, questions int, p client
 			e.limit(WarningBalance, uint64(free/price), "your balance of "+free.String()+" units")
 		}
 	}
+	e.Warnings = append(e.Warnings, g.expiryWarnings(ctx, b.seal)...)
 	if err := g.options.Confirm(ctx, e); err != nil {
 		return err
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
@@ -105,7 +106,18 @@ func TestWarningsComeBeforePayment(t *testing.T) {
 	}
 	r.wantSpent(g, "0.028")
 
-	// A later process learns of it too, even if the model has a new name.
+	// So is a seal's last day.
+	_, err = r.admin.SetSeal(t.Context(), "risk", client.SealTerms{Valid: 1})
+	r.check(err)
+	g, r.refuse = r.gateway(options), "0.002"
+	for _, want := range []string{"2 at 0.002 expiry", "2 at 0.002"} {
+		_, _ = g.Rows(t.Context(), riskTable(2)) // declined
+		r.want(want)
+	}
+	_, err = r.admin.SetSeal(t.Context(), "risk", client.SealTerms{Valid: 100 * time.Hour})
+	r.check(err)
+
+	// A later process learns of the rise too, even if the model has a new name.
 	copied, err := r.admin.CopySeal(t.Context(), "risk", "kept")
 	r.check(err)
 	r.setPrice(uint64(copied.Brain), "0.4")

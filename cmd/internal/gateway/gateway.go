@@ -39,6 +39,8 @@ type Gateway struct {
 	lists   openLists
 	// prices has the result of [Gateway.knownPrice] by name.
 	prices sync.Map
+	// expiries has the last day of each seal whose expiry was announced, by name.
+	expiries sync.Map
 
 	mu     sync.Mutex
 	brains map[string]*slot

@@ -146,7 +146,7 @@ func (g *Gateway) Screen(ctx context.Context, b Batch) (_ *Screening, err error)
 	if err != nil {
 		return nil, err
 	}
-	priced := Priced{Name: l.Name()}
+	priced := Priced{Name: l.Name(), seal: l.Seal()}
 	if questions > 0 { // a record can have all answers already
 		priced.Price = l.Price()
 	}

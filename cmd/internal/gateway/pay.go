@@ -35,9 +35,14 @@ type Priced struct {
 	// client's quota for a seal, or nil if that is unknown.
 	Table bool
 	Quota *client.Quota
+
+	// seal is nil for a public Brain.
+	seal *client.Seal
 }
 
-func priced(b *client.Brain) Priced { return Priced{Name: b.Name(), Price: b.Price(), Brain: b} }
+func priced(b *client.Brain) Priced {
+	return Priced{Name: b.Name(), Price: b.Price(), Brain: b, seal: b.Seal()}
+}
 
 // Pay returns b with a payer and a price limit, for a caller that uses the Brain itself. It fails
 // unless the budget covers the number of questions now, but reserves nothing: each task or voucher

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
@@ -98,4 +99,21 @@ func (g *Gateway) unlessList(ctx context.Context, ref string, err error) error {
 		}
 	}
 	return err
+}
+
+// expiryWarnings warns of a seal that expires soon, once for each last day. s may be nil.
+func (g *Gateway) expiryWarnings(ctx context.Context, s *client.Seal) []Warning {
+	if s == nil {
+		return nil
+	}
+	day := s.LastDay.Format(time.DateOnly)
+	if warned, _ := g.expiries.Load(s.Name); warned == day || !g.client.ExpiresSoon(ctx, s) {
+		return nil
+	}
+	g.expiries.Store(s.Name, day)
+	return []Warning{{
+		Code: WarningExpiry, Values: map[string]string{"name": s.Name, "last_day": day},
+		Text: fmt.Sprintf("the seal of %s expires after %s (UTC); ask its author to renew it", s.Name,
+			day),
+	}}
 }
