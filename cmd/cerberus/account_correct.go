@@ -31,8 +31,8 @@ They cease to exist, or, with --to-fund, go to the fund.`
 
 // correctFlags are the flags of correct.
 type correctFlags struct {
-	note        string
-	yes, toFund bool
+	note, amount string
+	yes, toFund  bool
 }
 
 // plannedCorrection is a correction with its description for the admin.
@@ -83,6 +83,7 @@ func newAccountCorrect(g *globals) *cobra.Command {
 	}
 	g.addWait(c)
 	c.Flags().StringVar(&f.note, "note", "", "reason, recorded in the new receipt (required)")
+	c.Flags().StringVar(&f.amount, "amount", "", "reverse at most this many `units` of an issue")
 	c.Flags().BoolVar(&f.yes, "yes", false, "do not ask for confirmation")
 	c.Flags().BoolVar(&f.toFund, "to-fund", false, "return the units of an issue to the fund")
 	return c
@@ -99,6 +100,9 @@ func (f *correctFlags) plan(
 	}
 	if v.Receipt.Kind == receipt.Issue {
 		return f.planReversal(ctx, o, b, v)
+	}
+	if f.amount != "" {
+		return nil, usagef("--amount applies only to an issue of units, which receipt %d is not", number)
 	}
 	if f.toFund {
 		return nil, usagef("--to-fund applies only to an issue of units, which receipt %d is not", number)
@@ -181,11 +185,19 @@ func (f *correctFlags) planReversal(
 		return nil, err
 	}
 	proof.ToFund = f.toFund
-	amount := min(free, issued)
+	limit := issued
+	if f.amount != "" {
+		if limit, err = typedAmount(f.amount); err != nil {
+			return nil, usagef("--amount: %w", err)
+		}
+	}
+	amount := min(free, issued, limit)
 	what := fmt.Sprintf("%s of the %s units that receipt %d issued", amount, issued, b.Number)
 	question := fmt.Sprintf("%s loses %s", from, what)
-	if amount < issued {
+	if amount < min(issued, limit) {
 		question += "\nIt has no more free units, and the rest cannot be taken back later"
+	} else if amount < issued {
+		question += "\nThe rest cannot be taken back later"
 	}
 	return &plannedCorrection{&cerberusv1.CorrectUnitsRequest{
 		Receipt: b.Number, Note: f.note, Reversal: proof,

@@ -31,7 +31,8 @@ request it. See "cerberus setup --help" to generate a setup.
 
 With --vendor, the node sells the answers of your seals. Your account becomes its
 admin, may seal models to it and receives its earnings. A cluster without prices
-gets the payment rules "vendor", and --credit is 1000000. See docs/SELLING.md.
+gets the payment rules "vendor", and --credit is 1000000. The node renews your
+seals, except those with a --valid other than 40d. See docs/SELLING.md.
 
 Each other setting below is also an environment variable and a key in the
 configuration file: --data-dir is CERBERUS_DATA_DIR and "data_dir". Flags
@@ -146,9 +147,11 @@ func newNode(g *globals) *cobra.Command {
 		}
 		defer func() { err = errors.Join(err, closeNode(n)) }()
 		if started(); *vendor {
-			if err := g.useVendorTerms(c.Context(), n); err != nil {
+			stop, err := g.startVendor(c.Context(), n, cfg)
+			if err != nil {
 				return err
 			}
+			defer stop()
 		}
 		if err := g.announceNode(n, cfg); err != nil {
 			return err

@@ -4,14 +4,19 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net"
 	"slices"
+	"sync"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/config"
+	"github.com/cerberus-host/cerberus/host/telemetry"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -19,6 +24,9 @@ import (
 // vendorCredit replaces the default --credit. Quotas already bound a client's questions, and a
 // small credit would shorten the blocks of an expensive model.
 const vendorCredit = 1_000_000 * typed.Unit
+
+// renewalInterval is how often a vendor's node looks for seals to renew.
+const renewalInterval = 10 * time.Minute
 
 // vendorConfig is the configuration of "node --vendor". It adds the user's account to the admins
 // and the authors of seals, and lets it receive the node's earnings unless --account names another.
@@ -56,19 +64,71 @@ func (g *globals) vendorConfig(c *cobra.Command, flags *nodeFlags) (config.Confi
 	return cfg, nil
 }
 
-// useVendorTerms gives a cluster without prices the terms "vendor". It also pins the node for the
-// user's client, in place of an earlier one at its address.
-func (g *globals) useVendorTerms(ctx context.Context, n *host.Node) (err error) {
+// startVendor prepares the cluster of "node --vendor", and renews the user's seals until stop is
+// called. It also pins the node for the user's client, in place of an earlier one at its address.
+func (g *globals) startVendor(
+	ctx context.Context, n *host.Node, cfg config.Config,
+) (stop func(), _ error) {
+	log, err := telemetry.NewLogger(g.err, cfg.LogFormat, cfg.LogLevel)
+	if err != nil {
+		return nil, err
+	}
 	own := *g
-	own.node, own.accept, own.wait = nodeURL(n), true, 0
+	own.node, own.accept, own.wait, own.quiet = nodeURL(n), true, 0, true
 	if a, ok := n.Addr().(*net.TCPAddr); ok && a.IP.IsUnspecified() {
 		own.node = fmt.Sprintf("http://127.0.0.1:%d", a.Port)
 	}
 	o, err := own.openReady(ctx)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	defer func() { err = errors.Join(err, o.close(ctx)) }()
+	if _, admin, err := adminRoles(ctx, o); err == nil && !admin {
+		log.WarnContext(ctx, "this home is not the cluster's: its account is no admin, and can neither "+
+			"sell nor invoice; restart with the original --home or its backup", "account", o.Address())
+	}
+	if err := useVendorTerms(ctx, o); err != nil {
+		return nil, errors.Join(err, o.close(ctx))
+	}
+	running, cancel := context.WithCancel(ctx)
+	var wg sync.WaitGroup
+	wg.Go(func() {
+		for running.Err() == nil {
+			err := own.lockSeals(running, func() error { return renewSeals(running, o.Client, log) })
+			if err != nil && running.Err() == nil {
+				log.WarnContext(ctx, "renewing the seals failed", "error", err)
+			}
+			select {
+			case <-time.After(renewalInterval):
+			case <-running.Done():
+			}
+		}
+	})
+	return func() {
+		cancel()
+		wg.Wait()
+		_ = o.close(ctx) // The client has nothing left to save.
+	}, nil
+}
+
+// renewSeals renews the user's seals that are due. The caller must hold the lock on them.
+func renewSeals(ctx context.Context, c *client.Client, log *slog.Logger) error {
+	ctx, cancel := context.WithTimeout(ctx, renewalInterval)
+	defer cancel()
+	due, failed := c.DueSeals(ctx)
+	for _, s := range due {
+		renewed, err := c.SetSeal(ctx, s.Name, client.SealTerms{})
+		if err != nil {
+			failed = errors.Join(failed, fmt.Errorf("%s: %w", s.Name, err))
+			continue
+		}
+		log.InfoContext(ctx, "renewed a seal", "seal", s.Name,
+			"last_day", renewed.LastDay.Format(time.DateOnly))
+	}
+	return failed
+}
+
+// useVendorTerms gives a cluster without prices the terms "vendor".
+func useVendorTerms(ctx context.Context, o *opened) error {
 	network, err := o.Network(ctx)
 	if err != nil || network.GetTerms().GetPaidOn() != cerberusv1.PaidOn_PAID_ON_UNSPECIFIED {
 		return err

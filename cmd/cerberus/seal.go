@@ -33,7 +33,7 @@ func newSeal(g *globals) *cobra.Command {
 			"  cerberus ask watch \"Acme Trading\"",
 	}
 	c.AddCommand(newListBuild(g), newSealPublish(g), newSealSell(g), newSealShow(g), newSealSet(g),
-		newSealRemove(g))
+		newSealReconcile(g), newSealRemove(g))
 	return c
 }
 
@@ -49,7 +49,8 @@ members, quotas and price unless flags change them. A price takes effect a
 moment after the quotas, so set it first if no question may be free.
 
 A new model replaces the old one, and each client must accept it. With
---keep-previous, the old one stays available under a second name.
+--keep-previous, the old one stays available under a second name, which sales
+and renewals then cover.
 
 The command fails if a member has not confirmed the seal, which is published
 nevertheless.`
@@ -70,6 +71,7 @@ func newSealPublish(g *globals) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			terms.Warn = func(text string) { fmt.Fprintln(g.err, "warning:", plain(text)) }
 			return g.publishSeal(c, args[0], model, previous, terms)
 		},
 	}
@@ -108,7 +110,7 @@ func (g *globals) publishSeal(
 	if err != nil {
 		return err
 	}
-	return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
+	return g.withSealLock(func(ctx context.Context, o *opened, _ []string) error {
 		status, err := publish(ctx, o)
 		if err != nil {
 			return sealAdvice(err)
@@ -193,7 +195,7 @@ func keepPrevious(
 	notice = fmt.Sprintf("replaced version %s; if the weights changed, the counts begin at 0; each "+
 		"client must accept the new model with --accept-new", cmp.Or(old, "unknown"))
 	if keep != "" {
-		if _, err := o.CopySeal(ctx, name, keep); err != nil {
+		if err := o.KeepSeal(ctx, name, keep); err != nil {
 			return "", fmt.Errorf("--keep-previous: %w", err)
 		}
 		notice += ", or ask " + keep + " for the old one"
@@ -216,7 +218,8 @@ func sealAdvice(err error) error {
 }
 
 const sealSetLong = `Set changes the members, quotas or price of your seal, and renews it in any case.
-It needs the --home with which the seal was published.
+It also renews the seal's kept versions. It needs the --home with which the seal
+was published, or a backup of it: the members supply newer quotas.
 
 A quota is a total that includes the questions already asked. Removing a member
 of a list needs a new key: run "cerberus seal build" with --new-key, and publish
@@ -239,12 +242,8 @@ func newSealSet(g *globals) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
-				status, err := o.SetSeal(ctx, args[0], terms)
-				if err != nil {
-					return err
-				}
-				return g.printPublishedSeal(ctx, o, status)
+			return g.withSealLock(func(ctx context.Context, o *opened, _ []string) error {
+				return g.setSeal(ctx, o, args[0], terms)
 			})(c, nil)
 		},
 	}
@@ -289,7 +288,7 @@ func newSealRemove(g *globals) *cobra.Command {
 	c := &cobra.Command{
 		Use: "remove NAME", Short: "Remove a seal from the cluster (authors, admins)",
 		Long: sealRemoveLong, Example: "  cerberus seal remove watch", Args: cobra.ExactArgs(1),
-		RunE: g.withClient(func(ctx context.Context, o *opened, args []string) error {
+		RunE: g.withSealLock(func(ctx context.Context, o *opened, args []string) error {
 			unconfirmed, err := o.RemoveSeal(ctx, args[0])
 			if err != nil {
 				return err

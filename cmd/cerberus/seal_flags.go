@@ -23,6 +23,7 @@ const (
 type sealFlags struct {
 	name, valid, price string
 	quotasFrom         string
+	versionOf          string
 	members, allow     []string
 	brain              uint16
 	allowCopy          bool
@@ -36,6 +37,8 @@ func (f *sealFlags) add(c *cobra.Command) {
 		"account, anybody=N for all others together, ADDRESS=anybody to make it one of those")
 	flags.StringVar(&f.quotasFrom, "quotas-from", "",
 		"take over the seal's quotas from the cluster with this `ID`; counts begin at 0")
+	flags.StringVar(&f.versionOf, "version-of", "",
+		"let the sales and renewals of the seal with this `name` cover this one")
 	flags.StringVar(&f.valid, "valid", "", "`days` until the seal expires (default: as before, or 40d)")
 	flags.StringVar(&f.price, "price", "", "price of a question in `units`; 0 for free")
 	flags.Uint16Var(&f.brain, "brain", 0,
@@ -52,7 +55,7 @@ func addAllowCopy(c *cobra.Command, allow *bool) {
 func (f *sealFlags) parse() (client.SealTerms, error) {
 	terms := client.SealTerms{
 		Name: f.name, Brain: abi.BrainID(f.brain), AllowCopy: f.allowCopy,
-		Allow: map[abi.Address]uint64{}, QuotasFrom: f.quotasFrom,
+		Allow: map[abi.Address]uint64{}, QuotasFrom: f.quotasFrom, VersionOf: f.versionOf,
 	}
 	for _, text := range f.members {
 		member, err := abi.ParseAddress(text)

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,9 +13,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
-	"github.com/cerberus-host/cerberus/internal/order"
 	"github.com/cerberus-host/cerberus/internal/seal"
-	"github.com/cerberus-host/cerberus/proofs/typed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -22,32 +21,35 @@ const sealSellLong = `Sell lets a client ask a number of further questions. It a
 client's quota, issues the units that pay for them at the current price, and
 grants the client role. It then prints the command that the client runs.
 
+The sale also covers each kept version at which the client has a quota. Running
+the command twice sells twice, unless both have the same --order: the second run
+then performs only the steps that the first one did not.
+
 You must be the seal's author and an admin of the cluster. Each row of a table
-is one question. Running the command twice sells twice. Units are not money:
-collect the payment yourself, and invoice it from "cerberus account export".`
+is one question. Units are not money: collect the payment yourself, and invoice
+it from "cerberus account export".`
 
 // A sale is the result of "seal sell".
 type sale struct {
-	Seal      string      `json:"seal"`
-	Client    abi.Address `json:"client"`
-	Questions uint64      `json:"questions"`
-	// Quota is the client's total, including earlier sales.
-	Quota uint64 `json:"quota"`
-	// Units were issued under Receipt. A free seal has neither.
-	Units   string  `json:"units,omitempty"`
-	Receipt *uint64 `json:"receipt,omitempty"`
+	*client.Sold
+
+	// Quota is the client's total, including earlier sales, and Kept has those of kept versions.
+	Quota uint64            `json:"quota"`
+	Kept  map[string]uint64 `json:"kept,omitempty"`
 	// Command is the client's command for a table.
 	Command string `json:"command"`
 }
 
 func newSealSell(g *globals) *cobra.Command {
-	var allowCopy bool
+	var s client.Sale
 	c := &cobra.Command{
 		Use: "sell NAME ADDRESS QUESTIONS", Short: "Give a client a quota and the units for it (vendors)",
 		Long: sealSellLong, Example: "  cerberus seal sell risk 0x9e…41 10000", Args: cobra.ExactArgs(3),
 	}
 	c.RunE = func(c *cobra.Command, args []string) (err error) {
-		s := &sale{Seal: args[0]}
+		if s.Seal = args[0]; s.Order == "" && c.Flags().Changed("order") {
+			return usagef("--order is empty: give the order's ID")
+		}
 		if s.Client, err = abi.ParseAddress(args[1]); err != nil {
 			return usagef("%w; the client's `cerberus role whoami` prints its address", err)
 		}
@@ -55,82 +57,59 @@ func newSealSell(g *globals) *cobra.Command {
 		if err != nil || s.Questions == 0 || s.Questions > seal.QuotaMax {
 			return usagef("invalid number of questions %.20q: write one such as 10000", args[2])
 		}
-		return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
-			status, err := s.run(ctx, o, allowCopy)
-			if err != nil {
-				return err
-			}
-			o.progress.done()
-			return errors.Join(g.printSale(s), unconfirmedError(status))
+		return g.withSealLock(func(ctx context.Context, o *opened, _ []string) error {
+			return g.sell(ctx, o, s)
 		})(c, nil)
 	}
 	g.addWait(c)
-	addAllowCopy(c, &allowCopy)
+	addAllowCopy(c, &s.AllowCopy)
+	c.Flags().StringVar(&s.Order, "order", "", "`ID` of the order, which makes a repetition harmless")
 	return c
 }
 
-// run makes the sale. The steps that can be refused or repeated come first, and an error in the
-// last one names the command that completes the sale.
-func (s *sale) run(ctx context.Context, o *opened, allowCopy bool) (*client.SealStatus, error) {
-	status, err := o.SealStatus(ctx, s.Seal)
+func (g *globals) sell(ctx context.Context, o *opened, s client.Sale) error {
+	if _, admin, err := adminRoles(ctx, o); !admin {
+		return cmp.Or(err, fmt.Errorf("%w: only an admin can admit a client and issue units, and %s is "+
+			"none; check --home, or set the quota with `cerberus seal set NAME --allow ADDRESS=N` and ask "+
+			"an admin for `cerberus role grant` and `cerberus network issue`", client.ErrRefused,
+			o.Address()))
+	}
+	sold, err := o.Sell(ctx, s)
 	if err != nil {
-		return nil, err
-	}
-	price, _ := typed.ParseAmount(status.Price) // A free seal has none.
-	units, ok := order.Times(s.Questions, uint64(price))
-	switch {
-	case !ok:
-		return nil, usagef("%d questions cost more units than a cluster can have", s.Questions)
-	case s.Client == status.Author:
-		return nil, usagef("%s is the author's address; pass the client's", s.Client)
-	}
-	if err := checkAdmin(ctx, o); err != nil {
-		return nil, err
-	}
-	if s.Seal, s.Quota = status.Name, s.Questions; status.Quotas != nil { // Otherwise SetSeal fails.
-		s.Quota += status.Quotas.Accounts[s.Client]
-	}
-	status, err = o.SetSeal(ctx, s.Seal, client.SealTerms{
-		Allow: map[abi.Address]uint64{s.Client: s.Quota}, AllowCopy: allowCopy,
-	})
-	if err != nil {
-		return nil, err
-	}
-	rest := []string{fmt.Sprintf("`cerberus role grant %s client`", s.Client)}
-	err = o.SetRole(ctx, s.Client, cerberusv1.Role_ROLE_CLIENT, true)
-	if units > 0 {
-		s.Units = typed.Amount(units).String()
-		rest = append(rest, fmt.Sprintf("`cerberus network issue %s %s`", s.Client, s.Units))
-	}
-	if err == nil && units > 0 {
-		rest, s.Receipt = rest[1:], new(uint64)
-		*s.Receipt, err = o.IssueUnits(ctx, &cerberusv1.IssueUnitsRequest{
-			To: s.Client[:], Amount: s.Units, Note: counted(int(s.Questions), "question") + " to " + s.Seal,
-		})
-	}
-	if err != nil {
-		return nil, fmt.Errorf("%w; the quota was raised, so do not sell again, but check `cerberus "+
-			"account statement %s` and run %s", err, s.Client, strings.Join(rest, " and "))
-	}
-	s.Command = clientCommand(ctx, o, status.Seal)
-	return status, nil
-}
-
-// checkAdmin refuses an author that cannot complete a sale.
-func checkAdmin(ctx context.Context, o *opened) error {
-	roles, err := o.Roles(ctx)
-	if err != nil && !errors.Is(err, client.ErrRefused) {
 		return err
 	}
-	for _, a := range roles.GetAccounts() {
-		if self := o.Address(); string(a.GetAddress()) == string(self[:]) &&
-			slices.Contains(a.GetRoles(), cerberusv1.Role_ROLE_ADMIN) {
-			return nil
+	command := clientCommand(ctx, o, sold.Seals[0].Seal)
+	kept, _ := o.KeptSeals(ctx, sold.Seal) // The sale is complete without the notice.
+	o.progress.done()
+	if err := cmp.Or(g.printSale(sold, command), g.noticeUncovered(sold.Seal, kept)); err != nil {
+		return err
+	}
+	for _, status := range sold.Seals {
+		if err := unconfirmedError(status); err != nil {
+			err = fmt.Errorf("the sale is complete and must not be repeated, but a member's share of the "+
+				"quota is unavailable until it responds: %w", err)
+			if s.Order == "" {
+				return err
+			}
+			fmt.Fprintln(g.err, "warning:", err)
 		}
 	}
-	return fmt.Errorf("%w: only an admin can admit a client and issue units, and %s is none; check "+
-		"--home, or set the quota with `cerberus seal set NAME --allow ADDRESS=N` and ask an admin for "+
-		"`cerberus role grant` and `cerberus network issue`", client.ErrRefused, o.Address())
+	return nil
+}
+
+// adminRoles returns the cluster's roles, and reports whether the user is an admin.
+func adminRoles(ctx context.Context, o *opened) (*cerberusv1.ListRolesResponse, bool, error) {
+	roles, err := o.Roles(ctx)
+	if errors.Is(err, client.ErrRefused) {
+		err = nil
+	}
+	return roles, hasRole(roles, o.Address(), cerberusv1.Role_ROLE_ADMIN), err
+}
+
+func hasRole(roles *cerberusv1.ListRolesResponse, who abi.Address, role cerberusv1.Role) bool {
+	return slices.ContainsFunc(roles.GetAccounts(), func(a *cerberusv1.Account) bool {
+		return string(a.GetAddress()) == string(who[:]) && slices.Contains(a.GetRoles(), role)
+	})
 }
 
 // clientCommand returns the command with which a client asks a seal about a table. It pins a
@@ -158,12 +137,26 @@ func clientCommand(ctx context.Context, o *opened, s *client.Seal) string {
 	return command
 }
 
-func (g *globals) printSale(s *sale) error {
+func (g *globals) printSale(sold *client.Sold, command string) error {
+	quota := func(of *client.SealStatus) uint64 {
+		return cmp.Or(of.Quotas, new(client.SealQuotas)).Accounts[sold.Client]
+	}
+	s := sale{sold, quota(sold.Seals[0]), map[string]uint64{}, command}
+	text := fmt.Sprintf("sold %s to %s to %s, whose quota is now %d\n",
+		counted(int(s.Questions), "question"), s.Seal, s.Client, s.Quota)
+	if s.Repeated {
+		text = "nothing has changed: order " + s.Order + " has already " + text
+	}
+	for _, kept := range s.Seals[1:] {
+		if n := quota(kept); n > 0 {
+			s.Kept[kept.Name] = n
+			text += fmt.Sprintf("its quota for the kept version %s is now %d, at %s units each\n",
+				kept.Name, n, cmp.Or(kept.Price, "0"))
+		}
+	}
 	if g.json {
 		return g.printJSON(s)
 	}
-	text := fmt.Sprintf("sold %s to %s to %s, whose quota is now %d\n",
-		counted(int(s.Questions), "question"), s.Seal, s.Client, s.Quota)
 	if s.Receipt != nil {
 		text += fmt.Sprintf("issued %s units to pay for them (receipt %d)\n", s.Units, *s.Receipt)
 	}

@@ -1,0 +1,142 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/billing"
+	"github.com/cerberus-host/cerberus/proofs/typed"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+)
+
+const sealReconcileLong = `Reconcile compares, for each buyer, the rows that the members have counted with
+the rows on all invoices, and the balance with the price of the unused quota. It
+covers all versions of the seal, and other names that share their counts.
+
+It changes nothing, and prints the commands that repair a balance or a role. Rows
+are invoiced when their session ends, which can take ten minutes or more. You
+must be the seal's author and an admin of the cluster.`
+
+// A reconciliation is the result of "seal reconcile".
+type reconciliation struct {
+	// Seals names the current seals that it covers, beginning with the requested one.
+	Seals      []string         `json:"seals"`
+	Incomplete []string         `json:"incomplete"`
+	Buyers     []*billing.Buyer `json:"buyers"`
+}
+
+func newSealReconcile(g *globals) *cobra.Command {
+	c := &cobra.Command{
+		Use: "reconcile NAME", Short: "Compare each buyer's counts, invoices and balance (vendors)",
+		Long: sealReconcileLong, Example: "  cerberus seal reconcile risk", Args: cobra.ExactArgs(1),
+		RunE: g.withClient(func(ctx context.Context, o *opened, args []string) error {
+			r := new(reconciliation)
+			if err := r.run(ctx, o, args[0]); err != nil {
+				return err
+			}
+			o.progress.done()
+			return g.printReconciliation(r)
+		}),
+	}
+	g.addWait(c)
+	return c
+}
+
+func (r *reconciliation) run(ctx context.Context, o *opened, name string) error {
+	s, err := o.SealStatus(ctx, name)
+	if err != nil {
+		return err
+	}
+	roles, admin, err := adminRoles(ctx, o)
+	if !admin || s.Author != o.Address() {
+		return cmp.Or(err, fmt.Errorf("%w: only its author can reconcile %s, and only as an admin; "+
+			"check --home", client.ErrRefused, s.Name))
+	}
+	books := billing.NewReconciliation(s.Author)
+	if err := r.addReports(ctx, o, books, s.Seal); err != nil {
+		return err
+	}
+	if r.Buyers, err = books.Buyers(ctx, o.BookedReceipts); err != nil {
+		return err
+	}
+	r.Incomplete = books.Incomplete
+	price, _ := typed.ParseAmount(s.Price) // A free seal has none.
+	for _, b := range r.Buyers {
+		account, err := abi.ParseAddress(b.Client)
+		if err != nil {
+			continue // the pool
+		}
+		purse, err := o.Account(ctx, account)
+		balance, invalid := billing.QuantityOf(purse.GetFree()).Units()
+		if err := cmp.Or(err, invalid); err != nil {
+			return err
+		}
+		books.Advise(b, price, balance, roles.GetOpenToClients() ||
+			hasRole(roles, account, cerberusv1.Role_ROLE_CLIENT) ||
+			hasRole(roles, account, cerberusv1.Role_ROLE_ADMIN))
+	}
+	return nil
+}
+
+// addReports asks the members of a seal and of its kept versions, and then those of each seal that
+// a report covers, since it may have other members.
+func (r *reconciliation) addReports(
+	ctx context.Context, o *opened, books *billing.Reconciliation, s *client.Seal,
+) error {
+	kept, err := o.KeptSeals(ctx, s.Name)
+	if err != nil {
+		return err
+	}
+	add := func(s *client.Seal, quotas bool) {
+		r.Seals = append(r.Seals, s.Name)
+		for _, usage := range o.SealUsage(ctx, s) {
+			books.Add(s, usage, quotas)
+		}
+	}
+	add(s, true)
+	for _, s := range slices.Concat(kept.Covered, kept.Ending) {
+		add(s, true)
+	}
+	seals, err := o.Seals(ctx)
+	next := func(s *client.Seal) bool { return books.Covers(s) && !slices.Contains(r.Seals, s.Name) }
+	for i := slices.IndexFunc(seals, next); i >= 0; i = slices.IndexFunc(seals, next) {
+		add(seals[i], false)
+	}
+	return err
+}
+
+func (g *globals) printReconciliation(r *reconciliation) error {
+	if g.json {
+		return g.printJSON(r)
+	}
+	t := newTable("buyer", "quota", "counted", "invoiced", "refunded", "difference", "unused",
+		"needed", "balance")
+	notes := []string{"this covers all versions of " + strings.Join(r.Seals, ", ")}
+	for _, reason := range r.Incomplete {
+		notes = append(notes, "incomplete: "+plain(reason))
+	}
+	for _, b := range r.Buyers {
+		t.row(b.Client, b.Quota, b.Counted, b.Invoiced, b.Refunded, b.Difference, b.Unused, b.Needed,
+			b.Balance)
+		if b.Difference > 0 {
+			notes = append(notes, fmt.Sprintf("%s has %s without a paid receipt; invoice them yourself, "+
+				"unless they were free or asked in the last minutes", b.Client,
+				counted(int(b.Difference), "row")))
+		} else if b.Difference < 0 {
+			notes = append(notes, b.Client+" has paid for rows that are not in the counts; "+
+				"docs/reference/selling.md lists the causes")
+		}
+		if len(b.Repairs) > 0 {
+			notes = append(notes, "to match the role and balance of "+b.Client+" to its quota:\n  "+
+				strings.Join(b.Repairs, "\n  "))
+		}
+	}
+	return cmp.Or(t.print(g), g.printf("%s\n", strings.Join(notes, "\n")))
+}
