@@ -67,6 +67,15 @@ type SealOptions struct {
 // [ErrNoSeal] if there is none, also from a node that predates seals.
 func (c *Client) Seal(ctx context.Context, ref string, opts SealOptions) (_ *Seal, err error) {
 	defer c.closing(ctx, &err)
+	s, err := c.verifiedSeal(ctx, ref, opts)
+	// During a sale, another call can pin a newer record while this one is on its way.
+	for attempt := 1; errors.Is(err, ErrVerification) && attempt < attemptsMax; attempt++ {
+		s, err = c.verifiedSeal(ctx, ref, opts)
+	}
+	return s, err
+}
+
+func (c *Client) verifiedSeal(ctx context.Context, ref string, opts SealOptions) (*Seal, error) {
 	conn, err := c.connect(ctx, opts.AcceptNew)
 	if err != nil {
 		return nil, err

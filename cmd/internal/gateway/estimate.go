@@ -175,7 +175,8 @@ func (g *Gateway) watch(ctx context.Context, b Priced, p client.Payment) *priceW
 			return priceRoseError(b, price, p.MaxPrice,
 				"that exceeds the limit of "+p.MaxPrice+" (--max-price)")
 		}
-		if !g.budget.unlimited { // The call has reserved its cost at the earlier price.
+		// Without a limit, a program has agreed only to the cost that its call has reserved.
+		if !g.budget.unlimited && p.MaxPrice == "" {
 			return priceRoseError(b, price, b.Price, "to accept that, ask about the remaining rows again")
 		}
 		risen := Priced{Name: b.Name, Price: price.String(), Brain: b.Brain, Table: b.Table}

@@ -145,7 +145,8 @@ func TestPriceRisesWithinATable(t *testing.T) {
 		{name: "limit", budget: gateway.Unlimited, limit: "1", newRecord: true, asked: true, charged: "0.32"},
 		{name: "declined", budget: gateway.Unlimited, refuse: "0.002", asked: true, charged: "0.064"},
 		{name: "low limit", budget: gateway.Unlimited, limit: "0.001", charged: "0.064"},
-		{name: "program", budget: "1", limit: "1", newRecord: true, charged: "0.064"},
+		{name: "program", budget: "1", newRecord: true, charged: "0.064"},
+		{name: "program with a limit", budget: "1", limit: "1", asked: true, charged: "0.32"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			r := &reviewer{rig: newRig(t), refuse: test.refuse}

@@ -98,8 +98,8 @@ func (g *Gateway) reserve(
 //
 //   - For a sealed Brain with a price and a front end that confirms, it is the present price,
 //     and a [priceWatch] decides about a higher one. The watch is made before MaxPrice is
-//     lowered, so that it enforces the user's own limit. Under a limited budget it refuses every
-//     rise.
+//     lowered, so that it enforces the user's own limit. Under a limited budget and without such a
+//     limit, it refuses every rise.
 //   - Otherwise, under a limited budget, it is the present price too, because the cluster may
 //     charge a task up to the signed limit, which the reservation would not cover.
 //   - Otherwise it is the limit from [Gateway.terms], or the present price if there is none.

@@ -69,6 +69,8 @@ type Sheet struct {
 	rows     int
 	declined bool
 	notices  noticeSummary
+	// booked is the cost of all rows, including the refused ones.
+	booked typed.Amount
 }
 
 // Row is the answer to a row of a table.
@@ -111,7 +113,10 @@ func (g *Gateway) Rows(ctx context.Context, t Table) (*Sheet, error) {
 		var signed bool
 		paid, signed = r.release()
 		sheet.warn(table.Unassigned)
-		if paid > 0 && sheet.declined {
+		switch {
+		case sheet.declined && sheet.booked > 0 && b.Sealed() && err == nil:
+			sheet.Charged = sheet.booked.String() // Not every voucher is redeemed in full.
+		case sheet.declined && paid > 0:
 			sheet.Charged = paid.String()
 		}
 		return signed || sheet.rows > 0, err
@@ -219,7 +224,8 @@ func (t *Table) ask(
 // add counts the next row, and adds its price to the sum.
 func (s *Sheet) add(a csvask.Answer) (Row, error) {
 	row := Row{Index: s.rows, Answer: a, Error: Explain(a.Why)}
-	s.rows++
+	price, _ := parsePrice(a.Paid.Price) // The client has checked it.
+	s.rows, s.booked = s.rows+1, s.booked+price
 	if a.Result == nil {
 		s.declined = s.declined || errors.Is(a.Why, client.ErrNoAnswer)
 		if !errors.Is(a.Why, client.ErrNotAsked) {

@@ -24,6 +24,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/filelock"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway/csvask"
 	"github.com/cerberus-host/cerberus/cmd/internal/table/parquet"
 	"github.com/cerberus-host/cerberus/internal/atomicfile"
@@ -205,7 +206,7 @@ func (f *File) openData() error {
 		return usagef("--out: %w", err)
 	}
 	_ = f.data.Close() // It may be nil or closed.
-	if f.data = data; !tryLock(data) {
+	if f.data = data; !filelock.TryLock(data) {
 		return usagef("another process is writing %s; wait for it, or choose another --out", f.path)
 	}
 	return nil
