@@ -91,7 +91,8 @@ type Result struct {
 //
 // A sealed Brain answers without a task, too. Its answer is decrypted only if two members have
 // signed it ([OpenOptions.OneNode]). Members that lie together can hide parts of the secret key in
-// a score, so never let them see an answer, and never ask again or stop asking because of one.
+// a score, so keep scores from them, and do not ask again or stop asking because of one. For
+// exact trees and linear models they may see one decision for each row: see SECURITY.md.
 func (b *Brain) Ask(ctx context.Context, request []byte) (_ *Result, err error) {
 	defer b.client.closing(ctx, &err)
 	if b.language != nil {

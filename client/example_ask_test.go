@@ -168,7 +168,7 @@ func ExampleBrain_Ask_sealed() {
 	if err != nil {
 		panic(err)
 	}
-	// Never show the answer to the members: dishonest ones can hide parts of the secret key in it.
+	// Keep the score from the members: dishonest ones can hide parts of the secret key in it.
 	score, _ := result.Answer.Get("score")
 	fmt.Printf("%s (score %.1f), on %s\n", result.Answer.Label, score, result.Attestation)
 	// Output: yes (score 0.8), on the word of 1 member

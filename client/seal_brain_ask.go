@@ -22,10 +22,13 @@ type sealedQuestion struct {
 	plan *sealedPlan
 	// estimate describes the duration of a long run, for events.
 	estimate string
-	// size is the number of rows in the inputs, and rows has them once they are encoded. A member may
-	// answer only the first of a block's rows.
-	size int
-	rows []*encoded
+	// size is the number of the table's rows in the inputs. A member may answer only the first of
+	// them. rows has them once they are encoded, followed by the controls, and slots has the position
+	// of each in the inputs, which is secret.
+	size     int
+	controls []control
+	rows     []*encoded
+	slots    []int
 	// nonce, if not nil, makes the encryption repeatable: see [Brain.randomFor].
 	nonce []byte
 	// key is the order for keys.
@@ -98,6 +101,9 @@ func (b *Brain) encodeSealed(
 	ctx context.Context, q *sealedQuestion, requests []*hostcall.Request,
 ) (err error) {
 	b.client.event(ctx, Event{Phase: "encode"})
+	for _, c := range q.controls {
+		requests = append(requests, c.request)
+	}
 	if q.rows, err = b.encodeAll(ctx, requests, nil, false); err != nil {
 		return err
 	}
@@ -117,10 +123,8 @@ func (b *Brain) openSealedAnswer(ctx context.Context, q *sealedQuestion) (*Repli
 	if err != nil {
 		return nil, b.keyError(err)
 	}
-	e, values := evidence{rounding: q.scheme.Errors()}, make([]scores, q.answered())
-	for _, o := range b.manifest.Outputs {
-		e.rounding[o.Name] += float64(o.ErrorPPM) / 1e6 * float64(o.Bound)
-	}
+	n := q.answered()
+	e, values := evidence{rounding: b.statedErrors(q.scheme)}, make([]scores, n+len(q.controls))
 	if b.manifest.Bootstraps() {
 		rows[0].refused = cmp.Or(rows[0].refused, checkFlag(q.scheme, opened))
 		// The flag is not a score, so it enters neither the answer nor its precision.
@@ -130,17 +134,28 @@ func (b *Brain) openSealedAnswer(ctx context.Context, q *sealedQuestion) (*Repli
 	for i := range values {
 		values[i] = make(scores, len(opened))
 		for _, o := range b.manifest.Outputs {
-			values[i][o.Name] = opened[o.Name][i*o.Length:][:o.Length]
+			values[i][o.Name] = opened[o.Name][q.slots[i]*o.Length:][:o.Length]
 		}
 		rows[i].refused = cmp.Or(rows[i].refused, b.checkScores(values[i], e.rounding))
 	}
-	r.List = b.decodeAll(ctx, rows[:len(values)], values, e)
-	if ctx.Err() != nil {
+	r.List = b.decodeAll(ctx, rows[:n], values[:n], e)
+	if err := b.checkControls(ctx, q, values[n:]); ctx.Err() != nil {
 		return nil, fmt.Errorf("decode answers: %w", ctx.Err())
+	} else if err != nil {
+		return nil, err
 	}
 	q.watch.lap(&r.Timings.Decrypt)
 	r.Timings.Total = millis(b.client.now().Sub(q.started))
 	return r, nil
+}
+
+// statedErrors returns the largest error of each output of a scheme.
+func (b *Brain) statedErrors(s *blind.Scheme) map[string]float64 {
+	bounds := s.Errors()
+	for _, o := range b.manifest.Outputs {
+		bounds[o.Name] += float64(o.ErrorPPM) / 1e6 * float64(o.Bound)
+	}
+	return bounds
 }
 
 // decryptSealed decrypts an answer. A renewed key is released with the question's last call, so that

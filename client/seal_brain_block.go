@@ -96,8 +96,9 @@ type blockShape struct {
 // counts fewer than [sealedBrain.rowsMin]. It is also paid from a single session, and is useless
 // without the second signature, if one is required. [members.room] finds the most rows that the
 // quotas and the credit allow. If only one row is on offer, or the rows or the room fall short
-// of the minimum, one row is asked with the Plan for one row. A Brain without that Plan pads a
-// short block instead, billing more rows than it encrypts, and fails if the room is too small.
+// of the minimum, one row is asked with the Plan for one row. Without that Plan, or with
+// controls, choosePlan pads a short block instead, billing more rows than it encrypts, and
+// fails if the room is too small.
 //
 // A full block could leave a remainder below the minimum, which would be slow or padded. If
 // there are enough rows for two blocks, the first therefore shrinks. For example, with room for
@@ -109,14 +110,15 @@ type blockShape struct {
 // answered rows from [sealedQuestion.answered].
 func (b *Brain) choosePlan(ctx context.Context, m *members, n, more int) (blockShape, error) {
 	s := b.sealed
-	if s.row == nil || s.block != nil && n >= max(2, s.rowsMin()) {
-		least := s.rowsMin()
+	only := s.row == nil || m.table.controls != nil
+	if only || s.block != nil && n >= max(2, s.rowsMin()) {
+		least := m.table.billedMin()
 		room, err := m.room(ctx, s.demand(m, least, max(n, least)))
-		if s.row == nil && err == nil && room < least {
+		if only && err == nil && room < least {
 			err = fmt.Errorf("%w: a block of %s counts at least %d rows, but a member's --credit covers %d; "+
 				"ask its operator to raise it", ErrRefused, b.name, least, room)
 		}
-		if s.row == nil && err != nil {
+		if only && err != nil {
 			return blockShape{}, err
 		}
 		if rest := n + more - room; rest > 0 && rest < least && n+more >= 2*least {

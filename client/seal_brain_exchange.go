@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -31,7 +32,7 @@ func (b *Brain) unanswered(ctx context.Context, q *sealedQuestion, err error) er
 func (s *sealedBrain) demandOf(m *members, q *sealedQuestion) demand {
 	d := s.demand(m, 1, max(1, q.Rows))
 	if d.block = q.Rows > 0; d.block {
-		d.least = s.rowsMin()
+		d.least = m.table.billedMin()
 	}
 	return d
 }
@@ -45,12 +46,14 @@ func (q *streamBlock) getAnswer(ctx context.Context) error {
 	d := b.sealed.demandOf(m, q.sealedQuestion)
 	_, err := m.askOnce(ctx, d, func(ctx context.Context, at memberCall) (err error) {
 		if last = at; d.block {
-			q.Rows = at.count
+			if q.failure = q.resize(ctx, at.count); q.failure != nil {
+				return nil // No other member could answer it either.
+			}
 		}
 		resp, err = q.call(ctx, at, useAnswer)
 		return err
 	})
-	if err != nil {
+	if err := cmp.Or(err, q.failure); err != nil {
 		return err
 	}
 	return q.takeAnswer(last, resp)
@@ -145,18 +148,22 @@ func (c *Client) checkAlwaysAlone(s *seal.Signed) error {
 // them.
 func (b *Brain) encryptSealed(ctx context.Context, q *sealedQuestion) (err error) {
 	f := q.plan.face
-	enc := &encoded{derived: q.plan.derived(), inputs: q.rows[0].inputs, nonce: q.nonce}
+	rows, err := b.arrange(q)
+	if err != nil {
+		return err
+	}
+	enc := &encoded{derived: q.plan.derived(), inputs: rows[0].inputs, nonce: q.nonce}
 	switch {
 	case f.Forest != nil:
-		vectors := make([][]float64, len(q.rows))
-		for i, row := range q.rows {
+		vectors := make([][]float64, len(rows))
+		for i, row := range rows {
 			vectors[i] = row.inputs[b.manifest.Inputs[0].Name]
 		}
 		if enc.inputs, err = f.Spread(vectors); err != nil {
 			return err
 		}
 	case f.IsBlock():
-		enc.inputs = packRows(f.Inputs, f.Block, q.rows)
+		enc.inputs = packRows(f.Inputs, f.Block, rows)
 	}
 	inputs, err := b.encrypt(ctx, enc, q.keys)
 	if err != nil {

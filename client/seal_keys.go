@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/sha3"
 	"crypto/subtle"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -77,6 +78,7 @@ func (b *Brain) scoresPerRow() (n int) {
 
 // ring returns the source of a Plan's keys. Single rows and short tables share the store's key with
 // other processes. A table that uses up a key has its own ring, so that it revokes no shared key.
+// So has one with controls, none of which may repeat under a key.
 func (t *sealedStream) ring(p *sealedPlan) *keyRing {
 	b, c := t.brain, t.brain.client
 	plan := "row"
@@ -91,7 +93,7 @@ func (t *sealedStream) ring(p *sealedPlan) *keyRing {
 	c.sealedKeys.mu.Lock()
 	defer c.sealedKeys.mu.Unlock()
 	rings := &c.sealedKeys.rings
-	long := t.rows*b.scoresPerRow() >= r.counter.Limit
+	long := t.rows*b.scoresPerRow() >= r.counter.Limit || t.controls != nil
 	if long {
 		rings = &t.rings
 	}
@@ -223,7 +225,11 @@ func (q *streamBlock) chooseKey(ctx context.Context, resumed bool) (err error) {
 		t.holdKey(c.retainKey(q.key)) // The next entries probably have it too.
 	case !resumed && c.renews(q.plan):
 		var retired []keyOrder
-		q.key, retired, err = t.ring(q.plan).claim(ctx, c, max(1, q.Rows)*b.scoresPerRow())
+		if r, scores := t.ring(q.plan), max(1, q.Rows)*b.scoresPerRow(); t.controls != nil {
+			q.key, retired, err = t.controls.claim(ctx, q, r, scores)
+		} else {
+			q.key, retired, err = r.claim(ctx, c, scores)
+		}
 		c.releaseKeys(ctx, retired...)
 		q.entry.Key = b.wrapSeed(q.key.seed, q.entry.Nonce)
 	}
@@ -267,6 +273,24 @@ func (q *streamBlock) loadKeys(ctx context.Context) (err error) {
 	}
 	c.sealedKeys.temporary[q.keys.digest] = true
 	return nil
+}
+
+// ReplaceKeys deletes a sealed Brain's secret keys from the store, and their key sets from the
+// cluster, so that the next question generates new ones. It returns the deleted keys. Other clients
+// that have the Brain open keep theirs.
+func (b *Brain) ReplaceKeys(ctx context.Context) ([]KeyInfo, error) {
+	if b.sealed == nil {
+		return nil, fmt.Errorf("%w: %s is a public Brain, which shares its key with others; ask it with a "+
+			"new --key", ErrUsage, b.name)
+	}
+	keys, err := b.client.Keys()
+	keys = slices.DeleteFunc(keys, func(k KeyInfo) bool { return k.Name != b.keyName })
+	for _, k := range keys {
+		// A node must not be able to keep a key in use by refusing its revocation.
+		_, refusal := b.client.RevokeKeys(ctx, k.Name, k.Params)
+		err = errors.Join(err, refusal, b.client.RemoveKey(k.Name, k.Params))
+	}
+	return keys, err
 }
 
 // mark identifies a renewed key without revealing it.

@@ -31,6 +31,8 @@ const (
 type sealedStream struct {
 	brain   *Brain
 	journal *journal
+	// controls is nil if the stream has none.
+	controls *controlPool
 	// seal is that of the Brain, until the stream follows its module to another name.
 	seal atomic.Pointer[sealRef]
 	// size is the most rows of a block, and width the number of members that get blocks.
@@ -87,6 +89,11 @@ func newSealedStream(b *Brain, table Stream, log *journal, state *blockState) *s
 	return t
 }
 
+// billedMin returns the fewest questions of a block.
+func (t *sealedStream) billedMin() int {
+	return max(t.brain.sealed.rowsMin(), 2*count(t.controls != nil))
+}
+
 // billedMax returns the most questions of one call.
 func (t *sealedStream) billedMax() int { return max(t.size, t.brain.QuestionsMin()) }
 
@@ -111,10 +118,14 @@ func (t *sealedStream) plan(ctx context.Context, rows []*streamRow, busy bool) (
 		return 0, nil, err
 	}
 	t.closeSessions(ctx)
+	if ahead, _ := t.lookahead(ctx, nil); t.controls != nil && len(rows) < ahead {
+		t.controls.endsAfter(len(rows))
+	}
 	block, err := t.planBlock(ctx, rows, busy)
 	if err != nil {
 		return 0, nil, err
 	}
+	t.controls.deal(block.entry)
 	rows = slices.Clone(rows[:block.size])
 	return len(rows), func(ctx context.Context) (parts []part, err error) {
 		// A member may answer only the first rows of a block.
@@ -145,7 +156,7 @@ func (t *sealedStream) answer(
 		if err != nil {
 			return nil, err
 		}
-		block = next.replacing(block)
+		block, next.repeats = next.replacing(block), true
 	}
 }
 
@@ -180,15 +191,27 @@ func (t *sealedStream) planBlock(
 	recorded := &streamBlock{
 		sealedQuestion: t.brain.newSealedQuestion(shape), table: t, entry: entry, first: rows[0].index,
 	}
-	if found && shape.plan != nil && n <= max(1, shape.plan.scheme.Rows()) {
+	if found && t.canRepeat(entry, shape.plan) {
 		return recorded, nil
 	}
 	block, err := t.planNew(ctx, n, busy)
 	if err != nil {
 		return nil, err
 	}
-	recorded.forfeit("the input, the model or --together has changed")
+	recorded.forfeit("the input, the model or a flag has changed")
 	return block.replacing(recorded), nil
+}
+
+// canRepeat reports whether the call of a journal entry suits this stream's Plan and controls.
+func (t *sealedStream) canRepeat(e journalEntry, p *sealedPlan) bool {
+	if p == nil || !t.controls.fits(e) {
+		return false
+	}
+	slots := max(1, p.scheme.Rows())
+	if !e.Key.IsZero() { // All rows of a shuffled block are answered.
+		slots = min(slots, max(1, e.Rows))
+	}
+	return e.Size+e.Controls <= slots
 }
 
 // planNew chooses the members and the Plan for the first of a number of rows.
@@ -213,20 +236,30 @@ func (t *sealedStream) planNew(ctx context.Context, rows int, busy bool) (*strea
 
 // planRound is one attempt of planNew.
 func (t *sealedStream) planRound(ctx context.Context, m *members, rows int) (*streamBlock, error) {
-	b, size, began := t.brain, min(rows, t.size), t.brain.client.now()
+	b, began := t.brain, t.brain.client.now()
 	if err := t.state.distrust(m, t.billedMax()); err != nil {
 		return nil, err
 	}
 	if err := b.reach(ctx, m); err != nil {
 		return nil, err
 	}
-	shape, err := b.choosePlan(ctx, m, size, rows-size)
+	questions, controls := rows, 0
+	if t.controls != nil {
+		questions += t.controls.due(rows)
+	}
+	size := min(questions, t.size)
+	shape, err := b.choosePlan(ctx, m, size, questions-size)
 	if err != nil {
 		return nil, err
 	}
+	if t.controls != nil {
+		shape.encrypted, controls = t.controls.split(shape.encrypted, rows)
+		shape.billed = max(shape.encrypted+controls, t.billedMin())
+	}
 	block := &streamBlock{sealedQuestion: b.newSealedQuestion(shape), table: t}
-	block.started, block.watch.last = began, began
-	return block, block.assign(ctx, m, size)
+	err = block.assign(ctx, m, size)
+	block.started, block.watch.last, block.entry.Controls = began, began, controls
+	return block, err
 }
 
 // newRound returns the members for one block. The first two have the least work, and of those the

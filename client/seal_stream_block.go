@@ -22,8 +22,13 @@ type streamBlock struct {
 	table *sealedStream
 	// round has the block's members. It is nil for a block of an earlier run.
 	round *members
-	// first is the index of its first row.
-	first int
+	// offered has the rows for which the block was planned, and first is the index of the first.
+	offered []*streamRow
+	first   int
+	// repeats reports that the rows may have been encrypted before.
+	repeats bool
+	// failure is the error of [streamBlock.resize], after which the block has no valid inputs.
+	failure error
 	// entry has the block's payments, also without a journal. One is open while entry.Member is set
 	// and the answer is not: that member may have counted it, and must be asked before any other.
 	entry journalEntry
@@ -102,7 +107,7 @@ func (q *streamBlock) send(ctx context.Context, rows []*streamRow) (err error) {
 	t, b := q.table, q.table.brain
 	ctx, end := traceQuestion(ctx, "ask")
 	defer end()
-	q.first, q.nonce, q.unopened = rows[0].index, q.entry.Nonce, make(map[sessionKey]*voucherSession)
+	q.offered, q.first, q.unopened = rows, rows[0].index, make(map[sessionKey]*voucherSession)
 	resumed := q.round == nil
 	if resumed {
 		q.round, q.end = t.newRound(false), t.book(nil, 0)
@@ -119,9 +124,9 @@ func (q *streamBlock) send(ctx context.Context, rows []*streamRow) (err error) {
 	if err := q.chooseKey(ctx, resumed); err != nil {
 		return err
 	}
-	defer b.client.releaseKeys(ctx, q.key)
+	defer func() { b.client.releaseKeys(ctx, q.key) }()
 	defer b.revokeInputs(ctx, q.sealedQuestion)
-	if err := q.prepare(ctx, rows); err != nil || resumed && q.entry.Member.IsZero() {
+	if err := q.prepare(ctx); err != nil || resumed && q.entry.Member.IsZero() {
 		return err
 	}
 	for o, renewals := t.newOutage(), 0; ; {
@@ -131,7 +136,7 @@ func (q *streamBlock) send(ctx context.Context, rows []*streamRow) (err error) {
 			q.inputs, q.keys = nil, &keys{secret: q.keys.secret} // The rest is large.
 			t.proven.CompareAndSwap(false, q.answer != nil)
 			return nil
-		case errors.Is(err, ErrVerification):
+		case errors.Is(err, ErrVerification) || q.failure != nil:
 			return b.unanswered(ctx, q.sealedQuestion, err)
 		case renewals < renewalsMax && t.renew(ctx, m):
 			renewals++
@@ -152,14 +157,18 @@ func (q *streamBlock) hangUp(ctx context.Context) {
 }
 
 // prepare encrypts the rows and uploads them. It forfeits a recorded payment for other ciphertexts.
-func (q *streamBlock) prepare(ctx context.Context, rows []*streamRow) (err error) {
+func (q *streamBlock) prepare(ctx context.Context) (err error) {
 	t, b := q.table, q.table.brain
 	if err := t.preparing.LockContext(ctx); err != nil {
 		return err
 	}
 	defer t.preparing.Unlock()
 	q.watch.lap(&q.result.Timings.Queue)
-	if err := b.encodeSealed(ctx, q.sealedQuestion, requestsOf(rows)); err != nil {
+	q.nonce = q.entry.Nonce
+	if q.controls, err = t.controls.drawn(q.key, q.entry); err != nil {
+		return err
+	}
+	if err := b.encodeSealed(ctx, q.sealedQuestion, requestsOf(q.offered[:q.size])); err != nil {
 		return err
 	}
 	if err := b.prepareForest(ctx, q.sealedQuestion); err != nil {
@@ -173,7 +182,7 @@ func (q *streamBlock) prepare(ctx context.Context, rows []*streamRow) (err error
 		return err
 	}
 	if recorded := q.entry.Question; !recorded.IsZero() && recorded != q.Digest() {
-		q.forfeit("the input or the model has changed, or the key is in another --home")
+		q.forfeit("the input, the controls or the model have changed, or the key is in another --home")
 		q.uploaded = nil
 		return nil
 	}
@@ -269,5 +278,6 @@ func (q *streamBlock) open(ctx context.Context) ([]RowAnswer, error) {
 		reply := replies.of(i)
 		answers[i] = RowAnswer{Result: reply.result, Err: reply.err, Cost: replies.Cost}
 	}
+	answers[0].Controls = len(q.controls)
 	return answers, nil
 }

@@ -56,6 +56,11 @@ type Stream struct {
 	// with the same identity but another store can then continue the stream. If it cannot decrypt a
 	// recorded answer, it sends the event "pay again", and reports those rows in [Cost.Lost].
 	JournalDir string
+	// Controls, if not nil, are at least 32 known rows, some of which are hidden in each block of
+	// sealed exact trees or a sealed linear model. They count and cost as questions. If one gets
+	// another answer than before, the stream ends with [ErrVerification], without that block's
+	// answers. That is the only way in which a score changes the calls.
+	Controls []Control
 	// Closing Stop ends the stream with [context.Canceled] once the running tasks or blocks are
 	// answered. Canceling the context loses their answers.
 	Stop <-chan struct{}
@@ -76,6 +81,8 @@ type RowAnswer struct {
 	Err    error
 	// Cost is the row's part of the table's cost. A row that the Brain refused has one too.
 	Cost Cost
+	// Controls is the number of controls that were checked in a block, if this is its first row.
+	Controls int
 }
 
 // AskStream asks about the rows of a table, with several tasks or blocks under way at once, and in
@@ -91,13 +98,18 @@ func (b *Brain) AskStream(ctx context.Context, table Stream) (err error) {
 	}
 	s := &stream{Stream: table, brain: b, decoding: ctxmutex.NewCounting(goruntime.GOMAXPROCS(0))}
 	s.changed.L, s.segment = &s.mu, b.segment(&table)
+	controls, err := b.newControlPool(table)
+	if err != nil {
+		return err
+	}
 	log, err := b.client.openJournal(table)
 	if err != nil {
 		return err
 	}
 	defer log.close()
 	if b.sealed != nil {
-		s.planner = newSealedStream(b, table, log, nil)
+		sealed := newSealedStream(b, table, log, nil)
+		s.planner, sealed.controls = sealed, controls
 	} else {
 		s.planner = &publicStream{
 			brain: b, together: table.Together, journal: log, unconfirmed: make(map[int][]byte),
@@ -280,7 +292,8 @@ func (s *stream) run(ctx context.Context, rows []*streamRow, send job) {
 		s.running, s.ready, s.failed = s.running-1, s.ready+len(rows), s.failed || failure != nil
 		for i, row := range rows {
 			if row.done, row.request = true, nil; i < len(answers) {
-				row.Result, row.Err, row.Cost = answers[i].Result, answers[i].Err, answers[i].Cost
+				answers[i].Row = row.Row
+				row.RowAnswer = answers[i]
 			} else {
 				row.failure = failure
 			}

@@ -26,8 +26,11 @@ type journalEntry struct {
 	Nonce []byte `json:"nonce"`
 	// Key, if not zero, is the seed of a renewed key, encrypted by [Brain.wrapSeed].
 	Key abi.Digest `json:"key,omitzero"`
-	// Size is the number of rows in the inputs.
-	Size int `json:"size"`
+	// Size is the number of rows in the inputs, apart from its Controls. Those are drawn from the
+	// position FirstControl on: see [controlPool.drawn].
+	Size         int `json:"size"`
+	Controls     int `json:"controls,omitempty"`
+	FirstControl int `json:"first_control,omitempty"`
 	// Member, if not zero, may have counted the answer. Rows is that of the call, and Price is that of
 	// each of its questions.
 	Member abi.Address `json:"member,omitzero"`
@@ -155,7 +158,8 @@ func (e *journalEntry) valid() bool {
 			return false
 		}
 	}
-	return len(e.Nonce) == typed.NonceBytes && e.Size > 0 && e.Rows >= 0 && e.Lost >= 0
+	return len(e.Nonce) == typed.NonceBytes && e.Size > 0 &&
+		min(e.Rows, e.Lost, e.Controls, e.FirstControl) >= 0
 }
 
 // takeSessions returns the sessions of earlier runs, once.

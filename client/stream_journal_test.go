@@ -13,6 +13,11 @@ var storedEntry = strings.NewReplacer("NONCE", "AAECAwQFBgcICQoLDA0ODxAREhMUFRYX
 "member":"MEMBER","rows":143,"price":"0.01",
 "sessions":[{"member":"MEMBER","use":1,"id":"NONCE","expires":1798632000}]}`)
 
+// storedEntry2 is one of the second version.
+var storedEntry2 = strings.ReplaceAll(`{"key":"SUM","question":"SUM","answer":"SUM","time":1798632000,
+"controls":5,"first_control":9,"booked":715000,"lost":2,"lost_price":20000,"store":"S",`,
+	"SUM", "sha256:"+strings.Repeat("ab", 32)) + storedEntry[1:]
+
 func openEntry(t *testing.T, entry string) (*journal, error) {
 	t.Helper()
 	c := &Client{store: NewMemStore()}
@@ -33,10 +38,19 @@ func TestStoredJournal(t *testing.T) {
 		sessions[0].Expires != 1798632000 {
 		t.Errorf("the journal has %+v and %+v", e, sessions)
 	}
+	if j, err = openEntry(t, storedEntry2); err != nil {
+		t.Fatal(err)
+	}
+	if e = j.entries[286]; e.Key[31] != 0xab || e.Question != e.Key || e.Answer != e.Key ||
+		e.Time != 1798632000 || e.Controls != 5 || e.FirstControl != 9 || e.amount() != 715000 ||
+		e.Lost != 2 || e.LostPrice != 20000 || e.Store != "S" {
+		t.Errorf("the journal has %+v", e)
+	}
 }
 
 func FuzzJournal(f *testing.F) {
 	f.Add(storedEntry)
+	f.Add(storedEntry2)
 	f.Add(strings.Replace(storedEntry, `"use":1`, `"use":2`, 1))
 	f.Add(strings.Replace(storedEntry, `"id":"AAEC`, `"id":"`, 1))
 	f.Fuzz(func(t *testing.T, entry string) {

@@ -137,8 +137,8 @@ func (r *streamRig) sell(t *testing.T, members int, price string, quota uint64) 
 
 // A tally checks the answers of a stream whose rows have the inputs of blockX.
 type tally struct {
-	rows, lost int
-	cost       typed.Amount
+	rows, lost, controls int
+	cost                 typed.Amount
 }
 
 func (y *tally) stream(t *testing.T, count int, x func(int) float64) client.Stream {
@@ -165,6 +165,7 @@ func (y *tally) stream(t *testing.T, count int, x func(int) float64) client.Stre
 				}
 				price, _ := typed.ParseAmount(a.Cost.Price)
 				y.rows, y.cost, y.lost = y.rows+1, y.cost+price, y.lost+a.Cost.Lost
+				y.controls += a.Controls
 			}
 			return nil
 		},
@@ -252,6 +253,9 @@ func TestStream(t *testing.T) {
 	t.Run("resumes an old journal", r.resumesOldJournal)
 	t.Run("refuses a second answer", r.refusesSecondAnswer)
 	t.Run("outlasts a revocation", r.outlastsRevocation)
+	t.Run("shuffles", r.shuffles)
+	t.Run("quota shrinks", r.quotaShrinks)
+	t.Run("checks controls", r.checksControls)
 	t.Run("outlasts a crash", r.outlastsCrash)
 }
 
