@@ -69,6 +69,8 @@ type askFlags struct {
 	list   listFlags
 	// keepTypes gives the copied columns of a Parquet output their types in the input.
 	keepTypes bool
+	// controls names the files of known rows and of their scores.
+	controls []string
 }
 
 func newAsk(g *globals) *cobra.Command {
@@ -104,13 +106,17 @@ func newAsk(g *globals) *cobra.Command {
 	f.library.add(c)
 	f.list.add(c)
 	c.Flags().Var(authorFlag{&f.author}, "author", "address that must have signed the seal")
+	c.Flags().StringSliceVar(&f.controls, "controls", nil,
+		"hide known rows in a table and check them: `ROWS,SCORES`")
 	groupFlags(c,
 		flagGroup{"Verification Flags", []string{"allow-development-setup", "accept-new"}},
 		flagGroup{"Table Flags", []string{
 			"out", "keep", "keep-types", "row", "ignore", "column", "sheet", "encoding", "decimal", "strict",
 		}},
 		flagGroup{"Library Flags", libraryOnly()},
-		flagGroup{"Seal Flags (experimental)", append([]string{"author", "one-node"}, listOnly()...)},
+		flagGroup{
+			"Seal Flags (experimental)", append([]string{"author", "one-node", "controls"}, listOnly()...),
+		},
 	)
 	return c
 }
@@ -165,7 +171,8 @@ func (g *globals) ask(c *cobra.Command, args []string, f *askFlags) (err error) 
 		if err := oneRequest(args); err != nil {
 			return err
 		}
-		err := refuseFlags(c, []string{"why", "out", "keep"}, args[0], "a file", "registered Brains")
+		err := refuseFlags(c, []string{"why", "out", "keep", "controls"}, args[0], "a file",
+			"registered Brains")
 		if err == nil {
 			request, err = request.load()
 		}
@@ -206,6 +213,9 @@ func (g *globals) askNamed(
 		} else if err == nil {
 			err = brain.CanExplain()
 		}
+	}
+	if f.controls != nil && (err != nil || !brain.Sealed()) {
+		return cmp.Or(err, usagef("--controls applies only to sealed Brains"))
 	}
 	if gateway.IsList(err) {
 		return g.askList(c, o, args, request, f)
@@ -278,6 +288,8 @@ func (g *globals) askOnce(
 ) error {
 	if isTable(brain, r) {
 		return usagef("--detach takes one request, but %s is a table", plain(r.file))
+	} else if f.controls != nil {
+		return usagef("--controls takes a table, such as @rows.csv")
 	}
 	if err := g.showPublic(o, brain, r.bytes); err != nil {
 		return err

@@ -117,6 +117,9 @@ func estimateLine(e gateway.Estimate) string {
 	if e.Table && e.Price != "" {
 		parts = append(parts, fmt.Sprintf("cost: at most %s units, for %s at %s", e.Cost(e.Questions),
 			counted(e.Questions, "question"), e.Price))
+		if e.Controls > 0 {
+			parts[0] += fmt.Sprintf(", of which %d are controls", e.Controls)
+		}
 	}
 	if text := quotaText(e.Quota); text != "" {
 		parts = append(parts, "quota: "+text)

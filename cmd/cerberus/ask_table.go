@@ -51,6 +51,10 @@ func (g *globals) askTable(
 	t := &tableRun{globals: g, brain: brain, table: table, flags: f}
 	t.selection = gateway.Table{
 		Name: f.ref, Module: brain.Module().String(), Read: table.Rows, Count: table.Len(),
+		Options: f.rows.RowOptions,
+	}
+	if t.selection.Controls, err = g.readControls(ctx, f.controls); err != nil {
+		return err
 	}
 	if f.row != "" {
 		first, last, err := rowRange(f.row)
@@ -63,7 +67,7 @@ func (g *globals) askTable(
 		}
 		t.selection.First, t.selection.Count = first-1, last-first+1
 	}
-	one := t.selection.Count == 1
+	one := t.selection.Count == 1 && f.controls == nil
 	switch {
 	case one && (f.why && !f.detach || f.row != "" && f.out == "" && (f.sheet == "" || f.detach)):
 		row, err := t.rowAt(0)
@@ -262,6 +266,9 @@ func (t *tableRun) finish(sheet *gateway.Sheet, err error) error {
 	if t.brain.Sealed() && p.Rows > p.Refused {
 		err = errors.Join(err, t.noticeLine("answered by "+modelName(t.brain)))
 	}
+	if p.Controls > 0 {
+		err = errors.Join(err, t.noticeLine(counted(p.Controls, "control")+" got the earlier scores"))
+	}
 	if p.Cost > 0 {
 		text := costText(p, sheet.Charged)
 		if t.earlier > 0 {
@@ -303,6 +310,8 @@ func (t *tableRun) explainRest(err error) error {
 	switch {
 	case t.flags.out != "" && errors.Is(err, client.ErrPrice):
 		advice = "once you accept the price, the same --out continues the table"
+	case t.flags.controls != nil && errors.Is(err, client.ErrVerification):
+		advice = "a block that fails its controls is paid for; " + advice + " with a new --out"
 	case t.flags.out != "":
 		advice = "the same command continues the table, and pays for no row twice"
 	case at == 0 || row.File != "":
@@ -322,7 +331,11 @@ func costText(p output.Progress, charged string) string {
 		return fmt.Sprintf("%d answers and the rows that the Brain refused cost %s units", answered,
 			charged)
 	}
-	text := fmt.Sprintf("%s cost %s units", counted(answered, "answer"), p.Cost)
+	text := counted(answered, "answer")
+	if p.Controls > 0 {
+		text += " and " + counted(p.Controls, "control")
+	}
+	text += fmt.Sprintf(" cost %s units", p.Cost)
 	if p.Lost > 0 {
 		text += ": " + lostText(client.Cost{Lost: p.Lost})
 	}

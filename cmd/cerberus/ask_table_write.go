@@ -113,6 +113,9 @@ func (f *askFlags) tableOptions() string {
 	add("sheet", f.rows.Sheet)
 	add("csv", f.sheet)
 	add("row", f.row)
+	if f.controls != nil { // An output is checked in all rows, or in none.
+		flags = append(flags, "--controls")
+	}
 	if f.keepTypes {
 		flags = append(flags, "--keep-types")
 	}
@@ -130,7 +133,7 @@ func (t *tableRun) reportOutput() error {
 	}
 	return json.NewEncoder(t.out).Encode(map[string]any{
 		"out": t.flags.out, "rows": p.Rows, "total": t.selection.Count, "refused": p.Refused,
-		"price": p.Cost.String(), "lost": p.Lost,
+		"price": p.Cost.String(), "lost": p.Lost, "controls": p.Controls,
 		"version": t.brain.Manifest().Version, "module": t.brain.Module(),
 	})
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -61,7 +62,40 @@ func newKeys(g *globals) *cobra.Command {
 			RunE:  g.withKeys(func(o *opened, _ []string) error { return o.RemoveKey(name, params) }),
 		}),
 		addKey(newKeysRevoke(g, &name, &params)),
+		newKeysReplace(g),
 	)
+	return c
+}
+
+const keysReplaceLong = `Replace deletes your secret key for a sealed Brain, and its evaluation keys on
+the nodes. The next question generates a new key. Use it if the Brain's members
+may have seen your results; it does not protect the rows that you have sent.
+
+Finish interrupted tables first, and restart running programs afterwards. The
+keys for exact trees and linear models are renewed automatically.`
+
+func newKeysReplace(g *globals) *cobra.Command {
+	var name string
+	c := &cobra.Command{
+		Use: "replace NAME", Short: "Replace your key for a sealed Brain", Long: keysReplaceLong,
+		Args: cobra.ExactArgs(1),
+	}
+	c.RunE = g.withClient(func(ctx context.Context, o *opened, args []string) error {
+		brain, err := o.Open(ctx, args[0], client.OpenOptions{Key: name, AcceptNew: g.accept})
+		if err != nil {
+			return err
+		}
+		deleted, err := brain.ReplaceKeys(ctx)
+		if o.progress.done(); err != nil {
+			return err
+		} else if g.json {
+			return g.printJSON(append([]client.KeyInfo{}, deleted...))
+		}
+		return g.printf("deleted %s for %s; the next question gets a new one\n",
+			counted(len(deleted), "key"), plain(brain.Name()))
+	})
+	c.Flags().StringVar(&name, "key", client.DefaultKey, "name of the key")
+	g.addWait(c)
 	return c
 }
 

@@ -33,7 +33,7 @@ func newSeal(g *globals) *cobra.Command {
 			"  cerberus ask watch \"Acme Trading\"",
 	}
 	c.AddCommand(newListBuild(g), newSealPublish(g), newSealSell(g), newSealShow(g), newSealSet(g),
-		newSealReconcile(g), newSealRemove(g))
+		newSealReconcile(g), newSealRemove(g), newSealDisclose(g))
 	return c
 }
 

@@ -48,6 +48,8 @@ def frame_of(answers: Sequence[Answer | Exception], like: Any, *, coerced: bool)
     frame = frame_like(columns, like)
     if first and hasattr(frame, "iloc"):
         frame.attrs.update(brain=first.brain, **model)
+        if first.controls:
+            frame.attrs["controls"] = first.controls
     return frame
 
 

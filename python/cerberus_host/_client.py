@@ -6,11 +6,13 @@ import warnings
 from collections.abc import Generator, Iterable, Mapping, Sequence
 from contextlib import closing
 from copy import copy
+from dataclasses import replace
 from decimal import Decimal
 from typing import Any, Literal, Protocol, Self, TypeAlias, TypedDict, Unpack, overload
 
 from cerberus_host._advice import ANSWERED_ROWS, BUDGET_OF_COPY, PARTIAL_ROWS, call_error
 from cerberus_host._answers import frame_of, warn
+from cerberus_host._controls import Controls, control_fields
 from cerberus_host._errors import (
     CerberusError,
     NotAskedError,
@@ -209,9 +211,23 @@ class Client:
     def ask(self, name: str, request: Request, *, why: bool = False) -> Answer: ...
     @overload
     def ask(
-        self, name: str, request: Frame | Series, *, errors: Errors = "raise", why: bool = False
+        self,
+        name: str,
+        request: Frame | Series,
+        *,
+        errors: Errors = "raise",
+        why: bool = False,
+        controls: Controls | None = None,
     ) -> Any: ...
-    def ask(self, name: str, request: Any, *, errors: Errors = "raise", why: bool = False) -> Any:
+    def ask(
+        self,
+        name: str,
+        request: Any,
+        *,
+        errors: Errors = "raise",
+        why: bool = False,
+        controls: Controls | None = None,
+    ) -> Any:
         """Ask a Brain or a sealed list about a text or a dict, or about each row of a DataFrame.
 
         A DataFrame is answered with a DataFrame that has the same index, and so is a Series of
@@ -221,6 +237,9 @@ class Client:
         the column "notices".
 
         With why=True, the answer to one request has an Explanation. Sealed Brains refuse that.
+
+        controls is a pair of known rows and the DataFrame of their earlier scores. Some are hidden
+        in each block of a sealed Brain, and VerificationError is raised if their scores change.
         """
         reject_lazy(request)
         options: dict[str, Any] = {"name": name, "language": self._language}
@@ -228,6 +247,11 @@ class Client:
             options["why"] = True
         if hasattr(request, "to_frame"):
             request = self._row_or_frame(name, request)
+        if controls is not None:
+            if why or not hasattr(request, "columns") or hasattr(request, "to_frame"):
+                raise UsageError("controls take a DataFrame, and cannot be combined with why")
+            answers = self.rows(name, request, errors=errors, controls=controls)
+            return frame_of(answers, request, coerced=errors == "coerce")
         if isinstance(request, str):
             return self._answer(text=request, **options)
         if hasattr(request, "columns") and not hasattr(request, "to_frame"):
@@ -247,18 +271,26 @@ class Client:
         return self._answer(request=fields, **options)
 
     def rows(
-        self, name: str, table: Any, *, errors: Errors = "raise", together: bool = True
+        self,
+        name: str,
+        table: Any,
+        *,
+        errors: Errors = "raise",
+        together: bool = True,
+        controls: Controls | None = None,
     ) -> list[Answer | RowError]:
         """Ask about each row of a DataFrame or a list of dicts, as `cerberus ask NAME @FILE` does.
 
         With errors="coerce", a refused row has a RowError in place of its answer. Rows share
         tasks, proofs and prices unless together is false. The rows of a sealed Brain share blocks,
-        and each has the price of a question.
+        and each has the price of a question. controls is as in `ask`.
         """
         read = read_table(table)
         if read.index and not read.named:
             raise UsageError("the rows have no column names; pass dicts, or use model(name)")
-        return self._rows(name, read, errors, together=together)
+        return self._rows(
+            name, read, errors, quiet=False, together=together, **control_fields(controls)
+        )
 
     @overload
     def screen(self, name: str, keys: Frame, **options: Unpack[ScreenOptions]) -> Any: ...
@@ -454,7 +486,7 @@ class Client:
         return [
             row_error(call_error(row["error"]), row["index"], table.index)
             if row.get("error")
-            else read_answer({"not_for": sheet.get("not_for")} | row)
+            else read_answer({key: sheet.get(key) for key in ("not_for", "controls")} | row)
             for row in sheet["rows"]
         ]
 
@@ -464,6 +496,7 @@ class Client:
         """Ask about a table that exceeds one call, in parts. A refused row ends none of them."""
         size = max(1, min(len(table.index) // 2, PART_CELLS // len(table.columns)))
         answers: list[Answer | RowError] = []
+        checked = 0
         try:
             for start in range(0, len(table.index), size):
                 part = self._rows(name, table.part(start, start + size), "coerce", **options)
@@ -471,10 +504,15 @@ class Client:
                     if isinstance(answer, RowError):
                         answer.position += start
                 answers += part
+                checked += next((a.controls for a in part if isinstance(a, Answer)), 0)
         except (CerberusError, KeyboardInterrupt, Warning) as error:
             later = {len(answers) + i: a for i, a in getattr(error, "partial", {}).items()}
             vars(error)["partial"] = answered(answers) | later
             raise
+        if checked:
+            answers = [
+                replace(a, controls=checked) if isinstance(a, Answer) else a for a in answers
+            ]
         refused = next((a for a in answers if isinstance(a, RowError)), None)
         if refused and errors == "raise":
             refused.partial = answered(answers)

@@ -3,11 +3,13 @@
 import math
 import re
 from collections.abc import Iterable, Mapping, Sequence
+from copy import copy
 from dataclasses import replace
 from decimal import Decimal
 from typing import TYPE_CHECKING, Any, Literal, NoReturn, TypeAlias
 
 from cerberus_host._answers import warn
+from cerberus_host._controls import control_fields
 from cerberus_host._errors import RowError, UsageError
 from cerberus_host._labels import quote, unquote
 from cerberus_host._options import amount
@@ -31,6 +33,9 @@ class Model:
     lists if NumPy is not installed. A refused row raises RowError, unless errors is "coerce".
     The model stays with the version of the Brain that was active when it was created.
     """
+
+    # Models that an earlier release has pickled lack the attribute.
+    _controls: Mapping[str, str] = {}
 
     def __init__(
         self,
@@ -77,12 +82,27 @@ class Model:
             return max((int(name[1:]) + 1 for name in self._columns), default=0)
         return len(self._columns)
 
+    def with_controls(self, X: Any, scores: Any) -> "Model":
+        """Return a copy that hides known rows in every table, also in those of its scorers.
+
+        scores is the DataFrame that `Client.ask` or a scorer has returned for X. A call raises
+        VerificationError if a hidden row gets another score. Controls cost as much as other rows.
+        """
+        other = copy(self)
+        other._controls = control_fields(
+            (X, scores), lambda rows: self._select(read_table(rows, self._columns))
+        )
+        return other
+
     def estimate(self, X: Any) -> Estimate:
         """Return the cost of a table or of a number of rows, and the remaining quota.
 
         Nothing is sent or paid. The rows of a public Brain can cost less, because they share tasks.
+        Controls count as rows.
         """
         rows = X if isinstance(X, int) else len(read_table(X, self._columns).index)
+        if self._controls and rows:
+            rows += max(32, math.ceil(rows / 31))
         now = self.client.describe(self.description.name)
         return Estimate(rows=rows, price=now.price, cost=rows * now.price, quota=now.quota)
 
@@ -148,7 +168,9 @@ class Model:
         name, module = self.description.name, self.description.module
         table = self._select(read_table(X, self._columns))
         try:
-            return self.client._rows(name, table, errors, quiet=quiet, module=module)
+            return self.client._rows(
+                name, table, errors, quiet=quiet, module=module, **self._controls
+            )
         finally:
             if (price := self.client._risen.get(name, 0)) > self.description.price:
                 self.description = replace(self.description, price=Decimal(price))

@@ -80,6 +80,7 @@ class Answer(Result):
     """A decrypted answer. Nodes could read only the `public_arguments` of its request.
 
     A sealed list answers the label "listed", "alike" or "not listed", and its `entries`.
+    `controls` is the number of controls that were checked in the answer's table.
     """
 
     label: str | None = None
@@ -98,6 +99,7 @@ class Answer(Result):
     task: str = field(default="", repr=False)
     why: Explanation | None = field(default=None, repr=False)
     why_error: str = field(default="", repr=False)
+    controls: int = field(default=0, repr=False)
 
     @property
     def stated_errors(self) -> Mapping[str, float]:

@@ -35,6 +35,8 @@ type Priced struct {
 	// client's quota for a seal, or nil if that is unknown.
 	Table bool
 	Quota *client.Quota
+	// Controls is the number of a table's questions that are for controls.
+	Controls int
 
 	// seal is nil for a public Brain.
 	seal *client.Seal

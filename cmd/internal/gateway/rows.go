@@ -40,11 +40,15 @@ type Table struct {
 	Subset iter.Seq2[client.Row, error]
 	// Journal and JournalDir are those of [client.Stream].
 	Journal, JournalDir string
+	// Controls, if not nil, are hidden among the rows.
+	Controls *Controls
 	// OnAsked, if not nil, receives the number of rows that are done after each task or block.
 	OnAsked func(done, total int)
 	// Closing Stop ends the call with [context.Canceled] after the running tasks or blocks.
 	// Canceling the context would lose their answers, which may have been paid for.
 	Stop <-chan struct{}
+
+	controls []client.Control
 }
 
 // Sheet is the result of a Table.
@@ -54,6 +58,8 @@ type Sheet struct {
 	// an answer.
 	Tasks   int `json:"tasks"`
 	Refused int `json:"refused"`
+	// Controls is the number of controls that were checked.
+	Controls int `json:"controls,omitempty"`
 	// Price is the sum of the answers' prices; empty if they were free.
 	Price string `json:"price,omitempty"`
 	// Charged is the table's whole cost. It is set only if the Brain refused rows, whose tasks are
@@ -103,6 +109,12 @@ func (g *Gateway) Rows(ctx context.Context, t Table) (*Sheet, error) {
 		of, err := g.pricedTable(ctx, b)
 		if err != nil {
 			return false, err
+		}
+		if t.controls, err = t.Controls.read(ctx, b, t.Options); err != nil {
+			return false, err
+		} else if t.controls != nil {
+			of.Controls = b.ControlQuestions(tasks)
+			tasks += of.Controls
 		}
 		paying, r, err := g.reserve(ctx, of, tasks, t.Consent)
 		if err != nil {
@@ -176,6 +188,7 @@ func (t *Table) stream(table *client.Rows) client.Stream {
 	return client.Stream{
 		Rows: t.Selected(table), First: t.First, Count: cmp.Or(t.Count, table.Len()),
 		Together: table.Together(), Journal: t.Journal, JournalDir: t.JournalDir, Stop: t.Stop,
+		Controls: t.controls,
 	}
 }
 
@@ -225,7 +238,7 @@ func (t *Table) ask(
 func (s *Sheet) add(a csvask.Answer) (Row, error) {
 	row := Row{Index: s.rows, Answer: a, Error: Explain(a.Why)}
 	price, _ := parsePrice(a.Paid.Price) // The client has checked it.
-	s.rows, s.booked = s.rows+1, s.booked+price
+	s.rows, s.booked, s.Controls = s.rows+1, s.booked+price, s.Controls+a.Controls
 	if a.Result == nil {
 		s.declined = s.declined || errors.Is(a.Why, client.ErrNoAnswer)
 		if !errors.Is(a.Why, client.ErrNotAsked) {

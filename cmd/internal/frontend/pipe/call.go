@@ -41,6 +41,9 @@ type Call struct {
 	Decimal  string            `json:"decimal"`
 	Progress bool              `json:"progress"`
 
+	Controls      *string `json:"controls"`
+	ControlScores *string `json:"control_scores"`
+
 	Keys      []json.RawMessage `json:"keys"`
 	Record    string            `json:"record"`
 	Threshold int               `json:"threshold"`
@@ -78,7 +81,10 @@ func signatures() map[string]signature {
 		"find":     {"", "words limit language"},
 		"describe": {"name", "language"},
 		"ask":      {"name", "request text module language why"},
-		"rows":     {"name table", "module language together columns ignore decimal strict progress"},
+		"rows": {
+			"name table",
+			"module language together columns ignore decimal strict progress controls control_scores",
+		},
 		"screen":   {"name keys", "module columns record threshold"},
 		"search":   {"name text", ""},
 		"register": {"file", "model brain"},

@@ -77,6 +77,11 @@ func (h Calls) rows(ctx context.Context, c *Call) (*gateway.Sheet, error) {
 		},
 		Stop: c.stop,
 	}
+	if c.Controls != nil || c.ControlScores != nil {
+		t.Controls = &gateway.Controls{
+			Data: []byte(valueOr(c.Controls, "")), Scores: []byte(valueOr(c.ControlScores, "")),
+		}
+	}
 	if c.Progress {
 		t.OnAsked = func(done, total int) {
 			emit(ctx, message{Event: "progress", Done: done, Total: total})

@@ -31,13 +31,15 @@ type Answer struct {
 	// Row is the row itself, and Paid its part of the table's cost, even if it has no result.
 	Row  client.Row  `json:"-"`
 	Paid client.Cost `json:"-"`
+	// Controls is that of [client.RowAnswer].
+	Controls int `json:"-"`
 }
 
 // NewAnswer describes the outcome of a table's row, with the label's name in the given words.
 func NewAnswer(table *client.Rows, o client.RowAnswer, words about.Words) Answer {
 	a := Answer{
 		Line: o.Row.Line, File: o.Row.File, Result: o.Result, Why: o.Err, Kept: table.KeptOf(o.Row),
-		Columns: make(map[string]string), Row: o.Row, Paid: o.Cost,
+		Columns: make(map[string]string), Row: o.Row, Paid: o.Cost, Controls: o.Controls,
 	}
 	for _, c := range a.Kept {
 		a.Columns[c.Column] = c.Text

@@ -72,6 +72,8 @@ type Progress struct {
 	Lost int          `json:"lost"`
 	// Corrected counts the times that a refused row was asked again.
 	Corrected int `json:"corrected,omitempty"`
+	// Controls counts the controls that were checked.
+	Controls int `json:"controls,omitempty"`
 	// FirstError is the reason for the first refused row.
 	FirstError string `json:"first_error,omitempty"`
 }
@@ -79,6 +81,7 @@ type Progress struct {
 // Add counts some rows.
 func (p *Progress) Add(answers []csvask.Answer) {
 	for _, a := range answers {
+		p.Controls += a.Controls
 		price, _ := typed.ParseAmount(a.Paid.Price) // A free row has none.
 		if p.Rows, p.Lost = p.Rows+1, p.Lost+a.Paid.Lost; a.Paid.Refund == "" {
 			p.Cost += price
