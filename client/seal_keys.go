@@ -44,7 +44,7 @@ type sealedKeys struct {
 	rings map[string]*keyRing
 	users map[abi.Digest]int
 	// temporary has the digests of the key sets that [Client.Close] revokes.
-	temporary map[abi.Digest]bool
+	temporary sync.Map
 	// renewAll is set by tests, whose Brains are too small to qualify.
 	renewAll bool
 }
@@ -170,7 +170,6 @@ func (c *Client) releaseKeys(ctx context.Context, orders ...keyOrder) {
 		if s.users[o.seed]--; s.users[o.seed] == 0 {
 			set = c.discardKeys(o)
 			delete(s.users, o.seed)
-			delete(s.temporary, set)
 		}
 		s.mu.Unlock()
 		c.revokeKeySet(ctx, set)
@@ -198,17 +197,27 @@ func (c *Client) revokeKeySet(ctx context.Context, set abi.Digest) {
 	}
 	ctx, stop := context.WithTimeout(context.WithoutCancel(ctx), revokeTimeout)
 	defer stop()
-	_, _ = c.blobs.RevokeBlob(ctx, &cerberusv1.RevokeBlobRequest{Digest: set[:]})
+	if _, err := c.blobs.RevokeBlob(ctx, &cerberusv1.RevokeBlobRequest{Digest: set[:]}); !silent(err) {
+		c.sealedKeys.temporary.Delete(set)
+	}
+}
+
+// revokeAtClose marks a key set as temporary.
+func (c *Client) revokeAtClose(set abi.Digest) {
+	c.sealedKeys.temporary.Store(set, nil)
+}
+
+// revokesAtClose reports whether a key set is temporary, and has not been revoked yet.
+func (c *Client) revokesAtClose(set abi.Digest) bool {
+	_, found := c.sealedKeys.temporary.Load(set)
+	return found
 }
 
 // revokeTemporaryKeys revokes the key sets that may never be used again.
 func (c *Client) revokeTemporaryKeys() {
-	c.sealedKeys.mu.Lock()
-	sets := c.sealedKeys.temporary
-	c.sealedKeys.temporary = nil
-	c.sealedKeys.mu.Unlock()
 	var wg sync.WaitGroup
-	for set := range sets {
+	for key := range c.sealedKeys.temporary.Range {
+		set, _ := key.(abi.Digest)
 		wg.Go(func() { c.revokeKeySet(context.Background(), set) })
 	}
 	wg.Wait()
@@ -266,13 +275,8 @@ func (q *streamBlock) loadKeys(ctx context.Context) (err error) {
 		(t.journal == nil || t.rows == 1 || q.key.params.Bootstraps()) {
 		return nil
 	}
-	c.sealedKeys.mu.Lock()
-	defer c.sealedKeys.mu.Unlock()
-	if c.sealedKeys.temporary == nil {
-		c.sealedKeys.temporary = make(map[abi.Digest]bool)
-	}
-	c.sealedKeys.temporary[q.keys.digest] = true
-	return nil
+	c.revokeAtClose(q.keys.digest)
+	return t.journal.noteKeySet(q.keys.digest)
 }
 
 // ReplaceKeys deletes a sealed Brain's secret keys from the store, and their key sets from the

@@ -49,7 +49,7 @@ func rewrite(t *testing.T, store client.Store, dir, pattern, text string) {
 	for _, file := range files {
 		old, _ := store.Read(file)
 		changed := regexp.MustCompile(pattern).ReplaceAll(old, []byte(text))
-		if err = errors.Join(err, store.Write(file, changed)); bytes.Equal(old, changed) {
+		if err = errors.Join(err, store.Write(file, changed)); len(old) > 0 && bytes.Equal(old, changed) {
 			t.Errorf("%s has no %s: %s", file, pattern, old)
 		}
 	}

@@ -152,7 +152,7 @@ func (l *List) screen(ctx context.Context, answers []ListAnswer) (_ *Screening, 
 func (r *screeningRun) begin(ctx context.Context) (*rowSource, error) {
 	l := r.list
 	// No member is called for keys that the record holds, so the client must notice the expiry.
-	if err := r.members.check(); refusedFor(err, sealExpired) {
+	if err := r.members.check(useAnswer); refusedFor(err, sealExpired) {
 		return nil, err
 	}
 	if err := r.recall(); err != nil {

@@ -149,11 +149,8 @@ func (m *members) newRound() {
 	}
 }
 
-// agreed returns [ErrPrice] unless the caller has agreed to the price of a question.
-func (m *members) agreed() error { return m.tariffs[useAnswer].allows() }
-
 // check returns why no member can be asked, as far as that is known without a request.
-func (m *members) check() error {
+func (m *members) check(use memberUse) error {
 	r := m.record
 	if errors.Is(r.Check(r.Cluster, r.Name, m.client.now()), seal.ErrExpired) {
 		return &RPCError{
@@ -162,7 +159,7 @@ func (m *members) check() error {
 			Fix:     "Ask the author to renew it with `cerberus seal set`.", kind: ErrRefused,
 		}
 	}
-	return m.agreed()
+	return m.tariffs[use].allows()
 }
 
 // ask has n questions answered, in as many calls as the members' shares and sessions require. The
@@ -219,7 +216,7 @@ func (m *members) reach(ctx context.Context, wanted int) error {
 func (m *members) firstWithQuota(
 	ctx context.Context, candidates []*memberState, d demand,
 ) (*memberState, error) {
-	if err := m.check(); err != nil {
+	if err := m.check(d.use); err != nil {
 		return nil, err
 	}
 	var failures []error

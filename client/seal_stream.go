@@ -114,10 +114,7 @@ func (t *sealedStream) lookahead(context.Context, *streamRow) (int, error) {
 }
 
 func (t *sealedStream) plan(ctx context.Context, rows []*streamRow, busy bool) (int, job, error) {
-	if err := t.brain.agreed(); err != nil {
-		return 0, nil, err
-	}
-	t.closeSessions(ctx)
+	t.closeSessions(ctx, t.journal.takeSessions())
 	if ahead, _ := t.lookahead(ctx, nil); t.controls != nil && len(rows) < ahead {
 		t.controls.endsAfter(len(rows))
 	}
@@ -160,10 +157,11 @@ func (t *sealedStream) answer(
 	}
 }
 
-// closeSessions ends the sessions of an earlier run, which would hold the account's credit until
-// they expire. A member returns a session's token for a voucher that it has already accepted.
-func (t *sealedStream) closeSessions(ctx context.Context) {
-	for _, old := range t.journal.takeSessions() {
+// closeSessions ends sessions whose tokens are lost, and which would hold the account's credit until
+// they expire. A member of release 0.5 needs the token, and returns it for a voucher that it has
+// already accepted.
+func (t *sealedStream) closeSessions(ctx context.Context, sessions []journalSession) {
+	for _, old := range sessions {
 		conn, err := t.dial(ctx, old.Member)
 		if err != nil {
 			continue
@@ -171,6 +169,9 @@ func (t *sealedStream) closeSessions(ctx context.Context) {
 		paying := till{
 			tariff: t.newRound(false).tariffs[old.Use], node: candidate{conn.url, old.Member},
 			calls: conn.vouchers,
+		}
+		if _, err := paying.closeSession(ctx, old.ID, 0); err == nil {
+			continue
 		}
 		s := &voucherSession{id: [typed.NonceBytes]byte(old.ID), expires: old.Expires, signed: 1}
 		if resp, err := paying.send(ctx, s, 1); err == nil {
@@ -193,6 +194,9 @@ func (t *sealedStream) planBlock(
 	}
 	if found && t.canRepeat(entry, shape.plan) {
 		return recorded, nil
+	}
+	if err := t.brain.agreed(); err != nil {
+		return nil, err
 	}
 	block, err := t.planNew(ctx, n, busy)
 	if err != nil {

@@ -7,7 +7,9 @@ import (
 	"io"
 	"io/fs"
 	"path"
+	"slices"
 	"strconv"
+	"strings"
 	"sync"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -91,6 +93,8 @@ type journal struct {
 	entries map[int]journalEntry
 	// sessions are those of earlier runs.
 	sessions []journalSession
+	// keySets are those that a later run must revoke if this one is killed.
+	keySets []abi.Digest
 }
 
 // openJournal reads the entries of a stream's rows. It returns nil if the stream has no journal.
@@ -115,7 +119,12 @@ func (c *Client) openJournal(s Stream) (*journal, error) {
 		return nil, err
 	}
 	for _, file := range files {
-		index, err := strconv.Atoi(path.Base(file))
+		name := strings.Replace(path.Base(file), "keys-", "sha256:", 1)
+		if set, err := abi.ParseDigest(name); err == nil {
+			j.keySets = append(j.keySets, set)
+			c.revokeAtClose(set)
+		}
+		index, err := strconv.Atoi(name)
 		if err != nil {
 			continue
 		}
@@ -215,11 +224,44 @@ func (j *journal) write(index int, e journalEntry) error {
 	return j.files.Write(path.Join(j.dir, strconv.Itoa(index)), text)
 }
 
-// close removes the journal's directory if it is empty.
-func (j *journal) close() {
-	if j != nil && len(j.entries) == 0 {
-		_ = j.files.Remove(j.dir)
+// noteKeySet records a key set before its upload, and forgets those that have been revoked.
+func (j *journal) noteKeySet(set abi.Digest) error {
+	if j == nil {
+		return nil
 	}
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if slices.Contains(j.keySets, set) {
+		return nil
+	}
+	j.keySets = append(slices.DeleteFunc(j.keySets, func(old abi.Digest) bool {
+		return !j.client.revokesAtClose(old) && j.files.Remove(j.keySetFile(old)) == nil
+	}), set)
+	return j.files.Write(j.keySetFile(set), nil)
+}
+
+func (j *journal) keySetFile(set abi.Digest) string { return fmt.Sprintf("%s/keys-%x", j.dir, set[:]) }
+
+// close removes the journal if it has no entries.
+func (j *journal) close() {
+	if j == nil || len(j.entries) > 0 {
+		return
+	}
+	for _, set := range j.keySets {
+		_ = j.files.Remove(j.keySetFile(set))
+	}
+	_ = j.files.Remove(j.dir)
+}
+
+// RecordedQuestions returns the number of a stream's questions to a sealed Brain that an earlier
+// run has sent according to the journal. Those that it has paid for are fetched again for free.
+func (b *Brain) RecordedQuestions(s Stream) (n int) {
+	if j, _ := b.client.openJournal(s); j != nil { // AskStream reports the error.
+		for _, e := range j.entries {
+			n += count(!e.Member.IsZero()) * max(1, e.Rows)
+		}
+	}
+	return n
 }
 
 // forget removes the entries that begin before a row. One that stays is removed by the next run.

@@ -1,6 +1,7 @@
 package client_test
 
 import (
+	"context"
 	"errors"
 	"io"
 	"net/http"
@@ -159,6 +160,53 @@ func (r *streamRig) resumesWithNewStore(t *testing.T) {
 		r.checkBooks(t, u, y.cost, want)
 		u.checkKeySets(t, 0)
 	}
+}
+
+// cleansUpAfterKill kills a job whose session holds all its credit, and continues after a release.
+// The job's key is in no journal entry.
+func (r *streamRig) cleansUpAfterKill(t *testing.T) {
+	u, y := r.sell(t, 1, "1", 99), new(tally)
+	table := y.stream(t, 16, blockX)
+	table.Journal, table.JournalDir = "run", t.TempDir()
+	u.around = func(*cerberusv1.RunRequest, sendFunc) (*http.Response, error) {
+		u.killed.Store(true)
+		return nil, context.Canceled
+	}
+	if err := u.brain.AskStream(t.Context(), table); err == nil {
+		t.Fatal("the job was not killed")
+	}
+	u.around = nil
+	u.killed.Store(false)
+	r.release(t, u, "-old")
+	c, b := r.reopen(t, u, client.NewMemStore(), u.terms.Name+"-old")
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	if err := b.AskStream(client.WithEvents(ctx, func(e client.Event) {
+		if strings.Contains(e.Detail, "credit") {
+			cancel()
+		}
+	}), table); err != nil {
+		t.Fatal(err)
+	}
+	c.Close()
+	u.checkKeySets(t, 0)
+}
+
+// fetchesAboveLimit gets paid answers although the price has risen above the buyer's limit.
+func (r *streamRig) fetchesAboveLimit(t *testing.T) {
+	u, y := r.sell(t, 2, "0.01", 99), new(tally)
+	table := y.stream(t, 16, blockX)
+	table.Journal = "run"
+	interrupt(t, u.brain, table)
+	r.set(t, u.terms.Name, client.SealTerms{Price: "2"})
+	_, b := r.reopen(t, u, u.store, u.terms.Name)
+	if n := b.RecordedQuestions(table); n != 16 {
+		t.Errorf("%d questions are recorded", n)
+	}
+	if err := b.AskStream(t.Context(), table); err != nil {
+		t.Fatal(err)
+	}
+	r.checkBooks(t, u, y.cost, "0.16")
 }
 
 // behindProxy has a proxy time out on most calls for an answer, after they have reached the member.

@@ -41,6 +41,8 @@ type buyer struct {
 	base  http.RoundTripper
 	// refusals is the number of further vouchers for which members claim not to be ready.
 	refusals atomic.Int32
+	// killed makes every request fail.
+	killed atomic.Bool
 
 	mu sync.Mutex
 	// calls counts the calls of each member, and shapes those with each number of rows and size.
@@ -53,6 +55,9 @@ type buyer struct {
 }
 
 func (u *buyer) RoundTrip(r *http.Request) (*http.Response, error) {
+	if u.killed.Load() {
+		return nil, context.Canceled
+	}
 	if r.URL.Path == cerberusv1connect.VoucherServicePayProcedure && u.refusals.Add(-1) >= 0 {
 		return refuseAll(api.NotReady)(r)
 	}
@@ -247,6 +252,8 @@ func TestStream(t *testing.T) {
 	t.Run("follows a release", r.followsRelease)
 	t.Run("resumes under a kept name", r.resumesUnderKeptName)
 	t.Run("resumes with a new store", r.resumesWithNewStore)
+	t.Run("cleans up after a kill", r.cleansUpAfterKill)
+	t.Run("fetches above the limit", r.fetchesAboveLimit)
 	t.Run("behind a proxy", r.behindProxy)
 	t.Run("refuses misuse", r.refusesMisuse)
 	t.Run("renews keys", r.renewsKeys)

@@ -120,6 +120,9 @@ func estimateLine(e gateway.Estimate) string {
 		if e.Controls > 0 {
 			parts[0] += fmt.Sprintf(", of which %d are controls", e.Controls)
 		}
+		if e.Recorded > 0 {
+			parts = append(parts, fmt.Sprintf("an earlier run has paid for %d of them", e.Recorded))
+		}
 	}
 	if text := quotaText(e.Quota); text != "" {
 		parts = append(parts, "quota: "+text)

@@ -157,7 +157,9 @@ func (g *globals) printSale(sold *client.Sold, command string) error {
 	if g.json {
 		return g.printJSON(s)
 	}
-	if s.Receipt != nil {
+	if s.Repeated {
+		text += "for the current version and price, "
+	} else if s.Receipt != nil {
 		text += fmt.Sprintf("issued %s units to pay for them (receipt %d)\n", s.Units, *s.Receipt)
 	}
 	return g.printf("%sthe client runs:\n  %s\n", text, plain(s.Command))

@@ -32,8 +32,13 @@ func TestClaim(t *testing.T) {
 		scores int
 		same   bool
 	}{
-		{"a", 4, false}, {"a", 6, true}, {"a", 1, false}, {"a", 11, false}, {"a", 1, false},
-		{"b", 1, false}, {"b", 1, true},
+		{"a", 4, false},
+		{"a", 6, true},
+		{"a", 1, false},
+		{"a", 11, false},
+		{"a", 1, false},
+		{"b", 1, false},
+		{"b", 1, true},
 	} {
 		c.Host = step.host
 		nonce, replaced, err := c.Claim(step.scores)

@@ -125,7 +125,7 @@ func (g *Gateway) confirm(ctx context.Context, b Priced, questions int, p client
 
 // limit lowers the number of covered questions to left, with a warning that names the cause.
 func (e *Estimate) limit(code string, left uint64, cause string) {
-	if left >= uint64(e.Covered) {
+	if left += uint64(e.Recorded); left >= uint64(e.Covered) {
 		return
 	}
 	if e.Covered = int(left); code == WarningQuota && e.Quota.Absent == 0 {

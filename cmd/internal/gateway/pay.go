@@ -35,8 +35,9 @@ type Priced struct {
 	// client's quota for a seal, or nil if that is unknown.
 	Table bool
 	Quota *client.Quota
-	// Controls is the number of a table's questions that are for controls.
-	Controls int
+	// Controls is the number of a table's questions that are for controls, and Recorded that of
+	// those that an earlier run has sent.
+	Controls, Recorded int
 
 	// seal is nil for a public Brain.
 	seal *client.Seal

@@ -116,6 +116,7 @@ func (g *Gateway) Rows(ctx context.Context, t Table) (*Sheet, error) {
 			of.Controls = b.ControlQuestions(tasks)
 			tasks += of.Controls
 		}
+		of.Recorded = min(tasks, max(0, b.RecordedQuestions(t.stream(table))))
 		paying, r, err := g.reserve(ctx, of, tasks, t.Consent)
 		if err != nil {
 			return false, err

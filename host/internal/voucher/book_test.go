@@ -95,6 +95,8 @@ func TestOnlyTheTokenAuthorises(t *testing.T) {
 		w.want(stranger.pay(2), api.InvalidArgument)
 		stranger.token = token
 		w.want(stranger.close(0), api.UnknownSession)
+		stranger.token = stranger.token[:typed.NonceBytes] // Only its client can close it by its ID.
+		w.want(stranger.close(0), api.UnknownSession)
 		w.want(s.spend(1), "")
 	})
 }

@@ -41,12 +41,15 @@ func (b *Book) Close(
 }
 
 // close lets a session serve calls up to a total of await, and returns it. It returns nil if the
-// client has no session with the token.
+// client has no session with the token. Its ID suffices too, because the request is signed.
 func (b *Book) close(client abi.Address, token []byte, await uint64) *session {
 	latest := b.cfg.Now().Add(awaitMax)
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	s := b.match(token)
+	if len(token) == typed.NonceBytes {
+		s = b.sessions[sessionID(token)]
+	}
 	if s == nil || s.voucher.client != client {
 		return nil
 	}

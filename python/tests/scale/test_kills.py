@@ -17,10 +17,10 @@ from decimal import Decimal
 import lightgbm
 import numpy as np
 import pandas as pd
+from cutting_proxy import CuttingProxy
 
 import cerberus_host as cerberus
 from cerberus_host._process import find_program
-from cutting_proxy import CuttingProxy
 from loans import applicants, export, linear
 from support import PATIENCE, Case
 

@@ -304,7 +304,7 @@ func (r *reader) appendMember(line []byte, c *cursor) (_ []byte, err error) {
 		return append(line, c.constant...), nil
 	}
 	if err := r.check(c, v, len(line)); err != nil {
-		return nil, plainError{fmt.Errorf("%w: leave the column out with --ignore", err)}
+		return nil, plainError{fmt.Errorf("%w: cast the column, or leave it out of --keep and use --ignore", err)}
 	}
 	return c.format(line, v), nil
 }

@@ -268,7 +268,8 @@ func (x *PayResponse) GetLifetimeMs() int64 {
 
 type CloseSessionRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	Token []byte                 `protobuf:"bytes,1,opt,name=token,proto3" json:"token,omitempty"`
+	// The session's token, or its ID if the client has lost the token.
+	Token []byte `protobuf:"bytes,1,opt,name=token,proto3" json:"token,omitempty"`
 	// The work of all calls that the client has started in the session. The node keeps serving until
 	// they have arrived, for at most a minute. 0 ends the session at once, and the response then waits
 	// until the voucher is redeemed.
