@@ -77,3 +77,21 @@ func (c *Client) updateOrders(ctx context.Context, b *orderBook) error {
 	})
 	return err
 }
+
+// checkBooked refuses a complete order whose receipt the cluster has lost in a restore.
+func (c *Client) checkBooked(ctx context.Context, o storedOrder) error {
+	if o.Receipt == nil {
+		return nil
+	}
+	found := false
+	req := &cerberusv1.ListReceiptsRequest{Address: o.Client[:]}
+	oldest, err := c.BookedReceipts(ctx, req, func(r *cerberusv1.Receipt) error {
+		found = found || r.GetNumber() == *o.Receipt && r.GetNote() == o.Note
+		return nil
+	})
+	if err != nil || found || *o.Receipt < oldest {
+		return err
+	}
+	return fmt.Errorf("%w: this order was sold, but the cluster has lost its units in a restore; run "+
+		"`cerberus seal set NAME`, and then the repairs of `cerberus seal reconcile NAME`", ErrRefused)
+}

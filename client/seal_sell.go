@@ -37,6 +37,8 @@ type Sold struct {
 	Receipt *uint64 `json:"receipt,omitempty"`
 	// Seals has the seal, followed by the kept versions that this call has covered.
 	Seals []*SealStatus `json:"-"`
+	// Warnings name the kept versions that needed no new quota, and could not be renewed.
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 // Sell adds questions to a client's quota for a seal, and for each kept version at which the client
@@ -71,7 +73,10 @@ func (c *Client) Sell(ctx context.Context, sale Sale) (_ *Sold, err error) {
 		return nil, fmt.Errorf("%w: this order exists with other terms, %q for %s: give each sale its "+
 			"own --order", ErrUsage, o.Note, o.Client)
 	case o.Done:
-		return &Sold{sale, true, o.Units, o.Receipt, []*SealStatus{status}}, nil
+		if err := c.checkBooked(ctx, o); err != nil {
+			return nil, err
+		}
+		return &Sold{sale, true, o.Units, o.Receipt, []*SealStatus{status}, nil}, nil
 	}
 	kept, err := c.KeptSeals(ctx, sale.Seal)
 	if err != nil {
@@ -113,8 +118,8 @@ func (s *Sale) check(of *Seal) (typed.Amount, error) {
 	return typed.Amount(units), nil
 }
 
-// A quotaStep publishes the record of one name in a sale.
-type quotaStep func() (*SealStatus, error)
+// A quotaStep publishes the record of one name in a sale, and adds the outcome to it.
+type quotaStep func(*Sold) error
 
 // planQuota checks the new quota under one name, so that a refused sale changes no name. A name
 // that needs no new quota is only renewed.
@@ -125,17 +130,29 @@ func (c *Client) planQuota(
 	if err != nil {
 		return nil, err
 	}
-	p, terms := *d.previous, SealTerms{AllowCopy: sale.AllowCopy}
+	p, terms := *d.previous, SealTerms{}
 	p.Orders = slices.DeleteFunc(slices.Clone(p.Orders), func(id string) bool {
 		return book.Orders[id].Done
 	})
 	quota := p.Quotas.Accounts[sale.Client]
 	if !slices.Contains(p.Orders, sale.Order) && (quota > 0 || name == sale.Seal) {
 		terms.Allow = map[abi.Address]uint64{sale.Client: quota + sale.Questions}
-		p.Orders = append(p.Orders, sale.Order)
+		terms.AllowCopy, p.Orders = sale.AllowCopy, append(p.Orders, sale.Order)
 	}
 	d.previous = &p
-	step := func() (*SealStatus, error) { return d.renew(ctx, secret, terms) }
+	step := func(s *Sold) error {
+		switch status, err := d.renew(ctx, secret, terms); {
+		case err == nil:
+			s.Seals = append(s.Seals, status)
+		case name == sale.Seal:
+			return err
+		case terms.Allow != nil:
+			return fmt.Errorf("the kept version %s: %w", name, err)
+		default:
+			s.Warnings = append(s.Warnings, fmt.Sprintf("the kept version %s was not renewed: %v", name, err))
+		}
+		return nil
+	}
 	return step, d.applyTerms(ctx, p.sealSubject, secret, terms)
 }
 
@@ -150,11 +167,9 @@ func (c *Client) completeSale(
 		return err
 	}
 	for _, step := range steps {
-		status, err := step()
-		if err != nil {
+		if err := step(s); err != nil {
 			return err
 		}
-		s.Seals = append(s.Seals, status)
 	}
 	if err := c.SetRole(ctx, s.Client, cerberusv1.Role_ROLE_CLIENT, true); err != nil {
 		return err

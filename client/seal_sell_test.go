@@ -169,4 +169,13 @@ func testSealOrders(t *testing.T, r *memberRig, a *sealAuthor) {
 	if purse, err := u.Account(ctx, u.Address()); purse.GetFree() != "29" {
 		t.Errorf("the buyer has %s units, want 29; %v", purse.GetFree(), err)
 	}
+	// A kept version at which the buyer has no quota does not stop a sale.
+	a.node.next = &failOnce{direct, "PublishSeal", 1, false}
+	sold, err := a.Sell(ctx, client.Sale{Seal: name, Client: abi.Address{5}, Questions: 1})
+	if err != nil || len(sold.Warnings) != 1 {
+		t.Fatalf("%+v, %v", sold, err)
+	}
+	a.node.responses.Store("ListReceipts", &cerberusv1.ListReceiptsResponse{})
+	_, err = a.Sell(ctx, sold.Sale)
+	wantSealError(t, err, client.ErrRefused, "lost its units")
 }

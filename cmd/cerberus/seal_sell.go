@@ -84,6 +84,9 @@ func (g *globals) sell(ctx context.Context, o *opened, s client.Sale) error {
 	if err := cmp.Or(g.printSale(sold, command), g.noticeUncovered(sold.Seal, kept)); err != nil {
 		return err
 	}
+	for _, warning := range sold.Warnings {
+		fmt.Fprintln(g.err, "warning:", warning)
+	}
 	for _, status := range sold.Seals {
 		if err := unconfirmedError(status); err != nil {
 			err = fmt.Errorf("the sale is complete and must not be repeated, but a member's share of the "+

@@ -45,6 +45,8 @@ type Buyer struct {
 	// issues can still be reversed, newest first, and settled has been taken back under settledNote.
 	issues  []*cerberusv1.Receipt
 	settled typed.Amount
+	// shared reports that the account pays for another, or another for it.
+	shared bool
 }
 
 // A Reconciliation compares the reports of a seal's members with the cluster's receipts.
@@ -154,6 +156,9 @@ func (r *Reconciliation) noteRows(q *Question) error {
 		return nil
 	}
 	b := cmp.Or(r.buyers[q.Client], r.buyers[Pool])
+	if payer := r.buyers[q.Payer]; q.Payer != q.Client && q.Payer != "" {
+		b.shared, cmp.Or(payer, b).shared = true, true
+	}
 	if b.Invoiced += q.Rows; q.Rows < 0 {
 		b.Refunded -= q.Rows
 	} else if !r.reported[[2]string{q.Node, q.Version}] {
@@ -195,7 +200,7 @@ func (r *Reconciliation) Advise(b *Buyer, price, balance typed.Amount, hasRole b
 		return
 	}
 	needed := typed.Amount(cost)
-	if b.Needed = needed.String(); len(r.Incomplete) > 0 || b.Difference < 0 {
+	if b.Needed = needed.String(); len(r.Incomplete) > 0 || b.Difference < 0 || b.shared {
 		return
 	}
 	if balance < needed {

@@ -33,6 +33,8 @@ func TestReconcile(t *testing.T) {
 		Kind: cerberusv1.ReceiptKind_RECEIPT_KIND_CORRECTION, Corrects: new(uint64(2)), Payer: buyer[:],
 		Amount: "4", Note: settledNote,
 	}}
+	forOther := session(risk, abi.Address{8}, "20")
+	forOther.Client, forOther.Payer = (&abi.Address{3})[:], buyer[:]
 	for _, c := range []struct {
 		absent  error
 		later   []*cerberusv1.Receipt
@@ -43,6 +45,7 @@ func TestReconcile(t *testing.T) {
 		{nil, nil, 45, "cerberus network issue " + buyer.String() + " 5"},
 		{nil, nil, 900, `cerberus account correct 2 --amount 10 --note "uninvoiced rows"`},
 		{nil, settled, 900, `cerberus account correct 1 --amount 6 --note "uninvoiced rows"`},
+		{nil, []*cerberusv1.Receipt{forOther}, 45, ""},
 		{client.ErrUnreachable, nil, 45, ""},
 	} {
 		r := NewReconciliation(author)
@@ -65,7 +68,7 @@ func TestReconcile(t *testing.T) {
 			}
 			return 0, nil
 		})
-		if err != nil || len(list) != 1 {
+		if err != nil || len(list) == 0 || list[0].Client != buyer.String() {
 			t.Fatal(list, err)
 		}
 		b := list[0]
