@@ -295,6 +295,9 @@ func (g *globals) askOnce(
 		return err
 	}
 	if f.detach {
+		if _, saved := o.store.(*client.DirStore); !saved {
+			return usagef("--detach needs a private, writable --home for the key that decrypts the answer")
+		}
 		paying, err := o.gateway.Pay(ctx, brain, 1, nil)
 		if err != nil {
 			return err

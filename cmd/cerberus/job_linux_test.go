@@ -104,13 +104,13 @@ func testCronJob(t *testing.T, url, vendor, table string, run func(string, ...st
 			"0xAUTHOR", seal.Author, "https://scores.example.com:7411", url)
 		cmd.Env = append(cmd.Env, step.env...)
 		out, err := cmd.CombinedOutput()
-		scores, _ := os.ReadFile(root + "/data/" + step.job + ".csv")
+		scores, _ := os.ReadFile(root + "/data/" + step.job + ".jsonl")
 		show := run(buyer, "seal", "show", name)
 		if err != nil || strings.Count(string(scores), seal.Subject) != 2 ||
 			!strings.Contains(show, step.left+" left") {
 			t.Fatalf("%v: %v\n%s%s%s", step, err, out, scores, show)
 		}
-		if _, err := os.Stat(root + "/tmp/home/identity.key"); err == nil {
+		if _, err := os.Stat(root + "/scratch/home/identity.key"); err == nil {
 			t.Error("the job's home has an identity")
 		}
 		// The next pod's fsGroup.

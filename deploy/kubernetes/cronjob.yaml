@@ -35,7 +35,7 @@ spec:
                 - ask
                 - risk@sha256:DIGEST
                 - "@/data/rows.csv"
-                - --out=/data/$(JOB_NAME).csv
+                - --out=/data/$(JOB_NAME).jsonl
                 - --node=https://scores.example.com:7411
                 - --author=0xAUTHOR
                 - --max-price=0.01
@@ -43,7 +43,9 @@ spec:
                 - name: CERBERUS_IDENTITY
                   value: /identity/identity.key
                 - name: CERBERUS_HOME
-                  value: /tmp/home
+                  value: /scratch/home
+                - name: TMPDIR
+                  value: /scratch
                 # Each night's Job has its own name, which all of its pods share.
                 - name: JOB_NAME
                   valueFrom:
@@ -58,11 +60,11 @@ spec:
               volumeMounts:
                 - { name: identity, mountPath: /identity, readOnly: true }
                 - { name: data, mountPath: /data }
-                - { name: tmp, mountPath: /tmp }
+                - { name: scratch, mountPath: /scratch }
           volumes:
             - name: identity
               secret: { secretName: cerberus-identity, defaultMode: 0440 }
             - name: data
               persistentVolumeClaim: { claimName: scores }
-            - name: tmp
+            - name: scratch
               emptyDir: {}

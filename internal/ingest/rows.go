@@ -127,7 +127,9 @@ func (r *Rows) readDelimited(p *pieces, text, example string, known func(string)
 	if err == nil {
 		err = r.fill(rows, header, names, example)
 	}
-	c.padded = slices.ContainsFunc(r.Columns, func(name Cell) bool { return name.Changed })
+	c.padded = slices.ContainsFunc(r.Columns, func(name Cell) bool {
+		return name.Verbatim != nil && strings.TrimSpace(*name.Verbatim) != *name.Verbatim
+	})
 	fewest := 0
 	r.Separator, r.next = c.separator, func() ([]Cell, error) {
 		row, err := p.row(c, &r.Table)

@@ -100,8 +100,11 @@ func (s *Stream) survey(ctx context.Context) error {
 			break
 		}
 		if r.selectsNewKeys(in.Columns, row, seen) || cells < sampleCells {
+			row = slices.Clone(row)
 			sample = append(sample, row)
-			for _, c := range row {
+			for i, c := range row {
+				// A cell would keep its whole piece of the text in memory.
+				row[i].Text, row[i].Verbatim = strings.Clone(c.Text), nil
 				cells += 1 + len(c.Text)/cellBytes
 			}
 		}
@@ -113,6 +116,12 @@ func (s *Stream) survey(ctx context.Context) error {
 	if in.JSONLines {
 		s.columns = in.Columns
 	}
+	most := max(1, ingest.CellsMax/max(1, len(in.Columns)))
+	if len(sample) > most && HasKeySets(r.manifest) { // Each row of the sample may select keys.
+		return in.Columns[0].Errorf("the rows have %d different keys: remove those that the Brain does "+
+			"not read", len(in.Columns))
+	}
+	sample = sample[:min(len(sample), most)]
 	for i, row := range sample { // JSON Lines may have gained columns since.
 		sample[i] = append(row, make([]ingest.Cell, max(0, len(in.Columns)-len(row)))...)
 	}

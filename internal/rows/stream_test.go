@@ -74,6 +74,19 @@ func TestStreamEndsBeforeATruncatedRow(t *testing.T) {
 	}
 }
 
+// TestLateKeysAreBounded has a last row whose keys would widen all rows of the sample.
+func TestLateKeysAreBounded(t *testing.T) {
+	m, texts := shipped(t, "medical")
+	text := []byte(strings.Repeat(`{"exam":"heart"}`+"\n", 1<<12) + `{"exam":"heart"`)
+	for i := range 2000 {
+		text = fmt.Appendf(text, `,"k%d":1`, i)
+	}
+	_, err := rows.OpenStream(t.Context(), source(string(text)+"}"), m, texts, rows.Options{})
+	if err == nil || !strings.Contains(err.Error(), "2001 different keys") {
+		t.Errorf("got %v", err)
+	}
+}
+
 func source(text string) rows.Source {
 	return rows.Source{
 		Open: func() (io.ReadCloser, error) { return io.NopCloser(strings.NewReader(text)), nil },

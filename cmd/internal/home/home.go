@@ -55,7 +55,7 @@ func Open(dir string) (client.Store, error) {
 	case err != nil && noPins == nil: // Without its pins, the job would accept any node.
 		return nil, err
 	case err != nil || errors.Is(noPins, fs.ErrPermission):
-		return client.NewMemStore(), nil
+		return client.NewMemStore(), nil //nolint:nilerr // A job needs no home.
 	}
 	return Overlay(store), nil
 }
