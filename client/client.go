@@ -270,9 +270,10 @@ func stay(*http.Request, []*http.Request) error { return http.ErrUseLastResponse
 // Close overwrites the secret keys in memory and closes the client's connections. Requests in
 // flight may fail with [ErrClosed], and later ones always do. Close does not affect the store, or a
 // sandbox or transport that the caller supplied. If the store may not last, Close first deletes the
-// key sets that the client has generated for sealed Brains from the cluster.
+// key sets that the client has generated for sealed Brains from the cluster. Nodes see when Close
+// is called.
 func (c *Client) Close() {
-	c.revokeTemporaryKeys()
+	c.closeSealedKeys()
 	c.via.close()
 	c.lockMu.Lock()
 	for _, via := range c.direct {

@@ -150,7 +150,9 @@ func (c *Client) wipeKeys(prefix string) {
 }
 
 // secretFor derives a renewed key, or else is [Client.secret].
-func (c *Client) secretFor(ctx context.Context, o keyOrder) (*lattigo.SecretKey, abi.Digest, error) {
+func (c *Client) secretFor(
+	ctx context.Context, o keyOrder,
+) (*lattigo.SecretKey, abi.Digest, error) {
 	if o.seed.IsZero() {
 		return c.secret(ctx, o.name, o.params)
 	}
@@ -384,7 +386,8 @@ func (c *Client) ImportKey(name, params string, raw []byte) error {
 }
 
 // RemoveKey deletes a secret key and the key sets made from it. Results that were encrypted
-// under it can never be read again; requests under way that need it are refused.
+// under it can never be read again; requests under way that need it are refused. Renewed keys
+// that were derived from it last as long as their requests and journal entries.
 func (c *Client) RemoveKey(name, params string) error {
 	file, err := secretName(name, params)
 	if err != nil {

@@ -158,8 +158,8 @@ func (b *Brain) statedErrors(s *blind.Scheme) map[string]float64 {
 	return bounds
 }
 
-// decryptSealed decrypts an answer. A renewed key is released with the question's last call, so that
-// the time of its revocation does not depend on a score; it is derived again here.
+// decryptSealed decrypts an answer. A renewed key is released with the question's last call, so
+// that the time of its revocation does not depend on a score; it is derived again here.
 func (b *Brain) decryptSealed(ctx context.Context, q *sealedQuestion) (scores, error) {
 	if q.key.seed.IsZero() {
 		return q.scheme.Open(q.keys.secret, q.answer)

@@ -47,7 +47,7 @@ func (q *streamBlock) getAnswer(ctx context.Context) error {
 	_, err := m.askOnce(ctx, d, func(ctx context.Context, at memberCall) (err error) {
 		if last = at; d.block {
 			if q.failure = q.resize(ctx, at.count); q.failure != nil {
-				return nil // No other member could answer it either.
+				return nil //nolint:nilerr // No other member could answer it either.
 			}
 		}
 		resp, err = q.call(ctx, at, useAnswer)
@@ -213,8 +213,11 @@ func (q *sealedQuestion) run(
 	return resp, err
 }
 
-// signedBy reports whether a response has the called member's signature of the answer with a digest.
-func (q *sealedQuestion) signedBy(at memberCall, sum abi.Digest, resp *cerberusv1.RunResponse) bool {
+// signedBy reports whether a response has the called member's signature of the answer with a
+// digest.
+func (q *sealedQuestion) signedBy(
+	at memberCall, sum abi.Digest, resp *cerberusv1.RunResponse,
+) bool {
 	if len(resp.GetSignature()) != len(identity.Signature{}) {
 		return false
 	}

@@ -79,6 +79,10 @@ func (b *Brain) newControlPool(s Stream) (*controlPool, error) {
 	case !b.HasBlocks() || b.sealed.block.scheme.Rows() < 2 || !b.client.renews(b.sealed.block):
 		return nil, fmt.Errorf("%w: controls need sealed exact trees or a sealed linear model with "+
 			"blocks, which %s is not", ErrUsage, b.name)
+	case b.recipe() == nil && !b.client.sealedKeys.renewAll:
+		// An author's own decode could widen the tolerance for scores of its choice.
+		return nil, fmt.Errorf("%w: controls need a model from `cerberus brain import` of this release or "+
+			"an earlier one, which %s is not", ErrUsage, b.name)
 	case !s.Together:
 		return nil, fmt.Errorf("%w: controls are hidden in blocks, so the rows must be asked together",
 			ErrUsage)

@@ -8,6 +8,7 @@ import (
 	"math"
 	"math/big"
 	"net/http"
+	"net/http/httptest"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -17,6 +18,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/internal/seal/blind"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -162,8 +164,45 @@ func (r *streamRig) checksControls(t *testing.T) {
 			t.Errorf("%d further rows; %v", y.rows-70, err)
 		}
 	}
+	u.around = func(*cerberusv1.RunRequest, sendFunc) (*http.Response, error) {
+		return refuseRun(t, api.RepeatLimit)
+	}
+	if err := u.brain.AskStream(t.Context(), table); !errors.Is(err, client.ErrVerification) {
+		t.Errorf("after a refused repetition: %v", err)
+	}
 	table.Controls = slices.Repeat(knownRows(31), 2)
 	if err := u.brain.AskStream(t.Context(), table); !errors.Is(err, client.ErrUsage) {
 		t.Errorf("with 31 distinct controls: %v", err)
+	}
+}
+
+func refuseRun(t *testing.T, reason api.Reason) (*http.Response, error) {
+	t.Helper()
+	r := httptest.NewRequestWithContext(t.Context(), http.MethodPost, runProcedure, nil)
+	r.Header.Set("Content-Type", "application/proto")
+	return refuseAll(reason)(r)
+}
+
+// keepsControls has a member shorten a block, lose that session, and then take the whole block.
+func (r *streamRig) keepsControls(t *testing.T) {
+	u, y := r.sell(t, 1, "0.01", 1e6), new(tally)
+	u.RenewAllKeys(true)
+	budget := &takenBudget{limit: 200_000}
+	b, err := u.brain.Paying(client.Payment{MaxPrice: "0.01", Budget: budget})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var rows []uint32
+	u.around = func(req *cerberusv1.RunRequest, send sendFunc) (*http.Response, error) {
+		if rows = append(rows, req.GetRows()); len(rows) > 1 {
+			return send()
+		}
+		budget.limit = 1 << 60
+		return refuseRun(t, api.UnknownSession)
+	}
+	table := y.stream(t, 32, blockX)
+	table.Controls = knownRows(32)
+	if err := b.AskStream(t.Context(), table); err != nil || rows[0] > 20 || y.controls != 32 {
+		t.Errorf("the calls %v have checked %d controls; %v", rows, y.controls, err)
 	}
 }

@@ -26,8 +26,9 @@ import (
 const (
 	// keyCountFolder has a [keycount.Counter] for each key name and Plan.
 	keyCountFolder = "keycounts"
-	// coefficientsPerScore is the ratio of a key's coefficients to the scores that it may open.
-	coefficientsPerScore = 4
+	// coefficientsPerScore is the ratio of a key's coefficients to the scores that it may open, up
+	// to keyScoresMax.
+	coefficientsPerScore, keyScoresMax = 4, 4096
 	// revokeTimeout bounds the wait for a revocation. A key set that stays expires in time.
 	revokeTimeout = 5 * time.Second
 
@@ -45,7 +46,7 @@ type sealedKeys struct {
 	users map[abi.Digest]int
 	// temporary has the digests of the key sets that [Client.Close] revokes.
 	temporary sync.Map
-	// renewAll is set by tests, whose Brains are too small to qualify.
+	// renewAll is set by tests, whose Brains qualify for neither renewal nor controls.
 	renewAll bool
 }
 
@@ -61,6 +62,13 @@ type keyRing struct {
 // renews reports whether the keys for a Plan are renewed.
 func (c *Client) renews(p *sealedPlan) bool {
 	return p.face.Forest != nil || p.face.Keys.IsEmpty() || c.sealedKeys.renewAll
+}
+
+// RenewsKeys reports whether the Brain is sealed, and each of its keys covers at most 4,096 rows.
+// Otherwise nodes must see no result, and no action that depends on one.
+func (b *Brain) RenewsKeys() bool {
+	renews := func(p *sealedPlan) bool { return p == nil || b.client.renews(p) }
+	return b.sealed != nil && renews(b.sealed.row) && renews(b.sealed.block)
 }
 
 // keyOrder returns the order for the Brain's stored key and a Plan.
@@ -88,7 +96,7 @@ func (t *sealedStream) ring(p *sealedPlan) *keyRing {
 	host, err := os.Hostname()
 	r := &keyRing{current: b.keyOrder(p), counter: keycount.Counter{
 		Store: c.store, Dir: path.Join(keyCountFolder, b.keyName, plan),
-		Host: host, Limit: p.face.Params.N() / coefficientsPerScore, Rand: c.rand,
+		Host: host, Limit: min(p.face.Params.N()/coefficientsPerScore, keyScoresMax), Rand: c.rand,
 	}}
 	c.sealedKeys.mu.Lock()
 	defer c.sealedKeys.mu.Unlock()
@@ -213,8 +221,12 @@ func (c *Client) revokesAtClose(set abi.Digest) bool {
 	return found
 }
 
-// revokeTemporaryKeys revokes the key sets that may never be used again.
-func (c *Client) revokeTemporaryKeys() {
+// closeSealedKeys revokes the key sets that may never be used again, and forgets all seeds.
+func (c *Client) closeSealedKeys() {
+	c.sealedKeys.mu.Lock()
+	clear(c.sealedKeys.rings)
+	clear(c.sealedKeys.users)
+	c.sealedKeys.mu.Unlock()
 	var wg sync.WaitGroup
 	for key := range c.sealedKeys.temporary.Range {
 		set, _ := key.(abi.Digest)
@@ -262,9 +274,9 @@ func (t *sealedStream) holdKey(o keyOrder) {
 	t.held = append(t.held, o)
 }
 
-// loadKeys generates or loads the block's keys. A job may get a new store for each run, so a key set
-// that a job has generated is revoked when its client is closed. If the store does last, the next
-// run uploads the set again and leaves it there.
+// loadKeys generates or loads the block's keys. A job may get a new store for each run, so a key
+// set that a job has generated is revoked when its client is closed. If the store does last, the
+// next run uploads the set again and leaves it there.
 func (q *streamBlock) loadKeys(ctx context.Context) (err error) {
 	t, c := q.table, q.table.brain.client
 	if q.keys, err = c.keysFor(ctx, q.key); err != nil || !q.keys.generated {

@@ -55,9 +55,9 @@ func (q *streamBlock) resize(ctx context.Context, questions int) error {
 	t, e := q.table, &q.entry
 	q.forfeit(fmt.Sprintf("member %s did not answer", e.Member))
 	t.brain.revokeInputs(ctx, q.sealedQuestion)
-	if e.Controls > 0 {
-		e.Controls = max(1, e.Controls*min(questions, len(q.rows))/len(q.rows))
-	}
+	// The share of controls is the planned one, however often a member changes the size.
+	slots := len(q.offered) + q.plannedControls
+	e.Controls = min(questions-1, (q.plannedControls*min(questions, slots)+slots-1)/slots)
 	q.Rows, q.size = questions, min(len(q.offered), questions-e.Controls)
 	q.Inputs, q.inputs, q.uploaded, q.repeats = nil, nil, nil, true
 	fresh, err := t.journal.newEntry(q.size)

@@ -2,6 +2,7 @@ package client
 
 import (
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"math"
 	"testing"
@@ -134,5 +135,15 @@ func TestControlMatches(t *testing.T) {
 	}
 	if p := new(controlPool); p.fits(journalEntry{Size: 1, Key: abi.Digest{1}}) {
 		t.Error("a recorded block without controls would be written unchecked")
+	}
+}
+
+func TestFailedVerificationIsNotMasked(t *testing.T) {
+	s := &stream{brain: new(Brain), planned: true, rows: []*streamRow{
+		{done: true, failure: ErrRefused}, {done: true, failure: ErrVerification}, {},
+	}}
+	s.changed.L = &s.mu
+	if err := s.deliver(t.Context(), nil); !errors.Is(err, ErrVerification) {
+		t.Errorf("the stream ends with %v", err)
 	}
 }

@@ -157,9 +157,9 @@ func (t *sealedStream) answer(
 	}
 }
 
-// closeSessions ends sessions whose tokens are lost, and which would hold the account's credit until
-// they expire. A member of release 0.5 needs the token, and returns it for a voucher that it has
-// already accepted.
+// closeSessions ends sessions whose tokens are lost, and which would hold the account's credit
+// until they expire. A member of release 0.5 needs the token, and returns it for a voucher that it
+// has already accepted.
 func (t *sealedStream) closeSessions(ctx context.Context, sessions []journalSession) {
 	for _, old := range sessions {
 		conn, err := t.dial(ctx, old.Member)

@@ -25,6 +25,8 @@ type streamBlock struct {
 	// offered has the rows for which the block was planned, and first is the index of the first.
 	offered []*streamRow
 	first   int
+	// plannedControls is the number of controls for all of those rows.
+	plannedControls int
 	// repeats reports that the rows may have been encrypted before.
 	repeats bool
 	// failure is the error of [streamBlock.resize], after which the block has no valid inputs.
@@ -108,6 +110,7 @@ func (q *streamBlock) send(ctx context.Context, rows []*streamRow) (err error) {
 	ctx, end := traceQuestion(ctx, "ask")
 	defer end()
 	q.offered, q.first, q.unopened = rows, rows[0].index, make(map[sessionKey]*voucherSession)
+	q.plannedControls = q.entry.Controls
 	resumed := q.round == nil
 	if resumed {
 		q.round, q.end = t.newRound(false), t.book(nil, 0)
@@ -248,7 +251,11 @@ func (q *streamBlock) exchange(ctx context.Context) (err error) {
 			q.member, b.name)
 	case q.answer != nil:
 	case !q.entry.Member.IsZero():
-		err = q.fetchAgain(ctx)
+		// A new block would give the member another chance at other controls.
+		if err = q.fetchAgain(ctx); err == nil && q.answer == nil && q.entry.Rejected {
+			err = fmt.Errorf("%w: these rows have failed their controls before, and the member does not "+
+				"repeat its answer", ErrVerification)
+		}
 	default:
 		err = q.getAnswer(ctx)
 	}
@@ -261,6 +268,9 @@ func (q *streamBlock) exchange(ctx context.Context) (err error) {
 // open returns the block's answers. The first row has the part of the cost that does not divide.
 func (q *streamBlock) open(ctx context.Context) ([]RowAnswer, error) {
 	replies, err := q.table.brain.openSealedAnswer(ctx, q.sealedQuestion)
+	if q.entry.Rejected = errors.Is(err, ErrVerification); q.entry.Rejected {
+		err = errors.Join(err, q.table.journal.write(q.first, q.entry))
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -25,8 +25,9 @@ const (
 	// repeatPause is the first pause before a call is repeated that a member has counted but could not
 	// run.
 	repeatPause = 5 * time.Second
-	// repeatWindow is how long a member serves a counted call again without payment.
-	repeatWindow = 7 * 24 * time.Hour
+	// repeatWindow is how long a member serves a counted call again without payment. A busy one
+	// has only shortRepeatWindow for a single row.
+	repeatWindow, shortRepeatWindow = 7 * 24 * time.Hour, 10 * time.Minute
 )
 
 // call sends the block to one member. at.count is the number of questions that were just paid for,
@@ -35,7 +36,7 @@ const (
 // Only the member that has counted an answer serves it again for free. So the payment is written to
 // the journal before the call is sent; in the other order, a crash in between would make the next
 // run pay again. It stays open until the answer arrives, or a refusal shows that it was not
-// counted. Any refusal shows that if no attempt can have been counted. Otherwise only one that a
+// counted. Most refusals show that for a first attempt. After others, only one that a
 // repetition never gets does: see [notCounted].
 func (q *streamBlock) call(
 	ctx context.Context, at memberCall, use memberUse,
@@ -52,10 +53,24 @@ func (q *streamBlock) call(
 		}
 	}
 	resp, err := q.insist(ctx, at, use)
-	if err != nil && use == useAnswer && at.count > 0 && (!q.arrived || notCounted(err)) {
+	if err != nil && use == useAnswer && at.count > 0 &&
+		(notCounted(err) || !q.arrived && !q.charged(ctx, at, err)) {
 		q.entry.Member, q.arrived = abi.Address{}, false
 	}
 	return resp, err
+}
+
+// charged reports whether a member has charged a call that it then failed to run. The refusal does
+// not tell that, but closing the session does: a charged one has a receipt, or has ended already.
+func (q *streamBlock) charged(ctx context.Context, at memberCall, refusal error) bool {
+	i := slices.IndexFunc(q.round.list, func(s *memberState) bool { return s.address == at.member })
+	if at.session == nil || !slices.Contains(
+		[]string{"sealed_brain_failed", "key_set_mismatch", "input_mismatch"},
+		notAskedReason(wrapRPC("", refusal))) {
+		return false
+	}
+	receipt, err := q.round.list[i].payers[useAnswer].till.closeSession(ctx, at.session.token, 0)
+	return receipt != nil || err != nil
 }
 
 // notCounted reports whether a refusal shows that the member has no count of the call, because a
@@ -171,7 +186,8 @@ func (q *streamBlock) fetchAgain(ctx context.Context) error {
 		err = wrapRPC("ask member "+at.member.String(), err)
 	}
 	replaceable := len(m.list) > 2 || len(m.list) == 2 && t.brain.sealed.oneNode
-	expired := e.Time != 0 && t.brain.client.now().Sub(time.Unix(e.Time, 0)) > repeatWindow
+	age := t.brain.client.now().Sub(time.Unix(e.Time, 0))
+	expired := e.Time != 0 && age > repeatWindow
 	switch {
 	case err == nil:
 		return q.takeAnswer(at, resp)
@@ -181,6 +197,8 @@ func (q *streamBlock) fetchAgain(ctx context.Context) error {
 		q.forfeit(fmt.Sprintf("member %s no longer repeats their answers", e.Member))
 	case !notCounted(err):
 		return err
+	case e.Time == 0 || e.Rows == 0 && age > shortRepeatWindow:
+		q.warning = payAgainWarning(e.Size, q.first, "the member has no record of an earlier call")
 	}
 	return nil
 }

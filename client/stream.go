@@ -116,15 +116,21 @@ func (b *Brain) AskStream(ctx context.Context, table Stream) (err error) {
 			store: log.storeID(),
 		}
 	}
-	defer s.planner.close(ctx)
 	pool := &warmPool{idle: make(map[abi.Phase][]*runtime.Module)}
 	defer pool.close(context.WithoutCancel(ctx))
 	ctx = context.WithValue(ctx, warmPoolKey{}, pool)
 	s.wg.Go(func() {
 		err := s.plan(ctx)
 		s.update(func() { s.planned, s.planErr = true, err })
+		// Nodes see the planner close, so that must not wait for the answers.
+		s.update(func() {
+			for s.calling > 0 {
+				s.changed.Wait()
+			}
+		})
+		s.planner.close(ctx)
 	})
-	err = s.deliver(log)
+	err = s.deliver(ctx, log)
 	s.update(func() { s.failed = true })
 	s.wg.Wait()
 	return cmp.Or(err, s.planErr)
@@ -301,8 +307,9 @@ func (s *stream) run(ctx context.Context, rows []*streamRow, send job) {
 	})
 }
 
-// deliver is the third stage. It returns the error of the first row that was not answered.
-func (s *stream) deliver(log *journal) error {
+// deliver is the third stage. It returns a failed verification, or else the error of the first
+// row that was not answered.
+func (s *stream) deliver(ctx context.Context, log *journal) error {
 	for ended := false; !ended; {
 		var rows []*streamRow
 		var done int
@@ -310,6 +317,7 @@ func (s *stream) deliver(log *journal) error {
 		if s.OnProgress != nil && done > 0 {
 			s.OnProgress(done)
 		}
+		log.chargeSkipped(ctx, rows)
 		if err := s.pass(rows); err != nil {
 			return err
 		}
@@ -326,7 +334,10 @@ func (s *stream) deliver(log *journal) error {
 	for i, row := range s.rows {
 		switch {
 		case row.failure != nil || !row.done:
-			failure = cmp.Or(failure, row.failure)
+			// A member must not be able to hide a failed check behind the failure of an earlier block.
+			if failure == nil || errors.Is(row.failure, ErrVerification) {
+				failure = row.failure
+			}
 			row.Err = ErrNotAsked
 		case row.Result != nil || errors.Is(row.Err, ErrNoAnswer):
 			last = i + 1

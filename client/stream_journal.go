@@ -1,6 +1,7 @@
 package client
 
 import (
+	"context"
 	"crypto/rand"
 	"encoding/json"
 	"fmt"
@@ -45,6 +46,8 @@ type journalEntry struct {
 	Time     int64         `json:"time,omitempty"`
 	Answer   abi.Digest    `json:"answer,omitzero"`
 	Booked   *typed.Amount `json:"booked,omitempty"`
+	// Rejected reports that the answer has failed its controls.
+	Rejected bool `json:"rejected,omitempty"`
 	// Lost counts the questions of earlier payments for the same rows, and LostPrice is their total.
 	Lost      int          `json:"lost,omitempty"`
 	LostPrice typed.Amount `json:"lost_price,omitempty"`
@@ -52,6 +55,9 @@ type journalEntry struct {
 	Store string `json:"store,omitempty"`
 	// Sessions may still be open, and hold the account's credit.
 	Sessions []journalSession `json:"sessions,omitempty"`
+
+	// unvisited marks an entry of an earlier run at whose row no block has begun.
+	unvisited bool
 }
 
 // amount returns the price of the entry's call.
@@ -132,9 +138,13 @@ func (c *Client) openJournal(s Stream) (*journal, error) {
 		if err != nil {
 			return nil, err
 		}
-		var e journalEntry
-		if json.Unmarshal(text, &e) != nil || !e.valid() {
-			if dir, ok := j.files.(journalDir); ok {
+		// Others may write to a directory. Without a question, an entry could choose the key for any
+		// rows.
+		dir, shared := j.files.(journalDir)
+		e := journalEntry{unvisited: true}
+		if json.Unmarshal(text, &e) != nil || !e.valid() ||
+			shared && !e.Member.IsZero() && e.Question.IsZero() {
+			if shared {
 				file = dir.path(file)
 			}
 			return nil, fmt.Errorf("%w: %s is corrupt; remove it, and its rows are paid for again", ErrStore,
@@ -200,13 +210,34 @@ func (j *journal) find(rows []*streamRow) (e journalEntry, n int, found bool) {
 	}
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	if e, found = j.entries[rows[0].index]; found && e.Size <= len(rows) {
+	if e, found = j.entries[rows[0].index]; found {
+		e.unvisited = false
+		j.entries[rows[0].index] = e
+	}
+	if found && e.Size <= len(rows) {
 		return e, e.Size, true
 	}
 	for n = 1; n < len(rows) && j.entries[rows[n].index].Size == 0; {
 		n++
 	}
 	return e, n, false
+}
+
+// chargeSkipped adds to the cost of some rows the recorded payments that no block has looked up,
+// because a change of the input has moved the blocks' boundaries.
+func (j *journal) chargeSkipped(ctx context.Context, rows []*streamRow) {
+	for i := 0; j != nil && i < len(rows); i++ {
+		j.mu.Lock()
+		e, cost := j.entries[rows[i].index], &rows[i].Cost
+		j.mu.Unlock()
+		if e.unvisited && !e.Member.IsZero() {
+			cost.Lost += e.Lost + max(1, e.Rows)
+			cost.Price = (amountOf(cost.Price) + e.LostPrice + e.amount()).String()
+			j.client.event(ctx, Event{
+				Phase: payAgainPhase, Detail: payAgainWarning(e.Size, rows[i].index, "the input has changed"),
+			})
+		}
+	}
 }
 
 // write stores the entry that begins at a row.
@@ -240,7 +271,9 @@ func (j *journal) noteKeySet(set abi.Digest) error {
 	return j.files.Write(j.keySetFile(set), nil)
 }
 
-func (j *journal) keySetFile(set abi.Digest) string { return fmt.Sprintf("%s/keys-%x", j.dir, set[:]) }
+func (j *journal) keySetFile(set abi.Digest) string {
+	return fmt.Sprintf("%s/keys-%x", j.dir, set[:])
+}
 
 // close removes the journal if it has no entries.
 func (j *journal) close() {

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"errors"
 	"strings"
 	"testing"
 
@@ -45,6 +46,19 @@ func TestStoredJournal(t *testing.T) {
 		e.Time != 1798632000 || e.Controls != 5 || e.FirstControl != 9 || e.amount() != 715000 ||
 		e.Lost != 2 || e.LostPrice != 20000 || e.Store != "S" {
 		t.Errorf("the journal has %+v", e)
+	}
+}
+
+func TestSharedJournalNamesItsQuestions(t *testing.T) {
+	c, dir := &Client{store: NewMemStore()}, t.TempDir()
+	for _, entry := range []string{storedEntry, storedEntry2} {
+		if err := journalDir(dir).Write("run/0", []byte(entry)); err != nil {
+			t.Fatal(err)
+		}
+		_, err := c.openJournal(Stream{Journal: "run", JournalDir: dir})
+		if errors.Is(err, ErrStore) != (entry == storedEntry) {
+			t.Errorf("%s: %v", entry, err)
+		}
 	}
 }
 

@@ -14,8 +14,10 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/internal/seal/blind/blindtest"
+	"github.com/cerberus-host/cerberus/proofs/typed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -99,7 +101,8 @@ func (r *streamRig) rowOutlastsSale(t *testing.T) {
 	r.checkBooks(t, u, 10_000, "0.01")
 }
 
-// followsRelease loses an answer during a release. The buyer has no quota under the first kept name.
+// followsRelease loses an answer during a release. The buyer has no quota under the first kept
+// name.
 func (r *streamRig) followsRelease(t *testing.T) {
 	u, y := r.sell(t, 1, "0.01", 81), new(tally)
 	_, pinned := r.reopen(t, u, u.store, u.terms.Name+"@"+u.brain.Module().String())
@@ -207,6 +210,39 @@ func (r *streamRig) fetchesAboveLimit(t *testing.T) {
 		t.Fatal(err)
 	}
 	r.checkBooks(t, u, y.cost, "0.16")
+}
+
+// reportsOtherLosses has a run fail after its count, and a paid block lose its first row.
+func (r *streamRig) reportsOtherLosses(t *testing.T) {
+	u, y, calls := r.sell(t, 3, "0.01", 999), new(tally), 0
+	u.around = func(_ *cerberusv1.RunRequest, send sendFunc) (*http.Response, error) {
+		resp, err := send()
+		if calls++; calls > 1 || err != nil || resp.Body.Close() != nil {
+			return resp, err
+		}
+		return refuseRun(t, api.SealedBrainFailed)
+	}
+	table := y.stream(t, 17, blockX)
+	table.Journal = "run"
+	interrupt(t, u.brain, table)
+	rows, check := table.Rows, table.OnAnswers
+	table.Rows = func(yield func(client.Row, error) bool) {
+		rows(func(row client.Row, err error) bool {
+			row.Request = row.Request[count(row.Line == 0):]
+			return yield(row, err)
+		})
+	}
+	table.OnAnswers = func(answers []client.RowAnswer) error {
+		if a := answers[0]; a.Row.Line == 0 {
+			y.cost, _ = typed.ParseAmount(a.Cost.Price)
+			y.rows, y.lost, answers = 1, a.Cost.Lost, answers[1:]
+		}
+		return check(answers)
+	}
+	if err := u.brain.AskStream(t.Context(), table); err != nil || y.lost != 34 {
+		t.Fatalf("%d rows are lost; %v", y.lost, err)
+	}
+	r.checkBooks(t, u, y.cost, "0.5")
 }
 
 // behindProxy has a proxy time out on most calls for an answer, after they have reached the member.

@@ -263,6 +263,8 @@ func TestStream(t *testing.T) {
 	t.Run("shuffles", r.shuffles)
 	t.Run("quota shrinks", r.quotaShrinks)
 	t.Run("checks controls", r.checksControls)
+	t.Run("keeps its controls", r.keepsControls)
+	t.Run("reports other losses", r.reportsOtherLosses)
 	t.Run("outlasts a crash", r.outlastsCrash)
 }
 

@@ -29,7 +29,9 @@ func (g *globals) loadFile(ctx context.Context, name string) ([]byte, error) {
 }
 
 // readControls returns the files of --controls, or nil without that flag.
-func (g *globals) readControls(ctx context.Context, files []string) (c *gateway.Controls, err error) {
+func (g *globals) readControls(
+	ctx context.Context, files []string,
+) (c *gateway.Controls, err error) {
 	if files == nil {
 		return nil, nil //nolint:nilnil // The table has no controls.
 	} else if len(files) != 2 {

@@ -78,7 +78,7 @@ func newKeysReplace(g *globals) *cobra.Command {
 	var name string
 	c := &cobra.Command{
 		Use: "replace NAME", Short: "Replace your key for a sealed Brain", Long: keysReplaceLong,
-		Args: cobra.ExactArgs(1),
+		Args: cobra.ExactArgs(1), Example: "  cerberus keys replace risk",
 	}
 	c.RunE = g.withClient(func(ctx context.Context, o *opened, args []string) error {
 		brain, err := o.Open(ctx, args[0], client.OpenOptions{Key: name, AcceptNew: g.accept})

@@ -72,7 +72,9 @@ func TestCallsOfEarlierReleases(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 1)
 	m, s, account := w.members[0], w.publish("watch", allow(1)), alice()
-	q := question{caller: w.caller(account), call: callOf(m, s), kind: seal.List, count: 1, block: true}
+	q := question{
+		caller: w.caller(account), call: callOf(m, s), kind: seal.List, count: 1, block: true,
+	}
 	old, id := must(m.identify(t.Context(), q)), s.ID()
 	old.charge.call = abi.LabelledDigest("cerberus member call v1", slices.Concat(id[:], s.Subject[:]),
 		account[:], []byte{0}, q.digest[:])

@@ -100,7 +100,8 @@ func TestNewRecordKeepsCallsAndPlans(t *testing.T) {
 	// A record that names the module without having its model must not get the compiled one.
 	other := *w.brain
 	other.Model = bytes.Repeat([]byte{1}, len(other.Model))
-	if _, err := w.run(0, w.sealBrain("copy", &other, 2), req); reasonOf(err) != api.SealedBrainFailed {
+	_, err := w.run(0, w.sealBrain("copy", &other, 2), req)
+	if reasonOf(err) != api.SealedBrainFailed {
 		t.Errorf("a record with another model: %v", err)
 	}
 }
