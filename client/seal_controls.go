@@ -127,7 +127,8 @@ func (p *controlPool) due(rows int) int {
 	if p.total > 0 {
 		due = end * int64(controlsFor(p.total, p.size)) / int64(p.total)
 	}
-	return max(1, min(int(due)-p.dealt, blockControlsMax, len(p.list)))
+	// A member that has forced short blocks, and so extra controls, must get no fewer later.
+	return max(1, min(max(int(due)-p.dealt, rows/rowsPerControl), blockControlsMax, len(p.list)))
 }
 
 // split divides at least two slots among the first of some rows and their controls.
@@ -211,8 +212,9 @@ func (b *Brain) checkControls(ctx context.Context, q *sealedQuestion, values []s
 		return nil
 	}
 	return fmt.Errorf("%w: %d of a block's %d controls differ from their earlier scores, so its "+
-		"answers are discarded; if each score belongs to its row, the members are not running the "+
-		"same model of %s", ErrVerification, wrong, len(q.controls), b.name)
+		"answers are discarded; unless the known scores are rounded or misplaced, the members are "+
+		"not running the same model of %s, and the table's other answers are in doubt too",
+		ErrVerification, wrong, len(q.controls), b.name)
 }
 
 func (c control) matches(r Reply) bool {

@@ -158,10 +158,16 @@ func (r *streamRig) checksControls(t *testing.T) {
 	r.checkBooks(t, u, y.cost, "1.02")
 
 	r.answerSlots(t, u, func(int) int64 { return 0 })
-	for range 2 { // The second run fetches the same answer.
+	for range 2 { // The second run fetches the same answer, and sends nothing else.
+		clear(u.keySets)
 		if err := u.brain.AskStream(t.Context(), table); !errors.Is(err, client.ErrVerification) ||
 			!strings.Contains(err.Error(), "controls differ") || y.rows != 70 {
 			t.Errorf("%d further rows; %v", y.rows-70, err)
+		}
+	}
+	for _, questions := range u.keySets {
+		if len(questions) != 1 || len(u.keySets) != 1 {
+			t.Error("further blocks were sent")
 		}
 	}
 	u.around = func(*cerberusv1.RunRequest, sendFunc) (*http.Response, error) {

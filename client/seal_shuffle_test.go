@@ -79,6 +79,10 @@ func TestEveryRowReachesEverySlot(t *testing.T) {
 }
 
 func TestControlsAreDealtEvenly(t *testing.T) {
+	ahead := &controlPool{list: make([]control, 200), size: 1024, total: 9999, rows: 300, dealt: 100}
+	if n := ahead.due(992); n != 32 {
+		t.Errorf("after short blocks, a full one has %d controls", n)
+	}
 	for _, size := range []int{32, 33, 143, 1024, 4096} {
 		for _, total := range []int{2, 31, 1001, 1024, 4097, 100_003} {
 			p := &controlPool{list: make([]control, 200), size: size, total: total}

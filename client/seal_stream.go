@@ -130,7 +130,15 @@ func (t *sealedStream) plan(ctx context.Context, rows []*streamRow, busy bool) (
 			if block, err = t.answer(ctx, block, rows); err != nil {
 				return parts, err
 			}
-			if parts, rows = append(parts, block.open), rows[block.answered():]; len(rows) == 0 {
+			open := block.open
+			if block.entry.Rejected { // It must pass before any further block is paid for.
+				answers, err := open(ctx)
+				if err != nil {
+					return parts, err
+				}
+				open = func(context.Context) ([]RowAnswer, error) { return answers, nil }
+			}
+			if parts, rows = append(parts, open), rows[block.answered():]; len(rows) == 0 {
 				return parts, nil
 			}
 			if block, err = t.planBlock(ctx, rows, false); err != nil {

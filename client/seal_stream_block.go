@@ -137,7 +137,7 @@ func (q *streamBlock) send(ctx context.Context, rows []*streamRow) (err error) {
 		switch err := q.exchange(ctx); {
 		case err == nil:
 			q.inputs, q.keys = nil, &keys{secret: q.keys.secret} // The rest is large.
-			t.proven.CompareAndSwap(false, q.answer != nil)
+			t.proven.CompareAndSwap(false, q.answer != nil && !q.entry.Rejected)
 			return nil
 		case errors.Is(err, ErrVerification) || q.failure != nil:
 			return b.unanswered(ctx, q.sealedQuestion, err)

@@ -209,6 +209,9 @@ func (q *streamBlock) forfeit(reason string) {
 	if q.arrived = false; e.Member.IsZero() {
 		return
 	}
+	if e.Rejected {
+		reason += " since the block failed its controls"
+	}
 	q.warning = payAgainWarning(min(e.Size, max(1, e.Rows)), q.first, reason)
 	e.Lost, e.LostPrice = e.Lost+max(1, e.Rows), e.LostPrice+e.amount()
 	e.Member, e.Answer, e.Booked = abi.Address{}, abi.Digest{}, nil

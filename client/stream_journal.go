@@ -291,7 +291,7 @@ func (j *journal) close() {
 func (b *Brain) RecordedQuestions(s Stream) (n int) {
 	if j, _ := b.client.openJournal(s); j != nil { // AskStream reports the error.
 		for _, e := range j.entries {
-			n += count(!e.Member.IsZero()) * max(1, e.Rows)
+			n += count(!e.Member.IsZero() && (e.Controls > 0) == (s.Controls != nil)) * max(1, e.Rows)
 		}
 	}
 	return n

@@ -115,13 +115,13 @@ func (g *globals) printWarnings(e gateway.Estimate) {
 func estimateLine(e gateway.Estimate) string {
 	var parts []string
 	if e.Table && e.Price != "" {
+		e.Questions -= e.Recorded
 		parts = append(parts, fmt.Sprintf("cost: at most %s units, for %s at %s", e.Cost(e.Questions),
 			counted(e.Questions, "question"), e.Price))
-		if e.Controls > 0 {
-			parts[0] += fmt.Sprintf(", of which %d are controls", e.Controls)
-		}
 		if e.Recorded > 0 {
-			parts = append(parts, fmt.Sprintf("an earlier run has paid for %d of them", e.Recorded))
+			parts = append(parts, fmt.Sprintf("an earlier run has paid for %d more", e.Recorded))
+		} else if e.Controls > 0 {
+			parts[0] += fmt.Sprintf(", of which %d are controls", e.Controls)
 		}
 	}
 	if text := quotaText(e.Quota); text != "" {
@@ -177,7 +177,7 @@ func (g *globals) askYes(question string) (bool, error) {
 
 // lostText explains the part of a cost that bought no answer.
 func lostText(c client.Cost) string {
-	return "the reply to " + counted(c.Lost, "question") + " was lost, and its member stayed away; " +
+	return "the reply to " + counted(c.Lost, "question") + " could not be fetched again; " +
 		"the cost and the quota include that call, because the member may have counted it"
 }
 

@@ -258,7 +258,7 @@ func (t *tableRun) finish(sheet *gateway.Sheet, err error) error {
 	err = errors.Join(t.answers.finish(err == nil), err)
 	if f.out != "" {
 		p.FirstError = t.file.Progress().FirstError // Corrections change it.
-		err = errors.Join(err, t.noticeLine(sheet.NoticeSummary()), t.reportOutput())
+		err = errors.Join(err, t.noticeLine(sheet.NoticeSummary()), t.reportOutput(sheet.Unwritten))
 		if sheet.Charged = ""; p.Declined > 0 && p.Lost == 0 {
 			sheet.Charged = p.Cost.String()
 		}
@@ -270,7 +270,7 @@ func (t *tableRun) finish(sheet *gateway.Sheet, err error) error {
 				"and decisions from them, from its members"))
 		}
 	}
-	if p.Controls > 0 {
+	if p.Controls > 0 && !errors.Is(err, client.ErrVerification) {
 		err = errors.Join(err, t.noticeLine(counted(p.Controls, "control")+" got the earlier scores"))
 	}
 	if p.Cost > 0 {
@@ -315,7 +315,10 @@ func (t *tableRun) explainRest(err error) error {
 	case t.flags.out != "" && errors.Is(err, client.ErrPrice):
 		advice = "once you accept the price, the same --out continues the table"
 	case t.flags.controls != nil && errors.Is(err, client.ErrVerification):
-		advice = "a block that fails its controls is paid for; " + advice + " with a new --out"
+		advice = "if the known scores were wrong, correct them and keep the same --out, which pays for " +
+			"no row twice; otherwise contact the vendor before you ask again"
+	case t.flags.controls != nil && errors.Is(err, client.ErrUsage):
+		return err
 	case t.flags.out != "":
 		advice = "the same command continues the table, and pays for no row twice"
 	case at == 0 || row.File != "":

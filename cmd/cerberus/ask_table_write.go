@@ -122,9 +122,15 @@ func (f *askFlags) tableOptions() string {
 	return strings.Join(flags, " ")
 }
 
-// reportOutput says how many rows the file of --out has.
-func (t *tableRun) reportOutput() error {
+// reportOutput says how many rows the file of --out has, and how many further questions were sent.
+func (t *tableRun) reportOutput(unwritten int) error {
 	p := t.progress
+	if unwritten > 0 {
+		text := "sent, but not yet in the output or its cost: " + counted(unwritten, "question")
+		if err := t.noticeLine(text); err != nil {
+			return err
+		}
+	}
 	if !t.json && t.table.Err() != nil && p.Rows == t.selection.Count && t.flags.row == "" {
 		return t.noticeLine(fmt.Sprintf("%s has the %d rows before an error in the input; after its "+
 			"repair, the same command continues", t.flags.out, p.Rows))
@@ -133,7 +139,7 @@ func (t *tableRun) reportOutput() error {
 	}
 	return json.NewEncoder(t.out).Encode(map[string]any{
 		"out": t.flags.out, "rows": p.Rows, "total": t.selection.Count, "refused": p.Refused,
-		"price": p.Cost.String(), "lost": p.Lost, "controls": p.Controls,
+		"price": p.Cost.String(), "lost": p.Lost, "controls": p.Controls, "unwritten": unwritten,
 		"version": t.brain.Manifest().Version, "module": t.brain.Module(),
 	})
 }

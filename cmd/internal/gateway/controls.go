@@ -32,21 +32,22 @@ func (c *Controls) read(
 	if c == nil {
 		return nil, nil
 	}
-	options.Together = false
-	rows, err := b.ReadRows(bytes.NewReader(c.Data), options)
-	if err != nil {
-		return nil, fmt.Errorf("the rows of the controls: %w", err)
-	}
 	shape, err := b.AnswerShape(ctx)
 	if err != nil {
 		return nil, err
 	}
 	scores, err := readScores(c.Scores, shape.Numbers, b.Module().String())
-	if err == nil && len(scores) != rows.Len() {
-		err = fmt.Errorf("there are %d for %d rows; give the whole result", len(scores), rows.Len())
-	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: the scores of the controls: %s", client.ErrUsage, err.Error())
+	}
+	options.Together = false
+	rows, err := b.ReadRows(bytes.NewReader(c.Data), options)
+	if err != nil {
+		return nil, fmt.Errorf("the rows of the controls: %w", err)
+	}
+	if len(scores) != rows.Len() {
+		return nil, fmt.Errorf("%w: the controls have %d rows and %d scores; give their whole result",
+			client.ErrUsage, rows.Len(), len(scores))
 	}
 	controls := []client.Control{}
 	for i, row := range rows.List[:min(len(scores), controlsMax)] {
@@ -73,15 +74,16 @@ func readScores(data []byte, names []string, module string) ([]map[string]float6
 	columns := make([]int, len(names))
 	for i, name := range names {
 		if columns[i] = resultColumn(header, name); columns[i] < 0 {
-			return nil, fmt.Errorf("they have no column %q; give the rows first, and then their result", name)
+			return nil, fmt.Errorf("they have no column %q; give the rows first, and then "+
+				"this model's result for them", name)
 		}
 	}
 	scores, last := make([]map[string]float64, len(table.Rows)), 0
 	modules, lines := resultColumn(header, "module"), resultColumn(header, "line")
 	for k, row := range table.Rows {
 		if modules >= 0 && row[modules].Text != "" && row[modules].Text != module {
-			return nil, fmt.Errorf("they are from the model %.80q; score the known rows again with this one",
-				row[modules].Text)
+			return nil, fmt.Errorf("they are from the model %.80q; score the known rows with this one, "+
+				"and check those scores", row[modules].Text)
 		}
 		if lines >= 0 {
 			line, _ := strconv.Atoi(row[lines].Text) // A copied column of that name may have other texts.

@@ -60,6 +60,8 @@ type Sheet struct {
 	Refused int `json:"refused"`
 	// Controls is the number of controls that were checked.
 	Controls int `json:"controls,omitempty"`
+	// Unwritten is the number of questions that were sent, and whose rows remain in the journal.
+	Unwritten int `json:"-"`
 	// Price is the sum of the answers' prices; empty if they were free.
 	Price string `json:"price,omitempty"`
 	// Charged is the table's whole cost. It is set only if the Brain refused rows, whose tasks are
@@ -122,7 +124,9 @@ func (g *Gateway) Rows(ctx context.Context, t Table) (*Sheet, error) {
 			return false, err
 		}
 		sheet = &Sheet{Rows: []Row{}, Tasks: tasks, Ignored: table.Ignored, NotFor: NotFor(b, t.Language)}
-		err = t.ask(ctx, paying, r, table, sheet)
+		if err = t.ask(ctx, paying, r, table, sheet); err != nil {
+			sheet.Unwritten = b.RecordedQuestions(t.stream(table))
+		}
 		var signed bool
 		paid, signed = r.release()
 		sheet.warn(table.Unassigned)

@@ -46,6 +46,7 @@ class ControlsTest(Case):
         done = self.program("ask", "cheap", "@rows.csv", *flags)
         self.assertEqual(done.returncode, 4, done.stderr)
         self.assertIn("controls differ", done.stderr)
+        self.assertIn("not yet in the output or its cost: 132 questions", done.stderr)
         self.assertTrue(pd.read_csv(self.directory / "out.csv").empty)
 
         before = json.loads(shared_node().run("keys", "list", "--json"))
