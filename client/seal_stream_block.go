@@ -87,9 +87,9 @@ func (q *streamBlock) replacing(old *streamBlock) *streamBlock {
 	return q
 }
 
-// send gets the signed answer to the block, and ends its round.
-// rows must be exactly the q.size rows of the block. A member may answer only the
-// first [sealedQuestion.answered] of them, and the caller plans another block for the rest.
+// send gets the signed answer to the block, and ends its round. rows must be exactly the q.size
+// rows of the block. A member may answer only the first [sealedQuestion.answered] of them, and the
+// caller plans another block for the rest.
 //
 // The rows are encrypted and uploaded once, before the first attempt. Members recognize a paid
 // call by the digests of its ciphertexts, so encrypting with new randomness would make it a new
