@@ -67,15 +67,15 @@ func readScores(data []byte, names []string, module string) ([]map[string]float6
 	table, err := file.Table(strings.Join(names, ","), func(name string) bool {
 		return name == "line" || slices.Contains(names, name)
 	})
+	const advice = "give the rows first, and then this model's result for them"
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("%w; %s", err, advice)
 	}
 	header := ingest.Texts(table.Columns)
 	columns := make([]int, len(names))
 	for i, name := range names {
 		if columns[i] = resultColumn(header, name); columns[i] < 0 {
-			return nil, fmt.Errorf("they have no column %q; give the rows first, and then "+
-				"this model's result for them", name)
+			return nil, fmt.Errorf("they have no column %q; %s", name, advice)
 		}
 	}
 	scores, last := make([]map[string]float64, len(table.Rows)), 0
