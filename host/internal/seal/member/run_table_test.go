@@ -144,9 +144,11 @@ func TestStoredAnswersAreBounded(t *testing.T) {
 			for i := range 100 * c.accounts {
 				addAnswer(table, byte(i%c.accounts), i, c.size)
 			}
+			table.mu.Lock()
 			if len(table.runs) != c.want {
 				t.Errorf("%+v: %d answers are stored", c, len(table.runs))
 			}
+			table.mu.Unlock()
 			if <-time.After(answerLifetime + 1); table.shrink() {
 				t.Errorf("%+v: answers outlast their lifetime", c)
 			}
