@@ -476,6 +476,10 @@ func (b *Builder) Finish() (*Program, error) {
 
 // append adds a checked node.
 func (b *Builder) append(n Node, depth int) (NodeID, error) {
+	if b.params.Invariant() {
+		return 0, fmt.Errorf("%w: a Program cannot have the parameter set %s; name %s in the manifest",
+			ErrType, b.params, abi.ParamsForest)
+	}
 	if len(b.nodes) == abi.ProgramNodesMax {
 		return 0, fmt.Errorf("%w: more than %d nodes in one Program", ErrLimit,
 			abi.ProgramNodesMax)

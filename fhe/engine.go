@@ -52,6 +52,8 @@ type RunOptions struct {
 	Recorder Recorder
 	// Progress, if not nil, is called after each step with the number of steps done.
 	Progress func(done int)
+	// Inputs, if not nil, replaces the slice of inputs, which must then be empty.
+	Inputs *InputReader
 }
 
 // WireKind identifies the role of a recorded integer polynomial.

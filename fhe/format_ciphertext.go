@@ -130,14 +130,28 @@ func ParseInput(p *Params, in PlanInput, data []byte) ([]Ciphertext, error) {
 	if err != nil {
 		return nil, err
 	}
-	want := ciphertextHeader{
-		packing: in.Packing, length: in.Length, period: in.Period, level: in.Level,
-		scale: in.Scale, count: in.Count,
-	}
-	if err := h.compare(want, "input "+in.Name); err != nil {
+	if err := h.compare(in.header(), "input "+in.Name); err != nil {
 		return nil, err
 	}
 	return ParseCiphertexts(p, data)
+}
+
+func (in PlanInput) header() ciphertextHeader {
+	return ciphertextHeader{
+		packing: in.Packing, length: in.Length, period: in.Period, level: in.Level,
+		scale: in.Scale, count: in.Count,
+	}
+}
+
+// AppendInputHeader appends the header of an input's seeded blob. The blob continues with C[0] of
+// each ciphertext, as [AppendPoly] writes it. It returns [ErrFormat] for an invalid input.
+func AppendInputHeader(dst []byte, p *Params, in PlanInput, seed [SeedBytes]byte) ([]byte, error) {
+	h := in.header()
+	h.seeded, h.seed = true, seed
+	if err := h.check(p); err != nil {
+		return nil, err
+	}
+	return h.append(dst, p)
 }
 
 // ParseOutput reads the blob of one of a Plan's outputs, under the rules of [ParseInput].

@@ -197,7 +197,7 @@ func (c *Compiled) cachedNoise(strict bool) (Noise, error) {
 
 // noise keeps what it finds out of constants, if it gets a map.
 func (c *Compiled) noise(constants map[int]constantSlots, strict bool) (Noise, error) {
-	if c.Plan.Params.Bootstraps() {
+	if c.Plan.Params.Bootstraps() || c.Plan.Params.Invariant() {
 		return c.unboundedNoise(), nil
 	}
 	w, err := newNoiseWalk(c, constants, strict)

@@ -1,5 +1,7 @@
 package fhe
 
+import "slices"
+
 // wordBytes is the memory of one residue.
 const wordBytes = 8
 
@@ -44,7 +46,8 @@ func (p *Plan) Extended() []bool {
 // KeyBytes those of a key set with exactly the Plan's keys, made for the levels at which it uses
 // them. Peak is the largest memory of the registers that are in use at once, with 8 bytes per
 // residue, if each is freed after its last use; EncodedBytes is the memory of the encoded
-// constants. Engines need more while a step runs.
+// constants. Engines need more while a step runs. With [Params.Invariant], Peak counts an input
+// from its first use, and the result of a [StepDrop] shares the limbs of its operand.
 func (p *Plan) Cost() PlanCost {
 	c := PlanCost{Peak: p.peak()}
 	for _, s := range p.Steps {
@@ -108,6 +111,9 @@ func (p *Plan) polyMemory(limbs int) int64 {
 
 // peak replays the Plan's register use.
 func (p *Plan) peak() int64 {
+	if p.Params.Invariant() {
+		return p.polyMemory(p.peakLimbs())
+	}
 	last := p.LastUses()
 	size := make([]int64, p.Registers)
 	degree2, extended := make([]bool, p.Registers), p.Extended()
@@ -149,6 +155,54 @@ func (p *Plan) peak() int64 {
 		free(s.A, i)
 		free(s.B, i)
 		free(s.Out, i)
+	}
+	return most
+}
+
+// peakLimbs returns the largest number of limbs in use at once, in a set with [Params.Invariant].
+func (p *Plan) peakLimbs() int {
+	last, width := p.LastUses(), p.Params.QCount()
+	// shared(r)[i] is the last step that reads limb i of register r through a drop.
+	all := make([]int, p.Registers*width)
+	shared := func(r Reg) []int { return all[int(r)*width:] }
+	for _, s := range slices.Backward(p.Steps) {
+		for i := 0; s.Op == StepDrop && i <= s.Level; i++ {
+			shared(s.A)[i] = max(shared(s.A)[i], shared(s.Out)[i], last[s.Out])
+		}
+	}
+	polys, levels := make([]int, p.Registers), make([]int, p.Registers)
+	for _, in := range p.Inputs {
+		copy(levels[in.Reg:], slices.Repeat([]int{in.Level}, in.Count))
+	}
+	live, most, freed := 0, 0, make([]int, len(p.Steps)+1)
+	// hold allocates a register with that many polynomials, unless it exists.
+	hold := func(r Reg, count, step int) {
+		if r == NoReg || polys[r] > 0 {
+			return
+		}
+		for _, end := range shared(r)[:levels[r]+1] {
+			live += count
+			freed[max(end, last[r], step)] += count
+		}
+		polys[r], most = count, max(most, live)
+	}
+	for i, s := range p.Steps {
+		hold(s.A, 2, i)
+		hold(s.B, 2, i)
+		switch levels[s.Out] = s.Level; s.Op {
+		case StepDrop:
+			polys[s.Out] = 2
+		case StepTensor:
+			hold(s.Out, 3, i)
+		case StepRelin:
+			hold(s.Out, 2, i)
+		default:
+			hold(s.Out, polys[s.A], i)
+		}
+		live -= freed[i]
+	}
+	for _, o := range p.Outputs {
+		hold(o.Reg, 2, len(p.Steps))
 	}
 	return most
 }

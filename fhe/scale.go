@@ -1,6 +1,7 @@
 package fhe
 
 import (
+	"cmp"
 	"fmt"
 	"math/big"
 	"strconv"
@@ -64,12 +65,17 @@ func (s Scale) Sqrt() Scale {
 func ScaleOfInt(q uint64) Scale { return roundScale(new(big.Int).SetUint64(q), 0, false) }
 
 // Cmp compares s and t and returns -1, 0 or +1.
-func (s Scale) Cmp(t Scale) int { return s.Float().Cmp(t.Float()) }
+func (s Scale) Cmp(t Scale) int {
+	if s.hi != 0 && t.hi != 0 && s.exp != t.exp {
+		return cmp.Compare(s.exp, t.exp)
+	}
+	return cmp.Or(cmp.Compare(s.hi, t.hi), cmp.Compare(s.lo, t.lo))
+}
 
 // Near reports whether s and t differ by less than 2^-bits of s. Two scales that were
 // reached by different orders of rounding are near with bits = 100.
 func (s Scale) Near(t Scale, bits int) bool {
-	if s.IsZero() || t.IsZero() {
+	if s == t || s.IsZero() || t.IsZero() {
 		return s == t
 	}
 	d := new(big.Float).SetPrec(2*scaleMantissaBits).Sub(s.Float(), t.Float())

@@ -105,6 +105,9 @@ func (e *Engine) Supports(p *fhe.Params) error {
 	if p == nil {
 		return fmt.Errorf("%w: none given", fhe.ErrParams)
 	}
+	if p.Invariant() {
+		return fmt.Errorf("%w: %s runs only on the CPU", fhe.ErrUnsupported, p)
+	}
 	if known, err := fhe.ParamsByName(p.Name()); err != nil || !known.Equal(p) {
 		return fmt.Errorf("%w: %s is not a named parameter set", fhe.ErrUnsupported, p)
 	}

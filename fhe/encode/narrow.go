@@ -29,7 +29,8 @@ type stageRoots struct {
 // narrow encodes a constant with [fhe.PlanConstant.Narrow].
 func (e *Encoder) narrow(p *fhe.Params, c fhe.PlanConstant, values []int64) (fhe.Poly, error) {
 	_, length := c.Shape(p)
-	if c.Period < 1 || p.Slots()%c.Period != 0 || len(values) != length || c.Scale.IsZero() {
+	if c.Period < 1 || p.Slots()%c.Period != 0 || len(values) != length || c.Scale.IsZero() ||
+		p.Invariant() && length > 1 {
 		return fhe.Poly{}, fmt.Errorf("%w: a narrow constant of %d values with period %d", fhe.ErrRange,
 			len(values), c.Period)
 	}

@@ -30,6 +30,9 @@ type rounder struct {
 
 // newRounder checks the arguments that all encodings share and makes a zero polynomial.
 func newRounder(p *fhe.Params, level, frac int, scale fhe.Scale) (*rounder, error) {
+	if p.Invariant() {
+		return nil, fmt.Errorf("%w: %s has only narrow constants", fhe.ErrRange, p)
+	}
 	if level < 0 || level > p.MaxLevel() {
 		return nil, fmt.Errorf("%w: level %d is not in [0, %d]", fhe.ErrRange, level, p.MaxLevel())
 	}

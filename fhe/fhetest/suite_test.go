@@ -34,12 +34,16 @@ func knownParams(t *testing.T, all bool) []*fhe.Params {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range fhe.ParamsNames() {
+	names := fhe.ParamsNames()
+	if all {
+		names = append(names, "ckks-14r31", "insecure-10r31")
+	}
+	for _, name := range names {
 		p, err := fhe.ParamsByName(name)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if p.Secure() && (all || p.LogN() < 14) || !p.Secure() && p.Bootstraps() {
+		if p.Secure() && (all || p.LogN() < 14) || !p.Secure() && p.NarrowConstants() {
 			sets = append(sets, p)
 		}
 	}
@@ -69,7 +73,11 @@ func writeKnown(ctx context.Context, t *testing.T, e fhe.Engine) {
 				t.Fatal(err)
 			}
 			tape := &fhetest.Tape{}
-			out, err := c.Execute(ctx, e, fhe.RunOptions{Recorder: tape})
+			opts := fhe.RunOptions{Recorder: tape}
+			if p.Invariant() {
+				opts.Recorder = nil
+			}
+			out, err := c.Execute(ctx, e, opts)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -63,7 +63,7 @@ func (b *PlanBuilder) Vector(length, level, scaleBits int) fhe.Reg {
 		Count: fhe.CiphertextCount(p, b.packing, length),
 	}
 	if b.packing == abi.PackSlots {
-		in.Period = fhe.VectorType{Length: length}.Period()
+		in.Period = min(fhe.VectorType{Length: length}.Period(), p.Slots())
 	}
 	for range in.Count {
 		b.assign(level, in.Scale)

@@ -163,3 +163,21 @@ func ExtendedPlan(p *fhe.Params, level int) (*PlanBuilder, error) {
 	b.Output(b.Rotate(b.Unary(fhe.StepModDown, again), fhe.NoReg, left))
 	return b, nil
 }
+
+// invariantCase is the case of a set with [fhe.Params.Invariant]. It multiplies at every level, and
+// adds a linear term at every other one.
+func invariantCase(p *fhe.Params) (Case, error) {
+	b := NewPlanBuilder(p, abi.PackSlots)
+	x := b.Input(p.MaxLevel(), p.ScaleBits())
+	for level := p.MaxLevel(); level > 0; level-- {
+		y := b.Binary(fhe.StepTensor, x, b.Unary(fhe.StepNeg, x))
+		linear := b.Do(fhe.Step{Op: fhe.StepMulInt, A: x, Int: -(1<<62 - 1)})
+		b.scales[linear], b.Plan.Steps[len(b.Plan.Steps)-1].Scale = b.Scale(y), b.Scale(y)
+		if y = b.Unary(fhe.StepRelin, y); level%2 == 1 {
+			y = b.Binary(fhe.StepAdd, y, linear)
+		}
+		x = b.Unary(fhe.StepRescale, y)
+	}
+	b.Output(x)
+	return NewCase("products", b, 0)
+}

@@ -53,7 +53,7 @@ func AnswerOf(name string) (Answer, error) {
 }
 
 // Check runs every kind of step under one parameter set and compares the results with the known
-// answers. Those are there for every secure set of [fhe.ParamsNames] and for the sets of package
+// answers. Those are there for every secure set of [fhe.ParamsByName] and for the sets of package
 // fhe/fhetest. The smallest secure set takes a tenth of a second, the largest ones some seconds
 // and some hundred megabytes. It returns [ErrAnswer] for a wrong result, [ErrNone] for a
 // set without answers, [fhe.ErrUnsupported], or the engine's error.
@@ -100,6 +100,10 @@ func Cases(p *fhe.Params) iter.Seq2[Case, error] {
 		// The other cases would take a large set for bootstrapping a gigabyte and half a minute.
 		if p.Bootstraps() {
 			yield(liftCase(p))
+			return
+		}
+		if p.Invariant() {
+			yield(invariantCase(p))
 			return
 		}
 		for _, level := range Levels(p) {

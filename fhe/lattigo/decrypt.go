@@ -36,6 +36,9 @@ func DecryptVector(s *SecretKey, out fhe.PlanOutput, ct fhe.Ciphertext,
 			return nil, fmt.Errorf("output %q, component %d: %w", out.Name, c, err)
 		}
 	}
+	if p.Invariant() && out.Packing == abi.PackCoeffs {
+		return s.decryptNative(out, ct)
+	}
 	at := s.rings.q.AtLevel(out.Level)
 	secret, err := s.transformedIn(at)
 	if err != nil {
@@ -49,14 +52,14 @@ func DecryptVector(s *SecretKey, out fhe.PlanOutput, ct fhe.Ciphertext,
 	at.NTT(poly(ct.C[0]), c0)
 	at.Add(message, c0, message)
 	if out.Packing == abi.PackCoeffs {
+		at.INTT(message, message)
 		return s.decodeCoeffs(out, message)
 	}
 	return s.decodeSlots(out, message)
 }
 
-// decodeCoeffs reads the first coefficients of a transformed polynomial, centred.
+// decodeCoeffs reads the first coefficients of a polynomial, centred.
 func (s *SecretKey) decodeCoeffs(out fhe.PlanOutput, message ring.Poly) ([]float64, error) {
-	s.rings.q.AtLevel(out.Level).INTT(message, message)
 	// If both operands are exact as float64, its division rounds as the exact one below does.
 	q := s.rings.params.Q(0)
 	if scale, accuracy := out.Scale.Float().Float64(); out.Level == 0 && accuracy == big.Exact &&

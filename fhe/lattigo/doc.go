@@ -8,6 +8,7 @@
 // rounded ([fhe.Recorder]). Package fhe/fhetest compares other engines with it.
 //
 // A client uses [GenerateSecret], [GenerateKeys], [EncryptVector] and [DecryptVector].
+// [EncryptInput] encrypts the large inputs of the conjugate-invariant ring with the native kernels.
 //
 // # Caveats
 //

@@ -296,14 +296,18 @@ func (l *loadedPlan) Run(ctx context.Context, keys fhe.LoadedKeys, inputs []fhe.
 		return nil, err
 	}
 	// Lattigo's loops do not look at lengths.
-	if err := l.plan.CheckShapes(inputs); err != nil {
+	if err := l.plan.CheckRun(inputs, opts); err != nil {
 		return nil, err
 	}
 	mem := l.set.arena()
 	r := &run{
 		plan: l, keys: k, arena: mem, opts: opts, regs: make([]value, l.plan.Registers),
 	}
-	r.loadInputs(inputs)
+	if opts.Inputs == nil {
+		r.loadInputs(inputs)
+	} else if err := r.readInputs(); err != nil {
+		return nil, err
+	}
 	for i := range l.plan.Steps {
 		if err := ctx.Err(); err != nil {
 			return nil, err

@@ -52,6 +52,23 @@ func (r *run) loadInputs(inputs []fhe.Ciphertext) {
 	}
 }
 
+// readInputs expands all inputs of [fhe.RunOptions.Inputs] into their registers.
+func (r *run) readInputs() error {
+	for _, in := range r.plan.plan.Inputs {
+		for reg := in.Reg; reg < in.Reg+fhe.Reg(in.Count); reg++ {
+			r.regs[reg] = value{level: in.Level, polys: r.polys(2, in.Level)}
+			for c, p := range r.regs[reg].polys {
+				for i, limb := range p.Coeffs {
+					if err := r.opts.Inputs.ReadLimb(limb, reg, c, i); err != nil {
+						return err
+					}
+				}
+			}
+		}
+	}
+	return nil
+}
+
 // step executes step i and frees the registers that were read for the last time.
 func (r *run) step(i int) error {
 	r.now = i

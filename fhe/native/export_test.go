@@ -33,7 +33,7 @@ func NewStepper(plan fhe.LoadedPlan, keys fhe.LoadedKeys, in []fhe.Ciphertext) (
 	if !okPlan || !okKeys {
 		return nil, fhe.ErrForeign
 	}
-	s := &Stepper{Results: l.results(), frame: newFrame(l)}
+	s := &Stepper{Results: l.results(), frame: newFrame(l, allocate(l.arenaWords()))}
 	s.tasks, s.Nodes = dependencies(l.layout)
 	s.frame.keys = k
 	s.frame.connect(0, in)

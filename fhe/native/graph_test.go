@@ -78,6 +78,7 @@ func eachPlan(t *testing.T, check func(t *testing.T, m *fhetest.PlanBuilder)) {
 		t.Fatal(err)
 	}
 	t.Run("tiled", func(t *testing.T) { check(t, tiledPlan(t, 2, 0)) })
+	t.Run("invariant", func(t *testing.T) { check(t, randomRingPlan("insecure-10r31", 0)) })
 	for i, p := range sets {
 		if i%slowtest.Or(3, 1) != 0 {
 			continue

@@ -149,6 +149,17 @@ const switchPolynomials = 3
 // switchKey lays out a relinearisation or a rotation: digits times key, divided by P, plus the
 // components that needed no other key, and for a rotation the permutation.
 func (l *layout) switchKey(s fhe.Step) value {
+	acc := l.multiplyByKey(s)
+	a := l.regs[s.A].polys
+	by := &quotient{level: s.Level, galois: s.Galois, acc: acc, plus: a[:len(a)-1]}
+	for _, p := range by.acc {
+		by.out = append(by.out, p[:s.Level+1:s.Level+1])
+	}
+	return value{transformed: true, polys: l.divide(by, 0)}
+}
+
+// multiplyByKey lays out a key switch up to its division by P, and returns the two sums.
+func (l *layout) multiplyByKey(s fhe.Step) []polynomial {
 	with := &gadget{level: s.Level, galois: s.Galois}
 	if s.B != fhe.NoReg {
 		l.convert(true, s.A)
@@ -166,12 +177,7 @@ func (l *layout) switchKey(s fhe.Step) value {
 	if with.from != nil {
 		l.dropLifted(with.from)
 	}
-	a := l.regs[s.A].polys
-	by := &quotient{level: s.Level, galois: s.Galois, acc: with.acc[:], plus: a[:len(a)-1]}
-	for _, p := range by.acc {
-		by.out = append(by.out, p[:s.Level+1:s.Level+1])
-	}
-	return value{transformed: true, polys: l.divide(by, 0)}
+	return with.acc[:]
 }
 
 // gadget is the stage that multiplies digits by a key. It leaves the limbs of the special primes

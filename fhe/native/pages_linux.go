@@ -33,6 +33,19 @@ func allocate(words int) []uint64 {
 	return v
 }
 
+// mapWords returns a vector of zeros outside the Go heap, and a function that returns it to the
+// system. On the heap, a vector of gigabytes would let as much garbage accumulate beside it.
+func mapWords(words int) (v []uint64, free func(), err error) {
+	pages, err := unix.Mmap(-1, 0, words*wordBytes, unix.PROT_READ|unix.PROT_WRITE,
+		unix.MAP_ANON|unix.MAP_PRIVATE)
+	if err != nil {
+		return nil, nil, err
+	}
+	_ = unix.Madvise(pages, unix.MADV_HUGEPAGE)                   // ordinary pages work too
+	v = unsafe.Slice((*uint64)(unsafe.Pointer(&pages[0])), words) //nolint:gosec // pages are aligned
+	return v, func() { _ = unix.Munmap(pages) }, nil
+}
+
 // hugePagesOnRequest reports whether transparent huge pages are in the mode "madvise", and whether
 // a request may wait for the compaction of memory. MADV_COLLAPSE would override both settings, and
 // in the mode "always" there is no need to ask.

@@ -31,7 +31,8 @@ func (l *loadedPlan) Plan() *fhe.Plan { return l.plan }
 func (l *loadedPlan) Bytes() int64 { return l.bytes }
 
 // RunBytes returns the memory that a run of a Plan takes beside its inputs and results, which have
-// to be there anyway. It loads nothing. Errors are those of LoadPlan.
+// to be there anyway. For a run with [fhe.RunOptions.Inputs] it is the whole memory, with the
+// results and the buffers for reading. It loads nothing. Errors are those of LoadPlan.
 func (e *Engine) RunBytes(p *fhe.Plan) (int64, error) {
 	if p == nil {
 		return 0, fmt.Errorf("%w: none given", fhe.ErrPlan)
@@ -69,6 +70,9 @@ func (e *Engine) LoadPlan(ctx context.Context, c *fhe.Compiled) (out fhe.LoadedP
 	}
 	if err := l.loadConstants(ctx, c.Encoded, s); err != nil {
 		return nil, err
+	}
+	if c.Plan.Params.Invariant() { // In other sets, the constants outweigh the layout.
+		l.bytes += l.layout.bytes()
 	}
 	if e.cores.Cores() > 1 {
 		l.graph = newGraph(l.layout)
@@ -131,27 +135,40 @@ func (l *loadedPlan) Run(ctx context.Context, keys fhe.LoadedKeys, inputs []fhe.
 	if err != nil {
 		return nil, err
 	}
-	if err := l.plan.CheckShapes(inputs); err != nil {
+	if err := l.plan.CheckRun(inputs, opts); err != nil {
 		return nil, err
 	}
 	f := l.frames.get()
-	if f == nil {
-		f = newFrame(l)
+	switch {
+	case l.plan.Params.Invariant():
+		// The frame can take most of the machine's memory, so it is freed as soon as the run ends.
+		arena, free, err := mapWords(l.arenaWords())
+		if err != nil {
+			return nil, fmt.Errorf("allocate the memory of the run: %w", err)
+		}
+		defer free()
+		f = newFrame(l, arena)
+	case f == nil:
+		f = newFrame(l, allocate(l.arenaWords()))
 	}
 	out = l.results()
-	f.keys = k
+	f.keys, f.inputs = k, opts.Inputs
 	f.connect(0, inputs)
 	f.connect(l.layout.results, out)
 	if err := f.run(ctx, opts); err != nil {
 		return nil, err
 	}
-	// Only a run that ended well gives its memory back. It forgets what belongs to others.
-	f.keys = nil
-	clear(f.limbs[:l.layout.inputs])
-	clear(f.limbs[l.layout.results:l.layout.own])
-	l.frames.put(f)
+	if !l.plan.Params.Invariant() {
+		// Only a run that ended well gives its memory back. It forgets what belongs to others.
+		f.keys = nil
+		clear(f.limbs[:l.layout.inputs])
+		clear(f.limbs[l.layout.results:l.layout.own])
+		l.frames.put(f)
+	}
 	return out, nil
 }
+
+func (l *loadedPlan) arenaWords() int { return l.layout.arenaWords(l.engine.cores.Cores()) }
 
 // results allocates the results.
 func (l *loadedPlan) results() []fhe.Ciphertext {

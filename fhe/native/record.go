@@ -25,6 +25,9 @@ func (s *wires) work(*frame, *bench, int) {}
 
 // wires lays out the records of the integer polynomials from index on of the current step.
 func (l *layout) wires(kind fhe.WireKind, from, count int, of func(index int) wires) {
+	if l.params.Invariant() { // Its runs cannot be recorded.
+		return
+	}
 	for i := from; i < from+count; i++ {
 		w := of(i)
 		w.wire = fhe.Wire{Step: l.now, Kind: kind, Index: i}

@@ -9,7 +9,7 @@ import (
 // coefficients costs none, dividing transformed values one per limb.
 func (l *layout) rescale(s fhe.Step) value {
 	a := &l.regs[s.A]
-	if a.transformed && !l.schedule.Transformed[s.Out] && l.dying(s.A) {
+	if a.transformed && !l.schedule.Transformed[s.Out] && l.dying(s.A) && !l.params.Invariant() {
 		l.convert(false, s.A)
 	}
 	level := s.Level + 1

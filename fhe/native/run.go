@@ -3,6 +3,7 @@ package native
 import (
 	"context"
 	"fmt"
+	"sync/atomic"
 
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/native/kernel"
@@ -23,6 +24,7 @@ type bench struct {
 	// left and right are lists of operands in the making.
 	left, right, other, next [kernel.TermsMax][]uint64
 	targets                  [kernel.TargetsMax]*kernel.Conversion
+	factors                  [kernel.BasisMax]uint64
 	scratch                  [][]uint64
 }
 
@@ -32,6 +34,9 @@ type frame struct {
 	plan   *loadedPlan
 	tables *tables
 	keys   *loadedKeys
+	// inputs may be nil. failed is its first error.
+	inputs *fhe.InputReader
+	failed atomic.Pointer[error]
 	// limbs are the vectors behind the slots.
 	limbs   [][]uint64
 	benches []bench
@@ -51,24 +56,27 @@ func (l *layout) arenaWords(benches int) int {
 	return (len(l.holders) + benches*l.scratch) * (l.params.N() + limbPadding)
 }
 
-// runBytes returns the memory that a run takes on a number of cores, beside inputs and results.
+// runBytes returns the memory that a run takes on a number of cores, see [Engine.RunBytes].
 func (l *layout) runBytes(count int) int64 {
 	bytes := wordBytes * int64(l.arenaWords(count))
+	if l.params.Invariant() {
+		const sliceWords = 3
+		bytes += wordBytes * int64(sliceWords*len(l.cores)+(int(l.own-l.results)+count)*l.params.N())
+	}
 	if count > 1 {
 		bytes += cores.WalkBytes(l.units)
 	}
 	return bytes
 }
 
-// newFrame allocates everything that a run needs.
-func newFrame(plan *loadedPlan) *frame {
+// newFrame prepares a run in an arena of [layout.arenaWords] zeros.
+func newFrame(plan *loadedPlan, arena []uint64) *frame {
 	l, n := plan.layout, plan.plan.Params.N()
 	f := &frame{
 		plan: plan, tables: plan.tables, limbs: make([][]uint64, int(l.own)+len(l.holders)),
 		benches: make([]bench, plan.engine.cores.Cores()),
 	}
 	copy(f.limbs, plan.constants.whole)
-	arena := allocate(l.arenaWords(len(f.benches)))
 	next := func() []uint64 {
 		limb := arena[:n:n]
 		arena = arena[n+limbPadding:]
@@ -120,7 +128,7 @@ func (f *frame) run(ctx context.Context, opts fhe.RunOptions) error {
 	ends, steps := f.plan.graph.ends, 0
 	return f.walk.Run(func(done int) error {
 		for {
-			if err := ctx.Err(); err != nil {
+			if err := f.err(ctx); err != nil {
 				return err
 			}
 			if opts.Progress == nil || steps == len(ends) || ends[steps] > done {
@@ -136,7 +144,7 @@ func (f *frame) run(ctx context.Context, opts fhe.RunOptions) error {
 func (f *frame) runInOrder(ctx context.Context, opts fhe.RunOptions) error {
 	l, done := f.plan.layout, 0
 	for i, end := range l.ends {
-		if err := ctx.Err(); err != nil {
+		if err := f.err(ctx); err != nil {
 			return err
 		}
 		if err := f.runStages(l.stages[done:end], opts); err != nil {
@@ -147,10 +155,18 @@ func (f *frame) runInOrder(ctx context.Context, opts fhe.RunOptions) error {
 			opts.Progress(i + 1)
 		}
 	}
-	if err := ctx.Err(); err != nil {
+	if err := f.runStages(l.stages[done:], opts); err != nil {
 		return err
 	}
-	return f.runStages(l.stages[done:], opts)
+	return f.err(ctx)
+}
+
+// err returns the reason why the run must end, or nil.
+func (f *frame) err(ctx context.Context) error {
+	if err := f.failed.Load(); err != nil {
+		return *err
+	}
+	return ctx.Err()
 }
 
 // runStages does one stage after the other, the units of each on every core that is free.

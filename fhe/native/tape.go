@@ -114,6 +114,9 @@ func (e *Engine) NewTape(p *fhe.Plan) (out *Tape, err error) {
 	if err != nil {
 		return nil, err
 	}
+	if p.Params.Invariant() {
+		return nil, fmt.Errorf("%w: %s runs only on the CPU", fhe.ErrUnsupported, p.Params)
+	}
 	s, err := fhe.NewSchedule(p)
 	if err != nil {
 		return nil, err

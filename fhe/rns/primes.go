@@ -29,6 +29,9 @@ type PrimeSet struct {
 	// Bootstrap reports whether the chain is laid out for bootstrapping. Only the primes of levels 4
 	// to 18 are then next to the scale.
 	Bootstrap bool
+	// Invariant selects the conjugate-invariant ring Z[X+1/X] modulo X^2N+1, which also has dimension
+	// N. Only the primes from level 2 on are then next to the scale.
+	Invariant bool
 }
 
 // smallScaleBits: sets with scales of fewer bits are small.
@@ -57,7 +60,8 @@ type PrimeShape struct {
 	QCount, PCount int
 }
 
-// PrimeSetNames lists the sets in the order of the documentation: secure ones first.
+// PrimeSetNames lists the sets in the order of the documentation: secure ones first. It leaves
+// out those with [PrimeSet.Invariant].
 func PrimeSetNames() []string {
 	sets := primeSets()
 	names := make([]string, len(sets))
@@ -70,7 +74,7 @@ func PrimeSetNames() []string {
 // NamedPrimes returns the set of that name, or [ErrUnknownSet]. The caller owns the
 // slices.
 func NamedPrimes(name string) (PrimeSet, error) {
-	for _, s := range primeSets() {
+	for _, s := range append(primeSets(), invariantSets()...) {
 		if s.Name == name {
 			return s, nil
 		}

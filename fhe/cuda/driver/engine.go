@@ -63,7 +63,12 @@ func (e *Engine) Device() Device { return e.device.Device }
 func (e *Engine) Name() string { return Name }
 
 // Supports implements [fhe.Engine]: the engine supports the same parameter sets as the native one.
-func (e *Engine) Supports(p *fhe.Params) error { return e.layouts.Supports(p) }
+func (e *Engine) Supports(p *fhe.Params) error {
+	if p != nil && p.Invariant() {
+		return fmt.Errorf("%w: %s runs only on the CPU", fhe.ErrUnsupported, p)
+	}
+	return e.layouts.Supports(p)
+}
 
 // capacity returns the device memory that is free once all Plans and keys are closed.
 func (e *Engine) capacity() int64 {

@@ -4695,3 +4695,62 @@ term:
 	JNE          next
 	VZEROUPPER
 	RET
+
+// func avx2Fold(dst []uint64, src []uint64, factor float64, quotient float64, q float64, inverse float64)
+// Requires: AVX, AVX2, FMA3
+TEXT ·avx2Fold(SB), NOSPLIT, $0-80
+	VBROADCASTSD q+64(FP), Y0
+	VBROADCASTSD inverse+72(FP), Y1
+	MOVQ         $0x4330000000000000, AX
+	VMOVQ        AX, X2
+	VPBROADCASTQ X2, Y2
+	VBROADCASTSD factor+48(FP), Y3
+	VBROADCASTSD quotient+56(FP), Y4
+	MOVQ         dst_base+0(FP), AX
+	MOVQ         src_base+24(FP), CX
+	MOVQ         dst_len+8(FP), BX
+	MOVQ         $0x00000001, DX
+
+next:
+	SUBQ         $0x04, BX
+	VORPD        (CX)(DX*8), Y2, Y5
+	VSUBPD       Y2, Y5, Y5
+	VORPD        (CX)(BX*8), Y2, Y6
+	VSUBPD       Y2, Y6, Y6
+	VPERMPD      $0x1b, Y6, Y7
+	VPERMPD      $0x1b, Y5, Y8
+	VMULPD       Y3, Y7, Y9
+	VMULPD       Y3, Y8, Y10
+	VMULPD       Y4, Y7, Y11
+	VMULPD       Y4, Y8, Y12
+	VFMSUB132PD  Y3, Y9, Y7
+	VFMSUB132PD  Y3, Y10, Y8
+	VROUNDPD     $0x08, Y11, Y11
+	VROUNDPD     $0x08, Y12, Y12
+	VFNMADD231PD Y0, Y11, Y9
+	VFNMADD231PD Y0, Y12, Y10
+	VADDPD       Y9, Y7, Y7
+	VADDPD       Y10, Y8, Y8
+	VADDPD       Y7, Y5, Y5
+	VADDPD       Y8, Y6, Y6
+	VMULPD       Y1, Y5, Y7
+	VMULPD       Y1, Y6, Y8
+	VROUNDPD     $0x08, Y7, Y7
+	VROUNDPD     $0x08, Y8, Y8
+	VFNMADD231PD Y0, Y7, Y5
+	VFNMADD231PD Y0, Y8, Y6
+	VADDPD       Y0, Y5, Y7
+	VADDPD       Y0, Y6, Y8
+	VBLENDVPD    Y5, Y7, Y5, Y5
+	VBLENDVPD    Y6, Y8, Y6, Y6
+	VADDPD       Y2, Y5, Y5
+	VADDPD       Y2, Y6, Y6
+	VXORPD       Y2, Y5, Y5
+	VMOVUPD      Y5, (AX)(DX*8)
+	VXORPD       Y2, Y6, Y6
+	VMOVUPD      Y6, (AX)(BX*8)
+	ADDQ         $0x04, DX
+	CMPQ         DX, BX
+	JLT          next
+	VZEROUPPER
+	RET

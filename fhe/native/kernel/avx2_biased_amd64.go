@@ -2,8 +2,6 @@ package kernel
 
 import (
 	"math"
-
-	"github.com/cerberus-host/cerberus/fhe/rns"
 )
 
 // biased is the forward transform of the AVX2 path for primes that leave room for a growth by 2q in
@@ -32,13 +30,13 @@ const twigWords = 8
 const lowReduction, highReduction = 7, 13
 
 // newBiased returns nil if the prime is too large.
-func newBiased(t *rns.Table) *biased {
-	q, degree, levels := t.Modulus().Value(), t.Degree(), uint64(t.LogDegree())
+func newBiased(t *roots) *biased {
+	q, degree, levels := t.modulus.Value(), len(t.down), uint64(t.logN)
 	floor, half := biasedRange(q)
 	if half < (2*lowReduction+1)*q {
 		return nil
 	}
-	factors := twiddles(t, t.Psi())
+	factors := t.down
 	b := &biased{
 		bias: math.Float64bits(float64(floor + half)), half: half, tight: half < 3*levels*q,
 		nodes:  nodeRatios(factors[:degree/twigWords], q, ratio),

@@ -291,3 +291,8 @@ func avx2ElementCombine(dst []uint64, a [][]uint64, by *float64, q float64, inve
 //
 //go:noescape
 func avx2DotRepeated(dst []uint64, a [][]uint64, b [][]uint64, q float64, inverse float64)
+
+// avx2Fold adds src[N-j] times a constant to src[j], for j from 1 on.
+//
+//go:noescape
+func avx2Fold(dst []uint64, src []uint64, factor float64, quotient float64, q float64, inverse float64)

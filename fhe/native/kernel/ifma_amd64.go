@@ -2,6 +2,7 @@ package kernel
 
 import (
 	"math/bits"
+	"slices"
 
 	"github.com/cerberus-host/cerberus/fhe/rns"
 )
@@ -14,6 +15,8 @@ type ifma struct {
 	// constants is what the kernels read.
 	constants *ifmaConstants
 	ifmaTables
+	// up has the tables of the inverse transform, which differ only in the conjugate-invariant ring.
+	up ifmaTables
 
 	// exact and lazy are the ways of the forward transform, back is that of the inverse one.
 	exact, lazy, back ifmaPlan
@@ -48,10 +51,17 @@ func (p *ifma) root(w uint64) ifmaRoot {
 	return ifmaRoot{value: w, companion: ifmaCompanion(w, p.m.Value())}
 }
 
-func newIFMA(t *rns.Table) *ifma {
-	q := t.Modulus().Value()
-	p := &ifma{m: t.Modulus()}
-	p.ifmaTables = newIFMATables(p.m, twiddles(t, t.Psi()))
+func newIFMA(t *roots) *ifma {
+	q := t.modulus.Value()
+	p := &ifma{m: t.modulus}
+	p.ifmaTables = newIFMATables(p.m, t.down)
+	mirrored := slices.Clone(t.down)
+	for node := 1; node < len(mirrored); node++ {
+		mirrored[mirror(node)] = p.m.Neg(t.up[node])
+	}
+	if p.up = p.ifmaTables; !slices.Equal(mirrored, t.down) {
+		p.up = newIFMATables(p.m, mirrored)
+	}
 	c := &ifmaConstants{
 		negQ: 1<<LazyBits - q, q: q, twiceQ: 2 * q, mask: 1<<LazyBits - 1, unit: 1,
 		oneCompanion: ifmaCompanion(1, q),
@@ -60,12 +70,11 @@ func newIFMA(t *rns.Table) *ifma {
 		c.multiples[i] = uint64(i) * q
 	}
 	c.carry = p.root(p.m.Reduce(1 << LazyBits))
-	// The last stage of the inverse transform divides by N too. N divides q-1.
-	scale := q - (q-1)/uint64(t.Degree())
-	c.lastScale = p.root(scale)
-	c.lastRoot = p.root(p.m.Mul(scale, p.roots[1].value))
+	// The last stage of the inverse transform divides by N too.
+	c.lastScale = p.root(t.division)
+	c.lastRoot = p.root(p.m.Mul(t.division, mirrored[1]))
 	p.constants = c
-	p.plan(t.LogDegree())
+	p.plan(t.logN)
 	return p
 }
 
@@ -84,6 +93,11 @@ func (p *ifma) mul(dst, a, b []uint64) {
 func (p *ifma) scale(dst, a []uint64, c uint64) {
 	by := p.root(c)
 	ifmaScale(&dst[0], &a[0], &p.constants.negQ, uint64(len(dst)), by.value, by.companion)
+}
+
+func (p *ifma) fold(dst, src []uint64, c uint64) {
+	by := p.root(c)
+	ifmaFold(&dst[0], &src[0], &p.constants.negQ, uint64(len(dst)), &by.value)
 }
 
 // dotChunk is how many products of lazy and reduced residues can be summed before the sum of their

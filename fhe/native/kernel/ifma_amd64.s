@@ -15588,3 +15588,55 @@ round:
 	DECQ      SI
 	JNZ       round
 	RET
+
+// func ifmaFold(dst *uint64, src *uint64, constants *uint64, length uint64, c *uint64)
+// Requires: AVX, AVX512F, AVX512IFMA
+TEXT ·ifmaFold(SB), NOSPLIT, $0-40
+	MOVQ         constants+16(FP), AX
+	VPBROADCASTQ (AX), Z0
+	MOVQ         c+32(FP), CX
+	VPBROADCASTQ (CX), Z1
+	VPBROADCASTQ 8(CX), Z2
+	MOVQ         dst+0(FP), CX
+	MOVQ         src+8(FP), DX
+	MOVQ         length+24(FP), SI
+	MOVQ         $0x0001020304050607, BX
+	VMOVQ        BX, X3
+	VPMOVZXBQ    X3, Z3
+	MOVQ         $0x00000001, BX
+
+next:
+	SUBQ        $0x08, SI
+	VMOVDQU64   (DX)(BX*8), Z4
+	VMOVDQU64   (DX)(SI*8), Z5
+	VPXORQ      Z0, Z0, Z6
+	VPXORQ      Z0, Z0, Z7
+	VPMADD52HUQ Z2, Z5, Z6
+	VPMADD52LUQ Z1, Z5, Z7
+	VPMADD52LUQ Z0, Z6, Z7
+	VPANDQ.BCST 24(AX), Z7, Z7
+	VPSUBQ.BCST 8(AX), Z7, Z6
+	VPMINUQ     Z6, Z7, Z7
+	VPERMQ      Z7, Z3, Z7
+	VPADDQ      Z4, Z7, Z7
+	VPSUBQ.BCST 8(AX), Z7, Z6
+	VPMINUQ     Z6, Z7, Z7
+	VMOVDQU64   Z7, (CX)(BX*8)
+	VPXORQ      Z0, Z0, Z6
+	VPXORQ      Z0, Z0, Z7
+	VPMADD52HUQ Z2, Z4, Z6
+	VPMADD52LUQ Z1, Z4, Z7
+	VPMADD52LUQ Z0, Z6, Z7
+	VPANDQ.BCST 24(AX), Z7, Z7
+	VPSUBQ.BCST 8(AX), Z7, Z4
+	VPMINUQ     Z4, Z7, Z7
+	VPERMQ      Z7, Z3, Z7
+	VPADDQ      Z5, Z7, Z7
+	VPSUBQ.BCST 8(AX), Z7, Z4
+	VPMINUQ     Z4, Z7, Z7
+	VMOVDQU64   Z7, (CX)(SI*8)
+	ADDQ        $0x08, BX
+	CMPQ        BX, SI
+	JLT         next
+	VZEROUPPER
+	RET

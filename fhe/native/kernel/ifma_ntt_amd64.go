@@ -7,8 +7,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/rns"
 )
 
-// ifmaTables holds the roots of the stages. Both transforms use the same: the inverse one reads
-// them from the end.
+// ifmaTables holds the roots of the stages. The inverse transform reads them from the end.
 type ifmaTables struct {
 	// roots has psi^rev(i) at i, for the stages that combine whole vectors.
 	roots []ifmaRoot
@@ -84,7 +83,7 @@ func (p *ifma) part(dst, src []uint64, node int, plan ifmaPlan) {
 	if len(dst) > ifmaCached {
 		pass := plan.passes[0]
 		plan.passes = plan.passes[1:]
-		p.pass(pass, dst, src, node, 1)
+		p.pass(&p.ifmaTables, pass, dst, src, node, 1)
 		length := len(dst) / pass.radix
 		for i := range pass.radix {
 			block := dst[i*length:][:length]
@@ -94,11 +93,11 @@ func (p *ifma) part(dst, src []uint64, node int, plan ifmaPlan) {
 	}
 	blocks := 1
 	for _, pass := range plan.passes {
-		p.pass(pass, dst, src, node*blocks, blocks)
+		p.pass(&p.ifmaTables, pass, dst, src, node*blocks, blocks)
 		blocks *= pass.radix
 		src = dst
 	}
-	p.end(plan.end, dst, src, node*blocks)
+	p.end(&p.ifmaTables, plan.end, dst, src, node*blocks)
 }
 
 // join does the stages of the inverse transform up to the block with a given node.
@@ -110,14 +109,14 @@ func (p *ifma) join(dst, src []uint64, node int, plan ifmaPlan) {
 		for i := range pass.radix {
 			p.join(dst[i*length:][:length], src[i*length:][:length], node*pass.radix+i, plan)
 		}
-		p.pass(pass, dst, dst, mirror(node), 1)
+		p.pass(&p.up, pass, dst, dst, mirror(node), 1)
 		return
 	}
 	blocks := len(dst) / 64
-	p.end(plan.end, dst, src, mirror(node*blocks))
+	p.end(&p.up, plan.end, dst, src, mirror(node*blocks))
 	for _, pass := range slices.Backward(plan.passes) {
 		blocks /= pass.radix
-		p.pass(pass, dst, dst, mirror(node*blocks), blocks)
+		p.pass(&p.up, pass, dst, dst, mirror(node*blocks), blocks)
 	}
 }
 
@@ -125,12 +124,12 @@ func (p *ifma) join(dst, src []uint64, node int, plan ifmaPlan) {
 // beginning. The root of the one is minus the inverse of the root of the other.
 func mirror(node int) int { return 3<<(bits.Len(uint(node))-1) - 1 - node }
 
-func (p *ifma) pass(pass ifmaPass, dst, src []uint64, node, blocks int) {
-	pass.do(&dst[0], &src[0], &p.roots[0].value, &p.constants.negQ, uint64(node), uint64(blocks),
+func (p *ifma) pass(t *ifmaTables, pass ifmaPass, dst, src []uint64, node, blocks int) {
+	pass.do(&dst[0], &src[0], &t.roots[0].value, &p.constants.negQ, uint64(node), uint64(blocks),
 		uint64(8*len(dst)/blocks/pass.radix), pass.start)
 }
 
-func (p *ifma) end(end ifmaEnd, dst, src []uint64, node int) {
-	end.do(&dst[0], &src[0], &p.roots[0].value, &p.vectors[node-len(p.vectors)][0],
+func (p *ifma) end(t *ifmaTables, end ifmaEnd, dst, src []uint64, node int) {
+	end.do(&dst[0], &src[0], &t.roots[0].value, &t.vectors[node-len(t.vectors)][0],
 		&p.constants.negQ, uint64(node), uint64(len(dst)/64), end.start)
 }

@@ -260,3 +260,8 @@ func ifmaSplit(y *[]uint64, v *uint64, x *[]uint64, parts *uint64, terms uint64,
 //
 //go:noescape
 func ifmaPermute(dst *uint64, src *uint64, blocks *uint32, orders *uint64, count uint64)
+
+// ifmaFold adds src[N-j] times a constant to src[j], for j from 1 on.
+//
+//go:noescape
+func ifmaFold(dst *uint64, src *uint64, constants *uint64, length uint64, c *uint64)

@@ -69,6 +69,11 @@ func (n *neon) scale(dst, a []uint64, c uint64) {
 	neonScale(dst, a, high, low, &n.field)
 }
 
+func (n *neon) fold(dst, src []uint64, c uint64) {
+	high, low := signedRatio(c, n.field.q)
+	neonFold(dst, src, high, low, &n.field)
+}
+
 func (n *neon) dot(dst []uint64, a, b [][]uint64) { neonDot(dst, a, b, &n.field) }
 
 func (n *neon) dotTwo(dst0, dst1 []uint64, a, b0, b1 [][]uint64) {

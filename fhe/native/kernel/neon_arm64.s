@@ -3397,6 +3397,102 @@ loop4:
 done:
 	RET
 
+// func neonFold(dst, src []uint64, high, low float64, f *neonField)
+TEXT ·neonFold(SB), NOSPLIT, $0-72
+	MOVD high+48(FP), R26
+	VDUP R26, V0.D2
+	MOVD low+56(FP), R26
+	VDUP R26, V1.D2
+	MOVD f+64(FP), R26
+	MOVD neonField_negated(R26), R26
+	VDUP R26, V2.D2
+	MOVD f+64(FP), R26
+	MOVD neonField_q(R26), R26
+	VDUP R26, V3.D2
+	MOVD dst_base+0(FP), R0
+	MOVD src_base+24(FP), R1
+	MOVD dst_len+8(FP), R2
+	ADD R2<<3, R0, R3
+	ADD R2<<3, R1, R4
+	ADD $8, R0
+	ADD $8, R1
+loop7:
+	ADD $-32, R3
+	ADD $-32, R4
+	FLDPQ 0(R1), (F4, F5)
+	ADD $32, R1
+	FLDPQ 0(R4), (F6, F7)
+	VEXT $8, V4.B16, V4.B16, V8.B16
+	VEXT $8, V5.B16, V5.B16, V9.B16
+	VEXT $8, V6.B16, V6.B16, V10.B16
+	VEXT $8, V7.B16, V7.B16, V11.B16
+	WORD $0x4e61d96b // scvtf v11.2d, v11.2d
+	WORD $0x4e61d94a // scvtf v10.2d, v10.2d
+	WORD $0x4e61d929 // scvtf v9.2d, v9.2d
+	WORD $0x4e61d908 // scvtf v8.2d, v8.2d
+	WORD $0x6e60dd6c // fmul v12.2d, v11.2d, v0.2d
+	WORD $0x6e60dd4d // fmul v13.2d, v10.2d, v0.2d
+	WORD $0x6e60dd2e // fmul v14.2d, v9.2d, v0.2d
+	WORD $0x6e60dd0f // fmul v15.2d, v8.2d, v0.2d
+	WORD $0x4e61898c // frintn v12.2d, v12.2d
+	WORD $0x4e6189ad // frintn v13.2d, v13.2d
+	WORD $0x4e6189ce // frintn v14.2d, v14.2d
+	WORD $0x4e6189ef // frintn v15.2d, v15.2d
+	WORD $0x4ee0cd6c // fmls v12.2d, v11.2d, v0.2d
+	WORD $0x4ee0cd4d // fmls v13.2d, v10.2d, v0.2d
+	WORD $0x4ee0cd2e // fmls v14.2d, v9.2d, v0.2d
+	WORD $0x4ee0cd0f // fmls v15.2d, v8.2d, v0.2d
+	WORD $0x4ee1cd6c // fmls v12.2d, v11.2d, v1.2d
+	WORD $0x4ee1cd4d // fmls v13.2d, v10.2d, v1.2d
+	WORD $0x4ee1cd2e // fmls v14.2d, v9.2d, v1.2d
+	WORD $0x4ee1cd0f // fmls v15.2d, v8.2d, v1.2d
+	WORD $0x6e62dd88 // fmul v8.2d, v12.2d, v2.2d
+	WORD $0x6e62dda9 // fmul v9.2d, v13.2d, v2.2d
+	WORD $0x6e62ddca // fmul v10.2d, v14.2d, v2.2d
+	WORD $0x6e62ddeb // fmul v11.2d, v15.2d, v2.2d
+	WORD $0x4e61a908 // fcvtns v8.2d, v8.2d
+	WORD $0x4e61a929 // fcvtns v9.2d, v9.2d
+	WORD $0x4e61a94a // fcvtns v10.2d, v10.2d
+	WORD $0x4e61a96b // fcvtns v11.2d, v11.2d
+	WORD $0x4ee0a90c // cmlt v12.2d, v8.2d, #0
+	WORD $0x4ee0a92d // cmlt v13.2d, v9.2d, #0
+	WORD $0x4ee0a94e // cmlt v14.2d, v10.2d, #0
+	WORD $0x4ee0a96f // cmlt v15.2d, v11.2d, #0
+	WORD $0x4e231d8c // and v12.16b, v12.16b, v3.16b
+	WORD $0x4e231dad // and v13.16b, v13.16b, v3.16b
+	WORD $0x4e231dce // and v14.16b, v14.16b, v3.16b
+	WORD $0x4e231def // and v15.16b, v15.16b, v3.16b
+	WORD $0x4eec8508 // add v8.2d, v8.2d, v12.2d
+	WORD $0x4eed8529 // add v9.2d, v9.2d, v13.2d
+	WORD $0x4eee854a // add v10.2d, v10.2d, v14.2d
+	WORD $0x4eef856b // add v11.2d, v11.2d, v15.2d
+	WORD $0x4ee88484 // add v4.2d, v4.2d, v8.2d
+	WORD $0x4ee984a5 // add v5.2d, v5.2d, v9.2d
+	WORD $0x4eea84c6 // add v6.2d, v6.2d, v10.2d
+	WORD $0x4eeb84e7 // add v7.2d, v7.2d, v11.2d
+	WORD $0x6ee38484 // sub v4.2d, v4.2d, v3.2d
+	WORD $0x6ee384a5 // sub v5.2d, v5.2d, v3.2d
+	WORD $0x6ee384c6 // sub v6.2d, v6.2d, v3.2d
+	WORD $0x6ee384e7 // sub v7.2d, v7.2d, v3.2d
+	WORD $0x4ee0a888 // cmlt v8.2d, v4.2d, #0
+	WORD $0x4ee0a8a9 // cmlt v9.2d, v5.2d, #0
+	WORD $0x4ee0a8ca // cmlt v10.2d, v6.2d, #0
+	WORD $0x4ee0a8eb // cmlt v11.2d, v7.2d, #0
+	WORD $0x4e231d08 // and v8.16b, v8.16b, v3.16b
+	WORD $0x4e231d29 // and v9.16b, v9.16b, v3.16b
+	WORD $0x4e231d4a // and v10.16b, v10.16b, v3.16b
+	WORD $0x4e231d6b // and v11.16b, v11.16b, v3.16b
+	WORD $0x4ee88484 // add v4.2d, v4.2d, v8.2d
+	WORD $0x4ee984a5 // add v5.2d, v5.2d, v9.2d
+	WORD $0x4eea84c6 // add v6.2d, v6.2d, v10.2d
+	WORD $0x4eeb84e7 // add v7.2d, v7.2d, v11.2d
+	FSTPQ (F4, F5), 0(R0)
+	ADD $32, R0
+	FSTPQ (F6, F7), 0(R3)
+	SUBS $8, R2
+	BGT loop7
+	RET
+
 // func neonDot(dst0 []uint64, a, b0 [][]uint64, f *neonField)
 TEXT ·neonDot(SB), NOSPLIT, $0-80
 	MOVD f+72(FP), R26

@@ -1,6 +1,10 @@
 package kernel
 
-import "github.com/cerberus-host/cerberus/fhe/rns"
+import (
+	"slices"
+
+	"github.com/cerberus-host/cerberus/fhe/rns"
+)
 
 // neonBiasedBits bounds the primes whose forward transform uses biased floats. Their range then has
 // room for a centred integer of [PrimeBits] bits and three levels.
@@ -30,11 +34,11 @@ func newNEONForward(m rns.Modulus, factors []uint64) *neon {
 	return n
 }
 
-func newNEON(t *rns.Table) *neon {
-	m, degree := t.Modulus(), uint64(t.Degree())
-	n := newNEONForward(m, twiddles(t, t.Psi()))
-	n.division = m.Pow(degree, m.Value()-2)
-	factors := twiddles(t, m.Pow(t.Psi(), 2*degree-1))
+func newNEON(t *roots) *neon {
+	m := t.modulus
+	n := newNEONForward(m, t.down)
+	n.division = t.division
+	factors := slices.Clone(t.up)
 	factors[1] = m.Mul(factors[1], n.division)
 	n.up = newNEONTree(factors, m.Value(), signedRatio)
 	return n

@@ -157,6 +157,11 @@ func neonSplit(y, v, x []uint64, half uint64, high, low float64, f *neonField)
 //go:noescape
 func neonTruncate(dst []uint64)
 
+// neonFold adds src[N-j] times a ratio to src[j], for j from 1 on.
+//
+//go:noescape
+func neonFold(dst, src []uint64, high, low float64, f *neonField)
+
 // neonDot sums products.
 //
 //go:noescape

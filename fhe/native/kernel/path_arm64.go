@@ -1,11 +1,9 @@
 package kernel
 
-import "github.com/cerberus-host/cerberus/fhe/rns"
-
 // vectorPaths needs no detection: Go itself requires NEON on arm64.
 func vectorPaths() []Path { return []Path{NEON} }
 
-func newArithmetic(path Path, t *rns.Table) arithmetic {
+func newArithmetic(path Path, t *roots) folder {
 	if path == NEON {
 		return newNEON(t)
 	}

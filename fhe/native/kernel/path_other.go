@@ -2,11 +2,9 @@
 
 package kernel
 
-import "github.com/cerberus-host/cerberus/fhe/rns"
-
 func vectorPaths() []Path { return nil }
 
-func newArithmetic(_ Path, t *rns.Table) arithmetic { return newPortable(t) }
+func newArithmetic(_ Path, t *roots) folder { return newPortable(t) }
 
 func permute(dst, src []uint64, a *Automorphism) { permuteBlocks(dst, src, a) }
 

@@ -19,8 +19,8 @@ type portable struct {
 	last [2]twiddle
 }
 
-func newPortable(t *rns.Table) *portable {
-	m := t.Modulus()
+func newPortable(t *roots) *portable {
+	m := t.modulus
 	p := &portable{
 		q: m.Value(), one: m.Shoup(1), modulus: m,
 		aboveLazy: (1<<LazyBits/m.Value() + 1) * m.Value(), wide: newWideReducer(m.Value()),
@@ -218,6 +218,15 @@ func (p *portable) subScaleAdd(dst, a, b []uint64, c uint64, d []uint64) {
 	for i := range dst {
 		x := below(shoup(a[i]+above-b[i], c, companion, q), q)
 		dst[i] = below(x+d[i], q)
+	}
+}
+
+func (p *portable) fold(dst, src []uint64, c uint64) {
+	q, companion := p.q, p.modulus.Shoup(c)
+	for j, k := 1, len(dst)-1; j <= k; j, k = j+1, k-1 {
+		x, y := src[j], src[k]
+		dst[j] = below(x+below(shoup(y, c, companion, q), q), q)
+		dst[k] = below(y+below(shoup(x, c, companion, q), q), q)
 	}
 }
 

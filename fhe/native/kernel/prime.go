@@ -92,6 +92,26 @@ type converter interface {
 // NewPrime computes the tables of a prime for the ring degree 2^logN. It returns [ErrPrime] if the
 // prime is not below 2^[PrimeBits] or not 1 modulo twice the degree, and [ErrPath].
 func NewPrime(path Path, q uint64, logN int) (*Prime, error) {
+	t, err := newRoots(path, q, logN, logN)
+	if err != nil {
+		return nil, err
+	}
+	do := newArithmetic(path, t)
+	return &Prime{modulus: t.modulus, logN: logN, do: do, tiles: newTiler(do, 1<<logN)}, nil
+}
+
+// roots are the constants from which a path computes its tables.
+type roots struct {
+	modulus rns.Modulus
+	logN    int
+	// down has the factor of each node of the transform's tree, see [twiddles], and up its inverse.
+	down, up []uint64
+	// division is the factor that ends the inverse transform.
+	division uint64
+}
+
+// newRoots checks the arguments of [NewPrime], and returns the roots for a tree of that height.
+func newRoots(path Path, q uint64, logN, height int) (*roots, error) {
 	if err := path.Check(); err != nil {
 		return nil, err
 	}
@@ -102,12 +122,14 @@ func NewPrime(path Path, q uint64, logN int) (*Prime, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrPrime, err)
 	}
-	table, err := rns.NewTable(m, logN)
+	table, err := rns.NewTable(m, height)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrPrime, err)
 	}
-	do := newArithmetic(path, table)
-	return &Prime{modulus: m, logN: logN, do: do, tiles: newTiler(do, 1<<logN)}, nil
+	return &roots{
+		modulus: m, logN: logN, division: m.Pow(1<<height, q-2),
+		down: twiddles(table, table.Psi()), up: twiddles(table, m.Pow(table.Psi(), q-2)),
+	}, nil
 }
 
 // Modulus returns the prime.

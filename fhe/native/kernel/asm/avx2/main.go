@@ -5,6 +5,7 @@
 // for sums of products. The kernels themselves are in transform.go, product.go and basis.go.
 // biased.go has a shorter method for primes of up to about 47 bits, and biased_inverse.go its
 // inverse transform. tile.go has the kernels for large rings, and permute.go automorphisms.
+// fold.go has the extra pass of the conjugate-invariant ring.
 package main
 
 import . "github.com/mmcloughlin/avo/build"
@@ -61,5 +62,6 @@ func main() {
 	conversion()
 	realStart()
 	cosetKernels()
+	folding()
 	Generate()
 }

@@ -94,6 +94,39 @@ func centre() {
 		})
 }
 
+// folding writes the extra pass of the conjugate-invariant ring. It moves inwards from positions 1
+// and N-1. Both of the last two vectors include N/2, so they are loaded before either is stored.
+func folding() {
+	TEXT("ifmaFold", NOSPLIT, "func(dst, src, constants *uint64, length uint64, c *uint64)")
+	Pragma("noescape")
+	Doc("ifmaFold adds src[N-j] times a constant to src[j], for j from 1 on.")
+	m, c := newModulus(param("constants")), scalarRoot(Mem{Base: param("c")}).inRegisters()
+	dst, src, front, back, reversed := param("dst"), param("src"), GP64(), param("length"), ZMM()
+	MOVQ(U64(0x0001020304050607), front)
+	VMOVQ(front, reversed.AsX())
+	VPMOVZXBQ(reversed.AsX(), reversed)
+	MOVQ(U32(1), front)
+	Label("next")
+	SUBQ(U8(8), back)
+	places, x := []reg.GPVirtual{front, back}, []vector{ZMM(), ZMM()}
+	for i, at := range places {
+		VMOVDQU64(Mem{Base: src, Index: at, Scale: 8}, x[i])
+	}
+	for i, at := range places {
+		r := m.times(x[1-i], c)
+		m.canonical(r)
+		VPERMQ(r, reversed, r)
+		VPADDQ(x[i], r, r)
+		m.subtractIfAbove(onceQ, r)
+		VMOVDQU64(r, Mem{Base: dst, Index: at, Scale: 8})
+	}
+	ADDQ(U8(8), front)
+	CMPQ(front, back)
+	JLT(LabelRef("next"))
+	VZEROUPPER()
+	RET()
+}
+
 // body computes a vector from one of each operand and the scalars.
 type body func(operands []vector, scalars []factor) vector
 

@@ -28,5 +28,6 @@ func main() {
 	innerProducts()
 	split()
 	permutation()
+	folding()
 	Generate()
 }

@@ -54,4 +54,27 @@ func elementKernels() {
 		})
 	define("neonTruncate", "dst []uint64", "replaces floats with their integer parts.",
 		func(x ...vector) vector { return fcvtzs.of(x[0]) }, "dst")
+	kernel("neonFold", "dst, src []uint64, "+ratioParameters,
+		"adds src[N-j] times a ratio to src[j], for j from 1 on.", func() {
+			inwards(func(x, mirror vector) vector { return sum(x, scale(mirror)) })
+		})
+}
+
+// inwards sets dst[j] to the body's result for src[j] and src[N-j], from positions 1 and N-1 on.
+// Both halves of the last iteration include N/2, so they are loaded before either is stored.
+func inwards(body func(x, mirror vector) vector) {
+	const width = 2
+	dst, src, count := base("dst"), base("src"), length("dst")
+	dstEnd, srcEnd := compute("ADD %s<<3, %s", count, dst), compute("ADD %s<<3, %s", count, src)
+	advance(8, dst, src)
+	repeat(count, 4*width, func() {
+		advance(-width*registerBytes, dstEnd, srcEnd)
+		x, mirror := append(take(src, width), load(srcEnd, 0, width)...), newVector(2*width)
+		for i, r := range x {
+			emit("VEXT $8, V%s.B16, V%s.B16, V%s.B16", r, r, mirror[len(x)-1-i])
+		}
+		y := body(x, mirror)
+		put(y[:width], dst)
+		store(y[width:], dstEnd, 0)
+	})
 }
