@@ -2,11 +2,11 @@ package squeeze
 
 import (
 	"fmt"
-	"math/big"
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/internal/cosine"
 )
 
 // lanes returns the lanes of a block's ciphertexts.
@@ -254,7 +254,7 @@ func (l *lowerer) moveOutputs() error {
 // period p. The slots of such a polynomial m are m_0 + 2 Σ m_j cos(π 5^k j/2p).
 func (l *lowerer) toCoefficients(x valueID, p int) valueID {
 	const baby, frac = 4, 48
-	g, cos := l.graph, cosines(p, frac)
+	g, cos := l.graph, cosine.Table(p, frac)
 	m := matrix{rows: p, cols: p, r: p, c: p, batch: 1}
 	for k, root := 0, 1; k < p; k, root = k+1, root*5%(4*p) {
 		m.values = append(m.values, cos[0])
@@ -266,24 +266,6 @@ func (l *lowerer) toCoefficients(x valueID, p int) valueID {
 		k := g.constant(fhe.ArrangeSlots, p, m.diagonal(giant+step, giant), frac)
 		sum.add(g, g.scaledAlone(g.rotated(x, step), k))
 	}).v
-}
-
-// cosines returns cos(πk/2p) for k below 4p with frac fractional bits, where p is a power of two.
-// It computes with integers, so that every machine makes the same Plan.
-func cosines(p, frac int) []int64 {
-	const precision = 128
-	one := new(big.Int).Lsh(big.NewInt(1), precision)
-	first := new(big.Int) // cos(π/2), and then the cosine of half the angle
-	for range ceilLog2(p) {
-		first.Sqrt(first.Lsh(first.Add(first, one), precision-1))
-	}
-	out, previous, current := make([]int64, 4*p), first, one
-	for k := range out {
-		out[k] = new(big.Int).Rsh(current, uint(precision-frac)).Int64()
-		next := new(big.Int).Mul(first, current)
-		previous, current = current, next.Sub(next.Rsh(next, precision-1), previous)
-	}
-	return out
 }
 
 // forEachRow repeats the constant that a block adds to a vector in coefficient packing.

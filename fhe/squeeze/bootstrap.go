@@ -4,6 +4,7 @@ import (
 	"math/big"
 
 	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/internal/cosine"
 )
 
 // A bootstrap moves the slots into coefficients, raises the modulus, which adds a multiple I of q_0
@@ -126,7 +127,7 @@ type unitRoots struct {
 }
 
 func newUnitRoots(n int) unitRoots {
-	u := unitRoots{cos: cosines(n, rootFrac)}
+	u := unitRoots{cos: cosine.Table(n, rootFrac)}
 	for power := 1; len(u.fives) < n; power = power * 5 % (4 * n) {
 		u.fives = append(u.fives, power)
 	}

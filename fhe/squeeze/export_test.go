@@ -2,8 +2,10 @@ package squeeze
 
 import (
 	"math"
+	"slices"
 
 	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/fhe/encode"
 )
 
 // Sample returns what the compiler takes for the results of an encrypted run of a Program that is
@@ -45,4 +47,13 @@ func floats(prog *fhe.Program, outputs [][]int64) map[string][]float64 {
 		}
 	}
 	return out
+}
+
+// CompileLong compiles a long block that keeps so many comparisons in memory.
+func CompileLong(prog *fhe.Program, model fhe.Model, kept int) (*fhe.Compiled, error) {
+	e, err := forestPlan(prog, model, &rules{kept: kept}, slices.Repeat([]int{1}, len(prog.Outputs)))
+	if err != nil {
+		return nil, err
+	}
+	return e.compiled(encode.New())
 }

@@ -32,6 +32,8 @@ func (v Version) forestRulesFor(prog *fhe.Program) (*rules, error) {
 			abi.ParamsForest, VersionForest)
 	case v == VersionBlock:
 		r.block = true
+	case v == VersionLong:
+		r.kept = keptComparisons
 	case v != "" && v != VersionForest:
 		return nil, fmt.Errorf("%w: a forest needs a sealed Brain and %s, but the compiler is %.80s",
 			ErrTooOld, VersionForest, v)
@@ -53,7 +55,7 @@ type forestCompiler struct {
 }
 
 // forestPlan compiles a Program whose outputs are scores of one forest.
-func forestPlan(prog *fhe.Program, model fhe.Model, block bool, bounds []int) (*emitter, error) {
+func forestPlan(prog *fhe.Program, model fhe.Model, r *rules, bounds []int) (*emitter, error) {
 	first := prog.Nodes[prog.Outputs[0].Node]
 	scores := make([]int, len(prog.Outputs))
 	for i, o := range prog.Outputs {
@@ -69,7 +71,13 @@ func forestPlan(prog *fhe.Program, model fhe.Model, block bool, bounds []int) (*
 	if err != nil {
 		return nil, err
 	}
-	c := &forestCompiler{assembler: newAssembler(prog)}
+	in := *prog
+	if r.kept > 0 {
+		if in.Params, err = longParams(prog.Params); err != nil {
+			return nil, err
+		}
+	}
+	c := &forestCompiler{assembler: newAssembler(&in)}
 	if c.shape, err = forest.ParseShape(first.Values); err == nil {
 		c.trees, err = c.shape.ParseTable(table)
 	}
@@ -77,29 +85,41 @@ func forestPlan(prog *fhe.Program, model fhe.Model, block bool, bounds []int) (*
 		return nil, fmt.Errorf("%w: %w", fhe.ErrRange, err)
 	}
 	compile, period := c.row, 1
-	if block {
+	if r.block {
 		compile, period = c.block, c.shape.Rows
+	} else if r.kept > 0 {
+		compile = func(scores []int) ([]*operand, error) { return c.long(scores, r.kept) }
+		period = c.params.Slots()
 	}
 	results, err := compile(scores)
 	if err != nil {
 		return nil, err
 	}
-	for i, r := range results {
+	for i, x := range results {
 		c.plan.Outputs = append(c.plan.Outputs, fhe.PlanOutput{
 			Name: prog.Outputs[i].Name, Packing: abi.PackSlots, Length: period, Period: period,
-			Scale: r.scale, Reg: r.reg,
+			Scale: x.scale, Reg: x.reg,
 		})
 	}
 	return c.finish()
 }
 
+// height returns the height of the highest tree, and at least 1.
+func (c *forestCompiler) height() int {
+	height := 1
+	for _, t := range c.trees {
+		height = max(height, t.Height())
+	}
+	return height
+}
+
 // inputs declares the inputs of a layout, so that comparisons end at the given level, and returns
 // their ciphertexts.
 func (c *forestCompiler) inputs(
-	layout forest.Layout, level int, scale fhe.Scale,
+	inputs []forest.Input, level int, scale fhe.Scale,
 ) ([]*operand, error) {
 	var all []*operand
-	for _, in := range layout.Inputs() {
+	for _, in := range inputs {
 		if need := level + in.Levels; need > c.params.MaxLevel() {
 			return nil, fmt.Errorf("%w: the trees and their comparisons need %d levels, but %s has %d",
 				fhe.ErrDepth, need, c.params, c.params.MaxLevel())

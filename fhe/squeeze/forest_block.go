@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/internal/cosine"
 	"github.com/cerberus-host/cerberus/internal/forest"
 )
 
@@ -28,12 +29,8 @@ func (c *forestCompiler) block(scores []int) ([]*operand, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", fhe.ErrLimit, err)
 	}
-	height := 1
-	for _, t := range c.trees {
-		height = max(height, t.Height())
-	}
-	top := 1 + bits.Len(uint(height))
-	digits, err := c.inputs(layout, top, c.params.DefaultScale())
+	top := 1 + bits.Len(uint(c.height()))
+	digits, err := c.inputs(layout.Inputs(), top, c.params.DefaultScale())
 	if err != nil {
 		return nil, err
 	}
@@ -230,7 +227,7 @@ func (t *digitTable) compare(level int) *operand {
 // diagonals computes the terms for j < n in slots that are congruent to k, and a fold over the
 // lanes adds them up.
 func (c *forestCompiler) moveLane(x *operand, n int) *operand {
-	slots, cos, roots := c.params.Slots(), cosines(n, moveFrac), make([]int, n)
+	slots, cos, roots := c.params.Slots(), cosine.Table(n, moveFrac), make([]int, n)
 	for k, root := 0, 1; k < n; k, root = k+1, root*5%(4*n) {
 		roots[k] = root
 	}

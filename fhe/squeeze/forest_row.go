@@ -40,7 +40,7 @@ func (c *forestCompiler) row(scores []int) ([]*operand, error) {
 		return nil, err
 	}
 	sel := newSelector(placed.depth)
-	digits, err := c.inputs(layout, sel.levels+1, fhe.ScaleOfBits(digitScaleBits))
+	digits, err := c.inputs(layout.Inputs(), sel.levels+1, fhe.ScaleOfBits(digitScaleBits))
 	if err != nil {
 		return nil, err
 	}

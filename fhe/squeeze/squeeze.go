@@ -169,7 +169,7 @@ func relaxedPlan(prog *fhe.Program, model fhe.Model, opts Options) (*emitter, *r
 	}
 	plan := func(prog *fhe.Program) (*emitter, error) {
 		if hasForest(prog) {
-			return forestPlan(prog, model, rules.block, bounds)
+			return forestPlan(prog, model, rules, bounds)
 		}
 		if rules.block {
 			return blockPlan(prog, model, passes, bounds)

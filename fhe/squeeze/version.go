@@ -101,6 +101,8 @@ type rules struct {
 	many bool
 	// block is set for [VersionBlock].
 	block bool
+	// kept is 0 except for [VersionLong], which keeps that many comparisons in memory.
+	kept int
 	// precise selects the choices that keep the proven error small. See [Version.rulesFor].
 	precise bool
 }
@@ -159,7 +161,7 @@ func (v Version) rules() (*rules, error) {
 	if v == VersionBlock {
 		return blockRules(), nil
 	}
-	if v == VersionForest {
+	if v == VersionForest || v == VersionLong {
 		return forestRules(), nil
 	}
 	one, many := v.one()
@@ -177,7 +179,7 @@ func (v Version) rules() (*rules, error) {
 // rulesFor returns the rules by which a version compiles a Program. They are precise only for
 // Programs that [Version4] refuses, so that all others keep their Plans and bounds.
 func (v Version) rulesFor(prog *fhe.Program) (*rules, error) {
-	if prog.Params.Forests() || v == VersionForest {
+	if prog.Params.Forests() || v == VersionForest || v == VersionLong {
 		return v.forestRulesFor(prog)
 	}
 	r, err := v.rules()
@@ -204,7 +206,7 @@ func (v Version) rulesFor(prog *fhe.Program) (*rules, error) {
 // they have and try, and a new version changes it only for the Plans that it changes.
 func firstMaker(made *fhe.Plan, prog *fhe.Program, model fhe.Model, opts Options) Version {
 	maker := opts.Version.For(prog)
-	if maker == VersionBlock || maker == VersionForest {
+	if maker == VersionBlock || maker == VersionForest || maker == VersionLong {
 		return maker
 	}
 	one, many := maker.one()

@@ -44,18 +44,21 @@ func numeralFor(width, first, later int) Numeral {
 	}
 }
 
-// Digit returns digit d of a key. It multiplies by a reciprocal, because the time of a division
-// would depend on the key.
+// Digit returns digit d of a key.
 func (n Numeral) Digit(key uint64, d int) int {
-	radix := uint64(n.Radix)
-	reciprocal, digit := math.MaxUint64/radix, uint64(0)
+	var digit uint64
 	for range n.Digits - d {
-		quotient, _ := bits.Mul64(key, reciprocal) // at most 1 too small
-		digit = key - quotient*radix
-		_, below := bits.Sub64(digit, radix, 0)
-		key, digit = quotient+1-below, digit-(1-below)*radix
+		key, digit = divide(key, uint64(n.Radix))
 	}
 	return int(digit)
+}
+
+// divide multiplies by a reciprocal, because the time of a division would depend on the key.
+func divide(key, radix uint64) (quotient, remainder uint64) {
+	quotient, _ = bits.Mul64(key, math.MaxUint64/radix) // at most 1 too small
+	remainder = key - quotient*radix
+	_, below := bits.Sub64(remainder, radix, 0)
+	return quotient + 1 - below, remainder - (1-below)*radix
 }
 
 // Levels returns the levels that a comparison takes: one to select the digits, and one for each
@@ -66,7 +69,7 @@ func (n Numeral) Levels() int { return bits.Len(uint(n.Digits)) }
 type Input struct {
 	Name        string
 	Ciphertexts int
-	// Levels is that of the [Numeral] of its digits.
+	// Levels is the number of levels that the comparisons of its digits take.
 	Levels int
 }
 
