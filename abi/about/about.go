@@ -40,6 +40,8 @@ type Section struct {
 	About int `json:"about"`
 	// Languages has the texts by the BCP 47 tag of their language, such as "de" or "pt-BR".
 	Languages map[string]Text `json:"languages"`
+	// LongFace is the encoded face of a sealed Brain's Plan for a long block, if it has one.
+	LongFace string `json:"long_face,omitempty"`
 }
 
 // Text holds the texts of one language. All fields are optional.

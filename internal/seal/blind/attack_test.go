@@ -106,7 +106,7 @@ func TestChosenPolynomialReadsNoWeights(t *testing.T) {
 	}
 
 	// Without e, a client could test a guess of the output by dividing the mask by a.
-	m, divisor := v.table.Modulus(), slices.Clone(a.zero.C[1].Limbs[0])
+	m, divisor := v.modulus, slices.Clone(a.zero.C[1].Limbs[0])
 	for i := range c1 {
 		c1[i] = m.Sub(c1[i], m.Mul(y.gain, plain[i]))
 	}
@@ -152,7 +152,7 @@ func TestChosenKeysGetOnlyTheStatedBits(t *testing.T) {
 func TestSamples(t *testing.T) {
 	b := must(NewBlinder(must(scheme("ckks-14", 12, shape("y", 1, 1))), [KeyBytes]byte{}))
 	u, e := b.sample([]byte("seed"))
-	m, n := b.table.Modulus(), float64(len(u))
+	m, n := b.modulus, float64(len(u))
 	var trits [3]float64
 	var sum, squares float64
 	for i := range u {

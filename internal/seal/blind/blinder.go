@@ -1,17 +1,21 @@
 package blind
 
 import (
+	"cmp"
 	"crypto/hmac"
 	"crypto/sha256"
 	"crypto/sha3"
 	"encoding/binary"
 	"fmt"
 	"math/bits"
+	"runtime"
 	"strconv"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/fhe/native/kernel"
 	"github.com/cerberus-host/cerberus/fhe/rns"
+	"github.com/cerberus-host/cerberus/internal/cores"
 )
 
 const (
@@ -26,21 +30,38 @@ const (
 type Blinder struct {
 	*Scheme
 
-	table *rns.Table
-	key   []byte
+	modulus rns.Modulus
+	// forward and inverse transform a polynomial in place.
+	forward, inverse func([]uint64)
+	key              []byte
 }
 
 // NewBlinder returns the Blinder for a model that ends with the given random bytes.
 func NewBlinder(s *Scheme, secret [KeyBytes]byte) (*Blinder, error) {
-	m, err := rns.NewModulus(s.params.Q(0))
-	if err != nil {
+	b := &Blinder{Scheme: s, key: mac(secret[:], []byte(keyLabel))}
+	if err := b.setRing(); err != nil {
 		return nil, fmt.Errorf("prepare blinding: %w", err)
 	}
-	table, err := rns.NewTable(m, s.params.LogN())
-	if err != nil {
-		return nil, fmt.Errorf("prepare blinding: %w", err)
+	return b, nil
+}
+
+func (b *Blinder) setRing() (err error) {
+	if b.modulus, err = rns.NewModulus(b.params.Q(0)); err != nil {
+		return err
 	}
-	return &Blinder{Scheme: s, table: table, key: mac(secret[:], []byte(keyLabel))}, nil
+	if b.params.Invariant() {
+		path, err := kernel.Detect()
+		if err != nil {
+			return err
+		}
+		p, err := kernel.NewInvariantPrime(path, b.params.Q(0), b.params.LogN())
+		b.forward, b.inverse = func(a []uint64) { p.Forward(a, a) }, func(a []uint64) { p.Inverse(a, a) }
+		return err
+	}
+	// The transforms fail only for a slice of another length than N, which the parsers exclude.
+	t, err := rns.NewTable(b.modulus, b.params.LogN())
+	b.forward, b.inverse = func(a []uint64) { _ = t.Forward(a) }, func(a []uint64) { _ = t.Inverse(a) }
+	return err
 }
 
 func mac(key, message []byte) []byte {
@@ -85,35 +106,55 @@ func (b *Blinder) Blind(q *Question, outputs [][]byte) ([]byte, error) {
 	for _, part := range zero.C {
 		b.forward(part.Limbs[0])
 	}
-	question := q.Digest()
-	answer := make([]byte, 0, s.AnswerBytes())
-	for i, p := range s.pieces {
-		o := b.outputs[p.output]
-		c, err := fhe.ParseOutput(b.params, o.PlanOutput, outputs[p.output])
-		if err != nil {
-			return nil, fmt.Errorf("%w: %q is not the Plan's", ErrShape, o.Name)
-		}
-		name := o.Name
+	question, sums := q.Digest(), make([]abi.Digest, len(outputs))
+	for i, o := range outputs {
+		sums[i] = abi.SumDigest(o)
+	}
+	answer, errs := make([]byte, s.AnswerBytes()), make([]error, len(s.pieces))
+	pool := cores.New(min(len(s.pieces), runtime.GOMAXPROCS(0)))
+	defer pool.Close()
+	pool.Each(len(s.pieces), func(i int) {
+		p := s.pieces[i]
+		name := b.outputs[p.output].Name
 		if q.Rows > 0 {
 			name += "/" + strconv.Itoa(i)
 		}
-		u, e := b.sample(b.seed(question, name, outputs[p.output]))
-		c1, kept := b.blind(o.gain, p.kept, c, zero, u, e)
-		if answer, err = rns.AppendPacked(answer, c1, b.params.Q(0)); err == nil {
-			answer, err = rns.AppendPacked(answer, kept, 1<<b.bits)
-		}
-		if err != nil {
-			return nil, fmt.Errorf("encode the answer: %w", err)
-		}
+		var data []byte
+		data, errs[i] = b.piece(p, outputs[p.output], zero, b.seed(question, name, sums[p.output]))
+		copy(answer[p.offset:], data)
+	})
+	if err := cmp.Or(errs...); err != nil {
+		return nil, err
 	}
 	return answer, nil
 }
 
+// piece returns the encoding of one piece of an output.
+func (b *Blinder) piece(p piece, output []byte, zero fhe.Ciphertext, seed []byte) ([]byte, error) {
+	o := b.outputs[p.output]
+	c, err := fhe.ParseOutput(b.params, o.PlanOutput, output)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %q is not the Plan's", ErrShape, o.Name)
+	}
+	if b.projector != nil {
+		o.gain = 1
+	}
+	u, e := b.sample(seed)
+	c1, kept := b.blind(o.gain, p.kept, c, zero, u, e)
+	data, err := rns.AppendPacked(nil, c1, b.params.Q(0))
+	if err == nil {
+		data, err = rns.AppendPacked(data, kept, 1<<b.bits)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("encode the answer: %w", err)
+	}
+	return data, nil
+}
+
 // seed returns the seed of u and e for the piece with that name. It covers the output itself, so
 // that a faulty run gets other ones than a correct run of the same question.
-func (b *Blinder) seed(question abi.Digest, name string, output []byte) []byte {
-	c := abi.SumDigest(output)
-	d := abi.LabelledDigest(seedLabel, question[:], []byte(name), c[:])
+func (b *Blinder) seed(question abi.Digest, name string, output abi.Digest) []byte {
+	d := abi.LabelledDigest(seedLabel, question[:], []byte(name), output[:])
 	return mac(b.key, d[:])
 }
 
@@ -121,7 +162,7 @@ func (b *Blinder) seed(question abi.Digest, name string, output []byte) []byte {
 // as two little-endian words: u is floor(3w/2^64) - 1 for the first, and e is the number of ones
 // in the lowest 21 bits of the second minus that in the highest 21. No branch depends on them.
 func (b *Blinder) sample(seed []byte) (u, e []uint64) {
-	m, n := b.table.Modulus(), b.params.N()
+	m, n := b.modulus, b.params.N()
 	random := sha3.SumSHAKE128(seed, 16*n)
 	defer clear(random)
 	u, e = make([]uint64, n), make([]uint64, n)
@@ -135,8 +176,8 @@ func (b *Blinder) sample(seed []byte) (u, e []uint64) {
 	return u, e
 }
 
-// blind rerandomises one piece of an output. It returns the new c1, and the coefficients of the
-// new c0 at the given indices, rounded to b.bits bits.
+// blind rerandomises one piece of an output. It returns the new c1, and the coefficients or
+// slots of the new c0 at the given indices, rounded to b.bits bits.
 //
 // The output (c0, c1) decrypts to m = c0 + c1*s under the client's key s, and zero = (z0, z1) to
 // a small error d. With the gain g, the new ciphertext is (g*c0 + z0*u, g*c1 + z1*u + e), which
@@ -160,7 +201,7 @@ func (b *Blinder) sample(seed []byte) (u, e []uint64) {
 func (b *Blinder) blind(
 	gain uint64, at []int, c, zero fhe.Ciphertext, u, e []uint64,
 ) (c1, kept []uint64) {
-	m := b.table.Modulus()
+	m := b.modulus
 	b.forward(u)
 	mask := make([]uint64, len(u))
 	for part := range c.C {
@@ -177,19 +218,21 @@ func (b *Blinder) blind(
 	for i := range c1 {
 		c1[i] = m.Add(c1[i], e[i])
 	}
-	kept = make([]uint64, len(at))
-	for j, i := range at {
-		kept[j] = rescale(c0[i], m.Value(), 1<<b.bits)
+	if b.projector != nil {
+		kept = b.projector().project(c0, at)
+		for j, v := range kept {
+			kept[j] = leadingBits(v, b.bits)
+		}
+	} else {
+		for _, i := range at {
+			kept = append(kept, rescale(c0[i], m.Value(), 1<<b.bits))
+		}
 	}
 	for _, secret := range [][]uint64{c0, mask, u, e} {
 		clear(secret)
 	}
 	return c1, kept
 }
-
-// The transforms fail only for a slice of another length than N, which the parsers have excluded.
-func (b *Blinder) forward(a []uint64) { _ = b.table.Forward(a) }
-func (b *Blinder) inverse(a []uint64) { _ = b.table.Inverse(a) }
 
 // rescale maps a residue modulo from to the nearest residue modulo to.
 func rescale(v, from, to uint64) uint64 {

@@ -20,6 +20,9 @@
 // rows that it has counted, and cuts them into pieces of at most [AnswerBitsMax] bits. Each piece
 // is blinded like the output of a single question, with its own u and e.
 //
+// The Plan of a long block leaves each row in one slot. In place of coefficients, a member releases
+// rounded inner products of c0 with the integer cosines of those slots, in pieces of 768 bits.
+//
 // An answer has, for each output or piece in order, the canonical bytes of c1 and then the kept
 // numbers, packed in the same way ([rns.AppendPacked]).
 //

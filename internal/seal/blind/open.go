@@ -65,33 +65,56 @@ func (s *Scheme) Parse(data []byte) (*Answer, error) {
 func (s *Scheme) Open(secret *lattigo.SecretKey, a *Answer) (map[string][]float64, error) {
 	coeffs := make([][]float64, len(s.outputs))
 	for i, p := range s.pieces {
-		o := s.outputs[p.output]
-		// The kept coefficients are read as part of a vector in coefficient packing.
-		shape := fhe.PlanOutput{
-			Name: o.Name, Packing: abi.PackCoeffs, Length: slices.Max(p.kept) + 1,
-			Scale: fhe.ScaleOfBits(0),
-		}
-		ct := fhe.Ciphertext{
-			Packing: shape.Packing, Length: shape.Length, Scale: shape.Scale,
-			C: [2]fhe.Poly{fhe.NewPoly(s.params.N(), 1), {Limbs: [][]uint64{a.c1[i]}}},
-		}
-		for j, v := range a.kept[i] {
-			ct.C[0].Limbs[0][p.kept[j]] = rescale(v, 1<<s.bits, s.params.Q(0))
-		}
-		all, err := lattigo.DecryptVector(secret, shape, ct)
+		numbers, err := s.decrypt(secret, p, a.c1[i], a.kept[i])
 		if err != nil {
-			return nil, fmt.Errorf("decrypt output %s: %w", o.Name, err)
+			return nil, fmt.Errorf("decrypt output %s: %w", s.outputs[p.output].Name, err)
 		}
-		for _, at := range p.kept {
+		for _, v := range numbers {
 			// The sign of a zero would be a further digit.
-			grains := int64(math.Round(all[at] / s.grain()))
+			grains := int64(math.Round(v / s.grain()))
 			coeffs[p.output] = append(coeffs[p.output], float64(grains)*s.grain())
 		}
-		clear(all) // the other coefficients are those of c1 times the secret key
+		clear(numbers)
 	}
 	values := make(map[string][]float64, len(s.outputs))
 	for i, o := range s.outputs {
 		values[o.Name] = s.decode(o, coeffs[i])
 	}
 	return values, nil
+}
+
+// decrypt returns the released coefficients or slots of a piece, without rounding them.
+func (s *Scheme) decrypt(secret *lattigo.SecretKey, p piece, c1, kept []uint64) ([]float64, error) {
+	// The coefficients are read as part of a vector in coefficient packing.
+	q, c0 := s.params.Q(0), fhe.NewPoly(s.params.N(), 1)
+	shape := fhe.PlanOutput{Packing: abi.PackCoeffs, Length: s.params.N(), Scale: fhe.ScaleOfBits(0)}
+	if s.projector == nil {
+		shape.Length = slices.Max(p.kept) + 1
+		for j, v := range kept {
+			c0.Limbs[0][p.kept[j]] = rescale(v, 1<<s.bits, q)
+		}
+	}
+	all, err := lattigo.DecryptVector(secret, shape, fhe.Ciphertext{
+		Packing: shape.Packing, Length: shape.Length, Scale: shape.Scale,
+		C: [2]fhe.Poly{c0, {Limbs: [][]uint64{c1}}},
+	})
+	if err != nil {
+		return nil, err
+	}
+	defer clear(all) // The other coefficients are those of c1 times the secret key.
+	numbers := make([]float64, len(kept))
+	if s.projector == nil {
+		for j, at := range p.kept {
+			numbers[j] = all[at]
+		}
+		return numbers, nil
+	}
+	product := c0.Limbs[0]
+	for j, v := range all {
+		product[j] = uint64(int64(v)) + q
+	}
+	for j, v := range s.projector().project(product, p.kept) {
+		numbers[j] = float64(int64(v+kept[j]<<(64-s.bits))) * 0x1p-64 * float64(q)
+	}
+	return numbers, nil
 }

@@ -10,6 +10,7 @@ import (
 const (
 	questionLabel  = "cerberus sealed question v1"
 	blockLabel     = "cerberus sealed block v1"
+	longLabel      = "cerberus sealed long block v1"
 	statementLabel = "cerberus sealed answer v1"
 )
 
@@ -24,6 +25,8 @@ type Question struct {
 	Zero []byte
 	// Rows is the number of a block's rows to answer, or 0 for the Plan for one row.
 	Rows int
+	// Long selects the Plan for a long block.
+	Long bool
 }
 
 // Digest returns a digest of all fields.
@@ -33,11 +36,14 @@ func (q *Question) Digest() abi.Digest {
 	for _, in := range q.Inputs {
 		parts = append(parts, in[:])
 	}
-	if q.Rows == 0 {
+	label := blockLabel
+	if q.Long {
+		label = longLabel
+	} else if q.Rows == 0 {
 		return abi.LabelledDigest(questionLabel, parts...)
 	}
 	// With the masks of n rows, an unpaid signature for n+1 rows would confirm guesses of the last.
-	return abi.LabelledDigest(blockLabel, append(parts, []byte(strconv.Itoa(q.Rows)))...)
+	return abi.LabelledDigest(label, append(parts, []byte(strconv.Itoa(q.Rows)))...)
 }
 
 // Statement returns the digest that a member signs for its answer under the given seal.

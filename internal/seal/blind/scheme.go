@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"sort"
+	"sync"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
@@ -29,6 +30,8 @@ const (
 
 	// ForestAnswerBytesMax bounds the answer to a block of a forest, which has up to 4,096 rows.
 	ForestAnswerBytesMax = 64 << 20
+	// PartBytes is the size of the parts in which the answer to a long block is sent.
+	PartBytes = 8 << 20
 
 	// answerBytesMax lets an answer fit into one message.
 	answerBytesMax = 3 << 20
@@ -63,15 +66,21 @@ type Scheme struct {
 	// block is zero in the Scheme of a Plan for one row. rows is the number of rows that are released.
 	block squeeze.Block
 	rows  int
-	// pieces are the parts of an answer, in order.
+	// pieces are the parts of an answer, in order, and bytes is their encoded length.
 	pieces []piece
+	bytes  int
+	// projector is nil unless the Plan is that of a long block.
+	projector func() *projector
 }
 
 // A piece is a part of an answer that has its own masks.
 type piece struct {
-	// output is the index of an output, and kept has the indices of the released coefficients.
+	// output is the index of an output, and kept has the indices of the released coefficients or
+	// slots.
 	output int
 	kept   []int
+	// offset is its position in the encoded answer.
+	offset int
 }
 
 type output struct {
@@ -97,6 +106,10 @@ func New(f *face.Face, declared []abi.Output) (*Scheme, error) {
 	s, bytesMax := &Scheme{params: p, bits: bits, block: f.Block}, answerBytesMax
 	if f.Forest != nil {
 		s.noise, bytesMax = math.Ldexp(float64(f.Forest.Noise), -forest.Frac), ForestAnswerBytesMax
+	}
+	if f.IsLong() {
+		s.noise, bytesMax = math.Ldexp(float64(f.Noise), -forest.Frac), math.MaxInt
+		s.projector = sync.OnceValue(func() *projector { return newProjector(p) })
 	}
 	for _, o := range outputs {
 		out, err := newOutput(p, o, bounds[o.Name])
@@ -148,14 +161,21 @@ func newOutput(p *fhe.Params, o fhe.PlanOutput, bound int) (output, error) {
 	// Scales are computed with integers, so all machines find the same gain.
 	room := fhe.ScaleOfInt(p.Q(0)).MulInt(fillPercent).DivInt(100)
 	gain, _ := room.Div(o.Scale.MulInt(uint64(bound))).Float().Uint64()
-	out.gain = max(gain, 1)
+	if out.gain = max(gain, 1); p.Invariant() { // The projector applies the gain.
+		if out.gain = 1 << forest.LongGainBits; gain < out.gain {
+			return output{}, fmt.Errorf("%w: the scale of %.64q is too large", ErrShape, o.Name)
+		}
+	}
 	return out, nil
 }
 
-// split divides the answer to some rows of a block, or to a single row if rows is 0, into pieces of
-// at most [AnswerBitsMax] bits.
+// split divides the answer to some rows of a block, or to a single row if rows is 0, into pieces.
 func (s *Scheme) split(rows int) {
-	s.rows, s.pieces = rows, nil
+	s.rows, s.pieces, s.bytes = rows, nil, 0
+	pieceBits := AnswerBitsMax
+	if s.projector != nil {
+		pieceBits = longPieceBits
+	}
 	for i, o := range s.outputs {
 		kept := make([]int, o.kept*max(1, rows))
 		for j := range kept {
@@ -163,8 +183,9 @@ func (s *Scheme) split(rows int) {
 				kept[j] = s.block.Coefficient(s.params, o.PlanOutput, j/o.kept, j%o.kept)
 			}
 		}
-		for part := range slices.Chunk(kept, AnswerBitsMax/s.bits) {
-			s.pieces = append(s.pieces, piece{i, part})
+		for part := range slices.Chunk(kept, pieceBits/s.bits) {
+			s.pieces = append(s.pieces, piece{i, part, s.bytes})
+			s.bytes += rns.PackedBytes(s.params.N(), s.params.Q(0)) + rns.PackedBytes(len(part), 1<<s.bits)
 		}
 	}
 }
@@ -193,13 +214,7 @@ func (s *Scheme) Bits() int {
 }
 
 // AnswerBytes returns the length of an encoded answer.
-func (s *Scheme) AnswerBytes() int {
-	size := 0
-	for _, p := range s.pieces {
-		size += rns.PackedBytes(s.params.N(), s.params.Q(0)) + rns.PackedBytes(len(p.kept), 1<<s.bits)
-	}
-	return size
-}
+func (s *Scheme) AnswerBytes() int { return s.bytes }
 
 // Errors returns, for each output, the most that blinding and opening change one of its values. For
 // a forest it includes the noise of encryption.
@@ -207,6 +222,10 @@ func (s *Scheme) Errors() map[string]float64 {
 	noise := noiseFactor * math.Sqrt(float64(s.params.N()))
 	bounds := make(map[string]float64, len(s.outputs))
 	for _, o := range s.outputs {
+		if s.projector != nil {
+			bounds[o.Name] = (s.step()+s.grain())/2/o.unit() + s.slotNoise(o)
+			continue
+		}
 		weight := 1.0
 		for j := 1; j < o.kept && s.rows == 0; j++ {
 			weight += 2 * math.Cos(math.Pi*float64(j)/float64(2*o.kept))
@@ -260,7 +279,7 @@ func (o output) unit() float64 {
 	return unit
 }
 
-// decode returns the values of an output. The Plan of a block has moved them into coefficients.
+// decode returns the values of an output. A block has released one number for each.
 func (s *Scheme) decode(o output, coeffs []float64) []float64 {
 	if s.rows == 0 {
 		return o.decode(coeffs)

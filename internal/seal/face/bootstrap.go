@@ -41,7 +41,7 @@ type Cost struct {
 const costMax = 1 << 32
 
 func costOf(plan *fhe.Plan) Cost {
-	if plan.Params.Forests() {
+	if plan.Params.Forests() || plan.Params.Invariant() {
 		return forestCost(plan)
 	}
 	if !plan.Params.Bootstraps() {
@@ -58,7 +58,7 @@ func costOf(plan *fhe.Plan) Cost {
 func (c Cost) MemberMegabytes() int64 { return (5*c.Megabytes + 1) / 2 }
 
 func (c Cost) check(p *fhe.Params) error {
-	stated := p.Bootstraps() || p.Forests()
+	stated := p.Bootstraps() || p.Forests() || p.Invariant()
 	if stated && min(c.Megabytes, c.Steps) > 0 && max(c.Megabytes, c.Steps) <= costMax ||
 		!stated && c == (Cost{}) {
 		return nil

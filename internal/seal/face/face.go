@@ -4,7 +4,8 @@
 // model, and must not get the Plan, whose digests of constants would confirm guesses of the
 // weights. The face is the part of the Plan that a client needs to make keys, encrypt a request and
 // open an answer. `cerberus brain build` stores it in a custom section of the module, so the
-// module's digest binds it. An imported Brain has a second face, for its Plan for a block of rows.
+// module's digest binds it. An imported Brain has a second face, for its Plan for a block of rows,
+// and exact trees can have a third, for a long block.
 package face
 
 import (
@@ -49,6 +50,8 @@ type Face struct {
 	Cost Cost
 	// Forest is nil unless the Plan evaluates a forest. Its inputs are then those of [Face.Spread].
 	Forest *forest.Shape
+	// Noise replaces Forest.Noise in the face of a long block, whose builder must set it.
+	Noise int
 }
 
 // New returns the face of a Plan that was compiled from the Program of a sealed Brain.
@@ -70,10 +73,10 @@ func describe(prog *fhe.Program, plan *fhe.Plan, compiler string, answerBits int
 		Outputs: slices.Clone(plan.Outputs), Keys: plan.KeyNeed(), AnswerBits: answerBits,
 		Linear: !slices.ContainsFunc(plan.Steps, func(s fhe.Step) bool { return s.Op == fhe.StepTensor }),
 	}
-	if plan.Params.Forests() {
+	if plan.Params.Forests() || f.IsLong() {
 		f.Forest = shapeOf(prog)
 	}
-	if squeeze.Version(compiler) == squeeze.VersionBlock {
+	if squeeze.Version(compiler) == squeeze.VersionBlock || f.IsLong() {
 		f.Block = squeeze.BlockOf(prog, plan)
 	}
 	for i := range f.Inputs {
@@ -127,7 +130,7 @@ func (f *Face) Check(m *abi.Manifest) error {
 	return fmt.Errorf("%w: it differs from the manifest in the %s", ErrFace, differs)
 }
 
-// IsBlock reports whether the face is that of a Plan for a block of rows.
+// IsBlock reports whether the face is that of a Plan for a block of rows, short or long.
 func (f *Face) IsBlock() bool { return f.Block.Rows > 0 }
 
 // places returns how many slots one element of a vector takes.
@@ -155,7 +158,7 @@ func all[T any](list []T, holds func(T) bool) bool {
 // compiled. The error says nothing about the Plan.
 func (f *Face) Match(prog *fhe.Program, plan *fhe.Plan) error {
 	want := describe(prog, plan, f.Compiler, f.AnswerBits)
-	want.Cost = f.Cost // estimates may differ between releases
+	want.Cost, want.Noise = f.Cost, f.Noise // estimates may differ between releases
 	if !bytes.Equal(f.Encode(), want.Encode()) {
 		return fmt.Errorf("%w: it does not describe the module's Plan", ErrFace)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 	"github.com/cerberus-host/cerberus/internal/recipe/fit"
+	"github.com/cerberus-host/cerberus/internal/seal/blind/blindtest"
 	"github.com/cerberus-host/cerberus/internal/seal/face"
 )
 
@@ -197,6 +198,7 @@ func FuzzParse(f *testing.F) {
 		f.Add(block.Encode())
 	}
 	f.Add([]byte(flagged))
+	f.Add(blindtest.New(f, blindtest.WithForest(f)).LongFace.Encode())
 	for _, v := range []squeeze.Version{squeeze.VersionForest, squeeze.VersionBlock} {
 		made, _, _, _ := forestFace(f, v)
 		f.Add(made.Encode())

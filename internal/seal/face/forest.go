@@ -19,7 +19,7 @@ func shapeOf(prog *fhe.Program) *forest.Shape {
 	return shape
 }
 
-// Layout returns the layout of the inputs of a face with a forest.
+// Layout returns the layout of the inputs of a face with a forest, unless it is long.
 func (f *Face) Layout() (forest.Layout, error) {
 	if f.IsBlock() {
 		return f.Forest.BlockLayout(f.Params.Slots())
@@ -47,15 +47,21 @@ func (f *Face) Spread(vectors [][]float64) (map[string][]float64, error) {
 
 // checkForest checks that a face has the vectors that its forest's layout needs.
 func (f *Face) checkForest() error {
-	layout, err := f.Layout()
-	if err != nil {
-		return err
-	}
-	compiler, rows := squeeze.VersionForest, 0
-	if f.IsBlock() {
+	var layout interface{ Inputs() []forest.Input }
+	var err error
+	compiler, rows, slots := squeeze.VersionForest, 0, f.Params.Slots()
+	if f.IsLong() {
+		compiler, rows = squeeze.VersionLong, slots
+		layout, err = f.LongLayout()
+	} else if layout, err = f.Layout(); f.IsBlock() {
 		compiler, rows = squeeze.VersionBlock, f.Forest.Rows
 	}
-	slots := f.Params.Slots()
+	switch {
+	case err != nil:
+		return err
+	case f.Noise < 0 || f.Noise > 1<<forest.Frac || f.IsLong() != (f.Noise > 0):
+		return errors.New("its noise is invalid")
+	}
 	input := func(in fhe.PlanInput, want forest.Input) bool {
 		return in.Name == want.Name && in.Packing == abi.PackSlots && in.Spread == fhe.Spread{} &&
 			in.Period == slots && in.Length == want.Ciphertexts*slots && in.Bound == 1
@@ -63,7 +69,7 @@ func (f *Face) checkForest() error {
 	output := func(o fhe.PlanOutput) bool {
 		return o.Packing == abi.PackSlots && o.Period == max(1, rows) && o.Length == o.Period
 	}
-	if !f.Params.Forests() || f.Compiler != string(compiler) ||
+	if !f.Params.Forests() && !f.IsLong() || f.Compiler != string(compiler) ||
 		f.Block != (squeeze.Block{Rows: rows}) || !slices.EqualFunc(f.Inputs, layout.Inputs(), input) ||
 		!all(f.Outputs, output) {
 		return errors.New("its vectors do not suit its forest")
@@ -93,6 +99,10 @@ func forestCost(plan *fhe.Plan) Cost {
 	const memoryBits, stepBits, working = 4, 3, 64e6
 	cost := plan.Cost()
 	memory := max(2*cost.EncodedBytes+2*planmem.Keys(plan), cost.Peak+cost.Peak/8+working)
+	if plan.Params.Invariant() { // The Plan and its layout are large, and so is the answer.
+		const stepBytes, answerBytes = 1200, 36e6
+		memory = cost.Peak + int64(stepBytes*len(plan.Steps)+answerBytes*len(plan.Outputs)) + working
+	}
 	return Cost{
 		Megabytes: roundUp(memory/1e6+1, memoryBits),
 		Steps:     roundUp(squeeze.Work(plan)/squeeze.StepWork+1, stepBits),

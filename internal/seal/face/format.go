@@ -21,6 +21,8 @@ const (
 	versionFlag = 2
 	// versionForest is that of a Plan with a forest. Its readers must spread the keys.
 	versionForest = 3
+	// versionLong is that of a Plan for a long block.
+	versionLong = 4
 	// bytesMax bounds an encoded face.
 	bytesMax = 64 << 10
 )
@@ -41,6 +43,7 @@ type document struct {
 	Stride     int      `json:"stride,omitempty"`
 	Cost       Cost     `json:"cost,omitzero"`
 	Forest     []int64  `json:"forest,omitempty"`
+	Noise      int      `json:"noise,omitempty"`
 }
 
 type vector struct {
@@ -72,6 +75,9 @@ func (f *Face) Encode() []byte {
 	}
 	if f.Forest != nil {
 		d.Face, d.Forest = versionForest, f.Forest.Encode()
+	}
+	if f.IsLong() {
+		d.Face, d.Noise = versionLong, f.Noise
 	}
 	for _, in := range f.Inputs {
 		d.Inputs = append(d.Inputs, input{
@@ -115,7 +121,7 @@ func parse(encoded []byte) (*Face, error) {
 	f := &Face{
 		Compiler: d.Compiler, Params: p, AnswerBits: d.AnswerBits, Linear: d.Linear,
 		Keys:  fhe.KeyNeed{Relin: d.Relin, Galois: d.Galois, Levels: d.KeyLevels},
-		Block: squeeze.Block{Rows: d.Rows, Stride: d.Stride}, Cost: d.Cost,
+		Block: squeeze.Block{Rows: d.Rows, Stride: d.Stride}, Cost: d.Cost, Noise: d.Noise,
 	}
 	for _, in := range d.Inputs {
 		parsed, err := in.parse(p)
@@ -135,7 +141,7 @@ func parse(encoded []byte) (*Face, error) {
 		f.Outputs = append(f.Outputs, parsed)
 	}
 	checkVectors := f.checkBlock
-	if d.Face == versionForest || p.Forests() {
+	if d.Face == versionForest || p.Forests() || f.IsLong() {
 		if f.Forest, err = forest.ParseShape(d.Forest); err != nil {
 			return nil, err
 		}
@@ -152,8 +158,8 @@ func parse(encoded []byte) (*Face, error) {
 
 func (d *document) checkHeader() error {
 	switch {
-	case d.Face < version || d.Face > versionForest:
-		return fmt.Errorf("version %d, but this program reads versions up to %d", d.Face, versionForest)
+	case d.Face < version || d.Face > versionLong:
+		return fmt.Errorf("version %d, but this program reads versions up to %d", d.Face, versionLong)
 	case d.Compiler == "" || abi.Printable(d.Compiler, abi.NameBytesMax) != d.Compiler:
 		return fmt.Errorf("%.64q is not a version of the compiler", d.Compiler)
 	case len(d.Inputs) < 1 || len(d.Inputs) > abi.InputsMax:
@@ -172,11 +178,15 @@ func (v vector) parse(p *fhe.Params) (fhe.PlanOutput, error) {
 	scale, err := fhe.ParseScale(v.Scale)
 	slots := v.Packing == abi.PackSlots && v.Period <= p.Slots() && v.Period&(v.Period-1) == 0 &&
 		(v.Length <= v.Period || v.Period == p.Slots() && v.Length%v.Period == 0)
+	lengthMax := abi.VectorLengthMax
+	if p.Invariant() {
+		lengthMax = forest.LongInputMax * p.Slots()
+	}
 	switch {
 	case err != nil:
 	case !abi.ValidName(v.Name):
 		err = fhe.ErrName
-	case v.Length < 1 || v.Length > abi.VectorLengthMax ||
+	case v.Length < 1 || v.Length > lengthMax ||
 		!slots && (v.Packing != abi.PackCoeffs || v.Period != 0):
 		err = fmt.Errorf("length %d and period %d do not suit the packing %.20q", v.Length, v.Period,
 			v.Packing)
@@ -248,6 +258,8 @@ func checkKeys(p *fhe.Params, keys fhe.KeyNeed) error {
 	case keys.Levels < 0 || keys.Levels > p.MaxLevel()+1 || keys.IsEmpty() != (keys.Levels == 0):
 		return fmt.Errorf("the keys cannot have %d levels", keys.Levels)
 	}
+	// A long block has no valid Galois element. With a rotation key, a member could move parts of the
+	// secret key between rows, and so defeat their secret order.
 	for _, g := range keys.Galois {
 		if p.Bootstraps() && fhe.IsLiftElement(g) {
 			continue

@@ -16,6 +16,8 @@ type Module struct {
 	Manifest *abi.Manifest
 	// Row and Block are the faces of the Plans for one row and for a block. One of them can be nil.
 	Row, Block *Face
+	// Long is the face of the Plan for a long block, or nil. A module with it also has Block.
+	Long *Face
 }
 
 // Read returns the faces and the manifest of a sealed module, after checking that they agree.
@@ -41,6 +43,9 @@ func Read(module []byte) (*Module, error) {
 	if m.Row != nil && m.Block != nil && (m.Row.Forest == nil) != (m.Block.Forest == nil) {
 		return nil, fmt.Errorf("%w: only one of the two faces has a forest", ErrFace)
 	}
+	if err := m.readLong(module); err != nil {
+		return nil, err
+	}
 	return m, nil
 }
 
@@ -54,13 +59,13 @@ func readSection(module []byte, name string, m *abi.Manifest) (*Face, error) {
 	if err != nil {
 		return nil, err
 	}
-	if f.Section() != name {
+	if f.Section() != name || f.IsLong() {
 		return nil, fmt.Errorf("%w: section %q has the face of the other Plan", ErrFace, name)
 	}
 	return f, f.Check(m)
 }
 
-// Section returns the name of the section in which the face belongs.
+// Section returns the name of the section in which the face belongs, unless it is long.
 func (f *Face) Section() string {
 	if f.IsBlock() {
 		return BlockSection

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/encode"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
@@ -28,8 +29,10 @@ func Weights() []float64 { return []float64{math.Pi, -math.E, math.Sqrt2, -math.
 type Brain struct {
 	Module, Model []byte
 	Manifest      *abi.Manifest
-	// Face and BlockFace are left out of the module if they are nil.
-	Face, BlockFace *face.Face
+	// The faces are left out of the module if they are nil.
+	Face, BlockFace, LongFace *face.Face
+	// shape is nil unless the Brain computes a forest.
+	shape []int64
 }
 
 // New returns the Brain with a new model secret. Each change is applied to the manifest and the
@@ -50,13 +53,23 @@ func New(tb testing.TB, changes ...func(*Brain)) *Brain {
 	for _, change := range changes {
 		change(b)
 	}
-	b.Module = check[[]byte](tb)(abi.AttachManifest(code(), b.Manifest))
+	b.Module = check[[]byte](tb)(abi.AttachManifest(b.code(), b.Manifest))
 	for i, f := range []*face.Face{b.Face, b.BlockFace} {
 		if section := []string{face.Section, face.BlockSection}[i]; f != nil {
 			b.Module = check[[]byte](tb)(abi.AppendSection(b.Module, section, f.Encode()))
 		}
 	}
+	if b.LongFace != nil {
+		section := about.Section{About: about.Version, LongFace: string(b.LongFace.Encode())}
+		b.Module = check[[]byte](tb)(section.Attach(b.Module))
+	}
 	return b
+}
+
+// words returns the little-endian bytes of some integers.
+func words(values []int64) []byte {
+	data, _ := binary.Append(nil, binary.LittleEndian, values) // The type has a fixed size.
+	return data
 }
 
 // BlockRows is the size of the block that [WithBlock] adds.
@@ -125,7 +138,7 @@ const (
 	callInput
 	callMul
 	callModel
-	callMulPlain
+	callLast
 	callOutput
 	callResult
 	callLabel
@@ -133,9 +146,9 @@ const (
 )
 
 // code returns the module without its sections.
-func code() []byte {
+func (b *Brain) code() []byte {
 	const (
-		names, buffer = "xywyesnoscore", 16
+		names, buffer = "xywyesnoscore", 128
 		f64           = "\x7c"
 		drop, trapIf  = "\x1a", "\x04\x40\x00\x0b"
 		load          = "\x2b\x03\x00"
@@ -147,12 +160,18 @@ func code() []byte {
 	}
 	pair := func(a, b int) []byte { return w.Cat(w.I32Const(a), w.I32Const(b)) }
 	x, y, score := call(callInput, "", pair(0, 1)), pair(1, 1), w.Cat(w.I32Const(buffer), []byte(load))
+	last := w.Import{Name: "mul_plain", Params: w.I64 + w.I64, Results: w.I64}
+	result := call(callLast, "", call(callMul, "", x, x), call(callModel, "", pair(2, 1), pair(0, length)))
+	if b.shape != nil {
+		last.Name, last.Params = "forest", last.Params+w.I32+w.I32+w.I32
+		table := call(callModel, "", pair(2, 1), pair(0, b.Manifest.Model.Tensors[0].Count()))
+		result = call(callLast, "", x, table, pair(len(names), len(b.shape)), w.I32Const(0))
+	}
 	m := w.Brain(
 		w.Cat(call(callNumber, trapIf, pair(0, 1), pair(0, 0), w.I32Const(buffer)),
 			call(callPut, trapIf, pair(0, 1), w.I32Const(0), pair(buffer, 1))),
-		call(callOutput, drop, y, call(callMulPlain, "", call(callMul, "", x, x),
-			call(callModel, "", pair(2, 1), pair(0, length)))),
-		w.Cat(call(callResult, drop, y, pair(buffer, length)), score, []byte(ifPositive),
+		call(callOutput, drop, y, result),
+		w.Cat(call(callResult, drop, y, pair(buffer, b.Manifest.Outputs[0].Length)), score, []byte(ifPositive),
 			call(callLabel, drop+otherwise, pair(3, 3)), call(callLabel, drop+end, pair(6, 2)),
 			call(callAnswer, drop, pair(8, 5), score)))
 	i32s := func(n int) string { return string(w.Repeat([]byte(w.I32), n)) }
@@ -162,7 +181,7 @@ func code() []byte {
 		{Name: "input", Params: i32s(2), Results: w.I64},
 		{Name: "mul", Params: w.I64 + w.I64, Results: w.I64},
 		{Name: "model", Params: i32s(4), Results: w.I64},
-		{Name: "mul_plain", Params: w.I64 + w.I64, Results: w.I64},
+		last,
 		{Name: "output", Params: i32s(2) + w.I64, Results: w.I32},
 		{Name: "result", Params: i32s(4), Results: w.I32},
 		{Name: "answer_label", Params: i32s(2), Results: w.I32},
@@ -173,6 +192,7 @@ func code() []byte {
 	}
 	const dataSection = 11
 	m.Extra = append(m.Extra,
-		w.Section(dataSection, []byte{1, 0}, w.I32Const(0), []byte(end), w.Name(names)))
+		w.Section(dataSection, []byte{1, 0}, w.I32Const(0), []byte(end),
+			w.Name(names+string(words(b.shape)))))
 	return m.Bytes()
 }
