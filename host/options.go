@@ -1,6 +1,7 @@
 package host
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -137,7 +138,9 @@ func (o Options) withDefaults() (Options, error) {
 	}
 	if o.Config.MemoryBytes == 0 {
 		o.Config.MemoryBytes = memoryBudget(os.DirFS("/"))
+		o.Config.SealMemoryBytes = cmp.Or(o.Config.SealMemoryBytes, o.Config.MemoryBytes)
 	}
+	o.Config.SealMemoryBytes = cmp.Or(o.Config.SealMemoryBytes, 2*o.share())
 	if o.Config.LibraryMemoryBytes == 0 {
 		o.Config.LibraryMemoryBytes = max(1, o.Config.MemoryBytes/4)
 	}
@@ -154,3 +157,6 @@ func (o Options) path(name string) string { return filepath.Join(o.Config.DataDi
 // running tasks and proofs may each take a fifth. LimitMemory shrinks the caches if the sum is too
 // large.
 func (o Options) share() int64 { return max(1, o.Config.MemoryBytes/5) }
+
+// sealExcess returns the memory by which runs of seals may exceed the memory budget.
+func (o Options) sealExcess() int64 { return max(0, o.Config.SealMemoryBytes-2*o.share()) }

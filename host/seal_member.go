@@ -21,7 +21,8 @@ func (n *Node) openMember(metrics *telemetry.Metrics) (err error) {
 		Run: member.RunConfig{
 			Sandbox: n.sandbox, Blobs: n.replicas.For(holdings.Run), Engines: n.engines.CPU,
 			RunBytes: n.engines.RunBytes, AllowInsecure: n.opts.AllowInsecureParams,
-			MemoryBytes: 2 * n.opts.share(),
+			MemoryBytes: n.opts.Config.SealMemoryBytes, SpareBytes: 3 * n.opts.share(),
+			DiskRoom: n.replicas.CheckRoom,
 		},
 	})
 	if err != nil {

@@ -70,7 +70,8 @@ func addNodeFlags(c *cobra.Command) *nodeFlags {
 			"admins", "open-to-clients", "allowed-origins", "tls-cert", "tls-key",
 		}},
 		flagGroup{"Compute Flags", []string{
-			"engine", "workers", "memory-bytes", "library-memory-bytes", "language-memory-bytes",
+			"engine", "workers", "memory-bytes", "seal-memory-bytes", "library-memory-bytes",
+			"language-memory-bytes",
 			"task-timeout", "stop-timeout",
 		}},
 		flagGroup{"Storage Flags", []string{

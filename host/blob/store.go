@@ -259,6 +259,13 @@ func writeError(doing string, err error) error {
 	return fmt.Errorf("%s: %w", doing, err)
 }
 
+// CheckRoom returns [ErrQuota] or [ErrDiskFull] if the store has no room for so many more bytes.
+func (s *Store) CheckRoom(bytes int64) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.admit(bytes)
+}
+
 // admit refuses bytes for which there is no room. The caller holds mu.
 func (s *Store) admit(bytes int64) error {
 	if s.failure != nil {

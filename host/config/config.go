@@ -94,6 +94,8 @@ type Config struct {
 	Engine      string
 	Workers     int
 	MemoryBytes int64
+	// SealMemoryBytes bounds one run of a sealed Brain, and the compiled Plans of all seals.
+	SealMemoryBytes int64
 	// LibraryMemoryBytes bounds the collections of texts in memory.
 	LibraryMemoryBytes int64
 	// LanguageMemoryBytes bounds the matrices of language Brains in memory, with their hints.
@@ -172,6 +174,8 @@ func (c Config) Validate() error {
 		return invalid("workers", "is %d; it must be from 0 to %d", c.Workers, WorkersMax)
 	case c.MemoryBytes < 0:
 		return invalid("memory_bytes", "is negative; 0 lets the node choose")
+	case c.SealMemoryBytes < 0:
+		return invalid("seal_memory_bytes", "is negative; 0 lets the node choose")
 	case c.LibraryMemoryBytes < 0:
 		return invalid("library_memory_bytes",
 			"is negative; 0 lets the node choose, 1 disables libraries")

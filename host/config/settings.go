@@ -126,6 +126,12 @@ func Settings() []Setting {
 			set: func(c *Config, v string) error { return parseSize(&c.MemoryBytes, v) },
 		},
 		{
+			Key: "seal_memory_bytes", Default: "0",
+			Help: "memory for one run of a sealed Brain; 0 means half of the free memory, or " +
+				"two fifths of a memory limit that is set",
+			set: func(c *Config, v string) error { return parseSize(&c.SealMemoryBytes, v) },
+		},
+		{
 			Key: "library_memory_bytes", Default: "0",
 			Help: "additional memory for libraries; 0 means a quarter of the memory limit, 1 " +
 				"disables libraries",

@@ -103,6 +103,12 @@ func (s *Store) room(ctx context.Context, try func() error) error {
 	}
 }
 
+// CheckRoom is [blob.Store.CheckRoom], with cached copies counted as free space.
+func (s *Store) CheckRoom(bytes int64) error {
+	_, cached := s.cache.size()
+	return s.local.CheckRoom(bytes - cached)
+}
+
 // evict deletes cached copies until they have at most that many bytes.
 func (s *Store) evict(ctx context.Context, bytesMax int64) {
 	for ctx.Err() == nil {

@@ -114,7 +114,7 @@ func Open(cfg Config) (_ *Member, err error) {
 		entries: make(map[abi.Digest]*entry), runner: newRunner(cfg.Run, cfg.Now, cfg.Log),
 		changed: make(chan struct{}, 1), runs: newRunTable(cfg.MemoryBytes / 4),
 	}
-	if len(cfg.Authors) == 0 {
+	if m.runs.pinnedBytesMax = cfg.Run.MemoryBytes / 2; len(cfg.Authors) == 0 {
 		return m, nil
 	}
 	if err := disableCoreDumps(); err != nil {
@@ -145,6 +145,8 @@ type Stats struct {
 	Questions, Signatures, Refused uint64
 	// Loaded is the number of secrets in memory.
 	Loaded int
+	// RunBytes is the stated memory of the large runs that are in progress or have just ended.
+	RunBytes int64
 }
 
 // Stats returns the figures since the node started.
@@ -153,7 +155,7 @@ func (m *Member) Stats() Stats {
 	defer m.mu.Unlock()
 	return Stats{
 		Questions: m.counted[useAnswer].Load(), Signatures: m.counted[useSignature].Load(),
-		Refused: m.refused.Load(), Loaded: len(m.loaded),
+		Refused: m.refused.Load(), Loaded: len(m.loaded), RunBytes: m.runner.runBytes.Load(),
 	}
 }
 
@@ -199,9 +201,11 @@ func (m *Member) GetQuota(
 	if err != nil {
 		return nil, m.storeError(ctx, err)
 	}
+	long, refusal := m.runner.longRoom(m.runner.facesOf(e).Long)
 	return &cerberusv1.GetQuotaResponse{
 		QuestionsLeft: left[useAnswer], SignaturesLeft: left[useSignature], Blocks: true,
 		QuestionsPerSession: m.cfg.Sessions.CountMax(listing.Price),
+		LongBlocks:          long, LongRefusal: refusal,
 	}, nil
 }
 

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -52,7 +53,7 @@ func (m *Member) Run(
 	r, err := m.awaitRun(waiting, a, q, task)
 	switch {
 	case errors.Is(err, context.DeadlineExceeded) && wait > 0 && ctx.Err() == nil:
-		return &cerberusv1.RunResponse{Pending: true}, nil
+		return &cerberusv1.RunResponse{Pending: true, Percent: m.runs.percent(a.charge.call)}, nil
 	case err != nil:
 		return nil, err
 	case r.err != nil && m.cfg.Serving.Err() != nil:
@@ -62,7 +63,7 @@ func (m *Member) Run(
 	}
 	signature := m.cfg.Key.Sign(q.StatementOf(a.entry.record.Digest(), r.outcome.sum))
 	return &cerberusv1.RunResponse{
-		Answer: r.outcome.answer, Signature: signature[:], Left: r.outcome.left,
+		Answer: m.runs.part(r, int(req.GetPart())), Signature: signature[:], Left: r.outcome.left,
 		Booking: r.outcome.booking,
 	}, nil
 }
@@ -80,10 +81,12 @@ func (m *Member) awaitRun(
 		if err := a.admit(ctx); err != nil {
 			return nil, err
 		}
-		r = &run{id: a.charge.call, account: a.question.caller.Address, call: a.question.call}
+		r = &run{
+			id: a.charge.call, account: a.question.caller.Address, call: a.question.call, long: q.Long,
+		}
 		if m.runs.start(r, func(ctx context.Context) (outcome, error) {
 			defer a.release()
-			return m.work(ctx, a, q, task)
+			return m.work(ctx, a, q, task, &r.percent)
 		}) {
 			return r, m.runs.wait(ctx, r)
 		}
@@ -95,9 +98,9 @@ func (m *Member) awaitRun(
 // and inputs are read, because loading a key set costs as much as a run, even if the set is then
 // refused.
 func (m *Member) work(
-	ctx context.Context, a *admission, q *blind.Question, task worker.Task,
+	ctx context.Context, a *admission, q *blind.Question, task worker.Task, percent *atomic.Uint32,
 ) (o outcome, _ error) {
-	b, err := m.planOf(ctx, a, q.Rows)
+	b, err := m.planOf(ctx, a, q)
 	if err != nil {
 		return o, err
 	}
@@ -132,7 +135,7 @@ func (m *Member) work(
 		return o, err
 	}
 	defer done()
-	answer, err := b.answer(ctx, p, q, task)
+	answer, err := b.answer(ctx, p, q, task, percent)
 	if err != nil {
 		return o, runRefusal(ctx, err)
 	}
@@ -142,7 +145,7 @@ func (m *Member) work(
 	return o, nil
 }
 
-func (m *Member) planOf(ctx context.Context, a *admission, rows int) (*sealedPlan, error) {
+func (m *Member) planOf(ctx context.Context, a *admission, q *blind.Question) (*sealedPlan, error) {
 	attached, err := a.seal.attach(ctx, func(ctx context.Context) (io.Closer, error) {
 		return m.runner.open(ctx, a.seal.record, a.seal.secret)
 	})
@@ -150,12 +153,12 @@ func (m *Member) planOf(ctx context.Context, a *admission, rows int) (*sealedPla
 		return nil, err
 	}
 	b, _ := attached.(*sealedBrain) // nothing else is attached to the seal of a Brain
-	return b.planFor(rows)
+	return b.planFor(q.Rows, q.Long)
 }
 
 // parseRun returns the question and the task of a request, without their module.
 func parseRun(req *cerberusv1.RunRequest) (q *blind.Question, task worker.Task, err error) {
-	q = &blind.Question{Zero: req.GetZero(), Rows: int(req.GetRows())}
+	q = &blind.Question{Zero: req.GetZero(), Rows: int(req.GetRows()), Long: req.GetLongBlock()}
 	if len(req.GetKeySet()) > 0 {
 		if q.KeySet, err = abi.DigestFromBytes(req.GetKeySet()); err != nil {
 			return nil, task, api.Refuse(api.InvalidArgument, "key_set", "it is not a digest")
@@ -202,9 +205,14 @@ func (b *sealedPlan) check(q *blind.Question, task worker.Task) error {
 
 // answer runs the Plan and blinds its outputs, which leave this function in no other form.
 func (b *sealedPlan) answer(
-	ctx context.Context, p *program, q *blind.Question, task worker.Task,
-) ([]byte, error) {
-	outputs, err := p.worker.Outputs(ctx, task)
+	ctx context.Context, p *program, q *blind.Question, task worker.Task, percent *atomic.Uint32,
+) (_ []byte, err error) {
+	var outputs [][]byte
+	if q.Long {
+		outputs, err = b.longOutputs(ctx, p, q, percent)
+	} else {
+		outputs, err = p.worker.Outputs(ctx, task)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -223,7 +231,7 @@ func runRefusal(ctx context.Context, err error) error {
 	switch {
 	case ctx.Err() != nil:
 		return fmt.Errorf("run a sealed Brain: %w", ctx.Err())
-	case errors.Is(err, errKeySetSize), failure != nil && failure.Field == "key_set":
+	case errors.Is(err, errKeys), failure != nil && failure.Field == "key_set":
 		return errKeySet()
 	case failure != nil && failure.Cause == worker.CauseBadInput:
 		return api.Refuse(api.InputMismatch, failure.Field,

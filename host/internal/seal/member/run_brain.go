@@ -6,9 +6,10 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"sync"
 	"sync/atomic"
 	"time"
+
+	"golang.org/x/sync/semaphore"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
@@ -19,7 +20,6 @@ import (
 	"github.com/cerberus-host/cerberus/host/miner/worker"
 	"github.com/cerberus-host/cerberus/host/registry"
 	"github.com/cerberus-host/cerberus/host/runtime"
-	"github.com/cerberus-host/cerberus/internal/ctxmutex"
 	"github.com/cerberus-host/cerberus/internal/planmem"
 	"github.com/cerberus-host/cerberus/internal/seal"
 	"github.com/cerberus-host/cerberus/internal/seal/blind"
@@ -30,9 +30,9 @@ import (
 const keyRoomFactor = 16
 
 var (
-	errFetch      = errors.New("fetch a blob")
-	errKeySetSize = errors.New("the key set is larger than the face requires")
-	errFace       = errors.New("the face is not that of the Plan")
+	errFetch = errors.New("fetch a blob")
+	errKeys  = errors.New("the key set is not that of the face")
+	errFace  = errors.New("the face is not that of the Plan")
 )
 
 // PublicBlobs reads the cluster's blobs. It has no method that stores one.
@@ -53,8 +53,10 @@ type RunConfig struct {
 	RunBytes      func(*fhe.Plan) (int64, error)
 	AllowInsecure bool
 	// MemoryBytes bounds the Plans and keys that are kept for all seals together, and the memory of
-	// one run.
-	MemoryBytes int64
+	// one run. Concurrent large runs may take SpareBytes more.
+	MemoryBytes, SpareBytes int64
+	// DiskRoom returns an error if the node cannot store so many more bytes of blobs.
+	DiskRoom func(bytes int64) error
 }
 
 // A runner compiles sealed Brains, and keeps those that were used last.
@@ -64,22 +66,22 @@ type runner struct {
 	now      func() time.Time
 	log      *slog.Logger
 	programs *registry.Cache[*sealedPlan, *program]
-	// queue has an element for each call that bootstraps, and turn is held by the one that runs.
+	// queue has an element for each call that bootstraps.
 	queue chan struct{}
-	turn  ctxmutex.Mutex
-
-	mu sync.Mutex
-	// blocks is the number of running and waiting blocks of forests, and accounts has their callers.
-	blocks   int
-	accounts map[abi.Address]*accountQueue
+	// short and long are the queues of the two kinds of block. A run that bootstraps takes the turn of
+	// the first.
+	short, long *blockQueue
+	// memory is held by large runs, and runBytes is [Stats.RunBytes].
+	memory   *semaphore.Weighted
+	runBytes atomic.Int64
 }
 
 func newRunner(cfg RunConfig, now func() time.Time, log *slog.Logger) *runner {
 	return &runner{
 		RunConfig: cfg, now: now, log: log,
 		programs: registry.NewCache[*sealedPlan, *program](cfg.MemoryBytes),
-		queue:    make(chan struct{}, longRunsMax), turn: ctxmutex.New(),
-		accounts: make(map[abi.Address]*accountQueue),
+		queue:    make(chan struct{}, longRunsMax), short: newBlockQueue(), long: newBlockQueue(),
+		memory: semaphore.NewWeighted(cfg.MemoryBytes + cfg.SpareBytes),
 	}
 }
 
@@ -93,8 +95,8 @@ type sealedBrain struct {
 	// blobs holds the module and the model.
 	blobs memoryBlobs
 	faces *face.Module
-	// row and block are the Plans for one row and for a block. One of them can be nil.
-	row, block *sealedPlan
+	// row, block and long are the Plans of those faces, or nil.
+	row, block, long *sealedPlan
 }
 
 // A sealedPlan is a Plan of a sealed Brain, which is compiled at its first use.
@@ -110,6 +112,7 @@ type sealedPlan struct {
 // A program is a compiled sealedPlan.
 type program struct {
 	variant *registry.Variant
+	engine  loadedEngine
 	worker  *worker.Worker
 }
 
@@ -131,6 +134,9 @@ func (r *runner) open(
 	if err == nil {
 		b.block, err = b.newPlan(b.faces.Block, model)
 	}
+	if err == nil {
+		b.long, err = b.newPlan(b.faces.Long, model)
+	}
 	if err != nil {
 		b.logFailure(ctx, errFace)
 		return nil, errBrainFailed()
@@ -141,7 +147,7 @@ func (r *runner) open(
 // newPlan returns the Plan of a face, or nil if the face is.
 func (b *sealedBrain) newPlan(f *face.Face, model []byte) (*sealedPlan, error) {
 	if f == nil {
-		return nil, nil //nolint:nilnil // A module need not have both Plans.
+		return nil, nil //nolint:nilnil // A module need not have all Plans.
 	}
 	scheme, err := blind.New(f, b.faces.Manifest.Outputs)
 	if err != nil || len(model) < blind.KeyBytes {
@@ -152,24 +158,33 @@ func (b *sealedBrain) newPlan(f *face.Face, model []byte) (*sealedPlan, error) {
 }
 
 // planFor returns the Plan that answers a block of that many rows, or a single row if rows is 0.
-func (b *sealedBrain) planFor(rows int) (*sealedPlan, error) {
+func (b *sealedBrain) planFor(rows int, long bool) (*sealedPlan, error) {
+	p, kind, least := b.block, "blocks", 0
+	if long {
+		p, kind = b.long, "long blocks"
+	}
 	switch {
-	case rows == 0 && b.row != nil:
+	case rows == 0 && !long && b.row != nil:
 		return b.row, nil
-	case b.block == nil:
-		return nil, api.Refuse(api.InvalidArgument, "rows", "the Brain answers no blocks")
+	case p == nil:
+		return nil, api.Refuse(api.InvalidArgument, "rows", "the Brain answers no %s", kind)
+	case long:
+		least = b.faces.LongRowsMin()
+	default:
+		least = b.faces.RowsMin(p.blinder.Rows())
 	}
-	if most := b.block.blinder.Rows(); rows < b.faces.RowsMin(most) || rows > most {
-		return nil, api.Refuse(api.InvalidArgument, "rows", "a block has %d to %d rows, not %d",
-			b.faces.RowsMin(most), most, rows)
+	if most := p.blinder.Rows(); rows < least || rows > most {
+		return nil, api.Refuse(api.InvalidArgument, "rows", "a block has %d to %d rows, not %d", least,
+			most, rows)
 	}
-	return b.block, b.runner.checkCost(b.block.face.Cost, "blocks of "+b.name)
+	return p, b.runner.checkCost(p.face.Cost, kind+" of "+b.name)
 }
 
 // Close drops the compiled Plans.
 func (b *sealedBrain) Close() error {
 	b.runner.programs.Remove(b.row)
 	b.runner.programs.Remove(b.block)
+	b.runner.programs.Remove(b.long)
 	return nil
 }
 
@@ -197,7 +212,7 @@ func (b *sealedBrain) logFailure(ctx context.Context, err error) bool {
 	case errors.Is(err, errFace):
 		cause = "the module's face is invalid or does not match its Plan"
 	case errors.Is(err, registry.ErrMemory):
-		cause = "the Brain needs more memory; raise --memory-bytes"
+		cause = "the Brain needs more memory; raise --seal-memory-bytes"
 	case errors.Is(err, registry.ErrVersion):
 		cause = "the module needs another release's compiler; upgrade this node"
 	case errors.Is(err, runtime.ErrDeadline), errors.Is(err, runtime.ErrBusy),
@@ -263,9 +278,9 @@ func (b *sealedPlan) compile(ctx context.Context) (*program, int64, error) {
 	if keyRoom < keyBytes || v.PeakBytes > r.MemoryBytes {
 		return nil, 0, registry.ErrMemory
 	}
-	p := &program{variant: v}
+	p := &program{variant: v, engine: loadedEngine{engine, loaded}}
 	p.worker = worker.New(worker.Config{
-		Blobs: questionBlobs{r.Blobs, keyBytes}, Variants: p, Engines: loadedEngine{engine, loaded},
+		Blobs: questionBlobs{r.Blobs, keyBytes}, Variants: p, Engines: p.engine,
 		Now: r.now, KeyBytesMax: keyRoom,
 	})
 	return p, planBytes + keyRoom, nil
@@ -327,7 +342,7 @@ func (q questionBlobs) Open(d abi.Digest) (io.ReadCloser, int64, error) {
 		return nil, 0, fmt.Errorf("%w: %w", errFetch, err)
 	}
 	if size > q.keyBytesMax {
-		return nil, 0, errors.Join(errKeySetSize, r.Close())
+		return nil, 0, errors.Join(errKeys, r.Close())
 	}
 	return r, size, nil
 }

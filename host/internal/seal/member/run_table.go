@@ -4,10 +4,12 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/api"
+	"github.com/cerberus-host/cerberus/internal/seal/blind"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -41,6 +43,9 @@ type run struct {
 	account abi.Address
 	// call is that of the request that started the run.
 	call *cerberusv1.SealCall
+	// long marks a long block, and percent is its progress.
+	long    bool
+	percent atomic.Uint32
 
 	// done is closed when outcome and err are set.
 	done    chan struct{}
@@ -50,13 +55,17 @@ type run struct {
 	// The table's mutex guards the rest. expiry is nil unless the answer has been stored.
 	expiry   *time.Timer
 	servings int
+	// The answer to a long block is pinned until its last part has been sent, because it would take
+	// minutes to compute again.
+	pinned bool
 }
 
 // A runTable holds the runs in progress and the answers of recent ones, so that a call that a proxy
 // has cut off loses no work. The work slots and queues of the [Member] bound the runs in progress.
 // An evicted answer is not lost: a repetition of its call computes it again.
 type runTable struct {
-	bytesMax int64
+	// bytesMax bounds the stored answers, and pinnedBytesMax the pinned ones beside them.
+	bytesMax, pinnedBytesMax int64
 	// open is the parent of the runs' contexts, and stop cancels it.
 	open    context.Context //nolint:containedctx // Runs outlive the calls that start them.
 	stop    context.CancelFunc
@@ -112,8 +121,11 @@ func (t *runTable) finish(r *run) {
 	}
 	size := int64(len(r.outcome.answer))
 	t.trim(accountAnswersMax-1, t.bytesMax/accountShare-size,
-		func(other *run) bool { return other.account == r.account })
-	t.trim(answersMax-1, t.bytesMax-size, func(*run) bool { return true })
+		func(other *run) bool { return !other.pinned && other.account == r.account })
+	t.trim(answersMax-1, t.bytesMax-size, func(other *run) bool { return !other.pinned })
+	if r.pinned = r.long; r.pinned {
+		t.trim(answersMax-1, t.pinnedBytesMax-size, func(other *run) bool { return other.pinned })
+	}
 	t.stored = append(t.stored, r)
 	r.expiry = time.AfterFunc(answerLifetime, func() {
 		t.mu.Lock()
@@ -186,19 +198,52 @@ func (t *runTable) wait(ctx context.Context, r *run) error {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if r.servings++; r.servings == servingsMax {
+	if r.servings++; r.servings == servingsMax*r.parts() {
 		t.evict(r)
 	}
 	return nil
 }
 
-// shrink evicts all answers, and reports whether there were any.
+// parts returns the number of parts in which the run's answer is sent.
+func (r *run) parts() int {
+	if !r.long {
+		return 1
+	}
+	return max(1, (len(r.outcome.answer)+blind.PartBytes-1)/blind.PartBytes)
+}
+
+// part returns a part of a run's answer, or the last one if it has no more.
+func (t *runTable) part(r *run, i int) []byte {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	last := r.parts() - 1
+	if i >= last {
+		r.pinned = false
+		return r.outcome.answer[last*blind.PartBytes:]
+	}
+	if t.runs[r.id] == r {
+		r.expiry.Reset(answerLifetime)
+	}
+	return r.outcome.answer[i*blind.PartBytes:][:blind.PartBytes]
+}
+
+// percent returns the progress of the run with an id.
+func (t *runTable) percent(id abi.Digest) uint32 {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if r := t.runs[id]; r != nil {
+		return r.percent.Load()
+	}
+	return 0
+}
+
+// shrink evicts the answers that are not pinned, and reports whether there were any.
 func (t *runTable) shrink() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	found := len(t.stored) > 0
-	t.trim(0, 0, func(*run) bool { return true })
-	return found
+	before := len(t.stored)
+	t.trim(0, 0, func(r *run) bool { return !r.pinned || t.open.Err() != nil })
+	return len(t.stored) < before
 }
 
 // close cancels the runs, and waits for them.

@@ -16,6 +16,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/lattigo"
 	"github.com/cerberus-host/cerberus/fhe/native"
 	"github.com/cerberus-host/cerberus/host/api"
+	"github.com/cerberus-host/cerberus/host/blob"
 	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/host/miner/worker"
 	"github.com/cerberus-host/cerberus/host/runtime"
@@ -39,7 +40,10 @@ type publicBlobs struct{ memoryBlobs }
 
 func (p publicBlobs) Open(d abi.Digest) (io.ReadCloser, int64, error) {
 	data, err := p.ReadAll(d, math.MaxInt64)
-	return io.NopCloser(bytes.NewReader(data)), int64(len(data)), err
+	size := int64(len(data))
+	return &blob.Content{
+		SectionReader: io.NewSectionReader(bytes.NewReader(data), 0, size), Closer: io.NopCloser(nil),
+	}, size, err
 }
 
 func (p publicBlobs) put(data []byte) []byte {

@@ -32,8 +32,8 @@ type entry struct {
 	record *seal.Signed
 	// opening is held while the envelope is being opened.
 	opening ctxmutex.Mutex
-	// cost is nil until the module of a Brain has been read.
-	cost atomic.Pointer[face.Cost]
+	// faces is nil until the module of a Brain has been read.
+	faces atomic.Pointer[face.Module]
 	// unpaid counts the compilations for calls that were not paid for.
 	unpaid atomic.Int64
 

@@ -488,8 +488,12 @@ type GetQuotaResponse struct {
 	Blocks bool `protobuf:"varint,3,opt,name=blocks,proto3" json:"blocks,omitempty"`
 	// The most questions that the credit of one account covers at this member; 0 if it is not stated.
 	QuestionsPerSession uint64 `protobuf:"varint,4,opt,name=questions_per_session,json=questionsPerSession,proto3" json:"questions_per_session,omitempty"`
-	unknownFields       protoimpl.UnknownFields
-	sizeCache           protoimpl.SizeCache
+	// The member can run long blocks of this seal.
+	LongBlocks bool `protobuf:"varint,5,opt,name=long_blocks,json=longBlocks,proto3" json:"long_blocks,omitempty"`
+	// If not empty, why the client should not upload a long block for this member now.
+	LongRefusal   string `protobuf:"bytes,6,opt,name=long_refusal,json=longRefusal,proto3" json:"long_refusal,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GetQuotaResponse) Reset() {
@@ -548,6 +552,20 @@ func (x *GetQuotaResponse) GetQuestionsPerSession() uint64 {
 		return x.QuestionsPerSession
 	}
 	return 0
+}
+
+func (x *GetQuotaResponse) GetLongBlocks() bool {
+	if x != nil {
+		return x.LongBlocks
+	}
+	return false
+}
+
+func (x *GetQuotaResponse) GetLongRefusal() string {
+	if x != nil {
+		return x.LongRefusal
+	}
+	return ""
 }
 
 type EvaluateRequest struct {
@@ -682,7 +700,11 @@ type RunRequest struct {
 	// If not 0, respond with `pending` when the run has not ended after this time.
 	WaitMs uint32 `protobuf:"varint,7,opt,name=wait_ms,json=waitMs,proto3" json:"wait_ms,omitempty"`
 	// This is the session's only call: redeem its voucher at once, and return the booking.
-	Redeem        bool `protobuf:"varint,8,opt,name=redeem,proto3" json:"redeem,omitempty"`
+	Redeem bool `protobuf:"varint,8,opt,name=redeem,proto3" json:"redeem,omitempty"`
+	// The rows are those of a long block, whose inputs must have been uploaded.
+	LongBlock bool `protobuf:"varint,9,opt,name=long_block,json=longBlock,proto3" json:"long_block,omitempty"`
+	// The index of the part to return. The answer to a long block is sent in parts of 8 MiB.
+	Part          uint32 `protobuf:"varint,10,opt,name=part,proto3" json:"part,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -773,18 +795,34 @@ func (x *RunRequest) GetRedeem() bool {
 	return false
 }
 
+func (x *RunRequest) GetLongBlock() bool {
+	if x != nil {
+		return x.LongBlock
+	}
+	return false
+}
+
+func (x *RunRequest) GetPart() uint32 {
+	if x != nil {
+		return x.Part
+	}
+	return 0
+}
+
 type RunResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The blinded outputs; empty if only the signature was requested.
+	// The blinded outputs, or the requested part; empty if only the signature was requested.
 	Answer []byte `protobuf:"bytes,1,opt,name=answer,proto3" json:"answer,omitempty"`
 	// The node's signature of seal, inputs, key set and the answer's digest.
 	Signature []byte `protobuf:"bytes,2,opt,name=signature,proto3" json:"signature,omitempty"`
 	// The questions that remain of the caller's share at this member.
 	Left uint64 `protobuf:"varint,3,opt,name=left,proto3" json:"left,omitempty"`
-	// The run continues, and no other field is set. Repeat the call to get its answer.
+	// The run continues, and only `percent` is set besides. Repeat the call to get its answer.
 	Pending bool `protobuf:"varint,4,opt,name=pending,proto3" json:"pending,omitempty"`
 	// The payment for the call that was counted, if it had `redeem` and is in the log by now.
-	Booking       *Booking `protobuf:"bytes,5,opt,name=booking,proto3" json:"booking,omitempty"`
+	Booking *Booking `protobuf:"bytes,5,opt,name=booking,proto3" json:"booking,omitempty"`
+	// The progress of a long block that is pending.
+	Percent       uint32 `protobuf:"varint,6,opt,name=percent,proto3" json:"percent,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -852,6 +890,13 @@ func (x *RunResponse) GetBooking() *Booking {
 		return x.Booking
 	}
 	return nil
+}
+
+func (x *RunResponse) GetPercent() uint32 {
+	if x != nil {
+		return x.Percent
+	}
+	return 0
 }
 
 // The log's record of a payment.
@@ -944,19 +989,22 @@ const file_cerberus_v1_member_proto_rawDesc = "" +
 	"signatures\x18\x03 \x01(\x04R\n" +
 	"signatures\"D\n" +
 	"\x0fGetQuotaRequest\x121\n" +
-	"\x04call\x18\x01 \x01(\v2\x15.cerberus.v1.SealCallB\x06\xbaH\x03\xc8\x01\x01R\x04call\"\xae\x01\n" +
+	"\x04call\x18\x01 \x01(\v2\x15.cerberus.v1.SealCallB\x06\xbaH\x03\xc8\x01\x01R\x04call\"\xf2\x01\n" +
 	"\x10GetQuotaResponse\x12%\n" +
 	"\x0equestions_left\x18\x01 \x01(\x04R\rquestionsLeft\x12'\n" +
 	"\x0fsignatures_left\x18\x02 \x01(\x04R\x0esignaturesLeft\x12\x16\n" +
 	"\x06blocks\x18\x03 \x01(\bR\x06blocks\x122\n" +
-	"\x15questions_per_session\x18\x04 \x01(\x04R\x13questionsPerSession\"m\n" +
+	"\x15questions_per_session\x18\x04 \x01(\x04R\x13questionsPerSession\x12\x1f\n" +
+	"\vlong_blocks\x18\x05 \x01(\bR\n" +
+	"longBlocks\x12!\n" +
+	"\flong_refusal\x18\x06 \x01(\tR\vlongRefusal\"m\n" +
 	"\x0fEvaluateRequest\x121\n" +
 	"\x04call\x18\x01 \x01(\v2\x15.cerberus.v1.SealCallB\x06\xbaH\x03\xc8\x01\x01R\x04call\x12'\n" +
 	"\belements\x18\x02 \x01(\fB\v\xbaH\bz\x06\x10 \x18\x80\x80\x02R\belements\"X\n" +
 	"\x10EvaluateResponse\x12\x1a\n" +
 	"\belements\x18\x01 \x01(\fR\belements\x12\x14\n" +
 	"\x05proof\x18\x02 \x01(\fR\x05proof\x12\x12\n" +
-	"\x04left\x18\x03 \x01(\x04R\x04left\"\xb2\x02\n" +
+	"\x04left\x18\x03 \x01(\x04R\x04left\"\xf0\x02\n" +
 	"\n" +
 	"RunRequest\x121\n" +
 	"\x04call\x18\x01 \x01(\v2\x15.cerberus.v1.SealCallB\x06\xbaH\x03\xc8\x01\x01R\x04call\x12 \n" +
@@ -964,16 +1012,21 @@ const file_cerberus_v1_member_proto_rawDesc = "" +
 	"\x06inputs\x18\x03 \x03(\v2\x16.cerberus.v1.NamedBlobB\n" +
 	"\xbaH\a\x92\x01\x04\b\x01\x10\x10R\x06inputs\x12\x1d\n" +
 	"\x04zero\x18\x04 \x01(\fB\t\xbaH\x06z\x04\x18\x80\x80 R\x04zero\x12%\n" +
-	"\x0esignature_only\x18\x05 \x01(\bR\rsignatureOnly\x12\x1c\n" +
-	"\x04rows\x18\x06 \x01(\rB\b\xbaH\x05*\x03\x18\x80 R\x04rows\x12\x17\n" +
+	"\x0esignature_only\x18\x05 \x01(\bR\rsignatureOnly\x12\x1d\n" +
+	"\x04rows\x18\x06 \x01(\rB\t\xbaH\x06*\x04\x18\x80\x80\x01R\x04rows\x12\x17\n" +
 	"\await_ms\x18\a \x01(\rR\x06waitMs\x12\x16\n" +
-	"\x06redeem\x18\b \x01(\bR\x06redeem\"\xa1\x01\n" +
+	"\x06redeem\x18\b \x01(\bR\x06redeem\x12\x1d\n" +
+	"\n" +
+	"long_block\x18\t \x01(\bR\tlongBlock\x12\x1c\n" +
+	"\x04part\x18\n" +
+	" \x01(\rB\b\xbaH\x05*\x03\x18\xff\x01R\x04part\"\xbb\x01\n" +
 	"\vRunResponse\x12\x16\n" +
 	"\x06answer\x18\x01 \x01(\fR\x06answer\x12\x1c\n" +
 	"\tsignature\x18\x02 \x01(\fR\tsignature\x12\x12\n" +
 	"\x04left\x18\x03 \x01(\x04R\x04left\x12\x18\n" +
 	"\apending\x18\x04 \x01(\bR\apending\x12.\n" +
-	"\abooking\x18\x05 \x01(\v2\x14.cerberus.v1.BookingR\abooking\";\n" +
+	"\abooking\x18\x05 \x01(\v2\x14.cerberus.v1.BookingR\abooking\x12\x18\n" +
+	"\apercent\x18\x06 \x01(\rR\apercent\";\n" +
 	"\aBooking\x12\x18\n" +
 	"\areceipt\x18\x01 \x01(\x04R\areceipt\x12\x16\n" +
 	"\x06amount\x18\x02 \x01(\tR\x06amount2\x91\x03\n" +

@@ -79,18 +79,18 @@ func TestQueueOfBlocksIsBounded(t *testing.T) {
 	var leave func()
 	for i := range blocksMax {
 		account := abi.Address{byte(i / accountBlocksMax)}
-		leave = must(r.enqueueBlock(account))
+		leave = must(r.short.enqueue(account, 0))
 		if i == accountBlocksMax-1 {
-			if _, err := r.enqueueBlock(account); reasonOf(err) != api.Busy {
+			if _, err := r.short.enqueue(account, 0); reasonOf(err) != api.Busy {
 				t.Errorf("a block beyond the account's share: %v", err)
 			}
 		}
 	}
-	if _, err := r.enqueueBlock(abi.Address{0xff}); reasonOf(err) != api.Busy {
+	if _, err := r.short.enqueue(abi.Address{0xff}, 0); reasonOf(err) != api.Busy {
 		t.Errorf("a full queue: %v", err)
 	}
 	leave()
-	must(r.enqueueBlock(abi.Address{0xff}))
+	must(r.short.enqueue(abi.Address{0xff}, 0))
 }
 
 func TestBlockOfForestIsRefusedBeforeAnyWork(t *testing.T) {
@@ -102,12 +102,12 @@ func TestBlockOfForestIsRefusedBeforeAnyWork(t *testing.T) {
 	b.block = must(b.newPlan(w.BlockFace, w.Model))
 	w.BlockFace.Forest, w.Face.Cost.Steps = new(forest.Shape), 1e7
 	w.BlockFace.Cost = face.Cost{Megabytes: 100, Steps: 39.5e7}
-	if _, err := b.planFor(39); reasonOf(err) != api.InvalidArgument {
+	if _, err := b.planFor(39, false); reasonOf(err) != api.InvalidArgument {
 		t.Errorf("a block that costs more than its rows: %v", err)
 	}
-	must(b.planFor(40))
+	must(b.planFor(40, false))
 	w.BlockFace.Cost.Megabytes++
-	if _, err := b.planFor(40); !strings.Contains(fmt.Sprint(err), "too little memory for blocks") {
+	if _, err := b.planFor(40, false); !strings.Contains(fmt.Sprint(err), "too little memory for blocks") {
 		t.Errorf("a block beyond the memory: %v", err)
 	}
 }

@@ -1,0 +1,121 @@
+package member
+
+import (
+	"bytes"
+	"context"
+	"crypto/rand"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/fhe/lattigo"
+	"github.com/cerberus-host/cerberus/fhe/squeeze"
+	"github.com/cerberus-host/cerberus/host/api"
+	"github.com/cerberus-host/cerberus/host/blob"
+	"github.com/cerberus-host/cerberus/internal/forest"
+	"github.com/cerberus-host/cerberus/internal/seal/blind"
+	"github.com/cerberus-host/cerberus/internal/seal/blind/blindtest"
+	"github.com/cerberus-host/cerberus/internal/seal/face"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+)
+
+func TestLongBlock(t *testing.T) {
+	w, brain := newBrainWorld(t), blindtest.New(t, blindtest.WithForest(t))
+	for _, m := range w.members {
+		cfg := m.runner.RunConfig
+		cfg.MemoryBytes, cfg.DiskRoom = 1<<30, func(int64) error { return blob.ErrDiskFull }
+		m.runner = newRunner(cfg, w.now, m.cfg.Log)
+	}
+	s, f, runs := w.sealBrain("trees", brain, 1000), brain.LongFace, 0
+	w.secret, w.beforeRun = must(lattigo.GenerateSecret(f.Params, rand.Reader)), func() error { runs++; return nil }
+	in, keys, zero := f.Inputs[0], w.keys(f.Keys), must(must(blind.New(f, brain.Manifest.Outputs)).EncryptZero(w.secret, rand.Reader))
+	data := must(lattigo.EncryptInput(t.Context(), nil, w.secret, in, must(f.LongLayout()).Spread(nil), rand.Reader))
+	run := func(member int, rows uint32, data []byte) (*cerberusv1.RunResponse, error) {
+		return w.run(member, s, &cerberusv1.RunRequest{
+			KeySet: keys, Zero: zero, Rows: rows, LongBlock: true,
+			Inputs: []*cerberusv1.NamedBlob{{Name: in.Name, Digest: w.blobs.put(data)}},
+		})
+	}
+	if !bytes.Equal(must(run(0, 50, data)).GetAnswer(), must(run(1, 50, data)).GetAnswer()) {
+		t.Error("the members' engines give different answers")
+	}
+	for _, rows := range []uint32{0, 15} {
+		if _, err := run(0, rows, data); reasonOf(err) != api.InvalidArgument {
+			t.Errorf("%d rows: got %v", rows, err)
+		}
+	}
+	// The trees read only some of the ciphertexts.
+	refusals := make(map[string]bool)
+	for i := range in.Count {
+		malformed := slices.Clone(data)
+		copy(malformed[(2*i+1)*len(data)/(2*in.Count):], bytes.Repeat([]byte{0xff}, 16))
+		if _, err := run(0, 16, malformed); reasonOf(err) != api.InputMismatch || runs != 1 {
+			t.Fatalf("ciphertext %d: got %v after %d runs", i, err, runs)
+		} else if refusals[err.Error()] = true; len(refusals) > 1 {
+			t.Fatalf("the refusals differ: %v", refusals)
+		}
+	}
+	m := w.members[0]
+	quota := must(m.GetQuota(t.Context(), w.caller(alice()), &cerberusv1.GetQuotaRequest{Call: callOf(m, s)}))
+	if !quota.GetLongBlocks() || !strings.Contains(quota.GetLongRefusal(), "disk space") {
+		t.Errorf("with a full disk: %v", quota)
+	}
+	f.Cost.Megabytes = 2000
+	if ok, why := m.runner.longRoom(f); ok || !strings.Contains(why, "--seal-memory-bytes 2000MB") {
+		t.Errorf("with too little memory: %t, %q", ok, why)
+	}
+}
+
+// A row never waits for a long block, and a short block only for its memory.
+func TestLongBlockHasItsOwnTurn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := &sealedBrain{runner: newRunner(RunConfig{MemoryBytes: 10e6, SpareBytes: 5e6}, nil, nil)}
+		starts := func(params string, rows int, megabytes int64) bool {
+			p := &sealedPlan{sealedBrain: b, face: &face.Face{
+				Params: must(fhe.ParamsByName(params)), Forest: new(forest.Shape),
+				Block: squeeze.Block{Rows: rows}, Cost: face.Cost{Megabytes: megabytes},
+			}}
+			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+			defer cancel()
+			must(p.enqueue(abi.Address{}))
+			_, err := p.awaitTurn(ctx, &admission{freeSlot: func() {}})
+			return err == nil
+		}
+		got := []bool{
+			starts(forest.LongParams, forest.LongRows, 10), starts(forest.LongParams, forest.LongRows, 1),
+			starts(abi.ParamsForest, 256, 6), starts(abi.ParamsForest, 256, 5), starts(abi.ParamsForest, 0, 5),
+		}
+		if !slices.Equal(got, []bool{true, false, false, true, true}) {
+			t.Errorf("got %v", got)
+		}
+		must(b.runner.long.enqueue(abi.Address{1}, 1<<40))
+		if _, err := b.runner.long.enqueue(abi.Address{2}, 1); reasonOf(err) != api.Busy {
+			t.Errorf("behind hours of work: got %v", err)
+		}
+	})
+}
+
+func TestLongAnswerStaysUntilItIsSent(t *testing.T) {
+	table, r := newRunTable(1), &run{long: true}
+	defer table.close()
+	table.start(r, func(context.Context) (outcome, error) {
+		return outcome{answer: make([]byte, 9*blind.PartBytes+1)}, nil
+	})
+	<-r.done
+	for i := range 10 {
+		addAnswer(table, 0, i+1, 100)
+		if table.shrink(); must(table.join(t.Context(), r.id)) == nil {
+			t.Fatalf("part %d was evicted", i)
+		}
+		if n := len(table.part(r, i)); n != min(blind.PartBytes, (9-i)*blind.PartBytes+1) {
+			t.Errorf("part %d has %d bytes", i, n)
+		}
+	}
+	if !table.shrink() {
+		t.Error("the answer stays after it was sent")
+	}
+}
