@@ -51,6 +51,9 @@ type OpenOptions struct {
 	// OneNode accepts the answer of a sealed Brain on the word of one member. Otherwise a second
 	// member must sign the same answer, unless this client has only ever seen the seal with one.
 	OneNode bool
+	// NoLongBlocks keeps the tables of sealed trees in blocks of at most 4,096 rows. They are then
+	// several times slower, but the safety of a key does not rest on the secret order of its rows.
+	NoLongBlocks bool
 }
 
 // Brain is one Brain at one module version, checked and ready to be asked. It is safe for
@@ -170,7 +173,7 @@ func (c *Client) Open(ctx context.Context, ref string, opts OpenOptions) (_ *Bra
 		again: repeater{Mutex: ctxmutex.New()},
 	}
 	if s != nil {
-		return b.openSealed(ctx, s, opts.OneNode, pin != nil)
+		return b.openSealed(ctx, s, opts, pin != nil)
 	}
 	if err := b.load(ctx); err != nil {
 		return nil, err

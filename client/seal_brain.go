@@ -30,8 +30,10 @@ type sealedBrain struct {
 	// pollWait, if not 0, is the duration that replaces the constant of that name behind a proxy.
 	pollWait atomic.Int64
 	faces    *face.Module
-	// row and block are the Plans for one row and for a block. One of them can be nil.
-	row, block *sealedPlan
+	// row, block and long are the Plans of those faces, or nil.
+	row, block, long *sealedPlan
+	// usesLong reports that long blocks exist, pay and are allowed.
+	usesLong bool
 }
 
 // A sealedPlan is the part of a sealed Brain's Plan that a client knows.
@@ -95,8 +97,12 @@ func (c *Client) findAny(
 }
 
 // openSealed finishes [Client.Open] for the Brain of a seal.
-func (b *Brain) openSealed(ctx context.Context, s *Seal, oneNode, pinned bool) (*Brain, error) {
-	b.sealed = &sealedBrain{seal: newSealRef(s), oneNode: oneNode, pinned: pinned}
+func (b *Brain) openSealed(
+	ctx context.Context, s *Seal, opts OpenOptions, pinned bool,
+) (*Brain, error) {
+	b.sealed = &sealedBrain{
+		seal: newSealRef(s), oneNode: opts.OneNode, pinned: pinned, usesLong: !opts.NoLongBlocks,
+	}
 	if b.attest != AttestDefault {
 		return nil, b.unlessSealed("a proof or a rerun needs the model, so its members sign the answer " +
 			"instead; ask without --attest")
@@ -142,16 +148,20 @@ func (b *Brain) loadFace(module []byte) error {
 	if err == nil {
 		s.block, err = b.newSealedPlan(s.faces.Block)
 	}
+	if err == nil {
+		s.long, err = b.newSealedPlan(s.faces.Long)
+	}
 	if err != nil {
 		return fmt.Errorf("%w: Brain %s: %w", ErrVerification, b.name, err)
 	}
+	s.usesLong = s.usesLong && s.long != nil && s.faces.LongRowsMin() <= s.long.scheme.Rows()
 	return nil
 }
 
 // newSealedPlan returns the Plan of a face, or nil if the face is nil.
 func (b *Brain) newSealedPlan(f *face.Face) (*sealedPlan, error) {
 	if f == nil {
-		return nil, nil //nolint:nilnil // A module need not have both Plans.
+		return nil, nil //nolint:nilnil // A module need not have all Plans.
 	}
 	// A block need not have the manifest's parameter set, which is checked later.
 	if _, err := b.client.params(f.Params.Name()); err != nil && f.IsBlock() {

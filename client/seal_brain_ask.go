@@ -49,9 +49,10 @@ type sealedQuestion struct {
 
 // newSealedQuestion returns a question of the given shape.
 func (b *Brain) newSealedQuestion(s blockShape) *sealedQuestion {
-	now := b.client.now()
+	now, long := b.client.now(), s.plan != nil && s.plan.face.IsLong()
 	return &sealedQuestion{
-		Question: blind.Question{Module: b.module, Rows: s.billed}, plan: s.plan, size: s.encrypted,
+		Question: blind.Question{Module: b.module, Rows: s.billed, Long: long},
+		plan:     s.plan, size: s.encrypted,
 		result: Result{
 			Brain: b.name, Module: b.module, Version: b.manifest.Version, PublicArguments: argsMap(nil),
 		},

@@ -64,7 +64,7 @@ func (b *Brain) askBlockAhead(ctx context.Context, table *Rows, i int) (err erro
 	table.blocks = cmp.Or(table.blocks, new(blockState))
 	most := 1
 	if b.HasBlocks() {
-		most = b.sealed.block.scheme.Rows() + b.sealed.rowsMin()
+		most = b.BlockRows() + b.sealed.rowsMin()
 	}
 	rows, requests, err := b.alike(table, i, most)
 	if err != nil {

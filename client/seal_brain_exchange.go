@@ -31,7 +31,9 @@ func (b *Brain) unanswered(ctx context.Context, q *sealedQuestion, err error) er
 // demandOf returns the demand for the answer to a question.
 func (s *sealedBrain) demandOf(m *members, q *sealedQuestion) demand {
 	d := s.demand(m, 1, max(1, q.Rows))
-	if d.block = q.Rows > 0; d.block {
+	if d.block, d.long = q.Rows > 0, q.Long; d.long {
+		d.least = s.faces.LongRowsMin()
+	} else if d.block {
 		d.least = m.table.billedMin()
 	}
 	return d
@@ -169,12 +171,6 @@ func (b *Brain) encryptSealed(ctx context.Context, q *sealedQuestion) (err error
 	if err != nil {
 		return err
 	}
-	random := b.randomFor(q.keys, q.nonce, "zero"+joinDigests(inputs), nil)
-	if q.Zero, err = q.plan.scheme.EncryptZero(q.keys.secret, random); err != nil {
-		return b.keyError(err)
-	}
-	q.watch.lap(&q.result.Timings.Encrypt)
-	q.KeySet = q.keys.digest
 	total := 0
 	for _, in := range inputs {
 		total += len(in.data)
@@ -189,17 +185,27 @@ func (b *Brain) encryptSealed(ctx context.Context, q *sealedQuestion) (err error
 	if total > runEnclosedBytesMax {
 		q.uploaded = inputs
 	}
-	return nil
+	return b.encryptZero(q, inputs)
+}
+
+// encryptZero completes a question with the given inputs.
+func (b *Brain) encryptZero(q *sealedQuestion, inputs []blob) (err error) {
+	random := b.randomFor(q.keys, q.nonce, "zero"+joinDigests(inputs), nil)
+	q.KeySet = q.keys.digest
+	q.Zero, err = q.plan.scheme.EncryptZero(q.keys.secret, random)
+	q.watch.lap(&q.result.Timings.Encrypt)
+	return b.keyError(err)
 }
 
 // run sends the question to one member, which responds after the given time at the latest.
 func (q *sealedQuestion) run(
-	ctx context.Context, at memberCall, use memberUse, wait time.Duration,
+	ctx context.Context, at memberCall, use memberUse, wait time.Duration, part int,
 ) (*cerberusv1.RunResponse, error) {
 	traffic := &q.result.Bytes
 	req := &cerberusv1.RunRequest{
 		Call: at.call, Inputs: q.inputs, Zero: q.Zero, SignatureOnly: use == useSignature,
 		Rows: uint32(q.Rows), WaitMs: uint32(wait.Milliseconds()), Redeem: true,
+		LongBlock: q.Long, Part: uint32(part),
 	}
 	if !q.KeySet.IsZero() {
 		req.KeySet = q.KeySet[:]

@@ -57,7 +57,7 @@ type controlPool struct {
 }
 
 // ControlQuestions returns the number of questions that [Stream.Controls] adds to a table. They are
-// more if a quota or a member's credit keeps blocks below 32 rows.
+// more if a quota or a member's credit keeps blocks below 32 rows, and fewer in long blocks.
 func (b *Brain) ControlQuestions(rows int) int {
 	if rows == 0 || !b.HasBlocks() {
 		return 0
@@ -194,15 +194,16 @@ func (p *controlPool) drawn(key keyOrder, e journalEntry) (controls []control, _
 //
 // Both runs are within their stated errors of the model's scores, so the earlier scores are within
 // the sum of those errors of the present ones. Decoding with that sum as the bound therefore gives
-// the largest honest difference of each number. The earlier run may have used either Plan.
+// the largest honest difference of each number. The earlier run may have used any Plan.
 func (b *Brain) checkControls(ctx context.Context, q *sealedQuestion, values []scores) error {
 	if len(q.controls) == 0 {
 		return nil
 	}
 	bounds := b.statedErrors(q.scheme)
-	earlier := b.statedErrors(cmp.Or(b.sealed.row, q.plan).scheme)
 	for name, own := range bounds {
-		bounds[name] += max(own, earlier[name])
+		for _, p := range []*sealedPlan{b.sealed.row, b.sealed.block, b.sealed.long} {
+			bounds[name] = max(bounds[name], own+b.statedErrors(cmp.Or(p, q.plan).scheme)[name])
+		}
 	}
 	wrong := 0
 	for i, reply := range b.decodeAll(ctx, q.rows[q.size:], values, evidence{rounding: bounds}) {

@@ -64,8 +64,8 @@ func (c *Client) renews(p *sealedPlan) bool {
 	return p.face.Forest != nil || p.face.Keys.IsEmpty() || c.sealedKeys.renewAll
 }
 
-// RenewsKeys reports whether the Brain is sealed, and each of its keys covers at most 4,096 rows.
-// Otherwise nodes must see no result, and no action that depends on one.
+// RenewsKeys reports whether the Brain is sealed, and each of its keys covers at most 4,096 rows
+// or one long block. Otherwise nodes must see no result, and no action that depends on one.
 func (b *Brain) RenewsKeys() bool {
 	renews := func(p *sealedPlan) bool { return p == nil || b.client.renews(p) }
 	return b.sealed != nil && renews(b.sealed.row) && renews(b.sealed.block)
@@ -90,7 +90,9 @@ func (b *Brain) scoresPerRow() (n int) {
 func (t *sealedStream) ring(p *sealedPlan) *keyRing {
 	b, c := t.brain, t.brain.client
 	plan := "row"
-	if p.face.IsBlock() {
+	if p.face.IsLong() {
+		plan = "long"
+	} else if p.face.IsBlock() {
 		plan = "block"
 	}
 	host, err := os.Hostname()
@@ -98,6 +100,9 @@ func (t *sealedStream) ring(p *sealedPlan) *keyRing {
 		Store: c.store, Dir: path.Join(keyCountFolder, b.keyName, plan),
 		Host: host, Limit: min(p.face.Params.N()/coefficientsPerScore, keyScoresMax), Rand: c.rand,
 	}}
+	if p.face.IsLong() { // Each block has its own key, however few rows it has.
+		r.counter.Limit = 0
+	}
 	c.sealedKeys.mu.Lock()
 	defer c.sealedKeys.mu.Unlock()
 	rings := &c.sealedKeys.rings

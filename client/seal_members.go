@@ -50,6 +50,8 @@ type demand struct {
 	use memberUse
 	// block means that the questions are the rows of a block, which older members do not support.
 	block bool
+	// long means that it is a long block, and upload that its inputs are still to be sent.
+	long, upload bool
 	// signed means that a second member will be asked to sign the answer.
 	signed      bool
 	least, most int
@@ -92,8 +94,8 @@ type memberState struct {
 	// left is the remainder of the caller's quota, without the calls in flight.
 	left   [memberUses]uint64
 	payers [memberUses]prepayer
-	// blocks reports that the member supports blocks of rows.
-	blocks bool
+	// greeting says which blocks the member takes.
+	greeting *cerberusv1.GetQuotaResponse
 	// failure is why the member is not called.
 	failure error
 	// reopened is set once the member has lost a session.
@@ -229,11 +231,7 @@ func (m *members) firstWithQuota(
 				s.failure = err
 			}
 		}
-		failure, left := s.failure, s.left[d.use]
-		if failure == nil && d.block && !s.blocks {
-			failure = fmt.Errorf("%w: member %s cannot answer blocks of rows: ask its operator to upgrade it",
-				ErrRefused, s.address)
-		}
+		failure, left := cmp.Or(s.failure, s.refusal(d)), s.left[d.use]
 		s.mu.Unlock()
 		switch {
 		case ctx.Err() != nil:
@@ -251,6 +249,23 @@ func (m *members) firstWithQuota(
 		}
 	}
 	return nil, m.notAsked(len(candidates), failures)
+}
+
+// refusal returns why a member cannot take a kind of block, if it has said so.
+func (s *memberState) refusal(d demand) error {
+	const reasonBytesMax = 300
+	g, kind := s.greeting, "blocks of rows"
+	switch {
+	case d.long && g.GetLongRefusal() != "" && (d.upload || !g.GetLongBlocks()):
+		return fmt.Errorf("%w by %s: %s", ErrRefused, s.address,
+			abi.Printable(g.GetLongRefusal(), reasonBytesMax))
+	case d.long && !g.GetLongBlocks():
+		kind = "long blocks"
+	case !d.block || g.GetBlocks():
+		return nil
+	}
+	return fmt.Errorf("%w: member %s cannot answer %s: ask its operator to upgrade it", ErrRefused,
+		s.address, kind)
 }
 
 // notAsked returns the error for a question that none of the candidates took. Those without a
@@ -296,7 +311,7 @@ func (m *members) greet(ctx context.Context, s *memberState) error {
 		return m.callError(s, err)
 	}
 	s.conn, s.left = conn, [memberUses]uint64{resp.GetQuestionsLeft(), resp.GetSignaturesLeft()}
-	s.blocks = resp.GetBlocks()
+	s.greeting = resp
 	for use, t := range m.tariffs {
 		s.payers[use].till = till{tariff: t, node: candidate{conn.url, s.address}, calls: conn.vouchers}
 		s.payers[use].countMax = resp.GetQuestionsPerSession()
@@ -306,7 +321,7 @@ func (m *members) greet(ctx context.Context, s *memberState) error {
 	}
 	if signer := &s.payers[useSignature]; signer.countMax > 0 {
 		// Signatures have no price, so they take no credit.
-		signer.countMax = max(list.BatchMax, forest.RowsMax)
+		signer.countMax = max(list.BatchMax, forest.LongRows)
 	}
 	return nil
 }

@@ -35,15 +35,15 @@ type sealedStream struct {
 	controls *controlPool
 	// seal is that of the Brain, until the stream follows its module to another name.
 	seal atomic.Pointer[sealRef]
-	// size is the most rows of a block, and width the number of members that get blocks.
+	// size is the most rows of a short block, and width the number of members that get blocks.
 	size, width int
 	// rows is [Stream.Count].
 	rows int
 	// rings has the stream's own sources of keys. The mutex of the client's [sealedKeys] guards it.
 	rings map[string]*keyRing
 	state *blockState
-	// proven is set when a block has been answered.
-	proven atomic.Bool
+	// proven is set when a block has been answered, and long while the latest block is a long one.
+	proven, long atomic.Bool
 	// preparing bounds the blocks that are encrypted or uploaded, and uploadingKeys lets one of them
 	// upload the keys.
 	preparing, uploadingKeys ctxmutex.Mutex
@@ -53,8 +53,8 @@ type sealedStream struct {
 	conns   []*memberConn
 	// held has the keys of recorded blocks.
 	held []keyOrder
-	// planned counts the blocks so far.
-	planned int
+	// planned counts the blocks so far, and longAt is the first that may be a long one.
+	planned, longAt int
 }
 
 // memberLoad is a stream's record of one member.
@@ -84,7 +84,9 @@ func newSealedStream(b *Brain, table Stream, log *journal, state *blockState) *s
 	t.width = int(min(max(width, 2), int64(len(b.sealed.seal.Load().signed.Members))))
 	room := min(encryptionBytesMax, b.client.freeMemory()/2) / encryptionBytes(f.UploadBytes())
 	t.preparing = ctxmutex.NewCounting(int(min(max(room, 1), int64(runtime.GOMAXPROCS(0)+1))))
-	t.state = cmp.Or(state, &blockState{slack: uint64(2 * (2*t.width + 1) * t.billedMax())})
+	// A restart costs the blocks of one window.
+	window := max((2*t.width+1)*max(t.size, b.QuestionsMin()), (t.width+1)*t.billedMax())
+	t.state = cmp.Or(state, &blockState{slack: uint64(2 * window)})
 	t.seal.Store(b.sealed.seal)
 	return t
 }
@@ -95,13 +97,21 @@ func (t *sealedStream) billedMin() int {
 }
 
 // billedMax returns the most questions of one call.
-func (t *sealedStream) billedMax() int { return max(t.size, t.brain.QuestionsMin()) }
+func (t *sealedStream) billedMax() int {
+	if t.usesLong() && (t.rows <= 1 || t.rows >= t.brain.sealed.faces.LongRowsMin()) {
+		return t.brain.BlockRows()
+	}
+	return max(t.size, t.brain.QuestionsMin())
+}
 
 // window gives each member a block to run and one in its queue, while a further one is encrypted.
 // The first block runs alone, so that members who give no valid answers are paid for no other.
 func (t *sealedStream) window() int {
 	if t.brain.manifest.Bootstraps() || !t.proven.Load() {
 		return 1
+	}
+	if t.long.Load() { // Each takes much memory and disk space, and puts a large payment at risk.
+		return t.width + 1
 	}
 	return 2*t.width + 1
 }
@@ -110,7 +120,11 @@ func (t *sealedStream) lookahead(context.Context, *streamRow) (int, error) {
 	if t.size == 1 {
 		return 1, nil
 	}
-	return t.size + t.brain.sealed.rowsMin(), nil
+	s := t.brain.sealed
+	if s.long != nil && t.journal != nil { // A recorded long block is fetched even if they are off.
+		return s.long.scheme.Rows() + s.rowsMin(), nil
+	}
+	return t.brain.BlockRows() + s.rowsMin(), nil
 }
 
 func (t *sealedStream) plan(ctx context.Context, rows []*streamRow, busy bool) (int, job, error) {
@@ -123,6 +137,7 @@ func (t *sealedStream) plan(ctx context.Context, rows []*streamRow, busy bool) (
 		return 0, nil, err
 	}
 	t.controls.deal(block.entry)
+	t.long.Store(block.Long)
 	rows = slices.Clone(rows[:block.size])
 	return len(rows), func(ctx context.Context) (parts []part, err error) {
 		// A member may answer only the first rows of a block.
@@ -194,7 +209,9 @@ func (t *sealedStream) planBlock(
 ) (*streamBlock, error) {
 	entry, n, found := t.journal.find(rows)
 	shape := blockShape{t.brain.sealed.row, n, entry.Rows}
-	if entry.Rows > 0 {
+	if entry.Long {
+		shape.plan = t.brain.sealed.long
+	} else if entry.Rows > 0 {
 		shape.plan = t.brain.sealed.block
 	}
 	recorded := &streamBlock{
@@ -216,7 +233,7 @@ func (t *sealedStream) planBlock(
 
 // canRepeat reports whether the call of a journal entry suits this stream's Plan and controls.
 func (t *sealedStream) canRepeat(e journalEntry, p *sealedPlan) bool {
-	if p == nil || !t.controls.fits(e) {
+	if p == nil || !t.controls.fits(e) || e.Long && e.Key.IsZero() {
 		return false
 	}
 	slots := max(1, p.scheme.Rows())
@@ -259,18 +276,26 @@ func (t *sealedStream) planRound(ctx context.Context, m *members, rows int) (*st
 	if t.controls != nil {
 		questions += t.controls.due(rows)
 	}
-	size := min(questions, t.size)
-	shape, err := b.choosePlan(ctx, m, size, questions-size)
+	size := min(questions, b.BlockRows())
+	shape, err := t.chooseLong(ctx, m, questions)
+	if err == nil && shape.plan == nil {
+		size = min(questions, t.size)
+		shape, err = b.choosePlan(ctx, m, size, questions-size)
+	}
 	if err != nil {
 		return nil, err
 	}
 	if t.controls != nil {
 		shape.encrypted, controls = t.controls.split(shape.encrypted, rows)
 		shape.billed = max(shape.encrypted+controls, t.billedMin())
+		if shape.plan.face.IsLong() {
+			shape.billed = max(shape.billed, b.sealed.faces.LongRowsMin())
+		}
 	}
 	block := &streamBlock{sealedQuestion: b.newSealedQuestion(shape), table: t}
 	err = block.assign(ctx, m, size)
-	block.started, block.watch.last, block.entry.Controls = began, began, controls
+	block.started, block.watch.last = began, began
+	block.entry.Controls, block.entry.Long = controls, block.Long
 	return block, err
 }
 

@@ -96,6 +96,7 @@ func (q *streamBlock) replacing(old *streamBlock) *streamBlock {
 // question with a new price. A block of an earlier run, which has no round, reproduces its
 // ciphertexts from the journal's nonce, and is offered without payment to the recorded member.
 // If that member has not counted it or stays away, send returns nil and leaves q.answer nil.
+// So it does for a long block that cannot be paid for.
 //
 // An attempt that fails is followed by a new round if the seal was renewed or a member may be
 // restarting. An answer that has arrived is kept, so that only its signature is sought again.
@@ -143,6 +144,9 @@ func (q *streamBlock) send(ctx context.Context, rows []*streamRow) (err error) {
 			return b.unanswered(ctx, q.sealedQuestion, err)
 		case renewals < renewalsMax && t.renew(ctx, m):
 			renewals++
+		case q.tooLong(err):
+			t.avoidLong(ctx, err)
+			return nil
 		case !t.waitsFor(m, err) || !o.wait(ctx, err):
 			return b.unanswered(ctx, q.sealedQuestion, cmp.Or(ctx.Err(), err))
 		}
@@ -181,40 +185,54 @@ func (q *streamBlock) prepare(ctx context.Context) (err error) {
 		return err
 	}
 	q.watch.lap(&q.result.Timings.Keygen)
-	if err := b.encryptSealed(ctx, q.sealedQuestion); err != nil {
-		return err
+	recorded := q.entry.Question
+	if !q.Long {
+		err = b.encryptSealed(ctx, q.sealedQuestion)
+	} else if !recorded.IsZero() { // Other rows must not leave the machine under a recorded key.
+		err = q.encryptLong(ctx, func(blob) error { return nil })
 	}
-	if recorded := q.entry.Question; !recorded.IsZero() && recorded != q.Digest() {
+	switch {
+	case err != nil:
+		return err
+	case !recorded.IsZero() && recorded != q.Digest():
 		q.forfeit("the input, the controls or the model have changed, or the key is in another --home")
 		q.uploaded = nil
 		return nil
+	case q.Long:
+		return q.uploadLong(ctx)
 	}
-	for o := t.newOutage(); ; {
-		if err = q.upload(ctx); !t.waitsFor(q.round, err) || !o.wait(ctx, err) {
+	return q.upload(ctx, q.uploaded)
+}
+
+// upload sends the keys and some inputs, whose data it then drops. It waits for a node that
+// restarts.
+func (q *streamBlock) upload(ctx context.Context, inputs []blob) (err error) {
+	for o := q.table.newOutage(); ; {
+		if err = q.uploadOnce(ctx, inputs); !q.table.waitsFor(q.round, err) || !o.wait(ctx, err) {
 			break
 		}
 	}
-	for i := range q.uploaded {
-		q.uploaded[i].data = nil
+	for i := range inputs {
+		inputs[i].data = nil
 	}
 	q.watch.lap(&q.result.Timings.Upload)
 	return err
 }
 
-// upload sends the keys to the cluster, and the inputs to the member that will answer, so that no
-// node has to relay all blocks.
-func (q *streamBlock) upload(ctx context.Context) error {
+// uploadOnce sends the keys to the cluster, and the inputs to the member that will answer, so that
+// no node has to relay all blocks.
+func (q *streamBlock) uploadOnce(ctx context.Context, inputs []blob) error {
 	b, traffic := q.table.brain, &q.result.Bytes
 	err := q.uploadKeys(ctx)
-	if err != nil || len(q.uploaded) == 0 {
+	if err != nil || len(inputs) == 0 {
 		return err
 	}
 	if s := q.round.list[0]; s.conn != nil {
-		if _, err = b.uploadAll(ctx, s.conn.blobs, new(keys), q.uploaded, traffic); err == nil {
+		if _, err = b.uploadAll(ctx, s.conn.blobs, new(keys), inputs, traffic); err == nil {
 			return nil
 		}
 	}
-	_, err = b.uploadAll(ctx, b.client.blobs, new(keys), q.uploaded, traffic)
+	_, err = b.uploadAll(ctx, b.client.blobs, new(keys), inputs, traffic)
 	return err
 }
 

@@ -12,6 +12,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/seal/blind"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -20,6 +21,8 @@ const (
 	// The client polls at most once in pollInterval.
 	pollWait     = 20 * time.Second
 	pollInterval = 250 * time.Millisecond
+	// progressWait replaces pollWait for a long block, whose responses show its progress.
+	progressWait = 5 * time.Second
 	// proxyTimeoutsMax is the number of consecutive timeouts of a proxy that make an outage.
 	proxyTimeoutsMax = 4
 	// repeatPause is the first pause before a call is repeated that a member has counted but could not
@@ -91,11 +94,12 @@ func (q *streamBlock) insist(
 	ctx context.Context, at memberCall, use memberUse,
 ) (resp *cerberusv1.RunResponse, err error) {
 	t, m := q.table, q.round
+	var parts [][]byte
 	for o, pause, uploads := t.newOutage(), repeatPause, 0; ; {
 		polls := q.polls
 		err = t.brain.client.awaitTurn(ctx, "busy", func() error {
 			return m.following(ctx, at.call, func() (err error) {
-				resp, err = q.poll(ctx, at, use)
+				resp, err = q.fetch(ctx, at, use, &parts)
 				return err
 			})
 		})
@@ -122,15 +126,40 @@ func (q *streamBlock) insist(
 	}
 }
 
+// fetch returns the response with the whole answer. It collects the parts of a long block's answer,
+// so that a retry continues after them.
+func (q *streamBlock) fetch(
+	ctx context.Context, at memberCall, use memberUse, parts *[][]byte,
+) (*cerberusv1.RunResponse, error) {
+	scheme, err := q.plan.scheme.First(q.Rows)
+	for err == nil {
+		resp, err := q.poll(ctx, at, use, len(*parts))
+		if err != nil || !q.Long {
+			return resp, err
+		}
+		q.arrived, q.polls = true, q.polls+1
+		*parts = append(*parts, resp.GetAnswer())
+		if len(resp.GetAnswer()) != blind.PartBytes || len(*parts)*blind.PartBytes >= scheme.AnswerBytes() {
+			q.progress(ctx, "run block", 100, 100)
+			resp.Answer = slices.Concat(*parts...)
+			return resp, nil
+		}
+	}
+	return nil, err
+}
+
 // poll sends the question until the member's run has ended. If a proxy ends a call first, later
 // calls to the same Brain ask the member to respond in half that time.
 func (q *streamBlock) poll(
-	ctx context.Context, at memberCall, use memberUse,
+	ctx context.Context, at memberCall, use memberUse, part int,
 ) (*cerberusv1.RunResponse, error) {
 	c, learned := q.table.brain.client, &q.table.brain.sealed.pollWait
 	for timeouts := 0; ; {
 		wait, began := cmp.Or(time.Duration(learned.Load()), pollWait), c.now()
-		resp, err := q.run(ctx, at, use, wait)
+		if q.Long {
+			wait = min(wait, progressWait)
+		}
+		resp, err := q.run(ctx, at, use, wait, part)
 		took := c.now().Sub(began)
 		// Some proxies close the connection without a status.
 		if proxyTimeout(err) || broken(err) && !connect.IsWireError(err) && took > pollWait/10 {
@@ -149,6 +178,7 @@ func (q *streamBlock) poll(
 			return nil, connect.NewError(connect.CodeDeadlineExceeded, context.DeadlineExceeded)
 		default:
 			q.polls, timeouts = q.polls+1, 0
+			q.progress(ctx, "run block", int64(min(resp.GetPercent(), 99)), 100)
 		}
 		if q.arrived = true; !rest(ctx, pollInterval-took) {
 			return nil, ctx.Err()

@@ -29,9 +29,11 @@ import (
 // way in which the caller's work can delay a call.
 
 const (
-	// decodeBacklog is the number of jobs that may wait to be decoded.
-	decodeBacklog = 8
+	// decodeBacklog is the number of jobs that may wait to be decoded, unless they could have more
+	// than decodeBacklogRows.
+	decodeBacklog, decodeBacklogRows = 8, 1 << 15
 	// outputBacklog is the number of rows that may wait for the caller, beyond those of running jobs.
+	// It is raised to hold two blocks.
 	outputBacklog = 8192
 	// Rows with the same public arguments share a task only within a segment of this many rows. With a
 	// journal the segments are shorter, because answers are passed on only between tasks.
@@ -268,11 +270,15 @@ func (b *Brain) segment(s *Stream) int {
 // awaitRoom waits until a job may start at a row, and returns the number of jobs that make calls.
 // It reports false if the stream has failed.
 func (s *stream) awaitRoom(index int) (calling int, ok bool) {
-	window := s.planner.window
+	window, size := s.planner.window, 1
+	if s.Together {
+		size = s.brain.BlockRows()
+	}
+	jobs, rows := min(decodeBacklog, decodeBacklogRows/size), max(outputBacklog, 2*size)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for !s.failed && (s.calling >= window() || s.running >= window()+decodeBacklog ||
-		s.ready > outputBacklog+s.segment && s.rows[0].index < index) {
+	for !s.failed && (s.calling >= window() || s.running >= window()+jobs ||
+		s.ready > rows+s.segment && s.rows[0].index < index) {
 		s.changed.Wait()
 	}
 	return s.calling, !s.failed

@@ -34,6 +34,8 @@ type journalEntry struct {
 	Size         int `json:"size"`
 	Controls     int `json:"controls,omitempty"`
 	FirstControl int `json:"first_control,omitempty"`
+	// Long marks a long block.
+	Long bool `json:"long,omitempty"`
 	// Member, if not zero, may have counted the answer. Rows is that of the call, and Price is that of
 	// each of its questions.
 	Member abi.Address `json:"member,omitzero"`

@@ -21,6 +21,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/internal/seal/blind/blindtest"
 	"github.com/cerberus-host/cerberus/internal/slowtest"
@@ -114,13 +115,20 @@ type streamRig struct {
 // units.
 func (r *streamRig) sell(t *testing.T, members int, price string, quota uint64) *buyer {
 	t.Helper()
+	return r.sellBrain(t, blindtest.New(t, blindtest.WithBlock(t)), members, price, quota)
+}
+
+func (r *streamRig) sellBrain(
+	t *testing.T, brain *blindtest.Brain, members int, price string, quota uint64,
+) *buyer {
+	t.Helper()
 	u := &buyer{
 		store: client.NewMemStore(), base: r.transport(), calls: map[abi.Address]int{},
 		shapes: map[string]int{}, keySets: map[abi.Digest]map[abi.Digest]int{},
 	}
 	u.Client = r.userBy(client.Config{Store: u.store, Transport: u, RetryTimeout: 5 * time.Minute})
 	r.slots++
-	payer, brain := u.Address(), blindtest.New(t, blindtest.WithBlock(t))
+	payer := u.Address()
 	u.terms = client.SealTerms{
 		Name: fmt.Sprint("risk", r.slots), Members: r.members[:members], Brain: r.slots, Price: price,
 		Allow: map[abi.Address]uint64{payer: quota},
@@ -192,7 +200,8 @@ func (r *streamRig) checkBooks(t *testing.T, u *buyer, reported typed.Amount, wa
 
 func newStreamRig(t *testing.T) *streamRig {
 	t.Helper()
-	r := &streamRig{memberRig: startMembers(t, 4, 4)}
+	memory := func(o *host.Options) { o.Config.SealMemoryBytes = 1 << 30 }
+	r := &streamRig{memberRig: startMembers(t, 4, 4, memory)}
 	err := r.author.SetNetwork(t.Context(), &cerberusv1.Terms{
 		PaidOn: cerberusv1.PaidOn_PAID_ON_RESULT, MinerShare: 25, OwnerShare: 75,
 	})
@@ -265,6 +274,7 @@ func TestStream(t *testing.T) {
 	t.Run("checks controls", r.checksControls)
 	t.Run("keeps its controls", r.keepsControls)
 	t.Run("reports other losses", r.reportsOtherLosses)
+	t.Run("long blocks", r.longBlocks)
 	t.Run("outlasts a crash", r.outlastsCrash)
 }
 

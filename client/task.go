@@ -36,7 +36,7 @@ func (b *Brain) encloses(inputs []blob) bool {
 	for _, in := range inputs {
 		total += len(in.data)
 	}
-	return b.level >= enclosedLevel && total <= enclosedBytesMax
+	return b.sealed == nil && b.level >= enclosedLevel && total <= enclosedBytesMax
 }
 
 // uploadAll uploads the key set and the inputs, unless the node has them. It skips inputs that the
