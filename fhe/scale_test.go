@@ -24,3 +24,18 @@ func TestSqrtOfScales(t *testing.T) {
 		t.Errorf("the root of 2^52 is %s", got)
 	}
 }
+
+func TestScaleCmp(t *testing.T) {
+	third := fhe.ScaleOfBits(2).DivInt(3)
+	scales := []fhe.Scale{
+		{}, fhe.ScaleOfBits(-5), fhe.ScaleOfBits(0), fhe.ScaleOfBits(200), third,
+		third.MulInt(1<<40 + 1).MulInt(1<<40 - 1).Div(fhe.ScaleOfBits(80)),
+	}
+	for _, a := range scales {
+		for _, b := range scales {
+			if got, want := a.Cmp(b), a.Float().Cmp(b.Float()); got != want {
+				t.Errorf("%s.Cmp(%s) = %d, want %d", a, b, got, want)
+			}
+		}
+	}
+}

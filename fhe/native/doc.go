@@ -64,6 +64,12 @@
 //   - Sums of the same operands, such as the giant steps of a linear map, are computed together
 //     (matrix.go). Only half of a real constant is transformed, because the other half mirrors it.
 //
+// # The conjugate-invariant ring
+//
+// In a set with [fhe.Params.Invariant], an input gets slots at its first use (inputs.go), all
+// values are transformed, and neighbouring steps are fused (fused.go). Primes have no home cores,
+// and the memory of a run is not pooled.
+//
 // # Why the results are identical
 //
 // All arithmetic modulo a prime is exact, so neither the order of operations nor the form matters.

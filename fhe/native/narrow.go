@@ -96,6 +96,13 @@ func (n *narrowLimb) repeat(dst []uint64, at, size, degree int) []uint64 {
 
 // reduced computes the limb in dst, and returns it.
 func (n *narrowLimb) reduced(p *kernel.Prime, dst []uint64) []uint64 {
+	if len(n.distinct) == 1 {
+		dst[0] = n.distinct[0]
+		for done := 1; done < len(dst); done *= 2 {
+			copy(dst[done:], dst[:done])
+		}
+		return dst
+	}
 	if n.distinct != nil {
 		return n.repeat(dst, 0, len(dst), len(dst))
 	}

@@ -39,34 +39,32 @@ func AppendPacked(dst []byte, coeffs []uint64, q uint64) ([]byte, error) {
 	}
 	size := PackedBytes(len(coeffs), q)
 	grown := slices.Grow(dst, size)[:len(dst)+size]
-	out := grown[len(dst):]
-	// pending holds the low used bits of the byte at out[0].
-	pending, used := uint64(0), uint(0)
-	whole := wholeWords(size, len(coeffs), width)
-	for i, c := range coeffs[:whole] {
-		if c >= q {
-			return dst, &ResidueError{Index: i, Modulus: q}
-		}
-		pending |= c << (used & 7) // the mask spares the test for shifts of 64
-		binary.LittleEndian.PutUint64(out, pending)
-		used += width
-		full := used / 8
-		pending >>= full * 8 & 63
-		out = out[full:]
-		used &= 7
-	}
-	// At most one word of output is left; what remains fits into pending.
-	for i, c := range coeffs[whole:] {
-		if c >= q {
-			return dst, &ResidueError{Index: whole + i, Modulus: q}
-		}
-		pending |= c << used
-		used += width
-	}
-	for i := range out {
-		out[i] = byte(pending >> (8 * i))
+	if bad := packWords(grown[len(dst):], coeffs, width, q); bad >= 0 {
+		return dst, &ResidueError{Index: bad, Modulus: q}
 	}
 	return grown, nil
+}
+
+// packWords fills out with residues. It returns the index of the first one that is not below q,
+// or -1.
+func packWords(out []byte, coeffs []uint64, width uint, q uint64) int {
+	// pending holds the low used bits of the word at out[at].
+	pending, used, at := uint64(0), uint(0), 0
+	for i, c := range coeffs {
+		if c >= q {
+			return i
+		}
+		pending |= c << (used & 63) // the mask spares the test for shifts of 64
+		if used += width; used >= 64 {
+			binary.LittleEndian.PutUint64(out[at:at+wordBytes], pending)
+			used, at = used-64, at+wordBytes
+			pending = c >> ((width - used) & 63)
+		}
+	}
+	for i := range out[at:] {
+		out[at+i] = byte(pending >> (8 * i))
+	}
+	return -1
 }
 
 // wholeWords returns how many of n residues, from the start, begin at a byte from which
@@ -116,10 +114,12 @@ func Unpack(src []byte, coeffs []uint64, q uint64) error {
 
 // unpackWords reads residues from bit offset of src on, which must hold a whole word at
 // the byte where each begins. It returns the index of the first one that is not below q,
-// or -1.
+// or -1. Inlined, its loop would not have enough registers.
+//
+//go:noinline
 func unpackWords(src []byte, offset uint, coeffs []uint64, width uint, mask, q uint64) int {
 	for i := range coeffs {
-		c := binary.LittleEndian.Uint64(src[offset/8:]) >> (offset & 7) & mask
+		c := binary.LittleEndian.Uint64(src[offset/8:offset/8+wordBytes]) >> (offset & 7) & mask
 		if c >= q {
 			return i
 		}

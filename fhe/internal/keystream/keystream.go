@@ -29,17 +29,24 @@ func Uniform(dst []uint64, q uint64, seed [32]byte, index int) {
 	size, mask := (width+7)/8, uint64(1)<<width-1
 	var buffer [8 * batch]byte
 	for len(dst) > 0 {
-		data, kept := buffer[:size*min(batch, len(dst))], 0
+		data := buffer[:size*min(batch, len(dst))]
 		clear(data)
 		stream.XORKeyStream(data, data)
-		for at := 0; at < len(data); at += size {
-			if x := binary.LittleEndian.Uint64(buffer[at:at+8]) & mask; x < q {
-				dst[kept] = x
-				kept++
-			}
-		}
-		dst = dst[kept:]
+		dst = dst[accept(dst[:len(data)/size], &buffer, size, mask, q):]
 	}
+}
+
+// accept reads len(dst) candidates, stores those below q, and returns their number. Inlined, its
+// loop would not have enough registers.
+//
+//go:noinline
+func accept(dst []uint64, data *[8 * batch]byte, size int, mask, q uint64) (kept int) {
+	for at := 0; at < size*len(dst); at += size {
+		x := binary.LittleEndian.Uint64(data[at:at+8]) & mask
+		dst[kept] = x
+		kept += int((x - q) >> 63)
+	}
+	return kept
 }
 
 // Gaussian fills dst with the errors of the ciphertext with that index, in two's complement. They

@@ -4754,3 +4754,142 @@ next:
 	JLT          next
 	VZEROUPPER
 	RET
+
+// func avx2FoldToFloats(dst []uint64, src []uint64, factor float64, quotient float64, q float64, inverse float64)
+// Requires: AVX, AVX2, FMA3
+TEXT ·avx2FoldToFloats(SB), NOSPLIT, $0-80
+	VBROADCASTSD q+64(FP), Y0
+	VBROADCASTSD inverse+72(FP), Y1
+	MOVQ         $0x4330000000000000, AX
+	VMOVQ        AX, X1
+	VPBROADCASTQ X1, Y1
+	VBROADCASTSD factor+48(FP), Y2
+	VBROADCASTSD quotient+56(FP), Y3
+	MOVQ         dst_base+0(FP), AX
+	MOVQ         src_base+24(FP), CX
+	MOVQ         dst_len+8(FP), BX
+	MOVQ         $0x00000001, DX
+
+next:
+	SUBQ         $0x04, BX
+	VORPD        (CX)(DX*8), Y1, Y4
+	VSUBPD       Y1, Y4, Y4
+	VORPD        (CX)(BX*8), Y1, Y5
+	VSUBPD       Y1, Y5, Y5
+	VPERMPD      $0x1b, Y5, Y6
+	VPERMPD      $0x1b, Y4, Y7
+	VMULPD       Y2, Y6, Y8
+	VMULPD       Y2, Y7, Y9
+	VMULPD       Y3, Y6, Y10
+	VMULPD       Y3, Y7, Y11
+	VFMSUB132PD  Y2, Y8, Y6
+	VFMSUB132PD  Y2, Y9, Y7
+	VROUNDPD     $0x08, Y10, Y10
+	VROUNDPD     $0x08, Y11, Y11
+	VFNMADD231PD Y0, Y10, Y8
+	VFNMADD231PD Y0, Y11, Y9
+	VADDPD       Y8, Y6, Y6
+	VADDPD       Y9, Y7, Y7
+	VADDPD       Y6, Y4, Y4
+	VADDPD       Y7, Y5, Y5
+	VMOVUPD      Y4, (AX)(DX*8)
+	VMOVUPD      Y5, (AX)(BX*8)
+	ADDQ         $0x04, DX
+	CMPQ         DX, BX
+	JLT          next
+	VZEROUPPER
+	RET
+
+// func avx2BiasedFold(dst []uint64, src []uint64, ratios *[6]float64, constants *[28]uint64)
+// Requires: AVX, AVX2, FMA3
+TEXT ·avx2BiasedFold(SB), NOSPLIT, $0-64
+	MOVQ         constants+56(FP), AX
+	VMOVUPD      (AX), Y0
+	MOVQ         ratios+48(FP), CX
+	VBROADCASTSD (CX), Y1
+	VBROADCASTSD 8(CX), Y2
+	MOVQ         dst_base+0(FP), CX
+	MOVQ         src_base+24(FP), DX
+	MOVQ         dst_len+8(FP), SI
+	MOVQ         $0x00000001, BX
+
+next:
+	SUBQ        $0x04, SI
+	VMOVUPD     (DX)(BX*8), Y3
+	VMOVUPD     (DX)(SI*8), Y4
+	VPADDQ      96(AX), Y3, Y3
+	VPADDQ      96(AX), Y4, Y4
+	VMULPD      Y1, Y3, Y5
+	VMULPD      Y1, Y4, Y6
+	VFMSUB231PD Y1, Y3, Y5
+	VFMSUB231PD Y1, Y4, Y6
+	VFMADD231PD Y2, Y3, Y5
+	VFMADD231PD Y2, Y4, Y6
+	VPERMPD     $0x1b, Y5, Y5
+	VFMADD231PD Y0, Y5, Y4
+	VPERMPD     $0x1b, Y6, Y6
+	VFMADD231PD Y0, Y6, Y3
+	VMOVUPD     Y3, (CX)(BX*8)
+	VMOVUPD     Y4, (CX)(SI*8)
+	ADDQ        $0x04, BX
+	CMPQ        BX, SI
+	JLT         next
+	VZEROUPPER
+	RET
+
+// func avx2BiasedUnfold(dst []uint64, src []uint64, ratios *[6]float64, constants *[28]uint64, quarter float64)
+// Requires: AVX, AVX2, FMA3
+TEXT ·avx2BiasedUnfold(SB), NOSPLIT, $0-72
+	MOVQ         constants+56(FP), AX
+	VMOVUPD      (AX), Y0
+	MOVQ         $0x4330000000000000, AX
+	VMOVQ        AX, X1
+	VPBROADCASTQ X1, Y1
+	MOVQ         ratios+48(FP), AX
+	VBROADCASTSD 16(AX), Y2
+	VBROADCASTSD 24(AX), Y3
+	VBROADCASTSD 32(AX), Y4
+	VBROADCASTSD 40(AX), Y5
+	VBROADCASTSD quarter+64(FP), Y6
+	MOVQ         dst_base+0(FP), AX
+	MOVQ         src_base+24(FP), CX
+	MOVQ         dst_len+8(FP), BX
+	MOVQ         $0x00000001, DX
+
+next:
+	SUBQ        $0x04, BX
+	VMOVUPD     (CX)(DX*8), Y7
+	VMOVUPD     (CX)(BX*8), Y8
+	VMULPD      Y2, Y7, Y9
+	VMULPD      Y2, Y8, Y10
+	VMULPD      Y4, Y8, Y11
+	VMULPD      Y4, Y7, Y12
+	VFMSUB231PD Y2, Y7, Y9
+	VFMSUB231PD Y2, Y8, Y10
+	VFMSUB231PD Y4, Y8, Y11
+	VFMSUB231PD Y4, Y7, Y12
+	VFMADD231PD Y3, Y7, Y9
+	VFMADD231PD Y3, Y8, Y10
+	VFMADD231PD Y5, Y8, Y11
+	VFMADD231PD Y5, Y7, Y12
+	VPERMPD     $0x1b, Y11, Y11
+	VADDPD      Y6, Y9, Y9
+	VADDPD      Y11, Y9, Y9
+	VROUNDPD    $0x09, Y9, Y7
+	VSUBPD      Y7, Y9, Y9
+	VFMADD213PD Y1, Y0, Y9
+	VXORPD      Y1, Y9, Y9
+	VMOVUPD     Y9, (AX)(DX*8)
+	VPERMPD     $0x1b, Y12, Y12
+	VADDPD      Y6, Y10, Y10
+	VADDPD      Y12, Y10, Y10
+	VROUNDPD    $0x09, Y10, Y7
+	VSUBPD      Y7, Y10, Y10
+	VFMADD213PD Y1, Y0, Y10
+	VXORPD      Y1, Y10, Y10
+	VMOVUPD     Y10, (AX)(BX*8)
+	ADDQ        $0x04, DX
+	CMPQ        DX, BX
+	JLT         next
+	VZEROUPPER
+	RET

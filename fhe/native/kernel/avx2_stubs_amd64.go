@@ -296,3 +296,18 @@ func avx2DotRepeated(dst []uint64, a [][]uint64, b [][]uint64, q float64, invers
 //
 //go:noescape
 func avx2Fold(dst []uint64, src []uint64, factor float64, quotient float64, q float64, inverse float64)
+
+// avx2FoldToFloats does avx2Fold and leaves the floats of a forward pass.
+//
+//go:noescape
+func avx2FoldToFloats(dst []uint64, src []uint64, factor float64, quotient float64, q float64, inverse float64)
+
+// avx2BiasedFold does avx2Fold with the first ratio, and leaves biased floats.
+//
+//go:noescape
+func avx2BiasedFold(dst []uint64, src []uint64, ratios *[6]float64, constants *[28]uint64)
+
+// avx2BiasedUnfold sums the biased src[j] and src[N-j] times the last two ratios, for j from 1 on.
+//
+//go:noescape
+func avx2BiasedUnfold(dst []uint64, src []uint64, ratios *[6]float64, constants *[28]uint64, quarter float64)

@@ -14,7 +14,11 @@ func NewInvariantPrime(path Path, q uint64, logN int) (*Prime, error) {
 	do := &invariant{modulus: t.modulus, i: t.down[1]}
 	t.down, t.up = leftSubtree(t.down), leftSubtree(t.up)
 	do.folder = newArithmetic(path, t)
-	return &Prime{modulus: t.modulus, logN: logN, do: do}, nil
+	p := &Prime{modulus: t.modulus, logN: logN, do: do}
+	if m, ok := do.folder.(foldMerger); ok && logN%2 == 0 {
+		p.do = m.mergeFold(do, t.division)
+	}
+	return p, nil
 }
 
 // leftSubtree returns the factors from node 2 down, as a tree of their own.
@@ -31,6 +35,11 @@ type folder interface {
 	arithmetic
 	// fold sets dst[j] to src[j] + c*src[N-j] for 0 < j < N.
 	fold(dst, src []uint64, c uint64)
+}
+
+// A foldMerger has faster transforms than [invariant] for an even number of levels.
+type foldMerger interface {
+	mergeFold(v *invariant, division uint64) arithmetic
 }
 
 // invariant is arithmetic in the conjugate-invariant ring.

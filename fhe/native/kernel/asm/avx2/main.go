@@ -62,6 +62,9 @@ func main() {
 	conversion()
 	realStart()
 	cosetKernels()
-	folding()
+	folding("avx2Fold", "adds src[N-j] times a constant to src[j], for j from 1 on.", false)
+	folding("avx2FoldToFloats", "does avx2Fold and leaves the floats of a forward pass.", true)
+	biasedFold()
+	biasedUnfold()
 	Generate()
 }
