@@ -19,6 +19,13 @@ type blockState struct {
 	// Restarts can explain slack of those, and one more for every restartShare of answered.
 	unanswered      map[abi.Address]uint64
 	slack, answered uint64
+	// longest is the size of the largest long block so far, and longSlack the number of such blocks
+	// that restarts can explain.
+	longest, longSlack int
+	// shortBlocks is the number of further blocks that must be short, and warned is set once the user
+	// has been told why.
+	shortBlocks int
+	warned      bool
 }
 
 // distrust moves the members that have left paid questions unanswered behind the others. It returns
@@ -26,12 +33,12 @@ type blockState struct {
 func (t *blockState) distrust(m *members, block int) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	slack := t.slack + t.answered/restartShare
+	slack := t.slack + uint64(t.longSlack*t.longest) + t.answered/restartShare
 	excess := func(s *memberState) uint64 { return max(t.unanswered[s.address], slack) - slack }
 	slices.SortStableFunc(m.list, func(a, b *memberState) int {
 		return cmp.Compare(excess(a), excess(b))
 	})
-	if last := m.list[len(m.list)-1]; excess(last) > uint64(block) {
+	if last := m.list[len(m.list)-1]; excess(last) > uint64(max(block, t.longest)) {
 		return fmt.Errorf("%w: member %s was paid for %d rows that it did not answer; tell the author of %s",
 			ErrRefused, last.address, t.unanswered[last.address], m.record.Name)
 	}

@@ -23,7 +23,11 @@ func (b *Brain) unanswered(ctx context.Context, q *sealedQuestion, err error) er
 		return nil
 	}
 	if q.Rows > 0 && b.sealed.row != nil && refusedFor(err, "sealed_brain_failed") {
-		err = fmt.Errorf("a block failed, but single rows may work with --together=false: %w", err)
+		other := "single rows may work with --together=false"
+		if q.Long {
+			other = "short ones may work with --no-long-blocks"
+		}
+		err = fmt.Errorf("a block failed, but %s: %w", other, err)
 	}
 	return notAsked(ctx, b.name, err)
 }

@@ -27,10 +27,7 @@ func (b *Brain) prepareForest(ctx context.Context, q *sealedQuestion) error {
 	}
 	upload := f.UploadBytes()
 	need := encryptionBytes(upload) + f.Keys.Bytes(f.Params)
-	if f.IsLong() { // It is encrypted one input at a time.
-		need = 2 * upload / int64(len(f.Inputs))
-	}
-	if free := b.client.freeMemory(); f.IsBlock() && free < need {
+	if free := b.client.freeMemory(); f.IsBlock() && !q.Long && free < need {
 		fix := "free some memory"
 		if b.sealed.row != nil {
 			fix += ", or ask row by row with --together=false"

@@ -147,6 +147,9 @@ func (p *controlPool) deal(e journalEntry) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.rows, p.dealt = p.rows+e.Size, p.dealt+e.Controls
+	if e.Long { // It has fewer than its share, and later blocks do not make up for that.
+		p.dealt += max(0, e.Size/rowsPerControl+1-e.Controls)
+	}
 }
 
 // fits reports whether a recorded block has the controls that a pool, or its absence, calls for.

@@ -151,3 +151,11 @@ func TestFailedVerificationIsNotMasked(t *testing.T) {
 		t.Errorf("the stream ends with %v", err)
 	}
 }
+
+func TestLongBlocksLeaveNoDebtOfControls(t *testing.T) {
+	p := &controlPool{list: make([]control, 200), size: 128, total: 16256 + 190}
+	p.deal(journalEntry{Long: true, Size: 16256, Controls: 128})
+	if rows, controls := p.split(128, 190); rows != 124 || controls != 4 {
+		t.Errorf("the next block has %d rows and %d controls", rows, controls)
+	}
+}

@@ -39,6 +39,8 @@ type sealedStream struct {
 	size, width int
 	// rows is [Stream.Count].
 	rows int
+	// memory was available when the stream began.
+	memory int64
 	// rings has the stream's own sources of keys. The mutex of the client's [sealedKeys] guards it.
 	rings map[string]*keyRing
 	state *blockState
@@ -53,8 +55,8 @@ type sealedStream struct {
 	conns   []*memberConn
 	// held has the keys of recorded blocks.
 	held []keyOrder
-	// planned counts the blocks so far, and longAt is the first that may be a long one.
-	planned, longAt int
+	// planned counts the blocks so far.
+	planned int
 }
 
 // memberLoad is a stream's record of one member.
@@ -71,7 +73,7 @@ type memberLoad struct {
 func newSealedStream(b *Brain, table Stream, log *journal, state *blockState) *sealedStream {
 	t := &sealedStream{
 		brain: b, journal: log, size: 1, members: make(map[abi.Address]*memberLoad),
-		uploadingKeys: ctxmutex.New(), rows: table.Count,
+		uploadingKeys: ctxmutex.New(), rows: table.Count, memory: b.client.freeMemory(),
 	}
 	plan := cmp.Or(b.sealed.row, b.sealed.block)
 	if table.Together && b.HasBlocks() {
@@ -82,11 +84,11 @@ func newSealedStream(b *Brain, table Stream, log *journal, state *blockState) *s
 	f, calls := plan.face, int64(2*((table.Count+t.size-1)/t.size))
 	width := min(calls, calls*f.UploadBytes()/max(1, f.Keys.Bytes(f.Params)))
 	t.width = int(min(max(width, 2), int64(len(b.sealed.seal.Load().signed.Members))))
-	room := min(encryptionBytesMax, b.client.freeMemory()/2) / encryptionBytes(f.UploadBytes())
+	room := min(encryptionBytesMax, t.memory/2) / encryptionBytes(f.UploadBytes())
 	t.preparing = ctxmutex.NewCounting(int(min(max(room, 1), int64(runtime.GOMAXPROCS(0)+1))))
-	// A restart costs the blocks of one window.
-	window := max((2*t.width+1)*max(t.size, b.QuestionsMin()), (t.width+1)*t.billedMax())
-	t.state = cmp.Or(state, &blockState{slack: uint64(2 * window)})
+	t.state = cmp.Or(state, &blockState{
+		slack: uint64(2 * (2*t.width + 1) * t.billedMax()), longSlack: 2 * (t.width + 1),
+	})
 	t.seal.Store(b.sealed.seal)
 	return t
 }
@@ -96,13 +98,8 @@ func (t *sealedStream) billedMin() int {
 	return max(t.brain.sealed.rowsMin(), 2*count(t.controls != nil))
 }
 
-// billedMax returns the most questions of one call.
-func (t *sealedStream) billedMax() int {
-	if t.usesLong() && (t.rows <= 1 || t.rows >= t.brain.sealed.faces.LongRowsMin()) {
-		return t.brain.BlockRows()
-	}
-	return max(t.size, t.brain.QuestionsMin())
-}
+// billedMax returns the most questions of one call, unless it is for a long block.
+func (t *sealedStream) billedMax() int { return max(t.size, t.brain.QuestionsMin()) }
 
 // window gives each member a block to run and one in its queue, while a further one is encrypted.
 // The first block runs alone, so that members who give no valid answers are paid for no other.

@@ -96,7 +96,7 @@ func (q *streamBlock) replacing(old *streamBlock) *streamBlock {
 // question with a new price. A block of an earlier run, which has no round, reproduces its
 // ciphertexts from the journal's nonce, and is offered without payment to the recorded member.
 // If that member has not counted it or stays away, send returns nil and leaves q.answer nil.
-// So it does for a long block that cannot be paid for.
+// So it does for a long block that [streamBlock.fallsBack].
 //
 // An attempt that fails is followed by a new round if the seal was renewed or a member may be
 // restarting. An answer that has arrived is kept, so that only its signature is sought again.
@@ -130,7 +130,9 @@ func (q *streamBlock) send(ctx context.Context, rows []*streamRow) (err error) {
 	}
 	defer func() { b.client.releaseKeys(ctx, q.key) }()
 	defer b.revokeInputs(ctx, q.sealedQuestion)
-	if err := q.prepare(ctx); err != nil || resumed && q.entry.Member.IsZero() {
+	if err := q.prepare(ctx); q.fallsBack(ctx, err) {
+		return nil
+	} else if err != nil || resumed && q.entry.Member.IsZero() {
 		return err
 	}
 	for o, renewals := t.newOutage(), 0; ; {
@@ -144,8 +146,7 @@ func (q *streamBlock) send(ctx context.Context, rows []*streamRow) (err error) {
 			return b.unanswered(ctx, q.sealedQuestion, err)
 		case renewals < renewalsMax && t.renew(ctx, m):
 			renewals++
-		case q.tooLong(err):
-			t.avoidLong(ctx, err)
+		case q.fallsBack(ctx, err):
 			return nil
 		case !t.waitsFor(m, err) || !o.wait(ctx, err):
 			return b.unanswered(ctx, q.sealedQuestion, cmp.Or(ctx.Err(), err))

@@ -92,18 +92,6 @@ func (r *streamRig) longBlocks(t *testing.T) {
 		t.Fatal(err)
 	}
 	r.checkBooks(t, u, y.cost, "20")
-
-	// Other rows must not be uploaded under the key of a recorded block.
-	interruptLong(t, u, y.forestStream(t, 120, 0))
-	var uploads atomic.Int32
-	ctx = client.WithEvents(ctx, func(e client.Event) {
-		if e.Phase == "upload block" && e.Done == 0 {
-			uploads.Add(1)
-		}
-	})
-	if err := u.brain.AskStream(ctx, y.forestStream(t, 120, 1)); err != nil || uploads.Load() != 1 {
-		t.Errorf("changed rows took %d uploads; %v", uploads.Load(), err)
-	}
 }
 
 func TestLongBlocks(t *testing.T) {
@@ -130,13 +118,35 @@ func TestLongBlocks(t *testing.T) {
 		}
 		r.checkBooks(t, u, y.cost, "4")
 	})
+	t.Run("uploads no other rows under a recorded key", func(t *testing.T) {
+		u, y := r.sellForest(t, 1, "0.2"), new(tally)
+		interruptLong(t, u, y.forestStream(t, 20, 0))
+		var uploads atomic.Int32
+		ctx := client.WithEvents(t.Context(), func(e client.Event) {
+			if e.Phase == "upload block" && e.Done == 0 {
+				uploads.Add(1)
+			}
+		})
+		if err := u.brain.AskStream(ctx, y.forestStream(t, 20, 1)); err != nil || uploads.Load() != 1 {
+			t.Errorf("changed rows took %d uploads; %v", uploads.Load(), err)
+		}
+	})
 	t.Run("takes short blocks for the last units", func(t *testing.T) {
 		u, y := r.sellForest(t, 1, "100"), new(tally)
 		ctx, detail := details(t.Context())
 		err := u.brain.AskStream(ctx, y.forestStream(t, 30, 0))
-		if err == nil || y.rows < 8 || !strings.Contains(detail("short blocks"), "units") {
+		if err == nil || y.rows < 8 || detail("upload block") != "<nil>" ||
+			!strings.Contains(detail("short blocks"), "units") {
 			t.Errorf("%d rows with the warning %q; %v", y.rows, detail("short blocks"), err)
 		}
+	})
+	t.Run("takes short blocks if the Plan fails", func(t *testing.T) {
+		wrong := func(b *blindtest.Brain) { b.LongFace.Linear = true }
+		u, y := r.sellBrain(t, blindtest.New(t, blindtest.WithForest(t), wrong), 1, "0.01", 30), new(tally)
+		if err := u.brain.AskStream(t.Context(), y.forestStream(t, 30, 0)); err != nil {
+			t.Fatal(err)
+		}
+		r.checkBooks(t, u, y.cost, "0.3")
 	})
 	t.Run("uploads none for a member without memory", func(t *testing.T) {
 		large := func(b *blindtest.Brain) { b.LongFace.Cost.Megabytes = 1e6 }

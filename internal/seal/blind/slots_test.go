@@ -85,7 +85,7 @@ func TestLongBlockStatesItsError(t *testing.T) {
 	}
 	b, y := longBlinder(params)
 	source, scores := seeded(2), worstOrder(b.projector())
-	for key := range 21 {
+	for key := range slowtest.Or(4, 21) {
 		secret := must(lattigo.GenerateSecret(b.params, source))
 		s := must(b.First(1024))
 		q := &Question{Zero: must(b.EncryptZero(secret, source)), Rows: s.rows, Long: true}

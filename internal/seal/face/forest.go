@@ -101,7 +101,7 @@ func forestCost(plan *fhe.Plan) Cost {
 	memory := max(2*cost.EncodedBytes+2*planmem.Keys(plan), cost.Peak+cost.Peak/8+working)
 	if plan.Params.Invariant() { // The Plan and its layout are large, and so is the answer.
 		const stepBytes, answerBytes = 1200, 36e6
-		memory = cost.Peak + int64(stepBytes*len(plan.Steps)+answerBytes*len(plan.Outputs)) + working
+		memory = cost.Peak + int64(stepBytes*len(plan.Steps)+answerBytes*len(plan.Outputs)) + 2*working
 	}
 	return Cost{
 		Megabytes: roundUp(memory/1e6+1, memoryBits),

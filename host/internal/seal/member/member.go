@@ -114,7 +114,7 @@ func Open(cfg Config) (_ *Member, err error) {
 		entries: make(map[abi.Digest]*entry), runner: newRunner(cfg.Run, cfg.Now, cfg.Log),
 		changed: make(chan struct{}, 1), runs: newRunTable(cfg.MemoryBytes / 4),
 	}
-	if m.runs.pinnedBytesMax = cfg.Run.MemoryBytes / 2; len(cfg.Authors) == 0 {
+	if m.runs.pinnedBytesMax = cfg.Run.MemoryBytes / 8; len(cfg.Authors) == 0 {
 		return m, nil
 	}
 	if err := disableCoreDumps(); err != nil {
@@ -145,7 +145,7 @@ type Stats struct {
 	Questions, Signatures, Refused uint64
 	// Loaded is the number of secrets in memory.
 	Loaded int
-	// RunBytes is the stated memory of the large runs that are in progress or have just ended.
+	// RunBytes is the stated memory of the large runs in progress.
 	RunBytes int64
 }
 

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"sync/atomic"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -53,7 +52,8 @@ func (m *Member) Run(
 	r, err := m.awaitRun(waiting, a, q, task)
 	switch {
 	case errors.Is(err, context.DeadlineExceeded) && wait > 0 && ctx.Err() == nil:
-		return &cerberusv1.RunResponse{Pending: true, Percent: m.runs.percent(a.charge.call)}, nil
+		percent := m.runs.forecast(a.charge.call).percent(m.cfg.Now())
+		return &cerberusv1.RunResponse{Pending: true, Percent: percent}, nil
 	case err != nil:
 		return nil, err
 	case r.err != nil && m.cfg.Serving.Err() != nil:
@@ -86,7 +86,7 @@ func (m *Member) awaitRun(
 		}
 		if m.runs.start(r, func(ctx context.Context) (outcome, error) {
 			defer a.release()
-			return m.work(ctx, a, q, task, &r.percent)
+			return m.work(ctx, a, q, task, r)
 		}) {
 			return r, m.runs.wait(ctx, r)
 		}
@@ -98,7 +98,7 @@ func (m *Member) awaitRun(
 // and inputs are read, because loading a key set costs as much as a run, even if the set is then
 // refused.
 func (m *Member) work(
-	ctx context.Context, a *admission, q *blind.Question, task worker.Task, percent *atomic.Uint32,
+	ctx context.Context, a *admission, q *blind.Question, task worker.Task, r *run,
 ) (o outcome, _ error) {
 	b, err := m.planOf(ctx, a, q)
 	if err != nil {
@@ -135,10 +135,13 @@ func (m *Member) work(
 		return o, err
 	}
 	defer done()
-	answer, err := b.answer(ctx, p, q, task, percent)
+	start := m.cfg.Now()
+	r.forecast.Store(&forecast{start, b.duration()})
+	answer, err := b.answer(ctx, p, q, task)
 	if err != nil {
 		return o, runRefusal(ctx, err)
 	}
+	b.took.Store(int64(m.cfg.Now().Sub(start)))
 	if o.sum, o.left = abi.SumDigest(answer), a.left; a.question.use == useAnswer {
 		o.answer = answer
 	}
@@ -205,11 +208,11 @@ func (b *sealedPlan) check(q *blind.Question, task worker.Task) error {
 
 // answer runs the Plan and blinds its outputs, which leave this function in no other form.
 func (b *sealedPlan) answer(
-	ctx context.Context, p *program, q *blind.Question, task worker.Task, percent *atomic.Uint32,
+	ctx context.Context, p *program, q *blind.Question, task worker.Task,
 ) (_ []byte, err error) {
 	var outputs [][]byte
 	if q.Long {
-		outputs, err = b.longOutputs(ctx, p, q, percent)
+		outputs, err = b.longOutputs(ctx, p, q)
 	} else {
 		outputs, err = p.worker.Outputs(ctx, task)
 	}

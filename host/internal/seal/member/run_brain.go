@@ -107,6 +107,8 @@ type sealedPlan struct {
 	blinder *blind.Blinder
 	// failed is set when a compilation has failed for a reason that a retry does not remove.
 	failed atomic.Bool
+	// took is the duration of the latest run.
+	took atomic.Int64
 }
 
 // A program is a compiled sealedPlan.

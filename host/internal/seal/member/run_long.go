@@ -1,11 +1,13 @@
 package member
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"sync/atomic"
+	"runtime"
+	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
@@ -16,8 +18,35 @@ import (
 	"github.com/cerberus-host/cerberus/internal/seal/face"
 )
 
-// progressStep is the precision of a run's progress, in percent.
-const progressStep = 5
+// stepTime is about the CPU time of one of the steps that a face states.
+const stepTime = 200 * time.Microsecond
+
+// duration predicts the time of a long block from the previous one, or else from its face.
+func (b *sealedPlan) duration() time.Duration {
+	return cmp.Or(time.Duration(b.took.Load()),
+		time.Duration(b.face.Cost.Steps)*stepTime/time.Duration(runtime.GOMAXPROCS(0)))
+}
+
+// A forecast is the start and the predicted duration of a run. Clients see its progress only by
+// this clock, because the pace of the real steps would show the structure of the trees.
+type forecast struct {
+	start    time.Time
+	duration time.Duration
+}
+
+// percent returns the progress at a time, or 0 if f is nil. It slows down after 90 %, so that it
+// still advances if the run takes longer.
+func (f *forecast) percent(now time.Time) uint32 {
+	const linear = 0.9
+	if f == nil {
+		return 0
+	}
+	done := max(0, float64(now.Sub(f.start))/float64(max(1, f.duration)))
+	if done > linear {
+		done = 1 - (1-linear)*linear/done
+	}
+	return uint32(100 * done)
+}
 
 // longRoom reports whether this member can run the long blocks of a face, which may be nil. The
 // text says why a client should not upload one now.
@@ -41,7 +70,7 @@ func (r *runner) longRoom(f *face.Face) (runs bool, refusal string) {
 // The steps read only the digits of the secret thresholds. So all inputs are opened and checked
 // first: otherwise a client could learn from a refusal which of them the Plan reads.
 func (b *sealedPlan) longOutputs(
-	ctx context.Context, p *program, q *blind.Question, percent *atomic.Uint32,
+	ctx context.Context, p *program, q *blind.Question,
 ) ([][]byte, error) {
 	plan := p.variant.Compiled.Plan
 	keys, err := b.loadKeys(ctx, p.engine, q.KeySet)
@@ -67,8 +96,7 @@ func (b *sealedPlan) longOutputs(
 	} else if err != nil {
 		return nil, fmt.Errorf("%w: %w", errFetch, err)
 	}
-	results, err := p.engine.plan.Run(ctx, keys, nil,
-		fhe.RunOptions{Inputs: inputs, Progress: progressOf(plan, percent)})
+	results, err := p.engine.plan.Run(ctx, keys, nil, fhe.RunOptions{Inputs: inputs})
 	outputs := make([][]byte, len(results))
 	for i := 0; i < len(results) && err == nil; i++ {
 		outputs[i], err = fhe.EncodeCiphertexts(plan.Params, results[i:i+1])
@@ -93,19 +121,4 @@ func (b *sealedPlan) loadKeys(
 		return nil, errKeys
 	}
 	return keys, nil
-}
-
-// progressOf returns a callback that stores the progress of a run. It weighs each step by its
-// approximate time and rounds coarsely, so that the progress says little more than a clock.
-func progressOf(plan *fhe.Plan, percent *atomic.Uint32) func(done int) {
-	const keySwitchWeight = 40
-	work := make([]int64, len(plan.Steps)+1)
-	for i, s := range plan.Steps {
-		if work[i+1] = work[i] + int64(s.Level+1); s.Op == fhe.StepRelin {
-			work[i+1] += keySwitchWeight * int64(s.Level+1)
-		}
-	}
-	return func(done int) {
-		percent.Store(uint32(100 * work[done] / work[len(plan.Steps)] / progressStep * progressStep))
-	}
 }

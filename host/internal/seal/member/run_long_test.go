@@ -92,7 +92,7 @@ func TestLongBlockHasItsOwnTurn(t *testing.T) {
 		if !slices.Equal(got, []bool{true, false, false, true, true}) {
 			t.Errorf("got %v", got)
 		}
-		must(b.runner.long.enqueue(abi.Address{1}, 1<<40))
+		must(b.runner.long.enqueue(abi.Address{1}, 2*time.Hour))
 		if _, err := b.runner.long.enqueue(abi.Address{2}, 1); reasonOf(err) != api.Busy {
 			t.Errorf("behind hours of work: got %v", err)
 		}
@@ -117,5 +117,14 @@ func TestLongAnswerStaysUntilItIsSent(t *testing.T) {
 	}
 	if !table.shrink() {
 		t.Error("the answer stays after it was sent")
+	}
+}
+
+func TestForecast(t *testing.T) {
+	f := &forecast{duration: 100 * time.Second}
+	for seconds, want := range map[time.Duration]uint32{-1: 0, 50: 50, 200: 95, 1e6: 99} {
+		if got := f.percent(f.start.Add(seconds * time.Second)); got != want {
+			t.Errorf("after %d s: got %d %%, want %d", seconds, got, want)
+		}
 	}
 }

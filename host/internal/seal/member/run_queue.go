@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"runtime"
 	"slices"
 	"sync"
 	"time"
@@ -20,14 +19,8 @@ import (
 // block of a forest. Long blocks have a turn of their own, so that they delay short ones only if
 // the memory does not suffice for both.
 
-const (
-	// queueStepsMax bounds the work of the long blocks that are ahead of a new one, for each core. It
-	// is about half an hour.
-	queueStepsMax = 18_000_000
-	// lingerTime is how long the memory of a run counts as in use after it, since the next block
-	// will reuse it.
-	lingerTime = time.Minute
-)
+// queueTimeMax bounds the predicted time of the long blocks that are ahead of a new one.
+const queueTimeMax = 30 * time.Minute
 
 // longRunsMax bounds the running and waiting calls for such runs.
 const longRunsMax = 4
@@ -85,7 +78,7 @@ func (b *sealedPlan) blocks() *blockQueue {
 // enqueue takes a place in the queue of long runs, if this is one.
 func (b *sealedPlan) enqueue(account abi.Address) (leave func(), err error) {
 	if q := b.blocks(); q == b.runner.long {
-		return q.enqueue(account, b.face.Cost.Steps)
+		return q.enqueue(account, b.duration())
 	} else if q != nil {
 		return q.enqueue(account, 0)
 	}
@@ -107,9 +100,9 @@ type blockQueue struct {
 	turn ctxmutex.Mutex
 
 	mu sync.Mutex
-	// blocks counts them, steps is their predicted work, and accounts has their callers.
+	// blocks counts them, work is their predicted time, and accounts has their callers.
 	blocks   int
-	steps    int64
+	work     time.Duration
 	accounts map[abi.Address]*accountQueue
 }
 
@@ -124,21 +117,20 @@ func newBlockQueue() *blockQueue {
 	return &blockQueue{turn: ctxmutex.New(), accounts: make(map[abi.Address]*accountQueue)}
 }
 
-func (q *blockQueue) enqueue(account abi.Address, steps int64) (leave func(), err error) {
+func (q *blockQueue) enqueue(account abi.Address, work time.Duration) (leave func(), err error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	own := cmp.Or(q.accounts[account], &accountQueue{turn: ctxmutex.New()})
-	if q.blocks == blocksMax || own.blocks == accountBlocksMax ||
-		q.steps > queueStepsMax*int64(runtime.GOMAXPROCS(0)) {
+	if q.blocks == blocksMax || own.blocks == accountBlocksMax || q.work > queueTimeMax {
 		return nil, api.Refuse(api.Busy, "", "this member already has %d blocks to answer, %d of them "+
 			"for this account", q.blocks, own.blocks)
 	}
-	q.accounts[account], q.blocks, q.steps = own, q.blocks+1, q.steps+steps
+	q.accounts[account], q.blocks, q.work = own, q.blocks+1, q.work+work
 	own.blocks++
 	return func() {
 		q.mu.Lock()
 		defer q.mu.Unlock()
-		q.blocks, q.steps = q.blocks-1, q.steps-steps
+		q.blocks, q.work = q.blocks-1, q.work-work
 		if own.blocks--; own.blocks == 0 {
 			delete(q.accounts, account)
 		}
@@ -181,7 +173,7 @@ func (b *sealedPlan) awaitTurn(ctx context.Context, a *admission) (done func(), 
 	}
 	r.runBytes.Add(bytes)
 	return func() {
-		time.AfterFunc(lingerTime, func() { r.runBytes.Add(-bytes) })
+		r.runBytes.Add(-bytes)
 		r.memory.Release(bytes)
 		unlock()
 	}, nil

@@ -43,9 +43,9 @@ type run struct {
 	account abi.Address
 	// call is that of the request that started the run.
 	call *cerberusv1.SealCall
-	// long marks a long block, and percent is its progress.
-	long    bool
-	percent atomic.Uint32
+	// long marks a long block. forecast is nil until the run has its turn.
+	long     bool
+	forecast atomic.Pointer[forecast]
 
 	// done is closed when outcome and err are set.
 	done    chan struct{}
@@ -124,6 +124,8 @@ func (t *runTable) finish(r *run) {
 		func(other *run) bool { return !other.pinned && other.account == r.account })
 	t.trim(answersMax-1, t.bytesMax-size, func(other *run) bool { return !other.pinned })
 	if r.pinned = r.long; r.pinned {
+		t.trim(accountBlocksMax-1, t.pinnedBytesMax-size,
+			func(other *run) bool { return other.pinned && other.account == r.account })
 		t.trim(answersMax-1, t.pinnedBytesMax-size, func(other *run) bool { return other.pinned })
 	}
 	t.stored = append(t.stored, r)
@@ -142,7 +144,7 @@ func (t *runTable) trim(count int, bytes int64, match func(*run) bool) {
 		switch {
 		case !match(r):
 			continue
-		case r.servings > 0:
+		case r.servings > 0 && !r.pinned:
 			sent = append(sent, r)
 		default:
 			unsent = append(unsent, r)
@@ -227,14 +229,14 @@ func (t *runTable) part(r *run, i int) []byte {
 	return r.outcome.answer[i*blind.PartBytes:][:blind.PartBytes]
 }
 
-// percent returns the progress of the run with an id.
-func (t *runTable) percent(id abi.Digest) uint32 {
+// forecast returns the forecast of the long block with an id, or nil.
+func (t *runTable) forecast(id abi.Digest) *forecast {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if r := t.runs[id]; r != nil {
-		return r.percent.Load()
+	if r := t.runs[id]; r != nil && r.long {
+		return r.forecast.Load()
 	}
-	return 0
+	return nil
 }
 
 // shrink evicts the answers that are not pinned, and reports whether there were any.
