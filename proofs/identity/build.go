@@ -39,6 +39,9 @@ func Build(plan *fhe.Plan, o Options) (*System, error) {
 		return nil, fmt.Errorf("%w: %s is a parameter set for bootstrapping, which has no proofs; "+
 			"check the result with a rerun", ErrBound, plan.Params)
 	}
+	if plan.Params.Invariant() {
+		return nil, fmt.Errorf("%w: the ring of %s has no proofs", ErrBound, plan.Params)
+	}
 	var s *System
 	var err error
 	// How many identities share a prime is known at the end: with many of them each one gets
