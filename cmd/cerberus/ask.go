@@ -47,6 +47,11 @@ func addGuestTime(c *cobra.Command, t *time.Duration) {
 	c.Flags().DurationVar(t, "guest-time", 0, "set the time and gas budget of encode and decode")
 }
 
+// addNoLongBlocks adds the flag of the commands that ask sealed Brains about tables.
+func addNoLongBlocks(c *cobra.Command, off *bool) {
+	c.Flags().BoolVar(off, "no-long-blocks", false, "ask sealed trees only in slower, short blocks")
+}
+
 // askFlags are the flags of ask.
 type askFlags struct {
 	client.OpenOptions
@@ -108,6 +113,7 @@ func newAsk(g *globals) *cobra.Command {
 	c.Flags().Var(authorFlag{&f.author}, "author", "address that must have signed the seal")
 	c.Flags().StringSliceVar(&f.controls, "controls", nil,
 		"hide known rows in a table and check them: `ROWS,SCORES`")
+	addNoLongBlocks(c, &f.NoLongBlocks)
 	groupFlags(c,
 		flagGroup{"Verification Flags", []string{"allow-development-setup", "accept-new"}},
 		flagGroup{"Table Flags", []string{
@@ -115,7 +121,8 @@ func newAsk(g *globals) *cobra.Command {
 		}},
 		flagGroup{"Library Flags", libraryOnly()},
 		flagGroup{
-			"Seal Flags (experimental)", append([]string{"author", "one-node", "controls"}, listOnly()...),
+			"Seal Flags (experimental)",
+			append([]string{"author", "one-node", "controls", "no-long-blocks"}, listOnly()...),
 		},
 	)
 	return c

@@ -191,6 +191,7 @@ func (t *tableRun) ask(
 		job.JournalDir = t.file.JournalDir()
 	}
 	job.OnAsked = func(done, _ int) { o.progress.rows(earlier+done, total) }
+	job.OnBlocks = func(done, _ int, status string) { o.progress.blocks(earlier+done, total, status) }
 	job.OnRows = func(rows []gateway.Row) error {
 		if f.out == "" {
 			o.progress.done()

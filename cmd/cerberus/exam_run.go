@@ -39,6 +39,8 @@ type grader struct {
 	data examData
 	rows rowFlags
 	pay  paymentFlags
+
+	noLongBlocks bool
 }
 
 func (f *grader) add(c *cobra.Command) {
@@ -47,6 +49,7 @@ func (f *grader) add(c *cobra.Command) {
 	c.Flags().StringVar(&f.rows.Label, "label", "", "column of expected answers (default: label)")
 	f.rows.addReading(c)
 	f.pay.add(c)
+	addNoLongBlocks(c, &f.noLongBlocks)
 }
 
 func (f *grader) openClassifier(ctx context.Context, o *opened, ref string) (*client.Brain, error) {
@@ -54,7 +57,8 @@ func (f *grader) openClassifier(ctx context.Context, o *opened, ref string) (*cl
 	if err != nil {
 		return nil, err
 	}
-	b, err := f.openBrain(ctx, o, ref, client.OpenOptions{Payment: payment})
+	options := client.OpenOptions{Payment: payment, NoLongBlocks: f.noLongBlocks}
+	b, err := f.openBrain(ctx, o, ref, options)
 	if err == nil && len(b.Manifest().Answer.Labels) == 0 {
 		return nil, usagef("an exam counts right labels, but %s answers none", plain(ref))
 	}
@@ -84,7 +88,8 @@ func (f *grader) grade(
 	}
 	o.progress.rows(0, len(table.List))
 	grade, err := o.gateway.Grade(ctx, b, gateway.Table{
-		Name: ref, Module: b.Module().String(), Read: table, OnAsked: o.progress.rows,
+		Name: ref, Module: b.Module().String(), Read: table,
+		OnAsked: o.progress.rows, OnBlocks: o.progress.blocks,
 	})
 	o.progress.rows(0, 0)
 	switch o.progress.done(); {

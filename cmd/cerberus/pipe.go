@@ -35,6 +35,7 @@ func newPipe(g *globals) *cobra.Command {
 	}
 	f.add(g, c)
 	f.addAccept(g, c)
+	addNoLongBlocks(c, &f.open.NoLongBlocks)
 	c.Flags().Var(authorFlag{&f.open.Author}, "author",
 		"ask only Brains and lists that this address has sealed")
 	// Not addWait: all commands share its variable, and a program needs an error at once.

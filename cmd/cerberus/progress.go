@@ -67,7 +67,7 @@ func (p *progress) pause(paused bool) { p.paused.Store(paused) }
 func (p *progress) event(e client.Event) {
 	if w, ok := gateway.WarningOf(e); ok && p.warnings != nil {
 		p.done()
-		fmt.Fprintln(p.warnings, "warning:", w.Text)
+		fmt.Fprintln(p.warnings, "warning:", plain(w.Text))
 		return
 	}
 	paused := p.paused.Load()
@@ -154,16 +154,18 @@ type tableProgress struct {
 	cost  typed.Amount
 	// busy reports that several blocks may be under way, whose phases would alternate.
 	busy bool
-	// log, if not nil, gets a line from time to time because there is no terminal.
-	log    io.Writer
-	logged time.Time
+	// log, if not nil, gets a line from time to time because there is no terminal. Unless logRows
+	// is set, it gets them only during long blocks.
+	log     io.Writer
+	logRows bool
+	logged  time.Time
 }
 
 // beginTable shows a table of which some rows are done. With log, a pipe gets its progress too.
 func (p *progress) beginTable(g *globals, done, total int, log bool) {
 	p.mu.Lock()
-	p.table = tableProgress{start: clock.System(), first: done, logged: clock.System()}
-	if log && p.out == nil && !g.quiet {
+	p.table = tableProgress{start: clock.System(), first: done, logged: clock.System(), logRows: log}
+	if p.out == nil && !g.quiet {
 		p.table.log = g.err
 	}
 	p.mu.Unlock()
@@ -195,17 +197,25 @@ func (t *tableProgress) text(done, total int, now time.Time) string {
 
 // rows shows how many rows of a table are done, also in front of later events. A total of 0 ends
 // that.
-func (p *progress) rows(done, total int) {
+func (p *progress) rows(done, total int) { p.blocks(done, total, "") }
+
+// blocks is [progress.rows] with the status of long blocks. The status displaces the bar, because a
+// line that wraps cannot be overwritten.
+func (p *progress) blocks(done, total int, status string) {
 	p.mu.Lock()
 	if p.prefix = ""; total > 0 {
 		t, now := &p.table, clock.System()
-		p.prefix = t.text(done, total, now) + "  "
-		if t.log != nil && now.Sub(t.logged) >= logInterval {
+		line := t.text(done, total, now)
+		if p.prefix = line + "  "; status != "" {
+			_, line, _ = strings.Cut(line+"; "+status, " ")
+			p.prefix = fmt.Sprintf("%.77s  ", line)
+		}
+		if t.log != nil && (t.logRows || status != "") && now.Sub(t.logged) >= logInterval {
 			t.logged = now
-			fmt.Fprintln(t.log, strings.TrimSpace(p.prefix))
+			fmt.Fprintln(t.log, line)
 		}
 	}
-	p.table.busy = total > 0 && !p.table.start.IsZero() && done > p.table.first
+	p.table.busy = status != "" || total > 0 && !p.table.start.IsZero() && done > p.table.first
 	p.mu.Unlock()
 	if total > 0 {
 		p.event(client.Event{})

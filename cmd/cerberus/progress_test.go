@@ -33,3 +33,19 @@ func TestProgressInPipe(t *testing.T) {
 		t.Errorf("got %q, want %q", &out, want)
 	}
 }
+
+func TestProgressOfLongBlocks(t *testing.T) {
+	var terminal, log, warnings strings.Builder
+	p := progress{out: &terminal, warnings: &warnings, table: tableProgress{log: &log}}
+	p.rows(0, 40000)
+	p.blocks(0, 40000, "run 40%, upload 12%")
+	p.event(client.Event{Phase: "encrypt"})
+	const want = "0 of 40000 rows; run 40%, upload 12%"
+	if !strings.HasSuffix(terminal.String(), "\x1b[K"+want+"  ") {
+		t.Errorf("the terminal got %q", &terminal)
+	}
+	p.event(client.Event{Phase: "short blocks", Detail: "no credit"})
+	if log.String() != want+"\n" || warnings.String() != "warning: no credit\n" {
+		t.Errorf("got the log %q and the warnings %q", &log, &warnings)
+	}
+}

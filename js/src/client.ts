@@ -41,12 +41,17 @@ export class Client implements AsyncDisposable {
   readonly #pipe: Pipe
   readonly #limit: string | undefined
 
-  private constructor({ program, budget, node, home, identity, ...flags }: ClientOptions) {
+  private constructor(options: ClientOptions) {
+    const { program, budget, node, home, identity, longBlocks = true, ...flags } = options
+    if (typeof longBlocks !== 'boolean') {
+      throw usageError('options', 'longBlocks must be true or false')
+    }
     // A restarted child gets the same settings, even if the directory or environment changed.
     const settings = {
       node: node && [node].flat().join(','),
       home: home && toPath(home),
       identity: identity && toPath(identity),
+      noLongBlocks: longBlocks ? undefined : true,
     }
     const args = ['pipe', ...toFlags({ ...settings, ...flags })]
     this.#limit = budget

@@ -29,6 +29,8 @@ export interface ClientOptions {
   acceptNew?: boolean | undefined
   /** Accept the word of one member of a seal, where a second one is absent. */
   oneNode?: boolean | undefined
+  /** Whether sealed trees may answer a table in long blocks; true by default. */
+  longBlocks?: boolean | undefined
   /** Ask only Brains and lists that this address has sealed, instead of pinning their authors. */
   author?: string | undefined
   /** How long a call waits for a node that is starting or has no leader, such as `10s`. */
@@ -69,8 +71,11 @@ export interface RowsOptions extends AskOptions {
   decimal?: '.' | ',' | undefined
   /** Fail with a `RowError` if a row is refused, where possible before anything is sent. */
   strict?: boolean | undefined
-  /** Receives the number of rows that are done, after each task or block. */
-  onProgress?: ((done: number, total: number) => void) | undefined
+  /**
+   * Receives the number of rows that are done, after each task or block. During long blocks it is
+   * also called with their status, such as `run 40%, upload 12%`.
+   */
+  onProgress?: ((done: number, total: number, status?: string) => void) | undefined
 }
 
 export interface PredictOptions extends Omit<RowsOptions, 'strict'> {

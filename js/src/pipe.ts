@@ -4,7 +4,7 @@ import { abortError, type CerberusError, NotAskedError, toError, usageError } fr
 import type { Budget, ErrorDetails, Screening, Sheet } from './results.js'
 
 /** The program's limit on the size of a call. */
-const callBytesMax = 64 << 20
+const callBytesMax = 256 << 20
 /** How many calls are in the program at once. It runs 16, and refuses more than 1,024. */
 const sentCallsMax = 64
 /** How long an aborted call waits for its reply, which can hold results that were paid for. */
@@ -26,7 +26,7 @@ interface Message {
 /** The receiver of a call's events. */
 export interface Stream {
   onText?(text: string): void
-  onProgress?: ((done: number, total: number) => void) | undefined
+  onProgress?: ((done: number, total: number, status?: string) => void) | undefined
   /** Set by the pipe to a function that cancels the call if it is still open. */
   cancel?: () => void
 }
@@ -72,7 +72,7 @@ export class Pipe {
       const id = ++this.#lastID
       const line = `${toJSON({ ...fields, id, do: name })}\n`
       if (Buffer.byteLength(line) > callBytesMax) {
-        throw usageError('request', 'the call is larger than 64 MiB; split it into several')
+        throw usageError('request', 'the call is larger than 256 MiB; split it into several')
       }
       const call = { id, line, signal, stream, resolve, reject }
       if (stream) stream.cancel = () => this.#cancel(call)
@@ -133,6 +133,8 @@ export class Pipe {
       }
       if (message.event === 'progress') {
         call.stream?.onProgress?.(message.done ?? 0, message.total ?? 0)
+      } else if (message.event === 'blocks') {
+        call.stream?.onProgress?.(message.done ?? 0, message.total ?? 0, message.text)
       }
       return
     }

@@ -148,7 +148,7 @@ test('a request that JSON would change or cannot hold is refused', async (t) => 
   assert.equal(error.values.field, 'age')
   await failure(client.ask('medical', undefined as never), UsageError, 'request')
   await failure(client.rows('medical', [new Date()]), UsageError, 'request')
-  await failure(client.ask('sentiment', 'x'.repeat(64 << 20)), UsageError, 'request')
+  await failure(client.ask('sentiment', 'x'.repeat(256 << 20)), UsageError, 'request')
   await failure(client.find('', { ...{ limmit: 1 }, limit: 1 }), UsageError, 'protocol')
 })
 

@@ -5,7 +5,7 @@ import { homedir } from 'node:os'
 import { test } from 'node:test'
 import { cerberus, failure, write } from './project.js'
 
-const { AbortError, Client, ProcessError, UnreachableError } = cerberus
+const { AbortError, Client, ProcessError, UnreachableError, UsageError } = cerberus
 
 const program = write(
   'scripted.cjs',
@@ -25,6 +25,10 @@ require('node:readline').createInterface(process.stdin).on('line', (line) => {
     case 'echo':
       send({ id, event: 'unknown' })
       return send({ id, result: { call, canceled, long: '😴'.repeat(12000) }, unknown: true })
+    case 'blocks':
+      send({ id, event: 'blocks', total: 9, text: 'run 40%' })
+      send({ id, event: 'progress', done: 9, total: 9 })
+      return send({ id, result: { rows: [], ignored: process.argv.slice(3) } })
     case 'dies':
       send({ id, event: 'budget', budget: { left: '0.7' } })
       return process.kill(process.pid, 'SIGKILL')
@@ -92,4 +96,13 @@ test('a leading ~ in a path is the home directory', async () => {
   await using client = await Client.open({ program })
   const echoed = await client.register('~/a.wasm', { ...{ name: 'echo' }, brain: 1 })
   assert.equal(Reflect.get(echoed, 'call').file, `${homedir()}/a.wasm`)
+})
+
+test('long blocks report their status, and can be turned off', async () => {
+  await using client = await Client.open({ program, longBlocks: false })
+  const calls: string[] = []
+  const sheet = await client.rows('blocks', [{}], { onProgress: (...a) => calls.push(a.join()) })
+  assert.deepEqual(calls, ['0,9,run 40%', '9,9'])
+  assert.deepEqual(sheet.ignored, ['--no-long-blocks=true'])
+  await failure(Client.open({ program, longBlocks: 'false' as never }), UsageError, 'options')
 })

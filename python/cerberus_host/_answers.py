@@ -53,6 +53,11 @@ def frame_of(answers: Sequence[Answer | Exception], like: Any, *, coerced: bool)
     return frame
 
 
+def answered(answers: Sequence[Answer | Exception]) -> dict[int, Answer]:
+    """Return the rows that have an answer, by their position."""
+    return {i: answer for i, answer in enumerate(answers) if isinstance(answer, Answer)}
+
+
 def unused(name: str, taken: set[str]) -> str:
     """Return a name, with the first suffix such as " (2)" that makes it a new one."""
     candidates = (f"{name} ({i})" if i > 1 else name for i in range(1, len(taken) + 2))

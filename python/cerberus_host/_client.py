@@ -11,7 +11,7 @@ from decimal import Decimal
 from typing import Any, Literal, Protocol, Self, TypeAlias, TypedDict, Unpack, overload
 
 from cerberus_host._advice import ANSWERED_ROWS, BUDGET_OF_COPY, PARTIAL_ROWS, call_error
-from cerberus_host._answers import frame_of, warn
+from cerberus_host._answers import answered, frame_of, warn
 from cerberus_host._controls import Controls, control_fields
 from cerberus_host._errors import (
     CerberusError,
@@ -22,7 +22,7 @@ from cerberus_host._errors import (
     row_error,
 )
 from cerberus_host._lists import frame_of_screening, has_time, read_key, read_keys
-from cerberus_host._model import Errors, Model
+from cerberus_host._model import Errors, Model, checked_errors
 from cerberus_host._options import amount, path, seconds, switch
 from cerberus_host._pipe import Message, Session
 from cerberus_host._process import StrPath, find_program, run_command
@@ -43,14 +43,11 @@ from cerberus_host._results import (
     read_screening,
 )
 from cerberus_host._scorer import stop_scorers
-from cerberus_host._tables import Table, plain, read_table, reject_lazy
+from cerberus_host._tables import LONG_BLOCK_ROWS, Table, plain, read_table, reject_lazy
 
 Amount: TypeAlias = str | int | float | Decimal
 Request: TypeAlias = str | Mapping[str, Any]
 Messages: TypeAlias = str | Sequence[Mapping[str, str]]
-
-# The most cells of one call, and those of each call for a longer table.
-CELLS_MAX, PART_CELLS = 4 << 20, 1 << 19
 
 
 class Frame(Protocol):
@@ -119,6 +116,7 @@ class Client:
         allow_development_setup: bool = False,
         accept_new: bool = False,
         one_node: bool = False,
+        long_blocks: bool = True,
         author: str | None = None,
         wait: float | None = None,
         timeout: float | None = None,
@@ -144,6 +142,7 @@ class Client:
             allow_development_setup: Accept proofs under an insecure development setup.
             accept_new: Accept a Brain, node or cluster that changed since its first use.
             one_node: Accept the word of one member of a seal, where a second one is absent.
+            long_blocks: Let sealed trees answer a table in long blocks, which are much faster.
             author: Ask only Brains and lists that this address has sealed. By default the author
                 of each seal is pinned at first use.
             wait: The seconds that a call waits for a node that is starting or has no leader.
@@ -163,6 +162,7 @@ class Client:
             "allow-development-setup": "true" if allow_development_setup else None,
             "accept-new": "true" if accept_new else None,
             "one-node": "true" if one_node else None,
+            "no-long-blocks": None if switch("long_blocks", long_blocks) else "true",
             "author": author,
             "wait": None if wait is None else f"{seconds('wait', wait):f}s",
         }
@@ -453,9 +453,18 @@ class Client:
         call = {"do": "rows", "name": name, **fields} | ({"progress": True} if is_watched() else {})
         with closing(self._exchange(call)) as messages, Bar(name) as bar:
             while "event" in (message := next(messages)):
-                if message["event"] == "progress":
-                    bar.show(message["done"], message["total"])
+                if message["event"] in ("progress", "blocks"):
+                    bar.show(message.get("done", 0), message["total"], message.get("text", ""))
             return message["result"]
+
+    def _long_block(self, name: str, fields: Mapping[str, Any]) -> int:
+        """Return the rows that fill a long block in a call of "rows", or 0 if it can have none."""
+        if not (fields.get("long_blocks", True) and fields.get("together", True)):
+            return 0
+        rows: int = self._call("blocks", name=name, module=fields.get("module"))["rows"]
+        if rows < LONG_BLOCK_ROWS:
+            return 0
+        return rows - rows // 32 if "controls" in fields else rows
 
     def _rows(
         self, name: str, table: Table, errors: Errors, *, quiet: bool = False, **fields: Any
@@ -463,14 +472,18 @@ class Client:
         checked_errors(errors)
         if not table.index:
             return []
-        if len(table.index) * len(table.columns) > CELLS_MAX:
-            return self._long_rows(name, table, errors, quiet=quiet, **fields)
+        if table.exceeds_call():
+            size = table.part_rows(self._long_block(name, fields))
+            if size < len(table.index):
+                return self._long_rows(name, table, size, errors, quiet=quiet, **fields)
         call = {"table": table.text(), "strict": errors == "raise", "language": self._language}
         try:
             sheet = self._sheet(name, fields | call)
         except CerberusError as error:
-            if error.code == "too_large" and len(table.index) > 1:
-                return self._long_rows(name, table, errors, quiet=quiet, **fields)
+            cause = error.values.get("kind") if error.code == "input" else error.code
+            if cause == "too_large" and len(table.index) > 1:
+                size = table.part_rows(self._long_block(name, fields), refused=True)
+                return self._long_rows(name, table, size, errors, quiet=quiet, **fields)
             if error.code != "row_refused":
                 if error.partial:
                     text = str(error).rstrip(".")
@@ -491,10 +504,9 @@ class Client:
         ]
 
     def _long_rows(
-        self, name: str, table: Table, errors: Errors, **options: Any
+        self, name: str, table: Table, size: int, errors: Errors, **options: Any
     ) -> list[Answer | RowError]:
         """Ask about a table that exceeds one call, in parts. A refused row ends none of them."""
-        size = max(1, min(len(table.index) // 2, PART_CELLS // len(table.columns)))
         answers: list[Answer | RowError] = []
         checked = 0
         try:
@@ -526,11 +538,6 @@ class Client:
             other._flags = [*self._flags, f"--max-price={price:f}"]
         other._limit, other._own = budget, Session(self._program, other._flags, budget)
         return other
-
-
-def answered(answers: Sequence[Answer | RowError]) -> dict[int, Answer]:
-    """Return the rows that have an answer, by their position."""
-    return {i: answer for i, answer in enumerate(answers) if isinstance(answer, Answer)}
 
 
 class ChatStream:
@@ -573,13 +580,6 @@ class ChatStream:
     def close(self) -> None:
         """Cancel the call if it is still open."""
         self._messages.close()
-
-
-def checked_errors(errors: Errors) -> Errors:
-    """Return the option errors, if it is valid."""
-    if errors not in ("raise", "coerce"):
-        raise UsageError(f'errors must be "raise" or "coerce", not {errors!r}')
-    return errors
 
 
 default = Client()

@@ -12,7 +12,7 @@ from cerberus_host._answers import warn
 from cerberus_host._controls import control_fields
 from cerberus_host._errors import RowError, UsageError
 from cerberus_host._labels import quote, unquote
-from cerberus_host._options import amount
+from cerberus_host._options import amount, switch
 from cerberus_host._results import Answer, Description, Estimate
 from cerberus_host._scorer import Scorer
 from cerberus_host._tables import Table, cell, native, read_table
@@ -34,8 +34,9 @@ class Model:
     The model stays with the version of the Brain that was active when it was created.
     """
 
-    # Models that an earlier release has pickled lack the attribute.
+    # Models that an earlier release has pickled lack these attributes.
     _controls: Mapping[str, str] = {}
+    _long_blocks = True
 
     def __init__(
         self,
@@ -89,9 +90,7 @@ class Model:
         VerificationError if a hidden row gets another score. Controls cost as much as other rows.
         """
         other = copy(self)
-        other._controls = control_fields(
-            (X, scores), lambda rows: self._select(read_table(rows, self._columns))
-        )
+        other._controls = control_fields((X, scores), self._read)
         return other
 
     def estimate(self, X: Any) -> Estimate:
@@ -131,15 +130,22 @@ class Model:
         ]
         return matrix(rows, len(labels))
 
-    def scorer(self, *, keep: Sequence[str] = (), budget: "Amount | None" = None) -> Scorer:
+    def scorer(
+        self, *, keep: Sequence[str] = (), budget: "Amount | None" = None, long_blocks: bool = True
+    ) -> Scorer:
         """Return a function for tables of any length, which Spark and Dask can send to workers.
 
         keep names columns to copy to the result, such as an identifier. With a budget, each process
         that uses the scorer starts one client, which may spend that many units at no more than the
         current price. Without one, only this process can pay, from the budget of its client.
+        Long blocks are used unless long_blocks is false, here or in the client.
         """
         limit = None if budget is None else amount("budget", budget)
-        return Scorer(self, [keep] if isinstance(keep, str) else keep, limit)
+        model = self
+        if not switch("long_blocks", long_blocks):
+            model = copy(self)
+            model._long_blocks = False
+        return Scorer(model, [keep] if isinstance(keep, str) else keep, limit)
 
     def score(self, X: Any, y: Any, sample_weight: Any = None) -> float:
         """Return a classifier's accuracy or a regressor's R². This needs scikit-learn."""
@@ -164,13 +170,18 @@ class Model:
             return Tags("classifier", TargetTags(required=True), classifier_tags=ClassifierTags())
         return Tags("regressor", TargetTags(required=True), regressor_tags=RegressorTags())
 
+    def _fields(self) -> dict[str, Any]:
+        """Return the fields that all calls of "rows" share."""
+        fields: dict[str, Any] = {"module": self.description.module, **self._controls}
+        return fields if self._long_blocks else fields | {"long_blocks": False}
+
+    def _read(self, X: Any) -> Table:
+        return self._select(read_table(X, self._columns))
+
     def _answers(self, X: Any, errors: Errors, *, quiet: bool) -> list[Answer | RowError]:
-        name, module = self.description.name, self.description.module
-        table = self._select(read_table(X, self._columns))
+        name = self.description.name
         try:
-            return self.client._rows(
-                name, table, errors, quiet=quiet, module=module, **self._controls
-            )
+            return self.client._rows(name, self._read(X), errors, quiet=quiet, **self._fields())
         finally:
             if (price := self.client._risen.get(name, 0)) > self.description.price:
                 self.description = replace(self.description, price=Decimal(price))
@@ -225,6 +236,13 @@ class Model:
         if self._numbered:
             return {f"x{i}": column for i, column in enumerate(columns)}
         return dict(zip(self._columns, columns, strict=True))
+
+
+def checked_errors(errors: Errors) -> Errors:
+    """Return the option errors, if it is valid."""
+    if errors not in ("raise", "coerce"):
+        raise UsageError(f'errors must be "raise" or "coerce", not {errors!r}')
+    return errors
 
 
 def choose_variant(description: Description, fixed: Mapping[str, Any]) -> Mapping[str, Any]:

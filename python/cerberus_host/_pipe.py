@@ -22,7 +22,7 @@ from cerberus_host._results import read_partial
 
 Message: TypeAlias = dict[str, Any]
 
-CALL_BYTES_MAX = 64 << 20
+CALL_BYTES_MAX = 256 << 20
 EXIT_USAGE = 2
 # Seconds to wait for the reply to a canceled call.
 CANCEL_WAIT = 2

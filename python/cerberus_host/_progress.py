@@ -31,11 +31,14 @@ class Bar:
         if self._shown:
             print(f"\r{' ' * self._shown}\r", end="", file=sys.stderr, flush=True)
 
-    def show(self, done: int, total: int) -> None:
-        """Draw the bar for the rows that are done."""
+    def show(self, done: int, total: int, status: str = "") -> None:
+        """Draw the bar for the rows that are done, with the status of any long blocks."""
         if time.monotonic() - self._began < DELAY:
             return
         filled = WIDTH * done // total
         line = f"{self._name} [{'#' * filled}{'.' * (WIDTH - filled)}] {done} of {total} rows"
+        if status:  # It displaces the bar, because a line that wraps cannot be overwritten.
+            line = f"{self._name} {done} of {total} rows; {status}"
+        line = line.ljust(self._shown)
         self._shown = len(line)
         print(f"\r{line}", end="", file=sys.stderr, flush=True)

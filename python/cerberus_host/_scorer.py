@@ -11,18 +11,18 @@ from copy import copy
 from decimal import Decimal
 from typing import TYPE_CHECKING, Any
 
-from cerberus_host._answers import unused
+from cerberus_host._answers import answered, unused
 from cerberus_host._errors import CerberusError, RowError, UsageError
 from cerberus_host._frames import column_names, is_arrow
 from cerberus_host._results import Answer
-from cerberus_host._tables import reject_lazy
+from cerberus_host._tables import Table, join, reject_lazy
 
 if TYPE_CHECKING:
     from cerberus_host._client import Client
     from cerberus_host._model import Model
 
-# The number of batches that are asked about at once. The second keeps the members busy while the
-# caller works on the answers to the first.
+# The number of batches or long blocks that are asked about at once. The second keeps the members
+# busy while the caller works on the answers to the first.
 BATCHES_AT_ONCE = 2
 
 # The client of each scorer with a budget, by process and scorer. It outlives the copies of the
@@ -95,57 +95,98 @@ class Scorer:
 
     def __call__(self, frame: Any) -> Any:
         """Return the kept columns of a table and its scores, as a table of the same library."""
-        return self._frame(frame, self._ask(frame))
+        return self._frame(frame, self._ask(self._read(frame)))
 
     def batches(self, source: Iterable[Any]) -> Iterator[Any]:
         """Yield the result for each table of an iterable, in order, in constant memory.
 
         The next table is scored while the caller has the last one. If a call fails, the error's
         `partial` has the answers that were not yielded, by their position among all rows.
+
+        For a model with long blocks, the rows of consecutive tables are gathered into full blocks.
+        The source is then read up to three blocks ahead of the results.
         """
-        running: deque[tuple[Any, Future[list[Answer | RowError]]]] = deque()
-        tables, position = iter(source), 0
+        running: deque[tuple[int, Future[list[Answer | RowError]]]] = deque()
+        # These tables were read but not yielded, and their first rows have these answers.
+        frames: deque[Any] = deque()
+        answers: deque[Answer | RowError] = deque()
+        parts, position = self._parts(source, frames), 0
         failure: Exception | None = None
 
         def fill() -> None:
             nonlocal failure
             while not failure and len(running) < BATCHES_AT_ONCE:
                 try:
-                    frame = next(tables)
+                    part = next(parts)
                 except Exception as error:  # The batches before it may have been paid for.
                     failure = error
                 else:
-                    running.append((frame, pool.submit(self._ask, frame)))
+                    running.append((len(part.index), pool.submit(self._ask, part)))
 
         with ThreadPoolExecutor(BATCHES_AT_ONCE, "cerberus batches") as pool:
             fill()
             while running:
                 try:
-                    answers = running[0][1].result()
+                    answers += running[0][1].result()
                 except CerberusError as error:
-                    error.partial = remaining_answers(running, position)
+                    held = {position + i: a for i, a in answered(answers).items()}
+                    error.partial = held | remaining_answers(running, position + len(answers))
                     raise
-                frame, _ = running.popleft()
+                running.popleft()
                 fill()
-                position += len(answers)
-                yield self._frame(frame, answers)
+                while frames and (rows := len(frames[0])) <= len(answers):
+                    position += rows
+                    yield self._frame(frames.popleft(), [answers.popleft() for _ in range(rows)])
         if failure and not isinstance(failure, StopIteration):
             raise failure
 
-    def _ask(self, frame: Any) -> list[Answer | RowError]:
+    def _parts(self, source: Iterable[Any], frames: deque[Any]) -> Iterator[Table]:
+        """Yield the rows of each call, and append the tables that they come from to `frames`."""
+        about = self._model.description
+        block = None if about.sealed else 0
+        held: list[Table] = []
+        count = 0
+        try:
+            for frame in source:
+                table = self._read(frame)
+                if block is None and table.index:
+                    block = self._client()._long_block(about.name, self._model._fields())
+                frames.append(frame)
+                if not block:
+                    yield table
+                    continue
+                start, end = 0, len(table.index)
+                for stop in range(block - count, end + 1, block):
+                    yield join([*held, table.part(start, stop)])
+                    held, start = [], stop
+                held.append(table.part(start, end))
+                count = (count + end) % block
+        except Exception:
+            yield join(held)  # The tables before the error still get their results.
+            raise
+        yield join(held)
+
+    def _read(self, frame: Any) -> Table:
         reject_lazy(frame)
         if not hasattr(frame, "columns"):
             raise UsageError(f"expected a DataFrame or an Arrow batch, not {type(frame).__name__}")
         if missing := [name for name in self._keep if name not in column_names(frame)]:
             raise UsageError(f"the table lacks the columns {missing} of keep", "input")
+        return self._model._read(frame)
+
+    def _client(self) -> "Client":
+        model, key = self._model, (os.getpid(), self._token)
+        if self._budget is None:
+            return model.client
+        with clients_lock:
+            if key not in clients:
+                clients[key] = model.client._copy(self._budget, model.description.price)
+            return clients[key]
+
+    def _ask(self, table: Table) -> list[Answer | RowError]:
         model = copy(self._model)
-        if self._budget is not None:
-            with clients_lock:
-                key = os.getpid(), self._token
-                if key not in clients:
-                    clients[key] = model.client._copy(self._budget, model.description.price)
-                model.client = clients[key]
-        return model.answers(frame, errors="coerce")
+        model.client = self._client()
+        return model.answers(table, errors="coerce")
 
     def _value(self, answer: Answer | RowError, name: str, is_number: bool) -> str | float | None:
         if not isinstance(answer, Answer):
@@ -189,13 +230,13 @@ class Scorer:
 
 
 def remaining_answers(
-    running: Iterable[tuple[Any, Future[list[Answer | RowError]]]], position: int
+    running: Iterable[tuple[int, Future[list[Answer | RowError]]]], position: int
 ) -> dict[int, Answer]:
-    """Wait for some batches, and return their answers by position, counted from `position`."""
+    """Wait for some calls, and return their answers by position, counted from `position`."""
     found: dict[int, Answer] = {}
-    for frame, call in running:
+    for rows, call in running:
         error = call.exception()
         answers = getattr(error, "partial", {}) if error else dict(enumerate(call.result()))
         found |= {position + i: a for i, a in answers.items() if isinstance(a, Answer)}
-        position += len(frame)
+        position += rows
     return found

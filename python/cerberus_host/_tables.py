@@ -6,10 +6,17 @@ from collections.abc import Hashable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from decimal import Decimal
 from numbers import Real
+from operator import add
 from typing import Any
 
 from cerberus_host._errors import UsageError
 from cerberus_host._frames import collect_advice, column_names, column_values
+
+LONG_BLOCK_ROWS = 1 << 14
+# The most cells of one call, and those of each call for a longer table.
+CELLS_MAX, PART_CELLS = 4 << 20, 1 << 19
+# The most long blocks of one call, and the most cells if it has several.
+PART_BLOCKS, PART_BLOCKS_CELLS = 4, 7 << 20
 
 
 @dataclass(frozen=True)
@@ -25,20 +32,45 @@ class Table:
         columns = {name: column[start:stop] for name, column in self.columns.items()}
         return Table(columns, self.index[start:stop], self.named)
 
+    def exceeds_call(self) -> bool:
+        """Report whether the table may have to be asked in parts."""
+        return len(self.index) * len(self.columns) > CELLS_MAX
+
+    def part_rows(self, block: int, *, refused: bool = False) -> int:
+        """Return the rows of each call, given those of a long block or 0.
+
+        If the table was refused as too large, the result is below its length.
+        """
+        rows, width = len(self.index), len(self.columns)
+        if not block:
+            return max(1, min(rows // 2, PART_CELLS // width))
+        if refused:
+            return block if rows > block else (rows + 1) // 2
+        return block * max(1, min(PART_BLOCKS, PART_BLOCKS_CELLS // (block * width)))
+
     def text(self) -> str:
         """Return the rows as JSON Lines, in which no separator or decimal mark is guessed."""
         encode = json.JSONEncoder(ensure_ascii=False).encode
 
         def literal(value: Any) -> str:
+            if type(value) is int or (type(value) is float and math.isfinite(value)):
+                return repr(value)  # The encoder returns the same, many times more slowly.
             # A Decimal keeps its digits, with which the exporter has recorded a category.
             exact = isinstance(value, Decimal) and value.is_finite()
             return str(value) if exact else encode(cell(value))
 
-        columns = (
-            [f"{key}: {literal(value)}" for value in column]
-            for key, column in zip(map(encode, self.columns), self.columns.values(), strict=True)
-        )
-        return "\n".join("{" + ", ".join(row) + "}" for row in zip(*columns, strict=True))
+        keys = [f"{encode(name)}: " for name in self.columns]
+        rows = zip(*self.columns.values(), strict=True)
+        return "\n".join("{" + ", ".join(map(add, keys, map(literal, row))) + "}" for row in rows)
+
+
+def join(tables: Sequence[Table]) -> Table:
+    """Return the rows of named tables, of which all but the empty ones have the same columns."""
+    columns: dict[str, list[Any]] = {}
+    for table in tables:
+        for name, column in table.columns.items() if table.index else ():
+            columns.setdefault(name, []).extend(column)
+    return Table(columns, [label for table in tables for label in table.index], named=True)
 
 
 def read_table(data: Any, wanted: Sequence[str] = ()) -> Table:
@@ -46,6 +78,8 @@ def read_table(data: Any, wanted: Sequence[str] = ()) -> Table:
 
     Of a DataFrame that has all the wanted columns, only those are read.
     """
+    if isinstance(data, Table):
+        return data
     reject_lazy(data)
     if hasattr(data, "columns"):
         names = column_names(data)

@@ -114,13 +114,14 @@ func (g *Gateway) Forget(ref string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	delete(g.brains, ref)
+	g.short = nil
 }
 
 // AllowDevelopmentSetup accepts proofs under a development setup from now on.
 func (g *Gateway) AllowDevelopmentSetup() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.development = true
+	g.development, g.short = true, nil
 	clear(g.brains) // an open Brain keeps its options
 }
 

@@ -38,9 +38,9 @@ type Gateway struct {
 	chat    *ChatSlot
 	lists   openLists
 	// prices has the result of [Gateway.knownPrice] by name.
-	prices sync.Map
+	prices *sync.Map
 	// expiries has the last day of each seal whose expiry was announced, by name.
-	expiries sync.Map
+	expiries *sync.Map
 
 	mu     sync.Mutex
 	brains map[string]*slot
@@ -49,6 +49,8 @@ type Gateway struct {
 	libraries map[string]openLibrary
 	// development reports that [Gateway.AllowDevelopmentSetup] was called.
 	development bool
+	// short is the result of [Gateway.WithoutLongBlocks], or nil.
+	short *Gateway
 }
 
 // New returns a Gateway that asks through c. It contacts no node.
@@ -63,6 +65,7 @@ func New(c *client.Client, o Options) (*Gateway, error) {
 	o.Language = cmp.Or(o.Language, "en")
 	return &Gateway{
 		client: c, options: o, budget: b, chat: NewChatSlot(),
+		prices: new(sync.Map), expiries: new(sync.Map),
 		brains: make(map[string]*slot), libraries: make(map[string]openLibrary),
 	}, nil
 }

@@ -5,13 +5,18 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"io"
 	"iter"
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway/csvask"
+	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 )
+
+// wideRowsMax bounds the rows of a [Table.Data] that is too large for [client.Brain.ReadRows].
+const wideRowsMax = 1 << 17
 
 // A Table is many requests to one Brain.
 type Table struct {
@@ -44,6 +49,9 @@ type Table struct {
 	Controls *Controls
 	// OnAsked, if not nil, receives the number of rows that are done after each task or block.
 	OnAsked func(done, total int)
+	// OnBlocks, if not nil, receives that number with the status of the long blocks that are under
+	// way, such as "run 40%, upload 12%". It is called on other goroutines, but never concurrently.
+	OnBlocks func(done, total int, status string)
 	// Closing Stop ends the call with [context.Canceled] after the running tasks or blocks.
 	// Canceling the context would lose their answers, which may have been paid for.
 	Stop <-chan struct{}
@@ -100,7 +108,7 @@ func (g *Gateway) Rows(ctx context.Context, t Table) (*Sheet, error) {
 	var sheet *Sheet
 	var paid typed.Amount
 	err := g.withBrain(ctx, t.Name, t.Module, func(b *client.Brain) (bool, error) {
-		table, err := t.read(b)
+		table, err := t.read(ctx, b)
 		if err != nil {
 			return false, err
 		}
@@ -154,11 +162,15 @@ func CanShare(b *client.Brain) bool {
 	return !b.Manifest().IsLanguage() && (!b.Sealed() || b.HasBlocks())
 }
 
-func (t *Table) read(b *client.Brain) (table *client.Rows, err error) {
+func (t *Table) read(ctx context.Context, b *client.Brain) (table *client.Rows, err error) {
 	if table = t.Read; table == nil {
 		options := t.Options
 		options.Together = options.Together && CanShare(b)
-		if table, err = b.ReadRows(bytes.NewReader(t.Data), options); err != nil {
+		table, err = b.ReadRows(bytes.NewReader(t.Data), options)
+		if e, ok := errors.AsType[*ingest.InputError](err); ok && e.Code == ingest.CodeTooLarge &&
+			bytes.HasPrefix(t.Data, []byte("{")) && bytes.Count(t.Data, []byte("\n")) <= wideRowsMax {
+			return t.readWide(ctx, b, options)
+		} else if err != nil {
 			return nil, err
 		}
 	}
@@ -166,6 +178,31 @@ func (t *Table) read(b *client.Brain) (table *client.Rows, err error) {
 		if t.Strict && row.Err != nil {
 			return nil, rowError(i, row.Line, row.Err)
 		}
+	}
+	return table, nil
+}
+
+// readWide opens JSON Lines as a stream, because even one long block of a wide table exceeds the
+// limits of [client.Brain.ReadRows]. It too finds errors before a row is paid for.
+func (t *Table) readWide(
+	ctx context.Context, b *client.Brain, options client.RowOptions,
+) (*client.Rows, error) {
+	open := func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(t.Data)), nil }
+	table, err := b.OpenRows(ctx, client.RowSource{Open: open}, options)
+	if err != nil {
+		return nil, err
+	} else if table.Err() != nil || !t.Strict {
+		return table, table.Err()
+	}
+	i := 0
+	for row, err := range table.All(0) {
+		if err = cmp.Or(err, row.Err); err == nil {
+			_, err = b.PublicArguments(row.Request)
+		}
+		if err != nil {
+			return nil, rowError(i, row.Line, err)
+		}
+		i++
 	}
 	return table, nil
 }
@@ -211,13 +248,11 @@ func (t *Table) tasks(ctx context.Context, b *client.Brain, table *client.Rows) 
 func (t *Table) ask(
 	ctx context.Context, b *client.Brain, r *reservation, table *client.Rows, sheet *Sheet,
 ) error {
-	words, s, shown := b.About(t.Language), t.stream(table), 0
+	words, s := b.About(t.Language), t.stream(table)
+	progress := &tableProgress{table: t, total: s.Count}
 	s.OnProgress = func(done int) {
 		r.left.Store(int64(s.Count - done))
-		if done > shown && t.OnAsked != nil {
-			shown = done
-			t.OnAsked(done, s.Count)
-		}
+		progress.asked(done)
 	}
 	s.OnAnswers = func(answers []client.RowAnswer) (err error) {
 		rows := make([]Row, len(answers))
@@ -236,7 +271,7 @@ func (t *Table) ask(
 		}
 		return err
 	}
-	return b.AskStream(ctx, s)
+	return b.AskStream(client.WithEvents(ctx, progress.event), s)
 }
 
 // add counts the next row, and adds its price to the sum.

@@ -5,11 +5,13 @@ import (
 	"errors"
 	"math"
 	"net/http"
+	"strings"
 	"testing"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
 func table(rows string, together bool) gateway.Table {
@@ -211,5 +213,40 @@ func TestJournalRepeatsTasksForFree(t *testing.T) {
 	if len(sheet.Rows) != 3 || sheet.Price != "0.1" || r.submits.Load() != 4 ||
 		r.charged() != r.amount("0.1") {
 		t.Errorf("%d submissions cost %s: %+v", r.submits.Load(), r.charged(), sheet)
+	}
+}
+
+func TestWithoutLongBlocksSharesBudget(t *testing.T) {
+	t.Parallel()
+	r := newRig(t)
+	g := r.gateway(gateway.Options{Budget: "0.05"})
+	_, err := g.WithoutLongBlocks().Rows(t.Context(), table("a\n", true))
+	r.check(err)
+	r.wantSpent(g, "0.05")
+	if blocks, err := g.Blocks(t.Context(), "squares", ""); err != nil || blocks.Rows != 1 {
+		t.Errorf("got %+v, %v", blocks, err)
+	}
+}
+
+func TestWideTable(t *testing.T) {
+	slowtest.Only(t)
+	r := newRig(t)
+	g := r.gateway(gateway.Options{Budget: "100"})
+	const count = 130 // The rows have 65 MiB.
+	rows := strings.Repeat(`{"text":"abc","note":"`+strings.Repeat("x", 1<<19)+"\"}\n", count)
+	wide := table("", true)
+	for last, code := range map[string]string{
+		`{"text":"far too long"}`: gateway.CodeRow, `{"text":`: client.ProblemInput,
+	} {
+		wide.Data, wide.Strict = []byte(rows+last), code == gateway.CodeRow
+		_, err := g.Rows(t.Context(), wide)
+		wantCode(t, err, code)
+		r.wantSpent(g, "0")
+	}
+	wide.Data, wide.Strict = []byte(rows+`{"text":"ab"}`), true
+	sheet, err := g.Rows(t.Context(), wide)
+	r.check(err)
+	if z, _ := sheet.Rows[count].Result.Answer.Get("z"); math.Abs(z-4) > 0.1 {
+		t.Errorf("the last row got %g, want 4", z)
 	}
 }

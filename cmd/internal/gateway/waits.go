@@ -48,10 +48,17 @@ func ReportWaits(now func() time.Time, report func(line string)) func(client.Eve
 	}
 }
 
-// WarningPayAgain is the code of the warning before rows are paid for a second time.
-const WarningPayAgain = "pay_again"
+const (
+	// WarningPayAgain is the code of the warning before rows are paid for a second time.
+	WarningPayAgain = "pay_again"
+	// WarningShortBlocks is the code of the warning that a table cannot use long blocks.
+	WarningShortBlocks = "short_blocks"
+)
 
 // WarningOf returns the warning that an event of the client carries, if any.
 func WarningOf(e client.Event) (Warning, bool) {
+	if e.Phase == "short blocks" {
+		return Warning{Code: WarningShortBlocks, Text: e.Detail}, true
+	}
 	return Warning{Code: WarningPayAgain, Text: e.Detail}, e.Phase == "pay again"
 }

@@ -7,6 +7,7 @@ import re
 import subprocess
 import tempfile
 from decimal import Decimal
+from itertools import pairwise
 from unittest import mock
 
 import pandas as pd
@@ -82,10 +83,70 @@ class ScorerTest(Case):
         """A long table is asked in parts, and a refused row ends none of them."""
         rows, client = applicants(90, 3).astype({"debt": object}), sell_linear()
         rows.loc[40, "debt"], spent = "much", client.budget().spent
-        with mock.patch.multiple("cerberus_host._client", CELLS_MAX=100, PART_CELLS=60):
+        with mock.patch.multiple("cerberus_host._tables", CELLS_MAX=100, PART_CELLS=60):
             error = self.raises(cerberus.RowError, "input", client.model("risk").predict, rows)
         self.assertEqual((error.position, len(error.partial)), (40, 89))
         self.assertEqual(client.budget().spent - spent, Decimal("0.089"))
+
+
+class LongBlocksTest(Case):
+    """The division of tables into calls, for a seal that is said to have long blocks of 50 rows."""
+
+    def setUp(self):
+        """Record the calls."""
+        super().setUp()
+        self.model, self.rows = sell_linear().model("risk"), applicants(130, 5)
+        self.batches = [self.rows[a:b] for a, b in pairwise([0, 0, 10, 10, 30, 115, 130, 130])]
+        self.enterContext(mock.patch("cerberus_host._client.LONG_BLOCK_ROWS", 50))
+        self.enterContext(mock.patch.object(self.model.client, "_call", return_value={"rows": 50}))
+        self.ask = self.model.client._sheet
+        self.sheet = self.enterContext(
+            mock.patch.object(self.model.client, "_sheet", side_effect=self.ask)
+        )
+
+    def sizes(self):
+        """Return the sorted numbers of rows of the calls."""
+        return sorted(len(c.args[1]["table"].splitlines()) for c in self.sheet.call_args_list)
+
+    def test_gathers(self):
+        """Each batch gets its own scores, also if the source then fails."""
+        scored = []
+        with self.assertRaises(cerberus.UsageError):
+            scored.extend(self.model.scorer(keep="id").batches([*self.batches, "no table"]))
+        self.assertEqual([list(s.index) for s in scored], [list(b.index) for b in self.batches])
+        check_scores(pd.concat(scored), self.rows)
+        self.assertEqual(self.sizes(), [30, 50, 50])
+
+    def test_failed_block(self):
+        """Every answer that was paid for is yielded, or is in `partial` at its position."""
+        second = self.model._read(self.rows[50:100]).text()
+        self.sheet.side_effect = lambda name, fields: self.ask(
+            "absent" if fields["table"] == second else name, fields
+        )
+        scored = []
+        with self.assertRaises(cerberus.CerberusError) as caught:
+            scored.extend(self.model.scorer(keep="id").batches(self.batches))
+        check_scores(pd.concat(scored), self.rows[:30])
+        partial = caught.exception.partial
+        scores = {"id": list(partial), "1": [a.numbers["1"] for a in partial.values()]}
+        check_scores(scores, pd.concat([self.rows[30:50], self.rows[100:]]))
+
+    def test_partition(self):
+        """A table is cut between blocks, also after a call was too large."""
+        limit = len(self.model._read(self.rows[:90]).text())
+        self.enterContext(mock.patch("cerberus_host._pipe.CALL_BYTES_MAX", limit))
+        with mock.patch.multiple("cerberus_host._tables", CELLS_MAX=100, PART_BLOCKS=2):
+            check_scores(self.model.scorer(keep="id")(self.rows), self.rows)
+        self.assertEqual(self.sizes(), [30, 50, 50, 100])
+
+    def test_turned_off(self):
+        """The option reaches the program, and batches stay apart."""
+        list(self.model.scorer(long_blocks=False).batches(self.batches[:4]))
+        self.assertEqual(self.sizes(), [10, 20])
+        self.assertIs(self.sheet.call_args.args[1]["long_blocks"], False)
+        with shared_node().client(long_blocks=False) as client:
+            self.assertEqual(client.budget().spent, 0)
+            self.assertIn("--no-long-blocks=true", process_of(client).args)
 
 
 class ParquetTest(Case):

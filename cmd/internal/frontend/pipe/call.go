@@ -41,6 +41,7 @@ type Call struct {
 	Decimal  string            `json:"decimal"`
 	Progress bool              `json:"progress"`
 
+	LongBlocks    *bool   `json:"long_blocks"`
 	Controls      *string `json:"controls"`
 	ControlScores *string `json:"control_scores"`
 
@@ -80,10 +81,12 @@ func signatures() map[string]signature {
 		"cancel":   {"call", "finish"},
 		"find":     {"", "words limit language"},
 		"describe": {"name", "language"},
+		"blocks":   {"name", "module"},
 		"ask":      {"name", "request text module language why"},
 		"rows": {
 			"name table",
-			"module language together columns ignore decimal strict progress controls control_scores",
+			"module language together columns ignore decimal strict progress controls control_scores " +
+				"long_blocks",
 		},
 		"screen":   {"name keys", "module columns record threshold"},
 		"search":   {"name text", ""},

@@ -28,6 +28,8 @@ func (h Calls) Handle(ctx context.Context, c *Call) (any, error) {
 		return matches, nil
 	case "describe":
 		return result(g.Describe(ctx, gateway.DescribeRequest{Name: c.Name, Language: c.Language}))
+	case "blocks":
+		return result(g.Blocks(ctx, c.Name, c.Module))
 	case "ask":
 		q := gateway.Question{
 			Name: c.Name, Module: c.Module, Language: c.Language, Request: c.Request, Why: c.Why,
@@ -86,6 +88,12 @@ func (h Calls) rows(ctx context.Context, c *Call) (*gateway.Sheet, error) {
 		t.OnAsked = func(done, total int) {
 			emit(ctx, message{Event: "progress", Done: done, Total: total})
 		}
+		t.OnBlocks = func(done, total int, status string) {
+			emit(ctx, message{Event: "blocks", Done: done, Total: total, Text: status})
+		}
+	}
+	if !valueOr(c.LongBlocks, true) {
+		return h.Gateway.WithoutLongBlocks().Rows(ctx, t)
 	}
 	return h.Gateway.Rows(ctx, t)
 }

@@ -20,12 +20,13 @@ import (
 const Protocol = 1
 
 const (
-	lineBytesMax = 64 << 20
+	// lineBytesMax has room for a long block of about 400 columns.
+	lineBytesMax = 256 << 20
 	// runningMax bounds the calls that run or wait to write their reply.
 	runningMax = 16
 	// openMax and openBytesMax bound the calls that were read and not yet answered.
 	openMax      = 1024
-	openBytesMax = 256 << 20
+	openBytesMax = 3 * lineBytesMax
 	// drainTimeout is how long an ending pipe waits for its last replies to be read.
 	drainTimeout = 5 * time.Second
 )
@@ -52,6 +53,8 @@ type server struct {
 	out     *output
 	running chan struct{}
 	calls   sync.WaitGroup
+	// shortBlocks has the names of the Brains for which that warning was written.
+	shortBlocks sync.Map
 
 	mu sync.Mutex
 	// open has the calls that can be canceled. count and bytes also cover those whose reply is being
@@ -204,7 +207,7 @@ func (s *server) run(pipe, ctx context.Context, c *Call) {
 			}
 		})
 		result, err = s.Handle(client.WithEvents(ctx, func(e client.Event) {
-			if w, ok := gateway.WarningOf(e); ok {
+			if w, ok := gateway.WarningOf(e); ok && !s.repeats(c.Name, w) {
 				Warn(ctx, w)
 			}
 			waits(e)
@@ -214,6 +217,15 @@ func (s *server) run(pipe, ctx context.Context, c *Call) {
 	delete(s.open, c.ID) // the client may reuse the id as soon as it has the reply
 	s.mu.Unlock()
 	s.reply(c.ID, result, err)
+}
+
+// repeats reports whether a warning about short blocks is not the first for a Brain. A long table
+// takes many calls, each of which would have one.
+func (s *server) repeats(name string, w gateway.Warning) (repeated bool) {
+	if w.Code == gateway.WarningShortBlocks {
+		_, repeated = s.shortBlocks.LoadOrStore(name, true)
+	}
+	return repeated
 }
 
 func (s *server) reply(id int64, result any, err error) {

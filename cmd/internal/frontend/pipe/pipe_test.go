@@ -260,3 +260,12 @@ func TestEndsWhenOutputIsClosed(t *testing.T) {
 		}
 	})
 }
+
+func TestShortBlocksWarnOnce(t *testing.T) {
+	var s server
+	short, pay := gateway.Warning{Code: "short_blocks"}, gateway.Warning{Code: "pay_again"}
+	if s.repeats("a", short) || !s.repeats("a", short) || s.repeats("b", short) ||
+		s.repeats("a", pay) {
+		t.Error("only a Brain's second warning of short blocks is a repetition")
+	}
+}

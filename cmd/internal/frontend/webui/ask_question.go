@@ -38,7 +38,9 @@ type question struct {
 
 // questionLife returns the time limit for asking a Brain about a number of rows.
 func questionLife(m *abi.Manifest, rows int) time.Duration {
-	if !m.Bootstraps() {
+	if !m.Bootstraps() && m.IsSealed() { // A long block can take each of two members ten minutes.
+		return jobLife + time.Duration(rows)*time.Second
+	} else if !m.Bootstraps() {
 		return jobLife
 	}
 	const rowsMax = int(math.MaxInt64 / gateway.BootstrapTimeout)

@@ -12,18 +12,18 @@ import (
 // language model exceeds, so the garbage collector would run all the time.
 type memoryLimit struct{ mu sync.Mutex }
 
-// bootstrapBytes is about the memory for rerunning a small transformer.
+// bootstrapBytes is about the memory for rerunning a small transformer. It also covers blocks.
 const bootstrapBytes = 5 << 30
 
-// allow raises the limit for a language Brain, or one that bootstraps, until restore is called. It
-// does nothing for another Brain.
+// allow raises the limit for a language Brain, or one that bootstraps or has blocks, until restore
+// is called. It does nothing for another Brain.
 func (m *memoryLimit) allow(b *client.Brain, local bool) (restore func()) {
 	cost, _ := b.LanguageCost() // it is zero for another Brain
 	bytes := cost.MemoryBytes
 	if local {
 		bytes = cost.LocalMemoryBytes
 	}
-	if b.Manifest().Bootstraps() {
+	if b.Manifest().Bootstraps() || b.HasBlocks() {
 		bytes = bootstrapBytes
 	}
 	return m.raise(2 * bytes) // half of it is for garbage

@@ -36,8 +36,8 @@ type Options struct {
 	Build build.Options
 	// Trials says that proofs under trial setups count, as the client does.
 	Trials bool
-	// Outsource is [client.OpenOptions.Outsource] for all questions.
-	Outsource bool
+	// Outsource and NoLongBlocks are those of [client.OpenOptions], for all questions.
+	Outsource, NoLongBlocks bool
 	// Invite is given links that let one browser in, once, whenever the ones before were used or ran
 	// out. The first of them is the better one; not every browser knows it.
 	Invite func(links []string) error
@@ -55,7 +55,7 @@ func Run(ctx context.Context, c *client.Client, o Options) (err error) {
 		return errors.Join(err, l.Close())
 	}
 	defer func() { err = errors.Join(err, s.Close()) }()
-	s.outsource = o.Outsource
+	s.outsource, s.noLongBlocks = o.Outsource, o.NoLongBlocks
 	s.AnswerWith(o.Write)
 	s.drafts.build = o.Build
 	s.openStudies(o.Build.Home)

@@ -49,8 +49,8 @@ type Server struct {
 	pending pendingActs
 	brains  brainKeeper
 	studies studiesPage
-	// outsource is [Options.Outsource]. It must be set before the first call of gateway.
-	outsource bool
+	// These fields of [Options] must be set before the first call of gateway.
+	outsource, noLongBlocks bool
 }
 
 // section is an entry of the bar at the top, with all that belongs to it.
@@ -118,7 +118,8 @@ func New(c *client.Client, guard *Guard) (*Server, error) {
 	}
 	s.gateway = sync.OnceValue(func() *gateway.Gateway {
 		g, _ := gateway.New(s.client, gateway.Options{ // they are valid
-			Budget: gateway.Unlimited, Open: client.OpenOptions{Outsource: s.outsource},
+			Budget: gateway.Unlimited,
+			Open:   client.OpenOptions{Outsource: s.outsource, NoLongBlocks: s.noLongBlocks},
 		})
 		return g
 	})
