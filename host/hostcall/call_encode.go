@@ -40,7 +40,7 @@ func callRequestNumber(c call) int64 {
 	default:
 		return c.refuse(abi.ErrnoType, "field %q is of type %s", f.Name, f.Type)
 	}
-	v, ok := c.encode.request.numbers[f.Name][key]
+	v, ok := c.encode.request.Number(f.Name, key)
 	if !ok {
 		return -int64(abi.ErrnoAbsent)
 	}

@@ -22,8 +22,8 @@ func (m Message) Request() *Request {
 	}
 	return &Request{
 		texts: map[string]string{abi.MessageText: m.Text, abi.MessageRole: m.Role},
-		numbers: map[string]map[string]float64{
-			abi.MessageFirst: {"": first}, abi.MessageSlots: {"": float64(m.Slots)},
+		numbers: map[string][]keyedNumber{
+			abi.MessageFirst: {{value: first}}, abi.MessageSlots: {{value: float64(m.Slots)}},
 		},
 	}
 }

@@ -14,10 +14,19 @@ import (
 // Request is a client's request, checked against a manifest's schema. It is read-only and
 // safe for concurrent use.
 type Request struct {
-	texts   map[string]string             // text and enum fields
-	numbers map[string]map[string]float64 // number fields have the one key ""
+	texts   map[string]string        // text and enum fields
+	numbers map[string][]keyedNumber // sorted by key; number fields have the one key ""
 	args    abi.Args
 }
+
+// A keyedNumber is a number of a request. Many thousands of requests wait for a block, so they keep
+// neither a map of numbers nor any part of their document: key is the manifest's string.
+type keyedNumber struct {
+	key   string
+	value float64
+}
+
+func (n keyedNumber) compare(key string) int { return strings.Compare(n.key, key) }
 
 // ParseRequest reads a request document of at most [abi.RequestBytesMax] bytes: a JSON
 // object of the schema's fields or, where the schema has one text field and asks for no
@@ -39,7 +48,7 @@ func ParseRequest(m *abi.Manifest, doc []byte) (*Request, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &Request{texts: map[string]string{}, numbers: map[string]map[string]float64{}}
+	r := &Request{texts: map[string]string{}, numbers: map[string][]keyedNumber{}}
 	for _, name := range sortedNames(values) {
 		if _, ok := m.Field(name); !ok {
 			return nil, requestError(name, "is not in the schema, which has %s%s", fieldNames(m),
@@ -68,8 +77,11 @@ func ParseRequest(m *abi.Manifest, doc []byte) (*Request, error) {
 // Number returns a number of the request: that of a number field, whose key is "", or of a key of a
 // numbers field. It returns false for one that the request leaves out.
 func (r *Request) Number(field, key string) (float64, bool) {
-	v, ok := r.numbers[field][key]
-	return v, ok
+	numbers := r.numbers[field]
+	if i, ok := slices.BinarySearchFunc(numbers, key, keyedNumber.compare); ok {
+		return numbers[i].value, true
+	}
+	return 0, false
 }
 
 // PublicArgs returns the public arguments of a request: its public fields and nothing else. They
@@ -147,7 +159,7 @@ func plainTextField(m *abi.Manifest) (string, bool) {
 	return name, name != ""
 }
 
-// take checks one field's value and keeps it.
+// take checks one field's value and keeps it. It consumes v.numbers.
 func (r *Request) take(f abi.Field, v value) error {
 	if v.kind == kindAbsent {
 		if !f.Optional {
@@ -167,22 +179,27 @@ func (r *Request) take(f abi.Field, v value) error {
 		if len(v.text) > f.MaxBytes {
 			return requestError(f.Name, "has %d bytes, more than %d", len(v.text), f.MaxBytes)
 		}
-		r.texts[f.Name] = v.text
+		r.texts[f.Name] = strings.Clone(v.text)
 	case abi.FieldEnum:
 		if !slices.Contains(f.Values, v.text) {
 			return requestError(f.Name, "is not one of %s", strings.Join(f.Values, ", "))
 		}
-		r.texts[f.Name] = v.text
+		r.texts[f.Name] = strings.Clone(v.text)
 	case abi.FieldNumber:
-		r.numbers[f.Name] = map[string]float64{"": v.number}
+		r.numbers[f.Name] = []keyedNumber{{value: v.number}}
 	case abi.FieldNumbers:
-		keys := keysOf(f, r.args)
-		for _, key := range sortedNames(v.numbers) {
-			if !slices.Contains(keys, key) {
-				return requestError(f.Name+"."+key, "is not in the schema")
+		numbers := make([]keyedNumber, 0, len(v.numbers))
+		for _, key := range keysOf(f, r.args) {
+			if x, ok := v.numbers[key]; ok {
+				numbers = append(numbers, keyedNumber{key, x})
+				delete(v.numbers, key)
 			}
 		}
-		r.numbers[f.Name] = v.numbers
+		if len(v.numbers) > 0 {
+			return requestError(f.Name+"."+sortedNames(v.numbers)[0], "is not in the schema")
+		}
+		slices.SortFunc(numbers, func(a, b keyedNumber) int { return a.compare(b.key) })
+		r.numbers[f.Name] = numbers
 	}
 	return nil
 }

@@ -3,7 +3,6 @@ package hostcall
 import (
 	"encoding/json"
 	"errors"
-	"strconv"
 	"strings"
 
 	"github.com/cerberus-host/cerberus/internal/ingest"
@@ -102,8 +101,11 @@ func (p parser) member(name string) (value, error) {
 	case string:
 		return value{kind: kindText, text: ingest.Normal(t)}, nil
 	case json.Number:
-		v, err := number(name, t)
-		return value{kind: kindNumber, number: v}, err
+		v, err := t.Float64()
+		if err != nil {
+			return value{}, notFinite(name)
+		}
+		return value{kind: kindNumber, number: v}, nil
 	case json.Delim:
 		if t == '{' {
 			return p.object(name)
@@ -127,8 +129,8 @@ func (p parser) object(name string) (value, error) {
 		if err != nil || !ok {
 			return value{}, requestError(name+"."+key, "is not a number")
 		}
-		if numbers[key], err = number(name+"."+key, n); err != nil {
-			return value{}, err
+		if numbers[key], err = n.Float64(); err != nil {
+			return value{}, notFinite(name + "." + key)
 		}
 	}
 	if _, err := p.dec.Token(); err != nil { // the closing brace
@@ -137,10 +139,5 @@ func (p parser) object(name string) (value, error) {
 	return value{kind: kindNumbers, numbers: numbers}, nil
 }
 
-func number(at string, n json.Number) (float64, error) {
-	v, err := strconv.ParseFloat(n.String(), 64)
-	if err != nil { // JSON has no other number that is not finite than one out of range
-		return 0, requestError(at, "is not a finite number")
-	}
-	return v, nil
-}
+// notFinite returns the error for a number that is out of range. JSON has no other infinity.
+func notFinite(at string) error { return requestError(at, "is not a finite number") }

@@ -134,7 +134,7 @@ func (r *reader) request(cells []ingest.Cell) ([]byte, error) {
 	d := make(document)
 	for _, f := range r.manifest.Request {
 		if f.Type == abi.FieldNumbers && !f.Optional {
-			d[f.Name] = make(document)
+			d[f.Name] = make(document, min(len(cells), len(f.Keys[""])))
 		}
 	}
 	for i, c := range cells {
@@ -247,8 +247,8 @@ func (r *reader) cell(to place, c ingest.Cell) (v any, there bool, err error) {
 
 // numberFor reads a cell as the number of an input.
 func (r *reader) numberFor(name string, c ingest.Cell) (any, error) {
-	units := said(r.texts, func(t about.Text) string { return t.Inputs[name].Unit })
-	if text, ok := strings.CutSuffix(c.Shown(), "%"); ok && slices.Contains(units, "%") {
+	unit := func(t about.Text) string { return t.Inputs[name].Unit }
+	if text, ok := strings.CutSuffix(c.Shown(), "%"); ok && slices.Contains(said(r.texts, unit), "%") {
 		c.Text = text
 	} else if c.Kind == ingest.CellPercent && !slices.Contains(r.fractions, name) {
 		r.fractions = append(r.fractions, name)
