@@ -27,7 +27,7 @@ func TestInvalidCalls(t *testing.T) {
 		{`{"id":"1","do":"hello"}`, 0, "needs an id"},
 		{`{"id":1.5,"do":"hello"}`, 0, "needs an id"},
 		{`{"id":9007199254740992,"do":"hello"}`, 0, "needs an id"},
-		{`{"id":2}`, 2, "must be one of ask, budget,"},
+		{`{"id":2}`, 2, "must be one of ask, blocks,"},
 		{`{"id":2,"do":"fit"}`, 2, `unknown call "fit"`},
 		{`{"id":2,"do":"ask","name":"a","text":"b","modul":"c"}`, 2, `no field "modul"`},
 		{`{"id":2,"do":"hello","ID":3}`, 2, `no field "ID"`},

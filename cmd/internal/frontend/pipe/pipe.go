@@ -44,6 +44,9 @@ type Config struct {
 	// Budget returns the current budget. If Report is set, every reply includes it.
 	Budget func() gateway.Budget
 	Report bool
+
+	// lineBytes, if not 0, replaces lineBytesMax in tests.
+	lineBytes int
 }
 
 // server is the state of one pipe.
@@ -84,17 +87,17 @@ func Serve(ctx context.Context, r io.Reader, w io.Writer, config Config) error {
 	defer s.out.abandon()
 	go s.out.abandonAfter(ctx, drainTimeout)
 	lines := make(chan input)
-	go readLines(ctx, r, lines)
+	go readLines(ctx, r, cmp.Or(config.lineBytes, lineBytesMax), lines)
 	err := s.receive(ctx, lines)
 	cancel()
 	s.calls.Wait()
 	return errors.Join(err, s.out.failure())
 }
 
-func readLines(ctx context.Context, r io.Reader, lines chan<- input) {
+func readLines(ctx context.Context, r io.Reader, limit int, lines chan<- input) {
 	buffered := bufio.NewReaderSize(r, 64<<10)
 	for {
-		line, err := readLine(buffered, lineBytesMax)
+		line, err := readLine(buffered, limit)
 		select {
 		case lines <- input{line, err}:
 		case <-ctx.Done():

@@ -40,6 +40,7 @@ func inSession(t *testing.T, test func(*testing.T, *session)) {
 		config := Config{Handle: s.handle, Report: true, Budget: func() gateway.Budget {
 			return gateway.Budget{Spent: fmt.Sprint(s.started.Load())}
 		}}
+		config.lineBytes = 1 << 20
 		go func() { s.ended <- Serve(ctx, r, w, config) }()
 		test(t, s)
 		stop()
@@ -159,7 +160,7 @@ func TestPipeOutlastsBadLines(t *testing.T) {
 		s.call(1, "wait")
 		for _, line := range []string{
 			`{"id":1,"do":"describe","name":"again"}`, `{"id":1,"do":"fit"}`, "{",
-			strings.Repeat(" ", lineBytesMax) + `{"id":2,"do":"hello"}`,
+			strings.Repeat(" ", 1<<20) + `{"id":2,"do":"hello"}`,
 		} {
 			s.send(line)
 			s.expect(0, "protocol")
