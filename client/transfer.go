@@ -85,9 +85,13 @@ func uploadMissing(
 		next = int(r.GetEnd())
 		for i := int(r.GetFirst()); i < int(r.GetEnd()); i++ {
 			part := data[i*size : min((i+1)*size, len(data))]
-			d := abi.SumDigest(part)
+			var d abi.Digest
+			if !start.GetUnhashedChunks() {
+				d = abi.SumDigest(part)
+			}
 			_, err := to.PutChunk(ctx, &cerberusv1.PutChunkRequest{
 				UploadId: start.GetUploadId(), Index: int32(i), Data: part, Digest: d[:],
+				Unhashed: start.GetUnhashedChunks(),
 			})
 			if err != nil {
 				return sent, fmt.Errorf("upload chunk %d of %s: %w", i, digest.Short(), err)

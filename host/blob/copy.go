@@ -3,8 +3,10 @@ package blob
 import (
 	"context"
 	"crypto/sha256"
+	"encoding/binary"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io"
 	"io/fs"
 	"path/filepath"
@@ -20,14 +22,30 @@ const checkBytes = 1 << 18
 // returns the chunk's digest.
 func (s *Store) Fill(id UploadID, owner abi.Address, index int, data []byte) (abi.Digest, error) {
 	digest := abi.SumDigest(data)
+	return digest, s.fill(id, owner, index, data, digest)
+}
+
+// PutUnhashed is like [Store.Fill], but records only a checksum of the chunk, which is much faster.
+func (s *Store) PutUnhashed(id UploadID, owner abi.Address, index int, data []byte) error {
+	return s.fill(id, owner, index, data, checksum(data))
+}
+
+// checksum returns the CRC-32C of a chunk in the place of its digest. It is never zero.
+func checksum(data []byte) abi.Digest {
+	sum := abi.Digest{'C', 'R', 'C', 'C'}
+	binary.LittleEndian.PutUint32(sum[4:], crc32.Checksum(data, crc32.MakeTable(crc32.Castagnoli)))
+	return sum
+}
+
+func (s *Store) fill(id UploadID, owner abi.Address, index int, data []byte, sum abi.Digest) error {
 	u, err := s.find(id, owner)
 	if err != nil {
-		return digest, err
+		return err
 	}
 	if err := u.checkChunk(index, data); err != nil {
-		return digest, err
+		return err
 	}
-	return digest, s.putChunk(u, index, data, digest)
+	return s.putChunk(u, index, data, sum)
 }
 
 // Drop ends an upload that will not be finished; an unknown one is no error.

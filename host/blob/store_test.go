@@ -187,6 +187,17 @@ func TestUploadAndRead(t *testing.T) {
 }
 
 func TestUploadSurvivesRestart(t *testing.T) {
+	testRestart(t, put)
+	testRestart(t, func(tb testing.TB, s *blob.Store, u blob.Upload, data []byte, i int) {
+		tb.Helper()
+		if err := s.PutUnhashed(u.ID(), u.Owner, i, chunk(data, i)); err != nil {
+			tb.Fatal(err)
+		}
+	})
+}
+
+func testRestart(t *testing.T, put func(testing.TB, *blob.Store, blob.Upload, []byte, int)) {
+	t.Helper()
 	dir := t.TempDir()
 	s := open(t, blob.Config{Dir: dir})
 	data := content(4 * blob.ChunkBytes)

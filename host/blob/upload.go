@@ -306,7 +306,7 @@ func (s *Store) recheck(u *upload) error {
 		if err != nil && !errors.Is(err, io.EOF) {
 			return errors.Join(fmt.Errorf("read upload: %w", err), f.Close())
 		}
-		if err != nil || abi.SumDigest(part) != want {
+		if err != nil || checksum(part) != want && abi.SumDigest(part) != want {
 			s.mu.Lock()
 			u.chunks[i] = abi.Digest{}
 			u.present -= int64(len(part))

@@ -85,7 +85,7 @@ func (b *Blobs) StartUpload(
 		return nil, refusal(err)
 	}
 	out := &cerberusv1.StartUploadResponse{
-		UploadId: progress.ID[:], ChunkBytes: int32(progress.ChunkBytes),
+		UploadId: progress.ID[:], ChunkBytes: int32(progress.ChunkBytes), UnhashedChunks: true,
 	}
 	for _, r := range progress.Missing {
 		out.Missing = append(out.Missing, &cerberusv1.ChunkRange{
@@ -186,8 +186,12 @@ func (b *Blobs) PutChunk(
 	if err := b.once(caller); err != nil {
 		return err
 	}
-	err := b.store.PutChunk(blob.UploadID(req.GetUploadId()), caller.Address,
-		int(req.GetIndex()), req.GetData(), abi.Digest(req.GetDigest()))
+	var err error
+	if id, index := blob.UploadID(req.GetUploadId()), int(req.GetIndex()); req.GetUnhashed() {
+		err = b.store.PutUnhashed(id, caller.Address, index, req.GetData())
+	} else {
+		err = b.store.PutChunk(id, caller.Address, index, req.GetData(), abi.Digest(req.GetDigest()))
+	}
 	if err == nil {
 		b.metrics.BlobIn(len(req.GetData()))
 	}

@@ -182,9 +182,11 @@ type StartUploadResponse struct {
 	UploadId   []byte `protobuf:"bytes,2,opt,name=upload_id,json=uploadId,proto3" json:"upload_id,omitempty"`
 	ChunkBytes int32  `protobuf:"varint,3,opt,name=chunk_bytes,json=chunkBytes,proto3" json:"chunk_bytes,omitempty"`
 	// The chunks that are still missing, in order, as ranges [first, end).
-	Missing       []*ChunkRange `protobuf:"bytes,4,rep,name=missing,proto3" json:"missing,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Missing []*ChunkRange `protobuf:"bytes,4,rep,name=missing,proto3" json:"missing,omitempty"`
+	// The node supports PutChunkRequest.unhashed.
+	UnhashedChunks bool `protobuf:"varint,5,opt,name=unhashed_chunks,json=unhashedChunks,proto3" json:"unhashed_chunks,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *StartUploadResponse) Reset() {
@@ -245,6 +247,13 @@ func (x *StartUploadResponse) GetMissing() []*ChunkRange {
 	return nil
 }
 
+func (x *StartUploadResponse) GetUnhashedChunks() bool {
+	if x != nil {
+		return x.UnhashedChunks
+	}
+	return false
+}
+
 type ChunkRange struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	First         int32                  `protobuf:"varint,1,opt,name=first,proto3" json:"first,omitempty"`
@@ -303,7 +312,9 @@ type PutChunkRequest struct {
 	Index    int32                  `protobuf:"varint,2,opt,name=index,proto3" json:"index,omitempty"`
 	Data     []byte                 `protobuf:"bytes,3,opt,name=data,proto3" json:"data,omitempty"`
 	// SHA-256 of data.
-	Digest        []byte `protobuf:"bytes,4,opt,name=digest,proto3" json:"digest,omitempty"`
+	Digest []byte `protobuf:"bytes,4,opt,name=digest,proto3" json:"digest,omitempty"`
+	// Ignore the digest. The request's signature and the blob's digest still cover the data.
+	Unhashed      bool `protobuf:"varint,5,opt,name=unhashed,proto3" json:"unhashed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -364,6 +375,13 @@ func (x *PutChunkRequest) GetDigest() []byte {
 		return x.Digest
 	}
 	return nil
+}
+
+func (x *PutChunkRequest) GetUnhashed() bool {
+	if x != nil {
+		return x.Unhashed
+	}
+	return false
 }
 
 type PutChunkResponse struct {
@@ -895,22 +913,24 @@ const file_cerberus_v1_blob_proto_rawDesc = "" +
 	"\"\b\x18\x80\x80\x80\x80\x10 \x00R\x05bytes\x125\n" +
 	"\x04kind\x18\x03 \x01(\x0e2\x15.cerberus.v1.BlobKindB\n" +
 	"\xbaH\a\x82\x01\x04\x10\x01 \x00R\x04kind\x12,\n" +
-	"\aregions\x18\x04 \x03(\tB\x12\xbaH\x0f\x92\x01\f\x10\x10\x18\x01\"\x06r\x04\x10\x01\x18@R\aregions\"\xa2\x01\n" +
+	"\aregions\x18\x04 \x03(\tB\x12\xbaH\x0f\x92\x01\f\x10\x10\x18\x01\"\x06r\x04\x10\x01\x18@R\aregions\"\xcb\x01\n" +
 	"\x13StartUploadResponse\x12\x1a\n" +
 	"\bcomplete\x18\x01 \x01(\bR\bcomplete\x12\x1b\n" +
 	"\tupload_id\x18\x02 \x01(\fR\buploadId\x12\x1f\n" +
 	"\vchunk_bytes\x18\x03 \x01(\x05R\n" +
 	"chunkBytes\x121\n" +
-	"\amissing\x18\x04 \x03(\v2\x17.cerberus.v1.ChunkRangeR\amissing\"4\n" +
+	"\amissing\x18\x04 \x03(\v2\x17.cerberus.v1.ChunkRangeR\amissing\x12'\n" +
+	"\x0funhashed_chunks\x18\x05 \x01(\bR\x0eunhashedChunks\"4\n" +
 	"\n" +
 	"ChunkRange\x12\x14\n" +
 	"\x05first\x18\x01 \x01(\x05R\x05first\x12\x10\n" +
-	"\x03end\x18\x02 \x01(\x05R\x03end\"\x98\x01\n" +
+	"\x03end\x18\x02 \x01(\x05R\x03end\"\xb4\x01\n" +
 	"\x0fPutChunkRequest\x12$\n" +
 	"\tupload_id\x18\x01 \x01(\fB\a\xbaH\x04z\x02h\x10R\buploadId\x12\x1d\n" +
 	"\x05index\x18\x02 \x01(\x05B\a\xbaH\x04\x1a\x02(\x00R\x05index\x12\x1f\n" +
 	"\x04data\x18\x03 \x01(\fB\v\xbaH\bz\x06\x10\x01\x18\x80\x80@R\x04data\x12\x1f\n" +
-	"\x06digest\x18\x04 \x01(\fB\a\xbaH\x04z\x02h R\x06digest\"\x12\n" +
+	"\x06digest\x18\x04 \x01(\fB\a\xbaH\x04z\x02h R\x06digest\x12\x1a\n" +
+	"\bunhashed\x18\x05 \x01(\bR\bunhashed\"\x12\n" +
 	"\x10PutChunkResponse\"i\n" +
 	"\x13CommitUploadRequest\x12$\n" +
 	"\tupload_id\x18\x01 \x01(\fB\a\xbaH\x04z\x02h\x10R\buploadId\x12,\n" +
