@@ -57,7 +57,11 @@ func NewRates(path kernel.Path, p *fhe.Params, clock func() time.Duration) (*Rat
 	r := &Rates{params: p, clock: clock, each: map[ratedCall]float64{}}
 	// A basis has up to alpha primes, and there is one more to convert to, on which calls are
 	// measured. That is not the first prime of the set, which is wider and may have slower kernels.
-	for _, q := range slices.Backward(p.ModuliQP()[:p.Alpha()+1]) {
+	terms := p.Alpha()
+	if p.Invariant() { // The fused division converts more terms than a basis has primes.
+		terms = p.MaxLevel()
+	}
+	for _, q := range slices.Backward(p.ModuliQP()[:terms+1]) {
 		prime, err := kernel.NewPrime(path, q, p.LogN())
 		if err != nil {
 			return nil, fmt.Errorf("measure kernels: %w", err)
@@ -69,7 +73,7 @@ func NewRates(path kernel.Path, p *fhe.Params, clock func() time.Duration) (*Rat
 		return nil, fmt.Errorf("measure kernels: %w", err)
 	}
 	digits := p.Digits(p.MaxLevel())
-	r.hot, r.out = vectors(max(p.Alpha(), digits), p.N()), make([]uint64, p.N())
+	r.hot, r.out = vectors(max(terms, digits), p.N()), make([]uint64, p.N())
 	r.values.list = vectors(rateValues, p.N())
 	r.loaded.list = vectors(min(rateKeys*2*digits*len(p.ModuliQP()), rateBytes/wordBytes/p.N()), p.N())
 	return r, nil
@@ -227,6 +231,7 @@ func (r *Rates) callOfMany(c ratedCall) (func(), error) {
 	default:
 		return nil, fmt.Errorf("%w: no rate for %q", fhe.ErrUnsupported, c.Op)
 	}
+	terms = min(terms, len(r.primes)-1)
 	basis, err := kernel.NewBasis(r.primes[1 : 1+terms])
 	if err != nil {
 		return nil, fmt.Errorf("measure kernels: %w", err)
