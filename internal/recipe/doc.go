@@ -115,6 +115,9 @@
 //	key VECTOR SLOT FIELD KEY FLOAT BITS [PER WINDOW [signed]]
 //	  Puts the value's key for the line forest, which has BITS bits and takes an element for each
 //	  32 of them. [Lattice] defines the key; that of a missing value is 0.
+//	cuts VECTOR SLOT FIELD KEY FLOAT CUT...
+//	  Is like key for a list of ascending cuts. The key is 1 plus the number of cuts below the
+//	  value, which is first rounded to FLOAT bits, 32 or 64. It takes one element.
 //	sphere VECTOR FACTOR RADIUS CENTRE WEIGHT [CENTRE WEIGHT]...
 //	  Replaces each of the first elements x with u * t * RADIUS, where u = (x - CENTRE) * WEIGHT
 //	  and t = 1 / sqrt(1 + the sum of all u^2), and puts t into the first element of the vector

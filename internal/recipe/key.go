@@ -1,8 +1,13 @@
 package recipe
 
-import "math"
+import (
+	"math"
+	"math/bits"
+	"slices"
+)
 
-// Key puts the key of a value into a vector, as the line forest takes it.
+// Key puts the key of a value into a vector, as the line forest takes it. Its line is cuts if the
+// lattice has a list, and otherwise key.
 type Key struct {
 	To Place
 	Of Value
@@ -24,6 +29,13 @@ type Lattice struct {
 	// beginning with the one before the multiple.
 	Window int
 	Signed bool
+	// List, if not nil, holds all cuts, and replaces Per, Window and Signed. See [ListOf].
+	List []float64
+}
+
+// ListOf returns the lattice of an ascending list of floats of that width, with the fewest bits.
+func ListOf(float int, cuts []float64) Lattice {
+	return Lattice{Float: float, Bits: bits.Len(uint(len(cuts) + 1)), List: cuts}
 }
 
 // WindowWide is the [Lattice.Window] that holds thresholds that were computed with rounding errors.
@@ -33,6 +45,10 @@ const WindowWide = 4
 const lightZero = float64(float32(1e-35))
 
 func (l *Key) words(c *codec) {
+	if l.List != nil {
+		l.listWords(c)
+		return
+	}
 	c.keyword("key")
 	l.To.words(c)
 	l.Of.words(c)
@@ -50,6 +66,23 @@ func (l *Key) words(c *codec) {
 	}
 }
 
+func (l *Key) listWords(c *codec) {
+	c.keyword("cuts")
+	l.To.words(c)
+	l.Of.words(c)
+	c.whole(&l.Float)
+	if !c.writing {
+		l.Lattice = ListOf(l.Float, make([]float64, max(1, len(c.list)-c.at)))
+	}
+	width := 64
+	if l.Float == 32 {
+		width = 32
+	}
+	for i := range l.List {
+		c.float(&l.List[i], width)
+	}
+}
+
 // Valid reports whether the fields describe a lattice. Its multiples must be several floats apart,
 // so that the cuts ascend.
 func (l Lattice) Valid() bool {
@@ -57,6 +90,15 @@ func (l Lattice) Valid() bool {
 	switch {
 	case l.Float != 32 && l.Float != 64 || l.Per < 0:
 		return false
+	case l.List != nil:
+		last := math.Inf(-1)
+		for _, cut := range l.List {
+			if !(cut > last) || cut == 0 && math.Signbit(cut) {
+				return false
+			}
+			last = cut
+		}
+		return !math.IsInf(last, 0)
 	case l.Per == 0:
 		return l.Bits == l.Float && l.Window == 0 && !l.Signed
 	case l.Float == 64:
@@ -98,6 +140,12 @@ func (l Lattice) cuts() uint64 { return 1<<l.Bits - 2 }
 // KeyOf returns the key of a number that is not NaN. Its bisection takes the same number of steps
 // for all numbers.
 func (l Lattice) KeyOf(v float64) uint64 {
+	if l.List != nil {
+		if l.Float == 32 {
+			v = float64(float32(v))
+		}
+		return countBelow(l.List, v) + 1
+	}
 	n := l.ordinal(v)
 	if l.Per == 0 {
 		return uint64(n) + 1<<(l.Bits-1)
@@ -111,8 +159,21 @@ func (l Lattice) KeyOf(v float64) uint64 {
 	return below + 1
 }
 
+// countBelow returns the number of cuts below v, without a branch that depends on v. A cut is below
+// v exactly if their difference has the sign bit, because a valid list has no negative zero.
+func countBelow(cuts []float64, v float64) (below uint64) {
+	for n := uint64(len(cuts)) + 1; n > 1; n -= n / 2 { // The count is one of n, from below on.
+		below += n / 2 * (math.Float64bits(cuts[below+n/2-1]-v) >> 63)
+	}
+	return below
+}
+
 // Has reports whether a float of the lattice's type is a cut.
 func (l Lattice) Has(v float64) bool {
+	if l.List != nil {
+		_, found := slices.BinarySearch(l.List, v)
+		return found
+	}
 	if l.Per == 0 {
 		return true
 	}

@@ -3,6 +3,7 @@ package recipe
 import (
 	"math"
 	"math/rand/v2"
+	"reflect"
 	"testing"
 )
 
@@ -64,4 +65,43 @@ func TestKnownKeys(t *testing.T) {
 	if cents.Has(0.012) || (Lattice{Float: 32, Bits: 23, Per: 1, Window: 1}).Valid() {
 		t.Error("a number between the multiples is a cut, or multiples may touch")
 	}
+}
+
+// FuzzCuts compares the keys of a line cuts with a count, on and beside each cut.
+func FuzzCuts(f *testing.F) {
+	for _, words := range []string{
+		"32 0", "32 -1e-45 0 0.1 3e38", "64 -1e308 -5e-324 0 5e-324 1 2 1e308", "64 1 2 3 4 5 6",
+		"64 -0", "64 2 1", "32 1 1.00000001", "16 1", "32 1e39", "64",
+	} {
+		f.Add(words)
+	}
+	f.Fuzz(func(t *testing.T, words string) {
+		r, err := Parse(firstLine + "\nencode\ncuts x 0 f a " + words + "\ninfer\ndecode")
+		if err != nil {
+			return
+		}
+		l := r.Encode[0].(*Key)
+		if again, err := Parse(r.Text()); err != nil || !reflect.DeepEqual(again.Encode[0], l) {
+			t.Fatalf("the line changes when it is written: %v", err)
+		}
+		if !l.Valid() {
+			return
+		}
+		for _, cut := range l.List {
+			for _, v := range []float64{
+				cut, -cut, math.Nextafter(cut, math.Inf(1)), math.Nextafter(cut, math.Inf(-1)),
+				cut * (1 + 1e-7), math.Inf(1), -math.MaxFloat64,
+			} {
+				want := uint64(1)
+				for _, c := range l.List {
+					if l.Float == 64 && v > c || l.Float == 32 && float32(v) > float32(c) {
+						want++
+					}
+				}
+				if got := l.KeyOf(v); got != want || got >= 1<<l.Bits {
+					t.Fatalf("KeyOf(%v) = %d, want %d in %d bits", v, got, want, l.Bits)
+				}
+			}
+		}
+	})
 }

@@ -11,6 +11,9 @@ var treeKinds = [...]kind{
 	{"feature KIND SOURCE...", func() Line { return new(Feature) }},
 	{"walk VECTOR SLOT NODES", func() Line { return new(Walk) }},
 	{"key VECTOR SLOT FIELD KEY FLOAT BITS [PER WINDOW [signed]]", func() Line { return new(Key) }},
+	{"cuts VECTOR SLOT FIELD KEY FLOAT CUT...", func() Line {
+		return &Key{Lattice: Lattice{List: []float64{}}}
+	}},
 }
 
 // The comparisons of [Steps] and [Question]. Only a Question can use Equal.

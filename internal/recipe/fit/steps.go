@@ -29,9 +29,12 @@ func (e *encoding) treeLine(line recipe.Line) {
 		e.fill(l, l.To, len(l.Edges))
 		e.value(l, l.Of)
 	case *recipe.Key:
-		if e.value(l, l.Of); l.Valid() {
+		switch e.value(l, l.Of); {
+		case l.Valid():
 			e.fill(l, l.To, l.Elements())
-		} else {
+		case l.List != nil:
+			e.wrongf(l, "FLOAT must be 32 or 64, and the cuts must ascend; write 0 for -0")
+		default:
 			e.wrongf(l, "FLOAT must be 32 or 64, and WINDOW 1 or 4; BITS must equal FLOAT without PER, "+
 				"and with it be from 2 to 22 or 50")
 		}

@@ -43,35 +43,47 @@ func vocabulary(guest abi.Digest, s recipe.Section) []string {
 	}
 }
 
-// lastWithoutForests is the newest guest that lacks the lines key and forest, and follows all
-// others as the newest guest does.
-const lastWithoutForests = "b910f9a30a02"
+// The newest guests that lack the lines key and forest, and the line cuts. They follow all other
+// lines as the newest guest does.
+const (
+	lastWithoutForests = "b910f9a30a02"
+	lastWithoutLists   = "bb249a104205"
+)
 
-// hasForest reports whether a recipe has a line key or forest.
-func hasForest(r *recipe.Recipe) bool {
-	return slices.ContainsFunc(slices.Concat(r.Encode, r.Infer), func(l recipe.Line) bool {
-		_, key := l.(*recipe.Key)
-		_, forest := l.(*recipe.Forest)
-		return key || forest
-	})
+// forestLines reports whether a recipe has any line for a forest, and whether it has a line cuts.
+func forestLines(r *recipe.Recipe) (forest, list bool) {
+	for _, line := range slices.Concat(r.Encode, r.Infer) {
+		switch l := line.(type) {
+		case *recipe.Key:
+			forest, list = true, list || l.List != nil
+		case *recipe.Forest:
+			forest = true
+		}
+	}
+	return forest, list
 }
 
-// GuestFor returns the guest for new modules of a recipe. The newest one needs cluster level 7,
-// because it imports the host function "forest", so it serves only the recipes that need it.
+// GuestFor returns the guest for new modules of a recipe. A newer guest serves only the recipes
+// that need it: the host function "forest" needs cluster level 7, and older clients encode tables
+// slowly with a guest that they do not know.
 func GuestFor(r *recipe.Recipe) abi.Digest {
-	all := Guests()
-	if hasForest(r) {
+	all, name := Guests(), lastWithoutForests
+	if forest, list := forestLines(r); list {
 		return all[len(all)-1]
+	} else if forest {
+		name = lastWithoutLists
 	}
-	at := slices.IndexFunc(all, func(d abi.Digest) bool { return d.Short() == lastWithoutForests })
-	return all[at]
+	return all[slices.IndexFunc(all, func(d abi.Digest) bool { return d.Short() == name })]
 }
 
 // CheckLines returns an error that wraps [ErrOldGuest] if a guest does not know a line of the
 // recipe.
 func CheckLines(guest abi.Digest, r *recipe.Recipe) error {
-	if guest.Short() == lastWithoutForests && hasForest(r) {
+	switch forest, list := forestLines(r); {
+	case guest.Short() == lastWithoutForests && forest:
 		return fmt.Errorf("%w: guest %s does not know the lines key and forest", ErrOldGuest, guest.Short())
+	case guest.Short() == lastWithoutLists && list:
+		return fmt.Errorf("%w: guest %s does not know the line cuts", ErrOldGuest, guest.Short())
 	}
 	sections := []recipe.Section{recipe.Encode, recipe.Infer, recipe.Decode}
 	for i, lines := range [][]recipe.Line{r.Encode, r.Infer, r.Decode} {

@@ -44,17 +44,25 @@ func TestSecondGuestCannotBootstrap(t *testing.T) {
 	}
 }
 
-// Modules without a forest keep the guest that clusters of level 6 accept.
+// Modules without a forest keep the guest that clusters of level 6 accept, and those without lists
+// keep the one that clients of 2554319 recognise.
 func TestGuestFor(t *testing.T) {
 	all := pack.Guests()
-	for line, want := range map[string]int{"u bound 1 h": 2, "u forest w 1 0 x 1": len(all) - 1} {
-		r, err := recipe.Parse("cerberus recipe 1\nencode\ninfer\n" + line + "\ndecode")
+	for lines, want := range map[string]int{
+		"infer\nu bound 1 h": 2, "infer\nu forest w 1 0 x 1": 3, "key x 0 f a 32 32\ninfer": 3,
+		"cuts x 0 f a 32 1 2\nkey x 1 f b 32 32\ninfer": len(all) - 1,
+	} {
+		r, err := recipe.Parse("cerberus recipe 1\nencode\n" + lines + "\ndecode")
 		if err != nil {
 			t.Fatal(err)
 		}
-		got := pack.GuestFor(r)
-		if got != all[want] || (pack.CheckLines(all[2], r) == nil) != (want == 2) {
-			t.Errorf("%s: got guest %s, want %s", line, got, all[want])
+		if got := pack.GuestFor(r); got != all[want] {
+			t.Errorf("%s: got guest %s, want %s", lines, got, all[want])
+		}
+		for i := 2; i < len(all); i++ {
+			if err := pack.CheckLines(all[i], r); (err == nil) != (i >= want) {
+				t.Errorf("%s: guest %d: %v", lines, i, err)
+			}
 		}
 	}
 }
