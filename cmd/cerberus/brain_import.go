@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strconv"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -38,6 +40,10 @@ which is approximate. Linear models and ReLU networks state each row's error, an
 also need level 7, unless --outside is refuse or clamp. Other models refuse numbers
 outside their columns' ranges. The report lists the public parts and the costs,
 and says about how many answers train an imitation of the model.
+
+Sealed trees are fastest if their columns were rounded to a few equal steps before
+training. Otherwise --public-cuts speeds them up by publishing the thresholds, and
+--round-cuts by moving them. The report states the cost of each option.
 
 The --data file holds rows that the model was not trained on, with a column for
 each input and one for the expected answer. The rows are not stored. Import holds
@@ -248,6 +254,21 @@ func importFlags(c *cobra.Command, o *importer.Options) {
 		"for a sealed ONNX model: bits of each score, 8 to 16; most models choose from 12 to 16")
 	f.IntVar(&o.Grid, "grid", 0,
 		"with --sealed trees: approximate them with this many comparisons, up to 4096 (default: exact)")
+	f.BoolVar(&o.PublicCuts, "public-cuts", false,
+		"with --sealed trees: publish the thresholds, which can identify training rows")
+	f.IntVar(&o.RoundCuts, "round-cuts", 0,
+		"with --sealed trees: approximate each column with this many steps, such as 256")
+	o.BinWidths = make(map[string]float64)
+	f.Func("bin-width", "with --sealed trees: a public `pair` COLUMN=WIDTH for the model's own bins",
+		func(text string) error {
+			at := strings.LastIndex(text, "=")
+			width, err := strconv.ParseFloat(text[at+1:], 64)
+			if at < 0 || err != nil || !(width > 0) {
+				return errors.New("write a column and a positive number, as in age=5")
+			}
+			o.BinWidths[text[:at]] = width
+			return nil
+		})
 }
 
 // priceImport adds what a run takes on this machine.

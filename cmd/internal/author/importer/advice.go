@@ -24,6 +24,12 @@ func advise(ctx context.Context, o Options, missed *limitError) error {
 	o.Explain, o.Price, o.retry = nil, nil, true
 	o.Progress = func(text string) { progress("the limits are missed; trying other flags: " + text) }
 	try := missed.try
+	if r := missed.report; o.RoundCuts != 0 && r != nil && r.Sealed.Moved > 0 {
+		return Problem{
+			"with rounded thresholds, " + missed.what, "raise or omit --round-cuts, bin the columns " +
+				"before training, or accept that with " + o.accepting(r).limitFlags(o),
+		}
+	}
 	if o.Sealed {
 		if missed.what = "as a sealed Brain, " + missed.what; missed.share < anotherModel || missed.slow {
 			return Problem{missed.what, sealedAdvice}

@@ -2,15 +2,14 @@ package importer
 
 import (
 	"context"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"math"
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
 	"github.com/cerberus-host/cerberus/internal/forest"
-	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
 // The notes tell the author how sealed trees differ from the model.
@@ -21,6 +20,9 @@ const (
 	inexactNote = "approximate: members compare encrypted digits with the file's own thresholds, but a row " +
 		"that is clamped, or rounded to 32 bits near a threshold, can take another branch in the trained " +
 		"model. Repeated questions can find a threshold, which may be a value of the training data"
+	movedNote = "approximate: --round-cuts has moved %s, and a number between a threshold and its " +
+		"cut takes the other branch. The lines above compare the two models; the stated error of an " +
+		"answer does not cover this"
 	gridNote = "approximate: each threshold has moved to the grid, so a number between the two takes " +
 		"the other branch; all other requests get the trees' exact scores before rounding"
 )
@@ -45,13 +47,17 @@ const (
 // sealOnGrid makes no such promise, and must therefore come last.
 func (s *search) sealTrees(ctx context.Context, e *ensemble, t *table) (*draft, string, error) {
 	o := s.options
-	if o.Grid != 0 || o.Edges == EdgesData || o.Params != "" && o.Params != abi.ParamsForest {
+	if o.wantsGrid() {
 		d, err := s.sealOnGrid(ctx, e, t)
 		return d, gridNote, err
 	}
 	d, err := s.sealExactly(ctx, e, t)
 	limit, ok := errors.AsType[inexactError](err)
 	switch {
+	case err == nil && d.report.Sealed.Moved > 0:
+		return d, fmt.Sprintf(movedNote, some(d.report.Sealed.Moved, "threshold")), nil
+	case ok && (o.PublicCuts || o.RoundCuts != 0): // A grid would ignore these options.
+		return nil, "", Problem{limit.What, limit.Try + orPublic}
 	case err == nil && !d.report.Sealed.Exact:
 		return d, inexactNote, nil
 	case !ok:
@@ -67,14 +73,22 @@ func (s *search) sealTrees(ctx context.Context, e *ensemble, t *table) (*draft, 
 	return d, gridNote, err
 }
 
+func (o Options) wantsGrid() bool {
+	return o.Grid != 0 || o.Edges == EdgesData || o.Params != "" && o.Params != abi.ParamsForest
+}
+
 // inexactError is the refusal of trees that an exact Brain cannot hold, although a grid might.
 type inexactError struct{ Problem }
 
 // An exactForest holds trees over the keys of their columns.
 type exactForest struct {
+	sealing.Forest
+
 	columns []*keyColumn
-	shape   forest.Shape
-	trees   []*forest.Tree
+	// answers has the answer to each of the ensemble's questions.
+	answers map[*question]columnAnswer
+	// published and moved count the thresholds that lists reveal, and that they lack.
+	published, moved int
 	// A score of the model is its offset plus its gain times the forest's score. If mirrored is set,
 	// the model has two scores with opposite gains, and the forest computes one for both.
 	offsets, gains []float64
@@ -95,22 +109,56 @@ func (s *search) sealExactly(ctx context.Context, e *ensemble, t *table) (*draft
 		}}
 	}
 	s.options.Progress("choosing the keys of the columns")
-	f := new(exactForest)
-	tests, err := f.chooseKeys(ctx, e, t, s.known)
-	if err != nil {
+	base := new(exactForest)
+	if err := base.chooseKeys(ctx, e, t, s.known); err != nil {
 		return nil, err
 	}
-	f.shape.Approximate = len(e.doubtful) > 0 || t.client.outside == OutsideClamp ||
+	if len(base.columns) > forest.ColumnsMax {
+		return nil, inexactError{Problem{
+			fmt.Sprintf("the trees test %d columns, more than %d", len(base.columns), forest.ColumnsMax),
+			"train on fewer columns",
+		}}
+	}
+	useBins(base.columns, s.options.BinWidths)
+	f := base.keyed(e, s.options, s.judge.labels == nil)
+	f.Shape.Approximate = f.moved > 0 || len(e.doubtful) > 0 || t.client.outside == OutsideClamp ||
 		e.roundingWarnings(t) != nil
-	f.convert(e, tests, s.judge.labels == nil)
-	if err := f.describe(); err != nil {
-		return nil, err
-	}
 	d, err := s.draftForest(ctx, f, t)
+	if err == nil && !s.options.retry {
+		d.report.Sealed.Options, err = s.cutOptions(ctx, e, base, f)
+	}
 	if err == nil {
 		e.offset, e.gains = f.offsets, f.gains
 	}
 	return d, err
+}
+
+// listed returns the columns with the lists that the options ask for.
+func (f *exactForest) listed(o Options) (columns []*keyColumn) {
+	for _, k := range f.columns {
+		columns = append(columns, k.listed(o))
+	}
+	return columns
+}
+
+// keyed returns a new forest with the columns of [exactForest.listed], the ensemble's trees over
+// their keys, and a measured shape.
+func (f *exactForest) keyed(e *ensemble, o Options, separate bool) *exactForest {
+	g := &exactForest{columns: f.listed(o), answers: f.answers}
+	for _, k := range g.columns {
+		c := forest.Column{Bits: k.lattice.Bits, Lanes: forest.LanesMax}
+		if n := len(k.col.values); n > 1 {
+			c.Lanes = n - 1
+		}
+		g.Shape.Columns = append(g.Shape.Columns, c)
+		for _, t := range k.cuts {
+			g.published += btoi(k.published)
+			g.moved += btoi(!k.lattice.Has(k.compared(t)))
+		}
+	}
+	g.convert(e, separate)
+	g.Measure()
+	return g
 }
 
 func tooHigh(depth int) inexactError {
@@ -139,11 +187,9 @@ func tooHigh(depth int) inexactError {
 // are two scores with the same gain and opposite values in every leaf, the forest keeps only the
 // second, and the first is recovered with the negated gain.
 //
-// The ensemble must be normalised, and is not modified. tests must come from
-// [exactForest.chooseKeys] for the same ensemble, since it is indexed by the addresses of the
-// questions. A missing entry would look like a test with a constant answer, whose branch is
-// replaced with one of its subtrees.
-func (f *exactForest) convert(e *ensemble, tests map[*question]keyTest, separate bool) {
+// The ensemble must be normalised, and is not modified. It must be the one that
+// [exactForest.chooseKeys] was given, since the answers are indexed by the addresses of questions.
+func (f *exactForest) convert(e *ensemble, separate bool) {
 	const room, gainBits = 1 + 0x1p-10, 4
 	n := len(e.offset)
 	low, high := make([]float64, n), make([]float64, n)
@@ -190,132 +236,21 @@ func (f *exactForest) convert(e *ensemble, tests map[*question]keyTest, separate
 		if t[at].values != nil {
 			return leaf(t[at].values)
 		}
-		test, no, yes := tests[&t[at].question], at+1, t[at].yes
+		a := f.answers[&t[at].question]
+		test, no, yes := f.columns[a.column].test(a.stepFunction), at+1, t[at].yes
 		if test.inverted {
 			no, yes = yes, no
 		}
 		if len(test.set) == 0 {
 			return subtree(t, no)
 		}
-		return &forest.Tree{Column: test.column, Set: test.set, No: subtree(t, no), Yes: subtree(t, yes)}
+		return &forest.Tree{Column: a.column, Set: test.set, No: subtree(t, no), Yes: subtree(t, yes)}
 	}
 	for _, t := range e.trees {
-		f.trees = append(f.trees, subtree(t, 0))
+		f.Trees = append(f.Trees, subtree(t, 0))
 	}
-	f.trees, f.shape.Scores = append(f.trees, leaf(middles)), n-btoi(f.mirrored)
+	f.Trees, f.Shape.Scores = append(f.Trees, leaf(middles)), n-btoi(f.mirrored)
 	if f.mirrored {
 		f.gains[0] = -f.gains[1]
 	}
-}
-
-// describe completes the shape, except for the lanes and the size of a block. The shape is public,
-// so all counts are rounded up coarsely.
-func (f *exactForest) describe() error {
-	if len(f.columns) > forest.ColumnsMax {
-		return inexactError{Problem{
-			fmt.Sprintf("the trees test %d columns, more than %d", len(f.columns), forest.ColumnsMax),
-			"train on fewer columns",
-		}}
-	}
-	probes, depth := make([]int, len(f.columns)), 0
-	for _, t := range f.trees[:len(f.trees)-1] {
-		for path := range t.Paths {
-			depth = max(depth, len(path.Conditions))
-			for _, c := range path.Conditions { // The threshold 0 shares a probe with the next one.
-				probes[c.Column] = max(probes[c.Column], len(c.Set)-btoi(c.Set[0] == 0))
-			}
-		}
-	}
-	for i, thresholds := range forest.Thresholds(f.trees, len(f.columns)) {
-		c := forest.Column{Bits: f.columns[i].lattice.Bits, Lanes: period(max(2, probes[i]))}
-		if n := len(f.columns[i].col.values); n > 1 {
-			c.Lanes = min(c.Lanes, n-1)
-		}
-		for 1<<(2*c.Weight) < len(thresholds) {
-			c.Weight++
-		}
-		c.Lanes = min(c.Lanes, forest.LanesMax)
-		f.shape.Columns = append(f.shape.Columns, c)
-		if depth <= 1 { // The score has one unknown step for each threshold, however many trees test it.
-			f.shape.Copies += 1 << (2 * c.Weight)
-		}
-	}
-	f.shape.Noise = noiseBound(f.trees, f.shape.Scores, depth)
-	return nil
-}
-
-// tableTensor is the name of the model's tensor that holds the trees.
-const tableTensor = "trees"
-
-// draftForest makes all files of the Brain.
-func (s *search) draftForest(ctx context.Context, f *exactForest, t *table) (*draft, error) {
-	table := forest.Table(f.trees)
-	if len(table) > abi.VectorLengthMax {
-		return nil, f.tooLarge()
-	}
-	table = append(table, make([]int64, period(len(table))-len(table))...)
-	d := &draft{about: t.client.about(s.options.Name, "")}
-	for _, v := range table {
-		d.model = binary.LittleEndian.AppendUint64(d.model, uint64(v))
-	}
-	w := &writer{length: f.shape.Length()}
-	w.tensors = []abi.Tensor{{Name: tableTensor, Type: abi.Int64, Shape: []int{len(table)}}}
-	m := s.manifest(t, w)
-	m.Params, m.CheckedBy, m.Inputs[0].Length = abi.ParamsForest, abi.CheckRerun, w.length
-	m.Model.Sealed.AnswerBits = s.answerBits(f)
-	for k := range f.shape.Scores {
-		m.Outputs = append(m.Outputs, abi.Output{Name: scoreName(k, f.shape.Scores), Length: 1, Bound: 1})
-	}
-	decoded := &fitted{gain: slices.Max(f.gains)}
-	d.manifest, d.recipe = m, &recipe.Recipe{
-		Decode: s.judge.lines(decoded, slices.Repeat(m.Outputs, 1+btoi(f.mirrored))),
-	}
-	// The Plans are chosen with a copy of the client, which a grid still needs if they fail.
-	client := *t.client
-	client.columns = slices.Clone(client.columns)
-	d.recipe.Encode = f.lines(&client)
-	if recipeBytes(d.recipe.Encode) > recipe.BytesMax-restBytes {
-		return nil, inexactError{Problem{
-			"the categories do not fit into a module", "merge rare categories before training",
-		}}
-	}
-	shape, row, block, err := s.choosePlans(ctx, f, d)
-	if err != nil {
-		return nil, err
-	}
-	f.shape, d.recipe = shape, d.forestRecipe(shape)
-	d.report = s.report(t, decoded, forest.Frac, Costs{})
-	return d, s.finishForest(d, f, &client, row, block)
-}
-
-// exactError is the error of a probability within which the bits of an answer are chosen.
-const exactError = 0.001
-
-// answerBits returns the fewest bits that keep a probability within [exactError]. Other
-// numbers get the most.
-func (s *search) answerBits(f *exactForest) int {
-	if !s.options.ChooseBits {
-		return s.options.AnswerBits
-	}
-	if s.judge.labels == nil || !s.judge.ending.shares() {
-		return abi.AnswerBitsMax
-	}
-	// slope bounds the change of a probability if all scores move by 1.
-	slope := 2.0
-	if steps := s.judge.ending.steps; len(steps) == 1 {
-		if form, ok := steps[0].(*recipe.Form); ok && form.Form == recipe.Sigmoid {
-			slope = 0.25
-		} else if ok && form.Form == recipe.Softmax {
-			slope = 0.5
-		}
-	}
-	// A rounded score is off by half a step, of which its range has 0.94 * 2^bits, and by a little
-	// noise and the client's own rounding.
-	const halfSteps = 1.13
-	bits, noise := s.options.AnswerBits, math.Ldexp(float64(f.shape.Noise), -forest.Frac)
-	for bits < abi.AnswerBitsMax &&
-		slope*slices.Max(f.gains)*(math.Ldexp(halfSteps, -bits)+noise) > exactError {
-		bits++
-	}
-	return bits
 }

@@ -16,11 +16,13 @@ import (
 type keyColumn struct {
 	index int
 	col   *column
-	// values has the finite numbers of the known rows.
+	// values has the finite numbers of the known rows, in ascending order.
 	values []float64
 	// cuts has the thresholds of all questions about the column.
 	cuts    []float64
 	lattice recipe.Lattice
+	// published and rounded are set if the lattice is a list of the thresholds, or of round numbers.
+	published, rounded bool
 }
 
 // A stepFunction is the answer to a question as a function of a column's number, or of the index of
@@ -50,19 +52,23 @@ func (q *question) stepFunction() stepFunction {
 	return s
 }
 
+// A columnAnswer is the answer to a question as a function of one of the forest's columns.
+type columnAnswer struct {
+	stepFunction
+
+	column int
+}
+
 // A keyTest is a question about the key of one of the forest's columns. The answer is yes for the
 // keys in the set or, with inverted, for the others.
 type keyTest struct {
-	column   int
 	set      forest.Set
 	inverted bool
 }
 
 // chooseKeys gives each tested column a lattice that has its thresholds, and translates the
-// questions into tests of keys.
-func (f *exactForest) chooseKeys(
-	ctx context.Context, e *ensemble, t *table, known []int,
-) (map[*question]keyTest, error) {
+// questions into functions of the columns.
+func (f *exactForest) chooseKeys(ctx context.Context, e *ensemble, t *table, known []int) error {
 	c, rows := t.client, make([][]cell, len(known))
 	for i, at := range known {
 		rows[i] = t.rows[at]
@@ -78,42 +84,38 @@ func (f *exactForest) chooseKeys(
 		}
 		g, err := c.function(at)
 		if err != nil {
-			return nil, err
+			return err
 		}
 		if bySource[g.source] == nil {
 			k := &keyColumn{index: g.source, col: &c.columns[g.source], values: finiteIn(rows, g.source)}
+			slices.Sort(k.values)
 			bySource[g.source], f.columns = k, append(f.columns, k)
 		}
 		features[at] = newPullback(g, bySource[g.source], cuts[at])
 	}
-	functions := make(map[*question]stepFunction)
+	f.answers = make(map[*question]columnAnswer)
 	for q := range e.branches {
 		if err := ctx.Err(); err != nil {
-			return nil, err
+			return err
 		}
 		p := features[q.column]
-		functions[q] = p.of(q.stepFunction())
-		p.key.cuts = append(p.key.cuts, functions[q].cuts...)
+		f.answers[q] = columnAnswer{p.of(q.stepFunction()), slices.Index(f.columns, p.key)}
+		p.key.cuts = append(p.key.cuts, f.answers[q].cuts...)
 	}
 	for _, k := range f.columns {
 		k.chooseLattice()
 	}
-	tests := make(map[*question]keyTest)
-	for q := range e.branches {
-		k := features[q.column].key
-		tests[q] = k.test(slices.Index(f.columns, k), functions[q])
-	}
-	return tests, nil
+	return nil
 }
 
 // test returns the test of the column's key that has the answers of a step function.
-func (k *keyColumn) test(column int, s stepFunction) keyTest {
-	t := keyTest{column: column, inverted: s.first}
+func (k *keyColumn) test(s stepFunction) keyTest {
+	t := keyTest{inverted: s.first}
 	if k.col.numeric() && k.col.empty && k.col.absent == "" && s.missing != s.first {
 		t.set, t.inverted = forest.Set{0}, s.missing
 	}
 	for _, cut := range s.cuts {
-		key, last := k.lattice.KeyOf(k.compared(cut)), len(t.set)-1
+		key, last := k.keyOf(cut), len(t.set)-1
 		if last >= 0 && t.set[last] == key { // The answer changes twice in the same place.
 			t.set = t.set[:last]
 		} else {
@@ -191,7 +193,7 @@ func (k *keyColumn) chooseLattice() {
 			{Float: float, Per: 2 * int(per), Window: recipe.WindowWide},
 		} {
 			l = spanning(l, slices.Concat(values, cuts))
-			if l.Valid() && !slices.ContainsFunc(cuts, func(t float64) bool { return !l.Has(t) }) {
+			if k.within(l) {
 				k.lattice = l
 				return
 			}
@@ -219,7 +221,7 @@ func (f *exactForest) lines(c *client) []recipe.Line {
 		slots = append(slots, slot{column: k.index})
 	}
 	c.send(slots)
-	out := slices.Concat([]recipe.Line{&recipe.Vector{Name: inputVector, Length: f.shape.Length()}},
+	out := slices.Concat([]recipe.Line{&recipe.Vector{Name: inputVector, Length: f.Shape.Length()}},
 		c.requestLines(), c.formulaLines())
 	to := recipe.Place{Vector: inputVector}
 	for _, k := range f.columns {

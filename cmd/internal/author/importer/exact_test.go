@@ -45,7 +45,7 @@ func TestExactTrees(t *testing.T) {
 	})
 	m := importTrees(t, sealed(treeOptions(t, g.rows(60), regressor(trees, "X", "p"))))
 	m.checkNumbers(t, later, func(row []float64) []float64 { return predict(trees, row) }, 1e4, 1e-4)
-	if !m.Sealed.Exact || !m.noted("exact: ") || len(m.Plans) != 2 || m.Sealed.BlockRowsMin < 2 {
+	if !m.Sealed.Exact || !m.noted("exact: ") || len(m.Plans) != 3 || m.Sealed.BlockRowsMin < 2 {
 		t.Error(m.Text())
 	}
 }
@@ -86,7 +86,9 @@ func TestThresholdOffItsLatticeWidensTheKey(t *testing.T) {
 		0.3217: " 20000 4 signed", 0.32178912: " 32 32",
 	} {
 		p := &plane{}
-		d := converted(t, sealed(p.options(t, tenths(), p.stump(threshold, 3, false))))
+		// The distant rows give the column too many steps for a list.
+		table := tenths() + "24.1,0\n24.2,0\n"
+		d := converted(t, sealed(p.options(t, table, p.stump(threshold, 3, false))))
 		if public, _ := d.Parts(t); !strings.Contains(public, key+"\n") {
 			t.Errorf("the threshold %v does not get the key %q:\n%s", threshold, key, public)
 		}

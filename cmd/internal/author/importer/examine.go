@@ -21,6 +21,8 @@ type examination struct {
 	noise []float64
 	// round, if not nil, adds the error of a sealed answer to the node's results.
 	round func(map[string][]float64) map[string][]float64
+	// simulated is set if that error includes the noise of encryption.
+	simulated bool
 }
 
 // examine completes the draft's report from the answers of its recipe. It refuses a Brain that
@@ -38,9 +40,10 @@ func (d *draft) examine(ctx context.Context, raw []byte, progress func(string)) 
 		return fmt.Errorf("%w: the Brain cannot read the table: %w", ErrModel, err)
 	}
 	e := &examination{judge: j, twin: w, costs: r.Costs, noise: make([]float64, len(j.answered()))}
-	e.round = d.rounder()
+	e.round, e.simulated = d.rounder(), d.noise > 0
 	heldOut := cut(len(t.rows)).report
 	var all, held []reply
+	var scores []map[string][]float64
 	settled, proven := 0, j.labels != nil && !w.manifest.NeedsRerun()
 	for i, place := range t.places {
 		if err := ctx.Err(); err != nil {
@@ -50,7 +53,7 @@ func (d *draft) examine(ctx context.Context, raw []byte, progress func(string)) 
 			progress(fmt.Sprintf("asking the Brain row %d of %d", i+1, len(t.places)))
 		}
 		answer, results := e.ask(list.Rows[place], i)
-		all = append(all, answer)
+		all, scores = append(all, answer), append(scores, results)
 		if _, ok := slices.BinarySearch(heldOut, i); ok {
 			held = append(held, answer)
 			settled += btoi(answer.refused == nil && proven && e.settles(d.recipe.Decode, results))
@@ -81,6 +84,9 @@ func (d *draft) examine(ctx context.Context, raw []byte, progress func(string)) 
 	r.Probabilities = j.labels != nil && !j.ending.alone && probabilities(j.original)
 	r.Notes = slices.Concat(j.notes, r.Notes, d.notes)
 	r.Warnings = slices.Concat(j.warnings, d.warnings)
+	if r.Sealed != nil {
+		d.summariseSeal(scores)
+	}
 	return r.verdict()
 }
 
@@ -119,7 +125,7 @@ func (e *examination) ask(row rows.Row, at int) (reply, map[string][]float64) {
 		}
 		for c, v := range noisy.numbers {
 			e.noise[c] = max(e.noise[c], distance(v, plain.numbers[c]))
-			if distance(v, want[c]) > distance(worst.numbers[c], want[c]) {
+			if !e.simulated && distance(v, want[c]) > distance(worst.numbers[c], want[c]) {
 				worst.numbers[c] = v
 			}
 		}

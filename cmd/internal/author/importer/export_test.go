@@ -27,9 +27,9 @@ type Draft struct {
 	data  string
 }
 
-// Convert is [Import] without the build, which takes most of a small model's time.
+// Convert is [Import] without the build and the larger blocks, which take most of the time.
 func Convert(ctx context.Context, o Options) (*Draft, error) {
-	o.Name, o.Progress = "draft", func(string) {}
+	o.Name, o.Progress, o.smallBlock = "draft", func(string) {}, true
 	d, err := convert(ctx, o)
 	if err != nil {
 		return nil, err
@@ -156,3 +156,12 @@ func (d *Draft) BoundedAsker(t *testing.T) func(request string) (value, stated f
 		return n.Value, max(n.Value-ends[0], ends[1]-n.Value)
 	}
 }
+
+func sure[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
+}
+
+func (d *Draft) Recipe() *recipe.Recipe { return d.draft.recipe }

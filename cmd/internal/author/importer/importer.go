@@ -75,6 +75,13 @@ type Options struct {
 	// Grid, if not 0, moves the thresholds of sealed trees to a public grid. It is the number of
 	// comparisons that a client sends for a row.
 	Grid int
+	// PublicCuts lists the thresholds of sealed trees in the module. RoundCuts, if not 0, instead
+	// moves them to round numbers, so that a column has at most that many keys.
+	PublicCuts bool
+	RoundCuts  int
+	// BinWidths has the public widths of the bins that a model makes of some columns. Their edges are
+	// multiples of the width. It is a hint for the keys of sealed trees, and changes no answer.
+	BinWidths map[string]float64
 	// Compiler is as in [toolchain.BuildOptions].
 	Compiler []string
 	// Price, if set, adds to the costs the times that this machine needs.
@@ -86,6 +93,8 @@ type Options struct {
 
 	// retry is set while [advise] tries other options.
 	retry bool
+	// smallBlock is [sealing.Forest.SmallBlock].
+	smallBlock bool
 }
 
 const (
@@ -126,7 +135,7 @@ func convert(ctx context.Context, o Options) (*draft, error) {
 
 // attempt reads the files, and returns a draft that meets the limits.
 func attempt(ctx context.Context, o Options) (*draft, error) {
-	if err := cmp.Or(o.checkBootstrap(), o.checkSealed()); err != nil {
+	if err := cmp.Or(o.checkBootstrap(), o.checkSealed(), o.checkCuts()); err != nil {
 		return nil, err
 	}
 	o.Progress("reading the model")
@@ -166,11 +175,14 @@ func attempt(ctx context.Context, o Options) (*draft, error) {
 	if v.file, failed = inputs.run(ctx, model); failed != nil || err != nil {
 		return nil, cmp.Or(failed, err)
 	}
+	if err := v.checkCuts(t, o); err != nil {
+		return nil, err
+	}
 	d, err := lower(ctx, v, t, o)
 	if err == nil {
 		d.notes = append(d.notes, notes...)
 		err = d.examine(ctx, raw, o.Progress)
-		if missed, ok := errors.AsType[*limitError](err); ok && o.Bootstrap {
+		if missed, ok := errors.AsType[*limitError](err); ok && (o.Bootstrap || o.RoundCuts != 0) {
 			missed.report = d.report
 		}
 	}
@@ -225,6 +237,11 @@ type draft struct {
 	// rounding and faces are nil unless the Brain is sealed.
 	rounding *blind.Scheme
 	faces    []*face.Face
+	// module has the same faces by their kinds.
+	module face.Module
+	// stated is the largest error that a Plan of exact trees states for an output, and noise is the
+	// deviation of its usual noise. Both are 0 for other Brains.
+	stated, noise float64
 	// forest is set for sealed trees. block means that the first Plan, and so the only one, is that
 	// for a block.
 	forest, block bool

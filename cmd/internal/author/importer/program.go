@@ -40,6 +40,8 @@ type Costs struct {
 	Rows int `json:"rows,omitempty"`
 	// MemberBytes is the --memory-bytes that a member needs for the Plan of a sealed Brain.
 	MemberBytes int64 `json:"member_bytes,omitempty"`
+	// MemoryBytes is the part of them that it uses.
+	MemoryBytes int64 `json:"memory_bytes,omitempty"`
 	// Layers are those of a network with several, in order.
 	Layers []Layer `json:"layers,omitempty"`
 }

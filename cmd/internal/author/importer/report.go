@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
 )
 
 // Report describes an imported model: its costs, and how its answers differ from the reference.
@@ -53,10 +54,11 @@ type Report struct {
 	Tried   []Tried  `json:"also_tried,omitempty"`
 	// Sealed is nil unless the Brain is sealed. Same, All and Bounds then include the rounding.
 	Sealed *Sealed `json:"sealed,omitempty"`
-	// Plans names the Plans of a sealed Brain, and Block has the costs of that for a block of rows.
-	// Costs are the same if it has no Plan for one row.
-	Plans []string `json:"plans,omitempty"`
-	Block *Costs   `json:"block,omitempty"`
+	// Plans names the Plans of a sealed Brain, and Costs are those of the first. Block and Long have
+	// the costs of a block of rows and of a long block.
+	Plans []sealing.Kind `json:"plans,omitempty"`
+	Block *Costs         `json:"block,omitempty"`
+	Long  *Costs         `json:"long,omitempty"`
 	// Graph is set if [Options.Explain] is.
 	Graph []Operator `json:"graph,omitempty"`
 	// Module and ModulePath identify the built module.
@@ -75,6 +77,9 @@ func (r *Report) Text() string {
 		readers = "Sealed (experimental): only the seal's members get the weights."
 	}
 	fmt.Fprintf(&b, "%s: %s, %s. %s\n", r.Name, some(r.Columns, "column"), r.Kind, readers)
+	if r.Sealed != nil {
+		r.decisionText(line)
+	}
 	if r.answersText(line); r.Sealed != nil {
 		r.Sealed.text(line)
 	}
@@ -85,8 +90,6 @@ func (r *Report) Text() string {
 	if r.Sealed == nil {
 		r.Costs.publicText(line)
 		line("precision", "%s", r.precisionText())
-	} else {
-		r.plansText(line)
 	}
 	if len(r.Degrees) > 0 {
 		line("curves", "polynomials of degree %s", strings.Trim(fmt.Sprint(r.Degrees), "[]"))
@@ -129,34 +132,17 @@ func (c Costs) publicText(line func(label, format string, args ...any)) {
 	}
 }
 
-// plansText writes the costs of each Plan of a sealed Brain.
-func (r *Report) plansText(line func(label, format string, args ...any)) {
-	plan := func(label string, k *Costs) {
-		times := ""
-		if k.RunUS > 0 {
-			times = fmt.Sprintf("; about %s on a member and %s to encrypt", seconds(k.RunUS),
-				seconds(k.EncryptUS))
-		}
-		line(label, "%s, %s; keys %s once, %s up, %s back%s; a member needs --memory-bytes %s",
-			k.Params, some(k.Levels, "level"), size(k.KeyBytes), size(k.UploadBytes),
-			size(k.DownloadBytes), times, strings.ReplaceAll(size(k.MemberBytes), " ", ""))
-	}
-	if r.Costs.Rows == 0 {
-		plan("one row", &r.Costs)
-	} else {
-		line("one row", "takes the time and the upload of a whole block")
-	}
-	if r.Block != nil {
-		plan(fmt.Sprint(r.Block.Rows, " rows"), r.Block)
-	}
-	if n := r.Sealed.BlockRowsMin; n > 1 && r.Costs.Rows == 0 {
-		line("a table", "of fewer than %d rows is cheaper row by row, and clients ask it so", n)
-	}
-}
-
 // seconds formats microseconds with about two significant digits.
 func seconds(us int64) string {
-	if us >= 10e6 {
+	const minute, hour, day = 60e6, 3600e6, 86400e6
+	switch t := float64(us); {
+	case t >= 4*day:
+		return fmt.Sprintf("%.0f days", t/day)
+	case t >= 2*hour:
+		return fmt.Sprintf("%.2g h", t/hour)
+	case t >= 5*minute:
+		return fmt.Sprintf("%.0f min", t/minute)
+	case t >= 10e6:
 		return fmt.Sprintf("%d s", us/1e6)
 	}
 	return fmt.Sprintf("%.2g s", float64(us)/1e6)
@@ -263,6 +249,9 @@ func some(n int, thing string) string {
 func size(n int64) string {
 	if n < 1e6 {
 		return fmt.Sprintf("%d KB", (n+999)/1000)
+	}
+	if n >= 999.5e9 {
+		return fmt.Sprintf("%.3g TB", float64(n)/1e12)
 	}
 	if n >= 999.5e6 {
 		return fmt.Sprintf("%.3g GB", float64(n)/1e9)

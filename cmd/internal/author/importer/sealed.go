@@ -101,26 +101,27 @@ func (s *search) seal(t *table, f *fitted, out deployment) error {
 			return err
 		}
 	}
-	var err error
-	if d.rounding, err = d.addFace(out, &d.report.Costs); err != nil {
+	if err := d.addDeployed(out, d.report.Costs); err != nil {
 		return err
-	}
-	if d.block {
-		d.report.Block = new(d.report.Costs)
 	}
 	d.report.Sealed = s.sealedReport(t.client, f, d)
 	return nil
 }
 
 // rounder returns a function that adds a new error of rounding to results with each call, the same
-// in every import. It returns nil unless the draft is sealed.
+// in every import. For exact trees it also adds their usual noise. It returns nil unless the draft
+// is sealed.
 func (d *draft) rounder() func(map[string][]float64) map[string][]float64 {
 	if d.rounding == nil {
 		return nil
 	}
 	random := rand.New(learn.NewRandom(1)) //nolint:gosec // It only simulates.
 	return func(results map[string][]float64) map[string][]float64 {
-		return d.rounding.Simulate(results, random)
+		results = d.rounding.Simulate(results, random)
+		for i := 0; i < len(d.manifest.Outputs) && d.noise > 0; i++ {
+			results[d.manifest.Outputs[i].Name][0] += d.noise * random.NormFloat64()
+		}
+		return results
 	}
 }
 

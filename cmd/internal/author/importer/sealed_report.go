@@ -28,6 +28,17 @@ type Sealed struct {
 	Error float64 `json:"error,omitempty"`
 	// BlockRowsMin is the number of rows from which clients of an exact Brain ask for a block.
 	BlockRowsMin int `json:"block_rows_min,omitempty"`
+	// LongRowsMin is the same for a long block.
+	LongRowsMin int `json:"long_rows_min,omitempty"`
+	// LargestError is the largest error of an answer's number in all rows of the import. StatedError
+	// is the largest that the answers of exact trees state for them.
+	LargestError float64 `json:"largest_error"`
+	StatedError  float64 `json:"stated_error,omitempty"`
+	// Moved is the number of thresholds that [Options.RoundCuts] has moved.
+	Moved int `json:"moved_thresholds,omitempty"`
+	// Estimates are the costs of one row, a thousand and a million, and Options could lower them.
+	Estimates []Estimate `json:"estimates"`
+	Options   []Option   `json:"options,omitempty"`
 	// Corners is the largest error of a network's scores at some corners of the columns' ranges, as a
 	// share of the largest score there. The polynomials are fitted to the rows, which lie far inside.
 	Corners float64 `json:"corners,omitempty"`

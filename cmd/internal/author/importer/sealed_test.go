@@ -389,7 +389,7 @@ func TestSealedModule(t *testing.T) {
 		}
 		again, err := face.Read(read(t, built.ModulePath))
 		if err != nil || !reflect.DeepEqual(again.Row, f.Row) ||
-			!reflect.DeepEqual(again.Block, f.Block) ||
+			!reflect.DeepEqual(again.Block, f.Block) || !reflect.DeepEqual(again.Long, f.Long) ||
 			f.Block.Block.Rows != r.Block.Rows || pack.Take(module).Guest.IsZero() {
 			t.Errorf("%s: a new build has other faces, or the guest is unknown; %v", name, err)
 		}

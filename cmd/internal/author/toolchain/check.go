@@ -11,12 +11,14 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/encode"
 	"github.com/cerberus-host/cerberus/fhe/lattigo"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
 	"github.com/cerberus-host/cerberus/host/registry"
 	"github.com/cerberus-host/cerberus/host/runtime"
+	"github.com/cerberus-host/cerberus/internal/seal/face"
 )
 
 // CheckOptions configure [Check].
@@ -64,13 +66,15 @@ type CheckReport struct {
 
 // CheckedPlan is the Plan for one combination of public arguments, with its resource requirements.
 type CheckedPlan struct {
-	Args    string     `json:"public_arguments"`
-	Program abi.Digest `json:"program"`
-	Plan    abi.Digest `json:"plan"`
-	Nodes   int        `json:"nodes"`
-	Steps   int        `json:"steps"`
-	Levels  int        `json:"levels"`
-	Keys    KeyCost    `json:"keys"`
+	// Kind is empty unless the Brain is sealed.
+	Kind    sealing.Kind `json:"kind,omitempty"`
+	Args    string       `json:"public_arguments"`
+	Program abi.Digest   `json:"program"`
+	Plan    abi.Digest   `json:"plan"`
+	Nodes   int          `json:"nodes"`
+	Steps   int          `json:"steps"`
+	Levels  int          `json:"levels"`
+	Keys    KeyCost      `json:"keys"`
 	// Bootstraps is the number of bootstraps in the Plan.
 	Bootstraps int `json:"bootstraps,omitempty"`
 	// UploadBytes and DownloadBytes are the wire sizes of a task's inputs and results.
@@ -176,6 +180,8 @@ type checker struct {
 	last   runtime.Report
 	model  fhe.Model
 	report *CheckReport
+	// face is that of the Plan that is being checked, or nil if the Brain is public.
+	face *face.Face
 }
 
 // plansBytes bounds the cache of compiled Plans. Each combination's Plan is compiled once and used
@@ -196,10 +202,19 @@ func (c *checker) run(ctx context.Context) error {
 	}
 	c.model = fhe.ReadModel(blobs.model)
 	c.engine = lattigo.New()
-	c.registry = registry.New(registry.Config{
+	config := registry.Config{
 		Sandbox: c.sandbox, Blobs: blobs, Encoder: encode.New(), Supports: c.engine.Supports,
 		CompiledBytesMax: plansBytes,
-	})
+	}
+	if err == nil && manifest.IsSealed() {
+		return c.runSealed(ctx, config)
+	}
+	return c.runPlans(ctx, config)
+}
+
+// runPlans checks the module with a registry, and adds the Plan of each combination to the report.
+func (c *checker) runPlans(ctx context.Context, config registry.Config) error {
+	c.registry = registry.New(config)
 	checked, refused := c.registry.Check(ctx, c.report.Module)
 	if ctx.Err() != nil {
 		return ctx.Err()

@@ -46,10 +46,13 @@ func (c *checker) costs(ctx context.Context, module *runtime.Module, p *CheckedP
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
+	if c.face != nil {
+		return c.sealedCosts(module.Manifest(), p, client)
+	}
 	if plan.Params.Bootstraps() {
 		p.NodeMemoryBytes = host.MemoryBytes + planmem.Run(plan)
 		p.ClientMemoryBytes = client + planmem.Rerun(plan)
-		return sealedCosts(module.Manifest(), p, client)
+		return nil
 	}
 	loaded, err := c.engine.LoadPlan(ctx, v.Compiled)
 	if err != nil {
@@ -67,21 +70,6 @@ func (c *checker) costs(ctx context.Context, module *runtime.Module, p *CheckedP
 		return fmt.Errorf("advise: %w", err)
 	}
 	p.Attested = &a
-	return nil
-}
-
-// sealedCosts corrects the costs of a Plan that bootstraps, if its Brain is sealed: the client
-// reruns nothing, answers are shortened, and a member gives only a part of its memory to seals.
-func sealedCosts(m *abi.Manifest, p *CheckedPlan, guestBytes int64) error {
-	if !m.IsSealed() {
-		return nil
-	}
-	f, scheme, err := FaceOf(m, p.variant.Program, p.variant.Compiled)
-	if err != nil {
-		return err
-	}
-	p.NodeMemoryBytes, p.DownloadBytes = f.Cost.MemberMegabytes()*1e6, int64(scheme.AnswerBytes())
-	p.ClientMemoryBytes = guestBytes + planmem.Keys(p.variant.Compiled.Plan) + p.Keys.Bytes
 	return nil
 }
 

@@ -30,7 +30,10 @@ func (r *CheckReport) Text() string {
 			line("about", "%s", text)
 		}
 	}
-	if r.CheckedBy == abi.CheckRerun {
+	use := "a registration"
+	if r.manifest != nil && r.manifest.IsSealed() {
+		use = "a seal"
+	} else if r.CheckedBy == abi.CheckRerun {
 		line("check", rerunText)
 	}
 	if r.Recipe != nil {
@@ -40,11 +43,10 @@ func (r *CheckReport) Text() string {
 		line("code", "%d functions; calls %s", r.Functions, strings.Join(r.HostCalls, ", "))
 	}
 	if r.Refused {
-		line("verdict", "REFUSED: a registration of this file would be refused with %s",
-			r.Reasons[0].Reason)
+		line("verdict", "REFUSED: %s of this file would be refused with %s", use, r.Reasons[0].Reason)
 		r.writeReasons(&b)
 	} else {
-		line("verdict", "a registration of this file would pass")
+		line("verdict", "%s of this file would pass", use)
 	}
 	if r.Language != nil {
 		b.WriteString("\n" + CostText(r.Language.Summary))
@@ -173,7 +175,7 @@ func (c *columns) flush() {
 	c.table.Reset()
 }
 
-func (p *CheckedPlan) arguments() string { return argumentsText(p.Args) }
+func (p *CheckedPlan) arguments() string { return argumentsText(cmp.Or(string(p.Kind), p.Args)) }
 
 func argumentsText(args string) string {
 	if args == "" {

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
 	"github.com/cerberus-host/cerberus/internal/atomicfile"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 	"github.com/cerberus-host/cerberus/internal/recipe/fit"
@@ -78,8 +79,8 @@ func packRecipe(o BuildOptions, m *abi.Manifest) (c code, err error) {
 
 // report has the members of [ReportFile] that decide a build.
 type report struct {
-	Guest string   `json:"guest"`
-	Plans []string `json:"plans"`
+	Guest string         `json:"guest"`
+	Plans []sealing.Kind `json:"plans"`
 }
 
 // readReport returns the report of a directory, which is empty if there is none.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/encode"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
@@ -15,6 +16,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/runtime"
 	"github.com/cerberus-host/cerberus/internal/brainsrc"
 	"github.com/cerberus-host/cerberus/internal/nativerun"
+	"github.com/cerberus-host/cerberus/internal/seal/blind"
 	"github.com/cerberus-host/cerberus/internal/seal/face"
 	brain "github.com/cerberus-host/cerberus/sdk-wasm/go"
 )
@@ -46,17 +48,17 @@ func record(
 		return file, nil, nil
 	}
 	if o.Faces != nil {
-		file, err = withFaces(file, o.Faces)
+		file, err = sealing.Attach(file, o.Faces)
 		return file, nil, err
 	}
-	versions, err := versionsOf(o.Dir, b.Manifest)
+	kinds, err := kindsOf(o.Dir, b.Manifest)
 	if err != nil {
 		return nil, nil, err
 	}
-	programs, faces, err := compileAll(found, model, b, versions)
+	programs, faces, err := compileAll(found, model, b, kinds)
 	if errors.Is(err, fhe.ErrRange) && fitScales(found, model, b) {
 		if file, found, err = infer(ctx, sandbox, code, texts, b.Manifest); err == nil {
-			programs, faces, err = compileAll(found, model, b, versions)
+			programs, faces, err = compileAll(found, model, b, kinds)
 		}
 		if errors.Is(err, fhe.ErrNoise) {
 			err = fmt.Errorf("%w: the weights have too many fractional bits: lower frac, or keep the "+
@@ -64,7 +66,7 @@ func record(
 		}
 	}
 	if err == nil {
-		file, err = withFaces(file, faces)
+		file, err = sealing.Attach(file, faces)
 	}
 	return file, programs, err
 }
@@ -119,22 +121,21 @@ func inferKnown(known brain.Brain, file []byte, m *abi.Manifest) (found []record
 	return found, nil
 }
 
-// compileAll compiles each Program with each version, and returns the faces if the Brain is sealed.
-// A BuiltProgram describes the Plan of the first version.
+// compileAll compiles each Program to each kind of Plan, and returns the faces of a sealed Brain.
+// A BuiltProgram describes the first Plan.
 func compileAll(
-	found []recorded, model fhe.Model, b *brainsrc.Brain, versions []squeeze.Version,
+	found []recorded, model fhe.Model, b *brainsrc.Brain, kinds []sealing.Kind,
 ) (programs []BuiltProgram, faces []*face.Face, err error) {
 	for _, r := range found {
-		for i, version := range versions {
-			compiled, err := compileOne(r, model, b, version)
+		for i, kind := range kinds {
+			compiled, f, err := compileOne(r, model, b.Manifest, kind)
+			if err == nil && kind == sealing.Row && !compiled.Plan.Params.Forests() {
+				err = checkTolerance(r, compiled, b)
+			}
 			if err != nil {
 				return nil, nil, err
 			}
-			if b.Manifest.IsSealed() {
-				f, _, err := FaceOf(b.Manifest, r.program, compiled)
-				if err != nil {
-					return nil, nil, err
-				}
+			if f != nil {
 				faces = append(faces, f)
 			}
 			if i == 0 {
@@ -149,27 +150,39 @@ func compileAll(
 	return programs, faces, nil
 }
 
-// compileOne also checks a Plan for one row against the manifest's tolerance. A missing tolerance
-// only adds a note: a node rejects such a module, but it can still be measured.
+// compileOne compiles a Plan, and returns its face if the Brain is sealed.
 func compileOne(
-	r recorded, model fhe.Model, b *brainsrc.Brain, version squeeze.Version,
-) (*fhe.Compiled, error) {
-	m := b.Manifest
-	compiled, err := squeeze.CompileWith(r.program, model, encode.New(), version.OptionsFor(m, r.args))
+	r recorded, model fhe.Model, m *abi.Manifest, kind sealing.Kind,
+) (*fhe.Compiled, *face.Face, error) {
+	if m.IsSealed() {
+		p, err := sealing.Brain{Manifest: m, Program: r.program, Model: model}.Compile(kind)
+		if errors.Is(err, blind.ErrLength) || errors.Is(err, blind.ErrShape) {
+			err = fmt.Errorf("%w: %w", ErrSource, err)
+		}
+		if err != nil {
+			return nil, nil, err
+		}
+		return p.Compiled, p.Face, nil
+	}
+	compiled, err := squeeze.CompileWith(r.program, model, encode.New(), squeeze.OptionsFor(m, r.args))
 	if err != nil {
-		return nil, fmt.Errorf("compile the Program for %q: %w", r.args.String(), err)
+		return nil, nil, fmt.Errorf("compile the Program for %q: %w", r.args.String(), err)
 	}
-	if version == squeeze.VersionBlock || compiled.Plan.Params.Forests() {
-		return compiled, nil
-	}
-	err = checkPrecision(compiled, m, r.args)
+	return compiled, nil, nil
+}
+
+// checkTolerance checks a Plan for one row against the manifest's tolerance. A missing tolerance
+// only adds a note: a node rejects such a module, but it can still be measured.
+func checkTolerance(r recorded, compiled *fhe.Compiled, b *brainsrc.Brain) error {
+	m := b.Manifest
+	err := checkPrecision(compiled, m, r.args)
 	if errors.Is(err, fhe.ErrNoise) && m.ToleranceBits == 0 {
 		b.Notes = append(b.Notes, "tolerance_bits is 0, which promises no precision: this Brain can be "+
 			`measured, and a node refuses it unless the manifest has "check": "rerun": `+err.Error())
 	} else if err != nil {
-		return nil, fmt.Errorf("precision of the Program for %q: %w", r.args.String(), err)
+		return fmt.Errorf("precision of the Program for %q: %w", r.args.String(), err)
 	}
-	return compiled, nil
+	return nil
 }
 
 // fitScales lowers the scales of inputs in coefficient packing as little as it takes for the

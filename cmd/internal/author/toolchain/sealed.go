@@ -1,17 +1,19 @@
 package toolchain
 
 import (
+	"cmp"
+	"context"
 	"crypto/rand"
 	"fmt"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
+	"github.com/cerberus-host/cerberus/host/registry"
 	"github.com/cerberus-host/cerberus/internal/brainsrc"
-	"github.com/cerberus-host/cerberus/internal/seal/blind"
+	"github.com/cerberus-host/cerberus/internal/planmem"
 	"github.com/cerberus-host/cerberus/internal/seal/face"
 )
 
@@ -38,54 +40,52 @@ func randomise(b *brainsrc.Brain) error {
 	return m.Check()
 }
 
-// The names of a sealed Brain's Plans in the list "plans" of [ReportFile]. Without the list it has
+// kindsOf returns the Plans that the report of a sealed Brain lists. Without a list, the Brain has
 // only the Plan for one row.
-const (
-	PlanRow   = "row"
-	PlanBlock = "block"
-)
-
-// FaceOf returns the face of a sealed Brain's Plan and the scheme of its answers, if members can
-// blind them.
-func FaceOf(m *abi.Manifest, p *fhe.Program, c *fhe.Compiled) (*face.Face, *blind.Scheme, error) {
-	f, err := face.New(m, p, c)
-	if err != nil {
-		return nil, nil, err
-	}
-	scheme, err := blind.New(f, m.Outputs)
-	if err != nil {
-		return nil, nil, fmt.Errorf("%w: model.sealed: %w", ErrSource, err)
-	}
-	return f, scheme, nil
-}
-
-// versionsOf returns the version of the compiler for each Plan of a Brain. The empty one is the
-// newest for one row.
-func versionsOf(dir string, m *abi.Manifest) ([]squeeze.Version, error) {
+func kindsOf(dir string, m *abi.Manifest) ([]sealing.Kind, error) {
+	row := []sealing.Kind{sealing.Row}
 	if !m.IsSealed() || dir == "" || !isFile(filepath.Join(dir, RecipeFile)) {
-		return []squeeze.Version{""}, nil
+		return row, nil
 	}
 	report, err := readReport(dir)
-	switch plans := strings.Join(report.Plans, " "); {
-	case err != nil:
-		return nil, err
-	case plans == "" || plans == PlanRow:
-		return []squeeze.Version{""}, nil
-	case plans == PlanBlock:
-		return []squeeze.Version{squeeze.VersionBlock}, nil
-	case plans == PlanRow+" "+PlanBlock:
-		return []squeeze.Version{"", squeeze.VersionBlock}, nil
+	if err != nil || len(report.Plans) == 0 {
+		return row, err
 	}
-	return nil, fmt.Errorf("%w: %s: plans must list %q, %q or both in this order", ErrSource,
-		ReportFile, PlanRow, PlanBlock)
+	if err := sealing.CheckKinds(report.Plans); err != nil {
+		return nil, fmt.Errorf("%w: %s: %w", ErrSource, ReportFile, err)
+	}
+	return report.Plans, nil
 }
 
-// withFaces returns a module file with the faces of its Plans.
-func withFaces(file []byte, faces []*face.Face) (_ []byte, err error) {
-	for _, f := range faces {
-		if file, err = abi.AppendSection(file, f.Section(), f.Encode()); err != nil {
-			return nil, err
+// runSealed checks each Plan of a sealed module as a member does: it compiles the Plan with the
+// version that its face names, and compares the two.
+func (c *checker) runSealed(ctx context.Context, config registry.Config) error {
+	faces, err := face.Read(c.file)
+	if err != nil {
+		c.report.Refused = true
+		return c.refuse("", fmt.Errorf("%w: %w", abi.ErrModule, err))
+	}
+	for _, c.face = range []*face.Face{faces.Row, faces.Block, faces.Long} {
+		if c.face != nil && !c.report.Refused && err == nil {
+			config.Versions = []squeeze.Version{squeeze.Version(c.face.Compiler)}
+			err = c.runPlans(ctx, config)
 		}
 	}
-	return file, nil
+	return err
+}
+
+// sealedCosts compares a Plan with its face, and sets its costs: the client has no constants,
+// answers are shortened, and a member gives only a part of its memory to seals.
+func (c *checker) sealedCosts(m *abi.Manifest, p *CheckedPlan, guestBytes int64) error {
+	v := p.variant
+	p.Kind, p.variant = sealing.KindOf(c.face), nil // The constants can take gigabytes.
+	made, err := sealing.Brain{Manifest: m, Program: v.Program, Model: c.model}.Describe(v.Compiled)
+	if err = cmp.Or(err, c.face.Match(v.Program, v.Compiled.Plan)); err != nil {
+		c.report.Refused = true
+		return c.refuse("", fmt.Errorf("%w: %w", abi.ErrModule, err))
+	}
+	_, p.NodeMemoryBytes = made.Memory()
+	p.DownloadBytes = int64(made.Scheme.AnswerBytes())
+	p.ClientMemoryBytes = guestBytes + planmem.Keys(v.Compiled.Plan) + p.Keys.Bytes + p.UploadBytes
+	return nil
 }

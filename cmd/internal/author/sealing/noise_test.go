@@ -1,4 +1,4 @@
-package importer
+package sealing
 
 import (
 	"crypto/rand"
@@ -99,7 +99,7 @@ func TestStatedError(t *testing.T) {
 			foresttest.Options{Trees: 1, Leaves: 32, Height: 31, Columns: 24, Bits: []int{12}, Rows: 256})
 	}
 	for i, o := range all {
-		o.Scores, o.Lanes = 1, period(max(16, (4+o.Members)*o.Columns))
+		o.Scores, o.Lanes = 1, powerOfTwo(max(16, (4+o.Members)*o.Columns))
 		for version, calls := range map[squeeze.Version]int{
 			squeeze.VersionForest: 3, squeeze.VersionBlock: 1,
 		} {

@@ -1,0 +1,127 @@
+package importer
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
+)
+
+// An Estimate is the predicted cost of scoring a table with a sealed Brain.
+type Estimate struct {
+	Rows int `json:"rows"`
+	// Plan is the Plan that answers most of the rows.
+	Plan sealing.Kind `json:"plan"`
+	// RunUS is the time of a member, and EncryptUS that of the client, on one core each.
+	RunUS     int64 `json:"run_us"`
+	EncryptUS int64 `json:"encrypt_us"`
+	// UploadBytes excludes the keys.
+	UploadBytes   int64 `json:"upload_bytes"`
+	DownloadBytes int64 `json:"download_bytes"`
+	// MemoryBytes is the memory of a member.
+	MemoryBytes int64 `json:"memory_bytes"`
+}
+
+// addPlan adds a Plan to a sealed draft, and completes its costs. Plans must be added in the order
+// of [sealing.CheckKinds].
+func (d *draft) addPlan(p *sealing.Plan, costs *Costs) {
+	r, kind := d.report, sealing.KindOf(p.Face)
+	costs.MemoryBytes, costs.MemberBytes = p.Memory()
+	costs.Rows, costs.DownloadBytes = p.Scheme.Rows(), int64(p.Scheme.AnswerBytes())
+	costs.ProvenBits, costs.ProveUS = 0, 0
+	if d.faces == nil {
+		d.rounding, r.Costs = p.Scheme, *costs
+	}
+	d.faces, r.Plans = append(d.faces, p.Face), append(r.Plans, kind)
+	switch kind {
+	case sealing.Row:
+		d.module.Row = p.Face
+	case sealing.Block:
+		d.module.Block, r.Block = p.Face, costs
+	case sealing.Long:
+		d.module.Long, r.Long = p.Face, costs
+	}
+}
+
+// summariseSeal adds the largest errors and the estimates to the report of an examined draft.
+// results has the node's results for each row, or nil for a refused one.
+func (d *draft) summariseSeal(results []map[string][]float64) {
+	s := d.report.Sealed
+	s.Estimates = []Estimate{d.estimate(1), d.estimate(1000), d.estimate(million)}
+	for _, n := range d.report.All.Numbers {
+		s.LargestError = max(s.LargestError, n.Largest)
+	}
+	if d.stated > 0 {
+		d.stateErrors(slices.DeleteFunc(results, func(r map[string][]float64) bool { return r == nil }))
+	}
+}
+
+// estimate returns the cost of a table. Like a client, it fills the largest blocks first, and gives
+// the rest a block of its own only if it has enough rows.
+func (d *draft) estimate(rows int) Estimate {
+	r, e := d.report, Estimate{Rows: rows}
+	for i, kind := range slices.Backward(r.Plans) {
+		c, least := &r.Costs, 1
+		switch {
+		case kind == sealing.Long:
+			c, least = r.Long, d.module.LongRowsMin()
+		case i > 0:
+			c, least = r.Block, d.module.RowsMin(r.Block.Rows)
+		}
+		size := max(1, c.Rows)
+		if rows < least || least > size {
+			continue
+		}
+		calls := int64((rows-least)/size + 1)
+		asked := min(rows, int(calls)*size)
+		rows -= asked
+		e.Plan, e.MemoryBytes = cmp.Or(e.Plan, kind), max(e.MemoryBytes, c.MemoryBytes)
+		e.RunUS += calls * c.RunUS
+		e.EncryptUS += calls * c.EncryptUS
+		e.UploadBytes += calls * c.UploadBytes
+		e.DownloadBytes += c.DownloadBytes * int64(asked) / int64(size)
+	}
+	return e
+}
+
+// decisionText writes the first lines of a sealed Brain's report: its accuracy and its costs.
+func (r *Report) decisionText(line func(label, format string, args ...any)) {
+	s, text := r.Sealed, "approximate"
+	if s.Exact {
+		text = "exact"
+	} else if s.Error > 0 {
+		text = "each with its own stated error"
+	}
+	if len(r.All.Numbers) > 0 {
+		text += fmt.Sprintf("; the largest error in %d rows is %s", r.All.Rows, brief(s.LargestError))
+	}
+	if s.StatedError > 0 && s.Exact {
+		text += ", and the largest stated one " + brief(s.StatedError)
+	}
+	line("answers", "%s", text)
+	const cells = "%-9s %-9s %-9s %-9s %s"
+	line("rows", cells, "member", "client", "upload", "download", "member's memory")
+	for _, e := range s.Estimates {
+		line(strings.ReplaceAll(strconv.Itoa(e.Rows), "000", ",000"), cells, seconds(e.RunUS),
+			seconds(e.EncryptUS), size(e.UploadBytes), size(e.DownloadBytes), size(e.MemoryBytes))
+	}
+	keys, setting := r.Costs.KeyBytes, r.Costs.MemberBytes
+	if r.Block != nil {
+		keys, setting = max(keys, r.Block.KeyBytes), max(setting, r.Block.MemberBytes)
+	}
+	flags := "--memory-bytes " + strings.ReplaceAll(size(setting), " ", "")
+	if r.Long != nil && r.Long.MemberBytes > setting {
+		flags += fmt.Sprintf(", and --seal-memory-bytes %dMB for long blocks", r.Long.MemoryBytes/1e6)
+	}
+	line("costs", "are for one core, without up to %s of keys; a member needs %s", size(keys), flags)
+	for _, o := range s.Options {
+		cost := "still no long block"
+		if o.UploadBytes > 0 {
+			cost = fmt.Sprintf("a million rows in %s and %s", seconds(o.RunUS), size(o.UploadBytes))
+		}
+		line("option", "%s: %s; %s", o.Name, cost, o.Effect)
+	}
+}

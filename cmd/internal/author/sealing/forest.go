@@ -1,0 +1,257 @@
+package sealing
+
+import (
+	"fmt"
+	"math"
+	"math/bits"
+	"slices"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/fhe/squeeze"
+	"github.com/cerberus-host/cerberus/internal/forest"
+)
+
+// A Forest holds exact trees over the keys of their columns. Its methods take seconds for large
+// trees, and cannot be interrupted.
+type Forest struct {
+	Shape forest.Shape
+	Trees []*forest.Tree
+	// AnswerBits is the precision of a score in an answer.
+	AnswerBits int
+	// SmallBlock keeps the smallest block, which saves trial runs the previews of the others.
+	SmallBlock bool
+	// Record returns the Brain of this forest, or of a variant with other values in the fields above.
+	Record func(Forest) (Brain, error)
+}
+
+// Measure completes the shape from the trees. It must have the number of scores, and for each
+// column the width of its key and, in Lanes, the most lanes that it could use. The shape is public,
+// so all counts are rounded up coarsely.
+func (f *Forest) Measure() {
+	s := &f.Shape
+	probes, depth, lanes := make([]int, len(s.Columns)), 0, 0
+	for _, t := range f.Trees {
+		for path := range t.Paths {
+			depth = max(depth, len(path.Conditions))
+			for _, c := range path.Conditions {
+				probes[c.Column] = max(probes[c.Column], comparisons(c.Set))
+			}
+		}
+	}
+	for i, thresholds := range forest.Thresholds(f.Trees, len(s.Columns)) {
+		c := &s.Columns[i]
+		c.Lanes = min(c.Lanes, powerOfTwo(max(2, probes[i])), forest.LanesMax)
+		lanes += c.Lanes
+		for 1<<(2*c.Weight) < len(thresholds) {
+			c.Weight++
+		}
+		if depth <= 1 { // The score has one unknown step for each threshold, however many trees test it.
+			s.Copies += 1 << (2 * c.Weight)
+		}
+	}
+	s.Lanes = min(max(forest.LanesMin, powerOfTwo(lanes)), forest.LanesMax)
+	s.Rows, s.Noise = blockSizes()[0].rows, noiseBound(f.Trees, s.Scores, depth)
+}
+
+// comparisons returns the number of comparisons that test a set. The threshold 0 shares one with
+// the next threshold.
+func comparisons(s forest.Set) int {
+	if len(s) > 1 && s[0] == 0 {
+		return len(s) - 1
+	}
+	return len(s)
+}
+
+// powerOfTwo rounds a positive number up to a power of two.
+func powerOfTwo(n int) int { return 1 << bits.Len(uint(n-1)) }
+
+// Leaves returns the number of leaves of the trees that have branches.
+func Leaves(trees ...*forest.Tree) (n int) {
+	for _, t := range trees {
+		for node := range t.All {
+			if node != t && node.IsLeaf() {
+				n++
+			}
+		}
+	}
+	return n
+}
+
+// A blockSize is a size of a block, with the most bytes that it may upload and the most
+// --memory-bytes that it may need.
+type blockSize struct {
+	rows           int
+	upload, memory int64
+}
+
+func blockSizes() []blockSize {
+	return []blockSize{{256, 1024e6, 32e9}, {1024, 256e6, 32e9}, {4096, 128e6, 6e9}}
+}
+
+const (
+	// blockGain is the factor by which a larger block must be cheaper for each row. Short tables pay
+	// for a whole block.
+	blockGain = 1.3
+	// longMegabytesMax bounds the memory of a long block. Beside one, a short block grows only up to
+	// shortMegabytesMax, which a machine of 16 GB has for seals.
+	longMegabytesMax, shortMegabytesMax = 16_000, 7000
+	// A forest with more than sampleLeaves leaves is first judged by one in sampleShare trees.
+	sampleLeaves, sampleShare = 16_000, 8
+)
+
+// Preview returns a Plan without encoded constants. The error satisfies [BeyondLimits] if the Plan
+// exceeds a limit of the compiler, or needs too much upload or memory.
+func (f Forest) Preview(k Kind) (*Plan, error) {
+	if len(f.Trees) >= sampleShare && Leaves(f.Trees...) > sampleLeaves {
+		if err := f.ruleOut(k); err != nil {
+			return nil, err
+		}
+	}
+	b, err := f.Record(f)
+	if err != nil {
+		return nil, err
+	}
+	p, err := b.preview(k)
+	if err != nil {
+		return nil, err
+	}
+	exceeded := func(s blockSize) bool {
+		return s.rows == f.Shape.Rows && (p.Cost.InputBytes > s.upload || p.Scheme.Rows() < s.rows ||
+			p.Face.Cost.MemberMegabytes()*1e6 > s.memory)
+	}
+	if k == Block && slices.ContainsFunc(blockSizes(), exceeded) ||
+		k == Long && p.Face.Cost.Megabytes > longMegabytesMax {
+		return nil, fhe.ErrLimit
+	}
+	return p, nil
+}
+
+// ruleOut returns an error if some of the trees show that a Plan exceeds the limits, which its own
+// preview would take gigabytes to find.
+func (f Forest) ruleOut(k Kind) error {
+	if k == Long { // Its compiler checks the layout first.
+		return nil
+	}
+	// The highest tree decides the levels and the upload of a block.
+	all := f.Trees
+	f.Trees = []*forest.Tree{slices.MaxFunc(all, func(a, b *forest.Tree) int {
+		return a.Height() - b.Height()
+	})}
+	for i := sampleShare; k == Row && i < len(all); i += sampleShare {
+		f.Trees = append(f.Trees, all[i])
+	}
+	p, err := f.Preview(k)
+	if err != nil || k == Block {
+		return err
+	}
+	// The constants for one row grow with the leaves, in rounds. A round has one for each lane and
+	// some for the digits, and the sample's last round may be nearly empty.
+	const digitConstants, residueBytes = 512, 8
+	full := int64(len(p.Compiled.Plan.Constants) - f.Shape.Lanes - digitConstants)
+	constants := full * int64(Leaves(all...)) / int64(Leaves(f.Trees...))
+	if constants*int64(p.Face.Params.N())*residueBytes > squeeze.EncodedBytesMax {
+		return fhe.ErrLimit
+	}
+	return nil
+}
+
+// Choose returns a measured forest with its final lanes, size of a block and bits of an answer, and
+// previews of the Plans that fit, in the order of [CheckKinds]. It raises the bits until all Plans
+// state an error of at most target, as far as it can. The error satisfies [BeyondLimits] if
+// neither the Plan for one row nor that for a block fits.
+//
+// The cost of a Plan depends on how the leaves and thresholds happen to pack, so each candidate is
+// previewed. More lanes can let more leaves share a round but make each round dearer, so they are
+// doubled until the work stops falling. A number that exceeds a limit is skipped, since a larger
+// one may fit. Blocks grow until one exceeds a limit, or is not [blockGain] times cheaper for each
+// row than the previous one. The searches are independent, because each Plan reads only its own
+// setting.
+func (f Forest) Choose(target float64, progress func(string)) (Forest, []*Plan, error) {
+	progress("compiling for long blocks")
+	long, err := f.Preview(Long)
+	if err != nil && !BeyondLimits(err) {
+		return f, nil, err
+	}
+	f.AnswerBits = f.bitsFor(target, long)
+
+	progress("compiling for one row")
+	var row, block, p *Plan
+	for next := f; next.Shape.Lanes <= forest.LanesMax; next.Shape.Lanes *= 2 {
+		if p, err = next.Preview(Row); BeyondLimits(err) {
+			continue
+		}
+		if err != nil {
+			return f, nil, err
+		}
+		if row != nil && p.RowSteps() >= row.RowSteps() {
+			break
+		}
+		row, f = p, next
+	}
+	for _, size := range blockSizes() {
+		progress(fmt.Sprintf("compiling for blocks of %d rows", size.rows))
+		next := f
+		next.Shape.Rows = size.rows
+		if p, err = next.Preview(Block); err != nil && !BeyondLimits(err) {
+			return f, nil, err
+		}
+		if err != nil || block != nil && (p.RowSteps()*blockGain > block.RowSteps() ||
+			long != nil && p.Face.Cost.Megabytes > shortMegabytesMax) {
+			break
+		}
+		if block, f = p, next; f.SmallBlock {
+			break
+		}
+	}
+	if row == nil && block == nil {
+		return f, nil, err
+	}
+	if block == nil { // Clients need short blocks for the rest of a table.
+		long = nil
+	}
+	// All faces must have the final settings.
+	b, err := f.Record(f)
+	plans := slices.DeleteFunc([]*Plan{row, block, long}, func(p *Plan) bool { return p == nil })
+	for i := 0; i < len(plans) && err == nil; i++ {
+		plans[i], err = b.Describe(plans[i].Compiled)
+	}
+	return f, plans, err
+}
+
+// bitsFor returns the fewest bits from f.AnswerBits on that keep a score within target, or else the
+// most. long is the preview of the long block, or nil.
+func (f Forest) bitsFor(target float64, long *Plan) int {
+	// A rounded score is off by half a step, of which its range has 0.94 * 2^bits, and by the
+	// client's own rounding. Blinding adds a little noise.
+	const halfStep, withNoise = 1.08, 1.13
+	n, noise := f.AnswerBits, math.Ldexp(float64(f.Shape.Noise), -forest.Frac)
+	if long != nil {
+		noise = max(noise, long.MaxError()-math.Ldexp(halfStep, -n))
+	}
+	for n < abi.AnswerBitsMax && math.Ldexp(withNoise, -n)+noise > target {
+		n++
+	}
+	return n
+}
+
+// Fitting returns about the largest number of the first trees that fit the limits, for a forest
+// that exceeds them. It is 0 if a sample of them does not fit either.
+//
+// It extrapolates from the sample's block, or returns the sample's size if that has only the Plan
+// for one row. Later trees reuse the comparisons of earlier ones, so the result is rather low.
+func (f Forest) Fitting() int {
+	all := len(f.Trees)
+	n := max(1, min(all/2, all*sampleLeaves/max(1, Leaves(f.Trees...))))
+	f.Trees = f.Trees[:n]
+	if p, err := f.Preview(Block); err == nil {
+		plan := p.Compiled.Plan
+		load := max(float64(len(plan.Steps))/fhe.PlanStepsMax, float64(len(plan.Text()))/fhe.PlanBytesMax,
+			float64(p.Face.Cost.MemberMegabytes())*1e6/float64(blockSizes()[0].memory))
+		return min(int(float64(n)/load), all*9/10)
+	}
+	if _, err := f.Preview(Row); err != nil {
+		return 0
+	}
+	return n
+}
