@@ -1,8 +1,10 @@
 """Sealed models give the trained model's own answer, also beside thresholds and far from rows."""
 
+import io
 import json
 import unittest
 import warnings
+from contextlib import redirect_stdout
 
 import catboost
 import lightgbm
@@ -84,7 +86,8 @@ class ExactTest(Case):
         """Seal a model, and ask it single rows and a block."""
         module = self.export(model.fit(X[TRAIN], y[TRAIN]), X, y, sealed=True)
         report, rows = brains.read_report(module), hard_rows(model, X)
-        self.assertEqual((report["sealed"]["exact"], report["plans"]), (True, ["row", "block"]))
+        self.assertTrue(report["sealed"]["exact"])
+        self.assertEqual(report["plans"], ["row", "block", "long"])
         self.assert_answers(module, model, rows, 2e-6)
         client.publish_seal(module, options=[f"--name={name}"])
         for size in (2, 300):
@@ -109,6 +112,65 @@ class ExactTest(Case):
             for name, case in cases.items():
                 with self.subTest(name), warnings.catch_warnings(action="ignore"):
                     self.check(client, name, *case)
+
+
+def lists_of(module):
+    """Return the cuts of each column that has a list."""
+    lines = (module.with_suffix("") / "recipe.txt").read_text(encoding="utf-8").splitlines()
+    return [[float(w) for w in line.split()[6:]] for line in lines if line.startswith("cuts ")]
+
+
+class ListsTest(Case):
+    """Lists of cuts shorten the keys, and keep each library's branches."""
+
+    def check(self, module, model, rows, longest):
+        """Check that all columns have short lists, and that the answers are the model's."""
+        lengths = [len(cuts) for cuts in lists_of(module)]
+        self.assertEqual(len(lengths), rows.shape[1])
+        self.assertLessEqual(max(lengths), longest)
+        self.assertTrue(brains.read_report(module)["sealed"]["exact"])
+        self.assert_answers(module, model, rows, 2e-6)
+
+    def test_libraries(self):
+        """Public cuts, and columns that were rounded to about 25 steps."""
+        X, y = table()
+        X = X.drop(columns="count")
+        binned = (X / [4, 0.25, 5]).round() * [4, 0.25, 5]
+        for model in (
+            xgboost.XGBClassifier(**SMALL),
+            lightgbm.LGBMClassifier(**LIGHT),
+            ensemble.HistGradientBoostingClassifier(max_iter=8),
+            ensemble.RandomForestClassifier(random_state=0, **SMALL),
+            catboost.CatBoostClassifier(verbose=0, allow_writing_files=False, **SMALL),
+        ):
+            for rows, public in ((X, True), (binned, False)):
+                with self.subTest(type(model).__name__, public=public):
+                    model.fit(rows[TRAIN], y[TRAIN])
+                    module = self.export(model, rows, y, sealed=True, public_cuts=public)
+                    self.check(module, model, hard_rows(model, rows), 62)
+
+    def test_binning_step(self):
+        """Round edges give a list, and trained ones do not."""
+        X, y = table()
+        X = X[["ratio"]]
+        bins = preprocessing.KBinsDiscretizer(16, encode="ordinal", strategy="uniform")
+        model = pipeline.make_pipeline(bins, lightgbm.LGBMRegressor(**LIGHT))
+        model.fit(X[TRAIN].clip(-2, 2), y[TRAIN])
+        edges = [np.nextafter(e, to) for e in bins.bin_edges_[0] for to in (-9, e, 9)]
+        self.check(self.export(model, X, y, sealed=True), model, pd.DataFrame({"ratio": edges}), 30)
+        model.fit(X[TRAIN], y[TRAIN])
+        self.assertEqual(lists_of(self.export(model, X, y, sealed=True)), [])
+
+    def test_round_cuts(self):
+        """Moved thresholds are approximate, and a number without targets is called answer."""
+        X, y = table()
+        model = lightgbm.LGBMRegressor(**LIGHT).fit(X[TRAIN], y[TRAIN])
+        options = {"out": self.directory, "sealed": True, "round_cuts": 256}
+        with redirect_stdout(io.StringIO()) as report:
+            cerberus.export(model, X[600:], None, "model", **options)
+        self.assertRegex(report.getvalue(), r"(?s)answers +approximate.*error +of answer:")
+        with self.assertRaisesRegex(cerberus.ExportError, "public_cuts=True .* round_cuts"):
+            cerberus.export(model, X[600:], None, "model", public_cuts=True, **options)
 
 
 class ProjectedTest(Case):

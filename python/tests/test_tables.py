@@ -98,7 +98,7 @@ class TableTest(Exporting):
         """Gaps, a category and three classes."""
         model = XGBClassifier(n_estimators=8, max_depth=4, enable_categorical=True)
         report = self.check_sealed("sealed-xgboost", model, *gappy())
-        self.assertEqual((report["plans"], report["block"]["rows"]), (["row", "block"], 4096))
+        self.assertEqual((report["plans"][:2], report["block"]["rows"]), (["row", "block"], 4096))
 
     def test_sealed_lightgbm(self):
         """A grid of the author's choice."""

@@ -24,6 +24,8 @@ def export(
     summary: str = "",
     version: str = "",
     sealed: bool = False,
+    public_cuts: bool = False,
+    round_cuts: int | None = None,
     bootstrap: bool = False,
     offset: str | float | None = None,
     missing: float | None = None,
@@ -40,7 +42,9 @@ def export(
     model is not modified, and no rows are left on disk. Every failure is an ExportError.
 
     A sealed Brain (experimental) is published with `Client.publish_seal`, and its weights stay with
-    the nodes that you choose.
+    the nodes that you choose. Sealed trees are fastest if their columns were binned in round steps.
+    Otherwise public_cuts speeds them up by publishing the thresholds, which can identify training
+    rows, and round_cuts, such as 256, by moving them to that many steps, which is approximate.
 
     bootstrap admits deep and recurrent networks and max pooling. An answer then takes up to
     minutes, and has no proof.
@@ -80,16 +84,28 @@ def export(
             command.append(f"--label={table.listed(rows.answers)}")
         if len(labels):
             command.append(f"--labels={table.listed(labels)}")
-        if summary:
-            command.append(f"--summary={summary}")
-        if version:
-            command.append(f"--version={version}")
-        if sealed:
-            command.append("--sealed")
-        if bootstrap:
-            command.append("--bootstrap")
+        flags = {
+            f"--summary={summary}": summary,
+            f"--version={version}": version,
+            "--sealed": sealed,
+            "--public-cuts": public_cuts,
+            f"--round-cuts={round_cuts}": round_cuts,
+            "--bootstrap": bootstrap,
+        }
+        command += [flag for flag, given in flags.items() if given]
+        if sealed and hasattr(getattr(model, "best_estimator_", model), "steps"):
+            from cerberus_host._export.pipelines import bin_widths
+
+            command += [f"--bin-width={c}={w!r}" for c, w in bin_widths(model, X, held_out).items()]
         run([*command, *options])
     return Path(out, f"{name}.wasm")
+
+
+def as_arguments(text: str) -> str:
+    """Replace the flags for lists of cuts with the arguments of export."""
+    text = re.sub(r"--round-cuts (\d+)", r"round_cuts=\1", text)
+    text = text.replace("add --sealed", "pass sealed=True").replace("--round-cuts", "round_cuts")
+    return text.replace("--public-cuts", "public_cuts=True")
 
 
 def run(command: list[str]) -> None:
@@ -97,14 +113,14 @@ def run(command: list[str]) -> None:
     done = subprocess.run(command, capture_output=True, text=True, encoding="utf-8", check=False)
     if done.returncode:
         message = done.stderr.strip() or f"{command[0]}: exit status {done.returncode}"
-        message = message.replace("pass --bootstrap", "pass bootstrap=True")
+        message = as_arguments(message).replace("pass --bootstrap", "pass bootstrap=True")
         if " --" in message:
             message += '\nPass flags to export as options=["--flag=value"].'
         raise ExportError(message)
     report = re.sub(
         r"(?m)^next:  cerberus brain register (.*) --brain \d+ --activate$",
         lambda match: f"next:  client.register({match[1]!r})",
-        done.stdout,
+        as_arguments(done.stdout),
     )
     report = re.sub(
         r"(?m)^next:  cerberus seal publish (.*\.wasm).*$",

@@ -114,6 +114,15 @@ def convert_pipeline(model: Any, X: Any, table: Table, by_name: bool) -> Any:
     return made
 
 
+def bin_widths(model: Any, X: Any, table: Table) -> dict[str, float]:
+    """Return the width of the bins of each column that a pipeline bins on round edges."""
+    model = getattr(model, "best_estimator_", model)
+    if not any(isinstance(part, KBinsDiscretizer) for part in parts(model)):
+        return {}
+    front = thresholds.Front(wrappers.split(model)[0], X, table, column_order(model, table))
+    return {source.column: source.width for source in front.sources().values() if source.width}
+
+
 def encoded_gaps(model: Any) -> set[str]:
     """Return the missing values that a model's encoders know as categories, as texts."""
     known = (categories for part in parts(model) for categories in getattr(part, "categories_", ()))

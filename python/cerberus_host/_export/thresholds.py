@@ -62,6 +62,24 @@ class Source:
     column: str
     scaled: bool = False
     imputed: bool = False
+    # The result of round_width, if a step bins the column itself.
+    width: float = 0.0
+
+
+def round_width(edges: np.ndarray) -> float:
+    """Return the width of bins whose edges are successive multiples of a round number, or else 0.
+
+    The width becomes public, so edges that show the extremes of training rows must not pass.
+    """
+    inner = edges[1:-1].astype(float)
+    if len(inner) < 2:
+        return 0.0
+    step = inner[1] - inner[0]
+    for width in (float(f"{step:.2g}"), float(2 ** np.round(np.log2(step)))):
+        multiples = np.round(inner[0] / width) + np.arange(len(inner))
+        if np.allclose(inner / width, multiples, rtol=0, atol=1e-9):
+            return width
+    return 0.0
 
 
 def trace(step: Any, given: dict[int, Source]) -> dict[int, Source]:
@@ -81,6 +99,12 @@ def trace(step: Any, given: dict[int, Source]) -> dict[int, Source]:
         return found
     if isinstance(step, SCALERS):
         return {i: replace(source, scaled=True) for i, source in given.items()}
+    if isinstance(step, preprocessing.KBinsDiscretizer) and step.encode == "ordinal":
+        widths = [round_width(e) if step.strategy == "uniform" else 0.0 for e in step.bin_edges_]
+        return {
+            i: replace(source, scaled=True, width=source.width if source.scaled else widths[i])
+            for i, source in given.items()
+        }
     if isinstance(step, SelectorMixin):
         kept = step.get_support()
     elif given and isinstance(step, SimpleImputer) and str(step.missing_values) == "nan":
