@@ -162,13 +162,13 @@ class ListsTest(Case):
         self.assertEqual(lists_of(self.export(model, X, y, sealed=True)), [])
 
     def test_round_cuts(self):
-        """Moved thresholds are approximate, and a number without targets is called answer."""
+        """Moved thresholds are approximate, and the two options exclude each other."""
         X, y = table()
         model = lightgbm.LGBMRegressor(**LIGHT).fit(X[TRAIN], y[TRAIN])
         options = {"out": self.directory, "sealed": True, "round_cuts": 256}
         with redirect_stdout(io.StringIO()) as report:
             cerberus.export(model, X[600:], None, "model", **options)
-        self.assertRegex(report.getvalue(), r"(?s)answers +approximate.*error +of answer:")
+        self.assertRegex(report.getvalue(), r"(?s)answers +approximate.*error +of ")
         with self.assertRaisesRegex(cerberus.ExportError, "public_cuts=True .* round_cuts"):
             cerberus.export(model, X[600:], None, "model", public_cuts=True, **options)
 

@@ -127,9 +127,6 @@ func (j *judge) name(v *view, t *table, o Options) error {
 	}
 	classes := len(j.ending.numbers(gridOf(v.values[j.ending.scores]).row(0)))
 	if own == nil && len(o.Labels) == 0 && !classifies(truth, classes, v.file.numbers) {
-		if v.whole.Producer == exporter || strings.HasPrefix(a.numbers, "model/variable") {
-			a.numbers = "answer" // The author has not chosen the names in the files of Python's export.
-		}
 		return j.nameNumbers(a, t, v.file.numbers.cols)
 	}
 	if classes == 1 {
