@@ -84,7 +84,11 @@ func TestLongBlock(t *testing.T) {
 		o := longOptions()
 		o.Trees, o.Columns, o.Bits = 20, 2, []int{10, 6}
 		f := foresttest.New(o, 1)
-		small := checkLong(t, f, 2).Cost()
+		plan := checkLong(t, f, 2)
+		if got := plan.Digest().Short(); got != "d0552e49ff26" { // Members must evict alike.
+			t.Errorf("got the Plan %s", got)
+		}
+		small := plan.Cost()
 		large := sure(previewForest(f, forestParams(10), squeeze.VersionLong)).Cost()
 		if small.Relins <= large.Relins || small.Peak >= large.Peak {
 			t.Errorf("got the cost %+v, and %+v with room for all", small, large)

@@ -244,6 +244,7 @@ func TestFrozenForestPlans(t *testing.T) {
 	for version, want := range map[squeeze.Version]string{
 		squeeze.VersionForest: "023b38e90290",
 		squeeze.VersionBlock:  "57f09ec9ee0d",
+		squeeze.VersionLong:   "a5da624e70cb",
 	} {
 		if got := sure(previewForest(f, forestParams(10), version)).Digest().Short(); got != want {
 			t.Errorf("%s makes the Plan %s, want %s", version, got, want)

@@ -26,6 +26,31 @@ func sure[T any](v T, err error) T {
 	return v
 }
 
+// encrypt returns the ciphertexts of some rows.
+func encrypt(
+	t *testing.T, f *face.Face, secret *lattigo.SecretKey, vectors [][]float64,
+) (inputs []fhe.Ciphertext) {
+	t.Helper()
+	if !f.IsLong() {
+		spread := sure(f.Spread(vectors))
+		for _, in := range f.Inputs {
+			inputs = append(inputs, sure(lattigo.EncryptVector(secret, in, spread[in.Name], rand.Reader))...)
+		}
+		return inputs
+	}
+	var keys [][]uint64
+	for _, v := range vectors {
+		keys = append(keys, f.Forest.Keys(v))
+	}
+	fill := sure(f.LongLayout()).Spread(keys)
+	for _, in := range f.Inputs {
+		data := sure(lattigo.EncryptInput(t.Context(), nil, secret, in,
+			func(i int, slots []float64) { fill(len(inputs)+i, slots) }, rand.Reader))
+		inputs = append(inputs, sure(fhe.ParseInput(f.Params, in, data))...)
+	}
+	return inputs
+}
+
 // worstErrors asks a forest under so many keys, and returns the largest error of a blinded score as
 // a share of the stated one, for 12 and 16 bits.
 func worstErrors(
@@ -47,28 +72,24 @@ func worstErrors(
 		Outputs: []abi.Output{{Name: "0", Length: 1, Bound: 1}},
 		Model:   &abi.Model{Sealed: &abi.Sealed{AnswerBits: 12}},
 	}
-	engine, made := sure(native.New(native.Options{})), sure(face.New(m, prog, c))
+	engine, made := sure(native.New(native.Options{})), sure(Brain{m, prog, model}.Describe(c)).Face
+	p = made.Params
 	plan := sure(engine.LoadPlan(t.Context(), c))
 	for range keys {
 		secret := sure(lattigo.GenerateSecret(p, rand.Reader))
 		set := sure(lattigo.GenerateKeysFor(t.Context(), secret, made.Keys, rand.Reader, nil))
 		loaded := sure(engine.LoadKeys(t.Context(), set))
 		for range calls {
-			vectors := make([][]float64, max(1, made.Block.Rows))
+			vectors := make([][]float64, max(1, min(made.Block.Rows, 1024)))
 			for i := range vectors {
 				vectors[i] = f.Vector(f.Row())
 			}
-			var inputs []fhe.Ciphertext
-			spread := sure(made.Spread(vectors))
-			for _, in := range made.Inputs {
-				vector := sure(lattigo.EncryptVector(secret, in, spread[in.Name], rand.Reader))
-				inputs = append(inputs, vector...)
-			}
+			inputs := encrypt(t, made, secret, vectors)
 			results := sure(fhe.Execute(t.Context(), plan, loaded, inputs, fhe.RunOptions{}))
 			output := sure(fhe.EncodeCiphertexts(p, results))
 			for k, bits := range []int{12, 16} {
 				made.AnswerBits = bits
-				scheme := sure(blind.New(made, m.Outputs))
+				scheme := sure(sure(blind.New(made, m.Outputs)).First(min(made.Block.Rows, 1024)))
 				q := &blind.Question{Zero: sure(scheme.EncryptZero(secret, rand.Reader)), Rows: scheme.Rows()}
 				blinder := sure(blind.NewBlinder(scheme, [blind.KeyBytes]byte{}))
 				answer := sure(blinder.Blind(q, [][]byte{output}))
@@ -101,7 +122,7 @@ func TestStatedError(t *testing.T) {
 	for i, o := range all {
 		o.Scores, o.Lanes = 1, powerOfTwo(max(16, (4+o.Members)*o.Columns))
 		for version, calls := range map[squeeze.Version]int{
-			squeeze.VersionForest: 3, squeeze.VersionBlock: 1,
+			squeeze.VersionForest: 3, squeeze.VersionBlock: 1, squeeze.VersionLong: 1,
 		} {
 			t.Run(fmt.Sprint(i, "/", version), func(t *testing.T) {
 				worst := worstErrors(t, foresttest.New(o, 1), version, keys, calls)
