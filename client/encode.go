@@ -64,7 +64,11 @@ func (b *Brain) encodeAll(
 	list := make([]*encoded, len(requests))
 	of := series{phase: abi.PhaseEncode, count: len(requests), local: local}
 	b.paced(ctx, budgets, of, func(s *share) {
+		const rowsPerEvent = 1024
 		for i, req := range requests {
+			if i > 0 && i%rowsPerEvent == 0 {
+				b.client.event(ctx, Event{Phase: "encode", Done: int64(i), Total: int64(len(list))})
+			}
 			list[i] = &encoded{
 				derived: d, args: args, local: local, notices: b.texts.Notices(b.manifest, req),
 				notGiven: b.notGiven(req), budgets: budgets,

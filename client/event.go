@@ -29,8 +29,8 @@ import "context"
 // "wait for the node" occurs whenever the node is unreachable or not ready, and "wait for a
 // machine" after the event of a task that no miner or validator takes. Detail says why.
 //
-// A long block has "upload block", where Done counts bytes, and "run block", where it is a
-// percentage. Detail names its rows. "short blocks" warns that long ones cannot be used, and why.
+// A long block has "encode block", "upload block" and "run block", where Done counts rows, bytes
+// and percent. Detail names its rows. "short blocks" warns that long ones cannot be used, and why.
 //
 // "pay again" precedes a second payment for rows whose paid answers cannot be fetched. Detail is a
 // warning for the user.

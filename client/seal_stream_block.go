@@ -176,7 +176,12 @@ func (q *streamBlock) prepare(ctx context.Context) (err error) {
 	if q.controls, err = t.controls.drawn(q.key, q.entry); err != nil {
 		return err
 	}
-	if err := b.encodeSealed(ctx, q.sealedQuestion, requestsOf(q.offered[:q.size])); err != nil {
+	encoding := WithEvents(ctx, func(e Event) {
+		if e.Phase == "encode" {
+			q.progress(ctx, "encode block", e.Done, int64(q.size+len(q.controls)))
+		}
+	})
+	if err := b.encodeSealed(encoding, q.sealedQuestion, requestsOf(q.offered[:q.size])); err != nil {
 		return err
 	}
 	if err := b.prepareForest(ctx, q.sealedQuestion); err != nil {

@@ -119,7 +119,8 @@ func estimateLine(e gateway.Estimate) string {
 		parts = append(parts, fmt.Sprintf("cost: at most %s units, for %s at %s", e.Cost(e.Questions),
 			counted(e.Questions, "question"), e.Price))
 		if e.Recorded > 0 {
-			parts = append(parts, fmt.Sprintf("an earlier run has paid for %d more", e.Recorded))
+			parts = append(parts, fmt.Sprintf("an earlier run has sent %d more, which are paid for once",
+				e.Recorded))
 		} else if e.Controls > 0 {
 			parts[0] += fmt.Sprintf(", of which %d are controls", e.Controls)
 		}

@@ -83,14 +83,14 @@ class ExactTest(Case):
     """Each library is compared in the clear on all hard rows, and under encryption on some."""
 
     def check(self, client, name, model, X, y):
-        """Seal a model, and ask it single rows and a block."""
+        """Seal a model, and ask it single rows, a short table and a long block."""
         module = self.export(model.fit(X[TRAIN], y[TRAIN]), X, y, sealed=True)
         report, rows = brains.read_report(module), hard_rows(model, X)
         self.assertTrue(report["sealed"]["exact"])
         self.assertEqual(report["plans"], ["row", "block", "long"])
         self.assert_answers(module, model, rows, 2e-6)
         client.publish_seal(module, options=[f"--name={name}"])
-        for size in (2, 300):
+        for size in (2, 300, max(301, report["sealed"]["long_rows_min"])):
             some = rows.sample(size, replace=True, random_state=size)
             assert_stated(self, client.rows(name, some), model, some, "exact")
 
@@ -171,6 +171,9 @@ class ListsTest(Case):
         self.assertRegex(report.getvalue(), r"(?s)answers +approximate.*error +of ")
         with self.assertRaisesRegex(cerberus.ExportError, "public_cuts=True .* round_cuts"):
             cerberus.export(model, X[600:], None, "model", public_cuts=True, **options)
+        for name, value in {"public_cuts": "false", "round_cuts": True}.items():
+            with self.assertRaisesRegex(cerberus.ExportError, f"{name} must be"):
+                cerberus.export(model, X[600:], None, "model", sealed=True, **{name: value})
 
 
 class ProjectedTest(Case):

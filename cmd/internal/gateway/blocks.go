@@ -68,10 +68,10 @@ func (p *tableProgress) asked(done int) {
 
 // event reports the progress of a long block, and ignores other events.
 func (p *tableProgress) event(e client.Event) {
-	if e.Phase != "upload block" && e.Phase != "run block" || p.table.OnBlocks == nil {
+	verb, ok := strings.CutSuffix(e.Phase, " block")
+	if !ok || strings.Contains(verb, " ") || p.table.OnBlocks == nil {
 		return
 	}
-	verb, _, _ := strings.Cut(e.Phase, " ")
 	state := fmt.Sprintf("%s %d%%", verb, 100*e.Done/max(e.Total, 1))
 	p.mu.Lock()
 	defer p.mu.Unlock()

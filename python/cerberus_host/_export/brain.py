@@ -57,6 +57,10 @@ def export(
         found = find_program(program)
     except ProcessError as err:
         raise ExportError(str(err), err.code) from None
+    if not isinstance(public_cuts, bool):  # The string "false" must not publish the thresholds.
+        raise ExportError(f"public_cuts must be True or False, not {public_cuts!r}")
+    if round_cuts is not None and not str(round_cuts).isdecimal():
+        raise ExportError(f"round_cuts must be a number of steps, such as 256, not {round_cuts!r}")
     need("numpy")
     from cerberus_host._export import answers, exporters, probes, table
 

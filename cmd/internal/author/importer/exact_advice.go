@@ -50,7 +50,7 @@ func (s *search) cutOptions(
 		g.AnswerBits, g.Record = f.AnswerBits, f.Record
 		option := Option{Name: "--public-cuts", Effect: "exact, but " + g.publication()}
 		if o.RoundCuts == bins {
-			option.Name = "train on columns that are rounded to 60 equal steps"
+			option.Name = "round the columns to 60 equal steps, in training and in these rows"
 			option.Effect = "exact, and only the steps become public"
 		} else if o.RoundCuts != 0 {
 			option.Name = fmt.Sprint("--round-cuts ", o.RoundCuts)
@@ -64,6 +64,7 @@ func (s *search) cutOptions(
 			costs, err = s.forestCosts(p)
 			calls := int64(million / p.Scheme.Rows())
 			option.RunUS, option.UploadBytes = calls*costs.RunUS, calls*costs.UploadBytes
+			option.RunUS += trafficUS(option.UploadBytes, calls*int64(p.Scheme.AnswerBytes()))
 		}
 		if err != nil && !sealing.BeyondLimits(err) {
 			return nil, err

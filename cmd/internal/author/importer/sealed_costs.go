@@ -25,6 +25,18 @@ type Estimate struct {
 	MemoryBytes int64 `json:"memory_bytes"`
 }
 
+// The times of the work around the engine, which is not measured on the author's machine. They are
+// those of a 2 GHz Xeon.
+const (
+	// A member hashes and stores each uploaded byte, and blinds each downloaded one.
+	uploadNS, downloadNS = 16, 80
+	// A client reads, encodes and decodes each row.
+	rowUS, columnUS = 300, 20
+)
+
+// trafficUS returns a member's time for some traffic.
+func trafficUS(upload, download int64) int64 { return (uploadNS*upload + downloadNS*download) / 1000 }
+
 // addPlan adds a Plan to a sealed draft, and completes its costs. Plans must be added in the order
 // of [sealing.CheckKinds].
 func (d *draft) addPlan(p *sealing.Plan, costs *Costs) {
@@ -84,6 +96,8 @@ func (d *draft) estimate(rows int) Estimate {
 		e.UploadBytes += calls * c.UploadBytes
 		e.DownloadBytes += c.DownloadBytes * int64(asked) / int64(size)
 	}
+	e.RunUS += trafficUS(e.UploadBytes, e.DownloadBytes)
+	e.EncryptUS += int64(e.Rows) * int64(rowUS+columnUS*d.manifest.Inputs[0].Length)
 	return e
 }
 

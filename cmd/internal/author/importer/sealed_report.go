@@ -164,7 +164,8 @@ func (r *Sealed) text(line func(label, format string, args ...any)) {
 	line("public", "%s", strings.Join(r.Public, "; "))
 	effect := "rounding changes a score by at most " + brief(r.Rounding)
 	if r.Exact {
-		effect = "rounding and noise change a score by at most " + brief(r.Rounding)
+		effect = "rounding and noise change a raw score, such as a logit, by at most " +
+			brief(r.Rounding)
 	} else if r.Error > 0 {
 		effect = fmt.Sprintf("the stated error of a score is %s for a typical row, and grows with a "+
 			"row's distance from the others", brief(r.Error*math.Sqrt(typicalSquares+1)))
