@@ -93,7 +93,8 @@ func (t *sealedStream) longRoom(ctx context.Context, m *members, d demand) (int,
 func (t *sealedStream) longBytes(rows int) int64 {
 	const rowBytes, columnBytes, answerCopies = 3000, 120, 3
 	f, scheme := t.brain.sealed.long.face, t.brain.sealed.long.scheme
-	row := rowBytes + columnBytes*len(f.Forest.Columns) + answerCopies*(scheme.AnswerBytes()/scheme.Rows())
+	row := rowBytes + columnBytes*len(f.Forest.Columns) +
+		answerCopies*(scheme.AnswerBytes()/scheme.Rows())
 	block := int64(rows)*int64(row) + f.UploadBytes()/int64(len(f.Inputs))
 	if rows < scheme.Rows() {
 		return block
@@ -180,7 +181,8 @@ func (q *streamBlock) encryptLong(ctx context.Context, send func(blob) error) er
 		}
 		d := abi.SumDigest(data)
 		q.Inputs, q.uploaded = append(q.Inputs, d), append(q.uploaded, blob{name: in.Name, digest: d})
-		q.inputs = append(q.inputs, &cerberusv1.NamedBlob{Name: in.Name, Digest: d[:], Bytes: int64(len(data))})
+		q.inputs = append(q.inputs,
+			&cerberusv1.NamedBlob{Name: in.Name, Digest: d[:], Bytes: int64(len(data))})
 		q.watch.lap(&q.result.Timings.Encrypt)
 		if err := send(blob{in.Name, d, data}); err != nil {
 			return err

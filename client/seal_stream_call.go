@@ -139,7 +139,8 @@ func (q *streamBlock) fetch(
 		}
 		q.arrived, q.polls = true, q.polls+1
 		*parts = append(*parts, resp.GetAnswer())
-		if len(resp.GetAnswer()) != blind.PartBytes || len(*parts)*blind.PartBytes >= scheme.AnswerBytes() {
+		if len(resp.GetAnswer()) != blind.PartBytes ||
+			len(*parts)*blind.PartBytes >= scheme.AnswerBytes() {
 			q.progress(ctx, "run block", 100, 100)
 			resp.Answer = slices.Concat(*parts...)
 			return resp, nil

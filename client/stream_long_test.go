@@ -28,7 +28,8 @@ import (
 func (y *tally) forestStream(t *testing.T, count, first int) client.Stream {
 	t.Helper()
 	trees, key := blindtest.Forest().Trees, func(i int) uint64 { return uint64(first+i) % 64 }
-	s := y.stream(t, count, func(i int) float64 { return float64(key(i))/(1<<32) + float64(i%20/19*2) })
+	s := y.stream(t, count,
+		func(i int) float64 { return float64(key(i))/(1<<32) + float64(i%20/19*2) })
 	s.Journal, s.OnAnswers = "run", func(answers []client.RowAnswer) error {
 		for _, a := range answers {
 			if (a.Err != nil) != (y.rows%20 == 19) {
@@ -78,9 +79,10 @@ func (r *streamRig) longBlocks(t *testing.T) {
 	if err := u.brain.AskStream(ctx, y.forestStream(t, 80, 0)); err != nil {
 		t.Fatal(err)
 	}
-	if len(u.keySets) != 2 || len(u.calls) != 2 || !strings.HasSuffix(detail("upload block"), " to 80") ||
-		detail("run block") != detail("upload block") {
-		t.Errorf("two blocks used %d keys and %d members, for %s", len(u.keySets), len(u.calls), detail("run block"))
+	if len(u.keySets) != 2 || len(u.calls) != 2 || detail("run block") != detail("upload block") ||
+		!strings.HasSuffix(detail("encode block"), " to 80") {
+		t.Errorf("two blocks used %d keys and %d members, for %s", len(u.keySets), len(u.calls),
+			detail("run block"))
 	}
 	interruptLong(t, u, y.forestStream(t, 100, 0))
 	b, err := u.Open(ctx, u.terms.Name,
@@ -142,7 +144,8 @@ func TestLongBlocks(t *testing.T) {
 	})
 	t.Run("takes short blocks if the Plan fails", func(t *testing.T) {
 		wrong := func(b *blindtest.Brain) { b.LongFace.Linear = true }
-		u, y := r.sellBrain(t, blindtest.New(t, blindtest.WithForest(t), wrong), 1, "0.01", 30), new(tally)
+		u := r.sellBrain(t, blindtest.New(t, blindtest.WithForest(t), wrong), 1, "0.01", 30)
+		y := new(tally)
 		if err := u.brain.AskStream(t.Context(), y.forestStream(t, 30, 0)); err != nil {
 			t.Fatal(err)
 		}

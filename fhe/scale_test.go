@@ -28,7 +28,8 @@ func TestSqrtOfScales(t *testing.T) {
 func TestScaleCmp(t *testing.T) {
 	third := fhe.ScaleOfBits(2).DivInt(3)
 	scales := []fhe.Scale{
-		{}, fhe.ScaleOfBits(-5), fhe.ScaleOfBits(0), fhe.ScaleOfBits(200), third,
+		{},
+		fhe.ScaleOfBits(-5), fhe.ScaleOfBits(0), fhe.ScaleOfBits(200), third,
 		third.MulInt(1<<40 + 1).MulInt(1<<40 - 1).Div(fhe.ScaleOfBits(80)),
 	}
 	for _, a := range scales {

@@ -88,7 +88,7 @@ func forestPlan(prog *fhe.Program, model fhe.Model, r *rules, bounds []int) (*em
 	if r.block {
 		compile, period = c.block, c.shape.Rows
 	} else if r.kept > 0 {
-		compile = func(scores []int) ([]*operand, error) { return c.long(scores, r.kept) }
+		compile = func(scores []int) ([]*operand, error) { return compileLong(c, scores, r.kept) }
 		period = c.params.Slots()
 	}
 	results, err := compile(scores)

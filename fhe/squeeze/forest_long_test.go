@@ -60,7 +60,8 @@ func checkLong(t *testing.T, f *foresttest.Forest, kept int, engines ...fhe.Engi
 
 func longOptions() foresttest.Options {
 	return foresttest.Options{
-		Trees: 6, Leaves: 9, Scores: 1, Height: 5, Columns: 5, Bits: []int{9, 6, 3, 12}, Lanes: 64, Rows: 64,
+		Trees: 6, Leaves: 9, Scores: 1, Height: 5, Columns: 5, Bits: []int{9, 6, 3, 12},
+		Lanes: 64, Rows: 64,
 	}
 }
 
@@ -121,7 +122,8 @@ func TestLongBlockOfObliviousTrees(t *testing.T) {
 			if leaves++; depth == height {
 				return &forest.Tree{Values: []int64{int64(math.Sin(leaves*leaves) * (1 << forest.Frac) / 8)}}
 			}
-			return &forest.Tree{Column: depth, Set: tests[depth].Set, No: grow(depth + 1), Yes: grow(depth + 1)}
+			no, yes := grow(depth+1), grow(depth+1)
+			return &forest.Tree{Column: depth, Set: tests[depth].Set, No: no, Yes: yes}
 		}
 		f.Trees[0] = grow(0)
 		if n := checkLong(t, f, 1200).Cost().Relins; n > 2<<(height/2) {

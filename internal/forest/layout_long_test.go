@@ -11,7 +11,8 @@ import (
 // The manual has these numbers of ciphertexts, by the trees' height and the key's width.
 func TestLongLayoutCiphertexts(t *testing.T) {
 	for height, want := range map[int][]int{
-		8: {15, 17, 60, 120, 240}, 16: {15, 17, 60, 120, 2040}, 32: {15, 17, 60, 1020, 0}, 63: {15, 30, 510, 0, 0},
+		8: {15, 17, 60, 120, 240}, 16: {15, 17, 60, 120, 2040},
+		32: {15, 17, 60, 1020, 0}, 63: {15, 30, 510, 0, 0},
 	} {
 		got := make([]int, len(want))
 		for i := range got {

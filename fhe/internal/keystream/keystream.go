@@ -19,7 +19,7 @@ func newStream(label string, seed [32]byte, index int, q uint64) cipher.Stream {
 	le := binary.LittleEndian
 	key := abi.LabelledDigest(label, seed[:], le.AppendUint64(le.AppendUint64(nil, uint64(index)), q))
 	block, _ := aes.NewCipher(key[:])                        // The key has a valid length.
-	return cipher.NewCTR(block, make([]byte, aes.BlockSize)) //nolint:gosec // a key has one stream
+	return cipher.NewCTR(block, make([]byte, aes.BlockSize)) // A key has only one stream.
 }
 
 // Uniform fills dst with the residues modulo q of component 1 of the ciphertext with that seed and

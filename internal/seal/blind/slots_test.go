@@ -34,7 +34,8 @@ func TestLongBlockReleasesItsRows(t *testing.T) {
 		scores[i] = math.Sin(float64(i * i))
 	}
 	secret := must(lattigo.GenerateSecret(b.params, source))
-	output, zero := encoded(b.params, encrypted(secret, y, scores, source)), must(b.EncryptZero(secret, source))
+	output := encoded(b.params, encrypted(secret, y, scores, source))
+	zero := must(b.EncryptZero(secret, source))
 	masks := make(map[uint64]bool)
 	for _, q := range []Question{
 		{Rows: 1, Long: true}, {Rows: 48, Long: true}, {Rows: 49, Long: true}, {Rows: 49}, {Rows: 1024, Long: true},

@@ -17,10 +17,11 @@ func (f *Face) IsLong() bool { return f.Params.Invariant() }
 // take.
 func (f *Face) LongLayout() (*forest.LongLayout, error) {
 	for top := 1; top <= forest.TreeLevels(forest.HeightMax); top++ {
-		l, err := f.Forest.LongLayout(top)
-		if err == nil && slices.EqualFunc(f.Inputs, l.Inputs(), func(in fhe.PlanInput, w forest.Input) bool {
+		equal := func(in fhe.PlanInput, w forest.Input) bool {
 			return in.Name == w.Name && in.Level == top+w.Levels && in.Scale == f.Params.DefaultScale()
-		}) {
+		}
+		l, err := f.Forest.LongLayout(top)
+		if err == nil && slices.EqualFunc(f.Inputs, l.Inputs(), equal) {
 			return l, nil
 		}
 	}

@@ -118,7 +118,7 @@ func (f *exactForest) tooLarge(fitting int) inexactError {
 // costWarnings names the causes of slow tables and of slow single rows.
 func (f *exactForest) costWarnings(plans []*sealing.Plan, depth int) (warnings []string) {
 	// A step takes about 0.1 ms. The depth is the largest at which all keys fit a long block.
-	const slowInTable, slowAlone, largeRow, depthMax, manyColumns = 100, 100_000, 100e3, 32, 100
+	const slowInTable, slowAlone, largeRow, depthMax = 100, 100_000, 100e3, 32
 	first, last := plans[0], plans[len(plans)-1]
 	leaves, effect := sealing.Leaves(f.Trees...), "make tables slow"
 	long, slow := last.Face.IsLong(), last.RowSteps() > slowInTable
@@ -139,13 +139,29 @@ func (f *exactForest) costWarnings(plans []*sealing.Plan, depth int) (warnings [
 			len(f.columns), effect))
 	}
 	if first.Face.Cost.Steps > slowAlone {
-		cause := fmt.Sprintf("%d leaves", leaves)
-		if len(f.columns) > manyColumns {
-			cause += fmt.Sprintf(" on as many as %d columns", len(f.columns))
-		}
-		warnings = append(warnings, cause+" make single rows slow; train with fewer, or send tables")
+		warnings = append(warnings, f.slowRowCause()+" make single rows slow; train with fewer, or "+
+			"send tables")
 	}
 	return warnings
+}
+
+// slowRowCause names the part of the model that dominates the time of a single row.
+func (f *exactForest) slowRowCause() string {
+	const manyColumns, manyLanes = 100, 64
+	var categorical []string
+	for i, c := range f.Shape.Columns {
+		if c.Lanes >= manyLanes {
+			categorical = append(categorical, f.columns[i].col.name)
+		}
+	}
+	switch leaves := sealing.Leaves(f.Trees...); {
+	case categorical != nil:
+		return "the many categories of " + list(categorical)
+	case len(f.columns) > manyColumns:
+		return fmt.Sprintf("%d leaves on as many as %d columns", leaves, len(f.columns))
+	default:
+		return fmt.Sprintf("%d leaves", leaves)
+	}
 }
 
 // stateErrors records the largest error that exact trees state for some results, and warns of a

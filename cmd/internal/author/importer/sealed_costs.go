@@ -30,12 +30,14 @@ type Estimate struct {
 const (
 	// A member hashes and stores each uploaded byte, and blinds each downloaded one.
 	uploadNS, downloadNS = 16, 80
-	// A client reads, encodes and decodes each row.
+	// A client reads, encodes and decodes each row, and for exact trees computes each key.
 	rowUS, columnUS = 300, 20
 )
 
 // trafficUS returns a member's time for some traffic.
-func trafficUS(upload, download int64) int64 { return (uploadNS*upload + downloadNS*download) / 1000 }
+func trafficUS(upload, download int64) int64 {
+	return (uploadNS*upload + downloadNS*download) / 1000
+}
 
 // addPlan adds a Plan to a sealed draft, and completes its costs. Plans must be added in the order
 // of [sealing.CheckKinds].
@@ -97,7 +99,10 @@ func (d *draft) estimate(rows int) Estimate {
 		e.DownloadBytes += c.DownloadBytes * int64(asked) / int64(size)
 	}
 	e.RunUS += trafficUS(e.UploadBytes, e.DownloadBytes)
-	e.EncryptUS += int64(e.Rows) * int64(rowUS+columnUS*d.manifest.Inputs[0].Length)
+	e.EncryptUS += int64(e.Rows) * rowUS
+	if shape := d.faces[0].Forest; shape != nil {
+		e.EncryptUS += int64(e.Rows) * int64(columnUS*len(shape.Columns))
+	}
 	return e
 }
 

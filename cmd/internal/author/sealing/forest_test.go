@@ -27,7 +27,7 @@ func TestCopiesOfRepeatedStumps(t *testing.T) {
 func TestCheckKinds(t *testing.T) {
 	for list, valid := range map[string]bool{
 		"row": true, "block": true, "row block long": true, "row long": false, "block long": true,
-		"": false, "long": false, "block row": false, "row row": false, "row wide": false,
+		"": false, "long": false, "block row": false, "row block row": false, "row wide": false,
 	} {
 		var kinds []Kind
 		for name := range strings.FieldsSeq(list) {

@@ -83,7 +83,7 @@ func (b *sealedPlan) longOutputs(
 		if err != nil {
 			return nil, fmt.Errorf("%w: %w", errFetch, err)
 		}
-		defer r.Close()
+		defer func() { _ = r.Close() }() // It was only read.
 		file, ok := r.(io.ReaderAt)
 		if !ok {
 			return nil, errFetch
@@ -111,7 +111,7 @@ func (b *sealedPlan) loadKeys(
 	if err != nil {
 		return nil, err
 	}
-	defer r.Close()
+	defer func() { _ = r.Close() }() // It was only read.
 	set, err := fhe.ReadKeySet(r, b.face.Params)
 	if err != nil {
 		return nil, errKeys

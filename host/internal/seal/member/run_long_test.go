@@ -31,9 +31,11 @@ func TestLongBlock(t *testing.T) {
 		m.runner = newRunner(cfg, w.now, m.cfg.Log)
 	}
 	s, f, runs := w.sealBrain("trees", brain, 1000), brain.LongFace, 0
-	w.secret, w.beforeRun = must(lattigo.GenerateSecret(f.Params, rand.Reader)), func() error { runs++; return nil }
-	in, keys, zero := f.Inputs[0], w.keys(f.Keys), must(must(blind.New(f, brain.Manifest.Outputs)).EncryptZero(w.secret, rand.Reader))
-	data := must(lattigo.EncryptInput(t.Context(), nil, w.secret, in, must(f.LongLayout()).Spread(nil), rand.Reader))
+	w.secret = must(lattigo.GenerateSecret(f.Params, rand.Reader))
+	w.beforeRun = func() error { runs++; return nil }
+	in, keys, fill := f.Inputs[0], w.keys(f.Keys), must(f.LongLayout()).Spread(nil)
+	zero := must(must(blind.New(f, brain.Manifest.Outputs)).EncryptZero(w.secret, rand.Reader))
+	data := must(lattigo.EncryptInput(t.Context(), nil, w.secret, in, fill, rand.Reader))
 	run := func(member int, rows uint32, data []byte) (*cerberusv1.RunResponse, error) {
 		return w.run(member, s, &cerberusv1.RunRequest{
 			KeySet: keys, Zero: zero, Rows: rows, LongBlock: true,
@@ -60,7 +62,8 @@ func TestLongBlock(t *testing.T) {
 		}
 	}
 	m := w.members[0]
-	quota := must(m.GetQuota(t.Context(), w.caller(alice()), &cerberusv1.GetQuotaRequest{Call: callOf(m, s)}))
+	quota := must(m.GetQuota(t.Context(), w.caller(alice()),
+		&cerberusv1.GetQuotaRequest{Call: callOf(m, s)}))
 	if !quota.GetLongBlocks() || !strings.Contains(quota.GetLongRefusal(), "disk space") {
 		t.Errorf("with a full disk: %v", quota)
 	}
@@ -87,7 +90,8 @@ func TestLongBlockHasItsOwnTurn(t *testing.T) {
 		}
 		got := []bool{
 			starts(forest.LongParams, forest.LongRows, 10), starts(forest.LongParams, forest.LongRows, 1),
-			starts(abi.ParamsForest, 256, 6), starts(abi.ParamsForest, 256, 5), starts(abi.ParamsForest, 0, 5),
+			starts(abi.ParamsForest, 256, 6), starts(abi.ParamsForest, 256, 5),
+			starts(abi.ParamsForest, 0, 5),
 		}
 		if !slices.Equal(got, []bool{true, false, false, true, true}) {
 			t.Errorf("got %v", got)
@@ -122,8 +126,8 @@ func TestLongAnswerStaysUntilItIsSent(t *testing.T) {
 
 func TestForecast(t *testing.T) {
 	f := &forecast{duration: 100 * time.Second}
-	for seconds, want := range map[time.Duration]uint32{-1: 0, 50: 50, 200: 95, 1e6: 99} {
-		if got := f.percent(f.start.Add(seconds * time.Second)); got != want {
+	for seconds, want := range map[int]uint32{-1: 0, 50: 50, 200: 95, 1e6: 99} {
+		if got := f.percent(f.start.Add(time.Duration(seconds) * time.Second)); got != want {
 			t.Errorf("after %d s: got %d %%, want %d", seconds, got, want)
 		}
 	}

@@ -107,7 +107,8 @@ func TestBlockOfForestIsRefusedBeforeAnyWork(t *testing.T) {
 	}
 	must(b.planFor(40, false))
 	w.BlockFace.Cost.Megabytes++
-	if _, err := b.planFor(40, false); !strings.Contains(fmt.Sprint(err), "too little memory for blocks") {
+	_, err := b.planFor(40, false)
+	if !strings.Contains(fmt.Sprint(err), "too little memory for blocks") {
 		t.Errorf("a block beyond the memory: %v", err)
 	}
 }

@@ -161,7 +161,8 @@ func (b *Brain) code() []byte {
 	pair := func(a, b int) []byte { return w.Cat(w.I32Const(a), w.I32Const(b)) }
 	x, y, score := call(callInput, "", pair(0, 1)), pair(1, 1), w.Cat(w.I32Const(buffer), []byte(load))
 	last := w.Import{Name: "mul_plain", Params: w.I64 + w.I64, Results: w.I64}
-	result := call(callLast, "", call(callMul, "", x, x), call(callModel, "", pair(2, 1), pair(0, length)))
+	result := call(callLast, "", call(callMul, "", x, x),
+		call(callModel, "", pair(2, 1), pair(0, length)))
 	if b.shape != nil {
 		last.Name, last.Params = "forest", last.Params+w.I32+w.I32+w.I32
 		table := call(callModel, "", pair(2, 1), pair(0, b.Manifest.Model.Tensors[0].Count()))
@@ -171,7 +172,8 @@ func (b *Brain) code() []byte {
 		w.Cat(call(callNumber, trapIf, pair(0, 1), pair(0, 0), w.I32Const(buffer)),
 			call(callPut, trapIf, pair(0, 1), w.I32Const(0), pair(buffer, 1))),
 		call(callOutput, drop, y, result),
-		w.Cat(call(callResult, drop, y, pair(buffer, b.Manifest.Outputs[0].Length)), score, []byte(ifPositive),
+		w.Cat(call(callResult, drop, y, pair(buffer, b.Manifest.Outputs[0].Length)),
+			score, []byte(ifPositive),
 			call(callLabel, drop+otherwise, pair(3, 3)), call(callLabel, drop+end, pair(6, 2)),
 			call(callAnswer, drop, pair(8, 5), score)))
 	i32s := func(n int) string { return string(w.Repeat([]byte(w.I32), n)) }
