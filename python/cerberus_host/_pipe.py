@@ -22,7 +22,8 @@ from cerberus_host._results import read_partial
 
 Message: TypeAlias = dict[str, Any]
 
-CALL_BYTES_MAX = 256 << 20
+# The longest call for a table, and for anything else.
+CALL_BYTES_MAX, REQUEST_BYTES_MAX = 256 << 20, 64 << 20
 EXIT_USAGE = 2
 # Seconds to wait for the reply to a canceled call.
 CANCEL_WAIT = 2
@@ -35,8 +36,9 @@ def encode(call: Mapping[str, Any]) -> bytes:
         line = json.dumps(call, ensure_ascii=False, allow_nan=False).encode() + b"\n"
     except (TypeError, ValueError) as err:
         raise UsageError(f"the request cannot be written as JSON: {err}", "request") from err
-    if len(line) > CALL_BYTES_MAX:
-        raise UsageError(f"the request exceeds {CALL_BYTES_MAX >> 20} MiB; split it", "too_large")
+    limit = CALL_BYTES_MAX if call.get("do") == "rows" else REQUEST_BYTES_MAX
+    if len(line) > limit:
+        raise UsageError(f"the request exceeds {limit >> 20} MiB; split it", "too_large")
     return line
 
 
