@@ -143,7 +143,7 @@ func TestDocumentedTexts(t *testing.T) {
 		reflect.TypeFor[about.Range](), reflect.TypeFor[about.Number](),
 	} {
 		for field := range part.Fields() {
-			if field.Anonymous {
+			if field.Anonymous || field.Name == "LongFace" { // The build sets that one.
 				continue
 			}
 			name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
