@@ -153,7 +153,7 @@ func TestReportOfSealedTrees(t *testing.T) {
 
 // TestCheckExactTrees runs the guest for lists in the sandbox.
 func TestCheckExactTrees(t *testing.T) {
-	slowtest.Heavy(t)
+	slowtest.Only(t)
 	o := sealed(treeOptions(t, steppedRows(5), regressor(stumpsAt("LEQ", 2.5, 7.5, 52.5), "X", "p")))
 	r, err := importer.Import(t.Context(), o)
 	if err != nil {
