@@ -13,7 +13,7 @@ import (
 )
 
 func TestSchemasAdmitLargestBlock(t *testing.T) {
-	for rows, refused := range map[uint32]bool{forest.RowsMax: false, forest.RowsMax + 1: true} {
+	for rows, refused := range map[uint32]bool{forest.LongRows: false, forest.LongRows + 1: true} {
 		for field, request := range map[string]proto.Message{
 			"rows":         &cerberusv1.RunRequest{Rows: rows},
 			"count_wanted": &cerberusv1.PayRequest{CountWanted: rows},
