@@ -113,7 +113,7 @@ func TestRead(t *testing.T) {
 func TestChangedFace(t *testing.T) {
 	m, c, section := encoded(t, false)
 	for _, change := range []struct{ old, changed, reason string }{
-		{`"face":1`, `"face":4`, "version 4"},
+		{`"face":1`, `"face":5`, "version 5"},
 		{`{"face"`, `{ "face"`, "canonical"},
 		{`"cerberus-squeeze/4"`, `"\u001b[2J"`, "not a version"},
 		{`"ckks-13"`, `"ckks-99"`, "ckks-99"},
