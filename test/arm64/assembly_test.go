@@ -63,7 +63,7 @@ func TestEncodings(t *testing.T) {
 func TestDataStaysInVectorRegisters(t *testing.T) {
 	allowed := regexp.MustCompile(`^(` + strings.Join([]string{
 		`WORD \S+ // \w+ v\d+\.\w+(, [v#]\S+)+`,
-		`(FLDPQ|FSTPQ|FMOVQ|VLD1R|VDUP) .*|VMOV V\S+, V\S+`,
+		`(FLDPQ|FSTPQ|FMOVQ|VLD1R|VDUP) .*|VMOV V\S+, V\S+|VEXT \$8(, V\S+){3}`,
 		`(ADD|SUBS|LSL|LSR|CMP|CSEL|MOVD|BGT|CBZ|RET)[^(FV]*`,
 		// Arguments, constants and the addresses in a list of slices.
 		`(MOVD|MOVWU) (\$.*|\S+\(FP\)|neonField_\S+|\d+\(R26\)), R\d+|MOVD\.P 24\(R\d+\), R\d+`,
