@@ -15,6 +15,8 @@ type Initialized struct {
 	charged uint64
 	log     runLog
 	clock   uint64
+	// shared is set once a run has used the instance.
+	shared bool
 }
 
 // NewInitialize starts the run of _initialize, which comes before every entry point: neither
@@ -39,12 +41,15 @@ func (r *Run) Initialized() Initialized {
 func (r *Run) Continue(i Initialized) {
 	r.calls, r.charged, r.wasi.clock = i.calls, i.charged, i.clock
 	r.log = runLog{text: slices.Clone(i.log.text), dropped: i.log.dropped}
+	if i.shared {
+		r.wasi.step = sharedClockStep
+	}
 }
 
 // After returns the state for a run that follows r in the same instance, whose clock must not go
-// back.
+// back. It advances in smaller steps from then on.
 func (i Initialized) After(r *Run) Initialized {
-	i.clock = r.wasi.clock
+	i.clock, i.shared = r.wasi.clock, true
 	return i
 }
 
@@ -61,7 +66,7 @@ func (r *Run) mayCall(phases abi.Phase, inInitialize bool) bool {
 func newWASI(seed abi.Digest) wasiState {
 	s := sha3.NewSHAKE256()
 	_, _ = s.Write(seed[:]) // it never fails
-	return wasiState{clock: clockStart, random: s}
+	return wasiState{clock: clockStart, step: clockStep, random: s}
 }
 
 // where names what runs, for errors.

@@ -85,3 +85,19 @@ func TestContinue(t *testing.T) {
 		t.Errorf("the log of _initialize became %q", log)
 	}
 }
+
+// TestSharedClock checks that only the later runs of a series have the finer clock.
+func TestSharedClock(t *testing.T) {
+	done := initializing(t, abi.Digest{1}).run.Initialized()
+	for i, want := range []uint64{1e6, 1e3, 1e3} {
+		g := newInfer(t)
+		g.run.Continue(done)
+		g.call("clock_time_get", 0, 0, 0)
+		g.call("clock_time_get", 0, 0, 8)
+		got := binary.LittleEndian.Uint64(g.memory[8:]) - binary.LittleEndian.Uint64(g.memory)
+		if got != want {
+			t.Errorf("run %d: the clock advanced by %d ns, want %d", i, got, want)
+		}
+		done = done.After(g.run)
+	}
+}

@@ -21,6 +21,10 @@ const (
 	// moves by clockStep with every reading.
 	clockStart = 1_640_995_200_000_000_000
 	clockStep  = 1_000_000
+	// sharedClockStep replaces clockStep after the first run in an instance. With clockStep, a Go
+	// guest's garbage collector appears to take all of the time, so the guest throttles it and its
+	// heap grows without bound.
+	sharedClockStep = 1_000
 	// clockEnd is where waiting can move the clock to at most, in the year 2116.
 	clockEnd = 1 << 62
 
@@ -36,6 +40,7 @@ const (
 // run's seed.
 type wasiState struct {
 	clock  uint64
+	step   uint64
 	random *sha3.SHAKE
 }
 
@@ -72,7 +77,7 @@ func wasiClockTime(c call) int64 {
 	if !c.writeU64(c.u32(2), c.wasi.clock) {
 		return wasiFault
 	}
-	c.wasi.clock += clockStep
+	c.wasi.clock += c.wasi.step
 	return wasiSuccess
 }
 
@@ -157,7 +162,7 @@ func wasiPoll(c call) int64 {
 		}
 		events = append(events, event[:]...)
 	}
-	c.wasi.clock += clockStep
+	c.wasi.clock += c.wasi.step
 	var count [4]byte
 	binary.LittleEndian.PutUint32(count[:], n)
 	if !c.mem.Write(c.u32(1), events) || !c.mem.Write(c.u32(3), count[:]) {

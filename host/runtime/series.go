@@ -27,11 +27,8 @@ type series struct {
 // of the time of a short run. So a run can read and change the data of the others: use Series only
 // for code that is known not to.
 //
-// A Go guest's heap can grow without bound after many thousands of runs. The cause is its clock,
-// which advances 1 ms at each reading: with a step of 1 µs, the heap stays flat. Probably garbage
-// collection appears to take all of the time, so Go's CPU limiter turns off the assists. So that no
-// run fails because of earlier ones, the instance is replaced once its memory has grown to half of
-// the limit.
+// So that no run fails because of earlier ones, the instance is replaced once its memory has grown
+// to half of the limit.
 //
 // After a trap or a stop, the remaining runs fail with [ErrSeries].
 func (m *Module) Series(ctx context.Context, runs func(*Module)) {
