@@ -42,6 +42,8 @@ type Section struct {
 	Languages map[string]Text `json:"languages"`
 	// LongFace is the encoded face of a sealed Brain's Plan for a long block, if it has one.
 	LongFace string `json:"long_face,omitempty"`
+	// Commitment is the digest against which the author of sealed exact trees certifies scores.
+	Commitment string `json:"commitment,omitempty"`
 }
 
 // Text holds the texts of one language. All fields are optional.

@@ -143,7 +143,8 @@ func TestDocumentedTexts(t *testing.T) {
 		reflect.TypeFor[about.Range](), reflect.TypeFor[about.Number](),
 	} {
 		for field := range part.Fields() {
-			if field.Anonymous || field.Name == "LongFace" { // The build sets that one.
+			// The build sets them.
+			if field.Anonymous || field.Name == "LongFace" || field.Name == "Commitment" {
 				continue
 			}
 			name, _, _ := strings.Cut(field.Tag.Get("json"), ",")

@@ -31,6 +31,8 @@ type Brain struct {
 	Manifest      *abi.Manifest
 	// The faces are left out of the module if they are nil.
 	Face, BlockFace, LongFace *face.Face
+	// Commitment is that of the section "about".
+	Commitment string
 	// shape is nil unless the Brain computes a forest.
 	shape []int64
 }
@@ -59,8 +61,11 @@ func New(tb testing.TB, changes ...func(*Brain)) *Brain {
 			b.Module = check[[]byte](tb)(abi.AppendSection(b.Module, section, f.Encode()))
 		}
 	}
+	section := about.Section{About: about.Version, Commitment: b.Commitment}
 	if b.LongFace != nil {
-		section := about.Section{About: about.Version, LongFace: string(b.LongFace.Encode())}
+		section.LongFace = string(b.LongFace.Encode())
+	}
+	if section.LongFace != "" || b.Commitment != "" {
 		b.Module = check[[]byte](tb)(section.Attach(b.Module))
 	}
 	return b
