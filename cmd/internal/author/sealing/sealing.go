@@ -18,6 +18,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
 	"github.com/cerberus-host/cerberus/internal/planmem"
 	"github.com/cerberus-host/cerberus/internal/seal/blind"
+	"github.com/cerberus-host/cerberus/internal/seal/certificate"
 	"github.com/cerberus-host/cerberus/internal/seal/face"
 )
 
@@ -166,7 +167,7 @@ func RowTooLarge(cost fhe.PlanCost) bool {
 func Attach(module []byte, faces []*face.Face) (_ []byte, err error) {
 	for _, f := range faces {
 		if f.IsLong() {
-			module, err = attachLong(module, f)
+			module, err = editAbout(module, func(s *about.Section) { s.LongFace = string(f.Encode()) })
 		} else {
 			module, err = abi.AppendSection(module, f.Section(), f.Encode())
 		}
@@ -177,7 +178,17 @@ func Attach(module []byte, faces []*face.Face) (_ []byte, err error) {
 	return module, nil
 }
 
-func attachLong(module []byte, f *face.Face) ([]byte, error) {
+// Commit returns a module of exact trees with the commitment to its model's file. Like the face of
+// a long block, it goes into the display texts.
+func Commit(module []byte, m *abi.Manifest, prog *fhe.Program, model []byte) ([]byte, error) {
+	pages, err := certificate.NewModel(m, prog, model)
+	if err != nil {
+		return nil, err
+	}
+	return editAbout(module, func(s *about.Section) { s.Commitment = pages.Commitment() })
+}
+
+func editAbout(module []byte, edit func(*about.Section)) ([]byte, error) {
 	texts, err := about.Read(module)
 	if err != nil {
 		return nil, err
@@ -185,6 +196,6 @@ func attachLong(module []byte, f *face.Face) ([]byte, error) {
 	if module, err = abi.RemoveSection(module, about.SectionName); err != nil {
 		return nil, err
 	}
-	texts.LongFace = string(f.Encode())
+	edit(texts)
 	return texts.Attach(module)
 }

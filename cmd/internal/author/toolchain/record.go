@@ -48,7 +48,7 @@ func record(
 		return file, nil, nil
 	}
 	if o.Faces != nil {
-		file, err = sealing.Attach(file, o.Faces)
+		file, err = attachSealed(file, o.Faces, found[0].program, b)
 		return file, nil, err
 	}
 	kinds, err := kindsOf(o.Dir, b.Manifest)
@@ -66,7 +66,7 @@ func record(
 		}
 	}
 	if err == nil {
-		file, err = sealing.Attach(file, faces)
+		file, err = attachSealed(file, faces, found[0].program, b)
 	}
 	return file, programs, err
 }

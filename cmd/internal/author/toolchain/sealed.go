@@ -4,12 +4,15 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
+	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
 	"github.com/cerberus-host/cerberus/host/registry"
 	"github.com/cerberus-host/cerberus/internal/brainsrc"
@@ -38,6 +41,23 @@ func randomise(b *brainsrc.Brain) error {
 	b.Model = slices.Concat(b.Model[:m.Model.TensorsEnd()], random)
 	m.Model.Digest, m.Model.Bytes = abi.SumDigest(b.Model), int64(len(b.Model))
 	return m.Check()
+}
+
+// attachSealed returns a module with its faces, if it has any, and the commitment of exact trees.
+func attachSealed(
+	module []byte, faces []*face.Face, prog *fhe.Program, b *brainsrc.Brain,
+) ([]byte, error) {
+	module, err := sealing.Attach(module, faces)
+	if err != nil || len(faces) == 0 || faces[0].Forest == nil {
+		return module, err
+	}
+	committed, err := sealing.Commit(module, b.Manifest, prog, b.Model)
+	if errors.Is(err, about.ErrSection) {
+		b.Notes = append(b.Notes, "the scores cannot be certified, because about.json leaves no room "+
+			"for a commitment: shorten it by 100 bytes")
+		return module, nil
+	}
+	return committed, err
 }
 
 // kindsOf returns the Plans that the report of a sealed Brain lists. Without a list, the Brain has
