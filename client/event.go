@@ -32,6 +32,8 @@ import "context"
 // A long block has "encode block", "upload block" and "run block", where Done counts rows, bytes
 // and percent. Detail names its rows. "short blocks" warns that long ones cannot be used, and why.
 //
+// Certificates have "make proving key", and "make proofs" and "verify proofs", which count them.
+//
 // "pay again" precedes a second payment for rows whose paid answers cannot be fetched. Detail is a
 // warning for the user.
 //

@@ -159,6 +159,19 @@ func (b *Brain) statedErrors(s *blind.Scheme) map[string]float64 {
 	return bounds
 }
 
+// largestErrors returns the largest error that any Plan states for each output.
+func (b *Brain) largestErrors() map[string]float64 {
+	bounds := make(map[string]float64)
+	for _, p := range []*sealedPlan{b.sealed.row, b.sealed.block, b.sealed.long} {
+		if p != nil {
+			for name, bound := range b.statedErrors(p.scheme) {
+				bounds[name] = max(bounds[name], bound)
+			}
+		}
+	}
+	return bounds
+}
+
 // decryptSealed decrypts an answer. A renewed key is released with the question's last call, so
 // that the time of its revocation does not depend on a score; it is derived again here.
 func (b *Brain) decryptSealed(ctx context.Context, q *sealedQuestion) (scores, error) {

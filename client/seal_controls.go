@@ -1,7 +1,6 @@
 package client
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -203,10 +202,8 @@ func (b *Brain) checkControls(ctx context.Context, q *sealedQuestion, values []s
 		return nil
 	}
 	bounds := b.statedErrors(q.scheme)
-	for name, own := range bounds {
-		for _, p := range []*sealedPlan{b.sealed.row, b.sealed.block, b.sealed.long} {
-			bounds[name] = max(bounds[name], own+b.statedErrors(cmp.Or(p, q.plan).scheme)[name])
-		}
+	for name, earlier := range b.largestErrors() {
+		bounds[name] += earlier
 	}
 	wrong := 0
 	for i, reply := range b.decodeAll(ctx, q.rows[q.size:], values, evidence{rounding: bounds}) {
