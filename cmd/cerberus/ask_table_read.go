@@ -15,6 +15,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/table/parquet"
 	"github.com/cerberus-host/cerberus/internal/ingest"
@@ -39,6 +40,14 @@ func newReadParquet(g *globals) *cobra.Command {
 			}
 		},
 	}
+}
+
+// A tableReader is a [client.Brain] or a [client.CommittedModel].
+type tableReader interface {
+	Name() string
+	Manifest() *abi.Manifest
+	ReadRows(r io.Reader, o client.RowOptions) (*client.Rows, error)
+	OpenRows(ctx context.Context, source client.RowSource, o client.RowOptions) (*client.Rows, error)
 }
 
 // An inputTable is a table with its source.
@@ -107,7 +116,7 @@ func isEmptyJSON(r request) bool {
 // in an error. A short file is then read as a whole, so that an error costs nothing, unless --out
 // can continue after it. A long compressed file never is, because few bytes could fill the memory.
 func openText(
-	ctx context.Context, brain *client.Brain, r request, f *askFlags,
+	ctx context.Context, brain tableReader, r request, f *askFlags,
 ) (stream *client.Rows, err error) {
 	options := f.rows.RowOptions
 	if (r.unread != nil || f.out != "") && options.Sheet == "" {
@@ -153,7 +162,7 @@ func openParquet(ctx context.Context, r request) (*parquet.File, error) {
 // openParquet opens the columns of a Parquet file that the Brain reads or that are kept, and
 // returns the names of the others.
 func (t *inputTable) openParquet(
-	ctx context.Context, brain *client.Brain, r request, f *askFlags,
+	ctx context.Context, brain tableReader, r request, f *askFlags,
 ) (unread []string, _ error) {
 	file, err := openParquet(ctx, r)
 	if err != nil {

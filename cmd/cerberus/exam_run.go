@@ -173,11 +173,15 @@ func (f *grader) enter(ctx context.Context, o *opened, name, ref string) error {
 const examVerifyLong = `Verify checks that a file is that of an open exam, and repeats all scores, or
 those of the named Brains. It needs the examiner's flags for reading the file.
 It exits with 4 if the file or a score differs. The score of a sealed Brain may
-differ by the rows whose label its rounding could change.`
+differ by the rows whose label its rounding could change.
+
+With --certificate, sealed trees are not asked, so you need no quota. The
+examiner requests it with "cerberus seal challenge BRAIN ROWS.csv --all".`
 
 func newExamVerify(g *globals) *cobra.Command {
 	f := &grader{globals: g}
 	var by abi.Address
+	var certificates []string
 	c := &cobra.Command{
 		Use: "verify EXAM --data ROWS.csv [BRAIN...]", Short: "Repeat the scores of an open exam",
 		Long: examVerifyLong, Args: cobra.MinimumNArgs(1),
@@ -197,16 +201,36 @@ func newExamVerify(g *globals) *cobra.Command {
 			if err := o.CheckExamFile(e, f.data.bytes); err != nil {
 				return err
 			}
-			return f.verifyScores(ctx, o, e)
+			certified := make(map[abi.Digest]*gateway.Grade)
+			for _, name := range certificates {
+				module, grade, err := f.gradeCertificate(ctx, o, e, name)
+				if certified[module] = grade; err != nil {
+					return fmt.Errorf("%s: %w", plain(name), err)
+				}
+			}
+			return f.verifyScores(ctx, o, e, certified)
 		}),
 	}
 	f.add(c)
 	c.Flags().Var(authorFlag{&by}, "examiner", "the examiner, if several have an exam of that name")
+	c.Flags().StringArrayVar(&certificates, "certificate", nil,
+		"`file` from \"cerberus seal prove\"; can be repeated")
 	return c
 }
 
+// repeat grades an examined version again.
+func (f *grader) repeat(ctx context.Context, o *opened, ref string) (*gateway.Grade, error) {
+	b, err := f.openClassifier(ctx, o, ref)
+	if err != nil {
+		return nil, fmt.Errorf("the examined version must still be active: %w", err)
+	}
+	return f.grade(ctx, o, ref, b)
+}
+
 // verifyScores goes on after a failure, since a version may have been retired.
-func (f *grader) verifyScores(ctx context.Context, o *opened, e *client.Exam) error {
+func (f *grader) verifyScores(
+	ctx context.Context, o *opened, e *client.Exam, certified map[abi.Digest]*gateway.Grade,
+) error {
 	type outcome struct {
 		client.ExamScore
 
@@ -216,13 +240,11 @@ func (f *grader) verifyScores(ctx context.Context, o *opened, e *client.Exam) er
 	var wrong, failed error
 	t := newTable("BRAIN", "MODULE", "RIGHT", "RESULT")
 	for _, s := range e.Scores {
-		ref, result := s.Brain+"@"+s.Module.String(), "verified"
-		var got *gateway.Grade
-		b, err := f.openClassifier(ctx, o, ref)
-		if err == nil {
-			got, err = f.grade(ctx, o, ref, b)
-		} else {
-			err = fmt.Errorf("the examined version must still be active: %w", err)
+		got, result := certified[s.Module], "certified"
+		var err error
+		if got == nil {
+			result = "verified"
+			got, err = f.repeat(ctx, o, s.Brain+"@"+s.Module.String())
 		}
 		if err != nil {
 			result, failed = "not repeated", errors.Join(failed, fmt.Errorf("%s: %w", s.Brain, err))
@@ -230,6 +252,8 @@ func (f *grader) verifyScores(ctx context.Context, o *opened, e *client.Exam) er
 			result, wrong = "differs", errors.Join(wrong, fmt.Errorf("%w: %s has %d of %d right, not %d "+
 				"of %d; check whether the examiner used flags such as --label or --ignore",
 				client.ErrVerification, s.Brain, got.Right, got.Rows, s.Right, e.Rows))
+		} else if certified[s.Module] != nil && got.Right != s.Right {
+			result = fmt.Sprintf("%d certified; the stated error allows the difference", got.Right)
 		}
 		outcomes = append(outcomes, outcome{s, result})
 		t.row(s.Brain, fmt.Sprintf("%.19s", s.Module), fmt.Sprint(s.Right, " of ", e.Rows), result)

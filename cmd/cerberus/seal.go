@@ -33,7 +33,7 @@ func newSeal(g *globals) *cobra.Command {
 			"  cerberus ask watch \"Acme Trading\"",
 	}
 	c.AddCommand(newListBuild(g), newSealPublish(g), newSealSell(g), newSealShow(g), newSealSet(g),
-		newSealReconcile(g), newSealRemove(g), newSealDisclose(g))
+		newSealReconcile(g), newSealRemove(g), newSealDisclose(g), newSealChallenge(g), newSealProve(g))
 	return c
 }
 
@@ -146,14 +146,9 @@ func (g *globals) listPublisher(f *os.File, terms client.SealTerms) (sealPublish
 func (g *globals) brainPublisher(
 	path, modelFile, previous string, terms client.SealTerms,
 ) (sealPublisher, error) {
-	module, weights, err := openModule(path, modelFile)
+	module, model, err := readSealed(path, modelFile)
 	if err != nil {
 		return nil, err
-	}
-	defer func() { _ = weights.Close() }() // nothing was written
-	model, err := io.ReadAll(io.LimitReader(weights, abi.ModelBytesMax+1))
-	if err != nil {
-		return nil, fmt.Errorf("read the model: %w", err)
 	}
 	return func(ctx context.Context, o *opened) (*client.SealStatus, error) {
 		notice, err := keepPrevious(ctx, o, module, terms.Name, previous)
@@ -167,6 +162,19 @@ func (g *globals) brainPublisher(
 		o.progress.done()
 		return status, g.noticeLine(notice)
 	}, nil
+}
+
+// readSealed is like [openModule], but reads the model too.
+func readSealed(path, modelFile string) (module, model []byte, _ error) {
+	module, weights, err := openModule(path, modelFile)
+	if err != nil {
+		return nil, nil, err
+	}
+	defer func() { _ = weights.Close() }() // nothing was written
+	if model, err = io.ReadAll(io.LimitReader(weights, abi.ModelBytesMax+1)); err != nil {
+		err = fmt.Errorf("read the model: %w", err)
+	}
+	return module, model, err
 }
 
 // keepPrevious copies the seal that a module will replace to the name keep, unless that is empty.

@@ -19,6 +19,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
 	"github.com/cerberus-host/cerberus/internal/atomicfile"
 	"github.com/cerberus-host/cerberus/internal/history"
+	"github.com/cerberus-host/cerberus/internal/seal/certificate"
 	"github.com/cerberus-host/cerberus/internal/study/protocol"
 )
 
@@ -33,6 +34,9 @@ The module, model, key set and inputs are looked up by digest in your store
 under --home, in the bundle (if exported with --full), next to the bundle, among
 the shipped Brains, and in the --with directory. In a directory, only files that
 are named by a hex digest or end in .wasm, .model or .vk are read.
+
+For a certificate from "cerberus seal prove" (experimental), it verifies the
+proofs, and exits with 4 if a recorded score differs from the certified one.
 
 For a report from "cerberus tasks placement", it verifies each node's signature.
 
@@ -50,75 +54,91 @@ every answer from the proofs and rows, up to the signature of the list's author.
 For a file from "cerberus study result --out" (experimental), it verifies that
 the sums are the total of the signed contributions, and prints the report again.`
 
+// verifyFlags are the flags of "verify".
+type verifyFlags struct {
+	*globals
+
+	with, author        string
+	explain             bool
+	voters, checkpoints []string
+	certificate         certificateFlags
+}
+
 func newVerify(g *globals) *cobra.Command {
-	var (
-		with                string
-		explain             bool
-		voters, checkpoints []string
-		author              string
-	)
+	f := &verifyFlags{globals: g, certificate: certificateFlags{globals: g}}
 	c := &cobra.Command{
 		Use:   "verify (FILE | DIR)",
-		Short: "Verify an attestation, receipt, record or study result offline",
+		Short: "Verify an attestation, certificate, receipt or record offline",
 		Long:  verifyLong,
 		Example: "  cerberus verify answer.bundle --explain\n" +
 			"  cerberus verify answer.bundle --with brains\n" +
+			"  cerberus verify risk.certificate --rows today.csv --scores scores.csv\n" +
 			"  cerberus verify screened/",
 		Args: cobra.ExactArgs(1),
-		RunE: func(c *cobra.Command, args []string) error {
-			if info, err := os.Stat(args[0]); err == nil && info.IsDir() && checkpoints == nil {
-				return g.verifyList(c.Context(), args[0], author)
-			}
-			if author != "" {
-				return usagef("--author applies only to a directory from `cerberus ask LIST --record`")
-			}
-			data, err := readFile(args[0], client.PackBytesMax)
-			if err != nil {
-				return err
-			}
-			if history.Is(data) {
-				return g.verifyCheckpoints(append(checkpoints, args[0]))
-			}
-			if client.IsBooked(data) || checkpoints != nil {
-				return g.verifyReceipt(args[0], data, voters, checkpoints)
-			}
-			if isScreening(data) {
-				return usagef("%s is part of a record of screenings; verify its whole directory, %s",
-					plain(args[0]), plain(filepath.Join(args[0], "..", "..")))
-			}
-			if protocol.IsResult(data) {
-				return g.verifyStudy(args[0], data)
-			}
-			if client.IsPlacement(data) {
-				return g.verifyPlacement(args[0], data)
-			}
-			sources := []client.Source{client.DirSource(filepath.Dir(args[0])), shippedSource}
-			if with != "" {
-				if _, err := os.ReadDir(with); err != nil {
-					return usageError{err}
-				}
-				sources = append(sources, client.DirSource(with))
-			}
-			if record.Is(data) {
-				return g.verifyChat(c.Context(), args[0], data, sources)
-			}
-			pack, err := client.ParsePack(data)
-			if err != nil {
-				return fmt.Errorf("%s: %w", args[0], err)
-			}
-			return g.verify(c.Context(), pack, sources, explain)
-		},
+		RunE: f.run,
 	}
-	c.Flags().StringVar(&with, "with", "",
+	c.Flags().StringVar(&f.with, "with", "",
 		"directory to search for the module, model, key set and inputs")
-	c.Flags().BoolVar(&explain, "explain", false, "also print what the proof relies on")
-	c.Flags().StringSliceVar(&voters, "voters", nil,
+	c.Flags().BoolVar(&f.explain, "explain", false, "also print what the proof relies on")
+	c.Flags().StringSliceVar(&f.voters, "voters", nil,
 		"for a receipt, the addresses of the cluster's voters (default: those in the file)")
-	c.Flags().StringArrayVar(&checkpoints, "checkpoint", nil,
+	c.Flags().StringArrayVar(&f.checkpoints, "checkpoint", nil,
 		"for a receipt, a file from \"cerberus network checkpoint\"; can be repeated")
-	c.Flags().StringVar(&author, "author", "", "for a directory, the required author of its lists")
+	c.Flags().StringVar(&f.author, "author", "", "for a certificate or directory, the required author")
+	f.certificate.add(c)
 	g.addDevelopment(c)
 	return c
+}
+
+func (f *verifyFlags) run(c *cobra.Command, args []string) error {
+	if f.certificate.given() {
+		return f.certificate.run(c, args, f.author)
+	}
+	if info, err := os.Stat(args[0]); err == nil && info.IsDir() && f.checkpoints == nil {
+		return f.verifyList(c.Context(), args[0], f.author)
+	}
+	data, err := readFile(args[0], client.PackBytesMax)
+	if err != nil {
+		return err
+	}
+	if certificate.Is(data) || certificate.IsRequest(data) {
+		return f.certificate.run(c, args, f.author)
+	}
+	if f.author != "" {
+		return usagef("--author applies only to a certificate, or to a directory from `cerberus ask " +
+			"LIST --record`")
+	}
+	if history.Is(data) {
+		return f.verifyCheckpoints(append(f.checkpoints, args[0]))
+	}
+	if client.IsBooked(data) || f.checkpoints != nil {
+		return f.verifyReceipt(args[0], data, f.voters, f.checkpoints)
+	}
+	if isScreening(data) {
+		return usagef("%s is part of a record of screenings; verify its whole directory, %s",
+			plain(args[0]), plain(filepath.Join(args[0], "..", "..")))
+	}
+	if protocol.IsResult(data) {
+		return f.verifyStudy(args[0], data)
+	}
+	if client.IsPlacement(data) {
+		return f.verifyPlacement(args[0], data)
+	}
+	sources := []client.Source{client.DirSource(filepath.Dir(args[0])), shippedSource}
+	if f.with != "" {
+		if _, err := os.ReadDir(f.with); err != nil {
+			return usageError{err}
+		}
+		sources = append(sources, client.DirSource(f.with))
+	}
+	if record.Is(data) {
+		return f.verifyChat(c.Context(), args[0], data, sources)
+	}
+	pack, err := client.ParsePack(data)
+	if err != nil {
+		return fmt.Errorf("%s: %w", args[0], err)
+	}
+	return f.verify(c.Context(), pack, sources, f.explain)
 }
 
 func (g *globals) verify(

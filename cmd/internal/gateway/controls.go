@@ -3,10 +3,8 @@ package gateway
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/cerberus-host/cerberus/client"
@@ -67,52 +65,18 @@ func readScores(data []byte, names []string, module string) ([]map[string]float6
 	table, err := file.Table(strings.Join(names, ","), func(name string) bool {
 		return name == "line" || slices.Contains(names, name)
 	})
-	const advice = "give the rows first, and then this model's result for them"
 	if err != nil {
-		return nil, fmt.Errorf("%w; %s", err, advice)
+		return nil, fmt.Errorf("%w; %s", err, csvask.OrderAdvice)
 	}
-	header := ingest.Texts(table.Columns)
-	columns := make([]int, len(names))
-	for i, name := range names {
-		if columns[i] = resultColumn(header, name); columns[i] < 0 {
-			return nil, fmt.Errorf("they have no column %q; %s", name, advice)
-		}
-	}
-	scores, last := make([]map[string]float64, len(table.Rows)), 0
-	modules, lines := resultColumn(header, "module"), resultColumn(header, "line")
-	for k, row := range table.Rows {
-		if modules >= 0 && row[modules].Text != "" && row[modules].Text != module {
+	var scores []map[string]float64
+	for a, err := range csvask.Read(table.Stream(), names, len(names)) {
+		if err != nil {
+			return nil, err
+		} else if a.Module != "" && a.Module != module {
 			return nil, fmt.Errorf("they are from the model %.80q; score the known rows with this one, "+
-				"and check those scores", row[modules].Text)
+				"and check those scores", a.Module)
 		}
-		if lines >= 0 {
-			line, _ := strconv.Atoi(row[lines].Text) // A copied column of that name may have other texts.
-			if line < last && slices.Contains(header, "attestation") {
-				return nil, errors.New("they are not in the order of their rows; sort them by line")
-			}
-			last = line
-		}
-		scores[k] = make(map[string]float64, len(names))
-		for i, name := range names {
-			if cell := row[columns[i]]; cell.Text != "" {
-				scores[k][name], err = strconv.ParseFloat(strings.Replace(cell.Text, ",", ".", 1), 64)
-				if err != nil {
-					return nil, cell.Errorf("%s is not a score", cell.Shown())
-				}
-			}
-		}
+		scores = append(scores, a.Numbers)
 	}
 	return scores, nil
-}
-
-// resultColumn returns the index of one of a result's own columns, or -1. If a copied column has
-// the same name, the result's has a suffix.
-func resultColumn(header []string, name string) int {
-	index := func(name string) int {
-		return max(slices.Index(header, name), slices.Index(header, csvask.Cell(name)))
-	}
-	if i := index(name + " (2)"); i >= 0 {
-		return i
-	}
-	return index(name)
 }

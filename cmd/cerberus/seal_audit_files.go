@@ -1,0 +1,120 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"iter"
+	"strings"
+
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway/csvask"
+	"github.com/cerberus-host/cerberus/cmd/internal/seal/audit"
+	"github.com/cerberus-host/cerberus/cmd/internal/table/parquet"
+	"github.com/cerberus-host/cerberus/internal/ingest"
+)
+
+// auditFiles are a table and its result, which stay on disk if they are long.
+type auditFiles struct {
+	*globals
+
+	// scores has no file for an exam.
+	rows, scores request
+	done         []func()
+}
+
+// openAudit opens the files. The caller must close the result, even after an error.
+func (g *globals) openAudit(ctx context.Context, rows, scores string) (f *auditFiles, err error) {
+	f = &auditFiles{globals: g}
+	open := func(name string) (request, error) {
+		r, done, err := g.openFirst([]string{"@" + strings.TrimPrefix(name, "@")})
+		if f.done = append(f.done, done); err != nil {
+			return r, err
+		}
+		return r.decompress(ctx)
+	}
+	if f.rows, err = open(rows); err == nil && scores != "" {
+		f.scores, err = open(scores)
+	}
+	return f, err
+}
+
+func (f *auditFiles) close() {
+	for _, done := range f.done {
+		done()
+	}
+}
+
+// module returns the first module that the scores name, or "".
+func (f *auditFiles) module(ctx context.Context) string {
+	for a := range f.answers(ctx, nil) { // An error appears again when the scores are read.
+		if a.Module != "" {
+			return a.Module
+		}
+	}
+	return ""
+}
+
+// table reads the files for a model.
+func (f *auditFiles) table(
+	ctx context.Context, o *opened, m *client.CommittedModel, reading rowFlags,
+) (_ *audit.Table, err error) {
+	o.progress.event(client.Event{Phase: "read the table"})
+	in, flags := &inputTable{info: statOf(f.rows)}, &askFlags{rows: reading}
+	if f.rows.parquet {
+		_, err = in.openParquet(ctx, m, f.rows, flags)
+	} else {
+		in.Rows, err = openText(ctx, m, f.rows, flags)
+	}
+	if o.progress.done(); err != nil {
+		return nil, fmt.Errorf("%s: %w", plain(f.rows.file), err)
+	}
+	t := &audit.Table{Model: m, Rows: in.Rows}
+	shape, err := m.AnswerShape(ctx)
+	if f.scores.file != "" {
+		t.Scores = f.answers(ctx, shape.Numbers)
+	}
+	return t, cmp.Or(err, in.Err(), f.noticeTable(in.Rows))
+}
+
+// answers yields the recorded answers with the named numbers.
+func (f *auditFiles) answers(
+	ctx context.Context, names []string,
+) iter.Seq2[csvask.Recorded, error] {
+	needed := func(column string) bool { return csvask.ReadsColumn(column, names) }
+	return func(yield func(csvask.Recorded, error) bool) {
+		var in *ingest.Rows
+		text, err := openColumns(ctx, f.scores, needed)
+		if err == nil {
+			defer func() { _ = text.Close() }() // nothing was written
+			in, err = ingest.OpenStream(text, "", nil, strings.Join(names, ","), needed)
+		}
+		if err != nil {
+			yield(csvask.Recorded{}, fmt.Errorf("%w; %s", err, csvask.OrderAdvice))
+			return
+		}
+		csvask.Read(in, names, 1)(yield)
+	}
+}
+
+// openColumns returns a file's text, or the needed columns of a Parquet file as JSON Lines.
+func openColumns(ctx context.Context, r request, needed func(string) bool) (io.ReadCloser, error) {
+	if !r.parquet {
+		return r.open()
+	}
+	file, err := openParquet(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	var columns []int
+	for i, c := range file.Columns {
+		if c.Kind != parquet.Unsupported && needed(c.Name) {
+			columns = append(columns, i)
+		}
+	}
+	if columns == nil {
+		return nil, fmt.Errorf("%s has no column of scores", plain(r.file))
+	}
+	return file.Read(ctx, columns)
+}

@@ -1,0 +1,139 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/internal/seal/certificate"
+)
+
+const sealProveLong = `Prove answers a request from "cerberus seal challenge" with a certificate of your
+model's scores. Use the --home that published the model.
+
+The certificate hides the trees, but each row reveals as much as an answer, and
+no quota applies. A dishonest key can test one guess about the model; if a key
+fails, its requester is refused from then on. So answer only addresses that you
+know. Certificates are experimental; see docs/check-a-vendor.md.`
+
+// proveFlags are the flags of "seal prove".
+type proveFlags struct {
+	*globals
+
+	out, module string
+	requester   abi.Address
+	yes         bool
+}
+
+func newSealProve(g *globals) *cobra.Command {
+	f := &proveFlags{globals: g}
+	c := &cobra.Command{
+		Use: "prove REQUEST", Short: "Certify your model's scores for a client's rows (authors)",
+		Long: sealProveLong, Example: "  cerberus seal prove risk.request",
+		Args: cobra.ExactArgs(1), RunE: g.offline(f.run),
+	}
+	c.Flags().StringVarP(&f.out, "out", "o", "",
+		"file of the certificate (default: beside the request)")
+	c.Flags().StringVar(&f.module, "module", "",
+		"your `NAME.wasm` of a replaced version, beside its model")
+	c.Flags().Var(authorFlag{&f.requester}, "requester",
+		"the expected requester (default: any with a quota)")
+	c.Flags().BoolVar(&f.yes, "yes", false, "do not ask for confirmation")
+	return c
+}
+
+func (f *proveFlags) run(ctx context.Context, o *opened, args []string) error {
+	result := struct {
+		File string `json:"file"`
+		client.ProofJob
+	}{File: cmp.Or(f.out, strings.TrimSuffix(args[0], ".request")+".certificate")}
+	opts := client.ProveOptions{Confirm: func(job client.ProofJob) error {
+		o.progress.done()
+		result.ProofJob = job
+		return f.review(o, job)
+	}}
+	request, err := readFile(args[0], certificate.BytesMax)
+	if err == nil && !certificate.IsRequest(request) {
+		err = usagef("%s is not a file from `cerberus seal challenge`", plain(args[0]))
+	}
+	if err = cmp.Or(err, checkNew(result.File)); err == nil && f.module != "" {
+		opts.Module, opts.Model, err = readSealed(f.module, "")
+	}
+	if err != nil {
+		return err
+	}
+	file, err := o.Prove(ctx, request, opts)
+	if o.progress.done(); err != nil {
+		return err
+	}
+	if err := writeNew(result.File, file, 0o600); err != nil {
+		return err
+	} else if f.json {
+		return f.printJSON(result)
+	}
+	return f.printf("wrote %s (%s)\nSend it to the requester, who checks it with `cerberus verify`.\n",
+		plain(result.File), kilobytes(int64(len(file))))
+}
+
+func (f *proveFlags) review(o *opened, job client.ProofJob) error {
+	if !f.requester.IsZero() && f.requester != job.Requester {
+		return fmt.Errorf("%w: the request is from %s, not %s", client.ErrRefused, job.Requester,
+			f.requester)
+	} else if f.requester.IsZero() && !job.Customer && job.Requester != o.Address() {
+		return fmt.Errorf("%w: the request is from %s, which has no known quota for this version; if "+
+			"you know that party, pass its address with --requester", client.ErrRefused, job.Requester)
+	}
+	text := fmt.Sprintf("certify %s of %s, version %s, for %s\n  earlier  %s for this requester\n"+
+		"  work     %s, about %v of CPU time", counted(len(job.Rows), "row"), job.Brain,
+		plain(job.Version),
+		job.Requester, counted(job.EarlierRows, "row"), counted(job.Proofs, "proof"),
+		time.Duration(job.CPUSeconds)*time.Second)
+	return f.agree(o, f.yes, text)
+}
+
+// agree asks for confirmation of a text, or only shows it if yes is set. Long work follows, so a
+// pipe gets the progress from then on.
+func (g *globals) agree(o *opened, yes bool, text string) error {
+	if o.progress.out == nil && !g.quiet {
+		o.progress.log = g.err
+	}
+	if !yes {
+		return g.confirm(text)
+	} else if !g.quiet {
+		fmt.Fprintln(g.err, text)
+	}
+	return nil
+}
+
+// offline is like [globals.withClient], but does not wait for a node.
+func (g *globals) offline(
+	body func(ctx context.Context, o *opened, args []string) error,
+) func(*cobra.Command, []string) error {
+	return func(c *cobra.Command, args []string) error {
+		o, err := g.open(c.Context())
+		if err != nil {
+			return err
+		}
+		return errors.Join(body(c.Context(), o, args), o.close(c.Context()))
+	}
+}
+
+// checkNew reports, before a long computation, that a file exists or that its directory does not.
+// It accepts the empty name.
+func checkNew(name string) error {
+	if _, err := os.Lstat(name); err == nil {
+		return usagef("%s already exists: remove it, or choose another name", plain(name))
+	} else if _, err := os.Stat(filepath.Dir(filepath.Clean(name))); err != nil {
+		return usageError{err}
+	}
+	return nil
+}

@@ -1,0 +1,136 @@
+package main
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+	"github.com/cerberus-host/cerberus/cmd/internal/seal/audit"
+	"github.com/cerberus-host/cerberus/internal/seal/certificate"
+)
+
+// certificateFlags are the flags of "verify" for a certificate.
+type certificateFlags struct {
+	*globals
+
+	rows, scores string
+	requester    abi.Address
+	reading      rowFlags
+}
+
+func (f *certificateFlags) add(c *cobra.Command) {
+	c.Flags().StringVar(&f.rows, "rows", "", "for a certificate, the challenged table or its excerpt")
+	c.Flags().StringVar(&f.scores, "scores", "",
+		"for a certificate, the recorded scores of those rows")
+	c.Flags().Var(authorFlag{&f.requester}, "requester",
+		"for a certificate, its requester (default: you)")
+	f.reading.addReading(c)
+}
+
+// given reports whether the user expects a certificate. No other kind of file may pass for one.
+func (f *certificateFlags) given() bool {
+	return f.rows != "" || f.scores != "" || !f.requester.IsZero()
+}
+
+// run verifies the file that args names. author may be empty.
+func (f *certificateFlags) run(c *cobra.Command, args []string, author string) error {
+	var want abi.Address
+	data, err := readFile(args[0], certificate.BytesMax)
+	switch {
+	case err != nil:
+		return err
+	case certificate.IsRequest(data):
+		return usagef("%s is a request; the vendor answers it with `cerberus seal prove`", plain(args[0]))
+	case f.rows == "" || f.scores == "":
+		return usagef("a certificate is compared with your records: name them with --rows and --scores")
+	case author != "" && (authorFlag{&want}).Set(author) != nil:
+		return usagef("--author %.80q is not an address", author)
+	}
+	return f.offline(func(ctx context.Context, o *opened, _ []string) error {
+		v, err := f.judge(ctx, o, data, want)
+		if o.progress.done(); err != nil {
+			return err
+		}
+		if v.Outdated {
+			fmt.Fprintln(f.err, "warning: this certificate is not for your last sample of this model")
+		}
+		if f.json {
+			return cmp.Or(f.printJSON(v), v.Err())
+		}
+		for _, line := range v.Lines() {
+			err = cmp.Or(err, f.printf("%s\n", plain(line)))
+		}
+		return cmp.Or(err, v.Err())
+	})(c, args)
+}
+
+func (f *certificateFlags) judge(
+	ctx context.Context, o *opened, data []byte, author abi.Address,
+) (*audit.Verdict, error) {
+	files, err := f.openAudit(ctx, f.rows, f.scores)
+	defer files.close()
+	if err != nil {
+		return nil, err
+	}
+	cert, err := o.VerifyCertificate(ctx, data, f.requester)
+	if err == nil && !author.IsZero() {
+		err = checkAuthor(cert, author)
+	} else if err == nil && cert.Requester != o.Address() {
+		err = usagef("the requester could pose as the vendor: get the vendor's address from the vendor " +
+			"itself, and pass it with --author")
+	}
+	if err != nil {
+		return nil, err
+	}
+	table, err := files.table(ctx, o, cert.Model, f.reading)
+	if err != nil {
+		return nil, err
+	}
+	return table.Judge(ctx, cert)
+}
+
+// checkAuthor refuses another author's certificate, which the requester could have forged alone.
+func checkAuthor(c *client.Certificate, author abi.Address) error {
+	if c.Model.Author == author {
+		return nil
+	}
+	return fmt.Errorf("%w: the certificate is signed by %s, not by the author %s",
+		client.ErrVerification,
+		c.Model.Author, author)
+}
+
+// gradeCertificate returns the module of an exam that a certificate is for, and its grade.
+func (f *grader) gradeCertificate(
+	ctx context.Context, o *opened, e *client.Exam, name string,
+) (module abi.Digest, _ *gateway.Grade, _ error) {
+	data, err := readFile(name, certificate.BytesMax)
+	if err != nil {
+		return module, nil, err
+	}
+	cert, err := o.VerifyCertificate(ctx, data, e.Examiner)
+	if err != nil {
+		return module, nil, err
+	}
+	module = cert.Model.Module()
+	i := slices.IndexFunc(e.Scores, func(s client.ExamScore) bool { return s.Module == module })
+	if i < 0 {
+		return module, nil, usagef("no score to verify is that of its module %s", module)
+	}
+	seal, err := o.Seal(ctx, e.Scores[i].Brain, client.SealOptions{})
+	if err != nil {
+		return module, nil, fmt.Errorf("find its author: %w", err)
+	}
+	table, err := cert.Model.ReadRows(bytes.NewReader(f.data.bytes), f.rows.RowOptions)
+	if err = cmp.Or(checkAuthor(cert, seal.Author), err); err != nil {
+		return module, nil, err
+	}
+	grade, err := audit.Grade(ctx, cert, table)
+	return module, grade, err
+}

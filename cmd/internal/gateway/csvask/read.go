@@ -1,0 +1,113 @@
+package csvask
+
+import (
+	"errors"
+	"fmt"
+	"iter"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/cerberus-host/cerberus/internal/ingest"
+)
+
+// OrderAdvice is the advice for a file that should be a result, but is none.
+const OrderAdvice = "give the rows first, and then this model's result for them"
+
+// A Recorded is an answer that was read from a result. A row without an answer has no numbers.
+type Recorded struct {
+	// Module and Label are empty if the result lacks their columns.
+	Module, Label string
+	Numbers       map[string]float64
+}
+
+// ReadsColumn reports whether [Read] may need a column to find the named numbers.
+func ReadsColumn(column string, names []string) bool {
+	own := []string{"line", "module", "answer", "attestation", "label", "proof"}
+	return slices.ContainsFunc(append(own, names...), func(name string) bool {
+		return resultColumn([]string{column}, name) == 0
+	})
+}
+
+// Read yields the answers in a result of this program or of the Python package, with the named
+// numbers. It ends with an error if fewer than least of them have a column.
+func Read(in *ingest.Rows, names []string, least int) iter.Seq2[Recorded, error] {
+	return func(yield func(Recorded, error) bool) {
+		r := &resultReader{names: names}
+		for row, err := range in.All() {
+			var answer Recorded
+			if len(r.header) != len(in.Columns) { // JSON Lines can gain columns.
+				r.header, r.columns = ingest.Texts(in.Columns), make(map[string]int)
+			}
+			if err == nil {
+				answer, err = r.read(row)
+			}
+			if !yield(answer, err) || err != nil {
+				return
+			}
+		}
+		absent := slices.DeleteFunc(slices.Clone(names), func(name string) bool {
+			return resultColumn(ingest.Texts(in.Columns), name) >= 0
+		})
+		if len(absent) > 0 && len(names)-len(absent) < least {
+			yield(Recorded{}, fmt.Errorf("they have no column %q; %s", absent[0], OrderAdvice))
+		}
+	}
+}
+
+type resultReader struct {
+	names, header []string
+	// columns caches the results of [resultColumn].
+	columns map[string]int
+	// line is that of the previous row.
+	line int
+}
+
+// cell returns a row's cell in one of the result's own columns, which is empty if there is none.
+func (r *resultReader) cell(row []ingest.Cell, name string) ingest.Cell {
+	i, ok := r.columns[name]
+	if !ok && r.columns != nil {
+		i = resultColumn(r.header, name)
+		r.columns[name] = i
+	}
+	if i < 0 || i >= len(row) {
+		return ingest.Cell{}
+	}
+	return row[i]
+}
+
+func (r *resultReader) read(row []ingest.Cell) (Recorded, error) {
+	a := Recorded{Module: r.cell(row, "module").Text, Numbers: make(map[string]float64)}
+	// In any other table, columns of these names could be the user's own.
+	if slices.Contains(r.header, "attestation") {
+		line, _ := strconv.Atoi(r.cell(row, "line").Text)
+		if line < r.line {
+			return a, errors.New("they are not in the order of their rows; sort them by line")
+		}
+		r.line, a.Label = line, r.cell(row, "answer").Text
+	} else if slices.Contains(r.header, "proof") {
+		a.Label = r.cell(row, "label").Text
+	}
+	for _, name := range r.names {
+		if cell := r.cell(row, name); cell.Text != "" {
+			v, err := strconv.ParseFloat(strings.Replace(cell.Text, ",", ".", 1), 64)
+			if a.Numbers[name] = v; err != nil || math.IsNaN(v) || math.IsInf(v, 0) {
+				return a, cell.Errorf("%s is not a score", cell.Shown())
+			}
+		}
+	}
+	return a, nil
+}
+
+// resultColumn returns the index of one of a result's own columns, or -1. If a copied column has
+// the same name, the result's has a suffix.
+func resultColumn(header []string, name string) int {
+	index := func(name string) int {
+		return max(slices.Index(header, name), slices.Index(header, Cell(name)))
+	}
+	if i := index(name + " (2)"); i >= 0 {
+		return i
+	}
+	return index(name)
+}
