@@ -28,6 +28,7 @@ from cerberus_host._node import LocalNode
 from cerberus_host._results import (
     Answer,
     Budget,
+    CertifiedRow,
     Description,
     Entry,
     Estimate,
@@ -41,6 +42,7 @@ from cerberus_host._results import (
     Registration,
     Reply,
     Screening,
+    Verdict,
 )
 from cerberus_host._scorer import Scorer
 
@@ -49,6 +51,7 @@ __all__ = [
     "Budget",
     "BudgetError",
     "CerberusError",
+    "CertifiedRow",
     "ChatStream",
     "Client",
     "Description",
@@ -74,6 +77,7 @@ __all__ = [
     "Screening",
     "UnreachableError",
     "UsageError",
+    "Verdict",
     "VerificationError",
     "ask",
     "export",

@@ -12,6 +12,7 @@ from typing import Any, Literal, Protocol, Self, TypeAlias, TypedDict, Unpack, o
 
 from cerberus_host._advice import ANSWERED_ROWS, BUDGET_OF_COPY, PARTIAL_ROWS, call_error
 from cerberus_host._answers import answered, frame_of, warn
+from cerberus_host._certificates import CertificateCalls
 from cerberus_host._controls import Controls, control_fields
 from cerberus_host._errors import (
     CerberusError,
@@ -92,7 +93,7 @@ class ScreenOptions(TypedDict, total=False):
     errors: Errors
 
 
-class Client:
+class Client(CertificateCalls):
     """A connection to a cluster. It is safe for threads, and starts its program at the first call.
 
     A copy that is made by fork or pickle starts a program of its own and has no budget, so that

@@ -12,6 +12,20 @@ Controls: TypeAlias = tuple[Any, Any]
 ROWS_MAX = 2048
 
 
+def paired(
+    table: Any, result: Any, what: str, read: Callable[[Any], Table] = read_table
+) -> tuple[Table, Table]:
+    """Read rows and the DataFrame of their scores, and check that they belong together."""
+    rows, scores = read(table), read_table(result)
+    if not rows.index or len(rows.index) != len(scores.index):
+        raise UsageError(f"{what} have {len(rows.index)} rows and {len(scores.index)} scores")
+    if list(rows.index) != list(scores.index) and set(rows.index) == set(scores.index):
+        raise UsageError(f"the rows and the scores of {what} have their index in other orders")
+    if module := getattr(result, "attrs", {}).get("module"):
+        scores.columns.setdefault("module", [module] * len(scores.index))
+    return rows, scores
+
+
 def control_fields(
     controls: Controls | None, read: Callable[[Any], Table] = read_table
 ) -> dict[str, str]:
@@ -21,13 +35,7 @@ def control_fields(
     pair = isinstance(controls, tuple | list) and len(controls) == len(("rows", "scores"))
     if not pair or not hasattr(controls[1], "columns"):
         raise UsageError("pass controls=(rows, scores), with the DataFrame that ask has returned")
-    rows, scores = read(controls[0]), read_table(controls[1])
-    if not rows.index or len(rows.index) != len(scores.index):
-        raise UsageError(f"the controls have {len(rows.index)} rows and {len(scores.index)} scores")
-    if list(rows.index) != list(scores.index) and set(rows.index) == set(scores.index):
-        raise UsageError("the rows and the scores of the controls have their index in other orders")
-    if module := getattr(controls[1], "attrs", {}).get("module"):
-        scores.columns.setdefault("module", [module] * len(scores.index))
+    rows, scores = paired(controls[0], controls[1], "the controls", read)
     return {
         "controls": rows.part(0, ROWS_MAX).text(),
         "control_scores": scores.part(0, ROWS_MAX).text(),

@@ -295,3 +295,43 @@ class Budget:
     limit: Decimal
     spent: Decimal
     left: Decimal
+
+
+@dataclass(frozen=True, kw_only=True)
+class CertifiedRow(Result):
+    """Both answers to a row. `index` is its label in a DataFrame, or its number in a file."""
+
+    index: Any
+    match: bool
+    recorded: Mapping[str, float]
+    certified: Mapping[str, float]
+    tolerance: Mapping[str, float]
+    difference: str = ""
+    undecided: bool = False
+
+
+@dataclass(frozen=True, kw_only=True)
+class Verdict(Result):
+    """The comparison of recorded scores with a valid certificate. It is true if all rows match.
+
+    `unnoticed_share` is the share of wrong rows that a matching sample misses once in 20 times.
+    """
+
+    brain: str
+    version: str
+    module: str
+    author: str
+    requester: str
+    matches: int
+    tolerance: float
+    unnoticed_share: float | None = None
+    rows: tuple[CertifiedRow, ...] = field(repr=False)
+
+    def __bool__(self) -> bool:
+        """Report whether all rows match."""
+        return not self.mismatches
+
+    @property
+    def mismatches(self) -> tuple[CertifiedRow, ...]:
+        """The rows that do not match."""
+        return tuple(row for row in self.rows if not row.match)

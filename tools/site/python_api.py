@@ -87,6 +87,9 @@ def entry(level: int, name: str, code: list[str], node: Function | ast.ClassDef)
 
 def class_entries(node: ast.ClassDef) -> Iterator[str]:
     """Yield the sections for a class and its public methods."""
+    if node.name == "Client":  # Its base class is private.
+        base_class = parse("cerberus_host._certificates").body[-1]
+        node.body, node.bases = node.body + getattr(base_class, "body", []), []
     methods = [n for n in node.body if isinstance(n, Function)]
     code = [f"class {node.name}({ast.unparse(base)})" for base in node.bases]
     code += [
