@@ -108,6 +108,11 @@ demo-library: build ## Start three nodes, search Go's documentation privately, c
 demo-sealed: build ## Sell the answers of a hidden model in four commands, screen against a hidden list, search the disks
 	examples/sealed.sh
 
+.PHONY: demo-audit
+demo-audit: ## Certify a secret model's scores, and expose those of a model that lacks one tree
+	go build -o bin/cerberus ./cmd/cerberus
+	examples/audit.sh
+
 .PHONY: demo-study
 demo-study: build ## Start three nodes, fit a model over three hospitals while the leader dies, ask it encrypted
 	examples/study.sh
