@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io"
 	"iter"
+	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/cerberus-host/cerberus/client"
@@ -48,7 +50,7 @@ func (f *auditFiles) close() {
 
 // module returns the first module that the scores name, or "".
 func (f *auditFiles) module(ctx context.Context) string {
-	for a := range f.answers(ctx, nil) { // An error appears again when the scores are read.
+	for a := range f.answers(ctx, "", nil) { // An error appears again when the scores are read.
 		if a.Module != "" {
 			return a.Module
 		}
@@ -68,21 +70,25 @@ func (f *auditFiles) table(
 		in.Rows, err = openText(ctx, m, f.rows, flags)
 	}
 	if o.progress.done(); err != nil {
-		return nil, fmt.Errorf("%s: %w", plain(f.rows.file), err)
+		return nil, fmt.Errorf("read %s as the rows, not the scores: %w",
+			plain(filepath.Base(f.rows.file)), err)
 	}
 	t := &audit.Table{Model: m, Rows: in.Rows}
+	if i := slices.IndexFunc(in.Columns, identifier.MatchString); i >= 0 {
+		t.ID = in.Columns[i]
+	}
 	shape, err := m.AnswerShape(ctx)
 	if f.scores.file != "" {
-		t.Scores = f.answers(ctx, shape.Numbers)
+		t.Scores = f.answers(ctx, t.ID, shape.Numbers)
 	}
-	return t, cmp.Or(err, in.Err(), f.noticeTable(in.Rows))
+	return t, cmp.Or(err, in.Err())
 }
 
-// answers yields the recorded answers with the named numbers.
+// answers yields the recorded answers with the named identifier and numbers.
 func (f *auditFiles) answers(
-	ctx context.Context, names []string,
+	ctx context.Context, id string, names []string,
 ) iter.Seq2[csvask.Recorded, error] {
-	needed := func(column string) bool { return csvask.ReadsColumn(column, names) }
+	needed := func(column string) bool { return column == id || csvask.ReadsColumn(column, names) }
 	return func(yield func(csvask.Recorded, error) bool) {
 		var in *ingest.Rows
 		text, err := openColumns(ctx, f.scores, needed)
@@ -94,7 +100,7 @@ func (f *auditFiles) answers(
 			yield(csvask.Recorded{}, fmt.Errorf("%w; %s", err, csvask.OrderAdvice))
 			return
 		}
-		csvask.Read(in, names, 1)(yield)
+		csvask.Read(in, id, names, 1)(yield)
 	}
 }
 

@@ -101,6 +101,9 @@ func (f *challenger) run(ctx context.Context, o *opened, ref, rows, scores strin
 		return err
 	}
 	table, err := files.table(ctx, o, m, f.reading)
+	if err == nil {
+		err = f.noticeTable(table.Rows)
+	}
 	if err != nil {
 		return err
 	}

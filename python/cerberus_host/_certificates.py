@@ -168,5 +168,6 @@ class CertificateCalls:
                 return dict(json.loads(result))
         _, _, disclosure = error.partition("rerun with --yes to confirm: ")
         if disclosure:
-            raise UsageError(f"pass consent=True to agree: {disclosure.strip()}", "consent")
+            advice = "pass consent=True to agree (rows are numbered from 1 here)"
+            raise UsageError(f"{advice}: {disclosure.strip()}", "consent")
         raise command_error(status, error.removeprefix("cerberus: "))

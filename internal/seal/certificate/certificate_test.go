@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"math"
+	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -143,6 +144,14 @@ func TestVerifier(t *testing.T) {
 	}
 	if err := verify(t.Context(), must(Parse(file)).encode(e.buyer)); !errors.Is(err, ErrInvalid) {
 		t.Errorf("without the author's signature: got %v", err)
+	}
+}
+
+// TestStoredCertificate verifies a certificate of format 1 from [TestVerifier].
+func TestStoredCertificate(t *testing.T) {
+	c := must(Parse(must(os.ReadFile("testdata/1.certificate"))))
+	if err := c.Verify(t.Context(), noProgress); err != nil || math.Abs(c.Score(0, 1)-0.25) > 2e-5 {
+		t.Errorf("got %v and the scores %v", err, c.scores)
 	}
 }
 

@@ -103,7 +103,7 @@ func TestKnownAnswers(t *testing.T) {
 	m := &Model{seed: []byte("seed")}
 	m.addOutput(newProgram(slices.Repeat(trees, 3), 0).paginate())
 	m.addOutput(newProgram(trees[:1], 0).paginate())
-	const want = "sha256:be53e4ab7588c572e9fe00d7489551af682a352ae9f094a60cb842cef5bba9c2"
+	want = "sha256:be53e4ab7588c572e9fe00d7489551af682a352ae9f094a60cb842cef5bba9c2"
 	if m.Commitment() != want {
 		t.Errorf("commitment: got %s, want %s", m.Commitment(), want)
 	}

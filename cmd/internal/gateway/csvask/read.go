@@ -17,9 +17,9 @@ const OrderAdvice = "give the rows first, and then this model's result for them"
 
 // A Recorded is an answer that was read from a result. A row without an answer has no numbers.
 type Recorded struct {
-	// Module and Label are empty if the result lacks their columns.
-	Module, Label string
-	Numbers       map[string]float64
+	// ID, Module and Label are empty if the result lacks their columns.
+	ID, Module, Label string
+	Numbers           map[string]float64
 }
 
 // ReadsColumn reports whether [Read] may need a column to find the named numbers.
@@ -31,8 +31,9 @@ func ReadsColumn(column string, names []string) bool {
 }
 
 // Read yields the answers in a result of this program or of the Python package, with the named
-// numbers. It ends with an error if fewer than least of them have a column.
-func Read(in *ingest.Rows, names []string, least int) iter.Seq2[Recorded, error] {
+// numbers. It ends with an error if fewer than least of them have a column. id, if not empty,
+// names a column that identifies the rows.
+func Read(in *ingest.Rows, id string, names []string, least int) iter.Seq2[Recorded, error] {
 	return func(yield func(Recorded, error) bool) {
 		r := &resultReader{names: names}
 		for row, err := range in.All() {
@@ -42,6 +43,9 @@ func Read(in *ingest.Rows, names []string, least int) iter.Seq2[Recorded, error]
 			}
 			if err == nil {
 				answer, err = r.read(row)
+			}
+			if id != "" {
+				answer.ID = r.cell(row, id).Text
 			}
 			if !yield(answer, err) || err != nil {
 				return
@@ -79,13 +83,14 @@ func (r *resultReader) cell(row []ingest.Cell, name string) ingest.Cell {
 
 func (r *resultReader) read(row []ingest.Cell) (Recorded, error) {
 	a := Recorded{Module: r.cell(row, "module").Text, Numbers: make(map[string]float64)}
-	// In any other table, columns of these names could be the user's own.
+	a.Label = r.cell(row, "answer").Text
+	// In any other table, the columns "line" and "label" could be the user's own.
 	if slices.Contains(r.header, "attestation") {
 		line, _ := strconv.Atoi(r.cell(row, "line").Text)
 		if line < r.line {
 			return a, errors.New("they are not in the order of their rows; sort them by line")
 		}
-		r.line, a.Label = line, r.cell(row, "answer").Text
+		r.line = line
 	} else if slices.Contains(r.header, "proof") {
 		a.Label = r.cell(row, "label").Text
 	}

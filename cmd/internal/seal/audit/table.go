@@ -4,6 +4,7 @@ package audit
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/json"
@@ -12,6 +13,7 @@ import (
 	"iter"
 	"math/big"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/cerberus-host/cerberus/client"
@@ -22,6 +24,8 @@ import (
 type Table struct {
 	Model *client.CommittedModel
 	Rows  *client.Rows
+	// ID, if not empty, names a column that identifies the rows.
+	ID string
 	// Scores yields the answer to each row, as often as it is called. It is nil for an exam.
 	Scores iter.Seq2[csvask.Recorded, error]
 }
@@ -39,6 +43,8 @@ func (t *Table) eachScore(ctx context.Context, f func(number int, a csvask.Recor
 			return ctx.Err()
 		case err != nil:
 			return fmt.Errorf("%w: the scores: %s", client.ErrUsage, err.Error())
+		case a.Module != "" && a.Module != module && strings.HasPrefix(module, a.Module):
+			return fmt.Errorf("%w: the scores are truncated in row %d", client.ErrUsage, n)
 		case a.Module != "" && a.Module != module:
 			return fmt.Errorf("%w: row %d was scored by the module %.80q, but this version of %s is %s",
 				client.ErrUsage, n, a.Module, t.Model.Name(), module)
@@ -104,9 +110,12 @@ type Excerpt struct {
 // Excerpt returns the rows with some ascending numbers, which must all have a score.
 func (t *Table) Excerpt(ctx context.Context, numbers []int) (*Excerpt, error) {
 	var invalid error
-	e := new(Excerpt)
+	e, ids, column := new(Excerpt), make(map[int]string), slices.Index(t.Rows.Columns, t.ID)
 	err := t.eachRow(ctx, numbers[0], numbers[len(numbers)-1], func(number int, row client.Row) {
 		if number == numbers[len(e.Requests)] {
+			if 0 <= column && column < len(row.Cells) {
+				ids[number] = row.Cells[column]
+			}
 			if e.Requests = append(e.Requests, row.Request); row.Err != nil && invalid == nil {
 				invalid = fmt.Errorf("row %d: %w", number, row.Err)
 			}
@@ -117,20 +126,31 @@ func (t *Table) Excerpt(ctx context.Context, numbers []int) (*Excerpt, error) {
 	}
 	err = t.eachScore(ctx, func(number int, a csvask.Recorded) {
 		if i := len(e.Answers); i < len(numbers) && number == numbers[i] {
-			e.Answers = append(e.Answers, a)
+			if e.Answers = append(e.Answers, a); !sameID(ids[number], a.ID) {
+				invalid = fmt.Errorf("%w: row %d has the %s %.40q, but its score has %.40q; sort both "+
+					"files alike", client.ErrUsage, number, t.ID, ids[number], a.ID)
+			}
 		}
 	})
 	if i := len(e.Answers); err == nil && i < len(numbers) {
 		err = fmt.Errorf("%w: row %d has no recorded score", client.ErrUsage, numbers[i])
 	}
-	return e, err
+	return e, cmp.Or(err, invalid)
+}
+
+// sameID reports whether a row and a score can belong together. Spreadsheets respell numbers.
+func sameID(row, score string) bool {
+	a, errA := strconv.ParseFloat(row, 64)
+	b, errB := strconv.ParseFloat(score, 64)
+	return score == "" || score == row || score == csvask.Cell(row) ||
+		errA == nil && errB == nil && a == b
 }
 
 // Files returns the excerpt as two tables in JSON Lines.
 func (e *Excerpt) Files() (rows, scores []byte, err error) {
 	var r, s bytes.Buffer
 	for i, a := range e.Answers {
-		fields := map[string]any{"module": a.Module, "attestation": "", "answer": a.Label}
+		fields := map[string]any{"module": a.Module, "answer": a.Label}
 		for name, v := range a.Numbers {
 			fields[name] = v
 		}

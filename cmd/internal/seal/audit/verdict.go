@@ -37,13 +37,15 @@ type Verdict struct {
 
 // A Row has both answers to a row. Its maps have the numbers that were recorded.
 type Row struct {
-	Row            int                `json:"row"`
-	Match          bool               `json:"match"`
-	RecordedLabel  string             `json:"recorded_label,omitempty"`
-	CertifiedLabel string             `json:"certified_label,omitempty"`
-	Recorded       map[string]float64 `json:"recorded"`
-	Certified      map[string]float64 `json:"certified"`
-	Tolerance      map[string]float64 `json:"tolerance"`
+	Row            int    `json:"row"`
+	Match          bool   `json:"match"`
+	RecordedLabel  string `json:"recorded_label,omitempty"`
+	CertifiedLabel string `json:"certified_label,omitempty"`
+	// NearTie reports that scores within the tolerance could have another label.
+	NearTie   bool               `json:"near_tie,omitempty"`
+	Recorded  map[string]float64 `json:"recorded"`
+	Certified map[string]float64 `json:"certified"`
+	Tolerance map[string]float64 `json:"tolerance"`
 	// Difference describes the largest difference of a row that does not match.
 	Difference string `json:"difference,omitempty"`
 	// Undecided reports that such a row is not shown to be wrong either.
@@ -102,10 +104,11 @@ func compare(recorded csvask.Recorded, certified client.Reply) Row {
 		r.Difference = "the model gives no answer: " + certified.Err.Error()
 		return r
 	}
+	r.NearTie = certified.Precision.Label == client.LabelOpen
 	var parts []string
 	if r.RecordedLabel != "" && r.RecordedLabel != r.CertifiedLabel {
 		both := fmt.Sprintf("recorded %q, certified %q", r.RecordedLabel, r.CertifiedLabel)
-		if certified.Precision.Label == client.LabelSettled {
+		if !r.NearTie {
 			parts = append(parts, both)
 		} else if len(r.Recorded) == 0 {
 			r.Undecided, r.Difference = true, "undecided: "+both+", but the stated error allows either"
@@ -131,19 +134,38 @@ func compare(recorded csvask.Recorded, certified client.Reply) Row {
 	return r
 }
 
+// text returns the row's difference, or else the parts of its answer that were compared.
+func (r Row) text() string {
+	if !r.Match {
+		return r.Difference
+	}
+	text := "matches"
+	if r.RecordedLabel != "" {
+		text += " " + r.CertifiedLabel
+	}
+	for _, name := range slices.Sorted(maps.Keys(r.Certified)) {
+		text += fmt.Sprintf("  %s %.5g", name, r.Certified[name])
+	}
+	if r.NearTie {
+		text += "  (a near tie: the label could differ)"
+	}
+	return text
+}
+
 // Lines returns the verdict for people. The lines contain texts of the module.
 func (v *Verdict) Lines() []string {
 	lines := []string{
 		fmt.Sprintf("%d of %d certified rows match %s, version %s", v.Matches, len(v.Rows), v.Brain,
 			v.Version),
 	}
+	const shownMax = 10
 	var numbers []int
 	for _, r := range v.Rows {
-		if numbers = append(numbers, r.Row); !r.Match {
-			lines = append(lines, fmt.Sprintf("  row %-5d %s", r.Row, r.Difference))
+		if numbers = append(numbers, r.Row); !r.Match || !v.Sampled && len(v.Rows) <= shownMax {
+			lines = append(lines, fmt.Sprintf("  row %-5d %s", r.Row, r.text()))
 		}
 	}
-	if !v.Sampled {
+	if !v.Sampled && len(v.Rows) > shownMax {
 		lines = append(lines, "  rows      "+Ranges(numbers))
 	}
 	lines = append(lines, "  module    "+v.Module.String(), "  author    "+v.Author.String(),
@@ -163,7 +185,8 @@ func (v *Verdict) Err() error {
 	if v.Matches == len(v.Rows) {
 		return nil
 	}
-	return fmt.Errorf("%w: the certificate is valid, but does not confirm %d of %d recorded answers",
+	return fmt.Errorf("%w: the certificate is valid, but does not confirm %d of %d recorded "+
+		"answers; check that yours are in the table's order and have all their digits",
 		client.ErrVerification, len(v.Rows)-v.Matches, len(v.Rows))
 }
 
