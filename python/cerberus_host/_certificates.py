@@ -125,7 +125,9 @@ class CertificateCalls:
         if len(index) != len(result["rows"]):
             index = [index[row["row"] - 1] if index else row["row"] for row in result["rows"]]
         pairs = zip(result["rows"], index, strict=True)
-        verdict = Verdict._read(result, rows=tuple(CertifiedRow._read(r, index=i) for r, i in pairs))
+        verdict = Verdict._read(
+            result, rows=tuple(CertifiedRow._read(r, index=i) for r, i in pairs)
+        )
         if (wrong := verdict.mismatches) and errors == "raise":
             raise VerificationError(
                 f"{len(wrong)} of {len(verdict.rows)} certified rows do not match, such as row "

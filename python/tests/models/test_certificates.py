@@ -34,7 +34,9 @@ class CertificateTest(Case):
 
         buyer = cerberus.Client(shared_node().url, home=self.directory / "buyer")
         only = sorted([rows.debt.isna().idxmax(), rows.debt.idxmin()])
-        with self.assertRaisesRegex(cerberus.UsageError, "(?s)consent=True.* 2 of 300.*debt, trade"):
+        with self.assertRaisesRegex(
+            cerberus.UsageError, "(?s)consent=True.* 2 of 300.*debt, trade"
+        ):
             buyer.challenge("grade", rows, cheap, only=only)
         options, excerpt = {"only": only, "consent": True}, self.directory / "dispute"
         request, other = self.directory / "a.request", self.directory / "b.request"
