@@ -211,7 +211,7 @@ func (c *Client) circuitKeys(ctx context.Context, circuit *certificate.Circuit) 
 			return keys, nil
 		}
 	}
-	c.event(ctx, Event{Phase: "make proving key", Detail: "only once; about a minute at most"})
+	c.event(ctx, Event{Phase: "make proving key", Detail: "only once for requests of this size"})
 	keys, err := circuit.Setup(ctx)
 	if err != nil {
 		return nil, err

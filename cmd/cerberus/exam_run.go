@@ -246,13 +246,14 @@ func (f *grader) verifyScores(
 			result = "verified"
 			got, err = f.repeat(ctx, o, s.Brain+"@"+s.Module.String())
 		}
-		if err != nil {
+		switch {
+		case err != nil:
 			result, failed = "not repeated", errors.Join(failed, fmt.Errorf("%s: %w", s.Brain, err))
-		} else if got.Rows != e.Rows || max(got.Right-s.Right, s.Right-got.Right) > got.Close {
+		case got.Rows != e.Rows || max(got.Right-s.Right, s.Right-got.Right) > got.Close:
 			result, wrong = "differs", errors.Join(wrong, fmt.Errorf("%w: %s has %d of %d right, not %d "+
 				"of %d; check whether the examiner used flags such as --label or --ignore",
 				client.ErrVerification, s.Brain, got.Right, got.Rows, s.Right, e.Rows))
-		} else if certified[s.Module] != nil && got.Right != s.Right {
+		case certified[s.Module] != nil && got.Right != s.Right:
 			result = fmt.Sprintf("%d certified; the stated error allows the difference", got.Right)
 		}
 		outcomes = append(outcomes, outcome{s, result})

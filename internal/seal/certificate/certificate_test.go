@@ -178,7 +178,7 @@ func TestCraftedKeys(t *testing.T) {
 	honest := must(e.prover(smallKeys(), 10))
 	var pk groth16.ProvingKey
 	var vk groth16.VerifyingKey
-	_, _, g, _ := bn254.Generators()
+	g := honest.key.G1.Alpha
 	shift := func(list *[]bn254.G1Affine, i int) {
 		*list = slices.Clone(*list)
 		(*list)[i].Add(&(*list)[i], &g)

@@ -117,8 +117,9 @@ func (g *gadgets) hint(f solver.Hint, n int, in ...variable) []variable {
 
 // unpack returns the fields of [node.word].
 func (g *gadgets) unpack(word variable) []variable {
-	fields, packed := g.hint(unpackHint, len(fieldBits()), word), variable(0)
-	for i, width := range fieldBits() {
+	widths := fieldBits()
+	fields, packed := g.hint(unpackHint, len(widths), word), variable(0)
+	for i, width := range widths {
 		g.ranges.Check(fields[i], width)
 		packed = g.api.Add(g.api.Mul(packed, pow2(width)), fields[i])
 	}

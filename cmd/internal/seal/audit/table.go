@@ -163,12 +163,14 @@ func (e *Excerpt) Files() (rows, scores []byte, err error) {
 // Ranges lists ascending numbers as --row takes them.
 func Ranges(numbers []int) string {
 	var b strings.Builder
+	last := -1
 	for i, n := range numbers {
-		if i == 0 || numbers[i-1] != n-1 {
+		if n != last+1 {
 			fmt.Fprintf(&b, ",%d", n)
 		} else if i+1 == len(numbers) || numbers[i+1] != n+1 {
 			fmt.Fprintf(&b, "-%d", n)
 		}
+		last = n
 	}
 	return b.String()[1:]
 }
