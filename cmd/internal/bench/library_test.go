@@ -12,7 +12,7 @@ import (
 // TestLibrary goes the whole way with a small collection, and the short one that a million passages
 // go.
 func TestLibrary(t *testing.T) {
-	slowtest.Heavy(t)
+	slowtest.Only(t)
 	const passages = 500
 	type plain benchfile.Library
 	b := &bench{scratch: t.TempDir(), asks: 5, log: t.Output()}

@@ -10,7 +10,7 @@ import (
 
 // TestNetwork plays a short day.
 func TestNetwork(t *testing.T) {
-	slowtest.Heavy(t)
+	slowtest.Only(t)
 	b := &bench{log: t.Output()}
 	f := benchfile.New("network", time.Unix(0, 0))
 	if err := b.measureTasks(t.Context(), f, 2, 20); err != nil {

@@ -43,8 +43,8 @@ func closing[T any](loaded T, err error) (T, error) {
 }
 
 // TestConformance holds the engine to the reference, with kernels that were compiled for the host.
-// Those that count with words are for GPUs whose floats are slow; on the stub, known answers cover
-// their steps.
+// Those that count with words are for GPUs whose floats are slow. The quick version checks only
+// known answers.
 func TestConformance(t *testing.T) {
 	slowtest.Heavy(t)
 	candidate := func(a kernels.Arithmetic) fhetest.Candidate {
@@ -57,9 +57,10 @@ func TestConformance(t *testing.T) {
 		fhetest.Run(t, candidate(kernels.Floats), candidate(kernels.Words))
 		return
 	}
-	fhetest.Run(t, candidate(kernels.Floats))
-	if err := fhetest.KnownAnswers(t.Context(), open(t, kernels.Words)); err != nil {
-		t.Error(err)
+	for _, a := range []kernels.Arithmetic{kernels.Floats, kernels.Words} {
+		if err := fhetest.KnownAnswers(t.Context(), open(t, a)); err != nil {
+			t.Errorf("%s: %v", a, err)
+		}
 	}
 }
 

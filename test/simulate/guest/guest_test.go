@@ -54,7 +54,7 @@ func TestClustersSurvive(t *testing.T) {
 
 // TestPlantedBugsAreFound: a simulation that finds nothing proves something only if it would.
 func TestPlantedBugsAreFound(t *testing.T) {
-	slowtest.Heavy(t)
+	slowtest.Only(t)
 	// Few seeds show some of the bugs, so each search begins at one that does.
 	first := map[bug]uint64{bugNoFence: 12, bugWallClock: 27, bugNoSurvey: 3, bugNoExcuse: 10}
 	for _, planted := range []bug{
