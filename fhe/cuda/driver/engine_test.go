@@ -43,8 +43,8 @@ func closing[T any](loaded T, err error) (T, error) {
 }
 
 // TestConformance holds the engine to the reference, with kernels that were compiled for the host.
-// Those that count with words are for GPUs whose floats are slow. The quick version checks only
-// known answers.
+// Those that count with words are for GPUs whose floats are slow. On the stub, the quick version
+// checks only known answers.
 func TestConformance(t *testing.T) {
 	slowtest.Heavy(t)
 	candidate := func(a kernels.Arithmetic) fhetest.Candidate {
@@ -56,6 +56,9 @@ func TestConformance(t *testing.T) {
 	if fullSize() {
 		fhetest.Run(t, candidate(kernels.Floats), candidate(kernels.Words))
 		return
+	}
+	if os.Getenv(stubtest.LibraryVariable) != "" {
+		fhetest.Run(t, candidate(kernels.Floats))
 	}
 	for _, a := range []kernels.Arithmetic{kernels.Floats, kernels.Words} {
 		if err := fhetest.KnownAnswers(t.Context(), open(t, a)); err != nil {
