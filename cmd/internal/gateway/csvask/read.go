@@ -86,8 +86,8 @@ func (r *resultReader) read(row []ingest.Cell) (Recorded, error) {
 	a.Label = r.cell(row, "answer").Text
 	// In any other table, the columns "line" and "label" could be the user's own.
 	if slices.Contains(r.header, "attestation") {
-		line, _ := strconv.Atoi(r.cell(row, "line").Text)
-		if line < r.line {
+		line, err := strconv.Atoi(r.cell(row, "line").Text)
+		if err == nil && line < r.line {
 			return a, errors.New("they are not in the order of their rows; sort them by line")
 		}
 		r.line = line
