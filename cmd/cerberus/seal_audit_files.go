@@ -70,7 +70,7 @@ func (f *auditFiles) table(
 		in.Rows, err = openText(ctx, m, f.rows, flags)
 	}
 	if o.progress.done(); err != nil {
-		return nil, fmt.Errorf("read %s as the rows, not the scores: %w",
+		return nil, fmt.Errorf("%s must have the rows; are the two files swapped? %w",
 			plain(filepath.Base(f.rows.file)), err)
 	}
 	t := &audit.Table{Model: m, Rows: in.Rows}
