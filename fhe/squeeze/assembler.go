@@ -246,6 +246,8 @@ type band struct {
 	// operand enters slot i of the result.
 	entry func(i, j int) int64
 	frac  int
+	// known, if not nil, caches the constant of each diagonal for further products.
+	known map[int]int
 }
 
 // timesBand multiplies a vector by a band, with baby and giant steps. turned has the vector rotated
@@ -261,11 +263,17 @@ func (a *assembler) timesBand(
 	for giant := m.count - baby; giant >= 0; giant -= baby {
 		sum = a.rotate(sum, nil, baby*m.stride)
 		for step, x := range turned {
-			diagonal := make([]int64, n)
-			for i := range diagonal {
-				diagonal[(i+giant*m.stride)&(n-1)] = m.entry(i, giant+step)
+			constant, ok := m.known[giant+step]
+			if !ok {
+				diagonal := make([]int64, n)
+				for i := range diagonal {
+					diagonal[(i+giant*m.stride)&(n-1)] = m.entry(i, giant+step)
+				}
+				if constant = a.slots(m.frac, diagonal...); m.known != nil {
+					m.known[giant+step] = constant
+				}
 			}
-			sum = a.add(sum, a.times(a.drop(x, level), a.slots(m.frac, diagonal...), scale))
+			sum = a.add(sum, a.times(a.drop(x, level), constant, scale))
 		}
 	}
 	return sum

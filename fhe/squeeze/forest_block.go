@@ -42,10 +42,10 @@ func (c *forestCompiler) block(scores []int) ([]*operand, error) {
 	}
 	results := c.compareBlock(layout, digits, top)
 	sums := newTreeEvaluator(c.assembler, results, top).sums(c.trees, scores, c.drop(digits[0], 2))
-	firstMove := len(c.plan.Constants)
+	firstMove, diagonals := len(c.plan.Constants), make(map[int]int)
 	for i, x := range sums {
 		if !c.failed() {
-			sums[i] = c.moveLane(x, layout.Rows)
+			sums[i] = c.moveLane(x, layout.Rows, diagonals)
 		}
 	}
 	c.narrow(firstMove)
@@ -221,12 +221,12 @@ func (t *digitTable) compare(level int) *operand {
 }
 
 // moveLane returns the ciphertext whose coefficient jN/2n is slot j of x times 2^-forest.Frac, for
-// the first n slots. x has level 1.
+// the first n slots. x has level 1, and known is as in [band].
 //
 // Slot k of such a polynomial m is m_0 + 2 Σ m_j cos(π 5^k j/2n), with the period n. A band of n
 // diagonals computes the terms for j < n in slots that are congruent to k, and a fold over the
 // lanes adds them up.
-func (c *forestCompiler) moveLane(x *operand, n int) *operand {
+func (c *forestCompiler) moveLane(x *operand, n int, known map[int]int) *operand {
 	slots, cos, roots := c.params.Slots(), cosine.Table(n, moveFrac), make([]int, n)
 	for k, root := 0, 1; k < n; k, root = k+1, root*5%(4*n) {
 		roots[k] = root
@@ -242,6 +242,7 @@ func (c *forestCompiler) moveLane(x *operand, n int) *operand {
 		}
 		return int64(min(j+1, 2)) * cos[roots[i&(n-1)]*j&(4*n-1)]
 	}}
+	m.known = known
 	sum := c.timesBand(turned, m, 1, c.above(c.outputScale(), 1))
 	for by := slots / 2; by >= n; by /= 2 {
 		sum = c.add(sum, c.rotate(sum, nil, by))
