@@ -44,6 +44,8 @@ type Section struct {
 	LongFace string `json:"long_face,omitempty"`
 	// Commitment is the digest against which the author of sealed exact trees certifies scores.
 	Commitment string `json:"commitment,omitempty"`
+	// Reasons is nil unless a sealed Brain gives reasons. Readers must check [Reasons.Valid].
+	Reasons *Reasons `json:"reasons,omitempty"`
 }
 
 // Text holds the texts of one language. All fields are optional.

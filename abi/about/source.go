@@ -27,7 +27,7 @@ func ParseSource(file []byte, m *abi.Manifest) (*Section, error) {
 	p := &source{
 		file: file, decoder: json.NewDecoder(bytes.NewReader(file)),
 		inputs: inputsOf(m), labels: m.Answer.Labels, numbers: m.Answer.Numbers,
-		ranges: make(map[string]Range),
+		ranges: make(map[string]Range), manifest: m,
 	}
 	if !utf8.Valid(file) {
 		at := bytes.IndexFunc(file, func(r rune) bool { return r == utf8.RuneError })
@@ -45,11 +45,12 @@ func ParseSource(file []byte, m *abi.Manifest) (*Section, error) {
 
 // source reads a file token by token, so that each complaint can name a line.
 type source struct {
-	file    []byte
-	decoder *json.Decoder
-	inputs  map[string]input
-	labels  []string
-	numbers []string
+	manifest *abi.Manifest
+	file     []byte
+	decoder  *json.Decoder
+	inputs   map[string]input
+	labels   []string
+	numbers  []string
 	// ranges are those that were read, by the names of inputs.
 	ranges map[string]Range
 }
@@ -66,6 +67,10 @@ func (p *source) section() (*Section, error) {
 				err = p.errorf("%s must be %d", path, Version)
 			}
 			s.About = Version
+			return err
+		},
+		"reasons": func(path string) (err error) {
+			s.Reasons, err = p.reasons(path)
 			return err
 		},
 		"languages": func(path string) error {
