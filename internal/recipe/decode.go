@@ -71,6 +71,7 @@ const (
 	Positive  = "positive"
 
 	LogSoftmax = "logsoftmax"
+	Sum        = "sum"
 )
 
 // Form turns the scores into others.
@@ -79,7 +80,7 @@ type Form struct{ Form string }
 func (l *Form) words(c *codec) {
 	c.keyword("form")
 	c.choice(&l.Form, Softmax, Sigmoid, Sigmoids, Shares, Margin, Roots, Minus, Exp, Logarithm,
-		Positive, LogSoftmax)
+		Positive, LogSoftmax, Sum)
 }
 
 // The functions of [Apply]. [Exp], [Logarithm] and [Sigmoid] are functions too.

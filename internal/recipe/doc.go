@@ -58,7 +58,7 @@
 //	other FIELD OTHER VALUE...
 //	  Replaces a text that is none of the values with OTHER, in all lines.
 //	read NAME FIELD KEY
-//	  Names a number of the request for the line let. A missing number is NaN.
+//	  Names a number of the request, or a computed one, for the line let. A missing number is NaN.
 //	lookup NAME FIELD OTHERWISE [VALUE NUMBER]...
 //	  Names the NUMBER for the value that an enum or a text has, or else OTHERWISE.
 //	table NAME NUMBER...
@@ -181,7 +181,7 @@
 //	  classes; sigmoids, of each score by itself; shares, which add up to 1; margin, of one
 //	  score x the scores -x and x; roots, the square roots, of what is below 0 the number 0;
 //	  minus; exp; log; positive, which makes 0 of what is below; logsoftmax, the logarithms of
-//	  softmax.
+//	  softmax; sum, one score that is the sum of all.
 //	apply SCORE FUNCTION [NUMBER...]
 //	  Replaces the score with that index, counted from 0, with a function of it: abs; exp; log;
 //	  sigmoid; softplus; tanh; power EXPONENT; affine FACTOR OFFSET; clip LEAST MOST; or

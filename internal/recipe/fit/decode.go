@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
@@ -31,8 +32,11 @@ func (c *checker) decode(lines []recipe.Line) {
 	if d.lost {
 		return
 	}
+	reasons := 0
 	for _, o := range c.manifest.Outputs {
-		if !d.used[o.Name] {
+		if o.Name == about.ReasonOutput(reasons) { // The client reads it.
+			reasons++
+		} else if !d.used[o.Name] {
 			c.wrongf(nil, "outputs of the manifest: decode does not read %s", o.Name)
 		}
 	}
@@ -128,6 +132,8 @@ func (d *decoding) form(l *recipe.Form) {
 			d.wrongf(l, "it needs one score, but there are %d", d.scores)
 		}
 		d.scores = 2
+	case recipe.Sum:
+		d.scores = 1
 	}
 	d.probabilities = slices.Contains([]string{
 		recipe.Sigmoid, recipe.Sigmoids, recipe.Softmax, recipe.Shares,

@@ -33,7 +33,7 @@ func (e *encoding) declareValue(line recipe.Line) {
 	case *recipe.Other:
 		e.list(l, l.Field)
 	case *recipe.Read:
-		e.input(l, l.Of)
+		e.value(l, l.Of)
 		e.define(l, l.Name, e.computed)
 	case *recipe.Lookup:
 		e.lookup(l)

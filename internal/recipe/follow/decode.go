@@ -193,6 +193,11 @@ func form(name string, s []float64) []float64 {
 			s[i] -= most + math.Log(sum)
 		}
 		return s
+	case recipe.Sum:
+		for _, v := range s[1:] {
+			s[0] += v
+		}
+		return s[:1]
 	case recipe.Shares:
 		return shares(s)
 	}

@@ -43,11 +43,12 @@ func vocabulary(guest abi.Digest, s recipe.Section) []string {
 	}
 }
 
-// The newest guests that lack the lines key and forest, and the line cuts. They follow all other
-// lines as the newest guest does.
+// The newest guests that lack the lines key and forest, the line cuts, and the form sum. They
+// follow all other lines as the newest guest does.
 const (
 	lastWithoutForests = "b910f9a30a02"
 	lastWithoutLists   = "bb249a104205"
+	lastWithoutSums    = "10b616f45cdc"
 )
 
 // forestLines reports whether a recipe has any line for a forest, and whether it has a line cuts.
@@ -63,13 +64,22 @@ func forestLines(r *recipe.Recipe) (forest, list bool) {
 	return forest, list
 }
 
+func hasSum(r *recipe.Recipe) bool {
+	return slices.ContainsFunc(r.Decode, func(line recipe.Line) bool {
+		form, ok := line.(*recipe.Form)
+		return ok && form.Form == recipe.Sum
+	})
+}
+
 // GuestFor returns the guest for new modules of a recipe. A newer guest serves only the recipes
 // that need it: the host function "forest" needs cluster level 7, and older clients encode tables
 // slowly with a guest that they do not know.
 func GuestFor(r *recipe.Recipe) abi.Digest {
 	all, name := Guests(), lastWithoutForests
-	if forest, list := forestLines(r); list {
+	if forest, list := forestLines(r); hasSum(r) {
 		return all[len(all)-1]
+	} else if list {
+		name = lastWithoutSums
 	} else if forest {
 		name = lastWithoutLists
 	}
@@ -79,9 +89,14 @@ func GuestFor(r *recipe.Recipe) abi.Digest {
 // CheckLines returns an error that wraps [ErrOldGuest] if a guest does not know a line of the
 // recipe.
 func CheckLines(guest abi.Digest, r *recipe.Recipe) error {
+	all := Guests()
+	last := slices.IndexFunc(all, func(d abi.Digest) bool { return d.Short() == lastWithoutSums })
 	switch forest, list := forestLines(r); {
+	case slices.Contains(all[:last+1], guest) && hasSum(r):
+		return fmt.Errorf("%w: guest %s does not know the form sum", ErrOldGuest, guest.Short())
 	case guest.Short() == lastWithoutForests && forest:
-		return fmt.Errorf("%w: guest %s does not know the lines key and forest", ErrOldGuest, guest.Short())
+		return fmt.Errorf("%w: guest %s does not know the lines key and forest", ErrOldGuest,
+			guest.Short())
 	case guest.Short() == lastWithoutLists && list:
 		return fmt.Errorf("%w: guest %s does not know the line cuts", ErrOldGuest, guest.Short())
 	}
