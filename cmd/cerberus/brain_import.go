@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"encoding/csv"
 	"errors"
 	"fmt"
 	"math"
@@ -43,7 +44,8 @@ and says about how many answers train an imitation of the model.
 
 Sealed trees are fastest if their columns were rounded to a few equal steps before
 training. Otherwise --public-cuts speeds them up by publishing the thresholds, and
---round-cuts by moving them. The report states the cost of each option.
+--round-cuts by moving them. The report states the cost of each option. With
+--reason, each answer also has its main reasons; see docs/reference/reasons.md.
 
 The --data file holds rows that the model was not trained on, with a column for
 each input and one for the expected answer. The rows are not stored. Import holds
@@ -100,6 +102,9 @@ func newBrainImport(g *globals) *cobra.Command {
 			if oneRound {
 				return g.importOneRound(c, args[0], o)
 			}
+			if err := importer.OtherFormat(args[0]); err != nil {
+				return usageError{err}
+			}
 			if o.Data == "" && isLanguageModel(args[0]) {
 				return g.importLanguageModel(c, args[0], o.Name, o.Out)
 			}
@@ -140,17 +145,26 @@ func newBrainImport(g *globals) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if g.json {
-				report.Graph = graph
-				return g.printJSON(report)
-			}
-			return g.printf("%snext:  %s\n", report.Text(), afterImport(report))
+			return g.printImport(report, graph)
 		},
 	}
 	importFlags(c, &o)
 	c.Flags().BoolVar(&explain, "explain", false, "also show how each operator was translated")
 	c.Flags().BoolVar(&oneRound, "one-round", false, "run a small BERT entirely under encryption")
 	return c
+}
+
+func (g *globals) printImport(r *importer.Report, graph []importer.Operator) error {
+	if !g.json {
+		return g.printf("%snext:  %s\n", r.Text(), afterImport(r))
+	}
+	r.Graph = graph
+	return g.printJSON(struct {
+		*importer.Report
+
+		Path  string          `json:"module_path"`
+		Lines []importer.Line `json:"lines"`
+	}{r, r.ModulePath, r.Lines()})
 }
 
 // afterImport returns the command that puts an imported Brain on a cluster.
@@ -249,6 +263,13 @@ func importFlags(c *cobra.Command, o *importer.Options) {
 		"how decision trees are evaluated: model, walk or data (default: by size)")
 	f.StringVar(&o.Outside, "outside", "",
 		"for a number outside its column's range: warn, refuse or clamp (default: by model)")
+	f.StringArrayVar(&o.Formulas, "formula", nil,
+		"a public `formula` by which clients compute a column, as in ltv=amount/price")
+	sealedImportFlags(c, o)
+}
+
+func sealedImportFlags(c *cobra.Command, o *importer.Options) {
+	f := c.Flags()
 	f.BoolVar(&o.Sealed, "sealed", false, "keep the model secret from clients (experimental)")
 	f.IntVar(&o.AnswerBits, "answer-bits", importer.DefaultAnswerBits,
 		"for a sealed ONNX model: bits of each score, 8 to 16; most models choose from 12 to 16")
@@ -258,6 +279,19 @@ func importFlags(c *cobra.Command, o *importer.Options) {
 		"with --sealed trees: publish the thresholds, which can identify training rows")
 	f.IntVar(&o.RoundCuts, "round-cuts", 0,
 		"with --sealed trees: approximate each column with this many steps, such as 256")
+	f.BoolVar(&o.PublicLastSteps, "public-last-steps", false,
+		"with --sealed: publish a calibration or other last steps that cannot stay secret")
+	f.StringVar(&o.Adverse, "adverse", "",
+		"the label that reasons explain, or high or low for a number (default: 1, or high)")
+	f.Func("reason", "with --sealed trees: a `list` NAME,COLUMN... that makes one reason of columns",
+		func(text string) error {
+			fields, err := csv.NewReader(strings.NewReader(text)).Read()
+			if err != nil || len(fields) < 2 {
+				return errors.New("write a name and its columns, as in 'Size of the loan,amount,term'")
+			}
+			o.Reasons = append(o.Reasons, importer.Reason{Name: fields[0], Columns: fields[1:]})
+			return nil
+		})
 	o.BinWidths = make(map[string]float64)
 	f.Func("bin-width", "with --sealed trees: a public `pair` COLUMN=WIDTH for the model's own bins",
 		func(text string) error {

@@ -21,10 +21,16 @@ type column struct {
 	at      int
 	formula *formula
 	use     columnUse
+	// alias is the name in the recipe of a column with an [engineering].
+	alias string
+	// operand is set if only such formulas read the column.
+	operand bool
 	// values are the categories of a column that has some: the first is sent as zeros. If open is
 	// set, an unknown category counts as the first, which may have been invented for that.
 	values         []string
 	open, invented bool
+	// unlisted is set if values has only the categories that formulas name.
+	unlisted bool
 	// unseen has the unknown categories of the table, once for each row.
 	unseen []string
 	// codes are the numbers that an encoder knows as categories.
@@ -60,13 +66,15 @@ const (
 func (c *column) numeric() bool { return c.values == nil && !c.text }
 
 // asked reports whether requests have the column.
-func (c *column) asked() bool { return c.formula == nil && c.use != columnUnused }
+func (c *column) asked() bool { return c.formula == nil && c.alias == "" && c.use != columnUnused }
 
 // value returns the name by which a recipe refers to the column's value.
 func (c *column) value() recipe.Value {
 	switch {
 	case c.formula != nil:
 		return recipe.Computed(c.name)
+	case c.alias != "":
+		return recipe.Computed(c.alias)
 	case c.numeric():
 		return recipe.Value{Field: numbersField, Key: c.name}
 	}
@@ -114,7 +122,8 @@ type client struct {
 	// words has an entry for each column of text whose terms the model counts.
 	words []*words
 	// front has the steps that the client computes.
-	front front
+	front      front
+	engineered []*engineering
 	// outside is as in [Options]. extrapolates is set if the model answers numbers outside the ranges,
 	// and headroom is by how many powers of two they may exceed them.
 	outside      string

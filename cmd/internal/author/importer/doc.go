@@ -9,6 +9,7 @@
 //
 //   - header.go, assign.go and table.go determine the meaning of each column and read the rows;
 //     categories.go, missing.go and ranges.go decide which requests are answered;
+//   - engineered.go reads the public formulas of engineered columns;
 //   - trace*.go turn the steps before the first weights into formulas, and front*.go write them
 //     into the recipe; words.go, tokens.go and counts.go do the same for text;
 //   - outputs.go and tail*.go find the scores, after which the model runs in plaintext, and check
@@ -23,6 +24,7 @@
 //     clients traverse them; tree_ranks.go keeps thresholds of 64 bits;
 //   - sealed*.go keep the parameters of a sealed model out of the recipe, and bound its values for
 //     all requests: exact*.go for trees, and projected*.go for linear models and ReLU networks;
+//   - reasons.go divides the leaves of exact trees among groups of columns;
 //   - draft.go, encode.go, write.go, decode.go and manifest.go write the Brain; layout.go,
 //     diagonals.go and spread.go write large matrices, such as those of convolutions;
 //   - reference.go takes the model's answers from the file or the table; twin.go and examine.go run

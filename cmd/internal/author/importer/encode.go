@@ -42,7 +42,8 @@ func (c *client) lines(length int) []recipe.Line {
 	return out
 }
 
-// requestLines returns the lines that declare optional values and accepted categories.
+// requestLines returns the lines that declare optional values and accepted categories, and
+// those of the engineered columns.
 func (c *client) requestLines() (out []recipe.Line) {
 	marked := make(map[int]bool) // A line missing makes these optional.
 	for _, s := range c.slots {
@@ -53,7 +54,7 @@ func (c *client) requestLines() (out []recipe.Line) {
 			continue
 		}
 		switch {
-		case col.empty && (col.values != nil || col.absent != ""):
+		case col.empty && (col.values != nil || col.absent != "") && col.alias == "":
 			out = append(out, &recipe.Default{Of: col.value(), Value: col.absent})
 		case col.empty && !marked[i]:
 			out = append(out, &recipe.Optional{Of: col.value()})
@@ -65,7 +66,7 @@ func (c *client) requestLines() (out []recipe.Line) {
 			out = append(out, &recipe.Known{Field: col.name, Values: col.values})
 		}
 	}
-	return out
+	return append(out, c.engineeredLines()...)
 }
 
 // oneOf adds a category to the line for those of a field.

@@ -26,6 +26,8 @@ type ensemble struct {
 	// reaches has a key for each feature that is tested. Its value is true if the model asks only
 	// whether the feature reaches a number, as XGBoost does, and not whether it exceeds one.
 	reaches map[feature]bool
+	// reasons is nil unless the leaves have effects.
+	reasons *Reasons
 }
 
 // tree lists its nodes in preorder. A branch's subtree for no follows it directly.
@@ -37,6 +39,9 @@ type treeNode struct {
 	// yes is the index of the subtree for yes.
 	yes    int
 	values []float64
+	// cover is [onnx.Branch.Cover], and effects has a leaf's value for each reason.
+	cover   float64
+	effects []float64
 }
 
 // forests returns the nodes with trees that a tensor depends on.
@@ -138,7 +143,7 @@ func (e *ensemble) add(n *onnx.Node, t onnx.Tree, from []source, c *client, scor
 			if b.Adds != nil {
 				values.addProduct(grid{1, len(b.Adds), b.Adds}, scores.weights)
 			}
-			out = append(out, treeNode{values: values.v})
+			out = append(out, treeNode{values: values.v, cover: b.Cover})
 			e.leaves, e.depth = e.leaves+1, max(e.depth, v.depth)
 			continue
 		}

@@ -56,7 +56,8 @@ func (s *search) sealTrees(ctx context.Context, e *ensemble, t *table) (*draft, 
 	switch {
 	case err == nil && d.report.Sealed.Moved > 0:
 		return d, fmt.Sprintf(movedNote, some(d.report.Sealed.Moved, "threshold")), nil
-	case ok && (o.PublicCuts || o.RoundCuts != 0): // A grid would ignore these options.
+	// A grid would ignore these options.
+	case ok && (o.PublicCuts || o.RoundCuts != 0 || o.Reasons != nil):
 		return nil, "", Problem{limit.What, limit.Try + orPublic}
 	case err == nil && !d.report.Sealed.Exact:
 		return d, inexactNote, nil
@@ -93,6 +94,8 @@ type exactForest struct {
 	// the model has two scores with opposite gains, and the forest computes one for both.
 	offsets, gains []float64
 	mirrored       bool
+	// reasons, if not nil, describes the scores that follow those of the model.
+	reasons *Reasons
 }
 
 // sealExactly makes the Brain in which members compare keys with the trees' own thresholds.
@@ -119,10 +122,15 @@ func (s *search) sealExactly(ctx context.Context, e *ensemble, t *table) (*draft
 			"train on fewer columns",
 		}}
 	}
+	if s.options.Reasons != nil {
+		if err := s.findReasons(ctx, e, t); err != nil {
+			return nil, err
+		}
+	}
 	useBins(base.columns, s.options.BinWidths)
 	f := base.keyed(e, s.options, s.judge.labels == nil)
 	f.Shape.Approximate = f.moved > 0 || len(e.doubtful) > 0 || t.client.outside == OutsideClamp ||
-		e.roundingWarnings(t) != nil
+		e.roundingWarnings(t) != nil || t.client.inexactFormulas() != nil
 	d, err := s.draftForest(ctx, f, t)
 	if err == nil && !s.options.retry {
 		d.report.Sealed.Options, err = s.cutOptions(ctx, e, base, f)
@@ -144,7 +152,7 @@ func (f *exactForest) listed(o Options) (columns []*keyColumn) {
 // keyed returns a new forest with the columns of [exactForest.listed], the ensemble's trees over
 // their keys, and a measured shape.
 func (f *exactForest) keyed(e *ensemble, o Options, separate bool) *exactForest {
-	g := &exactForest{columns: f.listed(o), answers: f.answers}
+	g := &exactForest{columns: f.listed(o), answers: f.answers, reasons: e.reasons}
 	for _, k := range g.columns {
 		c := forest.Column{Bits: k.lattice.Bits, Lanes: forest.LanesMax}
 		if n := len(k.col.values); n > 1 {
@@ -158,6 +166,9 @@ func (f *exactForest) keyed(e *ensemble, o Options, separate bool) *exactForest 
 	}
 	g.convert(e, separate)
 	g.Measure()
+	if n := g.reasons.count(); n > 0 { // An answer reveals a step of each group.
+		g.Shape.Copies = (g.Shape.Copies + n - 1) / n
+	}
 	return g
 }
 
@@ -190,7 +201,6 @@ func tooHigh(depth int) inexactError {
 // The ensemble must be normalised, and is not modified. It must be the one that
 // [exactForest.chooseKeys] was given, since the answers are indexed by the addresses of questions.
 func (f *exactForest) convert(e *ensemble, separate bool) {
-	const room, gainBits = 1 + 0x1p-10, 4
 	n := len(e.offset)
 	low, high := make([]float64, n), make([]float64, n)
 	f.mirrored = n == 2 && e.gains[0] == e.gains[1]
@@ -221,11 +231,13 @@ func (f *exactForest) convert(e *ensemble, separate bool) {
 		if !separate {
 			span = slices.Max(spans)
 		}
-		part, exponent := math.Frexp(max(span*room, 0x1p-200))
-		f.gains = append(f.gains, math.Ldexp(math.Ceil(math.Ldexp(part, gainBits)), exponent-gainBits))
+		f.gains = append(f.gains, publicGain(span))
 	}
-	leaf := func(values []float64) *forest.Tree {
-		out := make([]int64, n)
+	leaf := func(values, effects []float64) *forest.Tree {
+		out := make([]int64, n+f.reasons.count())
+		for g, v := range effects {
+			out[n+g] = int64(math.Round(math.Ldexp(v/f.reasons.Gain, forest.Frac)))
+		}
 		for k, v := range values {
 			out[k] = int64(math.Round(math.Ldexp(v*e.gains[k]/f.gains[k], forest.Frac)))
 		}
@@ -234,7 +246,7 @@ func (f *exactForest) convert(e *ensemble, separate bool) {
 	var subtree func(t tree, at int) *forest.Tree
 	subtree = func(t tree, at int) *forest.Tree {
 		if t[at].values != nil {
-			return leaf(t[at].values)
+			return leaf(t[at].values, t[at].effects)
 		}
 		a := f.answers[&t[at].question]
 		test, no, yes := f.columns[a.column].test(a.stepFunction), at+1, t[at].yes
@@ -249,8 +261,19 @@ func (f *exactForest) convert(e *ensemble, separate bool) {
 	for _, t := range e.trees {
 		f.Trees = append(f.Trees, subtree(t, 0))
 	}
-	f.Trees, f.Shape.Scores = append(f.Trees, leaf(middles)), n-btoi(f.mirrored)
+	f.Trees = append(f.Trees, leaf(middles, nil))
+	f.Shape.Scores = n - btoi(f.mirrored) + f.reasons.count()
 	if f.mirrored {
 		f.gains[0] = -f.gains[1]
 	}
+}
+
+// gainBits is the number of significant bits in a public gain.
+const gainBits = 4
+
+// publicGain returns a coarse number a little above the largest magnitude of a score.
+func publicGain(span float64) float64 {
+	const room = 1 + 0x1p-10
+	part, exponent := math.Frexp(max(span*room, 0x1p-200))
+	return math.Ldexp(math.Ceil(math.Ldexp(part, gainBits)), exponent-gainBits)
 }

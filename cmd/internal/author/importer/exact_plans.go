@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/internal/forest"
@@ -21,8 +22,9 @@ import (
 // tableTensor is the name of the model's tensor that holds the trees.
 const tableTensor = "trees"
 
-// forestDraft returns a draft with the model, the manifest and the infer section of a forest.
-func (s *search) forestDraft(f sealing.Forest, t *table) (*draft, error) {
+// forestDraft returns a draft with the model, the manifest and the infer section of a forest, whose
+// last scores are those of so many reasons.
+func (s *search) forestDraft(f sealing.Forest, reasons int, t *table) (*draft, error) {
 	table := forest.Table(f.Trees)
 	if len(table) > abi.VectorLengthMax {
 		return nil, fhe.ErrLimit
@@ -35,7 +37,10 @@ func (s *search) forestDraft(f sealing.Forest, t *table) (*draft, error) {
 	m.Model.Sealed.AnswerBits = f.AnswerBits
 	r := &recipe.Recipe{Infer: []recipe.Line{&recipe.Input{Result: "x", Vector: inputVector}}}
 	for k := range f.Shape.Scores {
-		name, result := scoreName(k, f.Shape.Scores), fmt.Sprint("r", k+1)
+		name, result := scoreName(k, f.Shape.Scores-reasons), fmt.Sprint("r", k+1)
+		if group := k - (f.Shape.Scores - reasons); group >= 0 {
+			name = about.ReasonOutput(group)
+		}
 		m.Outputs = append(m.Outputs, abi.Output{Name: name, Length: 1, Bound: 1})
 		r.Infer = append(r.Infer, &recipe.Forest{
 			Result: result, Weights: recipe.Weights{Tensor: tableTensor}, Count: len(table), Score: k,
@@ -56,7 +61,7 @@ func (s *search) choosePlans(
 ) ([]*sealing.Plan, error) {
 	f.AnswerBits, f.SmallBlock = s.options.AnswerBits, s.options.smallBlock || s.options.retry
 	f.Record = func(variant sealing.Forest) (b sealing.Brain, err error) {
-		d, err := s.forestDraft(variant, t)
+		d, err := s.forestDraft(variant, f.reasons.count(), t)
 		if err = cmp.Or(ctx.Err(), err); err == nil {
 			b.Manifest, b.Model = d.manifest, fhe.ReadModel(d.model)
 			b.Manifest.Model.Digest = b.Model.Digest()
@@ -93,7 +98,7 @@ func (s *search) scoreError() float64 {
 	if !s.options.ChooseBits {
 		return math.Inf(1)
 	}
-	if s.judge.labels == nil || !s.judge.ending.shares() {
+	if s.judge.labels == nil || !s.judge.ending.shares() || s.judge.ending.parameters() != nil {
 		return 0
 	}
 	// slope bounds the change of a probability if all scores move by 1.
@@ -124,11 +129,12 @@ func (s *search) draftForest(ctx context.Context, f *exactForest, t *table) (*dr
 	if err != nil {
 		return nil, err
 	}
-	d, err := s.forestDraft(f.Forest, t)
+	d, err := s.forestDraft(f.Forest, f.reasons.count(), t)
 	if err != nil {
 		return nil, err
 	}
-	decoded, outputs := &fitted{gain: slices.Max(f.gains)}, d.manifest.Outputs
+	decoded, outputs := &fitted{gain: slices.Max(f.gains)},
+		d.manifest.Outputs[:f.Shape.Scores-f.reasons.count()]
 	d.recipe.Encode = lines
 	d.recipe.Decode = s.judge.lines(decoded, slices.Repeat(outputs, 1+btoi(f.mirrored)))
 	d.about, d.report = t.client.about(s.options.Name, ""), s.report(t, decoded, forest.Frac, Costs{})
@@ -187,5 +193,8 @@ func (s *search) describeForest(d *draft, f *exactForest, c *client) {
 	if slices.ContainsFunc(f.columns, func(k *keyColumn) bool { return k.rounded }) {
 		r.Public = append(r.Public, "round cuts, which follow the quantiles of the import's rows")
 	}
-	r.Moved = f.moved
+	if r.Moved, r.Reasons = f.moved, f.reasons; f.reasons != nil {
+		d.about.Reasons = &f.reasons.Reasons
+		r.Public = append(r.Public, "the names of the reasons, and roughly their range")
+	}
 }

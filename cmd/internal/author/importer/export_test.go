@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/host/hostcall"
 	"github.com/cerberus-host/cerberus/internal/recipe"
@@ -165,3 +166,16 @@ func sure[T any](v T, err error) T {
 }
 
 func (d *Draft) Recipe() *recipe.Recipe { return d.draft.recipe }
+
+// Effects returns the adverse effect of each reason on a request.
+func (d *Draft) Effects(request []byte) (effects []float64, err error) {
+	w, err := newTwin(d.draft)
+	if err != nil {
+		return nil, err
+	}
+	results, err := w.results(request)
+	for g := 0; g < len(w.texts.Reasons.Groups) && err == nil; g++ {
+		effects = append(effects, w.texts.Reasons.Gain*results[about.ReasonOutput(g)][0])
+	}
+	return effects, err
+}

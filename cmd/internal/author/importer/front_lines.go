@@ -12,9 +12,11 @@ import (
 // line of its own if it is a column or is used more than once.
 type formulaWriter struct {
 	columns []column
-	lines   []recipe.Line
-	names   map[*formula]string
-	tables  map[*[]float32]string
+	// prefix begins the names of intermediate values.
+	prefix string
+	lines  []recipe.Line
+	names  map[*formula]string
+	tables map[*[]float32]string
 }
 
 // formulaLines returns the lines that compute the computed columns.
@@ -24,28 +26,34 @@ func (c *client) formulaLines() []recipe.Line {
 	}
 	w := &formulaWriter{
 		columns: c.columns, names: make(map[*formula]string), tables: make(map[*[]float32]string),
+		prefix: "u",
 	}
 	for _, col := range c.columns {
 		if col.formula != nil && col.use == columnSent {
 			w.names[col.formula] = col.name
 		}
 	}
+	w.write(c.front.calculator.order)
+	return w.lines
+}
+
+// write adds the lines of formulas in topological order.
+func (w *formulaWriter) write(order []*formula) {
 	uses := make(map[*formula]int)
-	for _, f := range c.front.calculator.order {
+	for _, f := range order {
 		for _, operand := range f.operands {
 			uses[operand]++
 		}
 	}
-	for _, f := range c.front.calculator.order {
+	for _, f := range order {
 		if w.names[f] == "" && (f.column >= 0 || f.operands != nil && uses[f] > 1) {
-			w.names[f] = "u" + strconv.Itoa(len(w.lines)+1)
+			w.names[f] = w.prefix + strconv.Itoa(len(w.lines)+1)
 		}
 		if w.names[f] != "" {
 			line := w.define(f) // It may add tables.
 			w.lines = append(w.lines, line)
 		}
 	}
-	return w.lines
 }
 
 func (w *formulaWriter) define(f *formula) recipe.Line {

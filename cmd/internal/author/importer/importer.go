@@ -82,6 +82,15 @@ type Options struct {
 	// BinWidths has the public widths of the bins that a model makes of some columns. Their edges are
 	// multiples of the width. It is a hint for the keys of sealed trees, and changes no answer.
 	BinWidths map[string]float64
+	// PublicLastSteps lets the module of a sealed model show the trained parameters of the steps
+	// after its scores, such as a calibration.
+	PublicLastSteps bool
+	// Formulas has a public NAME=EXPRESSION for each input that clients compute from other columns.
+	Formulas []string
+	// Reasons makes sealed trees divide each score among groups of columns. Adverse is the label that
+	// they explain, or "high" or "low" for a number.
+	Reasons []Reason
+	Adverse string
 	// Compiler is as in [toolchain.BuildOptions].
 	Compiler []string
 	// Price, if set, adds to the costs the times that this machine needs.
@@ -175,7 +184,7 @@ func attempt(ctx context.Context, o Options) (*draft, error) {
 	if v.file, failed = inputs.run(ctx, model); failed != nil || err != nil {
 		return nil, cmp.Or(failed, err)
 	}
-	if err := v.checkCuts(t, o); err != nil {
+	if err := cmp.Or(v.checkCuts(t, o), v.checkReasons(o)); err != nil {
 		return nil, err
 	}
 	d, err := lower(ctx, v, t, o)

@@ -121,7 +121,7 @@ func (c *client) describe(col *column) (in about.Input) {
 	for _, code := range col.codes {
 		in.Categories = append(in.Categories, number(code))
 	}
-	if col.values != nil && col.long() && len(col.choices()) > 0 {
+	if col.values != nil && col.long() && !col.unlisted && len(col.choices()) > 0 {
 		in.Categories = col.choices()
 		in.Help = abi.Printable("The model was trained on "+list(in.Categories)+".", about.ProseBytesMax)
 		if abi.ValidLabel(in.Categories[0]) {

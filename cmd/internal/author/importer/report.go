@@ -66,17 +66,33 @@ type Report struct {
 	ModulePath string     `json:"-"`
 }
 
+// A Line is a part of a report for people. The first has no label.
+type Line struct {
+	Label string `json:"label"`
+	Text  string `json:"text"`
+}
+
 // Text formats the report for people.
 func (r *Report) Text() string {
 	var b strings.Builder
+	lines := r.Lines()
+	b.WriteString(lines[0].Text + "\n")
+	for _, l := range lines[1:] {
+		fmt.Fprintf(&b, "  %-11s %s\n", l.Label, l.Text)
+	}
+	return b.String()
+}
+
+// Lines returns the parts of [Report.Text].
+func (r *Report) Lines() (lines []Line) {
 	line := func(label, format string, args ...any) {
-		fmt.Fprintf(&b, "  %-11s %s\n", label, fmt.Sprintf(format, args...))
+		lines = append(lines, Line{label, fmt.Sprintf(format, args...)})
 	}
 	readers := "Nodes and all who may ask can read the weights."
 	if r.Sealed != nil {
 		readers = "Sealed (experimental): only the seal's members get the weights."
 	}
-	fmt.Fprintf(&b, "%s: %s, %s. %s\n", r.Name, some(r.Columns, "column"), r.Kind, readers)
+	line("", "%s: %s, %s. %s", r.Name, some(r.Columns, "column"), r.Kind, readers)
 	if r.Sealed != nil {
 		r.decisionText(line)
 	}
@@ -109,7 +125,7 @@ func (r *Report) Text() string {
 	for _, w := range r.Warnings {
 		line("warning", "%s", w)
 	}
-	return b.String()
+	return lines
 }
 
 // publicText writes the costs of a public Brain.

@@ -20,7 +20,7 @@ func lower(ctx context.Context, v *view, t *table, o Options) (*draft, error) {
 		return nil, err
 	}
 	if o.Sealed {
-		if err := v.checkSealed(); err != nil {
+		if err := v.checkSealed(o); err != nil {
 			return nil, err
 		}
 	}

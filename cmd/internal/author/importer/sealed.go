@@ -40,25 +40,38 @@ func (o Options) checkSealed() error {
 	return nil
 }
 
-// checkSealed refuses a model whose last steps rule out a seal. The affine step of a
-// sigmoid calibration is not among those, because it is part of the last weights. Neither is a
-// clip, whose bounds the answers show anyway.
-func (v *view) checkSealed() error {
-	for _, line := range v.ending.steps {
-		step, ok := line.(*recipe.Apply)
-		if !ok || step.Function == recipe.ApplyClip ||
-			step.Function == recipe.ApplyPower && usualExponent(step.Numbers[0]) {
-			continue
-		}
-		if step.Function == recipe.ApplyInterpolate || slices.ContainsFunc(step.Numbers, trained) {
-			return Problem{
-				"clients would compute the model's last steps, such as an isotonic calibration, which " +
-					"makes their trained parameters public",
-				"calibrate with method=\"sigmoid\", or transform the target with log1p" + orPublic,
-			}
+// checkSealed refuses a model whose last steps have trained parameters, unless those may be public.
+func (v *view) checkSealed(o Options) error {
+	if shown := v.ending.parameters(); shown != nil && !o.PublicLastSteps {
+		return Problem{
+			"clients would compute the model's last steps, such as a calibration of probabilities or " +
+				"the weights of a vote, which makes their trained parameters public (" + list(shown) + ")",
+			"allow that with --public-last-steps, which keeps the rest of the model secret",
 		}
 	}
 	return nil
+}
+
+// parameters describes the numbers of the last steps that training may have chosen. An affine step
+// on a raw score has none, because it is part of the last weights. Neither has a plain mean, nor a
+// clip, whose bounds the answers show anyway.
+func (e ending) parameters() (shown []string) {
+	for _, line := range e.steps {
+		step, ok := line.(*recipe.Apply)
+		switch {
+		case !ok || step.Function == recipe.ApplyClip:
+		case step.Function == recipe.ApplyPower && usualExponent(step.Numbers[0]):
+		case step.Function == recipe.ApplyInterpolate:
+			shown = append(shown, "an isotonic calibration of "+some(len(step.Numbers)/2, "point"))
+		default:
+			for _, v := range step.Numbers {
+				if trained(v) && math.Abs(v*float64(e.members)-1) > tie {
+					shown = append(shown, fmt.Sprintf("%.4g", v))
+				}
+			}
+		}
+	}
+	return shown
 }
 
 func usualExponent(v float64) bool { return slices.Contains([]float64{-1, 0.5, 2, 3, 4}, v) }
@@ -83,7 +96,8 @@ func (s *search) checkAnswer(scores int, linear bool) error {
 	p := Problem{
 		fmt.Sprintf("the model's %d scores take %d numbers of %d bits, but a sealed answer has at most "+
 			"%d bits", scores, numbers, bits, blind.AnswerBitsMax),
-		fmt.Sprintf("use a model with at most %d scores", blind.AnswerBitsMax/abi.AnswerBitsMin) + orPublic,
+		fmt.Sprintf("use a model with at most %d scores",
+			blind.AnswerBitsMax/abi.AnswerBitsMin) + orPublic,
 	}
 	if fit := blind.AnswerBitsMax / numbers; fit >= abi.AnswerBitsMin {
 		p.Try = fmt.Sprintf("use --answer-bits %d", fit)

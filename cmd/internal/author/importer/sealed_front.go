@@ -65,7 +65,7 @@ func (c *client) function(at int) (*function, error) {
 			fmt.Sprintf("clients would combine the columns %s in the steps before the first weights (%s), "+
 				"which makes the trained parameters of those steps public", list(names),
 				list(c.front.operators)),
-			"combine the columns before they are imputed, scaled or binned" + orPublic,
+			"combine the raw columns before training, and declare each result with --formula" + orPublic,
 		}
 	}
 	g.calculator, g.row = newCalculator([]*formula{f}), make([]cell, len(c.columns))

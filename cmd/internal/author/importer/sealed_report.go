@@ -49,6 +49,8 @@ type Sealed struct {
 	// trained on the answers gives most of the same labels: one answer for each leaf or weight.
 	Linear      bool `json:"linear"`
 	CopyAnswers int  `json:"copy_answers"`
+	// Reasons is nil unless the answers have reasons.
+	Reasons *Reasons `json:"reasons,omitempty"`
 }
 
 func (s *search) sealedReport(c *client, f *fitted, d *draft) *Sealed {
@@ -125,6 +127,9 @@ func (c *client) publicParts() []string {
 		parts = append(parts, fmt.Sprintf("a grid of %s on %s", some(steps, "round number"),
 			some(len(stepped), "column")))
 	}
+	for _, e := range c.engineered {
+		parts = append(parts, "the formula "+e.text)
+	}
 	if len(c.words) > 0 {
 		parts = append(parts, "the vocabulary")
 	}
@@ -149,6 +154,9 @@ func (e ending) publicParts() (parts []string) {
 	if bounds != nil {
 		parts = append(parts, "the limits of its last steps ("+list(distinct(bounds))+")")
 	}
+	if shown := e.parameters(); shown != nil {
+		parts = append(parts, "the parameters of its last steps ("+list(shown)+")")
+	}
 	if len(e.bias) == 2 {
 		parts = append(parts, fmt.Sprintf("the decision threshold (%.4g)", (1+e.bias[0]-e.bias[1])/2))
 	}
@@ -161,6 +169,9 @@ func (r *Sealed) text(line func(label, format string, args ...any)) {
 		line("corners", "of the ranges, far from the rows: scores are off by up to %s of the largest",
 			percent(math.Ceil(1000*r.Corners)/1000))
 	}
+	if r.Reasons != nil {
+		r.Reasons.text(line)
+	}
 	line("public", "%s", strings.Join(r.Public, "; "))
 	effect := "rounding changes a score by at most " + brief(r.Rounding)
 	if r.Exact {
@@ -172,11 +183,12 @@ func (r *Sealed) text(line func(label, format string, args ...any)) {
 	}
 	line("an answer", "%s of %d bits; %s", some(r.Numbers, "number"), r.AnswerBits, effect)
 	if r.Linear {
-		line("a copy", "takes about %d answers, because the model is linear; a seal cannot keep it "+
-			"from an account with that quota", r.CopyAnswers)
+		line("a copy", "takes about %d answers, because the model is linear or additive; a seal cannot "+
+			"keep it from an account with that quota", r.CopyAnswers)
 		return
 	}
 	line("the seal", "keeps the exact model from clients, and counts its use")
-	line("imitation", "roughly %d answers train a model with most of the same labels, and fewer for an "+
-		"easy task or a dishonest client; as with any scoring API, forbid that by contract", r.CopyAnswers)
+	line("imitation", "roughly %d answers train a model with most of the same labels, and fewer for "+
+		"an easy task or a dishonest client; as with any scoring API, forbid that by contract",
+		r.CopyAnswers)
 }

@@ -25,6 +25,8 @@ type table struct {
 	places   []int
 	// labels and originals are the names of those columns. The Brain needs none of the ignored ones.
 	labels, originals, ignored []string
+	// engineered names the columns that clients compute.
+	engineered []string
 	// unread has the reasons why rows were skipped.
 	unread []string
 	// encoding is the file's legacy encoding and sheet the table's sheet; both can be empty.
@@ -56,7 +58,8 @@ func readTable(raw []byte, m *onnx.Model, o Options) (*table, error) {
 		return nil, err
 	}
 	t.client.findFront(m)
-	if err := cmp.Or(t.checkNumbers(header), t.client.checkCategories()); err != nil {
+	err = t.parseFormulas(o.Formulas, header)
+	if err := cmp.Or(err, t.checkNumbers(header), t.client.checkCategories()); err != nil {
 		return nil, err
 	}
 	t.client.measureTexts(header)
@@ -69,7 +72,7 @@ func readTable(raw []byte, m *onnx.Model, o Options) (*table, error) {
 	}
 	t.keep(func(row int) bool { return row < rowsMax })
 	t.measure(m, o.Ranges)
-	return t, nil
+	return t, t.engineer()
 }
 
 // keep drops the rows for which wanted is false.
@@ -242,7 +245,7 @@ func (t *table) notes() (notes []string) {
 		notes = append(notes, fmt.Sprintf("the table was read from the sheet %.80q", t.sheet))
 	}
 	for i, col := range t.client.columns {
-		if col.unseen != nil {
+		if col.unseen != nil && !col.unlisted {
 			notes = append(notes, fmt.Sprintf("%q has a category that the model was not trained on in %s, "+
 				"such as %.40q", col.name, some(len(col.unseen), "row"), col.unseen[0]))
 		}
@@ -252,6 +255,10 @@ func (t *table) notes() (notes []string) {
 		if col.asked() && col.empty && !slices.ContainsFunc(t.rows, filled) {
 			notes = append(notes, fmt.Sprintf("%q has no known value in any row", col.name))
 		}
+	}
+	if texts := t.client.inexactFormulas(); texts != nil {
+		notes = append(notes, "the rows differ in their last digits from "+list(texts)+", so a number "+
+			"on a threshold can take another branch")
 	}
 	return append(notes, t.client.frontNotes()...)
 }
@@ -275,7 +282,7 @@ func (c *client) measureTexts(header *ingest.Table) {
 // label, so none is taken for it.
 func (t *table) readOptions() rows.Options {
 	return rows.Options{
-		Label: "\x00", Ignore: slices.Concat(t.ignored, t.labels, t.originals),
+		Label: "\x00", Ignore: slices.Concat(t.ignored, t.labels, t.originals, t.engineered),
 		Encoding: t.encoding, Sheet: t.sheet,
 	}
 }

@@ -19,6 +19,8 @@ type ending struct {
 	plus float64
 	// steps lead from the scores to the numbers that the model answers.
 	steps []recipe.Line
+	// members is the number of scores that the steps transform one by one.
+	members int
 	// The label is that of the largest number, or of the smallest if least is set. bias, if not nil,
 	// is added to the numbers for that decision alone.
 	least bool

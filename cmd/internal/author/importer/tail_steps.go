@@ -59,6 +59,17 @@ func (t *tail) extend() error {
 			return err
 		}
 	}
+	if ends := r.logits(e.scores); len(ends) > 0 {
+		average := &recipe.Average{Classes: scores.cols}
+		if ok, err := r.adopt(ends, &recipe.Form{Form: recipe.Exp}, average); ok || err != nil {
+			return err
+		}
+	}
+	if scores.cols == 1 {
+		if ok, err := r.adoptSum(element{e.scores, 0}); ok || err != nil {
+			return err
+		}
+	}
 	ends := make([]element, scores.cols)
 	for i := range ends {
 		ends[i] = element{e.scores, i}
@@ -84,11 +95,11 @@ func (r *tracer) adopt(ends []element, then ...recipe.Line) (bool, error) {
 		tensors  []string
 		elements []int
 		total    int
-		gained   bool
+		gained   = len(then) > 0 && isForm(then[0], recipe.Exp)
 	)
 	given, first := make(map[string]*onnx.Tensor), make(map[string]int)
 	for i, end := range ends {
-		c := r.trace(end)
+		c, _ := r.trace(end)
 		gained = gained || !c.affine()
 		for _, step := range c.steps {
 			step.Score = i
@@ -105,7 +116,7 @@ func (r *tracer) adopt(ends []element, then ...recipe.Line) (bool, error) {
 	}
 	e := r.ending
 	m, name := r.model.Joined(tensors, elements)
-	e.scores, e.steps = name, slices.Concat(steps, then, e.steps)
+	e.scores, e.steps, e.members = name, slices.Concat(steps, then, e.steps), len(ends)
 	var want []string
 	for _, n := range m.Nodes[len(r.model.Nodes):] {
 		want = append(want, n.Outputs[0])
@@ -156,19 +167,63 @@ func (r *tracer) voters(tensor string) (ends []element) {
 	return ends
 }
 
+// logits returns the inputs of the softmax of each boosted member, if the tensor is their mean.
+func (r *tracer) logits(tensor string) (ends []element) {
+	n := r.made[tensor]
+	if n == nil || n.Op != "Sum" || len(forests(r.model, tensor)) == 0 {
+		return nil
+	}
+	for _, in := range n.Inputs {
+		if _, ok := r.rowsOf(in); !ok {
+			return nil
+		}
+		_, c := r.trace(element{in, 0})
+		softmax := r.made[c.from.tensor]
+		if softmax == nil || softmax.Op != "Softmax" || len(ends) > chainsMax {
+			return nil
+		}
+		for class := range width(r.shape(softmax.Inputs[0])) {
+			ends = append(ends, element{softmax.Inputs[0], class})
+		}
+	}
+	return ends
+}
+
+// adoptSum is [tracer.adopt] for a function of a sum of functions, such as the points for a mean of
+// probabilities, or a mean of rates.
+func (r *tracer) adoptSum(end element) (bool, error) {
+	_, c := r.trace(end)
+	n := r.made[c.from.tensor]
+	if n == nil || n.Op != "Sum" || len(n.Inputs) > chainsMax {
+		return false, nil
+	}
+	var ends []element
+	for _, in := range n.Inputs {
+		if g, ok := r.rowsOf(in); !ok || g.cols != width(r.shape(c.from.tensor)) {
+			return false, nil
+		}
+		ends = append(ends, element{in, c.from.at})
+	}
+	then := forms(recipe.Sum)
+	for _, step := range c.steps {
+		then = append(then, &step)
+	}
+	return r.adopt(ends, then...)
+}
+
 // hasWeights reports whether a node must not move to the client even if it acts on single elements.
 func hasWeights(n *onnx.Node) bool {
 	return n.Op == "MatMul" || n.Op == "Conv" || n.Forest != nil
 }
 
 // trace returns the longest chain that ends at an element. It leaves the affine steps before the
-// first other function to the node, which computes them at no cost.
-func (r *tracer) trace(end element) chain {
-	kept, c := chain{from: end}, chain{from: end}
+// first other function to the node, which computes them at no cost. The second result has them too.
+func (r *tracer) trace(end element) (kept, c chain) {
+	kept, c = chain{from: end}, chain{from: end}
 	for {
 		n := r.made[c.from.tensor]
 		if n == nil || hasWeights(n) || n.Outputs[0] != c.from.tensor {
-			return kept
+			return kept, c
 		}
 		if argument, steps := r.function(n); steps != nil {
 			c = chain{element{argument, c.from.at}, append(steps, c.steps...)}
@@ -179,7 +234,7 @@ func (r *tracer) trace(end element) chain {
 			r.sources[n] = r.probe(n)
 		}
 		if r.sources[n] == nil || r.sources[n][c.from.at] == nil {
-			return kept
+			return kept, c
 		}
 		source := r.sources[n][c.from.at]
 		if c = (chain{source.from, slices.Concat(source.steps, c.steps)}); c.steps == nil {

@@ -35,6 +35,8 @@ type Branch struct {
 	MissingYes bool
 	// Adds holds a leaf's value for each target. It is nil if all are 0, and leaves may share it.
 	Adds []float64
+	// Cover is the weight of the training rows in a leaf, or 0 if the file records none.
+	Cover float64
 }
 
 // forest evaluates TreeEnsemble.

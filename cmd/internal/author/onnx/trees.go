@@ -71,8 +71,12 @@ func (s *source) listedTrees(prefix string) (*treeGraph, error) {
 		}
 	}
 	names, tests := treeModes()
+	covers := s.numbers("nodes_hitrates")
 	for i, tree := range trees {
 		if modes[i] == "LEAF" {
+			if i < len(covers) && covers[i] > 0 {
+				g.nodes[i].Cover = min(covers[i], math.MaxFloat32)
+			}
 			continue
 		}
 		mode := slices.Index(names, modes[i])

@@ -1,0 +1,266 @@
+package importer
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/abi/about"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/attribution"
+	"github.com/cerberus-host/cerberus/internal/forest"
+	"github.com/cerberus-host/cerberus/internal/recipe"
+)
+
+// A Reason is a named group of the model's columns.
+type Reason struct {
+	Name    string
+	Columns []string
+}
+
+// Reasons describes the reasons that a sealed Brain gives with each score.
+type Reasons struct {
+	about.Reasons
+	attribution.Agreement
+
+	// Speedup is the result of [attribution.Forest.Speedup].
+	Speedup float64 `json:"imitation_speedup"`
+}
+
+// count returns the number of groups. r may be nil.
+func (r *Reasons) count() int {
+	if r == nil {
+		return 0
+	}
+	return len(r.Groups)
+}
+
+// checkReasons refuses reasons for a Brain that cannot have them.
+func (v *view) checkReasons(o Options) error {
+	switch {
+	case o.Reasons == nil && o.Adverse != "":
+		return Problem{"--adverse applies only to reasons", "omit it"}
+	case o.Reasons == nil:
+	case !o.Sealed:
+		return Problem{"a public Brain needs no --reason, because clients explain it themselves",
+			"add --sealed"}
+	case o.wantsGrid() || len(forests(v.model, v.ending.scores)) == 0:
+		return Problem{
+			"only exact trees and scorecards give reasons",
+			"omit --reason, or bin all numbers before a linear model, or train trees and use no grid",
+		}
+	}
+	return nil
+}
+
+// findReasons gives each leaf of a normalised ensemble an effect for each group of columns.
+func (s *search) findReasons(ctx context.Context, e *ensemble, t *table) error {
+	s.options.Progress("fitting the reasons")
+	r, f, rows := new(Reasons), new(attribution.Forest), t.numbers()
+	if err := r.group(f, e, t.client, s.options.Reasons); err != nil {
+		return err
+	}
+	weights, err := s.adverseScore(r, e.scores(t, s.known))
+	if err != nil {
+		return err
+	}
+	for _, from := range e.trees {
+		to := make(attribution.Tree, len(from))
+		for i, n := range from {
+			to[i] = attribution.Node{Column: f.Columns[n.column], Yes: n.yes, Cover: n.cover}
+			for k, v := range n.values {
+				to[i].Value += float64(weights[k] * e.gains[k] * v)
+			}
+			if answer, column := n.stepFunction(), n.column; n.values == nil {
+				to[i].Test = func(row []float64) bool { return answer.at(row[column]) }
+			}
+		}
+		f.Trees = append(f.Trees, to)
+	}
+	var known, heldOut [][]float64
+	for _, i := range s.known {
+		known = append(known, rows[i])
+	}
+	for _, i := range cut(len(rows)).report {
+		heldOut = append(heldOut, rows[i])
+	}
+	if err := f.Fit(ctx, known); err != nil {
+		return err
+	}
+	r.Agreement, r.Speedup, e.reasons = f.Agreement(heldOut), f.Speedup(rows), r
+	// All effects share one gain, so that the module does not show which groups matter most.
+	bounds := make([]float64, 2*f.Groups)
+	for k, fitted := range f.Trees {
+		largest := make([]float64, len(bounds))
+		for i, n := range fitted {
+			e.trees[k][i].effects = n.Effects
+			for g := 0; g < f.Groups && n.Test == nil; g++ {
+				largest[2*g], largest[2*g+1] = max(largest[2*g], n.Effects[g]), max(largest[2*g+1],
+					-n.Effects[g])
+			}
+		}
+		addScaled(bounds, 1, largest)
+	}
+	r.Gain = publicGain(slices.Max(bounds))
+	return nil
+}
+
+// numbers returns the rows with each category replaced by its index.
+func (t *table) numbers() [][]float64 {
+	rows := make([][]float64, len(t.rows))
+	for r, row := range t.rows {
+		for i, v := range row {
+			if values := t.client.columns[i].values; values != nil {
+				v.number = float64(slices.Index(values, v.text))
+			}
+			rows[r] = append(rows[r], v.number)
+		}
+	}
+	return rows
+}
+
+// reasonNames returns the reason of each column that has one. An engineered column without one
+// inherits that of its operands.
+func (c *client) reasonNames(reasons []Reason) (map[string]string, error) {
+	names := make(map[string]string)
+	for _, reason := range reasons {
+		for _, name := range reason.Columns {
+			if c.columnNamed(name) < 0 || names[name] != "" || !abi.ValidLabel(reason.Name) {
+				return nil, Problem{
+					fmt.Sprintf("the reason %.80q has %.80q, which is repeated or no column of the model",
+						reason.Name, name),
+					"give each reason a printable name, and each column at most one reason",
+				}
+			}
+			names[name] = reason.Name
+		}
+	}
+	for _, e := range c.engineered {
+		name := c.columns[e.column].name
+		if names[name] != "" {
+			continue
+		}
+		for _, operand := range c.readBy(e.root) {
+			names[name] = cmp.Or(names[name], names[operand])
+			if cmp.Or(names[operand], names[name]) != names[name] {
+				return nil, Problem{
+					fmt.Sprintf("the formula of %q reads columns of several reasons", name),
+					"add it to one reason",
+				}
+			}
+		}
+	}
+	return names, nil
+}
+
+// group assigns the tested columns to their groups. A column that no reason names is its own group.
+func (r *Reasons) group(f *attribution.Forest, e *ensemble, c *client, reasons []Reason) error {
+	names, err := c.reasonNames(reasons)
+	if err != nil {
+		return err
+	}
+	f.Columns, f.GroupOf = sequence(len(c.columns)), slices.Repeat([]int{-1}, len(c.columns))
+	for i, col := range c.columns {
+		if _, tested := e.reaches[feature{column: i}]; !tested {
+			continue
+		}
+		read := []string{col.name}
+		if col.formula != nil {
+			read = c.readBy(col.formula)
+		}
+		for _, name := range read {
+			if names[name] == "" {
+				names[name] = name
+			}
+			if names[name] != names[read[0]] {
+				return Problem{"a step before the trees combines " + list(read), "give them the same reason"}
+			}
+		}
+		if !slices.Contains(r.Groups, names[read[0]]) {
+			r.Groups = append(r.Groups, names[read[0]])
+		}
+		f.Columns[i] = c.columnNamed(read[0])
+		f.GroupOf[f.Columns[i]] = slices.Index(r.Groups, names[read[0]])
+	}
+	if f.Groups = len(r.Groups); f.Groups+len(e.offset) > forest.ScoresMax {
+		return Problem{
+			fmt.Sprintf("there are %d reasons, counting each column without one (%s)", f.Groups,
+				list(r.Groups)),
+			fmt.Sprintf("put the columns into at most %d groups", forest.ScoresMax-len(e.offset)),
+		}
+	}
+	return nil
+}
+
+// adverseScore sets the target of the reasons, and returns the weights of the sum of scores that
+// they divide. A weight is the mean slope of the adverse number in that score over the rows, so a
+// single score gets a sign, and the folds of a mean get about equal shares.
+func (s *search) adverseScore(r *Reasons, scores grid) ([]float64, error) {
+	j, adverse := s.judge, s.options.Adverse
+	target, sign := findLabel(adverse, j.labels), 1.0
+	switch {
+	case len(j.numbers) > 1:
+		return nil, Problem{"reasons explain a single number", "train one model for each target"}
+	case j.labels == nil && (adverse == "" || adverse == "high" || adverse == "low"):
+		target, r.Target, r.Low = 0, j.numbers[0], adverse == "low"
+		sign = float64(1 - 2*btoi(r.Low))
+	case j.labels == nil:
+		return nil, Problem{"--adverse names no direction", "set it to high or low"}
+	case adverse == "" && len(j.labels) == 2 && slices.Contains([]string{"0", "False"}, j.labels[0]):
+		target, r.Target = 1, j.labels[1]
+	case adverse == "" || target < 0:
+		return nil, Problem{"reasons need the label of a refusal",
+			"set --adverse to one of " + list(j.labels)}
+	default:
+		r.Target = j.labels[target]
+	}
+	curved := func(line recipe.Line) bool {
+		step, ok := line.(*recipe.Apply)
+		return !ok || step.Function != recipe.ApplyClip
+	}
+	if r.Scale = "score"; len(j.ending.steps) == 1 && j.ending.endsIn(recipe.Sigmoid) {
+		r.Scale = "log-odds"
+	} else if j.labels == nil && !slices.ContainsFunc(j.ending.steps, curved) {
+		r.Scale = "number"
+	}
+	weights, total := make([]float64, scores.cols), 0.0
+	for k := range weights {
+		weights[k] = j.ending.slope(scores, k, target)
+		total += math.Abs(weights[k])
+	}
+	if total == 0 || !finite(total) {
+		return nil, Problem{"the answer hardly changes in these rows", "provide more varied rows"}
+	}
+	for k, w := range weights { // Rounding removes the machine's own exponential function.
+		weights[k] = math.Round(1024*sign*w/total) / 1024
+	}
+	return weights, nil
+}
+
+// slope returns the ratio of a number's change to that of score k, if each row gets that score from
+// the next row.
+func (e ending) slope(scores grid, k, number int) float64 {
+	rise, run := 0.0, 0x1p-500
+	for i := range scores.rows - 1 {
+		row, moved := scores.row(i), slices.Clone(scores.row(i))
+		moved[k] = scores.row(i + 1)[k]
+		rise += math.Copysign(1, moved[k]-row[k]) * (e.numbers(moved)[number] - e.numbers(row)[number])
+		run += math.Abs(moved[k] - row[k])
+	}
+	return rise / run
+}
+
+// text writes the report's lines on the reasons.
+func (r *Reasons) text(line func(label, format string, args ...any)) {
+	target := fmt.Sprintf("%q", r.Target)
+	if r.Low {
+		target = "low " + target
+	}
+	line("reasons", "for %s: %s. In the %d most adverse held-out rows, TreeSHAP's first reason comes "+
+		"first in %s, and first or second in %s", target, list(r.Groups), r.Rows, percent(r.First),
+		percent(r.FirstTwo))
+	line("", "every answer has them, so an honest buyer imitates the model with about %.2g times "+
+		"fewer answers; to charge for them, publish this Brain beside one without reasons", r.Speedup)
+}
