@@ -75,6 +75,8 @@ type Result struct {
 	// NotGiven lists the values that the request omits; see [Brain.NotGiven]. A detached question has
 	// them in [Submitted] instead.
 	NotGiven *NotGiven `json:"not_given,omitempty"`
+	// Reasons is nil unless the Brain has [Brain.ReasonGroups].
+	Reasons *Explanation `json:"why,omitempty"`
 	// Cost is the charge that the cluster booked for the question.
 	Cost
 }

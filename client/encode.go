@@ -171,9 +171,13 @@ func (b *Brain) decodeAll(
 	if e.bounds != nil || e.rounding != nil {
 		e.recipe = b.recipe() // The first call is too slow for the budget.
 	}
+	outputs, groups := b.manifest.OutputsFor(first.args), len(b.ReasonGroups())
+	if e.recipe != nil { // It does not read the reasons.
+		outputs = outputs[:max(0, len(outputs)-groups)]
+	}
 	of := series{
 		phase: abi.PhaseDecode, count: len(questions),
-		extra: len(questions) * e.runs(b.manifest.OutputsFor(first.args)),
+		extra: len(questions) * e.runs(outputs),
 	}
 	b.paced(ctx, cmp.Or(first.budgets, first.pace), of, func(s *share) {
 		for i, enc := range questions {
@@ -189,6 +193,9 @@ func (b *Brain) decodeAll(
 		for i, enc := range questions {
 			if list[i].Err == nil {
 				list[i].Precision = s.precision(ctx, enc, e, values[i], list[i].Answer)
+			}
+			if list[i].Err == nil && groups > 0 {
+				list[i].Reasons = reasonsOf(b.texts.Reasons, values[i], e.rounding)
 			}
 			list[i].notices, list[i].notGiven = enc.notices, enc.notGiven
 		}

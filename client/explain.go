@@ -40,6 +40,13 @@ type Explanation struct {
 	Refused int `json:"refused,omitempty"`
 	// Unexplained names the inputs or words that the Brain would not answer without.
 	Unexplained []string `json:"unexplained,omitempty"`
+	// Grouped marks the explanation of a sealed Brain. Each reason is then a group of inputs, whose
+	// effect is no Shapley value and whose error is a bound. Target is the author's adverse label or
+	// the number, Baseline is 0, and Score is the difference from the model's average score.
+	Grouped bool `json:"grouped,omitempty"`
+	// Main names the groups with the most adverse effects, in order. It omits favourable effects, and
+	// those within their error.
+	Main []string `json:"main,omitempty"`
 }
 
 // A Reason is the Shapley value of an input or of a word in it.
@@ -54,8 +61,11 @@ type Reason struct {
 	Error float64 `json:"error"`
 }
 
-// Top returns up to five reasons that have an effect.
+// Top returns up to five reasons that have an effect, or all groups of a sealed Brain.
 func (e *Explanation) Top() []Reason {
+	if e.Grouped {
+		return slices.Clone(e.Reasons)
+	}
 	top := slices.Clone(e.Reasons[:min(len(e.Reasons), 5)])
 	return slices.DeleteFunc(top, func(r Reason) bool { return r.Effect == 0 })
 }
@@ -64,8 +74,11 @@ func (e *Explanation) Top() []Reason {
 func (b *Brain) CanExplain() error {
 	varies := func(f abi.Field) bool { return !f.Public && b.texts.Image(f.Name) == nil }
 	switch m := b.manifest; {
+	case b.ReasonGroups() != nil:
+		return b.unlessSealed("its reasons come with each answer, in Result.Reasons")
 	case b.Sealed():
-		return b.unlessSealed("it gives no explanations, because they would help to copy its model")
+		return b.unlessSealed("it gives no explanations, because they would help to copy its model; " +
+			"its author can offer a version with reasons")
 	case m.IsLanguage():
 		return b.unexplained("it is a language model")
 	case len(m.Answer.Labels) == 0 && len(m.Answer.Numbers) == 0:

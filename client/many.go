@@ -27,6 +27,8 @@ type Reply struct {
 	Answer Answer `json:"answer"`
 	// Precision is that of the answer, as in [Result].
 	Precision *Precision `json:"precision,omitempty"`
+	// Reasons is as in [Result].
+	Reasons *Explanation `json:"why,omitempty"`
 	// Err says why there is no answer.
 	Err error `json:"-"`
 

@@ -23,8 +23,8 @@ type rowReply struct {
 // A sealed Brain answers such rows in blocks, and each row has the price of a question.
 func (b *Brain) AskRow(ctx context.Context, table *Rows, i int) (*Result, error) {
 	if i < 0 || i >= len(table.List) {
-		return nil, fmt.Errorf("%w: row %d is not among the %d of Rows.List; ask a table of OpenRows with "+
-			"AskStream", ErrUsage, i, len(table.List))
+		return nil, fmt.Errorf("%w: row %d is not among the %d of Rows.List; ask a table of OpenRows "+
+			"with AskStream", ErrUsage, i, len(table.List))
 	}
 	if !table.together {
 		return b.Ask(ctx, table.List[i].Request)
@@ -77,7 +77,7 @@ func (r *Replies) of(k int) rowReply {
 	if reply.Err != nil {
 		return rowReply{err: reply.Err}
 	}
-	result.Answer, result.Precision = reply.Answer, reply.Precision
+	result.Answer, result.Precision, result.Reasons = reply.Answer, reply.Precision, reply.Reasons
 	result.Notices, result.NotGiven = reply.notices, reply.notGiven
 	return rowReply{result: &result}
 }

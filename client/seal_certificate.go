@@ -100,6 +100,9 @@ func (c *Certificate) Answers(ctx context.Context, requests [][]byte) ([]Reply, 
 		if r.Answer, r.Err = s.decode(ctx, new(encoded), values, nil); r.Err == nil {
 			r.Precision = s.precision(ctx, new(encoded), e, values, r.Answer)
 		}
+		if r.Err == nil && b.ReasonGroups() != nil {
+			r.Reasons = reasonsOf(b.texts.Reasons, values, e.rounding)
+		}
 	}
 	return replies, ctx.Err()
 }

@@ -97,7 +97,7 @@ func newAsk(g *globals) *cobra.Command {
 	f.rows.add(c)
 	c.Flags().BoolVar(&f.detach, "detach", false,
 		"do not wait; get the answer with \"cerberus tasks result\"")
-	c.Flags().BoolVar(&f.why, "why", false, "show the fields or words that moved the answer most")
+	c.Flags().BoolVar(&f.why, "why", false, "show the main reasons for the answer")
 	c.Flags().BoolVar(&f.local, "local", false, "run a language Brain on this machine")
 	c.Flags().StringVar(&f.sheet, "csv", "", "print rows and answers as CSV with this separator")
 	c.Flags().Lookup("csv").NoOptDefVal = ","
@@ -152,8 +152,8 @@ func (g *globals) ask(c *cobra.Command, args []string, f *askFlags) (err error) 
 	if f.Attest, err = f.attest.mode(); err != nil {
 		return err
 	}
-	if f.why && (f.detach || f.sheet != "") {
-		return usagef("--why cannot be combined with --detach or --csv")
+	if f.why && f.detach {
+		return usagef("--why cannot be combined with --detach")
 	}
 	if err := cmp.Or(checkSheet("csv", f.sheet), f.checkOut()); err != nil {
 		return err
@@ -202,8 +202,8 @@ func (f *askFlags) checkOut() error {
 		return usagef("--keep-types needs a Parquet output, such as --out scores.parquet")
 	case f.out == "":
 		return nil
-	case f.why || f.detach || f.local:
-		return usagef("--out cannot be combined with --why, --detach or --local")
+	case f.detach || f.local:
+		return usagef("--out cannot be combined with --detach or --local")
 	}
 	return output.CheckName(f.out)
 }
@@ -218,7 +218,7 @@ func (g *globals) askNamed(
 		if gateway.IsList(err) || noBrain(err) {
 			return fmt.Errorf("--why applies only to Brains: %w", err)
 		} else if err == nil {
-			err = brain.CanExplain()
+			err = f.checkWhy(brain)
 		}
 	}
 	if f.controls != nil && (err != nil || !brain.Sealed()) {

@@ -31,6 +31,9 @@ func (g *globals) printAnswer(a *gateway.Answer) error {
 		name = ""
 	}
 	text, precision := answerText(brain, r, name), precisionLine(words, r)
+	if r.Reasons != nil {
+		text += "  reasons: " + mainReasons(r.Reasons)
+	}
 	if !g.terminal() {
 		return errors.Join(g.printResult(r, text, precision), g.noticeLimits(brain, r))
 	}

@@ -123,7 +123,10 @@ func (g *globals) printRow(brain *client.Brain, a csvask.Answer) error {
 	if a.LabelName != "" {
 		name = " (" + plain(a.LabelName) + ")"
 	}
-	checked := a.Attestation.String()
+	text, checked := answerText(brain, a.Result, name), a.Attestation.String()
+	if a.Reasons != nil {
+		text += "  reasons: " + mainReasons(a.Reasons)
+	}
 	if note := labelWarning(a.Precision); note != "" {
 		if brain.Sealed() {
 			note = roundedWarning
@@ -137,7 +140,7 @@ func (g *globals) printRow(brain *client.Brain, a csvask.Answer) error {
 			return err
 		}
 	}
-	return g.printf("%s: %s  attestation: %s%s\n%s", row, plain(answerText(brain, a.Result, name)),
+	return g.printf("%s: %s  attestation: %s%s\n%s", row, plain(text),
 		checked, keptText(a.Kept), noticeLines(a.Notices))
 }
 

@@ -69,7 +69,7 @@ func (g *globals) askTable(
 	}
 	one := t.selection.Count == 1 && f.controls == nil
 	switch {
-	case one && (f.why && !f.detach || f.row != "" && f.out == "" && (f.sheet == "" || f.detach)):
+	case one && (f.why && f.out == "" && f.sheet == "" || f.row != "" && f.out == "" && (f.sheet == "" || f.detach)):
 		row, err := t.rowAt(0)
 		if err = cmp.Or(err, row.Err); err != nil {
 			return usageError{err}
@@ -80,7 +80,7 @@ func (g *globals) askTable(
 		return g.askOnce(ctx, o, brain, request{bytes: row.Request}, f)
 	case f.detach:
 		return usagef("--detach takes one request, not several rows")
-	case f.why:
+	case f.why && !brain.Sealed():
 		return usagef("--why takes one request, not %d; choose one with --row", t.selection.Count)
 	}
 	if err := errors.Join(g.showPublicFields(o, brain), g.noticeTable(table.Rows)); err != nil {

@@ -26,7 +26,7 @@ func (t *tableRun) layout(
 	shape, err := t.brain.AnswerShape(ctx)
 	l := csvask.NewLayout(t.table.Columns, copied)
 	l.Numbers, l.Bounded = shape.Numbers, shape.Model == client.ModelBounded
-	l.NotGiven, l.Notices = true, true
+	l.NotGiven, l.Notices, l.Reasons = true, true, t.brain.ReasonGroups() != nil
 	l.Versioned = csvask.NamesVersion(t.brain.Sealed(), t.brain.Manifest().Version)
 	return l, shape.Fixed, err
 }

@@ -12,6 +12,36 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 )
 
+// checkWhy refuses --why for a Brain or an output that would have no reasons.
+func (f *askFlags) checkWhy(b *client.Brain) error {
+	if !b.Sealed() && (f.sheet != "" || f.out != "") {
+		return usagef("--why cannot be combined with --csv or --out for a public Brain")
+	}
+	return gateway.CanExplain(b)
+}
+
+func mainReasons(e *client.Explanation) string { return cmp.Or(strings.Join(e.Main, "; "), "none") }
+
+// effectBar draws an effect in proportion to the largest.
+func effectBar(effect, largest float64) string {
+	const width = 20
+	if effect == 0 {
+		return ""
+	}
+	return strings.Repeat(gateway.EffectText(effect, "+")[:1],
+		int(math.Ceil(width*math.Abs(effect/largest))))
+}
+
+// printGroups prints the reasons of a sealed Brain.
+func (g *globals) printGroups(e *client.Explanation, subject string) error {
+	t := newTable("REASON", "EFFECT", "")
+	for _, r := range e.Reasons {
+		t.row(plain(r.Input), gateway.EffectText(r.Effect, "+"), effectBar(r.Effect, e.Reasons[0].Effect))
+	}
+	return cmp.Or(g.printf("\nThe request moves %s by %s from the model's average.\n", subject,
+		gateway.EffectText(e.Score, "+")), t.print(g))
+}
+
 // printWithReasons prints an answer and its explanation.
 func (g *globals) printWithReasons(
 	ctx context.Context, o *opened, a *gateway.Answer, request []byte,
@@ -38,13 +68,16 @@ func (g *globals) printExplanation(e *client.Explanation, words about.Words) err
 	if e.Scale != "number" {
 		subject = fmt.Sprintf("the %s of %q", e.Scale, subject)
 	}
-	err := g.printf("\nThe request moves %s from %s to %s.\n", subject, gateway.EffectText(e.Baseline, ""),
+	if e.Grouped {
+		return g.printGroups(e, subject)
+	}
+	err := g.printf("\nThe request moves %s from %s to %s.\n", subject,
+		gateway.EffectText(e.Baseline, ""),
 		gateway.EffectText(e.Score, ""))
 	top := e.Top()
 	if err != nil {
 		return err
 	}
-	const barWidth = 20
 	t, rest := newTable("REASON", "COMPARED WITH", "EFFECT", ""), e.Score-e.Baseline
 	for _, r := range top {
 		names := words.Inputs[r.Input].Values
@@ -53,8 +86,7 @@ func (g *globals) printExplanation(e *client.Explanation, words about.Words) err
 		if r.Word != "" {
 			name = fmt.Sprintf("%q", r.Word)
 		}
-		effect, share := gateway.EffectText(r.Effect, "+"), math.Abs(r.Effect/top[0].Effect)
-		bar := strings.Repeat(effect[:1], int(math.Ceil(barWidth*share)))
+		effect, bar := gateway.EffectText(r.Effect, "+"), effectBar(r.Effect, top[0].Effect)
 		if r.Error > math.Abs(r.Effect)/100 {
 			effect += fmt.Sprintf(" ±%.2g", r.Error)
 		}

@@ -143,8 +143,9 @@ func TestDocumentedTexts(t *testing.T) {
 		reflect.TypeFor[about.Range](), reflect.TypeFor[about.Number](),
 	} {
 		for field := range part.Fields() {
-			// The build sets them.
-			if field.Anonymous || field.Name == "LongFace" || field.Name == "Commitment" {
+			// The build or the import sets them.
+			if field.Anonymous || field.Name == "LongFace" || field.Name == "Commitment" ||
+				field.Name == "Reasons" {
 				continue
 			}
 			name, _, _ := strings.Cut(field.Tag.Get("json"), ",")

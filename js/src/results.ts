@@ -50,6 +50,8 @@ export interface Description extends Match {
   /** The declared names of the answer's numbers. */
   numbers: string[]
   calibrated: boolean
+  /** The groups of inputs that a sealed Brain gives as reasons. */
+  reasons?: string[]
   /** The columns and classes for each value of a public field that selects them. */
   variants: { when: Record<string, string>; columns: string[]; classes: string[] }[]
   /** The JSON Schema of a request. */
@@ -107,11 +109,14 @@ export interface Explanation {
   sampled: boolean
   refused?: number
   unexplained?: string[]
+  /** A sealed Brain's reasons are groups of inputs, and `main` has the most adverse in order. */
+  grouped?: boolean
+  main?: string[]
 }
 
 /** The result of a question. */
 export interface Result {
-  /** The option `why` sets one of these two. */
+  /** The option `why` sets one of these two. A sealed Brain with reasons always sets the first. */
   why?: Explanation
   why_error?: string
   task: string

@@ -56,7 +56,7 @@ type Answer struct {
 func NewAnswer(b *client.Brain, r *client.Result, language string) *Answer {
 	words := b.About(language)
 	a := &Answer{
-		Result: r, Proof: ProofOf(r.Attestation), Source: b,
+		Result: r, Proof: ProofOf(r.Attestation), Source: b, Why: r.Reasons,
 		NotFor: cmp.Or(words.NotFor, b.Manifest().LimitsOfUse),
 	}
 	if name := words.Named(r.Answer.Label); name != r.Answer.Label {
@@ -80,8 +80,19 @@ func (g *Gateway) Ask(ctx context.Context, q Question) (*Answer, error) {
 	return a, err
 }
 
+// CanExplain returns an error unless a Brain gives reasons, or the client can compute them.
+func CanExplain(b *client.Brain) error {
+	if b.ReasonGroups() != nil {
+		return nil
+	}
+	return b.CanExplain()
+}
+
 // Explain sets Why or WhyError. A failure must not lose the answer, which may have been paid for.
 func (a *Answer) Explain(ctx context.Context, request []byte) {
+	if a.Why != nil {
+		return
+	}
 	var err error
 	if a.Why, err = a.Source.Explain(ctx, request); err != nil {
 		a.WhyError = err.Error()
@@ -94,7 +105,7 @@ func (g *Gateway) ask(ctx context.Context, q Question) (*Answer, error) {
 	err := g.withBrain(ctx, q.Name, q.Module, func(b *client.Brain) (bool, error) {
 		request, err := q.requestFor(b)
 		if err == nil && q.Why {
-			err = b.CanExplain()
+			err = CanExplain(b)
 		}
 		if err != nil {
 			return false, err

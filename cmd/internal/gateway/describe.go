@@ -37,6 +37,8 @@ type Description struct {
 	Numbers []string `json:"numbers"`
 	// Calibrated is the author's claim that an answer's confidence is a probability.
 	Calibrated bool `json:"calibrated"`
+	// Reasons names the groups of inputs that a sealed Brain gives as reasons.
+	Reasons []string `json:"reasons,omitempty"`
 	// Variants is empty unless public fields select the columns or the classes.
 	Variants []Variant `json:"variants"`
 	// Schema describes a request.
@@ -87,6 +89,7 @@ func (g *Gateway) Describe(ctx context.Context, r DescribeRequest) (*Description
 	words := d.About(cmp.Or(r.Language, g.options.Language))
 	out := newDescription(d.Manifest(), words, d.About(""))
 	out.Name, out.Module, out.Price = d.Name(), d.Module().String(), listedPrice(d.Record())
+	out.Reasons = d.ReasonGroups()
 	g.addTerms(ctx, out)
 	return out, nil
 }
@@ -117,7 +120,7 @@ func newDescription(m *abi.Manifest, words, english about.Words) *Description {
 		Version: m.Version, PublicFields: []string{}, Columns: jsonList(rows.Fields(m)),
 		Classes: jsonList(m.Answer.Labels), Numbers: jsonList(m.Answer.Numbers),
 		Calibrated: words.Calibrated, Variants: variants(m), Bootstraps: m.Bootstraps(),
-		Schema: requestSchema(m, words), Example: exampleRequest(m, english),
+		Schema:  requestSchema(m, words), Example: exampleRequest(m, english),
 	}
 	for _, f := range m.PublicFields() {
 		d.PublicFields = append(d.PublicFields, f.Name)

@@ -128,6 +128,7 @@ type rowView struct {
 	// Answer is nil if Refused says why there is none.
 	Answer  *answerView
 	Refused string
+	Reasons *client.Explanation
 	// Numbers has a cell for each of the table's columns of numbers.
 	Numbers []numberCell
 }
@@ -225,7 +226,7 @@ func (q question) viewRow(lang string, i int, names []string) rowView {
 		}
 		return row
 	}
-	row.Answer = viewAnswer(q.brain, a.Result, lang)
+	row.Answer, row.Reasons = viewAnswer(q.brain, a.Result, lang), a.Reasons
 	row.Answer.Numbers = slices.DeleteFunc(row.Answer.Numbers, func(n numberView) bool {
 		column := slices.Index(names, n.name)
 		if column >= 0 {

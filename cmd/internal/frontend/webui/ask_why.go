@@ -27,7 +27,7 @@ type reasonView struct {
 func (b reasonView) Text() string { return gateway.EffectText(b.Effect, "+") }
 
 // CanExplain reports whether the page offers an explanation of the answer.
-func (q question) CanExplain() bool { return q.result != nil && q.brain.CanExplain() == nil }
+func (q question) CanExplain() bool { return q.result != nil && gateway.CanExplain(q.brain) == nil }
 
 // explainAnswer computes the explanation of a finished question. It calls no node.
 func (s *Server) explainAnswer(v *visit) (part, error) {
@@ -39,25 +39,29 @@ func (s *Server) explainAnswer(v *visit) (part, error) {
 	if q.result == nil {
 		return part{}, errGone
 	}
-	e, err := q.brain.Explain(v.Context(), q.request)
-	if err != nil {
-		return part{template: "no-why", data: err.Error()}, nil //nolint:nilerr // the answer stays
+	a := gateway.NewAnswer(q.brain, q.result, v.lang)
+	if a.Explain(v.Context(), q.request); a.Why == nil {
+		return part{template: "no-why", data: a.WhyError}, nil
 	}
+	e := new(*a.Why)
 	words := q.brain.About(v.lang)
 	out := whyView{Explanation: e, Subject: words.Named(e.Target)}
-	if e.Scale == "number" {
+	if e.Scale == "number" || q.result.Answer.Label == "" {
+		e.Scale = "number"
 		out.Subject, _ = words.Quantity(e.Target)
 	}
 	for _, r := range e.Top() {
 		in := words.Inputs[r.Input]
-		r.Input = in.Label
+		if !e.Grouped {
+			r.Input = in.Label
+		}
 		for _, value := range []*string{&r.Value, &r.Reference} {
 			if *value != "" {
 				*value = cmp.Or(in.Values[*value], *value+" "+in.Unit)
 			}
 		}
 		out.Bars = append(out.Bars,
-			reasonView{r, int(math.Ceil(100 * math.Abs(r.Effect/e.Reasons[0].Effect)))})
+			reasonView{r, int(math.Ceil(100 * math.Abs(r.Effect/cmp.Or(e.Reasons[0].Effect, 1))))})
 	}
 	e.Unexplained = inputLabels(words, e.Unexplained)
 	return part{template: "why", data: out}, nil

@@ -79,6 +79,7 @@ func Write(out io.Writer, table *client.Rows, answers []Answer, separator rune) 
 		}
 		l.NotGiven, l.Notices = l.NotGiven || a.NotGiven != nil, l.Notices || len(a.Notices) > 0
 		l.Bounded = l.Bounded || a.Precision != nil && a.Precision.Model == client.ModelBounded
+		l.Reasons = a.Reasons != nil
 		l.Versioned = NamesVersion(a.Attestation.State == client.AttestationMembers, a.Version)
 		for _, n := range a.Answer.Numbers {
 			if !slices.Contains(l.Numbers, n.Name) {

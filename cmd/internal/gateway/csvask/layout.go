@@ -22,6 +22,8 @@ type Layout struct {
 	Unlabeled, NotGiven, Notices, Bounded bool
 	// Versioned adds "version" and "module", which identify the model of an answer.
 	Versioned bool
+	// Reasons adds "reason 1" to "reason 4".
+	Reasons bool
 	// Verbatim copies the texts of [client.Row.Verbatim].
 	Verbatim bool
 
@@ -71,7 +73,22 @@ func (l *Layout) label(value string) []string {
 
 func (l *Layout) trailing() []string {
 	optional := l.pick("not given", "notices", "stated error", "version", "module")
-	return append([]string{"attestation", "refused"}, optional...)
+	names := l.reasons(nil)
+	for i := range names {
+		names[i] = "reason " + strconv.Itoa(i+1)
+	}
+	return slices.Concat(names, []string{"attestation", "refused"}, optional)
+}
+
+// reasons returns the cells of the main reasons, if the layout has them. e may be nil.
+func (l *Layout) reasons(e *client.Explanation) (cells []string) {
+	if l.Reasons {
+		cells = make([]string, client.MainReasonsMax)
+	}
+	if e != nil {
+		copy(cells, e.Main)
+	}
+	return cells
 }
 
 // Names returns the distinct names of the columns.
@@ -122,8 +139,8 @@ func (l *Layout) Cells(a Answer) []string {
 		cells = append(cells, text)
 	}
 	if a.Result == nil {
-		return slices.Concat(cells, l.label(""), make([]string, len(l.Numbers)), []string{"", a.Refused},
-			l.pick("", "", "", "", ""))
+		return slices.Concat(cells, l.label(""), make([]string, len(l.Numbers)), l.reasons(nil),
+			[]string{"", a.Refused}, l.pick("", "", "", "", ""))
 	}
 	number := func(name string) string {
 		if v, ok := a.Answer.Get(name); ok {
@@ -136,6 +153,7 @@ func (l *Layout) Cells(a Answer) []string {
 	for _, name := range l.Numbers {
 		cells = append(cells, number(name))
 	}
+	cells = append(cells, l.reasons(a.Reasons)...)
 	notices, notGiven, stated := slices.Clip(a.Notices), "", ""
 	for _, n := range a.Answer.Numbers {
 		if !slices.Contains(l.Numbers, n.Name) {

@@ -1,0 +1,44 @@
+package client
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"github.com/cerberus-host/cerberus/abi/about"
+)
+
+// MainReasonsMax is the most names in [Explanation.Main].
+const MainReasonsMax = 4
+
+// ReasonGroups returns the groups of inputs among which a sealed Brain divides each score, or nil.
+// If there are any, each answer has [Result.Reasons].
+func (b *Brain) ReasonGroups() []string {
+	if !b.Sealed() || b.texts == nil || !b.texts.Reasons.Valid(b.manifest) {
+		return nil
+	}
+	return slices.Clone(b.texts.Reasons.Groups)
+}
+
+// ReasonGroups is [Brain.ReasonGroups].
+func (d *Description) ReasonGroups() []string { return d.brain.ReasonGroups() }
+
+// reasonsOf returns the explanation in a row's decrypted outputs, which have the given errors.
+func reasonsOf(r *about.Reasons, values scores, bounds map[string]float64) *Explanation {
+	e, sign := &Explanation{Target: r.Target, Scale: r.Scale, Grouped: true}, float64(1-2*count(r.Low))
+	for i, name := range r.Groups {
+		output := about.ReasonOutput(i)
+		effect := sign * r.Gain * values[output][0]
+		e.Reasons = append(e.Reasons, Reason{Input: name, Effect: effect, Error: r.Gain * bounds[output]})
+		e.Score += effect
+	}
+	slices.SortStableFunc(e.Reasons, func(a, b Reason) int {
+		return cmp.Compare(math.Abs(b.Effect), math.Abs(a.Effect))
+	})
+	for _, reason := range e.Reasons {
+		if sign*reason.Effect > reason.Error && len(e.Main) < MainReasonsMax {
+			e.Main = append(e.Main, reason.Input)
+		}
+	}
+	return e
+}

@@ -1,0 +1,28 @@
+package client
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/cerberus-host/cerberus/abi/about"
+)
+
+func TestMainReasons(t *testing.T) {
+	for want, outputs := range map[string][]float64{
+		"c a": {0.25, -1, 0.5, 0.001, 0}, "e d c b": {0.1, 0.2, 0.3, 0.4, 0.5}, "": {-1, 0, 0, 0, 0},
+	} {
+		values, bounds := make(scores), make(map[string]float64)
+		for i, v := range outputs {
+			values[about.ReasonOutput(i)], bounds[about.ReasonOutput(i)] = []float64{v}, 0.01
+		}
+		for low, factor := range map[bool]float64{false: 2, true: -2} {
+			e := reasonsOf(&about.Reasons{Groups: strings.Fields("a b c d e"), Gain: 2, Low: low}, values,
+				bounds)
+			first := Reason{Input: "a", Effect: factor * outputs[0], Error: 0.02}
+			if strings.Join(e.Main, " ") != want || !slices.Contains(e.Top(), first) {
+				t.Errorf("%v, low %t: got %+v, want %q", outputs, low, e, want)
+			}
+		}
+	}
+}
