@@ -22,6 +22,7 @@ from cerberus_host._errors import (
     VerificationError,
 )
 from cerberus_host._export.brain import export
+from cerberus_host._export.points import Points
 from cerberus_host._export.problem import ExportError
 from cerberus_host._model import Model
 from cerberus_host._node import LocalNode
@@ -66,6 +67,7 @@ __all__ = [
     "Model",
     "NotAskedError",
     "Passage",
+    "Points",
     "ProcessError",
     "Proof",
     "Reason",

@@ -13,6 +13,13 @@ from cerberus_host._results import Answer
 # no columns for the model.
 VERSION_DEFAULT = "1.0.0"
 
+REASONS = ("reason 1", "reason 2", "reason 3", "reason 4")
+
+
+def main_reasons(answer: Answer | None) -> dict[str, str]:
+    """Return the main reasons of a sealed Brain's answer by the names of their columns."""
+    return dict(zip(REASONS, answer.why.main if answer and answer.why else (), strict=False))
+
 
 def frame_of(answers: Sequence[Answer | Exception], like: Any, *, coerced: bool) -> Any:
     """Return answers as a DataFrame that resembles `like`.
@@ -29,6 +36,8 @@ def frame_of(answers: Sequence[Answer | Exception], like: Any, *, coerced: bool)
     for name in numbers:
         column = unused(name, {*numbers, *columns}) if name in reserved else name
         columns[column] = [a and a.numbers.get(name) for a in results]
+    for name in REASONS if any(a and a.why for a in results) else ():
+        columns[unused(name, set(columns))] = [main_reasons(a).get(name) for a in results]
     if any(results):
         columns["proof"] = [a and a.proof.state for a in results]
     if not all(results):

@@ -237,7 +237,8 @@ class Client(CertificateCalls):
         Absent columns, unknown categories and unusual values cause a warning. A DataFrame then has
         the column "notices".
 
-        With why=True, the answer to one request has an Explanation. Sealed Brains refuse that.
+        With why=True, the answer to one request has an Explanation. A sealed Brain refuses that
+        unless it gives reasons, which a DataFrame then has in the columns "reason 1" to "reason 4".
 
         controls is a pair of known rows and the DataFrame of their earlier scores. Some are hidden
         in each block of a sealed Brain, and VerificationError is raised if their scores change.
@@ -256,8 +257,8 @@ class Client(CertificateCalls):
         if isinstance(request, str):
             return self._answer(text=request, **options)
         if hasattr(request, "columns") and not hasattr(request, "to_frame"):
-            if why:
-                raise UsageError("why=True takes one request, such as frame.iloc[0]")
+            if why and not self.describe(name).reasons:
+                raise UsageError("why=True takes one request, or a sealed Brain that gives reasons")
             try:
                 answers = self.rows(name, request, errors=errors)
                 return frame_of(answers, request, coerced=errors == "coerce")

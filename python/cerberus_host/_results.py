@@ -63,7 +63,10 @@ class Reason(Result):
 
 @dataclass(frozen=True, kw_only=True)
 class Explanation(Result):
-    """The reasons, largest first, that move the score of `target` from `baseline` to `score`."""
+    """The reasons, largest first, that move the score of `target` from `baseline` to `score`.
+
+    Those of a sealed Brain are `grouped`, and `main` names up to four adverse groups in order.
+    """
 
     target: str
     scale: str
@@ -73,6 +76,8 @@ class Explanation(Result):
     sampled: bool = False
     refused: int = 0
     unexplained: tuple[str, ...] = ()
+    grouped: bool = False
+    main: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -219,6 +224,7 @@ class Description(Match):
     classes: tuple[str, ...] = ()
     numbers: tuple[str, ...] = field(default=(), repr=False)
     columns: tuple[str, ...] = field(default=(), repr=False)
+    reasons: tuple[str, ...] = field(default=(), repr=False)
     public_fields: tuple[str, ...] = field(default=(), repr=False)
     variants: tuple[Mapping[str, Any], ...] = field(default=(), repr=False)
     schema: Mapping[str, Any] = field(default_factory=dict, repr=False)

@@ -11,7 +11,7 @@ from copy import copy
 from decimal import Decimal
 from typing import TYPE_CHECKING, Any
 
-from cerberus_host._answers import answered, unused
+from cerberus_host._answers import REASONS, answered, main_reasons, unused
 from cerberus_host._errors import CerberusError, RowError, UsageError
 from cerberus_host._frames import column_names, is_arrow
 from cerberus_host._results import Answer
@@ -64,6 +64,7 @@ class Scorer:
         self._numbers = about.numbers or (*about.classes, "confidence")
         # A column's source is the name of a number or of an attribute, and says which.
         sources = [("label", False)] * bool(about.classes) + [(n, True) for n in self._numbers]
+        sources += [(name, False) for name in REASONS if about.reasons]
         sources += [(name, False) for name in ("proof", "error", "notices", "stated error")]
         sources += [("version", False), ("module", False)] * about.sealed
         names: dict[tuple[str, bool], str] = {}
@@ -193,6 +194,8 @@ class Scorer:
             return str(answer) if name == "error" and not is_number else None
         if is_number:
             return answer.numbers.get(name)
+        if name in REASONS:
+            return main_reasons(answer).get(name)
         if name == "notices":
             others = [f"{n} = {v}" for n, v in answer.numbers.items() if n not in self._numbers]
             return "; ".join([*answer.notices, *others]) or None

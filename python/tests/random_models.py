@@ -1,6 +1,6 @@
 """Seeded random models and pipelines, with default and other settings."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import partial
 from typing import Any
 
@@ -49,6 +49,11 @@ class Case:
     refusal: str = ""
     # Flags for the import.
     options: tuple[str, ...] = ()
+    # Arguments of export, and the object to export if that is not the model.
+    arguments: dict[str, Any] = field(default_factory=dict)
+    exported: Any = None
+    # Whether a sealed Brain must be exact trees.
+    trees: bool = True
 
 
 def mixed_table(random, **more):

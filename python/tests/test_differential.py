@@ -19,9 +19,11 @@ import tempfile
 import unittest
 from collections import Counter
 from contextlib import redirect_stdout, suppress
+from functools import partial
 from pathlib import Path
 from unittest import mock
 
+import catboost
 import lightgbm
 import numpy as np
 import onnxmltools
@@ -38,6 +40,7 @@ from sklearn.pipeline import Pipeline
 import brains
 import cerberus_host as cerberus
 from cerberus_host._export import brain
+from random_lending import make_lending_case
 from random_models import KINDS, make_case, make_objective_case, predict, train
 from random_tables import IMPORT, TRAIN, unusual_rows
 
@@ -75,6 +78,10 @@ class DifferentialTest(unittest.TestCase):
     def test_sealed_objectives(self):
         """Sealed, each of them is exact, and agrees with its model before the rounding."""
         self.check_seeds(make_objective_case, sealed=True)
+
+    def test_lending(self):
+        """So do encoders, scorecards, last steps, formulas and reasons, in any combination."""
+        self.check_seeds(make_lending_case)
 
     def check_seeds(self, make, sealed=False):
         """Check the models that a function makes of the seeds, and print the outcomes."""
@@ -140,11 +147,14 @@ class DifferentialTest(unittest.TestCase):
         self.counts[f"imported, {kind}"] += 1
         self.counts["imported from the library's own exporter"] += plain
         report = brains.read_report(module)
-        if sealed := report.get("sealed"):
+        if (sealed := report.get("sealed")) and case.trees:
             self.assertTrue(sealed["exact"], report.get("warnings"))
         later = case.data.X[LATER]
         unusual = answerable(case, seed, plain) if case.exact else {}
-        answers = brains.ask_clear(module, pd.concat([later, *unusual.values()]))
+        raw = pd.concat([later, *unusual.values()]).drop(
+            columns=list(case.arguments.get("formulas", ()))
+        )
+        answers = brains.ask_clear(module, raw)
         found = Comparison(case, report, later, answers[: len(later)])
         faults = found.against_report()
         self.counts["later rows answered"] += len(found.rows)
@@ -216,7 +226,11 @@ def import_case(case, name, directory, plain, options=()):
 
     with redirect_stdout(io.StringIO()), mock.patch.object(brain, "run", record):
         if not plain:
-            return cerberus.export(case.model, X, y, name, out=directory, options=options)
+            model = case.model if case.exported is None else case.exported
+            model = model(directory) if isinstance(model, partial) else model
+            return cerberus.export(
+                model, X, y, name, out=directory, options=options, **case.arguments
+            )
         pd.concat([X, y], axis=1).to_csv(directory / "rows.csv", index=False)
         flags = [f"--data={directory}/rows.csv", f"--name={name}", f"--out={directory}", *options]
         record(["cerberus", "brain", "import", f"{directory}/model.onnx", "--quiet", *flags])
@@ -231,7 +245,7 @@ def answerable(case, seed, plain):
     ).items():
         # skl2onnx does not record what forests and encoders do with a missing value.
         if not (plain and what.startswith("gap")):
-            with suppress(ValueError, xgboost.core.XGBoostError):
+            with suppress(ValueError, xgboost.core.XGBoostError, catboost.CatBoostError):
                 predict(case, row)
                 rows[what] = row
     return rows

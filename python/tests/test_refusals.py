@@ -12,7 +12,7 @@ import numpy as np
 import pandas as pd
 from lightgbm import LGBMRegressor
 from sklearn.ensemble import RandomForestRegressor, VotingClassifier
-from sklearn.impute import KNNImputer, SimpleImputer
+from sklearn.impute import KNNImputer
 from sklearn.kernel_approximation import SkewedChi2Sampler
 from sklearn.linear_model import LogisticRegression, Ridge
 from sklearn.neighbors import KNeighborsRegressor
@@ -87,7 +87,7 @@ class RefusalTest(unittest.TestCase):
         self.refused("cannot be read: ValueError", self.model, [[1, 2], [3]], self.y)
         self.refused("at least 30", self.model, self.X[:20], self.y[:20])
         self.refused("is not a scikit-learn", object(), self.X, self.y)
-        self.refused("Pass a model, or an MLflow model's directory", "model", self.X, self.y)
+        self.refused("there is no file or directory model", "model", self.X, self.y)
 
     def test_failures_of_libraries(self) -> None:
         """The exceptions of the model, the exporter and onnxruntime come with a fix."""
@@ -149,8 +149,6 @@ class RefusalTest(unittest.TestCase):
 
     def test_settings(self) -> None:
         """Settings that no file can express are named."""
-        model = make_pipeline(SimpleImputer(add_indicator=True), Ridge()).fit(self.X, self.y)
-        self.refused("SimpleImputer with add_indicator", model, self.X, self.y)
         for model, reason in [
             (make_pipeline(SplineTransformer(extrapolation="linear"), Ridge()), "extrapolation="),
             (make_pipeline(KNNImputer(), Ridge()), "training rows.*use a SimpleImputer"),

@@ -12,7 +12,7 @@ from typing import Any
 import numpy as np
 
 from cerberus_host._export.exporters import as_tensor, evaluating
-from cerberus_host._export.libraries import has_probabilities, is_regressor, library_of
+from cerberus_host._export.libraries import has_probabilities, is_regressor, last_step, library_of
 from cerberus_host._export.nodes import (
     LABEL_BIAS,
     append_node,
@@ -22,8 +22,13 @@ from cerberus_host._export.nodes import (
     thresholds_of,
     tree_nodes,
 )
-from cerberus_host._export.problem import ExportError, explained, need
+from cerberus_host._export.problem import ExportError, MismatchError, explained, need
 from cerberus_host._export.table import Table, is_text
+
+UNKNOWN_CAUSE = (
+    "The cause is unknown. To find the step or setting that the file does not reproduce, export "
+    "the model without each in turn."
+)
 
 # ONNX files compute in float32, while models may use float64.
 NEAR = 1e-4
@@ -104,6 +109,8 @@ def of_model(model: Any, X: Any, table: Table) -> Answers:
         predicted = np.asarray(model.predict(X))
         if not hasattr(model, "get_params") or is_regressor(model):
             return Answers(None, matrix(predicted, rows))
+        if predicted.ndim == 2 and getattr(last_step(model), "objective", "") == "multi:softprob":
+            predicted = predicted.argmax(axis=1)  # XGBoost takes two classes for two targets.
         if predicted.size != rows:
             raise ExportError("a Brain answers one label; export one classifier for each target")
         if has_probabilities(model):
@@ -124,7 +131,7 @@ def check(want: Answers, table: Table, path: Path, exporter: str) -> Table:
     a feature that the file computes may differ, because float32 decides its branch; the import
     counts such rows.
     """
-    advice = large_integers(table) or narrow(table) or "Train the model with default settings."
+    advice = large_integers(table) or narrow(table) or UNKNOWN_CAUSE
     with explained(f"onnxruntime cannot run the file from {exporter}", "Upgrade both packages."):
         file = File(path, table)
         got = file.answers()
@@ -132,7 +139,7 @@ def check(want: Answers, table: Table, path: Path, exporter: str) -> Table:
         wrong &= not file.isotonic
     if wrong.any():
         row = int(wrong.argmax())
-        raise ExportError(
+        raise MismatchError(
             f"row {row} of X: the model predicts {want.show(row)}, but the file from {exporter} "
             f"predicts {got.show(row)}\n{advice.strip()}"
         )

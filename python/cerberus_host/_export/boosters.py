@@ -16,12 +16,11 @@ from sklearn.compose import make_column_transformer
 from sklearn.pipeline import Pipeline, make_pipeline
 from sklearn.preprocessing import OrdinalEncoder
 
-from cerberus_host._export import ensembles
+from cerberus_host._export import catboosts, encoders, ensembles, wrappers
 from cerberus_host._export.builder import Builder
 from cerberus_host._export.libraries import (
     booster_library,
     is_regressor,
-    last_step,
     libraries_of,
     parts,
 )
@@ -65,7 +64,7 @@ class BoosterClassifier(ClassifierMixin, BaseEstimator):  # type: ignore[misc]
 def estimator_of(booster: Any) -> Any:
     """Return a Booster from xgboost.train or lightgbm.train as an estimator."""
     if booster_library(booster) == "lightgbm":
-        objective = booster.dump_model(num_iteration=1).get("objective", "")
+        objective = ensembles.lightgbm_dump(booster).get("objective", "")
         classifies = objective.startswith(("binary", "multiclass"))
         return (BoosterClassifier if classifies else BoosterRegressor)(booster)
     booster, xgboost = booster.copy(), need("xgboost")
@@ -79,24 +78,30 @@ def estimator_of(booster: Any) -> Any:
 
 def prepare(model: Any, X: Any, table: Table) -> Any:
     """Return a model that states how its booster reads sparse matrices, integers and categories."""
-    last = last_step(model)
+    steps, last = wrappers.split(model)
     library = booster_library(last)
-    if not library:
+    hashed = "catboost" in libraries_of(last) and last.get_cat_feature_indices()
+    if not (library or hashed):
         return model
-    steps = isinstance(model, Pipeline) and len(model) > 1
-    features = model[:-1].transform(X) if steps else X
+    features = wrappers.transform(steps, X)
+    if hashed:
+        codes = encoders.Categories(catboosts.find_categories(last, features))
+        return wrappers.joined([*steps, codes], last)
     if library == "xgboost" and issparse(features):
         last.missing = 0.0  # XGBoost takes the zeros of a sparse matrix for missing values.
     # LightGBM converts an array of integers to 32-bit floats, but not a DataFrame of them.
     last.reads_integers_ = isinstance(features, np.ndarray) and features.dtype.kind in "iu"
-    if steps:
-        return model
-    if not any(map(is_text, table.inputs.values())):
-        return last
+    kinds = features.dtypes if hasattr(features, "iloc") else ()
+    positions = [i for i, kind in enumerate(kinds) if kind.name == "category"]
+    if not (positions if steps else any(map(is_text, table.inputs.values()))):
+        return model if steps else last
     if library == "xgboost":
-        known = ensembles.xgboost_categories(last, X)
+        known = ensembles.xgboost_categories(last, features)
     else:
         known = last.booster_.pandas_categorical
+    if steps:
+        codes = encoders.Categories(dict(zip(positions, known, strict=True)))
+        return wrappers.joined([*steps, codes], last)
     return make_pipeline(category_codes(table, known), last)
 
 

@@ -1,6 +1,7 @@
 """Match the columns of X with those that a model was trained on."""
 
-from collections.abc import Sequence
+import re
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
 from cerberus_host._export.libraries import parts
@@ -48,3 +49,24 @@ def in_training_order(model: Any, X: Any) -> Any:
                 f"with {trained[position]!r} there; pass the columns of training in their order"
             )
     return X
+
+
+def without_operands(model: Any, X: Any, formulas: Mapping[str, str], offset: Any) -> Any:
+    """Return X without the columns that only formulas read."""
+    if not formulas:
+        return X
+    names = column_names(X) if hasattr(X, "columns") else []
+    if lacking := [name for name in formulas if name not in names]:
+        raise ExportError(
+            f"X lacks the column {lacking[0]!r}, with which its formula is checked; pass a "
+            "DataFrame with the raw columns and the engineered ones, as computed for training"
+        )
+    trained = {name.replace(" ", "_") for name in [*(trained_names(model) or names), str(offset)]}
+    operands = {n for n in named_in(formulas, names) if n.replace(" ", "_") not in trained}
+    return select(X, [name for name in names if name not in operands])
+
+
+def named_in(formulas: Mapping[str, str], names: Iterable[str]) -> list[str]:
+    """Return the names that occur in the expressions of some formulas."""
+    words = {w.strip("`") for text in formulas.values() for w in re.findall(r"`[^`]*`|\w+", text)}
+    return [name for name in names if name in words]

@@ -1,14 +1,14 @@
 """Read boosted trees from each library's own description of them."""
 
 import json
-import tempfile
+import re
 from itertools import accumulate, pairwise
-from pathlib import Path
 from typing import Any
 
 import numpy as np
 from sklearn import dummy, ensemble
 
+from cerberus_host._export import catboosts, saved
 from cerberus_host._export.forests import Forest
 from cerberus_host._export.libraries import MARGINS, booster_library, is_regressor, libraries_of
 from cerberus_host._export.problem import ExportError, need
@@ -47,7 +47,7 @@ def reader_of(model: Any) -> Any:
     if library := booster_library(model):
         return read_xgboost if library == "xgboost" else read_lightgbm
     if "catboost" in libraries_of(model):
-        return read_catboost
+        return catboosts.read
     if isinstance(model, HISTOGRAMS):
         return read_histograms
     return read_gradients if isinstance(model, GRADIENTS) else None
@@ -107,7 +107,7 @@ def add_xgboost_tree(forest: Forest, number: int, tree: Any, score: int, weight:
     spans = zip(tree["categories_segments"], tree["categories_sizes"], strict=True)
     codes = [tree["categories"][start : start + length] for start, length in spans]
     categories = dict(zip(tree["categories_nodes"], codes, strict=True))
-    waiting = [0]
+    waiting, covers = [0], tree.get("sum_hessian") or [1] * len(conditions)
     for i in waiting:
         left, right = tree["left_children"][i], tree["right_children"][i]
         feature, gap = tree["split_indices"][i], bool(tree["default_left"][i])
@@ -116,7 +116,7 @@ def add_xgboost_tree(forest: Forest, number: int, tree: Any, score: int, weight:
             if size > 1:  # Since version 3.2, the right child of a leaf is the row of its values.
                 name, row = ("leaf_weights", right) if right >= 0 else ("base_weights", i)
                 values = tree[name][row * size : (row + 1) * size]
-            forest.leaf((number, i), weight * np.array(values), score)
+            forest.leaf((number, i), weight * np.array(values), score, covers[i])
             continue
         waiting += [left, right]
         if i in categories:
@@ -162,9 +162,18 @@ def stored_names(text: bytes, offsets: list[int], X: Any, position: int) -> list
     return [text[a:b].decode() for a, b in pairwise(offsets)]
 
 
+def lightgbm_dump(booster: Any) -> Any:
+    """Return LightGBM's description of a model. It does not escape a backslash in a name."""
+    if any("\\" in name for name in booster.feature_name()):
+        text = booster.model_to_string()
+        text = re.sub(r"(?m)^feature_names=.*", lambda line: line[0].replace("\\", "/"), text)
+        booster = saved.load_lightgbm(text)
+    return booster.dump_model()
+
+
 def read_lightgbm(model: Any) -> Forest:
     """Read the trees that predict uses. The intercept is part of the first ones."""
-    dump = model.booster_.dump_model()
+    dump = lightgbm_dump(model.booster_)
     objective, *words = dump.get("objective", "custom").split()
     settings = dict(word.partition(":")[::2] for word in words)
     if "sqrt" in settings:
@@ -184,7 +193,9 @@ def read_lightgbm(model: Any) -> Forest:
                     "cannot hold; train it with linear_tree=False"
                 )
             if "split_feature" not in node:
-                forest.leaf((number, i), [node["leaf_value"]], number % scores)
+                forest.leaf(
+                    (number, i), [node["leaf_value"]], number % scores, node.get("leaf_count", 1)
+                )
                 continue
             feature, threshold, missing = (
                 node[name] for name in ("split_feature", "threshold", "missing_type")
@@ -218,7 +229,7 @@ def read_histograms(model: Any) -> Forest:
             feature, gap = node["feature_idx"], bool(node["missing_go_to_left"])
             to = node["left"], node["right"]
             if node["is_leaf"]:
-                forest.leaf((number, i), [node["value"]], score)
+                forest.leaf((number, i), [node["value"]], score, node["count"])
             elif node["is_categorical"]:
                 words = predictor.raw_left_cat_bitsets[node["bitset_idx"]]
                 codes = [c for c in range(32 * len(words)) if words[c // 32] >> c % 32 & 1]
@@ -244,55 +255,9 @@ def read_gradients(model: Any) -> Forest:
         tree, score = estimator.tree_, number % model.estimators_.shape[1]
         for i, to in enumerate(zip(tree.children_left, tree.children_right, strict=True)):
             if to[0] < 0:
-                forest.leaf((number, i), model.learning_rate * tree.value[i].ravel(), score)
+                values = model.learning_rate * tree.value[i].ravel()
+                forest.leaf((number, i), values, score, tree.weighted_n_node_samples[i])
             else:
                 test = tree.feature[i], tree.threshold[i]
                 forest.branch((number, i), "BRANCH_LEQ", test, to, False)
     return forest
-
-
-def read_catboost(model: Any) -> Forest:
-    """Read the trees of CatBoost."""
-    if model.get_cat_feature_indices() or model.get_text_feature_indices():
-        raise ExportError(
-            "CatBoost's cat_features and text_features cannot be exported, because it encodes them "
-            "with hashes and target statistics; put a OneHotEncoder before it in a Pipeline"
-        )
-    with tempfile.TemporaryDirectory(prefix="cerberus-") as directory:
-        path = Path(directory, "model.json")
-        model.save_model(str(path), format="json")
-        found = json.loads(path.read_bytes())
-    scale, base = found["scale_and_bias"]
-    features = {f["feature_index"]: f for f in found["features_info"]["float_features"]}
-    forest = Forest(base)
-    for number, tree in enumerate(found.get("trees") or map(unfolded, found["oblivious_trees"])):
-        waiting = [tree]
-        for i, node in enumerate(waiting):
-            if "split" not in node:
-                values = scale * np.ravel(node["value"])
-                forest.leaf((number, i), values)
-                continue
-            feature = features[node["split"]["float_feature_index"]]
-            test = feature["flat_feature_index"], float(np.float32(node["split"]["border"]))
-            to, gap = (len(waiting), len(waiting) + 1), feature["nan_value_treatment"] != "AsTrue"
-            forest.branch((number, i), "BRANCH_LEQ", test, to, gap)
-            waiting += [node["left"], node["right"]]
-    forest.base = np.broadcast_to(base, len(values))
-    loss = model.get_all_params()["loss_function"].partition(":")[0]
-    if is_regressor(model):
-        forest.link = "Exp" if loss in ("Poisson", "Tweedie") else "Identity"
-    else:
-        forest.link = "Softmax" if loss == "MultiClass" else "Sigmoid"
-    return forest
-
-
-def unfolded(tree: Any) -> Any:
-    """Return a symmetric tree of CatBoost, which has one split for each level, as nested nodes."""
-    splits = tree["splits"] or []
-    nodes = [
-        {"value": values} for values in np.reshape(tree["leaf_values"], (2 ** len(splits), -1))
-    ]
-    for split in splits:  # The first split is a leaf's lowest bit.
-        pairs = zip(nodes[::2], nodes[1::2], strict=True)
-        nodes = [{"split": split, "left": left, "right": right} for left, right in pairs]
-    return nodes[0]

@@ -1,6 +1,7 @@
 """Export a model to an ONNX file with its library's exporter."""
 
-from collections.abc import Iterator
+import os
+from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
@@ -8,12 +9,13 @@ from typing import Any
 
 import numpy as np
 
-from cerberus_host._export import columns
+from cerberus_host._export import columns, saved
 from cerberus_host._export.libraries import (
     EXPORTERS,
     OPSET,
     from_mlflow,
     is_ranking,
+    libraries_of,
     library_of,
     parts,
 )
@@ -24,9 +26,37 @@ from cerberus_host._frames import collect_advice, column_names
 from cerberus_host._labels import quote
 
 
+def adapters() -> Any:
+    """Return the module of that name, which PyTorch and Keras models can do without."""
+    need("skl2onnx")
+    return need("cerberus_host._export.adapters")
+
+
+def adapted(model: Any, X: Any, settings: Mapping[str, Any]) -> tuple[Any, Any]:
+    """Return the estimator that `export` converts, and the columns that it reads."""
+    offset, points = settings["offset"], settings["points"]
+    if advice := collect_advice(X):
+        raise ExportError(advice)
+    if "statsmodels" in libraries_of(model):
+        model, offset = adapters().GLM(model, X, offset), None
+    elif "optbinning" in libraries_of(model) and hasattr(model, "binning_process_"):
+        model, points = (
+            adapters().from_scorecard(model, points is True),
+            points is not True and points,
+        )
+    model = as_estimator(model)
+    X = columns.without_operands(model, X, settings["formulas"], offset)
+    model, X = as_trained(model, X, offset, settings["missing"])
+    return adapters().WithPoints(model, points, settings["adverse"]) if points else model, X
+
+
 def as_estimator(model: Any) -> Any:
-    """Return a Booster or an MLflow model as an estimator, and any other model as it is."""
-    model = from_mlflow(model)
+    """Return a file, folds, a Booster or an MLflow model as an estimator; others are unchanged."""
+    if isinstance(model, str | os.PathLike) and Path(model).is_file():
+        model = saved.load(Path(model))
+    model = model.boosters if type(model).__name__ == "CVBooster" else from_mlflow(model)
+    if isinstance(model, list | tuple):
+        return adapters().Mean(list(map(as_estimator, model)))
     if library_of(model) not in ("xgboost", "lightgbm") or hasattr(model, "get_params"):
         return model
     need("skl2onnx")
@@ -39,13 +69,14 @@ def as_trained(
     model: Any, X: Any, offset: str | float | None, missing: float | None
 ) -> tuple[Any, Any]:
     """Return the model with the settings that it does not store, and X in the order of training."""
-    if advice := collect_advice(X):
-        raise ExportError(advice)
     if offset is None and missing is None:
         return model, columns.in_training_order(model, X)
     need("skl2onnx")
     from cerberus_host._export import offsets
 
+    if isinstance(model, adapters().Mean):
+        folds = [as_trained(fold, X, offset, missing) for fold in model.models]
+        return adapters().Mean([fold for fold, _ in folds]), folds[0][1]
     model = getattr(model, "best_estimator_", model)
     model = model if missing is None else offsets.with_missing(model, missing)
     if offset is None:
@@ -77,12 +108,15 @@ def as_numbers(model: Any, X: Any, y: Any) -> tuple[Any, Any]:
 
 
 def can_drop_columns(model: Any) -> bool:
-    """Report whether a model contains a ColumnTransformer."""
-    return any(type(part).__name__ == "ColumnTransformer" for part in parts(model))
+    """Report whether a model selects its columns by name."""
+    return any(
+        type(part).__name__ in ("ColumnTransformer", "GLM", "Scorecard", "ScorecardPoints")
+        for part in parts(model)
+    )
 
 
-def write_onnx(model: Any, X: Any, table: Table, path: Path) -> str:
-    """Write the model to a file, and return the exporter's name."""
+def write_onnx(model: Any, X: Any, table: Table, path: Path, *wishes: bool) -> str:
+    """Write the model to a file, and return the exporter's name. `from_sklearn` has the wishes."""
     library = library_of(model)
     exporter = EXPORTERS[library]
     with explained(
@@ -94,7 +128,9 @@ def write_onnx(model: Any, X: Any, table: Table, path: Path) -> str:
         elif library == "keras":
             write_keras(model, path)
         else:
-            path.write_bytes(from_sklearn(as_estimator(model), X, table).SerializeToString())
+            path.write_bytes(
+                from_sklearn(as_estimator(model), X, table, *wishes).SerializeToString()
+            )
     return exporter
 
 
@@ -112,12 +148,19 @@ def quote_classes(path: Path, classes: Any) -> None:
     path.write_bytes(model.SerializeToString())
 
 
-def from_sklearn(model: Any, X: Any, table: Table) -> Any:
-    """Export a model or pipeline that has scikit-learn's interface."""
+def from_sklearn(
+    model: Any, X: Any, table: Table, sealed: bool = False, reasons: bool = False
+) -> Any:
+    """Export a model or pipeline that has scikit-learn's interface.
+
+    Bins before a linear model become trees if it is sealed, and any encoder if it gives reasons.
+    """
     need("skl2onnx")
     from cerberus_host._export import pipelines
 
-    return pipelines.convert(model, X, table)
+    steps = need("sklearn.preprocessing")
+    binners = (object,) if reasons else (steps.KBinsDiscretizer, steps.Binarizer) * sealed
+    return pipelines.convert(model, X, table, binners=binners)
 
 
 def write_torch(model: Any, X: Any, path: Path) -> None:

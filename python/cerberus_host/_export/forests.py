@@ -44,6 +44,7 @@ class Forest:
         names = "treeids nodeids modes featureids values truenodeids falsenodeids"
         for name, value in zip([*names.split(), "missing_value_tracks_true"], values, strict=True):
             self.attributes[f"nodes_{name}"].append(value)
+        self.attributes["nodes_hitrates"].append(1.0)
 
     def choice(
         self, at: Place, feature: int, codes: Sequence[int], to: tuple[int, int], gap: bool
@@ -54,9 +55,13 @@ class Forest:
             targets = to[0], chain[k + 1]
             self.branch((at[0], chain[k]), "BRANCH_EQ", (feature, code), targets, gap and k == 0)
 
-    def leaf(self, at: Place, values: Any, first: int = 0) -> None:
-        """Add a leaf with a value for each score, from the score `first` on."""
+    def leaf(self, at: Place, values: Any, first: int = 0, cover: float = 1) -> None:
+        """Add a leaf with a value for each score, from the score `first` on.
+
+        cover is the weight of its training rows, with which the import computes TreeSHAP.
+        """
         self.branch(at, "LEAF", (0, 0), (0, 0), False)
+        self.attributes["nodes_hitrates"][-1] = float(cover)
         for score, value in enumerate(values, first):
             for name, item in ("treeids", at[0]), ("nodeids", at[1]), ("ids", score):
                 self.attributes[f"target_{name}"].append(item)
@@ -83,12 +88,17 @@ class Forest:
 
     def sum(self, builder: Builder) -> str:
         """Add the node that sums the trees. Module thresholds gives wide ones a 64-bit input."""
-        features, attributes = builder.operator.inputs[0].full_name, dict(self.attributes)
+        features = builder.operator.inputs[0].full_name
         if not np.isnan(self.sentinel):
             fills = [np.nan if on else self.sentinel for on in self.sentinel_features or [True]]
             features = builder.add(
                 "Imputer", features, replaced_value_float=self.sentinel, imputed_value_floats=fills
             )
+        return builder.add("TreeEnsembleRegressor", features, **self.node_attributes())
+
+    def node_attributes(self) -> dict[str, Any]:
+        """Return the attributes of that node."""
+        attributes: dict[str, Any] = dict(self.attributes)
         # onnxruntime needs numbers without holes, which pruning and `spare` leave.
         places = zip(attributes["nodes_treeids"], attributes["nodes_nodeids"], strict=True)
         numbers = {
@@ -106,9 +116,7 @@ class Forest:
             single = np.where(single > exact, np.nextafter(single, -np.inf), single)
             attributes["nodes_values"] = single.tolist()
         base = np.ravel(self.base).astype(float).tolist()
-        return builder.add(
-            "TreeEnsembleRegressor", features, base_values=base, n_targets=len(base), **attributes
-        )
+        return attributes | {"base_values": base, "n_targets": len(base)}
 
 
 def wants_logits(builder: Builder) -> bool:

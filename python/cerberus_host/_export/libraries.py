@@ -2,6 +2,7 @@
 
 import os
 from collections.abc import Iterator
+from pathlib import Path
 from typing import Any
 
 from cerberus_host._export.problem import ExportError, explained, need
@@ -70,6 +71,8 @@ def parts(value: Any) -> Iterator[Any]:
 def is_regressor(model: Any) -> bool:
     """Report whether a model with scikit-learn's interface predicts numbers, as a ranker does."""
     model = last_step(model)
+    if any(c.__name__ == "Adapter" for c in type(model).__mro__):
+        return not hasattr(model, "classes_")
     if booster_library(model) or "catboost" in libraries_of(model):
         return not hasattr(model, "predict_proba")
     return bool(need("sklearn.base").is_regressor(model))
@@ -92,7 +95,10 @@ def has_probabilities(model: Any) -> bool:
 def from_mlflow(model: Any) -> Any:
     """Return the model inside a loaded MLflow model or its directory, and any other as it is."""
     if isinstance(model, str | os.PathLike):
-        mlflow, uri = need("mlflow"), os.fspath(model)
+        uri = os.fspath(model)
+        if ":/" not in uri and not Path(uri).exists():
+            raise ExportError(f"there is no file or directory {uri}; pass a model or its path")
+        mlflow = need("mlflow")
         with explained(f"{uri} cannot be loaded", "Pass a model, or an MLflow model's directory."):
             flavours = mlflow.models.Model.load(uri).flavors
             name = next((name for name in FLAVOURS if name in flavours), None)

@@ -2,6 +2,7 @@
 
 import copy
 from graphlib import TopologicalSorter
+from itertools import count
 from typing import Any
 
 import numpy as np
@@ -14,6 +15,9 @@ LABEL_BIAS = "label/bias"
 # The producer of a file whose trees round their features only if the trained model does. The import
 # warns of 32-bit thresholds in all other files.
 PRODUCER = "cerberus_host"
+
+# The numbers of appended nodes, which stay distinct when other nodes are removed.
+NUMBERS = count()
 
 
 def attribute(node: Any, name: str) -> Any:
@@ -92,7 +96,7 @@ def sort_nodes(graph: Any) -> None:
 def append_node(graph: Any, kind: str, *inputs: Any, **attributes: Any) -> str:
     """Append a node, and return its output. An input that is not a name is a constant."""
     onnx, names = need("onnx"), []
-    output = f"appended/{len(graph.node)}/{len(graph.initializer)}/{kind}"
+    output = f"appended/{next(NUMBERS)}/{kind}"
     for i, value in enumerate(inputs):
         names.append(value if isinstance(value, str) else f"{output}/{i}")
         if not isinstance(value, str):

@@ -47,7 +47,8 @@ class WithOffset(BaseEstimator):  # type: ignore[misc]
         self.forest = ensembles.reader_of(last)(last) if booster_library(last) else Forest([])
         if np.size(self.forest.base) != 1 or self.forest.link not in LINKS:
             raise ExportError(
-                "offset= needs a model of XGBoost or LightGBM with one target or two classes"
+                "offset= needs a model of XGBoost or LightGBM with one target or two classes, or "
+                "a GLM of statsmodels"
             )
         if not is_regressor(model):
             self.classes_ = np.asarray(last.classes_)
@@ -72,10 +73,8 @@ class WithOffset(BaseEstimator):  # type: ignore[misc]
 
     def numbers(self, X: Any) -> Any:
         """Return the predictions of a regression, or the probabilities of the second class."""
-        rows, offsets = self.features(X), self.offsets(X)
         steps, last = wrappers.split(self.model)
-        for step in steps:
-            rows = rows if step is None or step == "passthrough" else step.transform(rows)
+        rows, offsets = wrappers.transform(steps, self.features(X)), self.offsets(X)
         if booster_library(last) == "xgboost":
             predict = last.predict if is_regressor(last) else last.predict_proba
             return predict(rows, base_margin=offsets).reshape(len(offsets), -1)[:, -1]

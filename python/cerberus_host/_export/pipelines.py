@@ -2,6 +2,7 @@
 
 import copy
 import re
+from functools import partial
 from typing import Any
 
 import numpy as np
@@ -22,47 +23,95 @@ from sklearn.preprocessing import (
 )
 from sklearn.tree import BaseDecisionTree
 
-from cerberus_host._export import boosters, ensembles, offsets, repairs, steps, thresholds, wrappers
+from cerberus_host._export import (
+    adapters,
+    additive,
+    boosters,
+    encoders,
+    endings,
+    ensembles,
+    offsets,
+    probes,
+    repairs,
+    steps,
+    thresholds,
+    wrappers,
+)
 from cerberus_host._export.libraries import OPSET, is_regressor, last_step, parts
 from cerberus_host._export.nodes import PRODUCER, attribute
 from cerberus_host._export.problem import ExportError
 from cerberus_host._export.table import Table, gaps_of, is_text, text_of
+from cerberus_host._export.tabulate import Tabulated
 
 
-def convert(model: Any, X: Any, table: Table, by_name: bool = False) -> Any:
-    """Return the ONNX model. Its inputs are one matrix, or the columns that it reads, by name."""
+def convert(
+    model: Any, X: Any, table: Table, by_name: bool = False, binners: tuple[type, ...] = ()
+) -> Any:
+    """Return the ONNX model. Its inputs are one matrix, or the columns that it reads, by name.
+
+    binners is as in `additive.convert`.
+    """
     model = getattr(model, "best_estimator_", model)
+    inner = partial(convert, X=X, table=table, by_name=by_name, binners=binners)
     if isinstance(model, offsets.WithOffset):
-        named = isinstance(model.offset, str)
+        named = by_name or isinstance(model.offset, str)
         made = convert(model.model, model.features(X), model.table(X, table), named)
         model.add_to(made.graph)
-        return made
-    if found := wrappers.without_threshold(model):
-        made = convert(found[0], X, table, by_name)
+    elif isinstance(model, adapters.GLM):
+        made = inner(model.pipeline)
+        if model.operator:
+            append_operators(made, [(model.operator, None)])
+            wrappers.set_numbers(made.graph, made.graph.output[0].name, "mean")
+    elif isinstance(model, adapters.WithPoints):
+        made = with_operators(inner(model.model))
+        endings.to_points(made.graph, model)
+    elif isinstance(model, wrappers.Fold):
+        made = with_operators(inner(model.model))
+        if hasattr(model.calibrator, "X_thresholds_"):  # onnxruntime cannot check the whole file.
+            probes.check_part(model.model, X, table, made)
+        endings.calibrate(made.graph, model)
+    elif found := wrappers.without_threshold(model):
+        made = inner(found[0])
         classes = np.asarray(found[0].classes_)
         wrappers.set_outputs(made.graph, made.graph.output[1].name, classes, found[1])
-        return made
-    if members := wrappers.members(model):
-        by_name |= any(
-            isinstance(part, ColumnTransformer) for part in parts([m for m, _ in members])
-        )
-        files = [convert(member, X, table, by_name) for member, _ in members]
-        return wrappers.average(files, [w for _, w in members], np.asarray(model.classes_))
+    elif members := wrappers.members(model):
+        files = [inner(member) for member, _ in members]
+        if len({file.graph.input[0].name in table.inputs for file in files}) > 1:
+            files = [inner(member, by_name=True) for member, _ in members]
+        weights, classes = [w for _, w in members], getattr(model, "classes_", None)
+        made = wrappers.average(files, weights, classes) if len(files) > 1 else files[0]
+    else:
+        made = additive.convert(model, X, table, binners)
     # The converters need changes to the estimators, which the caller must not see.
-    return convert_pipeline(copy.deepcopy(model), X, table, by_name)
+    return made or convert_pipeline(copy.deepcopy(model), X, table, by_name)
+
+
+def with_operators(made: Any) -> Any:
+    """Let a file have the standard operators of opset 13, if skl2onnx has declared fewer."""
+    versions = {"": 13} | {
+        o.domain: o.version for o in made.opset_import if o.domain or o.version > 13
+    }
+    del made.opset_import[:]
+    made.opset_import.extend(onnx.helper.make_opsetid(*item) for item in versions.items())
+    return made
 
 
 def convert_pipeline(model: Any, X: Any, table: Table, by_name: bool) -> Any:
     """Return the ONNX model of a pipeline that skl2onnx converts as a whole, and may change."""
     targets = np.asarray(model.predict(X)).size // len(table) if is_regressor(model) else 1
-    inverse: repairs.Operators = []
+    inverse: steps.Operators = []
     if isinstance(model, TransformedTargetRegressor):
         model, inverse = model.regressor_, inverse_of(model.transformer_)
     model = boosters.with_encoder(boosters.prepare(model, X, table))
-    names, (before, last) = column_order(model, table), wrappers.split(model)
+    before, last = wrappers.split(model)
+    before = encoders.tabulated(before, X, list(table.inputs))
+    model = wrappers.joined(before, last)
+    names = column_order(model, table)
+    tables = [part for part in parts(before) if isinstance(part, Tabulated)]
+    skl2onnx.update_registered_converter(Tabulated, "Tabulated", encoders.declare, encoders.reserve)
     # The converters change estimators, after which they cannot transform rows.
     front = thresholds.Front(copy.deepcopy(before), X, table, names)
-    by_name |= any(map(is_text, table.inputs.values()))
+    by_name |= bool(tables) or any(map(is_text, table.inputs.values()))
     nones = (gaps_of(X, table) or encoded_gaps(model)) == {"None"}
     for part in parts(model):
         boosters.register(part)
@@ -100,9 +149,12 @@ def convert_pipeline(model: Any, X: Any, table: Table, by_name: bool) -> Any:
         found = re.search(r"(\w+)'>", str(err))
         raise ExportError(
             f"{found[1] if found else 'a step'} cannot be exported, because skl2onnx has no "
-            "converter for it; replace it, or apply it to X and export the steps after it"
+            "converter for it; replace it, or if it has no secrets, apply it to X and export the "
+            "steps after it"
         ) from err
     widen_codes(made.graph)
+    for step in tables:
+        encoders.write(made, step, names)
     if not front.width or thresholds.fold(made, front):
         made.producer_name = PRODUCER
     boosters.truncate_codes(made.graph, last, front.width)
@@ -158,9 +210,7 @@ def check_supported(part: Any) -> None:
             f"{name} cannot be exported, because it consists of the training rows, and a Brain "
             f"contains none; use {other}"
         )
-    if getattr(part, "add_indicator", False):
-        setting, advice = "add_indicator=True", "train without it, or add the indicators to X"
-    elif getattr(part, "stop_words", None) not in (None, "english") and part.ngram_range[1] > 1:
+    if getattr(part, "stop_words", None) not in (None, "english") and part.ngram_range[1] > 1:
         setting, advice = "n-grams and a list of stop_words", "use max_df in place of the list"
     elif isinstance(part, SplineTransformer) and part.extrapolation != "constant":
         setting, advice = f"extrapolation={part.extrapolation!r}", 'train it with "constant"'
@@ -171,9 +221,14 @@ def check_supported(part: Any) -> None:
 def select_by_position(columns: ColumnTransformer) -> None:
     """Replace names, masks and slices of columns with positions, which skl2onnx always reads."""
     positions = columns._transformer_to_input_indices
-    columns.transformers_ = [
-        (name, step, [int(i) for i in positions[name]]) for name, step, _ in columns.transformers_
-    ]
+    for i, (name, step, _) in enumerate(columns.transformers_):
+        # A Tabulated reads the inputs itself, which skl2onnx would try to join.
+        alone = isinstance(step[0] if isinstance(step, Pipeline) else step, Tabulated)
+        columns.transformers_[i] = (
+            name,
+            step,
+            list(map(int, positions[name]))[: 1 if alone else None],
+        )
 
 
 def column_order(model: Any, table: Table) -> list[str]:
@@ -240,7 +295,7 @@ def widen_output(graph: Any, targets: int) -> None:
         )
 
 
-def inverse_of(transformer: Any) -> repairs.Operators:
+def inverse_of(transformer: Any) -> steps.Operators:
     """Return the operators that undo the transformation of a target."""
     if isinstance(transformer, FunctionTransformer):
         return repairs.operators_of(transformer.inverse_func)
@@ -252,7 +307,7 @@ def inverse_of(transformer: Any) -> repairs.Operators:
     )
 
 
-def append_operators(made: Any, operators: repairs.Operators) -> None:
+def append_operators(made: Any, operators: steps.Operators) -> None:
     """Apply element-wise operators to the output of a regression."""
     output = made.graph.output[0]
     for operator, constant in operators:

@@ -5,16 +5,18 @@ fractional code or an extreme number. Each probe is a held-out row with one such
 chosen at random.
 """
 
+import tempfile
 import warnings
 from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import dataclass
+from pathlib import Path
 from typing import Any
 
 import numpy as np
 
 from cerberus_host._export import answers
-from cerberus_host._export.libraries import booster_library
+from cerberus_host._export.libraries import parts
 from cerberus_host._export.nodes import (
     attribute,
     is_short,
@@ -23,7 +25,7 @@ from cerberus_host._export.nodes import (
     thresholds_of,
     tree_nodes,
 )
-from cerberus_host._export.problem import ExportError
+from cerberus_host._export.problem import MismatchError
 from cerberus_host._export.rows import cells, changed_rows
 from cerberus_host._export.table import Table, gaps_of, is_text, read_table, text_of
 
@@ -56,6 +58,14 @@ def check(model: Any, X: Any, table: Table, file: answers.File, exporter: str) -
                 prober.compare(changes)
 
 
+def check_part(model: Any, X: Any, table: Table, made: Any) -> None:
+    """Run `check` on a classifier that becomes part of a larger file."""
+    with tempfile.TemporaryDirectory(prefix="cerberus-") as directory:
+        path = Path(directory, "part.onnx")
+        path.write_bytes(made.SerializeToString())
+        check(model, X, table, answers.File(path, table), "cerberus_host")
+
+
 @dataclass
 class Prober:
     """A model, its held-out rows and its file."""
@@ -71,7 +81,8 @@ class Prober:
         self.names = list(self.table.inputs)
         # XGBoost reads a category that it was not trained on as a neighbouring one. A Brain reads
         # it as missing, with a notice.
-        self.recodes = booster_library(getattr(self.model, "model", self.model)) == "xgboost"
+        boosters = (getattr(part, "_Booster", None) for part in parts(self.model))
+        self.recodes = any("c" in (getattr(b, "feature_types", None) or ()) for b in boosters)
         # A missing text is None in Polars and Arrow, and elsewhere NaN unless X has a None.
         nones = "None" in gaps_of(self.X, self.table)
         self.gap = None if nones or not hasattr(self.X, "ndim") else np.nan
@@ -178,10 +189,10 @@ class Prober:
             position, value = probes[row]
             shown = repr(value) if text_of(value) else "a missing value"
             advice = answers.large_integers(self.table) or (
-                "The exporter ignores a setting of a step that reads this column. Train that step "
-                "with its default settings, or apply it to X and export the rest."
+                "The file does not reproduce a step that reads this column. Replace that step, or "
+                "compute its result before training and declare it with formulas=."
             )
-            raise ExportError(
+            raise MismatchError(
                 f"with {shown} in column {self.names[position]!r}, the model predicts "
                 f"{want.show(row)}, but the file from {self.exporter} predicts {got.show(row)}\n"
                 + advice.strip()

@@ -17,6 +17,10 @@ class ExportError(CerberusError):
     kind = "export"
 
 
+class MismatchError(ExportError):
+    """A file does not answer as its model does."""
+
+
 def need(module: str, *others: str) -> ModuleType:
     """Import a module and its dependencies; if one is missing, report how to install them."""
     try:

@@ -19,20 +19,8 @@ from cerberus_host._export import boosters, ensembles, steps
 from cerberus_host._export.builder import Builder
 from cerberus_host._export.nodes import attribute, set_attribute
 from cerberus_host._export.problem import ExportError
+from cerberus_host._export.steps import FUNCTIONS, Operators
 from cerberus_host._export.table import text_of
-
-# Element-wise ONNX operators, each with its constant second operand or None.
-Operators = list[tuple[str, Any]]
-
-FUNCTIONS: dict[Any, Operators] = {
-    np.abs: [("Abs", None)],
-    np.exp: [("Exp", None)],
-    np.expm1: [("Exp", None), ("Add", -1)],
-    np.log: [("Log", None)],
-    np.log1p: [("Add", 1), ("Log", None)],
-    np.sqrt: [("Sqrt", None)],
-    np.square: [("Pow", 2)],
-}
 
 
 def operators_of(function: Any) -> Operators:
@@ -40,7 +28,8 @@ def operators_of(function: Any) -> Operators:
     if function not in FUNCTIONS:
         raise ExportError(
             f"the function {getattr(function, '__name__', function)} cannot be exported; apply it "
-            f"outside the model, or use NumPy's {', '.join(f.__name__ for f in FUNCTIONS)}"
+            "to X, export the steps after it, and declare its new columns with formulas=; or use "
+            f"NumPy's {', '.join(f.__name__ for f in FUNCTIONS)}"
         )
     return FUNCTIONS[function]
 
@@ -53,7 +42,7 @@ def convert(scope: Any, operator: Any, container: Any, kind: str = "") -> list[A
 
 
 def convert_trees(scope: Any, operator: Any, container: Any) -> None:
-    """Record the branch that a missing value takes, which skl2onnx omits."""
+    """Record the branch that a missing value takes and the covers, which skl2onnx omits."""
     model = operator.raw_operator
     trees = [estimator.tree_ for estimator in getattr(model, "estimators_", [model])]
     nodes = convert(scope, operator, container, "TreeEnsemble")
@@ -61,9 +50,9 @@ def convert_trees(scope: Any, operator: Any, container: Any) -> None:
         return  # Before version 1.3, scikit-learn's trees reject missing values.
     left = [tree.missing_go_to_left for tree in trees]
     for node in nodes:
-        places = zip(
-            attribute(node, "nodes_treeids"), attribute(node, "nodes_nodeids"), strict=True
-        )
+        ids = attribute(node, "nodes_treeids"), attribute(node, "nodes_nodeids")
+        places, covers = list(zip(*ids, strict=True)), [t.weighted_n_node_samples for t in trees]
+        set_attribute(node, "nodes_hitrates", [float(covers[t][n]) for t, n in places])
         set_attribute(node, "nodes_missing_value_tracks_true", [int(left[t][n]) for t, n in places])
 
 

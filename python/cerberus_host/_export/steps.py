@@ -10,6 +10,19 @@ from cerberus_host._export.builder import FLOAT, INT64, Builder
 from cerberus_host._export.nodes import at_most
 from cerberus_host._export.table import text_of
 
+# Element-wise ONNX operators, each with its constant second operand or None.
+Operators = list[tuple[str, Any]]
+
+FUNCTIONS: dict[Any, Operators] = {
+    np.abs: [("Abs", None)],
+    np.exp: [("Exp", None)],
+    np.expm1: [("Exp", None), ("Add", -1)],
+    np.log: [("Log", None)],
+    np.log1p: [("Add", 1), ("Log", None)],
+    np.sqrt: [("Sqrt", None)],
+    np.square: [("Pow", 2)],
+}
+
 # A bound on the error of scaling in float32, relative to the largest scaled value.
 SCALING_ERROR = 2.0**-19
 

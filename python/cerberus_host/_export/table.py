@@ -17,6 +17,9 @@ from cerberus_host._frames import column_names, column_values
 from cerberus_host._labels import quote
 from cerberus_host._tables import is_missing
 
+# A category that is encoded like an unknown one is published only if it has so many held-out rows.
+COMMON = 5
+
 
 @dataclass(frozen=True)
 class Table:
@@ -159,6 +162,16 @@ def gaps_of(X: Any, table: Table) -> set[str]:
     """Return the ways in which X writes a missing text, such as "None" and "nan"."""
     texts = [i for i, column in enumerate(table.inputs.values()) if is_text(column)]
     return {str(value) for i in texts for value in cells(X, i) if is_missing(value)}
+
+
+def reject_empty_texts(X: Any, table: Table) -> None:
+    """Raise ExportError if X has an empty text, which a Brain reads as a missing value."""
+    for i, (name, column) in enumerate(table.inputs.items()):
+        if column.dtype.kind in "OU" and any(isinstance(v, str) and not v for v in cells(X, i)):
+            raise ExportError(
+                f"column {name!r} has empty texts, which a Brain cannot tell from missing values; "
+                'replace them with a word such as "blank" before training'
+            )
 
 
 def is_text(column: np.ndarray) -> bool:

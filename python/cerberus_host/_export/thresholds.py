@@ -21,6 +21,7 @@ from sklearn.feature_selection import SelectorMixin
 from sklearn.impute import SimpleImputer
 from sklearn.pipeline import Pipeline
 
+from cerberus_host._export import wrappers
 from cerberus_host._export.builder import Builder
 from cerberus_host._export.nodes import (
     append_node,
@@ -36,6 +37,7 @@ from cerberus_host._export.nodes import (
 )
 from cerberus_host._export.rows import changed_rows
 from cerberus_host._export.table import Table, is_text
+from cerberus_host._export.tabulate import Tabulated
 
 SCALERS = (
     preprocessing.MaxAbsScaler,
@@ -97,6 +99,12 @@ def trace(step: Any, given: dict[int, Source]) -> dict[int, Source]:
             if outputs.stop > outputs.start:
                 found |= {outputs.start + i: source for i, source in trace(part, own).items()}
         return found
+    if isinstance(step, Tabulated):
+        return {
+            i: Source(line.column, scaled=not line.copies, imputed=not np.isnan(line.fill))
+            for i, line in step.lines.items()
+            if line.curve is None and line.slope > 0
+        }
     if isinstance(step, SCALERS):
         return {i: replace(source, scaled=True) for i, source in given.items()}
     if isinstance(step, preprocessing.KBinsDiscretizer) and step.encode == "ordinal":
@@ -145,8 +153,7 @@ class Front(BaseEstimator):  # type: ignore[misc]
             changes[position] = np.resize(values[names == name], max(counts.values()))
         result = changed_rows(self.X, np.zeros(max(counts.values()), dtype=int), changes)
         try:
-            for step in self.steps:
-                result = result if step is None or step == "passthrough" else step.transform(result)
+            result = wrappers.transform(self.steps, result)
         except ValueError as err:
             raise Rejected from err
         result = result.tocsr() if issparse(result) else np.asarray(result)

@@ -3,14 +3,18 @@
 import copy
 import re
 from collections.abc import Sequence
+from dataclasses import dataclass
 from typing import Any
 
 import numpy as np
 import onnx
 from sklearn.calibration import CalibratedClassifierCV
-from sklearn.ensemble import VotingClassifier
+from sklearn.ensemble import StackingClassifier, VotingClassifier, VotingRegressor
+from sklearn.linear_model import LogisticRegression
 from sklearn.pipeline import Pipeline, make_pipeline
 
+from cerberus_host._export.adapters import Mean
+from cerberus_host._export.ensembles import reader_of
 from cerberus_host._export.nodes import LABEL_BIAS, PRODUCER, append_node, sort_nodes, widen_inputs
 from cerberus_host._export.problem import ExportError
 
@@ -20,11 +24,34 @@ MARGIN = 1e-5
 
 
 def split(model: Any) -> tuple[list[Any], Any]:
-    """Return the steps before the final estimator, and that estimator."""
+    """Return the steps before the final estimator, and that estimator.
+
+    The samplers of imbalanced-learn are left out, because they act only in training.
+    """
+    if type(model).__name__ == "FrozenEstimator":
+        return split(model.estimator)
     if not isinstance(model, Pipeline):
         return [], model
     steps, last = split(model[-1])
-    return [*(step for _, step in model.steps[:-1]), *steps], last
+    return [
+        *(step for _, step in model.steps[:-1] if not hasattr(step, "fit_resample")),
+        *steps,
+    ], last
+
+
+def transform(steps: Sequence[Any], X: Any) -> Any:
+    """Apply the steps of a pipeline."""
+    for step in steps:
+        X = X if step is None or step == "passthrough" else step.transform(X)
+    return X
+
+
+@dataclass
+class Fold:
+    """A classifier and its only calibrator."""
+
+    model: Any
+    calibrator: Any
 
 
 def joined(steps: Sequence[Any], last: Any) -> Any:
@@ -34,11 +61,36 @@ def joined(steps: Sequence[Any], last: Any) -> Any:
 
 
 def members(model: Any) -> list[tuple[Any, float]]:
-    """Return the pipelines whose probabilities a model averages, with their weights.
+    """Return the pipelines and folds that a model averages, with weights that add up to 1.
 
     The list is empty for a model that skl2onnx converts as a whole.
     """
-    steps, last = split(model)
+    direct = direct_members(*split(model))
+    total = sum(weight for _, weight in direct)
+    return [
+        (inner, weight / total * share)
+        for member, weight in direct
+        for inner, share in members(member) or [(member, 1)]
+    ]
+
+
+def is_boosted(model: Any) -> bool:
+    """Report whether a model ends in boosted trees or an explainable boosting machine."""
+    return bool(reader_of(split(model)[1]) or hasattr(split(model)[1], "term_scores_"))
+
+
+def direct_members(steps: list[Any], last: Any) -> list[tuple[Any, float]]:
+    """Return the models that an estimator averages, which may be means themselves."""
+    if isinstance(last, Mean):
+        return [(model, 1) for model in last.models]
+    if isinstance(last, StackingClassifier) and any(
+        is_boosted(e) and method == "predict_proba"
+        for e, method in zip(last.estimators_, last.stack_method_, strict=False)
+    ):
+        raise ExportError(
+            "a StackingClassifier cannot be exported, because it applies a second model to the "
+            'probabilities of boosted trees; use a VotingClassifier with voting="soft"'
+        )
     if isinstance(last, VotingClassifier):
         if last.voting != "soft":
             raise ExportError(
@@ -46,17 +98,33 @@ def members(model: Any) -> list[tuple[Any, float]]:
                 'with voting="soft"'
             )
         check_voters(last)
+    if isinstance(last, VotingClassifier | VotingRegressor):
         weights = last._weights_not_none or [1] * len(last.estimators_)
         return [(joined(steps, e), w) for e, w in zip(last.estimators_, weights, strict=True) if w]
-    if not isinstance(last, CalibratedClassifierCV):
-        return []
-    found, nested = [], False
+    return folds(steps, last) if isinstance(last, CalibratedClassifierCV) else []
+
+
+def folds(steps: list[Any], last: Any) -> list[tuple[Any, float]]:
+    """Return the calibrated classifiers, unless skl2onnx can convert them together."""
+    found: list[tuple[Any, float]] = []
+    nested = False
     for calibrated in last.calibrated_classifiers_:
         fold, alone = copy.copy(calibrated), copy.copy(last)
         estimator = fold.estimator
         if type(estimator).__name__ == "FrozenEstimator":
             estimator, nested = estimator.estimator, True
-        inner, fold.estimator = split(estimator)
+        inner, fold.estimator = split(getattr(estimator, "best_estimator_", estimator))
+        boosted = is_boosted(fold.estimator)
+        own = boosted or isinstance(fold.estimator, LogisticRegression | VotingClassifier)
+        if last.method == "temperature" or (own and len(last.classes_) == 2):
+            found.append((Fold(joined([*steps, *inner], fold.estimator), *fold.calibrators), 1))
+            nested = True
+            continue
+        if boosted and not hasattr(fold.estimator, "decision_function"):
+            raise ExportError(
+                f"{type(fold.estimator).__name__} with more than two classes is calibrated after "
+                'its softmax, which cannot be exported; use method="temperature"'
+            )
         alone.calibrated_classifiers_, alone.estimator = [fold], fold.estimator
         found.append((joined([*steps, *inner], alone), 1.0))
         nested |= isinstance(estimator, Pipeline)
@@ -68,7 +136,7 @@ def check_voters(voting: Any) -> None:
     names = [type(split(voter)[1]).__name__ for voter in voting.estimators_]
     forests = [bool(re.search("Forest|Tree", name)) for name in names]
     boosted = [bool(re.search("Boost|^XGB|^LGBM", name)) for name in names]
-    trees = sum(forests) + sum(boosted)
+    trees, weights = sum(forests) + sum(boosted), voting._weights_not_none or ()
     if "GaussianNB" in names:
         raise ExportError(
             "a VotingClassifier with a GaussianNB cannot be exported; leave that voter out, or "
@@ -76,8 +144,8 @@ def check_voters(voting: Any) -> None:
         )
     if 0 < trees < len(names) and not any(name.startswith("Calibrated") for name in names):
         problem = "mixes trees with other models"
-    elif len(voting.classes_) > 2 and any(boosted) and len(names) > 1:
-        problem = "has boosted trees and more than two classes"
+    elif len(voting.classes_) > 2 and any(boosted) and (any(forests) or len(set(weights)) > 1):
+        problem = "has more than two classes, and boosted trees with weights or beside forests"
     else:
         return
     raise ExportError(
@@ -86,8 +154,8 @@ def check_voters(voting: Any) -> None:
     )
 
 
-def average(files: Sequence[Any], weights: Sequence[float], classes: np.ndarray) -> Any:
-    """Return a classifier that averages the probabilities of others with the same inputs."""
+def average(files: Sequence[Any], weights: Sequence[float], classes: Any) -> Any:
+    """Return the mean of files with the same inputs. classes is None for a regression."""
     made = onnx.helper.make_model(onnx.helper.make_graph([], "average", [], []))
     made.ir_version, graph = files[0].ir_version, made.graph
     made.producer_name = PRODUCER if all(f.producer_name == PRODUCER for f in files) else ""
@@ -101,14 +169,19 @@ def average(files: Sequence[Any], weights: Sequence[float], classes: np.ndarray)
         graph.input.extend(v for v in member.input if v.name not in {w.name for w in graph.input})
         graph.node.extend(member.node)
         graph.initializer.extend(member.initializer)
-        shares.append(member.output[1].name)
+        shares.append(member.output[-1].name)
         for opset in file.opset_import:
             versions[opset.domain] = max(opset.version, versions.get(opset.domain, 0))
     del made.opset_import[:]
     made.opset_import.extend(onnx.helper.make_opsetid(*item) for item in versions.items())
-    factors = np.array(weights, np.float32) / sum(weights)
+    factors = np.array(weights, np.float32)
     weighted = [append_node(graph, "Mul", *pair) for pair in zip(shares, factors, strict=True)]
-    set_outputs(graph, append_node(graph, "Sum", *weighted), classes)
+    mean = append_node(graph, "Sum", *weighted)
+    if classes is None:
+        first = files[0].graph.output[0]
+        set_numbers(graph, mean, first.name, first.type.tensor_type.shape.dim[-1].dim_value)
+    else:
+        set_outputs(graph, mean, np.asarray(classes))
     return made
 
 
@@ -152,4 +225,21 @@ def set_outputs(graph: Any, shares: str, classes: np.ndarray, bias: Any = None) 
     label = describe(append_node(graph, "Gather", classes, best), kind, [None])
     del graph.output[:]
     graph.output.extend([label, describe(shares, onnx.TensorProto.FLOAT, [None, len(classes)])])
+    sort_nodes(graph)
+
+
+def both(graph: Any, second: str) -> str:
+    """Return the probabilities of two classes, given that of the second."""
+    first = append_node(graph, "Sub", np.float32(1), second)
+    return append_node(graph, "Concat", first, second, axis=1)
+
+
+def set_numbers(graph: Any, numbers: str, name: str, width: int = 1) -> None:
+    """Output the numbers of a regression, which a Brain calls by the name unless it has targets."""
+    name += " (2)" * any(value.name == name for value in graph.input)
+    graph.node.append(onnx.helper.make_node("Identity", [numbers], [name]))
+    del graph.output[:]
+    graph.output.append(
+        onnx.helper.make_tensor_value_info(name, onnx.TensorProto.FLOAT, [None, width])
+    )
     sort_nodes(graph)

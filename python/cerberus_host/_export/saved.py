@@ -1,0 +1,63 @@
+"""Load the files that XGBoost, LightGBM and CatBoost save."""
+
+import json
+import re
+from pathlib import Path
+from typing import Any
+
+from cerberus_host._export.problem import ExportError, explained, need
+
+
+def load(path: Path) -> Any:
+    """Return the model in a file, whose first bytes show its format."""
+    with explained(f"{path} cannot be loaded", "Save the model again with save_model."):
+        data = path.read_bytes().removeprefix(b"\xef\xbb\xbf").lstrip()
+        if re.match(rb"tree\r?\n", data):
+            return load_lightgbm(data.decode())
+        if re.match(rb'(?s)\{(\s*"|.{1,9})learner', data):
+            return load_xgboost(data)
+        if re.match(rb'CBM1|\{\s*"(ctr_data|features_info)"', data):
+            return load_catboost(path, "cbm" if data.startswith(b"CBM1") else "json")
+    if data.startswith(b"\x80"):
+        cause = "a Python pickle, which can run code; if you trust it, load it and pass the model"
+    elif b"<PMML" in data[:4096]:
+        cause = "a PMML file; pass the trained model from which it was made"
+    elif data.startswith(b"\x08"):
+        cause = "an ONNX file; run: cerberus brain import FILE --data ROWS.csv"
+    else:
+        cause = (
+            "not a file from save_model of XGBoost (JSON or UBJSON), LightGBM or CatBoost; "
+            "decompress it if necessary, or load the model and pass that"
+        )
+    raise ExportError(f"{path} is {cause}")
+
+
+def load_lightgbm(text: str) -> Any:
+    """Return a Booster. LightGBM aborts the process if the stated sizes of its trees are wrong."""
+    if "\nend of trees" not in text:
+        raise ValueError("the file is truncated")
+    text = re.sub(r"(?m)^tree_sizes=.*\n", "", text.replace("\r\n", "\n"))
+    return need("lightgbm").Booster(model_str=text)
+
+
+def load_xgboost(data: bytes) -> Any:
+    """Return a Booster. One that an estimator has saved predicts with its best round."""
+    booster = need("xgboost").Booster(model_file=bytearray(data))
+    best = booster.attr("scikit_learn") and booster.attr("best_iteration")
+    return booster[: int(best) + 1] if best else booster
+
+
+def load_catboost(path: Path, kind: str) -> Any:
+    """Return a classifier or a regressor, whose predictions are not raw scores."""
+    catboost = need("catboost")
+    model = catboost.CatBoost().load_model(str(path), format=kind)
+    classifies = catboost_loss(model).startswith(("Logloss", "CrossEntropy", "MultiClass"))
+    estimator = catboost.CatBoostClassifier if classifies else catboost.CatBoostRegressor
+    return estimator(loss_function=catboost_loss(model)).load_model(str(path), format=kind)
+
+
+def catboost_loss(model: Any) -> str:
+    """Return the name of a model's loss function. A sum of models has no other settings."""
+    stored = dict(model.get_metadata())
+    loss = json.loads(stored.get("params", "{}")).get("loss_function")
+    return str((loss or json.loads(stored.get("loss_function", "{}"))).get("type", "RMSE"))
