@@ -78,7 +78,7 @@ func (b *Brain) CanExplain() error {
 		return b.unlessSealed("its reasons come with each answer, in Result.Reasons")
 	case b.Sealed():
 		return b.unlessSealed("it gives no explanations, because they would help to copy its model; " +
-			"its author can offer a version with reasons")
+			"the author of trees or of a scorecard can offer a version with reasons")
 	case m.IsLanguage():
 		return b.unexplained("it is a language model")
 	case len(m.Answer.Labels) == 0 && len(m.Answer.Numbers) == 0:

@@ -34,6 +34,9 @@ func effectBar(effect, largest float64) string {
 
 // printGroups prints the reasons of a sealed Brain.
 func (g *globals) printGroups(e *client.Explanation, subject string) error {
+	if e.Scale == "score" {
+		subject = fmt.Sprintf("the raw score (before its conversion to %q)", plain(e.Target))
+	}
 	t := newTable("REASON", "EFFECT", "")
 	for _, r := range e.Reasons {
 		t.row(plain(r.Input), gateway.EffectText(r.Effect, "+"), effectBar(r.Effect, e.Reasons[0].Effect))

@@ -332,7 +332,7 @@ class LendingTest(unittest.TestCase):
         model = Light().fit(X[["age", "over"]], BAD)
         options = {"formulas": {"over": "debt > income"}, "reasons": {"Load": ["debt", "income"]}}
         module = self.export(model, X, **options)
-        self.assertIn('for "1": age, Load.', self.printed)
+        self.assertIn('for "1": age; Load.', self.printed)
         self.assertIn(
             "debt is missing", brains.ask_clear(module, NUMBERS[:1].assign(debt=np.nan))[0]
         )

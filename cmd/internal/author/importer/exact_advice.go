@@ -92,7 +92,8 @@ func (f *exactForest) longKeys() (phrase string, share float64) {
 func (f *exactForest) fewerLeaves() string {
 	trees := min(len(f.Trees)-1, fastLeaves/16)
 	return fmt.Sprintf("train at most %d trees with max_leaf_nodes=%d (max_leaves in XGBoost, num_leaves "+
-		"in LightGBM, depth=%d in CatBoost), or raise min_samples_leaf", trees, fastLeaves/trees,
+		"in LightGBM, depth=%d in CatBoost), or raise min_samples_leaf; in a boosting machine, lower "+
+		"interactions or max_interaction_bins", trees, fastLeaves/trees,
 		shiftFor(float64(fastLeaves/trees+1))-1)
 }
 

@@ -99,7 +99,7 @@ func TestRefusedOptions(t *testing.T) {
 	t.Parallel()
 	for want, change := range map[string]func(*importer.Options){
 		"add --sealed":           func(o *importer.Options) { o.Sealed = false },
-		"use no grid":            func(o *importer.Options) { o.Grid = 64 },
+		"omit --grid":            func(o *importer.Options) { o.Grid = 64 },
 		"high or low":            func(o *importer.Options) { o.Adverse = "bad" },
 		"no column of the model": func(o *importer.Options) { o.Reasons[0].Columns[0] = "c9" },
 		"is repeated":            func(o *importer.Options) { o.Reasons = slices.Repeat(o.Reasons, 2) },

@@ -136,7 +136,8 @@ func (j *judge) warnOfBias() {
 			max(chance, share*math.Abs(want)) {
 			j.warnings = append(j.warnings, fmt.Sprintf("the model's mean prediction of %s is %.3g, but the "+
 				"mean target is %.3g; if it was trained with a base_margin or init_score, name that column "+
-				"with offset= in Python's export", j.numbers[c], have, want))
+				"with offset= in Python's export, and take the logarithm of an exposure",
+				j.numbers[c], have, want))
 		}
 	}
 }

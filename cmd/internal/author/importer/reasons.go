@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
@@ -46,11 +47,13 @@ func (v *view) checkReasons(o Options) error {
 	case !o.Sealed:
 		return Problem{"a public Brain needs no --reason, because clients explain it themselves",
 			"add --sealed"}
-	case o.wantsGrid() || len(forests(v.model, v.ending.scores)) == 0:
+	case len(forests(v.model, v.ending.scores)) == 0:
 		return Problem{
-			"only exact trees and scorecards give reasons",
-			"omit --reason, or bin all numbers before a linear model, or train trees and use no grid",
+			"only trees and scorecards give reasons",
+			"omit --reason, or train trees, or bin all numbers before a linear model",
 		}
+	case o.wantsGrid():
+		return Problem{"only exact trees give reasons", "omit --grid, --edges and --params"}
 	}
 	return nil
 }
@@ -127,12 +130,19 @@ func (c *client) reasonNames(reasons []Reason) (map[string]string, error) {
 	names := make(map[string]string)
 	for _, reason := range reasons {
 		for _, name := range reason.Columns {
-			if c.columnNamed(name) < 0 || names[name] != "" || !abi.ValidLabel(reason.Name) {
+			switch {
+			case !abi.ValidLabel(reason.Name):
 				return nil, Problem{
-					fmt.Sprintf("the reason %.80q has %.80q, which is repeated or no column of the model",
-						reason.Name, name),
-					"give each reason a printable name, and each column at most one reason",
+					fmt.Sprintf("the reason %.80q cannot be displayed safely", reason.Name),
+					"give it a name of at most 256 bytes without invisible characters",
 				}
+			case c.columnNamed(name) < 0:
+				return nil, Problem{
+					fmt.Sprintf("%.80q in the reason %q is no column of the model", name, reason.Name),
+					"spell it as the rows do",
+				}
+			case names[name] != "":
+				return nil, Problem{fmt.Sprintf("%q is repeated in the reasons", name), "give it one reason"}
 			}
 			names[name] = reason.Name
 		}
@@ -259,8 +269,8 @@ func (r *Reasons) text(line func(label, format string, args ...any)) {
 		target = "low " + target
 	}
 	line("reasons", "for %s: %s. In the %d most adverse held-out rows, TreeSHAP's first reason comes "+
-		"first in %s, and first or second in %s", target, list(r.Groups), r.Rows, percent(r.First),
-		percent(r.FirstTwo))
+		"first in %s, and first or second in %s", target, strings.Join(r.Groups, "; "), r.Rows,
+		percent(r.First), percent(r.FirstTwo))
 	line("", "every answer has them, so an honest buyer imitates the model with about %.2g times "+
 		"fewer answers; to charge for them, publish this Brain beside one without reasons", r.Speedup)
 }

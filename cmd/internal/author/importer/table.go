@@ -257,8 +257,8 @@ func (t *table) notes() (notes []string) {
 		}
 	}
 	if texts := t.client.inexactFormulas(); texts != nil {
-		notes = append(notes, "the rows differ in their last digits from "+list(texts)+", so a number "+
-			"on a threshold can take another branch")
+		notes = append(notes, "the rows differ in their last digits from "+list(texts)+", which matters "+
+			"only for a number on a threshold of trees or bins")
 	}
 	return append(notes, t.client.frontNotes()...)
 }

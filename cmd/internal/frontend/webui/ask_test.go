@@ -215,3 +215,15 @@ func TestQuestionLife(t *testing.T) {
 		}
 	}
 }
+
+func TestBarsOfSealedReasons(t *testing.T) {
+	view := whyView{
+		Explanation: &client.Explanation{Grouped: true, Scale: "number"}, Subject: "points",
+		Bars: []reasonView{{client.Reason{Input: "<Debt>", Effect: -12}, 100}},
+	}
+	page, err := newVisitor(t).server.render("en", "why", view)
+	if err != nil || !strings.Contains(string(page), "<span>&lt;Debt&gt;</span>") {
+		t.Fatalf("got %s, %v", page, err)
+	}
+	wantText(t, string(page), "came with the encrypted answer", "!not given")
+}
