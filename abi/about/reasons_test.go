@@ -12,12 +12,22 @@ func TestReasons(t *testing.T) {
 	const stored = `{"about":1,"languages":{"en":{"title":"Risk"}},` +
 		`"reasons":{"target":"points","low":true,"scale":"number","groups":["Debt"],"gain":96}}`
 	m := &abi.Manifest{
-		Params: abi.ParamsForest, Outputs: []abi.Output{{Name: "a"}, {Name: "b"},
-			{Name: "reason1", Length: 1}},
+		Params: abi.ParamsForest, Outputs: []abi.Output{
+			{Name: "a"},
+			{Name: "b"},
+			{Name: "reason1", Length: 1},
+		},
 	}
 	for _, edit := range [][2]string{
-		{}, {`"Debt"`, ``}, {`"Debt"`, `"A","B"`}, {`"Debt"`, `"A","B","C","D"`}, {`Debt`, `\u001b[2J`},
-		{`96`, `-96`}, {`96`, `1e308`}, {`number`, `\u0007`}, {`points`, `\n`},
+		{},
+		{`"Debt"`, ``},
+		{`"Debt"`, `"A","B"`},
+		{`"Debt"`, `"A","B","C","D"`},
+		{`Debt`, `\u001b[2J`},
+		{`96`, `-96`},
+		{`96`, `1e308`},
+		{`number`, `\u0007`},
+		{`points`, `\n`},
 	} {
 		text, want := []byte(strings.Replace(stored, edit[0], edit[1], 1)), edit[0] == ""
 		s, err := about.Parse(text)

@@ -32,7 +32,7 @@ func (g *globals) printAnswer(a *gateway.Answer) error {
 	}
 	text, precision := answerText(brain, r, name), precisionLine(words, r)
 	if r.Reasons != nil {
-		text += "  reasons: " + mainReasons(r.Reasons)
+		text += mainReasons(r)
 	}
 	if !g.terminal() {
 		return errors.Join(g.printResult(r, text, precision), g.noticeLimits(brain, r))

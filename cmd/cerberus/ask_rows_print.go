@@ -125,7 +125,7 @@ func (g *globals) printRow(brain *client.Brain, a csvask.Answer) error {
 	}
 	text, checked := answerText(brain, a.Result, name), a.Attestation.String()
 	if a.Reasons != nil {
-		text += "  reasons: " + mainReasons(a.Reasons)
+		text += mainReasons(a.Result)
 	}
 	if note := labelWarning(a.Precision); note != "" {
 		if brain.Sealed() {

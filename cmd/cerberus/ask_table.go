@@ -69,7 +69,7 @@ func (g *globals) askTable(
 	}
 	one := t.selection.Count == 1 && f.controls == nil
 	switch {
-	case one && (f.why && f.out == "" && f.sheet == "" || f.row != "" && f.out == "" && (f.sheet == "" || f.detach)):
+	case one && (f.why || f.row != "") && f.out == "" && (f.sheet == "" || f.detach):
 		row, err := t.rowAt(0)
 		if err = cmp.Or(err, row.Err); err != nil {
 			return usageError{err}

@@ -20,7 +20,14 @@ func (f *askFlags) checkWhy(b *client.Brain) error {
 	return gateway.CanExplain(b)
 }
 
-func mainReasons(e *client.Explanation) string { return cmp.Or(strings.Join(e.Main, "; "), "none") }
+// mainReasons lists the main reasons with their target, which need not be the answer's label.
+func mainReasons(r *client.Result) string {
+	heading := "adverse reasons"
+	if r.Answer.Label != "" {
+		heading = fmt.Sprintf("reasons for %q", r.Reasons.Target)
+	}
+	return "  " + heading + ": " + cmp.Or(strings.Join(r.Reasons.Main, "; "), "none")
+}
 
 // effectBar draws an effect in proportion to the largest.
 func effectBar(effect, largest float64) string {

@@ -120,7 +120,7 @@ func newDescription(m *abi.Manifest, words, english about.Words) *Description {
 		Version: m.Version, PublicFields: []string{}, Columns: jsonList(rows.Fields(m)),
 		Classes: jsonList(m.Answer.Labels), Numbers: jsonList(m.Answer.Numbers),
 		Calibrated: words.Calibrated, Variants: variants(m), Bootstraps: m.Bootstraps(),
-		Schema:  requestSchema(m, words), Example: exampleRequest(m, english),
+		Schema: requestSchema(m, words), Example: exampleRequest(m, english),
 	}
 	for _, f := range m.PublicFields() {
 		d.PublicFields = append(d.PublicFields, f.Name)

@@ -2,7 +2,6 @@ package attribution
 
 import (
 	"context"
-	"math/rand/v2"
 	"slices"
 
 	"github.com/cerberus-host/cerberus/internal/learn"
@@ -119,13 +118,14 @@ func (t Tree) correct(groups []int, leaves []int32, residuals [][]float64) {
 // extend returns n rows: the given ones, and then copies in which a third of the columns come from
 // other rows.
 func (f *Forest) extend(rows [][]float64, n int) [][]float64 {
-	random := rand.New(learn.NewRandom(1)) //nolint:gosec // The result must be repeatable.
+	random := learn.NewRandom(1)
+	below := func(n int) int { return int(random.Float64() * float64(n)) }
 	out, from := slices.Clone(rows[:min(n, len(rows))]), make([]int, len(f.GroupOf))
 	for len(out) < n {
-		base, row := random.IntN(len(rows)), make([]float64, len(f.Columns))
+		base, row := below(len(rows)), make([]float64, len(f.Columns))
 		for c := range from {
-			if from[c] = base; random.IntN(3) == 0 {
-				from[c] = random.IntN(len(rows))
+			if from[c] = base; below(3) == 0 {
+				from[c] = below(len(rows))
 			}
 		}
 		for i, c := range f.Columns {

@@ -110,7 +110,8 @@ func (p *formulaParser) parse(e ast.Expr) *formula {
 	case *ast.UnaryExpr:
 		if e.Op == token.NOT {
 			return p.not(p.parse(e.X))
-		} else if e.Op == token.SUB {
+		}
+		if e.Op == token.SUB {
 			return p.apply(recipe.OpSub, p.constant(0), p.parse(e.X))
 		}
 	case *ast.BinaryExpr:

@@ -17,7 +17,7 @@ func OtherFormat(path string) error {
 	)
 	var head []byte
 	if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() {
-		if file, err := os.Open(path); err == nil { //nolint:gosec // The user names the file.
+		if file, err := os.Open(path); err == nil {
 			head, _ = io.ReadAll(io.LimitReader(file, 4096)) // The import reports unreadable files.
 			_ = file.Close()
 		}

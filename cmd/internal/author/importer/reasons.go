@@ -45,8 +45,10 @@ func (v *view) checkReasons(o Options) error {
 		return Problem{"--adverse applies only to reasons", "omit it"}
 	case o.Reasons == nil:
 	case !o.Sealed:
-		return Problem{"a public Brain needs no --reason, because clients explain it themselves",
-			"add --sealed"}
+		return Problem{
+			"a public Brain needs no --reason, because clients explain it themselves",
+			"add --sealed",
+		}
 	case len(forests(v.model, v.ending.scores)) == 0:
 		return Problem{
 			"only trees and scorecards give reasons",
@@ -221,8 +223,10 @@ func (s *search) adverseScore(r *Reasons, scores grid) ([]float64, error) {
 	case adverse == "" && len(j.labels) == 2 && slices.Contains([]string{"0", "False"}, j.labels[0]):
 		target, r.Target = 1, j.labels[1]
 	case adverse == "" || target < 0:
-		return nil, Problem{"reasons need the label of a refusal",
-			"set --adverse to one of " + list(j.labels)}
+		return nil, Problem{
+			"reasons need the label of a refusal",
+			"set --adverse to one of " + list(j.labels),
+		}
 	default:
 		r.Target = j.labels[target]
 	}
