@@ -261,8 +261,13 @@ def make_lending_case(seed):
         if classes == 2 and random.random() < 0.3:
             arguments["points"], numbers = cerberus.Points(), partial(points_of, numbers)
     if trees and random.random() < 0.25:
-        arguments["reasons"] = {"Numbers": data.numbers, "Categories": data.categories}
+        arguments["reasons"] = {
+            "Numbers": [*data.numbers, *arguments.get("formulas", ())],
+            "Categories": data.categories,
+        }
         arguments["adverse"] = 1 if classes else None
     case = Case(Reference(numbers, engineer), data, y, plain=False, trees=trees)
     case.arguments, case.exported = arguments, exported
+    if not trees and classes == 3 and step != "plain":
+        case.refusal = "one classifier instead of an ensemble"
     return f"{core.__name__}, {step}", case

@@ -138,9 +138,10 @@ class DifferentialTest(unittest.TestCase):
                 train(case)
                 import_case(case, f"seed{seed}", directory, plain=False)
                 return
-            # Polynomials may miss the default limits, but must then meet the advised ones.
+            # Polynomials may miss the default limits, and so may sealed scores near a tie or a step
+            # of an isotonic curve. They must then meet the advised ones.
             advice = re.search(r"accept that with (.*)", str(err))
-            if case.exact or not advice:
+            if (case.exact and not case.arguments) or not advice:
                 self.fail(f"{kind} was refused: {err}")
             self.counts["imported only with the advised limits"] += 1
             module = import_case(case, f"seed{seed}", directory, plain, advice[1].split())
@@ -256,6 +257,8 @@ def check_unusual(case, report, what, row, answer):
     if isinstance(answer, str):
         return [] if what.startswith("far") else [f"{what}: refused: {answer}"]
     limits = {number["name"]: number["limit"] for number in report["same"].get("numbers", [])}
+    if not case.trees:  # The error of a sealed linear model grows with a row's distance.
+        limits = {name: max(limit, 1e-4 * abs(answer[name])) for name, limit in limits.items()}
     return [f"{what}: {d}" for d in Comparison(case, report, row, [answer]).disagreements(limits)]
 
 

@@ -320,6 +320,12 @@ class LendingTest(unittest.TestCase):
         X.loc[(X.index >= 300) & (X.age < 12), "job"] = None
         self.check(before(preprocessing.TargetEncoder(), Light()).fit(X, BAD), X)
 
+        # WOEEncoder encodes a category of one row as unknown, and clients would ignore its case.
+        X = FULL[TEXTS].assign(job=FULL.job.mask(FULL.index == 300, "FIXED"))
+        self.check(
+            make_pipeline(category_encoders.WOEEncoder(), LogisticRegression()).fit(X, BAD), X
+        )
+
         def special(X, code=27.25):
             return (X > 20) & (code != X)
 

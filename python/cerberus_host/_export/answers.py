@@ -14,6 +14,7 @@ import numpy as np
 from cerberus_host._export.exporters import as_tensor, evaluating
 from cerberus_host._export.libraries import has_probabilities, is_regressor, last_step, library_of
 from cerberus_host._export.nodes import (
+    IMPRECISE,
     LABEL_BIAS,
     append_node,
     attribute,
@@ -136,7 +137,7 @@ def check(want: Answers, table: Table, path: Path, exporter: str) -> Table:
         file = File(path, table)
         got = file.answers()
         wrong = file.wrong(want, table, want.scale(), 1, file.direct_features())
-        wrong &= not file.isotonic
+        wrong &= not file.unchecked
     if wrong.any():
         row = int(wrong.argmax())
         raise MismatchError(
@@ -186,7 +187,8 @@ class File:
         constants = {t.name: t for t in model.graph.initializer}
         # skl2onnx takes the nearest point of an isotonic calibration. The importer interpolates as
         # scikit-learn does, so only the import can compare such a file with the model.
-        self.isotonic = any("calibrator_x" in name for name in constants)
+        self.unchecked = any("calibrator_x" in name for name in constants)
+        self.unchecked |= model.graph.doc_string == IMPRECISE
         bias = constants.get(LABEL_BIAS)
         self.bias = 0 if bias is None else need("onnx").numpy_helper.to_array(bias)
         for i, node in enumerate(tree_nodes(model.graph) if shift else []):
@@ -220,7 +222,7 @@ class File:
             return want.differ(got)
         near = slack * NEAR * np.maximum(scale, 0 if want.numbers is None else np.abs(want.numbers))
         wrong = want.differ(got, near, self.bias)
-        if wrong.any() and not self.isotonic:
+        if wrong.any() and not self.unchecked:
             wrong &= want.differ(got, near + self.rounding(table, got), self.bias)
         if wrong.any() and want.numbers is None and got.numbers is not None:
             wrong &= ~tied(got.numbers, slack * (1 if want.distances is None else DISTANCE_SLACK))

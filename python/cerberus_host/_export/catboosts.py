@@ -13,7 +13,7 @@ from cerberus_host._export.libraries import is_regressor
 from cerberus_host._export.problem import ExportError, need
 from cerberus_host._export.rows import cells, changed_rows
 from cerberus_host._export.saved import catboost_loss
-from cerberus_host._export.table import COMMON
+from cerberus_host._export.table import COMMON, likeness
 
 # The key of a category's statistics is its hash times the square of this number, in 64 bits.
 MULTIPLIER = 0x4906BA494954CB65
@@ -69,7 +69,8 @@ def find_categories(model: Any, X: Any) -> dict[int, list[Any]]:
                 "categories of training, or add a row for each"
             )
         counts = Counter(cells(X, at) if at in single else ())
-        known[at] = [name for name in own if counts[name] >= COMMON or keys[name] in trained]
+        kept = {likeness(name) for name in own if counts[name] >= COMMON or keys[name] in trained}
+        known[at] = [name for name in own if likeness(name) in kept]
     model.category_tests_ = [
         (at, [test.get(keys[name], test[None]) for name in known[at]], test[None])
         for at, test in tests

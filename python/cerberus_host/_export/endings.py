@@ -12,7 +12,7 @@ from scipy.special import expit
 
 from cerberus_host._export import wrappers
 from cerberus_host._export.adapters import WithPoints
-from cerberus_host._export.nodes import append_node, set_attribute
+from cerberus_host._export.nodes import IMPRECISE, append_node, set_attribute
 from cerberus_host._export.problem import ExportError
 
 
@@ -82,6 +82,7 @@ def to_points(graph: Any, model: WithPoints) -> None:
     if odds := logits(graph, 2):
         factor *= -1 if model.adverse else 1
     else:  # The logarithm of the odds needs a probability that is neither 0 nor 1.
+        graph.doc_string = IMPRECISE
         limits = np.clip(expit((model.offset - np.array(ends[::-1])) / factor), 1e-30, 1 - 1e-7)
         steps = ("Clip", *limits), ("Reciprocal",), ("Sub", 1), ("Log",)
         odds = apply(graph, column(graph, graph.output[1].name, model.adverse), *steps)

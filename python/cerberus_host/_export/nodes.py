@@ -12,6 +12,9 @@ from cerberus_host._export.problem import need
 # The constant that a classifier with a threshold adds to its probabilities to choose the label.
 LABEL_BIAS = "label/bias"
 
+# The description of a graph whose last steps lose too many digits in onnxruntime.
+IMPRECISE = "odds from probabilities"
+
 # The producer of a file whose trees round their features only if the trained model does. The import
 # warns of 32-bit thresholds in all other files.
 PRODUCER = "cerberus_host"

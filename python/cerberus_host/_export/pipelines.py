@@ -64,6 +64,7 @@ def convert(
             wrappers.set_numbers(made.graph, made.graph.output[0].name, "mean")
     elif isinstance(model, adapters.WithPoints):
         made = with_operators(inner(model.model))
+        probes.check_part(model.model, X, table, made)  # The whole file may be too imprecise.
         endings.to_points(made.graph, model)
     elif isinstance(model, wrappers.Fold):
         made = with_operators(inner(model.model))

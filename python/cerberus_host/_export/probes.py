@@ -48,7 +48,7 @@ Change = tuple[int, list[Any]]
 
 def check(model: Any, X: Any, table: Table, file: answers.File, exporter: str) -> None:
     """Raise ExportError if the model and the file both answer a probe, but differently."""
-    if file.isotonic:
+    if file.unchecked:
         return
     prober = Prober(model, X, table, file, exporter)
     with warnings.catch_warnings(), np.errstate(all="ignore"):

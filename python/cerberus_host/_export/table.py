@@ -2,6 +2,7 @@
 
 import datetime
 import json
+import unicodedata
 from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
 from decimal import Decimal
@@ -19,6 +20,10 @@ from cerberus_host._tables import is_missing
 
 # A category that is encoded like an unknown one is published only if it has so many held-out rows.
 COMMON = 5
+
+# The words that clients read as Booleans.
+TRUE = "true wahr vrai verdadero verdadeiro vero waar истина"
+FALSE = "false falsch faux falso onwaar ложь"
 
 
 @dataclass(frozen=True)
@@ -156,6 +161,19 @@ def read_objects(column: np.ndarray) -> np.ndarray:
 def text_of(value: Any) -> str:
     """Return a category as a string. A missing category is the empty string."""
     return "" if is_missing(value) else str(value)
+
+
+def likeness(value: Any) -> str:
+    """Return a text that is equal for the categories that a client may take for each other.
+
+    A client reads an unlisted "true" as a listed "1", so such a pair must be listed together.
+    """
+    text = "".join(unicodedata.normalize("NFKC", str(value)).casefold().split())
+    text = "1" if text in TRUE.split() else "0" if text in FALSE.split() else text
+    try:
+        return f"{float(text.replace(',', '.')):.6g}"
+    except ValueError:
+        return text
 
 
 def gaps_of(X: Any, table: Table) -> set[str]:

@@ -22,7 +22,7 @@ from sklearn.base import BaseEstimator
 from cerberus_host._export import wrappers
 from cerberus_host._export.problem import ExportError
 from cerberus_host._export.rows import cells, changed_rows
-from cerberus_host._export.table import COMMON, is_text, read_table, text_of
+from cerberus_host._export.table import COMMON, is_text, likeness, read_table, text_of
 
 # A function with more edges is no step function.
 EDGES_MAX = 20_000
@@ -213,13 +213,9 @@ class Tabulated(BaseEstimator):  # type: ignore[misc]
         found = self.accepted(position, list(dict.fromkeys([*stored, *given])))
         listed = set(map(str, stored))
         counts = dict(zip(*np.unique(texts, return_counts=True), strict=True))
-        found = {
-            key: row
-            for key, row in found.items()
-            if not unknown
-            or differ(row, unknown[0]).any()
-            or (key in listed and counts.get(key, 0) >= COMMON)
-        }
+        distinct = {k for k, row in found.items() if not unknown or differ(row, unknown[0]).any()}
+        kept = set(map(likeness, distinct | {k for k in listed if counts.get(k, 0) >= COMMON}))
+        found = {k: found[k] for k in (listed & set(found)) | distinct if likeness(k) in kept}
         self._tried[position] = [*given, *(v for v in stored if str(v) in found)] or [None]
         found |= self.gap(position, unknown[:1])
         axis = Axis(name, sorted(found), strict=not unknown)
