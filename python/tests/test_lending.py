@@ -329,7 +329,7 @@ class LendingTest(unittest.TestCase):
         def special(X, code=27.25):
             return (X > 20) & (code != X)
 
-        X = NUMBERS.assign(debt=NUMBERS.debt.mask((X.index >= 300) & (X.age < 12), 27.25))
+        X = NUMBERS.assign(debt=NUMBERS.debt.mask((X.index >= 300) & (FULL.age < 12), 27.25))
         self.check(make_pipeline(Custom(lambda X: special(X)), LogisticRegression()).fit(X, BAD), X)
         rare = Custom(lambda X: X.assign(both=(X.debt > 200) & (X.age > 200)))
         self.refused("combines 'debt' and 'age'", make_pipeline(rare, Light()).fit(X, BAD), X)
