@@ -26,7 +26,7 @@ func TestCheckValues(t *testing.T) {
 		{"let stage", "let max", "an operator"},
 		{"let stage", "let inf", "is a number"},
 		{`"" "stage"`, `"" "stages"`, "missing line: let stages"},
-		{`read dose features "dose"`, `read dose "" "age"`, `has no field ""`},
+		{`read dose features "dose"`, `read dose "" "dose"`, "missing line: let dose"},
 		{`"dose" "1"`, `"dose" "NaN"`, "must be a finite number"},
 		{"default town", "default plan", "the field is never missing"},
 		{"known plan", "known town", "already has a line known or other"},
