@@ -326,6 +326,10 @@ class LendingTest(unittest.TestCase):
             make_pipeline(category_encoders.WOEEncoder(), LogisticRegression()).fit(X, BAD), X
         )
 
+        pooling = {"min_frequency": 5, "handle_unknown": "infrequent_if_exist"}
+        model = make_pipeline(preprocessing.OneHotEncoder(**pooling), LogisticRegression())
+        self.check(model.fit(X, BAD), X, exact=False)
+
         def special(X, code=27.25):
             return (X > 20) & (code != X)
 

@@ -101,6 +101,7 @@ def export(
     need("numpy")
     from cerberus_host._export import answers, exporters, table
 
+    sealed = sealed or not {"--sealed", "--sealed=true"}.isdisjoint(options)
     given, settings = X, {"offset": offset, "missing": missing, "formulas": formulas}
     model, X = exporters.adapted(model, X, settings | {"points": points, "adverse": adverse})
     if points:

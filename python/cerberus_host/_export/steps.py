@@ -8,7 +8,7 @@ from skl2onnx.common.data_types import FloatTensorType, StringTensorType
 
 from cerberus_host._export.builder import FLOAT, INT64, Builder
 from cerberus_host._export.nodes import at_most
-from cerberus_host._export.table import text_of
+from cerberus_host._export.table import likeness, text_of
 
 # Element-wise ONNX operators, each with its constant second operand or None.
 Operators = list[tuple[str, Any]]
@@ -78,6 +78,9 @@ def convert_one_hot(scope: Any, operator: Any, container: Any) -> None:
             if group == kept[0]:  # It lists the known categories, and clients refuse infinity.
                 listed = groups != unknown  # Pooled names can identify rows of training.
                 listed[0] |= not listed.any()
+                if name == "keys_strings":
+                    alike = set(map(likeness, keys[listed]))
+                    listed = np.array([likeness(key) in alike for key in keys])
                 default = np.inf if encoder.handle_unknown == "error" else default
             table = {name: keys[listed].tolist(), "default_float": default}
             values = (groups[listed] == group).astype(float).tolist()

@@ -145,8 +145,6 @@ func (a *algebra) apply(op recipe.Operator, x ...*formula) *formula {
 		return f
 	}
 	switch {
-	case op == recipe.OpAdd && x[1].is(1) && x[0].op == recipe.OpMul && x[0].operands[1].is(0):
-		return x[1] // skl2onnx makes a column of ones from any input.
 	case op == recipe.OpIf && x[0].is(0):
 		return x[2]
 	case op == recipe.OpIf && x[0].kind == formulaConstant,

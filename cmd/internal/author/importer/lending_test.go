@@ -48,6 +48,12 @@ func TestFormulas(t *testing.T) {
 	if !m.Sealed.Exact || !slices.Contains(m.Sealed.Public, "the formula "+o.Formulas[0]) {
 		t.Error(m.Text())
 	}
+	o.Formulas = []string{"c2 = where(c1 > 9, c0*0 + 1, c0 / c1)"}
+	got, err := importTrees(t, o).Ask(`{"features":{"c1":10}}`)
+	missing, one := predict(trees, []float64{math.NaN(), 10, math.NaN()}), []float64{math.NaN(), 10, 1}
+	if err != nil || math.Abs(got.Numbers[0].Value-missing[0]) > 1e-4 {
+		t.Errorf("a missing operand: got %v, %v, want %v, not %v", got, err, missing, predict(trees, one))
+	}
 	o.Formulas = []string{"c2=c0 * (1 / c1)"}
 	if m := importTrees(t, o); m.Sealed.Exact || !strings.Contains(m.Text(), "their last digits") {
 		t.Error(m.Text())
