@@ -126,11 +126,13 @@ class LendingTest(unittest.TestCase):
         """The command names each format, and its advice works."""
         stopped = Extreme(early_stopping_rounds=2, learning_rate=3)
         stopped.fit(NUMBERS[900:], BAD[900:], eval_set=[(NUMBERS[:900], BAD[:900])], verbose=False)
+        focal = Cat(loss_function="Focal:focal_alpha=0.4;focal_gamma=2")
         for name, library, model, X in [
             ("m.txt", "LightGBM", Light().fit(NATIVE, BAD), NATIVE),
             ("m.json", "XGBoost", stopped, NUMBERS),
             ("m.ubj", "XGBoost", Extreme(enable_categorical=True).fit(NATIVE, BAD), NATIVE),
             ("m.cbm", "CatBoost", Cat(cat_features=TEXTS).fit(FULL, BAD), FULL),
+            ("focal.cbm", "CatBoost", focal.fit(NUMBERS, BAD), NUMBERS),
         ]:
             with self.subTest(name):
                 path = self.out / name
@@ -329,6 +331,18 @@ class LendingTest(unittest.TestCase):
         pooling = {"min_frequency": 5, "handle_unknown": "infrequent_if_exist"}
         model = make_pipeline(preprocessing.OneHotEncoder(**pooling), LogisticRegression())
         self.check(model.fit(X, BAD), X, exact=False)
+
+        # A module that listed only the special category would reveal it.
+        flag = before(Custom(lambda X: X.isin(["parents"])), Light(), ["home"])
+        X = FULL.drop(columns="job")
+        self.assertIn(
+            b'rent"', self.check(flag.fit(X, BAD), X).read_bytes().partition(b"parents")[2]
+        )
+
+        X = NUMBERS.assign(ratio=NUMBERS.debt / NUMBERS.income)
+        model = make_pipeline(SimpleImputer(missing_values=-999), Light()).fit(X, BAD)
+        module = self.check(model, X, formulas={"ratio": "debt / income"})
+        self.assertIsInstance(brains.ask_clear(module, NUMBERS[:1].assign(debt=np.nan))[0], str)
 
         def special(X, code=27.25):
             return (X > 20) & (code != X)

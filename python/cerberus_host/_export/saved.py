@@ -51,7 +51,8 @@ def load_catboost(path: Path, kind: str) -> Any:
     """Return a classifier or a regressor, whose predictions are not raw scores."""
     catboost = need("catboost")
     model = catboost.CatBoost().load_model(str(path), format=kind)
-    classifies = catboost_loss(model).startswith(("Logloss", "CrossEntropy", "MultiClass"))
+    loss = catboost_loss(model).removeprefix("Multi")
+    classifies = loss.startswith(("Logloss", "CrossEntropy", "Class", "Focal"))
     estimator = catboost.CatBoostClassifier if classifies else catboost.CatBoostRegressor
     return estimator(loss_function=catboost_loss(model)).load_model(str(path), format=kind)
 

@@ -214,13 +214,13 @@ class Tabulated(BaseEstimator):  # type: ignore[misc]
         listed = set(map(str, stored))
         counts = dict(zip(*np.unique(texts, return_counts=True), strict=True))
         distinct = {k for k, row in found.items() if not unknown or differ(row, unknown[0]).any()}
-        kept = set(map(likeness, distinct | {k for k in listed if counts.get(k, 0) >= COMMON}))
-        found = {k: found[k] for k in (listed & set(found)) | distinct if likeness(k) in kept}
+        kept = set(map(likeness, distinct | {k for k in counts if counts[k] >= COMMON}))
+        found = {k: row for k, row in found.items() if likeness(k) in kept}
         self._tried[position] = [*given, *(v for v in stored if str(v) in found)] or [None]
         found |= self.gap(position, unknown[:1])
         axis = Axis(name, sorted(found), strict=not unknown)
         own = self.add(axis, np.array([(unknown or [self.base_])[0], *map(found.get, axis.keys)]))
-        if own.any() and set(found) - listed - {""}:
+        if own.any() and distinct - listed:
             fix = "give that column of X a CategoricalDtype with all its categories"
             raise self.refusal(f"does not store the categories of {name!r}", fix)
         return own

@@ -140,7 +140,11 @@ func (p *formulaParser) call(name string, args ...ast.Expr) *formula {
 	}
 	var x []*formula
 	for _, arg := range args {
-		x = append(x, p.parse(arg))
+		operand := p.parse(arg)
+		if name == "&&" || name == "||" {
+			operand = p.not(p.not(operand))
+		}
+		x = append(x, operand)
 	}
 	return p.apply(op, x...)
 }
@@ -219,6 +223,7 @@ func (t *table) engineer() error {
 			}
 		}
 		t.requireOperands(calc)
+		t.refuseSentinels(e)
 		col.alias, t.engineered = "e"+strconv.Itoa(i+1), append(t.engineered, col.name)
 	}
 	return nil
@@ -239,6 +244,22 @@ func (t *table) requireOperands(calc *calculator) {
 			plain := calc.values[len(calc.values)-1]
 			calc.run(row, true)
 			col.empty = col.empty && identical(plain, calc.values[len(calc.values)-1])
+		}
+	}
+}
+
+// refuseSentinels makes a formula infinite where an operand is the sentinel of an imputer, unless a
+// row has that case. Training may have computed with the sentinel, or with a missing value.
+func (t *table) refuseSentinels(e *engineering) {
+	a := newAlgebra()
+	for _, x := range inOrder([]*formula{e.root}) {
+		if x.kind != formulaColumn {
+			continue
+		}
+		v, ok := t.client.columns[x.column].sentinel()
+		if ok && !slices.ContainsFunc(t.rows, func(row []cell) bool { return x.read(row) == v }) {
+			e.root = a.apply(recipe.OpIf, a.apply(recipe.OpEqual, x, a.constant(v)),
+				a.constant(math.Inf(1)), e.root)
 		}
 	}
 }

@@ -32,11 +32,15 @@ func loans(t *testing.T) (importer.Options, []*split, [][]float64) {
 func TestFormulas(t *testing.T) {
 	t.Parallel()
 	o, trees, _ := loans(t)
-	o.Formulas = []string{"c2 = where(c1 > 9 || !(c0 != 77), nan, -(-`c0`) / c1)"}
+	o.Formulas = []string{
+		"c2 = where(c1 > 9 || !(c0 != 77), nan, " +
+			"where(c1 == 8, c0*0 + 1, where(c1 == 9, c0 || 0, -(-`c0`) / c1)))",
+	}
 	m := importTrees(t, o)
 	for request, row := range map[string][]float64{
 		`"c0":3,"c1":2`: {3, 2, 1.5}, `"c0":2.999,"c1":2`: {2.999, 2, 1.4995},
 		`"c0":1,"c1":10`: {1, 10, math.NaN()}, `"c1":2`: {math.NaN(), 2, math.NaN()},
+		`"c1":8`: {math.NaN(), 8, math.NaN()}, `"c0":3,"c1":9`: {3, 9, 1},
 		`"c0":1,"c1":0`: nil, `"c0":1,"c1":1,"c2":1`: nil,
 	} {
 		got, err := m.Ask(`{"features":{` + request + `}}`)
@@ -47,12 +51,6 @@ func TestFormulas(t *testing.T) {
 	}
 	if !m.Sealed.Exact || !slices.Contains(m.Sealed.Public, "the formula "+o.Formulas[0]) {
 		t.Error(m.Text())
-	}
-	o.Formulas = []string{"c2 = where(c1 > 9, c0*0 + 1, c0 / c1)"}
-	got, err := importTrees(t, o).Ask(`{"features":{"c1":10}}`)
-	missing, one := predict(trees, []float64{math.NaN(), 10, math.NaN()}), []float64{math.NaN(), 10, 1}
-	if err != nil || math.Abs(got.Numbers[0].Value-missing[0]) > 1e-4 {
-		t.Errorf("a missing operand: got %v, %v, want %v, not %v", got, err, missing, predict(trees, one))
 	}
 	o.Formulas = []string{"c2=c0 * (1 / c1)"}
 	if m := importTrees(t, o); m.Sealed.Exact || !strings.Contains(m.Text(), "their last digits") {
