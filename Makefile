@@ -601,6 +601,11 @@ $(MCP_ENV)/installed: test/mcp/requirements.txt
 test-mcp: build $(MCP_ENV)/installed ## Run docs/MCP.md and test `cerberus mcp` with the official Python client
 	$(MCP_ENV)/bin/python -B -m unittest discover --start-directory test/mcp
 
+.PHONY: test-serve
+test-serve: build ## Call `cerberus serve` with curl, grpcurl and Java, and compare it with MLflow
+	PATH="$(CURDIR)/bin:$$PATH" PYTHONPATH=python \
+		$(PYTHON) -B -W ignore -m unittest discover --start-directory python/tests/serve
+
 .PHONY: test-openai
 test-openai: ## Call `cerberus chat --serve` from Python; PYTHON has openai
 	CERBERUS_PYTHON=$$(command -v $(PYTHON)) go test -count=1 -v -run '^TestServeWithOpenAIPackage$$' ./cmd/cerberus

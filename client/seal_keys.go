@@ -57,6 +57,11 @@ type keyRing struct {
 	// current is the order for the latest key, to which the ring holds a reference. Its seed is zero
 	// before the first claim.
 	current keyOrder
+	// claimed counts the scores that the ring has claimed under it.
+	claimed int
+	// next, unless its seed is zero, is the prepared key whose nonce the counter draws next. The ring
+	// holds a reference to it too.
+	next keyOrder
 }
 
 // renews reports whether the keys for a Plan are renewed.
@@ -86,8 +91,11 @@ func (b *Brain) scoresPerRow() (n int) {
 
 // ring returns the source of a Plan's keys. Single rows and short tables share the store's key with
 // other processes. A table that uses up a key has its own ring, so that it revokes no shared key.
-// So has one with controls, none of which may repeat under a key.
+// So has one with controls, none of which may repeat under a key, and so has a prepared session.
 func (t *sealedStream) ring(p *sealedPlan) *keyRing {
+	if t.session.isPrepared() && t.controls == nil && !p.face.IsLong() {
+		return t.session.owner.ring(p)
+	}
 	b, c := t.brain, t.brain.client
 	plan := "row"
 	if p.face.IsLong() {
@@ -133,11 +141,9 @@ func (r *keyRing) claim(
 	if err != nil {
 		return keyOrder{}, nil, err
 	}
-	secret := root.secret.Bytes()
-	defer clear(secret)
 	retain := func(nonce []byte) keyOrder {
 		o := r.current
-		o.seed = abi.LabelledDigest(keySeedLabel, secret, []byte(r.counter.Dir), nonce)
+		o.seed = r.seed(root, nonce)
 		return c.retainKey(o)
 	}
 	old := r.current
@@ -154,8 +160,18 @@ func (r *keyRing) claim(
 	for _, other := range replaced {
 		retired = append(retired, retain(other.Nonce))
 	}
-	r.current = retain(nonce)
-	return retain(nonce), append(retired, old), nil
+	if r.current = retain(nonce); r.current.seed != old.seed {
+		retired, r.next, r.claimed = append(retired, r.next), keyOrder{}, 0
+	}
+	r.claimed += scores
+	return c.retainKey(r.current), append(retired, old), nil
+}
+
+// seed returns the seed of the ring's key with a nonce.
+func (r *keyRing) seed(root *keys, nonce []byte) abi.Digest {
+	secret := root.secret.Bytes()
+	defer clear(secret)
+	return abi.LabelledDigest(keySeedLabel, secret, []byte(r.counter.Dir), nonce)
 }
 
 // retainKey adds a reference to a renewed key.

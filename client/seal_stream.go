@@ -31,7 +31,8 @@ const (
 type sealedStream struct {
 	brain   *Brain
 	journal *journal
-	// controls is nil if the stream has none.
+	// session and controls are nil if the stream has none.
+	session  *Session
 	controls *controlPool
 	// seal is that of the Brain, until the stream follows its module to another name.
 	seal atomic.Pointer[sealRef]
@@ -74,10 +75,16 @@ func newSealedStream(b *Brain, table Stream, log *journal, state *blockState) *s
 	t := &sealedStream{
 		brain: b, journal: log, size: 1, members: make(map[abi.Address]*memberLoad),
 		uploadingKeys: ctxmutex.New(), rows: table.Count, memory: b.client.freeMemory(),
+		session: table.Session,
 	}
 	plan := cmp.Or(b.sealed.row, b.sealed.block)
 	if table.Together && b.HasBlocks() {
 		plan, t.size = b.sealed.block, b.sealed.block.scheme.Rows()
+	}
+	// The vouchers that a member may keep must not grow by dividing the rows among many streams.
+	if t.session != nil && table.Count > 0 && table.Count <= t.size && table.Controls == nil {
+		t.size = table.Count
+		state = &blockState{slack: uint64(2 * t.billedMax())}
 	}
 	// Each block goes to two members. A member repays its copy of the keys if it gets as many bytes of
 	// inputs.
@@ -254,7 +261,7 @@ func (t *sealedStream) planNew(ctx context.Context, rows int, busy bool) (*strea
 			return nil, errAfterOthers
 		case renewals < renewalsMax && t.renew(ctx, m): // An old seal can fail for any reason.
 			renewals++
-		case !t.hasBegun() || !t.waitsFor(m, err) || !o.wait(ctx, err):
+		case !t.hasBegun() && !t.session.isPrepared(), !t.waitsFor(m, err), !o.wait(ctx, err):
 			return nil, notAsked(ctx, t.brain.name, cmp.Or(ctx.Err(), err))
 		}
 	}
@@ -365,12 +372,13 @@ func (t *sealedStream) newOutage() *outage {
 	return &outage{client: c, timeout: c.retryTimeout, partial: true}
 }
 
-// waitsFor reports whether an error may end when a member has restarted. Without a journal, a lone
-// member is waited for exactly as a node is, and so not if its port on this machine is closed.
+// waitsFor reports whether an error may end when a member has restarted. Without a journal or a
+// prepared session, a lone member is waited for exactly as a node is, and so not if its port on
+// this machine is closed.
 func (t *sealedStream) waitsFor(m *members, err error) bool {
 	c := t.brain.client
 	return c.retryTimeout > 0 && errors.Is(err, ErrUnreachable) && !c.gaveUp(err) &&
-		(len(m.record.Members) > 1 || t.journal != nil || c.outlasts(err))
+		(len(m.record.Members) > 1 || t.journal != nil || t.session.isPrepared() || c.outlasts(err))
 }
 
 // dial returns the connection to a member that all blocks share.
@@ -381,8 +389,10 @@ func (t *sealedStream) dial(ctx context.Context, member abi.Address) (conn *memb
 	if conn != nil {
 		return conn, nil
 	}
-	if conn, err = t.brain.client.dialMember(ctx, member); err != nil {
-		return nil, err
+	if conn = t.session.takeConn(member); conn == nil {
+		if conn, err = t.brain.client.dialMember(ctx, member); err != nil {
+			return nil, err
+		}
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -408,8 +418,15 @@ func (t *sealedStream) hangUp(ctx context.Context, m *members, first abi.Address
 func (t *sealedStream) close(ctx context.Context) {
 	for _, r := range t.rings {
 		t.holdKey(r.current)
+		t.holdKey(r.next)
 	}
 	t.brain.client.releaseKeys(ctx, t.held...)
+	for member, load := range t.members {
+		if i := slices.Index(t.conns, load.conn); i >= 0 && t.session != nil {
+			t.session.keepConn(member, load.conn)
+			t.conns = slices.Delete(t.conns, i, i+1)
+		}
+	}
 	for _, conn := range t.conns {
 		conn.close()
 	}

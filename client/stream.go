@@ -12,7 +12,6 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/hostcall"
-	"github.com/cerberus-host/cerberus/host/runtime"
 	"github.com/cerberus-host/cerberus/internal/ctxmutex"
 )
 
@@ -73,6 +72,9 @@ type Stream struct {
 	OnAnswers func([]RowAnswer) error
 	// OnProgress, if not nil, receives the number of rows that are done, on the same goroutine.
 	OnProgress func(done int)
+	// Session, if not nil, is an open session of this Brain, or of the one whose [Brain.Paying] has
+	// returned it.
+	Session *Session
 }
 
 // A RowAnswer is the outcome of one row of a [Stream].
@@ -97,6 +99,8 @@ func (b *Brain) AskStream(ctx context.Context, table Stream) (err error) {
 	defer b.client.closing(ctx, &err)
 	if table.Rows == nil || table.OnAnswers == nil {
 		return fmt.Errorf("%w: a Stream needs Rows and OnAnswers", ErrUsage)
+	} else if table.Session != nil && table.Session.brain.mu != b.mu {
+		return fmt.Errorf("%w: the Stream has the Session of another Brain", ErrUsage)
 	}
 	s := &stream{Stream: table, brain: b, decoding: ctxmutex.NewCounting(goruntime.GOMAXPROCS(0))}
 	s.changed.L, s.segment = &s.mu, b.segment(&table)
@@ -118,8 +122,12 @@ func (b *Brain) AskStream(ctx context.Context, table Stream) (err error) {
 			store: log.storeID(),
 		}
 	}
-	pool := &warmPool{idle: make(map[abi.Phase][]*runtime.Module)}
+	pool := newWarmPool()
 	defer pool.close(context.WithoutCancel(ctx))
+	if table.Session != nil {
+		pool = table.Session.pool
+		defer pool.reused.Store(true)
+	}
 	ctx = context.WithValue(ctx, warmPoolKey{}, pool)
 	s.wg.Go(func() {
 		err := s.plan(ctx)

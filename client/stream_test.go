@@ -266,6 +266,8 @@ func TestStream(t *testing.T) {
 	t.Run("behind a proxy", r.behindProxy)
 	t.Run("refuses misuse", r.refusesMisuse)
 	t.Run("renews keys", r.renewsKeys)
+	t.Run("prepares keys ahead", r.preparesAhead)
+	t.Run("a session risks few vouchers", r.sessionRisksFewVouchers)
 	t.Run("resumes an old journal", r.resumesOldJournal)
 	t.Run("refuses a second answer", r.refusesSecondAnswer)
 	t.Run("outlasts a revocation", r.outlastsRevocation)

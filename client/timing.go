@@ -26,7 +26,8 @@ import (
 //
 // The runs for one task share a budget, so a node sees only when the last one ends. The first run
 // contributes the budget of a single run and each further one a smaller amount. Once the shared gas
-// is exhausted, the module is not called for the remaining requests.
+// is exhausted, the module is not called for the remaining requests. In a [Session] each run has
+// its own gas instead, because the requests may be those of different callers.
 
 const (
 	// encodeRoom and decodeRoom are added to twice the calibrated time, and requestRoom is added to
@@ -99,6 +100,8 @@ type share struct {
 	each, left uint64
 	// charged is the gas of all runs so far, _initialize included.
 	charged uint64
+	// restart, if not nil, replaces a shared instance that was stopped.
+	restart func()
 }
 
 // paced calls runs and returns when the padded time of the series is over.
@@ -119,13 +122,23 @@ func (b *Brain) paced(ctx context.Context, p *pace, of series, runs func(*share)
 		left: limit.Gas + uint64(further+of.extra)*limit.GasAgain,
 	}
 	name := b.paddingName(of)
+	if p.Shared && of.count == 1 { // Its level must not multiply the larger budget of a new instance.
+		name += "-shared"
+	}
+	pool, _ := ctx.Value(warmPoolKey{}).(*warmPool)
+	if pool != nil && pool.isolated {
+		s.left = uint64(of.count+of.extra) * s.each
+		s.restart = func() {
+			s.module.EndSeries(ctx)
+			s.module = b.sandbox.BeginSeries()
+		}
+	}
 	level := b.client.loadPadding(name).level()
 
 	goruntime.LockOSThread()
 	defer goruntime.UnlockOSThread()
 	work := b.client.effort()
 	if p.Shared {
-		pool, _ := ctx.Value(warmPoolKey{}).(*warmPool)
 		var warm bool
 		if s.module, warm = pool.get(b.sandbox, of.phase); warm && limit.Warm > 0 {
 			total = warmRoom + time.Duration(of.count+min(of.extra, of.count))*limit.Warm
@@ -148,6 +161,9 @@ func (s *share) run(run func(*runtime.Module) error) error {
 	limit := min(s.each, s.left)
 	if limit == 0 {
 		return s.exceeded()
+	}
+	if s.restart != nil && s.shared && !s.module.InSeries() {
+		s.restart()
 	}
 	// began is the gas at the first check, when _initialize is over.
 	began := uint64(math.MaxUint64)

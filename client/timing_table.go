@@ -6,6 +6,7 @@ import (
 	"math"
 	goruntime "runtime"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -46,7 +47,8 @@ func lazyRecipe(module []byte) func() *recipe.Recipe {
 func (b *Brain) budgetsFor(
 	ctx context.Context, d *derived, args abi.Args, rows int,
 ) (*pace, error) {
-	if rows < tableRowsMin || b.guestTime > 0 {
+	pool, _ := ctx.Value(warmPoolKey{}).(*warmPool)
+	if rows < tableRowsMin && (pool == nil || !pool.reused.Load()) || b.guestTime > 0 {
 		return d.pace, nil
 	}
 	if err := b.mu.LockContext(ctx); err != nil {
@@ -106,9 +108,16 @@ func (b *Brain) measureShared(ctx context.Context, run func(*runtime.Module)) (l
 // growing its heap takes as long as the runs for a block. Encoding and decoding have their own, so
 // that neither affects the other's budget. A nil pool keeps none.
 type warmPool struct {
+	// isolated is set for a [Session], in which a run must not make another fail. reused is set once
+	// it has had a stream or was prepared; single rows then use the instances too.
+	isolated bool
+	reused   atomic.Bool
+
 	mu   sync.Mutex
 	idle map[abi.Phase][]*runtime.Module
 }
+
+func newWarmPool() *warmPool { return &warmPool{idle: make(map[abi.Phase][]*runtime.Module)} }
 
 // warmPoolKey is the context key of a stream's pool.
 type warmPoolKey struct{}

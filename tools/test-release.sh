@@ -84,6 +84,10 @@ obstacles() {
   test-arm64) programs qemu-aarch64 jq clang wasm-ld ;;
   test-alerts) programs promtool ;;
   test-scale) programs java ;;
+  test-serve)
+    programs curl grpcurl mvn
+    modules 'mlflow, pyarrow, skl2onnx, uvicorn, xgboost' ' (make python-env)'
+    ;;
   test-openai) modules openai '' ;;
   test-python) modules 'catboost, lightgbm, mlflow, onnxmltools, polars, pyarrow, skl2onnx, torch, xgboost' ' (make python-env)' ;;
   test-python-guide)

@@ -15,28 +15,32 @@ import (
 
 // jobPod has the fields of a pod's specification that [jobPod.command] needs.
 type jobPod struct {
-	Containers []struct {
-		Args []string `yaml:"args"`
-		Env  []struct {
-			Name  string                       `yaml:"name"`
-			Value string                       `yaml:"value"`
-			From  map[string]map[string]string `yaml:"valueFrom"`
-		} `yaml:"env"`
-		Mounts []map[string]string `yaml:"volumeMounts"`
-	} `yaml:"containers"`
-	Volumes []struct {
+	Containers []container `yaml:"containers"`
+	Sidecars   []container `yaml:"initContainers"`
+	Volumes    []struct {
 		Secret struct {
 			Mode fs.FileMode `yaml:"defaultMode"`
 		} `yaml:"secret"`
 	} `yaml:"volumes"`
 }
 
-func readJobPod(t *testing.T) (pod jobPod) {
+type container struct {
+	Args []string `yaml:"args"`
+	Env  []struct {
+		Name  string                       `yaml:"name"`
+		Value string                       `yaml:"value"`
+		From  map[string]map[string]string `yaml:"valueFrom"`
+	} `yaml:"env"`
+	Mounts []map[string]string `yaml:"volumeMounts"`
+}
+
+// readPod reads the pod that some keys lead to in a manifest of deploy.
+func readPod(t *testing.T, file string, keys ...string) (pod jobPod) {
 	t.Helper()
-	text, err := os.ReadFile("../../deploy/kubernetes/cronjob.yaml")
+	text, err := os.ReadFile("../../deploy/kubernetes/" + file)
 	var node yaml.Node
 	err = errors.Join(err, yaml.Unmarshal(text, &node))
-	for _, key := range []string{"spec", "jobTemplate", "spec", "template", "spec"} {
+	for _, key := range keys {
 		var fields map[string]yaml.Node
 		err = errors.Join(err, node.Decode(&fields))
 		node = fields[key]
@@ -76,7 +80,8 @@ func (p jobPod) command(t *testing.T, root, job string, values ...string) *exec.
 func testCronJob(t *testing.T, url, vendor, table string, run func(string, ...string) string) {
 	t.Helper()
 	const name = "wine-2027-01"
-	pod, root, buyer := readJobPod(t), t.TempDir(), t.TempDir()
+	pod := readPod(t, "cronjob.yaml", "spec", "jobTemplate", "spec", "template", "spec")
+	root, buyer := t.TempDir(), t.TempDir()
 	address := strings.TrimSpace(run(buyer, "role", "whoami", "--checksum"))
 	run(vendor, "seal", "sell", name, address, "5")
 	var seal struct {

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -19,7 +18,7 @@ import (
 )
 
 const (
-	// apiKeyEnv names the variable that holds the key of `cerberus chat --serve`.
+	// apiKeyEnv names the variable that holds the key of `cerberus serve` and `chat --serve`.
 	apiKeyEnv        = "CERBERUS_API_KEY"
 	defaultAPIListen = "127.0.0.1:7480"
 )
@@ -54,12 +53,25 @@ func (f *serveFlags) check() error {
 	return nil
 }
 
+// apiKey returns the key in the environment, or else a new one, which it also returns as generated.
+func apiKey() (key, generated string, _ error) {
+	key = os.Getenv(apiKeyEnv)
+	if strings.ContainsFunc(key, func(r rune) bool { return r <= ' ' || r > '~' }) {
+		return "", "", usagef("%s must be printable ASCII without spaces; unset it to generate a key",
+			apiKeyEnv)
+	} else if key != "" {
+		return key, "", nil
+	}
+	key = "sk-" + rand.Text()
+	return key, key, nil
+}
+
 // serveChat serves an OpenAI-compatible API until ctx ends. It adds the key, the port and the
 // callbacks to config.
 func (g *globals) serveChat(ctx context.Context, f serveFlags, config openai.Config) error {
-	given := os.Getenv(apiKeyEnv)
-	if strings.ContainsFunc(given, func(r rune) bool { return r <= ' ' || r > '~' }) {
-		return usagef("%s must be printable ASCII without spaces; unset it to generate a key", apiKeyEnv)
+	key, generated, err := apiKey()
+	if err != nil {
+		return err
 	}
 	listener, port, err := loopback.Listen(ctx, f.listen)
 	if errors.Is(err, loopback.ErrAddress) {
@@ -70,7 +82,7 @@ func (g *globals) serveChat(ctx context.Context, f serveFlags, config openai.Con
 		return fmt.Errorf("%w; choose another port with --listen", err)
 	}
 	var mu sync.Mutex
-	config.Key, config.Port, config.Now = cmp.Or(given, "sk-"+rand.Text()), port, time.Now
+	config.Key, config.Port, config.Now = key, port, time.Now
 	config.Hosts, config.Origins = f.hosts, f.origins
 	config.Warn = func(warning string) {
 		mu.Lock()
@@ -78,9 +90,7 @@ func (g *globals) serveChat(ctx context.Context, f serveFlags, config openai.Con
 		fmt.Fprintf(g.err, "warning: %s\n", warning)
 	}
 	at := endpoint{BaseURL: "http://" + listener.Addr().String() + "/v1", Model: config.Name}
-	if given == "" {
-		at.Key = config.Key
-	}
+	at.Key = generated
 	if err := g.printEndpoint(at); err != nil {
 		return errors.Join(err, listener.Close())
 	}

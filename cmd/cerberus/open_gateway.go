@@ -22,6 +22,8 @@ type gatewayFlags struct {
 	onSpend       func(context.Context)
 	// warn receives the warnings of a call. If it is nil, they go to standard error.
 	warn func(context.Context, gateway.Warning)
+	// confirm, if not nil, replaces warn, and can refuse a call.
+	confirm func(context.Context, gateway.Estimate) error
 }
 
 func (f *gatewayFlags) add(g *globals, c *cobra.Command) {
@@ -48,7 +50,9 @@ func (f *gatewayFlags) options(g *globals) (o gateway.Options, err error) {
 		Open: f.open, Language: userLanguage(), AllowanceOnly: f.allowanceOnly, OnSpend: f.onSpend,
 	}
 	o.Confirm = func(ctx context.Context, e gateway.Estimate) error {
-		if f.warn == nil {
+		if f.confirm != nil {
+			return f.confirm(ctx, e)
+		} else if f.warn == nil {
 			g.printWarnings(e)
 			return nil
 		}

@@ -1,23 +1,6 @@
 package port
 
-import (
-	"crypto/tls"
-	"crypto/x509"
-	"fmt"
-	"io/fs"
-	"log/slog"
-	"os"
-	"sync"
-	"sync/atomic"
-	"time"
-)
-
-// keyFilesPause is the least time between two looks at the operator's files.
-const keyFilesPause = time.Second
-
-// expiryNotice is how long before its end a certificate is reported. A short-lived one is reported
-// in the last quarter of its life, since automatic renewals are due after two thirds.
-const expiryNotice = 14 * 24 * time.Hour
+import "time"
 
 // CertificateExpiry returns when the operator's certificate expires, and whether that time is near
 // or past. The time is zero if there is no such certificate.
@@ -25,133 +8,15 @@ func (p *Port) CertificateExpiry() (expiry time.Time, expiring bool) {
 	if p.files == nil {
 		return time.Time{}, false
 	}
-	leaf := p.files.certificate().Leaf
-	return leaf.NotAfter, p.files.expiring(leaf)
+	return p.files.Expiry()
 }
 
 // ReloadCertificate reads the operator's certificate even if its files look unchanged, and logs the
 // outcome.
 func (p *Port) ReloadCertificate() {
-	k := p.files
-	if k == nil {
+	if p.files == nil {
 		p.cfg.Log.Info("there is no TLS certificate to reload; other settings need a restart")
 		return
 	}
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	k.seen, k.complaint = [2]fs.FileInfo{}, ""
-	k.refresh()
-}
-
-// keyFiles is the operator's certificate, as it stands in two files now.
-type keyFiles struct {
-	certFile, keyFile string
-	now               func() time.Time
-	log               *slog.Logger
-
-	current atomic.Pointer[tls.Certificate]
-
-	// mu is held by the one handshake that looks at the files; others do not wait for a disk.
-	mu     sync.Mutex
-	looked time.Time
-	// seen is what the files were when they were read last, whatever came of it.
-	seen [2]fs.FileInfo
-	// complaint is the latest error that the log was told of.
-	complaint string
-	// warned is when the expiry of the current certificate was last logged.
-	warned time.Time
-}
-
-// openKeyFiles reads the files. It returns [ErrConfig] if they hold no pair of certificate
-// and key.
-func openKeyFiles(
-	certFile, keyFile string, now func() time.Time, log *slog.Logger,
-) (*keyFiles, error) {
-	k := &keyFiles{certFile: certFile, keyFile: keyFile, now: now, log: log, looked: now()}
-	if err := k.read(); err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrConfig, err)
-	}
-	k.warn()
-	return k, nil
-}
-
-func (k *keyFiles) expiring(leaf *x509.Certificate) bool {
-	return leaf.NotAfter.Sub(k.now()) < min(expiryNotice, leaf.NotAfter.Sub(leaf.NotBefore)/4)
-}
-
-// warn logs a certificate that needs renewal, once an hour.
-func (k *keyFiles) warn() {
-	leaf, now := k.current.Load().Leaf, k.now()
-	if !k.expiring(leaf) || now.Sub(k.warned) < time.Hour {
-		return
-	}
-	k.warned = now
-	if now.After(leaf.NotAfter) {
-		k.log.Error("the TLS certificate has expired, and clients reject it: renew it",
-			"file", k.certFile, "until", leaf.NotAfter)
-		return
-	}
-	k.log.Warn("the TLS certificate expires soon: renew it", "file", k.certFile,
-		"until", leaf.NotAfter)
-}
-
-// certificate returns the latest certificate that was whole.
-func (k *keyFiles) certificate() *tls.Certificate {
-	if k.mu.TryLock() {
-		defer k.mu.Unlock()
-		if now := k.now(); now.Sub(k.looked).Abs() >= keyFilesPause {
-			k.looked = now
-			k.refresh()
-		}
-	}
-	return k.current.Load()
-}
-
-// refresh reads the files if they changed. While one of them is new and the other is not
-// yet, they are no pair, and the old one stays.
-func (k *keyFiles) refresh() {
-	before := k.current.Load()
-	err := k.read()
-	complaint := ""
-	if err != nil {
-		complaint = err.Error()
-	}
-	switch {
-	case err != nil && complaint != k.complaint:
-		k.log.Error("reloading the TLS certificate failed; the previous one stays in use",
-			"error", err)
-	case k.current.Load() != before:
-		k.log.Info("reloaded the TLS certificate", "file", k.certFile, "until",
-			k.current.Load().Leaf.NotAfter)
-	}
-	k.complaint = complaint
-	k.warn()
-}
-
-// read reads the files unless they are the ones that were read last.
-func (k *keyFiles) read() error {
-	var now [2]fs.FileInfo
-	for i, name := range []string{k.certFile, k.keyFile} {
-		info, err := os.Stat(name)
-		if err != nil {
-			return fmt.Errorf("TLS certificate: %w", err)
-		}
-		now[i] = info
-	}
-	if sameFile(now[0], k.seen[0]) && sameFile(now[1], k.seen[1]) {
-		return nil
-	}
-	// What changes from here on is seen at the next look.
-	k.seen = now
-	pair, err := tls.LoadX509KeyPair(k.certFile, k.keyFile)
-	if err != nil {
-		return fmt.Errorf("TLS certificate %s with key %s: %w", k.certFile, k.keyFile, err)
-	}
-	k.current.Store(&pair)
-	k.warned = time.Time{}
-	return nil
-}
-
-func sameFile(a, b fs.FileInfo) bool {
-	return b != nil && os.SameFile(a, b) && a.Size() == b.Size() && a.ModTime().Equal(b.ModTime())
+	p.files.Reload()
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/identity"
+	"github.com/cerberus-host/cerberus/internal/tlsfiles"
 )
 
 // Defaults of a [Config].
@@ -53,7 +54,7 @@ type Config struct {
 // Port routes the connections of one listener by protocol. It is safe for concurrent use.
 type Port struct {
 	cfg    Config
-	files  *keyFiles
+	files  *tlsfiles.Pair
 	router *tls.Config
 
 	raft, peers, public *queue
@@ -91,9 +92,9 @@ func New(cfg Config) (*Port, error) {
 	addr := cfg.Listener.Addr()
 	p.raft, p.peers, p.public = newQueue(addr), newQueue(addr), newQueue(addr)
 	if cfg.CertFile != "" || cfg.KeyFile != "" {
-		files, err := openKeyFiles(cfg.CertFile, cfg.KeyFile, cfg.Now, cfg.Log)
+		files, err := tlsfiles.Open(cfg.CertFile, cfg.KeyFile, cfg.Now, cfg.Log)
 		if err != nil {
-			return nil, err
+			return nil, fmt.Errorf("%w: %w", ErrConfig, err)
 		}
 		p.files = files
 	}

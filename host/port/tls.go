@@ -40,7 +40,7 @@ func (p *Port) newRouter() *tls.Config {
 	}
 	if p.files != nil {
 		public.GetCertificate = func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
-			return p.files.certificate(), nil
+			return p.files.Certificate(), nil
 		}
 	}
 	node := &tls.Config{

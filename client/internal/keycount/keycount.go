@@ -15,8 +15,8 @@ import (
 // attemptsMax bounds the attempts at a claim while other processes make theirs.
 const attemptsMax = 64
 
-// nonceBytes is the length of a key's nonce.
-const nonceBytes = 32
+// NonceBytes is the length of a key's nonce.
+const NonceBytes = 32
 
 // Store is the part of the client's store that a [Counter] uses.
 type Store interface {
@@ -65,7 +65,7 @@ func (c *Counter) Claim(scores int) (nonce []byte, replaced []Record, _ error) {
 		next := Record{old.Nonce, c.Host, old.Scores + scores}
 		renew := old.Nonce == nil || old.Host != c.Host || old.Scores > c.Limit-scores
 		if renew {
-			next.Nonce, next.Scores = make([]byte, nonceBytes), scores
+			next.Nonce, next.Scores = make([]byte, NonceBytes), scores
 			if _, err := io.ReadFull(c.Rand, next.Nonce); err != nil {
 				return nil, replaced, fmt.Errorf("generate a key nonce: %w", err)
 			}
@@ -98,7 +98,7 @@ func (c *Counter) read() (number uint64, r Record, err error) {
 		return 0, r, err
 	}
 	text, err := c.Store.Read(c.file(number))
-	if json.Unmarshal(text, &r) != nil || len(r.Nonce) != nonceBytes || r.Scores < 1 {
+	if json.Unmarshal(text, &r) != nil || len(r.Nonce) != NonceBytes || r.Scores < 1 {
 		r = Record{}
 	}
 	return number, r, err

@@ -34,6 +34,9 @@ type Question struct {
 	Consent *Consent
 	// Why adds an explanation. A Brain that gives none is not asked.
 	Why bool
+	// OnQueued, if not nil, lets a question without Consent share a sealed Brain's block with
+	// concurrent ones. It is called before the question waits for them.
+	OnQueued func()
 }
 
 // Answer is the result of a Question.
@@ -102,6 +105,7 @@ func (a *Answer) Explain(ctx context.Context, request []byte) {
 func (g *Gateway) ask(ctx context.Context, q Question) (*Answer, error) {
 	var answer *Answer
 	var paid typed.Amount
+	var refusal error
 	err := g.withBrain(ctx, q.Name, q.Module, func(b *client.Brain) (bool, error) {
 		request, err := q.requestFor(b)
 		if err == nil && q.Why {
@@ -109,6 +113,14 @@ func (g *Gateway) ask(ctx context.Context, q Question) (*Answer, error) {
 		}
 		if err != nil {
 			return false, err
+		}
+		if q.OnQueued != nil && q.Consent == nil && b.HasBlocks() {
+			a, final, err := g.askQueued(ctx, b, request, q.OnQueued)
+			if refusal = a.Err; a.Result != nil {
+				answer = NewAnswer(b, a.Result, cmp.Or(q.Language, g.options.Language))
+			}
+			paid, _ = parsePrice(a.Cost.Price) // The client has checked it.
+			return final, err
 		}
 		paying, r, err := g.reserve(ctx, priced(b), 1, q.Consent)
 		if err != nil {
@@ -123,6 +135,9 @@ func (g *Gateway) ask(ctx context.Context, q Question) (*Answer, error) {
 		paid, signed = r.release()
 		return signed, err
 	})
+	if answer == nil {
+		err = cmp.Or(err, refusal)
+	}
 	return answer, withPaid(err, paid)
 }
 

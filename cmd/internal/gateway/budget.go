@@ -115,6 +115,17 @@ func (r *reservation) Return(amount typed.Amount) {
 	r.unused += amount
 }
 
+// absorb takes over the unused amount of another reservation.
+func (r *reservation) absorb(other *reservation) {
+	other.mu.Lock()
+	amount := other.unused
+	other.unused = 0
+	other.mu.Unlock()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.unused += amount
+}
+
 // release returns the unused amount to the budget. It returns the amount that stays spent, and
 // reports whether a payment was signed.
 func (r *reservation) release() (paid typed.Amount, signed bool) {

@@ -1,5 +1,5 @@
 // Package gateway asks Brains, libraries and lists for a front end: the command line, the page,
-// `cerberus chat --serve`, `cerberus pipe` and `cerberus mcp`. It keeps Brains open, decides who
+// and the commands `serve`, `chat --serve`, `pipe` and `mcp`. It keeps Brains open, decides who
 // pays, enforces the budget, and classifies errors, so that a front end only reads requests and
 // prints results.
 //

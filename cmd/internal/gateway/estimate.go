@@ -39,9 +39,10 @@ type Estimate struct {
 
 	// Questions is their number, and Covered how many of them the quota and the balance allow.
 	Questions, Covered int
-	// Limited reports that the options, an allowance or the caller have set a price limit.
-	Limited  bool
-	Warnings []Warning
+	// Limited reports that the options, an allowance or the caller have set a price limit, and
+	// AboveLimit that the price exceeds it.
+	Limited, AboveLimit bool
+	Warnings            []Warning
 }
 
 // Cost returns the price of a number of questions, in units.
@@ -88,6 +89,7 @@ func (g *Gateway) confirm(ctx context.Context, b Priced, questions int, p client
 	}
 	e := Estimate{Priced: b, Questions: questions, Covered: questions, Limited: p.MaxPrice != ""}
 	price, _ := parsePrice(b.Price) // The caller has checked it.
+	e.AboveLimit = e.Limited && !covers(p, price)
 	module := ""
 	if b.Brain != nil && b.Brain.Sealed() {
 		module = b.Brain.Module().String()
@@ -114,7 +116,7 @@ func (g *Gateway) confirm(ctx context.Context, b Priced, questions int, p client
 	if err := g.options.Confirm(ctx, e); err != nil {
 		return err
 	}
-	if price > 0 && (!e.Limited || covers(p, price)) {
+	if price > 0 && !e.AboveLimit {
 		g.client.RememberPrice(b.Name, b.Price)
 		if g.prices.Store(b.Name, b.Price); module != "" {
 			g.client.RememberPrice(module, b.Price)

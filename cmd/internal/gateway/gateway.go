@@ -37,6 +37,7 @@ type Gateway struct {
 	payers  payers
 	chat    *ChatSlot
 	lists   openLists
+	queues  queues
 	// prices has the result of [Gateway.knownPrice] by name.
 	prices *sync.Map
 	// expiries has the last day of each seal whose expiry was announced, by name.
@@ -73,7 +74,9 @@ func New(c *client.Client, o Options) (*Gateway, error) {
 // Client returns the Gateway's client. Payments through it do not count against the budget.
 func (g *Gateway) Client() *client.Client { return g.client }
 
-// Close waits for a running chat answer and unloads the model. It does not close the client.
+// Close waits for running batches and a chat answer, and unloads the model. It does not close the
+// client.
 func (g *Gateway) Close(ctx context.Context) {
+	g.queues.close()
 	_ = g.chat.Close(context.WithoutCancel(ctx)) // a node that is not told books the work by itself
 }

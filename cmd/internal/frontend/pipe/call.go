@@ -69,6 +69,8 @@ type Call struct {
 
 	// stop is closed when the call is canceled, with or without Finish.
 	stop <-chan struct{}
+	// yield gives up the call's turn, so that further rows can join its block.
+	yield func()
 }
 
 // signature names the fields of a call, separated by spaces.

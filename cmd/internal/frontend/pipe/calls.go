@@ -33,7 +33,7 @@ func (h Calls) Handle(ctx context.Context, c *Call) (any, error) {
 	case "ask":
 		q := gateway.Question{
 			Name: c.Name, Module: c.Module, Language: c.Language, Request: c.Request, Why: c.Why,
-			Row: true,
+			Row: true, OnQueued: c.yield,
 		}
 		if c.Text != nil {
 			q.Request, q.Literal = []byte(*c.Text), true

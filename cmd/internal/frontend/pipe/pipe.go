@@ -22,7 +22,8 @@ const Protocol = 1
 const (
 	// lineBytesMax has room for a long block of about 400 columns.
 	lineBytesMax = 256 << 20
-	// runningMax bounds the calls that run or wait to write their reply.
+	// runningMax bounds the calls that run or wait to write their reply, except for single rows
+	// that wait for a block.
 	runningMax = 16
 	// openMax and openBytesMax bound the calls that were read and not yet answered.
 	openMax      = 1024
@@ -198,7 +199,8 @@ func (s *server) start(ctx context.Context, c *Call, size int) {
 func (s *server) run(pipe, ctx context.Context, c *Call) {
 	select {
 	case s.running <- struct{}{}:
-		defer func() { <-s.running }()
+		c.yield = sync.OnceFunc(func() { <-s.running })
+		defer c.yield()
 	case <-ctx.Done():
 	}
 	var result any

@@ -1,0 +1,214 @@
+package main
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/frontend/loopback"
+	"github.com/cerberus-host/cerberus/cmd/internal/frontend/score"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+	"github.com/cerberus-host/cerberus/internal/tlsfiles"
+	scorev1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/score/v1"
+)
+
+const serveLong = `Serve scores the rows that your programs send over HTTP, gRPC or MLflow's
+protocol. Run it on your side: it holds your keys, and sends only ciphertexts.
+
+It keeps to each model's version and price, and spends at most --budget. Callers
+need the key in ` + apiKeyEnv + `; without one, a key is generated and printed.
+See docs/serving.md.`
+
+// servedMax is the number of Brains that a gateway keeps open.
+const servedMax = 16
+
+// scoreFlags are the flags of `cerberus serve`.
+type scoreFlags struct {
+	gatewayFlags
+
+	listen, monitor, cert, key string
+	config                     score.Config
+}
+
+func newServe(g *globals) *cobra.Command {
+	f := new(scoreFlags)
+	c := &cobra.Command{
+		Use: "serve NAME...", Short: "Score rows for programs over HTTP, gRPC and MLflow's protocol",
+		Long:    serveLong,
+		Example: "  cerberus serve sentiment\n  cerberus serve risk --budget 100 --max-price 0.01",
+		Args:    cobra.RangeArgs(1, servedMax),
+		RunE: func(c *cobra.Command, names []string) error {
+			f.config.Names = names
+			return g.runServe(c.Context(), f)
+		},
+	}
+	f.add(g, c)
+	g.addWait(c)
+	flags := c.Flags()
+	flags.Lookup("max-price").Usage = "price limit per row (default: allowance, or the known price)"
+	flags.BoolVar(&f.open.OneNode, "one-node", false, "accept one node's signature for a sealed Brain")
+	flags.Var(authorFlag{&f.open.Author}, "author", "serve only Brains that this address has sealed")
+	flags.StringVar(&f.listen, "listen", "127.0.0.1:7490", "address; all but loopback need --tls-cert")
+	flags.StringVar(&f.cert, "tls-cert", "", "PEM file with the certificate for --listen")
+	flags.StringVar(&f.key, "tls-key", "", "PEM file with the private key of --tls-cert")
+	flags.StringVar(&f.monitor, "metrics-listen", "", "address for /metrics and /ping without a key")
+	flags.StringVar(&f.config.Predictions, "predictions", score.Label,
+		"a classifier's MLflow reply: label, probabilities or positive")
+	flags.StringToStringVar(&f.config.Rows.Columns, "column", nil,
+		"read an input from another column, as `FIELD=COLUMN`")
+	flags.StringSliceVar(&f.config.Rows.Ignore, "ignore", nil, "columns to withhold from the model")
+	return c
+}
+
+func (g *globals) runServe(ctx context.Context, f *scoreFlags) (err error) {
+	c := &f.config
+	c.Log, c.Now, c.ReadParquet = slog.New(slog.NewTextHandler(g.err, nil)), time.Now, parquetLines
+	if g.json {
+		c.Log = slog.New(slog.NewJSONHandler(g.err, nil))
+	}
+	var at scoreEndpoint
+	if c.Key, at.Key, err = apiKey(); err != nil {
+		return err
+	}
+	l, err := f.openListener(ctx, &at)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = l.Close() }() // Serve may have closed it.
+	var monitor net.Listener
+	if f.monitor != "" {
+		if monitor, err = new(net.ListenConfig).Listen(ctx, "tcp", f.monitor); err != nil {
+			return fmt.Errorf("--metrics-listen: %w", err)
+		}
+		defer func() { _ = monitor.Close() }()
+	}
+	f.open.NoLongBlocks, f.confirm = true, f.keepPrice
+	gw, err := g.openGateway(ctx, &f.gatewayFlags)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, gw.close(ctx)) }()
+	if c.Gateway = gw.Gateway; !g.quiet {
+		c.Log.Info("opening the models and preparing their keys", "node", g.node)
+	}
+	if err := g.await(ctx, gw.opened); err != nil {
+		return err
+	}
+	s, err := score.New(ctx, *c)
+	if err != nil {
+		return err
+	}
+	described, err := s.Describe(ctx, nil)
+	if err == nil {
+		err = g.printScoreEndpoint(at, described)
+	}
+	if err != nil {
+		return err
+	}
+	work, stop := secondInterrupt(ctx, func() {
+		c.Log.Info("finishing the calls in progress; interrupt again to cancel them")
+	})
+	defer stop()
+	return s.Serve(work, l, monitor, ctx.Done())
+}
+
+// openListener checks the flags, listens, and sets the endpoint's URL.
+func (f *scoreFlags) openListener(ctx context.Context, at *scoreEndpoint) (net.Listener, error) {
+	var l net.Listener
+	var err error
+	switch forms := []string{score.Label, score.Probabilities, score.Positive}; {
+	case !slices.Contains(forms, f.config.Predictions):
+		return nil, usagef("--predictions must be one of %s", strings.Join(forms, ", "))
+	case len(f.config.Rows.Columns) > 0 && len(f.config.Names) > 1:
+		return nil, usagef("--column applies to one model; start a server for each")
+	case (f.cert == "") != (f.key == ""):
+		return nil, usagef("--tls-cert and --tls-key need each other")
+	case f.cert == "":
+		l, _, err = loopback.Listen(ctx, f.listen)
+	default:
+		files, invalid := tlsfiles.Open(f.cert, f.key, time.Now, f.config.Log)
+		if invalid != nil {
+			return nil, usageError{invalid}
+		}
+		at.URL, f.config.TLS = "https://", &tls.Config{
+			MinVersion: tls.VersionTLS12, NextProtos: []string{"h2", "http/1.1"},
+			GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
+				return files.Certificate(), nil
+			},
+		}
+		l, err = new(net.ListenConfig).Listen(ctx, "tcp", f.listen)
+	}
+	if errors.Is(err, loopback.ErrAddress) {
+		return nil, usagef("--listen: %w: calls carry rows in plaintext, so any other address needs "+
+			"--tls-cert and --tls-key", err)
+	} else if err != nil {
+		return nil, fmt.Errorf("%w; choose another address with --listen", err)
+	}
+	at.URL = cmp.Or(at.URL, "http://") + l.Addr().String()
+	return l, nil
+}
+
+// keepPrice refuses a price above the limit, or above the known price if there is no limit.
+func (f *scoreFlags) keepPrice(_ context.Context, e gateway.Estimate) error {
+	rose := func(w gateway.Warning) bool { return w.Code == gateway.WarningPriceRose }
+	if e.AboveLimit || !e.Limited && slices.ContainsFunc(e.Warnings, rose) {
+		return fmt.Errorf("%w: %w: a question to %s costs %s units, which is more than you have accepted",
+			client.ErrRefused, client.ErrPrice, e.Name, e.Price)
+	}
+	for _, w := range e.Warnings {
+		f.config.Log.Warn("a model's terms are changing", "code", w.Code, "text", w.Text)
+	}
+	return nil
+}
+
+// parquetLines converts a Parquet file to JSON Lines.
+func parquetLines(ctx context.Context, file []byte) ([]byte, error) {
+	r, done, err := spool(bytes.NewReader(file), "the body")
+	defer done()
+	if err != nil {
+		return nil, err
+	}
+	if r, err = loadParquet(ctx, r); err != nil {
+		return nil, fmt.Errorf("%w: %w", client.ErrUsage, err)
+	}
+	return r.bytes, nil
+}
+
+// scoreEndpoint tells a program how to call the server.
+type scoreEndpoint struct {
+	URL string `json:"url"`
+	// Key is empty if it came from the environment.
+	Key string `json:"api_key,omitempty"`
+	// Models has the digest of each model's module by its name.
+	Models map[string]string `json:"models"`
+}
+
+func (g *globals) printScoreEndpoint(at scoreEndpoint, d *scorev1.DescribeResponse) error {
+	var models strings.Builder
+	at.Models = make(map[string]string)
+	for _, m := range d.GetModels() {
+		at.Models[m.GetName()] = m.GetModule()
+		fmt.Fprintf(&models, "model    %s %s, price %s", m.GetName(), plain(m.GetVersion()), m.GetPrice())
+		if m.Quota != nil {
+			fmt.Fprintf(&models, ", quota %d", m.GetQuota())
+		}
+		models.WriteString("\n")
+	}
+	if g.json {
+		return g.printJSON(at)
+	}
+	return g.printf("ready    %s\nAPI key  %s\n%s\nTo see the columns:\n  curl -H \"Authorization: "+
+		"Bearer %[2]s\" --json '{}' %[1]s/cerberus.score.v1.ScoreService/Describe\n", at.URL,
+		cmp.Or(at.Key, "$"+apiKeyEnv), &models)
+}

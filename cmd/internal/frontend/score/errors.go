@@ -1,0 +1,62 @@
+package score
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+
+	"connectrpc.com/connect"
+
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+)
+
+// codeHeader names the response header with the stable code of an error.
+const codeHeader = "Cerberus-Error"
+
+func errorf(code connect.Code, format string, args ...any) *connect.Error {
+	return connect.NewError(code, fmt.Errorf(format, args...))
+}
+
+func invalidf(format string, args ...any) error {
+	return errorf(connect.CodeInvalidArgument, format, args...)
+}
+
+// exhaustedf returns the error of a call beyond a limit.
+func exhaustedf(code, format string, args ...any) error {
+	e := errorf(connect.CodeResourceExhausted, format, args...)
+	e.Meta().Set(codeHeader, code)
+	return e
+}
+
+func errBusy() error {
+	return exhaustedf("busy", "the server is at its limit of %d calls, %d rows or %d MiB in "+
+		"progress; retry later", callsMax, waitingRowsMax, waitingBytesMax>>20)
+}
+
+// statusOf gives an error of the gateway its status. It returns this package's errors unchanged.
+func statusOf(err error) *connect.Error {
+	if own, ok := err.(*connect.Error); ok { //nolint:errorlint // A wrapped one is a node's.
+		return own
+	}
+	e := gateway.Explain(err)
+	code := e.Code
+	if refusal, ok := errors.AsType[*client.RPCError](err); ok {
+		code = cmp.Or(refusal.Reason, code)
+	}
+	status := cmp.Or(map[gateway.Kind]connect.Code{
+		gateway.KindUsage: connect.CodeInvalidArgument, gateway.KindUnreachable: connect.CodeUnavailable,
+		gateway.KindRefused: connect.CodeFailedPrecondition,
+	}[e.Kind], connect.CodeInternal)
+	if code == gateway.CodeCanceled {
+		status = connect.CodeCanceled
+	} else if slices.Contains([]string{
+		gateway.CodeBudget, quotaUsedUp, "too_few_units", "allowance_spent", "budget_spent", "busy",
+	}, code) {
+		status = connect.CodeResourceExhausted
+	}
+	out := connect.NewError(status, errors.New(e.Text))
+	out.Meta().Set(codeHeader, code)
+	return out
+}

@@ -1,0 +1,78 @@
+package score
+
+import (
+	"bytes"
+	"encoding/json"
+	"strings"
+	"testing"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+	scorev1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/score/v1"
+)
+
+// inputs has the records for some bodies, or "" for a refusal.
+func inputs() map[string]string {
+	return map[string]string{
+		`{"dataframe_records":[ {"a":1}],"params":{}}`:              `[ {"a":1}]`,
+		`{"dataframe_split":{"columns":["b","a"],"data":[[1,2]]}}`:  `{"b":1,"a":2}`,
+		`{"dataframe_split":{"columns":[0,1],"data":[[1,2]]}}`:      `{"x0":1,"x1":2}`,
+		`{"instances":[[12345678901234567891],[null]]}`:             "{\"x0\":12345678901234567891}\n{\"x0\":null}",
+		`{"inputs":{"a":[NaN],"b":"\"NaN","c":-Infinity,"d":null}}`: `{"a":null,"b":"\"NaN","c":"-Infinity","d":null}`,
+
+		`{"inputs":{"a":[1],"b":[1,2]}}`: "", `{"inputs":[[1],[1,2]]}`: "", `{"inputs":[1]}`: "",
+		`{"inputs":[]}`: "", `{"inputs":[[]]}`: "", `{"inputs":null}`: "", `{"inputs":{}}`: "", `[]`: "",
+		`{"inputs":[[1]],"instances":[[1]]}`: "", `{"inputs":[[1]],"params":{"a":1}}`: "",
+		"{\"inputs\":[[\"\xff\"]]}": "", `{"dataframe_split":{"columns":["a",1],"data":[[1,2]]}}`: "",
+	}
+}
+
+func TestRecords(t *testing.T) {
+	all := inputs()
+	all[`{"inputs":{"`+strings.Repeat("a", 1<<20)+`":[`+strings.Repeat("1,", 40)+`1]}}`] = ""
+	for body, want := range all {
+		got, err := records([]byte(body), []string{"x0"})
+		if string(bytes.TrimSpace(got)) != want || (err != nil) != (want == "") {
+			t.Errorf("%.80s: got %.80s, %v, want %s", body, got, err, want)
+		}
+	}
+	if got, err := records([]byte(`{"inputs":[[1,2]]}`), []string{"x0", "age"}); err == nil {
+		t.Errorf("named columns were read by position: %s", got)
+	}
+}
+
+func FuzzRecords(f *testing.F) {
+	for body := range inputs() {
+		f.Add([]byte(body))
+	}
+	f.Fuzz(func(t *testing.T, body []byte) {
+		got, _ := records(body, nil)
+		for d := json.NewDecoder(bytes.NewReader(got)); d.More(); {
+			if err := d.Decode(new(json.RawMessage)); err != nil {
+				t.Fatalf("%s: %v", got, err)
+			}
+		}
+	})
+}
+
+func TestPredictions(t *testing.T) {
+	scores := map[string]float64{"0": -0.001, "1": 0.99, "y": 7}
+	for _, c := range []struct{ classes, numbers, label, form, want string }{
+		{"0 1", "", "1", Label, "1"},
+		{"01 1", "", "1", Label, `"1"`},
+		{"False True", "", "True", Label, "true"},
+		{`"" a`, "", `""`, Label, `""`},
+		{"0 1", "", "1", Probabilities, "[0,0.99]"},
+		{"0 1", "", "1", Positive, "0.99"},
+		{"0 y", "", "y", Positive, "null"},
+		{"", "y", "", Label, "7"},
+		{"", "y 0", "", Positive, "[7,-0.001]"},
+	} {
+		m := &model{Description: &gateway.Description{
+			Classes: strings.Fields(c.classes), Numbers: strings.Fields(c.numbers),
+		}}
+		got, err := m.prediction(0, &scorev1.Result{Label: c.label, Scores: scores}, c.form)
+		if string(must(json.Marshal(got))) != c.want {
+			t.Errorf("%v: got %v, %v", c, got, err)
+		}
+	}
+}

@@ -1,0 +1,220 @@
+package score
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"connectrpc.com/connect"
+
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+	"github.com/cerberus-host/cerberus/internal/ingest"
+	scorev1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/score/v1"
+)
+
+// A call is a request of either protocol.
+type call struct {
+	model *model
+	// table returns the rows in a format of [client.Brain.ReadRows].
+	table func() ([]byte, error)
+	// key is the idempotency key, or empty.
+	key string
+	// strict refuses the whole call for an invalid row or an absent column.
+	why, strict bool
+}
+
+// Score implements the method of ScoreService.
+func (s *Server) Score(
+	ctx context.Context, req *scorev1.ScoreRequest,
+) (*scorev1.ScoreResponse, error) {
+	m, err := s.find(req.GetModel())
+	if err != nil {
+		return nil, err
+	}
+	c := call{model: m, why: req.GetWhy(), table: func() ([]byte, error) {
+		if err := checkCount(len(req.GetRows())); err != nil {
+			return nil, err
+		}
+		rows := make([]map[string]any, len(req.GetRows()))
+		for i, row := range req.GetRows() {
+			rows[i] = row.AsMap()
+		}
+		return json.Marshal(rows)
+	}}
+	if info, ok := connect.CallInfoForHandlerContext(ctx); ok {
+		c.key = info.RequestHeader().Get(keyHeader)
+	}
+	results, err := s.score(ctx, c)
+	if err != nil && !slices.ContainsFunc(results, isAnswer) {
+		return nil, statusOf(err)
+	}
+	return &scorev1.ScoreResponse{Results: results}, nil
+}
+
+func isAnswer(r *scorev1.Result) bool { return r.GetError() == nil }
+
+func checkCount(rows int) error {
+	if rows < 1 || rows > gateway.BatchRowsMax {
+		return invalidf("a call needs 1 to %d rows", gateway.BatchRowsMax)
+	}
+	return nil
+}
+
+// score answers a call. With an error, the results are nil, or mark the rows that it applies to as
+// retryable.
+func (s *Server) score(ctx context.Context, c call) (results []*scorev1.Result, err error) {
+	began := s.config.Now()
+	defer func() { s.metrics.observe(c.model, s.config.Now().Sub(began), err) }()
+	rows, err := s.read(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	if !s.rows.TryAcquire(int64(len(rows))) {
+		return nil, errBusy()
+	}
+	defer s.rows.Release(int64(len(rows)))
+	results = make([]*scorev1.Result, len(rows))
+	if c.key != "" {
+		store, err := s.replies.open(ctx, c, rows, results, s.config.Now)
+		if err != nil {
+			return nil, err
+		}
+		defer store()
+	}
+	var open []client.Row
+	var places []int
+	for i, row := range rows {
+		if row.Err != nil {
+			results[i] = &scorev1.Result{Error: rowError(row.Err, false)}
+		} else if results[i] == nil || results[i].GetError().GetRetryable() {
+			open, places = append(open, row), append(places, i)
+		}
+	}
+	answers, err := s.ask(ctx, c.model, open)
+	for k, i := range places {
+		switch results[i] = new(scorev1.Result); {
+		case answers == nil || errors.Is(answers[k].Err, client.ErrNotAsked):
+			results[i].Error = rowError(err, true)
+		case answers[k].Err != nil:
+			results[i].Error = rowError(answers[k].Err, false)
+		default:
+			results[i] = c.result(s.work(), answers[k]) //nolint:contextcheck // It may be stored.
+		}
+		if answers != nil {
+			results[i].Price = answers[k].Cost.Price
+		}
+	}
+	return results, err
+}
+
+// read returns the requests and errors of a call's rows.
+func (s *Server) read(ctx context.Context, c call) ([]client.Row, error) {
+	if err := s.reading.Acquire(ctx, 1); err != nil {
+		return nil, err
+	}
+	defer s.reading.Release(1)
+	text, err := c.table()
+	if err == nil && c.why {
+		err = gateway.CanExplain(c.model.brain)
+	}
+	if err != nil {
+		return nil, err
+	}
+	options := s.config.Rows
+	options.Decimal, options.Limit = ".", gateway.BatchRowsMax+1
+	table, err := c.model.brain.ReadRows(bytes.NewReader(text), options)
+	if err != nil {
+		return nil, err
+	}
+	if c.strict && len(table.Unassigned) > 0 {
+		return nil, invalidf("the input lacks the columns %s; send null for a missing value",
+			ingest.List(table.Unassigned))
+	}
+	rows := make([]client.Row, len(table.List))
+	for i, row := range table.List {
+		if rows[i] = (client.Row{Request: row.Request, Err: row.Err}); c.strict && row.Err != nil {
+			return nil, invalidf("the row with index %d: %s", i, statusOf(row.Err).Message())
+		}
+	}
+	return rows, checkCount(len(rows))
+}
+
+// ask is [gateway.Gateway.AskShared] within the quota. If the caller hangs up, it withdraws rows
+// that still wait, and finishes those that were sent.
+//
+//nolint:contextcheck // The questions outlast ctx.
+func (s *Server) ask(ctx context.Context, m *model, rows []client.Row) ([]client.RowAnswer, error) {
+	n, asked := int64(len(rows)), int64(0)
+	if n == 0 {
+		return nil, nil
+	}
+	if m.take(n) != nil {
+		s.refresh(s.work(), m, time.Second) // The author may have sold more.
+		if err := m.take(n); err != nil {
+			s.logFailure(m, "a call failed", err)
+			return nil, err
+		}
+	}
+	answers, err := s.config.Gateway.AskShared(s.work(), m.ref, rows, ctx.Done())
+	for _, a := range answers {
+		s.metrics.cost.WithLabelValues(m.Name).Add(units(a.Cost.Price))
+		if !errors.Is(a.Err, client.ErrNotAsked) {
+			asked++
+		}
+	}
+	s.metrics.rows.WithLabelValues(m.Name).Add(float64(asked))
+	if m.finish(n, asked); err != nil {
+		s.logFailure(m, "a call failed", err)
+	}
+	return answers, err
+}
+
+func rowError(err error, retryable bool) *scorev1.RowError {
+	e := statusOf(err)
+	return &scorev1.RowError{
+		Code: e.Meta().Get(codeHeader), Message: strings.ToValidUTF8(e.Message(), "?"),
+		Retryable: retryable,
+	}
+}
+
+// result converts the answer to a row.
+func (c call) result(ctx context.Context, row client.RowAnswer) *scorev1.Result {
+	r := row.Result
+	out := &scorev1.Result{
+		Label: cmp.Or(r.Answer.Label, r.Answer.Text), Scores: make(map[string]float64),
+		Notices: r.Notices, Version: r.Version, Module: r.Module.String(),
+		Check: gateway.ProofOf(r.Attestation).State,
+	}
+	for _, n := range r.Answer.Numbers {
+		out.Scores[n.Name] = n.Value
+	}
+	if p := r.Precision; p != nil {
+		out.StatedErrors, out.Fidelity = p.Numbers, p.Model
+		out.LabelSettled = p.Label == client.LabelSettled
+	}
+	if r.NotGiven != nil {
+		out.Missing = r.NotGiven.Names
+	}
+	if !c.why {
+		return out
+	}
+	a := gateway.NewAnswer(c.model.brain, r, "")
+	if a.Explain(ctx, row.Row.Request); a.Why == nil {
+		out.Notices = append(out.Notices, "no reasons: "+a.WhyError)
+		return out
+	} else if a.Why.Refused > 0 {
+		out.Notices = append(out.Notices, "the reasons are unreliable: the model refused similar rows")
+	}
+	out.Why = &scorev1.Explanation{Target: a.Why.Target, Scale: a.Why.Scale, Main: a.Why.Main}
+	for _, r := range a.Why.Reasons {
+		out.Why.Reasons = append(out.Why.Reasons,
+			&scorev1.Reason{Input: r.Input, Word: r.Word, Effect: r.Effect, Error: r.Error})
+	}
+	return out
+}

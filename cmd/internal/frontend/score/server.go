@@ -1,0 +1,237 @@
+package score
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net"
+	"net/http"
+	"strings"
+	"sync"
+	"time"
+
+	"connectrpc.com/connect"
+	"connectrpc.com/grpchealth"
+	"connectrpc.com/grpcreflect"
+	"golang.org/x/sync/semaphore"
+
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/frontend/loopback"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+	"github.com/cerberus-host/cerberus/proto/gen/cerberus/score/v1/scorev1connect"
+)
+
+const (
+	bodyBytesMax, headerBytesMax = 4 << 20, 64 << 10
+	// These bound the calls in progress, and their rows and bodies.
+	callsMax, waitingRowsMax, waitingBytesMax = 1024, 4 * gateway.BatchRowsMax, 16 * bodyBytesMax
+	// ioTimeout bounds the reading of a request and each write of a response.
+	ioTimeout, idleTimeout = 30 * time.Second, 10 * time.Minute
+)
+
+// Config configures a [Server].
+type Config struct {
+	Gateway *gateway.Gateway
+	// Names are the references of the models, as in [gateway.Gateway.Open].
+	Names []string
+	// Key is the bearer token that calls must have.
+	Key string
+	// TLS is nil on a loopback address.
+	TLS  *tls.Config
+	Rows client.RowOptions
+	// Predictions selects the MLflow reply of a classifier: [Label], [Probabilities] or [Positive].
+	Predictions string
+	// ReadParquet converts a Parquet file to JSON Lines.
+	ReadParquet func(ctx context.Context, file []byte) ([]byte, error)
+	Log         *slog.Logger
+	Now         func() time.Time
+}
+
+// A Server answers the calls for some models.
+type Server struct {
+	config  Config
+	models  []*model
+	metrics *metrics
+	replies replyCache
+	// calls, rows and bytes enforce the limits on calls in progress. reading bounds the tables that
+	// are parsed at once, which takes many times their size.
+	calls, rows, bytes, reading *semaphore.Weighted
+	// work returns the context of questions, which outlast their callers.
+	work func() context.Context
+	// logged has the time at which each kind of failure was last logged.
+	logged sync.Map
+}
+
+// New opens and pins the models, and prepares their keys.
+func New(ctx context.Context, c Config) (*Server, error) {
+	s := &Server{
+		config: c, calls: semaphore.NewWeighted(callsMax), rows: semaphore.NewWeighted(waitingRowsMax),
+		bytes: semaphore.NewWeighted(waitingBytesMax), reading: semaphore.NewWeighted(4),
+	}
+	for _, name := range c.Names {
+		if err := s.open(ctx, name); err != nil {
+			return nil, err
+		}
+	}
+	s.metrics = newMetrics(s)
+	return s, nil
+}
+
+// Serve answers calls on l until drain is closed, and then finishes those in progress. The end of
+// ctx cancels them. monitor, if not nil, gets /metrics and /ping without TLS or a key.
+func (s *Server) Serve(ctx context.Context, l, monitor net.Listener, drain <-chan struct{}) error {
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	ctx, cancel := context.WithCancel(client.WithEvents(ctx, s.logEvents()))
+	defer cancel()
+	s.work = func() context.Context { return ctx }
+	for _, m := range s.models {
+		wg.Go(func() { s.maintain(ctx, m) })
+	}
+	_, port, _ := net.SplitHostPort(l.Addr().String())
+	if s.config.TLS != nil {
+		l = tls.NewListener(l, s.config.TLS)
+	}
+	web, probes := s.httpServer(s.guard(port, s.routes())), s.httpServer(s.monitoring())
+	defer func() { _, _ = web.Close(), probes.Close() }() // No call can be answered any more.
+	failed := make(chan error, 2)
+	if wg.Go(func() { failed <- web.Serve(l) }); monitor != nil {
+		wg.Go(func() { failed <- probes.Serve(monitor) })
+	}
+	select {
+	case err := <-failed:
+		return fmt.Errorf("serve the API: %w", err)
+	case <-drain:
+	}
+	// Shutdown does not wait for a call whose HTTP/2 connection is gone.
+	return errors.Join(probes.Close(), web.Shutdown(ctx), s.calls.Acquire(ctx, callsMax))
+}
+
+func (s *Server) httpServer(h http.Handler) *http.Server {
+	protocols := new(http.Protocols)
+	protocols.SetHTTP1(true)
+	protocols.SetHTTP2(true)
+	protocols.SetUnencryptedHTTP2(true)
+	return &http.Server{
+		Handler: h, Protocols: protocols, HTTP2: &http.HTTP2Config{MaxConcurrentStreams: 2 * callsMax},
+		ReadTimeout: ioTimeout, IdleTimeout: idleTimeout, MaxHeaderBytes: headerBytesMax,
+		ErrorLog: slog.NewLogLogger(s.config.Log.Handler(), slog.LevelDebug),
+	}
+}
+
+func (s *Server) monitoring() *http.ServeMux {
+	mux := http.NewServeMux()
+	mux.Handle("GET /metrics", s.metrics.handler)
+	mux.HandleFunc("GET /ping", s.ping)
+	return mux
+}
+
+// routes returns the handler of all calls. Only health checks need no key.
+func (s *Server) routes() http.Handler {
+	const service = scorev1connect.ScoreServiceName
+	// A compressed body would evade the limit on waiting bytes.
+	limits := connect.WithHandlerOptions(connect.WithReadMaxBytes(bodyBytesMax),
+		connect.WithCompression("gzip", nil, nil))
+	open, keyed := http.NewServeMux(), s.monitoring()
+	open.Handle("/", s.admit(keyed))
+	open.Handle(grpchealth.NewHandler(grpchealth.NewStaticChecker(service), limits,
+		connect.WithReadMaxBytes(1<<10)))
+	keyed.Handle(scorev1connect.NewScoreServiceHandler(s, limits))
+	reflector := grpcreflect.NewStaticReflector(service)
+	keyed.Handle(grpcreflect.NewHandlerV1(reflector, limits))
+	keyed.Handle(grpcreflect.NewHandlerV1Alpha(reflector, limits))
+	for _, base := range []string{"", "/models/{model}"} {
+		keyed.HandleFunc("POST "+base+"/invocations", s.invoke)
+		open.HandleFunc("GET "+base+"/ping", s.ping)
+		open.HandleFunc("GET "+base+"/health", s.ping)
+	}
+	return open
+}
+
+// guard refuses the requests of web pages, and plaintext that has come from another machine.
+func (s *Server) guard(port string, next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Cache-Control", "no-store")
+		w.Header().Set("X-Content-Type-Options", "nosniff")
+		if r.Header.Get("Origin") != "" || r.Header.Get("Sec-Fetch-Site") != "" {
+			refuse(w, r, errorf(connect.CodePermissionDenied, "browsers cannot call this service; call "+
+				"it from your application's server"))
+		} else if err := (loopback.Guard{Port: port}).Check(r); err != nil && s.config.TLS == nil {
+			refuse(w, r, errorf(connect.CodePermissionDenied, "%w; connect directly to the printed "+
+				"address, or serve with --tls-cert and --tls-key", err))
+		} else {
+			next.ServeHTTP(deadlineWriter{w, s.config.Now}, r)
+		}
+	})
+}
+
+// admit checks the key, and counts a call and its body against the limits.
+func (s *Server) admit(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch {
+		case !loopback.Authorized(r, s.config.Key):
+			w.Header().Set("WWW-Authenticate", "Bearer")
+			refuse(w, r, errorf(connect.CodeUnauthenticated, "the API key is missing or wrong; send "+
+				"`Authorization: Bearer KEY` with the server's CERBERUS_API_KEY"))
+		case r.URL.Path == "/metrics":
+			next.ServeHTTP(w, r)
+		case !s.calls.TryAcquire(1):
+			s.metrics.latency.WithLabelValues("", connect.CodeResourceExhausted.String()).Observe(0)
+			refuse(w, r, errBusy())
+		default:
+			defer s.calls.Release(1)
+			body := &countedBody{ReadCloser: r.Body, limit: s.bytes}
+			defer func() { s.bytes.Release(body.read) }()
+			r = r.WithContext(r.Context()) // The server still needs the original body.
+			r.Body = body
+			next.ServeHTTP(w, r)
+		}
+	})
+}
+
+// refuse writes an error in the protocol of a request.
+func refuse(w http.ResponseWriter, r *http.Request, err error) {
+	if strings.HasSuffix(r.URL.Path, "/invocations") {
+		writeError(w, err)
+	} else {
+		_ = connect.NewErrorWriter().Write(w, r, err) // It fails only if the caller is gone.
+	}
+}
+
+// A countedBody takes the bytes that are read from a limit that all calls share.
+type countedBody struct {
+	io.ReadCloser
+
+	limit *semaphore.Weighted
+	read  int64
+}
+
+// Read implements [io.Reader].
+func (b *countedBody) Read(p []byte) (int, error) {
+	n, err := b.ReadCloser.Read(p)
+	more := min(int64(n), bodyBytesMax-b.read) // The rest of a larger body is discarded.
+	if !b.limit.TryAcquire(more) {
+		return 0, errBusy()
+	}
+	b.read += more
+	return n, err
+}
+
+// A deadlineWriter keeps a caller that does not read from holding its place for ever.
+type deadlineWriter struct {
+	http.ResponseWriter
+
+	now func() time.Time
+}
+
+// Write implements [io.Writer].
+func (w deadlineWriter) Write(p []byte) (int, error) {
+	_ = http.NewResponseController(w.ResponseWriter).SetWriteDeadline(w.now().Add(ioTimeout))
+	return w.ResponseWriter.Write(p)
+}
+
+// Flush implements [http.Flusher].
+func (w deadlineWriter) Flush() { _ = http.NewResponseController(w.ResponseWriter).Flush() }

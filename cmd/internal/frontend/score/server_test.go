@@ -1,0 +1,273 @@
+package score
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"io"
+	"log/slog"
+	"math"
+	"net/http"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"connectrpc.com/connect"
+	"golang.org/x/sync/semaphore"
+	"google.golang.org/protobuf/encoding/protojson"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/frontend/loopback"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+	"github.com/cerberus-host/cerberus/host"
+	"github.com/cerberus-host/cerberus/host/hosttest"
+	"github.com/cerberus-host/cerberus/internal/seal/blind/blindtest"
+	scorev1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/score/v1"
+	"github.com/cerberus-host/cerberus/proto/gen/cerberus/score/v1/scorev1connect"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
+)
+
+const scorePath, oneRow = scorev1connect.ScoreServiceScoreProcedure, `{"rows":[{"x":0.5}]}`
+
+// A rig serves the Brain of blindtest at one unit a row, with a quota of 20 and a budget of 30.
+type rig struct {
+	*Server
+
+	t         *testing.T
+	url       string
+	author    *client.Client
+	transport http.Transport
+	log       bytes.Buffer
+	// skipped is added to the clock. beforeRun, if set, precedes each question to the member.
+	skipped   atomic.Int64
+	beforeRun atomic.Pointer[func()]
+	// drain returns when the server has stopped.
+	drain func()
+}
+
+func must[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
+}
+
+func newRig(t *testing.T) *rig {
+	t.Helper()
+	r, store, ctx := &rig{t: t}, client.NewMemStore(), t.Context()
+	r.transport.Protocols = new(http.Protocols)
+	r.transport.Protocols.SetUnencryptedHTTP2(true)
+	open := func(c client.Config) *client.Client {
+		c.AllowInsecureParams = true
+		opened := must(client.New(c))
+		t.Cleanup(opened.Close)
+		return opened
+	}
+	author := open(client.Config{Node: "http://127.0.0.1:1", Store: store}).Address()
+	node := hosttest.Start(t, time.Now, func(o *host.Options) {
+		o.Config.Admins, o.Config.SealsOf = append(o.Config.Admins, author), []abi.Address{author}
+	})
+	t.Cleanup(r.transport.CloseIdleConnections)
+	r.author = open(client.Config{Node: node.URL, Store: store})
+	user, b := open(client.Config{Node: node.URL, Transport: r}), blindtest.New(t)
+	address := user.Address()
+	must(0, r.author.SetNetwork(ctx,
+		&cerberusv1.Terms{PaidOn: cerberusv1.PaidOn_PAID_ON_RESULT, MinerShare: 100}))
+	must(r.author.IssueUnits(ctx, &cerberusv1.IssueUnitsRequest{To: address[:], Amount: "99"}))
+	must(r.author.PublishSealedBrain(ctx, b.Module, b.Model,
+		client.SealTerms{Price: "1", Allow: map[abi.Address]uint64{address: 20}}))
+	g := must(gateway.New(user, gateway.Options{Budget: "30"}))
+	r.Server = must(New(ctx, Config{
+		Gateway: g, Names: []string{"risk"}, Key: "key", Predictions: Label,
+		Log: slog.New(slog.NewTextHandler(&r.log, nil)),
+		Now: func() time.Time { return time.Now().Add(time.Duration(r.skipped.Load())) },
+	}))
+	l, _, err := loopback.Listen(ctx, "127.0.0.1:0")
+	r.url = "http://" + must(l, err).Addr().String()
+	drain, done := make(chan struct{}), make(chan error)
+	go func() { done <- r.Serve(context.WithoutCancel(ctx), l, nil, drain) }()
+	r.drain = sync.OnceFunc(func() {
+		close(drain)
+		must(g, <-done).Close(ctx)
+	})
+	t.Cleanup(r.drain)
+	return r
+}
+
+// RoundTrip adds the key to the calls of tests, and watches those to the node.
+func (r *rig) RoundTrip(req *http.Request) (*http.Response, error) {
+	if f := r.beforeRun.Load(); f != nil && req.URL.Path == cerberusv1connect.MemberServiceRunProcedure {
+		(*f)()
+	} else if strings.Contains(req.URL.Path, scorev1connect.ScoreServiceName) {
+		req.Header.Set("Authorization", "Bearer key")
+	}
+	return r.transport.RoundTrip(req)
+}
+
+// want sends a request with some pairs of headers, and checks the response. No body means GET.
+func (r *rig) want(status int, text, path, body string, headers ...string) string {
+	r.t.Helper()
+	method := map[bool]string{true: http.MethodGet, false: http.MethodPost}[body == ""]
+	req := must(http.NewRequestWithContext(r.t.Context(), method, r.url+path, strings.NewReader(body)))
+	req.Header = http.Header{"Authorization": {"Bearer key"}, "Content-Type": {"application/json"}}
+	for i := 0; i+1 < len(headers); i += 2 {
+		req.Header.Set(headers[i], headers[i+1])
+	}
+	req.Host = req.Header.Get("Host")
+	resp, err := r.transport.RoundTrip(req)
+	got := string(must(io.ReadAll(must(resp, err).Body)))
+	if resp.Body.Close() != nil || resp.StatusCode != status || !strings.Contains(got, text) {
+		r.t.Errorf("%s %.60s %q: got %s %s, want %d %s", path, body, headers, resp.Status, got, status, text)
+	}
+	return got
+}
+
+func (r *rig) call(ctx context.Context, body, key string, o ...connect.ClientOption) []*scorev1.Result {
+	req := new(scorev1.ScoreRequest)
+	must(0, protojson.Unmarshal([]byte(body), req))
+	ctx, info := connect.NewClientContext(ctx)
+	info.RequestHeader().Set(keyHeader, key)
+	resp, err := scorev1connect.NewScoreServiceClient(&http.Client{Transport: r}, r.url, o...).
+		Score(ctx, req)
+	if err != nil && ctx.Err() == nil {
+		r.t.Error(err)
+	}
+	return resp.GetResults()
+}
+
+// wantPaid checks the buyer's account.
+func (r *rig) wantPaid(rows float64) {
+	r.t.Helper()
+	c := r.config.Gateway.Client()
+	if got := 99 - units(must(c.Account(r.t.Context(), c.Address())).GetFree()); got != rows {
+		r.t.Errorf("%v rows were paid, want %v", got, rows)
+	}
+}
+
+func (r *rig) allow(rows uint64) {
+	must(r.author.SetSeal(r.t.Context(), "risk",
+		client.SealTerms{Allow: map[abi.Address]uint64{r.config.Gateway.Client().Address(): rows}}))
+}
+
+func rowsOf(n int) string { return `{"rows":[` + strings.Repeat(`{"x":1},`, n-1) + `{"x":1}]}` }
+
+func TestProtocols(t *testing.T) {
+	r := newRig(t)
+	for _, o := range []connect.ClientOption{
+		connect.WithProtoJSON(), connect.WithGRPC(), connect.WithGRPCWeb(),
+	} {
+		got := r.call(t.Context(), `{"rows":[{"x":"secret"},{"x":77.77},{"x":0.5,"id":7}]}`, "", o)
+		if len(got) != 3 || got[0].GetError().GetCode() != "input" || got[0].GetPrice() != "" ||
+			isAnswer(got[1]) || got[1].GetPrice() != "1" || got[1].GetError().GetRetryable() ||
+			math.Abs(got[2].GetScores()["score"]-math.Pi/4) > got[2].GetStatedErrors()["score"] ||
+			got[2].GetCheck() != "member" || got[2].GetVersion() != "1" || !got[2].GetLabelSettled() {
+			t.Errorf("got %v", got)
+		}
+	}
+	r.want(200, `{"predictions":["yes","yes"]}`, "/invocations", `{"inputs":{"x":[1,0.5]}}`)
+	r.want(200, `["yes"]`, "/models/risk/invocations", "x\n1\n", "Content-Type", "text/csv")
+	r.want(400, "index 0", "/invocations", `{"inputs":{"x":77.77}}`)
+	r.want(200, `"10"`, scorev1connect.ScoreServiceDescribeProcedure, "{}")
+	r.want(200, "SERVING", "/grpc.health.v1.Health/Check", "{}", "Authorization", "")
+	r.want(200, "\n", "/ping", "", "Authorization", "")
+	for _, line := range []string{
+		`quota_rows{model="risk"} 10`, `cost_units_total{model="risk"} 10`, "budget_units 20",
+		`call_seconds_count{code="ok",model="risk"} 6`,
+	} {
+		r.want(200, "cerberus_serve_"+line+"\n", "/metrics", "")
+	}
+	r.wantPaid(10)
+	if r.drain(); r.log.Len() > 0 {
+		t.Errorf("rows have caused the log %s", &r.log)
+	}
+}
+
+func TestRefusalsPayNothing(t *testing.T) {
+	r := newRig(t)
+	for path, body := range map[string]string{scorePath: oneRow, "/invocations": `{"inputs":{"x":1}}`} {
+		r.want(401, "API key", path, body, "Authorization", "Bearer kex")
+		r.want(403, "browsers", path, body, "Origin", r.url)
+		r.want(403, "browsers", path, body, "Sec-Fetch-Site", "same-origin")
+		r.want(403, "another host", path, body, "Host", "rebound.example")
+		r.want(415, "", path, body, "Content-Type", "text/plain")
+		for limit, size := range map[*semaphore.Weighted]int64{
+			r.calls: callsMax, r.rows: waitingRowsMax, r.bytes: waitingBytesMax,
+		} {
+			must(0, limit.Acquire(t.Context(), size))
+			r.want(429, "retry later", path, body)
+			limit.Release(size)
+		}
+	}
+	r.want(401, "", "/metrics", "", "Authorization", "")
+	r.want(404, "risk", scorePath, `{"model":"other"}`)
+	r.want(400, "1 to 4096", scorePath, rowsOf(4097))
+	r.want(400, "1 to 4096", "/invocations", "x"+strings.Repeat("\n1", 5000), "Content-Type", "text/csv")
+	r.want(400, "sealed", scorePath, `{"rows":[{"x":1}],"why":true}`)
+	r.want(400, "index 1", "/invocations", `{"inputs":{"x":[1,"a"]}}`)
+	r.want(429, "larger", scorePath, strings.Repeat(" ", bodyBytesMax)+oneRow)
+	r.want(413, "4 MiB", "/invocations", strings.Repeat(" ", bodyBytesMax+1))
+	r.want(501, "gzip", scorePath, oneRow, "Content-Encoding", "gzip")
+	r.want(429, "covers 20 of the call's 21", scorePath, rowsOf(21))
+	r.allow(50)
+	r.skipped.Add(int64(time.Second))
+	r.want(429, "budget of 30", scorePath, rowsOf(31))
+	r.wantPaid(0)
+}
+
+func TestIdempotencyKey(t *testing.T) {
+	r := newRig(t)
+	gone, hangUp := context.WithCancel(t.Context())
+	r.beforeRun.Store(new(func() {
+		hangUp()
+		r.want(200, "", "/ping", "") // It follows the hangup on the same connection.
+	}))
+	r.call(gone, oneRow, "a")
+	var wg sync.WaitGroup
+	for i := range 8 {
+		wg.Go(func() { r.want(200, "yes", scorePath, oneRow, keyHeader, "ab"[i%2:][:1]) })
+	}
+	wg.Wait()
+	r.want(400, "another request", scorePath, rowsOf(1), keyHeader, "a")
+	r.wantPaid(2)
+
+	// The quota shrinks once the call has been admitted, so a retry must pay for the rest only.
+	r.beforeRun.Store(new(sync.OnceFunc(func() { r.allow(3) })))
+	first := r.call(t.Context(), rowsOf(2), "c")
+	r.allow(20)
+	r.skipped.Add(int64(time.Second))
+	again := r.call(t.Context(), rowsOf(2), "c")
+	if first[1].GetError().GetCode() != quotaUsedUp || !proto.Equal(first[0], again[0]) ||
+		!isAnswer(again[1]) {
+		t.Errorf("got %v, and then %v", first, again)
+	}
+	r.wantPaid(4)
+
+	must(r.replies.enter(&reply{rows: storedRowsMax - 4}, time.Now()))
+	r.want(429, "stores at most", scorePath, oneRow, keyHeader, "d")
+	r.want(200, "yes", scorePath, oneRow, keyHeader, "a")
+	r.skipped.Add(int64(replyLife))
+	r.want(200, "yes", scorePath, oneRow, keyHeader, "d")
+	r.wantPaid(5)
+}
+
+func TestDrainFinishesCalls(t *testing.T) {
+	r := newRig(t)
+	r.beforeRun.Store(new(func() {
+		go r.drain()
+		for {
+			req := must(http.NewRequestWithContext(t.Context(), http.MethodGet, r.url+"/ping", http.NoBody))
+			resp, err := r.transport.RoundTrip(req)
+			if err != nil || resp.Body.Close() != nil {
+				return
+			}
+		}
+	}))
+	if got := r.want(200, "yes", scorePath, oneRow); !json.Valid([]byte(got)) {
+		t.Errorf("got %s", got)
+	}
+}

@@ -1,0 +1,94 @@
+package gateway_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"net/http"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+	"github.com/cerberus-host/cerberus/internal/seal/blind/blindtest"
+)
+
+func TestConcurrentRowsShareABlock(t *testing.T) {
+	r, b := newRig(t), blindtest.New(t, blindtest.WithBlock(t))
+	terms := r.terms(1000)
+	terms.Price = "0.001"
+	_, err := r.admin.PublishSealedBrain(t.Context(), b.Module, b.Model, terms)
+	r.check(err)
+	// The first round uploads the keys. In the last, the Brain refuses the first rows of the block.
+	r.shareBlock(0.5)
+	if valid, refused := r.shareBlock(0.25), r.shareBlock(3); valid != refused {
+		t.Errorf("valid rows took %d requests, and refused ones %d", valid, refused)
+	}
+	if got := r.charged().String(); got != "0.108" {
+		t.Errorf("the cluster charged %s for three times 36 rows", got)
+	}
+}
+
+// shareBlock has 21 callers arrive while a block of 16 rows runs, and returns the number of
+// requests. The first three ask about x. One leaves while it waits, and one after it was sent.
+func (r *rig) shareBlock(x float64) int32 {
+	t, g := r.tb, r.gateway(gateway.Options{Budget: "0.037"})
+	var wg sync.WaitGroup
+	var runs atomic.Int32
+	arrived, proceed := make(chan bool, 99), make(chan bool)
+	r.alterRun = func(*http.Response) {
+		runs.Add(1)
+		arrived <- true
+		<-proceed
+	}
+	r.requests.Store(0)
+	wg.Go(func() {
+		rows := make([]client.Row, 16)
+		for i := range rows {
+			rows[i].Request = []byte(`{"x":1}`)
+		}
+		if _, err := g.AskShared(t.Context(), "risk", rows, nil); err != nil {
+			t.Error(err)
+		}
+	})
+	<-arrived
+	ask := func(ctx context.Context, x float64) (*gateway.Answer, error) {
+		return g.Ask(ctx,
+			gateway.Question{Name: "risk", Request: fmt.Appendf(nil, `{"x":%v}`, x), OnQueued: func() {}})
+	}
+	var cancels []context.CancelFunc
+	left := make(chan error)
+	for i := range 21 {
+		ctx, cancel := context.WithCancel(t.Context())
+		cancels = append(cancels, cancel)
+		x := map[bool]float64{true: x, false: float64(i) / 21}[i < 3]
+		wg.Go(func() {
+			a, err := ask(ctx, x)
+			if i%20 == 0 {
+				left <- err
+			} else if x > 1 != errors.Is(err, client.ErrNoAnswer) || x <= 1 && (err != nil ||
+				math.Abs(a.Answer.Numbers[0].Value-math.Pi*x*x) > 0.01 || a.Price != "0.001") {
+				t.Errorf("caller %d: got %+v, %v", i, a, err)
+			}
+		})
+		for g.Waiting() <= i {
+			<-time.After(time.Millisecond)
+		}
+	}
+	_, err := ask(t.Context(), 1)
+	wantCode(t, err, gateway.CodeBudget)
+	cancels[20]()
+	wantCode(t, <-left, gateway.CodeCanceled)
+	proceed <- true
+	<-arrived
+	cancels[0]()
+	wantCode(t, <-left, gateway.CodeCanceled)
+	close(proceed)
+	if wg.Wait(); runs.Load() != 2 || g.Budget().Spent != "0.036" {
+		t.Errorf("%d blocks cost %s, want 2 for 0.036", runs.Load(), g.Budget().Spent)
+	}
+	return r.requests.Load()
+}

@@ -1,0 +1,80 @@
+package gateway
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/cerberus-host/cerberus/client"
+)
+
+// Prepare opens a Brain and calls [client.Session.Prepare] for [Gateway.AskShared]. Unless one of
+// the two is called every minute, the preparation is lost.
+func (g *Gateway) Prepare(ctx context.Context, ref string) error {
+	b, err := g.Open(ctx, ref)
+	if err != nil {
+		return err
+	}
+	q := g.queues.enter(b)
+	defer g.queues.leave(q)
+	return q.session.Prepare(ctx)
+}
+
+// AskShared asks about some valid rows, in the same blocks or tasks as the rows of concurrent
+// calls. ref should name a module, since the rows were read for one. Closing stop withdraws the
+// rows unless they have been sent.
+//
+// With an error, the result is nil or has [client.ErrNotAsked] for each row that it applies to.
+func (g *Gateway) AskShared(
+	ctx context.Context, ref string, rows []client.Row, stop <-chan struct{},
+) (answers []client.RowAnswer, _ error) {
+	err := g.withBrain(ctx, ref, "", func(b *client.Brain) (final bool, err error) {
+		answers, final, err = g.enqueue(ctx, b, rows, stop)
+		return final, err
+	})
+	return answers, err
+}
+
+// enqueue is one [attempt] of AskShared. Each call reserves the price that its rows would have
+// alone, so a call beyond the budget fails at once, and not its batch.
+func (g *Gateway) enqueue(
+	ctx context.Context, b *client.Brain, rows []client.Row, stop <-chan struct{},
+) (_ []client.RowAnswer, final bool, _ error) {
+	w := &waiter{rows: rows, done: make(chan struct{})}
+	w.detach = func() (context.Context, context.CancelFunc) {
+		return context.WithCancel(context.WithoutCancel(ctx))
+	}
+	tasks, err := b.StreamTasks(ctx, streamOf(len(rows) > 1, w))
+	if err == nil {
+		w.paying, w.reservation, err = g.reserve(ctx, priced(b), tasks, nil)
+	}
+	if err != nil {
+		return nil, false, err
+	}
+	q := g.queues.enter(b)
+	defer g.queues.leave(q)
+	if !g.queues.await(ctx, q, w, stop) {
+		return nil, true, cmp.Or(ctx.Err(), context.Canceled)
+	}
+	asked := slices.ContainsFunc(w.answers, func(a client.RowAnswer) bool { return !notAsked(a) })
+	return w.answers, w.signed || asked, w.err
+}
+
+// askQueued is the [attempt] for a Question that may share a block. A refusal of the row is part of
+// the answer, so that it causes no further call.
+func (g *Gateway) askQueued(
+	ctx context.Context, b *client.Brain, request []byte, queued func(),
+) (a client.RowAnswer, final bool, err error) {
+	if _, err := b.PublicArguments(request); err != nil {
+		return a, false, err
+	}
+	queued()
+	answers, final, err := g.enqueue(ctx, b, []client.Row{{Request: request}}, nil)
+	if answers != nil {
+		a = answers[0]
+	}
+	return a, final, err
+}
+
+func notAsked(a client.RowAnswer) bool { return errors.Is(a.Err, client.ErrNotAsked) }
