@@ -118,7 +118,7 @@ type blockShape struct {
 func (b *Brain) choosePlan(ctx context.Context, m *members, n, more int) (blockShape, error) {
 	s := b.sealed
 	only := s.row == nil || m.table.controls != nil
-	if only || s.block != nil && n >= max(2, s.rowsMin()) {
+	if only || s.block != nil && n >= max(2, s.rowsMin()) && !m.table.session.avoids(s.block) {
 		least := m.table.billedMin()
 		room, err := m.room(ctx, s.demand(m, least, max(n, least)))
 		if only && err == nil && room < least {

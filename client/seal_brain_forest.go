@@ -11,6 +11,9 @@ import (
 // noticedTime is the predicted time of a member from which a question is announced.
 const noticedTime = 5 * time.Second
 
+// errBlockMemory is the [ErrRefused] for a block that this machine cannot encrypt.
+var errBlockMemory = fmt.Errorf("%w", ErrRefused)
+
 // encryptionBytes returns the memory for encrypting inputs with the given encoded size.
 func encryptionBytes(upload int64) int64 {
 	// Before it is packed, a ciphertext has two polynomials with 64 bits for each residue of 30.
@@ -33,7 +36,7 @@ func (b *Brain) prepareForest(ctx context.Context, q *sealedQuestion) error {
 			fix += ", or ask row by row with --together=false"
 		}
 		return fmt.Errorf("%w: a block of Brain %s needs %d MB of memory, but this machine has %d MB "+
-			"available: %s", ErrRefused, b.name, planmem.Megabytes(need), free/1e6, fix)
+			"available: %s", errBlockMemory, b.name, planmem.Megabytes(need), free/1e6, fix)
 	}
 	if took := time.Duration(f.Cost.Steps) * stepTime; took >= noticedTime {
 		q.estimate = fmt.Sprintf("%d MB to upload, and roughly %v of a member's CPU time",

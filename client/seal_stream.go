@@ -313,7 +313,9 @@ func (t *sealedStream) newRound(planning bool) *members {
 	defer t.mu.Unlock()
 	load := func(s *memberState) *memberLoad { return t.load(s.address) }
 	sum := func(n [memberUses]uint64) uint64 { return n[useAnswer] + n[useSignature] }
-	away := func(s *memberState) int { return count(load(s).backAt > t.planned) }
+	away := func(s *memberState) int {
+		return count(load(s).backAt > t.planned || t.session.avoids(s.address))
+	}
 	slices.SortStableFunc(m.list, func(a, b *memberState) int { return away(a) - away(b) })
 	used := m.list[:min(t.width, len(m.list))]
 	slices.SortStableFunc(used, func(a, b *memberState) int {
@@ -407,6 +409,7 @@ func (t *sealedStream) hangUp(ctx context.Context, m *members, first abi.Address
 	for _, s := range m.list {
 		if load := t.load(s.address); s.failure != nil && !refusedFor(s.failure, sealReplaced) {
 			load.conn, load.backAt = nil, t.planned+awayBlocks
+			t.session.avoid(s.address)
 		} else if s.conn != nil {
 			load.backAt = 0
 		}

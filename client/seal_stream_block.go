@@ -96,7 +96,7 @@ func (q *streamBlock) replacing(old *streamBlock) *streamBlock {
 // question with a new price. A block of an earlier run, which has no round, reproduces its
 // ciphertexts from the journal's nonce, and is offered without payment to the recorded member.
 // If that member has not counted it or stays away, send returns nil and leaves q.answer nil.
-// So it does for a long block that [streamBlock.fallsBack].
+// So it does for a long block that [streamBlock.fallsBack], and one that [streamBlock.splits].
 //
 // An attempt that fails is followed by a new round if the seal was renewed or a member may be
 // restarting. An answer that has arrived is kept, so that only its signature is sought again.
@@ -130,7 +130,7 @@ func (q *streamBlock) send(ctx context.Context, rows []*streamRow) (err error) {
 	}
 	defer func() { b.client.releaseKeys(ctx, q.key) }()
 	defer b.revokeInputs(ctx, q.sealedQuestion)
-	if err := q.prepare(ctx); q.fallsBack(ctx, err) {
+	if err := q.prepare(ctx); q.fallsBack(ctx, err) || q.splits(err) {
 		return nil
 	} else if err != nil || resumed && q.entry.Member.IsZero() {
 		return err
@@ -146,7 +146,7 @@ func (q *streamBlock) send(ctx context.Context, rows []*streamRow) (err error) {
 			return b.unanswered(ctx, q.sealedQuestion, err)
 		case renewals < renewalsMax && t.renew(ctx, m):
 			renewals++
-		case q.fallsBack(ctx, err):
+		case q.fallsBack(ctx, err) || q.splits(err):
 			return nil
 		case !t.waitsFor(m, err) || !o.wait(ctx, err):
 			return b.unanswered(ctx, q.sealedQuestion, cmp.Or(ctx.Err(), err))

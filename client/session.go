@@ -3,15 +3,21 @@ package client
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"math"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client/internal/keycount"
 )
+
+// avoidTime is how long a session avoids a member or a Plan that has failed, since each attempt can
+// cost a voucher.
+const avoidTime = 10 * time.Minute
 
 // A Session makes many short streams to one Brain cheaper, by keeping instances of its module and
 // connections to its members between them: see [Stream.Session]. Its rows share no gas, so they may
@@ -24,6 +30,8 @@ type Session struct {
 	// prepared is set once Prepare has succeeded.
 	prepared  atomic.Bool
 	preparing sync.Mutex
+	// failures has the time of the last failure of each member by its address, and of each Plan.
+	failures sync.Map
 
 	mu   sync.Mutex
 	idle map[abi.Address][]*memberConn
@@ -41,7 +49,7 @@ func (b *Brain) NewSession() *Session {
 // TogetherMin returns the fewest rows that are faster together than one by one, or [math.MaxInt].
 func (s *Session) TogetherMin() int {
 	switch b := s.brain; {
-	case b.language != nil || b.sealed != nil && !b.HasBlocks():
+	case b.language != nil || b.sealed != nil && (!b.HasBlocks() || s.avoids(b.sealed.block)):
 		return math.MaxInt
 	case b.sealed != nil && b.sealed.row != nil:
 		return max(2, b.sealed.rowsMin())
@@ -174,6 +182,35 @@ func (c *Client) generateAhead(ctx context.Context, o keyOrder) (_ *keys, err er
 
 // isPrepared reports whether s, which may be nil, has been prepared.
 func (s *Session) isPrepared() bool { return s != nil && s.prepared.Load() }
+
+// avoid records a failure. s may be nil.
+func (s *Session) avoid(memberOrPlan any) {
+	if s != nil {
+		s.failures.Store(memberOrPlan, s.brain.client.now())
+	}
+}
+
+// avoids reports whether s, which may be nil, has recorded a recent failure.
+func (s *Session) avoids(memberOrPlan any) bool {
+	if s == nil {
+		return false
+	}
+	last, _ := s.failures.Load(memberOrPlan)
+	at, failed := last.(time.Time)
+	return failed && s.brain.client.now().Sub(at) < avoidTime
+}
+
+// splits reports whether a session's block that has failed, and was not charged, is to be asked as
+// single rows. Those need less memory, and their callers have not chosen a block.
+func (q *streamBlock) splits(err error) bool {
+	t := q.table
+	if t.session == nil || q.plan != t.brain.sealed.block || t.brain.sealed.row == nil ||
+		t.controls != nil || !refusedFor(err, "sealed_brain_failed") && !errors.Is(err, errBlockMemory) {
+		return false
+	}
+	t.session.avoid(q.plan)
+	return q.entry.Member.IsZero()
+}
 
 // takeConn returns an idle connection to a member, or nil. s may be nil.
 func (s *Session) takeConn(member abi.Address) (conn *memberConn) {

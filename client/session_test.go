@@ -1,10 +1,16 @@
 package client_test
 
 import (
+	"bytes"
 	"errors"
+	"net/http"
+	"net/http/httptest"
+	"sync/atomic"
 	"testing"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/host/api"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
 // These tests of sessions are parts of TestStream.
@@ -43,5 +49,35 @@ func (r *streamRig) sessionRisksFewVouchers(t *testing.T) {
 	defer s.Close(t.Context())
 	if got := u.brain.UnansweredMax(client.Stream{Count: 16, Together: true, Session: s}); got != 48 {
 		t.Errorf("for 16 rows, a member may keep the vouchers of %d, want 48", got)
+	}
+}
+
+// A session remembers that blocks fail, and that a member does.
+func (r *streamRig) sessionAvoidsFailures(t *testing.T) {
+	for _, members := range []int{1, 3} {
+		u, y := r.sell(t, members, "0.01", 999), new(tally)
+		s := u.brain.NewSession()
+		var failures atomic.Int32
+		var first []byte
+		u.around = func(req *cerberusv1.RunRequest, send sendFunc) (*http.Response, error) {
+			if first == nil {
+				first = req.GetCall().GetMember()
+			}
+			if req.GetRows() == 0 || !bytes.Equal(first, req.GetCall().GetMember()) {
+				return send()
+			}
+			failures.Add(1)
+			return refuseAll(api.SealedBrainFailed)(httptest.NewRequestWithContext(t.Context(),
+				http.MethodPost, runProcedure, nil))
+		}
+		for range 2 {
+			table := y.stream(t, y.rows+16, blockX)
+			table.Session = s
+			if err := u.brain.AskStream(t.Context(), table); err != nil || failures.Load() != 1 {
+				t.Fatalf("%d members: %d blocks have failed; %v", members, failures.Load(), err)
+			}
+		}
+		s.Close(t.Context())
+		r.checkBooks(t, u, y.cost, "0.32")
 	}
 }

@@ -93,7 +93,7 @@ type RowAnswer struct {
 // constant memory. It spreads blocks over the members of a seal, and waits for one that restarts.
 //
 // A row that is invalid, or that the Brain refuses, does not end the table. A failed task does,
-// whichever rows it had. Without a journal, a sealed Brain may by then have answered later rows;
+// whichever rows it had. Without a journal, a sealed Brain or a Session may have answered later rows;
 // they are passed on too, and the rows before them that lack an answer have [ErrNotAsked].
 func (b *Brain) AskStream(ctx context.Context, table Stream) (err error) {
 	defer b.client.closing(ctx, &err)
@@ -357,7 +357,7 @@ func (s *stream) deliver(ctx context.Context, log *journal) error {
 			last = i + 1
 		}
 	}
-	if s.brain.sealed == nil || log != nil {
+	if s.brain.sealed == nil && s.Session == nil || log != nil {
 		return failure
 	}
 	return errors.Join(failure, s.pass(s.rows[:last]))

@@ -268,6 +268,7 @@ func TestStream(t *testing.T) {
 	t.Run("renews keys", r.renewsKeys)
 	t.Run("prepares keys ahead", r.preparesAhead)
 	t.Run("a session risks few vouchers", r.sessionRisksFewVouchers)
+	t.Run("a session avoids failures", r.sessionAvoidsFailures)
 	t.Run("resumes an old journal", r.resumesOldJournal)
 	t.Run("refuses a second answer", r.refusesSecondAnswer)
 	t.Run("outlasts a revocation", r.outlastsRevocation)

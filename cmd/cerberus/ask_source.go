@@ -34,6 +34,8 @@ type request struct {
 	unread  *os.File
 	size    int64
 	parquet bool
+	// columns are those of a result of [loadParquet], whose rows omit nulls.
+	columns []string
 	// compression is the format of a compressed file. size and bytes are then those of its content.
 	compression compressed.Format
 }

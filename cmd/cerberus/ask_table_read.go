@@ -293,7 +293,11 @@ func loadParquet(ctx context.Context, r request) (request, error) {
 		return r, err
 	}
 	defer func() { _ = lines.Close() }()
-	return readBounded(lines, strings.TrimSuffix(r.file, ".parquet")+".jsonl")
+	r, err = readBounded(lines, strings.TrimSuffix(r.file, ".parquet")+".jsonl")
+	for _, i := range flat {
+		r.columns = append(r.columns, file.Columns[i].Name)
+	}
+	return r, err
 }
 
 // keptColumns returns the indices of the columns to copy to an output: the named ones, or else

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -73,7 +74,7 @@ func newServe(g *globals) *cobra.Command {
 
 func (g *globals) runServe(ctx context.Context, f *scoreFlags) (err error) {
 	c := &f.config
-	c.Log, c.Now, c.ReadParquet = slog.New(slog.NewTextHandler(g.err, nil)), time.Now, parquetLines
+	c.Log, c.Now, c.ReadParquet = slog.New(slog.NewTextHandler(g.err, nil)), time.Now, parquetRows
 	if g.json {
 		c.Log = slog.New(slog.NewJSONHandler(g.err, nil))
 	}
@@ -172,8 +173,9 @@ func (f *scoreFlags) keepPrice(_ context.Context, e gateway.Estimate) error {
 	return nil
 }
 
-// parquetLines converts a Parquet file to JSON Lines.
-func parquetLines(ctx context.Context, file []byte) ([]byte, error) {
+// parquetRows returns the rows of a Parquet file as JSON objects, up to one more than a call may
+// have. The first has a member for every column.
+func parquetRows(ctx context.Context, file []byte) (rows []json.RawMessage, _ error) {
 	r, done, err := spool(bytes.NewReader(file), "the body")
 	defer done()
 	if err != nil {
@@ -182,7 +184,19 @@ func parquetLines(ctx context.Context, file []byte) ([]byte, error) {
 	if r, err = loadParquet(ctx, r); err != nil {
 		return nil, fmt.Errorf("%w: %w", client.ErrUsage, err)
 	}
-	return r.bytes, nil
+	for line := range bytes.Lines(r.bytes) {
+		if rows = append(rows, line); len(rows) > gateway.BatchRowsMax {
+			break
+		}
+	}
+	first := make(map[string]json.RawMessage)
+	for _, name := range r.columns {
+		first[name] = nil
+	}
+	if len(rows) > 0 && json.Unmarshal(rows[0], &first) == nil {
+		rows[0], err = json.Marshal(first)
+	}
+	return rows, err
 }
 
 // scoreEndpoint tells a program how to call the server.

@@ -101,12 +101,19 @@ func (g *Gateway) Current(ctx context.Context, ref string) (*client.Brain, error
 func (g *Gateway) reopen(
 	ctx context.Context, ref string, old *client.Brain,
 ) (*client.Brain, error) {
-	g.mu.Lock()
-	if s := g.brains[ref]; s != nil && s.brain == old {
-		s.brain = nil
-	}
-	g.mu.Unlock()
+	g.drop(old)
 	return g.Open(ctx, ref)
+}
+
+// drop makes the next call open a Brain again.
+func (g *Gateway) drop(old *client.Brain) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	for _, s := range g.brains {
+		if s.brain == old {
+			s.brain = nil
+		}
+	}
 }
 
 // Forget drops an open Brain, so that the next call opens its current version.

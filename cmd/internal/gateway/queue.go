@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"context"
+	"math"
 	"slices"
 	"sync"
 	"time"
@@ -51,6 +52,8 @@ type queues struct {
 // A waiter is a call in a queue.
 type waiter struct {
 	rows []client.Row
+	// most bounds the rows of a batch that begins with this call.
+	most int
 	// paying draws on the reservation, which the queue releases.
 	paying      *client.Brain
 	reservation *reservation
@@ -165,10 +168,16 @@ func (s *queues) withdraw(q *queue, w *waiter, abandon bool) bool {
 
 // dispatch starts the batches for which there is a lane. s.mu must be held.
 func (s *queues) dispatch(q *queue) {
-	least := q.session.TogetherMin()
-	for len(q.waiting) > 0 && !q.block && q.running < min(max(least/4, 1), lanesMax) {
+	for len(q.waiting) > 0 && !q.block {
+		least, most := q.session.TogetherMin(), q.waiting[0].most
+		if most == 1 {
+			least = math.MaxInt
+		}
+		if q.running >= min(max(least/4, 1), lanesMax) {
+			return
+		}
 		n, rows := 1, len(q.waiting[0].rows)
-		for ; n < len(q.waiting) && rows+len(q.waiting[n].rows) <= BatchRowsMax; n++ {
+		for ; n < len(q.waiting) && rows+len(q.waiting[n].rows) <= most; n++ {
 			rows += len(q.waiting[n].rows)
 		}
 		block := rows >= least

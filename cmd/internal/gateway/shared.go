@@ -21,7 +21,7 @@ func (g *Gateway) Prepare(ctx context.Context, ref string) error {
 	return q.session.Prepare(ctx)
 }
 
-// AskShared asks about some valid rows, in the same blocks or tasks as the rows of concurrent
+// AskShared asks about one or more valid rows, in the same blocks or tasks as the rows of concurrent
 // calls. ref should name a module, since the rows were read for one. Closing stop withdraws the
 // rows unless they have been sent.
 //
@@ -41,11 +41,14 @@ func (g *Gateway) AskShared(
 func (g *Gateway) enqueue(
 	ctx context.Context, b *client.Brain, rows []client.Row, stop <-chan struct{},
 ) (_ []client.RowAnswer, final bool, _ error) {
-	w := &waiter{rows: rows, done: make(chan struct{})}
+	w := &waiter{rows: rows, most: BatchRowsMax, done: make(chan struct{})}
 	w.detach = func() (context.Context, context.CancelFunc) {
 		return context.WithCancel(context.WithoutCancel(ctx))
 	}
 	tasks, err := b.StreamTasks(ctx, streamOf(len(rows) > 1, w))
+	if err == nil && !b.Sealed() {
+		w.most, err = b.Places(ctx, rows[0].Request)
+	}
 	if err == nil {
 		w.paying, w.reservation, err = g.reserve(ctx, priced(b), tasks, nil)
 	}
@@ -56,6 +59,9 @@ func (g *Gateway) enqueue(
 	defer g.queues.leave(q)
 	if !g.queues.await(ctx, q, w, stop) {
 		return nil, true, cmp.Or(ctx.Err(), context.Canceled)
+	}
+	if b.Sealed() && b.Seal().Price != b.Price() { // Later calls must reserve the new price.
+		g.drop(b)
 	}
 	asked := slices.ContainsFunc(w.answers, func(a client.RowAnswer) bool { return !notAsked(a) })
 	return w.answers, w.signed || asked, w.err

@@ -23,6 +23,7 @@ import cerberus_host as cerberus
 X, PROGRESS = load_diabetes(return_X_y=True, as_frame=True)
 WORSE = (PROGRESS > 140).astype(int)
 GAPS = X.mask(np.random.default_rng(0).random(X.shape) < 0.1)
+GAPS.iloc[3] = np.nan
 SCORE, KEY = "cerberus.score.v1.ScoreService/Score", "Authorization: Bearer key"
 
 
@@ -34,6 +35,7 @@ def bodies(rows):
     else:
         yield "text/csv", rows.to_csv(index=False)
         yield "application/vnd.apache.parquet", rows.to_parquet()
+        yield "application/vnd.apache.parquet", rows[:1].to_parquet()
         records = rows.to_dict("records")
         forms = [
             {"dataframe_records": records},
@@ -126,7 +128,7 @@ class ServeTest(unittest.TestCase):
         for command in [
             ["curl", "-sH", KEY, "--json", "@-", f"http://{at}/{SCORE}"],
             ["grpcurl", "-plaintext", "-H", KEY, "-d", "@", at, SCORE],
-            ["mvn", "-qB", "-f", java, "compile", "exec:java", f"-Dexec.args={at}"],
+            ["mvn", "-q", "-f", java, "compile", "exec:java", f"-Dexec.args={at}"],
         ]:
             with self.subTest(command[0]):
                 out = subprocess.check_output(command, input=request, text=True)

@@ -44,10 +44,10 @@ func (s *Server) invoke(w http.ResponseWriter, r *http.Request) {
 	m, err := s.find(r.PathValue("model"))
 	body, readErr := io.ReadAll(io.LimitReader(r.Body, bodyBytesMax+1))
 	kind, params, _ := mime.ParseMediaType(r.Header.Get("Content-Type")) // An invalid one is unknown.
-	table := map[string]func() ([]byte, error){
-		"application/json": func() ([]byte, error) { return records(body, m.Columns) },
-		"text/csv":         func() ([]byte, error) { return body, nil },
-		"application/vnd.apache.parquet": func() ([]byte, error) {
+	table := map[string]func() ([]json.RawMessage, error){
+		"application/json": func() ([]json.RawMessage, error) { return records(body, m.Columns) },
+		"text/csv":         func() ([]json.RawMessage, error) { return csvRecords(body) },
+		"application/vnd.apache.parquet": func() ([]json.RawMessage, error) {
 			return s.config.ReadParquet(r.Context(), body)
 		},
 	}[kind]

@@ -2,12 +2,17 @@ package score
 
 import (
 	"bytes"
+	"encoding/csv"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"regexp"
 	"slices"
 	"unicode/utf8"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 )
 
 // recordsBytesMax bounds a table once each of its rows repeats the names of the columns.
@@ -28,7 +33,7 @@ type frame struct {
 
 // records converts a request in any of MLflow's JSON formats to one object for each row. columns
 // are those of the model.
-func records(body []byte, columns []string) ([]byte, error) {
+func records(body []byte, columns []string) (rows []json.RawMessage, _ error) {
 	if !json.Valid(body) {
 		body = pythonFloat.ReplaceAllFunc(body, func(token []byte) []byte {
 			switch token[0] {
@@ -60,7 +65,8 @@ func records(body []byte, columns []string) ([]byte, error) {
 	case input[0] == '{':
 		err = f.transpose(input)
 	case input[0] == '[' && bytes.TrimSpace(input[1:])[0] == '{':
-		return input, nil
+		err = json.Unmarshal(input, &rows)
+		return rows, err
 	default:
 		err = json.Unmarshal(input, &f.Data)
 	}
@@ -71,6 +77,39 @@ func records(body []byte, columns []string) ([]byte, error) {
 	return f.records(!slices.ContainsFunc(columns, func(c string) bool {
 		return !position.MatchString(c)
 	}))
+}
+
+// csvRecords converts CSV as pandas reads it. The client's own reader is made for spreadsheets, and
+// would skip a row of missing values, which would give later rows the wrong predictions.
+func csvRecords(body []byte) ([]json.RawMessage, error) {
+	if !utf8.Valid(body) {
+		return nil, invalidf("the body is not UTF-8")
+	}
+	var f frame
+	for r := csv.NewReader(bytes.NewReader(bytes.TrimPrefix(body, []byte("\ufeff")))); ; {
+		cells, err := r.Read()
+		if errors.Is(err, io.EOF) || len(f.Data) > gateway.BatchRowsMax {
+			return f.records(false)
+		} else if err != nil {
+			return nil, invalidf("invalid CSV: %w", err)
+		}
+		row := make([]json.RawMessage, len(cells))
+		for i, cell := range cells {
+			if row[i] = quote(cell); cell == "" && f.Columns != nil {
+				row[i] = []byte("null")
+			}
+		}
+		if f.Columns == nil {
+			f.Columns = row
+		} else {
+			f.Data = append(f.Data, row)
+		}
+	}
+}
+
+func quote(text string) json.RawMessage {
+	quoted, _ := json.Marshal(text) //nolint:errchkjson // It is a string.
+	return quoted
 }
 
 // transpose reads an object that has an array or a single value for each column.
@@ -87,8 +126,7 @@ func (f *frame) transpose(object []byte) error {
 		} else if len(values) != len(f.Data) {
 			return fmt.Errorf("column %.80q has another length", name)
 		}
-		quoted, _ := json.Marshal(name) //nolint:errchkjson // It is a string.
-		f.Columns = append(f.Columns, quoted)
+		f.Columns = append(f.Columns, quote(name))
 		for i, v := range values {
 			f.Data[i] = append(f.Data[i], v)
 		}
@@ -96,9 +134,9 @@ func (f *frame) transpose(object []byte) error {
 	return err
 }
 
-// records returns the rows as JSON Lines. Only a model that was trained on an array takes columns
+// records returns the rows as objects. Only a model that was trained on an array takes columns
 // without names, because a Brain does not record the order of named ones.
-func (f *frame) records(positional bool) (out []byte, _ error) {
+func (f *frame) records(positional bool) (rows []json.RawMessage, _ error) {
 	if err := checkCount(len(f.Data)); err != nil {
 		return nil, err
 	}
@@ -114,18 +152,19 @@ func (f *frame) records(positional bool) (out []byte, _ error) {
 			f.Columns = append(f.Columns, fmt.Appendf(nil, `"x%d"`, i))
 		}
 	}
+	size := 0
 	for i, row := range f.Data {
 		if len(row) != len(f.Columns) || len(row) == 0 {
 			return nil, invalidf("the row with index %d has %d values for %d columns", i, len(row),
 				len(f.Columns))
 		}
-		separator := '{'
+		out, separator := []byte(nil), '{'
 		for k, v := range row {
 			out, separator = fmt.Appendf(out, "%c%s:%s", separator, f.Columns[k], v), ','
 		}
-		if out = append(out, "}\n"...); len(out) > recordsBytesMax {
+		if rows, size = append(rows, append(out, '}')), size+len(out); size > recordsBytesMax {
 			return nil, invalidf("the rows exceed %d MiB as records; send fewer", recordsBytesMax>>20)
 		}
 	}
-	return out, nil
+	return rows, nil
 }

@@ -1,8 +1,8 @@
 package score
 
 import (
-	"bytes"
 	"encoding/json"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -13,10 +13,10 @@ import (
 // inputs has the records for some bodies, or "" for a refusal.
 func inputs() map[string]string {
 	return map[string]string{
-		`{"dataframe_records":[ {"a":1}],"params":{}}`:              `[ {"a":1}]`,
+		`{"dataframe_records":[ {"a":1}],"params":{}}`:              `{"a":1}`,
 		`{"dataframe_split":{"columns":["b","a"],"data":[[1,2]]}}`:  `{"b":1,"a":2}`,
 		`{"dataframe_split":{"columns":[0,1],"data":[[1,2]]}}`:      `{"x0":1,"x1":2}`,
-		`{"instances":[[12345678901234567891],[null]]}`:             "{\"x0\":12345678901234567891}\n{\"x0\":null}",
+		`{"instances":[[12345678901234567891],[null]]}`:             `{"x0":12345678901234567891} {"x0":null}`,
 		`{"inputs":{"a":[NaN],"b":"\"NaN","c":-Infinity,"d":null}}`: `{"a":null,"b":"\"NaN","c":"-Infinity","d":null}`,
 
 		`{"inputs":{"a":[1],"b":[1,2]}}`: "", `{"inputs":[[1],[1,2]]}`: "", `{"inputs":[1]}`: "",
@@ -31,7 +31,7 @@ func TestRecords(t *testing.T) {
 	all[`{"inputs":{"`+strings.Repeat("a", 1<<20)+`":[`+strings.Repeat("1,", 40)+`1]}}`] = ""
 	for body, want := range all {
 		got, err := records([]byte(body), []string{"x0"})
-		if string(bytes.TrimSpace(got)) != want || (err != nil) != (want == "") {
+		if fmt.Sprintf("%s", got) != "["+want+"]" || (err != nil) != (want == "") {
 			t.Errorf("%.80s: got %.80s, %v, want %s", body, got, err, want)
 		}
 	}
@@ -44,13 +44,16 @@ func FuzzRecords(f *testing.F) {
 	for body := range inputs() {
 		f.Add([]byte(body))
 	}
+	f.Add([]byte("\ufeff,a\n,\"\n\"\n"))
 	f.Fuzz(func(t *testing.T, body []byte) {
 		got, _ := records(body, nil)
-		for d := json.NewDecoder(bytes.NewReader(got)); d.More(); {
-			if err := d.Decode(new(json.RawMessage)); err != nil {
-				t.Fatalf("%s: %v", got, err)
+		more, _ := csvRecords(body)
+		for _, row := range append(got, more...) {
+			if !json.Valid(row) {
+				t.Fatalf("got %s", row)
 			}
 		}
+		_, _ = jsonLines(got) // It must not panic.
 	})
 }
 

@@ -69,8 +69,8 @@ func (rc *replyCache) open(
 	_ = proto.Unmarshal(r.encoded, stored) // store has encoded it.
 	copy(results, stored.GetResults())
 	return func() {
-		for _, result := range results {
-			if !result.GetError().GetRetryable() {
+		for i, result := range results {
+			if rows[i].Err == nil && !result.GetError().GetRetryable() {
 				// Only invalid UTF-8 fails, which the response could not carry either.
 				r.encoded, _ = proto.Marshal(&scorev1.ScoreResponse{Results: results})
 				break

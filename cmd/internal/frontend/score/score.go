@@ -1,7 +1,6 @@
 package score
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -14,15 +13,14 @@ import (
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
-	"github.com/cerberus-host/cerberus/internal/ingest"
 	scorev1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/score/v1"
 )
 
 // A call is a request of either protocol.
 type call struct {
 	model *model
-	// table returns the rows in a format of [client.Brain.ReadRows].
-	table func() ([]byte, error)
+	// table returns a JSON object for each row.
+	table func() ([]json.RawMessage, error)
 	// key is the idempotency key, or empty.
 	key string
 	// strict refuses the whole call for an invalid row or an absent column.
@@ -37,21 +35,20 @@ func (s *Server) Score(
 	if err != nil {
 		return nil, err
 	}
-	c := call{model: m, why: req.GetWhy(), table: func() ([]byte, error) {
-		if err := checkCount(len(req.GetRows())); err != nil {
-			return nil, err
+	c := call{model: m, why: req.GetWhy(), table: func() (rows []json.RawMessage, err error) {
+		err = checkCount(len(req.GetRows()))
+		for i := 0; i < len(req.GetRows()) && err == nil; i++ {
+			rows = append(rows, nil)
+			rows[i], err = json.Marshal(req.GetRows()[i].AsMap())
 		}
-		rows := make([]map[string]any, len(req.GetRows()))
-		for i, row := range req.GetRows() {
-			rows[i] = row.AsMap()
-		}
-		return json.Marshal(rows)
+		req.Rows = nil // They are large, and the call may wait long.
+		return rows, err
 	}}
 	if info, ok := connect.CallInfoForHandlerContext(ctx); ok {
 		c.key = info.RequestHeader().Get(keyHeader)
 	}
 	results, err := s.score(ctx, c)
-	if err != nil && !slices.ContainsFunc(results, isAnswer) {
+	if err != nil && !slices.ContainsFunc(results, hasEffect) {
 		return nil, statusOf(err)
 	}
 	return &scorev1.ScoreResponse{Results: results}, nil
@@ -59,12 +56,7 @@ func (s *Server) Score(
 
 func isAnswer(r *scorev1.Result) bool { return r.GetError() == nil }
 
-func checkCount(rows int) error {
-	if rows < 1 || rows > gateway.BatchRowsMax {
-		return invalidf("a call needs 1 to %d rows", gateway.BatchRowsMax)
-	}
-	return nil
-}
+func hasEffect(r *scorev1.Result) bool { return isAnswer(r) || r.GetPrice() != "" }
 
 // score answers a call. With an error, the results are nil, or mark the rows that it applies to as
 // retryable.
@@ -111,38 +103,6 @@ func (s *Server) score(ctx context.Context, c call) (results []*scorev1.Result, 
 		}
 	}
 	return results, err
-}
-
-// read returns the requests and errors of a call's rows.
-func (s *Server) read(ctx context.Context, c call) ([]client.Row, error) {
-	if err := s.reading.Acquire(ctx, 1); err != nil {
-		return nil, err
-	}
-	defer s.reading.Release(1)
-	text, err := c.table()
-	if err == nil && c.why {
-		err = gateway.CanExplain(c.model.brain)
-	}
-	if err != nil {
-		return nil, err
-	}
-	options := s.config.Rows
-	options.Decimal, options.Limit = ".", gateway.BatchRowsMax+1
-	table, err := c.model.brain.ReadRows(bytes.NewReader(text), options)
-	if err != nil {
-		return nil, err
-	}
-	if c.strict && len(table.Unassigned) > 0 {
-		return nil, invalidf("the input lacks the columns %s; send null for a missing value",
-			ingest.List(table.Unassigned))
-	}
-	rows := make([]client.Row, len(table.List))
-	for i, row := range table.List {
-		if rows[i] = (client.Row{Request: row.Request, Err: row.Err}); c.strict && row.Err != nil {
-			return nil, invalidf("the row with index %d: %s", i, statusOf(row.Err).Message())
-		}
-	}
-	return rows, checkCount(len(rows))
 }
 
 // ask is [gateway.Gateway.AskShared] within the quota. If the caller hangs up, it withdraws rows

@@ -3,6 +3,7 @@ package score
 import (
 	"context"
 	"crypto/tls"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -27,7 +28,7 @@ import (
 const (
 	bodyBytesMax, headerBytesMax = 4 << 20, 64 << 10
 	// These bound the calls in progress, and their rows and bodies.
-	callsMax, waitingRowsMax, waitingBytesMax = 1024, 4 * gateway.BatchRowsMax, 16 * bodyBytesMax
+	callsMax, waitingRowsMax, waitingBytesMax = 1024, 4 * gateway.BatchRowsMax, 8 * bodyBytesMax
 	// ioTimeout bounds the reading of a request and each write of a response.
 	ioTimeout, idleTimeout = 30 * time.Second, 10 * time.Minute
 )
@@ -44,8 +45,8 @@ type Config struct {
 	Rows client.RowOptions
 	// Predictions selects the MLflow reply of a classifier: [Label], [Probabilities] or [Positive].
 	Predictions string
-	// ReadParquet converts a Parquet file to JSON Lines.
-	ReadParquet func(ctx context.Context, file []byte) ([]byte, error)
+	// ReadParquet converts a Parquet file to a JSON object for each row.
+	ReadParquet func(ctx context.Context, file []byte) ([]json.RawMessage, error)
 	Log         *slog.Logger
 	Now         func() time.Time
 }

@@ -209,6 +209,8 @@ func TestRefusalsPayNothing(t *testing.T) {
 	r.want(400, "1 to 4096", "/invocations", "x"+strings.Repeat("\n1", 5000), "Content-Type", "text/csv")
 	r.want(400, "sealed", scorePath, `{"rows":[{"x":1}],"why":true}`)
 	r.want(400, "index 1", "/invocations", `{"inputs":{"x":[1,"a"]}}`)
+	r.want(400, "index 0", "/invocations", "id,x\n,\n1,1\n", "Content-Type", "text/csv")
+	r.want(400, "index 0", "/invocations", `{"inputs":[{"x":null}]}`)
 	r.want(429, "larger", scorePath, strings.Repeat(" ", bodyBytesMax)+oneRow)
 	r.want(413, "4 MiB", "/invocations", strings.Repeat(" ", bodyBytesMax+1))
 	r.want(501, "gzip", scorePath, oneRow, "Content-Encoding", "gzip")
@@ -233,6 +235,7 @@ func TestIdempotencyKey(t *testing.T) {
 	}
 	wg.Wait()
 	r.want(400, "another request", scorePath, rowsOf(1), keyHeader, "a")
+	r.want(200, "input", scorePath, `{"rows":[{"x":"a"}]}`, keyHeader, "c") // It stores nothing.
 	r.wantPaid(2)
 
 	// The quota shrinks once the call has been admitted, so a retry must pay for the rest only.
