@@ -3,6 +3,7 @@ package client
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -60,6 +61,9 @@ func (b *Brain) PublicArguments(request []byte) (abi.Args, error) {
 func (b *Brain) encodeError(err error, notices ...string) error {
 	const noticesMax = 3
 	if declined, ok := errors.AsType[*hostcall.DeclinedError](err); ok {
+		notices = slices.DeleteFunc(slices.Clone(notices), func(notice string) bool {
+			return strings.Contains(notice, ", so the model answered without ")
+		})
 		if b.manifest.StatesErrors() && len(notices) > 0 { // They name the columns of a distant row.
 			return requestProblem(fmt.Errorf("%w: %w; %s", ErrUsage, declined,
 				strings.Join(notices[:min(len(notices), noticesMax)], "; ")))

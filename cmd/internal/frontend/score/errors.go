@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 
 	"connectrpc.com/connect"
@@ -25,7 +26,10 @@ func invalidf(format string, args ...any) error {
 
 // exhaustedf returns the error of a call beyond a limit.
 func exhaustedf(code, format string, args ...any) error {
-	e := errorf(connect.CodeResourceExhausted, format, args...)
+	return withCode(code, errorf(connect.CodeResourceExhausted, format, args...))
+}
+
+func withCode(code string, e *connect.Error) *connect.Error {
 	e.Meta().Set(codeHeader, code)
 	return e
 }
@@ -56,7 +60,8 @@ func statusOf(err error) *connect.Error {
 	}, code) {
 		status = connect.CodeResourceExhausted
 	}
-	out := connect.NewError(status, errors.New(e.Text))
-	out.Meta().Set(codeHeader, code)
-	return out
+	return withCode(code, errorf(status, "%s", linePrefix.ReplaceAllString(e.Text, "")))
 }
+
+// linePrefix matches a position in the result of [jsonLines], which the caller has never seen.
+var linePrefix = regexp.MustCompile(`^line \d+(, column \d+)?: `)

@@ -10,6 +10,7 @@ import (
 	"maps"
 	"regexp"
 	"slices"
+	"strings"
 	"unicode/utf8"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
@@ -21,6 +22,9 @@ const recordsBytesMax = 8 * bodyBytesMax
 var (
 	// pythonFloat matches the numbers that Python adds to JSON, and the strings that may contain them.
 	pythonFloat = regexp.MustCompile(`"(?:[^"\\]|\\.)*"?|NaN|-?Infinity`)
+	// pandasMissing matches the cells that pandas reads as missing values.
+	pandasMissing = regexp.MustCompile(
+		`^(|#N/A|#N/A N/A|#NA|-?1\.#(IND|QNAN)|-?NaN|-?nan|<NA>|N/A|NA|NULL|None|n/a|null)$`)
 	// position matches the names that the exporter gives to the columns of an array.
 	position = regexp.MustCompile(`^x\d+$`)
 )
@@ -46,8 +50,10 @@ func records(body []byte, columns []string) (rows []json.RawMessage, _ error) {
 		})
 	}
 	var request, params map[string]json.RawMessage
-	if json.Unmarshal(body, &request) != nil || !utf8.Valid(body) {
-		return nil, invalidf("the body is not a JSON object in UTF-8")
+	if err := json.Unmarshal(body, &request); err != nil {
+		return nil, invalidf("the body is not a JSON object: %w", err)
+	} else if !utf8.Valid(body) {
+		return nil, invalidf("the body is not UTF-8")
 	}
 	if json.Unmarshal(request["params"], &params) == nil && len(params) > 0 {
 		return nil, invalidf("the model takes no params; for probabilities, serve it with --predictions")
@@ -93,9 +99,13 @@ func csvRecords(body []byte) ([]json.RawMessage, error) {
 		} else if err != nil {
 			return nil, invalidf("invalid CSV: %w", err)
 		}
+		if header := strings.Join(cells, ","); f.Columns == nil && (strings.Contains(header, "\r") ||
+			strings.Contains(header, ",,") || len(cells) == 1 && strings.ContainsAny(header, ";\t")) {
+			return nil, invalidf("CSV must begin with its header, and have commas and LF or CRLF")
+		}
 		row := make([]json.RawMessage, len(cells))
 		for i, cell := range cells {
-			if row[i] = quote(cell); cell == "" && f.Columns != nil {
+			if row[i] = quote(cell); pandasMissing.MatchString(cell) && f.Columns != nil {
 				row[i] = []byte("null")
 			}
 		}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	scorev1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/score/v1"
 )
@@ -35,6 +36,10 @@ func TestRecords(t *testing.T) {
 			t.Errorf("%.80s: got %.80s, %v, want %s", body, got, err, want)
 		}
 	}
+	if got, err := csvRecords([]byte("NA,b\nNA,Na\n")); err != nil ||
+		string(got[0]) != `{"NA":null,"b":"Na"}` {
+		t.Errorf("CSV: got %s, %v", got, err)
+	}
 	if got, err := records([]byte(`{"inputs":[[1,2]]}`), []string{"x0", "age"}); err == nil {
 		t.Errorf("named columns were read by position: %s", got)
 	}
@@ -53,7 +58,7 @@ func FuzzRecords(f *testing.F) {
 				t.Fatalf("got %s", row)
 			}
 		}
-		_, _ = jsonLines(got) // It must not panic.
+		_, _ = jsonLines(got, new(abi.Manifest)) // It must not panic.
 	})
 }
 

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+	"github.com/cerberus-host/cerberus/internal/ingest"
 	scorev1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/score/v1"
 )
 
@@ -65,6 +67,12 @@ func (s *Server) open(ctx context.Context, name string) error {
 	m.Name, s.models = name, append(s.models, m)
 	if _, err := g.Pay(ctx, b, b.QuestionsMin(), nil); err != nil {
 		return err
+	}
+	for field := range s.config.Rows.Columns {
+		if !slices.Contains(m.Columns, field) {
+			return fmt.Errorf("%w: --column: %s has no input %q, only %s", client.ErrUsage, name, field,
+				ingest.List(m.Columns))
+		}
 	}
 	if err := m.checkPredictions(s.config.Predictions); err != nil {
 		return err

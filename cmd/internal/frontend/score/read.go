@@ -5,7 +5,12 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"slices"
+	"strings"
 
+	"connectrpc.com/connect"
+
+	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/internal/ingest"
@@ -31,7 +36,7 @@ func (s *Server) read(ctx context.Context, c call) ([]client.Row, error) {
 	if err != nil {
 		return nil, err
 	}
-	text, err := jsonLines(objects)
+	text, err := jsonLines(objects, c.model.brain.Manifest())
 	if err != nil {
 		return nil, err
 	}
@@ -46,6 +51,12 @@ func (s *Server) read(ctx context.Context, c call) ([]client.Row, error) {
 	}
 	rows := make([]client.Row, len(objects))
 	for i, row := range table.List[:len(rows)] {
+		for k, cell := range row.Cells {
+			if strings.Contains(cell, ",") && c.model.takesNumber(table.Columns[k], options.Columns) {
+				row.Request, row.Err = nil, withCode("input", errorf(connect.CodeInvalidArgument,
+					"%s has a comma, which is ambiguous; write a number such as 1250.5", table.Columns[k]))
+			}
+		}
 		if rows[i] = (client.Row{Request: row.Request, Err: row.Err}); c.strict && row.Err != nil {
 			return nil, invalidf("the row with index %d: %s", i, statusOf(row.Err).Message())
 		}
@@ -53,21 +64,36 @@ func (s *Server) read(ctx context.Context, c call) ([]client.Row, error) {
 	return rows, nil
 }
 
+// takesNumber reports whether a column feeds a numeric input, under its own name or another.
+func (m *model) takesNumber(column string, renamed map[string]string) bool {
+	return slices.ContainsFunc(m.Columns, func(input string) bool {
+		f, own := m.brain.Manifest().Field(input)
+		return (!own || f.Type == abi.FieldNumber) && ingest.SameColumn(cmp.Or(renamed[input], input), column)
+	})
+}
+
 // jsonLines joins some rows, and adds a blank one that names the columns with a null. The reader
-// would otherwise not know a column without values, and might take the last row for a total.
-func jsonLines(objects []json.RawMessage) (*bytes.Buffer, error) {
+// would otherwise not know a column without values, and might take the last row for a total. Arrays
+// and foreign objects become opaque values, which fail only a row whose model reads them.
+func jsonLines(objects []json.RawMessage, m *abi.Manifest) (*bytes.Buffer, error) {
 	text, blank := new(bytes.Buffer), make(map[string]string)
+	lines := json.NewEncoder(text)
 	for i, object := range objects {
 		var members map[string]json.RawMessage
-		if json.Unmarshal(object, &members) != nil || members == nil || json.Compact(text, object) != nil {
+		if json.Unmarshal(object, &members) != nil || members == nil {
 			return nil, invalidf("the row with index %d is not an object", i)
 		}
-		text.WriteByte('\n')
+		var row any = object
 		for name, value := range members {
-			if string(value) == "null" {
+			if _, own := m.Field(name); value[0] == '[' || value[0] == '{' && !own {
+				row, members[name] = members, []byte(`{"`+ingest.OpaqueKey+`":"an array or an object"}`)
+			} else if string(value) == "null" {
 				blank[name] = ""
 			}
 		}
+		if err := lines.Encode(row); err != nil {
+			return nil, err
+		}
 	}
-	return text, json.NewEncoder(text).Encode(blank)
+	return text, lines.Encode(blank)
 }

@@ -161,7 +161,7 @@ func TestProtocols(t *testing.T) {
 	for _, o := range []connect.ClientOption{
 		connect.WithProtoJSON(), connect.WithGRPC(), connect.WithGRPCWeb(),
 	} {
-		got := r.call(t.Context(), `{"rows":[{"x":"secret"},{"x":77.77},{"x":0.5,"id":7}]}`, "", o)
+		got := r.call(t.Context(), `{"rows":[{"x":"secret"},{"x":77.77},{"x":0.5,"id":[7]}]}`, "", o)
 		if len(got) != 3 || got[0].GetError().GetCode() != "input" || got[0].GetPrice() != "" ||
 			isAnswer(got[1]) || got[1].GetPrice() != "1" || got[1].GetError().GetRetryable() ||
 			math.Abs(got[2].GetScores()["score"]-math.Pi/4) > got[2].GetStatedErrors()["score"] ||
@@ -211,6 +211,8 @@ func TestRefusalsPayNothing(t *testing.T) {
 	r.want(400, "index 1", "/invocations", `{"inputs":{"x":[1,"a"]}}`)
 	r.want(400, "index 0", "/invocations", "id,x\n,\n1,1\n", "Content-Type", "text/csv")
 	r.want(400, "index 0", "/invocations", `{"inputs":[{"x":null}]}`)
+	r.want(400, "comma", "/invocations", `{"inputs":{"x":"0,250"}}`)
+	r.want(200, "input", scorePath, `{"rows":[{"x":[1]}]}`)
 	r.want(429, "larger", scorePath, strings.Repeat(" ", bodyBytesMax)+oneRow)
 	r.want(413, "4 MiB", "/invocations", strings.Repeat(" ", bodyBytesMax+1))
 	r.want(501, "gzip", scorePath, oneRow, "Content-Encoding", "gzip")
