@@ -37,6 +37,7 @@
     </dependency>
   </dependencies>
   <build>
+    <directory>${project.basedir}/../../bin/java</directory>
     <extensions>
       <extension>
         <groupId>kr.motd.maven</groupId>
