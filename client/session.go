@@ -126,8 +126,8 @@ func (s *Session) prepareSealed(ctx context.Context, p *sealedPlan) error {
 	return q.uploadKeys(ctx)
 }
 
-// prepareNext generates and uploads the ring's next key, if that is due. It holds no lock meanwhile,
-// so questions under the current key continue. Calls must not be concurrent.
+// prepareNext generates and uploads the ring's next key, if that is due. It holds no lock
+// meanwhile, so questions under the current key continue. Calls must not be concurrent.
 func (r *keyRing) prepareNext(ctx context.Context, b *Brain) error {
 	c := b.client
 	r.mu.Lock()

@@ -93,8 +93,8 @@ type RowAnswer struct {
 // constant memory. It spreads blocks over the members of a seal, and waits for one that restarts.
 //
 // A row that is invalid, or that the Brain refuses, does not end the table. A failed task does,
-// whichever rows it had. Without a journal, a sealed Brain or a Session may have answered later rows;
-// they are passed on too, and the rows before them that lack an answer have [ErrNotAsked].
+// whichever rows it had. Without a journal, a sealed Brain or a Session may have answered later
+// rows; they are passed on too, and earlier rows without an answer have [ErrNotAsked].
 func (b *Brain) AskStream(ctx context.Context, table Stream) (err error) {
 	defer b.client.closing(ctx, &err)
 	if table.Rows == nil || table.OnAnswers == nil {

@@ -67,6 +67,8 @@ func TestMonitoringMetricsExist(t *testing.T) {
 		"deploy/prometheus/alerts.yml", "deploy/grafana/cerberus.json", "docs/MONITORING.md",
 		"docs/reference/metrics.md",
 	}
+	// The scoring server has its own metrics, whose values its package tests.
+	server := repositoryText(t, "cmd/internal/frontend/score/monitor.go")
 	files := slices.Concat(aboutMetrics, manualPages(t))
 	slices.Sort(files)
 	for _, file := range slices.Compact(files) {
@@ -74,7 +76,7 @@ func TestMonitoringMetricsExist(t *testing.T) {
 		used := selector.FindAllStringSubmatch(text, -1)
 		if !slices.Contains(aboutMetrics, file) {
 			used = slices.DeleteFunc(used, func(m []string) bool {
-				return slices.Contains(notMetrics, m[1])
+				return slices.Contains(notMetrics, m[1]) || strings.Contains(server, `"`+m[1]+`"`)
 			})
 		} else if len(used) == 0 {
 			t.Errorf("%s names no metric", file)

@@ -108,7 +108,8 @@ func (s *shop) score(i int) error {
 	var got map[string][1][3]float64
 	err = errors.Join(err, resp.Body.Close(), json.Unmarshal(body, &got))
 	for k, class := range []string{"first", "second", "third"} {
-		if want, _ := s.want[i][class].(float64); err != nil || math.Abs(got["predictions"][0][k]-want) > 0.002 {
+		want, _ := s.want[i][class].(float64)
+		if err != nil || math.Abs(got["predictions"][0][k]-want) > 0.002 {
 			return fmt.Errorf("row %d: got %s, want %v", i, bytes.TrimSpace(body), s.want[i])
 		}
 	}

@@ -21,7 +21,7 @@ func (g *Gateway) Prepare(ctx context.Context, ref string) error {
 	return q.session.Prepare(ctx)
 }
 
-// AskShared asks about one or more valid rows, in the same blocks or tasks as the rows of concurrent
+// AskShared asks about one or more valid rows, in the same blocks or tasks as those of concurrent
 // calls. ref should name a module, since the rows were read for one. Closing stop withdraws the
 // rows unless they have been sent.
 //

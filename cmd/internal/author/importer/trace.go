@@ -349,6 +349,8 @@ func (t *frontTracer) chain(op recipe.Operator) func(x []*formula) *formula {
 
 // apply is [algebra.apply], but reads x*0 + 1 as 1 even if x is missing, because skl2onnx makes a
 // column of ones that way from any input.
+//
+//nolint:gosec // The operator determines the number of operands.
 func (t *frontTracer) apply(op recipe.Operator, x ...*formula) *formula {
 	if op == recipe.OpAdd && x[1].is(1) && x[0].op == recipe.OpMul && x[0].operands[1].is(0) {
 		return x[1]

@@ -76,7 +76,8 @@ func (s *Server) logFailure(m *model, message string, err error) {
 	e, minute := statusOf(err), s.config.Now().Unix()/60
 	last, _ := s.logged.Swap([3]any{m, message, e.Code()}, minute)
 	if last != minute && e.Code() != connect.CodeCanceled {
-		s.config.Log.Warn(message, "model", m.Name, "code", e.Meta().Get(codeHeader), "error", e.Message())
+		s.config.Log.Warn(message, "model", m.Name, "code", e.Meta().Get(codeHeader),
+			"error", e.Message())
 	}
 }
 

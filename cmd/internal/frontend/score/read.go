@@ -68,7 +68,8 @@ func (s *Server) read(ctx context.Context, c call) ([]client.Row, error) {
 func (m *model) takesNumber(column string, renamed map[string]string) bool {
 	return slices.ContainsFunc(m.Columns, func(input string) bool {
 		f, own := m.brain.Manifest().Field(input)
-		return (!own || f.Type == abi.FieldNumber) && ingest.SameColumn(cmp.Or(renamed[input], input), column)
+		return (!own || f.Type == abi.FieldNumber) &&
+			ingest.SameColumn(cmp.Or(renamed[input], input), column)
 	})
 }
 

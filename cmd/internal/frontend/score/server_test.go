@@ -101,7 +101,8 @@ func newRig(t *testing.T) *rig {
 
 // RoundTrip adds the key to the calls of tests, and watches those to the node.
 func (r *rig) RoundTrip(req *http.Request) (*http.Response, error) {
-	if f := r.beforeRun.Load(); f != nil && req.URL.Path == cerberusv1connect.MemberServiceRunProcedure {
+	f := r.beforeRun.Load()
+	if f != nil && req.URL.Path == cerberusv1connect.MemberServiceRunProcedure {
 		(*f)()
 	} else if strings.Contains(req.URL.Path, scorev1connect.ScoreServiceName) {
 		req.Header.Set("Authorization", "Bearer key")
@@ -120,14 +121,17 @@ func (r *rig) want(status int, text, path, body string, headers ...string) strin
 	}
 	req.Host = req.Header.Get("Host")
 	resp, err := r.transport.RoundTrip(req)
-	got := string(must(io.ReadAll(must(resp, err).Body)))
+	must(0, err)
+	got := string(must(io.ReadAll(resp.Body)))
 	if resp.Body.Close() != nil || resp.StatusCode != status || !strings.Contains(got, text) {
 		r.t.Errorf("%s %.60s %q: got %s %s, want %d %s", path, body, headers, resp.Status, got, status, text)
 	}
 	return got
 }
 
-func (r *rig) call(ctx context.Context, body, key string, o ...connect.ClientOption) []*scorev1.Result {
+func (r *rig) call(
+	ctx context.Context, body, key string, o ...connect.ClientOption,
+) []*scorev1.Result {
 	req := new(scorev1.ScoreRequest)
 	must(0, protojson.Unmarshal([]byte(body), req))
 	ctx, info := connect.NewClientContext(ctx)
@@ -189,7 +193,8 @@ func TestProtocols(t *testing.T) {
 
 func TestRefusalsPayNothing(t *testing.T) {
 	r := newRig(t)
-	for path, body := range map[string]string{scorePath: oneRow, "/invocations": `{"inputs":{"x":1}}`} {
+	valid := map[string]string{scorePath: oneRow, "/invocations": `{"inputs":{"x":1}}`}
+	for path, body := range valid {
 		r.want(401, "API key", path, body, "Authorization", "Bearer kex")
 		r.want(403, "browsers", path, body, "Origin", r.url)
 		r.want(403, "browsers", path, body, "Sec-Fetch-Site", "same-origin")
@@ -206,7 +211,8 @@ func TestRefusalsPayNothing(t *testing.T) {
 	r.want(401, "", "/metrics", "", "Authorization", "")
 	r.want(404, "risk", scorePath, `{"model":"other"}`)
 	r.want(400, "1 to 4096", scorePath, rowsOf(4097))
-	r.want(400, "1 to 4096", "/invocations", "x"+strings.Repeat("\n1", 5000), "Content-Type", "text/csv")
+	r.want(400, "1 to 4096", "/invocations", "x"+strings.Repeat("\n1", 5000),
+		"Content-Type", "text/csv")
 	r.want(400, "sealed", scorePath, `{"rows":[{"x":1}],"why":true}`)
 	r.want(400, "index 1", "/invocations", `{"inputs":{"x":[1,"a"]}}`)
 	r.want(400, "index 0", "/invocations", "id,x\n,\n1,1\n", "Content-Type", "text/csv")
