@@ -31,7 +31,7 @@ type Pair struct {
 	// mu is held by the one handshake that looks at the files; others do not wait for a disk.
 	mu     sync.Mutex
 	looked time.Time
-	// seen is what the files were when they were read last, whatever came of it.
+	// seen has the metadata of both files at the last read, even if that read failed.
 	seen [2]fs.FileInfo
 	// complaint is the latest error that the log was told of.
 	complaint string
