@@ -158,7 +158,7 @@ func encodeFunctions() []Function {
 		{
 			Name:   "request_text",
 			Params: with(name2(), Param{"buf_ptr", I32}, Param{"buf_cap", I32}),
-			Result: I32, Phases: PhaseEncode, Cost: CostBytes,
+			Result: I32, Phases: PhaseEncode | PhaseDecode, Cost: CostBytes,
 			Doc: "Reads a text or enum field of the request and returns its full length in " +
 				"bytes. Errors: fault, name, type, absent.",
 		},
@@ -166,7 +166,7 @@ func encodeFunctions() []Function {
 			Name: "request_number",
 			Params: with(name2(), Param{"key_ptr", I32}, Param{"key_len", I32},
 				Param{"out_ptr", I32}),
-			Result: I32, Phases: PhaseEncode, Cost: CostFixed,
+			Result: I32, Phases: PhaseEncode | PhaseDecode, Cost: CostFixed,
 			Doc: "Writes the number of a number field (empty key) or of one key of a numbers " +
 				"field as one f64 at out_ptr. Returns 0. Errors: fault, name, type, absent.",
 		},

@@ -8,7 +8,7 @@ import (
 // sources holds the two SDKs with their examples, as `cerberus brain new` writes them out.
 //
 //go:embed rust/Cargo.toml rust/src/*.rs rust/example/scorer/Cargo.toml rust/example/scorer/src
-//go:embed c/brain.h c/brain.c c/example
+//go:embed c/brain.h c/brain.c c/math.h c/example
 var sources embed.FS
 
 // Sources returns the files of the SDKs for Rust, in the rust directory, and for C, in the c

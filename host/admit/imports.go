@@ -1,6 +1,8 @@
 package admit
 
 import (
+	"strings"
+
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/admit/wasm"
 )
@@ -75,6 +77,10 @@ func importable() map[[2]string]wasm.FuncType {
 func ImportFix(module, name string) string {
 	if module == "env" && name == "abort" {
 		return "build AssemblyScript with --use abort= --exportStart _initialize"
+	}
+	if strings.HasPrefix(module, "__wbindgen") {
+		return "a Rust dependency calls JavaScript; find it with `cargo tree -i wasm-bindgen --target " +
+			"all`, and set default-features = false for it in Cargo.toml"
 	}
 	return "a module may import the functions of " + abi.ImportModule +
 		" (docs/ABI.md) and a few of " + WASIModule

@@ -52,6 +52,10 @@ func callRequestNumber(c call) int64 {
 
 // field reads the name of a request field.
 func (c call) field() (abi.Field, abi.Errno) {
+	if c.encode.request == nil {
+		c.refuse(abi.ErrnoPhase, "decode has no request for a detached task or a language Brain")
+		return abi.Field{}, abi.ErrnoPhase
+	}
 	name, errno := c.label(0)
 	if errno != abi.ErrnoNone {
 		return abi.Field{}, errno

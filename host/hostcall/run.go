@@ -131,6 +131,11 @@ func NewDecode(
 	return r, nil
 }
 
+// SetRequest lets decode read the request that encode had. Without one, such calls fail.
+func (r *Run) SetRequest(req *Request) {
+	r.encode.request, r.encode.keys = req, map[string]map[string]bool{}
+}
+
 func newRun(phase abi.Phase, module abi.Digest, m *abi.Manifest, args abi.Args) (*Run, error) {
 	if !slices.ContainsFunc(m.Combinations(), args.Equal) {
 		return nil, fmt.Errorf("%w: %q is not a combination of its public fields", ErrArgs,

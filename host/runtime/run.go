@@ -70,6 +70,13 @@ func (m *Module) RunGraph(ctx context.Context) (*graph.Graph, error) {
 	return g, nil
 }
 
+// WithRequest returns a copy of the module whose decode can read a request, unless that is nil.
+func (m *Module) WithRequest(req *hostcall.Request) *Module {
+	with := *m
+	with.request = req
+	return &with
+}
+
 // RunDecode runs decode on decrypted output vectors, which must be those of the manifest
 // for these public arguments.
 func (m *Module) RunDecode(
@@ -79,6 +86,7 @@ func (m *Module) RunDecode(
 	if err != nil {
 		return hostcall.Answer{}, m.failed(abi.PhaseDecode, "", err)
 	}
+	run.SetRequest(m.request)
 	if err := m.run(ctx, run, abi.ExportDecode); err != nil {
 		return hostcall.Answer{}, err
 	}

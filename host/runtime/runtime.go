@@ -155,7 +155,8 @@ type Module struct {
 	observe  func(Report)
 	grant    func(used uint64) (units uint64, err error)
 	// series is nil outside of [Module.Series].
-	series *series
+	series  *series
+	request *hostcall.Request
 }
 
 // Load checks a module file, compiles it or takes it from a cache, and returns it. The

@@ -141,6 +141,7 @@ func (b *Bench) Trace(request []byte) (*Trace, error) {
 	if run, err = hostcall.NewDecode(b.module, b.manifest, t.Args, t.Outputs); err != nil {
 		return nil, err
 	}
+	run.SetRequest(req)
 	if err := b.enter(run, t, brain.RunDecode); err != nil {
 		return nil, err
 	}

@@ -95,6 +95,57 @@ int64_t brain_fixed(double value, int32_t frac) {
     return whole;
 }
 
+// Returns the cosine of an angle from 0 to pi, by Taylor's series.
+static double cosine(double x) {
+    double sum = 1;
+    for (int k = 32; k > 0; k -= 2) {
+        sum = 1 - sum * x * x / (k * (k - 1));
+    }
+    return sum;
+}
+
+// Sets t to the Chebyshev polynomials at y.
+static void basis(double *t, double y, int32_t degree) {
+    t[0] = 1, t[1] = y;
+    for (int32_t k = 2; k <= degree; k++) {
+        t[k] = 2 * y * t[k - 1] - t[k - 2];
+    }
+}
+
+brain_series brain_approximate(double (*f)(double), double low, double high, int32_t degree) {
+    enum { nodes = 512, checks = 4096 };
+    brain_series s = {.low = brain_fixed(low, 30), .high = brain_fixed(high, 30)};
+    if (degree < 1 || degree > BRAIN_POLY_DEGREE_MAX) {
+        brain_fail("brain_approximate: the degree must be from 1 to 63");
+        return s;
+    }
+    s.low -= s.low * 0x1p-30 > low, s.high += s.high * 0x1p-30 < high, s.degree = degree;
+    const double half = ((double)s.high - s.low) * 0x1p-31, middle = s.low * 0x1p-30 + half;
+    double c[BRAIN_POLY_DEGREE_MAX + 1] = {0}, t[BRAIN_POLY_DEGREE_MAX + 1];
+    for (int j = 0; j < nodes; j++) {
+        basis(t, cosine(3.141592653589793 * (j + 0.5) / nodes), degree);
+        const double value = f(middle + half * t[1]);
+        for (int32_t k = 0; k <= degree; k++) {
+            c[k] += value * t[k] * (k == 0 ? 1 : 2) / nodes;
+        }
+    }
+    for (int32_t k = 0; k <= degree; k++) {
+        s.coefficients[k] = brain_fixed(c[k], 30);
+    }
+    for (int j = 0; j <= checks; j++) {
+        const double x = j < checks ? low + (high - low) * j / checks : high;
+        double rest = f(x);
+        basis(t, (x - middle) / half, degree);
+        for (int32_t k = 0; k <= degree; k++) {
+            rest -= s.coefficients[k] * 0x1p-30 * t[k];
+        }
+        if (rest > s.error || -rest > s.error || rest != rest) {
+            s.error = rest < 0 ? -rest : rest;
+        }
+    }
+    return s;
+}
+
 static bool run(void (*entry)(void)) {
     failed = false;
     entry();
@@ -158,5 +209,63 @@ WEAK int memcmp(const void *a, const void *b, size_t n) {
         }
     }
     return 0;
+}
+
+#include "math.h"
+
+// The natural logarithm of 2, in two parts. Multiples of the first by an exponent are exact.
+static const double ln2_high = 0x1.62e42feep-1, ln2_low = 0x1.a39ef35793c76p-33;
+
+typedef union {
+    uint64_t bits;
+    double number;
+} word;
+
+static double two_to(int n) { return (word){(uint64_t)(n + 1023) << 52}.number; }
+
+// With x = n ln 2 + r, the result is 2^n times Taylor's series of r.
+WEAK double exp(double x) {
+    if (!(fabs(x) < 750)) {
+        return x < 0 ? 0 : x * INFINITY;
+    }
+    const int n = (int)round(x / ln2_high);
+    const double r = x - n * ln2_high - n * ln2_low;
+    double sum = 1;
+    for (int k = 14; k > 0; k--) {
+        sum = 1 + sum * r / k;
+    }
+    return sum * two_to(n / 2) * two_to(n - n / 2);
+}
+
+// With x = 2^n m and m near 1, the result is n ln 2 plus the series of 2 artanh((m - 1)/(m + 1)).
+WEAK double log(double x) {
+    if (!(x > 0 && x < INFINITY)) {
+        return x == 0 ? -INFINITY : x < 0 ? NAN : x;
+    }
+    const int shift = x < 1 ? 64 : -64; // It avoids subnormal and infinite numbers.
+    x *= two_to(shift);
+    const int n = (int)((word){.number = x * sqrt(2)}.bits >> 52) - 1023;
+    const double m = x * two_to(-n), z = (m - 1) / (m + 1);
+    double sum = 0;
+    for (int k = 23; k > 0; k -= 2) {
+        sum = 2.0 / k + z * z * sum;
+    }
+    return (n - shift) * ln2_high + (z * sum + (n - shift) * ln2_low);
+}
+
+WEAK double pow(double x, double y) {
+    const bool whole = y == floor(y);
+    if (whole && fabs(y) <= 64) { // Products keep powers such as 10^2 exact.
+        double product = 1;
+        for (int k = 0; k < fabs(y); k++) {
+            product *= x;
+        }
+        return y < 0 ? 1 / product : product;
+    }
+    if (x < 0 && x > -INFINITY && !whole) {
+        return NAN;
+    }
+    const double size = fabs(x) == 1 ? 1 : exp(y * log(fabs(x)));
+    return whole && y / 2 != floor(y / 2) ? __builtin_copysign(size, x) : size;
 }
 #endif

@@ -1,5 +1,5 @@
 // The C SDK for Brains: the WebAssembly modules that cerberus runs on encrypted data. It needs
-// C99 and no library. brain.c belongs to it.
+// C99 and no library. brain.c and math.h belong to it.
 //
 // An author writes three functions, each run alone, in a sandbox that is thrown away afterwards:
 //
@@ -107,13 +107,13 @@ int32_t cerberus1_fail(const char *text, int32_t text_len);
 BRAIN_IMPORT(arg)
 int32_t cerberus1_arg(const char *name, int32_t name_len, char *buf, int32_t buf_cap);
 
-// Callable in encode. Reads a text or enum field of the request and returns its full length
-// in bytes. Errors: fault, name, type, absent.
+// Callable in encode, decode. Reads a text or enum field of the request and returns its
+// full length in bytes. Errors: fault, name, type, absent.
 BRAIN_IMPORT(request_text)
 int32_t cerberus1_request_text(const char *name, int32_t name_len, char *buf, int32_t buf_cap);
 
-// Callable in encode. Writes the number of a number field (empty key) or of one key of a
-// numbers field as one f64 at out_ptr. Returns 0. Errors: fault, name, type, absent.
+// Callable in encode, decode. Writes the number of a number field (empty key) or of one key
+// of a numbers field as one f64 at out_ptr. Returns 0. Errors: fault, name, type, absent.
 BRAIN_IMPORT(request_number)
 int32_t cerberus1_request_number(const char *name,
                                  int32_t name_len,
@@ -373,7 +373,7 @@ static inline int32_t brain_arg(const char *name, char *buffer, int32_t size) {
 }
 
 // In brain_encode: the request, checked against the manifest. A name that the manifest does not
-// have is an error.
+// have is an error. brain_decode can read it too, except for a detached task or a language Brain.
 
 // Reads a text or enum field into buffer, of size bytes, and returns its length without the zero
 // byte, or -1 if an optional field is absent. A longer text is cut: a buffer of the manifest's
@@ -409,6 +409,13 @@ static inline void brain_put(const char *input, int32_t offset, const double *va
         brain_check("encode_put", input,
                     cerberus1_encode_put(input, brain_length(input), offset, values, count));
     }
+}
+
+// Sets one element of a forest's input to a key. The key 0 stands for a missing value. A key of
+// more than 32 bits takes two elements, the low bits first.
+static inline void brain_put_key(const char *input, int32_t element, uint32_t key) {
+    const double value = key * 0x1p-32;
+    brain_put(input, element, &value, 1);
 }
 
 // In brain_infer: each function records one node of the Program. docs/ABI.md has the rules on
@@ -550,6 +557,31 @@ static inline brain_vector brain_diagonals(brain_vector a, brain_vector table,
     }
     int64_t h = cerberus1_diagonals(a.handle, table.handle, offsets, count, blocks, repeat, length);
     return brain_node("diagonals", NULL, h);
+}
+
+// One score of a sum of decision trees, whose shape has count integers; see Forests in
+// docs/FORMATS.md. It needs a sealed Brain with ckks-14s30, and cluster level 7.
+static inline brain_vector brain_forest(brain_vector x, brain_vector table, const int64_t *shape,
+                                        int32_t count, int32_t score) {
+    int64_t h = brain_failed() ? 0 : cerberus1_forest(x.handle, table.handle, shape, count, score);
+    return brain_node("forest", NULL, h);
+}
+
+// A Chebyshev series on the interval from low to high. Its integers have 30 fractional bits.
+typedef struct {
+    int64_t coefficients[BRAIN_POLY_DEGREE_MAX + 1], low, high;
+    int32_t degree;
+    // The largest difference from the fitted function at 4,097 evenly spaced points.
+    double error;
+} brain_series;
+
+// Fits a series to f on an interval. The degree must be from 1 to BRAIN_POLY_DEGREE_MAX.
+brain_series brain_approximate(double (*f)(double), double low, double high, int32_t degree);
+
+// A series, which is public, at every element of the slot vector a.
+static inline brain_vector brain_evaluate(brain_vector a, const brain_series *s) {
+    brain_vector c = brain_constant(s->coefficients, s->degree + 1, 30);
+    return brain_chebyshev(a, c, s->low, s->high, 30);
 }
 
 // Makes a the output vector of that name. Every output of the manifest has to be made once.

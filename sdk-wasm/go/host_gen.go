@@ -17,13 +17,13 @@ type Host interface {
 	// Arg is host function "arg", callable in encode+infer+decode. Reads the public argument
 	// of that name as UTF-8 text and returns its full length. Errors: fault, name.
 	Arg(name string, buf []byte) int32
-	// RequestText is host function "request_text", callable in encode. Reads a text or enum
-	// field of the request and returns its full length in bytes. Errors: fault, name, type,
-	// absent.
+	// RequestText is host function "request_text", callable in encode+decode. Reads a text or
+	// enum field of the request and returns its full length in bytes. Errors: fault, name,
+	// type, absent.
 	RequestText(name string, buf []byte) int32
-	// RequestNumber is host function "request_number", callable in encode. Writes the number
-	// of a number field (empty key) or of one key of a numbers field as one f64 at out_ptr.
-	// Returns 0. Errors: fault, name, type, absent.
+	// RequestNumber is host function "request_number", callable in encode+decode. Writes the
+	// number of a number field (empty key) or of one key of a numbers field as one f64 at
+	// out_ptr. Returns 0. Errors: fault, name, type, absent.
 	RequestNumber(name string, key string, out *float64) int32
 	// EncodePut is host function "encode_put", callable in encode. Sets count elements of the
 	// input vector of that name, from offset on, to the f64 values at values_ptr. Elements

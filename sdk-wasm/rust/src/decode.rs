@@ -1,12 +1,18 @@
 //! What `decode` reads and makes.
 
 use crate::call::check;
-use crate::{host, HostError, Result};
+use crate::{host, HostError, Request, Result};
 
 /// The decrypted output vectors.
 pub struct Outputs(pub(crate) ());
 
 impl Outputs {
+    /// Returns the request, since `decode` shares no memory with `encode`. Reading it is an error
+    /// for a detached task and a language Brain.
+    pub fn request(&self) -> Request {
+        Request(())
+    }
+
     /// Returns the output vector of that name. Its numbers are approximate: compare with a margin.
     pub fn values(&self, name: &str) -> Result<Vec<f64>, HostError> {
         let length = check("result", name, host::result(name, &mut []))?;

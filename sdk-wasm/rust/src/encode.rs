@@ -40,4 +40,10 @@ impl Encoder {
         let offset = fit("encode_put", input, offset)?;
         check("encode_put", input, host::encode_put(input, offset, values)).map(drop)
     }
+
+    /// Sets one element of a forest's input to a key. The key 0 stands for a missing value. A key
+    /// of more than 32 bits takes two elements, the low bits first.
+    pub fn put_key(&self, input: &str, element: usize, key: u32) -> Result<(), HostError> {
+        self.put(input, element, &[f64::from(key) / 4294967296.0])
+    }
 }

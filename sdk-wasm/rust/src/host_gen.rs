@@ -94,8 +94,8 @@ pub fn arg(name: &str, buf: &mut [u8]) -> i32 {
     }
 }
 
-/// Callable in encode. Reads a text or enum field of the request and returns its full
-/// length in bytes. Errors: fault, name, type, absent.
+/// Callable in encode, decode. Reads a text or enum field of the request and returns its
+/// full length in bytes. Errors: fault, name, type, absent.
 pub fn request_text(name: &str, buf: &mut [u8]) -> i32 {
     unsafe {
         import::request_text(
@@ -107,8 +107,9 @@ pub fn request_text(name: &str, buf: &mut [u8]) -> i32 {
     }
 }
 
-/// Callable in encode. Writes the number of a number field (empty key) or of one key of a
-/// numbers field as one f64 at out_ptr. Returns 0. Errors: fault, name, type, absent.
+/// Callable in encode, decode. Writes the number of a number field (empty key) or of one
+/// key of a numbers field as one f64 at out_ptr. Returns 0. Errors: fault, name, type,
+/// absent.
 pub fn request_number(name: &str, key: &str, out: &mut f64) -> i32 {
     unsafe {
         import::request_number(

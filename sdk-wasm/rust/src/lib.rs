@@ -43,8 +43,8 @@
 //!
 //! # Tests
 //!
-//! [`testing`] asks a Brain on this machine, in the clear, with `cargo test`. It does not
-//! execute the graph of a language Brain; `cerberus brain check` does.
+//! `cerberus brain check --data` runs a table through the built module. For unit tests, [`testing`]
+//! asks a Brain with `cargo test`, but executes neither forests nor the graph of a language Brain.
 //!
 //! # Caveats
 //!
@@ -60,6 +60,7 @@ mod decode;
 mod encode;
 mod graph;
 mod language;
+mod series;
 
 // Both have the same functions: in a module they are its imports, elsewhere those of a test.
 #[cfg(target_arch = "wasm32")]
@@ -78,6 +79,7 @@ pub use decode::{Answer, Outputs};
 pub use encode::{Encoder, Request};
 pub use graph::{Constant, Graph, Operand, Vector};
 pub use language::{Activation, Message, Pooling, Role};
+pub use series::{approximate, Series};
 
 /// What an author writes.
 pub trait Brain {

@@ -1,13 +1,9 @@
 // A small Brain: it scores three numbers against public weights. It has no medical meaning.
 //
-// Build it, and ask it without encryption:
+// Build it, and test it without encryption:
 //
 //   cerberus brain build .
-//   cerberus brain check scorer.wasm --request '{"features": {"age": 60}}'
-//
-// Test it on this machine:
-//
-//   cc -Isdk -o main_test main_test.c main.c sdk/brain.c && ./main_test
+//   cerberus brain check scorer.wasm --data rows.csv
 //
 // sdk/brain.h explains all functions.
 #include "brain.h"

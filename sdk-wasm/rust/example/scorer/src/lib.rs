@@ -1,13 +1,13 @@
 //! A small Brain: it scores three numbers against public weights. It has no medical meaning.
 //!
-//! Build it, and ask it without encryption:
+//! Build it, and test it without encryption:
 //!
 //! ```sh
 //! cerberus brain build .
-//! cerberus brain check scorer.wasm --request '{"features": {"age": 60}}'
+//! cerberus brain check scorer.wasm --data rows.csv
 //! ```
 //!
-//! `cargo test` tests it on this machine, and `cargo doc --open` explains all functions.
+//! `cargo doc --open` explains all functions.
 
 use cerberus_brain::{serve, Answer, Brain, Encoder, Graph, Outputs, Request, Result};
 
@@ -49,31 +49,3 @@ impl Brain for Scorer {
 }
 
 serve!(Scorer);
-
-#[cfg(test)]
-mod tests {
-    use super::Scorer;
-    use cerberus_brain::testing::Question;
-
-    /// An empty request, with the numbers of model.bin.
-    fn question() -> Question {
-        Question::new()
-            .input("x", 3)
-            .tensor("weights", &[0.5, -0.25, 0.75])
-            .tensor("bias", &[-0.375])
-    }
-
-    #[test]
-    fn answers() {
-        let young = question().number_in("features", "age", 60.0);
-        assert_eq!(young.ask(&Scorer).unwrap().label, "low");
-        let high = young.number_in("features", "pressure", 120.0);
-        assert_eq!(high.ask(&Scorer).unwrap().label, "high");
-    }
-
-    #[test]
-    fn empty_request() {
-        let error = question().ask(&Scorer).unwrap_err();
-        assert!(error.to_string().contains("at least one"));
-    }
-}
