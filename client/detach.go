@@ -55,6 +55,12 @@ func (b *Brain) Submit(ctx context.Context, request []byte) (_ *Submitted, err e
 	if err != nil {
 		return nil, err
 	}
+	if _, err := b.sandbox.RunDecode(ctx, enc.args, b.zeroScores(enc.args)); err != nil {
+		if _, err := b.zeroDecoder(ctx, enc.args)(b.sandbox); err == nil {
+			return nil, fmt.Errorf("%w: Brain %s needs the request to decode its answer, and a detached "+
+				"question does not store it; wait for the answer instead", ErrUsage, b.name)
+		}
+	}
 	if err := b.check(ctx, enc); err != nil {
 		return nil, err
 	}

@@ -17,6 +17,8 @@ type encoded struct {
 	*derived
 	args   abi.Args
 	inputs map[string][]float64
+	// parsed is the request for decode, or nil.
+	parsed *hostcall.Request
 	// plain has the results of the clear twin, once check has passed the request.
 	plain scores
 	// refused is the reason why the request gets no answer. The inputs are then zero, and the task
@@ -90,7 +92,11 @@ func (b *Brain) encodeOne(
 		enc.inputs, err = m.RunEncode(ctx, enc.args, req)
 		return err
 	})
+	if !s.shared { // Recipes do not read it, and their tables are long.
+		enc.parsed = req
+	}
 	if err == nil {
+		b.checkKeys(enc)
 		return nil
 	}
 	err = b.encodeError(err, enc.notices...)
@@ -211,7 +217,7 @@ func (s *share) decode(
 		return answer, refused
 	}
 	err = s.run(func(m *runtime.Module) (err error) {
-		if answer, err = m.RunDecode(ctx, enc.args, values); err != nil {
+		if answer, err = m.WithRequest(enc.parsed).RunDecode(ctx, enc.args, values); err != nil {
 			return fmt.Errorf("%w: decode: %w", ErrRefused, err)
 		}
 		return nil

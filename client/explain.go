@@ -147,6 +147,7 @@ func (x *explainer) encode(ctx context.Context, kept []bool) (map[string][]float
 	if err != nil {
 		return nil, err
 	}
+	x.parsed = parsed
 	return x.brain.sandbox.RunEncode(ctx, x.args, parsed)
 }
 

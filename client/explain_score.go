@@ -23,7 +23,7 @@ func (x *explainer) chooseScore(ctx context.Context, request *hostcall.Request) 
 	case b.numeric():
 		x.Target, x.Scale = b.manifest.Answer.Numbers[0], "number"
 		x.score = func(s scores) float64 {
-			a, err := b.sandbox.RunDecode(ctx, x.args, s)
+			a, err := b.sandbox.WithRequest(x.parsed).RunDecode(ctx, x.args, s)
 			if v, ok := a.Get(x.Target); ok && err == nil {
 				return v
 			}
@@ -54,7 +54,7 @@ func (x *explainer) chooseScore(ctx context.Context, request *hostcall.Request) 
 // confidence is not a sigmoid of the output, it returns just a sign, or NaN if there is none.
 func (x *explainer) gain(ctx context.Context, output string, bound float64) float64 {
 	probe := func(v float64) (sign, logOdds float64) {
-		a, err := x.brain.sandbox.RunDecode(ctx, x.args, scores{output: {v}})
+		a, err := x.brain.sandbox.WithRequest(x.parsed).RunDecode(ctx, x.args, scores{output: {v}})
 		if err != nil {
 			return math.NaN(), math.NaN()
 		}

@@ -31,6 +31,9 @@ type Precision struct {
 	// Model is [ModelExact], [ModelBounded] or [ModelApproximate] for a sealed Brain, and otherwise
 	// empty.
 	Model string `json:"model,omitempty"`
+	// Overflows reports that the build of a sealed Brain could not bound its values. Numbers is then
+	// empty, the label is open, and Scores is only the width of the outputs' range.
+	Overflows bool `json:"overflows,omitempty"`
 }
 
 // The values of [Precision.Model].
@@ -49,6 +52,10 @@ const (
 // unboundedNotice warns of an answer for which the bound of the scores implies nothing.
 const unboundedNotice = "the error of this answer has no known bound: its scores are too close " +
 	"to a point where the model is undefined or not monotone, such as a division by zero"
+
+// overflowNotice accompanies every answer of a sealed Brain whose values its build could not bound.
+const overflowNotice = "the error of this answer has no known bound: some requests may overflow " +
+	"this Brain and get a wrong answer; its author can fix the warnings of `cerberus brain build`"
 
 // The values of [Precision.Label].
 const (
@@ -138,6 +145,13 @@ func (s *share) precision(
 	}
 	if len(s.brain.manifest.Answer.Labels) > 0 {
 		p.Label = LabelOpen
+	}
+	if p.Overflows = sealed && s.brain.analysis().Overflows; p.Overflows {
+		for _, o := range s.brain.manifest.Outputs {
+			p.Scores = max(p.Scores, 2*float64(o.Bound))
+		}
+		enc.notices = append(enc.notices, overflowNotice)
+		return p
 	}
 	var bounded bool
 	switch {

@@ -123,11 +123,7 @@ func (b *Brain) AnswerShape(ctx context.Context) (AnswerShape, error) {
 	}
 	shape.Fixed = b.manifest.Answer.Numbers != nil || b.recipe() != nil
 	for _, args := range b.manifest.Combinations() {
-		zeros := make(scores)
-		for _, o := range b.manifest.OutputsFor(args) {
-			zeros[o.Name] = make([]float64, o.Length)
-		}
-		answer, err := b.sandbox.RunDecode(ctx, args, zeros)
+		answer, err := b.zeroDecoder(ctx, args)(b.sandbox)
 		shape.Fixed = shape.Fixed && err == nil
 		for _, n := range answer.Numbers {
 			shape.Numbers = append(shape.Numbers, n.Name)

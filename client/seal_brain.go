@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/internal/seal"
 	"github.com/cerberus-host/cerberus/internal/seal/blind"
@@ -171,9 +172,18 @@ func (b *Brain) newSealedPlan(f *face.Face) (*sealedPlan, error) {
 	return &sealedPlan{f, scheme}, err
 }
 
+// analysis returns the findings of a sealed Brain's build, which are zero if there are none.
+func (b *Brain) analysis() about.Analysis {
+	if b.texts == nil || b.texts.Analysis == nil {
+		return about.Analysis{}
+	}
+	return *b.texts.Analysis
+}
+
 // fidelity returns the [Precision.Model] of a sealed Brain.
 func (b *Brain) fidelity() string {
 	switch f := cmp.Or(b.sealed.faces.Row, b.sealed.faces.Block); {
+	case b.analysis().Overflows:
 	case f.Forest != nil && !f.Forest.Approximate:
 		return ModelExact
 	case b.manifest.StatesErrors():

@@ -155,6 +155,7 @@ func (b *Brain) statedErrors(s *blind.Scheme) map[string]float64 {
 	bounds := s.Errors()
 	for _, o := range b.manifest.Outputs {
 		bounds[o.Name] += float64(o.ErrorPPM) / 1e6 * float64(o.Bound)
+		bounds[o.Name] += min(max(b.analysis().Errors[o.Name], 0), 2*float64(o.Bound))
 	}
 	return bounds
 }

@@ -5,6 +5,9 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/host/hostcall"
+	"github.com/cerberus-host/cerberus/internal/forest"
 	"github.com/cerberus-host/cerberus/internal/planmem"
 )
 
@@ -44,4 +47,20 @@ func (b *Brain) prepareForest(ctx context.Context, q *sealedQuestion) error {
 		b.client.event(ctx, Event{Phase: "prepare", Detail: q.estimate})
 	}
 	return nil
+}
+
+// fractionNotice is the notice for a key that is not an integer.
+const fractionNotice = "the Brain has encoded a value with a fraction that its trees ignore, so a " +
+	"value just above a threshold may count as equal to it"
+
+// checkKeys refuses a row whose keys a forest would misread.
+func (b *Brain) checkKeys(enc *encoded) {
+	if b.manifest.Params != abi.ParamsForest {
+		return
+	}
+	if fractional, err := forest.CheckKeys(enc.inputs[b.manifest.Inputs[0].Name]); err != nil {
+		b.refuse(enc, b.encodeError(&hostcall.DeclinedError{Reason: err.Error()}))
+	} else if fractional {
+		enc.notices = append(enc.notices, fractionNotice)
+	}
 }

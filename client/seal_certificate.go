@@ -97,8 +97,10 @@ func (c *Certificate) Answers(ctx context.Context, requests [][]byte) ([]Reply, 
 		for k, o := range b.manifest.Outputs {
 			values[o.Name] = []float64{c.proven.Score(i, k)}
 		}
-		if r.Answer, r.Err = s.decode(ctx, new(encoded), values, nil); r.Err == nil {
-			r.Precision = s.precision(ctx, new(encoded), e, values, r.Answer)
+		enc := new(encoded)
+		enc.parsed, _, _ = b.parse(requests[i]) // It has been parsed for its keys.
+		if r.Answer, r.Err = s.decode(ctx, enc, values, nil); r.Err == nil {
+			r.Precision = s.precision(ctx, enc, e, values, r.Answer)
 		}
 		if r.Err == nil && b.ReasonGroups() != nil {
 			r.Reasons = reasonsOf(b.texts.Reasons, values, e.rounding)

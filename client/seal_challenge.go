@@ -113,7 +113,9 @@ func (m *CommittedModel) keys(
 	if err != nil {
 		return nil, m.brain.encodeError(err)
 	}
-	return m.subject.Shape.Keys(inputs[m.Manifest().Inputs[0].Name]), nil
+	enc := &encoded{inputs: inputs}
+	m.brain.checkKeys(enc)
+	return m.subject.Shape.Keys(inputs[m.Manifest().Inputs[0].Name]), enc.refused
 }
 
 // Check returns the reason why the module refuses a request, or nil if it accepts it.

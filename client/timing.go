@@ -255,11 +255,8 @@ func (b *Brain) calibrate(ctx context.Context, args abi.Args, p *pace) error {
 			interrupted = err
 		}
 	}
-	results := make(map[string][]float64)
-	for _, o := range b.manifest.OutputsFor(args) {
-		results[o.Name] = make([]float64, o.Length)
-	}
-	decode := func(m *runtime.Module) { note(m.RunDecode(ctx, args, results)) }
+	decodeZeros := b.zeroDecoder(ctx, args)
+	decode := func(m *runtime.Module) { note(decodeZeros(m)) }
 	measure := b.measure
 	if p.Shared {
 		measure = func(run func(*runtime.Module), _ time.Duration) budget {
@@ -289,6 +286,26 @@ func (b *Brain) calibrate(ctx context.Context, args abi.Args, p *pace) error {
 		return sandboxError("calibrate the module's budgets", interrupted)
 	}
 	return nil
+}
+
+// zeroScores returns outputs that are all zero.
+func (b *Brain) zeroScores(args abi.Args) scores {
+	zeros := make(scores)
+	for _, o := range b.manifest.OutputsFor(args) {
+		zeros[o.Name] = make([]float64, o.Length)
+	}
+	return zeros
+}
+
+// zeroDecoder returns a function that decodes scores of zero for a synthetic request.
+func (b *Brain) zeroDecoder(
+	ctx context.Context, args abi.Args,
+) func(*runtime.Module) (Answer, error) {
+	zeros := b.zeroScores(args)
+	req, _, _ := b.syntheticRequest(args, numberedWords) // Calibration reports its error.
+	return func(m *runtime.Module) (Answer, error) {
+		return m.WithRequest(req).RunDecode(ctx, args, zeros)
+	}
 }
 
 // syntheticRequest returns a long request and its size in bytes.

@@ -35,7 +35,8 @@ func (b *Brain) answerUnpadded(
 	if outputs, err = b.twin(ctx, enc); err != nil {
 		return answer, nil, err
 	}
-	if answer, err = b.sandbox.RunDecode(ctx, enc.args, outputs); err != nil {
+	enc.parsed = r
+	if answer, err = b.sandbox.WithRequest(r).RunDecode(ctx, enc.args, outputs); err != nil {
 		return answer, nil, fmt.Errorf("%w: decode: %w", ErrRefused, err)
 	}
 	return answer, outputs, nil

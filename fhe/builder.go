@@ -186,6 +186,14 @@ func (b *Builder) Add(x, y NodeID) (NodeID, error) { return b.linear(NodeAdd, x,
 // Sub returns x - y element by element; one of them may be a constant.
 func (b *Builder) Sub(x, y NodeID) (NodeID, error) { return b.linear(NodeSub, x, y) }
 
+func lengthError(op NodeOp, t, u VectorType) error {
+	err := fmt.Errorf("%w: %s of vectors of length %d and %d", ErrType, op, t.Length, u.Length)
+	if t.Length == 1 && t.Encrypted || u.Length == 1 && u.Encrypted {
+		return fmt.Errorf("%w; to repeat a number, multiply a column of ones by it with matvec", err)
+	}
+	return err
+}
+
 func (b *Builder) linear(op NodeOp, x, y NodeID) (NodeID, error) {
 	if err := b.known(x, y); err != nil {
 		return 0, err
@@ -195,8 +203,7 @@ func (b *Builder) linear(op NodeOp, x, y NodeID) (NodeID, error) {
 	case !t.Encrypted && !u.Encrypted:
 		return 0, fmt.Errorf("%w: %s of two constants; compute it in advance", ErrType, op)
 	case t.Length != u.Length:
-		return 0, fmt.Errorf("%w: %s of vectors of length %d and %d", ErrType, op, t.Length,
-			u.Length)
+		return 0, lengthError(op, t, u)
 	case t.Encrypted && u.Encrypted && t.Packing != u.Packing:
 		return 0, fmt.Errorf("%w: %s of packings %s and %s", ErrType, op, t.Packing, u.Packing)
 	case !t.Encrypted:
@@ -216,8 +223,7 @@ func (b *Builder) Mul(x, y NodeID) (NodeID, error) {
 		return 0, err
 	}
 	if t.Length != u.Length {
-		return 0, fmt.Errorf("%w: mul of vectors of length %d and %d", ErrType, t.Length,
-			u.Length)
+		return 0, lengthError(NodeMul, t, u)
 	}
 	return b.append(Node{Op: NodeMul, A: x, B: y, Type: t}, max(b.depth[x], b.depth[y])+1)
 }

@@ -46,6 +46,16 @@ type Section struct {
 	Commitment string `json:"commitment,omitempty"`
 	// Reasons is nil unless a sealed Brain gives reasons. Readers must check [Reasons.Valid].
 	Reasons *Reasons `json:"reasons,omitempty"`
+	// Analysis is nil unless the Brain is sealed and has its own code.
+	Analysis *Analysis `json:"analysis,omitempty"`
+}
+
+// Analysis holds the findings of `cerberus brain build` that clients cannot derive without the model.
+type Analysis struct {
+	// Overflows reports that inputs within their bounds may take a value out of its range.
+	Overflows bool `json:"overflows,omitempty"`
+	// Errors bounds, for each output, the noise and the rounding of weights that the faces omit.
+	Errors map[string]float64 `json:"errors,omitempty"`
 }
 
 // Text holds the texts of one language. All fields are optional.

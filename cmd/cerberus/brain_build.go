@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
+	"github.com/cerberus-host/cerberus/internal/clock"
 )
 
 const buildLong = `Build compiles a Brain's directory into NAME.wasm and NAME.model. The same
@@ -18,6 +19,10 @@ contents of the directory:
   Rust    A Cargo.toml. Needs cargo with the target wasm32-unknown-unknown.
   C       Files named *.c. Needs clang with lld.
   Recipe  A recipe.txt, as "cerberus brain import" creates. Needs no compiler.
+
+For a sealed Brain with code, build warns of every value that can overflow. If
+none can, it adds blocks, which make tables much faster. If the manifest names
+a file of rules, build makes the model from it and generates rules_gen.*.
 
 A recipe is embedded in a guest module that ships with cerberus. If report.json
 names a guest, later versions of cerberus build the same module. --new-guest
@@ -52,8 +57,10 @@ func newBrainBuild(g *globals) *cobra.Command {
 				return usagef("--data requires --new-guest: its rows are used to compare the two guests")
 			}
 			o.Compiler = compilerCommand()
+			p := newProgress(g)
+			o.Progress = importProgress(g, p, clock.System)
 			built, err := toolchain.Build(c.Context(), o)
-			if err != nil {
+			if p.done(); err != nil {
 				return fmt.Errorf("build Brain: %w", err)
 			}
 			if g.json {
@@ -68,6 +75,12 @@ func newBrainBuild(g *globals) *cobra.Command {
 				if p.Bootstraps > 0 {
 					err = errors.Join(err, g.printf("  Plan %s, bootstraps: %d\n", p.Plan.Short(), p.Bootstraps))
 				}
+			}
+			for i, rows := range built.BlockRows {
+				err = errors.Join(err, g.printf("  %sblocks of %d rows\n", []string{"", "long "}[i], rows))
+			}
+			for _, warning := range built.Warnings {
+				err = errors.Join(err, g.printf("  warning: %s\n", plain(warning)))
 			}
 			for _, note := range built.Notes {
 				err = errors.Join(err, g.printf("  note: %s\n", plain(note)))
@@ -84,6 +97,8 @@ func newBrainBuild(g *globals) *cobra.Command {
 	c.Flags().StringVar(&o.Manifest, "manifest", "", "manifest file for --module")
 	c.Flags().BoolVar(&o.NewGuest, "new-guest", false,
 		"build a recipe with the current guest, not the one in report.json")
+	c.Flags().BoolVar(&o.NoBlocks, "no-blocks", false,
+		"omit the blocks of a sealed Brain, which saves its members memory")
 	c.Flags().StringVar(&o.Data, "data", "",
 		"rows on which --new-guest compares answers, in the format of eval")
 	return c

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
 	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/internal/clock"
 	"github.com/cerberus-host/cerberus/proofs/identity"
 )
 
@@ -18,21 +19,32 @@ Otherwise it reports what the module's Plans need: keys, client and node memory,
 cost, precision, and whether verifying a proof is cheaper than recomputing.
 For a language Brain it reports its graph, memory, and traffic per token.
 
-Check also runs the entry points on a sample request. Without --request it
-generates one from the manifest.
+Check also runs the entry points on a sample request. With --request it shows
+the log and the vectors; otherwise it generates a request from the manifest.
 
-The exit status is 0 if the module would be accepted, and 2 if it would not.`
+--data runs every row of a table without encryption, and compares the answers
+with the expected column. An empty cell there means that the row must be
+refused. A row fails if it is wrong, traps or overflows.
+
+The exit status is 0 if the module would be accepted, 2 if it would not, and 1
+if a row of --data fails.`
 
 func newBrainCheck(g *globals) *cobra.Command {
-	var model, request string
+	var request string
+	var tolerance float64
+	o := toolchain.CheckOptions{Advise: adviseAttestation}
 	c := &cobra.Command{
 		Use:   "check FILE.wasm",
 		Short: "Validate a module and show the resources it needs",
 		Long:  checkLong,
 		Args:  cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			o := toolchain.CheckOptions{
-				Module: args[0], Model: model, Compiler: compilerCommand(), Advise: adviseAttestation,
+			o.Module, o.Compiler = args[0], compilerCommand()
+			if c.Flags().Changed("tolerance") {
+				o.Tolerance = &tolerance
+			}
+			if o.Data == "" && (o.Label != "" || o.Tolerance != nil) || !(tolerance >= 0) {
+				return usagef("--label and --tolerance need --data, and a tolerance cannot be negative")
 			}
 			if request != "" {
 				var err error
@@ -40,8 +52,10 @@ func newBrainCheck(g *globals) *cobra.Command {
 					return err
 				}
 			}
+			p := newProgress(g)
+			o.Progress = importProgress(g, p, clock.System)
 			report, err := toolchain.Check(c.Context(), o)
-			if err != nil {
+			if p.done(); err != nil {
 				return fmt.Errorf("check module: %w", err)
 			}
 			if err := g.printCheck(report); err != nil {
@@ -50,12 +64,20 @@ func newBrainCheck(g *globals) *cobra.Command {
 			if report.Refused {
 				return usagef("%s would be refused with %s", args[0], report.Reasons[0].Reason)
 			}
+			if t := report.Table; t != nil && t.Failed > 0 {
+				return fmt.Errorf("%d of the %d rows of %s failed", t.Failed, t.Rows, o.Data)
+			}
 			return nil
 		},
 	}
-	c.Flags().StringVar(&model, "model", "", "model file (default: NAME.model next to the module)")
+	c.Flags().StringVar(&o.Model, "model", "", "model file (default: NAME.model next to the module)")
 	c.Flags().StringVar(&request, "request", "",
 		"sample request: JSON, @FILE, or - for standard input")
+	c.Flags().StringVar(&o.Data, "data", "", "table to run without encryption")
+	c.Flags().StringVar(&o.Label, "label", "",
+		"column of expected answers (default: label, or an answer's number)")
+	c.Flags().Float64Var(&tolerance, "tolerance", 0,
+		"accepted error of a number (default: from the column's decimals)")
 	return c
 }
 

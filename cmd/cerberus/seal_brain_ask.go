@@ -38,7 +38,7 @@ func (g *globals) printSealedResult(r *client.Result, text string) error {
 	if r.Precision.Sampled && rounding(r) != "" {
 		text += "  the error is estimated from spot checks at the bound of the scores\n"
 	}
-	if r.Precision.Label == client.LabelOpen {
+	if r.Precision.Label == client.LabelOpen && !r.Precision.Overflows {
 		text += "  warning: " + roundedWarning + "\n"
 	}
 	if csvask.NamesVersion(true, r.Version) {

@@ -40,6 +40,7 @@ func (b *Brain) quantise(floats map[int]bool) error {
 		most = max(most, largest(values[i]))
 	}
 	limit := b.coefficientBits(most)
+	b.rounding = make(map[int64][]float64)
 	var model bytes.Buffer
 	for i, t := range tensors {
 		raw := b.Model[t.Offset : t.Offset+int64(t.Count()*t.Type.Size())]
@@ -54,9 +55,11 @@ func (b *Brain) quantise(floats map[int]bool) error {
 			b.notef("%s: the module has whole numbers of 2^-%d", t.Name, frac)
 		}
 		tensors[i].Type, tensors[i].Frac = abi.Int32, frac
-		for _, v := range values[i] {
+		b.rounding[tensors[i].Offset] = values[i]
+		for k, v := range values[i] {
 			// Both steps are exact or rounded once: every machine gets the same integer.
 			n := math.RoundToEven(math.Ldexp(v, frac))
+			values[i][k] -= math.Ldexp(n, -frac)
 			if math.Abs(n) > math.MaxInt32 {
 				return fmt.Errorf("%w: tensor %q contains %v, which is too large with frac %d: omit frac, or "+
 					"scale the weights down", ErrModel, t.Name, v, frac)
@@ -68,6 +71,20 @@ func (b *Brain) quantise(floats map[int]bool) error {
 	}
 	b.Model = model.Bytes()
 	b.Manifest.Model.Bytes, b.Manifest.Model.Digest = int64(len(b.Model)), abi.SumDigest(b.Model)
+	return nil
+}
+
+// Rounded reports whether the source has floating-point weights.
+func (b *Brain) Rounded() bool { return b.rounding != nil }
+
+// Rounding returns the rounding error of each weight in a part of one tensor, or nil if the source
+// has them as integers.
+func (b *Brain) Rounding(r fhe.ModelRange) []float64 {
+	for offset, errs := range b.rounding {
+		if at := int(r.Offset-offset) / abi.Int32.Size(); r.Offset >= offset && at+r.Count <= len(errs) {
+			return errs[at:][:r.Count]
+		}
+	}
 	return nil
 }
 

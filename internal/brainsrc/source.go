@@ -23,6 +23,11 @@ type Brain struct {
 	Model []byte
 	// Notes tell the author what is not as the files have it.
 	Notes []string
+	// Warnings describe values that can be wrong. Callers add them.
+	Warnings []string
+
+	// rounding has the rounding errors of each tensor of floats, by its offset in Model.
+	rounding map[int64][]float64
 }
 
 // Read reads the text of a manifest.json, and the model that it names with open. Errors wrap

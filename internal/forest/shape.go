@@ -92,6 +92,20 @@ func (s *Shape) Keys(vector []float64) []uint64 {
 	return keys
 }
 
+// CheckKeys returns an error if a key in an input vector is negative, which [Shape.Keys] would take
+// for a missing value. It also reports whether one has a fraction, which Keys drops.
+func CheckKeys(vector []float64) (fractional bool, _ error) {
+	for i, v := range vector {
+		key := v * (1 << ElementBits)
+		if key < 0 {
+			return false, fmt.Errorf("the Brain has encoded a value as the negative key %g, in element %d; "+
+				"its trees do not cover that value", key, i)
+		}
+		fractional = fractional || key != math.Floor(key)
+	}
+	return fractional, nil
+}
+
 // Encode returns the shape as integers: Scores, Lanes, Rows, Noise, Copies and Approximate as 0 or
 // 1, followed by Bits, Lanes and Weight of each column.
 func (s *Shape) Encode() []int64 {

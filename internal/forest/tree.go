@@ -1,6 +1,7 @@
 package forest
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 )
@@ -111,8 +112,9 @@ func (s *Shape) ParseTable(table []int64) ([]*Tree, error) {
 	for len(p.rest) > 0 && p.rest[0] != 0 {
 		t := p.tree(HeightMax)
 		if t == nil {
-			return nil, fmt.Errorf("%w: a tree is malformed, does not match the shape, or has a path of "+
-				"more than %d branches", ErrInvalid, HeightMax)
+			return nil, fmt.Errorf("%w: tree %d %s", ErrInvalid, len(trees), cmp.Or(p.problem,
+				fmt.Sprintf("is malformed, does not match the shape, or has a path of more than %d branches",
+					HeightMax)))
 		}
 		trees = append(trees, t)
 	}
@@ -125,6 +127,8 @@ func (s *Shape) ParseTable(table []int64) ([]*Tree, error) {
 type tableParser struct {
 	shape *Shape
 	rest  []int64
+	// problem describes an invalid tree, if more is known than that it is malformed.
+	problem string
 }
 
 // take returns the next n integers, or nil if n is not positive or there are fewer.
@@ -156,6 +160,8 @@ func (p *tableParser) tree(height int) *Tree {
 	}
 	for i, w := range words {
 		if uint64(w) >= p.shape.Columns[t.Column].KeyMax() || i > 0 && uint64(w) <= t.Set[i-1] {
+			p.problem = fmt.Sprintf("has a threshold for column %d that does not ascend, or is not below "+
+				"the largest key of %d bits", t.Column, p.shape.Columns[t.Column].Bits)
 			return nil
 		}
 		t.Set = append(t.Set, uint64(w))

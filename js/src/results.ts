@@ -150,6 +150,8 @@ export interface Result {
     numbers?: Record<string, number>
     label?: string
     sampled?: boolean
+    /** Whether a sealed Brain may overflow, so that its error has no bound. */
+    overflows?: boolean
   }
   bytes: { upload: number; keys: number; download: number }
   timings_ms: Record<string, number>

@@ -219,8 +219,7 @@ func (f *exactForest) convert(e *ensemble, separate bool) {
 	middles, spans := make([]float64, n), make([]float64, n)
 	for k := range n {
 		half, middle := (high[k]-low[k])/2*e.gains[k], e.offset[k]+float64((low[k]+high[k])/2*e.gains[k])
-		_, exponent := math.Frexp(max(half, math.Abs(middle)*0x1p-24))
-		offset := math.Ldexp(math.Round(math.Ldexp(middle, gainBits+1-exponent)), exponent-gainBits-1)
+		offset := sealing.PublicOffset(middle, half)
 		f.offsets = append(f.offsets, offset)
 		middles[k], spans[k] = (e.offset[k]-offset)/e.gains[k], half+math.Abs(middle-offset)
 	}
@@ -231,7 +230,7 @@ func (f *exactForest) convert(e *ensemble, separate bool) {
 		if !separate {
 			span = slices.Max(spans)
 		}
-		f.gains = append(f.gains, publicGain(span))
+		f.gains = append(f.gains, sealing.PublicGain(span))
 	}
 	leaf := func(values, effects []float64) *forest.Tree {
 		out := make([]int64, n+f.reasons.count())
@@ -266,14 +265,4 @@ func (f *exactForest) convert(e *ensemble, separate bool) {
 	if f.mirrored {
 		f.gains[0] = -f.gains[1]
 	}
-}
-
-// gainBits is the number of significant bits in a public gain.
-const gainBits = 4
-
-// publicGain returns a coarse number a little above the largest magnitude of a score.
-func publicGain(span float64) float64 {
-	const room = 1 + 0x1p-10
-	part, exponent := math.Frexp(max(span*room, 0x1p-200))
-	return math.Ldexp(math.Ceil(math.Ldexp(part, gainBits)), exponent-gainBits)
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/attribution"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
 	"github.com/cerberus-host/cerberus/internal/forest"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
@@ -108,7 +109,7 @@ func (s *search) findReasons(ctx context.Context, e *ensemble, t *table) error {
 		}
 		addScaled(bounds, 1, largest)
 	}
-	r.Gain = publicGain(slices.Max(bounds))
+	r.Gain = sealing.PublicGain(slices.Max(bounds))
 	return nil
 }
 

@@ -1,6 +1,7 @@
 package sealing
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"math/bits"
@@ -30,6 +31,7 @@ type Forest struct {
 // so all counts are rounded up coarsely.
 func (f *Forest) Measure() {
 	s := &f.Shape
+	s.Copies = 0
 	probes, depth, lanes := make([]int, len(s.Columns)), 0, 0
 	for _, t := range f.Trees {
 		for path := range t.Paths {
@@ -43,15 +45,40 @@ func (f *Forest) Measure() {
 		c := &s.Columns[i]
 		c.Lanes = min(c.Lanes, powerOfTwo(max(2, probes[i])), forest.LanesMax)
 		lanes += c.Lanes
-		for 1<<(2*c.Weight) < len(thresholds) {
-			c.Weight++
-		}
+		c.Weight = (bits.Len(uint(max(1, len(thresholds))-1)) + 1) / 2
 		if depth <= 1 { // The score has one unknown step for each threshold, however many trees test it.
 			s.Copies += 1 << (2 * c.Weight)
 		}
 	}
 	s.Lanes = min(max(forest.LanesMin, powerOfTwo(lanes)), forest.LanesMax)
 	s.Rows, s.Noise = blockSizes()[0].rows, noiseBound(f.Trees, s.Scores, depth)
+}
+
+// gainBits is the number of significant bits in a public gain.
+const gainBits = 4
+
+// PublicGain returns a coarse number a little above the largest magnitude of a score.
+func PublicGain(span float64) float64 {
+	const room = 1 + 0x1p-10
+	part, exponent := math.Frexp(max(span*room, 0x1p-200))
+	return math.Ldexp(math.Ceil(math.Ldexp(part, gainBits)), exponent-gainBits)
+}
+
+// PublicOffset returns a round number near the middle of a range, given half of its width.
+func PublicOffset(middle, half float64) float64 {
+	_, exponent := math.Frexp(max(half, math.Abs(middle)*0x1p-24))
+	return math.Ldexp(math.Round(math.Ldexp(middle, gainBits+1-exponent)), exponent-gainBits-1)
+}
+
+// Forest returns the shape and the trees of a forest node.
+func (b Brain) Forest(n fhe.Node) (Forest, error) {
+	table, _, err := b.Model.ConstantValues(b.Program.Nodes[n.B])
+	shape, invalid := forest.ParseShape(n.Values)
+	if err = cmp.Or(err, invalid); err != nil {
+		return Forest{}, err
+	}
+	trees, err := shape.ParseTable(table)
+	return Forest{Shape: *shape, Trees: trees}, err
 }
 
 // comparisons returns the number of comparisons that test a set. The threshold 0 shares one with
@@ -112,17 +139,23 @@ func (f Forest) Preview(k Kind) (*Plan, error) {
 	if err != nil {
 		return nil, err
 	}
+	return b.Preview(k)
+}
+
+// Preview is [Forest.Preview] for a Brain that has recorded a forest.
+func (b Brain) Preview(k Kind) (*Plan, error) {
 	p, err := b.preview(k)
 	if err != nil {
 		return nil, err
 	}
 	exceeded := func(s blockSize) bool {
-		return s.rows == f.Shape.Rows && (p.Cost.InputBytes > s.upload || p.Scheme.Rows() < s.rows ||
+		return s.rows == p.Face.Forest.Rows && (p.Cost.InputBytes > s.upload || p.Scheme.Rows() < s.rows ||
 			p.Face.Cost.MemberMegabytes()*1e6 > s.memory)
 	}
 	if k == Block && slices.ContainsFunc(blockSizes(), exceeded) ||
 		k == Long && p.Face.Cost.Megabytes > longMegabytesMax {
-		return nil, fhe.ErrLimit
+		return nil, fmt.Errorf("%w: %d rows would upload %d MB, and need %d MB of memory", fhe.ErrLimit,
+			p.Face.Block.Rows, p.Cost.InputBytes/1e6, p.Face.Cost.Megabytes)
 	}
 	return p, nil
 }

@@ -105,16 +105,11 @@ func (b Brain) Describe(c *fhe.Compiled) (*Plan, error) {
 		return nil, err
 	}
 	if f.IsLong() {
-		nodes := b.Program.Nodes
-		table, _, err := b.Model.ConstantValues(nodes[nodes[b.Program.Outputs[0].Node].B])
+		parsed, err := b.Forest(b.Program.Nodes[b.Program.Outputs[0].Node])
 		if err != nil {
 			return nil, err
 		}
-		trees, err := f.Forest.ParseTable(table)
-		if err != nil {
-			return nil, err
-		}
-		f.Noise = longNoiseBound(trees, f.Forest.Scores)
+		f.Noise = longNoiseBound(parsed.Trees, f.Forest.Scores)
 	}
 	scheme, err := blind.New(f, b.Manifest.Outputs)
 	if err != nil {
@@ -167,7 +162,7 @@ func RowTooLarge(cost fhe.PlanCost) bool {
 func Attach(module []byte, faces []*face.Face) (_ []byte, err error) {
 	for _, f := range faces {
 		if f.IsLong() {
-			module, err = editAbout(module, func(s *about.Section) { s.LongFace = string(f.Encode()) })
+			module, err = EditAbout(module, func(s *about.Section) { s.LongFace = string(f.Encode()) })
 		} else {
 			module, err = abi.AppendSection(module, f.Section(), f.Encode())
 		}
@@ -185,10 +180,11 @@ func Commit(module []byte, m *abi.Manifest, prog *fhe.Program, model []byte) ([]
 	if err != nil {
 		return nil, err
 	}
-	return editAbout(module, func(s *about.Section) { s.Commitment = pages.Commitment() })
+	return EditAbout(module, func(s *about.Section) { s.Commitment = pages.Commitment() })
 }
 
-func editAbout(module []byte, edit func(*about.Section)) ([]byte, error) {
+// EditAbout returns a module with changed display texts.
+func EditAbout(module []byte, edit func(*about.Section)) ([]byte, error) {
 	texts, err := about.Read(module)
 	if err != nil {
 		return nil, err

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/host/registry"
 	"github.com/cerberus-host/cerberus/host/runtime"
@@ -58,6 +59,13 @@ type BuildOptions struct {
 	// Faces, if not nil, are those of a sealed Brain whose Plans the caller has just compiled. Build
 	// then compiles none, and [Built] has no Programs.
 	Faces []*face.Face
+	// NoBlocks gives a sealed Brain with its own code only the Plan for one row, if it can have that.
+	NoBlocks bool
+	// Progress, if not nil, receives a description of each step.
+	Progress func(string)
+
+	// chosen has the previews of the Plans of a Brain with rules, for which Built has no Programs.
+	chosen []*sealing.Plan
 }
 
 // Built is the result of [Build].
@@ -82,6 +90,10 @@ type Built struct {
 	Sealed bool `json:"sealed,omitempty"`
 	// Notes describe where the module differs from the author's sources.
 	Notes []string `json:"notes,omitempty"`
+	// Warnings describe values that can be wrong, and claims that do not hold.
+	Warnings []string `json:"warnings,omitempty"`
+	// BlockRows has the sizes of a sealed Brain's block and long block, as far as it has them.
+	BlockRows []int `json:"block_rows,omitempty"`
 }
 
 // BuiltProgram is one Program of a Brain, and the Plan that it is compiled to.
@@ -98,13 +110,16 @@ type BuiltProgram struct {
 // Build builds a module from a Brain's directory. Errors wrap [ErrSource], [ErrToolchain], those of
 // packages abi, about and admit about the manifest, the texts and the module, those of package
 // registry about the parameter set, those of package runtime about infer, or those of packages fhe
-// and squeeze about the Program. Nothing is written unless all of it succeeds.
+// and squeeze about the Program. Only the code of rules is written before all of it succeeds.
 func Build(ctx context.Context, o BuildOptions) (*Built, error) {
 	path := o.Manifest
 	if path == "" {
 		path = filepath.Join(o.Dir, ManifestFile)
 	}
-	read, err := readSource(path)
+	if o.Progress == nil {
+		o.Progress = func(string) {}
+	}
+	read, err := readSource(ctx, &o, path)
 	if err != nil {
 		return nil, err
 	}
@@ -148,7 +163,8 @@ func Build(ctx context.Context, o BuildOptions) (*Built, error) {
 	}
 	b := &Built{
 		Name: manifest.Name, Module: abi.SumDigest(file), ModuleBytes: len(file), Programs: programs,
-		Guest: code.guest, Sealed: manifest.IsSealed(), Notes: read.Notes,
+		Guest: code.guest, Sealed: manifest.IsSealed(), Notes: read.Notes, Warnings: read.Warnings,
+		BlockRows: blockRows(file),
 	}
 	if err := b.write(o.outputName(manifest), file, read); err != nil {
 		return nil, err
@@ -212,6 +228,7 @@ func codeOf(ctx context.Context, o BuildOptions, m *abi.Manifest) (c code, err e
 	case follows:
 		return packRecipe(o, m)
 	}
+	o.Progress("compiling the module")
 	c.module, err = Compile(ctx, o)
 	return c, err
 }
@@ -260,13 +277,18 @@ func findModel(b *brainsrc.Brain, dir string) error {
 
 // readSource reads the manifest and the model that it names, and fills in the fields that the
 // author omits: the ABI's version and the model's digest and length.
-func readSource(path string) (*brainsrc.Brain, error) {
+func readSource(ctx context.Context, o *BuildOptions, path string) (*brainsrc.Brain, error) {
 	manifest, err := readText(path, abi.ManifestBytesMax)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%w: %s is missing", ErrSource, path)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("read manifest: %w", err)
+	}
+	if named, err := namesRules(manifest); err != nil {
+		return nil, err
+	} else if named {
+		return readRules(ctx, o, manifest)
 	}
 	return brainsrc.Read(manifest, func(file string) ([]byte, error) {
 		return readBounded(filepath.Join(filepath.Dir(path), file), abi.ModelBytesMax)

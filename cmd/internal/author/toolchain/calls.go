@@ -49,6 +49,11 @@ func strangeCalls() []strangeCall {
 			says: "a Brain cannot read the machine's environment; pass public settings in the request",
 		},
 		{
+			imports: `time`, names: `LoadLocation`, refused: true,
+			says: "it opens files, even with time/tzdata; embed the zone's file with go:embed, and call " +
+				"time.LoadLocationFromTZData",
+		},
+		{
 			imports: `os|io/ioutil`, refused: true,
 			names: `Open.*|Create.*|ReadFile|WriteFile|ReadDir|DirFS|L?[sS]tat|Mkdir.*|Remove.*|Rename|` +
 				`CopyFS|Chdir|Getwd|TempFile|TempDir`,

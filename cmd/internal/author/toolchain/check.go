@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/encode"
@@ -29,8 +30,13 @@ type CheckOptions struct {
 	// Request is a request document to run encode with; nil means a placeholder that fits the
 	// manifest.
 	Request []byte
-	// Compiler is as in [BuildOptions].
+	// Data, if not empty, is the path of a table to run, and Label its column of expected answers.
+	Data, Label string
+	// Tolerance, if not nil, is the largest accepted difference from an expected number.
+	Tolerance *float64
+	// Compiler and Progress are as in [BuildOptions].
 	Compiler []string
+	Progress func(string)
 	// Advise, if set, estimates the cost of checking a Plan's result.
 	Advise func(*fhe.Plan) (Attestation, error)
 }
@@ -60,6 +66,10 @@ type CheckReport struct {
 	Plans  []CheckedPlan `json:"plans"`
 	// Language describes a language Brain, which has no Plans; nil for other Brains.
 	Language *CheckedLanguage `json:"language,omitempty"`
+	// Warnings name the values of a sealed Brain that can overflow.
+	Warnings []string `json:"warnings,omitempty"`
+	// Table is nil without [CheckOptions.Data], and for a refused module.
+	Table *CheckedTable `json:"table,omitempty"`
 
 	manifest *abi.Manifest
 }
@@ -75,6 +85,10 @@ type CheckedPlan struct {
 	Steps   int          `json:"steps"`
 	Levels  int          `json:"levels"`
 	Keys    KeyCost      `json:"keys"`
+	// Rows is the most rows of a call to a member, and MemberUS roughly the CPU time of its Plan in
+	// microseconds, without transfers and blinding. Both are 0 for a public Brain.
+	Rows     int   `json:"rows,omitempty"`
+	MemberUS int64 `json:"member_us,omitempty"`
 	// Bootstraps is the number of bootstraps in the Plan.
 	Bootstraps int `json:"bootstraps,omitempty"`
 	// UploadBytes and DownloadBytes are the wire sizes of a task's inputs and results.
@@ -156,6 +170,11 @@ func Check(ctx context.Context, o CheckOptions) (r *CheckReport, err error) {
 		Reasons: []Reason{}, Plans: []CheckedPlan{}, About: readTexts(file),
 		Recipe: readRecipe(file),
 	}}
+	if o.Progress == nil {
+		c.options.Progress = func(string) {}
+	}
+	c.texts, _ = about.Read(file) // Damaged texts are ignored, also by clients.
+	c.programs = make(map[string]*plainProgram)
 	c.sandbox, err = runtime.New(ctx, runtime.Config{
 		Compiler: o.Compiler, Observe: func(r runtime.Report) { c.last = r }, RunTimeout: checkTimeout,
 	})
@@ -165,6 +184,11 @@ func Check(ctx context.Context, o CheckOptions) (r *CheckReport, err error) {
 	defer func() { err = errors.Join(err, c.sandbox.Close(context.WithoutCancel(ctx))) }()
 	if err := c.run(ctx); err != nil {
 		return nil, err
+	}
+	if o.Data != "" && !c.report.Refused {
+		if err := c.runTable(ctx); err != nil {
+			return nil, fmt.Errorf("%s: %w", o.Data, err)
+		}
 	}
 	return c.report, nil
 }
@@ -182,6 +206,10 @@ type checker struct {
 	report *CheckReport
 	// face is that of the Plan that is being checked, or nil if the Brain is public.
 	face *face.Face
+	// texts may be nil.
+	texts *about.Section
+	// programs has the checked Programs by their public arguments.
+	programs map[string]*plainProgram
 }
 
 // plansBytes bounds the cache of compiled Plans. Each combination's Plan is compiled once and used

@@ -63,7 +63,7 @@ func (c *checker) runLanguage(ctx context.Context) (err error) {
 	if err != nil {
 		return c.reject(ctx, err)
 	}
-	requests, madeUp, err := c.sampleRequests(m, nil)
+	requests, madeUp, err := c.sampleRequests(nil)
 	sample := Sample{MadeUp: madeUp}
 	if err == nil {
 		text, _ := requests[0].Text(abi.MessageText)

@@ -3,12 +3,14 @@ package toolchain
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"text/tabwriter"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
+	"github.com/cerberus-host/cerberus/internal/forest"
 )
 
 // rerunText describes the answers of a Brain whose manifest has "check": "rerun".
@@ -48,6 +50,7 @@ func (r *CheckReport) Text() string {
 	} else {
 		line("verdict", "%s of this file would pass", use)
 	}
+	writeLines(&b, "warning", strings.Join(r.Warnings, "\n"))
 	if r.Language != nil {
 		b.WriteString("\n" + CostText(r.Language.Summary))
 		line("sample", "%s", r.Language.Sample.text(r.manifest))
@@ -55,7 +58,17 @@ func (r *CheckReport) Text() string {
 	if len(r.Plans) > 0 {
 		r.writePlans(&b)
 	}
+	if r.Table != nil {
+		r.Table.write(&b)
+	}
 	return b.String()
+}
+
+// writeLines writes each line of a text after a label.
+func writeLines(b *strings.Builder, label, text string) {
+	for line := range strings.Lines(text) {
+		fmt.Fprintf(b, "%-10s %s\n", label, abi.Printable(strings.TrimSpace(line), len(line)))
+	}
 }
 
 func (r *CheckReport) writeReasons(b *strings.Builder) {
@@ -107,11 +120,46 @@ func (r *CheckReport) writePlans(b *strings.Builder) {
 	if r.CheckedBy != abi.CheckRerun {
 		r.writeProofs(t)
 	}
-	t.head("SAMPLE", "answer")
-	for _, p := range r.Plans {
-		t.row(p.arguments(), p.Sample.text(r.manifest))
+	samples := r.Plans
+	if r.Plans[0].Kind != "" {
+		t.head("MEMBER", "rows of a call", "rough CPU time of the Plan", "--memory-bytes")
+		for _, p := range r.Plans {
+			t.row(p.arguments(), p.Rows, micros(p.MemberUS), quantity(p.NodeMemoryBytes))
+		}
+		samples = samples[:1]
 	}
-	t.flush()
+	given := slices.IndexFunc(samples, func(p CheckedPlan) bool { return !p.Sample.MadeUp })
+	if r.Table == nil || given >= 0 {
+		t.head("SAMPLE", "answer")
+		for _, p := range samples {
+			t.row(p.arguments(), p.Sample.text(r.manifest))
+		}
+	}
+	if t.flush(); given >= 0 && samples[given].Sample.Inputs != nil {
+		s := samples[given].Sample
+		b.WriteByte('\n')
+		writeVectors(b, "input", s.Inputs, r.Params == abi.ParamsForest)
+		writeVectors(b, "output", s.Outputs, false)
+		writeLines(b, "log", s.Log)
+	}
+}
+
+// writeVectors writes the first elements of each vector, or the keys that they hold.
+func writeVectors(b *strings.Builder, label string, vectors map[string][]float64, keys bool) {
+	const shown = 16
+	for _, name := range slices.Sorted(maps.Keys(vectors)) {
+		fmt.Fprintf(b, "%-10s %s =", label, name)
+		for i, v := range vectors[name] {
+			if i == shown {
+				fmt.Fprintf(b, " and %d more (see --json)", len(vectors[name])-shown)
+				break
+			} else if keys {
+				v *= 1 << forest.ElementBits
+			}
+			fmt.Fprintf(b, " %.10g", v)
+		}
+		b.WriteByte('\n')
+	}
 }
 
 // writeProofs writes the precision that a proof guarantees, and the cost of checking one.

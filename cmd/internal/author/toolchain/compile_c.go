@@ -52,7 +52,8 @@ func explainClang(err error, install string) error {
 	if err == nil {
 		return nil
 	}
-	const library = "a Brain has no C standard library: only the SDK's brain.h is available"
+	const library = "a Brain has no C standard library: only the SDK's brain.h and math.h are " +
+		"available. If the directory sdk is from an older release, delete it to use the current one"
 	for _, m := range []struct{ text, says string }{
 		{"unable to execute", install},       // there is no wasm-ld
 		{"unable to create target", install}, // this clang is for other machines

@@ -1,6 +1,8 @@
 package toolchain
 
 import (
+	"bytes"
+	"embed"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -18,7 +20,7 @@ import (
 // offline. [Build] does not need it for Go or C.
 const sdkFolder = "sdk"
 
-// Create generates a directory with a small starter Brain and its test, ready for [Build]. The
+// Create generates a directory with a small starter Brain and test rows, ready for [Build]. The
 // Brain is named after the directory, and behaves the same in all languages. Errors wrap
 // [ErrSource] or come from the file system.
 func Create(dir string, language Language) error {
@@ -62,6 +64,23 @@ func Create(dir string, language Language) error {
 	mod := fmt.Sprintf("module %s\n\ngo 1.26.0\n\nrequire %s v0.0.0\n\nreplace %[2]s => ./%s\n", name,
 		brain.ModulePath, sdkFolder)
 	return os.WriteFile(filepath.Join(dir, "go.mod"), []byte(mod), fileMode)
+}
+
+//go:embed tariff
+var tariff embed.FS
+
+// CreateSealed is like [Create], but generates a tariff with secret rules.
+func CreateSealed(dir string, language Language) error {
+	if err := Create(dir, language); err != nil {
+		return err
+	}
+	full, err := filepath.Abs(dir)
+	for _, file := range []string{ManifestFile, AboutFile, "rules.json", "rows.csv", language.MainFile()} {
+		text, failure := tariff.ReadFile("tariff/" + strings.Replace(path.Base(file), ".go", ".go.txt", 1))
+		text = bytes.Replace(text, []byte(`"tariff"`), fmt.Appendf(nil, "%q", filepath.Base(full)), 1)
+		err = errors.Join(err, failure, os.WriteFile(filepath.Join(dir, file), text, fileMode))
+	}
+	return errors.Join(err, os.Remove(filepath.Join(dir, "model.bin")))
 }
 
 // createForeign writes the code of a Brain that is not in Go, and its SDK.

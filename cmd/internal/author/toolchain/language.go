@@ -20,6 +20,11 @@ const (
 // Languages returns the supported languages.
 func Languages() []Language { return []Language{Go, Rust, C} }
 
+// MainFile returns the path of a template's code.
+func (l Language) MainFile() string {
+	return map[Language]string{Go: "main.go", Rust: "src/lib.rs", C: "main.c"}[l]
+}
+
 // ParseLanguage reads the name of a language. Its error wraps [ErrLanguage].
 func ParseLanguage(name string) (Language, error) {
 	for _, l := range Languages() {

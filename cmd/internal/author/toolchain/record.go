@@ -16,6 +16,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/runtime"
 	"github.com/cerberus-host/cerberus/internal/brainsrc"
 	"github.com/cerberus-host/cerberus/internal/nativerun"
+	"github.com/cerberus-host/cerberus/internal/recipe/pack"
 	"github.com/cerberus-host/cerberus/internal/seal/blind"
 	"github.com/cerberus-host/cerberus/internal/seal/face"
 	brain "github.com/cerberus-host/cerberus/sdk-wasm/go"
@@ -51,22 +52,32 @@ func record(
 		file, err = attachSealed(file, o.Faces, found[0].program, b)
 		return file, nil, err
 	}
+	if o.chosen != nil {
+		if first := o.chosen[0]; first.Face.Match(found[0].program, first.Compiled.Plan) != nil {
+			return nil, nil, errors.New("infer must call the code that was generated from the rules")
+		}
+		file, err = analyse(o, file, found, o.chosen, b)
+		return file, nil, err
+	}
+	o.Progress("compiling the Program")
 	kinds, err := kindsOf(o.Dir, b.Manifest)
 	if err != nil {
 		return nil, nil, err
 	}
-	programs, faces, err := compileAll(found, model, b, kinds)
+	programs, plans, err := compileAll(found, model, b, kinds)
 	if errors.Is(err, fhe.ErrRange) && fitScales(found, model, b) {
 		if file, found, err = infer(ctx, sandbox, code, texts, b.Manifest); err == nil {
-			programs, faces, err = compileAll(found, model, b, kinds)
+			programs, plans, err = compileAll(found, model, b, kinds)
 		}
 		if errors.Is(err, fhe.ErrNoise) {
 			err = fmt.Errorf("%w: the weights have too many fractional bits: lower frac, or keep the "+
 				"weights as f32 and omit frac", err)
 		}
 	}
-	if err == nil {
-		file, err = attachSealed(file, faces, found[0].program, b)
+	if err == nil && code.known == nil && pack.Take(file) == nil {
+		file, err = analyse(o, file, found, plans, b)
+	} else if err == nil {
+		file, err = attachSealed(file, facesOf(plans), found[0].program, b)
 	}
 	return file, programs, err
 }
@@ -121,11 +132,11 @@ func inferKnown(known brain.Brain, file []byte, m *abi.Manifest) (found []record
 	return found, nil
 }
 
-// compileAll compiles each Program to each kind of Plan, and returns the faces of a sealed Brain.
+// compileAll compiles each Program to each kind of Plan, and returns those of a sealed Brain.
 // A BuiltProgram describes the first Plan.
 func compileAll(
 	found []recorded, model fhe.Model, b *brainsrc.Brain, kinds []sealing.Kind,
-) (programs []BuiltProgram, faces []*face.Face, err error) {
+) (programs []BuiltProgram, plans []*sealing.Plan, err error) {
 	for _, r := range found {
 		for i, kind := range kinds {
 			compiled, f, err := compileOne(r, model, b.Manifest, kind)
@@ -136,7 +147,10 @@ func compileAll(
 				return nil, nil, err
 			}
 			if f != nil {
-				faces = append(faces, f)
+				if f.Forest != nil || len(kinds) > 1 { // The constants are large, and no longer needed.
+					compiled = &fhe.Compiled{Plan: compiled.Plan}
+				}
+				plans = append(plans, &sealing.Plan{Compiled: compiled, Face: f})
 			}
 			if i == 0 {
 				programs = append(programs, BuiltProgram{
@@ -147,7 +161,7 @@ func compileAll(
 			}
 		}
 	}
-	return programs, faces, nil
+	return programs, plans, nil
 }
 
 // compileOne compiles a Plan, and returns its face if the Brain is sealed.

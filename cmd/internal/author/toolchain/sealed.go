@@ -11,6 +11,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/bounds"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
@@ -22,6 +23,9 @@ import (
 
 // secretMode is the mode of the file of a sealed model.
 const secretMode = 0o600
+
+// stepMicroseconds is roughly the CPU time of [squeeze.StepWork].
+const stepMicroseconds = 100
 
 // randomise ends a sealed model with new random bytes, and pins the result. It drops all bytes that
 // followed the tensors, since they need not be random.
@@ -41,6 +45,25 @@ func randomise(b *brainsrc.Brain) error {
 	b.Model = slices.Concat(b.Model[:m.Model.TensorsEnd()], random)
 	m.Model.Digest, m.Model.Bytes = abi.SumDigest(b.Model), int64(len(b.Model))
 	return m.Check()
+}
+
+func facesOf(plans []*sealing.Plan) (faces []*face.Face) {
+	for _, p := range plans {
+		faces = append(faces, p.Face)
+	}
+	return faces
+}
+
+// blockRows returns the sizes of a module's blocks.
+func blockRows(module []byte) (sizes []int) {
+	if faces, err := face.Read(module); err == nil {
+		for _, f := range []*face.Face{faces.Block, faces.Long} {
+			if f != nil {
+				sizes = append(sizes, f.Block.Rows)
+			}
+		}
+	}
+	return sizes
 }
 
 // attachSealed returns a module with its faces, if it has any, and the commitment of exact trees.
@@ -87,6 +110,7 @@ func (c *checker) runSealed(ctx context.Context, config registry.Config) error {
 	}
 	for _, c.face = range []*face.Face{faces.Row, faces.Block, faces.Long} {
 		if c.face != nil && !c.report.Refused && err == nil {
+			c.options.Progress(fmt.Sprintf("compiling the Plan %q", sealing.KindOf(c.face)))
 			config.Versions = []squeeze.Version{squeeze.Version(c.face.Compiler)}
 			err = c.runPlans(ctx, config)
 		}
@@ -107,5 +131,13 @@ func (c *checker) sealedCosts(m *abi.Manifest, p *CheckedPlan, guestBytes int64)
 	_, p.NodeMemoryBytes = made.Memory()
 	p.DownloadBytes = int64(made.Scheme.AnswerBytes())
 	p.ClientMemoryBytes = guestBytes + planmem.Keys(v.Compiled.Plan) + p.Keys.Bytes + p.UploadBytes
-	return nil
+	p.Rows, p.MemberUS = max(1, made.Scheme.Rows()), p.Work*stepMicroseconds/squeeze.StepWork
+	if len(c.report.Plans) > 0 || c.report.Recipe != nil {
+		return nil
+	}
+	ranges, err := bounds.Of(v.Program, c.model, nil)
+	if err == nil {
+		c.report.Warnings = overflows(ranges, m, v.Compiled.FactorMax)
+	}
+	return err
 }

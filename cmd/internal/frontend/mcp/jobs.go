@@ -214,7 +214,9 @@ func answered(a *gateway.Answer) reply {
 	}
 	r.Untrusted = answer{a.Answer, a.LabelName, a.NotFor, inClear, a.Notices, a.Why, a.WhyError}
 	sealed := a.Attestation.State == client.AttestationMembers
-	if p := a.Precision; p != nil && p.Label == client.LabelOpen && sealed {
+	if p := a.Precision; p != nil && p.Overflows {
+		r.Advice = "This Brain may overflow, so the answer could be wrong by any amount."
+	} else if p != nil && p.Label == client.LabelOpen && sealed {
 		r.Advice = "The scores are so close that their rounding may have changed this label. Do not " +
 			"ask again for this, since that may reveal the answer to the nodes."
 	} else if p != nil && p.Label == client.LabelOpen {

@@ -1,0 +1,193 @@
+package toolchain
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/abi/about"
+	"github.com/cerberus-host/cerberus/host/hostcall"
+	"github.com/cerberus-host/cerberus/internal/ingest"
+	"github.com/cerberus-host/cerberus/internal/rows"
+)
+
+const (
+	// A report has up to failuresMax rows, and its text shows failuresShown.
+	failuresMax, failuresShown = 1000, 10
+	// floatTolerance is the relative error that 32-bit floats and fixed-point weights may cause.
+	floatTolerance = 1e-5
+)
+
+// A CheckedTable is the result of running a table without encryption.
+type CheckedTable struct {
+	// Column has the expected answers. It is empty if nothing was compared.
+	Column string `json:"column,omitempty"`
+	Rows   int    `json:"rows"`
+	Failed int    `json:"failed"`
+	// Refused counts the rows that had no expected answer, and rightly got none.
+	Refused int `json:"refused"`
+	// LargestError is nil unless numbers were compared.
+	LargestError *float64 `json:"largest_error,omitempty"`
+	// Unassigned are the inputs without a column.
+	Unassigned []string    `json:"unassigned,omitempty"`
+	Failures   []FailedRow `json:"failures"`
+
+	manifest  *abi.Manifest
+	texts     *about.Section
+	tolerance func(expected float64) float64
+}
+
+// A FailedRow has a wrong answer or none.
+type FailedRow struct {
+	Line    int    `json:"line"`
+	Problem string `json:"problem"`
+	Log     string `json:"log,omitempty"`
+}
+
+// runTable adds the table of the options to the report.
+func (c *checker) runTable(ctx context.Context) error {
+	t := &CheckedTable{manifest: c.report.manifest, texts: c.texts, Failures: []FailedRow{}}
+	if t.manifest.IsLanguage() {
+		return errors.New("a language Brain has no rows; try one text with --request")
+	}
+	list, column, err := t.read(c.options)
+	if err != nil {
+		return err
+	}
+	for i, row := range list.Rows {
+		c.options.Progress(fmt.Sprintf("row %d of %d", i+1, t.Rows))
+		s, err := new(Sample), row.Err
+		if err == nil {
+			err = c.answerDocument(ctx, row.Request, s)
+		}
+		switch {
+		case ctx.Err() != nil:
+			return ctx.Err()
+		case column < 0:
+		case column < len(row.Cells) && strings.TrimSpace(row.Cells[column]) != "":
+			if err == nil {
+				err = t.compare(*s.Answer, row.Label)
+			}
+		case err == nil:
+			err = fmt.Errorf("the row was answered, but its empty %s expects a refusal", t.Column)
+		case !s.faulty:
+			err, t.Refused = nil, t.Refused+1
+		}
+		if err != nil {
+			if t.Failed++; t.Failed <= failuresMax {
+				t.Failures = append(t.Failures, FailedRow{row.Line, err.Error(), s.Log})
+			}
+		}
+	}
+	c.report.Table = t
+	return nil
+}
+
+// read returns the rows, and the index of the column with the expected answers or -1. By default
+// that is named "label", or like a number of the answer.
+func (t *CheckedTable) read(o CheckOptions) (_ *rows.List, column int, _ error) {
+	raw, err := readBounded(o.Data, ingest.TableBytesMax)
+	if err != nil {
+		return nil, 0, err
+	}
+	options := rows.Options{Label: o.Label}
+	header, err := rows.ReadHeader(raw, t.manifest, t.texts, options)
+	if err != nil {
+		return nil, 0, err
+	}
+	for _, name := range append([]string{"label"}, t.manifest.Answer.Numbers...) {
+		if slices.ContainsFunc(header.Columns, func(c rows.Column) bool {
+			return c.Field == "" && ingest.SameColumn(c.Name, name)
+		}) {
+			options.Label = cmp.Or(options.Label, name)
+		}
+	}
+	list, err := rows.Read(raw, t.manifest, t.texts, options)
+	if err != nil {
+		return nil, 0, err
+	}
+	t.Rows, t.Column, t.Unassigned = len(list.Rows), options.Label, list.Unassigned
+	if t.tolerance = defaultTolerance(list.Rows); o.Tolerance != nil {
+		t.tolerance = func(float64) float64 { return *o.Tolerance }
+	}
+	return list, slices.IndexFunc(list.Columns, func(name string) bool {
+		return list.Labelled && ingest.SameColumn(name, t.Column)
+	}), nil
+}
+
+// defaultTolerance allows for the rounding of the expected numbers to their last decimal, and for
+// [floatTolerance] of each one or of their median.
+func defaultTolerance(list []rows.Row) func(float64) float64 {
+	sizes, decimals := []float64{0}, 0
+	for _, row := range list {
+		if v, err := strconv.ParseFloat(row.Label, 64); err == nil {
+			_, fraction, _ := strings.Cut(strconv.FormatFloat(v, 'f', -1, 64), ".")
+			sizes, decimals = append(sizes, math.Abs(v)), max(decimals, len(fraction))
+		}
+	}
+	slices.Sort(sizes)
+	return func(v float64) float64 {
+		return math.Pow10(-decimals)/2 + floatTolerance*max(math.Abs(v), sizes[len(sizes)/2])
+	}
+}
+
+// compare compares a cell with the number that its column names. Without one it takes the answer's
+// label or text, or else its first number.
+func (t *CheckedTable) compare(a hostcall.Answer, cell string) error {
+	name, text := "", a.Label+a.Text
+	if names := t.manifest.Answer.Numbers; text == "" && len(names) > 0 {
+		name = names[0]
+	}
+	for _, n := range a.Numbers {
+		if ingest.SameColumn(n.Name, t.Column) {
+			name = n.Name
+		}
+	}
+	got, numeric := a.Get(name)
+	if !numeric {
+		if want, known := rows.Label(cell, t.manifest, t.texts); !known || want != text {
+			return fmt.Errorf("the answer is %.80q, expected %.80q", text, cell)
+		}
+		return nil
+	}
+	want, err := ingest.Number(cell, '.')
+	if err != nil {
+		return fmt.Errorf("the expected %s: %w", name, err)
+	}
+	off := min(math.Abs(got-want), math.MaxFloat64)
+	if t.LargestError == nil || off > *t.LargestError {
+		t.LargestError = &off
+	}
+	if off > t.tolerance(want) {
+		return fmt.Errorf("%s is %.9g, expected %.9g ± %.2g", name, got, want, t.tolerance(want))
+	}
+	return nil
+}
+
+func (t *CheckedTable) write(b *strings.Builder) {
+	fmt.Fprintf(b, "\ntable      %d of %d rows pass", t.Rows-t.Failed, t.Rows)
+	if t.Refused > 0 {
+		fmt.Fprintf(b, ", %d of them refused as expected", t.Refused)
+	}
+	if t.Column == "" {
+		b.WriteString("; NO ANSWER WAS COMPARED: name the expected column with --label")
+	} else if t.LargestError != nil {
+		fmt.Fprintf(b, "; the largest difference from %s is %.2g", t.Column, *t.LargestError)
+	}
+	if b.WriteByte('\n'); len(t.Unassigned) > 0 {
+		writeLines(b, "no column", ingest.List(t.Unassigned))
+	}
+	for _, f := range t.Failures[:min(t.Failed, failuresShown)] {
+		writeLines(b, fmt.Sprint("line ", f.Line), f.Problem)
+		writeLines(b, "  log", f.Log)
+	}
+	if t.Failed > failuresShown {
+		fmt.Fprintf(b, "and %d more; --json lists up to %d\n", t.Failed-failuresShown, failuresMax)
+	}
+}
