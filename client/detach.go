@@ -8,10 +8,12 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
+	"github.com/cerberus-host/cerberus/host/hostcall"
 	"github.com/cerberus-host/cerberus/internal/ctxmutex"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -51,15 +53,12 @@ func (b *Brain) Submit(ctx context.Context, request []byte) (_ *Submitted, err e
 		return nil, fmt.Errorf("%w: a detached question cannot be rerun, because its inputs are not "+
 			"stored: %s", ErrUsage, fix)
 	}
+	if err := b.checkDetachable(ctx, request); err != nil {
+		return nil, err
+	}
 	enc, err := b.encode(ctx, request, false)
 	if err != nil {
 		return nil, err
-	}
-	if _, err := b.sandbox.RunDecode(ctx, enc.args, b.zeroScores(enc.args)); err != nil {
-		if _, err := b.zeroDecoder(ctx, enc.args)(b.sandbox); err == nil {
-			return nil, fmt.Errorf("%w: Brain %s needs the request to decode its answer, and a detached "+
-				"question does not store it; wait for the answer instead", ErrUsage, b.name)
-		}
 	}
 	if err := b.check(ctx, enc); err != nil {
 		return nil, err
@@ -80,6 +79,26 @@ func (b *Brain) Submit(ctx context.Context, request []byte) (_ *Submitted, err e
 		return nil, enc.refused
 	}
 	return out, nil
+}
+
+// checkDetachable refuses a Brain that is seen to read the request in decode. Its runs are not
+// padded, so they must precede encode, and get only the public arguments.
+func (b *Brain) checkDetachable(ctx context.Context, request []byte) error {
+	_, args, err := b.parse(request)
+	if err != nil {
+		return err
+	}
+	for _, sign := range []float64{0, -1, 1} {
+		values := make(scores)
+		for _, o := range b.manifest.OutputsFor(args) {
+			values[o.Name] = slices.Repeat([]float64{sign * float64(o.Bound)}, o.Length)
+		}
+		if _, err := b.sandbox.RunDecode(ctx, args, values); errors.Is(err, hostcall.ErrNoRequest) {
+			return fmt.Errorf("%w: Brain %s needs the request to decode its answer, and a detached "+
+				"question does not store it; wait for the answer instead", ErrUsage, b.name)
+		}
+	}
+	return nil
 }
 
 // newTask returns a new idempotency key and the id of its task. The id is derived from the

@@ -165,6 +165,7 @@ func (x *explainer) blank(ctx context.Context, kept []bool) map[string][]float64
 	case len(kept) < 2 || slices.Contains(kept, true):
 		return nil
 	}
+	defer func(empty *hostcall.Request) { x.parsed = empty }(x.parsed)
 	for i, sign := range []float64{1, 1, -1} {
 		some, err := x.encode(ctx, append([]bool{i != 1, i != 0}, kept[2:]...))
 		if err != nil {

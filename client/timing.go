@@ -288,20 +288,14 @@ func (b *Brain) calibrate(ctx context.Context, args abi.Args, p *pace) error {
 	return nil
 }
 
-// zeroScores returns outputs that are all zero.
-func (b *Brain) zeroScores(args abi.Args) scores {
-	zeros := make(scores)
-	for _, o := range b.manifest.OutputsFor(args) {
-		zeros[o.Name] = make([]float64, o.Length)
-	}
-	return zeros
-}
-
 // zeroDecoder returns a function that decodes scores of zero for a synthetic request.
 func (b *Brain) zeroDecoder(
 	ctx context.Context, args abi.Args,
 ) func(*runtime.Module) (Answer, error) {
-	zeros := b.zeroScores(args)
+	zeros := make(scores)
+	for _, o := range b.manifest.OutputsFor(args) {
+		zeros[o.Name] = make([]float64, o.Length)
+	}
 	req, _, _ := b.syntheticRequest(args, numberedWords) // Calibration reports its error.
 	return func(m *runtime.Module) (Answer, error) {
 		return m.WithRequest(req).RunDecode(ctx, args, zeros)

@@ -7,7 +7,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
-	"github.com/cerberus-host/cerberus/internal/clock"
 )
 
 const buildLong = `Build compiles a Brain's directory into NAME.wasm and NAME.model. The same
@@ -58,7 +57,7 @@ func newBrainBuild(g *globals) *cobra.Command {
 			}
 			o.Compiler = compilerCommand()
 			p := newProgress(g)
-			o.Progress = importProgress(g, p, clock.System)
+			o.Progress = p.step
 			built, err := toolchain.Build(c.Context(), o)
 			if p.done(); err != nil {
 				return fmt.Errorf("build Brain: %w", err)

@@ -8,7 +8,6 @@ import (
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
 	"github.com/cerberus-host/cerberus/fhe"
-	"github.com/cerberus-host/cerberus/internal/clock"
 	"github.com/cerberus-host/cerberus/proofs/identity"
 )
 
@@ -53,7 +52,7 @@ func newBrainCheck(g *globals) *cobra.Command {
 				}
 			}
 			p := newProgress(g)
-			o.Progress = importProgress(g, p, clock.System)
+			o.Progress = p.step
 			report, err := toolchain.Check(c.Context(), o)
 			if p.done(); err != nil {
 				return fmt.Errorf("check module: %w", err)
@@ -75,7 +74,7 @@ func newBrainCheck(g *globals) *cobra.Command {
 		"sample request: JSON, @FILE, or - for standard input")
 	c.Flags().StringVar(&o.Data, "data", "", "table to run without encryption")
 	c.Flags().StringVar(&o.Label, "label", "",
-		"column of expected answers (default: label, or an answer's number)")
+		"expected column, or none (default: label, or an answer's number)")
 	c.Flags().Float64Var(&tolerance, "tolerance", 0,
 		"accepted error of a number (default: from the column's decimals)")
 	return c

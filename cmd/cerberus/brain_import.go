@@ -16,7 +16,6 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
-	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/estimate"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
@@ -201,7 +200,7 @@ const progressPause = 3 * time.Second
 func importProgress(g *globals, p *progress, now func() time.Time) func(string) {
 	last := now()
 	return func(text string) {
-		p.event(client.Event{Phase: text})
+		p.step(text)
 		if p.out == nil && !g.quiet && now().Sub(last) >= progressPause {
 			fmt.Fprintln(g.err, text)
 			last = now()

@@ -64,6 +64,8 @@ func (p *progress) expect(g *globals, brain *client.Brain) {
 
 func (p *progress) pause(paused bool) { p.paused.Store(paused) }
 
+func (p *progress) step(text string) { p.event(client.Event{Phase: text}) }
+
 func (p *progress) event(e client.Event) {
 	if w, ok := gateway.WarningOf(e); ok && p.warnings != nil {
 		p.done()

@@ -53,7 +53,7 @@ func callRequestNumber(c call) int64 {
 // field reads the name of a request field.
 func (c call) field() (abi.Field, abi.Errno) {
 	if c.encode.request == nil {
-		c.refuse(abi.ErrnoPhase, "decode has no request for a detached task or a language Brain")
+		c.decode.lacksRequest = !c.manifest.IsLanguage()
 		return abi.Field{}, abi.ErrnoPhase
 	}
 	name, errno := c.label(0)

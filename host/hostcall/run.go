@@ -62,6 +62,8 @@ type decodeState struct {
 	labels   map[string]bool
 	labelled bool
 	answer   Answer
+	// lacksRequest fails the run, so that a guest that ignores the error gives no other answer.
+	lacksRequest bool
 }
 
 // NewEncode starts the run of encode for a request that was parsed with the manifest of the module.
@@ -131,7 +133,10 @@ func NewDecode(
 	return r, nil
 }
 
-// SetRequest lets decode read the request that encode had. Without one, such calls fail.
+// ErrNoRequest is the [ErrGuest] of a decode that reads the request without [Run.SetRequest].
+var ErrNoRequest = fmt.Errorf("%w: decode reads the request, which a detached task lacks", ErrGuest)
+
+// SetRequest lets decode read the request that encode had.
 func (r *Run) SetRequest(req *Request) {
 	r.encode.request, r.encode.keys = req, map[string]map[string]bool{}
 }
@@ -174,6 +179,8 @@ func (r *Run) Err() error {
 		return fmt.Errorf("%w: %s", ErrStopped, r.where())
 	case r.tooManyCalls():
 		return fmt.Errorf("%w: %s made more than %d", ErrHostCalls, r.where(), abi.HostCallsMax)
+	case r.decode.lacksRequest:
+		return ErrNoRequest
 	case r.failure != nil && r.problem != "":
 		return fmt.Errorf("%w: %s: %s (last rejected call: %s)", ErrGuest, r.where(), *r.failure,
 			r.problem)

@@ -120,7 +120,8 @@ func (r *reader) answer(cells []ingest.Cell, column int, what string) (string, e
 	if c.Kind == ingest.CellFormula {
 		return "", unusable(c, what)
 	}
-	if !r.answersNumbers() || c.Exact || column == r.original && strings.TrimSpace(c.Text) == "" {
+	optional := column == r.original || r.options.BlankLabels
+	if !r.answersNumbers() || c.Exact || optional && strings.TrimSpace(c.Text) == "" {
 		return c.Text, nil
 	}
 	n, err := r.numberOf(c)

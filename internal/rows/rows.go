@@ -19,6 +19,8 @@ const labelColumn = "label"
 type Options struct {
 	// Label is the name of the column with the right answers; empty means "label", if there is one.
 	Label string
+	// BlankLabels accepts rows whose label is blank.
+	BlankLabels bool
 	// Original is the name of a column with another model's answers; empty means none.
 	Original string
 	// Ignore are names of columns to leave out.

@@ -37,6 +37,8 @@ type file struct {
 	Columns    []*column         `json:"columns"`
 	Sum        []json.RawMessage `json:"sum"`
 	Product    []json.RawMessage `json:"product"`
+
+	warnings []string
 }
 
 // A column maps its numbers or Values to the keys from 1 on. The key 0 is a missing value.
@@ -54,7 +56,8 @@ type column struct {
 
 func parse(text []byte) (*file, error) {
 	tokens := json.NewDecoder(bytes.NewReader(text))
-	err := checkValue(tokens, 2*forest.HeightMax+3)
+	f := &file{AnswerBits: abi.AnswerBitsMax}
+	err := f.checkValue(tokens, nil, 2*forest.HeightMax+3)
 	at := tokens.InputOffset()
 	if _, end := tokens.Token(); err == nil && !errors.Is(end, io.EOF) {
 		err = errors.New("unexpected text after the last brace")
@@ -64,7 +67,6 @@ func parse(text []byte) (*file, error) {
 	if err != nil {
 		return nil, ingest.At(string(text), at, "%v", err)
 	}
-	f := &file{AnswerBits: abi.AnswerBitsMax}
 	switch err := decode(text, f); {
 	case err != nil:
 		return nil, err
@@ -85,25 +87,34 @@ func parse(text []byte) (*file, error) {
 	return f, nil
 }
 
-// checkValue skips a value. It refuses a repeated name, of which package json would keep the last.
-func checkValue(d *json.Decoder, depth int) error {
+// checkValue skips the value of a member. It refuses a repeated name, of which package json would
+// keep the last, and warns of the first band that is out of order.
+func (f *file) checkValue(d *json.Decoder, member json.Token, depth int) error {
 	open, err := d.Token()
 	if _, nested := open.(json.Delim); !nested {
 		return err
 	} else if depth == 0 {
 		return errors.New("the rules are nested too deeply")
 	}
+	var name json.Token
+	previous := math.Inf(-1)
 	for seen := make(map[json.Token]bool); d.More(); {
 		if open == json.Delim('{') {
-			name, err := d.Token()
-			if err != nil {
+			if name, err = d.Token(); err != nil {
 				return err
 			} else if seen[name] {
 				return fmt.Errorf("%.80q is listed twice", name)
 			}
 			seen[name] = true
 		}
-		if err := checkValue(d, depth-1); err != nil {
+		if start, err := strconv.ParseFloat(fmt.Sprint(name), 64); err == nil && member == "from" {
+			if start < previous && f.warnings == nil {
+				f.warnings = []string{fmt.Sprintf("the band from %v is listed after that from %v; bands "+
+					"apply in the order of their numbers, so check for a typo", start, previous)}
+			}
+			previous = start
+		}
+		if err := f.checkValue(d, name, depth-1); err != nil {
 			return err
 		}
 	}

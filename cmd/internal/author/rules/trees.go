@@ -28,6 +28,7 @@ type Model struct {
 	Offset, Gain float64
 	Product      bool
 	Columns      []*column
+	Warnings     []string
 }
 
 // A rule is an object in a rules file. Its raw members are rules or numbers.
@@ -95,7 +96,7 @@ func (f *file) model(trees []*node) (*Model, error) {
 	for _, t := range trees {
 		middle, half = middle+float64((t.low+t.high)/2), half+float64((t.high-t.low)/2)
 	}
-	m := &Model{Product: len(f.Product) > 0, Columns: f.Columns}
+	m := &Model{Product: len(f.Product) > 0, Columns: f.Columns, Warnings: f.warnings}
 	m.Offset = sealing.PublicOffset(middle, half)
 	if m.Gain = sealing.PublicGain(half + math.Abs(middle-m.Offset)); half == 0 {
 		return nil, errors.New("the rules give every row the same result")
@@ -146,7 +147,7 @@ func (f *file) tree(raw json.RawMessage) (*node, error) {
 	}
 	var r rule
 	if err := decode(raw, &r); err != nil {
-		return nil, err
+		return nil, fmt.Errorf("%w; a rule has column, an object from or table, else and missing", err)
 	}
 	c, err := f.column(r.Column)
 	if err != nil {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"math/bits"
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -55,8 +56,13 @@ func analyse(
 	if err := a.boundNoise(plans[0]); err != nil {
 		return nil, err
 	}
-	if err := a.addBlocks(o, len(warnings) > 0); err != nil {
+	if err := a.addBlocks(o, len(warnings) > 0, ranges.Factor); err != nil {
 		return nil, err
+	}
+	if !m.StatesErrors() && slices.ContainsFunc(a.Program.Nodes, func(n fhe.Node) bool {
+		return n.Op == fhe.NodeChebyshev
+	}) {
+		a.notef("the stated error omits that of the series' fit; declare it as the output's error_ppm")
 	}
 	stated := &about.Analysis{Overflows: len(warnings) > 0, Errors: make(map[string]float64)}
 	for _, out := range m.Outputs {
@@ -103,8 +109,9 @@ func (a *analyser) boundNoise(p *sealing.Plan) error {
 	return nil
 }
 
-// addBlocks adds the Plans for tables, or a note with the reason why there are none.
-func (a *analyser) addBlocks(o BuildOptions, overflows bool) error {
+// addBlocks adds the Plans for tables, or a note with the reason why there are none. factor is
+// that of the [bounds.Result].
+func (a *analyser) addBlocks(o BuildOptions, overflows bool, factor float64) error {
 	isForest := a.Manifest.Params == abi.ParamsForest
 	switch {
 	case overflows:
@@ -126,6 +133,9 @@ func (a *analyser) addBlocks(o BuildOptions, overflows bool) error {
 			compile = a.Preview
 		}
 		p, err := compile(kind)
+		if err == nil && !isForest {
+			err = a.checkBlock(p, factor)
+		}
 		if err != nil { // The Brain works without them.
 			a.notef("no %s: %v", name, err)
 			break
@@ -135,6 +145,20 @@ func (a *analyser) addBlocks(o BuildOptions, overflows bool) error {
 		}
 	}
 	return nil
+}
+
+// checkBlock checks the noise of a block against the tolerance. No proof covers a block, so it is
+// that of an honest member.
+func (a *analyser) checkBlock(p *sealing.Plan, factor float64) error {
+	noise, err := p.Compiled.Noise()
+	for i, o := range noise.Outputs {
+		noise.Outputs[i].ProvenBits = o.HonestBits - bits.Len(sealing.Deviations-1)
+	}
+	if noise.FactorMax > 0 && factor > float64(noise.FactorMax) ||
+		noise.Check(a.Manifest.Outputs, a.Manifest.ToleranceBits) != nil {
+		return errors.New("they would not be precise enough; lower tolerance_bits")
+	}
+	return err
 }
 
 // attach returns the module with the analysis and the faces.

@@ -35,9 +35,11 @@ func TestBuildTellsStrangeCalls(t *testing.T) {
 	}
 	write(t, filepath.Join(dir, "more.go"), "package main\n\nimport \"os\"\n\n"+
 		"var table, errTable = os.ReadFile(\"table.txt\")\n\nfunc init() { println(table, errTable) }\n")
+	write(t, filepath.Join(dir, "zone.go"), "package main\nimport \"time\"\nvar _ = time.LoadLocation\n")
 	_, err := toolchain.Build(t.Context(), toolchain.BuildOptions{
 		Dir: dir, Out: t.TempDir(), Compiler: compileonce.Command(),
 	})
+	wantText(t, err, "zone.go:3", "LoadLocationFromTZData")
 	if !errors.Is(err, abi.ErrModule) || !strings.Contains(err.Error(),
 		"more.go:5 uses os.ReadFile: a Brain has no file system; embed the file with go:embed") {
 		t.Errorf("error %v", err)

@@ -66,7 +66,7 @@ type CheckReport struct {
 	Plans  []CheckedPlan `json:"plans"`
 	// Language describes a language Brain, which has no Plans; nil for other Brains.
 	Language *CheckedLanguage `json:"language,omitempty"`
-	// Warnings name the values of a sealed Brain that can overflow.
+	// Warnings name values that can overflow or lose a fraction, and sources that have changed.
 	Warnings []string `json:"warnings,omitempty"`
 	// Table is nil without [CheckOptions.Data], and for a refused module.
 	Table *CheckedTable `json:"table,omitempty"`
@@ -247,6 +247,10 @@ func (c *checker) runPlans(ctx context.Context, config registry.Config) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
+	cached := refused == nil
+	if c.face != nil && c.face.IsBlock() && errors.Is(refused, registry.ErrNoise) {
+		refused = nil // No proof covers a block.
+	}
 	c.report.Refused = refused != nil
 	module, err := c.sandbox.Load(ctx, c.file)
 	if err != nil && refused != nil {
@@ -259,7 +263,7 @@ func (c *checker) runPlans(ctx context.Context, config registry.Config) error {
 	c.report.HostCalls = module.Facts().HostFunctions
 	for i, args := range module.Manifest().Combinations() {
 		var digest abi.Digest // with it, the Plan comes from the cache
-		if refused == nil {
+		if cached {
 			digest = checked.Variants[i].PlanDigest
 		}
 		if err := c.plan(ctx, module, args, digest); err != nil {

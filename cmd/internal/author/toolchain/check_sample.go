@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
@@ -75,7 +76,12 @@ func (c *checker) answer(
 	s.Inputs, err = p.module.RunEncode(ctx, args, request)
 	s.encode, s.Log, s.faulty = c.last, c.last.Log, !errors.As(err, new(*hostcall.DeclinedError))
 	if err == nil && m.Params == abi.ParamsForest {
-		_, err = forest.CheckKeys(s.Inputs[m.Inputs[0].Name])
+		var fractional bool
+		fractional, err = forest.CheckKeys(s.Inputs[m.Inputs[0].Name])
+		if s.faulty = err == nil; fractional {
+			c.report.Warnings = slices.Compact(append(c.report.Warnings,
+				"a key has a fraction, which the trees ignore; round it in encode"))
+		}
 	}
 	if err != nil {
 		return fmt.Errorf("encode: %w", err)

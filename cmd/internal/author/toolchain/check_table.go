@@ -6,6 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"os"
+	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -86,7 +89,22 @@ func (c *checker) runTable(ctx context.Context) error {
 		}
 	}
 	c.report.Table = t
+	if path := newerSource(filepath.Dir(c.options.Data), c.options.Module); path != "" {
+		c.report.Warnings = append(c.report.Warnings, path+" is newer than the module; build it again")
+	}
 	return nil
+}
+
+// newerSource returns a file of a template in dir that was changed after a module, or "".
+func newerSource(dir, module string) string {
+	built, missing := os.Stat(module)
+	for _, name := range []string{"rules.json", "model.bin", ManifestFile, languageOf(dir).MainFile()} {
+		path := filepath.Join(dir, name)
+		if info, err := os.Stat(path); cmp.Or(missing, err) == nil && info.ModTime().After(built.ModTime()) {
+			return path
+		}
+	}
+	return ""
 }
 
 // read returns the rows, and the index of the column with the expected answers or -1. By default
@@ -96,7 +114,7 @@ func (t *CheckedTable) read(o CheckOptions) (_ *rows.List, column int, _ error) 
 	if err != nil {
 		return nil, 0, err
 	}
-	options := rows.Options{Label: o.Label}
+	options := rows.Options{Label: o.Label, BlankLabels: true}
 	header, err := rows.ReadHeader(raw, t.manifest, t.texts, options)
 	if err != nil {
 		return nil, 0, err
@@ -112,23 +130,36 @@ func (t *CheckedTable) read(o CheckOptions) (_ *rows.List, column int, _ error) 
 	if err != nil {
 		return nil, 0, err
 	}
-	t.Rows, t.Column, t.Unassigned = len(list.Rows), options.Label, list.Unassigned
-	if t.tolerance = defaultTolerance(list.Rows); o.Tolerance != nil {
+	column = slices.IndexFunc(list.Columns, func(name string) bool {
+		return list.Labelled && ingest.SameColumn(name, options.Label)
+	})
+	if column < 0 && o.Label != "none" {
+		return nil, 0, fmt.Errorf("--label must name the column of expected answers, or be none; the "+
+			"columns are %s", ingest.List(list.Columns))
+	}
+	if t.Rows, t.Unassigned = len(list.Rows), list.Unassigned; column >= 0 {
+		t.Column = options.Label
+	}
+	if t.tolerance = defaultTolerance(list.Rows, column); o.Tolerance != nil {
 		t.tolerance = func(float64) float64 { return *o.Tolerance }
 	}
-	return list, slices.IndexFunc(list.Columns, func(name string) bool {
-		return list.Labelled && ingest.SameColumn(name, t.Column)
-	}), nil
+	return list, column, nil
 }
+
+// writtenDecimals matches the decimals in a cell, including the zeros at their end.
+var writtenDecimals = regexp.MustCompile(`[.,](\d+)\D*$`)
 
 // defaultTolerance allows for the rounding of the expected numbers to their last decimal, and for
 // [floatTolerance] of each one or of their median.
-func defaultTolerance(list []rows.Row) func(float64) float64 {
+func defaultTolerance(list []rows.Row, column int) func(float64) float64 {
 	sizes, decimals := []float64{0}, 0
 	for _, row := range list {
-		if v, err := strconv.ParseFloat(row.Label, 64); err == nil {
+		if v, err := strconv.ParseFloat(row.Label, 64); err == nil && column >= 0 {
 			_, fraction, _ := strings.Cut(strconv.FormatFloat(v, 'f', -1, 64), ".")
 			sizes, decimals = append(sizes, math.Abs(v)), max(decimals, len(fraction))
+			if m := writtenDecimals.FindStringSubmatch(row.Cells[column]); m != nil {
+				decimals = max(decimals, len(m[1]))
+			}
 		}
 	}
 	slices.Sort(sizes)
@@ -176,7 +207,7 @@ func (t *CheckedTable) write(b *strings.Builder) {
 		fmt.Fprintf(b, ", %d of them refused as expected", t.Refused)
 	}
 	if t.Column == "" {
-		b.WriteString("; NO ANSWER WAS COMPARED: name the expected column with --label")
+		b.WriteString("; no answer was compared")
 	} else if t.LargestError != nil {
 		fmt.Fprintf(b, "; the largest difference from %s is %.2g", t.Column, *t.LargestError)
 	}

@@ -50,7 +50,6 @@ func (r *CheckReport) Text() string {
 	} else {
 		line("verdict", "%s of this file would pass", use)
 	}
-	writeLines(&b, "warning", strings.Join(r.Warnings, "\n"))
 	if r.Language != nil {
 		b.WriteString("\n" + CostText(r.Language.Summary))
 		line("sample", "%s", r.Language.Sample.text(r.manifest))
@@ -61,6 +60,7 @@ func (r *CheckReport) Text() string {
 	if r.Table != nil {
 		r.Table.write(&b)
 	}
+	writeLines(&b, "warning", strings.Join(r.Warnings, "\n"))
 	return b.String()
 }
 

@@ -28,7 +28,7 @@ func TestCompareModules(t *testing.T) {
 	dir, compiler := brain.Write(t), compileonce.Command()
 	old := builtModule(t, dir)
 	brain.Recipe = strings.Replace(brain.Recipe, `"age (years)" 50`, `"age (years)" 49`, 1)
-	b, err := readSource(filepath.Join(dir, ManifestFile))
+	b, err := readSource(t.Context(), nil, filepath.Join(dir, ManifestFile))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -62,7 +62,7 @@ func builtModule(t *testing.T, dir string) []byte {
 // TestMadeUp: requests are the same every time, fit the manifest, and meet the edges of trees.
 func TestMadeUp(t *testing.T) {
 	dir := sample.Tree().Write(t)
-	b, err := readSource(filepath.Join(dir, ManifestFile))
+	b, err := readSource(t.Context(), nil, filepath.Join(dir, ManifestFile))
 	if err != nil {
 		t.Fatal(err)
 	}

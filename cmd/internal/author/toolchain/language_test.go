@@ -63,11 +63,10 @@ func answer(t *testing.T, module, request string) string {
 	return ""
 }
 
-const cargoTest = "cargo test --offline --quiet"
-
 // testNatively runs an author's own tests in a folder.
-func testNatively(t *testing.T, dir, command string) {
+func testNatively(t *testing.T, dir string) {
 	t.Helper()
+	const command = "cargo test --offline --quiet"
 	cmd := exec.CommandContext(t.Context(), "sh", "-c", command)
 	cmd.Dir = dir
 	if out, err := cmd.CombinedOutput(); err != nil {
@@ -76,14 +75,11 @@ func testNatively(t *testing.T, dir, command string) {
 }
 
 // TestLanguages: what an author begins with builds in every language, to the same bytes from two
-// folders, and is the same Brain: it records one Program and gives one answer. Its own tests pass.
+// folders, and is the same Brain: it records one Program and gives one answer. Its own rows pass.
 func TestLanguages(t *testing.T) {
 	const request = `{"features": {"age": 60, "pressure": 120}}`
 	inGo := sync.OnceValue(func() *toolchain.Built { return build(t, create(t, toolchain.Go)) })
-	for language, tests := range map[toolchain.Language]string{
-		toolchain.Rust: cargoTest,
-		toolchain.C:    "clang -Isdk -o main_test main_test.c main.c sdk/brain.c && ./main_test",
-	} {
+	for _, language := range []toolchain.Language{toolchain.Rust, toolchain.C} {
 		t.Run(string(language), func(t *testing.T) {
 			needCompiler(t, language)
 			want, dir := inGo(), create(t, language)
@@ -102,7 +98,8 @@ func TestLanguages(t *testing.T) {
 			if err != nil || bytes.Contains(file, []byte(os.TempDir())) {
 				t.Errorf("the module holds a path of this machine, or %v", err)
 			}
-			testNatively(t, dir, tests)
+			checkTemplate(t, first, dir)
+			wantText(t, checkRows(t, first, "age,label\n60,HIGH\n").Text(), `is "low", expected "HIGH"`)
 		})
 	}
 }
@@ -111,9 +108,7 @@ func TestLanguages(t *testing.T) {
 func every(t *testing.T, language toolchain.Language) *toolchain.Built {
 	t.Helper()
 	dir := create(t, language)
-	code := map[toolchain.Language]string{
-		toolchain.Go: "main.go", toolchain.Rust: "src/lib.rs", toolchain.C: "main.c",
-	}[language]
+	code := language.MainFile()
 	for from, to := range map[string]string{
 		"manifest.json": "manifest.json", string(language) + "/" + path.Base(code): code,
 	} {
@@ -128,7 +123,7 @@ func every(t *testing.T, language toolchain.Language) *toolchain.Built {
 		t.Fatal(err)
 	}
 	if language == toolchain.Rust {
-		testNatively(t, dir, cargoTest)
+		testNatively(t, dir)
 	}
 	return build(t, dir)
 }

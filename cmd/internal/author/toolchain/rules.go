@@ -77,6 +77,7 @@ func readRules(ctx context.Context, o *BuildOptions, manifest []byte) (*brainsrc
 	if m.Product {
 		worst, unit = 100*math.Expm1(worst), "%"
 	}
+	b.Warnings = m.Warnings
 	b.Notes = append(b.Notes, fmt.Sprintf("encryption changes the rules' result by at most %.3g%s",
 		worst, unit))
 	return b, writeRulesCode(o.Dir, m)

@@ -93,6 +93,7 @@ func TestExample(t *testing.T) {
 	b := build(t, scorer)
 	t.Run("runs", func(t *testing.T) { builtModuleRuns(t, b) })
 	t.Run("is checked", func(t *testing.T) { checkPasses(t, b) })
+	t.Run("passes its rows", func(t *testing.T) { checkTemplate(t, b, scorer) })
 	t.Run("is inspected", func(t *testing.T) { inspected(t, b) })
 }
 
@@ -304,8 +305,8 @@ func TestBuildWithoutGo(t *testing.T) {
 	}
 }
 
-// TestCreatedBrainBuilds: what an author begins with is a Brain, under the folder's name, and has a
-// test. No command needs a network, nor a build more than the toolchain and this program.
+// TestCreatedBrainBuilds: what an author begins with is a Brain, under the folder's name.
+// No command needs a network, nor a build more than the toolchain and this program.
 func TestCreatedBrainBuilds(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "greeting")
 	if err := toolchain.Create(dir, toolchain.Go); err != nil {
@@ -313,7 +314,7 @@ func TestCreatedBrainBuilds(t *testing.T) {
 	}
 	t.Setenv("GOMODCACHE", filepath.Join(t.TempDir(), "empty"))
 	t.Setenv("GOPROXY", "off")
-	for _, args := range [][]string{{"vet", "./..."}, {"test", "./..."}, {"mod", "tidy", "-diff"}} {
+	for _, args := range [][]string{{"vet", "./..."}, {"mod", "tidy", "-diff"}} {
 		cmd := exec.CommandContext(t.Context(), "go", args...)
 		cmd.Dir = dir
 		if out, err := cmd.CombinedOutput(); err != nil {

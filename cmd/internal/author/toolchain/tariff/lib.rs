@@ -20,7 +20,8 @@ impl Brain for Tariff {
         let row = rules_gen::Row {
             age: number(request, "age")?,
             fuel: request.text("fuel")?.unwrap_or_default(),
-            kw_per_tonne: (1000.0 * power / weight).floor(),
+            // Without the 1e-9, an exact 100 could become 99.999... and then 99.
+            kw_per_tonne: (1000.0 * power / weight + 1e-9).floor(),
             claims: request.number("claims")?,
         };
         rules_gen::encode(encoder, row)

@@ -16,7 +16,8 @@ void brain_encode(void) {
     rules_encode((rules_row){
         .age = number("age"),
         .fuel = fuel,
-        .kw_per_tonne = floor(1000 * number("power") / number("weight")),
+        // Without the 1e-9, an exact 100 could become 99.999... and then 99.
+        .kw_per_tonne = floor(1000 * number("power") / number("weight") + 1e-9),
         .claims = number("claims"),
     });
 }

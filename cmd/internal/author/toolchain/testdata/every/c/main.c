@@ -15,9 +15,12 @@ void brain_encode(void) {
     double level;
     if (brain_request_number("level", &level)) {
         brain_put("s", 0, &level, 1);
+        brain_put_key("c", 0, 1);
         brain_put("c", 2, &level, 1);
     }
 }
+
+static double curve(double x) { return 1 / (9 + x); }
 
 void brain_infer(void) {
     char mode[65];
@@ -39,7 +42,10 @@ void brain_infer(void) {
     brain_output("turned", brain_rotate(brain_neg(s), -1));
     brain_output("layer", brain_matvec(brain_constant(counted, 8, 2), s, 2, 4));
     brain_output("pair", brain_matmul(matrix, s, 2, 2, 2));
-    brain_output("cubic", brain_poly(s, ints));
+    const brain_series fit = brain_approximate(curve, -4.1, 4.1, 3);
+    brain_vector fitted = brain_evaluate(s, &fit);
+    fitted = brain_add(fitted, brain_constant((int64_t[4]){brain_fixed(fit.error, 20)}, 4, 20));
+    brain_output("cubic", brain_sub(brain_add(brain_poly(s, ints), fitted), fitted));
     brain_output("series", brain_chebyshev(s, half, -9, 8, 1));
     brain_vector product = brain_dot(c, brain_constant(counted, 3, 0));
     brain_output("dot", brain_sub(product, brain_constant(counted, 1, 1)));

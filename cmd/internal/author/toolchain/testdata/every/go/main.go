@@ -17,6 +17,7 @@ func (every) Encode(req *brain.Request, enc *brain.Encoder) error {
 	}
 	if level, given := req.Number("level"); given {
 		enc.Put("s", 0, []float64{level})
+		brain.PutKey(enc, "c", 0, 1)
 		enc.Put("c", 2, []float64{level})
 	}
 	return nil
@@ -35,7 +36,10 @@ func (every) Infer(g *brain.Graph) error {
 	g.Output("turned", g.Rotate(g.Neg(s), -1))
 	g.Output("layer", g.MatVec(g.Constant(2, 1, 2, 3, 4, 5, 6, 7, 8), s, 2, 4))
 	g.Output("pair", g.MatMul(matrix, s, 2, 2, 2))
-	g.Output("cubic", g.Poly(s, ints))
+	fit := brain.Approximate(func(x float64) float64 { return 1 / (9 + x) }, -4.1, 4.1, 3)
+	fitted := brain.Evaluate(g, s, fit)
+	fitted = g.Add(fitted, g.Fixed(20, fit.Error, 0, 0, 0))
+	g.Output("cubic", g.Sub(g.Add(g.Poly(s, ints), fitted), fitted))
 	g.Output("series", g.Chebyshev(s, half, -9, 8, 1))
 	g.Output("dot", g.Sub(g.Dot(c, g.Constant(0, 1, 2, 3)), g.Constant(1, 1)))
 	g.Output("curves", brain.Curves(g, s, g.Constant(2, 1, 2, 3, 4, 5, 6, 7, 8, -1, -2, -3, -4), 4))

@@ -15,6 +15,7 @@ impl Brain for Every {
         }
         if let Some(level) = request.number("level")? {
             encoder.put("s", 0, &[level])?;
+            encoder.put_key("c", 0, 1)?;
             encoder.put("c", 2, &[level])?;
         }
         Ok(())
@@ -34,7 +35,10 @@ impl Brain for Every {
         let layer = g.constant(2, &[1, 2, 3, 4, 5, 6, 7, 8])?;
         g.output("layer", g.matvec(layer, s, 2, 4)?)?;
         g.output("pair", g.matmul(matrix, s, 2, 2, 2)?)?;
-        g.output("cubic", g.poly(s, ints)?)?;
+        let fit = cerberus_brain::approximate(|x| 1.0 / (9.0 + x), -4.1, 4.1, 3);
+        let fitted = g.evaluate(s, &fit)?;
+        let fitted = g.add(fitted, g.fixed(20, &[fit.error, 0.0, 0.0, 0.0])?)?;
+        g.output("cubic", g.sub(g.add(g.poly(s, ints)?, fitted)?, fitted)?)?;
         g.output("series", g.chebyshev(s, half, -9, 8, 1)?)?;
         let product = g.dot(c, g.constant(0, &[1, 2, 3])?)?;
         g.output("dot", g.sub(product, g.constant(1, &[1])?)?)?;
