@@ -101,6 +101,13 @@ macro_rules! serve {
             #[export_name = "cerberus_abi_v1"]
             extern "C" fn marker() {}
 
+            // The host reuses an instance only if a run did not grow its memory, so the heap gets
+            // its first pages here.
+            #[export_name = "_initialize"]
+            extern "C" fn initialize() {
+                drop(::std::hint::black_box(Vec::<u8>::with_capacity(1 << 16)))
+            }
+
             #[export_name = "encode"]
             extern "C" fn encode() {
                 $crate::run::encode(&$brain)
