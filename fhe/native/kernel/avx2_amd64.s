@@ -622,8 +622,10 @@ next:
 	RET
 
 // func avx2BiasedStart2(dst []uint64, src []uint64, nodes *[6]float64, constants *[28]uint64, bias uint64)
-// Requires: AVX, AVX2, FMA3, MMX+
+// Requires: AVX, AVX2, AVX512F, FMA3, MMX+
 TEXT ·avx2BiasedStart2(SB), NOSPLIT, $0-72
+	CMPB         ·wideFloats+0(SB), $0x00
+	JNE          wide
 	MOVQ         constants+56(FP), AX
 	VMOVUPD      (AX), Y0
 	MOVQ         nodes+48(FP), CX
@@ -657,6 +659,45 @@ next:
 	ADDQ         $0x20, DX
 	CMPQ         DX, CX
 	JNE          next
+	VZEROUPPER
+	RET
+
+wide:
+	MOVQ         constants+56(FP), AX
+	VBROADCASTSD (AX), Z0
+	VMOVUPD      Z0, Z0
+	MOVQ         nodes+48(FP), CX
+	VBROADCASTSD (CX), Z1
+	VBROADCASTSD 8(CX), Z2
+	VBROADCASTSD 16(CX), Z3
+	VBROADCASTSD 24(CX), Z3
+	VBROADCASTSD 32(CX), Z3
+	VBROADCASTSD 40(CX), Z3
+	VBROADCASTSD bias+64(FP), Z3
+	MOVQ         dst_len+8(FP), CX
+	SHLQ         $0x02, CX
+	MOVQ         dst_base+0(FP), BX
+	LEAQ         (BX)(CX*1), SI
+	MOVQ         src_base+24(FP), DI
+	LEAQ         (DI)(CX*1), R8
+	XORQ         DX, DX
+
+next_wide:
+	PREFETCHT1   2048(DI)(DX*1)
+	VPADDQ       (DI)(DX*1), Z3, Z4
+	PREFETCHT1   2048(R8)(DX*1)
+	VPADDQ       (R8)(DX*1), Z3, Z5
+	VMULPD       Z1, Z5, Z6
+	VFMSUB231PD  Z1, Z5, Z6
+	VFMADD231PD  Z2, Z5, Z6
+	VFMADD231PD  Z0, Z6, Z4
+	VBROADCASTSD 32(AX), Z5
+	VFNMADD132PD Z5, Z4, Z6
+	VMOVUPD      Z4, (BX)(DX*1)
+	VMOVUPD      Z6, (SI)(DX*1)
+	ADDQ         $0x40, DX
+	CMPQ         DX, CX
+	JNE          next_wide
 	VZEROUPPER
 	RET
 
@@ -850,8 +891,10 @@ next:
 	RET
 
 // func avx2CombinedStart2(dst []uint64, y [][]uint64, v []uint64, by *[33][2]float64, plus float64, nodes *[6]float64, constants *[28]uint64, bias uint64)
-// Requires: AVX, AVX2, FMA3
+// Requires: AVX, AVX2, AVX512DQ, AVX512F, FMA3
 TEXT ·avx2CombinedStart2(SB), NOSPLIT, $0-112
+	CMPB         ·wideFloats+0(SB), $0x00
+	JNE          wide
 	MOVQ         dst_len+8(FP), CX
 	MOVQ         nodes+88(FP), DX
 	MOVQ         by+72(FP), BX
@@ -944,6 +987,105 @@ term:
 	ADDQ         $0x40, AX
 	CMPQ         AX, CX
 	JNE          next
+	VZEROUPPER
+	RET
+
+wide:
+	MOVQ         dst_len+8(FP), CX
+	MOVQ         nodes+88(FP), DX
+	MOVQ         by+72(FP), BX
+	MOVQ         $0x4330000000000000, AX
+	VMOVQ        AX, X0
+	VPBROADCASTQ X0, Z0
+	MOVQ         y_len+32(FP), DI
+	IMUL3Q       $0x18, DI, DI
+	MOVQ         y_base+24(FP), R8
+	VBROADCASTSD (BX), Z1
+	VBROADCASTSD plus+80(FP), Z2
+	MOVQ         constants+96(FP), R9
+	VBROADCASTSD (R9), Z3
+	VMOVUPD      Z3, Z3
+	VBROADCASTSD bias+104(FP), Z4
+	SHLQ         $0x02, CX
+	MOVQ         dst_base+0(FP), R10
+	MOVQ         v_base+48(FP), R11
+	XORQ         AX, AX
+
+next_wide:
+	LEAQ        (R11)(AX*1), SI
+	LEAQ        (SI)(CX*1), R12
+	VORPD       (SI), Z0, Z5
+	VSUBPD      Z0, Z5, Z5
+	VORPD       64(SI), Z0, Z6
+	VSUBPD      Z0, Z6, Z6
+	VORPD       (R12), Z0, Z7
+	VSUBPD      Z0, Z7, Z7
+	VORPD       64(R12), Z0, Z8
+	VSUBPD      Z0, Z8, Z8
+	VFMADD213PD Z2, Z1, Z5
+	VFMADD213PD Z2, Z1, Z6
+	VFMADD213PD Z2, Z1, Z7
+	VFMADD213PD Z2, Z1, Z8
+	MOVQ        BX, R12
+	XORQ        SI, SI
+
+term_wide:
+	MOVQ         (R8)(SI*1), R13
+	VBROADCASTSD 16(R12), Z9
+	VBROADCASTSD 24(R12), Z10
+	LEAQ         (R13)(AX*1), R13
+	LEAQ         (R13)(CX*1), R14
+	VORPD        (R13), Z0, Z11
+	VMULPD       Z9, Z11, Z12
+	VFMSUB231PD  Z9, Z11, Z12
+	VFMADD231PD  Z10, Z11, Z12
+	VADDPD       Z12, Z5, Z5
+	VORPD        64(R13), Z0, Z11
+	VMULPD       Z9, Z11, Z12
+	VFMSUB231PD  Z9, Z11, Z12
+	VFMADD231PD  Z10, Z11, Z12
+	VADDPD       Z12, Z6, Z6
+	VORPD        (R14), Z0, Z11
+	VMULPD       Z9, Z11, Z12
+	VFMSUB231PD  Z9, Z11, Z12
+	VFMADD231PD  Z10, Z11, Z12
+	VADDPD       Z12, Z7, Z7
+	VORPD        64(R14), Z0, Z11
+	VMULPD       Z9, Z11, Z12
+	VFMSUB231PD  Z9, Z11, Z12
+	VFMADD231PD  Z10, Z11, Z12
+	VADDPD       Z12, Z8, Z8
+	ADDQ         $0x10, R12
+	ADDQ         $0x18, SI
+	CMPQ         SI, DI
+	JNE          term_wide
+	VFMADD213PD  Z4, Z3, Z5
+	VFMADD213PD  Z4, Z3, Z6
+	VFMADD213PD  Z4, Z3, Z7
+	VFMADD213PD  Z4, Z3, Z8
+	VBROADCASTSD (DX), Z9
+	VBROADCASTSD 8(DX), Z10
+	VMULPD       Z9, Z7, Z11
+	VMULPD       Z9, Z8, Z12
+	VFMSUB231PD  Z9, Z7, Z11
+	VFMSUB231PD  Z9, Z8, Z12
+	VFMADD231PD  Z10, Z7, Z11
+	VFMADD231PD  Z10, Z8, Z12
+	VFMADD231PD  Z3, Z11, Z5
+	VBROADCASTSD 32(R9), Z7
+	VFNMADD132PD Z7, Z5, Z11
+	VFMADD231PD  Z3, Z12, Z6
+	VBROADCASTSD 32(R9), Z7
+	VFNMADD132PD Z7, Z6, Z12
+	LEAQ         (R10)(AX*1), SI
+	LEAQ         (SI)(CX*1), R12
+	VMOVUPD      Z5, (SI)
+	VMOVUPD      Z6, 64(SI)
+	VMOVUPD      Z11, (R12)
+	VMOVUPD      Z12, 64(R12)
+	ADDQ         $0x80, AX
+	CMPQ         AX, CX
+	JNE          next_wide
 	VZEROUPPER
 	RET
 
@@ -1066,8 +1208,10 @@ term:
 	RET
 
 // func avx2BiasedPass(x []uint64, span int, nodes *[6]float64, constants *[28]uint64, next *uint64, step int)
-// Requires: AVX, FMA3, MMX+
+// Requires: AVX, AVX512F, FMA3, MMX+
 TEXT ·avx2BiasedPass(SB), NOSPLIT, $0-64
+	CMPB    ·wideFloats+0(SB), $0x00
+	JNE     wide
 	MOVQ    constants+40(FP), AX
 	VMOVUPD (AX), Y0
 	MOVQ    next+48(FP), CX
@@ -1157,6 +1301,76 @@ next:
 	ADDQ         $0x30, R8
 	CMPQ         BX, SI
 	JNE          block
+	VZEROUPPER
+	RET
+
+wide:
+	MOVQ         constants+40(FP), AX
+	VBROADCASTSD (AX), Z0
+	VMOVUPD      Z0, Z0
+	MOVQ         next+48(FP), CX
+	MOVQ         step+56(FP), DX
+	MOVQ         x_base+0(FP), BX
+	MOVQ         x_len+8(FP), SI
+	MOVQ         span+24(FP), DI
+	MOVQ         nodes+32(FP), R8
+	LEAQ         (BX)(SI*8), SI
+	SHLQ         $0x03, DI
+	LEAQ         (DI)(DI*2), R9
+
+block_wide:
+	VBROADCASTSD (R8), Z1
+	VBROADCASTSD 8(R8), Z2
+	VBROADCASTSD 16(R8), Z3
+	VBROADCASTSD 24(R8), Z4
+	VBROADCASTSD 32(R8), Z5
+	VBROADCASTSD 40(R8), Z6
+	MOVQ         BX, R10
+	LEAQ         (BX)(DI*1), R11
+
+next_wide:
+	PREFETCHT1   (CX)
+	PREFETCHT1   64(CX)
+	ADDQ         DX, CX
+	VMOVUPD      (R10), Z7
+	VMOVUPD      (R10)(DI*1), Z8
+	VMOVUPD      (R10)(DI*2), Z9
+	VMOVUPD      (R10)(R9*1), Z10
+	VMULPD       Z1, Z10, Z11
+	VFMSUB231PD  Z1, Z10, Z11
+	VFMADD231PD  Z2, Z10, Z11
+	VFMADD231PD  Z0, Z11, Z8
+	VBROADCASTSD 32(AX), Z10
+	VFNMADD132PD Z10, Z8, Z11
+	VMULPD       Z1, Z9, Z10
+	VFMSUB231PD  Z1, Z9, Z10
+	VFMADD231PD  Z2, Z9, Z10
+	VFMADD231PD  Z0, Z10, Z7
+	VBROADCASTSD 32(AX), Z9
+	VFNMADD132PD Z9, Z7, Z10
+	VMULPD       Z3, Z8, Z9
+	VFMSUB231PD  Z3, Z8, Z9
+	VFMADD231PD  Z4, Z8, Z9
+	VFMADD231PD  Z0, Z9, Z7
+	VBROADCASTSD 32(AX), Z8
+	VFNMADD132PD Z8, Z7, Z9
+	VMOVUPD      Z7, (R10)
+	VMOVUPD      Z9, (R10)(DI*1)
+	VMULPD       Z5, Z11, Z7
+	VFMSUB231PD  Z5, Z11, Z7
+	VFMADD231PD  Z6, Z11, Z7
+	VFMADD231PD  Z0, Z7, Z10
+	VBROADCASTSD 32(AX), Z8
+	VFNMADD132PD Z8, Z10, Z7
+	VMOVUPD      Z10, (R10)(DI*2)
+	VMOVUPD      Z7, (R10)(R9*1)
+	ADDQ         $0x40, R10
+	CMPQ         R10, R11
+	JNE          next_wide
+	LEAQ         (BX)(DI*4), BX
+	ADDQ         $0x30, R8
+	CMPQ         BX, SI
+	JNE          block_wide
 	VZEROUPPER
 	RET
 
@@ -1587,8 +1801,10 @@ next:
 	RET
 
 // func avx2BiasedInversePass(x []uint64, span int, nodes *[6]float64, constants *[28]uint64, next *uint64, step int)
-// Requires: AVX, AVX2, FMA3, MMX+
+// Requires: AVX, AVX2, AVX512F, FMA3, MMX+
 TEXT ·avx2BiasedInversePass(SB), NOSPLIT, $0-64
+	CMPB    ·wideFloats+0(SB), $0x00
+	JNE     wide
 	MOVQ    constants+40(FP), AX
 	VMOVUPD (AX), Y0
 	MOVQ    next+48(FP), CX
@@ -1705,9 +1921,100 @@ next:
 	VZEROUPPER
 	RET
 
+wide:
+	MOVQ         constants+40(FP), AX
+	VBROADCASTSD (AX), Z0
+	VMOVUPD      Z0, Z0
+	MOVQ         next+48(FP), CX
+	MOVQ         step+56(FP), DX
+	MOVQ         x_base+0(FP), BX
+	MOVQ         x_len+8(FP), SI
+	MOVQ         span+24(FP), DI
+	MOVQ         nodes+32(FP), R8
+	LEAQ         (BX)(SI*8), SI
+	SHLQ         $0x03, DI
+	LEAQ         (DI)(DI*2), R9
+
+block_wide:
+	VBROADCASTSD (R8), Z1
+	VBROADCASTSD 8(R8), Z2
+	VBROADCASTSD 16(R8), Z3
+	VBROADCASTSD 24(R8), Z4
+	VBROADCASTSD 32(R8), Z5
+	VBROADCASTSD 40(R8), Z6
+	MOVQ         BX, R10
+	LEAQ         (BX)(DI*1), R11
+
+next_wide:
+	PREFETCHT1   (CX)
+	PREFETCHT1   64(CX)
+	ADDQ         DX, CX
+	VMOVUPD      (R10), Z7
+	VMOVUPD      (R10)(DI*1), Z8
+	VMOVUPD      (R10)(DI*2), Z9
+	VMOVUPD      (R10)(R9*1), Z10
+	VBROADCASTSD 96(AX), Z11
+	VPSUBQ       Z11, Z8, Z8
+	VPSUBQ       Z8, Z7, Z11
+	VPADDQ       Z8, Z7, Z7
+	VMULPD       Z3, Z11, Z8
+	VFMSUB231PD  Z3, Z11, Z8
+	VFMADD231PD  Z4, Z11, Z8
+	VBROADCASTSD 96(AX), Z11
+	VFMADD213PD  Z11, Z0, Z8
+	VBROADCASTSD 96(AX), Z11
+	VPSUBQ       Z11, Z10, Z10
+	VPSUBQ       Z10, Z9, Z11
+	VPADDQ       Z10, Z9, Z9
+	VMULPD       Z5, Z11, Z10
+	VFMSUB231PD  Z5, Z11, Z10
+	VFMADD231PD  Z6, Z11, Z10
+	VBROADCASTSD 96(AX), Z11
+	VFMADD213PD  Z11, Z0, Z10
+	VBROADCASTSD 96(AX), Z11
+	VPSUBQ       Z11, Z9, Z9
+	VPSUBQ       Z9, Z7, Z11
+	VPADDQ       Z9, Z7, Z7
+	VMULPD       Z1, Z11, Z9
+	VFMSUB231PD  Z1, Z11, Z9
+	VFMADD231PD  Z2, Z11, Z9
+	VBROADCASTSD 96(AX), Z11
+	VFMADD213PD  Z11, Z0, Z9
+	VBROADCASTSD 96(AX), Z11
+	VPSUBQ       Z11, Z10, Z10
+	VPSUBQ       Z10, Z8, Z11
+	VPADDQ       Z10, Z8, Z8
+	VMULPD       Z1, Z11, Z10
+	VFMSUB231PD  Z1, Z11, Z10
+	VFMADD231PD  Z2, Z11, Z10
+	VBROADCASTSD 96(AX), Z11
+	VFMADD213PD  Z11, Z0, Z10
+	VBROADCASTSD 160(AX), Z11
+	VMOVUPD      Z11, Z11
+	VBROADCASTSD 128(AX), Z12
+	VFMADD231PD  Z12, Z7, Z11
+	VBROADCASTSD 192(AX), Z12
+	VSUBPD       Z12, Z11, Z11
+	VFNMADD231PD Z0, Z11, Z7
+	VMOVUPD      Z7, (R10)
+	VMOVUPD      Z8, (R10)(DI*1)
+	VMOVUPD      Z9, (R10)(DI*2)
+	VMOVUPD      Z10, (R10)(R9*1)
+	ADDQ         $0x40, R10
+	CMPQ         R10, R11
+	JNE          next_wide
+	LEAQ         (BX)(DI*4), BX
+	ADDQ         $0x30, R8
+	CMPQ         BX, SI
+	JNE          block_wide
+	VZEROUPPER
+	RET
+
 // func avx2BiasedInverseEnd1(x []uint64, last *[4]float64, constants *[28]uint64, quarter float64)
-// Requires: AVX, AVX2, FMA3
+// Requires: AVX, AVX2, AVX512DQ, AVX512F, FMA3
 TEXT ·avx2BiasedInverseEnd1(SB), NOSPLIT, $0-48
+	CMPB         ·wideFloats+0(SB), $0x00
+	JNE          wide
 	MOVQ         constants+32(FP), AX
 	VMOVUPD      (AX), Y0
 	MOVQ         $0x4330000000000000, AX
@@ -1749,6 +2056,52 @@ next:
 	ADDQ        $0x20, CX
 	CMPQ        CX, AX
 	JNE         next
+	VZEROUPPER
+	RET
+
+wide:
+	MOVQ         constants+32(FP), AX
+	VBROADCASTSD (AX), Z0
+	VMOVUPD      Z0, Z0
+	MOVQ         $0x4330000000000000, AX
+	VMOVQ        AX, X1
+	VPBROADCASTQ X1, Z1
+	MOVQ         last+24(FP), AX
+	VBROADCASTSD (AX), Z2
+	VBROADCASTSD 8(AX), Z3
+	VBROADCASTSD (AX), Z4
+	VBROADCASTSD 8(AX), Z5
+	VBROADCASTSD quarter+40(FP), Z6
+	MOVQ         x_len+8(FP), AX
+	SHLQ         $0x02, AX
+	MOVQ         x_base+0(FP), DX
+	LEAQ         (DX)(AX*1), BX
+	XORQ         CX, CX
+
+next_wide:
+	VMOVUPD     (DX)(CX*1), Z7
+	VMOVUPD     (BX)(CX*1), Z8
+	VMULPD      Z2, Z7, Z9
+	VMULPD      Z4, Z8, Z10
+	VFMSUB231PD Z2, Z7, Z9
+	VFMSUB231PD Z4, Z8, Z10
+	VFMADD231PD Z3, Z7, Z9
+	VFMADD231PD Z5, Z8, Z10
+	VADDPD      Z6, Z9, Z9
+	VRNDSCALEPD $0x09, Z9, Z7
+	VSUBPD      Z7, Z9, Z9
+	VFMADD213PD Z1, Z0, Z9
+	VXORPD      Z1, Z9, Z9
+	VMOVUPD     Z9, (DX)(CX*1)
+	VADDPD      Z6, Z10, Z10
+	VRNDSCALEPD $0x09, Z10, Z7
+	VSUBPD      Z7, Z10, Z10
+	VFMADD213PD Z1, Z0, Z10
+	VXORPD      Z1, Z10, Z10
+	VMOVUPD     Z10, (BX)(CX*1)
+	ADDQ        $0x40, CX
+	CMPQ        CX, AX
+	JNE         next_wide
 	VZEROUPPER
 	RET
 
@@ -1803,8 +2156,10 @@ next:
 	RET
 
 // func avx2BiasedCombine(dst []uint64, y [][]uint64, v []uint64, by *[33][2]float64, plus float64, q float64)
-// Requires: AVX, AVX2, FMA3
+// Requires: AVX, AVX2, AVX512DQ, AVX512F, FMA3
 TEXT ·avx2BiasedCombine(SB), NOSPLIT, $0-96
+	CMPB         ·wideFloats+0(SB), $0x00
+	JNE          wide
 	MOVQ         by+72(FP), CX
 	MOVQ         $0x4330000000000000, AX
 	VMOVQ        AX, X0
@@ -1888,6 +2243,93 @@ term:
 	ADDQ         $0x00000080, AX
 	CMPQ         AX, R9
 	JNE          next
+	VZEROUPPER
+	RET
+
+wide:
+	MOVQ         by+72(FP), CX
+	MOVQ         $0x4330000000000000, AX
+	VMOVQ        AX, X0
+	VPBROADCASTQ X0, Z0
+	MOVQ         y_len+32(FP), BX
+	IMUL3Q       $0x18, BX, BX
+	MOVQ         y_base+24(FP), SI
+	VBROADCASTSD (CX), Z1
+	VBROADCASTSD plus+80(FP), Z2
+	VBROADCASTSD q+88(FP), Z3
+	MOVQ         dst_base+0(FP), DI
+	MOVQ         v_base+48(FP), R8
+	MOVQ         dst_len+8(FP), R9
+	SHLQ         $0x03, R9
+	XORQ         AX, AX
+
+next_wide:
+	VORPD       (R8)(AX*1), Z0, Z4
+	VSUBPD      Z0, Z4, Z4
+	VORPD       64(R8)(AX*1), Z0, Z5
+	VSUBPD      Z0, Z5, Z5
+	VORPD       128(R8)(AX*1), Z0, Z6
+	VSUBPD      Z0, Z6, Z6
+	VORPD       192(R8)(AX*1), Z0, Z7
+	VSUBPD      Z0, Z7, Z7
+	VFMADD213PD Z2, Z1, Z4
+	VFMADD213PD Z2, Z1, Z5
+	VFMADD213PD Z2, Z1, Z6
+	VFMADD213PD Z2, Z1, Z7
+	MOVQ        CX, R10
+	XORQ        DX, DX
+
+term_wide:
+	MOVQ         (SI)(DX*1), R11
+	VBROADCASTSD 16(R10), Z8
+	VBROADCASTSD 24(R10), Z9
+	VORPD        (R11)(AX*1), Z0, Z10
+	VMULPD       Z8, Z10, Z11
+	VFMSUB231PD  Z8, Z10, Z11
+	VFMADD231PD  Z9, Z10, Z11
+	VADDPD       Z11, Z4, Z4
+	VORPD        64(R11)(AX*1), Z0, Z10
+	VMULPD       Z8, Z10, Z11
+	VFMSUB231PD  Z8, Z10, Z11
+	VFMADD231PD  Z9, Z10, Z11
+	VADDPD       Z11, Z5, Z5
+	VORPD        128(R11)(AX*1), Z0, Z10
+	VMULPD       Z8, Z10, Z11
+	VFMSUB231PD  Z8, Z10, Z11
+	VFMADD231PD  Z9, Z10, Z11
+	VADDPD       Z11, Z6, Z6
+	VORPD        192(R11)(AX*1), Z0, Z10
+	VMULPD       Z8, Z10, Z11
+	VFMSUB231PD  Z8, Z10, Z11
+	VFMADD231PD  Z9, Z10, Z11
+	VADDPD       Z11, Z7, Z7
+	ADDQ         $0x10, R10
+	ADDQ         $0x18, DX
+	CMPQ         DX, BX
+	JNE          term_wide
+	VRNDSCALEPD  $0x09, Z4, Z8
+	VSUBPD       Z8, Z4, Z4
+	VFMADD213PD  Z0, Z3, Z4
+	VXORPD       Z0, Z4, Z4
+	VMOVUPD      Z4, (DI)(AX*1)
+	VRNDSCALEPD  $0x09, Z5, Z4
+	VSUBPD       Z4, Z5, Z5
+	VFMADD213PD  Z0, Z3, Z5
+	VXORPD       Z0, Z5, Z5
+	VMOVUPD      Z5, 64(DI)(AX*1)
+	VRNDSCALEPD  $0x09, Z6, Z4
+	VSUBPD       Z4, Z6, Z6
+	VFMADD213PD  Z0, Z3, Z6
+	VXORPD       Z0, Z6, Z6
+	VMOVUPD      Z6, 128(DI)(AX*1)
+	VRNDSCALEPD  $0x09, Z7, Z4
+	VSUBPD       Z4, Z7, Z7
+	VFMADD213PD  Z0, Z3, Z7
+	VXORPD       Z0, Z7, Z7
+	VMOVUPD      Z7, 192(DI)(AX*1)
+	ADDQ         $0x00000100, AX
+	CMPQ         AX, R9
+	JNE          next_wide
 	VZEROUPPER
 	RET
 
@@ -1999,8 +2441,10 @@ next:
 	RET
 
 // func avx2Mul(dst []uint64, a []uint64, b []uint64, q float64, inverse float64)
-// Requires: AVX, AVX2, FMA3
+// Requires: AVX, AVX2, AVX512DQ, AVX512F, FMA3
 TEXT ·avx2Mul(SB), NOSPLIT, $0-88
+	CMPB         ·wideFloats+0(SB), $0x00
+	JNE          wide
 	VBROADCASTSD q+72(FP), Y0
 	VBROADCASTSD inverse+80(FP), Y1
 	MOVQ         $0x4330000000000000, AX
@@ -2050,9 +2494,63 @@ next:
 	VZEROUPPER
 	RET
 
+wide:
+	VBROADCASTSD q+72(FP), Z0
+	VBROADCASTSD inverse+80(FP), Z1
+	MOVQ         $0x4330000000000000, AX
+	VMOVQ        AX, X2
+	VPBROADCASTQ X2, Z2
+	MOVQ         dst_base+0(FP), CX
+	MOVQ         a_base+24(FP), DX
+	MOVQ         b_base+48(FP), BX
+	MOVQ         dst_len+8(FP), SI
+	SHLQ         $0x03, SI
+	XORQ         AX, AX
+
+next_wide:
+	VORPD        (DX)(AX*1), Z2, Z3
+	VSUBPD       Z2, Z3, Z3
+	VORPD        64(DX)(AX*1), Z2, Z4
+	VSUBPD       Z2, Z4, Z4
+	VORPD        (BX)(AX*1), Z2, Z5
+	VSUBPD       Z2, Z5, Z5
+	VORPD        64(BX)(AX*1), Z2, Z6
+	VSUBPD       Z2, Z6, Z6
+	VMULPD       Z5, Z3, Z7
+	VMULPD       Z6, Z4, Z8
+	VMULPD       Z1, Z7, Z9
+	VMULPD       Z1, Z8, Z10
+	VFMSUB132PD  Z5, Z7, Z3
+	VFMSUB132PD  Z6, Z8, Z4
+	VRNDSCALEPD  $0x08, Z9, Z9
+	VRNDSCALEPD  $0x08, Z10, Z10
+	VFNMADD231PD Z0, Z9, Z7
+	VFNMADD231PD Z0, Z10, Z8
+	VADDPD       Z7, Z3, Z3
+	VADDPD       Z8, Z4, Z4
+	VADDPD       Z0, Z3, Z5
+	VADDPD       Z0, Z4, Z6
+	VPMOVQ2M     Z3, K1
+	VBLENDMPD    Z5, Z3, K1, Z3
+	VPMOVQ2M     Z4, K1
+	VBLENDMPD    Z6, Z4, K1, Z4
+	VADDPD       Z2, Z3, Z3
+	VADDPD       Z2, Z4, Z4
+	VXORPD       Z2, Z3, Z3
+	VMOVUPD      Z3, (CX)(AX*1)
+	VXORPD       Z2, Z4, Z4
+	VMOVUPD      Z4, 64(CX)(AX*1)
+	ADDQ         $0x00000080, AX
+	CMPQ         AX, SI
+	JNE          next_wide
+	VZEROUPPER
+	RET
+
 // func avx2Scale(dst []uint64, a []uint64, factor float64, quotient float64, q float64, inverse float64)
-// Requires: AVX, AVX2, FMA3
+// Requires: AVX, AVX2, AVX512DQ, AVX512F, FMA3
 TEXT ·avx2Scale(SB), NOSPLIT, $0-80
+	CMPB         ·wideFloats+0(SB), $0x00
+	JNE          wide
 	VBROADCASTSD q+64(FP), Y0
 	VBROADCASTSD inverse+72(FP), Y1
 	MOVQ         $0x4330000000000000, AX
@@ -2125,9 +2623,88 @@ next:
 	VZEROUPPER
 	RET
 
+wide:
+	VBROADCASTSD q+64(FP), Z0
+	VBROADCASTSD inverse+72(FP), Z1
+	MOVQ         $0x4330000000000000, AX
+	VMOVQ        AX, X1
+	VPBROADCASTQ X1, Z1
+	VBROADCASTSD factor+48(FP), Z2
+	VBROADCASTSD quotient+56(FP), Z3
+	MOVQ         dst_base+0(FP), CX
+	MOVQ         a_base+24(FP), DX
+	MOVQ         dst_len+8(FP), BX
+	SHLQ         $0x03, BX
+	XORQ         AX, AX
+
+next_wide:
+	VORPD        (DX)(AX*1), Z1, Z4
+	VSUBPD       Z1, Z4, Z4
+	VORPD        64(DX)(AX*1), Z1, Z5
+	VSUBPD       Z1, Z5, Z5
+	VORPD        128(DX)(AX*1), Z1, Z6
+	VSUBPD       Z1, Z6, Z6
+	VORPD        192(DX)(AX*1), Z1, Z7
+	VSUBPD       Z1, Z7, Z7
+	VMULPD       Z2, Z4, Z8
+	VMULPD       Z2, Z5, Z9
+	VMULPD       Z2, Z6, Z10
+	VMULPD       Z2, Z7, Z11
+	VMULPD       Z3, Z4, Z12
+	VMULPD       Z3, Z5, Z13
+	VMULPD       Z3, Z6, Z14
+	VMULPD       Z3, Z7, Z15
+	VFMSUB132PD  Z2, Z8, Z4
+	VFMSUB132PD  Z2, Z9, Z5
+	VFMSUB132PD  Z2, Z10, Z6
+	VFMSUB132PD  Z2, Z11, Z7
+	VRNDSCALEPD  $0x08, Z12, Z12
+	VRNDSCALEPD  $0x08, Z13, Z13
+	VRNDSCALEPD  $0x08, Z14, Z14
+	VRNDSCALEPD  $0x08, Z15, Z15
+	VFNMADD231PD Z0, Z12, Z8
+	VFNMADD231PD Z0, Z13, Z9
+	VFNMADD231PD Z0, Z14, Z10
+	VFNMADD231PD Z0, Z15, Z11
+	VADDPD       Z8, Z4, Z4
+	VADDPD       Z9, Z5, Z5
+	VADDPD       Z10, Z6, Z6
+	VADDPD       Z11, Z7, Z7
+	VADDPD       Z0, Z4, Z8
+	VADDPD       Z0, Z5, Z9
+	VADDPD       Z0, Z6, Z10
+	VADDPD       Z0, Z7, Z11
+	VPMOVQ2M     Z4, K1
+	VBLENDMPD    Z8, Z4, K1, Z4
+	VPMOVQ2M     Z5, K1
+	VBLENDMPD    Z9, Z5, K1, Z5
+	VPMOVQ2M     Z6, K1
+	VBLENDMPD    Z10, Z6, K1, Z6
+	VPMOVQ2M     Z7, K1
+	VBLENDMPD    Z11, Z7, K1, Z7
+	VADDPD       Z1, Z4, Z4
+	VADDPD       Z1, Z5, Z5
+	VADDPD       Z1, Z6, Z6
+	VADDPD       Z1, Z7, Z7
+	VXORPD       Z1, Z4, Z4
+	VMOVUPD      Z4, (CX)(AX*1)
+	VXORPD       Z1, Z5, Z5
+	VMOVUPD      Z5, 64(CX)(AX*1)
+	VXORPD       Z1, Z6, Z6
+	VMOVUPD      Z6, 128(CX)(AX*1)
+	VXORPD       Z1, Z7, Z7
+	VMOVUPD      Z7, 192(CX)(AX*1)
+	ADDQ         $0x00000100, AX
+	CMPQ         AX, BX
+	JNE          next_wide
+	VZEROUPPER
+	RET
+
 // func avx2SubScale(dst []uint64, a []uint64, b []uint64, factor float64, quotient float64, q float64, inverse float64)
-// Requires: AVX, AVX2, FMA3
+// Requires: AVX, AVX2, AVX512DQ, AVX512F, FMA3
 TEXT ·avx2SubScale(SB), NOSPLIT, $0-104
+	CMPB         ·wideFloats+0(SB), $0x00
+	JNE          wide
 	VBROADCASTSD q+88(FP), Y0
 	VBROADCASTSD inverse+96(FP), Y1
 	MOVQ         $0x4330000000000000, AX
@@ -2177,9 +2754,63 @@ next:
 	VZEROUPPER
 	RET
 
+wide:
+	VBROADCASTSD q+88(FP), Z0
+	VBROADCASTSD inverse+96(FP), Z1
+	MOVQ         $0x4330000000000000, AX
+	VMOVQ        AX, X1
+	VPBROADCASTQ X1, Z1
+	VBROADCASTSD factor+72(FP), Z2
+	VBROADCASTSD quotient+80(FP), Z3
+	MOVQ         dst_base+0(FP), CX
+	MOVQ         a_base+24(FP), DX
+	MOVQ         b_base+48(FP), BX
+	MOVQ         dst_len+8(FP), SI
+	SHLQ         $0x03, SI
+	XORQ         AX, AX
+
+next_wide:
+	VORPD        (DX)(AX*1), Z1, Z4
+	VORPD        (BX)(AX*1), Z1, Z5
+	VSUBPD       Z5, Z4, Z4
+	VORPD        64(DX)(AX*1), Z1, Z5
+	VORPD        64(BX)(AX*1), Z1, Z6
+	VSUBPD       Z6, Z5, Z5
+	VMULPD       Z2, Z4, Z6
+	VMULPD       Z2, Z5, Z7
+	VMULPD       Z3, Z4, Z8
+	VMULPD       Z3, Z5, Z9
+	VFMSUB132PD  Z2, Z6, Z4
+	VFMSUB132PD  Z2, Z7, Z5
+	VRNDSCALEPD  $0x08, Z8, Z8
+	VRNDSCALEPD  $0x08, Z9, Z9
+	VFNMADD231PD Z0, Z8, Z6
+	VFNMADD231PD Z0, Z9, Z7
+	VADDPD       Z6, Z4, Z4
+	VADDPD       Z7, Z5, Z5
+	VADDPD       Z0, Z4, Z6
+	VADDPD       Z0, Z5, Z7
+	VPMOVQ2M     Z4, K1
+	VBLENDMPD    Z6, Z4, K1, Z4
+	VPMOVQ2M     Z5, K1
+	VBLENDMPD    Z7, Z5, K1, Z5
+	VADDPD       Z1, Z4, Z4
+	VADDPD       Z1, Z5, Z5
+	VXORPD       Z1, Z4, Z4
+	VMOVUPD      Z4, (CX)(AX*1)
+	VXORPD       Z1, Z5, Z5
+	VMOVUPD      Z5, 64(CX)(AX*1)
+	ADDQ         $0x00000080, AX
+	CMPQ         AX, SI
+	JNE          next_wide
+	VZEROUPPER
+	RET
+
 // func avx2SubScaleAdd(dst []uint64, a []uint64, b []uint64, d []uint64, factor float64, quotient float64, q float64, inverse float64)
-// Requires: AVX, AVX2, FMA3
+// Requires: AVX, AVX2, AVX512DQ, AVX512F, FMA3
 TEXT ·avx2SubScaleAdd(SB), NOSPLIT, $0-128
+	CMPB         ·wideFloats+0(SB), $0x00
+	JNE          wide
 	VBROADCASTSD q+112(FP), Y0
 	VBROADCASTSD inverse+120(FP), Y1
 	MOVQ         $0x4330000000000000, AX
@@ -2242,9 +2873,76 @@ next:
 	VZEROUPPER
 	RET
 
+wide:
+	VBROADCASTSD q+112(FP), Z0
+	VBROADCASTSD inverse+120(FP), Z1
+	MOVQ         $0x4330000000000000, AX
+	VMOVQ        AX, X2
+	VPBROADCASTQ X2, Z2
+	VBROADCASTSD factor+96(FP), Z3
+	VBROADCASTSD quotient+104(FP), Z4
+	MOVQ         dst_base+0(FP), CX
+	MOVQ         a_base+24(FP), DX
+	MOVQ         b_base+48(FP), BX
+	MOVQ         d_base+72(FP), SI
+	MOVQ         dst_len+8(FP), DI
+	SHLQ         $0x03, DI
+	XORQ         AX, AX
+
+next_wide:
+	VORPD        (DX)(AX*1), Z2, Z5
+	VORPD        (BX)(AX*1), Z2, Z6
+	VSUBPD       Z6, Z5, Z5
+	VORPD        64(DX)(AX*1), Z2, Z6
+	VORPD        64(BX)(AX*1), Z2, Z7
+	VSUBPD       Z7, Z6, Z6
+	VMULPD       Z3, Z5, Z7
+	VMULPD       Z3, Z6, Z8
+	VMULPD       Z4, Z5, Z9
+	VMULPD       Z4, Z6, Z10
+	VFMSUB132PD  Z3, Z7, Z5
+	VFMSUB132PD  Z3, Z8, Z6
+	VRNDSCALEPD  $0x08, Z9, Z9
+	VRNDSCALEPD  $0x08, Z10, Z10
+	VFNMADD231PD Z0, Z9, Z7
+	VFNMADD231PD Z0, Z10, Z8
+	VADDPD       Z7, Z5, Z5
+	VADDPD       Z8, Z6, Z6
+	VORPD        (SI)(AX*1), Z2, Z7
+	VSUBPD       Z2, Z7, Z7
+	VORPD        64(SI)(AX*1), Z2, Z8
+	VSUBPD       Z2, Z8, Z8
+	VADDPD       Z7, Z5, Z5
+	VADDPD       Z8, Z6, Z6
+	VMULPD       Z1, Z5, Z7
+	VMULPD       Z1, Z6, Z8
+	VRNDSCALEPD  $0x08, Z7, Z7
+	VRNDSCALEPD  $0x08, Z8, Z8
+	VFNMADD231PD Z0, Z7, Z5
+	VFNMADD231PD Z0, Z8, Z6
+	VADDPD       Z0, Z5, Z7
+	VADDPD       Z0, Z6, Z8
+	VPMOVQ2M     Z5, K1
+	VBLENDMPD    Z7, Z5, K1, Z5
+	VPMOVQ2M     Z6, K1
+	VBLENDMPD    Z8, Z6, K1, Z6
+	VADDPD       Z2, Z5, Z5
+	VADDPD       Z2, Z6, Z6
+	VXORPD       Z2, Z5, Z5
+	VMOVUPD      Z5, (CX)(AX*1)
+	VXORPD       Z2, Z6, Z6
+	VMOVUPD      Z6, 64(CX)(AX*1)
+	ADDQ         $0x00000080, AX
+	CMPQ         AX, DI
+	JNE          next_wide
+	VZEROUPPER
+	RET
+
 // func avx2Dot(dst []uint64, a [][]uint64, b [][]uint64, q float64, inverse float64)
-// Requires: AVX, AVX2, CMOV, FMA3, MMX+
-TEXT ·avx2Dot(SB), NOSPLIT, $16-88
+// Requires: AVX, AVX2, AVX512DQ, AVX512F, CMOV, FMA3, MMX+
+TEXT ·avx2Dot(SB), NOSPLIT, $32-88
+	CMPB         ·wideFloats+0(SB), $0x00
+	JNE          wide
 	VBROADCASTSD q+72(FP), Y0
 	VBROADCASTSD inverse+80(FP), Y1
 	MOVQ         $0x4330000000000000, AX
@@ -2351,9 +3049,121 @@ term:
 	VZEROUPPER
 	RET
 
+wide:
+	VBROADCASTSD q+72(FP), Z0
+	VBROADCASTSD inverse+80(FP), Z1
+	MOVQ         $0x4330000000000000, AX
+	VMOVQ        AX, X2
+	VPBROADCASTQ X2, Z2
+	MOVQ         a_len+32(FP), AX
+	IMUL3Q       $0x18, AX, AX
+	MOVQ         a_base+24(FP), DX
+	MOVQ         b_base+48(FP), BX
+	MOVQ         $0x430fffffffffffff, CX
+	SUBQ         q+72(FP), CX
+	SHRQ         $0x35, CX
+	MOVQ         $0x00000060, SI
+	SHLQ         CL, SI
+	MOVQ         SI, 16(SP)
+	MOVQ         $0x00000048, SI
+	SHLQ         CL, SI
+	MOVQ         SI, 24(SP)
+	SHLQ         $0x34, CX
+	MOVQ         $0x4670000000000000, SI
+	SUBQ         CX, SI
+	VMOVQ        SI, X3
+	VPBROADCASTQ X3, Z3
+	MOVQ         dst_base+0(FP), R8
+	MOVQ         dst_len+8(FP), R9
+	SHLQ         $0x03, R9
+	XORQ         CX, CX
+
+next_wide:
+	VXORPD Z5, Z5, Z5
+	VXORPD Z7, Z7, Z7
+	XORQ   SI, SI
+	MOVQ   16(SP), DI
+
+group_wide:
+	CMPQ    DI, AX
+	CMOVQGT AX, DI
+	VMOVAPD Z3, Z4
+	VMOVAPD Z3, Z6
+
+term_wide:
+	MOVQ         (DX)(SI*1), R10
+	MOVQ         (BX)(SI*1), R11
+	PREFETCHT0   256(R11)(CX*1)
+	PREFETCHT0   320(R11)(CX*1)
+	VORPD        (R10)(CX*1), Z2, Z8
+	VSUBPD       Z2, Z8, Z8
+	VORPD        64(R10)(CX*1), Z2, Z9
+	VSUBPD       Z2, Z9, Z9
+	VORPD        (R11)(CX*1), Z2, Z10
+	VSUBPD       Z2, Z10, Z10
+	VMOVAPD      Z4, Z11
+	VFMADD231PD  Z10, Z8, Z4
+	VSUBPD       Z4, Z11, Z11
+	VFMADD231PD  Z10, Z8, Z11
+	VADDPD       Z11, Z5, Z5
+	VORPD        64(R11)(CX*1), Z2, Z8
+	VSUBPD       Z2, Z8, Z8
+	VMOVAPD      Z6, Z10
+	VFMADD231PD  Z8, Z9, Z6
+	VSUBPD       Z6, Z10, Z10
+	VFMADD231PD  Z8, Z9, Z10
+	VADDPD       Z10, Z7, Z7
+	ADDQ         $0x18, SI
+	CMPQ         SI, DI
+	JNE          term_wide
+	VMULPD       Z1, Z5, Z8
+	VMULPD       Z1, Z7, Z9
+	VRNDSCALEPD  $0x08, Z8, Z8
+	VRNDSCALEPD  $0x08, Z9, Z9
+	VFNMADD231PD Z0, Z8, Z5
+	VFNMADD231PD Z0, Z9, Z7
+	VSUBPD       Z3, Z4, Z4
+	VMULPD       Z1, Z4, Z8
+	VSUBPD       Z3, Z6, Z6
+	VMULPD       Z1, Z6, Z9
+	VRNDSCALEPD  $0x08, Z8, Z8
+	VFNMADD231PD Z0, Z8, Z4
+	VRNDSCALEPD  $0x08, Z9, Z9
+	VFNMADD231PD Z0, Z9, Z6
+	VADDPD       Z4, Z5, Z5
+	VADDPD       Z6, Z7, Z7
+	VMULPD       Z1, Z5, Z4
+	VMULPD       Z1, Z7, Z6
+	VRNDSCALEPD  $0x08, Z4, Z4
+	VRNDSCALEPD  $0x08, Z6, Z6
+	VFNMADD231PD Z0, Z4, Z5
+	VFNMADD231PD Z0, Z6, Z7
+	ADDQ         24(SP), DI
+	CMPQ         SI, AX
+	JNE          group_wide
+	VADDPD       Z0, Z5, Z4
+	VADDPD       Z0, Z7, Z6
+	VPMOVQ2M     Z5, K1
+	VBLENDMPD    Z4, Z5, K1, Z5
+	VPMOVQ2M     Z7, K1
+	VBLENDMPD    Z6, Z7, K1, Z7
+	VADDPD       Z2, Z5, Z5
+	VADDPD       Z2, Z7, Z7
+	VXORPD       Z2, Z5, Z5
+	VMOVUPD      Z5, (R8)(CX*1)
+	VXORPD       Z2, Z7, Z7
+	VMOVUPD      Z7, 64(R8)(CX*1)
+	ADDQ         $0x00000080, CX
+	CMPQ         CX, R9
+	JNE          next_wide
+	VZEROUPPER
+	RET
+
 // func avx2DotTwo(dst0 []uint64, dst1 []uint64, a [][]uint64, b0 [][]uint64, b1 [][]uint64, q float64, inverse float64)
-// Requires: AVX, AVX2, CMOV, FMA3, MMX+
-TEXT ·avx2DotTwo(SB), NOSPLIT, $16-136
+// Requires: AVX, AVX2, AVX512DQ, AVX512F, CMOV, FMA3, MMX+
+TEXT ·avx2DotTwo(SB), NOSPLIT, $32-136
+	CMPB         ·wideFloats+0(SB), $0x00
+	JNE          wide
 	VBROADCASTSD q+120(FP), Y0
 	VBROADCASTSD inverse+128(FP), Y1
 	MOVQ         $0x4330000000000000, AX
@@ -2511,6 +3321,173 @@ term:
 	ADDQ         $0x00000040, CX
 	CMPQ         CX, R11
 	JNE          next
+	VZEROUPPER
+	RET
+
+wide:
+	VBROADCASTSD q+120(FP), Z0
+	VBROADCASTSD inverse+128(FP), Z1
+	MOVQ         $0x4330000000000000, AX
+	VMOVQ        AX, X2
+	VPBROADCASTQ X2, Z2
+	MOVQ         a_len+56(FP), AX
+	IMUL3Q       $0x18, AX, AX
+	MOVQ         a_base+48(FP), DX
+	MOVQ         b0_base+72(FP), BX
+	MOVQ         b1_base+96(FP), SI
+	MOVQ         $0x430fffffffffffff, CX
+	SUBQ         q+120(FP), CX
+	SHRQ         $0x35, CX
+	MOVQ         $0x00000060, DI
+	SHLQ         CL, DI
+	MOVQ         DI, 16(SP)
+	MOVQ         $0x00000048, DI
+	SHLQ         CL, DI
+	MOVQ         DI, 24(SP)
+	SHLQ         $0x34, CX
+	MOVQ         $0x4670000000000000, DI
+	SUBQ         CX, DI
+	VMOVQ        DI, X3
+	VPBROADCASTQ X3, Z3
+	MOVQ         dst0_base+0(FP), R9
+	MOVQ         dst1_base+24(FP), R10
+	MOVQ         dst0_len+8(FP), R11
+	SHLQ         $0x03, R11
+	XORQ         CX, CX
+
+next_wide:
+	VXORPD Z5, Z5, Z5
+	VXORPD Z7, Z7, Z7
+	VXORPD Z9, Z9, Z9
+	VXORPD Z11, Z11, Z11
+	XORQ   DI, DI
+	MOVQ   16(SP), R8
+
+group_wide:
+	CMPQ    R8, AX
+	CMOVQGT AX, R8
+	VMOVAPD Z3, Z4
+	VMOVAPD Z3, Z6
+	VMOVAPD Z3, Z8
+	VMOVAPD Z3, Z10
+
+term_wide:
+	MOVQ         (DX)(DI*1), R12
+	MOVQ         (BX)(DI*1), R13
+	MOVQ         (SI)(DI*1), R14
+	PREFETCHT0   256(R13)(CX*1)
+	PREFETCHT0   320(R13)(CX*1)
+	PREFETCHT0   256(R14)(CX*1)
+	PREFETCHT0   320(R14)(CX*1)
+	VORPD        (R12)(CX*1), Z2, Z12
+	VSUBPD       Z2, Z12, Z12
+	VORPD        64(R12)(CX*1), Z2, Z13
+	VSUBPD       Z2, Z13, Z13
+	VORPD        (R13)(CX*1), Z2, Z14
+	VSUBPD       Z2, Z14, Z14
+	VMOVAPD      Z4, Z15
+	VFMADD231PD  Z14, Z12, Z4
+	VSUBPD       Z4, Z15, Z15
+	VFMADD231PD  Z14, Z12, Z15
+	VADDPD       Z15, Z5, Z5
+	VORPD        64(R13)(CX*1), Z2, Z14
+	VSUBPD       Z2, Z14, Z14
+	VMOVAPD      Z6, Z15
+	VFMADD231PD  Z14, Z13, Z6
+	VSUBPD       Z6, Z15, Z15
+	VFMADD231PD  Z14, Z13, Z15
+	VADDPD       Z15, Z7, Z7
+	VORPD        (R14)(CX*1), Z2, Z14
+	VSUBPD       Z2, Z14, Z14
+	VMOVAPD      Z8, Z15
+	VFMADD231PD  Z14, Z12, Z8
+	VSUBPD       Z8, Z15, Z15
+	VFMADD231PD  Z14, Z12, Z15
+	VADDPD       Z15, Z9, Z9
+	VORPD        64(R14)(CX*1), Z2, Z12
+	VSUBPD       Z2, Z12, Z12
+	VMOVAPD      Z10, Z14
+	VFMADD231PD  Z12, Z13, Z10
+	VSUBPD       Z10, Z14, Z14
+	VFMADD231PD  Z12, Z13, Z14
+	VADDPD       Z14, Z11, Z11
+	ADDQ         $0x18, DI
+	CMPQ         DI, R8
+	JNE          term_wide
+	VMULPD       Z1, Z5, Z12
+	VMULPD       Z1, Z7, Z13
+	VMULPD       Z1, Z9, Z14
+	VMULPD       Z1, Z11, Z15
+	VRNDSCALEPD  $0x08, Z12, Z12
+	VRNDSCALEPD  $0x08, Z13, Z13
+	VRNDSCALEPD  $0x08, Z14, Z14
+	VRNDSCALEPD  $0x08, Z15, Z15
+	VFNMADD231PD Z0, Z12, Z5
+	VFNMADD231PD Z0, Z13, Z7
+	VFNMADD231PD Z0, Z14, Z9
+	VFNMADD231PD Z0, Z15, Z11
+	VSUBPD       Z3, Z4, Z4
+	VMULPD       Z1, Z4, Z12
+	VSUBPD       Z3, Z6, Z6
+	VMULPD       Z1, Z6, Z13
+	VSUBPD       Z3, Z8, Z8
+	VMULPD       Z1, Z8, Z14
+	VSUBPD       Z3, Z10, Z10
+	VMULPD       Z1, Z10, Z15
+	VRNDSCALEPD  $0x08, Z12, Z12
+	VFNMADD231PD Z0, Z12, Z4
+	VRNDSCALEPD  $0x08, Z13, Z13
+	VFNMADD231PD Z0, Z13, Z6
+	VRNDSCALEPD  $0x08, Z14, Z14
+	VFNMADD231PD Z0, Z14, Z8
+	VRNDSCALEPD  $0x08, Z15, Z15
+	VFNMADD231PD Z0, Z15, Z10
+	VADDPD       Z4, Z5, Z5
+	VADDPD       Z6, Z7, Z7
+	VADDPD       Z8, Z9, Z9
+	VADDPD       Z10, Z11, Z11
+	VMULPD       Z1, Z5, Z4
+	VMULPD       Z1, Z7, Z6
+	VMULPD       Z1, Z9, Z8
+	VMULPD       Z1, Z11, Z10
+	VRNDSCALEPD  $0x08, Z4, Z4
+	VRNDSCALEPD  $0x08, Z6, Z6
+	VRNDSCALEPD  $0x08, Z8, Z8
+	VRNDSCALEPD  $0x08, Z10, Z10
+	VFNMADD231PD Z0, Z4, Z5
+	VFNMADD231PD Z0, Z6, Z7
+	VFNMADD231PD Z0, Z8, Z9
+	VFNMADD231PD Z0, Z10, Z11
+	ADDQ         24(SP), R8
+	CMPQ         DI, AX
+	JNE          group_wide
+	VADDPD       Z0, Z5, Z4
+	VADDPD       Z0, Z7, Z6
+	VPMOVQ2M     Z5, K1
+	VBLENDMPD    Z4, Z5, K1, Z5
+	VPMOVQ2M     Z7, K1
+	VBLENDMPD    Z6, Z7, K1, Z7
+	VADDPD       Z2, Z5, Z5
+	VADDPD       Z2, Z7, Z7
+	VXORPD       Z2, Z5, Z5
+	VMOVUPD      Z5, (R9)(CX*1)
+	VXORPD       Z2, Z7, Z7
+	VMOVUPD      Z7, 64(R9)(CX*1)
+	VADDPD       Z0, Z9, Z4
+	VADDPD       Z0, Z11, Z5
+	VPMOVQ2M     Z9, K1
+	VBLENDMPD    Z4, Z9, K1, Z9
+	VPMOVQ2M     Z11, K1
+	VBLENDMPD    Z5, Z11, K1, Z11
+	VADDPD       Z2, Z9, Z9
+	VADDPD       Z2, Z11, Z11
+	VXORPD       Z2, Z9, Z9
+	VMOVUPD      Z9, (R10)(CX*1)
+	VXORPD       Z2, Z11, Z11
+	VMOVUPD      Z11, 64(R10)(CX*1)
+	ADDQ         $0x00000080, CX
+	CMPQ         CX, R11
+	JNE          next_wide
 	VZEROUPPER
 	RET
 
@@ -2813,8 +3790,10 @@ next:
 	RET
 
 // func avx2Combine(dst []uint64, y [][]uint64, v []uint64, by *[33][2]float64, plus float64, q float64, inverse float64)
-// Requires: AVX, AVX2, CMOV, FMA3
+// Requires: AVX, AVX2, AVX512DQ, AVX512F, CMOV, FMA3
 TEXT ·avx2Combine(SB), NOSPLIT, $0-104
+	CMPB         ·wideFloats+0(SB), $0x00
+	JNE          wide
 	VBROADCASTSD q+88(FP), Y0
 	VBROADCASTSD inverse+96(FP), Y1
 	MOVQ         $0x4330000000000000, AX
@@ -2925,9 +3904,124 @@ term:
 	VZEROUPPER
 	RET
 
+wide:
+	VBROADCASTSD q+88(FP), Z0
+	VBROADCASTSD inverse+96(FP), Z1
+	MOVQ         $0x4330000000000000, AX
+	VMOVQ        AX, X2
+	VPBROADCASTQ X2, Z2
+	VBROADCASTSD plus+80(FP), Z3
+	MOVQ         by+72(FP), CX
+	MOVQ         y_len+32(FP), DI
+	IMUL3Q       $0x18, DI, DI
+	MOVQ         y_base+24(FP), R8
+	MOVQ         $0x4658000000000000, AX
+	VMOVQ        AX, X4
+	VPBROADCASTQ X4, Z4
+	MOVQ         dst_base+0(FP), R9
+	MOVQ         v_base+48(FP), R10
+	MOVQ         dst_len+8(FP), R11
+	SHLQ         $0x03, R11
+	XORQ         AX, AX
+
+next_wide:
+	VXORPD       Z6, Z6, Z6
+	VXORPD       Z8, Z8, Z8
+	VMOVAPD      Z3, Z6
+	VMOVAPD      Z3, Z8
+	VMOVAPD      Z4, Z5
+	VMOVAPD      Z4, Z7
+	VMULPD       Z1, Z6, Z9
+	VMULPD       Z1, Z8, Z10
+	MOVQ         CX, DX
+	VBROADCASTSD (DX), Z11
+	VBROADCASTSD 8(DX), Z12
+	VORPD        (R10)(AX*1), Z2, Z13
+	VSUBPD       Z2, Z13, Z13
+	VORPD        64(R10)(AX*1), Z2, Z14
+	VSUBPD       Z2, Z14, Z14
+	VFMADD231PD  Z12, Z13, Z9
+	VMOVAPD      Z5, Z15
+	VFMADD231PD  Z11, Z13, Z5
+	VSUBPD       Z5, Z15, Z15
+	VFMADD231PD  Z11, Z13, Z15
+	VADDPD       Z15, Z6, Z6
+	VFMADD231PD  Z12, Z14, Z10
+	VMOVAPD      Z7, Z12
+	VFMADD231PD  Z11, Z14, Z7
+	VSUBPD       Z7, Z12, Z12
+	VFMADD231PD  Z11, Z14, Z12
+	VADDPD       Z12, Z8, Z8
+	ADDQ         $0x10, DX
+	XORQ         BX, BX
+	MOVQ         $0x00000048, SI
+
+group_wide:
+	CMPQ    SI, DI
+	CMOVQGT DI, SI
+
+term_wide:
+	MOVQ         (R8)(BX*1), R12
+	VBROADCASTSD (DX), Z11
+	VBROADCASTSD 8(DX), Z12
+	VORPD        (R12)(AX*1), Z2, Z13
+	VSUBPD       Z2, Z13, Z13
+	VORPD        64(R12)(AX*1), Z2, Z14
+	VSUBPD       Z2, Z14, Z14
+	VFMADD231PD  Z12, Z13, Z9
+	VMOVAPD      Z5, Z15
+	VFMADD231PD  Z11, Z13, Z5
+	VSUBPD       Z5, Z15, Z15
+	VFMADD231PD  Z11, Z13, Z15
+	VADDPD       Z15, Z6, Z6
+	VFMADD231PD  Z12, Z14, Z10
+	VMOVAPD      Z7, Z12
+	VFMADD231PD  Z11, Z14, Z7
+	VSUBPD       Z7, Z12, Z12
+	VFMADD231PD  Z11, Z14, Z12
+	VADDPD       Z12, Z8, Z8
+	ADDQ         $0x10, DX
+	ADDQ         $0x18, BX
+	CMPQ         BX, SI
+	JNE          term_wide
+	VSUBPD       Z4, Z5, Z5
+	VRNDSCALEPD  $0x08, Z9, Z9
+	VSUBPD       Z4, Z7, Z7
+	VRNDSCALEPD  $0x08, Z10, Z10
+	VFNMADD231PD Z0, Z9, Z5
+	VFNMADD231PD Z0, Z10, Z7
+	VADDPD       Z5, Z6, Z6
+	VADDPD       Z7, Z8, Z8
+	VMOVAPD      Z4, Z5
+	VMOVAPD      Z4, Z7
+	VMULPD       Z1, Z6, Z9
+	VMULPD       Z1, Z8, Z10
+	ADDQ         $0x00000048, SI
+	CMPQ         BX, DI
+	JNE          group_wide
+	VADDPD       Z0, Z6, Z5
+	VADDPD       Z0, Z8, Z7
+	VPMOVQ2M     Z6, K1
+	VBLENDMPD    Z5, Z6, K1, Z6
+	VPMOVQ2M     Z8, K1
+	VBLENDMPD    Z7, Z8, K1, Z8
+	VADDPD       Z2, Z6, Z6
+	VADDPD       Z2, Z8, Z8
+	VXORPD       Z2, Z6, Z6
+	VMOVUPD      Z6, (R9)(AX*1)
+	VXORPD       Z2, Z8, Z8
+	VMOVUPD      Z8, 64(R9)(AX*1)
+	ADDQ         $0x00000080, AX
+	CMPQ         AX, R11
+	JNE          next_wide
+	VZEROUPPER
+	RET
+
 // func avx2Split(y [][]uint64, v []uint64, x [][]uint64, primes *[32][4]float64)
-// Requires: AVX, AVX2, FMA3
+// Requires: AVX, AVX2, AVX512DQ, AVX512F, FMA3
 TEXT ·avx2Split(SB), NOSPLIT, $0-80
+	CMPB         ·wideFloats+0(SB), $0x00
+	JNE          wide
 	MOVQ         $0x4330000000000000, AX
 	VMOVQ        AX, X0
 	VPBROADCASTQ X0, Y0
@@ -3042,9 +4136,130 @@ term:
 	VZEROUPPER
 	RET
 
+wide:
+	MOVQ         $0x4330000000000000, AX
+	VMOVQ        AX, X0
+	VPBROADCASTQ X0, Z0
+	MOVQ         primes+72(FP), CX
+	MOVQ         x_len+56(FP), SI
+	IMUL3Q       $0x18, SI, SI
+	MOVQ         x_base+48(FP), DI
+	MOVQ         y_base+0(FP), R8
+	MOVQ         v_base+24(FP), R9
+	MOVQ         v_len+32(FP), R10
+	SHLQ         $0x03, R10
+	XORQ         AX, AX
+
+next_wide:
+	VXORPD Z1, Z1, Z1
+	VXORPD Z2, Z2, Z2
+	VXORPD Z3, Z3, Z3
+	VXORPD Z4, Z4, Z4
+	MOVQ   CX, DX
+	XORQ   BX, BX
+
+term_wide:
+	MOVQ         (DI)(BX*1), R11
+	MOVQ         (R8)(BX*1), R12
+	VBROADCASTSD (DX), Z5
+	VBROADCASTSD 24(DX), Z6
+	VBROADCASTSD 8(DX), Z7
+	VBROADCASTSD 16(DX), Z8
+	VORPD        (R11)(AX*1), Z0, Z9
+	VSUBPD       Z5, Z9, Z9
+	VORPD        64(R11)(AX*1), Z0, Z10
+	VSUBPD       Z5, Z10, Z10
+	VMULPD       Z7, Z9, Z11
+	VMULPD       Z7, Z10, Z12
+	VMULPD       Z8, Z9, Z13
+	VMULPD       Z8, Z10, Z14
+	VFMSUB132PD  Z7, Z11, Z9
+	VFMSUB132PD  Z7, Z12, Z10
+	VRNDSCALEPD  $0x08, Z13, Z13
+	VRNDSCALEPD  $0x08, Z14, Z14
+	VFNMADD231PD Z6, Z13, Z11
+	VFNMADD231PD Z6, Z14, Z12
+	VADDPD       Z11, Z9, Z9
+	VADDPD       Z12, Z10, Z10
+	VADDPD       Z6, Z9, Z11
+	VADDPD       Z6, Z10, Z12
+	VPMOVQ2M     Z9, K1
+	VBLENDMPD    Z11, Z9, K1, Z9
+	VPMOVQ2M     Z10, K1
+	VBLENDMPD    Z12, Z10, K1, Z10
+	VDIVPD       Z6, Z9, Z11
+	VADDPD       Z11, Z1, Z1
+	VDIVPD       Z6, Z10, Z11
+	VADDPD       Z11, Z2, Z2
+	VADDPD       Z0, Z9, Z9
+	VADDPD       Z0, Z10, Z10
+	VXORPD       Z0, Z9, Z9
+	VMOVUPD      Z9, (R12)(AX*1)
+	VXORPD       Z0, Z10, Z10
+	VMOVUPD      Z10, 64(R12)(AX*1)
+	VORPD        128(R11)(AX*1), Z0, Z9
+	VSUBPD       Z5, Z9, Z9
+	VORPD        192(R11)(AX*1), Z0, Z10
+	VSUBPD       Z5, Z10, Z10
+	VMULPD       Z7, Z9, Z5
+	VMULPD       Z7, Z10, Z11
+	VMULPD       Z8, Z9, Z12
+	VMULPD       Z8, Z10, Z8
+	VFMSUB132PD  Z7, Z5, Z9
+	VFMSUB132PD  Z7, Z11, Z10
+	VRNDSCALEPD  $0x08, Z12, Z12
+	VRNDSCALEPD  $0x08, Z8, Z8
+	VFNMADD231PD Z6, Z12, Z5
+	VFNMADD231PD Z6, Z8, Z11
+	VADDPD       Z5, Z9, Z9
+	VADDPD       Z11, Z10, Z10
+	VADDPD       Z6, Z9, Z5
+	VADDPD       Z6, Z10, Z7
+	VPMOVQ2M     Z9, K1
+	VBLENDMPD    Z5, Z9, K1, Z9
+	VPMOVQ2M     Z10, K1
+	VBLENDMPD    Z7, Z10, K1, Z10
+	VDIVPD       Z6, Z9, Z5
+	VADDPD       Z5, Z3, Z3
+	VDIVPD       Z6, Z10, Z5
+	VADDPD       Z5, Z4, Z4
+	VADDPD       Z0, Z9, Z9
+	VADDPD       Z0, Z10, Z10
+	VXORPD       Z0, Z9, Z9
+	VMOVUPD      Z9, 128(R12)(AX*1)
+	VXORPD       Z0, Z10, Z10
+	VMOVUPD      Z10, 192(R12)(AX*1)
+	ADDQ         $0x20, DX
+	ADDQ         $0x18, BX
+	CMPQ         BX, SI
+	JNE          term_wide
+	VRNDSCALEPD  $0x0b, Z1, Z1
+	VRNDSCALEPD  $0x0b, Z2, Z2
+	VRNDSCALEPD  $0x0b, Z3, Z3
+	VRNDSCALEPD  $0x0b, Z4, Z4
+	VADDPD       Z0, Z1, Z1
+	VADDPD       Z0, Z2, Z2
+	VADDPD       Z0, Z3, Z3
+	VADDPD       Z0, Z4, Z4
+	VXORPD       Z0, Z1, Z1
+	VMOVUPD      Z1, (R9)(AX*1)
+	VXORPD       Z0, Z2, Z2
+	VMOVUPD      Z2, 64(R9)(AX*1)
+	VXORPD       Z0, Z3, Z3
+	VMOVUPD      Z3, 128(R9)(AX*1)
+	VXORPD       Z0, Z4, Z4
+	VMOVUPD      Z4, 192(R9)(AX*1)
+	ADDQ         $0x00000100, AX
+	CMPQ         AX, R10
+	JNE          next_wide
+	VZEROUPPER
+	RET
+
 // func avx2DotAdd(dst0 []uint64, dst1 []uint64, plus0 []uint64, plus1 []uint64, a [][]uint64, b0 [][]uint64, b1 [][]uint64, next [][]uint64, constants *[24]uint64)
-// Requires: AVX, AVX2, FMA3, MMX+
+// Requires: AVX, AVX2, AVX512DQ, AVX512F, FMA3, MMX+
 TEXT ·avx2DotAdd(SB), NOSPLIT, $0-200
+	CMPB         ·wideFloats+0(SB), $0x00
+	JNE          wide
 	MOVQ         $0x4330000000000000, AX
 	VMOVQ        AX, X0
 	VPBROADCASTQ X0, Y0
@@ -3183,6 +4398,174 @@ term:
 	ADDQ         $0x00000040, AX
 	CMPQ         AX, R9
 	JNE          next
+	VZEROUPPER
+	RET
+
+wide:
+	MOVQ         $0x4330000000000000, AX
+	VMOVQ        AX, X0
+	VPBROADCASTQ X0, Z0
+	MOVQ         constants+192(FP), CX
+	MOVQ         a_len+104(FP), BX
+	IMUL3Q       $0x18, BX, BX
+	MOVQ         a_base+96(FP), SI
+	MOVQ         b0_base+120(FP), DI
+	MOVQ         b1_base+144(FP), R8
+	MOVQ         dst0_base+0(FP), AX
+	MOVQ         dst0_len+8(FP), R9
+	SHLQ         $0x03, R9
+	XORQ         AX, AX
+
+next_wide:
+	MOVQ         plus0_base+48(FP), DX
+	PREFETCHT0   256(DX)(AX*1)
+	PREFETCHT0   320(DX)(AX*1)
+	MOVQ         plus1_base+72(FP), R10
+	PREFETCHT0   256(R10)(AX*1)
+	PREFETCHT0   320(R10)(AX*1)
+	VBROADCASTSD 128(CX), Z1
+	VMOVUPD      Z1, Z1
+	VORPD        (DX)(AX*1), Z0, Z2
+	VBROADCASTSD 160(CX), Z3
+	VADDPD       Z3, Z2, Z2
+	VBROADCASTSD 128(CX), Z3
+	VMOVUPD      Z3, Z3
+	VORPD        64(DX)(AX*1), Z0, Z4
+	VBROADCASTSD 160(CX), Z5
+	VADDPD       Z5, Z4, Z4
+	VBROADCASTSD 128(CX), Z5
+	VMOVUPD      Z5, Z5
+	VORPD        (R10)(AX*1), Z0, Z6
+	VBROADCASTSD 160(CX), Z7
+	VADDPD       Z7, Z6, Z6
+	VBROADCASTSD 128(CX), Z7
+	VMOVUPD      Z7, Z7
+	VORPD        64(R10)(AX*1), Z0, Z8
+	VBROADCASTSD 160(CX), Z9
+	VADDPD       Z9, Z8, Z8
+	MOVQ         next_base+168(FP), DX
+	MOVQ         next_len+176(FP), R10
+
+prefetch_wide:
+	MOVQ       (DX), R11
+	PREFETCHT1 (R11)(AX*1)
+	PREFETCHT1 64(R11)(AX*1)
+	ADDQ       $0x18, DX
+	DECQ       R10
+	JNE        prefetch_wide
+	XORQ       DX, DX
+
+term_wide:
+	MOVQ         (SI)(DX*1), R10
+	MOVQ         (DI)(DX*1), R11
+	MOVQ         (R8)(DX*1), R12
+	PREFETCHT0   256(R11)(AX*1)
+	PREFETCHT0   320(R11)(AX*1)
+	PREFETCHT0   256(R12)(AX*1)
+	PREFETCHT0   320(R12)(AX*1)
+	VORPD        (R10)(AX*1), Z0, Z9
+	VSUBPD       Z0, Z9, Z9
+	VORPD        64(R10)(AX*1), Z0, Z10
+	VSUBPD       Z0, Z10, Z10
+	VORPD        (R11)(AX*1), Z0, Z11
+	VSUBPD       Z0, Z11, Z11
+	VMOVAPD      Z1, Z12
+	VFMADD231PD  Z11, Z9, Z1
+	VSUBPD       Z1, Z12, Z12
+	VFMADD231PD  Z11, Z9, Z12
+	VADDPD       Z12, Z2, Z2
+	VORPD        64(R11)(AX*1), Z0, Z11
+	VSUBPD       Z0, Z11, Z11
+	VMOVAPD      Z3, Z12
+	VFMADD231PD  Z11, Z10, Z3
+	VSUBPD       Z3, Z12, Z12
+	VFMADD231PD  Z11, Z10, Z12
+	VADDPD       Z12, Z4, Z4
+	VORPD        (R12)(AX*1), Z0, Z11
+	VSUBPD       Z0, Z11, Z11
+	VMOVAPD      Z5, Z12
+	VFMADD231PD  Z11, Z9, Z5
+	VSUBPD       Z5, Z12, Z12
+	VFMADD231PD  Z11, Z9, Z12
+	VADDPD       Z12, Z6, Z6
+	VORPD        64(R12)(AX*1), Z0, Z9
+	VSUBPD       Z0, Z9, Z9
+	VMOVAPD      Z7, Z11
+	VFMADD231PD  Z9, Z10, Z7
+	VSUBPD       Z7, Z11, Z11
+	VFMADD231PD  Z9, Z10, Z11
+	VADDPD       Z11, Z8, Z8
+	ADDQ         $0x18, DX
+	CMPQ         DX, BX
+	JNE          term_wide
+	MOVQ         dst0_base+0(FP), DX
+	PREFETCHT0   256(DX)(AX*1)
+	PREFETCHT0   320(DX)(AX*1)
+	MOVQ         dst1_base+24(FP), R10
+	PREFETCHT0   256(R10)(AX*1)
+	PREFETCHT0   320(R10)(AX*1)
+	VBROADCASTSD (CX), Z9
+	VBROADCASTSD 32(CX), Z10
+	VBROADCASTSD 96(CX), Z11
+	VMULPD       Z10, Z1, Z12
+	VFNMADD231PD Z9, Z12, Z1
+	VADDPD       Z1, Z2, Z2
+	VMULPD       Z10, Z3, Z1
+	VFNMADD231PD Z9, Z1, Z3
+	VADDPD       Z3, Z4, Z4
+	VMULPD       Z10, Z5, Z1
+	VFNMADD231PD Z9, Z1, Z5
+	VADDPD       Z5, Z6, Z6
+	VMULPD       Z10, Z7, Z1
+	VFNMADD231PD Z9, Z1, Z7
+	VADDPD       Z7, Z8, Z8
+	VMOVUPD      Z11, Z1
+	VFMADD231PD  Z10, Z2, Z1
+	VSUBPD       Z11, Z1, Z1
+	VFNMADD231PD Z9, Z1, Z2
+	VMOVUPD      Z11, Z1
+	VFMADD231PD  Z10, Z4, Z1
+	VSUBPD       Z11, Z1, Z1
+	VFNMADD231PD Z9, Z1, Z4
+	VMOVUPD      Z11, Z1
+	VFMADD231PD  Z10, Z6, Z1
+	VSUBPD       Z11, Z1, Z1
+	VFNMADD231PD Z9, Z1, Z6
+	VMOVUPD      Z11, Z1
+	VFMADD231PD  Z10, Z8, Z1
+	VSUBPD       Z11, Z1, Z1
+	VFNMADD231PD Z9, Z1, Z8
+	VADDPD       Z11, Z2, Z2
+	VPSUBQ       Z11, Z2, Z2
+	VBROADCASTSD 64(CX), Z1
+	VPADDQ       Z1, Z2, Z1
+	VPMOVQ2M     Z2, K1
+	VBLENDMPD    Z1, Z2, K1, Z2
+	VMOVDQU64    Z2, (DX)(AX*1)
+	VADDPD       Z11, Z4, Z4
+	VPSUBQ       Z11, Z4, Z4
+	VBROADCASTSD 64(CX), Z1
+	VPADDQ       Z1, Z4, Z1
+	VPMOVQ2M     Z4, K1
+	VBLENDMPD    Z1, Z4, K1, Z4
+	VMOVDQU64    Z4, 64(DX)(AX*1)
+	VADDPD       Z11, Z6, Z6
+	VPSUBQ       Z11, Z6, Z6
+	VBROADCASTSD 64(CX), Z1
+	VPADDQ       Z1, Z6, Z1
+	VPMOVQ2M     Z6, K1
+	VBLENDMPD    Z1, Z6, K1, Z6
+	VMOVDQU64    Z6, (R10)(AX*1)
+	VADDPD       Z11, Z8, Z8
+	VPSUBQ       Z11, Z8, Z8
+	VBROADCASTSD 64(CX), Z1
+	VPADDQ       Z1, Z8, Z1
+	VPMOVQ2M     Z8, K1
+	VBLENDMPD    Z1, Z8, K1, Z8
+	VMOVDQU64    Z8, 64(R10)(AX*1)
+	ADDQ         $0x00000080, AX
+	CMPQ         AX, R9
+	JNE          next_wide
 	VZEROUPPER
 	RET
 
@@ -3332,9 +4715,11 @@ term:
 	VZEROUPPER
 	RET
 
-// func avx2ConvertAll(v []uint64, y [][]uint64, targets *uint64, count int, work *[276]uint64)
-// Requires: AVX, AVX2, FMA3, MMX+
+// func avx2ConvertAll(v []uint64, y [][]uint64, targets *uint64, count int, work *[552]uint64)
+// Requires: AVX, AVX2, AVX512DQ, AVX512F, FMA3, MMX+
 TEXT ·avx2ConvertAll(SB), NOSPLIT, $0-72
+	CMPB   ·wideFloats+0(SB), $0x00
+	JNE    wide
 	MOVQ   work+64(FP), CX
 	MOVQ   count+56(FP), BX
 	MOVQ   targets+48(FP), SI
@@ -3573,6 +4958,271 @@ pair:
 	ADDQ         $0x00000080, AX
 	CMPQ         AX, R10
 	JNE          next
+	VZEROUPPER
+	RET
+
+wide:
+	MOVQ   work+64(FP), CX
+	MOVQ   count+56(FP), BX
+	MOVQ   targets+48(FP), SI
+	ADDQ   $0x3f, CX
+	ANDQ   $-64, CX
+	IMUL3Q $0x00000150, BX, BX
+	ADDQ   SI, BX
+	MOVQ   y_len+32(FP), DI
+	IMUL3Q $0x18, DI, DI
+	MOVQ   y_base+24(FP), R8
+	MOVQ   v_base+0(FP), R9
+	MOVQ   v_len+8(FP), R10
+	SHLQ   $0x03, R10
+	XORQ   AX, AX
+
+next_wide:
+	MOVQ         $0x4330000000000000, DX
+	VMOVQ        DX, X0
+	VPBROADCASTQ X0, Z0
+	VXORPD       Z2, Z2, Z2
+	VXORPD       Z4, Z4, Z4
+	VXORPD       Z6, Z6, Z6
+	VXORPD       Z8, Z8, Z8
+	VBROADCASTSD 128(SI), Z1
+	VMOVUPD      Z1, Z1
+	VORPD        (R9)(AX*1), Z0, Z3
+	VSUBPD       Z0, Z3, Z3
+	VMOVUPD      Z3, 512(CX)
+	VBROADCASTSD 128(SI), Z3
+	VMOVUPD      Z3, Z3
+	VORPD        64(R9)(AX*1), Z0, Z5
+	VSUBPD       Z0, Z5, Z5
+	VMOVUPD      Z5, 576(CX)
+	VBROADCASTSD 128(SI), Z5
+	VMOVUPD      Z5, Z5
+	VORPD        128(R9)(AX*1), Z0, Z7
+	VSUBPD       Z0, Z7, Z7
+	VMOVUPD      Z7, 640(CX)
+	VBROADCASTSD 128(SI), Z7
+	VMOVUPD      Z7, Z7
+	VORPD        192(R9)(AX*1), Z0, Z9
+	VSUBPD       Z0, Z9, Z9
+	VMOVUPD      Z9, 704(CX)
+	LEAQ         768(CX), R11
+	XORQ         DX, DX
+
+term_wide:
+	MOVQ        (R8)(DX*1), R12
+	ADDQ        $0x18, DX
+	MOVQ        (R8)(DX*1), R13
+	VMOVDQU64   (R12)(AX*1), Z9
+	VPSLLQ      $0x04, Z9, Z10
+	VMOVDQU64   Z10, (R11)
+	VORPD       Z0, Z9, Z9
+	VMOVDQU64   (R13)(AX*1), Z10
+	VPSLLQ      $0x04, Z10, Z11
+	VMOVDQU64   Z11, 256(R11)
+	VORPD       Z0, Z10, Z10
+	VSUBPD      Z0, Z9, Z9
+	VSUBPD      Z10, Z0, Z10
+	VMOVAPD     Z1, Z11
+	VFMADD231PD Z9, Z10, Z1
+	VSUBPD      Z1, Z11, Z11
+	VFMADD231PD Z9, Z10, Z11
+	VADDPD      Z11, Z2, Z2
+	VMOVDQU64   64(R12)(AX*1), Z9
+	VPSLLQ      $0x04, Z9, Z10
+	VMOVDQU64   Z10, 64(R11)
+	VORPD       Z0, Z9, Z9
+	VMOVDQU64   64(R13)(AX*1), Z10
+	VPSLLQ      $0x04, Z10, Z11
+	VMOVDQU64   Z11, 320(R11)
+	VORPD       Z0, Z10, Z10
+	VSUBPD      Z0, Z9, Z9
+	VSUBPD      Z10, Z0, Z10
+	VMOVAPD     Z3, Z11
+	VFMADD231PD Z9, Z10, Z3
+	VSUBPD      Z3, Z11, Z11
+	VFMADD231PD Z9, Z10, Z11
+	VADDPD      Z11, Z4, Z4
+	VMOVDQU64   128(R12)(AX*1), Z9
+	VPSLLQ      $0x04, Z9, Z10
+	VMOVDQU64   Z10, 128(R11)
+	VORPD       Z0, Z9, Z9
+	VMOVDQU64   128(R13)(AX*1), Z10
+	VPSLLQ      $0x04, Z10, Z11
+	VMOVDQU64   Z11, 384(R11)
+	VORPD       Z0, Z10, Z10
+	VSUBPD      Z0, Z9, Z9
+	VSUBPD      Z10, Z0, Z10
+	VMOVAPD     Z5, Z11
+	VFMADD231PD Z9, Z10, Z5
+	VSUBPD      Z5, Z11, Z11
+	VFMADD231PD Z9, Z10, Z11
+	VADDPD      Z11, Z6, Z6
+	VMOVDQU64   192(R12)(AX*1), Z9
+	VPSLLQ      $0x04, Z9, Z10
+	VMOVDQU64   Z10, 192(R11)
+	VORPD       Z0, Z9, Z9
+	VMOVDQU64   192(R13)(AX*1), Z10
+	VPSLLQ      $0x04, Z10, Z11
+	VMOVDQU64   Z11, 448(R11)
+	VORPD       Z0, Z10, Z10
+	VSUBPD      Z0, Z9, Z9
+	VSUBPD      Z10, Z0, Z10
+	VMOVAPD     Z7, Z11
+	VFMADD231PD Z9, Z10, Z7
+	VSUBPD      Z7, Z11, Z11
+	VFMADD231PD Z9, Z10, Z11
+	VADDPD      Z11, Z8, Z8
+	ADDQ        $0x00000200, R11
+	ADDQ        $0x18, DX
+	CMPQ        DX, DI
+	JNE         term_wide
+	VMOVUPD     Z1, (CX)
+	VMOVUPD     Z2, 256(CX)
+	VMOVUPD     Z3, 64(CX)
+	VMOVUPD     Z4, 320(CX)
+	VMOVUPD     Z5, 128(CX)
+	VMOVUPD     Z6, 384(CX)
+	VMOVUPD     Z7, 192(CX)
+	VMOVUPD     Z8, 448(CX)
+	MOVQ        SI, DX
+
+target_wide:
+	MOVQ         320(DX), R12
+	ADDQ         AX, R12
+	PREFETCHT0   384(R12)
+	PREFETCHT0   448(R12)
+	PREFETCHT0   512(R12)
+	PREFETCHT0   576(R12)
+	MOVQ         312(DX), R12
+	ADDQ         AX, R12
+	PREFETCHT0   384(R12)
+	PREFETCHT0   448(R12)
+	PREFETCHT0   512(R12)
+	PREFETCHT0   576(R12)
+	VBROADCASTSD 192(DX), Z0
+	VMOVUPD      (CX), Z1
+	VBROADCASTSD 160(DX), Z2
+	VMOVUPD      Z2, Z2
+	VFMADD231PD  512(CX), Z0, Z2
+	VADDPD       256(CX), Z2, Z2
+	VMOVUPD      64(CX), Z3
+	VBROADCASTSD 160(DX), Z4
+	VMOVUPD      Z4, Z4
+	VFMADD231PD  576(CX), Z0, Z4
+	VADDPD       320(CX), Z4, Z4
+	VMOVUPD      128(CX), Z5
+	VBROADCASTSD 160(DX), Z6
+	VMOVUPD      Z6, Z6
+	VFMADD231PD  640(CX), Z0, Z6
+	VADDPD       384(CX), Z6, Z6
+	VMOVUPD      192(CX), Z7
+	VBROADCASTSD 160(DX), Z8
+	VMOVUPD      Z8, Z8
+	VFMADD231PD  704(CX), Z0, Z8
+	VADDPD       448(CX), Z8, Z8
+	LEAQ         768(CX), R13
+	LEAQ         200(DX), R14
+
+pair_wide:
+	VBROADCASTSD (R14), Z0
+	VBROADCASTSD 8(R14), Z9
+	VPADDQ       (R13), Z9, Z10
+	VPADDQ       256(R13), Z0, Z11
+	VMOVAPD      Z1, Z12
+	VFMADD231PD  Z10, Z11, Z1
+	VSUBPD       Z1, Z12, Z12
+	VFMADD231PD  Z10, Z11, Z12
+	VADDPD       Z12, Z2, Z2
+	VPADDQ       64(R13), Z9, Z10
+	VPADDQ       320(R13), Z0, Z11
+	VMOVAPD      Z3, Z12
+	VFMADD231PD  Z10, Z11, Z3
+	VSUBPD       Z3, Z12, Z12
+	VFMADD231PD  Z10, Z11, Z12
+	VADDPD       Z12, Z4, Z4
+	VPADDQ       128(R13), Z9, Z10
+	VPADDQ       384(R13), Z0, Z11
+	VMOVAPD      Z5, Z12
+	VFMADD231PD  Z10, Z11, Z5
+	VSUBPD       Z5, Z12, Z12
+	VFMADD231PD  Z10, Z11, Z12
+	VADDPD       Z12, Z6, Z6
+	VPADDQ       192(R13), Z9, Z9
+	VPADDQ       448(R13), Z0, Z0
+	VMOVAPD      Z7, Z10
+	VFMADD231PD  Z9, Z0, Z7
+	VSUBPD       Z7, Z10, Z10
+	VFMADD231PD  Z9, Z0, Z10
+	VADDPD       Z10, Z8, Z8
+	ADDQ         $0x10, R14
+	ADDQ         $0x00000200, R13
+	CMPQ         R13, R11
+	JNE          pair_wide
+	VBROADCASTSD (DX), Z0
+	VBROADCASTSD 32(DX), Z9
+	VBROADCASTSD 96(DX), Z10
+	VMULPD       Z9, Z1, Z11
+	VFNMADD231PD Z0, Z11, Z1
+	VADDPD       Z1, Z2, Z2
+	VMULPD       Z9, Z3, Z1
+	VFNMADD231PD Z0, Z1, Z3
+	VADDPD       Z3, Z4, Z4
+	VMULPD       Z9, Z5, Z1
+	VFNMADD231PD Z0, Z1, Z5
+	VADDPD       Z5, Z6, Z6
+	VMULPD       Z9, Z7, Z1
+	VFNMADD231PD Z0, Z1, Z7
+	VADDPD       Z7, Z8, Z8
+	VMOVUPD      Z10, Z1
+	VFMADD231PD  Z9, Z2, Z1
+	VSUBPD       Z10, Z1, Z1
+	VFNMADD231PD Z0, Z1, Z2
+	VMOVUPD      Z10, Z1
+	VFMADD231PD  Z9, Z4, Z1
+	VSUBPD       Z10, Z1, Z1
+	VFNMADD231PD Z0, Z1, Z4
+	VMOVUPD      Z10, Z1
+	VFMADD231PD  Z9, Z6, Z1
+	VSUBPD       Z10, Z1, Z1
+	VFNMADD231PD Z0, Z1, Z6
+	VMOVUPD      Z10, Z1
+	VFMADD231PD  Z9, Z8, Z1
+	VSUBPD       Z10, Z1, Z1
+	VFNMADD231PD Z0, Z1, Z8
+	VADDPD       Z10, Z2, Z2
+	VPSUBQ       Z10, Z2, Z2
+	VBROADCASTSD 64(DX), Z0
+	VPADDQ       Z0, Z2, Z0
+	VPMOVQ2M     Z2, K1
+	VBLENDMPD    Z0, Z2, K1, Z2
+	VMOVDQU64    Z2, (R12)
+	VADDPD       Z10, Z4, Z4
+	VPSUBQ       Z10, Z4, Z4
+	VBROADCASTSD 64(DX), Z0
+	VPADDQ       Z0, Z4, Z0
+	VPMOVQ2M     Z4, K1
+	VBLENDMPD    Z0, Z4, K1, Z4
+	VMOVDQU64    Z4, 64(R12)
+	VADDPD       Z10, Z6, Z6
+	VPSUBQ       Z10, Z6, Z6
+	VBROADCASTSD 64(DX), Z0
+	VPADDQ       Z0, Z6, Z0
+	VPMOVQ2M     Z6, K1
+	VBLENDMPD    Z0, Z6, K1, Z6
+	VMOVDQU64    Z6, 128(R12)
+	VADDPD       Z10, Z8, Z8
+	VPSUBQ       Z10, Z8, Z8
+	VBROADCASTSD 64(DX), Z0
+	VPADDQ       Z0, Z8, Z0
+	VPMOVQ2M     Z8, K1
+	VBLENDMPD    Z0, Z8, K1, Z8
+	VMOVDQU64    Z8, 192(R12)
+	ADDQ         $0x00000150, DX
+	CMPQ         DX, BX
+	JNE          target_wide
+	ADDQ         $0x00000100, AX
+	CMPQ         AX, R10
+	JNE          next_wide
 	VZEROUPPER
 	RET
 

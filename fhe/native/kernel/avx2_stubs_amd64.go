@@ -220,7 +220,7 @@ func avx2DotAddRepeated(dst0 []uint64, dst1 []uint64, plus0 []uint64, plus1 []ui
 // avx2ConvertAll converts an even number of vectors to several primes.
 //
 //go:noescape
-func avx2ConvertAll(v []uint64, y [][]uint64, targets *uint64, count int, work *[276]uint64)
+func avx2ConvertAll(v []uint64, y [][]uint64, targets *uint64, count int, work *[552]uint64)
 
 // avx2RealStart starts the first half of a symmetric transform.
 //

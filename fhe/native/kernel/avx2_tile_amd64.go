@@ -132,7 +132,7 @@ func (*avx2Tiler) applyAll(dst [][]uint64, to []*Conversion, y [][]uint64, v []u
 	var (
 		targets [TargetsMax]conversionTarget
 		sources [pairedMax + 1][]uint64
-		work    [276]uint64
+		work    [552]uint64
 	)
 	sources[copy(sources[:], y)] = v // also completes an odd pair, with the factor 0
 	for i, c := range to {

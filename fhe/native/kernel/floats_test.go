@@ -14,12 +14,13 @@ import (
 )
 
 // TestAVX2Registers looks for registers that only AVX-512 has: the generator may choose them, and
-// this machine may have them.
+// this machine may have them. They belong only in the bodies for that extension.
 func TestAVX2Registers(t *testing.T) {
 	text, err := os.ReadFile("avx2_amd64.s")
 	if err != nil {
 		t.Fatal(err)
 	}
+	text = regexp.MustCompile(`(?s)\nwide:.*?\tRET\n`).ReplaceAll(text, nil)
 	if found := regexp.MustCompile(`\b([XY](1[6-9]|[23]\d)|Z\d+|K\d)\b`).Find(text); found != nil {
 		t.Errorf("avx2_amd64.s uses %s", found)
 	}

@@ -16,7 +16,7 @@ func centring() {
 	along(GP64(), []string{"dst", "src"}, 4, func(at func(string) []Mem) {
 		x := c.loadAll(at("src"), lazyBound)
 		for i := range x {
-			off := YMM()
+			off := newVector()
 			VCMPPD(notLess, edge, x[i], off)
 			VANDPD(from, off, off)
 			VSUBPD(off, x[i], x[i])
@@ -78,7 +78,7 @@ func splitting() {
 	along(offset, []string{"v"}, 4, func(at func(string) []Mem) {
 		sums := make([]number, 4)
 		for i := range sums {
-			sums[i] = number{YMM(), 1}
+			sums[i] = number{newVector(), 1}
 			VXORPD(sums[i], sums[i], sums[i])
 		}
 		MOVQ(primes, next)
@@ -92,7 +92,7 @@ func splitting() {
 			ADDQ(U8(32), next)
 		})
 		for _, sum := range sums {
-			VROUNDPD(towardZero, sum, sum)
+			round(towardZero, sum, sum)
 		}
 		c.store(sums, at("v"))
 	})
@@ -102,14 +102,14 @@ func splitting() {
 func splitTwo(c codec, f field, shift VecVirtual, w factor, sums []number, from, to []Mem) {
 	x := make([]number, len(from))
 	for i := range x {
-		x[i] = number{YMM(), 2}
+		x[i] = number{newVector(), 2}
 		VORPD(from[i], c.shift, x[i])
 		VSUBPD(shift, x[i], x[i])
 	}
 	f.times(pointers(x), []factor{w, w})
 	f.lift(x)
 	for i, sum := range sums {
-		quotient := YMM()
+		quotient := newVector()
 		VDIVPD(f.q, x[i], quotient)
 		VADDPD(quotient, sum, sum)
 	}

@@ -85,8 +85,8 @@ type biasedField struct {
 }
 
 func loadBiasedField() biasedField {
-	f := biasedField{q: YMM(), constants: Mem{Base: argument(Param("constants"))}}
-	VMOVUPD(f.constants.Offset(primeAt), f.q)
+	f := biasedField{q: newVector(), constants: Mem{Base: argument(Param("constants"))}}
+	VMOVUPD(shared(f.constants.Offset(primeAt)), f.q)
 	return f
 }
 
@@ -100,14 +100,14 @@ func (f biasedField) butterflies(x []Op, w []ratio, pairs []pair) {
 	for i, r := range fractions(right, ratios) {
 		p := pairs[i]
 		if left := x[p.left]; IsMem(left) {
-			sum := YMM()
+			sum := newVector()
 			VMOVAPD(r, sum)
 			VFMADD213PD(left, f.q, sum)
 			VFNMADD213PD(left, f.q, r)
 			x[p.left] = sum
 		} else {
 			VFMADD231PD(f.q, r, left)
-			VFNMADD132PD(f.constants.Offset(twiceAt), left, r)
+			VFNMADD132PD(shared(f.constants.Offset(twiceAt)), left, r)
 		}
 		x[p.right] = r
 	}
@@ -155,7 +155,7 @@ func biasedStart(name, doc string, parts int, centre bool) {
 	alongParts([]string{"dst", "src"}, parts, func(at func(string) []Mem) {
 		var x []Op
 		for _, src := range at("src") {
-			v := YMM()
+			v := newVector()
 			PREFETCHT1(src.Offset(leavesAhead))
 			if centre {
 				VPCMPGTQ(src, edge, v)
@@ -174,16 +174,16 @@ func biasedStart(name, doc string, parts int, centre bool) {
 
 // reduce brings a register to within q of the bias.
 func (f biasedField) reduce(x Op) {
-	k := YMM()
-	VMOVUPD(f.constants.Offset(rounderAt), k)
-	VFMADD231PD(f.constants.Offset(reciprocalAt), x, k)
-	VSUBPD(f.constants.Offset(middleAt), k, k)
+	k := newVector()
+	VMOVUPD(shared(f.constants.Offset(rounderAt)), k)
+	VFMADD231PD(shared(f.constants.Offset(reciprocalAt)), x, k)
+	VSUBPD(shared(f.constants.Offset(middleAt)), k, k)
 	VFNMADD231PD(f.q, k, x)
 }
 
 // biasedPasses runs body on a cache line of each of the four spans of all blocks of x. For every
 // four lines it prefetches two from next on, and then moves on by step bytes.
-func biasedPasses(name, doc string, body func(f biasedField, w []ratio, at [2][]Mem)) {
+func biasedPasses(name, doc string, body func(f biasedField, w []ratio, at [][]Mem)) {
 	text(name, "func(x []uint64, span int, nodes *[6]float64, constants *[28]uint64, "+
 		"next *uint64, step int)", doc)
 	f, next, step := loadBiasedField(), argument(Param("next")), argument(Param("step"))
@@ -197,15 +197,15 @@ func biasedPasses(name, doc string, body func(f biasedField, w []ratio, at [2][]
 			for _, m := range at {
 				halves[1] = append(halves[1], m.Offset(registerBytes))
 			}
-			body(f, w, halves)
+			body(f, w, halves[:lineBytes/vectorBytes()])
 		}
 	})
 }
 
 // biasedPass does two levels of a forward transform.
 func biasedPass(name, doc string, reduce bool) {
-	biasedPasses(name, doc, func(f biasedField, w []ratio, at [2][]Mem) {
-		var x [2][]Op
+	biasedPasses(name, doc, func(f biasedField, w []ratio, at [][]Mem) {
+		x := make([][]Op, len(at))
 		// There are registers for only one butterfly at a time.
 		for i := range x {
 			if x[i] = loadBiased(at[i]); reduce {
@@ -227,7 +227,7 @@ func biasedPass(name, doc string, reduce bool) {
 func loadBiased(at []Mem) []Op {
 	x := make([]Op, len(at))
 	for i := range x {
-		x[i] = YMM()
+		x[i] = newVector()
 		VMOVUPD(at[i], x[i])
 	}
 	return x
@@ -283,13 +283,13 @@ func biasedTwigs() {
 func biasedLeaves() {
 	text("avx2BiasedLeaves", "func(x []uint64, leaves *[32]float64, constants *[28]uint64)",
 		"does the last level of a forward transform and leaves lazy residues.")
-	f, floor := loadBiasedField(), YMM()
-	VMOVDQU(f.constants.Offset(floorAt), floor)
+	f, floor := loadBiasedField(), newVector()
+	moveIntegers(shared(f.constants.Offset(floorAt)), floor)
 	overLeaves(4, func(w []ratio, at []Mem) {
 		x := make([]Op, len(at))
 		var pairs []pair
 		for i := 0; i < len(x); i += 2 {
-			right := YMM()
+			right := newVector()
 			VMOVUPD(at[i+1], right)
 			x[i], x[i+1], pairs = at[i], right, append(pairs, pair{i, i + 1, 1 + i/2})
 		}
@@ -298,7 +298,7 @@ func biasedLeaves() {
 			rows := transposed(x[4*half:])
 			for i, to := range everyOther(at[half:]) {
 				VPSUBQ(floor, rows[i], rows[i])
-				VMOVDQU(rows[i], to)
+				moveIntegers(rows[i], to)
 			}
 		}
 	})
@@ -310,7 +310,7 @@ func everyOther(at []Mem) []Mem { return []Mem{at[0], at[2], at[4], at[6]} }
 func loadColumns(rows []Mem) []Op {
 	var columns []Op
 	for _, disp := range []int{0, registerBytes / 2} {
-		halves, even, odd := registers(2), YMM(), YMM()
+		halves, even, odd := registers(2), newVector(), newVector()
 		for i, half := range halves {
 			VBROADCASTF128(rows[i].Offset(disp), half)
 			VINSERTF128(U8(1), rows[i+2].Offset(disp), half, half)
@@ -351,7 +351,7 @@ func (s fractionSums) at(v Mem, spread func(Mem) []Mem) []number {
 	s.terms.each(1, func(term [][]Mem) {
 		w := loadRatio(next, 1)
 		for i, at := range spread(term[0][0]) {
-			y := YMM()
+			y := newVector()
 			VORPD(at, s.shift, y)
 			VADDPD(fractions([]Op{y}, []ratio{w})[0], sums[i], sums[i])
 		}
@@ -366,8 +366,8 @@ const combinationParameters = "dst []uint64, y [][]uint64, v []uint64, by *[33][
 // storeFraction stores the fractional part of x times q as a residue. x must include 1/(4q), so
 // that it is never next to an integer and rounding it down is safe.
 func storeFraction(c codec, x, q VecVirtual, to Mem) {
-	whole := YMM()
-	VROUNDPD(down, x, whole)
+	whole := newVector()
+	round(down, x, whole)
 	VSUBPD(whole, x, x)
 	VFMADD213PD(c.shift, q, x)
 	VXORPD(c.shift, x, x)
@@ -392,7 +392,7 @@ func biasedCombination() {
 func neighbours(m Mem, count int) []Mem {
 	at := make([]Mem, count)
 	for i := range at {
-		at[i] = m.Offset(i * registerBytes)
+		at[i] = m.Offset(i * vectorBytes())
 	}
 	return at
 }
@@ -418,7 +418,7 @@ func combinedStart(name string, parts int) {
 	dst, v := argument(Param("dst").Base()), argument(Param("v").Base())
 	XORQ(offset, offset)
 
-	Label("next")
+	Label(local("next"))
 	var x []Op
 	for _, sum := range s.at(part(v, offset, 1)[0], spread) {
 		VFMADD213PD(bias, f.q, sum)
@@ -430,9 +430,9 @@ func combinedStart(name string, parts int) {
 		f.butterflies(x, append(w, loadRatio(nodes, 1), loadRatio(nodes, 2)), treeLevel(len(x), 1))
 	}
 	storeAll(x, spread(part(dst, offset, 1)[0]))
-	ADDQ(U8(width*registerBytes), offset)
+	ADDQ(U8(width*vectorBytes()), offset)
 	CMPQ(offset, span)
-	JNE(LabelRef("next"))
+	JNE(LabelRef(local("next")))
 	VZEROUPPER()
 	RET()
 }

@@ -11,8 +11,8 @@ import (
 
 // sumAndDifference replaces the numbers of a pair.
 func (f biasedField) sumAndDifference(x []Op, p pair) {
-	left, right, difference := x[p.left], x[p.right], YMM()
-	VPSUBQ(f.constants.Offset(biasAt), right, right)
+	left, right, difference := x[p.left], x[p.right], newVector()
+	VPSUBQ(shared(f.constants.Offset(biasAt)), right, right)
 	VPSUBQ(right, left, difference)
 	VPADDQ(right, left, left)
 	x[p.right] = difference
@@ -23,7 +23,7 @@ func (f biasedField) inverseLevel(x []Op, w []ratio, depth int) {
 	for _, p := range treeLevel(len(x), depth) {
 		f.sumAndDifference(x, p)
 		r := fractions(x[p.right:][:1], w[p.node:])[0]
-		VFMADD213PD(f.constants.Offset(biasAt), f.q, r)
+		VFMADD213PD(shared(f.constants.Offset(biasAt)), f.q, r)
 		x[p.right] = r
 	}
 }
@@ -38,7 +38,7 @@ func biasedInverseLeaves() {
 	along(GP64(), []string{"dst", "src"}, 4, func(at func(string) []Mem) {
 		w, x := leafRatios(leaves, 3), loadColumns(at("src"))
 		for _, x := range x {
-			VPADDQ(f.constants.Offset(biasAt), x, x)
+			VPADDQ(shared(f.constants.Offset(biasAt)), x, x)
 		}
 		f.inverseLevel(x, w, 1)
 		f.inverseLevel(x, w, 0)
@@ -67,8 +67,8 @@ func biasedInverseTwigs() {
 
 func biasedInversePass() {
 	biasedPasses("avx2BiasedInversePass", "does two levels of an inverse transform on biased floats.",
-		func(f biasedField, w []ratio, at [2][]Mem) {
-			var x [2][]Op
+		func(f biasedField, w []ratio, at [][]Mem) {
+			x := make([][]Op, len(at))
 			for i := range x {
 				x[i] = loadBiased(at[i])
 				f.inverseLevel(x[i], w, 1)

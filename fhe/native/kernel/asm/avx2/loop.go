@@ -10,11 +10,18 @@ import (
 	. "github.com/mmcloughlin/avo/reg"
 )
 
-// text begins a function.
+// text begins a function, or its second body.
 func text(name, signature, doc string) {
+	if wide {
+		Label("wide")
+		return
+	}
 	TEXT(name, attr.NOSPLIT, signature)
 	Pragma("noescape")
-	Doc(name + " " + doc)
+	if Doc(name + " " + doc); twice {
+		CMPB(NewDataAddr(Symbol{Name: "·wideFloats"}, 0), U8(0))
+		JNE(LabelRef("wide"))
+	}
 }
 
 // argument loads a parameter.
@@ -33,13 +40,13 @@ func along(
 	SHLQ(U8(3), end)
 	XORQ(offset, offset)
 
-	Label("next")
+	Label(local("next"))
 	body(func(vector string) []Mem {
 		return part(bases[vector], offset, count)
 	})
-	ADDQ(U32(32*count), offset)
+	ADDQ(U32(vectorBytes()*count), offset)
 	CMPQ(offset, end)
-	JNE(LabelRef("next"))
+	JNE(LabelRef(local("next")))
 	VZEROUPPER()
 	RET()
 }
@@ -61,7 +68,7 @@ func alongParts(vectors []string, parts int, body func(at func(vector string) []
 	}
 	XORQ(offset, offset)
 
-	Label("next")
+	Label(local("next"))
 	body(func(vector string) []Mem {
 		var at []Mem
 		for _, base := range bases[vector] {
@@ -69,9 +76,9 @@ func alongParts(vectors []string, parts int, body func(at func(vector string) []
 		}
 		return at
 	})
-	ADDQ(U8(32), offset)
+	ADDQ(U8(vectorBytes()), offset)
 	CMPQ(offset, length)
-	JNE(LabelRef("next"))
+	JNE(LabelRef(local("next")))
 	VZEROUPPER()
 	RET()
 }
@@ -102,10 +109,10 @@ func newTerms(offset GPVirtual, lists ...string) terms {
 // term's vector in each list.
 func (t terms) each(count int, body func(at [][]Mem)) {
 	XORQ(t.index, t.index)
-	Label("term")
+	Label(local("term"))
 	t.one(count, body)
 	CMPQ(t.index, t.end)
-	JNE(LabelRef("term"))
+	JNE(LabelRef(local("term")))
 }
 
 // groups does it for groups of terms, the first of one size and the others of another, with
@@ -115,18 +122,18 @@ func (t terms) groups(
 ) {
 	XORQ(t.index, t.index)
 	MOVQ(first, t.stop)
-	Label("group")
+	Label(local("group"))
 	CMPQ(t.stop, t.end)
 	CMOVQGT(t.end, t.stop)
 	before()
-	Label("term")
+	Label(local("term"))
 	t.one(count, body)
 	CMPQ(t.index, t.stop)
-	JNE(LabelRef("term"))
+	JNE(LabelRef(local("term")))
 	after()
 	ADDQ(others, t.stop)
 	CMPQ(t.index, t.end)
-	JNE(LabelRef("group"))
+	JNE(LabelRef(local("group")))
 }
 
 // one runs body for the term at index and steps to the next.
@@ -148,7 +155,7 @@ func (t terms) one(count int, body func(at [][]Mem)) {
 func part(vector, offset GPVirtual, count int) []Mem {
 	at := make([]Mem, count)
 	for i := range at {
-		at[i] = Mem{Base: vector, Index: offset, Scale: 1, Disp: 32 * i}
+		at[i] = Mem{Base: vector, Index: offset, Scale: 1, Disp: vectorBytes() * i}
 	}
 	return at
 }

@@ -67,7 +67,7 @@ func broadcastParam(name string) VecVirtual {
 }
 
 func broadcast(m Mem) VecVirtual {
-	v := YMM()
+	v := newVector()
 	VBROADCASTSD(m, v)
 	return v
 }
@@ -96,7 +96,7 @@ func (f field) times(y []*number, w []factor) {
 		VFMSUB132PD(w.value, h[i], y[i].VecVirtual)
 	}
 	for i := range w {
-		VROUNDPD(nearest, k[i], k[i])
+		round(nearest, k[i], k[i])
 	}
 	for i := range w {
 		VFNMADD231PD(f.q, k[i], h[i])
@@ -124,7 +124,7 @@ func (w factor) productBound(bound float64) float64 {
 func registers(count int) []VecVirtual {
 	v := make([]VecVirtual, count)
 	for i := range v {
-		v[i] = YMM()
+		v[i] = newVector()
 	}
 	return v
 }
@@ -150,7 +150,7 @@ func (f field) reduce(x ...*number) {
 		VMULPD(f.inverse, x.VecVirtual, k[i])
 	}
 	for _, k := range k {
-		VROUNDPD(nearest, k, k)
+		round(nearest, k, k)
 	}
 	for i, x := range x {
 		VFNMADD231PD(f.q, k[i], x.VecVirtual)
@@ -169,7 +169,7 @@ func (f field) limit(bound float64, x ...*number) {
 // plus returns x+y, and uses up neither.
 func (x number) plus(y number) number {
 	need("a sum", x.bound+y.bound, exact)
-	sum := YMM()
+	sum := newVector()
 	VADDPD(y, x, sum)
 	return number{sum, x.bound + y.bound}
 }
@@ -177,14 +177,14 @@ func (x number) plus(y number) number {
 // minus returns x-y, and uses up neither.
 func (x number) minus(y number) number {
 	need("a difference", x.bound+y.bound, exact)
-	difference := YMM()
+	difference := newVector()
 	VSUBPD(y, x, difference)
 	return number{difference, x.bound + y.bound}
 }
 
 // constant returns a float in every lane.
 func constant(x float64) VecVirtual {
-	bits, v := GP64(), YMM()
+	bits, v := GP64(), newVector()
 	MOVQ(U64(math.Float64bits(x)), bits)
 	VMOVQ(bits, v.AsX())
 	VPBROADCASTQ(v.AsX(), v)

@@ -16,22 +16,22 @@ func addition(name, doc string, subtract bool) {
 	if err != nil {
 		panic(err)
 	}
-	q := YMM()
+	q := newVector()
 	VPBROADCASTQ(at.Addr, q)
 	along(GP64(), []string{"dst", "a", "b"}, 4, func(at func(string) []Mem) {
 		for i, dst := range at("dst") {
-			x, y := YMM(), YMM()
-			VMOVDQU(at("a")[i], x)
+			x, y := newVector(), newVector()
+			moveIntegers(at("a")[i], x)
 			if subtract {
 				VPSUBQ(at("b")[i], x, x)
 				VPADDQ(q, x, y)
-				VBLENDVPD(x, y, x, x)
+				choose(x, y, x, x)
 			} else {
 				VPADDQ(at("b")[i], x, x)
 				VPSUBQ(q, x, y)
-				VBLENDVPD(y, x, y, x)
+				choose(y, x, y, x)
 			}
-			VMOVDQU(x, dst)
+			moveIntegers(x, dst)
 		}
 	})
 }
@@ -77,7 +77,7 @@ func scaledDifference(name, doc string, add bool) {
 		x := make([]number, 2)
 		for i := range x {
 			// As floats in [2^52, 2^53) they differ as they do without these 2^52.
-			a, b := YMM(), YMM()
+			a, b := newVector(), newVector()
 			VORPD(at("a")[i], c.shift, a)
 			VORPD(at("b")[i], c.shift, b)
 			VSUBPD(b, a, a)
@@ -144,7 +144,7 @@ func (t terms) locateRepeated() {
 func addProducts(c codec, sums []*accumulator, term [][]Mem, repeated bool) {
 	count := len(term[0])
 	for _, right := range term[1:] {
-		for i := 0; i < count; i += lineBytes / registerBytes {
+		for i := 0; i < count; i += lineBytes / vectorBytes() {
 			PREFETCHT0(right[i].Offset(soon))
 		}
 	}

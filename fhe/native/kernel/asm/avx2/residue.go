@@ -22,7 +22,7 @@ const lazyBound = 4
 
 // load reads residues with a bound.
 func (c codec) load(at Mem, bound float64) number {
-	x := YMM()
+	x := newVector()
 	VORPD(at, c.shift, x)
 	VSUBPD(c.shift, x, x)
 	return number{x, bound}
@@ -30,7 +30,7 @@ func (c codec) load(at Mem, bound float64) number {
 
 // loadOne reads one residue into all lanes.
 func (c codec) loadOne(at Mem, bound float64) number {
-	x := YMM()
+	x := newVector()
 	VPBROADCASTQ(at, x)
 	VORPD(c.shift, x, x)
 	VSUBPD(c.shift, x, x)
@@ -65,7 +65,7 @@ func (f field) lift(x []number) {
 		VADDPD(f.q, x, lifted[i])
 	}
 	for i, x := range x {
-		VBLENDVPD(x, lifted[i], x, x) // by the sign of x
+		choose(x, lifted[i], x, x) // by the sign of x
 	}
 }
 

@@ -55,7 +55,7 @@ func (s *summing) fitToPrime() (first, others Mem) {
 	SHLQ(U8(fractionBits), RCX)
 	MOVQ(U64(math.Float64bits(s.base)), x)
 	SUBQ(RCX, x)
-	s.ground = YMM()
+	s.ground = newVector()
 	VMOVQ(x, s.ground.AsX())
 	VPBROADCASTQ(s.ground.AsX(), s.ground)
 	return first, others
@@ -63,7 +63,7 @@ func (s *summing) fitToPrime() (first, others Mem) {
 
 // add adds x*y.
 func (a *accumulator) add(x Op, y VecVirtual) {
-	rest := YMM()
+	rest := newVector()
 	VMOVAPD(a.high, rest)
 	VFMADD231PD(x, y, a.high)
 	VSUBPD(a.high, rest, rest)
@@ -92,7 +92,7 @@ func (s summing) settle(f field, sums []*accumulator) {
 		VMULPD(f.inverse, sum.high, k[i])
 	}
 	for i, sum := range sums {
-		VROUNDPD(nearest, k[i], k[i])
+		round(nearest, k[i], k[i])
 		VFNMADD231PD(f.q, k[i], sum.high)
 	}
 	for _, sum := range sums {
@@ -114,7 +114,7 @@ func (s summing) settleBy(f field, sums []*accumulator, quotients []VecVirtual) 
 	s.check()
 	for i, sum := range sums {
 		VSUBPD(s.ground, sum.high, sum.high)
-		VROUNDPD(nearest, quotients[i], quotients[i])
+		round(nearest, quotients[i], quotients[i])
 	}
 	for i, sum := range sums {
 		VFNMADD231PD(f.q, quotients[i], sum.high)
@@ -166,7 +166,7 @@ func (s summing) check() {
 func zeros(count int) []*accumulator {
 	sums := make([]*accumulator, count)
 	for i := range sums {
-		sums[i] = &accumulator{high: YMM(), low: number{YMM(), nearHalf}}
+		sums[i] = &accumulator{high: newVector(), low: number{newVector(), nearHalf}}
 		VXORPD(sums[i].low, sums[i].low, sums[i].low)
 	}
 	return sums

@@ -24,33 +24,33 @@ const (
 // storeSums reduces and stores accumulators. A high part below 2^103 leaves a remainder of at most
 // 2^51, so the low part must be below 2^53 - 2^51.
 func storeSums(constants Mem, sums []*accumulator, to []Mem) {
-	q, reciprocal := constants.Offset(sumPrimeAt), constants.Offset(sumReciprocalAt)
-	rounder := constants.Offset(sumRounderAt)
+	q, reciprocal := shared(constants.Offset(sumPrimeAt)), shared(constants.Offset(sumReciprocalAt))
+	rounder := shared(constants.Offset(sumRounderAt))
 	for _, sum := range sums {
-		k := YMM()
+		k := newVector()
 		VMULPD(reciprocal, sum.high, k)
 		VFNMADD231PD(q, k, sum.high)
 		VADDPD(sum.high, sum.low.VecVirtual, sum.low.VecVirtual)
 	}
 	for _, sum := range sums {
-		k := YMM()
+		k := newVector()
 		VMOVUPD(rounder, k)
 		VFMADD231PD(reciprocal, sum.low.VecVirtual, k)
 		VSUBPD(rounder, k, k)
 		VFNMADD231PD(q, k, sum.low.VecVirtual)
 	}
 	for i, sum := range sums {
-		x, lifted := sum.low.VecVirtual, YMM()
+		x, lifted := sum.low.VecVirtual, newVector()
 		VADDPD(rounder, x, x)
 		VPSUBQ(rounder, x, x)
-		VPADDQ(constants.Offset(sumIntegerAt), x, lifted)
-		VBLENDVPD(x, lifted, x, x)
-		VMOVDQU(x, to[i])
+		VPADDQ(shared(constants.Offset(sumIntegerAt)), x, lifted)
+		choose(x, lifted, x, x)
+		moveIntegers(x, to[i])
 	}
 }
 
 func newAccumulator(high Op) *accumulator {
-	sum := &accumulator{high: YMM(), low: number{VecVirtual: YMM()}}
+	sum := &accumulator{high: newVector(), low: number{VecVirtual: newVector()}}
 	VMOVUPD(high, sum.high)
 	return sum
 }
@@ -69,7 +69,9 @@ func dotAdd(name string, repeated bool) {
 	lines := func(name string) (at []Mem) {
 		for _, suffix := range []string{"0", "1"} {
 			line := part(argument(Param(name+suffix).Base()), offset, 2)
-			PREFETCHT0(line[0].Offset(soon))
+			for ahead := 0; ahead < 2*vectorBytes(); ahead += lineBytes {
+				PREFETCHT0(line[0].Offset(soon + ahead))
+			}
 			at = append(at, line...)
 		}
 		return at
@@ -77,9 +79,9 @@ func dotAdd(name string, repeated bool) {
 	along(offset, []string{"dst0"}, 2, func(func(string) []Mem) {
 		var sums []*accumulator
 		for _, plus := range lines("plus") {
-			sum := newAccumulator(constants.Offset(sumGroundAt))
+			sum := newAccumulator(shared(constants.Offset(sumGroundAt)))
 			VORPD(plus, c.shift, sum.low.VecVirtual)
-			VADDPD(constants.Offset(sumStartAt), sum.low.VecVirtual, sum.low.VecVirtual)
+			VADDPD(shared(constants.Offset(sumStartAt)), sum.low.VecVirtual, sum.low.VecVirtual)
 			sums = append(sums, sum)
 		}
 		prefetchAll(offset)
@@ -89,15 +91,17 @@ func dotAdd(name string, repeated bool) {
 	})
 }
 
-// prefetchAll prefetches a line of each vector in the parameter next, which is not empty.
+// prefetchAll prefetches two registers full of each vector in the parameter next, which is not empty.
 func prefetchAll(offset GPVirtual) {
 	list, count, vector := argument(Param("next").Base()), argument(Param("next").Len()), GP64()
-	Label("prefetch")
+	Label(local("prefetch"))
 	MOVQ(Mem{Base: list}, vector)
-	PREFETCHT1(part(vector, offset, 1)[0])
+	for _, line := range part(vector, offset, 2*vectorBytes()/lineBytes) {
+		PREFETCHT1(line)
+	}
 	ADDQ(U8(sliceBytes), list)
 	DECQ(count)
-	JNE(LabelRef("prefetch"))
+	JNE(LabelRef(local("prefetch")))
 }
 
 // A conversion to many primes is a matrix product, which Winograd's identity computes with half of
@@ -110,13 +114,13 @@ func prefetchAll(offset GPVirtual) {
 // [2^101, 2^102), and each of the 14 products adds at most 2^48 to a low part.
 const (
 	pairsMax = 7
-	// convertWidth is the number of registers full that are converted at once, and rowBytes their
-	// size.
+	// convertWidth is the number of registers full that are converted at once.
 	convertWidth = 4
-	rowBytes     = convertWidth * registerBytes
 	// convertAhead is the prefetch distance in bytes.
-	convertAhead = 3 * rowBytes
+	convertAhead = 6 * lineBytes
 )
+
+func rowBytes() int { return convertWidth * vectorBytes() }
 
 // The offsets of the fields of conversionTarget in package kernel.
 const (
@@ -131,34 +135,34 @@ const (
 // with, v, and then each y in units of the last place of w.
 func conversion() {
 	text("avx2ConvertAll", "func(v []uint64, y [][]uint64, targets *uint64, count int, "+
-		"work *[276]uint64)", "converts an even number of vectors to several primes.")
+		"work *[552]uint64)", "converts an even number of vectors to several primes.")
 	offset, work, target, end := GP64(), argument(Param("work")), GP64(), argument(Param("count"))
 	first := argument(Param("targets"))
-	ADDQ(U8(registerBytes-1), work)
-	ANDQ(I8(-registerBytes), work)
+	ADDQ(U8(vectorBytes()-1), work)
+	ANDQ(I8(-vectorBytes()), work)
 	IMUL3Q(U32(targetBytes), end, end)
 	ADDQ(first, end)
 	t := newTerms(offset, "y")
 	along(offset, []string{"v"}, convertWidth, func(at func(string) []Mem) {
 		rowsEnd := packRows(t, work, at("v"), Mem{Base: first, Disp: sumGroundAt})
 		MOVQ(first, target)
-		Label("target")
+		Label(local("target"))
 		convertRows(Mem{Base: target}, work, rowsEnd, offset)
 		ADDQ(U32(targetBytes), target)
 		CMPQ(target, end)
-		JNE(LabelRef("target"))
+		JNE(LabelRef(local("target")))
 	})
 }
 
 func row(base GPVirtual, index int) []Mem {
-	return neighbours(Mem{Base: base, Disp: index * rowBytes}, convertWidth)
+	return neighbours(Mem{Base: base, Disp: index * rowBytes()}, convertWidth)
 }
 
 // packRows fills the rows, and returns their end.
 func packRows(t terms, work GPVirtual, v []Mem, ground Mem) GPVirtual {
 	c, sums, next := newCodec(), zeros(convertWidth), GP64()
 	for i, sum := range sums {
-		VMOVUPD(ground, sum.high)
+		VMOVUPD(shared(ground), sum.high)
 		VMOVUPD(c.load(v[i], 1), row(work, 2)[i])
 	}
 	LEAQ(row(work, 3)[0], next)
@@ -169,17 +173,17 @@ func packRows(t terms, work GPVirtual, v []Mem, ground Mem) GPVirtual {
 		for i, odd := range part(vector, t.offset, convertWidth) {
 			y := registers(2)
 			for k, at := range []Mem{even[0][i], odd} {
-				shifted := YMM()
-				VMOVDQU(at, y[k])
+				shifted := newVector()
+				moveIntegers(at, y[k])
 				VPSLLQ(U8(52-48), y[k], shifted)
-				VMOVDQU(shifted, row(next, k)[i])
+				moveIntegers(shifted, row(next, k)[i])
 				VORPD(c.shift, y[k], y[k])
 			}
 			VSUBPD(c.shift, y[0], y[0])
 			VSUBPD(y[1], c.shift, y[1]) // negated
 			sums[i].add(y[0], y[1])
 		}
-		ADDQ(U32(2*rowBytes), next)
+		ADDQ(U32(2*rowBytes()), next)
 	})
 	for i, sum := range sums {
 		VMOVUPD(sum.high, row(work, 0)[i])
@@ -195,7 +199,7 @@ func convertRows(target Mem, work, rowsEnd, offset GPVirtual) {
 	for _, field := range []int{targetSourceAt, targetDstAt} {
 		MOVQ(target.Offset(field), vector)
 		ADDQ(offset, vector)
-		for line := 0; line < rowBytes; line += lineBytes {
+		for line := 0; line < rowBytes(); line += lineBytes {
 			PREFETCHT0(Mem{Base: vector, Disp: convertAhead + line})
 		}
 	}
@@ -203,24 +207,24 @@ func convertRows(target Mem, work, rowsEnd, offset GPVirtual) {
 	for i := range sums {
 		sums[i] = newAccumulator(row(work, 0)[i])
 		low := sums[i].low.VecVirtual
-		VMOVUPD(target.Offset(sumStartAt), low)
+		VMOVUPD(shared(target.Offset(sumStartAt)), low)
 		VFMADD231PD(row(work, 2)[i], byV, low)
 		VADDPD(row(work, 1)[i], low, low)
 	}
 	LEAQ(row(work, 3)[0], next)
 	LEAQ(target.Offset(targetFactorsAt), factors)
-	Label("pair")
+	Label(local("pair"))
 	w0, w1 := broadcast(Mem{Base: factors}), broadcast(Mem{Base: factors, Disp: 8})
 	for i, sum := range sums {
-		a, b := YMM(), YMM()
+		a, b := newVector(), newVector()
 		VPADDQ(row(next, 0)[i], w1, a)
 		VPADDQ(row(next, 1)[i], w0, b)
 		sum.add(a, b)
 	}
 	ADDQ(U8(16), factors)
-	ADDQ(U32(2*rowBytes), next)
+	ADDQ(U32(2*rowBytes()), next)
 	CMPQ(next, rowsEnd)
-	JNE(LabelRef("pair"))
+	JNE(LabelRef(local("pair")))
 	storeSums(target, sums, row(vector, 0))
 }
 
@@ -230,11 +234,11 @@ func realStart() {
 	text("avx2RealStart", "func(dst, src []uint64, mirror *uint64, nodes *[6]float64, "+
 		"constants *[28]uint64)", "starts the first half of a symmetric transform.")
 	f, w := loadBiasedField(), loadRatio(argument(Param("nodes")), 0)
-	mirror, bias := argument(Param("mirror")), YMM()
-	VMOVDQU(f.constants.Offset(biasAt), bias)
+	mirror, bias := argument(Param("mirror")), newVector()
+	moveIntegers(shared(f.constants.Offset(biasAt)), bias)
 	along(GP64(), []string{"dst", "src"}, 1, func(at func(string) []Mem) {
 		const reversed = U8(0b00_01_10_11)
-		x, y := YMM(), YMM()
+		x, y := newVector(), newVector()
 		PREFETCHT0(at("src")[0].Offset(leavesAhead))
 		PREFETCHT0(Mem{Base: mirror, Disp: -leavesAhead})
 		VPERMQ(reversed, Mem{Base: mirror}, y)

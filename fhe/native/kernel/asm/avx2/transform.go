@@ -244,11 +244,11 @@ func overBlocks(recordBytes, stepBytes uint8, block func(nodes GPVirtual) func(a
 	LEAQ(Mem{Base: span, Index: span, Scale: 2}, three)
 	cursor, stop := GP64(), GP64()
 
-	Label("block")
+	Label(local("block"))
 	body := block(nodes)
 	MOVQ(base, cursor)
 	LEAQ(Mem{Base: base, Index: span, Scale: 1}, stop)
-	Label("next")
+	Label(local("next"))
 	body([]Mem{
 		{Base: cursor},
 		{Base: cursor, Index: span, Scale: 1},
@@ -257,11 +257,11 @@ func overBlocks(recordBytes, stepBytes uint8, block func(nodes GPVirtual) func(a
 	})
 	ADDQ(U8(stepBytes), cursor)
 	CMPQ(cursor, stop)
-	JNE(LabelRef("next"))
+	JNE(LabelRef(local("next")))
 	LEAQ(Mem{Base: base, Index: span, Scale: 4}, base)
 	ADDQ(U8(recordBytes), nodes)
 	CMPQ(base, end)
-	JNE(LabelRef("block"))
+	JNE(LabelRef(local("block")))
 	VZEROUPPER()
 	RET()
 }
@@ -282,7 +282,7 @@ func passOverLeaves(name, doc string, body func(f field, w []factor, at []Mem)) 
 func loadFloats(at []Mem, bound float64) []number {
 	x := make([]number, len(at))
 	for i := range x {
-		x[i] = number{YMM(), bound}
+		x[i] = number{newVector(), bound}
 		VMOVUPD(at[i], x[i])
 	}
 	return x
@@ -304,7 +304,7 @@ func transpose(x []number) {
 	VUNPCKLPD(x[3], x[2], pairs[2])
 	VUNPCKHPD(x[3], x[2], pairs[3])
 	for i := range x {
-		x[i] = number{YMM(), bound}
+		x[i] = number{newVector(), bound}
 	}
 	const lowHalves, highHalves = U8(0x20), U8(0x31)
 	VPERM2F128(lowHalves, pairs[2], pairs[0], x[0])
