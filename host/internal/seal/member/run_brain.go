@@ -74,6 +74,8 @@ type runner struct {
 	// memory is held by large runs, and runBytes is [Stats.RunBytes].
 	memory   *semaphore.Weighted
 	runBytes atomic.Int64
+	// warming is set during [Member.warm].
+	warming atomic.Bool
 }
 
 func newRunner(cfg RunConfig, now func() time.Time, log *slog.Logger) *runner {
@@ -99,7 +101,7 @@ type sealedBrain struct {
 	row, block, long *sealedPlan
 }
 
-// A sealedPlan is a Plan of a sealed Brain, which is compiled at its first use.
+// A sealedPlan is a Plan of a sealed Brain, which is compiled at its first use or earlier.
 type sealedPlan struct {
 	*sealedBrain
 

@@ -1,0 +1,23 @@
+package member
+
+import (
+	"testing"
+
+	"github.com/cerberus-host/cerberus/internal/seal/blind/blindtest"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+)
+
+func TestConfirmationCompilesIfThereIsRoom(t *testing.T) {
+	w, brain := newBrainWorld(t), blindtest.New(t, blindtest.WithForest(t))
+	s := w.sealBrain("trees", brain, 1)
+	for i, m := range w.members {
+		cfg := m.runner.RunConfig
+		cfg.MemoryBytes = brain.Face.Cost.Megabytes*1e6 + int64(i)<<30
+		m.runner = newRunner(cfg, w.now, m.cfg.Log)
+		must(m.ConfirmSeal(t.Context(), w.caller(s.Author),
+			&cerberusv1.ConfirmSealRequest{Call: callOf(m, s)}))
+		if m.runs.running.Wait(); m.runner.programs.Bytes() > 0 != (i == 1) {
+			t.Errorf("with %d GiB to spare, the Plans take %d bytes", i, m.runner.programs.Bytes())
+		}
+	}
+}
