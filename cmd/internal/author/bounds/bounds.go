@@ -29,7 +29,9 @@ func Hull(list []Range) Range {
 	return h
 }
 
-func (r Range) add(s Range) Range { return Range{r.Low + s.Low, r.High + s.High, r.Error + s.Error} }
+func (r Range) add(s Range) Range {
+	return Range{r.Low + s.Low, r.High + s.High, r.Error + s.Error}
+}
 
 func (r Range) neg() Range { return Range{-r.High, -r.Low, r.Error} }
 

@@ -40,7 +40,8 @@ func (f *file) trees(raw json.RawMessage, open func(string) (*onnx.Model, error)
 
 // ensemble returns the trees of a model, and its base value as a leaf.
 func ensemble(m *onnx.Model, columns []*column) (trees []*node, _ error) {
-	found := slices.DeleteFunc(slices.Clone(m.Nodes), func(n *onnx.Node) bool { return n.Forest == nil })
+	found := slices.DeleteFunc(slices.Clone(m.Nodes),
+		func(n *onnx.Node) bool { return n.Forest == nil })
 	if len(found) != 1 || len(m.Inputs) != 1 || found[0].Inputs[0] != m.Inputs[0].Name ||
 		found[0].Forest.Targets != 1 {
 		return nil, errors.New("the ONNX file must have one tree ensemble with one score, and no steps " +

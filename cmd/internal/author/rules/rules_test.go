@@ -43,7 +43,8 @@ func randomRule(r *rand.Rand, depth int) (any, func(a, b float64) float64) {
 		return v, func(_, _ float64) float64 { return v }
 	}
 	kind, entries := r.IntN(3), make(map[string]any)
-	rule := map[string]any{"column": "aab"[kind:][:1], []string{"from", "table", "table"}[kind]: entries}
+	rule := map[string]any{"column": "aab"[kind:][:1]}
+	rule[[]string{"from", "table", "table"}[kind]] = entries
 	var other, missing func(a, b float64) float64
 	if rule["else"], other = randomRule(r, depth-1); kind == 2 {
 		rule["missing"], missing = randomRule(r, depth-1)

@@ -154,7 +154,7 @@ func (b Brain) Preview(k Kind) (*Plan, error) {
 	}
 	if k == Block && slices.ContainsFunc(blockSizes(), exceeded) ||
 		k == Long && p.Face.Cost.Megabytes > longMegabytesMax {
-		return nil, fmt.Errorf("%w: %d rows would upload %d MB, and need %d MB of memory", fhe.ErrLimit,
+		return nil, fmt.Errorf("%w: %d rows would upload %d MB and need %d MB of memory", fhe.ErrLimit,
 			p.Face.Block.Rows, p.Cost.InputBytes/1e6, p.Face.Cost.Megabytes)
 	}
 	return p, nil

@@ -125,7 +125,8 @@ func (a *analyser) addBlocks(o BuildOptions, overflows bool, factor float64) err
 		a.notef("no long blocks or certificates: only rules and forests have them")
 	}
 	for _, kind := range []sealing.Kind{sealing.Block, sealing.Long} {
-		if slices.ContainsFunc(a.plans, func(p *sealing.Plan) bool { return sealing.KindOf(p.Face) == kind }) {
+		isKind := func(p *sealing.Plan) bool { return sealing.KindOf(p.Face) == kind }
+		if slices.ContainsFunc(a.plans, isKind) {
 			continue
 		}
 		name, compile := map[sealing.Kind]string{sealing.Long: "long "}[kind]+"blocks", a.Compile

@@ -174,8 +174,8 @@ func TestStatedErrorCoversWeightsAndNoise(t *testing.T) {
 
 	dir := small{weights: []float64{3, 4}, out: 7}.dir(t)
 	manifest := filepath.Join(dir, "manifest.json")
-	write(t, manifest, strings.NewReplacer(`"scale_bits": 20`, `"scale_bits": 12`, `"tolerance_bits": 8`,
-		`"check": "rerun"`).Replace(string(must(os.ReadFile(manifest)))))
+	write(t, manifest, strings.NewReplacer(`"scale_bits": 20`, `"scale_bits": 12`,
+		`"tolerance_bits": 8`, `"check": "rerun"`).Replace(string(must(os.ReadFile(manifest)))))
 	wantBlock(t, publish(build(t, dir)), 1, func(a, b float64) float64 { return 3*a + 4*b })
 }
 
@@ -219,8 +219,8 @@ func TestRequestInDecode(t *testing.T) {
 func TestUnprovenBlock(t *testing.T) {
 	dir := small{weights: []float64{1, 1}, out: 4}.dir(t)
 	manifest := filepath.Join(dir, "manifest.json")
-	write(t, manifest, strings.NewReplacer(`"coeffs", "scale_bits": 20`, `"slots"`, `"tolerance_bits": 8`,
-		`"tolerance_bits": 10`).Replace(string(must(os.ReadFile(manifest)))))
+	write(t, manifest, strings.NewReplacer(`"coeffs", "scale_bits": 20`, `"slots"`,
+		`"tolerance_bits": 8`, `"tolerance_bits": 10`).Replace(string(must(os.ReadFile(manifest)))))
 	b := build(t, dir)
 	wantText(t, b.BlockRows, "[128]")
 	wantText(t, check(t, toolchain.CheckOptions{Module: b.ModulePath}).Text(), "would pass")

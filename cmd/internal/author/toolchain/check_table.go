@@ -98,9 +98,11 @@ func (c *checker) runTable(ctx context.Context) error {
 // newerSource returns a file of a template in dir that was changed after a module, or "".
 func newerSource(dir, module string) string {
 	built, missing := os.Stat(module)
-	for _, name := range []string{"rules.json", "model.bin", ManifestFile, languageOf(dir).MainFile()} {
+	code := languageOf(dir).MainFile()
+	for _, name := range []string{"rules.json", "model.bin", ManifestFile, code} {
 		path := filepath.Join(dir, name)
-		if info, err := os.Stat(path); cmp.Or(missing, err) == nil && info.ModTime().After(built.ModTime()) {
+		info, err := os.Stat(path)
+		if cmp.Or(missing, err) == nil && info.ModTime().After(built.ModTime()) {
 			return path
 		}
 	}

@@ -49,7 +49,8 @@ func TestCheckTable(t *testing.T) {
 	edited := filepath.Join(filepath.Dir(data), "rules.json")
 	write(t, edited, "{}")
 	must(0, os.Chtimes(b.ModulePath, time.Time{}, time.Unix(1, 0)))
-	wantText(t, check(t, toolchain.CheckOptions{Module: b.ModulePath, Data: data, Label: "none"}).Text(),
+	o := toolchain.CheckOptions{Module: b.ModulePath, Data: data, Label: "none"}
+	wantText(t, check(t, o).Text(),
 		"1 of 1 rows pass; no answer was compared", edited+" is newer")
 	wantText(t, check(t, toolchain.CheckOptions{Module: b.ModulePath, Request: row(1, 2)}).Text(),
 		"input      x = 1 2\n", "output     y = 3\n", "log        encoding\n")
@@ -62,7 +63,8 @@ func TestSealedTemplates(t *testing.T) {
 			dir := filepath.Join(t.TempDir(), "motor")
 			b := build(t, must(dir, toolchain.CreateSealed(dir, language)))
 			module := must(os.ReadFile(b.ModulePath))
-			if r := checkTemplate(t, b, dir); len(r.Plans) != 3 || r.Table.Refused != 2 || b.Name != "motor" ||
+			r := checkTemplate(t, b, dir)
+			if len(r.Plans) != 3 || r.Table.Refused != 2 || b.Name != "motor" ||
 				must(about.Read(module)).Commitment == "" || bytes.Contains(module, []byte("Fast cars")) {
 				t.Errorf("built %+v\n%s", b, r.Text())
 			}
@@ -93,7 +95,8 @@ func TestMathOfC(t *testing.T) {
 		s := small{weights: []float64{1, 1}, plain: true, encode: "v[0] = v[1] = 0"}
 		s.value = call + " / v[1]" + special
 		limit := map[bool]float64{true: 1e-12, false: 1e-15}[strings.HasPrefix(call, "pow")]
-		if got := checkRows(t, s.build(t), string(table)); got.Table.Failed > 0 || *got.Table.LargestError > limit {
+		got := checkRows(t, s.build(t), string(table))
+		if got.Table.Failed > 0 || *got.Table.LargestError > limit {
 			t.Errorf("%s: %s", call, got.Text())
 		}
 	}

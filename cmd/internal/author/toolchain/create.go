@@ -75,8 +75,10 @@ func CreateSealed(dir string, language Language) error {
 		return err
 	}
 	full, err := filepath.Abs(dir)
-	for _, file := range []string{ManifestFile, AboutFile, "rules.json", "rows.csv", language.MainFile()} {
-		text, failure := tariff.ReadFile("tariff/" + strings.Replace(path.Base(file), ".go", ".go.txt", 1))
+	files := []string{ManifestFile, AboutFile, "rules.json", "rows.csv", language.MainFile()}
+	for _, file := range files {
+		name := strings.Replace(path.Base(file), ".go", ".go.txt", 1)
+		text, failure := tariff.ReadFile("tariff/" + name)
 		text = bytes.Replace(text, []byte(`"tariff"`), fmt.Appendf(nil, "%q", filepath.Base(full)), 1)
 		err = errors.Join(err, failure, os.WriteFile(filepath.Join(dir, file), text, fileMode))
 	}

@@ -35,7 +35,7 @@ func namesRules(manifest []byte) (bool, error) {
 	return named, nil
 }
 
-// readRules compiles the rules that a manifest names, chooses their Plans, and generates their code.
+// readRules compiles the rules that a manifest names, chooses their Plans, and writes their code.
 func readRules(ctx context.Context, o *BuildOptions, manifest []byte) (*brainsrc.Brain, error) {
 	name := string(rulesMember.FindSubmatch(manifest)[1])
 	if o.Dir == "" || !filepath.IsLocal(name) {

@@ -214,14 +214,16 @@ func answered(a *gateway.Answer) reply {
 	}
 	r.Untrusted = answer{a.Answer, a.LabelName, a.NotFor, inClear, a.Notices, a.Why, a.WhyError}
 	sealed := a.Attestation.State == client.AttestationMembers
-	if p := a.Precision; p != nil && p.Overflows {
+	switch p := a.Precision; {
+	case p == nil:
+	case p.Overflows:
 		r.Advice = "This Brain may overflow, so the answer could be wrong by any amount."
-	} else if p != nil && p.Label == client.LabelOpen && sealed {
+	case p.Label == client.LabelOpen && sealed:
 		r.Advice = "The scores are so close that their rounding may have changed this label. Do not " +
 			"ask again for this, since that may reveal the answer to the nodes."
-	} else if p != nil && p.Label == client.LabelOpen {
+	case p.Label == client.LabelOpen:
 		r.Advice = "The proof is not precise enough to rule out that the node changed this label."
-	} else if p != nil && p.Label == client.LabelDiffers {
+	case p.Label == client.LabelDiffers:
 		r.Advice = "The noise of encryption changed this label: without it the Brain gives another."
 	}
 	return r
