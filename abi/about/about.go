@@ -50,7 +50,7 @@ type Section struct {
 	Analysis *Analysis `json:"analysis,omitempty"`
 }
 
-// Analysis holds the findings of `cerberus brain build` that clients cannot derive without the model.
+// Analysis holds the findings of `cerberus brain build` that clients cannot derive themselves.
 type Analysis struct {
 	// Overflows reports that inputs within their bounds may take a value out of its range.
 	Overflows bool `json:"overflows,omitempty"`

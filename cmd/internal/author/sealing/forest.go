@@ -148,8 +148,9 @@ func (b Brain) Preview(k Kind) (*Plan, error) {
 	if err != nil {
 		return nil, err
 	}
+	rows := p.Face.Forest.Rows
 	exceeded := func(s blockSize) bool {
-		return s.rows == p.Face.Forest.Rows && (p.Cost.InputBytes > s.upload || p.Scheme.Rows() < s.rows ||
+		return s.rows == rows && (p.Cost.InputBytes > s.upload || p.Scheme.Rows() < s.rows ||
 			p.Face.Cost.MemberMegabytes()*1e6 > s.memory)
 	}
 	if k == Block && slices.ContainsFunc(blockSizes(), exceeded) ||

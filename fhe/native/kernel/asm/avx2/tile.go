@@ -91,7 +91,7 @@ func dotAdd(name string, repeated bool) {
 	})
 }
 
-// prefetchAll prefetches two registers full of each vector in the parameter next, which is not empty.
+// prefetchAll prefetches two registers full of each vector in next, which is not empty.
 func prefetchAll(offset GPVirtual) {
 	list, count, vector := argument(Param("next").Base()), argument(Param("next").Len()), GP64()
 	Label(local("prefetch"))
