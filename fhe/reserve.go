@@ -199,7 +199,7 @@ type told struct {
 // options are those of the next run.
 func (t *told) options() RunOptions {
 	t.wire = 0
-	var o RunOptions
+	o := RunOptions{Inputs: t.opts.Inputs}
 	if t.opts.Recorder != nil {
 		o.Recorder = t
 	}

@@ -77,7 +77,7 @@ func (n *Node) open(ctx, last context.Context) error {
 	}
 	n.engines, err = engines.Open(ctx, engines.Config{
 		Own: n.opts.Engine, Choice: n.opts.Config.Engine, GPU: n.opts.GPU, Cores: n.cores,
-		Metrics: metrics, Log: n.opts.Log,
+		SealGPU: n.opts.Config.SealGPU, Metrics: metrics, Log: n.opts.Log,
 	})
 	if err != nil {
 		return err

@@ -19,7 +19,7 @@ func (n *Node) openMember(metrics *telemetry.Metrics) (err error) {
 		Cluster: n.service.MemberCluster(n.replicas), Sessions: n.vouchers, Now: n.book.Time,
 		Log: n.opts.Log, Serving: n.serving, MemoryBytes: n.opts.share(), Booked: n.bookedAmount,
 		Run: member.RunConfig{
-			Sandbox: n.sandbox, Blobs: n.replicas.For(holdings.Run), Engines: n.engines.CPU,
+			Sandbox: n.sandbox, Blobs: n.replicas.For(holdings.Run), Engines: n.engines.Sealed,
 			RunBytes: n.engines.RunBytes, AllowInsecure: n.opts.AllowInsecureParams,
 			MemoryBytes: n.opts.Config.SealMemoryBytes, SpareBytes: 3 * n.opts.share(),
 			DiskRoom: n.replicas.CheckRoom,

@@ -3,9 +3,13 @@ package main
 import (
 	"cmp"
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"os"
+	"os/signal"
+
+	"golang.org/x/sys/unix"
 
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/cuda"
@@ -42,6 +46,7 @@ func run(args []string) error {
 	library := flags.String("library", cmp.Or(os.Getenv(libraryVariable), driver.LibraryDefault),
 		"CUDA driver library (env: "+libraryVariable+")")
 	device := flags.Int("device", 0, "index of the GPU")
+	secret := flags.Bool("secret", false, "clear memory before freeing it, and quote no Plan")
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
@@ -51,15 +56,26 @@ func run(args []string) error {
 			"cuda`", os.ErrInvalid)
 	}
 	return cuda.Serve(context.Background(), file, func() (fhe.Engine, cuda.ServeOptions, error) {
-		e, err := driver.Open(driver.Options{Library: *library, Device: *device})
+		e, err := driver.Open(driver.Options{Library: *library, Device: *device, Secret: *secret})
+		if err == nil && *secret {
+			err = protect()
+		}
 		if err != nil {
 			return nil, cuda.ServeOptions{}, err
 		}
 		d := e.Device()
 		return engine{e}, cuda.ServeOptions{
-			Device: fmt.Sprintf("GPU %d: %s", *device, d), Devices: d.Devices,
+			Device: fmt.Sprintf("GPU %d: %s", *device, d), Devices: d.Devices, Secret: *secret,
 			// The other half is left for batches.
 			MemoryBytes: d.MemoryBytes / 2,
 		}, nil
 	})
+}
+
+// protect disables core dumps, as a member does. It also ignores the signals that a terminal or
+// systemd sends to all processes of a node: this one clears its memory and exits with the node.
+func protect() error {
+	signal.Ignore(unix.SIGINT, unix.SIGTERM, unix.SIGHUP)
+	return errors.Join(unix.Setrlimit(unix.RLIMIT_CORE, &unix.Rlimit{}),
+		unix.Prctl(unix.PR_SET_DUMPABLE, 0, 0, 0, 0))
 }

@@ -71,7 +71,7 @@ func addNodeFlags(c *cobra.Command) *nodeFlags {
 		}},
 		flagGroup{"Compute Flags", []string{
 			"engine", "workers", "memory-bytes", "seal-memory-bytes", "library-memory-bytes",
-			"language-memory-bytes",
+			"language-memory-bytes", "seal-gpu",
 			"task-timeout", "stop-timeout",
 		}},
 		flagGroup{"Storage Flags", []string{

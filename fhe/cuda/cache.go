@@ -118,6 +118,19 @@ func (c *cache) shrinkTo(most int64) bool {
 	return closed
 }
 
+// drop closes an item unless it is in use.
+func (c *cache) drop(d abi.Digest) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if i := c.items[d]; i != nil && i.users == 0 {
+		c.bytes -= i.bytes
+		delete(c.items, d)
+		if closer, ok := i.what.(io.Closer); ok {
+			_ = closer.Close() // It fails only on a lost device.
+		}
+	}
+}
+
 // oldest takes out what was not used for the longest time, if there are more than most bytes.
 func (c *cache) oldest(most int64) loaded {
 	c.mu.Lock()

@@ -36,7 +36,10 @@ func TestGPUCheck(t *testing.T) {
 	}{
 		{
 			"sound", "FAULT=", 0,
-			[]string{"every check passed", "| 1 | known-answers | ok", "| memory | ok", "µs/commitment"},
+			[]string{
+				"every check passed", "| 1 | known-answers | ok", "| memory | ok", "µs/commitment",
+				"SealedTable/long",
+			},
 			nil,
 		},
 		{

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
 )
 
@@ -105,13 +106,20 @@ func (e *Engine) Supports(p *fhe.Params) error {
 	if p == nil {
 		return fmt.Errorf("%w: none given", fhe.ErrParams)
 	}
-	if p.Invariant() {
-		return fmt.Errorf("%w: %s runs only on the CPU", fhe.ErrUnsupported, p)
-	}
 	if known, err := fhe.ParamsByName(p.Name()); err != nil || !known.Equal(p) {
 		return fmt.Errorf("%w: %s is not a named parameter set", fhe.ErrUnsupported, p)
 	}
 	return nil
+}
+
+// drop tells all programs to unload a Plan. It is sent again if a run still needs it.
+func (e *Engine) drop(plan abi.Digest) {
+	for _, s := range e.seats {
+		e.mu.Lock()
+		p := s.program
+		e.mu.Unlock()
+		_ = p.send(message{kind: askDrop, plan: plan}, nil) // A program that has ended has no Plans.
+	}
 }
 
 // errNoSeat is returned when no GPU can take a request.
@@ -174,6 +182,7 @@ func (s *seat) running(ctx context.Context) (*program, error) {
 // not final, and may be nil for a request that has none. A program whose device failed is ended,
 // because the driver does not recover from that.
 func (s *seat) ask(ctx context.Context, m message, with *memory, take func(answer) error) error {
+	with.secret = s.engine.options.Secret
 	p, err := s.running(ctx)
 	if err != nil {
 		return err
@@ -192,7 +201,7 @@ func (s *seat) ask(ctx context.Context, m message, with *memory, take func(answe
 	s.engine.mu.Lock()
 	defer s.engine.mu.Unlock()
 	switch {
-	case err == nil:
+	case err == nil && (m.kind == askRun || !s.engine.options.Secret):
 		s.failures = 0
 	case errors.Is(err, fhe.ErrDevice) && !errors.Is(err, fhe.ErrDeviceMemory):
 		// Others may have met the same failure.

@@ -2,6 +2,14 @@
 
 package cuda
 
+import (
+	"bytes"
+	"context"
+	"os"
+
+	"github.com/cerberus-host/cerberus/fhe"
+)
+
 // Ended returns a channel that is closed when the program of the first device has ended.
 func Ended(e *Engine) <-chan struct{} {
 	e.mu.Lock()
@@ -19,4 +27,18 @@ func Requests(e *Engine) (counts []uint64) {
 		s.program.mu.Unlock()
 	}
 	return counts
+}
+
+// Process returns the process of the first device.
+func Process(e *Engine) *os.Process { return e.seats[0].program.cmd.Process }
+
+// PlanMemoryAfterLoad sends a Plan, and returns its shared memory as the program has left it.
+func PlanMemoryAfterLoad(ctx context.Context, e *Engine, c *fhe.Compiled) ([]byte, error) {
+	m, err := planMemory(c)
+	if err != nil {
+		return nil, err
+	}
+	defer m.close()
+	err = e.seats[0].ask(ctx, message{kind: askPlan, plan: c.Plan.Digest()}, m, nil)
+	return bytes.Clone(m.bytes()), err
 }

@@ -38,7 +38,7 @@ report() {
     printf '\n```text\n'
     cat logs/failures
     if [ -f "logs/$first-timing.log" ]; then
-      echo 'Transform/ARITHMETIC/PARAMETERS; Operations/PARAMETERS/OPERATION/RUNS IN A BATCH'
+      echo 'Transform/ARITHMETIC/PARAMETERS; Operations/PARAMETERS/OPERATION/RUNS IN A BATCH; SealedTable/PLAN'
       sed -n 's/^Benchmark\([^[:space:]]*\).* ns\/op/\1/p' "logs/$first-timing.log" |
         tr -s ' \t' ' ' | sed 's/-[0-9]* / /'
     fi
@@ -77,7 +77,7 @@ fi
 first=$(echo "$gpus" | head -n 1)
 
 for number in $gpus; do
-  check "$number" known-answers conformance -test.run '^Test(EverySet|Commit|Batch)$'
+  check "$number" known-answers conformance -test.run '^Test(EverySet|Invariant|Commit|Batch)$'
 done
 check "$first" programs conformance -test.run '^Test(EveryCompiler|EveryPass|Forest|ManyPrimes)$'
 check "$first" conformance conformance -test.run '^TestConformance$'

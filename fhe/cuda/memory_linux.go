@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"sync/atomic"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
@@ -14,6 +15,10 @@ import (
 type memory struct {
 	words []uint64
 	file  *os.File
+	// secret makes the last close clear the words, which the other side then loses too.
+	secret bool
+	// shares counts the holders on this side, besides the first.
+	shares atomic.Int32
 }
 
 // seals keep the file from changing its size, which would end whoever reads the memory.
@@ -74,8 +79,11 @@ func (m *memory) bytes() []byte {
 
 // close ends the use of the memory. A nil one has nothing to close.
 func (m *memory) close() {
-	if m == nil {
+	if m == nil || m.shares.Add(-1) >= 0 {
 		return
+	}
+	if m.secret {
+		clear(m.words)
 	}
 	_ = unix.Munmap(m.bytes())
 	_ = m.file.Close()

@@ -25,7 +25,7 @@ const (
 	// Both name the basis by keys.
 	askBasis
 	askCommit
-	// askNext is the answer to tellWire and tellMissing, askCancel ends a run.
+	// askNext is the answer to tellWire, tellMissing and tellInput, askCancel ends a run.
 	askNext
 	askCancel
 	// tellReady is the first message of the program, with the name of the device in text and the
@@ -39,6 +39,10 @@ const (
 	tellFailed
 	// tellWire has a recorded polynomial in memory.
 	tellWire
+	// tellInput has room for the input ciphertext with that index in memory, which the node fills.
+	tellInput
+	// askDrop unloads a Plan unless a run uses it. It has no answer.
+	askDrop
 	kindCount
 )
 
@@ -163,11 +167,24 @@ func parseMessage(b []byte) (message, error) {
 }
 
 // final reports whether m is the last answer to its request.
-func (m message) final() bool { return m.kind != tellWire && m.kind != tellMissing }
+func (m message) final() bool {
+	return m.kind != tellWire && m.kind != tellMissing && m.kind != tellInput
+}
 
 // failure is the message for an error.
 func failure(id uint64, err error) message {
 	return message{kind: tellFailed, id: id, code: codeOf(err), text: err.Error()}
+}
+
+// redact returns an error that names only the kind of err, whose text may quote a Plan's digest,
+// size or steps. It wraps [fhe.ErrDevice], so that the CPU takes over.
+func redact(err error) error {
+	sentinel := sentinels()[codeOf(err)]
+	if errors.Is(sentinel, fhe.ErrDevice) {
+		return sentinel
+	}
+	// The device still works, so the failure must not count against it.
+	return remoteError{fhe.ErrDeviceMemory, sentinel.Error()}
 }
 
 // err returns the error of a failure, with the text and the sentinel of the original.

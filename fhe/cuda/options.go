@@ -30,6 +30,10 @@ type Options struct {
 	// FailuresMax is the number of failures in a row after which no program is started any more; 0
 	// means 3.
 	FailuresMax int
+	// Secret is for Plans that must stay secret. The program then clears device memory and shared
+	// memory before it frees them, and its output is discarded. Its failures wrap [fhe.ErrDevice] and
+	// name only their kind. Only a successful run ends a series of failures.
+	Secret bool
 }
 
 // complete fills in what is not set.

@@ -16,6 +16,7 @@ import (
 //	keys     the seed in four words, the number of keys, the highest level that they are made for,
 //	         the Galois element of each, and the limbs of all digits of B of each
 //	run      both components of each input, then room for those of each result
+//	input    both components of one input, which in the conjugate-invariant ring is not in its run
 //	wire     for each coefficient 1 if it is negative, else 0, and its magnitude, lowest word first
 
 // writer fills memory from its start.
@@ -61,6 +62,9 @@ func constantWords(p *fhe.Plan) (words int) {
 
 func planMemory(c *fhe.Compiled) (*memory, error) {
 	text := c.Plan.Text()
+	if len(text) > fhe.PlanBytesMax && c.Plan.Params.Invariant() {
+		return nil, remoteError{fhe.ErrDeviceTooSmall, "the Plan has too many steps for cerberus-gpu"}
+	}
 	m, err := newMemory(1 + wordsOf(len(text)) + constantWords(c.Plan))
 	if err != nil {
 		return nil, err
@@ -172,9 +176,41 @@ func readKeys(m *memory, params string) (*fhe.KeySet, error) {
 // operands are the ciphertexts of a run, all in its memory.
 type operands struct{ inputs, results []fhe.Ciphertext }
 
+// sharedInputs returns the inputs that lie in the memory of a run.
+func sharedInputs(p *fhe.Plan) []fhe.PlanInput {
+	if p.Params.Invariant() {
+		return nil
+	}
+	return p.Inputs
+}
+
+// writeInput answers a tellInput, from the stored inputs of a run if it has any.
+func writeInput(a answer, p *fhe.Plan, inputs []fhe.Ciphertext, stored *fhe.InputReader) error {
+	i, n := int(a.index), p.Params.N()
+	for _, in := range p.Inputs {
+		if i >= in.Count {
+			i -= in.Count
+			continue
+		}
+		limbs := in.Level + 1
+		if a.with == nil || len(a.with.words) < 2*limbs*n {
+			break
+		}
+		for k, limb := range (&reader{a.with.words}).poly(n, 2*limbs).Limbs {
+			if stored == nil {
+				copy(limb, inputs[a.index].C[k/limbs].Limbs[k%limbs])
+			} else if err := stored.ReadLimb(limb, in.Reg+fhe.Reg(i), k/limbs, k%limbs); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	return unexpected(a.message)
+}
+
 // runWords is the number of words of a run.
 func runWords(p *fhe.Plan) (words int) {
-	for _, in := range p.Inputs {
+	for _, in := range sharedInputs(p) {
 		words += 2 * in.Count * (in.Level + 1) * p.Params.N()
 	}
 	for _, o := range p.Outputs {
@@ -190,7 +226,7 @@ func readRun(m *memory, p *fhe.Plan) (o operands, err error) {
 			runWords(p))
 	}
 	r := reader{m.words}
-	for _, in := range p.Inputs {
+	for _, in := range sharedInputs(p) {
 		for range in.Count {
 			o.inputs = append(o.inputs, fhe.Ciphertext{
 				Packing: in.Packing, Length: in.Length, Period: in.Period, Level: in.Level,

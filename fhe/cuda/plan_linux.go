@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"runtime"
 	"sync"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -47,6 +48,9 @@ func (e *Engine) LoadPlan(ctx context.Context, c *fhe.Compiled) (fhe.LoadedPlan,
 	l := &loadedPlan{engine: e, compiled: c, digest: c.Plan.Digest()}
 	if err := l.onSeat(func(s *seat) error { return l.send(ctx, s) }); err != nil {
 		return nil, err
+	}
+	if e.options.Secret {
+		runtime.AddCleanup(l, func(d abi.Digest) { go e.drop(d) }, l.digest)
 	}
 	return l, nil
 }
@@ -156,7 +160,7 @@ func (l *loadedPlan) Run(ctx context.Context, keys fhe.LoadedKeys, inputs []fhe.
 	if err != nil {
 		return nil, err
 	}
-	if err := l.Plan().CheckShapes(inputs); err != nil {
+	if err := l.Plan().CheckRun(inputs, opts); err != nil {
 		return nil, err
 	}
 	if err := ctx.Err(); err != nil {
@@ -172,7 +176,7 @@ func (l *loadedPlan) Run(ctx context.Context, keys fhe.LoadedKeys, inputs []fhe.
 		return nil, err
 	}
 	copyPolys(shared.inputs, inputs)
-	if err := l.run(ctx, k, m, opts); err != nil {
+	if err := l.run(ctx, k, m, inputs, opts); err != nil {
 		return nil, err
 	}
 	out := make([]fhe.Ciphertext, len(shared.results))
@@ -190,7 +194,7 @@ func (l *loadedPlan) Run(ctx context.Context, keys fhe.LoadedKeys, inputs []fhe.
 
 // run has a program run the Plan in the memory, and gives it what it lacks.
 func (l *loadedPlan) run(
-	ctx context.Context, keys *loadedKeys, m *memory, opts fhe.RunOptions,
+	ctx context.Context, keys *loadedKeys, m *memory, inputs []fhe.Ciphertext, opts fhe.RunOptions,
 ) error {
 	question := message{kind: askRun, plan: l.digest, record: opts.Recorder != nil}
 	if keys != nil {
@@ -205,6 +209,8 @@ func (l *loadedPlan) run(
 					return err
 				}
 				return opts.Recorder.Record(w)
+			case a.kind == tellInput:
+				return writeInput(a, l.Plan(), inputs, opts.Inputs)
 			case a.kind == tellMissing && a.plan == l.digest:
 				return l.send(ctx, s)
 			case a.kind == tellMissing && keys != nil && a.keys == keys.digest:

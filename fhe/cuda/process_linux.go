@@ -25,12 +25,17 @@ type program struct {
 	ended chan struct{}
 	// blamed tells that its engine counted its failure; the engine's lock guards it.
 	blamed bool
+	// grace is the time that the program gets to clear its memory before it is killed.
+	grace time.Duration
 
 	mu      sync.Mutex
 	err     error
 	last    uint64
 	waiting map[uint64]chan answer
 }
+
+// clearTimeout bounds the time in which a program with secret Plans clears its memory at its end.
+const clearTimeout = 10 * time.Second
 
 type answer struct {
 	message
@@ -50,12 +55,16 @@ func startProgram(ctx context.Context, o Options, device int) (*program, error) 
 	cmd := exec.Command(o.Program, arguments...) //nolint:gosec,noctx // the operator's own program
 	cmd.Stderr, cmd.ExtraFiles = o.Stderr, []*os.File{theirs}
 	cmd.Env = append(os.Environ(), o.Environment...)
+	var grace time.Duration
+	if o.Secret { // A panic or the driver could print parts of a Plan.
+		cmd.Args, cmd.Stderr, grace = append(cmd.Args, "-secret"), nil, min(o.Patience, clearTimeout)
+	}
 	err = cmd.Start()
 	if err := errors.Join(err, theirs.Close()); err != nil {
 		return nil, errors.Join(fmt.Errorf("%w: %w", fhe.ErrDevice, err), ours.close())
 	}
 	p := &program{
-		link: ours, cmd: cmd, ended: make(chan struct{}), waiting: map[uint64]chan answer{},
+		link: ours, cmd: cmd, ended: make(chan struct{}), waiting: map[uint64]chan answer{}, grace: grace,
 	}
 	ready := make(chan answer, 1)
 	p.waiting[0] = ready
@@ -109,6 +118,12 @@ func (p *program) receive() {
 
 // kill ends the program, and waits until it has ended.
 func (p *program) kill() {
+	if p.grace > 0 && p.link.conn.CloseWrite() == nil {
+		select {
+		case <-p.ended:
+		case <-time.After(p.grace):
+		}
+	}
 	_ = p.cmd.Process.Kill()
 	<-p.ended
 }
@@ -163,7 +178,11 @@ func (p *program) ask(ctx context.Context, patience time.Duration, m message, wi
 			err = p.send(message{kind: askNext, id: m.id}, nil)
 		}
 		if err != nil {
-			go p.cancel(context.WithoutCancel(ctx), m.id, patience, answers)
+			with.shares.Add(1) // The program may still write results, so it is too early to clear them.
+			go func() {
+				defer with.close()
+				p.cancel(context.WithoutCancel(ctx), m.id, patience, answers)
+			}()
 			return message{}, err
 		}
 	}

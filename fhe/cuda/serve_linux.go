@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"sync"
+	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
@@ -21,6 +22,9 @@ type ServeOptions struct {
 	// MemoryBytes bounds the Plans and keys that are cached: the least recently used one is closed
 	// first, but never one that a run needs. 0 keeps all until the engine runs out of memory.
 	MemoryBytes int64
+	// Secret is [Options.Secret]. Serve then also waits a few seconds for the runs in progress, and
+	// closes all Plans and keys, before it returns.
+	Secret bool
 }
 
 // Serve handles a node's requests with an engine until the node closes the socket, in which case it
@@ -46,6 +50,9 @@ func Serve(ctx context.Context, socket *os.File,
 	}, nil); err != nil {
 		return err
 	}
+	if s.secret = o.Secret; s.secret {
+		defer s.unload()
+	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	for {
@@ -70,6 +77,23 @@ type server struct {
 	cache  *cache
 	mu     sync.Mutex
 	runs   map[uint64]*asked
+	// secret is [ServeOptions.Secret], and busy counts the requests in progress.
+	secret bool
+	busy   sync.WaitGroup
+}
+
+// unload closes all Plans and keys once the requests have ended. It gives up if the device hangs.
+func (s *server) unload() {
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		s.busy.Wait()
+		s.cache.shrink()
+	}()
+	select {
+	case <-done:
+	case <-time.After(clearTimeout):
+	}
 }
 
 // asked is a question that is being answered.
@@ -120,6 +144,10 @@ func (s *server) take(ctx context.Context, m message, with *memory) error {
 			with.close()
 			return fmt.Errorf("%w: request %d is a duplicate or has no shared memory", errMessage, m.id)
 		}
+	case askDrop:
+		with.close()
+		s.busy.Go(func() { s.cache.drop(m.plan) })
+		return nil
 	case askCancel, askNext:
 		with.close()
 		// The run may have ended meanwhile.
@@ -139,16 +167,18 @@ func (s *server) take(ctx context.Context, m message, with *memory) error {
 	ctx, cancel := context.WithCancel(ctx)
 	run = &asked{id: m.id, cancel: cancel, next: make(chan struct{}, 1)}
 	s.runs[m.id] = run
-	go func() {
+	s.busy.Go(func() {
 		defer cancel()
 		answer := s.answer(ctx, m, with, run)
+		// The node clears the results after it has read them, unless it has gone.
+		with.secret = s.secret && (m.kind == askPlan || answer.kind == tellFailed && ctx.Err() != nil)
 		with.close()
 		s.mu.Lock()
 		delete(s.runs, m.id)
 		s.mu.Unlock()
 		// A node that is gone is noticed where messages are received.
 		_ = s.send(answer, nil)
-	}()
+	})
 	return nil
 }
 
@@ -169,6 +199,9 @@ func (s *server) answer(ctx context.Context, m message, with *memory, run *asked
 	}
 	if ctx.Err() != nil {
 		err = errCancelled
+	}
+	if err != nil && s.secret {
+		err = redact(err)
 	}
 	if err != nil {
 		return failure(m.id, err)
@@ -224,15 +257,51 @@ func (s *server) run(ctx context.Context, m message, with *memory, run *asked) e
 	if m.record {
 		opts.Recorder = recorder
 	}
-	out, err := fhe.Execute(ctx, plan, keys, o.inputs, opts)
+	execute := func() ([]fhe.Ciphertext, error) {
+		if plan.Plan().Params.Invariant() {
+			return s.stream(ctx, run, plan, keys)
+		}
+		return fhe.Execute(ctx, plan, keys, o.inputs, opts)
+	}
+	out, err := execute()
 	if errors.Is(err, fhe.ErrDeviceMemory) && !recorder.started && s.cache.shrink() {
-		out, err = fhe.Execute(ctx, plan, keys, o.inputs, opts)
+		out, err = execute()
 	}
 	if err != nil {
 		return err
 	}
 	copyPolys(o.results, out)
 	return nil
+}
+
+// A streamer is a loaded Plan that reads its input ciphertexts one at a time.
+type streamer interface {
+	Stream(ctx context.Context, keys fhe.LoadedKeys, read func(i, words int) ([]uint64, error),
+	) ([]fhe.Ciphertext, error)
+}
+
+// stream runs a Plan of the conjugate-invariant ring, and asks the node for each input.
+func (s *server) stream(
+	ctx context.Context, run *asked, plan fhe.LoadedPlan, keys fhe.LoadedKeys,
+) ([]fhe.Ciphertext, error) {
+	p := plan.Plan().Params
+	l, ok := plan.(streamer)
+	if !ok {
+		return nil, fmt.Errorf("%w: %s", fhe.ErrUnsupported, p)
+	}
+	m, err := newMemory(2 * p.QCount() * p.N())
+	if err != nil {
+		return nil, err
+	}
+	defer m.close()
+	m.secret = s.secret
+	out, err := l.Stream(ctx, keys, func(i, words int) ([]uint64, error) {
+		return m.words[:words], s.tell(ctx, run, message{kind: tellInput, index: uint32(i)}, m)
+	})
+	if err != nil {
+		return nil, err
+	}
+	return out, plan.Plan().CheckOutputs(out)
 }
 
 // teller is a recorder that sends wires to the node, one after the other.

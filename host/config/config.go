@@ -96,6 +96,8 @@ type Config struct {
 	MemoryBytes int64
 	// SealMemoryBytes bounds one run of a sealed Brain, and the compiled Plans of all seals.
 	SealMemoryBytes int64
+	// SealGPU runs sealed Brains on GPUs, whatever Engine is.
+	SealGPU bool
 	// LibraryMemoryBytes bounds the collections of texts in memory.
 	LibraryMemoryBytes int64
 	// LanguageMemoryBytes bounds the matrices of language Brains in memory, with their hints.

@@ -115,6 +115,11 @@ func Settings() []Setting {
 			set: func(c *Config, v string) error { c.Engine = v; return nil },
 		},
 		{
+			Key: "seal_gpu", Default: "false",
+			Help: "run sealed Brains on GPUs, in a separate cerberus-gpu process (experimental)",
+			set:  func(c *Config, v string) error { return parseBool(&c.SealGPU, v) },
+		},
+		{
 			Key: "workers", Default: "0",
 			Help: "number of tasks that compute concurrently; 0 means one per two cores",
 			set:  func(c *Config, v string) error { return parseInt(&c.Workers, v) },

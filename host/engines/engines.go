@@ -1,6 +1,7 @@
 package engines
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,12 +19,14 @@ import (
 	"github.com/cerberus-host/cerberus/internal/cores"
 )
 
-// Config configures a node's engines. All fields but Own and GPU are required.
+// Config configures a node's engines. All fields but Own, SealGPU and GPU are required.
 type Config struct {
 	// Own executes all Plans; nil means the engine that Choice names.
 	Own    fhe.Engine
 	Choice string
-	// GPU says how the program of the engine for GPUs is run, if Choice names that engine.
+	// SealGPU is [config.Config.SealGPU].
+	SealGPU bool
+	// GPU says how the program of the engine for GPUs is run.
 	GPU     cuda.Options
 	Cores   *cores.Pool
 	Metrics *telemetry.Metrics
@@ -34,12 +37,14 @@ type Config struct {
 type Set struct {
 	*fhe.Choice
 
-	// CPU has the engines that never use another device, for Plans whose constants are secret.
+	// CPU has the engines that never use another device.
 	// Config.Own is not among them, because its device is unknown.
 	CPU *fhe.Choice
+	// Sealed has the engines for secret Plans. It is CPU unless Config.SealGPU is set.
+	Sealed *fhe.Choice
 	// RunBytes is the estimate of the native engine; nil if the node does not have it.
-	RunBytes func(*fhe.Plan) (int64, error)
-	gpus     *gpus
+	RunBytes       func(*fhe.Plan) (int64, error)
+	gpus, sealGPUs *gpus
 }
 
 // Open opens the engine in Config.Own if there is one, and otherwise the engines that the operator
@@ -49,32 +54,35 @@ func Open(ctx context.Context, cfg Config) (*Set, error) {
 		log: cfg.Log, test: known.Check,
 		fix: "with --engine " + config.EngineAuto + " the node falls back to the reference engine",
 	}
-	gpu := &engineGate{
-		log: cfg.Log,
-		fix: "hide that GPU with CUDA_VISIBLE_DEVICES, or use the CPU with --engine " + config.EngineAuto,
-	}
+	const hide = "hide that GPU with CUDA_VISIBLE_DEVICES, or use the CPU "
+	gpu := &engineGate{log: cfg.Log, fix: hide + "with --engine " + config.EngineAuto}
+	sealed := &engineGate{log: cfg.Log, fix: hide + "without --seal-gpu"}
 	err := cfg.Metrics.Gauge("cerberus_engine_off",
 		"1 if an engine returned a wrong result and the next engine replaces it.",
-		func() float64 { return telemetry.Truth(gate.fault.Load() != nil || gpu.fault.Load() != nil) })
+		func() float64 {
+			return telemetry.Truth(cmp.Or(gate.fault.Load(), gpu.fault.Load(), sealed.fault.Load()) != nil)
+		})
 	reference := fhe.FirstOf(nil, lattigo.New())
+	e, moved := &Set{Choice: reference, CPU: reference}, new(atomic.Int64)
 	switch {
 	case err != nil:
 		return nil, err
 	case cfg.Own != nil:
-		return &Set{Choice: fhe.FirstOf(nil, cfg.Own), CPU: reference}, nil
-	case cfg.Choice == config.EngineReference:
-		return &Set{Choice: reference, CPU: reference}, nil
+		e.Choice = fhe.FirstOf(nil, cfg.Own)
+	case cfg.Choice != config.EngineReference:
+		if err = e.openNative(ctx, gate, cfg); err == nil && cfg.Choice == config.EngineCUDA {
+			e.gpus = &gpus{log: cfg.Log, moved: moved}
+			e.Choice, err = e.gpus.open(ctx, gpu, cfg.GPU, e.CPU)
+		}
 	}
-	fast, err := native.New(native.Options{Cores: cfg.Cores})
-	if err != nil {
-		return nil, fmt.Errorf("open the native engine: %w", err)
+	if e.Sealed = e.CPU; err == nil && cfg.SealGPU {
+		e.sealGPUs, cfg.GPU.Secret = &gpus{log: cfg.Log.With("for", "seals"), moved: moved}, true
+		e.Sealed, err = e.sealGPUs.open(ctx, sealed, cfg.GPU, e.CPU)
 	}
-	e := &Set{RunBytes: fast.RunBytes}
-	e.Choice, err = gate.choose(ctx, namedEngine{fast, fast.Name() + "/" + string(fast.Path())},
-		lattigo.New(), cfg.Choice == config.EngineNative)
-	e.CPU = e.Choice
-	if err == nil && cfg.Choice == config.EngineCUDA {
-		err = e.openGPU(ctx, gpu, cfg)
+	if err == nil && cmp.Or(e.gpus, e.sealGPUs) != nil {
+		err = cfg.Metrics.Counter("cerberus_engine_moves_total",
+			"Plans, keys, runs and commitments that failed on a GPU and fell back to the CPU.", nil,
+			func() float64 { return float64(moved.Load()) })
 	}
 	if err != nil {
 		return nil, errors.Join(err, e.Close())
@@ -82,12 +90,26 @@ func Open(ctx context.Context, cfg Config) (*Set, error) {
 	return e, nil
 }
 
-// Close ends the program of the engine for GPUs, if there is one.
-func (e *Set) Close() error {
-	if e.gpus == nil {
-		return nil
+// openNative puts the native engine before the reference.
+func (e *Set) openNative(ctx context.Context, gate *engineGate, cfg Config) error {
+	fast, err := native.New(native.Options{Cores: cfg.Cores})
+	if err != nil {
+		return fmt.Errorf("open the native engine: %w", err)
 	}
-	return e.gpus.Close()
+	e.Choice, err = gate.choose(ctx, namedEngine{fast, fast.Name() + "/" + string(fast.Path())},
+		lattigo.New(), cfg.Choice == config.EngineNative)
+	e.CPU, e.RunBytes = e.Choice, fast.RunBytes
+	return err
+}
+
+// Close ends the programs of the engines for GPUs, if there are any.
+func (e *Set) Close() (err error) {
+	for _, g := range []*gpus{e.gpus, e.sealGPUs} {
+		if g != nil && g.Engine != nil {
+			err = errors.Join(err, g.Close())
+		}
+	}
+	return err
 }
 
 // namedEngine is an engine under the name that people see, which tells how it computes.

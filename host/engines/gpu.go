@@ -20,7 +20,7 @@ type gpus struct {
 	*cuda.Engine
 
 	log   *slog.Logger
-	moved atomic.Int64
+	moved *atomic.Int64
 }
 
 // failed counts and tells what the processor does in their place. A proof alone has thousands of
@@ -51,29 +51,28 @@ func (g *gpus) testEach(test func(card *cuda.Engine) error) error {
 	return errors.Join(errs...)
 }
 
-// openGPU puts GPUs before the engines that the node has. These take over what the GPUs fail at.
-func (e *Set) openGPU(ctx context.Context, gate *engineGate, cfg Config) error {
-	gpu, err := cuda.Start(ctx, cfg.GPU)
-	if err != nil {
-		return fmt.Errorf("%w: %w; with --engine %s the node falls back to the CPU", errEngine, err,
-			config.EngineAuto)
+// open starts the GPUs' programs and puts them before the CPU's engines, which take over after a
+// failure.
+func (g *gpus) open(
+	ctx context.Context, gate *engineGate, o cuda.Options, cpu fhe.Engine,
+) (_ *fhe.Choice, err error) {
+	if g.Engine, err = cuda.Start(ctx, o); err != nil {
+		fix := "with --engine " + config.EngineAuto
+		if o.Secret {
+			fix = "without --seal-gpu"
+		}
+		return nil, fmt.Errorf("%w: %w; %s the node falls back to the CPU", errEngine, err, fix)
 	}
-	e.gpus = &gpus{Engine: gpu, log: cfg.Log}
-	cfg.Log.InfoContext(ctx, "GPU acceleration enabled (experimental)", "devices", gpu.Devices())
-	err = cfg.Metrics.Counter("cerberus_engine_moves_total",
-		"Plans, keys, runs and commitments that failed on a GPU and fell back to the CPU.", nil,
-		func() float64 { return float64(e.gpus.moved.Load()) })
-	if err != nil {
-		return err
-	}
-	rest := e.Choice
+	g.log.InfoContext(ctx, "GPU acceleration enabled (experimental)", "devices", g.Devices())
 	// The test must not go through the reserve, which would answer for a GPU that fails.
 	gate.test = func(ctx context.Context, _ fhe.Engine, p *fhe.Params) error {
-		return e.gpus.testEach(func(card *cuda.Engine) error { return known.Check(ctx, card, p) })
+		if o.Secret && p.Bootstraps() { // A member has no room for a second copy of their keys.
+			return fmt.Errorf("%w: sealed Brains with bootstraps run on the CPU", fhe.ErrUnsupported)
+		}
+		return g.testEach(func(card *cuda.Engine) error { return known.Check(ctx, card, p) })
 	}
-	both := offload{Engine: fhe.WithReserve(gpu, rest, e.gpus.failed), cpu: rest}
-	e.Choice, err = gate.choose(ctx, both, rest, true)
-	return err
+	both := offload{Engine: fhe.WithReserve(g.Engine, cpu, g.failed), cpu: cpu}
+	return gate.choose(ctx, both, cpu, true)
 }
 
 // offload is a GPU engine that leaves Plans without key switches on the CPU, which runs them in

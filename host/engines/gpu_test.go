@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"io"
+	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"strconv"
@@ -71,8 +72,8 @@ func TestGPU(t *testing.T) {
 	if e, err := engines.For(t.Context(), p); err != nil || e.Name() != cuda.Name {
 		t.Fatalf("%s is served by %v, error %v", p, e, err)
 	}
-	if e, err := engines.CPU.For(t.Context(), p); err != nil || e.Name() == cuda.Name {
-		t.Fatalf("the CPU's engine for %s is %v, error %v", p, e, err)
+	if e, err := engines.Sealed.For(t.Context(), p); err != nil || e.Name() == cuda.Name {
+		t.Fatalf("the seals' engine for %s is %v, error %v", p, e, err)
 	}
 	c, err := known.StepsCase(p, p.MaxLevel())
 	if err != nil {
@@ -247,5 +248,41 @@ func TestSmallPlansStayOnCPU(t *testing.T) {
 		if tried := engines.gpus.moved.Load() > 0; tried != (i == 1) {
 			t.Errorf("%s: sent to the GPU: %t", c.Name, tried)
 		}
+	}
+}
+
+// TestSealGPU checks that seals do not share the process of public Plans.
+func TestSealGPU(t *testing.T) {
+	cfg := Config{
+		Choice: config.EngineCUDA, SealGPU: true, Metrics: newMetrics(t),
+		Log: slog.New(slog.DiscardHandler),
+	}
+	cfg.GPU.Program, cfg.GPU.Arguments = stubtest.Program(t)
+	engines, err := Open(t.Context(), cfg)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer engines.Close()
+	if err := engines.gpus.Close(); err != nil {
+		t.Fatal(err)
+	}
+	for name, onGPU := range map[string]bool{"insecure-10r31": true, "insecure-10b": false} {
+		p, err := fhe.ParamsByName(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if e, err := engines.Sealed.For(t.Context(), p); err != nil || (e.Name() == cuda.Name) != onGPU {
+			t.Errorf("%s is served by %v, error %v", p, e, err)
+		}
+		if err := known.Check(t.Context(), engines.Sealed, p); err != nil {
+			t.Error(err)
+		}
+	}
+	if moved := engines.sealGPUs.moved.Load(); moved != 0 {
+		t.Errorf("%d failures of the GPU were counted", moved)
+	}
+	cfg.Choice, cfg.Metrics, cfg.GPU.Program = config.EngineAuto, newMetrics(t), t.TempDir()
+	if _, err := Open(t.Context(), cfg); err == nil || !strings.Contains(err.Error(), "--seal-gpu") {
+		t.Errorf("without the program: %v", err)
 	}
 }

@@ -75,6 +75,8 @@ type device struct {
 	// allocated is the size of all regions. The driver's own figure for free memory also changes
 	// with its page size and with other processes.
 	allocated atomic.Int64
+	// secret is [Options.Secret].
+	secret bool
 }
 
 // deviceCount initializes the driver and returns the number of GPUs.
@@ -236,14 +238,20 @@ func (d *device) allocate(bytes int64) (region, error) {
 	return r, nil
 }
 
-// free gives memory back. The driver has no remedy if that fails, nor have we.
+// free gives memory back. The driver has no remedy if that fails, nor have we. Secret memory that
+// cannot be cleared stays allocated.
 func (d *device) free(regions ...region) {
 	for _, r := range regions {
-		if r.address != 0 {
+		if r.address != 0 && (!d.secret || d.zero(r) == nil) {
 			_ = d.call(cuMemFree, r.address)
 			d.allocated.Add(-r.bytes)
 		}
 	}
+}
+
+// zero clears a region that no stream uses, and waits for that.
+func (d *device) zero(r region) error {
+	return errors.Join(d.call(cuMemsetD8Async, r.address, 0, uintptr(r.bytes), 0), d.wait(0))
 }
 
 // pinned is memory of the host that the device copies from and to by itself.
@@ -264,6 +272,9 @@ func (d *device) pin(words int) (pinned, error) {
 }
 
 func (d *device) unpin(p pinned) {
+	if d.secret {
+		clear(p.words)
+	}
 	if p.start != nil {
 		_ = d.call(cuMemFreeHost, uintptr(p.start))
 	}

@@ -11,7 +11,7 @@
 // into kernel launches, whose constants are in tables.go. A run (run.go) copies the inputs to the
 // device, launches the kernels and copies the results back, using its own memory (frame.go).
 // plan.go and keys.go load Plans and keys. library.go binds the functions of libcuda, and device.go
-// does the work that every call needs.
+// does the work that every call needs. invariant.go lowers the Plans of long blocks.
 //
 // # Kernels
 //

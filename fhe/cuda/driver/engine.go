@@ -22,6 +22,8 @@ type Options struct {
 	Device int
 	// Arithmetic is the way to compute transforms; empty means the faster one.
 	Arithmetic kernels.Arithmetic
+	// Secret makes the engine clear device memory and pinned memory before it frees them.
+	Secret bool
 }
 
 // Engine is the [fhe.Engine] for one GPU. It caches the tables of every parameter set that it has
@@ -53,6 +55,7 @@ func Open(o Options) (*Engine, error) {
 	if err != nil {
 		return nil, fmt.Errorf("CUDA engine: %w", err)
 	}
+	d.secret = o.Secret
 	return &Engine{device: d, layouts: layouts}, nil
 }
 
@@ -63,12 +66,7 @@ func (e *Engine) Device() Device { return e.device.Device }
 func (e *Engine) Name() string { return Name }
 
 // Supports implements [fhe.Engine]: the engine supports the same parameter sets as the native one.
-func (e *Engine) Supports(p *fhe.Params) error {
-	if p != nil && p.Invariant() {
-		return fmt.Errorf("%w: %s runs only on the CPU", fhe.ErrUnsupported, p)
-	}
-	return e.layouts.Supports(p)
-}
+func (e *Engine) Supports(p *fhe.Params) error { return e.layouts.Supports(p) }
 
 // capacity returns the device memory that is free once all Plans and keys are closed.
 func (e *Engine) capacity() int64 {

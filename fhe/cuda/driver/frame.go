@@ -111,17 +111,26 @@ func (f *frame) keys(run int) uintptr {
 	return f.at(run, f.plan.program.vectors*f.plan.plan.Params.N())
 }
 
+// hostInputs is the number of a run's input vectors on the host; see [loadedPlan.Stream].
+func (f *frame) hostInputs() int {
+	if f.plan.plan.Params.Invariant() {
+		return 0
+	}
+	return f.plan.tape.Inputs
+}
+
 // hostWords is the number of words of a run on the host.
 func (f *frame) hostWords() int {
 	t := f.plan.tape
-	return (t.Inputs+t.Results)*f.plan.plan.Params.N() + len(f.plan.program.keys)
+	return (f.hostInputs()+t.Results)*f.plan.plan.Params.N() + len(f.plan.program.keys)
 }
 
 // words returns the parts of a run's memory on the host.
 func (f *frame) words(run int) (inputs, results, keys []uint64) {
 	t, n := f.plan.tape, f.plan.plan.Params.N()
 	all := f.host.words[run*f.hostWords():][:f.hostWords()]
-	return all[:t.Inputs*n], all[t.Inputs*n:][:t.Results*n], all[(t.Inputs+t.Results)*n:]
+	end := f.hostInputs() * n
+	return all[:end], all[end:][:t.Results*n], all[end+t.Results*n:]
 }
 
 // run does some runs with work, which puts their launches into the stream.
@@ -145,8 +154,8 @@ func (f *frame) run(tasks []*task, work func() error) error {
 		return err
 	}
 	for i := range tasks {
-		inputs, results, _ := f.words(i)
-		if err := f.download(f.stream, results, f.at(i, len(inputs))); err != nil {
+		_, results, _ := f.words(i)
+		if err := f.download(f.stream, results, f.vector(i, f.plan.tape.FirstResult)); err != nil {
 			return err
 		}
 	}

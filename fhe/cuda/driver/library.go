@@ -42,6 +42,7 @@ const (
 	cuMemFreeHost
 	cuMemcpyHtoDAsync
 	cuMemcpyDtoHAsync
+	cuMemsetD8Async
 	cuStreamCreate
 	cuStreamDestroy
 	cuStreamSynchronize
@@ -76,6 +77,7 @@ func symbols() [functionCount]string {
 		cuGraphInstantiate: "cuGraphInstantiateWithFlags", cuGraphLaunch: "cuGraphLaunch",
 		cuGraphExecDestroy: "cuGraphExecDestroy", cuGraphDestroy: "cuGraphDestroy",
 		cuLaunchKernel: "cuLaunchKernel", cuGetErrorName: "cuGetErrorName",
+		cuMemsetD8Async: "cuMemsetD8Async",
 	}
 }
 

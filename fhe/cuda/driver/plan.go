@@ -70,7 +70,7 @@ func (l *loadedPlan) Trim() bool {
 // RunBytes returns the memory of the device that a run of a Plan takes, inputs and results among
 // it. It loads nothing. Errors are those of LoadPlan.
 func (e *Engine) RunBytes(p *fhe.Plan) (int64, error) {
-	tape, err := e.layouts.NewTape(p)
+	tape, err := e.newTape(p)
 	if err != nil {
 		return 0, err
 	}
@@ -84,7 +84,7 @@ func (e *Engine) LoadPlan(ctx context.Context, c *fhe.Compiled) (fhe.LoadedPlan,
 	if c == nil || c.Plan == nil {
 		return nil, fmt.Errorf("%w: none given", fhe.ErrPlan)
 	}
-	tape, err := e.layouts.NewTape(c.Plan)
+	tape, err := e.newTape(c.Plan)
 	if err != nil {
 		return nil, err
 	}
@@ -111,6 +111,9 @@ func (l *loadedPlan) load(encoded []fhe.Poly) (err error) {
 	}
 	if l.program, err = newProgram(t, l.tape); err != nil {
 		return err
+	}
+	if l.plan.Params.Invariant() { // Only recorded runs read the operations, and this ring has none.
+		l.tape.Operations = nil
 	}
 	if need, have := l.footprint(), l.engine.capacity(); need > have {
 		return fmt.Errorf("%w: with its keys and one run the Plan needs %d MB, and %s has %d MB",

@@ -170,8 +170,30 @@ func teamsOf(units, blocks int) int {
 	return 1
 }
 
-// add appends the launches of a kernel.
+// add appends the launches of a kernel. In the conjugate-invariant ring, a fold precedes the
+// forward transform and takes over its source, or follows the inverse one and takes over its term.
 func (p *program) add(kernel kernels.Kernel, units []unit) {
+	switch invariant := p.tables.params.Invariant(); {
+	case invariant && kernel == kernels.ForwardFirst:
+		rest := make([]unit, len(units))
+		for i, u := range units {
+			rest[i] = unit{prime: u.prime, out: u.out, a: u.out}
+		}
+		p.addLaunches(kernels.Fold, units)
+		units = rest
+	case invariant && kernel == kernels.InverseSecond:
+		folds := make([]unit, len(units))
+		for i, u := range units {
+			folds[i] = unit{prime: u.prime, out: u.out, a: u.out, galois: 1, words: u.words}
+			units[i].words = 0
+		}
+		p.addLaunches(kernel, units)
+		kernel, units = kernels.Fold, folds
+	}
+	p.addLaunches(kernel, units)
+}
+
+func (p *program) addLaunches(kernel kernels.Kernel, units []unit) {
 	n := p.tables.params.N()
 	for part := range slices.Chunk(units, unitsMax) {
 		l := launch{kernel: kernel, teams: 1, first: len(p.units), number: len(part)}
@@ -186,6 +208,8 @@ func (p *program) add(kernel kernels.Kernel, units []unit) {
 			for _, u := range part {
 				l.teams = max(l.teams, 2, min(int(u.count), gadgetTeamsMax))
 			}
+		case kernels.Fold:
+			l.blocks = n / kernels.Folded
 		default:
 			l.blocks = n / kernels.Stretch
 		}

@@ -21,6 +21,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/known"
 	"github.com/cerberus-host/cerberus/fhe/lattigo"
 	"github.com/cerberus-host/cerberus/fhe/rns"
+	"github.com/cerberus-host/cerberus/fhe/squeeze"
 	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
@@ -71,7 +72,9 @@ func planWorkloads(name string, set rns.PrimeSet,
 	var c known.Case
 	var want []fhe.Ciphertext
 	prepare := func(t *testing.T) error {
-		set.Name = "insecure-ptx"
+		if !set.Invariant {
+			set.Name = "insecure-ptx"
+		}
 		p, err := fhe.NewParams(set)
 		if err != nil {
 			return err
@@ -156,6 +159,7 @@ func workloads(t *testing.T) []workload {
 	list := slices.Concat(
 		planWorkloads("steps", generated(t, 10, 3, 2), known.StepsCase),
 		planWorkloads("extended", generated(t, 10, 3, 2), known.ExtendedCase),
+		planWorkloads("invariant", must(rns.NamedPrimes("insecure-10r31")), invariantSteps),
 		[]workload{commitWorkload(slowtest.Or(40, 1100))},
 	)
 	if !slowtest.Asked() {
@@ -183,7 +187,9 @@ func workloads(t *testing.T) []workload {
 	for logN := 11; logN <= 16; logN++ {
 		list = append(list, planWorkloads("steps", generated(t, logN, 3, 2), known.StepsCase)...)
 	}
-	return list
+	return slices.Concat(list, forestWorkloads("row", squeeze.VersionForest),
+		forestWorkloads("block", squeeze.VersionBlock), forestWorkloads("long", squeeze.VersionLong),
+		planWorkloads("invariant", must(rns.NamedPrimes("ckks-14r31")), invariantSteps))
 }
 
 func ptxLines(t *testing.T) []string {

@@ -4,6 +4,7 @@ package driver
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"runtime"
 	"slices"
@@ -43,7 +44,7 @@ func (l *loadedPlan) Run(ctx context.Context, keys fhe.LoadedKeys, inputs []fhe.
 	if err != nil {
 		return nil, err
 	}
-	if err := l.plan.CheckShapes(inputs); err != nil {
+	if err := l.plan.CheckRun(inputs, fhe.RunOptions{Recorder: opts.Recorder}); err != nil {
 		return nil, err
 	}
 	if err := ctx.Err(); err != nil {
@@ -52,10 +53,15 @@ func (l *loadedPlan) Run(ctx context.Context, keys fhe.LoadedKeys, inputs []fhe.
 	t := &task{
 		ctx: ctx, keys: k, inputs: inputs, out: l.results(), turn: make(chan struct{}),
 	}
-	if opts.Recorder == nil {
+	switch {
+	case l.plan.Params.Invariant():
+		t.out, err = l.Stream(ctx, keys, func(i, _ int) ([]uint64, error) {
+			return slices.Concat(slices.Concat(inputs[i].C[0].Limbs, inputs[i].C[1].Limbs)...), nil
+		})
+	case opts.Recorder == nil:
 		l.queue(t)
 		err = l.await(t)
-	} else {
+	default:
 		// A recorder may take its time, so that nobody else should have to wait for it.
 		err = l.run([]*task{t}, func(f *frame) error { return f.record(ctx, opts) })
 	}
@@ -72,6 +78,35 @@ func (l *loadedPlan) Run(ctx context.Context, keys fhe.LoadedKeys, inputs []fhe.
 	return t.out, nil
 }
 
+// Stream runs a Plan of the conjugate-invariant ring, whose inputs can take gigabytes, with one
+// input at a time on the host. The function read returns the limbs of both components of ciphertext
+// i, which have that many words and must stay unchanged until its next call.
+func (l *loadedPlan) Stream(
+	ctx context.Context, keys fhe.LoadedKeys, read func(i, words int) ([]uint64, error),
+) ([]fhe.Ciphertext, error) {
+	k, err := l.keysFor(keys)
+	if err != nil {
+		return nil, err
+	}
+	tasks := []*task{{ctx: ctx, keys: k, out: l.results()}}
+	return tasks[0].out, l.run(tasks, func(f *frame) error {
+		i, at := 0, 0
+		for _, in := range l.plan.Inputs {
+			for range in.Count {
+				words, err := read(i, 2*(in.Level+1)*l.plan.Params.N())
+				if err == nil {
+					err = errors.Join(f.upload(f.stream, f.at(0, at), words), f.wait(f.stream))
+				}
+				if runtime.KeepAlive(words); err != nil {
+					return err
+				}
+				i, at = i+1, at+len(words)
+			}
+		}
+		return f.replay(tasks)
+	})
+}
+
 // run does tasks in a frame, with work for their launches.
 func (l *loadedPlan) run(tasks []*task, work func(f *frame) error) error {
 	return l.engine.device.do(func() error {
@@ -83,6 +118,8 @@ func (l *loadedPlan) run(tasks []*task, work func(f *frame) error) error {
 			// The device may still be at work with this memory, or be lost.
 			if f.wait(f.stream) == nil {
 				f.close()
+			} else if f.secret {
+				clear(f.host.words)
 			}
 			return err
 		}

@@ -23,7 +23,7 @@ type tables struct {
 	params     *fhe.Params
 	arithmetic kernels.Arithmetic
 	moduli     []rns.Modulus
-	// shrink[i] is 1/N modulo prime i.
+	// shrink[i] is the inverse of 2^logDegree modulo prime i.
 	shrink []uint64
 	primes region
 	roots  []region
@@ -37,7 +37,7 @@ func newConstants(p *fhe.Params, a kernels.Arithmetic) (*tables, error) {
 		if err != nil {
 			return nil, fmt.Errorf("%w: %w", fhe.ErrUnsupported, err)
 		}
-		inverse, err := m.Inv(uint64(p.N()))
+		inverse, err := m.Inv(1 << t.logDegree())
 		if err != nil {
 			return nil, fmt.Errorf("%w: %w", fhe.ErrUnsupported, err)
 		}
@@ -59,12 +59,11 @@ func (d *device) newTables(p *fhe.Params) (_ *tables, err error) {
 	var words []uint64
 	for _, m := range t.moduli {
 		q := m.Value()
-		psi, err := m.RootOfUnity(p.LogN())
+		psi, err := m.RootOfUnity(t.logDegree())
 		if err != nil {
 			return nil, fmt.Errorf("%w: %w", fhe.ErrUnsupported, err)
 		}
-		// psi^(2N-1) is 1/psi.
-		inverse := m.Pow(psi, 2*uint64(p.N())-1)
+		inverse := m.Pow(psi, q-2)
 		roots, err := d.place(append(t.powers(m, psi), t.powers(m, inverse)...))
 		if err != nil {
 			return nil, err
@@ -81,9 +80,19 @@ func (d *device) newTables(p *fhe.Params) (_ *tables, err error) {
 	return t, err
 }
 
-// powers returns base^rev(i) and its companion for all i below N.
+// logDegree returns log2 of the degree of the cyclotomic polynomial, which is 2N in the
+// conjugate-invariant ring.
+func (t *tables) logDegree() int {
+	if t.params.Invariant() {
+		return t.params.LogN() + 1
+	}
+	return t.params.LogN()
+}
+
+// powers returns base^rev(i) and its companion for all i below N. In the conjugate-invariant ring,
+// it returns the left subtree of the roots for degree 2N, with the fold's factor in entry 0.
 func (t *tables) powers(m rns.Modulus, base uint64) []uint64 {
-	logN := t.params.LogN()
+	logN := t.logDegree()
 	out := make([]uint64, 2<<logN)
 	power := uint64(1)
 	for i := range uint64(1) << logN {
@@ -91,7 +100,14 @@ func (t *tables) powers(m rns.Modulus, base uint64) []uint64 {
 		out[2*at], out[2*at+1] = t.root(m, power)
 		power = m.Mul(power, base)
 	}
-	return out
+	if t.params.Invariant() {
+		for width := 2; width < len(out)/2; width *= 2 {
+			copy(out[width:], out[2*width:3*width])
+		}
+		w := m.Neg(m.Pow(base, uint64(t.params.N())))
+		out[0], out[1] = w, m.Shoup(w)
+	}
+	return out[:2*t.params.N()]
 }
 
 // root returns the two words of a Root of the transforms; see modular.h.
@@ -138,6 +154,9 @@ func (t *tables) extendWords(x native.Integers, prime int) []uint64 {
 	var words []uint64
 	add := func(w uint64) {
 		factor, companion := t.root(m, w)
+		if t.params.Invariant() { // The fold extends the integers, and computes with words.
+			factor, companion = w, m.Shoup(w)
+		}
 		words = append(words, factor, companion)
 	}
 	for _, q := range t.moduli[x.Lo:x.Hi] {

@@ -40,6 +40,7 @@ const (
 	Points
 	Gather
 	Dots
+	Fold
 	Count
 )
 
@@ -63,7 +64,7 @@ func Names(a Arithmetic) [Count]string {
 		InverseSecond: "inverse_second_" + string(a),
 		Gadget:        "gadget_" + string(a),
 		Pointwise:     "pointwise", Tensor: "tensor", Dots: "dots",
-		Points: "points", Gather: "gather",
+		Points: "points", Gather: "gather", Fold: "fold",
 	}
 }
 
@@ -87,6 +88,8 @@ const (
 	Together = 8
 	// Places is the number of digits of an integer, each of which Points multiplies by itself.
 	Places = 16
+	// Folded is the number of residues that a block of Fold goes through.
+	Folded = 512
 	// Stretch is the number of residues that a block of the other kernels goes through.
 	Stretch = 256
 )

@@ -75,6 +75,40 @@ KERNEL(pointwise, threads) {
     }
 }
 
+// fold is the extra pass of a transform in the conjugate-invariant ring; see invariant.go in
+// fhe/native/kernel. It sets out[j] to x[j] + w*x[N-j] for 0 < j < N, where w is entry 0 of the
+// roots, and reads x as forward_first does. If galois is set, it ends an inverse transform: it then
+// doubles x[0], and adds the first one of words to all residues. It always computes with words.
+//
+// A thread has both residues of a pair, so out may be the source. Residues 0 and N/2 form a pair.
+KERNEL(fold, threads) {
+    SHARED u64 tile[threads * carried];
+    const Prime &p = run.primes[unit.prime];
+    const bool inverse = unit.galois != 0;
+    const Root w = root_at(inverse ? p.inverse : p.forward, 0);
+    const u64 term = inverse ? run.words[unit.words] : 0;
+    const u32 size = 1u << run.log_n;
+    EACH_THREAD(t) {
+        const auto to = [&](u32 n) { return n * threads + t; };
+        const auto at = [&](u32 n) {
+            const u32 j = (block * carried + n) / 2 * threads + t;
+            return n % 2 == 0 ? j : j == 0 ? size / 2 : size - j;
+        };
+        if (unit.kind == from_centred) {
+            centred<Words>(run, unit, p, tile, at, to);
+        } else if (unit.kind == from_prepared) {
+            extended<Words>(run, unit, p, tile, at, to);
+        } else {
+            for (u32 n = 0; n < carried; n++) tile[to(n)] = vector(run, unit.a)[at(n)];
+        }
+        for (u32 n = 0; n < carried; n++) {
+            const u64 x = tile[to(n)], mirror = at(n) == size / 2 ? x : tile[to(n ^ 1)];
+            const u64 more = at(n) != 0 ? times_lazy(mirror, w, p.q) : inverse ? x : 0;
+            target(run, unit.out)[at(n)] = reduce(x + more + term, p);
+        }
+    }
+}
+
 // tensor multiplies two ciphertexts, as multiply_ciphertexts() does.
 KERNEL(tensor, threads) {
     const Prime &p = run.primes[unit.prime];

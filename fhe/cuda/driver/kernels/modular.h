@@ -25,6 +25,7 @@ struct Prime {
     // reciprocal is 1/q as a float.
     u64 reciprocal;
     // forward[i] = psi^rev(i) and inverse[i] = psi^-rev(i), N each, in the form that transforms want.
+    // The conjugate-invariant ring has other roots; see powers in tables.go.
     const Root *forward, *inverse;
 };
 

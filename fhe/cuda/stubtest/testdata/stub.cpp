@@ -13,8 +13,11 @@
 //   CERBERUS_STUB_FAULT       a list of faults, each with the number of launches before it, as in
 //                             "lost:100": "memory", "lost", "hang", "wrong", which flips a bit of
 //                             every result, or "wrongsum", which does so for commitments only
+//   CERBERUS_STUB_LOG         a file that gets a line for each allocation, "held KIND BYTES", and for
+//                             each release, with "zeros" or "dirty" in the place of "held"
 //
 // stubFault sets the fault from within the process.
+#include <algorithm>
 #include <atomic>
 #include <cstdio>
 #include <cstdlib>
@@ -42,7 +45,7 @@ struct Stream {
 enum Result { success = 0, invalid = 1, out_of_memory = 2, no_binary = 209, not_found = 500, failed = 719 };
 
 static std::mutex lock;
-static std::map<char *, size_t> memory;
+static std::map<char *, size_t> memory, pinned;
 static std::map<void *, unsigned> shared_most;
 static size_t used = 0, limit, page;
 static int capability;
@@ -93,6 +96,16 @@ static std::string setting(const char *name, int ordinal, const char *fallback) 
 }
 
 static size_t in_pages(size_t bytes) { return (bytes + page - 1) / page * page; }
+
+// note logs the release of the memory at freed, or an allocation if that is null.
+static void note(const char *kind, const char *freed, size_t bytes) {
+    const char *name = getenv("CERBERUS_STUB_LOG");
+    FILE *log = name ? fopen(name, "a") : nullptr;
+    if (!log) return;
+    const bool dirty = freed && std::any_of(freed, freed + bytes, [](char c) { return c != 0; });
+    fprintf(log, "%s %s %zu\n", !freed ? "held" : dirty ? "dirty" : "zeros", kind, bytes);
+    fclose(log);
+}
 
 extern "C" {
 
@@ -167,6 +180,7 @@ int cuMemAlloc_v2(char **address, size_t bytes) {
     *address = static_cast<char *>(aligned_alloc(256, (bytes + 255) / 256 * 256));
     device::allocated(*address, bytes);
     memset(*address, 0xA5, bytes < 4096 ? bytes : 4096);
+    note("device", nullptr, bytes);
     memory[*address] = bytes, used += in_pages(bytes);
     return success;
 }
@@ -175,6 +189,7 @@ int cuMemFree_v2(char *address) {
     std::lock_guard<std::mutex> hold(lock);
     const auto found = memory.find(address);
     if (found == memory.end()) return invalid;
+    note("device", address, found->second);
     used -= in_pages(found->second);
     memory.erase(found);
     device::freed(address);
@@ -182,8 +197,19 @@ int cuMemFree_v2(char *address) {
     return success;
 }
 
-int cuMemHostAlloc(void **address, size_t bytes, unsigned) { return *address = malloc(bytes), check(); }
-int cuMemFreeHost(void *address) { return free(address), success; }
+int cuMemHostAlloc(char **address, size_t bytes, unsigned) {
+    std::lock_guard<std::mutex> hold(lock);
+    note("pinned", nullptr, bytes);
+    pinned[*address = static_cast<char *>(malloc(bytes))] = bytes;
+    return check();
+}
+
+int cuMemFreeHost(char *address) {
+    std::lock_guard<std::mutex> hold(lock);
+    note("pinned", address, pinned[address]);
+    pinned.erase(address);
+    return free(address), success;
+}
 
 // inside reports whether bytes from an address on are memory of the device.
 static bool inside(const char *address, size_t bytes) {
@@ -209,6 +235,12 @@ int cuMemcpyDtoHAsync_v2(char *to, const char *from, size_t bytes, Stream *s) {
     constexpr size_t point_bytes = 96;
     if (due("wrong") || (due("wrongsum") && bytes == point_bytes)) to[0] ^= 1;
     return check();
+}
+
+int cuMemsetD8Async(char *to, unsigned char value, size_t bytes, Stream *) {
+    if (const int r = check()) return r;
+    if (!inside(to, bytes)) return invalid;
+    return memset(to, value, bytes), success;
 }
 
 int cuStreamCreate(Stream **s, unsigned) { return *s = new Stream, check(); }

@@ -47,7 +47,7 @@ type RunConfig struct {
 	Sandbox *runtime.Runtime
 	// Blobs has modules, key sets and inputs.
 	Blobs PublicBlobs
-	// Engines must compute on the CPU.
+	// Engines must compute on the CPU, or in a GPU process that serves only seals.
 	Engines *fhe.Choice
 	// RunBytes and AllowInsecure are those of [registry.Config].
 	RunBytes      func(*fhe.Plan) (int64, error)
