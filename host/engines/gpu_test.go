@@ -21,6 +21,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/config"
 	"github.com/cerberus-host/cerberus/host/telemetry"
 	"github.com/cerberus-host/cerberus/internal/cores"
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 	"github.com/cerberus-host/cerberus/proofs/opening"
 )
 
@@ -253,6 +254,7 @@ func TestSmallPlansStayOnCPU(t *testing.T) {
 
 // TestSealGPU checks that seals do not share the process of public Plans.
 func TestSealGPU(t *testing.T) {
+	slowtest.Only(t)
 	cfg := Config{
 		Choice: config.EngineCUDA, SealGPU: true, Metrics: newMetrics(t),
 		Log: slog.New(slog.DiscardHandler),
