@@ -201,7 +201,7 @@ func (s *seat) ask(ctx context.Context, m message, with *memory, take func(answe
 	s.engine.mu.Lock()
 	defer s.engine.mu.Unlock()
 	switch {
-	case err == nil && (m.kind == askRun || !s.engine.options.Secret):
+	case err == nil && (m.kind == askRun || m.kind == askCommit):
 		s.failures = 0
 	case errors.Is(err, fhe.ErrDevice) && !errors.Is(err, fhe.ErrDeviceMemory):
 		// Others may have met the same failure.

@@ -28,11 +28,11 @@ type Options struct {
 	// run; 0 means 2 minutes. A program that takes longer is killed.
 	Patience time.Duration
 	// FailuresMax is the number of failures in a row after which no program is started any more; 0
-	// means 3.
+	// means 3. Only a successful run or commitment ends such a series.
 	FailuresMax int
 	// Secret is for Plans that must stay secret. The program then clears device memory and shared
 	// memory before it frees them, and its output is discarded. Its failures wrap [fhe.ErrDevice] and
-	// name only their kind. Only a successful run ends a series of failures.
+	// name only their kind.
 	Secret bool
 }
 
