@@ -123,6 +123,7 @@ func newDecode(t *testing.T, y ...float64) *guest {
 	if err != nil {
 		t.Fatal(err)
 	}
+	run.SetRequest(new(hostcall.Request))
 	return newGuest(t, run)
 }
 
