@@ -32,6 +32,8 @@ type item struct {
 	// users is the number of runs that have it, used tells when it was used last.
 	users int
 	used  uint64
+	// dropped makes the last user close it.
+	dropped bool
 }
 
 func newCache(most int64) *cache { return &cache{most: most, items: map[abi.Digest]*item{}} }
@@ -51,6 +53,8 @@ func (c *cache) hold(d abi.Digest) (i *item, done func()) {
 		defer c.mu.Unlock()
 		if i.users--; i.users == 0 && i.what == nil {
 			delete(c.items, d)
+		} else if i.dropped {
+			c.dropLocked(d)
 		}
 	}
 }
@@ -118,11 +122,17 @@ func (c *cache) shrinkTo(most int64) bool {
 	return closed
 }
 
-// drop closes an item unless it is in use.
+// drop closes an item as soon as it is not in use.
 func (c *cache) drop(d abi.Digest) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if i := c.items[d]; i != nil && i.users == 0 {
+	c.dropLocked(d)
+}
+
+func (c *cache) dropLocked(d abi.Digest) {
+	if i := c.items[d]; i != nil && i.users > 0 {
+		i.dropped = true
+	} else if i != nil {
 		c.bytes -= i.bytes
 		delete(c.items, d)
 		if closer, ok := i.what.(io.Closer); ok {

@@ -42,3 +42,9 @@ func PlanMemoryAfterLoad(ctx context.Context, e *Engine, c *fhe.Compiled) ([]byt
 	err = e.seats[0].ask(ctx, message{kind: askPlan, plan: c.Plan.Digest()}, m, nil)
 	return bytes.Clone(m.bytes()), err
 }
+
+// ForgetRefusals makes the next run of a Plan try the GPUs that were too small for it.
+func ForgetRefusals(plan fhe.LoadedPlan) {
+	l, _ := plan.(*loadedPlan)
+	l.tooSmall = nil
+}

@@ -8,6 +8,8 @@ import (
 	"unsafe"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/cerberus-host/cerberus/fhe"
 )
 
 // memory is memory that both sides have: words behind a file without a name. Whoever has it closes
@@ -26,8 +28,14 @@ const seals = unix.F_SEAL_SHRINK | unix.F_SEAL_GROW | unix.F_SEAL_SEAL
 
 const wordBytes = 8
 
-// newMemory makes memory for at least one word, all zero.
-func newMemory(words int) (*memory, error) {
+// newMemory makes memory for at least one word, all zero. Its errors wrap [fhe.ErrDeviceMemory], so
+// that the CPU takes over.
+func newMemory(words int) (_ *memory, err error) {
+	defer func() {
+		if err != nil {
+			err = remoteError{errors.Join(fhe.ErrDeviceMemory, err), err.Error()}
+		}
+	}()
 	words = max(words, 1)
 	fd, err := unix.MemfdCreate("cerberus", unix.MFD_CLOEXEC|unix.MFD_ALLOW_SEALING)
 	if err != nil {

@@ -41,7 +41,7 @@ const (
 	tellWire
 	// tellInput has room for the input ciphertext with that index in memory, which the node fills.
 	tellInput
-	// askDrop unloads a Plan unless a run uses it. It has no answer.
+	// askDrop unloads a Plan once no run uses it. It has no answer.
 	askDrop
 	kindCount
 )
@@ -182,6 +182,8 @@ func redact(err error) error {
 	sentinel := sentinels()[codeOf(err)]
 	if errors.Is(sentinel, fhe.ErrDevice) {
 		return sentinel
+	} else if errors.Is(sentinel, fhe.ErrOperand) { // The node has checked all but the results.
+		return fhe.ErrDevice
 	}
 	// The device still works, so the failure must not count against it.
 	return remoteError{fhe.ErrDeviceMemory, sentinel.Error()}

@@ -46,11 +46,11 @@ func (e *Engine) LoadPlan(ctx context.Context, c *fhe.Compiled) (fhe.LoadedPlan,
 		return nil, err
 	}
 	l := &loadedPlan{engine: e, compiled: c, digest: c.Plan.Digest()}
-	if err := l.onSeat(func(s *seat) error { return l.send(ctx, s) }); err != nil {
-		return nil, err
-	}
 	if e.options.Secret {
 		runtime.AddCleanup(l, func(d abi.Digest) { go e.drop(d) }, l.digest)
+	}
+	if err := l.onSeat(func(s *seat) error { return l.send(ctx, s) }); err != nil {
+		return nil, err
 	}
 	return l, nil
 }
@@ -166,6 +166,19 @@ func (l *loadedPlan) Run(ctx context.Context, keys fhe.LoadedKeys, inputs []fhe.
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
+	var out []fhe.Ciphertext
+	err = l.onSeat(func(s *seat) (err error) {
+		out, err = l.runOn(ctx, s, k, inputs, opts)
+		return err
+	})
+	return out, err
+}
+
+// runOn makes one attempt, in memory of its own: the program of an abandoned attempt may still
+// clear its inputs.
+func (l *loadedPlan) runOn(
+	ctx context.Context, s *seat, k *loadedKeys, inputs []fhe.Ciphertext, opts fhe.RunOptions,
+) ([]fhe.Ciphertext, error) {
 	m, err := newMemory(runWords(l.Plan()))
 	if err != nil {
 		return nil, err
@@ -176,7 +189,7 @@ func (l *loadedPlan) Run(ctx context.Context, keys fhe.LoadedKeys, inputs []fhe.
 		return nil, err
 	}
 	copyPolys(shared.inputs, inputs)
-	if err := l.run(ctx, k, m, inputs, opts); err != nil {
+	if err := l.run(ctx, s, k, m, inputs, opts); err != nil {
 		return nil, err
 	}
 	out := make([]fhe.Ciphertext, len(shared.results))
@@ -194,30 +207,29 @@ func (l *loadedPlan) Run(ctx context.Context, keys fhe.LoadedKeys, inputs []fhe.
 
 // run has a program run the Plan in the memory, and gives it what it lacks.
 func (l *loadedPlan) run(
-	ctx context.Context, keys *loadedKeys, m *memory, inputs []fhe.Ciphertext, opts fhe.RunOptions,
+	ctx context.Context, s *seat, keys *loadedKeys, m *memory, inputs []fhe.Ciphertext,
+	opts fhe.RunOptions,
 ) error {
 	question := message{kind: askRun, plan: l.digest, record: opts.Recorder != nil}
 	if keys != nil {
 		question.keys = keys.digest
 	}
-	return l.onSeat(func(s *seat) error {
-		return s.ask(ctx, question, m, func(a answer) error {
-			switch {
-			case a.kind == tellWire && opts.Recorder != nil:
-				w, err := readWire(a.message, a.with, l.Plan().Params.N())
-				if err != nil {
-					return err
-				}
-				return opts.Recorder.Record(w)
-			case a.kind == tellInput:
-				return writeInput(a, l.Plan(), inputs, opts.Inputs)
-			case a.kind == tellMissing && a.plan == l.digest:
-				return l.send(ctx, s)
-			case a.kind == tellMissing && keys != nil && a.keys == keys.digest:
-				return keys.send(ctx, s)
-			default:
-				return unexpected(a.message)
+	return s.ask(ctx, question, m, func(a answer) error {
+		switch {
+		case a.kind == tellWire && opts.Recorder != nil:
+			w, err := readWire(a.message, a.with, l.Plan().Params.N())
+			if err != nil {
+				return err
 			}
-		})
+			return opts.Recorder.Record(w)
+		case a.kind == tellInput:
+			return writeInput(a, l.Plan(), inputs, opts.Inputs)
+		case a.kind == tellMissing && a.plan == l.digest:
+			return l.send(ctx, s)
+		case a.kind == tellMissing && keys != nil && a.keys == keys.digest:
+			return keys.send(ctx, s)
+		default:
+			return unexpected(a.message)
+		}
 	})
 }

@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"reflect"
 	"runtime"
 	"strings"
 	"syscall"
@@ -102,6 +103,19 @@ func TestSecretErrorsQuoteNoPlan(t *testing.T) {
 	_, err := e.LoadPlan(t.Context(), someCase(t).Compiled)
 	if want := fhe.ErrDeviceTooSmall; !errors.Is(err, want) || err.Error() != "GPU 0: "+want.Error() {
 		t.Errorf("error is %v, want only %v", err, want)
+	}
+}
+
+// The first GPU clears the memory of the run that it could not take.
+func TestSecretRunMovesToLargerGPU(t *testing.T) {
+	e := start(t, cuda.Options{Secret: true}, "CERBERUS_STUB_DEVICES=2",
+		"CERBERUS_STUB_MEMORY=1000000,4000000000")
+	c, ctx := someCase(t), t.Context()
+	plan, keys := must(e.LoadPlan(ctx, c.Compiled)), must(e.LoadKeys(ctx, c.Keys))
+	cuda.ForgetRefusals(plan)
+	moved := must(plan.Run(ctx, keys, c.Inputs, fhe.RunOptions{}))
+	if !reflect.DeepEqual(moved, must(plan.Run(ctx, keys, c.Inputs, fhe.RunOptions{}))) {
+		t.Error("the run that moved has other results")
 	}
 }
 

@@ -87,6 +87,7 @@ func (s *server) unload() {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
+		s.cache.shrinkTo(-1) // A slow request must not keep the idle ones from being cleared.
 		s.busy.Wait()
 		s.cache.shrink()
 	}()

@@ -71,7 +71,7 @@ type device struct {
 
 	arithmetic kernels.Arithmetic
 	context    uintptr
-	kernels    [kernels.Count]uintptr
+	kernels    [kernels.Fold + 1]uintptr
 	// allocated is the size of all regions. The driver's own figure for free memory also changes
 	// with its page size and with other processes.
 	allocated atomic.Int64
@@ -164,7 +164,7 @@ func (d *device) load(ptx []byte) error {
 	if err != nil {
 		return fmt.Errorf("load the kernels: %w", err)
 	}
-	for i, name := range kernels.Names(d.arithmetic) {
+	for i, name := range kernels.AllNames(d.arithmetic) {
 		symbol := append([]byte(name), 0)
 		if err := d.call(cuModuleGetFunction, uintptr(unsafe.Pointer(&d.kernels[i])), module,
 			uintptr(unsafe.Pointer(&symbol[0]))); err != nil {

@@ -171,7 +171,7 @@ func describe(out *strings.Builder, set, name string, p *program, launches []lau
 		read, written := moved(p, l)
 		rows, threads, _ := l.shape()
 		fmt.Fprintf(out, "  %-22s %5d blocks of %3d threads, reads %6.1f MB, writes %6.1f MB\n",
-			kernels.Names(kernels.Floats)[l.kernel], rows*l.blocks, threads*l.teams, megabytes(read),
+			kernels.AllNames(kernels.Floats)[l.kernel], rows*l.blocks, threads*l.teams, megabytes(read),
 			megabytes(written))
 		sum += read + written
 	}

@@ -40,9 +40,17 @@ const (
 	Points
 	Gather
 	Dots
-	Fold
 	Count
 )
+
+// Fold is the extra kernel of the conjugate-invariant ring. It follows those that [Names] lists.
+const Fold = Count
+
+// AllNames is [Names] with the name of [Fold].
+func AllNames(a Arithmetic) []string {
+	names := Names(a)
+	return append(names[:], "fold")
+}
 
 // Arithmetic is a way to compute transforms.
 type Arithmetic string
@@ -64,7 +72,7 @@ func Names(a Arithmetic) [Count]string {
 		InverseSecond: "inverse_second_" + string(a),
 		Gadget:        "gadget_" + string(a),
 		Pointwise:     "pointwise", Tensor: "tensor", Dots: "dots",
-		Points: "points", Gather: "gather", Fold: "fold",
+		Points: "points", Gather: "gather",
 	}
 }
 

@@ -26,8 +26,8 @@ func (m *Member) warm(e *entry) {
 		defer func() { _ = recover() }() // The panic's value could quote weights.
 		ctx, cancel := context.WithTimeout(t.open, compileTimeout)
 		defer cancel()
-		o, err := m.acquire(ctx, e)
-		if err != nil {
+		o, err := m.cached(e) // Loading its secret could evict another seal.
+		if o == nil || err != nil {
 			return
 		}
 		defer m.release(o)
