@@ -1,10 +1,15 @@
 package brain
 
-// This file sorts after those for Curves, for the reason given there.
+// This file sorts after those for Curves, for the reason given there. PutKey is generic also
+// because the type of its array would otherwise change those digests.
 
 // PutKey sets one element of the input of a [Forest] to a key. The key 0 stands for a missing
-// value. A key of more than 32 bits takes two elements, the low bits first.
-func PutKey(e *Encoder, input string, element int, key uint32) {
+// value. A key of more than 32 bits takes two elements, the low bits first; a negative or larger
+// number is an error of the run.
+func PutKey[K int | uint | uint32 | uint64](e *Encoder, input string, element int, key K) {
+	if uint64(key)>>32 != 0 {
+		e.check("encode_put", input, -int64(ErrnoRange))
+	}
 	e.Put(input, element, []float64{float64(key) * 0x1p-32})
 }
 
