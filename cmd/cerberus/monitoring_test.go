@@ -54,7 +54,7 @@ func TestMonitoringMetricsExist(t *testing.T) {
 	}
 	// Only a node with a GPU has this one.
 	const moves = "cerberus_engine_moves_total"
-	if strings.Contains(repositoryText(t, "host/engines/gpu.go"), `"`+moves+`"`) {
+	if strings.Contains(repositoryText(t, "host/engines/engines.go"), `"`+moves+`"`) {
 		exposed[moves] = ""
 	}
 	selector := regexp.MustCompile(`\b((?:cerberus|process|go)_[a-z0-9_]+)(\{[^}]*\})?`)

@@ -3,7 +3,6 @@ package toolchain
 import (
 	"encoding/json"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -78,28 +77,18 @@ func isFile(path string) bool {
 	return err == nil && info.Mode().IsRegular()
 }
 
-// writeSDK writes the embedded sources as a module of their own, without tests and directories.
+// writeSDK writes the embedded sources as a module of their own, without tests and examples.
 func writeSDK(dir string) error {
-	if err := os.Mkdir(dir, dirMode); err != nil {
-		return err
-	}
-	sources := brain.Sources()
-	names, err := fs.Glob(sources, "*.go")
+	err := writeTree(dir, brain.Sources(), func(file, text string) string {
+		// sources.go embeds the files that are omitted here, and no Brain uses it.
+		omitted := strings.HasSuffix(file, "_test.go") || strings.HasPrefix(file, "example/")
+		if omitted || file == "sources.go" {
+			return ""
+		}
+		return text
+	})
 	if err != nil {
 		return err
-	}
-	for _, name := range names {
-		// sources.go embeds the files that are omitted here, and no Brain uses it.
-		if strings.HasSuffix(name, "_test.go") || name == "sources.go" {
-			continue
-		}
-		content, err := fs.ReadFile(sources, name)
-		if err != nil {
-			return err
-		}
-		if err := os.WriteFile(filepath.Join(dir, name), content, fileMode); err != nil {
-			return err
-		}
 	}
 	mod := "module " + brain.ModulePath + "\n\ngo 1.26.0\n"
 	return os.WriteFile(filepath.Join(dir, "go.mod"), []byte(mod), fileMode)

@@ -2,7 +2,10 @@
 // languages.
 package main
 
-import brain "github.com/cerberus-host/cerberus/sdk-wasm/go"
+import (
+	brain "github.com/cerberus-host/cerberus/sdk-wasm/go"
+	"github.com/cerberus-host/cerberus/sdk-wasm/go/brainutil"
+)
 
 type every struct{}
 
@@ -17,7 +20,7 @@ func (every) Encode(req *brain.Request, enc *brain.Encoder) error {
 	}
 	if level, given := req.Number("level"); given {
 		enc.Put("s", 0, []float64{level})
-		brain.PutKey(enc, "c", 0, 1)
+		brainutil.PutKey(enc, "c", 0, 1)
 		enc.Put("c", 2, []float64{level})
 	}
 	return nil
@@ -36,8 +39,8 @@ func (every) Infer(g *brain.Graph) error {
 	g.Output("turned", g.Rotate(g.Neg(s), -1))
 	g.Output("layer", g.MatVec(g.Constant(2, 1, 2, 3, 4, 5, 6, 7, 8), s, 2, 4))
 	g.Output("pair", g.MatMul(matrix, s, 2, 2, 2))
-	fit := brain.Approximate(func(x float64) float64 { return 1 / (9 + x) }, -4.1, 4.1, 3)
-	fitted := brain.Evaluate(g, s, fit)
+	fit := brainutil.Approximate(func(x float64) float64 { return 1 / (9 + x) }, -4.1, 4.1, 3)
+	fitted := brainutil.Evaluate(g, s, fit)
 	fitted = g.Add(fitted, g.Fixed(20, fit.Error, 0, 0, 0))
 	g.Output("cubic", g.Sub(g.Add(g.Poly(s, ints), fitted), fitted))
 	g.Output("series", g.Chebyshev(s, half, -9, 8, 1))

@@ -1,8 +1,10 @@
-package brain
+package brainutil
 
-import "math"
+import (
+	"math"
 
-// This file sorts after those for Curves, for the reason given there.
+	brain "github.com/cerberus-host/cerberus/sdk-wasm/go"
+)
 
 // A Series is a Chebyshev series on the interval from Low to High.
 type Series struct {
@@ -15,7 +17,7 @@ type Series struct {
 // seriesFrac is the number of fractional bits of a Series' numbers.
 const seriesFrac = 30
 
-// Approximate fits a series to f on an interval. The degree must be from 1 to [PolyDegreeMax].
+// Approximate fits a series to f on an interval. The degree must be from 1 to [brain.PolyDegreeMax].
 func Approximate(f func(float64) float64, low, high float64, degree int) Series {
 	const unit, nodes, checks = 1 << seriesFrac, 512, 4096
 	c := make([]float64, max(0, degree)+1)
@@ -47,11 +49,9 @@ func Approximate(f func(float64) float64, low, high float64, degree int) Series 
 }
 
 // Evaluate applies a series to every element of the slot vector a. The series is public.
-func Evaluate(g *Graph, a Vector, s Series) Vector {
+func Evaluate(g *brain.Graph, a brain.Vector, s Series) brain.Vector {
 	const unit = 1 << seriesFrac
-	if !(max(-s.Low, s.High)*unit < 1<<63) {
-		g.check("chebyshev", "", -int64(ErrnoRange))
-	}
+	g.Fixed(seriesFrac, s.Low, s.High) // It refuses ends that are too large.
 	c := g.Fixed(seriesFrac, s.Coefficients...)
 	return g.Chebyshev(a, c, int64(s.Low*unit), int64(s.High*unit), seriesFrac)
 }
