@@ -17,7 +17,7 @@ type Series struct {
 // seriesFrac is the number of fractional bits of a Series' numbers.
 const seriesFrac = 30
 
-// Approximate fits a series to f on an interval. The degree must be from 1 to [brain.PolyDegreeMax].
+// Approximate fits a series to f on an interval. The degree is from 1 to [brain.PolyDegreeMax].
 func Approximate(f func(float64) float64, low, high float64, degree int) Series {
 	const unit, nodes, checks = 1 << seriesFrac, 512, 4096
 	c := make([]float64, max(0, degree)+1)
