@@ -64,11 +64,13 @@
 //   - Sums of the same operands, such as the giant steps of a linear map, are computed together
 //     (matrix.go). Only half of a real constant is transformed, because the other half mirrors it.
 //
-// # The conjugate-invariant ring
+// Other Plans with narrow constants have only the tiled sums.
 //
-// In a set with [fhe.Params.Invariant], an input gets slots at its first use (inputs.go), all
-// values are transformed, and neighbouring steps are fused (fused.go). Primes have no home cores,
-// and the memory of a run is not pooled.
+// # Forests
+//
+// In both sets for forests, neighbouring steps are fused (fused.go), except in a recorded run.
+// In a set with [fhe.Params.Invariant], an input gets slots at its first use (inputs.go), and all
+// values are transformed. Primes have no home cores, and the memory of a run is not pooled.
 //
 // # Why the results are identical
 //

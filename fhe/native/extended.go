@@ -100,7 +100,7 @@ func (l *layout) rotateExtended(s fhe.Step) value {
 	}
 	limbs := s.Level + 1 + l.params.PCount()
 	with.acc = [2]polynomial{l.takeAll(0, limbs, s.Level), l.takeAll(0, limbs, s.Level)}
-	if l.tiled {
+	if l.tiledKeys {
 		l.multiplyTiled(*with)
 	} else {
 		l.emit(with, l.params.Digits(s.Level)+len(with.acc))

@@ -109,7 +109,7 @@ func (f *frame) target(level, i, limbs int) (prime, place int) {
 // decompose keeps the digits for many rotations.
 func (l *layout) decompose(s fhe.Step) value {
 	from := l.lift(s.A)
-	if l.tiled {
+	if l.tiledKeys {
 		return l.decomposeTiled(from)
 	}
 	with := &spread{from: from}
@@ -169,7 +169,7 @@ func (l *layout) multiplyByKey(s fhe.Step) []polynomial {
 	}
 	limbs := s.Level + 1 + l.params.PCount()
 	with.acc = [2]polynomial{l.takeAll(0, limbs, s.Level), l.takeAll(0, limbs, s.Level)}
-	if l.tiled {
+	if l.tiledKeys {
 		l.multiplyTiled(turn{gadget: *with})
 	} else {
 		l.emit(with, l.params.Digits(s.Level))
@@ -247,7 +247,7 @@ func (l *layout) divide(with *quotient, first int) []polynomial {
 		}
 		l.emit(&splitRemainder{quotient: with}, 0)
 	}
-	if l.tiled {
+	if l.tiledKeys {
 		l.divideTiled(with)
 	} else {
 		l.emit(with, 1)

@@ -3,6 +3,7 @@ package native
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/native/kernel"
@@ -93,7 +94,7 @@ func (e *Engine) LoadPlan(ctx context.Context, c *fhe.Compiled) (out fhe.LoadedP
 
 // orderTiles splits the automorphisms for a tiled layout.
 func (l *loadedPlan) orderTiles() {
-	if !l.layout.tiled {
+	if !l.layout.tiledKeys {
 		return
 	}
 	l.tileOrders = map[uint64]tileOrder{}
@@ -101,6 +102,25 @@ func (l *loadedPlan) orderTiles() {
 		within, to := a.Tiles(keyTile(l.plan.Params))
 		l.tileOrders[g] = tileOrder{within: within, to: to}
 	}
+}
+
+// unfused returns the Plan with a layout whose runs can be recorded. No proof covers the Plans that
+// are fused, so the result is not cached.
+func (l *loadedPlan) unfused() (*loadedPlan, error) {
+	s, err := fhe.NewSchedule(l.plan)
+	if err != nil {
+		return nil, err
+	}
+	how := l.layout.style
+	how.fused = false
+	out := &loadedPlan{
+		engine: l.engine, tables: l.tables, plan: l.plan, layout: layOut(l.plan, s, 1, how),
+		constants: l.constants, automorphisms: l.automorphisms, tileOrders: l.tileOrders,
+	}
+	c := &out.constants
+	c.whole, c.short = slices.Clone(c.whole), slices.Clone(c.short)
+	c.settle(out.layout.stages, out.layout.inputs)
+	return out, nil
 }
 
 // keysFor returns the keys of a run, or why they cannot be used.
@@ -137,6 +157,11 @@ func (l *loadedPlan) Run(ctx context.Context, keys fhe.LoadedKeys, inputs []fhe.
 	}
 	if err := l.plan.CheckRun(inputs, opts); err != nil {
 		return nil, err
+	}
+	if opts.Recorder != nil && l.layout.fused {
+		if l, err = l.unfused(); err != nil {
+			return nil, err
+		}
 	}
 	f := l.frames.get()
 	switch {

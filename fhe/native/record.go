@@ -25,7 +25,7 @@ func (s *wires) work(*frame, *bench, int) {}
 
 // wires lays out the records of the integer polynomials from index on of the current step.
 func (l *layout) wires(kind fhe.WireKind, from, count int, of func(index int) wires) {
-	if l.params.Invariant() { // Its runs cannot be recorded.
+	if l.fused {
 		return
 	}
 	for i := from; i < from+count; i++ {

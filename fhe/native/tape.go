@@ -121,7 +121,7 @@ func (e *Engine) NewTape(p *fhe.Plan) (out *Tape, err error) {
 	if err != nil {
 		return nil, err
 	}
-	w := newTapeWriter(t, layOut(p, s, 1, false))
+	w := newTapeWriter(t, layOut(p, s, 1, style{}))
 	for _, s := range w.layout.stages {
 		if err := w.stage(s); err != nil {
 			return nil, err

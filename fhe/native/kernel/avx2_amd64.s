@@ -2986,6 +2986,7 @@ group:
 term:
 	MOVQ         (DX)(SI*1), R10
 	MOVQ         (BX)(SI*1), R11
+	PREFETCHT0   256(R10)(CX*1)
 	PREFETCHT0   256(R11)(CX*1)
 	VORPD        (R10)(CX*1), Y2, Y8
 	VSUBPD       Y2, Y8, Y8
@@ -3093,6 +3094,8 @@ group_wide:
 term_wide:
 	MOVQ         (DX)(SI*1), R10
 	MOVQ         (BX)(SI*1), R11
+	PREFETCHT0   256(R10)(CX*1)
+	PREFETCHT0   320(R10)(CX*1)
 	PREFETCHT0   256(R11)(CX*1)
 	PREFETCHT0   320(R11)(CX*1)
 	VORPD        (R10)(CX*1), Z2, Z8
@@ -3214,6 +3217,7 @@ term:
 	MOVQ         (DX)(DI*1), R12
 	MOVQ         (BX)(DI*1), R13
 	MOVQ         (SI)(DI*1), R14
+	PREFETCHT0   256(R12)(CX*1)
 	PREFETCHT0   256(R13)(CX*1)
 	PREFETCHT0   256(R14)(CX*1)
 	VORPD        (R12)(CX*1), Y2, Y12
@@ -3375,6 +3379,8 @@ term_wide:
 	MOVQ         (DX)(DI*1), R12
 	MOVQ         (BX)(DI*1), R13
 	MOVQ         (SI)(DI*1), R14
+	PREFETCHT0   256(R12)(CX*1)
+	PREFETCHT0   320(R12)(CX*1)
 	PREFETCHT0   256(R13)(CX*1)
 	PREFETCHT0   320(R13)(CX*1)
 	PREFETCHT0   256(R14)(CX*1)
@@ -4306,6 +4312,7 @@ term:
 	MOVQ         (SI)(DX*1), R10
 	MOVQ         (DI)(DX*1), R11
 	MOVQ         (R8)(DX*1), R12
+	PREFETCHT0   256(R10)(AX*1)
 	PREFETCHT0   256(R11)(AX*1)
 	PREFETCHT0   256(R12)(AX*1)
 	VORPD        (R10)(AX*1), Y0, Y9
@@ -4459,6 +4466,8 @@ term_wide:
 	MOVQ         (SI)(DX*1), R10
 	MOVQ         (DI)(DX*1), R11
 	MOVQ         (R8)(DX*1), R12
+	PREFETCHT0   256(R10)(AX*1)
+	PREFETCHT0   320(R10)(AX*1)
 	PREFETCHT0   256(R11)(AX*1)
 	PREFETCHT0   320(R11)(AX*1)
 	PREFETCHT0   256(R12)(AX*1)

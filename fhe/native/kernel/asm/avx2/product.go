@@ -92,7 +92,7 @@ func scaledDifference(name, doc string, add bool) {
 	})
 }
 
-// soon is how many bytes before their turn the right operands of inner products are fetched. They
+// soon is how many bytes before their turn the operands of inner products are fetched. Many
 // are keys and constants, mostly in no cache, and too many vectors at once for the processor to see
 // by itself what comes next. A longer distance is slower, because the lines of all vectors must
 // stay in the nearest cache until then. To fetch from beyond a vector does nothing.
@@ -143,9 +143,13 @@ func (t terms) locateRepeated() {
 // addProducts adds the products of a term's first vector with each of the others.
 func addProducts(c codec, sums []*accumulator, term [][]Mem, repeated bool) {
 	count := len(term[0])
-	for _, right := range term[1:] {
+	fetched := term
+	if repeated {
+		fetched = term[1:]
+	}
+	for _, vector := range fetched {
 		for i := 0; i < count; i += lineBytes / vectorBytes() {
-			PREFETCHT0(right[i].Offset(soon))
+			PREFETCHT0(vector[i].Offset(soon))
 		}
 	}
 	var a []number
