@@ -21,17 +21,24 @@ import (
 // messageModulus, and reduces the centred sums modulo each prime.
 const messageMax, messageModulus = 1 << 47, 1 << 49
 
-// nativeRing has a client's tables for the conjugate-invariant ring.
+// nativeRing has a client's tables for the native kernels. Only the conjugate-invariant ring has
+// cosines.
 type nativeRing struct {
 	primes  []*kernel.Prime
 	cosines *cosineTransform
 }
 
 func newNativeRing(p *fhe.Params) (*nativeRing, error) {
-	r := &nativeRing{make([]*kernel.Prime, p.QCount()), newCosineTransform(p.LogN())}
+	moduli, newPrime := p.ModuliQP(), kernel.NewPrime
+	r := new(nativeRing)
+	if p.Invariant() {
+		moduli, newPrime = moduli[:p.QCount()], kernel.NewInvariantPrime
+		r.cosines = newCosineTransform(p.LogN())
+	}
+	r.primes = make([]*kernel.Prime, len(moduli))
 	path, err := kernel.Detect()
 	for i := 0; i < len(r.primes) && err == nil; i++ {
-		r.primes[i], err = kernel.NewInvariantPrime(path, p.Q(i), p.LogN())
+		r.primes[i], err = newPrime(path, moduli[i], p.LogN())
 	}
 	return r, err
 }

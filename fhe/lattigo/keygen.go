@@ -167,16 +167,22 @@ func (m *keyMaker) make(galois uint64) (fhe.EvalKey, error) {
 			return fhe.EvalKey{}, err
 		}
 		b := split(a, m.level+1)
-		at.NTT(b, b)
-		at.MulCoeffsMontgomery(b, to, b)
-		at.Neg(b, b)
 		lo, hi := r.params.DigitRange(d, m.level)
-		for i := lo; i < hi; i++ {
-			r.q.SubRings[i].Add(b.Q.Coeffs[i], from.Coeffs[i], b.Q.Coeffs[i])
+		for place, factor := range slices.Concat(to.Q.Coeffs[:m.level+1], to.P.Coeffs) {
+			limb, i := a.Limbs[place], place
+			if place > m.level {
+				i += r.params.MaxLevel() - m.level
+			}
+			forward, inverse := r.transforms(i)
+			forward(limb)
+			if r.subRing(i).MulCoeffsMontgomery(limb, factor, limb); i >= lo && i < hi {
+				r.subRing(i).Sub(limb, from.Coeffs[i], limb)
+			}
+			inverse(limb)
 		}
-		at.INTT(b, b)
 		e := r.errorPoly(at, prng)
-		at.Add(b, e, b)
+		at.Reduce(e, e) // Lattigo writes a negative zero as q.
+		at.Sub(e, b, b)
 		wipe(e.Q, e.P)
 		// The limbs of a were overwritten.
 		key.B = append(key.B, a)
