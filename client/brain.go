@@ -233,11 +233,9 @@ func (b *Brain) load(ctx context.Context) error {
 		return err
 	}
 	b.client.event(ctx, Event{Phase: "compile module"})
-	b.sandbox, err = b.client.sandbox.Load(ctx, module)
-	if err != nil {
+	if err := b.loadGuest(ctx, module); err != nil {
 		return sandboxError("load module", err)
 	}
-	b.recipe, b.tables = lazyRecipe(module), make(map[string]*pace)
 	if b.manifest.Model == nil || b.sealed != nil {
 		return nil
 	}

@@ -142,6 +142,9 @@ func (b *Brain) paced(ctx context.Context, p *pace, of series, runs func(*share)
 		var warm bool
 		if s.module, warm = pool.get(b.sandbox, of.phase); warm && limit.Warm > 0 {
 			total = warmRoom + time.Duration(of.count+min(of.extra, of.count))*limit.Warm
+		} else if limit.Warm > 0 && limit.Warm < limit.Again {
+			// The first runs warm the instance, as they do in calibration.
+			total -= time.Duration(max(0, of.count-tableRuns)) * (limit.Again - limit.Warm)
 		}
 		runs(s)
 		pool.put(ctx, b.sandbox, of.phase, s.module)

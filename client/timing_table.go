@@ -43,6 +43,21 @@ func lazyRecipe(module []byte) func() *recipe.Recipe {
 	})
 }
 
+// loadGuest loads a module into the sandbox, or for a sealed forest its [pack.Taken.Fastest].
+func (b *Brain) loadGuest(ctx context.Context, module []byte) (err error) {
+	b.recipe, b.tables = lazyRecipe(module), make(map[string]*pace)
+	if b.sealed != nil && b.manifest.Params == abi.ParamsForest {
+		if taken := pack.Take(module); taken != nil && !taken.Guest.IsZero() {
+			b.recipe = func() *recipe.Recipe { return taken.Recipe }
+			if module, err = taken.Fastest(module); err != nil {
+				return err
+			}
+		}
+	}
+	b.sandbox, err = b.client.sandbox.Load(ctx, module)
+	return err
+}
+
 // budgetsFor returns the budgets for encoding and decoding some rows.
 func (b *Brain) budgetsFor(
 	ctx context.Context, d *derived, args abi.Args, rows int,

@@ -150,8 +150,13 @@ func (l Lattice) KeyOf(v float64) uint64 {
 	if l.Per == 0 {
 		return uint64(n) + 1<<(l.Bits-1)
 	}
-	below := uint64(0)
-	for step := uint64(1) << (l.Bits - 1); step > 0; step /= 2 {
+	// The cuts of the nearest multiple and its two neighbours decide; earlier ones are below v.
+	first := math.Round(v*float64(l.Per)) - 1
+	if l.Signed {
+		first += float64(uint64(1) << (l.Bits - 1) / uint64(l.Window))
+	}
+	below := uint64(max(0, min(first*float64(l.Window), float64(l.cuts()))))
+	for step := 2 * uint64(l.Window); step > 0; step /= 2 {
 		if next := min(below+step, l.cuts()); l.cut(next-1) < n {
 			below = next
 		}

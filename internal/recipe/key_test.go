@@ -52,6 +52,37 @@ func TestKeysKeepTheOrder(t *testing.T) {
 	}
 }
 
+// Released guests search all cuts, and clients run the newest guest in their place.
+func TestKeysEqualAFullSearch(t *testing.T) {
+	random := rand.New(rand.NewPCG(2, 2))
+	for range 20000 {
+		l := Lattice{
+			Float: 32 << random.IntN(2), Per: 1 + random.IntN(1<<random.IntN(31)),
+			Window: 1 + 3*random.IntN(2), Signed: random.IntN(2) == 0,
+		}
+		for l.Bits = 2 + random.IntN(60); !l.Valid(); {
+			l.Bits--
+		}
+		multiple := random.Int64N(2<<l.Bits) - 1<<l.Bits
+		v := float64(multiple>>(random.IntN(2)*random.IntN(l.Bits))) / 2 / float64(l.Per)
+		numbers := []float64{math.Inf(1), math.Inf(-1), math.MaxFloat64, 1e-36, -1e-36, 1e-50, -1e-50}
+		for k := -8.0; k <= 8; k++ {
+			numbers = append(numbers, v*(1+k*0x1p-53), v*(1+k*0x1p-24))
+		}
+		for _, x := range numbers {
+			below := uint64(0)
+			for step := uint64(1) << (l.Bits - 1); step > 0; step /= 2 {
+				if next := min(below+step, l.cuts()); l.cut(next-1) < l.ordinal(x) {
+					below = next
+				}
+			}
+			if got := l.KeyOf(x); got != below+1 {
+				t.Fatalf("%+v: KeyOf(%v) = %d, want %d", l, x, got, below+1)
+			}
+		}
+	}
+}
+
 // Stored modules have their own guest, but their keys must mean the same to every compiler.
 func TestKnownKeys(t *testing.T) {
 	cents := Lattice{Float: 64, Bits: 12, Per: 200, Window: WindowWide, Signed: true}

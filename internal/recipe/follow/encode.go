@@ -12,11 +12,11 @@ import (
 
 // encoder fills the vectors of one request.
 type encoder struct {
+	*declarations
 	valueState
 	textState
 	treeState
 	req     *brain.Request
-	lines   []recipe.Line
 	vectors map[string][]float64
 	// names has the vectors in their order.
 	names []string
@@ -29,22 +29,22 @@ type encoder struct {
 
 // Encode makes the vectors.
 func (f follower) Encode(req *brain.Request, enc *brain.Encoder) error {
-	lines, err := f.encode()
+	d, err := f.encode()
 	if err != nil {
 		return err
 	}
 	e := &encoder{
-		req: req, lines: lines, vectors: make(map[string][]float64),
+		req: req, declarations: d, vectors: make(map[string][]float64),
 		words: make(map[string]bool), valueState: newValueState(),
 		textState: newTextState(), treeState: newTreeState(),
 	}
-	for _, line := range lines {
+	for _, line := range d.lines {
 		e.declare(line)
 	}
 	if err := e.compute(); err != nil {
 		return cmp.Or(req.Err(), err)
 	}
-	for _, line := range lines {
+	for _, line := range d.lines {
 		err := e.follow(line)
 		if req.Err() != nil {
 			return req.Err()
@@ -71,12 +71,6 @@ func (e *encoder) declare(line recipe.Line) {
 	case *recipe.Vector:
 		e.vectors[l.Name] = make([]float64, l.Length)
 		e.names = append(e.names, l.Name)
-	case *recipe.Missing:
-		e.optional[l.Of] = true
-	case *recipe.Optional:
-		e.optional[l.Of] = true
-	case *recipe.Default:
-		e.defaults[l.Of] = l.Value
 	case *recipe.Lookup:
 		e.words[l.Field] = true
 	case *recipe.One:
@@ -85,8 +79,7 @@ func (e *encoder) declare(line recipe.Line) {
 		e.words[l.Field] = true
 	case *recipe.Picture:
 		e.words[l.Field] = true
-	case *recipe.Clamp:
-		e.clamps[l.Of] = l
+	case *recipe.Optional, *recipe.Key: // A forest has one of each for every column.
 	default:
 		e.declareText(line)
 		e.declareTree(line)
@@ -98,6 +91,12 @@ func (e *encoder) follow(line recipe.Line) error {
 	case *recipe.Vector, *recipe.Clamp, *recipe.Optional, *recipe.Default, *recipe.Known,
 		*recipe.Other, *recipe.Read, *recipe.Lookup, *recipe.Table, *recipe.Let:
 		return nil
+	case *recipe.Key:
+		v, ok, err := e.number(l.Of)
+		if key := l.KeyOf(v); ok {
+			l.Put(e.at(l.To), key)
+		}
+		return err
 	case *recipe.Number:
 		v, ok, err := e.number(l.Of)
 		if ok {

@@ -14,17 +14,24 @@ var errRecipe = errors.New("the recipe of this module is damaged: build it again
 type follower struct {
 	text func() string
 	// encode and decode parse a section at the first call. They are the only state that outlasts a
-	// run, and no run changes the lines, so the runs of a table may share an instance.
-	encode, decode func() ([]recipe.Line, error)
+	// run, and no run changes their results, so the runs of a table may share an instance.
+	encode func() (*declarations, error)
+	decode func() ([]recipe.Line, error)
 }
 
 // New returns the Brain of a recipe. text is not called before the first run, as the recipe comes
 // into a module's memory after it was compiled.
 func New(text func() string) brain.Brain {
-	section := func(s recipe.Section) func() ([]recipe.Line, error) {
-		return sync.OnceValues(func() ([]recipe.Line, error) { return recipe.ParseSection(text(), s) })
+	return follower{
+		text: text,
+		encode: sync.OnceValues(func() (*declarations, error) {
+			lines, err := recipe.ParseSection(text(), recipe.Encode)
+			return declare(lines), err
+		}),
+		decode: sync.OnceValues(func() ([]recipe.Line, error) {
+			return recipe.ParseSection(text(), recipe.Decode)
+		}),
 	}
-	return follower{text, section(recipe.Encode), section(recipe.Decode)}
 }
 
 // Infer records the Program.

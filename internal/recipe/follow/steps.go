@@ -38,12 +38,6 @@ func (e *encoder) followTree(line recipe.Line) error {
 		return nil
 	case *recipe.Steps:
 		return e.steps(l)
-	case *recipe.Key:
-		v, ok, err := e.number(l.Of)
-		if key := l.KeyOf(v); ok {
-			l.Put(e.at(l.To), key)
-		}
-		return err
 	case *recipe.Tree:
 		return e.tree(l)
 	case *recipe.Feature:

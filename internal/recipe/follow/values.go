@@ -10,12 +10,37 @@ import (
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
-// valueState holds the values that are computed from the request, and the rules that complete it.
-type valueState struct {
+// declarations holds the lines of the encode section, and its rules that complete a request.
+type declarations struct {
+	lines []recipe.Line
 	// optional has the values that may be missing, and defaults the substitutes for others.
 	optional map[recipe.Value]bool
 	defaults map[recipe.Value]string
 	clamps   map[recipe.Value]*recipe.Clamp
+}
+
+func declare(lines []recipe.Line) *declarations {
+	d := &declarations{
+		lines: lines, optional: make(map[recipe.Value]bool), defaults: make(map[recipe.Value]string),
+		clamps: make(map[recipe.Value]*recipe.Clamp),
+	}
+	for _, line := range lines {
+		switch l := line.(type) {
+		case *recipe.Missing:
+			d.optional[l.Of] = true
+		case *recipe.Optional:
+			d.optional[l.Of] = true
+		case *recipe.Default:
+			d.defaults[l.Of] = l.Value
+		case *recipe.Clamp:
+			d.clamps[l.Of] = l
+		}
+	}
+	return d
+}
+
+// valueState holds the values that are computed from the request.
+type valueState struct {
 	// replaced has the substitute text of each field that a line other applies to.
 	replaced map[string]string
 	computed map[string]float64
@@ -24,9 +49,8 @@ type valueState struct {
 
 func newValueState() valueState {
 	return valueState{
-		optional: make(map[recipe.Value]bool), defaults: make(map[recipe.Value]string),
-		clamps: make(map[recipe.Value]*recipe.Clamp), replaced: make(map[string]string),
-		computed: make(map[string]float64), tables: make(map[string][]float32),
+		replaced: make(map[string]string), computed: make(map[string]float64),
+		tables: make(map[string][]float32),
 	}
 }
 

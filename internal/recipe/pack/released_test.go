@@ -1,6 +1,7 @@
 package pack_test
 
 import (
+	"bytes"
 	"errors"
 	"testing"
 
@@ -50,7 +51,7 @@ func TestGuestFor(t *testing.T) {
 	all := pack.Guests()
 	for lines, want := range map[string]int{
 		"infer\nu bound 1 h": 2, "infer\nu forest w 1 0 x 1": 3, "key x 0 f a 32 32\ninfer": 3,
-		"cuts x 0 f a 32 1 2\nkey x 1 f b 32 32\ninfer": 4, "infer\ndecode\nform sum": 5,
+		"cuts x 0 f a 32 1 2\nkey x 1 f b 32 32\ninfer": 4, "infer\ndecode\nform sum": len(all) - 1,
 	} {
 		if want < 5 {
 			lines += "\ndecode"
@@ -66,6 +67,36 @@ func TestGuestFor(t *testing.T) {
 			if err := pack.CheckLines(all[i], r); (err == nil) != (i >= want) {
 				t.Errorf("%s: guest %d: %v", lines, i, err)
 			}
+		}
+	}
+}
+
+func must[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
+}
+
+func TestFastest(t *testing.T) {
+	all := pack.Guests()
+	build := func(guest abi.Digest, line string) []byte {
+		code, _, err := pack.Guest(guest)
+		r := must(recipe.Parse("cerberus recipe 1\nencode\n" + line + "\ninfer\ndecode"))
+		return must(abi.AppendSection(must(pack.Put(must(code, err), r)), abi.ManifestSection, []byte("{}")))
+	}
+	const key = "key x 0 f a 32 32"
+	old := build(all[3], key)
+	if !bytes.Equal(must(pack.Take(old).Fastest(old)), build(all[len(all)-1], key)) {
+		t.Error("a forest keeps its old guest")
+	}
+	for name, module := range map[string][]byte{
+		"other code":   bytes.Replace(old, []byte("is missing: the"), []byte("is missing; the"), 1),
+		"no forest":    build(all[3], "vector x 1"),
+		"unknown line": build(all[3], "cuts x 0 f a 32 1 2"),
+	} {
+		if !bytes.Equal(must(pack.Take(module).Fastest(module)), module) {
+			t.Errorf("%s: the guest was replaced", name)
 		}
 	}
 }

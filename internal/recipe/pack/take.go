@@ -16,6 +16,7 @@ type Taken struct {
 	Recipe *recipe.Recipe
 	// Guest is zero if the module's code is none that this program has.
 	Guest abi.Digest
+	text  []byte
 }
 
 // begin is what the text of every recipe begins with, whatever its version.
@@ -35,11 +36,11 @@ func Take(module []byte) *Taken {
 	if err != nil {
 		return nil
 	}
-	return &Taken{Recipe: r, Guest: guestOf(module, text)}
+	return &Taken{Recipe: r, Guest: guestOf(module, text, GuestFor(r)), text: text}
 }
 
-// guestOf makes the module again with every guest that this program has.
-func guestOf(module, text []byte) abi.Digest {
+// guestOf makes the module again with every guest that this program has, the likely one first.
+func guestOf(module, text []byte, likely abi.Digest) abi.Digest {
 	for _, section := range []string{
 		abi.ManifestSection, abi.AboutSection, face.Section, face.BlockSection,
 	} {
@@ -48,7 +49,7 @@ func guestOf(module, text []byte) abi.Digest {
 			return abi.Digest{}
 		}
 	}
-	for _, d := range slices.Backward(Guests()) {
+	for _, d := range slices.Backward(append(slices.DeleteFunc(Guests(), likely.Equal), likely)) {
 		code, _, err := Guest(d)
 		if err != nil {
 			continue
@@ -58,4 +59,28 @@ func guestOf(module, text []byte) abi.Digest {
 		}
 	}
 	return abi.Digest{}
+}
+
+// Fastest returns a module that encodes and decodes like the one that t was taken from.
+//
+// A forest's module has an old guest, which old clients recognise (see [GuestFor]). The newest
+// guest finds the same keys in a fraction of the time, so it replaces a recognised one. All other
+// modules are returned as they are.
+func (t *Taken) Fastest(module []byte) ([]byte, error) {
+	forest, _ := forestLines(t.Recipe)
+	if !forest || t.Guest.IsZero() || CheckLines(t.Guest, t.Recipe) != nil {
+		return module, nil //nolint:nilerr // The module's own guest reports the unknown line.
+	}
+	manifest, err := abi.CustomSection(module, abi.ManifestSection)
+	if err != nil {
+		return nil, err
+	}
+	code, _, err := Guest(abi.Digest{})
+	if err == nil {
+		code, err = put(code, t.text)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return abi.AppendSection(code, abi.ManifestSection, manifest)
 }
