@@ -8,6 +8,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/internal/forest"
+	"github.com/cerberus-host/cerberus/internal/forest/arrange"
 )
 
 const (
@@ -26,7 +27,7 @@ const (
 // row writes the Plan for one row, and returns the scores. Each is the mean of a ciphertext's
 // slots, which is the coefficient that a member releases.
 //
-// Every slot makes a comparison of its own, and every slot holds a leaf of its own. A [round] has
+// Every slot makes a comparison of its own, and every slot holds a leaf of its own. A round has
 // three stages: compare the digits with the slots' thresholds; count, for each leaf, the conditions
 // on its path that fail; and multiply the leaf's value by a polynomial of the count that is 1 at 0
 // and 0 at all other counts. Further rounds apply other constants to the same input.
@@ -35,11 +36,11 @@ func (c *forestCompiler) row(scores []int) ([]*operand, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", fhe.ErrLimit, err)
 	}
-	placed, err := placeLeaves(c.shape, c.trees, layout, c.params.Slots())
+	placed, err := arrange.Leaves(c.shape, c.trees, layout, c.params.Slots())
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("%w: %w", fhe.ErrLimit, err)
 	}
-	sel := newSelector(placed.depth)
+	sel := newSelector(placed.Depth)
 	digits, err := c.inputs(layout.Inputs(), sel.levels+1, fhe.ScaleOfBits(digitScaleBits))
 	if err != nil {
 		return nil, err
@@ -49,11 +50,13 @@ func (c *forestCompiler) row(scores []int) ([]*operand, error) {
 		turned[d] = c.rotations(x, len(layout.Columns), min(layout.Radix, digitBaby))
 	}
 	totals := make([]*operand, len(scores))
-	for _, r := range placed.rounds {
+	for _, r := range placed.Rounds {
 		tests := c.compareRow(r, layout, turned, sel.levels+1)
 		parts := sel.factors(c.assembler, c.countFailures(r, len(layout.Columns), tests, sel.shrink))
 		for i, score := range scores {
-			values := r.collect(func(l *leaf) int64 { return l.values[score] * int64(c.params.Slots()) })
+			values := r.Collect(func(l *arrange.Leaf) int64 {
+				return l.Values[score] * int64(c.params.Slots())
+			})
 			totals[i] = c.add(totals[i], c.weigh(parts, c.slots(forest.Frac, values...), c.outputScale()))
 		}
 		if c.failed() {
@@ -61,7 +64,7 @@ func (c *forestCompiler) row(scores []int) ([]*operand, error) {
 		}
 	}
 	for i, score := range scores {
-		totals[i] = c.plus(totals[i], c.slots(forest.Frac, placed.offsets[score]))
+		totals[i] = c.plus(totals[i], c.slots(forest.Frac, placed.Offsets[score]))
 	}
 	if c.constantBytes() > wideBytesMax {
 		c.narrow(0)
@@ -73,25 +76,16 @@ func (c *forestCompiler) row(scores []int) ([]*operand, error) {
 // multiples of the lanes bring the indicator of each of its values to every slot, where a mask
 // selects those that are equal to the threshold's digit, or beyond it.
 func (c *forestCompiler) compareRow(
-	r *round, layout *forest.RowLayout, turned [][]*operand, level int,
+	r *arrange.Round, layout *forest.RowLayout, turned [][]*operand, level int,
 ) *operand {
 	lanes, cmp := len(layout.Columns), newComparison(c.assembler, turned[0][0].level)
 	cmp.lookup = func(d int, equal bool, level int, scale fhe.Scale) *operand {
-		digits := make([]int, len(r.probes))
-		for i, p := range r.probes {
-			digits[i] = layout.Digit(p.threshold, d)
+		digits := make([]int, len(r.Probes))
+		for i, p := range r.Probes {
+			digits[i] = layout.Digit(p.Threshold, d)
 		}
 		entry := func(i, j int) int64 {
-			p, v := r.probes[i], (i/lanes+j)%layout.Radix
-			var selected bool
-			switch {
-			case !p.used:
-			case v == digits[i]: // An equal key passes "at most" in the last digit.
-				selected = equal || p.atMost && d == layout.Digits-1
-			default:
-				selected = !equal && (v < digits[i]) == p.atMost
-			}
-			if selected {
+			if r.Probes[i].Selects((i/lanes+j)%layout.Radix, digits[i], d == layout.Digits-1, equal) {
 				return 1
 			}
 			return 0
@@ -103,19 +97,21 @@ func (c *forestCompiler) compareRow(
 }
 
 // countFailures returns the number of each leaf's conditions that fail, times shrink.
-func (c *forestCompiler) countFailures(r *round, lanes int, tests *operand, shrink int64) *operand {
-	signs := make([]int8, len(r.leaves)*lanes)
-	for i, l := range r.leaves {
-		for _, t := range l.terms {
-			signs[t.distance*len(r.leaves)+i] = t.sign
+func (c *forestCompiler) countFailures(
+	r *arrange.Round, lanes int, tests *operand, shrink int64,
+) *operand {
+	signs := make([]int8, len(r.Leaves)*lanes)
+	for i, l := range r.Leaves {
+		for _, t := range l.Terms {
+			signs[t.Distance*len(r.Leaves)+i] = t.Sign
 		}
 	}
 	m := band{count: lanes, stride: 1, frac: shrinkFrac, entry: func(i, j int) int64 {
-		return int64(signs[j*len(r.leaves)+i]) * shrink
+		return int64(signs[j*len(r.Leaves)+i]) * shrink
 	}}
 	scale := c.above(c.params.DefaultScale(), tests.level)
 	count := c.rescale(c.timesBand(c.rotations(tests, 1, countBaby), m, tests.level, scale))
-	offsets := r.collect(func(l *leaf) int64 { return l.offset * shrink })
+	offsets := r.Collect(func(l *arrange.Leaf) int64 { return l.Offset * shrink })
 	return c.plus(count, c.slots(shrinkFrac, offsets...))
 }
 

@@ -13,11 +13,13 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/encode"
+	"github.com/cerberus-host/cerberus/fhe/fhetest"
 	"github.com/cerberus-host/cerberus/fhe/lattigo"
 	"github.com/cerberus-host/cerberus/fhe/native"
 	"github.com/cerberus-host/cerberus/fhe/rns"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
 	"github.com/cerberus-host/cerberus/internal/forest"
+	"github.com/cerberus-host/cerberus/internal/forest/arrange"
 	"github.com/cerberus-host/cerberus/internal/forest/foresttest"
 	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
@@ -36,6 +38,8 @@ type forestRun struct {
 	secret   *lattigo.SecretKey
 	// runs has a function for each engine that executes the Plan.
 	runs []func([]fhe.Ciphertext) []fhe.Ciphertext
+	// tapes has the records of the runs for the latest rows.
+	tapes []*fhetest.Tape
 }
 
 func newForestRun(
@@ -62,6 +66,13 @@ func newForestRun(
 		r.runs = append(r.runs, func(inputs []fhe.Ciphertext) []fhe.Ciphertext {
 			return sure(fhe.Execute(t.Context(), plan, keys, inputs, fhe.RunOptions{}))
 		})
+		if len(engines) > 0 { // A recorded run has another layout.
+			r.runs = append(r.runs, func(inputs []fhe.Ciphertext) []fhe.Ciphertext {
+				tape := new(fhetest.Tape)
+				r.tapes = append(r.tapes, tape)
+				return sure(fhe.Execute(t.Context(), plan, keys, inputs, fhe.RunOptions{Recorder: tape}))
+			})
+		}
 	}
 	return r
 }
@@ -76,11 +87,15 @@ func (r *forestRun) check(t *testing.T, f *foresttest.Forest, rows [][]uint64) {
 		inputs = append(inputs, vector...)
 		slots = slots[in.Length:]
 	}
+	r.tapes = nil
 	outputs := r.runs[0](inputs)
 	for _, run := range r.runs[1:] {
 		if !reflect.DeepEqual(run(inputs), outputs) {
 			t.Error("the engines return different ciphertexts")
 		}
+	}
+	if r.tapes != nil && !reflect.DeepEqual(r.tapes[0], r.tapes[1]) {
+		t.Error("the engines record different integers")
 	}
 	prog, model, _ := f.Program(plan.Params)
 	twin := sure(fhe.NewTwin(prog, model))
@@ -135,6 +150,19 @@ func TestForest(t *testing.T) {
 			checkForest(t, foresttest.New(o, 1), forestParams(10))
 		})
 	}
+	t.Run("merged probes", func(t *testing.T) {
+		o := base
+		o.Columns, o.Bits, o.Members = 2, []int{6}, 60
+		f := foresttest.New(o, 1)
+		if !arrange.Merges(f.Shape, f.Trees, sure(f.Shape.RowLayout(512))) {
+			t.Error("no probes are merged")
+		}
+		checkForest(t, f, forestParams(10))
+		plan := sure(previewForest(f, forestParams(10), squeeze.VersionForest))
+		if got, want := plan.Digest().Short(), "af421886fc37"; got != want {
+			t.Errorf("the frozen Plan is %s, want %s", got, want)
+		}
+	})
 	t.Run("reference engine", func(t *testing.T) {
 		checkForest(t, foresttest.New(base, 2), forestParams(10), lattigo.New())
 	})

@@ -105,19 +105,27 @@ type RowLayout struct {
 	slots   int
 }
 
+// RowNumeral returns the numeral of [Shape.RowLayout], for at least two slots in each lane.
+func (s *Shape) RowNumeral(slots int) Numeral {
+	runs, width := slots/s.Lanes, 0
+	for _, c := range s.Columns {
+		width = max(width, c.Bits)
+	}
+	n := numeralFor(width, min(runs, rowRadixMax), min(runs, radixMax))
+	n.Radix = 1 << bits.Len(uint(n.Radix-1))
+	return n
+}
+
 // RowLayout returns the layout of one row in ciphertexts with that many slots.
 func (s *Shape) RowLayout(slots int) (*RowLayout, error) {
-	lanes, spare, width := make([]int, len(s.Columns)), s.Lanes, 0
+	lanes, spare := make([]int, len(s.Columns)), s.Lanes
 	for i, c := range s.Columns {
-		lanes[i], spare, width = c.Lanes, spare-c.Lanes, max(width, c.Bits)
+		lanes[i], spare = c.Lanes, spare-c.Lanes
 	}
-	runs := slots / s.Lanes
-	if spare < 0 || runs < 2 {
+	if spare < 0 || slots/s.Lanes < 2 {
 		return nil, fmt.Errorf("%w into %d lanes of %d slots", ErrLayout, s.Lanes, slots)
 	}
-	numeral := numeralFor(width, min(runs, rowRadixMax), min(runs, radixMax))
-	l := &RowLayout{Numeral: numeral, slots: slots}
-	l.Radix = 1 << bits.Len(uint(l.Radix-1))
+	l := &RowLayout{Numeral: s.RowNumeral(slots), slots: slots}
 	s.share(lanes, spare)
 
 	// A column's lanes are evenly spaced: lane k of n lies at (2k+1)/2n of the whole.

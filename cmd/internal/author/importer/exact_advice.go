@@ -139,6 +139,9 @@ func (f *exactForest) costWarnings(plans []*sealing.Plan, depth int) (warnings [
 		warnings = append(warnings, fmt.Sprintf("%d columns %s; train on fewer, or bin them coarsely",
 			len(f.columns), effect))
 	}
+	if !first.Face.IsBlock() && f.Merges() {
+		warnings = append(warnings, sealing.MergedWarning)
+	}
 	if first.Face.Cost.Steps > slowAlone {
 		warnings = append(warnings, f.slowRowCause()+" make single rows slow; train with fewer, or "+
 			"send tables")

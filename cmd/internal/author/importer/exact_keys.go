@@ -43,6 +43,19 @@ func (s stepFunction) at(v float64) bool {
 	return s.first != (below%2 == 1)
 }
 
+// onIntegers returns a function with the same answers for all integers, whose cuts lie just below
+// integers. The codes of categories then get consecutive keys.
+func (s stepFunction) onIntegers() stepFunction {
+	s.cuts = slices.Clone(s.cuts)
+	for i, t := range s.cuts {
+		if math.Abs(t) < 1<<20 {
+			s.cuts[i] = widen(before(float32(math.Floor(t) + 1)))
+		}
+	}
+	slices.Sort(s.cuts)
+	return s
+}
+
 // stepFunction returns the answer as a function of the 64-bit value of the question's feature.
 func (q *question) stepFunction() stepFunction {
 	s := stepFunction{cuts: slices.Clone(q.exact), missing: q.missing}
@@ -99,7 +112,11 @@ func (f *exactForest) chooseKeys(ctx context.Context, e *ensemble, t *table, kno
 			return err
 		}
 		p := features[q.column]
-		f.answers[q] = columnAnswer{p.of(q.stepFunction()), slices.Index(f.columns, p.key)}
+		answer := p.of(q.stepFunction())
+		if p.key.col.formula.integral() {
+			answer = answer.onIntegers()
+		}
+		f.answers[q] = columnAnswer{answer, slices.Index(f.columns, p.key)}
 		p.key.cuts = append(p.key.cuts, f.answers[q].cuts...)
 	}
 	for _, k := range f.columns {

@@ -90,6 +90,16 @@ func (f *formula) rounds() bool {
 	return false
 }
 
+// integral reports whether a formula, which may be nil, rounds its result to an integer.
+func (f *formula) integral() bool {
+	rounded := func(g *formula) bool {
+		return slices.Contains(
+			[]recipe.Operator{recipe.OpRound, recipe.OpTrunc, recipe.OpFloor, recipe.OpCeil}, g.op)
+	}
+	return f != nil &&
+		(rounded(f) || f.op == recipe.OpIf && rounded(f.operands[1]) && rounded(f.operands[2]))
+}
+
 // splitsDigits reports whether a formula is x + x or x - round(x), which are exact.
 func (f *formula) splitsDigits() bool {
 	x := f.operands

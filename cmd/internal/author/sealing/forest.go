@@ -20,7 +20,7 @@ type Forest struct {
 	Trees []*forest.Tree
 	// AnswerBits is the precision of a score in an answer.
 	AnswerBits int
-	// SmallBlock keeps the smallest block, which saves trial runs the previews of the others.
+	// SmallBlock keeps the smallest block and the order of the trees, which saves trial runs time.
 	SmallBlock bool
 	// Record returns the Brain of this forest, or of a variant with other values in the fields above.
 	Record func(Forest) (Brain, error)
@@ -32,25 +32,20 @@ type Forest struct {
 func (f *Forest) Measure() {
 	s := &f.Shape
 	s.Copies = 0
-	probes, depth, lanes := make([]int, len(s.Columns)), 0, 0
+	depth := 0
 	for _, t := range f.Trees {
 		for path := range t.Paths {
 			depth = max(depth, len(path.Conditions))
-			for _, c := range path.Conditions {
-				probes[c.Column] = max(probes[c.Column], comparisons(c.Set))
-			}
 		}
 	}
 	for i, thresholds := range forest.Thresholds(f.Trees, len(s.Columns)) {
 		c := &s.Columns[i]
-		c.Lanes = min(c.Lanes, powerOfTwo(max(2, probes[i])), forest.LanesMax)
-		lanes += c.Lanes
 		c.Weight = (bits.Len(uint(max(1, len(thresholds))-1)) + 1) / 2
 		if depth <= 1 { // The score has one unknown step for each threshold, however many trees test it.
 			s.Copies += 1 << (2 * c.Weight)
 		}
 	}
-	s.Lanes = min(max(forest.LanesMin, powerOfTwo(lanes)), forest.LanesMax)
+	f.setLanes(1)
 	s.Rows, s.Noise = blockSizes()[0].rows, noiseBound(f.Trees, s.Scores, depth)
 }
 
@@ -79,15 +74,6 @@ func (b Brain) Forest(n fhe.Node) (Forest, error) {
 	}
 	trees, err := shape.ParseTable(table)
 	return Forest{Shape: *shape, Trees: trees}, err
-}
-
-// comparisons returns the number of comparisons that test a set. The threshold 0 shares one with
-// the next threshold.
-func comparisons(s forest.Set) int {
-	if len(s) > 1 && s[0] == 0 {
-		return len(s) - 1
-	}
-	return len(s)
 }
 
 // powerOfTwo rounds a positive number up to a power of two.
@@ -196,12 +182,14 @@ func (f Forest) ruleOut(k Kind) error {
 // neither the Plan for one row nor that for a block fits.
 //
 // The cost of a Plan depends on how the leaves and thresholds happen to pack, so each candidate is
-// previewed. More lanes can let more leaves share a round but make each round dearer, so they are
-// doubled until the work stops falling. A number that exceeds a limit is skipped, since a larger
-// one may fit. Blocks grow until one exceeds a limit, or is not [blockGain] times cheaper for each
-// row than the previous one. The searches are independent, because each Plan reads only its own
-// setting.
+// previewed. Blocks grow until one exceeds a limit, or is not [blockGain] times cheaper for each
+// row than the previous one. The Plan for one row comes first, because it reorders the trees.
 func (f Forest) Choose(target float64, progress func(string)) (Forest, []*Plan, error) {
+	progress("compiling for one row")
+	f, row, err := f.chooseRow()
+	if err != nil {
+		return f, nil, err
+	}
 	progress("compiling for long blocks")
 	long, err := f.Preview(Long)
 	if err != nil && !BeyondLimits(err) {
@@ -209,20 +197,7 @@ func (f Forest) Choose(target float64, progress func(string)) (Forest, []*Plan, 
 	}
 	f.AnswerBits = f.bitsFor(target, long)
 
-	progress("compiling for one row")
-	var row, block, p *Plan
-	for next := f; next.Shape.Lanes <= forest.LanesMax; next.Shape.Lanes *= 2 {
-		if p, err = next.Preview(Row); BeyondLimits(err) {
-			continue
-		}
-		if err != nil {
-			return f, nil, err
-		}
-		if row != nil && p.RowSteps() >= row.RowSteps() {
-			break
-		}
-		row, f = p, next
-	}
+	var block, p *Plan
 	for _, size := range blockSizes() {
 		progress(fmt.Sprintf("compiling for blocks of %d rows", size.rows))
 		next := f

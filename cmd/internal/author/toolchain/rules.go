@@ -55,8 +55,11 @@ func readRules(ctx context.Context, o *BuildOptions, manifest []byte) (*brainsrc
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
-	b, err := brainsrc.Read(rulesMember.ReplaceAllLiteral(manifest, []byte(m.Members())),
-		func(string) ([]byte, error) { return m.File(), nil })
+	read := func() (*brainsrc.Brain, error) {
+		return brainsrc.Read(rulesMember.ReplaceAllLiteral(manifest, []byte(m.Members())),
+			func(string) ([]byte, error) { return m.File(), nil })
+	}
+	b, err := read()
 	if err != nil {
 		return nil, err
 	}
@@ -70,6 +73,9 @@ func readRules(ctx context.Context, o *BuildOptions, manifest []byte) (*brainsrc
 	} else if err != nil {
 		return nil, err
 	}
+	if b, err = read(); err != nil { // Choose may have reordered the trees.
+		return nil, err
+	}
 	worst, unit := 0.0, ""
 	for _, p := range o.chosen {
 		worst = max(worst, m.Gain*p.MaxError())
@@ -77,7 +83,9 @@ func readRules(ctx context.Context, o *BuildOptions, manifest []byte) (*brainsrc
 	if m.Product {
 		worst, unit = 100*math.Expm1(worst), "%"
 	}
-	b.Warnings = m.Warnings
+	if b.Warnings = m.Warnings; !o.chosen[0].Face.IsBlock() && m.Merges() {
+		b.Warnings = append(b.Warnings, sealing.MergedWarning)
+	}
 	b.Notes = append(b.Notes, fmt.Sprintf("encryption changes the rules' result by at most %.3g%s",
 		worst, unit))
 	return b, writeRulesCode(o.Dir, m)
