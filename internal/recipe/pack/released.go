@@ -51,6 +51,9 @@ const (
 	lastWithoutSums    = "10b616f45cdc"
 )
 
+// firstWithSums is the oldest guest that knows all lines.
+const firstWithSums = "82b93a587a9e"
+
 // forestLines reports whether a recipe has any line for a forest, and whether it has a line cuts.
 func forestLines(r *recipe.Recipe) (forest, list bool) {
 	for _, line := range slices.Concat(r.Encode, r.Infer) {
@@ -77,7 +80,7 @@ func hasSum(r *recipe.Recipe) bool {
 func GuestFor(r *recipe.Recipe) abi.Digest {
 	all, name := Guests(), lastWithoutForests
 	if forest, list := forestLines(r); hasSum(r) {
-		return all[len(all)-1]
+		name = firstWithSums
 	} else if list {
 		name = lastWithoutSums
 	} else if forest {

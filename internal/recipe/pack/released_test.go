@@ -51,7 +51,7 @@ func TestGuestFor(t *testing.T) {
 	all := pack.Guests()
 	for lines, want := range map[string]int{
 		"infer\nu bound 1 h": 2, "infer\nu forest w 1 0 x 1": 3, "key x 0 f a 32 32\ninfer": 3,
-		"cuts x 0 f a 32 1 2\nkey x 1 f b 32 32\ninfer": 4, "infer\ndecode\nform sum": len(all) - 1,
+		"cuts x 0 f a 32 1 2\nkey x 1 f b 32 32\ninfer": 4, "infer\ndecode\nform sum": 5,
 	} {
 		if want < 5 {
 			lines += "\ndecode"
