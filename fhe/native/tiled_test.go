@@ -43,7 +43,12 @@ func narrowProduct(
 // are computed only between the giant steps.
 func tiledPlan(t *testing.T, level int, seed uint64) *fhetest.PlanBuilder {
 	t.Helper()
-	m := fhetest.NewPlanBuilder(named(t, "insecure-10b"), abi.PackSlots)
+	return tiledPlanIn(t, named(t, "insecure-10b"), level, seed)
+}
+
+func tiledPlanIn(t *testing.T, p *fhe.Params, level int, seed uint64) *fhetest.PlanBuilder {
+	t.Helper()
+	m := fhetest.NewPlanBuilder(p, abi.PackSlots)
 	rng, x := rand.New(rand.NewPCG(seed, 1)), m.Input(level, 10)
 	digits := m.Unary(fhe.StepDecompose, x)
 	babies := [2][]fhe.Reg{{x, m.Rotate(x, digits, 5)}, {m.RotateExtended(x, digits, 5)}}
