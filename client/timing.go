@@ -198,7 +198,7 @@ func (s *share) exceeded() error {
 
 // paceOf returns the budgets for public arguments.
 func (b *Brain) paceOf(ctx context.Context, args abi.Args) (*pace, error) {
-	p, err := b.dailyPace(b.planName(planKey{args: args.String()})+".pace", func() (*pace, error) {
+	p, err := b.dailyPace(b.paceName(args)+".pace", func() (*pace, error) {
 		p := new(pace)
 		return p, b.calibrate(ctx, args, p)
 	})
@@ -212,6 +212,16 @@ func (b *Brain) paceOf(ctx context.Context, args abi.Args) (*pace, error) {
 		}
 	}
 	return p, nil
+}
+
+// paceName returns the stem of the files with the budgets. It names a module that runs in place of
+// the published one, because other releases may use the same store.
+func (b *Brain) paceName(args abi.Args) string {
+	name := b.planName(planKey{args: args.String()})
+	if d := b.sandbox.Digest(); b.sealed != nil && !d.Equal(b.module) {
+		name += "-" + d.Short()
+	}
+	return name
 }
 
 // dailyPace returns the budgets in a file of the store, or calibrates them. They are cached for a

@@ -73,7 +73,7 @@ func (b *Brain) budgetsFor(
 	if p := b.tables[args.String()]; p != nil || b.recipe() == nil {
 		return cmp.Or(p, d.pace), nil
 	}
-	p, err := b.dailyPace(b.planName(planKey{args: args.String()})+".table", func() (*pace, error) {
+	p, err := b.dailyPace(b.paceName(args)+".table", func() (*pace, error) {
 		p := &pace{Encode: d.pace.Encode.firstOfTable(), Decode: d.pace.Decode.firstOfTable()}
 		p.Shared = true
 		return p, b.calibrate(ctx, args, p)
