@@ -87,9 +87,11 @@ func (f *exactForest) chooseKeys(ctx context.Context, e *ensemble, t *table, kno
 		rows[i] = t.rows[at]
 	}
 	features, bySource := make(map[int]*pullback), make(map[int]*keyColumn)
-	cuts := make(map[int][]float64)
+	// sets has the features that are tested for membership, as the codes of categories are.
+	cuts, sets := make(map[int][]float64), make(map[int]bool)
 	for q := range e.branches {
 		cuts[q.column] = append(cuts[q.column], q.stepFunction().cuts...)
+		sets[q.column] = sets[q.column] || len(q.thresholds) > 1
 	}
 	for at := range c.columns {
 		if _, tested := e.reaches[feature{column: at}]; !tested {
@@ -113,7 +115,7 @@ func (f *exactForest) chooseKeys(ctx context.Context, e *ensemble, t *table, kno
 		}
 		p := features[q.column]
 		answer := p.of(q.stepFunction())
-		if p.key.col.formula.integral() {
+		if sets[q.column] && p.key.col.formula.integral() {
 			answer = answer.onIntegers()
 		}
 		f.answers[q] = columnAnswer{answer, slices.Index(f.columns, p.key)}
