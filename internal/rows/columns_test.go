@@ -190,6 +190,11 @@ func TestLooseRequests(t *testing.T) {
 	for request, want := range map[string]string{
 		`{"exam": "Heart", "features": {"age": "67", "sex": "male", "chol": null}}`: want,
 		`{"Exam":"心臓検査","Age":"６７","sex":true,"chol":""}`:                           want,
+		// All numbers are missing, but only the last request does not say so.
+		`{"exam":"heart","age":null}`:              `{"exam":"heart","features":{}}`,
+		`{"exam":"heart","features":{"age":null}}`: `{"exam":"heart","features":{}}`,
+		`{"exam":null,"age":null}`:                 `{"features":{}}`,
+		`{"exam":"Heart"}`:                         `{"exam":"heart"}`,
 		// The check of the schema reports these.
 		`{"exam":"HEART","features":{"age":"old","agee":1},"x":{"y":2}}`: `{"exam":"heart","features":{"age":"old","agee":1},"x":2}`,
 		`{"exam":"heart","age":"1,234"}`:                                 `{"exam":"heart","features":{"age":"1,234"}}`,

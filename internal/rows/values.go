@@ -64,7 +64,11 @@ func Loosen(request []byte, m *abi.Manifest, texts *about.Section) ([]byte, erro
 		return nil, errNotOneObject
 	}
 	r := newReader(m, texts, Options{})
-	if r.table, err = ingest.ReadObjects(text); err != nil || len(r.table.Rows) != 1 {
+	r.table, err = ingest.ReadObjects(text)
+	if err != nil || len(r.table.Rows) != 1 {
+		if d := make(document); r.addMissingNumbers(d, text) && len(d) > 0 {
+			return d.marshal()
+		}
 		return nil, errNotOneObject
 	}
 	r.places, r.label, r.original = make(map[int]place), -1, -1
@@ -95,7 +99,32 @@ func Loosen(request []byte, m *abi.Manifest, texts *about.Section) ([]byte, erro
 			return nil, errNotOneObject
 		}
 	}
+	if slices.ContainsFunc(m.Request, d.lacksNumbers) {
+		r.addMissingNumbers(d, text)
+	}
 	return d.marshal()
+}
+
+func (d document) lacksNumbers(f abi.Field) bool {
+	return f.Type == abi.FieldNumbers && !f.Optional && d[f.Name] == nil
+}
+
+// addMissingNumbers adds an empty object for each required field of numbers that d lacks, although
+// the request names one of them without a value. It reports whether all members are null.
+func (r *reader) addMissingNumbers(d document, request string) (onlyNulls bool) {
+	var members map[string]any
+	onlyNulls = json.Unmarshal([]byte(request), &members) == nil
+	for name, v := range members {
+		to, _ := r.names.find(name)
+		if _, nested := v.(map[string]any); nested {
+			to.field = name
+		}
+		if f, ok := r.manifest.Field(to.field); ok && d.lacksNumbers(f) {
+			d[f.Name] = make(document)
+		}
+		onlyNulls = onlyNulls && v == nil
+	}
+	return onlyNulls
 }
 
 // unknownPlace returns the place of a member that the schema does not have.
