@@ -115,7 +115,7 @@ func (r *Report) decisionText(line func(label, format string, args ...any)) {
 		text = "each with its own stated error"
 	}
 	if len(r.All.Numbers) > 0 {
-		text += fmt.Sprintf("; the largest error in %d rows is %s", r.All.Rows, brief(s.LargestError))
+		text += fmt.Sprintf("; the largest simulated error in %d rows is %s", r.All.Rows, brief(s.LargestError))
 	}
 	if s.StatedError > 0 && s.Exact {
 		text += ", and the largest stated one " + brief(s.StatedError)
@@ -135,7 +135,8 @@ func (r *Report) decisionText(line func(label, format string, args ...any)) {
 	if r.Long != nil && r.Long.MemberBytes > setting {
 		flags += fmt.Sprintf(", and --seal-memory-bytes %dMB for long blocks", r.Long.MemoryBytes/1e6)
 	}
-	line("costs", "are for one core, without up to %s of keys; a member needs %s", size(keys), flags)
+	line("costs", "are for one core, without compilation and up to %s of keys; a member needs %s",
+		size(keys), flags)
 	for _, o := range s.Options {
 		cost := "still no long block"
 		if o.UploadBytes > 0 {
