@@ -19,8 +19,8 @@ import (
 )
 
 const brainLong = `A Brain is a WebAssembly plugin that computes on encrypted data. Create one from
-a template or import a trained model, build it, and register it in one of the
-cluster's numbered slots. See docs/BRAINS.md and docs/IMPORT.md.`
+a template or import a trained model, build it, and register it under one of
+the cluster's Brain numbers. See docs/BRAINS.md and docs/IMPORT.md.`
 
 func newBrain(g *globals) *cobra.Command {
 	c := &cobra.Command{
@@ -70,7 +70,7 @@ func newBrainInspect(g *globals) *cobra.Command {
 	return c
 }
 
-const registerLong = `Register uploads a module to the cluster, either as a new Brain in a free slot
+const registerLong = `Register uploads a module to the cluster, either as a new Brain with a free number
 or as a new version of a Brain that you own. It requires the author role, which
 an admin grants.
 
@@ -85,7 +85,7 @@ func newBrainRegister(g *globals) *cobra.Command {
 	)
 	c := &cobra.Command{
 		Use:     "register MODULE.wasm --brain N",
-		Short:   "Register a module version in a Brain's slot",
+		Short:   "Register a module version under a Brain number",
 		Long:    registerLong,
 		Example: "  cerberus brain register greeting.wasm --brain 9 --activate",
 		Args:    cobra.ExactArgs(1),
@@ -105,7 +105,7 @@ func newBrainRegister(g *globals) *cobra.Command {
 		},
 	}
 	g.addWait(c)
-	c.Flags().IntVar(&number, "brain", 0, "slot number, 1 to 1024 (required)")
+	c.Flags().IntVar(&number, "brain", 0, "Brain number, 1 to 1024 (required)")
 	c.Flags().StringVar(&model, "model", "", "model file (default: NAME.model next to the module)")
 	c.Flags().BoolVar(&activate, "activate", false, "also activate the version")
 	return c
@@ -231,7 +231,7 @@ func newBrainActivate(g *globals) *cobra.Command {
 		},
 	}
 	g.addWait(c)
-	c.Flags().IntVar(&number, "brain", 0, "slot number, 1 to 1024 (required)")
+	c.Flags().IntVar(&number, "brain", 0, "Brain number, 1 to 1024 (required)")
 	return c
 }
 
@@ -254,7 +254,7 @@ func newBrainRetire(g *globals) *cobra.Command {
 	return c
 }
 
-const quorumLong = `Quorum sets how many validators must agree on a proof of the Brain in slot N. A
+const quorumLong = `Quorum sets how many validators must agree on a proof of the Brain number N. A
 value of 0 selects the cluster's default.`
 
 func newBrainQuorum(g *globals) *cobra.Command {

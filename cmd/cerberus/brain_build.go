@@ -10,8 +10,8 @@ import (
 )
 
 const buildLong = `Build compiles a Brain's directory into NAME.wasm and NAME.model. The same
-sources always produce the same bytes. The tools that it needs depend on the
-contents of the directory:
+sources produce the same bytes, unless the Brain is sealed. The tools that it
+needs depend on the contents of the directory:
 
   Go      A main package with go.mod and manifest.json, as "cerberus brain new"
           creates. Needs the go command, but no network.
@@ -34,7 +34,7 @@ Build embeds the manifest, and the texts of an about.json next to the manifest,
 and runs the same checks.
 
 The manifest of a language Brain names safetensors, which build quantises into
-NAME.model. docs/BRAINS.md has an example.`
+NAME.model. docs/reference/language.md has an example.`
 
 func newBrainBuild(g *globals) *cobra.Command {
 	var o toolchain.BuildOptions

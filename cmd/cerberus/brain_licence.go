@@ -14,8 +14,8 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-const mintLong = `Mint buys the licence for the lowest free slot, in a cluster that requires
-licences. The holder decides what runs in the slot, sets the price, and receives
+const mintLong = `Mint buys the licence for the lowest free number, in a cluster that requires
+licences. The holder decides which module runs, sets the price, and receives
 the owner's share of each payment.
 
 With --burn the units are destroyed, and each such licence raises the cost of
@@ -27,7 +27,7 @@ func newBrainMint(g *globals) *cobra.Command {
 	var burn, stake, yes bool
 	var most string
 	c := &cobra.Command{
-		Use: "mint --burn|--stake", Short: "Buy a licence for a free slot", Long: mintLong,
+		Use: "mint --burn|--stake", Short: "Buy a licence for a free Brain number", Long: mintLong,
 		Args: cobra.NoArgs,
 	}
 	c.RunE = func(c *cobra.Command, args []string) (err error) {
@@ -153,8 +153,8 @@ func newBrainPrice(g *globals) *cobra.Command {
 	return c
 }
 
-const transferLong = `Transfer gives the licence for the slot BRAIN, along with its Brain and price,
-to another address. The new owner then decides what runs in the slot, even if
+const transferLong = `Transfer gives the licence for the number BRAIN, along with its Brain and price,
+to another address. The new owner then decides which module runs, even if
 you wrote the Brain, and needs the author role to register versions. A staked
 licence cannot be transferred.`
 
@@ -183,7 +183,7 @@ func newBrainTransfer(g *globals) *cobra.Command {
 	return c
 }
 
-const releaseLong = `Release retires the Brain with the number BRAIN and frees its slot. Staked units
+const releaseLong = `Release retires the Brain with the number BRAIN and frees the number. Staked units
 are returned when its last question has finished; burnt units are not. A staked
 licence can be released only after 90 days.`
 

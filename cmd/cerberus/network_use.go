@@ -21,7 +21,7 @@ const useLong = `Use switches the cluster to a preset of payment rules:
   market     For authors and operators. The price is paid once validators
              accept the proof, and is split among the node, the validators,
              the Brain's owner and a fund.
-  community  Like market, but each Brain slot needs a licence, bought by
+  community  Like market, but each Brain number needs a licence, bought by
              burning or staking units.
   vendor     For selling the answers of a sealed model. Admins issue units;
              the Brain's owner receives 90 % of a price, and the node 10 %.

@@ -284,7 +284,7 @@ func newSealShow(g *globals) *cobra.Command {
 	return c
 }
 
-const sealRemoveLong = `Remove takes a seal out of service and frees its name and slot. Only its author
+const sealRemoveLong = `Remove takes a seal out of service and frees its name and number. Only its author
 or an admin may remove it. Former members may keep the secret, and they keep
 their counts in case it is published again.
 

@@ -42,7 +42,7 @@ func (f *sealFlags) add(c *cobra.Command) {
 	flags.StringVar(&f.valid, "valid", "", "`days` until the seal expires (default: as before, or 40d)")
 	flags.StringVar(&f.price, "price", "", "price of a question in `units`; 0 for free")
 	flags.Uint16Var(&f.brain, "brain", 0,
-		"`slot` under which questions are booked (default with a price: the lowest available)")
+		"Brain `number` for booking questions (default with a price: the lowest available)")
 	addAllowCopy(c, &f.allowCopy)
 }
 

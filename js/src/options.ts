@@ -116,7 +116,7 @@ export interface ChatOptions extends CallOptions {
 export interface RegisterOptions extends CallOptions {
   /** The path of the model; by default NAME.model beside the module. */
   model?: string | undefined
-  /** The slot; by default the one with the module's name, or else the first free one. */
+  /** The Brain number; by default the one with the module's name, or else the first free one. */
   brain?: number | undefined
 }
 

@@ -320,7 +320,7 @@ export interface Reply {
 
 /** A registered version of a Brain. */
 export interface Registration {
-  /** The slot. */
+  /** The Brain number. */
   brain: number
   name: string
   module: string

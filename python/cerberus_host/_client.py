@@ -365,7 +365,7 @@ class Client(CertificateCalls):
     ) -> Registration:
         """Upload the module that `export` returned, and activate it. This needs the author role.
 
-        model is the file of weights, by default the one beside the module. brain is the slot, by
+        model is the file of weights, by default the one beside the module. brain is its number, by
         default that of the Brain with the same name, or else the first free one.
         """
         file = str(path("module", module, "; pass the result of export(model, X, y, name)"))

@@ -287,7 +287,7 @@ class Reply(Result):
 
 @dataclass(frozen=True, kw_only=True)
 class Registration(Result):
-    """A registered and active version of a Brain. `brain` is the number of its slot."""
+    """A registered and active version of a Brain. `brain` is its number."""
 
     name: str
     brain: int
