@@ -343,11 +343,11 @@ $(PYTHON_TOOLS)/installed: .ci/python-tools.txt
 .PHONY: check-python
 check-python: $(PYTHON_TOOLS)/installed ## Lint all Python, and check the package's types (installs ruff and mypy)
 	$(PYTHON_TOOLS)/bin/ruff format --no-cache --diff --quiet python examples test/mcp tools/site $(PEERS) \
-		cmd/internal/bench/tables.py
+		cmd/internal/bench/tables
 	$(PYTHON_TOOLS)/bin/ruff check --no-cache .
 	$(PYTHON_TOOLS)/bin/mypy --config-file python/pyproject.toml --cache-dir bin/mypy-cache \
 		python/cerberus python/cerberus_host python/hatch_build.py examples/tumour test/mcp $(PEERS) \
-		tools/site/build.py tools/site/python_api.py cmd/internal/bench/tables.py
+		tools/site/build.py tools/site/python_api.py cmd/internal/bench/tables
 
 SITE_TOOLS := $(TOOLS)/site
 

@@ -13,7 +13,7 @@ const (
 type between struct{ least, most float64 }
 
 // published is what Concrete ML answers a question in, by the documentation of its version 1.9.0:
-// encryption and decryption, too, on 128 virtual cores. docs/benchmarks/README.md names the pages.
+// encryption and decryption, too, on 128 virtual cores. docs/benchmarks/public.md names the pages.
 func published() map[string]between {
 	return map[string]between{
 		kindLinear:           {3.3, 20.9},

@@ -1,0 +1,167 @@
+"""Measure the cost and the error of sealed models, and of Concrete ML, on an idle Linux machine.
+
+usage: measure.py CERBERUS DATA PEER_PYTHON OUTPUT
+
+DATA has spambase-train.csv, the UCI table without a header, and for each digit D the file
+mnist/train10k-D.json.gz with the pixels of its images. PEER_PYTHON is an interpreter with
+concrete-ml. The script updates tables.json, tables.svg and main-job.md in the directory OUTPUT,
+and exits with 1 if a score is outside its stated error. It needs 16 GB of free memory, XGBoost,
+LightGBM, CatBoost and the package cerberus_host with its extra "export".
+"""
+
+import gzip
+import json
+import os
+import re
+import subprocess
+import sys
+import tempfile
+import time
+import warnings
+from pathlib import Path
+from typing import Any, NamedTuple
+
+import cerberus_host as cerberus
+import numpy as np
+import pandas as pd
+import present
+from catboost import CatBoostClassifier
+from lightgbm import LGBMClassifier
+from sklearn.decomposition import PCA
+from sklearn.linear_model import LogisticRegression
+from sklearn.pipeline import make_pipeline
+from sklearn.preprocessing import StandardScaler
+from xgboost import XGBClassifier
+
+EXPORT_ROWS, LONG_ROWS, SINGLE_ROWS = 600, 16_384, 3
+
+
+class Data(NamedTuple):
+    """Shuffled rows: first those for training, then those for the export, then those to score."""
+
+    x: pd.DataFrame
+    y: Any
+    training: int
+
+
+def spambase(directory: str) -> Data:
+    """Read the table with 57 columns."""
+    table = pd.read_csv(Path(directory, "spambase-train.csv"), header=None)
+    table = table.sample(frac=1, random_state=1).add_prefix("c")
+    return Data(table.iloc[:, :-1], table.iloc[:, -1].to_numpy(), 2400)
+
+
+def wide(directory: str) -> Data:
+    """Return 200 principal components of MNIST, with noisy labels that keep the trees growing."""
+    images, labels = [], []
+    for digit in range(10):
+        with gzip.open(Path(directory, f"mnist/train10k-{digit}.json.gz")) as file:
+            images.append(np.reshape(json.load(file)["data"], (-1, 28 * 28)))
+        labels += [digit >= 5] * len(images[-1])
+    x = pd.DataFrame(PCA(200, random_state=0).fit_transform(np.concatenate(images)))
+    x = x.sample(frac=1, random_state=1).add_prefix("c")
+    flipped = np.random.default_rng(0).random(len(x)) < 0.1
+    return Data(x, (np.array(labels)[x.index] != flipped).astype(int), 6000)
+
+
+def models() -> dict[str, Any]:
+    """Return the untrained models."""
+    return {
+        "logistic regression": make_pipeline(StandardScaler(), LogisticRegression(max_iter=500)),
+        "small XGBoost": XGBClassifier(n_estimators=20, max_depth=3, n_jobs=1),
+        "XGBoost": XGBClassifier(n_jobs=1, random_state=3),
+        "LightGBM": LGBMClassifier(n_jobs=1, random_state=3, verbose=-1),
+        "CatBoost": CatBoostClassifier(verbose=0, allow_writing_files=False),
+        "wide LightGBM": LGBMClassifier(n_estimators=1000, learning_rate=0.03, verbose=-1),
+    }
+
+
+def cpu_seconds(command: str) -> float:
+    """Return the CPU time of the child process that runs a command of cerberus."""
+    for children in Path("/proc/self/task").glob("*/children"):
+        for pid in children.read_text().split():
+            if Path(f"/proc/{pid}/cmdline").read_text().split("\0")[1:2] == [command]:
+                fields = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
+                return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+    raise LookupError(f"no child runs cerberus {command}")
+
+
+def counters() -> Any:
+    """Return the CPU times of node and client, the wall time and the bytes sent on loopback."""
+    sent = int(Path("/sys/class/net/lo/statistics/tx_bytes").read_text())
+    return np.array([cpu_seconds("dev"), cpu_seconds("pipe"), time.monotonic(), sent])
+
+
+def score(sealed: Any, model: Any, data: Data, rows: int, calls: int = 1) -> dict[str, Any]:
+    """Score tables of so many rows, and return the costs of one row and the errors."""
+    first = data.training + EXPORT_ROWS
+    chosen = first + np.arange(rows * calls) % (len(data.x) - first)
+    table, before = data.x.iloc[chosen], counters()
+    answers = [a for i in range(calls) for a in sealed.answers(table[i * rows : (i + 1) * rows])]
+    costs = (counters() - before) / len(table)
+    errors = np.abs([a.numbers["1"] for a in answers] - model.predict_proba(table)[:, 1])
+    # XGBoost rounds its own probabilities to 32 bits, which near 1 can exceed the stated error.
+    stated = np.array([a.stated_errors["1"] for a in answers]) + np.finfo(np.float32).eps
+    labels = np.array([int(a.label) for a in answers])
+    figures = dict(zip(("node_s", "client_s", "wall_s", "bytes"), costs, strict=True)) | {
+        "same_labels": np.mean(labels == model.predict(table)),
+        "accuracy": np.mean(labels == data.y[chosen]),
+        "error_max": errors.max(),
+        "stated_max": stated.max(),
+    }
+    result = {"rows": rows, "outside_stated_error": int(np.sum(errors > stated))}
+    return result | {key: float(f"{value:.4g}") for key, value in figures.items()}
+
+
+def measure(program: str, name: str, model: Any, data: Data) -> list[dict[str, Any]]:
+    """Train and seal a model, and score single rows and tables."""
+    x, y, n = data
+    model.fit(x[:n], y[:n])
+    with (
+        tempfile.TemporaryDirectory() as out,
+        cerberus.LocalNode(proofs=False, program=program) as node,
+        node.client() as client,
+    ):
+        known = slice(n, n + EXPORT_ROWS)
+        options: dict[str, Any] = {"out": out, "program": program, "public_cuts": "wide" in name}
+        client.publish_seal(cerberus.export(model, x[known], y[known], "m", sealed=True, **options))
+        sealed = client.model("m")
+        score(sealed, model, data, 1, 2)  # These compile the Plan and upload the keys.
+        tables = [1000, LONG_ROWS] + [10 * LONG_ROWS] * (name == "XGBoost")
+        single = score(sealed, model, data, 1, SINGLE_ROWS if "wide" in name else 10 * SINGLE_ROWS)
+        return [single] + [score(sealed, model, data, rows) for rows in tables]
+
+
+def measure_peer(python: str, data: Data) -> Any:
+    """Return the results of concrete_peer.py for the same rows."""
+    x, y, n = data
+    with tempfile.TemporaryDirectory() as out:
+        np.savez(Path(out, "rows.npz"), x[:n], y[:n], x[n + EXPORT_ROWS :], y[n + EXPORT_ROWS :])
+        script = Path(__file__).resolve().with_name("concrete_peer.py")
+        command = [os.path.abspath(python), str(script), "rows.npz", "results.json"]
+        subprocess.run(command, cwd=out, check=True)
+        return json.loads(Path(out, "results.json").read_text())
+
+
+def main(program: str, directory: str, peer_python: str, output: str) -> int:
+    """Measure every model, write the files, and return the exit status."""
+    warnings.simplefilter("ignore")  # Some rows are outside the ranges of the export's rows.
+    cpus = re.findall(r"model name\s*: (.*)", Path("/proc/cpuinfo").read_text())
+    results: dict[str, Any] = {}
+    record = {
+        "date": time.strftime("%Y-%m-%d"),
+        "machine": f"{len(cpus)} x {cpus[0]}",
+        "concrete_ml": measure_peer(peer_python, spambase(directory)),
+        "cerberus": results,
+    }
+    for name, model in models().items():
+        data = wide(directory) if "wide" in name else spambase(directory)
+        results[name] = measure(program, name, model, data)
+        print(name, *results[name], sep="\n", flush=True)
+        Path(output, "tables.json").write_text(json.dumps(record, indent=2) + "\n")
+    present.write(Path(output))
+    return int(any(run["outside_stated_error"] for runs in results.values() for run in runs))
+
+
+if __name__ == "__main__":
+    sys.exit(main(*sys.argv[1:]) if len(sys.argv) == 5 else __doc__)
