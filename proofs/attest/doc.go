@@ -10,8 +10,8 @@
 // not proven. [Statement.SigningDigest] covers both parts, under its own label.
 //
 // Package host/identity generates keys and signs with them; [Recover] returns the signer.
-// docs/FORMATS.md specifies the texts under "Statements and verdicts", "Holdings" and "Words of
-// nodes about libraries".
+// docs/FORMATS.md specifies the texts under "Statements and verdicts", "Holdings" and "Statements
+// about libraries".
 //
 // # Caveats
 //

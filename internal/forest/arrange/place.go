@@ -40,7 +40,9 @@ type window struct {
 
 // newWindow merges probes only if the paths do not fit otherwise. Releases up to 0.5 refuse such a
 // forest, and compile all others alike.
-func newWindow(shape *forest.Shape, trees []*forest.Tree, layout *forest.RowLayout) (window, error) {
+func newWindow(
+	shape *forest.Shape, trees []*forest.Tree, layout *forest.RowLayout,
+) (window, error) {
 	w := window{size: len(layout.Columns), lanes: make([][]int, len(shape.Columns))}
 	for lane, column := range layout.Columns {
 		w.lanes[column] = append(w.lanes[column], lane)

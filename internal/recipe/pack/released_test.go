@@ -83,7 +83,8 @@ func TestFastest(t *testing.T) {
 	build := func(guest abi.Digest, line string) []byte {
 		code, _, err := pack.Guest(guest)
 		r := must(recipe.Parse("cerberus recipe 1\nencode\n" + line + "\ninfer\ndecode"))
-		return must(abi.AppendSection(must(pack.Put(must(code, err), r)), abi.ManifestSection, []byte("{}")))
+		code = must(pack.Put(must(code, err), r))
+		return must(abi.AppendSection(code, abi.ManifestSection, []byte("{}")))
 	}
 	const key = "key x 0 f a 32 32"
 	old := build(all[3], key)

@@ -27,5 +27,5 @@
 // numbers, packed in the same way ([rns.AppendPacked]).
 //
 // Blinding does not prevent a client from copying a model with enough answers. The construction is
-// experimental, and its security argument is in internal/seal/DESIGN.md.
+// experimental, and its security argument is in docs/PROTOCOL.md.
 package blind

@@ -2,7 +2,6 @@ package lint
 
 import (
 	"fmt"
-	"maps"
 	"path"
 	"regexp"
 	"slices"
@@ -12,112 +11,107 @@ import (
 
 const (
 	budgetsPath = "docs/budgets.txt"
-	// guides is the section of that file whose pages may not grow.
+	// guides is the section of that file with the manual's reading path.
 	guides = "guides"
-	// readingPathMax bounds the sum of the budgets of the guides in docs.
-	readingPathMax = 22_000
 )
 
-// A budget is the limit of one page.
-type budget struct {
-	words, line int
-	section     string
+// A section is a group of pages with a common limit.
+type section struct {
+	name               string
+	limit, words, line int
 }
 
-// CheckBudgets reports Markdown files that exceed their limit in docs/budgets.txt or have none, and
-// guides that name a commit.
+// A pattern assigns the pages that it matches to a section.
+type pattern struct {
+	text    string
+	line    int
+	section *section
+	used    bool
+}
+
+// matches reports whether the pattern matches a path or, if it starts with "**/", its last element.
+func (p *pattern) matches(name string) bool {
+	text, anywhere := strings.CutPrefix(p.text, "**/")
+	if anywhere {
+		name = path.Base(name)
+	}
+	ok, _ := path.Match(text, name) // An invalid pattern is reported as unused.
+	return ok
+}
+
+// CheckBudgets reports the sections of docs/budgets.txt that exceed their limit, Markdown files
+// without a section, and guides that name a commit.
 func CheckBudgets(t *Tree) []Finding {
-	budgets, findings := readBudgets(t)
-	findings = append(findings, checkReadingPath(budgets)...)
-	commit := regexp.MustCompile("(?:^|[\\s(`])([0-9a-f]{7,8})(?:$|[\\s)`.,;:])")
+	sections, patterns, findings := readBudgets(t)
+	report := func(name string, line int, text string) {
+		findings = append(findings, Finding{Rule: "budget", Path: name, Line: line, Text: text})
+	}
 	for _, f := range t.Files {
 		if path.Ext(f.Path) != ".md" {
 			continue
 		}
-		b, listed := budgets[f.Path]
-		delete(budgets, f.Path)
-		if text := b.check(countWords(string(f.Data)), listed); text != "" {
-			findings = append(findings, Finding{Rule: "budget", Path: f.Path, Text: text})
+		i := slices.IndexFunc(patterns, func(p *pattern) bool { return p.matches(f.Path) })
+		if i < 0 {
+			report(f.Path, 0, "the page belongs to no section: add it to "+budgetsPath)
+			continue
 		}
-		for i, line := range parsePage(f).lines {
-			m := commit.FindStringSubmatch(line)
-			if b.section == guides && m != nil && strings.ContainsAny(m[1], "0123456789") &&
-				strings.ContainsAny(m[1], "abcdef") {
-				findings = append(findings, Finding{
-					Rule: "commit", Path: f.Path, Line: i + 1, Name: m[1],
-					Text: "a guide names a release by its version number, which CHANGELOG.md gives",
-				})
-			}
+		s := patterns[i].section
+		patterns[i].used, s.words = true, s.words+countWords(string(f.Data))
+		if s.name == guides {
+			findings = append(findings, checkCommits(f)...)
 		}
 	}
-	for _, name := range slices.Sorted(maps.Keys(budgets)) {
-		findings = append(findings, Finding{
-			Rule: "budget", Path: budgetsPath, Line: budgets[name].line, Name: name,
-			Text: "the page does not exist: delete this line",
-		})
+	for _, p := range patterns {
+		if !p.used {
+			report(budgetsPath, p.line, "no further page matches "+p.text+": delete this line")
+		}
+	}
+	for _, s := range sections {
+		if s.words > s.limit {
+			report(budgetsPath, s.line, fmt.Sprintf("the section %s has %d words, and its budget is %d: "+
+				"shorten one of its pages", s.name, s.words, s.limit))
+		}
 	}
 	return findings
 }
 
-// checkReadingPath reports budgets of guides that add up to more than readingPathMax.
-func checkReadingPath(budgets map[string]budget) []Finding {
-	total := 0
-	for name, b := range budgets {
-		if b.section == guides && path.Dir(name) == "docs" {
-			total += b.words
+func checkCommits(f File) (findings []Finding) {
+	commit := regexp.MustCompile("(?:^|[\\s(`])([0-9a-f]{7,8})(?:$|[\\s)`.,;:])")
+	for i, line := range parsePage(f).lines {
+		m := commit.FindStringSubmatch(line)
+		if m != nil && strings.ContainsAny(m[1], "0123456789") && strings.ContainsAny(m[1], "abcdef") {
+			findings = append(findings, Finding{
+				Rule: "commit", Path: f.Path, Line: i + 1, Name: m[1],
+				Text: "a guide names a release by its version number, which CHANGELOG.md gives",
+			})
 		}
 	}
-	if total <= readingPathMax {
-		return nil
-	}
-	return []Finding{{Rule: "budget", Path: budgetsPath, Text: fmt.Sprintf(
-		"the guides' budgets add up to %d words, above %d: lower another one", total, readingPathMax)}}
+	return findings
 }
 
-// check describes how a page of that many words breaks its budget, or returns "".
-func (b budget) check(words int, listed bool) string {
-	switch {
-	case !listed:
-		return fmt.Sprintf("the page has %d words and no budget: add it to %s", words, budgetsPath)
-	case words <= b.words:
-		return ""
-	case b.section == guides:
-		return fmt.Sprintf("the guide has %d words, and its budget is %d: move detail to a page in "+
-			"docs/reference", words, b.words)
-	}
-	return fmt.Sprintf("the page has %d words, and its budget is %d: shorten it, or raise its line in "+
-		"%s and give the reason in the commit", words, b.words, budgetsPath)
-}
-
-// readBudgets parses lines of the forms "[SECTION]" and "WORDS PATH".
-func readBudgets(t *Tree) (budgets map[string]budget, findings []Finding) {
-	budgets = make(map[string]budget)
+// readBudgets parses lines of the form "[SECTION] WORDS", each followed by lines with patterns.
+func readBudgets(t *Tree) (sections []*section, patterns []*pattern, findings []Finding) {
 	f := t.File(budgetsPath)
 	if f == nil {
-		return budgets, nil
+		return nil, nil, nil
 	}
-	section := ""
+	header := regexp.MustCompile(`^\[(\w+)\] (\d{1,9})$`)
 	for i, line := range strings.Split(string(f.Data), "\n") {
-		fields := strings.Fields(line)
-		if len(fields) == 0 || strings.HasPrefix(line, "#") {
-			continue
-		}
-		if strings.HasPrefix(line, "[") {
-			section = strings.Trim(line, "[] ")
-			continue
-		}
-		name := fields[len(fields)-1]
-		words, err := strconv.Atoi(fields[0])
-		if _, twice := budgets[name]; err != nil || len(fields) != 2 || twice {
+		switch m := header.FindStringSubmatch(line); {
+		case line == "" || line[0] == '#':
+		case m != nil:
+			limit, _ := strconv.Atoi(m[2]) // It has only digits.
+			sections = append(sections, &section{name: m[1], limit: limit, line: i + 1})
+		case sections == nil || line[0] == '[':
 			findings = append(findings, Finding{
-				Rule: "budget", Path: budgetsPath, Line: i + 1,
-				Text: "write a number of words and a path, once for each page",
+				Rule: "budget", Path: budgetsPath, Line: i + 1, Text: `begin a section with "[NAME] WORDS"`,
 			})
-			continue
+		default:
+			last := sections[len(sections)-1]
+			patterns = append(patterns, &pattern{text: line, line: i + 1, section: last})
 		}
-		budgets[name] = budget{words: words, line: i + 1, section: section}
 	}
-	return budgets, findings
+	return sections, patterns, findings
 }
 
 // countWords counts the words of a page as wc does, but without generated text: a whole file that

@@ -104,17 +104,22 @@ func TestGenerated(t *testing.T) {
 	expect(t, lint.CheckGenerated(lint.FromFiles(files)), "generated")
 }
 
-func TestReadingPath(t *testing.T) {
-	for budget, rules := range map[string][]string{"12000": nil, "12001": {"budget"}} {
-		expect(t, lint.CheckBudgets(lint.FromFiles(map[string]string{
-			"docs/budgets.txt": "[guides]\n10000 docs/a.md\n" + budget + " docs/b.md\n",
-			"docs/a.md":        "# A\n", "docs/b.md": "# B\n",
-		})), rules...)
+func TestCitations(t *testing.T) {
+	for text, rules := range map[string][]string{
+		"docs/a.md#one-two": nil, `"One two" in DESIGN.md`: nil, `x/DESIGN.md, "One two"`: nil,
+		"notes.md": nil, "docs/b.md": {"link"}, "docs/a.md#one": {"link"}, "y/z/DESIGN.md": {"link"},
+		`"One" in DESIGN.md`: {"link"}, `DESIGN.md, "One"`: {"link"},
+	} {
+		t.Run(text, func(t *testing.T) {
+			expect(t, lint.CheckMarkdown(lint.FromFiles(map[string]string{
+				"docs/a.md": "# One two\n", "x/DESIGN.md": "# One two\n", "x/y/a.proto": "// See " + text + ".",
+			})), rules...)
+		})
 	}
 }
 
 func TestBudgets(t *testing.T) {
-	const budgets = "# limits\n[guides]\n5 a.md\n[references]\n5 b.md\n"
+	const budgets = "# limits\n[guides] 5\na.md\n[references] 5\n**/b*.md\n"
 	for _, test := range []struct {
 		name, path, text string
 		rules            []string
@@ -122,11 +127,13 @@ func TestBudgets(t *testing.T) {
 		{"at the limit", "a.md", "# A\n\none two three\n", nil},
 		{"long guide", "a.md", "# A\n\none two\n```\nthree\n", []string{"budget"}},
 		{"long reference", "b.md", "# B\n\none two three four\n", []string{"budget"}},
+		{"shared limit", "x/b2.md", "# B\n\none two\n", []string{"budget"}},
+		{"no limit", "docs/budgets.txt", budgets + "[more]\n", []string{"budget"}},
 		{"generated block", "a.md", "# A\n<!-- x -->\n1 2 3 4 5\n<!-- /x -->\n", nil},
 		{"unclosed block", "a.md", "# A\n<!-- x -->\n1 2 3 4 5\n<!-- /y -->\n", []string{"budget"}},
 		{"no budget", "c.md", "# C\n", []string{"budget"}},
-		{"no page", "docs/budgets.txt", budgets + "5 c.md\n", []string{"budget"}},
-		{"listed twice", "docs/budgets.txt", budgets + "9 a.md\n", []string{"budget"}},
+		{"no page", "docs/budgets.txt", budgets + "c.md\n", []string{"budget"}},
+		{"listed twice", "docs/budgets.txt", budgets + "a.md\n", []string{"budget"}},
 		{"commit in a guide", "a.md", "# A\nrelease 872348e.\n", []string{"commit"}},
 		{"commit in a reference", "b.md", "# B\nrelease 872348e.\n", nil},
 		{"word and number", "a.md", "# A\ndefaced\n1234567\n", nil},

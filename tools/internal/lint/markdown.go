@@ -16,7 +16,7 @@ type page struct {
 }
 
 // CheckMarkdown wants one first-level heading per page, and for each relative link a
-// target in the tree, down to the heading that it names.
+// target in the tree, down to the heading that it names. Sources must cite existing pages too.
 func CheckMarkdown(t *Tree) []Finding {
 	pages := map[string]page{}
 	for _, f := range t.Files {
@@ -24,7 +24,7 @@ func CheckMarkdown(t *Tree) []Finding {
 			pages[f.Path] = parsePage(f)
 		}
 	}
-	var findings []Finding
+	findings := checkCitations(t, pages)
 	for _, f := range t.Files {
 		if p, ok := pages[f.Path]; ok {
 			findings = append(findings, p.checkHeadings()...)

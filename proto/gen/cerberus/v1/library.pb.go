@@ -488,7 +488,7 @@ type GetLibraryResponse struct {
 	// The header's text.
 	Header []byte `protobuf:"bytes,2,opt,name=header,proto3" json:"header,omitempty"`
 	// The node that answers, and its signature over the record: it has every part, and has made the
-	// same hints from them. docs/FORMATS.md, "Words of nodes about libraries".
+	// same hints from them. docs/FORMATS.md, "Statements about libraries".
 	Node          []byte `protobuf:"bytes,3,opt,name=node,proto3" json:"node,omitempty"`
 	Signature     []byte `protobuf:"bytes,4,opt,name=signature,proto3" json:"signature,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -678,7 +678,7 @@ func (x *ScanResponse) GetReceipt() *ScanReceipt {
 }
 
 // A node's signed word that these answers belong to these questions. Two nodes that got the same
-// bytes sign the same digests. docs/FORMATS.md, "Words of nodes about libraries".
+// bytes sign the same digests. docs/FORMATS.md, "Statements about libraries".
 type ScanReceipt struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
 	Node         []byte                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
