@@ -96,7 +96,8 @@ func (c *Client) checkNode(node *url.URL, s tls.ConnectionState) error {
 			return &strangerError{expired}
 		}
 		return &strangerError{fmt.Errorf("%w: the certificate of %s is neither a node's (%w) nor one "+
-			"that this machine trusts (%w)", ErrVerification, node, notNode, err)}
+			"that this machine trusts (%w); for a proxy with your own CA, install that CA's "+
+			"certificate, or on Linux name it in SSL_CERT_FILE", ErrVerification, node, notNode, err)}
 	}
 	return c.pinNode(node.String(), byAuthority)
 }

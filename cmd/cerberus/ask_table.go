@@ -201,7 +201,7 @@ func (t *tableRun) ask(
 			answers[i] = row.Answer
 		}
 		err := add(answers)
-		o.progress.paid(t.progress.Cost)
+		o.progress.paid(t.progress.Cost, len(rows))
 		return err
 	}
 	sheet, err := o.gateway.Rows(work, job)

@@ -17,7 +17,7 @@ except clients, gpu, import, language, sealed and study, which takes several
 minutes. Progress goes to standard error. After a failure, the completed figures
 are printed but not recorded.
 
-docs/benchmarks/README.md lists the requirements and options of each area.`
+docs/benchmarks lists the requirements and options of each area.`
 
 func newBench(g *globals) *cobra.Command {
 	var o bench.Options

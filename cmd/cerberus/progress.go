@@ -153,7 +153,12 @@ type tableProgress struct {
 	// first is the number of rows that were done at the time start.
 	start time.Time
 	first int
-	cost  typed.Amount
+	// done is the number of rows that have been done since the time reached.
+	reached time.Time
+	done    int
+	// cost is that of the written rows, which lag behind while a block is decoded.
+	cost    typed.Amount
+	written int
 	// busy reports that several blocks may be under way, whose phases would alternate.
 	busy bool
 	// log, if not nil, gets a line from time to time because there is no terminal. Unless logRows
@@ -174,27 +179,35 @@ func (p *progress) beginTable(g *globals, done, total int, log bool) {
 	p.rows(done, total)
 }
 
-// paid sets the cost of a table so far.
-func (p *progress) paid(cost typed.Amount) {
+// paid sets the cost of a table so far, after some more rows were written.
+func (p *progress) paid(cost typed.Amount, rows int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.table.cost = cost
+	p.table.cost, p.table.written = cost, p.table.written+rows
 }
 
 // text returns the bar with the rows, and then their rate and cost and the remaining time.
 func (t *tableProgress) text(done, total int, now time.Time) string {
 	text := fmt.Sprintf("%s %d of %d rows", bar(int64(done), int64(total)), done, total)
-	elapsed := now.Sub(t.start)
+	if done != t.done { // Rows arrive in blocks, so the rate must not fall in between.
+		t.done, t.reached = done, now
+	}
+	elapsed := t.reached.Sub(t.start)
 	if t.start.IsZero() || done <= t.first || elapsed < time.Second {
 		return text
 	}
 	rate := float64(done-t.first) / elapsed.Seconds()
 	text += fmt.Sprintf(", %.*f/s", int(min(max(2-math.Log10(rate), 0), 3)), rate)
-	if t.cost > 0 {
+	if t.cost > 0 && t.first+t.written < done {
+		text += fmt.Sprintf(", %s+ units", t.cost)
+	} else if t.cost > 0 {
 		text += fmt.Sprintf(", %s units", t.cost)
 	}
-	left := time.Duration(math.Ceil(float64(total-done)/rate)) * time.Second
-	return fmt.Sprintf("%s, %v left", text, left)
+	left := math.Ceil(float64(total-done)/rate - now.Sub(t.reached).Seconds())
+	if left <= 0 {
+		return text
+	}
+	return fmt.Sprintf("%s, %v left", text, time.Duration(left)*time.Second)
 }
 
 // rows shows how many rows of a table are done, also in front of later events. A total of 0 ends
@@ -209,7 +222,7 @@ func (p *progress) blocks(done, total int, status string) {
 		t, now := &p.table, clock.System()
 		line := t.text(done, total, now)
 		if p.prefix = line + "  "; status != "" {
-			_, line, _ = strings.Cut(line+"; "+status, " ")
+			_, line, _ = strings.Cut(line+"; blocks: "+status, " ")
 			p.prefix = fmt.Sprintf("%.77s  ", line)
 		}
 		if t.log != nil && (t.logRows || status != "") && now.Sub(t.logged) >= logInterval {

@@ -40,12 +40,23 @@ func TestProgressOfLongBlocks(t *testing.T) {
 	p.rows(0, 40000)
 	p.blocks(0, 40000, "run 40%, upload 12%")
 	p.event(client.Event{Phase: "encrypt"})
-	const want = "0 of 40000 rows; run 40%, upload 12%"
+	const want = "0 of 40000 rows; blocks: run 40%, upload 12%"
 	if !strings.HasSuffix(terminal.String(), "\x1b[K"+want+"  ") {
 		t.Errorf("the terminal got %q", &terminal)
 	}
 	p.event(client.Event{Phase: "short blocks", Detail: "no credit"})
 	if log.String() != want+"\n" || warnings.String() != "warning: no credit\n" {
 		t.Errorf("got the log %q and the warnings %q", &log, &warnings)
+	}
+}
+
+func TestTimeLeftFallsBetweenBlocks(t *testing.T) {
+	start := time.Unix(1, 0)
+	table := tableProgress{start: start}
+	for i, want := range []string{"10.0/s, 3m20s left", "10.0/s, 1m40s left", "10.0/s"} {
+		now := start.Add(time.Duration(i+1) * 100 * time.Second)
+		if got := table.text(1000, 3000, now); !strings.HasSuffix(got, want) {
+			t.Errorf("got %q, want it to end with %q", got, want)
+		}
 	}
 }

@@ -6,7 +6,9 @@ import (
 )
 
 func TestCutsOnIntegers(t *testing.T) {
-	s := stepFunction{cuts: []float64{-3e6, -2.5, -2, -1e-35, 0, 0.5, 2.9999999999, 3, 7.5, 1<<20 - 1, 3e9}}
+	s := stepFunction{cuts: []float64{
+		-3e6, -2.5, -2, -1e-35, 0, 0.5, 2.9999999999, 3, 7.5, 1<<20 - 1, 3e9,
+	}}
 	moved := s.onIntegers()
 	for _, cut := range s.cuts {
 		for v := math.Floor(cut) - 2; v < cut+2; v++ {

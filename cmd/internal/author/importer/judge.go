@@ -174,6 +174,11 @@ func (j *judge) nameNumbers(a answer, t *table, n int) error {
 	switch {
 	case len(t.labels) == n:
 		j.numbers = slices.Clone(t.labels)
+		for i, name := range j.numbers {
+			if name == "label" || name == "text" { // An answer reserves these names.
+				j.numbers[i] = "predicted_" + name
+			}
+		}
 	case n == 1:
 		j.numbers = []string{a.numbers}
 	default:

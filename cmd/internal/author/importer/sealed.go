@@ -46,7 +46,8 @@ func (v *view) checkSealed(o Options) error {
 		return Problem{
 			"clients would compute the model's last steps, such as a calibration of probabilities or " +
 				"the weights of a vote, which makes their trained parameters public (" + list(shown) + ")",
-			"allow that with --public-last-steps, which keeps the rest of the model secret",
+			"allow that with --public-last-steps, which keeps the rest of the model secret; " +
+				"docs/reference/lending.md lists the calibrations that stay secret",
 		}
 	}
 	return nil

@@ -141,7 +141,7 @@ func (r Row) text() string {
 	}
 	text := "matches"
 	if r.RecordedLabel != "" {
-		text += " " + r.CertifiedLabel
+		text += fmt.Sprintf(" label %q", r.CertifiedLabel)
 	}
 	for _, name := range slices.Sorted(maps.Keys(r.Certified)) {
 		text += fmt.Sprintf("  %s %.5g", name, r.Certified[name])

@@ -1,0 +1,14 @@
+package importer
+
+import (
+	"slices"
+	"testing"
+)
+
+func TestTargetWithReservedName(t *testing.T) {
+	var j judge
+	err := j.nameNumbers(answer{}, &table{labels: []string{"label", "price"}}, 2)
+	if want := []string{"predicted_label", "price"}; err != nil || !slices.Equal(j.numbers, want) {
+		t.Errorf("got the numbers %q and %v, want %q", j.numbers, err, want)
+	}
+}
