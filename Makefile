@@ -603,7 +603,7 @@ test-mcp: build $(MCP_ENV)/installed ## Run docs/MCP.md and test `cerberus mcp` 
 
 .PHONY: test-serve
 test-serve: build ## Call `cerberus serve` with curl, grpcurl and Java, and compare it with MLflow
-	PATH="$(CURDIR)/bin:$$PATH" PYTHONPATH=python \
+	PATH="$(CURDIR)/bin:$$(dirname "$$(command -v $(PYTHON))"):$$PATH" PYTHONPATH=python \
 		$(PYTHON) -B -W ignore -m unittest discover --start-directory python/tests/serve
 
 .PHONY: test-openai
