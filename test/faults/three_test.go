@@ -218,7 +218,16 @@ func TestMajorityLost(t *testing.T) {
 	c, l := three(t)
 	m := watch(c)
 	l.start()
-	for range c.times(2) {
+	for round := range c.times(2) {
+		// The outages follow each other so quickly that the load alone may get no task accepted.
+		task := fmt.Sprint("before outage ", round)
+		eventually(t, "submit a task", func(ctx context.Context) error {
+			l.submit(ctx, loadWorkers, 0, task)
+			if found, err := l.lookTask(ctx, loadWorkers, 0, task); found == nil {
+				return errors.Join(errors.New("the task was not accepted"), err)
+			}
+			return nil
+		})
 		left := l.leader(c)
 		for _, n := range c.nodes {
 			if n != left {
