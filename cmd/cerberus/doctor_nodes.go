@@ -350,6 +350,10 @@ func checkSilent(nodes []*cerberusv1.Node, cuts cutLinks) error {
 	if len(silent) == 0 {
 		return problems(cutOff, "it gets no work until its links are repaired")
 	}
+	if slices.ContainsFunc(nodes, health.MayBeLeftOut) {
+		return fmt.Errorf("silent: %s. %s. Restart any other with `cerberus node`",
+			strings.Join(silent, ", "), health.RemoveLeftOut)
+	}
 	return fmt.Errorf("silent: %s; check its process, disk and network, and restart it with "+
 		"`cerberus node`; if it is lost for good, take it out with `cerberus cluster remove`",
 		strings.Join(silent, ", "))
@@ -367,7 +371,7 @@ func checkVoters(nodes []*cerberusv1.Node, cuts cutLinks) (string, error) {
 	for _, n := range nodes {
 		switch {
 		case !n.GetVoter():
-		case n.GetSuffrage() != cerberusv1.Suffrage_SUFFRAGE_VOTER && !n.GetAlive():
+		case health.MayBeLeftOut(n):
 			lost = append(lost, "`cerberus cluster remove 0x"+hex.EncodeToString(n.GetAddress())+"`")
 		case n.GetSuffrage() != cerberusv1.Suffrage_SUFFRAGE_VOTER:
 			return "", fmt.Errorf("%s is to vote and does not yet: it is given its vote when it has "+

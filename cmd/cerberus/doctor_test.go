@@ -57,6 +57,8 @@ func TestDoctorKnowsClusters(t *testing.T) {
 		if err := checkSilent(cluster(test.nodes), nil); (err != nil) != (test.silent != "") ||
 			err != nil && !strings.Contains(err.Error(), "silent: "+test.silent) {
 			t.Errorf("%s: %v, want %q", test.nodes, err, test.silent)
+		} else if err != nil && strings.Contains(err.Error(), "never restart") != (test.nodes == "vll") {
+			t.Errorf("%s: wrong advice about restarting: %v", test.nodes, err)
 		}
 	}
 	oneWay := cutLinks{{"\x01", "\x02"}}

@@ -195,7 +195,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.subject }} lacks copies or members, or cannot be used"
-          description: "Stop and remove no node. Run `cerberus doctor`, which gives the next step."
+          description: "Do not stop or remove a running node. Run `cerberus doctor`, which gives the next step."
 
       - alert: CerberusNeedsAttention
         expr: max by (job, subject) (cerberus_risk) == 1

@@ -52,9 +52,25 @@ func unavailableRisk(u *cerberusv1.Unavailable, nodes []*cerberusv1.Node) *cerbe
 	for _, h := range u.GetHolders() {
 		holders = append(holders, NodeName(h, nodes))
 	}
+	start := "Start "
+	if slices.ContainsFunc(nodes, MayBeLeftOut) {
+		start = RemoveLeftOut + ". Otherwise start "
+	}
 	return newRisk(a, CheckBlobs, Unavailable, "needs a blob that only silent nodes hold",
-		"Start "+strings.Join(holders, " or ")+" with `cerberus node`")
+		start+strings.Join(holders, " or ")+" with `cerberus node`")
 }
+
+// MayBeLeftOut reports whether n is a silent voter that has no vote in raft. A recovery leaves the
+// lost nodes in this state, but so does a crash just after joining.
+func MayBeLeftOut(n *cerberusv1.Node) bool {
+	return n.GetVoter() && !n.GetAlive() && (n.GetSuffrage() == cerberusv1.Suffrage_SUFFRAGE_NONE ||
+		n.GetSuffrage() == cerberusv1.Suffrage_SUFFRAGE_NONVOTER)
+}
+
+// RemoveLeftOut must precede any advice to start a node while one [MayBeLeftOut]. Restarted
+// with their data, the nodes that a recovery left out would form a second cluster.
+const RemoveLeftOut = "After a recovery, never restart the nodes that it left out: remove them with " +
+	"`cerberus cluster remove`"
 
 // NodeName names a node by its address and, if it is in the list, its endpoint.
 func NodeName(address []byte, nodes []*cerberusv1.Node) string {

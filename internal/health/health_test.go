@@ -16,7 +16,8 @@ import (
 
 // fixture is a cluster with one asset and its one blob. Nodes are numbered from 1.
 type fixture struct {
-	// nodes has a letter for each node: a is alive, s silent, and r refuses the seal.
+	// nodes has a letter for each node: a is alive, s silent, l left out by a recovery, and r refuses
+	// the seal.
 	nodes, holders, members string
 	kind, sealKind          string
 	copies, day             int
@@ -76,6 +77,9 @@ func (f fixture) findings() (text string) {
 				RefusedSeals: []*cerberusv1.RefusedSeal{{Digest: digest[:], Reason: "not_a_member"}},
 			},
 		})
+		if n := cfg.Nodes[i]; letter == 'l' {
+			n.Alive, n.Voter, n.Suffrage = false, true, cerberusv1.Suffrage_SUFFRAGE_NONE
+		}
 	}
 	cfg.Nodes[0].Region = "eu"
 	if gone := (abi.Address{f.remove}); f.remove != 0 {
@@ -109,6 +113,7 @@ func TestCopies(t *testing.T) {
 	expect(t, fixture{kind: "study", nodes: "aas", holders: "13"}, "2 copies: study x .* 1 of 2")
 	expect(t, fixture{kind: "brain", nodes: "aaa", holders: "1", copies: 1}, "1 copies: Brain x would")
 	expect(t, fixture{kind: "brain", nodes: "aas", holders: "3"}, "3 blobs: Brain x .*Start 0x03")
+	expect(t, fixture{kind: "brain", nodes: "all", holders: "23"}, "3 blobs: .*hold. After a recovery")
 	expect(t, fixture{kind: "study", nodes: "a"}, "3 blobs: study x has lost.*study leave")
 	expect(t, fixture{kind: "study", nodes: "a", final: true}, "1 blobs: study x has lost")
 

@@ -157,7 +157,8 @@ func (c *Cluster) copies(holders []abi.Address, regions []string) (live, wanted 
 }
 
 const awaitRepair = "The nodes make the missing copies, those of a silent node after ten minutes. " +
-	"Stop and remove no node until `cerberus doctor` passes; if copying fails, the nodes' logs say why"
+	"Do not stop or remove a running node until `cerberus doctor` passes; if copying fails, the " +
+	"nodes' logs say why"
 
 func (c *Cluster) copiesRisk(a *Asset) *cerberusv1.Risk {
 	fewest, wanted := len(c.nodes), 0
