@@ -101,7 +101,8 @@ func TestDoctorNoWorkers(t *testing.T) {
 	// If that node was the leader, an election follows, which may outlast the client's brief attempt
 	// to cancel its task.
 	c.Await("every node to follow a leader", func() bool {
-		return p.readyz(0) == http.StatusOK && p.readyz(1) == http.StatusOK && p.readyz(2) == http.StatusOK
+		return p.readyz(0) == http.StatusOK && p.readyz(1) == http.StatusOK &&
+			p.readyz(2) == http.StatusOK
 	})
 	if err := asking.Process.Signal(syscall.SIGTERM); err != nil {
 		t.Fatal(err)
