@@ -27,6 +27,7 @@ import pandas as pd
 import present
 from catboost import CatBoostClassifier
 from lightgbm import LGBMClassifier
+from sklearn.base import is_classifier
 from sklearn.decomposition import PCA
 from sklearn.linear_model import LogisticRegression
 from sklearn.pipeline import make_pipeline
@@ -99,22 +100,27 @@ def score(sealed: Any, model: Any, data: Data, rows: int, calls: int = 1) -> dic
     table, before = data.x.iloc[chosen], counters()
     answers = [a for i in range(calls) for a in sealed.answers(table[i * rows : (i + 1) * rows])]
     costs = (counters() - before) / len(table)
-    errors = np.abs([a.numbers["1"] for a in answers] - model.predict_proba(table)[:, 1])
+    figures = dict(zip(("node_s", "client_s", "wall_s", "bytes"), costs, strict=True))
+    if is_classifier(model):
+        names, expected = list(map(str, model.classes_)), model.predict_proba(table)
+        labels = np.array([int(a.label) for a in answers])
+        figures["same_labels"] = np.mean(labels == model.predict(table))
+        figures["accuracy"] = np.mean(labels == data.y[chosen])
+    else:
+        names, expected = list(answers[0].numbers), model.predict(table)[:, None]
+    errors = np.abs([[a.numbers[name] for name in names] for a in answers] - expected)
+    stated = np.array([[a.stated_errors[name] for name in names] for a in answers])
     # XGBoost rounds its own probabilities to 32 bits, which near 1 can exceed the stated error.
-    stated = np.array([a.stated_errors["1"] for a in answers]) + np.finfo(np.float32).eps
-    labels = np.array([int(a.label) for a in answers])
-    figures = dict(zip(("node_s", "client_s", "wall_s", "bytes"), costs, strict=True)) | {
-        "same_labels": np.mean(labels == model.predict(table)),
-        "accuracy": np.mean(labels == data.y[chosen]),
-        "error_max": errors.max(),
-        "stated_max": stated.max(),
-    }
+    stated += np.finfo(np.float32).eps
+    figures |= {"error_max": errors.max(), "stated_max": stated.max()}
     result = {"rows": rows, "outside_stated_error": int(np.sum(errors > stated))}
     return result | {key: float(f"{value:.4g}") for key, value in figures.items()}
 
 
-def measure(program: str, name: str, model: Any, data: Data) -> list[dict[str, Any]]:
-    """Train and seal a model, and score single rows and tables."""
+def measure(
+    program: str, model: Any, data: Data, *, public_cuts: bool, tenfold: bool = False
+) -> list[dict[str, Any]]:
+    """Train and seal a model, and score single rows, two tables and optionally a tenfold one."""
     x, y, n = data
     model.fit(x[:n], y[:n])
     with (
@@ -123,12 +129,13 @@ def measure(program: str, name: str, model: Any, data: Data) -> list[dict[str, A
         node.client() as client,
     ):
         known = slice(n, n + EXPORT_ROWS)
-        options: dict[str, Any] = {"out": out, "program": program, "public_cuts": "wide" in name}
+        options: dict[str, Any] = {"out": out, "program": program, "public_cuts": public_cuts}
         client.publish_seal(cerberus.export(model, x[known], y[known], "m", sealed=True, **options))
         sealed = client.model("m")
-        score(sealed, model, data, 1, 2)  # These compile the Plan and upload the keys.
-        tables = [1000, LONG_ROWS] + [10 * LONG_ROWS] * (name == "XGBoost")
-        single = score(sealed, model, data, 1, SINGLE_ROWS if "wide" in name else 10 * SINGLE_ROWS)
+        score(sealed, model, data, 1)  # This compiles the Plan and uploads the keys.
+        slow = score(sealed, model, data, 1)["node_s"] > 3
+        single = score(sealed, model, data, 1, SINGLE_ROWS if slow else 10 * SINGLE_ROWS)
+        tables = [1000, LONG_ROWS] + [10 * LONG_ROWS] * tenfold
         return [single] + [score(sealed, model, data, rows) for rows in tables]
 
 
@@ -143,24 +150,34 @@ def measure_peer(python: str, data: Data) -> Any:
         return json.loads(Path(out, "results.json").read_text())
 
 
+def circumstances() -> dict[str, Any]:
+    """Return the date and the machine."""
+    cpus = re.findall(r"model name\s*: (.*)", Path("/proc/cpuinfo").read_text())
+    return {"date": time.strftime("%Y-%m-%d"), "machine": f"{len(cpus)} x {cpus[0]}"}
+
+
+def exit_status(results: dict[str, Any]) -> int:
+    """Return 1 if a score was outside its stated error, and 0 otherwise."""
+    return int(any(run["outside_stated_error"] for runs in results.values() for run in runs))
+
+
 def main(program: str, directory: str, peer_python: str, output: str) -> int:
     """Measure every model, write the files, and return the exit status."""
     warnings.simplefilter("ignore")  # Some rows are outside the ranges of the export's rows.
-    cpus = re.findall(r"model name\s*: (.*)", Path("/proc/cpuinfo").read_text())
     results: dict[str, Any] = {}
-    record = {
-        "date": time.strftime("%Y-%m-%d"),
-        "machine": f"{len(cpus)} x {cpus[0]}",
+    record = circumstances() | {
         "concrete_ml": measure_peer(peer_python, spambase(directory)),
         "cerberus": results,
     }
     for name, model in models().items():
         data = wide(directory) if "wide" in name else spambase(directory)
-        results[name] = measure(program, name, model, data)
+        results[name] = measure(
+            program, model, data, public_cuts="wide" in name, tenfold=name == "XGBoost"
+        )
         print(name, *results[name], sep="\n", flush=True)
         Path(output, "tables.json").write_text(json.dumps(record, indent=2) + "\n")
     present.write(Path(output))
-    return int(any(run["outside_stated_error"] for runs in results.values() for run in runs))
+    return exit_status(results)
 
 
 if __name__ == "__main__":

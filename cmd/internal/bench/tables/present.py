@@ -105,13 +105,18 @@ def plot(record: dict[str, Any]) -> str:
     )
 
 
-def write(directory: Path) -> None:
-    """Update the page and the plot in a directory."""
-    record, page = json.loads((directory / "tables.json").read_text()), directory / "main-job.md"
+def update(page: Path, **blocks: str) -> None:
+    """Replace the text between the comments that have each block's name."""
     text = page.read_text(encoding="utf-8")
-    for name, block in {"costs": costs(record), "comparison": comparison(record)}.items():
+    for name, block in blocks.items():
         text = re.sub(f"(?s)(?<=<!-- {name} -->\n).*(?=<!-- /{name} -->)", f"\n{block}\n", text)
     page.write_text(text, encoding="utf-8")
+
+
+def write(directory: Path) -> None:
+    """Update the page and the plot in a directory."""
+    record = json.loads((directory / "tables.json").read_text())
+    update(directory / "main-job.md", costs=costs(record), comparison=comparison(record))
     (directory / "tables.svg").write_text(plot(record), encoding="utf-8")
 
 
