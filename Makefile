@@ -188,6 +188,11 @@ test: list-skipped ## Run the tests, except most of those that start nodes (minu
 test-cluster: ## Run `make test` with the tests that start nodes or take long, as CI does
 	$(MAKE) test CLUSTER=1
 
+# CI skips no heavy test, so `make test-release` checks the skipping through this target.
+.PHONY: test-light
+test-light:
+	$(MAKE) test CLUSTER=
+
 .PHONY: test-next
 test-next: ## Run the tests of levels and versions with the build tag next
 	$(TEST_NEXT) ./proofs/... ./fhe/squeeze ./raftstore/... ./client ./host/...

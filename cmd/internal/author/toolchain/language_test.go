@@ -9,7 +9,6 @@ import (
 	"path"
 	"path/filepath"
 	"strings"
-	"sync"
 	"testing"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
@@ -78,11 +77,11 @@ func testNatively(t *testing.T, dir string) {
 // folders, and is the same Brain: it records one Program and gives one answer. Its own rows pass.
 func TestLanguages(t *testing.T) {
 	const request = `{"features": {"age": 60, "pressure": 120}}`
-	inGo := sync.OnceValue(func() *toolchain.Built { return build(t, create(t, toolchain.Go)) })
+	want := build(t, create(t, toolchain.Go))
 	for _, language := range []toolchain.Language{toolchain.Rust, toolchain.C} {
 		t.Run(string(language), func(t *testing.T) {
 			needCompiler(t, language)
-			want, dir := inGo(), create(t, language)
+			dir := create(t, language)
 			first, second := build(t, dir), build(t, create(t, language))
 			if first.Module != second.Module {
 				t.Errorf("modules %s and %s", first.Module, second.Module)
@@ -134,11 +133,11 @@ func TestEveryFunction(t *testing.T) {
 		`{"mode": "plain"}`,
 		`{"mode": "loud", "level": -0.75, "note": "` + strings.Repeat("é", 700) + `"}`,
 	}
-	inGo := sync.OnceValue(func() *toolchain.Built { return every(t, toolchain.Go) })
+	want := every(t, toolchain.Go)
 	for _, language := range []toolchain.Language{toolchain.Rust, toolchain.C} {
 		t.Run(string(language), func(t *testing.T) {
 			needCompiler(t, language)
-			want, got := inGo(), every(t, language)
+			got := every(t, language)
 			for i := range want.Programs {
 				if got.Programs[i] != want.Programs[i] {
 					t.Errorf("recorded %+v, want %+v", got.Programs[i], want.Programs[i])
