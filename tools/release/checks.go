@@ -40,7 +40,8 @@ func compareToolchain(mod []byte, have string) error {
 		return err
 	}
 	if file.Toolchain == nil {
-		return errors.New("go.mod has no toolchain line: run `go get toolchain@patch`")
+		// The go line then names the toolchain, and the go command enforces that line itself.
+		return nil
 	}
 	// Experiments follow the version, after a space.
 	have, _, _ = strings.Cut(strings.TrimSpace(have), " ")

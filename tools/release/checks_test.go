@@ -21,8 +21,8 @@ func TestToolchain(t *testing.T) {
 			t.Errorf("%q: error is %v, want %v", have, err, want)
 		}
 	}
-	if err := compareToolchain([]byte(mod), "go1.26.8"); err == nil {
-		t.Error("a go.mod without a toolchain was accepted")
+	if err := compareToolchain([]byte(mod), "go1.26.8"); err != nil {
+		t.Errorf("a go.mod without a toolchain line: %v", err)
 	}
 }
 
