@@ -13,7 +13,7 @@ export CGO_ENABLED := 0
 
 # All targets use the same flags, so they share their compiled packages; docs/RATIONALE.md explains
 # each flag. Guests and `make release` ignore them. For a debugger, use a plain `go build`.
-FAST_BUILD := -gcflags=all=-dwarf=false -ldflags=-s '-toolexec=env GOGC=off GOMEMLIMIT=2GiB' \
+FAST_BUILD := -trimpath -gcflags=all=-dwarf=false -ldflags=-s '-toolexec=env GOGC=off GOMEMLIMIT=2GiB' \
 	'-gcflags=github.com/cerberus-host/cerberus/proto/gen/...connect=-dwarf=false -l'
 export GOFLAGS := $(FAST_BUILD) $(shell go env GOFLAGS)
 
