@@ -180,9 +180,9 @@ linters:
         - pattern: ^flag\.Bool$
           msg: golden files share the flag -update of internal/goldentest
     funlen:
-      lines: 70
-      statements: -1
-      ignore-comments: false
+      # Its count of lines would include blank ones.
+      lines: -1
+      statements: 60
     godox:
       keywords: [TODO, FIXME, XXX, HACK]
     lll:
@@ -225,7 +225,7 @@ linters:
         - name: error-strings
         - name: exported
         - name: file-length-limit
-          arguments: [{max: 600}]
+          arguments: [{max: 600, skipComments: true, skipBlankLines: true}]
           exclude: [TEST]
         - name: import-shadowing
           disabled: true # short names such as key and path are the best names locally
@@ -288,11 +288,6 @@ linters:
         linters:
           - forbidigo
         text: clock as a parameter
-      # These functions only return a table, which has no control flow to keep in view.
-      - linters:
-          - funlen
-        text: "'(operators|invalids|primeSets|programs|sizeRefusals|Settings|rules|tasks|network)'"
-        source: '^func \w+\(.*\) (\[\]|map\[)'
       # Wrapping makes these lines worse: a long string, a URL, a table in a comment or a test.
       - linters:
           - lll

@@ -9,7 +9,7 @@ module=$(go list -m)
 files=$(git diff --name-only --no-renames "$base" -- && git ls-files --others --exclude-standard)
 
 status=0
-if grep -qE '\.md$|^docs/budgets\.txt$' <<<"$files"; then
+if grep -q '\.md$' <<<"$files"; then
   go test -count=1 -vet=off -run '^TestRepository$' ./tools/internal/lint || status=$?
 fi
 if grep -q '\.py$' <<<"$files"; then make check-python || status=$?; fi

@@ -25,7 +25,6 @@ const (
 	goldenEntries8 = "testdata/formats/v8/entries.txt"
 )
 
-//nolint:funlen // a table with one script for each format
 func TestGoldenEntries(t *testing.T) {
 	const cleanup = "expire-leases by=n1\nexpire-blobs by=n1\nprune by=n1 before=99999\n" +
 		"forget by=n1 name=out\n"

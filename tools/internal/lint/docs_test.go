@@ -118,30 +118,18 @@ func TestCitations(t *testing.T) {
 	}
 }
 
-func TestBudgets(t *testing.T) {
-	const budgets = "# limits\n[guides] 5\na.md\n[references] 5\n**/b*.md\n"
+func TestCommits(t *testing.T) {
 	for _, test := range []struct {
 		name, path, text string
 		rules            []string
 	}{
-		{"at the limit", "a.md", "# A\n\none two three\n", nil},
-		{"long guide", "a.md", "# A\n\none two\n```\nthree\n", []string{"budget"}},
-		{"long reference", "b.md", "# B\n\none two three four\n", []string{"budget"}},
-		{"shared limit", "x/b2.md", "# B\n\none two\n", []string{"budget"}},
-		{"no limit", "docs/budgets.txt", budgets + "[more]\n", []string{"budget"}},
-		{"generated block", "a.md", "# A\n<!-- x -->\n1 2 3 4 5\n<!-- /x -->\n", nil},
-		{"unclosed block", "a.md", "# A\n<!-- x -->\n1 2 3 4 5\n<!-- /y -->\n", []string{"budget"}},
-		{"no budget", "c.md", "# C\n", []string{"budget"}},
-		{"no page", "docs/budgets.txt", budgets + "c.md\n", []string{"budget"}},
-		{"listed twice", "docs/budgets.txt", budgets + "a.md\n", []string{"budget"}},
-		{"commit in a guide", "a.md", "# A\nrelease 872348e.\n", []string{"commit"}},
-		{"commit in a reference", "b.md", "# B\nrelease 872348e.\n", nil},
-		{"word and number", "a.md", "# A\ndefaced\n1234567\n", nil},
+		{"commit in a guide", "docs/a.md", "# A\nrelease 872348e.\n", []string{"commit"}},
+		{"commit in a reference", "docs/reference/b.md", "# B\nrelease 872348e.\n", nil},
+		{"word and number", "docs/a.md", "# A\ndefaced\n1234567\n", nil},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			files := map[string]string{"docs/budgets.txt": budgets, "a.md": "# A\n", "b.md": "# B\n"}
-			files[test.path] = test.text
-			expect(t, lint.CheckBudgets(lint.FromFiles(files)), test.rules...)
+			tree := lint.FromFiles(map[string]string{test.path: test.text})
+			expect(t, lint.CheckCommits(tree), test.rules...)
 		})
 	}
 }

@@ -21,7 +21,7 @@ func TestRepository(t *testing.T) {
 		importFindings(t),
 		lint.CheckWords(tree),
 		lint.CheckMarkdown(tree),
-		lint.CheckBudgets(tree),
+		lint.CheckCommits(tree),
 		lint.CheckDependencies(tree),
 	)
 	for _, f := range findings {

@@ -17,7 +17,7 @@ func latestVersion(domain string) int {
 // have no effect on inference. The values that are supported follow an equals sign, unless all are.
 // Operators that are not listed have no attributes, and those of trees check their own.
 //
-//nolint:funlen,gosec // It is a table, and its "tokenexp" is no credential.
+//nolint:gosec // Its "tokenexp" is no credential.
 func knownAttributes() map[string]string {
 	const (
 		window    = "auto_pad dilations kernel_shape pads strides "

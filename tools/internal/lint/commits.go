@@ -1,0 +1,33 @@
+package lint
+
+import (
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// CheckCommits reports pages at the top of the manual that name a commit. Only the specifications
+// of the formats and the protocol may.
+func CheckCommits(t *Tree) []Finding {
+	commit := regexp.MustCompile("(?:^|[\\s(`])([0-9a-f]{7,8})(?:$|[\\s)`.,;:])")
+	exempt := []string{"docs/FORMATS.md", "docs/PROTOCOL.md"}
+
+	var findings []Finding
+	for _, f := range t.Files {
+		if path.Dir(f.Path) != "docs" || path.Ext(f.Path) != ".md" || slices.Contains(exempt, f.Path) {
+			continue
+		}
+
+		for i, line := range parsePage(f).lines {
+			m := commit.FindStringSubmatch(line)
+			if m != nil && strings.ContainsAny(m[1], "0123456789") && strings.ContainsAny(m[1], "abcdef") {
+				findings = append(findings, Finding{
+					Rule: "commit", Path: f.Path, Line: i + 1, Name: m[1],
+					Text: "a guide names a release by its version number, which CHANGELOG.md gives",
+				})
+			}
+		}
+	}
+	return findings
+}
