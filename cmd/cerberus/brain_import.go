@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/csv"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"math"
@@ -19,6 +20,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/estimate"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/parity"
 	"github.com/cerberus-host/cerberus/fhe"
 )
 
@@ -51,9 +53,14 @@ each input and one for the expected answer. The rows are not stored. Import hold
 out a third of them, asks the finished Brain, and compares its labels and numbers
 with the file's. It refuses a Brain that misses --agree or --max-error.
 
-An exported file can differ from the trained model. To compare with the model
-itself, add its answers to the rows and name those columns with --original: the
-label, if it has one, and then all its probabilities or numbers, or none.
+An exported file can differ from the model in production. Add the production
+system's scores to the rows, and name their column with --scores. If any differs
+by more than its rounding, the import stops, and shows the worst rows and the
+likely cause. See docs/reference/scores.md.
+
+To measure the Brain's errors against the trained model instead of the file, name
+the columns of its answers with --original: the label, if it has one, and then all
+its probabilities or numbers, or none.
 
 By default --max-error is 0.05 for a probability, and less if its class is rare;
 a fifth of the standard deviation for a regression; and a twentieth of the span
@@ -92,7 +99,7 @@ func newBrainImport(g *globals) *cobra.Command {
 		Use:   "import {MODEL.onnx --data ROWS.csv | OWNER/NAME | DIRECTORY}",
 		Short: "Create a Brain from an ONNX model or a language model",
 		Long:  importLong,
-		Example: "  cerberus brain import risk.onnx --data held-out.csv --sealed  # a secret model\n" +
+		Example: "  cerberus brain import risk.onnx --data held-out.csv --scores pd --sealed\n" +
 			"  cerberus brain import digits.onnx --data rows.csv --label digit --name digits\n" +
 			"  cerberus brain import HuggingFaceTB/SmolLM2-135M-Instruct\n" +
 			"  cerberus brain import bert-tiny-sst2/ --one-round --data train.tsv",
@@ -135,8 +142,8 @@ func newBrainImport(g *globals) *cobra.Command {
 			if graph != nil && !g.json {
 				err = errors.Join(err, g.printf("%s\n", importer.GraphText(graph)))
 			}
-			if graph != nil && g.json && err != nil {
-				err = errors.Join(err, g.printJSON(map[string]any{"graph": graph, "refused": err.Error()}))
+			if g.json && err != nil {
+				err = errors.Join(err, g.printRefusedImport(err, graph))
 			}
 			if errors.Is(err, importer.ErrModel) || errors.Is(err, onnx.ErrFile) {
 				return usageError{err}
@@ -164,6 +171,24 @@ func (g *globals) printImport(r *importer.Report, graph []importer.Operator) err
 		Path  string          `json:"module_path"`
 		Lines []importer.Line `json:"lines"`
 	}{r, r.ModulePath, r.Lines()})
+}
+
+// printRefusedImport prints the details of a refusal as JSON, if it has any.
+func (g *globals) printRefusedImport(refusal error, graph []importer.Operator) error {
+	details := make(map[string]any)
+	if graph != nil {
+		details["graph"] = graph
+	}
+	if mismatch, ok := errors.AsType[*parity.MismatchError](refusal); ok {
+		details["mismatch"] = mismatch
+		details["summary"] = mismatch.Summary()
+	}
+	if len(details) == 0 {
+		return nil
+	}
+
+	details["refused"] = refusal.Error()
+	return g.printJSON(details)
 }
 
 // afterImport returns the command that puts an imported Brain on a cluster.
@@ -219,6 +244,12 @@ func checkImport(o importer.Options) error {
 		return usagef("invalid --pool %.20q: the only choice is average", o.Pool)
 	case !(o.MaxError >= 0 && o.MaxError <= math.MaxFloat32):
 		return usagef("invalid --max-error %v: it must be a positive number", o.MaxError)
+	case !(o.Scores.Tolerance >= 0 && o.Scores.Tolerance <= math.MaxFloat32):
+		return usagef("invalid --scores-tolerance %v: it must be a positive number", o.Scores.Tolerance)
+	case len(o.Scores.Columns) == 0 &&
+		(o.Scores.Columns != nil || o.Scores.Outputs != nil || o.Scores.Scale != nil ||
+			o.Scores.Tolerance > 0):
+		return usagef("name the column of the production system's scores with --scores")
 	case len(o.IntendedUse) > about.ProseBytesMax:
 		return usagef("--summary has %d bytes; shorten it to %d", len(o.IntendedUse), about.ProseBytesMax)
 	case o.Version != "" && !abi.ValidName(o.Version):
@@ -264,7 +295,30 @@ func importFlags(c *cobra.Command, o *importer.Options) {
 		"for a number outside its column's range: warn, refuse or clamp (default: by model)")
 	f.StringArrayVar(&o.Formulas, "formula", nil,
 		"a public `formula` by which clients compute a column, as in ltv=amount/price")
+	scoreImportFlags(c, o)
 	sealedImportFlags(c, o)
+}
+
+func scoreImportFlags(c *cobra.Command, o *importer.Options) {
+	f := c.Flags()
+	f.StringSliceVar(&o.Scores.Columns, "scores", nil,
+		"columns with the production system's scores, which the model must match")
+	f.StringSliceVar(&o.Scores.Outputs, "scores-of", nil,
+		"the class of each column of --scores (default: its name, or the second of two)")
+	f.Float64Var(&o.Scores.Tolerance, "scores-tolerance", 0,
+		"largest difference from --scores (default: half of their last digit)")
+	f.Func("scores-points", "the `scale` SCORE,ODDS,PDO[,LOW,HIGH], if --scores are a classifier's points",
+		func(text string) (err error) {
+			o.Scores.Scale, err = parity.ParseScale(text)
+			return err
+		})
+	f.BoolVar(&o.AllowReversed, "allow-reversed", false,
+		"accept a model that ranks the expected answers backwards")
+
+	f.Func("export", "facts from Python's export, as JSON", func(text string) error {
+		return json.Unmarshal([]byte(text), &o.Export)
+	})
+	f.Lookup("export").Hidden = true
 }
 
 func sealedImportFlags(c *cobra.Command, o *importer.Options) {

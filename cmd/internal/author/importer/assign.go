@@ -94,6 +94,12 @@ func assign(header *ingest.Table, m *onnx.Model, o Options) (*table, error) {
 	if t.ignored, err = h.takeAll(o.Ignore, "--ignore names"); err != nil {
 		return nil, err
 	}
+	checked, err := h.takeAll(o.checkColumns(), "--scores names")
+	if err != nil {
+		return nil, err
+	}
+	t.ignored = append(t.ignored, checked...)
+
 	if len(h.left) > 0 && isIndex(h.left[0]) && !ingest.HasColumn(h.left[0], o.Columns) {
 		t.ignored, h.left = append(t.ignored, h.left[0]), h.left[1:]
 	}

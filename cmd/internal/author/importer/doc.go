@@ -29,6 +29,8 @@
 //     diagonals.go and spread.go write large matrices, such as those of convolutions;
 //   - reference.go takes the model's answers from the file or the table; twin.go and examine.go run
 //     the finished recipe as a client does; judge.go, agreement.go and limits.go judge its answers;
+//   - scores.go compares the model with its production system, and plausible.go and direction.go
+//     with the table's targets;
 //   - report.go, explain.go, problems.go and advice.go write reports and refusals.
 //
 // # Caveats

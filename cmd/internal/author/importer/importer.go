@@ -16,6 +16,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/parity"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/internal/recipe"
@@ -44,6 +45,13 @@ type Options struct {
 	// Original names the columns with the trained model's own answers, which then replace the file's
 	// outputs as the reference: its label, its numbers in the model's order, or both.
 	Original []string
+	// Scores describes the columns with the scores of the production system, which the reference must
+	// match.
+	Scores parity.Options
+	// AllowReversed accepts a model that ranks the table's targets backwards.
+	AllowReversed bool
+	// Export is set if Python's export has written the model and the table.
+	Export Export
 	// Agree is the share of the rows that must keep their label.
 	Agree float64
 	// MaxError limits the error of every number in 95 % of the rows, in the number's unit. Zero
@@ -100,6 +108,8 @@ type Options struct {
 	// Explain, if set, receives the translation of each operator, even if the model is refused.
 	Explain func([]Operator)
 
+	// cells has the table's rows if there are any [Options.checkColumns].
+	cells *parity.Table
 	// retry is set while [advise] tries other options.
 	retry bool
 	// smallBlock is [sealing.Forest.SmallBlock].
@@ -177,6 +187,13 @@ func attempt(ctx context.Context, o Options) (*draft, error) {
 	if err != nil {
 		return nil, err
 	}
+	if columns := o.checkColumns(); len(columns) > 0 {
+		o.cells, err = t.readCells(raw, columns)
+		if err != nil {
+			return nil, err
+		}
+	}
+
 	o.Progress("evaluating the model")
 	inputs := t.fileInputs()
 	v, err = look(ctx, model, t)
@@ -190,6 +207,7 @@ func attempt(ctx context.Context, o Options) (*draft, error) {
 	d, err := lower(ctx, v, t, o)
 	if err == nil {
 		d.notes = append(d.notes, notes...)
+		d.judge.reportScores(d.report, o)
 		err = d.examine(ctx, raw, o.Progress)
 		if missed, ok := errors.AsType[*limitError](err); ok && (o.Bootstrap || o.RoundCuts != 0) {
 			missed.report = d.report

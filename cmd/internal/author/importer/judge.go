@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/parity"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
@@ -27,12 +28,17 @@ type judge struct {
 	// each number that [judge.answered] names.
 	agree  float64
 	limits []float64
+	// production is nil unless the reference matches scores of the production system.
+	production *parity.Result
+	// guessedOrder reports that the labels are those of the rows in sorted order.
+	guessedOrder bool
 	// notes and warnings are for the report.
 	notes, warnings []string
 }
 
 // newJudge determines the Brain's labels or numbers, and their reference. It refuses a model that
-// is implausible on the table, or whose file differs from the trained model.
+// differs from the production system or is implausible on the table, or whose file differs from
+// the trained model.
 func newJudge(v *view, t *table, o Options) (*judge, error) {
 	scores := gridOf(v.values[v.ending.scores])
 	if slices.Equal(scores.v[scores.cols:], scores.v[:len(scores.v)-scores.cols]) {
@@ -42,7 +48,7 @@ func newJudge(v *view, t *table, o Options) (*judge, error) {
 				"training data",
 		}
 	}
-	j := &judge{table: t, ending: v.ending}
+	j := &judge{table: t, ending: v.ending, warnings: slices.Clone(o.Export.Warnings)}
 	j.dropGuessedTruth(v, t, o)
 	if err := j.name(v, t, o); err != nil {
 		return nil, err
@@ -62,14 +68,42 @@ func newJudge(v *view, t *table, o Options) (*judge, error) {
 	}
 	j.setLimits(o, cut(len(t.rows)).known)
 	j.ending.mix = nil // The node computes the mix.
+
+	if err := j.checkScores(o); err != nil {
+		return nil, err
+	}
+	if len(t.originals) > 0 {
+		if err := j.faithful(file, v.lostGaps()); err != nil {
+			return nil, err
+		}
+	}
+	j.warnOfGuesses(v, t)
+	return j, j.checkTargets(t, o)
+}
+
+// warnOfGuesses reports the facts that neither the file nor the production system has confirmed.
+func (j *judge) warnOfGuesses(v *view, t *table) {
+	// Scores confirm the order only if they name all classes but one.
+	p := j.production
+	if j.guessedOrder && (p == nil || !p.Named || len(p.Outputs) < len(j.labels)-1) {
+		j.warnings = append(j.warnings, "the model does not name its classes, so they were taken in "+
+			"sorted order ("+list(j.labels)+"); state the order of training with --labels")
+	}
+	if j.production != nil {
+		return
+	}
+
 	j.warnOfBias()
 	if len(t.originals) > 0 {
-		return j, j.faithful(file, v.lostGaps())
+		return
 	}
 	if v.lostGaps() {
-		j.notes = append(j.notes, lostGaps+"; compare with the trained model's answers to be sure")
+		j.warnings = append(j.warnings, lostGaps+"; pass --scores to check these rows")
 	}
-	return j, j.plausible(t, o)
+	if j.truth == nil && j.right.v == nil && len(t.client.inputs) < t.client.asked() {
+		j.warnings = append(j.warnings, "the table has no correct answers and the file no column "+
+			"names, so a wrong or missing column goes unnoticed; pass --scores, or "+checkOrder)
+	}
 }
 
 // dropGuessedTruth ignores a column that was taken for the correct answers of a clustering only
@@ -141,8 +175,7 @@ func (j *judge) name(v *view, t *table, o Options) error {
 		j.labels = o.Labels
 	case own == nil || standFor(truth, own):
 		j.labels = sortedLabels(truth)
-		j.notes = append(j.notes, "the file does not name its classes, so they are the labels of the "+
-			"rows in sorted order")
+		j.guessedOrder = true
 	}
 	if len(j.labels) != classes || len(distinct(j.labels)) != classes {
 		return Problem{

@@ -3,6 +3,7 @@ package importer
 import (
 	"cmp"
 	"encoding/csv"
+	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -63,16 +64,26 @@ const (
 	correlationMin = 0.2
 )
 
+const checkOrder = "check that the columns have the order and the units of the training data"
+
+// checkTargets compares the reference with the correct answers. A model that ranks them backwards
+// is refused. So is a merely poor one, unless other evidence shows that it was read correctly.
+func (j *judge) checkTargets(t *table, o Options) error {
+	if p, ok := errors.AsType[Problem](j.plausible(t, o)); ok {
+		if len(t.originals) == 0 && j.production == nil && !o.AllowReversed {
+			return p
+		}
+		j.warnings = append(j.warnings, p.What+"; check that the columns and the targets are those of "+
+			"training")
+	}
+	return j.checkDirection(o)
+}
+
 // plausible refuses a model that is no better on the table than a constant answer. The usual cause
 // is that columns or labels are in another order than in training.
 func (j *judge) plausible(t *table, o Options) error {
 	rows := sequence(j.original.rows)
 	q := j.quality(j.replies(j.reference, rows), rows)
-	const order = "check that the columns have the order and the units of the training data"
-	if q == nil && len(t.client.inputs) < t.client.asked() {
-		j.warnings = append(j.warnings, "the table has no correct answers and the file no column "+
-			"names, so a wrong or missing column goes unnoticed; "+order)
-	}
 	if q == nil || j.labels == nil && *q >= 0 {
 		return nil
 	}
@@ -89,9 +100,9 @@ func (j *judge) plausible(t *table, o Options) error {
 			anyway = ", or name the column of the targets with --label"
 		}
 		if *q < undertrained || j.correlation() < correlationMin {
-			return Problem{what, order + anyway}
+			return Problem{what, checkOrder + anyway}
 		}
-		j.warnings = append(j.warnings, what+"; "+order)
+		j.warnings = append(j.warnings, what+"; "+checkOrder)
 		return nil
 	}
 	count, right := make([]int, len(j.labels)), make([]int, len(j.labels))
@@ -110,7 +121,7 @@ func (j *judge) plausible(t *table, o Options) error {
 	if *q > usual || recalls >= chanceRecall || usual >= dominant && j.ranking(top) >= rankingMin {
 		return nil
 	}
-	try := order
+	try := checkOrder
 	if names, share := j.likely(); share > (1+usual)/2 && !namedClasses(j.ending.classes) {
 		try = fmt.Sprintf("if that is the order of its classes, pass --labels %s, with which the "+
 			"accuracy is %.1f %%", commas(names), 100*share)
@@ -121,25 +132,52 @@ func (j *judge) plausible(t *table, o Options) error {
 	}
 }
 
-// warnOfBias warns if the mean of a regression's answers is far from that of its targets, and
-// chance does not explain it. A model that was trained with an offset does not record that.
+// warnOfBias warns if the mean of the model's numbers is far from that of its targets. A model that
+// was trained with an offset does not record that.
 func (j *judge) warnOfBias() {
-	const deviations, share = 3, 0.2
-	rows := sequence(j.right.rows)
+	const advice = "if it was trained with an offset, such as a base_margin, an init_score or the " +
+		"logarithm of an exposure, state that with offset= in Python's export"
+
 	for c := range j.right.cols {
-		errs, have, want := j.values(c, rows), 0.0, 0.0
-		for i := range rows {
-			have, want = have+errs[i]/float64(len(rows)), want+j.right.row(i)[c]/float64(len(rows))
-			errs[i] -= j.right.row(i)[c]
-		}
-		if chance := deviations * math.Sqrt(variance(errs)/float64(len(rows))); math.Abs(have-want) >
-			max(chance, share*math.Abs(want)) {
-			j.warnings = append(j.warnings, fmt.Sprintf("the model's mean prediction of %s is %.3g, but the "+
-				"mean target is %.3g; if it was trained with a base_margin or init_score, name that column "+
-				"with offset= in Python's export, and take the logarithm of an exposure",
-				j.numbers[c], have, want))
+		if have, want, far := j.means(c, func(row int) float64 { return j.right.row(row)[c] }); far {
+			j.warnings = append(j.warnings, fmt.Sprintf("the model's mean prediction of %s is %.3g, but "+
+				"the mean target is %.3g; %s", j.numbers[c], have, want, advice))
 		}
 	}
+
+	if j.truth == nil || j.ending.alone || j.ending.least || !probabilities(j.original) {
+		return
+	}
+	for c, label := range slices.Backward(j.labels) {
+		have, want, far := j.means(c, func(row int) float64 { return float64(btoi(j.truth[row] == c)) })
+		if far {
+			j.warnings = append(j.warnings, fmt.Sprintf("the model's mean probability of %q is %.3g, but "+
+				"that class's share of the rows is %.3g; class weights or sampling can explain that, but %s",
+				label, have, want, advice))
+			return
+		}
+	}
+}
+
+// means returns the means of the reference's number c and of its targets, and reports whether they
+// are far apart, by more than chance explains.
+func (j *judge) means(c int, target func(row int) float64) (have, want float64, far bool) {
+	const deviations, share = 3, 0.2
+	n := float64(j.original.rows)
+	errs := make([]float64, j.original.rows)
+	for row := range errs {
+		have += j.original.row(row)[c] / n
+		want += target(row) / n
+		errs[row] = j.original.row(row)[c] - target(row)
+	}
+
+	spread := variance(errs)
+	if j.labels != nil {
+		// The errors understate the variance for a rare class, of which the table may have no row.
+		spread = max(spread, have*(1-have))
+	}
+	chance := deviations * math.Sqrt(spread/n)
+	return have, want, math.Abs(have-want) > max(chance, share*math.Abs(want))
 }
 
 // namedClasses reports whether a file names its classes, so that --labels cannot reorder them.

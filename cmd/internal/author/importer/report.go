@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/parity"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
 )
 
@@ -19,6 +20,8 @@ type Report struct {
 	// errors of numbers; it is the file if the table has only the trained model's labels.
 	Reference        string `json:"reference"`
 	NumbersReference string `json:"numbers_reference"`
+	// Scores compares the reference with the production system. It is nil if no scores were supplied.
+	Scores *parity.Result `json:"scores"`
 	// Original and Imported are the accuracies of the reference and the Brain on the held-out rows, or
 	// R2 of a regression. They are nil if the table has no correct answers.
 	Original *float64 `json:"original"`
@@ -93,6 +96,7 @@ func (r *Report) Lines() (lines []Line) {
 		readers = "Sealed (experimental): only the seal's members get the weights."
 	}
 	line("", "%s: %s, %s. %s", r.Name, some(r.Columns, "column"), r.Kind, readers)
+	line("compared", "%s", r.comparedText())
 	if r.Sealed != nil {
 		r.decisionText(line)
 	}

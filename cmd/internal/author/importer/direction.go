@@ -1,0 +1,166 @@
+package importer
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+)
+
+// reversedChance is the probability with which a model without any skill is refused as reversed.
+const reversedChance = 0.005
+
+// checkDirection refuses a model that ranks the table's targets backwards, by more than chance
+// explains. If chance can explain it, or the author insists, it only warns.
+func (j *judge) checkDirection(o Options) error {
+	trends, err := j.trends(o)
+	if err != nil || len(trends) == 0 {
+		return err
+	}
+
+	worst := slices.MinFunc(trends, func(a, b trend) int { return cmp.Compare(a.z, b.z) })
+	// Each trend is another opportunity for a chance result.
+	chance := float64(len(trends)) * math.Erfc(-worst.z/math.Sqrt2) / 2
+	what := "the model ranks its targets backwards: " + worst.what
+
+	switch {
+	case chance >= 0.5:
+	case o.AllowReversed:
+		j.warnings = append(j.warnings, what)
+	case chance >= reversedChance:
+		j.warnings = append(j.warnings, what+"; chance can explain that on these rows, but "+worst.fix)
+	default:
+		return Problem{what, worst.fix + "; to import it as it is, pass --allow-reversed"}
+	}
+	return nil
+}
+
+// A trend measures whether some targets rise with the model's numbers.
+type trend struct {
+	// z is their rank correlation, in standard deviations of that of random numbers.
+	z float64
+	// what and fix describe a negative trend.
+	what, fix string
+}
+
+// trends returns a trend for each number of a regression, or for each pair of classes.
+func (j *judge) trends(o Options) ([]trend, error) {
+	rows := sequence(j.original.rows)
+	if o.Export.Rising != "" && j.labels == nil {
+		targets, err := o.cells.Numbers(o.Export.Rising)
+		if err != nil {
+			return nil, Problem{What: err.Error()}
+		}
+		return []trend{{
+			z:    rankTrend(j.values(0, rows), targets),
+			what: "its scores favour the rows with the worse outcomes",
+			fix:  "check the order of --labels, and that the targets are coded as in training",
+		}}, nil
+	}
+
+	var trends []trend
+	for c := range j.right.cols {
+		targets := make([]float64, len(rows))
+		for i := range targets {
+			targets[i] = j.right.row(i)[c]
+		}
+		trends = append(trends, trend{
+			z:    rankTrend(j.values(c, rows), targets),
+			what: fmt.Sprintf("its predictions fall as %q rises", j.table.labels[c]),
+			fix:  "check the order of the columns, and the sign of the targets",
+		})
+	}
+
+	if j.truth == nil || j.ending.least { // The numbers of clusters are arbitrary.
+		return trends, nil
+	}
+	members := j.classMembers()
+	for a := range members {
+		for b := range a {
+			if len(members[a]) > 1 && len(members[b]) > 1 {
+				trends = append(trends, j.classTrend(a, b, members))
+			}
+		}
+	}
+	return trends, nil
+}
+
+// classMembers returns the rows of each class. If one of two classes has none, it gets the rows
+// with unknown targets, as when a model of 0 and 1 is given targets of 1 and 2.
+func (j *judge) classMembers() [][]int {
+	members := make([][]int, len(j.labels))
+	var unknown []int
+	for row, class := range j.truth {
+		if class < 0 {
+			unknown = append(unknown, row)
+		} else {
+			members[class] = append(members[class], row)
+		}
+	}
+
+	for class := range members {
+		if len(members) == 2 && members[class] == nil {
+			members[class] = unknown
+		}
+	}
+	return members
+}
+
+// classTrend measures whether the model prefers class a to b more in the rows of a than in those
+// of b.
+func (j *judge) classTrend(a, b int, members [][]int) trend {
+	var preferences, targets []float64
+	for i, row := range slices.Concat(members[a], members[b]) {
+		numbers := j.original.row(row)
+		preferences = append(preferences, numbers[a]-numbers[b])
+		targets = append(targets, float64(btoi(i < len(members[a]))))
+	}
+
+	t := trend{
+		z:    rankTrend(preferences, targets),
+		what: fmt.Sprintf("it takes %q and %q for each other", j.labels[b], j.labels[a]),
+		fix:  "check the order of the columns, and that the targets are coded as in training",
+	}
+	if !namedClasses(j.ending.classes) {
+		t.fix = "check the order of the columns, and list the classes in the order of training with " +
+			"--labels"
+	}
+	return t
+}
+
+// rankTrend returns Spearman's correlation of x and y, divided by its standard deviation under
+// random pairing. If y has two values, that is the statistic of the Mann-Whitney test. Pairs whose
+// y is NaN are skipped.
+func rankTrend(x, y []float64) float64 {
+	var knownX, knownY []float64
+	for i := range y {
+		if !math.IsNaN(y[i]) {
+			knownX = append(knownX, x[i])
+			knownY = append(knownY, y[i])
+		}
+	}
+	x, y = centredRanks(knownX), centredRanks(knownY)
+
+	var xx, xy, yy float64
+	for i := range x {
+		xx += x[i] * x[i]
+		xy += x[i] * y[i]
+		yy += y[i] * y[i]
+	}
+	if xx == 0 || yy == 0 {
+		return 0
+	}
+	return xy * math.Sqrt(float64(len(x)-1)/(xx*yy))
+}
+
+// centredRanks returns, for each value, the number of smaller values minus that of larger ones.
+func centredRanks(values []float64) []float64 {
+	sorted := slices.Sorted(slices.Values(values))
+	ranks := make([]float64, len(values))
+	for i, v := range values {
+		smaller, _ := slices.BinarySearch(sorted, v)
+		notLarger, _ := slices.BinarySearch(sorted, math.Nextafter(v, math.Inf(1)))
+		ranks[i] = float64(smaller - (len(values) - notLarger))
+	}
+	return ranks
+}

@@ -1,0 +1,150 @@
+package importer
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/parity"
+	"github.com/cerberus-host/cerberus/internal/ingest"
+	"github.com/cerberus-host/cerberus/internal/recipe"
+	"github.com/cerberus-host/cerberus/internal/rows"
+)
+
+// Export holds the facts that Python's export knows and an ONNX file cannot express.
+type Export struct {
+	// Warnings are added to the report.
+	Warnings []string `json:"warnings"`
+	// Rising names a column of targets that should rise with the model's only number, although that
+	// number does not estimate them. Points and ranks are such numbers.
+	Rising string `json:"rising"`
+	// Classes has the probabilities behind a model's points. The supplied scores are then compared
+	// with these.
+	Classes []ExportClass `json:"classes"`
+}
+
+// An ExportClass names the column with the probabilities of a class.
+type ExportClass struct {
+	Label  string `json:"label"`
+	Column string `json:"column"`
+}
+
+// checkColumns returns the columns that only the checks of scores and of the direction read.
+func (o Options) checkColumns() []string {
+	columns := slices.Clone(o.Scores.Columns)
+	if o.Export.Rising != "" {
+		columns = append(columns, o.Export.Rising)
+	}
+	for _, class := range o.Export.Classes {
+		columns = append(columns, class.Column)
+	}
+	return columns
+}
+
+// readCells returns all cells of the table's rows. The given columns are spelled as in the options.
+func (t *table) readCells(raw []byte, columns []string) (*parity.Table, error) {
+	options := t.readOptions()
+	options.Limit = t.places[len(t.places)-1] + 1
+	manifest := &abi.Manifest{Request: t.client.request()}
+	found, err := rows.Read(raw, manifest, t.client.about("", ""), options)
+	if err != nil {
+		return nil, err
+	}
+
+	trimmed := func(texts []string) []string {
+		out := make([]string, len(found.Columns))
+		for i := range min(len(texts), len(out)) {
+			out[i] = strings.TrimSpace(texts[i])
+		}
+		return out
+	}
+	cells := &parity.Table{Columns: trimmed(found.Columns)}
+	for _, place := range t.places {
+		row := parity.Row{Number: place + 1, Cells: trimmed(found.Rows[place].Cells)}
+		cells.Rows = append(cells.Rows, row)
+	}
+
+	for _, name := range columns {
+		if at, _ := ingest.FindColumn(name, cells.Columns, samePlain); at >= 0 {
+			cells.Columns[at] = name
+		}
+	}
+	return cells, nil
+}
+
+// checkScores compares the reference with the scores of the production system, if there are any.
+func (j *judge) checkScores(o Options) error {
+	if len(o.Scores.Columns) == 0 {
+		return nil
+	}
+	if j.ending.alone {
+		return Problem{"the model answers only a label, so it has no scores to compare", "omit --scores"}
+	}
+
+	model, err := j.predictions(o)
+	if err == nil {
+		j.production, err = parity.Compare(o.cells, model, o.Scores)
+	}
+	if _, ok := errors.AsType[*parity.MismatchError](err); ok {
+		return fmt.Errorf("%w: %w", ErrModel, err)
+	}
+	if err != nil {
+		return Problem{What: err.Error()}
+	}
+	return nil
+}
+
+// predictions returns the numbers that the supplied scores should match.
+func (j *judge) predictions(o Options) (parity.Model, error) {
+	model := parity.Model{Classifier: true, Margin: j.ending.endsIn(recipe.Margin)}
+	for _, class := range o.Export.Classes {
+		values, err := o.cells.Numbers(class.Column)
+		if err != nil {
+			return model, err
+		}
+		model.Outputs = append(model.Outputs, parity.Output{Name: class.Label, Values: values})
+	}
+	if model.Outputs != nil {
+		return model, nil
+	}
+
+	names := j.labels
+	if names == nil {
+		model.Classifier = false
+		names = j.numbers
+	}
+	for c, name := range names {
+		values := make([]float64, j.original.rows)
+		for i := range values {
+			values[i] = j.original.row(i)[c]
+		}
+		model.Outputs = append(model.Outputs, parity.Output{Name: name, Values: values})
+	}
+	return model, nil
+}
+
+// reportScores adds the result of [judge.checkScores] to a report.
+func (j *judge) reportScores(r *Report, o Options) {
+	r.Scores = j.production
+	r.Ignored = slices.DeleteFunc(slices.Clone(r.Ignored), func(name string) bool {
+		return slices.ContainsFunc(o.checkColumns(), func(c string) bool { return samePlain(c, name) })
+	})
+}
+
+// comparedText says what the Brain was compared with.
+func (r *Report) comparedText() string {
+	reference := "the ONNX file's outputs"
+	if r.NumbersReference == ReferenceOriginal {
+		reference = "the trained model's predictions"
+	} else if r.Reference == ReferenceOriginal {
+		reference = "the trained model's labels"
+	}
+
+	if r.Scores == nil {
+		return "only with " + reference + "; pass --scores to check those against your production system"
+	}
+	return fmt.Sprintf("with %s, which match your production scores for %s in all %d rows, to within %s",
+		reference, commas(r.Scores.Outputs), r.Scores.Rows, brief(r.Scores.Largest))
+}
