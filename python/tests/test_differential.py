@@ -39,6 +39,7 @@ from sklearn.pipeline import Pipeline
 
 import brains
 import cerberus_host as cerberus
+import random_saved
 from cerberus_host._export import brain
 from random_lending import make_lending_case
 from random_models import KINDS, make_case, make_objective_case, predict, train
@@ -82,6 +83,13 @@ class DifferentialTest(unittest.TestCase):
     def test_lending(self):
         """So do encoders, scorecards, last steps, formulas and reasons, in any combination."""
         self.check_seeds(make_lending_case)
+
+    def test_saved(self):
+        """Reloaded models give the probabilities of training, whatever the type of their target."""
+        for seed in range(START, START + PIPELINES):
+            kind = random_saved.KINDS[seed % len(random_saved.KINDS)]
+            with self.subTest(seed=seed, kind=kind.__name__), tempfile.TemporaryDirectory() as out:
+                random_saved.check(self, seed, kind, Path(out))
 
     def check_seeds(self, make, sealed=False):
         """Check the models that a function makes of the seeds, and print the outcomes."""

@@ -2,6 +2,7 @@
 
 import math
 import re
+from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any
 
@@ -10,6 +11,7 @@ from sklearn.base import BaseEstimator
 from sklearn.linear_model import LinearRegression, LogisticRegression
 from sklearn.pipeline import make_pipeline
 
+from cerberus_host._export import facts
 from cerberus_host._export.columns import trained_names
 from cerberus_host._export.libraries import has_probabilities, is_regressor, libraries_of
 from cerberus_host._export.points import Points
@@ -17,6 +19,9 @@ from cerberus_host._export.problem import ExportError, need
 
 # The ONNX operator that inverts each link of statsmodels, by the link's name in lower case.
 GLM_LINKS = {"identity": "Identity", "log": "Exp", "logit": "", "inversepower": "Reciprocal"}
+
+# The levels of a GLM's target that count as its class 1.
+EVENTS = {"yes", "y", "true", "bad", "default", "defaulted", "fraud"}
 
 
 class Adapter(BaseEstimator):  # type: ignore[misc]
@@ -64,7 +69,6 @@ class WithPoints(Adapter):
                 "points= takes cerberus.Points() for a classifier with probabilities of two "
                 "classes, or True for the points of optbinning's Scorecard"
             )
-        adverse = 1 if adverse is None and classes == [0, 1] else adverse
         if adverse not in classes:
             raise ExportError(
                 f"points need the class that lowers them; set adverse to one of {classes}"
@@ -79,6 +83,39 @@ class WithPoints(Adapter):
         with np.errstate(divide="ignore"):
             odds = np.log(shares[:, 1 - self.adverse]) - np.log(shares[:, self.adverse])
         return np.clip(self.offset + self.factor * odds, self.points.low, self.points.high)
+
+
+def adverse_class(model: Any, adverse: Any, labels: Sequence[Any]) -> Any:
+    """Return the class that adverse names, directly or by its label. The default is class 1."""
+    classes = np.asarray(getattr(model, "classes_", ())).tolist()
+    if len(classes) != 2:
+        return adverse
+    if len(labels) == 2 and adverse in list(labels):
+        return classes[list(labels).index(adverse)]
+    if adverse in classes or adverse not in (None, 1):
+        return adverse
+
+    if classes == [0, 1]:
+        chosen = 1
+    elif isinstance(model, GLM) and (events := [c for c in classes if str(c).lower() in EVENTS]):
+        chosen = events[0]
+    else:
+        return adverse
+
+    name = list(labels)[classes.index(chosen)] if len(labels) == 2 else chosen
+    facts.current().assume(
+        f"the class {name!r} is taken for the adverse one; state that class with adverse=",
+        covered=facts.current().scored_in_points,
+    )
+    return chosen
+
+
+def points_classifier(model: Any) -> Any:
+    """Return the classifier behind a model of points, or None for a card of a continuous target."""
+    if isinstance(model, WithPoints):
+        return model.model
+    card = model[0]._card
+    return None if is_regressor(card.estimator_) else from_scorecard(card, points=False)
 
 
 def linear(weights: Any, logistic: bool = False) -> Any:
@@ -165,7 +202,9 @@ class Formula:
 class GLM(Adapter):
     """The results of a generalised linear model of statsmodels."""
 
-    def __init__(self, results: Any, X: Any, offset: str | float | None) -> None:
+    def __init__(
+        self, results: Any, X: Any, offset: str | float | None, labels: Sequence[Any]
+    ) -> None:
         """Express the model as a pipeline and the operator that follows it."""
         model: Any = getattr(results, "model", None)
         if type(model).__name__ != "GLM" or not all(
@@ -179,19 +218,79 @@ class GLM(Adapter):
         link = type(model.family.link).__name__
         if link.lower() not in GLM_LINKS:
             raise ExportError(f"a GLM with the link {link} cannot be exported; use Logit or Log")
-        if offset is None and np.any(model._offset_exposure):
+        if offset is None and has_offset(model):
             raise ExportError(
                 "the GLM was trained with an offset or an exposure; pass offset= with the column "
                 "that has the offset plus the logarithm of the exposure, or offset=0 for one unit"
             )
         self._results, self.operator = results, GLM_LINKS[link.lower()]
         last = linear([*results.params, 1], logistic=not self.operator)
-        self.pipeline = make_pipeline(Formula(model, offset or 0.0), last)
         if not self.operator:
-            self.classes_ = last.classes_
+            self.classes_, self.predicted = target_classes(model, labels)
+            last.classes_ = self.classes_
+            last.coef_ *= 1 if self.predicted else -1
+        elif levels := target_levels(model):
+            facts.current().assume(
+                f"the GLM predicts the probability of {levels[0]!r}, the first level of its "
+                "target; pass scores= to confirm that"
+            )
+        self.pipeline = make_pipeline(Formula(model, offset or 0.0), last)
 
     def numbers(self, X: Any) -> Any:
         """Return the predictions of statsmodels."""
         rows = self.pipeline[0].transform(X)
         mean = self._results.predict(rows[:, :-1], offset=rows[:, -1], transform=False)
-        return mean if self.operator else np.stack([1 - mean, mean], axis=1)
+        if self.operator:
+            return mean
+        return np.stack([1 - mean, mean] if self.predicted else [mean, 1 - mean], axis=1)
+
+
+def has_offset(model: Any) -> bool:
+    """Report whether a GLM was trained with an offset or an exposure, even after remove_data."""
+    if model._offset_exposure is not None:
+        return bool(np.any(model._offset_exposure))
+    # Before version 0.15, statsmodels has these attributes only if they were given.
+    return any(
+        getattr(model, f"_has_{name}", hasattr(model, name)) for name in ("offset", "exposure")
+    )
+
+
+def target_levels(model: Any) -> list[Any]:
+    """Return the two levels of a GLM's categorical target, or an empty list for a numeric one.
+
+    A formula makes a column for each level, as in bad[False] and bad[True].
+    """
+    names = model.endog_names
+    if isinstance(names, str) or len(names) != 2:
+        return []
+    found = re.fullmatch(r"(.*)\[(?:T\.)?(.*)\]\n\1\[(?:T\.)?(.*)\]", "\n".join(map(str, names)))
+    if not found:
+        return []
+
+    levels = [found[2], found[3]]
+    if set(levels) == {"False", "True"}:
+        return [int(level == "True") for level in levels]
+    if all(re.fullmatch(r"-?\d+(\.0)?", level) for level in levels):
+        return [int(float(level)) for level in levels]
+    return levels
+
+
+def target_classes(model: Any, labels: Sequence[Any]) -> tuple[np.ndarray, int]:
+    """Return the classes of a binomial GLM, and the position of the one that it predicts.
+
+    Of a categorical target, statsmodels predicts the first level, such as False or "No".
+    """
+    levels = target_levels(model)
+    if not levels:
+        return np.arange(2), 1
+
+    classes = sorted(levels)
+    if set(labels) == set(levels):
+        classes = [levels[levels.index(label)] for label in labels]
+    elif len(labels) == 2 and isinstance(levels[0], str):
+        facts.current().warn(
+            f"the label {list(labels)[1]!r} is taken for the level {levels[0]!r}, which the GLM "
+            "predicts; omit labels= to keep the names of the levels"
+        )
+        return np.arange(2), 1
+    return np.array(classes), classes.index(levels[0])

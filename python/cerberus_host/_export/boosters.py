@@ -18,6 +18,7 @@ from sklearn.preprocessing import OrdinalEncoder
 
 from cerberus_host._export import catboosts, encoders, ensembles, wrappers
 from cerberus_host._export.builder import Builder
+from cerberus_host._export.codes import check_codes, unnamed_features
 from cerberus_host._export.libraries import (
     booster_library,
     is_regressor,
@@ -68,7 +69,7 @@ def estimator_of(booster: Any) -> Any:
         classifies = objective.startswith(("binary", "multiclass"))
         return (BoosterClassifier if classifies else BoosterRegressor)(booster)
     booster, xgboost = booster.copy(), need("xgboost")
-    booster.set_attr(best_iteration=None, scikit_learn=None)  # Booster.predict uses all trees.
+    booster.set_attr(scikit_learn=None)
     objective = json.loads(booster.save_config())["learner"]["objective"]["name"]
     classifies = objective.startswith(("binary:logistic", "binary:hinge", "multi:"))
     estimator = (xgboost.XGBClassifier if classifies else xgboost.XGBRegressor)()
@@ -96,6 +97,7 @@ def prepare(model: Any, X: Any, table: Table) -> Any:
     if not (positions if steps else any(map(is_text, table.inputs.values()))):
         return model if steps else last
     if library == "xgboost":
+        check_codes(unnamed_features(last), features)
         known = ensembles.xgboost_categories(last, features)
     else:
         known = last.booster_.pandas_categorical

@@ -11,10 +11,13 @@ from pathlib import Path
 from typing import Any
 
 from cerberus_host._errors import ProcessError
+from cerberus_host._export import facts
 from cerberus_host._export.points import Points
-from cerberus_host._export.problem import ExportError, MismatchError, explained, need
+from cerberus_host._export.problem import ExportError, MismatchError, ScoresError, explained, need
+from cerberus_host._frames import collect_advice, column_names
 from cerberus_host._labels import quote
 from cerberus_host._process import find_program
+from cerberus_host._tables import is_missing
 
 ARGUMENTS = {
     "add --sealed": "pass sealed=True",
@@ -26,6 +29,10 @@ ARGUMENTS = {
     "--formula": "formulas=",
     "--reason": "reasons=",
     "--adverse": "adverse=",
+    "--allow-reversed": "allow_reversed=True",
+    "--labels": "labels=",
+    "state their scale with --scores-points": "pass that scale as points=cerberus.Points(...)",
+    "--scores-of": "scores={NAME: numbers}",
 }
 
 
@@ -35,6 +42,7 @@ def export(
     y: Any,
     name: str,
     *,
+    scores: Any = None,
     out: str | Path = ".",
     labels: Sequence[Any] = (),
     summary: str = "",
@@ -45,6 +53,9 @@ def export(
     bootstrap: bool = False,
     offset: str | float | None = None,
     missing: float | None = None,
+    rounds: int | str | None = None,
+    categories: Mapping[str, Sequence[Any]] | None = None,
+    allow_reversed: bool = False,
     formulas: Mapping[str, str] | None = None,
     points: Points | bool = False,
     reasons: Mapping[str, Sequence[str]] | None = None,
@@ -58,12 +69,18 @@ def export(
     model may also be a file of XGBoost, LightGBM or CatBoost, an MLflow model or its directory, or
     a list of folds, whose predictions are averaged.
 
-    X and y are held-out rows and their targets;
-    y is None for a clustering, and is ignored for ranks and survival scores. labels are the class
-    names in the model's output order, for models that do not record them. summary states the
-    Brain's purpose in listings and searches. version, such as "2027-01", names this model in every
-    answer. options are additional flags for `cerberus brain import`, such as "--agree=0.95". The
-    model is not modified, and no rows are left on disk. Every failure is an ExportError.
+    X and y are held-out rows and their targets; y is None for a clustering. A model that ranks y
+    backwards is refused, unless allow_reversed is set. The model is not modified, and no rows are
+    left on disk. Every failure is an ExportError.
+
+    scores are the probabilities, points or amounts that your production system gave the rows of X,
+    or the name of their column in X. The export stops if the model does not reproduce them. A
+    single probability is that of the second class, unless you name it, as in {"bad": numbers}.
+
+    labels are the class names in the model's output order, for models that do not record them.
+    summary states the Brain's purpose in listings and searches. version, such as "2027-01", names
+    this model in every answer. options are additional flags for `cerberus brain import`, such as
+    "--agree=0.95".
 
     A sealed Brain (experimental) is published with `Client.publish_seal`, and its weights stay with
     the nodes that you choose. Sealed trees are fastest if their columns were binned in round steps.
@@ -73,9 +90,12 @@ def export(
     bootstrap admits deep and recurrent networks and max pooling. An answer then takes up to
     minutes, and has no proof.
 
-    XGBoost and LightGBM do not store two settings of training, so state them here. offset is the
-    column of X that was the base_margin or init_score, such as the logarithm of an exposure, or a
-    number for all rows. missing is the number that a DMatrix read as a missing value.
+    Some settings of training are not stored with a model. The report warns of each that is neither
+    stated here nor confirmed by scores. offset is the column of X that was the base_margin,
+    init_score or baseline, such as the logarithm of an exposure; or a number for all rows; or False
+    for none. missing is the number that XGBoost read as a missing value, and rounds is "best",
+    "all" or the number of its rounds. categories, such as {"job": ["clerk", "nurse"]}, lists all
+    categories of a column in the order of training, and the Brain publishes all of them.
 
     formulas, such as {"ltv": "amount / price"}, lets clients send raw columns. X needs both those
     and the engineered ones. points makes a classifier answer on a scale of `Points`, and True
@@ -88,7 +108,13 @@ def export(
         found = find_program(program)
     except ProcessError as err:
         raise ExportError(str(err), err.code) from None
-    for option, value in ("public_cuts", public_cuts), ("public_last_steps", public_last_steps):
+
+    switches = {
+        "public_cuts": public_cuts,
+        "public_last_steps": public_last_steps,
+        "allow_reversed": allow_reversed,
+    }
+    for option, value in switches.items():
         if not isinstance(value, bool):  # The string "false" must not publish anything.
             raise ExportError(f"{option} must be True or False, not {value!r}")
     formulas, reasons = formulas or {}, reasons or {}
@@ -98,54 +124,161 @@ def export(
         raise ExportError('reasons must map names to columns, as in {"Loan": ["amount", "term"]}')
     if round_cuts is not None and not str(round_cuts).isdecimal():
         raise ExportError(f"round_cuts must be a number of steps, such as 256, not {round_cuts!r}")
-    need("numpy")
-    from cerberus_host._export import answers, exporters, table
+    if advice := collect_advice(X) or collect_advice(y):
+        raise ExportError(advice)
 
-    sealed = sealed or not {"--sealed", "--sealed=true"}.isdisjoint(options)
-    given, settings = X, {"offset": offset, "missing": missing, "formulas": formulas}
-    model, X = exporters.adapted(model, X, settings | {"points": points, "adverse": adverse})
-    if points:
-        adverse = exporters.adapters().adverse_points(model, X, adverse) if reasons else None
-    X, y = exporters.as_numbers(model, X, None if points else y)
-    rows = table.read_table(X, y)
-    if not exporters.can_drop_columns(model):
-        rows.reject_times()
-    expected = answers.of_model(model, X, rows)
+    need("numpy")
+    from cerberus_host._export.scores import read
+
+    stated = facts.Facts(category_lists(categories, X))
+    if scores is not None:
+        scores, X = read(scores, X)
+        stated.scored = scores.rows()
+        stated.scored_in_points = not scores.are_probabilities()
+
+    settings = {
+        "scores": scores,
+        "labels": labels,
+        "sealed": sealed or not {"--sealed", "--sealed=true"}.isdisjoint(options),
+        "offset": offset,
+        "missing": missing,
+        "rounds": rounds,
+        "formulas": formulas,
+        "points": points,
+        "reasons": reasons,
+        "adverse": adverse,
+    }
+    optional = {
+        f"--summary={summary}": summary,
+        f"--version={version}": version,
+        "--sealed": sealed,
+        "--public-cuts": public_cuts,
+        f"--round-cuts={round_cuts}": round_cuts,
+        "--bootstrap": bootstrap,
+        "--public-last-steps": public_last_steps,
+        "--allow-reversed": allow_reversed,
+    }
+    flags = [f"--name={name}", "--quiet", f"--out={out}"]
+    flags += [flag for flag, given in optional.items() if given]
+
     with (
         explained("the model cannot be imported", "Check program=..., and the space in TMPDIR."),
         tempfile.TemporaryDirectory(prefix="cerberus-") as directory,
+        facts.recording(stated),
     ):
-        file, data = Path(directory, "model.onnx"), Path(directory, "rows.json")
-        exporter = exporters.write_onnx(model, X, rows, file, sealed, bool(reasons))
-        held_out, rows = rows, checked(model, X, expected, rows, file, exporter)
-        rows, column_flags = with_columns(rows, given, formulas, reasons)
-        if expected.labels is not None and table.is_text(expected.labels):
-            exporters.quote_classes(file, model.classes_)
-            rows = rows.with_quoted_labels()
-        rows.without_infinities().write(data)
-        command = [found, "brain", "import", str(file), f"--data={data}", f"--name={name}"]
-        command += ["--quiet", f"--out={out}", f"--original={table.listed(rows.original)}"]
-        if rows.answers:
-            command.append(f"--label={table.listed(rows.answers)}")
-        if len(labels):
-            command.append(f"--labels={table.listed(labels)}")
-        flags = {
-            f"--summary={summary}": summary,
-            f"--version={version}": version,
-            "--sealed": sealed,
-            "--public-cuts": public_cuts,
-            f"--round-cuts={round_cuts}": round_cuts,
-            "--bootstrap": bootstrap,
-            "--public-last-steps": public_last_steps,
-            f"--adverse={quote(str(adverse))}": adverse is not None,
-        }
-        command += [flag for flag, given in flags.items() if given]
-        if sealed and hasattr(getattr(model, "best_estimator_", model), "steps"):
-            from cerberus_host._export.pipelines import bin_widths
-
-            command += [f"--bin-width={c}={w!r}" for c, w in bin_widths(model, X, held_out).items()]
-        run([*command, *column_flags, *options])
+        arguments = write_files(model, X, y, settings, Path(directory))
+        try:
+            run([found, "brain", "import", *arguments, *flags, *options])
+        except ScoresError as err:
+            cause = likely_cause(err, model, X, settings)
+            raise ExportError(f"{err.summary}\nLikely cause: {cause}") from None
     return Path(out, f"{name}.wasm")
+
+
+def category_lists(categories: Any, X: Any) -> dict[str, list[Any]]:
+    """Check the argument categories, and return it with lists of plain values."""
+    usage = 'categories must map columns to lists, as in {"job": ["clerk", "nurse"]}'
+    if not isinstance(categories, Mapping | None):
+        raise ExportError(usage)
+
+    lists = {}
+    for column, names in (categories or {}).items():
+        # A set has no order.
+        if isinstance(names, str | Mapping) or not hasattr(names, "__getitem__"):
+            raise ExportError(usage)
+        if hasattr(X, "columns") and str(column) not in column_names(X):
+            raise ExportError(f"categories names {column!r}, but X has {column_names(X)}")
+
+        values = names.tolist() if hasattr(names, "tolist") else list(names)
+        values = [value for value in values if not is_missing(value)]
+        if len(set(map(str, values))) != len(values):
+            raise ExportError(f"categories repeats a name of {column!r}; list each once")
+        lists[str(column)] = values
+    return lists
+
+
+def write_files(
+    model: Any, given: Any, y: Any, settings: Mapping[str, Any], directory: Path
+) -> list[str]:
+    """Write the model and its rows, and return the import's arguments that describe them."""
+    from cerberus_host._export import answers, exporters, table
+    from cerberus_host._export.evidence import Evidence
+
+    points, reasons, labels = settings["points"], settings["reasons"], settings["labels"]
+    model, X = exporters.adapted(model, given, settings)
+    X, targets = exporters.as_numbers(model, X, None if points else y)
+    held_out = table.read_table(X, targets)
+    if not exporters.can_drop_columns(model):
+        held_out.reject_times()
+    expected = answers.of_model(model, X, held_out)
+
+    file, data = directory / "model.onnx", directory / "rows.json"
+    exporter = exporters.write_onnx(model, X, held_out, file, settings["sealed"], bool(reasons))
+    rows = checked(model, X, expected, held_out, file, exporter)
+    rows, flags = with_columns(rows, given, settings["formulas"], reasons)
+    if expected.labels is not None and table.is_text(expected.labels):
+        exporters.quote_classes(file, model.classes_)
+        rows = rows.with_quoted_labels()
+
+    flags.append(f"--original={table.listed(rows.original)}")
+    if rows.answers:
+        flags.append(f"--label={table.listed(rows.answers)}")
+    if len(labels) and not points:
+        flags.append(f"--labels={table.listed(labels)}")
+    if (adverse := adverse_flag(model, X, settings)) is not None:
+        flags.append(f"--adverse={quote(str(adverse))}")
+    if settings["sealed"] and hasattr(model, "steps"):
+        from cerberus_host._export.pipelines import bin_widths
+
+        flags += [f"--bin-width={c}={w!r}" for c, w in bin_widths(model, X, held_out).items()]
+
+    evidence = Evidence(model, X, labels, rows)
+    if points:
+        evidence.classifier = exporters.adapters().points_classifier(model)
+    if y is not None and targets is None:
+        evidence.add_direction(y)
+    if settings["scores"] is not None:
+        evidence.add_scores(settings["scores"])
+
+    evidence.rows.without_infinities().write(data)
+    return [str(file), f"--data={data}", *flags, *evidence.flags()]
+
+
+def adverse_flag(model: Any, X: Any, settings: Mapping[str, Any]) -> Any:
+    """Return the label or the direction that reasons explain, or None for the import's default."""
+    from cerberus_host._export.exporters import adapters
+
+    adverse, reasons = settings["adverse"], settings["reasons"]
+    if settings["points"]:
+        return adapters().adverse_points(model, X, adverse) if reasons else None
+    if reasons and not len(settings["labels"]):
+        chosen = adapters().adverse_class(model, adverse, ())
+        # The import may name numbered classes after the targets, and then demands one of those.
+        if isinstance(chosen, str):
+            return chosen
+        return int(adverse) if isinstance(adverse, bool) else adverse
+    return adverse
+
+
+def likely_cause(mismatch: ScoresError, model: Any, X: Any, settings: Mapping[str, Any]) -> str:
+    """Return the likely cause of a mismatch with the production scores, and its fix."""
+    from cerberus_host._export import answers, exporters, scores, table
+
+    def predict(changes: Mapping[str, Any]) -> Any:
+        unit = {"points": False} if settings["scores"].are_probabilities() else {}
+        estimator, rows = exporters.adapted(model, X, {**settings, **unit, **changes})
+        rows, _ = exporters.as_numbers(estimator, rows, None)
+        return answers.of_model(estimator, rows, table.read_table(rows, None)).numbers
+
+    if arguments := scores.better_setting(settings["scores"], table.read_table(X, None), predict):
+        return f"the production system uses another setting; pass {arguments}"
+
+    assumptions = "".join(f"\n  - {text}" for text in reversed(facts.current().assumptions))
+    if mismatch.cause:
+        return mismatch.cause + (f"\nThe export also assumed:{assumptions}" if assumptions else "")
+    if assumptions:
+        return f"another version of the model, or one of these assumptions:{assumptions}"
+    return "another version of the model, or other steps before it; compare their features"
 
 
 def checked(model: Any, X: Any, expected: Any, rows: Any, file: Path, exporter: str) -> Any:
@@ -187,6 +320,9 @@ def with_columns(
 def as_arguments(text: str) -> str:
     """Replace the command's flags with the arguments of export."""
     text = re.sub(r"--round-cuts (\d+)", r"round_cuts=\1", text)
+    text = re.sub(r'--scores-of ("[^"]*")', r"scores={\1: numbers}", text)
+    text = re.sub(r"--scores-tolerance ([-+.e\d]+)", r'options=["--scores-tolerance=\1"]', text)
+    text = re.sub(r"--scores(?!-)", "scores=", text)
     for flag, argument in ARGUMENTS.items():
         text = text.replace(flag, argument)
     return text
@@ -197,6 +333,13 @@ def run(command: list[str]) -> None:
     verbatim = bool({"--json", "--explain"} & set(command))
     command = command if verbatim else [*command, "--json"]
     done = subprocess.run(command, capture_output=True, text=True, encoding="utf-8", check=False)
+    if done.returncode and done.stdout.startswith("{"):
+        refusal = json.JSONDecoder().raw_decode(done.stdout)[0]
+        if "mismatch" in refusal:
+            mismatch = ScoresError(refusal["refused"])
+            mismatch.summary = refusal["summary"]
+            mismatch.cause = as_arguments(refusal["mismatch"].get("cause", ""))
+            raise mismatch
     if done.returncode:
         message = done.stderr.strip() or f"{command[0]}: exit status {done.returncode}"
         message = as_arguments(message)

@@ -104,9 +104,7 @@ def read_xgboost(model: Any) -> Forest:
 def add_xgboost_tree(forest: Forest, number: int, tree: Any, score: int, weight: float) -> None:
     """Add the nodes that can be reached; pruned ones stay in XGBoost's lists."""
     size, conditions = int(tree["tree_param"]["size_leaf_vector"]), tree["split_conditions"]
-    spans = zip(tree["categories_segments"], tree["categories_sizes"], strict=True)
-    codes = [tree["categories"][start : start + length] for start, length in spans]
-    categories = dict(zip(tree["categories_nodes"], codes, strict=True))
+    categories = xgboost_codes(tree)
     waiting, covers = [0], tree.get("sum_hessian") or [1] * len(conditions)
     for i in waiting:
         left, right = tree["left_children"][i], tree["right_children"][i]
@@ -124,6 +122,13 @@ def add_xgboost_tree(forest: Forest, number: int, tree: Any, score: int, weight:
         else:
             test = feature, float(np.float32(conditions[i]))
             forest.branch((number, i), "BRANCH_LT", test, (left, right), gap)
+
+
+def xgboost_codes(tree: Any) -> dict[int, list[int]]:
+    """Return the codes that go to the right at each node that tests a category."""
+    spans = zip(tree["categories_segments"], tree["categories_sizes"], strict=True)
+    codes = [tree["categories"][start : start + length] for start, length in spans]
+    return dict(zip(tree["categories_nodes"], codes, strict=True))
 
 
 def xgboost_categories(model: Any, X: Any) -> list[list[Any]]:

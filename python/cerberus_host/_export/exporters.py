@@ -9,7 +9,7 @@ from typing import Any
 
 import numpy as np
 
-from cerberus_host._export import columns, saved
+from cerberus_host._export import columns, saved, unstored
 from cerberus_host._export.libraries import (
     EXPORTERS,
     OPSET,
@@ -35,30 +35,46 @@ def adapters() -> Any:
 def adapted(model: Any, X: Any, settings: Mapping[str, Any]) -> tuple[Any, Any]:
     """Return the estimator that `export` converts, and the columns that it reads."""
     offset, points = settings["offset"], settings["points"]
+    labels = settings.get("labels", ())
     if advice := collect_advice(X):
         raise ExportError(advice)
+
     if "statsmodels" in libraries_of(model):
-        model, offset = adapters().GLM(model, X, offset), None
+        model = adapters().GLM(model, X, offset, labels)
+        offset = None
     elif "optbinning" in libraries_of(model) and hasattr(model, "binning_process_"):
-        model, points = (
-            adapters().from_scorecard(model, points is True),
-            points is not True and points,
-        )
-    model = as_estimator(model)
+        model = adapters().from_scorecard(model, points is True)
+        points = points is not True and points
+
+    model = as_estimator(model, settings.get("rounds"))
     X = columns.without_operands(model, X, settings["formulas"], offset)
-    model, X = as_trained(model, X, offset, settings["missing"])
-    return adapters().WithPoints(model, points, settings["adverse"]) if points else model, X
+    with explained("the model cannot be read", "Pass a trained model."):
+        model, X = as_trained(model, X, offset, settings["missing"])
+
+    if points:
+        adverse = adapters().adverse_class(model, settings["adverse"], labels)
+        model = adapters().WithPoints(model, points, adverse)
+    return model, X
 
 
-def as_estimator(model: Any) -> Any:
+def as_estimator(model: Any, rounds: int | str | None = None) -> Any:
     """Return a file, folds, a Booster or an MLflow model as an estimator; others are unchanged."""
-    if isinstance(model, str | os.PathLike) and Path(model).is_file():
+    from_file = isinstance(model, str | os.PathLike) and Path(model).is_file()
+    if from_file:
         model = saved.load(Path(model))
     model = model.boosters if type(model).__name__ == "CVBooster" else from_mlflow(model)
     if isinstance(model, list | tuple):
-        return adapters().Mean(list(map(as_estimator, model)))
-    if library_of(model) not in ("xgboost", "lightgbm") or hasattr(model, "get_params"):
+        return adapters().Mean([as_estimator(fold, rounds) for fold in model])
+
+    is_booster = library_of(model) in ("xgboost", "lightgbm") and not hasattr(model, "get_params")
+    if rounds is None and is_booster and library_of(model) == "xgboost":
+        from_estimator = from_file and bool(model.attr("scikit_learn"))
+        rounds = unstored.default_rounds(model, from_estimator=from_estimator)
+    if rounds is not None:
+        model = unstored.with_rounds(getattr(model, "best_estimator_", model), rounds)
+    if not is_booster:
         return model
+
     need("skl2onnx")
     from cerberus_host._export import boosters
 
@@ -69,23 +85,34 @@ def as_trained(
     model: Any, X: Any, offset: str | float | None, missing: float | None
 ) -> tuple[Any, Any]:
     """Return the model with the settings that it does not store, and X in the order of training."""
-    if offset is None and missing is None:
-        return model, columns.in_training_order(model, X)
+    if library_of(model) in ("torch", "keras") and offset is None and missing is None:
+        unstored.assume_column_order(model, X)
+        return model, X
     need("skl2onnx")
-    from cerberus_host._export import offsets
+    from cerberus_host._export import codes, offsets
 
     if isinstance(model, adapters().Mean):
         folds = [as_trained(fold, X, offset, missing) for fold in model.models]
         return adapters().Mean([fold for fold, _ in folds]), folds[0][1]
     model = getattr(model, "best_estimator_", model)
-    model = model if missing is None else offsets.with_missing(model, missing)
+
+    unstored.assume_column_order(model, X)
+    unstored.assume_raw_scores(model)
+    if missing is None:
+        unstored.assume_no_sentinel(model)
+    else:
+        model = offsets.with_missing(model, missing)
     if offset is None:
-        return model, columns.in_training_order(model, X)
+        unstored.assume_no_offset(model)
+    if offset is None or offset is False:
+        return codes.named(model, columns.in_training_order(model, X))
+
     shifted = offsets.WithOffset(model, offset)
     shifted.check(X)
     features = columns.in_training_order(model, shifted.features(X))
     if isinstance(offset, str):
         features = columns.select(X, list(dict.fromkeys([*column_names(features), offset])))
+    shifted.model, features = codes.named(model, features)
     return shifted, features
 
 

@@ -7,12 +7,19 @@ import numpy as np
 import onnx
 from sklearn.base import BaseEstimator
 
-from cerberus_host._export import ensembles, wrappers
+from cerberus_host._export import additive, ensembles, wrappers
 from cerberus_host._export.columns import select, trained_names
 from cerberus_host._export.forests import Forest
-from cerberus_host._export.libraries import booster_library, is_regressor, last_step
-from cerberus_host._export.nodes import append_node, set_attribute, sort_nodes, tree_nodes
+from cerberus_host._export.libraries import booster_library, is_regressor, last_step, libraries_of
+from cerberus_host._export.nodes import (
+    append_node,
+    attribute,
+    set_attribute,
+    sort_nodes,
+    tree_nodes,
+)
 from cerberus_host._export.problem import ExportError
+from cerberus_host._export.saved import catboost_link
 from cerberus_host._export.table import Table, is_text, read_table
 from cerberus_host._frames import column_names
 
@@ -38,17 +45,42 @@ def with_missing(model: Any, missing: float) -> Any:
     return model
 
 
+def outline(last: Any) -> Forest:
+    """Return the link and the intercepts of a sum of trees, or no intercepts for other models."""
+    if additive.is_machine(last):
+        return Forest(last.intercept_, additive.MACHINE_LINKS.get(last.link_, ""))
+    if "catboost" in libraries_of(last):  # Its trees can be read only together with rows.
+        leaves = sum(last.get_tree_leaf_counts())
+        return Forest(np.zeros(len(last.get_leaf_values()) // leaves), catboost_link(last))
+    reader = ensembles.reader_of(last)
+    return reader(last) if reader else Forest([])
+
+
+def raw_scores(last: Any, rows: Any) -> Any:
+    """Return the scores before the link, of any sum of trees but XGBoost."""
+    if booster_library(last):
+        return last.booster_.predict(rows, raw_score=True)
+    if "catboost" in libraries_of(last):
+        return last.predict(rows, prediction_type="RawFormulaVal")
+    if additive.is_machine(last):
+        return last.intercept_ + last.eval_terms(rows).sum(axis=1)
+    if not is_regressor(last):
+        return last.decision_function(rows)
+    return last._loss.link.link(last.predict(rows))
+
+
 class WithOffset(BaseEstimator):  # type: ignore[misc]
-    """A boosted model whose score has a column or a constant in place of its intercept."""
+    """A boosted model whose score has a column or a constant added to it."""
 
     def __init__(self, model: Any, offset: str | float) -> None:
-        """Hold a model of XGBoost or LightGBM with one score, or a pipeline that ends in one."""
-        self.model, self.offset, last = model, offset, last_step(model)
-        self.forest = ensembles.reader_of(last)(last) if booster_library(last) else Forest([])
+        """Hold a sum of trees with one score, or a pipeline that ends in one."""
+        self.model, self.offset = model, offset
+        last = last_step(model)
+        self.forest = outline(last)
         if np.size(self.forest.base) != 1 or self.forest.link not in LINKS:
             raise ExportError(
-                "offset= needs a model of XGBoost or LightGBM with one target or two classes, or "
-                "a GLM of statsmodels"
+                "offset= needs boosted trees or a boosting machine with one target or two classes, "
+                "or a GLM of statsmodels"
             )
         if not is_regressor(model):
             self.classes_ = np.asarray(last.classes_)
@@ -78,7 +110,7 @@ class WithOffset(BaseEstimator):  # type: ignore[misc]
         if booster_library(last) == "xgboost":
             predict = last.predict if is_regressor(last) else last.predict_proba
             return predict(rows, base_margin=offsets).reshape(len(offsets), -1)[:, -1]
-        scores = last.booster_.predict(rows, raw_score=True) + offsets
+        scores = raw_scores(last, rows) + offsets
         return LINKS[self.forest.link](self.forest.scale * scores)
 
     def predict(self, X: Any) -> Any:
@@ -105,12 +137,16 @@ class WithOffset(BaseEstimator):  # type: ignore[misc]
         return table.only(column_names(self.features(X))) if isinstance(self.offset, str) else table
 
     def add_to(self, graph: Any) -> None:
-        """Replace the intercept in the model's file, whose inputs are named columns."""
+        """Add the offset to the model's file. In XGBoost it replaces the intercept."""
         [trees] = tree_nodes(graph)
+        [intercept] = attribute(trees, "base_values")
+        if booster_library(last_step(self.model)) == "xgboost":
+            intercept = 0.0
         if not isinstance(self.offset, str):
-            set_attribute(trees, "base_values", [float(self.offset)])
+            set_attribute(trees, "base_values", [intercept + float(self.offset)])
             return
-        set_attribute(trees, "base_values", [0.0])
+
+        set_attribute(trees, "base_values", [intercept])
         if self.offset not in [value.name for value in graph.input]:
             describe = onnx.helper.make_tensor_value_info
             graph.input.append(describe(self.offset, onnx.TensorProto.FLOAT, [None, 1]))

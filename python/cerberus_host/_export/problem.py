@@ -21,6 +21,14 @@ class MismatchError(ExportError):
     """A file does not answer as its model does."""
 
 
+class ScoresError(ExportError):
+    """A model does not give the scores of its production system."""
+
+    # The worst rows, and the likely cause if their differences have a known pattern.
+    summary: str = ""
+    cause: str = ""
+
+
 def need(module: str, *others: str) -> ModuleType:
     """Import a module and its dependencies; if one is missing, report how to install them."""
     try:

@@ -5,6 +5,7 @@ import re
 from pathlib import Path
 from typing import Any
 
+from cerberus_host._export.libraries import is_regressor
 from cerberus_host._export.problem import ExportError, explained, need
 
 
@@ -15,7 +16,7 @@ def load(path: Path) -> Any:
         if re.match(rb"tree\r?\n", data):
             return load_lightgbm(data.decode())
         if re.match(rb'(?s)\{(\s*"|.{1,9})learner', data):
-            return load_xgboost(data)
+            return need("xgboost").Booster(model_file=bytearray(data))
         if re.match(rb'CBM1|\{\s*"(ctr_data|features_info)"', data):
             return load_catboost(path, "cbm" if data.startswith(b"CBM1") else "json")
     if data.startswith(b"\x80"):
@@ -40,13 +41,6 @@ def load_lightgbm(text: str) -> Any:
     return need("lightgbm").Booster(model_str=text)
 
 
-def load_xgboost(data: bytes) -> Any:
-    """Return a Booster. One that an estimator has saved predicts with its best round."""
-    booster = need("xgboost").Booster(model_file=bytearray(data))
-    best = booster.attr("scikit_learn") and booster.attr("best_iteration")
-    return booster[: int(best) + 1] if best else booster
-
-
 def load_catboost(path: Path, kind: str) -> Any:
     """Return a classifier or a regressor, whose predictions are not raw scores."""
     catboost = need("catboost")
@@ -57,8 +51,19 @@ def load_catboost(path: Path, kind: str) -> Any:
     return estimator(loss_function=catboost_loss(model)).load_model(str(path), format=kind)
 
 
-def catboost_loss(model: Any) -> str:
+def catboost_loss(model: Any, default: str = "RMSE") -> str:
     """Return the name of a model's loss function. A sum of models has no other settings."""
     stored = dict(model.get_metadata())
     loss = json.loads(stored.get("params", "{}")).get("loss_function")
-    return str((loss or json.loads(stored.get("loss_function", "{}"))).get("type", "RMSE"))
+    return str((loss or json.loads(stored.get("loss_function", "{}"))).get("type", default))
+
+
+def catboost_link(model: Any) -> str:
+    """Return the ONNX operator that follows the sum of a model's trees."""
+    loss = catboost_loss(model)
+    if not is_regressor(model):
+        return "Softmax" if loss == "MultiClass" else "Sigmoid"
+    # The class CatBoost predicts raw scores.
+    if loss in ("Poisson", "Tweedie") and isinstance(model, need("catboost").CatBoostRegressor):
+        return "Exp"
+    return "Identity"

@@ -33,6 +33,8 @@ class Table:
     inputs: dict[str, np.ndarray]
     answers: dict[str, np.ndarray]
     original: dict[str, np.ndarray] = field(default_factory=dict)
+    # The columns with which the import checks the model, such as production scores.
+    checks: dict[str, np.ndarray] = field(default_factory=dict)
 
     def __len__(self) -> int:
         """Return the number of rows."""
@@ -46,7 +48,7 @@ class Table:
         """Return the rows whose features are finite or missing, which alone show a usual range."""
         infinite = [np.isinf(c) for c in self.inputs.values() if c.dtype.kind == "f"]
         kept = ~np.any([*infinite, np.zeros(len(self), dtype=bool)], axis=0)
-        groups = self.inputs, self.answers, self.original
+        groups = self.inputs, self.answers, self.original, self.checks
         return Table(*({name: c[kept] for name, c in group.items()} for group in groups))
 
     def reject_times(self) -> None:
@@ -75,7 +77,7 @@ class Table:
 
     def write(self, path: Path) -> None:
         """Write the rows as JSON, whose number format is unambiguous."""
-        columns = self.inputs | self.answers | self.original
+        columns = self.inputs | self.answers | self.original | self.checks
         rows = zip(*(map(plain, c.tolist()) for c in columns.values()), strict=True)
         with path.open("w", encoding="utf-8") as file:
             json.dump([dict(zip(columns, row, strict=True)) for row in rows], file)
