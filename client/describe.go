@@ -19,6 +19,8 @@ type Description struct {
 	brain *Brain
 	// record is the node's record of the Brain.
 	record *cerberusv1.Brain
+	// renewsKeys is read from the module itself, and false for a public Brain.
+	renewsKeys bool
 }
 
 // Record returns the Brain's number, versions and price, as reported by the node. A sealed Brain
@@ -71,16 +73,17 @@ func (c *Client) Describe(ctx context.Context, ref string) (_ *Description, err 
 		// Record the description first, so that a concurrent Open finds it.
 		c.described.add(b.module, found.GetManifest(), found.GetAbout())
 	}
+	var module []byte
 	_, missing := c.held(b.module, abi.ModuleBytesMax)
 	if missing != nil && len(found.GetManifest()) > 0 {
 		err = b.believe(found)
 	} else {
-		_, err = b.read(ctx)
+		module, err = b.read(ctx)
 	}
 	if err != nil {
 		return nil, err
 	}
-	return &Description{b, found.GetBrain()}, nil
+	return &Description{b, found.GetBrain(), b.Sealed() && c.renewsModule(module)}, nil
 }
 
 // Verified returns the description that the module itself gives. It fetches the module unless the
@@ -99,7 +102,7 @@ func (d *Description) Verified(ctx context.Context) (_ *Description, err error) 
 	if err := c.described.check(b.name, b.module, module); err != nil {
 		return nil, err
 	}
-	return &Description{b, d.record}, nil
+	return &Description{b, d.record, d.renewsKeys}, nil
 }
 
 // believe accepts a node's description of a module without verifying it.

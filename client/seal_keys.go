@@ -16,6 +16,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client/internal/keycount"
+	"github.com/cerberus-host/cerberus/internal/seal/face"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -65,9 +66,22 @@ type keyRing struct {
 }
 
 // renews reports whether the keys for a Plan are renewed.
-func (c *Client) renews(p *sealedPlan) bool {
-	return p.face.Forest != nil || p.face.Keys.IsEmpty() || c.sealedKeys.renewAll
+func (c *Client) renews(p *sealedPlan) bool { return c.renewsFaces(p.face) }
+
+// renewsFaces reports whether the keys for all the faces are renewed. It skips nil faces.
+func (c *Client) renewsFaces(faces ...*face.Face) bool {
+	keepsKey := func(f *face.Face) bool { return f != nil && f.Forest == nil && !f.Keys.IsEmpty() }
+	return c.sealedKeys.renewAll || !slices.ContainsFunc(faces, keepsKey)
 }
+
+// renewsModule is [Brain.RenewsKeys] for a module. It is false for a public or invalid one.
+func (c *Client) renewsModule(module []byte) bool {
+	faces, err := face.Read(module)
+	return err == nil && c.renewsFaces(faces.Row, faces.Block)
+}
+
+// RenewsKeys is [Brain.RenewsKeys].
+func (d *Description) RenewsKeys() bool { return d.renewsKeys }
 
 // RenewsKeys reports whether the Brain is sealed, and each of its keys covers at most 4,096 rows
 // or one long block. Otherwise nodes must see no result, and no action that depends on one.

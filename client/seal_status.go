@@ -18,6 +18,8 @@ type SealStatus struct {
 	// Version is the author's name for a Brain's model; empty for a list, or if the module cannot be
 	// read.
 	Version string `json:"version,omitempty"`
+	// RenewsKeys is [Brain.RenewsKeys]. It is nil for a list, or if the module cannot be read.
+	RenewsKeys *bool `json:"renews_keys,omitempty"`
 	// Quota is the remainder of the caller's own quota. It is nil for the author, and if no member
 	// responds.
 	Quota *Quota `json:"quota,omitempty"`
@@ -98,7 +100,10 @@ func (c *Client) sealStatus(
 	if h := c.sealedHeader(ctx, s.signed); h != nil {
 		status.Edition = h.Edition
 	}
-	status.Version = c.SealVersion(ctx, s)
+	if module, manifest := c.sealedModule(ctx, s); manifest != nil {
+		status.Version = manifest.Version
+		status.RenewsKeys = new(c.renewsModule(module))
+	}
 	if p := stored.Published; p != nil && p.Record == s.signed.Digest() {
 		status.Quotas = (*SealQuotas)(&p.Quotas)
 		if p.Quotas.Total() == 0 {

@@ -39,18 +39,27 @@ func (c *Client) CopySeal(ctx context.Context, name, newName string) (_ *SealSta
 // SealVersion returns the version in the module of a sealed Brain, which it fetches unless the
 // store has it. It returns "" for a list, and if the module cannot be read.
 func (c *Client) SealVersion(ctx context.Context, s *Seal) string {
+	if _, manifest := c.sealedModule(ctx, s); manifest != nil {
+		return manifest.Version
+	}
+	return ""
+}
+
+// sealedModule returns the module of a sealed Brain and its manifest. Both are nil for a list, and
+// if the module cannot be read.
+func (c *Client) sealedModule(ctx context.Context, s *Seal) ([]byte, *abi.Manifest) {
 	if s.Kind != SealBrain {
-		return ""
+		return nil, nil
 	}
 	module, err := c.cached(ctx, s.Subject, abi.ModuleBytesMax)
 	if err != nil {
-		return ""
+		return nil, nil
 	}
 	manifest, err := abi.ModuleManifest(module)
 	if err != nil {
-		return ""
+		return nil, nil
 	}
-	return manifest.Version
+	return module, manifest
 }
 
 // findVersion returns the seal under which the author of s offers a module, or nil. Of several, it

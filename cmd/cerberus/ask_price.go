@@ -103,8 +103,8 @@ func (g *globals) review(o *opened, e gateway.Estimate) error {
 	return err
 }
 
-// printWarnings writes the warnings of an estimate to standard error. They are about money, so
-// --quiet does not suppress them.
+// printWarnings writes the warnings of an estimate to standard error. They are about money or
+// secrecy, so --quiet does not suppress them.
 func (g *globals) printWarnings(e gateway.Estimate) {
 	for _, w := range e.Warnings {
 		fmt.Fprintln(g.err, "warning:", plain(w.Text))

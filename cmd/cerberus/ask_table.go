@@ -266,10 +266,6 @@ func (t *tableRun) finish(sheet *gateway.Sheet, err error) error {
 	}
 	if t.brain.Sealed() && p.Rows > p.Refused {
 		err = errors.Join(err, t.noticeLine("answered by "+modelName(t.brain)))
-		if !t.brain.RenewsKeys() {
-			err = errors.Join(err, t.noticeLine("your key for this model is not renewed: keep the results, "+
-				"and decisions from them, from its members"))
-		}
 	}
 	if p.Controls > 0 && !errors.Is(err, client.ErrVerification) {
 		err = errors.Join(err, t.noticeLine(counted(p.Controls, "control")+" got the earlier scores"))

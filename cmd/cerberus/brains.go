@@ -67,11 +67,12 @@ func (g *globals) describeBrain(ctx context.Context, o *opened, ref string) erro
 		return g.printJSON(struct {
 			*abi.Manifest
 
-			About  about.Words   `json:"about"`
-			Price  string        `json:"price,omitempty"`
-			Module abi.Digest    `json:"module"`
-			Quota  *client.Quota `json:"quota,omitempty"`
-		}{brain.Manifest(), words, brain.Price(), brain.Module(), quota})
+			About      about.Words   `json:"about"`
+			Price      string        `json:"price,omitempty"`
+			Module     abi.Digest    `json:"module"`
+			Quota      *client.Quota `json:"quota,omitempty"`
+			RenewsKeys *bool         `json:"renews_keys,omitempty"`
+		}{brain.Manifest(), words, brain.Price(), brain.Module(), quota, gateway.RenewsKeys(brain)})
 	}
 	if err := g.noticeIgnored(words); err != nil {
 		return err
@@ -89,6 +90,7 @@ func (g *globals) describeBrain(ctx context.Context, o *opened, ref string) erro
 	if brain.Sealed() {
 		terms = fmt.Sprintf("  sealed   the model stays with the members in `cerberus seal show %s`\n"+
 			"  module   %s\n", plain(brain.Name()), brain.Module())
+		terms += "  keys     " + renewalText(brain.RenewsKeys()) + "\n"
 	}
 	if brain.Price() != "" {
 		terms += "  price    " + plain(brain.Price()) + " units for a question\n"
@@ -124,6 +126,8 @@ type brainRow struct {
 	Plans        int    `json:"plans"`
 	// Quorum is how many validators have to agree about a proof.
 	Quorum uint32 `json:"verdict_quorum"`
+	// RenewsKeys is that of [gateway.Match].
+	RenewsKeys *bool `json:"renews_keys,omitempty"`
 	slotRow
 }
 

@@ -27,6 +27,9 @@ func (g *globals) listBriefly(ctx context.Context, o *opened, _ []string) error 
 	}
 	for _, s := range seals {
 		s.Task, s.Text.Title = s.Seal.Kind, sealTitle(s)
+		if s.RenewsKeys != nil && !*s.RenewsKeys {
+			s.Text.Title += "; key not renewed"
+		}
 		brains = append(brains, s.Summary)
 	}
 	t := newTable("name", "description")

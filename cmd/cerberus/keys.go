@@ -72,7 +72,7 @@ the nodes. The next question generates a new key. Use it if the Brain's members
 may have seen your results; it does not protect the rows that you have sent.
 
 Finish interrupted tables first, and restart running programs afterwards. The
-keys for exact trees and linear models are renewed automatically.`
+keys for exact trees and most linear models are renewed automatically.`
 
 func newKeysReplace(g *globals) *cobra.Command {
 	var name string

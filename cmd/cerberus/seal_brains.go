@@ -31,6 +31,14 @@ func sealTitle(s gateway.Sealed) string {
 	}
 }
 
+// renewalText says whether a client's keys for a sealed Brain are renewed.
+func renewalText(renewed bool) string {
+	if renewed {
+		return "renewed automatically"
+	}
+	return "not renewed: clients must " + gateway.KeyAdvice
+}
+
 // withSeals adds seals to the listing of versions. A seal without a slot has the number 0.
 func withSeals(rows []brainRow, seals []gateway.Sealed) []brainRow {
 	for _, sealed := range seals {
@@ -40,6 +48,7 @@ func withSeals(rows []brainRow, seals []gateway.Sealed) []brainRow {
 			Module: s.Subject.String(), State: "sealed " + s.Kind,
 		}
 		row.Price, row.ModelVersion = s.Price, sealed.Version
+		row.RenewsKeys = sealed.RenewsKeys
 		i := slices.IndexFunc(rows, func(r brainRow) bool { return r.Brain == row.Brain })
 		if s.Brain != 0 && i >= 0 && rows[i].Module == "" { // the slot has no module of its own
 			row.slotRow, rows = rows[i].slotRow, slices.Delete(rows, i, i+1)

@@ -166,6 +166,9 @@ func (g *globals) printSeal(ctx context.Context, o *opened, s *client.SealStatus
 				squeeze.BlockScoresMax, typed.Amount(credit))
 		}
 	}
+	if s.RenewsKeys != nil {
+		line("keys", "%s", renewalText(*s.RenewsKeys))
+	}
 	for i, member := range s.Members {
 		line("member", "%s%s", member, confirmationText(s, i))
 	}
@@ -182,6 +185,12 @@ func (g *globals) printSeal(ctx context.Context, o *opened, s *client.SealStatus
 		line("note", "the members have changed: each allows its new share, and a new one counts from 0, "+
 			"so an account can exceed its quota")
 	}
+	printQuotasElsewhere(s, line)
+	return g.printf("%s", b.String())
+}
+
+// printQuotasElsewhere lists the quotas that a seal had in other clusters.
+func printQuotasElsewhere(s *client.SealStatus, line func(label, format string, args ...any)) {
 	for _, cluster := range slices.Sorted(maps.Keys(s.QuotasElsewhere)) {
 		q := s.QuotasElsewhere[cluster]
 		line("note", "in another cluster the seal had the quotas below; to grant them here, with counts "+
@@ -191,7 +200,6 @@ func (g *globals) printSeal(ctx context.Context, o *opened, s *client.SealStatus
 		}
 		line("", "%s=%d", sealPool, q.Anybody)
 	}
-	return g.printf("%s", b.String())
 }
 
 // confirmationText describes the response of the i-th member, if it was asked.

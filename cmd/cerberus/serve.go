@@ -168,6 +168,10 @@ func (f *scoreFlags) keepPrice(_ context.Context, e gateway.Estimate) error {
 			client.ErrRefused, client.ErrPrice, e.Name, e.Price)
 	}
 	for _, w := range e.Warnings {
+		if w.Code == gateway.WarningKeyNotRenewed {
+			f.config.Log.Warn("a model's key is not renewed", "code", w.Code, "text", w.Text)
+			continue
+		}
 		f.config.Log.Warn("a model's terms are changing", "code", w.Code, "text", w.Text)
 	}
 	return nil

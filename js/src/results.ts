@@ -25,6 +25,8 @@ export interface Match {
   kind: Open<'brain' | 'library' | 'list'>
   /** Set if the model or the list stays with nodes that its author chose. */
   sealed?: true
+  /** For a sealed Brain. If false, hide all results from its nodes, even yes-or-no decisions. */
+  renews_keys?: boolean
   /** Empty for a library or a list. */
   task: Open<'classify' | 'regress' | 'text' | 'chat' | 'embed'>
   language_model: boolean
@@ -140,6 +142,8 @@ export interface Result {
   }
   /** The author's name for the module. */
   version?: string
+  /** For a sealed Brain. If false, hide all results from its nodes, even yes-or-no decisions. */
+  renews_keys?: boolean
   /** The fields that were sent in plaintext. */
   public_arguments: Record<string, string>
   /** The bounds on the answer's error that the proof guarantees; if `sampled`, only `scores`. */

@@ -57,6 +57,8 @@ def frame_of(answers: Sequence[Answer | Exception], like: Any, *, coerced: bool)
     frame = frame_like(columns, like)
     if first and hasattr(frame, "iloc"):
         frame.attrs.update(brain=first.brain, **model)
+        if first.renews_keys is not None:
+            frame.attrs["renews_keys"] = first.renews_keys
         if first.controls:
             frame.attrs["controls"] = first.controls
     return frame

@@ -86,6 +86,7 @@ class Answer(Result):
 
     A sealed list answers the label "listed", "alike" or "not listed", and its `entries`.
     `controls` is the number of controls that were checked in the answer's table.
+    `renews_keys` is as in `Match`.
     """
 
     label: str | None = None
@@ -105,6 +106,7 @@ class Answer(Result):
     why: Explanation | None = field(default=None, repr=False)
     why_error: str = field(default="", repr=False)
     controls: int = field(default=0, repr=False)
+    renews_keys: bool | None = field(default=None, repr=False)
 
     @property
     def stated_errors(self) -> Mapping[str, float]:
@@ -196,11 +198,16 @@ def read_screening(data: Mapping[str, Any]) -> Screening:
 
 @dataclass(frozen=True, kw_only=True)
 class Match(Result):
-    """An entry of the cluster, as its author describes it. `kind` is brain, library or list."""
+    """An entry of the cluster, as its author describes it. `kind` is brain, library or list.
+
+    `renews_keys` says whether the keys for a sealed Brain are renewed. Unless it is True, hide all
+    results from the nodes, even yes-or-no decisions.
+    """
 
     name: str
     kind: str
     sealed: bool = field(default=False, repr=False)
+    renews_keys: bool | None = field(default=None, repr=False)
     title: str = ""
     price: Decimal = Decimal(0)
     task: str = field(default="", repr=False)

@@ -33,7 +33,7 @@ func (g *Gateway) WithoutLongBlocks() *Gateway {
 	if g.short == nil {
 		g.short = &Gateway{
 			client: g.client, options: g.options, budget: g.budget, chat: g.chat,
-			prices: g.prices, expiries: g.expiries, development: g.development,
+			prices: g.prices, expiries: g.expiries, keysWarned: g.keysWarned, development: g.development,
 			brains: make(map[string]*slot), libraries: make(map[string]openLibrary),
 		}
 		g.short.options.Open.NoLongBlocks = true

@@ -90,6 +90,7 @@ func (g *Gateway) Describe(ctx context.Context, r DescribeRequest) (*Description
 	out := newDescription(d.Manifest(), words, d.About(""))
 	out.Name, out.Module, out.Price = d.Name(), d.Module().String(), listedPrice(d.Record())
 	out.Reasons = d.ReasonGroups()
+	out.RenewsKeys = RenewsKeys(d)
 	g.addTerms(ctx, out)
 	return out, nil
 }

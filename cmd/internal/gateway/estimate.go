@@ -113,6 +113,7 @@ func (g *Gateway) confirm(ctx context.Context, b Priced, questions int, p client
 		}
 	}
 	e.Warnings = append(e.Warnings, g.expiryWarnings(ctx, b.seal)...)
+	e.Warnings = append(e.Warnings, g.keyWarnings(b.Brain)...)
 	if err := g.options.Confirm(ctx, e); err != nil {
 		return err
 	}

@@ -2,6 +2,7 @@ package gateway_test
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -88,7 +89,7 @@ func TestWarningsComeBeforePayment(t *testing.T) {
 		r.writes.Load() != 0 {
 		t.Errorf("%v after %d vouchers", err, r.writes.Load())
 	}
-	r.want("30 at 0.001 quota")
+	r.want("30 at 0.001 quota key_not_renewed")
 	r.refuse = "none"
 	_, err := g.Rows(t.Context(), riskTable(20))
 	r.check(err)
@@ -110,7 +111,7 @@ func TestWarningsComeBeforePayment(t *testing.T) {
 	_, err = r.admin.SetSeal(t.Context(), "risk", client.SealTerms{Valid: 1})
 	r.check(err)
 	g, r.refuse = r.gateway(options), "0.002"
-	for _, want := range []string{"2 at 0.002 expiry", "2 at 0.002"} {
+	for _, want := range []string{"2 at 0.002 expiry key_not_renewed", "2 at 0.002"} {
 		_, _ = g.Rows(t.Context(), riskTable(2)) // declined
 		r.want(want)
 	}
@@ -125,9 +126,36 @@ func TestWarningsComeBeforePayment(t *testing.T) {
 	kept.Name = "kept"
 	sheet, err := r.gateway(options).Rows(t.Context(), kept)
 	// The last two rows are asked concurrently, so either may find the balance too low.
-	if r.want("2 at 0.4 price_rose balance"); err == nil ||
+	if r.want("2 at 0.4 price_rose balance key_not_renewed"); err == nil ||
 		sheet.Price != "0.4" && sheet.Price != "0.8" {
 		t.Errorf("a balance for 2 rows paid %s, and %v", sheet.Price, err)
+	}
+}
+
+func TestKeyThatIsNotRenewed(t *testing.T) {
+	r := &reviewer{rig: newRig(t)}
+	r.sell(30)
+	g := r.gateway(gateway.Options{Budget: "1", Confirm: r.confirm})
+
+	_, err := g.Ask(t.Context(), gateway.Question{Name: "risk", Request: []byte(`{"x": 0.5}`)})
+	r.check(err)
+	_, err = g.WithoutLongBlocks().Rows(t.Context(), riskTable(2))
+	r.check(err)
+	r.want("1 at 0.001 key_not_renewed", "2 at 0.001")
+
+	description, err := g.Describe(t.Context(), gateway.DescribeRequest{Name: "risk"})
+	r.check(err)
+	status, err := g.Client().SealStatus(t.Context(), "risk")
+	r.check(err)
+	matches, err := g.Find(t.Context(), gateway.FindRequest{Limit: 100})
+	r.check(err)
+
+	for _, result := range []any{description, status, matches} {
+		text, err := json.Marshal(result)
+		r.check(err)
+		if !strings.Contains(string(text), `"renews_keys":false`) {
+			t.Errorf("%T does not say that the key is kept: %s", result, text)
+		}
 	}
 }
 
@@ -174,7 +202,7 @@ func TestPriceRisesWithinATable(t *testing.T) {
 			if len(r.seen) == 2 && r.seen[1] == fmt.Sprintf("%d at 0.002 price_rose", rows) {
 				r.seen[1] = rest
 			}
-			if first := fmt.Sprintf("%d at 0.001", rows); test.asked {
+			if first := fmt.Sprintf("%d at 0.001 key_not_renewed", rows); test.asked {
 				r.want(first, rest)
 			} else {
 				r.want(first)

@@ -47,6 +47,8 @@ type Match struct {
 	Kind string `json:"kind"`
 	// Sealed is set for a list or a model that stays with nodes that its author chose.
 	Sealed bool `json:"sealed,omitempty"`
+	// RenewsKeys is [client.Brain.RenewsKeys] for a sealed Brain whose module was read, or else nil.
+	RenewsKeys *bool `json:"renews_keys,omitempty"`
 	// Task is that of a Brain's manifest, such as [abi.TaskClassify].
 	Task string `json:"task"`
 	// LanguageModel is set for a language Brain, whose price is for a block of tokens.

@@ -42,6 +42,8 @@ type Gateway struct {
 	prices *sync.Map
 	// expiries has the last day of each seal whose expiry was announced, by name.
 	expiries *sync.Map
+	// keysWarned has the modules for which [WarningKeyNotRenewed] was issued.
+	keysWarned *sync.Map
 
 	mu     sync.Mutex
 	brains map[string]*slot
@@ -66,7 +68,7 @@ func New(c *client.Client, o Options) (*Gateway, error) {
 	o.Language = cmp.Or(o.Language, "en")
 	return &Gateway{
 		client: c, options: o, budget: b, chat: NewChatSlot(),
-		prices: new(sync.Map), expiries: new(sync.Map),
+		prices: new(sync.Map), expiries: new(sync.Map), keysWarned: new(sync.Map),
 		brains: make(map[string]*slot), libraries: make(map[string]openLibrary),
 	}, nil
 }

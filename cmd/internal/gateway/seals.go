@@ -24,6 +24,8 @@ type Sealed struct {
 	client.Summary
 	// Version is that of a Brain's module; empty if it was not read.
 	Version string
+	// RenewsKeys is that of [Match].
+	RenewsKeys *bool
 }
 
 // IsList reports whether the seal is that of a list.
@@ -54,6 +56,7 @@ func Seals(ctx context.Context, c *client.Client, language string) ([]Sealed, er
 		} else if d, err := c.Describe(ctx, seal.Name); err == nil {
 			out[i].Task, out[i].Version = d.Manifest().Task, d.Manifest().Version
 			out[i].Text, out[i].English = summaryText(d.About(language)), summaryText(d.About(""))
+			out[i].RenewsKeys = RenewsKeys(d)
 		}
 	}
 	return out, ctx.Err()
@@ -71,6 +74,7 @@ func summaryText(w about.Words) client.SummaryText {
 func (s Sealed) match() Match {
 	m := brainMatch(s.Summary)
 	m.Sealed, m.Module, m.Price = true, s.Seal.Subject.String(), cmp.Or(s.Seal.Price, "0")
+	m.RenewsKeys = s.RenewsKeys
 	if s.IsList() {
 		m.Kind = KindList
 	}

@@ -109,7 +109,7 @@ func (s *server) describe(a arguments) (job, error) {
 				PublicFields: d.PublicFields, Classes: d.Classes, Numbers: d.Numbers,
 				Calibrated: d.Calibrated, Schema: d.Schema, Example: d.Example,
 			},
-		}, nil
+		}.withRenewal(d.RenewsKeys), nil
 	}, "describe", a.Name), nil
 }
 

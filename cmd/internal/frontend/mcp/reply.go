@@ -41,6 +41,8 @@ type reply struct {
 	Task   string         `json:"task,omitempty"`
 	Proof  *gateway.Proof `json:"proof,omitempty"`
 	Price  string         `json:"price,omitempty"`
+	// RenewsKeys is that of [gateway.Match].
+	RenewsKeys *bool `json:"renews_keys,omitempty"`
 	// Refunded reports that the cluster gave the price back.
 	Refunded bool `json:"refunded,omitempty"`
 	// Repeated reports that this is the outcome of an earlier call, and cost nothing more.
@@ -48,6 +50,16 @@ type reply struct {
 	Budget   *gateway.Budget `json:"budget,omitempty"`
 
 	Untrusted any `json:"untrusted,omitempty"`
+}
+
+// withRenewal states whether a sealed Brain's keys are renewed, and adds advice if they are not.
+func (r reply) withRenewal(renews *bool) reply {
+	r.RenewsKeys = renews
+	if renews != nil && !*renews {
+		advice := "The key for this Brain is not renewed. Tell your user to " + gateway.KeyAdvice + "."
+		r.Advice = strings.TrimSpace(r.Advice + " " + advice)
+	}
+	return r
 }
 
 // result renders r twice, because hosts differ in which form they show to the model: as structured

@@ -183,7 +183,7 @@ func (s *Server) Describe(
 		out := &scorev1.Model{
 			Name: m.Name, Version: m.Version, Module: m.Module, Summary: m.Summary, NotFor: m.NotFor,
 			Sealed: m.Sealed, Author: m.Author, Columns: m.Columns, Schema: new(structpb.Struct),
-			Classes: m.Classes, Reasons: m.Reasons,
+			Classes: m.Classes, Reasons: m.Reasons, RenewsKeys: m.RenewsKeys,
 		}
 		schema, err := json.Marshal(m.Schema)
 		if err = cmp.Or(err, out.GetSchema().UnmarshalJSON(schema)); err != nil {

@@ -149,7 +149,7 @@ func (c call) result(ctx context.Context, row client.RowAnswer) *scorev1.Result 
 	out := &scorev1.Result{
 		Label: cmp.Or(r.Answer.Label, r.Answer.Text), Scores: make(map[string]float64),
 		Notices: r.Notices, Version: r.Version, Module: r.Module.String(),
-		Check: gateway.ProofOf(r.Attestation).State,
+		Check: gateway.ProofOf(r.Attestation).State, RenewsKeys: c.model.RenewsKeys,
 	}
 	for _, n := range r.Answer.Numbers {
 		out.Scores[n.Name] = n.Value

@@ -60,6 +60,8 @@ type panel struct {
 	Outsourced, NotOutsourced bool
 	// Sealed reports that the model stays with the seal's members.
 	Sealed bool
+	// KeepsKey reports that the key for a sealed Brain is not renewed.
+	KeepsKey bool
 	// Quota is the remainder of the user's quota for a seal, or nil.
 	Quota *client.Quota
 	// Wide reports that the Brain has so many inputs that a table comes before the form.
@@ -197,9 +199,15 @@ func (s *Server) newPanel(lang string, b schema, values filled) *panel {
 	return &panel{
 		Outsourced: s.outsource && eligible, NotOutsourced: s.outsource && !eligible,
 		Form: s.newForm(lang, b, values), Example: hasExample(b), Sealed: b.Manifest().IsSealed(),
-		Wide:  isWide(b.Manifest()),
+		Wide: isWide(b.Manifest()), KeepsKey: keepsKey(b),
 		Table: tableView{Brain: nameOf(b), FileMax: tableBytesMax},
 	}
+}
+
+// keepsKey reports whether a Brain is sealed, and its key is not renewed.
+func keepsKey(b schema) bool {
+	user, ok := b.(gateway.KeyUser)
+	return ok && user.Sealed() && !user.RenewsKeys()
 }
 
 // formInputsMax is the most inputs that people would rather type than upload.

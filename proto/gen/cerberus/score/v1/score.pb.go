@@ -144,7 +144,10 @@ type Model struct {
 	// The units that a sealed model charges for a row, or a public one for a task, as a decimal.
 	Price string `protobuf:"bytes,12,opt,name=price,proto3" json:"price,omitempty"`
 	// The rows that the author still allows. It is absent if they are unlimited or unknown.
-	Quota         *uint64 `protobuf:"varint,13,opt,name=quota,proto3,oneof" json:"quota,omitempty"`
+	Quota *uint64 `protobuf:"varint,13,opt,name=quota,proto3,oneof" json:"quota,omitempty"`
+	// Whether the keys for a sealed model are renewed; absent for a public one. Unless it is true,
+	// even yes-or-no decisions that reach the nodes can reveal the key, and all rows sent under it.
+	RenewsKeys    *bool `protobuf:"varint,14,opt,name=renews_keys,json=renewsKeys,proto3,oneof" json:"renews_keys,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -268,6 +271,13 @@ func (x *Model) GetQuota() uint64 {
 		return *x.Quota
 	}
 	return 0
+}
+
+func (x *Model) GetRenewsKeys() bool {
+	if x != nil && x.RenewsKeys != nil {
+		return *x.RenewsKeys
+	}
+	return false
 }
 
 type ScoreRequest struct {
@@ -404,8 +414,10 @@ type Result struct {
 	// "trial" for a proof; "rerun"; or "none".
 	Check string `protobuf:"bytes,11,opt,name=check,proto3" json:"check,omitempty"`
 	// The units that were paid for the row, as a decimal; empty if none were.
-	Price         string       `protobuf:"bytes,12,opt,name=price,proto3" json:"price,omitempty"`
-	Why           *Explanation `protobuf:"bytes,13,opt,name=why,proto3" json:"why,omitempty"`
+	Price string       `protobuf:"bytes,12,opt,name=price,proto3" json:"price,omitempty"`
+	Why   *Explanation `protobuf:"bytes,13,opt,name=why,proto3" json:"why,omitempty"`
+	// That of the Model.
+	RenewsKeys    *bool `protobuf:"varint,14,opt,name=renews_keys,json=renewsKeys,proto3,oneof" json:"renews_keys,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -529,6 +541,13 @@ func (x *Result) GetWhy() *Explanation {
 		return x.Why
 	}
 	return nil
+}
+
+func (x *Result) GetRenewsKeys() bool {
+	if x != nil && x.RenewsKeys != nil {
+		return *x.RenewsKeys
+	}
+	return false
 }
 
 type RowError struct {
@@ -744,7 +763,7 @@ const file_cerberus_score_v1_score_proto_rawDesc = "" +
 	"\x10DescribeResponse\x120\n" +
 	"\x06models\x18\x01 \x03(\v2\x18.cerberus.score.v1.ModelR\x06models\x12\x1f\n" +
 	"\vbudget_left\x18\x02 \x01(\tR\n" +
-	"budgetLeft\"\xea\x02\n" +
+	"budgetLeft\"\xa0\x03\n" +
 	"\x05Model\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\tR\aversion\x12\x16\n" +
@@ -759,14 +778,17 @@ const file_cerberus_score_v1_score_proto_rawDesc = "" +
 	" \x03(\tR\aclasses\x12\x18\n" +
 	"\areasons\x18\v \x03(\tR\areasons\x12\x14\n" +
 	"\x05price\x18\f \x01(\tR\x05price\x12\x19\n" +
-	"\x05quota\x18\r \x01(\x04H\x00R\x05quota\x88\x01\x01B\b\n" +
-	"\x06_quota\"c\n" +
+	"\x05quota\x18\r \x01(\x04H\x00R\x05quota\x88\x01\x01\x12$\n" +
+	"\vrenews_keys\x18\x0e \x01(\bH\x01R\n" +
+	"renewsKeys\x88\x01\x01B\b\n" +
+	"\x06_quotaB\x0e\n" +
+	"\f_renews_keys\"c\n" +
 	"\fScoreRequest\x12\x14\n" +
 	"\x05model\x18\x01 \x01(\tR\x05model\x12+\n" +
 	"\x04rows\x18\x02 \x03(\v2\x17.google.protobuf.StructR\x04rows\x12\x10\n" +
 	"\x03why\x18\x03 \x01(\bR\x03why\"D\n" +
 	"\rScoreResponse\x123\n" +
-	"\aresults\x18\x01 \x03(\v2\x19.cerberus.score.v1.ResultR\aresults\"\xe3\x04\n" +
+	"\aresults\x18\x01 \x03(\v2\x19.cerberus.score.v1.ResultR\aresults\"\x99\x05\n" +
 	"\x06Result\x121\n" +
 	"\x05error\x18\x01 \x01(\v2\x1b.cerberus.score.v1.RowErrorR\x05error\x12\x14\n" +
 	"\x05label\x18\x02 \x01(\tR\x05label\x12=\n" +
@@ -781,13 +803,16 @@ const file_cerberus_score_v1_score_proto_rawDesc = "" +
 	" \x01(\tR\x06module\x12\x14\n" +
 	"\x05check\x18\v \x01(\tR\x05check\x12\x14\n" +
 	"\x05price\x18\f \x01(\tR\x05price\x120\n" +
-	"\x03why\x18\r \x01(\v2\x1e.cerberus.score.v1.ExplanationR\x03why\x1a9\n" +
+	"\x03why\x18\r \x01(\v2\x1e.cerberus.score.v1.ExplanationR\x03why\x12$\n" +
+	"\vrenews_keys\x18\x0e \x01(\bH\x00R\n" +
+	"renewsKeys\x88\x01\x01\x1a9\n" +
 	"\vScoresEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x01R\x05value:\x028\x01\x1a?\n" +
 	"\x11StatedErrorsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x01R\x05value:\x028\x01\"V\n" +
+	"\x05value\x18\x02 \x01(\x01R\x05value:\x028\x01B\x0e\n" +
+	"\f_renews_keys\"V\n" +
 	"\bRowError\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x1c\n" +
@@ -860,6 +885,7 @@ func file_cerberus_score_v1_score_proto_init() {
 		return
 	}
 	file_cerberus_score_v1_score_proto_msgTypes[2].OneofWrappers = []any{}
+	file_cerberus_score_v1_score_proto_msgTypes[5].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

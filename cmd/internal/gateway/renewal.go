@@ -1,0 +1,45 @@
+package gateway
+
+import (
+	"fmt"
+
+	"github.com/cerberus-host/cerberus/client"
+)
+
+// WarningKeyNotRenewed is the code of the warning that all questions to a sealed Brain share one
+// key, which revealed decisions can expose. Values: name.
+const WarningKeyNotRenewed = "key_not_renewed"
+
+// KeyAdvice tells the user of such a Brain how to protect the key.
+const KeyAdvice = "hide all results from the members, even yes-or-no decisions, which could " +
+	"reveal the key and every row sent under it"
+
+// A KeyUser is a [client.Brain] or a [client.Description].
+type KeyUser interface {
+	Sealed() bool
+	RenewsKeys() bool
+}
+
+// RenewsKeys returns the value of the JSON field "renews_keys", which is nil for a public Brain.
+func RenewsKeys(b KeyUser) *bool {
+	if !b.Sealed() {
+		return nil
+	}
+	return new(b.RenewsKeys())
+}
+
+// keyWarnings warns of a sealed Brain whose key is not renewed, once for each module. b may be nil.
+func (g *Gateway) keyWarnings(b *client.Brain) []Warning {
+	if b == nil || !b.Sealed() || b.RenewsKeys() {
+		return nil
+	}
+	if _, warned := g.keysWarned.LoadOrStore(b.Module(), true); warned {
+		return nil
+	}
+
+	return []Warning{{
+		Code:   WarningKeyNotRenewed,
+		Values: map[string]string{"name": b.Name()},
+		Text:   fmt.Sprintf("your key for %s is not renewed: %s", b.Name(), KeyAdvice),
+	}}
+}
