@@ -31,6 +31,7 @@ import "context"
 //
 // A long block has "encode block", "upload block" and "run block", where Done counts rows, bytes
 // and percent. Detail names its rows. "short blocks" warns that long ones cannot be used, and why.
+// "few controls" warns that [Stream.Controls] has too few distinct rows for its table.
 //
 // Certificates have "make proving key", and "make proofs" and "verify proofs", which count them.
 //

@@ -19,6 +19,8 @@ const (
 	rowsPerControl   = 31
 	tableControlsMin = 32
 	blockControlsMax = 128
+	// knownRowsAdvised distinct controls notice a change in 1 % of the rows 19 times in 20.
+	knownRowsAdvised = 300
 	// savedScoreError is the relative error of an earlier score that was saved as a 32-bit float.
 	savedScoreError = 1e-7
 
@@ -36,6 +38,8 @@ type Control struct {
 }
 
 type control struct {
+	// index is the position in [Stream.Controls].
+	index   int
 	request *hostcall.Request
 	numbers map[string]float64
 }
@@ -100,7 +104,8 @@ func (b *Brain) newControlPool(s Stream) (*controlPool, error) {
 			return nil, fmt.Errorf("control %d: %w", i+1, err)
 		}
 		if d := rowDigest(c.Request); !excluded[d] {
-			excluded[d], p.list = true, append(p.list, control{request, c.Numbers})
+			excluded[d] = true
+			p.list = append(p.list, control{index: i, request: request, numbers: c.Numbers})
 		}
 	}
 	if len(p.list) < tableControlsMin {
@@ -108,6 +113,19 @@ func (b *Brain) newControlPool(s Stream) (*controlPool, error) {
 			"least %d, and preferably some hundreds", ErrUsage, len(p.list), tableControlsMin)
 	}
 	return p, nil
+}
+
+// shortage returns a warning if the table needs more controls than a small pool has, or else "".
+// A changed model treats a repeated control as it did before, so only distinct ones can detect it.
+func (p *controlPool) shortage() string {
+	if p == nil || len(p.list) >= min(controlsFor(p.total, p.size), knownRowsAdvised) {
+		return ""
+	}
+
+	missed := math.Pow(0.99, float64(len(p.list)))
+	return fmt.Sprintf("only %d known rows can serve as controls; however often they repeat, they "+
+		"miss a change in 1 %% of the rows with a chance of %.0f %%; give at least %d",
+		len(p.list), 100*missed, knownRowsAdvised)
 }
 
 // endsAfter notes the number of valid rows that have no block yet.

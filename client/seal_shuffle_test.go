@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"strings"
 	"testing"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -157,5 +158,17 @@ func TestLongBlocksLeaveNoDebtOfControls(t *testing.T) {
 	p.deal(journalEntry{Long: true, Size: 16256, Controls: 128})
 	if rows, controls := p.split(128, 190); rows != 124 || controls != 4 {
 		t.Errorf("the next block has %d rows and %d controls", rows, controls)
+	}
+}
+
+func TestTooFewKnownRows(t *testing.T) {
+	for _, tt := range []struct {
+		known, rows int
+		chance      string
+	}{{32, 10000, "72 %"}, {46, 3000, "63 %"}, {32, 900, ""}, {97, 3000, ""}, {300, 1e6, ""}} {
+		p := &controlPool{list: make([]control, tt.known), size: 128, total: tt.rows}
+		if got := p.shortage(); (got == "") != (tt.chance == "") || !strings.Contains(got, tt.chance) {
+			t.Errorf("%d known rows for %d: got %q, want the chance %q", tt.known, tt.rows, got, tt.chance)
+		}
 	}
 }

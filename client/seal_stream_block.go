@@ -313,5 +313,8 @@ func (q *streamBlock) open(ctx context.Context) ([]RowAnswer, error) {
 		answers[i] = RowAnswer{Result: reply.result, Err: reply.err, Cost: replies.Cost}
 	}
 	answers[0].Controls = len(q.controls)
+	for _, c := range q.controls {
+		answers[0].ControlIndices = append(answers[0].ControlIndices, c.index)
+	}
 	return answers, nil
 }

@@ -87,6 +87,9 @@ type RowAnswer struct {
 	Cost Cost
 	// Controls is the number of controls that were checked in a block, if this is its first row.
 	Controls int
+	// ControlIndices has their positions in [Stream.Controls]. Other blocks may repeat them, and only
+	// distinct controls count as evidence against a changed model.
+	ControlIndices []int
 }
 
 // AskStream asks about the rows of a table, with several tasks or blocks under way at once, and in
@@ -107,6 +110,9 @@ func (b *Brain) AskStream(ctx context.Context, table Stream) (err error) {
 	controls, err := b.newControlPool(table)
 	if err != nil {
 		return err
+	}
+	if warning := controls.shortage(); warning != "" {
+		b.client.event(ctx, Event{Phase: "few controls", Detail: warning})
 	}
 	log, err := b.client.openJournal(table)
 	if err != nil {

@@ -5,10 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway/csvask"
+	"github.com/cerberus-host/cerberus/cmd/internal/seal/audit"
 	"github.com/cerberus-host/cerberus/cmd/internal/table/output"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 )
@@ -268,7 +270,7 @@ func (t *tableRun) finish(sheet *gateway.Sheet, err error) error {
 		err = errors.Join(err, t.noticeLine("answered by "+modelName(t.brain)))
 	}
 	if p.Controls > 0 && !errors.Is(err, client.ErrVerification) {
-		err = errors.Join(err, t.noticeLine(counted(p.Controls, "control")+" got the earlier scores"))
+		err = errors.Join(err, t.noticeLine(controlsText(p)))
 	}
 	if p.Cost > 0 {
 		text := costText(p, sheet.Charged)
@@ -326,6 +328,18 @@ func (t *tableRun) explainRest(err error) error {
 		advice += fmt.Sprintf("; the task or block from row %d on may be paid already", first)
 	}
 	return errors.Join(err, t.noticeLine(advice))
+}
+
+// controlsText describes the controls that a table has passed, and the change that they can miss.
+func controlsText(p output.Progress) string {
+	text := counted(p.Controls, "control") + " got the earlier scores"
+	if p.DistinctControls == 0 { // The checkpoints of older releases lack the count.
+		return text + "; some may be repeats"
+	}
+
+	percent := math.Ceil(1000*audit.UnnoticedShare(p.DistinctControls)) / 10
+	return fmt.Sprintf("%s; with %s among them, a change in up to %.1f %% of the rows could have gone "+
+		"unnoticed, at 95 %% confidence", text, counted(p.DistinctControls, "distinct row"), percent)
 }
 
 // costText describes the total cost of a table. charged, if not empty, replaces their sum.

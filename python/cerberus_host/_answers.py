@@ -61,6 +61,7 @@ def frame_of(answers: Sequence[Answer | Exception], like: Any, *, coerced: bool)
             frame.attrs["renews_keys"] = first.renews_keys
         if first.controls:
             frame.attrs["controls"] = first.controls
+            frame.attrs["distinct_controls"] = first.distinct_controls
     return frame
 
 

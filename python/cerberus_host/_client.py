@@ -13,7 +13,7 @@ from typing import Any, Literal, Protocol, Self, TypeAlias, TypedDict, Unpack, o
 from cerberus_host._advice import ANSWERED_ROWS, BUDGET_OF_COPY, PARTIAL_ROWS, call_error
 from cerberus_host._answers import answered, frame_of, warn
 from cerberus_host._certificates import CertificateCalls
-from cerberus_host._controls import Controls, control_fields
+from cerberus_host._controls import Controls, control_fields, with_control_counts
 from cerberus_host._errors import (
     CerberusError,
     NotAskedError,
@@ -498,10 +498,11 @@ class Client(CertificateCalls):
                 refused.args = (f"{refused}. {ANSWERED_ROWS.format(len(error.partial))}",)
             raise refused from None
         warn(() if quiet else sheet.get("warnings", ()))
+        shared = {key: sheet.get(key) for key in ("not_for", "controls", "distinct_controls")}
         return [
             row_error(call_error(row["error"]), row["index"], table.index)
             if row.get("error")
-            else read_answer({key: sheet.get(key) for key in ("not_for", "controls")} | row)
+            else read_answer(shared | row)
             for row in sheet["rows"]
         ]
 
@@ -524,9 +525,7 @@ class Client(CertificateCalls):
             vars(error)["partial"] = answered(answers) | later
             raise
         if checked:
-            answers = [
-                replace(a, controls=checked) if isinstance(a, Answer) else a for a in answers
-            ]
+            answers = with_control_counts(answers, checked)
         refused = next((a for a in answers if isinstance(a, RowError)), None)
         if refused and errors == "raise":
             refused.partial = answered(answers)

@@ -1,9 +1,11 @@
 """Pass known rows and their earlier scores to the program, which hides them among other rows."""
 
 from collections.abc import Callable
+from dataclasses import replace
 from typing import Any, TypeAlias
 
-from cerberus_host._errors import UsageError
+from cerberus_host._errors import RowError, UsageError
+from cerberus_host._results import Answer
 from cerberus_host._tables import Table, read_table
 
 Controls: TypeAlias = tuple[Any, Any]
@@ -40,3 +42,15 @@ def control_fields(
         "controls": rows.part(0, ROWS_MAX).text(),
         "control_scores": scores.part(0, ROWS_MAX).text(),
     }
+
+
+def with_control_counts(answers: list[Answer | RowError], checked: int) -> list[Answer | RowError]:
+    """Give the answers from several calls the counts of their whole table.
+
+    The calls draw from the same known rows, so their distinct controls cannot be added.
+    """
+    distinct = max(a.distinct_controls for a in answers if isinstance(a, Answer))
+    return [
+        replace(a, controls=checked, distinct_controls=distinct) if isinstance(a, Answer) else a
+        for a in answers
+    ]

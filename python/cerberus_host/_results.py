@@ -85,8 +85,8 @@ class Answer(Result):
     """A decrypted answer. Nodes could read only the `public_arguments` of its request.
 
     A sealed list answers the label "listed", "alike" or "not listed", and its `entries`.
-    `controls` is the number of controls that were checked in the answer's table.
-    `renews_keys` is as in `Match`.
+    `controls` is the number of controls that were checked in the answer's table, of which at least
+    `distinct_controls` were different rows. `renews_keys` is as in `Match`.
     """
 
     label: str | None = None
@@ -106,6 +106,7 @@ class Answer(Result):
     why: Explanation | None = field(default=None, repr=False)
     why_error: str = field(default="", repr=False)
     controls: int = field(default=0, repr=False)
+    distinct_controls: int = field(default=0, repr=False)
     renews_keys: bool | None = field(default=None, repr=False)
 
     @property

@@ -53,12 +53,19 @@ const (
 	WarningPayAgain = "pay_again"
 	// WarningShortBlocks is the code of the warning that a table cannot use long blocks.
 	WarningShortBlocks = "short_blocks"
+	// WarningFewControls is the code of the warning that a table has too few known rows.
+	WarningFewControls = "few_controls"
 )
 
 // WarningOf returns the warning that an event of the client carries, if any.
 func WarningOf(e client.Event) (Warning, bool) {
-	if e.Phase == "short blocks" {
+	switch e.Phase {
+	case "pay again":
+		return Warning{Code: WarningPayAgain, Text: e.Detail}, true
+	case "short blocks":
 		return Warning{Code: WarningShortBlocks, Text: e.Detail}, true
+	case "few controls":
+		return Warning{Code: WarningFewControls, Text: e.Detail}, true
 	}
-	return Warning{Code: WarningPayAgain, Text: e.Detail}, e.Phase == "pay again"
+	return Warning{}, false
 }

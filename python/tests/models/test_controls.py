@@ -38,6 +38,8 @@ class ControlsTest(Case):
         got = shared_client().ask("cheap", rows, controls=(known, scores))
         np.testing.assert_allclose(got["answer"], cheap.predict(rows), atol=0.02)
         self.assertEqual(got.attrs["controls"], 32)
+        self.assertEqual(got.attrs["distinct_controls"], 32)
+        self.assertIs(got.attrs["renews_keys"], True)
 
         scores["answer"] += full.predict(known) - cheap.predict(known)
         for name, frame in {"known": known, "scores": scores, "rows": rows}.items():

@@ -33,6 +33,8 @@ type Answer struct {
 	Paid client.Cost `json:"-"`
 	// Controls is that of [client.RowAnswer].
 	Controls int `json:"-"`
+	// DistinctControls counts the distinct controls of the run, up to and including this row.
+	DistinctControls int `json:"-"`
 }
 
 // NewAnswer describes the outcome of a table's row, with the label's name in the given words.

@@ -88,10 +88,14 @@ func (t *Table) Judge(ctx context.Context, c *client.Certificate) (*Verdict, err
 		v.Rows = append(v.Rows, row)
 	}
 	if k := len(v.Rows); v.Sampled && !v.Outdated && v.Matches == k && k < v.TableRows {
-		v.Unnoticed = 1 - math.Pow(0.05, 1/float64(k))
+		v.Unnoticed = UnnoticedShare(k)
 	}
 	return v, nil
 }
+
+// UnnoticedShare returns the share of wrong rows that n distinct, random rows miss once in 20
+// times.
+func UnnoticedShare(n int) float64 { return 1 - math.Pow(0.05, 1/float64(n)) }
 
 // compare returns the answers and the difference of a row.
 func compare(recorded csvask.Recorded, certified client.Reply) Row {

@@ -74,6 +74,9 @@ type Progress struct {
 	Corrected int `json:"corrected,omitempty"`
 	// Controls counts the controls that were checked.
 	Controls int `json:"controls,omitempty"`
+	// DistinctControls is the most distinct controls of any one run. The counts of several runs
+	// cannot be added, because they may have drawn the same known rows.
+	DistinctControls int `json:"distinct_controls,omitempty"`
 	// FirstError is the reason for the first refused row.
 	FirstError string `json:"first_error,omitempty"`
 }
@@ -82,6 +85,7 @@ type Progress struct {
 func (p *Progress) Add(answers []csvask.Answer) {
 	for _, a := range answers {
 		p.Controls += a.Controls
+		p.DistinctControls = max(p.DistinctControls, a.DistinctControls)
 		price, _ := typed.ParseAmount(a.Paid.Price) // A free row has none.
 		if p.Rows, p.Lost = p.Rows+1, p.Lost+a.Paid.Lost; a.Paid.Refund == "" {
 			p.Cost += price
