@@ -77,10 +77,7 @@ func (c *Certificate) Answers(ctx context.Context, requests [][]byte) ([]Reply, 
 		return nil, fmt.Errorf("%w: the certificate has %d rows, not %d", ErrUsage, len(rows),
 			len(requests))
 	}
-	e := evidence{rounding: b.largestErrors(), recipe: b.recipe()}
-	for name := range e.rounding {
-		e.rounding[name] += c.proven.Subject.Step() / 2
-	}
+	e := evidence{rounding: c.tolerances(), recipe: b.recipe()}
 	s := &share{brain: b, module: c.Model.guest(), each: math.MaxInt64, left: math.MaxInt64}
 	defer s.module.EndSeries(ctx)
 	replies := make([]Reply, len(rows))
@@ -93,10 +90,8 @@ func (c *Certificate) Answers(ctx context.Context, requests [][]byte) ([]Reply, 
 		if err != nil {
 			return nil, fmt.Errorf("row %d: %w", row.Number, err)
 		}
-		values, r := make(scores), &replies[i]
-		for k, o := range b.manifest.Outputs {
-			values[o.Name] = []float64{c.proven.Score(i, k)}
-		}
+		values := c.scores(i)
+		r := &replies[i]
 		enc := new(encoded)
 		enc.parsed, _, _ = b.parse(requests[i]) // It has been parsed for its keys.
 		if r.Answer, r.Err = s.decode(ctx, enc, values, nil); r.Err == nil {
@@ -107,6 +102,24 @@ func (c *Certificate) Answers(ctx context.Context, requests [][]byte) ([]Reply, 
 		}
 	}
 	return replies, ctx.Err()
+}
+
+// scores returns the certified outputs of the i-th selected row.
+func (c *Certificate) scores(i int) scores {
+	values := make(scores)
+	for k, o := range c.Model.Manifest().Outputs {
+		values[o.Name] = []float64{c.proven.Score(i, k)}
+	}
+	return values
+}
+
+// tolerances returns the largest difference of each certified output from an honest member's.
+func (c *Certificate) tolerances() map[string]float64 {
+	bounds := c.Model.brain.largestErrors()
+	for name := range bounds {
+		bounds[name] += c.proven.Subject.Step() / 2
+	}
+	return bounds
 }
 
 func selectionOf(r *certificate.Request) Selection {

@@ -7,7 +7,6 @@ import (
 	"io"
 	"iter"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/cerberus-host/cerberus/client"
@@ -50,7 +49,7 @@ func (f *auditFiles) close() {
 
 // module returns the first module that the scores name, or "".
 func (f *auditFiles) module(ctx context.Context) string {
-	for a := range f.answers(ctx, "", nil) { // An error appears again when the scores are read.
+	for a := range f.answers(ctx, nil, nil) { // An error appears again when the scores are read.
 		if a.Module != "" {
 			return a.Module
 		}
@@ -74,21 +73,23 @@ func (f *auditFiles) table(
 			plain(filepath.Base(f.rows.file)), err)
 	}
 	t := &audit.Table{Model: m, Rows: in.Rows}
-	if i := slices.IndexFunc(in.Columns, identifier.MatchString); i >= 0 {
-		t.ID = in.Columns[i]
+	for _, column := range in.Columns {
+		if identifier.MatchString(column) {
+			t.IDs = append(t.IDs, column)
+		}
 	}
 	shape, err := m.AnswerShape(ctx)
 	if f.scores.file != "" {
-		t.Scores = f.answers(ctx, t.ID, shape.Numbers)
+		t.Scores = f.answers(ctx, t.IDs, shape.Numbers)
 	}
 	return t, cmp.Or(err, in.Err())
 }
 
-// answers yields the recorded answers with the named identifier and numbers.
+// answers yields the recorded answers with the named identifiers and numbers.
 func (f *auditFiles) answers(
-	ctx context.Context, id string, names []string,
+	ctx context.Context, ids, names []string,
 ) iter.Seq2[csvask.Recorded, error] {
-	needed := func(column string) bool { return column == id || csvask.ReadsColumn(column, names) }
+	needed := func(column string) bool { return csvask.ReadsColumn(column, ids, names) }
 	return func(yield func(csvask.Recorded, error) bool) {
 		var in *ingest.Rows
 		text, err := openColumns(ctx, f.scores, needed)
@@ -100,7 +101,7 @@ func (f *auditFiles) answers(
 			yield(csvask.Recorded{}, fmt.Errorf("%w; %s", err, csvask.OrderAdvice))
 			return
 		}
-		csvask.Read(in, id, names, 1)(yield)
+		csvask.Read(in, ids, names, 1)(yield)
 	}
 }
 

@@ -62,6 +62,9 @@ func (f *certificateFlags) run(c *cobra.Command, args []string, author string) e
 			fmt.Fprintln(f.err, "warning: this certificate is not for your last sample of this model")
 		}
 		if f.json {
+			for _, warning := range v.Warnings() {
+				fmt.Fprintln(f.err, "warning:", warning)
+			}
 			return cmp.Or(f.printJSON(v), v.Err())
 		}
 		for _, line := range v.Lines() {

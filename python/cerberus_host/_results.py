@@ -313,7 +313,10 @@ class Budget:
 
 @dataclass(frozen=True, kw_only=True)
 class CertifiedRow(Result):
-    """Both answers to a row. `index` is its label in a DataFrame, or its number in a file."""
+    """Both answers to a row. `index` is its label in a DataFrame, or its number in a file.
+
+    In a `near_tie`, the labels of a matching row can differ. `not_compared` is as in `Verdict`.
+    """
 
     index: Any
     match: bool
@@ -322,6 +325,12 @@ class CertifiedRow(Result):
     tolerance: Mapping[str, float]
     difference: str = ""
     undecided: bool = False
+    recorded_label: str | None = None
+    certified_label: str | None = None
+    near_tie: bool = False
+    recorded_reasons: tuple[str, ...] | None = None
+    certified_reasons: tuple[str, ...] | None = None
+    not_compared: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -329,6 +338,8 @@ class Verdict(Result):
     """The comparison of recorded scores with a valid certificate. It is true if all rows match.
 
     `unnoticed_share` is the share of wrong rows that a matching sample misses once in 20 times.
+    `not_compared` names the parts that were not compared in some row: "scores", "labels",
+    "reasons" or "identifiers".
     """
 
     brain: str
@@ -339,6 +350,7 @@ class Verdict(Result):
     matches: int
     tolerance: float
     unnoticed_share: float | None = None
+    not_compared: tuple[str, ...] = ()
     rows: tuple[CertifiedRow, ...] = field(repr=False)
 
     def __bool__(self) -> bool:

@@ -69,7 +69,7 @@ func readScores(data []byte, names []string, module string) ([]map[string]float6
 		return nil, fmt.Errorf("%w; %s", err, csvask.OrderAdvice)
 	}
 	var scores []map[string]float64
-	for a, err := range csvask.Read(table.Stream(), "", names, len(names)) {
+	for a, err := range csvask.Read(table.Stream(), nil, names, len(names)) {
 		if err != nil {
 			return nil, err
 		} else if a.Module != "" && a.Module != module {

@@ -45,7 +45,9 @@ class CertificateTest(Case):
         self.assertEqual(request.read_bytes(), other.read_bytes())
         certificate = vendor.prove(request, requester=buyer.address())
 
-        verdict = buyer.verify(certificate, rows, honest)
+        with self.assertWarnsRegex(UserWarning, "labels were not compared"):
+            verdict = buyer.verify(certificate, rows, honest)
+        self.assertEqual(verdict.not_compared, ("labels", "identifiers"))
         self.assertEqual((verdict.matches, [row.index for row in verdict.rows]), (2, only))
         certified = pd.DataFrame([row.certified for row in verdict.rows])
         np.testing.assert_allclose(certified, honest.loc[only], atol=0.001)

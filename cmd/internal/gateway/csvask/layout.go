@@ -75,7 +75,7 @@ func (l *Layout) trailing() []string {
 	optional := l.pick("not given", "notices", "stated error", "version", "module")
 	names := l.reasons(nil)
 	for i := range names {
-		names[i] = "reason " + strconv.Itoa(i+1)
+		names[i] = ReasonColumn(i)
 	}
 	return slices.Concat(names, []string{"attestation", "refused"}, optional)
 }

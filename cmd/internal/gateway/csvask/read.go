@@ -1,6 +1,7 @@
 package csvask
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"iter"
@@ -9,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
@@ -17,25 +19,35 @@ const OrderAdvice = "give the rows first, and then this model's result for them"
 
 // A Recorded is an answer that was read from a result. A row without an answer has no numbers.
 type Recorded struct {
-	// ID, Module and Label are empty if the result lacks their columns.
-	ID, Module, Label string
-	Numbers           map[string]float64
+	// Module and Label are empty if the result lacks their columns.
+	Module, Label string
+	Numbers       map[string]float64
+	// IDs has a cell for each identifier that was named to [Read], which may be empty.
+	IDs []string
+	// Reasons has the cells of the main reasons, up to the last that has a column.
+	Reasons []string
 }
 
-// ReadsColumn reports whether [Read] may need a column to find the named numbers.
-func ReadsColumn(column string, names []string) bool {
+// ReasonColumn returns the name of the column for a main reason, counted from 0.
+func ReasonColumn(i int) string { return "reason " + strconv.Itoa(i+1) }
+
+// ReadsColumn reports whether [Read] may need a column for the named identifiers and numbers.
+func ReadsColumn(column string, ids, names []string) bool {
 	own := []string{"line", "module", "answer", "attestation", "label", "proof"}
-	return slices.ContainsFunc(append(own, names...), func(name string) bool {
-		return resultColumn([]string{column}, name) == 0
+	for i := range client.MainReasonsMax {
+		own = append(own, ReasonColumn(i))
+	}
+	return slices.ContainsFunc(slices.Concat(own, ids, names), func(name string) bool {
+		return resultColumn([]string{column}, name) == 0 || ingest.SameColumn(column, name)
 	})
 }
 
 // Read yields the answers in a result of this program or of the Python package, with the named
-// numbers. It ends with an error if fewer than least of them have a column. id, if not empty,
-// names a column that identifies the rows.
-func Read(in *ingest.Rows, id string, names []string, least int) iter.Seq2[Recorded, error] {
+// numbers. It ends with an error if fewer than least of them have a column. ids names the columns
+// that identify the rows.
+func Read(in *ingest.Rows, ids, names []string, least int) iter.Seq2[Recorded, error] {
 	return func(yield func(Recorded, error) bool) {
-		r := &resultReader{names: names}
+		r := &resultReader{names: names, columns: make(map[string]int)}
 		for row, err := range in.All() {
 			var answer Recorded
 			if len(r.header) != len(in.Columns) { // JSON Lines can gain columns.
@@ -44,8 +56,8 @@ func Read(in *ingest.Rows, id string, names []string, least int) iter.Seq2[Recor
 			if err == nil {
 				answer, err = r.read(row)
 			}
-			if id != "" {
-				answer.ID = r.cell(row, id).Text
+			for _, id := range ids {
+				answer.IDs = append(answer.IDs, r.cell(row, id).Text)
 			}
 			if !yield(answer, err) || err != nil {
 				return
@@ -62,19 +74,43 @@ func Read(in *ingest.Rows, id string, names []string, least int) iter.Seq2[Recor
 
 type resultReader struct {
 	names, header []string
-	// columns caches the results of [resultColumn].
+	// columns caches the results of [resultReader.column].
 	columns map[string]int
 	// line is that of the previous row.
 	line int
 }
 
+// column returns the index of one of the result's own columns, or -1. Databases respell names, as
+// in REASON_1. That of a number must be exact, because a similar column may have the true outcome.
+func (r *resultReader) column(name string) int {
+	if i, ok := r.columns[name]; ok {
+		return i
+	}
+
+	i := resultColumn(r.header, name)
+	if i < 0 && name != "module" && !slices.Contains(r.names, name) {
+		i, _ = ingest.FindColumn(name, r.header) // An ambiguous name counts as absent.
+	}
+	r.columns[name] = i
+	return i
+}
+
+// reasons returns the value of [Recorded.Reasons].
+func (r *resultReader) reasons(row []ingest.Cell) []string {
+	cells := make([]string, client.MainReasonsMax)
+	n := 0
+	for i := range cells {
+		if name := ReasonColumn(i); r.column(name) >= 0 {
+			cells[i] = r.cell(row, name).Text
+			n = i + 1
+		}
+	}
+	return cells[:n]
+}
+
 // cell returns a row's cell in one of the result's own columns, which is empty if there is none.
 func (r *resultReader) cell(row []ingest.Cell, name string) ingest.Cell {
-	i, ok := r.columns[name]
-	if !ok && r.columns != nil {
-		i = resultColumn(r.header, name)
-		r.columns[name] = i
-	}
+	i := r.column(name)
 	if i < 0 || i >= len(row) {
 		return ingest.Cell{}
 	}
@@ -84,6 +120,7 @@ func (r *resultReader) cell(row []ingest.Cell, name string) ingest.Cell {
 func (r *resultReader) read(row []ingest.Cell) (Recorded, error) {
 	a := Recorded{Module: r.cell(row, "module").Text, Numbers: make(map[string]float64)}
 	a.Label = r.cell(row, "answer").Text
+	a.Reasons = r.reasons(row)
 	// In any other table, the columns "line" and "label" could be the user's own.
 	if slices.Contains(r.header, "attestation") {
 		line, err := strconv.Atoi(r.cell(row, "line").Text)
@@ -92,7 +129,7 @@ func (r *resultReader) read(row []ingest.Cell) (Recorded, error) {
 		}
 		r.line = line
 	} else if slices.Contains(r.header, "proof") {
-		a.Label = r.cell(row, "label").Text
+		a.Label = cmp.Or(r.cell(row, "label").Text, a.Label)
 	}
 	for _, name := range r.names {
 		if cell := r.cell(row, name); cell.Text != "" {

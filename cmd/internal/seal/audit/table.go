@@ -1,10 +1,9 @@
 // Package audit selects the rows of a challenge from a table of any length, and compares their
-// recorded scores with a certificate.
+// recorded answers with a certificate.
 package audit
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/json"
@@ -13,32 +12,32 @@ import (
 	"iter"
 	"math/big"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway/csvask"
+	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
 // A Table has the rows that a model has scored.
 type Table struct {
 	Model *client.CommittedModel
 	Rows  *client.Rows
-	// ID, if not empty, names a column that identifies the rows.
-	ID string
+	// IDs names the columns that identify the rows.
+	IDs []string
 	// Scores yields the answer to each row, as often as it is called. It is nil for an exam.
 	Scores iter.Seq2[csvask.Recorded, error]
 }
 
-// eachScore calls f for each row that has an answer. It clears labels that the model lacks, because
-// other programs may respell them.
+// eachScore calls f for each row that has an answer, with its label in the model's spelling.
 func (t *Table) eachScore(ctx context.Context, f func(number int, a csvask.Recorded)) error {
-	n, module, labels := 0, t.Model.Module().String(), make(map[string]string)
-	for _, label := range t.Model.Manifest().Answer.Labels {
-		labels[csvask.Cell(label)], labels[label] = label, label
-	}
+	module := t.Model.Module().String()
+	labels := t.Model.Manifest().Answer.Labels
+	n := 0
 	for a, err := range t.Scores {
-		switch n, a.Label = n+1, labels[a.Label]; {
+		n++
+		a.Label = respell(a.Label, labels)
+		switch {
 		case ctx.Err() != nil:
 			return ctx.Err()
 		case err != nil:
@@ -105,45 +104,91 @@ func (t *Table) eachRow(ctx context.Context, first, last int, f func(int, client
 type Excerpt struct {
 	Requests [][]byte
 	Answers  []csvask.Recorded
+
+	// identified reports for each answer whether an identifier ties it to its row.
+	identified []bool
 }
 
 // Excerpt returns the rows with some ascending numbers, which must all have a score.
 func (t *Table) Excerpt(ctx context.Context, numbers []int) (*Excerpt, error) {
+	e := new(Excerpt)
+	var cells [][]string
 	var invalid error
-	e, ids, column := new(Excerpt), make(map[int]string), slices.Index(t.Rows.Columns, t.ID)
 	err := t.eachRow(ctx, numbers[0], numbers[len(numbers)-1], func(number int, row client.Row) {
-		if number == numbers[len(e.Requests)] {
-			if 0 <= column && column < len(row.Cells) {
-				ids[number] = row.Cells[column]
-			}
-			if e.Requests = append(e.Requests, row.Request); row.Err != nil && invalid == nil {
-				invalid = fmt.Errorf("row %d: %w", number, row.Err)
-			}
+		if number != numbers[len(e.Requests)] {
+			return
+		}
+		e.Requests = append(e.Requests, row.Request)
+		cells = append(cells, row.Cells)
+		if row.Err != nil && invalid == nil {
+			invalid = fmt.Errorf("row %d: %w", number, row.Err)
 		}
 	})
-	if err = errors.Join(err, invalid); err != nil || t.Scores == nil {
+	err = errors.Join(err, invalid)
+	if err != nil || t.Scores == nil {
 		return e, err
 	}
-	err = t.eachScore(ctx, func(number int, a csvask.Recorded) {
-		if i := len(e.Answers); i < len(numbers) && number == numbers[i] {
-			if e.Answers = append(e.Answers, a); !sameID(ids[number], a.ID) {
-				invalid = fmt.Errorf("%w: row %d has the %s %.40q, but its score has %.40q; sort both "+
-					"files alike", client.ErrUsage, number, t.ID, ids[number], a.ID)
-			}
-		}
-	})
-	if i := len(e.Answers); err == nil && i < len(numbers) {
-		err = fmt.Errorf("%w: row %d has no recorded score", client.ErrUsage, numbers[i])
+
+	e.Answers, err = t.answers(ctx, numbers)
+	if err != nil {
+		return nil, err
 	}
-	return e, cmp.Or(err, invalid)
+	for i, a := range e.Answers {
+		identified, err := t.compareIDs(numbers[i], cells[i], a.IDs)
+		if err != nil {
+			return nil, err
+		}
+		e.identified = append(e.identified, identified)
+	}
+	return e, nil
 }
 
-// sameID reports whether a row and a score can belong together. Spreadsheets respell numbers.
-func sameID(row, score string) bool {
-	a, errA := strconv.ParseFloat(row, 64)
-	b, errB := strconv.ParseFloat(score, 64)
-	return score == "" || score == row || score == csvask.Cell(row) ||
-		errA == nil && errB == nil && a == b
+// answers returns the recorded answers to some rows, in the model's spelling.
+func (t *Table) answers(ctx context.Context, numbers []int) ([]csvask.Recorded, error) {
+	var answers []csvask.Recorded
+	reasonColumns := 0 // In JSON Lines, a column may first appear in a later row.
+	err := t.eachScore(ctx, func(number int, a csvask.Recorded) {
+		reasonColumns = max(reasonColumns, len(a.Reasons))
+		if i := len(answers); i < len(numbers) && number == numbers[i] {
+			answers = append(answers, a)
+		}
+	})
+	if err != nil {
+		return nil, err
+	}
+	if i := len(answers); i < len(numbers) {
+		return nil, fmt.Errorf("%w: row %d has no recorded score", client.ErrUsage, numbers[i])
+	}
+
+	groups := t.Model.ReasonGroups()
+	for i, a := range answers {
+		answers[i].Reasons = make([]string, reasonColumns)
+		for k, reason := range a.Reasons {
+			answers[i].Reasons[k] = respell(reason, groups)
+		}
+	}
+	return answers, nil
+}
+
+// compareIDs reports whether a row's cells and its score share an identifier. It returns an error
+// if they differ in one.
+func (t *Table) compareIDs(number int, cells, recorded []string) (identified bool, _ error) {
+	for i, name := range t.IDs {
+		own := ""
+		if column := slices.Index(t.Rows.Columns, name); 0 <= column && column < len(cells) {
+			own = cells[column]
+		}
+
+		switch id := recorded[i]; {
+		case ingest.Missing(id):
+		case id == own || id == csvask.Cell(own) || sameNumber(id, own):
+			identified = true
+		case !roundedAlike(id, own):
+			return false, fmt.Errorf("%w: row %d has the %s %.40q, but its score has %.40q; sort both "+
+				"files alike, and keep all digits of identifiers", client.ErrUsage, number, name, own, id)
+		}
+	}
+	return identified, nil
 }
 
 // Files returns the excerpt as two tables in JSON Lines.
@@ -151,6 +196,9 @@ func (e *Excerpt) Files() (rows, scores []byte, err error) {
 	var r, s bytes.Buffer
 	for i, a := range e.Answers {
 		fields := map[string]any{"module": a.Module, "answer": a.Label}
+		for k, reason := range a.Reasons {
+			fields[csvask.ReasonColumn(k)] = reason
+		}
 		for name, v := range a.Numbers {
 			fields[name] = v
 		}

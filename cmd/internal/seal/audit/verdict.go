@@ -3,18 +3,15 @@ package audit
 import (
 	"context"
 	"fmt"
-	"maps"
 	"math"
 	"slices"
-	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
-	"github.com/cerberus-host/cerberus/cmd/internal/gateway/csvask"
 )
 
-// A Verdict compares recorded scores with those of a valid certificate.
+// A Verdict compares recorded answers with those of a valid certificate.
 type Verdict struct {
 	Brain     string      `json:"brain"`
 	Version   string      `json:"version"`
@@ -32,7 +29,9 @@ type Verdict struct {
 	// Unnoticed is the share of wrong rows that a sample of this size misses once in 20 times. It is
 	// set if all rows of a sample match.
 	Unnoticed float64 `json:"unnoticed_share,omitempty"`
-	Rows      []Row   `json:"rows"`
+	// NotCompared has the parts of [Row.NotCompared] that any row has.
+	NotCompared []string `json:"not_compared"`
+	Rows        []Row    `json:"rows"`
 }
 
 // A Row has both answers to a row. Its maps have the numbers that were recorded.
@@ -46,7 +45,14 @@ type Row struct {
 	Recorded  map[string]float64 `json:"recorded"`
 	Certified map[string]float64 `json:"certified"`
 	Tolerance map[string]float64 `json:"tolerance"`
-	// Difference describes the largest difference of a row that does not match.
+	// CertifiedReasons has the main reasons, and is nil if the model gives none. RecordedReasons is
+	// nil unless they were compared.
+	RecordedReasons  []string `json:"recorded_reasons,omitzero"`
+	CertifiedReasons []string `json:"certified_reasons,omitzero"`
+	// NotCompared names the parts that Match does not cover: "scores", "labels", "reasons" or
+	// "identifiers".
+	NotCompared []string `json:"not_compared,omitempty"`
+	// Difference describes the differences of a row that does not match.
 	Difference string `json:"difference,omitempty"`
 	// Undecided reports that such a row is not shown to be wrong either.
 	Undecided bool `json:"undecided,omitempty"`
@@ -78,110 +84,49 @@ func (t *Table) Judge(ctx context.Context, c *client.Certificate) (*Verdict, err
 		Sampled: c.Sampled,
 	}
 	for i, reply := range replies {
-		row := compare(e.Answers[i], reply)
-		if row.Row, row.Match = c.Rows[i], row.Difference == ""; row.Match {
+		pair := comparison{
+			recorded: e.Answers[i], certified: reply, labels: m.Manifest().Answer.Labels,
+			reasonsAllowed: c.AllowsReasons(i, e.Answers[i].Reasons), identified: e.identified[i],
+		}
+		row := pair.run()
+		row.Row = c.Rows[i]
+		v.Rows = append(v.Rows, row)
+	}
+	v.summarize()
+	return v, nil
+}
+
+// summarize sets the fields that follow from the rows.
+func (v *Verdict) summarize() {
+	for _, row := range v.Rows {
+		if row.Match {
 			v.Matches++
 		}
 		for _, tolerance := range row.Tolerance {
 			v.Tolerance = max(v.Tolerance, tolerance)
 		}
-		v.Rows = append(v.Rows, row)
 	}
+
+	parts := []string{partScores, partLabels, partReasons, partIdentifiers}
+	v.NotCompared = slices.DeleteFunc(parts, func(part string) bool { return v.omitted(part) == 0 })
+
 	if k := len(v.Rows); v.Sampled && !v.Outdated && v.Matches == k && k < v.TableRows {
 		v.Unnoticed = UnnoticedShare(k)
 	}
-	return v, nil
 }
 
 // UnnoticedShare returns the share of wrong rows that n distinct, random rows miss once in 20
 // times.
 func UnnoticedShare(n int) float64 { return 1 - math.Pow(0.05, 1/float64(n)) }
 
-// compare returns the answers and the difference of a row.
-func compare(recorded csvask.Recorded, certified client.Reply) Row {
-	const float32Error = 1e-7 // Scores are often saved with 32 bits.
-	r := Row{
-		RecordedLabel: recorded.Label, CertifiedLabel: certified.Answer.Label, Recorded: recorded.Numbers,
-		Certified: make(map[string]float64), Tolerance: make(map[string]float64),
-	}
-	if certified.Err != nil {
-		r.Difference = "the model gives no answer: " + certified.Err.Error()
-		return r
-	}
-	r.NearTie = certified.Precision.Label == client.LabelOpen
-	var parts []string
-	if r.RecordedLabel != "" && r.RecordedLabel != r.CertifiedLabel {
-		both := fmt.Sprintf("recorded %q, certified %q", r.RecordedLabel, r.CertifiedLabel)
-		if !r.NearTie {
-			parts = append(parts, both)
-		} else if len(r.Recorded) == 0 {
-			r.Undecided, r.Difference = true, "undecided: "+both+", but the stated error allows either"
-			return r
+// omitted counts the rows in which a part was not compared.
+func (v *Verdict) omitted(part string) (n int) {
+	for _, row := range v.Rows {
+		if slices.Contains(row.NotCompared, part) {
+			n++
 		}
 	}
-	labels, largest := len(parts), 0.0
-	for _, name := range slices.Sorted(maps.Keys(r.Recorded)) {
-		want, _ := certified.Answer.Get(name)
-		tolerance, bounded := certified.Precision.Numbers[name]
-		if !bounded {
-			r.Undecided, r.Difference = true, fmt.Sprintf("undecided: %q has no stated error", name)
-			return r
-		}
-		r.Certified[name], r.Tolerance[name] = want, tolerance+float32Error*math.Abs(want)
-		// Probabilities differ by equal amounts, and rounding should not choose among them.
-		if excess := math.Abs(r.Recorded[name]-want) - r.Tolerance[name]; excess > 1.01*largest {
-			largest, parts = excess, append(parts[:labels], fmt.Sprintf(
-				"%q: recorded %.7g, certified %.7g ± %.2g", name, r.Recorded[name], want, tolerance))
-		}
-	}
-	r.Difference = strings.Join(parts, "; ")
-	return r
-}
-
-// text returns the row's difference, or else the parts of its answer that were compared.
-func (r Row) text() string {
-	if !r.Match {
-		return r.Difference
-	}
-	text := "matches"
-	if r.RecordedLabel != "" {
-		text += fmt.Sprintf(" label %q", r.CertifiedLabel)
-	}
-	for _, name := range slices.Sorted(maps.Keys(r.Certified)) {
-		text += fmt.Sprintf("  %s %.5g", name, r.Certified[name])
-	}
-	if r.NearTie {
-		text += "  (a near tie: the label could differ)"
-	}
-	return text
-}
-
-// Lines returns the verdict for people. The lines contain texts of the module.
-func (v *Verdict) Lines() []string {
-	lines := []string{
-		fmt.Sprintf("%d of %d certified rows match %s, version %s", v.Matches, len(v.Rows), v.Brain,
-			v.Version),
-	}
-	const shownMax = 10
-	var numbers []int
-	for _, r := range v.Rows {
-		if numbers = append(numbers, r.Row); !r.Match || !v.Sampled && len(v.Rows) <= shownMax {
-			lines = append(lines, fmt.Sprintf("  row %-5d %s", r.Row, r.text()))
-		}
-	}
-	if !v.Sampled && len(v.Rows) > shownMax {
-		lines = append(lines, "  rows      "+Ranges(numbers))
-	}
-	lines = append(lines, "  module    "+v.Module.String(), "  author    "+v.Author.String(),
-		fmt.Sprintf("  request   %.19s by %s", v.Request, v.Requester),
-		fmt.Sprintf("  tolerance at most %.2g", v.Tolerance))
-	if v.Unnoticed > 0 {
-		lines = append(lines, fmt.Sprintf("The requester sampled these from %d rows. Wrong scores in "+
-			"up to %.1f %% of them could have gone unnoticed, at 95 %% confidence.", v.TableRows,
-			math.Ceil(1000*v.Unnoticed)/10))
-	}
-	return append(lines,
-		"This proves the committed model's scores for these rows, not the encrypted run.")
+	return n
 }
 
 // Err returns an error unless all rows match.
@@ -190,7 +135,8 @@ func (v *Verdict) Err() error {
 		return nil
 	}
 	return fmt.Errorf("%w: the certificate is valid, but does not confirm %d of %d recorded "+
-		"answers; check that yours are in the table's order and have all their digits",
+		"answers; check that yours are in the table's order, with all their digits and the "+
+		"model's names for labels and reasons",
 		client.ErrVerification, len(v.Rows)-v.Matches, len(v.Rows))
 }
 

@@ -1,0 +1,132 @@
+package audit
+
+import (
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+)
+
+// Lines returns the verdict for people. The lines contain texts of the module.
+func (v *Verdict) Lines() []string {
+	lines := []string{
+		fmt.Sprintf("%d of %d certified rows match %s, version %s", v.Matches, len(v.Rows), v.Brain,
+			v.Version),
+	}
+
+	const shownMax = 10
+	showAll := !v.Sampled && len(v.Rows) <= shownMax
+	var numbers []int
+	for _, r := range v.Rows {
+		numbers = append(numbers, r.Row)
+		if showAll || !r.Match || r.labelsDiffer() || r.reasonsDiffer() {
+			lines = append(lines, fmt.Sprintf("  row %-5d %s", r.Row, r.text()))
+		}
+	}
+	if !v.Sampled && !showAll {
+		lines = append(lines, "  rows      "+Ranges(numbers))
+	}
+
+	lines = append(lines, "  compared  "+strings.Join(v.compared(), ", "))
+	for _, part := range v.NotCompared {
+		lines = append(lines, "  note      "+v.omission(part))
+	}
+	lines = append(lines, "  module    "+v.Module.String(), "  author    "+v.Author.String(),
+		fmt.Sprintf("  request   %.19s by %s", v.Request, v.Requester),
+		fmt.Sprintf("  tolerance at most %.2g", v.Tolerance))
+	if v.Unnoticed > 0 {
+		lines = append(lines, fmt.Sprintf("The requester sampled these from %d rows. Wrong scores in "+
+			"up to %.1f %% of them could have gone unnoticed, at 95 %% confidence.", v.TableRows,
+			math.Ceil(1000*v.Unnoticed)/10))
+	}
+	return append(lines,
+		"This proves the committed model's scores for these rows, not the encrypted run.")
+}
+
+// Warnings describes the parts of the answers that were not compared. Identifiers are no such part,
+// and excerpts omit them on purpose.
+func (v *Verdict) Warnings() (warnings []string) {
+	for _, part := range v.NotCompared {
+		if part != partIdentifiers {
+			warnings = append(warnings, v.omission(part))
+		}
+	}
+	return warnings
+}
+
+// compared names the numbers and the other parts that were compared in any row.
+func (v *Verdict) compared() []string {
+	names := make(map[string]bool)
+	for _, r := range v.Rows {
+		for name := range r.Certified {
+			names[fmt.Sprintf("%q", name)] = true
+		}
+		if r.RecordedLabel != "" {
+			names[partLabels] = true
+		}
+		if r.RecordedReasons != nil {
+			names[partReasons] = true
+		}
+		if !slices.Contains(r.NotCompared, partIdentifiers) {
+			names[partIdentifiers] = true
+		}
+	}
+	return slices.Sorted(maps.Keys(names))
+}
+
+// omission says in how many rows a part was not compared, and how it can be.
+func (v *Verdict) omission(part string) string {
+	needs := map[string]string{
+		partScores:      "the model's numbers, under their names",
+		partLabels:      `a model with labels, and a label in the column "answer"`,
+		partReasons:     `a model with reasons, and the columns from "reason 1" on`,
+		partIdentifiers: `a column such as "id" in both files, with all its digits`,
+	}
+	return fmt.Sprintf("%s were not compared in %d of %d rows; that needs %s", part, v.omitted(part),
+		len(v.Rows), needs[part])
+}
+
+func (r Row) labelsDiffer() bool {
+	return r.RecordedLabel != "" && r.RecordedLabel != r.CertifiedLabel
+}
+
+func (r Row) reasonsDiffer() bool {
+	return r.RecordedReasons != nil && !slices.Equal(r.RecordedReasons, r.CertifiedReasons)
+}
+
+func (r Row) bothLabels() string {
+	return fmt.Sprintf("recorded %.80q, certified %q", r.RecordedLabel, r.CertifiedLabel)
+}
+
+func (r Row) bothReasons() string {
+	return fmt.Sprintf("reasons: recorded %.80q, certified %q", r.RecordedReasons, r.CertifiedReasons)
+}
+
+// text returns the row's difference, or else its certified answer.
+func (r Row) text() string {
+	if !r.Match {
+		return r.Difference
+	}
+
+	text := "matches"
+	if r.RecordedLabel != "" && !r.labelsDiffer() {
+		text += fmt.Sprintf(" label %q", r.CertifiedLabel)
+	}
+	for _, name := range slices.Sorted(maps.Keys(r.Certified)) {
+		text += fmt.Sprintf("  %s %.5g", name, r.Certified[name])
+	}
+
+	if r.reasonsDiffer() {
+		text += "  " + r.bothReasons()
+	} else if r.CertifiedReasons != nil {
+		text += fmt.Sprintf("  certified reasons %q", r.CertifiedReasons)
+	}
+
+	if r.labelsDiffer() {
+		text += "  (the labels differ in a near tie: " + r.bothLabels() + ")"
+	} else if r.NearTie {
+		text += "  (a near tie: the label could differ)"
+	}
+	return text
+}
