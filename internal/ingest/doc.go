@@ -9,7 +9,7 @@
 // [ReadTable] parses comma-, semicolon- or tab-separated text into a [Table], and [ReadObjects]
 // does so for JSON rows. [Open] recognises these formats and xlsx workbooks by their content. Each
 // cell records its position. [Number] parses a cell in the common number notations, and rejects an
-// ambiguous one unless [DecimalOf] determines the decimal separator from other cells. [OpenRows],
+// ambiguous one unless [InferDecimal] finds the decimal separator from other cells. [OpenRows],
 // [OpenStream] and [OpenLines] return [Rows], which reads a file of any length row by row;
 // ReadTable collects the same rows. [FindColumn] matches a name with a header.
 //

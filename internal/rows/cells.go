@@ -16,34 +16,37 @@ import (
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
-// findDecimal looks in all numbers for what stands before decimals.
-func (r *reader) findDecimal() {
-	if r.decimal = r.options.Decimal; r.decimal != 0 {
-		return
+// findDecimal sets the decimal separator from the options, or else from the numeric columns.
+func (r *reader) findDecimal() (err error) {
+	r.decimal = r.options.Decimal
+	if r.decimal != 0 {
+		return nil
 	}
-	seen := make(map[ingest.Decimal]bool)
-	look := func(column int) {
-		maps.Copy(seen, r.decimals[column])
-		for _, row := range r.table.Rows {
-			if !row[column].Exact {
-				seen[ingest.DecimalOf(row[column].Text)] = true
-			}
+
+	var columns []ingest.Notation
+	for i := range r.table.Columns {
+		p, sent := r.places[i]
+		if sent && r.number(p) || (i == r.label || i == r.original) && r.answersNumbers() {
+			columns = append(columns, r.notation(i))
 		}
 	}
-	for i, p := range r.places {
-		if r.number(p) {
-			look(i)
-		}
+	r.decimal, err = ingest.InferDecimal(columns, r.usualDecimal())
+	return err
+}
+
+// notation returns the notation of a column's numbers.
+func (r *reader) notation(column int) (n ingest.Notation) {
+	if column < len(r.notations) {
+		return r.notations[column]
 	}
-	for _, column := range []int{r.label, r.original} {
-		if column >= 0 && r.answersNumbers() {
-			look(column)
-		}
+	for _, row := range r.table.Rows {
+		n.Add(row[column])
 	}
-	delete(seen, 0)
-	if len(seen) == 1 {
-		r.decimal = slices.Collect(maps.Keys(seen))[0]
-	}
+	return n
+}
+
+func (r *reader) usualDecimal() ingest.Decimal {
+	return ingest.UsualDecimal(r.table.Separator, r.table.Sheet)
 }
 
 // number reports whether a place takes a number.
@@ -330,8 +333,7 @@ func (r *reader) numberOf(c ingest.Cell) (float64, error) {
 
 // decimalOf returns the decimal separator of a cell, or 0 if it is unknown.
 func (r *reader) decimalOf(c ingest.Cell) ingest.Decimal {
-	either := r.table.Separator == ';' || r.table.Separator == '\t' || r.table.Sheet != ""
-	if r.decimal == 0 && !either && !strings.Contains(c.Text, ",") {
+	if r.decimal == 0 && r.usualDecimal() == '.' && !strings.Contains(c.Text, ",") {
 		return '.' // Locales with points between thousands do not separate cells with commas.
 	}
 	return r.decimal

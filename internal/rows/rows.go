@@ -114,7 +114,9 @@ func (r *reader) describe() (*List, error) {
 	if err := r.checkColumns(); err != nil {
 		return nil, err
 	}
-	r.findDecimal()
+	if err := r.findDecimal(); err != nil {
+		return nil, err
+	}
 	list := &List{
 		Columns: r.columnNames(), Ignored: r.ignored, Labelled: r.label >= 0,
 		Kept: r.kept, KeptNames: r.keptNames(),
@@ -158,8 +160,8 @@ type reader struct {
 	kept      []int
 	fractions []string
 	decimal   ingest.Decimal
-	// decimals has the separators that each column of a [Stream] shows.
-	decimals map[int]map[ingest.Decimal]bool
+	// notations has the notation of each column of a [Stream], whose table is only a sample.
+	notations []ingest.Notation
 }
 
 func newReader(m *abi.Manifest, texts *about.Section, o Options) *reader {

@@ -91,7 +91,6 @@ func (s *Stream) survey(ctx context.Context) error {
 	}
 	defer func() { _ = file.Close() }()
 	r, cells := s.reader, 0
-	r.decimals = make(map[int]map[ingest.Decimal]bool)
 	var sample [][]ingest.Cell
 	whole, seen := s.source.Columns == nil || HasKeySets(r.manifest), make(map[[2]string]bool)
 	for ; ctx.Err() == nil && (cells < sampleCells || whole); s.Count++ {
@@ -158,15 +157,10 @@ func (r *reader) selectsNewKeys(columns, row []ingest.Cell, seen map[[2]string]b
 // noteDecimals records the decimal separators that the cells of a row show.
 func (r *reader) noteDecimals(row []ingest.Cell) {
 	for i, c := range row[:min(len(row), sampleCells)] {
-		if c.Exact {
-			continue
+		if i == len(r.notations) {
+			r.notations = append(r.notations, ingest.Notation{})
 		}
-		if d := ingest.DecimalOf(c.Text); d != 0 && !r.decimals[i][d] {
-			if r.decimals[i] == nil {
-				r.decimals[i] = make(map[ingest.Decimal]bool)
-			}
-			r.decimals[i][d] = true
-		}
+		r.notations[i].Add(c)
 	}
 }
 

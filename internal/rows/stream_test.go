@@ -18,7 +18,9 @@ func TestStreamReadsAsTheWholeTable(t *testing.T) {
 	const many = 12_000
 	for name, text := range map[string]string{
 		"decimal comma": "exam;age;chol\n" + strings.Repeat("heart;1.050;200\n", many) +
-			"heart;6,5;200\n",
+			strings.Repeat("heart;6,5;200\n", many),
+		"stray comma": "exam,age,chol\n" + strings.Repeat("heart,1.050,200\n", many) +
+			`heart,"6,5",200`,
 		"late key": strings.Repeat(`{"exam": "heart", "age": 50, "id": 1}`+"\n", many) +
 			`{"exam": "heart", "chol": 200}`,
 		"total": "name,exam,age\n" + strings.Repeat("Ann,heart,50\n", many) + "Total,heart,99",
@@ -26,7 +28,7 @@ func TestStreamReadsAsTheWholeTable(t *testing.T) {
 			"heart,,200\n",
 	} {
 		_, err := readBoth(t, []byte(text), m, texts, rows.Options{})
-		if (err != nil) != (name == "near miss") {
+		if (err != nil) != (name == "near miss" || name == "stray comma") {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

@@ -34,7 +34,9 @@ func Values(pairs []string, m *abi.Manifest, texts *about.Section, o Options) ([
 		}
 		r.places[i] = to
 	}
-	r.findDecimal()
+	if err := r.findDecimal(); err != nil {
+		return nil, err
+	}
 	return r.request(r.table.Rows[0])
 }
 
@@ -77,7 +79,9 @@ func Loosen(request []byte, m *abi.Manifest, texts *about.Section) ([]byte, erro
 			r.places[i] = to
 		}
 	}
-	r.findDecimal()
+	if err := r.findDecimal(); err != nil {
+		return nil, err
+	}
 	d := make(document)
 	for i, c := range r.table.Rows[0] {
 		if c.Kind == ingest.CellOpaque {

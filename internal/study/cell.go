@@ -56,6 +56,7 @@ func (r *reader) cell(column int, cell ingest.Cell) (v float64, present bool, er
 		return 0, false, cell.Errorf("%s: the cell is a date or a time: format it as a number, and "+
 			"check its value", c.Name)
 	}
+	r.numbers.notations[column].Add(cell)
 	v, err = r.numbers.read(cell)
 	if errors.Is(err, errAmbiguous) {
 		if len(r.deferred) < deferredMax {
@@ -167,6 +168,8 @@ type numberReader struct {
 	ambiguous *ingest.Cell
 	// ambiguousComma reports that one of those numbers has a comma.
 	ambiguousComma bool
+	// notations has the notation of each declared column.
+	notations []ingest.Notation
 }
 
 func (n *numberReader) read(cell ingest.Cell) (float64, error) {
@@ -193,7 +196,11 @@ func (n *numberReader) read(cell ingest.Cell) (float64, error) {
 	if n.ambiguous == nil {
 		n.ambiguous = new(cell)
 	}
-	if n.ambiguousComma = n.ambiguousComma || strings.Contains(cell.Text, ","); n.decimal == 0 {
+	hasComma := strings.Contains(cell.Text, ",")
+	n.ambiguousComma = n.ambiguousComma || hasComma
+
+	// A stray cell may have set the separator, so a reading as thousands waits for the whole table.
+	if n.decimal == 0 || !n.given && hasComma != (n.decimal == ',') {
 		return 0, errAmbiguous
 	}
 	return ingest.Number(cell.Text, n.decimal)
@@ -212,8 +219,8 @@ func (n *numberReader) settle(rows *ingest.Rows) error {
 		return nil
 	}
 	// A locale with points between thousands has no commas between cells.
-	either := rows.Separator == ';' || rows.Separator == '\t' || rows.Sheet != ""
-	if n.decimal == 0 && !either && !n.ambiguousComma {
+	usual := ingest.UsualDecimal(rows.Separator, rows.Sheet)
+	if n.decimal == 0 && usual == '.' && !n.ambiguousComma {
 		n.decimal = '.'
 	}
 	if n.decimal == 0 || n.mixed {
@@ -221,6 +228,15 @@ func (n *numberReader) settle(rows *ingest.Rows) error {
 		return ingest.Coded(ingest.CodeDecimal, n.ambiguous.Errorf("%v", err))
 	}
 	return nil
+}
+
+// finish is settle for the whole table. It also refuses a separator that too few cells show.
+func (n *numberReader) finish(rows *ingest.Rows) error {
+	if err := n.settle(rows); err != nil || n.given {
+		return err
+	}
+	_, err := ingest.InferDecimal(n.notations, ingest.UsualDecimal(rows.Separator, rows.Sheet))
+	return err
 }
 
 // plainNumber is the fast path for digits with an optional sign and point. point is the length of

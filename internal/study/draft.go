@@ -49,12 +49,19 @@ func (d Draft) Like(example io.Reader, o ReadOptions) (file []byte, omitted []st
 	if err != nil {
 		return nil, nil, err
 	}
+	decimal := o.Decimal
+	if decimal == 0 {
+		if decimal, err = exampleDecimal(t); err != nil {
+			return nil, nil, err
+		}
+	}
+
 	s, seen := new(Study), make(map[string]bool)
 	for i, header := range t.Columns {
 		c := Column{Name: abi.Printable(strings.Join(strings.Fields(header.Text), " "), nameBytesMax-3)}
 		key := foldName(c.Name)
-		if key != "" && !seen[key] && !identifier(c.Name) && len(s.Columns) < columnsMax-1 &&
-			c.guess(t, i, o.Decimal) {
+		wanted := key != "" && !seen[key] && !identifier(c.Name) && len(s.Columns) < columnsMax-1
+		if wanted && c.guess(t, i, decimal) {
 			s.Columns, seen[key] = append(s.Columns, c), true
 		} else if key != "" {
 			omitted = append(omitted, c.Name)
@@ -102,21 +109,52 @@ func identifier(name string) bool {
 		})
 }
 
+// exampleDecimal infers the decimal separator from the columns that a draft may declare as numbers.
+func exampleDecimal(t *ingest.Table) (ingest.Decimal, error) {
+	var columns []ingest.Notation
+	for i, header := range t.Columns {
+		var notation ingest.Notation
+		numeric := !identifier(header.Text)
+		for _, row := range t.Rows {
+			if numeric && !missing(row[i].Text) && !isTotal(row) {
+				_, err := ingest.Number(row[i].Text, '.')
+				numeric = err == nil
+				notation.Add(row[i])
+			}
+		}
+		if numeric {
+			columns = append(columns, notation)
+		}
+	}
+	return ingest.InferDecimal(columns, ingest.UsualDecimal(t.Separator, t.Sheet))
+}
+
 // guess sets the range or the values from a column of the example, and reports whether it could.
 func (c *Column) guess(t *ingest.Table, column int, decimal ingest.Decimal) bool {
 	var cells []ingest.Cell
+	var notation ingest.Notation
 	for _, row := range t.Rows {
 		if cell := row[column]; !missing(cell.Text) && !isTotal(row) {
-			cells, decimal = append(cells, cell), cmp.Or(decimal, ingest.DecimalOf(cell.Text))
+			cells = append(cells, cell)
+			notation.Add(cell)
 		}
 	}
+	if decimal == 0 { // The example may have both separators. A doubtful column gets the point.
+		usual := ingest.UsualDecimal(t.Separator, t.Sheet)
+		decimal, _ = ingest.InferDecimal([]ingest.Notation{notation}, usual)
+	}
+
 	spellings, numbers := make(map[string]string), make(map[float64]bool)
 	numeric := true
 	for _, cell := range cells {
 		if cell.Kind != ingest.CellPlain && cell.Kind != ingest.CellPercent {
 			return false
 		}
-		v, err := ingest.Number(cell.Text, cmp.Or(decimal, '.'))
+		mark := cmp.Or(decimal, '.')
+		if cell.Exact {
+			mark = '.'
+		}
+		v, err := ingest.Number(cell.Text, mark)
 		numbers[v], numeric = true, numeric && err == nil && math.Abs(v) < magnitudeMax/100
 		if key := foldValue(cell.Text); len(spellings) <= draftValuesMax && spellings[key] == "" {
 			spellings[key] = strings.TrimSpace(cell.Text)

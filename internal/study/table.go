@@ -135,7 +135,9 @@ func (s *Study) ReadTable(from io.Reader, o ReadOptions) (*Table, error) {
 	}
 	r := &reader{
 		table: &Table{study: s, data: make([][]float64, len(s.Columns))},
-		rows:  rows, numbers: numberReader{decimal: o.Decimal, given: o.Decimal != 0},
+		rows:  rows, numbers: numberReader{
+			decimal: o.Decimal, given: o.Decimal != 0, notations: make([]ingest.Notation, len(s.Columns)),
+		},
 		rowsMax: min(RowsMax, tableValuesMax/len(s.Columns)),
 	}
 	for _, a := range s.Analyses {
@@ -319,7 +321,7 @@ func (t *Table) separate() {
 // finish reads the deferred numbers, and checks the table as a whole.
 func (r *reader) finish() error {
 	t := r.table
-	if err := r.numbers.settle(r.rows); err != nil {
+	if err := r.numbers.finish(r.rows); err != nil {
 		return err
 	}
 	for _, d := range r.deferred {

@@ -65,6 +65,24 @@ func TestReadTableRejects(t *testing.T) {
 	}
 }
 
+func TestOneRowCannotChooseTheDecimalSeparator(t *testing.T) {
+	t.Parallel()
+	s := smallStudy(t)
+	const header, stray = "ill,dose\n", "no,\"2,5\"\n"
+	rows := strings.Repeat("yes,1.100\n", 400)
+
+	// As thousands, the last dose of the second table would be outside its range.
+	for _, text := range []string{header + rows + stray, header + stray + rows + "no,9.100\n"} {
+		_, err := s.ReadTable(strings.NewReader(text), ReadOptions{})
+		wantError(t, err, `1.100 can be 1100 or 1.100, and "2,5" in line`)
+
+		table, err := s.ReadTable(strings.NewReader(text), ReadOptions{Decimal: '.'})
+		if err != nil || !slices.Contains(slices.Concat(table.data...), 1.1) {
+			t.Errorf("with a decimal point, no dose is 1.1; %v", err)
+		}
+	}
+}
+
 func TestOneColumnCannotServeTwoDeclarations(t *testing.T) {
 	t.Parallel()
 	s := mustParse(t, sitesFile(`{"name": "age", "cuts": [80]},

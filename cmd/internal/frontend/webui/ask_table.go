@@ -257,7 +257,8 @@ func (s *Server) tableSettings(lang string, t *table, kind string) []field {
 		p, _ := errors.AsType[client.Problem](row.Err)
 		return p.Values["kind"] == ingest.CodeDecimal
 	}
-	if t.options.Decimal != "" || t.rows != nil && slices.ContainsFunc(t.rows.List, ambiguous) {
+	if t.options.Decimal != "" || kind == ingest.CodeDecimal ||
+		t.rows != nil && slices.ContainsFunc(t.rows.List, ambiguous) {
 		add("decimal", "table.decimal", t.options.Decimal, []string{".", ","}, map[string]string{
 			".": s.words.text(lang, "table.point"), ",": s.words.text(lang, "table.comma"),
 		})
