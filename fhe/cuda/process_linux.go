@@ -58,6 +58,9 @@ func startProgram(ctx context.Context, o Options, device int) (*program, error) 
 	var grace time.Duration
 	if o.Secret { // A panic or the driver could print parts of a Plan.
 		cmd.Args, cmd.Stderr, grace = append(cmd.Args, "-secret"), nil, min(o.Patience, clearTimeout)
+		// The driver's own core dumps include device memory. The last value of a variable applies.
+		cmd.Env = append(cmd.Env, "CUDA_ENABLE_COREDUMP_ON_EXCEPTION=0",
+			"CUDA_ENABLE_USER_TRIGGERED_COREDUMP=0")
 	}
 	err = cmd.Start()
 	if err := errors.Join(err, theirs.Close()); err != nil {

@@ -163,3 +163,22 @@ func TestStoredInputs(t *testing.T) {
 		}
 	}
 }
+
+func TestSecretDisablesDriverDumps(t *testing.T) {
+	const script = `echo $CUDA_ENABLE_COREDUMP_ON_EXCEPTION $CUDA_ENABLE_USER_TRIGGERED_COREDUMP`
+	t.Setenv("CUDA_ENABLE_COREDUMP_ON_EXCEPTION", "1")
+	program := filepath.Join(t.TempDir(), "gpu")
+	if err := os.WriteFile(program, []byte("#!/bin/sh\n"+script+` >"$0.env"`), 0o700); err != nil {
+		t.Fatal(err)
+	}
+
+	for secret, want := range map[bool]string{false: "1 1\n", true: "0 0\n"} {
+		_, err := cuda.Start(t.Context(), cuda.Options{
+			Program: program, Secret: secret,
+			Environment: []string{"CUDA_ENABLE_USER_TRIGGERED_COREDUMP=1"},
+		})
+		if got, _ := os.ReadFile(program + ".env"); string(got) != want {
+			t.Errorf("secret %t: the program saw %q, want %q; %v", secret, got, want, err)
+		}
+	}
+}
