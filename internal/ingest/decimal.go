@@ -99,14 +99,13 @@ func UsualDecimal(separator byte, sheet string) Decimal {
 // The separator changes each ambiguous number by a factor of 1,000, so a few stray cells must not
 // choose it. InferDecimal returns an error with [CodeDecimal] if the evidence is too weak:
 //
-//   - Reading numbers as thousands takes more than one unambiguous cell for every two of them, or
-//     two cells that certainly group their thousands with the same mark. If that mark is the usual
-//     decimal separator, only the first suffices, and only in other columns.
-//   - Reading them as fractions with an unusual separator takes one such cell for every 50.
+//   - Reading numbers as thousands must satisfy [supportsThousands]. If their mark is the usual
+//     decimal separator, no unambiguous cell may share their column either.
+//   - Reading them as fractions with an unusual separator takes one unambiguous cell for every 50.
 //   - If both separators occur, callers may fall back on the usual point, so it must not be the
 //     rarer one.
 func InferDecimal(columns []Notation, usual Decimal) (Decimal, error) {
-	const thousandsPerCell, fractionsPerCell = 2, 50
+	const fractionsPerCell = 50
 
 	decimal := Decimal('.')
 	own, other := mostUses(columns, '.'), mostUses(columns, ',')
@@ -122,7 +121,7 @@ func InferDecimal(columns []Notation, usual Decimal) (Decimal, error) {
 		return 0, weakEvidence(thousands, evidence)
 	case other.decimal.n > 0 || evidence.n == 0:
 		return 0, nil
-	case thousands.n >= thousandsPerCell*evidence.n && (contrary || other.grouping < 2):
+	case !supportsThousands(own, other, contrary):
 		return 0, weakEvidence(thousands, evidence)
 	case fractions.n > fractionsPerCell*evidence.n && decimal != usual:
 		return 0, weakEvidence(fractions, evidence)
@@ -135,6 +134,20 @@ func InferDecimal(columns []Notation, usual Decimal) (Decimal, error) {
 		}
 	}
 	return decimal, nil
+}
+
+// supportsThousands reports whether enough numbers use one mark for decimals to read the other as
+// separating thousands. contrary reports that the other mark is the usual decimal separator, which
+// takes more to overrule.
+func supportsThousands(own, other markUses, contrary bool) bool {
+	thousands := other.ambiguous.n
+	if contrary {
+		return 2*own.decimal.n > thousands
+	}
+
+	support := own.decimal.n + own.ambiguous.n
+	common := support >= 5 && 10*support >= thousands
+	return 2*support > thousands || common || other.grouping >= 2
 }
 
 // weakEvidence returns the error for ambiguous numbers that the other cells do not settle.

@@ -29,6 +29,8 @@ func TestInferDecimal(t *testing.T) {
 		"usual points":         {many("1.100") + "2.5", ',', '.'},
 		"usual commas":         {many("1,100") + "2,5", ';', ','},
 		"a column of commas":   {many("1.100") + "|" + many("2,5"), ',', ','},
+		"both ambiguous":       {many("56,437") + "|" + many("1.009") + "0.916", ',', '.'},
+		"some halves":          {many("5.400 6.100 7.200") + "|" + many("2 2,5 3"), ';', ','},
 		"some millions":        {many("12,500") + "1,250,000 2,000,000", ',', '.'},
 		"nothing ambiguous":    {many("1100") + "2,5", ',', ','},
 		"no evidence":          {many("1.100"), ';', 0},
