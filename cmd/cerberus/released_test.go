@@ -27,7 +27,10 @@ import (
 //
 //	keeps FILE [PATH…]     compare the last output with older JSON; see [cmdKeeps]
 //	cells FILE             compare the last output with an older CSV table
-//	scores FILE EXPECTED   compare a table's probabilities with the trained model's
+//	scores FILE EXPECTED   compare a table's scores with the trained model's; see [cmdScores]
+//	begins FILE PREFIX     check that a file starts with the bytes of another
+//	served URL             wait for a server, and print its reply to a GET request
+//	call URL NAME […]      print a scoring server's reply to a request; see [cmdCall]
 //	sum TOTAL PATH…        check the sum of amounts in the last output
 //	[before:YYYY-MM-DD]    a condition for checks of data that the cluster expires on that day
 func TestReleased(t *testing.T) {
@@ -43,6 +46,15 @@ func TestReleased(t *testing.T) {
 	commands := clusterCommands()
 	commands["keeps"], commands["cells"], commands["sum"] = cmdKeeps, cmdCells, cmdSum
 	commands["replace"], commands["scores"] = cmdReplace, cmdScores
+	commands["begins"] = cmdBegins
+	commands["served"] = cmdServed
+	commands["call"] = cmdCall
+	toolchain := toolchainEnv(t)
+	hostname, err := os.Hostname()
+	if err != nil {
+		t.Fatal(err)
+	}
+
 	testscript.Run(t, testscript.Params{
 		Files:               files,
 		RequireExplicitExec: true,
@@ -56,6 +68,8 @@ func TestReleased(t *testing.T) {
 				filepath.Join(e.WorkDir, "node-1")); err != nil {
 				return err
 			}
+			e.Vars = append(e.Vars, toolchain...)
+			e.Setenv("HOSTNAME", hostname)
 			return clusterSetup(t, e)
 		},
 		Cmds: commands,
@@ -114,45 +128,64 @@ func cmdCells(ts *testscript.TestScript, neg bool, args []string) {
 	}
 }
 
-// cmdScores checks that two tables have the same ids, and the same probabilities in the column
-// "default".
+// cmdBegins checks that a file starts with the bytes of another.
+func cmdBegins(ts *testscript.TestScript, neg bool, args []string) {
+	if neg || len(args) != 2 {
+		ts.Fatalf("usage: begins FILE PREFIX")
+	}
+	if !strings.HasPrefix(ts.ReadFile(args[0]), ts.ReadFile(args[1])) {
+		ts.Fatalf("%s does not start with %s", args[0], args[1])
+	}
+}
+
+// cmdScores checks that two tables have the same ids and scores. Each argument is FILE:COLUMN, or a
+// file whose scores are in the column "default".
 func cmdScores(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 2 {
-		ts.Fatalf("usage: scores FILE EXPECTED")
+		ts.Fatalf("usage: scores FILE[:COLUMN] EXPECTED[:COLUMN]")
 	}
 	got, want := readScores(ts, args[0]), readScores(ts, args[1])
 	if len(got) != len(want) {
 		ts.Fatalf("got %d rows, want %d", len(got), len(want))
 	}
 	for i, row := range want {
-		if got[i].ID != row.ID || math.Abs(got[i].Default-row.Default) > 0.002 {
+		if got[i].id != row.id || math.Abs(got[i].score-row.score) > 0.002 {
 			ts.Fatalf("row %d is %v, want %v", i+1, got[i], row)
 		}
 	}
 }
 
 type scoredRow struct {
-	ID      json.Number `json:"id"`
-	Default float64     `json:"default"`
+	id    string
+	score float64
 }
 
-// readScores reads a table in JSON Lines or CSV.
-func readScores(ts *testscript.TestScript, file string) (rows []scoredRow) {
+// readScores reads a column of a table in JSON Lines or CSV.
+func readScores(ts *testscript.TestScript, source string) (rows []scoredRow) {
+	file, column, ok := strings.Cut(source, ":")
+	if !ok {
+		column = "default"
+	}
+	add := func(id, cell string) {
+		score, err := strconv.ParseFloat(cell, 64)
+		ts.Check(err)
+		rows = append(rows, scoredRow{id, score})
+	}
+
 	text := ts.ReadFile(file)
 	if strings.HasPrefix(text, "{") {
 		for line := range strings.Lines(text) {
-			var row scoredRow
+			var row map[string]json.RawMessage
 			ts.Check(json.Unmarshal([]byte(line), &row))
-			rows = append(rows, row)
+			add(strings.Trim(string(row["id"]), `"`), string(row[column]))
 		}
 		return rows
 	}
+
 	table, err := csv.NewReader(strings.NewReader(text)).ReadAll()
 	ts.Check(err)
 	for _, cells := range table[1:] {
-		p, err := strconv.ParseFloat(cells[slices.Index(table[0], "default")], 64)
-		ts.Check(err)
-		rows = append(rows, scoredRow{json.Number(cells[slices.Index(table[0], "id")]), p})
+		add(cells[slices.Index(table[0], "id")], cells[slices.Index(table[0], column)])
 	}
 	return rows
 }
@@ -163,6 +196,7 @@ func readScores(ts *testscript.TestScript, file string) (rows []scoredRow) {
 //	PATH     the values at and below PATH must be equal; . selects all values
 //	-PATH    the values at and below PATH may differ
 //	?PATH    the members at and below PATH may differ or be absent
+//	~LIMIT   numbers count as equal if they differ by at most LIMIT
 //
 // A path is a list of member names and array indices, separated by dots, in which * matches any one
 // element. The length of an array is its member "length". If several paths match, the last applies.
@@ -172,7 +206,15 @@ func cmdKeeps(ts *testscript.TestScript, neg bool, args []string) {
 	}
 	want, got := leaves(ts, args[0]), leaves(ts, "stdout")
 	rules := make(map[string]byte) // the first byte of the last argument that matches a path
+	tolerance := 0.0
 	for _, arg := range args[1:] {
+		if limit, ok := strings.CutPrefix(arg, "~"); ok {
+			var err error
+			tolerance, err = strconv.ParseFloat(limit, 64)
+			ts.Check(err)
+			continue
+		}
+
 		matched := false
 		for path := range want {
 			if pathSelects(strings.TrimLeft(arg, "-?"), path) {
@@ -191,10 +233,18 @@ func cmdKeeps(ts *testscript.TestScript, neg bool, args []string) {
 		case !present:
 			ts.Fatalf("%s is missing", path)
 		case fmt.Sprintf("%T", value) != fmt.Sprintf("%T", want[path]),
-			selected && rule != '-' && value != want[path]:
+			selected && rule != '-' && !equalWithin(value, want[path], tolerance):
 			ts.Fatalf("%s is %#v, want %#v", path, value, want[path])
 		}
 	}
+}
+
+// equalWithin compares two scalars of the same type. The tolerance applies to JSON numbers.
+func equalWithin(a, b any, tolerance float64) bool {
+	if x, ok := a.(float64); ok {
+		return math.Abs(x-b.(float64)) <= tolerance
+	}
+	return a == b
 }
 
 // pathSelects reports whether path is at or below pattern.

@@ -15,7 +15,8 @@ type release struct {
 	nodeFlags []string
 	// vendor reports that the archived node is a vendor's, which needs the archived home directory.
 	vendor bool
-	// verifyFlags are the flags that `cerberus verify` needs for the archived bundle or receipt.
+	// verifyFlags are the flags that `cerberus verify` needs for bundle, which is an archived bundle,
+	// receipt or certificate.
 	verifyFlags []string
 	bundle      string
 	// reader is the home directory of the client that asked, if that is not the admin.
@@ -53,6 +54,15 @@ func releases() []release {
 			verifyFlags: []string{"--voters", "0x3239830efef0f7a20298b805b09f0eb1665f8528"},
 			sealed:      []string{"lin", "@tables/short.csv", "--row", "1", "--max-price", "0.01"},
 			sealedLabel: "default",
+		},
+		{
+			commit: "e6615b7", reader: "homes/buyer", vendor: true,
+			bundle: "audit/17.certificate",
+			verifyFlags: []string{
+				"--rows", "audit/dispute/rows.jsonl", "--scores", "audit/dispute/scores.jsonl",
+			},
+			sealed:      []string{"lin", "@tables/short.csv", "--row", "1", "--max-price", "0.01"},
+			sealedLabel: "repaid",
 		},
 	}
 }
