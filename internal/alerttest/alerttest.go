@@ -16,7 +16,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -86,10 +85,20 @@ func get(ctx context.Context, c *http.Client, url string) (string, error) {
 	return string(text), err
 }
 
-// Rules returns the path of the file with the alert rules.
-func Rules() string {
-	_, file, _, _ := runtime.Caller(0) //nolint:dogsled // only the file matters
-	return filepath.Join(filepath.Dir(file), "..", "..", "deploy", "prometheus", "alerts.yml")
+// findRules returns the path of the alert rules. It searches upwards from the test's directory.
+func findRules() (string, error) {
+	dir, err := os.Getwd()
+	if err != nil {
+		return "", err
+	}
+
+	for ; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		path := filepath.Join(dir, "deploy", "prometheus", "alerts.yml")
+		if _, err := os.Stat(path); err == nil {
+			return path, nil
+		}
+	}
+	return "", fmt.Errorf("find the alert rules above the working directory: %w", os.ErrNotExist)
 }
 
 // Fires returns an error unless no alert fires on the healthy scrape and each of the named alerts
@@ -101,7 +110,11 @@ func Fires(tb testing.TB, healthy, faulty Scrape, alerts ...string) error {
 		tb.Logf("promtool is not in PATH, so %v are not evaluated", alerts)
 		return nil //nolint:nilerr // promtool is optional
 	}
-	rules, err := os.ReadFile(Rules())
+	rulesPath, err := findRules()
+	if err != nil {
+		return err
+	}
+	rules, err := os.ReadFile(rulesPath)
 	if err != nil {
 		return err
 	}
@@ -128,7 +141,7 @@ func Fires(tb testing.TB, healthy, faulty Scrape, alerts ...string) error {
 	}
 	// JSON is YAML.
 	test, err := json.Marshal(object{
-		"rule_files": []string{Rules()},
+		"rule_files": []string{rulesPath},
 		"tests":      []object{{"interval": "1m", "input_series": input, "promql_expr_test": checks}},
 	})
 	if err != nil {
