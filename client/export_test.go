@@ -26,6 +26,16 @@ func (c *Client) WorkBy(begin func() Effort) {
 	c.effort = func() effort { return testEffort{begin()} }
 }
 
+// unpaddedEffort measures CPU time, but does not spin for the rest of a budget.
+type unpaddedEffort struct{ effort }
+
+func (unpaddedEffort) useUp(context.Context, time.Duration) {}
+
+// DisablePadding saves CPU time in tests that do not examine timing. Gas limits still apply.
+func (c *Client) DisablePadding() {
+	c.effort = func() effort { return unpaddedEffort{beginEffort(c.now)} }
+}
+
 // BestScores is what chooses the rows to fetch.
 func BestScores(scores []int32, most int) []int { return bestScores(scores, most) }
 

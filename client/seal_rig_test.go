@@ -72,6 +72,7 @@ func (r *memberRig) userBy(cfg client.Config) *client.Client {
 	if err != nil {
 		r.t.Fatal(err)
 	}
+	c.DisablePadding()
 	r.t.Cleanup(func() { c.Close() })
 	return c
 }

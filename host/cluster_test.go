@@ -78,7 +78,7 @@ func TestEachNodeDoesItsPart(t *testing.T) {
 }
 
 // TestNodesShareTheWork: what one node has no hands for, others take, and every task is run once,
-// however many look at the queue.
+// however many look at the queue. It also covers a whole cluster on the reference engine.
 func TestNodesShareTheWork(t *testing.T) {
 	const tasks = 12
 	var runs [3]atomic.Int32

@@ -38,7 +38,7 @@ type Set struct {
 	*fhe.Choice
 
 	// CPU has the engines that never use another device.
-	// Config.Own is not among them, because its device is unknown.
+	// Config.Own is among them only if it is the native engine. Any other may use a GPU.
 	CPU *fhe.Choice
 	// Sealed has the engines for secret Plans. It is CPU unless Config.SealGPU is set.
 	Sealed *fhe.Choice
@@ -69,6 +69,9 @@ func Open(ctx context.Context, cfg Config) (*Set, error) {
 		return nil, err
 	case cfg.Own != nil:
 		e.Choice = fhe.FirstOf(nil, cfg.Own)
+		if _, ok := cfg.Own.(*native.Engine); ok {
+			e.CPU = fhe.FirstOf(nil, cfg.Own, reference)
+		}
 	case cfg.Choice != config.EngineReference:
 		if err = e.openNative(ctx, gate, cfg); err == nil && cfg.Choice == config.EngineCUDA {
 			e.gpus = &gpus{log: cfg.Log, moved: moved}

@@ -11,6 +11,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/known"
 	"github.com/cerberus-host/cerberus/fhe/lattigo"
+	"github.com/cerberus-host/cerberus/fhe/native"
 	"github.com/cerberus-host/cerberus/host/telemetry"
 )
 
@@ -113,5 +114,26 @@ func TestInsistingOnAWrongEngine(t *testing.T) {
 	_, err = gate.choose(t.Context(), wrong, lattigo.New(), true)
 	if !errors.Is(err, errEngine) || !errors.Is(err, known.ErrAnswer) {
 		t.Errorf("error %v", err)
+	}
+}
+
+// TestOwnEngineForSeals checks that a secret Plan never reaches an engine whose device is unknown.
+func TestOwnEngineForSeals(t *testing.T) {
+	fast, err := native.New(native.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	for want, own := range map[string]fhe.Engine{
+		"native, lattigo": fast,
+		"lattigo":         namedEngine{fast, native.Name},
+	} {
+		engines, err := Open(t.Context(), Config{Own: own, Metrics: newMetrics(t)})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := engines.Sealed.Name(); got != want {
+			t.Errorf("with a %T, seals run on %q, want %q", own, got, want)
+		}
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/encode"
 	"github.com/cerberus-host/cerberus/fhe/lattigo"
+	"github.com/cerberus-host/cerberus/fhe/native"
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/config"
 	"github.com/cerberus-host/cerberus/host/identity"
@@ -55,9 +56,18 @@ func Options(dir string, admin *identity.Key, now func() time.Time) host.Options
 	cfg.MemoryBytes = 1 << 30
 	cfg.DiskFloorBytes = 1 << 20
 	return host.Options{
-		Config: cfg, Engine: lattigo.New(), Now: now, Version: "test",
+		Config: cfg, Engine: newEngine(), Now: now, Version: "test",
 		AllowInsecureParams: true, Compiler: compileonce.Command(),
 	}
+}
+
+// newEngine returns the native engine, or the slower reference if that cannot run on this machine.
+func newEngine() fhe.Engine {
+	engine, err := native.New(native.Options{})
+	if err != nil {
+		return lattigo.New()
+	}
+	return engine
 }
 
 // SetupSize is the number of elements of the setups of [Setup]: the degree of the ring of
