@@ -29,12 +29,6 @@ FAULTS     := test/faults
 RUST       := $(TOOLS)/rust
 export PATH := $(CURDIR)/$(RUST)/bin:$(PATH)
 
-# One workspace for both modules, so that the linters go through what they share only once.
-LINT_WORK  := $(CURDIR)/bin/lint.work
-
-# The linters remember findings with their paths: those of another checkout match no exception.
-export GOLANGCI_LINT_CACHE := $(CURDIR)/bin/lint-cache
-
 # Packages whose results are goldens that must not depend on the machine. The engine for GPUs is
 # linked dynamically, which an emulator of another machine cannot run.
 GOLDEN_PACKAGES = $(shell go list ./fhe/... ./plugins/... | grep -v /fhe/cuda)
@@ -172,26 +166,33 @@ GO_TEST := go test -json -vet=off -p $(PARALLEL) -timeout 40m
 # With CLUSTER=1, `make test` includes the tests that call slowtest.Heavy.
 CLUSTER ?=
 
+# The packages of `make test`. `make check` runs the tests of the repository's linter.
+TESTED = $(LONGEST) $(filter-out %/tools/internal/lint,$(shell go list -e ./...))
+
+# The run with the tag next skips nothing, because `make test-heavy` does not set that tag.
 .PHONY: test
-test: list-skipped ## Run the tests, except most of those that start nodes (minutes)
-	go build -o bin/testreport ./tools/testreport
-	export CERBERUS_QUICK=$(if $(CLUSTER),,1)
+test: list-skipped ## Run the tests, except most of those that start nodes or take long (minutes)
+	@go build -o bin/testreport ./tools/testreport
+	export CERBERUS_QUICK=$(if $(CLUSTER),,1) CERBERUS_QUICK_KEEP=TestMainJobs
 	{
 		status=0
-		$(GO_TEST) $(LONGEST) ./... || status=$$?
-		$(TEST_NEXT) -json $(NEXT_PACKAGES) || status=$$?
-		[[ -n '$(CLUSTER)' ]] || CERBERUS_QUICK= $(GO_TEST) -run '^TestMainJobs$$' ./cmd/cerberus || status=$$?
+		$(GO_TEST) $(TESTED) || status=$$?
+		CERBERUS_QUICK= $(TEST_NEXT) -json $(NEXT_PACKAGES) || status=$$?
 		exit $$status
 	} 2>&1 | tee bin/test.json | bin/testreport
 
-.PHONY: test-cluster
-test-cluster: ## Run `make test` with the tests that start nodes or take long, as CI does
-	$(MAKE) test CLUSTER=1
+.PHONY: test-heavy
+test-heavy: ## Run the tests that the last `make test` skipped as heavy
+	@[[ -f bin/test.json ]] || { echo 'test-heavy: run `make test` first' >&2; exit 2; }
+	bin/testreport -heavy <bin/test.json >bin/heavy.txt
+	packages=$$(cut -d ' ' -f 1 bin/heavy.txt)
+	first=$$(grep -xF $(addprefix -e ,$(LONGEST)) <<<"$$packages") || true
+	CERBERUS_QUICK= $(GO_TEST) -count=1 -exec '"$(CURDIR)/tools/run-listed.sh" "$(CURDIR)/bin/heavy.txt"' \
+		$$first $$packages 2>&1 | tee bin/test-heavy.json | bin/testreport
 
-# CI skips no heavy test, so `make test-release` checks the skipping through this target.
-.PHONY: test-light
-test-light:
-	$(MAKE) test CLUSTER=
+.PHONY: test-cluster
+test-cluster: ## Run the tests of `make test` and `make test-heavy` in one pass
+	$(MAKE) test CLUSTER=1
 
 .PHONY: test-next
 test-next: ## Run the tests of levels and versions with the build tag next
@@ -319,13 +320,11 @@ check: $(addprefix $(TOOLS)/,$(TOOL_NAMES)) ## Formatting, linters, generated co
 	before=$$(git status --porcelain)
 	go mod tidy -diff
 	(cd $(FAULTS) && go mod tidy -diff)
-	rm -f $(LINT_WORK)
-	GOWORK=$(LINT_WORK) go work init . ./$(FAULTS)
-	GOWORK=$(LINT_WORK) $(TOOLS)/golangci-lint run ./... ./$(FAULTS)/...
-	(cd tools/api && go mod tidy -diff && $(abspath $(TOOLS))/golangci-lint run ./... && go test ./...)
-	# Without the caller's flags, as Brains are built: so the tests find the standard library compiled.
-	GOFLAGS= GOOS=wasip1 GOARCH=wasm go vet $(SDK)
-	go test -count=1 ./tools/internal/lint/...
+	tools/lint.sh
+	(cd tools/api && go mod tidy -diff && go test -vet=off ./...)
+	# With the flags that Brains are built with, so that the tests find the standard library compiled.
+	GOFLAGS=-trimpath GOOS=wasip1 GOARCH=wasm go vet $(SDK)
+	go test -count=1 -vet=off ./tools/internal/lint/...
 	if [[ "$$(git status --porcelain)" != "$$before" ]]; then
 		echo 'check: the checks themselves changed files:' >&2
 		git status --porcelain >&2

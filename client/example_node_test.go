@@ -27,6 +27,7 @@ import (
 )
 
 // TestMain skips the examples that start a node under `make test`. They cannot skip themselves.
+// `make test-heavy` runs the examples of each package that has heavy tests.
 func TestMain(m *testing.M) {
 	if os.Getenv("CERBERUS_QUICK") != "" {
 		if err := flag.Set("test.skip", "^Example."); err != nil {

@@ -54,7 +54,7 @@ if ((importers > 20)); then
 else
   echo "quick: ${changed[*]}, and $importers importers"
 fi
-bin/tools/golangci-lint run "${changed[@]}" &
+tools/lint.sh "${changed[@]}" &
 CERBERUS_QUICK=1 go test -json -short -vet=off "${tested[@]}" 2>&1 |
   go run ./tools/testreport -slowest 5 || status=$?
 wait $! || status=$?

@@ -46,7 +46,7 @@ END
   )
   {
     while read -r target; do
-      # CI runs test-cluster as `make test CLUSTER=1`.
+      # CI covers test-cluster with `make test` and `make test-heavy`.
       if [[ "$listed|test-release|test-cluster|" != *"|$target"[$'|\n']* ]] &&
         ! grep -qE "^timed make( .*)? $target( |$)" .ci/run; then
         echo "1|$target|$target"

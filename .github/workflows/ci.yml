@@ -38,6 +38,12 @@ jobs:
           environment-name: tests
           create-args: python=3.12 pip
           init-shell: none
+      - uses: actions/cache@v4
+        with:
+          key: go-${{ hashFiles('go.sum', 'Makefile', '.golangci.yml', '.ci/tools.txt') }}
+          path: |
+            ~/.cache/go-build
+            ~/.cache/cerberus-lint/cache
       - run: .ci/run
 
   release:

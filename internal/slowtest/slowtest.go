@@ -37,14 +37,24 @@ func Or[T any](quick, thorough T) T {
 // tests that were built with the tag slow check them; run those on an idle machine.
 func Late(latency, limit time.Duration) bool { return Asked() && latency > limit }
 
-// Heavy skips a test under `make test` and `make quick`, which set CERBERUS_QUICK; `make
-// test-cluster` runs it. Helpers call Heavy before they start a node or a process, build a guest or
-// generate a setup, and so do other tests that take more than about ten seconds.
+// HeavyMessage is the reason that [Heavy] gives for a skip. `make test-heavy` searches for it.
+const HeavyMessage = "heavy test: make test-heavy runs it"
+
+// Heavy skips a test under `make test` and `make quick`, which set CERBERUS_QUICK, unless
+// CERBERUS_QUICK_KEEP names that test. Helpers call Heavy before they start a node or a process,
+// build a guest or generate a setup, and so do other tests that take several seconds.
 //
-// It ignores -short, because other modules use some of these helpers, and `make race` needs them.
+// A test must not read CERBERUS_QUICK itself, because CI would never run the part that it omits.
+//
+// Heavy ignores -short: other modules use some of these helpers, and `make race` needs them.
 func Heavy(tb testing.TB) {
 	tb.Helper()
-	if os.Getenv("CERBERUS_QUICK") != "" {
-		tb.Skip("heavy test: make test-cluster runs it")
+	if os.Getenv("CERBERUS_QUICK") == "" {
+		return
+	}
+
+	test, _, _ := strings.Cut(tb.Name(), "/")
+	if test != os.Getenv("CERBERUS_QUICK_KEEP") {
+		tb.Skip(HeavyMessage)
 	}
 }

@@ -93,6 +93,11 @@ func TestPartsLeaveOutNothing(t *testing.T) {
 	if whole := steps(""); !slices.Equal(inParts, whole) {
 		t.Errorf("the parts run %v, but a whole run has %v", inParts, whole)
 	}
+	for _, target := range []string{"test", "test-heavy"} {
+		if !regexp.MustCompile(`(?m)^timed make ` + target + `( \||$)`).Match(tree[".ci/run"].Data) {
+			t.Errorf("CI does not run a plain `make %s`, and no part replaces it", target)
+		}
+	}
 	for _, target := range targets {
 		elsewhere := target == "test-release" || target == "test-cluster" ||
 			slices.Contains(strings.Fields(string(tree[".ci/run"].Data)), target)

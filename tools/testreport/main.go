@@ -3,6 +3,8 @@
 // that failed. It exits with status 1 if a package has failed.
 //
 //	go test -json ./... | go run ./tools/testreport [-slowest N]
+//
+// With -heavy, it instead lists the tests that were skipped as heavy, for tools/run-listed.sh.
 package main
 
 import (
@@ -23,7 +25,17 @@ const module = "github.com/cerberus-host/cerberus/"
 
 func main() {
 	slowest := flag.Int("slowest", 30, "number of packages and of tests to list")
+	heavy := flag.Bool("heavy", false, "list the tests that were skipped as heavy")
 	flag.Parse()
+
+	if *heavy {
+		if err := listHeavy(os.Stdin, os.Stdout); err != nil {
+			fmt.Fprintln(os.Stderr, "testreport:", err)
+			os.Exit(1)
+		}
+		return
+	}
+
 	if !run(os.Stdin, os.Stdout, *slowest) {
 		os.Exit(1)
 	}

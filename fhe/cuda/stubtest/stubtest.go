@@ -14,6 +14,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/cpu"
+
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
 // folder is where this package and the kernels lie, from the root of the module.
@@ -47,6 +49,7 @@ func Interpreter(t testing.TB) string {
 // stub returns the path of the stub that is compiled with the given additional flags.
 func stub(t testing.TB, flags ...string) string {
 	t.Helper()
+	slowtest.Heavy(t)
 	if runtime.GOOS != "linux" || runtime.GOARCH != "amd64" {
 		t.Skip("the stub is built only on linux/amd64")
 	}

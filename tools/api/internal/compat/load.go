@@ -38,7 +38,7 @@ func builds() []build {
 		{name: "native", patterns: []string{"./..."}},
 		{
 			name:     "wasip1",
-			env:      []string{"GOOS=wasip1", "GOARCH=wasm", "CGO_ENABLED=0", "GOFLAGS="},
+			env:      []string{"GOOS=wasip1", "GOARCH=wasm", "CGO_ENABLED=0", "GOFLAGS=-trimpath"},
 			patterns: []string{modulePath + "/sdk-wasm/go"},
 		},
 	}
