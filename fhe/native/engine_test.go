@@ -12,6 +12,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/native"
 	"github.com/cerberus-host/cerberus/fhe/native/kernel"
 	"github.com/cerberus-host/cerberus/internal/cores"
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
 // newEngine returns an engine with a pool that the test closes.
@@ -26,6 +27,7 @@ func newEngine(t testing.TB, path kernel.Path, pool *cores.Pool) *native.Engine 
 
 // TestConformance holds every path to the reference engine, each with another number of cores.
 func TestConformance(t *testing.T) {
+	slowtest.Heavy(t)
 	paths := kernel.Paths()
 	if testing.Short() {
 		paths = paths[:1] // they differ in no more than arithmetic

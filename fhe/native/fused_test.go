@@ -17,6 +17,7 @@ import (
 // TestFusedLayout compares Plans with the reference that the compiler of forests does not make,
 // with plain and with tiled sums.
 func TestFusedLayout(t *testing.T) {
+	slowtest.Heavy(t)
 	set, _ := rns.NamedPrimes(abi.ParamsForest)
 	set.Name, set.LogN = "insecure-forest", 10
 	p, err := fhe.NewParams(set)

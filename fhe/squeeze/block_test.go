@@ -200,6 +200,7 @@ func linearProgram(length int) *fhe.Program {
 }
 
 func TestBlockOfOtherPrograms(t *testing.T) {
+	slowtest.Heavy(t)
 	for _, widths := range [][]int{{5, 3}, {57, 100, 1}, {3, 40, 10}, {130, 7, 2}, {150, 60, 3}} {
 		plan := checkBlock(t, networkProgram(widths...))
 		if deeper := len(widths) > 2; (plan.Params.Name() == "insecure-10-8") != deeper {

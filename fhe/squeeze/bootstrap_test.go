@@ -64,6 +64,7 @@ func errorBits(got, want []float64) (rms, worst float64) {
 }
 
 func TestBootstrapKeepsValues(t *testing.T) {
+	slowtest.Heavy(t)
 	p := must(fhe.ParamsByName(deepSet))(t)
 	for _, c := range []struct{ count, bound int }{{1, 1}, {1, 13}, {slowtest.Or(2, 50), 1}} {
 		compiled := must(chain.Compile(p, c.count, c.bound))(t)
@@ -141,6 +142,7 @@ func deepCase(t testing.TB, d *dice) frozenCase {
 }
 
 func TestDeepProgramsEqualTheirTwins(t *testing.T) {
+	slowtest.Heavy(t)
 	for seed := range slowtest.Or(4, 24) {
 		d := dice(seed)
 		prog := must(fhe.ParseProgram(deepCase(t, &d).program.Text()))(t)

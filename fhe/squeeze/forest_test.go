@@ -133,6 +133,7 @@ func checkForest(t *testing.T, f *foresttest.Forest, p *fhe.Params, engines ...f
 }
 
 func TestForest(t *testing.T) {
+	slowtest.Heavy(t)
 	base := foresttest.Options{
 		Trees: 6, Leaves: 9, Scores: 1, Height: 5, Columns: 5, Bits: []int{9}, Lanes: 64, Rows: 64,
 	}

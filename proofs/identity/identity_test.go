@@ -9,12 +9,14 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/fhetest"
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 	"github.com/cerberus-host/cerberus/proofs/identity"
 )
 
 // TestEveryStep: whatever the engine did, for every kind of step at every level and digits
 // of one to six primes, every identity holds over the integers.
 func TestEveryStep(t *testing.T) {
+	slowtest.Heavy(t)
 	for _, shape := range shapes() {
 		params := shaped(t, shape)
 		t.Run(params.Name(), func(t *testing.T) {
@@ -37,6 +39,7 @@ func TestEveryStep(t *testing.T) {
 
 // TestRandomPlans: the same for random Plans, and for keys that are committed.
 func TestRandomPlans(t *testing.T) {
+	slowtest.Heavy(t)
 	for i, shape := range shapes() {
 		params := shaped(t, shape)
 		t.Run(params.Name(), func(t *testing.T) {

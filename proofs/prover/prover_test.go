@@ -276,6 +276,7 @@ func TestRequests(t *testing.T) {
 // TestRefuseWitness: a prover makes no proof of a run that is not one, and says which
 // identity fails: every wire and every output is changed in turn.
 func TestRefuseWitness(t *testing.T) {
+	slowtest.Heavy(t)
 	params := prooftest.Params(t, 4, 5, 2)
 	setup := prooftest.Clear(t, 16)
 	p := newProver(t, Config{Setup: setup})

@@ -15,6 +15,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/encode"
 	"github.com/cerberus-host/cerberus/fhe/fhetest"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 	"github.com/cerberus-host/cerberus/proofs/identity"
 	"github.com/cerberus-host/cerberus/proofs/opening"
 	"github.com/cerberus-host/cerberus/proofs/prooftest"
@@ -133,6 +134,7 @@ func TestForgeWires(t *testing.T) {
 // TestForgeExtended: one coefficient of a remainder or a digit of every step that divides an
 // extended register by P, wherever its sum of key switches came from.
 func TestForgeExtended(t *testing.T) {
+	slowtest.Heavy(t)
 	p := prooftest.Params(t, 4, 3, 1)
 	c, err := fhetest.ExtendedCase(p, 1)
 	if err != nil {
@@ -194,6 +196,7 @@ func TestForgeLateWires(t *testing.T) {
 
 // TestForgeProof: whatever is changed in a finished proof is noticed.
 func TestForgeProof(t *testing.T) {
+	slowtest.Heavy(t)
 	s := smallScene(t, identity.Options{CommittedKeys: true})
 	for name, change := range map[string]func(p *protocol.Proof){
 		"swapped wires": func(p *protocol.Proof) { p.Wires[0], p.Wires[1] = p.Wires[1], p.Wires[0] },

@@ -13,6 +13,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/fhetest"
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 	"github.com/cerberus-host/cerberus/proofs/identity"
 	"github.com/cerberus-host/cerberus/proofs/opening"
 	"github.com/cerberus-host/cerberus/proofs/prooftest"
@@ -23,6 +24,7 @@ import (
 // last byte, and it verifies: on small rings with digits of one prime and of several, with
 // polynomials of one block, of several, and shorter than one.
 func TestReference(t *testing.T) {
+	slowtest.Heavy(t)
 	for name, each := range map[string]struct {
 		logN, q, p, size int
 		random           bool

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
 var (
@@ -244,6 +245,7 @@ var adviceCases = map[string]adviceCase{
 
 // TestAdvice follows every piece of advice that names a flag, and expects the import to succeed.
 func TestAdvice(t *testing.T) {
+	slowtest.Heavy(t)
 	t.Parallel()
 	for name, c := range adviceCases {
 		t.Run(name, func(t *testing.T) {

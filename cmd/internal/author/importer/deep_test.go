@@ -27,6 +27,7 @@ func deepOptions(t *testing.T, name string) importer.Options {
 }
 
 func TestDeepNetworks(t *testing.T) {
+	slowtest.Heavy(t)
 	t.Parallel()
 	for name, bootstraps := range map[string]int{
 		"residual": 2, "uneven": 1, "maxpool": 6, "series": 2, "gru": 2, "gru-both": 4, "lstm": 2,

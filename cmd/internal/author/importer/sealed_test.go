@@ -16,6 +16,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
 	"github.com/cerberus-host/cerberus/internal/recipe/pack"
 	"github.com/cerberus-host/cerberus/internal/seal/face"
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 	format "github.com/cerberus-host/cerberus/proto/gen/onnx"
 )
 
@@ -367,6 +368,7 @@ func withoutLine(text, prefix string) string {
 
 // TestSealedModule checks the files of a sealed import, and which faces admit to being linear.
 func TestSealedModule(t *testing.T) {
+	slowtest.Heavy(t)
 	t.Parallel()
 	for _, name := range []string{"weight", "stump", "threshold"} {
 		p := &plane{}

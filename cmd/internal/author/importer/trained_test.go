@@ -15,6 +15,7 @@ import (
 	"github.com/cerberus-host/cerberus/internal/learn"
 	"github.com/cerberus-host/cerberus/internal/recipe/follow"
 	"github.com/cerberus-host/cerberus/internal/rows"
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 	format "github.com/cerberus-host/cerberus/proto/gen/onnx"
 	"github.com/cerberus-host/cerberus/sdk-wasm/braintest"
 )
@@ -22,6 +23,7 @@ import (
 // TestTrained imports models that scikit-learn and XGBoost trained and exported. testdata/trained
 // has a directory for each, with the library's own answer to every row.
 func TestTrained(t *testing.T) {
+	slowtest.Heavy(t)
 	t.Parallel()
 	for name, kind := range map[string]string{
 		"wine": "linear", "tumour": "one layer with curves", "iris": "trees", "petal": "linear",
