@@ -41,8 +41,9 @@ type Explanation struct {
 	// Unexplained names the inputs or words that the Brain would not answer without.
 	Unexplained []string `json:"unexplained,omitempty"`
 	// Grouped marks the explanation of a sealed Brain. Each reason is then a group of inputs, whose
-	// effect is no Shapley value and whose error is a bound. Target is the author's adverse label or
-	// the number, Baseline is 0, and Score is the difference from the model's average score.
+	// effect approximates TreeSHAP. Its error is the bound of encryption plus the error of that fit.
+	// Target is the author's adverse label or the number, Baseline is 0, and Score is the difference
+	// from the model's average score.
 	Grouped bool `json:"grouped,omitempty"`
 	// Main names the groups with the most adverse effects, in order. It omits favourable effects, and
 	// those within their error.

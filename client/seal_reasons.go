@@ -29,7 +29,8 @@ func reasonsOf(r *about.Reasons, values scores, bounds map[string]float64) *Expl
 	for i, name := range r.Groups {
 		output := about.ReasonOutput(i)
 		effect := sign * r.Gain * values[output][0]
-		e.Reasons = append(e.Reasons, Reason{Input: name, Effect: effect, Error: r.Gain * bounds[output]})
+		stated := r.Gain*bounds[output] + r.FitError
+		e.Reasons = append(e.Reasons, Reason{Input: name, Effect: effect, Error: stated})
 		e.Score += effect
 	}
 	slices.SortStableFunc(e.Reasons, func(a, b Reason) int {

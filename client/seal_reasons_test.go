@@ -26,3 +26,12 @@ func TestMainReasons(t *testing.T) {
 		}
 	}
 }
+
+func TestMainReasonsExceedFitError(t *testing.T) {
+	r := &about.Reasons{Groups: []string{"a", "b"}, Gain: 2, FitError: 0.25}
+	values := scores{"reason1": {0.15}, "reason2": {0.2}}
+	e := reasonsOf(r, values, map[string]float64{"reason1": 0.0625, "reason2": 0.0625})
+	if !slices.Equal(e.Main, []string{"b"}) || e.Reasons[0].Error != 0.375 {
+		t.Errorf("got %+v", e)
+	}
+}

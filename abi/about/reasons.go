@@ -21,6 +21,9 @@ type Reasons struct {
 	// [ReasonOutput](i).
 	Groups []string `json:"groups"`
 	Gain   float64  `json:"gain"`
+	// FitError is the error with which the effects approximate TreeSHAP, in their unit. It is 0 if
+	// they are exact, or if the import did not measure it.
+	FitError float64 `json:"fit_error,omitempty"`
 }
 
 // ReasonOutput returns the name of the output for a group of [Reasons].
@@ -30,6 +33,7 @@ func ReasonOutput(group int) string { return "reason" + strconv.Itoa(group+1) }
 func (r *Reasons) Valid(m *abi.Manifest) bool {
 	if r == nil || len(r.Groups) == 0 || len(r.Groups) >= len(m.Outputs) ||
 		m.Params != abi.ParamsForest || !(r.Gain > 0 && r.Gain <= math.MaxFloat32) ||
+		!(r.FitError >= 0 && r.FitError <= math.MaxFloat32) ||
 		!slices.Contains([]string{"log-odds", "score", "number"}, r.Scale) || !abi.ValidLabel(r.Target) {
 		return false
 	}

@@ -25,11 +25,15 @@ func TestReasons(t *testing.T) {
 		{`"Debt"`, `"A","B","C","D"`},
 		{`Debt`, `\u001b[2J`},
 		{`96`, `-96`},
+		{`96`, `96,"fit_error":-1`},
+		{`96`, `96,"fit_error":1e308`},
+		{`"gain"`, `"fit_error":0.25,"gain"`},
 		{`96`, `1e308`},
 		{`number`, `\u0007`},
 		{`points`, `\n`},
 	} {
-		text, want := []byte(strings.Replace(stored, edit[0], edit[1], 1)), edit[0] == ""
+		text := []byte(strings.Replace(stored, edit[0], edit[1], 1))
+		want := edit[0] == "" || edit[0] == `"gain"`
 		s, err := about.Parse(text)
 		if err != nil {
 			t.Fatal(err)
