@@ -296,6 +296,8 @@ func importFlags(c *cobra.Command, o *importer.Options) {
 	f.StringArrayVar(&o.Formulas, "formula", nil,
 		"a public `formula` by which clients compute a column, as in ltv=amount/price")
 	scoreImportFlags(c, o)
+	f.StringVar(&o.Categories, "categories", "",
+		"a JSON `file` that maps columns to all their categories, which the module publishes")
 	sealedImportFlags(c, o)
 }
 
@@ -345,6 +347,8 @@ func sealedImportFlags(c *cobra.Command, o *importer.Options) {
 			o.Reasons = append(o.Reasons, importer.Reason{Name: fields[0], Columns: fields[1:]})
 			return nil
 		})
+	f.StringVar(&o.TrainingRows, "training-rows", "",
+		"with --reason: a `file` with the rows of training, if the model records no weights")
 	o.BinWidths = make(map[string]float64)
 	f.Func("bin-width", "with --sealed trees: a public `pair` COLUMN=WIDTH for the model's own bins",
 		func(text string) error {

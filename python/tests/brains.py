@@ -39,6 +39,12 @@ def ask_clear(module, rows):
     return answers_in(command("answers", module, write_rows(module, rows)), rows)
 
 
+def effects_clear(module, rows):
+    """Return the adverse effect of each of a Brain's reasons on each row."""
+    output = command("answers", module, write_rows(module, rows))
+    return [json.loads(line)["effects"] for line in output.splitlines()]
+
+
 def ask_encrypted(module, rows):
     """Ask a development node, on loopback and without proofs, that runs only this Brain."""
     with socket.create_server(("127.0.0.1", 0)) as listener:

@@ -1,6 +1,7 @@
 // Command answers runs a built Brain on each row of a table, without a node or encryption, and
 // prints the answers as "cerberus ask --json" does. The tests of the Python package use it to
-// compare hundreds of imported Brains with their trained models.
+// compare hundreds of imported Brains with their trained models. A Brain with reasons also has the
+// adverse effect of each group printed.
 //
 // Compiling a module takes seconds, so the recipe in the module is followed natively. The module
 // itself answers the first row in the sandbox's interpreter, and must agree.
@@ -46,15 +47,16 @@ func main() {
 
 // result is one line of the output.
 type result struct {
-	Answer  hostcall.Answer `json:"answer,omitzero"`
-	Refused string          `json:"refused,omitempty"`
+	Answer  hostcall.Answer    `json:"answer,omitzero"`
+	Refused string             `json:"refused,omitempty"`
+	Effects map[string]float64 `json:"effects,omitempty"`
 }
 
-func resultOf(answer hostcall.Answer, refusal error) result {
+func resultOf(answer result, refusal error) result {
 	if refusal != nil {
 		return result{Refused: refusal.Error()}
 	}
-	return result{Answer: answer}
+	return answer
 }
 
 // same reports whether both results are refusals, or are the same answer apart from rounding.
@@ -142,7 +144,7 @@ func load(ctx context.Context, sandbox *runtime.Runtime, path string) (*brain, e
 }
 
 // ask answers a row, or refuses it for the same reasons as a client.
-func (b *brain) ask(ctx context.Context, g guest, row rows.Row) (none hostcall.Answer, err error) {
+func (b *brain) ask(ctx context.Context, g guest, row rows.Row) (none result, err error) {
 	if row.Err != nil {
 		return none, row.Err
 	}
@@ -167,5 +169,13 @@ func (b *brain) ask(ctx context.Context, g guest, row rows.Row) (none hostcall.A
 	if err := b.compiled.CheckLoss(b.model, inputs, results, outputs, m.LossBits); err != nil {
 		return none, err
 	}
-	return g.RunDecode(ctx, args, results)
+
+	out := result{Effects: make(map[string]float64)}
+	if r := b.texts.Reasons; r.Valid(m) {
+		for i, name := range r.Groups {
+			out.Effects[name] = r.Gain * results[about.ReasonOutput(i)][0]
+		}
+	}
+	out.Answer, err = g.RunDecode(ctx, args, results)
+	return out, err
 }

@@ -225,6 +225,8 @@ class GLM(Adapter):
             )
         self._results, self.operator = results, GLM_LINKS[link.lower()]
         last = linear([*results.params, 1], logistic=not self.operator)
+        if model.exog is not None:  # remove_data deletes the rows, which module weights reads.
+            last.design_ = model.exog, model.freq_weights * model.var_weights * model.n_trials
         if not self.operator:
             self.classes_, self.predicted = target_classes(model, labels)
             last.classes_ = self.classes_

@@ -15,6 +15,7 @@ from cerberus_host._export.nodes import PRODUCER, append_node
 from cerberus_host._export.problem import ExportError
 from cerberus_host._export.table import Table, is_text
 from cerberus_host._export.tabulate import Axis, NotTabulable, Tabulated
+from cerberus_host._export.weights import recorded
 
 DOUBLE, STRING = onnx.TensorProto.DOUBLE, onnx.TensorProto.STRING
 
@@ -62,6 +63,11 @@ def convert(model: Any, X: Any, table: Table, binners: tuple[type, ...]) -> Any:
         terms.append(Term([axis], (values - front.base_[features]) @ weights[features]))
     if front.lines or not all(np.isfinite(term.values).all() for term in terms):
         return None
+
+    if object in binners:  # The Brain gives reasons.
+        for term, covers in zip(terms, recorded(front, steps, last), strict=True):
+            term.covers = covers
+
     forest = Forest(front.base_ @ weights + last.intercept_, link, wide=True)
     return write(
         forest, terms, last, table, "points" if hasattr(steps[0], "additive") else "answer"

@@ -29,6 +29,8 @@ ARGUMENTS = {
     "--formula": "formulas=",
     "--reason": "reasons=",
     "--adverse": "adverse=",
+    "--categories": "categories=",
+    "--training-rows": "training_rows=",
     "--allow-reversed": "allow_reversed=True",
     "--labels": "labels=",
     "state their scale with --scores-points": "pass that scale as points=cerberus.Points(...)",
@@ -60,6 +62,7 @@ def export(
     points: Points | bool = False,
     reasons: Mapping[str, Sequence[str]] | None = None,
     adverse: Any = None,
+    training_rows: Any = None,
     public_last_steps: bool = False,
     program: str | Path | None = None,
     options: Sequence[str] = (),
@@ -102,7 +105,9 @@ def export(
     selects the own scale of optbinning's Scorecard. reasons, such as {"Loan": ["amount", "term"]},
     makes sealed trees rank these groups of columns with each score. adverse is the class that
     points and reasons refer to, by default 1, or "high" or "low" for a regression.
-    public_last_steps lets a sealed module show a calibration that cannot stay secret.
+    training_rows has the columns of X, and defines the average with which reasons compare a row if
+    the model records no weights. public_last_steps lets a sealed module show a calibration that
+    cannot stay secret.
     """
     try:
         found = find_program(program)
@@ -147,6 +152,7 @@ def export(
         "points": points,
         "reasons": reasons,
         "adverse": adverse,
+        "training_rows": training_rows,
     }
     optional = {
         f"--summary={summary}": summary,
@@ -215,7 +221,9 @@ def write_files(
     file, data = directory / "model.onnx", directory / "rows.json"
     exporter = exporters.write_onnx(model, X, held_out, file, settings["sealed"], bool(reasons))
     rows = checked(model, X, expected, held_out, file, exporter)
+    vocabulary = write_categories(rows, directory)
     rows, flags = with_columns(rows, given, settings["formulas"], reasons)
+    flags += vocabulary + write_training(settings["training_rows"], rows, directory)
     if expected.labels is not None and table.is_text(expected.labels):
         exporters.quote_classes(file, model.classes_)
         rows = rows.with_quoted_labels()
@@ -242,6 +250,36 @@ def write_files(
 
     evidence.rows.without_infinities().write(data)
     return [str(file), f"--data={data}", *flags, *evidence.flags()]
+
+
+def write_categories(rows: Any, directory: Path) -> list[str]:
+    """Write the stated categories of the columns that the model reads, and return their flag."""
+    from cerberus_host._export.table import is_text, plain
+
+    lists = {
+        column.strip(): list(map(str if is_text(rows.inputs[column]) else plain, names))
+        for column, names in facts.current().categories.items()
+        if column in rows.inputs
+    }
+    if not lists:
+        return []
+
+    path = directory / "categories.json"
+    path.write_text(json.dumps(lists), encoding="utf-8")
+    return [f"--categories={path}"]
+
+
+def write_training(training_rows: Any, rows: Any, directory: Path) -> list[str]:
+    """Write the training rows with the columns of the held-out ones, and return their flag."""
+    from cerberus_host._export.table import read_table
+
+    if training_rows is None:
+        return []
+    training = read_table(training_rows, None)
+
+    path = directory / "training.json"
+    training.only(name for name in rows.inputs if name in training.inputs).write(path)
+    return [f"--training-rows={path}"]
 
 
 def adverse_flag(model: Any, X: Any, settings: Mapping[str, Any]) -> Any:

@@ -2,7 +2,6 @@
 
 import json
 import tempfile
-from collections import Counter
 from pathlib import Path
 from typing import Any
 
@@ -13,7 +12,8 @@ from cerberus_host._export.libraries import is_regressor
 from cerberus_host._export.problem import ExportError, need
 from cerberus_host._export.rows import cells, changed_rows
 from cerberus_host._export.saved import catboost_loss
-from cerberus_host._export.table import COMMON, likeness
+from cerberus_host._export.vocabularies import typed_categories, vocabulary
+from cerberus_host._frames import column_names
 
 # The key of a category's statistics is its hash times the square of this number, in 64 bits.
 MULTIPLIER = 0x4906BA494954CB65
@@ -31,13 +31,16 @@ def dump(model: Any, pool: Any = None) -> Any:
 def find_categories(model: Any, X: Any) -> dict[int, list[Any]]:
     """Return the categories of each categorical column, and record their tests in the model.
 
-    The model stores only hashes, so the names must come from X. Each test is a column and its
-    outcomes for those categories and for an unknown one. They are in the order of `split_index`.
+    The model stores only hashes, so the names must come from X or from the author. Each test is a
+    column and its outcomes for those categories and for an unknown one. They are in the order of
+    `split_index`.
     """
     names = {}
     for at in model.get_cat_feature_indices():
-        listed = getattr(X.dtypes.iloc[at], "categories", ()) if hasattr(X, "iloc") else ()
-        names[at] = sorted({*cells(X, at), *listed}, key=str)
+        given = cells(X, at)
+        column = column_names(X)[at] if hasattr(X, "columns") else f"x{at}"
+        listed = [*typed_categories(X, at), *vocabulary(column, type(given[0]))]
+        names[at] = sorted({*given, *listed}, key=str)
     count = max(map(len, names.values()))
     columns = {at: [own[i % len(own)] for i in range(count)] for at, own in names.items()}
     rows = changed_rows(X, np.zeros(count, int), columns)
@@ -50,7 +53,6 @@ def find_categories(model: Any, X: Any) -> dict[int, list[Any]]:
     for feature in info["categorical_features"]:
         at = feature["flat_feature_index"]
         tests += [(at, {key_of(value): True, None: False}) for value in feature.get("values", ())]
-    single = {at for at, _ in tests}  # The model does not list their other categories.
     for ctr in info.get("ctrs", ()):
         if len(ctr["elements"]) > 1:
             raise ExportError(
@@ -65,12 +67,10 @@ def find_categories(model: Any, X: Any) -> dict[int, list[Any]]:
         if lacking := trained - set(map(keys.get, own)):
             raise ExportError(
                 f"CatBoost stores only hashes of categories, and X lacks {len(lacking)} of those "
-                f"of {model.feature_names_[at]!r}; give that column a CategoricalDtype with all "
-                "categories of training, or add a row for each"
+                f"of {model.feature_names_[at]!r}; list all categories of training with "
+                "categories=, or in that column's CategoricalDtype"
             )
-        counts = Counter(cells(X, at) if at in single else ())
-        kept = {likeness(name) for name in own if counts[name] >= COMMON or keys[name] in trained}
-        known[at] = [name for name in own if likeness(name) in kept]
+        known[at] = [name for name in own if keys[name] in trained]
     model.category_tests_ = [
         (at, [test.get(keys[name], test[None]) for name in known[at]], test[None])
         for at, test in tests

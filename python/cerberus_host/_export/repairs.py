@@ -28,8 +28,8 @@ def operators_of(function: Any) -> Operators:
     if function not in FUNCTIONS:
         raise ExportError(
             f"the function {getattr(function, '__name__', function)} cannot be exported; apply it "
-            "to X, export the steps after it, and declare its new columns with formulas=; or use "
-            f"NumPy's {', '.join(f.__name__ for f in FUNCTIONS)}"
+            "to X and export the steps after it, so that clients send its columns or compute them "
+            f"with formulas=; or use NumPy's {', '.join(f.__name__ for f in FUNCTIONS)}"
         )
     return FUNCTIONS[function]
 
@@ -45,15 +45,19 @@ def convert_trees(scope: Any, operator: Any, container: Any) -> None:
     """Record the branch that a missing value takes and the covers, which skl2onnx omits."""
     model = operator.raw_operator
     trees = [estimator.tree_ for estimator in getattr(model, "estimators_", [model])]
-    nodes = convert(scope, operator, container, "TreeEnsemble")
-    if not hasattr(trees[0], "missing_go_to_left"):
-        return  # Before version 1.3, scikit-learn's trees reject missing values.
-    left = [tree.missing_go_to_left for tree in trees]
-    for node in nodes:
+    # The import takes a cover of 1 in all leaves for none, but a fully grown tree has just that.
+    covers = [2 * tree.weighted_n_node_samples for tree in trees]
+
+    for node in convert(scope, operator, container, "TreeEnsemble"):
         ids = attribute(node, "nodes_treeids"), attribute(node, "nodes_nodeids")
-        places, covers = list(zip(*ids, strict=True)), [t.weighted_n_node_samples for t in trees]
+        places = list(zip(*ids, strict=True))
         set_attribute(node, "nodes_hitrates", [float(covers[t][n]) for t, n in places])
-        set_attribute(node, "nodes_missing_value_tracks_true", [int(left[t][n]) for t, n in places])
+
+        # Before version 1.3, scikit-learn's trees reject missing values.
+        if hasattr(trees[0], "missing_go_to_left"):
+            left = [tree.missing_go_to_left for tree in trees]
+            gaps = [int(left[t][n]) for t, n in places]
+            set_attribute(node, "nodes_missing_value_tracks_true", gaps)
 
 
 def convert_imputer(scope: Any, operator: Any, container: Any) -> None:

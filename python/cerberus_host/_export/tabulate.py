@@ -6,7 +6,9 @@ that column varies. The candidates for its categories and edges are the values o
 and all constants that the steps hold, and a search finds each edge between them to the last bit.
 """
 
+import re
 import warnings
+from collections import Counter
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field
@@ -19,10 +21,16 @@ import numpy as np
 from scipy.sparse import issparse
 from sklearn.base import BaseEstimator
 
-from cerberus_host._export import wrappers
+from cerberus_host._export import facts, strangers, wrappers
 from cerberus_host._export.problem import ExportError
 from cerberus_host._export.rows import cells, changed_rows
 from cerberus_host._export.table import COMMON, is_text, likeness, read_table, text_of
+from cerberus_host._export.vocabularies import (
+    is_domain,
+    typed_categories,
+    vocabulary,
+    warn_of_cells,
+)
 
 # A function with more edges is no step function.
 EDGES_MAX = 20_000
@@ -30,10 +38,18 @@ EDGES_MAX = 20_000
 # The number of rows on which each feature must depend on one column.
 MIXTURES = 1000
 
+# The number of unknown values that a step must treat alike. A step that rejects them takes a call
+# for each, and gets fewer.
+STRANGERS, STRANGERS_IF_STRICT = 4000, 90
+
 # A line is an affine function of the column, or of one of these.
 CURVES = (None, np.log, np.log1p, np.sqrt, np.square, np.abs)
 
 FORMULAS = "compute that feature as a column of X before training, and declare it with formulas="
+EXTRACT = (
+    "make that part, such as the domain of an address, a column of X before training, so that "
+    "clients send it; or apply the step to X, and export the steps after it"
+)
 
 
 class NotTabulable(ExportError):
@@ -82,6 +98,8 @@ def constants(value: Any, seen: dict[int, Any]) -> Iterator[list[Any]]:
         items = [value.index, value.to_numpy()]
     elif hasattr(value, "tolist") or isinstance(value, list | tuple | set | frozenset):
         items = np.ravel(value).tolist() if hasattr(value, "tolist") else list(value)
+    elif isinstance(value, re.Pattern):
+        items = [value.pattern]
     elif isinstance(value, CodeType):
         items = list(value.co_consts)
     elif isinstance(value, FunctionType):
@@ -121,6 +139,8 @@ class Tabulated(BaseEstimator):  # type: ignore[misc]
         self.base_ = self.transform(X)[0]
         # The candidates of each column that the steps accept.
         self._tried: dict[int, Any] = {}
+        # Values of each column that reach all its cells, and all bins of the steps.
+        self.candidates: dict[int, Any] = {}
         with warnings.catch_warnings(), np.errstate(all="ignore"):
             warnings.simplefilter("ignore")
             own = {
@@ -176,9 +196,13 @@ class Tabulated(BaseEstimator):  # type: ignore[misc]
         X = X.toarray() if issparse(X) else X.astype(float) if hasattr(X, "iloc") else X
         return np.asarray(X, dtype=float).reshape(len(X), -1)
 
+    def rows_with(self, position: int, values: Any) -> Any:
+        """Return the first row with each of some values in one column."""
+        return changed_rows(self._X, np.zeros(len(values), int), {position: values})
+
     def at(self, position: int, values: Any) -> np.ndarray:
         """Return the features of the first row with each of some values in one column."""
-        return self.transform(changed_rows(self._X, np.zeros(len(values), int), {position: values}))
+        return self.transform(self.rows_with(position, values))
 
     def accepted(self, position: int, values: Any) -> dict[str, np.ndarray]:
         """Return the features for the values that the steps accept, by their texts."""
@@ -190,52 +214,98 @@ class Tabulated(BaseEstimator):  # type: ignore[misc]
 
     def categories(self, position: int) -> Any:
         """Tabulate a column of categories, and report for each feature whether it varies."""
-        X, name = self._X, self.names[position]
-        given = [value for value in cells(X, position) if text_of(value)]
-        kind, texts = type(given[0]) if given else str, list(map(str, given))
-        strangers: list[Any] = [-987654, 987653]
-        if issubclass(kind, str):  # A step that splits or normalises texts has no finite table.
-            likes = {v for t in texts[:20] for v in (f"{t} ~", f"  {t}  ", t.swapcase())}
-            strangers = ["~", "~~", *sorted(likes.difference(texts, *self._constants))]
-        unknown = list(self.accepted(position, strangers).values())
-        if any(differ(row, unknown[0]).any() for row in unknown):
-            raise self.refusal(
-                f"tells unknown values of {name!r} apart",
-                "clean the texts before training, and use a TargetEncoder",
-            )
+        name = self.names[position]
+        given = [value for value in cells(self._X, position) if text_of(value)]
+        kind = type(given[0]) if given else str
+        odd = ["~", "~~"] if issubclass(kind, str) else [-987654, 987653]
+        unknown = list(self.accepted(position, odd).values())
+
         # Each rejected candidate takes a call, so a strict encoder gets only the likely ones.
         seen = set(given)
         groups = (group for group in self._constants if unknown or seen.intersection(group))
         stored = [v for group in groups for v in group if isinstance(v, kind) and text_of(v)]
-        if hasattr(X, "iloc"):
-            dtype = X.dtypes.iloc[position] if X.ndim > 1 else X.dtype
-            stored += list(getattr(dtype, "categories", ()))
-        found = self.accepted(position, list(dict.fromkeys([*stored, *given])))
-        listed = set(map(str, stored))
-        counts = dict(zip(*np.unique(texts, return_counts=True), strict=True))
-        distinct = {k for k, row in found.items() if not unknown or differ(row, unknown[0]).any()}
-        kept = set(map(likeness, distinct | {k for k in counts if counts[k] >= COMMON}))
-        found = {k: row for k, row in found.items() if likeness(k) in kept}
-        self._tried[position] = [*given, *(v for v in stored if str(v) in found)] or [None]
-        found |= self.gap(position, unknown[:1])
+        stored = [v for v in stored if kind is not int or not isinstance(v, bool)]
+        stored += vocabulary(name, kind)
+        typed = typed_categories(self._X, position)
+        candidates = {str(value): value for value in [*given, *typed, *stored]}
+        found = self.accepted(position, list(candidates.values()))
+        special = {k for k, row in found.items() if not unknown or differ(row, unknown[0]).any()}
+        self.check_whole(position, candidates, found, unknown)
+
+        gap = self.gap(position, unknown[:1])
+        self.candidates[position] = [candidates[key] for key in found] + list(gap)
+
+        # The importer adds the rest of a vocabulary. Without one, common names avoid notices.
+        counts = Counter(map(str, given))
+        common = {key for key, count in counts.items() if count >= COMMON}
+        kept = set(
+            map(likeness, special if name in facts.current().categories else special | common)
+        )
+        found = {key: row for key, row in found.items() if likeness(key) in kept}
+        self._tried[position] = [*given, *map(candidates.get, found)] or [None]
+        unstored = set(found).difference(map(str, stored))
+
+        if gap:
+            [found[""]] = gap.values()
         axis = Axis(name, sorted(found), strict=not unknown)
         own = self.add(axis, np.array([(unknown or [self.base_])[0], *map(found.get, axis.keys)]))
-        if own.any() and distinct - listed:
-            fix = "give that column of X a CategoricalDtype with all its categories"
-            raise self.refusal(f"does not store the categories of {name!r}", fix)
+        if own.any():
+            if special & unstored and not is_domain(typed, counts):
+                raise self.refusal(
+                    f"does not store the categories of {name!r}, and X may lack some",
+                    "list them all with categories=, which publishes them; or, if the step reads "
+                    f"a part or a hash of the text, {EXTRACT}",
+                )
+            warn_of_cells(name, sorted(unstored))
         return own
 
-    def gap(self, position: int, unknown: list[np.ndarray]) -> dict[str, np.ndarray]:
-        """Return the features for a missing category under the key "", if the steps accept one.
+    def check_whole(
+        self,
+        position: int,
+        candidates: dict[str, Any],
+        found: dict[str, np.ndarray],
+        unknown: list[np.ndarray],
+    ) -> None:
+        """Raise NotTabulable unless the steps treat all unknown values of a column alike.
+
+        found has the features of the accepted candidates, and unknown those of two unknown values.
+        """
+        # Rare features come early, because each distinct row of features takes its turn.
+        alike: dict[bytes, list[Any]] = {}
+        for key, row in found.items():
+            alike.setdefault(row.tobytes(), []).append(candidates[key])
+        most = STRANGERS if unknown else STRANGERS_IF_STRICT
+        names = list(strangers.interleave(map(iter, alike.values())))[: most // 30]
+
+        held = [value for group in self._constants for value in group]
+        fragments = sorted({value for value in held if isinstance(value, str)})
+        # One list of whole names may serve several columns.
+        texts = [text for c in self._table.inputs.values() if c.dtype.kind in "OU" for text in c]
+        values = strangers.invent(names, fragments, [*held, *texts, *candidates.values()], most)
+        rows = list(self.accepted(position, values).values())
+
+        # A strict table rejects all unknown values, unless the features ignore the column.
+        rows += unknown or (list(found.values()) if rows else [])
+        if any(differ(row, rows[0]).any() for row in rows):
+            raise self.refusal(
+                f"tells unknown values of {self.names[position]!r} apart, so it reads part of a "
+                "text or cleans it",
+                f"{EXTRACT}. If it only looks up whole names in a file, list them with categories=",
+            )
+
+    def gap(self, position: int, unknown: list[np.ndarray]) -> dict[Any, np.ndarray]:
+        """Return a missing category with its features, if the steps accept one.
 
         An encoder may know None or NaN, and take the other for unknown. A gap in X decides.
         """
         gaps = [v for v in cells(self._X, position) if not (isinstance(v, str) or text_of(v))][:1]
         found = [
-            row for v in gaps or [np.nan, None] for row in self.accepted(position, [v]).values()
+            (value, row)
+            for value in gaps or [np.nan, None]
+            for row in self.accepted(position, [value]).values()
         ]
-        found.sort(key=lambda row: any(not differ(row, other).any() for other in unknown))
-        return {"": found[0]} if found else {}
+        found.sort(key=lambda item: any(not differ(item[1], other).any() for other in unknown))
+        return dict(found[:1])
 
     def add(self, axis: Axis, values: np.ndarray, allowed: Any = True) -> Any:
         """Record the table of the features that vary, and report for each whether it does."""
@@ -249,9 +319,11 @@ class Tabulated(BaseEstimator):  # type: ignore[misc]
         name = self.names[position]
         if column.dtype.kind == "b":
             axis = Axis(name, [0.0, 1.0], strict=True)
+            self.candidates[position] = [False, True]
             return self.add(axis, self.at(position, [False, False, True]))
         given = np.append(column[np.isfinite(column)], 0).astype(float)
         held = [v for group in self._constants for v in group if not isinstance(v, str)]
+        held += [v for v in vocabulary(name, float) if isinstance(v, Real)]
         far = (np.abs(given).max() + 1) * np.array([2, 10, 1e3, 1e6])
         between = np.linspace(given.min() - 0.01, given.max() + 0.01, 63)
         x = np.concatenate([given, [v for v in held if abs(v) < 1e18], far, -far, between])
@@ -269,18 +341,39 @@ class Tabulated(BaseEstimator):  # type: ignore[misc]
                 line.fill = np.nan if gap is None else gap[feature]
                 self.lines[feature], straight[feature] = line, True
         x, y = self.edges(position, x, y, ~straight)
+        self.check_digits(position, given[:-1], x, y, ~straight)
+        self.candidates[position] = np.append(self._tried[position], x[1:])
+
         single = np.flatnonzero(np.nextafter(x[:-1], np.inf) == x[1:])
         if (
             np.isin(given, x[single]).mean() > 0.5
             and (x[single].astype(np.float32) == x[single]).all()
             and not differ(np.delete(y, single, axis=0), y[0])[:, ~straight].any()
         ):
+            warn_of_cells(name, sorted(set(x[single].tolist()).difference(held, [0])))
             axis = Axis(name, [*x[single].tolist(), np.nan])
             values = np.array([y[0], *y[single], y[0] if gap is None else gap])
         else:
             axis = Axis(name, edges=x.tolist(), strict=gap is None)
             values = np.array([y[0] if gap is None else gap, *y])
         return self.add(axis, values, ~straight) | straight
+
+    def check_digits(self, position: int, given: np.ndarray, x: Any, y: Any, features: Any) -> None:
+        """Raise NotTabulable unless a result of `edges` holds for further integers.
+
+        A rule on some digits of a code has more steps than the search finds.
+        """
+        if not len(given) or (given != given.round()).any():
+            return
+        tried = np.random.default_rng(0).uniform(given.min(), given.max(), MIXTURES).round()
+        tried = np.concatenate([tried, tried // 10, tried * 10])
+        want = y[np.searchsorted(x, tried, side="right") - 1]
+        if differ(self.at(position, tried), want)[:, features].any():
+            raise self.refusal(
+                f"reads part of the codes in {self.names[position]!r}, or singles out some that it "
+                "does not store",
+                "list those with categories=, or apply the step to X and export the steps after it",
+            )
 
     def codes(self, position: int, given: np.ndarray, gap: Any, cause: Exception) -> Any:
         """Tabulate a column in which the steps reject all numbers but their codes."""
@@ -293,6 +386,7 @@ class Tabulated(BaseEstimator):  # type: ignore[misc]
             raise self.refusal(f"rejects some numbers in {name!r} ({str(cause)[:100]})", fix)
         found |= {} if gap is None else {"nan": gap}
         axis = Axis(name, list(map(float, found)), strict=True)
+        self.candidates[position] = np.array(axis.keys)
         return self.add(axis, np.array([self.base_, *found.values()]))
 
     def edges(self, position: int, x: Any, y: Any, features: Any) -> tuple[np.ndarray, np.ndarray]:

@@ -4,6 +4,7 @@ import (
 	"math"
 	"math/bits"
 	"math/rand/v2"
+	"slices"
 	"testing"
 )
 
@@ -80,18 +81,65 @@ func TestSHAP(t *testing.T) {
 
 func TestFitImprovesOnPaths(t *testing.T) {
 	f, rows := randomForest(t, 4)
-	fitted := f.Agreement(rows)
+	fitted := f.Agreement(rows, 0)
 	for _, tree := range f.Trees {
 		f.creditPaths(tree)
 	}
-	if paths := f.Agreement(rows); fitted.First < paths.First+0.05 || fitted.Rows != 120 {
+	if paths := f.Agreement(rows, 0); fitted.First < paths.First+0.05 || fitted.Rows != 120 {
 		t.Errorf("got %+v, and %+v without the fit", fitted, paths)
 	}
 }
 
 func TestStumps(t *testing.T) {
 	f, rows := randomForest(t, 1)
-	if a, speedup := f.Agreement(rows), f.Speedup(rows); a.First != 1 || speedup <= 1 || speedup > 16 {
-		t.Errorf("got %+v and the speedup %v", a, speedup)
+	a := f.Agreement(rows, f.FitError)
+	speedup := f.Speedup(rows)
+	if a.First != 1 || a.SameList != 1 || f.FitError != 0 || speedup <= 1 || speedup > 16 {
+		t.Errorf("got %+v, the error %v and the speedup %v", a, f.FitError, speedup)
+	}
+}
+
+func TestFitErrorMakesWrongSignsRare(t *testing.T) {
+	f, rows := randomForest(t, 4)
+	without := f.Agreement(rows, 0)
+	with := f.Agreement(rows, f.FitError)
+	if without.WrongSign < 0.05 || with.WrongSign > 0.01 || with.Unexplained > 0.1 {
+		t.Errorf("got %+v, and %+v without the margin %v", with, without, f.FitError)
+	}
+}
+
+func TestAgreementCountsEachPlace(t *testing.T) {
+	var got Agreement
+	for _, effects := range [][]float64{
+		{5, 4, 3, 2, -1}, // the same list
+		{5, 4, 3, 1, -1}, // a shorter list
+		{4, 5, 3, 2, -1}, // another order
+		{5, 4, 3, 1, 2},  // a wrong sign
+		{1, 1, 1, 1, -1}, // no reason
+	} {
+		got.count(effects, []float64{5, 4, 3, 2, -1}, 1)
+	}
+
+	want := Agreement{
+		First: 4, FirstTwo: 5, SameList: 1, ShorterList: 1, WrongSign: 1, Unexplained: 1,
+		Places: [...]Place{{4, 3}, {4, 3}, {4, 4}, {3, 2}}, LargestError: 4,
+	}
+	if got != want {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+}
+
+func TestWeighKeepsRecordedCovers(t *testing.T) {
+	f := &Forest{GroupOf: []int{0, 1, 2}}
+	positive := func(row []float64) bool { return row[0] > 0 }
+	for column, cover := range []float64{0, 500, 1} {
+		root := Node{Column: column, Test: positive, Yes: 2}
+		f.Trees = append(f.Trees, Tree{root, {Cover: cover}, {Cover: cover}})
+	}
+
+	groups := f.Weigh([][]float64{{1}, {1}, {1}, {0}}, 0)
+	covers := []float64{f.Trees[0][2].Cover, f.Trees[1][2].Cover, f.Trees[2][2].Cover}
+	if !slices.Equal(groups, []int{0, 2}) || !slices.Equal(covers, []float64{3, 500, 3}) {
+		t.Errorf("got the groups %v and the covers %v", groups, covers)
 	}
 }

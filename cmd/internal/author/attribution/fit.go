@@ -12,21 +12,29 @@ const (
 	samplesMin, samplesMax, visitsMax = 256, 8000, 100_000_000
 	// Each pass moves a leaf by its rows' residuals, divided by their number plus damping.
 	passes, damping = 6, 8
+	// The error of the fit bounds this percentage of the effects' errors.
+	errorPercentile = 99
 )
 
-// Fit sets the effects of the leaves.
+// Fit sets the effects of the leaves, and their error.
 //
 // It begins by crediting each step of a path to the group of its column. It then fits the sums of
 // the effects to TreeSHAP by least squares, one tree at a time, on the rows and on mixtures of
 // them. So a tree can make up for the tests that another has off the row's path. A correction sums
-// to zero over the groups that its tree tests, which keeps the sum of the effects exact.
+// to zero over the groups that its tree tests, which keeps the sum of the effects exact. The error
+// is measured on further mixtures.
 func (f *Forest) Fit(ctx context.Context, rows [][]float64) error {
 	nodes, used := 1, make([][]int, len(f.Trees))
 	for i, t := range f.Trees {
-		t.setMeans(rows)
+		t.setMeans()
 		nodes, used[i] = nodes+len(t), f.creditPaths(t)
 	}
-	rows = f.extend(rows, min(max(visitsMax/nodes, samplesMin), samplesMax))
+
+	samples := min(max(visitsMax/nodes, samplesMin), samplesMax)
+	rows = f.extend(rows, samples+max(samples/4, samplesMin))
+	unseen := rows[samples:]
+	rows = rows[:samples]
+
 	residuals, leaves := make([][]float64, len(rows)), make([][]int32, len(f.Trees))
 	for r, row := range rows {
 		if err := ctx.Err(); err != nil {
@@ -43,6 +51,28 @@ func (f *Forest) Fit(ctx context.Context, rows [][]float64) error {
 			t.correct(used[i], leaves[i], residuals)
 		}
 	}
+	return f.measureFit(ctx, unseen)
+}
+
+// measureFit sets the error of the fit from rows that had no part in it.
+func (f *Forest) measureFit(ctx context.Context, rows [][]float64) error {
+	errs := make([][]float64, f.Groups)
+	for _, row := range rows {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		effects, _ := f.Effects(row)
+		for g, e := range differences(effects, f.SHAP(row)) {
+			errs[g] = append(errs[g], e)
+		}
+	}
+
+	// The error is public. The groups share the largest, so that it does not rank them.
+	f.FitError = 0
+	for _, own := range errs {
+		slices.Sort(own)
+		f.FitError = max(f.FitError, own[len(own)*errorPercentile/100])
+	}
 	return nil
 }
 
@@ -52,15 +82,37 @@ func add(to []float64, factor float64, values []float64) {
 	}
 }
 
-// setMeans sets the covers and values of the branches. Equal covers mean that the model's file
-// records none, and the rows then stand in for the training data.
-func (t Tree) setMeans(rows [][]float64) {
-	last := t[len(t)-1].Cover
-	if !slices.ContainsFunc(t, func(n Node) bool { return n.Test == nil && n.Cover != last }) {
+// Weigh sets the covers of the trees that record none, and returns the groups that those test.
+// A leaf's cover becomes prior plus the number of rows that reach it.
+func (f *Forest) Weigh(rows [][]float64, prior float64) (groups []int) {
+	for _, t := range f.Trees {
+		if t.hasCovers() {
+			continue
+		}
+		for i := range t {
+			t[i].Cover = prior
+			if t[i].Test != nil {
+				groups = append(groups, f.GroupOf[t[i].Column])
+			}
+		}
 		for _, row := range rows {
-			t[t.leaf(row)].Cover += 4 * max(1, last)
+			t[t.leaf(row)].Cover++
 		}
 	}
+
+	slices.Sort(groups)
+	return slices.Compact(groups)
+}
+
+// hasCovers reports whether a tree records covers. Exporters that know none give all leaves 0 or 1.
+func (t Tree) hasCovers() bool {
+	last := t[len(t)-1].Cover
+	return last != 0 && last != 1 ||
+		slices.ContainsFunc(t, func(n Node) bool { return n.Test == nil && n.Cover != last })
+}
+
+// setMeans sets the covers and values of the branches.
+func (t Tree) setMeans() {
 	for i := range slices.Backward(t) {
 		if n := &t[i]; n.Test != nil {
 			no, yes := &t[i+1], &t[n.Yes]

@@ -6,6 +6,9 @@ import (
 	"slices"
 )
 
+// reasonsMax is the most reasons that a client names for a row.
+const reasonsMax = 4
+
 // An Agreement compares the effects with TreeSHAP on some rows.
 type Agreement struct {
 	Rows int `json:"rows"`
@@ -13,19 +16,104 @@ type Agreement struct {
 	// FirstTwo the share in which it has one of the two largest.
 	First    float64 `json:"same_first"`
 	FirstTwo float64 `json:"among_first_two"`
+	// SameList is the share whose named reasons are TreeSHAP's largest adverse groups, in their order.
+	// ShorterList is the share that lacks only the last of those.
+	SameList    float64 `json:"same_list"`
+	ShorterList float64 `json:"shorter_list"`
+	// Places compares the first to the fourth reason.
+	Places [reasonsMax]Place `json:"places"`
+	// WrongSign is the share with a reason that is not adverse by TreeSHAP, and Unexplained the share
+	// with no reason although TreeSHAP has one.
+	WrongSign   float64 `json:"wrong_sign"`
+	Unexplained float64 `json:"unexplained"`
+	// LargestError is the largest difference between an effect and TreeSHAP.
+	LargestError float64 `json:"largest_error"`
 }
 
-// Agreement measures the 30 % of the rows with the highest scores, which stand for refused ones.
-func (f *Forest) Agreement(rows [][]float64) Agreement {
-	effects, scores := make([][]float64, len(rows)), make([]float64, len(rows))
+// A Place counts the rows that have a reason in one place of the list, and those for which TreeSHAP
+// has the same one there.
+type Place struct {
+	Named int `json:"named"`
+	Same  int `json:"same"`
+}
+
+// Agreement measures the 30 % of the rows with the highest scores, which stand for refused ones. A
+// group is named as a reason if its effect exceeds the margin.
+func (f *Forest) Agreement(rows [][]float64, margin float64) Agreement {
+	effects := make([][]float64, len(rows))
+	scores := make([]float64, len(rows))
 	for i, row := range rows {
 		effects[i], scores[i] = f.Effects(row)
 	}
-	n, ranks := (3*len(rows)+9)/10, make([]float64, f.Groups+1)
-	for _, i := range descending(scores)[:n] {
-		ranks[slices.Index(descending(effects[i]), descending(f.SHAP(rows[i]))[0])]++
+
+	a := Agreement{Rows: (3*len(rows) + 9) / 10}
+	for _, i := range descending(scores)[:a.Rows] {
+		a.count(effects[i], f.SHAP(rows[i]), margin)
 	}
-	return Agreement{n, ranks[0] / float64(n), (ranks[0] + ranks[1]) / float64(n)}
+
+	for _, share := range []*float64{
+		&a.First, &a.FirstTwo, &a.SameList, &a.ShorterList, &a.WrongSign, &a.Unexplained,
+	} {
+		*share /= float64(a.Rows)
+	}
+	return a
+}
+
+// count adds a row to an Agreement whose shares are still counts.
+func (a *Agreement) count(effects, shap []float64, margin float64) {
+	a.LargestError = max(a.LargestError, slices.Max(differences(effects, shap)))
+	rank := slices.Index(descending(effects), descending(shap)[0])
+	if rank == 0 {
+		a.First++
+	}
+	if rank <= 1 {
+		a.FirstTwo++
+	}
+
+	named := reasons(effects, margin)
+	want := reasons(shap, 0)
+	same := 0
+	for place, g := range named {
+		a.Places[place].Named++
+		if place < len(want) && want[place] == g {
+			a.Places[place].Same++
+			same++
+		}
+	}
+
+	switch {
+	case slices.Equal(named, want):
+		a.SameList++
+	case len(named) == 0:
+		a.Unexplained++
+	case same == len(named):
+		a.ShorterList++
+	case slices.ContainsFunc(named, func(g int) bool { return shap[g] <= 0 }):
+		a.WrongSign++
+	}
+}
+
+// reasons returns the groups that a client names for some effects.
+func reasons(effects []float64, margin float64) []int {
+	margin = max(margin, roundoff(effects))
+	groups := slices.DeleteFunc(descending(effects), func(g int) bool { return effects[g] <= margin })
+	return groups[:min(len(groups), reasonsMax)]
+}
+
+// differences returns the distance between each effect and TreeSHAP, or 0 if it is roundoff.
+func differences(effects, shap []float64) []float64 {
+	out := make([]float64, len(effects))
+	for g := range out {
+		if d := math.Abs(effects[g] - shap[g]); d > roundoff(shap) {
+			out[g] = d
+		}
+	}
+	return out
+}
+
+// roundoff bounds the floating-point error of a row's effects.
+func roundoff(effects []float64) float64 {
+	return 0x1p-30 * max(slices.Max(effects), -slices.Min(effects))
 }
 
 // descending returns the indices of the values, from the largest value to the smallest.

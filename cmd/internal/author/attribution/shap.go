@@ -25,6 +25,8 @@ type Forest struct {
 	// untested.
 	Columns, GroupOf []int
 	Groups           int
+	// FitError bounds nearly all differences between an effect and TreeSHAP. [Forest.Fit] sets it.
+	FitError float64
 }
 
 func (t Tree) leaf(row []float64) (at int) {

@@ -22,7 +22,9 @@ func (c *client) findCategories(m *onnx.Model, rows *ingest.Table) error {
 	}
 	for i := range c.columns {
 		if col := &c.columns[i]; encoders[i] != nil {
-			if col.learn(m, encoders[i], cellsOf(rows, col.name)); c.sealed {
+			col.learn(m, encoders[i], cellsOf(rows, col.name))
+			col.padCategories()
+			if c.sealed {
 				slices.Sort(col.values[btoi(col.open):]) // An encoder's order can be a ranking by risk.
 			}
 		}
@@ -107,7 +109,7 @@ func (c *column) learn(m *onnx.Model, nodes []*onnx.Node, cells []string) {
 	switch {
 	case !slices.ContainsFunc(encoders, rejects):
 		unseen := "?"
-		for known[unseen] {
+		for known[unseen] || c.vocabulary[unseen] {
 			unseen += "?"
 		}
 		c.values, c.open, c.invented = slices.Insert(c.values, 0, unseen), true, true

@@ -35,6 +35,11 @@ type column struct {
 	unseen []string
 	// codes are the numbers that an encoder knows as categories.
 	codes []float64
+	// vocabulary is the author's set of names to publish, or nil. padded is set if values or codes
+	// has some of them that the model does not know.
+	vocabulary map[string]bool
+	padded     bool
+	survey     nameSurvey
 	// cuts are the sorted thresholds of trees that compare the number's rank; see [ensemble.rank].
 	cuts []float64
 	// low and high are the ends of the range, and whole is set if all numbers are integers.

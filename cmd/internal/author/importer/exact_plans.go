@@ -195,6 +195,7 @@ func (s *search) describeForest(d *draft, f *exactForest, c *client) {
 	}
 	if r.Moved, r.Reasons = f.moved, f.reasons; f.reasons != nil {
 		d.about.Reasons = &f.reasons.Reasons
-		r.Public = append(r.Public, "the names of the reasons, and roughly their range")
+		r.Public = append(r.Public, "the names of the reasons, and roughly their range and error")
+		d.warnings = append(d.warnings, f.reasons.warnings()...)
 	}
 }

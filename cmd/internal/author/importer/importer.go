@@ -99,6 +99,12 @@ type Options struct {
 	// they explain, or "high" or "low" for a number.
 	Reasons []Reason
 	Adverse string
+	// TrainingRows is a table like Data. Its rows define the average with which reasons compare a
+	// row, where the model records no weights.
+	TrainingRows string
+	// Categories is a JSON file with a list of names for some columns. The module publishes them all,
+	// so that it does not show which of them the model knows.
+	Categories string
 	// Compiler is as in [toolchain.BuildOptions].
 	Compiler []string
 	// Price, if set, adds to the costs the times that this machine needs.
@@ -208,6 +214,7 @@ func attempt(ctx context.Context, o Options) (*draft, error) {
 	if err == nil {
 		d.notes = append(d.notes, notes...)
 		d.judge.reportScores(d.report, o)
+		d.reportNames(t.client)
 		err = d.examine(ctx, raw, o.Progress)
 		if missed, ok := errors.AsType[*limitError](err); ok && (o.Bootstrap || o.RoundCuts != 0) {
 			missed.report = d.report

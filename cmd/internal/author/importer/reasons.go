@@ -29,7 +29,18 @@ type Reasons struct {
 
 	// Speedup is the result of [attribution.Forest.Speedup].
 	Speedup float64 `json:"imitation_speedup"`
+	// Weights is the source of the weights with which the average score is taken: "model",
+	// "training rows" or "import rows". Unrecorded has the groups for which the model records none.
+	Weights    string   `json:"weights"`
+	Unrecorded []string `json:"unrecorded_weights,omitempty"`
 }
+
+// The values of [Reasons.Weights].
+const (
+	weightsOfModel    = "model"
+	weightsOfTraining = "training rows"
+	weightsOfImport   = "import rows"
+)
 
 // count returns the number of groups. r may be nil.
 func (r *Reasons) count() int {
@@ -64,7 +75,8 @@ func (v *view) checkReasons(o Options) error {
 // findReasons gives each leaf of a normalised ensemble an effect for each group of columns.
 func (s *search) findReasons(ctx context.Context, e *ensemble, t *table) error {
 	s.options.Progress("fitting the reasons")
-	r, f, rows := new(Reasons), new(attribution.Forest), t.numbers()
+	r := new(Reasons)
+	f := new(attribution.Forest)
 	if err := r.group(f, e, t.client, s.options.Reasons); err != nil {
 		return err
 	}
@@ -85,17 +97,27 @@ func (s *search) findReasons(ctx context.Context, e *ensemble, t *table) error {
 		}
 		f.Trees = append(f.Trees, to)
 	}
-	var known, heldOut [][]float64
+
+	var rows, known, heldOut [][]float64
+	for _, row := range t.rows {
+		rows = append(rows, t.client.numbers(row))
+	}
 	for _, i := range s.known {
 		known = append(known, rows[i])
 	}
 	for _, i := range cut(len(rows)).report {
 		heldOut = append(heldOut, rows[i])
 	}
+
+	r.weigh(f, t.training, known)
 	if err := f.Fit(ctx, known); err != nil {
 		return err
 	}
-	r.Agreement, r.Speedup, e.reasons = f.Agreement(heldOut), f.Speedup(rows), r
+	r.FitError = roundUp(f.FitError)
+	r.Agreement = f.Agreement(heldOut, r.FitError)
+	r.Speedup = f.Speedup(rows)
+	e.reasons = r
+
 	// All effects share one gain, so that the module does not show which groups matter most.
 	bounds := make([]float64, 2*f.Groups)
 	for k, fitted := range f.Trees {
@@ -113,18 +135,39 @@ func (s *search) findReasons(ctx context.Context, e *ensemble, t *table) error {
 	return nil
 }
 
-// numbers returns the rows with each category replaced by its index.
-func (t *table) numbers() [][]float64 {
-	rows := make([][]float64, len(t.rows))
-	for r, row := range t.rows {
-		for i, v := range row {
-			if values := t.client.columns[i].values; values != nil {
-				v.number = float64(slices.Index(values, v.text))
-			}
-			rows[r] = append(rows[r], v.number)
+// weigh gives weights to the trees that record none: those of the training rows or, if there are
+// none, those of the import's rows.
+func (r *Reasons) weigh(f *attribution.Forest, training, known [][]float64) {
+	// A sample misses rare leaves, so each leaf then starts with a part of a row.
+	const samplePrior = 0.25
+
+	var groups []int
+	if training != nil {
+		r.Weights = weightsOfTraining
+		groups = f.Weigh(training, 0)
+	} else {
+		r.Weights = weightsOfImport
+		groups = f.Weigh(known, samplePrior)
+	}
+
+	if len(groups) == 0 {
+		r.Weights = weightsOfModel
+	}
+	for _, g := range groups {
+		r.Unrecorded = append(r.Unrecorded, r.Groups[g])
+	}
+}
+
+// numbers returns a row with each category replaced by its index.
+func (c *client) numbers(row []cell) []float64 {
+	out := make([]float64, len(row))
+	for i, v := range row {
+		out[i] = v.number
+		if values := c.columns[i].values; values != nil {
+			out[i] = float64(slices.Index(values, v.text))
 		}
 	}
-	return rows
+	return out
 }
 
 // reasonNames returns the reason of each column that has one. An engineered column without one
@@ -267,6 +310,22 @@ func (e ending) slope(scores grid, k, number int) float64 {
 	return rise / run
 }
 
+// warnings returns the report's warnings about the reasons.
+func (r *Reasons) warnings() (out []string) {
+	if r.Weights == weightsOfImport {
+		out = append(out, fmt.Sprintf("the model records no training weights for %s, so the import's "+
+			"rows stand in for the average row, and another import can give other reasons; pass the "+
+			"rows of training with --training-rows", quoteNames(r.Unrecorded)))
+	}
+
+	const manyUnexplained = 0.1
+	if r.Unexplained > manyUnexplained && r.FitError > 0 {
+		out = append(out, fmt.Sprintf("%s of the most adverse rows get no reason, because no effect "+
+			"exceeds the error of the fit; shallower trees have a smaller error", percent(r.Unexplained)))
+	}
+	return out
+}
+
 // text writes the report's lines on the reasons.
 func (r *Reasons) text(line func(label, format string, args ...any)) {
 	target := fmt.Sprintf("%q", r.Target)
@@ -276,6 +335,18 @@ func (r *Reasons) text(line func(label, format string, args ...any)) {
 	line("reasons", "for %s: %s. In the %d most adverse held-out rows, TreeSHAP's first reason comes "+
 		"first in %s, and first or second in %s", target, strings.Join(r.Groups, "; "), r.Rows,
 		percent(r.First), percent(r.FirstTwo))
+
+	var places []string
+	for i, p := range r.Places {
+		places = append(places, fmt.Sprintf("reason %d in %d of %d", i+1, p.Same, p.Named))
+	}
+	line("", "the list of up to four reasons is TreeSHAP's in %s of those rows, and lacks only its "+
+		"end in another %s; it agrees on %s", percent(r.SameList), percent(r.ShorterList),
+		strings.Join(places, ", "))
+	line("", "%s of them get a reason with the wrong sign, which TreeSHAP counts in their favour, "+
+		"and %s get none", percent(r.WrongSign), percent(r.Unexplained))
+	line("", "a reason must exceed the error of the fit, %s; effects differ from TreeSHAP's by up to "+
+		"%s; the weights come from the %s", brief(r.FitError), brief(r.LargestError), r.Weights)
 	line("", "every answer has them, so an honest buyer imitates the model with about %.2g times "+
 		"fewer answers; to charge for them, publish this Brain beside one without reasons", r.Speedup)
 }

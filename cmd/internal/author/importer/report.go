@@ -55,6 +55,8 @@ type Report struct {
 	Unread  []string `json:"unread_rows,omitempty"`
 	Notes   []string `json:"notes,omitempty"`
 	Tried   []Tried  `json:"also_tried,omitempty"`
+	// Names has the categories that the module publishes.
+	Names []Names `json:"names,omitempty"`
 	// Sealed is nil unless the Brain is sealed. Same, All and Bounds then include the rounding.
 	Sealed *Sealed `json:"sealed,omitempty"`
 	// Plans names the Plans of a sealed Brain, and Costs are those of the first. Block and Long have
@@ -102,6 +104,9 @@ func (r *Report) Lines() (lines []Line) {
 	}
 	if r.answersText(line); r.Sealed != nil {
 		r.Sealed.text(line)
+	}
+	for _, n := range r.Names {
+		line("names", "%s", n.text())
 	}
 	if r.Clamped {
 		line("clamped", "a number outside its column's range counts as the nearer end, so a wrong "+

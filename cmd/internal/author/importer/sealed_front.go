@@ -44,6 +44,12 @@ func (f *formula) secretOperand(x *formula) bool {
 	return trained(x.number)
 }
 
+// selects reports whether a formula would show which names of a published vocabulary the model
+// knows. That is no secret if clients must refuse the others.
+func (c *client) selects(f *formula) bool {
+	return f.kind == formulaCode && c.columns[f.column].padded && !math.IsInf(f.number, 0)
+}
+
 // function is a column as a function of one column of the request.
 type function struct {
 	// source is that column, and calculator is nil if the function is the column itself.
@@ -57,7 +63,7 @@ type function struct {
 // column has a secret formula.
 func (c *client) function(at int) (*function, error) {
 	g, f := &function{source: at, columns: c.columns}, c.columns[at].formula
-	if f == nil || !f.secret() {
+	if f == nil || !f.secret() && !c.selects(f) {
 		return g, nil
 	}
 	if names := c.readBy(f); len(names) != 1 {

@@ -17,6 +17,8 @@ import (
 type table struct {
 	client *client
 	rows   [][]cell
+	// training has the result of [client.numbers] for each of [Options.TrainingRows].
+	training [][]float64
 	// truth has the cells with the correct answers for each row.
 	truth [][]string
 	// original has the trained model's answers in the same form, and places each row's index in the
@@ -54,10 +56,16 @@ func readTable(raw []byte, m *onnx.Model, o Options) (*table, error) {
 	if err := t.client.findWords(m); err != nil {
 		return nil, err
 	}
+	if err := t.client.readVocabularies(o.Categories); err != nil {
+		return nil, err
+	}
 	if err := t.client.findCategories(m, header); err != nil {
 		return nil, err
 	}
 	t.client.findFront(m)
+	if err := t.client.padCodes(); err != nil {
+		return nil, err
+	}
 	err = t.parseFormulas(o.Formulas, header)
 	if err := cmp.Or(err, t.checkNumbers(header), t.client.checkCategories()); err != nil {
 		return nil, err
@@ -66,6 +74,10 @@ func readTable(raw []byte, m *onnx.Model, o Options) (*table, error) {
 	if err := t.read(raw, header); err != nil {
 		return nil, err
 	}
+	if err := t.readTraining(o); err != nil {
+		return nil, err
+	}
+	t.surveyNames(m)
 	t.findOptional()
 	if err := t.dropUnanswered(); err != nil {
 		return nil, err

@@ -1,0 +1,226 @@
+package importer
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
+	"github.com/cerberus-host/cerberus/internal/recipe"
+)
+
+// Names lists the categories or numeric codes of a column that a module publishes.
+type Names struct {
+	Column string   `json:"column"`
+	Names  []string `json:"names"`
+	// Special reports that the module shows which names the model treats specially.
+	Special bool `json:"special,omitempty"`
+}
+
+// text describes the first few names.
+func (n Names) text() string {
+	count := some(len(n.Names), "public name")
+	return fmt.Sprintf("%s of %q: %s", count, n.Column, quoteNames(n.Names))
+}
+
+// quoteNames is [list] for texts that may be long or unprintable.
+func quoteNames(names []string) string {
+	quoted := make([]string, len(names))
+	for i, name := range names {
+		quoted[i] = fmt.Sprintf("%.40q", name)
+	}
+	return list(quoted)
+}
+
+// published returns the column's categories or codes.
+func (c *column) published() []string {
+	names := c.choices()
+	for _, code := range c.codes {
+		names = append(names, number(code))
+	}
+	return names
+}
+
+// A nameSurvey compares the published names of a column with the cells of the table.
+type nameSurvey struct {
+	// unlisted counts the rows whose value is not published, and unique those whose published value
+	// no other row has.
+	rows, unlisted, unique int
+	// selective is set if the names are a selection from a larger vocabulary.
+	selective bool
+}
+
+// surveyNames sets the survey of each column that has published names.
+//
+// Any encoder meets a few new categories, so those do not make its names a selection. Many unlisted
+// rows do, and so do a few if the model only asks whether a name is listed.
+func (t *table) surveyNames(m *onnx.Model) {
+	const manyUnlisted = 0.1
+	for i := range t.client.columns {
+		col := &t.client.columns[i]
+		if !col.asked() || col.unlisted || len(col.published()) == 0 {
+			continue
+		}
+
+		s := t.countNames(i)
+		if s.unlisted > 0 && !col.padded {
+			s.selective = float64(s.unlisted) >= manyUnlisted*float64(s.rows) || t.testsMembership(m, i)
+		}
+		col.survey = s
+	}
+}
+
+// countNames returns the counts of a column's survey.
+func (t *table) countNames(at int) nameSurvey {
+	col := &t.client.columns[at]
+	s := nameSurvey{rows: len(t.rows), unlisted: len(col.unseen)}
+	counts := make(map[string]int)
+	for _, row := range t.rows {
+		v := row[at].number
+		same := func(code float64) bool { return float32(code) == float32(v) }
+		switch {
+		case !col.numeric():
+			counts[row[at].text]++
+		case slices.ContainsFunc(col.codes, same):
+			counts[number(v)]++
+		case finite(v) && v != col.missingNumber():
+			s.unlisted++
+		}
+	}
+
+	for _, count := range counts {
+		s.unique += btoi(count == 1)
+	}
+	return s
+}
+
+// testsMembership reports whether, in a few rows, the model gives one answer for the published
+// names of a column and another for an unknown name.
+func (t *table) testsMembership(m *onnx.Model, at int) bool {
+	const baseRows, namesMax = 8, 64
+	col := &t.client.columns[at]
+	answers := func(value cell) []float64 {
+		probes := make([][]cell, baseRows)
+		for i := range probes {
+			probes[i] = slices.Clone(t.rows[i])
+			probes[i][at] = value
+		}
+		output := answerOf(m).numbers
+		values, err := m.Run(t.client.given(probes), output)
+		if err != nil || values[output] == nil {
+			return nil // The model rejects the value.
+		}
+		return values[output].Values
+	}
+
+	var listed []cell
+	unknown := cell{number: 2*most(col.codes) + 1}
+	for _, code := range col.codes {
+		listed = append(listed, cell{number: code})
+	}
+	for _, name := range col.choices() {
+		listed = append(listed, cell{text: name})
+	}
+	if !col.numeric() {
+		unknown.text = col.values[0]
+	}
+
+	first := answers(listed[0])
+	for i := 1; i < len(listed); i += 1 + len(listed)/namesMax {
+		if !slices.Equal(answers(listed[i]), first) {
+			return false
+		}
+	}
+	other := answers(unknown)
+	return other != nil && !slices.Equal(other, first)
+}
+
+// reportNames adds the published names to the report, with warnings about those that may be secret.
+func (d *draft) reportNames(c *client) {
+	for i := range c.columns {
+		col := &c.columns[i]
+		n := Names{Column: col.name, Names: col.published()}
+		exposed := col.padded && d.singlesOut(col)
+		if len(n.Names) == 0 {
+			n.Names = c.comparedCodes(i)
+			exposed = len(n.Names) > 1 && d.singlesOut(col) // A single number is a sentinel.
+			if !exposed {
+				continue
+			}
+		}
+		if col.use == columnUnused {
+			continue
+		}
+
+		n.Special = exposed || col.survey.selective
+		d.report.Names = append(d.report.Names, n)
+		if warning := col.namesWarning(n, exposed, c.sealed); warning != "" {
+			d.warnings = append(d.warnings, warning)
+		}
+	}
+}
+
+// comparedCodes returns the numbers with which the first steps test a column for equality.
+func (c *client) comparedCodes(at int) (codes []string) {
+	reads := func(f *formula) bool {
+		for len(f.operands) == 1 && f.op != recipe.OpMissing {
+			f = f.operands[0]
+		}
+		return f.kind == formulaColumn && f.column == at
+	}
+	for _, f := range c.front.calculator.order {
+		if f.op != recipe.OpEqual || !slices.ContainsFunc(f.operands, reads) {
+			continue
+		}
+		for _, operand := range f.operands {
+			if operand.kind == formulaConstant {
+				codes = append(codes, number(operand.number))
+			}
+		}
+	}
+	return distinct(codes)
+}
+
+// singlesOut reports whether the recipe has a step that treats a column's names differently.
+func (d *draft) singlesOut(col *column) bool {
+	return slices.ContainsFunc(d.recipe.Encode, func(line recipe.Line) bool {
+		switch l := line.(type) {
+		case *recipe.Lookup:
+			return l.Field == col.name && len(l.Cases) < len(col.choices())
+		case *recipe.Read:
+			return l.Of == col.value()
+		}
+		return false
+	})
+}
+
+// namesWarning returns the warning about a column's published names, or "". exposed is the result
+// of [draft.singlesOut].
+func (c *column) namesWarning(n Names, exposed, sealed bool) string {
+	unexpected := slices.DeleteFunc(slices.Clone(n.Names), func(name string) bool {
+		return c.vocabulary == nil || c.vocabulary[name]
+	})
+
+	switch {
+	case exposed && sealed:
+		return fmt.Sprintf("clients compute a step that shows the special names of %q; if those are "+
+			"secret, make the column a text, encode it on its own, and publish its whole vocabulary "+
+			"with --categories", c.name)
+	case c.survey.selective:
+		fix := "publish the column's whole vocabulary with --categories"
+		if !sealed {
+			fix = "add --sealed and " + fix
+		}
+		return fmt.Sprintf("the module lists only the special names of %q (%s), and %d of %d rows have "+
+			"others; if that list is secret, %s, and if it is personal data, train without the column",
+			c.name, quoteNames(n.Names), c.survey.unlisted, c.survey.rows, fix)
+	case len(unexpected) > 0:
+		return fmt.Sprintf("the module also publishes %s of %q that the model knows but the vocabulary "+
+			"lacks (%s); add them to --categories, or train without them",
+			some(len(unexpected), "name"), c.name, quoteNames(unexpected))
+	case c.vocabulary == nil && 2*c.survey.unique > c.survey.rows:
+		return fmt.Sprintf("the published names of %q identify %d of %d rows; if they are personal "+
+			"data, train without the column, and otherwise confirm them with --categories",
+			c.name, c.survey.unique, c.survey.rows)
+	}
+	return ""
+}

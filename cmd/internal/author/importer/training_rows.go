@@ -1,0 +1,56 @@
+package importer
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/ingest"
+	"github.com/cerberus-host/cerberus/internal/rows"
+)
+
+// readTraining reads all rows of the file [Options.TrainingRows].
+func (t *table) readTraining(o Options) error {
+	if o.TrainingRows == "" {
+		return nil
+	}
+	if o.Reasons == nil {
+		return Problem{"--training-rows applies only to reasons", "omit it"}
+	}
+	raw, err := readBounded(o.TrainingRows, fileMax)
+	if err != nil {
+		return err
+	}
+
+	// A client records the unknown categories that it reads, so these rows get a copy.
+	c := *t.client
+	c.columns = slices.Clone(c.columns)
+	invalid := func(cause any) error {
+		return Problem{
+			fmt.Sprintf("the training rows cannot be read: %v", cause),
+			"give --training-rows the columns and the format of the held-out rows",
+		}
+	}
+
+	options := t.readOptions()
+	options.Sheet = ""
+	options.Encoding = o.Encoding
+	found, err := rows.Read(raw, &abi.Manifest{Request: c.request()}, c.about("", ""), options)
+	if err != nil {
+		return invalid(err)
+	}
+	for _, col := range c.columns {
+		if col.asked() && !col.operand && !ingest.HasColumn(col.name, found.Columns) {
+			return invalid(fmt.Sprintf("they have no column %q", col.name))
+		}
+	}
+
+	for _, r := range found.Rows {
+		row, err := c.take(r)
+		if err != nil {
+			return invalid(err)
+		}
+		t.training = append(t.training, c.numbers(row))
+	}
+	return nil
+}
