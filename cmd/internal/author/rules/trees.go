@@ -29,6 +29,13 @@ type Model struct {
 	Product      bool
 	Columns      []*column
 	Warnings     []string
+	// Rounded makes the generated code round the result to an integer; see [Model.ChooseRounding].
+	Rounded bool
+
+	// integers reports that all results are integers.
+	integers bool
+	// high is the largest sum of the rules, or the logarithm of their largest product.
+	high float64
 }
 
 // A rule is an object in a rules file. Its raw members are rules or numbers.
@@ -44,6 +51,8 @@ type rule struct {
 // A node is a tree whose leaves lie between low and high. Trees may share nodes.
 type node struct {
 	low, high float64
+	// factor is the number of a leaf in a product, as the rules file has it. It is 0 for other nodes.
+	factor float64
 	// words is the length of the tree in a forest's table, or else more than a table can have.
 	words   int
 	column  int
@@ -58,7 +67,10 @@ func branch(c *column, set forest.Set, no, yes *node) *node {
 		return no
 	}
 	words := min(1+len(set)+no.words+yes.words, abi.VectorLengthMax+1)
-	return &node{min(no.low, yes.low), max(no.high, yes.high), words, c.index, set, no, yes}
+	return &node{
+		low: min(no.low, yes.low), high: max(no.high, yes.high), words: words,
+		column: c.index, set: set, no: no, yes: yes,
+	}
 }
 
 func same(a, b *node) bool { return a == b || a.set == nil && b.set == nil && a.low == b.low }
@@ -97,6 +109,8 @@ func (f *file) model(trees []*node) (*Model, error) {
 		middle, half = middle+float64((t.low+t.high)/2), half+float64((t.high-t.low)/2)
 	}
 	m := &Model{Product: len(f.Product) > 0, Columns: f.Columns, Warnings: f.warnings}
+	m.integers = allIntegers(trees, m.Product)
+	m.high = middle + half
 	m.Offset = sealing.PublicOffset(middle, half)
 	if m.Gain = sealing.PublicGain(half + math.Abs(middle-m.Offset)); half == 0 {
 		return nil, errors.New("the rules give every row the same result")
@@ -139,7 +153,9 @@ func (f *file) tree(raw json.RawMessage) (*node, error) {
 	case err == nil && len(f.Sum) > 0:
 		return leaf(v), nil
 	case err == nil && v > 0:
-		return leaf(logarithm(v)), nil
+		n := leaf(logarithm(v))
+		n.factor = v
+		return n, nil
 	case err == nil:
 		return nil, fmt.Errorf("the factor %v is not positive", v)
 	case raw[0] != '{':

@@ -2,6 +2,7 @@ package toolchain
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -32,7 +33,7 @@ func AnswerText(m *abi.Manifest, words about.Words, a hostcall.Answer, note stri
 // sixDigits writes a number with six significant digits, and without an exponent.
 func sixDigits(v float64) string {
 	short, err := strconv.ParseFloat(strconv.FormatFloat(v, 'e', 5, 64), 64)
-	if err != nil {
+	if err != nil || v == math.Round(v) { // An integer keeps all its digits.
 		short = v
 	}
 	return strconv.FormatFloat(short, 'f', -1, 64)

@@ -76,18 +76,14 @@ func readRules(ctx context.Context, o *BuildOptions, manifest []byte) (*brainsrc
 	if b, err = read(); err != nil { // Choose may have reordered the trees.
 		return nil, err
 	}
-	worst, unit := 0.0, ""
+	worst := 0.0
 	for _, p := range o.chosen {
-		worst = max(worst, m.Gain*p.MaxError())
-	}
-	if m.Product {
-		worst, unit = 100*math.Expm1(worst), "%"
+		worst = max(worst, p.MaxError())
 	}
 	if b.Warnings = m.Warnings; !o.chosen[0].Face.IsBlock() && m.Merges() {
 		b.Warnings = append(b.Warnings, sealing.MergedWarning)
 	}
-	b.Notes = append(b.Notes, fmt.Sprintf("encryption changes the rules' result by at most %.3g%s",
-		worst, unit))
+	b.Notes = append(b.Notes, m.ChooseRounding(worst))
 	return b, writeRulesCode(o.Dir, m)
 }
 

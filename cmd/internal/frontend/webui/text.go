@@ -2,6 +2,7 @@ package webui
 
 import (
 	"fmt"
+	"math"
 	"regexp"
 	"strconv"
 	"strings"
@@ -27,7 +28,7 @@ func size(bytes int64) string {
 // figure writes a number with six digits at most, and without an exponent.
 func figure(v float64) string {
 	short, err := strconv.ParseFloat(strconv.FormatFloat(v, 'e', 5, 64), 64)
-	if err != nil {
+	if err != nil || v == math.Round(v) { // An integer keeps all its digits.
 		short = v
 	}
 	return strconv.FormatFloat(short, 'f', -1, 64)
