@@ -70,7 +70,8 @@ type Result struct {
 	// Warnings are those of [LanguageUsage].
 	Warnings []string `json:"warnings,omitempty"`
 	// Notices are those of [Brain.Notices]. A detached question has them in [Submitted] instead.
-	// An answer that is [Brain.Unchecked] has one more.
+	// An answer that is [Brain.Unchecked] has one more, and so has a label that the error could have
+	// changed; see [Precision.LabelNotice].
 	Notices []string `json:"notices,omitempty"`
 	// NotGiven lists the values that the request omits; see [Brain.NotGiven]. A detached question has
 	// them in [Submitted] instead.

@@ -203,6 +203,9 @@ func (b *Brain) decodeAll(
 			if list[i].Err == nil && groups > 0 {
 				list[i].Reasons = reasonsOf(b.texts.Reasons, values[i], e.rounding)
 			}
+			if notice := list[i].Precision.LabelNotice(); notice != "" {
+				enc.notices = append(enc.notices, notice)
+			}
 			list[i].notices, list[i].notGiven = enc.notices, enc.notGiven
 		}
 	})

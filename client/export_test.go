@@ -2,7 +2,6 @@ package client
 
 import (
 	"context"
-	"strings"
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -64,28 +63,6 @@ func (l *Language) AssignToLiar() error {
 	n := l.remote.owners[0]
 	l.remote.dismiss(n, ErrVerification)
 	return l.remote.assign(n, 0, 1)
-}
-
-// Corners returns the corners of some outputs as words of "+" and "-", one sign for each score.
-func Corners(labels []string, label string, values ...[]float64) string {
-	var outputs []abi.Output
-	plain, bounds := scores{}, map[string]float64{}
-	for i, row := range values {
-		name := strings.Repeat("y", i+1)
-		outputs = append(outputs, abi.Output{Name: name, Length: len(row)})
-		plain[name], bounds[name] = row, 1
-	}
-	list, _ := corners(outputs, plain, labels, label)
-	words := make([]string, len(list))
-	for i, up := range list {
-		at := moved(outputs, plain, bounds, up)
-		for _, o := range outputs {
-			for k, v := range at[o.Name] {
-				words[i] += map[float64]string{-1: "-", 1: "+"}[v-plain[o.Name][k]]
-			}
-		}
-	}
-	return strings.Join(words, " ")
 }
 
 // SetFree sets the memory and disk space that the client finds available.

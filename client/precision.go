@@ -4,12 +4,12 @@ import (
 	"context"
 	"errors"
 	"math"
-	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 	"github.com/cerberus-host/cerberus/internal/recipe/enclosure"
+	"github.com/cerberus-host/cerberus/internal/stated"
 )
 
 // Precision says how far an answer can be from that of [Brain.Plain]. For a verified answer it is a
@@ -68,9 +68,24 @@ const (
 	LabelDiffers = "differs"
 )
 
-// cornersScoresMax is the number of scores up to which decode is tried at every corner of the box
-// that the bounds span.
-const cornersScoresMax = 3
+// LabelNotice returns the entry of [Result.Notices] for a label that is open or differs. It returns
+// "" for any other label, and if p is nil.
+func (p *Precision) LabelNotice() string {
+	switch {
+	case p == nil:
+		return ""
+	case p.Label == LabelDiffers:
+		return "the noise of encryption has changed the label"
+	case p.Label != LabelOpen:
+		return ""
+	case p.Overflows:
+		return "an overflow may have changed the label"
+	case p.Model != "":
+		return "the scores are so close that their rounding may have changed the label"
+	default:
+		return "the proof does not settle the label: ask with --attest=rerun"
+	}
+}
 
 // scores holds output vectors by name.
 type scores = map[string][]float64
@@ -99,26 +114,16 @@ func provenBounds(noise fhe.Noise) map[string]float64 {
 // runs returns the largest number of decode calls that precision makes for one request. Their
 // time also covers the interval arithmetic that replaces them for an imported model.
 func (e evidence) runs(outputs []abi.Output) int {
-	switch n := countScores(outputs); {
+	switch {
 	case e.rerun:
 		return 1
 	case e.rounding != nil:
-		return len(roundingCorners(outputs))
+		return len(stated.SealedCorners(outputs))
 	case e.bounds == nil:
 		return 0
-	case n <= cornersScoresMax:
-		return 1 + 1<<n
 	default:
-		return 1 + 4 // see corners
+		return 1 + stated.PublicCornersMax(outputs)
 	}
-}
-
-func countScores(outputs []abi.Output) int {
-	n := 0
-	for _, o := range outputs {
-		n += o.Length
-	}
-	return n
 }
 
 // precision returns the Precision of an answer that was decoded from values, or nil if the result
@@ -158,7 +163,7 @@ func (s *share) precision(
 	case err != nil:
 		bounded = errors.Is(err, errGasLimit)
 	case e.recipe != nil:
-		bounded = p.enclose(answer, enclosure.Decode(e.recipe.Decode, values, bounds))
+		bounded = p.enclose(answer, enclosure.DecodeStrict(e.recipe.Decode, values, bounds))
 	default:
 		bounded = s.sample(ctx, enc, p, values, bounds, answer)
 	}
@@ -199,9 +204,9 @@ func (s *share) sample(
 ) bool {
 	m := s.brain.manifest
 	outputs := m.OutputsFor(enc.args)
-	list, all := corners(outputs, values, m.LabelsFor(enc.args), centre.Label)
+	list, all := stated.PublicCorners(outputs, values, m.LabelsFor(enc.args), centre.Label)
 	if s.brain.sealed != nil {
-		list, all = roundingCorners(outputs), true
+		list, all = stated.SealedCorners(outputs), true
 	}
 	if list == nil {
 		return true
@@ -209,7 +214,8 @@ func (s *share) sample(
 	answers := make([]Answer, len(list))
 	for i, up := range list {
 		var err error
-		if answers[i], err = s.decode(ctx, enc, moved(outputs, values, bounds, up), nil); err != nil {
+		answers[i], err = s.decode(ctx, enc, stated.Moved(outputs, values, bounds, up), nil)
+		if err != nil {
 			return errors.Is(err, errGasLimit)
 		}
 	}
@@ -224,72 +230,6 @@ func (s *share) sample(
 	}
 	p.Sampled = true
 	return p.enclose(centre, ends)
-}
-
-// A corner reports whether score i is at the upper end of its bound. Scores are counted through all
-// outputs.
-type corner func(i int) bool
-
-// corners returns the corners at which an answer is farthest from the plain one, and whether these
-// are all that there are. With more than a few scores they are known only for a Brain that has one
-// score for each label and has chosen the largest or the smallest: its score moves against all
-// others. A second output of one score, such as a divisor, is tried at both ends. For other Brains
-// the list is nil.
-func corners(
-	outputs []abi.Output, plain scores, labels []string, label string,
-) (list []corner, all bool) {
-	n := countScores(outputs)
-	if n <= cornersScoresMax {
-		for bits := range 1 << n {
-			list = append(list, func(i int) bool { return bits>>i&1 == 1 })
-		}
-		return list, true
-	}
-	row, k := plain[outputs[0].Name], slices.Index(labels, label)
-	if len(row) != len(labels) || n > len(row)+1 || k < 0 ||
-		row[k] != slices.Max(row) && row[k] != slices.Min(row) {
-		return nil, false
-	}
-	for ends := range 2 << (n - len(row)) {
-		list = append(list, func(i int) bool {
-			if i == len(row) {
-				return ends&2 != 0
-			}
-			return (i == k) == (ends&1 == 0)
-		})
-	}
-	return list, false
-}
-
-// roundingCorners returns all corners if there are few scores. Otherwise it returns those at which
-// one score moves against all others, where the share of its label has its extremes.
-func roundingCorners(outputs []abi.Output) (list []corner) {
-	n := countScores(outputs)
-	if n <= cornersScoresMax {
-		list, _ = corners(outputs, nil, nil, "")
-		return list
-	}
-	for k := range n {
-		list = append(list, func(i int) bool { return i == k }, func(i int) bool { return i != k })
-	}
-	return list
-}
-
-// moved returns the plain scores at a corner.
-func moved(outputs []abi.Output, plain scores, bounds map[string]float64, up corner) scores {
-	out, at := make(scores, len(outputs)), 0
-	for _, o := range outputs {
-		row := slices.Clone(plain[o.Name])
-		for i := range row {
-			if up(at + i) {
-				row[i] += bounds[o.Name]
-			} else {
-				row[i] -= bounds[o.Name]
-			}
-		}
-		out[o.Name], at = row, at+len(row)
-	}
-	return out
 }
 
 // hull returns the smallest intervals that contain some answers.

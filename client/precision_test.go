@@ -43,30 +43,3 @@ func TestProvenPrecision(t *testing.T) {
 		}
 	}
 }
-
-// TestCorners checks at which ends of their bounds the scores are decoded.
-func TestCorners(t *testing.T) {
-	labels := []string{"a", "b", "c", "d"}
-	for _, c := range []struct {
-		name   string
-		scores []float64
-		label  string
-		want   string
-	}{
-		{"one score", []float64{5}, "a", "- +"},
-		{"three scores", []float64{1, 2, 3}, "a", "--- +-- -+- ++- --+ +-+ -++ +++"},
-		{"the largest of four", []float64{1, 9, 3, 4}, "b", "-+-- +-++"},
-		{"the smallest of four", []float64{1, 9, 3, 4}, "a", "+--- -+++"},
-		{"another rule", []float64{1, 9, 3, 4}, "c", ""},
-		{"more scores than labels", []float64{1, 9, 3, 4, 5}, "b", ""},
-		{"no label", []float64{1, 9, 3, 4}, "", ""},
-	} {
-		if got := client.Corners(labels, c.label, c.scores); got != c.want {
-			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
-		}
-	}
-	got := client.Corners(labels, "b", []float64{1, 9, 3, 4}, []float64{2})
-	if want := "-+--- +-++- -+--+ +-+++"; got != want {
-		t.Errorf("with a divisor: got %q, want %q", got, want)
-	}
-}

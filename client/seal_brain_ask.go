@@ -12,6 +12,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/hostcall"
 	"github.com/cerberus-host/cerberus/internal/seal/blind"
 	"github.com/cerberus-host/cerberus/internal/seal/face"
+	"github.com/cerberus-host/cerberus/internal/stated"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -152,12 +153,7 @@ func (b *Brain) openSealedAnswer(ctx context.Context, q *sealedQuestion) (*Repli
 
 // statedErrors returns the largest error of each output of a scheme.
 func (b *Brain) statedErrors(s *blind.Scheme) map[string]float64 {
-	bounds := s.Errors()
-	for _, o := range b.manifest.Outputs {
-		bounds[o.Name] += float64(o.ErrorPPM) / 1e6 * float64(o.Bound)
-		bounds[o.Name] += min(max(b.analysis().Errors[o.Name], 0), 2*float64(o.Bound))
-	}
-	return bounds
+	return stated.Sealed(b.manifest, b.analysis(), s)
 }
 
 // largestErrors returns the largest error that any Plan states for each output.

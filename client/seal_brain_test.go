@@ -124,6 +124,10 @@ func (r *sealedRig) answers(t *testing.T) {
 	if tie.Precision.Label != client.LabelOpen || tie.Bytes.Keys != 0 {
 		t.Errorf("a score of 0 has the precision %+v, and sent %+v", tie.Precision, tie.Bytes)
 	}
+	if len(got.Notices) != 0 || len(tie.Notices) != 1 ||
+		tie.Notices[0] != tie.Precision.LabelNotice() {
+		t.Errorf("a settled label has the notices %q, and an open one %q", got.Notices, tie.Notices)
+	}
 	r.seal(t, r.author, blindtest.New(t),
 		client.SealTerms{Name: "alone", Members: r.members[:1], Anybody: new(uint64(1))})
 	if a := ask(t, u, "alone", `{"x": 1}`).Attestation; a.String() != "the word of 1 member" {

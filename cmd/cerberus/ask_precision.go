@@ -46,27 +46,12 @@ func precisionLine(words about.Words, r *client.Result) string {
 	if verified {
 		text = "whatever the node did, " + text
 	}
-	if note := labelWarning(p); note != "" {
+	if note := p.LabelNotice(); note != "" {
 		text += "; " + note
 	} else if verified && p.Label == client.LabelSettled {
 		text += settles
 	}
 	return "  " + text + "\n"
-}
-
-// labelWarning says why a label may not be that of the plain result. It is empty if there is no
-// such doubt.
-func labelWarning(p *client.Precision) string {
-	switch {
-	case p == nil:
-		return ""
-	case p.Label == client.LabelOpen:
-		return "the proof does not settle the label: ask with --attest=rerun"
-	case p.Label == client.LabelDiffers:
-		return "the noise of encryption has changed the label"
-	default:
-		return ""
-	}
 }
 
 // roundUp formats a bound with two significant digits and no exponent. It never understates it.

@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/cerberus-host/cerberus/client"
@@ -58,10 +59,10 @@ func (g *globals) printResult(r *client.Result, text, precision string) error {
 		text += "\n  outsourced to the bonded pool " + r.BondedPool
 	}
 	if g.brief() {
-		return g.printf("%s\n%s%s%s", text, noticeLines(r.Notices), briefAttestation(r),
+		return g.printf("%s\n%s%s%s", text, resultNotices(r), briefAttestation(r),
 			costLine(r.Cost, r.Task))
 	}
-	err := g.printf("%s\n%s  attestation: %s\n%s%s%s  task %s\n", text, noticeLines(r.Notices),
+	err := g.printf("%s\n%s  attestation: %s\n%s%s%s  task %s\n", text, resultNotices(r),
 		r.Attestation, attestationLine(r), precision, costLine(r.Cost, r.Task), r.Task)
 	if err != nil {
 		return err
@@ -83,7 +84,7 @@ func (g *globals) printResult(r *client.Result, text, precision string) error {
 // briefAttestation says how an answer was checked, and adds a line only if the user should act.
 func briefAttestation(r *client.Result) string {
 	text := "  computed on encrypted data; attestation: " + r.Attestation.String() + "\n"
-	if doubt := labelWarning(r.Precision); doubt != "" {
+	if doubt := r.Precision.LabelNotice(); doubt != "" {
 		text += "  warning: " + doubt + "\n"
 	}
 	if r.Attestation.State == client.AttestationUnverified {
@@ -92,6 +93,14 @@ func briefAttestation(r *client.Result) string {
 		text += attestationLine(&short)
 	}
 	return text
+}
+
+// resultNotices returns the lines of a result's notices, except that about its label, which is
+// printed with the attestation.
+func resultNotices(r *client.Result) string {
+	return noticeLines(slices.DeleteFunc(slices.Clone(r.Notices), func(notice string) bool {
+		return notice == r.Precision.LabelNotice()
+	}))
 }
 
 // noticeLines returns an indented line for each notice about a request.

@@ -127,10 +127,7 @@ func (g *globals) printRow(brain *client.Brain, a csvask.Answer) error {
 	if a.Reasons != nil {
 		text += mainReasons(a.Result)
 	}
-	if note := labelWarning(a.Precision); note != "" {
-		if brain.Sealed() {
-			note = roundedWarning
-		}
+	if note := a.Precision.LabelNotice(); note != "" {
 		checked += "; " + note
 	}
 	if a.NotGiven != nil && g.terminal() {
@@ -141,7 +138,7 @@ func (g *globals) printRow(brain *client.Brain, a csvask.Answer) error {
 		}
 	}
 	return g.printf("%s: %s  attestation: %s%s\n%s", row, plain(text),
-		checked, keptText(a.Kept), noticeLines(a.Notices))
+		checked, keptText(a.Kept), resultNotices(a.Result))
 }
 
 // keptText returns the cells that stayed on this machine as NAME=VALUE, quoted where necessary.

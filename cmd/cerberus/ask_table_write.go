@@ -153,10 +153,16 @@ type printer struct {
 	begun  bool
 	// held has the answers for CSV whose columns depend on them.
 	held []csvask.Answer
+	// undecided reports that the layout gets the column "notices" only if a held answer needs it.
+	undecided bool
 }
 
+// heldRowsMax is the most rows that wait for the decision on the column "notices".
+const heldRowsMax = 1000
+
 // newPrinter returns the sink for standard output. CSV of a short table has the columns "not given"
-// and "notices" only if a row needs them, which a pass over the rows decides.
+// and "notices" only if a row needs them, which a pass over the rows decides. Only its answer
+// shows that a label is open, so a classifier's rows are held, or get the column if they are many.
 func (t *tableRun) newPrinter(ctx context.Context) (*printer, error) {
 	p := &printer{tableRun: t}
 	if t.flags.sheet == "" {
@@ -177,12 +183,17 @@ func (t *tableRun) newPrinter(ctx context.Context) (*printer, error) {
 		l.NotGiven = l.NotGiven || row.Err == nil && t.brain.NotGiven(row.Request) != nil
 		l.Notices = l.Notices || row.Err == nil && len(t.brain.Notices(row.Request)) > 0
 	}
+
+	if !l.Notices && len(t.brain.Manifest().Answer.Labels) > 0 {
+		p.undecided = t.selection.Count <= heldRowsMax
+		l.Notices = !p.undecided
+	}
 	return p, nil
 }
 
 func (p *printer) add(answers []csvask.Answer) error {
 	switch {
-	case p.layout != nil:
+	case p.layout != nil && !p.undecided:
 		return errors.Join(p.printCSV(answers), p.noticeRows(answers))
 	case p.flags.sheet != "":
 		p.held = append(p.held, answers...)
@@ -226,7 +237,10 @@ func (p *printer) finish(bool) error {
 		}
 	}
 	if p.layout != nil {
-		return p.printCSV(nil)
+		for _, a := range p.held {
+			p.layout.Notices = p.layout.Notices || a.Result != nil && len(a.Notices) > 0
+		}
+		return errors.Join(p.printCSV(p.held), p.noticeRows(p.held))
 	}
 	return errors.Join(csvask.Write(p.out, p.table.Rows, p.held, rune(p.flags.sheet[0])),
 		p.noticeRows(p.held))

@@ -8,9 +8,6 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway/csvask"
 )
 
-// roundedWarning is the doubt about a sealed Brain's label.
-const roundedWarning = "the scores are so close that their rounding may have changed the label"
-
 // rounding returns the largest error of the numbers in a sealed Brain's answer, to follow them.
 func rounding(r *client.Result) string {
 	if r.Attestation.State != client.AttestationMembers || len(r.Precision.Numbers) == 0 {
@@ -26,7 +23,7 @@ func modelName(b *client.Brain) string {
 
 // printSealedResult prints a sealed Brain's result with its formatted answer.
 func (g *globals) printSealedResult(r *client.Result, text string) error {
-	text += "\n" + noticeLines(r.Notices) + "  attestation: " + r.Attestation.String() + "\n"
+	text += "\n" + resultNotices(r) + "  attestation: " + r.Attestation.String() + "\n"
 	switch r.Precision.Model {
 	case client.ModelExact:
 		text += "  exact: the trained model's own answer, within the stated error\n"
@@ -38,8 +35,8 @@ func (g *globals) printSealedResult(r *client.Result, text string) error {
 	if r.Precision.Sampled && rounding(r) != "" {
 		text += "  the error is estimated from spot checks at the bound of the scores\n"
 	}
-	if r.Precision.Label == client.LabelOpen && !r.Precision.Overflows {
-		text += "  warning: " + roundedWarning + "\n"
+	if notice := r.Precision.LabelNotice(); notice != "" {
+		text += "  warning: " + notice + "\n"
 	}
 	if csvask.NamesVersion(true, r.Version) {
 		text += "  model: " + plain(r.Brain+" "+r.Version) + " (" + r.Module.String() + ")\n"

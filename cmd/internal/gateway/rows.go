@@ -286,7 +286,7 @@ func (s *Sheet) add(a csvask.Answer) (Row, error) {
 		}
 		return row, nil
 	}
-	s.notices.add(a.Notices)
+	s.notices.add(a.Result)
 	if row.Proof = new(ProofOf(a.Attestation)); a.Price == "" {
 		return row, nil
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
@@ -15,14 +16,20 @@ const noticesQuoted = 5
 // not hide an unknown category in another.
 type noticeSummary struct {
 	// rows counts the rows with notices.
-	rows   int
+	rows int
+	// open counts those whose label the error could have changed.
+	open   int
 	quoted []string
 	seen   [][2]string
 }
 
-func (n *noticeSummary) add(notices []string) {
-	n.rows += min(len(notices), 1)
-	for _, notice := range notices {
+func (n *noticeSummary) add(r *client.Result) {
+	n.rows += min(len(r.Notices), 1)
+	if r.Precision.LabelNotice() != "" {
+		n.open++
+	}
+
+	for _, notice := range r.Notices {
 		// A notice has the form "INPUT is VALUE, CAUSE", and the causes end in different words.
 		input, _, found := strings.Cut(notice, " is ")
 		key := [2]string{input, notice[strings.LastIndex(notice, " ")+1:]}
@@ -35,13 +42,18 @@ func (n *noticeSummary) add(notices []string) {
 	}
 }
 
-// NoticeSummary describes the notices of the rows in one sentence, or returns "".
+// NoticeSummary describes the notices of the rows in one line, or returns "".
 func (s *Sheet) NoticeSummary() string {
 	if s.notices.rows == 0 {
 		return ""
 	}
-	return fmt.Sprintf("%d of %d rows have notices, such as: %s", s.notices.rows, s.rows,
+
+	summary := fmt.Sprintf("%d of %d rows have notices, such as: %s", s.notices.rows, s.rows,
 		strings.Join(s.notices.quoted, "; "))
+	if s.notices.open > 0 {
+		summary += fmt.Sprintf("; the label is not settled in %d of them", s.notices.open)
+	}
+	return summary
 }
 
 // warn sets the sheet's warnings from the absent columns and the notices of its rows.

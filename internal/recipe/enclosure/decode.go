@@ -55,6 +55,28 @@ func Decode(lines []recipe.Line, values map[string][]float64, bounds map[string]
 	return a
 }
 
+// DecodeStrict is like [Decode], but gives no label that depends on the tolerance of a
+// [recipe.Ties]. Scores within that tolerance are usually equal, but if they are not, the trained
+// model may choose the other label.
+func DecodeStrict(
+	lines []recipe.Line, values map[string][]float64, bounds map[string]float64,
+) Answer {
+	a := Decode(lines, values, bounds)
+	isTies := func(line recipe.Line) bool {
+		_, ok := line.(*recipe.Ties)
+		return ok
+	}
+	if !slices.ContainsFunc(lines, isTies) {
+		return a
+	}
+
+	strict := Decode(slices.DeleteFunc(slices.Clone(lines), isTies), values, bounds)
+	if strict.Label != a.Label {
+		a.Label = ""
+	}
+	return a
+}
+
 // A box has the lower and the upper bound of each score. NaN marks a score that may be undefined.
 type box struct {
 	lo, hi []float64

@@ -123,3 +123,13 @@ func TestDecodeEnclosesGuest(t *testing.T) {
 		t.Error("the intervals are too wide")
 	}
 }
+
+func TestDecodeStrict(t *testing.T) {
+	lines := parse(t, "ties 4; labels a b").Decode
+	for second, want := range map[float64]string{-3: "a", -1: "", 1: "", 3: "", 7: "b"} {
+		values := map[string][]float64{"y": {0, second}}
+		if got := enclosure.DecodeStrict(lines, values, map[string]float64{"y": 1}); got.Label != want {
+			t.Errorf("scores 0 and %v: got the label %q, want %q", second, got.Label, want)
+		}
+	}
+}

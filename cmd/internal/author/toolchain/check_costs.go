@@ -1,7 +1,6 @@
 package toolchain
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 
@@ -31,9 +30,12 @@ func (c *checker) costs(ctx context.Context, module *runtime.Module, p *CheckedP
 	if err != nil {
 		return err
 	}
-	c.programs[p.Args] = cmp.Or(c.programs[p.Args], &plainProgram{
-		fhe.Compiled{FactorMax: v.Compiled.FactorMax, Relaxed: v.Compiled.Relaxed}, module, twin,
-	})
+	if c.programs[p.Args] == nil {
+		c.programs[p.Args] = &plainProgram{
+			Compiled: fhe.Compiled{FactorMax: v.Compiled.FactorMax, Relaxed: v.Compiled.Relaxed},
+			module:   module, twin: twin, bounds: c.statedErrors(v.Noise), recipe: knownRecipe(c.file),
+		}
+	}
 	client := c.sample(ctx, v.Args, p)
 	if ctx.Err() != nil {
 		return ctx.Err()

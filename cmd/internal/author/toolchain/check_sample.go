@@ -13,6 +13,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/hostcall"
 	"github.com/cerberus-host/cerberus/host/runtime"
 	"github.com/cerberus-host/cerberus/internal/forest"
+	"github.com/cerberus-host/cerberus/internal/recipe"
 	"github.com/cerberus-host/cerberus/internal/rows"
 )
 
@@ -20,6 +21,8 @@ import (
 type Sample struct {
 	// Answer is the output of decode, or nil if the run ended earlier.
 	Answer *hostcall.Answer `json:"answer,omitempty"`
+	// LabelOpen reports that the error of encryption could change the label.
+	LabelOpen bool `json:"label_open,omitempty"`
 	// Problem says why the run ended early. A Brain may refuse a synthetic request.
 	Problem string `json:"problem,omitempty"`
 	// MadeUp reports that the request was synthetic, because none was given for these public
@@ -41,6 +44,10 @@ type plainProgram struct {
 
 	module *runtime.Module
 	twin   *fhe.Twin
+	// bounds has the stated error of each output.
+	bounds map[string]float64
+	// recipe is nil unless the Brain is an imported model.
+	recipe *recipe.Recipe
 }
 
 // sample asks with the first request that gets an answer, and returns the largest memory of the
@@ -102,6 +109,7 @@ func (c *checker) answer(
 		return fmt.Errorf("decode: %w", err)
 	}
 	s.Answer = &a
+	s.LabelOpen = c.labelOpen(ctx, args, request, s)
 	return nil
 }
 

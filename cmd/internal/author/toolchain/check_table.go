@@ -35,6 +35,10 @@ type CheckedTable struct {
 	Failed int    `json:"failed"`
 	// Refused counts the rows that had no expected answer, and rightly got none.
 	Refused int `json:"refused"`
+	// Open counts the rows whose label the error of encryption could change, and OpenLines has the
+	// lines of the first ones. They pass if their label is right without encryption.
+	Open      int   `json:"open"`
+	OpenLines []int `json:"open_lines,omitempty"`
 	// LargestError is nil unless numbers were compared.
 	LargestError *float64 `json:"largest_error,omitempty"`
 	// Unassigned are the inputs without a column.
@@ -68,6 +72,12 @@ func (c *checker) runTable(ctx context.Context) error {
 		s, err := new(Sample), row.Err
 		if err == nil {
 			err = c.answerDocument(ctx, row.Request, s)
+		}
+		if s.LabelOpen {
+			t.Open++
+			if t.Open <= failuresMax {
+				t.OpenLines = append(t.OpenLines, row.Line)
+			}
 		}
 		switch {
 		case ctx.Err() != nil:
@@ -213,7 +223,15 @@ func (t *CheckedTable) write(b *strings.Builder) {
 	} else if t.LargestError != nil {
 		fmt.Fprintf(b, "; the largest difference from %s is %.2g", t.Column, *t.LargestError)
 	}
-	if b.WriteByte('\n'); len(t.Unassigned) > 0 {
+	if t.Open > 0 {
+		fmt.Fprintf(b, "; the error of encryption could change the label in %d of the rows", t.Open)
+	}
+	b.WriteByte('\n')
+
+	for _, line := range t.OpenLines[:min(t.Open, failuresShown)] {
+		writeLines(b, fmt.Sprint("line ", line), "the label is open")
+	}
+	if len(t.Unassigned) > 0 {
 		writeLines(b, "no column", ingest.List(t.Unassigned))
 	}
 	for _, f := range t.Failures[:min(t.Failed, failuresShown)] {

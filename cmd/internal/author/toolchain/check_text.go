@@ -253,7 +253,11 @@ func (s Sample) text(m *abi.Manifest) string {
 	if s.Answer == nil {
 		return text.String() + "none: " + s.Problem
 	}
-	return text.String() + AnswerText(m, about.Words{}, *s.Answer, "")
+	text.WriteString(AnswerText(m, about.Words{}, *s.Answer, ""))
+	if s.LabelOpen {
+		text.WriteString("  (the error of encryption could change the label)")
+	}
+	return text.String()
 }
 
 func bitsOf(n int) string { return fmt.Sprintf("2^%d of the bound", -n) }

@@ -74,7 +74,28 @@ func (s *Server) invoke(w http.ResponseWriter, r *http.Request) {
 		}
 		w.Header().Set("Cerberus-Module", m.Module)
 		w.Header().Set("Cerberus-Notices", strconv.Itoa(noticed))
+		if len(m.Classes) > 0 {
+			flagOpenLabels(w.Header(), results)
+		}
 		writeJSON(w, http.StatusOK, map[string]any{"predictions": predictions})
+	}
+}
+
+// openRowsMax bounds the indices in a header, since proxies limit the size of headers.
+const openRowsMax = 256
+
+// flagOpenLabels sets the headers that count and list the rows whose label is not settled.
+func flagOpenLabels(h http.Header, results []*scorev1.Result) {
+	var open []string
+	for i, r := range results {
+		if !r.GetLabelSettled() {
+			open = append(open, strconv.Itoa(i))
+		}
+	}
+
+	h.Set("Cerberus-Open-Labels", strconv.Itoa(len(open)))
+	if len(open) > 0 {
+		h.Set("Cerberus-Open-Rows", strings.Join(open[:min(len(open), openRowsMax)], ","))
 	}
 }
 

@@ -3,6 +3,7 @@ package score
 import (
 	"encoding/json"
 	"fmt"
+	"net/http"
 	"strings"
 	"testing"
 
@@ -82,5 +83,19 @@ func TestPredictions(t *testing.T) {
 		if string(must(json.Marshal(got))) != c.want {
 			t.Errorf("%v: got %v, %v", c, got, err)
 		}
+	}
+}
+
+func TestOpenLabelHeaders(t *testing.T) {
+	results := make([]*scorev1.Result, 1000)
+	for i := range results {
+		results[i] = &scorev1.Result{LabelSettled: i%2 == 0}
+	}
+
+	h := make(http.Header)
+	flagOpenLabels(h, results)
+	rows := strings.Split(h.Get("Cerberus-Open-Rows"), ",")
+	if h.Get("Cerberus-Open-Labels") != "500" || len(rows) != openRowsMax || rows[1] != "3" {
+		t.Errorf("got the headers %v", h)
 	}
 }

@@ -62,12 +62,13 @@ func viewAnswer(b schema, r *client.Result, lang string) *answerView {
 	if r.Answer.Label != "" {
 		v.Label = words.Named(r.Answer.Label)
 	}
-	v.Notices = r.Notices
+	// The page has its own words for missing values and for an open label.
+	v.Notices = slices.DeleteFunc(slices.Clone(r.Notices), func(notice string) bool {
+		return notice == r.Precision.LabelNotice() ||
+			r.NotGiven != nil && strings.Contains(notice, missingNotice)
+	})
 	if r.NotGiven != nil {
 		v.Missing = inputLabels(words, r.NotGiven.Names)
-		v.Notices = slices.DeleteFunc(slices.Clone(r.Notices), func(notice string) bool {
-			return strings.Contains(notice, missingNotice)
-		})
 	}
 	if p := r.Precision; p != nil && p.Label != "" && p.Label != client.LabelSettled {
 		v.Doubt = "label-" + p.Label

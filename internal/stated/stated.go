@@ -1,0 +1,39 @@
+// Package stated computes the error that is stated for a Brain's outputs, and the points within it
+// at which a Brain's own decode is tried. Clients and the tools of authors must agree on both.
+package stated
+
+import (
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/abi/about"
+	"github.com/cerberus-host/cerberus/internal/seal/blind"
+	"github.com/cerberus-host/cerberus/internal/seal/face"
+)
+
+// Sealed returns the largest error of each output of a sealed Brain under a scheme.
+func Sealed(m *abi.Manifest, a about.Analysis, s *blind.Scheme) map[string]float64 {
+	bounds := s.Errors()
+	for _, o := range m.Outputs {
+		bounds[o.Name] += float64(float64(o.ErrorPPM) / 1e6 * float64(o.Bound))
+		bounds[o.Name] += min(max(a.Errors[o.Name], 0), 2*float64(o.Bound))
+	}
+	return bounds
+}
+
+// Largest is like [Sealed], with the largest error under any of the faces. It skips nil faces.
+func Largest(m *abi.Manifest, a about.Analysis, faces ...*face.Face) (map[string]float64, error) {
+	bounds := make(map[string]float64)
+	for _, f := range faces {
+		if f == nil {
+			continue
+		}
+
+		scheme, err := blind.New(f, m.Outputs)
+		if err != nil {
+			return nil, err
+		}
+		for name, bound := range Sealed(m, a, scheme) {
+			bounds[name] = max(bounds[name], bound)
+		}
+	}
+	return bounds, nil
+}
