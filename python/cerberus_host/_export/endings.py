@@ -15,6 +15,9 @@ from cerberus_host._export.adapters import WithPoints
 from cerberus_host._export.nodes import IMPRECISE, append_node, set_attribute
 from cerberus_host._export.problem import ExportError
 
+# The odds of a logit up to this size are a normal 32-bit float.
+LOGIT_MAX = 80
+
 
 def apply(graph: Any, tensor: str, *steps: tuple[Any, ...]) -> str:
     """Apply operators in turn. Each step is an operator's name and its constant operands."""
@@ -83,8 +86,15 @@ def to_points(graph: Any, model: WithPoints) -> None:
         factor *= -1 if model.adverse else 1
     else:  # The logarithm of the odds needs a probability that is neither 0 nor 1.
         graph.doc_string = IMPRECISE
-        limits = np.clip(expit((model.offset - np.array(ends[::-1])) / factor), 1e-30, 1 - 1e-7)
-        steps = ("Clip", *limits), ("Reciprocal",), ("Sub", 1), ("Log",)
+        # The odds get their own floor, because 32 bits cannot hold a limit just below 1.
+        lowest, highest = np.clip((np.array(ends) - model.offset) / factor, -LOGIT_MAX, LOGIT_MAX)
+        steps = (
+            ("Clip", expit(-highest), 1),
+            ("Reciprocal",),
+            ("Sub", 1),
+            ("Max", np.exp(lowest)),
+            ("Log",),
+        )
         odds = apply(graph, column(graph, graph.output[1].name, model.adverse), *steps)
     points = apply(graph, odds, ("Mul", factor), ("Add", model.offset), ("Clip", *ends))
     wrappers.set_numbers(graph, points, "points")

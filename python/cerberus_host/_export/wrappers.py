@@ -18,10 +18,6 @@ from cerberus_host._export.ensembles import reader_of
 from cerberus_host._export.nodes import LABEL_BIAS, PRODUCER, append_node, sort_nodes, widen_inputs
 from cerberus_host._export.problem import ExportError
 
-# A probability that equals the threshold gives the positive class. The margin keeps it there after
-# rounding and encryption, since the probabilities of a forest often equal a round threshold.
-MARGIN = 1e-5
-
 
 def split(model: Any) -> tuple[list[Any], Any]:
     """Return the steps before the final estimator, and that estimator.
@@ -185,15 +181,24 @@ def average(files: Sequence[Any], weights: Sequence[float], classes: Any) -> Any
     return made
 
 
-def without_threshold(model: Any) -> tuple[Any, np.ndarray] | None:
-    """Return the classifier inside one with a threshold, and the bias that selects its label."""
+@dataclass(frozen=True)
+class Threshold:
+    """The probability of the second of two classes above which it is the label."""
+
+    value: float
+    # Whether the second class also gets a probability that equals the value.
+    inclusive: bool
+
+
+def without_threshold(model: Any) -> tuple[Any, Threshold] | None:
+    """Return the classifier inside one with a threshold, and that threshold."""
     steps, last = split(model)
     if hasattr(last, "get_probability_threshold") and len(last.classes_) == 2:  # CatBoost
         if (threshold := last.get_probability_threshold()) == 0.5:
             return None
         inner = last.copy()
         inner.set_probability_threshold(None)
-        return joined(steps, inner), np.array([threshold, 1 - threshold], np.float32)
+        return joined(steps, inner), Threshold(threshold, inclusive=False)
     if type(last).__name__ not in ("FixedThresholdClassifier", "TunedThresholdClassifierCV"):
         return None
     inner = getattr(last, "estimator_", last.estimator)
@@ -207,19 +212,27 @@ def without_threshold(model: Any) -> tuple[Any, np.ndarray] | None:
         threshold, positive = last.best_threshold_, last._curve_scorer._get_pos_label()
     else:
         threshold, positive = 0.5 if last.threshold == "auto" else last.threshold, last.pos_label
-    bias = np.array([threshold - MARGIN, 1 - threshold + MARGIN], np.float32)
-    first = positive is not None and positive == inner.classes_[0]
-    return joined(steps, inner), bias[::-1] if first else bias
+    if positive is not None and positive == inner.classes_[0]:
+        return joined(steps, inner), Threshold(1 - float(threshold), inclusive=False)
+    return joined(steps, inner), Threshold(float(threshold), inclusive=True)
 
 
-def set_outputs(graph: Any, shares: str, classes: np.ndarray, bias: Any = None) -> None:
-    """Output probabilities, and the class of the largest one after a bias is added."""
+def set_outputs(
+    graph: Any, shares: str, classes: np.ndarray, threshold: Threshold | None = None
+) -> None:
+    """Output probabilities, and the class of the largest one or the one that a threshold picks."""
     merits = shares
-    if bias is not None:
-        graph.initializer.append(onnx.numpy_helper.from_array(np.array(bias), LABEL_BIAS))
-        merits = append_node(graph, "Add", shares, LABEL_BIAS)
+    ties: dict[str, Any] = {}
+    if threshold:
+        # In 32 bits, the complement of a small threshold would lose most of its digits.
+        bias = np.array([threshold.value, 1 - threshold.value], np.float64)
+        graph.initializer.append(onnx.numpy_helper.from_array(bias, LABEL_BIAS))
+        wide = append_node(graph, "Cast", shares, to=onnx.TensorProto.DOUBLE)
+        merits = append_node(graph, "Add", wide, LABEL_BIAS)
+        ties["select_last_index"] = int(threshold.inclusive)
+
     classes = classes.astype(object if classes.dtype.kind in "OU" else np.int64)
-    best = append_node(graph, "ArgMax", merits, axis=1, keepdims=0)
+    best = append_node(graph, "ArgMax", merits, axis=1, keepdims=0, **ties)
     kind = onnx.TensorProto.STRING if classes.dtype == object else onnx.TensorProto.INT64
     describe = onnx.helper.make_tensor_value_info
     label = describe(append_node(graph, "Gather", classes, best), kind, [None])

@@ -50,13 +50,21 @@ func (j *judge) lines(f *fitted, outputs []abi.Output) []recipe.Line {
 		out = append(out, &recipe.Over{Output: sumVector, Gain: f.over.gain, Least: f.over.least},
 			&recipe.PlusNumbers{Numbers: f.over.offset})
 	}
+	return append(out, j.answerLines()...)
+}
+
+// answerLines returns the lines that lead from the model's scores to the answer.
+func (j *judge) answerLines() []recipe.Line {
 	e := j.ending
-	out = append(out, e.steps...)
+	out := slices.Clone(e.steps)
 	if j.labels == nil {
 		return append(out, &recipe.Numbers{Names: j.numbers})
 	}
 	if j.named() {
 		out = append(out, &recipe.Numbers{Names: j.labels})
+	}
+	if t, ok := e.threshold(); ok {
+		return append(out, e.thresholdLines(t, j.labels)...)
 	}
 	if e.bias != nil {
 		out = append(out, &recipe.PlusNumbers{Numbers: e.bias})

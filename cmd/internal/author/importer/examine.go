@@ -156,7 +156,7 @@ func (e *examination) settles(lines []recipe.Line, results map[string][]float64)
 	for _, o := range e.twin.manifest.Outputs {
 		bounds[o.Name] = math.Ldexp(float64(o.Bound), -e.costs.ProvenBits)
 	}
-	return enclosure.Decode(lines, results, bounds).Label != ""
+	return enclosure.DecodeStrict(lines, results, bounds).Label != ""
 }
 
 // Bounds extends the measurements on the held-out rows to other rows from the same source. Each

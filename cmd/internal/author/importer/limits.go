@@ -40,7 +40,7 @@ func (j *judge) setLimits(o Options, known []int) {
 		case j.labels != nil:
 			limit = spanShare * (slices.Max(all.v) - slices.Min(all.v))
 		}
-		j.limits[c] = roundUp(max(limit, float32Error*most(values), exact))
+		j.limits[c] = roundUp(cmp.Or(max(limit, float32Error*most(values)), exact))
 	}
 }
 

@@ -33,6 +33,17 @@ func (s *search) lowerNetwork(ctx context.Context, m *mapper, v *view, t *table)
 	if len(s.network.layers) == 1 && t.client.allowOutsideSquares() {
 		return s.lowerNetwork(ctx, m, v, t) // The weights depend on the slots.
 	}
+
+	sums := s.network.sums(t.client.slots)
+	d, err := s.lowerLayers(ctx, v, t)
+	if err != nil {
+		return nil, err
+	}
+	return d, s.roundScores(d, sums, nil)
+}
+
+// lowerLayers finds a recipe for the search's network.
+func (s *search) lowerLayers(ctx context.Context, v *view, t *table) (*draft, error) {
 	if s.options.Sealed {
 		err := s.checkAnswer(len(s.network.scores().offset), len(s.network.layers) == 1)
 		if err = cmp.Or(err, s.conceal(t)); err != nil {

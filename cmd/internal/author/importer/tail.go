@@ -25,6 +25,8 @@ type ending struct {
 	// is added to the numbers for that decision alone.
 	least bool
 	bias  []float64
+	// lastWins gives the second class a probability that equals the [ending.threshold].
+	lastWins bool
 	// classes has the file's label for each number, or is nil if the file outputs no label.
 	classes []string
 	// alone reports that the Brain answers the label without the numbers.
@@ -105,8 +107,13 @@ func (e ending) merit(numbers []float64, i int) float64 {
 // file's 32-bit weights.
 const tie = 1e-6
 
-// best returns the index of the label. Of tied classes it is the first, as in scikit-learn.
+// best returns the index of the label. Of tied classes it is the first, as in scikit-learn, unless
+// a threshold decides.
 func (e ending) best(numbers []float64) int {
+	if t, ok := e.threshold(); ok {
+		return e.thresholdLabel(t, numbers)
+	}
+
 	at := 0
 	for i := range numbers {
 		if top := e.merit(numbers, at); e.merit(numbers, i)-top > tie*math.Abs(top) {
@@ -222,7 +229,7 @@ func (t *tail) search() (ending, bool) {
 	if first := slices.IndexFunc(all, weighted); first > 0 && t.answer.numbers != "" {
 		all = all[first:] // Saturated probabilities can follow from the inputs by coincidence.
 	}
-	bias := t.labelBias()
+	bias, lastWins := t.labelBias()
 	for _, cut := range all {
 		scores, ok := t.rowsOf(cut)
 		if !ok || t.answer.numbers == "" && !computable(t.model, cut) {
@@ -234,7 +241,7 @@ func (t *tail) search() (ending, bool) {
 			}
 			for _, steps := range endings() {
 				for _, least := range []bool{false, true} {
-					e := ending{scores: cut, mix: mix, steps: steps, least: least, bias: bias}
+					e := ending{scores: cut, mix: mix, steps: steps, least: least, bias: bias, lastWins: lastWins}
 					if t.fits(t.model, &e, scores) {
 						return e, true
 					}
@@ -249,23 +256,33 @@ func (t *tail) search() (ending, bool) {
 }
 
 // labelBias returns the constant that the file adds to its numbers before it takes the largest as
-// the label, or nil. A classifier with a chosen threshold has one.
-func (t *tail) labelBias() []float64 {
+// the label, or nil. A classifier with a chosen threshold has one. lastWins reports that the last
+// of equal sums is taken.
+func (t *tail) labelBias() (bias []float64, lastWins bool) {
 	made := producers(t.model)
-	n := made[t.answer.label]
-	if n != nil && n.Op == "Gather" {
-		n = made[n.Inputs[1]]
+	choice := made[t.answer.label]
+	if choice != nil && choice.Op == "Gather" {
+		choice = made[choice.Inputs[1]]
 	}
-	if n == nil || n.Op != "ArgMax" {
-		return nil
+	if choice == nil || choice.Op != "ArgMax" {
+		return nil, false
 	}
-	if n = made[n.Inputs[0]]; n == nil || n.Op != "Add" || n.Inputs[0] != t.answer.numbers {
-		return nil
+
+	sum := made[choice.Inputs[0]]
+	if sum == nil || sum.Op != "Add" {
+		return nil, false
 	}
-	if bias := t.model.Constants[n.Inputs[1]]; bias != nil && len(bias.Values) == t.want.numbers.cols {
-		return bias.Values
+	numbers := sum.Inputs[0]
+	if n := made[numbers]; numbers != t.answer.numbers && n != nil &&
+		(n.Op == "Cast" || n.Op == "Identity") {
+		numbers = n.Inputs[0]
 	}
-	return nil
+
+	constant := t.model.Constants[sum.Inputs[1]]
+	if numbers != t.answer.numbers || constant == nil || len(constant.Values) != t.want.numbers.cols {
+		return nil, false
+	}
+	return constant.Values, choice.Int("select_last_index", 0) == 1
 }
 
 // rowsOf returns the values of a tensor that has numbers for each row.

@@ -69,6 +69,7 @@ func (s *search) lowerTrees(ctx context.Context, m *mapper, v *view, t *table) (
 	if err != nil {
 		return nil, err
 	}
+	sums := e.sums()
 	if err := e.normalise(s.judge.labels == nil); err != nil {
 		return nil, err
 	}
@@ -83,7 +84,10 @@ func (s *search) lowerTrees(ctx context.Context, m *mapper, v *view, t *table) (
 	if err != nil {
 		return nil, err
 	}
-	d.recipe.Decode = e.decode(d.recipe.Decode, d.report, s.judge.ending.bias == nil)
+	if err := s.roundScores(d, sums, e.gains); err != nil {
+		return nil, err
+	}
+	d.recipe.Decode = e.decode(d.recipe.Decode, d.report, s.judge.ending)
 	d.notes, d.warnings = append(d.notes, note), append(d.warnings, e.roundingWarnings(t)...)
 	var names []string
 	for i, col := range t.client.columns {
@@ -155,15 +159,19 @@ func (e *ensemble) fitted(layers ...fittedLayer) *fitted {
 	return &fitted{layers: layers, gain: slices.Max(e.gains), limit: scoreSize, exact: true}
 }
 
+// quantisedBits is the precision of a score with quantised leaves, relative to its bound.
+const quantisedBits = 18
+
 // tieWidth returns the distance within which the votes for two classes are a tie. It covers the
 // rounding of the leaves and, several times over, the usual error of encryption. The
 // rounding errors of many sealed numbers hardly ever add up to their bound.
 func (e *ensemble) tieWidth(r *Report) float64 {
-	const leastBits, spareBits = 18, 3
+	const spareBits = 3
 	if r.Costs.Params == abi.ParamsForest {
 		return 2 * r.Sealed.Rounding
 	}
-	width := math.Ldexp(slices.Max(e.gains)*scoreSize, -min(leastBits, r.Costs.HonestBits-spareBits))
+	bits := min(quantisedBits, r.Costs.HonestBits-spareBits)
+	width := math.Ldexp(slices.Max(e.gains)*scoreSize, -bits)
 	if r.Sealed != nil {
 		width += 2 * r.Sealed.Rounding / max(1, math.Sqrt(float64(r.Sealed.Numbers))/2)
 	}
@@ -171,9 +179,9 @@ func (e *ensemble) tieWidth(r *Report) float64 {
 }
 
 // decode completes the lines of a recipe's decode section, which apply only the largest gain. It
-// keeps noise from making a score negative, or, with ties, from deciding a tie between the votes of
-// a forest. A threshold for the label has a margin of its own instead.
-func (e *ensemble) decode(lines []recipe.Line, r *Report, ties bool) []recipe.Line {
+// keeps noise from making a score negative, and from deciding a tie between a forest's votes, or
+// between a probability and its threshold.
+func (e *ensemble) decode(lines []recipe.Line, r *Report, end ending) []recipe.Line {
 	var scale []recipe.Line
 	if largest := slices.Max(e.gains); slices.Min(e.gains) < largest {
 		factors := make([]float64, len(e.gains))
@@ -189,8 +197,17 @@ func (e *ensemble) decode(lines []recipe.Line, r *Report, ties bool) []recipe.Li
 		if _, reads := line.(*recipe.Scores); !reads {
 			out, scale = append(out, scale...), nil
 		}
-		if _, labels := line.(*recipe.Labels); labels && e.positive && ties {
+		if _, labels := line.(*recipe.Labels); labels && e.positive && end.bias == nil {
 			out = append(out, &recipe.Ties{Within: e.tieWidth(r)})
+		}
+		if ties, ok := line.(*recipe.Ties); ok {
+			t, _ := end.threshold()
+			width := e.tieWidth(r)
+			if len(end.steps) > 0 {
+				// A sigmoid has the slope t(1-t), and half of the width covers the usual noise.
+				width *= t * (1 - t) / 2
+			}
+			ties.Within = thresholdTies(t, width)
 		}
 		out = append(out, line)
 	}

@@ -1,0 +1,194 @@
+package importer
+
+import (
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/abi/about"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/integral"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
+	"github.com/cerberus-host/cerberus/internal/recipe"
+	"github.com/cerberus-host/cerberus/internal/stated"
+)
+
+// roundingShift is a number around which a float64 has no bits for a fraction. Adding and then
+// subtracting it rounds a score to the nearest integer. Unlike a new kind of line, this needs no
+// new guest, so older clients still recognise the module, bound its error and send it controls.
+const roundingShift = 3 << 51
+
+// sums describes the results of each score. The ensemble must not be normalised yet.
+func (e *ensemble) sums() []integral.Sum {
+	sums := make([]integral.Sum, len(e.offset))
+	for k := range sums {
+		sums[k].Add(e.offset[k])
+		for _, t := range e.trees {
+			var term []float64
+			for values := range t.leaves {
+				term = append(term, values[k])
+			}
+			sums[k].Add(term...)
+		}
+	}
+	return sums
+}
+
+// sums describes the results of each score of a linear model whose inputs are all 0 or 1. It
+// returns nil for other networks, and for those whose weights [search.narrow] may shorten.
+func (n *network) sums(slots []slot) []integral.Sum {
+	scores := n.scores()
+	continuous := func(s slot) bool {
+		return s.kind != slotValue && s.kind != slotStep && s.kind != slotEmpty
+	}
+	if len(n.layers) > 1 || slices.ContainsFunc(slots, continuous) ||
+		len(slots)*len(scores.offset) > fewWeights {
+		return nil
+	}
+
+	sums := make([]integral.Sum, len(scores.offset))
+	for k := range sums {
+		sums[k].Add(scores.offset[k])
+	}
+	for _, part := range scores.parts {
+		part.each(func(k, _ int, weight *float64) { sums[k].Add(0, *weight) })
+	}
+	return sums
+}
+
+// roundScores makes the client round each score that is always an integer, if its error is below
+// one half. The model's last steps and its label then start from the exact score. gains has the
+// factor from the outputs to each score, or is nil if the recipe's first line has it for all.
+func (s *search) roundScores(d *draft, sums []integral.Sum, gains []float64) error {
+	up, down := make([]float64, len(sums)), make([]float64, len(sums))
+	if first, ok := d.recipe.Decode[0].(*recipe.Scores); ok && gains == nil {
+		gains = slices.Repeat([]float64{first.Gain}, len(sums))
+	}
+
+	var rounded int
+	var tooLarge float64
+	for k, sum := range sums {
+		if !sum.Integers() {
+			continue
+		}
+
+		worst, err := d.worstError(math.Abs(gains[k]), sum.Magnitude(), s.judge.table.client.slots)
+		if err != nil {
+			return err
+		}
+		if worst < integral.ErrorMax {
+			up[k], down[k] = roundingShift, -roundingShift
+			rounded++
+		} else {
+			tooLarge = max(tooLarge, worst)
+		}
+	}
+
+	if rounded > 0 {
+		at := len(d.recipe.Decode) - len(s.judge.answerLines())
+		d.recipe.Decode = slices.Insert[[]recipe.Line, recipe.Line](d.recipe.Decode, at,
+			&recipe.PlusNumbers{Numbers: up}, &recipe.PlusNumbers{Numbers: down})
+	}
+	s.reportRounding(d, rounded, len(sums), tooLarge)
+	return nil
+}
+
+// reportRounding says how many scores are rounded, or why an author who may expect integers gets
+// none. tooLarge is the largest error of an integer score that is not rounded, or 0.
+func (s *search) reportRounding(d *draft, rounded, scores int, tooLarge float64) {
+	sealed := d.report.Sealed
+	if rounded > 0 {
+		subject := "the model's scores"
+		if rounded < scores {
+			subject = fmt.Sprintf("%d of the model's %d scores", rounded, scores)
+		}
+		d.notes = append(d.notes, subject+" can only be integers, so clients round away the error of "+
+			"encryption")
+		if sealed != nil {
+			sealed.Public = append(sealed.Public, "that scores are integers")
+		}
+	}
+
+	switch {
+	case tooLarge > 0:
+		fix := "narrow the range of the scores"
+		if sealed != nil && sealed.AnswerBits < abi.AnswerBitsMax {
+			fix = fmt.Sprintf("use --answer-bits %d, or %s", abi.AnswerBitsMax, fix)
+		}
+		d.warnings = append(d.warnings, fmt.Sprintf("the model's integers are not rounded, because "+
+			"their error can reach %s, and rounding needs less than 0.5; %s", brief(tooLarge), fix))
+	case rounded == 0 && s.judge.suggestsIntegers():
+		d.notes = append(d.notes, "the answers are not rounded, because the model's leaves or weights "+
+			"do not guarantee an integer for every request; a score that equals a cut-off can fall on "+
+			"either side of it")
+	}
+}
+
+// suggestsIntegers reports whether a regression answers points, or integers for most rows.
+func (j *judge) suggestsIntegers() bool {
+	integers := 0
+	for _, v := range j.original.v {
+		integers += btoi(v == math.Round(v))
+	}
+	return j.labels == nil && (2*integers > len(j.original.v) || slices.Contains(j.numbers, "points"))
+}
+
+// worstError bounds the error of a score, which is gain times an output and at most magnitude, for
+// all requests and Plans.
+func (d *draft) worstError(gain, magnitude float64, slots []slot) (float64, error) {
+	bounds, err := stated.Largest(d.manifest, about.Analysis{}, d.faces...)
+	if err != nil {
+		return 0, err
+	}
+
+	worst := 0.0
+	for _, o := range d.manifest.Outputs {
+		if o.Name != factorVector {
+			worst = max(worst, gain*(bounds[o.Name]+d.errorBeyondFaces(o)))
+		}
+	}
+
+	for _, line := range d.recipe.Encode {
+		if sphere, ok := line.(*recipe.Sphere); ok {
+			// The client divides the score by the projection's factor, which has an error too.
+			off := bounds[factorVector]
+			return (worst + float64(magnitude*off)) / max(0, leastFactor(sphere, slots)-off), nil
+		}
+	}
+	return worst, nil
+}
+
+// errorBeyondFaces returns the error of an output that neither a face nor the manifest states: the
+// quantisation of the weights, and the proven bound or else the noise.
+func (d *draft) errorBeyondFaces(o abi.Output) float64 {
+	m, costs := d.manifest, d.report.Costs
+	if m.Params == abi.ParamsForest || m.StatesErrors() {
+		return 0
+	}
+
+	noise := math.Ldexp(1, -costs.ProvenBits)
+	if m.NeedsRerun() {
+		noise = math.Ldexp(sealing.Deviations, -costs.HonestBits)
+	}
+	return float64(float64(o.Bound) * (noise + math.Ldexp(1, -quantisedBits)))
+}
+
+// leastFactor returns the smallest factor by which a unit sphere projects a vector of zeros and
+// ones. At most one category of each column is 1.
+func leastFactor(sphere *recipe.Sphere, slots []slot) float64 {
+	squares := 1.0
+	largest := make(map[int]float64) // by column, the most that a category adds to the squares
+	for i, s := range slots {
+		centre, weight := sphere.Axes[2*i], sphere.Axes[2*i+1]
+		unset := float64(centre * centre * weight * weight)
+		set := float64((1 - centre) * (1 - centre) * weight * weight)
+
+		increase := max(0, set-unset)
+		if s.kind == slotValue {
+			increase = max(0, increase-largest[s.column])
+			largest[s.column] += increase
+		}
+		squares += unset + increase
+	}
+	return 1 / math.Sqrt(squares)
+}
