@@ -138,16 +138,19 @@ func (t *table) testsMembership(m *onnx.Model, at int) bool {
 func (d *draft) reportNames(c *client) {
 	for i := range c.columns {
 		col := &c.columns[i]
+		if col.use == columnUnused {
+			continue
+		}
+
 		n := Names{Column: col.name, Names: col.published()}
 		exposed := col.padded && d.singlesOut(col)
-		if len(n.Names) == 0 {
-			n.Names = c.comparedCodes(i)
-			exposed = len(n.Names) > 1 && d.singlesOut(col) // A single number is a sentinel.
-			if !exposed {
-				continue
+		if len(n.Names) == 0 && c.sealed && d.singlesOut(col) {
+			if codes := c.comparedCodes(i); len(codes) > 1 { // A single number is a sentinel.
+				n.Names = codes
+				exposed = true
 			}
 		}
-		if col.use == columnUnused {
+		if len(n.Names) == 0 {
 			continue
 		}
 
@@ -162,7 +165,7 @@ func (d *draft) reportNames(c *client) {
 // comparedCodes returns the numbers with which the first steps test a column for equality.
 func (c *client) comparedCodes(at int) (codes []string) {
 	reads := func(f *formula) bool {
-		for len(f.operands) == 1 && f.op != recipe.OpMissing {
+		for f.op == recipe.OpSingle || f.op == recipe.OpTrunc {
 			f = f.operands[0]
 		}
 		return f.kind == formulaColumn && f.column == at

@@ -162,3 +162,23 @@ func TestInvalidVocabulary(t *testing.T) {
 		wantRefusal(t, err, want)
 	}
 }
+
+// TestComparedNumbers has a list of codes without an encoder. A rounded number, as in an offset, is
+// no code.
+func TestComparedNumbers(t *testing.T) {
+	t.Parallel()
+	table := tableFile(t, "branch\n"+strings.Repeat("1\n2\n3\n4\n", 10))
+	for first, want := range map[string]bool{"Identity": true, "Round": false} {
+		model := file(t, 1, constant("two", reals(2), 1), constant("four", reals(4), 1),
+			node(first, "", []string{"X"}, []string{"code"}),
+			node("Equal", "", []string{"code", "two"}, []string{"a"}),
+			node("Equal", "", []string{"code", "four"}, []string{"b"}),
+			node("Or", "", []string{"a", "b"}, []string{"either"}),
+			node("Cast", "", []string{"either"}, []string{"flag"}, integer("to", 1)), flagStump())
+
+		d := converted(t, sealed(options(t, model, table)))
+		if warns(d, `shows the special names of "branch"`) != want || (d.Names != nil) != want {
+			t.Errorf("%s: %s", first, d.Text())
+		}
+	}
+}
