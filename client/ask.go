@@ -78,6 +78,9 @@ type Result struct {
 	NotGiven *NotGiven `json:"not_given,omitempty"`
 	// Reasons is nil unless the Brain has [Brain.ReasonGroups].
 	Reasons *Explanation `json:"why,omitempty"`
+	// RenewsKeys is [Brain.RenewsKeys], or nil for a public Brain. If it is false, the nodes must
+	// see neither this result nor any action that depends on it.
+	RenewsKeys *bool `json:"renews_keys,omitempty"`
 	// Cost is the charge that the cluster booked for the question.
 	Cost
 }

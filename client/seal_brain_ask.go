@@ -118,6 +118,7 @@ func (b *Brain) encodeSealed(
 
 // openSealedAnswer decrypts and decodes the signed answer to a question.
 func (b *Brain) openSealedAnswer(ctx context.Context, q *sealedQuestion) (*Replies, error) {
+	q.result.RenewsKeys = new(b.RenewsKeys())
 	r, rows := &Replies{Result: q.result}, q.rows
 	q.watch.skip()
 	b.client.event(ctx, Event{Phase: "decrypt"})

@@ -137,11 +137,17 @@ func (t *tableRun) reportOutput(unwritten int) error {
 	} else if !t.json {
 		return t.noticeLine(fmt.Sprintf("%s has %d of %d rows", t.flags.out, p.Rows, t.selection.Count))
 	}
-	return json.NewEncoder(t.out).Encode(map[string]any{
+
+	report := map[string]any{
 		"out": t.flags.out, "rows": p.Rows, "total": t.selection.Count, "refused": p.Refused,
 		"price": p.Cost.String(), "lost": p.Lost, "controls": p.Controls, "unwritten": unwritten,
 		"version": t.brain.Manifest().Version, "module": t.brain.Module(),
-	})
+		"distinct_controls": p.DistinctControls,
+	}
+	if t.brain.Sealed() {
+		report["renews_keys"] = t.brain.RenewsKeys()
+	}
+	return json.NewEncoder(t.out).Encode(report)
 }
 
 // A printer writes answers to standard output.

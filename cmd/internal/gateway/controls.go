@@ -56,6 +56,17 @@ func (c *Controls) read(
 	return controls, nil
 }
 
+// noteControls counts those controls of a block that no earlier block had.
+func (s *Sheet) noteControls(indices []int) {
+	if s.checked == nil {
+		s.checked = make(map[int]bool)
+	}
+	for _, i := range indices {
+		s.checked[i] = true
+	}
+	s.DistinctControls = len(s.checked)
+}
+
 // readScores returns the named numbers of each row of a result that a module has answered.
 func readScores(data []byte, names []string, module string) ([]map[string]float64, error) {
 	file, err := ingest.Open(data, "", "")

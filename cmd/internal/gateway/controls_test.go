@@ -38,3 +38,13 @@ func FuzzReadScores(f *testing.F) {
 		}
 	})
 }
+
+func TestRepeatedControlsCountOnce(t *testing.T) {
+	var sheet Sheet
+	for _, block := range [][]int{{4, 0, 7}, nil, {7, 2, 4}} {
+		sheet.noteControls(block)
+	}
+	if sheet.DistinctControls != 4 {
+		t.Errorf("got %d distinct controls, want 4", sheet.DistinctControls)
+	}
+}

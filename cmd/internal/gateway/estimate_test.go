@@ -137,9 +137,9 @@ func TestKeyThatIsNotRenewed(t *testing.T) {
 	r.sell(30)
 	g := r.gateway(gateway.Options{Budget: "1", Confirm: r.confirm})
 
-	_, err := g.Ask(t.Context(), gateway.Question{Name: "risk", Request: []byte(`{"x": 0.5}`)})
+	answer, err := g.Ask(t.Context(), gateway.Question{Name: "risk", Request: []byte(`{"x": 0.5}`)})
 	r.check(err)
-	_, err = g.WithoutLongBlocks().Rows(t.Context(), riskTable(2))
+	sheet, err := g.WithoutLongBlocks().Rows(t.Context(), riskTable(2))
 	r.check(err)
 	r.want("1 at 0.001 key_not_renewed", "2 at 0.001")
 
@@ -150,7 +150,7 @@ func TestKeyThatIsNotRenewed(t *testing.T) {
 	matches, err := g.Find(t.Context(), gateway.FindRequest{Limit: 100})
 	r.check(err)
 
-	for _, result := range []any{description, status, matches} {
+	for _, result := range []any{answer, sheet.Rows[1], description, status, matches} {
 		text, err := json.Marshal(result)
 		r.check(err)
 		if !strings.Contains(string(text), `"renews_keys":false`) {

@@ -66,8 +66,10 @@ type Sheet struct {
 	// an answer.
 	Tasks   int `json:"tasks"`
 	Refused int `json:"refused"`
-	// Controls is the number of controls that were checked.
-	Controls int `json:"controls,omitempty"`
+	// Controls is the number of controls that were checked, and DistinctControls that of the
+	// different known rows among them.
+	Controls         int `json:"controls,omitempty"`
+	DistinctControls int `json:"distinct_controls,omitempty"`
 	// Unwritten is the number of questions that were sent, and whose rows remain in the journal.
 	Unwritten int `json:"-"`
 	// Price is the sum of the answers' prices; empty if they were free.
@@ -87,6 +89,8 @@ type Sheet struct {
 	notices  noticeSummary
 	// booked is the cost of all rows, including the refused ones.
 	booked typed.Amount
+	// checked has the indices of the known rows that have served as controls.
+	checked map[int]bool
 }
 
 // Row is the answer to a row of a table.
@@ -258,6 +262,7 @@ func (t *Table) ask(
 		rows := make([]Row, len(answers))
 		for i, a := range answers {
 			settle(r, b, a.Result)
+			sheet.noteControls(a.ControlIndices)
 			if rows[i], err = sheet.add(csvask.NewAnswer(table, a, words)); err != nil {
 				return err
 			}
@@ -276,6 +281,7 @@ func (t *Table) ask(
 
 // add counts the next row, and adds its price to the sum.
 func (s *Sheet) add(a csvask.Answer) (Row, error) {
+	a.DistinctControls = s.DistinctControls
 	row := Row{Index: s.rows, Answer: a, Error: Explain(a.Why)}
 	price, _ := parsePrice(a.Paid.Price) // The client has checked it.
 	s.rows, s.booked, s.Controls = s.rows+1, s.booked+price, s.Controls+a.Controls

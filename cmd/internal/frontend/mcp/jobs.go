@@ -226,7 +226,7 @@ func answered(a *gateway.Answer) reply {
 	case p.Label == client.LabelDiffers:
 		r.Advice = "The noise of encryption changed this label: without it the Brain gives another."
 	}
-	return r
+	return r.withRenewal(a.RenewsKeys)
 }
 
 // amount rewrites a price that a node reported, so that it can stand outside the quotation.

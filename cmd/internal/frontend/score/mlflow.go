@@ -73,6 +73,9 @@ func (s *Server) invoke(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 		w.Header().Set("Cerberus-Module", m.Module)
+		if m.RenewsKeys != nil {
+			w.Header().Set("Cerberus-Renews-Keys", strconv.FormatBool(*m.RenewsKeys))
+		}
 		w.Header().Set("Cerberus-Notices", strconv.Itoa(noticed))
 		if len(m.Classes) > 0 {
 			flagOpenLabels(w.Header(), results)
