@@ -32,7 +32,7 @@ func TestAllowsReasons(t *testing.T) {
 
 func TestHonestReasonsAreAllowed(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
-	r := &about.Reasons{Groups: strings.Fields("a b c d e f g"), Gain: 0.7}
+	r := &about.Reasons{Groups: strings.Fields("a b c d e f g"), Gain: 0.7, FitError: 0.2}
 	for range 2000 {
 		certified, decrypted := make(scores), make(scores)
 		bounds, stated := make(map[string]float64), make(map[string]float64)
