@@ -100,5 +100,6 @@ func newBrainBuild(g *globals) *cobra.Command {
 		"omit the blocks of a sealed Brain, which saves its members memory")
 	c.Flags().StringVar(&o.Data, "data", "",
 		"rows on which --new-guest compares answers, in the format of eval")
+	addDecimal(c, &o.Decimal)
 	return c
 }

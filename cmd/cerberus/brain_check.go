@@ -73,6 +73,7 @@ func newBrainCheck(g *globals) *cobra.Command {
 	c.Flags().StringVar(&request, "request", "",
 		"sample request: JSON, @FILE, or - for standard input")
 	c.Flags().StringVar(&o.Data, "data", "", "table to run without encryption")
+	addDecimal(c, &o.Decimal)
 	c.Flags().StringVar(&o.Label, "label", "",
 		"expected column, or none (default: label, or an answer's number)")
 	c.Flags().Float64Var(&tolerance, "tolerance", 0,

@@ -269,6 +269,7 @@ func importFlags(c *cobra.Command, o *importer.Options) {
 	f := c.Flags()
 	f.StringVar(&o.Data, "data", "", "held-out rows, as CSV, xlsx or JSON (required for ONNX)")
 	addFileFlags(c, &o.Encoding, &o.Sheet)
+	addDecimal(c, &o.Decimal)
 	f.StringSliceVar(&o.Label, "label", nil,
 		"column of expected answers (default: the one that is not an input)")
 	f.StringSliceVar(&o.Columns, "columns", nil, "input columns, in the model's order")

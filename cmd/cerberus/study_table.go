@@ -14,14 +14,14 @@ import (
 
 // studyTableFlags are the flags of the study commands that read a table.
 type studyTableFlags struct {
-	encoding, sheet, decimal string
-	columns                  map[string]string
-	values                   []string
+	encoding, sheet string
+	decimal         ingest.Decimal
+	columns         map[string]string
+	values          []string
 }
 
 func (f *studyTableFlags) add(c *cobra.Command) {
-	c.Flags().StringVar(&f.decimal, "decimal", "",
-		"decimal separator, \".\" or \",\" (default: detected)")
+	addDecimal(c, &f.decimal)
 	addFileFlags(c, &f.encoding, &f.sheet)
 }
 
@@ -33,7 +33,9 @@ func (f *studyTableFlags) addCodes(c *cobra.Command) {
 }
 
 func (f *studyTableFlags) options() (study.ReadOptions, error) {
-	o := study.ReadOptions{Encoding: f.encoding, Sheet: f.sheet, Columns: f.columns}
+	o := study.ReadOptions{
+		Encoding: f.encoding, Sheet: f.sheet, Decimal: f.decimal, Columns: f.columns,
+	}
 	for _, text := range f.values {
 		column, rest, _ := strings.Cut(text, ":")
 		from, to, ok := strings.Cut(rest, "=")
@@ -42,13 +44,7 @@ func (f *studyTableFlags) options() (study.ReadOptions, error) {
 		}
 		o.Recodings = append(o.Recodings, study.Recoding{Column: column, From: from, To: to})
 	}
-	switch f.decimal {
-	case "":
-	case ".", ",":
-		o.Decimal = ingest.Decimal(f.decimal[0])
-	default:
-		return o, usagef("--decimal %.20q: give \".\" or \",\"", f.decimal)
-	}
+
 	return o, nil
 }
 

@@ -19,6 +19,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/parity"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
 	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 	"github.com/cerberus-host/cerberus/internal/seal/blind"
 	"github.com/cerberus-host/cerberus/internal/seal/face"
@@ -31,6 +32,8 @@ type Options struct {
 	// Encoding names the legacy encoding of Data, and Sheet its sheet if it is a workbook. Both may be
 	// empty if the file shows them.
 	Encoding, Sheet string
+	// Decimal is the decimal separator of Data, or 0 to infer it.
+	Decimal ingest.Decimal
 	// Label names the columns with the correct answers, and Columns the model's inputs in its order.
 	// Both may be empty if the table shows them.
 	Label, Columns []string

@@ -33,6 +33,8 @@ type table struct {
 	unread []string
 	// encoding is the file's legacy encoding and sheet the table's sheet; both can be empty.
 	encoding, sheet string
+	// decimal is [Options.Decimal].
+	decimal ingest.Decimal
 }
 
 // readTable matches the columns with the model's inputs, and reads the rows as requests.
@@ -53,6 +55,7 @@ func readTable(raw []byte, m *onnx.Model, o Options) (*table, error) {
 		return nil, err
 	}
 	t.encoding, t.sheet = file.Encoding, header.Sheet
+	t.decimal = o.Decimal
 	if err := t.client.findWords(m); err != nil {
 		return nil, err
 	}
@@ -295,7 +298,7 @@ func (c *client) measureTexts(header *ingest.Table) {
 func (t *table) readOptions() rows.Options {
 	return rows.Options{
 		Label: "\x00", Ignore: slices.Concat(t.ignored, t.labels, t.originals, t.engineered),
-		Encoding: t.encoding, Sheet: t.sheet,
+		Encoding: t.encoding, Sheet: t.sheet, Decimal: t.decimal,
 	}
 }
 

@@ -45,6 +45,8 @@ type BuildOptions struct {
 	NewGuest bool
 	// Data is a table on whose rows the two guests are compared; empty means synthetic requests.
 	Data string
+	// Decimal is the decimal separator of Data, or 0 to infer it.
+	Decimal ingest.Decimal
 	// Module and Manifest replace Dir: they name a module from any compiler, and the manifest to
 	// attach to it. An about.json next to the manifest is attached too.
 	Module, Manifest string

@@ -19,6 +19,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
 	"github.com/cerberus-host/cerberus/host/registry"
 	"github.com/cerberus-host/cerberus/host/runtime"
+	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/internal/seal/face"
 )
 
@@ -32,6 +33,8 @@ type CheckOptions struct {
 	Request []byte
 	// Data, if not empty, is the path of a table to run, and Label its column of expected answers.
 	Data, Label string
+	// Decimal is the decimal separator of Data, or 0 to infer it.
+	Decimal ingest.Decimal
 	// Tolerance, if not nil, is the largest accepted difference from an expected number.
 	Tolerance *float64
 	// Compiler and Progress are as in [BuildOptions].

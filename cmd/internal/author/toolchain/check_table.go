@@ -126,7 +126,7 @@ func (t *CheckedTable) read(o CheckOptions) (_ *rows.List, column int, _ error) 
 	if err != nil {
 		return nil, 0, err
 	}
-	options := rows.Options{Label: o.Label, BlankLabels: true}
+	options := rows.Options{Label: o.Label, BlankLabels: true, Decimal: o.Decimal}
 	header, err := rows.ReadHeader(raw, t.manifest, t.texts, options)
 	if err != nil {
 		return nil, 0, err

@@ -13,6 +13,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/hostcall"
 	"github.com/cerberus-host/cerberus/host/runtime"
 	"github.com/cerberus-host/cerberus/internal/brainsrc"
+	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/internal/recipe/pack"
 	"github.com/cerberus-host/cerberus/internal/rows"
 )
@@ -80,7 +81,7 @@ func compareModules(
 	var requests [][]byte
 	if o.Data != "" {
 		what = "rows of " + o.Data
-		requests, err = requestsOf(o.Data, b.Manifest, texts)
+		requests, err = requestsOf(o.Data, o.Decimal, b.Manifest, texts)
 	} else {
 		requests, err = madeUp(files[0], b.Manifest, texts, guestRows)
 	}
@@ -91,12 +92,14 @@ func compareModules(
 }
 
 // requestsOf returns the rows of a table as requests, skipping invalid rows.
-func requestsOf(path string, m *abi.Manifest, texts *about.Section) (out [][]byte, err error) {
+func requestsOf(
+	path string, decimal ingest.Decimal, m *abi.Manifest, texts *about.Section,
+) (out [][]byte, err error) {
 	raw, err := readBounded(path, abi.ModelBytesMax)
 	if err != nil {
 		return nil, fmt.Errorf("read rows: %w", err)
 	}
-	list, err := rows.Read(raw, m, texts, rows.Options{Limit: guestRows})
+	list, err := rows.Read(raw, m, texts, rows.Options{Limit: guestRows, Decimal: decimal})
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
