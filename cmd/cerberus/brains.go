@@ -187,7 +187,14 @@ func printBrains(g *globals, rows []brainRow) error {
 		}
 		t.row(cells...)
 	}
-	return t.print(g)
+
+	err := t.print(g)
+	for _, r := range rows {
+		if r.RenewsKeys != nil && !*r.RenewsKeys {
+			err = cmp.Or(err, g.noticeLine("keys for "+plain(r.Name)+" are "+renewalText(false)))
+		}
+	}
+	return err
 }
 
 func moduleState(s cerberusv1.ModuleState) string {

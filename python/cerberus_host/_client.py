@@ -6,7 +6,6 @@ import warnings
 from collections.abc import Generator, Iterable, Mapping, Sequence
 from contextlib import closing
 from copy import copy
-from dataclasses import replace
 from decimal import Decimal
 from typing import Any, Literal, Protocol, Self, TypeAlias, TypedDict, Unpack, overload
 
