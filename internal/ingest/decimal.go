@@ -160,3 +160,19 @@ func weakEvidence(ambiguous, evidence cellCount) error {
 		strings.TrimSpace(cell.Text), r.whole, r.fraction, r.whole, r.fraction, example.Text,
 		example.Line), "field", cell.Text)
 }
+
+// CommonDecimal returns the decimal separator of most numbers in a column, or a point. Unlike
+// [InferDecimal] it never fails, so it suits only numbers that are compared with others, where a
+// misreading shows.
+func CommonDecimal(texts []string) Decimal {
+	var n Notation
+	for _, text := range texts {
+		n.Add(Cell{Text: text})
+	}
+
+	if n.comma.decimal.n > 0 &&
+		n.comma.decimal.n+n.comma.ambiguous.n > n.point.decimal.n+n.point.ambiguous.n {
+		return ','
+	}
+	return '.'
+}

@@ -189,14 +189,29 @@ class Formula:
     def transform(self, X: Any) -> Any:
         """Return a row for each row of X. The column of `add_constant` may be absent from X."""
         if "patsy" in libraries_of(self.terms):
-            patsy = need("patsy")
-            design = patsy.dmatrix(self.terms, X, NA_action=patsy.NAAction(NA_types=[]))
+            design = patsy_design(self.terms, X)
         elif self.terms:
             design = self.terms.get_model_matrix(X, na_action="ignore")
         else:
             design = X.assign(const=1.0)[self.names]
         offsets = X[self.offset] if isinstance(self.offset, str) else np.full(len(X), self.offset)
         return np.column_stack([np.asarray(design, dtype=float), offsets])
+
+
+def patsy_design(terms: Any, X: Any) -> Any:
+    """Return the design matrix of some rows, even if their types lack categories of training."""
+    patsy = need("patsy")
+    keep_missing = patsy.NAAction(NA_types=[])
+    try:
+        return patsy.dmatrix(terms, X, NA_action=keep_missing)
+    except patsy.PatsyError:
+        categorical = [name for name, kind in X.dtypes.items() if kind.name == "category"]
+        if not categorical:
+            raise
+
+    # patsy matches plain values with its levels by name.
+    plain = X.astype(dict.fromkeys(categorical, object))
+    return patsy.dmatrix(terms, plain, NA_action=keep_missing)
 
 
 class GLM(Adapter):

@@ -8,10 +8,9 @@ from typing import Any
 import numpy as np
 
 from cerberus_host._export.forests import Forest
-from cerberus_host._export.libraries import is_regressor
 from cerberus_host._export.problem import ExportError, need
 from cerberus_host._export.rows import cells, changed_rows
-from cerberus_host._export.saved import catboost_loss
+from cerberus_host._export.saved import catboost_link, catboost_loss
 from cerberus_host._export.vocabularies import typed_categories, vocabulary
 from cerberus_host._frames import column_names
 
@@ -140,10 +139,7 @@ def read(model: Any) -> Forest:
                 codes = [code for code, outcome in enumerate(outcomes) if outcome != unknown]
                 forest.choice((number, i), at, codes, to if unknown else to[::-1], False)
     forest.base = np.broadcast_to(base, len(values))
-    if not is_regressor(model):
-        forest.link = "Softmax" if loss == "MultiClass" else "Sigmoid"
-    elif loss in ("Poisson", "Tweedie") and isinstance(model, need("catboost").CatBoostRegressor):
-        forest.link = "Exp"  # The class CatBoost predicts raw scores.
+    forest.link = catboost_link(model)
     return forest
 
 

@@ -137,7 +137,9 @@ func TestReportOfSealedTrees(t *testing.T) {
 	o.ChooseBits = true
 	m := importTrees(t, o)
 	lines := strings.Split(m.Text(), "\n")
-	for i, want := range []string{"answers     exact; the largest", "rows", "1 ", "1,000 ", "1,000,000 "} {
+	for i, want := range []string{
+		"compared", "answers     exact; the largest", "rows", "1 ", "1,000 ", "1,000,000 ",
+	} {
 		if !strings.HasPrefix(lines[i+1], "  "+want) {
 			t.Errorf("line %d is %q, want %q", i+2, lines[i+1], want)
 		}

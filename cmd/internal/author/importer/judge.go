@@ -226,7 +226,7 @@ func (j *judge) nameNumbers(a answer, t *table, n int) error {
 func (j *judge) findTruth(t *table) (err error) {
 	if j.labels == nil {
 		if len(t.labels) == len(j.numbers) {
-			j.right, err = numbersIn(t.truth, t.labels, 0)
+			j.right, err = t.numbersIn(t.truth, t.labels, 0)
 		}
 		return err
 	}

@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math"
@@ -233,7 +234,7 @@ func (j *judge) referToColumns(t *table, file reference) (reference, error) {
 			"name the column of its label, if it has one, and then all its numbers or none",
 		}
 	}
-	numbers, err := numbersIn(t.original, names, first)
+	numbers, err := t.numbersIn(t.original, names, first)
 	r.original, r.trained = j.bothClasses(numbers), true
 	if first == 0 && j.labels != nil {
 		r.label = nil
@@ -257,11 +258,12 @@ func (j *judge) findClass(text string) int {
 }
 
 // numbersIn parses the cells of the named columns, from the column first on.
-func numbersIn(cells [][]string, names []string, first int) (grid, error) {
+func (t *table) numbersIn(cells [][]string, names []string, first int) (grid, error) {
+	decimal := cmp.Or(t.decimal, ingest.CommonDecimal(slices.Concat(cells...)))
 	out := newGrid(len(cells), len(names)-first)
 	for i, row := range cells {
 		for c, text := range row[first:] {
-			v, err := parseNumber(text)
+			v, err := ingest.Number(text, decimal)
 			if err != nil || !(math.Abs(v) < errorMax) {
 				return out, Problem{
 					fmt.Sprintf("column %q contains %.80q, but the model predicts numbers",

@@ -60,7 +60,7 @@ func (t *table) readCells(raw []byte, columns []string) (*parity.Table, error) {
 		}
 		return out
 	}
-	cells := &parity.Table{Columns: trimmed(found.Columns)}
+	cells := &parity.Table{Columns: trimmed(found.Columns), Decimal: t.decimal}
 	for _, place := range t.places {
 		row := parity.Row{Number: place + 1, Cells: trimmed(found.Rows[place].Cells)}
 		cells.Rows = append(cells.Rows, row)

@@ -148,7 +148,8 @@ func TestForestVotes(t *testing.T) {
 	if slots := m.Manifest().Inputs[0].Length; ties < 10 || slots != count*len(labels) {
 		t.Errorf("%d ties and %d slots", ties, slots)
 	}
-	if !m.noted("1536 leaves, more than 1024") || !m.noted("all send the same way") {
+	if !m.noted("1536 leaves, more than 1024") ||
+		!strings.Contains(m.Text(), "all send the same way") {
 		t.Error(m.Text())
 	}
 }

@@ -22,6 +22,8 @@ import (
 type Table struct {
 	Columns []string
 	Rows    []Row
+	// Decimal is the decimal separator, or 0 to infer it for each column.
+	Decimal ingest.Decimal
 }
 
 // A Row is a row of a [Table].
@@ -179,10 +181,8 @@ func (t *Table) Numbers(column string) ([]float64, error) {
 	}
 
 	texts := make([]string, len(t.Rows))
-	var decimal ingest.Decimal
 	for i, row := range t.Rows {
 		text, percent := strings.CutSuffix(row.Cells[at], "%")
-		decimal = cmp.Or(decimal, ingest.DecimalOf(text))
 		if percent {
 			// Unlike a division, an exponent adds no digits to the number.
 			text = strings.TrimSpace(text) + "e-2"
@@ -190,10 +190,7 @@ func (t *Table) Numbers(column string) ([]float64, error) {
 		texts[i] = text
 	}
 
-	if decimal == 0 {
-		decimal = t.decimal()
-	}
-
+	decimal := cmp.Or(t.Decimal, ingest.CommonDecimal(texts))
 	values := make([]float64, len(texts))
 	for i, text := range texts {
 		if ingest.Missing(text) {
@@ -208,14 +205,4 @@ func (t *Table) Numbers(column string) ([]float64, error) {
 		values[i] = v
 	}
 	return values, nil
-}
-
-// decimal returns the decimal separator that the first row shows, or a point.
-func (t *Table) decimal() ingest.Decimal {
-	for _, cell := range t.Rows[0].Cells {
-		if decimal := ingest.DecimalOf(cell); decimal != 0 {
-			return decimal
-		}
-	}
-	return '.'
 }
