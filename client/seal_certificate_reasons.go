@@ -27,7 +27,8 @@ func (c *Certificate) AllowsReasons(i int, reasons []string) bool {
 // It builds the outputs that favour the claim most, and lets [reasonsOf] choose among them. A
 // larger output is more adverse. Each claimed group thus gets the largest value that keeps it below
 // its predecessor, and every other group its smallest. The run may have used a Plan with a smaller
-// error than the bound, so a claimed group need not exceed that.
+// error than the bound, so a claimed group need not exceed that. Nor need it exceed the error of
+// the fit, which clients of release 0.6 ignore.
 func allowsReasons(
 	r *about.Reasons, certified scores, bounds map[string]float64, claimed []string,
 ) bool {
@@ -53,5 +54,11 @@ func allowsReasons(
 
 	chosen := make([]string, len(claimed))
 	copy(chosen, reasonsOf(r, values, stated).Main)
-	return slices.Equal(chosen, claimed)
+	if slices.Equal(chosen, claimed) {
+		return true
+	}
+
+	older := *r
+	older.FitError = 0
+	return r.FitError > 0 && allowsReasons(&older, certified, bounds, claimed)
 }

@@ -33,7 +33,7 @@ func TestAllowsReasons(t *testing.T) {
 func TestHonestReasonsAreAllowed(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	r := &about.Reasons{Groups: strings.Fields("a b c d e f g"), Gain: 0.7, FitError: 0.2}
-	for range 2000 {
+	for round := range 2000 {
 		certified, decrypted := make(scores), make(scores)
 		bounds, stated := make(map[string]float64), make(map[string]float64)
 		for i := range r.Groups {
@@ -44,8 +44,12 @@ func TestHonestReasonsAreAllowed(t *testing.T) {
 			decrypted[output] = []float64{certified[output][0] + stated[output]*(2*random.Float64()-1)}
 		}
 
+		// Older clients ignore the error of the fit.
+		known := *r
+		known.FitError *= float64(round % 2)
+
 		claimed := make([]string, MainReasonsMax)
-		copy(claimed, reasonsOf(r, decrypted, stated).Main)
+		copy(claimed, reasonsOf(&known, decrypted, stated).Main)
 		if !allowsReasons(r, certified, bounds, claimed) {
 			t.Fatalf("%q is refused for %v ± %v", claimed, certified, bounds)
 		}
