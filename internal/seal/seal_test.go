@@ -204,6 +204,7 @@ func TestForgedRecipientIsRefused(t *testing.T) {
 	f := newFixture(t)
 	honest, thief := f.recipients[0], must(GenerateKey())
 	classic := Recipient{
+		//nolint:staticcheck // The test needs a key that is not post-quantum.
 		Member: honest.Member, Text: must(age.GenerateX25519Identity()).Recipient().String(),
 	}
 	signature := account(2).Sign(classic.digest(cluster))

@@ -124,3 +124,5 @@ class StatedTest(unittest.TestCase):
             self.export(card, X, BAD, points=True, scores=scores[HELD_OUT])
             with self.assertRaisesRegex(cerberus.ExportError, "backwards"):
                 self.export(card, X, 1 - BAD, points=True)
+            with self.assertRaisesRegex(cerberus.ExportError, "pass points=True"):
+                self.export(card, X, BAD, scores=card.score(X)[HELD_OUT])

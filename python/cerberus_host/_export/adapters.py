@@ -20,8 +20,9 @@ from cerberus_host._export.problem import ExportError, need
 # The ONNX operator that inverts each link of statsmodels, by the link's name in lower case.
 GLM_LINKS = {"identity": "Identity", "log": "Exp", "logit": "", "inversepower": "Reciprocal"}
 
-# The levels of a GLM's target that count as its class 1.
-EVENTS = {"yes", "y", "true", "bad", "default", "defaulted", "fraud"}
+# The names of classes that are adverse by default. Only those in LOSSES are unambiguous.
+LOSSES = {"bad", "default", "defaulted", "fraud"}
+EVENTS = LOSSES | {"1", "true", "y", "yes"}
 
 
 class Adapter(BaseEstimator):  # type: ignore[misc]
@@ -61,7 +62,9 @@ class Mean(Adapter):
 class WithPoints(Adapter):
     """The points for a classifier's odds against its adverse class."""
 
-    def __init__(self, model: Any, points: Points, adverse: Any) -> None:
+    def __init__(
+        self, model: Any, points: Points, adverse: Any, labels: Sequence[Any] = ()
+    ) -> None:
         """Hold a classifier of two classes."""
         classes = np.asarray(getattr(model, "classes_", ())).tolist()
         if not isinstance(points, Points) or len(classes) != 2 or not has_probabilities(model):
@@ -69,10 +72,14 @@ class WithPoints(Adapter):
                 "points= takes cerberus.Points() for a classifier with probabilities of two "
                 "classes, or True for the points of optbinning's Scorecard"
             )
+        adverse = adverse_class(model, adverse, labels)
         if adverse not in classes:
-            raise ExportError(
-                f"points need the class that lowers them; set adverse to one of {classes}"
-            )
+            fix = f"set adverse to one of {list(labels) or classes}"
+            if classes == [0, 1] and not len(labels):
+                fix += ", or name these in the order of training with labels="
+            raise ExportError(f"points need the class that lowers them; {fix}")
+
+        self.labels = labels
         self.model, self.points, self.adverse = model, points, classes.index(adverse)
         self.factor = points.pdo / math.log(2)
         self.offset = points.score - self.factor * math.log(points.odds)
@@ -86,7 +93,7 @@ class WithPoints(Adapter):
 
 
 def adverse_class(model: Any, adverse: Any, labels: Sequence[Any]) -> Any:
-    """Return the class that adverse names, directly or by its label. The default is class 1."""
+    """Return the class that adverse names, directly or by its label, or else a default."""
     classes = np.asarray(getattr(model, "classes_", ())).tolist()
     if len(classes) != 2:
         return adverse
@@ -95,19 +102,16 @@ def adverse_class(model: Any, adverse: Any, labels: Sequence[Any]) -> Any:
     if adverse in classes or adverse not in (None, 1):
         return adverse
 
-    if classes == [0, 1]:
-        chosen = 1
-    elif isinstance(model, GLM) and (events := [c for c in classes if str(c).lower() in EVENTS]):
-        chosen = events[0]
-    else:
+    names = list(labels) if len(labels) == 2 else classes
+    events = [name for name in names if str(name).lower().removesuffix(".0") in EVENTS]
+    if len(events) != 1 or not (classes == [0, 1] or isinstance(model, GLM)):
         return adverse
 
-    name = list(labels)[classes.index(chosen)] if len(labels) == 2 else chosen
     facts.current().assume(
-        f"the class {name!r} is taken for the adverse one; state that class with adverse=",
+        f"the class {events[0]!r} is taken for the adverse one; state that class with adverse=",
         covered=facts.current().scored_in_points,
     )
-    return chosen
+    return classes[names.index(events[0])]
 
 
 def points_classifier(model: Any) -> Any:

@@ -8,6 +8,7 @@ from typing import Any
 import numpy as np
 
 from cerberus_host._export import facts
+from cerberus_host._export.exporters import adapters
 from cerberus_host._export.libraries import last_step
 from cerberus_host._export.scores import Scores
 from cerberus_host._export.table import Table, distinct, is_text, listed, plain, read_table
@@ -67,6 +68,12 @@ class Evidence:
 
         if self.classifier is not None:
             names = self.class_labels(self.classifier)
+            losses = np.array([str(v).lower() in adapters().LOSSES for v in targets])
+            if hasattr(self.model, "points") and losses.any() and names.keys().isdisjoint(targets):
+                # The classes have no names, but Points must fall for a target such as "bad".
+                self._export["rising"] = self.add_column(1.0 - losses)
+                return
+
             order = list(dict.fromkeys(names.values()))
             positions = {name: order.index(label) for name, label in names.items()}
             targets = np.array([positions.get(spelled(v), np.nan) for v in targets.tolist()])

@@ -52,8 +52,7 @@ def adapted(model: Any, X: Any, settings: Mapping[str, Any]) -> tuple[Any, Any]:
         model, X = as_trained(model, X, offset, settings["missing"])
 
     if points:
-        adverse = adapters().adverse_class(model, settings["adverse"], labels)
-        model = adapters().WithPoints(model, points, adverse)
+        model = adapters().WithPoints(model, points, settings["adverse"], labels)
     return model, X
 
 

@@ -112,6 +112,7 @@ def better_setting(
 
 def alternatives(table: Table) -> Iterator[dict[str, Any]]:
     """Yield the settings in which a production system often differs from a saved model."""
+    yield {"points": True}
     yield {"rounds": "best"}
     yield {"rounds": "all"}
     yield {"missing": 0}

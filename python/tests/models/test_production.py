@@ -78,6 +78,14 @@ class ProductionTest(UnseenCase):
 
         self.refused("backwards.*labels=.*allow_reversed=True", booster, **swapped)
         self.refused("backwards", booster, points=cerberus.Points(), adverse="bad", **swapped)
+        self.refused("backwards", booster, y=swapped["y"], points=cerberus.Points())
+        self.refused("labels=", booster, y=swapped["y"], points=cerberus.Points(), adverse="bad")
+
+        # The first class is the adverse one here, as its label shows.
+        points = 600 + 20 * np.log2(np.exp(booster.predict(NUMBERS, raw_score=True)) / 50)
+        right = swapped | {"labels": ["bad", "good"], "points": cerberus.Points()}
+        self.export(booster, scores=points[HELD_OUT], **right)
+
         self.export(booster, allow_reversed=True, **swapped)
         self.assertIn("backwards", self.warnings)
 

@@ -30,7 +30,8 @@ func TestProductionScores(t *testing.T) {
 	wantRefusal(t, err, "to the log-odds")
 
 	o.Ignore, o.Scores.Columns = o.Scores.Columns, nil
-	if d := converted(t, o); d.Scores != nil || !strings.Contains(d.Text(), "only with the ONNX file") {
+	d = converted(t, o)
+	if d.Scores != nil || !strings.Contains(d.Text(), "only with the ONNX file") {
 		t.Error(d.Text())
 	}
 }

@@ -34,7 +34,8 @@ func (c *comparison) otherOutput() string {
 	for i, output := range c.model.Outputs {
 		if i != c.output && c.explains(func(s score) float64 { return c.predict(i, s.row) }) {
 			return fmt.Sprintf("the scores are the model's output %q; if that name is right, pass "+
-				"--scores-of %[1]q, and otherwise correct the order of the classes with --labels", output.Name)
+				"--scores-of %[1]q, and otherwise correct the names of the classes, in the model or with "+
+				"--labels", output.Name)
 		}
 	}
 	return ""
@@ -78,12 +79,13 @@ func (c *comparison) limits() string {
 func (c *comparison) otherUnit() string {
 	factor := c.median(func(s score) float64 { return s.supplied / s.model })
 	if c.explains(func(s score) float64 { return factor * s.model }) {
-		return fmt.Sprintf("the scores are %.4g times the model's, as with percentages, a loading or a "+
+		return fmt.Sprintf("the scores are %.3g times the model's, as with percentages, a loading or a "+
 			"constant exposure; supply them in the model's unit, or add the factor to the model", factor)
 	}
 
 	shift := c.median(func(s score) float64 { return logit(s.supplied) - logit(s.model) })
-	if c.probabilities && c.explains(func(s score) float64 { return sigmoid(logit(s.model) + shift) }) {
+	shifted := func(s score) float64 { return sigmoid(logit(s.model) + shift) }
+	if c.probabilities && c.explains(shifted) {
 		return fmt.Sprintf("the production system adds %.4g to the log-odds, as an init_score or a "+
 			"correction of the base rate does; export the model with that offset", shift)
 	}
@@ -211,7 +213,9 @@ func (c *comparison) sharedCell() string {
 			shared = fmt.Sprintf("a missing value in the column %q", name)
 		}
 	}
-	if chance(func(cells []string) bool { return slices.ContainsFunc(cells, ingest.Missing) }) < least {
+
+	incomplete := func(cells []string) bool { return slices.ContainsFunc(cells, ingest.Missing) }
+	if chance(incomplete) < least {
 		shared = "a missing value"
 	}
 

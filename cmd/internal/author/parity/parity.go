@@ -170,7 +170,7 @@ func (m Model) match(o Options) (outputs []int, named bool, err error) {
 		return []int{1}, false, nil
 	}
 	return nil, false, fmt.Errorf("each column of scores must belong to one of the model's outputs "+
-		"%q; name them with --scores-of", known)
+		"%q; name those with --scores-of, or name numbered classes with --labels", known)
 }
 
 // Numbers returns the numbers of a column, with NaN for an empty cell. It reads 12 % as 0.12.

@@ -98,7 +98,7 @@ func TestVerdictStatesItsScope(t *testing.T) {
 func TestRespell(t *testing.T) {
 	known := []string{"repaid", "1", "False", "2.5", "-x", "ab", "AB", "None", "9007199254740993"}
 	for cell, want := range map[string]string{
-		" Repaid": "repaid", "1.0": "1", "1e0": "1", "WAHR": "1", "0": "False", "2,50": "2.5",
+		"  Repaid  ": "repaid", "1.0": "1", "1e0": "1", "WAHR": "1", "0": "False", "2,50": "2.5",
 		"'-x": "-x", "AB": "AB", "Ab": "Ab", "NONE": "None", "NA": "", "approved": "approved",
 		"1,000": "1,000", "9007199254740992": "9007199254740992", "1e999999999": "1e999999999",
 	} {
