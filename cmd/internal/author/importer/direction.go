@@ -54,7 +54,7 @@ func (j *judge) trends(o Options) ([]trend, error) {
 		return []trend{{
 			z:    rankTrend(j.values(0, rows), targets),
 			what: "its scores favour the rows with the worse outcomes",
-			fix:  "check the order of --labels, and that the targets are coded as in training",
+			fix:  "name the classes in the order of training with --labels, and the worse one with --adverse",
 		}}, nil
 	}
 
