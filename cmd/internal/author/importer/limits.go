@@ -40,7 +40,10 @@ func (j *judge) setLimits(o Options, known []int) {
 		case j.labels != nil:
 			limit = spanShare * (slices.Max(all.v) - slices.Min(all.v))
 		}
-		j.limits[c] = roundUp(cmp.Or(max(limit, float32Error*most(values)), exact))
+
+		// A number that is nearly 0 in all known rows says nothing about the model's scale.
+		floor := exact * min(1, most(j.original.v))
+		j.limits[c] = roundUp(cmp.Or(max(limit, float32Error*most(values), floor), exact))
 	}
 }
 
