@@ -12,6 +12,7 @@ import optbinning
 import pandas as pd
 import statsmodels.api as sm
 from interpret import glassbox
+from sklearn import ensemble
 from sklearn.linear_model import LogisticRegression
 
 import brains
@@ -111,6 +112,21 @@ class StatedTest(unittest.TestCase):
         self.assert_numbers(self.export(model, X, BAD, offset="start"), X, "1", want)
         self.export(model, FULL)
         self.assertRegex(self.warnings, "init_score.*offset=")
+
+    def test_offset_of_scikit_learn(self):
+        """An offset multiplies the predicted counts or odds."""
+        features = FULL[["debt", "income"]]
+        factor = FULL.age / 40
+        X = features.assign(start=np.log(factor))
+
+        counts = ensemble.HistGradientBoostingRegressor(loss="poisson", max_iter=4, max_depth=3)
+        want = counts.fit(features, BAD).predict(features) * factor
+        self.assert_numbers(self.export(counts, X, want.rename("n"), offset="start"), X, "n", want)
+
+        risks = ensemble.GradientBoostingClassifier(n_estimators=4).fit(features, BAD)
+        good, bad = risks.predict_proba(features).T
+        want = bad * factor / (good + bad * factor)
+        self.assert_numbers(self.export(risks, X, offset="start"), X, "1", want)
 
     def test_direction_of_a_scorecard(self):
         """A card's points may rise with the risk, but its targets must be those of training."""

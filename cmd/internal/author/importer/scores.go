@@ -133,7 +133,7 @@ func (j *judge) reportScores(r *Report, o Options) {
 	})
 }
 
-// comparedText says what the Brain was compared with.
+// comparedText names the reference, and reports whether production scores confirm it.
 func (r *Report) comparedText() string {
 	reference := "the ONNX file's outputs"
 	if r.NumbersReference == ReferenceOriginal {
