@@ -15,6 +15,15 @@ const (
 	FewControls = "few controls"
 )
 
+// The events of a stream with failover, whose Detail has the cause.
+const (
+	// Overdue means that the stream is held up by a member that is absent, silent or slow.
+	Overdue = "overdue"
+	// Loss reports a payment that has bought no answer. Done has its rows, and Total its amount in
+	// millionths of a unit.
+	Loss = "loss"
+)
+
 // The steps of a long block.
 const (
 	EncodeBlock = "encode block"

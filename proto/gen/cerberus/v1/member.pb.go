@@ -496,8 +496,11 @@ type GetQuotaResponse struct {
 	Garbled uint32 `protobuf:"varint,7,opt,name=garbled,proto3" json:"garbled,omitempty"`
 	// If not empty, why the member offers none although the author has consented.
 	GarbledRefusal string `protobuf:"bytes,8,opt,name=garbled_refusal,json=garbledRefusal,proto3" json:"garbled_refusal,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The member supports PayRequest.lasting, RunRequest.voucher and RunRequest.run, and
+	// RunRequest.wait_ms also bounds its wait for a leader.
+	Online        bool `protobuf:"varint,9,opt,name=online,proto3" json:"online,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GetQuotaResponse) Reset() {
@@ -584,6 +587,13 @@ func (x *GetQuotaResponse) GetGarbledRefusal() string {
 		return x.GarbledRefusal
 	}
 	return ""
+}
+
+func (x *GetQuotaResponse) GetOnline() bool {
+	if x != nil {
+		return x.Online
+	}
+	return false
 }
 
 type EvaluateRequest struct {
@@ -707,7 +717,7 @@ type RunRequest struct {
 	Call  *SealCall              `protobuf:"bytes,1,opt,name=call,proto3" json:"call,omitempty"`
 	// Digest of the caller's key set; empty if the Brain needs no keys.
 	KeySet []byte `protobuf:"bytes,2,opt,name=key_set,json=keySet,proto3" json:"key_set,omitempty"`
-	// Each was uploaded, or has its data here.
+	// Each was uploaded, or has its data here. There is at least one, unless `run` is set.
 	Inputs []*NamedBlob `protobuf:"bytes,3,rep,name=inputs,proto3" json:"inputs,omitempty"`
 	// An encryption of zero at level 0, in its seeded form.
 	Zero []byte `protobuf:"bytes,4,opt,name=zero,proto3" json:"zero,omitempty"`
@@ -726,7 +736,13 @@ type RunRequest struct {
 	// If not 0, the version of garbling. The only input then encloses the questions of all rows.
 	Garbled uint32 `protobuf:"varint,11,opt,name=garbled,proto3" json:"garbled,omitempty"`
 	// The nonce of the garbled answer to sign. It is refused without signature_only.
-	Nonce         []byte `protobuf:"bytes,12,opt,name=nonce,proto3" json:"nonce,omitempty"`
+	Nonce []byte `protobuf:"bytes,12,opt,name=nonce,proto3" json:"nonce,omitempty"`
+	// Raises the count of the call's session, as VoucherService.Pay does. The member ignores it if the
+	// call repeats one that was counted.
+	Voucher *Voucher `protobuf:"bytes,13,opt,name=voucher,proto3" json:"voucher,omitempty"`
+	// Polls the run that a pending response has named. Only `call`, `wait_ms` and `part` are read
+	// besides, and nothing is counted. For an unknown run, the response is `pending` without `run`.
+	Run           []byte `protobuf:"bytes,14,opt,name=run,proto3" json:"run,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -845,6 +861,20 @@ func (x *RunRequest) GetNonce() []byte {
 	return nil
 }
 
+func (x *RunRequest) GetVoucher() *Voucher {
+	if x != nil {
+		return x.Voucher
+	}
+	return nil
+}
+
+func (x *RunRequest) GetRun() []byte {
+	if x != nil {
+		return x.Run
+	}
+	return nil
+}
+
 type RunResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The blinded outputs, or the requested part; empty if only the signature was requested.
@@ -853,14 +883,17 @@ type RunResponse struct {
 	Signature []byte `protobuf:"bytes,2,opt,name=signature,proto3" json:"signature,omitempty"`
 	// The questions that remain of the caller's share at this member.
 	Left uint64 `protobuf:"varint,3,opt,name=left,proto3" json:"left,omitempty"`
-	// The run continues, and only `percent` is set besides. Repeat the call to get its answer.
+	// The run continues, and only `percent` and `run` are set besides. Repeat the call to get its
+	// answer.
 	Pending bool `protobuf:"varint,4,opt,name=pending,proto3" json:"pending,omitempty"`
 	// The payment for the call that was counted, if it had `redeem` and is in the log by now.
 	Booking *Booking `protobuf:"bytes,5,opt,name=booking,proto3" json:"booking,omitempty"`
 	// The progress of a long block that is pending.
 	Percent uint32 `protobuf:"varint,6,opt,name=percent,proto3" json:"percent,omitempty"`
 	// The nonce of a garbled answer. Parts with different nonces belong to different answers.
-	Nonce         []byte `protobuf:"bytes,7,opt,name=nonce,proto3" json:"nonce,omitempty"`
+	Nonce []byte `protobuf:"bytes,7,opt,name=nonce,proto3" json:"nonce,omitempty"`
+	// The ID by which a pending run can be polled. If it is empty, the whole call must be repeated.
+	Run           []byte `protobuf:"bytes,8,opt,name=run,proto3" json:"run,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -944,6 +977,13 @@ func (x *RunResponse) GetNonce() []byte {
 	return nil
 }
 
+func (x *RunResponse) GetRun() []byte {
+	if x != nil {
+		return x.Run
+	}
+	return nil
+}
+
 // The log's record of a payment.
 type Booking struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -1003,7 +1043,7 @@ var File_cerberus_v1_member_proto protoreflect.FileDescriptor
 
 const file_cerberus_v1_member_proto_rawDesc = "" +
 	"\n" +
-	"\x18cerberus/v1/member.proto\x12\vcerberus.v1\x1a\x1bbuf/validate/validate.proto\x1a\x18cerberus/v1/common.proto\"\x15\n" +
+	"\x18cerberus/v1/member.proto\x12\vcerberus.v1\x1a\x1bbuf/validate/validate.proto\x1a\x18cerberus/v1/common.proto\x1a\x19cerberus/v1/voucher.proto\"\x15\n" +
 	"\x13GetRecipientRequest\"R\n" +
 	"\x14GetRecipientResponse\x12\x1c\n" +
 	"\trecipient\x18\x01 \x01(\tR\trecipient\x12\x1c\n" +
@@ -1034,7 +1074,7 @@ const file_cerberus_v1_member_proto_rawDesc = "" +
 	"signatures\x18\x03 \x01(\x04R\n" +
 	"signatures\"D\n" +
 	"\x0fGetQuotaRequest\x121\n" +
-	"\x04call\x18\x01 \x01(\v2\x15.cerberus.v1.SealCallB\x06\xbaH\x03\xc8\x01\x01R\x04call\"\xb5\x02\n" +
+	"\x04call\x18\x01 \x01(\v2\x15.cerberus.v1.SealCallB\x06\xbaH\x03\xc8\x01\x01R\x04call\"\xcd\x02\n" +
 	"\x10GetQuotaResponse\x12%\n" +
 	"\x0equestions_left\x18\x01 \x01(\x04R\rquestionsLeft\x12'\n" +
 	"\x0fsignatures_left\x18\x02 \x01(\x04R\x0esignaturesLeft\x12\x16\n" +
@@ -1044,20 +1084,20 @@ const file_cerberus_v1_member_proto_rawDesc = "" +
 	"longBlocks\x12!\n" +
 	"\flong_refusal\x18\x06 \x01(\tR\vlongRefusal\x12\x18\n" +
 	"\agarbled\x18\a \x01(\rR\agarbled\x12'\n" +
-	"\x0fgarbled_refusal\x18\b \x01(\tR\x0egarbledRefusal\"m\n" +
+	"\x0fgarbled_refusal\x18\b \x01(\tR\x0egarbledRefusal\x12\x16\n" +
+	"\x06online\x18\t \x01(\bR\x06online\"m\n" +
 	"\x0fEvaluateRequest\x121\n" +
 	"\x04call\x18\x01 \x01(\v2\x15.cerberus.v1.SealCallB\x06\xbaH\x03\xc8\x01\x01R\x04call\x12'\n" +
 	"\belements\x18\x02 \x01(\fB\v\xbaH\bz\x06\x10 \x18\x80\x80\x02R\belements\"X\n" +
 	"\x10EvaluateResponse\x12\x1a\n" +
 	"\belements\x18\x01 \x01(\fR\belements\x12\x14\n" +
 	"\x05proof\x18\x02 \x01(\fR\x05proof\x12\x12\n" +
-	"\x04left\x18\x03 \x01(\x04R\x04left\"\xa9\x03\n" +
+	"\x04left\x18\x03 \x01(\x04R\x04left\"\xf2\x03\n" +
 	"\n" +
 	"RunRequest\x121\n" +
 	"\x04call\x18\x01 \x01(\v2\x15.cerberus.v1.SealCallB\x06\xbaH\x03\xc8\x01\x01R\x04call\x12 \n" +
-	"\akey_set\x18\x02 \x01(\fB\a\xbaH\x04z\x02\x18 R\x06keySet\x12:\n" +
-	"\x06inputs\x18\x03 \x03(\v2\x16.cerberus.v1.NamedBlobB\n" +
-	"\xbaH\a\x92\x01\x04\b\x01\x10\x10R\x06inputs\x12\x1d\n" +
+	"\akey_set\x18\x02 \x01(\fB\a\xbaH\x04z\x02\x18 R\x06keySet\x128\n" +
+	"\x06inputs\x18\x03 \x03(\v2\x16.cerberus.v1.NamedBlobB\b\xbaH\x05\x92\x01\x02\x10\x10R\x06inputs\x12\x1d\n" +
 	"\x04zero\x18\x04 \x01(\fB\t\xbaH\x06z\x04\x18\x80\x80 R\x04zero\x12%\n" +
 	"\x0esignature_only\x18\x05 \x01(\bR\rsignatureOnly\x12\x1d\n" +
 	"\x04rows\x18\x06 \x01(\rB\t\xbaH\x06*\x04\x18\x80\x80\x01R\x04rows\x12\x17\n" +
@@ -1068,7 +1108,9 @@ const file_cerberus_v1_member_proto_rawDesc = "" +
 	"\x04part\x18\n" +
 	" \x01(\rB\b\xbaH\x05*\x03\x18\xff\x01R\x04part\x12\x18\n" +
 	"\agarbled\x18\v \x01(\rR\agarbled\x12\x1d\n" +
-	"\x05nonce\x18\f \x01(\fB\a\xbaH\x04z\x02\x18 R\x05nonce\"\xd1\x01\n" +
+	"\x05nonce\x18\f \x01(\fB\a\xbaH\x04z\x02\x18 R\x05nonce\x12.\n" +
+	"\avoucher\x18\r \x01(\v2\x14.cerberus.v1.VoucherR\avoucher\x12\x19\n" +
+	"\x03run\x18\x0e \x01(\fB\a\xbaH\x04z\x02\x18 R\x03run\"\xe3\x01\n" +
 	"\vRunResponse\x12\x16\n" +
 	"\x06answer\x18\x01 \x01(\fR\x06answer\x12\x1c\n" +
 	"\tsignature\x18\x02 \x01(\fR\tsignature\x12\x12\n" +
@@ -1076,7 +1118,8 @@ const file_cerberus_v1_member_proto_rawDesc = "" +
 	"\apending\x18\x04 \x01(\bR\apending\x12.\n" +
 	"\abooking\x18\x05 \x01(\v2\x14.cerberus.v1.BookingR\abooking\x12\x18\n" +
 	"\apercent\x18\x06 \x01(\rR\apercent\x12\x14\n" +
-	"\x05nonce\x18\a \x01(\fR\x05nonce\";\n" +
+	"\x05nonce\x18\a \x01(\fR\x05nonce\x12\x10\n" +
+	"\x03run\x18\b \x01(\fR\x03run\";\n" +
 	"\aBooking\x12\x18\n" +
 	"\areceipt\x18\x01 \x01(\x04R\areceipt\x12\x16\n" +
 	"\x06amount\x18\x02 \x01(\tR\x06amount2\x91\x03\n" +
@@ -1116,6 +1159,7 @@ var file_cerberus_v1_member_proto_goTypes = []any{
 	(*RunResponse)(nil),          // 12: cerberus.v1.RunResponse
 	(*Booking)(nil),              // 13: cerberus.v1.Booking
 	(*NamedBlob)(nil),            // 14: cerberus.v1.NamedBlob
+	(*Voucher)(nil),              // 15: cerberus.v1.Voucher
 }
 var file_cerberus_v1_member_proto_depIdxs = []int32{
 	2,  // 0: cerberus.v1.ConfirmSealRequest.call:type_name -> cerberus.v1.SealCall
@@ -1126,22 +1170,23 @@ var file_cerberus_v1_member_proto_depIdxs = []int32{
 	2,  // 5: cerberus.v1.EvaluateRequest.call:type_name -> cerberus.v1.SealCall
 	2,  // 6: cerberus.v1.RunRequest.call:type_name -> cerberus.v1.SealCall
 	14, // 7: cerberus.v1.RunRequest.inputs:type_name -> cerberus.v1.NamedBlob
-	13, // 8: cerberus.v1.RunResponse.booking:type_name -> cerberus.v1.Booking
-	0,  // 9: cerberus.v1.MemberService.GetRecipient:input_type -> cerberus.v1.GetRecipientRequest
-	3,  // 10: cerberus.v1.MemberService.ConfirmSeal:input_type -> cerberus.v1.ConfirmSealRequest
-	7,  // 11: cerberus.v1.MemberService.GetQuota:input_type -> cerberus.v1.GetQuotaRequest
-	9,  // 12: cerberus.v1.MemberService.Evaluate:input_type -> cerberus.v1.EvaluateRequest
-	11, // 13: cerberus.v1.MemberService.Run:input_type -> cerberus.v1.RunRequest
-	1,  // 14: cerberus.v1.MemberService.GetRecipient:output_type -> cerberus.v1.GetRecipientResponse
-	4,  // 15: cerberus.v1.MemberService.ConfirmSeal:output_type -> cerberus.v1.ConfirmSealResponse
-	8,  // 16: cerberus.v1.MemberService.GetQuota:output_type -> cerberus.v1.GetQuotaResponse
-	10, // 17: cerberus.v1.MemberService.Evaluate:output_type -> cerberus.v1.EvaluateResponse
-	12, // 18: cerberus.v1.MemberService.Run:output_type -> cerberus.v1.RunResponse
-	14, // [14:19] is the sub-list for method output_type
-	9,  // [9:14] is the sub-list for method input_type
-	9,  // [9:9] is the sub-list for extension type_name
-	9,  // [9:9] is the sub-list for extension extendee
-	0,  // [0:9] is the sub-list for field type_name
+	15, // 8: cerberus.v1.RunRequest.voucher:type_name -> cerberus.v1.Voucher
+	13, // 9: cerberus.v1.RunResponse.booking:type_name -> cerberus.v1.Booking
+	0,  // 10: cerberus.v1.MemberService.GetRecipient:input_type -> cerberus.v1.GetRecipientRequest
+	3,  // 11: cerberus.v1.MemberService.ConfirmSeal:input_type -> cerberus.v1.ConfirmSealRequest
+	7,  // 12: cerberus.v1.MemberService.GetQuota:input_type -> cerberus.v1.GetQuotaRequest
+	9,  // 13: cerberus.v1.MemberService.Evaluate:input_type -> cerberus.v1.EvaluateRequest
+	11, // 14: cerberus.v1.MemberService.Run:input_type -> cerberus.v1.RunRequest
+	1,  // 15: cerberus.v1.MemberService.GetRecipient:output_type -> cerberus.v1.GetRecipientResponse
+	4,  // 16: cerberus.v1.MemberService.ConfirmSeal:output_type -> cerberus.v1.ConfirmSealResponse
+	8,  // 17: cerberus.v1.MemberService.GetQuota:output_type -> cerberus.v1.GetQuotaResponse
+	10, // 18: cerberus.v1.MemberService.Evaluate:output_type -> cerberus.v1.EvaluateResponse
+	12, // 19: cerberus.v1.MemberService.Run:output_type -> cerberus.v1.RunResponse
+	15, // [15:20] is the sub-list for method output_type
+	10, // [10:15] is the sub-list for method input_type
+	10, // [10:10] is the sub-list for extension type_name
+	10, // [10:10] is the sub-list for extension extendee
+	0,  // [0:10] is the sub-list for field type_name
 }
 
 func init() { file_cerberus_v1_member_proto_init() }
@@ -1150,6 +1195,7 @@ func file_cerberus_v1_member_proto_init() {
 		return
 	}
 	file_cerberus_v1_common_proto_init()
+	file_cerberus_v1_voucher_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

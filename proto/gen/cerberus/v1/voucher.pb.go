@@ -147,7 +147,11 @@ type PayRequest struct {
 	Token []byte `protobuf:"bytes,2,opt,name=token,proto3" json:"token,omitempty"`
 	// The count_max that a new session needs for one call. The node grants it as far as the payer's
 	// remaining credit allows.
-	CountWanted   uint32 `protobuf:"varint,3,opt,name=count_wanted,json=countWanted,proto3" json:"count_wanted,omitempty"`
+	CountWanted uint32 `protobuf:"varint,3,opt,name=count_wanted,json=countWanted,proto3" json:"count_wanted,omitempty"`
+	// The new session is for many calls to a seal. It is granted at most count_wanted, or 4 if that is
+	// more, and ends when it has been idle for half a minute. The node responds within about a second,
+	// if necessary with `not_ready` or `session_limit`, after which the request can be repeated.
+	Lasting       bool `protobuf:"varint,4,opt,name=lasting,proto3" json:"lasting,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -201,6 +205,13 @@ func (x *PayRequest) GetCountWanted() uint32 {
 		return x.CountWanted
 	}
 	return 0
+}
+
+func (x *PayRequest) GetLasting() bool {
+	if x != nil {
+		return x.Lasting
+	}
+	return false
 }
 
 type PayResponse struct {
@@ -383,12 +394,13 @@ const file_cerberus_v1_voucher_proto_rawDesc = "" +
 	"\x04work\x18\x06 \x01(\x04R\x04work\x12\x1f\n" +
 	"\x06amount\x18\a \x01(\tB\a\xbaH\x04r\x02\x18 R\x06amount\x12&\n" +
 	"\aexpires\x18\b \x01(\x04B\f\xbaH\t2\a\x18\xff\x82\xd1\xff\xaf\aR\aexpires\x12%\n" +
-	"\tsignature\x18\t \x01(\fB\a\xbaH\x04z\x02hAR\tsignature\"\x91\x01\n" +
+	"\tsignature\x18\t \x01(\fB\a\xbaH\x04z\x02hAR\tsignature\"\xab\x01\n" +
 	"\n" +
 	"PayRequest\x126\n" +
 	"\avoucher\x18\x01 \x01(\v2\x14.cerberus.v1.VoucherB\x06\xbaH\x03\xc8\x01\x01R\avoucher\x12\x1d\n" +
 	"\x05token\x18\x02 \x01(\fB\a\xbaH\x04z\x02\x18@R\x05token\x12,\n" +
-	"\fcount_wanted\x18\x03 \x01(\rB\t\xbaH\x06*\x04\x18\x80\x80\x01R\vcountWanted\"a\n" +
+	"\fcount_wanted\x18\x03 \x01(\rB\t\xbaH\x06*\x04\x18\x80\x80\x01R\vcountWanted\x12\x18\n" +
+	"\alasting\x18\x04 \x01(\bR\alasting\"a\n" +
 	"\vPayResponse\x12\x14\n" +
 	"\x05token\x18\x01 \x01(\fR\x05token\x12\x1b\n" +
 	"\tcount_max\x18\x02 \x01(\x04R\bcountMax\x12\x1f\n" +
