@@ -27,6 +27,9 @@ type Options struct {
 	// Confirm, if not nil, is called before questions are sent, and can refuse them. If the budget is
 	// [Unlimited], it is called again when a sealed Brain's price rises during a call.
 	Confirm func(ctx context.Context, e Estimate) error
+	// Failover sends calls of [Gateway.AskShared] with up to [client.FailoverRowsMax] rows with
+	// [client.Stream.Failover]. They may then be paid for twice.
+	Failover bool
 }
 
 // A Gateway asks the Brains, libraries and lists of one client. It is safe for concurrent use.
