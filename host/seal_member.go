@@ -18,6 +18,7 @@ func (n *Node) openMember(metrics *telemetry.Metrics) (err error) {
 		Dir: n.opts.path("seals"), Authors: n.opts.Config.SealsOf, Key: n.book.Key,
 		Cluster: n.service.MemberCluster(n.replicas), Sessions: n.vouchers, Now: n.book.Time,
 		Log: n.opts.Log, Serving: n.serving, MemoryBytes: n.opts.share(), Booked: n.bookedAmount,
+		CheckReplay: n.service.CheckReplay,
 		Run: member.RunConfig{
 			Sandbox: n.sandbox, Blobs: n.replicas.For(holdings.Run), Engines: n.engines.Sealed,
 			RunBytes: n.engines.RunBytes, AllowInsecure: n.opts.AllowInsecureParams,

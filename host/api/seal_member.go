@@ -120,5 +120,8 @@ func (s memberService) Evaluate(
 func (s memberService) Run(
 	ctx context.Context, req *cerberusv1.RunRequest,
 ) (*cerberusv1.RunResponse, error) {
+	if len(req.GetInputs()) == 0 && len(req.GetRun()) == 0 {
+		return nil, Refuse(InvalidArgument, "inputs", "a call needs at least one input, or a run to poll")
+	}
 	return s.backend.Run(ctx, s.caller(ctx), req)
 }

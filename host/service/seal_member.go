@@ -20,6 +20,10 @@ func (s *Service) MemberCluster(replicas *replica.Store) released.Cluster {
 	return memberCluster{s.base, replicas}
 }
 
+// CheckReplay consumes the nonce of a signed call that does not enter the log. It refuses a call
+// that was made before.
+func (s *Service) CheckReplay(caller api.Caller) error { return s.base.once(caller) }
+
 type memberCluster struct {
 	*base
 
@@ -34,9 +38,6 @@ func (c memberCluster) ID() string { return hex.EncodeToString(c.Cluster()) }
 func (c memberCluster) Find(
 	ctx context.Context, caller api.Caller, name string,
 ) (listing sealmember.Listing, err error) {
-	if err := c.once(caller); err != nil {
-		return listing, err
-	}
 	find := func(v *state.View) error {
 		s, ok := v.Seal(name)
 		if err := need(v, caller, state.RoleClient); err != nil && s.Author != caller.Address {

@@ -5,7 +5,6 @@ import (
 	"crypto/subtle"
 	"errors"
 	"io"
-	"iter"
 	"log/slog"
 	"sync"
 	"time"
@@ -50,7 +49,7 @@ type Config struct {
 	// Ready returns nil, or the reason why the node opens no sessions now.
 	Ready func() error
 	// Credit bounds the unredeemed vouchers of one account. The bound is never less than the price of
-	// 16 units of work.
+	// 16 units of work. It applies to lasting sessions and to all others separately.
 	Credit typed.Amount
 	// MinPrice is the lowest price other than 0 for which the node serves a unit of work.
 	MinPrice typed.Amount
@@ -76,6 +75,11 @@ type Book struct {
 	mu sync.Mutex
 	// sessions holds each session until its redemption has ended.
 	sessions map[sessionID]*session
+	// payers has the same sessions by their payer.
+	payers map[abi.Address]map[sessionID]*session
+	// recovered has the sessions of an earlier process, each with its redemption until that is booked
+	// or has expired.
+	recovered map[sessionID][]byte
 	// failed is set once a redemption has failed.
 	stopped, failed bool
 
@@ -86,11 +90,16 @@ type sessionID = [typed.NonceBytes]byte
 
 // session is the node's record of a session.
 type session struct {
+	grant
+
 	// voucher is the latest one.
 	voucher *voucher
 	token   []byte
-	// countMax is the highest count that the node has promised to accept.
-	countMax uint64
+	// sealed reports that the session is for a seal, and lasting that it is for many of its calls.
+	sealed, lasting bool
+	// calls counts the calls in progress, and active is the time of the latest call or voucher.
+	calls  int
+	active time.Time
 	// used is the work that was served, and limit the most that will be.
 	used, limit uint64
 	deadline    time.Time
@@ -106,7 +115,32 @@ type session struct {
 }
 
 // New returns an empty Book. The caller must call [Book.Run].
-func New(cfg Config) *Book { return &Book{cfg: cfg, sessions: make(map[sessionID]*session)} }
+func New(cfg Config) *Book {
+	return &Book{
+		cfg: cfg, sessions: make(map[sessionID]*session),
+		payers: make(map[abi.Address]map[sessionID]*session), recovered: make(map[sessionID][]byte),
+	}
+}
+
+// add puts a session into the book, unless it is there. b.mu must be held.
+func (b *Book) add(s *session) {
+	v := s.voucher
+	if b.payers[v.Payer] == nil {
+		b.payers[v.Payer] = make(map[sessionID]*session)
+	}
+	b.payers[v.Payer][v.session] = s
+	b.sessions[v.session] = s
+}
+
+// remove undoes add. b.mu must be held.
+func (b *Book) remove(s *session) {
+	v := s.voucher
+	delete(b.sessions, v.session)
+	delete(b.payers[v.Payer], v.session)
+	if len(b.payers[v.Payer]) == 0 {
+		delete(b.payers, v.Payer)
+	}
+}
 
 // Spend deducts the work of a call, in 2^-32 units, from the session with the given token. It
 // contacts no other node. A refusal is an [*api.Error] and deducts nothing.
@@ -182,7 +216,7 @@ func (b *Book) recheck(s *session, now time.Time) error {
 		defer b.mu.Unlock()
 		_, err := view.Rate(abi.BrainID(s.voucher.Brain), s.voucher.Subject)
 		if err == nil {
-			err = view.CheckClaim(b.cfg.Self, s.voucher.claim(s.limit), b.claims())
+			err = b.checkCover(view, s.voucher, s.limit)
 		}
 		if s.checked = now; err != nil {
 			b.end(s)
@@ -191,15 +225,30 @@ func (b *Book) recheck(s *session, now time.Time) error {
 	}))
 }
 
-// claims yields the claims of all sessions. b.mu must be held.
-func (b *Book) claims() iter.Seq[state.Claim] {
-	return func(yield func(state.Claim) bool) {
-		for _, s := range b.sessions {
+// checkCover returns an error unless the log would pay for some work under a voucher, on top of the
+// other sessions. b.mu must be held.
+func (b *Book) checkCover(view *state.View, v *voucher, work uint64) error {
+	// The log books an ID once, so a second session with it would void the first or be free.
+	_, recovered := b.recovered[v.session]
+	if recovered || view.Redeemed(b.cfg.Self, v.session) {
+		return &state.Error{
+			Code: state.CodeNonceReused, Field: "session", Message: "the session has already ended",
+		}
+	}
+
+	// Only a monthly budget can be shared with the sessions of other payers.
+	others := b.payers[v.Payer]
+	if _, ok := view.Budget(v.client); ok {
+		others = b.sessions
+	}
+
+	return view.CheckClaim(b.cfg.Self, v.claim(work), func(yield func(state.Claim) bool) {
+		for _, s := range others {
 			if !yield(s.voucher.claim(s.limit)) {
 				return
 			}
 		}
-	}
+	})
 }
 
 // reserved returns how much of its payer's credit the session takes.

@@ -8,5 +8,8 @@
 //
 // The node states the lifetime and the highest count of a session when it opens, so that the client
 // can move to the next session in time. Sessions are in memory only: a node that crashes loses
-// their earnings, and its clients pay nothing for them.
+// their earnings, unless it has stored their [Book.Redemption].
+//
+// A lasting session pays for many calls to a seal, each of which brings its voucher to
+// [Book.Raise]. It reserves no more credit than it asks for, and ends when it is idle.
 package voucher

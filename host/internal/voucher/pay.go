@@ -17,16 +17,10 @@ import (
 )
 
 const (
-	// AccountSessionsMax bounds the sessions of one payer.
-	AccountSessionsMax = 32
-	// SessionsMax bounds the sessions of a node.
-	SessionsMax = 4096
-	// sessionCountMin and sessionCountMax bound the highest count that a session is promised.
-	sessionCountMin = 4
-	sessionCountMax = 1 << 16
-	// creditShare is the fraction of an account's remaining credit that a new session reserves, so
-	// that its successor and concurrent sessions find some, too.
-	creditShare = 4
+	// lastingWait bounds the response to a request for a lasting session, and lastingReadTimeout the
+	// read of the log that continues after it.
+	lastingWait        = time.Second
+	lastingReadTimeout = 5 * time.Second
 	// validityMin is how long the first voucher of a session must stay valid. It leaves as much time
 	// for the redemption as for the session.
 	validityMin = 2 * Lifetime
@@ -35,59 +29,137 @@ const (
 
 // Pay accepts a voucher of a client, and opens or raises its session. The request must have been
 // validated against the schema. Until ctx ends, Pay waits for a leader, and for redemptions that
-// would free the payer's credit.
+// would free the payer's credit. For a lasting session, it waits at most [lastingWait].
 func (b *Book) Pay(
 	ctx context.Context, client abi.Address, req *cerberusv1.PayRequest,
 ) (*cerberusv1.PayResponse, error) {
-	var cluster typed.Cluster
-	if err := b.cfg.Log.ReadStale(func(view *state.View) error {
-		cluster = typed.ClusterOf(view.ClusterID())
-		return nil
-	}); err != nil {
-		return nil, err
-	}
-	v, err := parse(req.GetVoucher(), cluster, client, b.cfg.Self)
+	v, err := b.verify(client, req.GetVoucher())
 	if err != nil {
 		return nil, err
 	}
 	v.wanted = uint64(req.GetCountWanted())
+	v.lasting = req.GetLasting()
+
 	if len(req.GetToken()) == 0 {
 		if err := b.cfg.Ready(); err != nil {
 			return nil, api.Refuse(api.NotReady, "", "%s", err)
 		}
 	}
+
+	try := b.tryPay
+	if v.lasting {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, lastingWait)
+		defer cancel()
+		try = b.tryPayDetached
+	}
+
 	for {
-		var s *session
-		var redeemed <-chan struct{}
-		err := logbook.Retry(ctx, func() error {
-			return b.cfg.Log.Read(ctx, func(view *state.View) (err error) {
-				b.mu.Lock()
-				defer b.mu.Unlock()
-				if s, err = b.accept(view, v, req.GetToken()); isLimit(err) {
-					redeemed = b.nextRedemption(v.Payer)
-				}
-				return err
-			})
-		})
-		if err == nil {
+		p := try(ctx, v, req.GetToken())
+		if p.err == nil {
 			return &cerberusv1.PayResponse{
-				Token: s.token, CountMax: s.countMax, LifetimeMs: Lifetime.Milliseconds(),
+				Token: p.session.token, CountMax: p.session.countMax, LifetimeMs: Lifetime.Milliseconds(),
 			}, nil
 		}
-		if redeemed == nil {
-			return nil, err
+		if p.redeemed == nil {
+			return nil, p.err
 		}
+
 		select {
-		case <-redeemed:
+		case <-p.redeemed:
 		case <-ctx.Done():
-			return nil, err
+			return nil, p.err
 		}
 	}
 }
 
-// accept opens or raises the session of a voucher. b.mu must be held.
-func (b *Book) accept(view *state.View, v *voucher, token []byte) (*session, error) {
-	now := b.cfg.Now()
+// Raise is [Book.Pay] for an open session. It contacts no other node, so the caller should just
+// have read the log. A voucher below the session's count has no effect.
+func (b *Book) Raise(client abi.Address, token []byte, m *cerberusv1.Voucher) error {
+	if len(token) == 0 {
+		return errUnknownSession()
+	}
+	v, err := b.verify(client, m)
+	if err != nil {
+		return refusal(err)
+	}
+
+	return refusal(b.cfg.Log.ReadStale(func(view *state.View) error {
+		b.mu.Lock()
+		defer b.mu.Unlock()
+
+		_, err := b.accept(view, v, token)
+		return err
+	}))
+}
+
+// verify is [parse] for this node and its cluster.
+func (b *Book) verify(client abi.Address, m *cerberusv1.Voucher) (*voucher, error) {
+	var cluster typed.Cluster
+	err := b.cfg.Log.ReadStale(func(view *state.View) error {
+		cluster = typed.ClusterOf(view.ClusterID())
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	return parse(m, cluster, client, b.cfg.Self)
+}
+
+// A payment is the result of one attempt to accept a voucher.
+type payment struct {
+	session *session
+	err     error
+	// redeemed, if not nil, is closed when another attempt may succeed.
+	redeemed <-chan struct{}
+}
+
+// tryPay accepts a voucher against the newest state.
+func (b *Book) tryPay(ctx context.Context, v *voucher, token []byte) (p payment) {
+	accept := func(view *state.View) (err error) {
+		b.mu.Lock()
+		defer b.mu.Unlock()
+
+		p.session, err = b.accept(view, v, token)
+		if isLimit(err) {
+			p.redeemed = b.nextRedemption(v.Payer)
+		}
+		return err
+	}
+
+	p.err = logbook.Retry(ctx, func() error { return b.cfg.Log.Read(ctx, accept) })
+	return p
+}
+
+// tryPayDetached is like [Book.tryPay], but its read outlasts ctx. If the link to the leader is
+// slow, a repetition of the request then finds the session open.
+func (b *Book) tryPayDetached(ctx context.Context, v *voucher, token []byte) payment {
+	b.mu.Lock()
+	s, err := b.sessionOf(v, token, b.cfg.Now())
+	repeated := s != nil && v.Count <= s.voucher.Count
+	b.mu.Unlock()
+	if err != nil || repeated {
+		return payment{session: s, err: err}
+	}
+
+	result := make(chan payment, 1)
+	go func() {
+		ctx, cancel := context.WithTimeout(b.cfg.Last, lastingReadTimeout)
+		defer cancel()
+		result <- b.tryPay(ctx, v, token)
+	}()
+
+	select {
+	case p := <-result:
+		return p
+	case <-ctx.Done():
+		return payment{err: api.Refuse(api.NotReady, "", "the cluster's leader has not responded yet")}
+	}
+}
+
+// sessionOf returns the session that a voucher continues, and marks it as active. It returns nil
+// for the first voucher of a session. b.mu must be held.
+func (b *Book) sessionOf(v *voucher, token []byte, now time.Time) (*session, error) {
 	s := b.sessions[v.session]
 	switch {
 	case len(token) > 0 && (s == nil || s != b.match(token)),
@@ -96,9 +168,23 @@ func (b *Book) accept(view *state.View, v *voucher, token []byte) (*session, err
 	case s != nil && !v.continues(s.voucher):
 		return nil, api.Refuse(api.InvalidArgument, "voucher",
 			"the voucher differs from the session's first in more than its count")
-	case s != nil && v.Count <= s.voucher.Count:
-		return s, nil // a retry
+	case s != nil:
+		s.active = now
 	}
+	return s, nil
+}
+
+// accept opens or raises the session of a voucher. b.mu must be held.
+func (b *Book) accept(view *state.View, v *voucher, token []byte) (*session, error) {
+	now := b.cfg.Now()
+	s, err := b.sessionOf(v, token, now)
+	if err != nil {
+		return nil, err
+	}
+	if s != nil && v.Count <= s.voucher.Count {
+		return s, nil // a retry, or a voucher that a later one has overtaken
+	}
+
 	rate, err := view.Rate(abi.BrainID(v.Brain), v.Subject)
 	if err != nil {
 		return nil, err
@@ -106,11 +192,20 @@ func (b *Book) accept(view *state.View, v *voucher, token []byte) (*session, err
 	if err := v.checkRate(rate, b.cfg.MinPrice); err != nil {
 		return nil, err
 	}
-	if err := view.CheckClaim(b.cfg.Self, v.claim(v.Count*order.Unit), b.claims()); err != nil {
+
+	// The unused voucher of a dead client can claim the whole balance.
+	err = b.checkCover(view, v, v.Count*order.Unit)
+	unused := func(s *session) bool { return s.reserved() > 0 && s.used < s.limit }
+	if errors.Is(err, &state.Error{Code: state.CodeTooFewUnits}) && b.reclaim(v.Payer, unused) {
+		err = b.checkCover(view, v, v.Count*order.Unit)
+	}
+	if err != nil {
 		return nil, err
 	}
+
 	if s == nil {
-		if s, err = b.newSession(view, v, now); err != nil {
+		s, err = b.newSession(view, v, rate.Sealed, now)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -118,13 +213,18 @@ func (b *Book) accept(view *state.View, v *voucher, token []byte) (*session, err
 		return nil, api.Refuse(api.InvalidArgument, "voucher.count",
 			"%d exceeds the session's limit of %d units of work", v.Count, s.countMax)
 	}
-	s.voucher, s.limit, s.checked = v, v.Count*order.Unit, now
-	b.sessions[v.session] = s
+
+	s.voucher = v
+	s.limit = v.Count * order.Unit
+	s.checked = now
+	b.add(s)
 	return s, nil
 }
 
 // newSession returns a session for a first voucher, without adding it. b.mu must be held.
-func (b *Book) newSession(view *state.View, v *voucher, now time.Time) (*session, error) {
+func (b *Book) newSession(
+	view *state.View, v *voucher, sealed bool, now time.Time,
+) (*session, error) {
 	if b.stopped {
 		return nil, api.Refuse(api.NotReady, "", "the node is stopping")
 	}
@@ -141,7 +241,9 @@ func (b *Book) newSession(view *state.View, v *voucher, now time.Time) (*session
 	if err := view.CheckSession(b.cfg.Self, v.session, v.expiry.UnixMilli()); err != nil {
 		return nil, err
 	}
-	countMax, err := b.grant(view, v)
+
+	lasting := v.lasting && sealed
+	granted, err := b.grant(view, v, lasting)
 	if err != nil {
 		return nil, err
 	}
@@ -150,55 +252,9 @@ func (b *Book) newSession(view *state.View, v *voucher, now time.Time) (*session
 		return nil, fmt.Errorf("generate a token: %w", err)
 	}
 	return &session{
-		token: token, countMax: countMax, deadline: now.Add(Lifetime), done: make(chan struct{}),
+		token: token, grant: granted, sealed: sealed, lasting: lasting, active: now,
+		deadline: now.Add(Lifetime), done: make(chan struct{}),
 	}, nil
-}
-
-// grant returns the highest count of a new session, whose price the session reserves from the
-// payer's credit. b.mu must be held.
-func (b *Book) grant(view *state.View, v *voucher) (uint64, error) {
-	// In an open cluster addresses cost nothing, so those without a role get half of the table.
-	if n := len(b.sessions); n >= SessionsMax || (n >= SessionsMax/2 && view.Roles(v.client) == 0) {
-		return 0, api.Refuse(api.Busy, "", "%d sessions are open", n)
-	}
-	credit := b.credit(v.price())
-	open, left := 0, credit
-	for _, s := range b.sessions {
-		if s.voucher.Payer == v.Payer {
-			open++
-			left -= min(left, s.reserved())
-		}
-	}
-	switch {
-	case open >= AccountSessionsMax:
-		return 0, api.Refuse(api.SessionLimit, "", "%s has %d sessions at this node", v.Payer, open)
-	case v.price() == 0:
-		return sessionCountMax, nil
-	case left/v.price() < sessionCountMin,
-		left/v.price() < v.Count && v.Count <= min(v.wanted, credit/v.price()):
-		return 0, api.Refuse(api.SessionLimit, "",
-			"the %d sessions of %s have used up its credit of %s units at this node", open, v.Payer,
-			typed.Amount(credit))
-	}
-	units := left / v.price()
-	return min(max(units/creditShare, min(v.wanted, units), sessionCountMin), sessionCountMax), nil
-}
-
-// credit returns the bound on an account's unredeemed vouchers, at a price for one unit of work.
-func (b *Book) credit(price uint64) uint64 {
-	credit, ok := order.Times(creditShare*sessionCountMin, price)
-	if !ok {
-		credit = state.UnitsMax
-	}
-	return max(credit, uint64(b.cfg.Credit))
-}
-
-// CountMax returns the most units of work that one session can have at a price.
-func (b *Book) CountMax(price uint64) uint64 {
-	if price == 0 {
-		return sessionCountMax
-	}
-	return min(b.credit(price)/price, sessionCountMax)
 }
 
 // isLimit reports whether err is a refusal that the end of another session may lift.
@@ -207,8 +263,8 @@ func isLimit(err error) bool { return errors.Is(err, &api.Error{Reason: api.Sess
 // nextRedemption returns the done channel of a payer's closing session, or nil if there is none. It
 // prefers one that has ended. b.mu must be held.
 func (b *Book) nextRedemption(payer abi.Address) (done <-chan struct{}) {
-	for _, s := range b.sessions {
-		if s.voucher.Payer == payer && s.closing && (done == nil || s.ended) {
+	for _, s := range b.payers[payer] {
+		if s.closing && (done == nil || s.ended) {
 			done = s.done
 		}
 	}

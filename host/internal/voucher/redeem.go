@@ -83,7 +83,7 @@ func (b *Book) expire() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, s := range b.sessions {
-		if !now.Before(s.deadline) {
+		if !now.Before(s.deadline) || s.lasting && s.idle(now) >= IdleTimeout {
 			b.end(s)
 		}
 	}
@@ -101,7 +101,7 @@ func (b *Book) end(s *session) {
 			s.receipt, s.err = b.redeem(v, used)
 		}
 		b.mu.Lock()
-		delete(b.sessions, v.session)
+		b.remove(s)
 		b.failed = b.failed || s.err != nil
 		b.mu.Unlock()
 		close(s.done)
@@ -147,7 +147,7 @@ func (b *Book) Redemption(id [typed.NonceBytes]byte) []byte {
 	defer b.mu.Unlock()
 	s := b.sessions[id]
 	if s == nil || s.used == 0 {
-		return nil
+		return b.recovered[id]
 	}
 	cmd, err := s.voucher.command(s.used)
 	if err != nil {
@@ -157,6 +157,30 @@ func (b *Book) Redemption(id [typed.NonceBytes]byte) []byte {
 	return encoded
 }
 
+// Restore tells the book of a [Book.Redemption] that an earlier process has stored. It must precede
+// the first call of [Book.Pay]. The session's ID is refused from then on, and the session stays in
+// the book until it is passed to [Book.Redeem].
+func (b *Book) Restore(redemption []byte) {
+	_, id, err := parseRedemption(redemption)
+	if err != nil {
+		return // Redeem reports it.
+	}
+
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.recovered[id] = redemption
+}
+
+func parseRedemption(redemption []byte) (cmd *raftlogv1.Command, id sessionID, _ error) {
+	cmd = new(raftlogv1.Command)
+	if err := proto.Unmarshal(redemption, cmd); err != nil {
+		return nil, id, fmt.Errorf("parse a redemption: %w", err)
+	}
+
+	copy(id[:], cmd.GetRequest().GetNonce())
+	return cmd, id, nil
+}
+
 // ErrExpired is returned by [Book.Redeem] for a voucher that the log no longer accepts.
 var ErrExpired = errors.New("the voucher has expired")
 
@@ -164,13 +188,13 @@ var ErrExpired = errors.New("the voucher has expired")
 // and returns the number of its receipt. It ends the session if that is still open. It can be
 // repeated until the voucher expires.
 func (b *Book) Redeem(ctx context.Context, redemption []byte) (uint64, error) {
-	cmd := new(raftlogv1.Command)
-	if err := proto.Unmarshal(redemption, cmd); err != nil {
-		return 0, fmt.Errorf("parse a redemption: %w", err)
+	cmd, id, err := parseRedemption(redemption)
+	if err != nil {
+		return 0, err
 	}
-	var id sessionID
-	copy(id[:], cmd.GetRequest().GetNonce())
+
 	b.mu.Lock()
+	restored := b.recovered[id]
 	s := b.sessions[id]
 	if s != nil {
 		b.end(s)
@@ -186,6 +210,23 @@ func (b *Book) Redeem(ctx context.Context, redemption []byte) (uint64, error) {
 			return *s.receipt, nil
 		}
 	}
+	if restored == nil {
+		return b.submit(ctx, cmd)
+	}
+
+	// The argument may be from an earlier call of the session, and would void the later ones.
+	cmd, _, _ = parseRedemption(restored) // Restore has parsed it before.
+	receipt, err := b.submit(ctx, cmd)
+	if err == nil || errors.Is(err, ErrExpired) {
+		b.mu.Lock()
+		b.recovered[id] = nil
+		b.mu.Unlock()
+	}
+	return receipt, err
+}
+
+// submit proposes a stored redemption, unless it has expired.
+func (b *Book) submit(ctx context.Context, cmd *raftlogv1.Command) (uint64, error) {
 	if b.timeLeft(cmd) <= 0 {
 		return 0, ErrExpired
 	}

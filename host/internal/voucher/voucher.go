@@ -22,6 +22,8 @@ type voucher struct {
 	signature []byte
 	// wanted is the count that the client needs in one session; it is not signed.
 	wanted uint64
+	// lasting reports that the client asks for a lasting session; it is not signed either.
+	lasting bool
 }
 
 // parse checks that client has signed the voucher for the given cluster and node. The message must

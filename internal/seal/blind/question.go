@@ -53,7 +53,11 @@ func (q *Question) Statement(seal abi.Digest, answer []byte) abi.Digest {
 
 // StatementOf is [Question.Statement] for the answer with the given digest.
 func (q *Question) StatementOf(seal, sum abi.Digest) abi.Digest {
-	question := q.Digest()
+	return Statement(seal, q.Digest(), sum)
+}
+
+// Statement is [Question.StatementOf] for the question with the given digest.
+func Statement(seal, question, sum abi.Digest) abi.Digest {
 	return abi.LabelledDigest(statementLabel, seal[:], question[:], sum[:])
 }
 

@@ -37,6 +37,8 @@ type question struct {
 	bulk bool
 	// redeem reports that the call's session has no other calls, and is to be booked at once.
 	redeem bool
+	// voucher, if not nil, raises the count of the call's session.
+	voucher *cerberusv1.Voucher
 }
 
 // An admission is a call that may use a secret once it has been counted.
@@ -80,7 +82,7 @@ func (m *Member) admit(ctx context.Context, q question) (*admission, error) {
 // free.
 func (m *Member) identify(ctx context.Context, q question) (_ *admission, err error) {
 	defer m.noteRefusal(&err)
-	e, listing, err := m.find(ctx, q.caller, q.call)
+	e, listing, err := m.findSeal(ctx, q.caller, q.call)
 	if err != nil {
 		return nil, err
 	}
@@ -111,9 +113,16 @@ func (m *Member) identify(ctx context.Context, q question) (_ *admission, err er
 	}}, nil
 }
 
+// checkReplay refuses a question whose signature has been used before.
+func (m *Member) checkReplay(caller api.Caller) (err error) {
+	defer m.noteRefusal(&err)
+	return m.cfg.CheckReplay(caller)
+}
+
 // noteRefusal counts an error for the metrics, unless the caller has only stopped waiting.
 func (m *Member) noteRefusal(err *error) {
-	if *err != nil && !errors.Is(*err, context.DeadlineExceeded) {
+	if *err != nil && !errors.Is(*err, context.DeadlineExceeded) &&
+		!errors.Is(*err, context.Canceled) {
 		m.refused.Add(1)
 	}
 }
@@ -133,8 +142,10 @@ func (a *admission) admit(ctx context.Context, bytes int64) (err error) {
 	if err != nil {
 		return m.storeError(ctx, err)
 	}
+
+	// A repetition needs no payment, and its session may have ended in a restart.
 	if !repeat {
-		if err := a.checkSession(); err != nil {
+		if err := a.acceptPayment(); err != nil {
 			return err
 		}
 	}
@@ -161,6 +172,15 @@ func (a *admission) admit(ctx context.Context, bytes int64) (err error) {
 	}
 	a.freeSlot = sync.OnceFunc(m.slots.Unlock)
 	return nil
+}
+
+// acceptPayment checks the call's session, and raises it by the call's voucher.
+func (a *admission) acceptPayment() error {
+	q := a.question
+	if err := a.checkSession(); err != nil || q.voucher == nil || a.listing.Brain == 0 {
+		return err
+	}
+	return a.member.cfg.Sessions.Raise(q.caller.Address, q.call.GetSession(), q.voucher)
 }
 
 // checkSession refuses a call for a seal with a slot unless it has a session that pays for it.

@@ -52,6 +52,6 @@ func (m *Member) ConfirmSeal(
 	if err != nil {
 		return nil, m.storeError(ctx, err)
 	}
-	m.warm(e) //nolint:contextcheck // It outlasts the call.
+	m.warm(e)
 	return &cerberusv1.ConfirmSealResponse{Signature: e.record.Confirm(m.cfg.Key), Counts: counts}, nil
 }

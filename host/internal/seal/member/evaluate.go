@@ -14,6 +14,12 @@ import (
 func (m *Member) Evaluate(
 	ctx context.Context, caller api.Caller, req *cerberusv1.EvaluateRequest,
 ) (*cerberusv1.EvaluateResponse, error) {
+	if err := m.checkReplay(caller); err != nil {
+		return nil, err
+	}
+	release := m.cfg.Sessions.Hold(req.GetCall().GetSession())
+	defer release()
+
 	blinded := req.GetElements()
 	a, err := m.admit(ctx, question{
 		caller: caller, call: req.GetCall(), kind: seal.List, use: useAnswer,

@@ -34,8 +34,8 @@ type Listing struct {
 type Cluster interface {
 	// ID returns the cluster's id in hexadecimal digits.
 	ID() string
-	// Find returns the seal of a name. It refuses a replayed call, and a caller that is neither a
-	// client nor the seal's author.
+	// Find returns the seal of a name. It refuses a caller that is neither a client nor the seal's
+	// author.
 	Find(ctx context.Context, caller api.Caller, name string) (Listing, error)
 	// Records returns the records of all seals in the node's replica.
 	Records() [][]byte
@@ -45,10 +45,13 @@ type Cluster interface {
 
 // Sessions is the part of a [voucher.Book] that a [Member] uses.
 type Sessions interface {
+	Hold(token []byte) (release func())
+	Raise(client abi.Address, token []byte, v *cerberusv1.Voucher) error
 	Lookup(token []byte) (voucher.Session, error)
 	Spend(ctx context.Context, token []byte, work uint64) (voucher.Session, error)
 	CountMax(price uint64) uint64
 	Redemption(id [typed.NonceBytes]byte) []byte
+	Restore(redemption []byte)
 	Redeem(ctx context.Context, redemption []byte) (receipt uint64, _ error)
 	Settled() bool
 }
@@ -63,6 +66,8 @@ type Config struct {
 	Key      *identity.Key
 	Cluster  Cluster
 	Sessions Sessions
+	// CheckReplay consumes the nonce of a signed call, or refuses the call.
+	CheckReplay func(api.Caller) error
 	// Booked returns the amount of a receipt.
 	Booked func(ctx context.Context, receipt uint64) (typed.Amount, error)
 	// Now returns cluster time.
@@ -82,9 +87,10 @@ type Member struct {
 	// store is nil if there are no authors. Every call is then refused before it needs one.
 	store *store
 	// slots bounds the admitted calls.
-	slots  ctxmutex.Mutex
-	runner *runner
-	runs   *runTable
+	slots    ctxmutex.Mutex
+	runner   *runner
+	runs     *runTable
+	attempts *attemptTable
 	// recovered is set once the redemptions of the previous process are booked or expired.
 	recovered atomic.Bool
 
@@ -115,7 +121,9 @@ func Open(cfg Config) (_ *Member, err error) {
 		entries: make(map[abi.Digest]*entry), runner: newRunner(cfg.Run, cfg.Now, cfg.Log),
 		changed: make(chan struct{}, 1), runs: newRunTable(cfg.MemoryBytes / 4),
 	}
-	if m.runs.pinnedBytesMax = cfg.Run.MemoryBytes / 8; len(cfg.Authors) == 0 {
+	m.runs.pinnedBytesMax = cfg.Run.MemoryBytes / 8
+	m.attempts = newAttemptTable(m.runs)
+	if len(cfg.Authors) == 0 {
 		return m, nil
 	}
 	if err := disableCoreDumps(); err != nil {
@@ -123,6 +131,10 @@ func Open(cfg Config) (_ *Member, err error) {
 	}
 	if m.store, err = openStore(cfg.Dir); err != nil {
 		return nil, err
+	}
+
+	for _, redemption := range m.store.recovered {
+		cfg.Sessions.Restore(redemption)
 	}
 	return m, nil
 }
@@ -212,10 +224,14 @@ func (m *Member) GetQuota(
 
 	resp := &cerberusv1.GetQuotaResponse{
 		QuestionsLeft: left[useAnswer], SignaturesLeft: left[useSignature],
-		QuestionsPerSession: m.cfg.Sessions.CountMax(listing.Price),
+		QuestionsPerSession: m.cfg.Sessions.CountMax(listing.Price), Online: true,
 	}
 	for _, p := range protocols() {
 		p.offer(ctx, m, e, resp)
+	}
+
+	if left != (tally{}) {
+		m.warm(e)
 	}
 	return resp, nil
 }

@@ -37,8 +37,8 @@ type protocol interface {
 // A query is a request that its protocol has parsed.
 //
 // If the request starts a run, the member calls the methods from reservation to answer in the order
-// below, until one fails. A repetition that joins a run skips them, so info and statement must
-// depend on the request alone.
+// below, until one fails. A repetition that joins a run skips them, so info must depend on
+// the request alone.
 type query interface {
 	// info says how the call is counted, and how its answer is sent.
 	info() queryInfo
@@ -66,8 +66,19 @@ type query interface {
 	// It sets the outcome's answer, sum and nonce.
 	answer(ctx context.Context) (outcome, error)
 
-	// statement returns the digest that the member signs for the answer with the given digest.
-	statement(record *seal.Signed, answer abi.Digest) abi.Digest
+	// statement returns the statement for the query to a module. It is called before check.
+	statement(module abi.Digest) statement
+}
+
+// A statement is the part of a query that is needed to sign its answer. It holds no inputs.
+type statement struct {
+	question abi.Digest
+	combine  func(record, question, answer abi.Digest) abi.Digest
+}
+
+// digest returns the digest that the member signs for the answer with the given digest.
+func (s statement) digest(record *seal.Signed, answer abi.Digest) abi.Digest {
+	return s.combine(record.Digest(), s.question, answer)
 }
 
 // queryInfo describes a query to the code that all protocols share.

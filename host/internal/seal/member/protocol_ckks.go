@@ -8,7 +8,6 @@ import (
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/host/blob"
 	"github.com/cerberus-host/cerberus/host/miner/worker"
-	"github.com/cerberus-host/cerberus/internal/seal"
 	"github.com/cerberus-host/cerberus/internal/seal/blind"
 	"github.com/cerberus-host/cerberus/internal/seal/face"
 	"github.com/cerberus-host/cerberus/proofs/attest"
@@ -178,6 +177,6 @@ func (q *ckksQuery) blindOutputs(outputs [][]byte) (outcome, error) {
 	return outcome{answer: answer, sum: abi.SumDigest(answer)}, nil
 }
 
-func (q *ckksQuery) statement(record *seal.Signed, answer abi.Digest) abi.Digest {
-	return q.questionTo(record.Subject).StatementOf(record.Digest(), answer)
+func (q *ckksQuery) statement(module abi.Digest) statement {
+	return statement{question: q.questionTo(module).Digest(), combine: blind.Statement}
 }

@@ -8,7 +8,6 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/internal/planmem"
-	"github.com/cerberus-host/cerberus/internal/seal"
 	"github.com/cerberus-host/cerberus/internal/seal/face"
 	"github.com/cerberus-host/cerberus/internal/seal/garble"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -178,6 +177,6 @@ func (q *garbledQuery) answer(context.Context) (outcome, error) {
 	return outcome{answer: answer, sum: abi.SumDigest(answer), nonce: nonce[:]}, nil
 }
 
-func (q *garbledQuery) statement(record *seal.Signed, answer abi.Digest) abi.Digest {
-	return garble.Statement(record.Digest(), q.digest, answer)
+func (q *garbledQuery) statement(abi.Digest) statement {
+	return statement{question: q.digest, combine: garble.Statement}
 }

@@ -112,7 +112,8 @@ func TestLongAnswerStaysUntilItIsSent(t *testing.T) {
 	<-r.done
 	for i := range 10 {
 		addAnswer(table, 0, i+1, 100)
-		if table.shrink(); must(table.join(t.Context(), r.id)) == nil {
+		table.shrink()
+		if table.lookup(r.id) == nil || table.join(t.Context(), r) != nil {
 			t.Fatalf("part %d was evicted", i)
 		}
 		if n := len(table.part(r, i)); n != min(blind.PartBytes, (9-i)*blind.PartBytes+1) {

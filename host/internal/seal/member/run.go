@@ -14,58 +14,56 @@ import (
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/host/blob"
 	"github.com/cerberus-host/cerberus/host/miner/worker"
-	"github.com/cerberus-host/cerberus/internal/seal"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
 // compileTimeout bounds the compilation of a sealed Brain.
 const compileTimeout = 15 * time.Minute
 
+// errPending is the cause with which a request's context ends after its wait_ms.
+var errPending = fmt.Errorf("the run is pending: %w", context.DeadlineExceeded)
+
+func isPending(ctx context.Context) bool { return errors.Is(context.Cause(ctx), errPending) }
+
 // Run answers a query to a sealed Brain and signs the answer, or returns only the signature. Once
-// admitted, the work continues if the caller hangs up, and a repetition of the call joins it.
+// admitted, the work continues if the caller hangs up, and a repetition or a poll joins it.
 func (m *Member) Run(
 	ctx context.Context, caller api.Caller, req *cerberusv1.RunRequest,
 ) (*cerberusv1.RunResponse, error) {
-	q, err := parseQuery(req)
-	if err != nil {
+	if err := m.checkReplay(caller); err != nil {
 		return nil, err
 	}
+	release := m.cfg.Sessions.Hold(req.GetCall().GetSession())
+	defer release()
 
-	use := useAnswer
-	if req.GetSignatureOnly() {
-		use = useSignature
-	}
-
-	info := q.info()
-	a, err := m.identify(ctx, question{
-		caller: caller, call: req.GetCall(), kind: seal.Brain, use: use, redeem: req.GetRedeem(),
-		digest: info.digest, count: info.count, bulk: info.bulk,
-	})
+	find, ticket, err := m.parseRequest(ctx, caller, req)
 	if err != nil {
 		return nil, err
 	}
 
 	wait := time.Duration(req.GetWaitMs()) * time.Millisecond
-	waiting, cancel := context.WithTimeout(ctx, cmp.Or(wait, runTimeout))
+	waiting, cancel := context.WithTimeoutCause(ctx, cmp.Or(wait, runTimeout), errPending)
 	defer cancel()
 
-	id := runID(a.charge.call, req.GetNonce())
-	r, part, err := m.awaitPart(waiting, id, a, q, int(req.GetPart()))
+	found, part, err := m.awaitPart(waiting, find, req)
+	r := found.run
+	pending := wait > 0 && isPending(waiting) && errors.Is(err, context.DeadlineExceeded)
 	switch {
-	case errors.Is(err, context.DeadlineExceeded) && wait > 0 && ctx.Err() == nil:
-		// Only the requested wait is over. The client polls by repeating the call.
-		percent := m.runs.forecast(id).percent(m.cfg.Now())
-		return &cerberusv1.RunResponse{Pending: true, Percent: percent}, nil
+	case pending && r == nil:
+		return &cerberusv1.RunResponse{Pending: true, Run: ticket}, nil
+	case pending:
+		percent := r.forecast.Load().percent(m.cfg.Now())
+		return &cerberusv1.RunResponse{Pending: true, Run: r.id[:], Percent: percent}, nil
+	case err != nil && m.cfg.Serving.Err() != nil:
+		return nil, errStopping()
 	case err != nil:
 		return nil, err
-	case r.err != nil && m.cfg.Serving.Err() != nil:
-		return nil, errStopping()
-	case r.err != nil:
-		return nil, r.err
+	case r == nil:
+		return &cerberusv1.RunResponse{Pending: true}, nil
 	}
 
 	// The run may have begun under an earlier record, so each call gets its own signature.
-	signature := m.cfg.Key.Sign(q.statement(a.entry.record, r.outcome.sum))
+	signature := m.cfg.Key.Sign(r.statement.digest(found.record, r.outcome.sum))
 	return &cerberusv1.RunResponse{
 		Answer: part, Signature: signature[:], Left: r.outcome.left, Booking: r.outcome.booking,
 		Nonce: r.outcome.nonce,
@@ -81,61 +79,83 @@ func runID(call abi.Digest, nonce []byte) abi.Digest {
 	return abi.LabelledDigest("cerberus member run v1", call[:], nonce)
 }
 
-// awaitPart is [Member.awaitRun], and also returns a part of the answer unless the run has failed.
+// awaitPart waits until the run of a request has ended, and returns the requested part of its
+// answer. It also returns the run, if it has found one, with an error.
 func (m *Member) awaitPart(
-	ctx context.Context, id abi.Digest, a *admission, q query, index int,
-) (*run, []byte, error) {
+	ctx context.Context, find finder, req *cerberusv1.RunRequest,
+) (access, []byte, error) {
 	for {
-		r, err := m.awaitRun(ctx, id, a, q)
-		if err != nil || r.err != nil {
-			return r, nil, err
+		found, err := find(ctx)
+		r := found.run
+		if err != nil || r == nil {
+			return found, nil, err
 		}
-		if r.download == nil {
-			return r, m.runs.part(r, index), nil
+
+		if found.started {
+			err = m.runs.wait(ctx, r)
+		} else {
+			err = m.runs.join(ctx, r)
+		}
+
+		switch {
+		case err != nil:
+			return found, nil, err
+		case r.err != nil && !proto.Equal(r.call, req.GetCall()):
+			// The failure of a run under another record or session need not apply to this call.
+			continue
+		case r.err != nil:
+			return found, nil, r.err
+		case r.download == nil:
+			return found, m.runs.part(r, int(req.GetPart())), nil
 		}
 
 		// If a concurrent repetition has completed the download, this call needs a new run.
-		part, err := r.download.part(ctx, index)
+		part, err := r.download.part(ctx, int(req.GetPart()))
 		if !errors.Is(err, errDropped) {
 			m.garbledSent.Add(uint64(len(part)))
-			return r, part, err
+			return found, part, err
 		}
 	}
 }
 
-// awaitRun joins or starts the run for a call, and returns it when it has ended.
-func (m *Member) awaitRun(ctx context.Context, id abi.Digest, a *admission, q query) (*run, error) {
+// startRun admits a call and starts its run, unless it already has one.
+func (m *Member) startRun(
+	ctx context.Context, a *admission, q query, req *cerberusv1.RunRequest,
+) (access, error) {
+	id := runID(a.charge.call, req.GetNonce())
+	record := a.entry.record
+
 	for {
-		joined, err := m.runs.join(ctx, id)
-		if err != nil {
-			return nil, err
-		}
-		// The failure of a run under another record or session need not apply to this call.
-		if joined != nil && (joined.err == nil || proto.Equal(joined.call, a.question.call)) {
-			return joined, nil
+		if r := m.runs.lookup(id); r != nil {
+			return access{run: r, record: record}, nil
 		}
 
 		bytes, err := q.reservation(m.runner, a.entry)
 		if err != nil {
-			return nil, err
+			return access{}, err
 		}
 		if err := a.admit(ctx, bytes); err != nil {
-			return nil, err
+			return access{}, err
 		}
 
 		r := &run{
 			id: id, account: a.question.caller.Address, call: a.question.call,
+			model: model{a.charge.secret, record.Subject}, statement: q.statement(record.Subject),
 			multipart: q.info().multipart, freeMemory: a.freeMemory,
 		}
+		if isOnline(req) {
+			r.contended = m.runner.budget.contended
+		}
+
 		started := m.runs.start(r, func(ctx context.Context) (outcome, error) {
 			defer a.release()
 			return m.work(ctx, a, q, r)
 		})
 		if started {
-			return r, m.runs.wait(ctx, r)
+			return access{run: r, record: record, started: true}, nil
 		}
 
-		// A concurrent repetition has started the run, which the next iteration joins. If the member
+		// A concurrent repetition has started the run, which the next iteration finds. If the member
 		// is closing instead, the next admission fails.
 		a.release()
 		r.free()

@@ -83,6 +83,9 @@ func (b *budget) reserve(
 	}, nil
 }
 
+// contended reports whether a call is waiting for memory.
+func (b *budget) contended() bool { return b.waiting.Load() > 0 }
+
 // enter adds a call to an account, and returns the account's share.
 func (b *budget) enter(account abi.Address) *semaphore.Weighted {
 	b.mu.Lock()

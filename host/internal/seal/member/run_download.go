@@ -15,6 +15,9 @@ const (
 	FirstPartTimeout = 15 * time.Second
 	// NextPartTimeout is how long it waits after a part, which a proxy may still be passing on.
 	NextPartTimeout = 2 * time.Minute
+	// ContendedTimeout replaces both for an online call while other calls wait for memory. Its client
+	// polls every second unless it has died or moved to another member.
+	ContendedTimeout = 5 * time.Second
 	// responsesPerPart times the number of parts bounds the responses of a download.
 	responsesPerPart = 2
 )
@@ -35,17 +38,22 @@ type download struct {
 	// answer is nil once the download has been dropped, and onDrop has been called.
 	answer []byte
 	onDrop func()
-	expiry *time.Timer
+	// contended is that of the [run].
+	contended func() bool
+	// expiry calls check, after which the answer may stay idle for the time that remains.
+	expiry    *time.Timer
+	remaining time.Duration
 	// sent counts the parts that were sent in their order, and responses all attempts.
 	sent, responses int
 }
 
-func newDownload(answer []byte, onDrop func()) *download {
-	d := &download{sending: ctxmutex.New(), answer: answer, onDrop: onDrop}
+func newDownload(answer []byte, contended func() bool, onDrop func()) *download {
+	d := &download{sending: ctxmutex.New(), answer: answer, contended: contended, onDrop: onDrop}
 	d.sending.Lock()
 	defer d.sending.Unlock()
 
-	d.expiry = time.AfterFunc(FirstPartTimeout, d.expire)
+	d.expiry = time.AfterFunc(FirstPartTimeout, d.check)
+	d.keepFor(FirstPartTimeout)
 	return d
 }
 
@@ -85,10 +93,35 @@ func (d *download) finishPart(i int, sent bool) {
 	case d.sent == d.parts(), d.responses == responsesPerPart*d.parts():
 		d.drop()
 	case sent || d.sent > 0:
-		d.expiry.Reset(NextPartTimeout)
+		d.keepFor(NextPartTimeout)
 	default:
-		d.expiry.Reset(FirstPartTimeout)
+		d.keepFor(FirstPartTimeout)
 	}
+}
+
+// keepFor sets the time for which the answer may stay idle. d.sending must be held.
+func (d *download) keepFor(timeout time.Duration) {
+	step := timeout
+	if d.contended != nil {
+		step = min(timeout, ContendedTimeout)
+	}
+
+	d.remaining = timeout - step
+	d.expiry.Reset(step)
+}
+
+// check drops an idle answer if its time is over or its memory is needed.
+func (d *download) check() {
+	if !d.sending.TryLock() {
+		return
+	}
+	defer d.sending.Unlock()
+
+	if d.answer == nil || d.remaining == 0 || d.contended() {
+		d.drop()
+		return
+	}
+	d.keepFor(d.remaining)
 }
 
 // expire drops the answer, unless a part of it is being sent.

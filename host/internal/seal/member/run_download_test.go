@@ -46,7 +46,7 @@ func TestDownloadLifetime(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			start := time.Now()
 			dropped := make(chan struct{})
-			d := newDownload(answer, func() { close(dropped) })
+			d := newDownload(answer, nil, func() { close(dropped) })
 			for _, i := range c.parts {
 				if i == broken {
 					d.sending.Lock()
@@ -219,6 +219,7 @@ func testStalledReaders(t *testing.T, http2 bool) {
 	expectPending := func(name string, account int, req *cerberusv1.RunRequest) {
 		before := l.Stats()
 		req.WaitMs = 50
+		req.Redeem = true // The call leaves the queue with its response.
 		if !l.call(account, req).GetPending() || l.Stats() != before {
 			t.Fatalf("%s did not wait: the figures went from %+v to %+v", name, before, l.Stats())
 		}

@@ -39,6 +39,9 @@ type outcome struct {
 	booking *cerberusv1.Booking
 }
 
+// A model identifies a secret and its module. Records with the same model give the same answers.
+type model struct{ secret, module abi.Digest }
+
 // A run is the work for one call and all its repetitions.
 type run struct {
 	// id is the result of [runID], which covers the account and the use.
@@ -46,6 +49,11 @@ type run struct {
 	account abi.Address
 	// call is that of the request that started the run.
 	call *cerberusv1.SealCall
+	// model and statement let a poll get the signed answer without the inputs.
+	model     model
+	statement statement
+	// contended reports whether other calls wait for memory. It is nil unless the call is online.
+	contended func() bool
 	// multipart is that of the [queryInfo].
 	multipart bool
 	// freeMemory is that of the [admission].
@@ -125,9 +133,8 @@ func (t *runTable) start(r *run, work func(context.Context) (outcome, error)) bo
 	return true
 }
 
-// background calls compile in a new goroutine. It reports false, and does not, if the table is
-// closed.
-func (t *runTable) background(compile func(context.Context)) bool {
+// background calls f in a new goroutine. It reports false, and does not, if the table is closed.
+func (t *runTable) background(f func(context.Context)) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.open.Err() != nil {
@@ -138,7 +145,7 @@ func (t *runTable) background(compile func(context.Context)) bool {
 		defer func() { _ = recover() }() // The panic's value could quote weights.
 		ctx, cancel := context.WithTimeout(t.open, compileTimeout)
 		defer cancel()
-		compile(ctx)
+		f(ctx)
 	})
 	return true
 }
@@ -150,7 +157,7 @@ func (t *runTable) finish(r *run) {
 	defer close(r.done)
 
 	if r.err == nil && r.freeMemory != nil && len(r.outcome.answer) > 0 {
-		r.download = newDownload(r.outcome.answer, func() {
+		r.download = newDownload(r.outcome.answer, r.contended, func() {
 			t.mu.Lock()
 			defer t.mu.Unlock()
 			delete(t.runs, r.id)
@@ -217,16 +224,19 @@ func (t *runTable) evict(r *run) {
 	}
 }
 
-// join is [runTable.wait] for the run with an id. It returns nil at once if there is none.
-func (t *runTable) join(ctx context.Context, id abi.Digest) (*run, error) {
+// lookup returns the run with an id, or nil.
+func (t *runTable) lookup(id abi.Digest) *run {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	r := t.runs[id]
-	if r == nil {
-		return nil, nil //nolint:nilnil // The caller starts a run.
-	}
+	return t.runs[id]
+}
+
+// join is [runTable.wait] for a request that has not started the run.
+func (t *runTable) join(ctx context.Context, r *run) error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	if t.joins[r.account] == accountJoinsMax {
-		return nil, api.Refuse(api.Busy, "", "%d repeated calls of this account are already waiting",
+		return api.Refuse(api.Busy, "", "%d repeated calls of this account are already waiting",
 			accountJoinsMax)
 	}
 	t.joins[r.account]++
@@ -236,7 +246,7 @@ func (t *runTable) join(ctx context.Context, id abi.Digest) (*run, error) {
 	if t.joins[r.account]--; t.joins[r.account] == 0 {
 		delete(t.joins, r.account)
 	}
-	return r, err
+	return err
 }
 
 // wait returns nil when a run has ended, and counts that as one serving of its answer.
@@ -275,16 +285,6 @@ func (t *runTable) part(r *run, i int) []byte {
 		r.expiry.Reset(answerLifetime)
 	}
 	return r.outcome.answer[i*blind.PartBytes:][:blind.PartBytes]
-}
-
-// forecast returns the forecast of the run with an id, or nil.
-func (t *runTable) forecast(id abi.Digest) *forecast {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if r := t.runs[id]; r != nil {
-		return r.forecast.Load()
-	}
-	return nil
 }
 
 // shrink evicts the answers that are not pinned, and reports whether there were any.

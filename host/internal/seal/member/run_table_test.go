@@ -160,9 +160,9 @@ func TestSentAnswersAreEvictedFirst(t *testing.T) {
 	table := newRunTable(4000)
 	defer table.close()
 	unsent, others := addAnswer(table, 1, 0, 100), addAnswer(table, 2, 0, 100)
-	must(table.join(t.Context(), others.id))
+	must(0, table.join(t.Context(), others))
 	for i := range 100 {
-		must(table.join(t.Context(), addAnswer(table, 1, i+1, 100).id))
+		must(0, table.join(t.Context(), addAnswer(table, 1, i+1, 100)))
 	}
 	if table.runs[unsent.id] == nil || table.runs[others.id] == nil {
 		t.Error("an account evicted an answer that was never sent, or another account's")
@@ -177,10 +177,10 @@ func TestJoinedCallsAreBounded(t *testing.T) {
 			panic("coefficient 3.14159")
 		})
 		for range accountJoinsMax {
-			go func() { must(table.join(t.Context(), r.id)) }()
+			go func() { must(0, table.join(t.Context(), r)) }()
 		}
 		synctest.Wait()
-		if _, err := table.join(t.Context(), r.id); reasonOf(err) != api.Busy {
+		if err := table.join(t.Context(), r); reasonOf(err) != api.Busy {
 			t.Errorf("one more call: %v", err)
 		}
 		<-time.After(runTimeout + 1)

@@ -38,6 +38,8 @@ type entry struct {
 	unpaid atomic.Int64
 	// trial is nil until the member has tried to compile the garbled program.
 	trial atomic.Pointer[trial]
+	// warmed is set once the Plan for one row has had its turn to be compiled in advance.
+	warmed atomic.Bool
 
 	// The fields below are guarded by Member.mu. Once the envelope has been tried, terms or invalid
 	// is set for good, so that a caller without quota cannot make the member decrypt it again.
@@ -86,8 +88,18 @@ func (o *opened) attach(
 	return o.attached, nil
 }
 
-// find returns the seal that a call names, if this member serves it now.
+// find is [Member.findSeal] for a request that has not been checked for a replay.
 func (m *Member) find(
+	ctx context.Context, caller api.Caller, call *cerberusv1.SealCall,
+) (*entry, Listing, error) {
+	if err := m.cfg.CheckReplay(caller); err != nil {
+		return nil, Listing{}, err
+	}
+	return m.findSeal(ctx, caller, call)
+}
+
+// findSeal returns the seal that a call names, if this member serves it now.
+func (m *Member) findSeal(
 	ctx context.Context, caller api.Caller, call *cerberusv1.SealCall,
 ) (*entry, Listing, error) {
 	self := m.cfg.Key.Address()

@@ -2,10 +2,10 @@ package member
 
 import "context"
 
-// warm compiles the program for a forest's single rows in the background, because that takes as
-// long as a dozen answers. That is the garbled program if the author consents, and otherwise the
-// Plan for one row. It compiles only if no other program would be evicted. Only a seal's author can
-// cause it. The first question reports any failure.
+// warm compiles the program for single rows in the background, because that takes as long as a
+// dozen answers. That is the garbled program if the author consents, and otherwise the Plan for one
+// row, unless it bootstraps. It compiles only if no other program would be evicted, and once for a
+// record, since callers cause it for free. The first question reports any failure.
 func (m *Member) warm(e *entry) {
 	r := m.runner
 	faces := r.facesOf(e)
@@ -20,7 +20,7 @@ func (m *Member) warm(e *entry) {
 	}
 
 	f := faces.Row
-	if f == nil || f.Forest == nil {
+	if f == nil || f.Params.Bootstraps() || e.warmed.Load() {
 		return
 	}
 	if f.Cost.Megabytes*1e6+keyRoomFactor*f.Keys.Bytes(f.Params) <= room {
@@ -41,6 +41,7 @@ func (m *Member) warmRow(ctx context.Context, e *entry) {
 	}
 	defer m.release(o)
 
+	e.warmed.Store(true)
 	if b, err := m.brainOf(ctx, o); err == nil {
 		_, _ = b.planOf(rowProtocol{}).program(ctx)
 	}

@@ -43,6 +43,9 @@ type world struct {
 	sessions  map[string]voucher.Session
 	// spent is the work that was charged to sessions. Spend fails beyond covered.
 	spent, covered uint64
+	// held counts the calls in progress, and restored has the arguments of Restore.
+	held     atomic.Int32
+	restored [][]byte
 }
 
 func newKey(t *testing.T) *identity.Key {
@@ -67,6 +70,7 @@ func newWorld(t *testing.T, members int, others ...abi.Address) *world {
 		w.members = append(w.members, w.open(Config{
 			Dir: t.TempDir(), Authors: append(others, w.author.Address()), Key: newKey(t), Cluster: w,
 			Sessions: w, Now: w.now, Log: log, Serving: t.Context(), MemoryBytes: 1 << 20,
+			CheckReplay: func(api.Caller) error { return nil },
 		}))
 	}
 	return w
@@ -145,6 +149,24 @@ func (w *world) Spend(_ context.Context, token []byte, work uint64) (voucher.Ses
 	w.spent += work
 	return s, nil
 }
+
+func (w *world) Hold([]byte) func() {
+	w.held.Add(1)
+	return func() { w.held.Add(-1) }
+}
+
+func (w *world) Raise(_ abi.Address, token []byte, v *cerberusv1.Voucher) error {
+	if _, err := w.Lookup(token); err != nil {
+		return err
+	}
+
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.covered = max(w.covered, v.GetCount()*order.Unit)
+	return nil
+}
+
+func (w *world) Restore(redemption []byte) { w.restored = append(w.restored, redemption) }
 
 func (*world) CountMax(uint64) uint64 { return 16 }
 
