@@ -40,7 +40,9 @@ import (
 // Certificates have "make proving key", and "make proofs" and "verify proofs", which count them.
 //
 // "pay again" precedes a second payment for rows whose paid answers cannot be fetched. Detail is a
-// warning for the user.
+// warning for the user. With [Stream.Failover], "loss" replaces it, where Done is the number of
+// questions and Total their price in millionths of a unit; "overdue" means that a member holds the
+// stream up.
 //
 // A language Brain has "enrol" or "fetch model" at first use, where Done counts bytes, and "load
 // the model on the nodes". An answer has "encode" and "read prompt", where Done counts slots, and

@@ -45,6 +45,10 @@ func (b *Brain) newSealedStream(
 		}
 	}
 
+	if table.failsOver() {
+		cfg.Roster = table.Session.roster
+	}
+
 	keys := ckks.NewTable(encryption)
 	cfg.Protocols = b.protocols(keys, controls)
 	return &sealedStream{brain: b, exchange: exchange.NewStream(cfg), keys: keys}

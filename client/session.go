@@ -8,6 +8,9 @@ import (
 
 	"github.com/cerberus-host/cerberus/client/internal/ckks"
 	"github.com/cerberus-host/cerberus/client/internal/exchange"
+	"github.com/cerberus-host/cerberus/client/internal/members"
+	"github.com/cerberus-host/cerberus/internal/seal"
+	"github.com/cerberus-host/cerberus/proofs/typed"
 )
 
 // A Session makes many short streams to one Brain cheaper, by keeping instances of its module and
@@ -17,6 +20,7 @@ type Session struct {
 	brain    *Brain
 	pool     *warmPool
 	exchange *exchange.Session
+	roster   *members.Roster
 	// keys holds the prepared keys of a sealed Brain. It sends no rows.
 	keys      *ckks.Table
 	preparing sync.Mutex
@@ -24,7 +28,9 @@ type Session struct {
 
 // NewSession returns a session, which the caller must close. It contacts no node.
 func (b *Brain) NewSession() *Session {
-	s := &Session{brain: b, pool: newWarmPool(), exchange: exchange.NewSession(b.client.now)}
+	c := b.client
+	s := &Session{brain: b, pool: newWarmPool(), exchange: exchange.NewSession(c.now)}
+	s.roster = members.NewRoster(&c.env, c.transport.DialMember, &c.transport.Link.Losses)
 	s.pool.isolated = true
 	if b.sealed != nil {
 		s.keys = ckks.NewTable(b.ckksConfig(ckks.KeyScoresMax, nil))
@@ -100,12 +106,62 @@ func (s *Session) preparePlans(ctx context.Context) error {
 	return nil
 }
 
-// Close erases the session's instances, closes its connections and revokes its renewed keys. It
-// must be called once, after all streams and calls of Prepare have returned.
+// Members returns the number of a sealed Brain's members that are not known to be unusable, from
+// [Session.Check] or from streams with failover. It is 1 for a public Brain.
+func (s *Session) Members() int {
+	if s.brain.sealed == nil {
+		return 1
+	}
+	return s.roster.Usable(s.brain.Seal().Members)
+}
+
+// Check asks the members of a sealed Brain whether they would answer one row now, and returns the
+// error that the row would get. It pays nothing, checks neither the price nor the funds, and takes
+// at most a few seconds. The quota is nil if no member has stated one, and for a public Brain.
+func (s *Session) Check(ctx context.Context) (_ *Quota, err error) {
+	b := s.brain
+	defer b.client.closing(ctx, &err)
+	if b.sealed == nil {
+		return nil, nil //nolint:nilnil // A public Brain has no quota.
+	}
+
+	b, err = b.Paying(Payment{Approver: anyPrice{}})
+	if err != nil {
+		return nil, err
+	}
+	stream := b.newSealedStream(Stream{Session: s, Count: 1, Failover: true}, nil, nil, nil)
+	defer stream.close(ctx)
+
+	offers, err := stream.exchange.Check(ctx)
+	if len(offers) == 0 {
+		return nil, err
+	}
+
+	current := b.Seal()
+	quota := &Quota{Absent: max(len(current.Members)-len(offers), 0)}
+	if current.Author == b.client.Address() {
+		quota.Unlimited = true
+		return quota, err
+	}
+	for _, offer := range offers {
+		quota.Left += min(offer.GetQuestionsLeft(), seal.QuotaMax)
+	}
+	return quota, err
+}
+
+// anyPrice approves every price, for a stream that pays nothing.
+type anyPrice struct{}
+
+// ApprovePrice returns nil.
+func (anyPrice) ApprovePrice(typed.Amount) error { return nil }
+
+// Close erases the session's instances, closes its payment sessions and connections, and revokes
+// its renewed keys. It must be called once, after all streams and other calls have returned.
 func (s *Session) Close(ctx context.Context) {
 	s.pool.close(ctx)
 	if s.keys != nil {
 		s.keys.Close(ctx)
 	}
 	s.exchange.Close()
+	s.roster.Close()
 }

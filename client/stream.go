@@ -77,6 +77,23 @@ type Stream struct {
 	// Session, if not nil, is an open session of this Brain, or of the one whose [Brain.Paying] has
 	// returned it.
 	Session *Session
+	// Failover makes a sealed Brain pay a second member within seconds if the first fails, instead of
+	// waiting for it. Each payment that buys no answer, also because ctx has ended, is reported by the
+	// event "loss", and in the Cost of any later answer. A member can cause 16 losses, and one more
+	// each hour, before it is no longer paid. Calls share their payments, so a Cost has no receipt.
+	//
+	// It applies only with a Session and a Count of 1 to [FailoverRowsMax], and without a Journal or
+	// Controls.
+	Failover bool
+}
+
+// FailoverRowsMax is the most rows of a [Stream] with failover.
+const FailoverRowsMax = 256
+
+// failsOver reports whether Failover applies.
+func (s *Stream) failsOver() bool {
+	return s.Failover && s.Session != nil && s.Count > 0 && s.Count <= FailoverRowsMax &&
+		s.Journal == "" && s.Controls == nil
 }
 
 // A RowAnswer is the outcome of one row of a [Stream].

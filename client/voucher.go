@@ -1,6 +1,7 @@
 package client
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"fmt"
@@ -18,7 +19,16 @@ func (c *Client) newWallet(p Payment) *voucher.Wallet {
 	balance := func(ctx context.Context) (typed.Amount, bool) {
 		// The balance of an account says nothing if another one pays for it.
 		account, err := c.Account(ctx, p.Payer)
-		return voucher.Amount(account.GetFree()), err == nil && account.GetPayer() == nil
+		funds := voucher.Amount(account.GetFree())
+
+		self := c.Address()
+		for _, a := range account.GetAllowances() {
+			if bytes.Equal(a.GetPayer(), p.Payer[:]) && bytes.Equal(a.GetSpender(), self[:]) {
+				monthly := voucher.Amount(a.GetMonthly())
+				funds = min(funds, monthly-min(monthly, voucher.Amount(a.GetUsed())))
+			}
+		}
+		return funds, err == nil && account.GetPayer() == nil
 	}
 	return &voucher.Wallet{Limits: p.limits(), Env: &c.env, Balance: balance}
 }

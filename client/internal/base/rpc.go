@@ -22,6 +22,7 @@ const NodeTextMax = 1000
 const (
 	BrainFailed    = "sealed_brain_failed"
 	HoldersAway    = "holders_away"
+	LossLimit      = "loss_limit"
 	MemberAbsent   = "member_absent"
 	NotLeader      = "not_leader"
 	NotReady       = "not_ready"

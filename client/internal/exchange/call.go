@@ -28,6 +28,10 @@ type call struct {
 	to     *members.Call
 	use    members.Use
 	policy *retry.Policy
+	// watch is nil without failover. run, if not nil, names the pending run, so that a poll needs no
+	// inputs.
+	watch *watch
+	run   []byte
 
 	// parts has the beginning of an answer that comes in parts, so that a retry continues after it.
 	parts [][]byte
@@ -44,14 +48,14 @@ type call struct {
 	restarts      int
 }
 
-// ask sends the query to one member, and returns the response with the whole answer.
+// ask sends the query to one member, and returns the response with the whole answer. w may be nil.
 func (f *flight) ask(
-	ctx context.Context, to *members.Call, use members.Use,
+	ctx context.Context, to *members.Call, use members.Use, w *watch,
 ) (*cerberusv1.RunResponse, error) {
 	s := f.stream
 	c := &call{
 		flight: f, to: to, use: use, policy: &s.cfg.Policy, blobPause: s.cfg.Policy.BlobPause,
-		outage: s.newBackoff(),
+		outage: s.newBackoff(), watch: w,
 	}
 	return c.do(ctx)
 }
@@ -88,19 +92,13 @@ func (c *call) attempt(ctx context.Context) (*cerberusv1.RunResponse, time.Durat
 	if f.protocol.bulk != nil {
 		wait = min(wait, progressWait)
 	}
-
-	req := f.query.Request()
-	req.Call = c.to.Header
-	req.SignatureOnly = c.use == members.Signature
-	req.WaitMs = uint32(wait.Milliseconds())
-	req.Redeem = true
-	req.Part = uint32(len(c.parts))
-	if c.use == members.Signature {
-		req.Nonce = f.nonce
+	if c.to.Online {
+		wait = min(wait, retry.Heartbeat)
 	}
 
+	req := c.request(wait)
 	began := cfg.Env.Now()
-	resp, err := c.to.Client.Run(ctx, req)
+	resp, err := c.send(ctx, req)
 	took := cfg.Env.Now().Sub(began)
 
 	f.Stats.UploadBytes += int64(len(req.GetZero()))
@@ -111,10 +109,46 @@ func (c *call) attempt(ctx context.Context) (*cerberusv1.RunResponse, time.Durat
 
 	// Some proxies close the connection without a status.
 	closed := base.Broken(err) && !connect.IsWireError(err) && took > c.policy.PollWait/10
-	if closed || isProxyTimeout(err) {
+	if closed && !c.to.Online || isProxyTimeout(err) {
 		cfg.ProxyWait.Store(int64(max(min(wait, took/2), time.Millisecond)))
 	}
 	return resp, took, err
+}
+
+// request returns the next request, which the member may hold for some time.
+func (c *call) request(wait time.Duration) *cerberusv1.RunRequest {
+	req := &cerberusv1.RunRequest{Run: c.run}
+	if len(c.run) == 0 {
+		req = c.flight.query.Request()
+		req.SignatureOnly = c.use == members.Signature
+		req.Redeem = !c.to.Online
+		req.Voucher = c.to.Voucher
+	}
+	if req.GetSignatureOnly() {
+		req.Nonce = c.flight.nonce
+	}
+
+	req.Call = c.to.Header
+	req.WaitMs = uint32(wait.Milliseconds())
+	req.Part = uint32(len(c.parts))
+	return req
+}
+
+// send makes a request, and reports it to any watch.
+func (c *call) send(
+	ctx context.Context, req *cerberusv1.RunRequest,
+) (*cerberusv1.RunResponse, error) {
+	if c.watch == nil {
+		return c.to.Client.Run(ctx, req)
+	}
+
+	resp, err := c.to.Client.Run(c.watch.begin(ctx), req)
+	c.run = resp.GetRun()
+
+	// A member that only lacks a leader responds that the run is pending.
+	stopping := c.to.Online && base.RefusedFor(err, base.NotReady)
+	c.watch.end(!stopping && !failedInTransit(err))
+	return resp, err
 }
 
 // isProxyTimeout reports whether a request got the HTTP status 504, which Connect reports only in
@@ -236,8 +270,8 @@ func (c *call) afterError(ctx context.Context, err error) error {
 			return nil
 		}
 
-	case f.payment.state == inDoubt && f.stream.waitsFor(f.round, cause):
-		// Any other member would have to be paid again.
+	case (f.payment.state == inDoubt || c.watch != nil) && f.stream.waitsFor(f.round, cause):
+		// Any other member would have to be paid again. A watch decides when that is worthwhile.
 		if base.RefusedFor(cause, base.HoldersAway) {
 			base.Sleep(ctx, min(c.blobPause, c.policy.MemberTimeout))
 			c.blobPause *= 3

@@ -39,6 +39,10 @@ type flight struct {
 	// again, so that waiting signs nothing more.
 	unopened map[sessionKey]*voucher.Session
 
+	// With failover, served has the attempts that got a response, and hurried is that of a [watch].
+	served  [members.Uses]*members.Attempt
+	hurried [members.Uses]bool
+
 	// nonce is that of the answer, if its protocol has one.
 	nonce   []byte
 	receipt *uint64
@@ -57,7 +61,7 @@ func (s *Stream) newFlight(p *protocol, rows []Row, questions int, pay *payment)
 
 	return &flight{
 		Block: Block{
-			Rows: rows, Questions: questions, Entry: &pay.entry,
+			Rows: rows, Questions: questions, Entry: &pay.entry, Failover: s.failsOver(),
 			Stats: Stats{Watch: base.StartStopwatch(now)},
 		},
 		stream: s, protocol: p, payment: pay, plannedRows: rows, plannedControls: pay.entry.Controls,
@@ -97,7 +101,12 @@ func (f *flight) run(ctx context.Context) (SignedAnswer, error) {
 		}
 		return SignedAnswer{}, err
 	}
-	return f.send(ctx)
+
+	answer, err := f.send(ctx)
+	if err != nil {
+		f.loseAnswer(ctx, err)
+	}
+	return answer, err
 }
 
 // prepare makes the block's query, and uploads it.
@@ -191,11 +200,11 @@ func (f *flight) send(ctx context.Context) (SignedAnswer, error) {
 			return answer, err
 		case errors.Is(err, base.ErrVerification), errors.As(err, new(resizeError)):
 			return SignedAnswer{}, f.explain(ctx, err)
-		case renewals < s.cfg.Policy.Renewals && s.renew(ctx, f.round):
+		case renewals < s.cfg.Policy.Renewals && s.renew(ctx, f.round, err):
 			renewals++
 		case s.suspend(ctx, f, err):
 			return SignedAnswer{}, errReplan
-		case !s.waitsFor(f.round, err) || !backoff.Wait(ctx, err):
+		case !s.awaitMembers(ctx, f.round, backoff, err):
 			return SignedAnswer{}, f.explain(ctx, cmp.Or(ctx.Err(), err))
 		}
 

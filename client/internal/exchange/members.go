@@ -18,7 +18,9 @@ const awayBlocks = 32
 // newRound returns the members for one block, in the order of their load.
 func (s *Stream) newRound() *members.Round {
 	r := members.NewRound(&s.cfg.Config, s.pool)
-	s.load.sort(r.Members, s.width, s.cfg.Session)
+	if !s.failsOver() {
+		s.load.sort(r.Members, s.width, s.cfg.Session)
+	}
 	return r
 }
 
@@ -40,8 +42,20 @@ func (s *Stream) endRound(ctx context.Context, r *members.Round, paid abi.Addres
 }
 
 // renew looks for other terms than those of a round that has failed, and reports whether the next
-// round has them.
-func (s *Stream) renew(ctx context.Context, failed *members.Round) bool {
+// round has them. cause is the round's error, if it had one.
+func (s *Stream) renew(ctx context.Context, failed *members.Round, cause error) bool {
+	if s.failsOver() {
+		// The read must not hold up a call whose members are back.
+		timeout := retry.SlowTimeout
+		if cause == nil || errors.Is(cause, base.ErrUnreachable) {
+			timeout = 2 * retry.Heartbeat
+		}
+
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, timeout)
+		defer cancel()
+	}
+
 	s.cfg.Renew(ctx, s.load.hasBegun())
 	next := s.cfg.Seal.Terms()
 	return next.Record.Digest() != failed.Record.Digest() || next.Price != failed.Price

@@ -60,9 +60,9 @@ func (s *Stream) planNew(
 		switch {
 		case busy:
 			return nil, ErrBusy
-		case renewals < s.cfg.Policy.Renewals && s.renew(ctx, p.round):
+		case renewals < s.cfg.Policy.Renewals && s.renew(ctx, p.round, err):
 			renewals++ // Outdated terms can fail for any reason.
-		case !patient || !s.waitsFor(p.round, err) || !backoff.Wait(ctx, err):
+		case !patient || !s.awaitMembers(ctx, p.round, backoff, err):
 			return nil, base.NotAsked(ctx, s.cfg.Name, cmp.Or(ctx.Err(), err))
 		}
 	}

@@ -103,6 +103,8 @@ type Block struct {
 	Resumed bool
 	// Repeated means that the rows may have been sent before, in another query.
 	Repeated bool
+	// Failover means that the query may go to a second member while the first is unreachable.
+	Failover bool
 
 	// Stats takes the protocol's times and uploads.
 	Stats Stats

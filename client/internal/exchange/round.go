@@ -70,6 +70,9 @@ func (e resizeError) Unwrap() error { return e.error }
 func (f *flight) buy(ctx context.Context) error {
 	s := f.stream
 	s.cfg.Env.Emit(ctx, base.Event{Phase: "task running", Detail: f.Estimate})
+	if s.failsOver() {
+		return f.buyWithFailover(ctx)
+	}
 
 	var (
 		last      *members.Call
@@ -99,15 +102,11 @@ func (f *flight) buy(ctx context.Context) error {
 func (f *flight) sendPaid(
 	ctx context.Context, call *members.Call,
 ) (*cerberusv1.RunResponse, error) {
-	rows := f.Questions
-	if f.protocol.SingleRow {
-		rows = 0
-	}
-	if err := f.payment.record(ctx, call.Member, f.query.Digest(), rows, f.round.Price); err != nil {
+	if err := f.record(ctx, call); err != nil {
 		return nil, err
 	}
 
-	resp, err := f.ask(ctx, call, members.Answer)
+	resp, err := f.ask(ctx, call, members.Answer, nil)
 	if err == nil {
 		return resp, nil
 	}
@@ -123,6 +122,15 @@ func (f *flight) sendPaid(
 		f.payment.cancel()
 	}
 	return nil, err
+}
+
+// record notes in the payment that a call is about to be sent.
+func (f *flight) record(ctx context.Context, call *members.Call) error {
+	rows := f.Questions
+	if f.protocol.SingleRow {
+		rows = 0
+	}
+	return f.payment.record(ctx, call.Member, f.query.Digest(), rows, f.round.Price)
 }
 
 // mayFollowCount reports whether an error can occur both before and after a call is counted. That
@@ -151,7 +159,7 @@ func (f *flight) fetchAgain(ctx context.Context) error {
 		return f.abandon(ctx, err)
 	}
 
-	resp, err := f.ask(ctx, call, members.Answer)
+	resp, err := f.ask(ctx, call, members.Answer, nil)
 	if err != nil {
 		return f.abandon(ctx, base.WrapRPC("ask member "+member.String(), err))
 	}
@@ -219,7 +227,7 @@ func (f *flight) accept(call *members.Call, resp *cerberusv1.RunResponse) error 
 			"author of %s", base.ErrVerification, call.Member, name)
 	}
 
-	if amount, err := typed.ParseAmount(resp.GetBooking().GetAmount()); err == nil {
+	if amount, err := typed.ParseAmount(resp.GetBooking().GetAmount()); err == nil && !call.Online {
 		f.Entry.Booked = &amount
 		f.receipt = new(resp.GetBooking().GetReceipt())
 	}
@@ -239,19 +247,8 @@ func (f *flight) cosign(ctx context.Context) (SignedAnswer, error) {
 	}
 	s.cfg.Env.Emit(ctx, base.Event{Phase: "verify", Detail: f.Estimate})
 
-	var (
-		second *members.Call
-		resp   *cerberusv1.RunResponse
-	)
-	send := func(ctx context.Context, call *members.Call) (err error) {
-		second = call
-		resp, err = f.ask(ctx, call, members.Signature)
-		return err
-	}
-
-	d := s.demand(f.round, f.protocol, f.Questions)
-	d.Least = d.Most
-	if err := f.round.Cosign(ctx, f.Entry.Member, d, send); err != nil {
+	second, resp, err := f.askSigner(ctx)
+	if err != nil {
 		return SignedAnswer{}, fmt.Errorf("no second member signed the answer: %w", err)
 	}
 	if !f.signedBy(second, f.Entry.Answer, resp.GetSignature()) {
@@ -261,6 +258,25 @@ func (f *flight) cosign(ctx context.Context) (SignedAnswer, error) {
 
 	f.Stats.Watch.Lap(&f.Stats.Attest)
 	return f.payment.sign(2), nil
+}
+
+// askSigner returns the response of a second member, and the call to it.
+func (f *flight) askSigner(
+	ctx context.Context,
+) (second *members.Call, resp *cerberusv1.RunResponse, err error) {
+	d := f.stream.demand(f.round, f.protocol, f.Questions)
+	d.Least = d.Most
+	if f.stream.failsOver() {
+		return f.signWithFailover(ctx, d)
+	}
+
+	send := func(ctx context.Context, call *members.Call) (err error) {
+		second = call
+		resp, err = f.ask(ctx, call, members.Signature, nil)
+		return err
+	}
+	err = f.round.Cosign(ctx, f.Entry.Member, d, send)
+	return second, resp, err
 }
 
 // signedBy reports whether the called member has signed the answer with a digest.

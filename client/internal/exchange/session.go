@@ -6,11 +6,8 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/client/internal/members"
+	"github.com/cerberus-host/cerberus/client/internal/retry"
 )
-
-// avoidTime is how long a session avoids a member or a protocol that has failed, since each attempt
-// can cost a voucher.
-const avoidTime = 10 * time.Minute
 
 // A Session carries connections and recent failures from one short stream to the next. It is safe
 // for concurrent use. A nil Session remembers nothing.
@@ -40,7 +37,7 @@ func (s *Session) Avoids(name string) bool {
 
 	last, _ := s.failures.Load(name)
 	at, failed := last.(time.Time)
-	return failed && s.now().Sub(at) < avoidTime
+	return failed && s.now().Sub(at) < retry.AvoidTime
 }
 
 func (s *Session) avoid(name string) {

@@ -25,6 +25,10 @@ type Call struct {
 	// Count is the number of questions that were paid for, and First is the index of the first in
 	// [Round.AskAll].
 	First, Count int
+	// Online means that the call has failover, and that the member supports it. Its session then has
+	// other calls too. Voucher, if not nil, belongs in the request.
+	Online  bool
+	Voucher *cerberusv1.Voucher
 
 	// payer and session are nil for a call without a voucher.
 	payer   *voucher.Prepayer
@@ -127,7 +131,7 @@ func (r *Round) callInTurn(
 	ctx context.Context, candidates []*Member, d Demand, send SendFunc,
 ) (int, error) {
 	for {
-		m, d, err := r.next(ctx, candidates, d)
+		m, d, err := r.Next(ctx, candidates, d)
 		if err != nil {
 			return 0, err
 		}
@@ -204,8 +208,7 @@ func (r *Round) pay(ctx context.Context, m *Member, d Demand) (*Call, error) {
 func (r *Round) afterFailure(
 	ctx context.Context, m *Member, use Use, call *Call, cause error,
 ) error {
-	if ctx.Err() != nil || voucher.PayerFault(cause) ||
-		base.RefusedFor(cause, base.SealReplaced, "unknown_seal") {
+	if ctx.Err() != nil || isFinal(cause) {
 		return cause
 	}
 
@@ -233,6 +236,11 @@ func (r *Round) afterFailure(
 	return nil
 }
 
+// isFinal reports whether a call would fail in the same way at every member.
+func isFinal(err error) bool {
+	return voucher.PayerFault(err) || base.RefusedFor(err, base.SealReplaced, "unknown_seal")
+}
+
 // fail excludes a member. Once in a round, a member that has lost a session, as in a restart, is
 // given a new one instead. m.mu must be held.
 func (m *Member) fail(use Use, session *voucher.Session, cause error) {
@@ -242,8 +250,8 @@ func (m *Member) fail(use Use, session *voucher.Session, cause error) {
 	switch {
 	case lost && session != payer.Current:
 		// A concurrent call has noticed it first.
-	case lost && !m.reopened:
-		m.reopened = true
+	case lost && m.reopenings == 0:
+		m.reopenings++
 		payer.Current = nil
 	default:
 		m.Failure = cause

@@ -15,9 +15,6 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// callQuestionsMax is the most questions that the API allows in one call.
-const callQuestionsMax = 1 << 14
-
 // A Member is a round's record of one member. Other packages may read its fields while the round
 // has no concurrent call.
 type Member struct {
@@ -34,8 +31,8 @@ type Member struct {
 	Failure error
 
 	payers [Uses]*voucher.Prepayer
-	// reopened is set once the member has lost a session.
-	reopened bool
+	// reopenings counts the sessions that the member has lost.
+	reopenings int
 }
 
 // Paid returns the number of answers for which the member has received vouchers in this round.
@@ -96,7 +93,13 @@ func (r *Round) quota(ctx context.Context, m *Member, d Demand) (uint64, error) 
 	}
 	defer m.mu.Unlock()
 
-	if m.Conn == nil && m.Failure == nil {
+	switch {
+	case m.Failure != nil:
+	case r.cfg.Roster != nil:
+		if err := r.consult(ctx, m, d.Use); err != nil {
+			return 0, err
+		}
+	case m.Conn == nil:
 		err := r.connect(ctx, m)
 		if ctx.Err() != nil {
 			return 0, ctx.Err() // The member is not at fault.
@@ -157,16 +160,21 @@ func (r *Round) connect(ctx context.Context, m *Member) error {
 	m.Left = quotaOf(offer)
 	for use := range Uses {
 		m.payers[use] = r.newPrepayer(conn, m.Address, use)
+		m.payers[use].CountMax = sessionMax(offer, use)
 		if r.Reserved != nil {
 			m.Left[use] -= min(m.Left[use], r.Reserved(m.Address, use))
 		}
 	}
-
-	if credit := offer.GetQuestionsPerSession(); credit > 0 {
-		m.payers[Answer].CountMax = credit
-		m.payers[Signature].CountMax = callQuestionsMax // They are free, and take no credit.
-	}
 	return nil
+}
+
+// sessionMax returns the most questions of one session, or 0 if the member does not say.
+func sessionMax(offer *cerberusv1.GetQuotaResponse, use Use) uint64 {
+	credit := offer.GetQuestionsPerSession()
+	if credit > 0 && use == Signature {
+		return voucher.CallQuestionsMax // They are free, and take no credit.
+	}
+	return credit
 }
 
 func (r *Round) getOffer(
@@ -187,10 +195,10 @@ func quotaOf(offer *cerberusv1.GetQuotaResponse) [Uses]uint64 {
 	return [Uses]uint64{Answer: offer.GetQuestionsLeft(), Signature: offer.GetSignaturesLeft()}
 }
 
-// next returns the first of some members that can take a call. If the answer must be signed, it
+// Next returns the first of some members that can take a call. If the answer must be signed, it
 // shortens the demand to the signatures that a second member has left. An answer without one would
 // be paid for, but never opened.
-func (r *Round) next(ctx context.Context, candidates []*Member, d Demand) (*Member, Demand, error) {
+func (r *Round) Next(ctx context.Context, candidates []*Member, d Demand) (*Member, Demand, error) {
 	first, err := r.Choose(ctx, candidates, d)
 	if err != nil || !d.Cosigned {
 		return first, d, err
@@ -217,7 +225,7 @@ func (r *Round) Room(ctx context.Context, d Demand) (int, error) {
 	r.active.RLock()
 	defer r.active.RUnlock()
 
-	m, d, err := r.next(ctx, r.Members, d)
+	m, d, err := r.Next(ctx, r.Members, d)
 	if err != nil {
 		return 0, err
 	}
@@ -227,10 +235,10 @@ func (r *Round) Room(ctx context.Context, d Demand) (int, error) {
 	defer m.mu.Unlock()
 
 	room := min(uint64(d.Most), m.Left[d.Use])
-	if payer := m.payers[d.Use]; payer.CountMax > 0 {
-		room = min(room, payer.CountMax)
-	} else if r.Brain != 0 {
-		room = payer.Probe(ctx, room)
+	if most := sessionMax(m.Offer, d.Use); most > 0 {
+		room = min(room, most)
+	} else if r.Brain != 0 && r.cfg.Roster == nil {
+		room = m.payers[d.Use].Probe(ctx, room)
 	}
 	return int(room), nil
 }

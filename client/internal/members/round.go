@@ -46,6 +46,8 @@ type Config struct {
 	Seal    Seal
 	Wallet  *voucher.Wallet
 	Cluster typed.Cluster
+	// Roster is set for calls with failover, which use [Round.Begin] instead of [Round.Ask].
+	Roster *Roster
 }
 
 // A Round calls the members of a seal in turn. A member that has failed is not called again before
@@ -68,6 +70,8 @@ type Round struct {
 	ownPool bool
 	// newest is the record that calls name: see [Round.Follow].
 	newest atomic.Pointer[seal.Signed]
+	// offerAge, if not 0, replaces offerLifetime.
+	offerAge time.Duration
 
 	// active is read-locked by calls, and locked by End.
 	active sync.RWMutex
@@ -86,6 +90,9 @@ func NewRound(cfg *Config, pool *Pool) *Round {
 
 	r.newest.Store(r.Record)
 	r.reset()
+	if cfg.Roster != nil {
+		cfg.Roster.sort(r.Members)
+	}
 	return r
 }
 

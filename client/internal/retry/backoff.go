@@ -38,14 +38,15 @@ func NewBackoff(env *base.Env, timeout time.Duration) *Backoff {
 
 // Wait announces a failure, and pauses. It reports whether another attempt should follow.
 func (b *Backoff) Wait(ctx context.Context, cause error) bool {
-	if e, ok := errors.AsType[*base.RPCError](cause); ok && e.Reason == base.NotReady {
-		e.Fix = "" // The node advises the retries that are already under way.
-	}
 	if b.timedOut() || ctx.Err() != nil {
 		return false
 	}
 
 	detail := strings.TrimPrefix(Advise(ctx, cause).Error(), phases.WaitForNode+": ")
+	if e, ok := errors.AsType[*base.RPCError](cause); ok && e.Reason == base.NotReady && e.Fix != "" {
+		// The node advises the retries that are already under way.
+		detail = strings.Replace(detail, ". "+e.Fix, "", 1)
+	}
 	b.env.Emit(ctx, base.Event{Phase: phases.WaitForNode, Detail: detail})
 
 	pause := b.pause

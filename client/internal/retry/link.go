@@ -24,6 +24,8 @@ type Link struct {
 	Timeout time.Duration
 	// Probe makes one call that any node can answer.
 	Probe func(context.Context) error
+	// Losses is the budget for retries that cost a second payment.
+	Losses Losses
 
 	// online is set by a successful call, and cleared when an outage exceeds the timeout.
 	online atomic.Bool

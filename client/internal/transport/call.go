@@ -58,7 +58,7 @@ func (r retrier) interceptor() connect.UnaryInterceptorFunc {
 			}
 
 			switch {
-			case !repeatable(req.Spec()) || link.Timeout <= 0:
+			case !repeatable(req.Spec()) || link.Timeout <= 0 || isMonitored(ctx):
 				err = call()
 			case r.via == r.cluster.via:
 				err = link.Persist(ctx, call)
@@ -88,6 +88,8 @@ func (r retrier) try(
 		case err == nil:
 			r.cluster.Link.MarkOnline()
 			return resp, nil
+		case isMonitored(ctx):
+			return resp, err
 		case nodes < len(r.via.all()) && (misplaced(err) || lacksSpace(req.Spec(), err)):
 			nodes++
 			r.via.leave(at)

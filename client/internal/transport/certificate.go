@@ -59,6 +59,7 @@ func (c *Cluster) newTransport(nodes []*url.URL, several bool) http.RoundTripper
 		}
 
 		own.DialContext = (&net.Dialer{Timeout: dial}).DialContext
+		own.MaxIdleConnsPerHost = 32 // Without TLS, each concurrent call has its own connection.
 		own.HTTP2 = &http.HTTP2Config{SendPingTimeout: PingInterval, PingTimeout: ping}
 		r[node.Scheme+"://"+node.Host] = own
 		if node.Scheme != "https" {

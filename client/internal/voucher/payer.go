@@ -40,6 +40,8 @@ type Session struct {
 	count, countMax uint64
 	// wanted is the countMax to ask for, or 0.
 	wanted uint64
+	// lasting asks for a session for many calls.
+	lasting bool
 	// spent is the work of the calls that were given the token, in 2^-32 units.
 	spent uint64
 
@@ -106,6 +108,20 @@ func (p *payer) sendAhead(
 func (p *payer) send(
 	ctx context.Context, s *Session, count uint64,
 ) (*cerberusv1.PayResponse, error) {
+	v, err := p.issue(ctx, s, count)
+	if err != nil {
+		return nil, err
+	}
+
+	resp, err := p.payee.Calls.Pay(ctx, &cerberusv1.PayRequest{
+		Token: s.Token, Voucher: v, CountWanted: uint32(s.wanted), Lasting: s.lasting,
+	})
+	p.refusal = base.WrapRPC("pay "+p.payee.URL+" for "+p.tariff.Name, err)
+	return resp, p.refusal
+}
+
+// issue returns a voucher for count units, and charges its increase to the wallet.
+func (p *payer) issue(ctx context.Context, s *Session, count uint64) (*cerberusv1.Voucher, error) {
 	t := p.tariff
 	if err := t.Check(); err != nil {
 		return nil, err
@@ -122,12 +138,7 @@ func (p *payer) send(
 	}
 	p.signed += added
 	s.signed += added
-
-	resp, err := p.payee.Calls.Pay(ctx, &cerberusv1.PayRequest{
-		Token: s.Token, Voucher: p.sign(s, count, price), CountWanted: uint32(s.wanted),
-	})
-	p.refusal = base.WrapRPC("pay "+p.payee.URL+" for "+t.Name, err)
-	return resp, p.refusal
+	return p.sign(s, count, price), nil
 }
 
 // authorize charges an amount to the wallet and to its budget. It connects in between, so that a

@@ -28,6 +28,8 @@ type Prepayer struct {
 	OnSession func(*Session) (*Session, error)
 
 	payer payer
+	// lasting, if not 0, asks for a lasting session with that many questions.
+	lasting uint64
 }
 
 // NewPrepayer returns a Prepayer. It sends nothing.
@@ -138,8 +140,10 @@ func (p *Prepayer) open(ctx context.Context, count, credit uint64, wait *retry.B
 		return err
 	}
 
+	s.wanted = max(credit, p.lasting)
+	s.lasting = p.lasting > 0
+
 	// Unless the session's limit is known, begin with a count that every node must accept.
-	s.wanted = credit
 	if credit == 0 || p.CountMax == 0 {
 		count = min(count, sessionCountMin)
 	}

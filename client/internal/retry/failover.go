@@ -1,0 +1,21 @@
+package retry
+
+import "time"
+
+// The timeouts of calls with failover, which pay a second member instead of waiting for the first.
+const (
+	// Heartbeat is how long a member may hold a request before it responds that the run is pending.
+	Heartbeat = time.Second
+	// SilenceTimeout is how long a request may go without a byte in either direction.
+	SilenceTimeout = 3 * time.Second
+
+	// A call is slow after SlowFactor times its usual duration, but not before SlowTimeout. If its
+	// usual duration is unknown, or a further loss would be risky, that is LenientTimeout instead.
+	SlowFactor     = 4
+	SlowTimeout    = 10 * time.Second
+	LenientTimeout = 2 * time.Minute
+
+	// AvoidTime is how long a member or a protocol that has failed is avoided, since each attempt can
+	// cost a voucher.
+	AvoidTime = 10 * time.Minute
+)

@@ -1,0 +1,56 @@
+package transport
+
+import (
+	"context"
+	"io"
+	"net/http"
+)
+
+type monitorKey struct{}
+
+// WithMonitor returns a context for a caller that supervises its own requests to one node. They are
+// not retried, and active is called whenever a part of a request or a response has been transferred.
+func WithMonitor(ctx context.Context, active func()) context.Context {
+	return context.WithValue(ctx, monitorKey{}, active)
+}
+
+func isMonitored(ctx context.Context) bool { return ctx.Value(monitorKey{}) != nil }
+
+// A monitor is the transport that implements [WithMonitor].
+type monitor struct{ next http.RoundTripper }
+
+// RoundTrip implements http.RoundTripper.
+func (m monitor) RoundTrip(r *http.Request) (*http.Response, error) {
+	active, ok := r.Context().Value(monitorKey{}).(func())
+	if !ok {
+		return m.next.RoundTrip(r)
+	}
+
+	if r.Body != nil {
+		r = r.WithContext(r.Context())
+		r.Body = monitoredBody{r.Body, active}
+	}
+	resp, err := m.next.RoundTrip(r)
+	if err != nil {
+		return nil, err
+	}
+
+	active()
+	resp.Body = monitoredBody{resp.Body, active}
+	return resp, nil
+}
+
+type monitoredBody struct {
+	io.ReadCloser
+
+	active func()
+}
+
+// Read implements io.Reader. It reads little at a time, so that a slow link does not seem silent.
+func (b monitoredBody) Read(p []byte) (int, error) {
+	n, err := b.ReadCloser.Read(p[:min(len(p), 64<<10)])
+	if n > 0 {
+		b.active()
+	}
+	return n, err
+}
