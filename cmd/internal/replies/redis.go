@@ -1,0 +1,170 @@
+package replies
+
+import (
+	"context"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"net"
+	"net/url"
+	"strings"
+
+	"github.com/redis/go-redis/v9"
+	"github.com/redis/go-redis/v9/maintnotifications"
+
+	"github.com/cerberus-host/cerberus/abi"
+)
+
+const (
+	// PasswordEnv names the environment variable with the password for Redis.
+	PasswordEnv = "CERBERUS_REPLIES_PASSWORD" //nolint:gosec // It is only the name.
+	keyPrefix   = "cerberus:reply:"
+)
+
+// Each operation is one script on one string: the end of the lease in 16 decimal digits of
+// milliseconds, and then the value. ARGV begins with Life and leaseTime.
+//
+// A full Redis refuses only a script that has not written yet. The PEXPIRE therefore lets an existing
+// entry be renewed and finished, while a new one is refused.
+const (
+	scriptPrelude = `
+local key, time = KEYS[1], redis.call('TIME')
+local now = time[1] * 1000 + math.floor(time[2] / 1000)
+local lease = string.format('%016.0f', now + ARGV[2])
+local exists = redis.call('EXISTS', key) == 1
+if exists then redis.call('PEXPIRE', key, ARGV[1]) end
+`
+	loadScript = scriptPrelude + `
+if not exists then return '' end
+local left = (tonumber(redis.call('GETRANGE', key, 0, 15)) or 0) - now
+local leased = left > 0 and left <= 2 * ARGV[2]
+return (leased and '1' or '0') .. redis.call('GETRANGE', key, 16, 15 + ARGV[3])`
+	swapScript = scriptPrelude + `
+local old, value = ARGV[3], ARGV[4]
+if exists ~= (old ~= '') then return '0' end
+if exists and redis.call('GETRANGE', key, 16, 15 + #old) ~= old then return '0' end
+if value == '' then redis.call('DEL', key)
+else redis.call('SET', key, lease .. value, 'PX', ARGV[1]) end
+return '1'`
+	renewScript = scriptPrelude + `
+if exists then redis.call('SETRANGE', key, 0, lease) end
+return ''`
+)
+
+// Redis is a [Store] in Redis or Valkey.
+type Redis struct {
+	client *redis.Client
+}
+
+// NewRedis returns the store at a URL, without connecting to it. No error quotes either argument.
+func NewRedis(address, password string) (*Redis, error) {
+	errSyntax := errors.New("the URL must be redis://[USER@]HOST[:PORT][/DB], or rediss:// for TLS")
+	u, err := url.Parse(address)
+	if err != nil || u.Scheme == "unix" || u.Hostname() == "" || u.RawQuery+u.Fragment != "" {
+		return nil, errSyntax
+	}
+	if _, ok := u.User.Password(); ok {
+		return nil, errors.New("other users could read a password in the URL; put it in " + PasswordEnv)
+	}
+	if u.User != nil && password == "" {
+		return nil, errors.New("the URL names a user; put its password in " + PasswordEnv)
+	}
+	options, err := redis.ParseURL(address)
+	if err != nil {
+		return nil, errSyntax
+	}
+
+	options.Password = password
+	options.Protocol = 2
+	options.DisableIdentity = true
+	options.MaintNotificationsConfig = &maintnotifications.Config{Mode: maintnotifications.ModeDisabled}
+	options.PoolSize = 32
+
+	// The Cache sets the deadlines, and knows which commands it may repeat.
+	options.ContextTimeoutEnabled = true
+	options.DialTimeout = attemptTimeout
+	options.DialerRetries = 1
+	options.MaxRetries = -1
+
+	dial := redis.NewDialer(options)
+	options.Dialer = func(ctx context.Context, network, address string) (net.Conn, error) {
+		conn, err := dial(ctx, network, address)
+		if err != nil {
+			return nil, err
+		}
+		return &boundedConn{Conn: conn}, nil
+	}
+	return &Redis{redis.NewClient(options)}, nil
+}
+
+// Close closes the connections.
+func (r *Redis) Close() error { return r.client.Close() }
+
+// Load implements [Store].
+func (r *Redis) Load(ctx context.Context, name Name) ([]byte, bool, error) {
+	reply, err := r.eval(ctx, loadScript, name, EntryBytesMax)
+	if err != nil || reply == "" {
+		return nil, false, err
+	}
+	return []byte(reply)[1:], reply[0] == '1', nil
+}
+
+// Swap implements [Store]. The value must be padded to its size.
+func (r *Redis) Swap(ctx context.Context, name Name, old, value []byte, _ int) (bool, error) {
+	reply, err := r.eval(ctx, swapScript, name, old, value)
+	return reply == "1", err
+}
+
+// Renew implements [Store].
+func (r *Redis) Renew(ctx context.Context, name Name) error {
+	_, err := r.eval(ctx, renewScript, name)
+	return err
+}
+
+// Check implements [Store]. It reads the eviction policy from INFO, because managed services
+// disable CONFIG, and accepts a server that withholds that too.
+func (r *Redis) Check(ctx context.Context) error {
+	// Deleting an absent value shows that the server accepts scripts and writes.
+	if _, err := r.Swap(ctx, Name{}, nil, nil, 0); err != nil {
+		return err
+	}
+
+	info, err := r.client.Info(ctx, "memory").Result()
+	if _, refused := errors.AsType[redis.Error](err); err != nil && !refused {
+		return r.classify(err)
+	}
+	_, policy, found := strings.Cut(info, "\nmaxmemory_policy:")
+	if found && !strings.HasPrefix(policy, "noeviction") {
+		return fmt.Errorf("%w: %w", ErrUnavailable, errEvicts)
+	}
+	return nil
+}
+
+func (r *Redis) eval(ctx context.Context, script string, name Name, args ...any) (string, error) {
+	key := keyPrefix + hex.EncodeToString(name[:])
+	args = append([]any{Life.Milliseconds(), leaseTime.Milliseconds()}, args...)
+
+	reply, err := r.client.Eval(ctx, script, []string{key}, args...).Text()
+	if err != nil {
+		return "", r.classify(err)
+	}
+	return reply, nil
+}
+
+// classify converts an error of the client. A server can quote a command in its error, AUTH included.
+func (r *Redis) classify(err error) error {
+	text, _, _ := strings.Cut(err.Error(), ", with args")
+	switch {
+	case strings.Contains(text, "OOM "):
+		return fmt.Errorf("%w: Redis has reached its maxmemory; raise that", ErrFull)
+	case strings.Contains(text, "WRONGTYPE "):
+		return ErrInvalid
+	case strings.Contains(text, "WRONGPASS ") || strings.Contains(text, "NOAUTH "):
+		return fmt.Errorf("%w: the user or password is wrong; check %s", ErrUnavailable, PasswordEnv)
+	}
+
+	if password := r.client.Options().Password; password != "" {
+		text = strings.ReplaceAll(text, password, "[password]")
+	}
+	return fmt.Errorf("%w: %s", ErrUnavailable, abi.Printable(text, 200))
+}
