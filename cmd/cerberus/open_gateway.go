@@ -88,6 +88,12 @@ func (g *globals) openGateway(ctx context.Context, f *gatewayFlags) (*openedGate
 	if err != nil {
 		return nil, err
 	}
+	return g.openGatewayWith(ctx, options)
+}
+
+func (g *globals) openGatewayWith(
+	ctx context.Context, options gateway.Options,
+) (*openedGateway, error) {
 	quiet := *g
 	quiet.quiet = true
 	o, err := quiet.open(ctx)

@@ -39,6 +39,8 @@ type scoreFlags struct {
 	gatewayFlags
 
 	listen, monitor, cert, key string
+	noFailover                 bool
+	budgetPeriod               time.Duration
 	config                     score.Config
 }
 
@@ -58,12 +60,19 @@ func newServe(g *globals) *cobra.Command {
 	g.addWait(c)
 	flags := c.Flags()
 	flags.Lookup("max-price").Usage = "price limit per row (default: allowance, or the known price)"
+	flags.Lookup("budget").Usage = "units that this process may spend, or unlimited (default 0)"
+	flags.DurationVar(&f.budgetPeriod, "budget-period", 0,
+		"renew --budget at this interval, such as 24h")
+	flags.BoolVar(&f.noFailover, "no-failover", false,
+		"wait for a failed member instead of paying another")
+	flags.BoolVar(&f.config.KeepTrying, "keep-trying", false,
+		"stay unready instead of exiting if a model cannot be opened")
 	flags.BoolVar(&f.open.OneNode, "one-node", false, "accept one node's signature for a sealed Brain")
 	flags.Var(authorFlag{&f.open.Author}, "author", "serve only Brains that this address has sealed")
 	flags.StringVar(&f.listen, "listen", "127.0.0.1:7490", "address; all but loopback need --tls-cert")
 	flags.StringVar(&f.cert, "tls-cert", "", "PEM file with the certificate for --listen")
 	flags.StringVar(&f.key, "tls-key", "", "PEM file with the private key of --tls-cert")
-	flags.StringVar(&f.monitor, "metrics-listen", "", "address for /metrics and /ping without a key")
+	flags.StringVar(&f.monitor, "metrics-listen", "", "address for /metrics and probes without a key")
 	flags.StringVar(&f.config.Predictions, "predictions", score.Label,
 		"a classifier's MLflow reply: label, probabilities or positive")
 	flags.StringToStringVar(&f.config.Rows.Columns, "column", nil,
@@ -94,12 +103,17 @@ func (g *globals) runServe(ctx context.Context, f *scoreFlags) (err error) {
 		}
 		defer func() { _ = monitor.Close() }()
 	}
-	f.open.NoLongBlocks, f.confirm = true, f.keepPrice
-	gw, err := g.openGateway(ctx, &f.gatewayFlags)
+
+	options, err := f.gatewayOptions(g)
+	if err != nil {
+		return err
+	}
+	gw, err := g.openGatewayWith(ctx, options)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, gw.close(ctx)) }()
+	gw.SetBudgetPeriod(f.budgetPeriod)
 	c.Gateway = gw.Gateway
 	switch {
 	case g.quiet:
@@ -109,26 +123,51 @@ func (g *globals) runServe(ctx context.Context, f *scoreFlags) (err error) {
 		c.Log.Info("opening the models and preparing any keys that they need; "+autoAdvice,
 			"node", g.node)
 	}
-	if err := g.await(ctx, gw.opened); err != nil {
-		return err
-	}
-	s, err := score.New(ctx, *c)
-	if err != nil {
-		return err
-	}
-	described, err := s.Describe(ctx, nil)
-	if err == nil {
+
+	waiting := *g
+	waiting.waitGiven = g.waitGiven || c.KeepTrying // An absent node is then expected.
+	c.AwaitNode = func(ctx context.Context) error { return waiting.await(ctx, gw.opened) }
+
+	var s *score.Server
+	c.OnStarted = func() error {
+		described, err := s.Describe(ctx, nil)
+		if err != nil {
+			return err
+		}
 		at.GarbledBytes = s.GarbledBytes()
-		err = g.printScoreEndpoint(at, described)
+		return g.printScoreEndpoint(at, described)
 	}
-	if err != nil {
-		return err
-	}
+	s = score.New(*c)
+
 	work, stop := secondInterrupt(ctx, func() {
 		c.Log.Info("finishing the calls in progress; interrupt again to cancel them")
 	})
 	defer stop()
 	return s.Serve(work, l, monitor, ctx.Done())
+}
+
+// gatewayOptions adds the server's own flags to those that it shares with other front ends.
+func (f *scoreFlags) gatewayOptions(g *globals) (gateway.Options, error) {
+	shared := f.gatewayFlags
+	shared.open.NoLongBlocks = true
+	shared.confirm = f.keepPrice
+	if f.budget == gateway.Unlimited {
+		shared.budget = ""
+	}
+
+	o, err := shared.options(g)
+	switch {
+	case err != nil:
+		return o, err
+	case f.budgetPeriod != 0 && f.budgetPeriod < time.Second:
+		return o, usagef("--budget-period must be at least 1s")
+	case f.budgetPeriod != 0 && shared.budget == "":
+		return o, usagef("--budget-period needs --budget with the units for each period")
+	}
+
+	o.Budget = cmp.Or(o.Budget, f.budget)
+	o.Failover = !f.noFailover
+	return o, nil
 }
 
 // openListener checks the flags, listens, and sets the endpoint's URL.

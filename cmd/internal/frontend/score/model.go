@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"time"
+	"sync/atomic"
 
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/types/known/structpb"
@@ -19,12 +19,7 @@ import (
 	scorev1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/score/v1"
 )
 
-const (
-	quotaUsedUp = "quota_used_up"
-	// quotaInterval is the time between two readings of a quota that suffices, and between two
-	// attempts to prepare keys after a failure.
-	quotaInterval = 15 * time.Second
-)
+const quotaUsedUp = "quota_used_up"
 
 // A model is one version of a Brain.
 type model struct {
@@ -34,51 +29,82 @@ type model struct {
 	ref   string
 	brain *client.Brain
 
-	// refreshing guards the time at which the quota was last read.
-	refreshing sync.Mutex
-	refreshed  time.Time
+	onEvent   func(client.Event)
+	refreshes chan refreshRequest
+	// loggedUnready reports that the log last described the model as not ready.
+	loggedUnready atomic.Bool
 
-	mu    sync.Mutex
-	price string
+	mu        sync.Mutex
+	condition condition
+	price     string
 	// If limited is set, quota is the number of rows that may still be admitted. admitted and finished
 	// count all rows so far.
 	limited                   bool
 	quota, admitted, finished int64
 }
 
-// open adds a model.
-func (s *Server) open(ctx context.Context, name string) error {
-	g := s.config.Gateway
-	b, err := g.Open(ctx, name)
-	if err != nil {
-		return err
+// names returns the distinct names of the models, which need not be open.
+func (s *Server) names() []string {
+	var names []string
+	for _, ref := range s.config.Names {
+		name, _, _ := strings.Cut(strings.ToValidUTF8(ref, "?"), "@")
+		if !slices.Contains(names, name) {
+			names = append(names, name)
+		}
 	}
-	name, _, _ = strings.Cut(name, "@")
+	return names
+}
+
+// open pins a model, prepares its keys, and runs its first checks.
+func (s *Server) open(ctx context.Context, ref string) (*model, error) {
+	name, _, _ := strings.Cut(ref, "@")
+	if slices.ContainsFunc(s.models, func(m *model) bool { return m.Name == name }) {
+		return nil, fmt.Errorf("%w: %s is named twice; start a server for each version", client.ErrUsage,
+			name)
+	}
+
+	g := s.config.Gateway
+	g.Forget(ref) // An earlier attempt may have seen another price.
+	b, err := g.Open(ctx, ref)
+	if err != nil {
+		return nil, err
+	}
 	if b.Manifest().IsLanguage() {
-		return fmt.Errorf("%w: %s is a language Brain; use `cerberus chat --serve`", client.ErrUsage, name)
-	} else if _, err := s.find(name); err == nil {
-		return fmt.Errorf("%w: %s is named twice; start a server for each version", client.ErrUsage, name)
+		return nil, fmt.Errorf("%w: %s is a language Brain; use `cerberus chat --serve`", client.ErrUsage,
+			name)
 	}
 	g.Forget(name)
-	m := &model{ref: name + "@" + b.Module().String(), brain: b, price: b.Price()}
-	if m.Description, err = g.Describe(ctx, gateway.DescribeRequest{Name: m.ref}); err != nil {
-		return err
+
+	m := &model{
+		ref: name + "@" + b.Module().String(), brain: b, price: b.Price(),
+		refreshes: make(chan refreshRequest),
 	}
-	m.Name, s.models = name, append(s.models, m)
+	m.Description, err = g.Describe(ctx, gateway.DescribeRequest{Name: m.ref})
+	if err != nil {
+		return nil, err
+	}
+	m.Name = name
+	m.onEvent = s.logEvents(m)
+
 	if _, err := g.Pay(ctx, b, b.QuestionsMin(), nil); err != nil {
-		return err
+		return nil, err
 	}
 	for field := range s.config.Rows.Columns {
 		if !slices.Contains(m.Columns, field) {
-			return fmt.Errorf("%w: --column: %s has no input %q, only %s", client.ErrUsage, name, field,
+			return nil, fmt.Errorf("%w: --column: %s has no input %q, only %s", client.ErrUsage, name, field,
 				ingest.List(m.Columns))
 		}
 	}
 	if err := m.checkPredictions(s.config.Predictions); err != nil {
-		return err
+		return nil, err
 	}
-	s.refresh(ctx, m, 0)
-	return g.Prepare(ctx, m.ref)
+
+	if err := g.Prepare(ctx, m.ref); err != nil {
+		return nil, err
+	}
+	s.checkNodes(ctx, m)
+	s.checkPayment(ctx, m)
+	return m, ctx.Err()
 }
 
 // find returns the model with a name, or the only one for an empty name.
@@ -93,49 +119,10 @@ func (s *Server) find(name string) (*model, error) {
 		"the field model, or in /models/NAME/invocations", name, names)
 }
 
-// maintain renews a model's keys, reads its quota and drops expired replies until ctx ends.
-func (s *Server) maintain(ctx context.Context, m *model) {
-	for pause := time.Second; ; {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(pause):
-		}
-		pause = time.Second
-		if err := s.config.Gateway.Prepare(ctx, m.ref); err != nil {
-			s.logFailure(m, "preparing keys failed", err)
-			pause = quotaInterval
-		}
-		s.refresh(ctx, m, quotaInterval)
-		s.replies.expire(s.config.Now())
-	}
-}
-
-// refresh reads a sealed model's quota and price, if they are older than age. The members may or
-// may not have counted the rows in progress, so their figure only bounds the server's own count.
-func (s *Server) refresh(ctx context.Context, m *model, age time.Duration) {
-	m.refreshing.Lock()
-	defer m.refreshing.Unlock()
-	if !m.Sealed || s.config.Now().Sub(m.refreshed) < age {
-		return
-	}
-	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
-	defer cancel()
-	m.mu.Lock()
-	finished := m.finished
-	m.mu.Unlock()
-	var seal *client.Seal
-	var q *client.Quota
-	if b, err := s.config.Gateway.Open(ctx, m.ref); err == nil {
-		seal, q, _ = s.config.Gateway.Quota(ctx, b.Seal().Name) // The members enforce it anyway.
-	}
-	m.refreshed = s.config.Now()
+func (m *model) lastCondition() condition {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.limited = q != nil && !q.Unlimited && seal.Subject == m.brain.Module(); m.limited {
-		m.quota = min(max(m.quota, int64(q.Left)-(m.admitted-finished), 0), int64(q.Left))
-		m.price, m.limited = seal.Price, q.Absent == 0
-	}
+	return m.condition
 }
 
 // take admits some rows, unless the quota covers only part of them, for which the caller would pay
@@ -144,11 +131,15 @@ func (m *model) take(rows int64) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.limited && rows > m.quota {
-		return exhaustedf(quotaUsedUp, "the quota for %s covers %d of the call's %d rows; ask its author "+
-			"for more (`cerberus seal sell`)", m.Name, m.quota, rows)
+		return m.quotaError(m.quota, rows)
 	}
 	m.quota, m.admitted = m.quota-rows, m.admitted+rows
 	return nil
+}
+
+func (m *model) quotaError(quota, rows int64) error {
+	return exhaustedf(quotaUsedUp, "the quota for %s covers %d of the call's %d rows; ask its author "+
+		"for more (`cerberus seal sell`)", m.Name, quota, rows)
 }
 
 // finish ends admitted rows, and returns those that were not asked to the quota.

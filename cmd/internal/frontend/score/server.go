@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"connectrpc.com/connect"
@@ -49,6 +50,13 @@ type Config struct {
 	ReadParquet func(ctx context.Context, file []byte) ([]json.RawMessage, error)
 	Log         *slog.Logger
 	Now         func() time.Time
+
+	// AwaitNode returns when a node is ready. It precedes each attempt to open the models.
+	AwaitNode func(ctx context.Context) error
+	// KeepTrying repeats a failed attempt, unless its error is a [client.ErrUsage].
+	KeepTrying bool
+	// OnStarted is called when the models are open and their keys are ready.
+	OnStarted func() error
 }
 
 // A Server answers the calls for some models.
@@ -60,55 +68,85 @@ type Server struct {
 	// calls, rows and bytes enforce the limits on calls in progress. reading bounds the tables that
 	// are parsed at once, which takes many times their size.
 	calls, rows, bytes, reading *semaphore.Weighted
-	// work returns the context of questions, which outlast their callers.
+	// work returns the context of work that outlasts its caller. Questions need [Server.workFor].
 	work func() context.Context
 	// logged has the time at which each kind of failure was last logged.
 	logged sync.Map
+
+	startup *startup
+	// wasReady reports that all models have been ready at some time.
+	wasReady, stopping atomic.Bool
+	// checkReplies returns an error while a required store of replies is away. It must not block.
+	checkReplies   func() error
+	refreshTimeout time.Duration
 }
 
-// New opens and pins the models, and prepares their keys.
-func New(ctx context.Context, c Config) (*Server, error) {
+// New returns a Server. It contacts no node.
+func New(c Config) *Server {
 	s := &Server{
 		config: c, calls: semaphore.NewWeighted(callsMax), rows: semaphore.NewWeighted(waitingRowsMax),
 		bytes: semaphore.NewWeighted(waitingBytesMax), reading: semaphore.NewWeighted(4),
-	}
-	for _, name := range c.Names {
-		if err := s.open(ctx, name); err != nil {
-			return nil, err
-		}
+		startup: newStartup(), refreshTimeout: refreshTimeout,
+		checkReplies: func() error { return nil },
 	}
 	s.metrics = newMetrics(s)
-	return s, nil
+	return s
 }
 
-// Serve answers calls on l until drain is closed, and then finishes those in progress. The end of
-// ctx cancels them. monitor, if not nil, gets /metrics and /ping without TLS or a key.
+// Serve opens the models, and answers calls on l until drain is closed. It then finishes those in
+// progress, and closes the Gateway. The end of ctx cancels the calls. monitor, if not nil, gets
+// /metrics and the probes without TLS or a key, until Serve returns.
 func (s *Server) Serve(ctx context.Context, l, monitor net.Listener, drain <-chan struct{}) error {
-	var wg sync.WaitGroup
-	defer wg.Wait()
-	ctx, cancel := context.WithCancel(client.WithEvents(ctx, s.logEvents()))
-	defer cancel()
+	ctx, cancel := context.WithCancel(ctx)
 	s.work = func() context.Context { return ctx }
-	for _, m := range s.models {
-		wg.Go(func() { s.maintain(ctx, m) })
-	}
+
 	_, port, _ := net.SplitHostPort(l.Addr().String())
 	if s.config.TLS != nil {
 		l = tls.NewListener(l, s.config.TLS)
 	}
-	web, probes := s.httpServer(s.guard(port, s.routes())), s.httpServer(s.monitoring())
-	defer func() { _, _ = web.Close(), probes.Close() }() // No call can be answered any more.
-	failed := make(chan error, 2)
-	if wg.Go(func() { failed <- web.Serve(l) }); monitor != nil {
-		wg.Go(func() { failed <- probes.Serve(monitor) })
+	web := s.httpServer(s.guard(port, s.routes()))
+	probes := s.httpServer(s.monitoring())
+
+	var listeners, background sync.WaitGroup
+	defer func() {
+		s.stopping.Store(true)
+		_ = web.Close() // No call can be answered any more.
+		cancel()
+		background.Wait()
+		s.config.Gateway.Close(ctx)
+		_ = probes.Close()
+		listeners.Wait()
+	}()
+
+	failed := make(chan error, 3)
+	listeners.Go(func() { failed <- fmt.Errorf("serve the API: %w", web.Serve(l)) })
+	if monitor != nil {
+		listeners.Go(func() { failed <- fmt.Errorf("serve the metrics: %w", probes.Serve(monitor)) })
 	}
+	background.Go(func() {
+		if err := s.start(ctx); err != nil {
+			failed <- err
+			return
+		}
+		for _, m := range s.models {
+			background.Go(func() { s.maintain(s.workFor(m), m) })
+			background.Go(func() { s.watchNodes(ctx, m) })
+			background.Go(func() { s.watchPayment(ctx, m) })
+		}
+	})
+
 	select {
 	case err := <-failed:
-		return fmt.Errorf("serve the API: %w", err)
+		return err
 	case <-drain:
 	}
+
+	s.stopping.Store(true)
+	if s.startup.err() != nil && !s.config.KeepTrying {
+		return fmt.Errorf("open the models: %w", context.Canceled)
+	}
 	// Shutdown does not wait for a call whose HTTP/2 connection is gone.
-	return errors.Join(probes.Close(), web.Shutdown(ctx), s.calls.Acquire(ctx, callsMax))
+	return errors.Join(web.Shutdown(ctx), s.calls.Acquire(ctx, callsMax))
 }
 
 func (s *Server) httpServer(h http.Handler) *http.Server {
@@ -117,7 +155,8 @@ func (s *Server) httpServer(h http.Handler) *http.Server {
 	protocols.SetHTTP2(true)
 	protocols.SetUnencryptedHTTP2(true)
 	return &http.Server{
-		Handler: h, Protocols: protocols, HTTP2: &http.HTTP2Config{MaxConcurrentStreams: 2 * callsMax},
+		Handler: s.countResponses(h), Protocols: protocols,
+		HTTP2:       &http.HTTP2Config{MaxConcurrentStreams: 2 * callsMax},
 		ReadTimeout: ioTimeout, IdleTimeout: idleTimeout, MaxHeaderBytes: headerBytesMax,
 		ErrorLog: slog.NewLogLogger(s.config.Log.Handler(), slog.LevelDebug),
 	}
@@ -126,7 +165,7 @@ func (s *Server) httpServer(h http.Handler) *http.Server {
 func (s *Server) monitoring() *http.ServeMux {
 	mux := http.NewServeMux()
 	mux.Handle("GET /metrics", s.metrics.handler)
-	mux.HandleFunc("GET /ping", s.ping)
+	s.addProbes(mux)
 	return mux
 }
 
@@ -136,19 +175,26 @@ func (s *Server) routes() http.Handler {
 	// A compressed body would evade the limit on waiting bytes.
 	limits := connect.WithHandlerOptions(connect.WithReadMaxBytes(bodyBytesMax),
 		connect.WithCompression("gzip", nil, nil))
-	open, keyed := http.NewServeMux(), s.monitoring()
-	open.Handle("/", s.admit(keyed))
-	open.Handle(grpchealth.NewHandler(grpchealth.NewStaticChecker(service), limits,
-		connect.WithReadMaxBytes(1<<10)))
-	keyed.Handle(scorev1connect.NewScoreServiceHandler(s, limits))
+
+	keyed := http.NewServeMux()
+	keyed.Handle("GET /metrics", s.metrics.handler)
+	prefix, scores := scorev1connect.NewScoreServiceHandler(s, limits)
+	keyed.Handle(prefix, s.afterStart(scores))
+	for _, base := range []string{"", "/models/{model}"} {
+		keyed.Handle("POST "+base+"/invocations", s.afterStart(http.HandlerFunc(s.invoke)))
+	}
 	reflector := grpcreflect.NewStaticReflector(service)
 	keyed.Handle(grpcreflect.NewHandlerV1(reflector, limits))
 	keyed.Handle(grpcreflect.NewHandlerV1Alpha(reflector, limits))
-	for _, base := range []string{"", "/models/{model}"} {
-		keyed.HandleFunc("POST "+base+"/invocations", s.invoke)
-		open.HandleFunc("GET "+base+"/ping", s.ping)
-		open.HandleFunc("GET "+base+"/health", s.ping)
-	}
+
+	open := http.NewServeMux()
+	open.Handle("/", s.admit(keyed))
+	s.addProbes(open)
+	open.HandleFunc("GET /health", s.pingStarted)
+	open.HandleFunc("GET /models/{model}/health", s.pingStarted)
+	open.HandleFunc("GET /models/{model}/ping", s.pingStarted)
+	open.HandleFunc("GET /models/{model}/readyz", s.readyz)
+	open.Handle(grpchealth.NewHandler(grpcHealth{s}, limits, connect.WithReadMaxBytes(1<<10)))
 	return open
 }
 
@@ -236,3 +282,6 @@ func (w deadlineWriter) Write(p []byte) (int, error) {
 
 // Flush implements [http.Flusher].
 func (w deadlineWriter) Flush() { _ = http.NewResponseController(w.ResponseWriter).Flush() }
+
+// Unwrap supports [http.ResponseController].
+func (w deadlineWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }

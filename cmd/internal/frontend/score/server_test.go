@@ -38,17 +38,25 @@ const scorePath, oneRow = scorev1connect.ScoreServiceScoreProcedure, `{"rows":[{
 type rig struct {
 	*Server
 
-	t         *testing.T
-	url       string
-	author    *client.Client
-	transport http.Transport
-	log       bytes.Buffer
+	t          *testing.T
+	url        string
+	monitorURL string
+	buyer      *client.Client
+	author     *client.Client
+	transport  http.Transport
+	log        bytes.Buffer
 	// skipped is added to the clock. beforeRun, if set, precedes each question to the member.
 	skipped   atomic.Int64
 	beforeRun atomic.Pointer[func()]
 	// If damaging is set, answers are damaged, and signed with the key in the member's dataDir.
 	damaging atomic.Bool
 	dataDir  string
+	// skew is added to the clock of the buyer.
+	skew atomic.Int64
+	// If frozen is set, requests to the node get no response.
+	frozen atomic.Bool
+	// started is closed when the models are open.
+	started chan struct{}
 	// drain returns when the server has stopped.
 	drain func()
 }
@@ -67,6 +75,15 @@ func newRig(t *testing.T) *rig {
 
 func newRigFor(t *testing.T, mode client.GarbledMode, changes ...func(*blindtest.Brain)) *rig {
 	t.Helper()
+	r := newVendor(t, changes...)
+	r.serve(gateway.Options{Budget: "30", Open: client.OpenOptions{Garbled: mode}})
+	<-r.started
+	return r
+}
+
+// newVendor returns a rig whose server does not run yet.
+func newVendor(t *testing.T, changes ...func(*blindtest.Brain)) *rig {
+	t.Helper()
 	r, store, ctx := &rig{t: t}, client.NewMemStore(), t.Context()
 	r.transport.Protocols = new(http.Protocols)
 	r.transport.Protocols.SetUnencryptedHTTP2(true)
@@ -83,34 +100,63 @@ func newRigFor(t *testing.T, mode client.GarbledMode, changes ...func(*blindtest
 	})
 	t.Cleanup(r.transport.CloseIdleConnections)
 	r.author = open(client.Config{Node: node.URL, Store: store})
-	user, b := open(client.Config{Node: node.URL, Transport: r}), blindtest.New(t, changes...)
+	user := open(client.Config{Node: node.URL, Transport: r, Now: func() time.Time {
+		return time.Now().Add(time.Duration(r.skew.Load()))
+	}})
+	b := blindtest.New(t, changes...)
 	address := user.Address()
 	must(0, r.author.SetNetwork(ctx,
 		&cerberusv1.Terms{PaidOn: cerberusv1.PaidOn_PAID_ON_RESULT, MinerShare: 100}))
 	must(r.author.IssueUnits(ctx, &cerberusv1.IssueUnitsRequest{To: address[:], Amount: "99"}))
 	must(r.author.PublishSealedBrain(ctx, b.Module, b.Model,
 		client.SealTerms{Price: "1", Allow: map[abi.Address]uint64{address: 20}}))
-	g := must(gateway.New(user,
-		gateway.Options{Budget: "30", Open: client.OpenOptions{Garbled: mode}}))
-	r.Server = must(New(ctx, Config{
-		Gateway: g, Names: []string{"risk"}, Key: "key", Predictions: Label,
-		Log: slog.New(slog.NewTextHandler(&r.log, nil)),
-		Now: func() time.Time { return time.Now().Add(time.Duration(r.skipped.Load())) },
-	}))
+	r.buyer = user
+	return r
+}
+
+// serve runs the server, and does not wait for its start.
+func (r *rig) serve(o gateway.Options, changes ...func(*Config)) {
+	r.started = make(chan struct{})
+	c := Config{
+		Gateway: must(gateway.New(r.buyer, o)), Names: []string{"risk"}, Key: "key", Predictions: Label,
+		Log:       slog.New(slog.NewTextHandler(&r.log, nil)),
+		Now:       func() time.Time { return time.Now().Add(time.Duration(r.skipped.Load())) },
+		AwaitNode: r.buyer.WaitReady,
+		OnStarted: func() error {
+			close(r.started)
+			return nil
+		},
+	}
+	for _, change := range changes {
+		change(&c)
+	}
+	r.Server = New(c)
+	r.refreshTimeout = hosttest.Patience
+
+	ctx := context.WithoutCancel(r.t.Context())
 	l, _, err := loopback.Listen(ctx, "127.0.0.1:0")
 	r.url = "http://" + must(l, err).Addr().String()
-	drain, done := make(chan struct{}), make(chan error)
-	go func() { done <- r.Serve(context.WithoutCancel(ctx), l, nil, drain) }()
+	monitor, _, err := loopback.Listen(ctx, "127.0.0.1:0")
+	r.monitorURL = "http://" + must(monitor, err).Addr().String()
+
+	drain := make(chan struct{})
+	var serving sync.WaitGroup
+	serving.Go(func() { must(0, r.Serve(ctx, l, monitor, drain)) })
 	r.drain = sync.OnceFunc(func() {
 		close(drain)
-		must(g, <-done).Close(ctx)
+		serving.Wait()
 	})
-	t.Cleanup(r.drain)
-	return r
+	r.t.Cleanup(r.drain)
 }
 
 // RoundTrip adds the key to the calls of tests, and watches those to the node.
 func (r *rig) RoundTrip(req *http.Request) (*http.Response, error) {
+	for r.frozen.Load() {
+		if !sleep(req.Context(), 10*time.Millisecond) {
+			return nil, req.Context().Err()
+		}
+	}
+
 	f := r.beforeRun.Load()
 	if f != nil && req.URL.Path == cerberusv1connect.MemberServiceRunProcedure {
 		(*f)()
@@ -168,7 +214,7 @@ func (r *rig) wantPaid(rows float64) {
 
 func (r *rig) allow(rows uint64) {
 	must(r.author.SetSeal(r.t.Context(), "risk",
-		client.SealTerms{Allow: map[abi.Address]uint64{r.config.Gateway.Client().Address(): rows}}))
+		client.SealTerms{Allow: map[abi.Address]uint64{r.buyer.Address(): rows}}))
 }
 
 func rowsOf(n int) string { return `{"rows":[` + strings.Repeat(`{"x":1},`, n-1) + `{"x":1}]}` }
@@ -287,8 +333,12 @@ func TestDrainFinishesCalls(t *testing.T) {
 			req := must(http.NewRequestWithContext(t.Context(), http.MethodGet, r.url+"/ping", http.NoBody))
 			resp, err := r.transport.RoundTrip(req)
 			if err != nil || resp.Body.Close() != nil {
-				return
+				break
 			}
+		}
+		r.wantProbe("/livez", "ok")
+		for _, path := range []string{"/ping", "/readyz", "/readyz?once"} {
+			r.wantProbe(path, reasonStopping)
 		}
 	}))
 	if got := r.want(200, "yes", scorePath, oneRow); !json.Valid([]byte(got)) {

@@ -1,0 +1,251 @@
+package score
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"time"
+
+	"connectrpc.com/connect"
+	"connectrpc.com/grpchealth"
+
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/frontend/loopback"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+	"github.com/cerberus-host/cerberus/proto/gen/cerberus/score/v1/scorev1connect"
+)
+
+// The codes of the reasons that the server finds by itself.
+const (
+	reasonStarting    = "starting"
+	reasonStopping    = "stopping"
+	reasonUnreachable = "unreachable"
+	reasonReplies     = "replies_unavailable"
+)
+
+// A reason explains a failed probe to a caller without the key. Its text is constant, because
+// errors contain amounts, addresses and the words of nodes.
+type reason struct {
+	code, text string
+	// aliases are the codes of further errors with this reason.
+	aliases []string
+	// reopens reports that each check with this result opens the model again.
+	reopens bool
+}
+
+// reasonOf classifies the error of an unready server.
+func reasonOf(err error) reason {
+	code := codeOf(err)
+	if isOutage(err) {
+		code = reasonUnreachable
+	}
+
+	for _, r := range []reason{
+		{code: reasonStarting, text: "the models are not open yet"},
+		{code: reasonStopping, text: "the server is shutting down"},
+		{code: reasonUnreachable, text: "too few nodes respond", aliases: []string{"member_absent"}},
+		{code: reasonReplies, text: "the store of --replies is unavailable"},
+		{code: "permission_denied", text: "the identity is wrong, or its role was revoked"},
+		{code: "signature_expired", text: "the clock differs from the cluster's"},
+		{code: quotaUsedUp, text: "the identity has no quota left"},
+		{code: gateway.CodeBudget, text: "the server's budget is spent"},
+		{code: "too_few_units", text: "the account has too few units"},
+		{code: "budget_spent", text: "the account's monthly work budget is spent"},
+		{code: gateway.CodeAllowance, text: "the allowance is spent or has ended"},
+		{code: client.ProblemPrice, text: "the price exceeds the limit"},
+		{code: "loss_limit", text: "too many payments have bought no answer"},
+		{code: "seal_expired", text: "the model's seal has expired", reopens: true},
+		{
+			code: "withdrawn", text: "the model or its version is not offered", reopens: true,
+			aliases: []string{
+				"unknown_seal", "seal_replaced", "unknown_module", "module_not_active",
+				gateway.CodeUnknownBrain, gateway.CodeModule, client.ProblemBrainChanged,
+			},
+		},
+	} {
+		if r.code == code || slices.Contains(r.aliases, code) {
+			return r
+		}
+	}
+	return reason{code: "failure", text: "the server's log has the cause"}
+}
+
+// codeOf returns the stable code of an error, which may be empty.
+func codeOf(err error) string { return statusOf(err).Meta().Get(codeHeader) }
+
+func unavailablef(code, format string, args ...any) error {
+	return withCode(code, errorf(connect.CodeUnavailable, format, args...))
+}
+
+// checkRunning returns an error unless the server has started and is not stopping.
+func (s *Server) checkRunning() error {
+	if s.stopping.Load() {
+		return unavailablef(reasonStopping, "the server is finishing its last calls")
+	}
+	return s.startup.err()
+}
+
+// checkModel returns the error that one row for m would get, by the latest checks.
+func (s *Server) checkModel(m *model) error {
+	if err := m.lastCondition().err(s.config.Now()); err != nil {
+		return err
+	}
+
+	price, quota := m.terms()
+	if quota != nil && *quota == 0 {
+		return m.quotaError(0, 1)
+	}
+	return s.config.Gateway.CheckBudget(price, m.brain.QuestionsMin())
+}
+
+// checkModels is checkModel for the model with a name, or for all if it is empty.
+func (s *Server) checkModels(name string) error {
+	if err := s.checkRunning(); err != nil {
+		return err
+	}
+	for _, m := range s.models {
+		if name != "" && name != m.Name {
+			continue
+		}
+		if err := s.checkModel(m); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkReady returns nil if a call could succeed. Like all probes, it uses no network.
+func (s *Server) checkReady(name string) error {
+	if err := s.checkModels(name); err != nil {
+		return err
+	}
+	if err := s.checkReplies(); err != nil {
+		return unavailablef(reasonReplies, "%s", statusOf(err).Message())
+	}
+	return nil
+}
+
+// checkReadyOnce returns nil from the first time that all models are ready until the shutdown.
+func (s *Server) checkReadyOnce() error {
+	if s.wasReady.Load() {
+		return s.checkRunning()
+	}
+
+	err := s.checkModels("")
+	if err == nil {
+		s.wasReady.Store(true)
+	}
+	return err
+}
+
+// noteReadiness logs the models that are not ready, and their recovery.
+func (s *Server) noteReadiness() {
+	if s.stopping.Load() {
+		return
+	}
+	_ = s.checkReadyOnce() // A success counts even if no probe sees it.
+
+	for _, m := range s.models {
+		err := s.checkModel(m)
+		if err == nil {
+			if m.loggedUnready.Swap(false) {
+				s.config.Log.Info("a model is ready again", "model", m.Name)
+			}
+			continue
+		}
+
+		const message = "a model is not ready"
+		if code := reasonOf(err).code; s.logDue(message, m.Name, code) {
+			m.loggedUnready.Store(true)
+			s.config.Log.Warn(message, "model", m.Name, "code", code, "error", statusOf(err).Message())
+		}
+	}
+}
+
+// addProbes adds the health checks that both listeners have.
+func (s *Server) addProbes(mux *http.ServeMux) {
+	mux.HandleFunc("GET /ping", s.pingStarted)
+	mux.HandleFunc("GET /readyz", s.readyz)
+	mux.HandleFunc("GET /livez", func(w http.ResponseWriter, r *http.Request) {
+		s.writeProbe(w, r, nil)
+	})
+}
+
+// pingStarted is [Server.ping] once the keys are ready.
+func (s *Server) pingStarted(w http.ResponseWriter, r *http.Request) {
+	if err := cmp.Or(s.startup.wait(r.Context()), s.checkRunning()); err != nil {
+		s.writeProbe(w, r, err)
+		return
+	}
+	s.ping(w, r)
+}
+
+func (s *Server) readyz(w http.ResponseWriter, r *http.Request) {
+	switch name := r.PathValue("model"); {
+	case name != "" && !slices.Contains(s.names(), name):
+		http.NotFound(w, r)
+	case r.URL.Query().Has("once"):
+		s.writeProbe(w, r, s.checkReadyOnce())
+	default:
+		s.writeProbe(w, r, s.checkReady(name))
+	}
+}
+
+// writeProbe answers a health check. Only a caller with the key gets the error's own message.
+func (s *Server) writeProbe(w http.ResponseWriter, r *http.Request, err error) {
+	if err == nil {
+		w.Header().Set("Content-Type", "text/plain; charset=utf-8")
+		fmt.Fprintln(w, "ok")
+		return
+	}
+
+	why := reasonOf(err)
+	text := why.code + ": " + why.text
+	if loopback.Authorized(r, s.config.Key) {
+		text += "\n" + statusOf(err).Message()
+	}
+	w.Header().Set(codeHeader, why.code)
+	http.Error(w, text, http.StatusServiceUnavailable)
+}
+
+// grpcHealth offers each probe as a service of gRPC's health protocol.
+type grpcHealth struct{ server *Server }
+
+// Check implements [grpchealth.Checker].
+func (h grpcHealth) Check(
+	ctx context.Context, req *grpchealth.CheckRequest,
+) (*grpchealth.CheckResponse, error) {
+	var serving bool
+	switch req.Service {
+	case "", scorev1connect.ScoreServiceName:
+		serving = h.server.startup.wait(ctx) == nil
+	case "livez":
+		serving = true
+	case "readyz":
+		serving = h.server.checkReady("") == nil
+	case "readyz-once":
+		serving = h.server.checkReadyOnce() == nil
+	default:
+		return nil, errorf(connect.CodeNotFound, "unknown service %.80q", req.Service)
+	}
+
+	if !serving {
+		return &grpchealth.CheckResponse{Status: grpchealth.StatusNotServing}, nil
+	}
+	return &grpchealth.CheckResponse{Status: grpchealth.StatusServing}, nil
+}
+
+// Watch implements [grpchealth.Watcher] by polling. The handler sends only changes.
+func (grpcHealth) Watch(
+	ctx context.Context, _ *grpchealth.CheckRequest, onChange func(),
+) (stop func(), _ error) {
+	ctx, cancel := context.WithCancel(ctx)
+	go func() {
+		for sleep(ctx, time.Second) {
+			onChange()
+		}
+	}()
+	return cancel, nil
+}

@@ -1,0 +1,173 @@
+package score
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+	"github.com/cerberus-host/cerberus/host/hosttest"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+)
+
+const grpcHealthPath = "/grpc.health.v1.Health/Check"
+
+// wantProbe waits until a probe without the key gives "ok" or the code of a reason.
+func (r *rig) wantProbe(path, code string) {
+	r.t.Helper()
+	for end := time.Now().Add(hosttest.Patience); ; sleep(r.t.Context(), 20*time.Millisecond) {
+		req := must(http.NewRequestWithContext(r.t.Context(), http.MethodGet, r.monitorURL+path, nil))
+		resp, err := r.transport.RoundTrip(req)
+		must(0, err)
+		text := string(must(io.ReadAll(resp.Body)))
+		must(0, resp.Body.Close())
+
+		if strings.ContainsAny(text, "0123456789") {
+			r.t.Errorf("%s reveals an amount or an address: %s", path, text)
+		}
+		if strings.HasPrefix(text, code) && (resp.StatusCode == http.StatusOK) == (code == "ok") {
+			return
+		}
+		if time.Now().After(end) {
+			r.t.Errorf("%s: got %s %s, want %s; the cause is %v", path, resp.Status, text, code,
+				r.checkReady(""))
+			return
+		}
+	}
+}
+
+// wantReadiness checks /readyz of a server that has been ready, and that the other probes succeed.
+func (r *rig) wantReadiness(code string) {
+	r.t.Helper()
+	r.refresh(r.t.Context(), r.models[0], 0)
+	r.checkPayment(r.t.Context(), r.models[0])
+	r.wantProbe("/readyz", code)
+
+	for _, path := range []string{"/ping", "/livez", "/readyz?once"} {
+		r.want(200, "", path, "", "Authorization", "")
+	}
+	for _, service := range []string{"", "livez", "readyz-once"} {
+		r.want(200, "STATUS_SERVING", grpcHealthPath, fmt.Sprintf(`{"service":%q}`, service))
+	}
+}
+
+func (r *rig) setPrice(price string) {
+	must(r.author.SetSeal(r.t.Context(), "risk", client.SealTerms{Price: price}))
+}
+
+func withPriceLimit(budget, limit string) gateway.Options {
+	return gateway.Options{
+		Budget: budget, Failover: true,
+		Open: client.OpenOptions{Payment: client.Payment{MaxPrice: limit}},
+	}
+}
+
+func TestStartWithFrozenVendor(t *testing.T) {
+	t.Parallel()
+	r := newVendor(t)
+	r.frozen.Store(true)
+	r.serve(withPriceLimit("1", "1"))
+
+	r.wantProbe("/livez", "ok")
+	r.want(503, "check --node", scorePath, oneRow)
+	r.want(503, "TEMPORARILY_UNAVAILABLE", "/invocations", `{"inputs":{"x":1}}`)
+	r.want(200, "NOT_SERVING", grpcHealthPath, "{}")
+	r.want(200, `cerberus_serve_ready{model="risk"} 0`, "/metrics", "")
+	for _, path := range []string{"/ping", "/readyz", "/readyz?once"} {
+		r.wantProbe(path, reasonUnreachable)
+	}
+
+	r.frozen.Store(false)
+	<-r.started
+	r.wantReadiness("ok")
+	r.want(200, "yes", scorePath, oneRow)
+	r.want(503, "budget of 1", "/models/risk/readyz", "")
+	r.want(200, "NOT_SERVING", grpcHealthPath, `{"service":"readyz"}`)
+	r.wantReadiness(gateway.CodeBudget)
+}
+
+func TestKeepTryingOutlastsARefusal(t *testing.T) {
+	t.Parallel()
+	r := newVendor(t)
+	r.serve(withPriceLimit("0.5", "1"), func(c *Config) { c.KeepTrying = true })
+	r.wantProbe("/readyz?once", gateway.CodeBudget)
+	r.want(503, "budget of 0.5", scorePath, oneRow)
+
+	r.setPrice("0.25")
+	<-r.started
+	r.want(200, `"0.25"`, scorePath, oneRow)
+}
+
+func TestOutageGrace(t *testing.T) {
+	var c condition
+	start := time.Unix(1e9, 0)
+	for _, step := range []struct {
+		second      time.Duration
+		found, want error
+	}{
+		{0, client.ErrUnreachable, client.ErrUnreachable},
+		{1, nil, nil},
+		{2, client.ErrUnreachable, nil},
+		{11, client.ErrUnreachable, nil},
+		{12, client.ErrUnreachable, client.ErrUnreachable},
+		{13, nil, nil},
+		{14, client.ErrUnreachable, nil},
+		{15, client.ErrRefused, client.ErrRefused},
+		{16, client.ErrUnreachable, client.ErrUnreachable},
+	} {
+		now := start.Add(step.second * time.Second)
+		c.setNodes(now, step.found)
+		if got := c.err(now); !errors.Is(got, step.want) {
+			t.Errorf("second %d: got %v, want %v", step.second, got, step.want)
+		}
+	}
+}
+
+func TestReadiness(t *testing.T) {
+	t.Parallel()
+	r := newVendor(t)
+	openToClients := func(open bool) {
+		must(r.author.SetPolicy(t.Context(), &cerberusv1.SetPolicyRequest{OpenToClients: &open}))
+	}
+
+	r.allow(0)
+	r.serve(withPriceLimit(gateway.Unlimited, "100"))
+	r.want(200, "", "/ping", "")
+	r.wantProbe("/readyz?once", quotaUsedUp)
+	r.allow(20)
+	r.wantReadiness("ok")
+
+	openToClients(false)
+	r.wantReadiness("permission_denied")
+	openToClients(true)
+	r.wantReadiness("ok")
+
+	r.setPrice("101")
+	r.wantReadiness(client.ProblemPrice)
+	r.setPrice("100")
+	r.wantReadiness("too_few_units")
+	r.setPrice("1")
+	r.wantReadiness("ok")
+
+	r.skew.Store(int64(time.Hour))
+	r.wantReadiness("signature_expired")
+	r.skew.Store(0)
+	r.wantReadiness("ok")
+
+	r.frozen.Store(true)
+	r.refresh(t.Context(), r.models[0], 0)
+	r.skipped.Add(int64(outageGrace))
+	r.wantProbe("/readyz", reasonUnreachable)
+	r.wantProbe("/readyz?once", "ok")
+	r.frozen.Store(false)
+	r.wantReadiness("ok")
+
+	must(r.author.RemoveSeal(t.Context(), "risk"))
+	r.wantReadiness("withdrawn")
+	r.wantPaid(0)
+}
