@@ -20,6 +20,11 @@
 //
 // [retry.Policy] has their limits. payment.go says when a retry may cost money.
 //
+// # Failover
+//
+// A table waits for the member that it has paid. A short call of a server pays another one instead:
+// failover.go replaces the level "member", and watch.go decides when a call moves.
+//
 // # Guarantees
 //
 // The simulation in this package's tests injects faults at every step, and checks that
@@ -28,6 +33,9 @@
 //   - the reported cost covers the members' counts,
 //   - no answer is opened without its signatures, and
 //   - different scores cause the same calls, unless a control fails.
+//
+// With failover, it also checks that all vouchers together exceed the answered rows by no more than
+// the reported losses.
 //
 // # Adding a protocol
 //

@@ -112,7 +112,7 @@ var (
 // refusal returns a node's refusal.
 func refusal(reason string) error {
 	code := connect.CodeFailedPrecondition
-	if reason == base.HoldersAway {
+	if reason == base.HoldersAway || reason == base.NotReady {
 		code = connect.CodeUnavailable
 	}
 

@@ -55,8 +55,8 @@ const (
 )
 
 type session struct {
-	price       typed.Amount
-	paid, spent uint64
+	price                 typed.Amount
+	paid, spent, countMax uint64
 }
 
 type countedCall struct {
@@ -79,6 +79,9 @@ func statementOf(record, question, answer abi.Digest) abi.Digest {
 
 // idempotent makes a call that the transport would repeat after a broken connection.
 func (m *member) idempotent(ctx context.Context, s step, detail any, serve func() error) error {
+	if m.world.failover {
+		return m.world.do(s, m, detail, serve)
+	}
 	return m.world.link.Resume(ctx, func() error { return m.world.do(s, m, detail, serve) })
 }
 

@@ -32,6 +32,8 @@ type scenario struct {
 	// session sends the table through a prepared session, without a journal.
 	session           bool
 	oneNode, controls bool
+	// failover is set for a [service].
+	failover bool
 	// shift changes the values of all rows, and thus their scores.
 	shift byte
 }
@@ -149,7 +151,7 @@ func (w *world) do(s step, m *member, detail any, effect func() error) error {
 		return context.Canceled
 	case m != nil && time.Now().Before(m.backAt):
 		return errNoConnection
-	case len(w.steps) > 5000:
+	case len(w.steps) > 5000 && !w.failover:
 		w.errorf("the client is in a loop")
 		return crash(w, nil)
 	}

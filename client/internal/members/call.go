@@ -208,7 +208,8 @@ func (r *Round) pay(ctx context.Context, m *Member, d Demand) (*Call, error) {
 func (r *Round) afterFailure(
 	ctx context.Context, m *Member, use Use, call *Call, cause error,
 ) error {
-	if ctx.Err() != nil || isFinal(cause) {
+	if ctx.Err() != nil || voucher.PayerFault(cause) ||
+		base.RefusedFor(cause, base.SealReplaced, "unknown_seal") {
 		return cause
 	}
 
@@ -234,11 +235,6 @@ func (r *Round) afterFailure(
 	}
 	m.Left[use] = min(quotaOf(offer)[use], uint64(call.Count-1))
 	return nil
-}
-
-// isFinal reports whether a call would fail in the same way at every member.
-func isFinal(err error) bool {
-	return voucher.PayerFault(err) || base.RefusedFor(err, base.SealReplaced, "unknown_seal")
 }
 
 // fail excludes a member. Once in a round, a member that has lost a session, as in a restart, is

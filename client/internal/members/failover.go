@@ -229,10 +229,15 @@ func (a *Attempt) Fail(ctx context.Context, err error) error {
 	if errors.As(err, new(*connect.Error)) {
 		err = r.callError(m, err)
 	}
-	a.noteFailure(err)
+	if ctx.Err() == nil && (a.use == Signature || errors.As(err, new(*base.RPCError))) {
+		a.noteFailure(err)
+	}
 
 	switch {
-	case ctx.Err() != nil, errors.Is(err, base.ErrVerification), isFinal(err):
+	case ctx.Err() != nil:
+		return err
+	case a.use == Answer && (errors.Is(err, base.ErrVerification) || voucher.PayerFault(err)):
+		// A signer must not be able to end a call in this way, at the cost of the paid member's bucket.
 		return err
 	case base.RefusedFor(err, base.UnknownSession, base.QuotaUsedUp) && m.reopenings < reopeningsMax:
 		m.reopenings++
@@ -260,9 +265,6 @@ func (a *Attempt) finish(used uint64, failed bool) {
 // all of them.
 func (a *Attempt) noteFailure(err error) {
 	roster := a.round.cfg.Roster
-	if !errors.As(err, new(*base.RPCError)) {
-		return
-	}
 	roster.mu.Lock()
 	defer roster.mu.Unlock()
 
@@ -272,7 +274,7 @@ func (a *Attempt) noteFailure(err error) {
 	a.peer.strike(roster.env.Now())
 
 	switch {
-	case voucher.Unaffordable(err):
+	case a.Price > 0 && voucher.Unaffordable(err):
 		roster.unfunded = err
 	case errors.Is(err, base.ErrUnreachable):
 		roster.markAbsent(a.peer, err)
