@@ -37,7 +37,8 @@ func isOnline(req *cerberusv1.RunRequest) bool {
 // it has a run, if there is one.
 func (m *Member) parseRequest(
 	ctx context.Context, caller api.Caller, req *cerberusv1.RunRequest,
-) (find finder, ticket []byte, err error) {
+) (_ finder, ticket []byte, err error) {
+	var find finder
 	var id abi.Digest
 	if len(req.GetRun()) > 0 {
 		find, id, err = m.parsePoll(caller, req)
