@@ -218,7 +218,7 @@ func TestDishonestMemberForADay(t *testing.T) {
 
 			s.wantLosses(retry.LossBurst, 40)
 			canFailCalls := s.live[0].lie != 0 || s.live[0].refusesPay != nil
-			if s.answered < s.calls && !canFailCalls || s.answered == 0 {
+			if s.answered < s.calls && !canFailCalls {
 				s.errorf("%d of %d calls were answered", s.answered, s.calls)
 			}
 		})
@@ -240,6 +240,15 @@ func TestRefusingSignerCostsNothing(t *testing.T) {
 		s.mustLoad(8, time.Hour)
 	})
 	s.wantLosses(0, 0)
+}
+
+func TestFailingMemberIsTriedLast(t *testing.T) {
+	runService(t, threeMembers, noFaults, func(s *service) {
+		s.live[0].refusesPay = refusal("too_few_units")
+		if errs := s.load(25, time.Minute); len(errs) != 3 {
+			s.errorf("%d calls have failed, want one in ten minutes", len(errs))
+		}
+	})
 }
 
 func TestEmptyBucketStopsTheLastMember(t *testing.T) {

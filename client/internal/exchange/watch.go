@@ -28,7 +28,7 @@ const watchInterval = 100 * time.Millisecond
 //   - when it is slow, although the member responds.
 //
 // An overdue call continues. It is canceled only once enough other members have responded to a new
-// probe, so an outage of the cluster or of the client's link costs no second payment.
+// probe, so it waits out an outage of the cluster or of the client's link.
 //
 // A watch ends before the answer is opened, so none of its timers depends on a score.
 type watch struct {
@@ -46,9 +46,10 @@ type watch struct {
 	// is not held against the member.
 	elapsed time.Duration
 	silence atomic.Int64
-	// requesting is set during a request, and failures counts the latest ones that failed in transit.
-	requesting atomic.Bool
-	failures   atomic.Int32
+	// requesting is set during a request, and connected once that has transferred a byte.
+	requesting, connected atomic.Bool
+	// failures counts the latest requests that failed in transit.
+	failures atomic.Int32
 }
 
 // supervise pays for an attempt and sends its call, under a watch.
@@ -119,13 +120,15 @@ func (w *watch) tick(ctx context.Context) bool {
 func (w *watch) absence() error {
 	member := w.attempt.Member
 	switch silence := time.Duration(w.silence.Load()); {
-	case w.failures.Load() > 1:
+	case w.failures.Load() > 1 && !w.isTransferring():
 		return members.Unavailable(member, "cannot be reached")
 	case w.attempt.Online && silence >= retry.SilenceTimeout:
 		return members.Unavailable(member, fmt.Sprintf("has not responded for %v", silence))
 	}
 	return nil
 }
+
+func (w *watch) isTransferring() bool { return w.requesting.Load() && w.connected.Load() }
 
 // overdue returns the reason why the call is overdue, or nil.
 func (w *watch) overdue() error {
@@ -177,8 +180,12 @@ func (w *watch) hasSpare(ctx context.Context) bool {
 
 // begin returns the context for a request, after which end must be called.
 func (w *watch) begin(ctx context.Context) context.Context {
+	w.connected.Store(false)
 	w.requesting.Store(true)
-	return transport.WithMonitor(ctx, func() { w.silence.Store(0) })
+	return transport.WithMonitor(ctx, func() {
+		w.connected.Store(true)
+		w.silence.Store(0)
+	})
 }
 
 // end records whether the member has responded to a request.

@@ -34,6 +34,10 @@ func (r *Round) consult(ctx context.Context, m *Member, use Use) error {
 	call := r.header(m.Address)
 	maxAge := cmp.Or(r.offerAge, offerLifetime)
 	err := r.following(ctx, call, func() error { return r.cfg.Roster.reach(ctx, m, call, maxAge) })
+	if base.RefusedFor(err, base.SealReplaced) {
+		// If that is a lie, the member must not hold up the next call too.
+		r.cfg.Roster.strike(m.Address)
+	}
 	if err != nil {
 		return err
 	}
@@ -229,7 +233,8 @@ func (a *Attempt) Fail(ctx context.Context, err error) error {
 	if errors.As(err, new(*connect.Error)) {
 		err = r.callError(m, err)
 	}
-	if ctx.Err() == nil && (a.use == Signature || errors.As(err, new(*base.RPCError))) {
+	fromMember := errors.As(err, new(*base.RPCError)) || errors.Is(err, base.ErrVerification)
+	if ctx.Err() == nil && (a.use == Signature || fromMember) {
 		a.noteFailure(err)
 	}
 
@@ -265,13 +270,14 @@ func (a *Attempt) finish(used uint64, failed bool) {
 // all of them.
 func (a *Attempt) noteFailure(err error) {
 	roster := a.round.cfg.Roster
+	roster.strike(a.Member)
+
 	roster.mu.Lock()
 	defer roster.mu.Unlock()
 
 	for _, p := range roster.peers {
 		p.heard = time.Time{}
 	}
-	a.peer.strike(roster.env.Now())
 
 	switch {
 	case a.Price > 0 && voucher.Unaffordable(err):
@@ -286,19 +292,10 @@ func (a *Attempt) noteFailure(err error) {
 // Blame charges a lost payment to the member's bucket, and has the member tried last.
 func (a *Attempt) Blame() {
 	roster := a.round.cfg.Roster
-	now := roster.env.Now()
 	if a.round.priceOf(Answer) > 0 {
-		roster.losses.Take(a.Member, a.epoch, now)
+		roster.losses.Take(a.Member, a.epoch, roster.env.Now())
 	}
-
-	roster.mu.Lock()
-	defer roster.mu.Unlock()
-	a.peer.strike(now)
-}
-
-func (p *peer) strike(now time.Time) {
-	p.strikes++
-	p.lastStrike = now
+	roster.strike(a.Member)
 }
 
 // lossLimitError returns the error for a member whose bucket is empty.

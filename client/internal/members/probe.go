@@ -40,8 +40,9 @@ type presence struct {
 	refuses bool
 
 	// absence, if not nil, excludes the member until it responds to a probe.
-	absence     error
-	absentSince time.Time
+	absence error
+	// changed is the time at which it last left or returned.
+	changed time.Time
 	// awaited is set while [Roster.awaitReturn] runs, and needed is the time of the last use.
 	awaited bool
 	needed  time.Time
@@ -205,6 +206,9 @@ func (r *Roster) noteProbe(p *peer, err error) {
 		return
 	}
 
+	if p.absence != nil {
+		p.changed = r.env.Now()
+	}
 	p.absence = nil
 	p.heard = time.Time{}
 	p.refuses = err != nil && !base.RefusedFor(err, base.SealReplaced)
@@ -230,7 +234,7 @@ func (r *Roster) MarkAbsent(member abi.Address, cause error) {
 // markAbsent also replaces the member's sessions, which a restart would end. r.mu must be held.
 func (r *Roster) markAbsent(p *peer, cause error) {
 	if p.absence == nil {
-		p.absentSince = r.env.Now()
+		p.changed = r.env.Now()
 	}
 	p.absence = cause
 	p.heard = time.Time{}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"io"
+	"math"
 	"math/rand/v2"
 	"slices"
 	"sync"
@@ -144,26 +145,37 @@ func (r *Roster) sort(list []*Member) {
 	slices.SortStableFunc(rest, byFailures)
 }
 
-// Outage returns the time since the last of some members became unavailable. It is 0 if none is
-// absent.
+// strike has a member tried after those with fewer recent failures.
+func (r *Roster) strike(member abi.Address) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+
+	p := r.peer(member)
+	p.strikes++
+	p.lastStrike = r.env.Now()
+}
+
+// Outage returns the time since the last of some members left or returned. It is 0 if none is
+// absent, or one is only slow.
 func (r *Roster) Outage(list []abi.Address) time.Duration {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
-	var absences []time.Duration
+	outage := time.Duration(math.MaxInt64)
+	absent := false
 	for _, member := range list {
-		switch p := r.peer(member); {
-		case p.absence != nil:
-			absences = append(absences, r.env.Now().Sub(p.absentSince))
-		case p.overdue > 0:
+		p := r.peer(member)
+		if p.absence == nil && p.overdue > 0 {
 			return 0
 		}
+		absent = absent || p.absence != nil
+		outage = min(outage, r.env.Now().Sub(p.changed))
 	}
 
-	if len(absences) == 0 {
+	if !absent {
 		return 0
 	}
-	return slices.Min(absences)
+	return outage
 }
 
 // MarkOverdue withholds new vouchers from a member until release is called. That bounds the
