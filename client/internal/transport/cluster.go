@@ -69,6 +69,8 @@ type Cluster struct {
 	signer         *identity.Transport
 	typed          *typedSigner
 	nodes          cerberusv1connect.NodeServiceClient
+	// memberURLs has the URL at which each member last responded, by its address.
+	memberURLs sync.Map
 
 	mu sync.Mutex
 	// direct has the connections of [Cluster.Dial] by their URLs.
@@ -90,6 +92,7 @@ func New(cfg Config) *Cluster {
 		next = c.newTransport(cfg.Nodes, len(cfg.Nodes) > 1)
 	}
 	c.via = newFailover(env, next, cfg.Nodes)
+	c.via.watchdog = &watchdog{cluster: c.via, now: env.Now}
 	c.typed = &typedSigner{next: c.via, key: env.Identity}
 	c.signer = identity.NewTransport(c.typed, env.Identity, env.Now, env.Rand)
 

@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -46,6 +47,8 @@ type failover struct {
 	answered atomic.Bool
 	// remember, if not nil, is called with the node to ask first because an earlier one is silent.
 	remember func(*url.URL)
+	// watchdog may be nil.
+	watchdog *watchdog
 }
 
 // close refuses later requests and closes the idle connections, except those of a transport that
@@ -80,11 +83,7 @@ func (f *failover) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 
 	if !f.several() {
-		resp, err := f.next.RoundTrip(r)
-		if err == nil {
-			resp.Body = &cancelBody{resp.Body, func() {}}
-		}
-		return resp, err
+		return f.askOnly(r)
 	}
 
 	body, err := readBody(r)
@@ -122,6 +121,22 @@ func (f *failover) RoundTrip(r *http.Request) (*http.Response, error) {
 		return refusal, nil
 	}
 	return nil, err
+}
+
+// askOnly sends a request to the only node. The watchdog covers dialing a member and uploading to
+// it. Whether to abandon a paid call is the decision of its caller.
+func (f *failover) askOnly(r *http.Request) (*http.Response, error) {
+	var w *watchdog
+	if r.URL.Path == cerberusv1connect.NodeServiceGetStatusProcedure ||
+		strings.HasPrefix(r.URL.Path, "/"+cerberusv1connect.BlobServiceName+"/") {
+		w = f.watchdog
+	}
+
+	resp, err := w.roundTrip(f.next, r)
+	if err == nil {
+		resp.Body = &cancelBody{resp.Body, func() {}}
+	}
+	return resp, err
 }
 
 // unavailable reports whether a node suggested trying another, or a proxy could not reach the node.
@@ -172,7 +187,7 @@ func (f *failover) ask(at uint32, r *http.Request, body []byte) (*http.Response,
 		defer timer.Stop()
 	}
 
-	resp, err := transport.RoundTrip(out)
+	resp, err := f.watchdog.roundTrip(transport, out)
 	if err != nil {
 		stop()
 		if late.Load() {

@@ -42,9 +42,18 @@ func (m *MemberConn) Close() {
 }
 
 // DialMember connects to the node with an address. It tries the node in use, the endpoint that the
-// cluster lists, and the other nodes that the caller named. The cluster's ID must be set.
+// cluster lists, and the other nodes that the client knows. The cluster's ID must be set.
+//
+// After [Cluster.WatchNodes], it begins at the member's last URL, which needs no other node.
 func (c *Cluster) DialMember(ctx context.Context, member abi.Address) (*MemberConn, error) {
-	named := c.Named()
+	last, _ := c.memberURLs.Load(member)
+	if at, found := last.(string); found && c.via.watchdog.isEnabled() {
+		if conn, err := c.dialMemberAt(ctx, at, member); err == nil {
+			return conn, nil
+		}
+	}
+
+	named := c.nodesFromCurrent(len(c.via.all()))
 	conn, cause := c.dialMemberAt(ctx, named[0].URL, member)
 	if cause == nil {
 		return conn, nil
@@ -101,6 +110,7 @@ func (c *Cluster) dialMemberAt(
 	}
 
 	via := &failover{next: c.MemberTransport(nodes[0], member), nodes: nodes[:1]}
+	via.watchdog = c.via.watchdog
 	via.closed.Store(c.via.closed.Load())
 	conn := c.newConn(via, *cluster, WithRetries)
 	ctx, stop := context.WithTimeout(ctx, ShortCallTimeout)
@@ -115,6 +125,7 @@ func (c *Cluster) dialMemberAt(
 		return nil, err
 	}
 
+	c.memberURLs.Store(member, conn.URL)
 	return &MemberConn{
 		URL: conn.URL, via: via,
 		Calls: cerberusv1connect.NewMemberServiceClient(conn.HTTP, conn.URL, conn.Options,

@@ -70,9 +70,12 @@ type Node struct {
 }
 
 // Named returns the nodes that the user named, beginning with the one in use.
-func (c *Cluster) Named() []Node {
+func (c *Cluster) Named() []Node { return c.nodesFromCurrent(len(c.via.nodes)) }
+
+// nodesFromCurrent returns n nodes in the order of failover, beginning with the one in use.
+func (c *Cluster) nodesFromCurrent(n int) []Node {
 	position := c.Position()
-	list := make([]Node, len(c.via.nodes))
+	list := make([]Node, n)
 	for i := range list {
 		list[i].URL = c.via.node(position + uint32(i)).String()
 	}
