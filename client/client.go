@@ -108,7 +108,10 @@ type Client struct {
 	// env has the identity, store, randomness and clock for the internal packages.
 	env base.Env
 
+	// store wraps overlay, which wraps the store of the config.
 	store   Store
+	overlay *overlayStore
+
 	sandbox *runtime.Runtime
 	// ownSandbox reports that Close must close the sandbox.
 	ownSandbox atomic.Bool
@@ -192,8 +195,9 @@ func newClient(cfg Config, key *identity.Key) (*Client, error) {
 	if cfg.Store == nil {
 		cfg.Store = NewMemStore()
 	}
+	overlay := &overlayStore{Store: cfg.Store}
 	c := &Client{
-		node: cfg.Node, addresses: transport.URLs(nodes), store: tellingStore{cfg.Store},
+		node: cfg.Node, addresses: transport.URLs(nodes), store: tellingStore{overlay}, overlay: overlay,
 		sandbox: cfg.Sandbox, rand: cfg.Rand, now: cfg.Now,
 		insecure:    cfg.AllowInsecureParams,
 		development: cfg.AllowDevelopmentSetup, downloadedAtOnce: downloadedAtOnce,
@@ -268,6 +272,7 @@ func (c *Client) Close() {
 	c.keyring.RevokeTemporary()
 	c.transport.Close()
 	c.keyring.Close()
+	c.overlay.close()
 	if c.ownSandbox.Swap(false) {
 		// Its code is in memory only: there is nothing to save that could fail.
 		_ = c.sandbox.Close(context.Background())

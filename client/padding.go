@@ -23,6 +23,8 @@ const (
 	// paddingLevelMax bounds a stored level. It stretches the shortest budget, a millisecond, beyond
 	// the sandbox's default timeout.
 	paddingLevelMax = 14
+
+	paddingFolder = "cache/padding/"
 )
 
 // padding is the number of questions that remain until the padding level is 0 again.
@@ -47,7 +49,7 @@ func (b *Brain) paddingName(of series) string {
 	if of.local {
 		kind = "local"
 	}
-	return fmt.Sprintf("cache/padding/%s-%s-%s", hexName(b.module), of.phase, kind)
+	return fmt.Sprintf(paddingFolder+"%s-%s-%s", hexName(b.module), of.phase, kind)
 }
 
 // loadPadding reads a padding. A missing or corrupt file means none.
