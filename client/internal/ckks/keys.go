@@ -67,7 +67,7 @@ func (t *Table) chooseKey(ctx context.Context, p *plan, b *exchange.Block) (keyr
 		return key, err
 	}
 
-	t.cfg.Keyring.Release(ctx, retired...)
+	t.cleanUp(b, func() { t.cfg.Keyring.Release(ctx, retired...) })
 	b.Entry.Key = t.wrapSeed(key.Seed, b.Entry.Nonce)
 	return key, nil
 }

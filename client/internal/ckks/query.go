@@ -43,7 +43,7 @@ type query struct {
 	// scheme is that of the answer to the question's rows.
 	scheme *blind.Scheme
 	// inputs describes the inputs for the request, and holds their data if they are small. Otherwise
-	// blobs has them until they are uploaded.
+	// blobs has them until they are uploaded, or with failover until the query is released.
 	inputs []*cerberusv1.NamedBlob
 	blobs  []Input
 	// uploaded has the digests of the inputs that may be in the cluster.
@@ -199,7 +199,9 @@ func (q *query) encryptZero(inputs []Input) (err error) {
 
 func (q *query) Upload(ctx context.Context, upload exchange.UploadFunc) error {
 	inputs := q.blobs
-	q.blobs = nil
+	if !q.block.Failover {
+		q.blobs = nil
+	}
 	return q.send(ctx, upload, inputs)
 }
 
@@ -210,25 +212,34 @@ func (q *query) send(ctx context.Context, upload exchange.UploadFunc, inputs []I
 		q.uploaded = append(q.uploaded, in.Digest)
 	}
 
-	cfg := &q.table.cfg
-	sendInputs := func(to cerberusv1connect.BlobServiceClient) error {
-		sent, err := cfg.Brain.Upload(ctx, to, new(keyring.Keys), inputs)
-		q.block.Stats.UploadBytes += sent
-		return err
-	}
-
 	return upload(func(member cerberusv1connect.BlobServiceClient) error {
-		if err := q.Restore(ctx); err != nil || len(inputs) == 0 {
+		if err := q.ensureKeys(ctx); err != nil || len(inputs) == 0 {
 			return err
 		}
-		if member != nil && sendInputs(member) == nil {
+		if member != nil && q.sendInputs(ctx, member, inputs) == nil {
 			return nil
 		}
-		return sendInputs(cfg.Blobs)
+		return q.sendInputs(ctx, q.table.cfg.Blobs, inputs)
 	})
 }
 
+// Restore also sends the inputs that the query has kept.
 func (q *query) Restore(ctx context.Context) error {
+	if err := q.sendKeys(ctx); err != nil || len(q.blobs) == 0 {
+		return err
+	}
+	return q.sendInputs(ctx, q.table.cfg.Blobs, q.blobs)
+}
+
+func (q *query) sendInputs(
+	ctx context.Context, to cerberusv1connect.BlobServiceClient, inputs []Input,
+) error {
+	sent, err := q.table.cfg.Brain.Upload(ctx, to, new(keyring.Keys), inputs)
+	q.block.Stats.UploadBytes += sent
+	return err
+}
+
+func (q *query) sendKeys(ctx context.Context) error {
 	sent, err := q.table.uploadKeys(ctx, q.keys)
 	q.block.Stats.KeyBytes += sent
 	return err
@@ -271,8 +282,10 @@ func (q *query) Statement(record, answer abi.Digest) abi.Digest {
 }
 
 func (q *query) Release(ctx context.Context) {
-	q.revokeInputs(ctx)
-	q.table.cfg.Keyring.Release(ctx, q.key)
+	q.table.cleanUp(q.block, func() {
+		q.revokeInputs(ctx)
+		q.table.cfg.Keyring.Release(ctx, q.key)
+	})
 
 	// The answer may wait for its turn, and the inputs and the key set are large.
 	q.inputs = nil

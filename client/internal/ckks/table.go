@@ -63,19 +63,23 @@ type Table struct {
 	// uploadingKeys lets one block upload the keys, which the others then find in the cluster.
 	uploadingKeys ctxmutex.Mutex
 	controls      controlDeck
+	// cleanups has the goroutines of [Table.cleanUp].
+	cleanups sync.WaitGroup
 
 	mu sync.Mutex
 	// rings has the table's own sources of keys by the names of their Plans.
 	rings map[string]*keyring.Ring
 	// resumed has the keys of recorded blocks.
 	resumed []keyring.Order
+	// uploads has the latest upload of a key set by the name of its Plan: see [query.ensureKeys].
+	uploads map[string]keyUpload
 }
 
 // NewTable returns a Table, which the caller must close.
 func NewTable(cfg Config) *Table {
 	return &Table{
 		cfg: cfg, uploadingKeys: ctxmutex.New(), controls: controlDeck{size: cfg.Controls},
-		rings: make(map[string]*keyring.Ring),
+		rings: make(map[string]*keyring.Ring), uploads: make(map[string]keyUpload),
 	}
 }
 
@@ -99,6 +103,7 @@ func (t *Table) Protocols() []exchange.Protocol {
 
 // Close releases the table's keys. Its queries must have been released, but can still be opened.
 func (t *Table) Close(ctx context.Context) {
+	t.cleanups.Wait()
 	t.cfg.Keyring.Release(ctx, t.resumed...)
 	for _, name := range slices.Sorted(maps.Keys(t.rings)) {
 		t.rings[name].Close(ctx)

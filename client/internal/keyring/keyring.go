@@ -20,7 +20,9 @@ type Keyring struct {
 	env   *base.Env
 	blobs cerberusv1connect.BlobServiceClient
 
-	// mu guards the cache and the files, and is held while keys are generated.
+	// generating is held while Load generates a transient key set. It is acquired before mu.
+	generating ctxmutex.Mutex
+	// mu guards the cache and the files, and is held while other keys are generated.
 	mu ctxmutex.Mutex
 	// cache has the loaded keys by [Order.cacheKey]. It is nil once the Keyring is closed.
 	cache map[string]*Keys
@@ -40,13 +42,24 @@ type Keyring struct {
 func New(env *base.Env, blobs cerberusv1connect.BlobServiceClient) *Keyring {
 	return &Keyring{
 		env: env, blobs: blobs, mu: ctxmutex.New(), cache: make(map[string]*Keys),
-		rings: make(map[string]*Ring), refs: make(map[abi.Digest]int),
+		rings: make(map[string]*Ring), refs: make(map[abi.Digest]int), generating: ctxmutex.New(),
 	}
 }
 
 // Load returns the ordered secret key and key set, and generates them if necessary. It prefers the
 // sufficient key set with the fewest levels.
 func (r *Keyring) Load(ctx context.Context, o Order) (*Keys, error) {
+	if o.Transient && o.Renewed() && !o.Need.IsEmpty() && !r.isCached(o) {
+		if err := r.generating.LockContext(ctx); err != nil {
+			return nil, err
+		}
+		defer r.generating.Unlock()
+
+		if !r.isCached(o) {
+			return r.loadTransient(ctx, o)
+		}
+	}
+
 	if err := r.mu.LockContext(ctx); err != nil {
 		return nil, err
 	}
@@ -68,9 +81,15 @@ func (r *Keyring) Load(ctx context.Context, o Order) (*Keys, error) {
 	return k, nil
 }
 
-// loadAhead is Load for a transient key that no other goroutine knows yet. It generates the key set
-// without the lock, so that questions under other keys continue.
-func (r *Keyring) loadAhead(ctx context.Context, o Order) (*Keys, error) {
+func (r *Keyring) isCached(o Order) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.cached(o) != nil
+}
+
+// loadTransient is Load for a transient key that no other goroutine is loading. It generates the
+// key set without r.mu, so that questions under other keys continue.
+func (r *Keyring) loadTransient(ctx context.Context, o Order) (*Keys, error) {
 	k, level, err := r.build(ctx, o, nil)
 
 	r.mu.Lock()
@@ -84,7 +103,6 @@ func (r *Keyring) loadAhead(ctx context.Context, o Order) (*Keys, error) {
 	}
 
 	r.cache[o.cacheKey(level)] = k
-	r.MarkTemporary(k.Digest)
 	return k, nil
 }
 

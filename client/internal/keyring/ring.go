@@ -151,8 +151,9 @@ func (g *Ring) PrepareNext(ctx context.Context, upload func(*Keys) error) error 
 	}
 
 	next := g.derive(current, root, nonce)
-	keys, err := r.loadAhead(ctx, next)
+	keys, err := r.loadTransient(ctx, next)
 	if err == nil {
+		r.MarkTemporary(keys.Digest)
 		err = upload(keys)
 	}
 	if err != nil {
