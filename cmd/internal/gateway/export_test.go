@@ -5,7 +5,7 @@ func (g *Gateway) Waiting() (n int) {
 	g.queues.mu.Lock()
 	defer g.queues.mu.Unlock()
 	for _, q := range g.queues.byBrain {
-		n += len(q.waiting)
+		n += len(q.short.waiting) + len(q.large.waiting)
 	}
 	return n
 }

@@ -30,6 +30,8 @@ type Options struct {
 	// Failover sends calls of [Gateway.AskShared] with up to [client.FailoverRowsMax] rows with
 	// [client.Stream.Failover]. They may then be paid for twice.
 	Failover bool
+	// OnStoreError is the argument of [client.Client.KeepAvailable]: see [Gateway.Prepare].
+	OnStoreError func(error)
 }
 
 // A Gateway asks the Brains, libraries and lists of one client. It is safe for concurrent use.
@@ -41,6 +43,8 @@ type Gateway struct {
 	chat    *ChatSlot
 	lists   openLists
 	queues  queues
+	// background runs once a sealed Brain has been prepared.
+	background background
 	// prices has the result of [Gateway.knownPrice] by name.
 	prices *sync.Map
 	// expiries has the last day of each seal whose expiry was announced, by name.
@@ -111,5 +115,6 @@ func (g *Gateway) Client() *client.Client { return g.client }
 // client.
 func (g *Gateway) Close(ctx context.Context) {
 	g.queues.close()
+	g.background.close()
 	_ = g.chat.Close(context.WithoutCancel(ctx)) // a node that is not told books the work by itself
 }

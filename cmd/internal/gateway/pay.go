@@ -219,33 +219,41 @@ func settle(r *reservation, b *client.Brain, result *client.Result) {
 	}
 }
 
+// An accountReader is a [client.Client].
+type accountReader interface {
+	Address() abi.Address
+	Account(ctx context.Context, who abi.Address) (*cerberusv1.Purse, error)
+}
+
 // payers caches the allowances of the client's key, so that a question needs no call for them.
 type payers struct {
-	mu      sync.Mutex
-	list    []*cerberusv1.Allowance
+	mu   sync.Mutex
+	list []*cerberusv1.Allowance
+	// expires is zero unless the list has been read.
 	expires time.Time
+	// refreshing means that [payers.keepFresh] runs, so that calls may use an expired list.
+	refreshing bool
 }
 
 // allowances returns the payments that other accounts allow the key, or only payer if that is not
 // zero. payer must be the same in every call. If need is not zero, it reads the current list
 // and omits allowances of which less is left.
 func (p *payers) allowances(
-	ctx context.Context, c *client.Client, payer abi.Address, need typed.Amount,
+	ctx context.Context, c accountReader, payer abi.Address, need typed.Amount,
 ) ([]client.Payment, error) {
 	now := clock.System()
 	p.mu.Lock()
-	list, fresh := p.list, now.Before(p.expires)
+	list := p.list
+	usable := now.Before(p.expires) || p.refreshing && !p.expires.IsZero()
 	p.mu.Unlock()
-	if !fresh || need > 0 {
-		account, err := c.Account(ctx, payer)
-		if err != nil {
+
+	if !usable || need > 0 {
+		var err error
+		if list, err = p.read(ctx, c, payer); err != nil {
 			return nil, err
 		}
-		list = account.GetAllowances()
-		p.mu.Lock()
-		p.list, p.expires = list, now.Add(allowanceLife)
-		p.mu.Unlock()
 	}
+
 	if need > 0 {
 		list = slices.DeleteFunc(slices.Clone(list), func(a *cerberusv1.Allowance) bool {
 			monthly, _ := parsePrice(a.GetMonthly())
@@ -254,6 +262,48 @@ func (p *payers) allowances(
 		})
 	}
 	return fromAllowances(list, c.Address(), payer, now), nil
+}
+
+// read fetches and caches the list.
+func (p *payers) read(
+	ctx context.Context, c accountReader, payer abi.Address,
+) ([]*cerberusv1.Allowance, error) {
+	account, err := c.Account(ctx, payer)
+	if err != nil {
+		return nil, err
+	}
+
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.list = account.GetAllowances()
+	p.expires = clock.System().Add(allowanceLife)
+	return p.list, nil
+}
+
+// keepFresh reads the list again before it expires, until ctx ends. If that fails, calls use the
+// old list, which is safe because the cluster enforces the allowances.
+func (p *payers) keepFresh(ctx context.Context, c accountReader, payer abi.Address) {
+	const interval = allowanceLife / 2
+	p.mu.Lock()
+	p.refreshing = true
+	p.mu.Unlock()
+
+	for ticks := time.Tick(interval); ; {
+		select {
+		case <-ctx.Done():
+			return
+		case <-ticks:
+		}
+
+		p.mu.Lock()
+		inUse := !p.expires.IsZero()
+		p.mu.Unlock()
+		if inUse {
+			call, cancel := context.WithTimeout(ctx, interval)
+			_, _ = p.read(call, c, payer)
+			cancel()
+		}
+	}
 }
 
 // forgetAfter clears the cache after an error that a new allowance would fix.

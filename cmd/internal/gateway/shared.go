@@ -10,12 +10,17 @@ import (
 )
 
 // Prepare opens a Brain and calls [client.Session.Prepare] for [Gateway.AskShared]. Unless one of
-// the two is called every minute, the preparation is lost.
+// the two is called every minute, the preparation is lost. It is for servers: with the first sealed
+// Brain, it also calls [client.Client.KeepAvailable].
 func (g *Gateway) Prepare(ctx context.Context, ref string) error {
 	b, err := g.Open(ctx, ref)
 	if err != nil {
 		return err
 	}
+	if b.Sealed() {
+		g.startBackground()
+	}
+
 	q := g.queues.enter(b, g.options.Open.Garbled)
 	defer g.queues.leave(q)
 	return q.session.Prepare(ctx)
@@ -42,9 +47,14 @@ func (g *Gateway) enqueue(
 	ctx context.Context, b *client.Brain, rows []client.Row, stop <-chan struct{},
 ) (_ []client.RowAnswer, final bool, _ error) {
 	w := &waiter{rows: rows, most: BatchRowsMax, done: make(chan struct{})}
-	w.detach = func() (context.Context, context.CancelFunc) {
-		return context.WithCancel(context.WithoutCancel(ctx))
+	w.detach = func() (context.Context, context.CancelCauseFunc) {
+		return context.WithCancelCause(context.WithoutCancel(ctx))
 	}
+	if g.options.Failover && b.Sealed() && len(rows) <= client.FailoverRowsMax {
+		w.failover = true
+		w.most = client.FailoverRowsMax
+	}
+
 	tasks, err := b.StreamTasks(ctx, streamOf(len(rows) > 1, w))
 	if err == nil && !b.Sealed() {
 		w.most, err = b.Places(ctx, rows[0].Request)

@@ -29,6 +29,7 @@ func ReportWaits(now func() time.Time, report func(line string)) func(client.Eve
 		defer mu.Unlock()
 		switch {
 		case e.Phase == "rerun": // local work says nothing about the node
+		case e.Phase == phases.Overdue, e.Phase == phases.Loss: // they neither begin nor end a wait
 		case e.Phase == phases.WaitForMachine:
 			if !now().Before(stallDue) {
 				stallDue = now().Add(waitInterval)

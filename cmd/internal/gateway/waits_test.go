@@ -19,6 +19,8 @@ func TestReportWaits(t *testing.T) {
 			event(client.Event{Phase: "upload"})
 		}
 		event(client.Event{Phase: "wait for the node"})
+		event(client.Event{Phase: "overdue"})
+		event(client.Event{Phase: "loss"})
 	}
 	if !slices.Equal(reports, []int64{20, 55}) {
 		t.Errorf("waits were reported after %v seconds", reports)

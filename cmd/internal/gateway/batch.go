@@ -1,0 +1,178 @@
+package gateway
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/internal/phases"
+	"github.com/cerberus-host/cerberus/proofs/typed"
+)
+
+// A batch is the stream for some calls. It is canceled when all of its callers have left.
+type batch struct {
+	together bool
+	// reservation absorbs those of all calls.
+	reservation *reservation
+	cancel      context.CancelCauseFunc
+	// open has the calls that are not done, in order. Only the batch's goroutine uses it.
+	open []*waiter
+
+	// The mutex of the [queues] guards the rest. callers has the calls that wait for the batch.
+	callers map[*waiter]bool
+	// unanswered counts the rows of the open calls.
+	unanswered int
+	// overdue means that a member has held the batch up.
+	overdue bool
+}
+
+// remove notes that a call no longer waits. It may be repeated.
+func (b *batch) remove(w *waiter) {
+	delete(b.callers, w)
+	if len(b.callers) == 0 {
+		b.cancel(nil)
+	}
+}
+
+// start sends a new batch of a lane. s.mu must be held.
+func (s *queues) start(q *queue, l *lane, b *batch) {
+	ctx, cancel := b.open[0].detach()
+	b.cancel = cancel
+	q.users++
+
+	ctx = client.WithEvents(ctx, func(e client.Event) {
+		if e.Phase == phases.Overdue {
+			// The sender may hold a lock of the session, which dispatch consults.
+			go s.markOverdue(q, b)
+		}
+	})
+
+	go func() {
+		defer s.leave(q)
+		defer cancel(nil)
+		err := s.send(ctx, q, b)
+
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		if err == nil {
+			q.breaker = breaker{}
+		}
+		l.end(b)
+		s.finish(q, b, len(b.open))
+	}()
+}
+
+// markOverdue lets other calls pass a batch.
+func (s *queues) markOverdue(q *queue, b *batch) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	b.overdue = true
+	s.dispatch(q)
+}
+
+// finish lets the first n open calls of a batch return. s.mu must be held.
+func (s *queues) finish(q *queue, b *batch, n int) {
+	calls := b.open[:n]
+	b.open = b.open[n:]
+	for _, w := range calls {
+		b.unanswered -= len(w.rows)
+		b.remove(w)
+	}
+
+	s.dispatch(q)
+	for _, w := range calls {
+		close(w.done)
+	}
+}
+
+// finishAnswered finishes the calls of a running batch whose rows have all been asked. The last
+// call stays until the batch ends, so that the budget is then current.
+func (s *queues) finishAnswered(q *queue, b *batch) {
+	n := 0
+	for n < len(b.open)-1 && !slices.ContainsFunc(b.open[n].answers, notAsked) {
+		n++
+	}
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.finish(q, b, n)
+}
+
+// send asks about the rows of a batch, and sets the outcomes of its calls. After a failure, the
+// payments that bought no answer are divided among the rows without one.
+func (s *queues) send(ctx context.Context, q *queue, sent *batch) error {
+	calls := sent.open
+	b := calls[0].paying
+	r := sent.reservation
+	var answers []client.RowAnswer
+	for _, w := range calls {
+		r.absorb(w.reservation)
+		for range w.rows {
+			answers = append(answers, client.RowAnswer{Err: client.ErrNotAsked})
+		}
+	}
+
+	first := 0
+	for _, w := range calls {
+		w.answers = answers[first:][:len(w.rows)]
+		first += len(w.rows)
+	}
+
+	rest := answers
+	stream := streamOf(sent.together, calls...)
+	stream.Session = q.session
+	stream.Failover = calls[0].failover
+	stream.OnAnswers = func(next []client.RowAnswer) error {
+		rest = rest[copy(rest, next):]
+		if q.garbledRows > 0 {
+			s.finishAnswered(q, sent)
+		}
+		return nil
+	}
+
+	err := b.AskStream(ctx, stream)
+	if outage := context.Cause(ctx); errors.Is(err, context.Canceled) &&
+		errors.Is(outage, client.ErrUnreachable) {
+		err = outage
+	}
+
+	unasked := len(answers)
+	var booked typed.Amount
+	for _, a := range answers {
+		settle(r, b, a.Result)
+		if !notAsked(a) {
+			price, _ := parsePrice(a.Cost.Price) // The client has checked the price.
+			booked += price
+			unasked--
+		}
+	}
+
+	paid, signed := r.release()
+	for _, w := range sent.open {
+		w.signed = signed
+		for i, a := range w.answers {
+			if !notAsked(a) {
+				continue
+			}
+
+			w.err = err
+			lost := (paid - min(paid, booked)) / typed.Amount(unasked)
+			booked += lost
+			unasked--
+			if lost > 0 {
+				w.answers[i].Cost.Price = lost.String()
+			}
+		}
+	}
+	return err
+}
+
+// streamOf returns the rows of some calls as a stream without callbacks.
+func streamOf(together bool, calls ...*waiter) client.Stream {
+	table := new(client.Rows)
+	for _, w := range calls {
+		table.List = append(table.List, w.rows...)
+	}
+	return client.Stream{Rows: table.All(0), Count: len(table.List), Together: together}
+}
