@@ -7,10 +7,12 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/identity"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
@@ -23,6 +25,8 @@ type testVoter struct {
 	server  *httptest.Server
 	record  *cerberusv1.Node
 	members *atomic.Pointer[[]*cerberusv1.Node]
+	// While frozen is locked, requests wait.
+	frozen sync.RWMutex
 }
 
 // newTestVoter starts a voter that is listed with, and claims, the address of a new certificate. It
@@ -45,7 +49,12 @@ func newTestVoter(
 	}
 	v, mux := &testVoter{members: members}, http.NewServeMux()
 	mux.Handle(cerberusv1connect.NewNodeServiceHandler(v))
-	v.server = httptest.NewUnstartedServer(mux)
+	v.server = httptest.NewUnstartedServer(http.HandlerFunc(
+		func(w http.ResponseWriter, r *http.Request) {
+			v.frozen.RLock()
+			defer v.frozen.RUnlock()
+			mux.ServeHTTP(w, r)
+		}))
 	v.record = &cerberusv1.Node{
 		Address: address[:], Endpoint: v.server.Listener.Addr().String(), Voter: true,
 	}
@@ -105,4 +114,42 @@ func TestLearnVoters(t *testing.T) {
 	learn(3, 5, second, first, impostor, forged, miner, second, third)
 	learn(2, 2, first, first, third) // the second has left
 	learn(2, 2, third, first, third)
+}
+
+// TestKeepAvailable starts with one node, which then stops responding.
+func TestKeepAvailable(t *testing.T) {
+	t.Parallel()
+	var members atomic.Pointer[[]*cerberusv1.Node]
+	first, second := newTestVoter(t, &members, nil), newTestVoter(t, &members, nil)
+	members.Store(&[]*cerberusv1.Node{first.record, second.record})
+
+	c, err := New(Config{Node: first.server.URL, Sandbox: newSandbox(t)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	if _, err := c.Connect(t.Context(), false); err != nil {
+		t.Fatal(err)
+	}
+
+	stop := c.KeepAvailable(nil)
+	defer stop()
+	for c.Node() != second.server.URL {
+		<-time.After(time.Millisecond)
+		c.transport.SetPosition(1)
+	}
+	stop()
+	c.transport.SetPosition(0)
+
+	first.frozen.Lock()
+	defer first.frozen.Unlock()
+	conn, err := c.transport.DialMember(t.Context(), abi.Address(second.record.GetAddress()))
+	if err != nil || c.Node() != first.server.URL {
+		t.Fatalf("the dial has depended on the frozen node: %v", err)
+	}
+	conn.Close()
+
+	if _, err := c.Seals(t.Context()); err != nil || c.Node() != second.server.URL {
+		t.Errorf("the read has ended at %s: %v", c.Node(), err)
+	}
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"net/http"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+	"github.com/cerberus-host/cerberus/host/hosttest"
 	"github.com/cerberus-host/cerberus/internal/seal/blind/blindtest"
 )
 
@@ -91,4 +93,45 @@ func (r *rig) shareBlock(x float64) int32 {
 		t.Errorf("%d blocks cost %s, want 2 for 0.036", runs.Load(), g.Budget().Spent)
 	}
 	return r.requests.Load()
+}
+
+func TestRowPassesALargeCall(t *testing.T) {
+	r, b := newRig(t), blindtest.New(t, blindtest.WithBlock(t))
+	terms := r.terms(1000)
+	terms.Price = "0.001"
+	_, err := r.admin.PublishSealedBrain(t.Context(), b.Module, b.Model, terms)
+	r.check(err)
+
+	var runs atomic.Int32
+	arrived, proceed := make(chan bool), make(chan bool)
+	r.alterRun = func(*http.Response) {
+		if runs.Add(1) == 1 {
+			close(arrived)
+			<-proceed
+		}
+	}
+
+	g := r.gateway(gateway.Options{Budget: "1", Failover: true})
+	r.check(g.Prepare(t.Context(), "risk"))
+	ask := func(count int) {
+		ctx, cancel := context.WithTimeout(t.Context(), hosttest.Patience)
+		defer cancel()
+
+		rows := slices.Repeat([]client.Row{{Request: []byte(`{"x":1}`)}}, count)
+		answers, err := g.AskShared(ctx, "risk", rows, nil)
+		if err != nil || math.Abs(answers[count-1].Result.Answer.Numbers[0].Value-math.Pi) > 0.01 {
+			t.Errorf("a call of %d rows has no right answer: %v", count, err)
+		}
+	}
+
+	var wg sync.WaitGroup
+	wg.Go(func() { ask(client.FailoverRowsMax + 1) })
+	<-arrived
+	ask(1)
+	close(proceed)
+	wg.Wait()
+
+	if spent := g.Budget().Spent; spent != "0.258" {
+		t.Errorf("258 rows cost %s", spent)
+	}
 }
