@@ -167,6 +167,9 @@ func (f *scoreFlags) gatewayOptions(g *globals) (gateway.Options, error) {
 
 	o.Budget = cmp.Or(o.Budget, f.budget)
 	o.Failover = !f.noFailover
+	o.OnStoreError = func(err error) {
+		f.config.Log.Warn("a file of --home is kept in memory, and will be lost at exit", "error", err)
+	}
 	return o, nil
 }
 

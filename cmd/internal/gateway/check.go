@@ -26,6 +26,9 @@ type Offer struct {
 
 // CheckNodes returns the error with which the nodes would refuse one row of [Gateway.AskShared],
 // apart from its payment. The Offer is valid even with an error. It pays nothing.
+//
+// Once regular checks have found a seal's members unreachable for the client's retry timeout, calls
+// fail at once until a check succeeds.
 func (g *Gateway) CheckNodes(ctx context.Context, ref string) (Offer, error) {
 	var offer Offer
 	err := g.withBrain(ctx, ref, "", func(b *client.Brain) (final bool, err error) {
@@ -44,6 +47,10 @@ func (g *Gateway) checkMembers(ctx context.Context, b *client.Brain) (Offer, err
 	defer g.queues.leave(q)
 
 	quota, err := q.session.Check(ctx)
+	if ctx.Err() == nil {
+		g.queues.recordCheck(q, err, g.client.RetryTimeout())
+	}
+
 	seal := b.Seal()
 	return Offer{
 		Price: cmp.Or(seal.Price, "0"), Seal: seal, Quota: quota, Members: q.session.Members(),
