@@ -3,6 +3,7 @@ package client
 import (
 	"cmp"
 	"context"
+	"encoding/hex"
 	"fmt"
 	"strconv"
 	"strings"
@@ -108,6 +109,9 @@ type Brain struct {
 
 // Name returns the Brain's name in its cluster.
 func (b *Brain) Name() string { return b.name }
+
+// Cluster returns the ID of the Brain's cluster in hex.
+func (b *Brain) Cluster() string { return hex.EncodeToString(b.cluster[:]) }
 
 // Module returns the digest of the module version in use.
 func (b *Brain) Module() abi.Digest { return b.module }

@@ -124,8 +124,8 @@ func (c *Cache) Close(ctx context.Context) {
 	c.held.Release(heldBytesMax)
 }
 
-// A keyLock admits one call of this process to an entry. It stays locked while paid results wait for
-// the store, so that a retry does not pay for them again.
+// A keyLock admits one call of this process to an entry. It stays locked while paid results wait
+// for the store, so that a retry does not pay for them again.
 type keyLock struct {
 	// stalled is closed when the store has failed the holder, with err as the cause.
 	stalled, released chan struct{}

@@ -223,7 +223,7 @@ func TestOutageCostsNoPayment(t *testing.T) {
 						a.wantRows(0, 0)
 					}
 
-					time.Sleep(outage)
+					sleep(t.Context(), outage)
 					a.want("a", "k", "a")
 					b.want("a", "k", "b")
 					a.wantRows(1, 0)
@@ -252,7 +252,7 @@ func TestRandomFaults(t *testing.T) {
 				time.AfterFunc(upTo(time.Minute), r.heal)
 				time.AfterFunc(time.Minute, r.heal)
 				time.AfterFunc(upTo(time.Minute), func() {
-					got, _ := r.call("k", string(answers), func() { time.Sleep(work) })
+					got, _ := r.call("k", string(answers), func() { sleep(t.Context(), work) })
 					for row, result := range got {
 						if result == '-' {
 							continue
@@ -263,7 +263,7 @@ func TestRandomFaults(t *testing.T) {
 					}
 				})
 			}
-			time.Sleep(10 * time.Minute)
+			sleep(t.Context(), 10*time.Minute)
 
 			_, err := a.call("k", "zzz")
 			unreported := int64(-3)
@@ -309,7 +309,8 @@ func TestOptionalStore(t *testing.T) {
 
 func TestLimitsPrecedePayment(t *testing.T) {
 	simulate(t, func(t *testing.T, a, b *replica) {
-		if _, err := a.Do(t.Context(), a.request("k", EntryBytesMax/16), nil); !errors.Is(err, ErrTooLarge) {
+		_, err := a.Do(t.Context(), a.request("k", EntryBytesMax/16), nil)
+		if !errors.Is(err, ErrTooLarge) {
 			t.Errorf("got %v", err)
 		}
 		a.held.TryAcquire(heldBytesMax - heldBytesMin)
@@ -324,7 +325,7 @@ func TestLimitsPrecedePayment(t *testing.T) {
 			b.want(want, fmt.Sprint(i), "a")
 		}
 		for range 2 {
-			time.Sleep(Life / 2)
+			sleep(t.Context(), Life/2)
 			b.want("a", "0", "b")
 		}
 		b.want("b", "2", "b")

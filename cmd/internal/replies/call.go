@@ -150,7 +150,9 @@ func (k *call) fallBack(ctx context.Context, cause error) ([][]byte, error) {
 }
 
 // postpone ends a call whose results the shared store has not taken, and keeps offering them.
-func (k *call) postpone(shared *claim, results [][]byte, size int64, cause error) ([][]byte, error) {
+func (k *call) postpone(
+	shared *claim, results [][]byte, size int64, cause error,
+) ([][]byte, error) {
 	k.local.rows = slices.Clone(shared.rows)
 	if k.config.Optional && k.local.commit(k.background, storeTimeout, results) == nil {
 		k.fallbacks.Add(1)

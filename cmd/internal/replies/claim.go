@@ -23,8 +23,8 @@ var (
 	errConflict = fmt.Errorf("%w: the entry keeps changing", ErrUnavailable)
 )
 
-// A claim is the work of one call on its entry in one store. Each step reads the entry and swaps it,
-// and recognises its own earlier writes by the ID, so it can be repeated after any failure.
+// A claim is the work of one call on its entry in one store. Each step reads the entry and swaps
+// it, and recognises its own earlier writes by the ID, so it can be repeated after any failure.
 type claim struct {
 	Request
 

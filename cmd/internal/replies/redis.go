@@ -24,8 +24,8 @@ const (
 // Each operation is one script on one string: the end of the lease in 16 decimal digits of
 // milliseconds, and then the value. ARGV begins with Life and leaseTime.
 //
-// A full Redis refuses only a script that has not written yet. The PEXPIRE therefore lets an existing
-// entry be renewed and finished, while a new one is refused.
+// A full Redis refuses only a script that has not written yet. The PEXPIRE therefore lets an
+// existing entry be renewed and finished, while a new one is refused.
 const (
 	scriptPrelude = `
 local key, time = KEYS[1], redis.call('TIME')
@@ -77,8 +77,12 @@ func NewRedis(address, password string) (*Redis, error) {
 	options.Password = password
 	options.Protocol = 2
 	options.DisableIdentity = true
-	options.MaintNotificationsConfig = &maintnotifications.Config{Mode: maintnotifications.ModeDisabled}
+	options.MaintNotificationsConfig = &maintnotifications.Config{
+		Mode: maintnotifications.ModeDisabled,
+	}
 	options.PoolSize = 32
+	// After a silent failover, each old connection would cost a call its timeout.
+	options.ConnMaxIdleTime = 5 * checkInterval
 
 	// The Cache sets the deadlines, and knows which commands it may repeat.
 	options.ContextTimeoutEnabled = true
@@ -151,7 +155,8 @@ func (r *Redis) eval(ctx context.Context, script string, name Name, args ...any)
 	return reply, nil
 }
 
-// classify converts an error of the client. A server can quote a command in its error, AUTH included.
+// classify converts an error of the client. A server can quote a command in its error, AUTH
+// included.
 func (r *Redis) classify(err error) error {
 	text, _, _ := strings.Cut(err.Error(), ", with args")
 	switch {

@@ -144,6 +144,18 @@ func TestEvictionPolicy(t *testing.T) {
 	must(0, a.Err())
 }
 
+func TestDocumentedACL(t *testing.T) {
+	page := string(must(os.ReadFile("../../../docs/reference/idempotency.md")))
+	_, rules, _ := strings.Cut(page, "| ACL | `")
+	rules, _, _ = strings.Cut(rules, "`")
+	s := redistest.Start(t, strings.Fields("--user scorer on >sesame "+rules)...)
+
+	a := newReplica(t, dial(t, strings.Replace(s.URL, "//", "//scorer@", 1)+"/1", "sesame"))
+	must(0, a.Check(t.Context()))
+	a.want("a", "k", "a")
+	must(0, a.Renew(t.Context(), a.keys.name(a.request("k", 1))))
+}
+
 func TestTLSAndPassword(t *testing.T) {
 	web := httptest.NewTLSServer(nil)
 	web.Close()

@@ -2,8 +2,8 @@
 // the same results for one payment.
 //
 // A [Store] holds opaque values, and offers compare-and-swap and a lease. All other logic is in the
-// [Cache], which encrypts one entry for each key. A call writes a claim into the entry, pays for the
-// rows without a result, adds its results, and replies with those of the entry. Two rules hold
+// [Cache], which encrypts one entry for each key. A call writes a claim into the entry, pays for
+// the rows without a result, adds its results, and replies with those of the entry. Two rules hold
 // under every fault that leaves the store's data intact:
 //
 //   - A stored result never changes, and no caller sees a result before it is stored. A key thus

@@ -84,8 +84,8 @@ func (g Guard) Check(r *http.Request) error {
 
 // Authorized reports whether the request has key as its bearer token. No request has an empty key.
 func Authorized(r *http.Request, key string) bool {
-	token, ok := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
-	return ok && key != "" && Equal(token, key)
+	scheme, token, _ := strings.Cut(r.Header.Get("Authorization"), " ")
+	return strings.EqualFold(scheme, "Bearer") && key != "" && Equal(token, key)
 }
 
 // Equal compares two secrets in a time that does not depend on where they differ, or on whether

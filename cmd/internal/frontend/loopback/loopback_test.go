@@ -55,6 +55,9 @@ func TestAuthorized(t *testing.T) {
 		want        bool
 	}{
 		{"Bearer key", "key", true},
+		{"bearer key", "key", true},
+		{"bearer KEY", "key", false},
+		{"Basic key", "key", false},
 		{"Bearer keys", "key", false},
 		{"key", "key", false},
 		{"Bearer ", "", false},

@@ -2,6 +2,7 @@ package score
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/internal/ingest"
+	scorev1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/score/v1"
 )
 
 // codeHeader names the response header with the stable code of an error.
@@ -39,6 +41,21 @@ func errBusy() error {
 		"progress; retry later", callsMax, waitingRowsMax, waitingBytesMax>>20)
 }
 
+// errRow returns the error of a call that needs an answer for the row with index i.
+func errRow(i int, r *scorev1.Result) error {
+	return invalidf("the row with index %d: %s", i, r.GetError().GetMessage())
+}
+
+// errEnded returns the error of a call whose context has ended.
+func errEnded(ctx context.Context) error {
+	if !errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		return ctx.Err()
+	}
+	return withCode(gateway.CodeTimeout, errorf(connect.CodeDeadlineExceeded, "the call's deadline "+
+		"has passed; rows that were sent are still paid for, and a retry gets their answers if both "+
+		"calls have the same %s", keyHeader))
+}
+
 // statusOf gives an error of the gateway its status. It returns this package's errors unchanged.
 func statusOf(err error) *connect.Error {
 	if own, ok := err.(*connect.Error); ok { //nolint:errorlint // A wrapped one is a node's.
@@ -57,6 +74,7 @@ func statusOf(err error) *connect.Error {
 		status = connect.CodeCanceled
 	} else if slices.Contains([]string{
 		gateway.CodeBudget, quotaUsedUp, "too_few_units", "allowance_spent", "budget_spent", "busy",
+		"loss_limit",
 	}, code) {
 		status = connect.CodeResourceExhausted
 	}

@@ -39,6 +39,16 @@ func (s *Server) ping(w http.ResponseWriter, r *http.Request) {
 	fmt.Fprintln(w)
 }
 
+// mlflowVersion is the release of MLflow with whose clients the server is tested.
+const mlflowVersion = "3.19.0"
+
+// writeVersion implements MLflow's /version.
+func writeVersion(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, mlflowVersion) }
+
+// compression matches a Content-Encoding that compresses. Others are ignored, because some clients
+// name their character set there.
+var compression = regexp.MustCompile(`(?i)\b(gzip|deflate|compress|br|zstd)\b`)
+
 // invoke implements MLflow's /invocations.
 func (s *Server) invoke(w http.ResponseWriter, r *http.Request) {
 	m, err := s.find(r.PathValue("model"))
@@ -60,27 +70,81 @@ func (s *Server) invoke(w http.ResponseWriter, r *http.Request) {
 	case table == nil || !strings.EqualFold(cmp.Or(params["charset"], "utf-8"), "utf-8"):
 		writeFailure(w, http.StatusUnsupportedMediaType, "BAD_REQUEST", "Content-Type must be "+
 			"application/json or text/csv in UTF-8, or application/vnd.apache.parquet")
+	case compression.MatchString(r.Header.Get("Content-Encoding")):
+		w.Header().Set("Accept-Encoding", "identity")
+		writeFailure(w, http.StatusUnsupportedMediaType, "BAD_REQUEST",
+			"the server takes no compressed body; send it without Content-Encoding")
 	default:
 		results, err := s.score(r.Context(),
-			call{model: m, table: table, key: r.Header.Get(keyHeader), strict: true, header: w.Header()})
-		predictions, noticed := make([]any, len(results)), 0
-		for i := 0; i < len(results) && err == nil; i++ {
-			predictions[i], err = m.prediction(i, results[i], s.config.Predictions)
-			noticed += min(len(results[i].GetNotices()), 1)
+			call{model: m, table: table, key: idempotencyKey(r.Header), strict: true, header: w.Header()})
+		m.writePredictions(w, s.config.Predictions, results, err)
+	}
+}
+
+// A refusedRow is a row that a retry would not answer.
+type refusedRow struct {
+	Index   int    `json:"index"`
+	Code    string `json:"code"`
+	Message string `json:"message"`
+}
+
+// writePredictions writes the outcome of [Server.score]. A failure still has the predictions that
+// were paid for. Its status is that of err if there is one, whichever rows were refused, so that a
+// proxy's retry does not reveal them.
+func (m *model) writePredictions(
+	w http.ResponseWriter, form string, results []*scorev1.Result, err error,
+) {
+	body := make(map[string]any)
+	predictions := make([]any, len(results))
+	var refused []refusedRow
+	for i, r := range results {
+		if r == nil || isRetryable(r) {
+			continue
 		}
-		if err != nil {
-			writeError(w, err)
-			return
+
+		var refusal error
+		predictions[i], refusal = m.prediction(i, r, form)
+		if refusal == nil {
+			body["predictions"] = predictions
+			continue
 		}
-		w.Header().Set("Cerberus-Module", m.Module)
-		if m.RenewsKeys != nil {
-			w.Header().Set("Cerberus-Renews-Keys", strconv.FormatBool(*m.RenewsKeys))
+
+		cause := cmp.Or(r.GetError(), rowError(refusal, false))
+		code := cmp.Or(cause.GetCode(), "prediction")
+		refused = append(refused, refusedRow{i, code, cause.GetMessage()})
+		err = cmp.Or(err, refusal)
+	}
+
+	if body["predictions"] != nil {
+		m.describeAnswers(w.Header(), results)
+	}
+	if refused != nil {
+		body["refused_rows"] = refused
+	}
+	if err != nil {
+		writeErrorWith(w, err, body)
+		return
+	}
+	writeJSON(w, http.StatusOK, body)
+}
+
+// describeAnswers sets the headers that accompany predictions. Stored answers can be those of
+// another version of the model.
+func (m *model) describeAnswers(h http.Header, results []*scorev1.Result) {
+	const renewsHeader = "Cerberus-Renews-Keys"
+
+	noticed := 0
+	for _, r := range results {
+		noticed += min(len(r.GetNotices()), 1)
+		if r.RenewsKeys != nil && h.Get(renewsHeader) != "false" {
+			h.Set(renewsHeader, strconv.FormatBool(r.GetRenewsKeys()))
 		}
-		w.Header().Set("Cerberus-Notices", strconv.Itoa(noticed))
-		if len(m.Classes) > 0 {
-			flagOpenLabels(w.Header(), results)
-		}
-		writeJSON(w, http.StatusOK, map[string]any{"predictions": predictions})
+	}
+
+	h.Set("Cerberus-Module", strings.Join(distinct(results, (*scorev1.Result).GetModule), ", "))
+	h.Set("Cerberus-Notices", strconv.Itoa(noticed))
+	if len(m.Classes) > 0 {
+		flagOpenLabels(h, results)
 	}
 }
 
@@ -91,7 +155,7 @@ const openRowsMax = 256
 func flagOpenLabels(h http.Header, results []*scorev1.Result) {
 	var open []string
 	for i, r := range results {
-		if !r.GetLabelSettled() {
+		if isAnswer(r) && !r.GetLabelSettled() {
 			open = append(open, strconv.Itoa(i))
 		}
 	}
@@ -123,7 +187,10 @@ func (m *model) prediction(i int, r *scorev1.Result, form string) (any, error) {
 	names, classifies := m.Numbers, len(m.Classes) > 0
 	switch {
 	case !isAnswer(r):
-		return nil, invalidf("the row with index %d: %s", i, r.GetError().GetMessage())
+		return nil, errRow(i, r)
+	case r.GetModule() != m.Module && !m.hasOutputsOf(r, form):
+		return nil, invalidf("this %s was answered by version %s of the model, which has other "+
+			"outputs; fetch that answer with Score, or use a new key", keyHeader, r.GetVersion())
 	case classifies && form == Label:
 		return typedLabel(r.GetLabel(), m.Classes), nil
 	case classifies:
@@ -154,6 +221,20 @@ func (m *model) prediction(i int, r *scorev1.Result, form string) (any, error) {
 	return values, nil
 }
 
+// hasOutputsOf reports whether the answer of another version can be given in the model's form.
+func (m *model) hasOutputsOf(r *scorev1.Result, form string) bool {
+	absent := func(name string) bool {
+		_, ok := r.GetScores()[name]
+		return !ok
+	}
+
+	if len(m.Classes) == 0 {
+		return !slices.ContainsFunc(m.Numbers, absent)
+	}
+	return slices.Contains(m.Classes, r.GetLabel()) &&
+		(form == Label || !slices.ContainsFunc(m.Classes, absent))
+}
+
 var decimal = regexp.MustCompile(`^-?(0|[1-9]\d*)(\.\d+)?$`)
 
 // typedLabel returns a label as a number or a Boolean if all classes spell one. The exporter quotes
@@ -172,7 +253,10 @@ func typedLabel(label string, classes []string) any {
 }
 
 // writeError writes an error with MLflow's status and code.
-func writeError(w http.ResponseWriter, err error) {
+func writeError(w http.ResponseWriter, err error) { writeErrorWith(w, err, make(map[string]any)) }
+
+// writeErrorWith is like writeError, and adds the error to a body with other fields.
+func writeErrorWith(w http.ResponseWriter, err error, body map[string]any) {
 	type outcome struct {
 		status int
 		code   string
@@ -187,8 +271,14 @@ func writeError(w http.ResponseWriter, err error) {
 		connect.CodeFailedPrecondition: {http.StatusInternalServerError, "INVALID_STATE"},
 		connect.CodeUnavailable:        {http.StatusServiceUnavailable, "TEMPORARILY_UNAVAILABLE"},
 	}[e.Code()], outcome{http.StatusInternalServerError, "INTERNAL_ERROR"})
+	if e.Meta().Get(codeHeader) == keyReused { // The IETF's draft for Idempotency-Key prescribes it.
+		o.status = http.StatusUnprocessableEntity
+	}
+
 	w.Header()[codeHeader] = e.Meta()[codeHeader]
-	writeFailure(w, o.status, o.code, e.Message())
+	body["error_code"] = o.code
+	body["message"] = e.Message()
+	writeJSON(w, o.status, body)
 }
 
 func writeFailure(w http.ResponseWriter, status int, code, message string) {

@@ -4,10 +4,12 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	scorev1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/score/v1"
 )
@@ -98,4 +100,54 @@ func TestOpenLabelHeaders(t *testing.T) {
 	if h.Get("Cerberus-Open-Labels") != "500" || len(rows) != openRowsMax || rows[1] != "3" {
 		t.Errorf("got the headers %v", h)
 	}
+}
+
+func TestFailureKeepsPredictions(t *testing.T) {
+	answer := &scorev1.Result{Scores: map[string]float64{"y": 7}}
+	refused := &scorev1.Result{Error: &scorev1.RowError{Code: "declined", Message: "no"}}
+	unasked := &scorev1.Result{Error: &scorev1.RowError{Retryable: true}}
+	older := &scorev1.Result{Module: "old", Scores: answer.GetScores()}
+	renamed := &scorev1.Result{Module: "old", Scores: map[string]float64{"z": 7}}
+	lossLimit := &client.RPCError{Reason: "loss_limit"}
+
+	m := &model{Description: &gateway.Description{Numbers: []string{"y"}}}
+	for _, c := range []struct {
+		results []*scorev1.Result
+		err     error
+		want    string
+	}{
+		{[]*scorev1.Result{refused, answer, refused}, nil, "400 [<nil> 7 <nil>] [{0} {2}]"},
+		{[]*scorev1.Result{answer, unasked}, client.ErrUnreachable, "503 [7 <nil>] []"},
+		{[]*scorev1.Result{refused, unasked}, client.ErrUnreachable, "503 [] [{0}]"},
+		{[]*scorev1.Result{older, renamed}, nil, "400 [7 <nil>] [{1}]"},
+		{nil, lossLimit, "429 [] []"},
+	} {
+		w := httptest.NewRecorder()
+		m.writePredictions(w, Label, c.results, c.err)
+
+		var body struct {
+			Predictions []any `json:"predictions"`
+			Refused     []struct {
+				Index int `json:"index"`
+			} `json:"refused_rows"`
+		}
+		must(0, json.Unmarshal(w.Body.Bytes(), &body))
+		if got := fmt.Sprint(w.Code, body.Predictions, body.Refused); got != c.want {
+			t.Errorf("got %s, want %s", got, c.want)
+		}
+	}
+}
+
+func TestInvocations(t *testing.T) {
+	r := newRig(t)
+	r.want(200, mlflowVersion, "/version", "", "Authorization", "")
+	r.want(415, "compressed", "/invocations", "\x1f\x8b", "Content-Encoding", "gzip")
+	r.want(400, `{"index":2,"code":"input"`, "/invocations", `{"inputs":{"x":["a",1,"b"]}}`)
+	r.wantPaid(0)
+
+	for _, want := range []string{`"predictions":[null,"yes",null]`, `{"index":2,`} {
+		r.want(400, want, "/invocations", `{"inputs":{"x":[77.77,1,77.77]}}`, keyHeader, "k",
+			"Authorization", "bearer key", "Content-Encoding", "UTF-8")
+	}
+	r.wantPaid(3)
 }

@@ -26,7 +26,7 @@ func checkCount(rows int) error {
 // read returns the request or the error of each of a call's rows.
 func (s *Server) read(ctx context.Context, c call) ([]client.Row, error) {
 	if err := s.reading.Acquire(ctx, 1); err != nil {
-		return nil, err
+		return nil, errEnded(ctx)
 	}
 	defer s.reading.Release(1)
 	objects, err := c.table()
@@ -57,9 +57,7 @@ func (s *Server) read(ctx context.Context, c call) ([]client.Row, error) {
 					"%s has a comma, which is ambiguous; write a number such as 1250.5", table.Columns[k]))
 			}
 		}
-		if rows[i] = (client.Row{Request: row.Request, Err: row.Err}); c.strict && row.Err != nil {
-			return nil, invalidf("the row with index %d: %s", i, statusOf(row.Err).Message())
-		}
+		rows[i] = client.Row{Request: row.Request, Err: row.Err}
 	}
 	return rows, nil
 }

@@ -1,141 +1,165 @@
 package score
 
 import (
-	"container/list"
 	"context"
 	"crypto/sha256"
+	"errors"
 	"fmt"
-	"sync"
-	"time"
+	"net/http"
+	"regexp"
+	"slices"
+	"strings"
 
-	"google.golang.org/protobuf/proto"
+	"connectrpc.com/connect"
+	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
-	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
-	"github.com/cerberus-host/cerberus/internal/ctxmutex"
+	"github.com/cerberus-host/cerberus/cmd/internal/replies"
+	"github.com/cerberus-host/cerberus/proofs/typed"
 	scorev1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/score/v1"
 )
 
 const (
 	keyHeader = "Idempotency-Key"
-	// replyLife is how long a reply is kept after the last call with its key.
-	replyLife = time.Hour
-	// storedRowsMax bounds the stored rows. It counts no bytes, because those depend on the answers,
-	// which must not decide whether a later call is sent.
-	storedRowsMax = 1 << 18
+	// keyReused is the code for a key that belongs to another request.
+	keyReused = "key_reused"
 )
 
-// A replyCache stores results by their idempotency keys. When it is full it refuses new keys, since
-// an evicted reply would be paid for again. The zero value is ready for use.
-type replyCache struct {
-	mu    sync.Mutex
-	byKey map[[sha256.Size]byte]*reply
-	// unused has the replies without a call in progress, in the order of their expiry.
-	unused list.List
-	rows   int
+// quotedKey matches a String of RFC 8941 that is not empty, and any parameters after it.
+var quotedKey = regexp.MustCompile(`^"((?:[^"\\]|\\["\\])+)"(?:;.*)?$`)
+
+// idempotencyKey returns the key of a request, which may be quoted, or "".
+func idempotencyKey(h http.Header) string {
+	key := h.Get(keyHeader)
+	if match := quotedKey.FindStringSubmatch(key); match != nil {
+		return strings.NewReplacer(`\"`, `"`, `\\`, `\`).Replace(match[1])
+	}
+	return key
 }
 
-type reply struct {
-	key, request [sha256.Size]byte
-	rows, users  int
-	element      *list.Element
-	expires      time.Time
-
-	// busy is held by one call at a time, and guards the encoded ScoreResponse and its protocols.
-	busy    ctxmutex.Mutex
-	encoded []byte
-	used    gateway.Protocols
+// openReplies returns the cache for a server. Its secret is a signature, which is deterministic and
+// never leaves the process.
+func openReplies(c Config) *replies.Cache {
+	secret := c.Gateway.Client().Sign(abi.LabelledDigest("cerberus replies secret v1"))
+	c.Replies.Secret = secret[:]
+	c.Replies.Log = c.Log
+	c.Replies.Now = c.Now
+	return replies.New(c.Replies)
 }
 
-// open waits for other calls with the key of c, and copies their results and protocols. The caller
-// must complete both, and then call store.
-func (rc *replyCache) open(
-	ctx context.Context, c call, rows []client.Row, results []*scorev1.Result,
-	used *gateway.Protocols, now func() time.Time,
-) (store func(), _ error) {
-	request := sha256.New()
+// finishWork waits for the rows whose callers have left, and for their results to be stored. The
+// end of ctx must cancel those rows.
+func (s *Server) finishWork(ctx context.Context) {
+	_ = s.rows.Acquire(context.WithoutCancel(ctx), waitingRowsMax) // That context never ends.
+	defer s.rows.Release(waitingRowsMax)
+
+	s.replies.Close(ctx)
+}
+
+// checkReplies returns an error while a required store is away. It does not block.
+func (s *Server) checkReplies() error {
+	if s.config.Replies.Optional {
+		return nil
+	}
+	return s.replies.Err()
+}
+
+func (m *metrics) addReplies(cache *replies.Cache) {
+	m.factory.NewCounterFunc(prometheus.CounterOpts{
+		Name: "cerberus_serve_replies_fallbacks_total",
+		Help: "Calls whose replies went to memory because the shared store failed.",
+	}, func() float64 { return float64(cache.Fallbacks()) })
+
+	m.gauge("cerberus_serve_replies_up", "Whether the store of replies works.", nil, func() float64 {
+		if cache.Err() != nil {
+			return 0
+		}
+		return 1
+	})
+}
+
+// requestDigest identifies a call by the values that its model reads.
+func requestDigest(why bool, rows []client.Row) [sha256.Size]byte {
+	h := sha256.New()
 	for _, row := range rows {
-		fmt.Fprintln(request, c.why, len(row.Request), string(row.Request))
+		fmt.Fprintln(h, why, len(row.Request), string(row.Request))
 	}
-	r, err := rc.enter(&reply{
-		key: sha256.Sum256([]byte(c.model.Name + " " + c.key)), rows: len(rows), busy: ctxmutex.New(),
-		request: [sha256.Size]byte(request.Sum(nil)),
-	}, now())
-	if err != nil {
-		return nil, err
+	return [sha256.Size]byte(h.Sum(nil))
+}
+
+// answerOnce is [Server.answer] for a call with a key. It asks only about the rows without a stored
+// result, and returns no final result that is not stored.
+func (s *Server) answerOnce(
+	ctx context.Context, c call, digest [sha256.Size]byte, rows []client.Row,
+) ([]*scorev1.Result, error) {
+	m := c.model
+	codec := resultCodec{m, m.resultBytes(c.why), s.config.Replies.Shared != nil}
+	terms, _ := m.terms()
+	price, _ := typed.ParseAmount(terms) // The client has checked it.
+	request := replies.Request{
+		Cluster: m.brain.Cluster(), Model: m.Name, Key: c.key, Digest: digest,
+		Rows: len(rows), RowBytes: codec.limit, Price: uint64(price),
+		OnLoss: func(rows int, price uint64, cause string) {
+			s.reportLoss(m, int64(rows), typed.Amount(price)*typed.Amount(rows), cause)
+		},
 	}
-	if err := r.busy.LockContext(ctx); err != nil {
-		rc.leave(r, now())
-		return nil, err
-	}
-	stored := new(scorev1.ScoreResponse)
-	_ = proto.Unmarshal(r.encoded, stored) // store has encoded it.
-	copy(results, stored.GetResults())
-	*used = r.used
-	return func() {
-		r.used = *used
-		for i, result := range results {
-			if rows[i].Err == nil && !result.GetError().GetRetryable() {
-				// Only invalid UTF-8 fails, which the response could not carry either.
-				r.encoded, _ = proto.Marshal(&scorev1.ScoreResponse{Results: results})
-				break
+
+	results := make([]*scorev1.Result, len(rows))
+	var askErr error
+	stored, err := s.replies.Do(ctx, request, func(open []int) [][]byte {
+		var fresh []*scorev1.Result
+		fresh, askErr = s.answer(ctx, c, pick(rows, open))
+
+		encoded := make([][]byte, len(open))
+		for k, i := range open {
+			if isRetryable(fresh[k]) {
+				results[i] = fresh[k]
+			} else {
+				encoded[k] = codec.encode(fresh[k], rows[i].Request)
 			}
 		}
-		r.busy.Unlock()
-		rc.leave(r, now())
-	}, nil
+		return encoded
+	})
+
+	for i := 0; i < len(stored) && err == nil; i++ {
+		if stored[i] != nil {
+			results[i], err = codec.decode(stored[i], rows[i].Request)
+		}
+	}
+	if err != nil {
+		return nil, s.repliesError(m, err)
+	}
+
+	if !slices.ContainsFunc(results, isRetryable) { // Another replica may have supplied the rest.
+		return results, nil
+	}
+	return results, askErr
 }
 
-// enter returns the reply with the key of fresh, which it adds if there is none.
-func (rc *replyCache) enter(fresh *reply, now time.Time) (*reply, error) {
-	rc.expire(now)
-	rc.mu.Lock()
-	defer rc.mu.Unlock()
-	r := rc.byKey[fresh.key]
+// repliesError gives an error of the cache its status, and logs it unless the caller has caused it.
+func (s *Server) repliesError(m *model, err error) error {
 	switch {
-	case r == nil && rc.rows+fresh.rows > storedRowsMax:
-		return nil, exhaustedf("replies_full", "the server stores at most %d rows for idempotency keys, "+
-			"each for an hour; retry later, or without a key", storedRowsMax)
-	case r == nil:
-		if r = fresh; rc.byKey == nil {
-			rc.byKey = make(map[[sha256.Size]byte]*reply)
-		}
-		rc.byKey[r.key], rc.rows = r, rc.rows+r.rows
-	case r.request != fresh.request:
-		return nil, invalidf("this %s was used for another request; use a new one", keyHeader)
-	case r.users == 0:
-		rc.unused.Remove(r.element)
+	case errors.Is(err, replies.ErrReused):
+		return withCode(keyReused, errorf(connect.CodeInvalidArgument, "this %s was used for another "+
+			"request, or for a version of the model with other inputs; use a new one", keyHeader))
+	case errors.Is(err, replies.ErrTooLarge):
+		return invalidf("%w, which takes %d MiB for a call; send fewer rows", err,
+			replies.EntryBytesMax>>20)
+	case errors.Is(err, replies.ErrFull):
+		err = exhaustedf("replies_full", "%w, or retry later or without a key", err)
+	case errors.Is(err, replies.ErrBusy):
+		err = exhaustedf("busy", "%w; retry later", err)
+	case errors.Is(err, replies.ErrInvalid):
+		err = withCode("reply_invalid", errorf(connect.CodeDataLoss, "%w; check who can write to the "+
+			"store, and use a new %s to pay for a new answer", err, keyHeader))
+	case errors.Is(err, replies.ErrUnavailable):
+		err = withCode(reasonReplies,
+			errorf(connect.CodeUnavailable, "%w; retry with the same %s", err, keyHeader))
+	default:
+		return err
 	}
-	r.users++
-	return r, nil
-}
 
-// leave ends a call. A key whose rows were all left unasked is forgotten.
-func (rc *replyCache) leave(r *reply, now time.Time) {
-	rc.mu.Lock()
-	defer rc.mu.Unlock()
-	if r.users--; r.users == 0 && r.encoded == nil {
-		rc.remove(r)
-	} else if r.users == 0 {
-		r.element, r.expires = rc.unused.PushBack(r), now.Add(replyLife)
-	}
-}
-
-// expire removes the replies whose time is over.
-func (rc *replyCache) expire(now time.Time) {
-	rc.mu.Lock()
-	defer rc.mu.Unlock()
-	for e := rc.unused.Front(); e != nil; e = rc.unused.Front() {
-		r, _ := e.Value.(*reply)
-		if r.expires.After(now) {
-			return
-		}
-		rc.unused.Remove(e)
-		rc.remove(r)
-	}
-}
-
-func (rc *replyCache) remove(r *reply) {
-	delete(rc.byKey, r.key)
-	rc.rows -= r.rows
+	s.logFailure(m, "a call with an idempotency key failed", err)
+	return err
 }

@@ -55,9 +55,6 @@ func (s *Server) countResponses(next http.Handler) http.Handler {
 		response := &recorder{ResponseWriter: w}
 		next.ServeHTTP(response, r.WithContext(context.WithValue(r.Context(), recorderKey{}, response)))
 
-		if route == routeInvocations && response.status == http.StatusBadRequest {
-			response.scored = true // The model may have refused a row.
-		}
 		code, detail := response.outcome()
 		s.metrics.responses.WithLabelValues(route, code).Inc()
 
@@ -81,7 +78,8 @@ type recorder struct {
 }
 
 // recordOutcome makes err the outcome of the request with the context ctx, whatever its status. The
-// status of /invocations shows whether the model has refused a row, which metrics and logs must not.
+// status of /invocations shows whether the model has refused a row, which metrics and logs must
+// not.
 func recordOutcome(ctx context.Context, err error) {
 	if r, ok := ctx.Value(recorderKey{}).(*recorder); ok {
 		r.scored = true

@@ -49,7 +49,7 @@ func (s *Server) Score(
 	}}
 	c.header = make(http.Header)
 	if info, ok := connect.CallInfoForHandlerContext(ctx); ok {
-		c.key = info.RequestHeader().Get(keyHeader)
+		c.key = idempotencyKey(info.RequestHeader())
 		c.header = info.ResponseHeader()
 	}
 	results, err := s.score(ctx, c)
@@ -61,63 +61,124 @@ func (s *Server) Score(
 
 func isAnswer(r *scorev1.Result) bool { return r.GetError() == nil }
 
+func isRetryable(r *scorev1.Result) bool { return r.GetError().GetRetryable() }
+
 // hasEffect reports whether a result must be returned although other rows have failed. A vendor can
 // have chosen rows withheld or refused. If that changed the status, a proxy's retry would reveal
 // them, so with garbled rows every final result counts.
 func (m *model) hasEffect(r *scorev1.Result) bool {
-	if m.GarbledBytes > 0 && !r.GetError().GetRetryable() {
+	if m.GarbledBytes > 0 && !isRetryable(r) {
 		return true
 	}
 	return isAnswer(r) || r.GetPrice() != "" || r.GetError().GetCode() == client.ProblemWithheld
 }
 
 // score answers a call. With an error, the results are nil, or mark the rows that it applies to as
-// retryable.
+// retryable. If a strict call has invalid rows, only those have a result.
 func (s *Server) score(ctx context.Context, c call) (results []*scorev1.Result, err error) {
 	began := s.config.Now()
-	defer func() { s.metrics.observe(c.model, s.config.Now().Sub(began), err) }()
+	var valid []int
+	defer func() {
+		outcome := err
+		if err == nil && valid == nil {
+			outcome = invalidf("all rows are invalid")
+		}
+		s.metrics.observe(c.model, s.config.Now().Sub(began), outcome)
+		recordOutcome(ctx, outcome)
+	}()
+
 	rows, err := s.read(ctx, c)
 	if err != nil {
 		return nil, err
 	}
-	if !s.rows.TryAcquire(int64(len(rows))) {
-		return nil, errBusy()
-	}
-	defer s.rows.Release(int64(len(rows)))
+	c.table = nil // It holds the body, which counts against the limits only until the response.
+
 	results = make([]*scorev1.Result, len(rows))
-	var used gateway.Protocols
-	if c.key != "" {
-		store, err := s.replies.open(ctx, c, rows, results, &used, s.config.Now)
-		if err != nil {
-			return nil, err
-		}
-		defer store()
-	}
-	var open []client.Row
-	var places []int
 	for i, row := range rows {
 		if row.Err != nil {
 			results[i] = &scorev1.Result{Error: rowError(row.Err, false)}
-		} else if results[i] == nil || results[i].GetError().GetRetryable() {
-			open, places = append(open, row), append(places, i)
+		} else {
+			valid = append(valid, i)
 		}
 	}
-	answers, err := s.ask(ctx, c.model, open)
-	for k, i := range places {
-		switch results[i] = new(scorev1.Result); {
-		case answers == nil || errors.Is(answers[k].Err, client.ErrNotAsked):
-			results[i].Error = rowError(err, true)
-		case answers[k].Err != nil:
-			results[i].Error = rowError(answers[k].Err, false)
+	s.metrics.invalidRows.WithLabelValues(c.model.Name).Add(float64(len(rows) - len(valid)))
+	if c.strict && len(valid) < len(rows) {
+		i := slices.IndexFunc(rows, func(r client.Row) bool { return r.Err != nil })
+		return results, errRow(i, results[i])
+	}
+
+	answers, err := s.detach(ctx, len(rows), func() ([]*scorev1.Result, error) {
+		if c.key == "" {
+			return s.answer(ctx, c, pick(rows, valid))
+		}
+		return s.answerOnce(ctx, c, requestDigest(c.why, rows), pick(rows, valid))
+	})
+	if answers == nil {
+		return nil, err
+	}
+
+	for k, i := range valid {
+		results[i] = answers[k]
+	}
+	setProtocols(c.header, results)
+	return results, err
+}
+
+// pick returns the rows with some indices.
+func pick(rows []client.Row, indices []int) []client.Row {
+	picked := make([]client.Row, len(indices))
+	for k, i := range indices {
+		picked[k] = rows[i]
+	}
+	return picked
+}
+
+// detach runs work on some rows, and waits for it until ctx ends. The rows count as in progress
+// until the work is done, so callers that leave cannot pile it up, and a shutdown waits for it.
+func (s *Server) detach(
+	ctx context.Context, rows int, work func() ([]*scorev1.Result, error),
+) ([]*scorev1.Result, error) {
+	if !s.rows.TryAcquire(int64(rows)) {
+		return nil, errBusy()
+	}
+
+	var results []*scorev1.Result
+	var err error
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		defer s.rows.Release(int64(rows))
+		results, err = work()
+	}()
+
+	select {
+	case <-done:
+		if err == nil || ctx.Err() == nil {
+			return results, err
+		}
+	case <-ctx.Done():
+	}
+	return nil, errEnded(ctx)
+}
+
+// answer returns a result for each of some valid rows. An error applies to the retryable ones.
+func (s *Server) answer(ctx context.Context, c call, rows []client.Row) ([]*scorev1.Result, error) {
+	answers, err := s.ask(ctx, c.model, rows)
+
+	results := make([]*scorev1.Result, len(rows))
+	for i := range rows {
+		switch {
+		case answers == nil || errors.Is(answers[i].Err, client.ErrNotAsked):
+			results[i] = &scorev1.Result{Error: rowError(err, true)}
+		case answers[i].Err != nil:
+			results[i] = &scorev1.Result{Error: rowError(answers[i].Err, false)}
 		default:
-			used.Add(answers[k].Result)
-			results[i] = c.result(s.work(), answers[k]) //nolint:contextcheck // It may be stored.
+			results[i] = c.result(s.work(), answers[i])
 		}
 		if answers != nil {
-			results[i].Price = answers[k].Cost.Price
+			results[i].Price = answers[i].Cost.Price
 		}
 	}
-	setProtocols(c.header, used)
 	return results, err
 }
 
@@ -137,7 +198,12 @@ func (s *Server) ask(ctx context.Context, m *model, rows []client.Row) ([]client
 			return nil, err
 		}
 	}
-	answers, err := s.config.Gateway.AskShared(s.work(), m.ref, rows, ctx.Done())
+	if ctx.Err() != nil { // An idle queue would send the rows at once.
+		m.finish(n, 0)
+		return nil, errEnded(ctx)
+	}
+
+	answers, err := s.config.Gateway.AskShared(s.workFor(m), m.ref, rows, ctx.Done())
 	for _, a := range answers {
 		s.metrics.cost.WithLabelValues(m.Name).Add(units(a.Cost.Price))
 		if !errors.Is(a.Err, client.ErrNotAsked) {

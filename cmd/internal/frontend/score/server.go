@@ -1,6 +1,7 @@
 package score
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"encoding/json"
@@ -23,6 +24,7 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/frontend/loopback"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+	"github.com/cerberus-host/cerberus/cmd/internal/replies"
 	"github.com/cerberus-host/cerberus/proto/gen/cerberus/score/v1/scorev1connect"
 )
 
@@ -46,6 +48,8 @@ type Config struct {
 	Rows client.RowOptions
 	// Predictions selects the MLflow reply of a classifier: [Label], [Probabilities] or [Positive].
 	Predictions string
+	// Replies selects the store for idempotency keys. The server sets its secret, log and clock.
+	Replies replies.Config
 	// ReadParquet converts a Parquet file to a JSON object for each row.
 	ReadParquet func(ctx context.Context, file []byte) ([]json.RawMessage, error)
 	Log         *slog.Logger
@@ -64,7 +68,7 @@ type Server struct {
 	config  Config
 	models  []*model
 	metrics *metrics
-	replies replyCache
+	replies *replies.Cache
 	// calls, rows and bytes enforce the limits on calls in progress. reading bounds the tables that
 	// are parsed at once, which takes many times their size.
 	calls, rows, bytes, reading *semaphore.Weighted
@@ -76,9 +80,7 @@ type Server struct {
 	startup *startup
 	// wasReady reports that all models have been ready at some time.
 	wasReady, stopping atomic.Bool
-	// checkReplies returns an error while a required store of replies is away. It must not block.
-	checkReplies   func() error
-	refreshTimeout time.Duration
+	refreshTimeout     time.Duration
 }
 
 // New returns a Server. It contacts no node.
@@ -87,9 +89,10 @@ func New(c Config) *Server {
 		config: c, calls: semaphore.NewWeighted(callsMax), rows: semaphore.NewWeighted(waitingRowsMax),
 		bytes: semaphore.NewWeighted(waitingBytesMax), reading: semaphore.NewWeighted(4),
 		startup: newStartup(), refreshTimeout: refreshTimeout,
-		checkReplies: func() error { return nil },
+		replies: openReplies(c),
 	}
 	s.metrics = newMetrics(s)
+	s.metrics.addReplies(s.replies)
 	return s
 }
 
@@ -112,6 +115,7 @@ func (s *Server) Serve(ctx context.Context, l, monitor net.Listener, drain <-cha
 		s.stopping.Store(true)
 		_ = web.Close() // No call can be answered any more.
 		cancel()
+		s.finishWork(ctx)
 		background.Wait()
 		s.config.Gateway.Close(ctx)
 		_ = probes.Close()
@@ -123,6 +127,7 @@ func (s *Server) Serve(ctx context.Context, l, monitor net.Listener, drain <-cha
 	if monitor != nil {
 		listeners.Go(func() { failed <- fmt.Errorf("serve the metrics: %w", probes.Serve(monitor)) })
 	}
+	background.Go(func() { s.replies.Watch(ctx) })
 	background.Go(func() {
 		if err := s.start(ctx); err != nil {
 			failed <- err
@@ -146,7 +151,9 @@ func (s *Server) Serve(ctx context.Context, l, monitor net.Listener, drain <-cha
 		return fmt.Errorf("open the models: %w", context.Canceled)
 	}
 	// Shutdown does not wait for a call whose HTTP/2 connection is gone.
-	return errors.Join(web.Shutdown(ctx), s.calls.Acquire(ctx, callsMax))
+	err := errors.Join(web.Shutdown(ctx), s.calls.Acquire(ctx, callsMax))
+	s.finishWork(ctx)
+	return cmp.Or(err, ctx.Err())
 }
 
 func (s *Server) httpServer(h http.Handler) *http.Server {
@@ -169,7 +176,7 @@ func (s *Server) monitoring() *http.ServeMux {
 	return mux
 }
 
-// routes returns the handler of all calls. Only health checks need no key.
+// routes returns the handler of all calls. Only health checks and /version need no key.
 func (s *Server) routes() http.Handler {
 	const service = scorev1connect.ScoreServiceName
 	// A compressed body would evade the limit on waiting bytes.
@@ -190,6 +197,8 @@ func (s *Server) routes() http.Handler {
 	open := http.NewServeMux()
 	open.Handle("/", s.admit(keyed))
 	s.addProbes(open)
+	open.HandleFunc("GET /version", writeVersion)
+	open.HandleFunc("GET /models/{model}/version", writeVersion)
 	open.HandleFunc("GET /health", s.pingStarted)
 	open.HandleFunc("GET /models/{model}/health", s.pingStarted)
 	open.HandleFunc("GET /models/{model}/ping", s.pingStarted)

@@ -316,13 +316,6 @@ func TestIdempotencyKey(t *testing.T) {
 		t.Errorf("got %v, and then %v", first, again)
 	}
 	r.wantPaid(4)
-
-	must(r.replies.enter(&reply{rows: storedRowsMax - 4}, time.Now()))
-	r.want(429, "stores at most", scorePath, oneRow, keyHeader, "d")
-	r.want(200, "yes", scorePath, oneRow, keyHeader, "a")
-	r.skipped.Add(int64(replyLife))
-	r.want(200, "yes", scorePath, oneRow, keyHeader, "d")
-	r.wantPaid(5)
 }
 
 func TestDrainFinishesCalls(t *testing.T) {

@@ -60,7 +60,7 @@ func isOutage(err error) bool {
 	return errors.Is(err, client.ErrUnreachable) || errors.Is(err, context.DeadlineExceeded)
 }
 
-// maintain renews a model's keys and drops expired replies until ctx ends.
+// maintain renews a model's keys until ctx ends.
 func (s *Server) maintain(ctx context.Context, m *model) {
 	for pause := time.Second; sleep(ctx, pause); {
 		pause = time.Second
@@ -68,7 +68,6 @@ func (s *Server) maintain(ctx context.Context, m *model) {
 			s.logFailure(m, "preparing keys failed", err)
 			pause = retryInterval
 		}
-		s.replies.expire(s.config.Now())
 	}
 }
 

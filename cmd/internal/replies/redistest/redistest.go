@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"github.com/redis/go-redis/v9"
+
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
 // A Server is a redis-server on loopback that syncs every write.
@@ -28,6 +30,7 @@ type Server struct {
 // skips the test if redis-server is not installed.
 func Start(tb testing.TB, args ...string) *Server {
 	tb.Helper()
+	slowtest.Heavy(tb)
 	if _, err := exec.LookPath("redis-server"); err != nil && os.Getenv("CI") != "true" {
 		tb.Skip("redis-server is not installed")
 	}

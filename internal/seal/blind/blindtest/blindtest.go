@@ -31,9 +31,10 @@ type Brain struct {
 	Manifest      *abi.Manifest
 	// The faces are left out of the module if they are nil.
 	Face, BlockFace, LongFace *face.Face
-	// Commitment and Garbled are those of the section "about".
+	// Commitment, Garbled and Languages are those of the section "about".
 	Commitment string
 	Garbled    *about.Garbled
+	Languages  map[string]about.Text
 	// shape is nil unless the Brain computes a forest.
 	shape []int64
 }
@@ -63,10 +64,11 @@ func New(tb testing.TB, changes ...func(*Brain)) *Brain {
 		}
 	}
 	section := about.Section{About: about.Version, Commitment: b.Commitment, Garbled: b.Garbled}
+	section.Languages = b.Languages
 	if b.LongFace != nil {
 		section.LongFace = string(b.LongFace.Encode())
 	}
-	if section.LongFace != "" || b.Commitment != "" || b.Garbled != nil {
+	if section.LongFace != "" || b.Commitment != "" || b.Garbled != nil || b.Languages != nil {
 		b.Module = check[[]byte](tb)(section.Attach(b.Module))
 	}
 	return b
