@@ -41,6 +41,7 @@ type scoreFlags struct {
 	listen, monitor, cert, key string
 	noFailover                 bool
 	budgetPeriod               time.Duration
+	replies                    repliesFlags
 	config                     score.Config
 }
 
@@ -57,6 +58,7 @@ func newServe(g *globals) *cobra.Command {
 		},
 	}
 	f.add(g, c)
+	f.replies.add(c)
 	g.addWait(c)
 	flags := c.Flags()
 	flags.Lookup("max-price").Usage = "price limit per row (default: allowance, or the known price)"
@@ -87,6 +89,13 @@ func (g *globals) runServe(ctx context.Context, f *scoreFlags) (err error) {
 	if g.json {
 		c.Log = slog.New(slog.NewJSONHandler(g.err, nil))
 	}
+
+	closeStore, err := f.replies.open(&c.Replies)
+	if err != nil {
+		return err
+	}
+	defer closeStore()
+
 	var at scoreEndpoint
 	if c.Key, at.Key, err = apiKey(); err != nil {
 		return err
