@@ -100,6 +100,8 @@ type session struct {
 	// calls counts the calls in progress, and active is the time of the latest call or voucher.
 	calls  int
 	active time.Time
+	// called is set once a call has arrived.
+	called bool
 	// used is the work that was served, and limit the most that will be.
 	used, limit uint64
 	deadline    time.Time

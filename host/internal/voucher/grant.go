@@ -59,7 +59,7 @@ func (b *Book) grant(view *state.View, v *voucher, lasting bool) (grant, error) 
 
 	open := len(b.payers[v.Payer])
 	if open >= b.sessionsMax(view, v) {
-		b.reclaim(v.Payer, func(*session) bool { return true })
+		b.reclaim(v, func(*session) bool { return true })
 		return grant{}, api.Refuse(api.SessionLimit, "", "%s has %d sessions at this node", v.Payer, open)
 	}
 
@@ -73,7 +73,7 @@ func (b *Book) grant(view *state.View, v *voucher, lasting bool) (grant, error) 
 		return g, nil
 	}
 
-	b.reclaim(v.Payer, func(s *session) bool {
+	b.reclaim(v, func(s *session) bool {
 		return s.reserved() > 0 && (lasting || s.line == ordinaryLine)
 	})
 	return grant{}, api.Refuse(api.SessionLimit, "",

@@ -1,14 +1,13 @@
 package voucher
 
-import (
-	"time"
-
-	"github.com/cerberus-host/cerberus/abi"
-)
+import "time"
 
 const (
 	// ReclaimAfter is the idle time after which a seal's session ends if its payer needs the room.
 	ReclaimAfter = 10 * time.Second
+	// UploadTimeout replaces it between ordinary sessions until the first call has arrived, for which
+	// the server allows a minute. On a slow link, a table's blocks would end each other's sessions.
+	UploadTimeout = time.Minute + ReclaimAfter
 	// IdleTimeout is the idle time after which a lasting session ends in any case.
 	IdleTimeout = 30 * time.Second
 )
@@ -23,6 +22,7 @@ func (b *Book) Hold(token []byte) (release func()) {
 		return func() {}
 	}
 	s.calls++
+	s.called = true
 
 	return func() {
 		b.mu.Lock()
@@ -41,13 +41,18 @@ func (s *session) idle(now time.Time) time.Duration {
 	return now.Sub(s.active)
 }
 
-// reclaim ends those matching sessions of a payer that are for seals and have been idle for
-// [ReclaimAfter], since their client has probably died. It reports whether there were any. b.mu
-// must be held.
-func (b *Book) reclaim(payer abi.Address, match func(*session) bool) (found bool) {
+// reclaim makes room for a voucher. It ends those matching sessions of its payer that are for seals
+// and idle, since their client has probably died, and reports whether there were any. b.mu must be
+// held.
+func (b *Book) reclaim(v *voucher, match func(*session) bool) (found bool) {
 	now := b.cfg.Now()
-	for _, s := range b.payers[payer] {
-		if s.sealed && !s.ended && s.idle(now) >= ReclaimAfter && match(s) {
+	for _, s := range b.payers[v.Payer] {
+		timeout := ReclaimAfter
+		if !s.called && !s.lasting && !v.lasting {
+			timeout = UploadTimeout
+		}
+
+		if s.sealed && !s.ended && s.idle(now) >= timeout && match(s) {
 			b.end(s)
 			found = true
 		}

@@ -196,7 +196,7 @@ func (b *Book) accept(view *state.View, v *voucher, token []byte) (*session, err
 	// The unused voucher of a dead client can claim the whole balance.
 	err = b.checkCover(view, v, v.Count*order.Unit)
 	unused := func(s *session) bool { return s.reserved() > 0 && s.used < s.limit }
-	if errors.Is(err, &state.Error{Code: state.CodeTooFewUnits}) && b.reclaim(v.Payer, unused) {
+	if errors.Is(err, &state.Error{Code: state.CodeTooFewUnits}) && b.reclaim(v, unused) {
 		err = b.checkCover(view, v, v.Count*order.Unit)
 	}
 	if err != nil {

@@ -42,6 +42,8 @@ type world struct {
 	state *state.State
 	// faults are the results of the next proposals of the Book.
 	faults []fault
+	// readDelay is the duration of a read through the leader.
+	readDelay time.Duration
 }
 
 type fault struct {
@@ -86,16 +88,22 @@ func newWorld(t *testing.T, change func(*Config)) *world {
 	if change != nil {
 		change(&cfg)
 	}
-	w.book = New(cfg)
-	ctx, cancel := context.WithCancel(t.Context())
+	w.start(cfg)
+	return w
+}
+
+// start gives the world a new Book.
+func (w *world) start(cfg Config) {
+	book := New(cfg)
+	w.book = book
+	ctx, cancel := context.WithCancel(w.t.Context())
 	var running sync.WaitGroup
-	running.Go(func() { w.book.Run(ctx) })
+	running.Go(func() { book.Run(ctx) })
 	w.stop = func() {
 		cancel()
 		running.Wait()
 	}
-	t.Cleanup(w.stop)
-	return w
+	w.t.Cleanup(w.stop)
 }
 
 func address(key *identity.Key) []byte {
@@ -184,7 +192,12 @@ func (w *world) ReadStale(fn func(*state.View) error) error {
 	return fn(w.state.View())
 }
 
-func (w *world) Read(_ context.Context, fn func(*state.View) error) error { return w.ReadStale(fn) }
+func (w *world) Read(_ context.Context, fn func(*state.View) error) error {
+	if w.readDelay > 0 {
+		<-time.After(w.readDelay)
+	}
+	return w.ReadStale(fn)
+}
 
 // wantBooked checks the amounts of all receipts of calls.
 func (w *world) wantBooked(amounts ...uint64) {
@@ -210,6 +223,9 @@ type tab struct {
 	voucher typed.Voucher
 	// price and work are signed for each unit.
 	price, work uint64
+	// wanted and lasting are the fields of the PayRequest.
+	wanted  uint32
+	lasting bool
 
 	token    []byte
 	countMax uint64
@@ -236,19 +252,23 @@ func (w *world) open(count uint64) *tab {
 	return s
 }
 
-func (s *tab) pay(count uint64) error {
+func (s *tab) sign(count uint64) *cerberusv1.Voucher {
 	v, data := s.voucher, s.data
 	v.Count, v.Work, v.Amount = count, count*s.work, v.Amount+typed.Amount(count*s.price)
 	data.What = &v
 	signature := s.key.Sign(data.Digest())
+	return &cerberusv1.Voucher{
+		Session: data.Nonce[:], Payer: v.Payer[:], Brain: uint32(v.Brain), Subject: v.Subject[:],
+		Count: count, Work: v.Work, Amount: v.Amount.String(), Expires: data.Expires,
+		Signature: signature[:],
+	}
+}
+
+func (s *tab) pay(count uint64) error {
 	ctx, cancel := context.WithTimeout(s.w.t.Context(), 10*time.Second)
 	defer cancel()
-	resp, err := s.w.book.Pay(ctx, data.From, &cerberusv1.PayRequest{
-		Token: s.token, Voucher: &cerberusv1.Voucher{
-			Session: data.Nonce[:], Payer: v.Payer[:], Brain: uint32(v.Brain), Subject: v.Subject[:],
-			Count: count, Work: v.Work, Amount: v.Amount.String(), Expires: data.Expires,
-			Signature: signature[:],
-		},
+	resp, err := s.w.book.Pay(ctx, s.data.From, &cerberusv1.PayRequest{
+		Token: s.token, Voucher: s.sign(count), CountWanted: s.wanted, Lasting: s.lasting,
 	})
 	if err == nil {
 		s.token, s.countMax = resp.GetToken(), resp.GetCountMax()

@@ -9,7 +9,8 @@
 //  3. count charges the voucher and writes the count to disk.
 //  4. The handler computes the response.
 //
-// For a Brain, steps 2 to 4 outlive the call, and a repetition of the call joins them.
+// For a Brain, steps 2 to 4 outlive the call, and a repetition of the call joins them. For an
+// online call, step 1 also continues between polls, as an attempt.
 //
 // The log only tells a member which seal to look at. A member verifies the author's signature,
 // keeps the highest serial of every name, and counts by itself, so a dishonest leader can neither

@@ -56,6 +56,9 @@ func (m *Member) Run(
 		return &cerberusv1.RunResponse{Pending: true, Run: r.id[:], Percent: percent}, nil
 	case err != nil && m.cfg.Serving.Err() != nil:
 		return nil, errStopping()
+	case isOnline(req) && errors.Is(err, &api.Error{Reason: api.NotReady}):
+		// A long election must not look like a shutdown, after which the client pays another member.
+		return &cerberusv1.RunResponse{Pending: true, Run: req.GetRun()}, nil
 	case err != nil:
 		return nil, err
 	case r == nil:

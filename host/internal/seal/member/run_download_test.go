@@ -65,6 +65,25 @@ func TestDownloadLifetime(t *testing.T) {
 	}
 }
 
+func TestIdleOnlineAnswerYieldsItsMemory(t *testing.T) {
+	for contendedAfter, want := range map[time.Duration]time.Duration{
+		0: ContendedTimeout, 58 * time.Second: time.Minute, time.Hour: NextPartTimeout,
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			start := time.Now()
+			contended := func() bool { return time.Since(start) >= contendedAfter }
+			dropped := make(chan struct{})
+			d := newDownload(make([]byte, garble.PartBytes+1), contended, func() { close(dropped) })
+			must(d.part(t.Context(), 0))
+
+			<-dropped
+			if time.Since(start) != want {
+				t.Errorf("dropped after %v, want %v", time.Since(start), want)
+			}
+		})
+	}
+}
+
 // The memory holds one answer, so each caller must finish before the next one is counted.
 func TestGarbledPartsDisplaceNothing(t *testing.T) {
 	w := newGarbledWorld(t, twoParts)

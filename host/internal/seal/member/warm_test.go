@@ -3,6 +3,7 @@ package member
 import (
 	"testing"
 
+	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/internal/seal/blind/blindtest"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -19,5 +20,25 @@ func TestConfirmationCompilesIfThereIsRoom(t *testing.T) {
 		if m.runs.running.Wait(); m.runner.programs.Bytes() > 0 != (i == 1) {
 			t.Errorf("with %d GiB to spare, the Plans take %d bytes", i, m.runner.programs.Bytes())
 		}
+	}
+}
+
+func TestProbeCompilesOnce(t *testing.T) {
+	w := newBrainWorld(t)
+	m := w.members[0]
+	s := w.sealBrain("risk", w.brain, 2)
+	warms := func(account abi.Address, left uint64) bool {
+		w.expectLeft(m, s, account, left)
+		m.runs.running.Wait()
+		return m.runner.programs.Bytes() > 0
+	}
+
+	if warms(abi.Address{0xb}, 0) || !warms(alice(), 1) {
+		t.Error("a probe must compile if and only if its account has quota")
+	}
+
+	must(0, m.loaded[0].open.attached.Close())
+	if warms(alice(), 1) {
+		t.Error("a probe has compiled an evicted Plan again")
 	}
 }
