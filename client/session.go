@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"math"
 	"sync"
+	"sync/atomic"
+	"time"
 
 	"github.com/cerberus-host/cerberus/client/internal/ckks"
 	"github.com/cerberus-host/cerberus/client/internal/exchange"
@@ -24,6 +26,8 @@ type Session struct {
 	// keys holds the prepared keys of a sealed Brain. It sends no rows.
 	keys      *ckks.Table
 	preparing sync.Mutex
+	// lastShort is the start of the latest short stream, or nil: see [Session.jobsMax].
+	lastShort atomic.Pointer[time.Time]
 }
 
 // NewSession returns a session, which the caller must close. It contacts no node.

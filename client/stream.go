@@ -124,6 +124,8 @@ func (b *Brain) AskStream(ctx context.Context, table Stream) (err error) {
 	} else if table.Session != nil && table.Session.brain.mu != b.mu {
 		return fmt.Errorf("%w: the Stream has the Session of another Brain", ErrUsage)
 	}
+	table.Session.noteStream(table.Count)
+
 	s := &stream{Stream: table, brain: b, decoding: ctxmutex.NewCounting(goruntime.GOMAXPROCS(0))}
 	s.changed.L, s.segment = &s.mu, b.segment(&table)
 	controls, err := b.parseControls(ctx, table)
@@ -304,6 +306,7 @@ func (s *stream) awaitRoom(index int) (calling int, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for !s.failed && (s.calling >= window() || s.running >= window()+jobs ||
+		s.running >= s.Session.jobsMax(s.Count) ||
 		s.ready > rows+s.segment && s.rows[0].index < index) {
 		s.changed.Wait()
 	}
