@@ -34,6 +34,7 @@ func languageLimits() []limit {
 		{"idle time of a stream, and duration of each step of a call", language.StreamTimeout},
 		{"sessions of a node; half as many for addresses without a role", voucher.SessionsMax},
 		{"sessions of one payer at a node", voucher.AccountSessionsMax},
+		{"the same with a role, until the node has three quarters of its sessions", voucher.RoleSessionsMax},
 		{"duration of a session", voucher.Lifetime},
 	}
 }

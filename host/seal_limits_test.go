@@ -5,6 +5,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/host/config"
 	"github.com/cerberus-host/cerberus/host/internal/seal/member"
+	"github.com/cerberus-host/cerberus/host/internal/voucher"
 	"github.com/cerberus-host/cerberus/internal/seal"
 	"github.com/cerberus-host/cerberus/internal/seal/garble"
 	"github.com/cerberus-host/cerberus/internal/seal/list"
@@ -29,5 +30,9 @@ func sealLimits() []limit {
 		{"wait of a call for that memory", member.ReserveTimeout},
 		{"idle time of a garbled answer before its first part", member.FirstPartTimeout},
 		{"the same between its parts", member.NextPartTimeout},
+		{"either, for an online call while other calls wait for memory", member.ContendedTimeout},
+		{"idle time of a lasting payment session", voucher.IdleTimeout},
+		{"idle time of a session whose payer needs its credit or its place", voucher.ReclaimAfter},
+		{"the same among tables, before the session's first call", voucher.UploadTimeout},
 	}
 }

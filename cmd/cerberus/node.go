@@ -32,7 +32,8 @@ request it. See "cerberus setup --help" to generate a setup.
 With --vendor, the node sells the answers of your seals. Your account becomes its
 admin, may seal models to it and receives its earnings. A cluster without prices
 gets the payment rules "vendor", and --credit is 1000000. The node renews your
-seals, except those with a --valid other than 40d. See docs/SELLING.md.
+seals, except those with a --valid other than 40d. In a cluster, give --vendor to
+one node, and --vendor-address to the others. See docs/SELLING.md.
 
 Each other setting below is also an environment variable and a key in the
 configuration file: --data-dir is CERBERUS_DATA_DIR and "data_dir". Flags

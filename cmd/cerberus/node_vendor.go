@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
-	"slices"
 	"sync"
 	"time"
 
@@ -17,19 +16,13 @@ import (
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/config"
 	"github.com/cerberus-host/cerberus/host/telemetry"
-	"github.com/cerberus-host/cerberus/proofs/typed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
-
-// vendorCredit replaces the default --credit. Quotas already bound a client's questions, and a
-// small credit would shorten the blocks of an expensive model.
-const vendorCredit = 1_000_000 * typed.Unit
 
 // renewalInterval is how often a vendor's node looks for seals to renew.
 const renewalInterval = 10 * time.Minute
 
-// vendorConfig is the configuration of "node --vendor". It adds the user's account to the admins
-// and the authors of seals, and lets it receive the node's earnings unless --account names another.
+// vendorConfig is the configuration of "node --vendor", whose vendor is the user's account.
 func (g *globals) vendorConfig(c *cobra.Command, flags *nodeFlags) (config.Config, error) {
 	var self abi.Address
 	err := g.withKeys(func(o *opened, _ []string) error {
@@ -39,29 +32,13 @@ func (g *globals) vendorConfig(c *cobra.Command, flags *nodeFlags) (config.Confi
 	if err != nil {
 		return config.Config{}, err
 	}
-	cfg, err := flags.load(c, nil)
-	if err != nil { // A node without admins may not listen on the network.
-		cfg, err = flags.load(c, map[string]string{"admins": self.String()})
+
+	cfg, err := flags.load(c, map[string]string{"vendor_address": self.String()})
+	if err == nil && cfg.VendorAddress != self {
+		return cfg, usagef("--vendor-address is not this home's account, %s; pass the vendor's --home, "+
+			"or omit --vendor", self)
 	}
-	if err != nil {
-		return cfg, err
-	}
-	if len(cfg.Join) > 0 {
-		return cfg, usagef("--vendor starts a cluster's first node; on further ones, use --seals-of %s "+
-			"--account %[1]s", self)
-	}
-	for _, list := range []*[]abi.Address{&cfg.Admins, &cfg.SealsOf} {
-		if !slices.Contains(*list, self) {
-			*list = append(*list, self)
-		}
-	}
-	if cfg.Credit == config.CreditDefault && !flags.given(c, "credit") {
-		cfg.Credit = vendorCredit
-	}
-	if cfg.Account.IsZero() {
-		cfg.Account = self
-	}
-	return cfg, nil
+	return cfg, err
 }
 
 // startVendor prepares the cluster of "node --vendor", and renews the user's seals until stop is

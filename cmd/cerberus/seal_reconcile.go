@@ -133,6 +133,10 @@ func (g *globals) printReconciliation(r *reconciliation) error {
 			notes = append(notes, b.Client+" has paid for rows that are not in the counts; "+
 				"docs/reference/selling.md lists the causes")
 		}
+		if len(b.Repairs) > 0 && b.Difference > 0 {
+			notes = append(notes, "take no units back while "+b.Client+" is scoring: its open sessions "+
+				"will still be booked, so it would pay twice")
+		}
 		if len(b.Repairs) > 0 {
 			notes = append(notes, "to match the role and balance of "+b.Client+" to its quota:\n  "+
 				strings.Join(b.Repairs, "\n  "))

@@ -89,6 +89,8 @@ type Config struct {
 	AllowedOrigins []string
 	Admins         []abi.Address
 	OpenToClients  bool
+	// VendorAddress, unless it is zero, makes [Load] apply the defaults of that vendor's nodes.
+	VendorAddress abi.Address
 	// SealsOf lists the authors for whose seals the node may be a member.
 	SealsOf     []abi.Address
 	Engine      string
@@ -129,6 +131,10 @@ type Config struct {
 
 // CreditDefault is the default of [Config.Credit].
 const CreditDefault = 10 * typed.Unit
+
+// vendorCredit replaces it on a vendor's nodes. Quotas already bound a client's questions, and a
+// small credit would shorten the blocks of an expensive model.
+const vendorCredit = 1_000_000 * typed.Unit
 
 // Defaults returns the default configuration, which lacks a data directory.
 func Defaults() Config {

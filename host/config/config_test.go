@@ -46,6 +46,28 @@ func TestPrecedence(t *testing.T) {
 	}
 }
 
+func TestVendorDefaults(t *testing.T) {
+	src := config.Sources{
+		Flags: map[string]string{"data_dir": "d", "listen": "192.0.2.1:7411", "vendor_address": admin},
+	}
+	c, err := config.Load(src)
+	if err != nil || c.Credit.String() != "1000000" || c.Account.String() != admin ||
+		len(c.Admins) != 1 || len(c.SealsOf) != 1 {
+		t.Errorf("got %+v, %v", c, err)
+	}
+
+	other := "0x" + strings.Repeat("1", 40)
+	src.Env = env(map[string]string{
+		"CERBERUS_CREDIT": "10", "CERBERUS_ACCOUNT": other, "CERBERUS_ADMINS": other,
+		"CERBERUS_SEALS_OF": admin,
+	})
+	c, err = config.Load(src)
+	if err != nil || c.Credit.String() != "10" || c.Account.String() != other ||
+		len(c.Admins) != 2 || len(c.SealsOf) != 1 {
+		t.Errorf("with explicit settings: got %+v, %v", c, err)
+	}
+}
+
 func TestSizesTakeUnits(t *testing.T) {
 	c, err := config.Load(config.Sources{
 		File:  writeFile(t, `{"data_dir": "d", "blob_bytes_max": "1.5GiB", "disk_floor_bytes": 7}`),

@@ -6,8 +6,10 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 
+	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
@@ -28,11 +30,13 @@ type Sources struct {
 // [ErrConfig].
 func Load(src Sources) (Config, error) {
 	c := Defaults()
+	_, creditGiven := src.Flags["credit"]
 	if src.File != "" {
 		values, err := readFile(src.File)
 		if err != nil {
 			return Config{}, err
 		}
+		creditGiven = creditGiven || values["credit"] != ""
 		if err := c.apply(values, "file "+src.File); err != nil {
 			return Config{}, err
 		}
@@ -44,6 +48,7 @@ func Load(src Sources) (Config, error) {
 				values[s.Key] = v
 			}
 		}
+		creditGiven = creditGiven || values["credit"] != ""
 		if err := c.apply(values, "environment"); err != nil {
 			return Config{}, err
 		}
@@ -51,7 +56,27 @@ func Load(src Sources) (Config, error) {
 	if err := c.apply(src.Flags, "flags"); err != nil {
 		return Config{}, err
 	}
+
+	if !c.VendorAddress.IsZero() {
+		c.applyVendor(creditGiven)
+	}
 	return c, c.Validate()
+}
+
+// applyVendor adds the vendor to the admins and the authors of seals, and sets its defaults.
+func (c *Config) applyVendor(creditGiven bool) {
+	for _, list := range []*[]abi.Address{&c.Admins, &c.SealsOf} {
+		if !slices.Contains(*list, c.VendorAddress) {
+			*list = append(*list, c.VendorAddress)
+		}
+	}
+
+	if !creditGiven {
+		c.Credit = vendorCredit
+	}
+	if c.Account.IsZero() {
+		c.Account = c.VendorAddress
+	}
 }
 
 // apply sets what the values say, in the order of the table.

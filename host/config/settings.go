@@ -109,6 +109,12 @@ func Settings() []Setting {
 			set:  func(c *Config, v string) error { return parseAddresses(&c.SealsOf, v) },
 		},
 		{
+			Key: "vendor_address",
+			Help: "vendor who runs this node: it is added to admins and seals_of, and is the default " +
+				"account; credit defaults to " + vendorCredit.String(),
+			set: func(c *Config, v string) error { return parseAddress(&c.VendorAddress, v) },
+		},
+		{
 			Key: "engine", Default: EngineAuto,
 			Help: "FHE engine: native, lattigo (reference), cuda (GPU, experimental), or auto for the " +
 				"faster CPU engine that passes a self-test",
@@ -161,8 +167,9 @@ func Settings() []Setting {
 		},
 		{
 			Key: "credit", Default: CreditDefault.String(),
-			Help: "most units that one account may owe this node for calls to language Brains and seals",
-			set:  func(c *Config, v string) error { return parseAmount(&c.Credit, v) },
+			Help: "most units that one account may owe this node for calls to language Brains and seals, " +
+				"and as much again for online calls",
+			set: func(c *Config, v string) error { return parseAmount(&c.Credit, v) },
 		},
 		{
 			Key: "stop_timeout", Default: StopTimeoutDefault.String(),

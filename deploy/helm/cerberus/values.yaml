@@ -43,6 +43,9 @@ setup:
 seals:
   # The addresses of the authors whose seals the nodes serve as members, in quotes.
   authors: []
+  # The address of the vendor who owns the cluster, in quotes. It becomes an admin and such an author,
+  # and receives the nodes' earnings. The credit then defaults to 1000000.
+  vendor: ""
   # The node's memory budget, such as 6GB: at least what the model's report names. Keep it well below
   # the memory limit in resources. Empty means half of that limit.
   memoryBytes: ""

@@ -73,6 +73,9 @@ spec:
             {{- with .authors }}
             - --seals-of={{ join "," . }}
             {{- end }}
+            {{- with .vendor }}
+            - --vendor-address={{ . }}
+            {{- end }}
             {{- with .memoryBytes }}
             - --memory-bytes={{ . }}
             {{- end }}
