@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -20,6 +21,10 @@ import (
 	"github.com/cerberus-host/cerberus/internal/recipe"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
+
+// ErrNotPinned is returned, with [ErrRefused], when a Brain runs another version than the one that
+// its reference pins. Its text precedes the pinned digest.
+var ErrNotPinned = errors.New("not the pinned")
 
 // OpenOptions configure [Client.Open].
 type OpenOptions struct {
@@ -341,8 +346,8 @@ func selectVersion(brain *cerberusv1.Brain, pin *abi.Digest) (*cerberusv1.Module
 			continue
 		}
 		if pin != nil && string(active) != string(pin[:]) {
-			return nil, fmt.Errorf("%w: Brain %s runs sha256:%.32x, not the pinned %s", ErrRefused,
-				base.Clean(brain.GetName()), active, pin)
+			return nil, fmt.Errorf("%w: Brain %s runs sha256:%.32x, %w %s", ErrRefused,
+				base.Clean(brain.GetName()), active, ErrNotPinned, pin)
 		}
 		return v, nil
 	}

@@ -108,8 +108,8 @@ func (c *Client) findAny(
 	case pin != nil && *pin != s.Subject:
 		kept := c.findVersion(ctx, s, *pin)
 		if kept == nil {
-			return nil, nil, fmt.Errorf("%w: Brain %s runs %s, not the pinned %s, which its author no "+
-				"longer offers", ErrRefused, s.Name, s.Subject, pin)
+			return nil, nil, fmt.Errorf("%w: Brain %s runs %s, %w %s, which its author no longer offers",
+				ErrRefused, s.Name, s.Subject, ErrNotPinned, pin)
 		}
 		s = kept
 	}

@@ -122,7 +122,6 @@ func (g *globals) runServe(ctx context.Context, f *scoreFlags) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, gw.close(ctx)) }()
-	gw.SetBudgetPeriod(f.budgetPeriod)
 	c.Gateway = gw.Gateway
 	switch {
 	case g.quiet:
@@ -175,6 +174,7 @@ func (f *scoreFlags) gatewayOptions(g *globals) (gateway.Options, error) {
 	}
 
 	o.Budget = cmp.Or(o.Budget, f.budget)
+	o.BudgetPeriod = f.budgetPeriod
 	o.Failover = !f.noFailover
 	o.OnStoreError = func(err error) {
 		f.config.Log.Warn("a file of --home is kept in memory, and will be lost at exit", "error", err)

@@ -36,15 +36,6 @@ func (g *Gateway) Budget() Budget {
 	return Budget{Limit: b.limit.String(), Spent: b.spent.String(), Left: (b.limit - b.spent).String()}
 }
 
-// SetBudgetPeriod renews the budget at an interval from now on, or never if that is zero.
-func (g *Gateway) SetBudgetPeriod(period time.Duration) {
-	b := g.budget
-	b.lock()
-	defer b.mu.Unlock()
-	b.period = period
-	b.renewal = clock.System().Add(period)
-}
-
 // budget implements [client.Budget] for all calls of a Gateway.
 //
 // A payment counts in the period in which it is signed. Unused reservations therefore carry over
@@ -62,12 +53,12 @@ type budget struct {
 	spent, reserved typed.Amount
 }
 
-func newBudget(limit string) (*budget, error) {
+func newBudget(limit string, period time.Duration) (*budget, error) {
 	if limit == Unlimited {
 		return &budget{limit: math.MaxUint64, unlimited: true}, nil
 	}
 	amount, err := billing.ReadAmount(cmp.Or(limit, "0"))
-	return &budget{limit: amount}, err
+	return &budget{limit: amount, period: period, renewal: clock.System().Add(period)}, err
 }
 
 // lock locks b.mu, and begins a new period if one is due.

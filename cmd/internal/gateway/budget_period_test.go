@@ -9,11 +9,10 @@ import (
 
 func TestBudgetPeriod(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		g, err := New(nil, Options{Budget: "10"})
+		g, err := New(nil, Options{Budget: "10", BudgetPeriod: time.Hour})
 		if err != nil {
 			t.Fatal(err)
 		}
-		g.SetBudgetPeriod(time.Hour)
 		unit, _ := parsePrice("1")
 		wantLeft := func(want, when string) {
 			t.Helper()

@@ -84,7 +84,7 @@ func (g *Gateway) checkRole(ctx context.Context) error {
 		"to run `cerberus role grant %[1]s client`", key)
 }
 
-// CheckBudget returns an error unless the budget covers some questions at a price. It does not block.
+// CheckBudget returns an error unless the budget covers some questions. It does not block.
 func (g *Gateway) CheckBudget(price string, questions int) error {
 	amount, err := parsePrice(price)
 	if err != nil {
@@ -133,7 +133,8 @@ func (g *Gateway) CheckPayment(ctx context.Context, ref string) (funds string, _
 // checkPurse returns the units that a key can draw from an account, and an error if they do not
 // cover a cost.
 func checkPurse(purse *cerberusv1.Purse, key abi.Address, cost typed.Amount) (string, error) {
-	if limit := purse.GetWorkMonthly(); limit > 0 && purse.GetWorkUsed() >= limit {
+	own := slices.Equal(purse.GetAddress(), key[:])
+	if limit := purse.GetWorkMonthly(); own && limit > 0 && purse.GetWorkUsed() >= limit {
 		return "", refusalf("budget_spent", "the account's monthly work budget is spent; ask an admin "+
 			"to raise it")
 	}
@@ -142,7 +143,7 @@ func checkPurse(purse *cerberusv1.Purse, key abi.Address, cost typed.Amount) (st
 	}
 
 	funds, _ := parsePrice(purse.GetFree()) // An invalid amount counts as zero.
-	if !slices.Equal(purse.GetAddress(), key[:]) {
+	if !own {
 		allowed := allowanceLeft(purse, key)
 		if allowed < cost {
 			return allowed.String(), refusalf(CodeAllowance, "a row costs %s units, but the allowance "+

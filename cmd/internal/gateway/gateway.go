@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"sync"
+	"time"
 
 	"github.com/cerberus-host/cerberus/client"
 )
@@ -17,6 +18,8 @@ type Options struct {
 	Open client.OpenOptions
 	// Budget is the most that all calls together may spend, in units, or [Unlimited]; empty means 0.
 	Budget string
+	// BudgetPeriod, if positive, is the interval at which the budget is renewed.
+	BudgetPeriod time.Duration
 	// AllowanceOnly never pays from the key's own account. Of two price limits, the lower applies.
 	AllowanceOnly bool
 	// OnSpend, if not nil, is called after a task or voucher was taken from the budget, and before it
@@ -64,7 +67,7 @@ type Gateway struct {
 
 // New returns a Gateway that asks through c. It contacts no node.
 func New(c *client.Client, o Options) (*Gateway, error) {
-	b, err := newBudget(o.Budget)
+	b, err := newBudget(o.Budget, o.BudgetPeriod)
 	if err != nil {
 		return nil, fmt.Errorf("%w: budget: %w", client.ErrUsage, err)
 	}

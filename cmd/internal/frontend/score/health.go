@@ -3,6 +3,7 @@ package score
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -23,6 +24,8 @@ const (
 	reasonStopping    = "stopping"
 	reasonUnreachable = "unreachable"
 	reasonReplies     = "replies_unavailable"
+	reasonWithdrawn   = "withdrawn"
+	reasonOther       = "failure"
 )
 
 // A reason explains a failed probe to a caller without the key. Its text is constant, because
@@ -40,6 +43,8 @@ func reasonOf(err error) reason {
 	code := codeOf(err)
 	if isOutage(err) {
 		code = reasonUnreachable
+	} else if errors.Is(err, client.ErrNotPinned) {
+		code = reasonWithdrawn
 	}
 
 	for _, r := range []reason{
@@ -58,7 +63,7 @@ func reasonOf(err error) reason {
 		{code: "loss_limit", text: "too many payments have bought no answer"},
 		{code: "seal_expired", text: "the model's seal has expired", reopens: true},
 		{
-			code: "withdrawn", text: "the model or its version is not offered", reopens: true,
+			code: reasonWithdrawn, text: "the model or its version is not offered", reopens: true,
 			aliases: []string{
 				"unknown_seal", "seal_replaced", "unknown_module", "module_not_active",
 				gateway.CodeUnknownBrain, gateway.CodeModule, client.ProblemBrainChanged,
@@ -69,7 +74,7 @@ func reasonOf(err error) reason {
 			return r
 		}
 	}
-	return reason{code: "failure", text: "the server's log has the cause"}
+	return reason{code: reasonOther, text: "the server's log has the cause"}
 }
 
 // codeOf returns the stable code of an error, which may be empty.

@@ -101,6 +101,20 @@ func TestKeepTryingOutlastsARefusal(t *testing.T) {
 	r.setPrice("0.25")
 	<-r.started
 	r.want(200, `"0.25"`, scorePath, oneRow)
+
+	_, err := r.buyer.Open(t.Context(), "risk@sha256:"+strings.Repeat("1", 64), client.OpenOptions{})
+	if err == nil || reasonOf(err).code != reasonWithdrawn {
+		t.Errorf("a version that is not offered does not count as withdrawn: %v", err)
+	}
+}
+
+func TestExpiredSealIsNotReady(t *testing.T) {
+	t.Parallel()
+	r := newRig(t)
+	later := int64(time.Until(r.models[0].lastCondition().expiry) + time.Minute)
+	r.skew.Store(later)
+	r.nodeSkew.Store(later)
+	r.wantReadiness("seal_expired")
 }
 
 func TestOutageGrace(t *testing.T) {
@@ -168,6 +182,6 @@ func TestReadiness(t *testing.T) {
 	r.wantReadiness("ok")
 
 	must(r.author.RemoveSeal(t.Context(), "risk"))
-	r.wantReadiness("withdrawn")
+	r.wantReadiness(reasonWithdrawn)
 	r.wantPaid(0)
 }

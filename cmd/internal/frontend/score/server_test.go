@@ -51,8 +51,8 @@ type rig struct {
 	// If damaging is set, answers are damaged, and signed with the key in the member's dataDir.
 	damaging atomic.Bool
 	dataDir  string
-	// skew is added to the clock of the buyer.
-	skew atomic.Int64
+	// skew is added to the clock of the buyer, and nodeSkew to that of the node.
+	skew, nodeSkew atomic.Int64
 	// If frozen is set, requests to the node get no response.
 	frozen atomic.Bool
 	// started is closed when the models are open.
@@ -94,7 +94,8 @@ func newVendor(t *testing.T, changes ...func(*blindtest.Brain)) *rig {
 		return opened
 	}
 	author := open(client.Config{Node: "http://127.0.0.1:1", Store: store}).Address()
-	node := hosttest.Start(t, time.Now, func(o *host.Options) {
+	nodeNow := func() time.Time { return time.Now().Add(time.Duration(r.nodeSkew.Load())) }
+	node := hosttest.Start(t, nodeNow, func(o *host.Options) {
 		o.Config.Admins, o.Config.SealsOf = append(o.Config.Admins, author), []abi.Address{author}
 		r.dataDir = o.Config.DataDir
 	})

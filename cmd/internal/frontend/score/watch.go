@@ -161,8 +161,10 @@ func (s *Server) checkPayment(ctx context.Context, m *model) {
 	defer cancel()
 
 	funds, err := s.config.Gateway.CheckPayment(ctx, m.ref)
-	if isOutage(err) || err != nil && gateway.KindOf(err) == gateway.KindFailure {
-		return
+	if err != nil && gateway.KindOf(err) != gateway.KindUsage {
+		if code := reasonOf(err).code; code == reasonUnreachable || code == reasonOther {
+			return
+		}
 	}
 
 	m.mu.Lock()
