@@ -98,6 +98,9 @@ nfpms:
       - src: deploy/prometheus/alerts.yml
         dst: /usr/share/cerberus/prometheus/alerts.yml
         file_info: *public
+      - src: deploy/prometheus/serve.yml
+        dst: /usr/share/cerberus/prometheus/serve.yml
+        file_info: *public
       - { src: deploy/grafana/*, dst: /usr/share/cerberus/grafana/, file_info: *public }
       - { src: docs/*.md, dst: /usr/share/doc/cerberus/, file_info: *public }
       - { src: docs/reference/*.md, dst: /usr/share/doc/cerberus/reference/, file_info: *public }

@@ -67,8 +67,6 @@ func TestMonitoringMetricsExist(t *testing.T) {
 		"deploy/prometheus/alerts.yml", "deploy/grafana/cerberus.json", "docs/MONITORING.md",
 		"docs/reference/metrics.md",
 	}
-	// The scoring server has its own metrics, whose values its package tests.
-	server := repositoryText(t, "cmd/internal/frontend/score/monitor.go")
 	files := slices.Concat(aboutMetrics, manualPages(t))
 	slices.Sort(files)
 	for _, file := range slices.Compact(files) {
@@ -76,7 +74,8 @@ func TestMonitoringMetricsExist(t *testing.T) {
 		used := selector.FindAllStringSubmatch(text, -1)
 		if !slices.Contains(aboutMetrics, file) {
 			used = slices.DeleteFunc(used, func(m []string) bool {
-				return slices.Contains(notMetrics, m[1]) || strings.Contains(server, `"`+m[1]+`"`)
+				// The package of the scoring server checks its own metrics.
+				return slices.Contains(notMetrics, m[1]) || strings.HasPrefix(m[1], "cerberus_serve_")
 			})
 		} else if len(used) == 0 {
 			t.Errorf("%s names no metric", file)
@@ -94,10 +93,17 @@ func TestMonitoringMetricsExist(t *testing.T) {
 }
 
 func TestMonitoringAlertsAreTestedAndDocumented(t *testing.T) {
-	tests := repositoryText(t, "deploy/prometheus/alerts_test.yml")
-	page := repositoryText(t, "docs/reference/metrics.md")
+	checkAlerts(t, "deploy/prometheus/alerts", "docs/reference/metrics.md")
+	checkAlerts(t, "deploy/prometheus/serve", "docs/reference/serve-monitoring.md")
+}
+
+// checkAlerts checks that each alert in the file stem.yml has a unit test and is in the reference.
+func checkAlerts(t *testing.T, stem, reference string) {
+	t.Helper()
+	tests := repositoryText(t, stem+"_test.yml")
+	page := repositoryText(t, reference)
 	alerts := regexp.MustCompile(`alert: Cerberus(\w+)`).
-		FindAllStringSubmatch(repositoryText(t, "deploy/prometheus/alerts.yml"), -1)
+		FindAllStringSubmatch(repositoryText(t, stem+".yml"), -1)
 	if len(alerts) == 0 {
 		t.Fatal("found no alerts")
 	}
@@ -106,7 +112,7 @@ func TestMonitoringAlertsAreTestedAndDocumented(t *testing.T) {
 			t.Errorf("%s has no unit test", m[1])
 		}
 		if !strings.Contains(page, "`"+m[1]+"`") {
-			t.Errorf("%s is not in docs/reference/metrics.md", m[1])
+			t.Errorf("%s is not in %s", m[1], reference)
 		}
 	}
 }

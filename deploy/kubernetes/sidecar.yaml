@@ -1,5 +1,5 @@
 # Gives an application a vendor's sealed model at http://127.0.0.1:7490. It needs Kubernetes 1.29.
-# docs/reference/serve.md explains it. Set the images and the budget, and copy the model, node,
+# docs/replicas.md explains it. Set the images and the budget, and copy the model, node,
 # author and price from the vendor's command.
 apiVersion: apps/v1
 kind: Deployment
@@ -24,7 +24,8 @@ spec:
         fsGroup: 65532
         seccompProfile: { type: RuntimeDefault }
       initContainers:
-        # It is ready before the application starts, and stops after it.
+        # It listens before the application starts, and stops after it. Until it has opened the
+        # model, calls get 503.
         - name: cerberus
           restartPolicy: Always
           image: registry.example.com/cerberus:VERSION
@@ -35,6 +36,8 @@ spec:
             - --author=0xAUTHOR
             - --max-price=0.01
             - --budget=1000
+            - --budget-period=24h
+            - --keep-trying
             - --metrics-listen=:7491
             - --json
           env:
@@ -50,10 +53,15 @@ spec:
                 secretKeyRef: { name: cerberus-api, key: key }
           ports:
             - { name: metrics, containerPort: 7491 }
+          # There is no readiness probe, because an unready sidecar makes the whole pod unready.
           startupProbe:
-            httpGet: { path: /ping, port: 7491 }
-            periodSeconds: 2
-            failureThreshold: 300
+            httpGet: { path: /livez, port: 7491 }
+            periodSeconds: 1
+            failureThreshold: 60
+          livenessProbe:
+            httpGet: { path: /livez, port: 7491 }
+            timeoutSeconds: 5
+            failureThreshold: 6
           resources:
             requests: { cpu: "1", memory: 2Gi }
           securityContext: &restricted

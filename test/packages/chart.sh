@@ -32,8 +32,8 @@ kubectl create namespace test >/dev/null
 kubectl label namespace test pod-security.kubernetes.io/{enforce,warn}=restricted >/dev/null
 
 kubectl apply --dry-run=server --validate=strict --warnings-as-errors \
-  -f archive/deploy/kubernetes/cronjob.yaml -f archive/deploy/kubernetes/sidecar.yaml >/dev/null
-ok "the API server accepts the CronJob and the sidecar under the restricted security standard"
+  -f archive/deploy/kubernetes >/dev/null
+ok "the API server accepts the buyer's manifests under the restricted security standard"
 
 # The steps of docs/DEPLOY.md.
 admin=$(cerberus cluster init cluster --json | jq -r .admin)
