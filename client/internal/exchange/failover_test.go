@@ -344,7 +344,7 @@ func TestFailoverWithReleasedMembers(t *testing.T) {
 func TestFailoverIgnoresScores(t *testing.T) {
 	trace := func(shift byte) []string {
 		s := runService(t, scenario{members: 3, shift: shift}, noFaults, func(s *service) {
-			s.after(runTime/2, func() { s.live[0].thawAt = time.Now().Add(time.Minute) })
+			s.after(runTime/2, func() { s.live[0].thawAt = time.Now().Add(7 * time.Second) })
 			s.mustLoad(8, 4*time.Second)
 		})
 		return slices.Sorted(slices.Values(s.trace))
