@@ -80,8 +80,8 @@ func (g *Gateway) checkRole(ctx context.Context) error {
 			return nil
 		}
 	}
-	return refusalf("permission_denied", "%s lacks the role client; check --identity, or ask an admin "+
-		"to run `cerberus role grant %[1]s client`", key)
+	return refusalf("permission_denied", "%s lacks the role client; check --identity, or ask an "+
+		"admin to run `cerberus role grant %[1]s client`", key)
 }
 
 // CheckBudget returns an error unless the budget covers some questions. It does not block.
@@ -135,8 +135,8 @@ func (g *Gateway) CheckPayment(ctx context.Context, ref string) (funds string, _
 func checkPurse(purse *cerberusv1.Purse, key abi.Address, cost typed.Amount) (string, error) {
 	own := slices.Equal(purse.GetAddress(), key[:])
 	if limit := purse.GetWorkMonthly(); own && limit > 0 && purse.GetWorkUsed() >= limit {
-		return "", refusalf("budget_spent", "the account's monthly work budget is spent; ask an admin "+
-			"to raise it")
+		return "", refusalf("budget_spent", "the account's monthly work budget is spent; ask an "+
+			"admin to raise it")
 	}
 	if cost == 0 {
 		return "", nil

@@ -123,7 +123,7 @@ func (m *metrics) addModel(of *model) {
 			return math.NaN()
 		})
 	m.gauge("cerberus_serve_balance_units",
-		"Units that the account and the allowance cover; NaN if free or unknown.", labels, func() float64 {
+		"Units that the payer still covers; NaN if free or unknown.", labels, func() float64 {
 			if funds := of.lastCondition().funds; funds != "" {
 				return units(funds)
 			}
