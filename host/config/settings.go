@@ -167,9 +167,8 @@ func Settings() []Setting {
 		},
 		{
 			Key: "credit", Default: CreditDefault.String(),
-			Help: "most units that one account may owe this node for calls to language Brains and seals, " +
-				"and as much again for online calls",
-			set: func(c *Config, v string) error { return parseAmount(&c.Credit, v) },
+			Help: "most units that one account may owe this node for calls to language Brains and seals",
+			set:  func(c *Config, v string) error { return parseAmount(&c.Credit, v) },
 		},
 		{
 			Key: "stop_timeout", Default: StopTimeoutDefault.String(),

@@ -49,7 +49,7 @@ type Config struct {
 	// Ready returns nil, or the reason why the node opens no sessions now.
 	Ready func() error
 	// Credit bounds the unredeemed vouchers of one account. The bound is never less than the price of
-	// 16 units of work. It applies to lasting sessions and to all others separately.
+	// 16 units of work.
 	Credit typed.Amount
 	// MinPrice is the lowest price other than 0 for which the node serves a unit of work.
 	MinPrice typed.Amount
@@ -77,6 +77,8 @@ type Book struct {
 	sessions map[sessionID]*session
 	// payers has the same sessions by their payer.
 	payers map[abi.Address]map[sessionID]*session
+	// waiters has an entry for each payer that lacks credit.
+	waiters map[abi.Address]waiter
 	// recovered has the sessions of an earlier process, each with its redemption until that is booked
 	// or has expired.
 	recovered map[sessionID][]byte
@@ -119,7 +121,7 @@ type session struct {
 // New returns an empty Book. The caller must call [Book.Run].
 func New(cfg Config) *Book {
 	return &Book{
-		cfg: cfg, sessions: make(map[sessionID]*session),
+		cfg: cfg, sessions: make(map[sessionID]*session), waiters: make(map[abi.Address]waiter),
 		payers: make(map[abi.Address]map[sessionID]*session), recovered: make(map[sessionID][]byte),
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 	"sort"
+	"time"
 
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/internal/order"
@@ -29,22 +30,26 @@ const (
 	fundsShare = 7
 )
 
-// A creditLine is one of a payer's two credits at a node.
+// A waiter is the session that has waited longest for a payer's credit.
 //
-// A block of a table can need a whole credit, while the lasting sessions of a server overlap and
-// never return all of theirs. With a single credit, either kind would starve the other.
-type creditLine int
+// A block of a table can need the whole credit, while the lasting sessions of a server overlap and
+// never return all of theirs. So that neither kind starves the other, new sessions of the other kind
+// leave the waiter's amount free.
+type waiter struct {
+	session sessionID
+	lasting bool
+	amount  uint64
+	// expiry ends the wait, unless the client repeats its voucher.
+	expiry time.Time
+}
 
-const (
-	ordinaryLine creditLine = iota
-	lastingLine
-)
+// waiterTimeout exceeds the pause between a client's attempts.
+const waiterTimeout = 3 * time.Second
 
 // A grant is the node's promise to a session.
 type grant struct {
-	// countMax is the highest count that the node accepts. Its price is reserved from line.
+	// countMax is the highest count that the node accepts. Its price is reserved from the credit.
 	countMax uint64
-	line     creditLine
 	// ahead is the part of a lasting session's countMax that exceeds its first voucher.
 	ahead uint64
 }
@@ -70,15 +75,30 @@ func (b *Book) grant(view *state.View, v *voucher, lasting bool) (grant, error) 
 		g = b.grantOrdinary(v)
 	}
 	if g.countMax > 0 {
+		if b.waiters[v.Payer].session == v.session {
+			delete(b.waiters, v.Payer)
+		}
 		return g, nil
 	}
 
-	b.reclaim(v, func(s *session) bool {
-		return s.reserved() > 0 && (lasting || s.line == ordinaryLine)
-	})
+	b.wait(v, lasting)
+	b.reclaim(v, func(s *session) bool { return s.reserved() > 0 })
 	return grant{}, api.Refuse(api.SessionLimit, "",
 		"the %d sessions of %s have used up its credit of %s units at this node", open, v.Payer,
 		typed.Amount(b.credit(v.price())))
+}
+
+// wait makes a refused session its payer's [waiter], unless another one is. b.mu must be held.
+func (b *Book) wait(v *voucher, lasting bool) {
+	if w, found := b.waiters[v.Payer]; found && w.session != v.session {
+		return
+	}
+
+	count := min(max(v.Count, sessionCountMin), b.CountMax(v.price()))
+	b.waiters[v.Payer] = waiter{
+		session: v.session, lasting: lasting, amount: count * v.price(),
+		expiry: b.cfg.Now().Add(waiterTimeout),
+	}
 }
 
 // sessionsMax returns the bound on the sessions of a voucher's payer. b.mu must be held.
@@ -92,7 +112,7 @@ func (b *Book) sessionsMax(view *state.View, v *voucher) int {
 
 // grantOrdinary returns the zero grant if the session must wait for credit. b.mu must be held.
 func (b *Book) grantOrdinary(v *voucher) grant {
-	units := b.unitsLeft(v, ordinaryLine)
+	units := b.unitsLeft(v, false)
 	fitsLater := v.Count <= min(v.wanted, b.CountMax(v.price()))
 	if units < sessionCountMin || units < v.Count && fitsLater {
 		return grant{}
@@ -108,32 +128,29 @@ func (b *Book) grantLasting(view *state.View, v *voucher) grant {
 	first := min(v.Count, b.CountMax(v.price()))
 	least := max(first, sessionCountMin)
 
-	units := b.unitsLeft(v, lastingLine)
-	switch {
-	case units >= least:
-		most := max(least, min(v.wanted, units/creditShare))
-		count := max(least, first+b.fundedAhead(view, v, most-first))
-		return grant{countMax: count, line: lastingLine, ahead: count - first}
-
-	case first == least && b.unitsLeft(v, ordinaryLine) >= first:
-		// The first call fills this session, which therefore ends as soon as an ordinary one.
-		return grant{countMax: first}
+	units := b.unitsLeft(v, true)
+	if units < least {
+		return grant{}
 	}
-	return grant{}
+
+	most := max(least, min(v.wanted, units/creditShare))
+	count := max(least, first+b.fundedAhead(view, v, most-first))
+	return grant{countMax: count, ahead: count - first}
 }
 
 // unitsLeft returns the units of work that the rest of a payer's credit covers at the price of its
 // voucher. b.mu must be held.
-func (b *Book) unitsLeft(v *voucher, line creditLine) uint64 {
+func (b *Book) unitsLeft(v *voucher, lasting bool) uint64 {
 	if v.price() == 0 {
 		return math.MaxUint64
 	}
 
 	left := b.credit(v.price())
 	for _, s := range b.payers[v.Payer] {
-		if s.line == line {
-			left -= min(left, s.reserved())
-		}
+		left -= min(left, s.reserved())
+	}
+	if w := b.waiters[v.Payer]; w.lasting != lasting {
+		left -= min(left, w.amount)
 	}
 	return left / v.price()
 }

@@ -139,21 +139,27 @@ func TestLastingSessionsGetASeventhOfTheFunds(t *testing.T) {
 	})
 }
 
-func TestBlocksAndLastingSessionsAtTheSmallestCredit(t *testing.T) {
-	withSeal(t, 0, func(t *testing.T, w *world) {
-		w.lasting(w.client, 100).opened(1)
-		block := w.block(16).opened(16)
-		for range 3 {
-			w.lasting(w.client, 100).opened(1)
-		}
-		w.want(w.lasting(w.client, 16).pay(16), api.SessionLimit)
-		w.want(block.close(0), "")
+func TestBlocksAndLastingSessionsShareTheCredit(t *testing.T) {
+	withSeal(t, 0, func(_ *testing.T, w *world) {
+		first := w.lasting(w.client, 100).opened(1)
+		block := w.block(16)
+		w.want(block.pay(16), api.SessionLimit)
 
-		// Only a session that its first call fills may take the credit of blocks.
-		w.want(w.lasting(w.client, 100).pay(1), api.SessionLimit)
-		if s := w.lasting(w.client, 100).opened(12); s.countMax != 12 {
-			t.Errorf("the session may reach the count %d, want 12", s.countMax)
-		}
+		// The block has its turn before the next lasting session, and that one before the next block.
+		next := w.lasting(w.client, 100)
+		w.want(next.pay(1), api.SessionLimit)
+		w.want(first.close(0), "")
+		block.opened(16)
+
+		w.want(next.pay(1), api.SessionLimit)
+		w.want(block.close(0), "")
+		w.want(w.block(16).pay(16), api.SessionLimit)
+		next.opened(1)
+
+		// A client that has given up holds nothing back for long.
+		w.want(w.block(16).pay(16), api.SessionLimit)
+		wait(waiterTimeout)
+		w.lasting(w.client, 100).opened(1)
 	})
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -87,6 +88,7 @@ func (b *Book) expire() {
 			b.end(s)
 		}
 	}
+	maps.DeleteFunc(b.waiters, func(_ abi.Address, w waiter) bool { return !now.Before(w.expiry) })
 }
 
 // end stops serving a session and starts its redemption, once. b.mu must be held.
