@@ -215,7 +215,7 @@ SLOW_FILES       := slowtest\.(Only|Or|Asked|Late)\b|go:build.*slow|/fhe/fhetest
 CONCURRENT_FILES := ^\s*go \w|\.Go\b|"sync(/atomic)?"|/(hosttest|raftstoretest)"|slowtest\.Heavy
 
 .PHONY: test-slow
-test-slow: list-skipped test-next test-upgrade $(TOOLS)/goreleaser ## Run the slow tests: full parameter sets, every crash point, upgrades
+test-slow: list-skipped test-next test-upgrade test-service $(TOOLS)/goreleaser ## Run the slow tests: full parameter sets, every crash point, upgrades
 	@go test -vet=off -tags slow -timeout 120m $(call selected,$(SLOW_FILES))
 
 # PKG is the package that `make stress` tests, RUN a pattern for its tests, and COUNT their runs.
@@ -616,6 +616,21 @@ test-mcp: build $(MCP_ENV)/installed ## Run docs/MCP.md and test `cerberus mcp` 
 test-serve: build ## Call `cerberus serve` with curl, grpcurl and Java, and compare it with MLflow
 	PATH="$(CURDIR)/bin:$$(dirname "$$(command -v $(PYTHON))"):$$PATH" PYTHONPATH=python \
 		$(PYTHON) -B -W ignore -m unittest discover --start-directory python/tests/serve
+
+# The directory with spambase-train.csv. docs/benchmarks/service.md has the test's other variables.
+DATA ?= ../shared/data
+
+.PHONY: test-service
+test-service: ## Kill and freeze nodes, replicas of `cerberus serve`, Redis and nginx under load, for MINUTES (20)
+	@if [[ ! -f '$(DATA)/spambase-train.csv' ]] || ! hash nginx openssl redis-server ||
+		! $(PYTHON) -c 'import catboost, lightgbm, skl2onnx, xgboost'; then
+		echo '$@: skipped: it needs nginx, openssl, redis-server, `make python-env`, and spambase in DATA'
+		exit 0
+	fi
+	go build -o bin/cerberus ./cmd/cerberus
+	export CERBERUS_BINARY=$(CURDIR)/bin/cerberus PYTHONPATH=python:cmd/internal/bench/tables
+	DATA='$(DATA)' START=$(START) OMP_NUM_THREADS=1 \
+		$(PYTHON) -B -W ignore -m unittest discover --start-directory python/tests/service
 
 .PHONY: test-openai
 test-openai: ## Call `cerberus chat --serve` from Python; PYTHON has openai

@@ -28,6 +28,7 @@ steps() {
 1|test-node|test-node|SLOW=1
 2|test-arm64|test-arm64|SLOW=1
 3|test-upgrade|test-upgrade
+3|test-service|test-service
 2|test-next|test-next
 4|test-faults|test-faults
 4|test-alerts|test-alerts
@@ -42,7 +43,7 @@ END
     shards race 10 './host/... ./raftstore/... ./test/...' './cmd/... ./client/...'
     shards test-slow 13 ./fhe/... './raftstore/... ./test/...' ./host/... \
       './cmd/internal/author/... ./cmd/internal/bert/...' './cmd/... ./client/...' |
-      sed 's/$/|--assume-old=test-next|--assume-old=test-upgrade/'
+      sed 's/$/|--assume-old=test-next|--assume-old=test-upgrade|--assume-old=test-service/'
   )
   {
     while read -r target; do
@@ -87,6 +88,11 @@ obstacles() {
   test-serve)
     programs curl grpcurl mvn
     modules 'mlflow, pyarrow, skl2onnx, uvicorn, xgboost' ' (make python-env)'
+    ;;
+  test-service)
+    programs nginx openssl redis-server
+    modules 'catboost, lightgbm, skl2onnx, xgboost' ' (make python-env)'
+    [[ -f ${DATA:-../shared/data}/spambase-train.csv ]] || echo 'it needs spambase-train.csv in DATA'
     ;;
   test-openai) modules openai '' ;;
   test-python) modules 'catboost, lightgbm, mlflow, onnxmltools, polars, pyarrow, skl2onnx, torch, xgboost' ' (make python-env)' ;;

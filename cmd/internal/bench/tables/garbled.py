@@ -15,16 +15,11 @@ from contextlib import ExitStack
 from pathlib import Path
 from typing import Any, NamedTuple
 
-import cerberus_host as cerberus
-import measure
 import numpy as np
-import pandas as pd
 import present
 from present import duration, rough
+from samples import MODELS, Sample
 from serving import Buyer, Vendor, loopback_bytes
-
-SCORED_ROWS = 200
-MODELS = {"xgb": "XGBoost", "cat": "CatBoost"}
 
 
 class Case(NamedTuple):
@@ -68,39 +63,21 @@ class Figures(NamedTuple):
     calls: list[Call]
 
 
-class Model:
-    """A sealed model, with rows and the library's probabilities for them."""
+class Model(Sample):
+    """A model whose rows are scored in turn."""
 
     def __init__(self, name: str, data: str, program: str, directory: Path) -> None:
-        """Train and export the model, unless the directory has it."""
-        x, y, training = measure.spambase(data)
-        known = slice(training, training + measure.EXPORT_ROWS)
-        scored = x[known.stop : known.stop + SCORED_ROWS]
-
-        expected = directory / f"{name}-expected.csv"
-        if not expected.exists():
-            model = measure.models()[MODELS[name]].fit(x[:training], y[:training])
-            options: dict[str, Any] = {"out": directory, "program": program}
-            cerberus.export(model, x[known], y[known], name, sealed=True, garbled=True, **options)
-            pd.DataFrame(model.predict_proba(scored)).to_csv(expected, index=False)
-
-        self.module = directory / f"{name}.wasm"
-        pairs = zip(scored.to_dict("records"), pd.read_csv(expected)["1"], strict=True)
-        self._pairs = itertools.cycle(list(pairs))
+        super().__init__(name, data, program, directory)
+        self._indices = itertools.cycle(range(len(self.rows)))
 
     def call(self, buyer: Buyer, rows: int = 1) -> Call:
         """Score the next rows, and compare them with the library."""
-        pairs = list(itertools.islice(self._pairs, rows))
+        indices = list(itertools.islice(self._indices, rows))
         start = time.monotonic()
-        results, protocols = buyer.score([row for row, _ in pairs])
+        results, protocols = buyer.score([self.rows[i] for i in indices])
         seconds = time.monotonic() - start
 
-        errors = []
-        for result, (_, expected) in zip(results, pairs, strict=True):
-            errors.append(abs(result["scores"]["1"] - expected))
-            # XGBoost rounds its own probabilities to 32 bits.
-            if errors[-1] > result["statedErrors"]["1"] + np.finfo(np.float32).eps:
-                raise RuntimeError(f"{expected} is outside the stated error of {result}")
+        errors = [self.check(i, result) for i, result in zip(indices, results, strict=True)]
         return Call(seconds, max(errors), protocols)
 
 
