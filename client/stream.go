@@ -306,7 +306,7 @@ func (s *stream) awaitRoom(index int) (calling int, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for !s.failed && (s.calling >= window() || s.running >= window()+jobs ||
-		s.running >= s.Session.jobsMax(s.Count) ||
+		s.calling >= s.Session.jobsMax(s.Count) ||
 		s.ready > rows+s.segment && s.rows[0].index < index) {
 		s.changed.Wait()
 	}

@@ -16,12 +16,12 @@ func (s *Session) noteStream(rows int) {
 	}
 }
 
-// jobsMax returns the most jobs that a stream with a number of rows may have, including those that
-// are being decoded. s may be nil.
+// jobsMax returns the most jobs of a stream with a number of rows that may make calls at once. s
+// may be nil.
 //
 // A full window keeps all cores of the client and its members busy, so that every step of a single
 // row would wait for one. While a server has short streams, a long one therefore gets half of the
-// client's cores. Its next call then follows a padded decoding, as it does with a full backlog.
+// client's cores. Jobs that are being decrypted do not count, or members could time the decryption.
 func (s *Session) jobsMax(rows int) int {
 	if s == nil || isShortStream(rows) {
 		return math.MaxInt

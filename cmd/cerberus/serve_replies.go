@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/replies"
-"github.com/cerberus-host/cerberus/internal/bytesize"
+	"github.com/cerberus-host/cerberus/internal/bytesize"
 )
 
 // repliesFlags say where `cerberus serve` stores the replies to calls with idempotency keys.

@@ -105,6 +105,7 @@ func (g *Gateway) CheckPayment(ctx context.Context, ref string) (funds string, _
 		return "", err
 	}
 	current := priced(b)
+	current.checkOnly = true
 	if b.Sealed() {
 		current.Price = current.seal.Price
 	}

@@ -117,7 +117,7 @@ func (g *Gateway) confirm(ctx context.Context, b Priced, questions int, p client
 	if err := g.options.Confirm(ctx, e); err != nil {
 		return err
 	}
-	if price > 0 && !e.AboveLimit {
+	if price > 0 && !e.AboveLimit && !b.checkOnly {
 		g.client.RememberPrice(b.Name, b.Price)
 		if g.prices.Store(b.Name, b.Price); module != "" {
 			g.client.RememberPrice(module, b.Price)

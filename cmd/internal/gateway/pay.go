@@ -41,6 +41,8 @@ type Priced struct {
 
 	// seal is nil for a public Brain.
 	seal *client.Seal
+	// checkOnly means that nothing will be bought, so the price is not remembered as accepted.
+	checkOnly bool
 }
 
 func priced(b *client.Brain) Priced {

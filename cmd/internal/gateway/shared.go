@@ -41,6 +41,11 @@ func (g *Gateway) AskShared(
 	return answers, err
 }
 
+// FailsOver reports whether a call of [Gateway.AskShared] with a number of rows has failover.
+func (g *Gateway) FailsOver(b *client.Brain, rows int) bool {
+	return g.options.Failover && b.Sealed() && rows <= client.FailoverRowsMax
+}
+
 // enqueue is one [attempt] of AskShared. Each call reserves the price that its rows would have
 // alone, so a call beyond the budget fails at once, and not its batch.
 func (g *Gateway) enqueue(
@@ -50,7 +55,7 @@ func (g *Gateway) enqueue(
 	w.detach = func() (context.Context, context.CancelCauseFunc) {
 		return context.WithCancelCause(context.WithoutCancel(ctx))
 	}
-	if g.options.Failover && b.Sealed() && len(rows) <= client.FailoverRowsMax {
+	if g.FailsOver(b, len(rows)) {
 		w.failover = true
 		w.most = client.FailoverRowsMax
 	}

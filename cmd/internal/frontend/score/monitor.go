@@ -2,6 +2,7 @@ package score
 
 import (
 	"context"
+	"errors"
 	"math"
 	"net/http"
 	"strconv"
@@ -179,6 +180,27 @@ func (s *Server) reportLoss(m *model, rows int64, amount typed.Amount, cause str
 	s.metrics.lostUnits.WithLabelValues(m.Name).Add(units(amount.String()))
 	s.config.Log.Warn("a payment bought no answer", "model", m.Name, "rows", rows,
 		"units", amount.String(), "cause", cause)
+}
+
+// reportLossesOf reports the losses of a call without failover, which only its costs show.
+func (s *Server) reportLossesOf(m *model, answers []client.RowAnswer) {
+	terms, _ := m.terms()
+	price, _ := typed.ParseAmount(terms) // The client has checked it.
+
+	var amount typed.Amount
+	for _, a := range answers {
+		if errors.Is(a.Err, client.ErrNotAsked) {
+			paid, _ := typed.ParseAmount(a.Cost.Price) // It is empty if nothing was paid.
+			amount += paid
+		} else {
+			amount += typed.Amount(a.Cost.Lost) * price
+		}
+	}
+
+	if amount > 0 && price > 0 {
+		rows := (amount + price - 1) / price
+		s.reportLoss(m, int64(rows), amount, "a member failed during a call without failover")
+	}
 }
 
 // workFor returns the context of the questions to a model, which reports their losses.

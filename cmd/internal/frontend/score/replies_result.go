@@ -85,7 +85,7 @@ type resultCodec struct {
 
 // encode may change r. It first omits the parts that decode can derive from the request.
 func (c resultCodec) encode(r *scorev1.Result, request []byte) []byte {
-	if c.bounded && proto.Size(r) > c.limit && isAnswer(r) {
+	if proto.Size(r) > c.limit && isAnswer(r) {
 		derived := c.model.brain.Notices(request)
 		others := slices.DeleteFunc(slices.Clone(r.GetNotices()), func(notice string) bool {
 			return slices.Contains(derived, notice)

@@ -53,7 +53,7 @@ func (s *Server) Score(
 		c.header = info.ResponseHeader()
 	}
 	results, err := s.score(ctx, c)
-	if err != nil && !slices.ContainsFunc(results, m.hasEffect) {
+	if err != nil && (!slices.ContainsFunc(results, m.hasEffect) || s.isRefusal(m, results, err)) {
 		return nil, statusOf(err)
 	}
 	return &scorev1.ScoreResponse{Results: results}, nil
@@ -71,6 +71,18 @@ func (m *model) hasEffect(r *scorev1.Result) bool {
 		return true
 	}
 	return isAnswer(r) || r.GetPrice() != "" || r.GetError().GetCode() == client.ProblemWithheld
+}
+
+// isRefusal reports whether the vendor has refused a whole call with failover. Such a call brings
+// its voucher along, so its rows can have a price. They are reported as a loss instead, and the
+// caller gets the same status as without failover.
+func (s *Server) isRefusal(m *model, results []*scorev1.Result, err error) bool {
+	e := statusOf(err)
+	refused := e.Code() == connect.CodeFailedPrecondition || e.Meta().Get(codeHeader) == quotaUsedUp
+	finished := slices.ContainsFunc(results, func(r *scorev1.Result) bool {
+		return !isRetryable(r) && m.hasEffect(r)
+	})
+	return refused && !finished && s.config.Gateway.FailsOver(m.brain, len(results))
 }
 
 // score answers a call. With an error, the results are nil, or mark the rows that it applies to as
@@ -211,7 +223,12 @@ func (s *Server) ask(ctx context.Context, m *model, rows []client.Row) ([]client
 		}
 	}
 	s.metrics.rows.WithLabelValues(m.Name).Add(float64(asked))
-	if m.finish(n, asked); err != nil {
+	if m.Sealed && !s.config.Gateway.FailsOver(m.brain, len(rows)) {
+		s.reportLossesOf(m, answers)
+	}
+
+	m.finish(n, asked)
+	if err != nil {
 		s.logFailure(m, "a call failed", err)
 	}
 	return answers, err
