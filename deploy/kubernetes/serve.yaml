@@ -45,6 +45,7 @@ spec:
             - --budget=1000
             - --budget-period=24h
             - --keep-trying
+            # If applicants see their scores, add --garbled=always.
             - --replies=redis://redis:6379
             - --listen=:7490
             - --tls-cert=/tls/tls.crt

@@ -15,6 +15,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+	"github.com/cerberus-host/cerberus/cmd/internal/replies/redistest"
 	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/internal/seal/blind/blindtest"
 	"github.com/cerberus-host/cerberus/internal/seal/garble"
@@ -99,4 +100,15 @@ func TestGarbledScoresCauseNoServerError(t *testing.T) {
 	if w.Code != http.StatusBadRequest {
 		t.Errorf("got the status %d, want 400", w.Code)
 	}
+}
+
+func TestGarbledReplicaWithholdsStoredCKKS(t *testing.T) {
+	t.Parallel()
+	r, redis := newVendor(t, blindtest.WithGarbled(t, 2)), redistest.Start(t)
+	const row = `{"rows":[{"x":0}]}`
+	r.replicaFor(redis, client.GarbledNever).want(200, "ckks", scorePath, row, keyHeader, "k")
+
+	safe := r.replicaFor(redis, client.GarbledAlways)
+	safe.want(400, "with CKKS", scorePath, row, keyHeader, "k")
+	safe.wantMetrics("garbled_always 1")
 }

@@ -132,13 +132,13 @@ func (s *Server) checkReady(name string) error {
 	return nil
 }
 
-// checkReadyOnce returns nil from the first time that all models are ready until the shutdown.
+// checkReadyOnce returns nil from the first time that a call could succeed until the shutdown.
 func (s *Server) checkReadyOnce() error {
 	if s.wasReady.Load() {
 		return s.checkRunning()
 	}
 
-	err := s.checkModels("")
+	err := s.checkReady("")
 	if err == nil {
 		s.wasReady.Store(true)
 	}

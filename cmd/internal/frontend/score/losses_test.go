@@ -5,6 +5,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 )
 
 func TestRefusedVoucherIsALoss(t *testing.T) {

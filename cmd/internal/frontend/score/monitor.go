@@ -68,6 +68,12 @@ func newMetrics(s *Server) *metrics {
 	}
 	m.initCodes(s.names())
 
+	m.gauge("cerberus_serve_garbled_always", "Whether the server never uses CKKS.", nil, func() float64 {
+		if s.config.Gateway.OnlyGarbles() {
+			return 1
+		}
+		return 0
+	})
 	m.gauge("cerberus_serve_budget_units", "Units that the server may still spend.", nil,
 		func() float64 { return units(s.config.Gateway.Budget().Left) })
 	m.gauge("cerberus_serve_budget_limit_units", "Units of a full budget.", nil,

@@ -15,7 +15,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
-	"github.com/cerberus-host/cerberus/cmd/internal/replies"
+	"github.com/cerberus-host/cerberus/cmd/internal/replies/redistest"
 	"github.com/cerberus-host/cerberus/internal/phases"
 	scorev1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/score/v1"
 	"github.com/cerberus-host/cerberus/proto/gen/cerberus/score/v1/scorev1connect"
@@ -87,14 +87,16 @@ func TestEveryResponseIsCounted(t *testing.T) {
 	}
 }
 
-func TestAbsentRedisFailsOnlyReadyz(t *testing.T) {
+func TestAbsentRedisStopsOnlyARollout(t *testing.T) {
 	t.Parallel()
-	store := must(replies.NewRedis("redis://127.0.0.1:1", ""))
-	t.Cleanup(func() { must(0, store.Close()) })
+	redis := redistest.Start(t)
+	redis.Kill()
+	r := newVendor(t).replica(redis)
+	r.wantProbe("/readyz?once", reasonReplies)
+	redis.Restart()
+	r.wantProbe("/readyz?once", "ok")
 
-	r := newVendor(t)
-	r.serve(withPriceLimit("1", "1"), func(c *Config) { c.Replies.Shared = store })
-	<-r.started
+	redis.Kill()
 	r.wantReadiness(reasonReplies)
 	r.wantMetrics("replies_up 0", `ready{model="risk"} 0`)
 }

@@ -131,6 +131,13 @@ func (s *Server) answerOnce(
 		return nil, s.repliesError(m, err)
 	}
 
+	// The callers of such a server show its results, which can expose a CKKS key.
+	isCKKS := func(r *scorev1.Result) bool { return r.GetProtocol() == client.ProtocolCKKS }
+	if s.config.Gateway.OnlyGarbles() && slices.ContainsFunc(results, isCKKS) {
+		return nil, withCode(keyReused, errorf(connect.CodeInvalidArgument, "a replica without "+
+			"--garbled=always has answered this %s with CKKS; use a new one", keyHeader))
+	}
+
 	if !slices.ContainsFunc(results, isRetryable) { // Another replica may have supplied the rest.
 		return results, nil
 	}

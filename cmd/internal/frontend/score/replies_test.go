@@ -18,6 +18,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cerberus-host/cerberus/abi/about"
+	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/replies"
 	"github.com/cerberus-host/cerberus/cmd/internal/replies/redistest"
@@ -26,12 +27,15 @@ import (
 )
 
 // replica starts a further server of the rig's buyer, with its replies in Redis.
-func (r *rig) replica(redis *redistest.Server) *rig {
+func (r *rig) replica(redis *redistest.Server) *rig { return r.replicaFor(redis, "") }
+
+func (r *rig) replicaFor(redis *redistest.Server, mode client.GarbledMode) *rig {
 	store := must(replies.NewRedis(redis.URL, ""))
 	r.t.Cleanup(func() { store.Close() })
 
 	other := &rig{t: r.t, buyer: r.buyer}
-	other.serve(gateway.Options{Budget: "30"}, func(c *Config) { c.Replies.Shared = store })
+	options := gateway.Options{Budget: "30", Open: client.OpenOptions{Garbled: mode}}
+	other.serve(options, func(c *Config) { c.Replies.Shared = store })
 	r.t.Cleanup(other.transport.CloseIdleConnections)
 	<-other.started
 	return other
