@@ -125,7 +125,7 @@ class Side:
         with Callers(self.other_replica, PATIENCE) as doomed:
             doomed.call(self.linear, self.source, TABLE_ROWS)
             self.cluster.answering_member()
-            self.cluster.wait_for_count(self.cluster.nodes)
+            self.freeze_at_worst_moment()
             self.other_replica.send_signal(signal.SIGKILL)
 
         with Callers(self.replica, OUTAGE_LIMIT) as callers:
@@ -134,6 +134,18 @@ class Side:
             slowest = callers.longest_call(self.linear, 0)
             self.replica.send_signal(signal.SIGKILL)
         return {"slowest row at the other": outage(slowest)}
+
+    def freeze_at_worst_moment(self) -> None:
+        """Freeze the other replica at random moments, until one delays a row at the first.
+
+        A replica can block others only while it holds unused credit, which a single try may miss.
+        """
+        for _ in range(50):
+            self.other_replica.send_signal(signal.SIGCONT)
+            time.sleep(self.source.uniform(0, 0.06))
+            self.other_replica.send_signal(signal.SIGSTOP)
+            if not Call(self.linear, [0]).attempt(self.replica, timeout=2):
+                return
 
     def behind_table(self) -> Figures:
         """Score single rows one after another, first alone and then during a large call."""
