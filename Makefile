@@ -312,8 +312,8 @@ test-links: ## Run a short seeded part of test-faults: a blocked port, and clien
 
 .PHONY: test-alerts
 test-alerts: ## Check the alert rules, and that each fault fires one (needs promtool)
-	promtool check rules deploy/prometheus/alerts.yml
-	promtool test rules deploy/prometheus/alerts_test.yml
+	promtool check rules deploy/prometheus/alerts.yml deploy/prometheus/serve.yml
+	promtool test rules deploy/prometheus/alerts_test.yml deploy/prometheus/serve_test.yml
 	go test -count=1 -tags slow -run '^TestDoctor|^TestMonitoring' ./cmd/cerberus
 
 .PHONY: sim

@@ -92,9 +92,11 @@ class FaultTest(unittest.TestCase):
         data = os.environ["DATA"]
         cache = Path(os.environ.get("MODELS") or directory)
 
-        self.models = [Sample(name, data, program, cache) for name in ("linear", "xgb")]
-        self.cluster = Cluster(stack, directory, program)
-        self.deployment = Deployment(stack, self.cluster, self.models)
+        released = os.environ.get("RELEASED")
+        names = ["linear"] if released else ["linear", "xgb"]
+        self.models = [Sample(name, data, program, cache) for name in names]
+        self.cluster = Cluster(stack, directory, released or program, legacy=bool(released))
+        self.deployment = Deployment(stack, self.cluster, self.models, program)
 
     def start_callers(self, stack):
         """Start the paced calls, and wait for the first answers."""

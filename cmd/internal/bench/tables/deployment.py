@@ -172,7 +172,12 @@ class Cluster:
 class Deployment:
     """Two replicas with the buyer's identity behind nginx, which share their replies in Redis."""
 
-    def __init__(self, stack: ExitStack, cluster: Cluster, models: list[Sample]) -> None:
+    def __init__(
+        self, stack: ExitStack, cluster: Cluster, models: list[Sample], program: str = ""
+    ) -> None:
+        """Start the replicas with a current program, or else with that of the cluster."""
+        self.program = program or cluster.program
+        self.legacy = cluster.legacy and not program
         self.cluster = cluster
         self.models = models
         for model in models:
@@ -199,12 +204,12 @@ class Deployment:
 
     def _replica_command(self, replica: Daemon) -> list[str]:
         cluster = self.cluster
-        command = [cluster.program, "serve", *(model.name for model in self.models), "--json"]
+        command = [self.program, "serve", *(model.name for model in self.models), "--json"]
         command += [f"--listen={replica.address}", "--tls-cert=tls.crt", "--tls-key=tls.key"]
         command += [f"--home={replica.name}", "--identity=buyer/identity.key"]
         command += [f"--node={cluster.urls}", f"--author={cluster.author}"]
         command += ["--max-price=1", f"--budget={QUOTA}"]
-        if not cluster.legacy:
+        if not self.legacy:
             command.append(f"--replies=redis://{self.redis.address}")
         return command
 
@@ -218,7 +223,7 @@ class Deployment:
         for server in servers:
             server.start()
         for server in servers:
-            server.wait_until_ready("/ping" if self.cluster.legacy else "/readyz")
+            server.wait_until_ready("/ping" if self.legacy else "/readyz")
 
     def losses(self, model: Sample) -> list[dict[str, Any]]:
         """Return the log records of a model's losses, from all incarnations of the replicas."""
