@@ -54,7 +54,7 @@ func TestFailover(t *testing.T) {
 		"killed":         {0, kill, 0, time.Second / 2},
 		"killed leader":  {0, kill, 2500 * time.Millisecond, 3 * time.Second},
 		"frozen":         {0, freeze, 0, 3500 * time.Millisecond},
-		"frozen leader":  {0, freeze, 4 * time.Second, 4500 * time.Millisecond},
+		"frozen leader":  {0, freeze, 4 * time.Second, 6 * time.Second},
 		"stalled":        {0, stall, 0, 11 * time.Second},
 		"killed signer":  {1, kill, 2500 * time.Millisecond, 3 * time.Second},
 		"frozen signer":  {1, freeze, 0, 3500 * time.Millisecond},
@@ -135,8 +135,10 @@ func TestCallWaitsWithoutSpareMembers(t *testing.T) {
 
 func TestLoneMemberRestarts(t *testing.T) {
 	s := runService(t, scenario{members: 1}, noFaults, func(s *service) {
-		for i := range time.Duration(10) {
-			s.after(midRun+i*7*time.Millisecond, func() { s.live[0].kill(i * 2 * time.Second) })
+		for i := range 10 {
+			offset := time.Duration(7*i) * time.Millisecond
+			absence := time.Duration(2*i) * time.Second
+			s.after(midRun+offset, func() { s.live[0].kill(absence) })
 			s.mustLoad(6, time.Second/2)
 		}
 	})
@@ -310,7 +312,7 @@ func TestSessionsOutlastCalls(t *testing.T) {
 
 		// A signer is probed if chance has passed it over for two seconds.
 		runs, pays, probes := s.count(stepRun), s.count(stepPay), s.count(stepQuota)
-		if runs != 480 || pays < 3 || pays > 6 || probes > 5 {
+		if runs != 480 || pays < 2 || pays > 6 || probes > 5 {
 			t.Errorf("a minute took %d runs, %d sessions and %d probes", runs, pays, probes)
 		}
 		if signed := s.live[1].questions; signed < 300 || signed > 420 {

@@ -237,7 +237,8 @@ func (s *service) after(d time.Duration, apply func()) {
 }
 
 func (s *service) count(kind step) int {
-	return len(slices.DeleteFunc(slices.Clone(s.steps), func(other step) bool { return other != kind }))
+	differs := func(other step) bool { return other != kind }
+	return len(slices.DeleteFunc(slices.Clone(s.steps), differs))
 }
 
 // A liveMember adds time, polls and lasting sessions to a member.
@@ -409,7 +410,7 @@ func (m *liveMember) findRun(req *cerberusv1.RunRequest) (string, *liveRun) {
 		}
 	}
 
-	id := fmt.Sprint(digestOf(req), req.GetSignatureOnly(), req.GetNonce())
+	id := fmt.Sprint(digestOf(req), req.GetSignatureOnly(), string(req.GetNonce()))
 	if m.runs[id] == nil {
 		m.runs[id] = &liveRun{req: req, endsAt: time.Now().Add(m.delay)}
 	}

@@ -28,8 +28,8 @@ import (
 // reopeningsMax is how often one round pays a member again that has lost its session or quota.
 const reopeningsMax = 3
 
-// consult updates a member from the roster, and returns the reason why it cannot take a call. Unlike
-// the failure of a call, that does not exclude it from the round. m.mu must be held.
+// consult updates a member from the roster, and returns the reason why it cannot take a call.
+// Unlike the failure of a call, that does not exclude it from the round. m.mu must be held.
 func (r *Round) consult(ctx context.Context, m *Member, use Use) error {
 	call := r.header(m.Address)
 	maxAge := cmp.Or(r.offerAge, offerLifetime)

@@ -108,7 +108,8 @@ func (r *Roster) awaitProbe(ctx context.Context, p *peer, running *probe) error 
 		return running.err
 	}
 
-	r.markAbsent(p, Unavailable(p.address, fmt.Sprintf("has not responded for %v", retry.SilenceTimeout)))
+	state := fmt.Sprintf("has not responded for %v", retry.SilenceTimeout)
+	r.markAbsent(p, Unavailable(p.address, state))
 	return p.absence
 }
 

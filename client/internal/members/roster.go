@@ -1,11 +1,11 @@
 package members
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"io"
 	"math"
-	"math/rand/v2"
 	"slices"
 	"sync"
 	"time"
@@ -124,12 +124,14 @@ func (r *Roster) Usable(list []abi.Address) int {
 }
 
 // sort orders the members for a call, with those that have failed most often last. Among equals,
-// the first keeps its place, and the others are shuffled. The signer is thus chosen uniformly, which
-// keeps every member ready to take over.
+// the first keeps its place, and the others are shuffled. The signer is thus chosen uniformly,
+// which keeps every member ready to take over.
 func (r *Roster) sort(list []*Member) {
-	var seed [32]byte
-	_, _ = io.ReadFull(r.env.Rand, seed[:]) // The order is valid with any seed.
-	random := rand.New(rand.NewChaCha8(seed))
+	lots := make(map[*Member][]byte)
+	for _, m := range list {
+		lots[m] = make([]byte, 8)
+		_, _ = io.ReadFull(r.env.Rand, lots[m]) // The order is valid with any lots.
+	}
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -139,10 +141,9 @@ func (r *Roster) sort(list []*Member) {
 		return cmp.Or(base.CompareBool(r.isUsable(y), r.isUsable(x)), cmp.Compare(x.strikes, y.strikes))
 	}
 	slices.SortStableFunc(list, byFailures)
-
-	rest := list[1:]
-	random.Shuffle(len(rest), func(i, j int) { rest[i], rest[j] = rest[j], rest[i] })
-	slices.SortStableFunc(rest, byFailures)
+	slices.SortFunc(list[1:], func(a, b *Member) int {
+		return cmp.Or(byFailures(a, b), bytes.Compare(lots[a], lots[b]))
+	})
 }
 
 // strike has a member tried after those with fewer recent failures.
@@ -210,8 +211,8 @@ func (r *Roster) NoteDuration(member abi.Address, protocol string, cost float64,
 // SlowAfter returns the duration after which a member's call with some cost is slow. The measure is
 // the fastest member, so that a dishonest one cannot make its own delays seem usual.
 //
-// Overload makes honest members slow too. It must not empty their buckets, so a member that has used
-// half of its tokens gets more time.
+// Overload makes honest members slow too. It must not empty their buckets, so a member that has
+// used half of its tokens gets more time.
 func (r *Roster) SlowAfter(member abi.Address, protocol string, cost float64) time.Duration {
 	r.mu.Lock()
 	defer r.mu.Unlock()

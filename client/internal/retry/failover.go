@@ -9,8 +9,8 @@ const (
 	// SilenceTimeout is how long a request may go without a byte in either direction.
 	SilenceTimeout = 3 * time.Second
 
-	// A call is slow after SlowFactor times its usual duration, but not before SlowTimeout. If its
-	// usual duration is unknown, or a further loss would be risky, that is LenientTimeout instead.
+	// SlowFactor times its usual duration makes a call slow, but no less than SlowTimeout does.
+	// LenientTimeout replaces that if the usual duration is unknown, or a further loss is risky.
 	SlowFactor     = 4
 	SlowTimeout    = 10 * time.Second
 	LenientTimeout = 2 * time.Minute

@@ -9,7 +9,8 @@ import (
 type monitorKey struct{}
 
 // WithMonitor returns a context for a caller that supervises its own requests to one node. They are
-// not retried, and active is called whenever a part of a request or a response has been transferred.
+// not retried, and active is called whenever a part of a request or a response has been
+// transferred.
 func WithMonitor(ctx context.Context, active func()) context.Context {
 	return context.WithValue(ctx, monitorKey{}, active)
 }

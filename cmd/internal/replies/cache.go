@@ -60,6 +60,7 @@ func New(config Config) *Cache {
 		config: config, keys: deriveKeys(config.Secret), held: semaphore.NewWeighted(heldBytesMax),
 		memory: newMemory(cmp.Or(config.MemoryBytes, DefaultMemoryBytes), config.Now),
 	}
+	//nolint:gosec // Close cancels it.
 	c.background, c.cancel = context.WithCancel(context.Background())
 	return c
 }

@@ -9,7 +9,6 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/redis/go-redis/v9"
 	"github.com/redis/go-redis/v9/maintnotifications"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -17,7 +16,7 @@ import (
 
 const (
 	// PasswordEnv names the environment variable with the password for Redis.
-	PasswordEnv = "CERBERUS_REPLIES_PASSWORD" //nolint:gosec // It is only the name.
+	PasswordEnv = "CERBERUS_REPLIES_PASSWORD"
 	keyPrefix   = "cerberus:reply:"
 )
 

@@ -33,8 +33,8 @@ const (
 // A waiter is the session that has waited longest for a payer's credit.
 //
 // A block of a table can need the whole credit, while the lasting sessions of a server overlap and
-// never return all of theirs. So that neither kind starves the other, new sessions of the other kind
-// leave the waiter's amount free.
+// never return all of theirs. So that neither kind starves the other, new sessions of the other
+// kind leave the waiter's amount free.
 type waiter struct {
 	session sessionID
 	lasting bool

@@ -121,7 +121,7 @@ func TestOutageGrace(t *testing.T) {
 	var c condition
 	start := time.Unix(1e9, 0)
 	for _, step := range []struct {
-		second      time.Duration
+		second      int
 		found, want error
 	}{
 		{0, client.ErrUnreachable, client.ErrUnreachable},
@@ -134,7 +134,7 @@ func TestOutageGrace(t *testing.T) {
 		{15, client.ErrRefused, client.ErrRefused},
 		{16, client.ErrUnreachable, client.ErrUnreachable},
 	} {
-		now := start.Add(step.second * time.Second)
+		now := start.Add(time.Duration(step.second) * time.Second)
 		c.setNodes(now, step.found)
 		if got := c.err(now); !errors.Is(got, step.want) {
 			t.Errorf("second %d: got %v, want %v", step.second, got, step.want)

@@ -51,15 +51,15 @@ func TestReplicasShareReplies(t *testing.T) {
 	redis.Restart()
 
 	var calls sync.WaitGroup
-	answers := make([]string, 6)
-	for i := range answers {
+	answers := make([]string, 7)
+	for i := range 6 {
 		replica := []*rig{a, b}[i%2]
 		calls.Go(func() { answers[i] = replica.want(200, "yes", scorePath, oneRow, keyHeader, "k") })
 	}
 	calls.Wait()
 	a.drain()
 	a = r.replica(redis)
-	answers = append(answers, a.want(200, "yes", scorePath, oneRow, keyHeader, `"k"`))
+	answers[6] = a.want(200, "yes", scorePath, oneRow, keyHeader, `"k"`)
 	if len(slices.Compact(answers)) != 1 {
 		t.Errorf("one key got the answers %q", answers)
 	}
