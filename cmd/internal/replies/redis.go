@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"strings"
 
+	"github.com/redis/go-redis/v9"
 	"github.com/redis/go-redis/v9/maintnotifications"
 
 	"github.com/cerberus-host/cerberus/abi"
