@@ -64,7 +64,8 @@ jobs:
           apt-get -qq update
           apt-get -qq install -y --no-install-recommends binutils-aarch64-linux-gnu bzip2 \
             chromium-headless-shell clang debootstrap fonts-noto-cjk fuse3 iproute2 jq lld nftables \
-            prometheus python3-venv qemu-user qemu-user-static rpm runc skopeo systemd-container umoci
+            prometheus python3-venv qemu-user qemu-user-static redis-server \
+            rpm runc skopeo systemd-container umoci
       - *mamba
       - name: Install Rust and the Python packages
         run: |
