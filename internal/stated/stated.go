@@ -3,8 +3,11 @@
 package stated
 
 import (
+	"math"
+
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
+	"github.com/cerberus-host/cerberus/internal/forest"
 	"github.com/cerberus-host/cerberus/internal/seal/blind"
 	"github.com/cerberus-host/cerberus/internal/seal/face"
 	"github.com/cerberus-host/cerberus/internal/seal/garble"
@@ -16,10 +19,20 @@ func Sealed(m *abi.Manifest, a about.Analysis, s *blind.Scheme) map[string]float
 }
 
 // Garbled is like [Sealed] for garbled rows.
-func Garbled(m *abi.Manifest, a about.Analysis, f *garble.Face) map[string]float64 {
+//
+// The protocol's bound is exact, and so leaves no room for the rounding of the trained leaves. That
+// is half a unit for each tree, counted as one for each step, and the rounding of a float32. Equal
+// leaves, as in a random forest, all round in the same direction.
+// Under CKKS the bound on the noise covers this, so the result never exceeds [Sealed].
+func Garbled(
+	m *abi.Manifest, a about.Analysis, f *garble.Face, shape *forest.Shape,
+) map[string]float64 {
+	const float32Units = 1 << (forest.Frac - 22)
+	leaves := math.Ldexp(float64(min(f.Steps/2+float32Units, shape.Noise)), -forest.Frac)
+
 	bounds := make(map[string]float64, len(m.Outputs))
 	for _, o := range m.Outputs {
-		bounds[o.Name] = f.ErrorBound()
+		bounds[o.Name] = f.ErrorBound() + leaves
 	}
 	return addModelErrors(m, a, bounds)
 }

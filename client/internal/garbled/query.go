@@ -83,7 +83,7 @@ func (q *query) Open(ctx context.Context, answer exchange.SignedAnswer) ([]any, 
 
 	return q.batch.Decode(ctx, codec.Scores{
 		Count: len(walks), RowTime: p.Face.WalkTime(),
-		Errors: stated.Garbled(p.Manifest, p.Analysis, p.Face),
+		Errors: stated.Garbled(p.Manifest, p.Analysis, p.Face, p.Shape),
 		Row:    func(i int) (codec.Vectors, error) { return p.finish(walks[i]) },
 	})
 }
