@@ -20,15 +20,17 @@ func Sealed(m *abi.Manifest, a about.Analysis, s *blind.Scheme) map[string]float
 
 // Garbled is like [Sealed] for garbled rows.
 //
-// The protocol's bound is exact, and so leaves no room for the rounding of the trained leaves. That
-// is half a unit for each tree, counted as one for each step, and the rounding of a float32. Equal
-// leaves, as in a random forest, all round in the same direction.
-// Under CKKS the bound on the noise covers this, so the result never exceeds [Sealed].
+// The protocol's bound is tight, but the sealed leaves differ slightly from the trained ones. Each
+// is rounded by half a unit, which is counted once for each step. Files also have 32-bit floats,
+// and the import lowers a forest's probability by up to 2^-22 to break ties. Those errors grow with
+// the score, and are covered up to 100 times the half-width of its range.
+//
+// Under CKKS the bound on the noise leaves that room, so the result never exceeds [Sealed].
 func Garbled(
 	m *abi.Manifest, a about.Analysis, f *garble.Face, shape *forest.Shape,
 ) map[string]float64 {
-	const float32Units = 1 << (forest.Frac - 22)
-	leaves := math.Ldexp(float64(min(f.Steps/2+float32Units, shape.Noise)), -forest.Frac)
+	const importUnits = 1 << (forest.Frac - 15)
+	leaves := math.Ldexp(float64(min(f.Steps/2+importUnits, shape.Noise)), -forest.Frac)
 
 	bounds := make(map[string]float64, len(m.Outputs))
 	for _, o := range m.Outputs {
