@@ -320,6 +320,7 @@ func TestSessionsOutlastCalls(t *testing.T) {
 		}
 
 		<-time.After(6 * time.Second)
+		defer s.lock()()
 		for _, m := range s.nodes {
 			if len(m.sessions) > 0 {
 				t.Errorf("member %d still has an idle session", m.number)

@@ -237,6 +237,7 @@ func (s *service) after(d time.Duration, apply func()) {
 }
 
 func (s *service) count(kind step) int {
+	defer s.lock()()
 	differs := func(other step) bool { return other != kind }
 	return len(slices.DeleteFunc(slices.Clone(s.steps), differs))
 }
