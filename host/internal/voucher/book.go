@@ -106,7 +106,9 @@ type session struct {
 	called bool
 	// used is the work that was served, and limit the most that will be.
 	used, limit uint64
-	deadline    time.Time
+	// unsettled counts the deductions from used that may still be undone.
+	unsettled sync.WaitGroup
+	deadline  time.Time
 	// checked is when the replica last showed that the session is covered.
 	checked time.Time
 
@@ -152,40 +154,69 @@ func (b *Book) Spend(ctx context.Context, token []byte, work uint64) (Session, e
 	if err := ctx.Err(); err != nil {
 		return Session{}, err
 	}
-	return b.spend(token, work)
+
+	found, settle, err := b.deduct(token, work)
+	if err == nil {
+		settle(true)
+	}
+	return found, err
 }
 
 // Lookup is like [Book.Spend], but deducts nothing.
-func (b *Book) Lookup(token []byte) (Session, error) { return b.spend(token, 0) }
+func (b *Book) Lookup(token []byte) (Session, error) {
+	return b.Spend(context.Background(), token, 0)
+}
 
-func (b *Book) spend(token []byte, work uint64) (found Session, err error) {
+// Deduct is like [Book.Spend] for work that may yet turn out not to be served. Unless it fails, the
+// caller must call settle once, and soon, because the session is not redeemed before that. If served
+// is false, settle undoes the deduction.
+func (b *Book) Deduct(token []byte, work uint64) (settle func(served bool), err error) {
+	_, settle, err = b.deduct(token, work)
+	return settle, err
+}
+
+func (b *Book) deduct(token []byte, work uint64) (_ Session, settle func(served bool), _ error) {
 	now := b.cfg.Now()
 	b.mu.Lock()
 	s, err := b.find(token, now)
 	if err == nil && now.Sub(s.checked).Abs() >= checkInterval {
 		b.mu.Unlock()
 		if err := b.recheck(s, now); err != nil {
-			return Session{}, err
+			return Session{}, nil, err
 		}
 		b.mu.Lock()
 		s, err = b.find(token, now)
 	}
 	defer b.mu.Unlock()
 	if err != nil {
-		return Session{}, err
+		return Session{}, nil, err
 	}
 	if work > s.limit-s.used {
-		return Session{}, api.Refuse(api.SessionSpent, "",
+		return Session{}, nil, api.Refuse(api.SessionSpent, "",
 			"the call exceeds the %d units of work that the session has paid for", s.voucher.Count)
 	}
-	if s.used += work; s.closing && s.used == s.limit {
+
+	s.used += work
+	s.unsettled.Add(1)
+	if s.closing && s.used == s.limit {
 		b.end(s)
 	}
+
+	settle = func(served bool) {
+		if !served {
+			b.mu.Lock()
+			s.used -= work
+			b.mu.Unlock()
+		}
+		s.unsettled.Done()
+	}
+
 	v := s.voucher
-	return Session{
+	found := Session{
 		Account: v.Payer, Client: v.client, Brain: abi.BrainID(v.Brain), Module: v.Subject,
 		Price: v.price(),
-	}, nil
+	}
+	return found, settle, nil
 }
 
 // find returns the session with a token, if it still takes calls. b.mu must be held.

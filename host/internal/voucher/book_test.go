@@ -308,6 +308,32 @@ func TestClosedSessionAwaitsItsCalls(t *testing.T) {
 	})
 }
 
+// TestUndoneWorkIsNotBooked also has a session end between a deduction and its settlement.
+func TestUndoneWorkIsNotBooked(t *testing.T) {
+	inWorld(t, nil, func(_ *testing.T, w *world) {
+		s := w.open(3)
+		deduct := func(work uint64) func(served bool) {
+			settle, err := w.book.Deduct(s.token, work)
+			w.want(err, "")
+			return settle
+		}
+
+		settle := deduct(3 * unit)
+		w.want(s.spend(1), api.SessionSpent)
+		settle(false)
+
+		w.want(s.close(3*unit), "")
+		served, undone := deduct(unit), deduct(2*unit)
+		served(true)
+		synctest.Wait()
+		w.wantBooked()
+
+		undone(false)
+		synctest.Wait()
+		w.wantBooked(price)
+	})
+}
+
 func TestRedemptionSurvivesElectionsAndShutdown(t *testing.T) {
 	inWorld(t, nil, func(_ *testing.T, w *world) {
 		s := w.open(2)

@@ -97,11 +97,17 @@ func (b *Book) end(s *session) {
 		return
 	}
 	s.closing, s.ended, s.limit = true, true, s.used
-	v, used := s.voucher, s.used
+
 	b.redemptions.Go(func() {
+		s.unsettled.Wait()
+		b.mu.Lock()
+		v, used := s.voucher, s.used
+		b.mu.Unlock()
+
 		if used > 0 {
 			s.receipt, s.err = b.redeem(v, used)
 		}
+
 		b.mu.Lock()
 		b.remove(s)
 		b.failed = b.failed || s.err != nil
