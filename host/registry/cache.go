@@ -162,6 +162,19 @@ func (c *Cache[K, V]) Remove(key K) {
 	}
 }
 
+// RemoveFunc is [Cache.Remove] for all keys for which match returns true. match must not use c.
+func (c *Cache[K, V]) RemoveFunc(match func(K) bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	for key, el := range c.entries {
+		if e := entryOf[K, V](el); e.done && match(key) {
+			c.bytes -= e.bytes
+			c.drop(key)
+		}
+	}
+}
+
 func (c *Cache[K, V]) drop(key K) {
 	if el, ok := c.entries[key]; ok {
 		c.order.Remove(el)

@@ -37,7 +37,13 @@ type Engines interface {
 	For(ctx context.Context, p *fhe.Params) (fhe.Engine, error)
 }
 
-// Config configures a [Worker]. All fields are required.
+// A KeyCache returns the loaded key set with a digest, and calls load if it has none. load also
+// returns the size of the keys in memory.
+type KeyCache func(
+	ctx context.Context, digest abi.Digest, load func(context.Context) (fhe.LoadedKeys, int64, error),
+) (fhe.LoadedKeys, error)
+
+// Config configures a [Worker]. All fields but KeyCache are required.
 type Config struct {
 	Blobs    Blobs
 	Variants Variants
@@ -47,6 +53,9 @@ type Config struct {
 	// PlanBytesMax and KeyBytesMax bound the loaded Plans and key sets that are kept. A key
 	// set whose blob alone is larger than KeyBytesMax is refused.
 	PlanBytesMax, KeyBytesMax int64
+	// KeyCache, if not nil, replaces the worker's own cache of key sets. All Plans of the worker must
+	// then have the same parameters.
+	KeyCache KeyCache
 }
 
 // Worker runs tasks. It is safe for concurrent use.
@@ -268,11 +277,7 @@ func (w *Worker) loadKeys(
 	if digest.IsZero() {
 		return nil, badInput("key_set", fmt.Errorf("%w: the Plan needs %v", fhe.ErrMissingKey, need))
 	}
-	params := v.Compiled.Plan.Params
-	id := keyID{digest, params.Name()}
-	keys, err := w.keys.Get(ctx, id, func(ctx context.Context) (fhe.LoadedKeys, int64, error) {
-		return w.readKeys(ctx, params, digest)
-	})
+	keys, err := w.cachedKeys(ctx, v.Compiled.Plan.Params, digest)
 	if err != nil {
 		return nil, err
 	}
@@ -280,6 +285,18 @@ func (w *Worker) loadKeys(
 		return nil, badInput("key_set", fmt.Errorf("%w: %v", fhe.ErrMissingKey, missing))
 	}
 	return keys, nil
+}
+
+func (w *Worker) cachedKeys(
+	ctx context.Context, params *fhe.Params, digest abi.Digest,
+) (fhe.LoadedKeys, error) {
+	load := func(ctx context.Context) (fhe.LoadedKeys, int64, error) {
+		return w.readKeys(ctx, params, digest)
+	}
+	if w.cfg.KeyCache != nil {
+		return w.cfg.KeyCache(ctx, digest, load)
+	}
+	return w.keys.Get(ctx, keyID{digest, params.Name()}, load)
 }
 
 func (w *Worker) readKeys(

@@ -7,8 +7,6 @@ import (
 	"slices"
 	"sync"
 
-	"go.etcd.io/bbolt"
-
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/internal/order"
@@ -151,7 +149,9 @@ func (a *admission) admit(ctx context.Context, bytes int64) (err error) {
 	}
 
 	// The memory comes first, so that a call behind slow readers holds no work slot.
+	slots := m.slots
 	if bytes > 0 {
+		slots = m.reservedSlots
 		a.freeMemory, err = m.runner.budget.reserve(ctx, a.question.caller.Address, bytes)
 		if err != nil {
 			return err
@@ -163,14 +163,14 @@ func (a *admission) admit(ctx context.Context, bytes int64) (err error) {
 		}()
 	}
 
-	if err := m.slots.LockContext(ctx); err != nil {
+	if err := slots.LockContext(ctx); err != nil {
 		return err
 	}
 	if a.seal, err = m.acquire(ctx, a.entry); err != nil {
-		m.slots.Unlock()
+		slots.Unlock()
 		return err
 	}
-	a.freeSlot = sync.OnceFunc(m.slots.Unlock)
+	a.freeSlot = sync.OnceFunc(slots.Unlock)
 	return nil
 }
 
@@ -212,21 +212,8 @@ func (a *admission) count(ctx context.Context) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	v, err := m.store.count(c, m.cfg.Now(), func(tx *bbolt.Tx) ([]byte, error) {
-		// The call may have been admitted as a repetition, without this check.
-		if err := a.checkSession(); err != nil || a.listing.Brain == 0 {
-			return nil, err
-		}
-		token := a.question.call.GetSession()
-		if _, err := m.cfg.Sessions.Spend(ctx, token, c.count*order.Unit); err != nil {
-			return nil, err
-		}
-		redemption, err := saveRedemption(tx, m.cfg.Sessions, token)
-		if !a.question.redeem {
-			return nil, err
-		}
-		return redemption, err
-	})
+
+	v, err := m.store.count(c, m.cfg.Now(), func() (*payment, error) { return a.pay(ctx) })
 	if err != nil {
 		m.refused.Add(1)
 		return m.storeError(ctx, err)
@@ -236,6 +223,25 @@ func (a *admission) count(ctx context.Context) error {
 	}
 	a.left, a.redemption = c.left(v.used)[useAnswer], v.call.redemption
 	return nil
+}
+
+// pay deducts a new call from its session. It returns nil if the seal takes no vouchers.
+func (a *admission) pay(ctx context.Context) (*payment, error) {
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+
+	// The call may have been admitted as a repetition, without this check.
+	if err := a.checkSession(); err != nil || a.listing.Brain == 0 {
+		return nil, err
+	}
+
+	token := a.question.call.GetSession()
+	settle, err := a.member.cfg.Sessions.Deduct(token, a.charge.count*order.Unit)
+	if err != nil {
+		return nil, err
+	}
+	return &payment{session: sessionOf(token), redeem: a.question.redeem, settle: settle}, nil
 }
 
 // freeCompilations is the number of compilations for unpaid calls that a record tolerates. A client
@@ -253,8 +259,7 @@ func (a *admission) countCompilation() {
 	c.count = 1
 	c.bulk = false
 	c.call = abi.SumDigest([]byte(rand.Text()))
-	free := func(*bbolt.Tx) ([]byte, error) { return nil, nil }
-	_, _ = a.member.store.count(c, a.member.cfg.Now(), free)
+	_, _ = a.member.store.count(c, a.member.cfg.Now(), nil)
 }
 
 // release ends the call's use of the secret and frees its work slot.

@@ -3,7 +3,6 @@ package member
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"iter"
 	"maps"
@@ -73,8 +72,16 @@ func (s *store) link(id, secret abi.Digest) error {
 		if err != nil {
 			return fmt.Errorf("create the table of %s: %w", linksBucket, err)
 		}
-		return errors.Join(put(b, key, []byte{1}, s.rowsMax, errStoreFull()),
-			put(b, slices.Concat(secret[:], id[:]), []byte{1}, s.rowsMax, errStoreFull()))
+
+		for _, key := range [][]byte{key, slices.Concat(secret[:], id[:])} {
+			if !hasRoom(b, key, s.rowsMax) {
+				return errStoreFull()
+			}
+			if err := put(b, key, []byte{1}); err != nil {
+				return err
+			}
+		}
+		return nil
 	})
 }
 

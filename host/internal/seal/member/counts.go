@@ -3,8 +3,6 @@ package member
 import (
 	"bytes"
 	"encoding/binary"
-	"errors"
-	"fmt"
 	"slices"
 	"time"
 
@@ -27,8 +25,6 @@ const (
 	// callRetention is how long a call is remembered: until the signature of its last possible
 	// repetition has expired.
 	callRetention = RepeatWindow + identity.ExpiryAheadMax
-	// pruneBatch is the most calls that one write forgets. A write adds at most one.
-	pruneBatch = 16
 )
 
 // A use is the kind of reply to a question. Each use has its own count.
@@ -197,75 +193,6 @@ func (s *store) hasCall(call abi.Digest) (found bool) {
 		return nil
 	})
 	return found
-}
-
-// count writes a charge to disk. Unless the call is a repetition, it calls pay last before it
-// commits, and counts nothing if pay fails. The redemption is stored with the call.
-func (s *store) count(
-	c charge, now time.Time, pay func(*bbolt.Tx) (redemption []byte, _ error),
-) (v verdict, err error) {
-	err = s.db.Update(func(tx *bbolt.Tx) (err error) {
-		if err := prune(tx, now.Add(-callRetention).UnixMilli()); err != nil {
-			return err
-		}
-		if v, err = c.judge(tx, now.UnixMilli()); err != nil {
-			return err
-		}
-		// Bulk calls get the long window while the table is less than a quarter full. Other calls stop
-		// earlier, so that they cannot displace bulk calls.
-		calls := tx.Bucket([]byte(callsBucket))
-		if n := calls.Sequence(); !v.repeat &&
-			(c.bulk && n < s.rowsMax/4 || c.record.Kind == seal.Brain && n < s.rowsMax/8) {
-			v.call.countedMS += (BlockRepeatWindow - RepeatWindow).Milliseconds()
-		}
-		if err := s.remember(tx, c, v.call); err != nil || v.repeat {
-			return err
-		}
-		err = put(tx.Bucket([]byte(countsBucket)), c.key(), v.used.row(), s.rowsMax, errStoreFull())
-		if err != nil {
-			return err
-		}
-		if v.call.redemption, err = pay(tx); err != nil {
-			return err
-		}
-		return calls.Put(c.call[:], v.call.row())
-	})
-	return v, err
-}
-
-// remember records a call. Anybody can call from the pool, so it gets only half of the table.
-func (s *store) remember(tx *bbolt.Tx, c charge, call recentCall) error {
-	rowsMax := s.rowsMax
-	if c.Account.IsZero() {
-		rowsMax /= 2
-	}
-	busy := api.Refuse(api.Busy, "", "this member has counted too many calls in the last %s",
-		callRetention)
-	if err := put(tx.Bucket([]byte(callsBucket)), c.call[:], call.row(), rowsMax, busy); err != nil {
-		return err
-	}
-	age := append(binary.BigEndian.AppendUint64(nil, uint64(call.countedMS)), c.call[:]...)
-	return tx.Bucket([]byte(agesBucket)).Put(age, nil)
-}
-
-// prune forgets some of the calls that were counted before a time.
-func prune(tx *bbolt.Tx, beforeMS int64) error {
-	ages, calls := tx.Bucket([]byte(agesBucket)), tx.Bucket([]byte(callsBucket))
-	for range pruneBatch {
-		age, _ := ages.Cursor().First()
-		if age == nil || int64(binary.BigEndian.Uint64(age)) >= beforeMS {
-			break
-		}
-		var err error
-		// The call may have been counted again since.
-		if row := calls.Get(age[8:]); bytes.HasPrefix(row, age[:8]) {
-			err = errors.Join(calls.Delete(age[8:]), calls.SetSequence(calls.Sequence()-1))
-		}
-		if err := errors.Join(err, ages.Delete(age)); err != nil {
-			return fmt.Errorf("forget a call: %w", err)
-		}
-	}
-	return nil
 }
 
 // left returns the remainder of a quota.

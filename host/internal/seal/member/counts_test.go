@@ -134,7 +134,9 @@ func TestSignaturesAreCountedApart(t *testing.T) {
 			t.Errorf("call %d ends with %q, want %q", i, got, c.want)
 		}
 	}
-	if stats := m.Stats(); stats != (Stats{Questions: 1, Signatures: 2, Refused: 2, Loaded: 1}) {
+
+	want := Stats{Questions: 1, Signatures: 2, Refused: 2, Loaded: 1, Commits: 3}
+	if stats := m.Stats(); stats != want {
 		t.Errorf("the figures are %+v", stats)
 	}
 }
@@ -211,7 +213,7 @@ func TestTablesAreBounded(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 1)
 	m, quotas := w.members[0], allow(99)
-	m.store.rowsMax, quotas.Anybody = 4, 99
+	m.store.rowsMax, m.store.callsMax, quotas.Anybody = 4, 4, 99
 	s := w.publish("watch", quotas)
 	for range 2 {
 		for _, account := range []abi.Address{{1}, alice()} {

@@ -6,7 +6,7 @@
 //  1. admit checks the call, the seal, the envelope, the quota and the payment. It writes no count,
 //     and a caller without quota gets no further.
 //  2. The handler validates its inputs.
-//  3. count charges the voucher and writes the count to disk.
+//  3. count charges the voucher and writes the count to disk, together with concurrent calls.
 //  4. The handler computes the response.
 //
 // For a Brain, steps 2 to 4 outlive the call, and a repetition of the call joins them. For an

@@ -20,6 +20,14 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
+const (
+	// slotsPerCore lets one call be counted while another computes.
+	slotsPerCore = 2
+	// CountingSlots is the number of further slots for garbled calls. Such a call can compute for less
+	// time than it waits for the disk, so many must be able to share a commit.
+	CountingSlots = 64
+)
+
 // Listing is the log's record of a seal.
 type Listing struct {
 	// Record is the text of the signed record, not yet verified.
@@ -48,7 +56,7 @@ type Sessions interface {
 	Hold(token []byte) (release func())
 	Raise(client abi.Address, token []byte, v *cerberusv1.Voucher) error
 	Lookup(token []byte) (voucher.Session, error)
-	Spend(ctx context.Context, token []byte, work uint64) (voucher.Session, error)
+	Deduct(token []byte, work uint64) (settle func(served bool), err error)
 	CountMax(price uint64) uint64
 	Redemption(id [typed.NonceBytes]byte) []byte
 	Restore(redemption []byte)
@@ -86,8 +94,10 @@ type Member struct {
 	cfg Config
 	// store is nil if there are no authors. Every call is then refused before it needs one.
 	store *store
-	// slots bounds the admitted calls.
-	slots    ctxmutex.Mutex
+	// slots bounds the admitted calls, except for those that have reserved memory, which take
+	// reservedSlots.
+	slots, reservedSlots ctxmutex.Mutex
+
 	runner   *runner
 	runs     *runTable
 	attempts *attemptTable
@@ -116,9 +126,11 @@ var _ api.Member = (*Member)(nil)
 // Open returns the node's Member, which the caller must close. If there are authors, it disables
 // core dumps for the process, and opens or creates the seal key.
 func Open(cfg Config) (_ *Member, err error) {
+	slots := slotsPerCore * runtime.GOMAXPROCS(0)
 	m := &Member{
-		cfg: cfg, slots: ctxmutex.NewCounting(2 * runtime.GOMAXPROCS(0)),
-		entries: make(map[abi.Digest]*entry), runner: newRunner(cfg.Run, cfg.Now, cfg.Log),
+		cfg: cfg, slots: ctxmutex.NewCounting(slots),
+		reservedSlots: ctxmutex.NewCounting(slots + CountingSlots),
+		entries:       make(map[abi.Digest]*entry), runner: newRunner(cfg.Run, cfg.Now, cfg.Log),
 		changed: make(chan struct{}, 1), runs: newRunTable(cfg.MemoryBytes / 4),
 	}
 	m.runs.pinnedBytesMax = cfg.Run.MemoryBytes / 8
@@ -129,7 +141,7 @@ func Open(cfg Config) (_ *Member, err error) {
 	if err := disableCoreDumps(); err != nil {
 		return nil, fmt.Errorf("disable core dumps: %w", err)
 	}
-	if m.store, err = openStore(cfg.Dir); err != nil {
+	if m.store, err = openStore(cfg.Dir, cfg.Sessions); err != nil {
 		return nil, err
 	}
 
@@ -165,18 +177,29 @@ type Stats struct {
 	GarbledReserved, GarbledWaiting int64
 	// GarbledSent counts the bytes of garbled answers in responses.
 	GarbledSent uint64
+	// Commits counts the transactions that have written counts.
+	Commits uint64
+	// KeyMisses counts the key sets that were not in the cache, and KeyBytes is the size of that.
+	KeyMisses uint64
+	KeyBytes  int64
 }
 
 // Stats returns the figures since the node started.
 func (m *Member) Stats() Stats {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return Stats{
+
+	stats := Stats{
 		Questions: m.counted[useAnswer].Load(), Signatures: m.counted[useSignature].Load(),
 		Refused: m.refused.Load(), Loaded: len(m.loaded), RunBytes: m.runner.runBytes.Load(),
 		GarbledReserved: m.runner.budget.reserved.Load(), GarbledWaiting: m.runner.budget.waiting.Load(),
 		GarbledSent: m.garbledSent.Load(),
+		KeyMisses:   m.runner.keyMisses.Load(), KeyBytes: m.runner.keys.Bytes(),
 	}
+	if m.store != nil {
+		stats.Commits = m.store.commits.Load()
+	}
+	return stats
 }
 
 // GetRecipient implements api.Member.

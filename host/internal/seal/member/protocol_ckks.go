@@ -147,7 +147,7 @@ func (q *ckksQuery) compile(ctx context.Context) (cached bool, err error) {
 
 func (*ckksQuery) forecast() *forecast { return nil }
 
-// answer runs the Plan on its worker, which caches the client's keys.
+// answer runs the Plan on its worker.
 func (q *ckksQuery) answer(ctx context.Context) (outcome, error) {
 	task := q.task
 	task.Module = q.plan.module

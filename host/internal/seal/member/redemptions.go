@@ -29,35 +29,56 @@ func (s *store) loadRedemptions(tx *bbolt.Tx) error {
 	})
 }
 
-// saveRedemption stores and returns the redemption of the session with a token. It also deletes
-// those of the next few sessions that have ended; IDs are random, so every row has its turn.
-func saveRedemption(tx *bbolt.Tx, sessions Sessions, token []byte) (own []byte, _ error) {
-	type sessionID = [typed.NonceBytes]byte
-	var id sessionID
+// A sessionID is the first part of a session's token.
+type sessionID = [typed.NonceBytes]byte
+
+func sessionOf(token []byte) (id sessionID) {
 	copy(id[:], token)
+	return id
+}
+
+// saveRedemptions stores the current redemptions of some sessions, and deletes some of sessions that
+// have ended.
+func (s *store) saveRedemptions(tx *bbolt.Tx, ids []sessionID) error {
+	if len(ids) == 0 {
+		return nil
+	}
+
 	b := tx.Bucket([]byte(redemptionsBucket))
-	ids, cursor := []sessionID{id}, b.Cursor()
-	for key, _ := cursor.Seek(id[:]); len(ids) <= pruneBatch; key, _ = cursor.Next() {
+	for _, id := range ids {
+		if redemption := s.sessions.Redemption(id); redemption != nil {
+			if err := b.Put(id[:], redemption); err != nil {
+				return fmt.Errorf("store a redemption: %w", err)
+			}
+		}
+	}
+
+	// IDs are random, so every row has its turn. Checking twice as many rows as are added keeps the
+	// table below twice the number of open sessions.
+	for _, id := range sessionsAfter(b, ids[0], pruneBatch+2*len(ids)) {
+		if s.sessions.Redemption(id) == nil {
+			if err := b.Delete(id[:]); err != nil {
+				return fmt.Errorf("delete a redemption: %w", err)
+			}
+		}
+	}
+	return nil
+}
+
+// sessionsAfter returns up to n keys of the redemptions that follow an ID, in circular order.
+func sessionsAfter(b *bbolt.Bucket, id sessionID, n int) []sessionID {
+	var ids []sessionID
+	cursor := b.Cursor()
+	for key, _ := cursor.Seek(id[:]); len(ids) < n; key, _ = cursor.Next() {
 		if key == nil {
 			key, _ = cursor.First()
 		}
-		if len(key) != len(id) {
+		if len(key) != len(id) || len(ids) > 0 && sessionID(key) == ids[0] {
 			break
 		}
 		ids = append(ids, sessionID(key))
 	}
-	for i, id := range ids {
-		var err error
-		if redemption := sessions.Redemption(id); redemption == nil {
-			err = b.Delete(id[:])
-		} else if i == 0 {
-			own, err = redemption, b.Put(id[:], redemption)
-		}
-		if err != nil {
-			return nil, fmt.Errorf("store a redemption: %w", err)
-		}
-	}
-	return own, nil
+	return ids
 }
 
 // bookingTimeout bounds how long an answer waits for its booking.

@@ -19,14 +19,13 @@ func TestBlocksAreRepeatedForDays(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 1)
 	store, record := w.members[0].store, w.publish("watch", allow(99))
-	store.rowsMax = 8
+	store.callsMax = 8
 	isFresh := func(call byte) bool {
 		c := charge{
 			quota: quota{record: record, Allowance: seal.Allowance{Account: alice(), Share: 99}},
 			count: 1, call: abi.Digest{call}, expiryMS: w.now().UnixMilli(), bulk: true,
 		}
-		free := func(*bbolt.Tx) ([]byte, error) { return nil, nil }
-		return !must(store.count(c, w.now(), free)).repeat
+		return !must(store.count(c, w.now(), nil)).repeat
 	}
 	got := []bool{isFresh(1), isFresh(2), isFresh(3)}
 	w.wait(BlockRepeatWindow - time.Second)
@@ -48,8 +47,7 @@ func TestRedemptionsOfOpenSessionsSurvive(t *testing.T) {
 			delete(w.sessions, "c")
 		}
 		if err := m.store.db.Update(func(tx *bbolt.Tx) error {
-			_, err := saveRedemption(tx, w, []byte(token))
-			return err
+			return m.store.saveRedemptions(tx, []sessionID{sessionOf([]byte(token))})
 		}); err != nil {
 			t.Fatal(err)
 		}

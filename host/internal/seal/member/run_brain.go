@@ -22,14 +22,10 @@ import (
 	"github.com/cerberus-host/cerberus/host/registry"
 	"github.com/cerberus-host/cerberus/host/runtime"
 	"github.com/cerberus-host/cerberus/internal/ctxmutex"
-	"github.com/cerberus-host/cerberus/internal/planmem"
 	"github.com/cerberus-host/cerberus/internal/seal"
 	"github.com/cerberus-host/cerberus/internal/seal/blind"
 	"github.com/cerberus-host/cerberus/internal/seal/face"
 )
-
-// keyRoomFactor times the size of a key set's blob holds the loaded keys of about five clients.
-const keyRoomFactor = 16
 
 var (
 	errFetch = errors.New("fetch a blob")
@@ -69,6 +65,9 @@ type runner struct {
 	now      func() time.Time
 	log      *slog.Logger
 	programs *registry.Cache[*compilation, any]
+	// keys has the clients' loaded key sets, and keyMisses is [Stats.KeyMisses].
+	keys      *registry.Cache[keyID, fhe.LoadedKeys]
+	keyMisses atomic.Uint64
 	// bootstraps has an element for each call that bootstraps.
 	bootstraps chan struct{}
 	// lanes has a lane for the large runs of each protocol. The map never changes.
@@ -93,6 +92,7 @@ func newRunner(cfg RunConfig, now func() time.Time, log *slog.Logger) *runner {
 	return &runner{
 		RunConfig: cfg, now: now, log: log,
 		programs:   registry.NewCache[*compilation, any](cfg.MemoryBytes),
+		keys:       newKeyCache(cfg.MemoryBytes),
 		bootstraps: make(chan struct{}, bootstrapsMax),
 		lanes:      lanes,
 		memory:     semaphore.NewWeighted(cfg.MemoryBytes + cfg.SpareBytes),
@@ -214,6 +214,8 @@ func compiled[T any](
 	value, err := c.runner.programs.Get(ctx, c, func(ctx context.Context) (any, int64, error) {
 		return compile(ctx)
 	})
+	c.runner.trimKeys()
+
 	switch {
 	case err == nil:
 		result, _ := value.(*T) // A compilation has only one function.
@@ -253,7 +255,7 @@ func (b *sealedBrain) logFailure(ctx context.Context, err error) bool {
 }
 
 // compile compiles the Plan from the secret model, loads it into an engine, and returns it with
-// the most memory that it can keep, which the runner's cache charges for it.
+// the memory of its constants, which the runner's cache charges for it.
 //
 // It uses a registry of its own, whose only blobs are this seal's module and model. In a shared
 // registry, any module could name the model's digest and have it run without blinding. The
@@ -266,9 +268,8 @@ func (b *sealedBrain) logFailure(ctx context.Context, err error) bool {
 // check that the face describes the real Plan. Without that check, a wrong face could yield
 // wrong scores that both members sign.
 //
-// The memory is that of the constants plus room for clients' keys, which the worker caches up to
-// that bound. compile returns [registry.ErrMemory] if one key set does not fit beside the
-// constants, or if a run would exceed the runner's limit.
+// compile returns [registry.ErrMemory] if one key set does not fit beside the constants, or if a run
+// would exceed the runner's limit.
 //
 // The compiler's errors can quote weights, so they must reach neither a client nor the log.
 // Callers go through [sealedPlan.program], which replaces them.
@@ -297,22 +298,22 @@ func (b *sealedPlan) compile(ctx context.Context) (*program, int64, error) {
 	if err != nil {
 		return nil, 0, fmt.Errorf("load the Plan: %w", err)
 	}
+
 	planBytes := v.Compiled.Plan.Cost().EncodedBytes + loaded.Bytes()
-	keyBytes := b.face.Keys.Bytes(b.face.Params)
-	keyRoom := min(keyRoomFactor*keyBytes, r.MemoryBytes-planBytes)
-	if bootstraps { // keep the keys of one client
+	if bootstraps {
 		planBytes = max(planBytes-loaded.Bytes(), loaded.Bytes())
-		keyRoom = min(2*planmem.Keys(v.Compiled.Plan), r.MemoryBytes-planBytes)
 	}
-	if keyRoom < keyBytes || v.PeakBytes > r.MemoryBytes {
+	keyBytes := b.face.Keys.Bytes(b.face.Params)
+	if planBytes+keyBytes > r.MemoryBytes || v.PeakBytes > r.MemoryBytes {
 		return nil, 0, registry.ErrMemory
 	}
+
 	p := &program{variant: v, engine: loadedEngine{engine, loaded}}
 	p.worker = worker.New(worker.Config{
 		Blobs: questionBlobs{r.Blobs, keyBytes}, Variants: p, Engines: p.engine,
-		Now: r.now, KeyBytesMax: keyRoom,
+		Now: r.now, KeyBytesMax: keyBytes, KeyCache: r.keyCacheFor(b.face),
 	})
-	return p, planBytes + keyRoom, nil
+	return p, planBytes, nil
 }
 
 // Variant implements [worker.Variants] with the program's only Plan.

@@ -120,7 +120,7 @@ func TestGarbledPartsDisplaceNothing(t *testing.T) {
 type loopback struct {
 	*Member
 
-	t      *testing.T
+	t      testing.TB
 	url    string
 	client *http.Client
 	// skew is added to the server's clock. It becomes writeSkew once Run has returned.

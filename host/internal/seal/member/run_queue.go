@@ -81,7 +81,7 @@ func (noQueue) enqueue(abi.Address) (func(), error) { return func() {}, nil }
 func (noQueue) awaitTurn(context.Context, *admission) (func(), error) { return func() {}, nil }
 
 // A coreQueue starts a run that uses one goroutine when a core is free. The run keeps its work slot
-// until its turn ends, so only a few counted runs wait.
+// until its turn ends, which bounds the counted runs that wait.
 type coreQueue struct{ cores ctxmutex.Mutex }
 
 func (coreQueue) enqueue(abi.Address) (func(), error) { return func() {}, nil }
@@ -221,6 +221,7 @@ func (r *runner) reserve(
 		return nil, err
 	}
 	r.runBytes.Add(bytes)
+	r.trimKeys()
 
 	return func() {
 		r.runBytes.Add(-bytes)

@@ -299,20 +299,27 @@ func (m *Member) evict(drop func(*entry) bool) bool {
 	return len(evicted) > 0
 }
 
-// Shrink evicts the stored answers, or else the least recently used secret. It reports whether
-// there was anything to evict.
+// Shrink evicts the stored answers, or else some key sets, or else the least recently used secret.
+// It reports whether there was anything to evict.
 func (m *Member) Shrink() bool {
+	if m.runs.shrink() || m.runner.keys.Shrink() {
+		return true
+	}
+
 	seen := 0
-	return m.runs.shrink() || m.evict(func(*entry) bool {
+	return m.evict(func(*entry) bool {
 		seen++
 		return seen == 1
 	})
 }
 
-// Hear forgets a seal that has been replaced or removed.
+// Hear forgets a seal that has been replaced or removed, and a key set that has been revoked.
 func (m *Member) Hear(e state.Event) {
 	if e.Kind == state.EventSeal {
 		m.Wake()
+	}
+	if e.Kind == state.EventBlobForgotten {
+		m.runner.forgetKeys(e.Blob)
 	}
 }
 

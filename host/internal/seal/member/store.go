@@ -7,12 +7,15 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"go.etcd.io/bbolt"
 
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/internal/atomicfile"
+	"github.com/cerberus-host/cerberus/internal/ctxmutex"
 	"github.com/cerberus-host/cerberus/internal/seal"
 )
 
@@ -23,8 +26,10 @@ const (
 	// lockTimeout is how long openStore waits for another process to release the file.
 	lockTimeout = time.Second
 
-	// RowsMax bounds each table of the database: serials, counts and recent calls.
+	// RowsMax bounds the serials, and the counts.
 	RowsMax = 1 << 20
+	// CallsMax bounds the recent calls. They stay for [callRetention], so it also bounds their rate.
+	CallsMax = 1 << 22
 )
 
 // The buckets of the database. Integers are big-endian. The sequence of a bucket is its number of
@@ -51,12 +56,23 @@ type store struct {
 	key *seal.Key
 	// recovered has the redemptions that the database held when it was opened.
 	recovered [][]byte
-	// rowsMax is [RowsMax], except in tests.
-	rowsMax uint64
+	// rowsMax and callsMax are [RowsMax] and [CallsMax], except in tests.
+	rowsMax, callsMax uint64
+	// sessions supplies the redemptions to store.
+	sessions Sessions
+
+	// committing is held by the caller of count that writes a group.
+	committing ctxmutex.Mutex
+	// commits counts the transactions of groups.
+	commits atomic.Uint64
+
+	// mu guards waiting, which has the charges of the next group.
+	mu      sync.Mutex
+	waiting []*pendingCharge
 }
 
 // openStore opens the database in dir, or creates it with a new seal key.
-func openStore(dir string) (*store, error) {
+func openStore(dir string, sessions Sessions) (*store, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("create the directory of the seal key: %w", err)
 	}
@@ -65,7 +81,9 @@ func openStore(dir string) (*store, error) {
 	if err != nil {
 		return nil, openError(path, err)
 	}
-	s := &store{db: db, rowsMax: RowsMax}
+	s := &store{
+		db: db, rowsMax: RowsMax, callsMax: CallsMax, sessions: sessions, committing: ctxmutex.New(),
+	}
 	if err := errors.Join(db.Update(s.load), atomicfile.SyncDir(dir),
 		atomicfile.SyncDir(filepath.Dir(dir))); err != nil {
 		return nil, errors.Join(openError(path, err), db.Close())
@@ -124,8 +142,13 @@ func (s *store) advance(record *seal.Signed) error {
 		if _, err := checkSerial(tx, record); err != nil {
 			return err
 		}
+
 		id := record.ID()
-		return put(tx.Bucket([]byte(serialsBucket)), id[:], serialRow(record), s.rowsMax, errStoreFull())
+		serials := tx.Bucket([]byte(serialsBucket))
+		if !hasRoom(serials, id[:], s.rowsMax) {
+			return errStoreFull()
+		}
+		return put(serials, id[:], serialRow(record))
 	})
 }
 
@@ -153,12 +176,14 @@ func serialRow(record *seal.Signed) []byte {
 	return append(binary.BigEndian.AppendUint64(nil, record.Serial), digest[:]...)
 }
 
-// put writes a row. It returns full instead of adding one to a bucket that has rowsMax.
-func put(b *bbolt.Bucket, key, value []byte, rowsMax uint64, full error) error {
+// hasRoom reports whether a bucket has a row with the key, or fewer than rowsMax rows.
+func hasRoom(b *bbolt.Bucket, key []byte, rowsMax uint64) bool {
+	return b.Sequence() < rowsMax || b.Get(key) != nil
+}
+
+// put writes a row, and counts it if it is new.
+func put(b *bbolt.Bucket, key, value []byte) error {
 	if b.Get(key) == nil {
-		if b.Sequence() >= rowsMax {
-			return full
-		}
 		if _, err := b.NextSequence(); err != nil {
 			return fmt.Errorf("add a row: %w", err)
 		}

@@ -23,7 +23,7 @@ func (m *Member) warm(e *entry) {
 	if f == nil || f.Params.Bootstraps() || e.warmed.Load() {
 		return
 	}
-	if f.Cost.Megabytes*1e6+keyRoomFactor*f.Keys.Bytes(f.Params) <= room {
+	if f.Cost.Megabytes*1e6+f.Keys.Bytes(f.Params) <= room {
 		m.runs.background(func(ctx context.Context) { m.warmRow(ctx, e) })
 	}
 }

@@ -27,7 +27,7 @@ import (
 // world is a cluster whose log lists whatever a test wants, and which remembers no nonces. It
 // implements Cluster and Sessions.
 type world struct {
-	t       *testing.T
+	t       testing.TB
 	author  *identity.Key
 	key     *list.SecretKey
 	members []*Member
@@ -41,35 +41,35 @@ type world struct {
 	listings  map[string]Listing
 	envelopes map[abi.Digest][]byte
 	sessions  map[string]voucher.Session
-	// spent is the work that was charged to sessions. Spend fails beyond covered.
+	// spent is the work that was charged to sessions. Deduct fails beyond covered.
 	spent, covered uint64
 	// held counts the calls in progress, and restored has the arguments of Restore.
 	held     atomic.Int32
 	restored [][]byte
 }
 
-func newKey(t *testing.T) *identity.Key {
-	t.Helper()
+func newKey(tb testing.TB) *identity.Key {
+	tb.Helper()
 	key, err := identity.GenerateKey(rand.Reader)
 	if err != nil {
-		t.Fatal(err)
+		tb.Fatal(err)
 	}
 	return key
 }
 
 // newWorld returns a world with members that serve the seals of its author and of the others.
-func newWorld(t *testing.T, members int, others ...abi.Address) *world {
-	t.Helper()
+func newWorld(tb testing.TB, members int, others ...abi.Address) *world {
+	tb.Helper()
 	w := &world{
-		t: t, author: newKey(t), key: list.NewSecretKey(), listings: map[string]Listing{},
+		t: tb, author: newKey(tb), key: list.NewSecretKey(), listings: map[string]Listing{},
 		envelopes: map[abi.Digest][]byte{}, sessions: map[string]voucher.Session{},
 	}
 	w.nowMS.Store(time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC).UnixMilli())
 	log := slog.New(slog.NewTextHandler(&w.log, nil))
 	for range members {
 		w.members = append(w.members, w.open(Config{
-			Dir: t.TempDir(), Authors: append(others, w.author.Address()), Key: newKey(t), Cluster: w,
-			Sessions: w, Now: w.now, Log: log, Serving: t.Context(), MemoryBytes: 1 << 20,
+			Dir: tb.TempDir(), Authors: append(others, w.author.Address()), Key: newKey(tb), Cluster: w,
+			Sessions: w, Now: w.now, Log: log, Serving: tb.Context(), MemoryBytes: 1 << 20,
 			CheckReplay: func(api.Caller) error { return nil },
 		}))
 	}
@@ -133,21 +133,35 @@ func (w *world) Envelope(_ context.Context, digest abi.Digest, _ int64) ([]byte,
 }
 
 func (w *world) Lookup(token []byte) (voucher.Session, error) {
-	return w.Spend(w.t.Context(), token, 0)
-}
-
-func (w *world) Spend(_ context.Context, token []byte, work uint64) (voucher.Session, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+
 	s, ok := w.sessions[string(token)]
-	switch {
-	case !ok:
+	if !ok {
 		return s, api.Refuse(api.UnknownSession, "", "no such session")
-	case w.spent+work > w.covered:
-		return s, api.Refuse(api.SessionSpent, "", "not covered")
+	}
+	return s, nil
+}
+
+func (w *world) Deduct(token []byte, work uint64) (func(served bool), error) {
+	if _, err := w.Lookup(token); err != nil {
+		return nil, err
+	}
+
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.spent+work > w.covered {
+		return nil, api.Refuse(api.SessionSpent, "", "not covered")
 	}
 	w.spent += work
-	return s, nil
+
+	return func(served bool) {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		if !served {
+			w.spent -= work
+		}
+	}, nil
 }
 
 func (w *world) Hold([]byte) func() {

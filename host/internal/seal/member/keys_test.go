@@ -1,0 +1,59 @@
+package member
+
+import (
+	"testing"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/seal"
+	"github.com/cerberus-host/cerberus/raftstore/state"
+)
+
+// askInTurn sends a question with each key set to the second member, and returns its new misses.
+func (w *brainWorld) askInTurn(s *seal.Signed, keySets [][]byte) uint64 {
+	before := w.members[1].Stats().KeyMisses
+	for _, keySet := range keySets {
+		req := w.question()
+		req.KeySet = keySet
+		must(w.run(1, s, req))
+	}
+	return w.members[1].Stats().KeyMisses - before
+}
+
+func TestKeyCacheFollowsTheMemory(t *testing.T) {
+	const replicas = 7
+	w := newBrainWorld(t)
+	m, s := w.members[1], w.sealBrain("risk", w.brain, 200)
+
+	var keySets [][]byte
+	for range replicas {
+		keySets = append(keySets, w.keys(w.brain.Face.Keys))
+	}
+	if first, second := w.askInTurn(s, keySets), w.askInTurn(s, keySets); first != 7 || second != 0 {
+		t.Errorf("two rounds had %d and %d misses, want 7 and 0", first, second)
+	}
+
+	// A revoked key set leaves the cache at once.
+	setBytes := m.Stats().KeyBytes / replicas
+	m.Hear(state.Event{Kind: state.EventBlobForgotten, Blob: abi.Digest(keySets[0])})
+	if got := m.Stats().KeyBytes; got != (replicas-1)*setBytes {
+		t.Errorf("after a revocation, the cache has %d bytes, and a set %d", got, setBytes)
+	}
+
+	// With less memory, the keys give way to the program.
+	program := m.runner.programs.Bytes()
+	m.runner.MemoryBytes = program + 3*setBytes
+	misses := w.askInTurn(s, keySets)
+	if got := m.Stats().KeyBytes; misses == 0 || got == 0 || got > 3*setBytes {
+		t.Errorf("with room for three sets, there were %d misses, and %d sets stay", misses, got/setBytes)
+	}
+	if m.runner.programs.Bytes() != program {
+		t.Error("the keys have evicted the program")
+	}
+
+	// They also give way to a large run, except for the newest set.
+	done := must(m.runner.reserve(t.Context(), &admission{freeSlot: func() {}}, 3*setBytes))
+	defer done()
+	if got := m.Stats().KeyBytes; got != setBytes {
+		t.Errorf("%d sets stay beside a large run, want 1", got/setBytes)
+	}
+}
