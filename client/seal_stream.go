@@ -45,8 +45,12 @@ func (b *Brain) newSealedStream(
 		}
 	}
 
-	if table.failsOver() {
+	switch {
+	case table.failsOver():
 		cfg.Roster = table.Session.roster
+	case cfg.Session.Prepared():
+		// The streams of a server would otherwise all begin at the same two members.
+		cfg.Order = table.Session.roster.Order(cfg.Seal.Terms().Record)
 	}
 
 	keys := ckks.NewTable(encryption)

@@ -47,31 +47,43 @@ func TestFailover(t *testing.T) {
 	stall := func(m *liveMember) { m.delay = time.Hour }
 
 	for name, c := range map[string]struct {
-		victim           int
+		signer           bool
 		fault            func(*liveMember)
 		election, within time.Duration
 	}{
-		"killed":         {0, kill, 0, time.Second / 2},
-		"killed leader":  {0, kill, 2500 * time.Millisecond, 3 * time.Second},
-		"frozen":         {0, freeze, 0, 3500 * time.Millisecond},
-		"frozen leader":  {0, freeze, 4 * time.Second, 6 * time.Second},
-		"stalled":        {0, stall, 0, 11 * time.Second},
-		"killed signer":  {1, kill, 2500 * time.Millisecond, 3 * time.Second},
-		"frozen signer":  {1, freeze, 0, 3500 * time.Millisecond},
-		"stalled signer": {1, stall, 0, 11 * time.Second},
+		"killed":         {false, kill, 0, time.Second / 2},
+		"killed leader":  {false, kill, 2500 * time.Millisecond, 3 * time.Second},
+		"frozen":         {false, freeze, 0, 3500 * time.Millisecond},
+		"frozen leader":  {false, freeze, 4 * time.Second, 6 * time.Second},
+		"stalled":        {false, stall, 0, 11 * time.Second},
+		"killed signer":  {true, kill, 2500 * time.Millisecond, 3 * time.Second},
+		"frozen signer":  {true, freeze, 0, 3500 * time.Millisecond},
+		"stalled signer": {true, stall, 0, 11 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := runService(t, threeMembers, noFaults, func(s *service) {
+				var victim *liveMember
+				if c.signer {
+					victim = s.onlySigner()
+				}
+
 				s.after(midRun, func() {
-					c.fault(s.live[c.victim])
+					if !c.signer {
+						victim = s.answering()
+					}
+					c.fault(victim)
 					s.electedAt = time.Now().Add(c.election)
 				})
 				s.mustLoad(30, time.Second/2)
 
 				// Concurrent losses take one token, and a signer's failure none.
-				s.wantTokens(s.live[0], retry.LossBurst-1+c.victim)
-				s.wantTokens(s.live[1], retry.LossBurst)
-				s.wantTokens(s.live[2], retry.LossBurst)
+				for _, m := range s.live {
+					if m == victim && !c.signer {
+						s.wantTokens(m, retry.LossBurst-1)
+					} else {
+						s.wantTokens(m, retry.LossBurst)
+					}
+				}
 			})
 
 			s.checkCost()
@@ -85,7 +97,7 @@ func TestFailover(t *testing.T) {
 
 func TestMovedCallKeepsItsQuestion(t *testing.T) {
 	s := runService(t, threeMembers, noFaults, func(s *service) {
-		s.after(runTime/2, func() { s.live[0].kill(time.Hour) })
+		s.after(runTime/2, func() { s.answering().kill(time.Hour) })
 		s.mustLoad(1, 0)
 	})
 
@@ -170,17 +182,19 @@ func TestLongOutageFailsCallsAtOnce(t *testing.T) {
 }
 
 func TestOverloadMovesACallOnce(t *testing.T) {
+	var first *liveMember
 	s := runService(t, scenario{members: 3, oneNode: true}, noFaults, func(s *service) {
 		s.mustLoad(1, time.Second)
 		for _, m := range s.live {
-			s.change(func() { m.delay = 30 * time.Second })
+			s.change(func() { m.delay, m.questions = 30*time.Second, 0 })
 		}
+		s.after(time.Second/2, func() { first = s.answering() })
 		s.mustLoad(1, 0)
 	})
 
 	s.wantLosses(1, 1)
-	if m := s.live[0]; m.questions != 2 || m.polls < 8 {
-		s.errorf("the first member got %d questions and %d polls", m.questions, m.polls)
+	if first.questions != 1 || first.polls < 8 {
+		s.errorf("the first member got %d questions and %d polls", first.questions, first.polls)
 	}
 }
 
@@ -238,7 +252,7 @@ func TestDishonestSignerDoesNotExcludeOthers(t *testing.T) {
 
 func TestRefusingSignerCostsNothing(t *testing.T) {
 	s := runService(t, threeMembers, noFaults, func(s *service) {
-		s.live[1].refusesPay = refusal("too_few_units")
+		s.onlySigner().refusesPay = refusal("too_few_units")
 		s.mustLoad(8, time.Hour)
 	})
 	s.wantLosses(0, 0)
@@ -247,8 +261,8 @@ func TestRefusingSignerCostsNothing(t *testing.T) {
 func TestFailingMemberIsTriedLast(t *testing.T) {
 	runService(t, threeMembers, noFaults, func(s *service) {
 		s.live[0].refusesPay = refusal("too_few_units")
-		if errs := s.load(25, time.Minute); len(errs) != 3 {
-			s.errorf("%d calls have failed, want one in ten minutes", len(errs))
+		if errs := s.load(75, time.Minute/3); len(errs) == 0 || len(errs) > 3 {
+			s.errorf("%d calls have failed, want at most one in ten minutes", len(errs))
 		}
 	})
 }
@@ -310,13 +324,10 @@ func TestSessionsOutlastCalls(t *testing.T) {
 		s.change(func() { s.steps = nil })
 		s.mustLoad(240, time.Second/4)
 
-		// A signer is probed if chance has passed it over for two seconds.
+		// A member is probed if chance has passed it over for two seconds.
 		runs, pays, probes := s.count(stepRun), s.count(stepPay), s.count(stepQuota)
-		if runs != 480 || pays < 2 || pays > 6 || probes > 5 {
+		if runs != 480 || pays < 3 || pays > 12 || probes > 5 {
 			t.Errorf("a minute took %d runs, %d sessions and %d probes", runs, pays, probes)
-		}
-		if signed := s.live[1].questions; signed < 300 || signed > 420 {
-			t.Errorf("one of two signers got %d of 720 calls", signed)
 		}
 
 		<-time.After(6 * time.Second)
@@ -338,7 +349,7 @@ func TestFailoverWithReleasedMembers(t *testing.T) {
 		s.mustLoad(5, time.Second)
 		s.wantLosses(0, 0)
 
-		s.after(time.Second, func() { s.live[0].kill(time.Hour) })
+		s.after(time.Second, func() { s.answering().kill(time.Hour) })
 		s.mustLoad(1, 0)
 	})
 	s.wantLosses(1, 1)
@@ -347,7 +358,7 @@ func TestFailoverWithReleasedMembers(t *testing.T) {
 func TestFailoverIgnoresScores(t *testing.T) {
 	trace := func(shift byte) []string {
 		s := runService(t, scenario{members: 3, shift: shift}, noFaults, func(s *service) {
-			s.after(runTime/2, func() { s.live[0].thawAt = time.Now().Add(7 * time.Second) })
+			s.after(runTime/2, func() { s.answering().thawAt = time.Now().Add(7 * time.Second) })
 			s.mustLoad(8, 4*time.Second)
 		})
 		return slices.Sorted(slices.Values(s.trace))

@@ -19,6 +19,7 @@ const awayBlocks = 32
 func (s *Stream) newRound() *members.Round {
 	r := members.NewRound(&s.cfg.Config, s.pool)
 	if !s.failsOver() {
+		r.Arrange(s.cfg.Order)
 		s.load.sort(r.Members, s.width, s.cfg.Session)
 	}
 	return r
@@ -115,6 +116,9 @@ func (s *Stream) newBackoff() *retry.Backoff {
 func (s *Stream) waitsFor(r *members.Round, err error) bool {
 	cfg := &s.cfg
 	if cfg.Policy.MemberTimeout <= 0 || !errors.Is(err, base.ErrUnreachable) || cfg.Link.GaveUp(err) {
+		return false
+	}
+	if errors.Is(err, members.ErrAbsentShare) {
 		return false
 	}
 	return len(r.Members) > 1 || cfg.Journal != nil || cfg.Session.Prepared() ||

@@ -96,7 +96,7 @@ func newService(w *world) *service {
 		return s.funds - s.charged, true
 	}
 
-	// live has the members in the buyer's order of preference.
+	// live has the members in the order in which a table tries them.
 	for _, m := range members.NewRound(&cfg.Config, nil).Members {
 		s.find(m.Address)
 	}
@@ -234,6 +234,24 @@ func (s *service) mustLoad(calls int, interval time.Duration) {
 // after changes the world after some time.
 func (s *service) after(d time.Duration, apply func()) {
 	time.AfterFunc(d, func() { s.change(apply) })
+}
+
+// answering returns a member that is computing an answer. s.mu must be held.
+func (s *service) answering() *liveMember {
+	for _, m := range s.live {
+		for _, run := range m.runs {
+			if !run.req.GetSignatureOnly() && time.Now().Before(run.endsAt) {
+				return m
+			}
+		}
+	}
+	panic("no member is answering")
+}
+
+// onlySigner takes the share of a member away, and returns the member.
+func (s *service) onlySigner() *liveMember {
+	s.live[1].left[members.Answer] = 0
+	return s.live[1]
 }
 
 func (s *service) count(kind step) int {

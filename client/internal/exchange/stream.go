@@ -7,6 +7,7 @@ import (
 	"runtime"
 	"sync/atomic"
 
+	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client/internal/journal"
 	"github.com/cerberus-host/cerberus/client/internal/members"
 	"github.com/cerberus-host/cerberus/internal/ctxmutex"
@@ -45,6 +46,9 @@ type Config struct {
 	Journal  *journal.Journal
 	Controls *Controls
 	Session  *Session
+	// Order lists the preferred members first. It has no effect with a Roster, and by default follows
+	// from the client's address.
+	Order []abi.Address
 	// History continues that of earlier streams for the same table.
 	History *History
 	// ProxyWait is shared by the streams of a Brain. It holds the duration for which a proxy lets

@@ -2,6 +2,7 @@ package members
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -138,10 +139,27 @@ func (r *Round) noMemberError(candidates int, failures []error) error {
 		return !base.RefusedFor(err, base.MemberAbsent)
 	})
 	cause := failures[max(0, responded)]
+	if len(failures) < candidates && responded < 0 && r.cfg.Roster != nil {
+		return absentShareError(name, cause)
+	}
 	if len(failures) < candidates {
 		return fmt.Errorf("the quota is used up at the other members; %w", cause)
 	}
 	return cause
+}
+
+// ErrAbsentShare is wrapped by the error of a call with failover if the members that respond have no
+// quota left. Such a call does not wait, because its caller may prefer to buy more rows.
+var ErrAbsentShare = errors.New("the rest of the quota is out of reach")
+
+func absentShareError(name string, cause error) error {
+	unavailable := base.NewRPCError(base.ErrUnreachable, nil, base.RPCError{
+		Doing: "ask " + name, Code: connect.CodeUnavailable, Reason: base.MemberAbsent,
+		Message: fmt.Sprintf("the quota is used up at the members that respond, and any remainder is at "+
+			"an absent one (%v)", cause),
+		Fix: "Retry when that member is back, or ask the author for more rows.",
+	})
+	return fmt.Errorf("%w: %w", ErrAbsentShare, unavailable)
 }
 
 // connect reaches a member, and asks for its offer. m.mu must be held.

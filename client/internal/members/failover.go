@@ -250,7 +250,7 @@ func (a *Attempt) Fail(ctx context.Context, err error) error {
 		m.Failure = err
 	}
 
-	r.cfg.Roster.sort(r.Members)
+	r.Arrange(r.cfg.Roster.Order(r.newest.Load()))
 	return nil
 }
 

@@ -1,10 +1,7 @@
 package members
 
 import (
-	"bytes"
-	"cmp"
 	"context"
-	"io"
 	"math"
 	"slices"
 	"sync"
@@ -121,29 +118,6 @@ func (r *Roster) Usable(list []abi.Address) int {
 		}
 	}
 	return usable
-}
-
-// sort orders the members for a call, with those that have failed most often last. Among equals,
-// the first keeps its place, and the others are shuffled. The signer is thus chosen uniformly,
-// which keeps every member ready to take over.
-func (r *Roster) sort(list []*Member) {
-	lots := make(map[*Member][]byte)
-	for _, m := range list {
-		lots[m] = make([]byte, 8)
-		_, _ = io.ReadFull(r.env.Rand, lots[m]) // The order is valid with any lots.
-	}
-
-	r.mu.Lock()
-	defer r.mu.Unlock()
-
-	byFailures := func(a, b *Member) int {
-		x, y := r.peer(a.Address), r.peer(b.Address)
-		return cmp.Or(base.CompareBool(r.isUsable(y), r.isUsable(x)), cmp.Compare(x.strikes, y.strikes))
-	}
-	slices.SortStableFunc(list, byFailures)
-	slices.SortFunc(list[1:], func(a, b *Member) int {
-		return cmp.Or(byFailures(a, b), bytes.Compare(lots[a], lots[b]))
-	})
 }
 
 // strike has a member tried after those with fewer recent failures.

@@ -91,7 +91,7 @@ func NewRound(cfg *Config, pool *Pool) *Round {
 	r.newest.Store(r.Record)
 	r.reset()
 	if cfg.Roster != nil {
-		cfg.Roster.sort(r.Members)
+		r.Arrange(cfg.Roster.Order(r.Record))
 	}
 	return r
 }
@@ -110,6 +110,13 @@ func (r *Round) reset() {
 	for _, address := range transport.SilentLast(r.cfg.Env, ranked, abi.Address.String) {
 		r.Members = append(r.Members, &Member{Address: address, mu: ctxmutex.New()})
 	}
+}
+
+// Arrange puts the members into the given order. Those that it omits come first.
+func (r *Round) Arrange(order []abi.Address) {
+	slices.SortStableFunc(r.Members, func(a, b *Member) int {
+		return slices.Index(order, a.Address) - slices.Index(order, b.Address)
+	})
 }
 
 // Others returns all members but one.

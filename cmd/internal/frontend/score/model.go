@@ -37,9 +37,10 @@ type model struct {
 	mu        sync.Mutex
 	condition condition
 	price     string
-	// If limited is set, quota is the number of rows that may still be admitted. admitted and finished
+	// If known is set, quota is the number of rows that the responding members still allow. limited
+	// means that all members have responded, so no more rows may be admitted. admitted and finished
 	// count all rows so far.
-	limited                   bool
+	known, limited            bool
 	quota, admitted, finished int64
 }
 
@@ -157,6 +158,13 @@ func (m *model) terms() (price string, quota *uint64) {
 		quota = new(uint64(m.quota))
 	}
 	return cmp.Or(m.price, "0"), quota
+}
+
+// reachableQuota returns the rows that the responding members still allow, if that is known.
+func (m *model) reachableQuota() (rows int64, known bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return max(m.quota, 0), m.known
 }
 
 // GarbledBytes returns the length of a garbled answer by the name of each model that offers them.

@@ -123,9 +123,10 @@ func (m *metrics) addModel(of *model) {
 
 	labels := prometheus.Labels{"model": of.Name}
 	m.gauge("cerberus_serve_quota_rows",
-		"Rows that the author still allows; NaN if unlimited or unknown.", labels, func() float64 {
-			if _, quota := of.terms(); quota != nil {
-				return float64(*quota)
+		"Rows that the responding members still allow; NaN if unlimited or unknown.", labels,
+		func() float64 {
+			if rows, known := of.reachableQuota(); known {
+				return float64(rows)
 			}
 			return math.NaN()
 		})

@@ -139,11 +139,12 @@ func (s *Server) checkNodes(ctx context.Context, m *model) {
 		m.condition.expiry = offer.Seal.LastDay.AddDate(0, 0, 1)
 	}
 
-	m.limited = false
-	if q := offer.Quota; q != nil && !q.Unlimited {
+	q := offer.Quota
+	m.known = q != nil && !q.Unlimited
+	m.limited = m.known && q.Absent == 0
+	if m.known {
 		left := int64(min(q.Left, 1<<62))
 		m.quota = min(max(m.quota, left-(m.admitted-finished), 0), left)
-		m.limited = q.Absent == 0
 	}
 }
 
