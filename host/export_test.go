@@ -86,3 +86,12 @@ func (n *Node) Spend(ctx context.Context, token []byte, work uint64) error {
 	_, err := n.vouchers.Spend(ctx, token, work)
 	return err
 }
+
+// Redeem books a voucher that is addressed to the node.
+func (n *Node) Redeem(ctx context.Context, request state.Request, m *raftlogv1.Redeem) error {
+	cmd, err := state.NewCommand(request, m)
+	if err == nil {
+		_, err = n.book.Raft.Propose(ctx, cmd)
+	}
+	return err
+}

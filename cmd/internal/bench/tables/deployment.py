@@ -1,4 +1,4 @@
-"""A vendor's three nodes, and a buyer's two replicas of `cerberus serve` with nginx and Redis."""
+"""A vendor's nodes, and a buyer's two replicas of `cerberus serve` with nginx and Redis."""
 
 import csv
 import json
@@ -12,9 +12,13 @@ from typing import Any, NamedTuple
 from daemons import HOST, PATIENCE, Daemon, poll, wait_for
 from samples import Sample
 from serving import QUOTA
+from throttle import throttle
 
 PRICE = Decimal("0.01")
 API_KEY = secrets.token_hex(16)
+
+# The series of a member's metrics that counts its answered rows.
+ANSWERS = 'cerberus_seal_questions_total.*use="answer"'
 
 # Without a master process, one signal stops all of nginx. It may repeat a POST at the other
 # replica, because every call has an idempotency key.
@@ -62,19 +66,34 @@ class Invoice(NamedTuple):
 
 
 class Cluster:
-    """Three nodes that are the members of every seal, and a buyer with a quota for each.
+    """Nodes that are the members of every seal, and a buyer with a quota for each.
 
     A legacy program is a release without vendors' clusters, shared replies and /readyz for serve.
     """
 
     def __init__(
-        self, stack: ExitStack, directory: Path, program: str, *, legacy: bool = False
+        self,
+        stack: ExitStack,
+        directory: Path,
+        program: str,
+        *,
+        legacy: bool = False,
+        size: int = 3,
+        bits_per_second: float = 0,
     ) -> None:
+        """Start the nodes. With a rate, all connections to a node share one limited link."""
         self.directory = directory
         self.program = str(Path(program).resolve())
         self.legacy = legacy
-        self.nodes = [Daemon(stack, directory, f"node{i}") for i in (1, 2, 3)]
-        self.urls = ",".join(f"https://{node.address}" for node in self.nodes)
+        self.nodes = [Daemon(stack, directory, f"node{i}") for i in range(1, size + 1)]
+
+        self._endpoints = {node: node.address for node in self.nodes}
+        if bits_per_second:
+            for node in self.nodes:
+                link = stack.enter_context(throttle(node.port, bits_per_second))
+                self._endpoints[node] = f"{HOST}:{link.server_address[1]}"
+
+        self.urls = ",".join(f"https://{endpoint}" for endpoint in self._endpoints.values())
         self.author = self.run("role", "whoami").strip()
         self.buyer = self.run("role", "whoami", home="buyer").strip()
 
@@ -86,12 +105,14 @@ class Cluster:
             self.run("network", "use", "vendor")
 
         listed = json.loads(self.run("cluster", "nodes", "--json"))
-        self._accounts = {entry["endpoint"]: entry["address"] for entry in listed}
+        accounts = {entry["endpoint"]: entry["address"] for entry in listed}
+        self.accounts = {node: accounts[self._endpoints[node]] for node in self.nodes}
 
     def _node_command(self, node: Daemon) -> list[str]:
-        peers = ",".join(peer.address for peer in self.nodes)
+        peers = ",".join(self._endpoints.values())
         command = [self.program, "node", f"--data-dir={node.name}", f"--listen={node.address}"]
-        command += ["--expect=3", f"--join={peers}", "--token-file=token"]
+        command += [f"--advertise={self._endpoints[node]}", f"--expect={len(self.nodes)}"]
+        command += [f"--join={peers}", "--token-file=token"]
         if node is self.nodes[0] and not self.legacy:
             return [*command, "--vendor", "--home=vendor"]
 
@@ -110,7 +131,7 @@ class Cluster:
 
     def sell(self, model: Sample) -> None:
         """Publish a model, and sell its rows to the buyer."""
-        members = [f"--member={account}" for account in self._accounts.values()]
+        members = [f"--member={account}" for account in self.accounts.values()]
         self.run("seal", "publish", str(model.module), f"--price={PRICE}", "--allow-copy", *members)
         self.run("seal", "sell", model.name, self.buyer, str(QUOTA), "--allow-copy")
 
@@ -128,13 +149,12 @@ class Cluster:
     def transfer_leadership(self, node: Daemon) -> None:
         """Make a node the leader."""
         if self.leader() is not node:
-            self.run("cluster", "transfer", self._accounts[node.address])
+            self.run("cluster", "transfer", self.accounts[node])
             wait_for(f"{node.name} to lead", lambda: self.leader() is node)
 
     def answering_member(self) -> Daemon:
         """Return the next member that counts a row for an answer, rather than a signature."""
-        series = 'cerberus_seal_questions_total.*use="answer"'
-        return self._first_above(series, {node: node.metric(series) for node in self.nodes})
+        return self._first_above(ANSWERS, {node: node.metric(ANSWERS) for node in self.nodes})
 
     def _first_above(self, series: str, levels: dict[Daemon, float]) -> Daemon:
         found: list[Daemon] = []

@@ -9,7 +9,12 @@ import numpy as np
 import pandas as pd
 
 SCORED_ROWS = 200
-MODELS = {"linear": "logistic regression", "xgb": "XGBoost", "cat": "CatBoost"}
+MODELS = {
+    "linear": "logistic regression",
+    "small": "small XGBoost",
+    "xgb": "XGBoost",
+    "cat": "CatBoost",
+}
 
 
 class Sample:

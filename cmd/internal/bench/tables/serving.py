@@ -8,6 +8,7 @@ import secrets
 import subprocess
 import tempfile
 import time
+from collections.abc import Sequence
 from contextlib import ExitStack, closing
 from pathlib import Path
 from typing import Any
@@ -74,6 +75,13 @@ class Vendor(Process):
         command = [self.program, *arguments, f"--node={self.url}", f"--home={home}", "--quiet"]
         return subprocess.check_output(command, text=True)
 
+    def metric(self, name: str) -> float:
+        """Return the sum of the series with a name."""
+        with closing(http.client.HTTPConnection(urlsplit(self.url).netloc)) as connection:
+            connection.request("GET", "/metrics")
+            text = connection.getresponse().read().decode()
+        return sum(map(float, re.findall(rf"(?m)^{name}\b.* (\S+)$", text)))
+
     def sell(self) -> str:
         """Give a new buyer a quota, and return its home."""
         home = tempfile.mkdtemp(dir=self.home)
@@ -86,7 +94,12 @@ class Buyer(Process):
     """A `cerberus serve` that asks a vendor directly, or over a link with a limited rate."""
 
     def __init__(
-        self, stack: ExitStack, vendor: Vendor, home: str, bits_per_second: float = 0
+        self,
+        stack: ExitStack,
+        vendor: Vendor,
+        home: str,
+        bits_per_second: float = 0,
+        flags: Sequence[str] = (),
     ) -> None:
         self.vendor = vendor
         self.link: Link | None = None
@@ -98,7 +111,7 @@ class Buyer(Process):
 
         self._key = secrets.token_hex(16)
         command = [vendor.program, "serve", vendor.model, "--listen=127.0.0.1:0", "--quiet"]
-        command += [f"--node={node}", f"--home={home}"]
+        command += [f"--node={node}", f"--home={home}", *flags]
         super().__init__(stack, command, CERBERUS_API_KEY=self._key)
         self._address = urlsplit(self.read_url()).netloc
 
