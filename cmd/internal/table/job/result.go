@@ -1,0 +1,67 @@
+package job
+
+import (
+	"bytes"
+	"compress/flate"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+
+	"golang.org/x/crypto/chacha20poly1305"
+)
+
+const (
+	formatVersion = 1
+	// headerBytes is the length of the version and the nonce.
+	headerBytes = 1 + chacha20poly1305.NonceSizeX
+	// paddingBytes divides the length of every plaintext, which would otherwise reveal the label of
+	// a single row.
+	paddingBytes = 4096
+)
+
+// A Result has consecutive rows of a job's result.
+type Result struct {
+	// Rows has an object of JSON for each row, and Refused counts those without an answer.
+	Rows    []json.RawMessage `json:"rows"`
+	Refused int               `json:"refused"`
+}
+
+func (r *Result) add(next Result) {
+	r.Rows = append(r.Rows, next.Rows...)
+	r.Refused += next.Refused
+}
+
+// encrypt returns the file for some rows at a position in an entry.
+func (k Keys) encrypt(name Name, position string, r Result) ([]byte, error) {
+	var plaintext bytes.Buffer
+	compressor, _ := flate.NewWriter(&plaintext, flate.BestSpeed) // The level is valid.
+	if err := errors.Join(json.NewEncoder(compressor).Encode(r), compressor.Close()); err != nil {
+		return nil, err
+	}
+	plaintext.Write(make([]byte, paddingBytes-plaintext.Len()%paddingBytes))
+
+	file := make([]byte, headerBytes, headerBytes+plaintext.Len()+k.aead.Overhead())
+	file[0] = formatVersion
+	_, _ = rand.Read(file[1:]) // It never fails.
+	return k.aead.Seal(file, file[1:], plaintext.Bytes(), associatedData(name, position)), nil
+}
+
+// decrypt reverses encrypt. It decompresses only authenticated data, which this identity wrote.
+func (k Keys) decrypt(name Name, position string, file []byte) (r Result, ok bool) {
+	if len(file) < headerBytes || file[0] != formatVersion {
+		return r, false
+	}
+
+	nonce, ciphertext := file[1:headerBytes], file[headerBytes:]
+	plaintext, err := k.aead.Open(nil, nonce, ciphertext, associatedData(name, position))
+	if err != nil {
+		return r, false
+	}
+
+	err = json.NewDecoder(flate.NewReader(bytes.NewReader(plaintext))).Decode(&r)
+	return r, err == nil && len(r.Rows) > 0
+}
+
+func associatedData(name Name, position string) []byte {
+	return []byte(name.String() + "/" + position)
+}
