@@ -62,6 +62,7 @@ type askFlags struct {
 	sheet   string
 	row     string
 	out     string
+	outDir  string
 	keep    []string
 	detach  bool
 	why     bool
@@ -102,6 +103,8 @@ func newAsk(g *globals) *cobra.Command {
 	c.Flags().Lookup("csv").NoOptDefVal = ","
 	c.Flags().StringVar(&f.row, "row", "", "ask only this row or range, such as 3 or 1-100")
 	c.Flags().StringVar(&f.out, "out", "", "write a table's answers to this file, or continue it")
+	c.Flags().StringVar(&f.outDir, "out-dir", "",
+		"write them to a file in `DIR` that is named after the input's content")
 	c.Flags().StringSliceVar(&f.keep, "keep", nil, "columns to copy to --out, or to read from Parquet")
 	c.Flags().BoolVar(&f.keepTypes, "keep-types", false, "keep column types from Parquet to Parquet")
 	g.addDevelopment(c)
@@ -117,7 +120,8 @@ func newAsk(g *globals) *cobra.Command {
 	groupFlags(c,
 		flagGroup{"Verification Flags", []string{"allow-development-setup", "accept-new"}},
 		flagGroup{"Table Flags", []string{
-			"out", "keep", "keep-types", "row", "ignore", "column", "sheet", "encoding", "decimal", "strict",
+			"out", "out-dir", "keep", "keep-types", "row", "ignore", "column", "sheet", "encoding",
+			"decimal", "strict",
 		}},
 		flagGroup{"Library Flags", libraryOnly()},
 		flagGroup{
@@ -155,7 +159,7 @@ func (g *globals) ask(c *cobra.Command, args []string, f *askFlags) (err error) 
 	if f.why && f.detach {
 		return usagef("--why cannot be combined with --detach")
 	}
-	if err := cmp.Or(checkSheet("csv", f.sheet), f.checkOut()); err != nil {
+	if err := cmp.Or(checkSheet("csv", f.sheet), f.checkOutDir(c), f.checkOut()); err != nil {
 		return err
 	}
 	if f.Payment, err = f.pay.payment(); err != nil {
@@ -178,8 +182,8 @@ func (g *globals) ask(c *cobra.Command, args []string, f *askFlags) (err error) 
 		if err := oneRequest(args); err != nil {
 			return err
 		}
-		err := refuseFlags(c, []string{"why", "out", "keep", "controls", "garbled"}, args[0], "a file",
-			"registered Brains")
+		err := refuseFlags(c, []string{"why", "out", "out-dir", "keep", "controls", "garbled"},
+			args[0], "a file", "registered Brains")
 		if err == nil {
 			request, err = request.load()
 		}
@@ -203,7 +207,7 @@ func (f *askFlags) checkOut() error {
 	case f.out == "":
 		return nil
 	case f.detach || f.local:
-		return usagef("--out cannot be combined with --detach or --local")
+		return usagef("%s cannot be combined with --detach or --local", f.outFlag())
 	}
 	return output.CheckName(f.out)
 }
@@ -213,6 +217,7 @@ func (g *globals) askNamed(
 	c *cobra.Command, o *opened, args []string, request request, f *askFlags, write rag.Writer,
 ) error {
 	f.ref, f.Author, f.OneNode = args[0], f.author, f.library.OneNode
+	f.AllowDevelopmentSetup = g.development
 	brain, err := g.openBrain(c.Context(), o, f.ref, f.OpenOptions)
 	if f.why {
 		if gateway.IsList(err) || noBrain(err) {
@@ -289,7 +294,7 @@ func (g *globals) askBrain(
 		return g.askFile(c.Context(), o, brain, request, f)
 	}
 	if f.out != "" {
-		return usagef("--out takes a table, such as @rows.csv")
+		return usagef("%s takes a table, such as @rows.csv", f.outFlag())
 	}
 	return g.askOnce(c.Context(), o, brain, request, f)
 }

@@ -86,7 +86,8 @@ func (g *globals) askFiles(
 	if f.row != "" || f.local {
 		return usagef("--row and --local take one file, not %d", len(args))
 	} else if f.out != "" {
-		return usagef("--out takes one table, not %d; give each its own command and --out", len(args))
+		return usagef("%s takes one table, not %d; give each its own command and %[1]s", f.outFlag(),
+			len(args))
 	}
 	names := make([]string, len(args))
 	for i, arg := range args {

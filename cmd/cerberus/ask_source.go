@@ -38,6 +38,8 @@ type request struct {
 	columns []string
 	// compression is the format of a compressed file. size and bytes are then those of its content.
 	compression compressed.Format
+	// openHashed, if not nil, opens the content and fails where it differs from the hashed one.
+	openHashed func() (io.ReadCloser, error)
 }
 
 // contentName returns the name that the file would have without its compression.
@@ -142,6 +144,9 @@ func spool(in io.Reader, name string) (_ request, done func(), err error) {
 
 // open returns the content from its beginning.
 func (r request) open() (io.ReadCloser, error) {
+	if r.openHashed != nil {
+		return r.openHashed()
+	}
 	if r.unread != nil && r.compression != nil {
 		return r.compression(io.NewSectionReader(r.unread, 0, math.MaxInt64))
 	} else if r.unread != nil {

@@ -26,8 +26,9 @@ type tableRun struct {
 	selection gateway.Table
 	// progress counts the rows so far, including those that an earlier run has written.
 	progress output.Progress
-	// earlier is the cost of the rows of earlier runs.
-	earlier typed.Amount
+	// earlierRows counts the rows of earlier runs, and earlier is their cost.
+	earlierRows int
+	earlier     typed.Amount
 	// gap is the first row that was not asked although a later one was, and its position. gaps counts
 	// such rows.
 	gap     csvask.Answer
@@ -103,7 +104,7 @@ func (t *tableRun) rowAt(position int) (row client.Row, err error) {
 func (t *tableRun) run(ctx context.Context, o *opened) (err error) {
 	f, job := t.flags, t.selection
 	if f.out != "" {
-		if t.file, err = t.openOutput(ctx); err != nil {
+		if t.file, err = t.openOutput(ctx, o); err != nil {
 			return err
 		}
 		t.answers, t.progress, job.Journal = fileSink{t.file}, t.file.Progress(), t.file.ID()
@@ -111,7 +112,7 @@ func (t *tableRun) run(ctx context.Context, o *opened) (err error) {
 		return err
 	}
 	earlier := t.progress.Rows
-	t.earlier = t.progress.Cost
+	t.earlierRows, t.earlier = earlier, t.progress.Cost
 	job.First, job.Count = job.First+earlier, job.Count-earlier
 	sheet, err := new(gateway.Sheet), t.table.Err()
 	if job.Count > 0 {
@@ -280,6 +281,9 @@ func (t *tableRun) finish(sheet *gateway.Sheet, err error) error {
 		}
 		err = errors.Join(err, t.noticeLine(text))
 	}
+	if err == nil && f.outDir != "" && !t.json {
+		err = t.printf("%s\n", f.out)
+	}
 	switch {
 	case err != nil:
 		return err
@@ -313,7 +317,7 @@ func (t *tableRun) explainRest(err error) error {
 		t.selection.First+total)
 	switch {
 	case t.flags.out != "" && errors.Is(err, client.ErrPrice):
-		advice = "once you accept the price, the same --out continues the table"
+		advice = "once you accept the price, the same " + t.flags.outFlag() + " continues the table"
 	case t.flags.controls != nil && errors.Is(err, client.ErrVerification):
 		advice = "if the known scores were wrong, correct them and keep the same --out, which pays for " +
 			"no row twice; otherwise contact the vendor before you ask again"

@@ -17,6 +17,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/table/job"
 	"github.com/cerberus-host/cerberus/cmd/internal/table/parquet"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/internal/rows"
@@ -65,6 +66,8 @@ type inputTable struct {
 	inPath []string
 	// notices describe the columns that are missing from the result, or from some of its rows.
 	notices []string
+	// content is nil without --out-dir.
+	content *job.Input
 }
 
 // askFile asks about the table in a file.
@@ -74,6 +77,12 @@ func (g *globals) askFile(
 	table := &inputTable{name: r.file, info: statOf(r), short: !r.parquet && r.size <= sourceBytesMax}
 	o.progress.event(client.Event{Phase: "read the table"})
 	f.rows.AllowEmpty = f.out != ""
+	if f.outDir != "" && !r.parquet {
+		if r.openHashed, err = table.hash(ctx, r.open); err != nil {
+			return err
+		}
+	}
+
 	var unread []string
 	switch {
 	case r.parquet:
@@ -219,9 +228,15 @@ func (t *inputTable) openParquet(
 	if err := verifyParquet(ctx, file, indices, r.file, f.row); err != nil {
 		return nil, err
 	}
-	ctx = context.WithoutCancel(ctx) // After an interrupt, the rows that were sent are still written.
-	source.Open = func() (io.ReadCloser, error) { return file.Read(ctx, indices) }
-	t.Rows, err = brain.OpenRows(ctx, source, f.rows.RowOptions)
+	// After an interrupt, the rows that were sent are still written.
+	reading := context.WithoutCancel(ctx)
+	source.Open = func() (io.ReadCloser, error) { return file.Read(reading, indices) }
+	if f.outDir != "" {
+		if source.Open, err = t.hash(ctx, source.Open); err != nil {
+			return nil, err
+		}
+	}
+	t.Rows, err = brain.OpenRows(reading, source, f.rows.RowOptions)
 	return unread, err
 }
 

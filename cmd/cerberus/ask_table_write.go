@@ -39,7 +39,7 @@ func (s fileSink) add(answers []csvask.Answer) error { return s.Append(answers) 
 func (s fileSink) finish(complete bool) error { return s.Close(complete) }
 
 // openOutput opens the file of --out, and says how many rows an earlier run has written.
-func (t *tableRun) openOutput(ctx context.Context) (*output.File, error) {
+func (t *tableRun) openOutput(ctx context.Context, o *opened) (*output.File, error) {
 	f, in := t.flags, t.table
 	kept, err := in.keptColumns(f.keep)
 	if err != nil {
@@ -67,6 +67,11 @@ func (t *tableRun) openOutput(ctx context.Context) (*output.File, error) {
 			c.Kind = in.schema[i].Kind
 		}
 		run.Copied = append(run.Copied, c)
+	}
+	if f.outDir != "" {
+		if err := t.nameOutput(o, run); err != nil {
+			return nil, err
+		}
 	}
 	file, err := output.Open(f.out, run, func(n int) iter.Seq2[client.Row, error] {
 		return func(yield func(client.Row, error) bool) {
@@ -134,6 +139,9 @@ func (t *tableRun) reportOutput(unwritten int) error {
 	if !t.json && t.table.Err() != nil && p.Rows == t.selection.Count && t.flags.row == "" {
 		return t.noticeLine(fmt.Sprintf("%s has the %d rows before an error in the input; after its "+
 			"repair, the same command continues", t.flags.out, p.Rows))
+	} else if !t.json && t.wasFinished() {
+		return t.noticeLine(fmt.Sprintf("%s already has all %d rows; nothing was asked or paid",
+			t.flags.out, p.Rows))
 	} else if !t.json {
 		return t.noticeLine(fmt.Sprintf("%s has %d of %d rows", t.flags.out, p.Rows, t.selection.Count))
 	}
@@ -142,13 +150,20 @@ func (t *tableRun) reportOutput(unwritten int) error {
 		"out": t.flags.out, "rows": p.Rows, "total": t.selection.Count, "refused": p.Refused,
 		"price": p.Cost.String(), "lost": p.Lost, "controls": p.Controls, "unwritten": unwritten,
 		"version": t.brain.Manifest().Version, "module": t.brain.Module(),
-		"distinct_controls": p.DistinctControls,
+		"distinct_controls": p.DistinctControls, "earlier_rows": t.earlierRows,
 	}
 	if t.brain.Sealed() {
 		report["renews_keys"] = t.brain.RenewsKeys()
 		report["protocols"] = protocolsOf(p)
 	}
 	return json.NewEncoder(t.out).Encode(report)
+}
+
+// wasFinished reports whether earlier runs have left no work in the file of --out-dir.
+func (t *tableRun) wasFinished() bool {
+	corrections, _ := t.file.Corrections()
+	return t.flags.outDir != "" && t.earlierRows > 0 && t.earlierRows == t.selection.Count &&
+		corrections == 0
 }
 
 // A printer writes answers to standard output.

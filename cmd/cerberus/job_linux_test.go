@@ -27,9 +27,8 @@ type jobPod struct {
 type container struct {
 	Args []string `yaml:"args"`
 	Env  []struct {
-		Name  string                       `yaml:"name"`
-		Value string                       `yaml:"value"`
-		From  map[string]map[string]string `yaml:"valueFrom"`
+		Name  string `yaml:"name"`
+		Value string `yaml:"value"`
 	} `yaml:"env"`
 	Mounts []map[string]string `yaml:"volumeMounts"`
 }
@@ -51,9 +50,9 @@ func readPod(t *testing.T, file string, keys ...string) (pod jobPod) {
 	return pod
 }
 
-// command creates the volumes below root, and returns the container's command for a Job's name.
+// command creates the volumes below root, and returns the container's command.
 // The pairs in values replace the manifest's placeholders.
-func (p jobPod) command(t *testing.T, root, job string, values ...string) *exec.Cmd {
+func (p jobPod) command(t *testing.T, root string, values ...string) *exec.Cmd {
 	t.Helper()
 	c, cmd := p.Containers[0], exec.CommandContext(t.Context(), "cerberus")
 	for _, m := range c.Mounts {
@@ -64,9 +63,6 @@ func (p jobPod) command(t *testing.T, root, job string, values ...string) *exec.
 		}
 	}
 	for _, e := range c.Env {
-		if e.From["fieldRef"]["fieldPath"] == "metadata.labels['batch.kubernetes.io/job-name']" {
-			values = append(values, "$("+e.Name+")", job)
-		}
 		cmd.Env = append(cmd.Env, e.Name+"="+strings.NewReplacer(values...).Replace(e.Value))
 	}
 	for _, arg := range c.Args {
@@ -83,13 +79,12 @@ func testCronJob(t *testing.T, url, vendor, table string, run func(string, ...st
 	pod := readPod(t, "cronjob.yaml", "spec", "jobTemplate", "spec", "template", "spec")
 	root, buyer := t.TempDir(), t.TempDir()
 	address := strings.TrimSpace(run(buyer, "role", "whoami", "--checksum"))
-	run(vendor, "seal", "sell", name, address, "5")
 	var seal struct {
 		Subject string `json:"subject"`
 		Author  string `json:"author"`
 	}
 	rows, err := os.ReadFile(table)
-	rows = []byte(strings.Join(strings.SplitAfter(string(rows), "\n")[:3], ""))
+	rows = []byte(strings.Join(strings.SplitAfter(string(rows), "\n")[:5], ""))
 	key := filepath.Join(buyer, "identity.key")
 	if err := errors.Join(err, os.Mkdir(root+"/data", 0o700), os.Mkdir(root+"/identity", 0o700),
 		os.WriteFile(root+"/data/rows.csv", rows, 0o600),
@@ -98,20 +93,30 @@ func testCronJob(t *testing.T, url, vendor, table string, run func(string, ...st
 		t.Fatal(err)
 	}
 	for _, step := range []struct {
-		job, left string
-		env       []string
+		sell, left string
+		// rows is the length of the output, which is finished if it has all four.
+		rows int
+		env  []string
 	}{
-		{"scores-1", "3 questions", nil},
-		{"scores-1", "3 questions", nil}, // A restart pays nothing.
-		{"scores-2", "1 question", []string{"CERBERUS_HOME=", "TMPDIR=" + root + "/absent"}},
+		{"2", "0 questions", 2, nil},
+		{"5", "3 questions", 4, nil}, // After a sale, a new Job pays for the other rows.
+		{"", "3 questions", 4, []string{"CERBERUS_HOME=", "TMPDIR=" + root + "/absent"}},
 	} {
-		cmd := pod.command(t, root, step.job, "risk@sha256:DIGEST", name+"@"+seal.Subject,
+		if step.sell != "" {
+			run(vendor, "seal", "sell", name, address, step.sell)
+		}
+		cmd := pod.command(t, root, "risk@sha256:DIGEST", name+"@"+seal.Subject,
 			"0xAUTHOR", seal.Author, "https://scores.example.com:7411", url)
 		cmd.Env = append(cmd.Env, step.env...)
 		out, err := cmd.CombinedOutput()
-		scores, _ := os.ReadFile(root + "/data/" + step.job + ".jsonl")
+
+		files, _ := filepath.Glob(root + "/data/scores/scores-*.jsonl")
+		if len(files) != 1 {
+			t.Fatalf("%v: the outputs are %q: %v\n%s", step, files, err, out)
+		}
+		scores, _ := os.ReadFile(files[0])
 		show := run(buyer, "seal", "show", name)
-		if err != nil || strings.Count(string(scores), seal.Subject) != 2 ||
+		if (err == nil) != (step.rows == 4) || strings.Count(string(scores), seal.Subject) != step.rows ||
 			!strings.Contains(show, step.left+" left") {
 			t.Fatalf("%v: %v\n%s%s%s", step, err, out, scores, show)
 		}

@@ -52,6 +52,7 @@ func (g *globals) runPipe(c *cobra.Command, f *gatewayFlags) (err error) {
 	if f.warn = pipe.Warn; f.budget != "" {
 		f.onSpend = pipe.ReportBudget
 	}
+	f.open.AllowDevelopmentSetup = g.development
 	gw, err := g.openGateway(ctx, f)
 	if err != nil {
 		return err

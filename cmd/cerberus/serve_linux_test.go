@@ -81,7 +81,7 @@ func (s *shop) sidecar() *exec.Cmd {
 	}
 	pod := readPod(s.t, "sidecar.yaml", "spec", "template", "spec")
 	pod.Containers = pod.Sidecars
-	cmd := pod.command(s.t, s.dir, "", "risk@sha256:DIGEST", fmt.Sprint("wine@", seal["subject"]),
+	cmd := pod.command(s.t, s.dir, "risk@sha256:DIGEST", fmt.Sprint("wine@", seal["subject"]),
 		"0xAUTHOR", fmt.Sprint(seal["author"]), "https://scores.example.com:7411", s.url,
 		":7491", "127.0.0.1:0")
 	cmd.Args = append(cmd.Args, "--listen=127.0.0.1:0", "--predictions=probabilities")

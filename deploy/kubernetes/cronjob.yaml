@@ -35,7 +35,9 @@ spec:
                 - ask
                 - risk@sha256:DIGEST
                 - "@/data/rows.csv"
-                - --out=/data/$(JOB_NAME).jsonl
+                # The output is named after the input's content, so no Job pays for it twice.
+                - --out-dir=/data/scores
+                - --out=scores.jsonl
                 - --node=https://scores.example.com:7411
                 - --author=0xAUTHOR
                 - --max-price=0.01
@@ -46,11 +48,6 @@ spec:
                   value: /scratch/home
                 - name: TMPDIR
                   value: /scratch
-                # Each night's Job has its own name, which all of its pods share.
-                - name: JOB_NAME
-                  valueFrom:
-                    fieldRef:
-                      fieldPath: metadata.labels['batch.kubernetes.io/job-name']
               resources:
                 requests: { cpu: "1", memory: 1Gi }
               securityContext:

@@ -12,7 +12,8 @@ from cerberus_host._answers import warn
 from cerberus_host._controls import control_fields
 from cerberus_host._errors import RowError, UsageError
 from cerberus_host._labels import quote, unquote
-from cerberus_host._options import amount, garbled_mode, switch
+from cerberus_host._options import amount, garbled_mode, shared_directory, switch
+from cerberus_host._process import StrPath
 from cerberus_host._results import Answer, Description, Estimate
 from cerberus_host._scorer import Scorer
 from cerberus_host._tables import Table, cell, native, read_table
@@ -38,6 +39,7 @@ class Model:
     _controls: Mapping[str, str] = {}
     _long_blocks = True
     _garbled: str | None = None
+    _cache: str | None = None
 
     def __init__(
         self,
@@ -138,6 +140,7 @@ class Model:
         budget: "Amount | None" = None,
         long_blocks: bool = True,
         garbled: Literal["auto", "always", "never"] | None = None,
+        cache: StrPath | None = None,
     ) -> Scorer:
         """Return a function for tables of any length, which Spark and Dask can send to workers.
 
@@ -146,6 +149,9 @@ class Model:
         current price. Without one, only this process can pay, from the budget of its client.
         Long blocks are used unless long_blocks is false, here or in the client. garbled replaces
         the option of the client, but cannot lift its "always".
+
+        cache is a directory that all workers mount at the same path. It keeps the scores of each
+        batch, encrypted to the client's identity, so that a batch that is scored again is free.
         """
         limit = None if budget is None else amount("budget", budget)
         model = self
@@ -155,6 +161,9 @@ class Model:
         if garbled is not None:
             model = copy(model)
             model._garbled = garbled_mode(garbled)
+        if cache is not None:
+            model = copy(model)
+            model._cache = str(shared_directory("cache", cache))
         return Scorer(model, [keep] if isinstance(keep, str) else keep, limit)
 
     def score(self, X: Any, y: Any, sample_weight: Any = None) -> float:
@@ -185,6 +194,8 @@ class Model:
         fields: dict[str, Any] = {"module": self.description.module, **self._controls}
         if self._garbled:
             fields["garbled"] = self._garbled
+        if self._cache:
+            fields["cache"] = self._cache
         return fields if self._long_blocks else fields | {"long_blocks": False}
 
     def _read(self, X: Any) -> Table:

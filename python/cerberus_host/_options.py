@@ -1,6 +1,8 @@
 """Check the types of options, so that a wrong one raises UsageError."""
 
 import os
+import re
+from contextlib import suppress
 from decimal import ROUND_DOWN, Decimal, InvalidOperation
 from numbers import Real
 from pathlib import Path
@@ -55,3 +57,16 @@ def path(name: str, value: object, advice: str = "") -> Path:
     if not isinstance(value, str | os.PathLike):
         raise UsageError(f"{name} must be a path, not {type(value).__name__}{advice}")
     return Path(value).expanduser().absolute()
+
+
+def shared_directory(name: str, value: object) -> Path:
+    """Return the absolute path of a directory that workers share, and try to create it."""
+    text = os.fspath(value) if isinstance(value, os.PathLike) else value
+    if isinstance(text, str) and (not text or re.match(r"[A-Za-z][A-Za-z0-9+.-]+:/", text)):
+        raise UsageError(f"{name} must be the path of a mounted directory, not {text!r}")
+
+    directory = path(name, value)
+    # Only the workers need the directory, and they report it if it is missing.
+    with suppress(OSError):
+        directory.mkdir(parents=True, exist_ok=True)
+    return directory

@@ -52,6 +52,8 @@ const (
 	// CodeCanceled and CodeTimeout mean that the call's context has ended.
 	CodeCanceled = "canceled"
 	CodeTimeout  = "timeout"
+	// CodeCacheDamaged means that a file of a [Cache] has failed its authentication. Values: file.
+	CodeCacheDamaged = "cache_damaged"
 	// CodeClosed is that of [client.ErrClosed].
 	CodeClosed = "closed"
 )

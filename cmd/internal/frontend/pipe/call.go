@@ -45,6 +45,7 @@ type Call struct {
 	LongBlocks    *bool   `json:"long_blocks"`
 	Controls      *string `json:"controls"`
 	ControlScores *string `json:"control_scores"`
+	Cache         *string `json:"cache"`
 
 	Keys      []json.RawMessage `json:"keys"`
 	Record    string            `json:"record"`
@@ -89,7 +90,7 @@ func signatures() map[string]signature {
 		"rows": {
 			"name table",
 			"module language together columns ignore decimal strict progress controls control_scores " +
-				"long_blocks garbled",
+				"long_blocks garbled cache",
 		},
 		"screen":   {"name keys", "module columns record threshold"},
 		"search":   {"name text", ""},

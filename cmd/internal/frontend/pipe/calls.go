@@ -46,7 +46,7 @@ func (h Calls) Handle(ctx context.Context, c *Call) (any, error) {
 	case "screen":
 		return result(h.screen(ctx, c))
 	case "rows":
-		return result(h.rows(ctx, c))
+		return h.rows(ctx, c)
 	case "search":
 		return result(g.Search(ctx, gateway.Query{Library: c.Name, Question: *c.Text}))
 	case "chat":
@@ -71,7 +71,7 @@ func valueOr[T any](p *T, otherwise T) T {
 	return *p
 }
 
-func (h Calls) rows(ctx context.Context, c *Call) (*gateway.Sheet, error) {
+func (h Calls) rows(ctx context.Context, c *Call) (any, error) {
 	t := gateway.Table{
 		Name: c.Name, Module: c.Module, Language: c.Language, Data: []byte(c.Table), Strict: c.Strict,
 		Options: client.RowOptions{
@@ -100,7 +100,12 @@ func (h Calls) rows(ctx context.Context, c *Call) (*gateway.Sheet, error) {
 	if !valueOr(c.LongBlocks, true) {
 		g = g.WithoutLongBlocks()
 	}
-	return g.Rows(ctx, t)
+	if c.Cache == nil {
+		return result(g.Rows(ctx, t))
+	}
+	return result(g.CachedRows(ctx, t, gateway.Cache{Dir: *c.Cache, OnWait: func() {
+		emit(ctx, message{Event: "wait", Text: "waiting for another task that scores the same rows"})
+	}}))
 }
 
 func (h Calls) screen(ctx context.Context, c *Call) (_ *gateway.Screening, err error) {

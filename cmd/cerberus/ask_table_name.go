@@ -1,0 +1,90 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/table/job"
+	"github.com/cerberus-host/cerberus/cmd/internal/table/output"
+	"github.com/cerberus-host/cerberus/internal/atomicfile"
+	"github.com/cerberus-host/cerberus/internal/ingest"
+)
+
+// defaultOut is the value of --out that --out-dir implies.
+const defaultOut = "scores.csv"
+
+// checkOutDir checks --out-dir. With that flag, --out is the pattern of the output's name until
+// [tableRun.nameOutput] replaces it.
+func (f *askFlags) checkOutDir(c *cobra.Command) error {
+	if !c.Flags().Changed("out-dir") {
+		return nil
+	}
+	if f.outDir == "" {
+		return usagef("--out-dir is empty; name a directory")
+	}
+
+	f.out = cmp.Or(f.out, defaultOut)
+	if name := filepath.Base(f.out); name != f.out {
+		return usagef("with --out-dir, --out takes a name without a directory, such as %s", plain(name))
+	}
+	return nil
+}
+
+// outFlag returns the flag that has asked for an output file.
+func (f *askFlags) outFlag() string {
+	if f.outDir != "" {
+		return "--out-dir"
+	}
+	return "--out"
+}
+
+// hash hashes the table's content for --out-dir. It returns the function that opens that content
+// from then on.
+func (t *inputTable) hash(
+	ctx context.Context, open func() (io.ReadCloser, error),
+) (_ func() (io.ReadCloser, error), err error) {
+	t.content, err = job.HashInput(ctx, open)
+	if errors.As(err, new(*ingest.InputError)) {
+		return nil, usagef("%s: %w", plain(t.name), err)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("read %s: %w", plain(t.name), err)
+	}
+	return t.content.Open, nil
+}
+
+// nameOutput sets --out to the file in --out-dir that belongs to this input, model and options.
+func (t *tableRun) nameOutput(o *opened, run output.Run) error {
+	f := t.flags
+	// A repaired input has another name, so the rows before the error would be paid for twice.
+	if err := t.table.Err(); err != nil {
+		return fmt.Errorf("%w; no row was asked", err)
+	}
+	if err := atomicfile.MkdirAll(f.outDir, 0o777); err != nil {
+		return usagef("--out-dir: %w", err)
+	}
+
+	extension := filepath.Ext(f.out)
+	options := []string{"out", extension, run.Options}
+	for _, name := range run.Names {
+		options = append(options, "column="+name)
+	}
+	types, err := json.Marshal(run.Copied)
+	if err != nil {
+		return fmt.Errorf("encode the types of the copied columns: %w", err)
+	}
+	options = append(options, string(types))
+
+	spec := job.NewSpec(t.brain, f.OpenOptions, t.table.content.Digest(), options...)
+	name := job.KeysOf(o.Client).Name(spec)
+	f.out = filepath.Join(f.outDir, strings.TrimSuffix(f.out, extension)+"-"+name.String()+extension)
+	return nil
+}
