@@ -42,6 +42,27 @@ class ScorerTest(Case):
             self.assertEqual(list(scorer(frame).columns), COLUMNS)
             check_scores(scorer(frame), rows[5:9])
 
+    def test_cache(self):
+        """Equal batches are paid for once, and a damaged entry raises an error."""
+        rows, model = applicants(40, 3), sell_linear().model("risk")
+        cache = self.directory / "cache"
+        scorer = model.scorer(keep="id", budget="0.04", cache=cache)
+        renumbered = rows.assign(id=rows["id"] + 100)
+        first, second = scorer.batches([rows, renumbered])
+        check_scores(first, rows)
+        check_scores(second, renumbered)
+
+        penniless = model.scorer(keep="id", budget=0, cache=cache)
+        pd.testing.assert_frame_equal(penniless(rows), first)
+        self.raises(cerberus.BudgetError, "budget", penniless, rows.assign(debt=1.0))
+
+        [entry] = cache.glob("*.scores")
+        entry.write_bytes(entry.read_bytes()[:-1])
+        error = self.raises(cerberus.CerberusError, "cache_damaged", scorer, rows)
+        self.assertIn(str(entry), str(error))
+        for invalid in ("s3://bucket/cache", "dbfs:/cache", "", 1):
+            self.assertRaises(cerberus.UsageError, model.scorer, cache=invalid)
+
     def test_source_fails(self):
         """The batches before an error of their source are yielded."""
         rows, scored = applicants(3, 1), []
