@@ -104,7 +104,7 @@ func newAsk(g *globals) *cobra.Command {
 	c.Flags().StringVar(&f.row, "row", "", "ask only this row or range, such as 3 or 1-100")
 	c.Flags().StringVar(&f.out, "out", "", "write a table's answers to this file, or continue it")
 	c.Flags().StringVar(&f.outDir, "out-dir", "",
-		"write them to a file in `DIR` that is named after the input's content")
+		"like --out, to a file in `DIR` named after the input's content")
 	c.Flags().StringSliceVar(&f.keep, "keep", nil, "columns to copy to --out, or to read from Parquet")
 	c.Flags().BoolVar(&f.keepTypes, "keep-types", false, "keep column types from Parquet to Parquet")
 	g.addDevelopment(c)
