@@ -252,6 +252,7 @@ func (d *sealDraft) applyTerms(
 		return err
 	}
 	d.next.SecretID = r.SecretID(secret)
+	d.carryEntitlements(previous, terms)
 	d.history, err = d.client.readSecretHistory(r.Cluster, d.next.SecretID)
 	switch {
 	case err != nil:
@@ -283,7 +284,7 @@ func (t *SealTerms) quotas(previous seal.Quotas) seal.Quotas {
 
 // chooseMembers returns the given members in order, else the previous ones, else the only node.
 func (d *sealDraft) chooseMembers(ctx context.Context, given []abi.Address) ([]abi.Address, error) {
-	members := slices.Compact(slices.SortedFunc(slices.Values(given), seal.CompareAddresses))
+	members := sortedMembers(given)
 	switch {
 	case len(members) > seal.MembersMax:
 		return nil, fmt.Errorf("%w: a seal has at most %d members, not %d", ErrUsage, seal.MembersMax,
@@ -306,6 +307,11 @@ func (d *sealDraft) chooseMembers(ctx context.Context, given []abi.Address) ([]a
 	}
 	return nil, fmt.Errorf("%w: the cluster has %d nodes: name those that may hold the secret with "+
 		"--member ADDRESS, and get each address from its operator", ErrUsage, len(nodes))
+}
+
+// sortedMembers returns members as a record lists them.
+func sortedMembers(members []abi.Address) []abi.Address {
+	return slices.Compact(slices.SortedFunc(slices.Values(members), seal.CompareAddresses))
 }
 
 // findRecipients asks each member for its recipient. For an absent member it uses the previous one.

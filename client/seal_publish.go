@@ -54,6 +54,13 @@ type SealTerms struct {
 	VersionOf string
 	// Warn, if not nil, is called before a record drops quotas that the store could not recover.
 	Warn func(text string) `json:"-"`
+	// KeepRemainders makes [Client.SetSeal] choose quotas under which each account has as many
+	// questions left as before the members changed, in this call or else in the last such change. A
+	// quota in Allow or Anybody is taken as it is. Other methods ignore the field.
+	KeepRemainders bool
+
+	// entitlements replace those of the previous record, for the accounts that they name.
+	entitlements entitlements
 }
 
 // PublishList uploads the list in a file of size bytes, as `cerberus seal build` writes it, and
@@ -178,7 +185,8 @@ func checkSealedLevel(m *abi.Manifest, has int) error {
 }
 
 // SetSeal publishes a new record of a seal with changed terms, and with a new last day in any case.
-// It needs a store that has published the seal's current list or model.
+// It needs a store that has published the seal's current list or model. A change of members also
+// changes the accounts' remainders; see [SealStatus.Remainders] and [SealTerms.KeepRemainders].
 func (c *Client) SetSeal(
 	ctx context.Context, name string, terms SealTerms,
 ) (_ *SealStatus, err error) {
@@ -186,6 +194,9 @@ func (c *Client) SetSeal(
 	d, secret, err := c.draftRenewal(ctx, name)
 	if err != nil {
 		return nil, err
+	}
+	if terms.KeepRemainders || d.changesMembers(terms.Members) {
+		return d.reshare(ctx, secret, terms)
 	}
 	return d.renew(ctx, secret, terms)
 }

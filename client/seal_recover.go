@@ -30,6 +30,7 @@ func (d *sealDraft) recoverTerms(ctx context.Context) error {
 	if d.previous = &p; !slices.Equal(p.members(), r.Members) {
 		p.Recipients = nil
 	}
+	p.recoverEntitlements(d.stored.Published, r)
 	if p.Digest == r.Subject {
 		return d.recoverHistory(reports)
 	}
@@ -51,7 +52,7 @@ func (d *sealDraft) recoverHistory(reports []SealUsage) error {
 			h.Holders = append(h.Holders, u.Member)
 		}
 		if p.CopyAnswers > 0 && !h.AllowCopy {
-			asked := seal.Quotas{Accounts: u.current, Anybody: u.current[abi.Address{}]}
+			asked := seal.Quotas{Accounts: u.current.asked, Anybody: u.current.asked[abi.Address{}]}
 			delete(asked.Accounts, abi.Address{})
 			delete(asked.Accounts, r.Author)
 			h.raise(u.Member, r.Shares(p.Quotas, u.Member))

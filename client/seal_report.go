@@ -19,6 +19,8 @@ type SealUsage struct {
 	Err error
 	// Quotas are those of the seal's current record.
 	Quotas SealQuotas
+	// Totals is [SealStatus.Totals], and comes from the author's store.
+	Totals map[abi.Address]QuotaTotal
 	// Seals are the seal and all others that have shared a key or model with one of them at this
 	// member, each by the digest that its receipts have in place of a module.
 	Seals []abi.Digest
@@ -26,8 +28,8 @@ type SealUsage struct {
 	// The zero address is the pool.
 	Asked map[abi.Address]uint64
 
-	// current is the part of Asked under the seal's current secret.
-	current map[abi.Address]uint64
+	// current has the counts under the seal's current secret.
+	current memberCounts
 }
 
 // SealUsage asks each member of a seal for its report, even if the seal has expired. The client
@@ -63,7 +65,14 @@ func (c *Client) readUsage(ctx context.Context, s *seal.Signed, u *SealUsage) er
 		return fmt.Errorf("%w: the quotas are invalid or not signed by %s", ErrVerification, u.Member)
 	}
 	u.Quotas, u.Asked = SealQuotas(q), byAccount(resp.GetTotals())
-	u.current = byAccount(resp.GetCounts())
+	stored, err := c.readAuthored(s.Cluster, s.Name)
+	if err != nil {
+		return err
+	}
+	if p := stored.Published; p != nil && p.Record == s.Digest() {
+		u.Totals = p.totals()
+	}
+	u.current = countsOf(resp.GetCounts())
 	for _, id := range resp.GetSeals() {
 		if digest, err := abi.DigestFromBytes(id); err == nil {
 			u.Seals = append(u.Seals, digest)
@@ -100,6 +109,19 @@ func byAccount[T interface {
 		m[account] = min(item.GetQuestions(), seal.QuotaMax)
 	}
 	return m
+}
+
+// memberCounts are one member's counts under one secret, with the pool under the zero address.
+type memberCounts struct{ asked, signed map[abi.Address]uint64 }
+
+func countsOf(list []*cerberusv1.SealCount) memberCounts {
+	counts := memberCounts{asked: byAccount(list), signed: map[abi.Address]uint64{}}
+	for _, count := range list {
+		var account abi.Address
+		copy(account[:], count.GetAccount())
+		counts.signed[account] = count.GetSignatures()
+	}
+	return counts
 }
 
 // agreedQuotas returns the quotas on which all reporting members agree. They read the same

@@ -37,7 +37,8 @@ type Sold struct {
 	Receipt *uint64 `json:"receipt,omitempty"`
 	// Seals has the seal, followed by the kept versions that this call has covered.
 	Seals []*SealStatus `json:"-"`
-	// Warnings name the kept versions that needed no new quota, and could not be renewed.
+	// Warnings name the kept versions that needed no new quota and could not be renewed, and the seals
+	// whose members cannot sign all of the client's remainder.
 	Warnings []string `json:"warnings,omitempty"`
 }
 
@@ -134,9 +135,9 @@ func (c *Client) planQuota(
 	p.Orders = slices.DeleteFunc(slices.Clone(p.Orders), func(id string) bool {
 		return book.Orders[id].Done
 	})
-	quota := p.Quotas.Accounts[sale.Client]
-	if !slices.Contains(p.Orders, sale.Order) && (quota > 0 || name == sale.Seal) {
-		terms.Allow = map[abi.Address]uint64{sale.Client: quota + sale.Questions}
+	admitted := p.Quotas.Accounts[sale.Client] > 0 || p.Entitlements[sale.Client].Kept
+	if !slices.Contains(p.Orders, sale.Order) && (admitted || name == sale.Seal) {
+		terms = p.saleTerms(sale.Client, sale.Questions)
 		terms.AllowCopy, p.Orders = sale.AllowCopy, append(p.Orders, sale.Order)
 	}
 	d.previous = &p
@@ -144,6 +145,7 @@ func (c *Client) planQuota(
 		switch status, err := d.renew(ctx, secret, terms); {
 		case err == nil:
 			s.Seals = append(s.Seals, status)
+			s.Warnings = append(s.Warnings, d.signatureWarnings(status, sale.Client)...)
 		case name == sale.Seal:
 			return err
 		case terms.Allow != nil:

@@ -35,6 +35,13 @@ type SealStatus struct {
 	// MembersChanged reports that this call has changed the members under the same secret. The shares
 	// are divided anew and a new member begins at 0, so an account can exceed its quota.
 	MembersChanged bool `json:"members_changed,omitempty"`
+	// Remainders has each account's remainder before and after [Client.SetSeal], if that has changed
+	// the members or was to keep the remainders.
+	Remainders *Remainders `json:"remainders,omitempty"`
+	// Totals has the accounts whose quota was set by [SealTerms.KeepRemainders], and is therefore not
+	// the number of questions that they were granted. The zero address is the pool. Only the store
+	// that has published the record knows them.
+	Totals map[abi.Address]QuotaTotal `json:"totals,omitempty"`
 	// QuotasElsewhere has the quotas that this client's store has published under the same name in
 	// other clusters, by cluster ID; see [SealTerms.QuotasFrom]. It is set for the store's first
 	// record in this cluster, and while the seal has no quotas.
@@ -70,6 +77,9 @@ type MemberReport struct {
 	// secret, and AskedByAnybody that of the pool.
 	Asked          map[abi.Address]uint64 `json:"asked,omitempty"`
 	AskedByAnybody uint64                 `json:"asked_by_anybody"`
+
+	// counts has the answers and signatures of all accounts.
+	counts memberCounts
 }
 
 // SealStatus returns the seal with a name or a slot's number, even if it has expired. It verifies
@@ -109,6 +119,7 @@ func (c *Client) sealStatus(
 	}
 	if p := stored.Published; p != nil && p.Record == s.signed.Digest() {
 		status.Quotas = (*SealQuotas)(&p.Quotas)
+		status.Totals = p.totals()
 		if p.Quotas.Total() == 0 {
 			status.QuotasElsewhere = c.quotasElsewhere(conn.cluster, s.Name)
 		}
@@ -142,6 +153,7 @@ func (c *Client) confirmSeal(ctx context.Context, s *seal.Signed, report *Member
 		return fmt.Errorf("%w: the confirmation is not signed by the member", ErrVerification)
 	}
 	report.Confirmed, report.Asked = true, byAccount(resp.GetCounts())
+	report.counts = countsOf(resp.GetCounts())
 	report.AskedByAnybody = report.Asked[abi.Address{}]
 	delete(report.Asked, abi.Address{})
 	return nil

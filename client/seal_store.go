@@ -60,6 +60,8 @@ type publishedSeal struct {
 	Renewable bool `json:"renewable,omitempty"`
 	// Orders lists the sales that Quotas include, and that may still be incomplete.
 	Orders []string `json:"orders,omitempty"`
+	// Entitlements is empty unless the members have changed under this secret.
+	Entitlements entitlements `json:"entitlements,omitempty"`
 }
 
 // secretHistory records the disclosures by one secret's envelopes in one cluster, under any name.

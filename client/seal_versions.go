@@ -34,7 +34,9 @@ func (c *Client) CopySeal(ctx context.Context, name, newName string) (_ *SealSta
 	if err != nil {
 		return nil, err
 	}
-	return c.SetSeal(ctx, newName, SealTerms{Allow: old.Quotas.Accounts, Anybody: &old.Quotas.Anybody})
+	return c.SetSeal(ctx, newName, SealTerms{
+		Allow: old.Quotas.Accounts, Anybody: &old.Quotas.Anybody, entitlements: old.Entitlements,
+	})
 }
 
 // SealVersion returns the version in the module of a sealed Brain, which it fetches unless the

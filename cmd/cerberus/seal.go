@@ -233,11 +233,18 @@ A quota is a total that includes the questions already asked. Removing a member
 of a list needs a new key: run "cerberus seal build" with --new-key, and publish
 that file. A former member of a Brain keeps its model.
 
+When the members change, each quota is divided again and new members count from
+0, so buyers gain or lose questions. The command shows each buyer's remainder
+before and after. With --keep-remainders, it sets the quotas that keep them; this
+also works after the change. If a running member leaves, the flag stops buyers
+for a moment, to read that member's final counts.
+
 The command fails if a member has not confirmed the change, because that member
 may still apply the earlier quotas. Seals are experimental.`
 
 func newSealSet(g *globals) *cobra.Command {
 	var flags sealFlags
+	var keepRemainders bool
 	c := &cobra.Command{
 		Use:   "set NAME",
 		Short: "Renew a seal, or change its members, quotas or price (authors)",
@@ -250,6 +257,7 @@ func newSealSet(g *globals) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			terms.KeepRemainders = keepRemainders
 			return g.withSealLock(func(ctx context.Context, o *opened, _ []string) error {
 				return g.setSeal(ctx, o, args[0], terms)
 			})(c, nil)
@@ -257,6 +265,8 @@ func newSealSet(g *globals) *cobra.Command {
 	}
 	g.addWait(c)
 	flags.add(c)
+	c.Flags().BoolVar(&keepRemainders, "keep-remainders", false,
+		"set quotas that leave each buyer as many questions as before the members changed")
 	return c
 }
 

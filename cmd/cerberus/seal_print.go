@@ -187,7 +187,9 @@ func (g *globals) printSeal(ctx context.Context, o *opened, s *client.SealStatus
 	if s.Kind == client.SealBrain && len(s.Members) == 1 {
 		line("note", "with one member, no second member checks the answers")
 	}
-	if s.MembersChanged {
+	if s.Remainders != nil {
+		printRemainders(s, line)
+	} else if s.MembersChanged {
 		line("note", "the members have changed: each allows its new share, and a new one counts from 0, "+
 			"so an account can exceed its quota")
 	}
@@ -245,13 +247,12 @@ func quotaLines(s *client.SealStatus) []string {
 		}
 	}
 	var lines []string
-	absent := len(s.Unconfirmed())
 	for _, account := range slices.SortedFunc(maps.Keys(q.Accounts), seal.CompareAddresses) {
-		usage := usageText(asked[account], q.Accounts[account], absent)
+		usage := accountUsageText(s, account, asked[account], q.Accounts[account])
 		lines = append(lines, account.String()+"  "+usage)
 	}
-	if q.Anybody > 0 {
-		lines = append(lines, sealPool+" else  "+usageText(pool, q.Anybody, absent))
+	if _, kept := s.Totals[abi.Address{}]; kept || q.Anybody > 0 {
+		lines = append(lines, sealPool+" else  "+accountUsageText(s, abi.Address{}, pool, q.Anybody))
 	}
 	return lines
 }

@@ -97,6 +97,7 @@ func (r *reconciliation) addReports(
 	add := func(s *client.Seal, quotas bool) {
 		r.Seals = append(r.Seals, s.Name)
 		for _, usage := range o.SealUsage(ctx, s) {
+			usage.Quotas = grantedQuotas(usage.Quotas, usage.Totals)
 			books.Add(s, usage, quotas)
 		}
 	}

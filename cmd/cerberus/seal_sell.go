@@ -142,7 +142,7 @@ func clientCommand(ctx context.Context, o *opened, s *client.Seal) string {
 
 func (g *globals) printSale(sold *client.Sold, command string) error {
 	quota := func(of *client.SealStatus) uint64 {
-		return cmp.Or(of.Quotas, new(client.SealQuotas)).Accounts[sold.Client]
+		return grantedQuotas(*cmp.Or(of.Quotas, new(client.SealQuotas)), of.Totals).Accounts[sold.Client]
 	}
 	s := sale{sold, quota(sold.Seals[0]), map[string]uint64{}, command}
 	text := fmt.Sprintf("sold %s to %s to %s, whose quota is now %d\n",

@@ -1,0 +1,52 @@
+package main
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client"
+)
+
+func TestPrintRemainders(t *testing.T) {
+	s := &client.SealStatus{Seal: &client.Seal{Name: "risk"}, Remainders: &client.Remainders{
+		Absent: []abi.Address{{7}},
+		Accounts: []client.Remainder{
+			{Before: 30, After: 20, Gain: -10},
+			{Account: abi.Address{1}, After: 400, Gain: 400},
+		},
+	}}
+	var b strings.Builder
+	printRemainders(s, func(label, format string, args ...any) {
+		fmt.Fprintln(&b, label, fmt.Sprintf(format, args...))
+	})
+
+	for _, want := range []string{
+		"left anybody else  30 before, 20 now; loses 10\n",
+		"left " + abi.Address{1}.String() + "  0 before, 400 now; gains 400\n",
+		abi.Address{7}.String() + " did not report",
+		"cerberus seal set risk --keep-remainders\n",
+	} {
+		if !strings.Contains(b.String(), want) {
+			t.Errorf("%q is missing from:\n%s", want, &b)
+		}
+	}
+}
+
+func TestKeptQuotaShowsTotal(t *testing.T) {
+	buyer := abi.Address{1}
+	s := &client.SealStatus{
+		Seal:    new(client.Seal),
+		Quotas:  &client.SealQuotas{Accounts: map[abi.Address]uint64{buyer: 175}},
+		Totals:  map[abi.Address]client.QuotaTotal{buyer: {Granted: 1000, AskedOfFormer: 300}},
+		Reports: []client.MemberReport{{Confirmed: true, Asked: map[abi.Address]uint64{buyer: 600}}},
+	}
+	want := buyer.String() + "  900 of 1000 asked; the members divide a quota of 175"
+	if got := quotaLines(s); len(got) != 1 || got[0] != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+	if got := grantedQuotas(*s.Quotas, s.Totals).Accounts[buyer]; got != 1000 {
+		t.Errorf("%d questions were granted, want 1000", got)
+	}
+}
