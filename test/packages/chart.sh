@@ -47,6 +47,9 @@ helm template other $chart "${values[@]}" --set tlsSecret=tls,bucket.credentials
   --set 'bucket.url=https://s3.example.org/b,extraArgs={--region=eu-de},persistence.storageClass=fast' \
   --set 'extraEnv[0].name=A,extraEnv[0].value=b,image.pullSecrets[0].name=c,nodeSelector.d=e' |
   kubectl apply --dry-run=server --validate=strict --warnings-as-errors -f - >/dev/null
+helm template vendor $chart "${values[@]}" --values $chart/values-vendor.yaml \
+  --set "admins=null,seals.vendor=$admin,seals.sealMemoryBytes=2GB,external.domain=scores.example.com" |
+  kubectl apply --dry-run=server --validate=strict --warnings-as-errors -f - >/dev/null
 helm install cerberus $chart "${values[@]}" >helm.log
 eventually kubectl get pod cerberus-{0,1,2}
 ok "the API server accepts the chart, and admits its pods under the restricted security standard"

@@ -18,7 +18,8 @@ founding: true
 # With OnDelete, a pod is updated only when you delete it.
 updateStrategy: RollingUpdate
 
-# Required: the first admins' addresses, in quotes. `cerberus role whoami` prints yours.
+# Required without seals.vendor: the first admins' addresses, in quotes.
+# `cerberus role whoami` prints yours.
 admins: []
 
 # Required: the name of a Secret whose key "token" holds the founding token, or later a join token.
@@ -49,8 +50,21 @@ seals:
   # The node's memory budget, such as 6GB: at least what the model's report names. Keep it well below
   # the memory limit in resources. Empty means half of that limit.
   memoryBytes: ""
+  # The memory for sealed models and their clients' keys, such as 4GB. Empty means two fifths of
+  # memoryBytes, or without that half of the memory limit.
+  sealMemoryBytes: ""
   # The units that one account may owe a member, such as "50": at least the price of two blocks.
   credit: ""
+
+# Addresses for clients outside Kubernetes, which must reach each member of a seal.
+external:
+  # With a domain such as scores.example.com, each pod gets a Service, and advertises the name
+  # POD.DOMAIN to clients and peers. ExternalDNS creates these names; otherwise create them yourself.
+  domain: ""
+  # LoadBalancer, or ClusterIP behind your own proxy. TCP must pass through, with its TLS.
+  serviceType: LoadBalancer
+  # Further annotations of each Service.
+  annotations: {}
 
 # Further flags of `cerberus node`, such as --region=eu-de, and further environment variables.
 extraArgs: []
@@ -75,7 +89,9 @@ clusterDomain: cluster.local
 podAnnotations: {}
 nodeSelector: {}
 tolerations: []
-# Empty means that the nodes prefer different machines.
+# Whether different machines for the nodes are preferred or required.
+antiAffinity: preferred
+# Replaces antiAffinity, unless it is empty.
 affinity: {}
 
 # Workers mine or validate without joining the cluster. They use the nodes' image.

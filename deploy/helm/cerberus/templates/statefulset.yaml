@@ -1,7 +1,7 @@
 {{- $repository := required "set image.repository to the image in your registry" .Values.image.repository }}
 {{- $tag := required "set image.tag to the release's version" .Values.image.tag }}
 {{- $token := required "set tokenSecret to a Secret with the founding token; see docs/DEPLOY.md" .Values.tokenSecret }}
-{{- $admins := required "set admins to the address that `cerberus role whoami` prints" (join "," .Values.admins) -}}
+{{- $admins := required "set admins or seals.vendor to the address that `cerberus role whoami` prints" (join "," .Values.admins | default (.Values.seals).vendor) -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -52,7 +52,7 @@ spec:
             - node
             - --data-dir=/var/lib/cerberus/node
             - --listen=:7411
-            - --advertise=$(POD_NAME).{{ include "cerberus.domain" . }}:7411
+            - --advertise=$(POD_NAME).{{ (.Values.external).domain | default (include "cerberus.domain" .) }}:7411
             - --token-file=/etc/cerberus/token/token
             - --admins={{ $admins }}
             - --log-format=json
@@ -78,6 +78,9 @@ spec:
             {{- end }}
             {{- with .memoryBytes }}
             - --memory-bytes={{ . }}
+            {{- end }}
+            {{- with .sealMemoryBytes }}
+            - --seal-memory-bytes={{ . }}
             {{- end }}
             {{- with .credit }}
             - --credit={{ . }}
@@ -145,6 +148,13 @@ spec:
       affinity:
         {{- if .Values.affinity }}
         {{- toYaml .Values.affinity | nindent 8 }}
+        {{- else if eq (.Values.antiAffinity | default "") "required" }}
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels:
+                  {{- include "cerberus.selector" . | nindent 18 }}
         {{- else }}
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
