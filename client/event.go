@@ -37,6 +37,8 @@ import (
 // and percent. Detail names its rows. "short blocks" warns that long ones cannot be used, and why.
 // "few controls" warns that [Stream.Controls] has too few distinct rows for its table.
 //
+// A [Move] has "wait for the booking" while the old key's sessions are open.
+//
 // Certificates have "make proving key", and "make proofs" and "verify proofs", which count them.
 //
 // "pay again" precedes a second payment for rows whose paid answers cannot be fetched. Detail is a

@@ -36,6 +36,8 @@ type sealDraft struct {
 	previous *publishedSeal
 	// lost is the reason for which the quotas of current are unknown.
 	lost error
+	// keepDates gives the record the dates of current, so that it does not renew the seal.
+	keepDates bool
 
 	record  seal.Record
 	next    publishedSeal
@@ -236,6 +238,7 @@ func (d *sealDraft) applyTerms(
 		sealSubject: subject, Serial: d.record.Serial, Secret: abi.SumDigest(secret),
 		Quotas: terms.quotas(quotas), Valid: cmp.Or(terms.Valid, previous.Valid),
 		VersionOf: cmp.Or(terms.VersionOf, previous.VersionOf), Orders: previous.Orders, Renewable: true,
+		Moves: previous.Moves,
 	}
 	if d.current == nil {
 		d.next.VersionOf = cmp.Or(d.next.VersionOf, d.record.Name)
@@ -248,6 +251,9 @@ func (d *sealDraft) applyTerms(
 	}
 	now, r := d.client.now(), &d.record
 	r.Kind, r.Subject, r.Date, r.LastDay = subject.Kind, subject.Digest, now, now.Add(d.next.Valid)
+	if d.keepDates {
+		r.Date, r.LastDay = d.current.Date, d.current.LastDay
+	}
 	if r.Members, err = d.chooseMembers(ctx, terms.Members); err != nil {
 		return err
 	}

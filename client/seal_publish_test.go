@@ -114,6 +114,8 @@ func TestPublishingSeals(t *testing.T) {
 		run  func(*testing.T, *memberRig, *sealAuthor)
 	}{
 		{"terms", testSealTerms},
+		{"move with an open session", testMoveAwaitsBookings},
+		{"refused moves", testMoveRefusals},
 		{"key holders", testSealKeyHolders},
 		{"linear model", testSealCopies},
 		{"lying node", testSealVerification},

@@ -27,6 +27,7 @@ func (d *sealDraft) recoverTerms(ctx context.Context) error {
 	}
 	p := *cmp.Or(d.stored.Published, new(publishedSeal))
 	p.Quotas, p.Valid = seal.Quotas(*quotas), r.LastDay.Sub(r.Date)
+	p.Moves = nil // A missed record may already have granted their remainders.
 	if d.previous = &p; !slices.Equal(p.members(), r.Members) {
 		p.Recipients = nil
 	}

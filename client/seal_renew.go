@@ -28,6 +28,7 @@ func (c *Client) KeepSeal(ctx context.Context, name, newName string) error {
 		return err
 	}
 	kept.Published.VersionOf, kept.Published.Orders = name, from.previous.Orders
+	kept.Published.Moves = from.previous.Moves
 	return c.writeAuthored(kept)
 }
 

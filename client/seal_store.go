@@ -60,6 +60,8 @@ type publishedSeal struct {
 	Renewable bool `json:"renewable,omitempty"`
 	// Orders lists the sales that Quotas include, and that may still be incomplete.
 	Orders []string `json:"orders,omitempty"`
+	// Moves has the state of each [Move] as of Quotas, by the old address.
+	Moves map[abi.Address]movedQuota `json:"moves,omitempty"`
 }
 
 // secretHistory records the disclosures by one secret's envelopes in one cluster, under any name.

@@ -30,6 +30,7 @@ const (
 	historySample  = "testdata/formats/v1/seal-history.json"
 	pendingSample  = "testdata/formats/v1/seal-pending.json"
 	ordersSample   = "testdata/formats/v1/seal-orders.json"
+	movesSample    = "testdata/formats/v1/seal-moves.json"
 	sealPinsSample = "testdata/formats/v1/seals.lock"
 )
 
@@ -53,6 +54,13 @@ func TestStoredSealFormats(t *testing.T) {
 		ordersSample: {&orderBook{Format: authoredFormat, ReadMS: 9, Orders: map[string]storedOrder{
 			"A-1": {abi.Address{1}, "5 questions to risk, order A-1", true, "0.05", new(uint64(3))},
 		}}, new(orderBook)},
+		movesSample: {&authored{
+			Format: authoredFormat,
+			Published: &publishedSeal{Moves: map[abi.Address]movedQuota{{1}: {
+				To: abi.Address{2}, Quota: 10, Granted: 6, ClosedMS: 9, Done: true,
+				Spent: map[abi.Address]spentShare{{6}: {Questions: 4, Confirmed: true}},
+			}}},
+		}, new(authored)},
 		historySample: {&secretHistory{
 			Format: authoredFormat, Holders: []abi.Address{{6}}, AllowCopy: true,
 			Granted: map[abi.Address]seal.Quotas{{6}: quotas},
@@ -81,7 +89,7 @@ func TestStoredSealFormats(t *testing.T) {
 
 // FuzzSealStore uses any bytes as an author's terms, a secret's history and the pins.
 func FuzzSealStore(f *testing.F) {
-	for _, path := range []string{authoredSample, historySample, sealPinsSample} {
+	for _, path := range []string{authoredSample, movesSample, historySample, sealPinsSample} {
 		sample, err := os.ReadFile(path)
 		if err != nil {
 			f.Fatal(err)

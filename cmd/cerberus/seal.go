@@ -34,6 +34,7 @@ func newSeal(g *globals) *cobra.Command {
 	}
 	c.AddCommand(newListBuild(g), newSealPublish(g), newSealSell(g), newSealShow(g), newSealSet(g),
 		newSealReconcile(g), newSealRemove(g), newSealDisclose(g), newSealChallenge(g), newSealProve(g))
+	c.AddCommand(newSealMove(g))
 	return c
 }
 

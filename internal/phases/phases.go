@@ -6,6 +6,7 @@ package phases
 const (
 	WaitForNode    = "wait for the node"
 	WaitForMachine = "wait for a machine"
+	WaitForBooking = "wait for the booking"
 )
 
 // Warnings, whose Detail has the text.
