@@ -3,6 +3,7 @@ package client
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -108,19 +109,15 @@ func (m *mover) move(ctx context.Context) (*Moved, error) {
 // checkAccounts refuses a move between unsuitable accounts, or by a caller that is no admin.
 func (m *mover) checkAccounts(ctx context.Context) error {
 	from, to, self := m.moved.From, m.moved.To, m.client.Address()
-	switch {
-	case from == to || from.IsZero() || to.IsZero():
+	if from == to || from.IsZero() || to.IsZero() {
 		return fmt.Errorf("%w: a move needs the client's old address and its new one", ErrUsage)
-	case from == self || to == self:
-		return fmt.Errorf("%w: %s is your own address, but a move is for a client's; to replace an "+
-			"author's key, see docs/keys.md", ErrUsage, self)
 	}
 
 	if _, err := m.client.connect(ctx, false); err != nil {
 		return err
 	}
 	roles, err := m.client.Roles(ctx)
-	if err != nil {
+	if err != nil && !errors.Is(err, ErrRefused) {
 		return err
 	}
 	isAdmin := func(who abi.Address) bool {
@@ -131,8 +128,11 @@ func (m *mover) checkAccounts(ctx context.Context) error {
 	}
 	switch {
 	case !isAdmin(self):
-		return fmt.Errorf("%w: only an admin can move a purchase, and %s is none; check --home",
-			ErrRefused, self)
+		return fmt.Errorf("%w: only an admin can move a purchase, and %s is none; ask the vendor, or "+
+			"check --home", ErrRefused, self)
+	case from == self || to == self:
+		return fmt.Errorf("%w: %s is your own address, but a move is for a client's; to replace an "+
+			"author's key, see docs/keys.md", ErrUsage, self)
 	case isAdmin(from):
 		return fmt.Errorf("%w: %s is an admin, and could restore its own role and units; first run "+
 			"`cerberus role revoke %[2]s admin`", ErrRefused, from)

@@ -229,7 +229,7 @@ func TestMoveWithAbsentMember(t *testing.T) {
 
 	// The questions are free for a while, so that only the counts know of them.
 	p.setPrice("0")
-	p.spend(p.old, 35)
+	free := p.spend(p.old, 20)
 	p.setPrice("1")
 	r.cluster.Stop(1)
 
@@ -243,6 +243,10 @@ func TestMoveWithAbsentMember(t *testing.T) {
 			t.Errorf("got %+v, want %d questions withheld", s, share)
 		}
 		p.wantUnits(p.move.From, share)
+	}
+
+	if p.spend(p.next, 1) == 0 {
+		t.Error("the new key gets no answer while a member is absent")
 	}
 
 	_, err := p.vendor.Move(t.Context(), client.Move{From: p.move.To, To: abi.Address{1}})
@@ -259,14 +263,14 @@ func TestMoveWithAbsentMember(t *testing.T) {
 	}
 
 	moved, err := p.vendor.MoveWithoutWaiting(t.Context(), p.move)
-	if err != nil || len(moved.Absent) > 0 || moved.Seals[0].Asked != 70 {
+	if err != nil || len(moved.Absent) > 0 || moved.Seals[0].Asked != uint64(free) {
 		t.Fatalf("Move = %+v, %v", moved, err)
 	}
 	if p.spend(p.next, 2*soldQuestions); p.asked != soldQuestions {
 		t.Errorf("the keys got %d answers, but %d were sold", p.asked, soldQuestions)
 	}
 	p.wantUnits(p.move.From, 0)
-	p.wantUnits(p.move.To, spareUnits+70)
+	p.wantUnits(p.move.To, spareUnits+free)
 }
 
 func (p *purchase) setPrice(price string) {

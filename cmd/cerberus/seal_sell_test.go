@@ -29,4 +29,10 @@ func TestSaleWithAbsentMember(t *testing.T) {
 	if code == exitOK || !strings.Contains(stderr, "no member has reported") {
 		t.Errorf("reconcile: exit code %d: %s", code, stderr)
 	}
+
+	stdout, stderr, code := p.run("seal", "move", abi.Address{1}.String(), abi.Address{2}.String())
+	if code != exitFailure || !strings.Contains(stderr, "the move is incomplete") ||
+		!strings.Contains(strings.Join(strings.Fields(stdout), " "), "watch 10 0 10 0") {
+		t.Errorf("move: exit code %d: %s%s", code, stdout, stderr)
+	}
 }
