@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -17,6 +18,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/frontend/apikeys"
 	"github.com/cerberus-host/cerberus/cmd/internal/frontend/loopback"
 	"github.com/cerberus-host/cerberus/cmd/internal/frontend/score"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
@@ -28,7 +30,7 @@ const serveLong = `Serve scores the rows that your programs send over HTTP, gRPC
 protocol. Run it on your side: it holds your keys, and sends only ciphertexts.
 
 It keeps to each model's version and price, and spends at most --budget. Callers
-need the key in ` + apiKeyEnv + `; without one, a key is generated and printed.
+need a key from --api-keys or ` + apiKeyEnv + `; without either, one is printed.
 If outsiders will see scores, use --garbled=always. See docs/serving.md.`
 
 // servedMax is the number of Brains that a gateway keeps open.
@@ -39,6 +41,7 @@ type scoreFlags struct {
 	gatewayFlags
 
 	listen, monitor, cert, key string
+	apiKeys                    string
 	noFailover                 bool
 	budgetPeriod               time.Duration
 	replies                    repliesFlags
@@ -74,6 +77,8 @@ func newServe(g *globals) *cobra.Command {
 	flags.StringVar(&f.listen, "listen", "127.0.0.1:7490", "address; all but loopback need --tls-cert")
 	flags.StringVar(&f.cert, "tls-cert", "", "PEM file with the certificate for --listen")
 	flags.StringVar(&f.key, "tls-key", "", "PEM file with the private key of --tls-cert")
+	flags.StringVar(&f.apiKeys, "api-keys", "",
+		"`file` with one API key on each line, reloaded when it changes")
 	flags.StringVar(&f.monitor, "metrics-listen", "", "address for /metrics and probes without a key")
 	flags.StringVar(&f.config.Predictions, "predictions", score.Label,
 		"a classifier's MLflow reply: label, probabilities or positive")
@@ -97,7 +102,7 @@ func (g *globals) runServe(ctx context.Context, f *scoreFlags) (err error) {
 	defer closeStore()
 
 	var at scoreEndpoint
-	if c.Key, at.Key, err = apiKey(); err != nil {
+	if c.Keys, err = f.openAPIKeys(&at); err != nil {
 		return err
 	}
 	l, err := f.openListener(ctx, &at)
@@ -152,6 +157,25 @@ func (g *globals) runServe(ctx context.Context, f *scoreFlags) (err error) {
 	})
 	defer stop()
 	return s.Serve(work, l, monitor, ctx.Done())
+}
+
+// openAPIKeys returns the keys of --api-keys, or else the single key. It sets the endpoint's key.
+func (f *scoreFlags) openAPIKeys(at *scoreEndpoint) (*apikeys.Set, error) {
+	if f.apiKeys == "" {
+		key, generated, err := apiKey()
+		at.Key = generated
+		return apikeys.Fixed(key), err
+	}
+
+	keys, err := apikeys.Open(f.apiKeys)
+	if err != nil {
+		return nil, usagef("--api-keys: %w", err)
+	}
+	if key := os.Getenv(apiKeyEnv); key != "" && !keys.Contains(key) {
+		f.config.Log.Warn("the key in " + apiKeyEnv + " is not accepted, because --api-keys lacks it")
+	}
+	at.keyFile = f.apiKeys
+	return keys, nil
 }
 
 // gatewayOptions adds the server's own flags to those that it shares with other front ends.
@@ -264,12 +288,14 @@ func parquetRows(ctx context.Context, file []byte) (rows []json.RawMessage, _ er
 // scoreEndpoint tells a program how to call the server.
 type scoreEndpoint struct {
 	URL string `json:"url"`
-	// Key is empty if it came from the environment.
+	// Key is empty unless it was generated.
 	Key string `json:"api_key,omitempty"`
 	// Models has the digest of each model's module by its name.
 	Models map[string]string `json:"models"`
 	// GarbledBytes is [score.Server.GarbledBytes].
 	GarbledBytes map[string]int `json:"garbled_bytes,omitempty"`
+
+	keyFile string
 }
 
 func (g *globals) printScoreEndpoint(at scoreEndpoint, d *scorev1.DescribeResponse) error {
@@ -289,7 +315,13 @@ func (g *globals) printScoreEndpoint(at scoreEndpoint, d *scorev1.DescribeRespon
 	if g.json {
 		return g.printJSON(at)
 	}
+
+	key := cmp.Or(at.Key, "$"+apiKeyEnv)
+	source := key
+	if at.keyFile != "" {
+		key, source = "$KEY", "any in "+at.keyFile
+	}
 	return g.printf("ready    %s\nAPI key  %s\n%s\nTo see the columns:\n  curl -H \"Authorization: "+
-		"Bearer %[2]s\" --json '{}' %[1]s/cerberus.score.v1.ScoreService/Describe\n", at.URL,
-		cmp.Or(at.Key, "$"+apiKeyEnv), &models)
+		"Bearer %s\" --json '{}' %[1]s/cerberus.score.v1.ScoreService/Describe\n", at.URL, source,
+		&models, key)
 }

@@ -48,6 +48,7 @@ spec:
             # If applicants see their scores, add --garbled=always.
             - --replies=redis://redis:6379
             - --listen=:7490
+            - --api-keys=/api/key
             - --tls-cert=/tls/tls.crt
             - --tls-key=/tls/tls.key
             - --metrics-listen=:7491
@@ -59,9 +60,6 @@ spec:
               value: /scratch/home
             - name: TMPDIR
               value: /scratch
-            - name: CERBERUS_API_KEY
-              valueFrom:
-                secretKeyRef: { name: cerberus-api, key: key }
             - name: CERBERUS_REPLIES_PASSWORD
               valueFrom:
                 secretKeyRef: { name: cerberus-redis, key: password, optional: true }
@@ -89,11 +87,15 @@ spec:
             capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: identity, mountPath: /identity, readOnly: true }
+            # With a subPath, the pod would not see a changed Secret.
+            - { name: api, mountPath: /api, readOnly: true }
             - { name: tls, mountPath: /tls, readOnly: true }
             - { name: scratch, mountPath: /scratch }
       volumes:
         - name: identity
           secret: { secretName: cerberus-identity, defaultMode: 0440 }
+        - name: api
+          secret: { secretName: cerberus-api, defaultMode: 0440 }
         - name: tls
           secret: { secretName: cerberus-serve-tls, defaultMode: 0440 }
         - name: scratch

@@ -90,6 +90,14 @@ groups:
           description: >-
             Calls with idempotency keys fail, or with --replies-optional their retries can pay again.
 
+      - alert: CerberusServeAPIKeysStale
+        expr: cerberus_serve_api_keys_stale == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot reload its API keys"
+          description: Removed keys still work, and added ones do not. Its log has the cause.
+
       - alert: CerberusServeQuotaEnding
         expr: >-
           predict_linear((min by (job, model) (cerberus_serve_quota_rows >= 0))[6h:1m], 3 * 86400) < 0

@@ -115,6 +115,17 @@ tests:
         expr: count by (alertname) (ALERTS{alertstate="firing"})
         exp_samples: [{labels: '{alertname="CerberusServeRepliesDown"}', value: 1}]
 
+  - name: CerberusServeAPIKeysStale
+    interval: 1m
+    input_series:
+      - series: cerberus_serve_api_keys_stale{job="scoring",instance="a"}
+        values: 0+0x70 1+0x50
+    promql_expr_test:
+      - {eval_time: 70m, expr: ALERTS, exp_samples: []}
+      - eval_time: 110m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples: [{labels: '{alertname="CerberusServeAPIKeysStale"}', value: 1}]
+
   - name: CerberusServeQuotaEnding
     interval: 1m
     input_series:

@@ -84,8 +84,16 @@ func (g Guard) Check(r *http.Request) error {
 
 // Authorized reports whether the request has key as its bearer token. No request has an empty key.
 func Authorized(r *http.Request, key string) bool {
+	return key != "" && Equal(BearerToken(r), key)
+}
+
+// BearerToken returns the bearer token of a request, or "" if it has none.
+func BearerToken(r *http.Request) string {
 	scheme, token, _ := strings.Cut(r.Header.Get("Authorization"), " ")
-	return strings.EqualFold(scheme, "Bearer") && key != "" && Equal(token, key)
+	if !strings.EqualFold(scheme, "Bearer") {
+		return ""
+	}
+	return token
 }
 
 // Equal compares two secrets in a time that does not depend on where they differ, or on whether

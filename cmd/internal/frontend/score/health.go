@@ -13,7 +13,6 @@ import (
 	"connectrpc.com/grpchealth"
 
 	"github.com/cerberus-host/cerberus/client"
-	"github.com/cerberus-host/cerberus/cmd/internal/frontend/loopback"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/proto/gen/cerberus/score/v1/scorev1connect"
 )
@@ -208,7 +207,7 @@ func (s *Server) writeProbe(w http.ResponseWriter, r *http.Request, err error) {
 
 	why := reasonOf(err)
 	text := why.code + ": " + why.text
-	if loopback.Authorized(r, s.config.Key) {
+	if s.authorized(r) {
 		text += "\n" + statusOf(err).Message()
 	}
 	w.Header().Set(codeHeader, why.code)

@@ -74,6 +74,15 @@ func newMetrics(s *Server) *metrics {
 		}
 		return 0
 	})
+	m.gauge("cerberus_serve_api_keys", "API keys that the server accepts.", nil,
+		func() float64 { return float64(s.config.Keys.Len()) })
+	m.gauge("cerberus_serve_api_keys_stale", "Whether reloading the API keys fails.", nil,
+		func() float64 {
+			if s.config.Keys.Stale() {
+				return 1
+			}
+			return 0
+		})
 	m.gauge("cerberus_serve_budget_units", "Units that the server may still spend.", nil,
 		func() float64 { return units(s.config.Gateway.Budget().Left) })
 	m.gauge("cerberus_serve_budget_limit_units", "Units of a full budget.", nil,

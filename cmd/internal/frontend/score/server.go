@@ -22,6 +22,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/frontend/apikeys"
 	"github.com/cerberus-host/cerberus/cmd/internal/frontend/loopback"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/replies"
@@ -41,8 +42,8 @@ type Config struct {
 	Gateway *gateway.Gateway
 	// Names are the references of the models, as in [gateway.Gateway.Open].
 	Names []string
-	// Key is the bearer token that calls must have.
-	Key string
+	// Keys are the bearer tokens of which calls must have one. The server reloads them.
+	Keys *apikeys.Set
 	// TLS is nil on a loopback address.
 	TLS  *tls.Config
 	Rows client.RowOptions
@@ -128,6 +129,7 @@ func (s *Server) Serve(ctx context.Context, l, monitor net.Listener, drain <-cha
 		listeners.Go(func() { failed <- fmt.Errorf("serve the metrics: %w", probes.Serve(monitor)) })
 	}
 	background.Go(func() { s.replies.Watch(ctx) })
+	background.Go(func() { s.config.Keys.Watch(ctx, s.config.Log) })
 	background.Go(func() {
 		if err := s.start(ctx); err != nil {
 			failed <- err
@@ -224,14 +226,18 @@ func (s *Server) guard(port string, next http.Handler) http.Handler {
 	})
 }
 
+func (s *Server) authorized(r *http.Request) bool {
+	return s.config.Keys.Contains(loopback.BearerToken(r))
+}
+
 // admit checks the key, and counts a call and its body against the limits.
 func (s *Server) admit(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch {
-		case !loopback.Authorized(r, s.config.Key):
+		case !s.authorized(r):
 			w.Header().Set("WWW-Authenticate", "Bearer")
 			refuse(w, r, errorf(connect.CodeUnauthenticated, "the API key is missing or wrong; send "+
-				"`Authorization: Bearer KEY` with the server's CERBERUS_API_KEY"))
+				"`Authorization: Bearer KEY` with the server's CERBERUS_API_KEY, or a key of its --api-keys"))
 		case r.URL.Path == "/metrics":
 			next.ServeHTTP(w, r)
 		case !s.calls.TryAcquire(1):

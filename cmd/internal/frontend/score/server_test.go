@@ -21,6 +21,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/frontend/apikeys"
 	"github.com/cerberus-host/cerberus/cmd/internal/frontend/loopback"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/host"
@@ -119,7 +120,8 @@ func newVendor(t *testing.T, changes ...func(*blindtest.Brain)) *rig {
 func (r *rig) serve(o gateway.Options, changes ...func(*Config)) {
 	r.started = make(chan struct{})
 	c := Config{
-		Gateway: must(gateway.New(r.buyer, o)), Names: []string{"risk"}, Key: "key", Predictions: Label,
+		Gateway: must(gateway.New(r.buyer, o)), Names: []string{"risk"}, Predictions: Label,
+		Keys:      apikeys.Fixed("key"),
 		Log:       slog.New(slog.NewTextHandler(&r.log, nil)),
 		Now:       func() time.Time { return time.Now().Add(time.Duration(r.skipped.Load())) },
 		AwaitNode: r.buyer.WaitReady,
