@@ -62,6 +62,8 @@ type publishedSeal struct {
 	Orders []string `json:"orders,omitempty"`
 	// Entitlements is empty unless the members have changed under this secret.
 	Entitlements entitlements `json:"entitlements,omitempty"`
+	// Moves has the state of each [Move] as of Quotas, by the old address.
+	Moves map[abi.Address]movedQuota `json:"moves,omitempty"`
 }
 
 // secretHistory records the disclosures by one secret's envelopes in one cluster, under any name.
