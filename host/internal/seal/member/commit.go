@@ -1,10 +1,7 @@
 package member
 
 import (
-	"bytes"
-	"encoding/binary"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
@@ -121,28 +118,30 @@ func (s *store) commit(group []*pendingCharge) {
 // write decides and records the charges of a group in their order, so that each sees the counts of
 // those before it. A refusal affects only its own charge.
 func (s *store) write(tx *bbolt.Tx, group []*pendingCharge) error {
-	changed, err := prune(tx, group[0].now.Add(-callRetention).UnixMilli(), pruneBatch*len(group))
-	if err != nil {
+	calls := s.recent.table(tx)
+	tx.OnCommit(calls.publish)
+
+	expiry := group[0].now.Add(-callRetention)
+	if err := calls.prune(expiry.UnixMilli(), pruneBatch*len(group)); err != nil {
 		return err
 	}
 
 	var paid []sessionID
 	for _, p := range group {
-		p.verdict, p.err = s.decide(tx, p)
+		p.verdict, p.err = s.decide(tx, calls, p)
 		if p.err != nil {
 			continue
 		}
-		if err := p.store(tx); err != nil {
+		if err := p.store(tx, calls); err != nil {
 			return err
 		}
 
-		changed = true
 		if p.payment != nil && !slices.Contains(paid, p.payment.session) {
 			paid = append(paid, p.payment.session)
 		}
 	}
 
-	if !changed {
+	if !calls.changed() {
 		return errUnchanged
 	}
 	return s.saveRedemptions(tx, paid)
@@ -150,18 +149,18 @@ func (s *store) write(tx *bbolt.Tx, group []*pendingCharge) error {
 
 // decide judges a charge, checks that the tables have room for it, and takes its payment. It writes
 // nothing. A refused call must leave no row, or its repetition would be served for free.
-func (s *store) decide(tx *bbolt.Tx, p *pendingCharge) (verdict, error) {
-	v, err := p.judge(tx, p.now.UnixMilli())
+func (s *store) decide(tx *bbolt.Tx, calls *callTable, p *pendingCharge) (verdict, error) {
+	v, err := p.judge(tx, calls, p.now.UnixMilli())
 	if err != nil || v.repeat {
 		return v, err
 	}
 
 	// Any account can call from the pool, so it gets only half of the table.
-	calls, callsMax := tx.Bucket([]byte(callsBucket)), s.callsMax
+	n, callsMax := calls.len(), s.callsMax
 	if p.Account.IsZero() {
 		callsMax /= 2
 	}
-	if !hasRoom(calls, p.call[:], callsMax) {
+	if n >= callsMax {
 		return verdict{}, api.Refuse(api.Busy, "",
 			"this member has counted too many calls in the last %s", callRetention)
 	}
@@ -171,7 +170,6 @@ func (s *store) decide(tx *bbolt.Tx, p *pendingCharge) (verdict, error) {
 
 	// Bulk calls get the long window while the table is less than a quarter full. Other calls stop
 	// earlier, so that they cannot displace bulk calls.
-	n := calls.Sequence()
 	if p.bulk && n < s.callsMax/4 || p.record.Kind == seal.Brain && n < s.callsMax/8 {
 		v.call.countedMS += (BlockRepeatWindow - RepeatWindow).Milliseconds()
 	}
@@ -191,43 +189,9 @@ func (s *store) decide(tx *bbolt.Tx, p *pendingCharge) (verdict, error) {
 }
 
 // store writes the rows of a charge's verdict.
-func (p *pendingCharge) store(tx *bbolt.Tx) error {
-	call := p.verdict.call
-	age := append(binary.BigEndian.AppendUint64(nil, uint64(call.countedMS)), p.call[:]...)
-
-	err := errors.Join(
-		put(tx.Bucket([]byte(callsBucket)), p.call[:], call.row()),
-		tx.Bucket([]byte(agesBucket)).Put(age, nil),
-	)
-	if err != nil || p.verdict.repeat {
+func (p *pendingCharge) store(tx *bbolt.Tx, calls *callTable) error {
+	if err := calls.put(p.call, p.verdict.call); err != nil || p.verdict.repeat {
 		return err
 	}
 	return put(tx.Bucket([]byte(countsBucket)), p.key(), p.verdict.used.row())
-}
-
-// prune forgets up to limit calls that were counted before a time, and reports whether it has
-// changed a row.
-func prune(tx *bbolt.Tx, beforeMS int64, limit int) (changed bool, _ error) {
-	ages, calls := tx.Bucket([]byte(agesBucket)), tx.Bucket([]byte(callsBucket))
-
-	var expired [][]byte
-	cursor := ages.Cursor()
-	for age, _ := cursor.First(); age != nil && len(expired) < limit; age, _ = cursor.Next() {
-		if int64(binary.BigEndian.Uint64(age)) >= beforeMS {
-			break
-		}
-		expired = append(expired, bytes.Clone(age))
-	}
-
-	for _, age := range expired {
-		var err error
-		// The call may have been counted again since.
-		if row := calls.Get(age[8:]); bytes.HasPrefix(row, age[:8]) {
-			err = errors.Join(calls.Delete(age[8:]), calls.SetSequence(calls.Sequence()-1))
-		}
-		if err := errors.Join(err, ages.Delete(age)); err != nil {
-			return false, fmt.Errorf("forget a call: %w", err)
-		}
-	}
-	return len(expired) > 0, nil
 }

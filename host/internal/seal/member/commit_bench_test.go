@@ -1,13 +1,12 @@
 package member
 
 import (
-	"bytes"
 	"encoding/binary"
 	"fmt"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"go.etcd.io/bbolt"
 
@@ -50,6 +49,10 @@ func (w *world) countConcurrently(s *seal.Signed, callers, calls int, serial *at
 	for range callers {
 		counting.Go(func() {
 			for number := serial.Add(1); number <= last; number = serial.Add(1) {
+				if number%10 == 0 {
+					w.wait(time.Millisecond)
+				}
+
 				a := must(m.identify(w.t.Context(), question{
 					caller: w.caller(alice()), call: call, kind: seal.List, count: 1,
 					digest: abi.SumDigest(binary.BigEndian.AppendUint64(nil, number)),
@@ -61,26 +64,19 @@ func (w *world) countConcurrently(s *seal.Signed, callers, calls int, serial *at
 	counting.Wait()
 }
 
-// remember fills a member's table with calls that were counted just now.
+// remember fills a member's table with calls that were counted during the last minutes.
 func (w *world) remember(m *Member, n int) {
-	digests := make([]abi.Digest, n)
-	for i := range digests {
-		digests[i] = abi.SumDigest(fmt.Append(nil, "earlier ", i))
-	}
-	slices.SortFunc(digests, func(a, b abi.Digest) int { return bytes.Compare(a[:], b[:]) })
-
-	row := recentCall{countedMS: w.now().UnixMilli()}.row()
-	for batch := range slices.Chunk(digests, 50_000) {
+	const batch, perMillisecond = 10_000, 10
+	for done := 0; done < n; done += batch {
 		must(0, m.store.db.Update(func(tx *bbolt.Tx) error {
-			calls, ages := tx.Bucket([]byte(callsBucket)), tx.Bucket([]byte(agesBucket))
-			// Random insertions leave the pages of a B+ tree about this full.
-			calls.FillPercent = 0.7
+			calls := m.store.recent.table(tx)
+			tx.OnCommit(calls.publish)
 
-			for _, digest := range batch {
-				must(0, calls.Put(digest[:], row))
-				must(0, ages.Put(slices.Concat(row[:8], digest[:]), nil))
+			for i := done; i < done+batch; i++ {
+				call := recentCall{countedMS: w.now().UnixMilli() - int64(n-i)/perMillisecond}
+				must(0, calls.put(abi.SumDigest(fmt.Append(nil, "earlier ", i)), call))
 			}
-			return calls.SetSequence(calls.Sequence() + uint64(len(batch)))
+			return nil
 		}))
 	}
 }

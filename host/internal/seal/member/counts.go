@@ -1,7 +1,6 @@
 package member
 
 import (
-	"bytes"
 	"encoding/binary"
 	"slices"
 	"time"
@@ -83,34 +82,6 @@ type charge struct {
 	bulk bool
 }
 
-// A recentCall records a counted call.
-type recentCall struct {
-	// countedMS is [RepeatWindow] before the end of the call's window. For a Brain it is therefore
-	// later than the time of the count.
-	countedMS int64
-	// expiryMS is the latest expiry of the signatures under which the call was served.
-	expiryMS int64
-	repeats  byte
-	// redemption is the result of [voucher.Book.Redemption] if the call was to be booked at once.
-	redemption []byte
-}
-
-func parseRecentCall(row []byte) (c recentCall) {
-	if row != nil {
-		c = recentCall{
-			int64(binary.BigEndian.Uint64(row)), int64(binary.BigEndian.Uint64(row[8:])), row[16],
-			bytes.Clone(row[17:]),
-		}
-	}
-	return c
-}
-
-func (c recentCall) row() []byte {
-	row := binary.BigEndian.AppendUint64(nil, uint64(c.countedMS))
-	row = append(binary.BigEndian.AppendUint64(row, uint64(c.expiryMS)), c.repeats)
-	return append(row, c.redemption...)
-}
-
 // A verdict is the effect of a charge that is within its quota.
 type verdict struct {
 	// repeat reports that the call was counted before.
@@ -140,11 +111,11 @@ type verdict struct {
 // window. The second case works only while the row exists, which [callRetention] ensures.
 //
 // A new call is counted whole or not at all, against the tally of its own use.
-func (c charge) judge(tx *bbolt.Tx, nowMS int64) (verdict, error) {
+func (c charge) judge(tx *bbolt.Tx, calls *callTable, nowMS int64) (verdict, error) {
 	if _, err := checkSerial(tx, c.record); err != nil {
 		return verdict{}, err
 	}
-	row := tx.Bucket([]byte(callsBucket)).Get(c.call[:])
+	row := calls.get(c.call)
 	v := verdict{
 		used: parseTally(tx.Bucket([]byte(countsBucket)).Get(c.key())), call: parseRecentCall(row),
 	}
@@ -179,7 +150,7 @@ func (q quota) usedUp() error {
 // check returns the refusal that count would return now, and whether the call is a repetition.
 func (s *store) check(c charge, now time.Time) (repeat bool, err error) {
 	err = s.db.View(func(tx *bbolt.Tx) error {
-		v, err := c.judge(tx, now.UnixMilli())
+		v, err := c.judge(tx, s.recent.table(tx), now.UnixMilli())
 		repeat = v.repeat
 		return err
 	})
@@ -189,7 +160,7 @@ func (s *store) check(c charge, now time.Time) (repeat bool, err error) {
 // hasCall reports whether a call is recorded.
 func (s *store) hasCall(call abi.Digest) (found bool) {
 	_ = s.db.View(func(tx *bbolt.Tx) error { // The next use of the database reports its error.
-		found = tx.Bucket([]byte(callsBucket)).Get(call[:]) != nil
+		found = s.recent.table(tx).get(call) != nil
 		return nil
 	})
 	return found

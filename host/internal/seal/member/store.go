@@ -41,10 +41,12 @@ const (
 	serialsBucket = "serials"
 	// countsBucket maps the ID of a secret and an account to a [tally].
 	countsBucket = "counts"
-	// callsBucket maps the digest of a counted call to a [recentCall].
+	// recentBucket maps a time and the digest of a counted call to a [recentCall].
+	recentBucket = "recent"
+	// Earlier releases keep the recent calls in callsBucket by digest, and order them in agesBucket.
+	// Both stay empty, so that those releases can still open the file.
 	callsBucket = "calls"
-	// agesBucket orders the recent calls. Its keys are a time and the digest of a call.
-	agesBucket = "ages"
+	agesBucket  = "ages"
 	// redemptionsBucket maps the ID of a voucher session to the command that redeems it. Databases of
 	// earlier releases lack it.
 	redemptionsBucket = "redemptions"
@@ -60,6 +62,7 @@ type store struct {
 	rowsMax, callsMax uint64
 	// sessions supplies the redemptions to store.
 	sessions Sessions
+	recent   callIndex
 
 	// committing is held by the caller of count that writes a group.
 	committing ctxmutex.Mutex
@@ -108,6 +111,9 @@ func (s *store) load(tx *bbolt.Tx) (err error) {
 		return fmt.Errorf("the format %.40q is unknown to this release", format)
 	}
 	if s.key, err = seal.ParseKey(meta.Get([]byte("key"))); err != nil {
+		return err
+	}
+	if err := s.recent.load(tx); err != nil {
 		return err
 	}
 	return s.loadRedemptions(tx)
