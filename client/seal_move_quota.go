@@ -93,23 +93,10 @@ func (s *sealMove) close(ctx context.Context) error {
 		return err
 	}
 
-	from, p := s.move.From, d.previous
-	s.state = p.Moves[from]
-	if quota := p.Quotas.Accounts[from]; quota > 0 {
-		spent := map[abi.Address]spentShare{}
-		maps.Copy(spent, s.state.Spent)
-
-		record := d.current.Record
-		record.Members = d.formerMembers()
-		for _, member := range record.Members {
-			share := record.Allowance(p.Quotas, member, from).Share
-			spent[member] = spentShare{Questions: spent[member].Questions + share}
-		}
-
-		s.state = movedQuota{
-			To: s.move.To, Quota: s.state.Quota + quota, Granted: s.state.Granted,
-			ClosedMS: s.client.now().UnixMilli(), Spent: spent,
-		}
+	from := s.move.From
+	s.state = d.previous.Moves[from]
+	if d.previous.Quotas.Accounts[from] > 0 {
+		s.takeQuota(d)
 	}
 
 	status, err := s.publish(ctx, d, secret, SealTerms{Allow: map[abi.Address]uint64{from: 0}})
@@ -118,6 +105,36 @@ func (s *sealMove) close(ctx context.Context) error {
 	}
 	s.seal, s.unconfirmed = status.Seal, status.Unconfirmed()
 	return nil
+}
+
+// takeQuota adds the old address's quota in the draft's previous record to s.state, with all shares
+// as spent. After a change of members, a count can exceed its member's share or belong to a former
+// member, and a quota that keeps a remainder is less than the purchase.
+func (s *sealMove) takeQuota(d *sealDraft) {
+	from, p := s.move.From, d.previous
+	e := p.Entitlements[from]
+	quota := p.Quotas.Accounts[from]
+	if e.Kept {
+		quota = e.Total
+	}
+
+	spent := map[abi.Address]spentShare{}
+	for member, asked := range e.Asked {
+		spent[member] = spentShare{Questions: asked, Confirmed: true}
+	}
+	maps.Copy(spent, s.state.Spent)
+
+	record := d.current.Record
+	record.Members = d.formerMembers()
+	for _, member := range record.Members {
+		share := max(record.Allowance(p.Quotas, member, from).Share, e.Asked[member])
+		spent[member] = spentShare{Questions: s.state.Spent[member].Questions + share}
+	}
+
+	s.state = movedQuota{
+		To: s.move.To, Quota: s.state.Quota + quota, Granted: s.state.Granted,
+		ClosedMS: s.client.now().UnixMilli(), Spent: spent,
+	}
 }
 
 // grant changes the quota of the new address by the difference between the remainder and the
@@ -144,12 +161,17 @@ func (s *sealMove) grant(ctx context.Context, booked map[abi.Address]uint64) err
 		return err
 	}
 
-	terms := SealTerms{AllowCopy: s.move.AllowCopy}
-	if remainder := s.state.remainder(); remainder != s.state.Granted {
-		quota := d.previous.Quotas.Accounts[s.move.To] + remainder
-		terms.Allow = map[abi.Address]uint64{s.move.To: quota - min(quota, s.state.Granted)}
-		s.state.Granted = remainder
+	var terms SealTerms
+	switch to, remainder := s.move.To, s.state.remainder(); {
+	case remainder > s.state.Granted:
+		terms = d.previous.saleTerms(to, remainder-s.state.Granted)
+	case remainder < s.state.Granted:
+		quota := d.previous.Quotas.Accounts[to]
+		terms.Allow = map[abi.Address]uint64{to: quota - min(quota, s.state.Granted-remainder)}
 	}
+	terms.AllowCopy = s.move.AllowCopy
+	s.state.Granted = s.state.remainder()
+
 	_, err = s.publish(ctx, d, secret, terms)
 	return err
 }

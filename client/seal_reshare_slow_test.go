@@ -113,6 +113,8 @@ func TestKeepRemainders(t *testing.T) {
 		{"versions", (*reshareRig).versions},
 		{"linear model", (*reshareRig).linearModel},
 		{"restored store", (*reshareRig).restoredStore},
+		{"moved after growing", func(r *reshareRig) { r.moves(r.rig.members) }},
+		{"moved after replacing", func(r *reshareRig) { r.moves(r.rig.members[2:]) }},
 		{"absent member", (*reshareRig).absentMember},
 	} {
 		t.Run(part.name, func(t *testing.T) { part.run(newReshareRig(t, shared)) })
@@ -164,6 +166,20 @@ func (r *reshareRig) replacesWhileAsked() {
 	r.sell(9)
 	r.published(r.keep(r.rig.members))
 	r.wantTotal(29)
+}
+
+// moves has the buyer replace its key after a change of members.
+func (r *reshareRig) moves(members []abi.Address) {
+	r.published(r.keep(members))
+	r.ask(2)
+
+	successor := r.rig.user()
+	_, err := r.Move(r.t.Context(), client.Move{From: r.buyer.Address(), To: successor.Address()})
+	r.check(err)
+
+	r.brain, err = successor.Open(r.t.Context(), r.name, client.OpenOptions{})
+	r.check(err)
+	r.wantTotal(20)
 }
 
 func (r *reshareRig) interrupted() {
