@@ -35,8 +35,9 @@ type Spec struct {
 	// Module identifies the model. Author is the signer of its seal, or zero for a public Brain.
 	Module abi.Digest
 	Author abi.Address
-	// Open contributes the options that weaken the check of an answer. A result that was accepted
-	// under them is not returned to a stricter client.
+	// Open contributes the options that weaken the check of an answer, and whether CKKS is forbidden.
+	// A result that was accepted under weaker options is not returned to a stricter client, which may
+	// reveal it.
 	Open client.OpenOptions
 	// Options describe how the table is read and how its result is written.
 	Options []string
@@ -75,6 +76,10 @@ func deriveKeys(secret []byte) Keys {
 func (k Keys) Name(s Spec) Name {
 	checks := fmt.Sprintf("attest=%s one-node=%t development=%t", s.Open.Attest, s.Open.OneNode,
 		s.Open.AllowDevelopmentSetup)
+	if s.Open.Garbled == client.GarbledAlways {
+		checks += " garbled=always"
+	}
+
 	parts := [][]byte{s.Input[:], s.Module[:], s.Author[:], []byte(checks)}
 	for _, option := range s.Options {
 		parts = append(parts, []byte(option))

@@ -33,6 +33,7 @@ func TestNameDependsOnEveryPart(t *testing.T) {
 		"attest":      func(s *Spec) { s.Open.Attest = client.AttestNone },
 		"one node":    func(s *Spec) { s.Open.OneNode = true },
 		"development": func(s *Spec) { s.Open.AllowDevelopmentSetup = true },
+		"garbling":    func(s *Spec) { s.Open.Garbled = client.GarbledAlways },
 		"options":     func(s *Spec) { s.Options = []string{"a", "bc"} },
 	} {
 		spec := testSpec()
@@ -44,7 +45,7 @@ func TestNameDependsOnEveryPart(t *testing.T) {
 
 	restart := testSpec()
 	restart.Open = client.OpenOptions{
-		NoLongBlocks: true, Garbled: client.GarbledAlways, Payment: client.Payment{MaxPrice: "1"},
+		NoLongBlocks: true, Garbled: client.GarbledNever, Payment: client.Payment{MaxPrice: "1"},
 	}
 	if testKeys().Name(restart) != name {
 		t.Error("the name depends on the protocol or the price limit")
