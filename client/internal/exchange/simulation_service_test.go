@@ -270,6 +270,9 @@ type liveMember struct {
 	// thawAt is the end of a freeze, and delay the duration of a run.
 	thawAt time.Time
 	delay  time.Duration
+	// sendTime is how long an answer occupies the member's link, which is busy until linkFreeAt.
+	sendTime   time.Duration
+	linkFreeAt time.Time
 	// refusesPay and refusesRun, if not nil, are its responses after it has taken a voucher.
 	refusesPay, refusesRun error
 
@@ -327,7 +330,7 @@ func (m *liveMember) GetQuota(
 
 	offer, err := m.member.GetQuota(ctx, req)
 	offer.Online = !m.released
-	return offer, err
+	return offer, cmp.Or(err, m.send(ctx, false))
 }
 
 // keep records a voucher, and returns an error unless the funds cover one more row.
@@ -409,9 +412,34 @@ func (m *liveMember) Run(
 		return nil, cmp.Or(err, error(errReset))
 	case remaining > wait:
 		pending.Run = []byte(id)
-		return pending, nil
+		return pending, m.send(ctx, false)
 	}
-	return resp, nil
+	return resp, m.send(ctx, len(resp.GetAnswer()) > 0)
+}
+
+// send lets a response wait for those before it on the link, and then sends any answer in parts.
+func (m *liveMember) send(ctx context.Context, answer bool) error {
+	const parts, partBytes = 10, 100_000
+	if m.sendTime == 0 {
+		return nil
+	}
+
+	if m.linkFreeAt.Before(time.Now()) {
+		m.linkFreeAt = time.Now()
+	}
+	start := m.linkFreeAt
+	if !answer {
+		return m.sleepUntil(ctx, start)
+	}
+
+	m.linkFreeAt = start.Add(m.sendTime)
+	for part := range time.Duration(parts) {
+		if err := m.sleepUntil(ctx, start.Add((part+1)*m.sendTime/parts)); err != nil {
+			return err
+		}
+		transport.MonitorOf(ctx)(partBytes)
+	}
+	return nil
 }
 
 // findRun accepts the voucher of a request, and returns its run. That is nil for an unknown poll.

@@ -9,7 +9,9 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/client/internal/base"
+	"github.com/cerberus-host/cerberus/client/internal/exchange"
 	"github.com/cerberus-host/cerberus/client/internal/members"
+	"github.com/cerberus-host/cerberus/client/internal/retry"
 )
 
 // counts returns the questions that each member has counted for a use.
@@ -106,4 +108,59 @@ func TestAbsentShareFailsPromptly(t *testing.T) {
 		s.mustLoad(2, time.Second)
 		s.wantLosses(0, 0)
 	})
+}
+
+func TestNewMembersCostNoLoss(t *testing.T) {
+	s := runService(t, threeMembers, noFaults, func(s *service) {
+		s.after(midRun, func() {
+			list := slices.Clone(s.record.Members)
+			for range 4 {
+				list = append(list, s.addNode().address)
+			}
+			s.publish(list)
+		})
+
+		s.mustLoad(150, tenthSecond)
+		s.wantBetween("answers", s.counts(members.Answer), 8, 50)
+	})
+
+	s.wantLosses(0, 0)
+	if len(s.live) != 7 {
+		t.Errorf("%d members were called, want 7", len(s.live))
+	}
+}
+
+func TestLoneMemberNeedsItsNewSigner(t *testing.T) {
+	runService(t, scenario{members: 1}, noFaults, func(s *service) {
+		s.mustLoad(1, time.Second)
+		s.change(func() {
+			s.members++
+			s.publish(append(slices.Clone(s.record.Members), s.addNode().address))
+		})
+		s.mustLoad(1, 0)
+	})
+}
+
+// TestBusyLinkIsNoFailure queues answers for longer than a member may be silent.
+func TestBusyLinkIsNoFailure(t *testing.T) {
+	s := runService(t, scenario{members: 3, oneNode: true}, noFaults, func(s *service) {
+		s.live[0].sendTime = time.Second / 2
+		s.live[1].left[members.Answer] = 0
+		s.live[2].left[members.Answer] = 1
+
+		s.after(time.Second, func() { s.live[1].left[members.Answer] = s.quota })
+		time.AfterFunc(time.Second, func() {
+			offers, _ := exchange.NewStream(s.cfg).Check(s.t.Context())
+			if len(offers) != 3 {
+				t.Errorf("%d members have passed a check, want 3", len(offers))
+			}
+		})
+		s.mustLoad(14, runTime)
+		<-time.After(time.Second)
+	})
+
+	s.wantLosses(0, 0)
+	if s.longest < 2*retry.SilenceTimeout {
+		t.Errorf("the longest call took only %v", s.longest)
+	}
 }

@@ -24,7 +24,8 @@ const watchInterval = 100 * time.Millisecond
 // A watch supervises one attempt of a call with failover. The call is overdue
 //
 //   - after a failed reconnection,
-//   - when a request has been silent for [retry.SilenceTimeout], or
+//   - when a request has been silent for [retry.SilenceTimeout], and the member has sent no part of
+//     another answer either, or
 //   - when it is slow, although the member responds.
 //
 // An overdue call continues. It is canceled only once enough other members have responded to a new
@@ -46,6 +47,8 @@ type watch struct {
 	// is not held against the member.
 	elapsed time.Duration
 	silence atomic.Int64
+	// downlink shows whether the request may be waiting behind other answers.
+	downlink members.Downlink
 	// requesting is set during a request, and connected once that has transferred a byte.
 	requesting, connected atomic.Bool
 	// failures counts the latest requests that failed in transit.
@@ -61,6 +64,7 @@ func (f *flight) supervise(
 	w := &watch{
 		cfg: &s.cfg, attempt: a, demand: d, spare: f.round.Spare(m.Address, f.Entry.Member),
 		slowAfter: roster.SlowAfter(m.Address, p.Name, p.Cost(d.Most)), hurried: &f.hurried[d.Use],
+		downlink: a.Downlink(),
 	}
 	if p.Serial {
 		w.slowAfter = s.cfg.Policy.RunTimeout // Its runs take minutes, and wait for each other.
@@ -109,7 +113,11 @@ func (w *watch) run(ctx context.Context) error {
 func (w *watch) tick(ctx context.Context) bool {
 	running := base.Sleep(ctx, watchInterval)
 	w.elapsed += watchInterval
-	if w.requesting.Load() {
+
+	switch {
+	case w.downlink.Advanced():
+		w.silence.Store(0)
+	case w.requesting.Load():
 		w.silence.Add(int64(watchInterval))
 	}
 	return running
@@ -182,7 +190,8 @@ func (w *watch) hasSpare(ctx context.Context) bool {
 func (w *watch) begin(ctx context.Context) context.Context {
 	w.connected.Store(false)
 	w.requesting.Store(true)
-	return transport.WithMonitor(ctx, func() {
+	return transport.WithMonitor(ctx, func(received int) {
+		w.downlink.Add(received)
 		w.connected.Store(true)
 		w.silence.Store(0)
 	})

@@ -54,6 +54,8 @@ type presence struct {
 type probe struct {
 	call    *cerberusv1.SealCall
 	started time.Time
+	// downlink is that of the member when the probe started.
+	downlink Downlink
 	// done is closed when ended and err are set.
 	done  chan struct{}
 	ended bool
@@ -95,11 +97,17 @@ func (r *Roster) awaitProbe(ctx context.Context, p *peer, running *probe) error 
 	timer := time.NewTimer(running.started.Add(retry.SilenceTimeout).Sub(r.env.Now()))
 	defer timer.Stop()
 
-	select {
-	case <-running.done:
-	case <-timer.C:
-	case <-ctx.Done():
-		return ctx.Err()
+	downlink := running.downlink
+	for waiting := true; waiting; {
+		select {
+		case <-running.done:
+			waiting = false
+		case <-timer.C:
+			waiting = downlink.Advanced()
+			timer.Reset(retry.SilenceTimeout)
+		case <-ctx.Done():
+			return ctx.Err()
+		}
 	}
 
 	r.mu.Lock()
@@ -130,7 +138,9 @@ func (r *Roster) startProbe(p *peer, call *cerberusv1.SealCall) *probe {
 	}
 
 	now := r.env.Now()
-	running := &probe{call: proto.CloneOf(call), started: now, done: make(chan struct{})}
+	running := &probe{
+		call: proto.CloneOf(call), started: now, downlink: p.downlink(), done: make(chan struct{}),
+	}
 	p.latest = running
 
 	conn, finished := p.conn, p.finished
@@ -195,7 +205,7 @@ func (r *Roster) getOffer(
 	defer cancel()
 
 	req := &cerberusv1.GetQuotaRequest{Call: call}
-	offer, err := conn.Calls.GetQuota(transport.WithMonitor(ctx, func() {}), req)
+	offer, err := conn.Calls.GetQuota(transport.WithMonitor(ctx, func(int) {}), req)
 	doing := fmt.Sprintf("ask %s at member %s", call.GetName(), abi.Address(call.GetMember()))
 	return offer, transport.MemberError(doing, err)
 }

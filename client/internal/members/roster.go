@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -44,6 +45,8 @@ type peer struct {
 
 	address abi.Address
 	tabs    [Uses]*voucher.Tab
+	// received counts the bytes of the responses to calls. It needs no lock.
+	received atomic.Int64
 
 	// left is the quota without the calls in flight. taken and finished count all questions so far.
 	left, taken, finished [Uses]uint64

@@ -44,16 +44,16 @@ func Expired(r *seal.Signed, cause error) error {
 }
 
 // Follow handles a call that was refused because the seal has been replaced. If the new record
-// needs no other members and no higher price, Follow updates the call and reports that it can be
-// sent again. The call keeps its session, so a sale to another buyer costs no second voucher.
+// keeps the round's members and has no higher price, Follow updates the call and reports that it can
+// be sent again. The call keeps its session, so neither a sale to another buyer nor a further member
+// costs a second voucher.
 func (r *Round) Follow(ctx context.Context, call *cerberusv1.SealCall) bool {
 	r.cfg.Seal.Refresh(ctx)
 	next := r.cfg.Seal.Terms()
 	digest := next.Record.Digest()
 
 	compatible := next.Record.Name == r.Record.Name && next.Brain == r.Brain &&
-		voucher.Amount(next.Price) <= voucher.Amount(r.Price) &&
-		slices.Equal(next.Record.Members, r.Record.Members)
+		voucher.Amount(next.Price) <= voucher.Amount(r.Price) && r.suitsMembers(next.Record)
 	if !compatible || bytes.Equal(digest[:], call.GetSealDigest()) {
 		return false
 	}
@@ -61,6 +61,18 @@ func (r *Round) Follow(ctx context.Context, call *cerberusv1.SealCall) bool {
 	r.newest.Store(next.Record)
 	call.SealDigest = digest[:]
 	return true
+}
+
+// suitsMembers reports whether the round's members can answer under a record. A lone member cannot
+// once the record has others, because its answers then need a second signature.
+func (r *Round) suitsMembers(next *seal.Signed) bool {
+	current := r.Record.Members
+	if len(current) == 1 {
+		return slices.Equal(next.Members, current)
+	}
+
+	removed := func(member abi.Address) bool { return !next.HasMember(member) }
+	return !slices.ContainsFunc(current, removed)
 }
 
 // following calls send, whose request contains call, and repeats it after each [Round.Follow].

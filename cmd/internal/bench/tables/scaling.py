@@ -9,7 +9,6 @@ import itertools
 import statistics
 import sys
 import tempfile
-import threading
 import time
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
@@ -176,8 +175,10 @@ def many_callers(setting: Setting) -> Figures:
             return [*map(vendor.metric, names), vendor.cpu_seconds(), clients]
 
         if setting.profile:
+            setting.profile.unlink(missing_ok=True)
             profile = ["debug", "profile", "cpu", str(setting.profile), "--duration=15s"]
-            threading.Thread(target=vendor.run, args=(vendor.home, *profile)).start()
+            profiling = stack.enter_context(ThreadPoolExecutor())
+            stack.callback(profiling.submit(vendor.run, vendor.home, *profile).result)
 
         before = totals()
         load = sustain(callers * 8, warm_up=2, seconds=20)
