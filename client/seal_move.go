@@ -177,7 +177,7 @@ func (m *mover) addSeal(ctx context.Context, s *Seal) error {
 	}
 	switch open := previous.Quotas.Accounts[m.moved.From] > 0 || begun && !state.Done; {
 	case open && seal.Day(m.client.now()).After(s.LastDay):
-		m.warn("%s has expired, so its quota was not moved; if you renew it with `cerberus seal set "+
+		m.warnf("%s has expired, so its quota was not moved; if you renew it with `cerberus seal set "+
 			"%[1]q`, repeat the move", s.Name)
 	case open:
 		if _, _, err := m.client.draftRenewal(ctx, s.Name); err != nil {
@@ -278,22 +278,22 @@ func (m *mover) result(ctx context.Context) (*Moved, error) {
 		summary := s.state.summary(s.seal.Name)
 		m.moved.Seals = append(m.moved.Seals, summary)
 		if summary.Withheld > 0 && s.state.Done {
-			m.warn("%d questions to %s remain withheld, because a member left without reporting its count",
+			m.warnf("%d questions to %s remain withheld, because a member left without reporting its count",
 				summary.Withheld, s.seal.Name)
 		}
 	}
 
 	if free > 0 && len(m.moved.Absent) == 0 {
-		m.warn("%s keeps %s units that no reversible issue covers; to replace them, run `cerberus "+
+		m.warnf("%s keeps %s units that no reversible issue covers; to replace them, run `cerberus "+
 			"network issue %s %[2]s`", from, free, m.moved.To)
 	}
 	if len(purse.GetAllowances()) > 0 || purse.GetWorkMonthly() > 0 || len(purse.GetPayer()) > 0 {
-		m.warn("the allowances and the monthly budget of %s do not move; set them again for %s", from,
+		m.warnf("the allowances and the monthly budget of %s do not move; set them again for %s", from,
 			m.moved.To)
 	}
 	return &m.moved, nil
 }
 
-func (m *mover) warn(format string, args ...any) {
+func (m *mover) warnf(format string, args ...any) {
 	m.moved.Warnings = append(m.moved.Warnings, fmt.Sprintf(format, args...))
 }

@@ -4,8 +4,10 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/seal"
 )
 
 // movedQuota is the stored state of a [Move] at one seal.
@@ -66,6 +68,17 @@ func (p *publishedSeal) checkMove(move Move) error {
 		}
 	}
 	return nil
+}
+
+// incompleteMoves returns [SealStatus.Moving].
+func (p *publishedSeal) incompleteMoves() []Move {
+	var moves []Move
+	for _, from := range slices.SortedFunc(maps.Keys(p.Moves), seal.CompareAddresses) {
+		if state := p.Moves[from]; !state.Done {
+			moves = append(moves, Move{From: from, To: state.To})
+		}
+	}
+	return moves
 }
 
 // A sealMove is the part of a [Move] at one seal.

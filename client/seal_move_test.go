@@ -310,8 +310,15 @@ func testMoveRefusals(t *testing.T, r *memberRig, a *sealAuthor) {
 	_, err := a.Move(ctx, client.Move{From: old, To: next})
 	wantSealError(t, err, client.ErrRefused, "repeat it")
 	stale := a.backup(r)
+	moving := a.published(a.SealStatus(ctx, "refusals")).Moving
+	if len(moving) != 1 || moving[0] != (client.Move{From: old, To: next}) {
+		t.Errorf("the incomplete moves are %v", moving)
+	}
+
 	_, err = a.Move(ctx, client.Move{From: old, To: next})
 	a.check(err)
+	_, err = a.Sell(ctx, client.Sale{Seal: "refusals", Client: old, Questions: 5})
+	wantSealError(t, err, client.ErrUsage, "sell to "+next.String())
 	_, err = stale.Move(ctx, client.Move{From: old, To: next})
 	wantSealError(t, err, client.ErrUsage, "has no quota")
 
@@ -334,5 +341,8 @@ func testMoveRefusals(t *testing.T, r *memberRig, a *sealAuthor) {
 	s := a.published(a.SealStatus(ctx, "refusals"))
 	if quotas := s.Quotas.Accounts; len(quotas) != 2 || quotas[old] != 0 || quotas[next] != 10 {
 		t.Errorf("the quotas are %v", quotas)
+	}
+	if len(s.Moving) > 0 {
+		t.Errorf("the incomplete moves are %v", s.Moving)
 	}
 }

@@ -45,7 +45,7 @@ func (m *mover) awaitBookings(ctx context.Context) error {
 			return nil
 		}
 		if !c.now().Before(deadline) {
-			m.warn("%d questions of %s have no paid receipt; `cerberus seal reconcile NAME` shows them",
+			m.warnf("%d questions of %s have no paid receipt; `cerberus seal reconcile NAME` shows them",
 				unbooked, m.moved.From)
 			return nil
 		}

@@ -136,6 +136,10 @@ func (c *Client) planQuota(
 		return book.Orders[id].Done
 	})
 	admitted := p.Quotas.Accounts[sale.Client] > 0 || p.Entitlements[sale.Client].Kept
+	if moved, found := p.Moves[sale.Client]; found && !admitted && name == sale.Seal {
+		return nil, fmt.Errorf("%w: the key of %s was replaced, and its purchases have moved: sell to %s",
+			ErrUsage, sale.Client, moved.To)
+	}
 	if !slices.Contains(p.Orders, sale.Order) && (admitted || name == sale.Seal) {
 		terms = p.saleTerms(sale.Client, sale.Questions)
 		terms.AllowCopy, p.Orders = sale.AllowCopy, append(p.Orders, sale.Order)

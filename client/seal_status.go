@@ -42,6 +42,8 @@ type SealStatus struct {
 	// the number of questions that they were granted. The zero address is the pool. Only the store
 	// that has published the record knows them.
 	Totals map[abi.Address]QuotaTotal `json:"totals,omitempty"`
+	// Moving lists the moves that have closed a quota here, and must be repeated to complete them.
+	Moving []Move `json:"moving,omitempty"`
 	// QuotasElsewhere has the quotas that this client's store has published under the same name in
 	// other clusters, by cluster ID; see [SealTerms.QuotasFrom]. It is set for the store's first
 	// record in this cluster, and while the seal has no quotas.
@@ -120,6 +122,7 @@ func (c *Client) sealStatus(
 	if p := stored.Published; p != nil && p.Record == s.signed.Digest() {
 		status.Quotas = (*SealQuotas)(&p.Quotas)
 		status.Totals = p.totals()
+		status.Moving = p.incompleteMoves()
 		if p.Quotas.Total() == 0 {
 			status.QuotasElsewhere = c.quotasElsewhere(conn.cluster, s.Name)
 		}

@@ -268,7 +268,9 @@ func (t *tableRun) finish(sheet *gateway.Sheet, err error) error {
 		}
 	}
 	if t.brain.Sealed() && p.Rows > p.Refused {
-		err = errors.Join(err, t.noticeLine(protocolsText(protocolsOf(p), t.brain.GarbledBytes())))
+		if !t.wasFinished() {
+			err = errors.Join(err, t.noticeLine(protocolsText(protocolsOf(p), t.brain.GarbledBytes())))
+		}
 		err = errors.Join(err, t.noticeLine("answered by "+modelName(t.brain)))
 	}
 	if p.Controls > 0 && !errors.Is(err, client.ErrVerification) {

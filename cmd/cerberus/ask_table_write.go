@@ -136,13 +136,16 @@ func (t *tableRun) reportOutput(unwritten int) error {
 			return err
 		}
 	}
-	if !t.json && t.table.Err() != nil && p.Rows == t.selection.Count && t.flags.row == "" {
+
+	switch {
+	case t.json:
+	case t.table.Err() != nil && p.Rows == t.selection.Count && t.flags.row == "":
 		return t.noticeLine(fmt.Sprintf("%s has the %d rows before an error in the input; after its "+
 			"repair, the same command continues", t.flags.out, p.Rows))
-	} else if !t.json && t.wasFinished() {
+	case t.wasFinished():
 		return t.noticeLine(fmt.Sprintf("%s already has all %d rows; nothing was asked or paid",
 			t.flags.out, p.Rows))
-	} else if !t.json {
+	default:
 		return t.noticeLine(fmt.Sprintf("%s has %d of %d rows", t.flags.out, p.Rows, t.selection.Count))
 	}
 
@@ -161,9 +164,12 @@ func (t *tableRun) reportOutput(unwritten int) error {
 
 // wasFinished reports whether earlier runs have left no work in the file of --out-dir.
 func (t *tableRun) wasFinished() bool {
+	if t.flags.outDir == "" {
+		return false
+	}
+
 	corrections, _ := t.file.Corrections()
-	return t.flags.outDir != "" && t.earlierRows > 0 && t.earlierRows == t.selection.Count &&
-		corrections == 0
+	return t.earlierRows > 0 && t.earlierRows == t.selection.Count && corrections == 0
 }
 
 // A printer writes answers to standard output.

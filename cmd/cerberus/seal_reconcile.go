@@ -66,7 +66,12 @@ func (r *reconciliation) run(ctx context.Context, o *opened, name string) error 
 	if r.Buyers, err = books.Buyers(ctx, o.BookedReceipts); err != nil {
 		return err
 	}
+	for _, move := range s.Moving {
+		books.Incomplete = append(books.Incomplete, fmt.Sprintf(
+			"a move has not finished; repeat `cerberus seal move %s %s`", move.From, move.To))
+	}
 	r.Incomplete = books.Incomplete
+
 	price, _ := typed.ParseAmount(s.Price) // A free seal has none.
 	for _, b := range r.Buyers {
 		account, err := abi.ParseAddress(b.Client)
@@ -126,6 +131,10 @@ func (g *globals) printReconciliation(r *reconciliation) error {
 	for _, b := range r.Buyers {
 		t.row(b.Client, b.Quota, b.Counted, b.Invoiced, b.Refunded, b.Difference, b.Unused, b.Needed,
 			b.Balance)
+		if b.Unchecked > 0 {
+			notes = append(notes, fmt.Sprintf("absent or former members have booked %s for %s, which the "+
+				"difference treats as counted", counted(int(b.Unchecked), "row"), b.Client))
+		}
 		if b.Difference > 0 {
 			notes = append(notes, fmt.Sprintf("%s has %s without a paid receipt; invoice them yourself, "+
 				"unless they were free or asked in the last minutes", b.Client,

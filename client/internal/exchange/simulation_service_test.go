@@ -433,8 +433,9 @@ func (m *liveMember) send(ctx context.Context, answer bool) error {
 	}
 
 	m.linkFreeAt = start.Add(m.sendTime)
-	for part := range time.Duration(parts) {
-		if err := m.sleepUntil(ctx, start.Add((part+1)*m.sendTime/parts)); err != nil {
+	for range parts {
+		start = start.Add(m.sendTime / parts)
+		if err := m.sleepUntil(ctx, start); err != nil {
 			return err
 		}
 		transport.MonitorOf(ctx)(partBytes)

@@ -148,8 +148,8 @@ func (r *Round) noMemberError(candidates int, failures []error) error {
 	return cause
 }
 
-// ErrAbsentShare is wrapped by the error of a call with failover if the members that respond have no
-// quota left. Such a call does not wait, because its caller may prefer to buy more rows.
+// ErrAbsentShare is wrapped by the error of a call with failover if the members that respond have
+// no quota left. Such a call does not wait, because its caller may prefer to buy more rows.
 var ErrAbsentShare = errors.New("the rest of the quota is out of reach")
 
 func absentShareError(name string, cause error) error {

@@ -7,9 +7,9 @@ const downlinkBytesMin = 64 << 10
 
 // A Downlink observes the bytes that all calls receive from one member.
 //
-// Answers of megabytes can fill a link's buffers for seconds, and a short response then waits behind
-// them. If that silence counted as a failure, a busy member's calls would be paid for again at the
-// other members, whose links would fill in turn.
+// Answers of megabytes can fill a link's buffers for seconds, and a short response then waits
+// behind them. If that silence counted as a failure, a busy member's calls would be paid for again
+// at the other members, whose links would fill in turn.
 type Downlink struct {
 	received *atomic.Int64
 	seen     int64

@@ -3,7 +3,7 @@ package members
 import (
 	"cmp"
 	"io"
-	"math/rand/v2"
+	"math/rand/v2" //nolint:depguard // Its ChaCha8 is seeded from the client's source.
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -51,7 +51,7 @@ func (r *Roster) Order(record *seal.Signed) []abi.Address {
 //
 // A usable member is ranked by its strikes, but only two members or a minority are set back by
 // them. Otherwise a rolling restart, which earns every member some strikes, would send all calls
-// to the one with the fewest. Two suffice to isolate a liar, whose disputes also strike its partner.
+// to the one with the fewest. Two suffice to isolate a liar, whose disputes strike both signers.
 func (r *Roster) ranks(list []abi.Address) map[abi.Address]int {
 	ranks := make(map[abi.Address]int, len(list))
 	var strikes []int

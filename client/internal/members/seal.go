@@ -44,9 +44,9 @@ func Expired(r *seal.Signed, cause error) error {
 }
 
 // Follow handles a call that was refused because the seal has been replaced. If the new record
-// keeps the round's members and has no higher price, Follow updates the call and reports that it can
-// be sent again. The call keeps its session, so neither a sale to another buyer nor a further member
-// costs a second voucher.
+// keeps the round's members and has no higher price, Follow updates the call and reports that it
+// can be sent again. The call keeps its session, so neither a sale to another buyer nor a further
+// member costs a second voucher.
 func (r *Round) Follow(ctx context.Context, call *cerberusv1.SealCall) bool {
 	r.cfg.Seal.Refresh(ctx)
 	next := r.cfg.Seal.Terms()

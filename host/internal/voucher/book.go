@@ -168,8 +168,8 @@ func (b *Book) Lookup(token []byte) (Session, error) {
 }
 
 // Deduct is like [Book.Spend] for work that may yet turn out not to be served. Unless it fails, the
-// caller must call settle once, and soon, because the session is not redeemed before that. If served
-// is false, settle undoes the deduction.
+// caller must call settle once, and soon, because the session is not redeemed before that. If
+// served is false, settle undoes the deduction.
 func (b *Book) Deduct(token []byte, work uint64) (settle func(served bool), err error) {
 	_, settle, err = b.deduct(token, work)
 	return settle, err

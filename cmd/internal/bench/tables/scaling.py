@@ -80,7 +80,9 @@ def spread(setting: Setting) -> Figures:
     model = setting.model("linear")
     with workspace() as directory, ExitStack() as stack:
         cluster = Cluster(stack, directory, setting.program, legacy=setting.legacy)
-        callers = [caller(model, replica) for replica in Deployment(stack, cluster, [model]).replicas]
+        callers = [
+            caller(model, replica) for replica in Deployment(stack, cluster, [model]).replicas
+        ]
 
         def repeat(call: Callable[[], None]) -> None:
             for _ in range(SPREAD_CALLS // len(callers)):
@@ -140,7 +142,9 @@ def limited_links(setting: Setting) -> Figures:
     loads = {}
     for size in (3, 6):
         with workspace() as directory, ExitStack() as stack:
-            cluster = Cluster(stack, directory, setting.program, size=size, bits_per_second=LINK_RATE)
+            cluster = Cluster(
+                stack, directory, setting.program, size=size, bits_per_second=LINK_RATE
+            )
             deployment = Deployment(stack, cluster, [model])
             callers = [caller(model, replica) for replica in deployment.replicas]
             loads[size] = sustain(callers * 12, warm_up=20, seconds=60), deployment.losses(model)
@@ -182,7 +186,9 @@ def many_callers(setting: Setting) -> Figures:
 
         before = totals()
         load = sustain(callers * 8, warm_up=2, seconds=20)
-        rows, commits, node, clients = (new - old for new, old in zip(totals(), before, strict=True))
+        rows, commits, node, clients = (
+            new - old for new, old in zip(totals(), before, strict=True)
+        )
 
     return {
         "rows a second": f"{load.per_second:.0f}",

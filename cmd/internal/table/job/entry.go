@@ -14,6 +14,7 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/filelock"
 	"github.com/cerberus-host/cerberus/internal/atomicfile"
+	"github.com/cerberus-host/cerberus/internal/clock"
 )
 
 const (
@@ -139,7 +140,7 @@ func (e *Entry) exists(position string) bool {
 // readFinished reads the file with all rows, and records its use in its modification time.
 func (e *Entry) readFinished() (found bool, err error) {
 	if found, err = e.read(finished); found {
-		now := time.Now()
+		now := clock.System()
 		_ = os.Chtimes(e.path(finished), now, now) // A read-only cache still serves its entries.
 	}
 	return found, err

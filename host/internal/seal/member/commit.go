@@ -50,8 +50,8 @@ type pendingCharge struct {
 //
 // Syncing takes much longer than writing, so concurrent charges share a transaction. Each joins the
 // waiting list. The first caller to get the lock commits the whole list, while later charges form
-// the next group. No timer is involved: a lone charge is committed at once, and groups grow with the
-// load and with the latency of the disk.
+// the next group. No timer is involved: a lone charge is committed at once, and groups grow with
+// the load and with the latency of the disk.
 //
 // [bbolt.DB.Batch] is unsuitable, because after one function has failed it runs the others again,
 // which would repeat their payments.

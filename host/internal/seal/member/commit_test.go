@@ -226,17 +226,18 @@ func numberedCharge(number uint64) charge {
 // TestKillDuringGroupedCommits runs itself in a child process, which prints the number of each call
 // that it would now answer. The parent kills it, and looks for those calls in the file.
 func TestKillDuringGroupedCommits(t *testing.T) {
-	const variable = "CERBERUS_TEST_COUNT_IN"
-	if dir := os.Getenv(variable); dir != "" {
-		countUntilKilled(newWorld(t, 0), dir)
+	const variable = "CERBERUS_TEST_CHILD"
+	if os.Getenv(variable) != "" {
+		countUntilKilled(newWorld(t, 0))
 		return
 	}
 	t.Parallel()
 
 	for _, killAfter := range []int{1, 100, 700} {
 		dir := t.TempDir()
-		child := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$")
-		child.Env = append(os.Environ(), variable+"="+dir)
+		child := exec.CommandContext(t.Context(), must(os.Executable()), "-test.run=^"+t.Name()+"$")
+		child.Env = append(os.Environ(), variable+"=1")
+		child.Dir = dir
 		output := bufio.NewScanner(must(child.StdoutPipe()))
 		must(0, child.Start())
 
@@ -264,9 +265,10 @@ func TestKillDuringGroupedCommits(t *testing.T) {
 	}
 }
 
-func countUntilKilled(w *world, dir string) {
+// countUntilKilled counts calls in a store in the working directory.
+func countUntilKilled(w *world) {
 	const callers, callsMax = 64, 100_000
-	s := must(openStore(dir, w))
+	s := must(openStore(".", w))
 
 	var next atomic.Uint64
 	var counting sync.WaitGroup

@@ -131,8 +131,8 @@ type callTable struct {
 	expired [][]byte
 }
 
-// table returns the recent calls as a transaction sees them. A read-only transaction can miss a call
-// that is committed meanwhile.
+// table returns the recent calls as a transaction sees them. A read-only transaction can miss a
+// call that is committed meanwhile.
 func (x *callIndex) table(tx *bbolt.Tx) *callTable {
 	rows := tx.Bucket([]byte(recentBucket))
 	rows.FillPercent = recentFill

@@ -37,8 +37,8 @@ func sessionOf(token []byte) (id sessionID) {
 	return id
 }
 
-// saveRedemptions stores the current redemptions of some sessions, and deletes some of sessions that
-// have ended.
+// saveRedemptions stores the current redemptions of some sessions, and deletes some of sessions
+// that have ended.
 func (s *store) saveRedemptions(tx *bbolt.Tx, ids []sessionID) error {
 	if len(ids) == 0 {
 		return nil

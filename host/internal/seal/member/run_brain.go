@@ -268,8 +268,8 @@ func (b *sealedBrain) logFailure(ctx context.Context, err error) bool {
 // check that the face describes the real Plan. Without that check, a wrong face could yield
 // wrong scores that both members sign.
 //
-// compile returns [registry.ErrMemory] if one key set does not fit beside the constants, or if a run
-// would exceed the runner's limit.
+// compile returns [registry.ErrMemory] if one key set does not fit beside the constants, or if a
+// run would exceed the runner's limit.
 //
 // The compiler's errors can quote weights, so they must reach neither a client nor the log.
 // Callers go through [sealedPlan.program], which replaces them.
