@@ -158,10 +158,12 @@ func BenchmarkInvoice(b *testing.B) {
 		}
 
 		checkInvoice(b, output, s.buyer.Address(), rows)
+
+		// A child inherits its parent's peak, so this bounds both the command and the node.
 		usage, _ := export.ProcessState.SysUsage().(*syscall.Rusage)
 		peakKB = max(peakKB, usage.Maxrss)
 	}
-	b.ReportMetric(float64(peakKB)/1e3, "command-MB")
+	b.ReportMetric(float64(peakKB)/1e3, "peak-MB")
 	b.ReportMetric(float64(rows)/rowsPerSession*2, "receipts")
 }
 
