@@ -154,7 +154,11 @@ func (s *Stream) awaitMembers(
 	}
 
 	if s.failsOver() {
-		if s.cfg.Roster.Outage(r.Record.Members) >= s.cfg.Policy.MemberTimeout {
+		timeout := s.cfg.Policy.MemberTimeout
+		if errors.Is(cause, members.ErrAbsentShare) {
+			timeout = min(timeout, retry.AbsentShareTimeout)
+		}
+		if s.cfg.Roster.Outage(r.Record.Members) >= timeout {
 			return false
 		}
 		s.cfg.Env.Emit(ctx, base.Event{Phase: phases.Overdue, Detail: cause.Error()})

@@ -118,9 +118,6 @@ func (s *Stream) waitsFor(r *members.Round, err error) bool {
 	if cfg.Policy.MemberTimeout <= 0 || !errors.Is(err, base.ErrUnreachable) || cfg.Link.GaveUp(err) {
 		return false
 	}
-	if errors.Is(err, members.ErrAbsentShare) {
-		return false
-	}
 	return len(r.Members) > 1 || cfg.Journal != nil || cfg.Session.Prepared() ||
 		cfg.Link.ShouldWait(err)
 }

@@ -97,16 +97,26 @@ func TestAbsentShareFailsPromptly(t *testing.T) {
 		s.live[0].kill(time.Minute)
 		s.mustLoad(4, time.Second)
 
-		began := time.Now()
-		err := s.call()
-		if !errors.Is(err, base.ErrUnreachable) || !strings.Contains(err.Error(), "quota is used up") ||
-			time.Since(began) > time.Second {
-			t.Errorf("got %v after %v", err, time.Since(began))
+		for _, limit := range []time.Duration{retry.AbsentShareTimeout + time.Second, time.Second} {
+			began := time.Now()
+			err := s.call()
+			if !errors.Is(err, base.ErrUnreachable) || !strings.Contains(err.Error(), "quota is used up") ||
+				time.Since(began) > limit {
+				t.Errorf("got %v after %v", err, time.Since(began))
+			}
 		}
 
 		<-time.After(time.Minute)
 		s.mustLoad(2, time.Second)
 		s.wantLosses(0, 0)
+	})
+}
+
+// TestBrieflyAbsentShareFailsNoCall has the remainder at a member that is still starting.
+func TestBrieflyAbsentShareFailsNoCall(t *testing.T) {
+	runService(t, scenario{members: 3, quota: 2}, noFaults, func(s *service) {
+		s.live[0].thawAt = time.Now().Add(retry.AbsentShareTimeout)
+		s.mustLoad(6, tenthSecond)
 	})
 }
 

@@ -149,14 +149,19 @@ func (r *Round) noMemberError(candidates int, failures []error) error {
 }
 
 // ErrAbsentShare is wrapped by the error of a call with failover if the members that respond have
-// no quota left. Such a call does not wait, because its caller may prefer to buy more rows.
+// no quota left. Such a call waits only briefly, because its caller may prefer to buy more rows.
 var ErrAbsentShare = errors.New("the rest of the quota is out of reach")
 
 func absentShareError(name string, cause error) error {
+	absence := cause.Error()
+	if e, ok := errors.AsType[*base.RPCError](cause); ok {
+		absence = e.Doing + ": " + e.Message
+	}
+
 	unavailable := base.NewRPCError(base.ErrUnreachable, nil, base.RPCError{
 		Doing: "ask " + name, Code: connect.CodeUnavailable, Reason: base.MemberAbsent,
 		Message: fmt.Sprintf("the quota is used up at the members that respond, and any remainder is at "+
-			"an absent one (%v)", cause),
+			"an absent one (%s)", absence),
 		Fix: "Retry when that member is back, or ask the author for more rows.",
 	})
 	return fmt.Errorf("%w: %w", ErrAbsentShare, unavailable)

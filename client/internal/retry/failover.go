@@ -15,6 +15,10 @@ const (
 	SlowTimeout    = 10 * time.Second
 	LenientTimeout = 2 * time.Minute
 
+	// AbsentShareTimeout is how long calls wait for an absent member that has the rest of the quota.
+	// It covers a restart, and the compilation at a new member.
+	AbsentShareTimeout = 15 * time.Second
+
 	// AvoidTime is how long a member or a protocol that has failed is avoided, since each attempt can
 	// cost a voucher.
 	AvoidTime = 10 * time.Minute

@@ -86,14 +86,14 @@ class Side:
         wait_for("the end of the outage", lambda: callers.idle() or overdue())
 
     def member_fault(self, number: signal.Signals, *, leads: bool) -> Figures:
-        """Cause a fault for each model in turn, because their answering members can differ."""
+        """Cause a fault during the calls of each model in turn."""
         return {
             f"slowest row, {MODELS[model.name]}": outage(self.interrupt(model, number, leads=leads))
             for model in self.deployment.models
         }
 
     def interrupt(self, model: Sample, number: signal.Signals, *, leads: bool) -> float:
-        """Signal the answering member during a paid call, and return the longest latency."""
+        """Signal a member during a paid call, and return the longest latency."""
         self.warm_up(model)
         with Callers(self.replica, PATIENCE) as callers:
             callers.pace(2, partial(callers.call, model, self.source))
