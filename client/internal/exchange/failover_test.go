@@ -67,13 +67,21 @@ func TestFailover(t *testing.T) {
 					victim = s.onlySigner()
 				}
 
-				s.after(midRun, func() {
+				// The fault hits the victim during a run.
+				var strike func()
+				strike = func() {
 					if !c.signer {
 						victim = s.answering()
 					}
+					if !victim.isRunning() {
+						s.after(runTime, strike)
+						return
+					}
+
 					c.fault(victim)
 					s.electedAt = time.Now().Add(c.election)
-				})
+				}
+				s.after(midRun, strike)
 				s.mustLoad(30, time.Second/2)
 
 				// Concurrent losses take one token, and a signer's failure none.

@@ -286,6 +286,16 @@ type liveRun struct {
 	endsAt time.Time
 }
 
+// isRunning reports whether the member is computing an answer or a signature.
+func (m *liveMember) isRunning() bool {
+	for _, run := range m.runs {
+		if time.Now().Before(run.endsAt) {
+			return true
+		}
+	}
+	return false
+}
+
 // kill stops the member for some time.
 func (m *liveMember) kill(d time.Duration) {
 	_ = stopFor(d)(m.world, m.member)

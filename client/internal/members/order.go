@@ -28,7 +28,7 @@ func (r *Roster) Order(record *seal.Signed) []abi.Address {
 	_, _ = io.ReadFull(r.env.Rand, seed[:])   // The order is valid with any seed.
 	random := rand.New(rand.NewChaCha8(seed)) //nolint:gosec // ChaCha8 is cryptographically strong.
 
-	order := slices.Clone(record.Members)
+	order := preferred(r.env, record)
 	random.Shuffle(len(order), func(i, j int) { order[i], order[j] = order[j], order[i] })
 
 	r.mu.Lock()

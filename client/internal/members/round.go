@@ -96,15 +96,20 @@ func NewRound(cfg *Config, pool *Pool) *Round {
 	return r
 }
 
-// reset lists the members in an order that follows from the client's address. Clients thus spread
-// over the members, and each keeps its keys at the same ones.
-func (r *Round) reset() {
-	self := r.cfg.Env.Identity.Address()
-	ranked := slices.SortedFunc(slices.Values(r.Record.Members), func(a, b abi.Address) int {
+// preferred lists the members of a seal in an order that follows from the client's address. Clients
+// thus spread over the members, and each keeps its keys at the same ones.
+func preferred(env *base.Env, record *seal.Signed) []abi.Address {
+	self := env.Identity.Address()
+	return slices.SortedFunc(slices.Values(record.Members), func(a, b abi.Address) int {
 		x := abi.LabelledDigest(rankLabel, self[:], a[:])
 		y := abi.LabelledDigest(rankLabel, self[:], b[:])
 		return bytes.Compare(x[:], y[:])
 	})
+}
+
+// reset lists the members in the preferred order.
+func (r *Round) reset() {
+	ranked := preferred(r.cfg.Env, r.Record)
 
 	r.Members = nil
 	for _, address := range transport.SilentLast(r.cfg.Env, ranked, abi.Address.String) {
