@@ -217,7 +217,6 @@ func (g *globals) askNamed(
 	c *cobra.Command, o *opened, args []string, request request, f *askFlags, write rag.Writer,
 ) error {
 	f.ref, f.Author, f.OneNode = args[0], f.author, f.library.OneNode
-	f.AllowDevelopmentSetup = g.development
 	brain, err := g.openBrain(c.Context(), o, f.ref, f.OpenOptions)
 	if f.why {
 		if gateway.IsList(err) || noBrain(err) {

@@ -83,7 +83,9 @@ func (t *tableRun) nameOutput(o *opened, run output.Run) error {
 	}
 	options = append(options, string(types))
 
-	spec := job.NewSpec(t.brain, f.OpenOptions, t.table.content.Digest(), options...)
+	checks := f.OpenOptions
+	checks.AllowDevelopmentSetup = t.development
+	spec := job.NewSpec(t.brain, checks, t.table.content.Digest(), options...)
 	name := job.KeysOf(o.Client).Name(spec)
 	f.out = filepath.Join(f.outDir, strings.TrimSuffix(f.out, extension)+"-"+name.String()+extension)
 	return nil
