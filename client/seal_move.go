@@ -223,7 +223,8 @@ func (m *mover) run(ctx context.Context) error {
 		m.moved.Absent = append(m.moved.Absent, s.absent()...)
 	}
 	slices.SortFunc(m.moved.Absent, seal.CompareAddresses)
-	if m.moved.Absent = slices.Compact(m.moved.Absent); len(m.moved.Absent) > 0 {
+	m.moved.Absent = slices.Compact(m.moved.Absent)
+	if len(m.moved.Absent) > 0 {
 		return nil
 	}
 
