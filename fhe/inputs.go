@@ -90,8 +90,8 @@ func (r *InputReader) locate(in PlanInput, blob *io.SectionReader) error {
 	return nil
 }
 
-// ReadLimb sets dst to the N coefficients of one limb of component 0 or 1 of an input register.
-// Engines call it.
+// ReadLimb sets dst to the N residues of one limb of component 0 or 1 of an input register. They
+// are coefficients, unless the set has [Params.TransformedInputs]. Engines call it.
 func (r *InputReader) ReadLimb(dst []uint64, reg Reg, component, limb int) error {
 	p := r.params
 	ct, ok := r.stored[reg]

@@ -36,7 +36,7 @@ func knownParams(t *testing.T, all bool) []*fhe.Params {
 	}
 	names := fhe.ParamsNames()
 	if all {
-		names = append(names, "ckks-14r31", "insecure-10r31")
+		names = append(names, "ckks-14r31", "insecure-10r31", "ckks-14r31d", "insecure-10r31d")
 	}
 	for _, name := range names {
 		p, err := fhe.ParamsByName(name)

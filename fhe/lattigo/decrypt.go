@@ -36,6 +36,12 @@ func DecryptVector(s *SecretKey, out fhe.PlanOutput, ct fhe.Ciphertext,
 			return nil, fmt.Errorf("output %q, component %d: %w", out.Name, c, err)
 		}
 	}
+	if ct.Seeded && p.TransformedInputs() { // It is an input, and not the result of a run.
+		for c := range ct.C {
+			ct.C[c] = ct.C[c].Clone()
+			s.rings.q.AtLevel(out.Level).INTT(poly(ct.C[c]), poly(ct.C[c]))
+		}
+	}
 	if p.Invariant() && out.Packing == abi.PackCoeffs {
 		return s.decryptNative(out, ct)
 	}

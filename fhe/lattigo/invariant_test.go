@@ -47,7 +47,9 @@ func decryptAs(s *lattigo.SecretKey, ct fhe.Ciphertext, packing abi.Packing) []f
 
 // TestEncryptInput compares with Lattigo's decoder, and with the definition of a slot.
 func TestEncryptInput(t *testing.T) {
-	for name, level := range map[string]int{"insecure-10r31": 7, "ckks-14r31": 0} {
+	for name, level := range map[string]int{
+		"insecure-10r31": 7, "ckks-14r31": 0, "insecure-10r31d": 9, "ckks-14r31d": 2,
+	} {
 		p := named(t, name)
 		s, in, n := sure(lattigo.GenerateSecret(p, stream(1))), fullInput(p, 3, level), float64(p.N())
 		blob := sure(lattigo.EncryptInput(t.Context(), []byte("ab"), s, in, fillSlots, stream(2)))
@@ -109,18 +111,22 @@ func TestEncryptInputErrors(t *testing.T) {
 // TestEncryptInputGolden pins the bytes, which a journal must reproduce on any machine. At this
 // scale, the last bits of the cosine transform reach the coefficients.
 func TestEncryptInputGolden(t *testing.T) {
-	const want = "sha256:09bacf5857b89fdb76825d33732a10e80b7e1b2f64728c7b1c20ea5640709a30"
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(0))
-	p := named(t, "insecure-10r31")
-	in := fullInput(p, 20, 2)
-	in.Scale = fhe.ScaleOfBits(47)
-	for i, path := range kernel.Paths() {
-		t.Setenv(kernel.PathVariable, string(path))
-		runtime.GOMAXPROCS(1 + 2*i)
-		s := sure(lattigo.GenerateSecret(p, stream(1)))
-		blob := sure(lattigo.EncryptInput(t.Context(), nil, s, in, fillSlots, stream(2)))
-		if got := abi.SumDigest(blob).String(); got != want {
-			t.Errorf("%s: the blob has the digest %s", path, got)
+	for name, want := range map[string]string{
+		"insecure-10r31":  "sha256:09bacf5857b89fdb76825d33732a10e80b7e1b2f64728c7b1c20ea5640709a30",
+		"insecure-10r31d": "sha256:f87277c2049100e148ee9207dfa457316290ba67ea2e6fbf0ab01a66d6779db5",
+	} {
+		p := named(t, name)
+		in := fullInput(p, 20, 2)
+		in.Scale = fhe.ScaleOfBits(47)
+		for i, path := range kernel.Paths() {
+			t.Setenv(kernel.PathVariable, string(path))
+			runtime.GOMAXPROCS(1 + 2*i)
+			s := sure(lattigo.GenerateSecret(p, stream(1)))
+			blob := sure(lattigo.EncryptInput(t.Context(), nil, s, in, fillSlots, stream(2)))
+			if got := abi.SumDigest(blob).String(); got != want {
+				t.Errorf("%s on %s: the blob has the digest %s", name, path, got)
+			}
 		}
 	}
 }
@@ -152,7 +158,14 @@ func TestEncryptInputRefusals(t *testing.T) {
 
 // TestInvariantVectors encrypts and decrypts both packings, and squares slots with generated keys.
 func TestInvariantVectors(t *testing.T) {
-	ctx, p := t.Context(), named(t, "insecure-10r31")
+	for _, name := range []string{"insecure-10r31", "insecure-10r31d"} {
+		t.Run(name, func(t *testing.T) { testInvariantVectors(t, named(t, name)) })
+	}
+}
+
+func testInvariantVectors(t *testing.T, p *fhe.Params) {
+	t.Helper()
+	ctx := t.Context()
 	s, values := sure(lattigo.GenerateSecret(p, stream(1))), make([]float64, p.N())
 	fillSlots(0, values)
 	for _, n := range []int{1, 2, 5, p.N()} {
@@ -182,7 +195,7 @@ func TestInvariantVectors(t *testing.T) {
 }
 
 func BenchmarkInvariant(b *testing.B) {
-	p := named(b, "ckks-14r31")
+	p := named(b, "ckks-14r31d")
 	s := sure(lattigo.GenerateSecret(p, stream(1)))
 	ct := sure(lattigo.EncryptVector(s, coeffInput(p, 1, 0), []float64{0}, stream(2)))[0]
 	decryptAs(s, ct, abi.PackCoeffs)

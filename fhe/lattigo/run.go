@@ -46,6 +46,7 @@ func (r *run) loadInputs(inputs []fhe.Ciphertext) {
 		for i, ct := range inputs[:in.Count] {
 			r.regs[in.Reg+fhe.Reg(i)] = value{
 				level: in.Level, borrowed: true, polys: []ring.Poly{poly(ct.C[0]), poly(ct.C[1])},
+				transformed: r.plan.plan.Params.TransformedInputs(),
 			}
 		}
 		inputs = inputs[in.Count:]
@@ -56,7 +57,10 @@ func (r *run) loadInputs(inputs []fhe.Ciphertext) {
 func (r *run) readInputs() error {
 	for _, in := range r.plan.plan.Inputs {
 		for reg := in.Reg; reg < in.Reg+fhe.Reg(in.Count); reg++ {
-			r.regs[reg] = value{level: in.Level, polys: r.polys(2, in.Level)}
+			r.regs[reg] = value{
+				level: in.Level, polys: r.polys(2, in.Level),
+				transformed: r.plan.plan.Params.TransformedInputs(),
+			}
 			for c, p := range r.regs[reg].polys {
 				for i, limb := range p.Coeffs {
 					if err := r.opts.Inputs.ReadLimb(limb, reg, c, i); err != nil {

@@ -26,8 +26,8 @@ func (l *layout) load(r fhe.Reg, level int) {
 	*v = value{transformed: true, polys: with.out}
 }
 
-// loading is the stage that reads and transforms an input. The slots in are empty if the run has a
-// reader of inputs.
+// loading is the stage that reads an input, and transforms it unless the client has. The slots in
+// are empty if the run has a reader of inputs.
 type loading struct {
 	reg     fhe.Reg
 	in, out []polynomial
@@ -49,5 +49,11 @@ func (s *loading) work(f *frame, _ *bench, unit int) {
 			f.failed.CompareAndSwap(nil, new(err))
 		}
 	}
-	f.prime(i).Forward(out, in)
+
+	switch {
+	case !f.tables.params.TransformedInputs():
+		f.prime(i).Forward(out, in)
+	case f.inputs == nil:
+		copy(out, in)
+	}
 }

@@ -101,6 +101,9 @@ func (m ringPlan) pattern(kind int, x, y fhe.Reg) fhe.Reg {
 		return add(rescale(z), rescale(z))
 	case 6:
 		z := add(m.Binary(fhe.StepTensor, x, y), m.Binary(fhe.StepTensor, y, x))
+		if m.Plan.Params.TransformedInputs() { // Its P is too small for the other order.
+			return rescale(m.Unary(fhe.StepRelin, z))
+		}
 		return m.Unary(fhe.StepRelin, rescale(z))
 	case 7:
 		z := m.withConstant(fhe.StepMulConst, x, fhe.ScaleOfBits(0))
@@ -119,12 +122,12 @@ func (m ringPlan) pattern(kind int, x, y fhe.Reg) fhe.Reg {
 // randomRingPlan has every pattern, inputs that are unread or only dropped, and an input as output.
 func randomRingPlan(name string, seed uint64) *fhetest.PlanBuilder {
 	m := newRingPlan(name, seed)
-	first := m.Vector(6*m.Plan.Params.N(), 7, 31)
+	first := m.Vector(6*m.Plan.Params.N(), m.Plan.Params.MaxLevel(), 31)
 	m.Output(first + 1)
 	live := []fhe.Reg{first + 2, first + 3, m.drop(first+5, 6), m.Input(4, 31)}
 	for _, kind := range m.rng.Perm(10) {
 		x, y := live[m.rng.IntN(len(live))], live[m.rng.IntN(len(live))]
-		level := min(m.Level(x), m.Level(y), 1+m.rng.IntN(10))
+		level := min(m.Level(x), m.Level(y), 1+m.rng.IntN(12))
 		z := m.pattern(kind, m.drop(x, level), m.drop(y, level))
 		if m.Level(z) > 0 {
 			live = append(live, z)
@@ -212,9 +215,9 @@ func TestInvariantEngines(t *testing.T) {
 			engines[fmt.Sprint(path, " on ", pool.Cores())] = newEngine(t, path, pool)
 		}
 	}
-	names := slices.Repeat([]string{"insecure-10r31"}, slowtest.Or(4, 30))
+	names := slices.Repeat([]string{"insecure-10r31", "insecure-10r31d"}, slowtest.Or(2, 20))
 	if slowtest.Asked() {
-		names = append(names, "ckks-14r31")
+		names = append(names, "ckks-14r31", "ckks-14r31d")
 	}
 	for seed, name := range names {
 		m := randomRingPlan(name, uint64(seed))
@@ -222,18 +225,24 @@ func TestInvariantEngines(t *testing.T) {
 		opts, parsed := new(disk).store(m.Plan)
 		c.Inputs = parsed
 		want := sure(c.Execute(t.Context(), reference, fhe.RunOptions{}))
-		c.Inputs = nil
+		stored := c
+		stored.Inputs = nil
 		for engine, e := range engines {
-			if !sameResults(sure(c.Execute(t.Context(), e, opts)), want) {
+			if !sameResults(sure(stored.Execute(t.Context(), e, opts)), want) {
 				t.Errorf("%s has other results for Plan %d", engine, seed)
+			}
+			if seed < 2 && !sameResults(sure(c.Execute(t.Context(), e, fhe.RunOptions{})), want) {
+				t.Errorf("%s has other results for Plan %d with parsed inputs", engine, seed)
 			}
 		}
 	}
 }
 
 func TestInvariantKnownAnswers(t *testing.T) {
-	if err := known.Check(t.Context(), newEngine(t, "", nil), named(t, "ckks-14r31")); err != nil {
-		t.Error(err)
+	for _, name := range []string{"ckks-14r31", "ckks-14r31d"} {
+		if err := known.Check(t.Context(), newEngine(t, "", nil), named(t, name)); err != nil {
+			t.Error(err)
+		}
 	}
 }
 

@@ -24,7 +24,7 @@ type PrimeSet struct {
 	// and 2^4 if the set is small, and four in the set for forests.
 	Q []uint64
 	// P are the special primes of key switching. A digit of a key switch takes len(P)
-	// primes of Q, and their product stays below the product of P.
+	// primes of Q, and their product stays below the product of P, unless SmallP is set.
 	P []uint64
 	// Bootstrap reports whether the chain is laid out for bootstrapping. Only the primes of levels 4
 	// to 18 are then next to the scale.
@@ -32,6 +32,11 @@ type PrimeSet struct {
 	// Invariant selects the conjugate-invariant ring Z[X+1/X] modulo X^2N+1, which also has dimension
 	// N. Only the primes from level 2 on are then next to the scale.
 	Invariant bool
+	// SmallP reports that a digit of a key switch may exceed the product of P by a factor of 2^20.
+	// A key switch then adds more noise, which a later rescale must divide.
+	SmallP bool
+	// TransformedInputs reports that fresh ciphertexts are in the NTT domain.
+	TransformedInputs bool
 }
 
 // smallScaleBits: sets with scales of fewer bits are small.

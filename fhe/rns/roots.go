@@ -7,8 +7,9 @@ import (
 
 // RootOfUnity returns psi, a primitive 2N-th root of unity modulo q with N = 2^logN:
 // the ((q-1)/2N)-th power of the smallest primitive root of q that is at least 3. This
-// is the choice that Lattigo v5 makes; canonical bytes do not depend on it, values in
-// the transformed domain do. It returns [ErrModulus] if q is not 1 modulo 2N.
+// is the choice that Lattigo v5 makes. Values in the transformed domain depend on it, and so do
+// the inputs of a set with [PrimeSet.TransformedInputs]. It returns [ErrModulus] if q is not 1
+// modulo 2N.
 func (m Modulus) RootOfUnity(logN int) (uint64, error) {
 	if logN < MinLogDegree || logN > MaxLogDegree {
 		return 0, fmt.Errorf("%w: log2 N = %d is outside [%d, %d]",

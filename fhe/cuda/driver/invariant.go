@@ -44,7 +44,10 @@ func (e *Engine) newTape(p *fhe.Plan) (*native.Tape, error) {
 	for _, in := range p.Inputs {
 		for i := range fhe.Reg(in.Count) {
 			x := w.take(2, in.Level+1)
-			w.regs[in.Reg+i] = w.limbwise(native.OpForward, x, x)
+			if !p.Params.TransformedInputs() {
+				w.limbwise(native.OpForward, x, x)
+			}
+			w.regs[in.Reg+i] = x
 		}
 	}
 	t.Inputs = t.Vectors

@@ -7,6 +7,7 @@ import (
 	"crypto/cipher"
 	"encoding/binary"
 	"math/bits"
+	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
 )
@@ -76,4 +77,32 @@ func Gaussian(dst []uint64, seed [32]byte, index int) {
 		}
 		dst[i] = (size ^ sign) - sign
 	}
+}
+
+// Binomial is like [Gaussian] for centred binomial errors, which are faster to sample. Each is
+// the number of ones among 42 random bits, minus 21, and so has the variance 10.5.
+func Binomial(dst []uint64, seed [32]byte, index int) {
+	const coins, size = 42, 6
+
+	stream := newStream("cerberus/ciphertext/binomial/v1", seed, index, 0)
+	var buffer [8 * batch]byte
+	defer clear(buffer[:])
+
+	for part := range slices.Chunk(dst, batch) {
+		data := buffer[:size*len(part)]
+		clear(data)
+		stream.XORKeyStream(data, data)
+
+		for i := range part {
+			part[i] = ones(binary.LittleEndian.Uint64(buffer[size*i:])&(1<<coins-1)) - coins/2
+		}
+	}
+}
+
+// ones counts the set bits of x. Unlike [bits.OnesCount64] on some processors, it uses no table.
+func ones(x uint64) uint64 {
+	x -= x >> 1 & 0x5555555555555555
+	x = x&0x3333333333333333 + x>>2&0x3333333333333333
+	x = (x + x>>4) & 0x0f0f0f0f0f0f0f0f
+	return x * 0x0101010101010101 >> 56
 }

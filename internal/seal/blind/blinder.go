@@ -103,8 +103,10 @@ func (b *Blinder) Blind(q *Question, outputs [][]byte) ([]byte, error) {
 	if len(outputs) != len(b.outputs) {
 		return nil, fmt.Errorf("%w: %d instead of %d", ErrShape, len(outputs), len(b.outputs))
 	}
-	for _, part := range zero.C {
-		b.forward(part.Limbs[0])
+	if !b.params.TransformedInputs() {
+		for _, part := range zero.C {
+			b.forward(part.Limbs[0])
+		}
 	}
 	question, sums := q.Digest(), make([]abi.Digest, len(outputs))
 	for i, o := range outputs {

@@ -26,15 +26,31 @@ func longBlinder(params string) (*Blinder, fhe.PlanOutput) {
 	return must(NewBlinder(s, [KeyBytes]byte{8})), y
 }
 
+// longOutput encodes a fresh ciphertext as the output of a run, which is never transformed.
+func longOutput(b *Blinder, ct fhe.Ciphertext) [][]byte {
+	if b.params.TransformedInputs() {
+		b.inverse(ct.C[0].Limbs[0])
+		b.inverse(ct.C[1].Limbs[0])
+	}
+	return encoded(b.params, ct)
+}
+
 // An answer has one number for each counted row, and no two pieces share a mask.
 func TestLongBlockReleasesItsRows(t *testing.T) {
-	b, y := longBlinder("insecure-10r31")
+	for _, params := range []string{"insecure-10r31", "insecure-10r31d"} {
+		t.Run(params, func(t *testing.T) { testReleasedRows(t, params) })
+	}
+}
+
+func testReleasedRows(t *testing.T, params string) {
+	t.Helper()
+	b, y := longBlinder(params)
 	source, scores := seeded(1), make([]float64, y.Length)
 	for i := range scores {
 		scores[i] = math.Sin(float64(i * i))
 	}
 	secret := must(lattigo.GenerateSecret(b.params, source))
-	output := encoded(b.params, encrypted(secret, y, scores, source))
+	output := longOutput(b, encrypted(secret, y, scores, source))
 	zero := must(b.EncryptZero(secret, source))
 	masks := make(map[uint64]bool)
 	for _, q := range []Question{
@@ -80,7 +96,7 @@ func worstOrder(p *projector) []float64 {
 
 // The stated error holds for scores at the ends of their range, but only in a random order.
 func TestLongBlockStatesItsError(t *testing.T) {
-	params := "insecure-10r31"
+	params := "insecure-10r31d"
 	if slowtest.Asked() {
 		params = forest.LongParams
 	}
@@ -90,7 +106,7 @@ func TestLongBlockStatesItsError(t *testing.T) {
 		secret := must(lattigo.GenerateSecret(b.params, source))
 		s := must(b.First(1024))
 		q := &Question{Zero: must(b.EncryptZero(secret, source)), Rows: s.rows, Long: true}
-		data, largest := must(b.Blind(q, encoded(b.params, encrypted(secret, y, scores, source)))), 0.0
+		data, largest := must(b.Blind(q, longOutput(b, encrypted(secret, y, scores, source)))), 0.0
 		for i, v := range must(s.Open(secret, must(s.Parse(data))))["y"] {
 			largest = max(largest, math.Abs(v-scores[i])/s.Errors()["y"])
 		}
