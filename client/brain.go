@@ -63,6 +63,10 @@ type OpenOptions struct {
 	// NoLongBlocks keeps the tables of sealed trees in blocks of at most 4,096 rows. They are then
 	// several times slower, but the safety of a key does not rest on the secret order of its rows.
 	NoLongBlocks bool
+	// LimitKeyUse lets no key of a sealed Brain decrypt more than 4,096 scores. It is for buyers whose
+	// vendor sees their decisions. Long blocks then have a quarter of their rows, and a sealed Brain
+	// whose key is never renewed is refused with [ErrUsage].
+	LimitKeyUse bool
 	// Garbled chooses between the protocols of sealed exact trees. Empty means [GarbledAuto].
 	Garbled GarbledMode
 }

@@ -17,6 +17,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/fhe/squeeze"
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/internal/goldentest"
@@ -110,18 +111,24 @@ type recordingScenario struct {
 	// name names the file, and seeds the client.
 	name    string
 	members int
-	// renew makes the client renew its keys, and forest selects the Brain with long blocks.
-	renew, forest bool
-	play          func(*recording)
+	// renew makes the client renew its keys.
+	renew bool
+	// long, if not empty, selects the Brain with long blocks of that compiler.
+	long squeeze.Version
+	play func(*recording)
 }
 
 // seal returns the name of the scenario's seal. Scenarios share seals, because compiling a Brain
 // costs a member more than answering.
 func (s recordingScenario) seal() string {
-	if s.forest {
+	switch s.long {
+	case "":
+		return fmt.Sprint("risk", s.members)
+	case squeeze.VersionLong:
 		return fmt.Sprint("forest", s.members)
+	default:
+		return fmt.Sprint("transformed", s.members)
 	}
-	return fmt.Sprint("risk", s.members)
 }
 
 // A recording is a scenario under way, with a buyer of its own.
@@ -195,8 +202,8 @@ func (r *recording) sell() {
 
 func (r *recording) publish() {
 	plans := blindtest.WithBlock(r.t)
-	if r.scenario.forest {
-		plans = blindtest.WithForest(r.t)
+	if r.scenario.long != "" {
+		plans = blindtest.WithTrees(r.t, blindtest.Forest(), r.scenario.long)
 	}
 	name := r.scenario.seal()
 	brain := blindtest.New(r.t, withSeededSecret(name), plans)

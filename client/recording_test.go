@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/fhe/squeeze"
 	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
@@ -24,7 +25,7 @@ import (
 func TestRecordings(t *testing.T) {
 	slowtest.Heavy(t)
 	rig := newRecordingRig(t)
-	for _, s := range slices.Concat(basicRecordings, faultRecordings) {
+	for _, s := range slices.Concat(basicRecordings, faultRecordings, transformedRecordings) {
 		t.Run(s.name, func(t *testing.T) { s.check(t, rig) })
 	}
 }
@@ -34,13 +35,22 @@ var basicRecordings = []recordingScenario{
 	{name: "block-stored-key", members: 2, play: (*recording).block},
 	{name: "block-renewed-key", members: 2, renew: true, play: (*recording).block},
 	{name: "remainder", members: 2, play: (*recording).remainder},
-	{name: "long-block", members: 1, forest: true, play: (*recording).longBlock},
+	{name: "long-block", members: 1, long: squeeze.VersionLong, play: (*recording).longBlock},
 	{name: "controls", members: 2, renew: true, play: (*recording).controls},
 	{name: "resumed-stored-key", members: 2, play: (*recording).resumed},
 	{name: "resumed-renewed-key", members: 2, renew: true, play: (*recording).resumed},
-	{name: "resumed-long-block", members: 1, forest: true, play: (*recording).resumedLongBlock},
+	{
+		name: "resumed-long-block", members: 1, long: squeeze.VersionLong,
+		play: (*recording).resumedLongBlock,
+	},
 	{name: "session", members: 2, renew: true, play: (*recording).preparedSession},
 }
+
+// transformedRecordings come last, because a new seal would renumber the slots of the others.
+var transformedRecordings = []recordingScenario{{
+	name: "resumed-transformed-block", members: 1, long: squeeze.VersionLong2,
+	play: (*recording).resumedLongBlock,
+}}
 
 // singleRows asks one row without a journal, and one with a journal.
 func (r *recording) singleRows() {

@@ -33,8 +33,9 @@ type sealedBrain struct {
 	// proxyWait is [exchange.Config.ProxyWait].
 	proxyWait atomic.Int64
 
-	noLongBlocks bool
-	plans        ckks.Module
+	// options are those with which the plans are loaded.
+	options ckks.Options
+	plans   ckks.Module
 
 	mode GarbledMode
 	// garbled is nil unless the author allows garbled rows.
@@ -124,7 +125,7 @@ func (b *Brain) openSealed(
 ) (*Brain, error) {
 	b.sealed = &sealedBrain{
 		seal: newSealRef(s), oneNode: opts.OneNode, pinned: pinned, mode: opts.Garbled,
-		noLongBlocks: opts.NoLongBlocks,
+		options: ckks.Options{NoLongBlocks: opts.NoLongBlocks, LimitKeyUse: opts.LimitKeyUse},
 	}
 	if b.attest != AttestDefault {
 		return nil, b.unlessSealed("a proof or a rerun needs the model, so its members sign the answer " +
@@ -166,8 +167,13 @@ func (b *Brain) loadFace(module []byte) error {
 
 	faces, err := face.Read(module)
 	if err == nil {
-		opts := ckks.Options{NoLongBlocks: b.sealed.noLongBlocks, Params: b.client.params}
+		opts := b.sealed.options
+		opts.Params = b.client.params
 		b.sealed.plans, err = ckks.Load(faces, opts)
+	}
+	if errors.Is(err, ckks.ErrKeyNotRenewed) {
+		return fmt.Errorf("%w: --limit-key-use cannot protect Brain %s, because %w; ask without the "+
+			"flag only if its vendor sees none of your decisions", ErrUsage, b.name, err)
 	}
 	if err != nil {
 		return fmt.Errorf("%w: Brain %s: %w", ErrVerification, b.name, err)

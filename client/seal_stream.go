@@ -75,6 +75,8 @@ func (b *Brain) ckksConfig(rows int, controls []control) ckks.Config {
 
 func (s *sealedStream) window() int { return s.exchange.Window() }
 
+func (s *sealedStream) pause(ctx context.Context) { s.exchange.AwaitUpload(ctx) }
+
 func (s *sealedStream) lookahead(context.Context, *streamRow) (int, error) {
 	return s.exchange.Lookahead(), nil
 }

@@ -174,6 +174,8 @@ func (b *Brain) AskStream(ctx context.Context, table Stream) (err error) {
 type jobPlanner interface {
 	// window returns the number of jobs that may make calls at once.
 	window() int
+	// pause waits until the running jobs allow the next one to be planned.
+	pause(ctx context.Context)
 	// lookahead returns the number of valid rows that plan needs to see, from a row on.
 	lookahead(ctx context.Context, first *streamRow) (int, error)
 	// plan returns the job for the first n of some valid rows with the same public arguments. If other
@@ -244,6 +246,7 @@ func (s *stream) plan(ctx context.Context) error {
 		if len(rows) == 0 || err != nil {
 			return cmp.Or(err, q.err)
 		}
+		s.planner.pause(ctx)
 		calling, ok := s.awaitRoom(rows[0].index)
 		if err := s.interrupted(ctx); err != nil || !ok {
 			return err

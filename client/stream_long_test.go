@@ -96,6 +96,40 @@ func (r *streamRig) longBlocks(t *testing.T) {
 	r.checkBooks(t, u, y.cost, "20")
 }
 
+// limitKeyUse continues a table whose first block was too long for the limit, and interrupts it
+// again. Only that first block is paid for twice.
+func (r *streamRig) limitKeyUse(t *testing.T) {
+	const rows, price = 4500, "0.001"
+	u, y := r.sellForest(t, 1, price), new(tally)
+	interruptLong(t, u, y.forestStream(t, rows, 0))
+
+	var err error
+	u.brain, err = u.Open(t.Context(), u.terms.Name,
+		client.OpenOptions{LimitKeyUse: true, Payment: client.Payment{MaxPrice: price}})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	clear(u.keySets)
+	interruptLong(t, u, y.forestStream(t, rows, 0))
+	if err := u.brain.AskStream(t.Context(), y.forestStream(t, rows, 0)); err != nil {
+		t.Fatal(err)
+	}
+
+	var sizes []int
+	for _, questions := range u.keySets {
+		sizes = append(sizes, 0)
+		for _, n := range questions {
+			sizes[len(sizes)-1] += n
+		}
+	}
+	slices.Sort(sizes)
+	if want := []int{rows - 4096, 4096}; !slices.Equal(sizes, want) {
+		t.Errorf("the keys opened %v scores, want %v", sizes, want)
+	}
+	r.checkBooks(t, u, y.cost, "9")
+}
+
 func TestLongBlocks(t *testing.T) {
 	slowtest.Only(t)
 	r := newStreamRig(t)
@@ -120,6 +154,7 @@ func TestLongBlocks(t *testing.T) {
 		}
 		r.checkBooks(t, u, y.cost, "4")
 	})
+	t.Run("opens at most 4,096 scores with a key", r.limitKeyUse)
 	t.Run("uploads no other rows under a recorded key", func(t *testing.T) {
 		u, y := r.sellForest(t, 1, "0.2"), new(tally)
 		interruptLong(t, u, y.forestStream(t, 20, 0))

@@ -36,6 +36,8 @@ func (p *publicStream) window() int {
 	return tasksAtOnce
 }
 
+func (*publicStream) pause(context.Context) {}
+
 func (p *publicStream) lookahead(ctx context.Context, first *streamRow) (int, error) {
 	if !p.together {
 		return 1, nil

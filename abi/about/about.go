@@ -40,8 +40,10 @@ type Section struct {
 	About int `json:"about"`
 	// Languages has the texts by the BCP 47 tag of their language, such as "de" or "pt-BR".
 	Languages map[string]Text `json:"languages"`
-	// LongFace is the encoded face of a sealed Brain's Plan for a long block, if it has one.
-	LongFace string `json:"long_face,omitempty"`
+	// LongFace is the encoded face of the Plan for a long block, if release 0.6 has built one. That
+	// release refuses a module with any other Plan there, so later ones use LongFace2.
+	LongFace  string `json:"long_face,omitempty"`
+	LongFace2 string `json:"long_face_2,omitempty"`
 	// Commitment is the digest against which the author of sealed exact trees certifies scores.
 	Commitment string `json:"commitment,omitempty"`
 	// Reasons is nil unless a sealed Brain gives reasons. Readers must check [Reasons.Valid].

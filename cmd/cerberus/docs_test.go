@@ -144,8 +144,8 @@ func TestDocumentedTexts(t *testing.T) {
 	} {
 		for field := range part.Fields() {
 			// The build or the import sets them.
-			if field.Anonymous || field.Name == "LongFace" || field.Name == "Commitment" ||
-				field.Name == "Reasons" || field.Name == "Analysis" || field.Name == "Garbled" {
+			if field.Anonymous || strings.HasPrefix(field.Name, "LongFace") ||
+				slices.Contains([]string{"Commitment", "Reasons", "Analysis", "Garbled"}, field.Name) {
 				continue
 			}
 			name, _, _ := strings.Cut(field.Tag.Get("json"), ",")

@@ -50,8 +50,14 @@ func floats(prog *fhe.Program, outputs [][]int64) map[string][]float64 {
 }
 
 // CompileLong compiles a long block that keeps so many comparisons in memory.
-func CompileLong(prog *fhe.Program, model fhe.Model, kept int) (*fhe.Compiled, error) {
-	e, err := forestPlan(prog, model, &rules{kept: kept}, slices.Repeat([]int{1}, len(prog.Outputs)))
+func CompileLong(prog *fhe.Program, model fhe.Model, v Version, kept int) (*fhe.Compiled, error) {
+	r, err := v.rulesFor(prog)
+	if err != nil {
+		return nil, err
+	}
+	r.kept = kept
+
+	e, err := forestPlan(prog, model, r, slices.Repeat([]int{1}, len(prog.Outputs)))
 	if err != nil {
 		return nil, err
 	}

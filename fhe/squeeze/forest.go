@@ -26,14 +26,15 @@ func forestRules() *rules {
 // other Programs.
 func (v Version) forestRulesFor(prog *fhe.Program) (*rules, error) {
 	r := forestRules()
+	digitBits, long := v.DigitBits()
 	switch {
 	case !hasForest(prog):
 		return nil, fmt.Errorf("%w: %s and %s serve only Programs with a forest", fhe.ErrType,
 			abi.ParamsForest, VersionForest)
 	case v == VersionBlock:
 		r.block = true
-	case v == VersionLong:
-		r.kept = keptComparisons
+	case long:
+		r.kept, r.digitWidth = keptComparisons, forest.DigitWidth(digitBits)
 	case v != "" && v != VersionForest:
 		return nil, fmt.Errorf("%w: a forest needs a sealed Brain and %s, but the compiler is %.80s",
 			ErrTooOld, VersionForest, v)
@@ -73,7 +74,7 @@ func forestPlan(prog *fhe.Program, model fhe.Model, r *rules, bounds []int) (*em
 	}
 	in := *prog
 	if r.kept > 0 {
-		if in.Params, err = longParams(prog.Params); err != nil {
+		if in.Params, err = longParams(prog.Params, r.digitWidth); err != nil {
 			return nil, err
 		}
 	}
@@ -88,7 +89,7 @@ func forestPlan(prog *fhe.Program, model fhe.Model, r *rules, bounds []int) (*em
 	if r.block {
 		compile, period = c.block, c.shape.Rows
 	} else if r.kept > 0 {
-		compile = func(scores []int) ([]*operand, error) { return compileLong(c, scores, r.kept) }
+		compile = func(scores []int) ([]*operand, error) { return compileLong(c, scores, r) }
 		period = c.params.Slots()
 	}
 	results, err := compile(scores)

@@ -18,12 +18,20 @@ import (
 	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
-// checkLong runs a long block of rows on and beside a forest's thresholds, with room for so many
-// comparisons, and returns its Plan.
+// checkLong is checkLongOf for the default version.
 func checkLong(t *testing.T, f *foresttest.Forest, kept int, engines ...fhe.Engine) *fhe.Plan {
 	t.Helper()
+	return checkLongOf(t, squeeze.VersionLong2, f, kept, engines...)
+}
+
+// checkLongOf runs a long block of rows on and beside a forest's thresholds, with room for so many
+// comparisons, and returns its Plan.
+func checkLongOf(
+	t *testing.T, v squeeze.Version, f *foresttest.Forest, kept int, engines ...fhe.Engine,
+) *fhe.Plan {
+	t.Helper()
 	prog, model, _ := f.Program(forestParams(10))
-	compiled, err := squeeze.CompileLong(prog, model, kept)
+	compiled, err := squeeze.CompileLong(prog, model, v, kept)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -31,7 +39,9 @@ func checkLong(t *testing.T, f *foresttest.Forest, kept int, engines ...fhe.Engi
 	p, rows := plan.Params, randomRows(f, 1000)
 	secret := sure(lattigo.GenerateSecret(p, rand.Reader))
 	keys := sure(lattigo.GenerateKeysFor(ctx, secret, plan.KeyNeed(), rand.Reader, nil))
-	fill := sure(f.Shape.LongLayout(forest.TreeLevels(f.Trees[0].Height()))).Spread(rows)
+	bits, _ := v.DigitBits()
+	treeLevels := forest.TreeLevels(f.Trees[0].Height())
+	fill := sure(f.Shape.LongLayout(treeLevels, forest.DigitWidth(bits))).Spread(rows)
 	var inputs, outputs []fhe.Ciphertext
 	for _, in := range plan.Inputs {
 		data := sure(lattigo.EncryptInput(ctx, nil, secret, in,
@@ -78,23 +88,52 @@ func TestLongBlock(t *testing.T) {
 			checkLong(t, foresttest.New(o, 1), 1200)
 		})
 	}
-	t.Run("reference engine", func(t *testing.T) {
-		checkLong(t, foresttest.New(longOptions(), 2), 1200, lattigo.New())
-	})
-	t.Run("room for two comparisons", func(t *testing.T) {
+}
+
+func TestLongBlockVersions(t *testing.T) {
+	for version, want := range map[squeeze.Version]string{
+		squeeze.VersionLong:  "d0552e49ff26",
+		squeeze.VersionLong2: "84d867bb4fc1",
+		squeeze.VersionLong4: "f4bb65a47403",
+	} {
+		t.Run(string(version)+"/reference engine", func(t *testing.T) {
+			checkLongOf(t, version, foresttest.New(longOptions(), 2), 1200, lattigo.New())
+		})
+		t.Run(string(version)+"/room for two comparisons", func(t *testing.T) {
+			o := longOptions()
+			o.Trees, o.Columns, o.Bits = 20, 2, []int{10, 6}
+			f := foresttest.New(o, 1)
+			plan := checkLongOf(t, version, f, 2)
+			if got := plan.Digest().Short(); got != want { // Members must evict alike.
+				t.Errorf("got the Plan %s", got)
+			}
+
+			small := plan.Cost()
+			large := sure(previewForest(f, forestParams(10), version)).Cost()
+			if small.Relins <= large.Relins || small.Peak >= large.Peak {
+				t.Errorf("got the cost %+v, and %+v with room for all", small, large)
+			}
+		})
+	}
+}
+
+// Seven levels are too few for these forests, which are those of LightGBM and of a random forest on
+// unrounded columns.
+func TestLongBlockOfDeepTreesOnWideKeys(t *testing.T) {
+	for bits, height := range map[int]int{64: 31, 32: 63} {
 		o := longOptions()
-		o.Trees, o.Columns, o.Bits = 20, 2, []int{10, 6}
+		o.Trees, o.Leaves, o.Height, o.Columns, o.Bits = 1, 1, height, 3, []int{bits}
 		f := foresttest.New(o, 1)
-		plan := checkLong(t, f, 2)
-		if got := plan.Digest().Short(); got != "d0552e49ff26" { // Members must evict alike.
-			t.Errorf("got the Plan %s", got)
+		if got := f.Trees[0].Height(); got != height {
+			t.Fatalf("the tree has the height %d, want %d", got, height)
 		}
-		small := plan.Cost()
-		large := sure(previewForest(f, forestParams(10), squeeze.VersionLong)).Cost()
-		if small.Relins <= large.Relins || small.Peak >= large.Peak {
-			t.Errorf("got the cost %+v, and %+v with room for all", small, large)
+
+		checkLong(t, f, 1200)
+		_, err := previewForest(f, forestParams(10), squeeze.VersionLong)
+		if !errors.Is(err, fhe.ErrLimit) {
+			t.Errorf("%d bits in seven levels: got %v", bits, err)
 		}
-	})
+	}
 }
 
 func TestLongBlockOfEveryHeight(t *testing.T) {
@@ -114,7 +153,7 @@ func TestLongBlockOfEveryHeight(t *testing.T) {
 func TestLongBlockOfObliviousTrees(t *testing.T) {
 	for _, height := range []int{3, 6, 10} {
 		o := longOptions()
-		o.Trees, o.Height, o.Leaves, o.Columns, o.Bits = 1, height, 1, 16, []int{3}
+		o.Trees, o.Height, o.Leaves, o.Columns, o.Bits = 1, height, 1, 16, []int{2}
 		f, leaves := foresttest.New(o, 1), 0.0
 		tests := slices.DeleteFunc(slices.Collect(f.Trees[0].All), (*forest.Tree).IsLeaf)
 		var grow func(depth int) *forest.Tree
@@ -143,8 +182,8 @@ func TestLongBlockHidesTheTrees(t *testing.T) {
 		}
 	}
 	small.Shape = large.Shape
-	a := sure(previewForest(large, forestParams(10), squeeze.VersionLong))
-	b := sure(previewForest(small, forestParams(10), squeeze.VersionLong))
+	a := sure(previewForest(large, forestParams(10), squeeze.VersionLong2))
+	b := sure(previewForest(small, forestParams(10), squeeze.VersionLong2))
 	if !reflect.DeepEqual(a.KeyNeed(), b.KeyNeed()) || !slices.Equal(a.Inputs, b.Inputs) ||
 		a.Outputs[0].Scale != b.Outputs[0].Scale {
 		t.Errorf("forests of one shape need the keys %+v and %+v", a.KeyNeed(), b.KeyNeed())
@@ -153,10 +192,12 @@ func TestLongBlockHidesTheTrees(t *testing.T) {
 
 func TestLongBlockRefused(t *testing.T) {
 	wide, high := longOptions(), longOptions()
-	wide.Columns, wide.Bits, high.Height, high.Bits = 40, []int{64}, 33, []int{32}
+	wide.Columns, wide.Bits, wide.Height = 137, []int{64}, 17
+	high.Columns, high.Bits, high.Height = 17, []int{64}, 33
 	for _, o := range []foresttest.Options{wide, high} {
-		_, err := previewForest(foresttest.New(o, 1), forestParams(10), squeeze.VersionLong)
-		if !errors.Is(err, fhe.ErrLimit) {
+		o.Lanes = 1024
+		_, err := previewForest(foresttest.New(o, 1), forestParams(10), squeeze.VersionLong2)
+		if !errors.Is(err, fhe.ErrLimit) || !errors.Is(err, forest.ErrLayout) {
 			t.Errorf("%+v: got %v", o, err)
 		}
 	}

@@ -274,6 +274,8 @@ func TestFrozenForestPlans(t *testing.T) {
 		squeeze.VersionForest: "023b38e90290",
 		squeeze.VersionBlock:  "57f09ec9ee0d",
 		squeeze.VersionLong:   "a5da624e70cb",
+		squeeze.VersionLong2:  "85be6fb2f4b0",
+		squeeze.VersionLong4:  "70895d3e48f7",
 	} {
 		if got := sure(previewForest(f, forestParams(10), version)).Digest().Short(); got != want {
 			t.Errorf("%s makes the Plan %s, want %s", version, got, want)

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/internal/forest"
 	"github.com/cerberus-host/cerberus/internal/level"
 )
 
@@ -101,8 +102,10 @@ type rules struct {
 	many bool
 	// block is set for [VersionBlock].
 	block bool
-	// kept is 0 except for [VersionLong], which keeps that many comparisons in memory.
-	kept int
+	// kept is 0 except for a long block, which keeps that many comparisons in memory, and has digits
+	// of digitWidth.
+	kept       int
+	digitWidth forest.DigitWidth
 	// precise selects the choices that keep the proven error small. See [Version.rulesFor].
 	precise bool
 }
@@ -161,7 +164,7 @@ func (v Version) rules() (*rules, error) {
 	if v == VersionBlock {
 		return blockRules(), nil
 	}
-	if v == VersionForest || v == VersionLong {
+	if v.forForests() {
 		return forestRules(), nil
 	}
 	one, many := v.one()
@@ -179,7 +182,7 @@ func (v Version) rules() (*rules, error) {
 // rulesFor returns the rules by which a version compiles a Program. They are precise only for
 // Programs that [Version4] refuses, so that all others keep their Plans and bounds.
 func (v Version) rulesFor(prog *fhe.Program) (*rules, error) {
-	if prog.Params.Forests() || v == VersionForest || v == VersionLong {
+	if prog.Params.Forests() || v.forForests() {
 		return v.forestRulesFor(prog)
 	}
 	r, err := v.rules()
@@ -206,7 +209,7 @@ func (v Version) rulesFor(prog *fhe.Program) (*rules, error) {
 // they have and try, and a new version changes it only for the Plans that it changes.
 func firstMaker(made *fhe.Plan, prog *fhe.Program, model fhe.Model, opts Options) Version {
 	maker := opts.Version.For(prog)
-	if maker == VersionBlock || maker == VersionForest || maker == VersionLong {
+	if maker == VersionBlock || maker.forForests() {
 		return maker
 	}
 	one, many := maker.one()

@@ -46,7 +46,9 @@ func (c memberCluster) Find(
 		if !ok {
 			return api.Refuse(api.UnknownSeal, "", "no seal is named %q", name)
 		}
-		listing = sealmember.Listing{Record: s.Record, Brain: s.Brain}
+		listing = sealmember.Listing{
+			Record: s.Record, Brain: s.Brain, BlobBytesLeft: v.BlobBytesLeft(caller.Address),
+		}
 		if s.Brain == 0 {
 			return nil
 		}

@@ -29,12 +29,17 @@ type user struct {
 	dir string
 }
 
-// cerberus runs one command and returns its standard output.
-func (p user) cerberus(ctx context.Context, args ...string) ([]byte, error) {
+// command prepares a command with the user's binary, home and nodes.
+func (p user) command(ctx context.Context, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, p.binary, args...)
 	cmd.Dir = p.dir
 	cmd.Env = append(environment(), "CERBERUS_HOME="+p.home, "CERBERUS_NODE="+p.nodes)
-	out, err := oldbuild.Output(cmd)
+	return cmd
+}
+
+// cerberus runs one command and returns its standard output.
+func (p user) cerberus(ctx context.Context, args ...string) ([]byte, error) {
+	out, err := oldbuild.Output(p.command(ctx, args...))
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", filepath.Base(p.binary), err)
 	}

@@ -63,6 +63,7 @@ func steps() []step {
 		{"upgrade every node to the next binary and raise the level", (*trial).raiseNext},
 		{"open the release's stored data, and prove a result to its client", (*trial).stored},
 		{"ask a Brain with garbled rows through old and new clients and members", (*trial).garbled},
+		{"score old and new imports through old and new clients and members", (*trial).longBlocks},
 	}
 }
 

@@ -54,7 +54,8 @@ func tooOld(member abi.Address, feature string) error {
 }
 
 func (p blockProtocol) CanResume(e journal.Entry) bool {
-	return !e.Long && p.cfg.Module.block.holds(e)
+	m := p.cfg.Module
+	return !e.Long && m.block.holds(e) && m.mayOpen(m.block, e)
 }
 
 // holds reports whether a block's Plan has room for the rows of a CKKS entry.

@@ -11,13 +11,18 @@ import (
 )
 
 const (
-	// KeyScoresMax is the most scores that a renewed key opens, except in a long block.
+	// KeyScoresMax is the most scores that a renewed key opens, unless one block has more.
 	KeyScoresMax = 4096
 	// coefficientsPerScore is the least ratio of a key's coefficients to those scores.
 	coefficientsPerScore = 4
 
 	keyWrapLabel = "cerberus client journal key wrap v1"
 )
+
+// keyScoresMax is [KeyScoresMax] for the ring of a Plan.
+func (p *plan) keyScoresMax() int {
+	return min(p.face.Params.N()/coefficientsPerScore, KeyScoresMax)
+}
 
 // storedKey returns the order for the Brain's stored key and a Plan.
 func (t *Table) storedKey(p *plan) keyring.Order {
@@ -31,7 +36,7 @@ func (t *Table) renews(p *plan) bool { return t.cfg.RenewAll || renewable(p.face
 // So has one with controls, none of which may repeat under a key.
 func (t *Table) ring(p *plan) *keyring.Ring {
 	cfg := &t.cfg
-	limit := min(p.face.Params.N()/coefficientsPerScore, KeyScoresMax)
+	limit := p.keyScoresMax()
 
 	switch {
 	case p.face.IsLong():

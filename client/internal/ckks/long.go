@@ -4,14 +4,11 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client/internal/base"
 	"github.com/cerberus-host/cerberus/client/internal/exchange"
 	"github.com/cerberus-host/cerberus/client/internal/journal"
-	"github.com/cerberus-host/cerberus/client/internal/keyring"
-	"github.com/cerberus-host/cerberus/fhe/lattigo"
 	"github.com/cerberus-host/cerberus/internal/phases"
 	"github.com/cerberus-host/cerberus/internal/planmem"
 	"github.com/cerberus-host/cerberus/internal/seal/blind"
@@ -19,7 +16,7 @@ import (
 )
 
 // longProtocol encrypts up to 16,384 rows of a forest, one in each slot. Its inputs can have
-// gigabytes, so each is uploaded before the next is encrypted.
+// gigabytes, so they are uploaded while they are encrypted: see [longQuery].
 type longProtocol struct{ *Table }
 
 var _ exchange.BulkProtocol = longProtocol{}
@@ -66,7 +63,8 @@ func longRefusal(member abi.Address, offer *cerberusv1.GetQuotaResponse) error {
 	return fmt.Errorf("%w by %s: %s", base.ErrRefused, member, abi.Printable(reason, reasonBytesMax))
 }
 
-// CheckMemory allows each block its rows, one input, and its answer in parts, joined and parsed.
+// CheckMemory allows each block its rows, its buffers for the upload, and its answer in parts,
+// joined and parsed.
 func (p longProtocol) CheckMemory(rows, blocks int) error {
 	const rowBytes, columnBytes, answerCopies = 3000, 120, 3
 	long := p.cfg.Module.long
@@ -74,7 +72,7 @@ func (p longProtocol) CheckMemory(rows, blocks int) error {
 
 	answer := long.scheme.AnswerBytes() / long.scheme.Rows()
 	row := rowBytes + columnBytes*len(f.Forest.Columns) + answerCopies*answer
-	need := int64(blocks) * (int64(rows)*int64(row) + f.UploadBytes()/int64(len(f.Inputs)))
+	need := int64(blocks) * (int64(rows)*int64(row) + partBuffers*f.PartBytesMax())
 	if need <= p.cfg.Memory {
 		return nil
 	}
@@ -90,7 +88,8 @@ func (longProtocol) Warning(cause error) base.Event {
 }
 
 func (p longProtocol) CanResume(e journal.Entry) bool {
-	return e.Long && !e.Key.IsZero() && p.cfg.Module.long.holds(e)
+	m := p.cfg.Module
+	return e.Long && !e.Key.IsZero() && m.long.holds(e) && m.mayOpen(m.long, e)
 }
 
 func (p longProtocol) Prepare(ctx context.Context, b *exchange.Block) (exchange.Query, error) {
@@ -100,7 +99,7 @@ func (p longProtocol) Prepare(ctx context.Context, b *exchange.Block) (exchange.
 	// The digest of a recorded block is needed before its upload, so it is encrypted twice.
 	if !b.Entry.Question.IsZero() {
 		steps = append(steps, func(ctx context.Context, q *query) error {
-			return longQuery{q}.encryptEach(ctx, func(Input) error { return nil })
+			return longQuery{q}.encryptParts(ctx, func(Input) error { return nil })
 		})
 	}
 
@@ -116,71 +115,4 @@ func encodeWithProgress(ctx context.Context, q *query) error {
 		}
 	})
 	return encode(encoding, q)
-}
-
-// A longQuery encrypts while it uploads.
-type longQuery struct{ *query }
-
-func (q longQuery) Upload(ctx context.Context, upload exchange.UploadFunc) error {
-	var done int64
-	total := q.plan.face.UploadBytes()
-	q.emit(ctx, q.block.Progress(phases.UploadBlock, 0, total))
-
-	err := q.encryptEach(ctx, func(in Input) error {
-		err := q.send(ctx, upload, []Input{in})
-		done += int64(len(in.Data))
-		q.emit(ctx, q.block.Progress(phases.UploadBlock, done, total))
-		return err
-	})
-	return keyring.ExplainRemoved(q.table.cfg.KeyName, err)
-}
-
-// encryptEach encrypts one input at a time, and passes each to send, which must not keep its data.
-// With a nonce, every call produces the same inputs.
-func (q longQuery) encryptEach(ctx context.Context, send func(Input) error) error {
-	b, f := q.block, q.plan.face
-	q.emit(ctx, base.Event{Phase: "encrypt"})
-
-	rows, err := q.arrange()
-	if err != nil {
-		return err
-	}
-	layout, err := f.LongLayout()
-	if err != nil {
-		return err
-	}
-
-	vectors := q.forestVectors(rows)
-	keys := make([][]uint64, len(rows))
-	for i, vector := range vectors {
-		keys[i] = f.Forest.Keys(vector)
-	}
-	fill := layout.Spread(keys)
-	random := q.keys.Random(b.Entry.Nonce, string(f.Encode()), slices.Concat(vectors...))
-
-	q.inputs = nil
-	q.question.Inputs = nil
-	var (
-		data  []byte
-		sent  []Input
-		first int
-	)
-	for _, in := range f.Inputs {
-		data, err = lattigo.EncryptInput(ctx, data[:0], q.keys.Secret, in,
-			func(i int, slots []float64) { fill(first+i, slots) }, random)
-		if err != nil {
-			return fmt.Errorf("encrypt input %s: %w", in.Name, err)
-		}
-		first += in.Count
-
-		input := Input{in.Name, abi.SumDigest(data), data}
-		q.addInput(input)
-		b.Stats.Watch.Lap(&b.Stats.Encrypt)
-
-		if err := send(input); err != nil {
-			return err
-		}
-		sent = append(sent, Input{Digest: input.Digest})
-	}
-	return q.encryptZero(sent)
 }

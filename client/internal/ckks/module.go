@@ -2,12 +2,14 @@ package ckks
 
 import (
 	"cmp"
+	"errors"
 	"math"
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/client/internal/exchange"
+	"github.com/cerberus-host/cerberus/client/internal/journal"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/internal/seal/blind"
 	"github.com/cerberus-host/cerberus/internal/seal/face"
@@ -33,6 +35,9 @@ type Module struct {
 	row, block, long *plan
 	// usesLong reports that long blocks exist, save time and are allowed.
 	usesLong bool
+	// all also has the Plans that limitsKeys, which is [Options.LimitKeyUse], rules out.
+	all        []*plan
+	limitsKeys bool
 }
 
 type plan struct {
@@ -45,9 +50,14 @@ type plan struct {
 type Options struct {
 	// NoLongBlocks restricts long blocks to those that a journal has recorded.
 	NoLongBlocks bool
+	// LimitKeyUse shortens blocks, so that no key decrypts more than [KeyScoresMax] scores.
+	LimitKeyUse bool
 	// Params can refuse the parameter set of a block, which need not be the manifest's.
 	Params func(name string) (*fhe.Params, error)
 }
+
+// ErrKeyNotRenewed means that [Options.LimitKeyUse] is impossible for a module.
+var ErrKeyNotRenewed = errors.New("its key cannot be renewed often enough")
 
 // Load checks the faces of a sealed module.
 func Load(faces *face.Module, opts Options) (_ Module, err error) {
@@ -71,9 +81,35 @@ func Load(faces *face.Module, opts Options) (_ Module, err error) {
 		}
 	}
 
-	m := Module{faces: faces, manifest: manifest, row: plans[0], block: plans[1], long: plans[2]}
-	m.usesLong = !opts.NoLongBlocks && m.long != nil && faces.LongRowsMin() <= m.long.scheme.Rows()
+	m := Module{
+		faces: faces, manifest: manifest, row: plans[0], block: plans[1], long: plans[2],
+		all: plans, limitsKeys: opts.LimitKeyUse,
+	}
+
+	// Members refuse a block with too few rows, and a long block needs more than a short one.
+	if least, most := m.BlockSize(); least > most {
+		m.block, m.long = nil, nil
+	}
+	if opts.LimitKeyUse && (!m.RenewsKeys() || cmp.Or(m.row, m.block) == nil) {
+		return Module{}, ErrKeyNotRenewed
+	}
+
+	m.usesLong = !opts.NoLongBlocks && m.long != nil && faces.LongRowsMin() <= m.rowsMax(m.long)
 	return m, nil
+}
+
+// rowsMax returns the most rows of a call, which is 0 in the Plan for one row.
+func (m *Module) rowsMax(p *plan) int {
+	if !m.limitsKeys {
+		return p.scheme.Rows()
+	}
+	return min(p.scheme.Rows(), p.keyScoresMax()/m.scoresPerRow())
+}
+
+// mayOpen reports whether the limit on keys allows the answer to a recorded call. An earlier run
+// may have had no limit, and an entry without a key of its own has used the stored one.
+func (m *Module) mayOpen(p *plan, e journal.Entry) bool {
+	return !m.limitsKeys || !e.Key.IsZero() && e.Rows <= m.rowsMax(p)
 }
 
 // Face returns the face of the smallest Plan.
@@ -91,8 +127,7 @@ func (m *Module) BlockSize() (least, most int) {
 	if m.block == nil {
 		return 0, 0
 	}
-	most = m.block.scheme.Rows()
-	return m.faces.RowsMin(most), most
+	return m.faces.RowsMin(m.block.scheme.Rows()), m.rowsMax(m.block)
 }
 
 // CallSize returns the fewest questions that any call counts, and the most rows of any call.
@@ -102,7 +137,7 @@ func (m *Module) CallSize() (least, most int) {
 		least = 1
 	}
 	if m.usesLong {
-		most = m.long.scheme.Rows()
+		most = m.rowsMax(m.long)
 	}
 	return max(1, least), max(1, most)
 }
@@ -123,7 +158,7 @@ func (m *Module) TogetherMin(s *exchange.Session) int {
 // LargestErrors returns the largest error that any Plan states for each output.
 func (m *Module) LargestErrors(analysis about.Analysis) map[string]float64 {
 	bounds := make(map[string]float64)
-	for _, p := range []*plan{m.row, m.block, m.long} {
+	for _, p := range m.all {
 		if p == nil {
 			continue
 		}

@@ -22,7 +22,7 @@ const (
 	enclosedBytesMax = 3 << 20
 	// announcedTime is the predicted time of a member from which a question is announced.
 	announcedTime = 5 * time.Second
-	// revokeTimeout bounds the wait for the revocation of a query's inputs.
+	// revokeTimeout bounds the wait for the revocation of one input.
 	revokeTimeout = 3 * time.Second
 )
 
@@ -301,11 +301,20 @@ func (q *query) revokeInputs(ctx context.Context) {
 	if f := q.plan.face; !f.IsBlock() && f.Cost == (face.Cost{}) {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), revokeTimeout)
-	defer cancel()
 
-	for _, digest := range q.uploaded {
+	revoke := func(digest abi.Digest) (timedOut bool) {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), revokeTimeout)
+		defer cancel()
+
 		// If this fails, the unused blob expires.
 		_, _ = q.table.cfg.Blobs.RevokeBlob(ctx, &cerberusv1.RevokeBlobRequest{Digest: digest[:]})
+		return ctx.Err() != nil
+	}
+
+	// A long block can have hundreds of blobs, so an absent cluster must cost only one timeout.
+	for _, digest := range q.uploaded {
+		if revoke(digest) {
+			return
+		}
 	}
 }

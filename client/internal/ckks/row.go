@@ -24,7 +24,7 @@ func (p rowProtocol) Limits() exchange.Limits {
 func (t *Table) limits(p *plan) exchange.Limits {
 	f := p.face
 	return exchange.Limits{
-		Name: p.name, MinRows: 1, MaxRows: max(1, p.scheme.Rows()),
+		Name: p.name, MinRows: 1, MaxRows: max(1, t.cfg.Module.rowsMax(p)),
 		UploadBytes: f.UploadBytes(), KeyBytes: f.Keys.Bytes(f.Params), MemoryBytes: encryptionBytes(f),
 		Slow: f.Forest != nil || f.Params.Bootstraps(), Serial: t.cfg.Module.manifest.Bootstraps(),
 	}
@@ -41,8 +41,9 @@ func (p rowProtocol) Cost(int) float64 { return float64(max(1, p.cfg.Module.row.
 
 func (rowProtocol) Check(abi.Address, *cerberusv1.GetQuotaResponse) error { return nil }
 
-func (rowProtocol) CanResume(e journal.Entry) bool {
-	return e.Protocol == "" && !e.Long && e.Rows == 0 && e.Size == 1
+func (p rowProtocol) CanResume(e journal.Entry) bool {
+	m := p.cfg.Module
+	return e.Protocol == "" && !e.Long && e.Rows == 0 && e.Size == 1 && m.mayOpen(m.row, e)
 }
 
 func (p rowProtocol) Prepare(ctx context.Context, b *exchange.Block) (exchange.Query, error) {

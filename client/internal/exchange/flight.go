@@ -31,6 +31,8 @@ type flight struct {
 	// round has the block's members, and unbook removes the block from their load.
 	round  *members.Round
 	unbook func()
+	// endUpload releases [Stream.AwaitUpload]. It may be called repeatedly.
+	endUpload func()
 
 	// plannedRows and plannedControls are the contents before any [flight.resize].
 	plannedRows     []Row
@@ -65,7 +67,7 @@ func (s *Stream) newFlight(p *protocol, rows []Row, questions int, pay *payment)
 			Stats: Stats{Watch: base.StartStopwatch(now)},
 		},
 		stream: s, protocol: p, payment: pay, plannedRows: rows, plannedControls: pay.entry.Controls,
-		unopened: make(map[sessionKey]*voucher.Session), started: now(),
+		unopened: make(map[sessionKey]*voucher.Session), started: now(), endUpload: func() {},
 	}
 }
 
@@ -78,6 +80,7 @@ func (f *flight) run(ctx context.Context) (SignedAnswer, error) {
 	s := f.stream
 	ctx, endTrace := transport.TraceQuestion(ctx, "ask")
 	defer endTrace()
+	defer f.endUpload()
 	if f.protocol.Slow {
 		ctx = transport.WithLongTask(ctx, "")
 	}
@@ -101,6 +104,7 @@ func (f *flight) run(ctx context.Context) (SignedAnswer, error) {
 		}
 		return SignedAnswer{}, err
 	}
+	f.endUpload()
 
 	answer, err := f.send(ctx)
 	if err != nil {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"runtime"
+	"sync"
 	"sync/atomic"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -15,9 +16,13 @@ import (
 	"github.com/cerberus-host/cerberus/proofs/typed"
 )
 
-// preparingBytesMax bounds the memory of the blocks that are prepared at once. A single block may
-// need more.
-const preparingBytesMax = 2 << 30
+const (
+	// preparingBytesMax bounds the memory of the blocks that are prepared at once. A single block may
+	// need more.
+	preparingBytesMax = 2 << 30
+	// largeUploadBytes is the upload from which on blocks take turns: see [Stream.AwaitUpload].
+	largeUploadBytes = 2 << 30
+)
 
 // Config describes a [Stream]. The fields from Journal on are optional.
 type Config struct {
@@ -80,6 +85,8 @@ type Stream struct {
 	// proven is set when a block has been answered, and inBulk while the latest block has a
 	// [BulkProtocol].
 	proven, inBulk atomic.Bool
+	// uploaded, if not nil, is closed when the latest block with a large upload has ended it.
+	uploaded chan struct{}
 }
 
 // A protocol is a [Protocol] with its limits.
@@ -169,6 +176,19 @@ func (s *Stream) Lookahead() int {
 	return most + s.regular.MinRows
 }
 
+// AwaitUpload waits until the latest planned job has ended its upload, if that has gigabytes. A
+// member counts only the bytes that have arrived, so until then it could accept the next block
+// without having room for both.
+func (s *Stream) AwaitUpload(ctx context.Context) {
+	if s.uploaded == nil {
+		return
+	}
+	select {
+	case <-s.uploaded:
+	case <-ctx.Done():
+	}
+}
+
 // ErrBusy means that the next job can be planned only when a running one has ended.
 var ErrBusy = errors.New("wait for the running blocks")
 
@@ -192,6 +212,11 @@ func (s *Stream) Plan(ctx context.Context, rows []Row, busy bool) (*Job, error) 
 
 	bulk := f.protocol.bulk != nil
 	s.inBulk.Store(bulk)
+	if bulk && f.protocol.UploadBytes >= largeUploadBytes {
+		uploaded := make(chan struct{})
+		s.uploaded = uploaded
+		f.endUpload = sync.OnceFunc(func() { close(uploaded) })
+	}
 	if controls != nil {
 		controls.deal(f.Entry.Size, f.Entry.Controls, bulk)
 	}

@@ -1,6 +1,7 @@
 package exchange_test
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"strings"
@@ -199,5 +200,43 @@ func TestQueueTimeoutRestarts(t *testing.T) {
 	w, err := runOnce(t, scenarios["table"], onRuns(busy, lateReset, busy))
 	if err != nil || w.repaid > 0 {
 		t.Errorf("%d rows were paid for again; %v", w.repaid, err)
+	}
+}
+
+// A member must have received one large upload before it is asked about room for the next.
+func TestLargeUploadsTakeTurns(t *testing.T) {
+	for upload, waits := range map[int64]bool{1 << 30: false, 5 << 30: true} {
+		synctest.Test(t, func(t *testing.T) {
+			large := bulk
+			large.limits.UploadBytes = upload
+			w := newWorld(t, scenario{rows: 8, members: 1, protocols: []exchange.Protocol{block, large}},
+				noFaults)
+
+			cfg := w.config()
+			defer cfg.Journal.Close()
+			s := exchange.NewStream(cfg)
+			defer s.Close()
+
+			rows := make([]exchange.Row, w.rows)
+			for i := range rows {
+				rows[i] = exchange.Row{Index: i, Request: w.value(i)}
+			}
+			job, err := s.Plan(t.Context(), rows, false)
+			if err != nil {
+				t.Fatal(err)
+			}
+
+			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+			defer cancel()
+			s.AwaitUpload(ctx)
+			if waited := ctx.Err() != nil; waited != waits {
+				t.Errorf("%d bytes: waited is %t", upload, waited)
+			}
+
+			if _, err := job.Run(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+			s.AwaitUpload(t.Context()) // The bubble fails if this blocks.
+		})
 	}
 }

@@ -29,7 +29,7 @@ func must[T any](v T, err error) T {
 func invariantSteps(p *fhe.Params, _ int) (known.Case, error) {
 	const level = 3
 	b := known.NewPlanBuilder(p, abi.PackSlots)
-	x, y := b.Input(level, 40), b.Input(level, 40)
+	x, y := b.Input(level, 46), b.Input(level, 46)
 	k, values := fhe.PlanConstant{
 		Arrangement: fhe.ArrangeSlots, Period: 1, Narrow: true, Level: 1, Scale: b.Scale(x),
 	}, []int64{-3}
@@ -84,9 +84,10 @@ func forestWorkloads(name string, v squeeze.Version) []workload {
 func TestInvariant(t *testing.T) {
 	name := forest.LongParams
 	if testing.Short() {
-		name = "insecure-10r31"
+		name = "insecure-10r31d"
 	}
-	for _, w := range slices.Concat(forestWorkloads("long", squeeze.VersionLong),
+	for _, w := range slices.Concat(forestWorkloads("long", squeeze.VersionLong2),
+		forestWorkloads("seven levels", squeeze.VersionLong),
 		planWorkloads("steps", must(rns.NamedPrimes(name)), invariantSteps)) {
 		if err := w.run(t, OpenTest(t, w.arithmetic)); err != nil {
 			t.Errorf("%s: %v", w.name, err)
@@ -110,7 +111,7 @@ func BenchmarkSealedTable(b *testing.B) {
 	}{
 		{"row", squeeze.VersionForest, 1},
 		{"block", squeeze.VersionBlock, o.Rows},
-		{"long", squeeze.VersionLong, p.N()},
+		{"long", squeeze.VersionLong2, p.N()},
 	} {
 		b.Run(tt.name, func(b *testing.B) {
 			ctx, e, c := b.Context(), OpenTest(b, ""), forestCase(p, o, tt.version)

@@ -160,6 +160,7 @@ func workloads(t *testing.T) []workload {
 		planWorkloads("steps", generated(t, 10, 3, 2), known.StepsCase),
 		planWorkloads("extended", generated(t, 10, 3, 2), known.ExtendedCase),
 		planWorkloads("invariant", must(rns.NamedPrimes("insecure-10r31")), invariantSteps),
+		planWorkloads("transformed", must(rns.NamedPrimes("insecure-10r31d")), invariantSteps),
 		[]workload{commitWorkload(slowtest.Or(40, 1100))},
 	)
 	if !slowtest.Asked() {
@@ -188,8 +189,9 @@ func workloads(t *testing.T) []workload {
 		list = append(list, planWorkloads("steps", generated(t, logN, 3, 2), known.StepsCase)...)
 	}
 	return slices.Concat(list, forestWorkloads("row", squeeze.VersionForest),
-		forestWorkloads("block", squeeze.VersionBlock), forestWorkloads("long", squeeze.VersionLong),
-		planWorkloads("invariant", must(rns.NamedPrimes("ckks-14r31")), invariantSteps))
+		forestWorkloads("block", squeeze.VersionBlock), forestWorkloads("long", squeeze.VersionLong2),
+		forestWorkloads("seven levels", squeeze.VersionLong),
+		planWorkloads("transformed", must(rns.NamedPrimes("ckks-14r31d")), invariantSteps))
 }
 
 func ptxLines(t *testing.T) []string {

@@ -51,7 +51,7 @@ func (f *Face) checkForest() error {
 	var err error
 	compiler, rows, slots := squeeze.VersionForest, 0, f.Params.Slots()
 	if f.IsLong() {
-		compiler, rows = squeeze.VersionLong, slots
+		compiler, rows = squeeze.Version(f.Compiler), slots // The layout checks the compiler.
 		layout, err = f.LongLayout()
 	} else if layout, err = f.Layout(); f.IsBlock() {
 		compiler, rows = squeeze.VersionBlock, f.Forest.Rows
@@ -75,14 +75,6 @@ func (f *Face) checkForest() error {
 		return errors.New("its vectors do not suit its forest")
 	}
 	return nil
-}
-
-// UploadBytes returns the size of a question's inputs.
-func (f *Face) UploadBytes() (n int64) {
-	for _, in := range f.Inputs {
-		n += fhe.CiphertextBytes(f.Params, in.Packing, in.Length, in.Level, true)
-	}
-	return n
 }
 
 // bytesPerStep is the traffic that costs as much as a step.

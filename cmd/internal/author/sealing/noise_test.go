@@ -4,6 +4,7 @@ import (
 	"crypto/rand"
 	"fmt"
 	"math"
+	"slices"
 	"testing"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -51,6 +52,14 @@ func encrypt(
 	return inputs
 }
 
+func forestManifest(f *foresttest.Forest) *abi.Manifest {
+	return &abi.Manifest{
+		Params: abi.ParamsForest, Inputs: []abi.Input{{Length: f.Shape.Length()}},
+		Outputs: []abi.Output{{Name: "0", Length: 1, Bound: 1}},
+		Model:   &abi.Model{Sealed: &abi.Sealed{AnswerBits: 12}},
+	}
+}
+
 // worstErrors asks a forest under so many keys, and returns the largest error of a blinded score as
 // a share of the stated one, for 12 and 16 bits.
 func worstErrors(
@@ -67,11 +76,7 @@ func worstErrors(
 	p := sure(fhe.ParamsByName(abi.ParamsForest))
 	prog, model, _ := f.Program(p)
 	c := sure(squeeze.CompileWith(prog, model, encode.New(), squeeze.Options{Version: version}))
-	m := &abi.Manifest{
-		Params: p.Name(), Inputs: []abi.Input{{Length: f.Shape.Length()}},
-		Outputs: []abi.Output{{Name: "0", Length: 1, Bound: 1}},
-		Model:   &abi.Model{Sealed: &abi.Sealed{AnswerBits: 12}},
-	}
+	m := forestManifest(f)
 	engine, made := sure(native.New(native.Options{})), sure(Brain{m, prog, model}.Describe(c)).Face
 	p = made.Params
 	plan := sure(engine.LoadPlan(t.Context(), c))
@@ -115,14 +120,14 @@ func TestStatedError(t *testing.T) {
 		all = append(all,
 			foresttest.Options{Trees: 1, Leaves: 2, Height: 1, Columns: 1, Bits: []int{64}, Rows: 256},
 			foresttest.Options{
-				Trees: 1, Leaves: 2, Height: 1, Columns: 1, Bits: []int{10}, Rows: 256, Members: 200,
+				Trees: 1, Leaves: 2, Height: 1, Columns: 1, Bits: []int{10}, Rows: 256, Members: 300,
 			},
 			foresttest.Options{Trees: 1, Leaves: 32, Height: 31, Columns: 24, Bits: []int{12}, Rows: 256})
 	}
 	for i, o := range all {
 		o.Scores, o.Lanes = 1, powerOfTwo(max(16, (4+o.Members)*o.Columns))
 		for version, calls := range map[squeeze.Version]int{
-			squeeze.VersionForest: 3, squeeze.VersionBlock: 1, squeeze.VersionLong: 1,
+			squeeze.VersionForest: 3, squeeze.VersionBlock: 1, squeeze.VersionLong2: 1,
 		} {
 			t.Run(fmt.Sprint(i, "/", version), func(t *testing.T) {
 				worst := worstErrors(t, foresttest.New(o, 1), version, keys, calls)
@@ -131,5 +136,36 @@ func TestStatedError(t *testing.T) {
 				}
 			})
 		}
+	}
+}
+
+// A row on a threshold of 32 digits collects the roundings of 31 products. The bound must be about
+// 21 deviations of its noise, so that rarer errors than this test can see stay within it.
+func TestLongNoiseOfManyDigits(t *testing.T) {
+	slowtest.Heavy(t)
+	f := foresttest.New(foresttest.Options{
+		Trees: 1, Leaves: 2, Scores: 1, Height: 1, Columns: 1, Bits: []int{64}, Lanes: 16, Rows: 256,
+	}, 1)
+	const threshold, leaf = 0x5555555555555555, 1<<forest.Frac - 1
+	f.Trees[0].Set = forest.Set{threshold}
+	f.Trees[0].No.Values[0], f.Trees[0].Yes.Values[0] = -leaf, leaf
+
+	prog, model, _ := f.Program(sure(fhe.ParamsByName(abi.ParamsForest)))
+	made := sure(Brain{forestManifest(f), prog, model}.Compile(Long))
+	plan, engine := made.Compiled.Plan, sure(native.New(native.Options{}))
+
+	secret := sure(lattigo.GenerateSecret(plan.Params, rand.Reader))
+	keys := sure(lattigo.GenerateKeysFor(t.Context(), secret, made.Face.Keys, rand.Reader, nil))
+	rows := slices.Repeat([][]float64{f.Vector([]uint64{threshold})}, forest.LongRows)
+	out := sure(fhe.Execute(t.Context(), sure(engine.LoadPlan(t.Context(), made.Compiled)),
+		sure(engine.LoadKeys(t.Context(), keys)), encrypt(t, made.Face, secret, rows), fhe.RunOptions{}))
+
+	squares := 0.0
+	for _, score := range sure(lattigo.DecryptVector(secret, plan.Outputs[0], out[0])) {
+		squares += (score + 1) * (score + 1)
+	}
+	deviation := math.Sqrt(squares / forest.LongRows)
+	if ratio := math.Ldexp(float64(made.Face.Noise), -forest.Frac) / deviation; !(ratio >= 20) {
+		t.Errorf("the bound is %.1f deviations", ratio)
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/encode"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
+	"github.com/cerberus-host/cerberus/internal/forest"
 	"github.com/cerberus-host/cerberus/internal/planmem"
 	"github.com/cerberus-host/cerberus/internal/seal/blind"
 	"github.com/cerberus-host/cerberus/internal/seal/certificate"
@@ -53,9 +54,21 @@ func KindOf(f *face.Face) Kind {
 	return Row
 }
 
-// version returns the version of the compiler. The empty one is the newest for one row.
-func (k Kind) version() squeeze.Version {
-	return map[Kind]squeeze.Version{Block: squeeze.VersionBlock, Long: squeeze.VersionLong}[k]
+// compile calls build with the version of the compiler, of which the empty one is the newest for
+// one row. A long block that exceeds a limit is tried again with wider digits, and so fewer steps.
+func (k Kind) compile(build func(squeeze.Version) (*Plan, error)) (*Plan, error) {
+	switch k {
+	case Block:
+		return build(squeeze.VersionBlock)
+	case Long:
+		p, err := build(squeeze.VersionLong2)
+		if errors.Is(err, fhe.ErrLimit) && !errors.Is(err, forest.ErrLayout) {
+			return build(squeeze.VersionLong4)
+		}
+		return p, err
+	default:
+		return build("")
+	}
 }
 
 // A Brain is the Program of a sealed Brain with its secret model.
@@ -76,25 +89,31 @@ type Plan struct {
 
 // Compile compiles a Plan as a member does.
 func (b Brain) Compile(k Kind) (*Plan, error) {
-	options := k.version().OptionsFor(b.Manifest, nil)
-	c, err := squeeze.CompileWith(b.Program, b.Model, encode.New(), options)
-	if err != nil {
-		return nil, fmt.Errorf("compile the Plan %q: %w", k, err)
-	}
-	return b.Describe(c)
+	return k.compile(func(version squeeze.Version) (*Plan, error) {
+		options := version.OptionsFor(b.Manifest, nil)
+		c, err := squeeze.CompileWith(b.Program, b.Model, encode.New(), options)
+		if err != nil {
+			return nil, fmt.Errorf("compile the Plan %q: %w", k, err)
+		}
+		return b.Describe(c)
+	})
 }
 
 // preview is like [Brain.Compile], but does not encode the constants.
 func (b Brain) preview(k Kind) (*Plan, error) {
-	version := k.version().For(b.Program)
-	plan, err := squeeze.Preview(b.Program, b.Model, version.OptionsFor(b.Manifest, nil))
-	if err != nil {
-		return nil, err
-	}
-	if len(plan.Text()) > fhe.PlanBytesMax {
-		return nil, fhe.ErrLimit
-	}
-	return b.Describe(&fhe.Compiled{Plan: plan, Squeezer: string(version)})
+	return k.compile(func(version squeeze.Version) (*Plan, error) {
+		version = version.For(b.Program)
+		plan, err := squeeze.Preview(b.Program, b.Model, version.OptionsFor(b.Manifest, nil))
+		if err != nil {
+			return nil, err
+		}
+
+		// Only a GPU's process parses the text, and it leaves a longer long block to the CPU.
+		if k != Long && len(plan.Text()) > fhe.PlanBytesMax {
+			return nil, fhe.ErrLimit
+		}
+		return b.Describe(&fhe.Compiled{Plan: plan, Squeezer: string(version)})
+	})
 }
 
 // Describe completes a Plan that was compiled from the Brain. It fails if members cannot blind the
@@ -109,7 +128,11 @@ func (b Brain) Describe(c *fhe.Compiled) (*Plan, error) {
 		if err != nil {
 			return nil, err
 		}
-		f.Noise = longNoiseBound(parsed.Trees, f.Forest.Scores)
+		layout, err := f.LongLayout()
+		if err != nil {
+			return nil, err
+		}
+		f.Noise = longNoiseBound(parsed.Trees, f.Forest.Scores, layout)
 	}
 	scheme, err := blind.New(f, b.Manifest.Outputs)
 	if err != nil {
@@ -162,7 +185,7 @@ func RowTooLarge(cost fhe.PlanCost) bool {
 func Attach(module []byte, faces []*face.Face) (_ []byte, err error) {
 	for _, f := range faces {
 		if f.IsLong() {
-			module, err = EditAbout(module, func(s *about.Section) { s.LongFace = string(f.Encode()) })
+			module, err = EditAbout(module, f.AddTo)
 		} else {
 			module, err = abi.AppendSection(module, f.Section(), f.Encode())
 		}

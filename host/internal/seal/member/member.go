@@ -36,6 +36,8 @@ type Listing struct {
 	Brain abi.BrainID
 	// Price is that of one question, in micro-units.
 	Price uint64
+	// BlobBytesLeft is the remainder of the caller's quota for blobs.
+	BlobBytesLeft uint64
 }
 
 // Cluster is the node's view of its cluster. Its errors are refusals.
@@ -250,7 +252,7 @@ func (m *Member) GetQuota(
 		QuestionsPerSession: m.cfg.Sessions.CountMax(listing.Price), Online: true,
 	}
 	for _, p := range protocols() {
-		p.offer(ctx, m, e, resp)
+		p.offer(ctx, m, e, listing, resp)
 	}
 
 	if left != (tally{}) {

@@ -21,7 +21,7 @@ func protocols() []protocol {
 // call. Implementations are empty structs, which also serve as map keys.
 type protocol interface {
 	// offer tells a client whether this member runs the protocol for a seal, which may be a list.
-	offer(ctx context.Context, m *Member, e *entry, resp *cerberusv1.GetQuotaResponse)
+	offer(ctx context.Context, m *Member, e *entry, l Listing, resp *cerberusv1.GetQuotaResponse)
 
 	// open returns the protocol's state for a Brain, or nil if the module lacks the protocol. The
 	// Brain keeps it in its states. An error disables the Brain for all protocols.

@@ -13,7 +13,7 @@ type blockProtocol struct{}
 
 // offer says only that this release knows blocks. A client sees in the module whether it has them.
 func (blockProtocol) offer(
-	_ context.Context, _ *Member, _ *entry, resp *cerberusv1.GetQuotaResponse,
+	_ context.Context, _ *Member, _ *entry, _ Listing, resp *cerberusv1.GetQuotaResponse,
 ) {
 	resp.Blocks = true
 }

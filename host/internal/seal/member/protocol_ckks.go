@@ -103,14 +103,20 @@ func (*ckksQuery) reservation(*runner, *entry) (int64, error) { return 0, nil }
 // bind compares the query with the face of a Plan, and selects that Plan. The contents of keys and
 // inputs are checked during the run.
 func (q *ckksQuery) bind(plan *sealedPlan) error {
-	inputs := plan.face.Inputs
-	if len(q.task.Inputs) != len(inputs) {
-		return api.Refuse(api.InputMismatch, "inputs", "the Brain takes %d inputs", len(inputs))
+	var names []string
+	for _, in := range plan.face.Inputs {
+		for range plan.face.Parts(in) {
+			names = append(names, in.Name)
+		}
 	}
-	for i, in := range inputs {
+
+	if len(q.task.Inputs) != len(names) {
+		return api.Refuse(api.InputMismatch, "inputs", "the Brain takes %d inputs", len(names))
+	}
+	for i, name := range names {
 		// In another order, the same digests would be another question.
-		if q.task.Inputs[i].Name != in.Name {
-			return api.Refuse(api.InputMismatch, "inputs", "input %d must be %q", i+1, in.Name)
+		if q.task.Inputs[i].Name != name {
+			return api.Refuse(api.InputMismatch, "inputs", "input %d must be %q", i+1, name)
 		}
 	}
 

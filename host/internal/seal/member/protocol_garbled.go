@@ -20,7 +20,7 @@ const garbledCallLabel = "cerberus garbled call v1"
 type garbledProtocol struct{}
 
 func (garbledProtocol) offer(
-	ctx context.Context, m *Member, e *entry, resp *cerberusv1.GetQuotaResponse,
+	ctx context.Context, m *Member, e *entry, _ Listing, resp *cerberusv1.GetQuotaResponse,
 ) {
 	if m.runner.facesOf(e).Garbled == nil {
 		return

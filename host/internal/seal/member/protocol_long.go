@@ -25,9 +25,9 @@ const stepTime = 200 * time.Microsecond
 type longProtocol struct{}
 
 func (longProtocol) offer(
-	_ context.Context, m *Member, e *entry, resp *cerberusv1.GetQuotaResponse,
+	_ context.Context, m *Member, e *entry, l Listing, resp *cerberusv1.GetQuotaResponse,
 ) {
-	resp.LongBlocks, resp.LongRefusal = m.runner.longRoom(m.runner.facesOf(e).Long)
+	resp.LongBlocks, resp.LongRefusal = m.runner.longRoom(m.runner.facesOf(e).Long, l.BlobBytesLeft)
 }
 
 func (longProtocol) open(b *sealedBrain, model []byte) (io.Closer, error) {
@@ -45,8 +45,8 @@ func (longProtocol) parse(req *cerberusv1.RunRequest) (query, error) {
 }
 
 // longRoom reports whether this member can run the long blocks of a face, which may be nil. The
-// text says why a client should not upload one now.
-func (r *runner) longRoom(f *face.Face) (runs bool, refusal string) {
+// text says why a client that may store quota more bytes should not upload one now.
+func (r *runner) longRoom(f *face.Face, quota uint64) (runs bool, refusal string) {
 	if f == nil {
 		return false, ""
 	}
@@ -56,9 +56,14 @@ func (r *runner) longRoom(f *face.Face) (runs bool, refusal string) {
 		return false, e.Message + ". " + e.Fix
 	}
 
-	if r.DiskRoom(f.UploadBytes()) != nil {
+	upload := f.UploadBytes() + f.Keys.Bytes(f.Params)
+	if uint64(upload) > quota {
+		return true, fmt.Sprintf("a block uploads %d MB, but your account may store only %d MB more. Ask "+
+			"the cluster's admin to raise --blob-bytes-per-owner-max.", planmem.Megabytes(upload), quota/1e6)
+	}
+	if r.DiskRoom(upload) != nil {
 		return true, fmt.Sprintf("this member has no room for %d MB of inputs. Ask its operator to free "+
-			"disk space, or to raise --blob-bytes-max.", planmem.Megabytes(f.UploadBytes()))
+			"disk space, or to raise --blob-bytes-max.", planmem.Megabytes(upload))
 	}
 	return true, ""
 }
@@ -132,19 +137,12 @@ func (q longQuery) outputs(ctx context.Context) ([][]byte, error) {
 		return nil, err
 	}
 
-	blobs := make([]*io.SectionReader, len(q.question.Inputs))
-	for i, digest := range q.question.Inputs {
-		r, size, err := q.plan.runner.Blobs.Open(digest)
-		if err != nil {
-			return nil, fmt.Errorf("%w: %w", errFetch, err)
-		}
-		defer func() { _ = r.Close() }() // It was only read.
+	stored := storedInputs{blobs: q.plan.runner.Blobs}
+	defer stored.close()
 
-		file, ok := r.(io.ReaderAt)
-		if !ok {
-			return nil, errFetch
-		}
-		blobs[i] = io.NewSectionReader(file, 0, size)
+	blobs, err := stored.open(q.plan.face, q.question.Inputs)
+	if err != nil {
+		return nil, err
 	}
 
 	plan := q.program.variant.Compiled.Plan

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"crypto/rand"
+	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -16,6 +17,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/host/blob"
+	"github.com/cerberus-host/cerberus/host/miner/worker"
 	"github.com/cerberus-host/cerberus/internal/forest"
 	"github.com/cerberus-host/cerberus/internal/seal/blind"
 	"github.com/cerberus-host/cerberus/internal/seal/blind/blindtest"
@@ -33,14 +35,18 @@ func TestLongBlock(t *testing.T) {
 	s, f, runs := w.sealBrain("trees", brain, 1000), brain.LongFace, 0
 	w.secret = must(lattigo.GenerateSecret(f.Params, rand.Reader))
 	w.beforeRun = func() error { runs++; return nil }
-	in, keys, fill := f.Inputs[0], w.keys(f.Keys), must(f.LongLayout()).Spread(nil)
+	keys, fill := w.keys(f.Keys), must(f.LongLayout()).Spread(nil)
 	zero := must(must(blind.New(f, brain.Manifest.Outputs)).EncryptZero(w.secret, rand.Reader))
-	data := must(lattigo.EncryptInput(t.Context(), nil, w.secret, in, fill, rand.Reader))
-	run := func(member int, rows uint32, data []byte) (*cerberusv1.RunResponse, error) {
-		return w.run(member, s, &cerberusv1.RunRequest{
-			KeySet: keys, Zero: zero, Rows: rows, LongBlock: true,
-			Inputs: []*cerberusv1.NamedBlob{{Name: in.Name, Digest: w.blobs.put(data)}},
-		})
+	var data [][]byte
+	for _, in := range f.Inputs {
+		data = append(data, must(lattigo.EncryptInput(t.Context(), nil, w.secret, in, fill, rand.Reader)))
+	}
+	run := func(member int, rows uint32, data [][]byte) (*cerberusv1.RunResponse, error) {
+		req := &cerberusv1.RunRequest{KeySet: keys, Zero: zero, Rows: rows, LongBlock: true}
+		for i, in := range f.Inputs {
+			req.Inputs = append(req.Inputs, &cerberusv1.NamedBlob{Name: in.Name, Digest: w.blobs.put(data[i])})
+		}
+		return w.run(member, s, req)
 	}
 	if !bytes.Equal(must(run(0, 50, data)).GetAnswer(), must(run(1, 50, data)).GetAnswer()) {
 		t.Error("the members' engines give different answers")
@@ -52,24 +58,77 @@ func TestLongBlock(t *testing.T) {
 	}
 	// The trees read only some of the ciphertexts.
 	refusals := make(map[string]bool)
-	for i := range in.Count {
-		malformed := slices.Clone(data)
-		copy(malformed[(2*i+1)*len(data)/(2*in.Count):], bytes.Repeat([]byte{0xff}, 16))
-		if _, err := run(0, 16, malformed); reasonOf(err) != api.InputMismatch || runs != 1 {
-			t.Fatalf("ciphertext %d: got %v after %d runs", i, err, runs)
-		} else if refusals[err.Error()] = true; len(refusals) > 1 {
-			t.Fatalf("the refusals differ: %v", refusals)
+	for k, in := range f.Inputs {
+		for i := range in.Count {
+			malformed := slices.Clone(data)
+			malformed[k] = slices.Clone(data[k])
+			copy(malformed[k][(2*i+1)*len(data[k])/(2*in.Count):], bytes.Repeat([]byte{0xff}, 16))
+
+			_, err := run(0, 16, malformed)
+			if reasonOf(err) != api.InputMismatch || runs != 1 {
+				t.Fatalf("ciphertext %d of %s: got %v after %d runs", i, in.Name, err, runs)
+			}
+			refusals[err.Error()] = true
 		}
 	}
+	if len(refusals) > 1 {
+		t.Errorf("the refusals differ: %v", refusals)
+	}
 	m := w.members[0]
+	w.listings["trees"] = Listing{Record: s.Text(), BlobBytesLeft: 1 << 30}
 	quota := must(m.GetQuota(t.Context(), w.caller(alice()),
 		&cerberusv1.GetQuotaRequest{Call: callOf(m, s)}))
 	if !quota.GetLongBlocks() || !strings.Contains(quota.GetLongRefusal(), "disk space") {
 		t.Errorf("with a full disk: %v", quota)
 	}
+	if ok, why := m.runner.longRoom(f, uint64(f.UploadBytes())); !ok ||
+		!strings.Contains(why, "--blob-bytes-per-owner-max") {
+		t.Errorf("with a quota that lacks room for the keys: %t, %q", ok, why)
+	}
 	f.Cost.Megabytes = 2000
-	if ok, why := m.runner.longRoom(f); ok || !strings.Contains(why, "--seal-memory-bytes 2000MB") {
+	if ok, why := m.runner.longRoom(f, 1<<30); ok || !strings.Contains(why, "--seal-memory-bytes 2000MB") {
 		t.Errorf("with too little memory: %t, %q", ok, why)
+	}
+}
+
+// An input of several parts is their concatenation, and a part of another size is refused.
+func TestStoredInputs(t *testing.T) {
+	p := must(fhe.ParamsByName(forest.LongParams))
+	input := func(count int) fhe.PlanInput {
+		return fhe.PlanInput{Packing: abi.PackSlots, Length: count * p.N(), Level: 9}
+	}
+	f := &face.Face{Params: p, Inputs: []fhe.PlanInput{input(48), input(1)}}
+
+	w := newBrainWorld(t)
+	var (
+		digests []abi.Digest
+		want    [2][]byte
+	)
+	for i, in := range f.Inputs {
+		for _, size := range f.Parts(in) {
+			part := make([]byte, size)
+			must(rand.Read(part[:100]))
+			must(rand.Read(part[size-100:]))
+			digests = append(digests, abi.Digest(w.blobs.put(part)))
+			want[i] = append(want[i], part...)
+		}
+	}
+	if len(digests) != 3 {
+		t.Fatalf("the inputs have %d parts, want 3", len(digests))
+	}
+
+	stored := storedInputs{blobs: w.members[0].runner.Blobs}
+	defer stored.close()
+	for i, r := range must(stored.open(f, digests)) {
+		got := make([]byte, r.Size()-7)
+		if _, err := r.ReadAt(got, 7); err != nil || !bytes.Equal(got, want[i][7:]) {
+			t.Errorf("input %d differs from its parts; error %v", i, err)
+		}
+	}
+
+	_, err := stored.open(f, []abi.Digest{digests[0], digests[0], digests[2]})
+	if e, ok := errors.AsType[*worker.Error](err); !ok || e.Cause != worker.CauseBadInput {
+		t.Errorf("a last part that is too long: got %v", err)
 	}
 }
 

@@ -11,7 +11,8 @@ import (
 type rowProtocol struct{}
 
 // offer announces nothing, because members of every release answer single rows.
-func (rowProtocol) offer(context.Context, *Member, *entry, *cerberusv1.GetQuotaResponse) {}
+func (rowProtocol) offer(context.Context, *Member, *entry, Listing, *cerberusv1.GetQuotaResponse) {
+}
 
 func (rowProtocol) open(b *sealedBrain, model []byte) (io.Closer, error) {
 	return b.openPlan(b.faces.Row, model)

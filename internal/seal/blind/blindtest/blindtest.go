@@ -66,9 +66,9 @@ func New(tb testing.TB, changes ...func(*Brain)) *Brain {
 	section := about.Section{About: about.Version, Commitment: b.Commitment, Garbled: b.Garbled}
 	section.Languages = b.Languages
 	if b.LongFace != nil {
-		section.LongFace = string(b.LongFace.Encode())
+		b.LongFace.AddTo(&section)
 	}
-	if section.LongFace != "" || b.Commitment != "" || b.Garbled != nil || b.Languages != nil {
+	if b.LongFace != nil || b.Commitment != "" || b.Garbled != nil || b.Languages != nil {
 		b.Module = check[[]byte](tb)(section.Attach(b.Module))
 	}
 	return b

@@ -24,10 +24,11 @@ func Forest() *foresttest.Forest {
 // request's x is then the key times 2^-32, and a long block has at least 16 rows.
 func WithForest(tb testing.TB) func(*Brain) {
 	tb.Helper()
-	return withForest(tb, Forest())
+	return WithTrees(tb, Forest(), squeeze.VersionLong2)
 }
 
-func withForest(tb testing.TB, f *foresttest.Forest) func(*Brain) {
+// WithTrees is [WithForest] for other trees on one key, and for a compiler of the long block.
+func WithTrees(tb testing.TB, f *foresttest.Forest, long squeeze.Version) func(*Brain) {
 	tb.Helper()
 	return func(b *Brain) {
 		m := b.Manifest
@@ -48,7 +49,7 @@ func withForest(tb testing.TB, f *foresttest.Forest) func(*Brain) {
 			return made
 		}
 		b.Face, b.BlockFace = faceOf(squeeze.VersionForest, 1e5), faceOf(squeeze.VersionBlock, 2e5)
-		b.LongFace = faceOf(squeeze.VersionLong, 1e5)
+		b.LongFace = faceOf(long, 1e5)
 		b.LongFace.Noise = 1 << 16
 	}
 }
@@ -60,7 +61,7 @@ func WithGarbled(tb testing.TB, weight int) func(*Brain) {
 	return func(b *Brain) {
 		f := Forest()
 		f.Shape.Columns[0].Weight = weight
-		withForest(tb, f)(b)
+		WithTrees(tb, f, squeeze.VersionLong2)(b)
 
 		program := check[*garble.Program](tb)(garble.Compile(f.Shape, f.Trees, []int{0}))
 		b.Garbled = face.GarbledOffer(program.Sizes)

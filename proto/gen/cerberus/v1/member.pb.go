@@ -717,7 +717,8 @@ type RunRequest struct {
 	Call  *SealCall              `protobuf:"bytes,1,opt,name=call,proto3" json:"call,omitempty"`
 	// Digest of the caller's key set; empty if the Brain needs no keys.
 	KeySet []byte `protobuf:"bytes,2,opt,name=key_set,json=keySet,proto3" json:"key_set,omitempty"`
-	// Each was uploaded, or has its data here. There is at least one, unless `run` is set.
+	// Each was uploaded, or has its data here. There is at least one, unless `run` is set. An input
+	// of a long block may consist of several parts, which have the same name.
 	Inputs []*NamedBlob `protobuf:"bytes,3,rep,name=inputs,proto3" json:"inputs,omitempty"`
 	// An encryption of zero at level 0, in its seeded form.
 	Zero []byte `protobuf:"bytes,4,opt,name=zero,proto3" json:"zero,omitempty"`
@@ -1092,12 +1093,12 @@ const file_cerberus_v1_member_proto_rawDesc = "" +
 	"\x10EvaluateResponse\x12\x1a\n" +
 	"\belements\x18\x01 \x01(\fR\belements\x12\x14\n" +
 	"\x05proof\x18\x02 \x01(\fR\x05proof\x12\x12\n" +
-	"\x04left\x18\x03 \x01(\x04R\x04left\"\xf2\x03\n" +
+	"\x04left\x18\x03 \x01(\x04R\x04left\"\xf3\x03\n" +
 	"\n" +
 	"RunRequest\x121\n" +
 	"\x04call\x18\x01 \x01(\v2\x15.cerberus.v1.SealCallB\x06\xbaH\x03\xc8\x01\x01R\x04call\x12 \n" +
-	"\akey_set\x18\x02 \x01(\fB\a\xbaH\x04z\x02\x18 R\x06keySet\x128\n" +
-	"\x06inputs\x18\x03 \x03(\v2\x16.cerberus.v1.NamedBlobB\b\xbaH\x05\x92\x01\x02\x10\x10R\x06inputs\x12\x1d\n" +
+	"\akey_set\x18\x02 \x01(\fB\a\xbaH\x04z\x02\x18 R\x06keySet\x129\n" +
+	"\x06inputs\x18\x03 \x03(\v2\x16.cerberus.v1.NamedBlobB\t\xbaH\x06\x92\x01\x03\x10\x80\bR\x06inputs\x12\x1d\n" +
 	"\x04zero\x18\x04 \x01(\fB\t\xbaH\x06z\x04\x18\x80\x80 R\x04zero\x12%\n" +
 	"\x0esignature_only\x18\x05 \x01(\bR\rsignatureOnly\x12\x1d\n" +
 	"\x04rows\x18\x06 \x01(\rB\t\xbaH\x06*\x04\x18\x80\x80\x01R\x04rows\x12\x17\n" +
