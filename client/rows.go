@@ -145,6 +145,9 @@ type Row struct {
 	// Verbatim has the original text of each cell that was trimmed or normalized, by its index in
 	// Cells. It also has the empty strings of JSON; any other empty cell is a missing value.
 	Verbatim map[int]string
+
+	// parsed is nil unless [Brain.ReadRows] has parsed the request.
+	parsed *parsedRequest
 }
 
 // ReadRows reads a table: an xlsx workbook, CSV as spreadsheets save it, with commas, semicolons or
@@ -170,10 +173,14 @@ func (b *Brain) ReadRows(r io.Reader, o RowOptions) (*Rows, error) {
 	}
 	out := newRows(list, o)
 	for _, row := range list.Rows {
+		var parsed *parsedRequest
 		if row.Err == nil {
-			_, _, row.Err = b.parse(row.Request)
+			parsed, row.Err = b.parseAndKeep(row.Request)
 		}
-		out.List = append(out.List, newRow(row))
+
+		checked := newRow(row)
+		checked.parsed = parsed
+		out.List = append(out.List, checked)
 	}
 	return out, nil
 }

@@ -68,7 +68,7 @@ func (q *rowQueue) read() {
 	s, row := q.stream, &streamRow{index: q.index}
 	q.index++
 	if source.Err == nil {
-		row.request, row.args, err = s.brain.parse(source.Request)
+		row.request, row.args, err = s.brain.parseRow(source)
 		source.Err = inputProblem(err)
 	}
 	if row.Row, row.Err, row.done = source, source.Err, source.Err != nil; !row.done {

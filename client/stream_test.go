@@ -268,6 +268,7 @@ func TestStream(t *testing.T) {
 	t.Run("checks controls", r.checksControls)
 	t.Run("keeps its controls", r.keepsControls)
 	t.Run("long blocks", r.longBlocks)
+	t.Run("edited rows", r.editedRows)
 	t.Run("outlasts a crash", r.outlastsCrash)
 }
 

@@ -45,7 +45,7 @@ func (s *Section) Notices(m *abi.Manifest, r Request) []string {
 			switch v, ok := r.Number(f.Name, key); {
 			case !ok || in.meansMissing(v):
 				missing = append(missing, name)
-			case in.unseen(number(v)):
+			case len(in.Categories) > 0 && in.unseen(number(v)): // Formatting is slow.
 				notices = append(notices, unseenNotice(name, number(v)))
 			case !in.Contains(v):
 				notices = append(notices, in.outsideNotice(name, v))

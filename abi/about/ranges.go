@@ -123,25 +123,29 @@ func (s *Section) CheckNumbers(
 	m *abi.Manifest, number func(field, key string) (float64, bool),
 ) error {
 	known := s.rules()
-	check := func(at, field, key string) error {
+	check := func(field, key string) error {
 		in := known[cmp.Or(key, field)]
 		if !in.limited() {
 			return nil
 		}
 		if v, ok := number(field, key); ok && !in.Accepts(v) {
+			at := field
+			if key != "" {
+				at += "." + key
+			}
 			return &RangeError{Field: at, Value: v, Unit: in.Unit, Range: in.Range}
 		}
 		return nil
 	}
 	for _, f := range m.Request {
 		if f.Type == abi.FieldNumber {
-			if err := check(f.Name, f.Name, ""); err != nil {
+			if err := check(f.Name, ""); err != nil {
 				return err
 			}
 		}
 		for _, by := range slices.Sorted(maps.Keys(f.Keys)) {
 			for _, key := range f.Keys[by] {
-				if err := check(f.Name+"."+key, f.Name, key); err != nil {
+				if err := check(f.Name, key); err != nil {
 					return err
 				}
 			}

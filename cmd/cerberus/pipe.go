@@ -46,6 +46,7 @@ func newPipe(g *globals) *cobra.Command {
 func (g *globals) runPipe(c *cobra.Command, f *gatewayFlags) (err error) {
 	ctx, stop := withParent(c.Context())
 	defer stop()
+	defer paceHeap(ctx)()
 	if g.wait, err = c.Flags().GetDuration("wait"); err != nil {
 		return usageError{err}
 	}

@@ -100,11 +100,7 @@ func readBody(r *http.Request, limit int64) ([]byte, error) {
 	if r.Body == nil {
 		return nil, nil
 	}
-	// What a sender only says that it will send gets little room.
-	const roomMax = 256 << 10
-	buffer := bytes.NewBuffer(make([]byte, 0, min(max(0, r.ContentLength), roomMax)+bytes.MinRead))
-	_, err := buffer.ReadFrom(io.LimitReader(r.Body, limit+1))
-	data := buffer.Bytes()
+	data, err := readAll(io.LimitReader(r.Body, limit+1), min(r.ContentLength, limit))
 	if closeErr := r.Body.Close(); err == nil {
 		err = closeErr
 	}
@@ -115,4 +111,21 @@ func readBody(r *http.Request, limit int64) ([]byte, error) {
 		return nil, fmt.Errorf("%w: it has more than %d bytes", ErrBody, limit)
 	}
 	return data, nil
+}
+
+// readAll reads a body that claims to have a length, which is negative if it is unknown. The claim
+// costs a sender nothing, so the buffer starts small. Once that is full, it takes most bodies
+// whole, which spares the chunks of an upload repeated copies.
+func readAll(r io.Reader, claimed int64) ([]byte, error) {
+	const firstBytes, secondBytes = 64 << 10, 2 << 20
+
+	buffer := bytes.NewBuffer(make([]byte, 0, min(max(0, claimed), firstBytes)+bytes.MinRead))
+	n, err := buffer.ReadFrom(io.LimitReader(r, firstBytes))
+	if err != nil || n < firstBytes {
+		return buffer.Bytes(), err
+	}
+
+	buffer.Grow(int(min(max(0, claimed-n), secondBytes)) + bytes.MinRead)
+	_, err = buffer.ReadFrom(r)
+	return buffer.Bytes(), err
 }

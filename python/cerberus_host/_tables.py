@@ -16,7 +16,7 @@ LONG_BLOCK_ROWS = 1 << 14
 # The most cells of one call, and those of each call for a longer table.
 CELLS_MAX, PART_CELLS = 4 << 20, 1 << 19
 # The most long blocks of one call, and the most cells if it has several.
-PART_BLOCKS, PART_BLOCKS_CELLS = 4, 7 << 20
+PART_BLOCKS, PART_BLOCKS_CELLS = 4, 5 << 20
 
 
 @dataclass(frozen=True)
