@@ -51,6 +51,11 @@ func addNoLongBlocks(c *cobra.Command, off *bool) {
 	c.Flags().BoolVar(off, "no-long-blocks", false, "ask sealed trees only in slower, short blocks")
 }
 
+// addLimitKeyUse adds the flag of the commands that ask sealed Brains.
+func addLimitKeyUse(c *cobra.Command, on *bool) {
+	c.Flags().BoolVar(on, "limit-key-use", false, "decrypt at most 4,096 sealed scores with each key")
+}
+
 // askFlags are the flags of ask.
 type askFlags struct {
 	client.OpenOptions
@@ -116,6 +121,7 @@ func newAsk(g *globals) *cobra.Command {
 	c.Flags().StringSliceVar(&f.controls, "controls", nil,
 		"hide known rows in a table and check them: `ROWS,SCORES`")
 	addNoLongBlocks(c, &f.NoLongBlocks)
+	addLimitKeyUse(c, &f.LimitKeyUse)
 	addGarbled(c, &f.Garbled)
 	groupFlags(c,
 		flagGroup{"Verification Flags", []string{"allow-development-setup", "accept-new"}},
@@ -126,7 +132,9 @@ func newAsk(g *globals) *cobra.Command {
 		flagGroup{"Library Flags", libraryOnly()},
 		flagGroup{
 			"Seal Flags (experimental)",
-			append([]string{"author", "one-node", "controls", "no-long-blocks", "garbled"}, listOnly()...),
+			append([]string{
+				"author", "one-node", "controls", "no-long-blocks", "limit-key-use", "garbled",
+			}, listOnly()...),
 		},
 	)
 	return c
@@ -169,6 +177,7 @@ func (g *globals) ask(c *cobra.Command, args []string, f *askFlags) (err error) 
 	if err != nil {
 		return err
 	}
+	defer paceHeap(c.Context())()
 	request, done, err := g.openFirst(args[1:])
 	defer done()
 	if err == nil {

@@ -40,8 +40,7 @@ type grader struct {
 	rows rowFlags
 	pay  paymentFlags
 
-	noLongBlocks bool
-	garbled      client.GarbledMode
+	open client.OpenOptions
 }
 
 func (f *grader) add(c *cobra.Command) {
@@ -50,8 +49,9 @@ func (f *grader) add(c *cobra.Command) {
 	c.Flags().StringVar(&f.rows.Label, "label", "", "column of expected answers (default: label)")
 	f.rows.addReading(c)
 	f.pay.add(c)
-	addNoLongBlocks(c, &f.noLongBlocks)
-	addGarbled(c, &f.garbled)
+	addNoLongBlocks(c, &f.open.NoLongBlocks)
+	addLimitKeyUse(c, &f.open.LimitKeyUse)
+	addGarbled(c, &f.open.Garbled)
 }
 
 func (f *grader) openClassifier(ctx context.Context, o *opened, ref string) (*client.Brain, error) {
@@ -59,7 +59,8 @@ func (f *grader) openClassifier(ctx context.Context, o *opened, ref string) (*cl
 	if err != nil {
 		return nil, err
 	}
-	options := client.OpenOptions{Payment: payment, NoLongBlocks: f.noLongBlocks, Garbled: f.garbled}
+	options := f.open
+	options.Payment = payment
 	b, err := f.openBrain(ctx, o, ref, options)
 	if err == nil && len(b.Manifest().Answer.Labels) == 0 {
 		return nil, usagef("an exam counts right labels, but %s answers none", plain(ref))

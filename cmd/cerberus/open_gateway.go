@@ -28,6 +28,7 @@ type gatewayFlags struct {
 
 func (f *gatewayFlags) add(g *globals, c *cobra.Command) {
 	addGarbled(c, &f.open.Garbled)
+	addLimitKeyUse(c, &f.open.LimitKeyUse)
 	c.Flags().StringVar(&f.budget, "budget", "", "units that this process may spend (default 0)")
 	f.pay.add(c)
 	addOutsource(c, &f.open.Outsource)

@@ -31,6 +31,8 @@ export interface ClientOptions {
   oneNode?: boolean | undefined
   /** Whether sealed trees may answer a table in long blocks; true by default. */
   longBlocks?: boolean | undefined
+  /** Decrypt at most 4,096 sealed scores with each key. Set it if the vendor sees your decisions. */
+  limitKeyUse?: boolean | undefined
   /**
    * When to ask sealed trees for garbled rows; by default if they are faster. `always` generates no
    * CKKS key, and refuses Brains without garbled rows.

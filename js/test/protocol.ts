@@ -104,6 +104,12 @@ test('the option garbled reaches the program', async () => {
   assert.deepEqual(sheet.ignored, ['--garbled=always'])
 })
 
+test('the option limitKeyUse reaches the program', async () => {
+  await using client = await Client.open({ program, limitKeyUse: true })
+  const sheet = await client.rows('blocks', [{}])
+  assert.deepEqual(sheet.ignored, ['--limit-key-use=true'])
+})
+
 test('long blocks report their status, and can be turned off', async () => {
   await using client = await Client.open({ program, longBlocks: false })
   const calls: string[] = []

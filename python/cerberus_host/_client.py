@@ -117,6 +117,7 @@ class Client(CertificateCalls):
         accept_new: bool = False,
         one_node: bool = False,
         long_blocks: bool = True,
+        limit_key_use: bool = False,
         garbled: Literal["auto", "always", "never"] = "auto",
         author: str | None = None,
         wait: float | None = None,
@@ -144,6 +145,8 @@ class Client(CertificateCalls):
             accept_new: Accept a Brain, node or cluster that changed since its first use.
             one_node: Accept the word of one member of a seal, where a second one is absent.
             long_blocks: Let sealed trees answer a table in long blocks, which are much faster.
+            limit_key_use: Decrypt at most 4,096 sealed scores with each key. Set it if the vendor
+                sees your decisions. A long block then has a quarter of its rows.
             garbled: When to ask sealed trees for garbled rows; by default if they are faster.
                 "always" generates no CKKS key, and refuses Brains without garbled rows.
             author: Ask only Brains and lists that this address has sealed. By default the author
@@ -166,6 +169,7 @@ class Client(CertificateCalls):
             "accept-new": "true" if accept_new else None,
             "one-node": "true" if one_node else None,
             "no-long-blocks": None if switch("long_blocks", long_blocks) else "true",
+            "limit-key-use": "true" if switch("limit_key_use", limit_key_use) else None,
             "garbled": None if garbled == "auto" else garbled_mode(garbled),
             "author": author,
             "wait": None if wait is None else f"{seconds('wait', wait):f}s",
@@ -469,7 +473,8 @@ class Client(CertificateCalls):
         if fields.get("garbled") == "always":
             return 0
         rows: int = self._call("blocks", name=name, module=fields.get("module"))["rows"]
-        if rows < LONG_BLOCK_ROWS:
+        shortened = rows > 1 and "--limit-key-use=true" in self._flags
+        if rows < LONG_BLOCK_ROWS and not shortened:
             return 0
         return rows - rows // 32 if "controls" in fields else rows
 

@@ -169,6 +169,14 @@ class LongBlocksTest(Case):
             self.assertEqual(client.budget().spent, 0)
             self.assertIn("--no-long-blocks=true", process_of(client).args)
 
+    def test_limit_key_use(self):
+        """The option reaches the program, and the shorter blocks are still filled."""
+        with shared_node().client(limit_key_use=True) as client:
+            self.assertEqual(client.budget().spent, 0)
+            self.assertIn("--limit-key-use=true", process_of(client).args)
+            with mock.patch.object(client, "_call", return_value={"rows": 12}):
+                self.assertEqual(client._long_block("risk", {}), 12)
+
 
 class ParquetTest(Case):
     """`cerberus ask` with Parquet files."""

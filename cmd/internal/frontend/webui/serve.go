@@ -36,9 +36,9 @@ type Options struct {
 	Build build.Options
 	// Trials says that proofs under trial setups count, as the client does.
 	Trials bool
-	// Outsource, NoLongBlocks and Garbled are those of [client.OpenOptions], for all questions.
-	Outsource, NoLongBlocks bool
-	Garbled                 client.GarbledMode
+	// These are the fields of [client.OpenOptions], for all questions.
+	Outsource, NoLongBlocks, LimitKeyUse bool
+	Garbled                              client.GarbledMode
 	// Invite is given links that let one browser in, once, whenever the ones before were used or ran
 	// out. The first of them is the better one; not every browser knows it.
 	Invite func(links []string) error
@@ -57,7 +57,7 @@ func Run(ctx context.Context, c *client.Client, o Options) (err error) {
 	}
 	defer func() { err = errors.Join(err, s.Close()) }()
 	s.outsource, s.noLongBlocks = o.Outsource, o.NoLongBlocks
-	s.garbled = o.Garbled
+	s.limitKeyUse, s.garbled = o.LimitKeyUse, o.Garbled
 	s.AnswerWith(o.Write)
 	s.drafts.build = o.Build
 	s.openStudies(o.Build.Home)

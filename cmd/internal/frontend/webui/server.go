@@ -50,8 +50,8 @@ type Server struct {
 	brains  brainKeeper
 	studies studiesPage
 	// These fields of [Options] must be set before the first call of gateway.
-	outsource, noLongBlocks bool
-	garbled                 client.GarbledMode
+	outsource, noLongBlocks, limitKeyUse bool
+	garbled                              client.GarbledMode
 }
 
 // section is an entry of the bar at the top, with all that belongs to it.
@@ -121,7 +121,8 @@ func New(c *client.Client, guard *Guard) (*Server, error) {
 		g, _ := gateway.New(s.client, gateway.Options{ // they are valid
 			Budget: gateway.Unlimited,
 			Open: client.OpenOptions{
-				Outsource: s.outsource, NoLongBlocks: s.noLongBlocks, Garbled: s.garbled,
+				Outsource: s.outsource, NoLongBlocks: s.noLongBlocks, LimitKeyUse: s.limitKeyUse,
+				Garbled: s.garbled,
 			},
 		})
 		return g
