@@ -129,11 +129,16 @@ func newBrainImport(g *globals) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			if o.Sealed {
+				if o.Speed, err = estimate.MeasureSpeed(); err != nil {
+					return err
+				}
+			}
 			p := newProgress(g)
 			defer p.done()
 			o.Model, o.Compiler, o.Progress = args[0], compilerCommand(), importProgress(g, p, time.Now)
 			o.Price = func(compiled *fhe.Compiled, costs *importer.Costs) error {
-				return priceImport(runs, compiled, costs, o.Sealed || compiled.Plan.Params.Bootstraps())
+				return priceImport(runs, compiled, costs, o.Sealed)
 			}
 			var graph []importer.Operator
 			if explain {
@@ -372,9 +377,15 @@ func sealedImportFlags(c *cobra.Command, o *importer.Options) {
 
 // priceImport adds what a run takes on this machine.
 func priceImport(
-	runs *estimate.Runs, compiled *fhe.Compiled, costs *importer.Costs, unproven bool,
+	runs *estimate.Runs, compiled *fhe.Compiled, costs *importer.Costs, sealed bool,
 ) error {
-	took, err := runs.Predict(compiled.Plan)
+	predict := runs.Predict
+	if sealed {
+		predict = runs.PredictUnderLoad
+	}
+	unproven := sealed || compiled.Plan.Params.Bootstraps()
+
+	took, err := predict(compiled.Plan)
 	if err != nil {
 		return err
 	}

@@ -13,6 +13,10 @@ import (
 // and how long each kind of call takes here. That is measured when a Plan needs it for the first
 // time: some 10 ms for the first Plan. Rates are not safe for concurrent use.
 type Rates struct {
+	// Sustained selects the mean speed of the kernels instead of their best, for machines whose speed
+	// varies. Measuring it takes up to a second. It must be set before the first prediction.
+	Sustained bool
+
 	params *fhe.Params
 	clock  func() time.Duration
 	primes []*kernel.Prime
@@ -43,6 +47,8 @@ const (
 	// microseconds at best. The fastest of rateRounds such measurements counts.
 	rateResidues = 1 << 17
 	rateRounds   = 5
+	// A sustained rate is measured on one in sustainedShare of a Plan's calls, up to sustainedRounds.
+	sustainedShare, sustainedRounds = 20, 200
 )
 
 // opCheck is the check that inputs and results of a run are canonical, which package fhe makes.
@@ -118,7 +124,7 @@ func (r *Rates) Predict(p *fhe.Plan) (time.Duration, error) {
 	for kind, residues := range tally {
 		call := ratedCall{kind, from}
 		if _, ok := r.each[call]; !ok {
-			if r.each[call], err = r.measure(call); err != nil {
+			if r.each[call], err = r.measure(call, residues); err != nil {
 				return 0, err
 			}
 		}
@@ -138,23 +144,34 @@ func loadedLimbs(p *fhe.Plan) int {
 	return limbs
 }
 
-// measure returns the nanoseconds for each residue that a call sets.
-func (r *Rates) measure(c ratedCall) (float64, error) {
+// measure returns the nanoseconds for each residue that a call sets. A Plan needs so many residues.
+func (r *Rates) measure(c ratedCall, residues int64) (float64, error) {
 	do, err := r.call(c)
 	if err != nil {
 		return 0, err
 	}
-	least := time.Duration(0)
-	for i := range rateRounds {
+
+	rounds := int64(rateRounds)
+	if r.Sustained {
+		rounds = min(max(rounds, residues/rateResidues/sustainedShare), sustainedRounds)
+	}
+
+	times := make([]time.Duration, rounds)
+	var sum time.Duration
+	for i := range times {
 		start := r.clock()
 		for range rateResidues / r.params.N() {
 			do()
 		}
-		if took := r.clock() - start; i == 0 || took < least {
-			least = took
-		}
+		times[i] = r.clock() - start
+		sum += times[i]
 	}
-	return float64(least.Nanoseconds()) / rateResidues, nil
+
+	took := slices.Min(times)
+	if r.Sustained { // The slowest round is usually the first, which fills the caches.
+		took = (sum - slices.Max(times)) / time.Duration(rounds-1)
+	}
+	return float64(took.Nanoseconds()) / rateResidues, nil
 }
 
 // ring gives its vectors out in turns, so that each was used longest ago.

@@ -22,6 +22,10 @@ type Runs struct {
 	clock  Clock
 	// rates are those of the parameter sets so far, by name.
 	rates map[string]*native.Rates
+	// loaded measures the rates for [Runs.PredictUnderLoad]. It is nil until they are needed.
+	loaded *Runs
+	// sustained is [native.Rates.Sustained].
+	sustained bool
 }
 
 // NewRuns returns Runs that have measured nothing.
@@ -48,9 +52,25 @@ func (r *Runs) Predict(p *fhe.Plan) (time.Duration, error) {
 		if rates, err = native.NewRates(r.engine.Path(), p.Params, r.clock); err != nil {
 			return 0, err
 		}
+		rates.Sustained = r.sustained
 		r.rates[p.Params.Name()] = rates
 	}
 	return rates.Predict(p)
+}
+
+// PredictUnderLoad is like [Runs.Predict] for the CPU time of a run that keeps all cores busy.
+func (r *Runs) PredictUnderLoad(p *fhe.Plan) (took time.Duration, err error) {
+	if r.loaded == nil {
+		r.loaded = &Runs{
+			engine: r.engine, clock: threadClock(), rates: map[string]*native.Rates{}, sustained: true,
+		}
+	}
+
+	err = underLoad(func() error {
+		took, err = r.loaded.Predict(p)
+		return err
+	})
+	return took, err
 }
 
 // Measure returns the least time that a run of a Plan takes, of at least three and of as many as

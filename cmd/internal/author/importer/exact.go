@@ -140,7 +140,7 @@ func (s *search) sealExactly(ctx context.Context, e *ensemble, t *table) (*draft
 	}
 	d, err := s.draftForest(ctx, f, t)
 	if err == nil && !s.options.retry {
-		d.report.Sealed.Options, err = s.cutOptions(ctx, e, base, f)
+		err = s.advise(ctx, d, e, base, f)
 	}
 	if err == nil {
 		e.offset, e.gains = f.offsets, f.gains

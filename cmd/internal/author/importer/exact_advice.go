@@ -3,15 +3,14 @@ package importer
 import (
 	"context"
 	"fmt"
-	"maps"
 	"math"
 	"slices"
+	"strings"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
-	"github.com/cerberus-host/cerberus/internal/recipe/enclosure"
 )
 
-// An Option is a way to shorten the keys of exact trees.
+// An Option is a way to make the long blocks of exact trees cheaper.
 type Option struct {
 	Name string `json:"name"`
 	// Effect describes the option's accuracy and the facts that it reveals.
@@ -25,6 +24,9 @@ const (
 	million = 1_000_000
 	// fastLeaves is about the number of leaves that one row takes a second for.
 	fastLeaves = 4000
+	// advisedCuts is the [Options.RoundCuts] that reports suggest, and shallowDepth the depth that
+	// leaves enough levels for the narrowest digits of every key.
+	advisedCuts, shallowDepth = 256, 16
 	// shorterKeys is the advice for columns with long keys.
 	shorterKeys = "bin the columns before training, or use --round-cuts 256 (approximate) or " +
 		"--public-cuts (publishes the thresholds)"
@@ -36,18 +38,58 @@ func (f *exactForest) publication() string {
 		"XGBoost are training values that can identify training rows"
 }
 
-// cutOptions returns the options that would shorten the keys of f considerably. base is the forest
-// from which f was made. Trees with rounded thresholds stand in for those of binned columns.
+// advise adds the options that would make tables cheaper to the report of a forest, and the
+// cheapest remedy if it has no long block. base is the forest from which f was made.
+func (s *search) advise(ctx context.Context, d *draft, e *ensemble, base, f *exactForest) error {
+	withCuts := func(o Options) *exactForest {
+		g := base.keyed(e, o, s.judge.labels == nil)
+		g.AnswerBits, g.Record = f.AnswerBits, f.Record
+		return g
+	}
+
+	options, err := s.cutOptions(ctx, base, f, withCuts)
+	if err != nil {
+		return err
+	}
+	if f.shallowerSavesUpload() {
+		option := Option{
+			Name:   fmt.Sprint("train with max_depth=", shallowDepth),
+			Effect: "exact, and nothing more becomes public",
+		}
+		if err := s.priceOption(ctx, &option, f.Pruned(shallowDepth)); err != nil {
+			return err
+		}
+		options = append(options, option)
+	}
+
+	r := d.report.Sealed
+	r.Options = options
+	if d.report.Long != nil {
+		return nil
+	}
+
+	s.options.Progress("finding a change that allows long blocks")
+	r.LongRemedy, err = interruptible(ctx, func() (*Remedy, error) {
+		return findRemedy(f.Forest, withCuts(Options{RoundCuts: advisedCuts}).Forest)
+	})
+	if err == nil {
+		d.warnings = append(d.warnings, f.noLongWarning(r.LongRemedy))
+	}
+	return err
+}
+
+// cutOptions returns the options that would shorten the keys of f considerably. Trees with rounded
+// thresholds stand in for those of binned columns.
 func (s *search) cutOptions(
-	ctx context.Context, e *ensemble, base, f *exactForest,
-) (options []Option, err error) {
+	ctx context.Context, base, f *exactForest, withCuts func(Options) *exactForest,
+) (options []Option, _ error) {
 	const savedBitsMin, bins = 32, 64
-	for _, o := range []Options{{RoundCuts: bins}, {RoundCuts: 256}, {PublicCuts: true}} {
+	for _, o := range []Options{{RoundCuts: bins}, {RoundCuts: advisedCuts}, {PublicCuts: true}} {
 		if keyBits(f.columns)-keyBits(base.listed(o)) < max(savedBitsMin, keyBits(f.columns)/8) {
 			continue
 		}
-		g := base.keyed(e, o, s.judge.labels == nil)
-		g.AnswerBits, g.Record = f.AnswerBits, f.Record
+
+		g := withCuts(o)
 		option := Option{Name: "--public-cuts", Effect: "exact, but " + g.publication()}
 		if o.RoundCuts == bins {
 			option.Name = "round the columns to 60 equal steps, in training and in these rows"
@@ -57,16 +99,8 @@ func (s *search) cutOptions(
 			option.Effect = "approximate: moves " + some(g.moved, "secret threshold") + ", and shows " +
 				"rough quantiles of your rows"
 		}
-		s.options.Progress("estimating the option " + option.Name)
-		p, err := interruptible(ctx, func() (*sealing.Plan, error) { return g.Preview(sealing.Long) })
-		if err == nil {
-			var costs *Costs
-			costs, err = s.forestCosts(p)
-			calls := int64(million / p.Scheme.Rows())
-			option.RunUS, option.UploadBytes = calls*costs.RunUS, calls*costs.UploadBytes
-			option.RunUS += trafficUS(option.UploadBytes, calls*int64(p.Scheme.AnswerBytes()))
-		}
-		if err != nil && !sealing.BeyondLimits(err) {
+
+		if err := s.priceOption(ctx, &option, g.Forest); err != nil {
 			return nil, err
 		}
 		options = append(options, option)
@@ -74,18 +108,69 @@ func (s *search) cutOptions(
 	return options, nil
 }
 
+// priceOption sets the costs of an option to those of a forest, if that has a long block.
+func (s *search) priceOption(ctx context.Context, option *Option, f sealing.Forest) error {
+	s.options.Progress("estimating the option " + option.Name)
+	p, err := interruptible(ctx, func() (*sealing.Plan, error) { return f.Preview(sealing.Long) })
+	if sealing.BeyondLimits(err) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+
+	costs, err := s.forestCosts(p)
+	if err != nil {
+		return err
+	}
+
+	calls := int64(million / p.Scheme.Rows())
+	option.UploadBytes = calls * costs.UploadBytes
+	option.RunUS = calls*costs.RunUS +
+		memberUS(s.options.Speed, option.UploadBytes, calls*int64(p.Scheme.AnswerBytes()))
+	return nil
+}
+
+// shallowerSavesUpload reports whether trees of [shallowDepth] would leave enough levels to save a
+// quarter of a long block's ciphertexts.
+func (f *exactForest) shallowerSavesUpload() bool {
+	return f.Height() > shallowDepth &&
+		f.LongCiphertexts(shallowDepth) < f.LongCiphertexts(f.Height())/4*3
+}
+
 // longKeys returns a phrase for the columns whose keys have more than 16 bits, and their share of
 // the work of a long block. A comparison takes about as long as a leaf for every 8 bits of its key.
 func (f *exactForest) longKeys() (phrase string, share float64) {
-	var names []string
+	var unrounded, wide []string
 	long, all := 0, 8*sealing.Leaves(f.Trees...)
 	for _, k := range f.columns {
 		work := len(k.cuts) * k.lattice.Bits
-		if all += work; k.lattice.Bits > 16 {
-			names, long = append(names, k.col.name), long+work
+		all += work
+		if k.lattice.Bits <= 16 {
+			continue
+		}
+
+		long += work
+		if k.lattice.Per == 0 && !k.isWhole() {
+			unrounded = append(unrounded, k.col.name)
+		} else {
+			wide = append(wide, k.col.name)
 		}
 	}
-	return "the unrounded columns " + list(names), float64(long) / float64(max(1, all))
+
+	var parts []string
+	if unrounded != nil {
+		parts = append(parts, "the unrounded columns "+list(unrounded))
+	}
+	if wide != nil {
+		parts = append(parts, "the many possible values of "+list(wide))
+	}
+	return strings.Join(parts, " and "), float64(long) / float64(max(1, all))
+}
+
+// isWhole reports whether all known values of a column are integers.
+func (k *keyColumn) isWhole() bool {
+	return !slices.ContainsFunc(k.values, func(v float64) bool { return v != math.Trunc(v) })
 }
 
 // fewerLeaves returns the settings that make a forest fast.
@@ -116,29 +201,25 @@ func (f *exactForest) tooLarge(fitting int) inexactError {
 	return inexactError{p}
 }
 
-// costWarnings names the causes of slow tables and of slow single rows.
-func (f *exactForest) costWarnings(plans []*sealing.Plan, depth int) (warnings []string) {
-	// A step takes about 0.1 ms. The depth is the largest at which all keys fit a long block.
-	const slowInTable, slowAlone, largeRow, depthMax = 100, 100_000, 100e3, 32
+// costWarnings names the causes of slow long blocks and of slow single rows.
+func (f *exactForest) costWarnings(plans []*sealing.Plan) (warnings []string) {
+	const slowInTable, slowAlone, largeRow = 100, 100_000, 100e3 // A step takes about 0.1 ms.
+	const effect = " make tables slow; "
+
 	first, last := plans[0], plans[len(plans)-1]
-	leaves, effect := sealing.Leaves(f.Trees...), "make tables slow"
-	long, slow := last.Face.IsLong(), last.RowSteps() > slowInTable
-	if !long {
-		effect = "rule out long blocks, which are much faster for large tables"
-	}
-	large := !long || last.Cost.InputBytes > largeRow*int64(last.Scheme.Rows())
+	leaves, slow := sealing.Leaves(f.Trees...), last.RowSteps() > slowInTable
+	large := last.Cost.InputBytes > largeRow*int64(last.Scheme.Rows())
 	switch columns, share := f.longKeys(); {
-	case !long && depth > depthMax:
-		warnings = append(warnings, fmt.Sprintf("trees of depth %d %s; train them with max_depth=16",
-			depth, effect))
+	case !last.Face.IsLong(): // It gets the warning of [exactForest.noLongWarning].
 	case large && share > 0 || slow && share > 0.5:
-		warnings = append(warnings, columns+" "+effect+"; "+shorterKeys)
-	case (slow || !long) && leaves > 2*fastLeaves:
-		warnings = append(warnings, fmt.Sprintf("%d leaves %s; %s", leaves, effect, f.fewerLeaves()))
+		warnings = append(warnings, columns+effect+shorterKeys)
+	case slow && leaves > 2*fastLeaves:
+		warnings = append(warnings, fmt.Sprint(leaves, " leaves")+effect+f.fewerLeaves())
 	case large:
-		warnings = append(warnings, fmt.Sprintf("%d columns %s; train on fewer, or bin them coarsely",
-			len(f.columns), effect))
+		warnings = append(warnings, some(len(f.columns), "column")+effect+
+			"train on fewer, or bin them coarsely")
 	}
+
 	if !first.Face.IsBlock() && f.Merges() {
 		warnings = append(warnings, sealing.MergedWarning)
 	}
@@ -165,32 +246,5 @@ func (f *exactForest) slowRowCause() string {
 		return fmt.Sprintf("%d leaves on as many as %d columns", leaves, len(f.columns))
 	default:
 		return fmt.Sprintf("%d leaves", leaves)
-	}
-}
-
-// stateErrors records the largest error that exact trees state for some results, and warns of a
-// regression whose stated errors are large beside its predictions.
-func (d *draft) stateErrors(results []map[string][]float64) {
-	const largeShare = 0.1
-	bounds := make(map[string]float64)
-	for _, o := range d.manifest.Outputs {
-		bounds[o.Name] = d.stated
-	}
-	errs, sizes := make(map[string][]float64), make(map[string][]float64)
-	for _, values := range results {
-		for name, ends := range enclosure.Decode(d.recipe.Decode, values, bounds).Numbers {
-			errs[name] = append(errs[name], distance(ends[0], ends[1])/2)
-			sizes[name] = append(sizes[name], math.Abs(ends[0]+ends[1])/2)
-		}
-	}
-	r := d.report
-	for _, name := range slices.Sorted(maps.Keys(errs)) {
-		stated, median := summarise(name, errs[name], 0), summarise(name, sizes[name], 0).Typical
-		r.Sealed.StatedError = max(r.Sealed.StatedError, stated.Largest)
-		if r.Regression && stated.Typical > largeShare*median {
-			r.Warnings = append(r.Warnings, fmt.Sprintf("the stated error of %s is typically %s, but its "+
-				"median is only %s; the error follows the largest leaves, so cap extreme targets or train "+
-				"on their logarithm", name, brief(stated.Typical), brief(median)))
-		}
 	}
 }

@@ -73,20 +73,17 @@ func (s *search) choosePlans(
 		f.Forest, plans, err = f.Choose(s.scoreError()/slices.Max(f.gains), s.options.Progress)
 		switch {
 		case errors.Is(err, fhe.ErrDepth):
-			return nil, tooHigh(f.height())
+			return nil, tooHigh(f.Height())
 		case errors.Is(err, fhe.ErrLimit):
 			s.options.Progress("finding the largest size that fits")
-			return nil, f.tooLarge(f.Fitting())
+			fitting := f.Fitting()
+			if long, err := f.FittingLong(); err == nil && long > 0 { // One retraining should suffice.
+				fitting = min(fitting, long)
+			}
+			return nil, f.tooLarge(fitting)
 		}
 		return plans, err
 	})
-}
-
-func (f *exactForest) height() (height int) {
-	for _, t := range f.Trees {
-		height = max(height, t.Height())
-	}
-	return height
 }
 
 // exactError is the error of a probability within which the bits of an answer are chosen.
@@ -146,7 +143,7 @@ func (s *search) draftForest(ctx context.Context, f *exactForest, t *table) (*dr
 		d.addPlan(p, costs)
 		d.stated = max(d.stated, p.MaxError())
 	}
-	d.noise, d.warnings = f.UsualNoise(), f.costWarnings(plans, f.height())
+	d.noise, d.warnings = f.UsualNoise(), f.costWarnings(plans)
 	s.describeForest(d, f, &client)
 	return d, nil
 }

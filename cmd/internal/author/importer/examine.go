@@ -27,7 +27,7 @@ type examination struct {
 
 // examine completes the draft's report from the answers of its recipe. It refuses a Brain that
 // misses the limits. raw is the file that the table was read from.
-func (d *draft) examine(ctx context.Context, raw []byte, progress func(string)) error {
+func (d *draft) examine(ctx context.Context, raw []byte, o Options) error {
 	j, r, t := d.judge, d.report, d.judge.table
 	w, err := newTwin(d)
 	if err != nil {
@@ -50,7 +50,7 @@ func (d *draft) examine(ctx context.Context, raw []byte, progress func(string)) 
 			return err
 		}
 		if i%progressRows == 0 || w.manifest.Bootstraps() {
-			progress(fmt.Sprintf("asking the Brain row %d of %d", i+1, len(t.places)))
+			o.Progress(fmt.Sprintf("asking the Brain row %d of %d", i+1, len(t.places)))
 		}
 		answer, results := e.ask(list.Rows[place], i)
 		all, scores = append(all, answer), append(scores, results)
@@ -85,7 +85,9 @@ func (d *draft) examine(ctx context.Context, raw []byte, progress func(string)) 
 	r.Notes = slices.Concat(j.notes, r.Notes, d.notes)
 	r.Warnings = slices.Concat(j.warnings, d.warnings)
 	if r.Sealed != nil {
-		d.summariseSeal(scores)
+		if err := d.summariseSeal(scores, o.Speed); err != nil {
+			return err
+		}
 	}
 	return r.verdict()
 }

@@ -58,7 +58,7 @@ func (d *Draft) Reexamine(ctx context.Context, change func(*recipe.Recipe)) erro
 		return err
 	}
 	change(d.draft.recipe)
-	return d.draft.examine(ctx, raw, func(string) {})
+	return d.draft.examine(ctx, raw, Options{Progress: func(string) {}})
 }
 
 // IntendedUse returns the text that a refusal quotes.

@@ -15,6 +15,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/estimate"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/parity"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
@@ -114,6 +115,8 @@ type Options struct {
 	Compiler []string
 	// Price, if set, adds to the costs the times that this machine needs.
 	Price func(*fhe.Compiled, *Costs) error
+	// Speed is that of this machine, for the other times in the report of a sealed Brain.
+	Speed estimate.Speed
 	// Progress, if set, receives a description of each step.
 	Progress func(string)
 	// Explain, if set, receives the translation of each operator, even if the model is refused.
@@ -221,7 +224,7 @@ func attempt(ctx context.Context, o Options) (*draft, error) {
 		d.notes = append(d.notes, notes...)
 		d.judge.reportScores(d.report, o)
 		d.reportNames(t.client)
-		err = d.examine(ctx, raw, o.Progress)
+		err = d.examine(ctx, raw, o)
 		if missed, ok := errors.AsType[*limitError](err); ok && (o.Bootstrap || o.RoundCuts != 0) {
 			missed.report = d.report
 		}

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/estimate"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
 )
 
@@ -25,18 +26,26 @@ type Estimate struct {
 	MemoryBytes int64 `json:"memory_bytes"`
 }
 
-// The times of the work around the engine, which is not measured on the author's machine. They are
-// those of a 2 GHz Xeon.
+// The times of the work around the engine and the encryption on the reference machine, which
+// [estimate.Speed] converts to the author's. Both sides also hash each uploaded byte twice.
 const (
-	// A member hashes and stores each uploaded byte, and blinds each downloaded one.
-	uploadNS, downloadNS = 16, 80
-	// A client reads, encodes and decodes each row, and for exact trees computes each key.
+	// A member stores and reads each uploaded byte, and blinds each downloaded one.
+	storeNS, blindNS = 8, 80
+	// A client sends each uploaded byte, and opens each downloaded one.
+	sendNS, openNS = 3, 45
+	// It reads, encodes and decodes each row, and for exact trees computes each key.
 	rowUS, columnUS = 300, 20
 )
 
-// trafficUS returns a member's time for some traffic.
-func trafficUS(upload, download int64) int64 {
-	return (uploadNS*upload + downloadNS*download) / 1000
+// memberUS returns a member's time for some traffic.
+func memberUS(speed estimate.Speed, upload, download int64) int64 {
+	return speed.Microseconds(2*upload, storeNS*upload+blindNS*download)
+}
+
+// clientUS returns a client's time for some traffic and rows, without the encryption.
+func clientUS(speed estimate.Speed, e Estimate, columns int) int64 {
+	rows := int64(e.Rows) * int64(rowUS+columnUS*columns)
+	return speed.Microseconds(2*e.UploadBytes, sendNS*e.UploadBytes+openNS*e.DownloadBytes+1000*rows)
 }
 
 // addPlan adds a Plan to a sealed draft, and completes its costs. Plans must be added in the order
@@ -62,20 +71,20 @@ func (d *draft) addPlan(p *sealing.Plan, costs *Costs) {
 
 // summariseSeal adds the largest errors and the estimates to the report of an examined draft.
 // results has the node's results for each row, or nil for a refused one.
-func (d *draft) summariseSeal(results []map[string][]float64) {
+func (d *draft) summariseSeal(results []map[string][]float64, speed estimate.Speed) error {
 	s := d.report.Sealed
-	s.Estimates = []Estimate{d.estimate(1), d.estimate(1000), d.estimate(million)}
+	s.Estimates = []Estimate{d.estimate(1, speed), d.estimate(1000, speed), d.estimate(million, speed)}
 	for _, n := range d.report.All.Numbers {
 		s.LargestError = max(s.LargestError, n.Largest)
 	}
-	if d.stated > 0 {
-		d.stateErrors(slices.DeleteFunc(results, func(r map[string][]float64) bool { return r == nil }))
-	}
+
+	refused := func(r map[string][]float64) bool { return r == nil }
+	return d.stateErrors(slices.DeleteFunc(results, refused))
 }
 
 // estimate returns the cost of a table. Like a client, it fills the largest blocks first, and gives
 // the rest a block of its own only if it has enough rows.
-func (d *draft) estimate(rows int) Estimate {
+func (d *draft) estimate(rows int, speed estimate.Speed) Estimate {
 	r, e := d.report, Estimate{Rows: rows}
 	for i, kind := range slices.Backward(r.Plans) {
 		c, least := &r.Costs, 1
@@ -98,11 +107,13 @@ func (d *draft) estimate(rows int) Estimate {
 		e.UploadBytes += calls * c.UploadBytes
 		e.DownloadBytes += c.DownloadBytes * int64(asked) / int64(size)
 	}
-	e.RunUS += trafficUS(e.UploadBytes, e.DownloadBytes)
-	e.EncryptUS += int64(e.Rows) * rowUS
+
+	columns := 0
 	if shape := d.faces[0].Forest; shape != nil {
-		e.EncryptUS += int64(e.Rows) * int64(columnUS*len(shape.Columns))
+		columns = len(shape.Columns)
 	}
+	e.RunUS += memberUS(speed, e.UploadBytes, e.DownloadBytes)
+	e.EncryptUS += clientUS(speed, e, columns)
 	return e
 }
 
@@ -117,7 +128,7 @@ func (r *Report) decisionText(line func(label, format string, args ...any)) {
 	if len(r.All.Numbers) > 0 {
 		text += fmt.Sprintf("; the largest simulated error in %d rows is %s", r.All.Rows, brief(s.LargestError))
 	}
-	if s.StatedError > 0 && s.Exact {
+	if s.StatedError > 0 && (s.Exact || s.Error > 0) {
 		text += ", and the largest stated one " + brief(s.StatedError)
 	}
 	line("answers", "%s", text)
@@ -137,6 +148,10 @@ func (r *Report) decisionText(line func(label, format string, args ...any)) {
 	}
 	line("costs", "are for one core, without compilation and up to %s of keys; a member needs %s",
 		size(keys), flags)
+	if r.Long != nil && s.LongRowsMin <= r.Long.Rows {
+		line("long blocks", "serve tables from %d rows on; clients and members before release 0.7 take "+
+			"short blocks, which are slower", s.LongRowsMin)
+	}
 	for _, o := range s.Options {
 		cost := "still no long block"
 		if o.UploadBytes > 0 {

@@ -31,8 +31,10 @@ type Sealed struct {
 	BlockRowsMin int `json:"block_rows_min,omitempty"`
 	// LongRowsMin is the same for a long block.
 	LongRowsMin int `json:"long_rows_min,omitempty"`
+	// LongRemedy is nil unless exact trees have no long block, and a change would give them one.
+	LongRemedy *Remedy `json:"long_remedy,omitempty"`
 	// LargestError is the largest error of an answer's number in all rows of the import. StatedError
-	// is the largest that the answers of exact trees state for them.
+	// is the largest that their answers state, if that covers the difference from the model.
 	LargestError float64 `json:"largest_error"`
 	StatedError  float64 `json:"stated_error,omitempty"`
 	// Moved is the number of thresholds that [Options.RoundCuts] has moved.

@@ -1,0 +1,62 @@
+package importer
+
+import (
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+
+	"github.com/cerberus-host/cerberus/abi/about"
+	"github.com/cerberus-host/cerberus/internal/recipe/enclosure"
+	"github.com/cerberus-host/cerberus/internal/stated"
+)
+
+// statedBounds returns the error that clients state for each output, or nil if they state none that
+// covers the whole difference from the trained model.
+func (d *draft) statedBounds() (map[string]float64, error) {
+	if d.manifest.StatesErrors() {
+		return stated.Largest(d.manifest, about.Analysis{}, d.faces...)
+	}
+
+	var bounds map[string]float64
+	if d.stated > 0 {
+		bounds = make(map[string]float64)
+		for _, o := range d.manifest.Outputs {
+			bounds[o.Name] = d.stated
+		}
+	}
+	return bounds, nil
+}
+
+// stateErrors records the largest error that the Brain states for some results. It warns of exact
+// trees for a regression whose stated errors are large beside its predictions.
+func (d *draft) stateErrors(results []map[string][]float64) error {
+	const largeShare = 0.1
+
+	bounds, err := d.statedBounds()
+	if bounds == nil {
+		return err
+	}
+
+	errs, sizes := make(map[string][]float64), make(map[string][]float64)
+	for _, values := range results {
+		for name, ends := range enclosure.Decode(d.recipe.Decode, values, bounds).Numbers {
+			if finite(ends[0]) && finite(ends[1]) {
+				errs[name] = append(errs[name], distance(ends[0], ends[1])/2)
+				sizes[name] = append(sizes[name], math.Abs(ends[0]+ends[1])/2)
+			}
+		}
+	}
+
+	r := d.report
+	for _, name := range slices.Sorted(maps.Keys(errs)) {
+		bound, median := summarise(name, errs[name], 0), summarise(name, sizes[name], 0).Typical
+		r.Sealed.StatedError = max(r.Sealed.StatedError, bound.Largest)
+		if d.stated > 0 && r.Regression && bound.Typical > largeShare*median {
+			r.Warnings = append(r.Warnings, fmt.Sprintf("the stated error of %s is typically %s, but its "+
+				"median is only %s; the error follows the largest leaves, so cap extreme targets or train "+
+				"on their logarithm", name, brief(bound.Typical), brief(median)))
+		}
+	}
+	return nil
+}
