@@ -215,7 +215,7 @@ SLOW_FILES       := slowtest\.(Only|Or|Asked|Late)\b|go:build.*slow|/fhe/fhetest
 CONCURRENT_FILES := ^\s*go \w|\.Go\b|"sync(/atomic)?"|/(hosttest|raftstoretest)"|slowtest\.Heavy
 
 .PHONY: test-slow
-test-slow: list-skipped test-next test-upgrade test-service $(TOOLS)/goreleaser ## Run the slow tests: full parameter sets, every crash point, upgrades
+test-slow: list-skipped test-next test-upgrade test-service test-survey $(TOOLS)/goreleaser ## Run the slow tests: full parameter sets, every crash point, upgrades
 	@go test -vet=off -tags slow -timeout 120m $(call selected,$(SLOW_FILES))
 
 # PKG is the package that `make stress` tests, RUN a pattern for its tests, and COUNT their runs.
@@ -631,6 +631,17 @@ test-service: ## Kill and freeze nodes, replicas of `cerberus serve`, Redis and 
 	export CERBERUS_BINARY=$(CURDIR)/bin/cerberus PYTHONPATH=python:cmd/internal/bench/tables
 	DATA='$(DATA)' START=$(START) OMP_NUM_THREADS=1 \
 		$(PYTHON) -B -W ignore -m unittest discover --start-directory python/tests/service
+
+.PHONY: test-survey
+test-survey: ## Import 22 default models, and check that they get long blocks (30 minutes, 12 GB)
+	@if [[ ! -f '$(DATA)/tables/ames.csv' ]] || ! $(PYTHON) -c 'import catboost, lightgbm, skl2onnx, xgboost'; then
+		echo '$@: skipped: it needs `make python-env`, and the tables of docs/benchmarks/long-blocks.md in DATA'
+		exit 0
+	fi
+	go build -o bin/cerberus ./cmd/cerberus
+	export CERBERUS_BINARY=$(CURDIR)/bin/cerberus PYTHONPATH=python:cmd/internal/bench/tables
+	DATA='$(DATA)' OMP_NUM_THREADS=1 \
+		$(PYTHON) -B -W ignore -m unittest discover --start-directory python/tests/survey
 
 .PHONY: test-openai
 test-openai: ## Call `cerberus chat --serve` from Python; PYTHON has openai

@@ -29,6 +29,7 @@ steps() {
 2|test-arm64|test-arm64|SLOW=1
 3|test-upgrade|test-upgrade
 3|test-service|test-service
+5|test-survey|test-survey
 2|test-next|test-next
 4|test-faults|test-faults
 4|test-alerts|test-alerts
@@ -43,7 +44,7 @@ END
     shards race 10 './host/... ./raftstore/... ./test/...' './cmd/... ./client/...'
     shards test-slow 13 ./fhe/... './raftstore/... ./test/...' ./host/... \
       './cmd/internal/author/... ./cmd/internal/bert/...' './cmd/... ./client/...' |
-      sed 's/$/|--assume-old=test-next|--assume-old=test-upgrade|--assume-old=test-service/'
+      sed 's/$/|--assume-old=test-next|--assume-old=test-upgrade|--assume-old=test-service|--assume-old=test-survey/'
   )
   {
     while read -r target; do
@@ -93,6 +94,10 @@ obstacles() {
     programs nginx openssl redis-server
     modules 'catboost, lightgbm, skl2onnx, xgboost' ' (make python-env)'
     [[ -f ${DATA:-../shared/data}/spambase-train.csv ]] || echo 'it needs spambase-train.csv in DATA'
+    ;;
+  test-survey)
+    modules 'catboost, lightgbm, skl2onnx, xgboost' ' (make python-env)'
+    [[ -f ${DATA:-../shared/data}/tables/ames.csv ]] || echo 'it needs tables/ames.csv in DATA'
     ;;
   test-openai) modules openai '' ;;
   test-python) modules 'catboost, lightgbm, mlflow, onnxmltools, polars, pyarrow, skl2onnx, torch, xgboost' ' (make python-env)' ;;

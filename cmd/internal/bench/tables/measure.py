@@ -77,14 +77,19 @@ def models() -> dict[str, Any]:
     }
 
 
-def cpu_seconds(command: str) -> float:
-    """Return the CPU time of the child process that runs a command of cerberus."""
+def child(command: str) -> str:
+    """Return the ID of the child process that runs a command of cerberus."""
     for children in Path("/proc/self/task").glob("*/children"):
         for pid in children.read_text().split():
             if Path(f"/proc/{pid}/cmdline").read_text().split("\0")[1:2] == [command]:
-                fields = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
-                return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+                return pid
     raise LookupError(f"no child runs cerberus {command}")
+
+
+def cpu_seconds(command: str) -> float:
+    """Return the CPU time of the child process that runs a command of cerberus."""
+    fields = Path(f"/proc/{child(command)}/stat").read_text().rpartition(")")[2].split()
+    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
 def counters() -> Any:
