@@ -114,10 +114,10 @@ func readBody(r *http.Request, limit int64) ([]byte, error) {
 }
 
 // readAll reads a body that claims to have a length, which is negative if it is unknown. The claim
-// costs a sender nothing, so the buffer starts small. Once that is full, it takes most bodies
-// whole, which spares the chunks of an upload repeated copies.
+// costs a sender nothing, so the buffer starts small. Once that is full, it grows by up to a
+// chunk of an upload, which then needs no further copy.
 func readAll(r io.Reader, claimed int64) ([]byte, error) {
-	const firstBytes, secondBytes = 64 << 10, 2 << 20
+	const firstBytes, secondBytes = 256 << 10, 1 << 20
 
 	buffer := bytes.NewBuffer(make([]byte, 0, min(max(0, claimed), firstBytes)+bytes.MinRead))
 	n, err := buffer.ReadFrom(io.LimitReader(r, firstBytes))
