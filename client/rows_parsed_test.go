@@ -17,7 +17,7 @@ func (r *streamRig) editedRows(t *testing.T) {
 	}
 
 	request := table.List[1].Request
-	copy(request[bytes.Index(request, []byte("0.75")):], "0.50")
+	copy(request, bytes.Replace(request, []byte("0.75"), []byte("0.50"), 1))
 
 	y := new(tally)
 	stream := y.stream(t, 2, func(row int) float64 { return []float64{0.25, 0.5}[row] })

@@ -271,6 +271,9 @@ func (t *tableRun) finish(sheet *gateway.Sheet, err error) error {
 		if !t.wasFinished() {
 			err = errors.Join(err, t.noticeLine(protocolsText(protocolsOf(p), t.brain.GarbledBytes())))
 		}
+		if t.flags.LimitKeyUse && !t.wasFinished() {
+			err = errors.Join(err, t.noticeLine("no key has decrypted more than 4,096 scores in this run"))
+		}
 		err = errors.Join(err, t.noticeLine("answered by "+modelName(t.brain)))
 	}
 	if p.Controls > 0 && !errors.Is(err, client.ErrVerification) {

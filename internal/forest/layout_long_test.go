@@ -48,7 +48,10 @@ func TestLongLayoutSpreadsKeys(t *testing.T) {
 			width               forest.DigitWidth
 			treeLevels, columns int
 		}{
-			{2, 1, 3}, {2, 5, 3}, {2, 6, 3}, {4, 3, 3},
+			{2, 1, 3},
+			{2, 5, 3},
+			{2, 6, 3},
+			{4, 3, 3},
 			{forest.LegacyDigits, 3, 1},
 			{forest.LegacyDigits, 3, 1000 / bits},
 			{forest.LegacyDigits, 3, 1600 / bits},

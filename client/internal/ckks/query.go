@@ -302,18 +302,15 @@ func (q *query) revokeInputs(ctx context.Context) {
 		return
 	}
 
-	revoke := func(digest abi.Digest) (timedOut bool) {
+	for _, digest := range q.uploaded {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), revokeTimeout)
-		defer cancel()
-
 		// If this fails, the unused blob expires.
 		_, _ = q.table.cfg.Blobs.RevokeBlob(ctx, &cerberusv1.RevokeBlobRequest{Digest: digest[:]})
-		return ctx.Err() != nil
-	}
+		timedOut := ctx.Err() != nil
+		cancel()
 
-	// A long block can have hundreds of blobs, so an absent cluster must cost only one timeout.
-	for _, digest := range q.uploaded {
-		if revoke(digest) {
+		// A long block can have hundreds of blobs, so an absent cluster must cost only one timeout.
+		if timedOut {
 			return
 		}
 	}

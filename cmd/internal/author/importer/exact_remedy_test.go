@@ -31,7 +31,8 @@ func deepForest(t *testing.T, bits int) sealing.Forest {
 			Outputs: []abi.Output{{Name: "0", Length: 1, Bound: 1}},
 			Model:   &abi.Model{Sealed: &abi.Sealed{AnswerBits: 12}},
 		}
-		b.Program, b.Model, err = (&foresttest.Forest{Shape: &variant.Shape, Trees: variant.Trees}).Program(p)
+		recorded := foresttest.Forest{Shape: &variant.Shape, Trees: variant.Trees}
+		b.Program, b.Model, err = recorded.Program(p)
 		return b, err
 	}
 	return f

@@ -44,7 +44,8 @@ func TestLongBlock(t *testing.T) {
 	run := func(member int, rows uint32, data [][]byte) (*cerberusv1.RunResponse, error) {
 		req := &cerberusv1.RunRequest{KeySet: keys, Zero: zero, Rows: rows, LongBlock: true}
 		for i, in := range f.Inputs {
-			req.Inputs = append(req.Inputs, &cerberusv1.NamedBlob{Name: in.Name, Digest: w.blobs.put(data[i])})
+			named := &cerberusv1.NamedBlob{Name: in.Name, Digest: w.blobs.put(data[i])}
+			req.Inputs = append(req.Inputs, named)
 		}
 		return w.run(member, s, req)
 	}
@@ -86,7 +87,8 @@ func TestLongBlock(t *testing.T) {
 		t.Errorf("with a quota that lacks room for the keys: %t, %q", ok, why)
 	}
 	f.Cost.Megabytes = 2000
-	if ok, why := m.runner.longRoom(f, 1<<30); ok || !strings.Contains(why, "--seal-memory-bytes 2000MB") {
+	if ok, why := m.runner.longRoom(f, 1<<30); ok ||
+		!strings.Contains(why, "--seal-memory-bytes 2000MB") {
 		t.Errorf("with too little memory: %t, %q", ok, why)
 	}
 }
