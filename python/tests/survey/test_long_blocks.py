@@ -8,8 +8,9 @@ import lightgbm
 import long_blocks
 import numpy as np
 import pandas as pd
-import survey
 from sklearn.ensemble import RandomForestClassifier
+
+import survey
 
 CHECKOUT = Path(__file__).resolve().parents[3]
 

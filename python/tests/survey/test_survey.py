@@ -9,9 +9,8 @@ import unittest
 from contextlib import redirect_stdout
 from pathlib import Path
 
-import survey
-
 import cerberus_host as cerberus
+import survey
 
 DATA = Path(os.environ["DATA"])
 TOO_LARGE = ["ames-forest", "floats30-forest"]
