@@ -99,7 +99,11 @@ func (d disk) create(path string, mode fs.FileMode, fill func(*os.File) error) e
 func (d disk) renameNew(temp, path string) error {
 	err := d.link(temp, path)
 	if err == nil {
-		return os.Remove(temp)
+		// Another process may already have removed the new file with all its links.
+		if err := os.Remove(temp); !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+		return nil
 	}
 	if errors.Is(err, fs.ErrExist) {
 		return err

@@ -137,3 +137,16 @@ func TestSyncOrder(t *testing.T) {
 		}
 	}
 }
+
+// A client's store removes the temporary links to a file together with the file, which another
+// process can do as soon as the file exists.
+func TestCreateOutlivesRemovalOfItsLink(t *testing.T) {
+	d := system()
+	d.link = func(temp, path string) error {
+		return errors.Join(os.Link(temp, path), os.Remove(temp))
+	}
+
+	if err := d.create(filepath.Join(t.TempDir(), "file"), 0o600, content(nil)); err != nil {
+		t.Error(err)
+	}
+}
