@@ -279,6 +279,7 @@ func TestRunRefusesHostileQuestions(t *testing.T) {
 // but the same digest, and would be free as a repetition.
 func TestRunNeedsInputsInOrder(t *testing.T) {
 	b := &sealedPlan{face: &face.Face{
+		Params: must(fhe.ParamsByName("insecure-10-4")),
 		Inputs: []fhe.PlanInput{{Name: "a"}, {Name: "b"}}, Keys: fhe.KeyNeed{Relin: true},
 	}}
 	task := worker.Task{Inputs: []attest.NamedDigest{{Name: "b"}, {Name: "a"}}}
