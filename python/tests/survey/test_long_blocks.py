@@ -59,9 +59,10 @@ class LongBlockTest(unittest.TestCase):
             figures = long_blocks.score(model, trained, 16_384)
             client, node = long_blocks.peak_bytes("pipe"), long_blocks.peak_bytes("dev")
 
-        # The member also prepares the Plan for one row.
-        stated = report["long"]["memory_bytes"] + report["costs"]["memory_bytes"]
+        # The member also prepares the Plan for one row, so the bound is the report's --memory-bytes
+        # for the whole process.
+        stated = max(report[plan]["member_bytes"] for plan in ("costs", "long"))
         print(f"\nclient {client / 1e6:.0f} MB; node {node / 1e6:.0f} of {stated / 1e6:.0f} MB")
         self.assertEqual(figures["outside_stated_error"], 0)
         self.assertLess(client, 1e9)
-        self.assertLess(node, stated + 1e9)
+        self.assertLess(node, stated)
