@@ -66,7 +66,11 @@ func (f *exactForest) noLongWarning(r *Remedy) string {
 
 	var changes []string
 	if r.RoundCuts > 0 {
-		changes = append(changes, fmt.Sprintf("import with --round-cuts %d (approximate)", r.RoundCuts))
+		change := fmt.Sprintf("import with --round-cuts %d (approximate)", r.RoundCuts)
+		if f.published > 0 {
+			change += " instead of --public-cuts"
+		}
+		changes = append(changes, change)
 	}
 	if r.MaxDepth > 0 {
 		changes = append(changes, fmt.Sprintf("train with max_depth=%d", r.MaxDepth))

@@ -20,6 +20,7 @@ import warnings
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
+from unittest import mock
 
 import cerberus_host as cerberus
 import measure
@@ -85,9 +86,20 @@ def peak_bytes(command: str) -> int:
     return 1024 * int(re.findall(r"VmHWM:\s*(\d+)", status)[0])
 
 
+def reset_peak(command: str) -> int:
+    """Lower the result of `peak_bytes` to the current resident memory, and return that."""
+    Path(f"/proc/{measure.child(command)}/clear_refs").write_text("5")
+    return peak_bytes(command)
+
+
 @contextlib.contextmanager
-def sealed(checkout: Path, trained: survey.Trained) -> Iterator[tuple[Any, dict[str, Any]]]:
-    """Import a model and seal it on a node of its own. Yield the model and the import's report."""
+def sealed(
+    checkout: Path, trained: survey.Trained, **environment: str
+) -> Iterator[tuple[Any, dict[str, Any]]]:
+    """Import a model and seal it on a node of its own. Yield the model and the import's report.
+
+    Only the node gets the variables in environment.
+    """
     program = checkout.resolve() / "bin" / "cerberus"
     with tempfile.TemporaryDirectory() as out:
         # A release's program imports only the files of its own Python package.
@@ -100,7 +112,8 @@ def sealed(checkout: Path, trained: survey.Trained) -> Iterator[tuple[Any, dict[
         )
         report = json.loads(Path(out, "m", "report.json").read_text())
 
-        node = cerberus.LocalNode(proofs=False, program=program, options=[MEMORY_FLAG])
+        with mock.patch.dict(os.environ, environment):
+            node = cerberus.LocalNode(proofs=False, program=program, options=[MEMORY_FLAG])
         with node, node.client() as client:
             client.publish_seal(Path(out, "m.wasm"))
             yield client.model("m"), report
