@@ -38,6 +38,15 @@ func allowsReasons(
 		values[output] = []float64{certified[output][0] - bounds[output]}
 	}
 
+	// Breaking a tie lets a group overtake one whose output is larger by up to the bound.
+	reach := 1.0
+	if r.Ordered {
+		reach = 2
+		unordered := *r
+		unordered.Ordered = false
+		r = &unordered
+	}
+
 	stated := maps.Clone(bounds)
 	ceiling := math.Inf(1)
 	for _, name := range claimed {
@@ -46,7 +55,7 @@ func allowsReasons(
 			continue
 		}
 		output := about.ReasonOutput(i)
-		highest := min(certified[output][0]+bounds[output], ceiling)
+		highest := min(certified[output][0]+reach*bounds[output], ceiling)
 		values[output][0] = max(values[output][0], highest)
 		stated[output] = 0
 		ceiling = values[output][0] * (1 - 1e-12)

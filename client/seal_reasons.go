@@ -36,10 +36,30 @@ func reasonsOf(r *about.Reasons, values scores, bounds map[string]float64) *Expl
 	slices.SortStableFunc(e.Reasons, func(a, b Reason) int {
 		return cmp.Compare(math.Abs(b.Effect), math.Abs(a.Effect))
 	})
+	if r.Ordered {
+		breakTies(e.Reasons, r.Groups)
+	}
 	for _, reason := range e.Reasons {
 		if sign*reason.Effect > reason.Error && len(e.Main) < MainReasonsMax {
 			e.Main = append(e.Main, reason.Input)
 		}
 	}
 	return e
+}
+
+// breakTies puts sorted reasons whose effects differ by no more than their error into the order of
+// the groups. Equal points are common in a scorecard, and noise must not rank them.
+func breakTies(reasons []Reason, groups []string) {
+	for len(reasons) > 0 {
+		first := reasons[0]
+		tied := 1
+		for tied < len(reasons) && math.Abs(first.Effect)-math.Abs(reasons[tied].Effect) <= first.Error {
+			tied++
+		}
+
+		slices.SortFunc(reasons[:tied], func(a, b Reason) int {
+			return slices.Index(groups, a.Input) - slices.Index(groups, b.Input)
+		})
+		reasons = reasons[tied:]
+	}
 }

@@ -24,6 +24,8 @@ type Reasons struct {
 	// FitError is the error with which the effects approximate TreeSHAP, in their unit. It is 0 if
 	// they are exact, or if the import did not measure it.
 	FitError float64 `json:"fit_error,omitempty"`
+	// Ordered ranks groups with equal effects in the order of Groups, as a PMML scorecard does.
+	Ordered bool `json:"ordered,omitempty"`
 }
 
 // ReasonOutput returns the name of the output for a group of [Reasons].

@@ -27,9 +27,13 @@ import (
 const importLong = `Import creates a Brain from a trained model, and writes NAME.wasm and NAME.model.
 It needs no Go or Python.
 
+A tariff or a scorecard is a table of bins with their points or factors, as CSV or
+xlsx; a rules file; or a Scorecard, RegressionModel or GeneralRegressionModel in
+PMML. Its bands are exact, and --data is optional. See docs/tariffs.md.
+
 An ONNX model is a file exported from scikit-learn, PyTorch, Keras or XGBoost.
-For it, import also writes the directory NAME, which you can edit and rebuild
-with "cerberus brain build NAME".
+For both kinds, import also writes the directory NAME, which you can edit and
+rebuild with "cerberus brain build NAME".
 
 Without --sealed, the weights are visible to nodes and to anyone who may ask the
 Brain. In either case, nodes cannot read requests or answers.
@@ -101,10 +105,11 @@ func newBrainImport(g *globals) *cobra.Command {
 	var o importer.Options
 	var explain, oneRound bool
 	c := &cobra.Command{
-		Use:   "import {MODEL.onnx --data ROWS.csv | OWNER/NAME | DIRECTORY}",
-		Short: "Create a Brain from an ONNX model or a language model",
+		Use:   "import {MODEL.onnx --data ROWS.csv | TARIFF | OWNER/NAME | DIRECTORY}",
+		Short: "Create a Brain from an ONNX model, a tariff or a language model",
 		Long:  importLong,
 		Example: "  cerberus brain import risk.onnx --data held-out.csv --scores pd --sealed\n" +
+			"  cerberus brain import scorecard.pmml --sealed\n" +
 			"  cerberus brain import digits.onnx --data rows.csv --label digit --name digits\n" +
 			"  cerberus brain import HuggingFaceTB/SmolLM2-135M-Instruct\n" +
 			"  cerberus brain import bert-tiny-sst2/ --one-round --data train.tsv",
@@ -116,6 +121,7 @@ func newBrainImport(g *globals) *cobra.Command {
 			if err := importer.OtherFormat(args[0]); err != nil {
 				return usageError{err}
 			}
+			o.Model = args[0]
 			if o.Data == "" && isLanguageModel(args[0]) {
 				return g.importLanguageModel(c, args[0], o.Name, o.Out)
 			}
@@ -136,7 +142,7 @@ func newBrainImport(g *globals) *cobra.Command {
 			}
 			p := newProgress(g)
 			defer p.done()
-			o.Model, o.Compiler, o.Progress = args[0], compilerCommand(), importProgress(g, p, time.Now)
+			o.Compiler, o.Progress = compilerCommand(), importProgress(g, p, time.Now)
 			o.Price = func(compiled *fhe.Compiled, costs *importer.Costs) error {
 				return priceImport(runs, compiled, costs, o.Sealed)
 			}
@@ -246,8 +252,12 @@ func importProgress(g *globals, p *progress, now func() time.Time) func(string) 
 // checkImport refuses invalid flags.
 func checkImport(o importer.Options) error {
 	edges := []string{"", importer.EdgesData, importer.EdgesModel, importer.EdgesWalk}
+	isAdditive := importer.IsAdditive(o.Model)
 	switch {
-	case o.Data == "" || !(o.Agree >= 0 && o.Agree <= 1) || o.Degree < 0:
+	case !isAdditive && (len(o.Ranges) > 0 || o.PublicProducts || o.NoReasonCodes):
+		return usagef("--range, --public-products and --no-reason-codes apply only to tariffs and " +
+			"scorecards, and not to ONNX files")
+	case o.Data == "" && !isAdditive || !(o.Agree >= 0 && o.Agree <= 1) || o.Degree < 0:
 		return usagef("--data FILE is required, --agree must be from 0 to 1, and --degree must not be " +
 			"negative")
 	case o.Pool != "" && o.Pool != importer.PoolAverage:
@@ -310,6 +320,28 @@ func importFlags(c *cobra.Command, o *importer.Options) {
 	f.StringVar(&o.Categories, "categories", "",
 		"a JSON `file` that maps columns to all their categories, which the module publishes")
 	sealedImportFlags(c, o)
+	tariffImportFlags(c, o)
+}
+
+func tariffImportFlags(c *cobra.Command, o *importer.Options) {
+	f := c.Flags()
+	o.Ranges = make(map[string][2]float64)
+	f.Func("range", "for a tariff: the public `range` COLUMN=LOW,HIGH of a number (default: around --data)",
+		func(text string) error {
+			at := strings.LastIndex(text, "=")
+			first, second, _ := strings.Cut(text[at+1:], ",")
+			low, errLow := strconv.ParseFloat(strings.TrimSpace(first), 64)
+			high, errHigh := strconv.ParseFloat(strings.TrimSpace(second), 64)
+			if at < 0 || errLow != nil || errHigh != nil || !(low < high) {
+				return errors.New("write a column and two ascending numbers, as in age=18,100")
+			}
+			o.Ranges[text[:at]] = [2]float64{low, high}
+			return nil
+		})
+	f.BoolVar(&o.PublicProducts, "public-products", false,
+		"for a sealed tariff: publish which numbers it multiplies or divides")
+	f.BoolVar(&o.NoReasonCodes, "no-reason-codes", false,
+		"for a sealed PMML scorecard: answer without its reason codes")
 }
 
 func scoreImportFlags(c *cobra.Command, o *importer.Options) {

@@ -43,10 +43,11 @@ type Shape struct {
 	// Lanes is the number of lanes of the Plan for one row, and Rows the size of a block. Both are
 	// powers of two.
 	Lanes, Rows int
-	// Noise is the author's bound on the error that encryption adds to a score, in units of 2^-Frac.
+	// Noise is the author's bound on the error that encryption, and any approximation of lines and
+	// curves, add to a score. Its unit is 2^-Frac.
 	Noise int
-	// Copies is 0 unless each tree tests a single column. About Copies answers then determine the
-	// model, as for a linear one.
+	// Copies is 0 unless the trees are a sum of tables, as in a scorecard. About Copies answers then
+	// determine the model, as for a linear one.
 	Copies int
 	// Approximate is set if a row can take another branch in the trained model than in the trees, for
 	// example because the client clamps it.

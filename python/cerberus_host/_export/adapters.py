@@ -1,7 +1,6 @@
-"""Give scikit-learn's interface to means of folds, scorecards, GLMs and scales of points."""
+"""Give scikit-learn's interface to means of folds, scorecards and scales of points."""
 
 import math
-import re
 from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any
@@ -13,12 +12,9 @@ from sklearn.pipeline import make_pipeline
 
 from cerberus_host._export import facts
 from cerberus_host._export.columns import trained_names
-from cerberus_host._export.libraries import has_probabilities, is_regressor, libraries_of
+from cerberus_host._export.libraries import has_probabilities, is_regressor
 from cerberus_host._export.points import Points
-from cerberus_host._export.problem import ExportError, need
-
-# The ONNX operator that inverts each link of statsmodels, by the link's name in lower case.
-GLM_LINKS = {"identity": "Identity", "log": "Exp", "logit": "", "inversepower": "Reciprocal"}
+from cerberus_host._export.problem import ExportError
 
 # The names of classes that are adverse by default. Only those in LOSSES are unambiguous.
 LOSSES = {"bad", "default", "defaulted", "fraud"}
@@ -104,7 +100,7 @@ def adverse_class(model: Any, adverse: Any, labels: Sequence[Any]) -> Any:
 
     names = list(labels) if len(labels) == 2 else classes
     events = [name for name in names if str(name).lower().removesuffix(".0") in EVENTS]
-    if len(events) != 1 or not (classes == [0, 1] or isinstance(model, GLM)):
+    if len(events) != 1 or not (classes == [0, 1] or type(model).__name__ == "GLM"):
         return adverse
 
     facts.current().assume(
@@ -173,145 +169,3 @@ def adverse_points(model: Any, X: Any, adverse: Any) -> str:
         )
     risk = card.predict_proba(X)[:, int(adverse != 0)]
     return "low" if np.corrcoef(card.score(X), risk)[0, 1] < 0 else "high"
-
-
-class Formula:
-    """The step that computes the design matrix of a GLM, followed by its offset."""
-
-    def __init__(self, model: Any, offset: str | float) -> None:
-        """Keep the model's terms without its training rows."""
-        self.terms = getattr(model.data, "model_spec", None) or getattr(
-            model.data, "design_info", None
-        )
-        self.names, self.offset = model.exog_names, offset
-        self.numbers = list(map(float, re.findall(r"-?\d+\.?\d*", " ".join(self.names))))
-
-    def __deepcopy__(self, memo: Any) -> "Formula":
-        """Return the same step, because patsy's terms cannot be copied."""
-        return self
-
-    def transform(self, X: Any) -> Any:
-        """Return a row for each row of X. The column of `add_constant` may be absent from X."""
-        if "patsy" in libraries_of(self.terms):
-            design = patsy_design(self.terms, X)
-        elif self.terms:
-            design = self.terms.get_model_matrix(X, na_action="ignore")
-        else:
-            design = X.assign(const=1.0)[self.names]
-        offsets = X[self.offset] if isinstance(self.offset, str) else np.full(len(X), self.offset)
-        return np.column_stack([np.asarray(design, dtype=float), offsets])
-
-
-def patsy_design(terms: Any, X: Any) -> Any:
-    """Return the design matrix of some rows, even if their types lack categories of training."""
-    patsy = need("patsy")
-    keep_missing = patsy.NAAction(NA_types=[])
-    try:
-        return patsy.dmatrix(terms, X, NA_action=keep_missing)
-    except patsy.PatsyError:
-        categorical = [name for name, kind in X.dtypes.items() if kind.name == "category"]
-        if not categorical:
-            raise
-
-    # patsy matches plain values with its levels by name.
-    plain = X.astype(dict.fromkeys(categorical, object))
-    return patsy.dmatrix(terms, plain, NA_action=keep_missing)
-
-
-class GLM(Adapter):
-    """The results of a generalised linear model of statsmodels."""
-
-    def __init__(
-        self, results: Any, X: Any, offset: str | float | None, labels: Sequence[Any]
-    ) -> None:
-        """Express the model as a pipeline and the operator that follows it."""
-        model: Any = getattr(results, "model", None)
-        if type(model).__name__ != "GLM" or not all(
-            hasattr(rows, "assign") for rows in (X, results.model.data.orig_exog)
-        ):
-            raise ExportError(
-                "of statsmodels, only the result of GLM(...).fit() on a pandas DataFrame can be "
-                "exported; the families Gaussian, Binomial and Poisson replace OLS, Logit and "
-                "Poisson"
-            )
-        link = type(model.family.link).__name__
-        if link.lower() not in GLM_LINKS:
-            raise ExportError(f"a GLM with the link {link} cannot be exported; use Logit or Log")
-        if offset is None and has_offset(model):
-            raise ExportError(
-                "the GLM was trained with an offset or an exposure; pass offset= with the column "
-                "that has the offset plus the logarithm of the exposure, or offset=0 for one unit"
-            )
-        self._results, self.operator = results, GLM_LINKS[link.lower()]
-        last = linear([*results.params, 1], logistic=not self.operator)
-        if model.exog is not None:  # remove_data deletes the rows, which module weights reads.
-            last.design_ = model.exog, model.freq_weights * model.var_weights * model.n_trials
-        if not self.operator:
-            self.classes_, self.predicted = target_classes(model, labels)
-            last.classes_ = self.classes_
-            last.coef_ *= 1 if self.predicted else -1
-        elif levels := target_levels(model):
-            facts.current().assume(
-                f"the GLM predicts the probability of {levels[0]!r}, the first level of its "
-                "target; pass scores= to confirm that"
-            )
-        self.pipeline = make_pipeline(Formula(model, offset or 0.0), last)
-
-    def numbers(self, X: Any) -> Any:
-        """Return the predictions of statsmodels."""
-        rows = self.pipeline[0].transform(X)
-        mean = self._results.predict(rows[:, :-1], offset=rows[:, -1], transform=False)
-        if self.operator:
-            return mean
-        return np.stack([1 - mean, mean] if self.predicted else [mean, 1 - mean], axis=1)
-
-
-def has_offset(model: Any) -> bool:
-    """Report whether a GLM was trained with an offset or an exposure, even after remove_data."""
-    if model._offset_exposure is not None:
-        return bool(np.any(model._offset_exposure))
-    # Before version 0.15, statsmodels has these attributes only if they were given.
-    return any(
-        getattr(model, f"_has_{name}", hasattr(model, name)) for name in ("offset", "exposure")
-    )
-
-
-def target_levels(model: Any) -> list[Any]:
-    """Return the two levels of a GLM's categorical target, or an empty list for a numeric one.
-
-    A formula makes a column for each level, as in bad[False] and bad[True].
-    """
-    names = model.endog_names
-    if isinstance(names, str) or len(names) != 2:
-        return []
-    found = re.fullmatch(r"(.*)\[(?:T\.)?(.*)\]\n\1\[(?:T\.)?(.*)\]", "\n".join(map(str, names)))
-    if not found:
-        return []
-
-    levels = [found[2], found[3]]
-    if set(levels) == {"False", "True"}:
-        return [int(level == "True") for level in levels]
-    if all(re.fullmatch(r"-?\d+(\.0)?", level) for level in levels):
-        return [int(float(level)) for level in levels]
-    return levels
-
-
-def target_classes(model: Any, labels: Sequence[Any]) -> tuple[np.ndarray, int]:
-    """Return the classes of a binomial GLM, and the position of the one that it predicts.
-
-    Of a categorical target, statsmodels predicts the first level, such as False or "No".
-    """
-    levels = target_levels(model)
-    if not levels:
-        return np.arange(2), 1
-
-    classes = sorted(levels)
-    if set(labels) == set(levels):
-        classes = [levels[levels.index(label)] for label in labels]
-    elif len(labels) == 2 and isinstance(levels[0], str):
-        facts.current().warn(
-            f"the label {list(labels)[1]!r} is taken for the level {levels[0]!r}, which the GLM "
-            "predicts; omit labels= to keep the names of the levels"
-        )
-        return np.arange(2), 1
-    return np.array(classes), classes.index(levels[0])

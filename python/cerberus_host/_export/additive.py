@@ -65,7 +65,7 @@ def convert(model: Any, X: Any, table: Table, binners: tuple[type, ...]) -> Any:
         return None
 
     if object in binners:  # The Brain gives reasons.
-        for term, covers in zip(terms, recorded(front, steps, last), strict=True):
+        for term, covers in zip(terms, recorded(front, steps), strict=True):
             term.covers = covers
 
     forest = Forest(front.base_ @ weights + last.intercept_, link, wide=True)

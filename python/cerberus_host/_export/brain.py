@@ -27,6 +27,8 @@ ARGUMENTS = {
     "--round-cuts": "round_cuts",
     "--public-cuts": "public_cuts=True",
     "--public-last-steps": "public_last_steps=True",
+    "--public-products": "public_products=True",
+    "--range": "ranges=",
     "--formula": "formulas=",
     "--reason": "reasons=",
     "--adverse": "adverse=",
@@ -37,6 +39,10 @@ ARGUMENTS = {
     "state their scale with --scores-points": "pass that scale as points=cerberus.Points(...)",
     "--scores-of": "scores={NAME: numbers}",
 }
+
+
+# The flags of the import that apply only to an ONNX file.
+ONNX_FLAGS = ("--columns", "--degree", "--edges", "--explain", "--grid", "--outside", "--params")
 
 
 def export(
@@ -66,6 +72,9 @@ def export(
     adverse: Any = None,
     training_rows: Any = None,
     public_last_steps: bool = False,
+    additive: bool = False,
+    ranges: Mapping[str, Sequence[float]] | None = None,
+    public_products: bool = False,
     program: str | Path | None = None,
     options: Sequence[str] = (),
 ) -> Path:
@@ -114,6 +123,12 @@ def export(
     training_rows has the columns of X, and defines the average with which reasons compare a row if
     the model records no weights. public_last_steps lets a sealed module show a calibration that
     cannot stay secret.
+
+    additive converts a GLM of statsmodels, or a linear pipeline of scikit-learn, to exact trees,
+    which can have reasons, controls and certificates. A GLM gets it anyway if it has reasons,
+    bands with ends, splines or interactions. ranges, such as {"age": (18, 100)}, then replaces the
+    public ranges that its lines and curves get from the rows. public_products lets a sealed module
+    show which numbers such a model multiplies or divides.
     """
     try:
         found = find_program(program)
@@ -125,6 +140,8 @@ def export(
         "public_cuts": public_cuts,
         "public_last_steps": public_last_steps,
         "allow_reversed": allow_reversed,
+        "additive": additive,
+        "public_products": public_products,
     }
     for option, value in switches.items():
         if not isinstance(value, bool):  # The string "false" must not publish anything.
@@ -160,6 +177,10 @@ def export(
         "reasons": reasons,
         "adverse": adverse,
         "training_rows": training_rows,
+        "additive": additive,
+        "ranges": checked_ranges(ranges),
+        "share": is_share(y),
+        "needs_onnx": any(option.split("=")[0] in ONNX_FLAGS for option in options),
     }
     optional = {
         f"--summary={summary}": summary,
@@ -171,8 +192,10 @@ def export(
         "--bootstrap": bootstrap,
         "--public-last-steps": public_last_steps,
         "--allow-reversed": allow_reversed,
+        "--public-products": public_products,
     }
     flags = [f"--name={name}", "--quiet", f"--out={out}"]
+    flags += [f"--range={c}={low!r},{high!r}" for c, (low, high) in checked_ranges(ranges).items()]
     flags += [flag for flag, given in optional.items() if given]
 
     with (
@@ -187,6 +210,28 @@ def export(
             cause = likely_cause(err, model, X, settings)
             raise ExportError(f"{err.summary}\nLikely cause: {cause}") from None
     return Path(out, f"{name}.wasm")
+
+
+def checked_ranges(ranges: Any) -> dict[str, tuple[float, float]]:
+    """Check the argument ranges, and return it with floats."""
+    try:
+        found = {str(c): (float(low), float(high)) for c, (low, high) in (ranges or {}).items()}
+    except (AttributeError, TypeError, ValueError):
+        found = {"": (0, 0)}
+
+    if not all(low < high for low, high in found.values()):
+        raise ExportError('ranges must map columns to two ascending numbers, as in {"age": (18, 99)}')
+    return found
+
+
+def is_share(y: Any) -> bool:
+    """Report whether targets have fractions, such as a loss given default, and so are no classes."""
+    numpy = need("numpy")
+    try:
+        values = numpy.asarray(y, dtype=float)
+    except (TypeError, ValueError, RuntimeError):
+        return False
+    return bool(((values > 0) & (values < 1)).any())
 
 
 def category_lists(categories: Any, X: Any) -> dict[str, list[Any]]:
@@ -226,14 +271,12 @@ def write_files(
         held_out.reject_times()
     expected = answers.of_model(model, X, held_out)
 
-    file, data = directory / "model.onnx", directory / "rows.json"
-    exporter = exporters.write_onnx(model, X, held_out, file, settings["sealed"], bool(reasons))
-    rows = checked(model, X, expected, held_out, file, exporter)
+    data = directory / "rows.json"
+    file, rows = write_model(model, X, expected, held_out, settings, directory)
     vocabulary = write_categories(rows, directory)
     rows, flags = with_columns(rows, given, settings["formulas"], reasons)
     flags += vocabulary + write_training(settings["training_rows"], rows, directory)
     if expected.labels is not None and table.is_text(expected.labels):
-        exporters.quote_classes(file, model.classes_)
         rows = rows.with_quoted_labels()
 
     flags.append(f"--original={table.listed(rows.original)}")
@@ -243,7 +286,7 @@ def write_files(
         flags.append(f"--labels={table.listed(labels)}")
     if (adverse := adverse_flag(model, X, settings)) is not None:
         flags.append(f"--adverse={quote(str(adverse))}")
-    if settings["sealed"] and hasattr(model, "steps"):
+    if settings["sealed"] and hasattr(model, "steps") and file.suffix == ".onnx":
         from cerberus_host._export.pipelines import bin_widths
 
         flags += [f"--bin-width={c}={w!r}" for c, w in bin_widths(model, X, held_out).items()]
@@ -258,6 +301,33 @@ def write_files(
 
     evidence.rows.without_infinities().write(data)
     return [str(file), f"--data={data}", *flags, *evidence.flags()]
+
+
+def write_model(
+    model: Any, X: Any, expected: Any, rows: Any, settings: Mapping[str, Any], directory: Path
+) -> tuple[Path, Any]:
+    """Write a model, and return its file and the columns that it reads with its predictions."""
+    from cerberus_host._export import exporters, libraries, table
+
+    if libraries.library_of(model) == "sklearn" or settings["additive"]:
+        need("skl2onnx")
+        from cerberus_host._export import tariffs
+
+        with explained("the model cannot be exported as a sum of terms", "Simplify its terms."):
+            if tariffs.is_wanted(model, X, settings):
+                file = directory / "model.json"
+                columns = tariffs.write(model, X, file, settings["ranges"])
+                return file, rows.only(columns).with_original(expected.columns())
+
+    if settings["ranges"]:
+        raise ExportError("ranges= applies only to additive models; pass additive=True, or omit it")
+    file = directory / "model.onnx"
+    wishes = settings["sealed"], bool(settings["reasons"])
+    exporter = exporters.write_onnx(model, X, rows, file, *wishes)
+    rows = checked(model, X, expected, rows, file, exporter)
+    if expected.labels is not None and table.is_text(expected.labels):
+        exporters.quote_classes(file, model.classes_)
+    return file, rows
 
 
 def write_categories(rows: Any, directory: Path) -> list[str]:
@@ -368,6 +438,7 @@ def as_arguments(text: str) -> str:
     text = re.sub(r"--round-cuts (\d+)", r"round_cuts=\1", text)
     text = re.sub(r'--scores-of ("[^"]*")', r"scores={\1: numbers}", text)
     text = re.sub(r"--scores-tolerance ([-+.e\d]+)", r'options=["--scores-tolerance=\1"]', text)
+    text = re.sub(r'--range "(.*)=LOW,HIGH"', r'ranges={"\1": (LOW, HIGH)}', text)
     text = re.sub(r"--scores(?!-)", "scores=", text)
     for flag, argument in ARGUMENTS.items():
         text = text.replace(flag, argument)

@@ -39,8 +39,12 @@ def adapted(model: Any, X: Any, settings: Mapping[str, Any]) -> tuple[Any, Any]:
     if advice := collect_advice(X):
         raise ExportError(advice)
 
+    if not isinstance(model, str | os.PathLike) or not Path(model).is_file():
+        model = from_mlflow(model)
     if "statsmodels" in libraries_of(model):
-        model = adapters().GLM(model, X, offset, labels)
+        share = settings.get("share", False) and not points
+        need("skl2onnx")
+        model = need("cerberus_host._export.glms").GLM(model, X, offset, labels, share)
         offset = None
     elif "optbinning" in libraries_of(model) and hasattr(model, "binning_process_"):
         model = adapters().from_scorecard(model, points is True)

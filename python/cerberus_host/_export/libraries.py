@@ -22,7 +22,16 @@ EXPORTERS = {
 }
 
 # The flavours of MLflow that hold a model of these libraries.
-FLAVOURS = ("sklearn", "xgboost", "lightgbm", "catboost", "pytorch", "keras", "tensorflow")
+FLAVOURS = (
+    "sklearn",
+    "xgboost",
+    "lightgbm",
+    "catboost",
+    "statsmodels",
+    "pytorch",
+    "keras",
+    "tensorflow",
+)
 
 # The objectives of XGBoost with which a classifier has no probabilities, and the score above which
 # it predicts the second class.
@@ -41,7 +50,8 @@ def library_of(model: Any) -> str:
             return name
     raise ExportError(
         f"{type(model).__name__} is not a scikit-learn, PyTorch, Keras, XGBoost, LightGBM or "
-        "CatBoost model; export it as ONNX yourself and run: cerberus brain import"
+        "CatBoost model; export it as ONNX yourself, or a GLM as PMML or as a table of factors, "
+        "and run: cerberus brain import"
     )
 
 

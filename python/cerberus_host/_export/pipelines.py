@@ -30,6 +30,7 @@ from cerberus_host._export import (
     encoders,
     endings,
     ensembles,
+    glms,
     offsets,
     probes,
     repairs,
@@ -57,7 +58,7 @@ def convert(
         named = by_name or isinstance(model.offset, str)
         made = convert(model.model, model.features(X), model.table(X, table), named)
         model.add_to(made.graph)
-    elif isinstance(model, adapters.GLM):
+    elif isinstance(model, glms.GLM):
         made = inner(model.pipeline)
         if model.operator:
             append_operators(made, [(model.operator, None)])

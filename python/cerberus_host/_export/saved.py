@@ -22,7 +22,19 @@ def load(path: Path) -> Any:
     if data.startswith(b"\x80"):
         cause = "a Python pickle, which can run code; if you trust it, load it and pass the model"
     elif b"<PMML" in data[:4096]:
-        cause = "a PMML file; pass the trained model from which it was made"
+        cause = "a PMML file; run: cerberus brain import FILE --sealed"
+    elif path.suffix.lower() in (".csv", ".tsv", ".xlsx"):
+        cause = "a table; if it has bins and points, run: cerberus brain import FILE --sealed"
+    elif re.match(rb"(?s)PK\x03\x04.{26}(model\.ini|domains/|trees/|experimental/)", data):
+        cause = (
+            "an H2O MOJO; write the coefficients of a GLM as a table of factors, as "
+            "docs/tariffs.md shows, and train trees with XGBoost or LightGBM"
+        )
+    elif re.match(rb"(?s)binf|.{100,200}\0{7}(gbtree|gblinear|dart)", data):
+        cause = (
+            "an XGBoost model in the old binary format; load it with XGBoost 1.0 to 3.0, and save "
+            'it with save_model("model.json")'
+        )
     elif data.startswith(b"\x08"):
         cause = "an ONNX file; run: cerberus brain import FILE --data ROWS.csv"
     else:

@@ -180,7 +180,8 @@ class Tabulated(BaseEstimator):  # type: ignore[misc]
 
     def __repr__(self) -> str:
         """Name the steps."""
-        return ", ".join(type(step).__name__ for step in self._steps if step != "passthrough")
+        steps = [step for step in self._steps if step != "passthrough"]
+        return ", ".join(getattr(step, "description", type(step).__name__) for step in steps)
 
     def refusal(self, cause: str, fix: str) -> NotTabulable:
         """Return the error for these steps."""

@@ -1,7 +1,6 @@
 """Recover the weight of the training rows in each cell of a scorecard's tables.
 
-Reasons compare a row with the average row of training. optbinning counts the rows of each bin, and
-a GLM keeps its design matrix.
+Reasons compare a row with the average row of training. optbinning counts the rows of each bin.
 """
 
 import copy
@@ -20,16 +19,12 @@ from cerberus_host._export.rows import cells
 from cerberus_host._export.tabulate import Tabulated
 
 
-def recorded(front: Tabulated, steps: list[Any], last: Any) -> Iterator[np.ndarray | None]:
+def recorded(front: Tabulated, steps: list[Any]) -> Iterator[np.ndarray | None]:
     """Yield the weights of the cells of each table, or None if the model records none."""
     for axis, features, values in front.tables:
-        if hasattr(last, "design_"):
-            design, counts = last.design_
-            found = (design[:, features], counts) if features.max() < design.shape[1] else None
-        else:
-            with warnings.catch_warnings():
-                warnings.simplefilter("ignore")
-                found = bin_counts(front, steps, front.names.index(axis.column), features)
+        with warnings.catch_warnings():
+            warnings.simplefilter("ignore")
+            found = bin_counts(front, steps, front.names.index(axis.column), features)
         yield None if found is None else by_cell(values, *found)
 
 

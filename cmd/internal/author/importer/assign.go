@@ -76,9 +76,9 @@ func checkInputs(m *onnx.Model) error {
 	return nil
 }
 
-// assign determines the meaning of each column.
-func assign(header *ingest.Table, m *onnx.Model, o Options) (*table, error) {
-	t := &table{client: &client{inputs: m.Inputs, outside: o.Outside, sealed: o.Sealed}}
+// reserve assigns the columns that the options name, and returns the headers with those that are
+// left.
+func (t *table) reserve(header *ingest.Table, o Options) (*headers, error) {
 	h := &headers{}
 	for _, c := range header.Columns {
 		h.names = append(h.names, strings.TrimSpace(c.Text))
@@ -103,6 +103,17 @@ func assign(header *ingest.Table, m *onnx.Model, o Options) (*table, error) {
 	if len(h.left) > 0 && isIndex(h.left[0]) && !ingest.HasColumn(h.left[0], o.Columns) {
 		t.ignored, h.left = append(t.ignored, h.left[0]), h.left[1:]
 	}
+	return h, nil
+}
+
+// assign determines the meaning of each column.
+func assign(header *ingest.Table, m *onnx.Model, o Options) (*table, error) {
+	t := &table{client: &client{inputs: m.Inputs, outside: o.Outside, sealed: o.Sealed}}
+	h, err := t.reserve(header, o)
+	if err != nil {
+		return nil, err
+	}
+
 	places := t.client.places()
 	chosen := o.Columns
 	if len(chosen) == 0 && len(places) == len(m.Inputs) {

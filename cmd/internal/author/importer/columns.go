@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
@@ -47,6 +48,11 @@ type column struct {
 	whole     bool
 	// unbounded is set if requests need not keep to the range.
 	unbounded bool
+	// limits, if not nil, is the range outside which an additive model is undefined.
+	limits *about.Range
+	// banded is set for the columns of an additive model. Their formulas are public, and their
+	// thresholds do not lie between values of the rows.
+	banded bool
 	// empty is set if the value may be missing. absent is the category or the sentinel that the
 	// model then takes; a number without a sentinel is NaN.
 	empty  bool

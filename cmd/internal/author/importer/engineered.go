@@ -270,7 +270,7 @@ func (c *client) engineeredLines() []recipe.Line {
 	w := &formulaWriter{columns: c.columns, prefix: "w", names: make(map[*formula]string)}
 	for _, e := range c.engineered {
 		col, f, a := &c.columns[e.column], e.root, newAlgebra()
-		if r := c.describe(col).Range; r.Min != nil && !r.Advisory {
+		if r := c.describe(col).Range; r.Min != nil && !r.Advisory && !col.banded {
 			outside := a.apply(recipe.OpMax, a.apply(recipe.OpLess, f, a.constant(col.low)),
 				a.apply(recipe.OpLess, a.constant(col.high), f))
 			f = a.apply(recipe.OpIf, outside, a.constant(math.Inf(1)), f)

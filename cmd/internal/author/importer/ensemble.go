@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/additive"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 )
 
@@ -28,6 +29,8 @@ type ensemble struct {
 	reaches map[feature]bool
 	// reasons is nil unless the leaves have effects.
 	reasons *Reasons
+	// additive is nil unless the trees are those of an additive model.
+	additive *additive.Forest
 }
 
 // tree lists its nodes in preorder. A branch's subtree for no follows it directly.

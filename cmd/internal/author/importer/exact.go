@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -56,6 +57,8 @@ func (s *search) sealTrees(ctx context.Context, e *ensemble, t *table) (*draft, 
 	switch {
 	case err == nil && d.report.Sealed.Moved > 0:
 		return d, fmt.Sprintf(movedNote, some(d.report.Sealed.Moved, "threshold")), nil
+	case ok && e.additive != nil:
+		return nil, "", Problem{limit.What, smallerAdditive}
 	// A grid would ignore these options.
 	case ok && (o.PublicCuts || o.RoundCuts != 0 || o.Reasons != nil):
 		return nil, "", Problem{limit.What, limit.Try + orPublic}
@@ -63,6 +66,8 @@ func (s *search) sealTrees(ctx context.Context, e *ensemble, t *table) (*draft, 
 		return nil, "", Problem{"--garbled needs exact trees, but " + limit.What, limit.Try}
 	case err == nil && !d.report.Sealed.Exact:
 		return d, inexactNote, nil
+	case e.additive != nil:
+		return d, additiveNote, err
 	case !ok:
 		return d, exactNote, err
 	}
@@ -98,6 +103,8 @@ type exactForest struct {
 	mirrored       bool
 	// reasons, if not nil, describes the scores that follow those of the model.
 	reasons *Reasons
+	// additive is set for the trees of an additive model.
+	additive bool
 }
 
 // sealExactly makes the Brain in which members compare keys with the trees' own thresholds.
@@ -172,12 +179,19 @@ func (f *exactForest) keyed(e *ensemble, o Options, separate bool) *exactForest 
 		}
 	}
 	g.convert(e, separate)
+	if e.additive != nil {
+		g.additive = true
+		g.Parameters = e.additive.Parameters
+		g.Approximation = e.additive.Error / math.Abs(slices.MinFunc(g.gains, byMagnitude))
+	}
 	g.Measure()
 	if n := g.reasons.count(); n > 0 { // An answer reveals a step of each group.
 		g.Shape.Copies = (g.Shape.Copies + n - 1) / n
 	}
 	return g
 }
+
+func byMagnitude(a, b float64) int { return cmp.Compare(math.Abs(a), math.Abs(b)) }
 
 func tooHigh(depth int) inexactError {
 	return inexactError{Problem{

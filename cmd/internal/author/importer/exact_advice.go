@@ -30,6 +30,9 @@ const (
 	// shorterKeys is the advice for columns with long keys.
 	shorterKeys = "bin the columns before training, or use --round-cuts 256 (approximate) or " +
 		"--public-cuts (publishes the thresholds)"
+	// smallerAdditive is the advice for an additive model with too many leaves or keys.
+	smallerAdditive = "merge rare categories, round the edges of bands, or use fewer lines, curves " +
+		"and interactions"
 )
 
 // publication describes the thresholds that the forest's lists reveal.
@@ -41,6 +44,14 @@ func (f *exactForest) publication() string {
 // advise adds the options that would make tables cheaper to the report of a forest, and the
 // cheapest remedy if it has no long block. base is the forest from which f was made.
 func (s *search) advise(ctx context.Context, d *draft, e *ensemble, base, f *exactForest) error {
+	if f.additive { // Its author cannot train other trees, and rounding would move the bands.
+		if d.report.Long == nil {
+			d.warnings = append(d.warnings, "the model is too large for long blocks, which are much "+
+				"faster for large tables; "+smallerAdditive)
+		}
+		return nil
+	}
+
 	withCuts := func(o Options) *exactForest {
 		g := base.keyed(e, o, s.judge.labels == nil)
 		g.AnswerBits, g.Record = f.AnswerBits, f.Record
@@ -211,6 +222,9 @@ func (f *exactForest) costWarnings(plans []*sealing.Plan) (warnings []string) {
 	large := last.Cost.InputBytes > largeRow*int64(last.Scheme.Rows())
 	switch columns, share := f.longKeys(); {
 	case !last.Face.IsLong(): // It gets the warning of [exactForest.noLongWarning].
+	case f.additive && (large || slow):
+		warnings = append(warnings, fmt.Sprint(leaves, " leaves on ", keyBits(f.columns), " bits of keys")+
+			effect+smallerAdditive)
 	case large && share > 0 || slow && share > 0.5:
 		warnings = append(warnings, columns+effect+shorterKeys)
 	case slow && leaves > 2*fastLeaves:

@@ -204,7 +204,7 @@ func (k *keyColumn) chooseLattice() {
 		between := func(v float64) bool {
 			return k.lattice.KeyOf(math.Round(v*per)/per) != k.lattice.KeyOf(v)
 		}
-		if slices.ContainsFunc(values, between) {
+		if !k.col.banded && slices.ContainsFunc(values, between) {
 			continue
 		}
 		for _, l := range []recipe.Lattice{
@@ -263,7 +263,8 @@ func (f *exactForest) lines(c *client) []recipe.Line {
 type pullback struct {
 	*function
 	key *keyColumn
-	// samples are ascending numbers of the column, and images the feature at each.
+	// samples are ascending numbers of the column, and images the feature at each, or at each
+	// category.
 	samples, images []float64
 	known           map[string]stepFunction
 }
@@ -278,6 +279,9 @@ type pullback struct {
 // they also include the numbers of the rows, and others within and far beyond the column's range.
 func newPullback(g *function, k *keyColumn, cuts []float64) *pullback {
 	p := &pullback{function: g, key: k, known: make(map[string]stepFunction)}
+	for _, category := range k.col.values {
+		p.images = append(p.images, g.at(cell{text: category}))
+	}
 	if g.calculator == nil || !k.col.numeric() {
 		return p
 	}
@@ -318,9 +322,9 @@ func newPullback(g *function, k *keyColumn, cuts []float64) *pullback {
 // change of the answer between two samples by bisection, to the last bit.
 func (p *pullback) of(s stepFunction) (out stepFunction) {
 	if values := p.key.col.values; values != nil {
-		out.first = s.at(p.at(cell{text: values[0]}))
-		for i, v := range values {
-			if s.at(p.at(cell{text: v})) != out.at(float64(i)) {
+		out.first = s.at(p.images[0])
+		for i, image := range p.images {
+			if s.at(image) != out.at(float64(i)) {
 				out.cuts = append(out.cuts, widen(before(float32(i))))
 			}
 		}

@@ -72,7 +72,7 @@ func keyBits(columns []*keyColumn) (n int) {
 func useBins(columns []*keyColumn, widths map[string]float64) {
 	lists, saved := make(map[*keyColumn]recipe.Lattice), 0
 	for _, k := range columns {
-		if k.col.values != nil || len(k.values) == 0 {
+		if k.col.values != nil || k.col.banded || len(k.values) == 0 {
 			continue
 		}
 		if l := k.binList(cmp.Or(widths[k.col.name], commonStep(k.values))); l.Bits+1 < k.lattice.Bits {

@@ -28,7 +28,8 @@ import (
 
 // Options configure an import.
 type Options struct {
-	// Model is an ONNX file, and Data a table of rows that the model was not trained on.
+	// Model is an ONNX file or an additive model, and Data a table of rows that the model was not
+	// trained on. Data may be empty if the model [IsAdditive].
 	Model, Data string
 	// Encoding names the legacy encoding of Data, and Sheet its sheet if it is a workbook. Both may be
 	// empty if the file shows them.
@@ -99,6 +100,10 @@ type Options struct {
 	// PublicLastSteps lets the module of a sealed model show the trained parameters of the steps
 	// after its scores, such as a calibration.
 	PublicLastSteps bool
+	// PublicProducts lets clients of a sealed additive model multiply or divide two of their numbers.
+	PublicProducts bool
+	// NoReasonCodes omits the reason codes of a PMML scorecard.
+	NoReasonCodes bool
 	// Formulas has a public NAME=EXPRESSION for each input that clients compute from other columns.
 	Formulas []string
 	// Reasons makes sealed trees divide each score among groups of columns. Adverse is the label that
@@ -173,6 +178,18 @@ func attempt(ctx context.Context, o Options) (*draft, error) {
 		return nil, err
 	}
 	o.Progress("reading the model")
+	if reader := additiveReaderOf(o.Model); reader != nil {
+		m, err := reader.read(o)
+		if err != nil {
+			return nil, err
+		}
+		return attemptAdditive(ctx, m, o)
+	}
+	return attemptONNX(ctx, o)
+}
+
+// attemptONNX is [attempt] for an ONNX file.
+func attemptONNX(ctx context.Context, o Options) (*draft, error) {
 	model, err := onnx.ReadFile(ctx, o.Model)
 	if model == nil {
 		if errors.Is(err, onnx.ErrFile) && filepath.Ext(o.Model) != ".onnx" {
@@ -216,7 +233,8 @@ func attempt(ctx context.Context, o Options) (*draft, error) {
 	if v.file, failed = inputs.run(ctx, model); failed != nil || err != nil {
 		return nil, cmp.Or(failed, err)
 	}
-	if err := cmp.Or(v.checkCuts(t, o), v.checkReasons(o), v.checkGarbled(o)); err != nil {
+	trees := len(forests(v.model, v.ending.scores)) > 0
+	if err := cmp.Or(v.checkCuts(t, o), o.checkReasons(trees), v.checkGarbled(o)); err != nil {
 		return nil, err
 	}
 	d, err := lower(ctx, v, t, o)

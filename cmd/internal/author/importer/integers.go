@@ -18,8 +18,13 @@ import (
 // new guest, so older clients still recognise the module, bound its error and send it controls.
 const roundingShift = 3 << 51
 
-// sums describes the results of each score. The ensemble must not be normalised yet.
+// sums describes the results of each score. The ensemble must not be normalised yet. It returns nil
+// if the trees only approximate the model.
 func (e *ensemble) sums() []integral.Sum {
+	if e.additive != nil && e.additive.Error > 0 {
+		return nil
+	}
+
 	sums := make([]integral.Sum, len(e.offset))
 	for k := range sums {
 		sums[k].Add(e.offset[k])

@@ -160,7 +160,7 @@ func (j *judge) name(v *view, t *table, o Options) error {
 		}
 	}
 	classes := len(j.ending.numbers(gridOf(v.values[j.ending.scores]).row(0)))
-	if own == nil && len(o.Labels) == 0 && !classifies(truth, classes, v.file.numbers) {
+	if own == nil && len(o.Labels) == 0 && (v.numeric || !classifies(truth, classes, v.file.numbers)) {
 		return j.nameNumbers(a, t, v.file.numbers.cols)
 	}
 	if classes == 1 {

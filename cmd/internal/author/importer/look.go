@@ -25,6 +25,8 @@ type view struct {
 	unpooled *onnx.Model
 	// deep reports that the model was lowered with bootstrapping.
 	deep bool
+	// numeric reports that the model is known to answer a number, whatever its targets look like.
+	numeric bool
 }
 
 // look runs the model on all rows, and classifies its operators.

@@ -82,7 +82,7 @@ func (c *client) about(name, notFor string) *about.Section {
 			continue
 		}
 		text.WarnMissing = text.WarnMissing || col.empty
-		if in := c.describe(&col); in.Min != nil || in.Categories != nil {
+		if in := c.describe(&col); in.Min != nil || in.Max != nil || in.Categories != nil {
 			text.Inputs[col.name], described = in, append(described, col.name)
 			sizes[col.name] = len(in.Categories)
 		}
@@ -117,6 +117,9 @@ func (c *client) describe(col *column) (in about.Input) {
 		if v, ok := col.sentinel(); ok {
 			in.Missing = &v
 		}
+	}
+	if col.limits != nil && c.statesRanges() {
+		in.Range = *col.limits
 	}
 	for _, code := range col.codes {
 		in.Categories = append(in.Categories, number(code))

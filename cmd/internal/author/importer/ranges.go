@@ -23,12 +23,24 @@ const headroomBits, squaresHeadroomBits = 4, 1
 // declared.
 func (t *table) measure(m *onnx.Model, declared map[string][2]float64) {
 	c := t.client
-	var rows [][]cell
+	rows := t.measureColumns()
+	convolves := slices.ContainsFunc(m.Nodes, func(n *onnx.Node) bool { return n.Op == "Conv" })
+	c.picture = len(c.inputs) == 1 && (len(c.inputs[0].Shape) > 1 || convolves)
+	if c.picture || c.saturates(rows) {
+		c.shareRanges(c.rangeCount(m, rows))
+	}
+	c.declare(declared)
+	c.widenComputed(rows)
+}
+
+// measureColumns gives each column of numbers its own range, and returns the rows that it used.
+func (t *table) measureColumns() (rows [][]cell) {
 	for _, at := range cut(len(t.rows)).known {
 		rows = append(rows, t.rows[at])
 	}
-	for i := range c.columns {
-		col := &c.columns[i]
+
+	for i := range t.client.columns {
+		col := &t.client.columns[i]
 		if !col.numeric() {
 			continue
 		}
@@ -38,13 +50,7 @@ func (t *table) measure(m *onnx.Model, declared map[string][2]float64) {
 		}
 		col.measure(append(values, col.codes...))
 	}
-	convolves := slices.ContainsFunc(m.Nodes, func(n *onnx.Node) bool { return n.Op == "Conv" })
-	c.picture = len(c.inputs) == 1 && (len(c.inputs[0].Shape) > 1 || convolves)
-	if c.picture || c.saturates(rows) {
-		c.shareRanges(c.rangeCount(m, rows))
-	}
-	c.declare(declared)
-	c.widenComputed(rows)
+	return rows
 }
 
 // declare sets the ranges of [Options.Ranges].

@@ -30,7 +30,8 @@ type Reasons struct {
 	// Speedup is the result of [attribution.Forest.Speedup].
 	Speedup float64 `json:"imitation_speedup"`
 	// Weights is the source of the weights with which the average score is taken: "model",
-	// "training rows" or "import rows". Unrecorded has the groups for which the model records none.
+	// "training rows", "import rows" or "baselines". Unrecorded has the groups for which the model
+	// records none.
 	Weights    string   `json:"weights"`
 	Unrecorded []string `json:"unrecorded_weights,omitempty"`
 }
@@ -40,6 +41,8 @@ const (
 	weightsOfModel    = "model"
 	weightsOfTraining = "training rows"
 	weightsOfImport   = "import rows"
+	// A scorecard with reason codes has a baseline for each term instead of weights.
+	weightsOfBaselines = "baselines"
 )
 
 // count returns the number of groups. r may be nil.
@@ -51,7 +54,7 @@ func (r *Reasons) count() int {
 }
 
 // checkReasons refuses reasons for a Brain that cannot have them.
-func (v *view) checkReasons(o Options) error {
+func (o Options) checkReasons(trees bool) error {
 	switch {
 	case o.Reasons == nil && o.Adverse != "":
 		return Problem{"--adverse applies only to reasons", "omit it"}
@@ -61,10 +64,10 @@ func (v *view) checkReasons(o Options) error {
 			"a public Brain needs no --reason, because clients explain it themselves",
 			"add --sealed",
 		}
-	case len(forests(v.model, v.ending.scores)) == 0:
+	case !trees:
 		return Problem{
 			"only trees and scorecards give reasons",
-			"omit --reason, or train trees, or bin all numbers before a linear model",
+			"omit --reason, or import a linear model as PMML, or with additive=True in Python's export",
 		}
 	case o.wantsGrid():
 		return Problem{"only exact trees give reasons", "omit --grid, --edges and --params"}
@@ -118,21 +121,31 @@ func (s *search) findReasons(ctx context.Context, e *ensemble, t *table) error {
 	r.Speedup = f.Speedup(rows)
 	e.reasons = r
 
-	// All effects share one gain, so that the module does not show which groups matter most.
-	bounds := make([]float64, 2*f.Groups)
 	for k, fitted := range f.Trees {
-		largest := make([]float64, len(bounds))
 		for i, n := range fitted {
 			e.trees[k][i].effects = n.Effects
-			for g := 0; g < f.Groups && n.Test == nil; g++ {
-				largest[2*g], largest[2*g+1] = max(largest[2*g], n.Effects[g]), max(largest[2*g+1],
-					-n.Effects[g])
+		}
+	}
+	e.chooseReasonGain()
+	return nil
+}
+
+// chooseReasonGain sets the gain of the leaves' effects. All groups share it, so that the module
+// does not show which of them matter most.
+func (e *ensemble) chooseReasonGain() {
+	groups := e.reasons.count()
+	bounds := make([]float64, 2*groups)
+	for _, t := range e.trees {
+		largest := make([]float64, len(bounds))
+		for _, n := range t {
+			for g := 0; g < groups && n.values != nil; g++ {
+				largest[2*g] = max(largest[2*g], n.effects[g])
+				largest[2*g+1] = max(largest[2*g+1], -n.effects[g])
 			}
 		}
 		addScaled(bounds, 1, largest)
 	}
-	r.Gain = sealing.PublicGain(slices.Max(bounds))
-	return nil
+	e.reasons.Gain = sealing.PublicGain(slices.Max(bounds))
 }
 
 // weigh gives weights to the trees that record none: those of the training rows or, if there are
@@ -331,6 +344,12 @@ func (r *Reasons) text(line func(label, format string, args ...any)) {
 	target := fmt.Sprintf("%q", r.Target)
 	if r.Low {
 		target = "low " + target
+	}
+	if r.Weights == weightsOfBaselines {
+		line("reasons", "for %s: the scorecard's own codes %s, ranked by their distance from its "+
+			"baselines. Every answer has them, which makes the model easier to copy; --no-reason-codes "+
+			"omits them", target, strings.Join(r.Groups, "; "))
+		return
 	}
 	line("reasons", "for %s: %s. In the %d most adverse held-out rows, TreeSHAP's first reason comes "+
 		"first in %s, and first or second in %s", target, strings.Join(r.Groups, "; "), r.Rows,

@@ -55,6 +55,8 @@ type Report struct {
 	Unread  []string `json:"unread_rows,omitempty"`
 	Notes   []string `json:"notes,omitempty"`
 	Tried   []Tried  `json:"also_tried,omitempty"`
+	// Additive is nil for an ONNX file.
+	Additive *Additive `json:"additive,omitempty"`
 	// Names has the categories that the module publishes.
 	Names []Names `json:"names,omitempty"`
 	// Sealed is nil unless the Brain is sealed. Same, All and Bounds then include the rounding.
@@ -98,11 +100,17 @@ func (r *Report) Lines() (lines []Line) {
 		readers = "Sealed (experimental): only the seal's members get the weights."
 	}
 	line("", "%s: %s, %s. %s", r.Name, some(r.Columns, "column"), r.Kind, readers)
+	if r.Additive != nil {
+		r.Additive.text(line)
+	}
 	line("compared", "%s", r.comparedText())
 	if r.Sealed != nil {
 		r.decisionText(line)
 	}
-	if r.answersText(line); r.Sealed != nil {
+	if r.Additive == nil || !r.Additive.Generated { // Generated rows say nothing about real ones.
+		r.answersText(line)
+	}
+	if r.Sealed != nil {
 		r.Sealed.text(line)
 	}
 	for _, n := range r.Names {

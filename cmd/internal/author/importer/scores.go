@@ -140,6 +140,8 @@ func (r *Report) comparedText() string {
 		reference = "the trained model's predictions"
 	} else if r.Reference == ReferenceOriginal {
 		reference = "the trained model's labels"
+	} else if r.Additive != nil {
+		reference = r.Additive.reference()
 	}
 
 	if r.Scores == nil {

@@ -63,7 +63,7 @@ type function struct {
 // column has a secret formula.
 func (c *client) function(at int) (*function, error) {
 	g, f := &function{source: at, columns: c.columns}, c.columns[at].formula
-	if f == nil || !f.secret() && !c.selects(f) {
+	if f == nil || c.columns[at].banded || !f.secret() && !c.selects(f) {
 		return g, nil
 	}
 	if names := c.readBy(f); len(names) != 1 {
@@ -312,6 +312,11 @@ func (s *search) conceal(t *table) error {
 		s.judge.notes = append(s.judge.notes, fmt.Sprintf("the first steps (%s) have trained "+
 			"parameters, so the node computes them on the grid, with one value for each cell",
 			list(c.front.operators)))
+		if len(s.network.layers) == 1 {
+			s.judge.warnings = append(s.judge.warnings, "the answers are approximate, because a number "+
+				"near the edge of a bin can get the neighbouring bin's weight; for exact bins, pass "+
+				"additive=True to Python's export, or import the model as PMML or as a table of bins")
+		}
 	}
 	r.apply(s.network)
 	c.send(r.to)

@@ -69,6 +69,11 @@ func (s *search) lowerTrees(ctx context.Context, m *mapper, v *view, t *table) (
 	if err != nil {
 		return nil, err
 	}
+	return s.lowerEnsemble(ctx, e, t)
+}
+
+// lowerEnsemble finds a recipe for trees that have not been normalised.
+func (s *search) lowerEnsemble(ctx context.Context, e *ensemble, t *table) (*draft, error) {
 	sums := e.sums()
 	if err := e.normalise(s.judge.labels == nil); err != nil {
 		return nil, err

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/additive"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/integral"
 )
 
@@ -46,8 +47,8 @@ func (m *Model) ChooseRounding(scoreError float64) string {
 	change := fmt.Sprintf("%.3g", worst)
 	if m.Product {
 		// The error is at most exp(high) * expm1(worst), and expm1(x) <= x * exp(x). Unlike math.Exp,
-		// logarithm gives every machine the same code.
-		small = m.high+worst+logarithm(worst) < logarithm(integral.ErrorMax)
+		// additive.Log gives every machine the same code.
+		small = m.high+worst+additive.Log(worst) < additive.Log(integral.ErrorMax)
 		change = fmt.Sprintf("%.3g%%", 100*math.Expm1(worst))
 	}
 

@@ -12,6 +12,7 @@ import (
 	"strconv"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/additive"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
 	"github.com/cerberus-host/cerberus/internal/forest"
@@ -81,6 +82,16 @@ func Compile(text []byte, open func(name string) (*onnx.Model, error)) (*Model, 
 	if err != nil {
 		return nil, err
 	}
+
+	trees, err := f.compile(open)
+	if err != nil {
+		return nil, err
+	}
+	return f.model(trees)
+}
+
+// compile returns the trees of all rules.
+func (f *file) compile(open func(name string) (*onnx.Model, error)) ([]*node, error) {
 	var trees []*node
 	words := leaf(0).words
 	for i, raw := range append(f.Sum, f.Product...) {
@@ -98,7 +109,7 @@ func Compile(text []byte, open func(name string) (*onnx.Model, error)) (*Model, 
 		}
 		trees = append(trees, more...)
 	}
-	return f.model(trees)
+	return trees, nil
 }
 
 // model scales the trees so that no score leaves [-1, 1]. Each tree is centred, and a last one of a
@@ -153,7 +164,7 @@ func (f *file) tree(raw json.RawMessage) (*node, error) {
 	case err == nil && len(f.Sum) > 0:
 		return leaf(v), nil
 	case err == nil && v > 0:
-		n := leaf(logarithm(v))
+		n := leaf(additive.Log(v))
 		n.factor = v
 		return n, nil
 	case err == nil:
@@ -237,14 +248,4 @@ func bisect(c *column, keys []uint64, starts map[uint64]*node) *node {
 	}
 	return branch(c, forest.Set{keys[mid] - 1}, bisect(c, keys[:mid], starts),
 		bisect(c, keys[mid:], starts))
-}
-
-// logarithm is [math.Log] with the same result on every machine. It sums the series of artanh.
-func logarithm(v float64) (sum float64) {
-	part, exponent := math.Frexp(v)
-	z := (part - 1) / (part + 1)
-	for k := 35.0; k > 0; k -= 2 {
-		sum = 2/k + float64(z*z*sum)
-	}
-	return float64(z*sum) + float64(float64(exponent)*math.Ln2)
 }

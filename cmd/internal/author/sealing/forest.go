@@ -20,6 +20,11 @@ type Forest struct {
 	Trees []*forest.Tree
 	// AnswerBits is the precision of a score in an answer.
 	AnswerBits int
+	// Parameters, if not 0, is the number of unknown values of an additive model.
+	Parameters int
+	// Approximation bounds the difference between a score and that of the model from which the trees
+	// were made. The stated noise includes it.
+	Approximation float64
 	// SmallBlock keeps the smallest block and the order of the trees, which saves trial runs time.
 	SmallBlock bool
 	// Record returns the Brain of this forest, or of a variant with other values in the fields above.
@@ -31,22 +36,26 @@ type Forest struct {
 // so all counts are rounded up coarsely.
 func (f *Forest) Measure() {
 	s := &f.Shape
-	s.Copies = 0
-	depth := 0
+	depth := f.columnsOnPath()
+	for i, thresholds := range forest.Thresholds(f.Trees, len(s.Columns)) {
+		s.Columns[i].Weight = weightOf(len(thresholds))
+	}
+	s.Copies = f.copies(depth)
+	f.setLanes(1)
+
+	s.Rows = blockSizes()[0].rows
+	s.Noise = coarse(float64(noiseBound(f.Trees, s.Scores, depth)) +
+		math.Ceil(math.Ldexp(f.Approximation, forest.Frac)))
+}
+
+// columnsOnPath returns the most columns that a path of the trees tests.
+func (f *Forest) columnsOnPath() (n int) {
 	for _, t := range f.Trees {
 		for path := range t.Paths {
-			depth = max(depth, len(path.Conditions))
+			n = max(n, len(path.Conditions))
 		}
 	}
-	for i, thresholds := range forest.Thresholds(f.Trees, len(s.Columns)) {
-		c := &s.Columns[i]
-		c.Weight = weightOf(len(thresholds))
-		if depth <= 1 { // The score has one unknown step for each threshold, however many trees test it.
-			s.Copies += 1 << (2 * c.Weight)
-		}
-	}
-	f.setLanes(1)
-	s.Rows, s.Noise = blockSizes()[0].rows, noiseBound(f.Trees, s.Scores, depth)
+	return n
 }
 
 // weightOf returns the [forest.Column.Weight] for a number of thresholds.

@@ -132,7 +132,11 @@ func (b Brain) Describe(c *fhe.Compiled) (*Plan, error) {
 		if err != nil {
 			return nil, err
 		}
-		f.Noise = longNoiseBound(parsed.Trees, f.Forest.Scores, layout)
+
+		// The part of the shape's bound that is not noise applies to every Plan.
+		scores := f.Forest.Scores
+		approximation := f.Forest.Noise - noiseBound(parsed.Trees, scores, parsed.columnsOnPath())
+		f.Noise = coarse(float64(longNoiseBound(parsed.Trees, scores, layout) + max(0, approximation)))
 	}
 	scheme, err := blind.New(f, b.Manifest.Outputs)
 	if err != nil {

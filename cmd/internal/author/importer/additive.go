@@ -1,0 +1,227 @@
+package importer
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/author/additive"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
+)
+
+// An additiveImport converts an additive model. It takes the place of the stages that analyse an
+// ONNX graph, and shares those from the ensemble on.
+type additiveImport struct {
+	model   *additive.Model
+	forest  *additive.Forest
+	options Options
+	table   *table
+	// columnOf has the table's column for each field that is an input of the model.
+	columnOf map[int]int
+	// rows has the values of the model's fields for each row of the table.
+	rows [][]float64
+}
+
+// attemptAdditive is [attempt] for an additive model.
+func attemptAdditive(ctx context.Context, m *additive.Model, o Options) (*draft, error) {
+	if err := o.checkAdditive(m); err != nil {
+		return nil, err
+	}
+	if err := m.Verify(); err != nil {
+		return nil, Problem{
+			"the model does not reproduce its own test rows: " + err.Error(),
+			"export it again, or write it as a table of bins",
+		}
+	}
+	if err := narrowAdditive(m, o.Ranges); err != nil {
+		return nil, err
+	}
+
+	a := &additiveImport{model: m, options: o}
+	raw, err := a.readRows()
+	if err != nil {
+		return nil, err
+	}
+	v := a.evaluate()
+	if a.forest == nil {
+		if err := a.lower(a.knownRows()); err != nil {
+			return nil, err
+		}
+	}
+
+	e := a.ensemble()
+	if len(e.reaches) == 0 {
+		return nil, Problem{"the model gives every row the same result", "check its values"}
+	}
+	d, err := a.draft(ctx, v, e)
+	if err != nil {
+		return nil, err
+	}
+
+	err = d.examine(ctx, raw, a.options)
+	if missed, ok := errors.AsType[*limitError](err); ok {
+		return nil, a.imprecise(missed)
+	}
+	return d, err
+}
+
+// checkAdditive refuses the options that do not suit an additive model.
+func (o Options) checkAdditive(m *additive.Model) error {
+	used := m.Used()
+	var products []string
+	for i, f := range m.Fields {
+		if used[i] && f.Formula != nil {
+			products = append(products, f.Name)
+		}
+	}
+
+	switch {
+	case o.wantsGrid() || o.Bootstrap || o.Degree != 0 || o.Pool != "" || o.Explain != nil ||
+		o.Outside != "" || len(o.Columns) > 0:
+		return Problem{
+			"--grid, --params, --bootstrap, --degree, --pool, --explain, --outside and --columns apply " +
+				"only to ONNX files",
+			"omit them",
+		}
+	case products != nil && o.Sealed && !o.PublicProducts:
+		return Problem{
+			"members cannot multiply or divide two numbers without bands, so clients would compute the " +
+				"public formula " + list(products),
+			"allow that with --public-products, which keeps the coefficients secret, or divide one of " +
+				"the numbers into bands",
+		}
+	case o.Data == "" && (len(o.Label) > 0 || len(o.Original) > 0 || len(o.Formulas) > 0 ||
+		len(o.checkColumns()) > 0):
+		return Problem{"--label, --original, --scores and --formula need rows", "pass those with --data"}
+	case o.Data == "" && o.Reasons != nil && o.TrainingRows == "":
+		return Problem{
+			"reasons compare a row with the average row, which the model does not record",
+			"pass typical rows with --training-rows",
+		}
+	}
+	return o.checkReasons(true)
+}
+
+// narrowAdditive restricts a model to the ranges of the options, and to the rows that it answers.
+func narrowAdditive(m *additive.Model, ranges map[string][2]float64) error {
+	for _, name := range slices.Sorted(maps.Keys(ranges)) {
+		field := slices.IndexFunc(m.Fields, func(f additive.Field) bool {
+			return f.Categories == nil && samePlain(name, f.Name)
+		})
+		if field < 0 {
+			return Problem{fmt.Sprintf("the model has no column of numbers %.80q", name), "correct --range"}
+		}
+
+		ends := ranges[name]
+		if !m.Fields[field].Limit(additive.Interval{Low: ends[0], High: ends[1]}) {
+			return Problem{fmt.Sprintf("the model accepts no number in the range of %q", name), "widen --range"}
+		}
+	}
+
+	if err := m.Narrow(); err != nil {
+		return Problem{err.Error(), "give the model a value for that case, or exclude it with --range"}
+	}
+	return nil
+}
+
+// lower converts the model to a forest, with ranges around some rows.
+func (a *additiveImport) lower(rows [][]float64) error {
+	var err error
+	a.forest, err = a.model.Lower(rows)
+	if unbounded, ok := errors.AsType[*additive.RangeError](err); ok {
+		return Problem{
+			err.Error(), fmt.Sprintf("pass typical rows with --data, or state each, as in --range %q",
+				unbounded.Fields[0]+"=LOW,HIGH"),
+		}
+	}
+	if err != nil {
+		return Problem{What: err.Error()}
+	}
+	return nil
+}
+
+// knownRows returns the rows that are not held out.
+func (a *additiveImport) knownRows() (rows [][]float64) {
+	for _, at := range cut(len(a.rows)).known {
+		rows = append(rows, a.rows[at])
+	}
+	return rows
+}
+
+// evaluate returns a view with the model's own answers to the rows, and a graph without nodes.
+func (a *additiveImport) evaluate() *view {
+	m := a.model
+	scores := &onnx.Tensor{Shape: []int{len(a.rows), len(m.Intercepts)}}
+	numbers := grid{rows: len(a.rows), cols: max(1, len(m.Labels))}
+	for _, row := range a.rows {
+		own := m.Scores(row)
+		scores.Values = append(scores.Values, own...)
+		numbers.v = append(numbers.v, m.Answer(own)...)
+	}
+
+	graph := &onnx.Model{Outputs: []onnx.Value{{Name: m.Target, Labels: m.Labels}}}
+	return &view{
+		whole: graph, model: graph, values: map[string]*onnx.Tensor{scoreVector: scores},
+		ending:  ending{scores: scoreVector, steps: m.Steps, classes: m.Labels},
+		file:    outputs{numbers: numbers},
+		numeric: m.Labels == nil,
+	}
+}
+
+// draft makes the Brain of the forest's ensemble.
+func (a *additiveImport) draft(ctx context.Context, v *view, e *ensemble) (*draft, error) {
+	o, t := a.options, a.table
+	if at := slices.IndexFunc(v.file.numbers.v, func(x float64) bool { return !finite(x) }); at >= 0 {
+		return nil, Problem{
+			fmt.Sprintf("the model's result for row %d is %v", t.places[at/v.file.numbers.cols]+1,
+				v.file.numbers.v[at]),
+			"check its link and its values, or narrow the numbers with --range",
+		}
+	}
+	if o.Sealed {
+		if err := v.checkSealed(o); err != nil {
+			return nil, err
+		}
+	}
+	if err := t.readTraining(o); err != nil {
+		return nil, err
+	}
+
+	j, err := newJudge(v, t, o)
+	if err != nil {
+		return nil, err
+	}
+	if a.givesCodes() {
+		if err := a.addReasonCodes(e, j.numbers[0]); err != nil {
+			return nil, err
+		}
+	}
+
+	s := &search{judge: j, known: cut(len(t.rows)).known, options: o, ending: v.ending}
+	d, err := s.lowerEnsemble(ctx, e, t)
+	if err != nil {
+		return nil, err
+	}
+
+	d.judge = j
+	j.reportScores(d.report, o)
+	d.reportNames(t.client)
+	a.describe(d)
+	return d, nil
+}
+
+// imprecise returns the refusal of a Brain that misses the limits on its errors.
+func (a *additiveImport) imprecise(missed *limitError) error {
+	fix := "the error grows with the range of all possible scores, so cap extreme values"
+	if wide := slices.Concat(a.forest.Lines, a.forest.Curves); wide != nil {
+		fix += ", narrow " + list(distinct(wide)) + " with --range"
+	}
+
+	looser := a.options
+	looser.MaxError = max(looser.MaxError, missed.maxError)
+	looser.Agree = min(looser.Agree, *cmp.Or(missed.agree, &looser.Agree))
+	return Problem{missed.what, fix + ", or accept it with " + looser.limitFlags(a.options)}
+}

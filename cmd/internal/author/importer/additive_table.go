@@ -1,0 +1,262 @@
+package importer
+
+import (
+	"encoding/json"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/author/additive"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
+	"github.com/cerberus-host/cerberus/internal/ingest"
+	"github.com/cerberus-host/cerberus/internal/learn"
+)
+
+// generatedRows is the number of rows on which a model is tested if its author passes none.
+const generatedRows = 600
+
+// readRows reads the table of the options, and returns its file. Without one, it lowers the model
+// and generates rows at the ends of its bands.
+func (a *additiveImport) readRows() (raw []byte, err error) {
+	if a.options.Data != "" {
+		raw, err = readBounded(a.options.Data, fileMax)
+	} else {
+		a.options.Encoding, a.options.Sheet = "", ""
+		raw, err = a.generateRows()
+	}
+	if err != nil {
+		return nil, err
+	}
+	if err := a.readTable(raw); err != nil {
+		return nil, err
+	}
+
+	if columns := a.options.checkColumns(); len(columns) > 0 {
+		a.options.cells, err = a.table.readCells(raw, columns)
+	}
+	return raw, err
+}
+
+// inputs returns the fields that requests must have.
+func (a *additiveImport) inputs() (fields []int) {
+	for i, used := range a.model.Used() {
+		if used && a.model.Fields[i].Formula == nil {
+			fields = append(fields, i)
+		}
+	}
+	return fields
+}
+
+// generateRows returns a table in JSON.
+func (a *additiveImport) generateRows() ([]byte, error) {
+	var tested [][]float64
+	for _, c := range a.model.Checks {
+		tested = append(tested, c.Row)
+	}
+	if err := a.lower(tested); err != nil {
+		return nil, err
+	}
+
+	random := learn.NewRandom(1)
+	rows := a.model.Rows(generatedRows, func(n int) int { return int(random.Float64() * float64(n)) })
+	inputs := a.inputs()
+	if len(rows) < rowsMin || inputs == nil {
+		return nil, Problem{
+			"the model gives all rows the same result, or accepts hardly any",
+			"check its values, or pass typical rows with --data",
+		}
+	}
+
+	objects := make([]map[string]any, len(rows))
+	for i, row := range rows {
+		objects[i] = make(map[string]any)
+		for _, field := range inputs {
+			objects[i][a.model.Fields[field].Name] = cellFor(&a.model.Fields[field], row[field])
+		}
+	}
+	return json.Marshal(objects)
+}
+
+// cellFor returns a field's value as a cell of JSON.
+func cellFor(f *additive.Field, v float64) any {
+	switch {
+	case v == additive.Missing:
+		return nil
+	case f.Categories == nil:
+		return v
+	case v == additive.Other:
+		return unlistedName(f.Categories)
+	default:
+		return f.Categories[int(v)-1]
+	}
+}
+
+// unlistedName returns a category that is none of the names.
+func unlistedName(names []string) string {
+	name := "?"
+	for slices.Contains(names, name) {
+		name += "?"
+	}
+	return name
+}
+
+// readTable is [readTable] for an additive model.
+func (a *additiveImport) readTable(raw []byte) error {
+	o := a.options
+	file, err := ingest.Open(raw, o.Encoding, o.Sheet)
+	if err != nil {
+		return err
+	}
+
+	inputs := a.inputs()
+	for _, field := range inputs {
+		o.Columns = append(o.Columns, a.model.Fields[field].Name)
+	}
+	header, err := readHeader(file, new(onnx.Model), o)
+	if err != nil {
+		return err
+	}
+
+	t, err := a.assign(header, inputs, o)
+	if err != nil {
+		return err
+	}
+	t.encoding, t.sheet, t.decimal = file.Encoding, header.Sheet, o.Decimal
+	a.table = t
+
+	if err := t.parseFormulas(o.Formulas, header); err != nil {
+		return err
+	}
+	if err := t.checkNumbers(header); err != nil {
+		return err
+	}
+	if err := t.read(raw, header); err != nil {
+		return err
+	}
+	if err := a.dropUndefined(); err != nil {
+		return err
+	}
+
+	if o.Data != "" {
+		t.surveyNames(new(onnx.Model))
+	}
+	t.measureColumns()
+	return t.engineer()
+}
+
+// assign matches the table's columns with the options and with some fields.
+func (a *additiveImport) assign(header *ingest.Table, fields []int, o Options) (*table, error) {
+	c := &client{sealed: o.Sealed, extrapolates: true, front: front{calculator: newCalculator(nil)}}
+	t := &table{client: c}
+	h, err := t.reserve(header, o)
+	if err != nil {
+		return nil, err
+	}
+
+	a.columnOf = make(map[int]int)
+	for i, field := range fields {
+		a.columnOf[field] = i
+		c.columns = append(c.columns, columnFor(&a.model.Fields[field]))
+		c.inputs = append(c.inputs, onnx.Value{Name: a.model.Fields[field].Name})
+	}
+	if err := h.name(c.columns, o.Columns); err != nil {
+		return nil, err
+	}
+
+	if at := slices.Index(h.left, a.model.Target); at >= 0 && len(t.labels) == 0 && a.model.Fitted {
+		t.labels = []string{h.left[at]}
+		h.left = slices.Delete(h.left, at, at+1)
+	}
+	t.ignored = append(t.ignored, h.left...)
+
+	if err := c.readVocabularies(o.Categories); err != nil {
+		return nil, err
+	}
+	for i := range c.columns {
+		c.columns[i].padCategories()
+	}
+	return t, nil
+}
+
+// columnFor returns the column for a field.
+func columnFor(f *additive.Field) column {
+	col := column{use: columnRead, empty: f.Optional, banded: true}
+	if f.Categories == nil {
+		col.codes = f.Codes
+		return col
+	}
+
+	col.values = []string{}
+	if f.Accepts(additive.Other) {
+		col.values = append(col.values, unlistedName(f.Categories))
+		col.open, col.invented = true, true
+	}
+	if f.Optional {
+		col.values = append(col.values, "")
+	}
+	for _, name := range f.Categories {
+		if f.Accepts(f.Category(name)) {
+			col.values = append(col.values, name)
+		}
+	}
+	return col
+}
+
+// valuesOf returns the values of the model's inputs in a row of the table.
+func (a *additiveImport) valuesOf(cells []cell) []float64 {
+	row := make([]float64, len(a.model.Fields))
+	for field := range row {
+		f := &a.model.Fields[field]
+		at, read := a.columnOf[field]
+		switch {
+		case !read:
+			accepted, _ := f.Within(additive.All())
+			row[field] = accepted.Low
+		case f.Categories != nil:
+			row[field] = f.Category(cells[at].text)
+		case math.IsNaN(cells[at].number):
+			row[field] = additive.Missing
+		default:
+			row[field] = cells[at].number
+		}
+	}
+	return row
+}
+
+// dropUndefined sets the rows of the import, and removes those that the model has no answer to.
+func (a *additiveImport) dropUndefined() error {
+	t := a.table
+	all := len(t.rows)
+	reported := make(map[int]bool)
+	var first string
+
+	t.keep(func(at int) bool {
+		row := a.valuesOf(t.rows[at])
+		if len(a.rows) == rowsMax {
+			return false
+		}
+		if a.model.Scores(row) != nil {
+			a.rows = append(a.rows, row)
+			return true
+		}
+
+		for field := range row {
+			if f := &a.model.Fields[field]; !f.Accepts(row[field]) && !reported[field] {
+				reported[field] = true
+				first = fmt.Sprintf("row %d, where %s", t.places[at]+1,
+					f.Describe(additive.Interval{Low: row[field], High: row[field]}))
+				t.unread = append(t.unread, "the model is not defined for "+first+", nor for rows like it")
+			}
+		}
+		return false
+	})
+
+	if len(t.rows) < rowsMin {
+		return Problem{
+			fmt.Sprintf("the model is defined for only %d of %d rows, and not for %s", len(t.rows), all,
+				first),
+			"use the units and the categories of the model",
+		}
+	}
+	return nil
+}

@@ -1,0 +1,271 @@
+package importer
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/abi/about"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/additive"
+	"github.com/cerberus-host/cerberus/internal/forest"
+)
+
+// A translation builds the ensemble of an additive model's forest.
+type translation struct {
+	*additiveImport
+	algebra
+
+	ensemble *ensemble
+	// tested has the column that the trees test for each field of the forest, and formulas the
+	// formulas that have been translated.
+	tested   map[int]int
+	formulas map[*additive.Formula]*formula
+	// covers has the weight of the training rows in each leaf of the current tree.
+	covers map[*additive.Node]float64
+}
+
+// ensemble returns the trees of the forest, and adds the columns that clients compute for them.
+func (a *additiveImport) ensemble() *ensemble {
+	f := a.forest
+	e := &ensemble{
+		offset: slices.Clone(f.Intercepts), gains: slices.Repeat([]float64{1}, len(f.Intercepts)),
+		reaches: make(map[feature]bool), narrowed: make(map[int]bool), additive: f,
+	}
+	tr := &translation{
+		additiveImport: a, algebra: newAlgebra(), ensemble: e,
+		tested: make(map[int]int), formulas: make(map[*additive.Formula]*formula),
+	}
+
+	training := tr.trainingRows()
+	for _, term := range f.Terms {
+		tr.covers = make(map[*additive.Node]float64)
+		for _, s := range training {
+			tr.covers[term.Root.Leaf(s.Row)] += s.Weight
+		}
+
+		// A constant is a tree only if it has a reason code.
+		if term.Root.IsLeaf() && !a.givesCodes() {
+			e.offset[term.Score] += term.Root.Value
+			continue
+		}
+		e.trees = append(e.trees, tr.add(nil, term, term.Root, 0))
+	}
+
+	tr.completeClient()
+	return e
+}
+
+// trainingRows returns the model's training rows with the values of all the forest's fields.
+func (tr *translation) trainingRows() (samples []additive.Sample) {
+	for _, s := range tr.forest.Training {
+		row := make([]float64, len(tr.forest.Fields))
+		copy(row, s.Row)
+		if tr.forest.Complete(row) {
+			samples = append(samples, additive.Sample{Row: row, Weight: s.Weight})
+		}
+	}
+	return samples
+}
+
+// add appends a node of a term to a tree. It bisects the children of a branch.
+func (tr *translation) add(to tree, term additive.Term, n *additive.Node, depth int) tree {
+	e := tr.ensemble
+	if n.IsLeaf() {
+		leaf := treeNode{values: make([]float64, len(e.offset)), cover: tr.covers[n]}
+		leaf.values[term.Score] = n.Value
+		if codes := tr.forest.Reasons; tr.givesCodes() {
+			leaf.effects = make([]float64, len(codes))
+			leaf.effects[slices.Index(codes, n.Reason)] = tr.forest.Adverse(n.Value - term.Baseline)
+		}
+
+		e.leaves++
+		e.depth = max(e.depth, depth)
+		return append(to, leaf)
+	}
+
+	middle := len(n.Children) / 2
+	no, yes := someChildren(n, 0, middle), someChildren(n, middle, len(n.Children))
+	q, inverted := tr.question(n.Field, n.Cuts[middle-1])
+	if inverted {
+		no, yes = yes, no
+	}
+	e.reaches[q.feature] = true
+
+	at := len(to)
+	to = tr.add(append(to, treeNode{question: q}), term, no, depth+1)
+	to[at].yes = len(to)
+	return tr.add(to, term, yes, depth+1)
+}
+
+// someChildren returns the branch among a range of a node's children.
+func someChildren(n *additive.Node, first, end int) *additive.Node {
+	if end == first+1 {
+		return n.Children[first]
+	}
+	return &additive.Node{Field: n.Field, Cuts: n.Cuts[first : end-1], Children: n.Children[first:end]}
+}
+
+// question returns the question whether a field is above a cut or, with inverted, whether it is not.
+func (tr *translation) question(field int, cut float64) (q question, inverted bool) {
+	q.column = tr.columnFor(field)
+	f := &tr.forest.Fields[field]
+
+	switch {
+	case f.Categories != nil:
+		values := tr.table.client.columns[q.column].values
+		inverted = f.Category(values[0]) > cut
+		for k, name := range values {
+			if yes := f.Category(name) > cut != inverted; yes != (len(q.thresholds)%2 == 1) {
+				q.thresholds = append(q.thresholds, float32(k-1))
+			}
+		}
+	case cut == additive.Missing:
+		q.missing, inverted = true, true
+	default:
+		q.exact, q.thresholds = []float64{cut}, []float32{narrow(cut)}
+	}
+	return q, inverted
+}
+
+// columnFor returns the column that the trees test for a field. That is a computed column if the
+// field is derived, or if clients must refuse some of its numbers.
+func (tr *translation) columnFor(field int) int {
+	if at, ok := tr.tested[field]; ok {
+		return at
+	}
+
+	c := tr.table.client
+	plain := &additive.Formula{Field: field}
+	guarded := tr.forest.Guard(plain)
+	at, isInput := tr.columnOf[field]
+	if !isInput || guarded != plain {
+		at = len(c.columns)
+		c.columns = append(c.columns, column{
+			name: "v" + strconv.Itoa(len(tr.tested)+1), formula: tr.translate(guarded), banded: true,
+			empty: tr.forest.Fields[field].Optional,
+		})
+	}
+
+	c.columns[at].use = columnSent
+	tr.tested[field] = at
+	return at
+}
+
+// translate returns the client's formula for one of the forest's.
+func (tr *translation) translate(from *additive.Formula) *formula {
+	if known := tr.formulas[from]; known != nil {
+		return known
+	}
+
+	var f *formula
+	switch {
+	case from.Op != "":
+		var operands []*formula
+		for _, operand := range from.Operands {
+			operands = append(operands, tr.translate(operand))
+		}
+		f = tr.apply(from.Op, operands...)
+	case from.Field < 0:
+		f = tr.constant(from.Number)
+	case tr.forest.Fields[from.Field].Formula != nil:
+		f = tr.translate(tr.forest.Fields[from.Field].Formula)
+	default:
+		f = tr.input(tr.columnOf[from.Field])
+	}
+
+	tr.formulas[from] = f
+	return f
+}
+
+// input returns the one formula that reads a column.
+func (tr *translation) input(column int) *formula {
+	key := formulaKey{bits: uint64(column), op: "column"} //nolint:gosec // It is an index.
+	if tr.known[key] == nil {
+		tr.known[key] = &formula{kind: formulaColumn, column: column}
+	}
+	return tr.known[key]
+}
+
+// completeClient gives the columns their public ranges, and computes the new ones for all rows.
+func (tr *translation) completeClient() {
+	t, c := tr.table, tr.table.client
+	for field, at := range tr.columnOf {
+		col := &c.columns[at]
+		col.limits = limitsOf(&tr.forest.Fields[field])
+
+		// Generated rows lie on the ends of bands, so their range would show two of those.
+		col.unbounded = tr.options.Data == ""
+	}
+
+	var formulas []*formula
+	for _, col := range c.columns {
+		if col.formula != nil {
+			formulas = append(formulas, col.formula)
+		}
+	}
+	c.front.calculator = newCalculator(formulas)
+
+	for i, row := range t.rows {
+		t.rows[i] = append(row, make([]cell, len(c.columns)-len(row))...)
+		c.compute(t.rows[i], false)
+	}
+	t.measureColumns()
+	c.layOut()
+}
+
+// limitsOf returns the range that a module states for a field of numbers, or nil if it has none. An
+// end that excludes a round number is stated as that number, which the recipe then refuses.
+func limitsOf(f *additive.Field) *about.Range {
+	if f.Categories != nil || f.Range == additive.Numbers() {
+		return nil
+	}
+
+	end := func(v, outside float64) *float64 {
+		if math.Abs(v) == math.MaxFloat64 {
+			return nil
+		}
+		if len(literal(outside+0)) < len(literal(v)) {
+			v = outside + 0
+		}
+		return &v
+	}
+	return &about.Range{
+		Min: end(f.Range.Low, additive.Below(f.Range.Low)),
+		Max: end(f.Range.High, additive.Above(f.Range.High)),
+	}
+}
+
+// givesCodes reports whether the Brain answers with the model's own reason codes.
+func (a *additiveImport) givesCodes() bool {
+	o := a.options
+	return a.model.Reasons != nil && o.Sealed && o.Reasons == nil && !o.NoReasonCodes
+}
+
+// addReasonCodes describes the effects that the ensemble's leaves have for the model's own codes.
+func (a *additiveImport) addReasonCodes(e *ensemble, target string) error {
+	const others = "group the columns with --reason instead, or pass --no-reason-codes"
+
+	codes := a.model.Reasons
+	if len(codes) >= forest.ScoresMax {
+		return Problem{
+			fmt.Sprintf("the scorecard has %d reason codes, but an answer has room for %d", len(codes),
+				forest.ScoresMax-1),
+			"merge some codes, " + others,
+		}
+	}
+	for _, code := range codes {
+		if !abi.ValidLabel(code) {
+			return Problem{
+				fmt.Sprintf("the reason code %.80q cannot be displayed safely", code), "rename it, " + others,
+			}
+		}
+	}
+
+	e.reasons = &Reasons{Weights: weightsOfBaselines, Reasons: about.Reasons{
+		Target: target, Low: a.model.LowIsAdverse, Scale: "number", Groups: codes, Ordered: true,
+	}}
+	e.chooseReasonGain()
+	return nil
+}

@@ -1,0 +1,100 @@
+package tariff
+
+import (
+	"fmt"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/author/additive"
+	"github.com/cerberus-host/cerberus/internal/ingest"
+)
+
+// addTerms gives the model a field for each variable, and a term for the entries that share their
+// variables and their kind of line.
+func (r *reader) addTerms(entries []entry) error {
+	m := r.model
+	fields, err := r.addFields(entries)
+	if err != nil {
+		return err
+	}
+
+	type key struct {
+		fields [2]int
+		lines  [2]binKind
+	}
+	var keys []key
+	groups := make(map[key][]entry)
+
+	for _, e := range entries {
+		k := key{fields: [2]int{-1, -1}}
+		if len(e.variables) == 2 && fields[e.variables[0]] > fields[e.variables[1]] {
+			e.variables, e.bins = []string{e.variables[1], e.variables[0]}, []bin{e.bins[1], e.bins[0]}
+		}
+		for i, b := range e.bins {
+			k.fields[i] = fields[e.variables[i]]
+			if b.isLine() {
+				k.lines[i] = b.kind
+			}
+		}
+
+		if groups[k] == nil {
+			keys = append(keys, k)
+		}
+		groups[k] = append(groups[k], e)
+	}
+
+	m.Parameters = 1
+	cells := 0
+	for _, k := range keys {
+		g, err := newGrid(m, groups[k], fields)
+		if err != nil {
+			return err
+		}
+		cells += g.size()
+		if cells > additive.LeavesMax {
+			return groups[k][0].at.Errorf("with these rows, the tables have more than %d cells; merge some "+
+				"bins", additive.LeavesMax)
+		}
+
+		root, err := g.tree()
+		if err != nil {
+			return err
+		}
+		m.Terms = append(m.Terms, additive.Term{Name: g.name(), Root: root})
+		m.Parameters += len(groups[k])
+		if k.lines == [2]binKind{} {
+			m.Parameters-- // The base value can absorb one row of each table.
+		}
+	}
+	return nil
+}
+
+// addFields adds the field of each variable, and returns their indices by each spelling of a name.
+func (r *reader) addFields(entries []entry) (map[string]int, error) {
+	fields, folded := make(map[string]int), make(map[string]int)
+	var names []string
+	var bins [][]bin
+
+	for _, e := range entries {
+		for i, name := range e.variables {
+			at, known := folded[ingest.FoldColumn(name)]
+			if !known {
+				at = len(names)
+				folded[ingest.FoldColumn(name)] = at
+				names, bins = append(names, name), append(bins, nil)
+			}
+			fields[name] = at
+			bins[at] = append(bins[at], e.bins[i])
+		}
+	}
+	if len(names) == 0 || len(names) > additive.FieldsMax {
+		return nil, fmt.Errorf("the table must have 1 to %d variables", additive.FieldsMax)
+	}
+
+	for i, name := range names {
+		f, err := fieldOf(name, bins[i])
+		if err != nil {
+			return nil, err
+		}
+		r.model.Fields = append(r.model.Fields, f)
+	}
+	return fields, nil
+}

@@ -1,0 +1,115 @@
+package tariff
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/author/additive"
+)
+
+// fieldOf returns the field that accepts the values that have one of a variable's bins.
+func fieldOf(name string, bins []bin) (additive.Field, error) {
+	var members []member
+	var category, numeric *bin
+	open, optional := false, false
+
+	for i, b := range bins {
+		open = open || b.kind == binElse
+		if b.isLine() {
+			numeric = cmp.Or(numeric, &bins[i])
+		}
+		for _, m := range b.members {
+			switch {
+			case m.missing:
+				optional = true
+				continue
+			case m.isRange():
+				numeric = cmp.Or(numeric, &bins[i])
+			case !m.isBand:
+				category = cmp.Or(category, &bins[i])
+			}
+			members = append(members, m)
+		}
+	}
+
+	if category != nil && numeric != nil {
+		return additive.Field{}, category.cell.Errorf("%.40q is not a band of numbers, unlike the bin %.40q "+
+			"of %.80q in row %d; write it as [18, 25), < 18, missing or else. If all bins are categories, "+
+			"write them as ['name']", category.cell.Text, numeric.cell.Text, name, numeric.cell.Line)
+	}
+	if category != nil {
+		return categoryField(name, members, open, optional), nil
+	}
+
+	f := numberField(name, members, open)
+	f.Optional = optional
+	f.Exposure = slices.ContainsFunc(bins, func(b bin) bool { return b.kind == binExposure })
+	return f, nil
+}
+
+func categoryField(name string, members []member, open, optional bool) additive.Field {
+	var names []string
+	for _, m := range members {
+		names = append(names, m.text)
+	}
+
+	f := additive.CategoryField(name, names)
+	f.Optional = optional
+	if !open {
+		f.Range.Low = additive.Other + 1
+	}
+	return f
+}
+
+// numberField returns the field for some bands, which with open need not cover all its numbers.
+func numberField(name string, bands []member, open bool) additive.Field {
+	f := additive.NumberField(name)
+	if open || bands == nil {
+		return f
+	}
+
+	slices.SortFunc(bands, func(a, b member) int { return cmp.Compare(a.band.Low, b.band.Low) })
+	f.Range = bands[0].band
+	for _, m := range bands {
+		f.Range.High = max(f.Range.High, m.band.High)
+	}
+
+	if slices.ContainsFunc(bands, member.isRange) {
+		f.Per = stepsPerUnit(bands)
+		return f
+	}
+	for _, m := range bands {
+		f.Codes = append(f.Codes, m.band.Low)
+	}
+	f.Codes = slices.Compact(f.Codes)
+	return f
+}
+
+// stepsPerUnit returns the [additive.Field.Per] under which bands such as 18-24 and 25-29 leave no
+// gap, or 0 if no two follow each other in that way.
+func stepsPerUnit(bands []member) float64 {
+	const decimalsMax = 6
+
+	for decimals := range decimalsMax + 1 {
+		per := math.Pow10(decimals)
+		between := func(m member) bool {
+			return math.Round(m.low*per)/per != m.low || math.Round(m.high*per)/per != m.high
+		}
+		if slices.ContainsFunc(bands, between) {
+			continue
+		}
+
+		ends := make(map[float64]bool)
+		for _, m := range bands {
+			ends[m.band.High] = true
+		}
+		for _, m := range bands {
+			if m.band.Low == m.low && ends[(math.Round(m.low*per)-1)/per] {
+				return per
+			}
+		}
+		break
+	}
+	return 0
+}
