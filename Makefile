@@ -215,7 +215,7 @@ SLOW_FILES       := slowtest\.(Only|Or|Asked|Late)\b|go:build.*slow|/fhe/fhetest
 CONCURRENT_FILES := ^\s*go \w|\.Go\b|"sync(/atomic)?"|/(hosttest|raftstoretest)"|slowtest\.Heavy
 
 .PHONY: test-slow
-test-slow: list-skipped test-next test-upgrade test-service test-survey $(TOOLS)/goreleaser ## Run the slow tests: full parameter sets, every crash point, upgrades
+test-slow: list-skipped test-next test-upgrade test-service test-survey test-tariffs $(TOOLS)/goreleaser ## Run the slow tests: full parameter sets, every crash point, upgrades
 	@go test -vet=off -tags slow -timeout 120m $(call selected,$(SLOW_FILES))
 
 # PKG is the package that `make stress` tests, RUN a pattern for its tests, and COUNT their runs.
@@ -642,6 +642,21 @@ test-survey: ## Import 22 default models, and check that they get long blocks (3
 	export CERBERUS_BINARY=$(CURDIR)/bin/cerberus PYTHONPATH=python:cmd/internal/bench/tables
 	DATA='$(DATA)' OMP_NUM_THREADS=1 \
 		$(PYTHON) -B -W ignore -m unittest discover --start-directory python/tests/survey
+
+TARIFFS ?=
+
+.PHONY: test-tariffs
+test-tariffs: ## Compare TARIFFS random tariffs from START with statsmodels and pypmml, and follow their guide (an hour)
+	@if [[ ! -d '$(DATA)/pmml' ]] || ! command -v Rscript >/dev/null || ! command -v java >/dev/null ||
+		! $(PYTHON) -c 'import formulaic, openpyxl, pypmml, skl2onnx, statsmodels'; then
+		echo '$@: skipped: it needs R, Java, `make python-env`, python/tests/tariffs/requirements.txt, and pmml in DATA'
+		exit 0
+	fi
+	go build -o bin/ ./cmd/cerberus ./test/answers
+	export PATH="$(CURDIR)/bin:$$PATH" CERBERUS_BINARY=$(CURDIR)/bin/cerberus
+	PYTHONPATH=python:python/tests:python/tests/client:python/tests/models DATA='$(DATA)' START=$(START) \
+		TARIFFS=$(TARIFFS) OMP_NUM_THREADS=1 \
+		$(PYTHON) -B -W ignore -m unittest discover --start-directory python/tests/tariffs
 
 .PHONY: test-openai
 test-openai: ## Call `cerberus chat --serve` from Python; PYTHON has openai

@@ -55,3 +55,25 @@ func TestHonestReasonsAreAllowed(t *testing.T) {
 		}
 	}
 }
+
+func TestHonestTiesAreAllowed(t *testing.T) {
+	const bound = 0.3
+	random := rand.New(rand.NewPCG(1, 2))
+	r := &about.Reasons{Groups: strings.Fields("a b c d e f g"), Gain: 0.7, Ordered: true}
+
+	for range 5000 {
+		certified, decrypted, bounds := make(scores), make(scores), make(map[string]float64)
+		for i := range r.Groups {
+			output := about.ReasonOutput(i)
+			bounds[output] = bound
+			certified[output] = []float64{random.NormFloat64()}
+			decrypted[output] = []float64{certified[output][0] + bound*(2*random.Float64()-1)}
+		}
+
+		claimed := make([]string, MainReasonsMax)
+		copy(claimed, reasonsOf(r, decrypted, bounds).Main)
+		if !allowsReasons(r, certified, bounds, claimed) {
+			t.Fatalf("%q is refused for %v ± %v", claimed, certified, bound)
+		}
+	}
+}

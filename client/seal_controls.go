@@ -70,7 +70,7 @@ func (b *Brain) parseControls(ctx context.Context, s Stream) ([]control, error) 
 	case b.recipe() == nil && !b.client.renewAllKeys:
 		// An author's own decode could widen the tolerance for scores of its choice.
 		return nil, fmt.Errorf("%w: controls need a model from `cerberus brain import` of this release or "+
-			"an earlier one, which %s is not", ErrUsage, b.name)
+			"an earlier one, which %s is not; its author can import a rules file", ErrUsage, b.name)
 	case !s.Together:
 		return nil, fmt.Errorf("%w: controls are hidden in blocks, so the rows must be asked together",
 			ErrUsage)

@@ -35,3 +35,13 @@ func TestMainReasonsExceedFitError(t *testing.T) {
 		t.Errorf("got %+v", e)
 	}
 }
+
+func TestOrderedReasonsIgnoreNoise(t *testing.T) {
+	r := &about.Reasons{Groups: strings.Fields("a b c"), Gain: 1, Ordered: true}
+	values := scores{"reason1": {0.4999}, "reason2": {0.5001}, "reason3": {0.6}}
+	bounds := map[string]float64{"reason1": 0.001, "reason2": 0.001, "reason3": 0.001}
+
+	if got := strings.Join(reasonsOf(r, values, bounds).Main, " "); got != "c a b" {
+		t.Errorf("got %q, want the tied groups in their own order", got)
+	}
+}

@@ -30,6 +30,7 @@ steps() {
 3|test-upgrade|test-upgrade
 3|test-service|test-service
 5|test-survey|test-survey
+5|test-tariffs|test-tariffs
 2|test-next|test-next
 4|test-faults|test-faults
 4|test-alerts|test-alerts
@@ -44,7 +45,7 @@ END
     shards race 10 './host/... ./raftstore/... ./test/...' './cmd/... ./client/...'
     shards test-slow 13 ./fhe/... './raftstore/... ./test/...' ./host/... \
       './cmd/internal/author/... ./cmd/internal/bert/...' './cmd/... ./client/...' |
-      sed 's/$/|--assume-old=test-next|--assume-old=test-upgrade|--assume-old=test-service|--assume-old=test-survey/'
+      sed 's/$/|--assume-old=test-next|--assume-old=test-upgrade|--assume-old=test-service|--assume-old=test-survey|--assume-old=test-tariffs/'
   )
   {
     while read -r target; do
@@ -94,6 +95,11 @@ obstacles() {
     programs nginx openssl redis-server
     modules 'catboost, lightgbm, skl2onnx, xgboost' ' (make python-env)'
     [[ -f ${DATA:-../shared/data}/spambase-train.csv ]] || echo 'it needs spambase-train.csv in DATA'
+    ;;
+  test-tariffs)
+    modules 'formulaic, openpyxl, pypmml, skl2onnx, statsmodels' ' (python/tests/tariffs/requirements.txt)'
+    { command -v Rscript && command -v java; } >/dev/null || echo 'it needs R and Java'
+    [[ -d ${DATA:-../shared/data}/pmml ]] || echo 'it needs pmml in DATA'
     ;;
   test-survey)
     modules 'catboost, lightgbm, skl2onnx, xgboost' ' (make python-env)'

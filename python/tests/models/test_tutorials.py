@@ -27,8 +27,8 @@ def steps(text):
             yield party, "\n".join(commands), [line for line in lines if line[:2] != "$ "]
 
 
-class TutorialTest(Case):
-    """The tutorials run in order, in one directory. "…" in an expected line matches any text."""
+class Tutorial(Case):
+    """Tutorials run in order, in one directory. "…" in an expected line matches any text."""
 
     def setUp(self):
         """Replace the tutorials' port with a free one."""
@@ -84,6 +84,10 @@ class TutorialTest(Case):
             for line in expected:
                 pattern = ".*".join(map(re.escape, line.split("…")))
                 self.assertRegex(done.stdout, f"(?m)^{pattern}$", f"{page}: {command}")
+
+
+class TutorialTest(Tutorial):
+    """The tutorials for a newcomer."""
 
     def test_tutorials(self):
         """The last tutorial leaves the exchange of addresses to the reader."""

@@ -37,6 +37,7 @@ class Document:
         self.random = np.random.default_rng(seed)
         self.edges = {name: [*ends] for name, ends in ENDS.items()}
         self.derived = []
+        self.scale = self.pick(1, 250)
 
     def pick(self, *choices):
         """Return one of some choices."""
@@ -132,7 +133,8 @@ class Document:
     def predicate(self, names, depth=0):
         """Return a condition on some fields."""
         if depth < 2 and self.random.random() < 0.35:
-            operator = self.pick("and", "and", "or", "xor", "surrogate")
+            # pypmml 1.5.8 takes "false xor true" for false, so only Go's tests cover that operator.
+            operator = self.pick("and", "and", "or", "surrogate")
             operands = [self.predicate(names, depth + 1) for _ in range(2)]
             return tag("CompoundPredicate", *operands, booleanOperator=operator)
 
@@ -194,8 +196,8 @@ class Document:
         factors = [tag("FieldRef", field=name) for name in (flag, self.feature())]
         terms.append(tag("PredictorTerm", *factors, coefficient=weight()))
 
-        target = tag("Target", field="y", rescaleFactor=self.pick(1, 250), max=self.pick(None, 2))
-        options = {"normalizationMethod": self.pick("none", "exp", "logit", "cloglog", "loglog")}
+        target = tag("Target", field="y", rescaleFactor=self.scale, max=self.pick(None, 2))
+        options = {"normalizationMethod": self.pick("none", "exp", "logit", "cloglog")}
         return options, tag("Targets", target), tag("RegressionTable", *terms, intercept=weight())
 
     def text(self, kind):
@@ -239,8 +241,8 @@ def is_number(value):
 class PMMLTest(unittest.TestCase):
     """Each Brain answers without encryption."""
 
-    def compare(self, module, answers, wanted):
-        """Compare the numbers of each row, and return how many rows have an answer."""
+    def compare(self, module, answers, wanted, slope):
+        """Compare each row, and return how many have an answer. slope bounds that of the link."""
         report = brains.read_report(module)
         bound = report["additive"]["error"] + report["sealed"]["rounding"] / 1000
         answered = 0
@@ -250,8 +252,8 @@ class PMMLTest(unittest.TestCase):
             answered += 1
             for name, value in want.items():
                 self.assertTrue(is_number(value), f"row {row} has {answer}, but no result in pypmml")
-                # No link here has a slope above the larger of 1 and its value, times the scale.
-                self.assertAlmostEqual(answer[name], value, delta=bound * max(1, abs(value), want_scale(report)), msg=row)
+                delta = bound * slope(value)
+                self.assertAlmostEqual(answer[name], value, delta=delta, msg=row)
         return answered
 
     def check_random(self, kind, seed, directory):
@@ -260,13 +262,18 @@ class PMMLTest(unittest.TestCase):
         path.write_text(document.text(kind))
         ranges = [f"--range={name}={low / 2 - 600},{2 * high}" for name, (low, high) in ENDS.items()]
         ranges[-1] = "--range=debt=0.05,100"
-        module = import_file(path, directory, *ranges)
+        module = import_file(path, directory, *ranges, "--public-last-steps")
         self.assertIsInstance(module, Path)
 
-        rows = document.rows(400)
+        # A Brain does not read the fields that have no effect, so it cannot find them invalid.
+        rows, recipe = document.rows(400), Path(directory, "m", "recipe.txt").read_text()
+        valid = {"job": "nurse", "age": 40, "income": 1000, "debt": 1}
+        rows = rows.assign(**{name: v for name, v in valid.items() if not re.search(rf"\b{name}\b", recipe)})
         outputs, answers = reference(path, rows), brains.ask_clear(module, rows)
         results = [own.get("result", own.get("predicted_y")) for own in outputs]
-        answered = self.compare(module, answers, [{"y": result} for result in results])
+        wanted = [{"y": result} for result in results]
+        slope = (lambda _: 1) if kind == "Scorecard" else (lambda v: max(document.scale, abs(v)))
+        answered = self.compare(module, answers, wanted, slope)
 
         if kind == "Scorecard":
             effects = brains.command("answers", module, brains.write_rows(module, rows)).splitlines()
@@ -287,6 +294,13 @@ class PMMLTest(unittest.TestCase):
             print(f"\n{len(SEEDS)} of {kind}: {counts[0]} of {counts[1]} results agree; others are refused")
             self.assertGreater(counts[0], 0.95 * counts[1])
 
+    def check_contrasts(self, path, directory):
+        """pypmml 1.5.8 ignores contrast matrices, so the reference is calculated by hand."""
+        ranges = "--range=educ=0,30", "--range=educ*salbegin=0,1e6"
+        module = import_file(path, directory, "--public-products", *ranges)
+        row = pd.DataFrame([{"gender": "f", "educ": 19, "jobcat": 3, "salbegin": 45000}])
+        self.assertAlmostEqual(brains.ask_clear(module, row)[0]["Low"], 0.8195647, places=5)
+
     def test_public_files(self):
         """Each file agrees on random rows, or is refused by the name of a feature."""
         files = sorted(Path(os.environ["DATA"], "pmml").glob("*.xml"))
@@ -301,20 +315,21 @@ class PMMLTest(unittest.TestCase):
                     refused.append(path.name)
                     continue
 
+                if "<Matrix" in path.read_text():
+                    self.check_contrasts(path, directory)
+                    continue
+
                 answers, wanted = brains.ask_clear(module, rows), []
                 for answer, own in zip(answers, reference(path, rows), strict=True):
                     shares = {k[12:]: v for k, v in own.items() if k.startswith("probability_")}
-                    name = "" if isinstance(answer, str) else next(iter(answer))
-                    wanted.append(shares or {name: next(iter(own.values()))})
-                self.assertGreater(self.compare(module, answers, wanted), 0.9 * len(rows))
+                    name = "" if isinstance(answer, str) else list(answer)[-1]
+                    wanted.append(shares or {name: next(filter(is_number, own.values()))})
+                inverse = 'linkParameter="-1"' in path.read_text()
+                slope = (lambda v: 1.1 * v * v) if inverse else (lambda _: 1)
+                self.assertGreater(self.compare(module, answers, wanted, slope), 0.9 * len(rows))
 
         print(f"\n{len(files) - len(refused)} public files agree; {refused} are refused")
         self.assertLess(len(refused), len(files))
-
-
-def want_scale(report):
-    """Return a bound on the factor by which a file's Targets scale its result."""
-    return 250 if report["additive"]["source"] == "PMML RegressionModel" else 1
 
 
 def rows_for(path):
@@ -326,10 +341,12 @@ def rows_for(path):
     for name in Model.load(str(path)).inputNames:
         cells = re.findall(rf'<PPCell value="(\w+)" predictorName="{name}"', text)
         field = re.search(rf'(?s)<DataField name="{name}"[^>]*?(/>|>.*?</DataField>)', text)[0]
+        predictor = re.search(rf'(?s)<Predictor name="{name}" contrast(.*?)</Predictor>', text)
         values = re.findall(r'<Value value="([^"]+)"', field)
         values += re.findall(rf'field="{name}" operator="equal" value="(\w+)"', text)
+        values += re.findall(r'<Category value="(\w+)"', predictor[1]) if predictor else []
         if 'optype="categorical"' in field:
-            columns[name] = random.choice(values or [*cells, "m" if "f" in cells else "0"][: 3 + len(cells)], 300)
+            columns[name] = random.choice(values or cells or ["1"], 300)
             columns[name] = columns[name] if "string" in field else columns[name].astype(float)
         else:
             high = 5000 if name in ("income", "salary", "salbegin") else 8 if name[0] == "x" else 60

@@ -45,7 +45,8 @@ func (m *Model) usages() []*usage {
 				}
 
 				u := usages[p.Field]
-				u.reach = u.reach.hull(w.box[p.Field].intersect(Numbers()))
+				numbers, _ := m.Fields[p.Field].numbersIn(w.box[p.Field])
+				u.reach = u.reach.hull(numbers)
 				u.curves = u.curves || p.Curve != nil
 				u.logs = u.logs || p.Log
 			}

@@ -1,4 +1,4 @@
-// Package importer converts trained ONNX models into Brains. It implements `cerberus brain import`.
+// Package importer converts trained models into Brains. It implements `cerberus brain import`.
 //
 // [Import] reads an ONNX file and a table of sample rows, splits the model into the parts that the
 // client computes in plaintext and the part that the node computes on ciphertexts, and writes the
@@ -20,6 +20,7 @@
 //   - polynomials.go and train.go fit polynomials on the mixtures of mixtures.go; search.go chooses
 //     their degrees, cheapest first, and deploy.go a parameter set and a budget of keys;
 //   - deep*.go import a network with bootstrapping instead, as DESIGN.md describes;
+//   - additive*.go read tariffs and scorecards instead of an ONNX file, and convert them to trees;
 //   - ensemble.go collects decision trees; forest.go turns them into layers, and walk.go lets
 //     clients traverse them; tree_ranks.go keeps thresholds of 64 bits;
 //   - sealed*.go keep the parameters of a sealed model out of the recipe, and bound its values for

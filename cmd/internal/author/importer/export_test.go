@@ -1,7 +1,9 @@
 package importer
 
 import (
+	"cmp"
 	"context"
+	"math"
 	"os"
 	"testing"
 
@@ -9,6 +11,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/host/hostcall"
+	"github.com/cerberus-host/cerberus/internal/forest"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 	"github.com/cerberus-host/cerberus/internal/recipe/enclosure"
 	"github.com/cerberus-host/cerberus/internal/rows"
@@ -178,4 +181,14 @@ func (d *Draft) Effects(request []byte) (effects []float64, err error) {
 		effects = append(effects, w.texts.Reasons.Gain*results[about.ReasonOutput(g)][0])
 	}
 	return effects, err
+}
+
+// StatedErrors returns the error of a raw score that each Plan states for encryption alone, without
+// the rounding of an answer.
+func (d *Draft) StatedErrors() (errs []float64) {
+	gain := d.Sealed.Rounding / d.draft.stated
+	for _, f := range d.draft.faces {
+		errs = append(errs, gain*math.Ldexp(float64(cmp.Or(f.Noise, f.Forest.Noise)), -forest.Frac))
+	}
+	return errs
 }

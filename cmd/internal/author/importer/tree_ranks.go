@@ -86,7 +86,12 @@ func (c *client) rankLines() (out []recipe.Line) {
 		for _, cut := range col.cuts {
 			words = append(words, literal(cut), x, string(recipe.OpLess), string(recipe.OpAdd))
 		}
-		out = append(out, &recipe.Let{Name: rank.Key, Words: append(words, string(recipe.OpIf))})
+		words = append(words, string(recipe.OpIf))
+		if col.banded { // Infinity marks a number that clients must refuse, so it gets no rank.
+			isInfinite := []string{x, literal(math.Inf(1)), string(recipe.OpEqual), x}
+			words = slices.Concat(isInfinite, words, []string{string(recipe.OpIf)})
+		}
+		out = append(out, &recipe.Let{Name: rank.Key, Words: words})
 		if col.empty {
 			out = append(out, &recipe.Optional{Of: rank})
 		}

@@ -221,15 +221,16 @@ func (r *reader) prepare(in *input, field *element) *expression {
 		case v.missing:
 		case e.isIn(v, d.values["missing"]):
 			v = missing()
-		case !d.admits(e, v) && ifInvalid == "returnInvalid":
-			return e.undefine()
-		case !d.admits(e, v) && ifInvalid != "asIs":
-			v = missing()
-			if ifInvalid == "asValue" {
-				v = forInvalid
+		case d.admits(e, v): // Only a valid number can be an outlier.
+			if ifOutlier != "asIs" && in.categories == nil {
+				v = e.limit(v, low, high, ifOutlier)
 			}
-		case ifOutlier != "asIs" && in.categories == nil:
-			v = e.limit(v, low, high, ifOutlier)
+		case ifInvalid == "returnInvalid":
+			return e.undefine()
+		case ifInvalid == "asMissing":
+			v = missing()
+		case ifInvalid == "asValue":
+			v = forInvalid
 		}
 
 		if v.missing && refusesMissing {

@@ -1,6 +1,7 @@
 package sealing
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -35,6 +36,37 @@ func TestCheckKinds(t *testing.T) {
 		}
 		if err := CheckKinds(kinds); (err == nil) != valid {
 			t.Errorf("CheckKinds(%q) = %v", list, err)
+		}
+	}
+}
+
+// table returns a tree with four leaves on two columns.
+func table(first, second int) *forest.Tree {
+	row := func(low int64) *forest.Tree {
+		return &forest.Tree{
+			Column: second, Set: forest.Set{1}, No: &forest.Tree{Values: []int64{low}},
+			Yes: &forest.Tree{Values: []int64{low + 1}},
+		}
+	}
+	return &forest.Tree{Column: first, Set: forest.Set{1}, No: row(0), Yes: row(2)}
+}
+
+func TestCopiesOfTables(t *testing.T) {
+	for name, c := range map[string]struct {
+		trees            []*forest.Tree
+		parameters, want int
+	}{
+		"two tables":        {[]*forest.Tree{table(0, 1), table(1, 2)}, 0, 8},
+		"boosted":           {[]*forest.Tree{table(0, 1), table(1, 0)}, 0, 0},
+		"stated parameters": {[]*forest.Tree{table(0, 1), table(1, 0)}, 37, 40},
+	} {
+		columns := slices.Repeat([]forest.Column{{Bits: 2, Lanes: 1}}, 3)
+		f := &Forest{
+			Shape: forest.Shape{Scores: 1, Columns: columns}, Trees: c.trees, Parameters: c.parameters,
+		}
+		f.Measure()
+		if f.Shape.Copies != c.want {
+			t.Errorf("%s: Copies = %d, want %d", name, f.Shape.Copies, c.want)
 		}
 	}
 }

@@ -229,9 +229,6 @@ func (g *grid) subtree(depth, cell int) *additive.Node {
 		}
 		part := *g.line
 		part.Slope = g.owners[cell].value
-		if part.Slope == 0 {
-			return new(additive.Node)
-		}
 		return additive.Line(part)
 	}
 

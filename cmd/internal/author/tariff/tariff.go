@@ -244,7 +244,14 @@ func (r *reader) entry(row []ingest.Cell, previous []string) (entry, error) {
 			return e, err
 		}
 
+		// R writes NA into the empty cells of the base value, and of a second variable.
 		name := variable.Text
+		if (isBase(name) || i == 1 && name == "NA") && b.cell.Text == "NA" {
+			b = bin{}
+			if i == 1 {
+				name = ""
+			}
+		}
 		if name == "" && b.kind != binNone && i < len(previous) {
 			name = previous[i]
 		}

@@ -2,6 +2,8 @@ package tariff
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/additive"
 	"github.com/cerberus-host/cerberus/internal/ingest"
@@ -72,6 +74,8 @@ func (r *reader) addFields(entries []entry) (map[string]int, error) {
 	fields, folded := make(map[string]int), make(map[string]int)
 	var names []string
 	var bins [][]bin
+	// hasElse reports for each table of each variable whether it covers the values without a bin.
+	var hasElse []map[string]bool
 
 	for _, e := range entries {
 		for i, name := range e.variables {
@@ -80,9 +84,13 @@ func (r *reader) addFields(entries []entry) (map[string]int, error) {
 				at = len(names)
 				folded[ingest.FoldColumn(name)] = at
 				names, bins = append(names, name), append(bins, nil)
+				hasElse = append(hasElse, make(map[string]bool))
 			}
 			fields[name] = at
 			bins[at] = append(bins[at], e.bins[i])
+
+			table := e.tableOf(i)
+			hasElse[at][table] = hasElse[at][table] || e.bins[i].kind != binValues
 		}
 	}
 	if len(names) == 0 || len(names) > additive.FieldsMax {
@@ -90,11 +98,22 @@ func (r *reader) addFields(entries []entry) (map[string]int, error) {
 	}
 
 	for i, name := range names {
-		f, err := fieldOf(name, bins[i])
+		open := !slices.Contains(slices.Collect(maps.Values(hasElse[i])), false)
+		f, err := fieldOf(name, bins[i], open)
 		if err != nil {
 			return nil, err
 		}
 		r.model.Fields = append(r.model.Fields, f)
 	}
 	return fields, nil
+}
+
+// tableOf returns a name for the entry's table among those of one of its variables.
+func (e entry) tableOf(variable int) string {
+	name := fmt.Sprint(e.bins[variable].isLine())
+	if len(e.bins) == 2 {
+		other := 1 - variable
+		name += fmt.Sprint(e.bins[other].isLine(), ingest.FoldColumn(e.variables[other]))
+	}
+	return name
 }

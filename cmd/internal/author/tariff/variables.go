@@ -8,14 +8,14 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/additive"
 )
 
-// fieldOf returns the field that accepts the values that have one of a variable's bins.
-func fieldOf(name string, bins []bin) (additive.Field, error) {
+// fieldOf returns the field that accepts the values that have one of a variable's bins or, with open,
+// all values but a missing one.
+func fieldOf(name string, bins []bin, open bool) (additive.Field, error) {
 	var members []member
 	var category, numeric *bin
-	open, optional := false, false
+	optional := false
 
 	for i, b := range bins {
-		open = open || b.kind == binElse
 		if b.isLine() {
 			numeric = cmp.Or(numeric, &bins[i])
 		}
