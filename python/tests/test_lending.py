@@ -195,13 +195,11 @@ class LendingTest(unittest.TestCase):
         self.refused("pass offset=", model, X)
         options = {"offset": "offset", "formulas": {"offset": "log(age)"}, "exact": False}
         self.check(model, X, model.fittedvalues, secrets=model.params, **options)
-        self.refused("Binomial .* replace", sm.Logit(BAD, columns).fit(disp=False), X)
+        self.refused("fit a GLM", sm.Probit(BAD, columns).fit(disp=False), X)
         fit = partial(sm.GLM.from_formula, data=FULL.assign(bad=BAD, both=X.debt * X.age))
         probit, logit = sm.families.Binomial(sm.families.links.Probit()), sm.families.Binomial()
         self.refused("Probit.*use Logit", fit("bad ~ job", family=probit).fit(), FULL)
-        self.refused(
-            "combines 'debt' and 'age'.*formulas=", fit("bad ~ debt:age", family=logit).fit(), FULL
-        )
+        self.refused("public_products=True", fit("bad ~ debt:age", family=logit).fit(), FULL)
         model, X = fit("bad ~ job + both", family=logit).fit(), FULL.assign(both=X.debt * X.age)
         self.check(model, X, model.fittedvalues, exact=False, formulas={"both": "debt * age"})
 
