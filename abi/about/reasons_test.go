@@ -28,6 +28,7 @@ func TestReasons(t *testing.T) {
 		{`96`, `96,"fit_error":-1`},
 		{`96`, `96,"fit_error":1e308`},
 		{`"gain"`, `"fit_error":0.25,"gain"`},
+		{`"gain"`, `"ordered":true,"gain"`},
 		{`96`, `1e308`},
 		{`number`, `\u0007`},
 		{`points`, `\n`},

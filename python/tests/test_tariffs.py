@@ -14,6 +14,7 @@ import pandas as pd
 import statsmodels.api as sm
 from interpret.glassbox import ExplainableBoostingClassifier
 from sklearn.compose import make_column_transformer
+from sklearn.impute import SimpleImputer
 from sklearn.linear_model import PoissonRegressor
 from sklearn.pipeline import make_pipeline
 from sklearn.preprocessing import KBinsDiscretizer, OneHotEncoder, PolynomialFeatures
@@ -53,7 +54,9 @@ class TariffTest(unittest.TestCase):
     def seal(self, model, y=None, rows=HELD_OUT, **options):
         """Return the module and the report."""
         with redirect_stdout(io.StringIO()):
-            module = cerberus.export(model, rows, y, "t", sealed=True, out=self.directory, **options)
+            module = cerberus.export(
+                model, rows, y, "t", sealed=True, out=self.directory, **options
+            )
         return module, brains.read_report(module)
 
     def check(self, module, want, name="mean", rows=LATER):
@@ -63,7 +66,9 @@ class TariffTest(unittest.TestCase):
 
     def test_terms(self):
         """Bands, splines, cubes and interactions are exact, and the module lacks their edges."""
-        terms = "C(pd.cut(age, [17, 24.25, 70, 100])) + bs(age, df=4) + I(power**3) + area*C(power>8)"
+        terms = (
+            "C(pd.cut(age, [17, 24.25, 70, 100])) + bs(age, df=4) + I(power**3) + area*C(power>8)"
+        )
         model = frequency(terms)
         module, report = self.seal(model, offset="log_years")
         self.check(module, model.predict(LATER, offset=LATER.log_years))
@@ -81,13 +86,17 @@ class TariffTest(unittest.TestCase):
         self.check(module, model.predict(LATER, offset=LATER.log_years))
 
         self.assertEqual(report["sealed"]["reasons"]["weights"], "model")
-        np.testing.assert_allclose(pd.DataFrame(brains.effects_clear(module, X)).mean(), 0, atol=1e-5)
+        np.testing.assert_allclose(
+            pd.DataFrame(brains.effects_clear(module, X)).mean(), 0, atol=1e-5
+        )
         self.assertRegex(brains.ask_clear(module, LATER[:1].assign(power=4.5))[0], "power")
 
     def test_bins_beside_a_number(self):
         """The model stays linear, with a warning, until its author asks."""
         first = make_column_transformer(
-            (KBinsDiscretizer(8), ["density"]), (OneHotEncoder(), ["area"]), ("passthrough", ["age"])
+            (KBinsDiscretizer(8), ["density"]),
+            (OneHotEncoder(), ["area"]),
+            ("passthrough", ["age"]),
         )
         model = make_pipeline(first, PoissonRegressor(alpha=1e-4)).fit(X, CLAIMS)
         _, report = self.seal(model)
@@ -104,6 +113,18 @@ class TariffTest(unittest.TestCase):
             numbers = X[["age", "power"]]
             self.seal(products.fit(numbers, CLAIMS), rows=numbers[:300], additive=True)
 
+    def test_cases_that_the_rows_lack(self):
+        """A category and a missing value count, although no row of the export has them."""
+        first = make_column_transformer(
+            (SimpleImputer(add_indicator=True), ["density"]), (OneHotEncoder(), ["area"])
+        )
+        gaps = X.assign(density=X.density.mask(X.age < 25))
+        model = make_pipeline(first, PoissonRegressor(solver="newton-cholesky", alpha=1e-4))
+        model.fit(gaps, CLAIMS)
+
+        module, _ = self.seal(model, rows=X[X.area == "A"], additive=True)
+        self.check(module, model.predict(gaps[:200]), "answer", gaps[:200])
+
     def test_logit(self):
         """A Logit stays linear, and has points as an additive model."""
         model = sm.Logit(BAD, sm.add_constant(X[["age", "power"]])).fit(disp=False)
@@ -116,7 +137,7 @@ class TariffTest(unittest.TestCase):
         self.check(module, 600 + 20 * np.log2((1 - want) / want / 50), "points")
 
     def test_products(self):
-        """A product or a quotient needs consent, and any other function of two numbers a formula."""
+        """A product or a quotient needs consent, and other functions of two numbers a formula."""
         model = frequency("age:power + I(density / age):area")
         with self.assertRaisesRegex(cerberus.ExportError, r"age \* power.*public_products=True"):
             self.seal(model, offset="log_years")
@@ -139,7 +160,9 @@ class TariffTest(unittest.TestCase):
         loss = pd.Series(RANDOM.beta(RATE, 1), name="loss")
         rows = X.assign(loss=loss)
         for terms in "area + power", "area + bs(age, 3)":
-            model = sm.GLM.from_formula(f"loss ~ {terms}", rows, family=sm.families.Binomial()).fit()
+            model = sm.GLM.from_formula(
+                f"loss ~ {terms}", rows, family=sm.families.Binomial()
+            ).fit()
             module, report = self.seal(model, loss[:300])
             self.assertTrue(report["regression"])
             self.check(module, model.predict(LATER), "loss")

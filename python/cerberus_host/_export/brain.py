@@ -220,12 +220,14 @@ def checked_ranges(ranges: Any) -> dict[str, tuple[float, float]]:
         found = {"": (0, 0)}
 
     if not all(low < high for low, high in found.values()):
-        raise ExportError('ranges must map columns to two ascending numbers, as in {"age": (18, 99)}')
+        raise ExportError(
+            'ranges must map columns to two ascending numbers, as in {"age": (18, 99)}'
+        )
     return found
 
 
 def is_share(y: Any) -> bool:
-    """Report whether targets have fractions, such as a loss given default, and so are no classes."""
+    """Report whether targets have fractions, as a loss given default does, unlike classes."""
     numpy = need("numpy")
     try:
         values = numpy.asarray(y, dtype=float)

@@ -106,6 +106,8 @@ def patsy_design(terms: Any, X: Any) -> Any:
 class GLM(Adapter):
     """The results of a generalised linear model of statsmodels, or of one of MODELS."""
 
+    operator: str | None
+
     def __init__(
         self, results: Any, X: Any, offset: str | float | None, labels: Sequence[Any], share: bool
     ) -> None:
@@ -159,7 +161,7 @@ class GLM(Adapter):
 
         self.link = "power" if name in POWERS else name
         self.exponent = float(getattr(own, "power", 0))
-        self.operator: str | None = OPERATORS.get(name)
+        self.operator = OPERATORS.get(name)
 
     def numbers(self, X: Any) -> Any:
         """Return the predictions of statsmodels."""
@@ -245,9 +247,9 @@ def offsets_of(model: Any) -> Any:
 def has_offset(model: Any) -> bool:
     """Report whether a GLM was trained with an offset or an exposure, even after remove_data."""
     if not hasattr(model, "_offset_exposure"):
-        return any(getattr(model, f"_has_{name}", False) for name in ("offset", "exposure")) or bool(
-            np.any(offsets_of(model))
-        )
+        return any(
+            getattr(model, f"_has_{name}", False) for name in ("offset", "exposure")
+        ) or bool(np.any(offsets_of(model)))
     if model._offset_exposure is not None:
         return bool(np.any(model._offset_exposure))
     # Before version 0.15, statsmodels has these attributes only if they were given.

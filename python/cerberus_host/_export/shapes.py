@@ -32,7 +32,7 @@ class Tree:
         """Divide the columns of a summand, and list the combinations of their cells."""
         self.examiner, self.summand, self.fields = examiner, summand, fields
         self.continuous = [c for c in summand.columns if examiner.is_continuous(summand, c)]
-        self.axes = {c: examiner.divided(c) for c in summand.columns if c not in self.continuous}
+        self.axes = {c: examiner.cells[c] for c in summand.columns if c not in self.continuous}
 
         defined = [
             [value for value in [own.missing, *own.values] if value is not UNDEFINED]
@@ -49,7 +49,9 @@ class Tree:
     def at(self, numbers: Mapping[str, Any]) -> np.ndarray:
         """Return the summand with a row for each combination, and a column for some numbers."""
         count = len(next(iter(numbers.values()), [0]))
-        values: dict[str, Any] = {name: list(x) * len(self.combinations) for name, x in numbers.items()}
+        values: dict[str, Any] = {
+            name: list(x) * len(self.combinations) for name, x in numbers.items()
+        }
         for position, name in enumerate(self.axes):
             values[name] = [own[position] for own in self.combinations for _ in range(count)]
         return self.examiner.at(self.summand, values).reshape(len(self.combinations), count)
@@ -92,17 +94,25 @@ class Tree:
                 ]
 
         if not np.allclose(examiner.at(self.summand, given), examiner.at(self.summand, moved)):
-            raise self.refusal("compares numbers with each other, and not with fixed edges", FORMULAS)
+            raise self.refusal(
+                "compares numbers with each other, and not with fixed edges", FORMULAS
+            )
 
     def products(self) -> list[Node]:
         """Return a line in the product or the quotient of two columns for each combination."""
         first, second, *others = self.continuous
         random = np.random.default_rng(0)
         x = {name: random.choice(self.examiner.seen[name], SAMPLES) for name in self.continuous}
-        x = {name: np.where(own == 0, self.examiner.seen[name].max(), own) for name, own in x.items()}
+        x = {
+            name: np.where(own == 0, self.examiner.seen[name].max(), own) for name, own in x.items()
+        }
         y = self.at(x)
 
-        for a, operator, b in (first, "times", second), (first, "over", second), (second, "over", first):
+        for a, operator, b in (
+            (first, "times", second),
+            (first, "over", second),
+            (second, "over", first),
+        ):
             lines = [fit(x[a] * x[b] if operator == "times" else x[a] / x[b], own) for own in y]
             if not others and all(lines):
                 operands = {"field": self.fields.index(a), operator: self.fields.index(b)}
@@ -183,7 +193,10 @@ class Tree:
             values = at(middles)
             bent = ~(np.abs(values - (y[open_] + y[open_ + 1]) / 2) <= limit).all(axis=1)
             open_ = open_[bent]
-            x, y = np.insert(x, open_ + 1, middles[bent]), np.insert(y, open_ + 1, values[bent], axis=0)
+            x, y = (
+                np.insert(x, open_ + 1, middles[bent]),
+                np.insert(y, open_ + 1, values[bent], axis=0),
+            )
             open_ = open_ + np.arange(len(open_))
             open_ = np.sort(np.concatenate([open_, open_ + 1]))
 

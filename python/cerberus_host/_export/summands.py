@@ -7,7 +7,7 @@ on each of some cells, which are categories or bands.
 import math
 import warnings
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 import numpy as np
@@ -80,7 +80,13 @@ class Examiner:
         ranges: Mapping[str, Sequence[float]],
     ) -> None:
         """Hold the summands of source. seen has the known numbers of each numeric column."""
-        self.summands, self.source, self.X, self.seen, self.ranges = summands, source, X, seen, ranges
+        self.summands, self.source, self.X, self.seen, self.ranges = (
+            summands,
+            source,
+            X,
+            seen,
+            ranges,
+        )
         self.table = read_table(X, None)
         self.domains: dict[str, tuple[float, float] | None] = {}
         self.cells: dict[str, Cells] = {}
@@ -101,13 +107,17 @@ class Examiner:
             warnings.simplefilter("ignore")
             features = summand.features(self.rows(values))
             # Unlike a matrix product, this sum is the same for equal rows in any position.
-            weighted = np.ascontiguousarray(features * (summand.weights if weights is None else weights))
+            weighted = np.ascontiguousarray(
+                features * (summand.weights if weights is None else weights)
+            )
             return np.asarray(weighted.sum(axis=1))
 
     def contexts(self, summand: Summand, column: str) -> dict[str, list[Any]]:
         """Return values of a summand's other columns, preferring those for which it is not 0."""
         names = column_names(self.X)
-        others = {name: cells(self.X, names.index(name)) for name in summand.columns if name != column}
+        others = {
+            name: cells(self.X, names.index(name)) for name in summand.columns if name != column
+        }
         with np.errstate(all="ignore"):
             active = np.abs(summand.features(self.X)).sum(axis=1) > 0
 
@@ -140,8 +150,8 @@ class Examiner:
             self.domains[column] = self.find_domain(column) if column in self.seen else None
         return self.domains[column]
 
-    def find_domain(self, column: str) -> tuple[float, float] | None:
-        """Bisect the floats between the known numbers and far ones."""
+    def acceptor(self, column: str) -> Callable[[float], bool]:
+        """Return the test whether the model has a result for a number in a column."""
         profiles = [self.profile(summand, column) for summand in self.reading(column)]
 
         def accepts(x: float) -> bool:
@@ -150,6 +160,11 @@ class Examiner:
             except Exception:  # Each library has its own errors.
                 return False
 
+        return accepts
+
+    def find_domain(self, column: str) -> tuple[float, float] | None:
+        """Bisect the floats between the known numbers and far ones."""
+        accepts = self.acceptor(column)
         known = np.unique(self.seen[column])
         if len(known) > 1 and not accepts(known[0] + 0.375 * (known[1] - known[0])):
             return None
@@ -180,13 +195,28 @@ class Examiner:
         nearby = np.minimum(x + 1e-9 * (known[-1] - known[0]), known[-1])
         return bool((at(x) != at(nearby)).any(axis=1).sum() > 4)
 
-    def divided(self, column: str) -> Cells:
-        """Return the cells of a column, for the summands that are not continuous in it."""
-        if column not in self.cells:
-            stepped = [s for s in self.reading(column) if not self.is_continuous(s, column)]
-            probe = Probe(self, column, stepped)
-            self.cells[column] = cells_of(Tabulated([probe], select(self.X, [column]), [column]), probe)
-        return self.cells[column]
+    def divide(self) -> float:
+        """Find the cells of all columns, and return the sum of the summands that are constant.
+
+        Those summands are removed, and so are the columns that have no effect on a summand.
+        """
+        for column in dict.fromkeys(c for summand in self.summands for c in summand.columns):
+            if stepped := [s for s in self.reading(column) if not self.is_continuous(s, column)]:
+                probe = Probe(self, column, stepped)
+                found = Tabulated([probe], select(self.X, [column]), [column])
+                if found.tables or found.lines:
+                    self.cells[column] = cells_of(found, probe)
+
+        constant, varying = 0.0, []
+        for summand in self.summands:
+            own = [c for c in summand.columns if c in self.cells or self.is_continuous(summand, c)]
+            if own:
+                varying.append(replace(summand, columns=own))
+            else:
+                constant += float(summand.features(self.X[:1])[0] @ summand.weights)
+
+        self.summands = varying
+        return constant
 
 
 def between(a: float, b: float) -> float:
@@ -229,8 +259,6 @@ def cells_of(found: Tabulated, probe: Probe) -> Cells:
             f"{probe.description} has a slope only beyond the rows; pass rows that reach it"
         )
     candidates = list(found.candidates[0])
-    if not found.tables:
-        raise ExportError(f"{probe.description} is the same for all rows; remove it")
     axis = found.tables[0][0]
 
     if axis.keys and isinstance(axis.keys[0], str):

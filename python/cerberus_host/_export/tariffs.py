@@ -53,10 +53,15 @@ def write(model: Any, X: Any, path: Path, ranges: Mapping[str, Sequence[float]])
     source = inner if isinstance(inner, glms.GLM) else Linear(inner, X)
 
     intercept, summands = source.summands(column_names(X))
-    fields = [name for name in column_names(X) if any(name in s.columns for s in summands)]
-    training = source.training(fields)
-    examiner = Examiner(summands, source.steps(), X, numbers_in(fields, X, training), ranges)
-    trees = [Tree(examiner, summand, fields) for summand in summands]
+    read = [name for name in column_names(X) if any(name in s.columns for s in summands)]
+    training = source.training(read)
+    examiner = Examiner(summands, source.steps(), X, numbers_in(read, X, training), ranges)
+
+    intercept += examiner.divide()
+    fields = [name for name in read if examiner.reading(name)]
+    if not fields:
+        raise ExportError("the model gives every row the same result; check its terms")
+    trees = [Tree(examiner, summand, fields) for summand in examiner.summands]
 
     file = {
         "additive": 1,
@@ -138,13 +143,13 @@ class Linear:
             own = differ(self.changed(position, moved), features).any(axis=0)
             for feature in np.flatnonzero(own).tolist():
                 if owners.setdefault(feature, name) != name:
-                    raise ExportError(f"a step combines {owners[feature]!r} and {name!r}; {FORMULAS}")
+                    raise ExportError(
+                        f"a step combines {owners[feature]!r} and {name!r}; {FORMULAS}"
+                    )
 
-            # A feature that is constant in these rows may belong to one of the column's categories.
+            # A feature that is constant in these rows may still mark a category or a missing value.
             smooth = self.continuous(position, column, features)
-            for mask in smooth, ~smooth:
-                if (own & mask).any():
-                    summands.append(self.summand(name, mask, features[0]))
+            summands += [self.summand(name, m, features[0]) for m in (smooth, ~smooth) if m.any()]
 
         return float(np.ravel(self.last.intercept_)[0] + features[0] @ self.weights), summands
 
@@ -183,9 +188,7 @@ def numbers_in(fields: list[str], X: Any, training: Any) -> dict[str, np.ndarray
         if name in fields and column.dtype.kind in "iuf":
             more = [] if training is None else training[0][name].to_numpy(float, na_value=np.nan)
             values = np.concatenate([column, more])
-            found[name] = values[np.isfinite(values)]
-            if not len(found[name]):
-                raise ExportError(f"the column {name!r} has no number; pass rows that have some")
+            found[name] = values[np.isfinite(values)] if np.isfinite(values).any() else np.zeros(1)
     return found
 
 
@@ -236,7 +239,9 @@ def candidates(examiner: Examiner, trees: list[Tree], name: str) -> list[Any]:
     else:
         first, last = examiner.domain(name) or (0, 0)
         low, high = max(low, first), min(high, last)
-        edges += [v for v in values if math.isnan(v)]
+
+    if examiner.acceptor(name)(math.nan):
+        edges.append(math.nan)
 
     random = np.random.default_rng(0)
     count = max(len(edges), 50)
@@ -260,4 +265,6 @@ def checks(model: Any, examiner: Examiner, trees: list[Tree], fields: list[str])
 
     table = read_table(rows[fields], None).inputs
     cells = [[in_json(v, is_text(c)) for v in c.tolist()] for c in table.values()]
-    return [list(row) for row in zip(*cells, wanted.tolist(), strict=True) if math.isfinite(row[-1])]
+    return [
+        list(row) for row in zip(*cells, wanted.tolist(), strict=True) if math.isfinite(row[-1])
+    ]

@@ -3,6 +3,7 @@
 START is the first seed, and TARIFFS the number of each kind. DATA has the public files in pmml/.
 """
 
+import itertools
 import json
 import os
 import re
@@ -12,10 +13,11 @@ import unittest
 from pathlib import Path
 from xml.sax.saxutils import quoteattr
 
-import brains
 import numpy as np
 import pandas as pd
 from pypmml import Model
+
+import brains
 
 START = int(os.environ.get("START") or 0)
 SEEDS = range(START, START + int(os.environ.get("TARIFFS") or 200) // 4)
@@ -67,7 +69,9 @@ class Document:
             schema.append(tag("MiningField", name=name, **options))
 
         listed = [tag("Value", value=job) for job in JOBS] * self.pick(0, 1)
-        fields.append(tag("DataField", *listed, name="job", optype="categorical", dataType="string"))
+        fields.append(
+            tag("DataField", *listed, name="job", optype="categorical", dataType="string")
+        )
         treatments = {"invalidValueTreatment": self.pick(None, "asMissing", "asIs")}
         treatments["missingValueReplacement"] = self.pick(None, "nurse")
         schema.append(tag("MiningField", name="job", **treatments))
@@ -96,7 +100,7 @@ class Document:
                 tag("Interval", closure=closure, leftMargin=low, rightMargin=high),
                 binValue=round(self.random.normal(), 3),
             )
-            for low, high in zip(edges, edges[1:], strict=False)
+            for low, high in itertools.pairwise(edges)
         ]
         points = sorted({*edges[1:-1], *ENDS[name]})
         norms = [tag("LinearNorm", orig=x, norm=round(self.random.normal(), 3)) for x in points]
@@ -107,7 +111,9 @@ class Document:
         expression = self.pick(
             share,
             tag("Discretize", *bins, field=name, mapMissingTo=self.pick(None, 0.5)),
-            tag("NormContinuous", *norms, field=name, outliers=self.pick("asIs", "asExtremeValues")),
+            tag(
+                "NormContinuous", *norms, field=name, outliers=self.pick("asIs", "asExtremeValues")
+            ),
             tag("NormDiscrete", field="job", value=self.pick(*JOBS), mapMissingTo=0),
             tag(
                 "MapValues",
@@ -117,7 +123,12 @@ class Document:
                 defaultValue=0.25,
                 mapMissingTo=-1,
             ),
-            tag("Apply", tag("Apply", field, edge, function=self.pick("min", "max")), scale, function="/"),
+            tag(
+                "Apply",
+                tag("Apply", field, edge, function=self.pick("min", "max")),
+                scale,
+                function="/",
+            ),
             tag("Apply", tag("FieldRef", field="debt"), function=self.pick("ln", "sqrt", "log10")),
             tag("Apply", share, tag("Constant", "2"), function="pow"),
             tag(
@@ -150,7 +161,12 @@ class Document:
         operator = self.pick("isIn", "isNotIn")
         return self.pick(
             tag("SimplePredicate", field=name, operator="equal", value=self.pick(*JOBS)),
-            tag("SimpleSetPredicate", tag("Array", names, type="string"), field=name, booleanOperator=operator),
+            tag(
+                "SimpleSetPredicate",
+                tag("Array", names, type="string"),
+                field=name,
+                booleanOperator=operator,
+            ),
         )
 
     def scorecard(self):
@@ -173,10 +189,19 @@ class Document:
 
         outputs = [tag("OutputField", name="result", feature="predictedValue", dataType="double")]
         outputs += [
-            tag("OutputField", name=f"code{rank}", feature="reasonCode", rank=rank, dataType="string")
+            tag(
+                "OutputField",
+                name=f"code{rank}",
+                feature="reasonCode",
+                rank=rank,
+                dataType="string",
+            )
             for rank in (1, 2)
         ]
-        options = {"initialScore": 500, "reasonCodeAlgorithm": self.pick("pointsBelow", "pointsAbove")}
+        options = {
+            "initialScore": 500,
+            "reasonCodeAlgorithm": self.pick("pointsBelow", "pointsAbove"),
+        }
         return options, tag("Output", *outputs), tag("Characteristics", *characteristics)
 
     def regression(self):
@@ -190,7 +215,8 @@ class Document:
             for _ in range(self.random.integers(2, 6))
         ]
         terms += [
-            tag("CategoricalPredictor", name="job", value=job, coefficient=weight()) for job in JOBS[1:]
+            tag("CategoricalPredictor", name="job", value=job, coefficient=weight())
+            for job in JOBS[1:]
         ]
         flag = self.derive(tag("NormDiscrete", field="job", value="clerk", mapMissingTo=0))
         factors = [tag("FieldRef", field=name) for name in (flag, self.feature())]
@@ -206,14 +232,23 @@ class Document:
         options, first, last = self.scorecard() if kind == "Scorecard" else self.regression()
         local = tag("LocalTransformations", *self.derived) if self.derived else ""
         model = tag(kind, schema, first, local, last, functionName="regression", **options)
-        return tag("PMML", tag("Header"), dictionary, model, version="4.4", xmlns="http://www.dmg.org/PMML-4_4")
+        return tag(
+            "PMML",
+            tag("Header"),
+            dictionary,
+            model,
+            version="4.4",
+            xmlns="http://www.dmg.org/PMML-4_4",
+        )
 
     def rows(self, count):
         """Return rows with edges and the numbers beside them, gaps, and unknown categories."""
         columns = {"job": self.random.choice([*JOBS * 3, "pilot", None], count)}
         for name, (low, high) in ENDS.items():
             edges = np.array(self.edges[name], float)
-            beside = [edges - 1, edges + 1] if name == "age" else np.nextafter(edges, [[-1e9], [1e9]])
+            beside = (
+                [edges - 1, edges + 1] if name == "age" else np.nextafter(edges, [[-1e9], [1e9]])
+            )
             usual = self.random.uniform(low, high, 8 * len(edges)).round(0 if name == "age" else 3)
             columns[name] = self.random.choice([*edges, *np.ravel(beside), *usual, np.nan], count)
         return pd.DataFrame(columns)
@@ -251,7 +286,9 @@ class PMMLTest(unittest.TestCase):
                 continue
             answered += 1
             for name, value in want.items():
-                self.assertTrue(is_number(value), f"row {row} has {answer}, but no result in pypmml")
+                self.assertTrue(
+                    is_number(value), f"row {row} has {answer}, but no result in pypmml"
+                )
                 delta = bound * slope(value)
                 self.assertAlmostEqual(answer[name], value, delta=delta, msg=row)
         return answered
@@ -260,7 +297,9 @@ class PMMLTest(unittest.TestCase):
         """Return the number of rows that a random file answers, of those that pypmml answers."""
         document, path = Document(seed), Path(directory, "m.pmml")
         path.write_text(document.text(kind))
-        ranges = [f"--range={name}={low / 2 - 600},{2 * high}" for name, (low, high) in ENDS.items()]
+        ranges = [
+            f"--range={name}={low / 2 - 600},{2 * high}" for name, (low, high) in ENDS.items()
+        ]
         ranges[-1] = "--range=debt=0.05,100"
         module = import_file(path, directory, *ranges, "--public-last-steps")
         self.assertIsInstance(module, Path)
@@ -268,7 +307,9 @@ class PMMLTest(unittest.TestCase):
         # A Brain does not read the fields that have no effect, so it cannot find them invalid.
         rows, recipe = document.rows(400), Path(directory, "m", "recipe.txt").read_text()
         valid = {"job": "nurse", "age": 40, "income": 1000, "debt": 1}
-        rows = rows.assign(**{name: v for name, v in valid.items() if not re.search(rf"\b{name}\b", recipe)})
+        rows = rows.assign(
+            **{name: v for name, v in valid.items() if not re.search(rf"\b{name}\b", recipe)}
+        )
         outputs, answers = reference(path, rows), brains.ask_clear(module, rows)
         results = [own.get("result", own.get("predicted_y")) for own in outputs]
         wanted = [{"y": result} for result in results]
@@ -276,7 +317,9 @@ class PMMLTest(unittest.TestCase):
         answered = self.compare(module, answers, wanted, slope)
 
         if kind == "Scorecard":
-            effects = brains.command("answers", module, brains.write_rows(module, rows)).splitlines()
+            effects = brains.command(
+                "answers", module, brains.write_rows(module, rows)
+            ).splitlines()
             for line, own in zip(effects, outputs, strict=True):
                 found = {code: round(v) for code, v in json.loads(line).get("effects", {}).items()}
                 ranked = sorted((v for v in found.values() if v > 0), reverse=True)
@@ -291,7 +334,7 @@ class PMMLTest(unittest.TestCase):
             for seed in SEEDS:
                 with self.subTest(kind=kind, seed=seed), tempfile.TemporaryDirectory() as directory:
                     counts += self.check_random(kind, seed, directory)
-            print(f"\n{len(SEEDS)} of {kind}: {counts[0]} of {counts[1]} results agree; others are refused")
+            print(f"\n{len(SEEDS)} of {kind}: {counts[0]} of {counts[1]} results agree")
             self.assertGreater(counts[0], 0.95 * counts[1])
 
     def check_contrasts(self, path, directory):

@@ -41,9 +41,13 @@ class SourceTest(Case):
         np.testing.assert_allclose(scores[name], want[:900], rtol=tolerance)
         self.assertGreater(scores.attrs["controls"], 0)
 
-        garbling = cerberus.Client(shared_node().url, home=self.directory / "live", garbled="always")
+        garbling = cerberus.Client(
+            shared_node().url, home=self.directory / "live", garbled="always"
+        )
         self.addCleanup(garbling.close)
-        np.testing.assert_allclose(garbling.ask(module.stem, rows[:3])[name], want[:3], rtol=tolerance)
+        np.testing.assert_allclose(
+            garbling.ask(module.stem, rows[:3])[name], want[:3], rtol=tolerance
+        )
 
         options = {"only": [0, 1], "consent": True, "out": self.directory / "request"}
         certificate = vendor.prove(

@@ -10,12 +10,13 @@ import tempfile
 import unittest
 from unittest import mock
 
-import brains
-import cerberus_host as cerberus
 import numpy as np
 import pandas as pd
 import statsmodels.api as sm
 import statsmodels.formula
+
+import brains
+import cerberus_host as cerberus
 
 START = int(os.environ.get("START") or 0)
 SEEDS = range(START, START + int(os.environ.get("TARIFFS") or 200))
@@ -74,7 +75,9 @@ class Formula:
         low, high = float(np.floor(self.rows[name].min() - 1)), float(self.rows[name].max() * 2)
         self.edges[name] += [low, high]
         ends = self.pick([(low, high), ("-np.inf", "np.inf"), (low, "np.inf")])
-        edges = ", ".join(map(str, [ends[0], *self.cuts(name, self.random.integers(1, 5)), ends[1]]))
+        edges = ", ".join(
+            map(str, [ends[0], *self.cuts(name, self.random.integers(1, 5)), ends[1]])
+        )
         return f"C(pd.cut({name}, [{edges}], right={self.random.random() < 0.5}))"
 
     def flag(self, name):
@@ -98,7 +101,9 @@ class Formula:
         """Return a main effect of a number."""
         codes = ["C(power)"] * (name == "power")
         both = [f"{name} + {self.curve(name)}", f"{name} + {self.flag(name)}"]
-        return self.pick([name, self.bands(name), self.bands(name), self.curve(name), *both, *codes])
+        return self.pick(
+            [name, self.bands(name), self.bands(name), self.curve(name), *both, *codes]
+        )
 
 
 def fit(random, formula, rows):
@@ -110,7 +115,11 @@ def fit(random, formula, rows):
 
     if kind == 0:
         model = sm.Logit.from_formula(text, rows.assign(y=events))
-        return model.fit(method="bfgs", maxiter=0, start_params=start(model), disp=0), LINKS.Logit(), None
+        return (
+            model.fit(method="bfgs", maxiter=0, start_params=start(model), disp=0),
+            LINKS.Logit(),
+            None,
+        )
 
     family, y = [
         (sm.families.Binomial(formula.pick([LINKS.Logit(), LINKS.CLogLog()])), events),
@@ -173,7 +182,7 @@ class TariffTest(unittest.TestCase):
     """Each Brain answers without encryption, so only its lines and curves may differ."""
 
     def check(self, seed, directory):
-        """Return the number of compared rows, and the largest error as a share of the stated one."""
+        """Return the number of compared rows, and the largest error as a share of its bound."""
         random = np.random.default_rng(seed)
         rows = policies(random, 3000)
         formula = Formula(random, rows)
@@ -216,4 +225,6 @@ class TariffTest(unittest.TestCase):
                 count, error = self.check(seed, directory)
                 total, worst = total + count, max(worst, error)
                 self.assertLessEqual(error, 1)
-        print(f"\n{len(SEEDS)} tariffs, {total} rows; the largest error is {worst:.2f} of its bound")
+        print(
+            f"\n{len(SEEDS)} tariffs, {total} rows; the largest error is {worst:.2f} of its bound"
+        )

@@ -35,6 +35,8 @@ type Model struct {
 	// Target is the name of the number. If Fitted is set, a column of that name has its true values.
 	Target string
 	Fitted bool
+	// Points marks a sum of points, of which either end may be the adverse one.
+	Points bool
 	// Parameters is the number of values that a copy of the model must determine.
 	Parameters int
 

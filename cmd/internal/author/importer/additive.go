@@ -33,7 +33,7 @@ func attemptAdditive(ctx context.Context, m *additive.Model, o Options) (*draft,
 	if err := m.Verify(); err != nil {
 		return nil, Problem{
 			"the model does not reproduce its own test rows: " + err.Error(),
-			"export it again, or write it as a table of bins",
+			"if those rows are right, the import has misread a term; simplify it, or use a table of bins",
 		}
 	}
 	if err := narrowAdditive(m, o.Ranges); err != nil {
@@ -94,8 +94,15 @@ func (o Options) checkAdditive(m *additive.Model) error {
 				"the numbers into bands",
 		}
 	case o.Data == "" && (len(o.Label) > 0 || len(o.Original) > 0 || len(o.Formulas) > 0 ||
-		len(o.checkColumns()) > 0):
-		return Problem{"--label, --original, --scores and --formula need rows", "pass those with --data"}
+		len(o.checkColumns()) > 0 || o.RoundCuts != 0):
+		return Problem{
+			"--label, --original, --scores, --formula and --round-cuts need rows", "pass those with --data",
+		}
+	case m.Points && o.Reasons != nil && o.Adverse == "":
+		return Problem{
+			"reasons need the adverse end of the points",
+			"pass --adverse low if few points lead to a refusal, and otherwise --adverse high",
+		}
 	case o.Data == "" && o.Reasons != nil && o.TrainingRows == "":
 		return Problem{
 			"reasons compare a row with the average row, which the model does not record",
@@ -200,6 +207,7 @@ func (a *additiveImport) draft(ctx context.Context, v *view, e *ensemble) (*draf
 		}
 	}
 
+	o.IntendedUse = cmp.Or(o.IntendedUse, a.summary())
 	s := &search{judge: j, known: cut(len(t.rows)).known, options: o, ending: v.ending}
 	d, err := s.lowerEnsemble(ctx, e, t)
 	if err != nil {

@@ -5,6 +5,7 @@ import (
 	"math"
 	"strings"
 
+	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/additive"
 )
 
@@ -110,4 +111,18 @@ func (r *Additive) reference() string {
 		return "the file's results for generated rows at the ends of its bands"
 	}
 	return "the file's results"
+}
+
+// summary returns the default description of the Brain. A client quotes it when the recipe refuses a
+// number, so it names the columns that take only whole steps.
+func (a *additiveImport) summary() string {
+	text := a.table.client.summary(a.options.Name)
+	for _, field := range a.inputs() {
+		f := &a.model.Fields[field]
+		if more := " It takes " + acceptedText(f) + "."; f.Per > 0 && f.Codes == nil &&
+			len(text+more) <= about.ProseBytesMax {
+			text += more
+		}
+	}
+	return text
 }

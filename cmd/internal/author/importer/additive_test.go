@@ -75,7 +75,7 @@ func TestTableOfFactors(t *testing.T) {
 	checkAnswers(t, converted(t, o), want)
 }
 
-// L10: a hand-written tariff has reasons, and a recipe, which controls need.
+// A hand-written tariff has reasons, and a recipe, which controls need.
 func TestRulesWithReasons(t *testing.T) {
 	t.Parallel()
 	o := additiveOptions(t, "card.json", `{"rules": 1,
@@ -84,7 +84,11 @@ func TestRulesWithReasons(t *testing.T) {
 "sum": [500, {"column": "age", "from": {"18": 10, "25": 40}},
   {"column": "home", "table": {"own": {"column": "claims", "from": {"0": 60, "1": 35}, "missing": 20}},
    "else": 0}]}`)
-	o.Reasons, o.Adverse = []importer.Reason{{Name: "Record", Columns: []string{"home", "claims"}}}, "low"
+	o.Reasons = []importer.Reason{{Name: "Record", Columns: []string{"home", "claims"}}}
+	if refusal := treeRefusal(t, o); !strings.Contains(refusal, "--adverse low") {
+		t.Error(refusal)
+	}
+	o.Adverse = "low"
 	if refusal := treeRefusal(t, o); !strings.Contains(refusal, "--training-rows") {
 		t.Error(refusal)
 	}

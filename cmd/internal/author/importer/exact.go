@@ -181,7 +181,7 @@ func (f *exactForest) keyed(e *ensemble, o Options, separate bool) *exactForest 
 	g.convert(e, separate)
 	if e.additive != nil {
 		g.additive = true
-		g.Parameters = e.additive.Parameters
+		g.Parameters = max(1, e.additive.Parameters/len(e.offset)) // Each score is an equation.
 		g.Approximation = e.additive.Error / math.Abs(slices.MinFunc(g.gains, byMagnitude))
 	}
 	g.Measure()

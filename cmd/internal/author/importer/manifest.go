@@ -81,7 +81,8 @@ func (c *client) about(name, notFor string) *about.Section {
 		if !col.asked() {
 			continue
 		}
-		text.WarnMissing = text.WarnMissing || col.empty
+		// An additive model has a bin or a substitute for each value that may be missing.
+		text.WarnMissing = text.WarnMissing || col.empty && !col.banded
 		if in := c.describe(&col); in.Min != nil || in.Max != nil || in.Categories != nil {
 			text.Inputs[col.name], described = in, append(described, col.name)
 			sizes[col.name] = len(in.Categories)

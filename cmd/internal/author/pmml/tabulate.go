@@ -225,6 +225,11 @@ func (t *tabulation) growBox() {
 func (t *tabulation) tree() *additive.Node {
 	t.growBox()
 	e := &evaluation{tabulation: t}
+
+	// An invalid input makes the result invalid even where the term does not need its value.
+	for _, in := range t.term.inputs {
+		t.fields[in.name].evaluate(e)
+	}
 	v := e.defined(e.numeric(t.term.evaluate(e)))
 
 	if !e.divided {

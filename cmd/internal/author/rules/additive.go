@@ -32,6 +32,7 @@ func Additive(raw []byte) (*additive.Model, error) {
 
 	m := &additive.Model{
 		Source: "rules", Intercepts: []float64{0}, Target: "result", Parameters: 1, Notes: f.warnings,
+		Points: len(f.Sum) > 0,
 	}
 	for _, c := range f.Columns {
 		m.Fields = append(m.Fields, c.field())

@@ -198,6 +198,10 @@ func (r *reader) member(c ingest.Cell, text string) (member, error) {
 	}
 
 	low, high, ok := endsIn(text)
+	if !ok && strings.ContainsAny(text, ",;") {
+		return m, c.Errorf("%.40q is no band, and could be one category or several; write a band as "+
+			"[18, 25), several categories as ['a', 'b'], or one as ['a, b']", text)
+	}
 	if !ok {
 		return m, nil
 	}
@@ -216,8 +220,38 @@ type end struct {
 	open bool
 }
 
+// inSymbols replaces the English words for an unbounded band with a comparison.
+func inSymbols(text string) string {
+	lower := strings.ToLower(text)
+	for _, form := range []struct{ symbol, before, after string }{
+		{"<=", "up to|at most", "or less|or under|and under|or below|and below"},
+		{"<", "under|below|less than", ""},
+		{">=", "at least", "or more|or over|and over|or above|and above|and older"},
+		{">", "over|above|more than", ""},
+	} {
+		for words := range strings.SplitSeq(form.before, "|") {
+			if rest, ok := strings.CutPrefix(lower, words+" "); ok {
+				return form.symbol + rest
+			}
+		}
+		for words := range strings.SplitSeq(form.after, "|") {
+			if rest, ok := strings.CutSuffix(lower, " "+words); ok {
+				return form.symbol + rest
+			}
+		}
+	}
+	return text
+}
+
 // endsIn returns the ends of a band, and reports whether the text is one.
 func endsIn(text string) (low, high end, ok bool) {
+	text = inSymbols(text)
+	if parts := strings.Split(text, " and "); len(parts) == 2 {
+		low, beyondLow, _ := endsIn(parts[0])
+		beforeHigh, high, _ := endsIn(parts[1])
+		return low, high, low.text != "" && high.text != "" && beyondLow.text+beforeHigh.text == ""
+	}
+
 	if match := bracketed.FindStringSubmatch(text); match != nil {
 		for _, separator := range []string{";", ", ", ","} {
 			parts := strings.Split(match[2], separator)
@@ -248,5 +282,8 @@ func endsIn(text string) (low, high end, ok bool) {
 	// A code with a leading zero, such as a postcode, is a category.
 	_, err := ingest.Number(text, '.')
 	isCode := len(text) > 1 && text[0] == '0' && text[1] >= '0' && text[1] <= '9'
-	return end{text: text}, end{text: text}, single.MatchString(text) && !isCode && err == nil
+	if !single.MatchString(text) || isCode || err != nil {
+		return end{}, end{}, false
+	}
+	return end{text: text}, end{text: text}, true
 }

@@ -3,10 +3,7 @@
 package tariff
 
 import (
-	"errors"
 	"fmt"
-	"maps"
-	"math"
 	"slices"
 	"strings"
 
@@ -75,7 +72,7 @@ func Read(raw []byte, o Options) (*additive.Model, error) {
 	m.Source = "a table of " + r.kind
 	switch r.kind {
 	case rolePoints:
-		m.Target = "points"
+		m.Target, m.Points = "points", true
 		return m, nil
 	case roleFactors:
 		m.Target = "premium"
@@ -173,147 +170,4 @@ func (r *reader) cell(row []ingest.Cell, role string) ingest.Cell {
 		return row[at]
 	}
 	return ingest.Cell{Line: row[0].Line, Column: row[0].Column}
-}
-
-// inferDecimal finds the decimal separator from the column of values, unless it is known.
-func (r *reader) inferDecimal() error {
-	if r.decimal != 0 {
-		return nil
-	}
-
-	var notation ingest.Notation
-	for _, row := range r.table.Rows {
-		notation.Add(r.cell(row, r.kind))
-	}
-
-	// Without evidence, a number such as 1,250 stays ambiguous, and is refused where it occurs.
-	var err error
-	usual := ingest.UsualDecimal(r.table.Separator, r.table.Sheet)
-	r.decimal, err = ingest.InferDecimal([]ingest.Notation{notation}, usual)
-	if r.decimal == 0 && usual == '.' {
-		r.decimal = usual
-	}
-	return err
-}
-
-// entries parses the rows.
-func (r *reader) entries() ([]entry, error) {
-	var entries []entry
-	var previous []string
-
-	for _, row := range r.table.Rows {
-		if len(row) > len(r.table.Columns) {
-			return nil, row[len(r.table.Columns)].Errorf("the row has more cells than the header; put " +
-				"quotes around a bin or a number that contains the separator")
-		}
-		for _, at := range slices.Sorted(maps.Values(r.columns)) {
-			if err := checkKind(row[at]); err != nil {
-				return nil, err
-			}
-		}
-
-		e, err := r.entry(row, previous)
-		if err != nil {
-			return nil, err
-		}
-		entries = append(entries, e)
-		previous = e.variables
-	}
-	return entries, nil
-}
-
-// checkKind refuses a cell that a spreadsheet could not compute, or has changed.
-func checkKind(c ingest.Cell) error {
-	switch c.Kind {
-	case ingest.CellError, ingest.CellFormula, ingest.CellOpaque:
-		return c.Errorf("the cell has %.40q in place of a value; correct it, and save the file again", c.Text)
-	case ingest.CellDate:
-		return errDate(c)
-	default:
-		return nil
-	}
-}
-
-// entry parses a row. An empty variable continues the previous row's, as in merged cells.
-func (r *reader) entry(row []ingest.Cell, previous []string) (entry, error) {
-	e := entry{at: r.cell(row, roleVariable)}
-	for i, suffix := range []string{"", " 2"} {
-		variable := r.cell(row, roleVariable+suffix)
-		b, err := r.bin(row, suffix)
-		if err != nil {
-			return e, err
-		}
-
-		// R writes NA into the empty cells of the base value, and of a second variable.
-		name := variable.Text
-		if (isBase(name) || i == 1 && name == "NA") && b.cell.Text == "NA" {
-			b = bin{}
-			if i == 1 {
-				name = ""
-			}
-		}
-		if name == "" && b.kind != binNone && i < len(previous) {
-			name = previous[i]
-		}
-		switch {
-		case i == 0 && isBase(name) && b.kind == binNone, i == 1 && name == "" && b.kind == binNone:
-			continue
-		case name == "" || len(e.variables) < i:
-			return e, variable.Errorf(`the row has no variable; name one, or write "base" for the base value`)
-		case b.kind == binNone:
-			return e, variable.Errorf(`%.80q has no bin in this row; write a band, a category, "missing", `+
-				`"else" or "per unit"`, name)
-		}
-
-		e.variables = append(e.variables, name)
-		e.bins = append(e.bins, b)
-	}
-
-	var err error
-	e.value, err = r.value(r.cell(row, r.kind), e.bins)
-	return e, err
-}
-
-func isBase(variable string) bool {
-	names := []string{"base", "basepoints", "baserate", "intercept", "(intercept)", "constant"}
-	return slices.Contains(names, ingest.FoldColumn(variable))
-}
-
-// value parses the points or the factor of a row with some bins.
-func (r *reader) value(c ingest.Cell, bins []bin) (float64, error) {
-	if slices.ContainsFunc(bins, func(b bin) bool { return b.kind == binExposure }) {
-		if r.kind != roleFactors || c.Text != "" && c.Text != "1" {
-			return 0, c.Errorf("an exposure multiplies a table of factors by itself; leave its factor empty")
-		}
-		return 1, nil
-	}
-
-	v, err := r.number(c, c.Text)
-	switch {
-	case err != nil:
-		return 0, err
-	case r.kind != roleFactors:
-		return v, nil
-	case v <= 0:
-		return 0, c.Errorf("the factor %.40s is not positive; remove the row if that bin gets no quote",
-			c.Text)
-	}
-	return additive.Log(v), nil
-}
-
-// number parses a number that is a cell, or a part of one.
-func (r *reader) number(c ingest.Cell, text string) (float64, error) {
-	decimal := r.decimal
-	if c.Exact {
-		decimal = '.'
-	}
-
-	v, err := ingest.Number(text, decimal)
-	if input, ok := errors.AsType[*ingest.InputError](err); ok {
-		return 0, c.Errorf("%.40q: %s", text, input.Text)
-	}
-	if err == nil && math.IsInf(v, 0) {
-		return 0, c.Errorf("%.40q is too large", text)
-	}
-	return v + 0, err
 }

@@ -71,6 +71,7 @@ func TestNotations(t *testing.T) {
 		{"(-∞; 18)", "[18; 25[", "≥ 25"},
 		{"< 1.8e1", "18 -< 25", "25+"},
 		{"< 18", "[18.00, 25.00)", "else"},
+		{"Under 18", ">= 18 and < 25", "25 and over"},
 	} {
 		check(t, card(bins...), closedLeft)
 	}
@@ -121,6 +122,7 @@ func TestSpreadsheets(t *testing.T) {
 	for _, text := range []string{
 		"variable,bin,points\nbase,,500\nage,< 25.5,-12.5\nage,>= 25.5,30\n",
 		"\ufeffCard 2027;;\r\n;;\r\nVariable;Band;Points\r\nBase;;500\r\nage;< 25,5;-12,5\r\n;>= 25,5;30\r\n",
+		"Variable,Bin,Points\nBase score,,500\nage,,\n,less than 25.5,-12.5\n,at least 25.5,30\n\nSee the note,,\n",
 		"Characteristic\tFrom\tBelow\tScore\tCount\n(Intercept)\t\t\t500\t\nage\t\t25.5\t-12.5\t7\n" +
 			"Age\t25.5\t\t30\t9\n",
 		"\"\",\"variable\",\"bin\",\"points\"\n\"1\",\"basepoints\",NA,500\n\"2\",\"age\",\"[-Inf,25.5)\",-12.5\n" +
@@ -133,14 +135,16 @@ func TestSpreadsheets(t *testing.T) {
 func TestRefusals(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ text, want string }{
-		{card("< 18", "[19, 25)", ">= 25"), "line 3, column 1: there is a gap"},
+		{card("< 18", "[19, 25)", ">= 25"), "line 3, column 3: there is a gap"},
 		{card("< 18", "> 18"), "where x is 18"},
 		{card("18-24", "26-30"), "24 < x < 26"},
-		{card("< 20", "[18, 25)"), "line 3, column 1: the row overlaps row 2 where 18 <= x < 20"},
-		{card("18-25", "25-30"), `line 3, column 1: it is unclear whether "25-30" or "18-25" in row 2`},
+		{card("< 20", "[18, 25)"), "line 3, column 3: the row overlaps row 2 where 18 <= x < 20"},
+		{card("18-25", "25-30"), `line 3, column 3: it is unclear whether "25-30" or "18-25" in row 2`},
 		{"variable,from,to,points\nx,18,25,1\nx,25,30,2\n", "it is unclear"},
 		{card("a", "b", "a"), "overlaps row 2"},
 		{card("< 18", "adult"), `line 3, column 3: "adult" is not a band`},
+		{card("rent, own", "else"), "one category or several"},
+		{card("[1, 0)", "< 1", "[5, 4)"), "line 4"},
 		{card("05-Jan", "10-Jun"), "is a date"},
 		{card("[25, 18)"), "is empty"},
 		{card("< 18", ">= 18", "else"), "no value"},

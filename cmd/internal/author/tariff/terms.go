@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/additive"
 	"github.com/cerberus-host/cerberus/internal/ingest"
@@ -104,6 +105,12 @@ func (r *reader) addFields(entries []entry) (map[string]int, error) {
 			return nil, err
 		}
 		r.model.Fields = append(r.model.Fields, f)
+
+		isOther := func(category string) bool { return strings.EqualFold(category, "other") }
+		if !open && slices.ContainsFunc(f.Categories, isOther) {
+			r.model.Notes = append(r.model.Notes, fmt.Sprintf(`"other" is one category of %.80q, and `+
+				`clients refuse unlisted ones; write "else" for a bin that has those`, name))
+		}
 	}
 	return fields, nil
 }
