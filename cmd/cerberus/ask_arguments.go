@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/internal/picture"
@@ -41,7 +42,8 @@ func (g *globals) askArgumentList(
 	switch {
 	case len(args) > 1 && every(args, isFile):
 		return g.askFiles(c.Context(), o, brain, args, f)
-	case every(args, isValue) && (len(args) > 1 || !takesText(brain)):
+	case every(args, isValue) &&
+		(len(args) > 1 || !takesText(brain) || namesCategory(brain, args[0])):
 		first.bytes, err = brain.ParseValues(args, f.rows.RowOptions)
 	case first.file == "" || f.row != "" || isTable(brain, first):
 	case len(f.rows.Columns) > 0: // only a table has columns
@@ -62,6 +64,15 @@ func (g *globals) askArgumentList(
 func takesText(brain *client.Brain) bool {
 	_, err := brain.PublicArguments([]byte("a=b"))
 	return err == nil
+}
+
+// namesCategory reports whether an argument NAME=VALUE names a field of categories. A Brain whose
+// only input is such a field would otherwise take the whole argument for an unknown category.
+func namesCategory(brain *client.Brain, arg string) bool {
+	name, _, _ := strings.Cut(arg, "=")
+	return slices.ContainsFunc(brain.Manifest().Request, func(f abi.Field) bool {
+		return ingest.SameColumn(name, f.Name) && brain.About("").Inputs[f.Name].Categories != nil
+	})
 }
 
 // decodeRequest converts a file in a legacy encoding to UTF-8. Other files stay as they are.

@@ -74,7 +74,9 @@ func (m *Model) Explain(row []float64) []string {
 	reasons := slices.DeleteFunc(slices.Clone(m.Reasons), func(code string) bool {
 		return effects[code] <= 0
 	})
-	slices.SortStableFunc(reasons, func(a, b string) int { return cmp.Compare(effects[b], effects[a]) })
+	slices.SortStableFunc(reasons, func(a, b string) int {
+		return cmp.Compare(effects[b], effects[a])
+	})
 	return reasons
 }
 

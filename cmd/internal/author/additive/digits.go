@@ -12,8 +12,8 @@ const digits, base = 5, 14
 
 // A scale divides the public range of an argument into at most base^digits units.
 //
-// A client rounds the argument to the nearest unit, counted from the origin, and sends the digits of
-// that count as derived fields. A tree on one digit then has the line's increase for each of its
+// A client rounds the argument to the nearest unit, counted from the origin, and sends the digits
+// of that count as derived fields. A tree on one digit then has the line's increase for each of its
 // values, and these trees add up to the line. The unit is a power of two and the origin a multiple
 // of it, so that whole numbers in a range of up to 2^19 are exact.
 type scale struct {

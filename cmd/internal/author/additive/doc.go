@@ -1,10 +1,10 @@
 // Package additive represents tariffs, scorecards and generalised linear models, and converts them
 // to exact forests.
 //
-// A [Model] is a sum of terms, followed by the inverse of a link. Each [Term] is a tree that divides
-// a few fields into bands. Its leaves hold a constant, and may add lines or curves in single fields.
-// Packages pmml, tariff and rules build models from files, and [Parse] reads those that Python's
-// export writes.
+// A [Model] is a sum of terms, followed by the inverse of a link. Each [Term] is a tree that
+// divides a few fields into bands. Its leaves hold a constant, and may add lines or curves in
+// single fields. Packages pmml, tariff and rules build models from files, and [Parse] reads those
+// that Python's export writes.
 //
 // A sealed forest can only compare fields with thresholds and add up constants. [Model.Lower]
 // therefore replaces each line with trees on the digits of its number, and each curve with steps.

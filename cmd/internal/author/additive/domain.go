@@ -92,8 +92,8 @@ func (m *Model) rebuild(root *Node, replace func(leaf *Node, box []Interval) *No
 }
 
 // Narrow makes the fields refuse the values for which some term is always undefined: a missing
-// value, categories, and the numbers beyond the outermost bands. If only single numbers remain, they
-// become the field's codes.
+// value, categories, and the numbers beyond the outermost bands. If only single numbers remain,
+// they become the field's codes.
 //
 // Any other undefined region is an error, because clients could not refuse its rows without knowing
 // the secret bands.

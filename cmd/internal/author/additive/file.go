@@ -26,12 +26,20 @@ type file struct {
 	Labels   []string `json:"labels"`
 	Target   string   `json:"target"`
 	// Points, if not nil, replaces the link.
-	Points *struct{ Factor, Constant, Low, High float64 } `json:"points"`
+	Points *filePoints `json:"points"`
 
 	// A row has a number, a category or null for each field. Those of Training end with a weight, and
 	// those of Checks with the model's number or its probability of the second label.
 	Training [][]any `json:"training"`
 	Checks   [][]any `json:"checks"`
+}
+
+// filePoints is a scale of points, which are Factor times the score plus Constant, within limits.
+type filePoints struct {
+	Factor   float64 `json:"factor"`
+	Constant float64 `json:"constant"`
+	Low      float64 `json:"low"`
+	High     float64 `json:"high"`
 }
 
 type fileField struct {
@@ -46,8 +54,8 @@ type fileTerm struct {
 	Root *fileNode `json:"root"`
 }
 
-// A fileNode is a branch if it has children. Those of a categorical field have no cuts: the first is
-// for unknown categories, and the others follow the field's list.
+// A fileNode is a branch if it has children. Those of a categorical field have no cuts: the first
+// is for unknown categories, and the others follow the field's list.
 type fileNode struct {
 	Field    int         `json:"field"`
 	Cuts     []float64   `json:"cuts"`
@@ -87,7 +95,8 @@ func Parse(text []byte) (*Model, error) {
 	}
 	p.inputs = len(p.Fields)
 	for _, t := range f.Terms {
-		p.Terms = append(p.Terms, Term{Name: fmt.Sprintf("the term %.200s", t.Name), Root: p.node(t.Root)})
+		name := fmt.Sprintf("the term %.200s", t.Name)
+		p.Terms = append(p.Terms, Term{Name: name, Root: p.node(t.Root)})
 	}
 	p.addRows(f)
 	if p.err != nil {
@@ -187,7 +196,8 @@ func (p *parser) leaf(from *fileNode) *Node {
 
 	n := &Node{Value: from.Value, Parts: []Part{part}}
 	n = &Node{
-		Field: part.Field, Cuts: []float64{Below(defined.Low), defined.High}, Children: []*Node{nil, n, nil},
+		Field: part.Field, Cuts: []float64{Below(defined.Low), defined.High},
+		Children: []*Node{nil, n, nil},
 	}
 	for _, field := range operands {
 		p.require(p.Fields[field].Categories == nil, "a line reads a category")

@@ -96,8 +96,8 @@ func (l *lowering) addTree(t Term, subtree func(leaf *Node, box []Interval) *Nod
 // lower adds the trees of a term.
 //
 // The first has the value of each leaf at the centre of its bands. The others have the differences
-// from that value: one for each field with steps, and one for each digit of a line. The range of the
-// forest is the sum of its trees' ranges, so it then exceeds that of the term only by little.
+// from that value: one for each field with steps, and one for each digit of a line. The range of
+// the forest is the sum of its trees' ranges, so it then exceeds that of the term only by little.
 func (l *lowering) lower(t Term) {
 	var lines []argument
 	var stepped []int
@@ -145,7 +145,8 @@ func distinct[T comparable](values []T) []T {
 // hasDigits reports whether a part becomes trees on digits. A line in a field with few values is
 // tabulated instead, which is exact and smaller.
 func (l *lowering) hasDigits(p Part) bool {
-	return p.Curve == nil && l.source.Fields[p.Field].values(l.usages[p.Field].reach, base*digits) == nil
+	f := &l.source.Fields[p.Field]
+	return p.Curve == nil && f.values(l.usages[p.Field].reach, base*digits) == nil
 }
 
 // centreOf returns the value of a part near the middle of a band.

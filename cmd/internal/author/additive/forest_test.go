@@ -253,7 +253,9 @@ func TestPortableFunctions(t *testing.T) {
 	t.Parallel()
 	for x := 1e-9; x < 700; x *= 1.37 {
 		for _, pair := range [][2]float64{
-			{Log(x), math.Log(x)}, {Exp(x), math.Exp(x)}, {Exp(-x), math.Exp(-x)},
+			{Log(x), math.Log(x)},
+			{Exp(x), math.Exp(x)},
+			{Exp(-x), math.Exp(-x)},
 			{Pow(x, 1.7), math.Pow(x, 1.7)},
 		} {
 			if math.Abs(pair[0]-pair[1]) > 1e-12*math.Abs(pair[1]) {

@@ -136,7 +136,8 @@ func (f *Field) acceptance(x *Formula) *Formula {
 	}
 
 	accepted := apply(recipe.OpMin,
-		apply(recipe.OpAtMost, constant(f.Range.Low), x), apply(recipe.OpAtMost, x, constant(f.Range.High)))
+		apply(recipe.OpAtMost, constant(f.Range.Low), x),
+		apply(recipe.OpAtMost, x, constant(f.Range.High)))
 	switch {
 	case f.Codes != nil:
 		accepted = constant(0)

@@ -228,5 +228,6 @@ func roundOutward(r Interval) Interval {
 
 	power := powerBelow(max(r.High-r.Low, 1e-200)) - 1
 	step := math.Pow10(power)
-	return Interval{multipleOf(math.Floor(r.Low/step), power), multipleOf(math.Ceil(r.High/step), power)}
+	first, last := math.Floor(r.Low/step), math.Ceil(r.High/step)
+	return Interval{multipleOf(first, power), multipleOf(last, power)}
 }

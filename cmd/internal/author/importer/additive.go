@@ -124,7 +124,9 @@ func narrowAdditive(m *additive.Model, ranges map[string][2]float64) error {
 
 		ends := ranges[name]
 		if !m.Fields[field].Limit(additive.Interval{Low: ends[0], High: ends[1]}) {
-			return Problem{fmt.Sprintf("the model accepts no number in the range of %q", name), "widen --range"}
+			return Problem{
+				fmt.Sprintf("the model accepts no number in the range of %q", name), "widen --range",
+			}
 		}
 	}
 

@@ -38,7 +38,7 @@ func additiveReaderOf(path string) additiveReader {
 		return func(raw []byte, _ Options) (*additive.Model, error) { return rules.Additive(raw) }
 	case extension == ".pmml" || extension == ".xml" || has(`^\x{FEFF}?\s*(<.*)?<(\w+:)?PMML`):
 		return func(raw []byte, _ Options) (*additive.Model, error) { return pmml.Read(raw) }
-	case slices.Contains([]string{".csv", ".tsv", ".txt", ".xlsx", ".xlsm", ".xls", ".ods"}, extension):
+	case slices.Contains(strings.Fields(".csv .tsv .txt .xlsx .xlsm .xls .ods"), extension):
 		return readTariff
 	}
 	return nil

@@ -113,8 +113,8 @@ func (r *Additive) reference() string {
 	return "the file's results"
 }
 
-// summary returns the default description of the Brain. A client quotes it when the recipe refuses a
-// number, so it names the columns that take only whole steps.
+// summary returns the default description of the Brain. A client quotes it when the recipe refuses
+// a number, so it names the columns that take only whole steps.
 func (a *additiveImport) summary() string {
 	text := a.table.client.summary(a.options.Name)
 	for _, field := range a.inputs() {

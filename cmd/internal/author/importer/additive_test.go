@@ -82,8 +82,8 @@ func TestRulesWithReasons(t *testing.T) {
 "columns": [{"name": "age", "min": 18, "max": 99}, {"name": "home", "values": ["rent", "own"]},
   {"name": "claims", "min": 0, "max": 9, "optional": true}],
 "sum": [500, {"column": "age", "from": {"18": 10, "25": 40}},
-  {"column": "home", "table": {"own": {"column": "claims", "from": {"0": 60, "1": 35}, "missing": 20}},
-   "else": 0}]}`)
+  {"column": "home", "table": {"own":
+    {"column": "claims", "from": {"0": 60, "1": 35}, "missing": 20}}, "else": 0}]}`)
 	o.Reasons = []importer.Reason{{Name: "Record", Columns: []string{"home", "claims"}}}
 	if refusal := treeRefusal(t, o); !strings.Contains(refusal, "--adverse low") {
 		t.Error(refusal)

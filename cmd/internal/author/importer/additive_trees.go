@@ -107,7 +107,8 @@ func someChildren(n *additive.Node, first, end int) *additive.Node {
 	return &additive.Node{Field: n.Field, Cuts: n.Cuts[first : end-1], Children: n.Children[first:end]}
 }
 
-// question returns the question whether a field is above a cut or, with inverted, whether it is not.
+// question returns the question whether a field is above a cut or, with inverted, whether it is
+// not.
 func (tr *translation) question(field int, cut float64) (q question, inverted bool) {
 	q.column = tr.columnFor(field)
 	f := &tr.forest.Fields[field]
@@ -181,7 +182,7 @@ func (tr *translation) translate(from *additive.Formula) *formula {
 
 // input returns the one formula that reads a column.
 func (tr *translation) input(column int) *formula {
-	key := formulaKey{bits: uint64(column), op: "column"} //nolint:gosec // It is an index.
+	key := formulaKey{bits: uint64(column), op: "column"}
 	if tr.known[key] == nil {
 		tr.known[key] = &formula{kind: formulaColumn, column: column}
 	}

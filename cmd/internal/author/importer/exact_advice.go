@@ -223,8 +223,8 @@ func (f *exactForest) costWarnings(plans []*sealing.Plan) (warnings []string) {
 	switch columns, share := f.longKeys(); {
 	case !last.Face.IsLong(): // It gets the warning of [exactForest.noLongWarning].
 	case f.additive && (large || slow):
-		warnings = append(warnings, fmt.Sprint(leaves, " leaves on ", keyBits(f.columns), " bits of keys")+
-			effect+smallerAdditive)
+		cause := fmt.Sprint(leaves, " leaves on ", keyBits(f.columns), " bits of keys")
+		warnings = append(warnings, cause+effect+smallerAdditive)
 	case large && share > 0 || slow && share > 0.5:
 		warnings = append(warnings, columns+effect+shorterKeys)
 	case slow && leaves > 2*fastLeaves:

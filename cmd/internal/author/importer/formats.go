@@ -22,8 +22,8 @@ func headOf(path string) []byte {
 	return head
 }
 
-// OtherFormat returns the refusal of a saved model that [Import] cannot read, with the way to import
-// it. It returns nil unless it recognises the file's first bytes.
+// OtherFormat returns the refusal of a saved model that [Import] cannot read, with the way to
+// import it. It returns nil unless it recognises the file's first bytes.
 func OtherFormat(path string) error {
 	const (
 		export  = `run Python's cerberus_host.export(%q, X, y, "NAME", sealed=True) with held-out rows`

@@ -152,7 +152,8 @@ func TestOtherFormat(t *testing.T) {
 	for head, want := range map[string]string{
 		"\ufefftree\r\nversion=v4": "LightGBM", `{ "learner":`: "in JSON", "CBM1": "CatBoost",
 		"{L\x00\x00\x00\x00\x00\x00\x00\x07learner": "UBJSON", "<?xml?>\n<PMML": "",
-		"binf\x00\x00\x00?": "old binary", "PK\x03\x04" + strings.Repeat("\x00", 26) + "model.ini": "MOJO",
+		"binf\x00\x00\x00?": "old binary",
+		"PK\x03\x04" + strings.Repeat("\x00", 26) + "model.ini": "MOJO",
 		"\x80\x04\x95": "pickle", "\x08\x08\x12tree\n": "", "": "",
 	} {
 		path := filepath.Join(t.TempDir(), "model")

@@ -136,11 +136,12 @@ func (j *judge) reportScores(r *Report, o Options) {
 // comparedText names the reference, and reports whether production scores confirm it.
 func (r *Report) comparedText() string {
 	reference := "the ONNX file's outputs"
-	if r.NumbersReference == ReferenceOriginal {
+	switch {
+	case r.NumbersReference == ReferenceOriginal:
 		reference = "the trained model's predictions"
-	} else if r.Reference == ReferenceOriginal {
+	case r.Reference == ReferenceOriginal:
 		reference = "the trained model's labels"
-	} else if r.Additive != nil {
+	case r.Additive != nil:
 		reference = r.Additive.reference()
 	}
 

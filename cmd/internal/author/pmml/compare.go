@@ -126,7 +126,9 @@ func comparisonOf(name string) func(e *evaluation, a, b value) bool {
 }
 
 // isTrue reports whether a value is a truth that holds.
-func (e *evaluation) isTrue(v value) bool { return !v.missing && !e.equals(e.numeric(v), number(0)) }
+func (e *evaluation) isTrue(v value) bool {
+	return !v.missing && !e.equals(e.numeric(v), number(0))
+}
 
 // predicate compiles a condition, whose value is missing if its outcome is unknown.
 func (r *reader) predicate(p *element) *expression {

@@ -39,16 +39,17 @@ func typed(x *element, s, dataType string) value {
 }
 
 // typedAttribute returns the value of an attribute, which is missing if the element lacks it.
-func typedAttribute(x *element, name, dataType string) value {
+func typedAttribute(x *element, name string) value {
 	if s, ok := x.lookup(name); ok {
-		return typed(x, s, dataType)
+		return typed(x, s, "")
 	}
 	return missing()
 }
 
 func readConstant(x *element) value {
 	s, dataType := string(x.text), dataTypeOf(x)
-	if x.choice("missing", "false", "true") == "true" || strings.TrimSpace(s) == "" && dataType != "string" {
+	isEmpty := strings.TrimSpace(s) == "" && dataType != "string"
+	if x.choice("missing", "false", "true") == "true" || isEmpty {
 		return missing()
 	}
 	return typed(x, s, dataType)

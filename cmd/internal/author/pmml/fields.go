@@ -36,9 +36,11 @@ func (in *input) field() additive.Field {
 
 	var names []string
 	for name := range in.categories {
-		names = append(names, name)
+		if name != "" {
+			names = append(names, name)
+		}
 	}
-	return additive.CategoryField(in.name, slices.DeleteFunc(names, func(s string) bool { return s == "" }))
+	return additive.CategoryField(in.name, names)
 }
 
 // readFields finds the definitions of all fields, the active ones, and the target.
@@ -60,11 +62,11 @@ func (r *reader) readFields(top *element) {
 	r.target = cmp.Or(top.get("targetFieldName"), top.get("targetVariableName"))
 	for _, e := range top.child("MiningSchema").all("MiningField") {
 		name := e.required("name")
-		switch usage := e.get("usageType"); {
-		case usage == "" || usage == "active":
+		switch e.get("usageType") {
+		case "", "active":
 			r.addInput(name, e)
 			continue
-		case usage == "target" || usage == "predicted":
+		case "target", "predicted":
 			r.target = cmp.Or(r.target, name)
 		}
 		e.skip()
@@ -207,7 +209,8 @@ func (r *reader) prepare(in *input, field *element) *expression {
 	d := r.readDomain(in, field)
 
 	mining := in.mining
-	ifInvalid := mining.choice("invalidValueTreatment", "returnInvalid", "asIs", "asMissing", "asValue")
+	ifInvalid := mining.choice("invalidValueTreatment",
+		"returnInvalid", "asIs", "asMissing", "asValue")
 	ifOutlier := mining.choice("outliers", "asIs", "asMissingValues", "asExtremeValues")
 	low, high := mining.number("lowValue", math.Inf(-1)), mining.number("highValue", math.Inf(1))
 	refusesMissing := mining.get("missingValueTreatment") == "returnInvalid"
@@ -289,7 +292,8 @@ func readInterval(e *element) interval {
 		return e.number(name, infinite)
 	}
 	return interval{
-		low: margin("leftMargin", math.Inf(-1)), lowIsOpen: closure == "openClosed" || closure == "openOpen",
+		low:        margin("leftMargin", math.Inf(-1)),
+		lowIsOpen:  closure == "openClosed" || closure == "openOpen",
 		high:       margin("rightMargin", math.Inf(1)),
 		highIsOpen: closure == "closedOpen" || closure == "openOpen",
 	}

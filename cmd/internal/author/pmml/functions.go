@@ -26,7 +26,8 @@ func (r *reader) apply(x *element) *expression {
 	// A row with an invalid result is refused even for asIs, because nothing can be added to it.
 	invalidIsMissing := x.choice("invalidValueTreatment", "returnInvalid", "asIs", "asMissing") ==
 		"asMissing"
-	forMissing, otherwise := typedAttribute(x, "mapMissingTo", ""), typedAttribute(x, "defaultValue", "")
+	forMissing := typedAttribute(x, "mapMissingTo")
+	otherwise := typedAttribute(x, "defaultValue")
 
 	call := conditional(name, arguments)
 	if call == nil {
@@ -57,7 +58,9 @@ func (r *reader) apply(x *element) *expression {
 func conditional(name string, x []*expression) func(*evaluation) value {
 	switch {
 	case (name == "isMissing" || name == "isNotMissing") && len(x) == 1:
-		return func(e *evaluation) value { return truth(x[0].evaluate(e).missing == (name == "isMissing")) }
+		return func(e *evaluation) value {
+			return truth(x[0].evaluate(e).missing == (name == "isMissing"))
+		}
 	case name == "if" && (len(x) == 2 || len(x) == 3):
 		return func(e *evaluation) value {
 			switch condition := x[0].evaluate(e); {
@@ -178,7 +181,9 @@ func logicOf(name string) builtIn {
 			return truth(e.isIn(x[0], x[1:]) == (name == "isIn"))
 		})
 	case "threshold":
-		return total(2, func(e *evaluation, x []value) value { return truth(e.exceeds(x[0], x[1], false)) })
+		return total(2, func(e *evaluation, x []value) value {
+			return truth(e.exceeds(x[0], x[1], false))
+		})
 	}
 	return builtIn{}
 }

@@ -3,8 +3,8 @@
 // supported elements.
 //
 // A file is compiled to expressions, one for each summand of a score. [reader.tabulate] then finds
-// the bands of each expression by evaluating it on intervals instead of single values. Every element
-// and attribute is either read, known not to affect a score, or refused by its name.
+// the bands of each expression by evaluating it on intervals instead of single values. Every
+// element and attribute is either read, known not to affect a score, or refused by its name.
 package pmml
 
 import (

@@ -71,7 +71,8 @@ func TestScorecard(t *testing.T) {
 	})
 
 	m, _ := load(card(t))
-	if got := m.Explain(rowOf(m, "20,5,boat")); !slices.Equal(got, []string{"Age", "Low income", "Housing"}) {
+	got := m.Explain(rowOf(m, "20,5,boat"))
+	if !slices.Equal(got, []string{"Age", "Low income", "Housing"}) {
 		t.Errorf("got the reasons %q, want the three tied ones in the file's order", got)
 	}
 }
@@ -149,7 +150,8 @@ const parameters = `<ParameterList><Parameter name="p0"/><Parameter name="p1"/><
 <FactorList><Predictor name="c"/></FactorList><CovariateList><Predictor name="x"/></CovariateList>
 <PPMatrix><PPCell parameterName="p1" predictorName="c" value="a"/>
 <PPCell parameterName="p1" predictorName="x" value="2"/></PPMatrix>
-<ParamMatrix><PCell parameterName="p0" beta="-1"/><PCell parameterName="p1" beta="0.5"/></ParamMatrix>`
+<ParamMatrix><PCell parameterName="p0" beta="-1"/>
+<PCell parameterName="p1" beta="0.5"/></ParamMatrix>`
 
 func general(attributes string) string {
 	return fileWith("GeneralRegressionModel", `modelType="generalizedLinear" `+attributes, parameters)
@@ -175,7 +177,7 @@ func TestGeneralRegression(t *testing.T) {
 
 func TestRefusals(t *testing.T) {
 	t.Parallel()
-	changed := func(old, new string) string { return strings.Replace(card(t), old, new, 1) }
+	changed := func(from, to string) string { return strings.Replace(card(t), from, to, 1) }
 	const regression = `functionName="regression" `
 
 	for _, c := range []struct{ text, want string }{

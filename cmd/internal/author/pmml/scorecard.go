@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strconv"
 )
 
 // A bin is an Attribute of a scorecard.
@@ -40,9 +41,10 @@ func (r *reader) readScorecard(top *element) {
 			}
 		}
 
+		name := cmp.Or(characteristic.get("name"), strconv.Itoa(i+1))
 		r.summands = append(r.summands, summand{
 			expression: firstMatch(bins, usesReasons), source: characteristic,
-			name:     fmt.Sprintf("the Characteristic %.80q", cmp.Or(characteristic.get("name"), fmt.Sprint(i+1))),
+			name:     fmt.Sprintf("the Characteristic %.80q", name),
 			baseline: characteristic.parseNumber(cmp.Or(baseline, "0")),
 		})
 	}

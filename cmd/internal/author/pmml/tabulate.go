@@ -145,10 +145,11 @@ func (e *evaluation) read(in *input) value {
 
 // tabulate gives the model its fields, and a term for the summands of each set of inputs.
 //
-// An expression is evaluated on a box that holds all rows. If one of its tests has different outcomes
-// within the box, the box is divided where the outcome changes, and the expression is evaluated on
-// both parts. In a box without such a test, the value is a constant plus lines or curves, and becomes
-// a leaf. Thresholds are thus found to the last bit, also behind treatments and derived fields.
+// An expression is evaluated on a box that holds all rows. If one of its tests has different
+// outcomes within the box, the box is divided where the outcome changes, and the expression is
+// evaluated on both parts. In a box without such a test, the value is a constant plus lines or
+// curves, and becomes a leaf. Thresholds are thus found to the last bit, also behind treatments and
+// derived fields.
 //
 // A category that the dictionary omits is found when an unlisted value is compared with it. All
 // terms are then tabulated again.

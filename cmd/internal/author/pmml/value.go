@@ -11,8 +11,8 @@ import (
 // costMax bounds the operations of a function, which shared fields could make exponentially many.
 const costMax = 256
 
-// A value is the result of an expression for all rows in a box: missing, a text or a number. A truth
-// is the number 1 or 0.
+// A value is the result of an expression for all rows in a box: missing, a text or a number. A
+// truth is the number 1 or 0.
 type value struct {
 	missing, isText bool
 	text            string
@@ -255,7 +255,8 @@ func (e *evaluation) mapped(name string, op func(float64) float64, v value, mono
 		return number(op(v.constant))
 	}
 
-	result := e.curve(e.compose(func(x, _ float64) float64 { return op(x) }, v, number(0), monotone), name)
+	ofFirst := func(x, _ float64) float64 { return op(x) }
+	result := e.curve(e.compose(ofFirst, v, number(0), monotone), name)
 	if name == "ln" && v.function != nil && v.function.plain && !result.missing {
 		result.parts = []additive.Part{{Field: v.function.field, Slope: 1, Log: true}}
 	}

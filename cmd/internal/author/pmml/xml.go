@@ -43,8 +43,8 @@ type document struct {
 	err  error
 }
 
-// parse reads XML. Package xml neither expands nor fetches entities, and a file that declares any is
-// refused.
+// parse reads XML. Package xml neither expands nor fetches entities, and a file that declares any
+// is refused.
 func parse(raw []byte) (*document, error) {
 	if len(raw) > BytesMax {
 		return nil, fmt.Errorf("a PMML file may have at most %d MB", BytesMax>>20)
@@ -55,7 +55,9 @@ func parse(raw []byte) (*document, error) {
 	}
 
 	decoder := xml.NewDecoder(strings.NewReader(text))
-	decoder.CharsetReader = func(_ string, decoded io.Reader) (io.Reader, error) { return decoded, nil }
+	decoder.CharsetReader = func(_ string, decoded io.Reader) (io.Reader, error) {
+		return decoded, nil
+	}
 	d := new(document)
 	open := []*element{{}}
 

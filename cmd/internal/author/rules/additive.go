@@ -49,7 +49,9 @@ func Additive(raw []byte) (*additive.Model, error) {
 
 // field returns the field that accepts the column's values.
 func (c *column) field() additive.Field {
-	f := additive.Field{Name: c.Name, Range: additive.Interval{Low: c.Min, High: c.Max}, Per: c.Scale()}
+	f := additive.Field{
+		Name: c.Name, Range: additive.Interval{Low: c.Min, High: c.Max}, Per: c.Scale(),
+	}
 	if len(c.Values) > 0 {
 		f = additive.CategoryField(c.Name, c.Values)
 		f.Range.Low = additive.Other + 1

@@ -62,6 +62,6 @@ func testedColumns(t *forest.Tree) (columns []int) {
 
 // coarseCount rounds a count up to three significant bits, because it is public.
 func coarseCount(n int) int {
-	unit := 1 << max(0, bits.Len(uint(n))-3) //nolint:gosec // It is not negative.
+	unit := 1 << max(0, bits.Len(uint(n))-3)
 	return (n + unit - 1) / unit * unit
 }

@@ -37,7 +37,9 @@ func (b bin) isLine() bool { return b.kind >= binPerUnit }
 type member struct {
 	text            string
 	missing, isBand bool
-	band            additive.Interval
+	// quoted is set for a category in a list, which is certainly no band.
+	quoted bool
+	band   additive.Interval
 	// low and high are the numbers that the band names, or 0 at an unbounded end.
 	low, high float64
 }
@@ -54,13 +56,15 @@ const (
 
 var (
 	bracketed = regexp.MustCompile(`^([\[(\]])\s*(.*?)\s*([\])\[])$`)
-	chained   = regexp.MustCompile(`^(` + numeral + `)\s*` + less + `\s*` + aVariable + `?\s*(?:-?` + less +
-		`\s*(` + numeral + `))?$`)
+	chained   = regexp.MustCompile(`^(` + numeral + `)\s*` + less + `\s*` + aVariable +
+		`?\s*(?:-?` + less + `\s*(` + numeral + `))?$`)
 	oneSided = regexp.MustCompile(`^` + aVariable + `?\s*(<=|≤|<|>=|≥|>)\s*(` + numeral + `)$`)
 	dashed   = regexp.MustCompile(`^(` + numeral + `)\s*(?:-|–|—|to|\.\.)\s*(<)?\s*(` + numeral + `)$`)
 	andAbove = regexp.MustCompile(`^(` + numeral + `)\s*\+$`)
 	single   = regexp.MustCompile(`^` + numeral + `$`)
 	quoted   = regexp.MustCompile(`'([^']*)'|"([^"]*)"`)
+	// A text with a number that stands alone may be a band in a notation that is not known.
+	numbered = regexp.MustCompile(`(^|[^\pL\d_])\d+($|[^\pL\d_])`)
 	// A spreadsheet turns 1-5 into one of these, depending on its locale.
 	dated = regexp.MustCompile(`(?i)^(\d{1,2}[-. ]+` + month + `|` + month + `[-. ]+\d{2}|` +
 		`\d{4}-\d\d-\d\d|\d{1,2}[./]\d{1,2}[./]\d{4})$`)
@@ -98,7 +102,7 @@ func (r *reader) bin(row []ingest.Cell, suffix string) (bin, error) {
 	b := bin{kind: binValues, cell: c}
 	if names := listIn(c.Text); names != nil {
 		for _, name := range names {
-			b.members = append(b.members, member{text: name, missing: name == ""})
+			b.members = append(b.members, member{text: name, missing: name == "", quoted: true})
 		}
 		return b, nil
 	}
@@ -226,7 +230,7 @@ func inSymbols(text string) string {
 	for _, form := range []struct{ symbol, before, after string }{
 		{"<=", "up to|at most", "or less|or under|and under|or below|and below"},
 		{"<", "under|below|less than", ""},
-		{">=", "at least", "or more|or over|and over|or above|and above|and older"},
+		{">=", "at least", "and over|or over|or more|and older|and above|or above"},
 		{">", "over|above|more than", ""},
 	} {
 		for words := range strings.SplitSeq(form.before, "|") {

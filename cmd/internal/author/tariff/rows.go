@@ -15,7 +15,8 @@ import (
 // errorsMax is the number of faulty rows that one error lists.
 const errorsMax = 10
 
-// inferDecimal finds the decimal separator from the values and the ends of bands, unless it is known.
+// inferDecimal finds the decimal separator from the values and the ends of bands, unless it is
+// known.
 func (r *reader) inferDecimal() error {
 	if r.decimal != 0 {
 		return nil
@@ -66,7 +67,8 @@ func (r *reader) entries() ([]entry, error) {
 	return entries, errors.Join(errs...)
 }
 
-// isHeading reports whether a row has only a variable, as a heading above its bins or a footnote has.
+// isHeading reports whether a row has only a variable, as a heading above its bins or a footnote
+// has.
 func (r *reader) isHeading(row []ingest.Cell) bool {
 	for role, at := range r.columns {
 		if role != roleVariable && row[at].Text != "" {
@@ -149,7 +151,8 @@ func (r *reader) entry(row []ingest.Cell, previous []string) (entry, error) {
 func isBase(variable string) bool {
 	name := strings.Trim(ingest.FoldColumn(variable), "()")
 	return slices.Contains([]string{
-		"base", "basepoints", "basescore", "baserate", "basepremium", "basevalue", "intercept", "constant",
+		"base", "basepoints", "basescore", "baserate", "basepremium", "basevalue",
+		"intercept", "constant",
 	}, name)
 }
 

@@ -45,7 +45,8 @@ func Read(raw []byte, o Options) (*additive.Model, error) {
 	if err != nil {
 		return nil, err
 	}
-	table, err := file.Table("variable,bin,points", func(name string) bool { return roleOf(name) != "" })
+	known := func(name string) bool { return roleOf(name) != "" }
+	table, err := file.Table("variable,bin,points", known)
 	if err != nil {
 		return nil, err
 	}
@@ -153,7 +154,8 @@ func (r *reader) findColumns() error {
 			ingest.List(ingest.Texts(r.table.Columns)))
 	}
 
-	if ignored = slices.DeleteFunc(ignored, func(name string) bool { return name == "" }); len(ignored) > 0 {
+	ignored = slices.DeleteFunc(ignored, func(name string) bool { return name == "" })
+	if len(ignored) > 0 {
 		r.model.Notes = append(r.model.Notes, "the model does not use the table's columns "+
 			ingest.List(ignored))
 	}

@@ -76,8 +76,9 @@ func TestNotations(t *testing.T) {
 		check(t, card(bins...), closedLeft)
 	}
 
-	check(t, card("(17,24]", "(24,1e+03]", "missing"),
-		map[string]float64{"17": refused, "17.5": 1, "24": 1, "24.1": 2, "1000": 2, "1001": refused, "": 3})
+	check(t, card("(17,24]", "(24,1e+03]", "missing"), map[string]float64{
+		"17": refused, "17.5": 1, "24": 1, "24.1": 2, "1000": 2, "1001": refused, "": 3,
+	})
 	check(t, card("18-24", "25 – 69", "70+"),
 		map[string]float64{"17": refused, "24": 1, "24.5": refused, "25": 2, "70": 3})
 	check(t, card("0-999.99", "1,000-1,999.99"),
@@ -143,6 +144,8 @@ func TestRefusals(t *testing.T) {
 		{"variable,from,to,points\nx,18,25,1\nx,25,30,2\n", "it is unclear"},
 		{card("a", "b", "a"), "overlaps row 2"},
 		{card("< 18", "adult"), `line 3, column 3: "adult" is not a band`},
+		{card("18-24 years", "else"), "looks like a band"},
+		{card("bis 24", "else"), "looks like a band"},
 		{card("rent, own", "else"), "one category or several"},
 		{card("[1, 0)", "< 1", "[5, 4)"), "line 4"},
 		{card("05-Jan", "10-Jun"), "is a date"},
@@ -159,7 +162,8 @@ func TestRefusals(t *testing.T) {
 		{strings.Replace(motor, "area,else,power,else,1\n", "area,A,power,<= 8,1\n", 1), `area is "B"`},
 		{"variable,bin,variable2,bin2,points\na,per unit,b,per unit,1\n", "multiplies two numbers"},
 	} {
-		if _, err := Read([]byte(c.text), Options{}); err == nil || !strings.Contains(err.Error(), c.want) {
+		_, err := Read([]byte(c.text), Options{})
+		if err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s\ngot %v, want %q", c.text, err, c.want)
 		}
 	}
