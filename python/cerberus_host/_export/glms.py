@@ -182,7 +182,7 @@ class GLM(Adapter):
     def summands(self, columns: list[str]) -> tuple[float, list[Summand]]:
         """Return the intercept and the other terms of the score.
 
-        The numeric terms of one column form one summand, since powers of a number largely cancel.
+        The numeric terms of one column form one summand, since powers and splines largely cancel.
         """
         formula, weights = self.pipeline[0], np.ravel(self.pipeline[-1].coef_)
         intercept, summands = 0.0, []
@@ -197,7 +197,7 @@ class GLM(Adapter):
             summand = Summand(name, read, design, weights[place])
             if not read:
                 intercept += summand.weights.sum()
-            elif len(read) == 1 and not any(own.endswith("]") for own in formula.names[place]):
+            elif len(read) == 1 and not any(map(is_level, formula.names[place])):
                 numeric.setdefault(read[0], []).append(summand)
             elif len(summand.weights):
                 summands.append(summand)
@@ -225,6 +225,11 @@ class GLM(Adapter):
             if (name == "weights") != (type(model).__name__ == "GLM"):
                 weights = weights * getattr(model, name, 1)
         return rows, weights
+
+
+def is_level(name: str) -> bool:
+    """Report whether a column of a design marks a category. Those of a spline are numbered."""
+    return name.endswith("]") and (name.startswith("C(") or not re.search(r"\[\d+\]$", name))
 
 
 def joined(summands: list[Summand]) -> Summand:

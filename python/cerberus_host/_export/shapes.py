@@ -19,8 +19,11 @@ from cerberus_host._frames import column_names
 
 Node = dict[str, Any] | None
 
-# The error of a line or a polyline, as a share of the function's size.
+# The error of a line or a polyline, as a share of the function's variation.
 TOLERANCE = 1e-8
+# The rounding error of a function, as a share of its constant part. Terms that overlap can make
+# that part far larger than the variation.
+ROUNDING = 1e-13
 # The limits on the cells of a summand, the points of a curve, and its jumps.
 CELLS_MAX, POINTS_MAX, JUMPS_MAX = 1 << 16, 200_000, 200
 
@@ -178,7 +181,7 @@ class Tree:
 
         x = np.linspace(low, high, 1 + 4 * SAMPLES)
         y = at(x)
-        limit = TOLERANCE * np.ptp(y, axis=0) + 1e-13 * np.abs(y).max(axis=0)
+        limit = TOLERANCE * np.ptp(y, axis=0) + ROUNDING * np.abs(y).max(axis=0)
         if not np.isfinite(y).all():
             raise self.refusal(f"is not finite from {low} to {high}", f"set ranges= for {column!r}")
 
@@ -227,8 +230,8 @@ def fit(x: np.ndarray, y: np.ndarray) -> dict[str, Any] | None:
     slope = (y[far] - y[near]) / (x[far] - x[near]) if x[far] != x[near] else 0.0
     value = y[near] - slope * x[near]
 
-    size = np.abs(slope * x) + abs(value) + np.median(np.abs(y))
-    if not (np.abs(slope * x + value - y) <= TOLERANCE * size).all():
+    size = np.abs(slope * x) + np.median(np.abs(y - value))
+    if not (np.abs(slope * x + value - y) <= TOLERANCE * size + ROUNDING * abs(value)).all():
         return None
     return {"value": float(value), "slope": float(slope)}
 
