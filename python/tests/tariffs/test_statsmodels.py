@@ -8,12 +8,14 @@ import io
 import os
 import tempfile
 import unittest
+import warnings
 from unittest import mock
 
 import numpy as np
 import pandas as pd
 import statsmodels.api as sm
 import statsmodels.formula
+from formulaic.errors import DataMismatchWarning
 
 import brains
 import cerberus_host as cerberus
@@ -154,10 +156,15 @@ def on_edges(random, formula, rows):
 
 
 def predictions(results, rows, offset):
-    """Return the predictions of statsmodels, with NaN for the rows that it rejects."""
+    """Return the predictions of statsmodels, with NaN for the rows that it rejects.
+
+    formulaic only warns of an unknown category, and takes it for the reference. A Brain refuses it.
+    """
     try:
         extra = {"offset": rows[offset]} if offset else {}
-        return results.predict(rows, **extra).reindex(rows.index).to_numpy()
+        with warnings.catch_warnings():
+            warnings.simplefilter("error", DataMismatchWarning)
+            return results.predict(rows, **extra).reindex(rows.index).to_numpy()
     except Exception:
         half = len(rows) // 2
         parts = [rows[:half], rows[half:]] if half else []
