@@ -125,6 +125,21 @@ class TariffTest(unittest.TestCase):
         module, _ = self.seal(model, rows=X[X.area == "A"], additive=True)
         self.check(module, model.predict(gaps[:200]), "answer", gaps[:200])
 
+    def test_collinear_terms(self):
+        """Huge coefficients may cancel within one column's own terms, but not between tables."""
+
+        def diverged(terms, size):
+            model = frequency(terms)
+            model._results.params += size * np.linalg.svd(model.model.exog, False).Vh[-1]
+            return model
+
+        model = diverged("age + bs(age, df=3)", 1e7)
+        module, _ = self.seal(model, offset="log_years", additive=True)
+        self.check(module, model.predict(LATER, offset=LATER.log_years))
+
+        with self.assertRaisesRegex(cerberus.ExportError, r"df=3\) and age are collinear"):
+            self.seal(diverged("age + area:bs(age, df=3)", 1e9), offset="log_years")
+
     def test_logit(self):
         """A Logit stays linear, and has points as an additive model."""
         model = sm.Logit(BAD, sm.add_constant(X[["age", "power"]])).fit(disp=False)

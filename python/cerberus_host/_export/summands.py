@@ -28,6 +28,8 @@ CONTEXTS = 12
 SAMPLES = 256
 # No summand is examined beyond this magnitude.
 FAR = 1e15
+# The most that a summand may vary, as a multiple of the whole score's variation.
+CANCELLATION_MAX = 1e4
 
 
 @dataclass(frozen=True)
@@ -195,6 +197,25 @@ class Examiner:
         nearby = np.minimum(x + 1e-9 * (known[-1] - known[0]), known[-1])
         return bool((at(x) != at(nearby)).any(axis=1).sum() > 4)
 
+    def check_cancellation(self) -> None:
+        """Raise ExportError if the score is a small difference of huge summands.
+
+        A fit of collinear terms can end that way, and rounding the summands would ruin it.
+        """
+        with np.errstate(all="ignore"):
+            parts = np.array([s.features(self.X) @ s.weights for s in self.summands], ndmin=2)
+        parts = parts[:, np.isfinite(parts).all(axis=0)]
+        if not parts.size:
+            return
+
+        limit = CANCELLATION_MAX * np.ptp(parts.sum(axis=0))
+        huge = [s.name for s, own in zip(self.summands, parts, strict=True) if np.ptp(own) > limit]
+        if len(huge) > 1:
+            raise ExportError(
+                f"the terms {' and '.join(huge)} are collinear, and their coefficients cancel; "
+                "remove one of them, and fit the model again"
+            )
+
     def divide(self) -> float:
         """Find the cells of all columns, and return the sum of the summands that are constant.
 
@@ -278,5 +299,6 @@ def cells_of(found: Tabulated, probe: Probe) -> Cells:
     low, high = probe.domain or (-math.inf, math.inf)
     edges = {*axis.edges, *keys, *map(above, keys), low, above(high)}
     starts = sorted(x for x in edges if math.isfinite(x))
-    inside = [x if low <= x <= high else UNDEFINED for x in [below(starts[0]), *starts]]
+    first = below(starts[0]) if starts else 0.0
+    inside = [x if low <= x <= high else UNDEFINED for x in [first, *starts]]
     return Cells(inside, missing, cuts=list(map(below, starts)))

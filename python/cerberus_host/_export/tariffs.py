@@ -57,6 +57,7 @@ def write(model: Any, X: Any, path: Path, ranges: Mapping[str, Sequence[float]])
     training = source.training(read)
     examiner = Examiner(summands, source.steps(), X, numbers_in(read, X, training), ranges)
 
+    examiner.check_cancellation()
     intercept += examiner.divide()
     fields = [name for name in read if examiner.reading(name)]
     if not fields:

@@ -195,6 +195,11 @@ class TariffTest(unittest.TestCase):
         formula = Formula(random, rows)
         results, link, offset = fit(random, formula, rows)
 
+        # A fit of collinear interactions can diverge, which test_collinear_terms covers.
+        while np.abs(results.params.filter(like=":").to_numpy()).max(initial=0) > 1e6:
+            formula = Formula(random, rows)
+            results, link, offset = fit(random, formula, rows)
+
         held_out, later = policies(random, 300), policies(random, 300)
         held_out = held_out[np.isfinite(predictions(results, held_out, offset))]
         reasons = {"Driver": ["age", "young"], "Car": ["power", "value", "fuel"]}

@@ -230,7 +230,7 @@ func inSymbols(text string) string {
 	for _, form := range []struct{ symbol, before, after string }{
 		{"<=", "up to|at most", "or less|or under|and under|or below|and below"},
 		{"<", "under|below|less than", ""},
-		{">=", "at least", "and over|or over|or more|and older|and above|or above"},
+		{">=", "at least", "or more|and older|and above|or above|and over|or over"},
 		{">", "over|above|more than", ""},
 	} {
 		for words := range strings.SplitSeq(form.before, "|") {
