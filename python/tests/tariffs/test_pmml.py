@@ -1,6 +1,7 @@
 """Random PMML files and public ones, compared with pypmml, which needs Java.
 
-START is the first seed, and TARIFFS the number of each kind. DATA has the public files in pmml/.
+START is the first seed, and a quarter of TARIFFS the number of each kind. DATA has the public files
+in pmml/.
 """
 
 import itertools
@@ -39,6 +40,7 @@ class Document:
         self.random = np.random.default_rng(seed)
         self.edges = {name: [*ends] for name, ends in ENDS.items()}
         self.derived = []
+        self.keeps_invalid_jobs = False
         self.scale = self.pick(1, 250)
 
     def pick(self, *choices):
@@ -75,6 +77,7 @@ class Document:
         treatments = {"invalidValueTreatment": self.pick(None, "asMissing", "asIs")}
         treatments["missingValueReplacement"] = self.pick(None, "nurse")
         schema.append(tag("MiningField", name="job", **treatments))
+        self.keeps_invalid_jobs = bool(listed) and treatments["invalidValueTreatment"] == "asIs"
 
         fields.append(tag("DataField", name="y", optype="continuous", dataType="double"))
         schema.append(tag("MiningField", name="y", usageType="target"))
@@ -310,6 +313,10 @@ class PMMLTest(unittest.TestCase):
         rows = rows.assign(
             **{name: v for name, v in valid.items() if not re.search(rf"\b{name}\b", recipe)}
         )
+
+        # pypmml 1.5.8 finds isMissing true for an invalid category that is to be kept as it is.
+        if document.keeps_invalid_jobs and 'field="job" operator="isMissing"' in path.read_text():
+            rows = rows.replace({"job": {"pilot": "nurse"}})
         outputs, answers = reference(path, rows), brains.ask_clear(module, rows)
         results = [own.get("result", own.get("predicted_y")) for own in outputs]
         wanted = [{"y": result} for result in results]

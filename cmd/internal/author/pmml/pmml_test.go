@@ -146,6 +146,16 @@ func TestThreeValuedLogic(t *testing.T) {
 	}
 }
 
+func TestInvalidCategoryAsIsIsNotMissing(t *testing.T) {
+	t.Parallel()
+	text := strings.NewReplacer(
+		`"c" dataType="string"/>`, `"c" dataType="string"><Value value="a"/></DataField>`,
+		`<MiningField name="c"/>`, `<MiningField name="c" invalidValueTreatment="asIs"/>`,
+	).Replace(derived(call("isMissing", "c")))
+
+	check(t, text, map[string]float64{",,a": 0, ",,b": 0, ",,": 1})
+}
+
 const parameters = `<ParameterList><Parameter name="p0"/><Parameter name="p1"/></ParameterList>
 <FactorList><Predictor name="c"/></FactorList><CovariateList><Predictor name="x"/></CovariateList>
 <PPMatrix><PPCell parameterName="p1" predictorName="c" value="a"/>
