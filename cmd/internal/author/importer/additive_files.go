@@ -29,8 +29,9 @@ func additiveReaderOf(path string) additiveReader {
 	has := func(pattern string) bool { return regexp.MustCompile(`(?s)` + pattern).Match(head) }
 	extension := strings.ToLower(filepath.Ext(path))
 
+	// An ONNX file may have any name, and begins with the tag of its version.
 	switch {
-	case head == nil || extension == ".onnx":
+	case head == nil || extension == ".onnx" || has(`^\x08`):
 		return nil
 	case has(`^\{"additive"`):
 		return func(raw []byte, _ Options) (*additive.Model, error) { return additive.Parse(raw) }

@@ -272,6 +272,18 @@ func (p *plane) stump(threshold, leaf float32, deeper bool) string {
 	return "tree"
 }
 
+// twoTrees adds two trees on the same columns. One alone would be a table, which is easy to copy.
+func (p *plane) twoTrees(threshold float32) string {
+	tree := func(first, second float32) *split {
+		yes := &split{mode: "LEQ", column: 1, threshold: second, yes: leafOf(3), no: leafOf(-1)}
+		return &split{mode: "LEQ", threshold: first, yes: yes, no: leafOf(0)}
+	}
+
+	trees := []*split{tree(threshold, 0.77), tree(threshold, -0.77)}
+	p.nodes = append(p.nodes, regressor(trees, "X", "tree"))
+	return "tree"
+}
+
 // plantedModels have the parameter x in the place that their name says. If public is set, a
 // public module shows it.
 var plantedModels = map[string]struct {
@@ -371,8 +383,11 @@ func TestSealedModule(t *testing.T) {
 	slowtest.Heavy(t)
 	t.Parallel()
 	for _, name := range []string{"weight", "stump", "threshold"} {
-		p := &plane{}
-		o := sealed(p.options(t, tableOf(scatter(60), "", nil), plantedModels[name].build(p, 1.2345)))
+		p, build := &plane{}, plantedModels[name].build
+		if name == "threshold" {
+			build = (*plane).twoTrees
+		}
+		o := sealed(p.options(t, tableOf(scatter(60), "", nil), build(p, 1.2345)))
 		r, err := importer.Import(t.Context(), o)
 		if err != nil {
 			t.Fatal(err)
