@@ -239,7 +239,8 @@ func (p *parser) addRows(f file) {
 		row, want := p.row(cells)
 		largest = max(largest, math.Abs(want))
 		c := Check{Name: fmt.Sprintf("the row %.400s", fmt.Sprint(cells)), Row: row, Tolerance: tolerance}
-		if c.Want = []float64{want}; len(f.Labels) > 0 {
+		c.Want = []float64{want}
+		if len(f.Labels) > 0 {
 			c.Want = []float64{math.NaN(), want}
 		}
 		p.Checks = append(p.Checks, c)
