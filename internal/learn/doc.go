@@ -1,8 +1,8 @@
 // Package learn trains the models of the Brains that cerberus ships. It is deliberately small: two
-// optimisers ([Minimise], L-BFGS, and the stochastic gradient descent of [ClassTask]), three models
-// ([Logistic], a sparse logistic regression, [Net], one hidden layer of quadratic units, and
-// [ClassNet], its multiclass form), cross-validation folds ([Folds]) and the quantisation of
-// weights to integers ([Blob]).
+// optimisers ([Minimise], L-BFGS, and the stochastic gradient descent of [ClassTask]), four models
+// ([Logistic] and [Multinomial], which are sparse regressions, [Net], one hidden layer of quadratic
+// units, and [ClassNet], its multiclass form), cross-validation folds ([Folds]) and the
+// quantisation of weights to integers ([Blob]).
 //
 // Training is deterministic: sums run in a fixed order, on one goroutine or over fixed partitions
 // of the examples, and all randomness comes from [Random], seeded by the caller. A rerun gives the

@@ -1,9 +1,7 @@
 package main
 
 import (
-	"encoding/binary"
 	"encoding/json"
-	"math"
 	"os"
 	"path/filepath"
 	"strings"
@@ -11,6 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/internal/learn"
+	"github.com/cerberus-host/cerberus/plugins/internal/wordmodel"
 )
 
 // TestReportsAreOfWhatIsCommitted measures the committed dictionaries and models and wants
@@ -34,19 +33,15 @@ func checkCommitted(t *testing.T, dir string) {
 	if readme := read(t, dir, "README.md"); !strings.Contains(string(readme), r.table()) {
 		t.Error("README.md has another table of scores than report.json")
 	}
-	m := &model{terms: strings.Split(strings.TrimSuffix(string(dictionary), "\n"), "\n")}
-	number := func(i int) float64 {
-		return math.Ldexp(float64(int16(binary.LittleEndian.Uint16(blob[2*i:]))), -r.Frac)
-	}
-	m.bias = number(0)
-	for i := range m.terms {
-		m.weights = append(m.weights, number(1+i))
+	m, err := wordmodel.Read(dir, r.Length, r.Frac)
+	if err != nil {
+		t.Fatal(err)
 	}
 	dev, err := load(filepath.Join("..", "..", "..", "..", "shared", "data"), "dev.tsv", "content")
 	if err != nil {
 		t.Skipf("the data set is not there: %v", err)
 	}
-	scores, err := m.scores(dev)
+	scores, err := score(m, dev)
 	if err != nil {
 		t.Fatal(err)
 	}

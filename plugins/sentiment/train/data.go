@@ -2,11 +2,13 @@ package main
 
 import (
 	"fmt"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
+	"github.com/cerberus-host/cerberus/plugins/internal/wordmodel"
 	"github.com/cerberus-host/cerberus/plugins/sentiment/features"
 )
 
@@ -54,4 +56,35 @@ func labels(examples []example) []bool {
 		out[i] = e.positive
 	}
 	return out
+}
+
+// newCorpus weighs examples by their length, with a mean weight of 1.
+func newCorpus(examples []example, s settings) *wordmodel.Corpus {
+	list := make([]wordmodel.Example, len(examples))
+	mean := 0.0
+	for i, e := range examples {
+		weight := math.Pow(float64(len(e.tokens)), s.lengthPower)
+		mean += weight / float64(len(examples))
+
+		list[i] = wordmodel.Example{Text: e.text, Classes: []int{0}, Weight: weight}
+		if e.positive {
+			list[i].Classes[0] = 1
+		}
+	}
+
+	for i := range list {
+		list[i].Weight /= mean
+	}
+	return wordmodel.NewCorpus(list, 2)
+}
+
+// score returns the model's score of each example.
+func score(m *wordmodel.Model, examples []example) ([]float64, error) {
+	texts := make([]string, len(examples))
+	for i, e := range examples {
+		texts[i] = e.text
+	}
+
+	scores, err := m.Scores(texts)
+	return slices.Concat(scores...), err
 }

@@ -72,34 +72,3 @@ func TestNoFoldTrainsOnItsTest(t *testing.T) {
 		}
 	}
 }
-
-func TestRowIsWhatTheClientMakes(t *testing.T) {
-	e := examplesOf("not a good film but a fine one", "a fine film", "one good film")
-	s := settings{c: 1, countMin: 1, length: 64, lengthPower: 0.5}
-	for i := range e {
-		e[i].positive = i > 0
-	}
-	c := newCorpus(e, s)
-	m, err := train(c, []int{0, 1, 2}, s)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if len(m.terms) == 0 || !slices.IsSorted(m.terms) {
-		t.Fatalf("%d terms", len(m.terms))
-	}
-	column := make([]int32, len(c.names))
-	for i, name := range c.names {
-		column[i] = int32(slices.Index(m.terms, name))
-	}
-	ones := slices.Repeat([]float64{1}, len(m.terms))
-	got, err := m.scores(e)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for i := range e {
-		want := m.bias + row(c.bags[i], column, ones).Dot(m.weights)
-		if d := got[i] - want; d > 1e-12 || d < -1e-12 {
-			t.Errorf("%q scores %v, in training %v", e[i].text, got[i], want)
-		}
-	}
-}

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 
 	"github.com/cerberus-host/cerberus/internal/learn"
-	"github.com/cerberus-host/cerberus/plugins/sentiment/features"
+	"github.com/cerberus-host/cerberus/plugins/internal/wordmodel"
 )
 
 func main() {
@@ -45,11 +45,11 @@ func run(data, out string, v variant, tuning bool) error {
 	for i := range all {
 		all[i] = i
 	}
-	m, err := train(c, all, v.settings)
+	m, err := c.Train(all, v.settings.Settings)
 	if err != nil {
 		return err
 	}
-	m.calibrate(slope)
+	m.Scale(slope)
 	dev, err := load(data, "dev.tsv", "content")
 	if err != nil {
 		return err
@@ -60,12 +60,14 @@ func run(data, out string, v variant, tuning bool) error {
 
 // crossValidate judges the settings on whole sentences whose phrases were not trained on,
 // and returns the factor that calibrates the scores best.
-func crossValidate(examples []example, c *corpus, s settings) (learn.Score, float64, error) {
+func crossValidate(
+	examples []example, c *wordmodel.Corpus, s settings,
+) (learn.Score, float64, error) {
 	var scores []float64
 	var truth []bool
 	for fold := range foldsCount {
 		rows, held := split(examples, fold)
-		m, err := train(c, rows, s)
+		m, err := c.Train(rows, s.Settings)
 		if err != nil {
 			return learn.Score{}, 0, err
 		}
@@ -73,7 +75,7 @@ func crossValidate(examples []example, c *corpus, s settings) (learn.Score, floa
 		for k, i := range held {
 			test[k] = examples[i]
 		}
-		got, err := m.scores(test)
+		got, err := score(m, test)
 		if err != nil {
 			return learn.Score{}, 0, err
 		}
@@ -94,34 +96,19 @@ func tune(examples []example, v variant) error {
 		if err != nil {
 			return err
 		}
-		fmt.Printf("| %v | %d | %v | %v | %d | %.2f %% | %.4f |\n", s.c, s.countMin, s.countPower,
-			s.lengthPower, s.length, 100*judged.Accuracy, judged.LogLoss)
+		fmt.Printf("| %v | %d | %v | %v | %d | %.2f %% | %.4f |\n", s.C, s.CountMin, s.CountPower,
+			s.lengthPower, s.Length, 100*judged.Accuracy, judged.LogLoss)
 	}
 	return nil
 }
 
-func (m *model) calibrate(slope float64) {
-	m.bias *= slope
-	for i := range m.weights {
-		m.weights[i] *= slope
-	}
-}
-
-func publish(out string, v variant, m *model, r *report, examples, dev []example) error {
+func publish(out string, v variant, m *wordmodel.Model, r *report, examples, dev []example) error {
 	blob, err := r.fill(v, m, examples, dev)
 	if err != nil {
 		return err
 	}
-	d, err := features.ParseDictionary(m.dictionary())
-	if err != nil {
+	if err := m.WriteDictionary(out); err != nil {
 		return err
-	}
-	for name, text := range map[string]string{
-		"dictionary.txt": m.dictionary(), "dictionary.index": d.Index(),
-	} {
-		if err := learn.WriteFile(filepath.Join(out, name), []byte(text)); err != nil {
-			return err
-		}
 	}
 	if err := learn.WriteModel(out, manifest(v, r), blob); err != nil {
 		return err

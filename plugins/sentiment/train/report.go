@@ -7,6 +7,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/internal/learn"
+	"github.com/cerberus-host/cerberus/plugins/internal/wordmodel"
 	"github.com/cerberus-host/cerberus/plugins/sentiment/features"
 )
 
@@ -35,28 +36,25 @@ type report struct {
 }
 
 // fill rounds the model and measures it.
-func (r *report) fill(v variant, m *model, examples, dev []example) (*learn.Blob, error) {
-	r.Terms, r.Length = len(m.terms), v.settings.length
-	w := make([]float64, r.Length)
-	w[0] = m.bias
-	copy(w[1:], m.weights)
-	r.Frac = learn.FracFor(w, 16, 20)
-	blob := new(learn.Blob)
-	rounded, err := blob.Add("w", abi.Int16, r.Frac, w, r.Length)
+func (r *report) fill(
+	v variant, m *wordmodel.Model, examples, dev []example,
+) (*learn.Blob, error) {
+	r.Terms, r.Length = len(m.Terms), v.settings.Length
+	fixed, blob, err := m.Round(r.Length)
 	if err != nil {
 		return nil, err
 	}
-	r.Model, r.Dictionary = abi.SumDigest(blob.Bytes), abi.SumDigest([]byte(m.dictionary()))
-	float, err := m.scores(dev)
+	r.Frac = blob.Tensors[0].Frac
+	r.Model, r.Dictionary = abi.SumDigest(blob.Bytes), abi.SumDigest([]byte(m.Dictionary()))
+	float, err := score(m, dev)
 	if err != nil {
 		return nil, err
 	}
-	fixed := &model{terms: m.terms, weights: rounded[1 : 1+len(m.terms)], bias: rounded[0]}
-	quantised, err := fixed.scores(dev)
+	quantised, err := score(fixed, dev)
 	if err != nil {
 		return nil, err
 	}
-	seen, err := fixed.scores(examples)
+	seen, err := score(fixed, examples)
 	if err != nil {
 		return nil, err
 	}
@@ -71,8 +69,7 @@ func (r *report) fill(v variant, m *model, examples, dev []example) (*learn.Blob
 	for _, s := range append(seen, quantised...) {
 		r.LargestScore = max(r.LargestScore, learn.Round6(math.Abs(s)))
 	}
-	norm := math.Sqrt(learn.Dot(fixed.weights, fixed.weights))
-	r.ScoreBound = learn.Round6(math.Abs(fixed.bias) + norm)
+	r.ScoreBound = learn.Round6(fixed.Bound())
 	return blob, nil
 }
 
@@ -106,13 +103,12 @@ func manifest(v variant, r *report) *abi.Manifest {
 		Inputs: []abi.Input{
 			{Name: "x", Packing: abi.PackCoeffs, Length: r.Length, Bound: 1, ScaleBits: 20},
 		},
-		Outputs:       []abi.Output{{Name: "score", Length: 1, Bound: scoreBound(r.ScoreBound)}},
+		Outputs: []abi.Output{
+			{Name: "score", Length: 1, Bound: wordmodel.OutputBound(r.ScoreBound)},
+		},
 		Answer:        abi.Answer{Labels: []string{"negative", "positive"}},
 		ToleranceBits: 10,
 		IntendedUse:   v.intended,
 		LimitsOfUse:   v.limits,
 	}
 }
-
-// scoreBound rounds up to a power of two.
-func scoreBound(v float64) int { return 1 << max(0, int(math.Ceil(math.Log2(v)))) }

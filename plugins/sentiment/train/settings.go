@@ -1,17 +1,13 @@
 package main
 
+import "github.com/cerberus-host/cerberus/plugins/internal/wordmodel"
+
 // settings are what is chosen rather than learned.
 type settings struct {
-	// c is the weight of the data against the penalty of the regression.
-	c float64
-	// countMin is in how many training phrases a term must occur.
-	countMin int
-	// countPower tells how much frequent terms are preferred when the dictionary is cut.
-	countPower float64
+	wordmodel.Settings
+
 	// lengthPower makes longer phrases count more: the task is whole sentences.
 	lengthPower float64
-	// length is the length of the encrypted vector: the constant and the terms.
-	length int
 }
 
 // variant is one of the two Brains that this program makes.
@@ -29,7 +25,8 @@ func variantOf(large bool) variant {
 	v := variant{
 		name: "sentiment",
 		settings: settings{
-			c: 0.1, countMin: 2, countPower: 0.3, lengthPower: 0.5, length: 4 * coefficients,
+			Settings:    wordmodel.Settings{C: 0.1, CountMin: 2, CountPower: 0.3, Length: 4 * coefficients},
+			lengthPower: 0.5,
 		},
 		intended: "Tells whether an English film review, of one sentence up to a page, is " +
 			"favourable. For demonstrations and for studies of private text classification.",
@@ -40,7 +37,7 @@ func variantOf(large bool) variant {
 	}
 	if large {
 		v.name = "sentiment-large"
-		v.settings.length = 16 * coefficients
+		v.settings.Length = 16 * coefficients
 	}
 	return v
 }
@@ -56,19 +53,19 @@ func grid(base settings) []settings {
 		}
 	}
 	for _, c := range []float64{0.05, 0.07, 0.1, 0.15, 0.2} {
-		vary(func(s *settings) { s.c = c })
+		vary(func(s *settings) { s.C = c })
 	}
 	for _, n := range []int{1, 2, 3} {
-		vary(func(s *settings) { s.countMin = n })
+		vary(func(s *settings) { s.CountMin = n })
 	}
 	for _, p := range []float64{0, 0.3, 0.5} {
-		vary(func(s *settings) { s.countPower = p })
+		vary(func(s *settings) { s.CountPower = p })
 	}
 	for _, p := range []float64{0, 0.5, 0.7, 1} {
 		vary(func(s *settings) { s.lengthPower = p })
 	}
 	for _, n := range []int{2, 4, 6, 8, 16, 31} {
-		vary(func(s *settings) { s.length = n * coefficients })
+		vary(func(s *settings) { s.Length = n * coefficients })
 	}
 	return out
 }
