@@ -129,20 +129,31 @@ func (p *libraryParts) rank(q *libraryQuestion, passages []scoredPassage) ([]Pas
 	texts := make([]library.Passage, len(passages))
 	for i, passage := range passages {
 		texts[i] = passage.Passage
-		candidates[i] = search.Candidate{Text: passage.Whole(), Meaning: passage.score}
+		candidates[i] = search.Candidate{Text: passage.WholeWithPath(), Meaning: passage.score}
 	}
 	query := q.query
 	if query == nil {
 		query = search.NewLexicon(wholeTexts(texts)).Query(q.text, p.scale)
 	}
-	hits := query.Rank(candidates)
+
+	// Of equal passages in several files, only the best is shown.
+	seen := make(map[string]bool)
+	hits := slices.DeleteFunc(query.Rank(candidates), func(hit search.Hit) bool {
+		whole := texts[hit.Candidate].Whole()
+		repeated := seen[whole]
+		seen[whole] = true
+		return repeated
+	})
+
 	hits = hits[:min(len(hits), foundMax)]
 	best := make([]Passage, len(hits))
 	for i, hit := range hits {
 		best[i] = cleanPassage(texts[hit.Candidate])
 		best[i].Score = math.Round(hit.Score*1000) / 1000
-		shown := best[i].Title + "\n" + best[i].Place + "\n" + best[i].Text
-		best[i].Matched = strings.Join(query.Matched(shown), " ")
+		shown := library.Passage{
+			Title: best[i].Title, Source: best[i].Source, Place: best[i].Place, Text: best[i].Text,
+		}
+		best[i].Matched = strings.Join(query.Matched(shown.WholeWithPath()), " ")
 	}
 	return best, !query.Fits(hits)
 }
@@ -150,7 +161,7 @@ func (p *libraryParts) rank(q *libraryQuestion, passages []scoredPassage) ([]Pas
 func wholeTexts(passages []library.Passage) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		for _, p := range passages {
-			if !yield(p.Whole()) {
+			if !yield(p.WholeWithPath()) {
 				return
 			}
 		}

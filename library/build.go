@@ -32,13 +32,16 @@ type Options struct {
 	// Previous, if set, is an earlier version. If it has the same encoder, its vectors are reused for
 	// unchanged passages. The result is the same as without it.
 	Previous *Collection
+	// Paths indexes [Passage.WholeWithPath], so that a question can name a file or a folder. Equal
+	// passages of different files are then no duplicates.
+	Paths bool
 }
 
 // Build builds a collection from passages. The same passages in the same order give the same bytes
 // on every machine, with one version of this module. Of duplicate passages, only the first is
 // included.
 func Build(ctx context.Context, passages []Passage, o Options) (*Collection, error) {
-	passages, err := distinct(passages)
+	passages, texts, err := distinct(passages, indexedText(o.Paths))
 	if err != nil {
 		return nil, err
 	}
@@ -52,8 +55,8 @@ func Build(ctx context.Context, passages []Passage, o Options) (*Collection, err
 	var vectors []int8
 	encoded := len(passages)
 	if o.Encoder == nil {
-		vectors = embedAll(ctx, passages, o.Progress)
-	} else if vectors, encoded, err = encodeAll(ctx, h, passages, o); err != nil {
+		vectors = embedAll(ctx, texts, o.Progress)
+	} else if vectors, encoded, err = encodeAll(ctx, h, texts, o); err != nil {
 		return nil, err
 	}
 	packed, err := newPacker(passages, vectors, h.Numbers).pack(ctx, func(done, total int) {
@@ -64,7 +67,7 @@ func Build(ctx context.Context, passages []Passage, o Options) (*Collection, err
 	}
 	var more [][]byte
 	if o.Encoder != nil {
-		words, err := indexWords(passages, packed)
+		words, err := indexWords(texts, packed)
 		if err != nil {
 			return nil, err
 		}
@@ -81,32 +84,34 @@ func Build(ctx context.Context, passages []Passage, o Options) (*Collection, err
 	return c, nil
 }
 
-// distinct returns each passage once.
-func distinct(passages []Passage) ([]Passage, error) {
+// distinct returns the first passage with each indexed text, and those texts.
+func distinct(
+	passages []Passage, indexed func(Passage) string,
+) (kept []Passage, texts []string, _ error) {
 	seen := make(map[string]bool, len(passages))
-	var kept []Passage
 	for _, p := range passages {
 		if err := p.Check(); err != nil {
-			return nil, err
+			return nil, nil, err
 		}
-		if whole := p.Whole(); !seen[whole] {
-			seen[whole] = true
+		if text := indexed(p); !seen[text] {
+			seen[text] = true
 			kept = append(kept, p)
+			texts = append(texts, text)
 		}
 	}
 	switch {
 	case len(kept) == 0:
-		return nil, ErrEmpty
+		return nil, nil, ErrEmpty
 	case len(kept) > PassagesMax:
-		return nil, fmt.Errorf("%w: %d passages, more than %d: split the documents into several "+
+		return nil, nil, fmt.Errorf("%w: %d passages, more than %d: split the documents into several "+
 			"collections", ErrFormat, len(kept), PassagesMax)
 	}
-	return kept, nil
+	return kept, texts, nil
 }
 
 // embedAll returns the vectors of all passages, one after the other.
 func embedAll(
-	ctx context.Context, passages []Passage, progress func(done, total int, what string),
+	ctx context.Context, passages []string, progress func(done, total int, what string),
 ) []int8 {
 	const chunk = 256
 	vectors := make([]int8, len(passages)*embed.Numbers)
@@ -120,7 +125,7 @@ func embedAll(
 					return
 				}
 				for i := first; i < min(first+chunk, len(passages)); i++ {
-					numbers := embed.Passage(passages[i].Whole())
+					numbers := embed.Passage(passages[i])
 					copy(vectors[i*embed.Numbers:], numbers[:])
 				}
 				progress(first, len(passages), "embed passages")

@@ -45,7 +45,7 @@ func (c *Collection) read(b Blob) ([]byte, error) {
 // encodeAll names the encoder in the header and returns the vectors of all passages, one after the
 // other. encoded is the number of passages whose vectors o.Previous did not have.
 func encodeAll(
-	ctx context.Context, h *Header, passages []Passage, o Options,
+	ctx context.Context, h *Header, passages []string, o Options,
 ) (vectors []int8, encoded int, err error) {
 	e, err := encoder.Open(o.Encoder.Module, o.Encoder.Model)
 	if err != nil {
@@ -59,23 +59,23 @@ func encodeAll(
 	}
 	vectors = make([]int8, len(passages)*h.Numbers)
 	missing := make(map[string]int, len(passages))
-	for i, p := range passages {
-		missing[p.Whole()] = i
+	for i, text := range passages {
+		missing[text] = i
 	}
 	if old := o.Previous; old != nil && old.Header.sameEncoder(h) {
-		old.eachVector(func(p Passage, vector []byte) {
-			if i, found := missing[p.Whole()]; found {
-				delete(missing, p.Whole())
+		for text, vector := range old.vectorsByText() {
+			if i, found := missing[text]; found {
+				delete(missing, text)
 				for j, n := range vector {
 					vectors[i*h.Numbers+j] = int8(n)
 				}
 			}
-		})
+		}
 	}
 	var texts []string
-	for _, p := range passages {
-		if _, found := missing[p.Whole()]; found {
-			texts = append(texts, p.Whole())
+	for _, text := range passages {
+		if _, found := missing[text]; found {
+			texts = append(texts, text)
 		}
 	}
 	fresh, err := o.encode(ctx, e, texts)
@@ -112,6 +112,37 @@ func (h *Header) sameEncoder(other *Header) bool {
 		h.Module == other.Module && h.Model == other.Model
 }
 
+// vectorsByText returns the collection's vectors by the texts from which they were computed.
+//
+// The header does not record [Options.Paths], because older clients would refuse another line.
+// Vectors and lexicon come from the same texts, so the texts are those that reproduce the lexicon.
+// If none do, as in a damaged file, the result is empty.
+func (c *Collection) vectorsByText() map[string][]byte {
+	var passages []Passage
+	var vectors [][]byte
+	c.eachVector(func(p Passage, vector []byte) {
+		passages = append(passages, p)
+		vectors = append(vectors, vector)
+	})
+
+	for _, paths := range []bool{true, false} {
+		texts := make([]string, len(passages))
+		for i, p := range passages {
+			texts[i] = indexedText(paths)(p)
+		}
+		if blobOf(wordsBlob, search.NewLexicon(slices.Values(texts)).Bytes()) != c.Header.Words {
+			continue
+		}
+
+		byText := make(map[string][]byte, len(texts))
+		for i, text := range texts {
+			byText[text] = vectors[i]
+		}
+		return byText
+	}
+	return nil
+}
+
 // eachVector calls f for the passages in order. It stops at the first damaged blob, since a rebuild
 // is how such a file is repaired.
 func (c *Collection) eachVector(f func(p Passage, vector []byte)) {
@@ -140,11 +171,11 @@ func (c *Collection) eachVector(f func(p Passage, vector []byte)) {
 }
 
 // indexWords returns the lexicon of the passages, numbered in the order of the rows.
-func indexWords(passages []Passage, packed *packing) ([]byte, error) {
+func indexWords(passages []string, packed *packing) ([]byte, error) {
 	lexicon := search.NewLexicon(func(yield func(string) bool) {
 		for _, row := range packed.rows {
 			for _, p := range row {
-				if !yield(passages[p].Whole()) {
+				if !yield(passages[p]) {
 					return
 				}
 			}

@@ -159,3 +159,35 @@ func TestSuppliedVectorsAreChecked(t *testing.T) {
 		}
 	}
 }
+
+func TestRebuildWithPaths(t *testing.T) {
+	passages := notes(4)
+	passages[0].Source, passages[1].Source = "2026/birch.md", "2026/maple.md"
+	passages[1].Text = passages[0].Text
+
+	without := library.Options{Encoder: tinyEncoder(t, 1)}
+	with := without
+	with.Paths = true
+	_, old := buildFile(t, passages, without)
+	c, want := buildFile(t, passages, with)
+	if c.Header.Passages != 4 {
+		t.Errorf("%d passages: equal ones of different files must both stay", c.Header.Passages)
+	}
+
+	// The title of the last two passages has the words of their path.
+	for encoded, previous := range map[int][]byte{2: old, 0: want} {
+		with.Previous = reopen(t, previous)
+		built, got := buildFile(t, passages, with)
+		if built.Encoded != encoded || !bytes.Equal(got, want) {
+			t.Errorf("%d encoded, want %d; same file as a new build: %t", built.Encoded, encoded,
+				bytes.Equal(got, want))
+		}
+	}
+}
+
+func TestWholeWithPath(t *testing.T) {
+	p := library.Passage{Title: "Supply agreement", Source: "a.b/Birch_Ltd-AGREEMENT.md", Text: "x"}
+	if got, want := p.WholeWithPath(), "Supply agreement a b Birch Ltd\nx"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -31,7 +31,7 @@ type Passage struct {
 	Text string `json:"text"`
 }
 
-// Whole returns title, place and text as one string, which is embedded and ranked.
+// Whole returns title, place and text as one string.
 func (p Passage) Whole() string {
 	if p.Place == "" {
 		return p.Title + "\n" + p.Text

@@ -47,14 +47,17 @@ func (r *reader) read(ctx context.Context, name string) error {
 	var passages []library.Passage
 	for _, d := range documents {
 		digest := d.digest()
-		if first := r.seen[digest]; first != "" && kind != ".go" && d.hasText() {
-			return skip(CodeDuplicate, "it says the same as %s", first)
+		if first := r.seen[digest]; first != nil && kind != ".go" && d.hasText() {
+			return first.addCopy(in.report.Name)
 		}
-		r.seen[digest] = in.report.Name
 		if d.title == "" {
 			d.title = label(strings.TrimSuffix(path.Base(name), path.Ext(name)))
 		}
+
+		from := len(r.found.Passages) + len(passages)
 		passages = append(passages, d.passages(in.report.Name)...)
+		to := len(r.found.Passages) + len(passages)
+		r.seen[digest] = &original{name: in.report.Name, from: from, to: to}
 	}
 	switch {
 	case len(passages) > 0:

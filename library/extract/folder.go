@@ -28,7 +28,7 @@ type reader struct {
 	// prefix is put before the paths of files.
 	prefix string
 	// seen has the first file of each text.
-	seen map[abi.Digest]string
+	seen map[abi.Digest]*original
 }
 
 // Read reads single files and all documents in directories, in name order. It never fails because
@@ -47,13 +47,16 @@ func ReadWith(ctx context.Context, from []string, o Options) (*Found, error) {
 	if err = cmp.Or(err, ingest.CheckEncoding(o.Encoding)); err != nil {
 		return nil, err
 	}
-	found, seen := &Found{}, map[abi.Digest]string{}
+	found, seen := &Found{}, map[abi.Digest]*original{}
 	for _, path := range from {
 		r := &reader{options: &o, found: found, seen: seen}
 		r.filter = &filter{all: o.All, excludes: excludes}
 		if err := r.readAll(ctx, path, len(from) == 1); err != nil {
 			return nil, err
 		}
+	}
+	for _, first := range seen {
+		first.nameCopies(found.Passages)
 	}
 	slices.SortStableFunc(found.Unread, func(a, b Unread) int {
 		return strings.Compare(a.File, b.File)

@@ -8,8 +8,8 @@ import (
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
-// titleMax is how long a first line can be that is the title of a plain text.
-const titleMax = 100
+// shortTitleMax is the length up to which any first line of a plain text can be its title.
+const shortTitleMax = 100
 
 // colours are what a terminal takes for colours and the like.
 var colours = regexp.MustCompile("\x1b\\[[0-9;?]*[A-Za-z]")
@@ -53,9 +53,17 @@ func readText(in *input) (*document, error) {
 	d := &document{}
 	text = tidy(text)
 	first, rest, found := strings.Cut(text, "\n\n")
-	if found && len(first) <= titleMax && !strings.Contains(first, "\n") {
+	if found && isTitle(first) {
 		d.title, text = label(first), rest
 	}
 	d.add(text)
 	return d, nil
+}
+
+// isTitle reports whether a first paragraph is a title: one line that is short, or that fits a label
+// and does not end like a sentence.
+func isTitle(paragraph string) bool {
+	sentence := strings.TrimRight(paragraph, ".!:;。！") != paragraph
+	return !strings.Contains(paragraph, "\n") &&
+		(len(paragraph) <= shortTitleMax || len(paragraph) <= labelBytesMax && !sentence)
 }

@@ -76,8 +76,8 @@ func (b *bench) readManual(ctx context.Context, dir string) (*manual, error) {
 	}
 	seen := map[string]bool{}
 	for _, p := range found.Passages {
-		if !seen[p.Whole()] {
-			seen[p.Whole()] = true
+		if !seen[p.WholeWithPath()] {
+			seen[p.WholeWithPath()] = true
 			m.passages = append(m.passages, p)
 		}
 	}
@@ -107,7 +107,7 @@ func (b *bench) encodeManual(ctx context.Context, m *manual) error {
 	}
 	var texts []string
 	for _, p := range m.passages {
-		texts = append(texts, p.Whole())
+		texts = append(texts, p.WholeWithPath())
 	}
 	for _, q := range m.questions {
 		texts = append(texts, q.Question)
@@ -133,7 +133,7 @@ func (b *bench) encodeManual(ctx context.Context, m *manual) error {
 func (m *manual) cosines(question string) []float64 {
 	scores, asked := make([]float64, len(m.passages)), m.vectors[question]
 	for i, p := range m.passages {
-		for j, n := range m.vectors[p.Whole()] {
+		for j, n := range m.vectors[p.WholeWithPath()] {
 			scores[i] += float64(n) * float64(asked[j]) / (encoder.Length * encoder.Length)
 		}
 	}
@@ -149,7 +149,7 @@ func (m *manual) top(scores []float64) []string {
 	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(scores[b], scores[a]) })
 	var texts []string
 	for _, i := range order[:min(len(order), bestPassages)] {
-		texts = append(texts, m.passages[i].Whole())
+		texts = append(texts, m.passages[i].WholeWithPath())
 	}
 	return texts
 }

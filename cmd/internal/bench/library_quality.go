@@ -81,7 +81,7 @@ func (b *bench) askManual(ctx context.Context, m *manual) (all []outcome, err er
 		encoder *library.Encoder
 		ways    []string
 	}{{&m.files, []string{wayEncrypted, wayDownloaded}}, {nil, []string{wayBuiltin}}} {
-		options := library.Options{Name: libraryName, Encoder: kind.encoder}
+		options := library.Options{Name: libraryName, Encoder: kind.encoder, Paths: true}
 		c, err := library.Build(ctx, m.passages, options)
 		if err != nil {
 			return nil, err

@@ -75,6 +75,7 @@ func Build(ctx context.Context, passages []library.Passage, o Options) (*Built, 
 	}
 	b.Collection, err = library.Build(ctx, passages, library.Options{
 		Name: o.Name, Serial: serial, Progress: o.Progress, Encoder: encoder, Previous: o.Previous,
+		Paths: true,
 	})
 	if err != nil {
 		return nil, err
