@@ -7,6 +7,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/client/internal/reasons"
 	"github.com/cerberus-host/cerberus/host/hostcall"
+	"github.com/cerberus-host/cerberus/internal/stated"
 )
 
 // chooseScore finds the answer to the request, and the score that stands for it.
@@ -19,6 +20,7 @@ func (x *explainer) chooseScore(ctx context.Context, request *hostcall.Request) 
 	x.Target, x.Scale = answer.Label, reasons.Score
 	declared, labels := b.manifest.OutputsFor(x.args), b.manifest.LabelsFor(x.args)
 	first, at := outputs[declared[0].Name], slices.Index(labels, answer.Label)
+	named := stated.NamedScores(declared, outputs, labels)
 	switch {
 	case b.numeric():
 		x.Target, x.Scale = b.manifest.Answer.Numbers[0], "number"
@@ -41,6 +43,10 @@ func (x *explainer) chooseScore(ctx context.Context, request *hostcall.Request) 
 		x.score = func(s scores) float64 { return gain * s[declared[0].Name][0] }
 	case len(declared) == 1 && len(first) == len(labels) && first[at] == slices.Max(first):
 		x.score = func(s scores) float64 { return reasons.Centred(s[declared[0].Name])[at] }
+	case named != nil && at >= 0 && named[at] == slices.Max(named):
+		x.score = func(s scores) float64 {
+			return reasons.Centred(stated.NamedScores(declared, s, labels))[at]
+		}
 	default:
 		x.score = func(scores) float64 { return math.NaN() }
 	}

@@ -18,6 +18,8 @@ const (
 	summaryProseBytesMax = 512
 	// describingMax bounds the concurrent Describe calls for Brains without a summary.
 	describingMax = 4
+	// translationsMax bounds the lines of [Summary.Translations].
+	translationsMax = 8
 )
 
 // Summary is an active Brain as a node lists it. Nothing in it is checked against the module;
@@ -30,6 +32,8 @@ type Summary struct {
 	// Text is in the requested language and English in English, as far as the author wrote them;
 	// see [Brain.About].
 	Text, English SummaryText
+	// Translations has a line with the title and the summary in each further language, for searches.
+	Translations string
 }
 
 // SummaryText has the texts of [about.Text] that introduce a Brain. They are printable, and Summary
@@ -93,10 +97,8 @@ func listedSummary(b *cerberusv1.Brain, s *cerberusv1.BrainSummary, language str
 	m := &abi.Manifest{
 		Name: b.GetName(), IntendedUse: first.GetSummary(), LimitsOfUse: first.GetNotFor(),
 	}
-	return Summary{
-		Record: b, Task: abi.Printable(s.GetTask(), abi.NameBytesMax),
-		Text: summaryText(texts.Words(language, m)), English: summaryText(texts.Words("", m)),
-	}
+	words := func(language string) about.Words { return texts.Words(language, m) }
+	return newSummary(b, abi.Printable(s.GetTask(), abi.NameBytesMax), words, language)
 }
 
 // describedSummary summarizes a Brain by its description. One Brain that cannot be described must
@@ -109,10 +111,28 @@ func (c *Client) describedSummary(
 		name := SummaryText{Title: abi.Printable(b.GetName(), abi.NameBytesMax)}
 		return Summary{Record: b, Text: name, English: name}
 	}
-	return Summary{
-		Record: b, Task: d.Manifest().Task,
-		Text: summaryText(d.About(language)), English: summaryText(d.About("")),
+	return d.Summary(language)
+}
+
+// Summary returns the Brain as [Client.Summaries] lists it.
+func (d *Description) Summary(language string) Summary {
+	return newSummary(d.Record(), d.Manifest().Task, d.About, language)
+}
+
+func newSummary(
+	b *cerberusv1.Brain, task string, words func(language string) about.Words, language string,
+) Summary {
+	english := words("")
+	s := Summary{
+		Record: b, Task: task, Text: summaryText(words(language)), English: summaryText(english),
 	}
+
+	for _, tag := range english.Languages[:min(len(english.Languages), translationsMax)] {
+		if text := summaryText(words(tag)); text != s.Text && text != s.English {
+			s.Translations += text.Title + ". " + text.Summary + "\n"
+		}
+	}
+	return s
 }
 
 func summaryText(w about.Words) SummaryText {

@@ -83,6 +83,9 @@ type Text struct {
 	// WarnMissing asks clients to warn of the inputs that a request leaves out. It holds in every
 	// language.
 	WarnMissing bool `json:"warn_missing,omitempty"`
+	// Conversations asks clients to read a chat's file as a table of messages. It holds in every
+	// language, and only for a Brain that labels one text.
+	Conversations bool `json:"conversations,omitempty"`
 	// Inputs describes what a request holds: fields, and the keys of fields that hold several
 	// numbers, by the names that the manifest gives them.
 	Inputs map[string]Input `json:"inputs,omitempty"`

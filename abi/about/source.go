@@ -97,11 +97,12 @@ func (p *source) section() (*Section, error) {
 func (p *source) text(path string) (Text, error) {
 	var t Text
 	err := p.fields(path, members{
-		"title":        p.string(&t.Title, NameBytesMax),
-		"summary":      p.string(&t.Summary, ProseBytesMax),
-		"not_for":      p.string(&t.NotFor, ProseBytesMax),
-		"calibrated":   p.bool(&t.Calibrated),
-		"warn_missing": p.bool(&t.WarnMissing),
+		"title":         p.string(&t.Title, NameBytesMax),
+		"summary":       p.string(&t.Summary, ProseBytesMax),
+		"not_for":       p.string(&t.NotFor, ProseBytesMax),
+		"calibrated":    p.bool(&t.Calibrated),
+		"warn_missing":  p.bool(&t.WarnMissing),
+		"conversations": p.bool(&t.Conversations),
 		"inputs": func(path string) error {
 			t.Inputs = make(map[string]Input)
 			return p.object(path, func(name, path string) error {

@@ -49,11 +49,22 @@ func (s *Section) Words(language string, m *abi.Manifest) Words {
 		w.Calibrated = w.Calibrated || text.Calibrated
 		w.WarnMissing = w.WarnMissing || text.WarnMissing
 	}
+	w.Conversations = s.ReadsConversations(m)
 	for name, in := range w.Inputs {
 		in.Image = s.Image(name)
 		w.Inputs[name] = in
 	}
 	return w
+}
+
+// ReadsConversations reports whether [Text.Conversations] holds. s may be nil.
+func (s *Section) ReadsConversations(m *abi.Manifest) bool {
+	if s == nil || len(m.Request) != 1 || m.Request[0].Type != abi.FieldText ||
+		len(m.Answer.Labels) == 0 {
+		return false
+	}
+	asks := func(t Text) bool { return t.Conversations }
+	return slices.ContainsFunc(slices.Collect(maps.Values(s.Languages)), asks)
 }
 
 // Named returns a label of an answer as people call it.

@@ -35,9 +35,10 @@ func isValue(arg string) bool {
 func (g *globals) askArgumentList(
 	c *cobra.Command, o *opened, brain *client.Brain, args []string, first request, f *askFlags,
 ) (err error) {
-	// Blocks change no row's fields or price. Shared tasks do, so they need the flag.
+	// Blocks change no row's fields or price. Shared tasks do, so they need the flag, except for the
+	// Brains of conversations, whose tables have always had them.
 	if !c.Flags().Changed("together") {
-		f.rows.Together = brain.HasBlocks()
+		f.rows.Together = brain.HasBlocks() || !brain.Sealed() && readsConversations(brain)
 	}
 	switch {
 	case len(args) > 1 && every(args, isFile):

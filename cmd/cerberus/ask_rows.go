@@ -23,7 +23,7 @@ type rowFlags struct {
 func (f *rowFlags) add(c *cobra.Command) {
 	f.addReading(c)
 	c.Flags().BoolVar(&f.Together, "together", false,
-		"batch rows into one task, with one proof and one price (default for seals)")
+		"batch rows into one task, with one proof and one price (default for seals and chats)")
 	c.Flags().BoolVar(&f.strict, "strict", false, "exit with status 6 if any row has no answer")
 }
 

@@ -111,6 +111,9 @@ func (t *tableRun) run(ctx context.Context, o *opened) (err error) {
 	} else if t.answers, err = t.newPrinter(ctx); err != nil {
 		return err
 	}
+	if readsConversations(t.brain) {
+		t.answers = newConversationSink(t)
+	}
 	earlier := t.progress.Rows
 	t.earlierRows, t.earlier = earlier, t.progress.Cost
 	job.First, job.Count = job.First+earlier, job.Count-earlier

@@ -93,6 +93,8 @@ func (g *globals) askFile(
 		err = usagef("--keep-types needs a Parquet input, which %s is not", plain(r.file))
 	case f.out != "" && isEmptyJSON(r):
 		table.Rows = &client.Rows{Columns: f.keep}
+	case readsConversations(brain) && table.short: // A stream cannot read a chat.
+		table.Rows, err = readWhole(brain, r, f)
 	default:
 		table.Rows, err = openText(ctx, brain, r, f)
 	}
@@ -140,20 +142,28 @@ func openText(
 			return nil, err
 		}
 	}
-	if r, err = r.load(); err != nil {
-		return nil, err
-	}
-	if f.row != "" {
-		if _, options.Limit, err = rowRange(f.row); err != nil {
-			return nil, err
-		}
-	}
-	whole, err := brain.ReadRows(bytes.NewReader(r.bytes), options)
+	whole, err := readWhole(brain, r, f)
 	if e, ok := errors.AsType[*ingest.InputError](err); ok && e.Code == ingest.CodeTooLarge &&
 		stream != nil {
 		return stream, nil
 	}
 	return whole, err
+}
+
+// readWhole reads a table into memory, up to the last row that --row selects.
+func readWhole(brain tableReader, r request, f *askFlags) (*client.Rows, error) {
+	r, err := r.load()
+	if err != nil {
+		return nil, err
+	}
+
+	options := f.rows.RowOptions
+	if f.row != "" {
+		if _, options.Limit, err = rowRange(f.row); err != nil {
+			return nil, err
+		}
+	}
+	return brain.ReadRows(bytes.NewReader(r.bytes), options)
 }
 
 func openParquet(ctx context.Context, r request) (*parquet.File, error) {

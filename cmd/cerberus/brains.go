@@ -186,6 +186,9 @@ func printBrains(g *globals, rows []brainRow) error {
 	t := newTable(headers...)
 	for _, r := range rows {
 		cells := []any{r.Brain, r.Name, cmp.Or(r.ModelVersion, r.Version), r.State, r.Params, r.Module}
+		if r.Brain == 0 { // A seal needs no slot.
+			cells[0] = "-"
+		}
 		if priced {
 			cells = append(cells, cmp.Or(r.Price, "0"))
 		}

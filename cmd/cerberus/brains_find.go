@@ -35,6 +35,13 @@ func (g *globals) findBrains(ctx context.Context, o *opened, words string) error
 	case len(matches) == 0:
 		return g.printf("%s\n", noBrains)
 	}
+
+	if matches[0].Guess {
+		err := g.noticeLine("no name or description has any of these words; the list is only a guess")
+		if err != nil {
+			return err
+		}
+	}
 	for _, m := range found {
 		if err := g.printf("%s%s\n", matchText(m.Match), m.examsText()); err != nil {
 			return err

@@ -74,8 +74,8 @@ func shippedSource(d abi.Digest, _ int64) ([]byte, error) {
 	return nil, fmt.Errorf("find %s among the shipped Brains: %w", d.Short(), fs.ErrNotExist)
 }
 
-// registerAll registers and activates Brains, in their order, each in the slot that it had or the
-// first free one: by the calls that any author makes, signed by key. A Brain that is active already
+// registerAll registers and activates Brains, in their order, each in the slot that it had or a
+// free one: by the calls that any author makes, signed by key. A Brain that is active already
 // stays unless it is to be replaced.
 func registerAll(
 	ctx context.Context, node string, key *identity.Key, brains []plugins.Brain, replace bool,
@@ -99,6 +99,11 @@ func registerAll(
 		return nil, err
 	}
 	slots.replace = replace
+
+	// Programs find the other Brains at their usual places in the list.
+	if i := slices.IndexFunc(brains, takesLastSlot); i >= 0 {
+		brains = slices.Concat(brains[:i], brains[i+1:], brains[i:i+1])
+	}
 	return registerEach(ctx, c, slots, brains)
 }
 
@@ -189,12 +194,26 @@ func usedSlots(ctx context.Context, c *client.Client) (*slots, error) {
 	return s, nil
 }
 
-// take returns the slot of a name: the one that it has, or the first free one.
-func (s *slots) take(name string) (abi.BrainID, error) {
+// takesLastSlot reports whether b is a shipped Brain that earlier releases lacked. It must
+// neither move their Brains, nor take a low number that a user's script registers.
+func takesLastSlot(b plugins.Brain) bool {
+	if b.Name != "emotion" {
+		return false
+	}
+	_, err := shippedSource(abi.SumDigest(b.Module), 0)
+	return err == nil
+}
+
+// take returns the slot of a name: the one that it has, or else the first or the last free one.
+func (s *slots) take(name string, last bool) (abi.BrainID, error) {
 	if id, ok := s.number[name]; ok {
 		return id, nil
 	}
-	for id := abi.BrainID(1); id <= abi.BrainsMax; id++ {
+	for i := range abi.BrainID(abi.BrainsMax) {
+		id := 1 + i
+		if last {
+			id = abi.BrainsMax - i
+		}
 		if _, taken := s.active[id]; !taken {
 			s.number[name], s.active[id] = id, abi.Digest{}
 			return id, nil
@@ -212,7 +231,7 @@ func (s *slots) place(file plugins.Brain) (b devBrain, needed bool, err error) {
 	if m.Model != nil && file.Model == nil {
 		return b, false, usagef("%s.model is missing: it must be next to the module", file.Name)
 	}
-	number, err := s.take(m.Name)
+	number, err := s.take(m.Name, takesLastSlot(file))
 	if err != nil {
 		return b, false, err
 	}

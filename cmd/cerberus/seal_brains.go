@@ -39,7 +39,8 @@ func renewalText(renewed bool) string {
 	return "not renewed: clients must " + gateway.KeyAdvice
 }
 
-// withSeals adds seals to the listing of versions. A seal without a slot has the number 0.
+// withSeals adds seals to the listing of versions. In JSON, a seal without a slot has the number
+// 0.
 func withSeals(rows []brainRow, seals []gateway.Sealed) []brainRow {
 	for _, sealed := range seals {
 		s := sealed.Seal

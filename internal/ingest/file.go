@@ -54,6 +54,9 @@ func unfenced(text string) string {
 	return text
 }
 
+// Text returns the decoded text of a file that is not a workbook.
+func (f *File) Text() string { return f.text }
+
 // IsJSON reports whether the file has rows in JSON.
 func (f *File) IsJSON() bool { return IsJSON(f.text) }
 

@@ -6,6 +6,8 @@
 // because silently dropping a value would change the answer. [ReadHeader] lists the columns in
 // either case.
 //
+// For a Brain that reads conversations, [Read] also takes the chats of package dialogue.
+//
 // A category matches in any case, and as the same number or Boolean in another spelling.
 //
 // [Values] and [Loosen] read NAME=VALUE pairs and JSON requests by the same rules as cells.

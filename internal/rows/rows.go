@@ -9,6 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
+	"github.com/cerberus-host/cerberus/internal/dialogue"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
@@ -134,6 +135,12 @@ func (r *reader) checkedRow(cells []ingest.Cell, objects []string, last bool) Ro
 	if k := slices.IndexFunc(objects, r.takesScalar); k >= 0 {
 		row.Request, row.Err = nil, notScalar(cells[0], objects[k])
 	}
+	if r.conversations && row.Err == nil {
+		row.Err = r.unscored(cells)
+		if row.Err != nil {
+			row.Request = nil
+		}
+	}
 	if last && r.isTotal(cells) {
 		row.Request = nil
 		row.Err = ingest.Coded(CodeTotal, cells[0].Errorf("the row is a total of the rows above; "+
@@ -162,19 +169,35 @@ type reader struct {
 	decimal   ingest.Decimal
 	// notations has the notation of each column of a [Stream], whose table is only a sample.
 	notations []ingest.Notation
+	// conversations is that of [about.Text]. kinds has the kind of each message by its line, and is
+	// nil unless the file is a chat.
+	conversations bool
+	kinds         map[int]dialogue.Kind
 }
 
 func newReader(m *abi.Manifest, texts *about.Section, o Options) *reader {
 	o.Label = cmp.Or(o.Label, labelColumn)
-	return &reader{manifest: m, texts: texts, names: newNames(m, texts), options: o}
+	return &reader{
+		manifest: m, texts: texts, names: newNames(m, texts), options: o,
+		conversations: texts.ReadsConversations(m),
+	}
 }
 
 // load reads the table in a file. If no column has a known name it guesses the header, so that the
 // error can list the columns.
 func (r *reader) load(raw []byte) (err error) {
+	if r.conversations && ingest.IsWorkbook(raw) {
+		if text := dialogue.Unzip(raw, ingest.TableBytesMax); text != nil {
+			raw = text
+		}
+	}
 	if r.file, err = ingest.Open(raw, r.options.Encoding, r.options.Sheet); err != nil {
 		return err
 	}
+	if r.conversations && r.loadConversation() {
+		return nil
+	}
+
 	example := strings.Join(Fields(r.manifest), ", ")
 	r.table, err = r.file.Table(example, r.known)
 	if e, ok := errors.AsType[*ingest.InputError](err); ok && e.Code == ingest.CodeNoHeader {
@@ -202,7 +225,7 @@ func (r *reader) known(name string) bool {
 
 // IsTable reports whether a file without a telling name is a table, and no request: it is a
 // workbook, has several objects in JSON, or names two columns that the Brain takes above other
-// lines.
+// lines. For a Brain that reads conversations, the column of speakers counts as one of those.
 func IsTable(raw []byte, m *abi.Manifest, texts *about.Section) bool {
 	if ingest.IsWorkbook(raw) {
 		return true
@@ -216,6 +239,9 @@ func IsTable(raw []byte, m *abi.Manifest, texts *about.Section) bool {
 		if r.known(c.Text) {
 			known++
 		}
+	}
+	if r.conversations && known > 0 && dialogue.FindSpeaker(r.columnNames()) >= 0 {
+		return true
 	}
 	if r.file.IsJSON() {
 		return known > 0 && (len(r.table.Rows) > 1 || r.file.IsArray())

@@ -20,8 +20,8 @@ type Corner func(i int) bool
 // PublicCorners returns the corners at which an answer is farthest from the plain one, and whether
 // these are all that there are. With more than a few scores they are known only for a Brain that
 // has one score for each label and has chosen the largest or the smallest: its score moves against
-// all others. A second output of one score, such as a divisor, is tried at both ends. For other
-// Brains the list is nil.
+// all others. A second output of one score, such as a divisor, is tried at both ends. The scores
+// may also be those of [NamedScores]. For other Brains the list is nil.
 func PublicCorners(
 	outputs []abi.Output, plain Scores, labels []string, label string,
 ) (list []Corner, all bool) {
@@ -33,6 +33,11 @@ func PublicCorners(
 		return list, true
 	}
 	row, k := plain[outputs[0].Name], slices.Index(labels, label)
+	if named := NamedScores(outputs, plain, labels); named != nil && k >= 0 &&
+		named[k] == slices.Max(named) {
+		own := slices.IndexFunc(outputs, func(o abi.Output) bool { return o.Name == label })
+		return []Corner{func(i int) bool { return i == own }, func(i int) bool { return i != own }}, false
+	}
 	if len(row) != len(labels) || n > len(row)+1 || k < 0 ||
 		row[k] != slices.Max(row) && row[k] != slices.Min(row) {
 		return nil, false
@@ -46,6 +51,24 @@ func PublicCorners(
 		})
 	}
 	return list, false
+}
+
+// NamedScores returns the score of each label, if each output is one number with the name of a
+// label, and otherwise nil. One label may lack an output: it is the baseline, with the score 0.
+func NamedScores(outputs []abi.Output, values Scores, labels []string) []float64 {
+	if len(outputs) < len(labels)-1 {
+		return nil
+	}
+
+	scores := make([]float64, len(labels))
+	for _, o := range outputs {
+		k := slices.Index(labels, o.Name)
+		if k < 0 || len(values[o.Name]) != 1 {
+			return nil
+		}
+		scores[k] = values[o.Name][0]
+	}
+	return scores
 }
 
 // SealedCorners returns all corners if there are few scores. Otherwise it returns those at which

@@ -1,6 +1,7 @@
 package stated
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -53,5 +54,34 @@ func TestCorners(t *testing.T) {
 	got := signs(labels, "b", []float64{1, 9, 3, 4}, []float64{2})
 	if want := "-+--- +-++- -+--+ +-+++"; got != want {
 		t.Errorf("with a divisor: got %q, want %q", got, want)
+	}
+}
+
+func TestCornersOfNamedScores(t *testing.T) {
+	labels := []string{"none", "a", "b", "c", "d"}
+	var outputs []abi.Output
+	for _, name := range labels[1:] {
+		outputs = append(outputs, abi.Output{Name: name, Length: 1})
+	}
+	bounds := map[string]float64{"a": 1, "b": 1, "c": 1, "d": 1}
+
+	for label, c := range map[string]struct {
+		plain Scores
+		worst []float64
+	}{
+		"none": {Scores{"a": {-1}, "b": {-2}, "c": {-3}, "d": {-4}}, []float64{0, 0, -1, -2, -3}},
+		"b":    {Scores{"a": {1}, "b": {2}, "c": {-3}, "d": {-4}}, []float64{0, 2, 1, -2, -3}},
+	} {
+		list, _ := PublicCorners(outputs, c.plain, labels, label)
+		tried := slices.ContainsFunc(list, func(up Corner) bool {
+			return slices.Equal(NamedScores(outputs, Moved(outputs, c.plain, bounds, up), labels), c.worst)
+		})
+		if !tried {
+			t.Errorf("%s: no corner has the scores %v", label, c.worst)
+		}
+
+		if list, _ := PublicCorners(outputs, c.plain, labels, "a"); list != nil {
+			t.Errorf("%s: there are corners for a label without the largest score", label)
+		}
 	}
 }

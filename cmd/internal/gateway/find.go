@@ -6,13 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"connectrpc.com/connect"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
-	"github.com/cerberus-host/cerberus/library/embed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -60,6 +58,8 @@ type Match struct {
 	Price string `json:"price"`
 	// Module is the digest of a Brain's active version, or of a list's edition.
 	Module string `json:"module"`
+	// Guess is set on all matches if no name or description has any of the words.
+	Guess bool `json:"guess,omitempty"`
 }
 
 // Find returns the Brains, libraries and lists that are nearest to some words, best first. It
@@ -99,10 +99,11 @@ func (g *Gateway) Find(ctx context.Context, r FindRequest) ([]Match, error) {
 		all = append(all, Match{Name: name, Kind: KindLibrary, Title: name, Price: "0"})
 		candidates = append(candidates, Candidate{Name: name})
 	}
-	order := Rank(r.Words, candidates)
+	order, guess := Rank(r.Words, candidates), !AnyHasWords(r.Words, candidates)
 	out := make([]Match, min(cmp.Or(r.Limit, MatchesDefault), len(order)))
 	for i := range out {
 		out[i] = all[order[i]]
+		out[i].Guess = guess
 	}
 	return out, nil
 }
@@ -141,46 +142,4 @@ func activeVersion(b *cerberusv1.Brain) *cerberusv1.ModuleVersion {
 		}
 	}
 	return nil
-}
-
-// Candidate is an entry for [Rank].
-type Candidate struct {
-	Name string
-	// Texts describe it.
-	Texts []string
-}
-
-// BrainCandidate describes a Brain by its title and summary, in English and in the user's language.
-// Its not_for is left out, because it would attract the searches that the Brain does not serve.
-func BrainCandidate(s client.Summary) Candidate {
-	c := Candidate{Name: s.Record.GetName()}
-	for _, text := range []string{s.English.Title, s.English.Summary, s.Text.Title, s.Text.Summary} {
-		if text != "" && text != c.Name && !slices.Contains(c.Texts, text) {
-			c.Texts = append(c.Texts, text)
-		}
-	}
-	return c
-}
-
-// Rank returns the indices of all candidates, the nearest to the words first. Names that begin with
-// the words lead, in alphabetical order, and the others follow in the order of [embed.Rank].
-func Rank(words string, candidates []Candidate) []int {
-	words = strings.TrimSpace(words)
-	spaces := strings.NewReplacer("-", " ", "_", " ")
-	names, passages := make([]string, len(candidates)), make([]string, len(candidates))
-	for i, c := range candidates {
-		names[i] = strings.ToLower(spaces.Replace(c.Name))
-		passages[i] = strings.Join(append([]string{names[i]}, c.Texts...), ". ")
-	}
-	prefix := strings.ToLower(spaces.Replace(words))
-	var named, others []int
-	for _, i := range embed.Rank(words, passages) {
-		if strings.HasPrefix(names[i], prefix) {
-			named = append(named, i)
-		} else {
-			others = append(others, i)
-		}
-	}
-	slices.SortStableFunc(named, func(a, b int) int { return cmp.Compare(names[a], names[b]) })
-	return append(named, others...)
 }

@@ -7,8 +7,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/internal/wording"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -54,21 +52,13 @@ func Seals(ctx context.Context, c *client.Client, language string) ([]Sealed, er
 				out[i].Text, out[i].English = text, text
 			}
 		} else if d, err := c.Describe(ctx, seal.Name); err == nil {
-			out[i].Task, out[i].Version = d.Manifest().Task, d.Manifest().Version
-			out[i].Text, out[i].English = summaryText(d.About(language)), summaryText(d.About(""))
+			summary := d.Summary(language)
+			summary.Record = out[i].Record
+			out[i].Summary, out[i].Version = summary, d.Manifest().Version
 			out[i].RenewsKeys = RenewsKeys(d)
 		}
 	}
 	return out, ctx.Err()
-}
-
-// summaryText cuts an author's texts as [client.Client.Summaries] does.
-func summaryText(w about.Words) client.SummaryText {
-	const proseBytesMax = 512
-	return client.SummaryText{
-		Title: w.Title, Summary: abi.Printable(w.Summary, proseBytesMax),
-		NotFor: abi.Printable(w.NotFor, proseBytesMax),
-	}
 }
 
 func (s Sealed) match() Match {

@@ -63,6 +63,10 @@ class ExampleTest(Case):
         """The examples of the reference page run."""
         self.check_page("docs/reference/python.md")
 
+    def test_price_series(self):
+        """The indicators of encrypted prices agree with those of pandas."""
+        self.check_page("docs/price-series.md")
+
     def test_notebook(self):
         """The notebook's predictions are proven and equal scikit-learn's. Its plot goes to bin."""
         notebook = nbformat.read(EXAMPLES / "predict.ipynb", as_version=4)

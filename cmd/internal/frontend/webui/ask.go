@@ -67,7 +67,8 @@ type panel struct {
 	KeepsKey bool
 	// Quota is the remainder of the user's quota for a seal, or nil.
 	Quota *client.Quota
-	// Wide reports that the Brain has so many inputs that a table comes before the form.
+	// Wide reports that a table comes before the form: the Brain has many inputs, or reads
+	// conversations.
 	Wide    bool
 	Table   tableView
 	Trouble *trouble
@@ -174,6 +175,9 @@ func (s *Server) panel(v *visit, name string, welcome bool) (*panel, error) {
 	}
 	s.makeReady(v.Context(), name)
 	p := s.restoredPanel(v.lang, b, welcome)
+	if v.URL.Query().Has("example") {
+		p.Table.Pasted = exampleConversation
+	}
 	if p.Sealed {
 		p.Quota = s.quota(v.Context(), name)
 	}
@@ -202,9 +206,9 @@ func (s *Server) newPanel(lang string, b schema, values filled) *panel {
 	return &panel{
 		Outsourced: s.outsource && eligible, NotOutsourced: s.outsource && !eligible,
 		Form: s.newForm(lang, b, values), Example: hasExample(b), Sealed: b.Manifest().IsSealed(),
-		Wide: isWide(b.Manifest()), KeepsKey: keepsKey(b),
+		Wide: isWide(b.Manifest()) || b.About("").Conversations, KeepsKey: keepsKey(b),
 		GarbledBytes: s.garbledBytes(b), OnlyGarbles: s.garbled == client.GarbledAlways,
-		Table: tableView{Brain: nameOf(b), FileMax: tableBytesMax},
+		Table: newTableView(b),
 	}
 }
 

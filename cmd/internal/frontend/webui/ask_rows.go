@@ -33,8 +33,10 @@ type tableRun struct {
 	// life is the time limit for all rows.
 	life time.Duration
 	// kept has the indices of the columns that are shown beside the answers.
-	kept    []int
-	answers []csvask.Answer
+	kept []int
+	// textColumn is the index of the column with a conversation's messages.
+	textColumn int
+	answers    []csvask.Answer
 	// asked counts the rows that are done. The answers of a sealed Brain come at the end.
 	asked int
 	took  time.Duration
@@ -53,17 +55,26 @@ func (s *Server) postRows(v *visit) (part, error) {
 	if !shown {
 		return part{}, errGone
 	}
+	return s.beginTable(v, t), nil
+}
+
+// beginTable starts the job for a table that has rows.
+func (s *Server) beginTable(v *visit, t *table) part {
 	run := tableRun{rows: t.rows, module: t.brain.Module().String()}
 	run.life = questionLife(t.brain.Manifest(), len(t.rows.List))
 	for i, c := range t.header.Columns {
+		if c.Field != "" {
+			run.textColumn = i
+		}
 		if c.Field == "" && c.Sample != "" && len(run.kept) < keptShown {
 			run.kept = append(run.kept, i)
 		}
 	}
-	view, _ := s.askRows(t.brain.Name(), v.lang, run, t.brain.Price()).view()
-	return part{template: "ask-table", data: tableView{
-		Brain: t.brain.Name(), FileMax: tableBytesMax, Name: t.name, Job: &view,
-	}}, nil
+
+	job, _ := s.askRows(t.brain.Name(), v.lang, run, t.brain.Price()).view()
+	view := newTableView(t.brain)
+	view.Name, view.Pasted, view.Job = t.name, t.pasted, &job
+	return part{template: "ask-table", data: view}
 }
 
 // askRows asks about the rows of a table. price is the amount agreed to pay for each task.
@@ -118,6 +129,8 @@ type rowsView struct {
 	// Histogram is nil until the table is complete. Model is a result that names a sealed model.
 	Histogram *histogram
 	Model     *client.Result
+	// Conversation replaces Rows and Histogram for a Brain that reads conversations.
+	Conversation *conversationView
 	// More counts answers that are not shown.
 	More int
 }
@@ -167,6 +180,10 @@ func (q question) Rows(lang string) *rowsView {
 				names = appendNew(names, n.Name)
 			}
 		}
+	}
+	if len(q.table.answers) > 0 && q.brain.About("").Conversations {
+		v.Conversation, v.NotFor, v.More = q.conversation(lang), q.brain.About(lang).NotFor, 0
+		return v
 	}
 	for i := range min(len(q.table.answers), rowsShown) {
 		v.Rows = append(v.Rows, q.viewRow(lang, i, names))

@@ -42,8 +42,10 @@ type table struct {
 	// file identifies the file in all its readings, and name is the file's.
 	file, name string
 	raw        []byte
-	brain      *client.Brain
-	options    client.RowOptions
+	// pasted is the text of a conversation that came without a file.
+	pasted  string
+	brain   *client.Brain
+	options client.RowOptions
 	// header is nil if the file cannot be read, and rows if its columns do not suit the Brain.
 	header *client.Header
 	rows   *client.Rows
@@ -54,6 +56,9 @@ type tableView struct {
 	Brain string
 	// FileMax bounds the table's file.
 	FileMax int64
+	// Conversation reports that the Brain reads conversations, and Pasted is the text of one.
+	Conversation bool
+	Pasted       string
 	// ID, File and Name are those of the table that was read.
 	ID, File, Name string
 	// Settings are the sheet, the encoding and the decimal separator, where there is a choice.
@@ -84,6 +89,10 @@ type tableView struct {
 	Job *jobView
 }
 
+func newTableView(b schema) tableView {
+	return tableView{Brain: nameOf(b), FileMax: tableBytesMax, Conversation: b.About("").Conversations}
+}
+
 // postTable parses an uploaded table and previews its questions.
 func (s *Server) postTable(v *visit) (part, error) {
 	values, err := readFilled(v.Request)
@@ -102,6 +111,8 @@ func (s *Server) postTable(v *visit) (part, error) {
 		if t.raw, err = readFile(file); err != nil {
 			return part{}, err
 		}
+	} else if t.brain.About("").Conversations {
+		return s.readPasted(v, t, values.text["pasted"])
 	}
 	return s.readTable(v, t, false)
 }
@@ -160,21 +171,28 @@ func columnControl(i int) string { return "column-" + strconv.Itoa(i) }
 
 // readTable reads a table with its options, and shows the result. open unfolds the columns.
 func (s *Server) readTable(v *visit, t table, open bool) (part, error) {
-	h, err := t.brain.ReadHeader(bytes.NewReader(t.raw), t.options)
-	if err == nil {
-		t.header, t.options.Together = h, gateway.CanShare(t.brain)
-		t.rows, err = t.brain.ReadRows(bytes.NewReader(t.raw), t.options)
-	}
+	err := t.read()
 	return s.showTable(v, t, err, open)
+}
+
+// read sets the header and the rows, as far as the file has them.
+func (t *table) read() error {
+	h, err := t.brain.ReadHeader(bytes.NewReader(t.raw), t.options)
+	if err != nil {
+		return err
+	}
+
+	t.header, t.options.Together = h, gateway.CanShare(t.brain)
+	t.rows, err = t.brain.ReadRows(bytes.NewReader(t.raw), t.options)
+	return err
 }
 
 // showTable keeps a table for the next request and describes it. fault says why it has no rows.
 func (s *Server) showTable(v *visit, t table, fault error, open bool) (part, error) {
 	lang := v.lang
 	t.id = rand.Text()
-	view := tableView{
-		Brain: t.brain.Name(), FileMax: tableBytesMax, ID: t.id, File: t.file, Name: t.name,
-	}
+	view := newTableView(t.brain)
+	view.ID, view.File, view.Name, view.Pasted = t.id, t.file, t.name, t.pasted
 	if fault != nil {
 		t.rows, view.Fault = nil, s.refusal(lang, t.brain, fault)
 	} else if err := s.countRows(v.Context(), lang, &t, &view); err != nil {

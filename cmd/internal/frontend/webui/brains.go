@@ -77,7 +77,9 @@ type brainsView struct {
 	Rows []brainRow
 	// Looked is the search query. More reports that further Brains match.
 	Looked string
-	More   bool
+	// Guess reports that no Brain has a word of the query.
+	Guess bool
+	More  bool
 	// Priced and Owned tell that there is something to say in these columns.
 	Priced, Owned bool
 	// MoreExams reports that Exams is incomplete.
@@ -206,7 +208,7 @@ func (s *Server) findBrains(v *visit, text string) (brainsView, error) {
 		brains, sealed[seal.Seal.Name] = append(brains, seal.Summary), seal
 	}
 	if text != "" {
-		brains = rankBrains(text, brains)
+		brains, out.Guess = rankBrains(text, brains)
 	}
 	for i, b := range brains {
 		row := newBrainRow(v.lang, b.Record, nil)
@@ -227,8 +229,9 @@ func (s *Server) findBrains(v *visit, text string) (brainsView, error) {
 	return out, nil
 }
 
-// rankBrains returns the Brains in the order of `cerberus brains --find`.
-func rankBrains(words string, brains []client.Summary) []client.Summary {
+// rankBrains returns the Brains in the order of `cerberus brains --find`, and whether that is only
+// a guess.
+func rankBrains(words string, brains []client.Summary) (_ []client.Summary, guess bool) {
 	candidates := make([]gateway.Candidate, len(brains))
 	for i, b := range brains {
 		candidates[i] = gateway.BrainCandidate(b)
@@ -237,5 +240,5 @@ func rankBrains(words string, brains []client.Summary) []client.Summary {
 	for place, i := range gateway.Rank(words, candidates) {
 		ranked[place] = brains[i]
 	}
-	return ranked
+	return ranked, !gateway.AnyHasWords(words, candidates)
 }

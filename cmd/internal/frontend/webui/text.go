@@ -46,7 +46,7 @@ func duration(d time.Duration) string {
 }
 
 // sentenceEnd matches the end of a sentence, but not that of an abbreviation such as "U.S.".
-var sentenceEnd = regexp.MustCompile(`[^. ]{2}\. |\PL\. |。`)
+var sentenceEnd = regexp.MustCompile(`[^. ]{2}\. |\PL\. |\? |。`)
 
 // sentence returns the first sentence of a text.
 func sentence(text string) string {

@@ -17,13 +17,18 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
 	"github.com/cerberus-host/cerberus/internal/learn"
 	"github.com/cerberus-host/cerberus/internal/study"
 )
 
+// purposeBytesMax bounds the part of a Brain's summary that is its study's purpose.
+const purposeBytesMax = 300
+
 // A Model is a regression that can become a Brain.
 type Model struct {
+	purpose    string
 	result     *study.Result
 	outcome    *study.Column
 	intercept  float64
@@ -76,7 +81,7 @@ func Choose(s *study.Study, results *study.Results, number int) (*Model, error) 
 }
 
 func newModel(s *study.Study, result *study.Result) *Model {
-	m := &Model{result: result, outcome: s.Column(result.Outcome)}
+	m := &Model{purpose: s.Purpose, result: result, outcome: s.Column(result.Outcome)}
 	for _, name := range result.Columns {
 		column := s.Column(name)
 		coefficients := make([]float64, max(1, len(column.Values)))
@@ -100,8 +105,17 @@ func (m *Model) intendedUse(studyID string) string {
 	if m.result.Fit.Approximate {
 		article = "an approximate"
 	}
-	return fmt.Sprintf("Gives the answers of %s %s regression from the study %s.", article,
+	source := fmt.Sprintf("Gives the answers of %s %s regression from the study %s.", article,
 		m.result.Kind, studyID)
+
+	purpose := abi.Printable(strings.TrimSpace(m.purpose), purposeBytesMax)
+	if purpose == "" {
+		return source
+	}
+	if strings.TrimRight(purpose, ".?!。") == purpose {
+		purpose += "."
+	}
+	return purpose + " " + source
 }
 
 // Import writes the Brain. Of o it needs Name, Out and Compiler; studyID names the study in the

@@ -19,3 +19,13 @@ func TestOnlyAnApproximateFitIsCalledApproximate(t *testing.T) {
 		}
 	}
 }
+
+func TestIntendedUseBeginsWithThePurpose(t *testing.T) {
+	result := &study.Result{Kind: study.Linear, Fit: &study.Fit{}}
+	m := &Model{purpose: "Risk of heart disease", result: result}
+
+	want := "Risk of heart disease. Gives the answers of a linear regression from the study heart@00."
+	if got := m.intendedUse("heart@00"); got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

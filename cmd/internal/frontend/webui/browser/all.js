@@ -4,6 +4,7 @@ import { asking } from './ask.js'
 import { changing } from './change.js'
 import { chatting } from './chat.js'
 import { findChromium } from './chromium.js'
+import { conversing } from './conversation.js'
 import { entering } from './enter.js'
 import { guarding } from './guard.js'
 import { listing } from './lists.js'
@@ -30,6 +31,7 @@ describe('the page in Chromium', { timeout: 900_000, skip }, () => {
     entering(world)
     asking(world)
     chatting(world)
+    conversing(world)
     guarding(world)
     looking(world)
   })

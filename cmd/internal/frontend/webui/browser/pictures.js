@@ -1,5 +1,6 @@
 // Takes pictures of every page: `make web-pictures` puts them into bin/pictures.
 import { join } from 'node:path'
+import { openExample, readConversation } from './conversation.js'
 import { publishWatch, screenTable } from './lists.js'
 import { entries } from './look.js'
 import { askExample, askLibrary, askTable, asNewcomer, makeLibrary } from './newcomer.js'
@@ -33,6 +34,10 @@ try {
         await askTable(page, look)
         await makeLibrary(world, page, `handbook-${width}-${locale}`, look)
         await askLibrary(page, look)
+        await open(page, 'home')
+        await openExample(page)
+        await readConversation(page)
+        await look('conversation')
         await open(page, 'ask?brain=watch')
         await screenTable(page)
         await look('list')

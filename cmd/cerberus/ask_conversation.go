@@ -1,0 +1,175 @@
+package main
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway/csvask"
+	"github.com/cerberus-host/cerberus/internal/dialogue"
+)
+
+// The widths of a speaker's name and of a message in a line of output, in characters.
+const speakerShown, messageShown = 16, 60
+
+func readsConversations(brain *client.Brain) bool { return brain.About("").Conversations }
+
+// A conversationSink adds a summary by speaker to the output of a table. If the output is for people,
+// it also prints the messages itself.
+type conversationSink struct {
+	*tableRun
+
+	// next is the sink for CSV, JSON or a file, or nil.
+	next answerSink
+	// speakerColumn and textColumn are -1 if the table has no such column.
+	speakerColumn, textColumn int
+	speakerWidth              int
+	summary                   dialogue.Summary
+	// checks has the different attestations of the answers.
+	checks []string
+}
+
+func newConversationSink(t *tableRun) *conversationSink {
+	s := &conversationSink{tableRun: t, speakerColumn: dialogue.FindSpeaker(t.table.Columns)}
+	s.summary.Speakers = []*dialogue.Speaker{}
+	s.textColumn = slices.IndexFunc(t.table.Columns, func(name string) bool {
+		return !slices.Contains(t.table.Ignored, name) && name != "label"
+	})
+	if t.json || t.flags.sheet != "" || t.flags.out != "" {
+		s.next = t.answers
+	}
+
+	for _, row := range t.table.List {
+		s.speakerWidth = max(s.speakerWidth, len([]rune(oneLine(cellOf(row, s.speakerColumn),
+			speakerShown))))
+	}
+	return s
+}
+
+func cellOf(row client.Row, column int) string {
+	if column < 0 || column >= len(row.Cells) {
+		return ""
+	}
+	return row.Cells[column]
+}
+
+// oneLine returns a text as one printable line of at most width characters.
+func oneLine(text string, width int) string {
+	line := []rune(plain(strings.Join(strings.Fields(text), " ")))
+	if len(line) > width {
+		return string(line[:width-1]) + "…"
+	}
+	return string(line)
+}
+
+func (s *conversationSink) add(answers []csvask.Answer) error {
+	if s.next != nil {
+		if err := s.next.add(answers); err != nil {
+			return err
+		}
+	}
+
+	for _, a := range answers {
+		if errors.Is(a.Why, client.ErrNotAsked) {
+			continue
+		}
+
+		label := ""
+		if a.Result != nil {
+			label = a.Answer.Label
+			if check := a.Attestation.String(); !slices.Contains(s.checks, check) {
+				s.checks = append(s.checks, check)
+			}
+		}
+		s.summary.Add(cellOf(a.Row, s.speakerColumn), label)
+
+		if s.next == nil {
+			if err := s.printMessage(a); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (s *conversationSink) printMessage(a csvask.Answer) error {
+	answer, text := "not scored", oneLine(cellOf(a.Row, s.textColumn), messageShown)
+	if a.Result == nil {
+		text += " (" + plain(refusalCause(a)) + ")"
+	} else if confidence, ok := a.Answer.Confidence(); ok {
+		answer = fmt.Sprintf("%-8s %.2f", plain(a.Answer.Label), confidence)
+	} else {
+		answer = plain(a.Answer.Label)
+	}
+	if a.Result != nil && len(a.Notices) > 0 {
+		text += " (" + plain(strings.Join(a.Notices, "; ")) + ")"
+	}
+
+	place := fmt.Sprintf("%4d", a.Line)
+	if a.File != "" {
+		place = plain(a.File)
+	}
+	speaker := oneLine(cellOf(a.Row, s.speakerColumn), speakerShown)
+	return s.printf("%s  %-*s  %-13s  %s\n", place, s.speakerWidth, speaker, answer, text)
+}
+
+// refusalCause returns the reason why a message has no answer, in the Brain's words if it gave some.
+func refusalCause(a csvask.Answer) string {
+	if p, ok := errors.AsType[client.Problem](a.Why); ok && p.Code == client.ProblemDeclined {
+		return p.Values["reason"]
+	}
+	return a.Refused
+}
+
+// finish prints the summary. It goes to standard error if standard output is CSV, or is reserved
+// for the report of a file.
+func (s *conversationSink) finish(complete bool) error {
+	if s.next != nil {
+		if err := s.next.finish(complete); err != nil {
+			return err
+		}
+	}
+
+	switch {
+	case s.json && s.flags.sheet == "" && s.flags.out == "":
+		return json.NewEncoder(s.out).Encode(s.summary)
+	case len(s.checks) == 0:
+		return nil
+	case s.next == nil:
+		return s.printf("\n%s\n  computed on encrypted data; attestation: %s\n",
+			strings.Join(s.summaryLines(), "\n"), strings.Join(s.checks, ", "))
+	}
+
+	var err error
+	if s.earlierRows > 0 {
+		err = s.noticeLine("this summary leaves out the messages of earlier runs")
+	}
+	for _, line := range s.summaryLines() {
+		err = errors.Join(err, s.noticeLine(line))
+	}
+	return err
+}
+
+// summaryLines returns a line such as "Ann: 5 messages: joy 3, neutral 1, not scored 1" for each
+// speaker.
+func (s *conversationSink) summaryLines() []string {
+	var lines []string
+	for _, speaker := range s.summary.Speakers {
+		var counts []string
+		for _, label := range speaker.Ranked() {
+			counts = append(counts, fmt.Sprintf("%s %d", plain(label), speaker.Labels[label]))
+		}
+		if speaker.NotScored > 0 {
+			counts = append(counts, fmt.Sprintf("not scored %d", speaker.NotScored))
+		}
+
+		name := cmp.Or(oneLine(speaker.Name, messageShown), "without a name")
+		lines = append(lines, fmt.Sprintf("%s: %s: %s", name, counted(speaker.Messages, "message"),
+			strings.Join(counts, ", ")))
+	}
+	return lines
+}

@@ -1,0 +1,107 @@
+package dialogue
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+)
+
+// nameWordsMax bounds the words of a speaker's name.
+const nameWordsMax = 4
+
+// clockPattern is a time of day, or the position in a recording.
+const clockPattern = `\d{1,2}:\d{2}(?::\d{2})?(?: ?[AaPp][Mm])?`
+
+// turn matches a line that may begin a message. Its groups are a time before the name, in brackets
+// or not, the name, a time after it, the space after the colon, and the text.
+var turn = regexp.MustCompile(`^(?:\[([^\]]{1,40})\] *|(` + clockPattern + `) +(?:- )?)?` +
+	`([^\s:：,;|"!?<>{}\[\]][^:：,;|"\t!?<>{}\[\]]{0,59}?)(?: [(\[](` + clockPattern + `)[)\]])?` +
+	` ?(:\s|:$|：|:)(.*)$`)
+
+// A candidate is a line that matches turn.
+type candidate struct {
+	Message
+
+	// clear reports that the line begins a message even if no other has its name.
+	clear bool
+}
+
+// parseTranscript returns the messages of lines of the form "Name: text", or nil if too few lines
+// have it or a table's header precedes them.
+//
+// A sentence can have a colon too. A name therefore counts only if it looks like one, by its capital
+// letters and the space after the colon, or if it begins several lines.
+func parseTranscript(lines []string, isHeader func(line string) bool) []Message {
+	turns := make(map[string]int)
+	for _, line := range lines {
+		if c, ok := matchTurn(line); ok {
+			turns[c.Speaker]++
+		}
+	}
+	start := func(line string) (Message, bool) {
+		c, ok := matchTurn(line)
+		return c.Message, ok && (c.clear || turns[c.Speaker] > 1)
+	}
+
+	begun, titles, filled := 0, 0, 0
+	for _, line := range lines {
+		_, begins := start(line)
+		switch {
+		case strings.TrimSpace(line) == "":
+			continue
+		case begins:
+			begun++
+		case begun < 2 && isHeader(line): // The title of a table may have a colon.
+			return nil
+		case begun == 0:
+			titles++
+		}
+		filled++
+	}
+	if begun == 0 || titles > 0 && (begun < 2 || 2*begun < filled) {
+		return nil
+	}
+
+	messages := collect(lines, start)
+	for i := range messages {
+		if m := &messages[i]; m.Kind == Written {
+			m.Kind = KindOf(m.Text)
+		}
+	}
+	return messages
+}
+
+func matchTurn(line string) (candidate, bool) {
+	if !strings.ContainsAny(line, ":：") {
+		return candidate{}, false
+	}
+	match := turn.FindStringSubmatch(line)
+	if match == nil {
+		return candidate{}, false
+	}
+
+	name, colon, text := strings.Trim(visible(match[3]), "*_"), match[5], match[6]
+	words := strings.Fields(name)
+	if len(words) == 0 || len(words) > nameWordsMax {
+		return candidate{}, false
+	}
+
+	// Without a space, the colon may be that of a link, a time or a smiley.
+	next, _ := utf8.DecodeRuneInString(text)
+	if colon == ":" && text != "" && !unicode.IsLetter(next) && !strings.HasPrefix(text, "** ") {
+		return candidate{}, false
+	}
+
+	lower := slices.ContainsFunc(words, func(word string) bool {
+		first, _ := utf8.DecodeRuneInString(word)
+		return unicode.IsLower(first)
+	})
+	return candidate{
+		Message: Message{
+			Time: match[1] + match[2] + match[4], Speaker: name, Text: strings.TrimPrefix(text, "** "),
+		},
+		clear: (len(words) == 1 || !lower) && (colon != ":" || strings.HasPrefix(text, "** ")),
+	}, true
+}
