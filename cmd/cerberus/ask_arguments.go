@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -54,6 +55,7 @@ func (g *globals) askArgumentList(
 		return g.askFile(c.Context(), o, brain, first, f)
 	default:
 		first.bytes, err = g.decodeRequest(first, f.rows.Encoding)
+		err = cmp.Or(err, g.noticeOneMessage(brain, first))
 	}
 	if err != nil {
 		return err

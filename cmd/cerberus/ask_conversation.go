@@ -11,12 +11,23 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway/csvask"
 	"github.com/cerberus-host/cerberus/internal/dialogue"
+	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
 // The widths of a speaker's name and of a message in a line of output, in characters.
 const speakerShown, messageShown = 16, 60
 
 func readsConversations(brain *client.Brain) bool { return brain.About("").Conversations }
+
+// noticeOneMessage warns if a file of several lines is not read as a conversation.
+func (g *globals) noticeOneMessage(brain *client.Brain, r request) error {
+	text := strings.TrimSpace(string(r.bytes))
+	if !readsConversations(brain) || !strings.Contains(text, "\n") || ingest.IsJSON(text) {
+		return nil
+	}
+	return g.noticeLine("warning: " + r.file + " is read as one message; in a conversation, each " +
+		`message begins with "Name: " or with WhatsApp's timestamp`)
+}
 
 // A conversationSink adds a summary by speaker to the output of a table. If the output is for people,
 // it also prints the messages itself.

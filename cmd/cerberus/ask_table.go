@@ -297,7 +297,7 @@ func (t *tableRun) finish(sheet *gateway.Sheet, err error) error {
 		return err
 	case p.Refused == p.Rows && p.Rows > 0:
 		return usagef("all %d rows were rejected; first error: %s", p.Rows, plain(p.FirstError))
-	case p.Refused > 0 && !f.rows.strict:
+	case p.Refused > 0 && !f.rows.strict && !readsConversations(t.brain): // Its summary counts them.
 		text := fmt.Sprintf("no answer for %d of %d rows", p.Refused, p.Rows)
 		if f.out != "" {
 			text += "; first error: " + plain(p.FirstError)

@@ -45,6 +45,13 @@ func (t *tableRun) openOutput(ctx context.Context, o *opened) (*output.File, err
 	if err != nil {
 		return nil, err
 	}
+	if len(f.keep) == 0 && readsConversations(t.brain) {
+		kept = nil
+		for i := range in.Columns { // A message is of no use without its text.
+			kept = append(kept, i)
+		}
+	}
+
 	run := output.Run{
 		Brain: t.brain.Name(), Module: t.brain.Module().String(), Options: f.tableOptions(),
 		Input: plain(in.name), Source: in.info, Names: in.Columns,

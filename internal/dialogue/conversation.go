@@ -70,10 +70,9 @@ func collect(lines []string, start func(line string) (Message, bool)) []Message 
 }
 
 var (
-	// placeholder matches the text that stands for an attachment, such as "<Media omitted>" in any
-	// language, and a link.
-	placeholder = regexp.MustCompile(`^(?:<[^<>\n]*\pL[^<>\n]*>|(?:location: )?https?://\S+|` +
-		`(?:image|video|audio|sticker|GIF|document|Contact card) omitted)$`)
+	// placeholder matches the English texts that stand for an attachment, and a link.
+	placeholder = regexp.MustCompile(`^(?:<(?i:media omitted|attached: [^<>\n]+)>|` +
+		`(?:location: )?https?://\S+|(?:image|video|audio|sticker|GIF|document|Contact card) omitted)$`)
 	// notice matches the English texts that WhatsApp writes under a speaker's name.
 	notice = regexp.MustCompile(`^(?:(?:This message was deleted|You deleted this message|` +
 		`Missed (?:voice|video) call|Waiting for this message|null)\.?$|POLL:\n)`)

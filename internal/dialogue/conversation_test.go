@@ -27,6 +27,7 @@ func TestTimestamps(t *testing.T) {
 		"12/31/26, 9:41 PM", "12/31/26, 9:41\u202fpm", "31/12/2026, 21:41:07", "31.12.26, 21:41",
 		"31-12-2026 21:41", "2026/12/31 21:41", "31/12/2026 à 21:41", "31/12/26, 9:41\u00a0p.\u00a0m.",
 		"31.12.2026 klo 21.41", "2026/12/31 午後9:41", "2026. 12. 31. 21:41", "21:41, 31/12/2026",
+		"2026-12-31, 21 h 41", "31/12/2026، 9:41 م",
 	} {
 		for _, form := range []string{"%s - Ann Lee: see: this", "[%s] Ann Lee: see: this"} {
 			line := fmt.Sprintf(form, stamp)
@@ -75,12 +76,16 @@ lovely
 			"[1.2.27, 09:41:00] Family: \u200eAnn added you\n" +
 				"\u200e[1.2.27, 09:42:00] Ann: \u200eimage omitted\n" +
 				"\u200e[1.2.27, 09:43:00] ~\u202fBen: look \u200e<attached: 1.jpg>\n" +
-				"[1.2.27, 09:44:00] Ann: thanks @\u2068Ben\u2069 \u200e<This message was edited>\n",
+				"[1.2.27, 09:44:00] Ann: thanks @\u2068Ben\u2069 \u200e<This message was edited>\n" +
+				"\u200e[1\u200f.2.27, 09:45:00] Ann: cake \u200eBild weggelassen\n" +
+				"\u200e[1.2.27, 09:46:00] Ann: a.pdf • \u200e3 Seiten \u200eDokument weggelassen\n",
 			[]string{
-				"1|1.2.27, 09:41:00|Family|Ann added you|system",
+				"1|1.2.27, 09:41:00||Ann added you|system",
 				"2|1.2.27, 09:42:00|Ann|image omitted|attachment",
 				"3|1.2.27, 09:43:00|Ben|look",
 				"4|1.2.27, 09:44:00|Ann|thanks @Ben",
+				"5|1.2.27, 09:45:00|Ann|cake",
+				"6|1.2.27, 09:46:00|Ann|a.pdf • 3 Seiten Dokument weggelassen|attachment",
 			},
 		},
 		"transcript": {
@@ -99,6 +104,14 @@ mary jane:third
 				"2||Ann|first\nHere is my plan: wait until 10:30\n  Ben: is indented\nhttps://example.com",
 				"6|10:02|Dr. Ben Ng|second :)", "7||mary jane|third", "8|10:03|mary jane|fourth",
 				"9||Ann|fifth", "10||太郎|六",
+			},
+		},
+		"names": {
+			"Support agent: <so sorry>\nLudwig van Dijk: b\nSmith, John: c\nEve:\nd\n\nFay:e\n" +
+				"(10:01:02 AM) Maria Garcia (Acme Customer Success): f",
+			[]string{
+				"1||Support agent|<so sorry>", "2||Ludwig van Dijk|b", "3||Smith, John|c", "4||Eve|d",
+				"7||Fay|e", "8|10:01:02 AM|Maria Garcia (Acme Customer Success)|f",
 			},
 		},
 		"prose":  {"Dear Ann,\nthank you.\nPS: see you soon", nil},

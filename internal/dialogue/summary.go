@@ -17,8 +17,9 @@ const (
 // FindSpeaker returns the index of the column that names the speakers of a table, or -1.
 func FindSpeaker(columns []string) int {
 	for _, name := range []string{
-		SpeakerColumn, "sender", "sender name", "author", "from", "name", "user", "user name", "person",
-		"participant", "who", "role", "Sprecher", "Absender", "話者", "送信者", "名前",
+		SpeakerColumn, "sender", "sender name", "author", "from", "user", "user name", "person",
+		"participant", "who", "role", "agent", "requester", "name", "Sprecher", "Absender", "話者",
+		"送信者", "名前",
 	} {
 		i := slices.IndexFunc(columns, func(c string) bool { return ingest.SameColumn(c, name) })
 		if i >= 0 {

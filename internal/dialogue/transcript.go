@@ -9,16 +9,20 @@ import (
 )
 
 // nameWordsMax bounds the words of a speaker's name.
-const nameWordsMax = 4
+const nameWordsMax = 6
+
+// sentenceWords occur in sentences that lead up to a colon, but hardly in names.
+const sentenceWords = " a an and are as at be but for had has have here i if in is it like my our " +
+	"said so that the there these this to was we were what with you your "
 
 // clockPattern is a time of day, or the position in a recording.
 const clockPattern = `\d{1,2}:\d{2}(?::\d{2})?(?: ?[AaPp][Mm])?`
 
 // turn matches a line that may begin a message. Its groups are a time before the name, in brackets
-// or not, the name, a time after it, the space after the colon, and the text.
-var turn = regexp.MustCompile(`^(?:\[([^\]]{1,40})\] *|(` + clockPattern + `) +(?:- )?)?` +
-	`([^\s:：,;|"!?<>{}\[\]][^:：,;|"\t!?<>{}\[\]]{0,59}?)(?: [(\[](` + clockPattern + `)[)\]])?` +
-	` ?(:\s|:$|：|:)(.*)$`)
+// or not, the name, a time after it, the colon with its space, and the text.
+var turn = regexp.MustCompile(`^(?:\[([^\]]{1,40})\] *|\(?(` + clockPattern + `)\)? +(?:- )?)?` +
+	`([^\s:：,;|"!?<>{}\[\]](?:[^:：,;|"\t!?<>{}\[\]]|, ){0,59}?)(?: [(\[](` + clockPattern + `)[)\]])?` +
+	` ?(:\s|：|:)(.*)$`)
 
 // A candidate is a line that matches turn.
 type candidate struct {
@@ -28,11 +32,11 @@ type candidate struct {
 	clear bool
 }
 
-// parseTranscript returns the messages of lines of the form "Name: text", or nil if too few lines
-// have it or a table's header precedes them.
+// parseTranscript returns the messages of lines of the form "Name: text". It returns nil if a
+// table's header precedes them, or if only one line has that form and is not the first.
 //
-// A sentence can have a colon too. A name therefore counts only if it looks like one, by its capital
-// letters and the space after the colon, or if it begins several lines.
+// A sentence can have a colon too. A name therefore counts only if it has no word of a sentence, or
+// if it begins several lines.
 func parseTranscript(lines []string, isHeader func(line string) bool) []Message {
 	turns := make(map[string]int)
 	for _, line := range lines {
@@ -45,7 +49,7 @@ func parseTranscript(lines []string, isHeader func(line string) bool) []Message 
 		return c.Message, ok && (c.clear || turns[c.Speaker] > 1)
 	}
 
-	begun, titles, filled := 0, 0, 0
+	begun, titles := 0, 0
 	for _, line := range lines {
 		_, begins := start(line)
 		switch {
@@ -58,9 +62,8 @@ func parseTranscript(lines []string, isHeader func(line string) bool) []Message 
 		case begun == 0:
 			titles++
 		}
-		filled++
 	}
-	if begun == 0 || titles > 0 && (begun < 2 || 2*begun < filled) {
+	if begun == 0 || titles > 0 && begun < 2 {
 		return nil
 	}
 
@@ -94,14 +97,14 @@ func matchTurn(line string) (candidate, bool) {
 		return candidate{}, false
 	}
 
-	lower := slices.ContainsFunc(words, func(word string) bool {
-		first, _ := utf8.DecodeRuneInString(word)
-		return unicode.IsLower(first)
+	sentence := len(words) > 1 && slices.ContainsFunc(words, func(word string) bool {
+		return strings.Contains(sentenceWords, " "+word+" ") || word == "I"
 	})
+	first, _ := utf8.DecodeRuneInString(name)
 	return candidate{
 		Message: Message{
 			Time: match[1] + match[2] + match[4], Speaker: name, Text: strings.TrimPrefix(text, "** "),
 		},
-		clear: (len(words) == 1 || !lower) && (colon != ":" || strings.HasPrefix(text, "** ")),
+		clear: !sentence && (colon != ":" || !unicode.IsLower(first)),
 	}, true
 }

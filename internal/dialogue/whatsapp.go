@@ -10,7 +10,7 @@ import (
 // phone's locale.
 const (
 	datePattern = `\p{Nd}{1,4}[./-] ?\p{Nd}{1,2}[./-] ?\p{Nd}{1,4}\.?`
-	timePattern = `(?:\pL{1,4}\pZ?)?\p{Nd}{1,2}[:.]\p{Nd}{2}(?:[:.]\p{Nd}{2})?` +
+	timePattern = `(?:\pL{1,4}\pZ?)?\p{Nd}{1,2}(?:[:.]|\pZh\pZ)\p{Nd}{2}(?:[:.]\p{Nd}{2})?` +
 		`(?:\pZ?\pL[\pL.\pZ]{0,11}?)?`
 	stampPattern = `(` + datePattern + `[,،]? (?:\pL{1,4} )?` + timePattern + `|` +
 		timePattern + `, ` + datePattern + `)`
@@ -24,11 +24,12 @@ const titleLinesMax = 3
 
 var (
 	// stamp matches the start of a message from an iPhone or the web, or else from Android.
-	stamp = regexp.MustCompile(`^[\x{200e}\x{200f}]*(?:\[` + stampPattern + `\] |` + stampPattern +
+	stamp = regexp.MustCompile(`^\x{200e}*(?:\[` + stampPattern + `\] |` + stampPattern +
 		` [-–] )`)
 	// suffix matches the remarks that follow an edited message or a caption.
-	suffix = regexp.MustCompile(`(?:\x{200e}<[^<>\n]*>|<This message was edited>|` +
-		`\x{200e}\w+ omitted)$`)
+	suffix = regexp.MustCompile(`(?:\x{200e}[^\n]{1,80}|<This message was edited>)$`)
+	// bracketed matches "<Media omitted>" in any language, and the name of a document on an iPhone.
+	bracketed = regexp.MustCompile(`^(?:<[^<>\n]*\pL[^<>\n]*>|.+\.\w{2,4} •)$`)
 	// attachedFile matches a first line such as "IMG-1.jpg (file attached)", which a caption may follow.
 	attachedFile = regexp.MustCompile(`^\x{200e}?[^\n]*\.(?i:jpe?g|png|webp|gif|mp[34]|m4a|opus|ogg|` +
 		`pdf|vcf|docx?|xlsx?|pptx?|zip) \([^()\n]+\)(?:\n|$)`)
@@ -36,7 +37,11 @@ var (
 
 // parseWhatsApp returns the messages of an export, or nil if the lines are not one.
 func parseWhatsApp(lines []string) []Message {
-	if !slices.ContainsFunc(lines[:min(len(lines), 1+titleLinesMax)], stamp.MatchString) {
+	begins := func(line string) bool {
+		_, ok := startWhatsApp(line)
+		return ok
+	}
+	if !slices.ContainsFunc(lines[:min(len(lines), 1+titleLinesMax)], begins) {
 		return nil
 	}
 
@@ -44,7 +49,7 @@ func parseWhatsApp(lines []string) []Message {
 	for i := range messages {
 		m := &messages[i]
 		if m.Kind == Written {
-			m.Text, m.Kind = classify(m.Text)
+			classify(m, strings.HasPrefix(lines[m.Line-1], systemMark))
 		}
 		m.Text = visible(m.Text)
 	}
@@ -52,6 +57,7 @@ func parseWhatsApp(lines []string) []Message {
 }
 
 func startWhatsApp(line string) (Message, bool) {
+	line = strings.ReplaceAll(line, "\u200f", "") // Arabic and Hebrew dates have these marks.
 	match := stamp.FindStringSubmatch(line)
 	if match == nil {
 		return Message{}, false
@@ -69,19 +75,20 @@ func startWhatsApp(line string) (Message, bool) {
 	return m, true
 }
 
-// classify returns the part of a message that its speaker wrote, or else all of it with its kind.
-func classify(text string) (string, Kind) {
-	own := attachedFile.ReplaceAllString(text, "")
-	own = suffix.ReplaceAllString(own, "")
+// classify reduces a message to the part that its speaker wrote, or else sets its kind. An iPhone
+// marks the line of an attachment.
+func classify(m *Message, marked bool) {
+	own := attachedFile.ReplaceAllString(m.Text, "")
+	own = visible(suffix.ReplaceAllString(own, ""))
 
-	kind := KindOf(own)
 	switch {
-	case own != text && visible(own) == "":
-		return text, Attachment
-	case kind != Written:
-		return text, kind
-	case strings.HasPrefix(own, systemMark):
-		return text, System
+	case KindOf(m.Text) != Written:
+		m.Kind = KindOf(m.Text)
+	case strings.HasPrefix(m.Text, systemMark) && !marked:
+		m.Speaker, m.Kind = "", System // The name is that of the group.
+	case own == "" && m.Text != "", bracketed.MatchString(own), KindOf(own) == Attachment:
+		m.Kind = Attachment
+	default:
+		m.Text = own
 	}
-	return own, Written
 }

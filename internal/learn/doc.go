@@ -10,7 +10,7 @@
 // and so differ in the last bits of a weight.
 //
 // The package serves the commands plugins/*/train, demos and tests, and is not a general
-// machine-learning library. The product uses only [Random]: in the model importer, in the Brains
-// built from studies and in benchmarks. Training results reach a Program or Plan only as the
-// committed integers of a model.
+// machine-learning library. The product uses only [Random] and [Softmax]: in the model importer, in
+// studies and in benchmarks. Training results reach a Program or Plan only as the committed
+// integers of a model.
 package learn

@@ -42,6 +42,8 @@ func taskNames(brain string) []string {
 	switch brain {
 	case "sentiment", "sentiment-large":
 		return []string{"sentiment analysis", "Stimmungsanalyse, Sentimentanalyse", "感情分析"}
+	case "emotion":
+		return []string{"emotion recognition", "Gefühle erkennen", "感情"}
 	case "medical":
 		return []string{"medical diagnosis", "medizinische Diagnose", "医療診断"}
 	case "digits":
