@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"os"
 	"strings"
 
@@ -26,7 +27,11 @@ themselves, never from the owner, and pass them with --names.
 
 Join stops if a group of rows is so small that the sums could disclose a person,
 or if you have contributed one of the columns to another study. These checks are
-rules of thumb.
+rules of thumb. Each row must be another person; see --person.
+
+In a private study, one with "epsilon", your counts get random noise instead.
+Join then needs --person or --one-row-per-person, and refuses a study that would
+take the total epsilon of this home beyond --privacy-budget.
 
 Without a table, join sends your ballot to a study of people that your issuer
 endorsed; see "cerberus study key". It asks the questions unless --answer gives
@@ -43,6 +48,8 @@ type joinFlags struct {
 	answers             []string
 	again, smallGroups  bool
 	yes, dryRun, noWait bool
+	oneRowPerPerson     bool
+	privacyBudget       float64
 }
 
 func newStudyJoin(g *globals) *cobra.Command {
@@ -80,6 +87,11 @@ func newStudyJoin(g *globals) *cobra.Command {
 	flags.StringArrayVar(&f.answers, "answer", nil, "a person's answer, as QUESTION=CHOICE")
 	f.table.add(c)
 	f.table.addCodes(c)
+	f.table.addAbsent(c)
+	flags.BoolVar(&f.oneRowPerPerson, "one-row-per-person", false,
+		"confirm that no two rows are of one person")
+	flags.Float64Var(&f.privacyBudget, "privacy-budget", party.BudgetDefault,
+		"limit on the total `epsilon` of your private studies")
 	return c
 }
 
@@ -90,6 +102,9 @@ func isAnswer(arg string) bool {
 }
 
 func (g *globals) joinAsSite(c *cobra.Command, f *joinFlags, args []string) error {
+	if f.privacyBudget <= 0 || math.IsNaN(f.privacyBudget) || math.IsInf(f.privacyBudget, 0) {
+		return usagef("--privacy-budget must be a positive number")
+	}
 	known, err := readStudyNames(f.names)
 	if err != nil {
 		return err
@@ -119,8 +134,10 @@ func (g *globals) joinAsSite(c *cobra.Command, f *joinFlags, args []string) erro
 				s.Progress(note)
 			}
 		}
-		consent, err := s.Prepare(ctx, st, rows,
-			party.JoinOptions{Names: known, Again: f.again, AllowSmallGroups: f.smallGroups})
+		consent, err := s.Prepare(ctx, st, rows, party.JoinOptions{
+			Names: known, Again: f.again, AllowSmallGroups: f.smallGroups,
+			OneRowPerPerson: f.oneRowPerPerson, PrivacyBudget: f.privacyBudget,
+		})
 		if err != nil {
 			return err
 		}
@@ -153,7 +170,9 @@ type joinView struct {
 	Overlaps    []string   `json:"overlaps"`
 	// Shared reports whether the site has given its share, which is its last step.
 	Shared bool `json:"shared"`
-	// Sums are shown only by --dry-run.
+	// Privacy is nil for an exact study.
+	Privacy *party.Spending `json:"privacy,omitempty"`
+	// Sums are shown only by --dry-run, and have no noise.
 	Sums []labelledSum `json:"sums,omitempty"`
 }
 
@@ -166,11 +185,15 @@ func viewJoin(s *party.Session, c *party.Consent, known party.Names) *joinView {
 	return &joinView{
 		Usage: c.Usage, Study: viewStudy(s, c.Study, known), Shared: c.Study.Shared(s.Client.Address()),
 		SmallGroups: append([]string{}, c.SmallGroups...), Overlaps: append([]string{}, c.Overlaps...),
+		Privacy: c.Spending(),
 	}
 }
 
 func (g *globals) printDryJoin(s *party.Session, c *party.Consent, known party.Names) error {
 	view, t := viewJoin(s, c, known), newTable("YOUR SUM", "VALUE")
+	if c.Study.File.Private() {
+		t = newTable("YOUR COUNT", "BEFORE NOISE")
+	}
 	if c.Sums != nil {
 		labels := c.Study.File.Labels()
 		for i, value := range c.Study.File.Format(c.Sums) {

@@ -14,6 +14,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
 	"github.com/cerberus-host/cerberus/internal/study"
 	"github.com/cerberus-host/cerberus/internal/study/credential"
+	"github.com/cerberus-host/cerberus/internal/study/privacy"
 )
 
 // studyDraftDays is the time from a draft to the end that it proposes.
@@ -26,7 +27,12 @@ analyses, and rehearse the file with "cerberus study try". It needs no node,
 and is experimental.
 
 An opened study's file is public. The draft omits columns that look like
-identifiers or free text, but lists the values of each choice in the example.
+identifiers or free text, but lists the values of each choice in the example,
+except those of fewer than three rows.
+
+With --epsilon, the study is differentially private: it counts each pair of
+columns with noise, and its result yields a synthetic table. Numbers are cut at
+the example's quartiles, so the example must be public or made up.
 
 With --members, it drafts a study of people for a list from "cerberus study
 members", with room for a ballot from each member.`
@@ -36,22 +42,29 @@ func newStudyNew(g *globals) *cobra.Command {
 		table              studyTableFlags
 		like, members      string
 		sites, aggregators []string
+		epsilon            float64
 	)
 	c := &cobra.Command{
 		Use:   "new FILE (--like TABLE | --members LIST)",
 		Short: "Draft a study file from a table or a list of members",
 		Long:  studyNewLong,
 		Example: "  cerberus study new heart.json --like example.csv\n" +
+			"  cerberus study new census.json --like example.csv --epsilon 1\n" +
 			"  cerberus study new heart.json --like example.xlsx \\\n" +
 			"    --site 0x7d…11 --site 0x31…aa --site 0x5c…0e\n" +
 			"  cerberus study new vote.json --members club.members \\\n" +
 			"    --aggregator 0x7d…11 --aggregator 0x31…aa",
 		Args: cobra.ExactArgs(1),
-		RunE: func(_ *cobra.Command, args []string) error {
+		RunE: func(c *cobra.Command, args []string) error {
 			d, err := newStudyDraft(args[0], sites)
+			d.Epsilon = epsilon
+			valid := epsilon >= privacy.EpsilonMin && epsilon <= privacy.EpsilonMax && members == ""
 			switch {
 			case err != nil:
 				return err
+			case c.Flags().Changed("epsilon") && !valid:
+				return usagef("--epsilon takes a number from %v to %v, and applies only with --like",
+					privacy.EpsilonMin, privacy.EpsilonMax)
 			case members != "" && like == "" && sites == nil:
 				return g.draftPoll(d, args[0], members, aggregators)
 			case members != "" || aggregators != nil:
@@ -65,6 +78,7 @@ func newStudyNew(g *globals) *cobra.Command {
 	c.Flags().StringVar(&members, "members", "", "issuer's `list`, for a study of people")
 	c.Flags().StringSliceVar(&aggregators, "aggregator", nil,
 		"`address` of an aggregator; repeat it for all, 2 to 7")
+	c.Flags().Float64Var(&epsilon, "epsilon", 0, "make the study private: 0.1 (most noise) to 10")
 	table.add(c)
 	return c
 }
@@ -105,6 +119,9 @@ func (g *globals) draftStudy(d study.Draft, path, like string, table *studyTable
 		return usageError{err}
 	}
 	defer func() { _ = example.Close() }() // nothing was written
+
+	var notes []string
+	d.Notice = func(note string) { notes = append(notes, note) }
 	file, omitted, err := d.Like(example, o)
 	if err != nil {
 		return usagef("%s: %w", like, err)
@@ -113,11 +130,17 @@ func (g *globals) draftStudy(d study.Draft, path, like string, table *studyTable
 		return err
 	}
 	if g.json {
-		return g.printJSON(draftView{path, append([]string{}, omitted...)})
+		return g.printJSON(draftView{path, append([]string{}, omitted...), notes})
 	}
 	text, edit := fmt.Sprintf("Wrote %s.\n", path), "purpose, ranges and analyses"
 	if omitted != nil {
 		text += "Omitted as identifiers, free text or constants: " + strings.Join(omitted, ", ") + ".\n"
+	}
+	for _, note := range notes {
+		text += plain(note) + "\n"
+	}
+	if d.Epsilon > 0 {
+		edit = "purpose, values and cuts"
 	}
 	if d.Sites == nil {
 		edit = "sites, " + edit
@@ -130,6 +153,7 @@ func (g *globals) draftStudy(d study.Draft, path, like string, table *studyTable
 type draftView struct {
 	File    string   `json:"file"`
 	Omitted []string `json:"omitted"`
+	Notes   []string `json:"notes,omitempty"`
 }
 
 func (g *globals) draftPoll(d study.Draft, path, members string, aggregators []string) error {
@@ -161,7 +185,7 @@ func (g *globals) draftPoll(d study.Draft, path, members string, aggregators []s
 		return err
 	}
 	if g.json {
-		return g.printJSON(draftView{path, []string{}})
+		return g.printJSON(draftView{path, []string{}, nil})
 	}
 	return g.printf("Wrote %s.\nEdit its %spurpose, questions, minimum and end, and open it:\n"+
 		"  cerberus study open %[1]s\n", path, edit)

@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -14,7 +15,9 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
 	"github.com/cerberus-host/cerberus/cmd/internal/study/brain"
 	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
+	"github.com/cerberus-host/cerberus/internal/study"
 	"github.com/cerberus-host/cerberus/internal/study/protocol"
+	"github.com/cerberus-host/cerberus/internal/study/synthetic"
 )
 
 const studyResultLong = `Result prints the report of a finished study (experimental). It opens the
@@ -26,12 +29,21 @@ Anyone who has the file can read all the sums.
 
 --brain turns a linear or logistic regression into a Brain that takes the study's
 columns, and writes NAME.wasm, NAME.model and the directory NAME. The Brain holds
-no row, but nodes and all who may ask it can read its coefficients.`
+no row, but nodes and all who may ask it can read its coefficients. A regression
+with "by_site" needs --calibrate, which fits the intercept to your own table.
+The Brain then reveals that intercept.
+
+--synthetic writes made-up rows that have the distributions of a private study.
+They keep only relations between two columns, and give no valid p values.`
 
 // resultFlags are the flags of `study result`.
 type resultFlags struct {
 	out, csv, html, brain, names string
 	analysis                     int
+	synthetic, calibrate         string
+	rows                         int
+	// table says how to read the table of calibrate.
+	table studyTableFlags
 }
 
 func newStudyResult(g *globals) *cobra.Command {
@@ -41,12 +53,14 @@ func newStudyResult(g *globals) *cobra.Command {
 		Short: "Print a study's report, and save it or its model",
 		Long:  studyResultLong,
 		Example: "  cerberus study result heart-2027 --out heart.result --html heart.html\n" +
-			"  cerberus study result heart.result --csv heart.csv --brain heart",
+			"  cerberus study result heart.result --csv heart.csv --brain heart\n" +
+			"  cerberus study result heart.result --brain heart --calibrate patients.csv\n" +
+			"  cerberus study result census.result --synthetic rows.csv",
 		Args: cobra.ExactArgs(1),
 	}
 	c.RunE = func(c *cobra.Command, args []string) error {
-		if c.Flags().Changed("analysis") && f.brain == "" {
-			return usagef("--analysis applies only with --brain")
+		if err := checkResultFlags(c); err != nil {
+			return err
 		}
 		if !strings.ContainsAny(args[0], `./\`) { // A study's name has none of these.
 			if err := g.checkRole(c, args[0], (*party.Person).CheckReader); err != nil {
@@ -78,7 +92,56 @@ func newStudyResult(g *globals) *cobra.Command {
 	flags.StringVar(&f.brain, "brain", "", "create a Brain with this name, or DIRECTORY/NAME")
 	flags.IntVar(&f.analysis, "analysis", 0,
 		"with --brain: the regression's number in the report (default: the only one)")
+	flags.StringVar(&f.calibrate, "calibrate", "", "with --brain: fit the intercept to this `table`")
+	f.table.add(c)
+	f.table.addCodes(c)
+	flags.StringVar(&f.synthetic, "synthetic", "", "write a private study's synthetic table to this `file`")
+	flags.IntVar(&f.rows, "rows", 0, "with --synthetic: the number of rows (default: the study's)")
+	groupFlags(c, flagGroup{"Flags for the table of --calibrate", calibrationFlags()})
 	return c
+}
+
+func calibrationFlags() []string {
+	return []string{"column", "value", "person", "sheet", "encoding", "decimal"}
+}
+
+// checkResultFlags refuses a flag without the one that it refines.
+func checkResultFlags(c *cobra.Command) error {
+	needs := [][2]string{{"analysis", "brain"}, {"calibrate", "brain"}, {"rows", "synthetic"}}
+	for _, name := range calibrationFlags() {
+		needs = append(needs, [2]string{name, "calibrate"})
+	}
+
+	for _, pair := range needs {
+		if c.Flags().Changed(pair[0]) && c.Flags().Lookup(pair[1]).Value.String() == "" {
+			return usagef("--%s applies only with --%s", pair[0], pair[1])
+		}
+	}
+	return nil
+}
+
+// chooseModel returns the regression for --brain, and its calibration if --calibrate asks for one.
+func (g *globals) chooseModel(
+	result *verifiedResult, f *resultFlags,
+) (*brain.Model, *study.Calibration, error) {
+	model, err := brain.Choose(result.report.Study, result.Results, f.analysis, f.calibrate != "")
+	if err != nil {
+		return nil, nil, usageError{err}
+	}
+	if f.calibrate == "" {
+		return model, nil, nil
+	}
+
+	c, err := readStudyTable(&f.table, f.calibrate, model.Calibrate)
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, note := range c.Notes {
+		err = errors.Join(err, g.noticeLine(note))
+	}
+	return model, c, errors.Join(err, g.noticeLine(fmt.Sprintf("the intercept %.4g is fitted to %s of "+
+		"%s; the Brain reveals it, and so the outcome's rate or mean in those rows", c.Intercept,
+		counted(c.Rows, "row"), f.calibrate)))
 }
 
 // showResult verifies a result file, writes the requested files and prints the report.
@@ -90,13 +153,22 @@ func (g *globals) showResult(ctx context.Context, name string, file []byte, f re
 	if result.report.Names, err = readStudyNames(f.names); err != nil {
 		return err
 	}
+
 	var model *brain.Model
+	var calibration *study.Calibration
 	if f.brain != "" {
-		model, err = brain.Choose(result.report.Study, result.Results, f.analysis)
-		if err != nil {
-			return usageError{err}
+		if model, calibration, err = g.chooseModel(result, &f); err != nil {
+			return err
 		}
 	}
+	if f.synthetic != "" {
+		result.Synthetic, err = synthetic.Draw(result.report.Study, result.Results, f.rows)
+		if err != nil {
+			return usagef("--synthetic: %w", err)
+		}
+		result.report.Synthetic = result.Synthetic
+	}
+
 	if result.Files, err = saveResult(result, file, f); err != nil {
 		return err
 	}
@@ -112,6 +184,7 @@ func (g *globals) showResult(ctx context.Context, name string, file []byte, f re
 		}
 		result.Brain = &resultBrain{
 			Name: imported.Name, Module: imported.Module, File: imported.ModulePath,
+			Calibration: calibration,
 		}
 		result.Files = append(result.Files, imported.ModulePath,
 			strings.TrimSuffix(imported.ModulePath, ".wasm")+".model")
@@ -136,11 +209,16 @@ func saveResult(result *verifiedResult, file []byte, f resultFlags) ([]string, e
 	if err != nil {
 		return nil, err
 	}
+	var rows bytes.Buffer
+	if result.Synthetic != nil {
+		_ = result.Synthetic.WriteCSV(&rows) // A buffer accepts every write.
+	}
+
 	var names []string
 	for _, out := range []struct {
 		name string
 		data []byte
-	}{{f.out, file}, {f.csv, result.report.CSV()}, {f.html, page}} {
+	}{{f.out, file}, {f.csv, result.report.CSV()}, {f.html, page}, {f.synthetic, rows.Bytes()}} {
 		if out.name == "" {
 			continue
 		}

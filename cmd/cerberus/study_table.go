@@ -1,6 +1,7 @@
 package main
 
 import (
+	"io"
 	"maps"
 	"os"
 	"slices"
@@ -17,7 +18,8 @@ type studyTableFlags struct {
 	encoding, sheet string
 	decimal         ingest.Decimal
 	columns         map[string]string
-	values          []string
+	values, absent  []string
+	person          string
 }
 
 func (f *studyTableFlags) add(c *cobra.Command) {
@@ -30,11 +32,19 @@ func (f *studyTableFlags) addCodes(c *cobra.Command) {
 	c.Flags().Var(columnsFlag{&f.columns}, "column", "read a study's column from one of another name")
 	c.Flags().StringArrayVar(&f.values, "value", nil,
 		"translate a `COLUMN:CODE=VALUE`; no VALUE means missing")
+	c.Flags().StringVar(&f.person, "person", "", "read only the first row for each value of this `column`")
+}
+
+// addAbsent adds the flag for the columns that a site lacks.
+func (f *studyTableFlags) addAbsent(c *cobra.Command) {
+	c.Flags().StringArrayVar(&f.absent, "absent", nil,
+		"count a `column` of a private study as missing in all rows")
 }
 
 func (f *studyTableFlags) options() (study.ReadOptions, error) {
 	o := study.ReadOptions{
 		Encoding: f.encoding, Sheet: f.sheet, Decimal: f.decimal, Columns: f.columns,
+		Person: f.person, Absent: f.absent,
 	}
 	for _, text := range f.values {
 		column, rest, _ := strings.Cut(text, ":")
@@ -59,22 +69,34 @@ func (f *studyTableFlags) forTable(table string, all []string) *studyTableFlags 
 		return text, !slices.ContainsFunc(all, named)
 	}
 	own := *f
-	own.columns, own.values = make(map[string]string), nil
+	own.columns = make(map[string]string)
 	for _, field := range slices.Sorted(maps.Keys(f.columns)) {
 		if name, ok := applies(field); ok && (name != field || own.columns[name] == "") {
 			own.columns[name] = f.columns[field]
 		}
 	}
-	for _, text := range f.values {
-		if value, ok := applies(text); ok {
-			own.values = append(own.values, value)
+
+	selected := func(texts []string) (list []string) {
+		for _, text := range texts {
+			if value, ok := applies(text); ok {
+				list = append(list, value)
+			}
 		}
+		return list
 	}
+	own.values, own.absent = selected(f.values), selected(f.absent)
 	return &own
 }
 
 // read reads a site's table for a study.
 func (f *studyTableFlags) read(s *study.Study, path string) (*study.Table, error) {
+	return readStudyTable(f, path, s.ReadTable)
+}
+
+// readStudyTable opens a table and passes it to read, with the flags as its options.
+func readStudyTable[T any](
+	f *studyTableFlags, path string, read func(io.Reader, study.ReadOptions) (*T, error),
+) (*T, error) {
 	o, err := f.options()
 	if err != nil {
 		return nil, err
@@ -84,11 +106,12 @@ func (f *studyTableFlags) read(s *study.Study, path string) (*study.Table, error
 		return nil, usageError{err}
 	}
 	defer func() { _ = file.Close() }() // nothing was written
-	t, err := s.ReadTable(file, o)
+
+	result, err := read(file, o)
 	if err != nil {
 		return nil, usagef("%s: %w", path, err)
 	}
-	return t, nil
+	return result, nil
 }
 
 // noticeUnchecked recommends the current version for a study with a logistic regression.

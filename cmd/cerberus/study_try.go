@@ -16,8 +16,12 @@ It prints the checks at which "cerberus study join" would stop, and the report
 that the study would give, beside the ordinary fit of all rows together. The
 file's list of sites may be empty. Nothing is sent or stored.
 
---column and --value apply to all tables, unless they begin with a table's name
-and a colon, as in --value south.csv:sex:1=male.
+For a private study it adds noise, spends no budget, and warns if the noise is
+too large for the data. One table is enough for that. The output shows the rows
+without the study's guarantee, so keep it on this machine.
+
+--column, --value and --absent apply to all tables, unless they begin with a
+table's name and a colon, as in --value south.csv:sex:1=male.
 
 Studies are experimental.`
 
@@ -35,6 +39,7 @@ func newStudyTry(g *globals) *cobra.Command {
 	}
 	table.add(c)
 	table.addCodes(c)
+	table.addAbsent(c)
 	return c
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
 	"github.com/cerberus-host/cerberus/internal/study"
 	"github.com/cerberus-host/cerberus/internal/study/report"
+	"github.com/cerberus-host/cerberus/internal/study/synthetic"
 )
 
 // verifiedResult is the JSON output of `study result` and `verify` for a result file.
@@ -28,6 +29,8 @@ type verifiedResult struct {
 	// Files and Brain are the output of `study result`.
 	Files []string     `json:"files,omitempty"`
 	Brain *resultBrain `json:"brain,omitempty"`
+	// Synthetic describes the table of --synthetic.
+	Synthetic *synthetic.Table `json:"synthetic,omitempty"`
 
 	report *report.Report
 }
@@ -36,6 +39,8 @@ type resultBrain struct {
 	Name   string     `json:"name"`
 	Module abi.Digest `json:"module"`
 	File   string     `json:"file"`
+	// Calibration is nil without --calibrate.
+	Calibration *study.Calibration `json:"calibration,omitempty"`
 }
 
 // verifyResult checks a result file and solves its sums. name is for errors.
@@ -79,6 +84,9 @@ func (g *globals) verifyStudy(name string, file []byte) error {
 		line("site", site)
 	}
 	limits := "this does not show that the data are true"
+	if v.report.Study.Private() {
+		limits += ", or that a site added its noise"
+	}
 	if v.report.Study.People() {
 		line("issuer", v.Issuer)
 		for _, aggregator := range v.Aggregators {

@@ -63,8 +63,7 @@ func openRows(from io.Reader, size int, encoding, sheet, example string, known f
 			return nil, err
 		}
 		if len(raw) > WorkbookBytesMax {
-			return nil, Coded(CodeTooLarge, inputError("the workbook is larger than %d MiB: save it as CSV",
-				WorkbookBytesMax>>20))
+			return nil, largeWorkbook()
 		}
 		f, err := Open(raw, encoding, sheet)
 		if err != nil {
@@ -84,6 +83,11 @@ func openRows(from io.Reader, size int, encoding, sheet, example string, known f
 	}
 	r.keepsLoneName = true
 	return r, r.readDelimited(p, text, example, known)
+}
+
+func largeWorkbook() error {
+	return Coded(CodeTooLarge, inputError("the workbook is larger than %d MiB: save it as CSV",
+		WorkbookBytesMax>>20))
 }
 
 // OpenStream reads delimited text or JSON Lines in constant memory, with the rows that [File.Table]

@@ -48,8 +48,8 @@ func (p *approximation) measure(before matrix, coefficients []*big.Float) {
 // problem returns the reason for which an approximate fit must be withheld, or "". A quadratic errs
 // with the square of the distance from its centre, and a standard error is the inverse root of the
 // weight, so each sum of squares is divided by that root.
-func (p *approximation) problem(a Analysis, f *Fit, sites int) string {
-	const exact = `with only choices and cuts as predictors, and without "by_site", the fit is exact`
+func (p *approximation) problem(s *Study, a Analysis, f *Fit, sites int) string {
+	exact := s.adviseExact(a)
 	root, others := math.Sqrt(p.weight), float64(max(1, sites-1))
 	switch {
 	case p.shrinkage > times(shrinkageLimit, root):
@@ -91,4 +91,22 @@ func btoi(b bool) int {
 		return 1
 	}
 	return 0
+}
+
+// adviseExact says which change would make a logistic regression exact.
+func (s *Study) adviseExact(a Analysis) string {
+	if len(s.choices(a.On)) < len(a.On) {
+		return fmt.Sprintf(`with only choices and cuts as predictors, in at most %d combinations, and `+
+			`without "by_site", the fit is exact`, exactCellsMax)
+	}
+
+	combinations := 1.0
+	for _, name := range a.On {
+		combinations *= float64(len(s.values(name)))
+	}
+	if combinations <= exactCellsMax {
+		return `without "by_site", the fit is exact`
+	}
+	return fmt.Sprintf(`the predictors' values have %.0f combinations, and with at most %d, and `+
+		`without "by_site", the fit is exact`, combinations, exactCellsMax)
 }

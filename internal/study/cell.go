@@ -121,7 +121,8 @@ func (r *reader) choice(column int, cell ingest.Cell) (int, error) {
 }
 
 // synonym returns the index of the only value that text can stand for, or -1: the same number, the
-// same truth value, or the value that begins with a single letter. All but the first are guesses.
+// same truth value, or the value that begins with a single letter. All but the first are guesses,
+// and so is the same number if a leading zero suggests a code.
 func (c *Column) synonym(text string) (index int, guessed bool) {
 	number := func(s string) (float64, bool) {
 		v, err := ingest.Number(s, 0)
@@ -140,10 +141,16 @@ func (c *Column) synonym(text string) (index int, guessed bool) {
 			}
 		}
 		if matches == 1 {
-			return index, i > 0
+			return index, i > 0 || hasLeadingZero(text) || hasLeadingZero(c.Values[index])
 		}
 	}
 	return -1, false
+}
+
+// hasLeadingZero reports whether a text is a code such as 010.
+func hasLeadingZero(text string) bool {
+	text = strings.TrimSpace(text)
+	return len(text) > 1 && text[0] == '0' && strings.Trim(text, "0123456789") == ""
 }
 
 // truth reads the spellings of yes as 1, and those of no as 0.

@@ -24,8 +24,13 @@ const (
 )
 
 // Disclosures returns a sentence for each way in which the site's sums could reveal a row or the
-// site. They name no value of a row other than its groups.
+// site. They name no value of a row other than its groups. A private study has no such checks,
+// because other parties would see a site stop at a small cell.
 func (t *Table) Disclosures() []string {
+	if t.study.Private() {
+		return nil
+	}
+
 	var found []string
 	for _, a := range t.study.Analyses {
 		for _, text := range t.disclosures(a) {
@@ -123,7 +128,7 @@ func (t *Table) disclosures(a Analysis) (found []string) {
 		row := t.standsOutInCell(a)
 		if row == nil && t.Partial > 0 {
 			// A small group of rows has a lenient limit, but its outlier can dominate the whole cell.
-			row = t.using(a.columns()).standsOutInCell(a)
+			row = t.using(a).standsOutInCell(a)
 		}
 		return append(found, row...)
 	case Linear, Logistic:
@@ -132,7 +137,7 @@ func (t *Table) disclosures(a Analysis) (found []string) {
 	row := t.standsOut(a.String(), t.span(singly(a.columns())), leverageMax)
 	if row == nil && a.Kind == Logistic && !s.exact(a) {
 		// The weights come from one fit of all the rows that the analysis uses.
-		used := t.using(a.columns())
+		used := t.using(a)
 		row = used.standsOut(a.String(), used.weightedSpan(a), weightedLeverageMax)
 	}
 	return append(found, row...)
@@ -145,7 +150,7 @@ func (t *Table) rareCombinations(a Analysis) (found []string) {
 	if s.checked(a) && len(a.On) > 2 && !t.part {
 		// The product of two indicators sums the weights of their rows, and a row's weight is a function
 		// of its other predictors.
-		used := t.using(a.columns())
+		used := t.using(a)
 		for _, pair := range pairs(s.choices(a.On)) {
 			found = append(found, used.smallGroups(pair...)...)
 		}

@@ -28,8 +28,12 @@
 // With by_site, the site eliminates the intercept, whose row is omitted. A person's vector has only
 // the cells of the counts, and each question has the additional value [NoAnswer].
 //
+// A private study's vector also has only the cells of the counts, with the additional value
+// [Missing]. [Study.Protect] adds its noise, so the cells are signed.
+//
 // # Caveats
 //
 // The package neither hides nor authenticates a vector; its subpackages do. The disclosure checks
-// are rules of thumb, not differential privacy. Logistic regression on numbers is approximate.
+// of exact studies are rules of thumb, not differential privacy. Logistic regression on numbers is
+// approximate.
 package study

@@ -20,6 +20,9 @@ import (
 const (
 	// draftValuesMax bounds the values of a choice in a draft.
 	draftValuesMax = 12
+	// madeUpRowsMax is the most rows of an example whose rare values a draft still lists. Nearly all
+	// values of such a table are rare.
+	madeUpRowsMax = 20
 	// bothTermsMax is the most predictors for which the vector has room for two regressions.
 	bothTermsMax = 48
 )
@@ -30,12 +33,25 @@ type Draft struct {
 	// Sites can be empty; see [ParseDraft].
 	Sites []abi.Address
 	Ends  time.Time
+	// Epsilon, if not 0, makes the study private.
+	Epsilon float64
+	// Notice, if not nil, receives sentences about the values that the draft publishes or omits.
+	Notice func(string)
+}
+
+func (d Draft) noticef(format string, args ...any) {
+	if d.Notice != nil {
+		d.Notice(fmt.Sprintf(format, args...))
+	}
 }
 
 // Like returns a study file with the columns of an example table, a count of each choice, the mean
 // of each number, and a regression of the last column on the others, within sites and across them.
 // A study file is public, so it omits the columns that look like identifiers or free text, and
 // returns their names. Ranges are rounded outwards, and so do not show the example's extremes.
+// Values with fewer than three rows are omitted too.
+//
+// A private study instead has cuts in place of ranges, and counts each pair of columns.
 func (d Draft) Like(example io.Reader, o ReadOptions) (file []byte, omitted []string, err error) {
 	raw, err := io.ReadAll(io.LimitReader(example, ingest.TableBytesMax+1))
 	if err != nil {
@@ -61,7 +77,7 @@ func (d Draft) Like(example io.Reader, o ReadOptions) (file []byte, omitted []st
 		c := Column{Name: abi.Printable(strings.Join(strings.Fields(header.Text), " "), nameBytesMax-3)}
 		key := foldName(c.Name)
 		wanted := key != "" && !seen[key] && !identifier(c.Name) && len(s.Columns) < columnsMax-1
-		if wanted && c.guess(t, i, decimal) {
+		if wanted && d.guess(&c, t, i, decimal) {
 			s.Columns, seen[key] = append(s.Columns, c), true
 		} else if key != "" {
 			omitted = append(omitted, c.Name)
@@ -70,6 +86,16 @@ func (d Draft) Like(example io.Reader, o ReadOptions) (file []byte, omitted []st
 	if len(s.Columns) == 0 {
 		return nil, nil, errors.New("no column of the example has numbers or a few repeated values")
 	}
+
+	if d.Epsilon > 0 {
+		omitted = append(omitted, s.fitPairs(d)...)
+		d.noticef("The values and cuts come from the example, and will be public without noise. Use an " +
+			"example that is public or made up, or replace them.")
+	} else if len(t.Rows) <= madeUpRowsMax && len(s.choices(s.names())) > 0 {
+		d.noticef("The example has only %d rows, so the draft lists all their values. They will be "+
+			"public: check that the rows are made up.", len(t.Rows))
+	}
+
 	file = d.format(s)
 	if _, err := ParseDraft(file); err != nil {
 		return nil, nil, fmt.Errorf("the draft would be invalid: %w", err)
@@ -129,8 +155,9 @@ func exampleDecimal(t *ingest.Table) (ingest.Decimal, error) {
 	return ingest.InferDecimal(columns, ingest.UsualDecimal(t.Separator, t.Sheet))
 }
 
-// guess sets the range or the values from a column of the example, and reports whether it could.
-func (c *Column) guess(t *ingest.Table, column int, decimal ingest.Decimal) bool {
+// guess sets the range, the cuts or the values from a column of the example, and reports whether it
+// could.
+func (d Draft) guess(c *Column, t *ingest.Table, column int, decimal ingest.Decimal) bool {
 	var cells []ingest.Cell
 	var notation ingest.Notation
 	for _, row := range t.Rows {
@@ -144,8 +171,8 @@ func (c *Column) guess(t *ingest.Table, column int, decimal ingest.Decimal) bool
 		decimal, _ = ingest.InferDecimal([]ingest.Notation{notation}, usual)
 	}
 
-	spellings, numbers := make(map[string]string), make(map[float64]bool)
-	numeric := true
+	var numbers []float64
+	numeric := len(cells) > 0
 	for _, cell := range cells {
 		if cell.Kind != ingest.CellPlain && cell.Kind != ingest.CellPercent {
 			return false
@@ -155,25 +182,68 @@ func (c *Column) guess(t *ingest.Table, column int, decimal ingest.Decimal) bool
 			mark = '.'
 		}
 		v, err := ingest.Number(cell.Text, mark)
-		numbers[v], numeric = true, numeric && err == nil && math.Abs(v) < magnitudeMax/100
-		if key := foldValue(cell.Text); len(spellings) <= draftValuesMax && spellings[key] == "" {
-			spellings[key] = strings.TrimSpace(cell.Text)
+		numbers = append(numbers, v)
+		numeric = numeric && err == nil && math.Abs(v) < magnitudeMax/100 && !hasLeadingZero(cell.Text)
+	}
+
+	slices.Sort(numbers)
+	distinct := slices.Compact(slices.Clone(numbers))
+	switch {
+	case numeric && slices.Equal(distinct, []float64{0, 1}):
+		c.Values = []string{"0", "1"}
+		return true
+	case numeric && d.Epsilon == 0:
+		c.Range = []float64{0 - roundBound(-distinct[0]), roundBound(distinct[len(distinct)-1])}
+		return c.Range[1]-c.Range[0] >= widthMin
+	case numeric && (len(distinct) > privateValuesMax || len(distinct) > len(numbers)/2):
+		c.Cuts = quartiles(numbers)
+		return c.Cuts != nil
+	case numeric:
+		for _, v := range distinct {
+			c.Values = append(c.Values, formatNumber(v))
+		}
+		cells = nil
+		for _, v := range numbers {
+			cells = append(cells, ingest.Cell{Text: formatNumber(v)})
 		}
 	}
-	if sorted := slices.Sorted(maps.Keys(numbers)); numeric && len(sorted) > 0 {
-		if slices.Equal(sorted, []float64{0, 1}) {
-			c.Values = []string{"0", "1"}
-		} else {
-			c.Range = []float64{0 - roundBound(-sorted[0]), roundBound(sorted[len(sorted)-1])}
-		}
-		return c.Range == nil || c.Range[1]-c.Range[0] >= widthMin
+	return d.guessValues(c, cells, len(t.Rows) > madeUpRowsMax)
+}
+
+// guessValues sets the values of a choice, in their alphabetical order unless c has them already.
+func (d Draft) guessValues(c *Column, cells []ingest.Cell, omitRare bool) bool {
+	most := draftValuesMax
+	if d.Epsilon > 0 {
+		most = privateValuesMax
 	}
-	for _, key := range slices.Sorted(maps.Keys(spellings)) {
-		if c.Values = append(c.Values, spellings[key]); !printable(spellings[key], nameBytesMax) {
+
+	spellings, rows := make(map[string]string), make(map[string]int)
+	for _, cell := range cells {
+		key := foldValue(cell.Text)
+		spellings[key] = cmp.Or(spellings[key], strings.TrimSpace(cell.Text))
+		rows[key]++
+		if len(spellings) > most || !printable(spellings[key], nameBytesMax) {
 			return false
 		}
 	}
-	return len(c.Values) >= 2 && len(c.Values) <= min(draftValuesMax, max(2, len(cells)/2))
+	if len(spellings) > max(2, len(cells)/2) {
+		return false
+	}
+
+	if c.Values == nil {
+		for _, key := range slices.Sorted(maps.Keys(spellings)) {
+			c.Values = append(c.Values, spellings[key])
+		}
+	}
+	c.Values = slices.DeleteFunc(c.Values, func(value string) bool {
+		return omitRare && rows[foldValue(value)] < groupMin
+	})
+
+	if rare := len(spellings) - len(c.Values); rare > 0 {
+		d.noticef("In %s, values with fewer than %d rows are omitted, because the file is public: %d. "+
+			"Translate them with --value, or add those that identify no one.", c.Name, groupMin, rare)
+	}
+	return len(c.Values) >= 2
 }
 
 // roundBound returns a power of ten times 1, 2 or 5 that leaves room above v, or 0 if v is not
@@ -202,24 +272,20 @@ func quoted(texts ...string) string {
 	return strings.Join(list, ", ")
 }
 
-// format writes the file with one line for each site, column and analysis.
-func (d Draft) format(s *Study) []byte {
-	var sites, columns, analyses []string
-	for _, site := range d.Sites {
-		sites = append(sites, quoted(site.String()))
+// analyses returns the analyses of a draft, as JSON.
+func (d Draft) analyses(s *Study) (analyses []string) {
+	if d.Epsilon > 0 && len(s.Columns) > 1 {
+		return []string{fmt.Sprintf(`{"pairs": [%s]}`, quoted(s.names()...))}
 	}
+
 	for _, c := range s.Columns {
-		name := quoted(c.Name)
 		if c.Range == nil {
-			columns = append(columns, fmt.Sprintf(`{"name": %s, "values": [%s]}`, name,
-				quoted(c.Values...)))
-			analyses = append(analyses, fmt.Sprintf(`{"count": [%s]}`, name))
-			continue
+			analyses = append(analyses, fmt.Sprintf(`{"count": [%s]}`, quoted(c.Name)))
+		} else {
+			analyses = append(analyses, fmt.Sprintf(`{"mean": %s}`, quoted(c.Name)))
 		}
-		columns = append(columns, fmt.Sprintf(`{"name": %s, "range": [%s, %s]}`, name,
-			formatNumber(c.Range[0]), formatNumber(c.Range[1])))
-		analyses = append(analyses, fmt.Sprintf(`{"mean": %s}`, name))
 	}
+
 	last := len(s.Columns) - 1
 	kind, on := Logistic, s.names()[:last]
 	if s.Columns[last].Range != nil {
@@ -233,6 +299,40 @@ func (d Draft) format(s *Study) []byte {
 		}
 		analyses = append(analyses, regression+`, "by_site": true}`)
 	}
+	return analyses
+}
+
+// declaration returns a column as JSON.
+func (c *Column) declaration() string {
+	key, numbers := "range", c.Range
+	if c.Cuts != nil {
+		key, numbers = "cuts", c.Cuts
+	}
+	if numbers == nil {
+		return fmt.Sprintf(`{"name": %s, "values": [%s]}`, quoted(c.Name), quoted(c.Values...))
+	}
+
+	texts := make([]string, len(numbers))
+	for i, v := range numbers {
+		texts[i] = formatNumber(v)
+	}
+	return fmt.Sprintf(`{"name": %s, %q: [%s]}`, quoted(c.Name), key, strings.Join(texts, ", "))
+}
+
+// format writes the file with one line for each site, column and analysis.
+func (d Draft) format(s *Study) []byte {
+	var sites, columns []string
+	for _, site := range d.Sites {
+		sites = append(sites, quoted(site.String()))
+	}
+	for _, c := range s.Columns {
+		columns = append(columns, c.declaration())
+	}
+
+	version := `"study": 2`
+	if d.Epsilon > 0 {
+		version = "\"study\": 3,\n  \"epsilon\": " + formatNumber(d.Epsilon)
+	}
 	lines := func(items []string) string {
 		if items == nil {
 			return "[]"
@@ -240,7 +340,7 @@ func (d Draft) format(s *Study) []byte {
 		return "[\n    " + strings.Join(items, ",\n    ") + "\n  ]"
 	}
 	return fmt.Appendf(nil, `{
-  "study": 2,
+  %s,
   "name": %q,
   "purpose": "Describe the purpose here; each site reads it before it consents",
   "sites": %s,
@@ -249,5 +349,6 @@ func (d Draft) format(s *Study) []byte {
   "columns": %s,
   "analyses": %s
 }
-`, slug(d.Name), lines(sites), d.Ends.Format(time.DateOnly), lines(columns), lines(analyses))
+`, version, slug(d.Name), lines(sites), d.Ends.Format(time.DateOnly), lines(columns),
+		lines(d.analyses(s)))
 }

@@ -126,7 +126,7 @@ func (sv *solver) fitMatrix(a Analysis, sum fr.Vector) (f *Fit, err error) {
 			coefficients[k] = m[k][last]
 		}
 		check.measure(before, coefficients)
-		problem = check.problem(a, f, sv.sites)
+		problem = check.problem(sv.study, a, f, sv.sites)
 	} else if t, found := seemsSeparated(sol); found && sol.approximate {
 		problem = fmt.Sprintf("%q seems to separate the outcomes, so its odds ratio has no finite "+
 			"estimate", s.termName(t))

@@ -43,10 +43,14 @@ func (s *Study) valueName(t term) string {
 
 // values returns the values of a choice in the vector.
 func (s *Study) values(name string) []string {
-	if s.People() {
-		return append(slices.Clone(s.Column(name).Values), NoAnswer)
+	switch values := s.Column(name).Values; {
+	case s.People():
+		return append(slices.Clone(values), NoAnswer)
+	case s.Private():
+		return append(slices.Clone(values), Missing)
+	default:
+		return values
 	}
-	return s.Column(name).Values
 }
 
 // cells returns the number of cells in the table that crosses the choices.
@@ -91,7 +95,10 @@ func (s *Study) cellName(names []string, cell int) string {
 
 // countsMissing reports whether the vector counts the missing values, and the rows of each
 // analysis.
-func (s *Study) countsMissing() bool { return s.Version > 1 && !s.People() }
+func (s *Study) countsMissing() bool { return s.Version > 1 && s.countsRows() }
+
+// countsRows reports whether the vector begins with the exact number of rows.
+func (s *Study) countsRows() bool { return !s.People() && !s.Private() }
 
 // checked reports whether a regression is approximate, and has the sums that check it.
 func (s *Study) checked(a Analysis) bool {
@@ -130,7 +137,7 @@ func (s *Study) size(a Analysis) int {
 
 // Len returns the length of the study's vectors.
 func (s *Study) Len() int {
-	n := btoi(!s.People())
+	n := btoi(s.countsRows())
 	if s.countsMissing() {
 		n += 1 + len(s.Columns)
 	}

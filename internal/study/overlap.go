@@ -48,9 +48,13 @@ func (s *Study) Footprint() Footprint {
 func (t *Table) Footprint() Footprint {
 	f := t.study.Footprint()
 	f.Rows = t.Rows + t.Partial
+	if t.study.Private() {
+		return f
+	}
+
 	for i, c := range t.study.Columns {
 		var cells []byte
-		used := t.using([]string{c.Name})
+		used := t.usedWith(c.Name)
 		if c.Range == nil && c.Cuts == nil {
 			var groups []string
 			for level, rows := range used.counts([]string{c.Name}) {

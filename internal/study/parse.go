@@ -59,15 +59,16 @@ func (p *parser) head(root *node, s *Study) {
 	if n := root.get("study"); n != nil {
 		version := p.integer(n, 1, math.MaxUint32)
 		if s.Version = int(min(version, Version)); version > Version {
-			p.failf(n, `this version of cerberus reads only "study": 1 and 2; upgrade it`)
+			p.failf(n, `this version of cerberus reads only "study": 1 to 3; upgrade it`)
 		}
 	}
+	p.epsilon(root, s)
 	keys := []string{"study", "name", "purpose", "ends", "columns", "analyses"}
 	if root.get("sites") == nil && (root.get("issuer") != nil || root.get("members") != nil) {
 		p.object(root, append(keys, "issuer", "members", "aggregators"),
 			"pay", "where", "minimum", "most")
 	} else {
-		p.object(root, append(keys, "sites"), "pay")
+		p.object(root, append(keys, "sites"), "pay", "epsilon")
 	}
 	if s.Name = p.line(root.get("name"), studyNameBytesMax); !validName(s.Name) {
 		p.failf(root.get("name"), "name: use lower-case letters, digits and hyphens, as in %q",
@@ -206,6 +207,9 @@ func (p *parser) columns(root *node, s *Study) {
 		if s.People() && c.find(NoAnswer) >= 0 {
 			p.failf(n, "%s: remove the value %q, which every question has", c.Name, NoAnswer)
 		}
+		if s.Private() {
+			p.checkPrivateColumn(n, &c)
+		}
 		s.Columns = append(s.Columns, c)
 	}
 }
@@ -266,14 +270,15 @@ func (p *parser) analyses(root *node, s *Study) {
 		limit = BallotNumbersMax
 	}
 	for _, n := range p.list(root.get("analyses"), 1, columnsMax) {
-		a := p.analysis(n, s)
-		if p.err != nil {
-			return
-		}
-		p.checkAnalysis(n, s, a)
-		if s.Analyses = append(s.Analyses, a); p.err == nil && s.Len() > limit {
-			p.failf(n, "with this analysis the study has %d sums, and the limit is %d: use fewer "+
-				"analyses, columns or values", s.Len(), limit)
+		for _, a := range p.entry(n, s) {
+			if p.err != nil {
+				return
+			}
+			p.checkAnalysis(n, s, a)
+			if s.Analyses = append(s.Analyses, a); p.err == nil && s.Len() > limit {
+				p.failf(n, "with this analysis the study has %s sums, and the limit is %d: use fewer "+
+					"analyses, columns or values", atLeast(n, s.Len()), limit)
+			}
 		}
 	}
 }
@@ -343,6 +348,10 @@ func (s *Study) names() []string {
 func (p *parser) checkAnalysis(n *node, s *Study, a Analysis) {
 	if s.People() && a.Kind != Count {
 		p.failf(n, `a study of people can only "count"`)
+	}
+	if s.Private() && a.Kind != Count {
+		p.failf(n, `a study with "epsilon" has only "count" and "pairs"; fit models to its synthetic table`)
+		return
 	}
 	names := a.columns()
 	for i, name := range names {

@@ -49,7 +49,7 @@ func TestParseRejects(t *testing.T) {
 		{sites, `"pay": "100"`, `"minimum": 20`, `unknown key "minimum"`},
 		{sites, `true}]}`, `true}]} {}`, "not valid JSON"},
 		{sites, `true}]}`, `true},]}`, "remove the comma"},
-		{sites, `"study": 1`, `"study": 3`, "upgrade"},
+		{sites, `"study": 1`, `"study": 4`, "upgrade"},
 		{sites, `"heart"`, `"../heart"`, `as in "heart"`},
 		{sites, `A test`, `A\u001b[2J`, "hidden characters"},
 		{sites, `A test`, `A\u202e`, "hidden characters"},

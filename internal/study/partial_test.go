@@ -1,6 +1,8 @@
 package study
 
 import (
+	"fmt"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
@@ -12,32 +14,80 @@ func TestAnalysesUseTheRowsWithTheirColumns(t *testing.T) {
 {"mean": "weight"}`))
 	for name, c := range map[string]struct {
 		more []string
-		used int64
+		// counted and averaged are the rows that the count and the first mean gain.
+		counted, averaged int64
 	}{
-		"a group": {[]string{"40,200,male,,no", "50,200,male,,no", "60,200,male,,no"}, 3},
-		"one row": {[]string{"40,200,male,,no"}, 0},
+		"a group": {[]string{"40,200,male,,no", "50,200,male,,no", "60,200,male,,no"}, 3, 3},
+		"one row": {[]string{"40,200,male,,no"}, 0, 0},
 		"a row that is alone in its cell": {
-			[]string{"40,200,male,,no", "50,200,male,,no", "60,200,male,,no", "70,200,male,,yes"}, 0,
+			[]string{"40,200,male,,no", "50,200,male,,no", "60,200,male,,no", "70,200,male,,yes"}, 0, 4,
 		},
-		"a row that stands out": {[]string{"40,200,male,,no", "40,200,male,,no", "99,200,male,,no"}, 0},
+		"a row that stands out": {
+			[]string{"40,200,male,,no", "40,200,male,,no", "99,200,male,,no"}, 3, 0,
+		},
 	} {
 		table := mustRead(t, s, heartHeader, append(heartRows(t), c.more...)...)
+		n := int64(len(c.more))
 		explained := strings.Contains(strings.Join(table.Notes, " "), "fail a disclosure check")
-		if explained != (c.used == 0 && len(c.more) >= groupMin) {
+		if explained != (min(c.counted, c.averaged) < n) {
 			t.Errorf("%s: the notes are %q", name, table.Notes)
 		}
+
 		joint, pooled := rehearse(t, table)
-		var counted int64
-		for _, cell := range joint.Analyses[0].Cells {
-			counted += cell.Count
+		got := []int64{
+			cellRows(joint, 0), cellRows(joint, 1), cellRows(joint, 2), joint.Missing["weight"],
+			cellRows(pooled, 0), cellRows(pooled, 1), int64(table.Footprint().Rows),
 		}
-		equal, worst := distance(joint, pooled)
-		if n := int64(len(c.more)); counted != 120+c.used || int64(table.Partial) != c.used ||
-			joint.Analyses[2].Cells[0].Count != 120 || joint.Rows != 120 || joint.Incomplete != n ||
-			joint.Missing["weight"] != n || int64(table.Footprint().Rows) != counted ||
-			!equal || worst > 1e-12 {
-			t.Errorf("%s: counted %d rows: %+v", name, counted, joint)
+		want := []int64{
+			120 + c.counted, 120 + c.averaged, 120, n,
+			120 + n, 120 + n, 120 + max(c.counted, c.averaged),
 		}
+		if !slices.Equal(got, want) {
+			t.Errorf("%s: got the rows %v, want %v", name, got, want)
+		}
+	}
+}
+
+func cellRows(r *Results, analysis int) (rows int64) {
+	for _, cell := range r.Analyses[analysis].Cells {
+		rows += cell.Count
+	}
+	return rows
+}
+
+// TestDifferenceOfAnalysesHasNoSmallGroup subtracts the tables of sex and illness that a count, a
+// mean and a regression release. Random rows without a weight are in some of them.
+func TestDifferenceOfAnalysesHasNoSmallGroup(t *testing.T) {
+	t.Parallel()
+	s := mustParse(t, currentFile(heartColumns, `{"count": ["sex", "ill"]},
+{"mean": "age", "by": ["sex", "ill"]}, {"logistic": "ill", "on": ["age", "sex"]}, {"mean": "weight"}`))
+
+	random, differing := rand.New(rand.NewPCG(1, 2)), 0
+	for range 400 {
+		rows := heartRows(t)
+		for range random.IntN(30) {
+			rows = append(rows, fmt.Sprintf("%d,200,%s,,%s", 30+random.IntN(4)*random.IntN(20),
+				[]string{"female", "male"}[random.IntN(2)], []string{"no", "yes"}[random.IntN(2)]))
+		}
+
+		table := mustRead(t, s, heartHeader, rows...)
+		released := make([][]int64, 3)
+		for i := range released {
+			released[i] = table.using(s.Analyses[i]).counts([]string{"sex", "ill"})
+		}
+		for _, a := range released {
+			for _, b := range released {
+				differing += btoi(!slices.Equal(a, b))
+				for cell := range a {
+					if small(a[cell] - b[cell]) {
+						t.Fatalf("%v and %v differ by a small group: %q", a, b, rows[120:])
+					}
+				}
+			}
+		}
+	}
+	if differing == 0 {
+		t.Error("no group was kept in only some analyses")
 	}
 }
 

@@ -12,12 +12,17 @@ import (
 const pooledStepsMax = 40
 
 // Rehearse runs the study on tables in the clear. joint has the results that sites with these
-// tables would get. pooled has the ordinary analysis of all their rows together, computed from the
-// rows by QR decomposition and without the vector.
+// tables would get. pooled has the ordinary analysis of all rows that have each analysis's columns,
+// including those that disclosure checks withhold. It is computed from the rows by QR decomposition,
+// without the vector.
 func (s *Study) Rehearse(tables []*Table) (joint, pooled *Results, err error) {
 	if len(tables) == 0 {
 		return nil, nil, errors.New("a rehearsal needs a table")
 	}
+	if s.Private() {
+		return s.rehearsePrivate(tables)
+	}
+
 	sum := make(fr.Vector, s.Len())
 	for _, t := range tables {
 		v, err := t.Sums()
@@ -32,14 +37,17 @@ func (s *Study) Rehearse(tables []*Table) (joint, pooled *Results, err error) {
 	pooled = &Results{
 		Contributors: len(tables), Rows: joint.Rows, Incomplete: joint.Incomplete, Missing: joint.Missing,
 	}
-	for i, a := range s.Analyses {
+	for _, a := range s.Analyses {
 		all, sites := tables[0].subset(nil), make([]*Table, len(tables))
 		for k, t := range tables {
-			sites[k] = t.using(a.columns())
+			sites[k] = t.with(t.having(a.columns()))
 			all.extend(sites[k])
 		}
 		r := newResult(a)
-		if r.Rows = joint.Analyses[i].Rows; a.regression() {
+		if int64(all.Rows) > pooled.Rows {
+			r.Rows = int64(all.Rows)
+		}
+		if a.regression() {
 			r.Fit = all.pooledFit(a, sites)
 		} else {
 			r.Cells = all.pooledCells(a)

@@ -1,6 +1,7 @@
 package study
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -13,7 +14,9 @@ import (
 func (r *reader) setOptions(o ReadOptions) error {
 	s := r.table.study
 	r.headers = make([]string, len(s.Columns))
-	for range s.Columns {
+	r.person, r.names = o.Person, make(map[string]bool)
+	for _, c := range s.Columns {
+		r.names[foldName(c.Name)] = true
 		r.recodings, r.absent = append(r.recodings, nil), append(r.absent, make(map[string]int))
 	}
 	find := func(flag, name string) (int, error) {
@@ -30,6 +33,18 @@ func (r *reader) setOptions(o ReadOptions) error {
 			return err
 		}
 		r.headers[i] = o.Columns[name]
+		r.names[foldName(r.headers[i])] = true
+	}
+	if len(o.Absent) > 0 && !s.Private() {
+		return errors.New("--absent is only for private studies: exact sums would show this site's " +
+			"rows as the difference of two analyses, so ask the owner to drop the column")
+	}
+	for _, name := range o.Absent {
+		i, err := find("--absent", name)
+		if err != nil {
+			return err
+		}
+		r.lacking = append(r.lacking, i)
 	}
 	for _, recoding := range o.Recodings {
 		i, err := find("--value", recoding.Column)

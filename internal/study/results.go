@@ -10,12 +10,15 @@ var ErrImpossible = errors.New("the sums are impossible")
 type Results struct {
 	// Contributors is the number of sites or people in the sums.
 	Contributors int `json:"contributors"`
-	// Rows is the number of complete rows of all sites, or the number of people.
+	// Rows is the number of complete rows of all sites, or the number of people. In a private study
+	// it is an estimate of all rows.
 	Rows int64 `json:"rows"`
 	// Incomplete is the number of further rows, which lack a value, and Missing counts those by
 	// column. Version 1 records neither.
 	Incomplete int64            `json:"incomplete,omitempty"`
 	Missing    map[string]int64 `json:"missing,omitempty"`
+	// Privacy is nil if the sums are exact.
+	Privacy *Privacy `json:"privacy,omitempty"`
 	// Analyses are in the order of [Study.Analyses].
 	Analyses []Result `json:"analyses"`
 }
@@ -40,7 +43,8 @@ type Result struct {
 type Cell struct {
 	// Values has one value for each of [Result.Columns].
 	Values []string `json:"values"`
-	Count  int64    `json:"count"`
+	// Count can be negative in a private study.
+	Count int64 `json:"count"`
 	// Mean is nil in a count and in an empty cell.
 	Mean *Estimate `json:"mean,omitempty"`
 	// SD is the sample standard deviation of a mean of at least two rows.

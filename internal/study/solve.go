@@ -28,6 +28,10 @@ func (s *Study) Solve(sum fr.Vector, contributors int) (*Results, error) {
 		return nil, fmt.Errorf("%w: %d numbers from %d contributors, but the study has %d numbers",
 			ErrImpossible, len(sum), contributors, s.Len())
 	}
+	if s.Private() {
+		return s.solvePrivate(sum, contributors)
+	}
+
 	r := &Results{Contributors: contributors, Rows: int64(contributors)}
 	if !s.People() {
 		rows, ok := count(sum[0], r.Rows*RowsMax)

@@ -38,15 +38,18 @@ const (
 	valuesMax  = 256
 )
 
-// Version is the newest version of the study file.
-const Version = 2
+// Version is the newest version of the study file, that of private studies.
+const Version = 3
 
 // NoAnswer is the additional value of every question in a study of people.
 const NoAnswer = "no answer"
 
+// Missing is the additional value of every column in a private study.
+const Missing = "missing"
+
 // Study is a valid study file, as [Parse] returns it. It must not be modified.
 type Study struct {
-	// Version is that of the file, 1 or [Version]. It selects the layout of a site's vector.
+	// Version is that of the file, from 1 to [Version]. It selects the layout of a site's vector.
 	Version int
 	// Name has 1 to 40 lower-case letters, digits and hyphens.
 	Name string
@@ -58,6 +61,8 @@ type Study struct {
 	Pay      typed.Amount
 	Columns  []Column
 	Analyses []Analysis
+	// Epsilon is the privacy loss that a person may suffer, or 0 if the sums are exact.
+	Epsilon float64
 
 	// Sites is empty in a study of people.
 	Sites []abi.Address
@@ -74,6 +79,8 @@ type Study struct {
 	Minimum, Most int
 
 	file []byte
+	// entriesInWords describes each entry of the file's analyses, in a private study.
+	entriesInWords []string
 }
 
 // Condition is the inclusive range in which a member's attribute must lie.
@@ -93,7 +100,7 @@ type Column struct {
 	Range []float64
 	// Cuts divides a number into a choice. A value equal to a cut belongs to the higher group.
 	Cuts []float64
-	// Values are those of a choice, or the labels of the groups of Cuts, without [NoAnswer].
+	// Values are those of a choice, or the labels of the groups of Cuts, without [NoAnswer] or [Missing].
 	Values []string
 }
 
@@ -153,6 +160,9 @@ func (s *Study) File() []byte { return slices.Clone(s.file) }
 // People reports whether the contributors are people rather than sites.
 func (s *Study) People() bool { return !s.Issuer.IsZero() }
 
+// Private reports whether the sites add noise to their counts.
+func (s *Study) Private() bool { return s.Epsilon > 0 }
+
 // Column returns the column with the given name, or nil.
 func (s *Study) Column(name string) *Column {
 	if i := s.index(name); i >= 0 {
@@ -174,6 +184,11 @@ func (s *Study) Unchecked() bool {
 
 // Releases describes each analysis for a contributor's consent.
 func (s *Study) Releases() []string {
+	if s.Private() {
+		noise := "all with noise, for an epsilon of " + formatNumber(s.Epsilon)
+		return append(slices.Clone(s.entriesInWords), noise)
+	}
+
 	texts := make([]string, 0, len(s.Analyses)+1)
 	for _, a := range s.Analyses {
 		text := a.String()

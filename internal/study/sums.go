@@ -14,15 +14,20 @@ import (
 // digits is the number of significant decimal digits that are kept of a column's largest value.
 const digits = 15
 
-// Sums returns the site's vector. It depends only on the study file and on the table.
+// Sums returns the site's vector. It depends only on the study file and on the table. In a
+// private study it must not leave the site before [Study.Protect] has added the noise.
 func (t *Table) Sums() (v fr.Vector, err error) {
 	s := t.study
+	if s.Private() {
+		return appendCounts(nil, t.tallies...), nil
+	}
+
 	v = appendCounts(make(fr.Vector, 0, s.Len()), int64(t.Rows))
 	if s.countsMissing() {
 		v = appendCounts(appendCounts(v, int64(t.LeftOut)), t.missing...)
 	}
 	for _, a := range s.Analyses {
-		rows := t.using(a.columns())
+		rows := t.using(a)
 		if s.countsMissing() {
 			v = appendCounts(v, int64(rows.Rows))
 		}
@@ -171,7 +176,7 @@ type number struct {
 }
 
 func (s *Study) numbers() (list []number) {
-	if !s.People() {
+	if s.countsRows() {
 		list = append(list, number{"rows", true})
 	}
 	if s.countsMissing() {

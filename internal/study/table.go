@@ -31,12 +31,18 @@ type ReadOptions struct {
 	Columns map[string]string
 	// Recodings replace the site's own codes before a cell is read.
 	Recodings []Recoding
+	// Person, if not empty, is the table's column that identifies a person. Only each person's first
+	// row is read.
+	Person string
+	// Absent names the declared columns of a private study that the table lacks.
+	Absent []string
 }
 
 // A Recoding reads the text From as To in a declared column. An empty To is a missing value.
 type Recoding struct{ Column, From, To string }
 
-// Table has the declared columns of a site's complete rows.
+// Table has the declared columns of a site's complete rows. For a private study, it has only the
+// counts of all rows.
 type Table struct {
 	// Rows is the number of rows that all analyses use. LeftOut more have a missing value.
 	Rows, LeftOut int
@@ -46,6 +52,8 @@ type Table struct {
 	Read, NotRead []string
 	// Notes describe the assumptions about the file, and lesser risks, for the user to check.
 	Notes []string
+	// ByPerson reports that [ReadOptions.Person] has left at most one row of each person.
+	ByPerson bool
 
 	study *Study
 	// data has the cells of each declared column: numbers, also for cuts, or indexes of values.
@@ -54,8 +62,12 @@ type Table struct {
 	lines []int32
 	// missing counts the missing values of each declared column.
 	missing []int64
-	// partial has the Partial rows, with NaN for a missing value.
-	partial *Table
+	// incomplete has the LeftOut rows, with NaN for a missing value. admitted has the indexes of those
+	// that each analysis uses, by its description.
+	incomplete *Table
+	admitted   map[string][]int
+	// tallies is the vector of a private study, without its noise.
+	tallies []int64
 	// part is set if the table has only some rows of a site.
 	part bool
 }
@@ -116,54 +128,68 @@ func (t *Table) variable(v term) []float64 {
 }
 
 // ReadTable reads a site's table: delimited text, JSON rows or an xlsx workbook. It keeps only the
-// declared columns. A value that does not fit its column is an error with the position of the cell.
+// declared columns. A value that does not fit its column is an error with the position of the cell,
+// except in a private study, where it is missing.
 func (s *Study) ReadTable(from io.Reader, o ReadOptions) (*Table, error) {
 	if s.People() {
 		return nil, errors.New("a study of people takes answers, not a table")
 	}
-	known := make(map[string]bool)
-	for _, c := range s.Columns {
-		known[foldName(c.Name)] = true
-	}
-	for _, header := range o.Columns {
-		known[foldName(header)] = true
-	}
-	rows, err := ingest.OpenRows(from, o.Encoding, o.Sheet, strings.Join(s.names(), ","),
-		func(name string) bool { return known[foldName(name)] || known[foldName(withoutUnit(name))] })
-	if err != nil {
-		return nil, err
-	}
 	r := &reader{
 		table: &Table{study: s, data: make([][]float64, len(s.Columns))},
-		rows:  rows, numbers: numberReader{
+		numbers: numberReader{
 			decimal: o.Decimal, given: o.Decimal != 0, notations: make([]ingest.Notation, len(s.Columns)),
 		},
 		rowsMax: min(RowsMax, tableValuesMax/len(s.Columns)),
+	}
+	if err := r.setOptions(o); err != nil {
+		return nil, err
+	}
+
+	read := r.readExact
+	if s.Private() {
+		read = r.readPrivate
+	}
+	if err := read(from, o); err != nil {
+		return nil, err
+	}
+	return r.table, nil
+}
+
+func (r *reader) readExact(from io.Reader, o ReadOptions) (err error) {
+	s := r.table.study
+	r.rows, err = ingest.OpenRows(from, o.Encoding, o.Sheet, strings.Join(s.names(), ","), r.known)
+	if err != nil {
+		return err
 	}
 	for _, a := range s.Analyses {
 		if a.regression() {
 			r.rowsMax = min(r.rowsMax, tableValuesMax/len(s.terms(a.columns())))
 		}
 	}
-	if err := r.setOptions(o); err != nil {
-		return nil, err
-	}
 	if err := r.header(); err != nil {
-		return nil, err
+		return err
 	}
-	for cells, err := range rows.All() {
+
+	for cells, err := range r.rows.All() {
 		if err == nil {
 			err = r.row(cells)
 		}
 		if err != nil {
-			return nil, err
+			return err
 		}
 	}
+
+	r.table.Notes = append(r.table.Notes, r.people.notes()...)
 	if err := r.finish(); err != nil {
-		return nil, err
+		return err
 	}
 	r.table.Notes = append(r.table.Notes, r.table.smallPairs("rows")...)
-	return r.table, nil
+	return nil
+}
+
+// known reports whether a cell of the header names a declared column.
+func (r *reader) known(name string) bool {
+	return r.names[foldName(name)] || r.names[foldName(withoutUnit(name))]
 }
 
 // reader fills a [Table].
@@ -172,8 +198,16 @@ type reader struct {
 	rows    *ingest.Rows
 	rowsMax int
 	numbers numberReader
-	// sources has the position in the file of each declared column.
+	// names has the folded names under which the file may have the declared columns.
+	names map[string]bool
+	// sources has the position in the file of each declared column, or -1 if lacking has it.
 	sources []int
+	lacking []int
+	// person is [ReadOptions.Person].
+	person string
+	people people
+	// unreadable has an entry for each column of a private study.
+	unreadable []unreadableCells
 	// spellings caches the index of the value for each text of a choice.
 	spellings []map[string]int
 	// headers has the name that the options give each declared column, or "".
@@ -207,6 +241,12 @@ func withoutUnit(name string) string {
 func (r *reader) header() error {
 	t := r.table
 	for i, c := range t.study.Columns {
+		r.spellings = append(r.spellings, map[string]int{})
+		if slices.Contains(r.lacking, i) {
+			r.sources = append(r.sources, -1)
+			continue
+		}
+
 		source, err := r.source(cmp.Or(r.headers[i], c.Name))
 		if err != nil {
 			return err
@@ -215,7 +255,7 @@ func (r *reader) header() error {
 			return r.rows.Columns[source].Errorf("the study reads this column twice, as %q and as %q: "+
 				"ask its owner to declare it once", t.study.Columns[first].Name, c.Name)
 		}
-		r.sources, r.spellings = append(r.sources, source), append(r.spellings, map[string]int{})
+		r.sources = append(r.sources, source)
 	}
 	t.missing = make([]int64, len(r.sources))
 	for i, header := range r.rows.Columns {
@@ -226,7 +266,7 @@ func (r *reader) header() error {
 			t.NotRead = append(t.NotRead, name)
 		}
 	}
-	return nil
+	return r.findPeople()
 }
 
 // source returns the position in the file of a declared column.
@@ -255,8 +295,12 @@ func (r *reader) source(name string) (int, error) {
 		return 0, headers[0].Errorf("the table has no column %q: if %q is that column, rename it "+
 			"or name it with --column", name, near)
 	}
-	return 0, headers[0].Errorf("the table has no column %q: add it, or name one of %s with "+
-		"--column", name, ingest.List(all))
+	remedy := "add it"
+	if r.table.study.Private() {
+		remedy = "declare that with --absent"
+	}
+	return 0, headers[0].Errorf("the table has no column %q: %s, or name one of %s with --column",
+		name, remedy, ingest.List(all))
 }
 
 // isTotal reports whether a row is labelled as the total of the others.
@@ -266,6 +310,21 @@ func isTotal(cells []ingest.Cell) bool {
 		return true
 	}
 	return false
+}
+
+// isTotal reports whether a row is a total, and not one whose first column has such a value. It
+// notes the first few.
+func (r *reader) isTotal(cells []ingest.Cell) bool {
+	const notesMax = 100
+	first := slices.Index(r.sources, 0)
+	if !isTotal(cells) || first >= 0 && r.table.study.Columns[first].find(cells[0].Text) >= 0 {
+		return false
+	}
+
+	if len(r.table.Notes) < notesMax {
+		r.notef("Line %d is labelled as a total, and is not read.", cells[0].Line)
+	}
+	return true
 }
 
 func (r *reader) row(cells []ingest.Cell) error {
@@ -278,9 +337,7 @@ func (r *reader) row(cells []ingest.Cell) error {
 	if t.Rows == r.rowsMax {
 		return cells[0].Errorf("the table has more than %d rows, the limit for this study", r.rowsMax)
 	}
-	if first := slices.Index(r.sources, 0); isTotal(cells) &&
-		(first < 0 || t.study.Columns[first].find(cells[0].Text) < 0) {
-		r.notef("Line %d is labelled as a total, and is not read.", cells[0].Line)
+	if r.isTotal(cells) || !r.people.admit(cells) {
 		return nil
 	}
 	for column, source := range r.sources {
@@ -311,8 +368,9 @@ func (t *Table) separate() {
 	if incomplete == nil {
 		return
 	}
+	t.incomplete = t.subset(incomplete)
 	if t.study.countsMissing() {
-		t.admit(t.subset(incomplete))
+		t.admit()
 	}
 	kept := t.subset(complete)
 	t.Rows, t.LeftOut, t.data, t.lines = kept.Rows, len(incomplete), kept.data, kept.lines
@@ -340,7 +398,8 @@ func (r *reader) finish() error {
 	}
 	t.separate()
 	if worst := slices.Max(t.missing); t.Rows == 0 {
-		return fmt.Errorf("no row has all of the study's values: %s is missing in %d of %d rows",
+		return fmt.Errorf("no row has all of the study's values: %s is missing in %d of %d rows; "+
+			"ask the owner to drop that column, or for a private study",
 			t.study.Columns[slices.Index(t.missing, worst)].Name, worst, t.LeftOut)
 	}
 	r.noteMissing()

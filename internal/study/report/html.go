@@ -23,7 +23,8 @@ func (r *Report) Body() (template.HTML, error) {
 }
 
 func (r *Report) execute(name string) ([]byte, error) {
-	t, err := template.New("report").Funcs(template.FuncMap{"x": plotX}).Parse(page)
+	functions := template.FuncMap{"x": plotX, "bar": barLength}
+	t, err := template.New("report").Funcs(functions).Parse(page)
 	if err != nil {
 		return nil, fmt.Errorf("parse the report's template: %w", err)
 	}
@@ -32,8 +33,9 @@ func (r *Report) execute(name string) ([]byte, error) {
 		*Report
 
 		Title, Size, Missing string
+		Privacy              []string
 		Sections             []section
-	}{r, r.title(), r.size(), r.missing(), r.pageSections()})
+	}{r, r.title(), r.size(), r.missing(), r.privacyNotes(), r.pageSections()})
 	if err != nil {
 		return nil, fmt.Errorf("write the report: %w", err)
 	}
@@ -41,8 +43,12 @@ func (r *Report) execute(name string) ([]byte, error) {
 }
 
 // pageSections begins with one table of the counts of single choices and the means of all rows.
-// In a poll, each analysis keeps its own section.
+// In a poll or a private study, each analysis keeps its own section.
 func (r *Report) pageSections() (sections []section) {
+	if r.Study.Private() {
+		sections = append(sections, r.distributions())
+	}
+
 	table := section{
 		Title: "Characteristics", Labels: 2,
 		Head: []string{"variable", "value", "rows", "percent", "mean", "SD", intervalHead},
@@ -51,7 +57,7 @@ func (r *Report) pageSections() (sections []section) {
 	for i := range r.Results.Analyses {
 		a, s := r.labelled(i), r.section(i, true)
 		switch {
-		case r.Study.People():
+		case r.Study.People() || r.Study.Private():
 			sections = append(sections, s)
 			continue
 		case a.Kind == study.Count && len(a.Columns) == 1:
@@ -77,3 +83,6 @@ func plotX(position float64) string {
 	const margin, length = 24, 232
 	return fmt.Sprintf("%.1f", margin+length*position)
 }
+
+// barLength returns the pixels of a share's bar.
+func barLength(share float64) string { return fmt.Sprintf("%.1f", 200*share) }

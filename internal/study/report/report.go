@@ -14,6 +14,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/internal/study"
+	"github.com/cerberus-host/cerberus/internal/study/synthetic"
 )
 
 // A Report is the results of one study.
@@ -27,6 +28,8 @@ type Report struct {
 	Pooled *study.Results
 	// Names, if not nil, has the names of sites and aggregators, for HTML.
 	Names map[abi.Address]string
+	// Synthetic, if not nil, is a table that was drawn from the results of a private study.
+	Synthetic *synthetic.Table
 }
 
 // A section is one analysis, as text and HTML show it.
@@ -37,8 +40,12 @@ type section struct {
 	// Labels is the number of leading columns that name a row. The others hold numbers.
 	Labels int
 	// Plot is nil, or has a mark for each row.
-	Plot  *forest
-	Notes []string
+	Plot *forest
+	// Bars is nil, or has the bars beside each row.
+	Bars [][]float64
+	// Folded hides the section in HTML until the reader opens it.
+	Folded bool
+	Notes  []string
 }
 
 const intervalHead = "95 % interval"
@@ -56,7 +63,11 @@ func (r *Report) size() string {
 	if r.Study.People() {
 		return counted(int64(r.Results.Contributors), "person", "people")
 	}
-	return counted(r.Results.Rows, "row", "rows") + " from " +
+	about := ""
+	if r.Study.Private() {
+		about = "about "
+	}
+	return about + counted(r.Results.Rows, "row", "rows") + " from " +
 		counted(int64(r.Results.Contributors), "site", "sites")
 }
 
@@ -138,6 +149,8 @@ func (r *Report) labelledFit(f study.Fit) *study.Fit {
 func (r *Report) section(i int, references bool) (s section) {
 	a := r.labelled(i)
 	switch {
+	case r.Study.Private():
+		s = r.noisyCounts(i)
 	case a.Kind == study.Count:
 		s = counts(a)
 	case a.Kind == study.Mean:
@@ -154,8 +167,48 @@ func (r *Report) section(i int, references bool) (s section) {
 	if a.Fit != nil && a.Fit.Approximate {
 		s.Title += " (approximate)"
 	}
-	s.Notes = append(r.questions(r.Study.Analyses[i]), s.Notes...)
+	s.Notes = slices.Concat(r.questions(r.Study.Analyses[i]), s.Notes, r.withheld(i))
 	return s
+}
+
+// withheld describes the rows that have the columns of analysis i, but that it does not use.
+//
+// A rehearsal knows their number. Otherwise it follows from the counts of missing values, which
+// gives a lower bound if several of the columns have some.
+func (r *Report) withheld(i int) []string {
+	if r.Study.Private() {
+		return nil
+	}
+
+	a := &r.Results.Analyses[i]
+	usable, gaps := r.Results.Rows+r.Results.Incomplete, 0
+	for _, name := range append([]string{a.Outcome}, a.Columns...) {
+		usable -= r.Results.Missing[name]
+		gaps += int(min(r.Results.Missing[name], 1))
+	}
+	if r.Pooled != nil {
+		usable, gaps = max(r.Pooled.Analyses[i].Rows, r.Pooled.Rows), 0
+	}
+
+	rows := usable - max(a.Rows, r.Results.Rows)
+	if rows <= 0 {
+		return nil
+	}
+	text := "Withheld: "
+	if gaps > 1 {
+		text += "at least "
+	}
+	text += counted(rows, "row", "rows") + " with these columns. "
+
+	if r.Study.Version == 1 {
+		text += "A study of version 1 uses only complete rows."
+	} else {
+		text += "They lack other values, and a site's rows with the same gaps failed a disclosure check."
+	}
+	if r.Pooled != nil && a.Fit != nil {
+		text += fmt.Sprintf(" The pooled fit has all %d rows.", usable)
+	}
+	return []string{text}
 }
 
 // questions returns the wording with which people were asked for the columns of an analysis.

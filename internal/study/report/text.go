@@ -2,6 +2,7 @@ package report
 
 import (
 	"bytes"
+	"fmt"
 	"math"
 	"strings"
 	"unicode"
@@ -24,8 +25,11 @@ func (r *Report) Text() string {
 	lines := []string{r.title() + ": " + r.size()}
 	lines = append(lines, wrap(r.Study.Purpose, "")...)
 	lines = append(lines, wrap(r.missing(), "")...)
-	for i := range r.Results.Analyses {
-		s := r.section(i, false)
+	for _, note := range r.privacyNotes() {
+		lines = append(lines, wrap(note, "")...)
+	}
+
+	for _, s := range r.textSections() {
 		lines = append(append(lines, ""), wrap(s.Title, "")...)
 		lines = append(lines, s.table()...)
 		for _, note := range s.Notes {
@@ -37,6 +41,22 @@ func (r *Report) Text() string {
 		b.WriteString(abi.Printable(strings.TrimRight(line, " "), math.MaxInt) + "\n")
 	}
 	return b.String()
+}
+
+func (r *Report) textSections() (sections []section) {
+	if r.Study.Private() {
+		sections = append(sections, r.distributions())
+	}
+	if !r.printsTables() {
+		sections[0].Notes = append(sections[0].Notes, fmt.Sprintf("The %d tables are too long for this "+
+			"text; --json has them, as do --csv and --html of a result.", len(r.Results.Analyses)))
+		return sections
+	}
+
+	for i := range r.Results.Analyses {
+		sections = append(sections, r.section(i, false))
+	}
+	return sections
 }
 
 // table returns the section's rows in aligned columns, with the plot to their right.
@@ -62,6 +82,8 @@ func (s *section) table() []string {
 			}
 		}
 		switch {
+		case s.Bars != nil && n > 0:
+			b.WriteString(barsText(s.Bars[n-1]))
 		case s.Plot == nil:
 		case n == 0:
 			b.WriteString(gap + s.Plot.axisText())
@@ -71,6 +93,16 @@ func (s *section) table() []string {
 		lines[n] = b.String()
 	}
 	return lines
+}
+
+// barsText draws some shares side by side.
+func barsText(shares []float64) (text string) {
+	const barColumns = 16
+	for _, share := range shares {
+		length := int(math.Round(min(share, 1) * barColumns))
+		text += " |" + strings.Repeat("#", length) + strings.Repeat(" ", barColumns-length)
+	}
+	return text
 }
 
 func plotColumn(position float64) int { return int(math.Round(position * (plotColumns - 1))) }

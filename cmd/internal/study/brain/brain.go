@@ -10,6 +10,7 @@ import (
 	"encoding/csv"
 	"errors"
 	"fmt"
+	"io"
 	"math"
 	"os"
 	"path/filepath"
@@ -28,6 +29,9 @@ const purposeBytesMax = 300
 
 // A Model is a regression that can become a Brain.
 type Model struct {
+	study *study.Study
+	// calibrated reports that the intercept is that of one table.
+	calibrated bool
 	purpose    string
 	result     *study.Result
 	outcome    *study.Column
@@ -44,21 +48,26 @@ type predictor struct {
 }
 
 // Choose returns the regression with a number, counted from 1 among all analyses. For 0 it returns
-// the study's only regression, or else its only one with an intercept.
-func Choose(s *study.Study, results *study.Results, number int) (*Model, error) {
-	var numbers, across []int
+// the study's only regression, or else its only one with an intercept. If calibrating is set, it
+// prefers the only one with an intercept for each site, and the caller must call [Model.Calibrate].
+func Choose(s *study.Study, results *study.Results, number int, calibrating bool) (*Model, error) {
+	var numbers, preferred []int
 	for i, a := range results.Analyses {
 		if a.Fit != nil {
 			numbers = append(numbers, i+1)
 		}
-		if a.Fit != nil && !a.Fit.BySite {
-			across = append(across, i+1)
+		if a.Fit != nil && a.Fit.BySite == calibrating {
+			preferred = append(preferred, i+1)
 		}
 	}
 	if number == 0 && len(numbers) == 1 {
 		number = numbers[0]
-	} else if number == 0 && len(across) == 1 {
-		number = across[0]
+	} else if number == 0 && len(preferred) == 1 {
+		number = preferred[0]
+	}
+	if s.Private() {
+		return nil, errors.New("a private study has no regression: train a model on its --synthetic " +
+			"table, and import that")
 	}
 	if len(numbers) == 0 {
 		return nil, errors.New("a Brain needs a linear or logistic regression, and the study has none")
@@ -73,15 +82,15 @@ func Choose(s *study.Study, results *study.Results, number int) (*Model, error) 
 	case result.Fit.Omitted != nil || result.Fit.Separated != nil:
 		return nil, fmt.Errorf("analysis %d cannot become a Brain: some values have no coefficient (%s)",
 			number, strings.Join(slices.Concat(result.Fit.Omitted, result.Fit.Separated), "; "))
-	case result.Fit.BySite:
-		return nil, fmt.Errorf(`analysis %d cannot become a Brain: with "by_site" it has no intercept`,
-			number)
+	case result.Fit.BySite && !calibrating:
+		return nil, fmt.Errorf(`analysis %d cannot become a Brain: with "by_site" it has no intercept; `+
+			`fit one to your own rows with --calibrate TABLE`, number)
 	}
 	return newModel(s, result), nil
 }
 
 func newModel(s *study.Study, result *study.Result) *Model {
-	m := &Model{purpose: s.Purpose, result: result, outcome: s.Column(result.Outcome)}
+	m := &Model{study: s, purpose: s.Purpose, result: result, outcome: s.Column(result.Outcome)}
 	for _, name := range result.Columns {
 		column := s.Column(name)
 		coefficients := make([]float64, max(1, len(column.Values)))
@@ -98,6 +107,16 @@ func newModel(s *study.Study, result *study.Result) *Model {
 	return m
 }
 
+// Calibrate replaces the intercept by the one that suits a table.
+func (m *Model) Calibrate(table io.Reader, o study.ReadOptions) (*study.Calibration, error) {
+	c, err := m.study.Calibrate(m.result, table, o)
+	if err != nil {
+		return nil, err
+	}
+	m.intercept, m.calibrated = c.Intercept, true
+	return c, nil
+}
+
 func (m *Model) logistic() bool { return m.result.Kind == study.Logistic }
 
 func (m *Model) intendedUse(studyID string) string {
@@ -107,6 +126,9 @@ func (m *Model) intendedUse(studyID string) string {
 	}
 	source := fmt.Sprintf("Gives the answers of %s %s regression from the study %s.", article,
 		m.result.Kind, studyID)
+	if m.calibrated {
+		source += " Its intercept is fitted to one site's rows."
+	}
 
 	purpose := abi.Printable(strings.TrimSpace(m.purpose), purposeBytesMax)
 	if purpose == "" {

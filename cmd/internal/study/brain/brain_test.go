@@ -108,7 +108,7 @@ func patients() []patient {
 
 func build(t *testing.T, result study.Result) *importer.Report {
 	t.Helper()
-	model, err := brain.Choose(parse(t), &study.Results{Analyses: []study.Result{result}}, 0)
+	model, err := brain.Choose(parse(t), &study.Results{Analyses: []study.Result{result}}, 0, false)
 	must(t, err)
 	r, err := model.Import(t.Context(), "heart@00", importer.Options{Name: "risk", Out: t.TempDir()})
 	must(t, err)
@@ -230,7 +230,7 @@ func TestChoose(t *testing.T) {
 		"has no intercept":      {[]study.Result{{Fit: &study.Fit{BySite: true}}}, 0},
 		"for a Brain: singular": {[]study.Result{good, {Fit: &study.Fit{Problem: "singular"}}}, 2},
 	} {
-		_, err := brain.Choose(parse(t), &study.Results{Analyses: c.analyses}, c.number)
+		_, err := brain.Choose(parse(t), &study.Results{Analyses: c.analyses}, c.number, false)
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}

@@ -26,6 +26,10 @@ var (
 	ErrSmallGroups = errors.New("small groups")
 	// ErrOverlap is returned when a site has contributed one of the columns to another study.
 	ErrOverlap = errors.New("overlap with another study")
+	// ErrBudget is returned when a private study would exceed a site's privacy budget.
+	ErrBudget = errors.New("the privacy budget is spent")
+	// ErrPerson is returned when a private study cannot tell that each person has one row.
+	ErrPerson = errors.New("unknown persons")
 	// ErrTableChanged is returned when a site's table differs from the one that it has contributed.
 	ErrTableChanged = errors.New("the table has changed")
 )

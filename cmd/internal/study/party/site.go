@@ -58,7 +58,8 @@ func (s *Session) explain(ctx context.Context, c *Consent, err error) error {
 }
 
 // recordConsent stores the consent unless a check fails. The shared lock keeps two studies that are
-// joined at once from overlooking each other.
+// joined at once from overlooking each other. The stored consent reserves a private study's part of
+// the budget.
 func (s *Session) recordConsent(ctx context.Context, c *Consent) error {
 	shared, err := s.Store.Shared(ctx)
 	if err != nil {
@@ -66,7 +67,7 @@ func (s *Session) recordConsent(ctx context.Context, c *Consent) error {
 	}
 	defer shared.Unlock()
 	if !c.Resumed {
-		if c.Overlaps, err = s.overlaps(ctx, c.Study.Digest, c.record.Footprint); err != nil {
+		if err := s.compareWithEarlier(ctx, c); err != nil {
 			return err
 		}
 	}
@@ -104,7 +105,7 @@ func (s *Session) contribute(ctx context.Context, c *Consent) error {
 		case published != nil:
 			return storeDiffers(st, "contribution")
 		}
-		contribution, blob, err := st.Contribute(s.Signer(), &st.Log, c.Sums)
+		contribution, blob, err := st.Contribute(s.Signer(), &st.Log, st.File.Protect(c.Sums))
 		if err != nil {
 			return stepError(st, err)
 		}

@@ -26,6 +26,10 @@ type JoinOptions struct {
 	Again bool
 	// AllowSmallGroups allows sums that could disclose a person.
 	AllowSmallGroups bool
+	// OneRowPerPerson confirms, for a private study, that no two rows are of one person.
+	OneRowPerPerson bool
+	// PrivacyBudget bounds the total epsilon of the site's private studies; 0 means [BudgetDefault].
+	PrivacyBudget float64
 }
 
 // A Consent describes what a site is about to release. Show it to the user before [Session.Join].
@@ -34,7 +38,7 @@ type Consent struct {
 	Usage
 	// SmallGroups and Overlaps have a sentence for each finding, also if the options allow it.
 	SmallGroups, Overlaps []string
-	// Sums are the site's own sums. They are nil if a stored contribution is continued.
+	// Sums are the site's own sums, without noise. They are nil if a stored contribution is continued.
 	Sums fr.Vector
 	// Resumed reports whether the site has consented to these sums before.
 	Resumed bool
@@ -42,6 +46,10 @@ type Consent struct {
 	me      abi.Address
 	options JoinOptions
 	record  siteRecord
+	// byPerson is that of the table.
+	byPerson bool
+	// spent is the ρ of the site's other private studies.
+	spent float64
 }
 
 // Usage says which parts of a site's table a study uses.
@@ -73,7 +81,10 @@ func (s *Session) Prepare(
 				st.Ref())
 		}
 		c.Usage, c.Resumed, c.record = stored.Usage, true, stored
-		return c, nil
+		if stored.Noise == nil {
+			return c, nil
+		}
+		return c, s.compareWithEarlier(ctx, c)
 	}
 	if c.Sums, err = table.Sums(); err != nil {
 		return nil, misuse("%w", err)
@@ -87,6 +98,9 @@ func (s *Session) Prepare(
 		Name: st.File.Name, Ends: st.File.Ends, Usage: c.Usage, Footprint: table.Footprint(),
 		Sums: abi.LabelledDigest("cerberus study sums 1", st.Digest[:], encoded),
 	}
+	if st.File.Private() {
+		c.record.Noise, c.byPerson = new(st.File.Mechanism()), table.ByPerson
+	}
 	c.Resumed, c.SmallGroups = stored.Sums == c.record.Sums, table.Disclosures()
 	if stored.Contribution != nil && !c.Resumed {
 		return nil, tableChanged(st, stored)
@@ -94,8 +108,7 @@ func (s *Session) Prepare(
 	if err := s.eraseKeysOfEnded(ctx); err != nil {
 		return nil, err
 	}
-	c.Overlaps, err = s.overlaps(ctx, st.Digest, c.record.Footprint)
-	return c, err
+	return c, s.compareWithEarlier(ctx, c)
 }
 
 func (s *Session) mayJoin(ctx context.Context, st *Study, names Names) error {
@@ -130,7 +143,7 @@ func (c *Consent) Err() error {
 		errs = append(errs, refusal(ErrOverlap, "the difference between two results can expose a site "+
 			"or a row that only one of them has:%s\nAccept the risk with --again", bullets(c.Overlaps)))
 	}
-	return errors.Join(errs...)
+	return errors.Join(append(errs, c.privacyErrors()...)...)
 }
 
 // knownSites counts names, because the addresses of one organisation do not protect each other's
@@ -169,6 +182,7 @@ func (c *Consent) Text() string {
 		fmt.Fprintf(&b, " Not read: %s.", abi.Printable(strings.Join(c.NotRead, ", "), 1000))
 	}
 	fmt.Fprintf(&b, "\nReleased once, in a sum: %s.\n", strings.Join(file.Releases(), "; "))
+	b.WriteString(c.guarantee())
 	if len(c.SmallGroups) > 0 && (c.options.AllowSmallGroups || c.Resumed) {
 		fmt.Fprintf(&b, "Your sums could disclose a person:%s\n", bullets(c.SmallGroups))
 	}

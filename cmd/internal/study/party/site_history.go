@@ -7,6 +7,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/internal/study"
+	"github.com/cerberus-host/cerberus/internal/study/privacy"
 )
 
 // siteFile has a [siteRecord].
@@ -19,7 +20,9 @@ type siteRecord struct {
 	Ends      time.Time       `json:"ends"`
 	Usage     Usage           `json:"usage"`
 	Footprint study.Footprint `json:"footprint"`
-	// Sums is a digest of the sums to which the site consented.
+	// Noise is nil unless the study is private.
+	Noise *privacy.Mechanism `json:"noise,omitempty"`
+	// Sums is a digest of the sums to which the site consented, without their noise.
 	Sums abi.Digest `json:"sums"`
 	// Contribution is the signed message, and Blob has the masked sums. They are set once.
 	Contribution []byte `json:"contribution,omitempty"`
@@ -60,29 +63,48 @@ func (s *Store) eachSite(ctx context.Context, visit func(*Folder, abi.Digest, si
 	return nil
 }
 
-// overlaps compares a table with those of the other studies, in any cluster, for which the site has
-// given a share or still can.
-func (s *Session) overlaps(ctx context.Context, digest abi.Digest, table study.Footprint,
-) (found []string, err error) {
-	err = s.Store.eachSite(ctx, func(f *Folder, other abi.Digest, earlier siteRecord) error {
-		released, err := f.released()
-		if other == digest || err != nil {
+// compareWithEarlier sets the overlaps and the spent budget of a consent, from the other studies, in
+// any cluster, for which the site has given a share or still can.
+func (s *Session) compareWithEarlier(ctx context.Context, c *Consent) error {
+	c.Overlaps, c.spent = nil, 0
+	return s.Store.eachSite(ctx, func(f *Folder, other abi.Digest, earlier siteRecord) error {
+		counts, err := s.mayRelease(f, earlier)
+		if other == c.Study.Digest || !counts || err != nil {
 			return err
 		}
-		record, _, err := f.aggregator()
-		if err != nil {
-			return err
+
+		var found []string
+		switch {
+		case earlier.Noise == nil && c.record.Noise == nil:
+			found = c.record.Footprint.Overlap(earlier.Footprint)
+		case earlier.Noise == nil:
+			found = []string{"That study was exact, so this one's epsilon does not cover people who " +
+				"are in both."}
+		case c.record.Noise == nil:
+			found = []string{"That study was private, and exact sums undo its guarantee for people who " +
+				"are in both."}
+		default:
+			c.spent += earlier.Noise.Rho()
 		}
-		expired := record.Key == nil && s.Now().After(earlier.Ends.Add(retention))
-		if !released && (record.Left || expired) {
-			return nil
-		}
-		for _, sentence := range table.Overlap(earlier.Footprint) {
-			found = append(found, Ref(earlier.Name, other)+": "+sentence)
+
+		for _, sentence := range found {
+			c.Overlaps = append(c.Overlaps, Ref(earlier.Name, other)+": "+sentence)
 		}
 		return nil
 	})
-	return found, err
+}
+
+// mayRelease reports whether the site has made its share of a study, or still has the means to. It
+// consults only this home, never a node.
+func (s *Session) mayRelease(f *Folder, site siteRecord) (bool, error) {
+	released, err := f.released()
+	if released || err != nil {
+		return released, err
+	}
+
+	record, _, err := f.aggregator()
+	expired := record.Key == nil && s.Now().After(site.Ends.Add(retention))
+	return !record.Left && !expired, err
 }
 
 // eraseKeysOfEnded erases the site's keys of the studies that failed before its share. They then no

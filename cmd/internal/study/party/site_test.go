@@ -37,6 +37,9 @@ func TestSites(t *testing.T) {
 	t.Run("restored home", r.testRestoredHome)
 	t.Run("killed site", r.testKilledSite)
 	t.Run("killed owner", r.testKilledOwner)
+	t.Run("killed private site", r.testKilledPrivateSite)
+	t.Run("privacy budget", r.testPrivacyBudget)
+	t.Run("private and exact studies", r.testMixedStudies)
 }
 
 // joinTogether runs the sessions' joins at once, each until its share is given.
@@ -175,8 +178,9 @@ func (r *rig) testAgain(t *testing.T) {
 	must(t, first.sites[1].Store.eraseExpired(t.Context(), r.now().AddDate(1, 0, 0)))
 	later := r.session(homeOf(first.sites[1]), nil)
 	later.Now = func() time.Time { return r.now().AddDate(1, 0, 0) }
-	if found, err := later.overlaps(t.Context(), abi.Digest{}, early.record.Footprint); found == nil {
-		t.Errorf("a year later the study is forgotten: %v", err)
+	must(t, later.compareWithEarlier(t.Context(), early))
+	if early.Overlaps == nil {
+		t.Error("a year later the study is forgotten")
 	}
 	o := JoinOptions{Names: second.names, Again: true}
 	must(t, second.joinWith(first.sites[1], patients(siteRows), o, false))

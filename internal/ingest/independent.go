@@ -1,0 +1,209 @@
+package ingest
+
+import (
+	"bufio"
+	"bytes"
+	"errors"
+	"io"
+	"slices"
+	"strings"
+
+	"golang.org/x/text/encoding"
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
+)
+
+// OpenIndependent reads delimited text or a workbook so that no row affects how another is read.
+// Unlike [OpenRows], it detects nothing from the rows:
+//
+//   - The header is the first row with a known name, and it alone decides the separator.
+//   - Text is UTF-8 unless it has a byte order mark or encodingName is set. An invalid byte becomes
+//     U+FFFD in its cell.
+//   - A row is one line. A quote that is not closed in its line is an error, because it would
+//     otherwise absorb the rows that follow.
+//   - A workbook with several sheets needs the name of one.
+func OpenIndependent(from io.Reader, encodingName, sheet string, known func(name string) bool,
+) (*Rows, error) {
+	if err := CheckEncoding(encodingName); err != nil {
+		return nil, err
+	}
+	in := bufio.NewReader(from)
+	head, _ := in.Peek(8) // A later read reports the error.
+	if IsWorkbook(head) || sheet != "" {
+		return openIndependentSheet(in, sheet, known)
+	}
+
+	lines := newLineReader(in, head, encodingName)
+	r := new(Rows)
+	for r.Columns == nil {
+		line, err := lines.next()
+		if err != nil && !errors.Is(err, io.EOF) {
+			return nil, err
+		}
+		if err != nil || lines.number > headerSearch || strings.HasPrefix(line, "{") {
+			return nil, errNoKnownHeader()
+		}
+		r.Columns, r.Separator = splitHeader(line, lines.number, known)
+	}
+
+	r.keepsLoneName = true
+	r.next = func() ([]Cell, error) { return lines.row(&r.Table) }
+	return r, nil
+}
+
+func errNoKnownHeader() error {
+	return Coded(CodeNoHeader, inputError("the file has no header with a known column: use CSV or a "+
+		"workbook whose first row names the columns, and --encoding if it is not UTF-8"))
+}
+
+// splitHeader returns the cells of a line for the separator that yields the most known names, or nil
+// if none does.
+func splitHeader(line string, number int, known func(string) bool) (cells []Cell, separator byte) {
+	most := 0
+	for _, candidate := range []byte{',', ';', '\t', '|'} {
+		row, err := (&cutter{text: line, separator: candidate, line: number - 1}).row()
+		unknown := slices.DeleteFunc(Texts(row), known)
+		if names := len(row) - len(unknown); err == nil && names > most {
+			most, cells, separator = names, trimmed(row), candidate
+		}
+	}
+	return cells, separator
+}
+
+// A lineReader decodes each line of a file by itself.
+type lineReader struct {
+	scanner *bufio.Scanner
+	// encoding is nil for UTF-8.
+	encoding encoding.Encoding
+	// number is that of the last line.
+	number int
+}
+
+func newLineReader(in io.Reader, head []byte, encodingName string) *lineReader {
+	l := new(lineReader)
+	named := encodingOf(encodingName)
+	switch {
+	case bytes.HasPrefix(head, []byte(mark)):
+	case bytes.HasPrefix(head, []byte("\xff\xfe")), bytes.HasPrefix(head, []byte("\xfe\xff")):
+		in = transform.NewReader(in, unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewDecoder())
+	case named == encodingOf("utf-16le"), named == encodingOf("utf-16be"):
+		in = transform.NewReader(in, named.NewDecoder())
+	case encodingName != "":
+		l.encoding = named
+	}
+
+	// The first line break decides whether a lone carriage return ends a line.
+	buffered := bufio.NewReaderSize(in, sampleBytes)
+	start, _ := buffered.Peek(sampleBytes)
+	end := byte('\n')
+	if at := bytes.IndexAny(start, "\r\n"); at >= 0 && start[at] == '\r' &&
+		!bytes.HasPrefix(start[at:], []byte("\r\n")) {
+		end = '\r'
+	}
+
+	l.scanner = bufio.NewScanner(buffered)
+	l.scanner.Buffer(nil, pieceBytes)
+	l.scanner.Split(func(data []byte, ended bool) (int, []byte, error) {
+		if at := bytes.IndexByte(data, end); at >= 0 {
+			return at + 1, data[:at], nil
+		}
+		if ended && len(data) > 0 {
+			return len(data), data, nil
+		}
+		return 0, nil, nil
+	})
+	return l
+}
+
+// next returns the next line without its end, or [io.EOF].
+func (l *lineReader) next() (string, error) {
+	l.number++
+	if !l.scanner.Scan() {
+		err := l.scanner.Err()
+		if errors.Is(err, bufio.ErrTooLong) || l.number > linesMax {
+			return "", Coded(CodeTooLarge, &InputError{
+				Line: l.number, Text: "the line is too long: check that the file is text",
+			})
+		}
+		if err == nil {
+			err = io.EOF
+		}
+		return "", err
+	}
+
+	raw := l.scanner.Bytes()
+	if l.encoding != nil {
+		raw, _ = l.encoding.NewDecoder().Bytes(raw) // Decoders replace invalid bytes.
+	}
+	line := strings.ToValidUTF8(string(raw), "\ufffd")
+	line = strings.TrimSuffix(strings.TrimPrefix(line, mark), "\r")
+	return strings.ReplaceAll(line, "\n", " "), nil
+}
+
+// row returns the next row of a table, or nil at its end.
+func (l *lineReader) row(t *Table) ([]Cell, error) {
+	for {
+		line, err := l.next()
+		if errors.Is(err, io.EOF) {
+			return nil, nil
+		}
+		if err != nil {
+			return nil, err
+		}
+
+		cells, err := (&cutter{text: line, separator: t.Separator, line: l.number - 1}).row()
+		if err != nil || t.Separator == '\t' && slices.ContainsFunc(strings.Split(line, "\t"), opensQuote) {
+			return nil, Coded(CodeSyntax, &InputError{Line: l.number, Text: "a quoted cell does not end " +
+				"in this line: remove its line breaks or its quote, or save the table as a workbook"})
+		}
+		if row := t.complete(cells); row != nil {
+			return row, nil
+		}
+	}
+}
+
+func opensQuote(cell string) bool {
+	return strings.HasPrefix(cell, `"`) && strings.Count(cell, `"`)%2 == 1
+}
+
+func openIndependentSheet(in io.Reader, name string, known func(string) bool) (*Rows, error) {
+	raw, err := io.ReadAll(io.LimitReader(in, WorkbookBytesMax+1))
+	if err != nil {
+		return nil, err
+	}
+	if len(raw) > WorkbookBytesMax {
+		return nil, largeWorkbook()
+	}
+	f, err := Open(raw, "", name)
+	if err != nil {
+		return nil, err
+	}
+
+	sheets := f.Sheets()
+	if name == "" && len(sheets) > 1 {
+		return nil, Coded(CodeSheet, inputError("choose one of the sheets %s with --sheet", List(sheets)))
+	}
+	s, err := f.chooseSheet(known)
+	if err != nil {
+		return nil, err
+	}
+	g, err := f.book.readSheet(s, CellsMax)
+	if err != nil {
+		return nil, err
+	}
+
+	header := slices.IndexFunc(g.rows, func(row []Cell) bool {
+		return slices.ContainsFunc(Texts(row), known)
+	})
+	if header < 0 {
+		return nil, errNoKnownHeader()
+	}
+	t := &Table{Sheet: s.name, keepsLoneName: true}
+	for _, line := range g.hidden {
+		t.Hidden = append(t.Hidden, int(line))
+	}
+	if err := t.fill(g.rows, header, 1, ""); err != nil {
+		return nil, err
+	}
+	return t.Stream(), nil
+}

@@ -1,0 +1,169 @@
+package study
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/cerberus-host/cerberus/internal/ingest"
+)
+
+// unreadableShown bounds the different unreadable texts of a column that a note quotes.
+const unreadableShown = 5
+
+// readPrivate counts the rows of a private study's table.
+//
+// The guarantee needs each person to change one cell of each table, and nothing else that other
+// parties can see. So a row's cells depend only on that row, the header and the options, and no
+// value is an error, because a site that stops is noticed.
+func (r *reader) readPrivate(from io.Reader, o ReadOptions) (err error) {
+	t, s := r.table, r.table.study
+	if r.rows, err = ingest.OpenIndependent(from, o.Encoding, o.Sheet, r.known); err != nil {
+		return err
+	}
+	if err := r.header(); err != nil {
+		return err
+	}
+
+	r.numbers.decimal = cmp.Or(o.Decimal, '.')
+	r.unreadable = make([]unreadableCells, len(s.Columns))
+	t.tallies = make([]int64, s.Len())
+	crossed := make([][]int, len(s.Analyses))
+	for i, a := range s.Analyses {
+		crossed[i] = s.indexes(a.On)
+	}
+
+	levels, surplus := make([]int, len(s.Columns)), 0
+	for cells, err := range r.rows.All() {
+		switch {
+		case err != nil:
+			return err
+		case len(cells) > len(r.rows.Columns) && r.rows.Sheet == "":
+			surplus++
+		case r.isTotal(cells) || !r.people.admit(cells):
+		case t.Rows == RowsMax:
+			return cells[0].Errorf("the table has more than %d rows, the limit for a site", RowsMax)
+		default:
+			for column := range levels {
+				levels[column] = r.privateLevel(column, cells)
+			}
+			t.tally(crossed, levels)
+		}
+	}
+
+	if surplus > 0 {
+		r.notef("Rows with more cells than the header are left out: %d.", surplus)
+	}
+	r.notePrivate()
+	return nil
+}
+
+// tally adds a row to one cell of each table.
+func (t *Table) tally(crossed [][]int, levels []int) {
+	t.Rows++
+	tallies := t.tallies
+	for _, columns := range crossed {
+		cell, size := 0, 1
+		for _, column := range columns {
+			values := len(t.study.Columns[column].Values) + 1
+			cell = cell*values + levels[column]
+			size *= values
+		}
+
+		tallies[cell]++
+		tallies = tallies[size:]
+	}
+}
+
+// privateLevel returns the index of a row's value in a column. That of [Missing] is the last.
+func (r *reader) privateLevel(column int, cells []ingest.Cell) int {
+	level := -1
+	if source := r.sources[column]; source >= 0 {
+		var readable bool
+		level, readable = r.privateCell(column, cells[source])
+		if !readable {
+			r.unreadable[column].add(cells[source].Text)
+		}
+	}
+
+	if level < 0 {
+		r.table.missing[column]++
+		return len(r.table.study.Columns[column].Values)
+	}
+	return level
+}
+
+// privateCell returns the index of a cell's value, or -1 if it has none.
+func (r *reader) privateCell(column int, cell ingest.Cell) (level int, readable bool) {
+	c := &r.table.study.Columns[column]
+	if to, ok := r.recoded(column, cell); ok {
+		cell = ingest.Cell{Text: to}
+	}
+
+	switch {
+	case cell.Kind == ingest.CellFormula:
+		return -1, false
+	case c.Cuts == nil:
+		level, err := r.choice(column, cell)
+		if err != nil {
+			return -1, false
+		}
+		return level, true
+	case missing(cell.Text):
+		return -1, true
+	case cell.Kind == ingest.CellDate:
+		return -1, false
+	}
+
+	v, err := ingest.Number(cell.Text, r.numbers.decimal)
+	if cell.Exact {
+		v, err = strconv.ParseFloat(cell.Text, 64)
+	}
+	if err != nil || !finite(v) {
+		level = c.find(cell.Text) // The cell may name its group, as in a synthetic table.
+		return level, level >= 0
+	}
+	return c.group(v), true
+}
+
+// unreadableCells counts the cells of a column that have no declared value, and keeps a few texts.
+type unreadableCells struct {
+	count int
+	texts []string
+}
+
+func (u *unreadableCells) add(text string) {
+	u.count++
+	if len(u.texts) < unreadableShown {
+		if text = fmt.Sprintf("%.40q", text); !slices.Contains(u.texts, text) {
+			u.texts = append(u.texts, text)
+		}
+	}
+}
+
+// notePrivate adds the notes about a private study's table. They stay on the site's machine.
+func (r *reader) notePrivate() {
+	t := r.table
+	t.Notes = append(t.Notes, r.people.notes()...)
+
+	var shares []string
+	for column, c := range t.study.Columns {
+		if u := r.unreadable[column]; u.count > 0 {
+			r.notef("In %s, %d cells have no declared value and count as missing, such as %s; --value "+
+				"translates them.", c.Name, u.count, strings.Join(u.texts, ", "))
+		}
+		share := 100 * float64(t.missing[column]) / float64(max(t.Rows, 1))
+		shares = append(shares, fmt.Sprintf("%s %.1f %%", c.Name, share))
+	}
+	r.notef("Missing values: %s.", strings.Join(shares, ", "))
+
+	if t.Rows == 0 {
+		r.notef("The table has no rows, so its contribution is only noise.")
+	}
+	if len(r.rows.Hidden) > 0 {
+		r.notef("Rows that the sheet hides or filters out are included: %d.", len(r.rows.Hidden))
+	}
+}

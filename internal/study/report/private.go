@@ -1,0 +1,109 @@
+package report
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+
+	"github.com/cerberus-host/cerberus/internal/study/synthetic"
+)
+
+const (
+	// marginDeviations is the half-width of a 95 % interval, in standard deviations.
+	marginDeviations = 1.96
+	// printedCellsMax is the most cells of a private study whose tables the text has, and the page
+	// shows unfolded.
+	printedCellsMax = 200
+)
+
+// privacyNotes describes the noise of a private study, and returns nil for another.
+func (r *Report) privacyNotes() []string {
+	p := r.Results.Privacy
+	if p == nil {
+		return nil
+	}
+
+	notes := []string{fmt.Sprintf("Differentially private, with epsilon %v and delta %v. Each count "+
+		"has random noise, which is within %.0f of zero 19 times in 20, so a count can be negative.",
+		p.Epsilon, p.Delta, math.Ceil(marginDeviations*p.SD))}
+	if p.AssumedSites > 0 {
+		verdict := "small enough"
+		if p.TooNoisy {
+			verdict = "too large"
+		}
+		notes = append(notes, fmt.Sprintf("If all %d sites are of this size, the noise is %s.",
+			p.AssumedSites, verdict))
+	}
+	if p.TooNoisy {
+		notes = append(notes, fmt.Sprintf("Warning: the noise is too large for these data. The mean cell "+
+			"has %.0f rows, and noise of %.0f. Relations between columns, and a synthetic table, will "+
+			"be mostly chance. Use fewer columns or values, more rows, or a larger epsilon.",
+			p.MeanCell, p.SD))
+	}
+	return notes
+}
+
+// printsTables reports whether the tables of the analyses are short enough to be shown.
+func (r *Report) printsTables() bool {
+	return !r.Study.Private() || r.Study.Len() <= printedCellsMax
+}
+
+// noisyCounts lists the cells of table i of a private study, unclamped.
+func (r *Report) noisyCounts(i int) section {
+	a := r.labelled(i)
+	s := section{Labels: len(a.Columns), Folded: !r.printsTables()}
+	s.Head = append(slices.Clone(a.Columns), "count", intervalHead)
+	if r.Pooled != nil {
+		s.Head = append(s.Head, "without noise")
+	}
+
+	margin := int64(math.Ceil(marginDeviations * r.Results.Privacy.SD))
+	for k, c := range a.Cells {
+		numbers := []string{
+			strconv.FormatInt(c.Count, 10), fmt.Sprintf("%d to %d", c.Count-margin, c.Count+margin),
+		}
+		if r.Pooled != nil {
+			numbers = append(numbers, strconv.FormatInt(r.Pooled.Analyses[i].Cells[k].Count, 10))
+		}
+		s.add(c.Values, numbers...)
+	}
+	return s
+}
+
+// distributions draws each column of a private study, beside that of the synthetic table.
+func (r *Report) distributions() section {
+	s := section{Title: "Distributions", Labels: 2, Head: []string{"column", "value", "released"}}
+	s.Notes = []string{"The released shares average all tables that have the column."}
+
+	var columns []synthetic.Column
+	if r.Synthetic == nil {
+		columns = synthetic.Margins(r.Study, r.Results)
+	} else {
+		columns = r.Synthetic.Columns
+		s.Head = append(s.Head, "synthetic")
+		s.Notes = append(s.Notes, fmt.Sprintf("The synthetic table has %s. Its pairs of columns differ "+
+			"from the released ones in %.1f %% of the rows, on average. It keeps only relations between "+
+			"two columns, and p values from it are invalid.",
+			counted(int64(r.Synthetic.Rows), "row", "rows"), 100*r.Synthetic.Distance))
+	}
+
+	for _, c := range columns {
+		name := r.label(c.Name)
+		for level, value := range c.Values {
+			shares := []float64{c.Released[level]}
+			if c.Synthetic != nil {
+				shares = append(shares, c.Synthetic[level])
+			}
+
+			var percents []string
+			for _, share := range shares {
+				percents = append(percents, fmt.Sprintf("%.1f %%", 100*share))
+			}
+			s.add([]string{name, value}, percents...)
+			s.Bars = append(s.Bars, shares)
+			name = ""
+		}
+	}
+	return s
+}
