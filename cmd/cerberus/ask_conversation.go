@@ -15,7 +15,7 @@ import (
 )
 
 // The widths of a speaker's name and of a message in a line of output, in characters.
-const speakerShown, messageShown = 16, 60
+const speakerShown, messageShown = 20, 60
 
 func readsConversations(brain *client.Brain) bool { return brain.About("").Conversations }
 

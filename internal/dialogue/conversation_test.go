@@ -114,6 +114,18 @@ mary jane:third
 				"7||Fay|e", "8|10:01:02 AM|Maria Garcia (Acme Customer Success)|f",
 			},
 		},
+		"dates and events": {
+			"[10:03] Tom: ok\n[10:04] * Tom has left\n2027-01-03 10:08 Tom O'Neil: awful",
+			[]string{"1|10:03|Tom|ok", "2|10:04||* Tom has left|system", "3|2027-01-03 10:08|Tom O'Neil|awful"},
+		},
+		"Slack": {
+			"Priya Shah  10:02 AM\nthanks\nsee you at 10:30\nTom  10:03 AM\nno",
+			[]string{"1|10:02 AM|Priya Shah|thanks\nsee you at 10:30", "4|10:03 AM|Tom|no"},
+		},
+		"Zoom": {
+			"10:02:11 From Priya Shah to Everyone:\n\tthanks\n10:02:40 From  Tom  to  Priya Shah : no",
+			[]string{"1|10:02:11|Priya Shah|thanks", "3|10:02:40|Tom|no"},
+		},
 		"prose":  {"Dear Ann,\nthank you.\nPS: see you soon", nil},
 		"table":  {"Export: Monday\nspeaker,text\nAnn,Note: first\nBen,Note: second", nil},
 		"JSON":   {"[\n{\"text\": \"a\"},\n{\"text\": \"b\"}\n]", nil},

@@ -15,14 +15,23 @@ const nameWordsMax = 6
 const sentenceWords = " a an and are as at be but for had has have here i if in is it like my our " +
 	"said so that the there these this to was we were what with you your "
 
-// clockPattern is a time of day, or the position in a recording.
-const clockPattern = `\d{1,2}:\d{2}(?::\d{2})?(?: ?[AaPp][Mm])?`
+// clockPattern is a time of day with an optional date, or the position in a recording.
+const clockPattern = `(?:` + datePattern + `,?[ T])?\d{1,2}:\d{2}(?::\d{2})?(?: ?[AaPp][Mm])?`
 
 // turn matches a line that may begin a message. Its groups are a time before the name, in brackets
 // or not, the name, a time after it, the colon with its space, and the text.
 var turn = regexp.MustCompile(`^(?:\[([^\]]{1,40})\] *|\(?(` + clockPattern + `)\)? +(?:- )?)?` +
 	`([^\s:：,;|"!?<>{}\[\]](?:[^:：,;|"\t!?<>{}\[\]]|, ){0,59}?)(?: [(\[](` + clockPattern + `)[)\]])?` +
 	` ?(:\s|：|:)(.*)$`)
+
+var (
+	// heading matches the line with a name and a time that Slack puts above a message.
+	heading = regexp.MustCompile(`^([^\s:][^:\t]{0,59}?)(?:  +|\t)\[?(` + clockPattern + `)\]? *$`)
+	// addressed matches the speaker in Zoom's "From Ann to Everyone".
+	addressed = regexp.MustCompile(`^From +(.+?) +[Tt]o +.+$`)
+	// event matches a line with a time in brackets, which is a notice unless it has a speaker.
+	event = regexp.MustCompile(`^\[(` + clockPattern + `)\] +(.*)$`)
+)
 
 // A candidate is a line that matches turn.
 type candidate struct {
@@ -48,6 +57,13 @@ func parseTranscript(lines []string, isHeader func(line string) bool) []Message 
 		c, ok := matchTurn(line)
 		return c.Message, ok && (c.clear || turns[c.Speaker] > 1)
 	}
+	startOrEvent := func(line string) (Message, bool) {
+		m, begins := start(line)
+		if match := event.FindStringSubmatch(line); !begins && match != nil {
+			return Message{Time: match[1], Text: match[2], Kind: System}, true
+		}
+		return m, begins
+	}
 
 	begun, titles := 0, 0
 	for _, line := range lines {
@@ -67,7 +83,7 @@ func parseTranscript(lines []string, isHeader func(line string) bool) []Message 
 		return nil
 	}
 
-	messages := collect(lines, start)
+	messages := collect(lines, startOrEvent)
 	for i := range messages {
 		if m := &messages[i]; m.Kind == Written {
 			m.Kind = KindOf(m.Text)
@@ -80,12 +96,19 @@ func matchTurn(line string) (candidate, bool) {
 	if !strings.ContainsAny(line, ":：") {
 		return candidate{}, false
 	}
+	if match := heading.FindStringSubmatch(line); match != nil {
+		return candidate{Message{Time: match[2], Speaker: visible(match[1])}, true},
+			len(strings.Fields(match[1])) <= nameWordsMax
+	}
 	match := turn.FindStringSubmatch(line)
 	if match == nil {
 		return candidate{}, false
 	}
 
 	name, colon, text := strings.Trim(visible(match[3]), "*_"), match[5], match[6]
+	if match[2] != "" {
+		name = addressed.ReplaceAllString(name, "$1")
+	}
 	words := strings.Fields(name)
 	if len(words) == 0 || len(words) > nameWordsMax {
 		return candidate{}, false

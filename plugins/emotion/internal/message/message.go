@@ -16,7 +16,7 @@ import (
 const Length = 4096
 
 // ErrUnknown is the error for a message that the model cannot read.
-var ErrUnknown = errors.New("the message has no known word: the model reads only English")
+var ErrUnknown = errors.New("the message has no known word: the model knows only common English ones")
 
 // Labels returns the names of the emotions. The model's scores are log-odds against the first.
 func Labels() []string {
