@@ -113,7 +113,7 @@ demo-quote: ## Price applicants over HTTP from a secret model, with reasons and 
 	examples/quote.sh
 
 .PHONY: demo-study
-demo-study: build ## Start three nodes, fit a model over three hospitals while the leader dies, ask it encrypted
+demo-study: build ## Start three nodes, run an exact and a private study of three hospitals, ask their models encrypted
 	examples/study.sh
 
 .PHONY: demo-network

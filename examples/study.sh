@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Run a study of three hospitals on three nodes while the leader crashes, turn its logistic
-# regression into a Brain, and ask that Brain under encryption.
+# regression into a Brain, and ask that Brain under encryption. Then run a private study, train a
+# second Brain on its synthetic table, and ask that one too.
 set -euo pipefail
 # shellcheck source-path=SCRIPTDIR
 source "$(dirname "$0")/lib.sh"
@@ -16,7 +17,7 @@ say "The admin gives a university the units to pay three hospitals."
 cerberus network use market >/dev/null
 cerberus role grant "$owner" author
 cerberus role grant "$owner" client
-cerberus network issue "$owner" 400 --note for-the-study
+cerberus network issue "$owner" 800 --note for-the-studies
 printf 'address,name\n%s,University\n' "$owner" >sites.csv
 seed=1000
 for site in "${sites[@]}"; do
@@ -88,7 +89,48 @@ check answer.json '.attestation.state == "verified"'
 jq -r '"  ill: \(.answer.label), with probability \(.answer.yes * 10000 | round / 10000); " +
   "proof \(.attestation.state)"' answer.json
 
-say "With all nodes stopped, an auditor verifies the result. Its coefficients predict the same."
+say "The university pays the hospitals for a private study of other people, their screenings."
+for site in "${sites[@]}"; do
+  awk -v seed=$((seed += 1000)) -v rows=4000 -f "$repo/examples/patients.awk" >"$site-screening.csv"
+done
+as university
+jq '.study = 3 | .epsilon = 1 | .name = "screening" | .purpose = "A table to train risk models on" |
+  .columns[0] = {name: "age", cuts: [45, 60, 75]} | .analyses = [{pairs: [.columns[].name]}]' \
+  heart.json >screening.json
+cerberus study open screening.json
+
+say "Each hospital adds noise to its counts. --again confirms that it knows of its exact study."
+joins=()
+for site in north south; do
+  as "$site"
+  "$binary" study join screening "$site-screening.csv" --names sites.csv --person name --again \
+    --yes >"$site.log" 2>&1 &
+  joins+=($!)
+done
+as east
+cerberus study join screening east-screening.csv --names sites.csv --person name --again --yes
+for join in "${joins[@]}"; do
+  wait "$join" || die "a hospital failed: $(cat north.log south.log)"
+done
+cerberus account statement --json >statement.json
+check statement.json '.closing == "200"'
+
+say "The university writes a synthetic table, and an author trains a Brain on those rows alone."
+as university
+cerberus study result screening --synthetic rows.csv --html screening.html | sed '/^1\. /,$d'
+head -n 4 rows.csv
+awk -f "$repo/examples/logistic.awk" rows.csv >risk.csv
+cerberus brain import risk.csv >/dev/null
+cerberus brain register risk.wasm --brain 10 --activate
+
+say "That Brain answers under encryption. The rule that made up the patients gives 0.74."
+as north
+echo '{"age": 67, "chol": 255, "sex": "male"}' | tee patient.json
+cerberus ask risk @patient.json --quiet --json >risk.json
+check risk.json '.attestation.state == "verified" and (.answer.probability - 0.74 | fabs) < 0.1'
+jq -r '"  probability \(.answer.probability * 100 | round / 100); proof \(.attestation.state)"' risk.json
+
+say "With all nodes stopped, an auditor verifies the first study. Its coefficients predict the same."
 stop_nodes
 as auditor
 cerberus verify heart.result --json >verified.json
