@@ -105,6 +105,10 @@ func (g *globals) joinAsSite(c *cobra.Command, f *joinFlags, args []string) erro
 	if f.privacyBudget <= 0 || math.IsNaN(f.privacyBudget) || math.IsInf(f.privacyBudget, 0) {
 		return usagef("--privacy-budget must be a positive number")
 	}
+	if !c.Flags().Changed("privacy-budget") {
+		f.privacyBudget = 0
+	}
+
 	known, err := readStudyNames(f.names)
 	if err != nil {
 		return err
@@ -127,11 +131,11 @@ func (g *globals) joinAsSite(c *cobra.Command, f *joinFlags, args []string) erro
 		}
 		var rows *study.Table
 		if len(args) == 2 && !st.File.People() { // Prepare refuses a study of people
-			if rows, err = f.table.read(st.File, args[1]); err != nil {
+			rows, err = s.ReadTable(ctx, st, func() (*study.Table, error) {
+				return f.table.read(st.File, args[1])
+			})
+			if err != nil {
 				return err
-			}
-			for _, note := range rows.Notes {
-				s.Progress(note)
 			}
 		}
 		consent, err := s.Prepare(ctx, st, rows, party.JoinOptions{

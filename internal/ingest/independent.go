@@ -16,12 +16,13 @@ import (
 // OpenIndependent reads delimited text or a workbook so that no row affects how another is read.
 // Unlike [OpenRows], it detects nothing from the rows:
 //
-//   - The header is the first row with a known name, and it alone decides the separator.
+//   - The header is the first row that is not blank, and it alone decides the separator.
 //   - Text is UTF-8 unless it has a byte order mark or encodingName is set. An invalid byte becomes
 //     U+FFFD in its cell.
 //   - A row is one line. A quote that is not closed in its line is an error, because it would
 //     otherwise absorb the rows that follow.
-//   - A workbook with several sheets needs the name of one.
+//   - A workbook with several sheets needs the name of one. A merged range has its value only in
+//     its first row.
 func OpenIndependent(from io.Reader, encodingName, sheet string, known func(name string) bool,
 ) (*Rows, error) {
 	if err := CheckEncoding(encodingName); err != nil {
@@ -34,16 +35,22 @@ func OpenIndependent(from io.Reader, encodingName, sheet string, known func(name
 	}
 
 	lines := newLineReader(in, head, encodingName)
-	r := new(Rows)
-	for r.Columns == nil {
-		line, err := lines.next()
-		if err != nil && !errors.Is(err, io.EOF) {
-			return nil, err
-		}
-		if err != nil || lines.number > headerSearch || strings.HasPrefix(line, "{") {
+	var header string
+	for strings.Trim(header, " \t,;|") == "" {
+		var err error
+		header, err = lines.next()
+		if errors.Is(err, io.EOF) {
 			return nil, errNoKnownHeader()
 		}
-		r.Columns, r.Separator = splitHeader(line, lines.number, known)
+		if err != nil {
+			return nil, err
+		}
+	}
+
+	r := new(Rows)
+	r.Columns, r.Separator = splitHeader(header, lines.number, known)
+	if r.Columns == nil || strings.HasPrefix(header, "{") {
+		return nil, errNoKnownHeader()
 	}
 
 	r.keepsLoneName = true
@@ -52,8 +59,8 @@ func OpenIndependent(from io.Reader, encodingName, sheet string, known func(name
 }
 
 func errNoKnownHeader() error {
-	return Coded(CodeNoHeader, inputError("the file has no header with a known column: use CSV or a "+
-		"workbook whose first row names the columns, and --encoding if it is not UTF-8"))
+	return Coded(CodeNoHeader, inputError("the first row is no header with a known column: use CSV "+
+		"or a workbook without a title above the columns' names, and --encoding if it is not UTF-8"))
 }
 
 // splitHeader returns the cells of a line for the separator that yields the most known names, or nil
@@ -152,7 +159,7 @@ func (l *lineReader) row(t *Table) ([]Cell, error) {
 		}
 
 		cells, err := (&cutter{text: line, separator: t.Separator, line: l.number - 1}).row()
-		if err != nil || t.Separator == '\t' && slices.ContainsFunc(strings.Split(line, "\t"), opensQuote) {
+		if err != nil || t.Separator == '\t' && leavesQuoteOpen(line) {
 			return nil, Coded(CodeSyntax, &InputError{Line: l.number, Text: "a quoted cell does not end " +
 				"in this line: remove its line breaks or its quote, or save the table as a workbook"})
 		}
@@ -162,8 +169,15 @@ func (l *lineReader) row(t *Table) ([]Cell, error) {
 	}
 }
 
-func opensQuote(cell string) bool {
-	return strings.HasPrefix(cell, `"`) && strings.Count(cell, `"`)%2 == 1
+// leavesQuoteOpen reports whether a line with tabs ends inside a quoted cell.
+func leavesQuoteOpen(line string) bool {
+	open := false
+	for cell := range strings.SplitSeq(line, "\t") {
+		if (open || strings.HasPrefix(cell, `"`)) && strings.Count(cell, `"`)%2 == 1 {
+			open = !open
+		}
+	}
+	return open
 }
 
 func openIndependentSheet(in io.Reader, name string, known func(string) bool) (*Rows, error) {
@@ -187,22 +201,19 @@ func openIndependentSheet(in io.Reader, name string, known func(string) bool) (*
 	if err != nil {
 		return nil, err
 	}
-	g, err := f.book.readSheet(s, CellsMax)
-	if err != nil {
+	g := &sheetReader{book: f.book, rowsMax: CellsMax, ignoresMerges: true}
+	if err := f.book.scan(s.part, true, g.visit); err != nil {
 		return nil, err
 	}
 
-	header := slices.IndexFunc(g.rows, func(row []Cell) bool {
-		return slices.ContainsFunc(Texts(row), known)
-	})
-	if header < 0 {
+	if len(g.rows) == 0 || !slices.ContainsFunc(Texts(g.rows[0]), known) {
 		return nil, errNoKnownHeader()
 	}
 	t := &Table{Sheet: s.name, keepsLoneName: true}
 	for _, line := range g.hidden {
 		t.Hidden = append(t.Hidden, int(line))
 	}
-	if err := t.fill(g.rows, header, 1, ""); err != nil {
+	if err := t.fill(g.rows, 0, 1, ""); err != nil {
 		return nil, err
 	}
 	return t.Stream(), nil

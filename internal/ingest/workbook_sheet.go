@@ -35,6 +35,8 @@ type sheetReader struct {
 	hiddenRow    bool
 	cell         storedCell
 	inline       richText
+	// ignoresMerges leaves every cell as the file stores it.
+	ignoresMerges bool
 }
 
 // storedCell is a cell as the file has it.
@@ -89,7 +91,9 @@ func (r *sheetReader) start(e element) error {
 		}
 		r.column, r.cell = column, storedCell{kind: e.attr("t"), style: e.attr("s")}
 	case "mergeCell":
-		return r.merge(e.attr("ref"))
+		if !r.ignoresMerges {
+			return r.merge(e.attr("ref"))
+		}
 	default:
 		r.inline.add(e)
 	}

@@ -194,6 +194,32 @@ func TestWorkbookLayouts(t *testing.T) {
 	}
 }
 
+func TestIndependentRowsOfWorkbook(t *testing.T) {
+	open := func(sheet string) (*ingest.Rows, error) {
+		return ingest.OpenIndependent(bytes.NewReader(zipped(t, bookParts(sheet))), "", "",
+			func(name string) bool { return name == "label" })
+	}
+
+	if _, err := open(textRows("id|remark", "a|none", "b|label", "c|yes")); err == nil {
+		t.Error("a row of data became the header")
+	}
+
+	rows, err := open(textRows("text|label", "a|yes", "b") + `<mergeCell ref="B2:B3"/>`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var labels []string
+	for cells, err := range rows.All() {
+		if err != nil {
+			t.Fatal(err)
+		}
+		labels = append(labels, cells[1].Text)
+	}
+	if !slices.Equal(labels, []string{"yes", ""}) {
+		t.Errorf("got the labels %q, want the merged one in its first row alone", labels)
+	}
+}
+
 // inflating adds a part that unpacks to a quarter of the limit, and declares the given size.
 func inflating(name string, declared uint64) func(*zip.Writer) error {
 	return func(w *zip.Writer) error {

@@ -4,18 +4,12 @@ import (
 	"errors"
 	"strconv"
 	"strings"
-	"unicode"
-	"unicode/utf8"
 
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
-const (
-	// spellingsMax bounds the cached texts of a choice.
-	spellingsMax = 4 * valuesMax
-	// deferredMax bounds the numbers that wait for the decimal separator.
-	deferredMax = 1 << 20
-)
+// deferredMax bounds the numbers that wait for the decimal separator.
+const deferredMax = 1 << 20
 
 // errAmbiguous is returned for a number that depends on a decimal separator not yet known.
 var errAmbiguous = errors.New("ambiguous number")
@@ -88,80 +82,6 @@ func (c *Column) checkRange(cell ingest.Cell, v float64) error {
 			formatNumber(c.Range[0]), formatNumber(c.Range[1]))
 	}
 	return nil
-}
-
-// choice returns the index of a cell's value, or -1 if it is missing.
-func (r *reader) choice(column int, cell ingest.Cell) (int, error) {
-	c, cache := &r.table.study.Columns[column], r.spellings[column]
-	i, ok := cache[cell.Text]
-	if ok {
-		return i, nil
-	}
-	if i = c.find(cell.Text); i < 0 {
-		i = c.find(strings.TrimSuffix(cell.Text, "."))
-	}
-	if meant := c.negative(cell.Text); i < 0 && meant != "" {
-		return 0, cell.Errorf("%s: %q can mean %q or a missing value: pass --value %q or --value %q",
-			c.Name, cell.Text, meant, c.Name+":"+cell.Text+"="+meant, c.Name+":"+cell.Text+"=")
-	}
-	if i < 0 && !missing(cell.Text) {
-		var guessed bool
-		if i, guessed = c.synonym(cell.Text); i < 0 {
-			return 0, cell.Errorf("%s: %.40q is not one of %s: correct it, translate it with --value, "+
-				"or clear the cell to leave the row out", c.Name, cell.Text, ingest.List(c.Values))
-		}
-		if guessed && len(cache) < spellingsMax {
-			r.notef("In %s, %.40q is read as %q.", c.Name, cell.Text, c.Values[i])
-		}
-	}
-	if len(cache) < spellingsMax {
-		cache[strings.Clone(cell.Text)] = i
-	}
-	return i, nil
-}
-
-// synonym returns the index of the only value that text can stand for, or -1: the same number, the
-// same truth value, or the value that begins with a single letter. All but the first are guesses,
-// and so is the same number if a leading zero suggests a code.
-func (c *Column) synonym(text string) (index int, guessed bool) {
-	number := func(s string) (float64, bool) {
-		v, err := ingest.Number(s, 0)
-		return v, err == nil
-	}
-	initial := func(s string) (float64, bool) {
-		first, _ := utf8.DecodeRuneInString(foldValue(s))
-		return float64(first), unicode.IsLetter(first) && utf8.RuneCountInString(foldValue(text)) == 1
-	}
-	for i, meaning := range []func(string) (float64, bool){number, truth, initial} {
-		want, ok := meaning(text)
-		matches := 0
-		for j, value := range c.Values {
-			if got, known := meaning(value); ok && known && got == want {
-				index, matches = j, matches+1
-			}
-		}
-		if matches == 1 {
-			return index, i > 0 || hasLeadingZero(text) || hasLeadingZero(c.Values[index])
-		}
-	}
-	return -1, false
-}
-
-// hasLeadingZero reports whether a text is a code such as 010.
-func hasLeadingZero(text string) bool {
-	text = strings.TrimSpace(text)
-	return len(text) > 1 && text[0] == '0' && strings.Trim(text, "0123456789") == ""
-}
-
-// truth reads the spellings of yes as 1, and those of no as 0.
-func truth(text string) (float64, bool) {
-	switch foldValue(text) {
-	case "yes", "y", "1", "1.0":
-		return 1, true
-	case "no", "n", "0", "0.0":
-		return 0, true
-	}
-	return ingest.Truth(text)
 }
 
 // numberReader reads numbers, and learns the decimal separator from those that show it.

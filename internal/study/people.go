@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
@@ -85,7 +86,10 @@ func namesPerson(name string) bool {
 func (p *people) admit(cells []ingest.Cell) bool {
 	for _, c := range p.columns {
 		text := cells[c.source].Text
-		if missing(text) || cells[c.source].Kind == ingest.CellFormula {
+
+		// Identifiers with undecodable bytes could be equal for different people.
+		if missing(text) || cells[c.source].Kind == ingest.CellFormula ||
+			strings.ContainsRune(text, utf8.RuneError) {
 			if p.chosen {
 				p.blank++
 				return false
@@ -123,7 +127,8 @@ func (p *people) notes() (notes []string) {
 	}
 
 	if p.blank > 0 {
-		notes = append(notes, fmt.Sprintf("Rows without a person are left out: %d.", p.blank))
+		notes = append(notes, fmt.Sprintf("Rows whose person is blank, or unreadable without --encoding, "+
+			"are left out: %d.", p.blank))
 	}
 	return notes
 }

@@ -107,11 +107,7 @@ func (r *reader) privateCell(column int, cell ingest.Cell) (level int, readable 
 	case cell.Kind == ingest.CellFormula:
 		return -1, false
 	case c.Cuts == nil:
-		level, err := r.choice(column, cell)
-		if err != nil {
-			return -1, false
-		}
-		return level, true
+		return r.match(column, cell.Text)
 	case missing(cell.Text):
 		return -1, true
 	case cell.Kind == ingest.CellDate:
@@ -123,7 +119,7 @@ func (r *reader) privateCell(column int, cell ingest.Cell) (level int, readable 
 		v, err = strconv.ParseFloat(cell.Text, 64)
 	}
 	if err != nil || !finite(v) {
-		level = c.find(cell.Text) // The cell may name its group, as in a synthetic table.
+		level = r.matchers[column].find(cell.Text) // The cell may name its group, as in a synthetic table.
 		return level, level >= 0
 	}
 	return c.group(v), true

@@ -133,8 +133,13 @@ func TestPrivateCells(t *testing.T) {
 		want []int64
 	}{
 		{"dose,sex,town\n", ReadOptions{}, []int64{0, 0, 0, 0, 0, 0, 0, 0, 0}},
+		{"dose\tsex\ttown\n\t\"a\tb\"\tBonn\n", ReadOptions{}, []int64{0, 0, 0, 0, 1, 0, 1, 0, 0}},
 		{
-			"Title\n\ndose;sex;town\n1.100;m;K\xf6ln\n2,5;;Köln\nmany;;Paris", ReadOptions{},
+			"id,dose,sex,town\nM\xfcller,,,Bonn\nM\xf6ller,,,\n7,,,Bonn\n", ReadOptions{Person: "id"},
+			[]int64{0, 0, 0, 0, 1, 0, 1, 0, 0},
+		},
+		{
+			";;\n\ndose;sex;town\n1.100;m;K\xf6ln\n2,5;;Köln\nmany;;Paris", ReadOptions{},
 			[]int64{0, 1, 1, 0, 1, 1, 0, 0, 2},
 		},
 		{
@@ -156,6 +161,7 @@ func TestPrivateCells(t *testing.T) {
 		"sex,town\nmale,Bonn\n":                          "declare that with --absent",
 		"dose,sex,town\n1,\"m,a\n1,m,Bonn\n1,m\",Bonn\n": "a quoted cell does not end in this line",
 		"dose\tsex\ttown\n1\t\"m\ta\n":                   "a quoted cell does not end in this line",
+		"id,remark\n1,none\n2,dose\n":                     "no header",
 		`{"dose": 1, "sex": "male", "town": "Bonn"}`:     "no header",
 	} {
 		_, err := s.ReadTable(strings.NewReader(file), ReadOptions{})

@@ -208,8 +208,8 @@ type reader struct {
 	people people
 	// unreadable has an entry for each column of a private study.
 	unreadable []unreadableCells
-	// spellings caches the index of the value for each text of a choice.
-	spellings []map[string]int
+	// matchers find the values of each column.
+	matchers []*matcher
 	// headers has the name that the options give each declared column, or "".
 	headers []string
 	// recodings maps folded texts to their replacements, and absent counts the texts that are read as
@@ -241,7 +241,7 @@ func withoutUnit(name string) string {
 func (r *reader) header() error {
 	t := r.table
 	for i, c := range t.study.Columns {
-		r.spellings = append(r.spellings, map[string]int{})
+		r.matchers = append(r.matchers, newMatcher(&c))
 		if slices.Contains(r.lacking, i) {
 			r.sources = append(r.sources, -1)
 			continue
@@ -317,7 +317,7 @@ func isTotal(cells []ingest.Cell) bool {
 func (r *reader) isTotal(cells []ingest.Cell) bool {
 	const notesMax = 100
 	first := slices.Index(r.sources, 0)
-	if !isTotal(cells) || first >= 0 && r.table.study.Columns[first].find(cells[0].Text) >= 0 {
+	if !isTotal(cells) || first >= 0 && r.matchers[first].find(cells[0].Text) >= 0 {
 		return false
 	}
 

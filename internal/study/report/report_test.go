@@ -89,6 +89,31 @@ func TestText(t *testing.T) {
 	goldentest.Equal(t, "testdata/report.txt", rehearse(t, 3, "smoker", "daily").Text(), "")
 }
 
+func TestWithheldRowsAreReported(t *testing.T) {
+	t.Parallel()
+	s, err := study.Parse(fmt.Appendf(nil, `{
+	  "study": 2, "name": "gaps", "purpose": "A test", "ends": "2099-01-01",
+	  "sites": ["0x%040d", "0x%040d", "0x%040d"],
+	  "columns": [{"name": "sex", "values": ["f", "m"]}, {"name": "ill", "values": ["no", "yes"]}],
+	  "analyses": [{"count": "sex"}, {"count": "ill"}]
+	}`, 1, 2, 3))
+	must(t, err)
+
+	// Two rows have a sex alone, and are too few to pass a check.
+	rows := "sex,ill\n" + strings.Repeat("f,no\nm,yes\n", 5) + "f,\nm,\n"
+	table, err := s.ReadTable(strings.NewReader(rows), study.ReadOptions{})
+	must(t, err)
+	joint, pooled, err := s.Rehearse([]*study.Table{table, table, table})
+	must(t, err)
+
+	for _, r := range []report.Report{{Study: s, Results: joint}, {Study: s, Results: joint, Pooled: pooled}} {
+		first, second, _ := strings.Cut(r.Text(), "\n2. ")
+		if !strings.Contains(first, "Withheld: 6 rows with these columns") || strings.Contains(second, "Withheld") {
+			t.Errorf("got:\n%s", r.Text())
+		}
+	}
+}
+
 func TestCSVHasFullPrecision(t *testing.T) {
 	t.Parallel()
 	r := rehearse(t, 3, "smoker", "daily")

@@ -178,6 +178,31 @@ func TestLogisticAnswersFollowTheCoefficients(t *testing.T) {
 	}
 }
 
+func TestCalibratedBrainHasTheSitesIntercept(t *testing.T) {
+	t.Parallel()
+	slowtest.Heavy(t)
+	result := fitted(study.Linear, "cost", 1)
+	result.Fit.BySite, result.Fit.Terms = true, result.Fit.Terms[1:]
+	model, err := brain.Choose(parse(t), &study.Results{Analyses: []study.Result{result}}, 0, true)
+	must(t, err)
+
+	const surcharge = 20
+	table := "age (years),year,chol,smoker,grade,cost\n"
+	for _, p := range patients() {
+		table += fmt.Sprintf("%v,%v,%v,%s,%s,%v\n", p.age, p.year, p.chol, p.smoker, p.grade,
+			score(p)+surcharge)
+	}
+	_, err = model.Calibrate(strings.NewReader(table), study.ReadOptions{})
+	must(t, err)
+
+	r, err := model.Import(t.Context(), "heart@00", importer.Options{Name: "risk", Out: t.TempDir()})
+	must(t, err)
+	p := patients()[2]
+	if got := numberOf(serve(t, r)(p.request()), "cost"); !(math.Abs(got-score(p)-surcharge) < 0.01) {
+		t.Errorf("got %v, want %v", got, score(p)+surcharge)
+	}
+}
+
 func TestLinearAnswersFollowTheCoefficients(t *testing.T) {
 	t.Parallel()
 	slowtest.Only(t)

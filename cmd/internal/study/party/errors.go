@@ -28,6 +28,8 @@ var (
 	ErrOverlap = errors.New("overlap with another study")
 	// ErrBudget is returned when a private study would exceed a site's privacy budget.
 	ErrBudget = errors.New("the privacy budget is spent")
+	// ErrExact is returned when a site's options are for a private study, but the study is exact.
+	ErrExact = errors.New("the study adds no noise")
 	// ErrPerson is returned when a private study cannot tell that each person has one row.
 	ErrPerson = errors.New("unknown persons")
 	// ErrTableChanged is returned when a site's table differs from the one that it has contributed.

@@ -75,6 +75,12 @@ func (s *Session) Prepare(
 	if err != nil {
 		return nil, err
 	}
+
+	// Other parties would notice a stop, and so learn that the counts have changed.
+	if table != nil && stored.Noise != nil && stored.Contribution != nil {
+		s.progress("your contribution is already made, so later changes of the table are ignored")
+		table = nil
+	}
 	if table == nil {
 		if stored.Contribution == nil {
 			return nil, misuse("you have not contributed to study %s yet: name your table after it",
@@ -187,7 +193,7 @@ func (c *Consent) Text() string {
 		fmt.Fprintf(&b, "Your sums could disclose a person:%s\n", bullets(c.SmallGroups))
 	}
 	if len(c.Overlaps) > 0 && (c.options.Again || c.Resumed) {
-		fmt.Fprintf(&b, "You release some columns again:%s\n", bullets(c.Overlaps))
+		fmt.Fprintf(&b, "This study overlaps earlier ones:%s\n", bullets(c.Overlaps))
 	}
 	b.WriteString("You can leave until your share is made; a share cannot be taken back.\n")
 	if file.Pay == 0 {

@@ -2,14 +2,50 @@ package party
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"math"
+	"time"
 
+	"github.com/cerberus-host/cerberus/internal/retry"
+	"github.com/cerberus-host/cerberus/internal/study"
 	"github.com/cerberus-host/cerberus/internal/study/privacy"
 )
 
 // BudgetDefault is the default of [JoinOptions.PrivacyBudget].
 const BudgetDefault = 4
+
+// readTimeMin is the least time that reading a table for a private study appears to take.
+const readTimeMin = 2 * time.Second
+
+// ReadTable calls read and reports the table's notes. A node can time the gap between two calls, so
+// for a private study ReadTable returns only after [paddedTime].
+func (s *Session) ReadTable(
+	ctx context.Context, st *Study, read func() (*study.Table, error),
+) (*study.Table, error) {
+	start := time.Now()
+	table, err := read()
+	if err != nil {
+		return nil, err
+	}
+
+	for _, note := range table.Notes {
+		s.progress(note)
+	}
+	if !st.File.Private() {
+		return table, nil
+	}
+	return table, retry.Sleep(ctx, time.Until(start.Add(paddedTime(time.Since(start)))))
+}
+
+// paddedTime rounds a duration up to [readTimeMin] times a power of two.
+func paddedTime(elapsed time.Duration) time.Duration {
+	padded := readTimeMin
+	for padded < elapsed {
+		padded *= 2
+	}
+	return padded
+}
 
 // A Spending is a site's account of its private studies, including the one that it joins.
 type Spending struct {
@@ -32,11 +68,15 @@ func (c *Consent) Spending() *Spending {
 	}
 }
 
-// privacyErrors returns the reasons to refuse a private study. None depends on the table's rows.
+// privacyErrors compares a study's noise with the site's options. No error depends on the rows.
 func (c *Consent) privacyErrors() (errs []error) {
 	spending := c.Spending()
 	if spending == nil {
-		return nil
+		if c.options.OneRowPerPerson || c.options.PrivacyBudget != 0 {
+			errs = append(errs, refusal(ErrExact, `this study has no "epsilon", so your sums would get no `+
+				"noise: to send them all the same, omit --privacy-budget and --one-row-per-person"))
+		}
+		return errs
 	}
 
 	if !c.byPerson && !c.options.OneRowPerPerson {
@@ -59,7 +99,8 @@ func roundUp(epsilon float64) float64 { return math.Ceil(100*epsilon) / 100 }
 func (c *Consent) guarantee() string {
 	spending := c.Spending()
 	if spending == nil {
-		return "Each row must be another person. If a person has several, pass --person COLUMN.\n"
+		return "The sums are exact, without noise. Each row must be another person; if a person has\n" +
+			"several, pass --person COLUMN.\n"
 	}
 
 	epsilon := c.Study.File.Epsilon

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
@@ -130,9 +131,37 @@ func (r *rig) testMixedStudies(t *testing.T) {
 	private := r.openPrivate(t)
 	exact := r.openTrial(t, private.sites...)
 
+	expectError(t, exact.visitPrivately(private.sites[0]), ErrExact, "no noise")
+	exact.expectNothingSent()
+
 	must(t, private.visitPrivately(private.sites[0]))
 	expectError(t, exact.visit(private.sites[0]), ErrOverlap, "That study was private", "--again")
 
 	must(t, exact.visit(private.sites[1]))
 	expectError(t, private.visitPrivately(private.sites[1]), ErrOverlap, "That study was exact")
+}
+
+// testGrownPrivateTable checks that a stop does not tell the others of a new row.
+func (r *rig) testGrownPrivateTable(t *testing.T) {
+	x := r.openPrivate(t)
+	for _, i := range []int{0, 1, 2, 1, 0} {
+		must(t, x.visitPrivately(x.sites[i]))
+	}
+
+	options := JoinOptions{Names: x.names, OneRowPerPerson: true}
+	must(t, x.joinWith(x.sites[1], patients(siteRows+1), options, false))
+	if !x.find(x.sites[1]).Shared(x.sites[1].Client.Address()) {
+		t.Error("the site has not given its share")
+	}
+}
+
+func TestPaddedTime(t *testing.T) {
+	t.Parallel()
+	for elapsed, want := range map[time.Duration]time.Duration{
+		0: 2 * time.Second, 1999 * time.Millisecond: 2 * time.Second, 5 * time.Second: 8 * time.Second,
+	} {
+		if got := paddedTime(elapsed); got != want {
+			t.Errorf("%v is padded to %v, want %v", elapsed, got, want)
+		}
+	}
 }

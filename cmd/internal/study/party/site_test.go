@@ -38,6 +38,7 @@ func TestSites(t *testing.T) {
 	t.Run("killed site", r.testKilledSite)
 	t.Run("killed owner", r.testKilledOwner)
 	t.Run("killed private site", r.testKilledPrivateSite)
+	t.Run("grown private table", r.testGrownPrivateTable)
 	t.Run("privacy budget", r.testPrivacyBudget)
 	t.Run("private and exact studies", r.testMixedStudies)
 }
