@@ -29,8 +29,8 @@ func (g *globals) noticeOneMessage(brain *client.Brain, r request) error {
 		`message begins with "Name: " or with WhatsApp's timestamp`)
 }
 
-// A conversationSink adds a summary by speaker to the output of a table. If the output is for people,
-// it also prints the messages itself.
+// A conversationSink adds a summary by speaker to the output of a table. If the output is for
+// people, it also prints the messages itself.
 type conversationSink struct {
 	*tableRun
 
@@ -128,7 +128,8 @@ func (s *conversationSink) printMessage(a csvask.Answer) error {
 	return s.printf("%s  %-*s  %-13s  %s\n", place, s.speakerWidth, speaker, answer, text)
 }
 
-// refusalCause returns the reason why a message has no answer, in the Brain's words if it gave some.
+// refusalCause returns the reason why a message has no answer, in the Brain's words if it gave
+// some.
 func refusalCause(a csvask.Answer) string {
 	if p, ok := errors.AsType[client.Problem](a.Why); ok && p.Code == client.ProblemDeclined {
 		return p.Values["reason"]

@@ -2,7 +2,6 @@ package main
 
 import (
 	"bytes"
-	"encoding/json"
 	"errors"
 	"io/fs"
 	"math"
@@ -88,8 +87,7 @@ func shareOfStatedError(t *testing.T, r *client.Result, plain client.Answer) flo
 	t.Helper()
 	if r.Attestation.State != client.AttestationVerified ||
 		r.Answer.Label != plain.Label && r.Precision.Label == client.LabelSettled {
-		result, _ := json.Marshal(r)
-		t.Errorf("got %s, want a proof of %s", result, plain.Label)
+		t.Errorf("got %s (%s), want a proof of %s", r.Answer.Label, r.Attestation, plain.Label)
 	}
 
 	logOdds := func(a client.Answer, label string) float64 {

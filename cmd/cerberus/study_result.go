@@ -95,7 +95,8 @@ func newStudyResult(g *globals) *cobra.Command {
 	flags.StringVar(&f.calibrate, "calibrate", "", "with --brain: fit the intercept to this `table`")
 	f.table.add(c)
 	f.table.addCodes(c)
-	flags.StringVar(&f.synthetic, "synthetic", "", "write a private study's synthetic table to this `file`")
+	flags.StringVar(&f.synthetic, "synthetic", "",
+		"write a private study's synthetic table to this `file`")
 	flags.IntVar(&f.rows, "rows", 0, "with --synthetic: the number of rows (default: the study's)")
 	groupFlags(c, flagGroup{"Flags for the table of --calibrate", calibrationFlags()})
 	return c
@@ -139,9 +140,10 @@ func (g *globals) chooseModel(
 	for _, note := range c.Notes {
 		err = errors.Join(err, g.noticeLine(note))
 	}
-	return model, c, errors.Join(err, g.noticeLine(fmt.Sprintf("the intercept %.4g is fitted to %s of "+
-		"%s; the Brain reveals it, and so the outcome's rate or mean in those rows", c.Intercept,
-		counted(c.Rows, "row"), f.calibrate)))
+
+	notice := fmt.Sprintf("the intercept %.4g is fitted to %s of %s; the Brain reveals it, and so the "+
+		"outcome's rate or mean in those rows", c.Intercept, counted(c.Rows, "row"), f.calibrate)
+	return model, c, errors.Join(err, g.noticeLine(notice))
 }
 
 // showResult verifies a result file, writes the requested files and prints the report.

@@ -19,7 +19,8 @@ type studyTableFlags struct {
 	decimal         ingest.Decimal
 	columns         map[string]string
 	values, absent  []string
-	person          string
+	// persons has the values of --person, of which the last applies.
+	persons []string
 }
 
 func (f *studyTableFlags) add(c *cobra.Command) {
@@ -32,7 +33,8 @@ func (f *studyTableFlags) addCodes(c *cobra.Command) {
 	c.Flags().Var(columnsFlag{&f.columns}, "column", "read a study's column from one of another name")
 	c.Flags().StringArrayVar(&f.values, "value", nil,
 		"translate a `COLUMN:CODE=VALUE`; no VALUE means missing")
-	c.Flags().StringVar(&f.person, "person", "", "read only the first row for each value of this `column`")
+	c.Flags().StringArrayVar(&f.persons, "person", nil,
+		"read only the first row for each value of this `column`")
 }
 
 // addAbsent adds the flag for the columns that a site lacks.
@@ -44,8 +46,12 @@ func (f *studyTableFlags) addAbsent(c *cobra.Command) {
 func (f *studyTableFlags) options() (study.ReadOptions, error) {
 	o := study.ReadOptions{
 		Encoding: f.encoding, Sheet: f.sheet, Decimal: f.decimal, Columns: f.columns,
-		Person: f.person, Absent: f.absent,
+		Absent: f.absent,
 	}
+	if len(f.persons) > 0 {
+		o.Person = f.persons[len(f.persons)-1]
+	}
+
 	for _, text := range f.values {
 		column, rest, _ := strings.Cut(text, ":")
 		from, to, ok := strings.Cut(rest, "=")
@@ -84,7 +90,7 @@ func (f *studyTableFlags) forTable(table string, all []string) *studyTableFlags 
 		}
 		return list
 	}
-	own.values, own.absent = selected(f.values), selected(f.absent)
+	own.values, own.absent, own.persons = selected(f.values), selected(f.absent), selected(f.persons)
 	return &own
 }
 

@@ -20,8 +20,8 @@ For a private study it adds noise, spends no budget, and warns if the noise is
 too large for the data. One table is enough for that. The output shows the rows
 without the study's guarantee, so keep it on this machine.
 
---column, --value and --absent apply to all tables, unless they begin with a
-table's name and a colon, as in --value south.csv:sex:1=male.
+--column, --value, --person and --absent apply to all tables, unless they begin
+with a table's name and a colon, as in --value south.csv:sex:1=male.
 
 Studies are experimental.`
 

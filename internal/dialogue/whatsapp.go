@@ -30,7 +30,8 @@ var (
 	suffix = regexp.MustCompile(`(?:\x{200e}[^\n]{1,80}|<This message was edited>)$`)
 	// bracketed matches "<Media omitted>" in any language, and the name of a document on an iPhone.
 	bracketed = regexp.MustCompile(`^(?:<[^<>\n]*\pL[^<>\n]*>|.+\.\w{2,4} •)$`)
-	// attachedFile matches a first line such as "IMG-1.jpg (file attached)", which a caption may follow.
+	// attachedFile matches a first line such as "IMG-1.jpg (file attached)", which a caption may
+	// follow.
 	attachedFile = regexp.MustCompile(`^\x{200e}?[^\n]*\.(?i:jpe?g|png|webp|gif|mp[34]|m4a|opus|ogg|` +
 		`pdf|vcf|docx?|xlsx?|pptx?|zip) \([^()\n]+\)(?:\n|$)`)
 )

@@ -63,8 +63,8 @@ func errNoKnownHeader() error {
 		"or a workbook without a title above the columns' names, and --encoding if it is not UTF-8"))
 }
 
-// splitHeader returns the cells of a line for the separator that yields the most known names, or nil
-// if none does.
+// splitHeader returns the cells of a line for the separator that yields the most known names, or
+// nil if none does.
 func splitHeader(line string, number int, known func(string) bool) (cells []Cell, separator byte) {
 	most := 0
 	for _, candidate := range []byte{',', ';', '\t', '|'} {

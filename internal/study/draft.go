@@ -198,6 +198,13 @@ func (d Draft) guess(c *Column, t *ingest.Table, column int, decimal ingest.Deci
 	case numeric && (len(distinct) > privateValuesMax || len(distinct) > len(numbers)/2):
 		c.Cuts = quartiles(numbers)
 		return c.Cuts != nil
+	case numeric && len(t.Rows) > madeUpRowsMax && len(common(numbers)) < len(distinct):
+		// Cuts put the rare numbers into groups without publishing them.
+		if c.Cuts = common(numbers); len(c.Cuts) < 2 {
+			return false
+		}
+		c.Cuts = c.Cuts[1:]
+		return true
 	case numeric:
 		for _, v := range distinct {
 			c.Values = append(c.Values, formatNumber(v))
@@ -240,8 +247,9 @@ func (d Draft) guessValues(c *Column, cells []ingest.Cell, omitRare bool) bool {
 	})
 
 	if rare := len(spellings) - len(c.Values); rare > 0 {
-		d.noticef("In %s, values with fewer than %d rows are omitted, because the file is public: %d. "+
-			"Translate them with --value, or add those that identify no one.", c.Name, groupMin, rare)
+		d.noticef("In %s, %d of the values are omitted, because they have fewer than %d rows and the "+
+			"file is public. Translate them with --value, or add those that identify no one.", c.Name,
+			rare, groupMin)
 	}
 	return len(c.Values) >= 2
 }

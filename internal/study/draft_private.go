@@ -38,6 +38,16 @@ func quartiles(sorted []float64) []float64 {
 	}
 }
 
+// common returns the different numbers that occur at least groupMin times in a sorted list.
+func common(sorted []float64) (list []float64) {
+	for i := groupMin - 1; i < len(sorted); i++ {
+		if sorted[i] == sorted[i-groupMin+1] {
+			list = append(list, sorted[i])
+		}
+	}
+	return slices.Compact(list)
+}
+
 // fitPairs removes columns until the counts of all pairs fit the vector, and returns their names.
 // It keeps the last column, which is usually the outcome, and drops those with the most values.
 func (s *Study) fitPairs(d Draft) (removed []string) {

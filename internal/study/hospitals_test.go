@@ -53,7 +53,8 @@ func TestPooledFitHasAllUsableRows(t *testing.T) {
 	}
 
 	terms := func(analysis int) []Term { return pooled.Analyses[analysis].Fit.Terms }
-	near(t, "sex", []float64{terms(2)[2].Value, terms(3)[2].OddsRatio.Value}, []float64{-8.32, 5.18}, 5e-3)
+	sex := []float64{terms(2)[2].Value, terms(3)[2].OddsRatio.Value}
+	near(t, "sex", sex, []float64{-8.32, 5.18}, 5e-3)
 	near(t, "p of pulse", []float64{*terms(5)[7].P}, []float64{0.032}, 5e-4)
 
 	_, err := s.ReadTable(strings.NewReader(hospitalFile(t, "zurich.csv")), ReadOptions{})
@@ -151,9 +152,11 @@ func TestCalibrate(t *testing.T) {
 
 func TestDraftOmitsRareValuesAndKeepsCodes(t *testing.T) {
 	t.Parallel()
-	example := "diagnosis,ward\nrare disease,01\n" + strings.Repeat("flu,02\ncold,010\nflu,10\ncold,01\n", 8)
+	example := "diagnosis,ward\nrare disease,01\n" +
+		strings.Repeat("flu,02\ncold,010\nflu,10\ncold,01\n", 8)
 	var notes []string
-	d := Draft{Name: "a", Ends: heart(t).Ends, Notice: func(note string) { notes = append(notes, note) }}
+	d := Draft{Name: "a", Ends: heart(t).Ends}
+	d.Notice = func(note string) { notes = append(notes, note) }
 	file, _, err := d.Like(strings.NewReader(example), ReadOptions{})
 	if err != nil {
 		t.Fatal(err)

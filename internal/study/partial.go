@@ -79,7 +79,9 @@ func (t *Table) usedWith(name string) *Table {
 			used[row] = true
 		}
 	}
-	return t.with(slices.DeleteFunc(t.having([]string{name}), func(row int) bool { return !used[row] }))
+
+	unused := func(row int) bool { return !used[row] }
+	return t.with(slices.DeleteFunc(t.having([]string{name}), unused))
 }
 
 // A gapGroup has the incomplete rows that can serve the same analyses.

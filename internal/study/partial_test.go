@@ -60,7 +60,8 @@ func cellRows(r *Results, analysis int) (rows int64) {
 func TestDifferenceOfAnalysesHasNoSmallGroup(t *testing.T) {
 	t.Parallel()
 	s := mustParse(t, currentFile(heartColumns, `{"count": ["sex", "ill"]},
-{"mean": "age", "by": ["sex", "ill"]}, {"logistic": "ill", "on": ["age", "sex"]}, {"mean": "weight"}`))
+{"mean": "age", "by": ["sex", "ill"]}, {"logistic": "ill", "on": ["age", "sex"]},
+{"mean": "weight"}`))
 
 	random, differing := rand.New(rand.NewPCG(1, 2)), 0
 	for range 400 {

@@ -79,7 +79,8 @@ func namesPerson(name string) bool {
 		return false
 	}
 	return identifier(name) || len(words) == 1 && has("patient person subject participant customer "+
-		"pid patientid personid subjectid userid usubjid") || has("patient") && has("no nr number")
+		"pid patientid personid subjectid userid usubjid patnr kundennr kundennummer") ||
+		has("patient pat customer client member") && has("no nr number")
 }
 
 // admit reports whether a row is used.
@@ -120,8 +121,8 @@ func (p *people) notes() (notes []string) {
 			notes = append(notes, fmt.Sprintf("Only the first row of each %.60q is used; %d later rows are "+
 				"left out.", c.name, c.repeats))
 		default:
-			notes = append(notes, fmt.Sprintf("Warning: %d rows repeat an earlier %.60q. A person with "+
-				"several rows is not protected, and intervals become too narrow: pass --person %.60[2]q.",
+			notes = append(notes, fmt.Sprintf(warning+"%d rows repeat an earlier %.60q. A person "+
+				"with several rows is not protected, and intervals become too narrow: pass --person %.60[2]q.",
 				c.repeats, c.name))
 		}
 	}

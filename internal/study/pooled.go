@@ -13,8 +13,8 @@ const pooledStepsMax = 40
 
 // Rehearse runs the study on tables in the clear. joint has the results that sites with these
 // tables would get. pooled has the ordinary analysis of all rows that have each analysis's columns,
-// including those that disclosure checks withhold. It is computed from the rows by QR decomposition,
-// without the vector.
+// including those that disclosure checks withhold. It is computed from the rows by QR
+// decomposition, without the vector.
 func (s *Study) Rehearse(tables []*Table) (joint, pooled *Results, err error) {
 	if len(tables) == 0 {
 		return nil, nil, errors.New("a rehearsal needs a table")

@@ -2,6 +2,7 @@ package study
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -28,7 +29,13 @@ func (r *reader) readPrivate(from io.Reader, o ReadOptions) (err error) {
 		return err
 	}
 
-	r.numbers.decimal = cmp.Or(o.Decimal, '.')
+	hasNumbers := slices.ContainsFunc(s.Columns, func(c Column) bool { return c.Cuts != nil })
+	if o.Decimal == 0 && r.rows.Separator == ';' && hasNumbers {
+		return errors.New(`a table with semicolons can have either decimal separator, and a private ` +
+			`study does not guess it from the rows: pass --decimal "," or --decimal "."`)
+	}
+
+	r.numbers.decimal, r.numbers.given = cmp.Or(o.Decimal, '.'), o.Decimal != 0
 	r.unreadable = make([]unreadableCells, len(s.Columns))
 	t.tallies = make([]int64, s.Len())
 	crossed := make([][]int, len(s.Analyses))
@@ -117,9 +124,12 @@ func (r *reader) privateCell(column int, cell ingest.Cell) (level int, readable 
 	v, err := ingest.Number(cell.Text, r.numbers.decimal)
 	if cell.Exact {
 		v, err = strconv.ParseFloat(cell.Text, 64)
+	} else if err == nil && ingest.DecimalOf(cell.Text) == ',' {
+		r.numbers.mixed = true
 	}
 	if err != nil || !finite(v) {
-		level = r.matchers[column].find(cell.Text) // The cell may name its group, as in a synthetic table.
+		// The cell may name its group, as in a synthetic table.
+		level = r.matchers[column].find(cell.Text)
 		return level, level >= 0
 	}
 	return c.group(v), true
@@ -148,16 +158,24 @@ func (r *reader) notePrivate() {
 	var shares []string
 	for column, c := range t.study.Columns {
 		if u := r.unreadable[column]; u.count > 0 {
-			r.notef("In %s, %d cells have no declared value and count as missing, such as %s; --value "+
-				"translates them.", c.Name, u.count, strings.Join(u.texts, ", "))
+			start := "In"
+			if u.count > t.Rows/10 {
+				start = warning + "in"
+			}
+			r.notef("%s %s, %d of %d cells have no declared value and count as missing, such as %s; "+
+				"--value translates them.", start, c.Name, u.count, t.Rows, strings.Join(u.texts, ", "))
 		}
 		share := 100 * float64(t.missing[column]) / float64(max(t.Rows, 1))
 		shares = append(shares, fmt.Sprintf("%s %.1f %%", c.Name, share))
 	}
 	r.notef("Missing values: %s.", strings.Join(shares, ", "))
 
+	if r.numbers.mixed && !r.numbers.given {
+		r.notef(warning + `some numbers have a decimal comma, but 1.500 is read as one and a half: ` +
+			`pass --decimal "," if it means thousands.`)
+	}
 	if t.Rows == 0 {
-		r.notef("The table has no rows, so its contribution is only noise.")
+		r.notef(warning + "the table has no rows, so its contribution is only noise.")
 	}
 	if len(r.rows.Hidden) > 0 {
 		r.notef("Rows that the sheet hides or filters out are included: %d.", len(r.rows.Hidden))

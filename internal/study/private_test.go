@@ -92,7 +92,7 @@ func TestOnePersonChangesOneCellOfEachTable(t *testing.T) {
 
 		tallies := func(rows []string) []int64 {
 			file := header + strings.Join(rows, "")
-			table, err := s.ReadTable(strings.NewReader(file), ReadOptions{Person: "id"})
+			table, err := s.ReadTable(strings.NewReader(file), ReadOptions{Person: "id", Decimal: '.'})
 			if err != nil || table.Disclosures() != nil {
 				t.Fatalf("%q: a site would stop: %v", file, err)
 			}
@@ -135,19 +135,23 @@ func TestPrivateCells(t *testing.T) {
 		{"dose,sex,town\n", ReadOptions{}, []int64{0, 0, 0, 0, 0, 0, 0, 0, 0}},
 		{"dose\tsex\ttown\n\t\"a\tb\"\tBonn\n", ReadOptions{}, []int64{0, 0, 0, 0, 1, 0, 1, 0, 0}},
 		{
-			"id,dose,sex,town\nM\xfcller,,,Bonn\nM\xf6ller,,,\n7,,,Bonn\n", ReadOptions{Person: "id"},
+			"id,dose,sex,town\nM\xfcller,,,Bonn\nM\xf6ller,,,\n7,,,Bonn\n",
+			ReadOptions{Person: "id"},
 			[]int64{0, 0, 0, 0, 1, 0, 1, 0, 0},
 		},
 		{
-			";;\n\ndose;sex;town\n1.100;m;K\xf6ln\n2,5;;Köln\nmany;;Paris", ReadOptions{},
+			";;\n\ndose;sex;town\n1.100;m;K\xf6ln\n2,5;;Köln\nmany;;Paris",
+			ReadOptions{Decimal: '.'},
 			[]int64{0, 1, 1, 0, 1, 1, 0, 0, 2},
 		},
 		{
-			"dose;sex;town\r1.100;m;K\xf6ln\r", ReadOptions{Decimal: ',', Encoding: "latin1"},
+			"dose;sex;town\r1.100;m;K\xf6ln\r",
+			ReadOptions{Decimal: ',', Encoding: "latin1"},
 			[]int64{0, 0, 0, 1, 0, 1, 0, 0, 0},
 		},
 		{
-			"\ufeffsex,town\nmale,Bonn\n", ReadOptions{Absent: []string{"dose"}},
+			"\ufeffsex,town\nmale,Bonn\n",
+			ReadOptions{Absent: []string{"dose"}},
 			[]int64{0, 0, 0, 0, 1, 0, 1, 0, 0},
 		},
 	} {
@@ -161,11 +165,40 @@ func TestPrivateCells(t *testing.T) {
 		"sex,town\nmale,Bonn\n":                          "declare that with --absent",
 		"dose,sex,town\n1,\"m,a\n1,m,Bonn\n1,m\",Bonn\n": "a quoted cell does not end in this line",
 		"dose\tsex\ttown\n1\t\"m\ta\n":                   "a quoted cell does not end in this line",
-		"id,remark\n1,none\n2,dose\n":                     "no header",
+		"dose;sex;town\n":                                "pass --decimal",
+		"id,remark\n1,none\n2,dose\n":                    "no header",
 		`{"dose": 1, "sex": "male", "town": "Bonn"}`:     "no header",
 	} {
 		_, err := s.ReadTable(strings.NewReader(file), ReadOptions{})
 		wantError(t, err, want)
+	}
+}
+
+func TestMisreadPrivateTableWarns(t *testing.T) {
+	t.Parallel()
+	s := mustParse(t, privateFile(privateColumns, privateAnalyses))
+	for rows, want := range map[string]string{
+		"1.100\tm\tBonn\n2,5\tm\tBonn\n": "decimal comma",
+		"1\tmännlich\tBonn\n":            "in sex, 1 of 1 cells",
+	} {
+		table, err := s.ReadTable(strings.NewReader("dose\tsex\ttown\n"+rows), ReadOptions{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		warns := func(note string) bool { return IsWarning(note) && strings.Contains(note, want) }
+		if !slices.ContainsFunc(table.Notes, warns) {
+			t.Errorf("got the notes %q, want a warning with %q", table.Notes, want)
+		}
+	}
+}
+
+func TestDraftCutsNumbersWithRareValues(t *testing.T) {
+	t.Parallel()
+	example := "late,ill\n" + strings.Repeat("0,no\n1,no\n2,yes\n", 10) + "7,yes\n"
+	d := Draft{Name: "loans", Ends: heart(t).Ends, Epsilon: 1}
+	file, _, err := d.Like(strings.NewReader(example), ReadOptions{})
+	if err != nil || !strings.Contains(string(file), `"cuts": [1, 2]`) {
+		t.Errorf("got %s, %v", file, err)
 	}
 }
 
@@ -198,8 +231,8 @@ func FuzzPrivateTable(f *testing.F) {
 func TestEverySiteAddsTheWholeNoise(t *testing.T) {
 	t.Parallel()
 	const cuts = `"cuts": [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13]}`
-	s := mustParse(t, privateFile(`{"name": "a", `+cuts+`, {"name": "b", `+cuts+`, {"name": "c", `+cuts,
-		`{"count": ["a", "b", "c"]}`))
+	const columns = `{"name": "a", ` + cuts + `, {"name": "b", ` + cuts + `, {"name": "c", ` + cuts
+	s := mustParse(t, privateFile(columns, `{"count": ["a", "b", "c"]}`))
 	empty := mustRead(t, s, "a,b,c")
 
 	joint, _ := rehearse(t, empty, empty, empty)

@@ -100,7 +100,8 @@ type Column struct {
 	Range []float64
 	// Cuts divides a number into a choice. A value equal to a cut belongs to the higher group.
 	Cuts []float64
-	// Values are those of a choice, or the labels of the groups of Cuts, without [NoAnswer] or [Missing].
+	// Values are those of a choice, or the labels of the groups of Cuts, without [NoAnswer] or
+	// [Missing].
 	Values []string
 }
 

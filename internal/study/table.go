@@ -412,3 +412,10 @@ func (r *reader) finish() error {
 	}
 	return nil
 }
+
+// warning begins a note that a site must see before it consents.
+const warning = "Warning: "
+
+// IsWarning reports whether one of [Table.Notes] suggests that the table is misread, or that its
+// people are not protected.
+func IsWarning(note string) bool { return strings.HasPrefix(note, warning) }

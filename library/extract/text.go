@@ -60,8 +60,8 @@ func readText(in *input) (*document, error) {
 	return d, nil
 }
 
-// isTitle reports whether a first paragraph is a title: one line that is short, or that fits a label
-// and does not end like a sentence.
+// isTitle reports whether a first paragraph is a title: one line that is short, or that fits a
+// label and does not end like a sentence.
 func isTitle(paragraph string) bool {
 	sentence := strings.TrimRight(paragraph, ".!:;。！") != paragraph
 	return !strings.Contains(paragraph, "\n") &&

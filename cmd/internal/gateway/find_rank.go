@@ -91,8 +91,8 @@ func Rank(words string, candidates []Candidate) []int {
 	return append(named, others...)
 }
 
-// AnyHasWords reports whether a candidate's name begins with the words, or its name or texts have one
-// of them that is not a function word. If none has, the order of [Rank] is only a guess.
+// AnyHasWords reports whether a candidate's name begins with the words, or its name or texts have
+// one of them that is not a function word. If none has, the order of [Rank] is only a guess.
 func AnyHasWords(words string, candidates []Candidate) bool {
 	query := search.NewLexicon(slices.Values([]string{})).Query(words, search.BuiltinScale())
 	prefix := spaced(strings.TrimSpace(words))

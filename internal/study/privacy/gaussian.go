@@ -91,7 +91,7 @@ func (s sampler) expCoin(n, d *big.Int) bool {
 func (s sampler) below(bound *big.Int) *big.Int {
 	n, err := rand.Int(s.random, bound)
 	if err != nil {
-		panic("privacy: the random source failed: " + err.Error()) // That of crypto/rand never does.
+		panic(err) //nolint:forbidigo // The reader of crypto/rand never returns an error.
 	}
 	return n
 }

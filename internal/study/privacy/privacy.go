@@ -19,8 +19,10 @@ import (
 const (
 	// Delta is the δ of every ε in this package.
 	Delta = 1e-6
-	// EpsilonMin and EpsilonMax bound the ε of one release.
-	EpsilonMin, EpsilonMax = 0.1, 10
+	// EpsilonMin is the least ε of one release.
+	EpsilonMin = 0.1
+	// EpsilonMax is the largest ε of one release.
+	EpsilonMax = 10
 )
 
 // A Mechanism is the noise of one release.

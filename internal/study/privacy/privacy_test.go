@@ -19,7 +19,9 @@ func TestAccounting(t *testing.T) {
 		}
 	}
 
-	for want, epsilon := range map[Mechanism]float64{{1, 21}: 1, {66, 1355}: 1, {91, 147}: 4, {1, 1}: 10} {
+	for want, epsilon := range map[Mechanism]float64{
+		{1, 21}: 1, {66, 1355}: 1, {91, 147}: 4, {1, 1}: 10,
+	} {
 		if got := Calibrate(epsilon, want.Tables); got != want {
 			t.Errorf("epsilon %v: got %+v, want %+v", epsilon, got, want)
 		}

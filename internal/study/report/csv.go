@@ -29,6 +29,9 @@ func (r *Report) CSV() []byte {
 	for i := range r.Results.Analyses {
 		a := &r.Results.Analyses[i]
 		for _, rec := range append(cellRecords(a), fitRecords(a, max(a.Rows, r.Results.Rows))...) {
+			for _, note := range r.withheld(i) {
+				rec["note"] = strings.TrimPrefix(rec["note"]+"; "+note, "; ")
+			}
 			if p := r.Results.Privacy; p != nil {
 				rec["std_error"], rec["note"] = exact(p.SD), "with noise"
 			}

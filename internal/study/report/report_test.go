@@ -106,10 +106,15 @@ func TestWithheldRowsAreReported(t *testing.T) {
 	joint, pooled, err := s.Rehearse([]*study.Table{table, table, table})
 	must(t, err)
 
-	for _, r := range []report.Report{{Study: s, Results: joint}, {Study: s, Results: joint, Pooled: pooled}} {
+	const want = "Withheld: 6 rows with these columns"
+	for _, reference := range []*study.Results{nil, pooled} {
+		r := &report.Report{Study: s, Results: joint, Pooled: reference}
 		first, second, _ := strings.Cut(r.Text(), "\n2. ")
-		if !strings.Contains(first, "Withheld: 6 rows with these columns") || strings.Contains(second, "Withheld") {
+		if !strings.Contains(first, want) || strings.Contains(second, "Withheld") {
 			t.Errorf("got:\n%s", r.Text())
+		}
+		if note := records(t, r)[0]["note"]; !strings.HasPrefix(note, want) {
+			t.Errorf("the CSV has the note %q", note)
 		}
 	}
 }

@@ -1,12 +1,12 @@
 // Package synthetic draws a table from the results of a private study.
 //
-// It reconciles the noisy tables, fits a log-linear model with a weight for each pair of values, and
-// samples that model. All of this is post-processing, so the table has the study's guarantee.
+// It reconciles the noisy tables, fits a log-linear model with a weight for each pair of values,
+// and samples that model. All of this is post-processing, so the table has the study's guarantee.
 //
 // # Caveats
 //
-// The table keeps only the relations between two columns, and p values that are computed from it are
-// invalid. The same results give the same table on one machine.
+// The table keeps only the relations between two columns, and p values that are computed from it
+// are invalid. The same results give the same table on one machine.
 package synthetic
 
 import (

@@ -106,7 +106,8 @@ func TestTableKeepsPairs(t *testing.T) {
 }
 
 func TestExactStudyIsRefused(t *testing.T) {
-	if _, err := synthetic.Draw(new(study.Study), new(study.Results), 0); !errors.Is(err, synthetic.ErrExact) {
+	_, err := synthetic.Draw(new(study.Study), new(study.Results), 0)
+	if !errors.Is(err, synthetic.ErrExact) {
 		t.Errorf("got %v", err)
 	}
 }

@@ -29,7 +29,9 @@ import (
 const heldOutEvery = 5
 
 func chosenSettings() wordmodel.Settings {
-	return wordmodel.Settings{C: 0.04, CountMin: 3, CountPower: 0.6, Focus: 0.6, Length: message.Length}
+	return wordmodel.Settings{
+		C: 0.04, CountMin: 3, CountPower: 0.6, Focus: 0.6, Length: message.Length,
+	}
 }
 
 func main() {

@@ -72,8 +72,8 @@ func (m *Model) Bound() float64 {
 // OutputBound returns the power of two that a manifest declares for a result of [Model.Bound].
 func OutputBound(bound float64) int { return 1 << max(0, int(math.Ceil(math.Log2(bound)))) }
 
-// Round rounds the weights to 16 bits. It returns the rounded model, and a blob whose tensor "w" has
-// the weights of one score after the other, each padded to length.
+// Round rounds the weights to 16 bits. It returns the rounded model, and a blob whose tensor "w"
+// has the weights of one score after the other, each padded to length.
 func (m *Model) Round(length int) (*Model, *learn.Blob, error) {
 	all := make([]float64, len(m.Weights)*length)
 	for k, w := range m.Weights {
@@ -108,8 +108,8 @@ func (m *Model) WriteDictionary(dir string) error {
 	)
 }
 
-// Read reads the model in a Brain's directory, whose vectors have the given length and whose weights
-// have frac fractional bits.
+// Read reads the model in a Brain's directory, whose vectors have the given length and whose
+// weights have frac fractional bits.
 func Read(dir string, length, frac int) (*Model, error) {
 	dictionary, err := os.ReadFile(filepath.Join(dir, "dictionary.txt"))
 	if err != nil {

@@ -24,9 +24,9 @@ type Settings struct {
 	Length int
 }
 
-// Train fits a model to the examples with the given indices, in two rounds. The first has every term
-// that occurs often enough, and shows which terms matter. The second has only those that fit into
-// the dictionary.
+// Train fits a model to the examples with the given indices, in two rounds. The first has every
+// term that occurs often enough, and shows which terms matter. The second has only those that fit
+// into the dictionary.
 func (c *Corpus) Train(rows []int, s Settings) (*Model, error) {
 	counts := make([]int, len(c.terms))
 	for _, i := range rows {

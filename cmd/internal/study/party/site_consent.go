@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -46,8 +47,10 @@ type Consent struct {
 	me      abi.Address
 	options JoinOptions
 	record  siteRecord
-	// byPerson is that of the table.
+	// byPerson reports that the table was read with a column of persons.
 	byPerson bool
+	// warnings are the table's most important notes.
+	warnings []string
 	// spent is the ρ of the site's other private studies.
 	spent float64
 }
@@ -105,8 +108,12 @@ func (s *Session) Prepare(
 		Sums: abi.LabelledDigest("cerberus study sums 1", st.Digest[:], encoded),
 	}
 	if st.File.Private() {
-		c.record.Noise, c.byPerson = new(st.File.Mechanism()), table.ByPerson
+		c.record.Noise = new(st.File.Mechanism())
 	}
+	c.byPerson = table.ByPerson
+	c.warnings = slices.DeleteFunc(slices.Clone(table.Notes), func(note string) bool {
+		return !study.IsWarning(note)
+	})
 	c.Resumed, c.SmallGroups = stored.Sums == c.record.Sums, table.Disclosures()
 	if stored.Contribution != nil && !c.Resumed {
 		return nil, tableChanged(st, stored)
@@ -195,7 +202,11 @@ func (c *Consent) Text() string {
 	if len(c.Overlaps) > 0 && (c.options.Again || c.Resumed) {
 		fmt.Fprintf(&b, "This study overlaps earlier ones:%s\n", bullets(c.Overlaps))
 	}
-	b.WriteString("You can leave until your share is made; a share cannot be taken back.\n")
+	for _, warning := range c.warnings {
+		b.WriteString(warning + "\n")
+	}
+	b.WriteString("You can leave until your share is made; a share cannot be taken back.\n" +
+		"The share is your last step, and follows at once if all other sites have joined.\n")
 	if file.Pay == 0 {
 		b.WriteString("There is no pay.\n")
 	} else {

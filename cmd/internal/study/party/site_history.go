@@ -63,8 +63,8 @@ func (s *Store) eachSite(ctx context.Context, visit func(*Folder, abi.Digest, si
 	return nil
 }
 
-// compareWithEarlier sets the overlaps and the spent budget of a consent, from the other studies, in
-// any cluster, for which the site has given a share or still can.
+// compareWithEarlier sets the overlaps and the spent budget of a consent, from the other studies,
+// in any cluster, for which the site has given a share or still can.
 func (s *Session) compareWithEarlier(ctx context.Context, c *Consent) error {
 	c.Overlaps, c.spent = nil, 0
 	return s.Store.eachSite(ctx, func(f *Folder, other abi.Digest, earlier siteRecord) error {

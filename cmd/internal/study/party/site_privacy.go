@@ -23,19 +23,22 @@ const readTimeMin = 2 * time.Second
 func (s *Session) ReadTable(
 	ctx context.Context, st *Study, read func() (*study.Table, error),
 ) (*study.Table, error) {
-	start := time.Now()
+	start := s.Now()
 	table, err := read()
 	if err != nil {
 		return nil, err
 	}
 
 	for _, note := range table.Notes {
-		s.progress(note)
+		if !study.IsWarning(note) { // The consent has those.
+			s.progress(note)
+		}
 	}
 	if !st.File.Private() {
 		return table, nil
 	}
-	return table, retry.Sleep(ctx, time.Until(start.Add(paddedTime(time.Since(start)))))
+	elapsed := s.Now().Sub(start)
+	return table, retry.Sleep(ctx, paddedTime(elapsed)-elapsed)
 }
 
 // paddedTime rounds a duration up to [readTimeMin] times a power of two.
@@ -98,22 +101,30 @@ func roundUp(epsilon float64) float64 { return math.Ceil(100*epsilon) / 100 }
 // guarantee explains the protection of a study to a site's data steward.
 func (c *Consent) guarantee() string {
 	spending := c.Spending()
-	if spending == nil {
+	switch {
+	case spending == nil && c.byPerson:
+		return "The sums are exact, without noise.\n"
+	case spending == nil:
 		return "The sums are exact, without noise. Each row must be another person; if a person has\n" +
 			"several, pass --person COLUMN.\n"
 	}
 
-	epsilon := c.Study.File.Epsilon
-	return fmt.Sprintf(`Before they are sent, your counts get random noise of about ±%.0f each.
-  - It protects each person: whether or not one is in your table, any conclusion
-    from the result is at most %.1f times as likely, apart from a chance of one in
-    a million. That holds even if all other parties work together.
+	// 95 % of the noise lies within two standard deviations.
+	margin := math.Ceil(2 * math.Sqrt(float64(spending.Variance)))
+	factor := math.Ceil(10*math.Exp(c.Study.File.Epsilon)) / 10
+	return fmt.Sprintf(guaranteeText, margin, factor, roundUp(spending.Total), spending.Budget)
+}
+
+const guaranteeText = `Before they are sent, your counts get random noise, usually below ±%.0f each.
+  - The noise protects each person. Whether or not a person is in your table,
+    any conclusion from the result is at most %.1f times as likely, apart from a
+    chance of one in a million. That holds even if all other parties work
+    together. Epsilon measures this risk; a smaller one is safer.
+  - Readers can draw made-up rows from the result, and can pass both to anyone.
   - It does not protect your site: a value that only you have, including
     "missing", shows your counts up to the noise. Nor does it hide general
     findings that also apply to your people.
-  - Studies add up. With this one, this home has spent an epsilon of %.2f, of a
-    budget of %v. Another home, or a restored backup, forgets that. A person who
-    is at several sites is exposed by each.
-`, math.Ceil(math.Sqrt(float64(spending.Variance))),
-		math.Ceil(10*math.Exp(epsilon))/10, roundUp(spending.Total), spending.Budget)
-}
+  - The risk grows with each study and each site that has the same person. With
+    this study, your total epsilon is %.2f, of a budget of %v. Only this --home
+    directory keeps that total; a restored backup forgets later studies.
+`
