@@ -103,6 +103,13 @@ nfpms:
         file_info: *public
       - { src: deploy/grafana/*, dst: /usr/share/cerberus/grafana/, file_info: *public }
       - { src: docs/*.md, dst: /usr/share/doc/cerberus/, file_info: *public }
+      - { src: docs/start/*.md, dst: /usr/share/doc/cerberus/start/, file_info: *public }
+      - { src: docs/offer/*.md, dst: /usr/share/doc/cerberus/offer/, file_info: *public }
+      - { src: docs/score/*.md, dst: /usr/share/doc/cerberus/score/, file_info: *public }
+      - { src: docs/operate/*.md, dst: /usr/share/doc/cerberus/operate/, file_info: *public }
+      - { src: docs/other-uses/*.md, dst: /usr/share/doc/cerberus/other-uses/, file_info: *public }
+      - { src: docs/security/*.md, dst: /usr/share/doc/cerberus/security/, file_info: *public }
+      - { src: docs/internals/*.md, dst: /usr/share/doc/cerberus/internals/, file_info: *public }
       - { src: docs/reference/*.md, dst: /usr/share/doc/cerberus/reference/, file_info: *public }
       - { src: LICENSE, dst: /usr/share/doc/cerberus/copyright, file_info: *public }
       - { src: NOTICE, dst: /usr/share/doc/cerberus/NOTICE, file_info: *public }
@@ -116,6 +123,14 @@ nfpms:
       - { dst: /usr/share/cerberus/grafana, type: dir }
       - { dst: /usr/share/cerberus/prometheus, type: dir }
       - { dst: /usr/share/doc/cerberus, type: dir }
+      - { dst: /usr/share/doc/cerberus/start, type: dir }
+      - { dst: /usr/share/doc/cerberus/offer, type: dir }
+      - { dst: /usr/share/doc/cerberus/score, type: dir }
+      - { dst: /usr/share/doc/cerberus/operate, type: dir }
+      - { dst: /usr/share/doc/cerberus/other-uses, type: dir }
+      - { dst: /usr/share/doc/cerberus/security, type: dir }
+      - { dst: /usr/share/doc/cerberus/internals, type: dir }
+      - { dst: /usr/share/doc/cerberus/reference, type: dir }
 
 # tools/release writes the checksums, which also cover the image, the SBOMs and the wheel.
 checksum:

@@ -47,10 +47,10 @@ help: ## List the targets
 	@awk -f tools/help.awk Makefile
 
 .PHONY: try
-try: ## Build the program, get a verified encrypted answer, and score a table with a sealed model
+try: ## Build the program, score a table with a sealed model, and get a proven answer; VERBOSE=1 adds details
 	@echo 'Building bin/cerberus, which takes a few minutes the first time.'
 	go build -o bin/cerberus ./cmd/cerberus
-	examples/try.sh
+	examples/try.sh $(if $(VERBOSE),--verbose)
 
 .PHONY: deps
 deps: $(addprefix $(TOOLS)/,$(TOOL_NAMES)) ## Download the modules and install the linter
@@ -492,9 +492,9 @@ bench-%: build ## Measure one area, such as fhe or proofs, and write nothing
 	bin/cerberus bench $*
 
 .PHONY: sandbox-compare
-sandbox-compare: ## Run hostile modules in other hosts, too, and write the table of docs/SANDBOX.md
+sandbox-compare: ## Run hostile modules in other hosts, too, and write the table of docs/security/sandbox.md
 	cd cmd/internal/bench/hostile/compare && go build -o $(CURDIR)/bin/compare .
-	go run ./cmd/internal/bench/hostile/table -compare $(CURDIR)/bin/compare -write docs/SANDBOX.md
+	go run ./cmd/internal/bench/hostile/table -compare $(CURDIR)/bin/compare -write docs/security/sandbox.md
 
 .PHONY: eval
 eval: build ## Score the Brains on their held-out data, plain and encrypted
@@ -609,7 +609,7 @@ $(MCP_ENV)/installed: test/mcp/requirements.txt
 	touch $@
 
 .PHONY: test-mcp
-test-mcp: build $(MCP_ENV)/installed ## Run docs/MCP.md and test `cerberus mcp` with the official Python client
+test-mcp: build $(MCP_ENV)/installed ## Run docs/score/agents.md and test `cerberus mcp` with the official Python client
 	$(MCP_ENV)/bin/python -B -m unittest discover --start-directory test/mcp
 
 .PHONY: test-serve
@@ -699,7 +699,7 @@ check-node: $(NODE_TOOLS) ## Lint the Node package and its tests, and check thei
 # default it packs a script that executes bin/cerberus, since npm takes 10 s to compress a program.
 PACKAGES ?=
 
-# With SLOW=1 the node proves its results, and the examples of docs/JAVASCRIPT.md run (about a minute).
+# With SLOW=1 the node proves its results, and the examples of docs/score/javascript.md run (about a minute).
 SLOW ?=
 
 .PHONY: test-node

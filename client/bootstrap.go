@@ -11,7 +11,8 @@ import (
 
 // The keys for bootstrapping encrypt a short secret that opens the secret key, and a lying node can
 // put bits of it into any score. A rerun rules that out. Without one, questions have their own
-// secret key, and their scores are never compared with the plain result. See docs/THREATS.md.
+// secret key, and their scores are never compared with the plain result. See
+// docs/security/threats.md.
 
 // uncheckedPrefix begins the names of the secret keys for questions without a rerun.
 const uncheckedPrefix = "unchecked-"

@@ -122,8 +122,8 @@
 //
 // A question makes the same calls whatever encode and decode do, and the caller learns of their
 // failure only at the end. Their CPU time is padded to a budget ([OpenOptions.GuestTime]), or to a
-// power-of-two multiple of it after an overrun. A node can observe that multiple; docs/THREATS.md
-// bounds what it reveals.
+// power-of-two multiple of it after an overrun. A node can observe that multiple;
+// docs/security/threats.md bounds what it reveals.
 //
 // A decrypted result is for the key holder only: disclosing it to a party that sees the ciphertexts
 // helps that party recover the key (IND-CPA-D).

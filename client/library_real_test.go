@@ -19,10 +19,10 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// manuals returns the paragraphs of this project's documents.
+// manuals returns the paragraphs of this project's guides.
 func manuals(tb testing.TB) []library.Passage {
 	tb.Helper()
-	files, err := filepath.Glob(filepath.Join("..", "docs", "*.md"))
+	files, err := filepath.Glob(filepath.Join("..", "docs", "[ios]*", "*.md"))
 	if err != nil {
 		tb.Fatal(err)
 	}

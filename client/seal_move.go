@@ -132,7 +132,7 @@ func (m *mover) checkAccounts(ctx context.Context) error {
 			"check --home", ErrRefused, self)
 	case from == self || to == self:
 		return fmt.Errorf("%w: %s is your own address, but a move is for a client's; to replace an "+
-			"author's key, see docs/keys.md", ErrUsage, self)
+			"author's key, see docs/operate/keys.md", ErrUsage, self)
 	case isAdmin(from):
 		return fmt.Errorf("%w: %s is an admin, and could restore its own role and units; first run "+
 			"`cerberus role revoke %[2]s admin`", ErrRefused, from)

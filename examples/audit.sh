@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Check a vendor as docs/check-a-vendor.md does. An honest vendor passes, and the scores of a model
-# that lacks one tree do not. SAMPLE is the number of rows to certify.
+# Check a vendor as docs/score/check-a-vendor.md does. An honest vendor passes, and the scores of a
+# model that lacks one tree do not. SAMPLE is the number of rows to certify.
 set -euo pipefail
 # shellcheck source-path=SCRIPTDIR
 source "$(dirname "$0")/lib.sh"

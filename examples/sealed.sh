@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Sell the answers of a hidden model as docs/SELLING.md does, and screen a table against a hidden
+# Sell the answers of a hidden model as docs/offer/sell.md does, and screen a table against a hidden
 # list. Then search the disks of the client and of a node that is no member for the secrets.
 set -euo pipefail
 # shellcheck source-path=SCRIPTDIR
@@ -111,4 +111,4 @@ say "Search the disks of all nodes for the reader's questions."
 printf 'Tamarind' >secret
 hidden "a customer's name" secret reader node-?{,.log}
 
-say "Done. Node 1 can open the secrets, and answers can train an imitation: see docs/SEALED.md."
+say "Done. Node 1 can open the secrets, and answers can train an imitation: see docs/offer/seal.md."

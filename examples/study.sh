@@ -142,4 +142,4 @@ jq '.results.analyses[2].fit.terms | map({(.name): .value}) | add |
 check answer.json "(.answer.yes - $(cat expected.json) | fabs) < 0.001"
 jq -r '"  probability \(. * 10000 | round / 10000)"' expected.json
 
-say "Done. Studies are experimental; docs/STUDIES.md says who is trusted for what."
+say "Done. Studies are experimental; docs/other-uses/studies.md says who is trusted for what."

@@ -1,11 +1,12 @@
 #!/usr/bin/env bash
-# Start a development node, ask one encrypted question, score a table with a sealed model, and stop.
-# Unlike the demos it needs no jq.
+# Start a development node, score a table with a sealed model, get one proven answer, and stop.
+# With --verbose, it prints all output of the commands. Unlike the demos it needs no jq.
 set -euo pipefail
 examples=$(cd "$(dirname "$0")" && pwd)
 PATH=$examples/../bin:$PATH
 work=$(mktemp -d)
 cd "$work"
+verbose=${1-}
 unset CERBERUS_NODE
 export CERBERUS_HOME=$work/home
 
@@ -20,21 +21,24 @@ until [[ ${line-} =~ $address ]]; do
 done
 export CERBERUS_NODE=${BASH_REMATCH[1]}
 
-echo '$ cerberus ask sentiment "a joy from start to end"'
-cerberus ask sentiment "a joy from start to end" --attest=wait
-
 # quietly ARG... prints a command and runs it. Its output goes to the file out, and its messages are
-# shown only if it fails.
+# shown only if it fails, or with --verbose.
 quietly() {
-  echo "\$ cerberus $*"
+  local arg line='$ cerberus'
+  for arg; do
+    if [[ $arg == *' '* ]]; then line+=" \"$arg\""; else line+=" $arg"; fi
+  done
+  echo "$line"
+
   cerberus "$@" >out 2>err || { cat err >&2 && exit 1; }
+  if [[ $verbose == --verbose ]]; then cat err out; fi
 }
 
 cp "$examples"/tumour/{model.onnx,*.csv} .
-printf '\n# An author seals boosted trees. Only the node gets their thresholds and leaves.\n'
+printf '\n# A vendor seals its boosted trees. Only the node gets their thresholds and leaves.\n'
 quietly brain import model.onnx --data held-out.csv --name tumour --sealed
 quietly seal publish tumour.wasm
-printf '\n# A client scores its table. The node sees neither the rows nor the scores.\n'
+printf '\n# A buyer scores its table. The node sees neither the rows nor the scores.\n'
 quietly ask tumour @patients.csv --csv
 
 echo
@@ -49,9 +53,15 @@ LC_ALL=C awk -F , '
     got = $(column["malignant"])
     want = $(column["expected"])
     printf "  %-8s %-10s %-10.3f %.3f\n", $(column["patient"]), $(column["answer"]), got, want
+    check = $(column["attestation"])
     near += got != "" && got - want < 0.005 && want - got < 0.005
   }
   END {
     printf "\n%d of %d scores are within 0.005 of the trained model\047s.\n", near, NR - 1
+    printf "The node signed them, without a proof (%s).\n", check
     exit NR < 2 || near < NR - 1
   }' out
+
+printf '\n# The answer of a public model comes with a proof, which the client verifies.\n'
+quietly ask sentiment "a joy from start to end" --attest=wait
+sed -n '1p; /attestation:/p' out

@@ -26,7 +26,7 @@ sealed list looks up keys.
 
 --attest=wait verifies the proof first, later leaves that to "cerberus verify",
 rerun recomputes the answer locally, and none trusts the node. For details, see
-docs/ASKING.md, docs/LIBRARIES.md and docs/SEALED.md.`
+docs/score/command-line.md, docs/other-uses/search.md and docs/offer/seal.md.`
 
 const askExample = `  cerberus ask risk @rows.csv --out scores.csv --author $AUTHOR  # sealed model
   cerberus ask sentiment "a joy from start to end"

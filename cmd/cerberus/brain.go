@@ -20,7 +20,8 @@ import (
 
 const brainLong = `A Brain is a WebAssembly plugin that computes on encrypted data. Create one from
 a template or import a trained model, build it, and register it under one of
-the cluster's Brain numbers. See docs/BRAINS.md and docs/IMPORT.md.`
+the cluster's Brain numbers. See docs/offer/write-a-brain.md and
+docs/offer/import.md.`
 
 func newBrain(g *globals) *cobra.Command {
 	c := &cobra.Command{

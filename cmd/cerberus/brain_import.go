@@ -29,7 +29,7 @@ It needs no Go or Python.
 
 A tariff or a scorecard is a table of bins with their points or factors, as CSV or
 xlsx; a rules file; or a Scorecard, RegressionModel or GeneralRegressionModel in
-PMML. Its bands are exact, and --data is optional. See docs/tariffs.md.
+PMML. Its bands are exact, and --data is optional. See docs/offer/tariffs.md.
 
 An ONNX model is a file exported from scikit-learn, PyTorch, Keras or XGBoost.
 For both kinds, import also writes the directory NAME, which you can edit and
@@ -97,9 +97,10 @@ Qwen3, GPT-2, BERT and DistilBERT are supported. Downloads are cached under
 
 With --one-round, a classifier of BERT-tiny's size becomes a Brain that a node
 runs entirely under encryption, for texts of up to 64 tokens. --data is a table
-of typical texts, and --columns names their column. See docs/TRANSFORMERS.md.
+of typical texts, and --columns names their column. See
+docs/other-uses/transformers.md.
 
-For details, see docs/IMPORT.md.`
+For details, see docs/offer/import.md.`
 
 func newBrainImport(g *globals) *cobra.Command {
 	var o importer.Options

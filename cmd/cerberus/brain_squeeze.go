@@ -30,7 +30,7 @@ on random operands.
 
 Lossy passes run only if the manifest allows them. A separate table shows how
 much they change the results on the model's calibration inputs.
-docs/SQUEEZING.md describes all passes.`
+docs/internals/compiler.md describes all passes.`
 
 func newBrainSqueeze(g *globals) *cobra.Command {
 	var (

@@ -34,8 +34,8 @@ forged. The ceremony is a directory that the parties pass along:
 
 Each command prints the next step. At the end, the subdirectory "setup" holds
 the nodes' proving key and the verifying key, setup.vk, for "cerberus setup
-trust". docs/SETUP.md has a worked example. If your clients trust you, "cerberus
-setup create" is enough.`
+trust". docs/operate/proving-setup.md has a worked example. If your clients
+trust you, "cerberus setup create" is enough.`
 
 const ceremonyInitLong = `Init writes the rules of a ceremony into a new directory.
 

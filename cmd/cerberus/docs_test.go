@@ -17,17 +17,9 @@ import (
 // exist, and as many arguments as that takes.
 func TestDocumentedCommands(t *testing.T) {
 	root := filepath.Join("..", "..")
-	pages, err := filepath.Glob(filepath.Join(root, "docs", "*.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	references, err := filepath.Glob(filepath.Join(root, "docs", "reference", "*.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
 	found := 0
-	for _, page := range append(append(pages, references...), filepath.Join(root, "README.md")) {
-		text, err := os.ReadFile(page)
+	for _, page := range append(manualPages(t), "README.md") {
+		text, err := os.ReadFile(filepath.Join(root, page))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -37,7 +29,7 @@ func TestDocumentedCommands(t *testing.T) {
 		for _, line := range commandLines(string(text)) {
 			found++
 			if err := checkCommand(line); err != nil {
-				t.Errorf("%s: %s: %v", filepath.Base(page), line, err)
+				t.Errorf("%s: %s: %v", page, line, err)
 			}
 		}
 	}

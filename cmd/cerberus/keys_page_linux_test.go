@@ -13,8 +13,8 @@ import (
 	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
-// TestKeysPage runs the procedures of docs/keys.md against a vendor's node. Its script has two
-// commands beyond those of [TestScripts]:
+// TestKeysPage runs the procedures of docs/operate/keys.md against a vendor's node. Its script has
+// two commands beyond those of [TestScripts]:
 //
 //	page HEADING N    run the Nth block of code below a heading; its variables stay set
 //	node HEADING N    restart the node with the command in that block, on loopback
@@ -30,7 +30,7 @@ func TestKeysPage(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	p := &keysPage{t: t, text: repositoryText(t, "docs/keys.md"), data: t.TempDir()}
+	p := &keysPage{t: t, text: repositoryText(t, "docs/operate/keys.md"), data: t.TempDir()}
 	testscript.Run(t, testscript.Params{
 		Dir: filepath.Join("testdata", "rotation"), RequireExplicitExec: true,
 		Setup: func(e *testscript.Env) error {

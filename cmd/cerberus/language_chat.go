@@ -27,7 +27,7 @@ the work goes on to the end of a block. With --strict it learns only the
 prompt's bytes, in blocks, and --prompt-tokens hides those too. A prompt that
 does not fit gets no answer. With --local no node sees any call, and with a
 .wasm file from "cerberus brain import" none is needed. For details, see
-docs/LANGUAGE.md.`
+docs/other-uses/chat.md.`
 
 // Small models drift off the subject at the usual temperature of 1.
 const (

@@ -4,7 +4,7 @@ import "github.com/spf13/cobra"
 
 const libraryLong = `A library is a collection of texts that clients search without revealing the
 question or the results to the nodes. Build one, publish it, and search it with
-"cerberus ask NAME QUESTION". For details, see docs/LIBRARIES.md.`
+"cerberus ask NAME QUESTION". For details, see docs/other-uses/search.md.`
 
 func newLibrary(g *globals) *cobra.Command {
 	c := &cobra.Command{

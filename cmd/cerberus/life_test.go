@@ -33,7 +33,7 @@ import (
 
 const (
 	// lifePage is the page that TestLifeOfATask follows.
-	lifePage = "docs/LIFE_OF_A_TASK.md"
+	lifePage = "docs/internals/life-of-a-task.md"
 	// repository is where it is seen from here.
 	repository = "../.."
 )
@@ -247,7 +247,7 @@ func (o *observer) settled(t *testing.T, id []byte) *cerberusv1.Task {
 	return last
 }
 
-// TestLifeOfATask follows docs/LIFE_OF_A_TASK.md: a subtest for each step, under its
+// TestLifeOfATask follows docs/internals/life-of-a-task.md: a subtest for each step, under its
 // heading, looks at what the page says is visible.
 func TestLifeOfATask(t *testing.T) {
 	page, err := os.ReadFile(filepath.Join(repository, lifePage))

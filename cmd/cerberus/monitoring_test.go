@@ -28,7 +28,7 @@ func repositoryText(t *testing.T, path string) string {
 func manualPages(t *testing.T) []string {
 	t.Helper()
 	var pages []string
-	for _, pattern := range []string{"docs/*.md", "docs/reference/*.md"} {
+	for _, pattern := range []string{"docs/*.md", "docs/*/*.md"} {
 		found, err := fs.Glob(os.DirFS(filepath.Join("..", "..")), pattern)
 		if err != nil || len(found) == 0 {
 			t.Fatalf("found no %s: %v", pattern, err)
@@ -64,7 +64,7 @@ func TestMonitoringMetricsExist(t *testing.T) {
 		"cerberus_host", "cerberus_export", "cerberus_abi_v1", "cerberus_chat", "process_ended",
 	}
 	aboutMetrics := []string{
-		"deploy/prometheus/alerts.yml", "deploy/grafana/cerberus.json", "docs/MONITORING.md",
+		"deploy/prometheus/alerts.yml", "deploy/grafana/cerberus.json", "docs/operate/monitor.md",
 		"docs/reference/metrics.md",
 	}
 	files := slices.Concat(aboutMetrics, manualPages(t))
@@ -121,7 +121,7 @@ func checkAlerts(t *testing.T, stem, reference string) {
 func TestMonitoringAdviceExists(t *testing.T) {
 	command := regexp.MustCompile("`cerberus((?:\\s+[a-z][a-z-]*)+)")
 	for _, file := range []string{
-		"deploy/prometheus/alerts.yml", "deploy/grafana/cerberus.json", "docs/MONITORING.md",
+		"deploy/prometheus/alerts.yml", "deploy/grafana/cerberus.json", "docs/operate/monitor.md",
 		"docs/reference/monitoring.md", "docs/reference/metrics.md",
 		"cmd/cerberus/doctor_nodes.go", "cmd/cerberus/doctor_state.go", "internal/remedy/remedy.go",
 		"internal/health/survey.go", "internal/health/seals.go",

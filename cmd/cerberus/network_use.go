@@ -29,7 +29,7 @@ const useLong = `Use switches the cluster to a preset of payment rules:
 --shares divides a price differently, under a preset or under the current rules.
 
 Open questions finish under the previous rules. Once the cluster has units,
-validators are trusted with them; see docs/NETWORK.md.`
+validators are trusted with them; see docs/operate/payments.md.`
 
 func newNetworkUse(g *globals) *cobra.Command {
 	var dry bool

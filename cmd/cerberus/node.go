@@ -23,8 +23,8 @@ import (
 
 const nodeLong = `Node runs one node of a cluster. It serves the Connect RPC API, health checks,
 metrics and the registered Brains. On its own it forms a single-node cluster.
-See "cerberus cluster --help" to connect several nodes, and docs/OPERATING.md to
-operate them.
+See "cerberus cluster --help" to connect several nodes, and
+docs/operate/cluster.md to operate them.
 
 With a proving setup (--setup-dir), the node proves results for clients that
 request it. See "cerberus setup --help" to generate a setup.
@@ -33,7 +33,7 @@ With --vendor, the node sells the answers of your seals. Your account becomes it
 admin, may seal models to it and receives its earnings. A cluster without prices
 gets the payment rules "vendor", and --credit is 1000000. The node renews your
 seals, except those with a --valid other than 40d. In a cluster, give --vendor to
-one node, and --vendor-address to the others. See docs/SELLING.md.
+one node, and --vendor-address to the others. See docs/offer/sell.md.
 
 Each other setting below is also an environment variable and a key in the
 configuration file: --data-dir is CERBERUS_DATA_DIR and "data_dir". Flags

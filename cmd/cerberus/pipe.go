@@ -20,7 +20,7 @@ standard input and output. It encrypts, verifies and decrypts as "cerberus ask"
 does, and spends at most --budget. The Python and Node packages use it.
 
 It cancels open calls and exits when its input or its parent process ends. For
-the protocol, see docs/PIPE.md.`
+the protocol, see docs/internals/pipe.md.`
 
 func newPipe(g *globals) *cobra.Command {
 	f := new(gatewayFlags)

@@ -22,7 +22,7 @@ import (
 const poolLong = `A pool is a key whose workers mine or validate without being members of the
 cluster. An admitted pool is added by an admin, and is trusted like a node. A
 bonded pool may be a stranger's: it puts units at risk, and works for one Brain.
-See "cerberus mine --help" and docs/WORKERS.md.
+See "cerberus mine --help" and docs/operate/workers.md.
 
 POOL is the pool's key file or its address.`
 

@@ -35,7 +35,7 @@ other voters from those in --node, and moves to them when its own fails.
 With --pool, it works for a pool that an admin has admitted. With --brain and
 --bond, it creates a bonded pool from your account's units: a wrong result then
 costs a part of the bond, and an unfinished task freezes one for up to two days.
-"cerberus pool remove" returns the bond. See docs/WORKERS.md.`
+"cerberus pool remove" returns the bond. See docs/operate/workers.md.`
 
 // workerSlotsMax is the limit of --slots.
 const workerSlotsMax = 256

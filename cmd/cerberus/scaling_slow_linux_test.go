@@ -251,7 +251,7 @@ func (c *chartCluster) useUp(rows int) {
 	}
 }
 
-// TestScalingGuide follows docs/scaling.md from three members to seven, while a buyer calls.
+// TestScalingGuide follows docs/operate/scale.md from three members to seven, while a buyer calls.
 func TestScalingGuide(t *testing.T) {
 	const (
 		model  = "../../examples/tumour/"

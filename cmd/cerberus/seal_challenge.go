@@ -24,7 +24,7 @@ const sealChallengeLong = `Challenge writes a request that the author of sealed 
 
 The request DISCLOSES the selected rows to the author, but not their scores. They
 never serve as controls again. Nothing is sent: pass the file on yourself.
-Certificates are experimental; see docs/check-a-vendor.md.`
+Certificates are experimental; see docs/score/check-a-vendor.md.`
 
 // challenger has the flags of "seal challenge".
 type challenger struct {

@@ -20,7 +20,8 @@ client by other means.
 
 An interrupted move can be repeated, and grants nothing twice. If a member is
 absent, its share is withheld and the command fails; repeat it when the member
-has returned. You must be the seals' author and an admin. See docs/keys.md.`
+has returned. You must be the seals' author and an admin. See
+docs/operate/keys.md.`
 
 func newSealMove(g *globals) *cobra.Command {
 	var move client.Move

@@ -118,6 +118,8 @@ func partText(part string, percent uint32) string {
 	text := fmt.Sprintf("%s units of each question (%d %%)", part, percent)
 	if percent <= 50 {
 		text += "; an admin can change that with `cerberus network use`"
+	} else if percent < 100 {
+		text += ", and the node's share if you run it with --vendor"
 	}
 	return text
 }

@@ -23,7 +23,7 @@ model's scores. Use the --home that published the model.
 The certificate hides the trees, but each row reveals as much as an answer, and
 no quota applies. A dishonest key can test one guess about the model; if a key
 fails, its requester is refused from then on. So answer only addresses that you
-know. Certificates are experimental; see docs/check-a-vendor.md.`
+know. Certificates are experimental; see docs/score/check-a-vendor.md.`
 
 // proveFlags are the flags of "seal prove".
 type proveFlags struct {

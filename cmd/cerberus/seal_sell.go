@@ -145,8 +145,12 @@ func (g *globals) printSale(sold *client.Sold, command string) error {
 		return grantedQuotas(*cmp.Or(of.Quotas, new(client.SealQuotas)), of.Totals).Accounts[sold.Client]
 	}
 	s := sale{sold, quota(sold.Seals[0]), map[string]uint64{}, command}
-	text := fmt.Sprintf("sold %s to %s to %s, whose quota is now %d\n",
-		counted(int(s.Questions), "question"), s.Seal, s.Client, s.Quota)
+
+	goods := counted(int(s.Questions), "prediction") + " of"
+	if sold.Seals[0].Kind != client.SealBrain {
+		goods = counted(int(s.Questions), "lookup") + " in"
+	}
+	text := fmt.Sprintf("sold %s %s to %s, whose quota is now %d\n", goods, s.Seal, s.Client, s.Quota)
 	if s.Repeated {
 		text = "nothing has changed: order " + s.Order + " has already " + text
 	}

@@ -31,7 +31,7 @@ protocol. Run it on your side: it holds your keys, and sends only ciphertexts.
 
 It keeps to each model's version and price, and spends at most --budget. Callers
 need a key from --api-keys or ` + apiKeyEnv + `; without either, one is printed.
-If outsiders will see scores, use --garbled=always. See docs/serving.md.`
+If outsiders will see scores, use --garbled=always. See docs/score/http.md.`
 
 // servedMax is the number of Brains that a gateway keeps open.
 const servedMax = 16

@@ -23,7 +23,7 @@ forge attestations, so the client accepts only setups that you have explicitly
 trusted, identified by digest. It never trusts a setup because a node or a
 bundle names it.
 
-There are three kinds (see docs/SETUP.md):
+There are three kinds (see docs/operate/proving-setup.md):
 
   operator     made by "cerberus setup create". Trust it if you trust its
                creator and got the digest from them.

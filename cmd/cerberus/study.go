@@ -5,7 +5,7 @@ import "github.com/spf13/cobra"
 const studyLong = `A study computes counts, means and regressions over the data of many owners.
 Each contributor sends the masked sums of its own rows, and the study's readers
 learn only the total. Contributors are sites, such as hospitals, or anonymous
-members of a list. For details, see docs/STUDIES.md.
+members of a list. For details, see docs/other-uses/studies.md.
 
 Studies are experimental: no outside cryptographer has reviewed them.`
 

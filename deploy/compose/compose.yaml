@@ -1,4 +1,4 @@
-# Three nodes on one machine, for trying a cluster. docs/DEPLOY.md has the steps.
+# Three nodes on one machine, for trying a cluster. docs/operate/deploy.md has the steps.
 name: cerberus
 
 x-environment: &environment

@@ -1,6 +1,6 @@
 # Runs replicas of the scoring server at https://cerberus-serve:7490. It needs Kubernetes 1.30.
-# docs/replicas.md explains it. Set the image, the budget and the address of Redis, and copy the
-# model, node, author and price from the vendor's command.
+# docs/score/replicas.md explains it. Set the image, the budget and the address of Redis, and copy
+# the model, node, author and price from the vendor's command.
 apiVersion: apps/v1
 kind: Deployment
 metadata:

@@ -1,5 +1,5 @@
 # Gives an application a vendor's sealed model at http://127.0.0.1:7490. It needs Kubernetes 1.29.
-# docs/replicas.md explains it. Set the images and the budget, and copy the model, node,
+# docs/score/replicas.md explains it. Set the images and the budget, and copy the model, node,
 # author and price from the vendor's command.
 apiVersion: apps/v1
 kind: Deployment

@@ -1,5 +1,5 @@
-# Alerts for a cerberus cluster; docs/MONITORING.md explains them. Scrape each cluster as one job
-# whose name contains "cerberus".
+# Alerts for a cerberus cluster; docs/operate/monitor.md explains them. Scrape each cluster as one
+# job whose name contains "cerberus".
 #
 # A node can count a corrupt blob before its first scrape, which increase() would miss. The rules
 # for such counters therefore compare them with their value an hour ago, or with its absence.

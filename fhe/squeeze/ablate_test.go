@@ -125,10 +125,11 @@ func TestAblation(t *testing.T) {
 	documented(t, table.String())
 }
 
-// documented holds the table of docs/SQUEEZING.md to what was counted, or writes it.
+// documented holds the table of docs/internals/compiler.md to what was counted, or writes it.
 func documented(t *testing.T, table string) {
 	t.Helper()
-	const path, begin, end = "../../docs/SQUEEZING.md", "<!-- savings -->\n", "<!-- end of savings -->"
+	const path = "../../docs/internals/compiler.md"
+	const begin, end = "<!-- savings -->\n", "<!-- end of savings -->"
 	page, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)

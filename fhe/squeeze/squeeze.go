@@ -64,7 +64,7 @@ func (v Version) OptionsFor(m *abi.Manifest, args abi.Args) Options {
 		return o
 	}
 	o.Loss = &Allowance{Bits: m.LossBits, Examples: make(map[string]fhe.ModelRange)}
-	if m.ToleranceBits == 0 { // nothing is proven of small scales, see docs/SQUEEZING.md
+	if m.ToleranceBits == 0 { // nothing is proven of small scales, see docs/internals/compiler.md
 		o.Loss.Sets = r.smallSets()
 	}
 	for _, in := range m.InputsFor(args) {

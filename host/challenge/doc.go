@@ -24,7 +24,7 @@
 // A speed is informational and a hint for placement. It is not a basis for trust or payment: a
 // miner can borrow a faster machine, and a validator can leak the answer to a miner in
 // advance. The unpredictable timing mitigates the first attack. The second is mitigated
-// because all validators measure and the latest measurement counts. See docs/THREATS.md.
+// because all validators measure and the latest measurement counts. See docs/security/threats.md.
 //
 // A challenge proves nothing about a task; attestations do.
 package challenge

@@ -7,5 +7,5 @@
 // A [Shape] holds everything that is public about a forest, and determines how the client spreads
 // the digits of its keys over ciphertexts ([RowLayout], [BlockLayout], [LongLayout]). The [Tree]
 // values are secret, and are stored in the model as a table of integers. Package squeeze compiles
-// both to Plans. The method and what it reveals are described in docs/PROTOCOL.md.
+// both to Plans. The method and what it reveals are described in docs/security/protocol.md.
 package forest

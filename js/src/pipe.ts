@@ -42,7 +42,7 @@ interface Call {
   timer?: NodeJS.Timeout
 }
 
-/** The client's side of `cerberus pipe`, whose protocol docs/PIPE.md describes. */
+/** The client's side of `cerberus pipe`, whose protocol docs/internals/pipe.md describes. */
 export class Pipe {
   readonly #command: Command
   /** The budget of the next child: the last that a child reported as left. */

@@ -1,4 +1,5 @@
-// The examples of docs/JAVASCRIPT.md and docs/reference/javascript.md, as they are written there.
+// The examples of docs/score/javascript.md and docs/reference/javascript.md, as they are written
+// there.
 
 import assert from 'node:assert/strict'
 import { cpSync, mkdirSync } from 'node:fs'

@@ -40,7 +40,8 @@ function readPage(page: string): Block[] {
   return blocks
 }
 
-const [install, ...rest] = ['docs/JAVASCRIPT.md', 'docs/reference/javascript.md'].flatMap(readPage)
+const pagePaths = ['docs/score/javascript.md', 'docs/reference/javascript.md']
+const [install, ...rest] = pagePaths.flatMap(readPage)
 assert.ok(install)
 /** The blocks of the guide after the installation, and those of its reference page. */
 export const guide = rest

@@ -21,7 +21,7 @@ func TestCommittedBits(t *testing.T) {
 }
 
 // documentCommitted counts what a prover of a Brain's first Plan commits to, with and without each
-// pass, and holds two lines of the table in docs/SQUEEZING.md to it, or writes them.
+// pass, and holds two lines of the table in docs/internals/compiler.md to it, or writes them.
 func documentCommitted(t *testing.T, name, dir string) {
 	t.Helper()
 	brain := prooftest.Brains(t, dir, "")[0]
@@ -47,7 +47,7 @@ func documentCommitted(t *testing.T, name, dir string) {
 		lines[0] += fmt.Sprintf(" %.3f |", committed(a.Only[i])/baseline)
 		lines[1] += fmt.Sprintf(" %.3f |", committed(a.Without[i])/baseline)
 	}
-	const path = "../../docs/SQUEEZING.md"
+	const path = "../../docs/internals/compiler.md"
 	page, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)

@@ -1,4 +1,4 @@
-"""Calls to `cerberus pipe`, whose protocol is described in docs/PIPE.md."""
+"""Calls to `cerberus pipe`, whose protocol is described in docs/internals/pipe.md."""
 
 import itertools
 import json

@@ -35,7 +35,7 @@ kubectl apply --dry-run=server --validate=strict --warnings-as-errors \
   -f archive/deploy/kubernetes >/dev/null
 ok "the API server accepts the buyer's manifests under the restricted security standard"
 
-# The steps of docs/DEPLOY.md.
+# The steps of docs/operate/deploy.md.
 admin=$(cerberus cluster init cluster --json | jq -r .admin)
 kubectl create secret generic cerberus-token --from-file=token=cluster/founding.token >/dev/null
 chart=archive/deploy/helm/cerberus
@@ -134,7 +134,7 @@ start_pod cerberus-0
 eventually probe cerberus-0 readinessProbe
 ok "a pod restarts with its volume"
 
-# "Add a node, or replace a lost volume" in docs/DEPLOY.md.
+# "Add a node, or replace a lost volume" in docs/operate/deploy.md.
 lost=$(runc exec cerberus-2 cerberus status --json | jq -r .address)
 stop_container cerberus-2
 rm -r pods/cerberus-2

@@ -6,7 +6,7 @@ source "$(dirname "$0")/lib.sh"
 make_network node{1,2,3} miner
 unpack_image
 
-# The steps of docs/DEPLOY.md, by a user whose group is 1000.
+# The steps of docs/operate/deploy.md, by a user whose group is 1000.
 cp archive/deploy/compose/compose.yaml .
 admin=$(cerberus cluster init cluster --json | jq -r .admin)
 chgrp -R 1000 cluster

@@ -28,7 +28,7 @@ warnings=$(inside systemd-analyze verify --man=no cerberus.service cerberus-work
 inside systemd-analyze security --threshold=20 --no-pager cerberus.service >security.log
 ok "dpkg installs the package, and systemd-analyze accepts the unit. $(tail -n 1 security.log)"
 
-# The steps of docs/DEPLOY.md, for one node.
+# The steps of docs/operate/deploy.md, for one node.
 admin=$(inside cerberus cluster init cluster --json | jq -r .admin)
 inside sh -c 'install -m 440 -g cerberus cluster/founding.token cluster/setup/* /etc/cerberus'
 cat >>debian/etc/cerberus/node.env <<EOF

@@ -91,7 +91,8 @@ func (t *trial) nothingLost(ctx context.Context) error {
 	return nil
 }
 
-// replace restarts the nodes with another binary, one at a time, as docs/OPERATING.md describes.
+// replace restarts the nodes with another binary, one at a time, as docs/operate/cluster.md
+// describes.
 func (t *trial) replace(ctx context.Context, binary string) error {
 	for _, n := range t.cluster.nodes {
 		if err := t.replaceNode(ctx, n, binary); err != nil {

@@ -5,7 +5,7 @@
 The pages in docs are written for a code host. This script copies them to a staging directory
 together with the other Markdown files and the pictures that they link to, and points links to
 source code at the repository's host. It then runs Zensical, and fails if a page is missing from the
-navigation or if a link or an anchor in the resulting HTML has no target.
+navigation or the index, or if a link or an anchor in the resulting HTML has no target.
 
 SHIM is the directory of the npm package iframe-worker, which lets the search run without a server.
 """
@@ -22,9 +22,13 @@ from urllib.parse import unquote, urlsplit
 
 ROOT = Path(__file__).resolve().parents[2]
 DOCS = ROOT / "docs"
+INDEX = DOCS / "README.md"
 CONFIG = Path(__file__).with_name("zensical.toml")
 SOURCE_URL = "https://github.com/cerberus-host/cerberus/blob/main/"
 COPIED = {".md", ".png", ".svg"}
+
+# POINTER begins a page that only names the new place of a guide.
+POINTER = "# This page has moved"
 
 # LINK matches code, which stays unchanged, or the target of a link.
 LINK = re.compile(r"^ *```.*?^ *```|`[^`\n]*`|(?<=\]\()(?P<target>[^)\s]+)", re.M | re.S)
@@ -100,7 +104,7 @@ def broken_links(site: Path) -> list[str]:
 def build(output: Path, shim: Path) -> list[str]:
     """Write the site to a directory, and return its problems."""
     config = CONFIG.read_text("utf-8")
-    pages = sorted(DOCS.rglob("*.md"))
+    pages = [p for p in sorted(DOCS.rglob("*.md")) if not p.read_text("utf-8").startswith(POINTER)]
     with tempfile.TemporaryDirectory() as name:
         work = Path(name)
         for page in pages:
@@ -113,11 +117,15 @@ def build(output: Path, shim: Path) -> list[str]:
         (work / "site/404.html").unlink()
         shutil.rmtree(output, ignore_errors=True)
         shutil.copytree(work / "site", output)
-    return broken_links(output) + [
-        f"{page.relative_to(ROOT)}: add this page to the navigation in {CONFIG.relative_to(ROOT)}"
-        for page in pages
-        if f'"{staged(page).as_posix()}"' not in config
-    ]
+
+    problems = broken_links(output)
+    for page in pages:
+        path = staged(page).as_posix()
+        if f'"{path}"' not in config:
+            problems.append(f"docs/{path}: add it to the navigation in {CONFIG.relative_to(ROOT)}")
+        if page != INDEX and f"]({path})" not in INDEX.read_text("utf-8"):
+            problems.append(f"docs/{path}: add it to the index, docs/README.md")
+    return problems
 
 
 if __name__ == "__main__":

@@ -18,7 +18,7 @@ HEADER = """\
 # Python API
 
 This page lists everything that `import cerberus_host as cerberus` exports. The
-[Python guide](../PYTHON.md) shows how to use it.
+[Python guide](../score/python.md) shows how to use it.
 """
 
 Function = ast.FunctionDef | ast.AsyncFunctionDef

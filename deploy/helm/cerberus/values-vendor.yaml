@@ -1,4 +1,4 @@
-# Values for a vendor whose nodes are the members of its seals; see docs/scaling.md.
+# Values for a vendor whose nodes are the members of its seals; see docs/operate/scale.md.
 # Also set image, tokenSecret and seals.vendor, and external.domain for buyers outside Kubernetes.
 
 # Two members on one machine would fail together, and share its network link.

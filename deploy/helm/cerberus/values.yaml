@@ -1,4 +1,4 @@
-# docs/DEPLOY.md explains how to install and change a cluster.
+# docs/operate/deploy.md explains how to install and change a cluster.
 
 image:
   # Required: the image of a release, pushed to your registry.

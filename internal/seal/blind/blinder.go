@@ -191,7 +191,7 @@ func (b *Blinder) sample(seed []byte) (u, e []uint64) {
 // weights and of inputs that the client knows. The mask z1*u + e is an RLWE sample that hides
 // it, provided that z1 was expanded from a seed, as [Blinder.parseZero] ensures. A client can
 // choose z0 freely, so nothing relies on the mask of c0: only the few rounded numbers limit its
-// leak. docs/PROTOCOL.md has the argument.
+// leak. docs/security/protocol.md has the argument.
 //
 // u and e must not be used for any other output or piece. Two answers with the same masks would
 // reveal the difference of their unmasked c1, and two pieces with the same masks could together

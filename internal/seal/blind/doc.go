@@ -27,5 +27,5 @@
 // numbers, packed in the same way ([rns.AppendPacked]).
 //
 // Blinding does not prevent a client from copying a model with enough answers. The construction is
-// experimental, and its security argument is in docs/PROTOCOL.md.
+// experimental, and its security argument is in docs/security/protocol.md.
 package blind

@@ -6,7 +6,7 @@
 //
 // Neither party trusts the other. The author cannot forge a proof because it lacks the secrets of
 // the keys, and the requester cannot forge the author's signature. The author checks that the keys
-// hide the model. docs/PROTOCOL.md has the arguments, and docs/FORMATS.md the encodings.
+// hide the model. docs/security/protocol.md has the arguments, and docs/FORMATS.md the encodings.
 package certificate
 
 import "errors"

@@ -1,5 +1,6 @@
 // Package garble scores a secret row with a secret forest, in one question and one answer, and
-// without keys. It is experimental: docs/PROTOCOL.md has its claims, and docs/FORMATS.md its bytes.
+// without keys. It is experimental: docs/security/protocol.md has its claims, and docs/FORMATS.md
+// its bytes.
 //
 // [Compile] turns the trees into a branching [Program], of which a client knows only the [Face].
 // For each row:

@@ -28,7 +28,7 @@ def load(path: Path) -> Any:
     elif re.match(rb"(?s)PK\x03\x04.{26}(model\.ini|domains/|trees/|experimental/)", data):
         cause = (
             "an H2O MOJO; write the coefficients of a GLM as a table of factors, as "
-            "docs/tariffs.md shows, and train trees with XGBoost or LightGBM"
+            "docs/offer/tariffs.md shows, and train trees with XGBoost or LightGBM"
         )
     elif re.match(rb"(?s)binf|.{100,200}\0{7}(gbtree|gblinear|dart)", data):
         cause = (

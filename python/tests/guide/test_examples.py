@@ -34,7 +34,7 @@ def check_guide(case, guide, retriever):
     (case.directory / "langchain_retriever.py").write_text(retriever, encoding="utf-8")
     # A directory of the same name replaces the download.
     shutil.copytree(TINY_CHAT, case.directory / "HuggingFaceTB/SmolLM2-135M-Instruct")
-    examples = blocks("docs/PYTHON.md", "python", guide)
+    examples = blocks("docs/score/python.md", "python", guide)
     program = "".join(f"{source}\nprint({END_OF_BLOCK!r})\n" for source, _ in examples)
     outputs = case.execute(sys.executable, "-c", program).split(END_OF_BLOCK + "\n")
     flags = doctest.ELLIPSIS | doctest.NORMALIZE_WHITESPACE
@@ -55,9 +55,9 @@ class ExampleTest(Case):
     def test_guide(self):
         """The guide's examples run. The first is also that of the package's README."""
         self.assertEqual(
-            blocks("python/README.md", "python"), blocks("docs/PYTHON.md", "python")[:1]
+            blocks("python/README.md", "python"), blocks("docs/score/python.md", "python")[:1]
         )
-        self.check_page("docs/PYTHON.md")
+        self.check_page("docs/score/python.md")
 
     def test_reference(self):
         """The examples of the reference page run."""
@@ -65,7 +65,7 @@ class ExampleTest(Case):
 
     def test_price_series(self):
         """The indicators of encrypted prices agree with those of pandas."""
-        self.check_page("docs/price-series.md")
+        self.check_page("docs/other-uses/price-series.md")
 
     def test_notebook(self):
         """The notebook's predictions are proven and equal scikit-learn's. Its plot goes to bin."""

@@ -91,11 +91,11 @@ class TutorialTest(Tutorial):
 
     def test_tutorials(self):
         """The last tutorial leaves the exchange of addresses to the reader."""
-        self.follow("first-answer.md")
-        self.follow("secret-model.md")
+        self.follow("start/first-prediction.md")
+        self.follow("start/secret-model.md")
         whoami = "cerberus role whoami"
         with (self.directory / "variables").open("a") as variables:
             for party in ("lab", "clinic"):
                 address = subprocess.check_output(**self.shell(party, whoami)).strip()
                 variables.write(f"{party.upper()}={address}\n")
-        self.follow("two-parties.md")
+        self.follow("start/two-machines.md")

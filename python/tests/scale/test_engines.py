@@ -1,4 +1,4 @@
-"""Spark and Dask score a table as docs/TABLES.md shows, and survive the death of a worker."""
+"""Spark and Dask score a table as docs/score/tables.md shows, and survive the death of a worker."""
 
 import io
 import json
@@ -134,7 +134,7 @@ class EngineTest(Case):
 
     def run_guide(self, word, **names):
         """Run the guide's example with a word in it, check its output, and return its variables."""
-        [source] = [source for source, _ in blocks("docs/TABLES.md", "python") if word in source]
+        [source] = [s for s, _ in blocks("docs/score/tables.md", "python") if word in s]
         source = source.replace("/mnt/shared", str(self.directory))
         names["model"], before = self.model, balance()
         for _ in range(2):  # The second run is free.
@@ -172,7 +172,7 @@ class EngineTest(Case):
     def test_batches(self):
         """The guide's loop over Arrow batches."""
         self.rows.to_parquet("applicants.parquet")
-        [source] = [s for s, _ in blocks("docs/TABLES.md", "python") if "iter_batches" in s]
+        [source] = [s for s, _ in blocks("docs/score/tables.md", "python") if "iter_batches" in s]
         saved = []
         exec(source, {"client": sell_linear(), "save": saved.append})
         check_scores(pd.concat(batch.to_pandas() for batch in saved), self.rows)

@@ -132,9 +132,9 @@ class GuideTest(Tutorial):
 
     def test_guide(self):
         """The quotes are the predictions of R."""
-        [(script, _)] = blocks("docs/tariffs.md", "r")
+        [(script, _)] = blocks("docs/offer/tariffs.md", "r")
         (self.directory / "fit.R").write_text(script)
-        self.follow("tariffs.md")
+        self.follow("offer/tariffs.md")
 
         ask = "cerberus ask motor @policies.csv --out quotes.csv --home buyer"
         subprocess.run(**self.shell("", ask), check=True, capture_output=True)

@@ -7,15 +7,18 @@ import (
 	"strings"
 )
 
-// CheckCommits reports pages at the top of the manual that name a commit. Only the specifications
-// of the formats and the protocol may.
+// CheckCommits reports guides that name a commit. Only the references, the benchmarks, and the
+// specifications of the formats and the protocol may.
 func CheckCommits(t *Tree) []Finding {
 	commit := regexp.MustCompile("(?:^|[\\s(`])([0-9a-f]{7,8})(?:$|[\\s)`.,;:])")
-	exempt := []string{"docs/FORMATS.md", "docs/PROTOCOL.md"}
+	exempt := []string{
+		"docs/FORMATS.md", "docs/security/protocol.md", "docs/reference", "docs/benchmarks",
+	}
 
 	var findings []Finding
 	for _, f := range t.Files {
-		if path.Dir(f.Path) != "docs" || path.Ext(f.Path) != ".md" || slices.Contains(exempt, f.Path) {
+		if !strings.HasPrefix(f.Path, "docs/") || path.Ext(f.Path) != ".md" ||
+			slices.Contains(exempt, f.Path) || slices.Contains(exempt, path.Dir(f.Path)) {
 			continue
 		}
 

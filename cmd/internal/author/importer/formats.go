@@ -31,9 +31,9 @@ func OtherFormat(path string) error {
 		load    = "if you trust %q, load it in Python, and pass the model to cerberus_host.export"
 		resave  = `load %q with XGBoost 1.0 to 3.0, save it with save_model("model.json"), and pass ` +
 			"that file to Python's cerberus_host.export"
-		table = "if %q is a GLM, write its coefficients as a table of factors, as docs/tariffs.md " +
-			"shows; train trees with XGBoost or LightGBM, and pass their file to Python's " +
-			"cerberus_host.export"
+		table = "if %q is a GLM, write its coefficients as a table of factors, as " +
+			"docs/offer/tariffs.md shows; train trees with XGBoost or LightGBM, and pass their file to " +
+			"Python's cerberus_host.export"
 	)
 
 	head := headOf(path)

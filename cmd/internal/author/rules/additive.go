@@ -24,7 +24,8 @@ func Additive(raw []byte) (*additive.Model, error) {
 	}
 
 	trees, err := f.compile(func(string) (*onnx.Model, error) {
-		return nil, errors.New(`a rule with "onnx" needs a Brain of your own; see docs/BRAINS.md`)
+		return nil, errors.New(`a rule with "onnx" needs a Brain of your own; see ` +
+			"docs/offer/write-a-brain.md")
 	})
 	if err != nil {
 		return nil, err

@@ -150,7 +150,7 @@ func (r *reader) findColumns() error {
 	if !has(roleVariable) || r.kind == "" ||
 		!slices.ContainsFunc([]string{roleBin, roleFrom, roleAbove, roleTo, roleBelow}, has) {
 		return fmt.Errorf(`a table of bins needs the columns "variable", "bin", and one of "points", `+
-			`"factor" and "log-odds", but this one has %s; see docs/tariffs.md`,
+			`"factor" and "log-odds", but this one has %s; see docs/offer/tariffs.md`,
 			ingest.List(ingest.Texts(r.table.Columns)))
 	}
 

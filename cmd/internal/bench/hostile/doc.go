@@ -3,9 +3,9 @@
 // behind.
 //
 // [Cases] lists them. Each [Case] has a group, a description and an expected outcome. The groups
-// are those of docs/SANDBOX.md; [Groups] lists all of them, including those that a module alone
-// cannot exercise, such as a corrupt cache. Package trial runs cases against the sandbox and
-// measures their cost; docs/SANDBOX.md shows their effect on other hosts.
+// are those of docs/security/sandbox.md; [Groups] lists all of them, including those that a module
+// alone cannot exercise, such as a corrupt cache. Package trial runs cases against the sandbox and
+// measures their cost; docs/security/sandbox.md shows their effect on other hosts.
 //
 //	for _, c := range hostile.Cases() {
 //		fmt.Println(c.Group, c.Name, c.Want)

@@ -14,7 +14,7 @@ import (
 	"github.com/cerberus-host/cerberus/internal/goldentest"
 )
 
-const page = "../../../../docs/SANDBOX.md"
+const page = "../../../../docs/security/sandbox.md"
 
 // caps are the rows of the page's table: what, at most, and what a module with more does to a
 // host that has no such cap.

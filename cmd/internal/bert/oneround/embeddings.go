@@ -42,7 +42,8 @@ func (m *Model) takeEmbeddings(dir string) (warnings []string, err error) {
 		for i, v := range values {
 			if !(math.Abs(own[i]-float64(v)) <= max(math.Abs(own[i])/128, 0x1p-24)) {
 				return nil, refusef("its %s embeddings differ from those of --base, and would show the words "+
-					"of the training texts; fine-tune it with frozen embeddings (docs/TRANSFORMERS.md), or "+
+					"of the training texts; fine-tune it with frozen embeddings "+
+					"(docs/other-uses/transformers.md), or "+
 					"replace --base with --own-embeddings", table.name)
 			}
 			own[i] = float64(v)

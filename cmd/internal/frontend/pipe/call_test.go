@@ -56,7 +56,7 @@ func TestNullIsAbsent(t *testing.T) {
 
 // TestManualNamesEveryField compares the table of calls in the manual with their signatures.
 func TestManualNamesEveryField(t *testing.T) {
-	page, err := os.ReadFile("../../../../docs/PIPE.md")
+	page, err := os.ReadFile("../../../../docs/internals/pipe.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/cerberus-host/cerberus/internal/clock"
 )
 
-// Protocol is the version of docs/PIPE.md. It changes only if a client would break.
+// Protocol is the version of docs/internals/pipe.md. It changes only if a client would break.
 const Protocol = 1
 
 const (

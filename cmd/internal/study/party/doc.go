@@ -7,5 +7,6 @@
 // was interrupted anywhere continues when it is run again.
 //
 // The package believes signatures and its own store, never a node. It prints nothing and asks
-// nothing: the caller obtains the user's consent. docs/STUDIES.md describes who is trusted.
+// nothing: the caller obtains the user's consent. docs/other-uses/studies.md describes who is
+// trusted.
 package party

@@ -1,6 +1,6 @@
 {{- $repository := required "set image.repository to the image in your registry" .Values.image.repository }}
 {{- $tag := required "set image.tag to the release's version" .Values.image.tag }}
-{{- $token := required "set tokenSecret to a Secret with the founding token; see docs/DEPLOY.md" .Values.tokenSecret }}
+{{- $token := required "set tokenSecret to a Secret with the founding token; see docs/operate/deploy.md" .Values.tokenSecret }}
 {{- $admins := required "set admins or seals.vendor to the address that `cerberus role whoami` prints" (join "," .Values.admins | default (.Values.seals).vendor) -}}
 apiVersion: apps/v1
 kind: StatefulSet

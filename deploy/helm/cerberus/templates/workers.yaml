@@ -2,7 +2,7 @@
 {{- range $role, $command := dict "miner" "mine" "validator" "validate" }}
 {{- $own := get $workers $role | default dict }}
 {{- if $own.enabled }}
-{{- $secret := required "set workers.poolSecret to a Secret with the pool's key; see docs/DEPLOY.md" $workers.poolSecret }}
+{{- $secret := required "set workers.poolSecret to a Secret with the pool's key; see docs/operate/deploy.md" $workers.poolSecret }}
 {{- $timeout := required "the workers' defaults are missing; upgrade with --reset-then-reuse-values" $workers.stopTimeoutSeconds | int }}
 {{- $name := print (include "cerberus.name" $) "-" $role }}
 {{- $selector := include "cerberus.workerSelector" (dict "release" $.Release.Name "role" $role) }}

@@ -1,8 +1,8 @@
 // Command table runs the cases of package hostile against cerberus, stock wazero and Extism's Go
-// SDK, each case in its own process, and prints the comparison table of docs/SANDBOX.md. `make
-// sandbox-compare` runs it.
+// SDK, each case in its own process, and prints the comparison table of docs/security/sandbox.md.
+// `make sandbox-compare` runs it.
 //
-//	go run ./cmd/internal/bench/hostile/table -compare bin/compare -write docs/SANDBOX.md
+//	go run ./cmd/internal/bench/hostile/table -compare bin/compare -write docs/security/sandbox.md
 //	go run ./cmd/internal/bench/hostile/table -modules bin/hostile
 //
 // The second form writes the modules to files, for `cerberus brain check` and for other hosts.
