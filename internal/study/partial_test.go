@@ -92,6 +92,25 @@ func TestDifferenceOfAnalysesHasNoSmallGroup(t *testing.T) {
 	}
 }
 
+// Among the rows without w, a and b differ only once. The two means would reveal that row's y.
+func TestAnalysesThatIsolateARowDoNotShareItsGroup(t *testing.T) {
+	t.Parallel()
+	rows := []string{"5,1,0,"}
+	for i := range 40 {
+		rows = append(rows, fmt.Sprintf("%d,%d,%d,%d", i, i%2, i/2%2, i),
+			fmt.Sprintf("%d,%d,%d,", i, i%2, i%2))
+	}
+	s := mustParse(t, currentFile(`{"name": "y", "range": [0, 50]}, {"name": "a", "values": [0, 1]},
+{"name": "b", "values": [0, 1]}, {"name": "w", "range": [0, 50]}`,
+		`{"mean": "y", "by": "a"}, {"mean": "y", "by": "b"}, {"mean": "w"}`))
+
+	table := mustRead(t, s, "y,a,b,w", rows...)
+	first, second := table.using(s.Analyses[0]).Rows, table.using(s.Analyses[1]).Rows
+	if first != 81 || second != 40 {
+		t.Errorf("the means use %d and %d rows, want 81 and 40", first, second)
+	}
+}
+
 func TestSiteTranslatesItsCodes(t *testing.T) {
 	t.Parallel()
 	s := smallStudy(t)
