@@ -48,7 +48,9 @@ export function conversing(world) {
       })
       await page.click('#ask-rows')
       await page.waitForSelector('.question:not([data-follow]) .lanes')
-      assert.deepEqual(await lanes(page), [{ speaker: 'Cy', counts: 'anger 1', bars: ['0 tone-1'] }])
+      assert.deepEqual(await lanes(page), [
+        { speaker: 'Cy', counts: 'anger 1', bars: ['0 tone-1'] },
+      ])
     })
   })
 }
