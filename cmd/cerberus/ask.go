@@ -20,9 +20,8 @@ import (
 )
 
 const askLong = `The request is encrypted on this machine. It is JSON, or plain text if the Brain
-takes one text; "cerberus brains NAME" shows an example. In a table, each row is
-a request, as is each message of a chat. A library returns passages, and a
-sealed list looks up keys.
+takes one text; "cerberus brains NAME" shows an example. Each row of a table or
+message of a chat is a request. A library returns passages, and a list values.
 
 --attest=wait verifies the proof first, later leaves that to "cerberus verify",
 rerun recomputes the answer locally, and none trusts the node. For details, see
@@ -30,7 +29,6 @@ docs/score/command-line.md, docs/other-uses/search.md and docs/offer/seal.md.`
 
 const askExample = `  cerberus ask risk @rows.csv --out scores.csv --author $AUTHOR  # sealed model
   cerberus ask sentiment "a joy from start to end"
-  cerberus ask emotion @chat.txt
   cerberus ask medical exam=heart age=67 sex=male
   cerberus ask handbook "who approves travel?"
   cerberus ask handbook @question.txt --answer-with http://localhost:11434 --model qwen3`
