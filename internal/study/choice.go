@@ -94,7 +94,8 @@ func (r *reader) match(column int, text string) (int, bool) {
 		return i, true
 	}
 
-	if i = m.find(text); i < 0 {
+	i = m.find(text)
+	if i < 0 {
 		i = m.find(strings.TrimSuffix(text, "."))
 	}
 	if i < 0 && m.negatives[foldValue(text)] != "" {
@@ -104,7 +105,8 @@ func (r *reader) match(column int, text string) (int, bool) {
 	hasRoom := len(m.spellings) < spellingsMax
 	if i < 0 && !missing(text) {
 		var sameNumber bool
-		if i, sameNumber = m.synonym(text); i < 0 {
+		i, sameNumber = m.synonym(text)
+		if i < 0 {
 			return -1, false
 		}
 

@@ -200,7 +200,8 @@ func (d Draft) guess(c *Column, t *ingest.Table, column int, decimal ingest.Deci
 		return c.Cuts != nil
 	case numeric && len(t.Rows) > madeUpRowsMax && len(common(numbers)) < len(distinct):
 		// Cuts put the rare numbers into groups without publishing them.
-		if c.Cuts = common(numbers); len(c.Cuts) < 2 {
+		c.Cuts = common(numbers)
+		if len(c.Cuts) < 2 {
 			return false
 		}
 		c.Cuts = c.Cuts[1:]

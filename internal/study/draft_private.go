@@ -32,7 +32,8 @@ func quartiles(sorted []float64) []float64 {
 			rounded, _ := strconv.ParseFloat(strconv.FormatFloat(v, 'e', digits-1, 64), 64)
 			cuts = append(cuts, rounded)
 		}
-		if cuts = slices.Compact(cuts); len(cuts) == len(exact) && cuts[0] > sorted[0] {
+		cuts = slices.Compact(cuts)
+		if len(cuts) == len(exact) && cuts[0] > sorted[0] {
 			return cuts
 		}
 	}

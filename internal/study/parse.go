@@ -275,7 +275,8 @@ func (p *parser) analyses(root *node, s *Study) {
 				return
 			}
 			p.checkAnalysis(n, s, a)
-			if s.Analyses = append(s.Analyses, a); p.err == nil && s.Len() > limit {
+			s.Analyses = append(s.Analyses, a)
+			if p.err == nil && s.Len() > limit {
 				p.failf(n, "with this analysis the study has %s sums, and the limit is %d: use fewer "+
 					"analyses, columns or values", atLeast(n, s.Len()), limit)
 			}

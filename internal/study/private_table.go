@@ -144,7 +144,8 @@ type unreadableCells struct {
 func (u *unreadableCells) add(text string) {
 	u.count++
 	if len(u.texts) < unreadableShown {
-		if text = fmt.Sprintf("%.40q", text); !slices.Contains(u.texts, text) {
+		text = fmt.Sprintf("%.40q", text)
+		if !slices.Contains(u.texts, text) {
 			u.texts = append(u.texts, text)
 		}
 	}

@@ -149,7 +149,8 @@ func (m *model) sample(rows int) [][]uint16 {
 		for j, column := range m.state {
 			levels[j] = append(levels[j], column[:min(left, chains)]...)
 		}
-		if left -= chains; left <= 0 {
+		left -= chains
+		if left <= 0 {
 			return levels
 		}
 
