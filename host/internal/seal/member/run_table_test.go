@@ -117,7 +117,11 @@ func TestUnpaidCompilationsAreCounted(t *testing.T) {
 	req.Call.Session = []byte("a")
 	for range freeCompilations + 1 {
 		w.expectLeft(m, s, alice(), 2)
+
+		// GetQuota compiles the Plan in the background, which must end before the eviction.
+		m.runs.running.Wait()
 		m.Shrink()
+
 		if _, err := m.Run(t.Context(), w.caller(alice()), req); reasonOf(err) != api.SessionSpent {
 			t.Fatal(err)
 		}
