@@ -1,4 +1,4 @@
-"""Compare garbled rows with a reference program's CKKS, through `cerberus serve` and a node.
+"""Compare garbled rows with CKKS, through `cerberus serve` and a node.
 
 The script prints Markdown tables, and fails if a score is outside its stated error. It needs an
 idle Linux machine, and the packages that measure.py needs.
@@ -21,12 +21,17 @@ from present import duration, rough
 from samples import MODELS, Sample
 from serving import Buyer, Vendor, loopback_bytes
 
+HEADER = "case | protocol | node | client | latency | 99th percentile | traffic | largest error"
+
+# The fewest calls for which a 99th percentile is shown.
+TAIL_CALLS = 100
+
 
 class Case(NamedTuple):
     """Callers that each send their next call when the last one returns."""
 
     title: str
-    # The number of calls to the reference, and to the program.
+    # The number of calls with CKKS, and with garbled rows.
     calls: tuple[int, int]
     callers: int = 1
     rows: int = 1
@@ -35,12 +40,12 @@ class Case(NamedTuple):
 
 
 CASES = {
-    "row": Case("XGBoost, 1 caller", (10, 100)),
+    "row": Case("XGBoost, 1 caller", (100, 300)),
     "link": Case("XGBoost, 1 caller at 100 Mbit/s", (7, 21), bits_per_second=100e6),
     "first": Case("XGBoost, a new client's first row", (1, 1)),
-    "callers10": Case("XGBoost, 10 callers", (30, 150), callers=10),
+    "callers10": Case("XGBoost, 10 callers", (100, 500), callers=10),
     "table": Case("XGBoost, 100 rows in one call", (1, 2), rows=100),
-    "callers100": Case("XGBoost, 100 callers", (200, 300), callers=100),
+    "callers100": Case("XGBoost, 100 callers", (300, 500), callers=100),
     "catboost": Case("CatBoost, 1 caller", (3, 30), model="cat"),
 }
 
@@ -98,7 +103,7 @@ def load(model: Model, buyer: Buyer, case: Case, count: int) -> Figures:
     return Figures(node, client, statistics.median(call.seconds for call in calls), traffic, calls)
 
 
-def first_answer(model: Model, vendor: Vendor) -> Figures:
+def first_answer(model: Model, vendor: Vendor, flags: list[str]) -> Figures:
     """Measure a new client from its start to its first score, at a node that has served others."""
     home = vendor.sell()
     vendor.wait_until_idle()
@@ -106,7 +111,7 @@ def first_answer(model: Model, vendor: Vendor) -> Figures:
 
     with ExitStack() as stack:
         start = time.monotonic()
-        buyer = Buyer(stack, vendor, home)
+        buyer = Buyer(stack, vendor, home, flags=flags)
         call = model.call(buyer)
         seconds = time.monotonic() - start
 
@@ -115,12 +120,13 @@ def first_answer(model: Model, vendor: Vendor) -> Figures:
 
 
 class Side:
-    """One program's node and client, whose Plans and keys are ready before a case is measured."""
+    """One protocol's node and client, whose Plans and keys are ready before a case is measured."""
 
-    def __init__(self, stack: ExitStack, program: str, model: Model) -> None:
+    def __init__(self, stack: ExitStack, program: str, model: Model, garbled: str) -> None:
         self.model = model
+        self.flags = [f"--garbled={garbled}"]
         self.vendor = Vendor(stack, program, model.module)
-        self.buyer = Buyer(stack, self.vendor, self.vendor.sell())
+        self.buyer = Buyer(stack, self.vendor, self.vendor.sell(), flags=self.flags)
         self._blocks_ready = False
         model.call(self.buyer)
         settle(self.buyer)
@@ -128,11 +134,12 @@ class Side:
     def run(self, case: Case, count: int) -> Figures:
         """Measure a case."""
         if case is CASES["first"]:
-            return first_answer(self.model, self.vendor)
+            return first_answer(self.model, self.vendor, self.flags)
 
         if case.bits_per_second:
             with ExitStack() as stack:
-                remote = Buyer(stack, self.vendor, self.vendor.sell(), case.bits_per_second)
+                home = self.vendor.sell()
+                remote = Buyer(stack, self.vendor, home, case.bits_per_second, self.flags)
                 self.model.call(remote)
                 return load(self.model, remote, case, count)
 
@@ -168,14 +175,18 @@ def compare(title: str, old: Figures, new: Figures) -> list[list[str]]:
         times = map(duration, (f.node, f.client, f.latency))
         error = max(call.error for call in f.calls)
         shown = rough(error) if error >= 1e-6 else "< 0.000001"
-        return [", ".join(protocols), *times, f"{rough(f.traffic / 1e6)} MB", shown]
+        traffic = f"{rough(f.traffic / 1e6)} MB"
+
+        seconds = [call.seconds for call in f.calls]
+        tail = duration(float(np.quantile(seconds, 0.99))) if len(seconds) >= TAIL_CALLS else ""
+        return [", ".join(protocols), *times, tail, traffic, shown]
 
     gains = [f"**{rough(a / b)}**" for a, b in zip(old[:4], new[:4], strict=True)]
-    return [[title, *cells(old)], ["", *cells(new)], ["", "gain", *gains, ""]]
+    return [[title, *cells(old)], ["", *cells(new)], ["", "gain", *gains[:3], "", gains[3], ""]]
 
 
 def measure_model(name: str, options: argparse.Namespace, directory: Path) -> list[list[str]]:
-    """Run a model's cases. The programs take turns, because a machine's speed drifts."""
+    """Run a model's cases. The protocols take turns, because a machine's speed drifts."""
     cases = [case for key, case in CASES.items() if key in options.cases and case.model == name]
     if not cases:
         return []
@@ -183,7 +194,7 @@ def measure_model(name: str, options: argparse.Namespace, directory: Path) -> li
     model = Model(name, options.data, options.program, directory)
     lines = []
     with ExitStack() as stack:
-        sides = [Side(stack, program, model) for program in (options.reference, options.program)]
+        sides = [Side(stack, options.program, model, mode) for mode in ("never", "always")]
         for case in cases:
             old, new = (side.run(case, n) for side, n in zip(sides, case.calls, strict=True))
             lines += compare(case.title, old, new)
@@ -195,7 +206,6 @@ def parse_arguments() -> argparse.Namespace:
     """Parse the command line."""
     names = [*CASES, "memory"]
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("reference", help="a cerberus without garbled rows")
     parser.add_argument("program", help="the cerberus to measure")
     parser.add_argument("data", help="a directory with spambase-train.csv")
     parser.add_argument("--cases", nargs="+", choices=names, default=names, help="default: all")
@@ -213,12 +223,12 @@ def main() -> None:
         directory = options.models or Path(stack.enter_context(tempfile.TemporaryDirectory()))
         lines = [line for name in MODELS for line in measure_model(name, options, directory)]
         if lines:
-            header = "case | protocol | node | client | latency | traffic | largest error"
-            tables["costs"] = present.table(header, lines)
+            tables["costs"] = present.table(HEADER, lines)
 
         if "memory" in options.cases:
             model = Model("xgb", options.data, options.program, directory)
-            tables["memory"] = Side(stack, options.program, model).memory(options.memory_rows)
+            side = Side(stack, options.program, model, "always")
+            tables["memory"] = side.memory(options.memory_rows)
 
     print(*tables.values(), sep="\n")
     if options.page:

@@ -1,11 +1,12 @@
-"""Measure the cost and the error of sealed models, and of Concrete ML, on an idle Linux machine.
+"""Measure the cost and the error of sealed models, and of two peers, on an idle Linux machine.
 
-usage: measure.py CERBERUS DATA PEER_PYTHON OUTPUT
+usage: measure.py CERBERUS DATA CONCRETE_PYTHON SPU_PYTHON OUTPUT
 
-DATA has spambase-train.csv, the UCI table without a header, and for each digit D the file
-mnist/train10k-D.json.gz with the pixels of its images. PEER_PYTHON is an interpreter with
-concrete-ml. The script updates tables.json, tables.svg and main-job.md in the directory OUTPUT,
-and exits with 1 if a score is outside its stated error. It needs 16 GB of free memory, XGBoost,
+DATA has spambase-train.csv, the UCI table without a header, tables/credit.csv from the R package
+modeldata, and for each digit D the file mnist/train10k-D.json.gz with the pixels of its images.
+CONCRETE_PYTHON is an interpreter with concrete-ml, and SPU_PYTHON one with spu, scikit-learn and
+XGBoost. The script updates tables.json, tables.svg and main-job.md in the directory OUTPUT, and
+exits with 1 if a score is outside its stated error. It needs 16 GB of free memory, XGBoost,
 LightGBM, CatBoost and the package cerberus_host with its extra "export".
 """
 
@@ -25,6 +26,7 @@ import cerberus_host as cerberus
 import numpy as np
 import pandas as pd
 import present
+import survey
 from catboost import CatBoostClassifier
 from lightgbm import LGBMClassifier
 from sklearn.base import is_classifier
@@ -65,6 +67,12 @@ def wide(directory: str) -> Data:
     return Data(x, (np.array(labels)[x.index] != flipped).astype(int), 6000)
 
 
+def ratios(directory: str) -> Data:
+    """Read the credit scores, with four unrounded quotients of their columns."""
+    table = survey.read(Path(directory), "ratios").sample(frac=1, random_state=1)
+    return Data(table.iloc[:, :-1].astype(float), table.iloc[:, -1].to_numpy(), len(table) * 3 // 5)
+
+
 def models() -> dict[str, Any]:
     """Return the untrained models."""
     return {
@@ -72,6 +80,7 @@ def models() -> dict[str, Any]:
         "small XGBoost": XGBClassifier(n_estimators=20, max_depth=3, n_jobs=1),
         "XGBoost": XGBClassifier(n_jobs=1, random_state=3),
         "LightGBM": LGBMClassifier(n_jobs=1, random_state=3, verbose=-1),
+        "unrounded LightGBM": LGBMClassifier(n_jobs=1, random_state=3, verbose=-1),
         "CatBoost": CatBoostClassifier(verbose=0, allow_writing_files=False),
         "wide LightGBM": LGBMClassifier(n_estimators=1000, learning_rate=0.03, verbose=-1),
     }
@@ -144,12 +153,12 @@ def measure(
         return [single] + [score(sealed, model, data, rows) for rows in tables]
 
 
-def measure_peer(python: str, data: Data) -> Any:
-    """Return the results of concrete_peer.py for the same rows."""
+def measure_peer(python: str, name: str, data: Data) -> Any:
+    """Return the results of a peer's script for the same rows."""
     x, y, n = data
     with tempfile.TemporaryDirectory() as out:
         np.savez(Path(out, "rows.npz"), x[:n], y[:n], x[n + EXPORT_ROWS :], y[n + EXPORT_ROWS :])
-        script = Path(__file__).resolve().with_name("concrete_peer.py")
+        script = Path(__file__).resolve().with_name(name)
         command = [os.path.abspath(python), str(script), "rows.npz", "results.json"]
         subprocess.run(command, cwd=out, check=True)
         return json.loads(Path(out, "results.json").read_text())
@@ -166,16 +175,18 @@ def exit_status(results: dict[str, Any]) -> int:
     return int(any(run["outside_stated_error"] for runs in results.values() for run in runs))
 
 
-def main(program: str, directory: str, peer_python: str, output: str) -> int:
+def main(program: str, directory: str, concrete_python: str, spu_python: str, output: str) -> int:
     """Measure every model, write the files, and return the exit status."""
     warnings.simplefilter("ignore")  # Some rows are outside the ranges of the export's rows.
     results: dict[str, Any] = {}
     record = circumstances() | {
-        "concrete_ml": measure_peer(peer_python, spambase(directory)),
+        "concrete_ml": measure_peer(concrete_python, "concrete_peer.py", spambase(directory)),
+        "spu": measure_peer(spu_python, "spu_peer.py", spambase(directory)),
         "cerberus": results,
     }
+    readers = {"unrounded LightGBM": ratios, "wide LightGBM": wide}
     for name, model in models().items():
-        data = wide(directory) if "wide" in name else spambase(directory)
+        data = readers.get(name, spambase)(directory)
         results[name] = measure(
             program, model, data, public_cuts="wide" in name, tenfold=name == "XGBoost"
         )
@@ -186,4 +197,4 @@ def main(program: str, directory: str, peer_python: str, output: str) -> int:
 
 
 if __name__ == "__main__":
-    sys.exit(main(*sys.argv[1:]) if len(sys.argv) == 5 else __doc__)
+    sys.exit(main(*sys.argv[1:]) if len(sys.argv) == 6 else __doc__)

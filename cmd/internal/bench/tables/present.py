@@ -60,6 +60,22 @@ def comparison(record: dict[str, Any]) -> str:
     return table("model | one row | a row of a long table | same labels | accuracy", rows)
 
 
+def two_party(record: dict[str, Any]) -> str:
+    """Return the table of SecretFlow's SPU."""
+    rows = [
+        [
+            "" if i else name,
+            str(run["rows"]),
+            *(duration(run[key]) for key in ("node_s", "client_s", "wall_s")),
+            f"{rough(run['bytes'] / 1e3)} KB",
+            duration(run["first_call_s"]),
+        ]
+        for name in ("secret trees", "public splits")
+        for i, run in enumerate(record["spu"][name])
+    ]
+    return table("program | rows | vendor | buyer | wall time | traffic | first call", rows)
+
+
 def plot(record: dict[str, Any]) -> str:
     """Return an SVG of the server's time against the share of changed labels."""
     left, right, top, bottom = 70, 730, 50, 290
@@ -116,7 +132,8 @@ def update(page: Path, **blocks: str) -> None:
 def write(directory: Path) -> None:
     """Update the page and the plot in a directory."""
     record = json.loads((directory / "tables.json").read_text())
-    update(directory / "main-job.md", costs=costs(record), comparison=comparison(record))
+    tables = {"costs": costs(record), "comparison": comparison(record), "spu": two_party(record)}
+    update(directory / "main-job.md", **tables)
     (directory / "tables.svg").write_text(plot(record), encoding="utf-8")
 
 
