@@ -21,6 +21,7 @@ from typing import Any, NamedTuple
 import jax.numpy as jnp
 import numpy as np
 import spu
+from serving import loopback_bytes
 from spu import libspu
 from spu.utils import frontend
 from xgboost import XGBClassifier
@@ -168,11 +169,6 @@ def start_parties() -> Iterator[list[Connection]]:
     finally:
         for process in processes:
             process.kill()
-
-
-def loopback_bytes() -> int:
-    """Return the bytes that all processes have sent on loopback."""
-    return int(Path("/sys/class/net/lo/statistics/tx_bytes").read_text())
 
 
 def run_calls(
