@@ -99,10 +99,18 @@ func TestUpgradingACluster(t *testing.T) {
 	c.Await("a leader that is running", func() bool { return c.Leader(0) != 2 })
 	refused("with a silent node", "sends no heartbeats")
 	c.Restart(2, current)
-	if _, err := raise(t.Context(), c.Node(2).Stranger(), 0); connect.CodeOf(err) !=
-		connect.CodePermissionDenied {
-		t.Errorf("a stranger: %v", err)
+
+	// The leader's replication backs off from a stopped follower. The node is therefore
+	// unavailable for some seconds if the log grows just after its start.
+	var denial error
+	c.Await("the node to answer a stranger", func() bool {
+		_, denial = raise(t.Context(), c.Node(2).Stranger(), 0)
+		return connect.CodeOf(denial) != connect.CodeUnavailable
+	})
+	if connect.CodeOf(denial) != connect.CodePermissionDenied {
+		t.Errorf("a stranger: %v", denial)
 	}
+
 	if err := withLeader(c, func(leader int) error {
 		_, err := raise(t.Context(), c.Node(c.Others(leader)[0]).Admin, 0)
 		return err
