@@ -1,6 +1,6 @@
 // Command testreport reads the events of `go test -json` from standard input. It prints the output
 // that `go test` prints without that flag, and then the slowest packages and tests, and those
-// that failed. It exits with status 1 if a package has failed.
+// that failed, with their last messages. It exits with status 1 if a package has failed.
 //
 //	go test -json ./... | go run ./tools/testreport [-slowest N]
 //
@@ -17,11 +17,18 @@ import (
 	"maps"
 	"os"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 )
 
 const module = "github.com/cerberus-host/cerberus/"
+
+// maxMessages is the number of messages that the summary repeats for a failed test.
+const maxMessages = 3
+
+// message matches the first line that t.Error or t.Log prints, and not the log of a test's node.
+var message = regexp.MustCompile(`^\s+\S+\.go:\d+: `)
 
 func main() {
 	slowest := flag.Int("slowest", 30, "number of packages and of tests to list")
@@ -64,13 +71,15 @@ type report struct {
 	passed  map[test]bool
 	seconds map[test]float64
 	failed  []test
+	// messages has the first line of each message of a failed test.
+	messages map[test][]string
 }
 
 // run prints the report, and reports whether every package has finished without a failure.
 func run(in io.Reader, out io.Writer, slowest int) bool {
 	r := &report{
 		out: out, output: make(map[string][]event), passed: make(map[test]bool),
-		seconds: make(map[test]float64),
+		seconds: make(map[test]float64), messages: make(map[test][]string),
 	}
 	for lines := bufio.NewReader(in); ; {
 		line, err := lines.ReadBytes('\n')
@@ -122,6 +131,10 @@ func (r *report) finish(pkg test) {
 		if show && !strings.HasPrefix(e.Output, "=== ") {
 			r.printf("%s", e.Output)
 		}
+		if show && message.MatchString(e.Output) {
+			t := test{e.Package, e.Test}
+			r.messages[t] = append(r.messages[t], strings.TrimSpace(e.Output))
+		}
 	}
 	delete(r.output, pkg.pkg)
 }
@@ -153,5 +166,10 @@ func (r *report) summarise(slowest int) {
 	}
 	for _, t := range r.failed {
 		r.printf("  %s\n", t)
+
+		messages := r.messages[t]
+		for _, m := range messages[max(len(messages)-maxMessages, 0):] {
+			r.printf("    %s\n", m)
+		}
 	}
 }

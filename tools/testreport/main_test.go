@@ -25,6 +25,17 @@ func TestReport(t *testing.T) {
 {"Action":"output","Package":"b","Test":"TestD","Output":"hidden\n"}
 {"Action":"skip","Package":"b","Test":"TestD"}
 {"Action":"fail","Package":"b"}`, "wrong\n", "  b TestC\n  b\n"},
+		{
+			"messages", `{"Action":"output","Package":"b","Test":"TestC","Output":" c.go:1: one\n"}
+{"Action":"output","Package":"b","Test":"TestC","Output":" c.go:2: two\n"}
+{"Action":"output","Package":"b","Test":"TestC","Output":" c.go:3: three\n"}
+{"Action":"output","Package":"b","Test":"TestC","Output":" c.go:4: four\n"}
+{"Action":"output","Package":"b","Test":"TestC","Output":" level=INFO\n"}
+{"Action":"fail","Package":"b","Test":"TestC"}
+{"Action":"fail","Package":"b"}`,
+			" c.go:1: one\n c.go:2: two\n c.go:3: three\n c.go:4: four\n level=INFO\n",
+			"  b TestC\n    c.go:2: two\n    c.go:3: three\n    c.go:4: four\n  b\n",
+		},
 		{"does not compile", `go: warning
 {"Action":"build-output","Output":"undefined: x\n"}
 {"Action":"fail","Package":"b"}`, "go: warning\nundefined: x\n", "  b\n"},
