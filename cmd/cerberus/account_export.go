@@ -158,6 +158,13 @@ func (e *export) run(
 	}
 	e.Receipts = o.BookedReceipts
 	o.progress.done()
+
+	// A session is dated by its booking, so a month that has ended cannot gain one.
+	if len(e.Silent) > 0 && e.now.Before(e.month.End) {
+		fmt.Fprintf(e.err, "warning: this export omits any sessions that are still open at nodes that "+
+			"do not respond (%s); export again after they have returned\n", strings.Join(e.Silent, ", "))
+	}
+
 	if len(e.by) > 0 {
 		return e.sums(ctx, req)
 	}

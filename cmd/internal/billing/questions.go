@@ -80,6 +80,8 @@ type Export struct {
 	Receipts Receipts
 	// Name returns what people call an address.
 	Name func(address string) string
+	// Silent has the addresses of the nodes that were not responding during [Export.Learn].
+	Silent []string
 
 	// brains and versions have the names of modules, regions those of nodes.
 	brains, versions, regions map[string]string
@@ -110,7 +112,11 @@ func (e *Export) Learn(ctx context.Context, o Names) error {
 	}
 	nodes, err := o.Nodes(ctx)
 	for _, n := range nodes {
-		e.regions[AddressText(n.GetAddress())] = n.GetRegion()
+		address := AddressText(n.GetAddress())
+		e.regions[address] = n.GetRegion()
+		if !n.GetAlive() {
+			e.Silent = append(e.Silent, address)
+		}
 	}
 	return err
 }
