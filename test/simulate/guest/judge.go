@@ -138,12 +138,27 @@ func (j *judge) repeat(cmd *raftlogv1.Command, first state.Response) {
 	})
 }
 
-// audit compares the logs while they grow.
+// audit compares the logs while they grow, and returns when the goroutines of r.work have ended.
 func (r *run) audit() {
 	for pause(r.busy, auditPause) {
 		r.judge.look()
 		if l := r.any(); l != nil && r.rand.Chance(digestPerMille) {
 			r.judge.note(l)
+		}
+	}
+
+	// Requests that are still pending can add more entries than a snapshot leaves in the log.
+	ended := make(chan struct{})
+	go func() {
+		r.work.Wait()
+		close(ended)
+	}()
+	for {
+		select {
+		case <-ended:
+			return
+		case <-time.After(auditPause):
+			r.judge.look()
 		}
 	}
 }

@@ -121,9 +121,8 @@ func (r *run) do() Report {
 	}()
 	r.begin()
 	r.work.Go(r.trouble)
-	r.work.Go(r.audit)
 	r.work.Go(r.backUp)
-	r.work.Wait()
+	r.audit()
 	rest := r.comeToRest()
 	if r.plan.isCrowded() && r.ctx.Err() == nil {
 		r.reclaim()
