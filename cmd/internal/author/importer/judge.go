@@ -77,23 +77,32 @@ func newJudge(v *view, t *table, o Options) (*judge, error) {
 			return nil, err
 		}
 	}
-	j.warnOfGuesses(v, t)
+	j.warnOfGuesses(v, t, o)
 	return j, j.checkTargets(t, o)
 }
 
 // warnOfGuesses reports the facts that neither the file nor the production system has confirmed.
-func (j *judge) warnOfGuesses(v *view, t *table) {
+func (j *judge) warnOfGuesses(v *view, t *table, o Options) {
 	// Scores confirm the order only if they name all classes but one.
 	p := j.production
 	if j.guessedOrder && (p == nil || !p.Named || len(p.Outputs) < len(j.labels)-1) {
 		j.warnings = append(j.warnings, "the model does not name its classes, so they were taken in "+
 			"sorted order ("+list(j.labels)+"); state the order of training with --labels")
 	}
+
+	renumbered := len(o.Labels) == 0 && j.renumbered(t)
+	if renumbered {
+		j.warnings = append(j.warnings, fmt.Sprintf("column %q contains %s, but the Brain answers %s; "+
+			"name the classes that its numbers stand for with --labels", t.labels[0],
+			list(distinct(t.column())), list(j.labels)))
+	}
 	if j.production != nil {
 		return
 	}
 
-	j.warnOfBias()
+	if !renumbered { // The shares of different classes say nothing about an offset.
+		j.warnOfBias()
+	}
 	if len(t.originals) > 0 {
 		return
 	}
@@ -104,6 +113,16 @@ func (j *judge) warnOfGuesses(v *view, t *table) {
 		j.warnings = append(j.warnings, "the table has no correct answers and the file no column "+
 			"names, so a wrong or missing column goes unnoticed; pass --scores, or "+checkOrder)
 	}
+}
+
+// renumbered reports whether the table numbers the classes differently from the model, such as 1
+// and 2 for 0 and 1. If the number that both use is frequent, the model still seems accurate.
+func (j *judge) renumbered(t *table) bool {
+	if j.ending.least || !integers(j.labels) || !slices.Contains(j.truth, -1) {
+		return false
+	}
+	classes := distinct(t.column())
+	return len(classes) <= len(j.labels) && !slices.Contains(classes, "")
 }
 
 // dropGuessedTruth ignores a column that was taken for the correct answers of a clustering only

@@ -99,6 +99,25 @@ func TestGuessedClasses(t *testing.T) {
 	}
 }
 
+// TestRenumberedClasses imports a model whose rare class 0 has the number 2 in the table.
+func TestRenumberedClasses(t *testing.T) {
+	t.Parallel()
+	const bias, warning = 1.5, "contains 1, 2, but the Brain answers 0, 1"
+	o := slope(t, bias, tableOf(scatter(200), "side", func(u, v float64) string {
+		return sideOf("2", "1")(u, v+bias)
+	}))
+	text := converted(t, o).Text()
+	if !strings.Contains(text, warning) || strings.Contains(text, "offset") {
+		t.Errorf("without labels:\n%s", text)
+	}
+
+	o.Labels = []string{"2", "1"}
+	text = converted(t, o).Text()
+	if strings.Contains(text, "--labels") {
+		t.Errorf("with labels:\n%s", text)
+	}
+}
+
 func TestBiasedClassifier(t *testing.T) {
 	t.Parallel()
 	for bias, want := range map[float32]bool{0: false, 1.5: true} {
