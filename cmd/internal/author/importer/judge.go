@@ -118,11 +118,13 @@ func (j *judge) warnOfGuesses(v *view, t *table, o Options) {
 // renumbered reports whether the table numbers the classes differently from the model, such as 1
 // and 2 for 0 and 1. If the number that both use is frequent, the model still seems accurate.
 func (j *judge) renumbered(t *table) bool {
-	if j.ending.least || !integers(j.labels) || !slices.Contains(j.truth, -1) {
+	if j.ending.least || !integers(j.labels) {
 		return false
 	}
-	classes := distinct(t.column())
-	return len(classes) <= len(j.labels) && !slices.Contains(classes, "")
+
+	classes := slices.DeleteFunc(distinct(t.column()), func(text string) bool { return text == "" })
+	unknown := func(text string) bool { return findLabel(text, j.labels) < 0 }
+	return len(classes) <= len(j.labels) && slices.ContainsFunc(classes, unknown)
 }
 
 // dropGuessedTruth ignores a column that was taken for the correct answers of a clustering only

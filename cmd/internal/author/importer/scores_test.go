@@ -102,8 +102,13 @@ func TestGuessedClasses(t *testing.T) {
 // TestRenumberedClasses imports a model whose rare class 0 has the number 2 in the table.
 func TestRenumberedClasses(t *testing.T) {
 	t.Parallel()
-	const bias, warning = 1.5, "contains 1, 2, but the Brain answers 0, 1"
+	const bias, warning = 1.5, "1, 2, but the Brain answers 0, 1"
+	rows := 0
 	o := slope(t, bias, tableOf(scatter(200), "side", func(u, v float64) string {
+		rows++
+		if rows == 1 { // An empty cell is no third class.
+			return ""
+		}
 		return sideOf("2", "1")(u, v+bias)
 	}))
 	text := converted(t, o).Text()
