@@ -46,6 +46,8 @@ START ?= 1
 help: ## List the targets
 	@awk -f tools/help.awk Makefile
 
+VERBOSE ?=
+
 .PHONY: try
 try: ## Build the program, score a table with a sealed model, and get a proven answer; VERBOSE=1 adds details
 	@echo 'Building bin/cerberus, which takes a few minutes the first time.'
