@@ -10,13 +10,15 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/frontend/score"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway/csvask"
 	"github.com/cerberus-host/cerberus/cmd/internal/seal/audit"
 	"github.com/cerberus-host/cerberus/cmd/internal/table/parquet"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
-// auditFiles are a table and its result, which stay on disk if they are long.
+// auditFiles are a table and its result, which stay on disk if they are long, or else a request to
+// the scoring server and its reply.
 type auditFiles struct {
 	*globals
 
@@ -63,7 +65,9 @@ func (f *auditFiles) table(
 ) (_ *audit.Table, err error) {
 	o.progress.event(client.Event{Phase: "read the table"})
 	in, flags := &inputTable{info: statOf(f.rows)}, &askFlags{rows: reading}
-	if f.rows.parquet {
+	if saved, ok := score.ParseRequest(f.rows.bytes); ok {
+		in.Rows, err = saved.Rows(m, reading.RowOptions)
+	} else if f.rows.parquet {
 		_, err = in.openParquet(ctx, m, f.rows, flags)
 	} else {
 		in.Rows, err = openText(ctx, m, f.rows, flags)
@@ -89,6 +93,17 @@ func (f *auditFiles) table(
 func (f *auditFiles) answers(
 	ctx context.Context, ids, names []string,
 ) iter.Seq2[csvask.Recorded, error] {
+	if saved, ok := score.ParseReply(f.scores.bytes); ok {
+		return func(yield func(csvask.Recorded, error) bool) {
+			for _, answer := range saved {
+				answer.IDs = make([]string, len(ids)) // A reply repeats no identifier.
+				if !yield(answer, nil) {
+					return
+				}
+			}
+		}
+	}
+
 	needed := func(column string) bool { return csvask.ReadsColumn(column, ids, names) }
 	return func(yield func(csvask.Recorded, error) bool) {
 		var in *ingest.Rows

@@ -20,7 +20,8 @@ import (
 
 const sealChallengeLong = `Challenge writes a request that the author of sealed trees answers with
 "cerberus seal prove". ROWS is a table, and SCORES its result from "cerberus ask
---out". An exam needs --all and no SCORES.
+--out". They can also be the JSON bodies of one call to "cerberus serve" and of
+its reply. An exam needs --all and no SCORES.
 
 The request DISCLOSES the selected rows to the author, but not their scores. They
 never serve as controls again. Nothing is sent: pass the file on yourself.

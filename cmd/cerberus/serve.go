@@ -68,6 +68,8 @@ func newServe(g *globals) *cobra.Command {
 	flags.Lookup("budget").Usage = "units that this process may spend, or unlimited (default 0)"
 	flags.DurationVar(&f.budgetPeriod, "budget-period", 0,
 		"renew --budget at this interval, such as 24h")
+	flags.DurationVar(&f.config.QueueTimeout, "queue-timeout", 0,
+		"refuse a short call that waits this long for its turn, such as 2s")
 	flags.BoolVar(&f.noFailover, "no-failover", false,
 		"wait for a failed member instead of paying another")
 	flags.BoolVar(&f.config.KeepTrying, "keep-trying", false,
@@ -215,6 +217,8 @@ func (f *scoreFlags) openListener(ctx context.Context, at *scoreEndpoint) (net.L
 		return nil, usagef("--predictions must be one of %s", strings.Join(forms, ", "))
 	case len(f.config.Rows.Columns) > 0 && len(f.config.Names) > 1:
 		return nil, usagef("--column applies to one model; start a server for each")
+	case f.config.QueueTimeout < 0:
+		return nil, usagef("--queue-timeout must not be negative")
 	case (f.cert == "") != (f.key == ""):
 		return nil, usagef("--tls-cert and --tls-key need each other")
 	case f.cert == "":

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/cerberus-host/cerberus/client"
@@ -26,9 +27,12 @@ func (g *Gateway) Prepare(ctx context.Context, ref string) error {
 	return q.session.Prepare(ctx)
 }
 
+// ErrStopped reports that rows were withdrawn before they were sent. It wraps [context.Canceled].
+var ErrStopped = fmt.Errorf("the rows were not sent: %w", context.Canceled)
+
 // AskShared asks about one or more valid rows, in the same blocks or tasks as those of concurrent
 // calls. ref should name a module, since the rows were read for one. Closing stop withdraws the
-// rows unless they have been sent.
+// rows with [ErrStopped], unless they have been sent.
 //
 // With an error, the result is nil or has [client.ErrNotAsked] for each row that it applies to.
 func (g *Gateway) AskShared(
@@ -73,7 +77,7 @@ func (g *Gateway) enqueue(
 	q := g.queues.enter(b, g.options.Open.Garbled)
 	defer g.queues.leave(q)
 	if !g.queues.await(ctx, q, w, stop) {
-		return nil, true, cmp.Or(ctx.Err(), context.Canceled)
+		return nil, true, cmp.Or(ctx.Err(), ErrStopped)
 	}
 	if b.Sealed() && b.Seal().Price != b.Price() { // Later calls must reserve the new price.
 		g.drop(b)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"connectrpc.com/connect"
 
@@ -39,6 +40,11 @@ func withCode(code string, e *connect.Error) *connect.Error {
 func errBusy() error {
 	return exhaustedf("busy", "the server is at its limit of %d calls, %d rows or %d MiB in "+
 		"progress; retry later", callsMax, waitingRowsMax, waitingBytesMax>>20)
+}
+
+func errQueueTimeout(timeout time.Duration) error {
+	return exhaustedf("busy", "the call waited behind others for the --queue-timeout of %v, and was "+
+		"neither sent nor paid for; retry later, or ask the vendor for more capacity", timeout)
 }
 
 // errRow returns the error of a call that needs an answer for the row with index i.

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"io"
 	"slices"
 	"strings"
 
@@ -14,6 +15,7 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/internal/ingest"
+	scorev1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/score/v1"
 )
 
 func checkCount(rows int) error {
@@ -36,13 +38,8 @@ func (s *Server) read(ctx context.Context, c call) ([]client.Row, error) {
 	if err != nil {
 		return nil, err
 	}
-	text, err := jsonLines(objects, c.model.brain.Manifest())
-	if err != nil {
-		return nil, err
-	}
 	options := s.config.Rows
-	options.Decimal = "."
-	table, err := c.model.brain.ReadRows(text, options)
+	table, err := readTable(c.model.brain, objects, options)
 	if err != nil {
 		return nil, err
 	} else if c.strict && len(table.Unassigned) > 0 {
@@ -50,7 +47,7 @@ func (s *Server) read(ctx context.Context, c call) ([]client.Row, error) {
 			ingest.List(table.Unassigned))
 	}
 	rows := make([]client.Row, len(objects))
-	for i, row := range table.List[:len(rows)] {
+	for i, row := range table.List {
 		for k, cell := range row.Cells {
 			if strings.Contains(cell, ",") && c.model.takesNumber(table.Columns[k], options.Columns) {
 				row.Request, row.Err = nil, withCode("input", errorf(connect.CodeInvalidArgument,
@@ -60,6 +57,48 @@ func (s *Server) read(ctx context.Context, c call) ([]client.Row, error) {
 		rows[i] = client.Row{Request: row.Request, Err: row.Err}
 	}
 	return rows, nil
+}
+
+// A RowReader is a [client.Brain] or a [client.CommittedModel].
+type RowReader interface {
+	Manifest() *abi.Manifest
+	ReadRows(r io.Reader, o client.RowOptions) (*client.Rows, error)
+}
+
+// readTable returns a table with one row for each JSON object.
+func readTable(
+	model RowReader, objects []json.RawMessage, options client.RowOptions,
+) (*client.Rows, error) {
+	text, err := jsonLines(objects, model.Manifest())
+	if err != nil {
+		return nil, err
+	}
+
+	options.Decimal = "."
+	table, err := model.ReadRows(text, options)
+	if err != nil {
+		return nil, err
+	}
+
+	table.List = table.List[:len(objects)]
+	return table, nil
+}
+
+// objectsOf returns a JSON object for each row of a request.
+func objectsOf(req *scorev1.ScoreRequest) ([]json.RawMessage, error) {
+	if err := checkCount(len(req.GetRows())); err != nil {
+		return nil, err
+	}
+
+	objects := make([]json.RawMessage, len(req.GetRows()))
+	for i, row := range req.GetRows() {
+		object, err := json.Marshal(row.AsMap())
+		if err != nil {
+			return nil, err
+		}
+		objects[i] = object
+	}
+	return objects, nil
 }
 
 // takesNumber reports whether a column feeds a numeric input, under its own name or another.

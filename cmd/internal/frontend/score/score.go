@@ -38,12 +38,8 @@ func (s *Server) Score(
 	if err != nil {
 		return nil, err
 	}
-	c := call{model: m, why: req.GetWhy(), table: func() (rows []json.RawMessage, err error) {
-		err = checkCount(len(req.GetRows()))
-		for i := 0; i < len(req.GetRows()) && err == nil; i++ {
-			rows = append(rows, nil)
-			rows[i], err = json.Marshal(req.GetRows()[i].AsMap())
-		}
+	c := call{model: m, why: req.GetWhy(), table: func() ([]json.RawMessage, error) {
+		rows, err := objectsOf(req)
 		req.Rows = nil // They are large, and the call may wait long.
 		return rows, err
 	}}
@@ -194,10 +190,9 @@ func (s *Server) answer(ctx context.Context, c call, rows []client.Row) ([]*scor
 	return results, err
 }
 
-// ask is [gateway.Gateway.AskShared] within the quota. If the caller hangs up, it withdraws rows
-// that still wait, and finishes those that were sent.
+// ask is [Server.enqueue] within the quota.
 //
-//nolint:contextcheck // The questions outlast ctx.
+//nolint:contextcheck // Other calls share the refreshed quota.
 func (s *Server) ask(ctx context.Context, m *model, rows []client.Row) ([]client.RowAnswer, error) {
 	n, asked := int64(len(rows)), int64(0)
 	if n == 0 {
@@ -215,7 +210,7 @@ func (s *Server) ask(ctx context.Context, m *model, rows []client.Row) ([]client
 		return nil, errEnded(ctx)
 	}
 
-	answers, err := s.config.Gateway.AskShared(s.workFor(m), m.ref, rows, ctx.Done())
+	answers, err := s.enqueue(ctx, m, rows)
 	for _, a := range answers {
 		s.metrics.cost.WithLabelValues(m.Name).Add(units(a.Cost.Price))
 		if !errors.Is(a.Err, client.ErrNotAsked) {
@@ -230,6 +225,28 @@ func (s *Server) ask(ctx context.Context, m *model, rows []client.Row) ([]client
 	m.finish(n, asked)
 	if err != nil {
 		s.logFailure(m, "a call failed", err)
+	}
+	return answers, err
+}
+
+// enqueue calls [gateway.Gateway.AskShared]. If the caller hangs up or the queue timeout passes, it
+// withdraws rows that still wait, and finishes those that were sent.
+//
+//nolint:contextcheck // The questions outlast ctx.
+func (s *Server) enqueue(
+	ctx context.Context, m *model, rows []client.Row,
+) ([]client.RowAnswer, error) {
+	waiting := ctx
+	timeout := s.config.QueueTimeout
+	if timeout > 0 && len(rows) <= client.FailoverRowsMax {
+		var cancel context.CancelFunc
+		waiting, cancel = context.WithTimeout(ctx, timeout)
+		defer cancel()
+	}
+
+	answers, err := s.config.Gateway.AskShared(s.workFor(m), m.ref, rows, waiting.Done())
+	if errors.Is(err, gateway.ErrStopped) && ctx.Err() == nil {
+		return nil, errQueueTimeout(timeout)
 	}
 	return answers, err
 }

@@ -49,6 +49,9 @@ type Config struct {
 	Rows client.RowOptions
 	// Predictions selects the MLflow reply of a classifier: [Label], [Probabilities] or [Positive].
 	Predictions string
+	// QueueTimeout limits how long a call of up to [client.FailoverRowsMax] rows waits behind other
+	// calls. Zero means no limit.
+	QueueTimeout time.Duration
 	// Replies selects the store for idempotency keys. The server sets its secret, log and clock.
 	Replies replies.Config
 	// ReadParquet converts a Parquet file to a JSON object for each row.
