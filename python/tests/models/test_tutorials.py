@@ -81,9 +81,13 @@ class Tutorial(Case):
                 check=False,
             )
             self.assertEqual(done.returncode, 0, f"{page}: {command}\n{done.stdout}")
-            for line in expected:
-                pattern = ".*".join(map(re.escape, line.split("…")))
-                self.assertRegex(done.stdout, f"(?m)^{pattern}$", f"{page}: {command}")
+            self.assert_lines(done.stdout, expected, f"{page}: {command}")
+
+    def assert_lines(self, output, expected, message):
+        """Check that the output has each of the expected lines."""
+        for line in expected:
+            pattern = ".*".join(map(re.escape, line.split("…")))
+            self.assertRegex(output, f"(?m)^{pattern}$", message)
 
 
 class TutorialTest(Tutorial):
