@@ -158,17 +158,28 @@ func (e *export) run(
 	}
 	e.Receipts = o.BookedReceipts
 	o.progress.done()
-
-	// A session is dated by its booking, so a month that has ended cannot gain one.
-	if len(e.Silent) > 0 && e.now.Before(e.month.End) {
-		fmt.Fprintf(e.err, "warning: this export omits any sessions that are still open at nodes that "+
-			"do not respond (%s); export again after they have returned\n", strings.Join(e.Silent, ", "))
-	}
+	e.warnOfOpenSessions()
 
 	if len(e.by) > 0 {
 		return e.sums(ctx, req)
 	}
 	return e.rows(ctx, req)
+}
+
+// warnOfOpenSessions says that the export may lack answered rows. It does so even if all nodes seem
+// alive, because the leader takes seconds to notice a crash.
+func (e *export) warnOfOpenSessions() {
+	switch {
+	case !e.now.Before(e.month.End):
+		// A session is dated by its booking, so a month that has ended cannot gain one.
+	case len(e.Silent) > 0:
+		fmt.Fprintf(e.err, "warning: this export omits any sessions that are still open at nodes that "+
+			"do not respond (%s); restart them before those sessions expire, in under an hour, and "+
+			"export again\n", strings.Join(e.Silent, ", "))
+	case !e.quiet:
+		fmt.Fprintln(e.err, "note: the month has not ended, and the rows of the last minutes may not "+
+			"be booked yet")
+	}
 }
 
 // newSheet begins a table; with JSON it prints nothing.

@@ -66,7 +66,7 @@ func (v *Verdict) compared() []string {
 			names[partLabels] = true
 		}
 		if r.RecordedReasons != nil {
-			names[partReasons] = true
+			names[partReasons+" (the main ones, without their effects)"] = true
 		}
 		if !slices.Contains(r.NotCompared, partIdentifiers) {
 			names[partIdentifiers] = true
@@ -118,7 +118,7 @@ func (r Row) text() string {
 	}
 
 	if r.reasonsDiffer() {
-		text += "  " + r.bothReasons()
+		text += "  " + r.bothReasons() + " (the tolerance allows both)"
 	} else if r.CertifiedReasons != nil {
 		text += fmt.Sprintf("  certified reasons %q", r.CertifiedReasons)
 	}

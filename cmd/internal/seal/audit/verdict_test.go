@@ -77,6 +77,10 @@ func TestVerdictStatesItsScope(t *testing.T) {
 			c.recorded.Reasons[0] = "Postcode"
 			c.reasonsAllowed = false
 		}, 0, ""},
+		"without their effects": {func(*comparison) {}, 1, ""},
+		`certified ["Debt"] (the tolerance allows both)`: {func(c *comparison) {
+			c.recorded.Reasons[0] = "Postcode"
+		}, 1, ""},
 		`near tie: recorded "no", certified "yes"`: {func(c *comparison) {
 			c.recorded.Label = "no"
 			c.certified.Precision.Label = client.LabelOpen
