@@ -138,7 +138,7 @@ func quotaText(q *client.Quota) string {
 	}
 	text := counted(int(q.Left), "question") + " left"
 	if q.Absent > 0 {
-		text += ", without the share of " + counted(q.Absent, "absent member")
+		text += ", without the share of " + counted(q.Absent, "absent or busy member")
 	}
 	return text
 }
