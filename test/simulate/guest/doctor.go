@@ -55,6 +55,15 @@ func (e examination) serves(node abi.Address) bool {
 	return member && slices.ContainsFunc(e.lives, func(l *life) bool { return l.at.Address == node })
 }
 
+// lost reports whether no member of the cluster, running or not, holds a blob.
+func (e examination) lost(d abi.Digest) bool {
+	holders, _ := e.Holders(d)
+	return !slices.ContainsFunc(holders, func(node abi.Address) bool {
+		_, member := e.Node(node)
+		return member
+	})
+}
+
 // content reports whether doctor's checks pass at the node self.
 func (e examination) content(self abi.Address, planted bug) bool {
 	var nodes []*cerberusv1.Node
@@ -99,8 +108,12 @@ func (e examination) unusable() string {
 		}
 	}
 	for _, s := range e.Studies() {
+		// After the first share, an admin cannot cancel a study, so doctor only warns of a lost blob.
+		final := slices.ContainsFunc(s.Parties, func(p state.StudyParty) bool { return p.Shared() })
 		for _, c := range e.Contributions(s.Study, 0, math.MaxInt) {
-			if s.EndedMS == 0 && !c.Withdrawn() && !c.Refused && missing(c.Blob) {
+			needed := s.EndedMS == 0 && !c.Withdrawn() && !c.Refused
+			excused := final && e.lost(c.Blob)
+			if needed && missing(c.Blob) && !excused {
 				return "study " + s.Name
 			}
 		}
