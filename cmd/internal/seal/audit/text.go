@@ -28,7 +28,11 @@ func (v *Verdict) Lines() []string {
 		lines = append(lines, "  rows      "+Ranges(numbers))
 	}
 
-	lines = append(lines, "  compared  "+strings.Join(v.compared(), ", "))
+	compared := v.compared()
+	lines = append(lines, "  compared  "+strings.Join(compared, ", "))
+	if slices.Contains(compared, partReasons) {
+		lines = append(lines, "  reasons   only the main ones, without their effects")
+	}
 	for _, part := range v.NotCompared {
 		lines = append(lines, "  note      "+v.omission(part))
 	}
@@ -66,7 +70,7 @@ func (v *Verdict) compared() []string {
 			names[partLabels] = true
 		}
 		if r.RecordedReasons != nil {
-			names[partReasons+" (the main ones, without their effects)"] = true
+			names[partReasons] = true
 		}
 		if !slices.Contains(r.NotCompared, partIdentifiers) {
 			names[partIdentifiers] = true
