@@ -126,6 +126,7 @@ func (r *run) do() Report {
 	rest := r.comeToRest()
 	if r.plan.isCrowded() && r.ctx.Err() == nil {
 		r.reclaim()
+		r.audit() // A repeated command must not arrive after the restore.
 		r.comeToRest()
 	}
 	if r.ctx.Err() == nil {
