@@ -6,8 +6,9 @@ import re
 import socket
 import subprocess
 
-from support import ROOT
 from test_tutorials import Tutorial, steps
+
+from support import ROOT
 
 STOP_JOBS_AT_EXIT = "trap 'kill $(jobs -p) 2>/dev/null || true; wait' EXIT"
 AWAIT_NODES = """timeout 300 sh -c '
