@@ -43,9 +43,10 @@ type run struct {
 	players []player
 	// skipped is the time that all clocks have skipped, in nanoseconds.
 	skipped atomic.Int64
-	// failing is the voter that serves no workers, or nil. reported is set once the log knows.
-	failing  atomic.Pointer[member]
-	reported atomic.Bool
+	// failing is the voter that serves no workers, or nil.
+	failing atomic.Pointer[member]
+	// reported is the index of the latest report of that voter's failure, or 0.
+	reported atomic.Uint64
 
 	// ctx ends with the run, busy with the time for new work, storm with the time for faults.
 	ctx, busy, storm context.Context //nolint:containedctx // they are the phases of the run
