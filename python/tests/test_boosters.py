@@ -198,7 +198,7 @@ class ThresholdTest(Case):
                     rows[TRAIN], y[TRAIN]
                 )
                 with self.subTest(model=type(model).__name__, steps=name):
-                    module = self.export(trained, rows, trained.predict(rows))
+                    module = self.export(trained, rows, trained.predict(rows), offset=False)
                     self.assert_answers(module, trained, rows)
                     self.assertNotIn("warnings", brains.read_report(module))
 
