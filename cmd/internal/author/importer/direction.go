@@ -75,10 +75,11 @@ func (j *judge) trends(o Options) ([]trend, error) {
 		return trends, nil
 	}
 	members := j.classMembers()
+	relative := probabilities(j.original)
 	for a := range members {
 		for b := range a {
 			if len(members[a]) > 1 && len(members[b]) > 1 {
-				trends = append(trends, j.classTrend(a, b, members))
+				trends = append(trends, j.classTrend(a, b, members, relative))
 			}
 		}
 	}
@@ -108,11 +109,19 @@ func (j *judge) classMembers() [][]int {
 
 // classTrend measures whether the model prefers class a to b more in the rows of a than in those
 // of b.
-func (j *judge) classTrend(a, b int, members [][]int) trend {
+//
+// Probabilities are compared relative to their sum, which orders the rows by the odds of a against
+// b. Their plain difference also depends on the other classes: for a rare class it only mirrors the
+// common one, and can rank a correct model backwards.
+func (j *judge) classTrend(a, b int, members [][]int, relative bool) trend {
 	var preferences, targets []float64
 	for i, row := range slices.Concat(members[a], members[b]) {
 		numbers := j.original.row(row)
-		preferences = append(preferences, numbers[a]-numbers[b])
+		preference := numbers[a] - numbers[b]
+		if sum := numbers[a] + numbers[b]; relative && sum > 0 {
+			preference /= sum
+		}
+		preferences = append(preferences, preference)
 		targets = append(targets, float64(btoi(i < len(members[a]))))
 	}
 

@@ -81,6 +81,22 @@ func TestReversed(t *testing.T) {
 	}
 }
 
+// TestRareGradeIsNotReversed imports a model of ordered grades that never predicts the rare last
+// one. In the rows of that grade, both its odds and the middle grade's probability are highest.
+func TestRareGradeIsNotReversed(t *testing.T) {
+	t.Parallel()
+	table := tableOf(scatter(200), "target", func(u, _ float64) string {
+		return []string{"a", "b", "c"}[btoi(u > 0)+btoi(u > 1.6)]
+	})
+	p := &plane{}
+	logits := p.dense("X", []float32{0, 2, 3, 0, 0, 0}, 0, 0, -7)
+
+	text := converted(t, p.options(t, table, p.op("Softmax", logits))).Text()
+	if strings.Contains(text, "backwards") {
+		t.Error(text)
+	}
+}
+
 // TestGuessedClasses checks that only labels or scores with a name settle the order of classes.
 func TestGuessedClasses(t *testing.T) {
 	t.Parallel()
