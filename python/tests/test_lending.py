@@ -370,7 +370,7 @@ class LendingTest(unittest.TestCase):
         model = Extreme(enable_categorical=True, n_estimators=12).fit(NATIVE, BAD)
         groups = {"Debt, and income": ["debt", "income"], "Situation": TEXTS}
         linear = LogisticRegression().fit(NUMBERS, BAD.map({0: "good", 1: "bad"}))
-        self.refused("bin all numbers", linear, NUMBERS, reasons={"Debt": ["debt"]})
+        self.refused("additive=True", linear, NUMBERS, reasons={"Debt": ["debt"]})
         self.refused(
             r"set adverse to one of \['bad', 'good'\]", linear, NUMBERS, points=cerberus.Points()
         )
