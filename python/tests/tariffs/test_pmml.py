@@ -150,7 +150,12 @@ class Document:
             # pypmml 1.5.8 takes "false xor true" for false, so only Go's tests cover that operator.
             operator = self.pick("and", "and", "or", "surrogate")
             operands = [self.predicate(names, depth + 1) for _ in range(2)]
-            return tag("CompoundPredicate", *operands, booleanOperator=operator)
+            compound = tag("CompoundPredicate", *operands, booleanOperator=operator)
+            if operator != "surrogate":
+                return compound
+
+            # It takes a surrogate whose second operand is true for false, except inside an "and".
+            return tag("CompoundPredicate", compound, tag("True"), booleanOperator="and")
 
         name = self.pick(*names)
         if self.random.random() < 0.15:
@@ -314,8 +319,8 @@ class PMMLTest(unittest.TestCase):
             **{name: v for name, v in valid.items() if not re.search(rf"\b{name}\b", recipe)}
         )
 
-        # pypmml 1.5.8 finds isMissing true for an invalid category that is to be kept as it is.
-        if document.keeps_invalid_jobs and 'field="job" operator="isMissing"' in path.read_text():
+        # In predicates, pypmml 1.5.8 takes an invalid category that is to be kept for missing.
+        if document.keeps_invalid_jobs and kind == "Scorecard":
             rows = rows.replace({"job": {"pilot": "nurse"}})
         outputs, answers = reference(path, rows), brains.ask_clear(module, rows)
         results = [own.get("result", own.get("predicted_y")) for own in outputs]
