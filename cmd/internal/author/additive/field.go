@@ -77,8 +77,8 @@ func Numbers() Interval { return Interval{-math.MaxFloat64, math.MaxFloat64} }
 // All returns the interval of all numbers and [Missing].
 func All() Interval { return Interval{Missing, math.MaxFloat64} }
 
-// Above returns the smallest value above v.
-func Above(v float64) float64 { return math.Nextafter(v, math.Inf(1)) }
+// Above returns the smallest value above v, which is never a negative zero.
+func Above(v float64) float64 { return math.Nextafter(v, math.Inf(1)) + 0 }
 
 // Below returns the largest value below v.
 func Below(v float64) float64 { return math.Nextafter(v, Missing) }
@@ -191,7 +191,7 @@ func (f *Field) Describe(in Interval) string {
 		text = format(in.Low) + " <= " + text
 	}
 	if outside := Above(in.High); in.High < math.MaxFloat64 && shorter(outside, in.High) {
-		text += " < " + format(outside+0)
+		text += " < " + format(outside)
 	} else if in.High < math.MaxFloat64 {
 		text += " <= " + format(in.High)
 	}

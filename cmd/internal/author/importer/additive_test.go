@@ -75,6 +75,17 @@ func TestTableOfFactors(t *testing.T) {
 	checkAnswers(t, converted(t, o), want)
 }
 
+// The Python package describes a spline that begins at 0 by the largest negative number.
+func TestRangeHasNoNegativeZero(t *testing.T) {
+	t.Parallel()
+	const tariff = "variable,bin,factor\nbase,,300\nage,\"(-5e-324, 8)\",1\nage,\"[8, 15]\",2\n"
+	d := converted(t, additiveOptions(t, "pets.csv", tariff))
+
+	if got, want := d.Additive.Accepted, []string{"0 <= age <= 15"}; !slices.Equal(got, want) {
+		t.Errorf("the report accepts %q, want %q", got, want)
+	}
+}
+
 // A hand-written tariff has reasons, and a recipe, which controls need.
 func TestRulesWithReasons(t *testing.T) {
 	t.Parallel()

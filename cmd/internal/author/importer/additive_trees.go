@@ -227,8 +227,8 @@ func limitsOf(f *additive.Field) *about.Range {
 		if math.Abs(v) == math.MaxFloat64 {
 			return nil
 		}
-		if len(literal(outside+0)) < len(literal(v)) {
-			v = outside + 0
+		if len(literal(outside)) < len(literal(v)) {
+			v = outside
 		}
 		return &v
 	}
