@@ -107,7 +107,7 @@ func (r Row) bothReasons() string {
 	return fmt.Sprintf("reasons: recorded %.80q, certified %q", r.RecordedReasons, r.CertifiedReasons)
 }
 
-// text returns the row's difference, or else its certified answer.
+// text returns the row's difference, or else its certified answer and the recorded numbers.
 func (r Row) text() string {
 	if !r.Match {
 		return r.Difference
@@ -118,7 +118,7 @@ func (r Row) text() string {
 		text += fmt.Sprintf(" label %q", r.CertifiedLabel)
 	}
 	for _, name := range slices.Sorted(maps.Keys(r.Certified)) {
-		text += fmt.Sprintf("  %s %.5g", name, r.Certified[name])
+		text += fmt.Sprintf("  %s %.7g (recorded %.7g)", name, r.Certified[name], r.Recorded[name])
 	}
 
 	if r.reasonsDiffer() {

@@ -99,6 +99,19 @@ func TestVerdictStatesItsScope(t *testing.T) {
 	}
 }
 
+// A match allows a difference that a buyer may want to judge for itself.
+func TestMatchShowsBothNumbers(t *testing.T) {
+	c := matching()
+	c.recorded.Numbers["p"] = 0.609
+	v := Verdict{Rows: []Row{c.run()}}
+	v.summarize()
+
+	const want = "p 0.6 (recorded 0.609)"
+	if text := strings.Join(v.Lines(), "\n"); v.Matches != 1 || !strings.Contains(text, want) {
+		t.Errorf("want a match with %q, got:\n%s", want, text)
+	}
+}
+
 func TestRespell(t *testing.T) {
 	known := []string{"repaid", "1", "False", "2.5", "-x", "ab", "AB", "None", "9007199254740993"}
 	for cell, want := range map[string]string{
