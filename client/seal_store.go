@@ -185,7 +185,7 @@ func (h *secretHistory) grant(r *seal.Record, q seal.Quotas, inputs uint64, allo
 	if total := next.total(); total > max(inputs, h.total()) {
 		return fmt.Errorf("%w: the model is linear or additive, so about %d answers make a copy, "+
 			"and its quotas so far allow %d: lower them, or accept that with --allow-copy", ErrUsage,
-			inputs, total)
+			inputs+1, total)
 	}
 	h.Granted = next.Granted
 	return nil
