@@ -28,7 +28,7 @@ func TestGarbledOfferIsRetriedAfterDelay(t *testing.T) {
 	w := newGarbledWorld(t, smallAnswer)
 	m := w.members[0]
 	m.runner.facesOf(must(m.entry(w.seal.Text())))
-	delete(w.blobs.memoryBlobs, w.seal.Subject)
+	w.blobs.remove(w.seal.Subject)
 	w.offer()
 
 	w.blobs.put(w.trees.Module)

@@ -8,6 +8,7 @@ import (
 	"io"
 	"math"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -35,10 +36,19 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-// publicBlobs are the blobs of a cluster.
-type publicBlobs struct{ memoryBlobs }
+// publicBlobs are the blobs of a cluster. Members also read them in the background.
+type publicBlobs struct {
+	mu     sync.Mutex
+	stored memoryBlobs
+}
 
-func (p publicBlobs) Open(d abi.Digest) (io.ReadCloser, int64, error) {
+func (p *publicBlobs) ReadAll(d abi.Digest, limit int64) ([]byte, error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.stored.ReadAll(d, limit)
+}
+
+func (p *publicBlobs) Open(d abi.Digest) (io.ReadCloser, int64, error) {
 	data, err := p.ReadAll(d, math.MaxInt64)
 	size := int64(len(data))
 	return &blob.Content{
@@ -46,10 +56,19 @@ func (p publicBlobs) Open(d abi.Digest) (io.ReadCloser, int64, error) {
 	}, size, err
 }
 
-func (p publicBlobs) put(data []byte) []byte {
+func (p *publicBlobs) put(data []byte) []byte {
 	d := abi.SumDigest(data)
-	p.memoryBlobs[d] = data
+
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.stored[d] = data
 	return d[:]
+}
+
+func (p *publicBlobs) remove(d abi.Digest) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	delete(p.stored, d)
 }
 
 // watchedEngine calls before at the start of each run.
@@ -83,7 +102,7 @@ func (p watchedPlan) Run(
 type brainWorld struct {
 	*world
 
-	blobs publicBlobs
+	blobs *publicBlobs
 	// beforeRun is called when the first member's engine begins a run.
 	beforeRun func() error
 
@@ -96,7 +115,7 @@ type brainWorld struct {
 func newBrainWorld(t *testing.T) *brainWorld {
 	t.Helper()
 	w := &brainWorld{
-		world: newWorld(t, 2), blobs: publicBlobs{memoryBlobs{}}, brain: blindtest.New(t),
+		world: newWorld(t, 2), blobs: &publicBlobs{stored: memoryBlobs{}}, brain: blindtest.New(t),
 		beforeRun: func() error { return nil },
 	}
 	sandbox := must(runtime.New(t.Context(), runtime.Config{RunTimeout: time.Hour}))
