@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -90,20 +91,42 @@ func TestRotation(t *testing.T) {
 	})
 }
 
+// A sharedLog is a log that a test reads while another goroutine writes it.
+type sharedLog struct {
+	mu   sync.Mutex
+	text strings.Builder
+}
+
+func (l *sharedLog) Write(p []byte) (int, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.text.Write(p)
+}
+
+// drain returns the text that was written since the previous call.
+func (l *sharedLog) drain() string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+
+	text := l.text.String()
+	l.text.Reset()
+	return text
+}
+
 func TestInvalidReloadKeepsKeys(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		volume, file := newSecretVolume(t, oldKey)
 		s, err := Open(file)
 		volume.check(err)
-		var log strings.Builder
+		var log sharedLog
 		go s.Watch(t.Context(), slog.New(slog.NewTextHandler(&log, nil)))
 
 		wantFailure := func(cause string) {
 			t.Helper()
-			log.Reset()
+			log.drain()
 			after(reminderInterval + reloadInterval)
 			wantKeys(t, s, oldKey)
-			if text := log.String(); !s.Stale() || strings.Count(text, cause) != 2 ||
+			if text := log.drain(); !s.Stale() || strings.Count(text, cause) != 2 ||
 				strings.Contains(text, newKey) {
 				t.Errorf("stale: %t; want %q twice, and no key, in the log:\n%s", s.Stale(), cause, text)
 			}
