@@ -120,7 +120,8 @@ func (v *View) CheckClaim(node abi.Address, claim Claim, others iter.Seq[Claim])
 		}
 		if left < allowed {
 			return refuse(CodeAllowanceSpent, "payer", "%s units of this month's allowance are left, "+
-				"but %s are needed", typed.Amount(left), typed.Amount(allowed))
+				"but %s are needed for this call and any earlier ones that are not yet booked",
+				typed.Amount(left), typed.Amount(allowed))
 		}
 	}
 	if claim.Amount > 0 && v.s.network.books.has(place{potFree, claim.Payer}) < amount {
