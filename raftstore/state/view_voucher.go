@@ -120,7 +120,7 @@ func (v *View) CheckClaim(node abi.Address, claim Claim, others iter.Seq[Claim])
 		}
 		if left < allowed {
 			return refuse(CodeAllowanceSpent, "payer", "%s units of this month's allowance are left, "+
-				"but %s are needed for this call and any earlier ones that are not yet booked",
+				"but %s are needed for this payment and any others that are not yet booked",
 				typed.Amount(left), typed.Amount(allowed))
 		}
 	}
