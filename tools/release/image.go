@@ -26,7 +26,7 @@ const (
 	// rootsModule has the Go project's copy of Mozilla's root certificates. The roots of the
 	// building machine would not be reproducible, and may include private ones. Update it before a
 	// release: `go list -m golang.org/x/crypto/x509roots/fallback@latest`.
-	rootsModule = "golang.org/x/crypto/x509roots/fallback@v0.0.0-20261202032733-168022f7de66"
+	rootsModule = "golang.org/x/crypto/x509roots/fallback@v0.0.0-20261222204925-9fdfd382df7f"
 
 	registryTimeout = time.Minute
 )
