@@ -135,38 +135,10 @@ func (d *DirStore) Remove(name string) error {
 	if err != nil {
 		return err
 	}
-	if err = removeTwins(path); err == nil {
-		err = os.Remove(path)
-	}
+
+	err = atomicfile.Remove(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("remove from client store: %w", err)
-	}
-	return nil
-}
-
-// removeTwins removes the temporary links to a file that an interrupted Create left behind. They
-// would keep its content, possibly a secret key, on disk.
-func removeTwins(path string) error {
-	info, err := os.Lstat(path)
-	if err != nil {
-		return err
-	}
-	entries, err := os.ReadDir(filepath.Dir(path))
-	if err != nil {
-		return err
-	}
-	for _, e := range entries {
-		if !strings.HasPrefix(e.Name(), atomicfile.TempPrefix) {
-			continue
-		}
-		twin, err := e.Info()
-		if err != nil || !os.SameFile(info, twin) {
-			continue // another write, which may end meanwhile
-		}
-		err = os.Remove(filepath.Join(filepath.Dir(path), e.Name()))
-		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return err
-		}
 	}
 	return nil
 }

@@ -16,6 +16,8 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
+	"strings"
 	"syscall"
 )
 
@@ -55,6 +57,10 @@ func Create(path string, data []byte, mode fs.FileMode) error {
 	return system().create(path, mode, content(data))
 }
 
+// Remove deletes a file, and the temporary links to it that an interrupted [Create] left behind.
+// Those would keep its content, possibly a secret key, on disk.
+func Remove(path string) error { return system().remove(path) }
+
 // MkdirAll is like [os.MkdirAll], and makes the new directories durable.
 func MkdirAll(dir string, mode fs.FileMode) error { return system().mkdirAll(dir, mode) }
 
@@ -63,11 +69,12 @@ func SyncDir(dir string) error { return system().syncDir(dir) }
 
 // disk holds the system calls that tests observe or replace.
 type disk struct {
-	sync func(*os.File) error
-	link func(oldname, newname string) error
+	sync    func(*os.File) error
+	link    func(oldname, newname string) error
+	readDir func(name string) ([]fs.DirEntry, error)
 }
 
-func system() disk { return disk{sync: (*os.File).Sync, link: os.Link} }
+func system() disk { return disk{sync: (*os.File).Sync, link: os.Link, readDir: os.ReadDir} }
 
 func tempName(path string) string {
 	return filepath.Join(filepath.Dir(path), TempPrefix+rand.Text())
@@ -105,10 +112,11 @@ func (d disk) renameNew(temp, path string) error {
 		}
 		return nil
 	}
-	if errors.Is(err, fs.ErrExist) {
+	if !linksUnsupported(err) {
 		return err
 	}
-	// FAT and some network file systems have no hard links. There the file is briefly empty.
+
+	// Without a link the file is briefly empty, which a reader or a crash can expose.
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return err
@@ -120,6 +128,51 @@ func (d disk) renameNew(temp, path string) error {
 		return errors.Join(err, os.Remove(path))
 	}
 	return nil
+}
+
+// linksUnsupported reports whether a link has failed because the file system has no hard links.
+// FAT, shared folders and network file systems each have their own way to say so.
+func linksUnsupported(err error) bool {
+	const windowsInvalidFunction = syscall.Errno(1)
+	if runtime.GOOS == "windows" && errors.Is(err, windowsInvalidFunction) {
+		return true
+	}
+
+	causes := []error{
+		errors.ErrUnsupported, fs.ErrPermission, syscall.EXDEV, syscall.EMLINK, syscall.EINVAL,
+	}
+	return slices.ContainsFunc(causes, func(cause error) bool { return errors.Is(err, cause) })
+}
+
+func (d disk) remove(path string) error {
+	// The directory must be read first. Temporary names are never reused, so a listed file that still
+	// exists has held its inode ever since. In the other order, another process could remove path in
+	// between, and a third one get its inode for an unrelated temporary file.
+	dir := filepath.Dir(path)
+	entries, err := d.readDir(dir)
+	if err != nil {
+		return err
+	}
+	file, err := os.Lstat(path)
+	if err != nil {
+		return err
+	}
+
+	for _, entry := range entries {
+		if !strings.HasPrefix(entry.Name(), TempPrefix) {
+			continue
+		}
+		temp, err := entry.Info()
+		if err != nil || !os.SameFile(file, temp) {
+			continue // another write, which may end meanwhile
+		}
+
+		err = os.Remove(filepath.Join(dir, entry.Name()))
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+	}
+	return os.Remove(path)
 }
 
 func (d disk) write(

@@ -150,3 +150,54 @@ func TestCreateOutlivesRemovalOfItsLink(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestCreateReportsFailedLink(t *testing.T) {
+	for cause, unsupported := range map[syscall.Errno]bool{
+		syscall.EPERM: true, syscall.ENOSYS: true, syscall.EOPNOTSUPP: true, syscall.EXDEV: true,
+		syscall.ENOENT: false, syscall.ENOSPC: false, syscall.EIO: false,
+	} {
+		d := system()
+		d.link = func(temp, path string) error {
+			return &os.LinkError{Op: "link", Old: temp, New: path, Err: cause}
+		}
+		dir := t.TempDir()
+		path := filepath.Join(dir, "key")
+
+		err := d.create(path, 0o600, content([]byte("secret")))
+		if unsupported {
+			if err != nil {
+				t.Errorf("%v: %v", cause, err)
+			}
+			wantOnly(t, path, "secret")
+			continue
+		}
+
+		left, _ := os.ReadDir(dir)
+		if !errors.Is(err, cause) || len(left) > 0 {
+			t.Errorf("%v: got %v, and the files %v", cause, err, left)
+		}
+	}
+}
+
+// While one process removes a file, a second one removes it too, and a third one gets its inode for
+// a temporary file. A rename has the same effect on every file system.
+func TestRemoveSparesReusedInode(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "record")
+	if err := Create(path, []byte("content"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+
+	unrelated := tempName(path)
+	d := system()
+	d.readDir = func(dir string) ([]fs.DirEntry, error) {
+		if err := os.Rename(path, unrelated); err != nil {
+			t.Fatal(err)
+		}
+		return os.ReadDir(dir)
+	}
+
+	if err := d.remove(path); !errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("got %v for a file that is gone", err)
+	}
+	wantOnly(t, unrelated, "content")
+}
