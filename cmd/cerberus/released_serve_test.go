@@ -4,10 +4,14 @@ import (
 	"encoding/json"
 	"io"
 	"net/http"
+	"os"
+	"path/filepath"
 	"strings"
 	"time"
 
 	"github.com/rogpeppe/go-internal/testscript"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/replies/redistest"
 )
 
 // cmdServed repeats a GET request until it succeeds, and prints the body of the reply.
@@ -15,15 +19,43 @@ func cmdServed(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 1 {
 		ts.Fatalf("usage: served URL")
 	}
-	req, err := http.NewRequest(http.MethodGet, args[0], nil)
+
+	reply := awaitReply(ts, args[0], func(r recordedReply) bool { return r.Status == http.StatusOK })
+	ts.Stdout().Write(reply.Body)
+}
+
+// cmdProbe repeats a GET request until its reply has the given Cerberus-Error, or none, and prints
+// a [recordedReply] whose body is the reply's text.
+func cmdProbe(ts *testscript.TestScript, neg bool, args []string) {
+	if len(args) == 1 {
+		args = append(args, "")
+	}
+	if neg || len(args) != 2 {
+		ts.Fatalf("usage: probe URL [ERROR]")
+	}
+
+	reply := awaitReply(ts, args[0], func(r recordedReply) bool {
+		return r.Headers["cerberus-error"] == args[1]
+	})
+
+	text, err := json.Marshal(string(reply.Body))
+	ts.Check(err)
+	reply.Body = text
+	ts.Check(json.NewEncoder(ts.Stdout()).Encode(reply))
+}
+
+// awaitReply repeats a GET request until its reply is the wanted one.
+func awaitReply(
+	ts *testscript.TestScript, url string, wanted func(recordedReply) bool,
+) recordedReply {
+	req, err := http.NewRequest(http.MethodGet, url, nil)
 	ts.Check(err)
 
 	deadline := time.After(startWait)
 	for {
 		reply, err := sendWithKey(ts, req)
-		if err == nil && reply.Status == http.StatusOK {
-			ts.Stdout().Write(reply.Body)
-			return
+		if err == nil && wanted(reply) {
+			return reply
 		}
 
 		select {
@@ -32,6 +64,20 @@ func cmdServed(ts *testscript.TestScript, neg bool, args []string) {
 			ts.Fatalf("status %d after %s: %v", reply.Status, startWait, err)
 		}
 	}
+}
+
+// cmdRedis starts a Redis server with the keys of a dump.
+func cmdRedis(ts *testscript.TestScript, neg bool, args []string) {
+	nodes, ok := ts.Value(nodesKey{}).(*scriptNodes)
+	if neg || !ok || len(args) != 1 {
+		ts.Fatalf("usage: redis FILE")
+	}
+	// The server outlives the script's directory, so it gets its own.
+	dir := nodes.tb.TempDir()
+	ts.Check(os.WriteFile(filepath.Join(dir, "dump.rdb"), []byte(ts.ReadFile(args[0])), 0o600))
+
+	server := redistest.Start(nodes.tb, "--dir", dir, "--appendonly", "no")
+	ts.Setenv("REDIS", server.URL)
 }
 
 // cmdCall posts a request to the server at URL, with NAME as its idempotency key, and prints
@@ -45,8 +91,8 @@ func cmdCall(ts *testscript.TestScript, neg bool, args []string) {
 			}
 		}
 	}
-	if neg || len(args) != 5 {
-		ts.Fatalf("usage: call URL NAME [PATH TYPE BODY]")
+	if neg || len(args) < 5 {
+		ts.Fatalf("usage: call URL NAME [PATH TYPE BODY [HEADER:VALUE…]]")
 	}
 
 	body := strings.NewReader(strings.ReplaceAll(args[4], `\n`, "\n"))
@@ -54,6 +100,10 @@ func cmdCall(ts *testscript.TestScript, neg bool, args []string) {
 	ts.Check(err)
 	req.Header.Set("Idempotency-Key", args[1])
 	req.Header.Set("Content-Type", args[3])
+	for _, header := range args[5:] {
+		name, value, _ := strings.Cut(header, ":")
+		req.Header.Set(name, value)
+	}
 
 	reply, err := sendWithKey(ts, req)
 	ts.Check(err)

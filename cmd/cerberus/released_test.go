@@ -31,8 +31,12 @@ import (
 //	begins FILE PREFIX     check that a file starts with the bytes of another
 //	served URL             wait for a server, and print its reply to a GET request
 //	call URL NAME […]      print a scoring server's reply to a request; see [cmdCall]
+//	probe URL [ERROR]      print its reply to a probe; see [cmdProbe]
+//	redis FILE             start Redis with a copy of a dump; $REDIS is then its URL
 //	sum TOTAL PATH…        check the sum of amounts in the last output
 //	[before:YYYY-MM-DD]    a condition for checks of data that the cluster expires on that day
+//
+// $NEXT_WEEK is a date in the future, for the end of a new study.
 func TestReleased(t *testing.T) {
 	slowtest.Heavy(t)
 	versions, err := fixtures.Versions()
@@ -49,6 +53,8 @@ func TestReleased(t *testing.T) {
 	commands["begins"] = cmdBegins
 	commands["served"] = cmdServed
 	commands["call"] = cmdCall
+	commands["probe"] = cmdProbe
+	commands["redis"] = cmdRedis
 	toolchain := toolchainEnv(t)
 	hostname, err := os.Hostname()
 	if err != nil {
@@ -70,6 +76,7 @@ func TestReleased(t *testing.T) {
 			}
 			e.Vars = append(e.Vars, toolchain...)
 			e.Setenv("HOSTNAME", hostname)
+			e.Setenv("NEXT_WEEK", time.Now().AddDate(0, 0, 7).Format(time.DateOnly))
 			return clusterSetup(t, e)
 		},
 		Cmds: commands,
@@ -139,17 +146,23 @@ func cmdBegins(ts *testscript.TestScript, neg bool, args []string) {
 }
 
 // cmdScores checks that two tables have the same ids and scores. Each argument is FILE:COLUMN, or a
-// file whose scores are in the column "default".
+// file whose scores are in the column "default". The default tolerance suits probabilities.
 func cmdScores(ts *testscript.TestScript, neg bool, args []string) {
-	if neg || len(args) != 2 {
-		ts.Fatalf("usage: scores FILE[:COLUMN] EXPECTED[:COLUMN]")
+	if len(args) == 2 {
+		args = append(args, "0.002")
 	}
+	if neg || len(args) != 3 {
+		ts.Fatalf("usage: scores FILE[:COLUMN] EXPECTED[:COLUMN] [TOLERANCE]")
+	}
+	tolerance, err := strconv.ParseFloat(args[2], 64)
+	ts.Check(err)
+
 	got, want := readScores(ts, args[0]), readScores(ts, args[1])
 	if len(got) != len(want) {
 		ts.Fatalf("got %d rows, want %d", len(got), len(want))
 	}
 	for i, row := range want {
-		if got[i].id != row.id || math.Abs(got[i].score-row.score) > 0.002 {
+		if got[i].id != row.id || math.Abs(got[i].score-row.score) > tolerance {
 			ts.Fatalf("row %d is %v, want %v", i+1, got[i], row)
 		}
 	}

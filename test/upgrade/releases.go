@@ -16,7 +16,7 @@ type release struct {
 	// vendor reports that the archived node is a vendor's, which needs the archived home directory.
 	vendor bool
 	// verifyFlags are the flags that `cerberus verify` needs for bundle, which is an archived bundle,
-	// receipt or certificate.
+	// receipt, certificate or result of a study.
 	verifyFlags []string
 	bundle      string
 	// reader is the home directory of the client that asked, if that is not the admin.
@@ -63,6 +63,12 @@ func releases() []release {
 			},
 			sealed:      []string{"lin", "@tables/short.csv", "--row", "1", "--max-price", "0.01"},
 			sealedLabel: "repaid",
+		},
+		{
+			commit: "37272c9", reader: "homes/buyer", vendor: true,
+			bundle:      "study/screening.result",
+			sealed:      []string{"risk", "@tables/long.csv", "--row", "1", "--max-price", "0.01"},
+			sealedLabel: "0",
 		},
 	}
 }
