@@ -29,8 +29,10 @@ type Privacy struct {
 	// of it.
 	MeanCell float64 `json:"mean_cell"`
 	TooNoisy bool    `json:"too_noisy"`
+	// RareValues are in the order of the study file. There can be some even without TooNoisy.
+	RareValues []RareValue `json:"rare_values,omitempty"`
 	// AssumedSites, in a rehearsal that lacks some tables, is the number of sites for which TooNoisy
-	// was decided. The other sites are taken to be as large as the rehearsed ones.
+	// and RareValues were decided. The other sites are taken to be as large as the rehearsed ones.
 	AssumedSites int `json:"assumed_sites,omitempty"`
 }
 
@@ -84,15 +86,17 @@ func (s *Study) solvePrivate(sum fr.Vector, sites int) (*Results, error) {
 	}
 
 	r.Rows = max(0, int64(math.Round(weighted/weights)))
-	r.Privacy = s.describeNoise(float64(r.Rows), sites)
+	r.Privacy = s.describeNoise(r, 1, sites)
 	return r, nil
 }
 
-func (s *Study) describeNoise(rows float64, sites int) *Privacy {
+// describeNoise compares the noise of some sites with counts that are multiplied by scale.
+func (s *Study) describeNoise(counts *Results, scale float64, sites int) *Privacy {
 	p := &Privacy{Epsilon: s.Epsilon, Delta: privacy.Delta, Mechanism: s.Mechanism()}
 	p.SD = math.Sqrt(float64(sites) * float64(p.Variance))
-	p.MeanCell = rows * float64(p.Tables) / float64(s.Len())
+	p.MeanCell = scale * float64(counts.Rows) * float64(p.Tables) / float64(s.Len())
 	p.TooNoisy = p.SD > noiseShareMax*p.MeanCell
+	p.RareValues = s.rareValues(counts, scale, p.SD)
 	return p
 }
 
@@ -114,10 +118,11 @@ func (s *Study) rehearsePrivate(tables []*Table) (joint, pooled *Results, err er
 	pooled.Privacy = nil
 
 	// The verdict must not vary with this rehearsal's noise, and is for all sites of the study.
-	joint.Privacy = s.describeNoise(float64(pooled.Rows), len(tables))
+	joint.Privacy = s.describeNoise(pooled, 1, len(tables))
 	if sites := max(len(s.Sites), SitesMin); sites > len(tables) {
-		rows := float64(pooled.Rows) * float64(sites) / float64(len(tables))
-		joint.Privacy.TooNoisy = s.describeNoise(rows, sites).TooNoisy
+		whole := s.describeNoise(pooled, float64(sites)/float64(len(tables)), sites)
+		joint.Privacy.TooNoisy = whole.TooNoisy
+		joint.Privacy.RareValues = whole.RareValues
 		joint.Privacy.AssumedSites = sites
 	}
 	return joint, pooled, nil

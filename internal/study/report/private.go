@@ -5,7 +5,9 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 
+	"github.com/cerberus-host/cerberus/internal/study"
 	"github.com/cerberus-host/cerberus/internal/study/synthetic"
 )
 
@@ -31,6 +33,8 @@ func (r *Report) privacyNotes() []string {
 		verdict := "small enough"
 		if p.TooNoisy {
 			verdict = "too large"
+		} else if p.RareValues != nil {
+			verdict = "too large for some values"
 		}
 		notes = append(notes, fmt.Sprintf("If all %d sites are of this size, the noise is %s.",
 			p.AssumedSites, verdict))
@@ -40,6 +44,36 @@ func (r *Report) privacyNotes() []string {
 			"has %.0f rows, and noise of %.0f. Relations between columns, and a synthetic table, will "+
 			"be mostly chance. Use fewer columns or values, more rows, or a larger epsilon.",
 			p.MeanCell, p.SD))
+	}
+	return append(notes, r.rareNotes()...)
+}
+
+// rareNotes warns of the values that are too rare for the noise, with a note for each column.
+func (r *Report) rareNotes() []string {
+	rare := r.Results.Privacy.RareValues
+	if rare == nil {
+		return nil
+	}
+
+	notes := []string{fmt.Sprintf("Warning: some values are too rare for the noise. A percentage among "+
+		"the rows with such a value can be off by more than %.0f points, so its relations with other "+
+		"columns may be chance or reversed, also in a synthetic table. Merge it with another value, or "+
+		"use fewer columns, more rows, or a larger epsilon.", 100*study.RareMargin)}
+
+	for _, c := range r.Study.Columns {
+		var values []string
+		var needed int64
+		for _, v := range rare {
+			if v.Column == c.Name {
+				values = append(values, fmt.Sprintf("%q (about %s)", v.Value, counted(v.Rows, "row", "rows")))
+				needed = v.RowsNeeded
+			}
+		}
+
+		if values != nil {
+			notes = append(notes, fmt.Sprintf("Too rare in %s: %s; a value needs %d.", r.label(c.Name),
+				strings.Join(values, ", "), needed))
+		}
 	}
 	return notes
 }
@@ -83,8 +117,9 @@ func (r *Report) distributions() section {
 		columns = r.Synthetic.Columns
 		s.Head = append(s.Head, "synthetic")
 		s.Notes = append(s.Notes, fmt.Sprintf("The synthetic table has %s. Its pairs of columns differ "+
-			"from the released ones in %.1f %% of the rows, on average. It keeps only relations between "+
-			"two columns, and p values from it are invalid.",
+			"from the released ones in %.1f %% of the rows, on average; rare values can differ far more. "+
+			"It keeps only relations between two columns, can have impossible rows, and p values from it "+
+			"are invalid.",
 			counted(int64(r.Synthetic.Rows), "row", "rows"), 100*r.Synthetic.Distance))
 	}
 
