@@ -39,6 +39,9 @@ func newMatcher(c *Column) *matcher {
 
 	for i, value := range slices.Backward(c.Values) {
 		m.folded[foldValue(value)] = i
+		if c.Cuts != nil {
+			m.folded[foldValue(c.Band(i))] = i
+		}
 		if v, err := ingest.Number(value, 0); err == nil {
 			add(m.numbers, v, i)
 		}

@@ -33,6 +33,15 @@ func (c *Column) find(text string) int {
 	return slices.IndexFunc(c.Values, func(value string) bool { return foldValue(value) == text })
 }
 
+// Band returns the label of a group of cuts in a synthetic table. That is its value, except that a
+// spreadsheet would take "-2 to <1" for a formula, so this becomes "[-2, 1)".
+func (c *Column) Band(group int) string {
+	if !strings.HasPrefix(c.Values[group], "-") {
+		return c.Values[group]
+	}
+	return "[" + formatNumber(c.Cuts[group-1]) + ", " + formatNumber(c.Cuts[group]) + ")"
+}
+
 // group returns the index of the group of cuts that contains v.
 func (c *Column) group(v float64) int {
 	i, found := slices.BinarySearch(c.Cuts, v)

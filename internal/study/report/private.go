@@ -105,6 +105,34 @@ func (r *Report) noisyCounts(i int) section {
 	return s
 }
 
+// changeNotes names the labels that a synthetic table writes differently.
+func changeNotes(changes []synthetic.Change) (notes []string) {
+	var bands, guarded []string
+	for _, c := range changes {
+		text := fmt.Sprintf("%q as %q in %s", c.Value, c.Written, c.Column)
+		if c.Value == "" {
+			text = fmt.Sprintf("the column name %q as %q", c.Column, c.Written)
+		}
+
+		if c.Guarded {
+			guarded = append(guarded, text)
+		} else {
+			bands = append(bands, text)
+		}
+	}
+
+	if bands != nil {
+		notes = append(notes, "A band with a negative lower end is an interval, so the table writes "+
+			strings.Join(bands, ", ")+".")
+	}
+	if guarded != nil {
+		notes = append(notes, "Warning: a spreadsheet would take some labels for formulas, so the table "+
+			"writes "+strings.Join(guarded, ", ")+". Remove the added apostrophes before you train a "+
+			"model, or those labels will match no real row.")
+	}
+	return notes
+}
+
 // distributions draws each column of a private study, beside that of the synthetic table.
 func (r *Report) distributions() section {
 	s := section{Title: "Distributions", Labels: 2, Head: []string{"column", "value", "released"}}
@@ -121,6 +149,7 @@ func (r *Report) distributions() section {
 			"It keeps only relations between two columns, can have impossible rows, and p values from it "+
 			"are invalid.",
 			counted(int64(r.Synthetic.Rows), "row", "rows"), 100*r.Synthetic.Distance))
+		s.Notes = append(s.Notes, changeNotes(r.Synthetic.Changes)...)
 	}
 
 	for _, c := range columns {

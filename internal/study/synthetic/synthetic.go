@@ -16,7 +16,6 @@ import (
 	"io"
 	"math"
 
-	"github.com/cerberus-host/cerberus/internal/spreadsheet"
 	"github.com/cerberus-host/cerberus/internal/study"
 )
 
@@ -35,7 +34,12 @@ type Table struct {
 	// Distance is the mean total variation distance between the table's pairs of columns and the
 	// released ones, after these were reconciled.
 	Distance float64 `json:"distance"`
+	// Changes lists the labels that [Table.WriteCSV] does not write as the study has them.
+	Changes []Change `json:"changes,omitempty"`
 
+	// header has the text for each column's name, and labels that for each of its values.
+	header []string
+	labels [][]string
 	// levels has the index of each row's value, by column.
 	levels [][]uint16
 }
@@ -72,6 +76,8 @@ func Draw(s *study.Study, results *study.Results, rows int) (*Table, error) {
 	m.fit()
 
 	t := &Table{Columns: target.columns, Rows: rows, levels: m.sample(rows)}
+	t.label(s)
+
 	for j := range t.Columns {
 		c := &t.Columns[j]
 		c.Synthetic = make([]float64, len(c.Values))
@@ -93,28 +99,28 @@ func Draw(s *study.Study, results *study.Results, rows int) (*Table, error) {
 }
 
 // WriteCSV writes the table with a header. A missing value is an empty cell, and a column with cuts
-// has the names of its groups.
+// has its bands.
 func (t *Table) WriteCSV(to io.Writer) error {
+	w := csv.NewWriter(to)
+	_ = w.Write(t.header) // Error reports the first failure.
+
 	record := make([]string, len(t.Columns))
-	texts := make([][]string, len(t.Columns))
-	for j, c := range t.Columns {
-		record[j] = spreadsheet.Cell(c.Name)
-		for _, value := range c.Values {
-			if value == study.Missing {
-				value = ""
-			}
-			texts[j] = append(texts[j], spreadsheet.Cell(value))
+	for row := range t.Rows {
+		for j := range record {
+			record[j] = t.labels[j][t.levels[j][row]]
+		}
+		if len(record) > 1 || record[0] != "" {
+			_ = w.Write(record)
+			continue
+		}
+
+		// Package csv would write a blank line, which readers skip.
+		w.Flush()
+		if _, err := io.WriteString(to, `""`+"\n"); err != nil {
+			return err
 		}
 	}
 
-	w := csv.NewWriter(to)
-	_ = w.Write(record) // Error reports the first failure.
-	for row := range t.Rows {
-		for j := range record {
-			record[j] = texts[j][t.levels[j][row]]
-		}
-		_ = w.Write(record)
-	}
 	w.Flush()
 	return w.Error()
 }
