@@ -28,7 +28,8 @@ and is experimental.
 
 An opened study's file is public. The draft omits columns that look like
 identifiers or free text, but lists the values of each choice in the example,
-except those of fewer than three rows.
+except those of fewer than three rows. New names whatever it omits, and each
+mark such as NA or None that it takes for a missing value.
 
 With --epsilon, the study is differentially private: it counts each pair of
 columns with noise, and its result yields a synthetic table. Numbers are cut at
@@ -124,7 +125,12 @@ func (g *globals) draftStudy(d study.Draft, path, like string, table *studyTable
 	d.Notice = func(note string) { notes = append(notes, note) }
 	file, omitted, err := d.Like(example, o)
 	if err != nil {
-		return usagef("%s: %w", like, err)
+		// The notes say why each column was of no use.
+		var reasons strings.Builder
+		for _, note := range notes {
+			reasons.WriteString("\n  " + plain(note))
+		}
+		return usagef("%s: %w%s", like, err, &reasons)
 	}
 	if err := writeNew(path, file, 0o644); err != nil {
 		return err
@@ -133,9 +139,6 @@ func (g *globals) draftStudy(d study.Draft, path, like string, table *studyTable
 		return g.printJSON(draftView{path, append([]string{}, omitted...), notes})
 	}
 	text, edit := fmt.Sprintf("Wrote %s.\n", path), "purpose, ranges and analyses"
-	if omitted != nil {
-		text += "Omitted as identifiers, free text or constants: " + strings.Join(omitted, ", ") + ".\n"
-	}
 	for _, note := range notes {
 		text += plain(note) + "\n"
 	}

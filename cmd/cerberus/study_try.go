@@ -17,8 +17,9 @@ that the study would give, beside the ordinary fit of all rows together. The
 file's list of sites may be empty. Nothing is sent or stored.
 
 For a private study it adds noise, spends no budget, and warns if the noise is
-too large for the data. One table is enough for that. The output shows the rows
-without the study's guarantee, so keep it on this machine.
+too large for the data, or for its rare values. One table is enough for that.
+The output shows the rows without the study's guarantee, so keep it on this
+machine.
 
 --column, --value, --person and --absent apply to all tables, unless they begin
 with a table's name and a colon, as in --value south.csv:sex:1=male.
@@ -49,6 +50,7 @@ type rehearsedTable struct {
 	Rows        int      `json:"rows"`
 	LeftOut     int      `json:"left_out"`
 	Partial     int      `json:"partial,omitempty"`
+	NotRead     []string `json:"not_read,omitempty"`
 	Notes       []string `json:"notes,omitempty"`
 	Disclosures []string `json:"disclosures,omitempty"`
 }
@@ -68,7 +70,7 @@ func (g *globals) tryStudy(path string, files []string, flags *studyTableFlags) 
 			return err
 		}
 		tables[i] = t
-		views[i] = rehearsedTable{file, t.Rows, t.LeftOut, t.Partial, t.Notes, t.Disclosures()}
+		views[i] = rehearsedTable{file, t.Rows, t.LeftOut, t.Partial, t.NotRead, t.Notes, t.Disclosures()}
 	}
 	joint, pooled, err := s.Rehearse(tables)
 	if err = errors.Join(err, g.noticeUnchecked(s)); err != nil {
@@ -95,6 +97,9 @@ func (v *rehearsedTable) write(b *strings.Builder) {
 	}
 	fmt.Fprintf(b, "%s: %d %s%s.\n", v.File, v.Rows, unit,
 		study.DescribeIncomplete(v.LeftOut, v.Partial))
+	if v.NotRead != nil {
+		fmt.Fprintf(b, "  Not read: %s.\n", strings.Join(v.NotRead, ", "))
+	}
 	for _, note := range v.Notes {
 		fmt.Fprintf(b, "  %s\n", note)
 	}

@@ -31,7 +31,7 @@ func (r *reader) cell(column int, cell ingest.Cell) (v float64, present bool, er
 	}
 	defer func() {
 		if !present && err == nil {
-			r.absent[column][strings.Clone(strings.TrimSpace(cell.Text))]++
+			r.absent[column].add(cell.Text)
 		}
 	}()
 	switch {

@@ -1,13 +1,10 @@
 package study
 
 import (
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"maps"
-	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -35,7 +32,7 @@ type Draft struct {
 	Ends  time.Time
 	// Epsilon, if not 0, makes the study private.
 	Epsilon float64
-	// Notice, if not nil, receives sentences about the values that the draft publishes or omits.
+	// Notice, if not nil, receives sentences about what the draft publishes or omits.
 	Notice func(string)
 }
 
@@ -65,6 +62,8 @@ func (d Draft) Like(example io.Reader, o ReadOptions) (file []byte, omitted []st
 	if err != nil {
 		return nil, nil, err
 	}
+	d.noticeUnread(t, f.Sheets(), o.Sheet != "")
+
 	decimal := o.Decimal
 	if decimal == 0 {
 		if decimal, err = exampleDecimal(t); err != nil {
@@ -72,17 +71,8 @@ func (d Draft) Like(example io.Reader, o ReadOptions) (file []byte, omitted []st
 		}
 	}
 
-	s, seen := new(Study), make(map[string]bool)
-	for i, header := range t.Columns {
-		c := Column{Name: abi.Printable(strings.Join(strings.Fields(header.Text), " "), nameBytesMax-3)}
-		key := foldName(c.Name)
-		wanted := key != "" && !seen[key] && !identifier(c.Name) && len(s.Columns) < columnsMax-1
-		if wanted && d.guess(&c, t, i, decimal) {
-			s.Columns, seen[key] = append(s.Columns, c), true
-		} else if key != "" {
-			omitted = append(omitted, c.Name)
-		}
-	}
+	s := new(Study)
+	s.Columns, omitted = d.columns(t, decimal)
 	if len(s.Columns) == 0 {
 		return nil, nil, errors.New("no column of the example has numbers or a few repeated values")
 	}
@@ -101,6 +91,37 @@ func (d Draft) Like(example io.Reader, o ReadOptions) (file []byte, omitted []st
 		return nil, nil, fmt.Errorf("the draft would be invalid: %w", err)
 	}
 	return file, omitted, nil
+}
+
+// noticeUnread names the sheets, rows and cells of an example that the draft does not use.
+func (d Draft) noticeUnread(t *ingest.Table, sheets []string, sheetChosen bool) {
+	others := slices.DeleteFunc(sheets, func(name string) bool { return name == t.Sheet })
+	if len(others) > 0 && !sheetChosen {
+		d.noticef("The draft uses the sheet %.80q, and not %s; --sheet chooses another.", t.Sheet,
+			ingest.List(others))
+	}
+
+	var u unread
+	var surplus lineList
+	for _, row := range t.Rows {
+		if isTotal(row) {
+			u.totals.add(row)
+			continue
+		}
+
+		u.addNameless(t.Columns, row)
+		if len(row) > len(t.Columns) && t.Sheet == "" {
+			surplus.add(row)
+		}
+	}
+
+	if surplus.count > 0 {
+		d.noticef("The header has too few names for %s. A study cannot read such a row: name each "+
+			"column, and quote any cell that contains the separator.", &surplus)
+	}
+	for _, note := range u.notes() {
+		d.noticef("%s", note)
+	}
 }
 
 // Poll returns the file of a study of people for a list with n members, with a sample question.
@@ -153,106 +174,6 @@ func exampleDecimal(t *ingest.Table) (ingest.Decimal, error) {
 		}
 	}
 	return ingest.InferDecimal(columns, ingest.UsualDecimal(t.Separator, t.Sheet))
-}
-
-// guess sets the range, the cuts or the values from a column of the example, and reports whether it
-// could.
-func (d Draft) guess(c *Column, t *ingest.Table, column int, decimal ingest.Decimal) bool {
-	var cells []ingest.Cell
-	var notation ingest.Notation
-	for _, row := range t.Rows {
-		if cell := row[column]; !missing(cell.Text) && !isTotal(row) {
-			cells = append(cells, cell)
-			notation.Add(cell)
-		}
-	}
-	if decimal == 0 { // The example may have both separators. A doubtful column gets the point.
-		usual := ingest.UsualDecimal(t.Separator, t.Sheet)
-		decimal, _ = ingest.InferDecimal([]ingest.Notation{notation}, usual)
-	}
-
-	var numbers []float64
-	numeric := len(cells) > 0
-	for _, cell := range cells {
-		if cell.Kind != ingest.CellPlain && cell.Kind != ingest.CellPercent {
-			return false
-		}
-		mark := cmp.Or(decimal, '.')
-		if cell.Exact {
-			mark = '.'
-		}
-		v, err := ingest.Number(cell.Text, mark)
-		numbers = append(numbers, v)
-		numeric = numeric && err == nil && math.Abs(v) < magnitudeMax/100 && !hasLeadingZero(cell.Text)
-	}
-
-	slices.Sort(numbers)
-	distinct := slices.Compact(slices.Clone(numbers))
-	switch {
-	case numeric && slices.Equal(distinct, []float64{0, 1}):
-		c.Values = []string{"0", "1"}
-		return true
-	case numeric && d.Epsilon == 0:
-		c.Range = []float64{0 - roundBound(-distinct[0]), roundBound(distinct[len(distinct)-1])}
-		return c.Range[1]-c.Range[0] >= widthMin
-	case numeric && (len(distinct) > privateValuesMax || len(distinct) > len(numbers)/2):
-		c.Cuts = quartiles(numbers)
-		return c.Cuts != nil
-	case numeric && len(t.Rows) > madeUpRowsMax && len(common(numbers)) < len(distinct):
-		// Cuts put the rare numbers into groups without publishing them.
-		c.Cuts = common(numbers)
-		if len(c.Cuts) < 2 {
-			return false
-		}
-		c.Cuts = c.Cuts[1:]
-		return true
-	case numeric:
-		for _, v := range distinct {
-			c.Values = append(c.Values, formatNumber(v))
-		}
-		cells = nil
-		for _, v := range numbers {
-			cells = append(cells, ingest.Cell{Text: formatNumber(v)})
-		}
-	}
-	return d.guessValues(c, cells, len(t.Rows) > madeUpRowsMax)
-}
-
-// guessValues sets the values of a choice, in their alphabetical order unless c has them already.
-func (d Draft) guessValues(c *Column, cells []ingest.Cell, omitRare bool) bool {
-	most := draftValuesMax
-	if d.Epsilon > 0 {
-		most = privateValuesMax
-	}
-
-	spellings, rows := make(map[string]string), make(map[string]int)
-	for _, cell := range cells {
-		key := foldValue(cell.Text)
-		spellings[key] = cmp.Or(spellings[key], strings.TrimSpace(cell.Text))
-		rows[key]++
-		if len(spellings) > most || !printable(spellings[key], nameBytesMax) {
-			return false
-		}
-	}
-	if len(spellings) > max(2, len(cells)/2) {
-		return false
-	}
-
-	if c.Values == nil {
-		for _, key := range slices.Sorted(maps.Keys(spellings)) {
-			c.Values = append(c.Values, spellings[key])
-		}
-	}
-	c.Values = slices.DeleteFunc(c.Values, func(value string) bool {
-		return omitRare && rows[foldValue(value)] < groupMin
-	})
-
-	if rare := len(spellings) - len(c.Values); rare > 0 {
-		d.noticef("In %s, %d of the values are omitted, because they have fewer than %d rows and the "+
-			"file is public. Translate them with --value, or add those that identify no one.", c.Name,
-			rare, groupMin)
-	}
-	return len(c.Values) >= 2
 }
 
 // roundBound returns a power of ten times 1, 2 or 5 that leaves room above v, or 0 if v is not

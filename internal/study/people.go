@@ -19,8 +19,9 @@ type people struct {
 	// chosen reports that the user has named the column of persons. It is then the only one.
 	chosen  bool
 	columns []*personColumn
-	// blank counts the rows without a person.
+	// blank counts the rows without a person, and marks the texts that some of them have instead.
 	blank int
+	marks marks
 }
 
 // A personColumn counts the repeated identifiers in a column of the file.
@@ -63,6 +64,7 @@ func (r *reader) findPeople() error {
 	}
 	add(source)
 	r.people.chosen, r.table.ByPerson = true, true
+	r.people.marks = make(marks)
 	return nil
 }
 
@@ -91,6 +93,9 @@ func (p *people) admit(cells []ingest.Cell) bool {
 		// Identifiers with undecodable bytes could be equal for different people.
 		if missing(text) || cells[c.source].Kind == ingest.CellFormula ||
 			strings.ContainsRune(text, utf8.RuneError) {
+			if p.chosen && missing(text) {
+				p.marks.add(text)
+			}
 			if p.chosen {
 				p.blank++
 				return false
@@ -130,6 +135,9 @@ func (p *people) notes() (notes []string) {
 	if p.blank > 0 {
 		notes = append(notes, fmt.Sprintf("Rows whose person is blank, or unreadable without --encoding, "+
 			"are left out: %d.", p.blank))
+	}
+	if len(p.marks) > 0 {
+		notes = append(notes, fmt.Sprintf("These count as a blank person: %s.", p.marks))
 	}
 	return notes
 }

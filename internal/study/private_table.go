@@ -12,9 +12,6 @@ import (
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
-// unreadableShown bounds the different unreadable texts of a column that a note quotes.
-const unreadableShown = 5
-
 // readPrivate counts the rows of a private study's table.
 //
 // The guarantee needs each person to change one cell of each table, and nothing else that other
@@ -43,13 +40,13 @@ func (r *reader) readPrivate(from io.Reader, o ReadOptions) (err error) {
 		crossed[i] = s.indexes(a.On)
 	}
 
-	levels, surplus := make([]int, len(s.Columns)), 0
+	levels := make([]int, len(s.Columns))
 	for cells, err := range r.rows.All() {
 		switch {
 		case err != nil:
 			return err
 		case len(cells) > len(r.rows.Columns) && r.rows.Sheet == "":
-			surplus++
+			r.unread.surplus.add(cells)
 		case r.isTotal(cells) || !r.people.admit(cells):
 		case t.Rows == RowsMax:
 			return cells[0].Errorf("the table has more than %d rows, the limit for a site", RowsMax)
@@ -58,12 +55,10 @@ func (r *reader) readPrivate(from io.Reader, o ReadOptions) (err error) {
 				levels[column] = r.privateLevel(column, cells)
 			}
 			t.tally(crossed, levels)
+			r.unread.addNameless(r.rows.Columns, cells)
 		}
 	}
 
-	if surplus > 0 {
-		r.notef("Rows with more cells than the header are left out: %d.", surplus)
-	}
 	r.notePrivate()
 	return nil
 }
@@ -109,6 +104,11 @@ func (r *reader) privateCell(column int, cell ingest.Cell) (level int, readable 
 	if to, ok := r.recoded(column, cell); ok {
 		cell = ingest.Cell{Text: to}
 	}
+	defer func() {
+		if level < 0 && readable {
+			r.absent[column].add(cell.Text)
+		}
+	}()
 
 	switch {
 	case cell.Kind == ingest.CellFormula:
@@ -135,26 +135,11 @@ func (r *reader) privateCell(column int, cell ingest.Cell) (level int, readable 
 	return c.group(v), true
 }
 
-// unreadableCells counts the cells of a column that have no declared value, and keeps a few texts.
-type unreadableCells struct {
-	count int
-	texts []string
-}
-
-func (u *unreadableCells) add(text string) {
-	u.count++
-	if len(u.texts) < unreadableShown {
-		text = fmt.Sprintf("%.40q", text)
-		if !slices.Contains(u.texts, text) {
-			u.texts = append(u.texts, text)
-		}
-	}
-}
-
 // notePrivate adds the notes about a private study's table. They stay on the site's machine.
 func (r *reader) notePrivate() {
 	t := r.table
-	t.Notes = append(t.Notes, r.people.notes()...)
+	t.Notes = slices.Concat(t.Notes, r.unread.notes(), r.people.notes())
+	r.noteMissing()
 
 	var shares []string
 	for column, c := range t.study.Columns {
@@ -164,7 +149,7 @@ func (r *reader) notePrivate() {
 				start = warning + "in"
 			}
 			r.notef("%s %s, %d of %d cells have no declared value and count as missing, such as %s; "+
-				"--value translates them.", start, c.Name, u.count, t.Rows, strings.Join(u.texts, ", "))
+				"--value translates them.", start, c.Name, u.count, t.Rows, u.examples())
 		}
 		share := 100 * float64(t.missing[column]) / float64(max(t.Rows, 1))
 		shares = append(shares, fmt.Sprintf("%s %.1f %%", c.Name, share))

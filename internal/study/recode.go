@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
@@ -17,7 +16,7 @@ func (r *reader) setOptions(o ReadOptions) error {
 	r.person, r.names = o.Person, make(map[string]bool)
 	for _, c := range s.Columns {
 		r.names[foldName(c.Name)] = true
-		r.recodings, r.absent = append(r.recodings, nil), append(r.absent, make(map[string]int))
+		r.recodings, r.absent = append(r.recodings, nil), append(r.absent, make(marks))
 	}
 	find := func(flag, name string) (int, error) {
 		i := slices.IndexFunc(s.Columns, func(c Column) bool { return sameName(c.Name, name) })
@@ -100,16 +99,9 @@ func (c *Column) negative(text string) string {
 
 // noteMissing names each text that was read as a missing value.
 func (r *reader) noteMissing() {
-	for column, counts := range r.absent {
-		var list []string
-		for _, text := range slices.Sorted(maps.Keys(counts)) {
-			if text != "" {
-				list = append(list, fmt.Sprintf("%d × %q", counts[text], text))
-			}
-		}
-		if list != nil {
-			r.notef("In %s, these are read as missing: %s.", r.table.study.Columns[column].Name,
-				strings.Join(list, ", "))
+	for column, found := range r.absent {
+		if len(found) > 0 {
+			r.table.Notes = append(r.table.Notes, found.note(r.table.study.Columns[column].Name))
 		}
 	}
 }

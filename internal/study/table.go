@@ -179,7 +179,7 @@ func (r *reader) readExact(from io.Reader, o ReadOptions) (err error) {
 		}
 	}
 
-	r.table.Notes = append(r.table.Notes, r.people.notes()...)
+	r.table.Notes = slices.Concat(r.table.Notes, r.unread.notes(), r.people.notes())
 	if err := r.finish(); err != nil {
 		return err
 	}
@@ -206,6 +206,7 @@ type reader struct {
 	// person is [ReadOptions.Person].
 	person string
 	people people
+	unread unread
 	// unreadable has an entry for each column of a private study.
 	unreadable []unreadableCells
 	// matchers find the values of each column.
@@ -215,7 +216,7 @@ type reader struct {
 	// recodings maps folded texts to their replacements, and absent counts the texts that are read as
 	// missing, for each declared column.
 	recodings []map[string]string
-	absent    []map[string]int
+	absent    []marks
 	// deferred has the numbers that wait for the decimal separator.
 	deferred []deferredCell
 }
@@ -313,17 +314,14 @@ func isTotal(cells []ingest.Cell) bool {
 }
 
 // isTotal reports whether a row is a total, and not one whose first column has such a value. It
-// notes the first few.
+// records the totals.
 func (r *reader) isTotal(cells []ingest.Cell) bool {
-	const notesMax = 100
 	first := slices.Index(r.sources, 0)
 	if !isTotal(cells) || first >= 0 && r.matchers[first].find(cells[0].Text) >= 0 {
 		return false
 	}
 
-	if len(r.table.Notes) < notesMax {
-		r.notef("Line %d is labelled as a total, and is not read.", cells[0].Line)
-	}
+	r.unread.totals.add(cells)
 	return true
 }
 
@@ -340,6 +338,8 @@ func (r *reader) row(cells []ingest.Cell) error {
 	if r.isTotal(cells) || !r.people.admit(cells) {
 		return nil
 	}
+
+	r.unread.addNameless(r.rows.Columns, cells)
 	for column, source := range r.sources {
 		v, present, err := r.cell(column, cells[source])
 		if err != nil {
