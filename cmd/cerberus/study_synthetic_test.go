@@ -81,7 +81,9 @@ func TestSyntheticBandsAreBins(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for x, want := range map[float64]float64{-1.81: 0, -1.8: 1, -1: 2, -0.11: 2, -0.1: 3, 2: 4, 45: 5} {
+
+	points := map[float64]float64{-1.81: 0, -1.8: 1, -1: 2, -0.11: 2, -0.1: 3, 2: 4, 45: 5}
+	for x, want := range points {
 		if got := model.Scores([]float64{x}); !slices.Equal(got, []float64{want}) {
 			t.Errorf("%v gets the points %v, want %v", x, got, want)
 		}

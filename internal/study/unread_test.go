@@ -54,7 +54,9 @@ func addElement(random *rand.Rand, rows [][]string) (changed [][]string, name st
 	}
 }
 
-func draftOf(t *testing.T, example string, epsilon float64) (file string, omitted []string, notes string) {
+func draftOf(
+	t *testing.T, example string, epsilon float64,
+) (file string, omitted []string, notes string) {
 	t.Helper()
 	d := Draft{Name: "a", Ends: heart(t).Ends, Epsilon: epsilon}
 	d.Notice = func(note string) { notes += note + "\n" }
@@ -124,8 +126,8 @@ func TestMarksThatCouldBeValuesAreNamed(t *testing.T) {
 		}
 	}
 
-	declared := strings.NewReplacer(`"Private"`, `"None", "Private"`, `"EU"`, `"NA", "EU"`).Replace(file)
-	if got := read(declared); got != "Missing values: cover 0.0 %, region 0.0 %." {
+	declare := strings.NewReplacer(`"Private"`, `"None", "Private"`, `"EU"`, `"NA", "EU"`)
+	if got := read(declare.Replace(file)); got != "Missing values: cover 0.0 %, region 0.0 %." {
 		t.Errorf("with the marks as values, the notes are %q", got)
 	}
 }
