@@ -72,7 +72,7 @@ type Rows struct {
 	Fractions []string
 	// Unassigned are the inputs that the rows can need, but that no column feeds.
 	Unassigned []string
-	// Warnings describe signs that the keys of a list were not read as intended.
+	// Warnings describe signs that the rows, or the keys of a list, were not read as intended.
 	Warnings []string
 
 	// kept has the indices of the columns that [Rows.Kept] returns, and keptNames their names.
@@ -207,7 +207,7 @@ func newRows(list *rows.List, o RowOptions) *Rows {
 		Columns: list.Columns, Ignored: list.Ignored, Encoding: list.Encoding, Sheets: list.Sheets,
 		Sheet: list.Sheet, Hidden: list.Hidden, Fractions: list.Fractions, Unassigned: list.Unassigned,
 		kept: list.Kept, keptNames: list.KeptNames, original: o.Original, together: o.Together,
-		ahead: make(map[int]rowReply),
+		ahead: make(map[int]rowReply), Warnings: list.Warnings,
 	}
 	if list.Labelled {
 		out.label = "label"

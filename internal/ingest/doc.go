@@ -11,7 +11,8 @@
 // cell records its position. [Number] parses a cell in the common number notations, and rejects an
 // ambiguous one unless [InferDecimal] finds the decimal separator from other cells. [OpenRows],
 // [OpenStream] and [OpenLines] return [Rows], which reads a file of any length row by row;
-// ReadTable collects the same rows. [FindColumn] matches a name with a header.
+// ReadTable collects the same rows. [Table.LayoutWarnings] counts the lines that either has skipped
+// or completed. [FindColumn] matches a name with a header.
 //
 // The package opens no files and is independent of Brains. Package hostcall uses it to read
 // requests, and package rows to build requests from tables.

@@ -2,10 +2,10 @@ package ingest
 
 import "strings"
 
-// JoinedRows returns the first cell whose further lines each have the separators of a row, as when
+// joinedRows returns the first cell whose further lines each have the separators of a row, as when
 // a stray quote has swallowed the rows up to the next quote.
-func (r *Rows) JoinedRows(row []Cell) (Cell, bool) {
-	if r.Separator == 0 || r.Sheet != "" || len(r.Columns) < 2 {
+func (t *Table) joinedRows(row []Cell) (Cell, bool) {
+	if t.Separator == 0 || t.Sheet != "" || len(t.Columns) < 2 {
 		return Cell{}, false
 	}
 	for column, cell := range row {
@@ -16,11 +16,11 @@ func (r *Rows) JoinedRows(row []Cell) (Cell, bool) {
 		// The last line ends at the closing quote, which is in this column.
 		lines, joined := strings.Split(rest, "\n"), true
 		for i, line := range lines {
-			want := len(r.Columns) - 1
+			want := len(t.Columns) - 1
 			if i == len(lines)-1 {
 				want = column
 			}
-			joined = joined && strings.Count(line, string(r.Separator)) >= want
+			joined = joined && strings.Count(line, string(t.Separator)) >= want
 		}
 		if joined && (len(lines) > 1 || column > 0) {
 			return cell, true

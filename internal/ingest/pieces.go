@@ -152,7 +152,7 @@ func (p *pieces) decode(raw []byte) (string, error) {
 
 // row returns the next row of a table, or nil at its end. It keeps a piece of text ahead of the
 // cutter, in which a quoted cell can end.
-func (p *pieces) row(c *cutter, t *Table) ([]Cell, error) {
+func (p *pieces) row(c *cutter, w *rowWatcher) ([]Cell, error) {
 	for {
 		c.at = min(c.at, len(c.text))
 		c.at = len(c.text) - len(strings.TrimLeft(c.text[c.at:], "\n"))
@@ -173,8 +173,8 @@ func (p *pieces) row(c *cutter, t *Table) ([]Cell, error) {
 		if err != nil {
 			return nil, err
 		}
-		if row = t.complete(row); row != nil {
-			return row, nil
+		if row, err = w.take(row, c.lastLine()); row != nil || err != nil {
+			return row, err
 		}
 	}
 }

@@ -134,9 +134,14 @@ func (r *Rows) readDelimited(p *pieces, text, example string, known func(string)
 	c.padded = slices.ContainsFunc(r.Columns, func(name Cell) bool {
 		return name.Verbatim != nil && strings.TrimSpace(*name.Verbatim) != *name.Verbatim
 	})
+	var headerEnd int32
+	if len(rows) > 0 {
+		headerEnd = c.lastLine()
+	}
+	watcher := newRowWatcher(&r.Table, known, headerEnd)
 	fewest := 0
 	r.Separator, r.next = c.separator, func() ([]Cell, error) {
-		row, err := p.row(c, &r.Table)
+		row, err := p.row(c, watcher)
 		// At the end of a text without a line break, the cutter has stepped beyond it.
 		if row != nil && p.ended && c.at > len(c.text) && c.cells < fewest {
 			return nil, Coded(CodeSyntax, row[0].Errorf("the file ends in the middle of this row: "+

@@ -96,6 +96,8 @@ type Table struct {
 	keepsLoneName bool
 	// numbered reports that the table has no header, see [OpenNumbered].
 	numbered bool
+	// irregular is reported by [Table.LayoutWarnings].
+	irregular irregularities
 }
 
 func largeTable() error {
@@ -110,8 +112,9 @@ func manyCells() error {
 // ReadTable reads a text that [Text] returned: cells with a comma, semicolon, tab or bar between
 // them, as spreadsheets write them. known reports whether a name can be that of a column: it tells
 // the header from titles above it, and the separator from what stands in texts. A line "sep=;"
-// names the separator. Blank rows, and those that repeat the header, are left out. An error about a
-// header that is missing shows example. With a malformed row, it returns the rows before it too.
+// names the separator. Blank rows, and those that repeat the header, are left out and counted in
+// [Table.LayoutWarnings]. An error about a header that is missing shows example. With a malformed
+// row, it returns the rows before it too.
 func ReadTable(text, example string, known func(name string) bool) (*Table, error) {
 	if len(text) > TableBytesMax {
 		return nil, largeTable()
@@ -208,6 +211,7 @@ func (t *Table) fill(rows [][]Cell, header, names int, example string) error {
 		}
 	} else {
 		t.Columns = trimmed(rows[header])
+		t.noteTitles(rows[:header])
 	}
 	if int64(len(t.Columns))*int64(len(rows)-header) > CellsMax {
 		return manyCells()
@@ -227,6 +231,7 @@ func (t *Table) complete(cells []Cell) []Cell {
 		return nil
 	}
 	if !t.numbered && same(row, t.Columns) && (!t.keepsLoneName || filled(row) > 1) {
+		t.irregular.repeated.add(1, row[0].Line)
 		return nil
 	}
 	if row[0].inSheet && filled(row[:min(len(row), len(t.Columns))]) == 0 {

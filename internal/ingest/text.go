@@ -165,6 +165,9 @@ func kindOf(raw []byte) string {
 	switch {
 	case string(raw[:4]) == "RIFF" && string(raw[8:12]) == "WEBP":
 		return "a WebP image (save it as PNG)"
+	case len(raw) > 265 && bytes.HasPrefix(raw[257:], []byte("ustar")) &&
+		bytes.IndexByte(raw[257:265], 0) >= 0:
+		return "a tar archive (unpack it first)"
 	case raw[0] == 0 && string(raw[4:8]) == "ftyp":
 		return "a HEIC image or a video (save an image as JPEG or PNG)"
 	case string(raw[:2]) == "BM" && string(raw[6:10]) == "\x00\x00\x00\x00":

@@ -151,13 +151,7 @@ func (r *keyReader) isAligned(line []ingest.Cell) bool {
 
 // warnings names the signs that the keys of a table are not the intended ones.
 func (r *keyReader) warnings(source *ingest.Rows, places [][]int) (list []string) {
-	for _, row := range r.table.Rows {
-		if cell, joined := source.JoinedRows(row); joined {
-			list = append(list, fmt.Sprintf("a cell in line %d has lines that look like rows, which are "+
-				"not asked: remove a stray quote", cell.Line))
-			break
-		}
-	}
+	list = source.LayoutWarnings()
 	names := r.wantedColumns()
 	for i, at := range places {
 		switch field := r.Names[i]; {

@@ -132,7 +132,7 @@ func TestRoundedNumberIsNoExactKey(t *testing.T) {
 func TestDoubtfulKeysGetAWarning(t *testing.T) {
 	name := rows.KeyColumns{Names: []string{"name"}, Exact: []bool{false}}
 	for text, want := range map[string]string{
-		"name,note\nA,\"call\nB,new\nC,15\"\nD,new\n": "a cell in line 2 has lines that look like rows",
+		"name,note\nA,\"call\nB,new\nC,15\"\nD,new\n": "lines that look like rows: 1, first in line 2",
 		"First_Name,name\nA,B\n":                      `"First_Name" is not part of the key`,
 		"name,note\nA,\"two\nlines\"\n":               "",
 	} {

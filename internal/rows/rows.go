@@ -59,7 +59,7 @@ type List struct {
 	Fractions []string
 	// Unassigned are the inputs that the rows can need, but that no column feeds.
 	Unassigned []string
-	// Warnings describe signs that the keys of a list were not read as intended.
+	// Warnings describe signs that the rows, or the keys of a list, were not read as intended.
 	Warnings []string
 }
 
@@ -95,6 +95,7 @@ func Read(raw []byte, m *abi.Manifest, texts *about.Section, o Options) (*List, 
 		return nil, err
 	}
 	list.Encoding, list.Sheets, list.Sheet = r.file.Encoding, r.file.Sheets(), r.table.Sheet
+	list.Warnings = append(list.Warnings, r.table.LayoutWarnings()...)
 	s := &Stream{List: *list, Count: len(r.table.Rows), Err: malformed, reader: r}
 	s.each(r.table.Stream(), 0, func(row Row, _ error) bool { // The limit precedes the only error.
 		if _, hidden := slices.BinarySearch(r.table.Hidden, row.Line); hidden {

@@ -64,6 +64,7 @@ func OpenStream(
 		return nil, err
 	}
 	list.Encoding = s.Encoding
+	list.Warnings = append(list.Warnings, s.Warnings...)
 	s.List = *list
 	return s, nil
 }
@@ -112,6 +113,7 @@ func (s *Stream) survey(ctx context.Context) error {
 	if !whole && s.Err == nil && s.Count > 0 {
 		s.Count = s.source.Count
 	}
+	s.Warnings = in.LayoutWarnings()
 	if in.JSONLines {
 		s.columns = in.Columns
 	}

@@ -48,7 +48,7 @@ func newJudge(v *view, t *table, o Options) (*judge, error) {
 				"training data",
 		}
 	}
-	j := &judge{table: t, ending: v.ending, warnings: slices.Clone(o.Export.Warnings)}
+	j := &judge{table: t, ending: v.ending, warnings: slices.Concat(o.Export.Warnings, t.warnings)}
 	j.dropGuessedTruth(v, t, o)
 	if err := j.name(v, t, o); err != nil {
 		return nil, err

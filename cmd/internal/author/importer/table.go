@@ -31,6 +31,8 @@ type table struct {
 	engineered []string
 	// unread has the reasons why rows were skipped.
 	unread []string
+	// warnings are those of [ingest.Table.LayoutWarnings].
+	warnings []string
 	// encoding is the file's legacy encoding and sheet the table's sheet; both can be empty.
 	encoding, sheet string
 	// decimal is [Options.Decimal].
@@ -156,6 +158,7 @@ func (t *table) read(raw []byte, file *ingest.Table) error {
 	if err != nil {
 		return err
 	}
+	t.warnings = file.LayoutWarnings()
 	answers := func(r rows.Row, names []string) (out []string) {
 		for _, name := range names {
 			out = append(out, strings.TrimSpace(r.Cells[columnIn(file, name)]))

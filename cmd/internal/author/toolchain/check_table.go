@@ -67,6 +67,7 @@ func (c *checker) runTable(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	c.report.Warnings = append(c.report.Warnings, list.Warnings...)
 	for i, row := range list.Rows {
 		c.options.Progress(fmt.Sprintf("row %d of %d", i+1, t.Rows))
 		s, err := new(Sample), row.Err

@@ -95,11 +95,14 @@ func readData(o Options, m *Model, tokensMax int) (*data, error) {
 		return nil, errors.New("name the column of the texts with --columns; the columns are " +
 			ingest.List(columns))
 	}
-	d := &data{column: columns[text]}
+	d := &data{column: columns[text], warnings: table.LayoutWarnings()}
 	if encoding != "" {
 		d.warnings = append(d.warnings, "the data was read as "+encoding+"; --encoding overrides that")
 	}
 	rows := slices.DeleteFunc(table.Rows, func(row []ingest.Cell) bool { return row[text].Text == "" })
+	if empty := len(table.Rows) - len(rows); empty > 0 {
+		d.warnings = append(d.warnings, fmt.Sprintf("rows without a text are skipped: %d", empty))
+	}
 	labels := d.readLabels(rows, label, m.source.Encoder.Labels)
 	var all []example
 	for i, row := range rows {

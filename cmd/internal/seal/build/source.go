@@ -133,9 +133,6 @@ func (s *source) rowEntries(in *input, row []ingest.Cell) (entries []list.Entry,
 		column, err = int(row[n].Column), fmt.Errorf("the row has %d cells, but the header has %d; a "+
 			"cell that contains the separator needs quotes", len(row), n)
 	default:
-		if _, joined := in.rows.JoinedRows(row); joined {
-			s.suspect("cells with lines that look like rows", "remove a stray quote")
-		}
 		keys, values, err = s.tableCells(row, in.fields)
 	}
 	if err == nil {
@@ -201,6 +198,9 @@ func (s *source) notices() (notices []string) {
 			in.Name, r.Encoding)
 		add(r.Sheet != "" && s.Sheet == "", "read the sheet %q; --sheet names another one", r.Sheet)
 		add(len(r.Hidden) > 0, "rows that the sheet hides, and that are in the list: %d", len(r.Hidden))
+		for _, warning := range r.LayoutWarnings() {
+			add(true, "warning: %v", s.inFile(in.Name, errors.New(warning)))
+		}
 	}
 	add(s.notUTF8 > 0, "lines that are not UTF-8: %d; they match only the same bytes, unless "+
 		"--encoding names their encoding", s.notUTF8)
