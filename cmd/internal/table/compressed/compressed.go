@@ -84,5 +84,6 @@ func (f Format) Verify(ctx context.Context, file io.ReadSeeker) (size int64, _ e
 		return 0, fmt.Errorf("the file needs a window of more than %d MiB: compress it without --long",
 			windowBytesMax>>20)
 	}
-	return 0, fmt.Errorf("the compressed file is truncated or corrupt (%w): copy it again", err)
+	return 0, fmt.Errorf("the compressed file is truncated or corrupt, or has other bytes after "+
+		"its end (%w): copy or compress it again", err)
 }

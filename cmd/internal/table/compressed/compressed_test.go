@@ -6,6 +6,7 @@ import (
 	"encoding/base64"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"runtime"
 	"strings"
 	"testing"
@@ -108,4 +109,23 @@ func FuzzVerify(f *testing.F) {
 		f.Add(file)
 	}
 	f.Fuzz(func(t *testing.T, file []byte) { read(t, file) })
+}
+
+// TestEveryByteCounts appends another member, or bytes that are none.
+func TestEveryByteCounts(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	for range 200 {
+		file := samples()[random.IntN(3)]
+		members := 1 + random.IntN(3)
+		file = bytes.Repeat(file, members)
+		if got, _ := read(t, file); got != strings.Repeat(table, members) {
+			t.Fatalf("%.3q: %d members yield %q", file, members, got)
+		}
+
+		extra := strings.Repeat([]string{"\x00", "\n", "3,62\n"}[random.IntN(3)], 1+random.IntN(20))
+		_, err := Detect(file).Verify(t.Context(), bytes.NewReader(append(file, extra...)))
+		if !strings.Contains(fmt.Sprint(err), "bytes after its end") {
+			t.Fatalf("%.3q and %q: %v", file, extra, err)
+		}
+	}
 }

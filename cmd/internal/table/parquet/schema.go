@@ -16,6 +16,10 @@ import (
 func (r *reader) describe(d *dataset) (*File, error) {
 	schema, first := new(File), ""
 	err := r.each(d, func(p *part, f *pq.File) error {
+		if err := checkSingle(f); err != nil {
+			return err
+		}
+
 		before := schema.Rows
 		for i, group := range f.RowGroups() {
 			n := group.NumRows()
