@@ -1,12 +1,14 @@
 package safetensors
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"maps"
 	"slices"
 )
@@ -18,6 +20,8 @@ const (
 	lengthBytes = 8
 	// dimensionsMax bounds the dimensions of a tensor.
 	dimensionsMax = 8
+	// metadataKey names the member of a header that is no tensor.
+	metadataKey = "__metadata__"
 )
 
 // entry is the description of a tensor in a header.
@@ -35,15 +39,18 @@ type tensor struct {
 	data *io.SectionReader
 }
 
-// readHeader returns the tensors of a file of the given size.
-func readHeader(file io.ReaderAt, size int64) (map[string]tensor, error) {
+// readHeader returns the tensors of a file of the given size, and describes what else it has.
+func readHeader(file io.ReaderAt, size int64) (_ map[string]tensor, warnings []string, _ error) {
 	header, err := headerBytes(file, size)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	entries, err := parseEntries(header)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
+	}
+	if ignored := ignoredMember(header); ignored != "" {
+		warnings = append(warnings, ignored)
 	}
 	names := slices.SortedFunc(maps.Keys(entries), func(a, b string) int {
 		return cmp.Or(slices.Compare(entries[a].Offsets, entries[b].Offsets), cmp.Compare(a, b))
@@ -51,20 +58,73 @@ func readHeader(file io.ReaderAt, size int64) (map[string]tensor, error) {
 	start := lengthBytes + int64(len(header))
 	tensors := make(map[string]tensor, len(names))
 	previous, used := "", int64(0)
+	var unused, firstUnused int64
+	skipTo := func(offset int64) {
+		if unused == 0 {
+			firstUnused = used
+		}
+		unused += offset - used
+	}
 	for _, name := range names {
 		e := entries[name]
 		begin, end := e.Offsets[0], e.Offsets[1]
 		if begin < used {
-			return nil, fmt.Errorf("%w: tensors %.80q and %.80q overlap", ErrFormat, previous, name)
+			return nil, nil, fmt.Errorf("%w: tensors %.80q and %.80q overlap", ErrFormat, previous, name)
 		}
 		if end > size-start {
-			return nil, fmt.Errorf("%w: tensor %.80q ends at byte %d of the data, but the file has "+
+			return nil, nil, fmt.Errorf("%w: tensor %.80q ends at byte %d of the data, but the file has "+
 				"only %d; download it again", ErrTruncated, name, end, size-start)
 		}
 		tensors[name] = tensor{e.Type, e.Shape, io.NewSectionReader(file, start+begin, end-begin)}
+		skipTo(begin)
 		previous, used = name, end
 	}
-	return tensors, nil
+
+	skipTo(size - start)
+	if unused > 0 {
+		warnings = append(warnings, fmt.Sprintf("%d bytes of data belong to no tensor, first at offset %d",
+			unused, firstUnused))
+	}
+	return tensors, warnings, nil
+}
+
+// ignoredMember describes the first member of a valid header that [parseEntries] ignores, or
+// returns "".
+func ignoredMember(header []byte) string {
+	tensors := make(map[string]bool)
+	for name, value := range eachMember(header) {
+		if tensors[name] {
+			return fmt.Sprintf("the header has %.80q twice, and only the last is read", name)
+		}
+		tensors[name] = true
+
+		expected := map[string]bool{"dtype": true, "shape": true, "data_offsets": true}
+		for key := range eachMember(value) {
+			if !expected[key] && name != metadataKey {
+				return fmt.Sprintf("tensor %.80q has the unknown or repeated key %.40q", name, key)
+			}
+			delete(expected, key)
+		}
+	}
+	return ""
+}
+
+// eachMember yields the members of a JSON object in their order, including repeated ones.
+func eachMember(object []byte) iter.Seq2[string, json.RawMessage] {
+	return func(yield func(string, json.RawMessage) bool) {
+		decoder := json.NewDecoder(bytes.NewReader(object))
+		if token, _ := decoder.Token(); token != json.Delim('{') {
+			return
+		}
+
+		for decoder.More() {
+			var value json.RawMessage
+			name, err := decoder.Token()
+			if err != nil || decoder.Decode(&value) != nil || !yield(fmt.Sprint(name), value) {
+				return
+			}
+		}
+	}
 }
 
 // headerBytes returns the JSON of a file's header.
@@ -100,7 +160,7 @@ func parseEntries(header []byte) (map[string]entry, error) {
 	if err := json.Unmarshal(header, &members); err != nil {
 		return nil, fmt.Errorf("%w: header: %w", ErrFormat, err)
 	}
-	delete(members, "__metadata__")
+	delete(members, metadataKey)
 	entries := map[string]entry{}
 	for _, name := range slices.Sorted(maps.Keys(members)) {
 		var e entry

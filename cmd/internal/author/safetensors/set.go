@@ -40,8 +40,9 @@ var (
 
 // Set holds the tensors of one model. It is safe for concurrent use.
 type Set struct {
-	files   []*os.File
-	tensors map[string]tensor
+	files    []*os.File
+	tensors  map[string]tensor
+	warnings []string
 }
 
 // Open opens a safetensors file, or a directory that has a [ModelFile] or an [IndexFile].
@@ -132,9 +133,12 @@ func (s *Set) add(path string) error {
 		return err
 	}
 	s.files = append(s.files, file)
-	tensors, err := readHeader(file, size)
+	tensors, warnings, err := readHeader(file, size)
 	if err != nil {
 		return fmt.Errorf("%s: %w", path, err)
+	}
+	for _, text := range warnings {
+		s.warnings = append(s.warnings, fmt.Sprintf("%s: %s; download or save the file again", path, text))
 	}
 	if len(s.tensors)+len(tensors) > tensorsMax {
 		return fmt.Errorf("%s: %w: the model has more than %d tensors", path, ErrFormat, tensorsMax)
@@ -147,6 +151,9 @@ func (s *Set) add(path string) error {
 	}
 	return nil
 }
+
+// Warnings describes the bytes and keys of the files that belong to no tensor.
+func (s *Set) Warnings() []string { return slices.Clone(s.warnings) }
 
 // Names returns the names of all tensors in ascending order.
 func (s *Set) Names() []string { return slices.Sorted(maps.Keys(s.tensors)) }

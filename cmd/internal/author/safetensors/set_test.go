@@ -161,7 +161,7 @@ func FuzzFile(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
-		tensors, _ := readHeader(bytes.NewReader(data), int64(len(data)))
+		tensors, _, _ := readHeader(bytes.NewReader(data), int64(len(data)))
 		total := 0
 		for name, tensor := range tensors {
 			numbers, err := tensor.read(name)

@@ -107,6 +107,7 @@ func build(
 	if err != nil {
 		return nil, nil, err
 	}
+	warnings = append(warnings, m.source.Warnings...)
 	tokens := min(lanes, m.source.Positions)
 	texts, err := readData(o, m, tokens)
 	if err != nil {

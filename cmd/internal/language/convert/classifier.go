@@ -15,6 +15,8 @@ type BERT struct {
 	Tokeniser *vocabulary.Vocabulary
 	// Tensors has the weights under the names of package spec, in row-major order.
 	Tensors map[string][]float64
+	// Warnings describe the parts of the weights' files that belong to no tensor.
+	Warnings []string
 }
 
 // ReadBERT reads the BertForSequenceClassification in dir, with the checks of [Import]. It calls
@@ -43,7 +45,7 @@ func ReadBERT(dir string, accept func(*spec.Spec) error) (*BERT, error) {
 	if err != nil {
 		return nil, err
 	}
-	b := &BERT{Spec: m.Spec, Tensors: make(map[string][]float64)}
+	b := &BERT{Spec: m.Spec, Tensors: make(map[string][]float64), Warnings: set.Warnings()}
 	for _, t := range tensors {
 		var stacked []float64
 		for _, name := range t.From {

@@ -81,6 +81,7 @@ func Import(ctx context.Context, dir string, o Options) (*Brain, error) {
 		return nil, err
 	}
 	defer func() { _ = set.Close() }()
+	m.notices = append(m.notices, set.Warnings()...)
 	tensors, err := m.tensors(set)
 	if err != nil {
 		return nil, err
