@@ -239,7 +239,8 @@ func attemptONNX(ctx context.Context, o Options) (*draft, error) {
 	}
 	d, err := lower(ctx, v, t, o)
 	if err == nil {
-		d.notes = append(d.notes, notes...)
+		d.notes = slices.Concat(d.notes, notes, model.Notes)
+		d.warnings = append(d.warnings, model.Warnings...)
 		d.judge.reportScores(d.report, o)
 		d.reportNames(t.client)
 		err = d.examine(ctx, raw, o)

@@ -15,7 +15,7 @@ func latestVersion(domain string) int {
 
 // knownAttributes returns, for operators as files name them, the attributes that are implemented or
 // have no effect on inference. The values that are supported follow an equals sign, unless all are.
-// Operators that are not listed have no attributes, and those of trees check their own.
+// Operators that are not listed have no attributes, except those of [treeAttributeNames].
 //
 //nolint:gosec // Its "tokenexp" is no credential.
 func knownAttributes() map[string]string {
@@ -104,6 +104,53 @@ func knownAttributes() map[string]string {
 		}
 	}
 	return known
+}
+
+// treeAttributeNames returns the attributes of an operator of trees.
+func treeAttributeNames(op string) string {
+	const (
+		common = "nodes_falsenodeids nodes_featureids nodes_hitrates nodes_missing_value_tracks_true " +
+			"nodes_modes nodes_truenodeids post_transform "
+		listed = common + "base_values base_values_as_tensor nodes_hitrates_as_tensor nodes_nodeids " +
+			"nodes_treeids nodes_values nodes_values_as_tensor "
+	)
+
+	switch op {
+	case "TreeEnsembleClassifier":
+		return listed + "class_ids class_nodeids class_treeids class_weights class_weights_as_tensor " +
+			"classlabels_int64s classlabels_strings"
+	case "TreeEnsembleRegressor":
+		return listed + "aggregate_function n_targets target_ids target_nodeids target_treeids " +
+			"target_weights target_weights_as_tensor"
+	default:
+		return common + "aggregate_function leaf_targetids leaf_weights membership_values n_targets " +
+			"nodes_falseleafs nodes_splits nodes_trueleafs tree_roots"
+	}
+}
+
+// attributeType returns the type of an attribute with numbers, as files name it. It returns "" for
+// other attributes, and for those that no evaluation could take for their default.
+func attributeType(name string) string {
+	switch name {
+	case "alpha", "beta", "bias", "clip", "default_float", "epsilon", "gamma", "lambd", "max", "min",
+		"replaced_value_float", "threshold", "value_float":
+		return "FLOAT"
+	case "base_values", "class_weights", "coefficients", "imputed_value_floats", "intercepts",
+		"kernel_params", "keys_floats", "nodes_values", "offset", "prob_a", "prob_b", "rho", "scale",
+		"support_vectors", "target_weights", "value_floats", "values_floats", "weights":
+		return "FLOATS"
+	case "allowzero", "axis", "ceil_mode", "count_include_pad", "default_int64", "detect_negative",
+		"detect_positive", "end", "exclusive", "fmod", "group", "is_case_sensitive", "keepdims",
+		"largest", "linear_before_reset", "n_targets", "noop_with_empty_axes", "p",
+		"replaced_value_int64", "reverse", "select_last_index", "start", "targets", "training_mode",
+		"transA", "transB", "zeros":
+		return "INT"
+	case "axes", "dilations", "imputed_value_int64s", "kernel_shape",
+		"nodes_missing_value_tracks_true", "pads", "perm", "split", "strides":
+		return "INTS"
+	default:
+		return ""
+	}
 }
 
 // checkAttributes refuses a node with an attribute that the evaluator would ignore.

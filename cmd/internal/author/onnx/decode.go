@@ -57,6 +57,7 @@ func (r *reader) decode(p *format.TensorProto) (*Tensor, element, error) {
 	if err != nil {
 		return nil, kind, err
 	}
+	r.checkTensorData(p)
 	if isExternal(p) && kind.Type != Text {
 		raw, err := r.external.read(p, size*width(p.GetDataType()))
 		if err != nil {
@@ -209,12 +210,18 @@ func (r *reader) attributesOf(p *format.NodeProto) (map[string]any, error) {
 		switch a.GetType() {
 		case format.AttributeProto_INT:
 			value = int(a.GetI())
+			if attributeType(a.GetName()) == "FLOAT" { // Python's make_node writes alpha=2 so.
+				value = float64(a.GetI())
+			}
 		case format.AttributeProto_FLOAT:
 			value = float64(a.GetF())
 		case format.AttributeProto_STRING:
 			value = string(a.GetS())
 		case format.AttributeProto_INTS:
 			value = converted[int](a.GetInts())
+			if attributeType(a.GetName()) == "FLOATS" {
+				value = converted[float64](a.GetInts())
+			}
 		case format.AttributeProto_FLOATS:
 			value = converted[float64](a.GetFloats())
 		case format.AttributeProto_STRINGS:

@@ -94,6 +94,7 @@ func (r *reader) translate(n *Node, p *format.NodeProto, depth int) (err error) 
 	if err := r.checkAttributes(n); err != nil {
 		return err
 	}
+	r.checkAttributeValues(n, p)
 	if change == nil {
 		return r.emit(n)
 	}

@@ -1,12 +1,14 @@
 package onnx
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 
 	format "github.com/cerberus-host/cerberus/proto/gen/onnx"
@@ -16,6 +18,27 @@ import (
 type external struct {
 	dir  string // "" if the model was not read from a file
 	left int    // bytes that may still be read
+	// files has the data files that were read, by their locations.
+	files map[string]*dataFile
+}
+
+// A dataFile records which bytes of a file were read.
+type dataFile struct {
+	size int64
+	// read has the start and the end of each tensor. Tensors may share bytes.
+	read [][2]int64
+}
+
+// unused returns the number of bytes that belong to no tensor.
+func (f *dataFile) unused() int64 {
+	slices.SortFunc(f.read, func(a, b [2]int64) int { return cmp.Compare(a[0], b[0]) })
+
+	var unused, end int64
+	for _, r := range f.read {
+		unused += max(0, r[0]-end)
+		end = max(end, r[1])
+	}
+	return unused + f.size - end
 }
 
 // dataFileError reports a data file that cannot be used. It concerns every tensor in that file.
@@ -65,6 +88,9 @@ func (e *external) read(p *format.TensorProto, size int) ([]byte, error) {
 	} else if err != nil {
 		return nil, dataFileError{location, "which cannot be read: " + err.Error()}
 	}
+
+	f := e.files[location]
+	f.read = append(f.read, [2]int64{offset, offset + int64(size)})
 	return data, nil
 }
 
@@ -95,6 +121,13 @@ func (e *external) open(location string) (*os.File, error) {
 	file, err := root.Open(location)
 	if err != nil {
 		return nil, fmt.Errorf("which cannot be read: %w", err)
+	}
+
+	if e.files == nil {
+		e.files = make(map[string]*dataFile)
+	}
+	if e.files[location] == nil {
+		e.files[location] = &dataFile{size: info.Size()}
 	}
 	return file, nil
 }

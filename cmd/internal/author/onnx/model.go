@@ -14,6 +14,9 @@ type Model struct {
 	Unknown []*Node
 	// Producer names the program that wrote the file.
 	Producer string
+	// Warnings describe the parts of the file that are invalid or unknown, and were ignored. Notes
+	// describe the valid parts on which no output depends.
+	Warnings, Notes []string
 
 	maker map[string]int // the node that makes a tensor
 	types map[string]element

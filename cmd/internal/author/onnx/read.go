@@ -36,6 +36,7 @@ type reader struct {
 	still      map[string]bool // depends on the number of rows, not on their content
 	lost       map[string]bool // follows from a node that could not be read
 	problems   []string
+	warnings   warnings
 	unknown    []*Node
 	made       map[string]int // how many tensors a node got that the file does not have
 	budget     *runner        // for constant folding and trials
@@ -76,7 +77,8 @@ func Read(file []byte) (*Model, error) { return read(file, "", newRunner(readLim
 func readLimits() limits { return limits{tensor: 1 << 26, alive: 1 << 28, work: 1 << 32} }
 
 func read(file []byte, dir string, budget *runner) (*Model, error) {
-	if err := weigh(file); err != nil {
+	ignored, err := weigh(file)
+	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrFile, err)
 	}
 	var p format.ModelProto
@@ -103,6 +105,7 @@ func read(file []byte, dir string, budget *runner) (*Model, error) {
 		made:       map[string]int{},
 		trials:     map[int]map[string]*Tensor{},
 		budget:     budget,
+		warnings:   ignored,
 		external:   external{dir: dir, left: fileMax - len(file)},
 	}
 	r.model.types = r.types
@@ -118,12 +121,17 @@ func read(file []byte, dir string, budget *runner) (*Model, error) {
 	}
 	r.graph(p.GetGraph())
 	if len(r.problems) > 0 {
+		if slices.Contains(r.warnings, severalModels) {
+			r.problems = slices.Insert(r.problems, 0, severalModels)
+		}
 		err := fmt.Errorf("%w:\n- %s", ErrFile, strings.Join(r.problems, "\n- "))
 		if len(r.model.Unknown) > 0 {
 			return r.model, err
 		}
 		return nil, err
 	}
+	r.noteUnused(p.GetGraph())
+	r.model.Warnings = r.warnings
 	return r.model, nil
 }
 
@@ -188,6 +196,10 @@ func (r *reader) weights(g *format.GraphProto) {
 		if err != nil {
 			r.problem("the weights %.80q: %v", p.GetName(), err)
 			continue
+		}
+		if r.model.Constants[p.GetName()] != nil {
+			r.warnings.addf("the ONNX file has the weights %.80q twice, and only the last count: export the "+
+				"model again", p.GetName())
 		}
 		r.model.Constants[p.GetName()] = t
 		r.types[p.GetName()] = kind

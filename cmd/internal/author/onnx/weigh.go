@@ -18,16 +18,20 @@ const (
 )
 
 // scales estimates the memory of a file before it is decoded: two bytes can stand for a message of
-// hundreds.
+// hundreds. It also sees the fields that decoding drops or merges.
 type scales struct {
 	memory, nodes int
+	warnings      warnings
 }
 
-func weigh(file []byte) error {
+func weigh(file []byte) (warnings, error) {
 	if len(file) > fileMax {
-		return fmt.Errorf("the file is %d MB; the limit is %d MB", len(file)>>20, fileMax>>20)
+		return nil, fmt.Errorf("the file is %d MB; the limit is %d MB", len(file)>>20, fileMax>>20)
 	}
-	return new(scales).message(file, new(format.ModelProto).ProtoReflect().Descriptor(), 0)
+
+	var s scales
+	err := s.message(file, new(format.ModelProto).ProtoReflect().Descriptor(), 0)
+	return s.warnings, err
 }
 
 func (s *scales) add(bytes int) error {
@@ -52,6 +56,7 @@ func (s *scales) message(data []byte, kind protoreflect.MessageDescriptor, depth
 		return err
 	}
 	fields := kind.Fields()
+	var seen uint64 // has a bit for each field, by its index
 	for len(data) > 0 {
 		number, wire, n := protowire.ConsumeTag(data)
 		if n < 0 {
@@ -62,7 +67,15 @@ func (s *scales) message(data []byte, kind protoreflect.MessageDescriptor, depth
 		if length < 0 {
 			return fmt.Errorf("not an ONNX file, or truncated: %w", protowire.ParseError(length))
 		}
-		if field := fields.ByNumber(number); field != nil {
+		if field := fields.ByNumber(number); field == nil {
+			s.warnings.addf("a %s of the ONNX file has the unknown field %d, which is ignored: export the "+
+				"model for an earlier version", kind.Name(), number)
+		} else {
+			if seen&(1<<field.Index()) != 0 && !field.IsList() {
+				s.repeated(field)
+			}
+			seen |= 1 << field.Index()
+
 			if err := s.field(data[:length], wire, field, depth); err != nil {
 				return err
 			}
@@ -70,6 +83,16 @@ func (s *scales) message(data []byte, kind protoreflect.MessageDescriptor, depth
 		data = data[length:]
 	}
 	return nil
+}
+
+// repeated warns of a second value for a field that has only one.
+func (s *scales) repeated(field protoreflect.FieldDescriptor) {
+	if field.Parent().Name() == "ModelProto" {
+		s.warnings.addf("%s", severalModels)
+		return
+	}
+	s.warnings.addf("the ONNX file repeats %s, and the values are merged: export the model again",
+		field.FullName())
 }
 
 func (s *scales) field(
