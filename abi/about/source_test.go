@@ -1,6 +1,7 @@
 package about_test
 
 import (
+	"encoding/json"
 	"errors"
 	"strings"
 	"testing"
@@ -68,6 +69,34 @@ func TestSourceErrors(t *testing.T) {
 		_, err := about.ParseSource([]byte(c.source), manifest(t))
 		if !errors.Is(err, about.ErrSource) || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%.120q: %v, want %q", c.source, err, c.want)
+		}
+	}
+}
+
+// TestEveryMemberCounts adds an unknown or a repeated member to each object of a valid file.
+func TestEveryMemberCounts(t *testing.T) {
+	const valid = `{"about":1,"languages":{"de":{"labels":{"low":"b"},"inputs":{"age":{"max":9,` +
+		`"other_units":{"d":2}},"exam":{"values":{"eye":"c"}}}}}}`
+	if _, err := about.ParseSource([]byte(valid), manifest(t)); err != nil {
+		t.Fatal(err)
+	}
+
+	for at, c := range valid {
+		if c != '{' {
+			continue
+		}
+		var value json.RawMessage
+		name, rest, _ := strings.Cut(valid[at+1:], ":")
+		if err := json.NewDecoder(strings.NewReader(rest)).Decode(&value); err != nil {
+			t.Fatal(err)
+		}
+
+		for _, member := range [][2]string{{name, string(value)}, {`"x y"`, "null"}} {
+			source := valid[:at+1] + member[0] + ":" + member[1] + "," + valid[at+1:]
+			_, err := about.ParseSource([]byte(source), manifest(t))
+			if err == nil || !strings.Contains(err.Error(), strings.Trim(member[0], `"`)) {
+				t.Errorf("%s: got %v", source, err)
+			}
 		}
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
+	"github.com/cerberus-host/cerberus/internal/brainsrc"
 	"github.com/cerberus-host/cerberus/plugins"
 )
 
@@ -146,6 +147,9 @@ func (g *globals) register(
 		}
 	}
 	o.progress.done()
+	if err := g.warnOfModel(module); err != nil {
+		return err
+	}
 	if g.json {
 		return g.printJSON(registration{
 			Brain: id, Module: digest, Plans: len(v.GetPlans()), Active: activate,
@@ -159,6 +163,19 @@ func (g *globals) register(
 		return g.printf("Brain %d: registered %s, a language Brain%s\n", id, digest, state)
 	}
 	return g.printf("Brain %d: registered %s, Plans: %d%s\n", id, digest, len(v.GetPlans()), state)
+}
+
+// warnOfModel reports the bytes of a module's model that belong to no tensor.
+func (g *globals) warnOfModel(module []byte) error {
+	m, err := abi.ModuleManifest(module)
+	if err != nil {
+		return nil //nolint:nilerr // A newer node may have accepted a manifest that is unknown here.
+	}
+
+	for _, warning := range brainsrc.ModelWarnings(m, nil) {
+		err = errors.Join(err, g.noticeLine("warning: "+warning))
+	}
+	return err
 }
 
 // takenSlots returns the slot of the Brain with a name, or 0, and those of all Brains and seals.

@@ -6,6 +6,9 @@
 // that a module's manifest can represent exactly. Modules themselves are parsed strictly, by
 // package abi.
 //
+// Read refuses a model file that is evidently of another type than its tensors. It warns of bytes
+// that belong to no tensor, and of repeated members in the manifest.
+//
 // # Caveats
 //
 // The result is the same on every machine: each weight is quantised with one exact multiplication

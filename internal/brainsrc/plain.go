@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -24,6 +25,8 @@ type findings struct {
 	// floats has the numbers of the tensors whose weights are floating-point numbers.
 	floats map[int]bool
 	notes  []string
+	// warnings name the members that are repeated.
+	warnings []string
 }
 
 // boundPath is where a number may have a fraction: the next whole number bounds as much.
@@ -77,6 +80,11 @@ func plainForm(manifest []byte) ([]byte, findings, error) {
 			delete(found.floats, i)
 		}
 	}
+	for _, r := range w.repeated {
+		line := 1 + bytes.Count(manifest[:r.offset], []byte("\n"))
+		found.warnings = append(found.warnings, fmt.Sprintf("line %d of the manifest repeats %.80q, and "+
+			"overrides the earlier value; remove one", line, r.path))
+	}
 	out.Write(manifest[written:])
 	return out.Bytes(), found, nil
 }
@@ -111,6 +119,17 @@ type walker struct {
 	decoder *json.Decoder
 	value   json.Token
 	open    []container
+	// repeated has the first members whose names their objects already had.
+	repeated []member
+}
+
+// repeatedMax bounds the repeated members that are reported.
+const repeatedMax = 20
+
+// A member is the name of a value, and the offset at which that name ends.
+type member struct {
+	path   string
+	offset int64
 }
 
 // container is an object or a list that the walker is in.
@@ -121,6 +140,8 @@ type container struct {
 	named bool
 	// index is that of the list's present value.
 	index int
+	// seen has the names of the object's members so far.
+	seen map[string]bool
 }
 
 // next goes to the next value. It returns false at the end, and where the document is no JSON.
@@ -138,6 +159,7 @@ func (w *walker) next() bool {
 			at := &w.open[len(w.open)-1]
 			if at.object && !at.named {
 				at.name, at.named = fmt.Sprint(token), true
+				w.noteName()
 				continue
 			}
 			at.named = false
@@ -145,7 +167,7 @@ func (w *walker) next() bool {
 		}
 		switch token {
 		case json.Delim('{'):
-			w.open = append(w.open, container{object: true})
+			w.open = append(w.open, container{object: true, seen: make(map[string]bool)})
 		case json.Delim('['):
 			w.open = append(w.open, container{index: -1})
 		default:
@@ -153,6 +175,23 @@ func (w *walker) next() bool {
 			return true
 		}
 	}
+}
+
+// noteName records the name of the present member. Package json ignores the case of a field's name,
+// but not that of a map's key.
+func (w *walker) noteName() {
+	at := &w.open[len(w.open)-1]
+	name := at.name
+
+	maps := []string{"keys", "when", "label_sets"}
+	if len(w.open) < 2 || !slices.Contains(maps, strings.ToLower(w.open[len(w.open)-2].name)) {
+		name = strings.ToLower(name)
+	}
+
+	if at.seen[name] && len(w.repeated) < repeatedMax {
+		w.repeated = append(w.repeated, member{w.path(), w.decoder.InputOffset()})
+	}
+	at.seen[name] = true
 }
 
 // path says where the present value is, such as inputs[0].bound.

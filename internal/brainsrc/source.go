@@ -9,8 +9,8 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 )
 
-// ErrModel is returned when the manifest names no file beside it, or a weight is no number that a
-// module can hold.
+// ErrModel is returned when the manifest names no file beside it, that file is of another type than
+// the tensors, or a weight is no number that a module can hold.
 var ErrModel = errors.New("the model cannot be used")
 
 // Brain is what the files beside a Brain's code say.
@@ -23,7 +23,7 @@ type Brain struct {
 	Model []byte
 	// Notes tell the author what is not as the files have it.
 	Notes []string
-	// Warnings describe values that can be wrong. Callers add them.
+	// Warnings describe values that can be wrong. Callers add their own.
 	Warnings []string
 
 	// rounding has the rounding errors of each tensor of floats, by its offset in Model.
@@ -44,7 +44,7 @@ func Read(manifest []byte, open func(file string) ([]byte, error)) (*Brain, erro
 	if m.ABI == "" {
 		m.ABI = abi.Version
 	}
-	b := &Brain{Manifest: m, Notes: found.notes}
+	b := &Brain{Manifest: m, Notes: found.notes, Warnings: found.warnings}
 	if m.Model == nil {
 		return b, nil
 	}
@@ -61,10 +61,8 @@ func Read(manifest []byte, open func(file string) ([]byte, error)) (*Brain, erro
 	if b.Model, err = open(m.Model.File); err != nil {
 		return nil, fmt.Errorf("read model: %w", err)
 	}
-	m.Model.File, m.Model.Bytes = "", int64(len(b.Model))
-	m.Model.Digest = abi.SumDigest(b.Model)
-	if err := m.Check(); err != nil {
-		return nil, err // now that the length is known, a tensor may not fit
+	if err := b.pin(found.floats); err != nil {
+		return nil, err
 	}
 	if len(found.floats) > 0 {
 		if err := b.quantise(found.floats); err != nil {
@@ -72,4 +70,30 @@ func Read(manifest []byte, open func(file string) ([]byte, error)) (*Brain, erro
 		}
 	}
 	return b, m.Check()
+}
+
+// pin replaces the model's file name with its length and digest, and compares it with the tensors.
+func (b *Brain) pin(floats map[int]bool) error {
+	model := b.Manifest.Model
+	file := model.File
+	model.File = ""
+	model.Bytes = int64(len(b.Model))
+	model.Digest = abi.SumDigest(b.Model)
+
+	// Now that the length is known, a tensor may not fit.
+	l := newLayout(model, floats, model.Bytes)
+	if err := b.Manifest.Check(); err != nil {
+		return fmt.Errorf("%w%s", err, l.fittingType())
+	}
+	if end := model.TensorsEnd(); end > model.Bytes { // The manifest allows that for an empty file.
+		return fmt.Errorf("%w: %.80q has %d bytes, but its tensors need %d", ErrModel, file, model.Bytes,
+			end)
+	}
+
+	warnings, err := l.check(b.Model)
+	if err != nil {
+		return fmt.Errorf("%w: %.80q %w", ErrModel, file, err)
+	}
+	b.Warnings = append(b.Warnings, warnings...)
+	return nil
 }

@@ -282,6 +282,7 @@ func findModel(b *brainsrc.Brain, dir string) error {
 		}
 		if abi.SumDigest(blob).Equal(m.Model.Digest) {
 			b.Model = blob
+			b.Warnings = append(b.Warnings, brainsrc.ModelWarnings(m, blob)...)
 			return nil
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/safetensors"
@@ -15,6 +16,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/runtime"
 	"github.com/cerberus-host/cerberus/internal/atomicfile"
 	"github.com/cerberus-host/cerberus/internal/brainsrc"
+	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/internal/language/cost"
 	"github.com/cerberus-host/cerberus/internal/language/graph"
 	"github.com/cerberus-host/cerberus/internal/language/mask"
@@ -65,7 +67,7 @@ func buildLanguage(
 	return &Built{
 		Name: m.Name, Module: abi.SumDigest(file), ModulePath: name + ".wasm", ModuleBytes: len(file),
 		ModelPath: name + ".model", Model: m.Model.Digest, ModelBytes: m.Model.Size(),
-		Programs: []BuiltProgram{}, Language: new(cost.Of(m, g)), Notes: b.Notes,
+		Programs: []BuiltProgram{}, Language: new(cost.Of(m, g)), Notes: b.Notes, Warnings: b.Warnings,
 	}, nil
 }
 
@@ -83,6 +85,7 @@ func writeLanguageModel(ctx context.Context, w io.Writer, b *brainsrc.Brain, dir
 		if err != nil {
 			return fmt.Errorf("read model: %w", err)
 		}
+		b.Warnings = append(b.Warnings, brainsrc.ModelWarnings(m, nil)...)
 		_, err = io.Copy(w, model)
 		return errors.Join(err, model.Close())
 	}
@@ -94,7 +97,25 @@ func writeLanguageModel(ctx context.Context, w io.Writer, b *brainsrc.Brain, dir
 	if err != nil {
 		return fmt.Errorf("read model: %w", err)
 	}
+	b.Warnings = slices.Concat(b.Warnings, set.Warnings(), unusedTensors(m, set))
 	return errors.Join(weights.Build(ctx, m, set, w, weights.Options{Raw: raw}), set.Close())
+}
+
+// unusedTensors warns of the safetensors that no tensor of a source manifest names.
+func unusedTensors(m *abi.Manifest, set *safetensors.Set) []string {
+	used := make(map[string]bool)
+	for _, t := range m.Model.Tensors {
+		for _, name := range t.From {
+			used[name] = true
+		}
+	}
+
+	unused := slices.DeleteFunc(set.Names(), func(name string) bool { return used[name] })
+	if len(unused) == 0 {
+		return nil
+	}
+	return []string{"the Brain omits the safetensors " + ingest.List(unused) +
+		`; name those that it needs in a tensor's "from"`}
 }
 
 // readRawTensors reads each i8 tensor, such as the token texts, from the file NAME.bin in dir.

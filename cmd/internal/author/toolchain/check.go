@@ -19,6 +19,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
 	"github.com/cerberus-host/cerberus/host/registry"
 	"github.com/cerberus-host/cerberus/host/runtime"
+	"github.com/cerberus-host/cerberus/internal/brainsrc"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/internal/seal/face"
 )
@@ -71,7 +72,8 @@ type CheckReport struct {
 	Garbled *sealing.Garbling `json:"garbled,omitempty"`
 	// Language describes a language Brain, which has no Plans; nil for other Brains.
 	Language *CheckedLanguage `json:"language,omitempty"`
-	// Warnings name values that can overflow or lose a fraction, and sources that have changed.
+	// Warnings name values that can overflow or lose a fraction, sources that have changed, and the
+	// parts of the model and the table that are not read.
 	Warnings []string `json:"warnings,omitempty"`
 	// Table is nil without [CheckOptions.Data], and for a refused module.
 	Table *CheckedTable `json:"table,omitempty"`
@@ -231,9 +233,11 @@ func (c *checker) run(ctx context.Context) error {
 		c.report.Params, c.report.Tolerance = manifest.Params, manifest.ToleranceBits
 		c.report.CheckedBy, c.report.manifest = manifest.CheckedBy, manifest
 		if manifest.IsLanguage() {
+			c.report.Warnings = brainsrc.ModelWarnings(manifest, nil)
 			return c.runLanguage(ctx)
 		}
 		blobs.model, blobs.modelErr = readModelOf(manifest, c.options.Module, c.options.Model)
+		c.report.Warnings = brainsrc.ModelWarnings(manifest, blobs.model)
 	}
 	c.model = fhe.ReadModel(blobs.model)
 	c.engine = lattigo.New()

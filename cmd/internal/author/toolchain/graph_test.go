@@ -3,6 +3,7 @@ package toolchain_test
 import (
 	"bytes"
 	"context"
+	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -86,10 +87,28 @@ func TestNewArchitecture(t *testing.T) {
 		t.Run(string(language), func(t *testing.T) {
 			needCompiler(t, language)
 			built := build(t, gemma(t, language))
+			if built.Warnings != nil {
+				t.Errorf("warnings %q", built.Warnings)
+			}
 			module := loadBuilt(t, built)
 			compareLogits(t, module, readFile(t, built.ModelPath))
 			compareMessages(t, module)
 		})
+	}
+}
+
+// TestUnusedSafetensors adds a tensor that the manifest does not name.
+func TestUnusedSafetensors(t *testing.T) {
+	dir := gemma(t, toolchain.Go)
+	path := filepath.Join(dir, "model.safetensors")
+	file := readFile(t, path)
+	const spare = `{"spare":{"dtype":"F32","shape":[0],"data_offsets":[0,0]},`
+	size := binary.LittleEndian.Uint64(file) + uint64(len(spare)) - 1
+	write(t, path, string(binary.LittleEndian.AppendUint64(nil, size))+spare+string(file[9:])+"end")
+
+	got := strings.Join(build(t, dir).Warnings, "\n")
+	if !strings.Contains(got, `omits the safetensors "spare"`) || !strings.Contains(got, "3 bytes") {
+		t.Errorf("warnings %q", got)
 	}
 }
 

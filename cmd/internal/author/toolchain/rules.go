@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
@@ -46,11 +47,20 @@ func readRules(ctx context.Context, o *BuildOptions, manifest []byte) (*brainsrc
 	if err != nil {
 		return nil, fmt.Errorf("read rules: %w", err)
 	}
+	var warnings []string
 	m, err := rules.Compile(text, func(file string) (*onnx.Model, error) {
 		if !filepath.IsLocal(file) {
 			return nil, fmt.Errorf("%.80q is not a path inside the Brain's directory", file)
 		}
-		return onnx.ReadFile(ctx, filepath.Join(o.Dir, file))
+		model, err := onnx.ReadFile(ctx, filepath.Join(o.Dir, file))
+		if err != nil {
+			return model, err
+		}
+
+		for _, text := range slices.Concat(model.Warnings, model.Notes) {
+			warnings = append(warnings, file+": "+text)
+		}
+		return model, nil
 	})
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
@@ -80,7 +90,8 @@ func readRules(ctx context.Context, o *BuildOptions, manifest []byte) (*brainsrc
 	for _, p := range o.chosen {
 		worst = max(worst, p.MaxError())
 	}
-	if b.Warnings = m.Warnings; !o.chosen[0].Face.IsBlock() && m.Merges() {
+	b.Warnings = slices.Concat(b.Warnings, warnings, m.Warnings)
+	if !o.chosen[0].Face.IsBlock() && m.Merges() {
 		b.Warnings = append(b.Warnings, sealing.MergedWarning)
 	}
 	b.Notes = append(b.Notes, m.ChooseRounding(worst))

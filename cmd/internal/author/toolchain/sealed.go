@@ -142,7 +142,7 @@ func (c *checker) sealedCosts(m *abi.Manifest, p *CheckedPlan, guestBytes int64)
 	}
 	ranges, err := bounds.Of(v.Program, c.model, nil)
 	if err == nil {
-		c.report.Warnings = overflows(ranges, m, v.Compiled.FactorMax)
+		c.report.Warnings = append(c.report.Warnings, overflows(ranges, m, v.Compiled.FactorMax)...)
 	}
 	return err
 }
