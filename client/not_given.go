@@ -9,7 +9,7 @@ import (
 )
 
 // NotGiven lists the values that a request leaves out. The Brain answers without them, or with
-// typical values in their place.
+// typical or estimated values in their place.
 type NotGiven struct {
 	// Names are the fields, and the keys of fields with several numbers, that have no value.
 	Names []string `json:"names"`

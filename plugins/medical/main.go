@@ -9,6 +9,7 @@ import (
 	"math"
 
 	"github.com/cerberus-host/cerberus/plugins/medical/features"
+	"github.com/cerberus-host/cerberus/plugins/medical/internal/impute"
 	brain "github.com/cerberus-host/cerberus/sdk-wasm/go"
 )
 
@@ -18,12 +19,15 @@ const units = 16
 //go:embed columns.tsv
 var columns string
 
+//go:embed estimates.tsv
+var estimates string
+
 // errExam is returned when the manifest and the table of columns disagree.
 var errExam = errors.New("no columns for this exam: rebuild the Brain")
 
 type medical struct{}
 
-// Encode imputes, standardises and clamps the measurements.
+// Encode standardises and clamps the measurements, and estimates the missing ones.
 func (medical) Encode(req *brain.Request, enc *brain.Encoder) error {
 	exams, err := features.ParseTable(columns)
 	if err != nil {
@@ -33,7 +37,12 @@ func (medical) Encode(req *brain.Request, enc *brain.Encoder) error {
 	if exam == nil {
 		return errExam
 	}
-	x, err := exam.Vector(func(column string) (float64, bool) {
+	model, err := impute.Parse(estimates, exam)
+	if err != nil {
+		return err
+	}
+
+	x, err := model.Vector(exam, func(column string) (float64, bool) {
 		return req.NumberIn("features", column)
 	})
 	if err != nil {

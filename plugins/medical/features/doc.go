@@ -8,8 +8,9 @@
 // # Caveats
 //
 // A value that is left out is replaced by the median of the training rows, or by the most
-// frequent value of a category. An answer to a request with few values therefore says
-// more about the average patient than about this one.
+// frequent value of a category. That suits the few gaps of training rows, but in a request
+// with few values the medians would outvote the given ones. The Brain therefore replaces them
+// with estimates.
 //
 // The package is compiled into a WebAssembly guest: it must not import fmt,
 // encoding/json, reflect, regexp or os, which would double the module.

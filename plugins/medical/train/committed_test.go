@@ -15,11 +15,9 @@ import (
 // another architecture may differ in their last bit, so it compares the scores; the digests
 // tell that report and model belong together.
 func TestTrainingMakesWhatIsCommitted(t *testing.T) {
-	var r report
-	if err := json.Unmarshal(read(t, "report.json"), &r); err != nil {
-		t.Fatal(err)
-	}
+	r := committedReport(t)
 	if abi.SumDigest(read(t, "columns.tsv")) != r.Columns ||
+		abi.SumDigest(read(t, "estimates.tsv")) != r.Estimates ||
 		abi.SumDigest(read(t, "model.bin")) != r.Model {
 		t.Error("report.json is of another table or model")
 	}
@@ -33,7 +31,7 @@ func TestTrainingMakesWhatIsCommitted(t *testing.T) {
 		if err != nil {
 			t.Skipf("the data set is not there: %v", err)
 		}
-		_, got, err := makeExam(&s, columns, patients, blob)
+		_, _, got, err := makeExam(&s, columns, patients, 1, blob)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -41,7 +39,47 @@ func TestTrainingMakesWhatIsCommitted(t *testing.T) {
 			got.Agreement != want.Agreement {
 			t.Errorf("%s: %+v, the report says %+v", s.exam, got, want)
 		}
+		checkAgainstRegression(t, got)
 	}
+}
+
+// TestCommittedScoresOnPartialRecords needs no data.
+func TestCommittedScoresOnPartialRecords(t *testing.T) {
+	for _, e := range committedReport(t).Exams {
+		checkAgainstRegression(t, &e)
+
+		// Too much confidence misleads more than too little.
+		for _, band := range e.Partial.Bands {
+			if excess := band.Confidence - band.Accuracy; excess > 0.02 || excess < -0.07 {
+				t.Errorf("%s: the confidence is not calibrated: %+v", e.Exam, band)
+			}
+		}
+		if refused := e.Partial.Refused; refused.Regression > refused.Prior+0.02 {
+			t.Errorf("%s: the refused records could be answered: %+v", e.Exam, refused)
+		}
+	}
+}
+
+func checkAgainstRegression(t *testing.T, e *examReport) {
+	t.Helper()
+	if len(e.Partial.Selections) == 0 {
+		t.Fatalf("%s has no scores on partial records", e.Exam)
+	}
+
+	for _, s := range e.Partial.Selections {
+		if s.Brain.Accuracy < s.Regression.Accuracy-0.02 || s.Brain.LogLoss > s.Regression.LogLoss+0.02 {
+			t.Errorf("%s, %s: %+v, but the regression has %+v", e.Exam, s.Given, s.Brain, s.Regression)
+		}
+	}
+}
+
+func committedReport(t *testing.T) *report {
+	t.Helper()
+	r := new(report)
+	if err := json.Unmarshal(read(t, "report.json"), r); err != nil {
+		t.Fatal(err)
+	}
+	return r
 }
 
 func read(t *testing.T, name string) []byte {

@@ -30,6 +30,8 @@ type source struct {
 	// categories lists the values of the columns that are codes, as the data set's
 	// documentation gives them.
 	categories map[string][]float64
+	// examples are the sets of columns that the documentation asks with.
+	examples [][]string
 }
 
 func sources() []source {
@@ -38,6 +40,11 @@ func sources() []source {
 			exam: "breast", file: "wdbc-train.csv", label: "diagnosis", skip: []string{"id", ""},
 			ill:    func(cell string) bool { return cell == "M" },
 			labels: []string{"benign", "malignant"},
+			examples: [][]string{
+				{"radius_mean", "texture_mean", "perimeter_mean"},
+				{"radius_worst", "texture_worst"},
+				{"radius_worst", "texture_worst", "area_worst", "concave points_worst"},
+			},
 		},
 		{
 			exam: "heart", file: "heart-train.csv", label: "num",
@@ -47,6 +54,7 @@ func sources() []source {
 				"sex": {0, 1}, "cp": {1, 2, 3, 4}, "fbs": {0, 1}, "restecg": {0, 1, 2},
 				"exang": {0, 1}, "slope": {1, 2, 3}, "thal": {3, 6, 7},
 			},
+			examples: [][]string{{"age"}, {"age", "sex"}, {"age", "sex", "cp"}},
 		},
 	}
 }

@@ -7,10 +7,10 @@
 // The data sets are not in the repository. DIR must hold them as CSV files with a header row:
 // wdbc-train.csv, with the label column diagnosis, and heart-train.csv, with the label column num.
 //
-// The command writes columns.tsv, model.bin, manifest.json, report.json and the table of scores in
-// README.md, and prints that table. A rerun on the same architecture gives the same bytes. With
-// -tune it writes nothing and prints the cross-validation results for a grid of settings; the
-// settings in settings.go were chosen this way.
+// The command writes columns.tsv, estimates.tsv, model.bin, manifest.json, report.json and the
+// tables of scores in README.md, and prints those tables. A rerun on the same architecture gives
+// the same bytes. With -tune it writes nothing and prints the cross-validation results for a grid
+// of settings; the settings in settings.go were chosen this way.
 //
 // Each exam has a network with one hidden layer of quadratic units: the average of a few networks
 // with different initial weights, merged into one. All fitted values, including the medians and

@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/internal/learn"
 	"github.com/cerberus-host/cerberus/plugins/medical/features"
+	"github.com/cerberus-host/cerberus/plugins/medical/internal/impute"
 )
 
 func main() {
@@ -37,68 +39,112 @@ func run(data, out string) error {
 	var exams []features.Exam
 	var reports []examReport
 	blob := new(learn.Blob)
+	estimates := impute.Header
 	for _, s := range sources() {
 		patients, columns, err := s.load(data)
 		if err != nil {
 			return err
 		}
-		exam, r, err := makeExam(&s, columns, patients, blob)
+		exam, m, r, err := makeExam(&s, columns, patients, columnDraws, blob)
 		if err != nil {
 			return err
 		}
 		exams, reports = append(exams, *exam), append(reports, *r)
+		estimates += m.Format(exam)
 	}
-	return publish(out, exams, reports, blob)
+	return publish(out, exams, estimates, reports, blob)
 }
 
 // makeExam judges an exam's settings, then trains on all patients and stores the net.
-func makeExam(s *source, columns []string, patients []patient, blob *learn.Blob) (
-	*features.Exam, *examReport, error,
+func makeExam(s *source, columns []string, patients []patient, draws int, blob *learn.Blob) (
+	*features.Exam, *impute.Model, *examReport, error,
 ) {
 	set := settingsOf(s.exam)
-	judged, dealings, slope, err := judge(s, columns, patients, set)
+	v, err := judge(s, columns, patients, set)
 	if err != nil {
-		return nil, nil, err
+		return nil, nil, nil, err
 	}
+	partial, err := judgePartial(s, columns, v.folds, draws)
+	if err != nil {
+		return nil, nil, nil, err
+	}
+
 	exam, net, err := train(s, columns, patients, set)
 	if err != nil {
-		return nil, nil, err
+		return nil, nil, nil, err
 	}
-	calibrate(net, slope)
+	calibrate(net, v.slope)
+	estimates, err := learnEstimates(&exam, net, patients)
+	if err != nil {
+		return nil, nil, nil, err
+	}
+	if partial.Refused, err = judgeRefusals(&exam, estimates, v.folds); err != nil {
+		return nil, nil, nil, err
+	}
+
 	r := &examReport{
-		Exam: s.exam, Rows: len(patients), Slope: learn.Round6(slope),
-		CrossValidation: judged, Dealings: dealings,
+		Exam: s.exam, Rows: len(patients), Slope: learn.Round6(v.slope),
+		CrossValidation: v.mean, Dealings: v.dealings, Partial: partial,
 	}
-	return &exam, r, r.fill(blob, &exam, net, patients)
+	return &exam, estimates, r, r.fill(blob, &exam, net, patients)
 }
 
-// judge returns the mean score of several dealings, the accuracy of each, and the factor
-// that calibrates the scores best; the mean is that of calibrated scores.
-func judge(s *source, columns []string, patients []patient, set settings) (
-	mean learn.Score, dealings []float64, slope float64, err error,
-) {
+// A validation is the result of cross-validating with several dealings.
+type validation struct {
+	// slope is the factor that calibrates the scores best. It is applied to mean and to the nets of
+	// the folds.
+	slope float64
+	mean  learn.Score
+	// dealings has the accuracy of each.
+	dealings []float64
+	folds    []fold
+}
+
+// A fold holds what was fitted without some patients.
+type fold struct {
+	known, held []patient
+	// vectors are those of the known patients, followed by those of the held ones.
+	vectors   [][]float64
+	exam      features.Exam
+	net       *learn.Net
+	estimates *impute.Model
+}
+
+// judge cross-validates an exam's settings.
+func judge(s *source, columns []string, patients []patient, set settings) (*validation, error) {
+	v := new(validation)
 	var scores []float64
 	var truth []bool
 	for seed := range repeats {
-		got, err := crossValidate(s, columns, patients, set, uint64(seed+1))
+		got, folds, err := crossValidate(s, columns, patients, set, uint64(seed+1))
 		if err != nil {
-			return mean, nil, 0, err
+			return nil, err
 		}
-		dealings = append(dealings, learn.Judge(got, labels(patients)).Accuracy)
+		v.dealings = append(v.dealings, learn.Judge(got, labels(patients)).Accuracy)
+		v.folds = append(v.folds, folds...)
 		scores, truth = append(scores, got...), append(truth, labels(patients)...)
 	}
-	slope = learn.Slope(scores, truth)
+
+	v.slope = learn.Slope(scores, truth)
 	for i := range scores {
-		scores[i] *= slope
+		scores[i] *= v.slope
 	}
-	mean = learn.Judge(scores, truth)
-	mean.Rows = len(patients)
-	return mean, dealings, slope, nil
+	for _, f := range v.folds {
+		calibrate(f.net, v.slope)
+	}
+	v.mean = learn.Judge(scores, truth)
+	v.mean.Rows = len(patients)
+	return v, nil
 }
 
-func publish(out string, exams []features.Exam, reports []examReport, blob *learn.Blob) error {
+func publish(
+	out string, exams []features.Exam, estimates string, reports []examReport, blob *learn.Blob,
+) error {
 	table := []byte(features.FormatTable(exams))
 	if err := learn.WriteFile(filepath.Join(out, "columns.tsv"), table); err != nil {
+		return err
+	}
+	if err := learn.WriteFile(filepath.Join(out, "estimates.tsv"), []byte(estimates)); err != nil {
 		return err
 	}
 	if err := learn.WriteModel(out, manifest(exams), blob); err != nil {
@@ -106,7 +152,7 @@ func publish(out string, exams []features.Exam, reports []examReport, blob *lear
 	}
 	r := &report{
 		Brain: "medical", Columns: abi.SumDigest(table), Model: abi.SumDigest(blob.Bytes),
-		Exams: reports,
+		Estimates: abi.SumDigest([]byte(estimates)), Exams: reports,
 	}
 	if err := learn.WriteJSON(filepath.Join(out, "report.json"), r); err != nil {
 		return err
@@ -137,20 +183,21 @@ func train(s *source, columns []string, patients []patient, set settings) (
 	return exam, learn.Merge(nets), nil
 }
 
-// crossValidate returns each patient's score by the net that was not trained on it.
+// crossValidate returns each patient's score by the net that was not trained on it, and the folds.
 func crossValidate(s *source, columns []string, patients []patient, set settings, seed uint64) (
-	[]float64, error,
+	[]float64, []fold, error,
 ) {
-	fold, err := learn.Folds(labels(patients), foldsCount, seed)
+	dealt, err := learn.Folds(labels(patients), foldsCount, seed)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
+	var folds []fold
 	scores := make([]float64, len(patients))
 	for f := range foldsCount {
 		var known, held []patient
 		var places []int
 		for i, p := range patients {
-			if fold[i] == f {
+			if dealt[i] == f {
 				held, places = append(held, p), append(places, i)
 			} else {
 				known = append(known, p)
@@ -158,17 +205,18 @@ func crossValidate(s *source, columns []string, patients []patient, set settings
 		}
 		exam, net, err := train(s, columns, known, set)
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
-		rows, err := vectors(&exam, held)
+		rows, err := vectors(&exam, slices.Concat(known, held))
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
-		for k, x := range rows {
+		for k, x := range rows[len(known):] {
 			scores[places[k]] = net.Score(x)
 		}
+		folds = append(folds, fold{known: known, held: held, vectors: rows, exam: exam, net: net})
 	}
-	return scores, nil
+	return scores, folds, nil
 }
 
 // calibrate multiplies the score by a factor; labels stay as they are.
@@ -189,13 +237,13 @@ func tune(data string) error {
 			return err
 		}
 		for _, set := range grid(settingsOf(s.exam)) {
-			mean, _, _, err := judge(&s, columns, patients, set)
+			v, err := judge(&s, columns, patients, set)
 			if err != nil {
 				return err
 			}
 			fmt.Printf("| %s | %s | %d x %d | %v | %v | %.2f %% | %.4f |\n",
 				s.exam, set.kind, set.nets, set.units, set.curve, set.penalty,
-				100*mean.Accuracy, mean.LogLoss)
+				100*v.mean.Accuracy, v.mean.LogLoss)
 		}
 	}
 	return nil

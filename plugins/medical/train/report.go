@@ -12,10 +12,11 @@ import (
 
 // report is report.json: what a run of this program has made and what it is worth.
 type report struct {
-	Brain   string       `json:"brain"`
-	Columns abi.Digest   `json:"columns"`
-	Model   abi.Digest   `json:"model"`
-	Exams   []examReport `json:"exams"`
+	Brain     string       `json:"brain"`
+	Columns   abi.Digest   `json:"columns"`
+	Estimates abi.Digest   `json:"estimates"`
+	Model     abi.Digest   `json:"model"`
+	Exams     []examReport `json:"exams"`
 }
 
 type examReport struct {
@@ -27,8 +28,9 @@ type examReport struct {
 	Slope    float64 `json:"slope"`
 	// CrossValidation is the mean over several dealings into ten folds, Dealings the
 	// accuracy of each.
-	CrossValidation learn.Score `json:"cross_validation"`
-	Dealings        []float64   `json:"dealings"`
+	CrossValidation learn.Score   `json:"cross_validation"`
+	Dealings        []float64     `json:"dealings"`
+	Partial         partialReport `json:"partial_records"`
 	// Agreement is the share of training rows that the rounded net labels as the one in
 	// floating point does, Difference the largest difference of their logits.
 	Agreement  float64 `json:"agreement_with_float"`
@@ -118,13 +120,13 @@ func (r *report) table() string {
 		return fmt.Sprintf("%.2f, %.2f, %.2f", e.Possible.Hidden, e.Possible.Square,
 			e.Possible.Output)
 	})
-	return b.String()
+	return b.String() + r.partialTables()
 }
 
 // manifest returns the manifest's source, without the model's tensors.
 func manifest(exams []features.Exam) *abi.Manifest {
 	m := &abi.Manifest{
-		Name: "medical", Version: "1.1.1", Params: "ckks-13",
+		Name: "medical", Version: "1.2.0", Params: "ckks-13",
 		Inputs: []abi.Input{{
 			Name: "x", Packing: abi.PackSlots, Length: features.Length, Bound: features.Bound,
 			ScaleBits: 40,
@@ -135,7 +137,7 @@ func manifest(exams []features.Exam) *abi.Manifest {
 			"public research data sets. It is not a diagnosis and not a medical device.",
 		LimitsOfUse: "Not for decisions about anybody's health. Trained on a few hundred " +
 			"patients of single hospitals in the 1980s and 1990s, without validation elsewhere. " +
-			"Missing values are replaced by those of the average patient. The exam's name " +
+			"Missing values are estimated from the given ones. The exam's name " +
 			"leaves the client in clear; the weights are public.",
 		Answer: abi.Answer{LabelsBy: "exam", LabelSets: map[string][]string{}},
 	}

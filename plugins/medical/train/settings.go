@@ -18,6 +18,8 @@ const (
 	foldsCount = 10
 	// repeats is how many dealings into folds are averaged: a single one moves by a point.
 	repeats = 5
+	// columnDraws is the number of random sets of columns of each size in each fold.
+	columnDraws = 10
 )
 
 func settingsOf(exam string) settings {

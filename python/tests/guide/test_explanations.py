@@ -82,11 +82,7 @@ class ExplanationTest(Case):
             self.compare("why-network", effects, want, 0.25)
 
     def test_empty_reference(self):
-        """The shipped Brains refuse the empty request, which is still every request's baseline."""
-        heart = [{"ca": 3, "oldpeak": 4}, {"ca": 3, "sex": 0}, {"age": 67, "sex": 1, "chol": 300}]
-        for name, requests in [
-            ("sentiment", ["not good", "not bad", "great!", "good", "boring Zorblax"]),
-            ("medical", [{"exam": "heart", "features": features} for features in heart]),
-        ]:
-            baselines = [abs(shared_client().ask(name, r, why=True).why.baseline) for r in requests]
-            np.testing.assert_allclose(baselines, baselines[0], atol=1e-6)
+        """sentiment refuses the empty request, which is still every request's baseline."""
+        texts = ["not good", "not bad", "great!", "good", "boring Zorblax"]
+        baselines = [abs(shared_client().ask("sentiment", t, why=True).why.baseline) for t in texts]
+        np.testing.assert_allclose(baselines, baselines[0], atol=1e-6)
