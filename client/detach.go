@@ -196,6 +196,9 @@ func (b *Brain) Result(ctx context.Context, id abi.TaskID) (_ *Result, err error
 		err = fmt.Errorf("%w: %s", ErrRefused, base.Clean(receipt.Refused))
 	}
 	r.Answer, err = b.decode(ctx, &encoded{derived: d, args: args}, values, err)
+	if err == nil {
+		r.Notices = append(r.Notices, b.guessNotices(values)...)
+	}
 	c.settle(ctx, r.Task, &r.Cost)
 	return r, err
 }

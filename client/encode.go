@@ -75,6 +75,7 @@ func (b *Brain) encodeAll(
 				derived: d, args: args, local: local, notices: b.texts.Notices(b.manifest, req),
 				notGiven: b.notGiven(req), budgets: budgets,
 			}
+			list[i].notices = append(list[i].notices, b.outdatedNotices(list[i].notGiven)...)
 			if err = b.encodeOne(ctx, s, req, list[i]); err != nil {
 				return
 			}
@@ -215,6 +216,7 @@ func (b *Brain) decodeAll(
 			if notice := list[i].Precision.LabelNotice(); notice != "" {
 				enc.notices = append(enc.notices, notice)
 			}
+			enc.notices = append(enc.notices, b.guessNotices(values[i])...)
 			list[i].notices, list[i].notGiven = enc.notices, enc.notGiven
 		}
 	})

@@ -109,7 +109,7 @@ func (b *Brain) Explain(ctx context.Context, request []byte) (*Explanation, erro
 	}
 	x := &explainer{
 		brain: b, encoded: encoded{args: args},
-		request: reasons.Split(b.manifest, b.About("").Inputs, parsed),
+		request: reasons.Split(b.manifest, b.explainedInputs(parsed), parsed),
 	}
 	if n := len(x.request.Features); n > explainFeaturesMax {
 		return nil, b.unexplained(fmt.Sprintf("the request has %d different words and fields; the limit "+
