@@ -99,6 +99,9 @@ func (g *globals) writeMembers(
 		_ = os.Remove(out) // its studies could not be endorsed
 		return err
 	}
+	if err := g.noticeLine(table.SheetNotice); err != nil {
+		return err
+	}
 	if table.Hidden > 0 {
 		err := g.noticeLine(fmt.Sprintf("the list includes %d rows that the sheet hides", table.Hidden))
 		if err != nil {

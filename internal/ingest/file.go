@@ -94,7 +94,7 @@ func (f *File) Table(example string, known func(name string) bool) (*Table, erro
 	if err != nil {
 		return nil, err
 	}
-	t := &Table{Sheet: s.name, keepsLoneName: f.keepsLoneName}
+	t := &Table{Sheet: s.name, OtherSheets: f.otherSheets(s.name), keepsLoneName: f.keepsLoneName}
 	skip, names := findHeader(g.rows, known)
 	if err := t.fill(g.rows, skip, names, example); err != nil {
 		return nil, err

@@ -209,7 +209,7 @@ func openIndependentSheet(in io.Reader, name string, known func(string) bool) (*
 	if len(g.rows) == 0 || !slices.ContainsFunc(Texts(g.rows[0]), known) {
 		return nil, errNoKnownHeader()
 	}
-	t := &Table{Sheet: s.name, keepsLoneName: true}
+	t := &Table{Sheet: s.name, OtherSheets: f.otherSheets(s.name), keepsLoneName: true}
 	for _, line := range g.hidden {
 		t.Hidden = append(t.Hidden, int(line))
 	}

@@ -87,6 +87,8 @@ type Table struct {
 	Separator byte
 	// Sheet is the name of the table's sheet, if it is in a workbook.
 	Sheet string
+	// OtherSheets are the workbook's remaining sheets that have cells.
+	OtherSheets []Outline
 	// Hidden has the lines of the rows that the sheet hides or filters out. Rows includes them.
 	Hidden []int
 	// Objects has the names of the members of JSON rows that are objects, by the index of their row.

@@ -64,6 +64,8 @@ type workbook struct {
 	date1904 bool
 	// stale is set if the file asks to be recalculated when it is opened.
 	stale bool
+	// outlines caches the sheets that have cells, for callers that read one table after another.
+	outlines []Outline
 }
 
 // sheet is a worksheet and the part that holds it.

@@ -194,6 +194,22 @@ func TestWorkbookLayouts(t *testing.T) {
 	}
 }
 
+func TestOtherSheetsAreNamed(t *testing.T) {
+	table := textRows("text|label", "a|yes")
+	parts := with(bookParts(textRows("Notes"), table, "", table, "<row><c"), `name="S4"`,
+		`name="S4" state="hidden"`)
+
+	// The empty sheet is not worth a notice, and the damaged one does not stop the chosen one.
+	got, err := readBook(zipped(t, parts), "S2")
+	if err != nil {
+		t.Fatal(err)
+	}
+	const want = `only the sheet "S2" was read, and not "S1", "S5" and the hidden "S4"`
+	if notice := got.SheetNotice(); notice != want || len(got.HiddenSheetWarnings()) != 1 {
+		t.Errorf("got %q and %q", notice, got.HiddenSheetWarnings())
+	}
+}
+
 func TestIndependentRowsOfWorkbook(t *testing.T) {
 	open := func(sheet string) (*ingest.Rows, error) {
 		return ingest.OpenIndependent(bytes.NewReader(zipped(t, bookParts(sheet))), "", "",

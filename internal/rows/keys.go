@@ -201,6 +201,7 @@ func (r *keyReader) readTable(raw []byte) (*List, [][]string, error) {
 	list, keys := r.list(places, source.Encoding)
 	list.Sheet, list.Warnings = source.Sheet, r.warnings(source, places)
 	if source.Sheet != "" {
+		list.Warnings = append(list.Warnings, source.HiddenSheetWarnings()...)
 		if file, err := ingest.Open(raw, o.Encoding, o.Sheet); err == nil {
 			list.Sheets = file.Sheets()
 		}

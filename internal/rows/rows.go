@@ -105,6 +105,7 @@ func Read(raw []byte, m *abi.Manifest, texts *about.Section, o Options) (*List, 
 		return len(list.Rows) != o.Limit
 	})
 	list.Fractions = r.fractions
+	list.Warnings = append(list.Warnings, r.table.HiddenSheetWarnings()...)
 	return list, nil
 }
 

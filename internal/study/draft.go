@@ -62,7 +62,7 @@ func (d Draft) Like(example io.Reader, o ReadOptions) (file []byte, omitted []st
 	if err != nil {
 		return nil, nil, err
 	}
-	d.noticeUnread(t, f.Sheets(), o.Sheet != "")
+	d.noticeUnread(t)
 
 	decimal := o.Decimal
 	if decimal == 0 {
@@ -94,11 +94,9 @@ func (d Draft) Like(example io.Reader, o ReadOptions) (file []byte, omitted []st
 }
 
 // noticeUnread names the sheets, rows and cells of an example that the draft does not use.
-func (d Draft) noticeUnread(t *ingest.Table, sheets []string, sheetChosen bool) {
-	others := slices.DeleteFunc(sheets, func(name string) bool { return name == t.Sheet })
-	if len(others) > 0 && !sheetChosen {
-		d.noticef("The draft uses the sheet %.80q, and not %s; --sheet chooses another.", t.Sheet,
-			ingest.List(others))
+func (d Draft) noticeUnread(t *ingest.Table) {
+	if notice := t.SheetNotice(); notice != "" {
+		d.noticef("Of the example, %s; --sheet chooses another.", notice)
 	}
 
 	var u unread

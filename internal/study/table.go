@@ -152,6 +152,14 @@ func (s *Study) ReadTable(from io.Reader, o ReadOptions) (*Table, error) {
 	if err := read(from, o); err != nil {
 		return nil, err
 	}
+
+	switch notice := r.rows.SheetNotice(); {
+	case notice == "":
+	case o.Sheet == "":
+		r.notef("%s%s. Copy all rows into one sheet, or confirm the choice with --sheet.", warning, notice)
+	default:
+		r.notef("Of the workbook, %s.", notice)
+	}
 	return r.table, nil
 }
 

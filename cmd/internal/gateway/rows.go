@@ -144,6 +144,7 @@ func (g *Gateway) Rows(ctx context.Context, t Table) (*Sheet, error) {
 		var signed bool
 		paid, signed = r.release()
 		sheet.warn(table.Unassigned)
+		sheet.Warnings = append(sheet.Warnings, t.sheetWarnings(table)...)
 		switch {
 		case sheet.declined && sheet.booked > 0 && b.Sealed() && err == nil:
 			sheet.Charged = sheet.booked.String() // Not every voucher is redeemed in full.

@@ -99,6 +99,9 @@ func readData(o Options, m *Model, tokensMax int) (*data, error) {
 	if encoding != "" {
 		d.warnings = append(d.warnings, "the data was read as "+encoding+"; --encoding overrides that")
 	}
+	if notice := table.SheetNotice(); notice != "" {
+		d.warnings = append(d.warnings, notice)
+	}
 	rows := slices.DeleteFunc(table.Rows, func(row []ingest.Cell) bool { return row[text].Text == "" })
 	if empty := len(table.Rows) - len(rows); empty > 0 {
 		d.warnings = append(d.warnings, fmt.Sprintf("rows without a text are skipped: %d", empty))

@@ -197,6 +197,7 @@ func (s *source) notices() (notices []string) {
 		add(r.Encoding != "" && s.Encoding == "", "read %s as %s; --encoding names another encoding",
 			in.Name, r.Encoding)
 		add(r.Sheet != "" && s.Sheet == "", "read the sheet %q; --sheet names another one", r.Sheet)
+		add(len(r.OtherSheets) > 0, "warning: in %s, %s", in.Name, r.SheetNotice())
 		add(len(r.Hidden) > 0, "rows that the sheet hides, and that are in the list: %d", len(r.Hidden))
 		for _, warning := range r.LayoutWarnings() {
 			add(true, "warning: %v", s.inFile(in.Name, errors.New(warning)))

@@ -29,6 +29,8 @@ type MemberTable struct {
 	Members             []credential.Member
 	// Hidden is the number of members in rows that the sheet hides.
 	Hidden int
+	// SheetNotice names the sheets of a workbook that were left out, if any.
+	SheetNotice string
 }
 
 // ReadMembers reads a table with a column "key" of member keys, and attributes that are whole
@@ -40,7 +42,7 @@ func ReadMembers(from io.Reader, o MemberOptions) (*MemberTable, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := &MemberTable{Hidden: len(rows.Hidden)}
+	t := &MemberTable{Hidden: len(rows.Hidden), SheetNotice: rows.SheetNotice()}
 	columns, err := t.chooseColumns(rows.Columns, o.Attributes)
 	if err != nil {
 		return nil, err
