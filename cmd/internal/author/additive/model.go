@@ -50,8 +50,9 @@ type Model struct {
 	Training []Sample
 	// Checks has the answers that the model's source gave to some rows.
 	Checks []Check
-	// Notes describe how the source was read.
-	Notes []string
+	// Notes describe how the source was read. Warnings name the parts of it that were left out, or
+	// that its author may have meant otherwise.
+	Notes, Warnings []string
 }
 
 // A Sample is a row with its weight.

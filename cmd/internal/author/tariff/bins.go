@@ -29,6 +29,14 @@ type bin struct {
 	kind    binKind
 	cell    ingest.Cell
 	members []member
+	// sheet and decimalComma are those of the bin's [reader].
+	sheet        sheetName
+	decimalComma bool
+}
+
+// errorf returns an error at the bin's cell.
+func (b bin) errorf(format string, args ...any) error {
+	return b.sheet.locate(b.cell.Errorf(format, args...))
 }
 
 func (b bin) isLine() bool { return b.kind >= binPerUnit }
@@ -47,6 +55,13 @@ type member struct {
 // isRange reports whether the member is a band of several numbers.
 func (m member) isRange() bool { return m.isBand && m.band.Low != m.band.High }
 
+// A located member knows its bin.
+type located struct {
+	member
+
+	bin *bin
+}
+
 // The notations of bands.
 const (
 	numeral   = `[-+−]?(?:\d(?:[\d.,'\x{a0}\x{202f} ]*\d)?(?:[eE][-+]?\d+)?|\.\d+|(?i:inf(?:inity)?)|∞)`
@@ -59,12 +74,10 @@ var (
 	chained   = regexp.MustCompile(`^(` + numeral + `)\s*` + less + `\s*` + aVariable +
 		`?\s*(?:-?` + less + `\s*(` + numeral + `))?$`)
 	oneSided = regexp.MustCompile(`^` + aVariable + `?\s*(<=|≤|<|>=|≥|>)\s*(` + numeral + `)$`)
-	dashed   = regexp.MustCompile(`^(` + numeral + `)\s*(?:-|–|—|to|\.\.)\s*(<)?\s*(` + numeral + `)$`)
+	dashed   = regexp.MustCompile(`^(` + numeral + `)\s*(?:-|–|—|to|\.\.\.?)\s*(<)?\s*(` + numeral + `)$`)
 	andAbove = regexp.MustCompile(`^(` + numeral + `)\s*\+$`)
 	single   = regexp.MustCompile(`^` + numeral + `$`)
 	quoted   = regexp.MustCompile(`'([^']*)'|"([^"]*)"`)
-	// A text with a number that stands alone may be a band in a notation that is not known.
-	numbered = regexp.MustCompile(`(^|[^\pL\d_])\d+($|[^\pL\d_])`)
 	// A spreadsheet turns 1-5 into one of these, depending on its locale.
 	dated = regexp.MustCompile(`(?i)^(\d{1,2}[-. ]+` + month + `|` + month + `[-. ]+\d{2}|` +
 		`\d{4}-\d\d-\d\d|\d{1,2}[./]\d{1,2}[./]\d{4})$`)

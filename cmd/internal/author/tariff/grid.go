@@ -80,6 +80,8 @@ type grid struct {
 	line *additive.Part
 	// owners has the entry that applies to each cell, row after row.
 	owners []*entry
+	// idle has the entries that apply to no cell.
+	idle []*entry
 }
 
 func newGrid(m *additive.Model, entries []entry, fields map[string]int) (*grid, error) {
@@ -103,13 +105,6 @@ func newGrid(m *additive.Model, entries []entry, fields map[string]int) (*grid, 
 		}
 	}
 	return g, nil
-}
-
-func (g *grid) name() string {
-	if len(g.entries[0].variables) == 0 {
-		return "the base value"
-	}
-	return fmt.Sprintf("the table of %.200s", strings.Join(g.entries[0].variables, " and "))
 }
 
 func (g *grid) size() int {
@@ -177,7 +172,24 @@ func (g *grid) fill(e *entry) error {
 	if fills == 0 && len(g.axes) == 1 {
 		return e.at.Errorf("no value of %.80q is left for this row; remove it", g.axes[0].field.Name)
 	}
+	if fills == 0 {
+		g.idle = append(g.idle, e)
+	}
 	return nil
+}
+
+// checkIdle returns the warning about the entries that apply to no cell, or nil.
+func (g *grid) checkIdle() error {
+	if g.idle == nil {
+		return nil
+	}
+
+	others := ""
+	if len(g.idle) > 1 {
+		others = fmt.Sprintf(" or for %d others", len(g.idle)-1)
+	}
+	return g.idle[0].at.Errorf("%s has no combination left for this row%s; correct or remove it",
+		g.idle[0].tableName(), others)
 }
 
 // describe returns the conditions of a cell.
@@ -218,7 +230,7 @@ func (g *grid) overlap(at int, first, second *entry) error {
 func (g *grid) gap(at int) error {
 	neighbour := cmp.Or(cmp.Or(g.owners[at:]...), &g.entries[len(g.entries)-1])
 	return neighbour.at.Errorf("there is a gap beside this row: %s has no row where %s; add one",
-		g.name(), g.describe(at))
+		neighbour.tableName(), g.describe(at))
 }
 
 // subtree returns the tree of the axes from depth on, for the cell of the earlier ones.

@@ -18,13 +18,14 @@ const errorsMax = 10
 // inferDecimal finds the decimal separator from the values and the ends of bands, unless it is
 // known.
 func (r *reader) inferDecimal() error {
+	r.decimal = r.options.Decimal
 	if r.decimal != 0 {
 		return nil
 	}
 
 	var values, edges ingest.Notation
 	for _, row := range r.table.Rows {
-		values.Add(r.cell(row, r.kind))
+		values.Add(r.cell(row, r.values))
 		if c := r.cell(row, roleBin); !c.Exact {
 			if low, high, ok := endsIn(c.Text); ok {
 				edges.Add(ingest.Cell{Text: low.text, Line: c.Line, Column: c.Column})
@@ -49,9 +50,14 @@ func (r *reader) entries() ([]entry, error) {
 	var previous []string
 	var errs []error
 
-	for _, row := range r.table.Rows {
+	for i, row := range r.table.Rows {
 		if r.isHeading(row) {
-			previous = []string{r.cell(row, roleVariable).Text}
+			heading := r.cell(row, roleVariable)
+			r.unused = append(r.unused, filled(row[len(r.table.Columns):])...)
+			if heading.Text != "" && !r.headsBins(i) {
+				r.unused = append(r.unused, heading)
+			}
+			previous = []string{heading.Text}
 			continue
 		}
 
@@ -76,6 +82,16 @@ func (r *reader) isHeading(row []ingest.Cell) bool {
 		}
 	}
 	return !isBase(r.cell(row, roleVariable).Text)
+}
+
+// headsBins reports whether the row after a heading has a bin of the heading's variable.
+func (r *reader) headsBins(at int) bool {
+	rows := r.table.Rows
+	if at+1 == len(rows) || r.isHeading(rows[at+1]) {
+		return false
+	}
+	next := r.cell(rows[at+1], roleVariable).Text
+	return next == "" || ingest.SameColumn(next, r.cell(rows[at], roleVariable).Text)
 }
 
 // checkCells refuses a row that is too long, or has a cell without a plain value.
@@ -107,13 +123,14 @@ func checkKind(c ingest.Cell) error {
 // entry parses a row. An empty variable continues the previous row's, as in merged cells. The entry
 // has its variables even if there is an error.
 func (r *reader) entry(row []ingest.Cell, previous []string) (entry, error) {
-	e := entry{at: r.cell(row, roleVariable)}
+	e := entry{at: r.cell(row, roleVariable), sheet: r.sheet}
 	errs := []error{r.checkCells(row)}
 
 	for i, suffix := range []string{"", " 2"} {
 		variable := r.cell(row, roleVariable+suffix)
 		name := variable.Text
 		b, err := r.bin(row, suffix)
+		b.sheet, b.decimalComma = r.sheet, r.decimalComma
 		hasBin := b.kind != binNone || err != nil
 
 		// R writes NA into the empty cells of the base value, and of a second variable.
@@ -143,7 +160,7 @@ func (r *reader) entry(row []ingest.Cell, previous []string) (entry, error) {
 		e.at = e.bins[0].cell
 	}
 	var err error
-	e.value, err = r.value(r.cell(row, r.kind), e.bins)
+	e.value, err = r.value(r.cell(row, r.values), e.bins)
 	return e, cmp.Or(append(errs, err)...)
 }
 
@@ -159,7 +176,7 @@ func isBase(variable string) bool {
 // value parses the points or the factor of a row with some bins.
 func (r *reader) value(c ingest.Cell, bins []bin) (float64, error) {
 	if slices.ContainsFunc(bins, func(b bin) bool { return b.kind == binExposure }) {
-		if r.kind != roleFactors || c.Text != "" && c.Text != "1" {
+		if r.values != roleFactors || c.Text != "" && c.Text != "1" {
 			return 0, c.Errorf("an exposure multiplies a table of factors by itself; leave its factor empty")
 		}
 		return 1, nil
@@ -169,7 +186,7 @@ func (r *reader) value(c ingest.Cell, bins []bin) (float64, error) {
 	switch {
 	case err != nil:
 		return 0, err
-	case r.kind != roleFactors:
+	case r.values != roleFactors:
 		return v, nil
 	case v <= 0:
 		return 0, c.Errorf("the factor %.40s is not positive; remove the row if that bin gets no quote",

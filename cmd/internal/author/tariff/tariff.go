@@ -15,12 +15,16 @@ import (
 type Options struct {
 	Encoding, Sheet string
 	Decimal         ingest.Decimal
+	// Listed returns the categories that the author has declared for a variable, and Seen the texts
+	// that the author's rows have in its column. Both may be nil.
+	Listed, Seen func(variable string) []string
 }
 
 // An entry is a row of the table.
 type entry struct {
 	// at is its first cell.
-	at ingest.Cell
+	at    ingest.Cell
+	sheet sheetName
 	// variables and bins have one or two elements, or none for the base value.
 	variables []string
 	bins      []bin
@@ -28,15 +32,50 @@ type entry struct {
 	value float64
 }
 
-// A reader converts a table to a model.
+// tableName describes the table to which the entry belongs.
+func (e entry) tableName() string {
+	if len(e.variables) == 0 {
+		return "the base value"
+	}
+	return fmt.Sprintf("the table of %.200s", strings.Join(e.variables, " and "))
+}
+
+// A builder converts the entries of all sheets to a model.
+type builder struct {
+	options Options
+	model   *additive.Model
+	// kind is the role of the column of values.
+	kind string
+	// rows counts the rows of all sheets.
+	rows int
+}
+
+func (b *builder) warnf(format string, args ...any) {
+	b.model.Warnings = append(b.model.Warnings, fmt.Sprintf(format, args...))
+}
+
+// warn adds a warning, unless it is nil.
+func (b *builder) warn(warning error) {
+	if warning != nil {
+		b.warnf("%v", warning)
+	}
+}
+
+// A reader converts the table of one sheet to entries.
 type reader struct {
+	*builder
+
+	sheet sheetName
 	table *ingest.Table
 	// columns has the index of each column by its role.
 	columns map[string]int
-	// kind is the role of the column of values.
-	kind    string
+	// values is the role of the column of values.
+	values  string
 	decimal ingest.Decimal
-	model   *additive.Model
+	// decimalComma is the result of [reader.favoursDecimalComma].
+	decimalComma bool
+	// unused has the cells that are in no entry and in no named column.
+	unused []ingest.Cell
 }
 
 // Read returns the model in a table. Its fields accept exactly the values that have a bin.
@@ -45,33 +84,23 @@ func Read(raw []byte, o Options) (*additive.Model, error) {
 	if err != nil {
 		return nil, err
 	}
-	known := func(name string) bool { return roleOf(name) != "" }
-	table, err := file.Table("variable,bin,points", known)
+
+	m := &additive.Model{Intercepts: []float64{0}}
+	b := &builder{options: o, model: m}
+	entries, err := b.readSheets(file)
 	if err != nil {
 		return nil, err
 	}
-	if len(table.Rows) > additive.LeavesMax {
-		return nil, fmt.Errorf("the table has more than %d rows; merge some bins", additive.LeavesMax)
-	}
-
-	r := &reader{table: table, decimal: o.Decimal, model: &additive.Model{Intercepts: []float64{0}}}
-	if err := r.findColumns(); err != nil {
-		return nil, err
-	}
-	if err := r.inferDecimal(); err != nil {
-		return nil, err
-	}
-	entries, err := r.entries()
-	if err != nil {
-		return nil, err
-	}
-	if err := r.addTerms(entries); err != nil {
+	if err := b.addTerms(entries); err != nil {
 		return nil, err
 	}
 
-	m := r.model
-	m.Source = "a table of " + r.kind
-	switch r.kind {
+	if file.Encoding != "" && o.Encoding == "" {
+		m.Notes = append(m.Notes, "the bins were read as "+file.Encoding)
+	}
+
+	m.Source = "a table of " + b.kind
+	switch b.kind {
 	case rolePoints:
 		m.Target, m.Points = "points", true
 		return m, nil
@@ -82,6 +111,37 @@ func Read(raw []byte, o Options) (*additive.Model, error) {
 		m.Target = "probability"
 		return m, m.SetLink("logit", 0)
 	}
+}
+
+// read returns the entries of a file's table.
+func (r *reader) read(file *ingest.File) (entries []entry, err error) {
+	r.table, err = file.Table("variable,bin,points", isKnown)
+	if err != nil {
+		return nil, err
+	}
+	r.rows += len(r.table.Rows)
+	if r.rows > additive.LeavesMax {
+		return nil, fmt.Errorf("the table has more than %d rows; merge some bins", additive.LeavesMax)
+	}
+
+	if err := r.findColumns(); err != nil {
+		return nil, err
+	}
+	if err := r.inferDecimal(); err != nil {
+		return nil, err
+	}
+	r.decimalComma = r.favoursDecimalComma()
+
+	entries, err = r.entries()
+	if err != nil {
+		return nil, err
+	}
+	if err := r.checkLeftovers(file, entries); err != nil {
+		return nil, err
+	}
+	r.checkUnnamed()
+	r.reportUnused()
+	return entries, nil
 }
 
 // The roles of columns. Those of a second variable end in " 2".
@@ -126,11 +186,15 @@ func (r *reader) findColumns() error {
 		role := roleOf(header.Text)
 		isValue := slices.Contains([]string{rolePoints, roleFactors, roleLogOdds}, role)
 		earlier, repeated := r.columns[role]
-		if isValue && r.kind != "" {
-			earlier, repeated = r.columns[r.kind], true
+		if isValue && r.values != "" {
+			earlier, repeated = r.columns[r.values], true
 		}
 
 		switch {
+		case slices.Contains([]string{rolePoints + " 2", roleFactors + " 2", roleLogOdds + " 2"}, role):
+			r.warn(r.sheet.locate(header.Errorf("the model does not use the column %.40q, because a row has "+
+				"one value; give each value a row of its own", header.Text)))
+			continue
 		case role == "":
 			ignored = append(ignored, header.Text)
 			continue
@@ -138,17 +202,12 @@ func (r *reader) findColumns() error {
 			return header.Errorf("the columns %.40q and %.40q have the same meaning; remove or rename one",
 				r.table.Columns[earlier].Text, header.Text)
 		case isValue:
-			r.kind = role
+			r.values = role
 		}
 		r.columns[role] = i
 	}
 
-	has := func(role string) bool {
-		_, ok := r.columns[role]
-		return ok
-	}
-	if !has(roleVariable) || r.kind == "" ||
-		!slices.ContainsFunc([]string{roleBin, roleFrom, roleAbove, roleTo, roleBelow}, has) {
+	if !isHeader(ingest.Texts(r.table.Columns)) {
 		return fmt.Errorf(`a table of bins needs the columns "variable", "bin", and one of "points", `+
 			`"factor" and "log-odds", but this one has %s; see docs/offer/tariffs.md`,
 			ingest.List(ingest.Texts(r.table.Columns)))
@@ -171,5 +230,9 @@ func (r *reader) cell(row []ingest.Cell, role string) ingest.Cell {
 	if at, ok := r.columns[role]; ok {
 		return row[at]
 	}
-	return ingest.Cell{Line: row[0].Line, Column: row[0].Column}
+
+	// A copy keeps the position in the form of its file, such as A3.
+	blank := row[0]
+	blank.Text, blank.Verbatim, blank.Kind, blank.Exact = "", nil, ingest.CellPlain, false
+	return blank
 }

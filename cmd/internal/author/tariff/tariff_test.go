@@ -171,6 +171,7 @@ func TestRefusals(t *testing.T) {
 
 func FuzzRead(f *testing.F) {
 	f.Add([]byte(motor))
+	f.Add([]byte("Title\n" + card("1,2", "-24", "+60", "10k-50k", "else")))
 	f.Add([]byte(card("18-24", "25<= x< 30", "[30, inf)%,%missing")))
 	f.Add([]byte("variable;from;below;log-odds\nx;;1,5;1\n;1,5;;2\n"))
 	f.Fuzz(func(_ *testing.T, text []byte) {

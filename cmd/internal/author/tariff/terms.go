@@ -12,9 +12,9 @@ import (
 
 // addTerms gives the model a field for each variable, and a term for the entries that share their
 // variables and their kind of line.
-func (r *reader) addTerms(entries []entry) error {
-	m := r.model
-	fields, err := r.addFields(entries)
+func (b *builder) addTerms(entries []entry) error {
+	m := b.model
+	fields, err := b.addFields(entries)
 	if err != nil {
 		return err
 	}
@@ -31,10 +31,10 @@ func (r *reader) addTerms(entries []entry) error {
 		if len(e.variables) == 2 && fields[e.variables[0]] > fields[e.variables[1]] {
 			e.variables, e.bins = []string{e.variables[1], e.variables[0]}, []bin{e.bins[1], e.bins[0]}
 		}
-		for i, b := range e.bins {
+		for i, own := range e.bins {
 			k.fields[i] = fields[e.variables[i]]
-			if b.isLine() {
-				k.lines[i] = b.kind
+			if own.isLine() {
+				k.lines[i] = own.kind
 			}
 		}
 
@@ -47,21 +47,24 @@ func (r *reader) addTerms(entries []entry) error {
 	m.Parameters = 1
 	cells := 0
 	for _, k := range keys {
+		first := groups[k][0]
 		g, err := newGrid(m, groups[k], fields)
 		if err != nil {
-			return err
+			return first.sheet.locate(err)
 		}
 		cells += g.size()
 		if cells > additive.LeavesMax {
-			return groups[k][0].at.Errorf("with these rows, the tables have more than %d cells; merge some "+
+			return first.at.Errorf("with these rows, the tables have more than %d cells; merge some "+
 				"bins", additive.LeavesMax)
 		}
 
 		root, err := g.tree()
 		if err != nil {
-			return err
+			return first.sheet.locate(err)
 		}
-		m.Terms = append(m.Terms, additive.Term{Name: g.name(), Root: root})
+		b.warn(first.sheet.locate(g.checkIdle()))
+
+		m.Terms = append(m.Terms, additive.Term{Name: first.tableName(), Root: root})
 		m.Parameters += len(groups[k])
 		if k.lines == [2]binKind{} {
 			m.Parameters-- // The base value can absorb one row of each table.
@@ -71,7 +74,7 @@ func (r *reader) addTerms(entries []entry) error {
 }
 
 // addFields adds the field of each variable, and returns their indices by each spelling of a name.
-func (r *reader) addFields(entries []entry) (map[string]int, error) {
+func (b *builder) addFields(entries []entry) (map[string]int, error) {
 	fields, folded := make(map[string]int), make(map[string]int)
 	var names []string
 	var bins [][]bin
@@ -100,15 +103,15 @@ func (r *reader) addFields(entries []entry) (map[string]int, error) {
 
 	for i, name := range names {
 		open := !slices.Contains(slices.Collect(maps.Values(hasElse[i])), false)
-		f, err := fieldOf(name, bins[i], open)
+		f, err := b.fieldOf(name, bins[i], open)
 		if err != nil {
 			return nil, err
 		}
-		r.model.Fields = append(r.model.Fields, f)
+		b.model.Fields = append(b.model.Fields, f)
 
 		isOther := func(category string) bool { return strings.EqualFold(category, "other") }
 		if !open && slices.ContainsFunc(f.Categories, isOther) {
-			r.model.Notes = append(r.model.Notes, fmt.Sprintf(`"other" is one category of %.80q, and `+
+			b.model.Notes = append(b.model.Notes, fmt.Sprintf(`"other" is one category of %.80q, and `+
 				`clients refuse unlisted ones; write "else" for a bin that has those`, name))
 		}
 	}

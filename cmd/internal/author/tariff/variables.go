@@ -4,23 +4,24 @@ import (
 	"cmp"
 	"math"
 	"slices"
-	"strings"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/additive"
 )
 
 // fieldOf returns the field that accepts the values that have one of a variable's bins or, with
 // open, all values but a missing one.
-func fieldOf(name string, bins []bin, open bool) (additive.Field, error) {
+func (b *builder) fieldOf(name string, bins []bin, open bool) (additive.Field, error) {
 	var members []member
+	var distinct []located
+	seen := make(map[member]bool)
 	var category, numeric *bin
 	optional := false
 
-	for i, b := range bins {
-		if b.isLine() {
+	for i := range bins {
+		if bins[i].isLine() {
 			numeric = cmp.Or(numeric, &bins[i])
 		}
-		for _, m := range b.members {
+		for _, m := range bins[i].members {
 			switch {
 			case m.missing:
 				optional = true
@@ -31,21 +32,27 @@ func fieldOf(name string, bins []bin, open bool) (additive.Field, error) {
 				category = cmp.Or(category, &bins[i])
 			}
 
-			// If the category were a band, all its numbers would silently get the bin "else".
-			isCode := strings.Trim(m.text, "0123456789") == ""
-			if open && !m.isBand && !m.quoted && !isCode && numbered.MatchString(m.text) {
-				return additive.Field{}, b.cell.Errorf("%.40q looks like a band, but is none; write it "+
-					"without words or units, as in [18, 25), or as ['name'] if it is a category", m.text)
-			}
 			members = append(members, m)
+			if !seen[m] {
+				seen[m] = true
+				distinct = append(distinct, located{m, &bins[i]})
+			}
 		}
 	}
 
 	if category != nil && numeric != nil {
-		return additive.Field{}, category.cell.Errorf("%.40q is not a band of numbers, unlike the bin %.40q "+
+		return additive.Field{}, category.errorf("%.40q is not a band of numbers, unlike the bin %.40q "+
 			"of %.80q in row %d; write it as [18, 25), < 18, missing or else, or remove the row. If all bins "+
 			"are categories, write them as ['name']", category.cell.Text, numeric.cell.Text, name, numeric.cell.Line)
 	}
+
+	if err := b.checkCategories(name, distinct, open); err != nil {
+		return additive.Field{}, err
+	}
+	if err := b.checkNumbers(distinct, open); err != nil {
+		return additive.Field{}, err
+	}
+
 	if category != nil {
 		return categoryField(name, members, open, optional), nil
 	}
