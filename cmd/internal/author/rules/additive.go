@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/additive"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/internal/ingest"
@@ -31,9 +32,13 @@ func Additive(raw []byte) (*additive.Model, error) {
 		return nil, err
 	}
 
+	if f.AnswerBits != abi.AnswerBitsMax {
+		f.warnf(`the import ignores "answer_bits", which applies only to a Brain with your own code`)
+	}
+
 	m := &additive.Model{
-		Source: "rules", Intercepts: []float64{0}, Target: "result", Parameters: 1, Notes: f.warnings,
-		Points: len(f.Sum) > 0,
+		Source: "rules", Intercepts: []float64{0}, Target: "result", Parameters: 1,
+		Points: len(f.Sum) > 0, Warnings: f.warnings,
 	}
 	for _, c := range f.Columns {
 		m.Fields = append(m.Fields, c.field())

@@ -39,6 +39,17 @@ type file struct {
 	Product    []json.RawMessage `json:"product"`
 
 	warnings []string
+	// disordered is set once a band was found out of order.
+	disordered bool
+}
+
+// warnf adds a warning, unless the file has many.
+func (f *file) warnf(format string, args ...any) {
+	const warningsMax = 10
+	text := fmt.Sprintf(format, args...)
+	if len(f.warnings) < warningsMax && !slices.Contains(f.warnings, text) {
+		f.warnings = append(f.warnings, text)
+	}
 }
 
 // A column maps its numbers or Values to the keys from 1 on. The key 0 is a missing value.
@@ -52,12 +63,14 @@ type column struct {
 
 	index int
 	keys  map[string]uint64
+	// used is set once a rule reads the column.
+	used bool
 }
 
 func parse(text []byte) (*file, error) {
 	tokens := json.NewDecoder(bytes.NewReader(text))
 	f := &file{AnswerBits: abi.AnswerBitsMax}
-	err := f.checkValue(tokens, nil, 2*forest.HeightMax+3)
+	err := f.checkValue(tokens, "", 2*forest.HeightMax+3)
 	at := tokens.InputOffset()
 	if _, end := tokens.Token(); err == nil && !errors.Is(end, io.EOF) {
 		err = errors.New("unexpected text after the last brace")
@@ -78,7 +91,7 @@ func parse(text []byte) (*file, error) {
 		return nil, fmt.Errorf(`"columns" must describe 1 to %d columns`, forest.ColumnsMax)
 	}
 	for i, c := range f.Columns {
-		if first, _ := f.column(c.Name); first != c {
+		if f.indexOf(c.Name) != i {
 			return nil, fmt.Errorf("column %.80q is listed twice", c.Name)
 		} else if err := c.complete(i); err != nil {
 			return nil, fmt.Errorf("column %.80q: %w", c.Name, err)
@@ -87,34 +100,47 @@ func parse(text []byte) (*file, error) {
 	return f, nil
 }
 
-// checkValue skips the value of a member. It refuses a repeated name, of which package json would
-// keep the last, and warns of the first band that is out of order.
-func (f *file) checkValue(d *json.Decoder, member json.Token, depth int) error {
+// checkValue skips the value of a member, whose name is in capitals, or "" for an entry of a list
+// or a table. It refuses a repeated name, of which package json would keep the last, and warns of
+// the first band that is out of order.
+func (f *file) checkValue(d *json.Decoder, member string, depth int) error {
 	open, err := d.Token()
 	if _, nested := open.(json.Delim); !nested {
 		return err
 	} else if depth == 0 {
 		return errors.New("the rules are nested too deeply")
 	}
-	var name json.Token
+
 	previous := math.Inf(-1)
-	for seen := make(map[json.Token]bool); d.More(); {
+	for seen := make(map[string]bool); d.More(); {
+		var name, child string
 		if open == json.Delim('{') {
-			if name, err = d.Token(); err != nil {
+			token, err := d.Token()
+			if err != nil {
 				return err
-			} else if seen[name] {
-				return fmt.Errorf("%.80q is listed twice", name)
+			}
+
+			// Package json ignores the case of a member, but not that of a table's value.
+			name = fmt.Sprint(token)
+			if member != "FROM" && member != "TABLE" {
+				name = strings.ToUpper(strings.ToLower(name))
+				child = name
+			}
+			if seen[name] {
+				return fmt.Errorf("%.80q is listed twice", token)
 			}
 			seen[name] = true
 		}
-		if start, err := strconv.ParseFloat(fmt.Sprint(name), 64); err == nil && member == "from" {
-			if start < previous && f.warnings == nil {
-				f.warnings = []string{fmt.Sprintf("the band from %v is listed after that from %v; bands "+
-					"apply in the order of their numbers, so check for a typo", start, previous)}
+
+		if start, err := strconv.ParseFloat(name, 64); err == nil && member == "FROM" {
+			if start < previous && !f.disordered {
+				f.disordered = true
+				f.warnf("the band from %v is listed after that from %v; bands apply in the order of their "+
+					"numbers, so check for a typo", start, previous)
 			}
 			previous = start
 		}
-		if err := f.checkValue(d, name, depth-1); err != nil {
+		if err := f.checkValue(d, child, depth-1); err != nil {
 			return err
 		}
 	}
@@ -132,13 +158,18 @@ func decode(text []byte, into any) error {
 	return err
 }
 
+func (f *file) indexOf(name string) int {
+	return slices.IndexFunc(f.Columns, func(c *column) bool { return c.Name == name })
+}
+
+// column returns a column that a rule reads.
 func (f *file) column(name string) (*column, error) {
-	for _, c := range f.Columns {
-		if c.Name == name {
-			return c, nil
-		}
+	at := f.indexOf(name)
+	if at < 0 {
+		return nil, fmt.Errorf(`the column %.80q is not listed under "columns"`, name)
 	}
-	return nil, fmt.Errorf(`the column %.80q is not listed under "columns"`, name)
+	f.Columns[at].used = true
+	return f.Columns[at], nil
 }
 
 var identifier = regexp.MustCompile(`^[a-z][a-z0-9_]{0,63}$`)

@@ -178,7 +178,8 @@ func TestInvalid(t *testing.T) {
 }
 
 func TestBandsOutOfOrder(t *testing.T) {
-	m, err := Compile([]byte(head+`"sum": [{"column": "a", "from": {"1": 1, "-1.5": 2}}]}`), noFile)
+	m, err := Compile([]byte(head+`"sum": [{"column": "a", "from": {"1": 1, "-1.5": 2}},
+		{"column": "b", "table": {"0": 1}, "else": 2, "missing": 3}]}`), noFile)
 	if err != nil || len(m.Warnings) != 1 {
 		t.Errorf("got %v, %v; want a warning", m, err)
 	}

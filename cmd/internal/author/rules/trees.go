@@ -16,6 +16,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
 	"github.com/cerberus-host/cerberus/internal/forest"
+	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
 // valueMax bounds a number in a rule, so that no sum is infinite.
@@ -108,6 +109,16 @@ func (f *file) compile(open func(name string) (*onnx.Model, error)) ([]*node, er
 			}
 		}
 		trees = append(trees, more...)
+	}
+
+	var unused []string
+	for _, c := range f.Columns {
+		if !c.used {
+			unused = append(unused, c.Name)
+		}
+	}
+	if unused != nil {
+		f.warnf("no rule reads the columns %s; add their rules, or remove them", ingest.List(unused))
 	}
 	return trees, nil
 }
@@ -232,7 +243,12 @@ func (f *file) bands(c *column, r rule) (map[uint64]*node, error) {
 			starts[key+1] = cmp.Or(starts[key+1], other)
 		}
 	}
-	if starts[1] = cmp.Or(starts[1], other); c.Optional {
+	starts[1] = cmp.Or(starts[1], other)
+	if other != nil && !slices.Contains(slices.Collect(maps.Values(starts)), other) {
+		f.warnf(`no value of %s is left for an "else"; check its bands, or remove it`, c.Name)
+	}
+
+	if c.Optional {
 		if starts[0], err = f.tree(r.Missing); err != nil {
 			return nil, fmt.Errorf("missing %s: %w", c.Name, err)
 		}
