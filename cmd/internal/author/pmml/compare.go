@@ -118,9 +118,15 @@ func comparisonOf(name string) func(e *evaluation, a, b value) bool {
 	case "notEqual":
 		return func(e *evaluation, a, b value) bool { return !e.equals(a, b) }
 	case "greaterThan", "greaterOrEqual":
-		return func(e *evaluation, a, b value) bool { return e.exceeds(a, b, name != "greaterThan") }
+		return func(e *evaluation, a, b value) bool {
+			a, b = e.ranked(a, b)
+			return e.exceeds(a, b, name != "greaterThan")
+		}
 	case "lessThan", "lessOrEqual":
-		return func(e *evaluation, a, b value) bool { return e.exceeds(b, a, name != "lessThan") }
+		return func(e *evaluation, a, b value) bool {
+			a, b = e.ranked(a, b)
+			return e.exceeds(b, a, name != "lessThan")
+		}
 	}
 	return nil
 }

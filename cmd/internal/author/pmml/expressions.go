@@ -19,7 +19,7 @@ func (r *reader) compile(x *element) *expression {
 	case "NormContinuous":
 		return r.ofField(x, normContinuous(x))
 	case "Discretize":
-		return r.ofField(x, discretize(x))
+		return r.ofField(x, r.discretize(x))
 	case "MapValues":
 		return r.mapValues(x)
 	case "Apply":
@@ -47,7 +47,7 @@ func typedAttribute(x *element, name string) value {
 }
 
 func readConstant(x *element) value {
-	s, dataType := string(x.text), dataTypeOf(x)
+	s, dataType := x.readText(), dataTypeOf(x)
 	isEmpty := strings.TrimSpace(s) == "" && dataType != "string"
 	if x.choice("missing", "false", "true") == "true" || isEmpty {
 		return missing()
@@ -103,9 +103,10 @@ func normContinuous(x *element) func(*evaluation, value) value {
 }
 
 // discretize returns the function of a Discretize.
-func discretize(x *element) func(*evaluation, value) value {
+func (r *reader) discretize(x *element) func(*evaluation, value) value {
 	var intervals []interval
 	var results []value
+	var bins []*alternative
 	for _, bin := range x.all("DiscretizeBin") {
 		own := bin.child("Interval")
 		if own == nil {
@@ -114,12 +115,14 @@ func discretize(x *element) func(*evaluation, value) value {
 		}
 		intervals = append(intervals, readInterval(own))
 		results = append(results, text(bin.required("binValue")))
+		bins = append(bins, r.newAlternative(bin))
 	}
 	otherwise := optionalValue(x, "defaultValue")
 
 	return func(e *evaluation, v value) value {
 		for i := 0; i < len(intervals) && e.proceeds(); i++ {
 			if intervals[i].contains(e, v) {
+				e.choose(bins[i])
 				return results[i]
 			}
 		}
@@ -136,8 +139,13 @@ func (r *reader) mapValues(x *element) *expression {
 		columns = append(columns, localName(pair.required("column")))
 	}
 
-	rows := x.child("InlineTable").rows()
 	output := localName(x.required("outputColumn"))
+	rows := x.child("InlineTable").rows(append([]string{output}, columns...))
+	var alternatives []*alternative
+	for _, own := range rows {
+		alternatives = append(alternatives, r.newAlternative(own.element))
+	}
+
 	forMissing, otherwise := optionalValue(x, "mapMissingTo"), optionalValue(x, "defaultValue")
 	dataType := dataTypeOf(x)
 
@@ -151,11 +159,12 @@ func (r *reader) mapValues(x *element) *expression {
 		}
 
 		for at := 0; at < len(rows) && e.proceeds(); at++ {
-			result, matches := rows[at][output]
+			result, matches := rows[at].cells[output]
 			for i, column := range columns {
-				matches = matches && e.equals(keys[i], text(rows[at][column]))
+				matches = matches && e.equals(keys[i], text(rows[at].cells[column]))
 			}
 			if matches {
+				e.choose(alternatives[at])
 				return text(result)
 			}
 		}

@@ -68,8 +68,11 @@ func (r *reader) readFields(top *element) {
 			continue
 		case "target", "predicted":
 			r.target = cmp.Or(r.target, name)
+			if name != r.target {
+				e.warnf("the model predicts only %.80q, and not the target %.80q", r.target, name)
+			}
 		}
-		e.skip()
+		e.skip(miningFieldParts)
 	}
 
 	r.model.Target = cmp.Or(r.target, "score")
@@ -87,7 +90,7 @@ func (r *reader) addInput(name string, mining *element) {
 
 	// The field's treatments are read only if the model uses it.
 	own := *mining
-	mining.skip()
+	mining.skip(miningFieldParts)
 	in := &input{name: name, index: len(r.inputs), mining: &own, dataType: definition.get("dataType")}
 	if in.dataType == "string" || in.dataType == "boolean" {
 		in.categories = make(map[string]bool)
@@ -143,11 +146,15 @@ func dataTypeOf(e *element) string {
 // derive compiles a DerivedField.
 func (r *reader) derive(field *element) *expression {
 	dataType := dataTypeOf(field)
+	if own := orderOf(field, field); own != nil && !own.natural && isNumeric(dataType) {
+		field.warnf("the order of this DerivedField's values is ignored, as it is by JPMML")
+	}
+
 	content := slices.DeleteFunc(field.content(), func(e *element) bool {
 		if e.name != "Value" && e.name != "Interval" {
 			return false
 		}
-		e.skip() // These only list the results.
+		e.skip(valueParts) // These only list the results.
 		return true
 	})
 	if len(content) != 1 {
@@ -156,7 +163,14 @@ func (r *reader) derive(field *element) *expression {
 	}
 
 	x := r.compile(content[0])
-	return combine(func(e *evaluation) value { return e.cast(x.evaluate(e), dataType) }, x)
+	isOrdinal := field.get("optype") == "ordinal"
+	return combine(func(e *evaluation) value {
+		v := e.cast(x.evaluate(e), dataType)
+		if !isOrdinal {
+			v.order = nil
+		}
+		return v
+	}, x)
 }
 
 // A domain describes the values of a DataField.
@@ -173,7 +187,8 @@ func (r *reader) readDomain(in *input, field *element) domain {
 		if in.categories != nil {
 			in.categories[v.text] = true
 		} else if _, ok := parseNumber(v.text); !ok {
-			e.skip() // A client refuses a text such as "NA" in place of a number, or reads it as missing.
+			// A client refuses a text such as "NA" in place of a number, or reads it as missing.
+			e.skip(valueParts)
 			continue
 		}
 
@@ -206,6 +221,7 @@ func (d domain) admits(e *evaluation, v value) bool {
 // prepare compiles an input with its treatment of invalid values, outliers and missing values.
 func (r *reader) prepare(in *input, field *element) *expression {
 	dataType := dataTypeOf(field)
+	own := orderOf(field, in.mining)
 	d := r.readDomain(in, field)
 
 	mining := in.mining
@@ -243,8 +259,9 @@ func (r *reader) prepare(in *input, field *element) *expression {
 			v = forMissing
 		}
 		if v.isText && isNumeric(dataType) {
-			return e.numeric(v)
+			v = e.numeric(v)
 		}
+		v.order = own
 		return v
 	}}
 }

@@ -23,6 +23,8 @@ func (r *reader) apply(x *element) *expression {
 		arguments = append(arguments, r.compile(argument))
 	}
 
+	r.checkQuotient(x)
+
 	// A row with an invalid result is refused even for asIs, because nothing can be added to it.
 	invalidIsMissing := x.choice("invalidValueTreatment", "returnInvalid", "asIs", "asMissing") ==
 		"asMissing"
@@ -101,6 +103,7 @@ func (f builtIn) strict(
 		}
 
 		v, valid := f.call(e, x)
+		v.order = nil
 		switch {
 		case valid && !math.IsNaN(v.constant) && !math.IsInf(v.constant, 0):
 			return v
@@ -131,6 +134,7 @@ func builtInOf(name string) builtIn {
 		})
 	case "min", "max":
 		return total(0, fold(func(e *evaluation, a, b value) value {
+			e.requireNaturalOrder(a, b)
 			if e.exceeds(a, b, false) == (name == "max") {
 				return a
 			}

@@ -31,6 +31,8 @@ type reader struct {
 	// target is the name of the predicted field.
 	target   string
 	summands []summand
+	// alternatives has the elements that apply only if no earlier one does.
+	alternatives []*alternative
 	// work counts the steps of all evaluations.
 	work int
 }
@@ -86,11 +88,14 @@ func Read(raw []byte) (*additive.Model, error) {
 	if r.err == nil {
 		r.readTargets(top.child("Targets"))
 		r.readVerification(top.child("ModelVerification"), outputs)
+		r.reportAlternatives()
 		d.checkUnread(d.root)
 	}
 	if r.err != nil {
 		return nil, r.err
 	}
+
+	r.model.Warnings = d.allWarnings()
 	return r.model, nil
 }
 
@@ -189,7 +194,9 @@ func (r *reader) readTargets(targets *element) {
 	if target == nil {
 		return
 	}
-	target.get("field")
+	if name := target.get("field"); name != "" && r.target != "" && name != r.target {
+		target.warnf("the Target names the field %.80q, but is applied to %.80q", name, r.target)
+	}
 	if r.model.Labels != nil {
 		return
 	}
@@ -219,7 +226,7 @@ func (r *reader) readOutputs(output *element) map[string]*element {
 			r.model.Notes = append(r.model.Notes,
 				fmt.Sprintf("the Brain leaves out the output %.80q (%.40s)", name, feature))
 		}
-		field.skip()
+		field.skip(outputFieldParts)
 	}
 	return outputs
 }

@@ -12,6 +12,7 @@ import (
 type bin struct {
 	condition, points *expression
 	reason            string
+	attribute         *alternative
 }
 
 // readScorecard adds a summand for each characteristic.
@@ -72,7 +73,7 @@ func (r *reader) readBins(characteristic *element) (bins []bin) {
 
 		bins = append(bins, bin{
 			condition: r.predicate(condition), points: r.pointsOf(attribute),
-			reason: cmp.Or(attribute.get("reasonCode"), shared),
+			reason: cmp.Or(attribute.get("reasonCode"), shared), attribute: r.newAlternative(attribute),
 		})
 	}
 	return bins
@@ -106,6 +107,7 @@ func firstMatch(bins []bin, usesReasons bool) *expression {
 			if !e.isTrue(bins[i].condition.evaluate(e)) {
 				continue
 			}
+			e.choose(bins[i].attribute)
 			if usesReasons {
 				e.reason = bins[i].reason
 			}

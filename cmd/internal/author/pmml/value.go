@@ -26,6 +26,8 @@ type value struct {
 	function *function
 	// single is set for a 32-bit float, with which constants are compared in that precision.
 	single bool
+	// order is set for the value of an ordinal field.
+	order *order
 }
 
 // A function is a number that depends on one field.

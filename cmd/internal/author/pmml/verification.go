@@ -23,19 +23,24 @@ const (
 func (r *reader) readVerification(verification *element, outputs map[string]*element) {
 	m := r.model
 	fields := verification.child("VerificationFields").all("VerificationField")
-	rows := verification.child("InlineTable").rows()
+	var columns []string
+	for _, field := range fields {
+		columns = append(columns, localName(cmp.Or(field.get("column"), field.get("field"))))
+	}
+
+	rows := verification.child("InlineTable").rows(columns)
 	if len(rows)*(len(fields)+len(m.Fields)+len(m.Labels)) > verifiedCellsMax {
 		verification.failf("the ModelVerification has more than %d cells; remove some rows",
 			verifiedCellsMax)
 		return
 	}
 	for _, field := range fields {
-		for _, name := range []string{"field", "column", "precision", "zeroThreshold"} {
+		for _, name := range []string{"field", "precision", "zeroThreshold"} {
 			field.get(name)
 		}
 	}
 
-	for i, cells := range rows {
+	for i, own := range rows {
 		c := additive.Check{
 			Name: fmt.Sprintf("row %d of ModelVerification", i+1), Tolerance: toleranceMin, Floor: floorMin,
 			Row:  slices.Repeat([]float64{additive.Missing}, len(m.Fields)),
@@ -43,9 +48,8 @@ func (r *reader) readVerification(verification *element, outputs map[string]*ele
 		}
 
 		expects := false
-		for _, field := range fields {
-			name := field.required("field")
-			cell := cells[localName(cmp.Or(field.get("column"), name))]
+		for k, field := range fields {
+			name, cell := field.required("field"), own.cells[columns[k]]
 			switch in := r.inputs[name]; {
 			case cell == "":
 			case in != nil:
@@ -57,6 +61,8 @@ func (r *reader) readVerification(verification *element, outputs map[string]*ele
 		}
 		if expects {
 			m.Checks = append(m.Checks, c)
+		} else {
+			own.warnf("this row of ModelVerification has no result that the Brain gives, and is ignored")
 		}
 	}
 }

@@ -27,9 +27,12 @@ type element struct {
 	line     int
 
 	attributes []attribute
-	children   []*element
-	text       []byte
-	read       bool
+	// foreign names the attributes in another namespace.
+	foreign  []string
+	children []*element
+	text     []byte
+	read     bool
+	textRead bool
 }
 
 type attribute struct {
@@ -41,6 +44,9 @@ type attribute struct {
 type document struct {
 	root *element
 	err  error
+	// unlisted counts the warnings beyond those that are kept.
+	warnings []string
+	unlisted int
 }
 
 // parse reads XML. Package xml neither expands nor fetches entities, and a file that declares any
@@ -71,6 +77,7 @@ func parse(raw []byte) (*document, error) {
 		}
 
 		parent := open[len(open)-1]
+		line, _ := decoder.InputPos()
 		switch token := token.(type) {
 		case xml.StartElement:
 			count++
@@ -78,7 +85,6 @@ func parse(raw []byte) (*document, error) {
 				return nil, fmt.Errorf("a PMML file may have at most %d elements, nested %d deep",
 					elementsMax, depthMax)
 			}
-			line, _ := decoder.InputPos()
 			e := d.newElement(token, line)
 			parent.children = append(parent.children, e)
 			open = append(open, e)
@@ -86,6 +92,10 @@ func parse(raw []byte) (*document, error) {
 			open = open[:len(open)-1]
 		case xml.CharData:
 			parent.text = append(parent.text, token...)
+			if stray := strings.TrimSpace(string(token)); stray != "" && len(open) == 1 {
+				outside := &element{document: d, line: line}
+				outside.warnf("the text %.40q outside the PMML element is ignored", stray)
+			}
 		case xml.Directive:
 			if strings.Contains(string(token), "ENTITY") {
 				return nil, errors.New("the file declares XML entities, which are not read; remove its DOCTYPE")
@@ -93,10 +103,15 @@ func parse(raw []byte) (*document, error) {
 		}
 	}
 
-	if top := open[0].children; len(top) != 1 || top[0].name != "PMML" {
+	top := open[0].children
+	if len(top) == 0 || top[0].name != "PMML" && len(top) == 1 {
 		return nil, errors.New("the file's root element is not PMML")
 	}
-	d.root = open[0].children[0]
+	if len(top) > 1 {
+		return nil, fmt.Errorf("line %d: %.80s follows the root element %.80s; a file must have one PMML "+
+			"element, and nothing beside it", top[1].line, top[1].name, top[0].name)
+	}
+	d.root = top[0]
 	d.root.read = true
 	return d, nil
 }
@@ -104,8 +119,12 @@ func parse(raw []byte) (*document, error) {
 func (d *document) newElement(start xml.StartElement, line int) *element {
 	e := &element{document: d, name: start.Name.Local, line: line}
 	for _, a := range start.Attr {
-		// Attributes in a namespace, such as xsi:schemaLocation, are not PMML's.
-		if a.Name.Space == "" && a.Name.Local != "xmlns" {
+		switch space := a.Name.Space; {
+		case space == "xmlns" || a.Name.Local == "xmlns" || strings.HasPrefix(space, "http://www.w3.org/"):
+			// These belong to XML, as xsi:schemaLocation does.
+		case space != "":
+			e.foreign = append(e.foreign, a.Name.Local)
+		default:
 			e.attributes = append(e.attributes, attribute{name: a.Name.Local, value: a.Value})
 		}
 	}
@@ -221,14 +240,15 @@ func (e *element) content() (children []*element) {
 	return children
 }
 
-// skip declares that nothing in the element affects a score.
-func (e *element) skip() {
-	e.attributes, e.children = nil, nil
+// readText returns the element's text.
+func (e *element) readText() string {
+	e.textRead = true
+	return string(e.text)
 }
 
 // array returns the values of an Array, which are separated by spaces and may be quoted.
 func (e *element) array() (values []string) {
-	rest := strings.TrimSpace(string(e.text))
+	rest := strings.TrimSpace(e.readText())
 	for rest != "" {
 		end := strings.IndexAny(rest+" ", " \t\n")
 		value := rest[:end]
@@ -248,18 +268,46 @@ func (e *element) array() (values []string) {
 		values = append(values, value)
 		rest = strings.TrimSpace(rest[end:])
 	}
+
+	if n, ok := parseNumber(e.get("n")); ok && n != float64(len(values)) {
+		e.warnf("the Array declares n=%v, but is read as %d values; put quotes around a value with spaces",
+			n, len(values))
+	}
 	return values
 }
 
-// rows returns the cells of an InlineTable by the names of their columns.
-func (e *element) rows() (rows []map[string]string) {
-	for _, row := range e.all("row") {
+// A row is a row of an InlineTable.
+type row struct {
+	*element
+
+	// cells has the texts by the names of their columns.
+	cells map[string]string
+}
+
+// rows returns the rows of an InlineTable. It reports the columns other than the used ones.
+func (e *element) rows(columns []string) (rows []row) {
+	named := make(map[string]bool)
+	for _, name := range columns {
+		named[name] = true
+	}
+
+	for _, own := range e.all("row") {
 		cells := make(map[string]string)
-		for _, cell := range row.children {
-			cells[cell.name] = strings.TrimSpace(string(cell.text))
+		for _, cell := range own.content() {
+			if earlier, repeated := cells[cell.name]; repeated {
+				cell.warnf("the row has %.80s twice, and its value %.40q is ignored", cell.name, earlier)
+			}
+			if !named[cell.name] {
+				named[cell.name] = true
+				cell.warnf("the column %.80s of the InlineTable is ignored", cell.name)
+			}
+			cells[cell.name] = strings.TrimSpace(cell.readText())
+			cell.skip("")
+			own.foreign = append(own.foreign, cell.foreign...)
 		}
-		row.skip()
-		rows = append(rows, cells)
+
+		own.skip("")
+		rows = append(rows, row{own, cells})
 	}
 	return rows
 }
@@ -278,18 +326,32 @@ const (
 )
 
 // checkUnread refuses the first element or attribute that could affect a score but was not read.
+// It warns of the other parts that were not read, except for descriptions.
 func (d *document) checkUnread(e *element) {
 	const fix = "export the model without it, or as a table of bins"
 
+	seen := make(map[string]bool)
 	for _, a := range e.attributes {
-		if !a.read && !strings.Contains(inertAttributes, " "+a.name+" ") {
+		if !a.read && !hasWord(inertAttributes, a.name) {
 			e.failf("the attribute %.80s of %s is not supported; %s", a.name, e.name, fix)
 		}
+		if seen[a.name] {
+			e.warnf("%s has the attribute %.80s twice, and %.40q is ignored", e.name, a.name, a.value)
+		}
+		seen[a.name] = true
 	}
+	for _, name := range e.foreign {
+		e.warnf("the attribute %.80s of %s is in another namespace, and is ignored", name, e.name)
+	}
+	e.checkText()
+
 	for _, child := range e.children {
-		if child.read {
+		switch {
+		case child.read:
 			d.checkUnread(child)
-		} else if !strings.Contains(inertElements, " "+child.name+" ") {
+		case hasWord(inertElements, child.name):
+			checkPlace(child, e)
+		default:
 			child.failf("%.80s in %s is not supported; %s", child.name, e.name, fix)
 		}
 	}
