@@ -10,14 +10,13 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/additive"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/pmml"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/rules"
-	"github.com/cerberus-host/cerberus/cmd/internal/author/tariff"
 )
 
 // additiveBytesMax bounds the file of an additive model.
 const additiveBytesMax = 64 << 20
 
-// An additiveReader parses one format of additive models.
-type additiveReader func(raw []byte, o Options) (*additive.Model, error)
+// An additiveReader parses one format of additive models. It clears an option that it has used up.
+type additiveReader func(raw []byte, o *Options) (*additive.Model, error)
 
 // IsAdditive reports whether a file is a table of bins, a rules file or PMML. Such a model needs no
 // [Options.Data].
@@ -34,28 +33,19 @@ func additiveReaderOf(path string) additiveReader {
 	case head == nil || extension == ".onnx" || has(`^\x08`):
 		return nil
 	case has(`^\{"additive"`):
-		return func(raw []byte, _ Options) (*additive.Model, error) { return additive.Parse(raw) }
+		return func(raw []byte, _ *Options) (*additive.Model, error) { return additive.Parse(raw) }
 	case has(`^\x{FEFF}?\s*\{.*"rules"\s*:`):
-		return func(raw []byte, _ Options) (*additive.Model, error) { return rules.Additive(raw) }
+		return func(raw []byte, _ *Options) (*additive.Model, error) { return rules.Additive(raw) }
 	case extension == ".pmml" || extension == ".xml" || has(`^\x{FEFF}?\s*(<.*)?<(\w+:)?PMML`):
-		return func(raw []byte, _ Options) (*additive.Model, error) { return pmml.Read(raw) }
+		return func(raw []byte, _ *Options) (*additive.Model, error) { return pmml.Read(raw) }
 	case slices.Contains(strings.Fields(".csv .tsv .txt .xlsx .xlsm .xls .ods"), extension):
 		return readTariff
 	}
 	return nil
 }
 
-// readTariff reads a table of bins. The sheet and the encoding are those of the rows, if any.
-func readTariff(raw []byte, o Options) (*additive.Model, error) {
-	options := tariff.Options{Decimal: o.Decimal}
-	if o.Data == "" {
-		options.Encoding, options.Sheet = o.Encoding, o.Sheet
-	}
-	return tariff.Read(raw, options)
-}
-
 // read returns the model in the file of the options.
-func (parse additiveReader) read(o Options) (*additive.Model, error) {
+func (parse additiveReader) read(o *Options) (*additive.Model, error) {
 	raw, err := readBounded(o.Model, additiveBytesMax)
 	if err != nil {
 		return nil, err

@@ -3,6 +3,7 @@ package importer
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi/about"
@@ -40,6 +41,7 @@ func (a *additiveImport) describe(d *draft) {
 	}
 	d.report.Kind, d.report.Additive = "additive", r
 	d.notes = append(d.notes, f.Notes...)
+	d.warnings = slices.Concat(f.Warnings, d.warnings)
 
 	var products []string
 	for i, used := range a.model.Used() {

@@ -113,6 +113,13 @@ func (a *additiveImport) readTable(raw []byte) error {
 		o.Columns = append(o.Columns, a.model.Fields[field].Name)
 	}
 	header, err := readHeader(file, new(onnx.Model), o)
+	if needsSheet(err) && o.choseBins {
+		return Problem{
+			"several of the sheets " + ingest.List(file.Sheets()) + " could have the rows, and --sheet " +
+				"already chooses the bins",
+			"save the rows in a file of their own",
+		}
+	}
 	if err != nil {
 		return err
 	}
@@ -121,7 +128,8 @@ func (a *additiveImport) readTable(raw []byte) error {
 	if err != nil {
 		return err
 	}
-	t.encoding, t.sheet, t.decimal = file.Encoding, header.Sheet, o.Decimal
+	t.encoding, t.decimal = file.Encoding, o.Decimal
+	t.noteSheets(header, o)
 	a.table = t
 
 	if err := t.parseFormulas(o.Formulas, header); err != nil {
@@ -138,6 +146,7 @@ func (a *additiveImport) readTable(raw []byte) error {
 	}
 
 	if o.Data != "" {
+		t.account(o, a.obstacleTo)
 		t.surveyNames(new(onnx.Model))
 	}
 	t.measureColumns()
@@ -221,6 +230,24 @@ func (a *additiveImport) valuesOf(cells []cell) []float64 {
 		}
 	}
 	return row
+}
+
+// obstacleTo returns the reason why the model has no answer to a row, or nil if it has one.
+func (a *additiveImport) obstacleTo(cells []cell) *obstacle {
+	row := a.valuesOf(cells)
+	if a.model.Scores(row) != nil {
+		return nil
+	}
+
+	for field, v := range row {
+		if f := &a.model.Fields[field]; f.Formula == nil && !f.Accepts(v) {
+			return &obstacle{
+				kind: fmt.Sprint(field, v == additive.Missing, v < f.Range.Low, v > f.Range.High),
+				text: "the model is not defined where " + f.Describe(additive.Interval{Low: v, High: v}),
+			}
+		}
+	}
+	return &obstacle{text: "the model is not defined for this combination of values"}
 }
 
 // dropUndefined sets the rows of the import, and removes those that the model has no answer to.

@@ -83,7 +83,7 @@ func (d *draft) examine(ctx context.Context, raw []byte, o Options) error {
 	}
 	r.Probabilities = j.labels != nil && !j.ending.alone && probabilities(j.original)
 	r.Notes = slices.Concat(j.notes, r.Notes, d.notes)
-	r.Warnings = slices.Concat(j.warnings, d.warnings)
+	r.Warnings = slices.Concat(t.omissions, j.warnings, d.warnings)
 	if r.Sealed != nil {
 		if err := d.summariseSeal(scores, o.Speed); err != nil {
 			return err

@@ -32,7 +32,7 @@ type Options struct {
 	// trained on. Data may be empty if the model [IsAdditive].
 	Model, Data string
 	// Encoding names the legacy encoding of Data, and Sheet its sheet if it is a workbook. Both may be
-	// empty if the file shows them.
+	// empty if the file shows them. For a table of bins, see [readTariff].
 	Encoding, Sheet string
 	// Decimal is the decimal separator of Data, or 0 to infer it.
 	Decimal ingest.Decimal
@@ -129,6 +129,8 @@ type Options struct {
 
 	// cells has the table's rows if there are any [Options.checkColumns].
 	cells *parity.Table
+	// choseBins reports that the author's Sheet was that of a table of bins, and is now empty.
+	choseBins bool
 	// retry is set while [advise] tries other options.
 	retry bool
 	// smallBlock is [sealing.Forest.SmallBlock].
@@ -179,7 +181,7 @@ func attempt(ctx context.Context, o Options) (*draft, error) {
 	}
 	o.Progress("reading the model")
 	if reader := additiveReaderOf(o.Model); reader != nil {
-		m, err := reader.read(o)
+		m, err := reader.read(&o)
 		if err != nil {
 			return nil, err
 		}

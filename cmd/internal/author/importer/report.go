@@ -34,6 +34,8 @@ type Report struct {
 	// Both include the usual error of encryption.
 	Same agreement `json:"same"`
 	All  agreement `json:"all"`
+	// Coverage counts the rows that these figures leave out.
+	Coverage Coverage `json:"coverage"`
 	// HeldOut is the number of held-out rows, of which clients refuse Refused. Outside is the number
 	// of refused rows in the whole table.
 	HeldOut int    `json:"held_out"`
@@ -229,6 +231,12 @@ func (r *Report) answersText(line func(label, format string, args ...any)) {
 	refused := "none"
 	if r.Refused > 0 {
 		refused = fmt.Sprintf("%d (%s)", r.Refused, percent(float64(r.Refused)/float64(r.HeldOut)))
+	}
+	if c := r.Coverage; c.Unanswered > 0 {
+		line("refused", "%d (%s) of all %d rows, which the model cannot answer; of the others, %s of %d "+
+			"held-out rows", c.Unanswered, percent(float64(c.Unanswered)/float64(c.Rows)), c.Rows, refused,
+			r.HeldOut)
+		return
 	}
 	line("refused", "%s of %d held-out rows: so fewer than %s of others", refused, r.HeldOut,
 		percent(upperShare(r.Refused, r.HeldOut, textConfidence)))

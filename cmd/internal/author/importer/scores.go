@@ -148,6 +148,12 @@ func (r *Report) comparedText() string {
 	if r.Scores == nil {
 		return "only with " + reference + "; pass --scores to check those against your production system"
 	}
-	return fmt.Sprintf("with %s, which match your production scores for %s in all %d rows, to within %s",
-		reference, commas(r.Scores.Outputs), r.Scores.Rows, brief(r.Scores.Largest))
+
+	covered, rest := fmt.Sprintf("all %d rows", r.Scores.Rows), ""
+	if n := r.Coverage.Uncompared; n > 0 {
+		covered = fmt.Sprintf("%d of %d scored rows", r.Scores.Rows, r.Scores.Rows+n)
+		rest = "; the others were not compared"
+	}
+	return fmt.Sprintf("with %s, which match your production scores for %s in %s, to within %s%s",
+		reference, commas(r.Scores.Outputs), covered, brief(r.Scores.Largest), rest)
 }

@@ -9,7 +9,7 @@ func (s *search) report(t *table, f *fitted, bits int, costs Costs) *Report {
 		Name: s.options.Name, Columns: t.client.asked(), Kind: s.kind(t.client), Degrees: f.degrees,
 		Bits: bits, Costs: costs, Ignored: t.ignored, Tried: s.tried, Regression: s.judge.labels == nil,
 		Clamped: t.client.outside == OutsideClamp, Unread: t.unread[:min(len(t.unread), 5)],
-		Notes: append(t.client.wordNotes(), t.notes()...),
+		Notes: append(t.client.wordNotes(), t.notes()...), Coverage: t.coverage,
 	}
 }
 

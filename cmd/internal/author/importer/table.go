@@ -35,8 +35,16 @@ type table struct {
 	warnings []string
 	// encoding is the file's legacy encoding and sheet the table's sheet; both can be empty.
 	encoding, sheet string
+	// otherSheets names the sheets that the author left out.
+	otherSheets string
 	// decimal is [Options.Decimal].
 	decimal ingest.Decimal
+
+	// file has all rows until [table.account] has counted them in coverage.
+	file     *rows.List
+	coverage Coverage
+	// omissions are the warnings about the rows and sheets that were left out.
+	omissions []string
 }
 
 // readTable matches the columns with the model's inputs, and reads the rows as requests.
@@ -56,8 +64,8 @@ func readTable(raw []byte, m *onnx.Model, o Options) (*table, error) {
 	if err != nil {
 		return nil, err
 	}
-	t.encoding, t.sheet = file.Encoding, header.Sheet
-	t.decimal = o.Decimal
+	t.encoding, t.decimal = file.Encoding, o.Decimal
+	t.noteSheets(header, o)
 	if err := t.client.findWords(m); err != nil {
 		return nil, err
 	}
@@ -88,6 +96,7 @@ func readTable(raw []byte, m *onnx.Model, o Options) (*table, error) {
 		return nil, err
 	}
 	t.keep(func(row int) bool { return row < rowsMax })
+	t.account(o, t.client.gapIn)
 	t.measure(m, o.Ranges)
 	return t, t.engineer()
 }
@@ -165,6 +174,7 @@ func (t *table) read(raw []byte, file *ingest.Table) error {
 		}
 		return out
 	}
+	t.file = found
 	for place, r := range found.Rows {
 		if len(t.rows) == readMax {
 			break
@@ -260,7 +270,15 @@ func (t *table) notes() (notes []string) {
 		notes = append(notes, "the table was read as "+t.encoding+"; --encoding overrides that")
 	}
 	if t.sheet != "" {
-		notes = append(notes, fmt.Sprintf("the table was read from the sheet %.80q", t.sheet))
+		notes = append(notes, cmp.Or(t.otherSheets,
+			fmt.Sprintf("the table was read from the sheet %.80q", t.sheet)))
+	}
+	if n := t.coverage.Unscored; n > 0 {
+		notes = append(notes, fmt.Sprintf("a production score is missing in %s", some(n, "tested row")))
+	}
+	if n := t.coverage.Surplus; n > 0 {
+		notes = append(notes, fmt.Sprintf("the first %d usable rows were tested, and %d others were not",
+			rowsMax, n))
 	}
 	for i, col := range t.client.columns {
 		if col.unseen != nil && !col.unlisted {

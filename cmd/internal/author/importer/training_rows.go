@@ -39,6 +39,11 @@ func (t *table) readTraining(o Options) error {
 	if err != nil {
 		return invalid(err)
 	}
+	t.omissions = append(t.omissions, found.Warnings...)
+	if len(found.Sheets) > 1 {
+		t.omissions = append(t.omissions, fmt.Sprintf("of the sheets %s, only %.80q gave training rows; "+
+			"save those in a file of their own", ingest.List(found.Sheets), found.Sheet))
+	}
 	for _, col := range c.columns {
 		if col.asked() && !col.operand && !ingest.HasColumn(col.name, found.Columns) {
 			return invalid(fmt.Sprintf("they have no column %q", col.name))

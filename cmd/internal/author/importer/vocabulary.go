@@ -12,21 +12,30 @@ import (
 
 const vocabularyFormat = `write a JSON object of lists, as in {"job": ["fixed", "freelance"]}`
 
-// readVocabularies gives columns the lists of names in the file [Options.Categories].
-func (c *client) readVocabularies(path string) error {
+// loadVocabularies returns the lists in the file [Options.Categories], if there is one.
+func loadVocabularies(path string) (map[string][]any, error) {
+	lists := make(map[string][]any)
 	if path == "" {
-		return nil
+		return lists, nil
 	}
 	raw, err := readBounded(path, fileMax)
 	if err != nil {
-		return err
+		return nil, err
 	}
 
-	var lists map[string][]any
 	decoder := json.NewDecoder(bytes.NewReader(raw))
 	decoder.UseNumber()
 	if err := decoder.Decode(&lists); err != nil {
-		return Problem{fmt.Sprintf("--categories cannot be read: %v", err), vocabularyFormat}
+		return nil, Problem{fmt.Sprintf("--categories cannot be read: %v", err), vocabularyFormat}
+	}
+	return lists, nil
+}
+
+// readVocabularies gives columns the lists of names in the file [Options.Categories].
+func (c *client) readVocabularies(path string) error {
+	lists, err := loadVocabularies(path)
+	if err != nil {
+		return err
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(lists)) {

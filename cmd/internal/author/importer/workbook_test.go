@@ -1,17 +1,14 @@
 package importer_test
 
 import (
-	"archive/zip"
-	"bytes"
-	"html"
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/internal/ingest/ingesttest"
 )
 
 // workbookOf saves a CSV file as an xlsx workbook with a title above the table.
@@ -21,39 +18,14 @@ func workbookOf(t *testing.T, csv string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	sheet := ""
-	for line := range strings.SplitSeq("Held-out rows\n"+strings.TrimSpace(string(raw)), "\n") {
-		sheet += "<row><c/><c/>"
-		for cell := range strings.SplitSeq(line, ",") {
-			if _, err := strconv.ParseFloat(cell, 64); err == nil {
-				sheet += "<c><v>" + cell + "</v></c>"
-			} else {
-				sheet += `<c t="inlineStr"><is><t>` + html.EscapeString(cell) + "</t></is></c>"
-			}
-		}
-		sheet += "</row>"
+	text := ""
+	for line := range strings.Lines("Held-out rows\n" + string(raw)) {
+		text += ",," + line
 	}
-	var b bytes.Buffer
-	w := zip.NewWriter(&b)
-	for name, content := range map[string]string{
-		"_rels/.rels":             `<Relationship Type="x/officeDocument" Target="workbook.xml"/>`,
-		"_rels/workbook.xml.rels": `<Relationship Id="1" Type="x/worksheet" Target="rows.xml"/>`,
-		"workbook.xml":            `<sheet name="Rows" id="1"/>`,
-		"rows.xml":                "<sheetData>" + sheet + "</sheetData>",
-	} {
-		f, err := w.Create(name)
-		if err == nil {
-			_, err = f.Write([]byte(content))
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-	if err := w.Close(); err != nil {
-		t.Fatal(err)
-	}
+	book := ingesttest.Workbook(t, ingesttest.Sheet{Name: "Rows", Text: text})
+
 	path := filepath.Join(t.TempDir(), "rows.xlsx")
-	if err := os.WriteFile(path, b.Bytes(), 0o600); err != nil {
+	if err := os.WriteFile(path, book, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	return path

@@ -1,0 +1,90 @@
+package importer
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"sync"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/author/additive"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/tariff"
+	"github.com/cerberus-host/cerberus/internal/ingest"
+)
+
+// readTariff reads a table of bins. The encoding is that of the rows, if there are any. So is the
+// sheet, unless it can only be one of bins; readTariff then removes it from the options.
+func readTariff(raw []byte, o *Options) (*additive.Model, error) {
+	vocabularies, err := loadVocabularies(o.Categories)
+	if err != nil {
+		return nil, err
+	}
+	options := tariff.Options{Decimal: o.Decimal, Listed: func(variable string) (names []string) {
+		for _, value := range vocabularies[variable] {
+			names = append(names, fmt.Sprint(value))
+		}
+		return names
+	}}
+
+	if o.Data == "" {
+		options.Encoding, options.Sheet = o.Encoding, o.Sheet
+		return tariff.Read(raw, options)
+	}
+
+	// The import reports the faults of this file when it reads the rows.
+	data := sync.OnceValue(func() *ingest.File {
+		rows, err := readBounded(o.Data, fileMax)
+		if err != nil {
+			return nil
+		}
+		file, _ := ingest.Open(rows, o.Encoding, "")
+		return file
+	})
+	options.Seen = func(variable string) []string { return textsIn(data(), o.Sheet, variable) }
+
+	hasBins := o.Sheet != "" && tariff.HasBins(raw, o.Sheet)
+	if hasBins && (sameFile(o.Model, o.Data) || data() == nil || !data().HasSheet(o.Sheet)) {
+		options.Sheet, o.Sheet, o.choseBins = o.Sheet, "", true
+		return tariff.Read(raw, options)
+	}
+
+	// If both workbooks have the sheet, it applies to the bins only where they need a choice.
+	m, err := tariff.Read(raw, options)
+	if needsSheet(err) && hasBins {
+		options.Sheet = o.Sheet
+		return tariff.Read(raw, options)
+	}
+	return m, err
+}
+
+// needsSheet reports whether an error asks for the choice of a sheet.
+func needsSheet(err error) bool {
+	e, ok := errors.AsType[*ingest.InputError](err)
+	return ok && e.Code == ingest.CodeSheet
+}
+
+func sameFile(a, b string) bool {
+	first, errFirst := os.Stat(a)
+	second, errSecond := os.Stat(b)
+	return errFirst == nil && errSecond == nil && os.SameFile(first, second)
+}
+
+// textsIn returns the cells of a column, or nil if the file is nil or has no such column.
+func textsIn(file *ingest.File, sheet, column string) (texts []string) {
+	if file == nil {
+		return nil
+	}
+	isColumn := func(name string) bool { return ingest.SameColumn(name, column) }
+	table, err := file.WithSheet(sheet).Table(column, isColumn)
+	if err != nil {
+		return nil
+	}
+
+	at := slices.IndexFunc(ingest.Texts(table.Columns), isColumn)
+	for _, row := range table.Rows {
+		if at >= 0 && at < len(row) {
+			texts = append(texts, row[at].Shown())
+		}
+	}
+	return texts
+}
