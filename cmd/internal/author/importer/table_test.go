@@ -79,7 +79,8 @@ func TestIndexAndEmptyCells(t *testing.T) {
 		t.Fatal(err)
 	}
 	if r.All.Rows != 89 || r.All.Differ != 0 || !slices.Equal(r.Ignored, []string{""}) ||
-		len(r.Unread) != 1 || !strings.Contains(r.Unread[0], "is empty in 1 rows") {
+		len(r.Unread) != 1 || !strings.Contains(r.Unread[0], "is empty in 1 rows") ||
+		!strings.Contains(r.Text(), "the model cannot answer 1 of the") {
 		t.Errorf("%s", r.Text())
 	}
 	if _, err := imported(t, o, "risk").Trace([]byte(`{"features": {"chol": 200}}`)); err == nil {
