@@ -98,6 +98,9 @@ func (d Draft) noticeUnread(t *ingest.Table) {
 	if notice := t.SheetNotice(); notice != "" {
 		d.noticef("Of the example, %s; --sheet chooses another.", notice)
 	}
+	for _, text := range t.LayoutWarnings() {
+		d.noticef("In the example, %s.", text)
+	}
 
 	var u unread
 	var surplus lineList

@@ -187,6 +187,9 @@ func (r *reader) readExact(from io.Reader, o ReadOptions) (err error) {
 		}
 	}
 
+	for _, text := range r.rows.LayoutWarnings() {
+		r.notef("In the table, %s.", text)
+	}
 	r.table.Notes = slices.Concat(r.table.Notes, r.unread.notes(), r.people.notes())
 	if err := r.finish(); err != nil {
 		return err

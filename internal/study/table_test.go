@@ -19,7 +19,7 @@ func TestReadTableAsPeopleTypeIt(t *testing.T) {
 	want := total(t, mustRead(t, s, "dose,ill", "1.125,no", "1500.5,yes", "3,yes"))
 	for text, note := range map[string]string{
 		"ILL,name,Dose\nNo,Ann,1.125\n YES ,Bo,1500.5\nyes.,Cy,3.0":                      "",
-		"Ward 3\n\ndose;ill\r\n1,125;no\r\n1.500,5;yes\r\n3;yes\r\n;;\r\n":               "",
+		"Ward 3\n\ndose;ill\r\n1,125;no\r\n1.500,5;yes\r\n3;yes\r\n;;\r\n":               `line 1 ("Ward 3")`,
 		"dose,ill\n9.125,\n1.125,no\nNA,no\n\"1,500.5\",yes\n.,no\n３,yes\n4,?":           `missing: 1 × ".", 1 × "NA"`,
 		`[{"dose":1.125,"ill":"no"},{"dose":1500.5,"ill":"yes"},{"dose":3,"ill":"yes"}]`: "",
 
