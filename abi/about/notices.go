@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/english"
 	"github.com/cerberus-host/cerberus/internal/wording"
 )
 
@@ -22,8 +23,9 @@ type Request interface {
 }
 
 // Notices returns a sentence for each reason to distrust the answer to a request that the Brain
-// accepts: a number outside an advisory range, an unknown category, or missing inputs. The
-// sentences quote the request, so they are as private as it is. A nil Section has none.
+// accepts: a number outside an advisory range, an unknown category, missing inputs, or a text that
+// a shipped model cannot read. The sentences quote the request, so they are as private as it is. A
+// nil Section has none.
 func (s *Section) Notices(m *abi.Manifest, r Request) []string {
 	if s == nil {
 		return nil
@@ -36,6 +38,8 @@ func (s *Section) Notices(m *abi.Manifest, r Request) []string {
 				missing = append(missing, f.Name)
 			} else if known[f.Name].unseen(text) {
 				notices = append(notices, unseenNotice(f.Name, fmt.Sprintf("%.80q", text)))
+			} else if english.Guesses(m, text) {
+				notices = append(notices, english.Notice)
 			}
 			continue
 		}
