@@ -1,8 +1,10 @@
 // Package dialogue reads the messages of a chat, and summarises their labels by speaker.
 //
-// [Parse] reads WhatsApp's text export, and transcripts with lines of the form "Name: text". In
-// both, a line that starts no message continues the previous one. Package rows turns the messages
-// into a table, of which only the text reaches a Brain.
+// [Parse] reads WhatsApp's text export, subtitles, the forms of other programs, and transcripts
+// with lines of the form "Name: text". In all of them, a line that starts no message continues the
+// previous one, so an unknown header would give a message to the wrong speaker. Parse therefore
+// warns of every line whose reading is in doubt. Package rows turns the messages into a table, of
+// which only the text reaches a Brain.
 package dialogue
 
 import (
@@ -19,6 +21,7 @@ const (
 	Written    Kind = iota
 	Attachment      // a file, a picture or a link, without a caption
 	System          // a line that the chat program wrote
+	Reaction        // an emoji that was attached to another message
 )
 
 // A Message is one entry of a conversation.
@@ -31,51 +34,131 @@ type Message struct {
 	Kind          Kind
 }
 
-// Parse returns the messages of a text with Unix line ends, or nil if it is not a conversation.
-// isHeader reports whether a line names the columns of a table.
-func Parse(text string, isHeader func(line string) bool) []Message {
-	lines := strings.Split(text, "\n")
-	if messages := parseWhatsApp(lines); messages != nil {
-		return messages
+// Parse returns the messages of a text with Unix line ends, or nil if it is not a conversation. The
+// warnings name the lines that may be misread. isHeader reports whether a line names the columns of
+// a table.
+func Parse(text string, isHeader func(line string) bool) (messages []Message, warnings []string) {
+	if IsJSON(text) {
+		return nil, nil
 	}
-	return parseTranscript(lines, isHeader)
+
+	d := &document{lines: strings.Split(text, "\n"), isHeader: isHeader}
+	for _, read := range []func() []entry{d.subtitles, d.program, d.whatsApp, d.transcript} {
+		entries := read()
+		if entries == nil {
+			continue
+		}
+
+		d.checkSpeakers(entries)
+		for _, e := range entries {
+			e.Text = visible(e.Text)
+			if e.Kind == Written && strings.Contains("\n"+e.Text, "\n> ") {
+				d.doubt(doubtfulQuote, e.Line)
+			}
+			messages = append(messages, e.Message)
+		}
+		return messages, d.warnings()
+	}
+	return nil, nil
 }
 
-// collect groups lines into messages. start returns the message that a line begins, if any. Lines
-// before the first message are titles.
-func collect(lines []string, start func(line string) (Message, bool)) []Message {
-	var messages []Message
-	open, first := false, 0
-	end := func(next int) {
-		if open {
-			m := &messages[len(messages)-1]
-			m.Text = strings.TrimSpace(m.Text + "\n" + strings.Join(lines[first+1:next], "\n"))
+// A document is a text that is being read.
+type document struct {
+	lines    []string
+	isHeader func(line string) bool
+	doubts   []doubt
+}
+
+// An entry is a message with its place. The lines from body up to end continue it.
+type entry struct {
+	Message
+
+	body, end int
+}
+
+// A starter returns the message that the first of some lines begins, and the number of lines that
+// it has read for that. The number is 0 if the line begins none.
+type starter func(lines []string) (Message, int)
+
+// split groups the lines into messages. Lines before the first message are titles.
+func (d *document) split(start starter) []entry {
+	var entries []entry
+	begun := false
+	for i := 0; i < len(d.lines); {
+		m, n := start(d.lines[i:])
+		switch {
+		case n > 0:
+			begun = true
+			m.Line += i + 1 // A starter sets it if the message is not on the first line.
+			entries = append(entries, entry{Message: m, body: i + n, end: i + n})
+		case begun:
+			entries[len(entries)-1].end = i + 1
+		case !blank(d.lines[i]):
+			title := Message{Line: i + 1, Text: d.lines[i], Kind: System}
+			entries = append(entries, entry{Message: title, body: i + 1, end: i + 1})
 		}
+		i += max(n, 1)
 	}
 
-	for i, line := range lines {
-		m, begins := start(line)
-		switch {
-		case begins:
-			end(i)
-			m.Line = i + 1
-			messages = append(messages, m)
-			open, first = true, i
-		case !open && strings.TrimSpace(line) != "":
-			messages = append(messages, Message{Line: i + 1, Text: line, Kind: System})
+	for i := range entries {
+		e := &entries[i]
+		e.Text = strings.TrimSpace(e.Text + "\n" + strings.Join(d.lines[e.body:e.end], "\n"))
+	}
+	return entries
+}
+
+// find returns the index of the first line that begins a message, or limit if no earlier one does.
+func (d *document) find(start starter, limit int) int {
+	for i := range min(len(d.lines), limit) {
+		if _, n := start(d.lines[i:]); n > 0 {
+			return i
 		}
 	}
-	end(len(lines))
+	return limit
+}
+
+// sampleLines is the number of lines from which a text's form is told.
+const sampleLines = 1000
+
+// count returns the number of lines of the sample that begin a message with a speaker.
+func (d *document) count(start starter) (messages int) {
+	for i := range min(len(d.lines), sampleLines) {
+		if m, n := start(d.lines[i:]); n > 0 && m.Speaker != "" {
+			messages++
+		}
+	}
 	return messages
+}
+
+// isConversation reports whether start finds messages. It does not if a table's header precedes
+// the second one, or if the only one follows other lines.
+func (d *document) isConversation(start starter) bool {
+	begun, titles := 0, 0
+	for i := 0; i < len(d.lines) && begun < 2; {
+		_, n := start(d.lines[i:])
+		switch {
+		case n > 0:
+			begun++
+		case blank(d.lines[i]):
+		case d.isHeader(d.lines[i]): // The title of a table may have a colon.
+			return false
+		case begun == 0:
+			titles++
+		}
+		i += max(n, 1)
+	}
+	return begun >= 2 || begun == 1 && titles == 0
 }
 
 var (
 	// placeholder matches the English texts that stand for an attachment, and a link.
 	placeholder = regexp.MustCompile(`^(?:<(?i:media omitted|attached: [^<>\n]+)>|` +
-		`(?:location: )?https?://\S+|(?:image|video|audio|sticker|GIF|document|Contact card) omitted)$`)
-	// notice matches the English texts that WhatsApp writes under a speaker's name.
+		`(?:[Ll]ocation: )?https?://\S+|` +
+		`(?:image|video|video note|audio|sticker|GIF|document|Contact card) omitted)$`)
+	// notice matches the English texts that WhatsApp and Slack write under a speaker's name.
 	notice = regexp.MustCompile(`^(?:(?:This message was deleted|You deleted this message|` +
-		`Missed (?:voice|video) call|Waiting for this message|null)\.?$|POLL:\n)`)
+		`Missed (?:voice|video) call|Waiting for this message|null|` +
+		`<@[\w|.-]+> has (?:joined|left) the channel|(?:joined|left) #[\w-]+)\.?$|POLL:\n)`)
 )
 
 // KindOf returns the kind of a message by its text alone.
@@ -99,3 +182,5 @@ func visible(text string) string {
 		return r
 	}, text))
 }
+
+func blank(line string) bool { return strings.TrimSpace(line) == "" }

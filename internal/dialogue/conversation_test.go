@@ -3,8 +3,11 @@ package dialogue_test
 import (
 	"archive/zip"
 	"bytes"
+	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -12,22 +15,32 @@ import (
 	"github.com/cerberus-host/cerberus/internal/dialogue"
 )
 
-// parse returns each message as "LINE|TIME|SPEAKER|TEXT", with a suffix if it is not scored.
+// parse returns each message as "LINE|TIME|SPEAKER|TEXT", with a suffix if it is not scored, and
+// then the start of each warning.
 func parse(text string) (list []string) {
 	isHeader := func(line string) bool { return line == "speaker,text" }
-	for _, m := range dialogue.Parse(text, isHeader) {
-		kind := []string{"", "|attachment", "|system"}[m.Kind]
+	messages, warnings := dialogue.Parse(text, isHeader)
+	for _, m := range messages {
+		kind := []string{"", "|attachment", "|system", "|reaction"}[m.Kind]
 		list = append(list, fmt.Sprintf("%d|%s|%s|%s%s", m.Line, m.Time, m.Speaker, m.Text, kind))
+	}
+
+	for _, warning := range warnings {
+		list = append(list, warningStart.FindString(warning))
 	}
 	return list
 }
+
+var warningStart = regexp.MustCompile(`^(?:lines? [^:]+: )?\S+ \S+ \S+`)
 
 func TestTimestamps(t *testing.T) {
 	for _, stamp := range []string{
 		"12/31/26, 9:41 PM", "12/31/26, 9:41\u202fpm", "31/12/2026, 21:41:07", "31.12.26, 21:41",
 		"31-12-2026 21:41", "2026/12/31 21:41", "31/12/2026 à 21:41", "31/12/26, 9:41\u00a0p.\u00a0m.",
 		"31.12.2026 klo 21.41", "2026/12/31 午後9:41", "2026. 12. 31. 21:41", "21:41, 31/12/2026",
-		"2026-12-31, 21 h 41", "31/12/2026، 9:41 م",
+		"2026-12-31, 21 h 41", "31/12/2026، 9:41 م", "31/12/2026, 9:41 in the morning",
+		"31/12/26, 2:41 de la madrugada", "31.12.26 г., 21:41 ч.", "31/12/26, दोपहर 2:41", "31 Dec 2026, 21:41",
+		"Dec 31, 2026 at 9:41 PM", "2026年12月31日 晚上9:41", "9:41 in the evening, 31/12/2026",
 	} {
 		for _, form := range []string{"%s - Ann Lee: see: this", "[%s] Ann Lee: see: this"} {
 			line := fmt.Sprintf(form, stamp)
@@ -103,7 +116,7 @@ mary jane:third
 				"1|||Call of Monday|system",
 				"2||Ann|first\nHere is my plan: wait until 10:30\n  Ben: is indented\nhttps://example.com",
 				"6|10:02|Dr. Ben Ng|second :)", "7||mary jane|third", "8|10:03|mary jane|fourth",
-				"9||Ann|fifth", "10||太郎|六",
+				"9||Ann|fifth", "10||太郎|六", "lines 2, 10: the words before",
 			},
 		},
 		"names": {
@@ -112,6 +125,7 @@ mary jane:third
 			[]string{
 				"1||Support agent|<so sorry>", "2||Ludwig van Dijk|b", "3||Smith, John|c", "4||Eve|d",
 				"7||Fay|e", "8|10:01:02 AM|Maria Garcia (Acme Customer Success)|f",
+				"lines 1, 2, 3, 4, 7: the words before",
 			},
 		},
 		"dates and events": {
@@ -133,23 +147,32 @@ mary jane:third
 	}
 }
 
+func allSamples() map[string]sample {
+	all := conversations()
+	maps.Copy(all, phoneSamples())
+	maps.Copy(all, meetingSamples())
+	maps.Copy(all, otherSamples())
+	return all
+}
+
 func TestParse(t *testing.T) {
-	for name, c := range conversations() {
-		if got := parse(c.text); !slices.Equal(got, c.want) {
-			t.Errorf("%s:\n got %q\nwant %q", name, got, c.want)
-		}
+	for name, c := range allSamples() {
+		t.Run(name, func(t *testing.T) {
+			if got := parse(c.text); !slices.Equal(got, c.want) {
+				t.Errorf("\n got %q\nwant %q", got, c.want)
+			}
+		})
 	}
 }
 
 func FuzzParse(f *testing.F) {
-	for _, c := range conversations() {
+	for _, c := range allSamples() {
 		f.Add(c.text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		dialogue.Unzip([]byte(text), 1<<16)
-
+		messages, _ := dialogue.Parse(text, func(string) bool { return false })
 		last := 0
-		for _, m := range dialogue.Parse(text, func(string) bool { return false }) {
+		for _, m := range messages {
 			if m.Line <= last || m.Line > 1+strings.Count(text, "\n") {
 				t.Errorf("line %d follows line %d", m.Line, last)
 			}
@@ -158,26 +181,74 @@ func FuzzParse(f *testing.F) {
 	})
 }
 
-func TestUnzip(t *testing.T) {
+func FuzzWithoutArrays(f *testing.F) {
+	f.Add(`[{"text":"[a]","files":[{"tags":["]"]},` + "\n" + `2]},{"by":{"roles":[]}}]`)
+	f.Add(`{"a":[1]}` + "\n" + `{"a":[`)
+	f.Fuzz(func(t *testing.T, text string) {
+		flat, _ := dialogue.WithoutArrays(text)
+		if strings.Count(flat, "\n") != strings.Count(text, "\n") ||
+			json.Valid([]byte(text)) && !json.Valid([]byte(flat)) {
+			t.Errorf("%q became %q", text, flat)
+		}
+	})
+}
+
+// archiveOf returns an archive in which each file contains its name.
+func archiveOf(tb testing.TB, names ...string) []byte {
+	tb.Helper()
 	var archive bytes.Buffer
 	w := zip.NewWriter(&archive)
-	for _, name := range []string{"notes.txt", "_chat.txt", "__MACOSX/._chat.txt", "z.txt"} {
+	for _, name := range names {
 		file, err := w.Create(name)
 		if err == nil {
 			_, err = io.WriteString(file, name)
 		}
 		if err != nil {
-			t.Fatal(err)
+			tb.Fatal(err)
 		}
 	}
 	if err := w.Close(); err != nil {
-		t.Fatal(err)
+		tb.Fatal(err)
+	}
+	return archive.Bytes()
+}
+
+func unzip(archive []byte, limit int64) ([]byte, []string, error) {
+	return dialogue.Unzip(bytes.NewReader(archive), int64(len(archive)), limit)
+}
+
+func TestUnzip(t *testing.T) {
+	for _, c := range []struct {
+		names    []string
+		want     string
+		warnings int
+	}{
+		{[]string{"a.mp4", "_chat.txt", "__MACOSX/._chat.txt"}, "_chat.txt", 0},
+		{[]string{"notes.txt", "_chat.txt", "00000007-WhatsApp Chat with Cy.txt"}, "_chat.txt", 1},
+		{[]string{"notes.txt", "Chat de WhatsApp con Cy.txt"}, "Chat de WhatsApp con Cy.txt", 1},
+		{[]string{"xl/workbook.xml", "notes.txt"}, "", 0},
+	} {
+		text, warnings, err := unzip(archiveOf(t, c.names...), 100)
+		if err != nil || string(text) != c.want || len(warnings) != c.warnings {
+			t.Errorf("%q: got %q, %q, %v", c.names, text, warnings, err)
+		}
 	}
 
-	if got := dialogue.Unzip(archive.Bytes(), 9); string(got) != "_chat.txt" {
-		t.Errorf("got %q, want the chat", got)
+	archive := archiveOf(t, "_chat.txt", "a video with a long name.mp4")
+	if _, _, err := unzip(archive, 9); err != nil {
+		t.Errorf("the limit applies to more than the text: %v", err)
 	}
-	if got := dialogue.Unzip(archive.Bytes(), 8); got != nil {
-		t.Errorf("got %q, which exceeds the limit", got)
+	if _, _, err := unzip(archive, 8); err == nil || !strings.Contains(err.Error(), "split it") {
+		t.Errorf("the text exceeds the limit: %v", err)
 	}
+}
+
+func FuzzUnzip(f *testing.F) {
+	f.Add(archiveOf(f, "_chat.txt", "notes.txt", "a.jpg"))
+	f.Fuzz(func(t *testing.T, archive []byte) {
+		const limit = 1 << 10
+		if text, _, err := unzip(archive, limit); len(text) > limit || text != nil && err != nil {
+			t.Errorf("got %d bytes and %v", len(text), err)
+		}
+	})
 }

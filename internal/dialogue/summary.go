@@ -50,6 +50,8 @@ func (s *Speaker) Ranked() []string {
 type Summary struct {
 	// Speakers are in the order of their first messages.
 	Speakers []*Speaker `json:"speakers"`
+	// Warnings describe the parts of the file that may be misread.
+	Warnings []string `json:"warnings,omitempty"`
 
 	byName map[string]*Speaker
 }

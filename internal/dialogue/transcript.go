@@ -15,8 +15,16 @@ const nameWordsMax = 6
 const sentenceWords = " a an and are as at be but for had has have here i if in is it like my our " +
 	"said so that the there these this to was we were what with you your "
 
+// labelWords often precede a colon in a message, and are hardly names.
+const labelWords = " ps p.s. pps nb note notes edit update date time subject re fyi btw todo tldr " +
+	"warning error reason problem example link address location agenda reminder also tip idea plan " +
+	"result summary source status important "
+
+// nameParticles are the words of a name that are written in lower case.
+const nameParticles = " al bin da de del der di du el la le van von "
+
 // clockPattern is a time of day with an optional date, or the position in a recording.
-const clockPattern = `(?:` + datePattern + `,?[ T])?\d{1,2}:\d{2}(?::\d{2})?(?: ?[AaPp][Mm])?`
+const clockPattern = `(?:` + datePattern + `,?[ T])?\d{1,2}:\d{2}(?::\d{2})?(?:\pZ?[AaPp][Mm])?`
 
 // turn matches a line that may begin a message. Its groups are a time before the name, in brackets
 // or not, the name, a time after it, the colon with its space, and the text.
@@ -25,12 +33,10 @@ var turn = regexp.MustCompile(`^(?:\[([^\]]{1,40})\] *|\(?(` + clockPattern + `)
 	` ?(:\s|：|:)(.*)$`)
 
 var (
-	// heading matches the line with a name and a time that Slack puts above a message.
-	heading = regexp.MustCompile(`^([^\s:][^:\t]{0,59}?)(?:  +|\t)\[?(` + clockPattern + `)\]? *$`)
 	// addressed matches the speaker in Zoom's "From Ann to Everyone".
 	addressed = regexp.MustCompile(`^From +(.+?) +[Tt]o +.+$`)
 	// event matches a line with a time in brackets, which is a notice unless it has a speaker.
-	event = regexp.MustCompile(`^\[(` + clockPattern + `)\] +(.*)$`)
+	event = regexp.MustCompile(`^\[(?P<time>` + clockPattern + `)\] +(?P<text>.*)$`)
 )
 
 // A candidate is a line that matches turn.
@@ -41,72 +47,144 @@ type candidate struct {
 	clear bool
 }
 
-// parseTranscript returns the messages of lines of the form "Name: text". It returns nil if a
-// table's header precedes them, or if only one line has that form and is not the first.
+// transcript returns the messages of lines of the form "Name: text", or nil.
 //
 // A sentence can have a colon too. A name therefore counts only if it has no word of a sentence, or
 // if it begins several lines.
-func parseTranscript(lines []string, isHeader func(line string) bool) []Message {
+func (d *document) transcript() []entry {
 	turns := make(map[string]int)
-	for _, line := range lines {
+	for _, line := range d.lines {
 		if c, ok := matchTurn(line); ok {
 			turns[c.Speaker]++
 		}
 	}
-	start := func(line string) (Message, bool) {
-		c, ok := matchTurn(line)
-		return c.Message, ok && (c.clear || turns[c.Speaker] > 1)
-	}
-	startOrEvent := func(line string) (Message, bool) {
-		m, begins := start(line)
-		if match := event.FindStringSubmatch(line); !begins && match != nil {
-			return Message{Time: match[1], Text: match[2], Kind: System}, true
+	start := func(lines []string) (Message, int) {
+		if c, ok := matchTurn(lines[0]); ok && (c.clear || turns[c.Speaker] > 1) {
+			return c.Message, 1
 		}
-		return m, begins
+		return Message{}, 0
 	}
-
-	begun, titles := 0, 0
-	for _, line := range lines {
-		_, begins := start(line)
-		switch {
-		case strings.TrimSpace(line) == "":
-			continue
-		case begins:
-			begun++
-		case begun < 2 && isHeader(line): // The title of a table may have a colon.
-			return nil
-		case begun == 0:
-			titles++
-		}
-	}
-	if begun == 0 || titles > 0 && begun < 2 {
+	if !d.isConversation(start) {
 		return nil
 	}
 
-	messages := collect(lines, startOrEvent)
-	for i := range messages {
-		if m := &messages[i]; m.Kind == Written {
-			m.Kind = KindOf(m.Text)
+	entries := d.split(func(lines []string) (Message, int) {
+		if m, n := start(lines); n > 0 {
+			return m, n
+		}
+		return match(event, lines[0])
+	})
+	for i := range entries {
+		unquote(&entries[i].Message)
+		setKind(&entries[i].Message)
+	}
+
+	d.checkJoined(entries, func(lines []string) bool {
+		return resemblesTurn(lines[0]) || resemblesHeader(lines)
+	})
+	d.checkTurns(entries)
+	return entries
+}
+
+// startTurn begins a message at a line that is a turn even if no other has its name.
+func startTurn(lines []string) (Message, int) {
+	if c, ok := matchTurn(lines[0]); ok && c.clear {
+		return c.Message, 1
+	}
+	return Message{}, 0
+}
+
+// resemblesTurn reports whether a line has words before a colon that could be a name.
+func resemblesTurn(line string) bool {
+	m, n := match(cueName, line)
+	return n > 0 && !leadsToColon(m.Speaker)
+}
+
+// checkTurns doubts the names of a transcript that may be text: labels, phrases that begin one
+// message, and names that never have a time although others do.
+func (d *document) checkTurns(entries []entry) {
+	messages, times := make(map[string]int), make(map[string]bool)
+	turns := 0
+	for _, e := range entries {
+		if e.Speaker == "" {
+			continue
+		}
+		turns++
+		messages[e.Speaker]++
+		if e.Time != "" {
+			times[e.Speaker] = true
 		}
 	}
-	return messages
+
+	// If the first line and most others have no name, and no name recurs, the colons are likely
+	// those of prose.
+	lines := len(slices.DeleteFunc(slices.Clone(d.lines), blank))
+	prose := entries[0].Speaker == "" && len(messages) == turns && 2*turns < lines
+
+	d.checkNames(entries, func(name string) bool {
+		if times[name] {
+			return leadsToColon(name)
+		}
+		return prose || len(times) > 0 || isLabel(name) ||
+			isSentence(name) || messages[name] == 1 && isPhrase(name)
+	})
+}
+
+// checkNames doubts the first message of each speaker whose name is doubtful.
+func (d *document) checkNames(entries []entry, doubtful func(name string) bool) {
+	seen := map[string]bool{"": true}
+	for _, e := range entries {
+		if !seen[e.Speaker] && doubtful(e.Speaker) {
+			d.doubt(doubtfulName, e.Line)
+		}
+		seen[e.Speaker] = true
+	}
+}
+
+func listed(list, word string) bool { return strings.Contains(list, " "+word+" ") }
+
+func isLabel(name string) bool { return listed(labelWords, strings.ToLower(name)) }
+
+// isSentence reports whether a name has several words, one of which is typical of sentences.
+func isSentence(name string) bool {
+	words := strings.Fields(name)
+	return len(words) > 1 && slices.ContainsFunc(words, func(word string) bool {
+		return listed(sentenceWords, word) || word == "I"
+	})
+}
+
+// isPhrase reports whether a later word of a name is in lower case, as in "Bad news".
+func isPhrase(name string) bool {
+	_, rest, _ := strings.Cut(name, " ")
+	return slices.ContainsFunc(strings.Fields(rest), func(word string) bool {
+		return isLower(word) && !listed(nameParticles, word)
+	})
+}
+
+// leadsToColon reports whether the words before a colon are surely no name, unlike "Ben the Elder".
+func leadsToColon(words string) bool {
+	return isSentence(words) && isLower(words[strings.LastIndex(words, " ")+1:])
+}
+
+func isLower(word string) bool {
+	first, _ := utf8.DecodeRuneInString(word)
+	return unicode.IsLower(first)
 }
 
 func matchTurn(line string) (candidate, bool) {
 	if !strings.ContainsAny(line, ":：") {
 		return candidate{}, false
 	}
-	if match := heading.FindStringSubmatch(line); match != nil {
-		return candidate{Message{Time: match[2], Speaker: visible(match[1])}, true},
-			len(strings.Fields(match[1])) <= nameWordsMax
+	if m, n := matchSlackHeading(line); n > 0 {
+		return candidate{m, true}, true
 	}
-	match := turn.FindStringSubmatch(line)
-	if match == nil {
+	groups := turn.FindStringSubmatch(line)
+	if groups == nil {
 		return candidate{}, false
 	}
 
-	name, colon, text := strings.Trim(visible(match[3]), "*_"), match[5], match[6]
-	if match[2] != "" {
+	name, colon, text := strings.Trim(visible(groups[3]), "*_"), groups[5], groups[6]
+	if groups[2] != "" {
 		name = addressed.ReplaceAllString(name, "$1")
 	}
 	words := strings.Fields(name)
@@ -120,14 +198,10 @@ func matchTurn(line string) (candidate, bool) {
 		return candidate{}, false
 	}
 
-	sentence := len(words) > 1 && slices.ContainsFunc(words, func(word string) bool {
-		return strings.Contains(sentenceWords, " "+word+" ") || word == "I"
-	})
-	first, _ := utf8.DecodeRuneInString(name)
 	return candidate{
 		Message: Message{
-			Time: match[1] + match[2] + match[4], Speaker: name, Text: strings.TrimPrefix(text, "** "),
+			Time: groups[1] + groups[2] + groups[4], Speaker: name, Text: strings.TrimPrefix(text, "** "),
 		},
-		clear: !sentence && (colon != ":" || !unicode.IsLower(first)),
+		clear: !isSentence(name) && (colon != ":" || !isLower(name)),
 	}, true
 }

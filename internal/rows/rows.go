@@ -105,7 +105,7 @@ func Read(raw []byte, m *abi.Manifest, texts *about.Section, o Options) (*List, 
 		return len(list.Rows) != o.Limit
 	})
 	list.Fractions = r.fractions
-	list.Warnings = append(list.Warnings, r.table.HiddenSheetWarnings()...)
+	list.Warnings = slices.Concat(list.Warnings, r.table.HiddenSheetWarnings(), r.chatWarnings)
 	return list, nil
 }
 
@@ -175,6 +175,8 @@ type reader struct {
 	// nil unless the file is a chat.
 	conversations bool
 	kinds         map[int]dialogue.Kind
+	// chatWarnings name the parts of a chat's file that are not read, or may be misread.
+	chatWarnings []string
 }
 
 func newReader(m *abi.Manifest, texts *about.Section, o Options) *reader {
@@ -188,16 +190,14 @@ func newReader(m *abi.Manifest, texts *about.Section, o Options) *reader {
 // load reads the table in a file. If no column has a known name it guesses the header, so that the
 // error can list the columns.
 func (r *reader) load(raw []byte) (err error) {
-	if r.conversations && ingest.IsWorkbook(raw) {
-		if text := dialogue.Unzip(raw, ingest.TableBytesMax); text != nil {
-			raw = text
-		}
+	if raw, err = r.unzip(raw); err != nil {
+		return err
 	}
 	if r.file, err = ingest.Open(raw, r.options.Encoding, r.options.Sheet); err != nil {
 		return err
 	}
-	if r.conversations && r.loadConversation() {
-		return nil
+	if done, err := r.loadConversation(); done {
+		return err
 	}
 
 	example := strings.Join(Fields(r.manifest), ", ")
@@ -233,7 +233,11 @@ func IsTable(raw []byte, m *abi.Manifest, texts *about.Section) bool {
 		return true
 	}
 	r := newReader(m, texts, Options{})
-	if r.load(raw) != nil && !r.hasRows(1) {
+	err := r.load(raw)
+	if r.isExport(err) {
+		return true
+	}
+	if err != nil && !r.hasRows(1) {
 		return false
 	}
 	known := 0

@@ -1,0 +1,141 @@
+package dialogue
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+)
+
+// linesNamed is the number of lines that a warning names. It counts the others.
+const linesNamed = 5
+
+// The causes of doubt. Each follows the numbers of its lines in a warning.
+const (
+	joinedHeader = "this looks like the start of a message, but is read as part of the previous one; " +
+		"write it as the other messages begin, or indent it if it is text"
+	doubtfulName = "the words before the colon are read as a speaker, but may be text; " +
+		"if so, indent the line"
+	noSpeaker     = `no speaker is recognised; begin each message with "Name: "`
+	belowNotice   = "this follows a notice and is not scored; if it is a message, begin it as the others"
+	doubtfulQuote = "this may quote another message, and is scored with the quotation; if so, remove that"
+	markedNotice  = "this begins with the invisible mark of WhatsApp's notices, and is not scored; " +
+		"if it is a message, remove the mark (U+200E)"
+	markedMessage = "this is scored, although it begins with the invisible mark of WhatsApp's notices; " +
+		"if it is one, remove the line"
+)
+
+// A doubt is a cause with its lines. One without lines is about the whole text.
+type doubt struct {
+	cause string
+	lines []int
+}
+
+// doubt records that the lines with the given numbers may be misread.
+func (d *document) doubt(cause string, lines ...int) {
+	i := slices.IndexFunc(d.doubts, func(other doubt) bool { return other.cause == cause })
+	if i < 0 {
+		i = len(d.doubts)
+		d.doubts = append(d.doubts, doubt{cause: cause})
+	}
+	d.doubts[i].lines = append(d.doubts[i].lines, lines...)
+}
+
+func (d *document) warnings() (warnings []string) {
+	for _, doubt := range d.doubts {
+		warnings = append(warnings, nameLines(doubt.lines)+doubt.cause)
+	}
+	return warnings
+}
+
+// nameLines returns the start of a warning, such as "lines 3, 8: ".
+func nameLines(lines []int) string {
+	var numbers []string
+	for _, line := range lines[:min(len(lines), linesNamed)] {
+		numbers = append(numbers, strconv.Itoa(line))
+	}
+	list := strings.Join(numbers, ", ")
+
+	switch {
+	case len(lines) == 0:
+		return ""
+	case len(lines) == 1:
+		return "line " + list + ": "
+	case len(lines) > linesNamed:
+		return fmt.Sprintf("lines %s and %d more: ", list, len(lines)-linesNamed)
+	}
+	return "lines " + list + ": "
+}
+
+// momentPattern is a date and a time in nearly any notation.
+const momentPattern = `(?:(?:\p{Nd}{1,4}[./-] ?\p{Nd}{1,2}|` + spelledDatePattern + `)` +
+	`.{1,32}?` + hourPattern + `|` + hourPattern + `.{1,20}?` + datePattern + `)`
+
+var (
+	// dated matches a line that begins with a date and a time.
+	dated = regexp.MustCompile(`^[\p{Cf}\[(]*(?:\pL{2,9}[.,] )?` + momentPattern)
+	// nameAndDate matches a line that has only a few words, and then a date and a time.
+	nameAndDate = regexp.MustCompile(`^\p{Lu}[^\s.!?]*(?: \p{Lu}[^\s.!?]*){0,3}[\pZ—–-]+[\[(]?` +
+		anyDatePattern + `.{1,6}?` + hourPattern + `\P{L}*(?:[AP]M.?)?$`)
+	// timed matches a line that begins with a time.
+	timed = regexp.MustCompile(`^\p{Cf}*[\[(]?\d{1,2}:\d{2}\b`)
+)
+
+// checkJoined doubts each line that continues a message although resembles takes it for the start
+// of one. An indented line is always text.
+func (d *document) checkJoined(entries []entry, resembles func(lines []string) bool) {
+	for _, e := range entries {
+		for i := e.body; i < e.end; i++ {
+			line := d.lines[i]
+			if line != "" && line[0] != ' ' && line[0] != '\t' && resembles(d.lines[i:]) {
+				d.doubt(joinedHeader, i+1)
+			}
+		}
+	}
+}
+
+// hasDate reports whether the first of some lines has a date and a time where a header would.
+func hasDate(lines []string) bool {
+	return strings.ContainsFunc(lines[0], unicode.IsDigit) &&
+		(dated.MatchString(lines[0]) || nameAndDate.MatchString(lines[0]))
+}
+
+// resemblesHeader reports whether the first of some lines would begin a message in any form that
+// has times or marks its names.
+func resemblesHeader(lines []string) bool {
+	if hasDate(lines) || timed.MatchString(lines[0]) {
+		return true
+	}
+	return slices.ContainsFunc(forms(), func(f form) bool {
+		m, _ := f.start(lines)
+		return m.Speaker != ""
+	})
+}
+
+// checkSpeakers doubts the lines that belong to no one, unless they are a few titles and notices.
+func (d *document) checkSpeakers(entries []entry) {
+	var unnamed []int
+	for _, e := range entries {
+		if e.Speaker != "" || e.Kind == Reaction {
+			continue
+		}
+		if e.Kind == Written {
+			d.doubt(noSpeaker, e.Line)
+			continue
+		}
+
+		unnamed = append(unnamed, e.Line)
+		for i := e.body; i < e.end; i++ {
+			if !blank(d.lines[i]) {
+				d.doubt(belowNotice, i+1)
+			}
+		}
+	}
+
+	if 2*len(unnamed) > len(entries) {
+		d.doubt(`most lines get no speaker, and are not scored; begin each message with "Name: "`,
+			unnamed...)
+	}
+}
