@@ -115,7 +115,8 @@ func (g *globals) askFiles(
 		if isTable(brain, r) {
 			return nil, usagef("%s is a table: ask about one table at a time", plain(name))
 		}
-		return g.decodeRequest(r, f.rows.Encoding)
+		r.bytes, err = g.decodeRequest(r, f.rows.Encoding)
+		return r.bytes, cmp.Or(err, g.noticeOneMessage(brain, r))
 	}, f.rows.RowOptions)
 	if err != nil {
 		return err

@@ -21,12 +21,36 @@ func readsConversations(brain *client.Brain) bool { return brain.About("").Conve
 
 // noticeOneMessage warns if a file of several lines is not read as a conversation.
 func (g *globals) noticeOneMessage(brain *client.Brain, r request) error {
-	text := strings.TrimSpace(string(r.bytes))
-	if !readsConversations(brain) || !strings.Contains(text, "\n") || ingest.IsJSON(text) {
+	if !readsConversations(brain) {
+		return nil
+	}
+
+	text := strings.TrimSpace(ingest.Normal(string(r.bytes)))
+	isRequest := strings.HasPrefix(text, "{") && dialogue.IsJSON(text)
+	if isRequest || !strings.Contains(text, "\n") {
 		return nil
 	}
 	return g.noticeLine("warning: " + r.file + " is read as one message; in a conversation, each " +
 		`message begins with "Name: " or with WhatsApp's timestamp`)
+}
+
+// unpackChat returns the chat in an archive that is too large for memory, as one with videos is. It
+// returns any other request as it is.
+func (t *inputTable) unpackChat(r request) (request, error) {
+	if r.unread == nil || r.parquet || r.compression != nil {
+		return r, nil
+	}
+
+	text, warnings, err := dialogue.Unzip(r.unread, r.size, sourceBytesMax)
+	if err != nil {
+		return r, usagef("%s: %w", plain(r.file), err)
+	}
+	if text == nil {
+		return r, nil
+	}
+
+	t.short, t.archiveWarnings = true, warnings
+	return request{bytes: text, file: r.file, size: int64(len(text))}, nil
 }
 
 // A conversationSink adds a summary by speaker to the output of a table. If the output is for
@@ -148,6 +172,7 @@ func (s *conversationSink) finish(complete bool) error {
 
 	switch {
 	case s.json && s.flags.sheet == "" && s.flags.out == "":
+		s.summary.Warnings = s.table.Warnings
 		return json.NewEncoder(s.out).Encode(s.summary)
 	case len(s.checks) == 0:
 		return nil

@@ -41,7 +41,7 @@ func (g *globals) printAnswer(a *gateway.Answer) error {
 	if r.NotGiven != nil {
 		text += "; " + r.NotGiven.String()
 	}
-	if limits := limitsLine(brain); limits != "" && r.Vector == nil {
+	if limits := answerLimits(brain, r); limits != "" && r.Vector == nil {
 		text += "\n  " + limits
 	}
 	return g.printResult(r, text, precision)

@@ -83,7 +83,7 @@ func (g *globals) noticeLimits(brain *client.Brain, r *client.Result) error {
 			return err
 		}
 	}
-	return g.noticeLine(limitsLine(brain))
+	return g.noticeLine(answerLimits(brain, r))
 }
 
 // rowName returns a row's name in the output: its file, or else its line.

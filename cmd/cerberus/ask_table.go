@@ -12,6 +12,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway/csvask"
 	"github.com/cerberus-host/cerberus/cmd/internal/seal/audit"
 	"github.com/cerberus-host/cerberus/cmd/internal/table/output"
+	"github.com/cerberus-host/cerberus/internal/english"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 )
 
@@ -35,6 +36,8 @@ type tableRun struct {
 	gapAt   int
 	gaps    int
 	answers answerSink
+	// guesses counts the answers of this run.
+	guesses english.Tally
 	// file is that of --out, or nil.
 	file *output.File
 }
@@ -224,6 +227,9 @@ func (t *tableRun) add(answers []csvask.Answer) error {
 		return err
 	}
 	for i, a := range answers {
+		if a.Result != nil {
+			t.guesses.Add(a.Notices)
+		}
 		if !errors.Is(a.Why, client.ErrNotAsked) {
 			t.progress.Add(answers[i : i+1])
 		} else if t.gaps++; t.gaps == 1 {
@@ -304,7 +310,7 @@ func (t *tableRun) finish(sheet *gateway.Sheet, err error) error {
 		}
 		err = t.noticeLine(text)
 	}
-	return errors.Join(err, t.noticeLine(limitsLine(t.brain)), f.rows.unanswered(p.Refused, p.Rows))
+	return errors.Join(err, t.noticeLine(t.limits()), f.rows.unanswered(p.Refused, p.Rows))
 }
 
 // explainRest adds the first row without an answer to the error that ended the table, and says how

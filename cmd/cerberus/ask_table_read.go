@@ -66,6 +66,8 @@ type inputTable struct {
 	inPath []string
 	// notices describe the columns that are missing from the result, or from some of its rows.
 	notices []string
+	// archiveWarnings are those about an archive that was unpacked before the table was read.
+	archiveWarnings []string
 	// content is nil without --out-dir.
 	content *job.Input
 }
@@ -77,6 +79,11 @@ func (g *globals) askFile(
 	table := &inputTable{name: r.file, info: statOf(r), short: !r.parquet && r.size <= sourceBytesMax}
 	o.progress.event(client.Event{Phase: "read the table"})
 	f.rows.AllowEmpty = f.out != ""
+	if readsConversations(brain) {
+		if r, err = table.unpackChat(r); err != nil {
+			return err
+		}
+	}
 	if f.outDir != "" && !r.parquet {
 		if r.openHashed, err = table.hash(ctx, r.open); err != nil {
 			return err
@@ -101,6 +108,7 @@ func (g *globals) askFile(
 	if o.progress.done(); err != nil {
 		return err
 	}
+	table.Warnings = append(table.Warnings, table.archiveWarnings...)
 	if len(unread) > 0 {
 		err = g.noticeLine("columns that are not read: " + ingest.List(unread) +
 			"; --keep names all columns to copy to the result")

@@ -11,6 +11,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+	"github.com/cerberus-host/cerberus/internal/english"
 	"github.com/cerberus-host/cerberus/internal/wording"
 )
 
@@ -68,6 +69,9 @@ func viewAnswer(b schema, r *client.Result, lang string) *answerView {
 		return notice == r.Precision.LabelNotice() ||
 			r.NotGiven != nil && wording.IsMissingNotice(notice)
 	})
+	if slices.Contains(r.Notices, english.Notice) {
+		v.NotFor = "" // It can state an accuracy, which does not hold for a guess.
+	}
 	if r.NotGiven != nil {
 		v.Missing = inputLabels(words, r.NotGiven.Names)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway/csvask"
 	"github.com/cerberus-host/cerberus/internal/dialogue"
+	"github.com/cerberus-host/cerberus/internal/english"
 )
 
 const exampleConversation = `Guest: Hello, I booked a room for tonight.
@@ -68,6 +69,8 @@ type conversationView struct {
 	Messages []messageView
 	// More counts the messages that are not listed.
 	More int
+	// Doubts are the warnings about the file.
+	Doubts []string
 }
 
 // A lane has the messages of one speaker.
@@ -95,6 +98,7 @@ func (q question) conversation(lang string) *conversationView {
 	answers := q.table.answers
 	v := &conversationView{
 		Width: min(len(q.table.rows.List), barsShown), More: max(len(answers)-messagesShown, 0),
+		Doubts: q.table.rows.Warnings,
 	}
 	speakerColumn := dialogue.FindSpeaker(q.table.rows.Columns)
 	describe := q.labelStyle(lang)
@@ -145,10 +149,29 @@ func (q question) conversation(lang string) *conversationView {
 	return v
 }
 
+// limits returns the Brain's limits, or a warning if many answers are guesses: limits can state an
+// accuracy, which does not hold for those.
+func (q question) limits(lang string) string {
+	var tally english.Tally
+	for _, a := range q.table.answers {
+		if a.Result != nil {
+			tally.Add(a.Notices)
+		}
+	}
+
+	if tally.Unreliable() {
+		return q.server.words.text(lang, "conversation.guesses", tally.Guesses, tally.Answers)
+	}
+	return q.brain.About(lang).NotFor
+}
+
 // messageNote says why a message has no answer, or why its label is in doubt.
 func (q question) messageNote(lang string, a csvask.Answer) string {
 	if a.Result == nil {
 		return q.server.refusal(lang, q.brain, a.Why)
+	}
+	if slices.Contains(a.Notices, english.Notice) {
+		return q.server.words.text(lang, "conversation.guess")
 	}
 	if doubt := viewAnswer(q.brain, a.Result, lang).Doubt; doubt != "" {
 		return q.server.words.text(lang, "question."+doubt)

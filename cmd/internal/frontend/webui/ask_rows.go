@@ -182,7 +182,7 @@ func (q question) Rows(lang string) *rowsView {
 		}
 	}
 	if len(q.table.answers) > 0 && q.brain.About("").Conversations {
-		v.Conversation, v.NotFor, v.More = q.conversation(lang), q.brain.About(lang).NotFor, 0
+		v.Conversation, v.NotFor, v.More = q.conversation(lang), q.limits(lang), 0
 		return v
 	}
 	for i := range min(len(q.table.answers), rowsShown) {
@@ -199,7 +199,7 @@ func (q question) Rows(lang string) *rowsView {
 		}
 		v.Numbers = append(v.Numbers, label)
 	}
-	if v.NotFor = words.NotFor; len(q.table.answers) == v.Total || q.err != nil {
+	if v.NotFor = q.limits(lang); len(q.table.answers) == v.Total || q.err != nil {
 		v.Histogram = q.histogram(lang, names, v.Numbers)
 	}
 	return v
