@@ -156,8 +156,8 @@ func otherSamples() map[string]sample {
 		"unknown headers": {
 			"[14:00] ida ek\nSad news: we lost\n[14:01] joe ng\nwhy?\nPS: call me",
 			[]string{
-				"1|14:00||ida ek|system", "2||Sad news|we lost", "3|14:01||joe ng\nwhy?|system", "5||PS|call me",
-				"lines 2, 5: the words before", "line 4: this follows a",
+				"1|14:00||ida ek|system", "2||Sad news|we lost", "3|14:01||joe ng\nwhy?|system",
+				"5||PS|call me", "lines 2, 5: the words before", "line 4: this follows a",
 			},
 		},
 		"unread names": {
