@@ -7,14 +7,10 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/host/hostcall"
+	"github.com/cerberus-host/cerberus/internal/shipped"
 )
 
-// This file holds facts about shipped Brains that a module cannot declare. It recognises a Brain by
-// its weights, on which the facts were measured, because any author can choose a name.
-const (
-	digitsModel  = "sha256:1ebaecd14e5bb97a59da4e7a22529d9957b034cd8d1c8cade82d59f7835a3112"
-	medicalModel = "sha256:05c2f1e220ac2fd4dafd694109da64c76a2387b20f82727ed6783ea9d8fe2b6f"
-)
+// This file holds facts about shipped Brains that a module cannot declare.
 
 const (
 	// digitsGain turns the scores of digits into logits.
@@ -31,16 +27,12 @@ const oldMedicalNotice = "this version of medical takes missing values for typic
 	"outvote the given values: give all values, or have the node's operator register medical 1.2.0 " +
 	"or later"
 
-func (b *Brain) hasModel(digest string) bool {
-	return b.manifest.Model != nil && b.manifest.Model.Digest.String() == digest
-}
-
 // outdatedNotices returns a notice if an early version of medical gets a partial record. An
 // upgraded node keeps that version, because clients have pinned it.
 func (b *Brain) outdatedNotices(missing *NotGiven) []string {
 	version := b.manifest.Version
 	early := strings.HasPrefix(version, "1.0.") || strings.HasPrefix(version, "1.1.")
-	if missing == nil || !early || !b.hasModel(medicalModel) {
+	if missing == nil || !early || shipped.Name(b.manifest) != shipped.Medical {
 		return nil
 	}
 	return []string{oldMedicalNotice}
@@ -49,7 +41,7 @@ func (b *Brain) outdatedNotices(missing *NotGiven) []string {
 // guessNotices returns a notice if the scores show that the Brain only guesses.
 func (b *Brain) guessNotices(values scores) []string {
 	digits := values["scores"]
-	if len(digits) == 0 || !b.hasModel(digitsModel) {
+	if len(digits) == 0 || shipped.Name(b.manifest) != shipped.Digits {
 		return nil
 	}
 
@@ -66,7 +58,7 @@ func (b *Brain) guessNotices(values scores) []string {
 func (b *Brain) explainedInputs(request *hostcall.Request) map[string]about.Input {
 	inputs := b.About("").Inputs
 	missing := b.notGiven(request)
-	if missing == nil || !b.hasModel(medicalModel) {
+	if missing == nil || shipped.Name(b.manifest) != shipped.Medical {
 		return inputs
 	}
 

@@ -37,7 +37,6 @@ func (text) Number(_, _ string) (float64, bool) { return 0, false }
 
 func (t text) Text(string) (string, bool) { return string(t), true }
 
-// TestShippedBrainsGiveNotice fails if a model is trained again and its digest is not added.
 func TestShippedBrainsGiveNotice(t *testing.T) {
 	brains, err := plugins.Shipped()
 	if err != nil {
