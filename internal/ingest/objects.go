@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"slices"
+	"strconv"
 	"strings"
 
 	"golang.org/x/text/unicode/norm"
@@ -23,68 +24,89 @@ func IsJSON(text string) bool {
 	return strings.HasPrefix(text, "{") || strings.HasPrefix(text, "[")
 }
 
-// ReadObjects reads rows that are JSON objects: one after another, as in JSON lines, or in an
-// array. Each member is a column, and one of an object inside has its name after a point, as in
-// "features.age".
-func ReadObjects(text string) (*Table, error) {
+// A Member is a member of a JSON row, or of an object inside it.
+type Member struct {
+	// Name is the member's path, as in "features.age". Root is the key in the row that leads to it.
+	Name, Root string
+	// Depth is 1 for a member of the row itself.
+	Depth int
+	Kind  MemberKind
+	// Cell has the member's position, and the value of a scalar.
+	Cell Cell
+}
+
+// MemberKind is the type of a member's value.
+type MemberKind uint8
+
+// The kinds of members.
+const (
+	MemberScalar MemberKind = iota
+	MemberNull
+	// MemberObject is an object whose members can follow.
+	MemberObject
+	// MemberCompound is an array, or an object that lies too deep. Its cell is opaque, and has no
+	// text if the value is empty.
+	MemberCompound
+)
+
+// A RowVisitor receives the parts of JSON rows in their order.
+type RowVisitor interface {
+	// Row begins a row at a position.
+	Row(begin Cell) error
+	// Member reports whether the members of an object are wanted.
+	Member(m Member) (descend bool, err error)
+}
+
+// WalkObjects flattens rows that are JSON objects: one after another, as in JSON Lines, or in an
+// array.
+func WalkObjects(text string, v RowVisitor) error {
 	if len(text) > TableBytesMax {
-		return nil, largeTable()
+		return largeTable()
 	}
-	r := &objects{
-		text: text, places: cutter{text: text}, columns: make(map[string]int),
-		nested: make(map[int][]string),
-	}
+
+	r := &walker{text: text, places: cutter{text: text}, visitor: v}
 	r.decoder, _ = NewTokenizer(text)
 	inArray := strings.HasPrefix(strings.TrimSpace(text), "[")
 	if inArray {
 		if _, err := r.token(); err != nil {
-			return nil, err
+			return err
 		}
 	}
-	for {
-		if inArray && !r.decoder.More() {
-			_, err := r.token() // the bracket that closes
-			if err == nil {
-				if _, end := r.decoder.Token(); !errors.Is(end, io.EOF) {
-					err = r.errorf("unexpected data after the end of the array")
-				}
-			}
-			return r.table(err)
-		}
+
+	for !inArray || r.decoder.More() {
 		token, err := r.decoder.Token()
 		if errors.Is(err, io.EOF) && !inArray {
-			return r.table(nil)
+			return nil
 		}
 		if err != nil {
-			return nil, r.notJSON()
+			return r.notJSON()
 		}
 		if token != json.Delim('{') {
-			return nil, r.errorf("a row must be an object, such as {\"text\": \"…\"}")
+			return r.errorf("a row must be an object, such as {\"text\": \"…\"}")
 		}
-		r.begins = append(r.begins, r.places.place(int(r.decoder.InputOffset())))
-		row := make(map[int]Cell)
-		if err := r.object(row, "", 1); err != nil {
-			return nil, err
+		if err := r.row(); err != nil {
+			return err
 		}
-		r.rows = append(r.rows, row)
 	}
+
+	if _, err := r.token(); err != nil { // the closing bracket
+		return err
+	}
+	if _, end := r.decoder.Token(); !errors.Is(end, io.EOF) {
+		return r.errorf("unexpected data after the end of the array")
+	}
+	return nil
 }
 
-// objects reads rows token by token, so that each cell has its place.
-type objects struct {
+// walker reads rows token by token, so that each cell has its place.
+type walker struct {
 	text    string
 	decoder Tokenizer
 	places  cutter
-	// columns has the place of each name in names.
-	columns map[string]int
-	names   []Cell
-	rows    []map[int]Cell
-	begins  []Cell // where the rows begin
-	cells   int
-	nested  map[int][]string // see [Table.Objects]
+	visitor RowVisitor
 }
 
-func (r *objects) token() (json.Token, error) {
+func (r *walker) token() (json.Token, error) {
 	token, err := r.decoder.Token()
 	if err != nil {
 		return nil, r.notJSON()
@@ -92,99 +114,227 @@ func (r *objects) token() (json.Token, error) {
 	return token, nil
 }
 
-func (r *objects) notJSON() error { return r.errorf("invalid JSON") }
+func (r *walker) notJSON() error { return r.errorf("invalid JSON") }
 
-func (r *objects) errorf(format string, args ...any) error {
+func (r *walker) errorf(format string, args ...any) error {
 	return Coded(CodeSyntax, At(r.text, r.decoder.InputOffset(), format, args...))
 }
 
+// row reads a row whose brace was read.
+func (r *walker) row() error {
+	if err := r.visitor.Row(r.places.place(int(r.decoder.InputOffset()))); err != nil {
+		return err
+	}
+	return r.object(Member{})
+}
+
 // object reads the members of an object whose brace was read.
-func (r *objects) object(row map[int]Cell, path string, depth int) error {
+func (r *walker) object(parent Member) error {
 	for r.decoder.More() {
-		token, err := r.token()
+		m, err := r.member(parent)
 		if err != nil {
 			return err
 		}
-		name, _ := token.(string) // the decoder lets nothing else pass
-		name = path + Normal(name)
-		from := r.decoder.InputOffset()
-		if token, err = r.token(); err != nil {
+		descend, err := r.visitor.Member(m)
+		if err != nil {
 			return err
 		}
-		cell := r.places.place(int(r.decoder.InputOffset()))
-		switch v := token.(type) {
-		case nil:
-			continue
-		case string:
-			if cell.Text = Normal(v); cell.Text != v || v == "" {
-				cell.Verbatim = new(v)
-				cell.Changed = !norm.NFC.IsNormalString(r.text[from:r.decoder.InputOffset()])
-			}
-		case json.Number:
-			cell.Text, cell.Exact = v.String(), true
-		case bool:
-			cell.Text = map[bool]string{true: "true", false: "false"}[v]
-		case json.Delim:
-			if v != '{' || depth == depthMax {
-				return cell.Errorf("a row may contain only strings and numbers, not arrays or objects")
-			}
-			r.nested[len(r.rows)] = append(r.nested[len(r.rows)], name)
-			if err := r.object(row, name+".", depth+1); err != nil {
-				return err
-			}
-			continue
+
+		switch {
+		case m.Kind == MemberObject && descend:
+			err = r.object(m)
+		case m.Kind == MemberObject, m.Kind == MemberCompound:
+			err = r.skip()
 		}
-		if column, ok := strings.CutSuffix(name, "."+OpaqueKey); ok {
-			name, cell.Kind = column, CellOpaque
-		}
-		at, ok := r.columns[name]
-		if !ok {
-			at = len(r.names)
-			r.columns[strings.Clone(name)] = at
-			r.names = append(r.names, Cell{Text: strings.Clone(name), Line: cell.Line, Column: cell.Column})
-		}
-		if _, twice := row[at]; twice {
-			return cell.Errorf("duplicate key %.80q in a row", name)
-		}
-		row[at] = cell
-		if r.cells++; r.cells > CellsMax {
-			return manyCells()
+		if err != nil {
+			return err
 		}
 	}
 	_, err := r.token() // the closing brace
 	return err
 }
 
-// table puts the rows under the names of all.
-func (r *objects) table(err error) (*Table, error) {
-	switch {
-	case err != nil:
-		return nil, err
-	case len(r.names) == 0:
-		return nil, Coded(CodeEmpty, inputError("the table is empty"))
-	case len(r.rows)*len(r.names) > CellsMax:
-		return nil, inputError("the rows have %d different keys in total: use the same keys in every row",
-			len(r.names))
+// member reads a key, and the first token of its value.
+func (r *walker) member(parent Member) (Member, error) {
+	token, err := r.token()
+	if err != nil {
+		return Member{}, err
 	}
-	t := &Table{Columns: r.names, Rows: make([][]Cell, len(r.rows)), Objects: r.nested}
-	for i, row := range r.rows {
-		t.Rows[i] = r.row(row, r.begins[i])
+	key, _ := token.(string) // the decoder lets nothing else pass
+	key = Normal(key)
+	m := Member{Name: key, Root: key, Depth: parent.Depth + 1}
+	if parent.Depth > 0 {
+		m.Name = parent.Name + "." + key
+		m.Root = parent.Root
+	}
+
+	from := r.decoder.InputOffset()
+	if token, err = r.token(); err != nil {
+		return Member{}, err
+	}
+	m.Cell = r.places.place(int(r.decoder.InputOffset()))
+
+	switch v := token.(type) {
+	case nil:
+		m.Kind = MemberNull
+	case string:
+		if m.Cell.Text = Normal(v); m.Cell.Text != v || v == "" {
+			m.Cell.Verbatim = new(v)
+			m.Cell.Changed = !norm.NFC.IsNormalString(r.text[from:r.decoder.InputOffset()])
+		}
+	case json.Number:
+		m.Cell.Text, m.Cell.Exact = v.String(), true
+	case bool:
+		m.Cell.Text = strconv.FormatBool(v)
+	case json.Delim:
+		m.Kind = MemberCompound
+		if v == '{' && m.Depth < depthMax {
+			m.Kind = MemberObject
+		}
+		m.Cell.Kind = CellOpaque
+		if r.decoder.More() {
+			m.Cell.Text = "an array or an object"
+		}
+	}
+
+	if name, ok := strings.CutSuffix(m.Name, "."+OpaqueKey); ok && m.Kind == MemberScalar {
+		m.Name, m.Cell.Kind = name, CellOpaque
+	}
+	return m, nil
+}
+
+// skip reads the rest of an array or an object.
+func (r *walker) skip() error {
+	for open := 1; open > 0; {
+		token, err := r.token()
+		if err != nil {
+			return err
+		}
+
+		switch token {
+		case json.Delim('{'), json.Delim('['):
+			open++
+		case json.Delim('}'), json.Delim(']'):
+			open--
+		}
+	}
+	return nil
+}
+
+// ReadObjects reads the rows of [WalkObjects] as a table. Each member is a column, and one of an
+// object inside has its name after a point, as in "features.age".
+func ReadObjects(text string) (*Table, error) {
+	b := NewObjectTable()
+	if err := WalkObjects(text, b); err != nil {
+		return nil, err
+	}
+	return b.Table()
+}
+
+// An ObjectTable collects JSON rows, whose keys may differ.
+type ObjectTable struct {
+	// columns has the index of each name in names.
+	columns map[string]int
+	names   []Cell
+	rows    []map[int]Cell
+	begins  []Cell // where the rows begin
+	// cells counts all cells, and width those of the last row, which predicts that of the next.
+	cells, width int
+	nested       map[int][]string // see [Table.Objects]
+}
+
+// NewObjectTable returns a table without rows.
+func NewObjectTable() *ObjectTable {
+	return &ObjectTable{columns: make(map[string]int), nested: make(map[int][]string)}
+}
+
+// Row implements [RowVisitor].
+func (b *ObjectTable) Row(begin Cell) error {
+	b.begins = append(b.begins, begin)
+	b.rows = append(b.rows, make(map[int]Cell, b.width))
+	b.width = 0
+	return nil
+}
+
+// Member implements [RowVisitor]. It refuses arrays and duplicate keys.
+func (b *ObjectTable) Member(m Member) (descend bool, err error) {
+	row := len(b.rows) - 1
+	switch m.Kind {
+	case MemberNull:
+	case MemberObject:
+		b.nested[row] = append(b.nested[row], m.Name)
+	case MemberCompound:
+		err = m.Cell.Errorf("%.80q: a row may contain only strings and numbers, not arrays or objects "+
+			"more than %d deep: remove the key, or give each value its own", m.Name, depthMax-1)
+	case MemberScalar:
+		if _, twice := b.Cell(row, m.Name); twice {
+			return false, m.Cell.Errorf("duplicate key %.80q in a row", m.Name)
+		}
+		err = b.Set(row, m.Name, m.Cell)
+	}
+	return true, err
+}
+
+// Columns returns the names of the columns so far.
+func (b *ObjectTable) Columns() []string { return Texts(b.names) }
+
+// Cell returns the cell of a column in the row with an index, if it was set.
+func (b *ObjectTable) Cell(row int, column string) (Cell, bool) {
+	at, ok := b.columns[column]
+	if !ok {
+		return Cell{}, false
+	}
+	c, ok := b.rows[row][at]
+	return c, ok
+}
+
+// Set sets the cell of a column, which may be new, in the row with an index.
+func (b *ObjectTable) Set(row int, column string, c Cell) error {
+	at, ok := b.columns[column]
+	if !ok {
+		at = len(b.names)
+		column = strings.Clone(column) // It would keep the whole text in memory.
+		b.columns[column] = at
+		b.names = append(b.names, Cell{Text: column, Line: c.Line, Column: c.Column})
+	}
+
+	b.rows[row][at] = c
+	b.width++
+	if b.cells++; b.cells > CellsMax {
+		return manyCells()
+	}
+	return nil
+}
+
+// Table puts the rows under the names of all.
+func (b *ObjectTable) Table() (*Table, error) {
+	switch {
+	case len(b.names) == 0:
+		return nil, Coded(CodeEmpty, inputError("the table is empty"))
+	case len(b.rows)*len(b.names) > CellsMax:
+		return nil, inputError("the rows have %d different keys in total: use the same keys in every row",
+			len(b.names))
+	}
+	t := &Table{Columns: b.names, Rows: make([][]Cell, len(b.rows)), Objects: b.nested}
+	for i := range b.rows {
+		t.Rows[i] = b.cellsOf(i)
 	}
 	return t, nil
 }
 
-// row returns a cell for each column. Those that an object lacks are blank, at its beginning.
-func (r *objects) row(members map[int]Cell, begin Cell) []Cell {
-	row := slices.Repeat([]Cell{begin}, max(1, len(r.names)))
-	for at, cell := range members {
-		row[at] = cell
+// cellsOf returns a cell for each column. Those that an object lacks are blank, at its beginning.
+func (b *ObjectTable) cellsOf(row int) []Cell {
+	cells := slices.Repeat([]Cell{b.begins[row]}, max(1, len(b.names)))
+	for at, cell := range b.rows[row] {
+		cells[at] = cell
 	}
-	return row
+	return cells
 }
 
 // readJSONLines makes r read one object from each line.
 func (r *Rows) readJSONLines(p *pieces, text string, columns []Cell) {
-	o := &objects{columns: make(map[string]int), names: columns, nested: make(map[int][]string)}
+	o := NewObjectTable()
+	o.names = columns
 	for i, c := range columns {
 		o.columns[c.Text] = i
 	}
@@ -208,24 +358,26 @@ func (r *Rows) readJSONLines(p *pieces, text string, columns []Cell) {
 	}
 }
 
-// line reads the object on a line, whose number counts from 0.
-func (r *objects) line(text string, number int) ([]Cell, error) {
+// line replaces the rows by the object on a line, whose number counts from 0.
+func (b *ObjectTable) line(text string, number int) ([]Cell, error) {
+	b.rows, b.begins, b.cells = b.rows[:0], b.begins[:0], 0
+	clear(b.nested)
+
 	var valid bool
-	r.text, r.places, r.cells = text, cutter{text: text, line: number}, 0
-	clear(r.nested)
+	r := &walker{text: text, places: cutter{text: text, line: number}, visitor: b}
 	r.decoder, valid = NewTokenizer(text)
 	if token, _ := r.decoder.Token(); !valid || token != json.Delim('{') {
 		return nil, Coded(CodeSyntax, r.places.place(0).Errorf("the line is not one valid JSON object"))
 	}
-	begin, cells := r.places.place(int(r.decoder.InputOffset())), make(map[int]Cell, len(r.names))
-	if err := r.object(cells, "", 1); err != nil {
+	if err := r.row(); err != nil {
 		return nil, err
 	}
-	if len(r.names) > streamColumnsMax {
-		return nil, Coded(CodeTooLarge, begin.Errorf("the rows have more than %d different keys: use "+
-			"the same keys in every row", streamColumnsMax))
+
+	if len(b.names) > streamColumnsMax {
+		return nil, Coded(CodeTooLarge, b.begins[0].Errorf("the rows have more than %d different keys: "+
+			"use the same keys in every row", streamColumnsMax))
 	}
-	return r.row(cells, begin), nil
+	return b.cellsOf(0), nil
 }
 
 // streamColumnsMax bounds the keys of JSON Lines.
