@@ -230,7 +230,7 @@ func (r *reader) cell(to place, c ingest.Cell) (v any, there bool, err error) {
 		case ok:
 			return category, true, nil
 		}
-		return c.Text, strings.TrimSpace(c.Text) != "", nil
+		return c.Text, strings.TrimSpace(c.Text) != "" && !isMissingCategory(c.Text), nil
 	case abi.FieldEnum:
 		if strings.TrimSpace(c.Text) == "" {
 			return nil, false, nil
@@ -239,6 +239,8 @@ func (r *reader) cell(to place, c ingest.Cell) (v any, there bool, err error) {
 		switch {
 		case err != nil:
 			return nil, false, inCell(c, f.Name, err)
+		case !ok && f.Optional && isMissingCategory(c.Text):
+			return nil, false, nil
 		case !ok:
 			return nil, false, notAChoice(c, f.Name, f.Values)
 		}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode"
 
 	"golang.org/x/text/width"
 
@@ -30,6 +31,15 @@ func match(text string, known []string, called func(value string) []string) (str
 		return value, ok
 	}
 	return only(known, func(value string) bool { return slices.ContainsFunc(called(value), same) })
+}
+
+// isMissingCategory reports whether a text that is no known category is a program's mark for a
+// missing value. Of the marks in a column of numbers, "None", "?" and a dash can also be a real
+// answer, so they stay unknown categories, which have a notice.
+func isMissingCategory(text string) bool {
+	text = strings.TrimSpace(text)
+	return ingest.Missing(text) && strings.ContainsFunc(text, unicode.IsLetter) &&
+		!strings.EqualFold(text, "none")
 }
 
 // only returns the element that satisfies f, if there is exactly one.

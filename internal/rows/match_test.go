@@ -109,3 +109,50 @@ func TestInfinitiesAndDates(t *testing.T) {
 		t.Errorf("got %s", requests(list))
 	}
 }
+
+// TestMissingCategories reads the marks of missing values in a column of categories.
+func TestMissingCategories(t *testing.T) {
+	for _, c := range []struct{ known, cell, want string }{
+		{"own|rent", "NA", `{}`},
+		{"own|rent", "n/a", `{}`},
+		{"own|rent", "#N/A", `{}`},
+		{"own|rent", "NaN", `{}`},
+		{"own|rent", "NULL", `{}`},
+		{"own|rent", "None", `{"c":"None"}`},
+		{"own|rent", "?", `{"c":"?"}`},
+		{"own|rent", "-", `{"c":"-"}`},
+		{"EU|NA", "NA", `{"c":"NA"}`},
+		{"EU|NA", "na", `{"c":"NA"}`},
+		{"EU|NA", "NULL", `{}`},
+	} {
+		m, texts := withCategories(strings.Split(c.known, "|"))
+		list, err := readBoth(t, []byte("id,c\n1,"+c.cell+"\n"), m, texts, rows.Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		request, _ := rows.Loosen([]byte(`{"c":"`+c.cell+`"}`), m, texts)
+		pair, _ := rows.Values([]string{"c=" + c.cell}, m, texts, rows.Options{})
+		for _, got := range [][]byte{list.Rows[0].Request, request, pair} {
+			if string(got) != c.want {
+				t.Errorf("%s among %s: got %s, want %s", c.cell, c.known, got, c.want)
+			}
+		}
+	}
+}
+
+func TestMissingChoices(t *testing.T) {
+	m := &abi.Manifest{Request: []abi.Field{
+		{Name: "optional", Type: abi.FieldEnum, Values: []string{"a"}, Optional: true},
+		{Name: "required", Type: abi.FieldEnum, Values: []string{"a"}},
+		{Name: "text", Type: abi.FieldText, MaxBytes: 8},
+	}}
+	const table = "optional,required,text\nNA,a,NA\na,NA,b\n"
+	list, err := readBoth(t, []byte(table), m, nil, rows.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if r := list.Rows; string(r[0].Request) != `{"required":"a","text":"NA"}` || r[1].Err == nil {
+		t.Errorf("got %s", requests(list))
+	}
+}

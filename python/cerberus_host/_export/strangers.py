@@ -16,6 +16,9 @@ LENGTH_MAX = 64
 # Encoders spell a missing value in these ways.
 GAPS = {"", "nan", "NaN", "None", "<NA>"}
 
+# A client reads these as missing values, in any case, unless they are known categories.
+MARKS = {"na", "n/a", "#n/a", "nan", "null"}
+
 
 def invent(names: list[Any], fragments: list[str], known: Iterable[Any], most: int) -> list[Any]:
     """Return up to `most` unknown values that resemble some names, or contain some fragments."""
@@ -33,7 +36,11 @@ def invent(names: list[Any], fragments: list[str], known: Iterable[Any], most: i
         ]
 
     excluded = GAPS.union(known)
-    unknown = (value for value in interleave(sources) if value not in excluded)
+    unknown = (
+        value
+        for value in interleave(sources)
+        if value not in excluded and str(value).strip().lower() not in MARKS
+    )
     return list(dict.fromkeys(islice(unknown, most)))
 
 
