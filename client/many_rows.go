@@ -26,6 +26,13 @@ func (b *Brain) AskRow(ctx context.Context, table *Rows, i int) (*Result, error)
 		return nil, fmt.Errorf("%w: row %d is not among the %d of Rows.List; ask a table of OpenRows "+
 			"with AskStream", ErrUsage, i, len(table.List))
 	}
+
+	result, err := b.askRow(ctx, table, i)
+	table.List[i].addNotices(result)
+	return result, err
+}
+
+func (b *Brain) askRow(ctx context.Context, table *Rows, i int) (*Result, error) {
 	if !table.together {
 		return b.Ask(ctx, table.List[i].Request)
 	}

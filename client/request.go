@@ -9,6 +9,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client/internal/base"
 	"github.com/cerberus-host/cerberus/host/hostcall"
+	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/internal/rows"
 	"github.com/cerberus-host/cerberus/internal/wording"
 )
@@ -21,8 +22,15 @@ func (b *Brain) parse(request []byte) (*hostcall.Request, abi.Args, error) {
 	}
 	req, err := hostcall.ParseRequest(b.manifest, request)
 	if err != nil || rows.HasUnknownCategory(req, b.manifest, b.texts) {
-		if loose, failed := rows.Loosen(request, b.manifest, b.texts); failed == nil {
+		loose, failed := rows.Loosen(request, b.manifest, b.texts)
+		e, invalid := errors.AsType[*ingest.InputError](failed)
+		switch {
+		case failed == nil:
 			req, err = hostcall.ParseRequest(b.manifest, loose)
+		case err != nil && invalid && e.Code == rows.CodeDuplicateColumn:
+			problem := fmt.Sprintf("is given twice, as %.80q and %.80q; remove one", e.Values["other"],
+				e.Values["name"])
+			err = &hostcall.RequestError{Field: e.Values["field"], Problem: problem}
 		}
 	}
 	if err != nil {

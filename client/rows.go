@@ -3,6 +3,7 @@ package client
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/cerberus-host/cerberus/client/internal/exchange"
@@ -38,12 +39,17 @@ type RowOptions struct {
 	NoHeader bool
 	// AllowEmpty makes a Brain accept a table that has columns but no rows.
 	AllowEmpty bool
+	// Records makes [Brain.ReadRows] take JSON rows that are unrelated requests, as in a call to a
+	// server. A null names its column, and no row is a total. Arrays and objects that the Brain does
+	// not read cause no error, and any unused value beside a missing one gets a notice.
+	Records bool
 }
 
 func (o RowOptions) internal() (rows.Options, error) {
 	options := rows.Options{
 		Label: o.Label, Original: o.Original, Ignore: o.Ignore, Limit: o.Limit,
 		Columns: o.Columns, Encoding: o.Encoding, Sheet: o.Sheet, AllowEmpty: o.AllowEmpty,
+		Records: o.Records,
 	}
 	switch o.Decimal {
 	case "":
@@ -136,6 +142,9 @@ type Row struct {
 	Label, Original string
 	// Err is non-nil if the row is not a valid request.
 	Err error
+	// Notices name the values that Request lacks, although they may have been meant for it.
+	// [Brain.AskRow] and [Brain.AskStream] add them to [Result.Notices].
+	Notices []string
 	// Numeric marks the cells that a workbook stores as numbers; it is nil for other files.
 	Numeric []bool
 	// JSONNumbers marks the numbers of JSON Lines; it is nil unless the row is from [Brain.OpenRows].
@@ -197,7 +206,14 @@ func newRow(row rows.Row) Row {
 	return Row{
 		Line: row.Line, Cells: row.Cells, Request: row.Request, Label: row.Label,
 		Original: row.Original, Err: inputProblem(row.Err), Numeric: row.Numeric,
-		JSONNumbers: row.JSONNumbers, Verbatim: row.Verbatim,
+		JSONNumbers: row.JSONNumbers, Verbatim: row.Verbatim, Notices: row.Notices,
+	}
+}
+
+// addNotices adds the row's notices to its result, which may be nil.
+func (row Row) addNotices(r *Result) {
+	if r != nil && len(row.Notices) > 0 {
+		r.Notices = slices.Concat(row.Notices, r.Notices)
 	}
 }
 

@@ -337,6 +337,7 @@ func (s *stream) run(ctx context.Context, rows []*streamRow, send job) {
 		for i, row := range rows {
 			if row.done, row.request = true, nil; i < len(answers) {
 				answers[i].Row = row.Row
+				row.Row.addNotices(answers[i].Result)
 				row.RowAnswer = answers[i]
 			} else {
 				row.failure = failure

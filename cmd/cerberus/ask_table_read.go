@@ -9,7 +9,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -25,9 +24,6 @@ import (
 
 // readParquet is the name of the hidden command that reads a Parquet file.
 const readParquet = "read-parquet"
-
-// identifier matches the names of the columns that are read from Parquet without --keep.
-var identifier = regexp.MustCompile(`(?i:(^|[_ .-])(id|uuid))$|[a-z](Id|ID)$`)
 
 // newReadParquet returns the command of the process that reads the Parquet file on its standard
 // input.
@@ -286,7 +282,7 @@ func withUnevenFiles(err error, columns []parquet.Column) error {
 // copiesByDefault reports whether a column that the Brain does not read is an identifier to copy.
 // The directories above a single file need not belong to its table.
 func (t *inputTable) copiesByDefault(c parquet.Column, f *askFlags) bool {
-	return len(f.keep) == 0 && c.Kind != parquet.Unsupported && identifier.MatchString(c.Name) &&
+	return len(f.keep) == 0 && c.Kind != parquet.Unsupported && rows.IsIdentifier(c.Name) &&
 		!ingest.HasColumn(c.Name, f.rows.Ignore) && (!c.InPath || t.info.IsDir()) && !c.Range
 }
 

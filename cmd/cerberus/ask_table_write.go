@@ -216,7 +216,7 @@ func (t *tableRun) newPrinter(ctx context.Context) (*printer, error) {
 			break
 		}
 		l.NotGiven = l.NotGiven || row.Err == nil && t.brain.NotGiven(row.Request) != nil
-		l.Notices = l.Notices || row.Err == nil && len(t.brain.Notices(row.Request)) > 0
+		l.Notices = l.Notices || row.Err == nil && len(row.Notices)+len(t.brain.Notices(row.Request)) > 0
 	}
 
 	if !l.Notices && len(t.brain.Manifest().Answer.Labels) > 0 {

@@ -15,6 +15,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/seal/audit"
 	"github.com/cerberus-host/cerberus/cmd/internal/table/parquet"
 	"github.com/cerberus-host/cerberus/internal/ingest"
+	"github.com/cerberus-host/cerberus/internal/rows"
 )
 
 // auditFiles are a table and its result, which stay on disk if they are long, or else a request to
@@ -78,7 +79,7 @@ func (f *auditFiles) table(
 	}
 	t := &audit.Table{Model: m, Rows: in.Rows}
 	for _, column := range in.Columns {
-		if identifier.MatchString(column) {
+		if rows.IsIdentifier(column) {
 			t.IDs = append(t.IDs, column)
 		}
 	}

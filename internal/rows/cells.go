@@ -60,8 +60,8 @@ func (r *reader) answersNumbers() bool {
 	return len(r.manifest.Answer.Labels) == 0 && len(r.manifest.Answer.Numbers) > 0
 }
 
-// row makes a request of a row.
-func (r *reader) row(cells []ingest.Cell) Row {
+// row makes a request of the row with an index.
+func (r *reader) row(index int, cells []ingest.Cell) Row {
 	out := r.shown(cells)
 	if out.Err != nil {
 		return out
@@ -70,7 +70,7 @@ func (r *reader) row(cells []ingest.Cell) Row {
 	out.Label, errLabel = r.answer(cells, r.label, "the true label")
 	out.Original, errOriginal = r.answer(cells, r.original, "the other model's prediction")
 	if out.Err = errors.Join(errLabel, errOriginal); out.Err == nil {
-		out.Request, out.Err = r.request(cells)
+		out.Request, out.Notices, out.Err = r.request(index, cells)
 	}
 	return out
 }
@@ -134,7 +134,8 @@ func (r *reader) answer(cells []ingest.Cell, column int, what string) (string, e
 	return strconv.FormatFloat(n, 'g', -1, 64), nil
 }
 
-func (r *reader) request(cells []ingest.Cell) ([]byte, error) {
+// request returns the request of the row with an index, and its notices.
+func (r *reader) request(index int, cells []ingest.Cell) ([]byte, []string, error) {
 	d := make(document)
 	for _, f := range r.manifest.Request {
 		if f.Type == abi.FieldNumbers && !f.Optional {
@@ -147,7 +148,7 @@ func (r *reader) request(cells []ingest.Cell) ([]byte, error) {
 			name := r.table.Columns[i].Text
 			f, _ := r.manifest.Field(name)
 			if ok || f.Type == abi.FieldNumbers && !ingest.HasColumn(name, r.options.Ignore) {
-				return nil, notScalar(c, name)
+				return nil, nil, notScalar(c, name)
 			}
 		}
 		if !ok {
@@ -155,19 +156,23 @@ func (r *reader) request(cells []ingest.Cell) ([]byte, error) {
 		}
 		if to == (place{}) {
 			if err := unusable(c, whole); err != nil {
-				return nil, err
+				return nil, nil, err
 			}
-			return []byte(c.Text), nil
+			if notices := r.besideWhole(cells); hasValue(c) || notices == nil {
+				return []byte(c.Text), notices, nil
+			}
+			continue
 		}
 		v, there, err := r.cell(to, c)
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		if there {
 			d.set(to, v)
 		}
 	}
-	return d.marshal()
+	request, err := d.marshal()
+	return request, r.notices(index, cells, d), err
 }
 
 // takesScalar reports whether a column of this name would feed one input. An object there would
@@ -230,7 +235,7 @@ func (r *reader) cell(to place, c ingest.Cell) (v any, there bool, err error) {
 		case ok:
 			return category, true, nil
 		}
-		return c.Text, strings.TrimSpace(c.Text) != "" && !isMissingCategory(c.Text), nil
+		return c.Text, hasValue(c) && !isMissingCategory(c.Text), nil
 	case abi.FieldEnum:
 		if strings.TrimSpace(c.Text) == "" {
 			return nil, false, nil

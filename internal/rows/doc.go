@@ -6,6 +6,8 @@
 // because silently dropping a value would change the answer. [ReadHeader] lists the columns in
 // either case.
 //
+// A value that is not used while its row lacks an input gets one of the [Row.Notices].
+//
 // For a Brain that reads conversations, [Read] also takes the chats of package dialogue.
 //
 // A category matches in any case, and as the same number or Boolean in another spelling.

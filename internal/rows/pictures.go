@@ -64,8 +64,9 @@ func Pictures(request []byte, m *abi.Manifest, texts *about.Section) ([]byte, er
 func fieldPictures(
 	document []byte, m *abi.Manifest, images map[string]*about.Image,
 ) ([]byte, error) {
-	var fields map[string]json.RawMessage
-	if json.Unmarshal(document, &fields) != nil {
+	members, invalid := ingest.ParseFields(document)
+	fields, repeated := members.Map()
+	if invalid != nil || repeated != nil {
 		return document, nil //nolint:nilerr // who reads it says more
 	}
 	changed := false

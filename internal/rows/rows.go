@@ -36,6 +36,8 @@ type Options struct {
 	Encoding, Sheet string
 	// AllowEmpty accepts a table that has columns but no rows.
 	AllowEmpty bool
+	// Records makes [Read] take JSON rows that are unrelated requests: see [records].
+	Records bool
 }
 
 // List is a table as requests.
@@ -74,6 +76,8 @@ type Row struct {
 	// Label is the right answer as it is written, Original that of the other model.
 	Label, Original string
 	Err             error
+	// Notices name the values that the request lacks, although they may have been meant for it.
+	Notices []string
 	// Numeric marks the cells that a workbook stores as numbers; it is nil for other files.
 	Numeric []bool
 	// JSONNumbers marks the numbers of JSON Lines; it is nil unless the row is from a [Stream].
@@ -120,6 +124,7 @@ func (r *reader) describe() (*List, error) {
 	if err := r.findDecimal(); err != nil {
 		return nil, err
 	}
+	r.findSpare()
 	list := &List{
 		Columns: r.columnNames(), Ignored: r.ignored, Labelled: r.label >= 0,
 		Kept: r.kept, KeptNames: r.keptNames(),
@@ -130,10 +135,10 @@ func (r *reader) describe() (*List, error) {
 	return list, nil
 }
 
-// checkedRow makes a request of a row, whose members with the given names are objects. The last of
-// several rows may be their total.
-func (r *reader) checkedRow(cells []ingest.Cell, objects []string, last bool) Row {
-	row := r.row(cells)
+// checkedRow makes a request of the row with an index, whose members with the given names are
+// objects. The last of several rows may be their total.
+func (r *reader) checkedRow(index int, cells []ingest.Cell, objects []string, last bool) Row {
+	row := r.row(index, cells)
 	if k := slices.IndexFunc(objects, r.takesScalar); k >= 0 {
 		row.Request, row.Err = nil, notScalar(cells[0], objects[k])
 	}
@@ -143,7 +148,7 @@ func (r *reader) checkedRow(cells []ingest.Cell, objects []string, last bool) Ro
 			row.Request = nil
 		}
 	}
-	if last && r.isTotal(cells) {
+	if last && !r.options.Records && r.isTotal(cells) {
 		row.Request = nil
 		row.Err = ingest.Coded(CodeTotal, cells[0].Errorf("the row is a total of the rows above; "+
 			"if it is not, change its label"))
@@ -171,6 +176,13 @@ type reader struct {
 	decimal   ingest.Decimal
 	// notations has the notation of each column of a [Stream], whose table is only a sample.
 	notations []ingest.Notation
+	// keyed reports that each row names its own columns, as in JSON.
+	keyed bool
+	// spare, columns and omitted serve the notices of rows. columns is the inverse of places, and
+	// omitted is by the index of a record.
+	spare   []spareColumn
+	columns map[place]int
+	omitted map[int]omissions
 	// conversations is that of [about.Text]. kinds has the kind of each message by its line, and is
 	// nil unless the file is a chat.
 	conversations bool
@@ -195,6 +207,10 @@ func (r *reader) load(raw []byte) (err error) {
 	}
 	if r.file, err = ingest.Open(raw, r.options.Encoding, r.options.Sheet); err != nil {
 		return err
+	}
+	r.keyed = r.file.IsJSON()
+	if r.options.Records {
+		return r.loadRecords(r.file.Text())
 	}
 	if done, err := r.loadConversation(); done {
 		return err

@@ -117,6 +117,7 @@ func (s *Stream) survey(ctx context.Context) error {
 	if in.JSONLines {
 		s.columns = in.Columns
 	}
+	r.keyed = in.JSONLines && s.source.Columns == nil
 	most := max(1, ingest.CellsMax/max(1, len(in.Columns)))
 	if len(sample) > most && HasKeySets(r.manifest) { // Each row of the sample may select keys.
 		return in.Columns[0].Errorf("the rows have %d different keys: remove those that the Brain does "+
@@ -201,7 +202,7 @@ func (s *Stream) each(in *ingest.Rows, from int, yield func(Row, error) bool) {
 		if i < from {
 			row = s.reader.shown(cells)
 		} else {
-			row = s.reader.checkedRow(cells, in.Nested, i > 0 && i == s.Count-1 && s.Err == nil)
+			row = s.reader.checkedRow(i, cells, in.Nested, i > 0 && i == s.Count-1 && s.Err == nil)
 		}
 		if row.JSONNumbers = numbers; !yield(row, nil) {
 			return

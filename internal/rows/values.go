@@ -37,7 +37,12 @@ func Values(pairs []string, m *abi.Manifest, texts *about.Section, o Options) ([
 	if err := r.findDecimal(); err != nil {
 		return nil, err
 	}
-	return r.request(r.table.Rows[0])
+
+	request, notices, err := r.request(0, r.table.Rows[0])
+	if notices != nil {
+		return nil, &ingest.InputError{Text: notices[0]}
+	}
+	return request, err
 }
 
 // HasUnknownCategory reports whether a request has a text that is not among its field's categories.
@@ -58,7 +63,8 @@ var errNotOneObject = errors.New("the request is not one JSON object with distin
 
 // Loosen rewrites a JSON request in the form of the schema, reading its members as the cells of a
 // table: names and choices in any case or language, numbers in quotes, null for a value that is not
-// given. Members that it cannot read stay as they are, for the schema's check to report.
+// given. Members that it cannot read stay as they are, for the schema's check to report. If two
+// members name one input, the error has [CodeDuplicateColumn].
 func Loosen(request []byte, m *abi.Manifest, texts *about.Section) ([]byte, error) {
 	text, err := ingest.Text(request)
 	if err != nil || len(request) > abi.RequestBytesMax ||
@@ -82,7 +88,7 @@ func Loosen(request []byte, m *abi.Manifest, texts *about.Section) ([]byte, erro
 	if err := r.findDecimal(); err != nil {
 		return nil, err
 	}
-	d := make(document)
+	d, sources := make(document), make(map[place]int)
 	for i, c := range r.table.Rows[0] {
 		if c.Kind == ingest.CellOpaque {
 			return nil, errNotOneObject
@@ -99,9 +105,13 @@ func Loosen(request []byte, m *abi.Manifest, texts *about.Section) ([]byte, erro
 		} else if err == nil {
 			v = read
 		}
+		if first, twice := sources[to]; twice && known {
+			return nil, r.duplicate(first, i, to)
+		}
 		if !d.set(to, v) {
 			return nil, errNotOneObject
 		}
+		sources[to] = i
 	}
 	if slices.ContainsFunc(m.Request, d.lacksNumbers) {
 		r.addMissingNumbers(d, text)
@@ -134,10 +144,14 @@ func (r *reader) addMissingNumbers(d document, request string) (onlyNulls bool) 
 // unknownPlace returns the place of a member that the schema does not have.
 func unknownPlace(m *abi.Manifest, name string) place {
 	field, key, _ := strings.Cut(name, ".")
-	if f, ok := m.Field(field); ok && f.Type == abi.FieldNumbers {
+	f, known := m.Field(field)
+	switch {
+	case !known:
+		return place{field: field}
+	case f.Type == abi.FieldNumbers:
 		return place{field, key}
 	}
-	return place{field: field}
+	return place{field: name} // A member of {"dose":{"old":2}} must not become the dose.
 }
 
 // document is a request before it is written as JSON.

@@ -79,8 +79,8 @@ func NotFor(b *client.Brain, language string) string {
 func (g *Gateway) Ask(ctx context.Context, q Question) (*Answer, error) {
 	a, err := g.ask(ctx, q)
 	if err == nil && q.Why {
-		request, _ := q.requestFor(a.Source) // ask has checked it
-		a.Explain(ctx, request)
+		row, _ := q.rowFor(a.Source) // ask has checked it
+		a.Explain(ctx, row.Request)
 	}
 	return a, err
 }
@@ -108,8 +108,9 @@ func (g *Gateway) ask(ctx context.Context, q Question) (*Answer, error) {
 	var answer *Answer
 	var paid typed.Amount
 	var refusal error
-	err := g.withBrain(ctx, q.Name, q.Module, func(b *client.Brain) (bool, error) {
-		request, err := q.requestFor(b)
+	var row client.Row
+	err := g.withBrain(ctx, q.Name, q.Module, func(b *client.Brain) (_ bool, err error) {
+		row, err = q.rowFor(b)
 		if err == nil && q.Why {
 			err = CanExplain(b)
 		}
@@ -117,7 +118,7 @@ func (g *Gateway) ask(ctx context.Context, q Question) (*Answer, error) {
 			return false, err
 		}
 		if q.OnQueued != nil && q.Consent == nil && b.HasBlocks() {
-			a, final, err := g.askQueued(ctx, b, request, q.OnQueued)
+			a, final, err := g.askQueued(ctx, b, row.Request, q.OnQueued)
 			if refusal = a.Err; a.Result != nil {
 				answer = NewAnswer(b, a.Result, cmp.Or(q.Language, g.options.Language))
 			}
@@ -128,7 +129,7 @@ func (g *Gateway) ask(ctx context.Context, q Question) (*Answer, error) {
 		if err != nil {
 			return false, err
 		}
-		result, err := paying.Ask(ctx, request)
+		result, err := paying.Ask(ctx, row.Request)
 		if err == nil {
 			settle(r, b, result)
 			answer = NewAnswer(b, result, cmp.Or(q.Language, g.options.Language))
@@ -141,15 +142,18 @@ func (g *Gateway) ask(ctx context.Context, q Question) (*Answer, error) {
 		err = cmp.Or(err, refusal)
 	} else {
 		answer.OnlyGarbles = g.OnlyGarbles()
+		answer.Notices = slices.Concat(row.Notices, answer.Notices)
 	}
 	return answer, withPaid(err, paid)
 }
 
-// requestFor returns the request for a Brain. That of a Row lacks the members that stay on this
-// machine. A misspelt member is kept, so that the Brain's check reports it.
-func (q Question) requestFor(b *client.Brain) ([]byte, error) {
+// rowFor returns the request for a Brain. That of a Row lacks the members that stay on this
+// machine, and may have notices about them. A misspelt member is kept, so that the Brain's check
+// reports it.
+func (q Question) rowFor(b *client.Brain) (client.Row, error) {
 	if !q.Row || q.Literal {
-		return q.request(b.Manifest())
+		request, err := q.request(b.Manifest())
+		return client.Row{Request: request}, err
 	}
 	if _, err := b.PublicArguments(q.Request); err != nil {
 		nested := func(column string) bool {
@@ -160,10 +164,10 @@ func (q Question) requestFor(b *client.Brain) ([]byte, error) {
 		table, err := b.ReadRows(bytes.NewReader(q.Request), client.RowOptions{})
 		if err == nil && len(table.List) == 1 && table.List[0].Request != nil &&
 			!slices.ContainsFunc(table.Ignored, nested) {
-			return table.List[0].Request, nil
+			return table.List[0], nil
 		}
 	}
-	return q.Request, nil
+	return client.Row{Request: q.Request}, nil
 }
 
 // request returns the request as the client reads it.

@@ -1,0 +1,169 @@
+package rows
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/ingest"
+)
+
+// namesShown is how many keys or inputs a notice names.
+const namesShown = 8
+
+var identifier = regexp.MustCompile(`(?i:(^|[_ .-])(id|uuid))$|[a-z](Id|ID)$`)
+
+// IsIdentifier reports whether a column has the name of an identifier, such as "id" or "loanId".
+func IsIdentifier(column string) bool {
+	const suffixBytes = 8 // The search would otherwise try every position of a long name.
+	return identifier.MatchString(column[max(0, len(column)-suffixBytes):])
+}
+
+// omissions names the members of a record that are not in the table.
+type omissions struct {
+	// unknown name no input, and conflicting name one that already has another value.
+	unknown, conflicting []string
+}
+
+// A spareColumn feeds no input, but may have been meant to.
+type spareColumn struct {
+	index int
+	// near is the input that its name resembles, if any.
+	near string
+}
+
+// findSpare sets the spare columns.
+func (r *reader) findSpare() {
+	if r.manifest.IsLanguage() { // Its optional fields are settings.
+		return
+	}
+
+	var inputs *resemblance
+	for _, i := range r.kept {
+		name := r.table.Columns[i].Text
+		if !r.isReported(name) {
+			continue
+		}
+
+		spare := spareColumn{index: i}
+		if !r.options.Records { // Any gap in a record is enough for a notice.
+			if inputs == nil {
+				inputs = newResemblance(Fields(r.manifest), r.texts)
+			}
+			spare.near = inputs.nearest(name)
+		}
+		if r.keyed || spare.near != "" {
+			r.spare = append(r.spare, spare)
+		}
+	}
+
+	r.columns = make(map[place]int, len(r.places))
+	for i, to := range r.places {
+		r.columns[to] = i
+	}
+}
+
+// isReported reports whether an unused value under a name can get a notice.
+func (r *reader) isReported(name string) bool { return !IsIdentifier(name) && !r.ignores(name) }
+
+// ignores reports whether the options leave out a column, or the key of a row that leads to it.
+func (r *reader) ignores(name string) bool {
+	root, _, _ := strings.Cut(name, ".")
+	return ingest.HasColumn(name, r.options.Ignore) || ingest.HasColumn(root, r.options.Ignore)
+}
+
+// notices describes the values of the row with an index that its request d lacks, and that may have
+// been meant for it.
+func (r *reader) notices(index int, cells []ingest.Cell, d document) (notices []string) {
+	omitted := r.omitted[index]
+	if omitted.conflicting != nil {
+		notices = append(notices, fmt.Sprintf("not used: %s, because another key gives the same input "+
+			"a different value; remove one", listNames(omitted.conflicting)))
+	}
+
+	filled := func(c spareColumn) bool { return hasValue(cells[c.index]) }
+	if omitted.unknown == nil && !slices.ContainsFunc(r.spare, filled) {
+		return notices
+	}
+	missing, unstated := r.gaps(cells, d)
+	if missing == nil {
+		return notices
+	}
+
+	unused := slices.Clone(omitted.unknown)
+	for _, c := range r.spare {
+		if filled(c) && (unstated || c.near != "" && slices.Contains(missing, c.near)) {
+			unused = appendName(unused, r.table.Columns[c.index].Text)
+		}
+	}
+	if unused == nil {
+		return notices
+	}
+	return append(notices, fmt.Sprintf("not used: %s, although the row has no value for %s; check "+
+		"the names", listNames(unused), listNames(missing)))
+}
+
+// gaps returns the inputs that a request lacks. unstated reports that one of them may stand under
+// any other key. A blank cell rules that out, unless the row is a record: the columns of a table
+// are checked, and are reported as a whole.
+func (r *reader) gaps(cells []ingest.Cell, d document) (missing []string, unstated bool) {
+	add := func(to place) {
+		missing = append(missing, to.String())
+
+		i, ok := r.columns[to]
+		absent := !ok || cells[i].Text == "" && cells[i].Verbatim == nil
+		unstated = unstated || r.options.Records || r.keyed && absent
+	}
+
+	for _, f := range r.manifest.Request {
+		if f.Type != abi.FieldNumbers {
+			if d[f.Name] == nil {
+				add(place{field: f.Name})
+			}
+			continue
+		}
+
+		numbers, _ := d[f.Name].(document)
+		selected, _ := d[f.KeysBy].(string)
+		for _, key := range f.Keys[selected] {
+			if numbers[key] == nil {
+				add(place{f.Name, key})
+			}
+		}
+	}
+	return missing, unstated
+}
+
+// besideWhole returns a notice if a row has inputs beside the whole request, and otherwise nil.
+func (r *reader) besideWhole(cells []ingest.Cell) []string {
+	var unused []string
+	for i, c := range cells {
+		if r.places[i] != (place{}) && hasValue(c) {
+			unused = appendName(unused, r.table.Columns[i].Text)
+		}
+	}
+	if unused == nil {
+		return nil
+	}
+	return []string{fmt.Sprintf("not used: %s, because %q holds the whole request; remove one or the "+
+		"other", listNames(unused), whole)}
+}
+
+func hasValue(c ingest.Cell) bool { return strings.TrimSpace(c.Text) != "" }
+
+// appendName keeps only as many names as [listNames] needs.
+func appendName(names []string, name string) []string {
+	if len(names) > namesShown {
+		return names
+	}
+	return append(names, name)
+}
+
+func listNames(names []string) string {
+	if len(names) > namesShown {
+		return ingest.List(names[:namesShown]) + " and others"
+	}
+	return ingest.List(names)
+}
