@@ -15,6 +15,7 @@ import (
 	sdk "github.com/modelcontextprotocol/go-sdk/mcp"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
 // property is the JSON Schema of one argument. It keeps to the keywords that every host accepts.
@@ -115,9 +116,9 @@ func (t tool) definition() *sdk.Tool {
 func (t tool) prepare(raw json.RawMessage) (job, error) {
 	takes := fmt.Sprintf("%s takes exactly these arguments: %s.", t.name,
 		strings.Join(t.names(), ", "))
-	var given map[string]json.RawMessage
-	err := json.Unmarshal(raw, &given)
-	if err != nil || !slices.Equal(t.required(maps.Keys(given)), t.names()) {
+	fields, err := ingest.ParseFields(raw)
+	given, repeated := fields.Map()
+	if err != nil || repeated != nil || !slices.Equal(t.required(maps.Keys(given)), t.names()) {
 		return job{}, usagef("%s", takes)
 	}
 	var a arguments
@@ -156,8 +157,11 @@ func parseRequest(raw json.RawMessage) (request []byte, canonical string, err er
 		return nil, "", usagef("request has %d bytes; the limit is %d.", len(request),
 			abi.RequestBytesMax)
 	}
+
+	// The sorted form drops duplicate keys, so such a request would get the answer to a valid one.
+	_, invalid := ingest.ReadObjects(string(request))
 	var sorted []byte
-	if object := map[string]any(nil); json.Unmarshal(request, &object) == nil && object != nil {
+	if object := map[string]any(nil); invalid == nil && json.Unmarshal(request, &object) == nil {
 		if sorted, err = json.Marshal(object); err != nil {
 			return nil, "", fmt.Errorf("encode request: %w", err)
 		}

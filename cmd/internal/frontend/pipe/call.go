@@ -3,6 +3,7 @@ package pipe
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
 // idMax is the largest integer that JavaScript represents exactly.
@@ -103,10 +105,11 @@ func signatures() map[string]signature {
 
 // parseCall reads a line. With an error, the call has only its ID, which is 0 if that is invalid.
 func parseCall(line []byte) (Call, error) {
-	var fields map[string]json.RawMessage
-	if err := json.Unmarshal(line, &fields); err != nil {
+	members, err := ingest.ParseFields(line)
+	if err != nil {
 		return Call{}, errors.New("the line is not one JSON object; NaN and Infinity are not JSON")
 	}
+	fields, repeated := members.Map()
 	var id int64
 	if json.Unmarshal(fields["id"], &id) != nil || id < 1 || id > idMax {
 		return Call{}, fmt.Errorf("a call needs an id, an integer from 1 to %d", int64(idMax))
@@ -114,7 +117,7 @@ func parseCall(line []byte) (Call, error) {
 	if !utf8.Valid(line) { // the decoder would replace the bytes silently
 		return Call{ID: id}, errors.New("the line is not valid UTF-8")
 	}
-	if err := checkFields(fields); err != nil {
+	if err := cmp.Or(repeated, checkFields(fields)); err != nil {
 		return Call{ID: id}, err
 	}
 	var c Call

@@ -54,11 +54,15 @@ func (s *Server) invoke(w http.ResponseWriter, r *http.Request) {
 	m, err := s.find(r.PathValue("model"))
 	body, readErr := io.ReadAll(io.LimitReader(r.Body, bodyBytesMax+1))
 	kind, params, _ := mime.ParseMediaType(r.Header.Get("Content-Type")) // An invalid one is unknown.
-	table := map[string]func() ([]json.RawMessage, error){
-		"application/json": func() ([]json.RawMessage, error) { return records(body, m.Columns) },
-		"text/csv":         func() ([]json.RawMessage, error) { return csvRecords(body) },
-		"application/vnd.apache.parquet": func() ([]json.RawMessage, error) {
-			return s.config.ReadParquet(r.Context(), body)
+	table := map[string]func() (input, error){
+		"application/json": func() (input, error) { return records(body, m.Columns) },
+		"text/csv": func() (input, error) {
+			rows, err := csvRecords(body)
+			return input{rows: rows}, err
+		},
+		"application/vnd.apache.parquet": func() (input, error) {
+			rows, err := s.config.ReadParquet(r.Context(), body)
+			return input{rows: rows}, err
 		},
 	}[kind]
 	switch {

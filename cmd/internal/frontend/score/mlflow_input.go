@@ -2,6 +2,7 @@ package score
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/csv"
 	"encoding/json"
 	"errors"
@@ -14,6 +15,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
 // recordsBytesMax bounds a table once each of its rows repeats the names of the columns.
@@ -37,7 +39,57 @@ type frame struct {
 
 // records converts a request in any of MLflow's JSON formats to one object for each row. columns
 // are those of the model.
-func records(body []byte, columns []string) (rows []json.RawMessage, _ error) {
+func records(body []byte, columns []string) (in input, _ error) {
+	request, err := parseBody(body)
+	if err != nil {
+		return in, err
+	}
+
+	var params map[string]json.RawMessage
+	if json.Unmarshal(request["params"], &params) == nil {
+		delete(request, "params")
+	}
+	if len(params) > 0 {
+		return in, invalidf("the model takes no params; for probabilities, serve it with --predictions")
+	}
+
+	formats := []string{"dataframe_records", "dataframe_split", "inputs", "instances"}
+	given := slices.DeleteFunc(slices.Clone(formats), func(f string) bool { return request[f] == nil })
+	if len(given) != 1 {
+		return in, invalidf("the body needs exactly one of the fields %q", formats)
+	}
+	format := given[0]
+	in.unknown = otherFields(request, format)
+
+	var f frame
+	switch table := request[format]; {
+	case format == "dataframe_split":
+		var unknown []string
+		unknown, err = f.split(table)
+		in.unknown = append(in.unknown, unknown...)
+	case table[0] == '{':
+		err = f.transpose(table)
+	case table[0] == '[' && bytes.TrimSpace(table[1:])[0] == '{':
+		err = json.Unmarshal(table, &in.rows)
+		return in, err
+	default:
+		err = json.Unmarshal(table, &f.Data)
+	}
+	if errors.As(err, new(*ingest.InputError)) {
+		return in, invalidf("%s: %w", format, err)
+	}
+	if err != nil {
+		return in, invalidf("%s is not a table, whose rows are all objects or arrays and whose columns "+
+			"have the same length", format)
+	}
+
+	named := func(column string) bool { return !position.MatchString(column) }
+	in.rows, err = f.records(!slices.ContainsFunc(columns, named))
+	return in, err
+}
+
+// parseBody returns the fields of a body, which may have Python's NaN and Infinity.
+func parseBody(body []byte) (map[string]json.RawMessage, error) {
 	if !json.Valid(body) {
 		body = pythonFloat.ReplaceAllFunc(body, func(token []byte) []byte {
 			switch token[0] {
@@ -49,40 +101,44 @@ func records(body []byte, columns []string) (rows []json.RawMessage, _ error) {
 			return fmt.Appendf(nil, "%q", token)
 		})
 	}
-	var request, params map[string]json.RawMessage
-	if err := json.Unmarshal(body, &request); err != nil {
+
+	fields, err := ingest.ParseFields(body)
+	if err != nil {
 		return nil, invalidf("the body is not a JSON object: %w", err)
-	} else if !utf8.Valid(body) {
+	}
+	if !utf8.Valid(body) {
 		return nil, invalidf("the body is not UTF-8")
 	}
-	if json.Unmarshal(request["params"], &params) == nil && len(params) > 0 {
-		return nil, invalidf("the model takes no params; for probabilities, serve it with --predictions")
-	}
-	formats := []string{"dataframe_records", "dataframe_split", "inputs", "instances"}
-	given := slices.DeleteFunc(slices.Clone(formats), func(f string) bool { return request[f] == nil })
-	if len(given) != 1 {
-		return nil, invalidf("the body needs exactly one of the fields %q", formats)
-	}
-	var f frame
-	var err error
-	switch input := request[given[0]]; {
-	case given[0] == "dataframe_split":
-		err = json.Unmarshal(input, &f)
-	case input[0] == '{':
-		err = f.transpose(input)
-	case input[0] == '[' && bytes.TrimSpace(input[1:])[0] == '{':
-		err = json.Unmarshal(input, &rows)
-		return rows, err
-	default:
-		err = json.Unmarshal(input, &f.Data)
-	}
+
+	request, err := fields.Map()
 	if err != nil {
-		return nil, invalidf("%s is not a table, whose rows are all objects or arrays and whose columns "+
-			"have the same length", given[0])
+		return nil, invalidf("%w", err)
 	}
-	return f.records(!slices.ContainsFunc(columns, func(c string) bool {
-		return !position.MatchString(c)
-	}))
+	return request, nil
+}
+
+// otherFields returns the sorted names of the fields that have a value, except for the known ones.
+func otherFields(fields map[string]json.RawMessage, known ...string) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(fields)), func(name string) bool {
+		return slices.Contains(known, name) || isNull(fields[name])
+	})
+}
+
+// split reads the value of dataframe_split, and returns the names of its unknown fields.
+func (f *frame) split(object []byte) (unknown []string, _ error) {
+	members, err := ingest.ParseFields(object)
+	if err != nil {
+		return nil, err
+	}
+	for i := range members { // The decoder below ignores case.
+		members[i].Name = strings.ToLower(members[i].Name)
+	}
+
+	fields, err := members.Map()
+	if err != nil {
+		return nil, err
+	}
+	return otherFields(fields, "columns", "data", "index"), json.Unmarshal(object, f)
 }
 
 // csvRecords converts CSV as pandas reads it. The client's own reader is made for spreadsheets, and
@@ -124,19 +180,18 @@ func quote(text string) json.RawMessage {
 
 // transpose reads an object that has an array or a single value for each column.
 func (f *frame) transpose(object []byte) error {
-	var columns map[string]json.RawMessage
-	err := json.Unmarshal(object, &columns)
-	for _, name := range slices.Sorted(maps.Keys(columns)) {
+	columns, err := ingest.ParseFields(object)
+	for _, column := range columns {
 		var values []json.RawMessage
-		if json.Unmarshal(columns[name], &values) != nil || values == nil {
-			values = []json.RawMessage{columns[name]}
+		if json.Unmarshal(column.Value, &values) != nil || values == nil {
+			values = []json.RawMessage{column.Value}
 		}
 		if f.Columns == nil {
 			f.Data = make([][]json.RawMessage, len(values))
 		} else if len(values) != len(f.Data) {
-			return fmt.Errorf("column %.80q has another length", name)
+			return fmt.Errorf("column %.80q has another length", column.Name)
 		}
-		f.Columns = append(f.Columns, quote(name))
+		f.Columns = append(f.Columns, quote(column.Name))
 		for i, v := range values {
 			f.Data[i] = append(f.Data[i], v)
 		}
@@ -157,8 +212,9 @@ func (f *frame) records(positional bool) (rows []json.RawMessage, _ error) {
 			return nil, invalidf("the model reads columns by name; send dataframe_records, or " +
 				"dataframe_split with columns")
 		}
+		width := cmp.Or(len(f.Columns), len(f.Data[0]))
 		f.Columns = nil
-		for i := range f.Data[0] {
+		for i := range width {
 			f.Columns = append(f.Columns, fmt.Appendf(nil, `"x%d"`, i))
 		}
 	}

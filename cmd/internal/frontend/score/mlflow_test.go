@@ -8,7 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	scorev1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/score/v1"
@@ -27,6 +26,11 @@ func inputs() map[string]string {
 		`{"inputs":[]}`: "", `{"inputs":[[]]}`: "", `{"inputs":null}`: "", `{"inputs":{}}`: "", `[]`: "",
 		`{"inputs":[[1]],"instances":[[1]]}`: "", `{"inputs":[[1]],"params":{"a":1}}`: "",
 		"{\"inputs\":[[\"\xff\"]]}": "", `{"dataframe_split":{"columns":["a",1],"data":[[1,2]]}}`: "",
+
+		`{"inputs":[[1]],"inputs":[[2]]}`: "", `{"inputs":[[1]]} {"inputs":[[2]]}`: "",
+		`{"dataframe_split":{"data":[[1]],"Data":[[2]]}}`:      "",
+		`{"dataframe_split":{"columns":[0],"data":[[1,2]]}}`:   "",
+		`{"dataframe_split":{"columns":["a"],"data":[[1,2]]}}`: "",
 	}
 }
 
@@ -35,8 +39,8 @@ func TestRecords(t *testing.T) {
 	all[`{"inputs":{"`+strings.Repeat("a", 1<<20)+`":[`+strings.Repeat("1,", 40)+`1]}}`] = ""
 	for body, want := range all {
 		got, err := records([]byte(body), []string{"x0"})
-		if fmt.Sprintf("%s", got) != "["+want+"]" || (err != nil) != (want == "") {
-			t.Errorf("%.80s: got %.80s, %v, want %s", body, got, err, want)
+		if fmt.Sprintf("%s", got.rows) != "["+want+"]" || (err != nil) != (want == "") {
+			t.Errorf("%.80s: got %.80s, %v, want %s", body, got.rows, err, want)
 		}
 	}
 	if got, err := csvRecords([]byte("NA,b\nNA,Na\n")); err != nil ||
@@ -44,7 +48,7 @@ func TestRecords(t *testing.T) {
 		t.Errorf("CSV: got %s, %v", got, err)
 	}
 	if got, err := records([]byte(`{"inputs":[[1,2]]}`), []string{"x0", "age"}); err == nil {
-		t.Errorf("named columns were read by position: %s", got)
+		t.Errorf("named columns were read by position: %s", got.rows)
 	}
 }
 
@@ -56,12 +60,16 @@ func FuzzRecords(f *testing.F) {
 	f.Fuzz(func(t *testing.T, body []byte) {
 		got, _ := records(body, nil)
 		more, _ := csvRecords(body)
-		for _, row := range append(got, more...) {
+		for _, row := range append(got.rows, more...) {
 			if !json.Valid(row) {
 				t.Fatalf("got %s", row)
 			}
 		}
-		_, _ = jsonLines(got, new(abi.Manifest)) // It must not panic.
+
+		req := new(scorev1.ScoreRequest)
+		if (jsonCodec{}).Unmarshal(body, req) == nil && len(unknownFields(req)) > len(body) {
+			t.Errorf("got the fields %q", unknownFields(req))
+		}
 	})
 }
 

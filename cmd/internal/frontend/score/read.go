@@ -15,14 +15,33 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/internal/ingest"
+	"github.com/cerberus-host/cerberus/internal/rows"
 	scorev1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/score/v1"
 )
 
-func checkCount(rows int) error {
-	if rows < 1 || rows > gateway.BatchRowsMax {
+func checkCount(n int) error {
+	if n < 1 || n > gateway.BatchRowsMax {
 		return invalidf("a call needs 1 to %d rows", gateway.BatchRowsMax)
 	}
 	return nil
+}
+
+// An input is the content of a call's body.
+type input struct {
+	// rows has a JSON object for each row.
+	rows []json.RawMessage
+	// unknown names the fields around the rows that the protocol does not have.
+	unknown []string
+}
+
+// notices returns the notices for every row. Both protocols let a caller add fields, but a misspelt
+// one may hold further rows, or name another model.
+func (in input) notices() []string {
+	unknown := slices.DeleteFunc(slices.Clone(in.unknown), rows.IsIdentifier)
+	if len(unknown) == 0 {
+		return nil
+	}
+	return []string{"not used: " + ingest.List(unknown) + ", beside the rows; check the call's fields"}
 }
 
 // read returns the request or the error of each of a call's rows.
@@ -31,22 +50,23 @@ func (s *Server) read(ctx context.Context, c call) ([]client.Row, error) {
 		return nil, errEnded(ctx)
 	}
 	defer s.reading.Release(1)
-	objects, err := c.table()
-	if err = cmp.Or(err, checkCount(len(objects))); err == nil && c.why {
+	in, err := c.table()
+	if err = cmp.Or(err, checkCount(len(in.rows))); err == nil && c.why {
 		err = gateway.CanExplain(c.model.brain)
 	}
 	if err != nil {
 		return nil, err
 	}
 	options := s.config.Rows
-	table, err := readTable(c.model.brain, objects, options)
+	table, err := readTable(c.model.brain, in.rows, options)
 	if err != nil {
 		return nil, err
 	} else if c.strict && len(table.Unassigned) > 0 {
 		return nil, invalidf("the input lacks the columns %s; send null for a missing value",
 			ingest.List(table.Unassigned))
 	}
-	rows := make([]client.Row, len(objects))
+	list := make([]client.Row, len(in.rows))
+	shared := in.notices()
 	for i, row := range table.List {
 		for k, cell := range row.Cells {
 			if strings.Contains(cell, ",") && c.model.takesNumber(table.Columns[k], options.Columns) {
@@ -54,9 +74,10 @@ func (s *Server) read(ctx context.Context, c call) ([]client.Row, error) {
 					"%s has a comma, which is ambiguous; write a number such as 1250.5", table.Columns[k]))
 			}
 		}
-		rows[i] = client.Row{Request: row.Request, Err: row.Err}
+		notices := slices.Concat(row.Notices, shared)
+		list[i] = client.Row{Request: row.Request, Err: row.Err, Notices: notices}
 	}
-	return rows, nil
+	return list, nil
 }
 
 // A RowReader is a [client.Brain] or a [client.CommittedModel].
@@ -69,19 +90,18 @@ type RowReader interface {
 func readTable(
 	model RowReader, objects []json.RawMessage, options client.RowOptions,
 ) (*client.Rows, error) {
-	text, err := jsonLines(objects, model.Manifest())
-	if err != nil {
-		return nil, err
+	text := new(bytes.Buffer)
+	for i, object := range objects {
+		begin := text.Len()
+		if json.Compact(text, object) != nil || text.Bytes()[begin] != '{' {
+			return nil, invalidf("the row with index %d is not an object", i)
+		}
+		text.WriteByte('\n')
 	}
 
 	options.Decimal = "."
-	table, err := model.ReadRows(text, options)
-	if err != nil {
-		return nil, err
-	}
-
-	table.List = table.List[:len(objects)]
-	return table, nil
+	options.Records = true
+	return model.ReadRows(text, options)
 }
 
 // objectsOf returns a JSON object for each row of a request.
@@ -108,30 +128,4 @@ func (m *model) takesNumber(column string, renamed map[string]string) bool {
 		return (!own || f.Type == abi.FieldNumber) &&
 			ingest.SameColumn(cmp.Or(renamed[input], input), column)
 	})
-}
-
-// jsonLines joins some rows, and adds a blank one that names the columns with a null. The reader
-// would otherwise not know a column without values, and might take the last row for a total. Arrays
-// and foreign objects become opaque values, which fail only a row whose model reads them.
-func jsonLines(objects []json.RawMessage, m *abi.Manifest) (*bytes.Buffer, error) {
-	text, blank := new(bytes.Buffer), make(map[string]string)
-	lines := json.NewEncoder(text)
-	for i, object := range objects {
-		var members map[string]json.RawMessage
-		if json.Unmarshal(object, &members) != nil || members == nil {
-			return nil, invalidf("the row with index %d is not an object", i)
-		}
-		var row any = object
-		for name, value := range members {
-			if _, own := m.Field(name); value[0] == '[' || value[0] == '{' && !own {
-				row, members[name] = members, []byte(`{"`+ingest.OpaqueKey+`":"an array or an object"}`)
-			} else if string(value) == "null" {
-				blank[name] = ""
-			}
-		}
-		if err := lines.Encode(row); err != nil {
-			return nil, err
-		}
-	}
-	return text, lines.Encode(blank)
 }

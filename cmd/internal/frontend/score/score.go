@@ -3,7 +3,6 @@ package score
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"net/http"
 	"slices"
@@ -20,8 +19,8 @@ import (
 // A call is a request of either protocol.
 type call struct {
 	model *model
-	// table returns a JSON object for each row.
-	table func() ([]json.RawMessage, error)
+	// table returns the rows.
+	table func() (input, error)
 	// key is the idempotency key, or empty.
 	key string
 	// strict refuses the whole call for an invalid row or an absent column.
@@ -38,10 +37,10 @@ func (s *Server) Score(
 	if err != nil {
 		return nil, err
 	}
-	c := call{model: m, why: req.GetWhy(), table: func() ([]json.RawMessage, error) {
+	c := call{model: m, why: req.GetWhy(), table: func() (input, error) {
 		rows, err := objectsOf(req)
 		req.Rows = nil // They are large, and the call may wait long.
-		return rows, err
+		return input{rows, unknownFields(req)}, err
 	}}
 	c.header = make(http.Header)
 	if info, ok := connect.CallInfoForHandlerContext(ctx); ok {
@@ -115,6 +114,13 @@ func (s *Server) score(ctx context.Context, c call) (results []*scorev1.Result, 
 		return results, errRow(i, results[i])
 	}
 
+	// A retry may differ in the values that are not used, so their notices must not be stored.
+	notices := make([][]string, len(rows))
+	for i := range rows {
+		notices[i] = rows[i].Notices
+		rows[i].Notices = nil
+	}
+
 	answers, err := s.detach(ctx, len(rows), func() ([]*scorev1.Result, error) {
 		if c.key == "" {
 			return s.answer(ctx, c, pick(rows, valid))
@@ -127,6 +133,9 @@ func (s *Server) score(ctx context.Context, c call) (results []*scorev1.Result, 
 
 	for k, i := range valid {
 		results[i] = answers[k]
+		if isAnswer(results[i]) {
+			results[i].Notices = slices.Concat(notices[i], results[i].GetNotices())
+		}
 	}
 	setProtocols(c.header, results)
 	return results, err

@@ -190,7 +190,8 @@ func (s *Server) routes() http.Handler {
 
 	keyed := http.NewServeMux()
 	keyed.Handle("GET /metrics", s.metrics.handler)
-	prefix, scores := scorev1connect.NewScoreServiceHandler(s, limits)
+	prefix, scores := scorev1connect.NewScoreServiceHandler(s, limits,
+		connect.WithCodec(jsonCodec{"json"}), connect.WithCodec(jsonCodec{"json; charset=utf-8"}))
 	keyed.Handle(prefix, s.afterStart(scores))
 	for _, base := range []string{"", "/models/{model}"} {
 		keyed.Handle("POST "+base+"/invocations", s.afterStart(http.HandlerFunc(s.invoke)))
