@@ -27,6 +27,11 @@ func TestMain(m *testing.M) {
 	if len(os.Args) > 1 && (os.Args[1] == renderTemplate || os.Args[1] == readParquet) {
 		main()
 	}
+	// A question in this process compiles its Brain here. The copy that scripts run has a cache.
+	isCopy := strings.TrimSuffix(filepath.Base(os.Args[0]), ".exe") == "cerberus"
+	if len(os.Args) > 1 && os.Args[1] == sandboxCompile && !isCopy {
+		main()
+	}
 	testscript.Main(suite{m}, map[string]func(){"cerberus": mainOnce})
 }
 
