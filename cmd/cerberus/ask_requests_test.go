@@ -10,6 +10,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/frontend/requesttest"
 )
 
+//nolint:tparallel // The cases share a home and a file.
 func TestAskReadsRequests(t *testing.T) {
 	t.Parallel()
 	node := requesttest.StartNode(t, "ckks-13")

@@ -111,7 +111,7 @@ func TestEveryMemberIsAccountedFor(t *testing.T) {
 
 func TestTrailingDataIsRefused(t *testing.T) {
 	m, texts := clinic()
-	for _, tail := range []string{"7", "x", "]", "}", `"age"`, `[{"sex":1}]`, `,{"sex":1}`, `{"sex":`} {
+	for tail := range strings.FieldsSeq(`7 x ] } "age" [{"sex":1}] ,{"sex":1} {"sex":`) {
 		text := `{"age":1}` + tail
 		if got := readSingle(text); got.requests != "" {
 			t.Errorf("%s as a request: %+v", text, got)
@@ -121,5 +121,18 @@ func TestTrailingDataIsRefused(t *testing.T) {
 				t.Errorf("%s as a table: %s", text, requests(list))
 			}
 		}
+	}
+}
+
+func TestConvertedPictureKeepsDuplicateKeys(t *testing.T) {
+	m, texts := shipped(t, "digits")
+	request := fmt.Sprintf(`{%[1]q:"another",%[1]q:%[2]q}`, m.Request[0].Name, rows.SamplePicture)
+
+	converted, err := rows.Pictures([]byte(request), m, texts)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := hostcall.ParseRequest(m, converted); err == nil {
+		t.Errorf("the first picture has vanished from %.80s", converted)
 	}
 }

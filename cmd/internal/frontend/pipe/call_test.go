@@ -21,7 +21,7 @@ func TestInvalidCalls(t *testing.T) {
 		{`[1]`, 0, "not one JSON object"},
 		{`{"id":1,"do":"hello"} {}`, 0, "not one JSON object"},
 		{`{"id":1,"do":"ask","name":"a","request":{"x":NaN}}`, 0, "NaN"},
-		{`null`, 0, "needs an id"},
+		{`null`, 0, "not one JSON object"},
 		{`{"do":"hello"}`, 0, "needs an id"},
 		{`{"id":0,"do":"hello"}`, 0, "needs an id"},
 		{`{"id":"1","do":"hello"}`, 0, "needs an id"},

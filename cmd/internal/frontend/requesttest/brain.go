@@ -3,13 +3,13 @@ package requesttest
 import (
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/host/hosttest"
 	w "github.com/cerberus-host/cerberus/host/wasmtest"
+	"github.com/cerberus-host/cerberus/internal/clock"
 )
 
 // Name is that of the Brain. Its inputs are all optional: the numbers age, sex and chol in the
@@ -39,7 +39,7 @@ func StartNode(tb testing.TB, params string) *hosttest.Node {
 		tb.Fatal(err)
 	}
 
-	node := hosttest.Start(tb, time.Now, nil)
+	node := hosttest.Start(tb, clock.System, nil)
 	node.Install(1, module)
 	return node
 }

@@ -109,7 +109,7 @@ func OutcomeOf(t *testing.T, result any) Outcome {
 
 	var r struct {
 		Answer  map[string]any `json:"answer"`
-		Notices []string           `json:"notices"`
+		Notices []string       `json:"notices"`
 	}
 	if err := json.Unmarshal(data, &r); err != nil {
 		t.Fatalf("%s: %v", data, err)

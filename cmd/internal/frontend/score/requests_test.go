@@ -53,7 +53,8 @@ func (r *rig) scoreOutcome(body string) requesttest.Outcome {
 	must(0, protojson.Unmarshal(reply, resp))
 	result := resp.GetResults()[0]
 	return requesttest.Outcome{
-		Refusal: result.GetError().GetMessage(), Numbers: result.GetScores(), Notices: result.GetNotices(),
+		Refusal: result.GetError().GetMessage(), Numbers: result.GetScores(),
+		Notices: result.GetNotices(),
 	}
 }
 
