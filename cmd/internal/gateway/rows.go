@@ -82,7 +82,8 @@ type Sheet struct {
 	// Ignored names the columns that stayed on this machine.
 	Ignored []string `json:"ignored,omitempty"`
 	NotFor  string   `json:"not_for,omitempty"`
-	// Warnings name the inputs without a column, and summarise the notices of the rows.
+	// Warnings name the inputs without a column and the parts of the file that were not read, and
+	// summarise the notices of the rows.
 	Warnings []string `json:"warnings,omitempty"`
 
 	// rows counts the rows so far, and declined reports that the Brain has refused one.
@@ -144,7 +145,7 @@ func (g *Gateway) Rows(ctx context.Context, t Table) (*Sheet, error) {
 		var signed bool
 		paid, signed = r.release()
 		sheet.warn(table.Unassigned)
-		sheet.Warnings = append(sheet.Warnings, t.sheetWarnings(table)...)
+		sheet.Warnings = append(sheet.Warnings, t.readingWarnings(table)...)
 		switch {
 		case sheet.declined && sheet.booked > 0 && b.Sealed() && err == nil:
 			sheet.Charged = sheet.booked.String() // Not every voucher is redeemed in full.

@@ -67,3 +67,18 @@ func (s *Sheet) warn(absent []string) {
 		s.Warnings = append(s.Warnings, summary)
 	}
 }
+
+// readingWarnings names the lines and sheets of a table that were not read as rows. A caller that
+// has read the table itself has already shown them.
+func (t *Table) readingWarnings(table *client.Rows) []string {
+	if t.Read != nil {
+		return nil
+	}
+
+	warnings := slices.Clone(table.Warnings)
+	if len(table.Sheets) > 1 && t.Options.Sheet == "" {
+		warnings = append(warnings, fmt.Sprintf("of the sheets %s, only %.80q was read",
+			ingest.List(table.Sheets), table.Sheet))
+	}
+	return warnings
+}

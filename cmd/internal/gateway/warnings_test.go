@@ -36,3 +36,24 @@ func TestWarningsQuoteEachCause(t *testing.T) {
 		t.Errorf("got %q, want %q", sheet.Warnings, want)
 	}
 }
+
+func TestReadingWarnings(t *testing.T) {
+	const skipped = "rows above the header are skipped"
+	text := &client.Rows{Warnings: []string{skipped}}
+	workbook := &client.Rows{Sheets: []string{"May", "June"}, Sheet: "June"}
+
+	for name, c := range map[string]struct {
+		table Table
+		rows  *client.Rows
+		want  []string
+	}{
+		"text":           {Table{}, text, []string{skipped}},
+		"read by caller": {Table{Read: text}, text, nil},
+		"guessed sheet":  {Table{}, workbook, []string{`of the sheets "May", "June", only "June" was read`}},
+		"chosen sheet":   {Table{Options: client.RowOptions{Sheet: "June"}}, workbook, nil},
+	} {
+		if got := c.table.readingWarnings(c.rows); !slices.Equal(got, c.want) {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}

@@ -69,8 +69,8 @@ type conversationView struct {
 	Messages []messageView
 	// More counts the messages that are not listed.
 	More int
-	// Doubts are the warnings about the file.
-	Doubts []string
+	// Warnings are those about the file.
+	Warnings []string
 }
 
 // A lane has the messages of one speaker.
@@ -98,7 +98,7 @@ func (q question) conversation(lang string) *conversationView {
 	answers := q.table.answers
 	v := &conversationView{
 		Width: min(len(q.table.rows.List), barsShown), More: max(len(answers)-messagesShown, 0),
-		Doubts: q.table.rows.Warnings,
+		Warnings: q.table.rows.Warnings,
 	}
 	speakerColumn := dialogue.FindSpeaker(q.table.rows.Columns)
 	describe := q.labelStyle(lang)

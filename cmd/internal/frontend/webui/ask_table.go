@@ -59,8 +59,8 @@ type tableView struct {
 	// Conversation reports that the Brain reads conversations, and Pasted is the text of one.
 	Conversation bool
 	Pasted       string
-	// Doubts are the warnings about a conversation's file.
-	Doubts []string
+	// Warnings name the parts of the file that are not read, or may be misread.
+	Warnings []string
 	// ID, File and Name are those of the table that was read.
 	ID, File, Name string
 	// Settings are the sheet, the encoding and the decimal separator, where there is a choice.
@@ -232,7 +232,7 @@ func (s *Server) countRows(ctx context.Context, lang string, t *table, view *tab
 	}
 	view.Hidden, view.Fractions = t.rows.Hidden, inputLabels(t.brain.About(lang), t.rows.Fractions)
 	view.Absent = inputLabels(t.brain.About(lang), t.rows.Unassigned)
-	view.Doubts = t.rows.Warnings
+	view.Warnings = t.rows.Warnings
 	if t.brain.Sealed() {
 		view.Quota = s.quota(ctx, t.brain.Name())
 		view.Short = view.Quota != nil && view.Quota.Left < uint64(view.Requests)

@@ -156,6 +156,13 @@ func TestTableColumnsCanBeMatched(t *testing.T) {
 	v.wantRequests()
 }
 
+func TestTableShowsItsSkippedLines(t *testing.T) {
+	v := tableVisitor(t)
+
+	page := v.chooseTable("text,weight\ngood,60\ntext,weight\nbad,70\n")
+	wantText(t, page, "rows that repeat the header are skipped: 1, first in line 3")
+}
+
 func TestTableSettingsCanBeChosen(t *testing.T) {
 	v := tableVisitor(t)
 	page := v.chooseTable(workbook(t, "first", "second"))
