@@ -57,8 +57,9 @@ func (r *Report) rareNotes() []string {
 
 	notes := []string{fmt.Sprintf("Warning: some values are too rare for the noise. A percentage among "+
 		"the rows with such a value can be off by more than %.0f points, so its relations with other "+
-		"columns may be chance or reversed, also in a synthetic table. Merge it with another value, or "+
-		"use fewer columns, more rows, or a larger epsilon.", 100*study.RareMargin)}
+		"columns may be chance or reversed, also in a synthetic table. Merge it with another value: "+
+		`remove a cut, or remove it from the study file's "values" and translate it with --value at `+
+		"each site. Or use fewer columns, more rows, or a larger epsilon.", 100*study.RareMargin)}
 
 	for _, c := range r.Study.Columns {
 		var values []string
