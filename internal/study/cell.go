@@ -25,7 +25,7 @@ func missing(text string) bool {
 
 // cell reads a cell of a declared column.
 func (r *reader) cell(column int, cell ingest.Cell) (v float64, present bool, err error) {
-	c := &r.table.study.Columns[column]
+	c, written := &r.table.study.Columns[column], cell.Text
 	if to, ok := r.recoded(column, cell); ok {
 		cell.Text, cell.Kind, cell.Exact = to, ingest.CellPlain, false
 	}
@@ -43,6 +43,9 @@ func (r *reader) cell(column int, cell ingest.Cell) (v float64, present bool, er
 			c.Name, cell.Text)
 	case c.Range == nil && c.Cuts == nil:
 		i, err := r.choice(column, cell)
+		if err == nil && i >= 0 {
+			r.spellings[column].add(written, c.Values[i])
+		}
 		return float64(i), i >= 0, err
 	case missing(cell.Text):
 		return 0, false, nil
@@ -72,6 +75,7 @@ func (r *reader) cell(column int, cell ingest.Cell) (v float64, present bool, er
 		return 0, false, cell.Errorf("%s: %.40q: %v; clear the cell if the value is missing",
 			c.Name, cell.Text, err)
 	}
+	r.codes[column].add(v)
 	return v, true, c.checkRange(cell, v)
 }
 

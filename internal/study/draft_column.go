@@ -87,9 +87,9 @@ func (d Draft) declare(c *Column, t *ingest.Table, column int, decimal ingest.De
 
 	if len(absent) > 0 {
 		note := absent.note(c.Name)
-		isCategory := func(mark string) bool { return foldValue(mark) != Missing }
-		if c.Values != nil && slices.ContainsFunc(slices.Collect(maps.Keys(absent)), isCategory) {
-			note += ` If one is a category, list it in the column's "values".`
+		if list := absent.declarable(); c.Values != nil && list != nil {
+			note += fmt.Sprintf(` If %s is a category, list it in the column's "values".`,
+				strings.Join(list, " or "))
 		}
 		d.noticef("%s", note)
 	}
@@ -124,13 +124,56 @@ func (d Draft) guess(c *Column, cells []ingest.Cell, decimal ingest.Decimal, omi
 
 	if texts == nil {
 		slices.Sort(numbers)
-		return d.guessNumbers(c, numbers, omitRare)
+		reason := d.guessNumbers(c, numbers, omitRare)
+		if reason == nil && c.Values == nil {
+			d.noticeCodes(c, numbers)
+		}
+		return d.noticeSpellings(c, cells, recodingKey, reason)
 	}
 
 	reason := d.guessValues(c, cells, omitRare)
 	if reason != nil && len(numbers) > len(texts) {
 		return fmt.Errorf("%.40q in line %d is not a plain number, unlike most of its cells; "+
 			"correct the example, or declare the column yourself", texts[0].Text, texts[0].Line)
+	}
+	return d.noticeSpellings(c, cells, foldValue, reason)
+}
+
+// noticeCodes names the numbers that may stand for a missing value.
+func (d Draft) noticeCodes(c *Column, numbers []float64) {
+	var codes missingCodes
+	for _, v := range numbers {
+		codes.add(v)
+	}
+
+	if note := codes.note(c.Name); note != "" {
+		d.noticef("%s", note)
+	}
+}
+
+// noticeSpellings names the frequent spellings that fold merges, if the column has few values. It
+// returns the reason for omitting the column, which it corrects if that merge is the cause.
+func (d Draft) noticeSpellings(
+	c *Column, cells []ingest.Cell, fold func(string) string, reason error,
+) error {
+	found, values := make(spellings), make(map[string]bool)
+	for _, cell := range cells {
+		value := fold(cell.Text)
+		found.add(cell.Text, value)
+		values[value] = true
+		if len(values) > privateValuesMax {
+			return reason
+		}
+	}
+
+	note := found.note(c.Name, 1) // A made-up example may have one row of each.
+	if note == "" {
+		return reason
+	}
+
+	d.noticef("%s", note)
+	if reason != nil && (len(values) == 1 || len(c.Values) == 1) {
+		return errors.New("its spellings count as one value; if they differ, declare the column yourself")
 	}
 	return reason
 }

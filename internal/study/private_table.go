@@ -100,7 +100,7 @@ func (r *reader) privateLevel(column int, cells []ingest.Cell) int {
 
 // privateCell returns the index of a cell's value, or -1 if it has none.
 func (r *reader) privateCell(column int, cell ingest.Cell) (level int, readable bool) {
-	c := &r.table.study.Columns[column]
+	c, written := &r.table.study.Columns[column], cell.Text
 	if to, ok := r.recoded(column, cell); ok {
 		cell = ingest.Cell{Text: to}
 	}
@@ -114,7 +114,11 @@ func (r *reader) privateCell(column int, cell ingest.Cell) (level int, readable 
 	case cell.Kind == ingest.CellFormula:
 		return -1, false
 	case c.Cuts == nil:
-		return r.match(column, cell.Text)
+		level, readable = r.match(column, cell.Text)
+		if level >= 0 {
+			r.spellings[column].add(written, c.Values[level])
+		}
+		return level, readable
 	case missing(cell.Text):
 		return -1, true
 	case cell.Kind == ingest.CellDate:
@@ -132,6 +136,7 @@ func (r *reader) privateCell(column int, cell ingest.Cell) (level int, readable 
 		level = r.matchers[column].find(cell.Text)
 		return level, level >= 0
 	}
+	r.codes[column].add(v)
 	return c.group(v), true
 }
 
@@ -139,7 +144,7 @@ func (r *reader) privateCell(column int, cell ingest.Cell) (level int, readable 
 func (r *reader) notePrivate() {
 	t := r.table
 	t.Notes = slices.Concat(t.Notes, r.unread.notes(), r.people.notes())
-	r.noteMissing()
+	r.noteValues()
 
 	var shares []string
 	for column, c := range t.study.Columns {

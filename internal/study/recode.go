@@ -1,10 +1,12 @@
 package study
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
@@ -17,7 +19,9 @@ func (r *reader) setOptions(o ReadOptions) error {
 	for _, c := range s.Columns {
 		r.names[foldName(c.Name)] = true
 		r.recodings, r.absent = append(r.recodings, nil), append(r.absent, make(marks))
+		r.spellings = append(r.spellings, make(spellings))
 	}
+	r.codes = make([]missingCodes, len(s.Columns))
 	find := func(flag, name string) (int, error) {
 		i := slices.IndexFunc(s.Columns, func(c Column) bool { return sameName(c.Name, name) })
 		if i < 0 {
@@ -51,13 +55,17 @@ func (r *reader) setOptions(o ReadOptions) error {
 			return err
 		}
 		if r.recodings[i] == nil {
-			r.recodings[i] = make(map[string]string)
+			r.recodings[i] = make(map[string][]Recoding)
 		}
+		recoding.From = strings.TrimSpace(recoding.From)
 		from := recodingKey(recoding.From)
-		if to, twice := r.recodings[i][from]; twice && to != recoding.To {
+		contradicts := func(other Recoding) bool {
+			return other.From == recoding.From && other.To != recoding.To
+		}
+		if slices.ContainsFunc(r.recodings[i][from], contradicts) {
 			return fmt.Errorf("--value: %.40q has two meanings in %s", recoding.From, s.Columns[i].Name)
 		}
-		r.recodings[i][from] = recoding.To
+		r.recodings[i][from] = append(r.recodings[i][from], recoding)
 	}
 	return nil
 }
@@ -70,13 +78,25 @@ func recodingKey(text string) string {
 	return foldValue(text)
 }
 
-// recoded returns the text that the options substitute for a cell.
+// recoded returns the text that the options substitute for a cell. A recoding covers all spellings
+// of its code, unless the options give those different meanings.
 func (r *reader) recoded(column int, cell ingest.Cell) (string, bool) {
 	if r.recodings[column] == nil || cell.Kind == ingest.CellFormula {
 		return "", false
 	}
-	to, ok := r.recodings[column][recodingKey(cell.Text)]
-	return to, ok
+
+	list := r.recodings[column][recodingKey(cell.Text)]
+	agree := true
+	for _, recoding := range list {
+		if recoding.From == strings.TrimSpace(cell.Text) {
+			return recoding.To, true
+		}
+		agree = agree && recoding.To == list[0].To
+	}
+	if list == nil || !agree {
+		return "", false
+	}
+	return list[0].To, true
 }
 
 // negative returns the value of a choice for which a mark of a missing value can also stand, or "".
@@ -97,11 +117,18 @@ func (c *Column) negative(text string) string {
 	return ""
 }
 
-// noteMissing names each text that was read as a missing value.
-func (r *reader) noteMissing() {
-	for column, found := range r.absent {
-		if len(found) > 0 {
-			r.table.Notes = append(r.table.Notes, found.note(r.table.study.Columns[column].Name))
+// noteValues names the texts that were read as missing values, the numbers that perhaps should have
+// been, and the spellings that were merged.
+func (r *reader) noteValues() {
+	for i, c := range r.table.study.Columns {
+		if len(r.absent[i]) > 0 {
+			r.notef("%s", r.absent[i].note(c.Name))
+		}
+
+		// A column has either numbers or spellings.
+		note := cmp.Or(r.codes[i].note(c.Name), r.spellings[i].note(c.Name, groupMin))
+		if note != "" {
+			r.notef("%s", note)
 		}
 	}
 }

@@ -224,10 +224,12 @@ type reader struct {
 	matchers []*matcher
 	// headers has the name that the options give each declared column, or "".
 	headers []string
-	// recodings maps folded texts to their replacements, and absent counts the texts that are read as
-	// missing, for each declared column.
-	recodings []map[string]string
+	// recodings has the recodings of each declared column, by [recodingKey].
+	recodings []map[string][]Recoding
+	// absent, spellings and codes have an entry for each declared column. They serve only the notes.
 	absent    []marks
+	spellings []spellings
+	codes     []missingCodes
 	// deferred has the numbers that wait for the decimal separator.
 	deferred []deferredCell
 }
@@ -413,7 +415,7 @@ func (r *reader) finish() error {
 			"ask the owner to drop that column, or for a private study",
 			t.study.Columns[slices.Index(t.missing, worst)].Name, worst, t.LeftOut)
 	}
-	r.noteMissing()
+	r.noteValues()
 	if r.rows.Encoding != "" {
 		r.notef("The file is read as %s; --encoding chooses another encoding.", r.rows.Encoding)
 	}

@@ -67,6 +67,19 @@ func (m marks) note(column string) string {
 	return fmt.Sprintf("In %s, these are read as missing: %s.", column, m)
 }
 
+// declarable returns the marks that a column can list together, in quotes. Values must differ in
+// more than case, and a private study has [Missing] already.
+func (m marks) declarable() (list []string) {
+	taken := map[string]bool{Missing: true}
+	for _, text := range slices.Sorted(maps.Keys(m)) {
+		if !taken[foldValue(text)] {
+			list = append(list, quoted(text))
+		}
+		taken[foldValue(text)] = true
+	}
+	return list
+}
+
 // unread collects the parts of a table that neither a draft nor a study uses.
 type unread struct {
 	// totals are the rows that are labelled as a total, and surplus those with too many cells.
