@@ -33,7 +33,8 @@ mark such as NA or None that it takes for a missing value.
 
 With --epsilon, the study is differentially private: it counts each pair of
 columns with noise, and its result yields a synthetic table. Numbers are cut at
-the example's quartiles, so the example must be public or made up.
+the example's quartiles, or kept apart if at most 16 differ, so the example must
+be public or made up.
 
 With --members, it drafts a study of people for a list from "cerberus study
 members", with room for a ballot from each member.`
