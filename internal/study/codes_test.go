@@ -39,7 +39,8 @@ func TestCodesForMissingNumbersAreNamed(t *testing.T) {
 
 func TestOrdinaryNumbersAreNoCodes(t *testing.T) {
 	t.Parallel()
-	for _, span := range [][2]int{{18, 99}, {95, 99}, {-9, 20}, {-3, 3}, {-99, -60}, {0, 9}, {700, 999}} {
+	spans := [][2]int{{18, 99}, {95, 99}, {-9, 20}, {-3, 3}, {-99, -60}, {0, 9}, {700, 999}}
+	for _, span := range spans {
 		rows := wholeNumbers(span[0], span[1])
 		_, _, drafted := draftOf(t, "x,y\n"+rows, 0)
 		_, read := readSample(t, true, `"cuts": [25]`, rows)
