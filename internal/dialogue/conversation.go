@@ -50,6 +50,7 @@ func Parse(text string, isHeader func(line string) bool) (messages []Message, wa
 		}
 
 		d.checkSpeakers(entries)
+		d.checkDates(entries)
 		for _, e := range entries {
 			e.Text = visible(e.Text)
 			if e.Kind == Written && strings.Contains("\n"+e.Text, "\n> ") {
@@ -67,6 +68,14 @@ type document struct {
 	lines    []string
 	isHeader func(line string) bool
 	doubts   []doubt
+}
+
+// line returns the line with an index, or "" if there is none.
+func (d *document) line(i int) string {
+	if i < 0 || i >= len(d.lines) {
+		return ""
+	}
+	return d.lines[i]
 }
 
 // An entry is a message with its place. The lines from body up to end continue it.
@@ -184,3 +193,10 @@ func visible(text string) string {
 }
 
 func blank(line string) bool { return strings.TrimSpace(line) == "" }
+
+// isFlush reports whether a line has text and is not indented.
+func isFlush(line string) bool {
+	return line != "" && strings.TrimLeftFunc(line, unicode.IsSpace) == line
+}
+
+func hasDigit(text string) bool { return strings.ContainsFunc(text, unicode.IsDigit) }

@@ -152,6 +152,9 @@ func allSamples() map[string]sample {
 	maps.Copy(all, phoneSamples())
 	maps.Copy(all, meetingSamples())
 	maps.Copy(all, otherSamples())
+	maps.Copy(all, slackSamples())
+	maps.Copy(all, addressSamples())
+	maps.Copy(all, doubtfulSamples())
 	return all
 }
 

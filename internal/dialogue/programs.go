@@ -10,13 +10,15 @@ import (
 // a message.
 const leadLinesMax = 50
 
+const dayNamePattern = `(?:(?:To|Yester|Mon|Tues|Wednes|Thurs|Fri|Satur|Sun)day|Heute|Gestern)`
+
 // dayPattern is a time that a program shows to people, after a day such as "Yesterday at".
-const dayPattern = `(?:(?:(?:(?:To|Yester|Mon|Tues|Wednes|Thurs|Fri|Satur|Sun)day|Heute|Gestern|` +
+const dayPattern = `(?:(?:(?:` + dayNamePattern + `|` +
 	`\p{Lu}\pL{2,8} \d{1,2}(?:st|nd|rd|th)?(?:, \d{4})?) (?:at |um )?)?` + clockPattern + `(?: Uhr)?)`
 
 // The first lines of messages. Their groups are named as the fields of a [Message].
 var (
-	captionHeading = regexp.MustCompile(`^\[(?P<speaker>[^\[\]]{1,80})\] (?P<time>\d\d:\d\d:\d\d)$`)
+	captionHeading = regexp.MustCompile(`^\[(?P<speaker>.+)\] +(?P<time>\d\d?:\d\d:\d\d) *$`)
 	teamsHeading   = regexp.MustCompile(`^\[(?P<time>(?:\d{1,2}/\d{1,2} )?` + dayPattern + `)\] ` +
 		`(?P<speaker>\p{Lu}[^\s:]*(?: [\p{Lu}(][^\s:]*){0,5}) *$`)
 	telegramHeading = regexp.MustCompile(`^(?P<speaker>\S.{0,79}), \[(?P<time>[^\[\]]{6,20}` +
@@ -53,7 +55,7 @@ type form struct {
 
 func forms() []form {
 	return []form{
-		{program: "Zoom", start: startZoom, distinct: true, finish: (*document).finishZoom},
+		{program: "Zoom", start: startZoom, distinct: true, finish: (*document).finishZoomChat},
 		{program: "Zoom", start: above(captionHeading), finish: (*document).finishZoom},
 		{program: "Slack", start: startSlack, finish: (*document).finishSlack},
 		{program: "Teams", start: above(teamsHeading)},
@@ -88,7 +90,7 @@ func (d *document) program() []entry {
 		}
 		d.checkJoined(entries, func(lines []string) bool {
 			name, _, found := strings.Cut(lines[0], ": ")
-			named := speakers[name] || !f.distinct && properName.MatchString(name) && !isLabel(name)
+			named := speakers[name] || !f.distinct && isProperName(name)
 			return found && named || resemblesHeader(lines)
 		})
 		return entries

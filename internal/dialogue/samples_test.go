@@ -41,7 +41,7 @@ func phoneSamples() map[string]sample {
 				"3|4/5/27, 9:02:00|Joe|Lovely trip.xlsx document omitted|attachment",
 				"4|4/5/27, 9:03:00||Missed voice call. Tap to call back|system", "5|4/5/27, 9:04:00||Joe left|system",
 				"6|4/5/27, 9:05:00||Verpasster Videoanruf|system", "7|4/5/27, 9:06:00|Ida|send me a.pdf",
-				"line 2: this is scored,", "line 6: this begins with",
+				"line 2: this is read", "line 6: this begins with",
 			},
 		},
 		"group on an iPhone": {

@@ -3,6 +3,7 @@ package dialogue
 import (
 	"html"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -16,6 +17,8 @@ var (
 	cueVoice = regexp.MustCompile(`^(?:- ?)?<v(?:\.[^\s>]+)?\s+(?P<speaker>[^>]+)>(?P<text>.*)$`)
 	// cueName matches a line that names its speaker before a colon.
 	cueName = regexp.MustCompile(`^(?:- ?|>> ?)?(?P<speaker>[^\s:][^:]{0,79}):(?:\s(?P<text>.*))?$`)
+	// cueChange matches a speaker anywhere in a line: in a tag, or else after a dash.
+	cueChange = regexp.MustCompile(`<v(?:\.[^\s>]+)?\s+([^>]+)>|\s(?:-|>>) ?([^\s:][^:]{0,79}):\s`)
 	// cueTag matches a tag for style or timing.
 	cueTag = regexp.MustCompile(`</?(?:[biuvc]|font|lang|ruby|rt)(?:[. ][^<>\n]*)?>|<[\d:.]+>|\{\\an\d\}`)
 	// cueComment matches the first line of a block of WebVTT that is no cue.
@@ -41,8 +44,28 @@ func (d *document) subtitles() []entry {
 		e.Speaker = html.UnescapeString(e.Speaker)
 		setKind(&e.Message)
 	}
-	d.checkNames(entries, isSentence)
+	d.checkNames(entries, doubtfulName, isSentence)
+	d.checkVoices(entries)
 	return entries
+}
+
+// checkVoices doubts the lines within which the speaker changes, since a line has only one message.
+func (d *document) checkVoices(entries []entry) {
+	for _, e := range entries {
+		if e.Speaker == "" {
+			continue
+		}
+
+		isOther := func(change []string) bool {
+			name := visible(html.UnescapeString(change[1] + change[2]))
+			return name != e.Speaker && (change[1] != "" || isProperName(name))
+		}
+		for i := e.Line - 1; i < e.end; i++ {
+			if slices.ContainsFunc(cueChange.FindAllStringSubmatch(d.lines[i], -1), isOther) {
+				d.doubt(secondVoice, i+1)
+			}
+		}
+	}
 }
 
 // startCue begins a message at a cue, at a further voice within one, and at a comment.

@@ -33,8 +33,8 @@ var turn = regexp.MustCompile(`^(?:\[([^\]]{1,40})\] *|\(?(` + clockPattern + `)
 	` ?(:\s|：|:)(.*)$`)
 
 var (
-	// addressed matches the speaker in Zoom's "From Ann to Everyone".
-	addressed = regexp.MustCompile(`^From +(.+?) +[Tt]o +.+$`)
+	// remark matches what people add to their names, such as "(she/her)".
+	remark = regexp.MustCompile(`\([^()]*\)|\[[^\[\]]*\]`)
 	// event matches a line with a time in brackets, which is a notice unless it has a speaker.
 	event = regexp.MustCompile(`^\[(?P<time>` + clockPattern + `)\] +(?P<text>.*)$`)
 )
@@ -83,6 +83,7 @@ func (d *document) transcript() []entry {
 		return resemblesTurn(lines[0]) || resemblesHeader(lines)
 	})
 	d.checkTurns(entries)
+	d.checkRecipients(entries)
 	return entries
 }
 
@@ -121,7 +122,7 @@ func (d *document) checkTurns(entries []entry) {
 	lines := len(slices.DeleteFunc(slices.Clone(d.lines), blank))
 	prose := entries[0].Speaker == "" && len(messages) == turns && 2*turns < lines
 
-	d.checkNames(entries, func(name string) bool {
+	d.checkNames(entries, doubtfulName, func(name string) bool {
 		if times[name] {
 			return leadsToColon(name)
 		}
@@ -130,20 +131,50 @@ func (d *document) checkTurns(entries []entry) {
 	})
 }
 
-// checkNames doubts the first message of each speaker whose name is doubtful.
-func (d *document) checkNames(entries []entry, doubtful func(name string) bool) {
-	seen := map[string]bool{"": true}
+// checkRecipients doubts names such as "Ann till Alla" and "Ann till Ben". In any language, the
+// word before the recipient is within most of the names that have a time.
+func (d *document) checkRecipients(entries []entry) {
+	names, shared := make(map[string]bool), make(map[string]int)
 	for _, e := range entries {
-		if !seen[e.Speaker] && doubtful(e.Speaker) {
-			d.doubt(doubtfulName, e.Line)
+		if e.Speaker == "" || names[e.Speaker] || e.Time == "" && !timed.MatchString(e.Text) {
+			continue
 		}
-		seen[e.Speaker] = true
+
+		names[e.Speaker] = true
+		for _, link := range links(e.Speaker) {
+			shared[link]++
+		}
 	}
+
+	d.checkNames(entries, unclearSender, func(name string) bool {
+		return names[name] && slices.ContainsFunc(links(name), func(link string) bool {
+			return shared[link] > 1 && 2*shared[link] > len(names)
+		})
+	})
+}
+
+// links returns the inner words of a name that could precede a recipient. People share middle
+// names, so a word with a capital counts only with the first word, which would mean "From".
+func links(name string) (found []string) {
+	words := strings.Fields(remark.ReplaceAllString(name, ""))
+	for i := 1; i < len(words)-1; i++ {
+		first, _ := utf8.DecodeRuneInString(words[i])
+		switch {
+		case !unicode.IsLetter(first), listed(nameParticles, strings.ToLower(words[i])):
+		case !unicode.IsUpper(first):
+			found = append(found, words[i])
+		case i > 1:
+			found = append(found, words[0]+" "+words[i])
+		}
+	}
+	return found
 }
 
 func listed(list, word string) bool { return strings.Contains(list, " "+word+" ") }
 
 func isLabel(name string) bool { return listed(labelWords, strings.ToLower(name)) }
+
+func isProperName(name string) bool { return properName.MatchString(name) && !isLabel(name) }
 
 // isSentence reports whether a name has several words, one of which is typical of sentences.
 func isSentence(name string) bool {
@@ -184,8 +215,13 @@ func matchTurn(line string) (candidate, bool) {
 	}
 
 	name, colon, text := strings.Trim(visible(groups[3]), "*_"), groups[5], groups[6]
-	if groups[2] != "" {
-		name = addressed.ReplaceAllString(name, "$1")
+	if groups[2] != "" && strings.HasPrefix(name, "From ") {
+		switch readings := readAddress(name); {
+		case len(readings) == 1:
+			name = readings[0].sender
+		case len(readings) > 1:
+			return candidate{}, false
+		}
 	}
 	words := strings.Fields(name)
 	if len(words) == 0 || len(words) > nameWordsMax {

@@ -1,7 +1,9 @@
 package dialogue
 
 import (
+	"cmp"
 	"regexp"
+	"slices"
 	"strings"
 	"unicode"
 
@@ -102,8 +104,29 @@ func (d *document) whatsApp() []entry {
 	}
 
 	d.checkJoined(entries, hasDate)
-	d.checkNames(entries, leadsToColon)
+	d.checkNames(entries, doubtfulName, leadsToColon)
+	d.checkPasted(entries)
 	return entries
+}
+
+// checkPasted doubts the messages whose stamps come from another device than the first one.
+func (d *document) checkPasted(entries []entry) {
+	first := ""
+	for _, e := range entries {
+		if e.Time == "" {
+			continue
+		}
+
+		notation := separators(e.Time)
+		if strings.HasPrefix(visible(d.lines[e.Line-1]), "[") {
+			notation += "["
+		}
+
+		first = cmp.Or(first, notation)
+		if notation != first {
+			d.doubt(pastedMessage, e.Line)
+		}
+	}
 }
 
 func startWhatsApp(lines []string) (Message, int) {
@@ -138,6 +161,15 @@ func matchStamp(pattern *regexp.Regexp, line string) (Message, int) {
 // shapeOf returns a timestamp without its digits.
 func shapeOf(time string) string {
 	return strings.Join(strings.FieldsFunc(time, unicode.IsDigit), "")
+}
+
+// separators returns the characters that stand alone between two numbers of a timestamp. Unlike its
+// words, they do not change with the time of day.
+func separators(time string) string {
+	parts := strings.FieldsFunc(time, unicode.IsDigit)
+	return strings.Join(slices.DeleteFunc(parts, func(part string) bool {
+		return len(part) > 1 || !strings.ContainsAny(part, "./-:")
+	}), "")
 }
 
 // groupName returns the name under which an iPhone writes the notices of a group, or "". It is that

@@ -3,25 +3,7 @@ package dialogue
 import (
 	"regexp"
 	"strings"
-)
-
-var (
-	// zoomRecorded matches a message in the chat of a recording.
-	zoomRecorded = regexp.MustCompile(`^(?P<time>\d\d:\d\d:\d\d)\t *(?P<speaker>[^\t]{1,120}?) ?:` +
-		`(?:\t(?P<text>.*))?$`)
-	// zoomSaved matches "From Ann to Everyone:" in a saved chat. The recipient is optional.
-	zoomSaved = regexp.MustCompile(zoomTimePattern + `From` + zoomNamePattern +
-		`(?: +[Tt]o +.+?)?` + zoomTextPattern)
-	// zoomTranslated matches that line in other languages, where it needs the recipient.
-	zoomTranslated = regexp.MustCompile(zoomTimePattern + `(?:Von|De|Da|Van)` + zoomNamePattern +
-		` +(?:[Aa]n?|[àÀ]|[Pp]ara|naar|aan) +.+?` + zoomTextPattern)
-)
-
-// The parts of a message in a saved chat.
-const (
-	zoomTimePattern = `^(?P<time>` + clockPattern + `)\s+`
-	zoomNamePattern = ` +(?P<speaker>.{1,120}?)`
-	zoomTextPattern = `\pZ*:(?:\s(?P<text>.*))?$`
+	"unicode"
 )
 
 // Each participant's Zoom words replies and reactions in its own language. The quotation is the
@@ -36,27 +18,42 @@ var (
 		`Removed an? "?` + emojiPattern + `"? (?:reaction )?from .*|(?:add|remove) ` + emojiPattern + `)$`)
 	// shortened matches a first line with a quotation that ends in an ellipsis.
 	shortened = regexp.MustCompile(`^[^\n"“„«「]{0,40}["“„«「][^\n]{10,40}(?:\.\.\.|…)\pZ?["”“»」]`)
+	// quoting matches a first line with a quotation between a few words, and has these three groups.
+	quoting = regexp.MustCompile(`^([^\n"“„«「]{0,40})["“„«「]([^\n]{1,60})["”“»」]([^\n]{0,40})(?:\n|$)`)
 )
 
 // emojiPattern is one emoji, which can be newer than Go's tables.
 const emojiPattern = `[\d#*]?[^\x00-\x7f\pL]{1,12}`
 
-func startZoom(lines []string) (Message, int) {
-	if lines[0] == "" || lines[0][0] < '0' || lines[0][0] > '9' {
-		return Message{}, 0
-	}
-	return either(zoomSaved, zoomTranslated, zoomRecorded)(lines)
-}
-
 func (d *document) finishZoom(entries []entry) []entry {
 	for i := range entries {
 		m := &entries[i].Message
 		unquote(m)
-		if m.Kind == Written && shortened.MatchString(m.Text) {
+		if m.Kind == Written && mayQuote(m.Text, entries[:i]) {
 			d.doubt(doubtfulQuote, m.Line)
 		}
 	}
 	return entries
+}
+
+// mayQuote reports whether a text is laid out as a reply or a reaction in any language.
+func mayQuote(text string, earlier []entry) bool {
+	if shortened.MatchString(text) {
+		return true
+	}
+	groups := quoting.FindStringSubmatch(text)
+	if groups == nil {
+		return false
+	}
+
+	before, quotation, after, rest := groups[1], groups[2], groups[3], text[len(groups[0]):]
+	nextLine, _, _ := strings.Cut(rest, "\n")
+	if rest != "" && blank(nextLine) && !blank(before) && blank(after) {
+		return true
+	}
+
+	hasEmoji := strings.ContainsFunc(before+after, unicode.IsSymbol)
+	return (hasEmoji || rest != "") && beginsMessage(quotation, earlier)
 }
 
 // unquote removes the quotation from a reply of Zoom, and marks a reaction.
