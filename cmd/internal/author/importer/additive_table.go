@@ -129,6 +129,9 @@ func (a *additiveImport) readTable(raw []byte) error {
 		return err
 	}
 	t.encoding, t.decimal = file.Encoding, o.Decimal
+	if o.withBins {
+		header.OtherSheets = sheetsOfRows(raw, file, header.OtherSheets, o.Columns)
+	}
 	t.noteSheets(header, o)
 	a.table = t
 

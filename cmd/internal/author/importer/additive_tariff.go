@@ -42,8 +42,22 @@ func readTariff(raw []byte, o *Options) (*additive.Model, error) {
 	})
 	options.Seen = func(variable string) []string { return textsIn(data(), o.Sheet, variable) }
 
+	if sameFile(o.Model, o.Data) {
+		o.withBins = true
+		options.RowsSheet = func(variables []string) string {
+			if data() == nil {
+				return ""
+			}
+			table, err := data().WithSheet(o.Sheet).Table("", isAmong(variables))
+			if err != nil {
+				return ""
+			}
+			return table.Sheet
+		}
+	}
+
 	hasBins := o.Sheet != "" && tariff.HasBins(raw, o.Sheet)
-	if hasBins && (sameFile(o.Model, o.Data) || data() == nil || !data().HasSheet(o.Sheet)) {
+	if hasBins && (o.withBins || data() == nil || !data().HasSheet(o.Sheet)) {
 		options.Sheet, o.Sheet, o.choseBins = o.Sheet, "", true
 		return tariff.Read(raw, options)
 	}
@@ -55,6 +69,27 @@ func readTariff(raw []byte, o *Options) (*additive.Model, error) {
 		return tariff.Read(raw, options)
 	}
 	return m, err
+}
+
+// isAmong returns a function that reports whether a name is that of one of some columns.
+func isAmong(columns []string) func(name string) bool {
+	folded := make(map[string]bool)
+	for _, column := range columns {
+		folded[ingest.FoldColumn(column)] = true
+	}
+	return func(name string) bool { return folded[ingest.FoldColumn(name)] }
+}
+
+// sheetsOfRows returns those of some sheets that could have rows, in a workbook that also has the
+// bins. [tariff.Read] has named the others.
+func sheetsOfRows(raw []byte, file *ingest.File, sheets []ingest.Outline, columns []string) []ingest.Outline {
+	hasRows := make(map[string]bool)
+	for _, o := range file.Outlines(isAmong(columns)) {
+		hasRows[o.Name] = o.Header != nil
+	}
+	return slices.DeleteFunc(sheets, func(o ingest.Outline) bool {
+		return !hasRows[o.Name] || tariff.HasBins(raw, o.Name)
+	})
 }
 
 // needsSheet reports whether an error asks for the choice of a sheet.
@@ -74,7 +109,7 @@ func textsIn(file *ingest.File, sheet, column string) (texts []string) {
 	if file == nil {
 		return nil
 	}
-	isColumn := func(name string) bool { return ingest.SameColumn(name, column) }
+	isColumn := isAmong([]string{column})
 	table, err := file.WithSheet(sheet).Table(column, isColumn)
 	if err != nil {
 		return nil

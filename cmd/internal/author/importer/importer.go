@@ -131,6 +131,8 @@ type Options struct {
 	cells *parity.Table
 	// choseBins reports that the author's Sheet was that of a table of bins, and is now empty.
 	choseBins bool
+	// withBins reports that Data is also the file of a table of bins.
+	withBins bool
 	// retry is set while [advise] tries other options.
 	retry bool
 	// smallBlock is [sealing.Forest.SmallBlock].

@@ -104,6 +104,12 @@ func TestSheetsOfBinsAndRows(t *testing.T) {
 		wantInReport(t, o, "in all 30 rows", `nothing from the sheets "Old"`)
 	}
 
+	both := withRows(t, book(current, policies), "")
+	both.Data, both.Scores.Columns = both.Model, []string{"premium"}
+	if d := converted(t, both); len(d.Warnings) > 0 {
+		t.Error(d.Text())
+	}
+
 	more := ingesttest.Sheet{Name: "More", Text: rows}
 	undecided := withRows(t, book(old, current), book(policies, more))
 	undecided.Sheet = "New"

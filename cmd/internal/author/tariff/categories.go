@@ -58,6 +58,8 @@ var (
 	// pair matches two numbers with any sign or short word between them, except the x of 4x4.
 	pair = regexp.MustCompile(`^(\D*[ .\[\](])?` + currency + amount +
 		`(?: ?[^\pL\d.,× ]{1,2} ?| | (?:[^\PLxX]{1,2}|tot|till?|até) )` + amount + `\D*$`)
+	// joined matches the middle of a pair that has a dash or a word for "to".
+	joined = regexp.MustCompile(`\d(?: ?` + dash + ` ?| (?i:[aà]|a[lu]|do|до|tot?|till?|até) )\d`)
 	// productName matches a name such as 9-3 Aero.
 	productName = regexp.MustCompile(`^\d+-\d+ \pL`)
 	// A list of codes or an abbreviated number may also be the name of a category.
@@ -96,8 +98,9 @@ func ascendingEnds(pattern *regexp.Regexp, text string) (low, high float64, name
 type suspect struct {
 	located
 
-	// likely reports that it is more likely a band than a category.
-	likely bool
+	// likely reports that it is more likely a band than a category. chained reports that it only
+	// follows or precedes another pair, as the limits 25/50 and 50/100 do too.
+	likely, chained bool
 }
 
 // suspectsIn returns the suspects among the members of a variable, the likely ones first.
@@ -122,15 +125,16 @@ func suspectsIn(members []located, open bool) []suspect {
 		text := plainly(m.text)
 		_, _, named, isSpan := ascendingEnds(span, text)
 		_, high, _, isPair := ascendingEnds(pair, text)
+		chained := isPair && (starts[high] || starts[high+1])
 
 		switch {
 		case bandForms.MatchString(text) && strings.ContainsAny(text, digits),
 			isSpan && (!named || spans > 1), // A single one may be a name, such as Boeing 737-800.
-			isPair && (starts[high] || starts[high+1]),
+			chained && (open || joined.MatchString(text)),
 			open && numbered.MatchString(m.text):
-			likely = append(likely, suspect{m, true})
-		case isSpan, codeForms.MatchString(text), open && shortened.MatchString(text):
-			possible = append(possible, suspect{m, false})
+			likely = append(likely, suspect{located: m, likely: true})
+		case chained, isSpan, codeForms.MatchString(text), open && shortened.MatchString(text):
+			possible = append(possible, suspect{located: m, chained: chained})
 		}
 	}
 	return append(likely, possible...)
@@ -151,7 +155,7 @@ func (b *builder) checkCategories(variable string, members []located, open bool)
 	}
 
 	first := suspects[0]
-	if first.likely {
+	if first.likely && (open || !isOneName(suspects, members)) {
 		seen := setOf(b.options.Seen, variable)
 		if !slices.ContainsFunc(suspects, func(s suspect) bool { return s.likely && seen[s.text] }) {
 			return first.bin.errorf("%.40q looks like a band, but is none; write it in the numbers that "+
@@ -164,6 +168,38 @@ func (b *builder) checkCategories(variable string, members []located, open bool)
 		"matches it; confirm such names as ['name'] or with --categories, or else write a band as "+
 		"[18, 25), and several codes as 1%%,%%2", first.text, variable))
 	return nil
+}
+
+// checkNaN reports a category with the name that pandas prints for a missing value.
+func (b *builder) checkNaN(variable string, members []located) {
+	for _, m := range members {
+		if (m.text == "nan" || m.text == "NaN" || m.text == "<NA>") && !setOf(b.options.Listed, variable)[m.text] {
+			b.warn(m.bin.errorf("%q is read as a category of %.80q, and an empty cell has no bin; for a "+
+				"missing value write missing, or '' in a list, or else confirm the name with --categories",
+				m.text, variable))
+			return
+		}
+	}
+}
+
+// isOneName reports whether the first suspect is the only one that resembles a band, and stands
+// among plain categories, as "3+ rooms" does beside "2 rooms".
+func isOneName(suspects []suspect, members []located) bool {
+	if slices.ContainsFunc(suspects[1:], func(s suspect) bool { return s.likely || s.chained }) {
+		return false
+	}
+
+	// Of two pairs that follow each other, only the earlier one is marked.
+	if _, high, _, ok := ascendingEnds(pair, plainly(suspects[0].text)); ok {
+		for _, m := range members {
+			if low, _, _, ok := ascendingEnds(pair, plainly(m.text)); ok && (low == high || low == high+1) {
+				return false
+			}
+		}
+	}
+	return slices.ContainsFunc(members, func(m located) bool {
+		return !m.isBand && m.text != suspects[0].text
+	})
 }
 
 // setOf returns the names that a function of [Options] has for a variable.

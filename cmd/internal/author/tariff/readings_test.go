@@ -91,19 +91,23 @@ func TestBandsAreNoCategories(t *testing.T) {
 		"24歳以下", "[1 2]", "{1 2}", "(18 25]", "[18:25)", "lt_25", "50-75 kW", "0-50 km/h",
 		"< 18 or > 65", "... < 100 DM", "1e3 <= x < 2e3 m²", "age 65+", "LOW-24", "60-high",
 	} {
-		for _, others := range [][]string{nil, {"else"}, {"none", "unknown"}, {"0", "1"}} {
+		for _, others := range [][]string{nil, {"else"}, {"none", "< 1 t"}, {"0", "1"}} {
 			wantOutcome(t, card(append(others, bin)...), Options{}, "refused", "looks like a band")
 		}
+		wantOutcome(t, card("none", "unknown", bin), Options{}, "warned", "is read as a category")
 		wantOutcome(t, card("['"+bin+"']", "else"), Options{}, "read", "")
 	}
 
 	for _, bins := range []string{
-		"18/24  25/59", "18_24  25_59", "18 do 24  25 do 59", "age 18-24  age 30-39", "1/2  else",
-		"1;2  3;4", "1|2  else",
+		"18/24  25/59  else", "18/24  25/59  60 plus  none", "18 do 24  25 do 59", "age 18-24  age 30-39",
+		"1/2  else", "1;2  3;4", "1|2  else",
 	} {
 		wantOutcome(t, cardOf(bins), Options{}, "refused", "['")
 	}
-	for _, bins := range []string{"1/2  5/8", "Boeing 737-800  Airbus", "10k  else", "1_2  else"} {
+	for _, bins := range []string{
+		"1/2  5/8", "Boeing 737-800  Airbus", "10k  else", "1_2  else", "15/30  30/60  60/120",
+		"18_24  25_59", "1 room  2 rooms  3+ rooms", "Tier 1  Tier 2+",
+	} {
 		wantOutcome(t, cardOf(bins), Options{}, "warned", "is read as a category")
 	}
 	wantOutcome(t, cardOf("00-950  else"), Options{}, "warned", "if it is a code")
@@ -121,4 +125,42 @@ func TestCategoriesWithDigits(t *testing.T) {
 	} {
 		wantOutcome(t, cardOf(bins), Options{}, "read", "")
 	}
+}
+
+func withRows(values ...string) Options {
+	return Options{Seen: func(string) []string { return values }}
+}
+
+func TestGroupsOfCodes(t *testing.T) {
+	t.Parallel()
+	for bin, part := range map[string]string{
+		"K-M": "L", "k to m": "l", "C50–C58": "C53.1", "N1-N12": "N9", "SE/NO": "NO", "EH*": "EH12",
+		"EH??": "EH12", "P or Q": "Q", "P & Q": "P", "SE NO": "SE", "W|S": "W", "hill\ncoast": "coast",
+		"札幌、仙台": "仙台", "札幌，仙台": "札幌",
+	} {
+		table := card(bin, "else")
+		wantOutcome(t, table, Options{}, "warned", "is read as one category")
+		wantOutcome(t, table, withRows("ZZZ"), "warned", "is read as one category")
+		wantOutcome(t, table, withRows("ZZZ", part), "refused", part)
+
+		wantOutcome(t, table, withRows(part, bin), "read", "")
+		wantOutcome(t, table, Options{Listed: withRows(bin).Seen}, "read", "")
+		wantOutcome(t, card("['"+bin+"']", "else"), withRows(part), "read", "")
+		wantOutcome(t, card(bin, "other"), withRows(part), "read", "")
+	}
+
+	for _, bins := range []string{
+		"part-time", "co-op", "T-shirt", "X-RAY", "N/A", "A+", "Food and drink", "car  home  car/home",
+	} {
+		wantOutcome(t, cardOf(bins+"  else"), withRows("part", "co", "A", "Food", "car"), "read", "")
+	}
+	wantOutcome(t, cardOf("hill and coast  else"), withRows("hill", "coast"), "refused", "no row has")
+	wantOutcome(t, cardOf("DE-HH  else"), withRows("DE-NW"), "warned", "is read as one category")
+}
+
+func TestNaNIsNoSilentCategory(t *testing.T) {
+	t.Parallel()
+	wantOutcome(t, card("own", "['rent', 'nan']"), Options{}, "warned", "an empty cell has no bin")
+	wantOutcome(t, card("own", "['nan']", "missing"), Options{}, "read", "")
+	check(t, card("own", "['rent', '']"), map[string]float64{"": 2, "rent": 2})
 }

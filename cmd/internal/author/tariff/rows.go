@@ -53,7 +53,6 @@ func (r *reader) entries() ([]entry, error) {
 	for i, row := range r.table.Rows {
 		if r.isHeading(row) {
 			heading := r.cell(row, roleVariable)
-			r.unused = append(r.unused, filled(row[len(r.table.Columns):])...)
 			if heading.Text != "" && !r.headsBins(i) {
 				r.unused = append(r.unused, heading)
 			}
@@ -94,11 +93,12 @@ func (r *reader) headsBins(at int) bool {
 	return next == "" || ingest.SameColumn(next, r.cell(rows[at], roleVariable).Text)
 }
 
-// checkCells refuses a row that is too long, or has a cell without a plain value.
+// checkCells refuses a row that has a cell without a plain value. It also refuses a line of text
+// that is too long, because a stray separator shifts the cells.
 func (r *reader) checkCells(row []ingest.Cell) error {
-	if len(row) > len(r.table.Columns) {
-		return row[len(r.table.Columns)].Errorf("the row has more cells than the header; put quotes " +
-			"around a bin or a number that contains the separator")
+	if beyond := filled(row[len(r.table.Columns):]); len(beyond) > 0 && r.table.Sheet == "" {
+		return beyond[0].Errorf("the row has more cells than the header; put quotes around a bin or a " +
+			"number that contains the separator, and give a column of remarks a name")
 	}
 	for _, at := range slices.Sorted(maps.Values(r.columns)) {
 		if err := checkKind(row[at]); err != nil {

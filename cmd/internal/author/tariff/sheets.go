@@ -2,6 +2,7 @@ package tariff
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -67,7 +68,16 @@ func (b *builder) readSheets(file *ingest.File) ([]entry, error) {
 		read = append(read, r.table.Sheet)
 	}
 
-	b.reportSheets(read, outlines)
+	if b.options.RowsSheet != nil {
+		var variables []string
+		for _, e := range entries {
+			variables = append(variables, e.variables...)
+		}
+		rows := b.options.RowsSheet(slices.Compact(variables))
+		outlines = slices.DeleteFunc(outlines, func(o ingest.Outline) bool { return o.Name == rows })
+	}
+
+	b.reportSheets(file, read, outlines)
 	return entries, nil
 }
 
@@ -99,28 +109,59 @@ func (b *builder) conflict(r *reader, earlier, entries []entry) string {
 	return ""
 }
 
-// reportSheets names the sheets that were joined, and those that were left out.
-func (b *builder) reportSheets(read []string, all []ingest.Outline) {
+// reportSheets names the sheets that were joined, and those that were left out. A hidden sheet gets
+// a warning too, because authors also hide the tables that their formulas use.
+func (b *builder) reportSheets(file *ingest.File, read []string, all []ingest.Outline) {
 	if len(read) > 1 {
-		b.warnf("the model joins the bins of the sheets %s; if one is no part of it, hide that sheet",
-			ingest.List(read))
+		b.warnf("the model joins the bins of the sheets %s; if one is no part of it, import a copy "+
+			"without that sheet", ingest.List(read))
 	}
 
-	others := slices.DeleteFunc(all, func(o ingest.Outline) bool {
-		return slices.Contains(read, o.Name)
-	})
-	if len(others) == 0 {
-		return
+	var noted, suspect []ingest.Outline
+	for _, o := range all {
+		switch {
+		case slices.Contains(read, o.Name):
+		case b.options.Sheet != "" || isProse(file.WithSheet(o.Name)):
+			noted = append(noted, o)
+		default:
+			suspect = append(suspect, o)
+		}
 	}
 
-	text := fmt.Sprintf("the model has the bins of %s, and nothing from the sheets %s",
-		ingest.List(read), ingest.ListSheets(others))
-	if b.options.Sheet != "" {
-		b.model.Notes = append(b.model.Notes, text)
-		return
+	describe := func(sheets []ingest.Outline) string {
+		list := ingest.ListSheets(sheets)
+		if slices.ContainsFunc(sheets, func(o ingest.Outline) bool { return !o.Hidden }) {
+			list = "the sheets " + list
+		}
+		return fmt.Sprintf("the model has the bins of %s, and nothing from %s", ingest.List(read), list)
 	}
-	b.warnf("%s; a part of the model needs a visible sheet with a header such as variable, bin, "+
-		"points", text)
+	if noted != nil {
+		b.model.Notes = append(b.model.Notes, describe(noted))
+	}
+	if suspect != nil {
+		b.warnf("%s; a part of the model needs a visible sheet with a header such as variable, bin, "+
+			"points", describe(suspect))
+	}
+}
+
+// year matches a year after a word, as in a title.
+var year = regexp.MustCompile(`\pL 20[1-3]\d\b`)
+
+// isProse reports whether a file's sheet has no digits except in dates and years.
+func isProse(file *ingest.File) bool {
+	hasNumber := func(row []ingest.Cell) bool {
+		return slices.ContainsFunc(row, func(c ingest.Cell) bool {
+			return c.Kind == ingest.CellFormula ||
+				c.Kind != ingest.CellDate && strings.ContainsAny(year.ReplaceAllString(c.Text, ""), digits)
+		})
+	}
+
+	table, err := file.Table("", func(string) bool { return true })
+	if err != nil || hasNumber(table.Columns) || slices.ContainsFunc(table.Rows, hasNumber) {
+		return false
+	}
+	rest, err := file.Leftovers(table)
+	return err == nil && !slices.ContainsFunc(rest, hasNumber)
 }
 
 // A sheetName is empty unless the model has several sheets, which messages must then tell apart.

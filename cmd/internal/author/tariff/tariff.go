@@ -18,6 +18,9 @@ type Options struct {
 	// Listed returns the categories that the author has declared for a variable, and Seen the texts
 	// that the author's rows have in its column. Both may be nil.
 	Listed, Seen func(variable string) []string
+	// RowsSheet returns the sheet of the same workbook that has the rows for some variables. It may
+	// be nil.
+	RowsSheet func(variables []string) string
 }
 
 // An entry is a row of the table.
@@ -74,7 +77,7 @@ type reader struct {
 	decimal ingest.Decimal
 	// decimalComma is the result of [reader.favoursDecimalComma].
 	decimalComma bool
-	// unused has the cells that are in no entry and in no named column.
+	// unused has the cells that are in no entry, and in no column that describes the bins.
 	unused []ingest.Cell
 }
 
@@ -139,7 +142,6 @@ func (r *reader) read(file *ingest.File) (entries []entry, err error) {
 	if err := r.checkLeftovers(file, entries); err != nil {
 		return nil, err
 	}
-	r.checkUnnamed()
 	r.reportUnused()
 	return entries, nil
 }
@@ -180,7 +182,6 @@ func roleOf(name string) string {
 // findColumns assigns the roles of the table's columns.
 func (r *reader) findColumns() error {
 	r.columns = make(map[string]int)
-	var ignored []string
 
 	for i, header := range r.table.Columns {
 		role := roleOf(header.Text)
@@ -196,7 +197,6 @@ func (r *reader) findColumns() error {
 				"one value; give each value a row of its own", header.Text)))
 			continue
 		case role == "":
-			ignored = append(ignored, header.Text)
 			continue
 		case repeated:
 			return header.Errorf("the columns %.40q and %.40q have the same meaning; remove or rename one",
@@ -213,11 +213,6 @@ func (r *reader) findColumns() error {
 			ingest.List(ingest.Texts(r.table.Columns)))
 	}
 
-	ignored = slices.DeleteFunc(ignored, func(name string) bool { return name == "" })
-	if len(ignored) > 0 {
-		r.model.Notes = append(r.model.Notes, "the model does not use the table's columns "+
-			ingest.List(ignored))
-	}
 	if len(r.table.Hidden) > 0 {
 		r.model.Notes = append(r.model.Notes,
 			fmt.Sprintf("the model includes the %d rows that the sheet hides", len(r.table.Hidden)))

@@ -16,43 +16,37 @@ func (r *reader) checkLeftovers(file *ingest.File, entries []entry) error {
 	if err != nil {
 		return err
 	}
-	hasBase := slices.ContainsFunc(entries, func(e entry) bool { return len(e.variables) == 0 })
+	beside, lone := r.besideBins()
+	rows = append(rows, beside...)
 
 	for _, row := range rows {
 		cells := filled(row)
-		if len(cells) == 0 {
-			continue
-		}
-
-		switch {
-		case isHeader(ingest.Texts(cells)):
+		if isHeader(ingest.Texts(cells)) {
 			return cells[0].Errorf("this is the header of a second table of bins, besides that in row %d; "+
 				"put all bins below one header, which may have both \"bin\" and \"from\"",
 				r.table.Columns[0].Line)
-		case !hasBase && len(cells) == 2 && isBase(strings.TrimSuffix(cells[0].Text, ":")) &&
-			single.MatchString(cells[1].Text):
-			return cells[0].Errorf("%.40q is outside the table, which has no base value; move it into a row "+
-				"below the header", cells[0].Text)
 		}
 		r.unused = append(r.unused, cells...)
 	}
-	return nil
+
+	if slices.ContainsFunc(entries, func(e entry) bool { return len(e.variables) == 0 }) {
+		return nil
+	}
+	return checkBase(slices.Concat(rows, lone, [][]ingest.Cell{r.table.Columns}))
 }
 
-// checkUnnamed records the cells of columns without a name as unused. A first column of that kind
-// has the names of the rows, as R and pandas write them.
-func (r *reader) checkUnnamed() {
-	for i, header := range r.table.Columns {
-		if header.Text != "" {
-			continue
-		}
-		for _, row := range r.table.Rows {
-			isIndex := i == 0 && strings.Trim(row[i].Text, digits) == ""
-			if row[i].Text != "" && !isIndex {
-				r.unused = append(r.unused, row[i])
+// checkBase refuses a name of the base value that a number follows.
+func checkBase(rows [][]ingest.Cell) error {
+	for _, row := range rows {
+		cells := filled(row)
+		for i := 1; i < len(cells); i++ {
+			if name := cells[i-1]; isBase(strings.TrimSuffix(name.Text, ":")) && single.MatchString(cells[i].Text) {
+				return name.Errorf("%.40q is outside the table, which has no base value; move it into a row "+
+					"below the header", name.Text)
 			}
 		}
 	}
+	return nil
 }
 
 // reportUnused lists the unused cells. Without a digit they are titles or footnotes, and get a note

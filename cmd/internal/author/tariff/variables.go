@@ -53,6 +53,15 @@ func (b *builder) fieldOf(name string, bins []bin, open bool) (additive.Field, e
 		return additive.Field{}, err
 	}
 
+	if open {
+		if err := b.checkGroups(name, distinct); err != nil {
+			return additive.Field{}, err
+		}
+	}
+	if !optional {
+		b.checkNaN(name, distinct)
+	}
+
 	if category != nil {
 		return categoryField(name, members, open, optional), nil
 	}

@@ -36,6 +36,20 @@ func TestSheetsAreJoined(t *testing.T) {
 	wantOutcome(t, gap, Options{}, "refused", `sheet "S2": cell A3: there is a gap`)
 }
 
+func TestSheetsThatAreLeftOut(t *testing.T) {
+	t.Parallel()
+	for _, cover := range []string{"Draft", "Home tariff 2026\n\nChecked by,Ann"} {
+		wantOutcome(t, book(t, cover, areas), Options{}, "read", "")
+	}
+	for _, values := range []string{"Floor,2020", "Floor 90\n\nChecked by,Ann", "Notes\n,,,7"} {
+		wantOutcome(t, book(t, values, areas), Options{}, "warned", `nothing from the sheets "S1"`)
+	}
+
+	hidden := ingesttest.Workbook(t, ingesttest.Sheet{Name: "Areas", Text: areas},
+		ingesttest.Sheet{Name: "Ages", Text: ages, Hidden: true})
+	wantOutcome(t, string(hidden), Options{}, "warned", `nothing from the hidden "Ages"`)
+}
+
 func TestVersionsNeedAChoice(t *testing.T) {
 	t.Parallel()
 	for second, cause := range map[string]string{
