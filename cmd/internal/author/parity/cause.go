@@ -9,6 +9,10 @@ import (
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
+// laterStep ends the advice for a step that production applies to the model's output.
+const laterStep = "and have buyers apply it to the answers, or add it to the model unless that is a " +
+	"table of bins"
+
 // cause returns the likely cause of a mismatch, or "" if it finds none. It tries the most specific
 // explanations first. An explanation affects only the message: the import stops in any case.
 func (c *comparison) cause() string {
@@ -71,8 +75,8 @@ func (c *comparison) limits() string {
 	if len(c.wrong) < 3 || !c.explains(func(s score) float64 { return min(max(s.model, low), high) }) {
 		return ""
 	}
-	return fmt.Sprintf("the production system limits its scores to the range from %.6g to %.6g; add "+
-		"that floor or cap to the model, or supply the scores before it", low, high)
+	return fmt.Sprintf("the production system limits its scores to the range from %.6g to %.6g; supply "+
+		"the scores before that floor or cap, %s", low, high, laterStep)
 }
 
 // otherUnit recognises scores that are a simple function of the predictions.
@@ -239,7 +243,7 @@ func (c *comparison) calibration() string {
 		return ""
 	}
 	return "the scores rank the rows as the model does, so the production system calibrates, bands " +
-		"or rounds them; add that step to the model, or supply the scores before it"
+		"or rounds them; supply the scores before that step, " + laterStep
 }
 
 func (c *comparison) fewRows() string {

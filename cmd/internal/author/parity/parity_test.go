@@ -130,6 +130,7 @@ func TestCauses(t *testing.T) {
 		{classifier, func(a applicant) float64 { return 1 - a.risk() }, `--scores-of "good"`},
 		{classifier, func(a applicant) float64 { return applicants[199-a.index].risk() }, "another order"},
 		{classifier, func(a applicant) float64 { return max(a.risk(), 0.01) }, "range from 0.01 to"},
+		{classifier, func(a applicant) float64 { return max(a.risk(), 0.01) }, "have buyers apply it"},
 		{classifier, func(a applicant) float64 { return 100 * a.risk() }, "100 times"},
 		{classifier, func(a applicant) float64 { return sigmoid(a.odds - 1) }, "adds -1 to the log-odds"},
 		{classifier, func(a applicant) float64 { return a.odds }, "raw margins"},
