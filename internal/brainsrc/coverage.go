@@ -157,5 +157,17 @@ func (l layout) check(model []byte) (warnings []string, _ error) {
 		return []string{"the model's numbers look like f32, but the manifest says i32; if they are " +
 			"floats, set the tensors' type to f32"}, nil
 	}
-	return l.warnings(), nil
+	return append(l.warnings(), l.zeroWarnings(model)...), nil
+}
+
+// zeroWarnings reports if the largest tensor has integers that are all 0, as small floats become
+// when they are cast. Smaller tensors may be biases, which often are 0.
+func (l layout) zeroWarnings(model []byte) []string {
+	t := slices.MaxFunc(l.tensors, func(a, b typedTensor) int { return cmp.Compare(a.Count(), b.Count()) })
+	isSet := func(b byte) bool { return b != 0 }
+	if t.declared.float || t.declared.size == 0 || slices.ContainsFunc(model[t.Offset:][:t.Bytes()], isSet) {
+		return nil
+	}
+	return []string{fmt.Sprintf("tensor %q has only zeros; if its weights were floats, multiply them by "+
+		"2^frac and round them before you write them as %s, or keep them as f32", t.Name, t.declared)}
 }

@@ -64,7 +64,8 @@ func TestModelOfAnotherType(t *testing.T) {
 		{linear("f32", 3, 128, 140), npy("<f8", doubles), "holds f64"},
 		{linear("i32", 3, 128, 140), npy("<f4", singles), "holds f32"},
 		{f32, []byte("PK\x03\x04 and the rest of an archive"), "ZIP archive"},
-		{f32, []byte("0.5\n0.2\n1.0\n0.5\n"), "text"},
+		{f32, []byte("0.5\n0.2\n1.0\n0.5\n"), `is text: write the numbers alone, as NumPy's array.astype("<f4")`},
+		{f32, raw([]float64{0.4312, -0.2177, 0.7391}), "the manifest's type"},
 	} {
 		_, err := brainsrc.Read([]byte(c.manifest), model(c.file))
 		if err == nil || !strings.Contains(err.Error(), c.want) {
@@ -96,6 +97,7 @@ func TestUnusedBytesAreNamed(t *testing.T) {
 		{linear("i32", 1, 0, 8), raw([]int64{-2, 1}), "4 to 7, 12 to 15"},
 		{linear("f32", 3, 128, 140), npy("<f4", singles), "0 to 127"},
 		{i32, raw(singles), "look like f32"},
+		{i32, raw([]int32{0, 0, 0, 2}), `"w" has only zeros`},
 	} {
 		b, err := brainsrc.Read([]byte(c.manifest), model(c.file))
 		if err != nil || !strings.Contains(strings.Join(b.Warnings, "\n"), c.want) {

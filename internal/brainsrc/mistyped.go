@@ -18,9 +18,6 @@ const (
 	// Integers that all look like floats are reported from floatsMin different ones on. They are
 	// refused from floatsSure on, or as 64-bit numbers, where chance is much less likely.
 	floatsMin, floatsSure = 3, 8
-
-	rawNumbers = `write the numbers alone, as NumPy's array.astype("<f8").tofile(name) does for the ` +
-		"type f64"
 )
 
 // A numberType is a way to store numbers. Its zero value stands for [abi.Rows8].
@@ -126,10 +123,17 @@ func (l layout) checkFormat(model []byte) error {
 	if first > 0 && m == nil || l.unused() == 0 && !l.tensors[0].declared.float {
 		return nil
 	}
-	if name := formatOf(model, head); name != "" {
-		return fmt.Errorf("is %s: %s", name, rawNumbers)
+	name := formatOf(model, head)
+	if name == "" {
+		return nil
 	}
-	return nil
+
+	example := l.tensors[0].declared
+	if example.size == 0 {
+		return fmt.Errorf("is %s: write the numbers alone, in the types of the manifest", name)
+	}
+	return fmt.Errorf("is %s: write the numbers alone, as NumPy's array.astype(%q).tofile(name) does "+
+		"for the manifest's type %s", name, example.numpy(), example)
 }
 
 // formatOf names the format of a file that begins with head, or returns "".

@@ -61,8 +61,9 @@ func (b *Brain) quantise(floats map[int]bool) error {
 			n := math.RoundToEven(math.Ldexp(v, frac))
 			values[i][k] -= math.Ldexp(n, -frac)
 			if math.Abs(n) > math.MaxInt32 {
-				return fmt.Errorf("%w: tensor %q contains %v, which is too large with frac %d: omit frac, or "+
-					"scale the weights down", ErrModel, t.Name, v, frac)
+				return fmt.Errorf("%w: tensor %q contains %v, which is too large with frac %d: check that "+
+					"the file has the manifest's type and offsets, omit frac, or scale the weights down",
+					ErrModel, t.Name, v, frac)
 			}
 			if err := binary.Write(&model, binary.LittleEndian, int32(n)); err != nil {
 				return err

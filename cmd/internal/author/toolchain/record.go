@@ -72,7 +72,7 @@ func record(
 		}
 		if errors.Is(err, fhe.ErrNoise) {
 			err = fmt.Errorf("%w: the weights have too many fractional bits: lower frac, or keep the "+
-				"weights as f32 and omit frac", err)
+				"weights as f32 and omit frac; if the file has floats already, correct the tensors' type", err)
 		}
 	}
 	if err == nil && code.known == nil && pack.Take(file) == nil {
