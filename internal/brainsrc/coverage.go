@@ -163,9 +163,13 @@ func (l layout) check(model []byte) (warnings []string, _ error) {
 // zeroWarnings reports if the largest tensor has integers that are all 0, as small floats become
 // when they are cast. Smaller tensors may be biases, which often are 0.
 func (l layout) zeroWarnings(model []byte) []string {
-	t := slices.MaxFunc(l.tensors, func(a, b typedTensor) int { return cmp.Compare(a.Count(), b.Count()) })
-	isSet := func(b byte) bool { return b != 0 }
-	if t.declared.float || t.declared.size == 0 || slices.ContainsFunc(model[t.Offset:][:t.Bytes()], isSet) {
+	byCount := func(a, b typedTensor) int { return cmp.Compare(a.Count(), b.Count()) }
+	t := slices.MaxFunc(l.tensors, byCount)
+	if t.declared.float || t.declared.size == 0 {
+		return nil
+	}
+
+	if slices.ContainsFunc(model[t.Offset:][:t.Bytes()], func(b byte) bool { return b != 0 }) {
 		return nil
 	}
 	return []string{fmt.Sprintf("tensor %q has only zeros; if its weights were floats, multiply them by "+

@@ -82,7 +82,9 @@ func isAmong(columns []string) func(name string) bool {
 
 // sheetsOfRows returns those of some sheets that could have rows, in a workbook that also has the
 // bins. [tariff.Read] has named the others.
-func sheetsOfRows(raw []byte, file *ingest.File, sheets []ingest.Outline, columns []string) []ingest.Outline {
+func sheetsOfRows(
+	raw []byte, file *ingest.File, sheets []ingest.Outline, columns []string,
+) []ingest.Outline {
 	hasRows := make(map[string]bool)
 	for _, o := range file.Outlines(isAmong(columns)) {
 		hasRows[o.Name] = o.Header != nil

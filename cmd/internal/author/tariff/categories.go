@@ -173,7 +173,8 @@ func (b *builder) checkCategories(variable string, members []located, open bool)
 // checkNaN reports a category with the name that pandas prints for a missing value.
 func (b *builder) checkNaN(variable string, members []located) {
 	for _, m := range members {
-		if (m.text == "nan" || m.text == "NaN" || m.text == "<NA>") && !setOf(b.options.Listed, variable)[m.text] {
+		isNaN := m.text == "nan" || m.text == "NaN" || m.text == "<NA>"
+		if isNaN && !setOf(b.options.Listed, variable)[m.text] {
 			b.warn(m.bin.errorf("%q is read as a category of %.80q, and an empty cell has no bin; for a "+
 				"missing value write missing, or '' in a list, or else confirm the name with --categories",
 				m.text, variable))

@@ -18,8 +18,8 @@ var (
 	separators = regexp.MustCompile(`(?i) ?(?:[/|\\,;、]| or ) ?`)
 	// conjunctions are common in names, so they suggest a list only between codes.
 	conjunctions = regexp.MustCompile(`(?i) ?(?:[&+・]| and ) ?`)
-	shortCodes   = regexp.MustCompile(`^` + letterCode + `(?:(?: ?[&+] ?| and )` + letterCode + `)+$|` +
-		`^\p{Lu}(?: \p{Lu})+$|^\p{Lu}{2}(?: \p{Lu}{2})+$`)
+	shortCodes   = regexp.MustCompile(`^` + letterCode + `(?:(?: ?[&+] ?| and )` + letterCode +
+		`)+$|^\p{Lu}(?: \p{Lu})+$|^\p{Lu}{2}(?: \p{Lu}{2})+$`)
 	codeRange = regexp.MustCompile(`^` + letterCode + `(?: ?` + dash + ` ?| to )` + letterCode + `$`)
 	wholeCode = regexp.MustCompile(`^` + letterCode + `(?:\.\d+)?$`)
 	wildcard  = regexp.MustCompile(`^([^*]*)\*+$|^(\p{Lu}[\p{Lu}\d]{0,3})[?%]+$`)
@@ -54,7 +54,8 @@ func groupIn(name string) (group, bool) {
 	}
 	if m := wildcard.FindStringSubmatch(text); m != nil {
 		prefix := m[1] + m[2]
-		return group{covers: func(v string) bool { return v != prefix && strings.HasPrefix(v, prefix) }}, true
+		covers := func(value string) bool { return value != prefix && strings.HasPrefix(value, prefix) }
+		return group{covers: covers}, true
 	}
 
 	var g group
@@ -70,7 +71,7 @@ func groupIn(name string) (group, bool) {
 	return g, len(g.parts) > 1 && !slices.Contains(g.parts, "")
 }
 
-// evidenceIn returns one of some values that the group has, or "". A weak group needs all its parts.
+// evidenceIn returns a value that the group has, or "". A weak group needs all its parts.
 func (g group) evidenceIn(values []string) string {
 	lacks := func(part string) bool { return !slices.Contains(values, part) }
 	if g.weak && slices.ContainsFunc(g.parts, lacks) {
@@ -111,7 +112,8 @@ func (b *builder) checkGroups(variable string, members []located) error {
 	}
 
 	seen := setOf(b.options.Seen, variable)
-	values := slices.DeleteFunc(slices.Sorted(maps.Keys(seen)), func(v string) bool { return binned[v] })
+	values := slices.Sorted(maps.Keys(seen))
+	values = slices.DeleteFunc(values, func(v string) bool { return binned[v] })
 	values = values[:min(len(values), valuesMax)]
 
 	const fix = "list several categories in full, as ['a', 'b', 'c'], or confirm one as ['name'] or " +

@@ -40,7 +40,8 @@ func checkBase(rows [][]ingest.Cell) error {
 	for _, row := range rows {
 		cells := filled(row)
 		for i := 1; i < len(cells); i++ {
-			if name := cells[i-1]; isBase(strings.TrimSuffix(name.Text, ":")) && single.MatchString(cells[i].Text) {
+			name, value := cells[i-1], cells[i]
+			if isBase(strings.TrimSuffix(name.Text, ":")) && single.MatchString(value.Text) {
 				return name.Errorf("%.40q is outside the table, which has no base value; move it into a row "+
 					"below the header", name.Text)
 			}
