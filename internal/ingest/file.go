@@ -96,16 +96,19 @@ func (f *File) Table(example string, known func(name string) bool) (*Table, erro
 	}
 	t := &Table{Sheet: s.name, OtherSheets: f.otherSheets(s.name), keepsLoneName: f.keepsLoneName}
 	skip, names := findHeader(g.rows, known)
-	if err := t.fill(g.rows, skip, names, example); err != nil {
+	if err := t.setColumns(g.rows, skip, names, example); err != nil {
 		return nil, err
 	}
+
+	// The columns of a table without a header are in line 0.
+	err = newRowWatcher(t, known, t.Columns[0].Line).takeSheet(g.rows[skip+1:])
 	t.dropMargin()
 	for _, row := range t.Rows {
 		if _, hidden := slices.BinarySearch(g.hidden, row[0].Line); hidden {
 			t.Hidden = append(t.Hidden, int(row[0].Line))
 		}
 	}
-	return t, nil
+	return t, err
 }
 
 // dropMargin removes the blank columns to the left of a table.

@@ -213,8 +213,13 @@ func openIndependentSheet(in io.Reader, name string, known func(string) bool) (*
 	for _, line := range g.hidden {
 		t.Hidden = append(t.Hidden, int(line))
 	}
-	if err := t.fill(g.rows, 0, 1, ""); err != nil {
+	if err := t.setColumns(g.rows, 0, 1, ""); err != nil {
 		return nil, err
+	}
+	for _, cells := range g.rows[1:] {
+		if row := t.complete(cells); row != nil {
+			t.Rows = append(t.Rows, row)
+		}
 	}
 	return t.Stream(), nil
 }

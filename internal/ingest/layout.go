@@ -69,25 +69,38 @@ func (t *Table) noteTitles(rows [][]Cell) {
 	t.irregular.title = strings.Clone(first.Text) // The cell would keep its piece of the text alive.
 }
 
-// A rowWatcher follows the rows of delimited text, and records their irregularities in the table.
+// nameBytesMax bounds the cells that may be names in a second header.
+const nameBytesMax = 128
+
+// A rowWatcher follows the rows of delimited text or a sheet, and records their irregularities in
+// the table.
 type rowWatcher struct {
 	table *Table
 	known func(name string) bool
+	// selective reports that known accepts only certain names, and not any text.
+	selective bool
 	// columns has the index of each column by its name in lower case. It lacks names that are
 	// numbers, which ordinary rows have too. longest is the length of the longest name.
 	columns map[string]int
 	longest int
+	// margin counts the columns before the first that has a name.
+	margin int
 
-	// previous is the last row of data. end is the last line of any row that is not blank.
-	previous []Cell
-	end      int32
-	// reordered, if not nil, is the error for any further row.
-	reordered error
+	// numeric marks the columns that have had a number.
+	numeric []bool
+	// end is the last line of any row that is not blank.
+	end int32
+	// misplaced, if not nil, is the error for any further row.
+	misplaced error
 }
 
 // newRowWatcher returns a watcher for the rows below the line end.
 func newRowWatcher(t *Table, known func(name string) bool, end int32) *rowWatcher {
-	w := &rowWatcher{table: t, known: known, columns: make(map[string]int), end: end}
+	w := &rowWatcher{
+		table: t, known: known, selective: known != nil && !known("no such name"),
+		columns: make(map[string]int), numeric: make([]bool, len(t.Columns)), end: end,
+		margin: max(0, slices.IndexFunc(t.Columns, func(c Cell) bool { return !c.blank() })),
+	}
 	for i, c := range t.Columns {
 		if _, number := readNumber(c.Text); !number && !c.blank() {
 			w.columns[strings.ToLower(c.Text)] = i
@@ -99,7 +112,7 @@ func newRowWatcher(t *Table, known func(name string) bool, end int32) *rowWatche
 
 // take returns the row of data for some cells, or nil if they are none. end is their last line.
 func (w *rowWatcher) take(cells []Cell, end int32) ([]Cell, error) {
-	if !slices.ContainsFunc(cells, func(c Cell) bool { return !c.blank() }) {
+	if !slices.ContainsFunc(w.withoutNotes(cells), func(c Cell) bool { return !c.blank() }) {
 		return nil, nil
 	}
 
@@ -114,11 +127,12 @@ func (w *rowWatcher) take(cells []Cell, end int32) ([]Cell, error) {
 	if row == nil {
 		return nil, nil
 	}
-	if w.reordered != nil {
-		return nil, w.reordered
+	if w.misplaced != nil {
+		return nil, w.misplaced
 	}
 
-	if len(cells) < len(w.table.Columns) {
+	// A sheet omits the empty cells at the end of a row.
+	if len(cells) < len(w.table.Columns) && !row[0].inSheet {
 		found.short.add(1, line)
 	}
 	if end > line {
@@ -126,45 +140,100 @@ func (w *rowWatcher) take(cells []Cell, end int32) ([]Cell, error) {
 			found.joined.add(1, cell.Line)
 		}
 	}
-	w.checkHeader(row)
-	w.previous = row
+	if w.mayBeHeader(row) {
+		w.checkHeader(w.withoutNotes(row))
+	}
 	return row, nil
 }
 
-// checkHeader notes a row that names several columns of the table. If it moves a known one, the
-// rows below would feed the wrong inputs.
-func (w *rowWatcher) checkHeader(row []Cell) {
-	// Looking up every cell of every row would slow down long tables.
-	const cellsSampled = 3
-	isName := func(c Cell) bool { return w.columnOf(c) >= 0 }
-	if !slices.ContainsFunc(row[:min(len(row), cellsSampled)], isName) {
-		return
+// takeSheet adds the rows of a sheet to the table, up to the first error.
+func (w *rowWatcher) takeSheet(rows [][]Cell) error {
+	for _, cells := range rows {
+		row, err := w.take(cells, cells[0].Line)
+		if err != nil {
+			return err
+		}
+		if row != nil {
+			w.table.Rows = append(w.table.Rows, row)
+		}
 	}
+	return nil
+}
 
-	named := make(map[int]bool)
-	var moved, belowNumber bool
-	for i, c := range row {
-		column := w.columnOf(c)
-		if column < 0 {
+// withoutNotes removes the cells that a sheet has beside the table.
+func (w *rowWatcher) withoutNotes(cells []Cell) []Cell {
+	if w.table.Sheet == "" {
+		return cells
+	}
+	return cells[:min(len(cells), len(w.table.Columns))]
+}
+
+// mayBeHeader reports whether a row has a name among its first cells or below numbers, and notes
+// its own numbers. Looking up every cell of every row would slow down long tables.
+func (w *rowWatcher) mayBeHeader(row []Cell) (found bool) {
+	const cellsSampled = 3
+	for i, c := range row[:len(w.numeric)] {
+		if c.Text == "" {
 			continue
 		}
 
-		named[column] = true
-		moved = moved || column != i && w.known(w.table.Columns[column].Text)
-		if i < len(w.previous) && !belowNumber {
-			_, belowNumber = readNumber(w.previous[i].Text)
+		digit := c.Text[0] >= '0' && c.Text[0] <= '9'
+		switch {
+		case !w.numeric[i] && (digit || c.Text[0] == '-' || c.Text[0] == '.'):
+			w.numeric[i] = c.Text != "-" && strings.Trim(c.Text, "0123456789.,+-eE") == ""
+		case w.numeric[i] && !digit && c.Text[0] != '-':
+			found = found || w.isName(c)
 		}
+		found = found || i < w.margin+cellsSampled && w.columnOf(c) >= 0
 	}
-	if len(named) < 2 {
+	return found
+}
+
+// checkHeader notes a row that has several names of columns. If it moves or replaces a known one,
+// the rows below would feed the wrong inputs.
+func (w *rowWatcher) checkHeader(row []Cell) {
+	columns := w.table.Columns
+	names := make(map[string]bool)
+	var misplaced, belowNumber bool
+	for i, c := range row {
+		if !w.isName(c) {
+			continue
+		}
+		names[strings.ToLower(c.Text)] = true
+
+		inside := i < len(columns)
+		belowNumber = belowNumber || inside && w.numeric[i]
+		if inside && SameColumn(c.Text, columns[i].Text) {
+			continue
+		}
+
+		column := w.columnOf(c)
+		moves := column >= 0 && w.known(columns[column].Text)
+		replaces := inside && w.known(columns[i].Text)
+		misplaced = misplaced || moves || replaces
+	}
+	if len(names) < 2 {
 		return
 	}
 
 	// In columns of texts, the names may also be values.
 	w.table.irregular.headers.add(1, row[0].Line)
-	if moved && belowNumber {
-		w.reordered = Coded(CodeSyntax, row[0].Errorf("a second header has the columns in another order: "+
-			"save each table in its own file"))
+	if misplaced && belowNumber {
+		w.misplaced = Coded(CodeSyntax, row[0].Errorf("a second header has the columns in another order, "+
+			"or other columns: save each table in its own file"))
 	}
+}
+
+// isName reports whether a cell names a column of the table, or one that the table could have.
+func (w *rowWatcher) isName(c Cell) bool {
+	if w.columnOf(c) >= 0 {
+		return true
+	}
+	if !w.selective || len(c.Text) > nameBytesMax || Missing(c.Text) || !w.known(c.Text) {
+		return false
+	}
+	_, number := readNumber(c.Text)
+	return !number
 }
 
 // columnOf returns the index of the column that a cell names, or -1.

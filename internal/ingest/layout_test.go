@@ -121,3 +121,72 @@ func TestEveryLineIsAKey(t *testing.T) {
 		}
 	}
 }
+
+// sheetOf returns a workbook with the cells of some lines of CSV, behind blank columns.
+func sheetOf(t *testing.T, lines []string, margin int) []byte {
+	t.Helper()
+	var rows []string
+	for _, line := range lines {
+		rows = append(rows, strings.Repeat("|", margin)+strings.ReplaceAll(line, ",", "|"))
+	}
+	return zipped(t, bookParts("<sheetData>"+textRows(rows...)+"</sheetData>"))
+}
+
+// TestEveryRowOfASheetCounts inserts one row that is no data above a row of a valid sheet.
+func TestEveryRowOfASheetCounts(t *testing.T) {
+	random := rand.New(rand.NewPCG(5, 6))
+	for range 150 {
+		lines, margin := []string{"text,label,id"}, random.IntN(5)
+		for i := range 2 + random.IntN(30) {
+			lines = append(lines, fmt.Sprintf("t%d,%d,%d", i, random.IntN(9), i))
+		}
+		if table, err := readBook(sheetOf(t, lines, margin), ""); err != nil || table.LayoutWarnings() != nil {
+			t.Fatalf("%q: got %+v, %v", lines, table, err)
+		}
+
+		extras := []string{"", ",,,,note", "text,label,id", "Text,Label,ID", "label,text,id", "id,text"}
+		at, extra := 1+random.IntN(len(lines)-1), extras[random.IntN(len(extras))]
+		table, err := readBook(sheetOf(t, slices.Insert(lines, at, extra), margin), "")
+
+		place := fmt.Sprintf("%d: a second header", at+1)
+		messages := fmt.Sprint(err)
+		if err == nil {
+			place = fmt.Sprint("first in line ", at+1)
+			messages = strings.Join(table.LayoutWarnings(), "\n")
+		}
+		if !strings.Contains(messages, place) {
+			t.Fatalf("%q in row %d: got the messages %q", extra, at+1, messages)
+		}
+	}
+}
+
+func TestSecondHeaders(t *testing.T) {
+	isInput := func(name string) bool { return ingest.HasColumn(name, []string{"age", "dose", "pulse"}) }
+	isText := func(name string) bool { return name != "" && name[0] > '9' }
+
+	for _, c := range []struct {
+		lines   string
+		known   func(string) bool
+		refused bool
+	}{
+		{"age,dose 1,2 dose,age 2,1", isInput, true},
+		{"age,dose 1,2 age,pulse 1,3", isInput, true},
+		{"age,dose 1,2 NA, pulse,age 3,1", isInput, true},
+		{"a,b,c,age,dose x,y,z,1,2 d,e,f,age,pulse x,y,z,1,3", isInput, true},
+		{"age,dose,note 1,2,x age,pulse,Note 1,3,x", isInput, true},
+		{"age,dose 1,2 AGE,Do_se 1,2", isInput, false},
+		{"age,dose,note 1,2,x age,dose,pulse 1,2,3", isInput, false},
+		{"age,dose 1,2 old,high 1,2", isText, false},
+	} {
+		lines := strings.Fields(c.lines)
+		for _, raw := range [][]byte{[]byte(strings.Join(lines, "\n")), sheetOf(t, lines, 4)} {
+			file, err := ingest.Open(raw, "", "")
+			if err != nil {
+				t.Fatal(err)
+			}
+			if _, err := file.Table("age", c.known); (err != nil) != c.refused {
+				t.Errorf("%s, workbook %t: got %v", c.lines, ingest.IsWorkbook(raw), err)
+			}
+		}
+	}
+}

@@ -129,7 +129,7 @@ func (r *Rows) readDelimited(p *pieces, text, example string, known func(string)
 	c, header, names := newCutter(text, known)
 	rows, err := c.rows(header + 1)
 	if err == nil {
-		err = r.fill(rows, header, names, example)
+		err = r.setColumns(rows, header, names, example)
 	}
 	c.padded = slices.ContainsFunc(r.Columns, func(name Cell) bool {
 		return name.Verbatim != nil && strings.TrimSpace(*name.Verbatim) != *name.Verbatim

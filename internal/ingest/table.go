@@ -93,6 +93,8 @@ type Table struct {
 	Hidden []int
 	// Objects has the names of the members of JSON rows that are objects, by the index of their row.
 	Objects map[int][]string
+	// Nulls has the names of those that are null, in the same way. A null makes no column.
+	Nulls map[int][]string
 
 	// keepsLoneName keeps a row that repeats the header of a single column, see [OpenRows].
 	keepsLoneName bool
@@ -195,8 +197,9 @@ func findHeader(rows [][]Cell, known func(name string) bool) (at, most int) {
 	return at, most
 }
 
-// fill sets the columns and the rows. header and names are the results of [findHeader].
-func (t *Table) fill(rows [][]Cell, header, names int, example string) error {
+// setColumns sets the columns from the rows of a file. header and names are the results of
+// [findHeader].
+func (t *Table) setColumns(rows [][]Cell, header, names int, example string) error {
 	if len(rows) == 0 && header >= 0 {
 		return Coded(CodeEmpty, inputError("the table is empty"))
 	}
@@ -217,11 +220,6 @@ func (t *Table) fill(rows [][]Cell, header, names int, example string) error {
 	}
 	if int64(len(t.Columns))*int64(len(rows)-header) > CellsMax {
 		return manyCells()
-	}
-	for _, row := range rows[header+1:] {
-		if row = t.complete(row); row != nil {
-			t.Rows = append(t.Rows, row)
-		}
 	}
 	return nil
 }
