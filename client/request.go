@@ -33,6 +33,9 @@ func (b *Brain) parse(request []byte) (*hostcall.Request, abi.Args, error) {
 			err = &hostcall.RequestError{Field: e.Values["field"], Problem: problem}
 		}
 	}
+	if e, ok := errors.AsType[*hostcall.RequestError](err); ok {
+		e.Problem += rows.RequestAdvice(request, b.manifest, b.texts)
+	}
 	if err != nil {
 		return nil, nil, requestProblem(fmt.Errorf("%w: %w", ErrUsage, err))
 	}

@@ -41,7 +41,7 @@ type RowOptions struct {
 	AllowEmpty bool
 	// Records makes [Brain.ReadRows] take JSON rows that are unrelated requests, as in a call to a
 	// server. A null names its column, and no row is a total. Arrays and objects that the Brain does
-	// not read cause no error, and any unused value beside a missing one gets a notice.
+	// not read cause no error, and any unused value beside an absent input gets a notice.
 	Records bool
 }
 

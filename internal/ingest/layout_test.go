@@ -140,8 +140,9 @@ func TestEveryRowOfASheetCounts(t *testing.T) {
 		for i := range 2 + random.IntN(30) {
 			lines = append(lines, fmt.Sprintf("t%d,%d,%d", i, random.IntN(9), i))
 		}
-		if table, err := readBook(sheetOf(t, lines, margin), ""); err != nil || table.LayoutWarnings() != nil {
-			t.Fatalf("%q: got %+v, %v", lines, table, err)
+		valid, err := readBook(sheetOf(t, lines, margin), "")
+		if err != nil || valid.LayoutWarnings() != nil {
+			t.Fatalf("%q: got %+v, %v", lines, valid, err)
 		}
 
 		extras := []string{"", ",,,,note", "text,label,id", "Text,Label,ID", "label,text,id", "id,text"}
@@ -161,7 +162,8 @@ func TestEveryRowOfASheetCounts(t *testing.T) {
 }
 
 func TestSecondHeaders(t *testing.T) {
-	isInput := func(name string) bool { return ingest.HasColumn(name, []string{"age", "dose", "pulse"}) }
+	inputs := []string{"age", "dose", "pulse"}
+	isInput := func(name string) bool { return ingest.HasColumn(name, inputs) }
 	isText := func(name string) bool { return name != "" && name[0] > '9' }
 
 	for _, c := range []struct {

@@ -92,8 +92,9 @@ func WalkObjects(text string, v RowVisitor) error {
 	if _, err := r.token(); err != nil { // the closing bracket
 		return err
 	}
+	advice := SyntaxAdvice(text, r.decoder.InputOffset())
 	if _, end := r.decoder.Token(); !errors.Is(end, io.EOF) {
-		return r.errorf("unexpected data after the end of the array")
+		return r.errorf("unexpected data after the end of the array%s", advice)
 	}
 	return nil
 }
@@ -114,7 +115,9 @@ func (r *walker) token() (json.Token, error) {
 	return token, nil
 }
 
-func (r *walker) notJSON() error { return r.errorf("invalid JSON") }
+func (r *walker) notJSON() error {
+	return r.errorf("invalid JSON%s", SyntaxAdvice(r.text, r.decoder.InputOffset()))
+}
 
 func (r *walker) errorf(format string, args ...any) error {
 	return Coded(CodeSyntax, At(r.text, r.decoder.InputOffset(), format, args...))
@@ -223,8 +226,11 @@ func (r *walker) skip() error {
 
 // ReadObjects reads the rows of [WalkObjects] as a table. Each member is a column, and one of an
 // object inside has its name after a point, as in "features.age".
-func ReadObjects(text string) (*Table, error) {
+func ReadObjects(text string) (*Table, error) { return readObjects(text, nil) }
+
+func readObjects(text string, skipsArray func(name string) bool) (*Table, error) {
 	b := NewObjectTable()
+	b.skipsArray = skipsArray
 	if err := WalkObjects(text, b); err != nil {
 		return nil, err
 	}
@@ -241,11 +247,17 @@ type ObjectTable struct {
 	// cells counts all cells, and width those of the last row, which predicts that of the next.
 	cells, width int
 	nested       map[int][]string // see [Table.Objects]
+	nulls        map[int][]string // see [Table.Nulls]
+	nullCount    int
+	// skipsArray is [File.SkipsArray].
+	skipsArray func(name string) bool
 }
 
 // NewObjectTable returns a table without rows.
 func NewObjectTable() *ObjectTable {
-	return &ObjectTable{columns: make(map[string]int), nested: make(map[int][]string)}
+	return &ObjectTable{
+		columns: make(map[string]int), nested: make(map[int][]string), nulls: make(map[int][]string),
+	}
 }
 
 // Row implements [RowVisitor].
@@ -261,9 +273,16 @@ func (b *ObjectTable) Member(m Member) (descend bool, err error) {
 	row := len(b.rows) - 1
 	switch m.Kind {
 	case MemberNull:
+		if b.nullCount < CellsMax && len(m.Name) <= nameBytesMax {
+			b.nulls[row] = append(b.nulls[row], m.Name)
+			b.nullCount++
+		}
 	case MemberObject:
 		b.nested[row] = append(b.nested[row], m.Name)
 	case MemberCompound:
+		if b.skipsArray != nil && b.skipsArray(m.Name) {
+			break
+		}
 		err = m.Cell.Errorf("%.80q: a row may contain only strings and numbers, not arrays or objects "+
 			"more than %d deep: remove the key, or give each value its own", m.Name, depthMax-1)
 	case MemberScalar:
@@ -315,7 +334,7 @@ func (b *ObjectTable) Table() (*Table, error) {
 		return nil, inputError("the rows have %d different keys in total: use the same keys in every row",
 			len(b.names))
 	}
-	t := &Table{Columns: b.names, Rows: make([][]Cell, len(b.rows)), Objects: b.nested}
+	t := &Table{Columns: b.names, Rows: make([][]Cell, len(b.rows)), Objects: b.nested, Nulls: b.nulls}
 	for i := range b.rows {
 		t.Rows[i] = b.cellsOf(i)
 	}
@@ -349,9 +368,10 @@ func (r *Rows) readJSONLines(p *pieces, text string, columns []Cell) {
 				return nil, err
 			}
 			if line, text, _ = strings.Cut(text, "\n"); strings.TrimSpace(line) != "" {
+				o.skipsArray = r.SkipsArray
 				row, err = o.line(line, number)
 				number++
-				r.Columns, r.Nested = o.names, o.nested[0]
+				r.Columns, r.Nested, r.Null = o.names, o.nested[0], o.nulls[0]
 				return row, err
 			}
 		}
@@ -360,14 +380,16 @@ func (r *Rows) readJSONLines(p *pieces, text string, columns []Cell) {
 
 // line replaces the rows by the object on a line, whose number counts from 0.
 func (b *ObjectTable) line(text string, number int) ([]Cell, error) {
-	b.rows, b.begins, b.cells = b.rows[:0], b.begins[:0], 0
+	b.rows, b.begins, b.cells, b.nullCount = b.rows[:0], b.begins[:0], 0, 0
 	clear(b.nested)
+	clear(b.nulls)
 
 	var valid bool
 	r := &walker{text: text, places: cutter{text: text, line: number}, visitor: b}
 	r.decoder, valid = NewTokenizer(text)
 	if token, _ := r.decoder.Token(); !valid || token != json.Delim('{') {
-		return nil, Coded(CodeSyntax, r.places.place(0).Errorf("the line is not one valid JSON object"))
+		return nil, Coded(CodeSyntax, r.places.place(0).Errorf("the line is not one valid JSON object%s",
+			DocumentAdvice(text)))
 	}
 	if err := r.row(); err != nil {
 		return nil, err

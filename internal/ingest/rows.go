@@ -18,8 +18,10 @@ type Rows struct {
 	Table
 	// JSONLines reports that [OpenStream] has found that format.
 	JSONLines bool
-	// Nested has the names of the last row's members that are objects.
-	Nested []string
+	// Nested and Null have the names of the last row's members that are objects, and that are null.
+	Nested, Null []string
+	// SkipsArray is that of [File].
+	SkipsArray func(name string) bool
 	// Encoding is the legacy encoding of the rows read so far, as [Decode] returns it.
 	Encoding string
 
@@ -167,7 +169,7 @@ func (t *Table) Stream() *Rows {
 	r, i := &Rows{Table: *t}, 0
 	r.next = func() (row []Cell, _ error) {
 		if i < len(t.Rows) {
-			row, r.Nested = t.Rows[i], t.Objects[i]
+			row, r.Nested, r.Null = t.Rows[i], t.Objects[i], t.Nulls[i]
 			i++
 		}
 		return row, nil

@@ -60,8 +60,9 @@ func (r *reader) answersNumbers() bool {
 	return len(r.manifest.Answer.Labels) == 0 && len(r.manifest.Answer.Numbers) > 0
 }
 
-// row makes a request of the row with an index.
-func (r *reader) row(index int, cells []ingest.Cell) Row {
+// row makes a request of a row.
+func (r *reader) row(source sourceRow) Row {
+	cells := source.cells
 	out := r.shown(cells)
 	if out.Err != nil {
 		return out
@@ -70,7 +71,7 @@ func (r *reader) row(index int, cells []ingest.Cell) Row {
 	out.Label, errLabel = r.answer(cells, r.label, "the true label")
 	out.Original, errOriginal = r.answer(cells, r.original, "the other model's prediction")
 	if out.Err = errors.Join(errLabel, errOriginal); out.Err == nil {
-		out.Request, out.Notices, out.Err = r.request(index, cells)
+		out.Request, out.Notices, out.Err = r.request(source)
 	}
 	return out
 }
@@ -92,8 +93,12 @@ func (r *reader) shown(cells []ingest.Cell) Row {
 	}
 	// In a workbook, cells beside the table are notes: they cannot have shifted the others.
 	if n := len(r.table.Columns); len(cells) > n && r.table.Sheet == "" {
+		advice := "quote any cell that contains the separator"
+		if r.rowNames {
+			advice = "if R wrote the file, pass row.names=FALSE; otherwise name the first column, or " + advice
+		}
 		out.Err = ingest.Coded(CodeExtraCells, cells[n].Errorf("the row has %d cells, but there are %d "+
-			"columns: quote any cell that contains the separator", len(cells), n))
+			"columns: %s", len(cells), n, advice))
 	}
 	return out
 }
@@ -134,8 +139,9 @@ func (r *reader) answer(cells []ingest.Cell, column int, what string) (string, e
 	return strconv.FormatFloat(n, 'g', -1, 64), nil
 }
 
-// request returns the request of the row with an index, and its notices.
-func (r *reader) request(index int, cells []ingest.Cell) ([]byte, []string, error) {
+// request returns the request of a row, and its notices.
+func (r *reader) request(source sourceRow) ([]byte, []string, error) {
+	cells := source.cells
 	d := make(document)
 	for _, f := range r.manifest.Request {
 		if f.Type == abi.FieldNumbers && !f.Optional {
@@ -172,7 +178,7 @@ func (r *reader) request(index int, cells []ingest.Cell) ([]byte, []string, erro
 		}
 	}
 	request, err := d.marshal()
-	return request, r.notices(index, cells, d), err
+	return request, r.notices(source, d), err
 }
 
 // takesScalar reports whether a column of this name would feed one input. An object there would

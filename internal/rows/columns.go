@@ -64,9 +64,17 @@ func (r *reader) unknownField(name string) error {
 }
 
 func (r *reader) duplicate(first, second int, to place) error {
+	advice := "remove one"
+	if r.present().alternate(first, second) {
+		advice = "merge them into one column"
+		if r.keyed {
+			advice = "spell and nest the key alike in all rows"
+		}
+	}
+
 	a, b := r.table.Columns[first], r.table.Columns[second]
 	return ingest.Coded(CodeDuplicateColumn, b.Errorf("%.80q and %.80q both match the Brain's %q: "+
-		"remove one", a.Text, b.Text, to), "name", b.Text, "other", a.Text, "field", to.String())
+		"%s", a.Text, b.Text, to, advice), "name", b.Text, "other", a.Text, "field", to.String())
 }
 
 // columnOf returns the index of the column that goes to a place.
@@ -160,10 +168,30 @@ func (r *reader) nearMisses() map[int]string {
 	return near
 }
 
+// preferNumbers moves the first column of numbers to the front of the near misses, if it resembles
+// the same numeric input as the first. A value's unit may precede it.
+func (r *reader) preferNumbers(columns []int, near map[int]string) {
+	field := near[columns[0]]
+	if to, _ := r.names.find(field); !r.number(to) {
+		return
+	}
+
+	k := slices.IndexFunc(columns, func(i int) bool {
+		return near[i] == field && slices.ContainsFunc(r.table.Rows, func(row []ingest.Cell) bool {
+			_, err := ingest.Number(row[i].Text, '.')
+			return err == nil
+		})
+	})
+	if k > 0 {
+		columns[0], columns[k] = columns[k], columns[0]
+	}
+}
+
 // checkColumns refuses a table with a near miss, or without a column that is needed.
 func (r *reader) checkColumns() error {
 	near := r.nearMisses()
 	if columns := slices.Sorted(maps.Keys(near)); len(columns) > 0 {
+		r.preferNumbers(columns, near)
 		c, field := r.table.Columns[columns[0]], near[columns[0]]
 		var others []string
 		for _, i := range columns[1:min(len(columns), 1+nearShown)] {

@@ -11,6 +11,9 @@ import (
 // members repeats that name.
 const pathBytesMax = 128
 
+// unknownMax bounds the names of a record's unused members that are kept for its notice.
+const unknownMax = 256
+
 // records builds the table for [Options.Records].
 //
 // The members of a row, and those inside a field of the Brain, are columns as in any table. Other
@@ -71,6 +74,12 @@ func (b *records) Member(m ingest.Member) (descend bool, err error) {
 		}
 	}
 
+	if m.Kind == ingest.MemberNull {
+		if _, err := b.table.Member(m); err != nil {
+			return false, err
+		}
+	}
+
 	_, inField := b.reader.manifest.Field(m.Root)
 	searchable := m.Kind == ingest.MemberObject && len(m.Name) <= pathBytesMax
 	switch {
@@ -88,9 +97,9 @@ func (b *records) Member(m ingest.Member) (descend bool, err error) {
 		b.unread = nil
 		return false, nil
 	}
-	if !searchable && hasValue(m.Cell) && b.reader.isReported(m.Name) {
-		o := b.reader.omitted[b.row]
-		o.unknown = appendName(o.unknown, m.Name)
+	o := b.reader.omitted[b.row]
+	if !searchable && hasValue(m.Cell) && len(o.unknown) < unknownMax && b.reader.isReported(m.Name) {
+		o.unknown = append(o.unknown, m.Name)
 		b.reader.omitted[b.row] = o
 	}
 	return searchable, nil

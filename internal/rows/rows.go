@@ -92,11 +92,11 @@ func Read(raw []byte, m *abi.Manifest, texts *about.Section, o Options) (*List, 
 	r := newReader(m, texts, o)
 	malformed := r.load(raw)
 	if malformed != nil && (o.Limit <= 0 || !r.hasRows(o.Limit)) {
-		return nil, malformed
+		return nil, r.withFrameAdvice(malformed)
 	}
 	list, err := r.describe()
 	if err != nil {
-		return nil, err
+		return nil, r.withFrameAdvice(err)
 	}
 	list.Encoding, list.Sheets, list.Sheet = r.file.Encoding, r.file.Sheets(), r.table.Sheet
 	list.Warnings = append(list.Warnings, r.table.LayoutWarnings()...)
@@ -125,6 +125,9 @@ func (r *reader) describe() (*List, error) {
 		return nil, err
 	}
 	r.findSpare()
+	r.rowNames = !slices.ContainsFunc(r.table.Rows, func(row []ingest.Cell) bool {
+		return len(row) != len(r.table.Columns)+1
+	})
 	list := &List{
 		Columns: r.columnNames(), Ignored: r.ignored, Labelled: r.label >= 0,
 		Kept: r.kept, KeptNames: r.keptNames(),
@@ -135,10 +138,18 @@ func (r *reader) describe() (*List, error) {
 	return list, nil
 }
 
-// checkedRow makes a request of the row with an index, whose members with the given names are
-// objects. The last of several rows may be their total.
-func (r *reader) checkedRow(index int, cells []ingest.Cell, objects []string, last bool) Row {
-	row := r.row(index, cells)
+// A sourceRow is a row as the file has it.
+type sourceRow struct {
+	index int
+	cells []ingest.Cell
+	// objects and nulls name the members of a JSON row that have such values.
+	objects, nulls []string
+}
+
+// checkedRow makes a request of a row. The last of several rows may be their total.
+func (r *reader) checkedRow(source sourceRow, last bool) Row {
+	cells, objects := source.cells, source.objects
+	row := r.row(source)
 	if k := slices.IndexFunc(objects, r.takesScalar); k >= 0 {
 		row.Request, row.Err = nil, notScalar(cells[0], objects[k])
 	}
@@ -183,6 +194,11 @@ type reader struct {
 	spare   []spareColumn
 	columns map[place]int
 	omitted map[int]omissions
+	// inputs and presence are set when they are first needed.
+	inputs   *resemblance
+	presence *presence
+	// rowNames reports that every row has one cell more than the header.
+	rowNames bool
 	// conversations is that of [about.Text]. kinds has the kind of each message by its line, and is
 	// nil unless the file is a chat.
 	conversations bool
@@ -208,7 +224,7 @@ func (r *reader) load(raw []byte) (err error) {
 	if r.file, err = ingest.Open(raw, r.options.Encoding, r.options.Sheet); err != nil {
 		return err
 	}
-	r.keyed = r.file.IsJSON()
+	r.keyed, r.file.SkipsArray = r.file.IsJSON(), r.skipsArray
 	if r.options.Records {
 		return r.loadRecords(r.file.Text())
 	}
@@ -228,6 +244,9 @@ func (r *reader) load(raw []byte) (err error) {
 	}
 	return err
 }
+
+// skipsArray reports whether the options leave out a key whose array would refuse the table.
+func (r *reader) skipsArray(name string) bool { return r.ignores(name) && !r.takesScalar(name) }
 
 // hasRows reports whether load has read n rows, even if an error followed them.
 func (r *reader) hasRows(n int) bool { return r.table != nil && len(r.table.Rows) >= n }

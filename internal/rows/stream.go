@@ -81,6 +81,7 @@ func (s *Stream) open() (*ingest.Rows, io.Closer, error) {
 	if err != nil {
 		return nil, nil, errors.Join(err, file.Close())
 	}
+	in.SkipsArray = r.skipsArray
 	return in, file, nil
 }
 
@@ -92,6 +93,7 @@ func (s *Stream) survey(ctx context.Context) error {
 	}
 	defer func() { _ = file.Close() }()
 	r, cells := s.reader, 0
+	r.presence = new(presence)
 	var sample [][]ingest.Cell
 	whole, seen := s.source.Columns == nil || HasKeySets(r.manifest), make(map[[2]string]bool)
 	for ; ctx.Err() == nil && (cells < sampleCells || whole); s.Count++ {
@@ -109,6 +111,7 @@ func (s *Stream) survey(ctx context.Context) error {
 			}
 		}
 		r.noteDecimals(row)
+		r.presence.add(row)
 	}
 	if !whole && s.Err == nil && s.Count > 0 {
 		s.Count = s.source.Count
@@ -202,7 +205,8 @@ func (s *Stream) each(in *ingest.Rows, from int, yield func(Row, error) bool) {
 		if i < from {
 			row = s.reader.shown(cells)
 		} else {
-			row = s.reader.checkedRow(i, cells, in.Nested, i > 0 && i == s.Count-1 && s.Err == nil)
+			source := sourceRow{index: i, cells: cells, objects: in.Nested, nulls: in.Null}
+			row = s.reader.checkedRow(source, i > 0 && i == s.Count-1 && s.Err == nil)
 		}
 		if row.JSONNumbers = numbers; !yield(row, nil) {
 			return

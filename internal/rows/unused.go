@@ -2,6 +2,7 @@ package rows
 
 import (
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -30,8 +31,8 @@ type omissions struct {
 // A spareColumn feeds no input, but may have been meant to.
 type spareColumn struct {
 	index int
-	// near is the input that its name resembles, if any.
-	near string
+	// meant are the inputs that its name resembles, or whose gaps it fills.
+	meant []string
 }
 
 // findSpare sets the spare columns.
@@ -40,7 +41,9 @@ func (r *reader) findSpare() {
 		return
 	}
 
-	var inputs *resemblance
+	// The budget is in words of a [rowSet], and bounds the work for a very wide table.
+	budget := 1 << 24
+	fed := slices.Sorted(maps.Keys(r.places))
 	for _, i := range r.kept {
 		name := r.table.Columns[i].Text
 		if !r.isReported(name) {
@@ -48,13 +51,16 @@ func (r *reader) findSpare() {
 		}
 
 		spare := spareColumn{index: i}
-		if !r.options.Records { // Any gap in a record is enough for a notice.
-			if inputs == nil {
-				inputs = newResemblance(Fields(r.manifest), r.texts)
-			}
-			spare.near = inputs.nearest(name)
+		if input := r.resembled(name); input != "" {
+			spare.meant = []string{input}
 		}
-		if r.keyed || spare.near != "" {
+		for k := 0; k < len(fed) && budget > 0; k++ {
+			budget -= 16 + r.present().rows/64
+			if r.present().fillsGaps(i, fed[k]) {
+				spare.meant = append(spare.meant, r.places[fed[k]].String())
+			}
+		}
+		if r.keyed || spare.meant != nil {
 			r.spare = append(r.spare, spare)
 		}
 	}
@@ -63,6 +69,18 @@ func (r *reader) findSpare() {
 	for i, to := range r.places {
 		r.columns[to] = i
 	}
+}
+
+// resembled returns the input in whose name a path ends, or else the one that it resembles, or "".
+func (r *reader) resembled(name string) string {
+	if to, ok := r.names.find(name[strings.LastIndexByte(name, '.')+1:]); ok {
+		return to.String()
+	}
+
+	if r.inputs == nil {
+		r.inputs = newResemblance(Fields(r.manifest), r.texts)
+	}
+	return r.inputs.nearest(name)
 }
 
 // isReported reports whether an unused value under a name can get a notice.
@@ -74,47 +92,77 @@ func (r *reader) ignores(name string) bool {
 	return ingest.HasColumn(name, r.options.Ignore) || ingest.HasColumn(root, r.options.Ignore)
 }
 
-// notices describes the values of the row with an index that its request d lacks, and that may have
-// been meant for it.
-func (r *reader) notices(index int, cells []ingest.Cell, d document) (notices []string) {
-	omitted := r.omitted[index]
+// notices describes the values of a row that its request d lacks, and that may have been meant for
+// it.
+func (r *reader) notices(row sourceRow, d document) (notices []string) {
+	omitted := r.omitted[row.index]
 	if omitted.conflicting != nil {
 		notices = append(notices, fmt.Sprintf("not used: %s, because another key gives the same input "+
 			"a different value; remove one", listNames(omitted.conflicting)))
 	}
 
-	filled := func(c spareColumn) bool { return hasValue(cells[c.index]) }
+	filled := func(c spareColumn) bool { return isPresent(row.cells[c.index]) }
 	if omitted.unknown == nil && !slices.ContainsFunc(r.spare, filled) {
 		return notices
 	}
-	missing, unstated := r.gaps(cells, d)
+	missing, unstated := r.gaps(row, d)
 	if missing == nil {
 		return notices
 	}
 
-	unused := slices.Clone(omitted.unknown)
+	var unused []string
+	wanted := make(map[string]bool)
+	report := func(name string, meant ...string) {
+		reported := unstated
+		for _, input := range meant {
+			if slices.Contains(missing, input) {
+				wanted[input], reported = true, true
+			}
+		}
+		if reported {
+			unused = appendName(unused, name)
+		}
+	}
+
+	for _, name := range omitted.unknown {
+		if unstated { // Comparing names is slow, and would change nothing.
+			report(name)
+		} else {
+			report(name, r.resembled(name))
+		}
+	}
 	for _, c := range r.spare {
-		if filled(c) && (unstated || c.near != "" && slices.Contains(missing, c.near)) {
-			unused = appendName(unused, r.table.Columns[c.index].Text)
+		if filled(c) {
+			report(r.table.Columns[c.index].Text, c.meant...)
 		}
 	}
 	if unused == nil {
 		return notices
+	}
+
+	if !unstated {
+		missing = slices.DeleteFunc(missing, func(input string) bool { return !wanted[input] })
 	}
 	return append(notices, fmt.Sprintf("not used: %s, although the row has no value for %s; check "+
 		"the names", listNames(unused), listNames(missing)))
 }
 
 // gaps returns the inputs that a request lacks. unstated reports that one of them may stand under
-// any other key. A blank cell rules that out, unless the row is a record: the columns of a table
-// are checked, and are reported as a whole.
-func (r *reader) gaps(cells []ingest.Cell, d document) (missing []string, unstated bool) {
+// any other key. A blank cell or a null rules that out, because it has the right name.
+func (r *reader) gaps(row sourceRow, d document) (missing []string, unstated bool) {
+	null := make(map[place]bool)
+	for _, name := range row.nulls {
+		if to, ok := r.inputOf(name); ok {
+			null[to] = true
+		}
+	}
+
 	add := func(to place) {
 		missing = append(missing, to.String())
 
 		i, ok := r.columns[to]
-		absent := !ok || cells[i].Text == "" && cells[i].Verbatim == nil
-		unstated = unstated || r.options.Records || r.keyed && absent
+		absent := !ok || row.cells[i].Text == "" && row.cells[i].Verbatim == nil
+		unstated = unstated || r.keyed && absent && !null[to]
 	}
 
 	for _, f := range r.manifest.Request {

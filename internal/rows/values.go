@@ -38,7 +38,7 @@ func Values(pairs []string, m *abi.Manifest, texts *about.Section, o Options) ([
 		return nil, err
 	}
 
-	request, notices, err := r.request(0, r.table.Rows[0])
+	request, notices, err := r.request(sourceRow{cells: r.table.Rows[0]})
 	if notices != nil {
 		return nil, &ingest.InputError{Text: notices[0]}
 	}
@@ -143,13 +143,23 @@ func (r *reader) addMissingNumbers(d document, request string) (onlyNulls bool) 
 
 // unknownPlace returns the place of a member that the schema does not have.
 func unknownPlace(m *abi.Manifest, name string) place {
+	if _, taken := m.Field(whole); !taken {
+		name = strings.TrimPrefix(name, whole+".")
+	}
+
 	field, key, _ := strings.Cut(name, ".")
 	f, known := m.Field(field)
+	for _, group := range m.Request {
+		if !known && key != "" && group.Type == abi.FieldNumbers && ingest.SameColumn(group.Name, field) {
+			f, known = group, true
+		}
+	}
+
 	switch {
 	case !known:
 		return place{field: field}
 	case f.Type == abi.FieldNumbers:
-		return place{field, key}
+		return place{f.Name, key}
 	}
 	return place{field: name} // A member of {"dose":{"old":2}} must not become the dose.
 }

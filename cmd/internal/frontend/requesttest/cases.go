@@ -25,6 +25,8 @@ type testCase struct {
 	// Otherwise an answer must have no notice.
 	names   string
 	noticed bool
+	// needsAbsence is set if the notice is due only because the row lacks an input's key.
+	needsAbsence bool
 }
 
 func answered(name, row string, want values) testCase {
@@ -39,6 +41,13 @@ func tolerated(name, row, key string, want values) testCase {
 // reported is the case of a key that is not used, and must not vanish.
 func reported(name, row, key string, want values) testCase {
 	return testCase{name: name, row: row, want: want, mayRefuse: true, names: key, noticed: true}
+}
+
+// suspected is the case of an unused key that does not resemble the input that the row lacks.
+func suspected(name, row, key string, want values) testCase {
+	c := reported(name, row, key, want)
+	c.needsAbsence = true
+	return c
 }
 
 func refused(name, row, key string) testCase {
@@ -68,16 +77,17 @@ func cases() []testCase {
 
 		tolerated("identifier", `{`+flat+`,"id":7}`, "id", all),
 		tolerated("identifier beside a gap", `{`+partial+`,"sex":null,"row_id":7}`, "row_id", noSex),
+		tolerated("name beside null", `{`+partial+`,"sex":null,"name":"Ann"}`, "name", noSex),
 		tolerated("extra object", `{`+flat+`,"patient":{"sex":1}}`, "patient", all),
 		tolerated("extra array", `{`+flat+`,"tags":[1,{"a":2}]}`, "tags", all),
 		tolerated("same value twice", `{`+flat+`,"Features":{"sex":2}}`, "sex", all),
 
 		reported("other object", `{`+partial+`,"patient":{"sex":2}}`, "patient", noSex),
 		reported("other object beside null", `{`+partial+`,"sex":null,"p":{"sex":2}}`, `"p`, noSex),
-		reported("deep object", `{`+partial+`,"up":{"b":{"c":{"d":{"e":{"sex":2}}}}}}`, "up", noSex),
-		reported("unknown key", `{`+partial+`,"gender":2}`, "gender", noSex),
-		reported("unknown key in the group", `{`+partial+`,"features":{"gender":2}}`, "gender", noSex),
-		reported("array of values", `{`+partial+`,"readings":[{"sex":2}]}`, "readings", noSex),
+		suspected("deep object", `{`+partial+`,"up":{"b":{"c":{"d":{"e":{"sex":2}}}}}}`, "up", noSex),
+		suspected("unknown key", `{`+partial+`,"gender":2}`, "gender", noSex),
+		suspected("unknown key in the group", `{`+partial+`,"features":{"gender":2}}`, "gender", noSex),
+		suspected("array of values", `{`+partial+`,"readings":[{"sex":2}]}`, "readings", noSex),
 		reported("flat and nested", `{`+flat+`,"Features":{"sex":1}}`, "sex", all),
 		reported("unknown category", `{`+numbers+`,"home":"None"}`, "None", values{1, 2, 3, 4}),
 
@@ -97,6 +107,8 @@ type Outcome struct {
 	Notices []string
 	// Counted is set instead of Notices by a front end that only counts the rows that have some.
 	Counted bool
+	// Padded is set if the row was sent with null for the inputs that it lacks.
+	Padded bool
 }
 
 // OutcomeOf returns the outcome of a result whose JSON has the fields "answer" and "notices".
@@ -149,10 +161,11 @@ func (c testCase) check(o Outcome) error {
 	}
 
 	notices := strings.Join(o.Notices, "; ")
-	if c.noticed && !o.Counted && !strings.Contains(notices, c.names) {
+	noticed := c.noticed && (!c.needsAbsence || !o.Padded)
+	if noticed && !o.Counted && !strings.Contains(notices, c.names) {
 		return fmt.Errorf("no notice names %s: %q", c.names, notices)
 	}
-	if !c.noticed && (o.Counted || notices != "") {
+	if !noticed && (o.Counted || notices != "") {
 		return fmt.Errorf("unexpected notice: %q", notices)
 	}
 	return nil

@@ -121,7 +121,9 @@ func TestRequests(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			requesttest.Run(t, func(_ *testing.T, row string) requesttest.Outcome {
 				keys, values := membersOf(row)
-				return r.invokeOutcome(layout(append(keys, `"request"`), append(values, `{"sex":null}`)))
+				o := r.invokeOutcome(layout(append(keys, `"request"`), append(values, `{"sex":null}`)))
+				o.Padded = true
+				return o
 			})
 		})
 	}
