@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -327,7 +328,7 @@ func (g *globals) askOnce(
 		if err != nil {
 			return err
 		}
-		return g.submit(ctx, o, paying, r.bytes)
+		return g.submit(ctx, o, paying, r)
 	}
 	answer, err := o.gateway.Ask(ctx, gateway.Question{
 		Name: f.ref, Module: brain.Module().String(), Request: r.bytes,
@@ -340,6 +341,7 @@ func (g *globals) askOnce(
 		return err
 	}
 	o.progress.done()
+	answer.Notices = slices.Concat(r.notices, answer.Notices)
 	if f.why {
 		return g.printWithReasons(ctx, o, answer, r.bytes)
 	}

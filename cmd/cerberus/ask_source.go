@@ -28,6 +28,8 @@ const (
 // A request is the input of a question or table.
 type request struct {
 	bytes []byte
+	// notices are those of the row of a table that bytes were made from.
+	notices []string
 	// file is the name of its source, or empty for an argument.
 	file string
 	// unread, if not nil, is a table of the given size that is not in bytes.

@@ -83,7 +83,7 @@ func (g *globals) askTable(
 		if err := g.noticeTable(table.Rows); err != nil {
 			return err
 		}
-		return g.askOnce(ctx, o, brain, request{bytes: row.Request}, f)
+		return g.askOnce(ctx, o, brain, request{bytes: row.Request, notices: row.Notices}, f)
 	case f.detach:
 		return usagef("--detach takes one request, not several rows")
 	case f.why && !brain.Sealed():

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -11,13 +12,12 @@ import (
 )
 
 // submit asks without waiting for the answer, and prints how to get it.
-func (g *globals) submit(
-	ctx context.Context, o *opened, brain *client.Brain, request []byte,
-) error {
-	s, err := brain.Submit(ctx, request)
+func (g *globals) submit(ctx context.Context, o *opened, brain *client.Brain, r request) error {
+	s, err := brain.Submit(ctx, r.bytes)
 	if err != nil {
 		return err
 	}
+	s.Notices = slices.Concat(r.notices, s.Notices)
 	o.progress.done()
 	if g.json {
 		return g.printJSON(s)
