@@ -26,7 +26,8 @@ const (
 		"WhatsApp's notices; if it is one, remove the line"
 	unreadHeading = "this looks like a name and a time, but begins no message; if it should, write " +
 		`a short name, two spaces and a time, as in "Ann  9:41"`
-	unclearSender = "it is unclear where the speaker's name ends, and a recipient may be part of it; " +
+	doubtfulHeading = "this is read as a name above a time, but may be text; if so, join the two lines"
+	unclearSender   = "it is unclear where the speaker's name ends, and a recipient may be part of it; " +
 		`write the line as "09:41:07 From Ann to Everyone:"`
 	dateAsName  = `a date is read as the speaker; begin each message with "Name: "`
 	secondVoice = "this has the words of a second speaker, which are read as those of the first; " +

@@ -118,6 +118,10 @@ func (d *document) finishSlack(entries []entry) []entry {
 			finished = append(finished, footer)
 		}
 	}
+
+	d.checkNames(finished, doubtfulHeading, func(name string) bool {
+		return leadsToColon(strings.TrimSpace(remark.ReplaceAllString(name, "")))
+	})
 	return finished
 }
 

@@ -38,6 +38,10 @@ func slackSamples() map[string]sample {
 					"Thanks\nsee you in 2 hours\nFine.  See you at 11:00",
 			},
 		},
+		"a sentence above a time": {
+			"Ida\n  14:00\nwhen?\nThe slots are\n  15:30\nor later",
+			[]string{"1|14:00|Ida|when?", "4|15:30|The slots are|or later", "line 4: this is read"},
+		},
 		"replies to threads": {
 			"Ida  14:00\nwe lost it\nJoe  14:01\nreplied to a thread:\nold news\nno\n" +
 				"Kim  14:02\nsvarade i en tråd:\nwe lost…\nsad\nLeo  14:03\nmy plan:\nwait",
@@ -58,6 +62,13 @@ func addressSamples() map[string]sample {
 			[]string{
 				"1|14:00:01|Eva A Ruiz|a", "3|14:00:02|Vo An Mai|b", "5|14:00:03|Lab 2: Ida|c",
 				"7|14:00:04|Joe To|d",
+			},
+		},
+		"addresses in a message": {
+			"14:00:01 From Ida to Joe: I told it to Everyone: no\n14:00:02 From Joe: thanks to Everyone: yes",
+			[]string{
+				"1|14:00:01|Ida|I told it to Everyone: no", "2|14:00:02|Joe: thanks|yes",
+				"line 2: it is unclear",
 			},
 		},
 		"two readings": {
@@ -130,6 +141,10 @@ func doubtfulSamples() map[string]sample {
 				"2|00:01.000|Ida|a b", "5|00:03.000|Ida|c - Joe: d", "8|00:05.000|Ida|e f",
 				"lines 2, 5: this has the",
 			},
+		},
+		"a known name within a cue": {
+			"00:01.000 --> 00:02.000\nIda: a Joe: b\n\n00:03.000 --> 00:04.000\nJoe: see Rome: c",
+			[]string{"2|00:01.000|Ida|a Joe: b", "5|00:03.000|Joe|see Rome: c", "line 2: this has the"},
 		},
 		"pasted messages": {
 			"4/5/27, 9:00 - Ida: look\n[3/5/27, 8:00:00] Kim: a\n  [3/5/27, 8:01:00] Leo: b\n14/10/27, 19:01 - Joe: oh",

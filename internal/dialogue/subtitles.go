@@ -19,6 +19,8 @@ var (
 	cueName = regexp.MustCompile(`^(?:- ?|>> ?)?(?P<speaker>[^\s:][^:]{0,79}):(?:\s(?P<text>.*))?$`)
 	// cueChange matches a speaker anywhere in a line: in a tag, or else after a dash.
 	cueChange = regexp.MustCompile(`<v(?:\.[^\s>]+)?\s+([^>]+)>|\s(?:-|>>) ?([^\s:][^:]{0,79}):\s`)
+	// cueWord matches a word before a colon, other than the first of a line.
+	cueWord = regexp.MustCompile(`\s([^\s:]+):\s`)
 	// cueTag matches a tag for style or timing.
 	cueTag = regexp.MustCompile(`</?(?:[biuvc]|font|lang|ruby|rt)(?:[. ][^<>\n]*)?>|<[\d:.]+>|\{\\an\d\}`)
 	// cueComment matches the first line of a block of WebVTT that is no cue.
@@ -51,6 +53,11 @@ func (d *document) subtitles() []entry {
 
 // checkVoices doubts the lines within which the speaker changes, since a line has only one message.
 func (d *document) checkVoices(entries []entry) {
+	speakers := make(map[string]bool)
+	for _, e := range entries {
+		speakers[e.Speaker] = true
+	}
+
 	for _, e := range entries {
 		if e.Speaker == "" {
 			continue
@@ -60,8 +67,12 @@ func (d *document) checkVoices(entries []entry) {
 			name := visible(html.UnescapeString(change[1] + change[2]))
 			return name != e.Speaker && (change[1] != "" || isProperName(name))
 		}
+		isSpeaker := func(word []string) bool {
+			return speakers[word[1]] && !strings.HasSuffix(e.Speaker, word[1])
+		}
 		for i := e.Line - 1; i < e.end; i++ {
-			if slices.ContainsFunc(cueChange.FindAllStringSubmatch(d.lines[i], -1), isOther) {
+			if slices.ContainsFunc(cueChange.FindAllStringSubmatch(d.lines[i], -1), isOther) ||
+				slices.ContainsFunc(cueWord.FindAllStringSubmatch(d.lines[i], -1), isSpeaker) {
 				d.doubt(secondVoice, i+1)
 			}
 		}

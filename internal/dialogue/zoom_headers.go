@@ -90,16 +90,19 @@ func cutAddress(line string, aboveText bool) (address, text string) {
 	}
 
 	// Zoom puts a space before the colon if the message is on the same line. A colon without one can
-	// be part of a name.
+	// be part of a name. After a complete address, "to Everyone:" is part of the message.
+	complete := false
 	for _, end := range ends {
 		readings := readAddress(line[:end[0]])
 		endsLine := blank(line[end[1]:])
-		if slices.ContainsFunc(readings, isPublic) || readings != nil && endsLine && aboveText {
+		public := !complete && slices.ContainsFunc(readings, isPublic)
+		if public || readings != nil && endsLine && aboveText {
 			return line[:end[0]], line[end[1]:]
 		}
 		if line[end[0]] != ':' && !aboveText {
 			break
 		}
+		complete = readings != nil
 	}
 	return line[:ends[0][0]], line[ends[0][1]:]
 }
@@ -167,7 +170,7 @@ func (d *document) finishZoomChat(entries []entry) []entry {
 
 	for _, e := range addressed {
 		r, sure := people.read(e.Speaker)
-		if !sure || r.recipient == "" && d.mayEndLater(e) {
+		if !sure || r.recipient == "" && d.mayEndLater(e) || d.mayEndEarlier(e, r) {
 			d.doubt(unclearSender, e.Line)
 		}
 		e.Speaker = r.sender
@@ -217,4 +220,11 @@ func (d *document) mayEndLater(e *entry) bool {
 	address, _, hasColon := strings.Cut(rest, ":")
 	return found && hasColon &&
 		(strings.HasSuffix(address, " ") || readAddress("From "+address) != nil)
+}
+
+// mayEndEarlier reports whether a colon in a sender's name may end the address instead, as in
+// "From Ann: thanks to Everyone: well done".
+func (d *document) mayEndEarlier(e *entry, r reading) bool {
+	hasText := !strings.HasSuffix(strings.TrimSpace(d.lines[e.Line-1]), ":")
+	return hasText && strings.Contains(r.sender, ": ")
 }
