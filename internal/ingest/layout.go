@@ -1,9 +1,12 @@
 package ingest
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 )
 
 // A tally counts the rows of one kind.
@@ -43,7 +46,10 @@ func (t *Table) LayoutWarnings() (warnings []string) {
 			found.blank, "blank rows within the table are skipped",
 			"; the rows below them are read under the same header",
 		},
-		{found.headers, "rows that look like another header", "; save each table in its own file"},
+		{
+			found.headers, "rows that look like another header",
+			"; the rows below them are read under the first, so save each table in its own file",
+		},
 		{
 			found.short, "rows with fewer cells than the header",
 			"; their last cells count as empty, so remove comments and footers, and add omitted separators",
@@ -140,8 +146,9 @@ func (w *rowWatcher) take(cells []Cell, end int32) ([]Cell, error) {
 			found.joined.add(1, cell.Line)
 		}
 	}
-	if w.mayBeHeader(row) {
-		w.checkHeader(w.withoutNotes(row))
+	renamed := w.replacesNumbers(row)
+	if renamed || w.mayBeHeader(row) {
+		w.checkHeader(w.withoutNotes(row), renamed)
 	}
 	return row, nil
 }
@@ -189,9 +196,30 @@ func (w *rowWatcher) mayBeHeader(row []Cell) (found bool) {
 	return found
 }
 
-// checkHeader notes a row that has several names of columns. If it moves or replaces a known one,
-// the rows below would feed the wrong inputs.
-func (w *rowWatcher) checkHeader(row []Cell) {
+// replacesNumbers reports whether a row has different words in the columns of numbers, and no
+// number. A header looks so even if all its names are unknown.
+func (w *rowWatcher) replacesNumbers(row []Cell) (found bool) {
+	first := ""
+	for i, numeric := range w.numeric {
+		text := row[i].Text
+		if !numeric || text == "" {
+			continue
+		}
+		if initial, _ := utf8.DecodeRuneInString(text); !unicode.IsLetter(initial) {
+			return false
+		}
+
+		if !Missing(text) {
+			first = cmp.Or(first, text)
+			found = found || text != first
+		}
+	}
+	return found
+}
+
+// checkHeader notes a row that has several names of columns, or is known to have renamed them. If
+// it moves or replaces a known one, the rows below would feed the wrong inputs.
+func (w *rowWatcher) checkHeader(row []Cell, renamed bool) {
 	columns := w.table.Columns
 	names := make(map[string]bool)
 	var misplaced, belowNumber bool
@@ -212,13 +240,13 @@ func (w *rowWatcher) checkHeader(row []Cell) {
 		replaces := inside && w.known(columns[i].Text)
 		misplaced = misplaced || moves || replaces
 	}
-	if len(names) < 2 {
+	if len(names) < 2 && !renamed {
 		return
 	}
 
 	// In columns of texts, the names may also be values.
 	w.table.irregular.headers.add(1, row[0].Line)
-	if misplaced && belowNumber {
+	if misplaced && belowNumber && len(names) > 1 {
 		w.misplaced = Coded(CodeSyntax, row[0].Errorf("a second header has the columns in another order, "+
 			"or other columns: save each table in its own file"))
 	}

@@ -192,3 +192,25 @@ func TestSecondHeaders(t *testing.T) {
 		}
 	}
 }
+
+func TestSecondHeaderWithOtherNames(t *testing.T) {
+	isInput := func(name string) bool { return name == "age" || name == "dose" }
+
+	for lines, warned := range map[string]bool{
+		"age,dose 1,2 years,mg 3,4":   true,
+		"age,dose 1,2 NA,none 3,4":    false,
+		"age,dose 1,2 other,other":    false,
+		"age,dose 1,2 unknown,3 3,4":  false,
+		"age,dose old,high young,low": false,
+	} {
+		table, err := ingest.ReadTable(strings.ReplaceAll(lines, " ", "\n"), "age", isInput)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		got := strings.Join(table.LayoutWarnings(), "\n")
+		if strings.Contains(got, "another header: 1, first in line 3") != warned {
+			t.Errorf("%s: got %q", lines, got)
+		}
+	}
+}
