@@ -61,9 +61,11 @@ func (s spellings) note(column string, rowsMin int) string {
 }
 
 // hasRivals reports whether several spellings are too frequent to be typing errors. The limit is
-// the square root of the commonest one's rows, which suits a made-up example and a large table.
+// the square root of the commonest one's rows, which suits a made-up example. It is capped,
+// because a large table can have a rare variant that matters.
 func hasRivals(group marks, rowsMin int) bool {
-	most := int64(slices.Max(slices.Collect(maps.Values(group))))
+	const limitMax = 20
+	most := int64(min(slices.Max(slices.Collect(maps.Values(group))), limitMax*limitMax))
 
 	frequent := make(map[string]bool)
 	for text, rows := range group {

@@ -60,6 +60,14 @@ func TestFrequentSpellingsOfOneValueAreNamed(t *testing.T) {
 	}
 }
 
+func TestRareVariantOfALargeTableIsNamed(t *testing.T) {
+	t.Parallel()
+	_, _, notes := draftOf(t, "x,y\n"+sampleOf(2000, "RR", "other")+sampleOf(25, "Rr"), 1)
+	if !strings.Contains(notes, `25 × "Rr"`) {
+		t.Errorf("got %q", notes)
+	}
+}
+
 func TestHarmlessSpellingsAreNotNamed(t *testing.T) {
 	t.Parallel()
 	for values, rows := range map[string]string{
