@@ -81,7 +81,7 @@ func (r *reader) sideColumns() []bool {
 			// R and pandas write the names of the rows into the first columns.
 			outside[i] = i > named || !r.describesAllBins(i)
 		case len(cells) == 0 && strings.ContainsAny(header.Text, digits),
-			len(cells) == 1 && isBase(header.Text) && cells[0].Text != "1": // A 1 marks a base level.
+			len(cells) == 1 && isLoneValue(header, cells[0], len(r.table.Rows)):
 			outside[i] = true
 		case isFigure(header),
 			(i < left || i > right) && slices.ContainsFunc(cells, isFigure),
@@ -96,6 +96,12 @@ func (r *reader) sideColumns() []bool {
 		}
 	}
 	return outside
+}
+
+// isLoneValue reports whether the only cell of a column is a value of the model, such as its base
+// or a minimum premium. A 1 marks a base level instead.
+func isLoneValue(header, cell ingest.Cell, rows int) bool {
+	return cell.Text != "1" && (isBase(header.Text) || isFigure(cell) && rows > 2)
 }
 
 // column returns the cells below a header that are not blank.

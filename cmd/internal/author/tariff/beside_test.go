@@ -34,7 +34,7 @@ func TestBaseBesideTheTable(t *testing.T) {
 func TestValuesBesideTheTable(t *testing.T) {
 	t.Parallel()
 	for _, block := range []string{
-		"Floor,90", "Floor: 90", ",Floor,$90", ",Floor|,90", ",Roof,Loading|,tile,1|,reed,3",
+		"Floor|90", "Floor,90", "Floor: 90", ",Floor,$90", ",Floor|,90", ",Roof,Loading|,tile,1|,reed,3",
 		"Roof,Loading|tile,5%|reed,30%", "Roof,Loading|a,1|b,2|c,3|d,4", ",Excess,Rebate|,0,1|,50,2|,99,3",
 	} {
 		wantOutcome(t, beside(fuels, block), Options{}, "warned", "outside its bins")

@@ -14,6 +14,10 @@ import (
 // A letterCode has a few capitals or one small letter, and then perhaps a number.
 const letterCode = `(\p{Lu}{1,3}|\p{Ll})(\d{0,6})`
 
+// A namedStep is a month, a day of the week or a credit rating, whose order is not alphabetical.
+const namedStep = `(?:(?i:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec|mon|tue|wed|thu|fri|sat|` +
+	`sun)\pL*\.?|(?:A{1,3}|B{1,3}|C{1,3})[+-]?)`
+
 var (
 	separators = regexp.MustCompile(`(?i) ?(?:[/|\\,;、]| or ) ?`)
 	// conjunctions are common in names, so they suggest a list only between codes.
@@ -21,6 +25,7 @@ var (
 	shortCodes   = regexp.MustCompile(`^` + letterCode + `(?:(?: ?[&+] ?| and )` + letterCode +
 		`)+$|^\p{Lu}(?: \p{Lu})+$|^\p{Lu}{2}(?: \p{Lu}{2})+$`)
 	codeRange = regexp.MustCompile(`^` + letterCode + `(?: ?` + dash + ` ?| to )` + letterCode + `$`)
+	stepRange = regexp.MustCompile(`^` + namedStep + `(?: ?` + dash + ` ?| to )` + namedStep + `$`)
 	wholeCode = regexp.MustCompile(`^` + letterCode + `(?:\.\d+)?$`)
 	wildcard  = regexp.MustCompile(`^([^*]*)\*+$|^(\p{Lu}[\p{Lu}\d]{0,3})[?%]+$`)
 )
@@ -50,7 +55,12 @@ func groupIn(name string) (group, bool) {
 			v := wholeCode.FindStringSubmatch(value)
 			return v != nil && low <= codeOrder(v[1], v[2]) && codeOrder(v[1], v[2]) <= high
 		}
-		return group{covers: covers}, low < high && len(m[1]) == len(m[3]) && (m[2] == "") == (m[4] == "")
+		if low < high && len(m[1]) == len(m[3]) && (m[2] == "") == (m[4] == "") {
+			return group{covers: covers}, true
+		}
+	}
+	if stepRange.MatchString(text) {
+		return group{covers: func(string) bool { return false }}, true
 	}
 	if m := wildcard.FindStringSubmatch(text); m != nil {
 		prefix := m[1] + m[2]

@@ -155,6 +155,9 @@ func TestGroupsOfCodes(t *testing.T) {
 		wantOutcome(t, cardOf(bins+"  else"), withRows("part", "co", "A", "Food", "car"), "read", "")
 	}
 	wantOutcome(t, cardOf("hill and coast  else"), withRows("hill", "coast"), "refused", "no row has")
+	for _, bin := range []string{"Oct-Dec", "April to June", "Mon–Fri", "AAA-A", "AA to BBB+"} {
+		wantOutcome(t, card(bin, "else"), Options{}, "warned", "is read as one category")
+	}
 	wantOutcome(t, cardOf("DE-HH  else"), withRows("DE-NW"), "warned", "is read as one category")
 }
 
