@@ -139,7 +139,7 @@ func ModelWarnings(m *abi.Manifest, model []byte) []string {
 	if err != nil {
 		return []string{"the model " + err.Error()}
 	}
-	return warnings
+	return append(warnings, l.zeroWarnings(model)...)
 }
 
 // check compares a model with its layout, whose tensors must be within it. An error means that the
@@ -157,21 +157,21 @@ func (l layout) check(model []byte) (warnings []string, _ error) {
 		return []string{"the model's numbers look like f32, but the manifest says i32; if they are " +
 			"floats, set the tensors' type to f32"}, nil
 	}
-	return append(l.warnings(), l.zeroWarnings(model)...), nil
+	return l.warnings(), nil
 }
 
-// zeroWarnings reports if the largest tensor has integers that are all 0, as small floats become
-// when they are cast. Smaller tensors may be biases, which often are 0.
+// zeroWarnings reports if the largest tensor of a model of integers has only zeros. Smaller tensors
+// may be biases, which often are 0.
 func (l layout) zeroWarnings(model []byte) []string {
 	byCount := func(a, b typedTensor) int { return cmp.Compare(a.Count(), b.Count()) }
 	t := slices.MaxFunc(l.tensors, byCount)
-	if t.declared.float || t.declared.size == 0 {
+	if t.declared.size == 0 {
 		return nil
 	}
 
 	if slices.ContainsFunc(model[t.Offset:][:t.Bytes()], func(b byte) bool { return b != 0 }) {
 		return nil
 	}
-	return []string{fmt.Sprintf("tensor %q has only zeros; if its weights were floats, multiply them by "+
-		"2^frac and round them before you write them as %s, or keep them as f32", t.Name, t.declared)}
+	return []string{fmt.Sprintf("tensor %q has only zeros; small weights become 0 if they are "+
+		"cast to integers or get too low a frac, so write them as f32 and omit frac", t.Name)}
 }

@@ -98,6 +98,7 @@ func TestUnusedBytesAreNamed(t *testing.T) {
 		{linear("f32", 3, 128, 140), npy("<f4", singles), "0 to 127"},
 		{i32, raw(singles), "look like f32"},
 		{i32, raw([]int32{0, 0, 0, 2}), `"w" has only zeros`},
+		{f32, raw([]float32{0, 0, 0, 2}), `"w" has only zeros`},
 	} {
 		b, err := brainsrc.Read([]byte(c.manifest), model(c.file))
 		if err != nil || !strings.Contains(strings.Join(b.Warnings, "\n"), c.want) {

@@ -69,6 +69,9 @@ func Read(manifest []byte, open func(file string) ([]byte, error)) (*Brain, erro
 			return nil, err
 		}
 	}
+
+	final := newLayout(m.Model, nil, int64(len(b.Model)))
+	b.Warnings = append(b.Warnings, final.zeroWarnings(b.Model)...)
 	return b, m.Check()
 }
 
