@@ -176,7 +176,8 @@ func (l layout) checkTypes(model []byte) error {
 				", so %d of its %d bytes belong to no tensor", l.unused(), l.size)}
 		}
 
-		if actual, found = sameWidthType(model, declared); found && l.unused() == 0 {
+		actual, found = sameWidthType(model, declared)
+		if found && l.unused() == 0 {
 			return mistypedError{actual: actual, declared: declared}
 		}
 	}

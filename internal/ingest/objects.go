@@ -181,7 +181,8 @@ func (r *walker) member(parent Member) (Member, error) {
 	case nil:
 		m.Kind = MemberNull
 	case string:
-		if m.Cell.Text = Normal(v); m.Cell.Text != v || v == "" {
+		m.Cell.Text = Normal(v)
+		if m.Cell.Text != v || v == "" {
 			m.Cell.Verbatim = new(v)
 			m.Cell.Changed = !norm.NFC.IsNormalString(r.text[from:r.decoder.InputOffset()])
 		}

@@ -49,7 +49,8 @@ func (l *lineList) String() string {
 type marks map[string]int
 
 func (m marks) add(text string) {
-	if text = strings.TrimSpace(text); text != "" {
+	text = strings.TrimSpace(text)
+	if text != "" {
 		m[strings.Clone(text)]++
 	}
 }

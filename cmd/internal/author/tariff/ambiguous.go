@@ -157,7 +157,8 @@ func (r *reader) favoursDecimalComma() bool {
 	for _, row := range r.table.Rows {
 		for role, at := range r.columns {
 			c := row[at]
-			switch role = strings.TrimSuffix(role, " 2"); {
+			role = strings.TrimSuffix(role, " 2")
+			switch {
 			case c.Exact || role == roleVariable:
 			case role != roleBin:
 				shown[ingest.DecimalOf(c.Text)] = true

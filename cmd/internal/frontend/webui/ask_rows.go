@@ -199,7 +199,8 @@ func (q question) Rows(lang string) *rowsView {
 		}
 		v.Numbers = append(v.Numbers, label)
 	}
-	if v.NotFor = q.limits(lang); len(q.table.answers) == v.Total || q.err != nil {
+	v.NotFor = q.limits(lang)
+	if len(q.table.answers) == v.Total || q.err != nil {
 		v.Histogram = q.histogram(lang, names, v.Numbers)
 	}
 	return v
