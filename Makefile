@@ -280,13 +280,13 @@ test-web-client: ## Ask with package client from a web page in Chromium (builds 
 	npm ci --silent
 	CERBERUS_BINARY=$(CURDIR)/bin/cerberus CERBERUS_WASM=$(CURDIR)/bin node --test-reporter=spec origin.js
 
-# Empty values run all steps from the oldest and the latest release; FROM is a commit, `latest` or
-# `all`. A shallow clone lacks the releases' commits.
+# Empty values run all steps from the oldest release, 0.6.0 and the latest; FROM is a commit, `latest`
+# or `all`. A shallow clone lacks the releases' commits.
 STEPS ?=
 FROM  ?=
 
 .PHONY: test-upgrade
-test-upgrade: ## Upgrade a cluster from the oldest and the latest release (or FROM), and roll it back
+test-upgrade: ## Upgrade a cluster from the oldest release, 0.6.0 and the latest (or FROM), and roll it back
 	go run ./test/upgrade $(if $(STEPS),-steps $(STEPS)) $(if $(FROM),-from $(FROM))
 
 define need-namespaces

@@ -70,7 +70,7 @@ func steps() []step {
 func run(ctx context.Context, args []string) error {
 	flags := flag.NewFlagSet("upgrade", flag.ContinueOnError)
 	from := flags.String("from", "", "`commit` of the release to upgrade from, latest or all "+
-		"(default: the oldest and the latest)")
+		"(default: the oldest, 0.6.0 and the latest)")
 	count := flags.Int("steps", len(steps()), "number of steps to run")
 	binaries := flags.String("programs", filepath.Join("bin", "upgrade"),
 		"`directory` for the binaries; released ones are cached there")

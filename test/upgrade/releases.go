@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -74,13 +75,15 @@ func releases() []release {
 }
 
 // selectReleases returns the release with the given commit, the last one for "latest", or all for
-// "all". If commit is empty, it returns the oldest and the latest; the data of the others is opened
-// by TestReleased.
+// "all". If commit is empty, it returns the oldest, the latest, and those that some steps need; the
+// data of the others is opened by TestReleased.
 func selectReleases(commit string) ([]release, error) {
 	all := releases()
 	switch commit {
 	case "":
-		return []release{all[0], all[len(all)-1]}, nil
+		usual := []string{firstRelease, lastWithoutGarbling, lastWithSevenLevels, all[len(all)-1].commit}
+		isOther := func(r release) bool { return !slices.Contains(usual, r.commit) }
+		return slices.DeleteFunc(all, isOther), nil
 	case "all":
 		return all, nil
 	case "latest":

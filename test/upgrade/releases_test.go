@@ -28,8 +28,8 @@ func TestSelectReleases(t *testing.T) {
 	if one, _ := selectReleases("latest"); len(one) != 1 || one[0].commit != commits[len(all)-1] {
 		t.Errorf("the latest release is %v", one)
 	}
-	if two, _ := selectReleases(""); len(two) != 2 || two[0].commit != firstRelease {
-		t.Errorf("the default releases are %v", two)
+	if usual, _ := selectReleases(""); len(usual) != 3 || usual[1].commit != lastWithoutGarbling {
+		t.Errorf("the default releases are %v", usual)
 	}
 	slices.Sort(commits)
 	if !slices.Equal(commits, archived) {
