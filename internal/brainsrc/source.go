@@ -10,7 +10,7 @@ import (
 )
 
 // ErrModel is returned when the manifest names no file beside it, that file is of another type than
-// the tensors, or a weight is no number that a module can hold.
+// the tensors, or a weight cannot be represented in a module.
 var ErrModel = errors.New("the model cannot be used")
 
 // Brain is what the files beside a Brain's code say.

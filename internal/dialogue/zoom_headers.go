@@ -183,7 +183,7 @@ func (d *document) finishZoomChat(entries []entry) []entry {
 	return d.finishZoom(entries)
 }
 
-// A meeting is what all headers of a chat tell about a single one.
+// A meeting holds the evidence from all headers of a chat, with which a single one is read.
 type meeting struct {
 	// omitsRecipients reports that an address can be just a name, as "From Mai To Lan" may then be.
 	omitsRecipients bool

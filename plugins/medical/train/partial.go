@@ -42,7 +42,7 @@ func (s selection) sets(all []string, random *learn.Random) [][]string {
 	return sets
 }
 
-// An outcome is what became of one held-out record.
+// An outcome is the result for one held-out record.
 type outcome struct {
 	ill     bool
 	refused bool

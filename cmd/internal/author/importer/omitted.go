@@ -12,7 +12,7 @@ import (
 	"github.com/cerberus-host/cerberus/internal/rows"
 )
 
-// Coverage says what became of the table's rows. The other figures of a report describe only the
+// Coverage counts the rows that were not tested. The other figures of a report describe only the
 // rows that are neither Unanswered nor Surplus.
 type Coverage struct {
 	Rows int `json:"rows"`

@@ -99,7 +99,7 @@ func cases() []testCase {
 	}
 }
 
-// An Outcome is what a front end shows its caller.
+// An Outcome is a front end's answer or refusal.
 type Outcome struct {
 	// Refusal is empty if the row was answered.
 	Refusal string
