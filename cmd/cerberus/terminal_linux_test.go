@@ -22,9 +22,8 @@ import (
 	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
-// onTerminal starts a program in a new session with a pseudo-terminal, as a shell starts a command
-// that a person typed, and returns the screen.
-func onTerminal(t *testing.T, home string, args ...string) (*exec.Cmd, io.Reader) {
+// openTerminal returns both ends of a new pseudo-terminal. The caller closes tty.
+func openTerminal(t *testing.T) (screen, tty *os.File) {
 	t.Helper()
 	screen, err := os.OpenFile("/dev/ptmx", os.O_RDWR|syscall.O_NOCTTY, 0)
 	if err != nil {
@@ -38,10 +37,18 @@ func onTerminal(t *testing.T, home string, args ...string) (*exec.Cmd, io.Reader
 	if err != nil {
 		t.Fatal(err)
 	}
-	tty, err := os.OpenFile("/dev/pts/"+strconv.Itoa(n), os.O_RDWR|syscall.O_NOCTTY, 0)
+	tty, err = os.OpenFile("/dev/pts/"+strconv.Itoa(n), os.O_RDWR|syscall.O_NOCTTY, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
+	return screen, tty
+}
+
+// onTerminal starts a program in a new session with a pseudo-terminal, as a shell starts a command
+// that a person typed, and returns the screen.
+func onTerminal(t *testing.T, home string, args ...string) (*exec.Cmd, io.Reader) {
+	t.Helper()
+	screen, tty := openTerminal(t)
 	defer tty.Close()
 	ctx, stop := context.WithCancel(t.Context())
 	cmd := exec.CommandContext(ctx, args[0], args[1:]...)
