@@ -9,6 +9,8 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -60,7 +62,7 @@ func noAddress(c *cobra.Command, word string, err error) error {
 	if near := c.SuggestionsFor(word); len(near) > 0 {
 		hint = fmt.Sprintf("; did you mean %q?", near[0])
 	}
-	return usagef("%w; it is not a subcommand of `%s` either%s", err, c.CommandPath(), hint)
+	return usage.Errorf("%w; it is not a subcommand of `%s` either%s", err, c.CommandPath(), hint)
 }
 
 // purseView is what an address has, as JSON.
@@ -147,7 +149,7 @@ func (v *purseView) print(g *globals) error {
 		if i > 0 && l.amount == "0" {
 			continue
 		}
-		amount := plain(string(l.amount))
+		amount := display.Plain(string(l.amount))
 		if err := g.printf("  %-9s %s%s\n", l.what, amount, bracketed(l.note)); err != nil {
 			return err
 		}

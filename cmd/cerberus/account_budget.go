@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
 
 const budgetLong = `Budget sets the account that an address's questions are charged to, and how much
@@ -32,16 +33,16 @@ func newAccountBudget(g *globals) *cobra.Command {
 	c.RunE = func(c *cobra.Command, args []string) error {
 		who, err := abi.ParseAddress(args[0])
 		if err != nil {
-			return usageError{err}
+			return usage.Wrap(err)
 		}
 		booked, limited := c.Flags().Changed("on"), c.Flags().Changed("monthly-work")
 		if !booked && !limited {
-			return usagef("specify --on ACCOUNT, --monthly-work N, or both")
+			return usage.Errorf("specify --on ACCOUNT, --monthly-work N, or both")
 		}
 		var payer abi.Address
 		if booked {
 			if payer, err = abi.ParseAddress(on); err != nil {
-				return usageError{err}
+				return usage.Wrap(err)
 			}
 		}
 		return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
@@ -83,7 +84,7 @@ func newAccountForget(g *globals) *cobra.Command {
 	c.RunE = func(c *cobra.Command, args []string) error {
 		who, err := abi.ParseAddress(args[0])
 		if err != nil {
-			return usageError{err}
+			return usage.Wrap(err)
 		}
 		return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
 			if !yes {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/proofs/receipt"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -53,11 +54,11 @@ func newAccountCorrect(g *globals) *cobra.Command {
 	c.RunE = func(c *cobra.Command, args []string) error {
 		number, err := strconv.ParseUint(args[0], 10, 64)
 		if err != nil {
-			return usagef("invalid receipt number %.80q; `cerberus account statement` lists receipts",
+			return usage.Errorf("invalid receipt number %.80q; `cerberus account statement` lists receipts",
 				args[0])
 		}
 		if f.note == "" {
-			return usagef("--note is required: give the reason, which is recorded in the new receipt")
+			return usage.Errorf("--note is required: give the reason, which is recorded in the new receipt")
 		}
 		if err := checkNote(f.note); err != nil {
 			return err
@@ -102,10 +103,10 @@ func (f *correctFlags) plan(
 		return f.planReversal(ctx, o, b, v)
 	}
 	if f.amount != "" {
-		return nil, usagef("--amount applies only to an issue of units, which receipt %d is not", number)
+		return nil, usage.Errorf("--amount applies only to an issue of units, which receipt %d is not", number)
 	}
 	if f.toFund {
-		return nil, usagef("--to-fund applies only to an issue of units, which receipt %d is not", number)
+		return nil, usage.Errorf("--to-fund applies only to an issue of units, which receipt %d is not", number)
 	}
 	paid := provenReceipt(b.Number, v)
 	reruns, err := rerunPay(paid, func(number uint64) (*cerberusv1.Receipt, error) {
@@ -188,7 +189,7 @@ func (f *correctFlags) planReversal(
 	limit := issued
 	if f.amount != "" {
 		if limit, err = typedAmount(f.amount); err != nil {
-			return nil, usagef("--amount: %w", err)
+			return nil, usage.Errorf("--amount: %w", err)
 		}
 	}
 	amount := min(free, issued, limit)

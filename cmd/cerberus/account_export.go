@@ -12,6 +12,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -58,7 +59,7 @@ func newAccountExport(g *globals) *cobra.Command {
 		if len(args) > 0 {
 			who, err := abi.ParseAddress(args[0])
 			if err != nil {
-				return usageError{err}
+				return usage.Wrap(err)
 			}
 			req.Address = who[:]
 		}
@@ -126,7 +127,7 @@ type export struct {
 func newExport(g *globals, f *exportFlags, now time.Time) (*export, error) {
 	e := &export{globals: g, now: now, separator: f.separator}
 	if e.separator == "" {
-		return nil, usagef("--separator must be a comma, a semicolon or a tab")
+		return nil, usage.Errorf("--separator must be a comma, a semicolon or a tab")
 	}
 	if err := checkSheet("separator", e.separator); err != nil {
 		return nil, err
@@ -138,7 +139,7 @@ func newExport(g *globals, f *exportFlags, now time.Time) (*export, error) {
 	for _, name := range f.by {
 		at := slices.Index(groupNames(), strings.TrimSpace(name))
 		if at < 0 {
-			return nil, usagef("cannot group by %.20q: choose %s", name,
+			return nil, usage.Errorf("cannot group by %.20q: choose %s", name,
 				strings.Join(groupNames(), ", "))
 		}
 		e.by = append(e.by, groups()[at])

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
@@ -38,7 +39,7 @@ func readNames(file string) (names, error) {
 	}
 	text, err := ingest.Text(raw)
 	if err != nil {
-		return nil, usagef("%s: %w", file, err)
+		return nil, usage.Errorf("%s: %w", file, err)
 	}
 	addressHeaders, labelHeaders := nameHeaders()
 	table, err := ingest.ReadTable(text, "address,name", func(s string) bool {
@@ -47,7 +48,7 @@ func readNames(file string) (names, error) {
 			slices.Contains(labelHeaders, word)
 	})
 	if err != nil {
-		return nil, usagef("%s: %w", file, err)
+		return nil, usage.Errorf("%s: %w", file, err)
 	}
 	rows := table.Rows
 	// Without a line of names the first row is one like the others.
@@ -56,14 +57,14 @@ func readNames(file string) (names, error) {
 	}
 	at, err := nameColumns(table.Columns, rows)
 	if err != nil {
-		return nil, usagef("%s: %w", file, err)
+		return nil, usage.Errorf("%s: %w", file, err)
 	}
 	list := make(names)
 	for _, row := range rows {
 		cell := row[min(at[0], len(row)-1)]
 		who, err := abi.ParseAddress(cell.Text)
 		if err != nil {
-			return nil, usagef("%s: %w", file, cell.Errorf("%s", err))
+			return nil, usage.Errorf("%s: %w", file, cell.Errorf("%s", err))
 		}
 		name := ""
 		if at[1] < len(row) {
@@ -71,7 +72,7 @@ func readNames(file string) (names, error) {
 			name = strings.Join(strings.Fields(row[at[1]].Text), " ")
 		}
 		if other := list[who.String()]; other != "" && other != name {
-			return nil, usagef("%s: %w", file, cell.Errorf("%s has two names, %.40q and %.40q; remove one",
+			return nil, usage.Errorf("%s: %w", file, cell.Errorf("%s has two names, %.40q and %.40q; remove one",
 				who, other, name))
 		}
 		list[who.String()] = name

@@ -11,6 +11,8 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/proofs/receipt"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -60,7 +62,7 @@ func whichReceipt(text string) (*cerberusv1.GetReceiptRequest, error) {
 	}
 	id, err := abi.ParseTaskID(text)
 	if err != nil {
-		return nil, usagef("%.80q is neither a task ID nor a receipt number", text)
+		return nil, usage.Errorf("%.80q is neither a task ID nor a receipt number", text)
 	}
 	return &cerberusv1.GetReceiptRequest{Which: &cerberusv1.GetReceiptRequest_Task{Task: id[:]}}, nil
 }
@@ -146,10 +148,10 @@ func newReceiptView(r *cerberusv1.Receipt) *receiptView {
 		v.Task = fmt.Sprintf("%x", r.GetTask())
 	}
 	if billing.IsWork(r) {
-		v.Module = digestText(r.GetModuleDigest())
+		v.Module = display.Digest(r.GetModuleDigest())
 	}
 	if billing.IsStudyPay(r) || r.GetKind() == cerberusv1.ReceiptKind_RECEIPT_KIND_CONTRIBUTION {
-		v.Study = digestText(r.GetModuleDigest())
+		v.Study = display.Digest(r.GetModuleDigest())
 	}
 	return v
 }
@@ -235,7 +237,7 @@ func (g *globals) printReceipt(v *receiptView) error {
 		if l[1] == "" {
 			continue
 		}
-		if err := g.printf("  %-8s %s\n", l[0], plain(l[1])); err != nil {
+		if err := g.printf("  %-8s %s\n", l[0], display.Plain(l[1])); err != nil {
 			return err
 		}
 	}
@@ -286,7 +288,7 @@ func (g *globals) verifyReceipt(name string, data []byte, voters, checkpoints []
 		for _, text := range voters {
 			a, err := abi.ParseAddress(strings.TrimSpace(text))
 			if err != nil {
-				return usageError{err}
+				return usage.Wrap(err)
 			}
 			known = append(known, a)
 		}
@@ -315,7 +317,7 @@ func (g *globals) verifyReceipt(name string, data []byte, voters, checkpoints []
 	}
 	c := v.Checkpoint
 	err = g.printf("It is one of the %d receipts that cluster %s had at %s, by the word of most of its "+
-		"voters.\n", c.Size, plain(c.Cluster), billing.TimeText(c.AtMS))
+		"voters.\n", c.Size, display.Plain(c.Cluster), billing.TimeText(c.AtMS))
 	if err != nil || len(voters) > 0 {
 		return err
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
 
 const statementLong = `Statement prints an account's opening balance for a month, every transaction,
@@ -34,7 +35,7 @@ func newAccountStatement(g *globals) *cobra.Command {
 		var who abi.Address
 		if len(args) > 0 {
 			if who, err = abi.ParseAddress(args[0]); err != nil {
-				return usageError{err}
+				return usage.Wrap(err)
 			}
 		}
 		return g.withClient(func(ctx context.Context, o *opened, _ []string) error {

@@ -4,13 +4,14 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
 
 // amount reads units as people type them and returns their one spelling, which is signed.
 func amount(text string) (string, error) {
 	a, err := billing.ReadAmount(text)
 	if err != nil {
-		return "", usageError{err}
+		return "", usage.Wrap(err)
 	}
 	return a.String(), nil
 }
@@ -19,14 +20,14 @@ func amount(text string) (string, error) {
 func amountSome(text string) (string, error) {
 	a, err := amount(text)
 	if err == nil && a == "0" {
-		return "", usagef("the amount must be greater than 0")
+		return "", usage.Errorf("the amount must be greater than 0")
 	}
 	return a, err
 }
 
 func checkNote(note string) error {
 	if len(note) > billing.NoteBytesMax {
-		return usagef("the note is %d bytes; the limit is %d", len(note), billing.NoteBytesMax)
+		return usage.Errorf("the note is %d bytes; the limit is %d", len(note), billing.NoteBytesMax)
 	}
 	return nil
 }
@@ -35,7 +36,7 @@ func checkNote(note string) error {
 func parseDay(text string) (end time.Time, err error) {
 	day, err := time.Parse(time.DateOnly, text)
 	if err != nil {
-		return end, usagef("invalid date %.40q: use the form 2027-12-31", text)
+		return end, usage.Errorf("invalid date %.40q: use the form 2027-12-31", text)
 	}
 	return day.AddDate(0, 0, 1), nil
 }
@@ -44,7 +45,7 @@ func parseDay(text string) (end time.Time, err error) {
 func parseMonth(text string, now time.Time) (billing.Month, error) {
 	m, err := billing.ParseMonth(text, now)
 	if err != nil {
-		return m, usageError{err}
+		return m, usage.Wrap(err)
 	}
 	return m, nil
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -31,16 +32,16 @@ func (f *actFlags) add(c *cobra.Command) {
 func (f *actFlags) signer() (abi.Address, error) {
 	switch {
 	case f.typed && f.from == "":
-		return abi.Address{}, usagef("--typed-data needs --from ADDRESS, the wallet that will sign")
+		return abi.Address{}, usage.Errorf("--typed-data needs --from ADDRESS, the wallet that will sign")
 	case !f.typed && f.from != "":
-		return abi.Address{}, usagef("your key can sign only for its own address; for %.42s, add "+
+		return abi.Address{}, usage.Errorf("your key can sign only for its own address; for %.42s, add "+
 			"--typed-data and sign the output in a wallet", f.from)
 	case !f.typed:
 		return abi.Address{}, nil
 	}
 	from, err := abi.ParseAddress(f.from)
 	if err != nil {
-		return from, usageError{err}
+		return from, usage.Wrap(err)
 	}
 	return from, nil
 }
@@ -116,13 +117,13 @@ func newAccountSend(g *globals) *cobra.Command {
 	}
 	c.RunE = func(c *cobra.Command, args []string) (err error) {
 		if what.To, err = abi.ParseAddress(args[0]); err != nil {
-			return usageError{err}
+			return usage.Wrap(err)
 		}
 		if what.Amount, err = typedAmount(args[1]); err != nil {
 			return err
 		}
 		if what.Amount == 0 {
-			return usagef("the amount must be greater than 0")
+			return usage.Errorf("the amount must be greater than 0")
 		}
 		if err := checkNote(what.Note); err != nil {
 			return err
@@ -152,7 +153,7 @@ func newAccountBond(g *globals) *cobra.Command {
 	}
 	c.RunE = func(c *cobra.Command, args []string) (err error) {
 		if what.Node, err = abi.ParseAddress(args[0]); err != nil {
-			return usageError{err}
+			return usage.Wrap(err)
 		}
 		if what.Amount, err = typedAmount(args[1]); err != nil {
 			return err
@@ -180,10 +181,10 @@ func newAccountAllow(g *globals) *cobra.Command {
 	}
 	c.RunE = func(c *cobra.Command, args []string) (err error) {
 		if what.Spender, err = abi.ParseAddress(args[0]); err != nil {
-			return usageError{err}
+			return usage.Wrap(err)
 		}
 		if monthly == "" {
-			return usagef("--monthly is required: give the monthly limit, or 0 to revoke the allowance")
+			return usage.Errorf("--monthly is required: give the monthly limit, or 0 to revoke the allowance")
 		}
 		if what.Monthly, err = typedAmount(monthly); err != nil {
 			return err
@@ -221,7 +222,7 @@ func allowTerms(what *typed.Allow, most, until string, now time.Time) (err error
 		}
 	}
 	if !end.After(now) {
-		return usagef("--until %s is in the past", until)
+		return usage.Errorf("--until %s is in the past", until)
 	}
 	what.Until = uint64(end.Unix())
 	return nil
@@ -246,7 +247,7 @@ func newAccountAct(g *globals) *cobra.Command {
 	c.RunE = func(c *cobra.Command, args []string) error {
 		sig, err := hex.DecodeString(strings.TrimPrefix(strings.TrimSpace(signature), "0x"))
 		if err != nil || len(sig) != signatureBytes {
-			return usagef("--signature must be the wallet's signature: 0x and %d hex digits",
+			return usage.Errorf("--signature must be the wallet's signature: 0x and %d hex digits",
 				2*signatureBytes)
 		}
 		raw, err := readFile(args[0], actBytesMax)
@@ -255,7 +256,7 @@ func newAccountAct(g *globals) *cobra.Command {
 		}
 		d, err := typed.ParseJSON(raw)
 		if err != nil {
-			return usagef("%s: %w", args[0], err)
+			return usage.Errorf("%s: %w", args[0], err)
 		}
 		return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
 			resp, err := o.ActSigned(ctx, d, sig)

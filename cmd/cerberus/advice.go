@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/internal/suggest"
 )
@@ -55,11 +56,11 @@ func (g *globals) advise(c *cobra.Command, args []string, err error) error {
 	case c.Name() == "ask":
 		names = append(names, libraries...)
 	case slices.Contains(libraries, name):
-		refused.Fix = fmt.Sprintf("It is a library: ask it with `cerberus ask %s QUESTION`", plain(name))
+		refused.Fix = fmt.Sprintf("It is a library: ask it with `cerberus ask %s QUESTION`", display.Plain(name))
 		return err
 	}
 	if near, ok := suggest.Near(name, names); ok && near != name {
-		refused.Fix = fmt.Sprintf("Did you mean %q?", plain(near))
+		refused.Fix = fmt.Sprintf("Did you mean %q?", display.Plain(near))
 	}
 	return err
 }

@@ -15,9 +15,11 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/library/rag"
 	"github.com/cerberus-host/cerberus/cmd/internal/table/output"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
 
 const askLong = `The request is encrypted on this machine. It is JSON, or plain text if the Brain
@@ -155,7 +157,7 @@ func askArguments(c *cobra.Command, args []string) error {
 // oneRequest refuses more than one argument after the name.
 func oneRequest(args []string) error {
 	if len(args) > 2 {
-		return usagef("the request was split into %d arguments; put it in quotes", len(args)-1)
+		return usage.Errorf("the request was split into %d arguments; put it in quotes", len(args)-1)
 	}
 	return nil
 }
@@ -166,7 +168,7 @@ func (g *globals) ask(c *cobra.Command, args []string, f *askFlags) (err error) 
 		return err
 	}
 	if f.why && f.detach {
-		return usagef("--why cannot be combined with --detach")
+		return usage.Errorf("--why cannot be combined with --detach")
 	}
 	if err := cmp.Or(checkSheet("csv", f.sheet), f.checkOutDir(c), f.checkOut()); err != nil {
 		return err
@@ -213,11 +215,11 @@ func (g *globals) ask(c *cobra.Command, args []string, f *askFlags) (err error) 
 func (f *askFlags) checkOut() error {
 	switch {
 	case f.keepTypes && !strings.EqualFold(filepath.Ext(f.out), ".parquet"):
-		return usagef("--keep-types needs a Parquet output, such as --out scores.parquet")
+		return usage.Errorf("--keep-types needs a Parquet output, such as --out scores.parquet")
 	case f.out == "":
 		return nil
 	case f.detach || f.local:
-		return usagef("%s cannot be combined with --detach or --local", f.outFlag())
+		return usage.Errorf("%s cannot be combined with --detach or --local", f.outFlag())
 	}
 	return output.CheckName(f.out)
 }
@@ -236,7 +238,7 @@ func (g *globals) askNamed(
 		}
 	}
 	if f.controls != nil && (err != nil || !brain.Sealed()) {
-		return cmp.Or(err, usagef("--controls applies only to sealed Brains"))
+		return cmp.Or(err, usage.Errorf("--controls applies only to sealed Brains"))
 	}
 	if gateway.IsList(err) {
 		return g.askList(c, o, args, request, f)
@@ -266,8 +268,8 @@ func (g *globals) askNamed(
 		return err
 	}
 	if !brain.Sealed() && f.OneNode {
-		return usagef("%s is a public Brain, but --one-node applies only to seals and libraries",
-			plain(args[0]))
+		return usage.Errorf("%s is a public Brain, but --one-node applies only to seals and libraries",
+			display.Plain(args[0]))
 	}
 	o.progress.done() // notices about the request follow
 	if text := garbledNotice(brain.GarbledBytes(), o.gateway.OnlyGarbles()); text != "" {
@@ -290,7 +292,7 @@ func (g *globals) askBrain(
 		return err
 	}
 	if f.local && !language {
-		return usagef("--local applies only to language Brains, and %s is not one", plain(brain.Name()))
+		return usage.Errorf("--local applies only to language Brains, and %s is not one", display.Plain(brain.Name()))
 	}
 	if language && f.out == "" && (f.local || !rows && !isTable(brain, request)) {
 		request, err := request.load()
@@ -303,7 +305,7 @@ func (g *globals) askBrain(
 		return g.askFile(c.Context(), o, brain, request, f)
 	}
 	if f.out != "" {
-		return usagef("%s takes a table, such as @rows.csv", f.outFlag())
+		return usage.Errorf("%s takes a table, such as @rows.csv", f.outFlag())
 	}
 	return g.askOnce(c.Context(), o, brain, request, f)
 }
@@ -313,16 +315,16 @@ func (g *globals) askOnce(
 	ctx context.Context, o *opened, brain *client.Brain, r request, f *askFlags,
 ) error {
 	if isTable(brain, r) {
-		return usagef("--detach takes one request, but %s is a table", plain(r.file))
+		return usage.Errorf("--detach takes one request, but %s is a table", display.Plain(r.file))
 	} else if f.controls != nil {
-		return usagef("--controls takes a table, such as @rows.csv")
+		return usage.Errorf("--controls takes a table, such as @rows.csv")
 	}
 	if err := g.showPublic(o, brain, r.bytes); err != nil {
 		return err
 	}
 	if f.detach {
 		if _, saved := o.store.(*client.DirStore); !saved {
-			return usagef("--detach needs a private, writable --home for the key that decrypts the answer")
+			return usage.Errorf("--detach needs a private, writable --home for the key that decrypts the answer")
 		}
 		paying, err := o.gateway.Pay(ctx, brain, 1, nil)
 		if err != nil {
@@ -335,7 +337,7 @@ func (g *globals) askOnce(
 	})
 	if errors.Is(err, client.ErrNoAnswer) && brain.Price() != "" {
 		return fmt.Errorf("%w; the question still costs %s units, because nodes must not notice a "+
-			"refusal", err, plain(brain.Price()))
+			"refusal", err, display.Plain(brain.Price()))
 	}
 	if err != nil {
 		return err
@@ -396,7 +398,7 @@ func (f *attestFlag) mode() (client.AttestMode, error) {
 func (g *globals) showPublic(o *opened, brain *client.Brain, request []byte) error {
 	args, err := brain.PublicArguments(request)
 	if err != nil {
-		return fmt.Errorf("%w; `cerberus brains %s` shows an example", err, plain(brain.Name()))
+		return fmt.Errorf("%w; `cerberus brains %s` shows an example", err, display.Plain(brain.Name()))
 	}
 	o.progress.expect(g, brain)
 	if g.quiet || g.brief() && len(args) == 0 {
@@ -434,17 +436,9 @@ func (g *globals) noticeFile(args []string) error {
 	if info, err := os.Stat(args[0]); err != nil || !info.Mode().IsRegular() {
 		return nil //nolint:nilerr // then it is a text
 	}
-	name := plain(args[0])
+	name := display.Plain(args[0])
 	return g.noticeLine(fmt.Sprintf("%q is a file; to ask about its contents, use %s", name,
-		shellQuote("@"+name)))
-}
-
-// shellQuote returns a text as one word of a POSIX shell.
-func shellQuote(text string) string {
-	if !strings.ContainsAny(text, " \t!\"#$&'()*;<>?[\\]^`{|}~") {
-		return text
-	}
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
+		display.ShellQuote("@"+name)))
 }
 
 // pathBytesMax bounds what is taken for the name of a file.

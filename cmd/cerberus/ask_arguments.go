@@ -11,6 +11,8 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/internal/picture"
 )
@@ -50,7 +52,7 @@ func (g *globals) askArgumentList(
 	case first.file == "" || f.row != "" || isTable(brain, first):
 	case len(f.rows.Columns) > 0: // only a table has columns
 		if f.local {
-			return usagef("--local takes one request, but %s is a table", plain(first.file))
+			return usage.Errorf("--local takes one request, but %s is a table", display.Plain(first.file))
 		}
 		return g.askFile(c.Context(), o, brain, first, f)
 	default:
@@ -85,12 +87,12 @@ func (g *globals) decodeRequest(r request, encoding string) ([]byte, error) {
 	}
 	text, legacy, err := ingest.Decode(r.bytes, encoding)
 	if e, ok := errors.AsType[*ingest.InputError](err); ok && e.Code == ingest.CodeEncoding {
-		return nil, usagef("%s: %w", plain(r.file), err)
+		return nil, usage.Errorf("%s: %w", display.Plain(r.file), err)
 	}
 	if legacy == "" { // the request's check reports other errors, with the Brain's fields
 		return r.bytes, nil
 	}
-	return []byte(text), g.noticeLine(encodingLine(plain(r.file), legacy))
+	return []byte(text), g.noticeLine(encodingLine(display.Plain(r.file), legacy))
 }
 
 // askFiles asks about each of several files, as about the rows of a table.
@@ -98,9 +100,9 @@ func (g *globals) askFiles(
 	ctx context.Context, o *opened, brain *client.Brain, args []string, f *askFlags,
 ) error {
 	if f.row != "" || f.local {
-		return usagef("--row and --local take one file, not %d", len(args))
+		return usage.Errorf("--row and --local take one file, not %d", len(args))
 	} else if f.out != "" {
-		return usagef("%s takes one table, not %d; give each its own command and %[1]s", f.outFlag(),
+		return usage.Errorf("%s takes one table, not %d; give each its own command and %[1]s", f.outFlag(),
 			len(args))
 	}
 	names := make([]string, len(args))
@@ -113,7 +115,7 @@ func (g *globals) askFiles(
 			return nil, err
 		}
 		if isTable(brain, r) {
-			return nil, usagef("%s is a table: ask about one table at a time", plain(name))
+			return nil, usage.Errorf("%s is a table: ask about one table at a time", display.Plain(name))
 		}
 		r.bytes, err = g.decodeRequest(r, f.rows.Encoding)
 		return r.bytes, cmp.Or(err, g.noticeOneMessage(brain, r))

@@ -10,7 +10,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
 
 // loadFile reads a table's file into memory. Parquet becomes JSON Lines.
@@ -35,7 +37,7 @@ func (g *globals) readControls(
 	if files == nil {
 		return nil, nil //nolint:nilnil // The table has no controls.
 	} else if len(files) != 2 {
-		return nil, usagef("--controls takes known rows and their result, such as known.csv,scores.csv")
+		return nil, usage.Errorf("--controls takes known rows and their result, such as known.csv,scores.csv")
 	}
 	c = new(gateway.Controls)
 	if c.Data, err = g.loadFile(ctx, files[0]); err == nil {
@@ -74,7 +76,7 @@ func newSealDisclose(g *globals) *cobra.Command {
 		var requests [][]byte
 		for _, row := range table.List {
 			if requests = append(requests, row.Request); row.Err != nil {
-				return usageError{row.Err}
+				return usage.Wrap(row.Err)
 			}
 		}
 		if err := errors.Join(g.noticeTable(table), o.Disclose(requests)); err != nil {
@@ -82,7 +84,7 @@ func newSealDisclose(g *globals) *cobra.Command {
 		} else if g.json {
 			return g.printJSON(map[string]int{"rows": len(requests)})
 		}
-		return g.printf("%s will never serve as controls\n", counted(len(requests), "row"))
+		return g.printf("%s will never serve as controls\n", display.Counted(len(requests), "row"))
 	})
 	g.addWait(c)
 	f.addReading(c)

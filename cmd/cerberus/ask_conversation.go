@@ -9,7 +9,9 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway/csvask"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/dialogue"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
@@ -43,7 +45,7 @@ func (t *inputTable) unpackChat(r request) (request, error) {
 
 	text, warnings, err := dialogue.Unzip(r.unread, r.size, sourceBytesMax)
 	if err != nil {
-		return r, usagef("%s: %w", plain(r.file), err)
+		return r, usage.Errorf("%s: %w", display.Plain(r.file), err)
 	}
 	if text == nil {
 		return r, nil
@@ -94,7 +96,7 @@ func cellOf(row client.Row, column int) string {
 
 // oneLine returns a text as one printable line of at most width characters.
 func oneLine(text string, width int) string {
-	line := []rune(plain(strings.Join(strings.Fields(text), " ")))
+	line := []rune(display.Plain(strings.Join(strings.Fields(text), " ")))
 	if len(line) > width {
 		return string(line[:width-1]) + "…"
 	}
@@ -134,19 +136,19 @@ func (s *conversationSink) add(answers []csvask.Answer) error {
 func (s *conversationSink) printMessage(a csvask.Answer) error {
 	answer, text := "not scored", oneLine(cellOf(a.Row, s.textColumn), messageShown)
 	if a.Result == nil {
-		text += " (" + plain(refusalCause(a)) + ")"
+		text += " (" + display.Plain(refusalCause(a)) + ")"
 	} else if confidence, ok := a.Answer.Confidence(); ok {
-		answer = fmt.Sprintf("%-8s %.2f", plain(a.Answer.Label), confidence)
+		answer = fmt.Sprintf("%-8s %.2f", display.Plain(a.Answer.Label), confidence)
 	} else {
-		answer = plain(a.Answer.Label)
+		answer = display.Plain(a.Answer.Label)
 	}
 	if a.Result != nil && len(a.Notices) > 0 {
-		text += " (" + plain(strings.Join(a.Notices, "; ")) + ")"
+		text += " (" + display.Plain(strings.Join(a.Notices, "; ")) + ")"
 	}
 
 	place := fmt.Sprintf("%4d", a.Line)
 	if a.File != "" {
-		place = plain(a.File)
+		place = display.Plain(a.File)
 	}
 	speaker := oneLine(cellOf(a.Row, s.speakerColumn), speakerShown)
 	return s.printf("%s  %-*s  %-13s  %s\n", place, s.speakerWidth, speaker, answer, text)
@@ -198,14 +200,14 @@ func (s *conversationSink) summaryLines() []string {
 	for _, speaker := range s.summary.Speakers {
 		var counts []string
 		for _, label := range speaker.Ranked() {
-			counts = append(counts, fmt.Sprintf("%s %d", plain(label), speaker.Labels[label]))
+			counts = append(counts, fmt.Sprintf("%s %d", display.Plain(label), speaker.Labels[label]))
 		}
 		if speaker.NotScored > 0 {
 			counts = append(counts, fmt.Sprintf("not scored %d", speaker.NotScored))
 		}
 
 		name := cmp.Or(oneLine(speaker.Name, messageShown), "without a name")
-		lines = append(lines, fmt.Sprintf("%s: %s: %s", name, counted(speaker.Messages, "message"),
+		lines = append(lines, fmt.Sprintf("%s: %s: %s", name, display.Counted(speaker.Messages, "message"),
 			strings.Join(counts, ", ")))
 	}
 	return lines

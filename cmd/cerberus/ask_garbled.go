@@ -3,12 +3,12 @@ package main
 import (
 	"errors"
 	"fmt"
-	"math"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/table/output"
 )
@@ -46,18 +46,15 @@ func (f garbledFlag) String() string { return string(*f.mode) }
 // Type implements pflag.Value.
 func (garbledFlag) Type() string { return "WHEN" }
 
-// autoAdvice corrects the impression that a garbled result may be shown in every mode.
-const autoAdvice = "show a sealed model's scores to applicants only with --garbled=always"
-
 // garbledNotice says who may see the results of a Brain with garbled rows. It is "" for others.
 func garbledNotice(rowBytes int, always bool) string {
 	switch {
 	case rowBytes == 0:
 		return ""
 	case !always:
-		return autoAdvice
+		return gateway.AutoAdvice
 	}
-	return fmt.Sprintf("each row downloads %s; %s", megabytes(int64(rowBytes)), gateway.GarbledAdvice)
+	return fmt.Sprintf("each row downloads %s; %s", display.Megabytes(int64(rowBytes)), gateway.GarbledAdvice)
 }
 
 // protocolLine names the protocol of a sealed Brain's result.
@@ -65,7 +62,7 @@ func protocolLine(r *client.Result) string {
 	if r.Protocol != client.ProtocolGarbled {
 		return "  protocol: CKKS\n"
 	}
-	return "  protocol: garbled (experimental), " + megabytes(r.Bytes.Download) + " downloaded\n"
+	return "  protocol: garbled (experimental), " + display.Megabytes(r.Bytes.Download) + " downloaded\n"
 }
 
 // protocolsOf counts the answers of a sealed Brain's table, including those of earlier runs.
@@ -77,22 +74,11 @@ func protocolsOf(p output.Progress) gateway.Protocols {
 func protocolsText(used gateway.Protocols, rowBytes int) string {
 	var parts []string
 	if used.CKKS > 0 {
-		parts = append(parts, "CKKS for "+counted(used.CKKS, "row"))
+		parts = append(parts, "CKKS for "+display.Counted(used.CKKS, "row"))
 	}
 	if used.Garbled > 0 {
 		parts = append(parts, fmt.Sprintf("garbled (experimental) for %s, %s downloaded",
-			counted(used.Garbled, "row"), megabytes(int64(used.Garbled)*int64(rowBytes))))
+			display.Counted(used.Garbled, "row"), display.Megabytes(int64(used.Garbled)*int64(rowBytes))))
 	}
 	return "protocol: " + strings.Join(parts, "; ")
-}
-
-// offerText describes the garbled rows of a Brain.
-func offerText(rowBytes int) string {
-	return "rows need no keys, and download " + megabytes(int64(rowBytes)) + " each (experimental)"
-}
-
-// trafficText reminds an author that the members send every garbled answer.
-func trafficText(rowBytes int) string {
-	return fmt.Sprintf("members send %.0f GB for a million garbled rows, and more for repetitions; "+
-		"let the price cover that traffic", math.Ceil(float64(rowBytes)/1e3))
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 )
 
 // numbersShownMax is how many numbers of an answer have their precision printed. With more, the
@@ -28,7 +29,7 @@ func precisionLine(words about.Words, r *client.Result) string {
 		for _, name := range slices.Sorted(maps.Keys(p.Numbers)) {
 			_, unit := words.Quantity(name)
 			parts = append(parts,
-				plain(strings.TrimSpace(name+" is within "+roundUp(p.Numbers[name])+" "+unit)))
+				display.Plain(strings.TrimSpace(name+" is within "+roundUp(p.Numbers[name])+" "+unit)))
 		}
 		text = strings.Join(parts, " and ")
 	}

@@ -12,7 +12,9 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
 
 // paymentFlags are the flags of the commands that ask.
@@ -40,7 +42,7 @@ func (f *paymentFlags) payment() (p client.Payment, err error) {
 	}
 	if f.payer != "" {
 		if p.Payer, err = abi.ParseAddress(f.payer); err != nil {
-			return p, usagef("--payer: %w", err)
+			return p, usage.Errorf("--payer: %w", err)
 		}
 	}
 	return p, nil
@@ -98,7 +100,7 @@ func (g *globals) review(o *opened, e gateway.Estimate) error {
 	yes, err := g.askYes(fmt.Sprintf("Ask the first %d", e.Covered))
 	if err == nil && !yes {
 		err = fmt.Errorf("%w: you declined, so nothing was sent; the author of %s can raise your quota "+
-			"and your balance", client.ErrRefused, plain(e.Name))
+			"and your balance", client.ErrRefused, display.Plain(e.Name))
 	}
 	return err
 }
@@ -107,7 +109,7 @@ func (g *globals) review(o *opened, e gateway.Estimate) error {
 // secrecy, so --quiet does not suppress them.
 func (g *globals) printWarnings(e gateway.Estimate) {
 	for _, w := range e.Warnings {
-		fmt.Fprintln(g.err, "warning:", plain(w.Text))
+		fmt.Fprintln(g.err, "warning:", display.Plain(w.Text))
 	}
 }
 
@@ -117,7 +119,7 @@ func estimateLine(e gateway.Estimate) string {
 	if e.Table && e.Price != "" {
 		e.Questions -= e.Recorded
 		parts = append(parts, fmt.Sprintf("cost: at most %s units, for %s at %s", e.Cost(e.Questions),
-			counted(e.Questions, "question"), e.Price))
+			display.Counted(e.Questions, "question"), e.Price))
 		if e.Recorded > 0 {
 			parts = append(parts, fmt.Sprintf("an earlier run has sent %d more, which are paid for once",
 				e.Recorded))
@@ -125,30 +127,18 @@ func estimateLine(e gateway.Estimate) string {
 			parts[0] += fmt.Sprintf(", of which %d are controls", e.Controls)
 		}
 	}
-	if text := quotaText(e.Quota); text != "" {
+	if text := display.Quota(e.Quota); text != "" {
 		parts = append(parts, "quota: "+text)
 	}
 	return strings.Join(parts, "; ")
 }
 
-// quotaText describes the remainder of a quota, or returns "" if it is unknown or unlimited.
-func quotaText(q *client.Quota) string {
-	if q == nil || q.Unlimited {
-		return ""
-	}
-	text := counted(int(q.Left), "question") + " left"
-	if q.Absent > 0 {
-		text += ", without the share of " + counted(q.Absent, "absent or busy member")
-	}
-	return text
-}
-
 // askToPay asks a person at the terminal about the price.
 func (g *globals) askToPay(p gateway.Priced, questions int) error {
-	costs := fmt.Sprintf("a question to %s costs %s units", plain(p.Name), plain(p.Price))
+	costs := fmt.Sprintf("a question to %s costs %s units", display.Plain(p.Name), display.Plain(p.Price))
 	if p.Brain != nil && p.Brain.Manifest().IsLanguage() {
 		costs = fmt.Sprintf("each block of %d tokens of %s costs %s units", blockTokens,
-			plain(p.Name), plain(p.Price))
+			display.Plain(p.Name), display.Plain(p.Price))
 	} else if questions > 1 {
 		costs += fmt.Sprintf(", and %d questions cost %s", questions, p.Cost(questions))
 	}
@@ -156,7 +146,7 @@ func (g *globals) askToPay(p gateway.Priced, questions int) error {
 		return fmt.Errorf("%w: %w: %s; %s", client.ErrRefused, client.ErrPrice, costs, why)
 	}
 	if !isTerminal(g.in) {
-		return refuse("to accept, rerun with --max-price " + plain(p.Price))
+		return refuse("to accept, rerun with --max-price " + display.Plain(p.Price))
 	}
 	yes, err := g.askYes(costs + ". Pay")
 	if err == nil && !yes {
@@ -176,30 +166,24 @@ func (g *globals) askYes(question string) (bool, error) {
 	return word == "y" || word == "yes", nil
 }
 
-// lostText explains the part of a cost that bought no answer.
-func lostText(c client.Cost) string {
-	return "the reply to " + counted(c.Lost, "question") + " could not be fetched again; " +
-		"the cost and the quota include that call, because the member may have counted it"
-}
-
 // costLine says what a question cost, and when that is paid; empty if it cost nothing.
 func costLine(r client.Cost, task string) string {
 	switch {
 	case r.Lost > 0:
-		note := "  " + lostText(r) + "\n"
+		note := "  " + display.LostReplies(r) + "\n"
 		r.Lost = 0
 		return costLine(r, task) + note
 	case r.Price == "":
 		return ""
 	case r.Refund != "":
-		return fmt.Sprintf("  price %s units, given back because %s\n", plain(r.Price), r.Refund)
+		return fmt.Sprintf("  price %s units, given back because %s\n", display.Plain(r.Price), r.Refund)
 	case r.Receipt != nil:
-		return fmt.Sprintf("  price %s units, paid by %s: receipt %d\n", plain(r.Price), r.Payer,
+		return fmt.Sprintf("  price %s units, paid by %s: receipt %d\n", display.Plain(r.Price), r.Payer,
 			*r.Receipt)
 	case task == "": // a seal's vouchers
-		return fmt.Sprintf("  price %s units, paid by %s\n", plain(r.Price), r.Payer)
+		return fmt.Sprintf("  price %s units, paid by %s\n", display.Plain(r.Price), r.Payer)
 	default:
 		return fmt.Sprintf("  price %s units of %s: paid when validators accepted the result, and "+
-			"given back otherwise;\n  see `cerberus account receipt %s`\n", plain(r.Price), r.Payer, task)
+			"given back otherwise;\n  see `cerberus account receipt %s`\n", display.Plain(r.Price), r.Payer, task)
 	}
 }

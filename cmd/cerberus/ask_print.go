@@ -8,6 +8,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
 )
@@ -67,7 +68,7 @@ func (g *globals) printResult(r *client.Result, text, precision string) error {
 	if err != nil {
 		return err
 	}
-	t, received := r.Timings, kilobytes(r.Bytes.Download)
+	t, received := r.Timings, display.Kilobytes(r.Bytes.Download)
 	if r.Attestation.State == client.AttestationRerun {
 		received = "only the result's digest"
 	}
@@ -75,8 +76,8 @@ func (g *globals) printResult(r *client.Result, text, precision string) error {
 		"  sent %s encrypted, %s keys; received %s\n"+
 		"  encode %.1f, keygen %.1f, encrypt %.1f, upload %.1f, queue %.1f, infer %.1f, "+
 		"execute %.1f, attest %.1f, download %.1f, decrypt %.1f ms\n",
-		r.Brain, r.Module, float64(r.Work)/squeeze.StepWork, plain(r.Engine), r.Gas,
-		kilobytes(r.Bytes.Upload), kilobytes(r.Bytes.Keys), received,
+		r.Brain, r.Module, float64(r.Work)/squeeze.StepWork, display.Plain(r.Engine), r.Gas,
+		display.Kilobytes(r.Bytes.Upload), display.Kilobytes(r.Bytes.Keys), received,
 		t.Encode, t.Keygen, t.Encrypt, t.Upload, t.Queue, t.Infer, t.Execute, t.Attest, t.Download,
 		t.Decrypt)
 }
@@ -106,7 +107,7 @@ func resultNotices(r *client.Result) string {
 // noticeLines returns an indented line for each notice about a request.
 func noticeLines(notices []string) (text string) {
 	for _, n := range notices {
-		text += "  warning: " + plain(n) + "\n"
+		text += "  warning: " + display.Plain(n) + "\n"
 	}
 	return text
 }
@@ -117,7 +118,7 @@ func answerText(brain *client.Brain, r *client.Result, note string) string {
 	text := toolchain.AnswerText(brain.Manifest(), brain.About(userLanguage()), r.Answer, note)
 	lines := strings.Split(text+rounding(r), "\n")
 	for i := range lines {
-		lines[i] = plain(lines[i])
+		lines[i] = display.Plain(lines[i])
 	}
 	return strings.Join(lines, "\n")
 }
@@ -138,5 +139,3 @@ func attestationLine(r *client.Result) string {
 		return ""
 	}
 }
-
-func kilobytes(n int64) string { return fmt.Sprintf("%.1f KB", float64(n)/1000) }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
@@ -93,7 +94,7 @@ func rowRange(text string) (first, last int, err error) {
 		last, err = strconv.Atoi(to)
 	}
 	if err != nil || first < 1 || last < first {
-		return 0, 0, usagef("invalid --row %.20q: use a row number from 1, such as 3, or a range, such "+
+		return 0, 0, usage.Errorf("invalid --row %.20q: use a row number from 1, such as 3, or a range, such "+
 			"as 1-100",
 			text)
 	}

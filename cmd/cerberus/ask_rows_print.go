@@ -1,14 +1,13 @@
 package main
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway/csvask"
 	"github.com/cerberus-host/cerberus/internal/ingest"
@@ -19,7 +18,7 @@ func (g *globals) noticeLine(text string) error {
 	if g.quiet || text == "" {
 		return nil
 	}
-	if _, err := fmt.Fprintln(g.err, plain(text)); err != nil {
+	if _, err := fmt.Fprintln(g.err, display.Plain(text)); err != nil {
 		return fmt.Errorf("write notice: %w", err)
 	}
 	return nil
@@ -73,7 +72,7 @@ func limitsLine(brain *client.Brain) string {
 			text = text[:at+len(end)]
 		}
 	}
-	return plain(strings.TrimSpace(text))
+	return display.Plain(strings.TrimSpace(text))
 }
 
 // noticeLimits writes to standard error which values a request lacked, and the Brain's limits.
@@ -86,18 +85,13 @@ func (g *globals) noticeLimits(brain *client.Brain, r *client.Result) error {
 	return g.noticeLine(answerLimits(brain, r))
 }
 
-// rowName returns a row's name in the output: its file, or else its line.
-func rowName(line int, file string) string {
-	return cmp.Or(plain(file), "line "+strconv.Itoa(line))
-}
-
 // noticeRows prints the notices about rows whose answers went into a spreadsheet.
 func (g *globals) noticeRows(answers []csvask.Answer) error {
 	for _, a := range answers {
 		if a.Result == nil || len(a.Notices) == 0 {
 			continue
 		}
-		err := g.noticeLine(rowName(a.Line, a.File) + ": " + strings.Join(a.Notices, "; "))
+		err := g.noticeLine(display.RowName(a.Line, a.File) + ": " + strings.Join(a.Notices, "; "))
 		if err != nil {
 			return err
 		}
@@ -114,14 +108,14 @@ func (g *globals) printRow(brain *client.Brain, a csvask.Answer) error {
 		}
 		return g.printf("%s\n", line)
 	}
-	row := rowName(a.Line, a.File)
+	row := display.RowName(a.Line, a.File)
 	if a.Refused != "" {
 		reason := strings.TrimPrefix(a.Refused, client.ErrRefused.Error()+": ")
-		return g.printf("%s: refused: %s%s\n", row, plain(reason), keptText(a.Kept))
+		return g.printf("%s: refused: %s%s\n", row, display.Plain(reason), display.KeptCells(a.Kept))
 	}
 	name := ""
 	if a.LabelName != "" {
-		name = " (" + plain(a.LabelName) + ")"
+		name = " (" + display.Plain(a.LabelName) + ")"
 	}
 	text, checked := answerText(brain, a.Result, name), a.Attestation.String()
 	if a.Reasons != nil {
@@ -137,24 +131,6 @@ func (g *globals) printRow(brain *client.Brain, a csvask.Answer) error {
 			return err
 		}
 	}
-	return g.printf("%s: %s  attestation: %s%s\n%s", row, plain(text),
-		checked, keptText(a.Kept), resultNotices(a.Result))
-}
-
-// keptText returns the cells that stayed on this machine as NAME=VALUE, quoted where necessary.
-func keptText(cells []client.KeptCell) (text string) {
-	word := func(s string) string {
-		if quoted := strconv.Quote(s); s == "" || quoted != `"`+s+`"` || strings.ContainsAny(s, " =") {
-			return quoted
-		}
-		return s
-	}
-	words := make([]string, len(cells))
-	for i, c := range cells {
-		words[i] = word(c.Column) + "=" + word(c.Text)
-	}
-	if len(words) == 0 {
-		return ""
-	}
-	return "  " + strings.Join(words, " ")
+	return g.printf("%s: %s  attestation: %s%s\n%s", row, display.Plain(text),
+		checked, display.KeptCells(a.Kept), resultNotices(a.Result))
 }

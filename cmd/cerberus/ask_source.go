@@ -13,8 +13,10 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/table/compressed"
 	"github.com/cerberus-host/cerberus/cmd/internal/table/parquet"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
 
 const (
@@ -80,7 +82,7 @@ func (g *globals) openFirst(args []string) (_ request, done func(), err error) {
 		var f *os.File
 		name = args[0][1:]
 		if f, err = os.Open(name); err != nil {
-			return request{}, done, usagef("open request: %w", err)
+			return request{}, done, usage.Errorf("open request: %w", err)
 		}
 		in, done = f, func() { _ = f.Close() }
 		if r, ok := leaveOnDisk(f, name); ok {
@@ -122,7 +124,7 @@ func (r request) decompress(ctx context.Context) (_ request, err error) {
 	}
 	r.size, err = r.compression.Verify(ctx, io.NewSectionReader(r.unread, 0, r.size))
 	if err != nil && ctx.Err() == nil {
-		return r, usagef("%s: %w", plain(r.file), err)
+		return r, usage.Errorf("%s: %w", display.Plain(r.file), err)
 	} else if err != nil || r.long() {
 		return r, err
 	}
@@ -163,7 +165,7 @@ func (r request) load() (request, error) {
 		return r, nil
 	}
 	if r.parquet && r.size == 0 {
-		return r, usagef("%s is a directory; name one of its files", plain(r.file))
+		return r, usage.Errorf("%s is a directory; name one of its files", display.Plain(r.file))
 	}
 	content, err := r.open()
 	if err != nil {
@@ -178,7 +180,7 @@ func (r request) load() (request, error) {
 func readRequest(in io.Reader, args []string) ([]byte, error) {
 	r, err := readSource(in, args)
 	if err == nil && len(r.bytes) > abi.RequestBytesMax {
-		err = usagef("the request is %d bytes; the limit is %d", len(r.bytes), abi.RequestBytesMax)
+		err = usage.Errorf("the request is %d bytes; the limit is %d", len(r.bytes), abi.RequestBytesMax)
 	}
 	return r.bytes, err
 }
@@ -196,7 +198,7 @@ func readSource(in io.Reader, args []string) (request, error) {
 	case isFile:
 		f, err := os.Open(file)
 		if err != nil {
-			return request{}, usagef("open request: %w", err)
+			return request{}, usage.Errorf("open request: %w", err)
 		}
 		r, err := readBounded(f, file)
 		return r, errors.Join(err, f.Close())
@@ -211,7 +213,7 @@ func readBounded(r io.Reader, name string) (request, error) {
 		return request{}, fmt.Errorf("read request from %s: %w", name, err)
 	}
 	if len(b) > sourceBytesMax {
-		return request{}, usagef("%s is larger than %d MiB", name, sourceBytesMax>>20)
+		return request{}, usage.Errorf("%s is larger than %d MiB", name, sourceBytesMax>>20)
 	}
 	return request{bytes: b, file: name, size: int64(len(b))}, nil
 }

@@ -8,10 +8,12 @@ import (
 	"math"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway/csvask"
 	"github.com/cerberus-host/cerberus/cmd/internal/seal/audit"
 	"github.com/cerberus-host/cerberus/cmd/internal/table/output"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/english"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 )
@@ -65,7 +67,7 @@ func (g *globals) askTable(
 	if f.row != "" {
 		first, last, err := rowRange(f.row)
 		if err == nil && last > table.Len() {
-			err = cmp.Or(table.Err(), usagef("--row %s is out of range: the table has the rows 1 to %d",
+			err = cmp.Or(table.Err(), usage.Errorf("--row %s is out of range: the table has the rows 1 to %d",
 				f.row, table.Len()))
 		}
 		if err != nil {
@@ -78,16 +80,16 @@ func (g *globals) askTable(
 	case one && (f.why || f.row != "") && f.out == "" && (f.sheet == "" || f.detach):
 		row, err := t.rowAt(0)
 		if err = cmp.Or(err, row.Err); err != nil {
-			return usageError{err}
+			return usage.Wrap(err)
 		}
 		if err := g.noticeTable(table.Rows); err != nil {
 			return err
 		}
 		return g.askOnce(ctx, o, brain, request{bytes: row.Request, notices: row.Notices}, f)
 	case f.detach:
-		return usagef("--detach takes one request, not several rows")
+		return usage.Errorf("--detach takes one request, not several rows")
 	case f.why && !brain.Sealed():
-		return usagef("--why takes one request, not %d; choose one with --row", t.selection.Count)
+		return usage.Errorf("--why takes one request, not %d; choose one with --row", t.selection.Count)
 	}
 	if err := errors.Join(g.showPublicFields(o, brain), g.noticeTable(table.Rows)); err != nil {
 		return err
@@ -144,7 +146,7 @@ func (t *tableRun) askCorrected(ctx context.Context, o *opened) error {
 	if count == 0 {
 		return nil
 	}
-	if err := t.noticeLine("asking about " + counted(count, "corrected row")); err != nil {
+	if err := t.noticeLine("asking about " + display.Counted(count, "corrected row")); err != nil {
 		return err
 	}
 	job := t.selection
@@ -302,11 +304,11 @@ func (t *tableRun) finish(sheet *gateway.Sheet, err error) error {
 	case err != nil:
 		return err
 	case p.Refused == p.Rows && p.Rows > 0:
-		return usagef("all %d rows were rejected; first error: %s", p.Rows, plain(p.FirstError))
+		return usage.Errorf("all %d rows were rejected; first error: %s", p.Rows, display.Plain(p.FirstError))
 	case p.Refused > 0 && !f.rows.strict && !readsConversations(t.brain): // Its summary counts them.
 		text := fmt.Sprintf("no answer for %d of %d rows", p.Refused, p.Rows)
 		if f.out != "" {
-			text += "; first error: " + plain(p.FirstError)
+			text += "; first error: " + display.Plain(p.FirstError)
 		}
 		err = t.noticeLine(text)
 	}
@@ -322,7 +324,7 @@ func (t *tableRun) explainRest(err error) error {
 	} else if row, _ = t.rowAt(at); row.Line == 0 {
 		return err // The text has an error there, which names its place.
 	}
-	err = fmt.Errorf("%s: %w", rowName(row.Line, row.File), err)
+	err = fmt.Errorf("%s: %w", display.RowName(row.Line, row.File), err)
 	if t.brain.Sealed() {
 		err = fmt.Errorf("%d of %d rows were not asked, from %w", total-t.progress.Rows, total, err)
 	}
@@ -351,14 +353,14 @@ func (t *tableRun) explainRest(err error) error {
 
 // controlsText describes the controls that a table has passed, and the change that they can miss.
 func controlsText(p output.Progress) string {
-	text := counted(p.Controls, "control") + " got the earlier scores"
+	text := display.Counted(p.Controls, "control") + " got the earlier scores"
 	if p.DistinctControls == 0 { // The checkpoints of older releases lack the count.
 		return text + "; some may be repeats"
 	}
 
 	percent := math.Ceil(1000*audit.UnnoticedShare(p.DistinctControls)) / 10
 	return fmt.Sprintf("%s; with %s among them, a change in up to %.1f %% of the rows could have gone "+
-		"unnoticed, at 95 %% confidence", text, counted(p.DistinctControls, "distinct row"), percent)
+		"unnoticed, at 95 %% confidence", text, display.Counted(p.DistinctControls, "distinct row"), percent)
 }
 
 // costText describes the total cost of a table. charged, if not empty, replaces their sum.
@@ -368,13 +370,13 @@ func costText(p output.Progress, charged string) string {
 		return fmt.Sprintf("%d answers and the rows that the Brain refused cost %s units", answered,
 			charged)
 	}
-	text := counted(answered, "answer")
+	text := display.Counted(answered, "answer")
 	if p.Controls > 0 {
-		text += " and " + counted(p.Controls, "control")
+		text += " and " + display.Counted(p.Controls, "control")
 	}
 	text += fmt.Sprintf(" cost %s units", p.Cost)
 	if p.Lost > 0 {
-		text += ": " + lostText(client.Cost{Lost: p.Lost})
+		text += ": " + display.LostReplies(client.Cost{Lost: p.Lost})
 	}
 	return text
 }

@@ -12,8 +12,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/table/job"
 	"github.com/cerberus-host/cerberus/cmd/internal/table/output"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/atomicfile"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
@@ -28,12 +30,12 @@ func (f *askFlags) checkOutDir(c *cobra.Command) error {
 		return nil
 	}
 	if f.outDir == "" {
-		return usagef("--out-dir is empty; name a directory")
+		return usage.Errorf("--out-dir is empty; name a directory")
 	}
 
 	f.out = cmp.Or(f.out, defaultOut)
 	if name := filepath.Base(f.out); name != f.out {
-		return usagef("with --out-dir, --out takes a name without a directory, such as %s", plain(name))
+		return usage.Errorf("with --out-dir, --out takes a name without a directory, such as %s", display.Plain(name))
 	}
 	return nil
 }
@@ -53,10 +55,10 @@ func (t *inputTable) hash(
 ) (_ func() (io.ReadCloser, error), err error) {
 	t.content, err = job.HashInput(ctx, open)
 	if errors.As(err, new(*ingest.InputError)) {
-		return nil, usagef("%s: %w", plain(t.name), err)
+		return nil, usage.Errorf("%s: %w", display.Plain(t.name), err)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read %s: %w", plain(t.name), err)
+		return nil, fmt.Errorf("read %s: %w", display.Plain(t.name), err)
 	}
 	return t.content.Open, nil
 }
@@ -69,7 +71,7 @@ func (t *tableRun) nameOutput(o *opened, run output.Run) error {
 		return fmt.Errorf("%w; no row was asked", err)
 	}
 	if err := atomicfile.MkdirAll(f.outDir, 0o777); err != nil {
-		return usagef("--out-dir: %w", err)
+		return usage.Errorf("--out-dir: %w", err)
 	}
 
 	extension := filepath.Ext(f.out)

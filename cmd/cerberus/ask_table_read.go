@@ -16,8 +16,10 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/table/job"
 	"github.com/cerberus-host/cerberus/cmd/internal/table/parquet"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/internal/rows"
 )
@@ -91,9 +93,9 @@ func (g *globals) askFile(
 	case r.parquet:
 		unread, err = table.openParquet(ctx, brain, r, f)
 	case len(f.keep) > 0 && f.out == "":
-		err = usagef("--keep applies to Parquet files and to --out")
+		err = usage.Errorf("--keep applies to Parquet files and to --out")
 	case f.keepTypes:
-		err = usagef("--keep-types needs a Parquet input, which %s is not", plain(r.file))
+		err = usage.Errorf("--keep-types needs a Parquet input, which %s is not", display.Plain(r.file))
 	case f.out != "" && isEmptyJSON(r):
 		table.Rows = &client.Rows{Columns: f.keep}
 	case readsConversations(brain) && table.short: // A stream cannot read a chat.
@@ -177,7 +179,7 @@ func openParquet(ctx context.Context, r request) (*parquet.File, error) {
 	}
 	file, err := parquet.Open(ctx, r.unread, []string{self, readParquet})
 	if err != nil {
-		return nil, usagef("%s: %w", plain(r.file), err)
+		return nil, usage.Errorf("%s: %w", display.Plain(r.file), err)
 	}
 	return file, nil
 }
@@ -218,13 +220,13 @@ func (t *inputTable) openParquet(
 		}) && !ingest.HasColumn(c.Name, f.rows.Ignore)
 		switch {
 		case c.Kind == parquet.Unsupported && (needed || nested):
-			return nil, usagef("the column %.80q of %s is nested or binary; write its values as columns of "+
-				"numbers or texts", c.Name, plain(r.file))
+			return nil, usage.Errorf("the column %.80q of %s is nested or binary; write its values as columns of "+
+				"numbers or texts", c.Name, display.Plain(r.file))
 		case needed && slices.Contains(source.Columns, c.Name):
-			return nil, usagef("%s has two columns %.80q; rename one", plain(r.file), c.Name)
+			return nil, usage.Errorf("%s has two columns %.80q; rename one", display.Plain(r.file), c.Name)
 		case c.AbsentFrom != "" && !slices.Contains(header.Ignored, header.Columns[i]):
-			return nil, usagef("%s: %s, which others have; add the column, or move the file",
-				plain(r.file), absence(c))
+			return nil, usage.Errorf("%s: %s, which others have; add the column, or move the file",
+				display.Plain(r.file), absence(c))
 		case needed || t.copiesByDefault(c, f):
 			indices, source.Columns = append(indices, i), append(source.Columns, c.Name)
 			t.note(c)
@@ -236,8 +238,8 @@ func (t *inputTable) openParquet(
 		}
 	}
 	if len(indices) == 0 {
-		return nil, usagef("%s has no column that %s reads; its columns are %s", plain(r.file),
-			plain(brain.Name()), ingest.List(all))
+		return nil, usage.Errorf("%s has no column that %s reads; its columns are %s", display.Plain(r.file),
+			display.Plain(brain.Name()), ingest.List(all))
 	}
 	if err := verifyParquet(ctx, file, indices, r.file, f.row); err != nil {
 		return nil, err
@@ -294,7 +296,7 @@ func verifyParquet(ctx context.Context, file *parquet.File, columns []int, name,
 		last = file.Rows
 	}
 	if err = file.Verify(ctx, columns, last); err != nil && ctx.Err() == nil {
-		return usagef("%s: %w", plain(name), err)
+		return usage.Errorf("%s: %w", display.Plain(name), err)
 	}
 	return err
 }
@@ -312,7 +314,7 @@ func loadParquet(ctx context.Context, r request) (request, error) {
 		}
 	}
 	if len(flat) == 0 {
-		return r, usagef("%s has only nested or binary columns", plain(r.file))
+		return r, usage.Errorf("%s has only nested or binary columns", display.Plain(r.file))
 	}
 	if err := verifyParquet(ctx, file, flat, r.file, ""); err != nil {
 		return r, err
@@ -343,7 +345,7 @@ func findColumns(columns, names []string) ([]int, error) {
 	for _, name := range names {
 		i, _ := ingest.FindColumn(ingest.Normal(name), columns) // An ambiguous name is no column.
 		if i < 0 {
-			return nil, usagef("--keep: there is no column %.80q; the columns are %s", name,
+			return nil, usage.Errorf("--keep: there is no column %.80q; the columns are %s", name,
 				ingest.List(columns))
 		}
 		indices = append(indices, i)

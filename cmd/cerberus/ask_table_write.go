@@ -13,6 +13,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway/csvask"
 	"github.com/cerberus-host/cerberus/cmd/internal/table/output"
@@ -54,7 +55,7 @@ func (t *tableRun) openOutput(ctx context.Context, o *opened) (*output.File, err
 
 	run := output.Run{
 		Brain: t.brain.Name(), Module: t.brain.Module().String(), Options: f.tableOptions(),
-		Input: plain(in.name), Source: in.info, Names: in.Columns,
+		Input: display.Plain(in.name), Source: in.info, Names: in.Columns,
 		Columns: abi.SumDigest(fmt.Appendf(nil, "%q", in.Columns)).String(),
 	}
 	if t.brain.Sealed() {
@@ -111,7 +112,7 @@ func (f *askFlags) tableOptions() string {
 	add := func(name string, values ...string) {
 		for _, v := range values {
 			if v != "" {
-				flags = append(flags, shellQuote("--"+name+"="+v))
+				flags = append(flags, display.ShellQuote("--"+name+"="+v))
 			}
 		}
 	}
@@ -138,7 +139,7 @@ func (f *askFlags) tableOptions() string {
 func (t *tableRun) reportOutput(unwritten int) error {
 	p := t.progress
 	if unwritten > 0 {
-		text := "sent, but not yet in the output or its cost: " + counted(unwritten, "question")
+		text := "sent, but not yet in the output or its cost: " + display.Counted(unwritten, "question")
 		if err := t.noticeLine(text); err != nil {
 			return err
 		}

@@ -8,6 +8,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -113,7 +114,7 @@ func checkBonds(n *cerberusv1.GetNetworkResponse, brains []*cerberusv1.Brain) er
 			return err
 		}
 		if why != "" {
-			return fmt.Errorf("questions to %s wait: %s", plain(b.GetName()), why)
+			return fmt.Errorf("questions to %s wait: %s", display.Plain(b.GetName()), why)
 		}
 	}
 	return nil

@@ -9,13 +9,15 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
 
 // checkWhy refuses --why for a Brain or an output that would have no reasons.
 func (f *askFlags) checkWhy(b *client.Brain) error {
 	if !b.Sealed() && (f.sheet != "" || f.out != "") {
-		return usagef("--why cannot be combined with --csv or --out for a public Brain")
+		return usage.Errorf("--why cannot be combined with --csv or --out for a public Brain")
 	}
 	return gateway.CanExplain(b)
 }
@@ -42,11 +44,11 @@ func effectBar(effect, largest float64) string {
 // printGroups prints the reasons of a sealed Brain.
 func (g *globals) printGroups(e *client.Explanation, subject string) error {
 	if e.Scale == "score" {
-		subject = fmt.Sprintf("the raw score (before its conversion to %q)", plain(e.Target))
+		subject = fmt.Sprintf("the raw score (before its conversion to %q)", display.Plain(e.Target))
 	}
 	t := newTable("REASON", "EFFECT", "")
 	for _, r := range e.Reasons {
-		t.row(plain(r.Input), gateway.EffectText(r.Effect, "+"), effectBar(r.Effect, e.Reasons[0].Effect))
+		t.row(display.Plain(r.Input), gateway.EffectText(r.Effect, "+"), effectBar(r.Effect, e.Reasons[0].Effect))
 	}
 	return cmp.Or(g.printf("\nThe request moves %s by %s from the model's average.\n", subject,
 		gateway.EffectText(e.Score, "+")), t.print(g))
@@ -69,13 +71,13 @@ func (g *globals) printWithReasons(
 		return cmp.Or(g.printAnswer(a), ctx.Err())
 	case a.Why == nil:
 		cause := strings.TrimPrefix(a.WhyError, client.ErrUsage.Error()+": ")
-		return cmp.Or(ctx.Err(), g.printf("\n%s\n", plain(cause)))
+		return cmp.Or(ctx.Err(), g.printf("\n%s\n", display.Plain(cause)))
 	}
 	return g.printExplanation(a.Why, a.Source.About(userLanguage()))
 }
 
 func (g *globals) printExplanation(e *client.Explanation, words about.Words) error {
-	subject := plain(e.Target)
+	subject := display.Plain(e.Target)
 	if e.Scale != "number" {
 		subject = fmt.Sprintf("the %s of %q", e.Scale, subject)
 	}
@@ -101,7 +103,7 @@ func (g *globals) printExplanation(e *client.Explanation, words about.Words) err
 		if r.Error > math.Abs(r.Effect)/100 {
 			effect += fmt.Sprintf(" ±%.2g", r.Error)
 		}
-		t.row(plain(name), plain(reference), effect, bar)
+		t.row(display.Plain(name), display.Plain(reference), effect, bar)
 		rest -= r.Effect
 	}
 	if n := len(e.Reasons) - len(top); n > 0 && e.Reasons[len(top)].Effect != 0 {
@@ -118,5 +120,5 @@ func (g *globals) printExplanation(e *client.Explanation, words about.Words) err
 		return err
 	}
 	return g.printf("Not compared, for lack of a reference: %s\nThe author can add references, or "+
-		"import the model again.\n", plain(strings.Join(e.Unexplained, ", ")))
+		"import the model again.\n", display.Plain(strings.Join(e.Unexplained, ", ")))
 }

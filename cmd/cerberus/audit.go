@@ -11,6 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -32,7 +34,7 @@ func newClusterAudit(g *globals) *cobra.Command {
 		Long: auditLong, Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			if table && g.json {
-				return usagef("--csv and --json cannot be combined")
+				return usage.Errorf("--csv and --json cannot be combined")
 			}
 			return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
 				list, _, err := o.AuditRecords(ctx, after)
@@ -129,7 +131,7 @@ func (g *globals) printAuditCSV(rows []auditRow) error {
 // cell makes a text that somebody else wrote a text for spreadsheets, too: they take one that
 // begins with these characters for a formula and run it.
 func cell(s string) string {
-	s = plain(s)
+	s = display.Plain(s)
 	if s != "" && strings.ContainsRune("=+-@", rune(s[0])) {
 		return "'" + s
 	}

@@ -18,7 +18,9 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/rollback"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/raftstore"
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
@@ -116,9 +118,9 @@ func (g *globals) saveStopped(dir, name string) error {
 	_, err := raftstore.BackupStopped(filepath.Join(dir, "raft"), time.Now(), &data)
 	switch {
 	case errors.Is(err, raftstore.ErrLocked):
-		return usagef("%w: stop the node first, or omit --data-dir", err)
+		return usage.Errorf("%w: stop the node first, or omit --data-dir", err)
 	case errors.Is(err, fs.ErrNotExist):
-		return usagef("%s is not a node's data directory: %w", dir, err)
+		return usage.Errorf("%s is not a node's data directory: %w", dir, err)
 	case err != nil:
 		return fmt.Errorf("read %s: %w", dir, err)
 	}
@@ -282,7 +284,7 @@ func (g *globals) printBackup(v *backupView, all bool) error {
 		return err
 	}
 	err = g.printf("  %s, last command %d\n  %d Brains, %d tasks (%d open), %d blobs named, "+
-		"%d accounts with roles\n  %d libraries, %d seals, %d studies\n", kilobytes(int64(v.Bytes)),
+		"%d accounts with roles\n  %d libraries, %d seals, %d studies\n", display.Kilobytes(int64(v.Bytes)),
 		v.Index, v.Brains, v.Tasks, v.Open, v.Blobs, v.Roles, v.Libraries, v.Seals, v.Studies)
 	if err != nil {
 		return err
@@ -298,7 +300,7 @@ func (g *globals) printBackup(v *backupView, all bool) error {
 func (g *globals) confirm(question string) error {
 	f, ok := g.in.(*os.File)
 	if !ok || !term.IsTerminal(int(f.Fd())) {
-		return usagef("cannot confirm without a terminal; rerun with --yes to confirm: %s", question)
+		return usage.Errorf("cannot confirm without a terminal; rerun with --yes to confirm: %s", question)
 	}
 	fmt.Fprintf(g.err, "%s\ntype yes to continue: ", question)
 	line, err := bufio.NewReader(f).ReadString('\n')
@@ -306,7 +308,7 @@ func (g *globals) confirm(question string) error {
 		return fmt.Errorf("read answer: %w", err)
 	}
 	if strings.TrimSpace(line) != "yes" {
-		return usagef("cancelled; nothing was changed")
+		return usage.Errorf("cancelled; nothing was changed")
 	}
 	return nil
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/rollback"
 	"github.com/cerberus-host/cerberus/internal/remedy"
 )
@@ -96,7 +97,7 @@ func (g *globals) printRestore(
 	}
 	text += changesText(changes)
 	for _, m := range r.Missing {
-		text += fmt.Sprintf("  %s is missing. %s\n", plain(m.subject), plain(m.Fix))
+		text += fmt.Sprintf("  %s is missing. %s\n", display.Plain(m.subject), display.Plain(m.Fix))
 	}
 	if newCluster && v.Seals > 0 {
 		text += "with several nodes, `seal publish` needs --member for each member; it then prints how " +
@@ -115,7 +116,7 @@ func (g *globals) printRestore(
 func changesText(changes []rollback.Change) string {
 	var b strings.Builder
 	for _, c := range changes {
-		b.WriteString("  " + plain(c.String()) + "\n")
+		b.WriteString("  " + display.Plain(c.String()) + "\n")
 	}
 	return b.String()
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/bench"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
 
 const benchLong = `Bench measures this machine and prints each figure with its value, unit and
@@ -46,7 +47,7 @@ func newBench(g *globals) *cobra.Command {
 			o.Home = g.home
 			err := bench.Run(c.Context(), o)
 			if errors.Is(err, bench.ErrArea) {
-				return usageError{err}
+				return usage.Wrap(err)
 			}
 			return err
 		},

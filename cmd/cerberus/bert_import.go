@@ -10,8 +10,10 @@ import (
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
 	"github.com/cerberus-host/cerberus/cmd/internal/bert/oneround"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/language/convert"
 	"github.com/cerberus-host/cerberus/cmd/internal/language/hub"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
 
 // oneRoundBytesMax bounds the download. No model that can answer in one round comes near it.
@@ -29,9 +31,9 @@ func withEmbeddingFlags(c *cobra.Command) *cobra.Command {
 		sealed, _ := f.GetBool("sealed")
 		switch applies := oneRound && sealed; {
 		case !applies && (*base != "" || *publish):
-			return usagef("--base and --own-embeddings apply only with --one-round --sealed")
+			return usage.Errorf("--base and --own-embeddings apply only with --one-round --sealed")
 		case applies && (*base != "") == *publish:
-			return usagef("the embeddings of a sealed BERT are public, and fine-tuned ones show the words " +
+			return usage.Errorf("the embeddings of a sealed BERT are public, and fine-tuned ones show the words " +
 				"of the training texts: pass either --base MODEL to check that they are the pretrained " +
 				"model's, or --own-embeddings")
 		}
@@ -42,7 +44,7 @@ func withEmbeddingFlags(c *cobra.Command) *cobra.Command {
 
 func checkOneRound(c *cobra.Command, source string, o importer.Options) error {
 	if c.Flags().Changed("labels") {
-		return usagef("with --one-round, the labels are id2label in the model's config.json: edit " +
+		return usage.Errorf("with --one-round, the labels are id2label in the model's config.json: edit " +
 			"that file instead of passing --labels")
 	}
 	for _, flag := range []string{
@@ -50,17 +52,17 @@ func checkOneRound(c *cobra.Command, source string, o importer.Options) error {
 		"answer-bits", "grid", "bootstrap", "garbled",
 	} {
 		if c.Flags().Changed(flag) {
-			return usagef("--%s applies only to an ONNX model, not with --one-round", flag)
+			return usage.Errorf("--%s applies only to an ONNX model, not with --one-round", flag)
 		}
 	}
 	switch {
 	case !isLanguageModel(source):
 		return cmp.Or(checkImportSource(source),
-			usagef("--one-round takes a BERT classifier, as a directory or as OWNER/NAME on the hub"))
+			usage.Errorf("--one-round takes a BERT classifier, as a directory or as OWNER/NAME on the hub"))
 	case o.Data == "":
-		return usagef("--one-round needs --data FILE, a table of typical texts")
+		return usage.Errorf("--one-round needs --data FILE, a table of typical texts")
 	case len(o.Columns) > 1 || len(o.Label) > 1:
-		return usagef("with --one-round, --columns and --label each name one column")
+		return usage.Errorf("with --one-round, --columns and --label each name one column")
 	}
 	return checkImport(o)
 }
@@ -74,7 +76,7 @@ func (g *globals) importOneRound(c *cobra.Command, source string, o importer.Opt
 	defer p.done()
 	dir, origin, err := g.findLanguageModel(c.Context(), source, oneRoundBytesMax, p)
 	if errors.Is(err, hub.ErrTooLarge) {
-		return usagef("%v, or %s", err, oneround.Alternative)
+		return usage.Errorf("%v, or %s", err, oneround.Alternative)
 	}
 	if err != nil {
 		return err
@@ -95,7 +97,7 @@ func (g *globals) importOneRound(c *cobra.Command, source string, o importer.Opt
 		Sealed: o.Sealed, Base: base, Progress: importProgress(g, p, time.Now),
 		Warn: func(text string) {
 			if p.done(); !g.quiet {
-				fmt.Fprintln(g.err, "warning:", plain(text))
+				fmt.Fprintln(g.err, "warning:", display.Plain(text))
 			}
 		},
 	})

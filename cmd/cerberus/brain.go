@@ -15,6 +15,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/brainsrc"
 	"github.com/cerberus-host/cerberus/plugins"
 )
@@ -60,7 +61,7 @@ func newBrainInspect(g *globals) *cobra.Command {
 			case g.json:
 				return g.printJSON(facts)
 			case recipe && facts.Recipe == nil:
-				return usagef("%s has no recipe: it was compiled from source code", args[0])
+				return usage.Errorf("%s has no recipe: it was compiled from source code", args[0])
 			case recipe:
 				return g.printf("%s", facts.Recipe.Text)
 			}
@@ -241,7 +242,7 @@ func newBrainActivate(g *globals) *cobra.Command {
 			}
 			digest, err := abi.ParseDigest(args[0])
 			if err != nil {
-				return usageError{err}
+				return usage.Wrap(err)
 			}
 			return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
 				return o.Activate(ctx, id, digest)
@@ -288,7 +289,7 @@ func newBrainQuorum(g *globals) *cobra.Command {
 			}
 			quorum, err := strconv.ParseUint(args[1], 10, 32)
 			if err != nil {
-				return usagef("invalid number of validators %.20q", args[1])
+				return usage.Errorf("invalid number of validators %.20q", args[1])
 			}
 			return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
 				return o.SetQuorum(ctx, id, uint32(quorum))
@@ -302,14 +303,14 @@ func newBrainQuorum(g *globals) *cobra.Command {
 func parseBrainNumber(text string) (abi.BrainID, error) {
 	n, err := strconv.Atoi(text)
 	if err != nil {
-		return 0, usagef("invalid Brain number %.20q; `cerberus brain list` shows the numbers", text)
+		return 0, usage.Errorf("invalid Brain number %.20q; `cerberus brain list` shows the numbers", text)
 	}
 	return brainNumber(n)
 }
 
 func brainNumber(n int) (abi.BrainID, error) {
 	if n < 1 || n > abi.BrainsMax {
-		return 0, usagef("the slot number must be from 1 to %d, not %d", abi.BrainsMax, n)
+		return 0, usage.Errorf("the slot number must be from 1 to %d, not %d", abi.BrainsMax, n)
 	}
 	return abi.BrainID(n), nil
 }
@@ -323,7 +324,7 @@ func openModule(file, modelFile string) (module []byte, model io.ReadCloser, err
 	}
 	m, err := abi.ModuleManifest(module)
 	if err != nil {
-		return nil, nil, usageError{err}
+		return nil, nil, usage.Wrap(err)
 	}
 	if m.Model == nil {
 		return module, io.NopCloser(strings.NewReader("")), nil
@@ -332,7 +333,7 @@ func openModule(file, modelFile string) (module []byte, model io.ReadCloser, err
 		modelFile = strings.TrimSuffix(file, ".wasm") + ".model"
 	}
 	if model, err = os.Open(modelFile); err != nil {
-		return nil, nil, usageError{err}
+		return nil, nil, usage.Wrap(err)
 	}
 	return module, model, nil
 }
@@ -340,14 +341,14 @@ func openModule(file, modelFile string) (module []byte, model io.ReadCloser, err
 func readFile(name string, limit int64) ([]byte, error) {
 	info, err := os.Stat(name)
 	if err != nil {
-		return nil, usageError{err}
+		return nil, usage.Wrap(err)
 	}
 	if info.Size() > limit {
-		return nil, usagef("%s is %d bytes; the limit is %d", name, info.Size(), limit)
+		return nil, usage.Errorf("%s is %d bytes; the limit is %d", name, info.Size(), limit)
 	}
 	b, err := os.ReadFile(name)
 	if err != nil {
-		return nil, usageError{err}
+		return nil, usage.Wrap(err)
 	}
 	return b, nil
 }

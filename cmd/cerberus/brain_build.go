@@ -7,6 +7,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
 
 const buildLong = `Build compiles a Brain's directory into NAME.wasm and NAME.model. The same
@@ -56,10 +58,10 @@ func newBrainBuild(g *globals) *cobra.Command {
 				o.Dir = args[0]
 			}
 			if (o.Dir == "") == (o.Module == "") || (o.Module == "") != (o.Manifest == "") {
-				return usagef("specify either a Brain's directory, or both --module and --manifest")
+				return usage.Errorf("specify either a Brain's directory, or both --module and --manifest")
 			}
 			if o.Data != "" && !o.NewGuest {
-				return usagef("--data requires --new-guest: its rows are used to compare the two guests")
+				return usage.Errorf("--data requires --new-guest: its rows are used to compare the two guests")
 			}
 			if c.Flags().Changed("garbled") {
 				o.Garbled = &garbled
@@ -88,10 +90,10 @@ func newBrainBuild(g *globals) *cobra.Command {
 				err = errors.Join(err, g.printf("  %sblocks of %d rows\n", []string{"", "long "}[i], rows))
 			}
 			for _, warning := range built.Warnings {
-				err = errors.Join(err, g.printf("  warning: %s\n", plain(warning)))
+				err = errors.Join(err, g.printf("  warning: %s\n", display.Plain(warning)))
 			}
 			for _, note := range built.Notes {
-				err = errors.Join(err, g.printf("  note: %s\n", plain(note)))
+				err = errors.Join(err, g.printf("  note: %s\n", display.Plain(note)))
 			}
 			for _, text := range built.Garbled.Lines() {
 				err = errors.Join(err, g.printf("  garbling: %s\n", text))

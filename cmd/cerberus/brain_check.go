@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/proofs/identity"
 )
@@ -43,7 +44,7 @@ func newBrainCheck(g *globals) *cobra.Command {
 				o.Tolerance = &tolerance
 			}
 			if o.Data == "" && (o.Label != "" || o.Tolerance != nil) || !(tolerance >= 0) {
-				return usagef("--label and --tolerance need --data, and a tolerance cannot be negative")
+				return usage.Errorf("--label and --tolerance need --data, and a tolerance cannot be negative")
 			}
 			if request != "" {
 				var err error
@@ -61,7 +62,7 @@ func newBrainCheck(g *globals) *cobra.Command {
 				return err
 			}
 			if report.Refused {
-				return usagef("%s would be refused with %s", args[0], report.Reasons[0].Reason)
+				return usage.Errorf("%s would be refused with %s", args[0], report.Reasons[0].Reason)
 			}
 			if t := report.Table; t != nil && t.Failed > 0 {
 				return fmt.Errorf("%d of the %d rows of %s failed", t.Failed, t.Rows, o.Data)

@@ -21,6 +21,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/parity"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/fhe"
 )
 
@@ -120,14 +121,14 @@ func newBrainImport(g *globals) *cobra.Command {
 				return g.importOneRound(c, args[0], o)
 			}
 			if err := importer.OtherFormat(args[0]); err != nil {
-				return usageError{err}
+				return usage.Wrap(err)
 			}
 			o.Model = args[0]
 			if o.Data == "" && isLanguageModel(args[0]) {
 				return g.importLanguageModel(c, args[0], o.Name, o.Out)
 			}
 			if o.ChooseBits = !c.Flags().Changed("answer-bits"); !o.ChooseBits && !o.Sealed {
-				return usagef("--answer-bits applies only with --sealed")
+				return usage.Errorf("--answer-bits applies only with --sealed")
 			}
 			if err := cmp.Or(checkImportSource(args[0]), checkImport(o)); err != nil {
 				return err
@@ -163,7 +164,7 @@ func newBrainImport(g *globals) *cobra.Command {
 				err = errors.Join(err, g.printRefusedImport(err, graph))
 			}
 			if errors.Is(err, importer.ErrModel) || errors.Is(err, onnx.ErrFile) {
-				return usageError{err}
+				return usage.Wrap(err)
 			}
 			if err != nil {
 				return err
@@ -256,32 +257,32 @@ func checkImport(o importer.Options) error {
 	isAdditive := importer.IsAdditive(o.Model)
 	switch {
 	case !isAdditive && (len(o.Ranges) > 0 || o.PublicProducts || o.NoReasonCodes):
-		return usagef("--range, --public-products and --no-reason-codes apply only to tariffs and " +
+		return usage.Errorf("--range, --public-products and --no-reason-codes apply only to tariffs and " +
 			"scorecards, and not to ONNX files")
 	case o.Data == "" && !isAdditive || !(o.Agree >= 0 && o.Agree <= 1) || o.Degree < 0:
-		return usagef("--data FILE is required, --agree must be from 0 to 1, and --degree must not be " +
+		return usage.Errorf("--data FILE is required, --agree must be from 0 to 1, and --degree must not be " +
 			"negative")
 	case o.Pool != "" && o.Pool != importer.PoolAverage:
-		return usagef("invalid --pool %.20q: the only choice is average", o.Pool)
+		return usage.Errorf("invalid --pool %.20q: the only choice is average", o.Pool)
 	case !(o.MaxError >= 0 && o.MaxError <= math.MaxFloat32):
-		return usagef("invalid --max-error %v: it must be a positive number", o.MaxError)
+		return usage.Errorf("invalid --max-error %v: it must be a positive number", o.MaxError)
 	case !(o.Scores.Tolerance >= 0 && o.Scores.Tolerance <= math.MaxFloat32):
-		return usagef("invalid --scores-tolerance %v: it must be a positive number", o.Scores.Tolerance)
+		return usage.Errorf("invalid --scores-tolerance %v: it must be a positive number", o.Scores.Tolerance)
 	case len(o.Scores.Columns) == 0 &&
 		(o.Scores.Columns != nil || o.Scores.Outputs != nil || o.Scores.Scale != nil ||
 			o.Scores.Tolerance > 0):
-		return usagef("name the column of the production system's scores with --scores")
+		return usage.Errorf("name the column of the production system's scores with --scores")
 	case len(o.IntendedUse) > about.ProseBytesMax:
-		return usagef("--summary has %d bytes; shorten it to %d", len(o.IntendedUse), about.ProseBytesMax)
+		return usage.Errorf("--summary has %d bytes; shorten it to %d", len(o.IntendedUse), about.ProseBytesMax)
 	case o.Version != "" && !abi.ValidName(o.Version):
-		return usagef("invalid --version %.80q: use up to 64 letters, digits, spaces, _, - and ., as in "+
+		return usage.Errorf("invalid --version %.80q: use up to 64 letters, digits, spaces, _, - and ., as in "+
 			"2027-01", o.Version)
 	case !slices.Contains(edges, o.Edges):
-		return usagef("invalid --edges %.20q: choose data, model or walk", o.Edges)
+		return usage.Errorf("invalid --edges %.20q: choose data, model or walk", o.Edges)
 	case !slices.Contains([]string{
 		"", importer.OutsideWarn, importer.OutsideRefuse, importer.OutsideClamp,
 	}, o.Outside):
-		return usagef("invalid --outside %.20q: choose warn, refuse or clamp", o.Outside)
+		return usage.Errorf("invalid --outside %.20q: choose warn, refuse or clamp", o.Outside)
 	}
 	return nil
 }

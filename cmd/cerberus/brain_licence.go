@@ -10,6 +10,8 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -32,7 +34,7 @@ func newBrainMint(g *globals) *cobra.Command {
 	}
 	c.RunE = func(c *cobra.Command, args []string) (err error) {
 		if burn == stake {
-			return usagef("specify either --burn or --stake; see `%s --help`", c.CommandPath())
+			return usage.Errorf("specify either --burn or --stake; see `%s --help`", c.CommandPath())
 		}
 		if _, err := f.signer(); err != nil {
 			return err
@@ -74,7 +76,7 @@ func (g *globals) agreeToCost(c *cobra.Command, what *typed.MintBrain, yes bool)
 			cost, question = n.GetStakeCost(), " units for a licence, for at least 90 days?"
 		}
 		if cost == "" {
-			return usagef("this cluster does not use licences; `cerberus brain register` accepts any free " +
+			return usage.Errorf("this cluster does not use licences; `cerberus brain register` accepts any free " +
 				"slot")
 		}
 		if what.MaxCost, err = billing.QuantityOf(cost).Units(); err != nil || yes {
@@ -100,7 +102,7 @@ func (g *globals) printMinted(ctx context.Context, o *opened, number uint32) err
 		return g.printf(" %s units were burnt for it.\n", grouped(l.Paid))
 	}
 	return g.printf(" %s units are locked until %s; until then it cannot be released.\n",
-		grouped(l.Paid), dayText(l.lockedUntil))
+		grouped(l.Paid), display.Day(l.lockedUntil))
 }
 
 // grouped writes an amount with marks between the thousands, for people.
@@ -172,7 +174,7 @@ func newBrainTransfer(g *globals) *cobra.Command {
 		}
 		what.Brain = uint64(id)
 		if what.To, err = abi.ParseAddress(args[1]); err != nil {
-			return usageError{err}
+			return usage.Wrap(err)
 		}
 		return g.act(f, what, func(*opened, *cerberusv1.ActResponse) error {
 			return g.printf("Brain %d belongs to %s\n", id, what.To)

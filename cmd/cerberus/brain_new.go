@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
 
 const newLong = `New creates a directory with a small working Brain, test rows, and a copy of
@@ -24,14 +25,14 @@ func newBrainNew(g *globals) *cobra.Command {
 		RunE: func(_ *cobra.Command, args []string) error {
 			language, err := toolchain.ParseLanguage(lang)
 			if err != nil {
-				return usageError{err}
+				return usage.Wrap(err)
 			}
 			create, model := toolchain.Create, "model.bin"
 			if sealed {
 				create, model = toolchain.CreateSealed, "rules.json"
 			}
 			if err := create(args[0], language); err != nil {
-				return usageError{err}
+				return usage.Wrap(err)
 			}
 			if g.json {
 				return g.printJSON(map[string]string{"folder": args[0]})

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -70,9 +72,9 @@ func (l *licenceRow) text() string {
 	case l == nil:
 		return ""
 	case !l.NoticeEnds.IsZero():
-		return "idle, with notice until " + dayText(l.NoticeEnds)
+		return "idle, with notice until " + display.Day(l.NoticeEnds)
 	case l.lockedUntil.After(time.Now()):
-		return "staked until " + dayText(l.lockedUntil)
+		return "staked until " + display.Day(l.lockedUntil)
 	}
 	switch l.Route {
 	case "burn":
@@ -82,9 +84,6 @@ func (l *licenceRow) text() string {
 	}
 	return l.Route
 }
-
-// dayText is a day as people write it.
-func dayText(t time.Time) string { return t.UTC().Format("2 January 2006") }
 
 // isBrain reports whether an argument is the name or number of a Brain and no file.
 func isBrain(arg string) bool {
@@ -104,7 +103,7 @@ func (g *globals) inspectSlot(ctx context.Context, o *opened, args []string) err
 		return b.GetName() == args[0] || strconv.Itoa(int(b.GetNumber())) == args[0]
 	})
 	if i < 0 {
-		return usagef("%s is neither a file nor a Brain in the cluster", args[0])
+		return usage.Errorf("%s is neither a file nor a Brain in the cluster", args[0])
 	}
 	return g.printSlot(all[i])
 }

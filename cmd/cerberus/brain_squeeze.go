@@ -13,6 +13,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/estimate"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
 	"github.com/cerberus-host/cerberus/proofs/identity"
@@ -50,7 +51,7 @@ func newBrainSqueeze(g *globals) *cobra.Command {
 				return err
 			}
 			if keysMax < 0 {
-				return usagef("--keys-max is %d; it must not be negative", keysMax)
+				return usage.Errorf("--keys-max is %d; it must not be negative", keysMax)
 			}
 			runs, err := estimate.NewRuns()
 			if err != nil {
@@ -65,7 +66,7 @@ func newBrainSqueeze(g *globals) *cobra.Command {
 				Commit: commitmentOf,
 			})
 			if errors.Is(err, toolchain.ErrNoPlan) {
-				return usagef("%v", err)
+				return usage.Errorf("%v", err)
 			}
 			if err != nil {
 				return fmt.Errorf("squeeze Brain: %w", err)
@@ -102,7 +103,7 @@ func parsePasses(names []string) ([]squeeze.Pass, error) {
 	all := slices.Concat(squeeze.Passes(), squeeze.LossyPasses())
 	for _, name := range names {
 		if !slices.Contains(all, squeeze.Pass(name)) {
-			return nil, usagef("unknown pass %.40q; the passes are %v", name, all)
+			return nil, usage.Errorf("unknown pass %.40q; the passes are %v", name, all)
 		}
 		out = append(out, squeeze.Pass(name))
 	}
@@ -119,7 +120,7 @@ func pickPlan(r *toolchain.SqueezeReport, args string) error {
 		}
 		have = append(have, fmt.Sprintf("%q", p.Args))
 	}
-	return usagef("there is no Plan for %.80q, only for %s", args, strings.Join(have, ", "))
+	return usage.Errorf("there is no Plan for %.80q, only for %s", args, strings.Join(have, ", "))
 }
 
 func drawPlan(r *toolchain.SqueezeReport, path string) error {

@@ -13,7 +13,9 @@ import (
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -26,7 +28,7 @@ func newBrains(g *globals) *cobra.Command {
 		RunE: func(c *cobra.Command, args []string) error {
 			switch finding := c.Flags().Changed("find"); {
 			case finding && (len(args) > 0 || strings.TrimSpace(words) == ""):
-				return usagef(`--find takes its words in quotes, as in --find "read handwriting"`)
+				return usage.Errorf(`--find takes its words in quotes, as in --find "read handwriting"`)
 			case finding:
 				return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
 					return g.findBrains(ctx, o, words)
@@ -86,23 +88,23 @@ func (g *globals) describeBrain(ctx context.Context, o *opened, ref string) erro
 		return err
 	}
 	for line := range strings.Lines(text) {
-		if err := g.printf("%s\n", plain(strings.TrimSuffix(line, "\n"))); err != nil {
+		if err := g.printf("%s\n", display.Plain(strings.TrimSuffix(line, "\n"))); err != nil {
 			return err
 		}
 	}
 	var terms string
 	if brain.Sealed() {
 		terms = fmt.Sprintf("  sealed   the model stays with the members in `cerberus seal show %s`\n"+
-			"  module   %s\n", plain(brain.Name()), brain.Module())
-		terms += "  keys     " + renewalText(brain.RenewsKeys()) + "\n"
+			"  module   %s\n", display.Plain(brain.Name()), brain.Module())
+		terms += "  keys     " + gateway.RenewalText(brain.RenewsKeys()) + "\n"
 	}
 	if brain.GarbledBytes() > 0 {
-		terms += "  garbled  " + offerText(brain.GarbledBytes()) + "\n"
+		terms += "  garbled  " + display.GarbledOffer(brain.GarbledBytes()) + "\n"
 	}
 	if brain.Price() != "" {
-		terms += "  price    " + plain(brain.Price()) + " units for a question\n"
+		terms += "  price    " + display.Plain(brain.Price()) + " units for a question\n"
 	}
-	if text := quotaText(quota); text != "" {
+	if text := display.Quota(quota); text != "" {
 		terms += "  quota    you have " + text + "\n"
 	}
 	return g.printf("%s", terms)
@@ -149,7 +151,7 @@ func (g *globals) listBrains() func(*cobra.Command, []string) error {
 			for _, v := range b.GetVersions() {
 				rows = append(rows, brainRow{
 					Brain: b.GetNumber(), Name: b.GetName(), Version: v.GetVersion(),
-					Module: digestText(v.GetModuleDigest()), State: moduleState(v.GetState()),
+					Module: display.Digest(v.GetModuleDigest()), State: moduleState(v.GetState()),
 					Params: v.GetParams(), Plans: len(v.GetPlans()), Quorum: b.GetVerdictQuorum(),
 					slotRow: newSlotRow(b),
 				})
@@ -201,7 +203,7 @@ func printBrains(g *globals, rows []brainRow) error {
 	err := t.print(g)
 	for _, r := range rows {
 		if r.RenewsKeys != nil && !*r.RenewsKeys {
-			err = cmp.Or(err, g.noticeLine("keys for "+plain(r.Name)+" are "+renewalText(false)))
+			err = cmp.Or(err, g.noticeLine("keys for "+display.Plain(r.Name)+" are "+gateway.RenewalText(false)))
 		}
 	}
 	return err

@@ -17,6 +17,8 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/proofs/ceremony"
 	"github.com/cerberus-host/cerberus/proofs/opening"
 )
@@ -119,16 +121,16 @@ func (f *ceremonyFlags) parse(now time.Time) (rules ceremony.Rules, err error) {
 	for _, o := range f.operators {
 		a, err := abi.ParseAddress(o)
 		if err != nil {
-			return rules, usageError{err}
+			return rules, usage.Wrap(err)
 		}
 		rules.Operators = append(rules.Operators, a)
 	}
 	skipsPhase1 := f.powers != "" || f.from != ""
 	switch {
 	case f.from != "" && f.powers+rules.Source != "":
-		return rules, usagef("--from replaces --powers and --source: omit them")
+		return rules, usage.Errorf("--from replaces --powers and --source: omit them")
 	case skipsPhase1 && f.end1 != "":
-		return rules, usagef("--from and --powers skip phase 1: omit --end1")
+		return rules, usage.Errorf("--from and --powers skip phase 1: omit --end1")
 	case !skipsPhase1:
 		if rules.End1, err = parseDeadline("--end1", f.end1, now); err != nil {
 			return rules, err
@@ -145,13 +147,13 @@ func parseDeadline(flag, text string, start time.Time) (time.Time, error) {
 	if err != nil {
 		d, err := time.ParseDuration(cmp.Or(text, phaseDefault))
 		if err != nil {
-			return end, usagef("%s %.40q is invalid: use a duration such as 2h, or a time such as "+
+			return end, usage.Errorf("%s %.40q is invalid: use a duration such as 2h, or a time such as "+
 				"2006-01-02T15:04:05Z", flag, text)
 		}
 		end = start.Add(d).Truncate(time.Second)
 	}
 	if !end.After(start) {
-		return end, usagef("%s must be after %s, when its phase begins", flag,
+		return end, usage.Errorf("%s must be after %s, when its phase begins", flag,
 			start.UTC().Format(time.RFC3339))
 	}
 	return end, nil
@@ -192,7 +194,7 @@ func (f *ceremonyFlags) begin(
 	}
 	file, err := os.Open(f.powers)
 	if err != nil {
-		return usageError{err}
+		return usage.Wrap(err)
 	}
 	return errors.Join(ceremony.Init(ctx, dir, rules, file, onProgress), file.Close())
 }
@@ -328,7 +330,7 @@ func (v *ceremonyView) details() string {
 	for _, o := range v.Operators {
 		fmt.Fprintf(&b, "  operator  %s\n", o)
 	}
-	fmt.Fprintf(&b, "  beacon    %s\n", plain(v.Beacon))
+	fmt.Fprintf(&b, "  beacon    %s\n", display.Plain(v.Beacon))
 	for i, value := range v.Beacons {
 		if value != "" {
 			fmt.Fprintf(&b, "  value     %s ended phase %d (deadline %s)\n", value, i+1, v.Ends[i])
@@ -338,7 +340,7 @@ func (v *ceremonyView) details() string {
 		fmt.Fprintf(&b, "  powers    %s\n", v.Powers)
 	}
 	if v.Source != "" {
-		fmt.Fprintf(&b, "  source    %s; its contributors are not verified here\n", plain(v.Source))
+		fmt.Fprintf(&b, "  source    %s; its contributors are not verified here\n", display.Plain(v.Source))
 	}
 	return b.String()
 }
@@ -369,7 +371,7 @@ func (g *globals) finishCeremony(
 ) error {
 	beacon, err := hex.DecodeString(value)
 	if n := len(beacon); err != nil || n < ceremony.BeaconBytesMin || n > ceremony.BeaconBytesMax {
-		return usagef("--value must be the beacon value: %d to %d bytes in hex; `cerberus ceremony "+
+		return usage.Errorf("--value must be the beacon value: %d to %d bytes in hex; `cerberus ceremony "+
 			"verify %s` says where to find it", ceremony.BeaconBytesMin, ceremony.BeaconBytesMax, dir)
 	}
 	p := newProgress(g)
@@ -400,7 +402,7 @@ func ceremonyError(err error) error {
 	case refusedByCeremony(err):
 		return fmt.Errorf("%w: %w", client.ErrRefused, err)
 	case errors.Is(err, ceremony.ErrRules):
-		return usageError{err}
+		return usage.Wrap(err)
 	}
 	return err
 }

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"time"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/proofs/ceremony"
 )
 
@@ -24,7 +25,7 @@ func drandRound(t time.Time) int64 { return (t.Unix()-drandGenesis+drandPeriod-1
 // beaconSource says where to look up the value that ends the current phase.
 func beaconSource(r *ceremony.Report) string {
 	if r.Rules.Beacon != defaultBeacon {
-		return "the value of the beacon: " + plain(r.Rules.Beacon)
+		return "the value of the beacon: " + display.Plain(r.Rules.Beacon)
 	}
 	return fmt.Sprintf(`"randomness" from https://api.drand.sh/public/%d`, drandRound(r.Deadline()))
 }

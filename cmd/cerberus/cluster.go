@@ -12,6 +12,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/host/config"
 	"github.com/cerberus-host/cerberus/host/form"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -198,7 +199,7 @@ func nodeRoles(words []string) (client.NodeRoles, error) {
 	known := strings.Split(config.RolesDefault, ",")
 	for _, w := range words {
 		if !slices.Contains(known, w) {
-			return client.NodeRoles{}, usagef("unknown node role %.20q; the roles are %s",
+			return client.NodeRoles{}, usage.Errorf("unknown node role %.20q; the roles are %s",
 				w, config.RolesDefault)
 		}
 	}
@@ -242,7 +243,7 @@ func (g *globals) withNode(
 		if len(args) > 0 {
 			var err error
 			if node, err = abi.ParseAddress(args[0]); err != nil {
-				return usageError{err}
+				return usage.Wrap(err)
 			}
 		}
 		return g.withClient(func(ctx context.Context, o *opened, _ []string) error {

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/host/form"
 )
 
@@ -56,7 +57,7 @@ func (g *globals) initCluster(ctx context.Context, o *opened, dir string) error 
 	}
 	//nolint:gosec // a node's user must reach the setup; the token has its own permissions
 	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return usageError{fmt.Errorf("create directory: %w", err)}
+		return usage.Wrap(fmt.Errorf("create directory: %w", err))
 	}
 	setup, err := createSetup(ctx, o, f.SetupDir)
 	if err != nil {

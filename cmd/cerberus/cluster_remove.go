@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/health"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -73,7 +74,7 @@ func removalWarnings(
 	}
 	if !slices.ContainsFunc(nodes,
 		func(n *cerberusv1.Node) bool { return bytes.Equal(n.GetAddress(), node[:]) }) {
-		return nil, usagef("%s is not a member: see `cerberus cluster nodes`", node)
+		return nil, usage.Errorf("%s is not a member: see `cerberus cluster nodes`", node)
 	}
 	before, err := o.Health(ctx)
 	if err != nil {

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 )
 
 const (
@@ -54,7 +56,7 @@ func (g *globals) completeBrains(
 		var names []cobra.Completion
 		for _, b := range brains {
 			if len(b.GetActiveModule()) > 0 {
-				names = append(names, plain(b.GetName()))
+				names = append(names, display.Plain(b.GetName()))
 			}
 		}
 		return names, err
@@ -73,7 +75,7 @@ func (g *globals) completeTasks(
 		var ids []cobra.Completion
 		for _, t := range tasks {
 			r := newTaskRow(t)
-			ids = append(ids, cobra.CompletionWithDesc(r.ID, plain(r.Brain+", "+r.State)))
+			ids = append(ids, cobra.CompletionWithDesc(r.ID, display.Plain(r.Brain+", "+r.State)))
 		}
 		return ids, err
 	})(c, args, typed)
@@ -91,7 +93,7 @@ func (g *globals) completeNodes(
 		var list []cobra.Completion
 		for _, n := range nodes {
 			list = append(list, cobra.CompletionWithDesc("0x"+hex.EncodeToString(n.GetAddress()),
-				plain(n.GetEndpoint())))
+				display.Plain(n.GetEndpoint())))
 		}
 		return list, err
 	})(c, args, typed)
@@ -106,7 +108,7 @@ func (g *globals) completeRegions(
 		var regions []cobra.Completion
 		for _, n := range nodes {
 			if n.GetRegion() != "" {
-				regions = append(regions, plain(n.GetRegion()))
+				regions = append(regions, display.Plain(n.GetRegion()))
 			}
 		}
 		slices.Sort(regions)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -39,7 +40,7 @@ func newDebugProfile(g *globals) *cobra.Command {
 		RunE: func(c *cobra.Command, args []string) error {
 			kind, ok := kinds[args[0]]
 			if !ok {
-				return usagef("unknown profile %.40q; choose cpu, heap or goroutine", args[0])
+				return usage.Errorf("unknown profile %.40q; choose cpu, heap or goroutine", args[0])
 			}
 			if err := checkAbsent(args[1]); err != nil {
 				return err
@@ -69,10 +70,10 @@ func checkAbsent(name string) error {
 	_, err := os.Lstat(name)
 	switch {
 	case err == nil:
-		return usagef("%s already exists: choose another file", name)
+		return usage.Errorf("%s already exists: choose another file", name)
 	case errors.Is(err, fs.ErrNotExist):
 		return nil
 	default:
-		return usageError{err}
+		return usage.Wrap(err)
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/encoding/protojson"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/internal/redact"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -53,7 +54,7 @@ func newDebugBundle(g *globals) *cobra.Command {
 			for _, text := range b.errors {
 				fmt.Fprintf(g.err, "not collected: %s\n", text)
 			}
-			return g.printf("wrote %s (%d files, %s)\n", args[0], len(b.files), kilobytes(int64(len(data))))
+			return g.printf("wrote %s (%d files, %s)\n", args[0], len(b.files), display.Kilobytes(int64(len(data))))
 		},
 	}
 }

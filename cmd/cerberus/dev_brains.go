@@ -12,6 +12,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/host/runtime"
 	"github.com/cerberus-host/cerberus/plugins"
@@ -52,7 +53,7 @@ func readBrains(dir string, mayBeEmpty bool) ([]plugins.Brain, error) {
 		if info, err := os.Stat(dir); mayBeEmpty && err == nil && info.IsDir() {
 			return nil, nil
 		}
-		return nil, usagef("%w: create one with `cerberus brain build`, or omit --brains to use the "+
+		return nil, usage.Errorf("%w: create one with `cerberus brain build`, or omit --brains to use the "+
 			"shipped Brains", err)
 	}
 	return list, err
@@ -219,17 +220,17 @@ func (s *slots) take(name string, last bool) (abi.BrainID, error) {
 			return id, nil
 		}
 	}
-	return 0, usagef("all %d slots are taken", abi.BrainsMax)
+	return 0, usage.Errorf("all %d slots are taken", abi.BrainsMax)
 }
 
 // place tells in which slot a Brain is or belongs, and whether it still has to be registered.
 func (s *slots) place(file plugins.Brain) (b devBrain, needed bool, err error) {
 	m, err := abi.ModuleManifest(file.Module)
 	if err != nil {
-		return b, false, usageError{err}
+		return b, false, usage.Wrap(err)
 	}
 	if m.Model != nil && file.Model == nil {
-		return b, false, usagef("%s.model is missing: it must be next to the module", file.Name)
+		return b, false, usage.Errorf("%s.model is missing: it must be next to the module", file.Name)
 	}
 	number, err := s.take(m.Name, takesLastSlot(file))
 	if err != nil {

@@ -13,6 +13,8 @@ import (
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/fhe/native/kernel"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -44,7 +46,7 @@ func newDoctor(g *globals) *cobra.Command {
 		RunE: func(c *cobra.Command, _ []string) error {
 			limit, err := billing.ReadAmount(maxPrice)
 			if err != nil {
-				return usagef("--max-price: %w", err)
+				return usage.Errorf("--max-price: %w", err)
 			}
 			checks := g.diagnose(c.Context(), !noQuestion, limit)
 			if err := checks.print(g); err != nil {
@@ -79,7 +81,7 @@ func (f *findings) add(check string, err error, ok string) bool {
 	if err != nil {
 		ok = strings.ReplaceAll(err.Error(), "\n", "; ")
 	}
-	*f = append(*f, finding{Check: check, OK: err == nil, Detail: plain(ok), err: err})
+	*f = append(*f, finding{Check: check, OK: err == nil, Detail: display.Plain(ok), err: err})
 	return err == nil
 }
 
@@ -91,11 +93,11 @@ func (f *findings) fail(check string, err error) {
 }
 
 func (f *findings) warn(check, detail string) {
-	*f = append(*f, finding{Check: check, OK: true, Warning: true, Detail: plain(detail)})
+	*f = append(*f, finding{Check: check, OK: true, Warning: true, Detail: display.Plain(detail)})
 }
 
 func (f *findings) skip(check, why string) {
-	*f = append(*f, finding{Check: check, OK: true, Skipped: true, Detail: plain(why)})
+	*f = append(*f, finding{Check: check, OK: true, Skipped: true, Detail: display.Plain(why)})
 }
 
 // err returns nil if no check failed. Otherwise the first failure decides the exit code.
@@ -291,7 +293,7 @@ func (f *findings) checkCluster(
 	text = fmt.Sprintf("%d Brains", len(brains))
 	// The nodes report the faults of seals, so a failure here only omits the count.
 	if seals, _ := o.Seals(ctx); len(seals) > 0 {
-		text += " and " + counted(len(seals), "seal")
+		text += " and " + display.Counted(len(seals), "seal")
 	}
 	f.add("brains", err, text)
 	if slices.ContainsFunc(brains, func(b *cerberusv1.Brain) bool { return b.GetPrice() != "" }) {

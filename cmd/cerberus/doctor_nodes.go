@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/internal/health"
 	"github.com/cerberus-host/cerberus/internal/wording"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -292,11 +293,11 @@ func checkSetups(cluster *cerberusv1.Setup, nodes []*cerberusv1.Node) (string, e
 			wrong = append(wrong, nodeText(n)+" has no setup")
 		case setupDifferent:
 			wrong = append(wrong, nodeText(n)+" has another setup, "+
-				digestText(n.GetHealth().GetSetupDigest()))
+				display.Digest(n.GetHealth().GetSetupDigest()))
 		}
 	}
-	return digestText(cluster.GetDigest()), problems(wrong, "such a node neither proves nor "+
-		"verifies: copy the directory of the cluster's setup, "+digestText(cluster.GetDigest())+
+	return display.Digest(cluster.GetDigest()), problems(wrong, "such a node neither proves nor "+
+		"verifies: copy the directory of the cluster's setup, "+display.Digest(cluster.GetDigest())+
 		", to it and restart it with `cerberus node --setup-dir DIR`")
 }
 
@@ -361,7 +362,7 @@ func checkSilent(nodes []*cerberusv1.Node, cuts cutLinks) error {
 }
 
 func nodeText(n *cerberusv1.Node) string {
-	return "0x" + hex.EncodeToString(n.GetAddress()) + " (" + plain(n.GetEndpoint()) + ")"
+	return "0x" + hex.EncodeToString(n.GetAddress()) + " (" + display.Plain(n.GetEndpoint()) + ")"
 }
 
 // checkVoters looks at how many nodes the cluster can lose.

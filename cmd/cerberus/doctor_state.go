@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/internal/health"
 	"github.com/cerberus-host/cerberus/internal/retry"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -125,7 +126,7 @@ func checkTables(tables []*cerberusv1.Table) (string, error) {
 			fullest, most = t.GetName(), percent
 		}
 		if percent >= tableFull {
-			full = append(full, fmt.Sprintf("%s: %d of %d; %s", plain(t.GetName()), t.GetUsed(),
+			full = append(full, fmt.Sprintf("%s: %d of %d; %s", display.Plain(t.GetName()), t.GetUsed(),
 				t.GetMax(), tableFix(t.GetName())))
 		}
 	}
@@ -160,7 +161,7 @@ func (f *findings) checkNotices(owner abi.Address, slots []*cerberusv1.Brain) {
 	for _, b := range slots {
 		if l := b.GetLicence(); l.GetNoticeEndsMs() > 0 && bytes.Equal(l.GetOwner(), owner[:]) {
 			f.warn("licence", fmt.Sprintf("your Brain %d is idle, and can be reclaimed from %s; to keep it, "+
-				"ask it or activate a version", b.GetNumber(), dayText(time.UnixMilli(l.GetNoticeEndsMs()))))
+				"ask it or activate a version", b.GetNumber(), display.Day(time.UnixMilli(l.GetNoticeEndsMs()))))
 		}
 	}
 }

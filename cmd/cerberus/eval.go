@@ -11,6 +11,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
 
 const evalLong = `Eval runs every row through a Brain twice: encrypted, and through the plaintext
@@ -42,7 +44,7 @@ func newEval(g *globals) *cobra.Command {
 		ValidArgsFunction: g.completeBrains,
 		RunE: func(c *cobra.Command, args []string) (err error) {
 			if data == "" || limit < 0 {
-				return usagef("--data FILE is required, and --limit must not be negative")
+				return usage.Errorf("--data FILE is required, and --limit must not be negative")
 			}
 			if opts.Attest, err = attest.mode(); err != nil {
 				return err
@@ -52,7 +54,7 @@ func newEval(g *globals) *cobra.Command {
 			}
 			rows, err := os.Open(data)
 			if err != nil {
-				return usagef("open rows: %w", err)
+				return usage.Errorf("open rows: %w", err)
 			}
 			defer func() { err = errors.Join(err, rows.Close()) }()
 			o, err := g.openReady(c.Context())
@@ -158,7 +160,7 @@ func (g *globals) printReport(r *client.EvalReport) error {
 		score += fmt.Sprintf("price               %s units\n", r.Price)
 	}
 	err := g.printf("rows                %d\n%supload, at most     %s\n", r.Rows, score,
-		kilobytes(r.UploadBytesMax))
+		display.Kilobytes(r.UploadBytesMax))
 	if err != nil {
 		return err
 	}
@@ -167,7 +169,7 @@ func (g *globals) printReport(r *client.EvalReport) error {
 			return err
 		}
 		for _, row := range r.Refused {
-			if err := g.printf("  line %d: %s\n", row.Line, plain(row.Reason)); err != nil {
+			if err := g.printf("  line %d: %s\n", row.Line, display.Plain(row.Reason)); err != nil {
 				return err
 			}
 		}

@@ -11,6 +11,8 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
 
 const examLong = `An exam compares classifiers on rows that their authors have not seen. The
@@ -45,7 +47,7 @@ func findExam(ctx context.Context, o *opened, name string, by abi.Address) (*cli
 	case len(list) == 0 || name == "":
 		return nil, noExam(name, by)
 	case len(list) > 1:
-		return nil, usagef("%d examiners have an exam %s; choose one with --examiner", len(list), name)
+		return nil, usage.Errorf("%d examiners have an exam %s; choose one with --examiner", len(list), name)
 	default:
 		return &list[0], nil
 	}
@@ -56,7 +58,7 @@ func noExam(name string, by abi.Address) error {
 	if !by.IsZero() {
 		owner = by.String()
 	}
-	return usagef("%s has no exam %.80q; `cerberus exam show` lists all", owner, name)
+	return usage.Errorf("%s has no exam %.80q; `cerberus exam show` lists all", owner, name)
 }
 
 func newExamShow(g *globals) *cobra.Command {
@@ -87,9 +89,9 @@ func (g *globals) showExams(ctx context.Context, o *opened, name string, by abi.
 		return g.printf("There are no exams; `cerberus exam run` starts one.\n")
 	}
 	for _, e := range list {
-		state := "hidden since " + dayText(e.Created)
+		state := "hidden since " + display.Day(e.Created)
 		if !e.Opened.IsZero() {
-			state = "open since " + dayText(e.Opened)
+			state = "open since " + display.Day(e.Opened)
 		}
 		t := newTable("BRAIN", "MODULE", "RIGHT", "ACCURACY (95 % INTERVAL)")
 		for _, s := range e.Scores {

@@ -12,7 +12,9 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
@@ -25,7 +27,7 @@ func (d *examData) add(c *cobra.Command) {
 	name := c.Flags().String("data", "", "file of rows, as CSV, xlsx or JSON (required)")
 	c.PreRunE = func(*cobra.Command, []string) (err error) {
 		if *name == "" {
-			return usagef("--data FILE is required")
+			return usage.Errorf("--data FILE is required")
 		}
 		d.bytes, err = readFile(*name, examBytesMax)
 		return err
@@ -63,7 +65,7 @@ func (f *grader) openClassifier(ctx context.Context, o *opened, ref string) (*cl
 	options.Payment = payment
 	b, err := f.openBrain(ctx, o, ref, options)
 	if err == nil && len(b.Manifest().Answer.Labels) == 0 {
-		return nil, usagef("an exam counts right labels, but %s answers none", plain(ref))
+		return nil, usage.Errorf("an exam counts right labels, but %s answers none", display.Plain(ref))
 	}
 	return b, err
 }
@@ -99,9 +101,9 @@ func (f *grader) grade(
 	case err != nil:
 		return nil, err
 	case grade.Rows == 0:
-		return nil, usagef("the file has no rows")
+		return nil, usage.Errorf("the file has no rows")
 	case len(grade.Refused) == grade.Rows:
-		return nil, usagef("all %d rows were refused; %s", grade.Rows, grade.Refused[0].Error())
+		return nil, usage.Errorf("all %d rows were refused; %s", grade.Rows, grade.Refused[0].Error())
 	case len(grade.Refused) > 0:
 		err = f.noticeLine(fmt.Sprintf("%s refused %d of the rows, which count as wrong; the first is %s",
 			b.Name(), len(grade.Refused), grade.Refused[0]))
@@ -123,7 +125,7 @@ func newExamRun(g *globals) *cobra.Command {
 		Long: examRunLong, Args: cobra.MinimumNArgs(2),
 		RunE: g.withClient(func(ctx context.Context, o *opened, args []string) error {
 			if !abi.ValidName(args[0]) {
-				return usagef("%.80q is not a name; use letters, digits, \"-\", \"_\" and \".\"", args[0])
+				return usage.Errorf("%.80q is not a name; use letters, digits, \"-\", \"_\" and \".\"", args[0])
 			}
 			for _, ref := range args[1:] { // a misspelt name must not leave half an exam
 				if _, err := o.Describe(ctx, ref); err != nil {
@@ -132,7 +134,7 @@ func newExamRun(g *globals) *cobra.Command {
 			}
 			for _, ref := range args[1:] {
 				if err := f.enter(ctx, o, args[0], ref); err != nil {
-					return fmt.Errorf("%s: %w", plain(ref), err)
+					return fmt.Errorf("%s: %w", display.Plain(ref), err)
 				}
 			}
 			return g.showExams(ctx, o, args[0], o.Address())
@@ -154,7 +156,7 @@ func (f *grader) enter(ctx context.Context, o *opened, name, ref string) error {
 	}
 	for _, e := range own {
 		if o.CheckExamFile(&e, f.data.bytes) != nil {
-			return usagef("your exam %s has another file; use that one, or another name", name)
+			return usage.Errorf("your exam %s has another file; use that one, or another name", name)
 		}
 		same := func(s client.ExamScore) bool { return s.Module == b.Module() }
 		if slices.ContainsFunc(e.Scores, same) {
@@ -195,7 +197,7 @@ func newExamVerify(g *globals) *cobra.Command {
 			}
 			for _, name := range args[1:] {
 				if !slices.ContainsFunc(e.Scores, func(s client.ExamScore) bool { return s.Brain == name }) {
-					return usagef("exam %s has no score of %.80q", e.Name, name)
+					return usage.Errorf("exam %s has no score of %.80q", e.Name, name)
 				}
 			}
 			e.Scores = slices.DeleteFunc(e.Scores, func(s client.ExamScore) bool {
@@ -208,7 +210,7 @@ func newExamVerify(g *globals) *cobra.Command {
 			for _, name := range certificates {
 				module, grade, err := f.gradeCertificate(ctx, o, e, name)
 				if certified[module] = grade; err != nil {
-					return fmt.Errorf("%s: %w", plain(name), err)
+					return fmt.Errorf("%s: %w", display.Plain(name), err)
 				}
 			}
 			return f.verifyScores(ctx, o, e, certified)

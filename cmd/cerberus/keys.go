@@ -10,7 +10,9 @@ import (
 	"golang.org/x/term"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/keybackup"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
 
 const keysLong = `Secret keys are stored under --home with mode 0600 and are never sent to a node.
@@ -92,7 +94,7 @@ func newKeysReplace(g *globals) *cobra.Command {
 			return g.printJSON(append([]client.KeyInfo{}, deleted...))
 		}
 		return g.printf("deleted %s for %s; the next question gets a new one\n",
-			counted(len(deleted), "key"), plain(brain.Name()))
+			display.Counted(len(deleted), "key"), display.Plain(brain.Name()))
 	})
 	c.Flags().StringVar(&name, "key", client.DefaultKey, "name of the key")
 	g.addWait(c)
@@ -156,7 +158,7 @@ func (g *globals) importKey(o *opened, name, params, in, passFile string) error 
 	}
 	raw, err := keybackup.Open(data, pass)
 	if err != nil {
-		return usagef("%s %w", in, err)
+		return usage.Errorf("%s %w", in, err)
 	}
 	defer clear(raw)
 	return o.ImportKey(name, params, raw)
@@ -174,7 +176,7 @@ func (g *globals) passphrase(file string, isNew bool) (keybackup.Passphrase, err
 	}
 	f, ok := g.in.(*os.File)
 	if !ok || !term.IsTerminal(int(f.Fd())) {
-		return keybackup.Passphrase{}, usagef("cannot prompt for the passphrase without a terminal; " +
+		return keybackup.Passphrase{}, usage.Errorf("cannot prompt for the passphrase without a terminal; " +
 			"use --passphrase-file")
 	}
 	first, err := g.prompt(f, "passphrase: ")
@@ -186,14 +188,14 @@ func (g *globals) passphrase(file string, isNew bool) (keybackup.Passphrase, err
 		return keybackup.Passphrase{}, err
 	}
 	if first != again {
-		return keybackup.Passphrase{}, usagef("the passphrases do not match")
+		return keybackup.Passphrase{}, usage.Errorf("the passphrases do not match")
 	}
 	return checkPassphrase(first, isNew)
 }
 
 func checkPassphrase(p keybackup.Passphrase, isNew bool) (keybackup.Passphrase, error) {
 	if err := p.Check(); isNew && err != nil {
-		return keybackup.Passphrase{}, usageError{err}
+		return keybackup.Passphrase{}, usage.Wrap(err)
 	}
 	return p, nil
 }

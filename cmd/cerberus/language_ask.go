@@ -11,7 +11,9 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
 
 // askBuilt asks a language Brain in a file.
@@ -30,7 +32,7 @@ func (g *globals) askLanguage(
 ) error {
 	name, ctx := brain.Name(), c.Context()
 	if brain.Manifest().Task == abi.TaskChat {
-		return usagef("Brain %s holds conversations; use `cerberus chat %[1]s`", plain(name))
+		return usage.Errorf("Brain %s holds conversations; use `cerberus chat %[1]s`", display.Plain(name))
 	}
 	err := refuseFlags(c, []string{"key", "attest", "detach", "together"}, name, "a language Brain",
 		"Brains that run as tasks")
@@ -38,10 +40,10 @@ func (g *globals) askLanguage(
 		return err
 	}
 	if isTable(brain, r) || c.Flags().Changed("row") {
-		return usagef("--local takes one request, but %s is a table", plain(r.file))
+		return usage.Errorf("--local takes one request, but %s is a table", display.Plain(r.file))
 	}
 	if len(bytes.TrimSpace(r.bytes)) == 0 {
-		return usagef("the text is empty")
+		return usage.Errorf("the text is empty")
 	}
 	opts := client.LanguageOptions{Local: f.local}
 	if err := g.noticeCost(o, brain, opts); err != nil {
@@ -68,10 +70,10 @@ func (g *globals) printLanguageResult(r *client.Result, text string) error {
 		text += fmt.Sprintf("\n  computed on this machine in %.1f s", r.Timings.Total/1000)
 	} else {
 		text += fmt.Sprintf("\n  checked: every product, on this machine\n  %s of traffic in %.1f s",
-			megabytes(r.Bytes.Upload+r.Bytes.Download), r.Timings.Total/1000)
+			display.Megabytes(r.Bytes.Upload+r.Bytes.Download), r.Timings.Total/1000)
 	}
 	if r.Price != "" {
-		text += fmt.Sprintf("\n  price %s units, paid by %s", plain(r.Price), r.Payer)
+		text += fmt.Sprintf("\n  price %s units, paid by %s", display.Plain(r.Price), r.Payer)
 	}
 	if r.Truncated {
 		text += "\n  warning: the text has too many tokens, so the model saw only its start"

@@ -12,7 +12,9 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/frontend/openai"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/bytesize"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
@@ -105,21 +107,21 @@ func newChat(g *globals) *cobra.Command {
 func (f *chatFlags) check(c *cobra.Command, args []string) (err error) {
 	switch a := f.answer; {
 	case c.Flags().Changed("max-tokens") && a.MaxTokens < 1:
-		return usagef("--max-tokens must be at least 1")
+		return usage.Errorf("--max-tokens must be at least 1")
 	case !(a.Temperature >= 0 && a.Temperature <= 100):
-		return usagef("--temperature must be from 0 to 100")
+		return usage.Errorf("--temperature must be from 0 to 100")
 	case !(a.TopP > 0 && a.TopP <= 1):
-		return usagef("--top-p must be above 0 and at most 1")
+		return usage.Errorf("--top-p must be above 0 and at most 1")
 	case a.TopK < 0 || a.PromptTokens < 0 || f.language.MemoryBytes < 0:
-		return usagef("--top-k, --prompt-tokens and --memory-bytes must not be negative")
+		return usage.Errorf("--top-k, --prompt-tokens and --memory-bytes must not be negative")
 	case c.Flags().Changed("seed") && a.Seed == 0:
-		return usagef("--seed must be at least 1")
+		return usage.Errorf("--seed must be at least 1")
 	case f.serve && (len(args) > 1 || f.record != "" || f.system != ""):
-		return usagef("--serve takes its messages from requests; omit the prompt, --system and --record")
+		return usage.Errorf("--serve takes its messages from requests; omit the prompt, --system and --record")
 	case !f.serve && c.Flags().Changed("listen"):
-		return usagef("--listen needs --serve")
+		return usage.Errorf("--listen needs --serve")
 	case !f.serve && len(f.server.hosts)+len(f.server.origins) > 0:
-		return usagef("--allow-host and --allow-origin need --serve")
+		return usage.Errorf("--allow-host and --allow-origin need --serve")
 	}
 	if err := f.server.check(); err != nil {
 		return err
@@ -153,7 +155,7 @@ func (g *globals) chat(c *cobra.Command, args []string, f *chatFlags) (err error
 	}
 	defer func() { err = errors.Join(err, o.close(ctx)) }()
 	if brain.Manifest().Task != abi.TaskChat {
-		return usagef("Brain %s does not chat; use `cerberus ask %[1]s`", plain(brain.Name()))
+		return usage.Errorf("Brain %s does not chat; use `cerberus ask %[1]s`", display.Plain(brain.Name()))
 	}
 	if err := g.noticeCost(o, brain, f.language); err != nil {
 		return err
@@ -192,10 +194,10 @@ func readPrompt(g *globals, args []string) (string, error) {
 	}
 	text, err := ingest.Text(raw)
 	if err != nil {
-		return "", usagef("read the prompt: %w", err)
+		return "", usage.Errorf("read the prompt: %w", err)
 	}
 	if strings.TrimSpace(text) == "" {
-		return "", usagef("the prompt is empty")
+		return "", usage.Errorf("the prompt is empty")
 	}
 	return strings.TrimSuffix(text, "\n"), g.noticeFile(args)
 }
@@ -207,14 +209,14 @@ func (g *globals) openLanguageBrain(
 	base, isFile := strings.CutSuffix(ref, ".wasm")
 	switch {
 	case strings.HasSuffix(strings.ToLower(ref), ".gguf"):
-		return nil, nil, usagef("%s: GGUF files are not read; import the model's safetensors "+
-			"repository with `cerberus brain import OWNER/NAME`", plain(ref))
+		return nil, nil, usage.Errorf("%s: GGUF files are not read; import the model's safetensors "+
+			"repository with `cerberus brain import OWNER/NAME`", display.Plain(ref))
 	case !isFile && strings.Contains(ref, "/"):
-		return nil, nil, usagef("%s is not a valid Brain name; to use a model's directory or "+
-			"repository, run `cerberus brain import` on it first", plain(ref))
+		return nil, nil, usage.Errorf("%s is not a valid Brain name; to use a model's directory or "+
+			"repository, run `cerberus brain import` on it first", display.Plain(ref))
 	case isFile && !local:
-		return nil, nil, usagef("%s is a file: add --local, or publish it and give the Brain's name",
-			plain(ref))
+		return nil, nil, usage.Errorf("%s is a file: add --local, or publish it and give the Brain's name",
+			display.Plain(ref))
 	case isFile:
 		o, err = g.open(ctx)
 	default:
@@ -246,20 +248,20 @@ func openBuilt(ctx context.Context, o *opened, base string) (*client.Brain, erro
 	}
 	m, err := abi.ModuleManifest(module)
 	if err != nil {
-		return nil, usageError{err}
+		return nil, usage.Wrap(err)
 	}
 	var model []byte
 	if m.IsLanguage() {
 		info, err := os.Stat(base + ".model")
 		if err == nil && info.Size() != m.Model.Size() {
 			err = fmt.Errorf("%s has %d bytes instead of %d; import or build the Brain again",
-				plain(base+".model"), info.Size(), m.Model.Size())
+				display.Plain(base+".model"), info.Size(), m.Model.Size())
 		}
 		if err == nil {
 			model, err = os.ReadFile(base + ".model")
 		}
 		if err != nil {
-			return nil, usageError{err}
+			return nil, usage.Wrap(err)
 		}
 	}
 	return o.OpenBuilt(ctx, module, model)
@@ -272,7 +274,7 @@ func (g *globals) noticeCost(o *opened, brain *client.Brain, opts client.Languag
 		return err
 	}
 	o.progress.done()
-	g.note(costNotice(plain(brain.Name()), cost, opts))
+	g.note(costNotice(display.Plain(brain.Name()), cost, opts))
 	return nil
 }
 
@@ -284,17 +286,17 @@ func costNotice(name string, cost client.LanguageCost, opts client.LanguageOptio
 		if cost.Downloaded {
 			return ""
 		}
-		return fmt.Sprintf("downloading %s once: %s", name, megabytes(cost.ModelBytes))
+		return fmt.Sprintf("downloading %s once: %s", name, display.Megabytes(cost.ModelBytes))
 	}
 	traffic := cost.TokenBytes
 	if opts.KeepHints {
 		traffic -= cost.HintBytes / blockTokens
 	}
 	text := fmt.Sprintf("%s: the text stays on this machine; padding included, each token takes %s "+
-		"of traffic", name, megabytes(traffic))
+		"of traffic", name, display.Megabytes(traffic))
 	if !cost.Enrolled {
 		text += fmt.Sprintf("\nfirst use: reading the model once (%s) to derive the keys that check the "+
-			"node", megabytes(cost.ModelBytes))
+			"node", display.Megabytes(cost.ModelBytes))
 		if cost.LocalMemoryBytes < localAdviceBytes {
 			text += "\nthis model is small: --local gives the same answers faster, without a node"
 		}

@@ -12,8 +12,10 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/language/record"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
 
 // conversation is the state of the chat command.
@@ -46,7 +48,7 @@ func (t *conversation) begin() error {
 	if name := t.flags.record; name != "" {
 		file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 		if err != nil {
-			return usagef("--record needs a new file: %w", err)
+			return usage.Errorf("--record needs a new file: %w", err)
 		}
 		if err := errors.Join(file.Close(), os.Remove(name)); err != nil {
 			return err
@@ -186,7 +188,7 @@ func (t *conversation) report(
 	t.note(fmt.Sprintf("  checked: every product, on this machine\n"+
 		"  %d tokens in %.1f s; the node saw %d slots for prompt and answer, and %s of traffic",
 		reply.Tokens, took.Seconds(), reply.Slots,
-		megabytes(now.Sent+now.Received-before.Sent-before.Received)))
+		display.Megabytes(now.Sent+now.Received-before.Sent-before.Received)))
 	if now.Amount != "" {
 		t.note(fmt.Sprintf("  price so far: %s units for %d blocks", now.Amount, now.Blocks))
 	}

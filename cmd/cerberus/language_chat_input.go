@@ -16,6 +16,8 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
@@ -67,10 +69,10 @@ func (t *conversation) loop(ctx context.Context) (err error) {
 // confirmTraffic states the traffic of a message. If ask is set and even the shortest answer
 // exceeds --confirm-bytes, it returns an error unless the user agrees.
 func (t *conversation) confirmTraffic(ctx context.Context, c client.ChatTraffic, ask bool) error {
-	text := fmt.Sprintf("expected traffic: %s for %d prompt slots and the answer", megabytes(c.Least),
+	text := fmt.Sprintf("expected traffic: %s for %d prompt slots and the answer", display.Megabytes(c.Least),
 		c.PromptSlots)
 	if c.Most > c.Least {
-		text += fmt.Sprintf(", or up to %s if the answer is long", megabytes(c.Most))
+		text += fmt.Sprintf(", or up to %s if the answer is long", display.Megabytes(c.Most))
 	}
 	if t.progress.done(); !ask || c.Least <= int64(t.flags.confirm) {
 		t.note(text)
@@ -104,7 +106,7 @@ func readLines(ctx context.Context, in io.Reader, terminal bool) (<-chan string,
 		for scanner.Scan() {
 			line, err := ingest.Text(scanner.Bytes())
 			if err != nil {
-				*failure = usagef("read a message: %w", err)
+				*failure = usage.Errorf("read a message: %w", err)
 				return
 			}
 			select {
@@ -114,7 +116,7 @@ func readLines(ctx context.Context, in io.Reader, terminal bool) (<-chan string,
 			}
 		}
 		if err := scanner.Err(); err != nil {
-			*failure = usagef("read a message: %w", err)
+			*failure = usage.Errorf("read a message: %w", err)
 		}
 	}()
 	return lines, failure
@@ -132,17 +134,17 @@ func (t *conversation) handle(ctx context.Context, line string) (quit bool, err 
 		t.note(chatCommands)
 		return false, nil
 	case word == "/new" && t.flags.record != "" && len(t.record.Turns) > 0:
-		return false, usagef("--record holds one conversation; quit, and start again with another file")
+		return false, usage.Errorf("--record holds one conversation; quit, and start again with another file")
 	case word == "/new":
 		t.restart()
 		return false, nil
 	// In a pipe, an answer that has ended must not change the calls.
 	case word == "/more" && (len(t.record.Turns) == 0 || !t.cut && t.terminal()):
-		return false, usagef("there is no cut answer to continue")
+		return false, usage.Errorf("there is no cut answer to continue")
 	case word == "/more":
 		return false, t.answer(ctx, nil)
 	case isCommand:
-		return false, usagef("unknown command %.40s; %s", word, chatCommands)
+		return false, usage.Errorf("unknown command %.40s; %s", word, chatCommands)
 	default:
 		return false, t.answer(ctx, t.userMessages(line))
 	}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/cmd/internal/frontend/loopback"
 	"github.com/cerberus-host/cerberus/cmd/internal/frontend/openai"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
 
 const (
@@ -42,12 +43,12 @@ func (f *serveFlags) add(c *cobra.Command) {
 func (f *serveFlags) check() error {
 	for _, host := range f.hosts {
 		if host == "" || strings.ContainsAny(host, ":/*") {
-			return usagef("--allow-host takes a name without scheme, port or wildcard, not %q", host)
+			return usage.Errorf("--allow-host takes a name without scheme, port or wildcard, not %q", host)
 		}
 	}
 	for _, origin := range f.origins {
 		if _, host, _ := strings.Cut(origin, "://"); host == "" || strings.ContainsAny(host, "/*") {
-			return usagef("--allow-origin takes SCHEME://HOST[:PORT] without a wildcard, not %q", origin)
+			return usage.Errorf("--allow-origin takes SCHEME://HOST[:PORT] without a wildcard, not %q", origin)
 		}
 	}
 	return nil
@@ -57,7 +58,7 @@ func (f *serveFlags) check() error {
 func apiKey() (key, generated string, _ error) {
 	key = os.Getenv(apiKeyEnv)
 	if strings.ContainsFunc(key, func(r rune) bool { return r <= ' ' || r > '~' }) {
-		return "", "", usagef("%s must be printable ASCII without spaces; unset it to generate a key",
+		return "", "", usage.Errorf("%s must be printable ASCII without spaces; unset it to generate a key",
 			apiKeyEnv)
 	} else if key != "" {
 		return key, "", nil
@@ -75,7 +76,7 @@ func (g *globals) serveChat(ctx context.Context, f serveFlags, config openai.Con
 	}
 	listener, port, err := loopback.Listen(ctx, f.listen)
 	if errors.Is(err, loopback.ErrAddress) {
-		return usagef("--listen: %w: the API carries your prompts in plaintext; to use it from another "+
+		return usage.Errorf("--listen: %w: the API carries your prompts in plaintext; to use it from another "+
 			"machine, forward the port with ssh -L", err)
 	}
 	if err != nil {

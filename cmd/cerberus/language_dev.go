@@ -6,6 +6,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/language/convert"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/plugins"
 )
 
@@ -31,10 +32,10 @@ func (g *globals) readModels(
 		}
 		m, err := abi.ModuleManifest(b.Module)
 		if err != nil {
-			return nil, usagef("--model %s: %w", source, err)
+			return nil, usage.Errorf("--model %s: %w", source, err)
 		}
 		if taken[m.Name] {
-			return nil, usagef("--model %s: another Brain is already named %s; import the model with "+
+			return nil, usage.Errorf("--model %s: another Brain is already named %s; import the model with "+
 				"`cerberus brain import --name OTHER`, and pass --model OTHER.wasm", source, m.Name)
 		}
 		taken[m.Name], models = true, append(models, b)
@@ -47,7 +48,7 @@ func (g *globals) readModel(ctx context.Context, source string) (plugins.Brain, 
 	if filepath.Ext(source) == ".wasm" {
 		b, err := plugins.ReadBrain(source)
 		if err != nil {
-			return b, usageError{err}
+			return b, usage.Wrap(err)
 		}
 		return b, nil
 	}

@@ -13,8 +13,10 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/language/convert"
 	"github.com/cerberus-host/cerberus/cmd/internal/language/hub"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
 
 // renderTemplate is the name of the hidden command that runs a model's chat template.
@@ -41,17 +43,17 @@ func isLanguageModel(source string) bool {
 // checkImportSource explains an argument of `brain import` that is neither a file nor a hub name.
 func checkImportSource(source string) error {
 	if err := convert.RefuseGGUF(source); err != nil {
-		return usageError{err}
+		return usage.Wrap(err)
 	}
 	info, err := os.Stat(source)
 	if err == nil && info.IsDir() {
-		return usagef("%s is a directory: name an ONNX file, add --one-round for a BERT classifier, or "+
-			"omit --data for a language model", plain(source))
+		return usage.Errorf("%s is a directory: name an ONNX file, add --one-round for a BERT classifier, or "+
+			"omit --data for a language model", display.Plain(source))
 	}
 	if errors.Is(err, os.ErrNotExist) &&
 		!strings.EqualFold(filepath.Ext(source), ".onnx") {
-		return usagef("there is no file or directory %s; a model on the hub is named OWNER/NAME",
-			plain(source))
+		return usage.Errorf("there is no file or directory %s; a model on the hub is named OWNER/NAME",
+			display.Plain(source))
 	}
 	return nil
 }
@@ -67,7 +69,7 @@ func (g *globals) findLanguageModel(
 	ctx context.Context, source string, bytesMax int64, p *progress,
 ) (dir string, o convert.Options, err error) {
 	if err := convert.RefuseGGUF(source); err != nil {
-		return "", o, usageError{err}
+		return "", o, usage.Wrap(err)
 	}
 	self, err := os.Executable()
 	if err != nil {
@@ -83,7 +85,7 @@ func (g *globals) findLanguageModel(
 	case err == nil && isModelFile(source):
 		return filepath.Dir(source), o, nil
 	case err == nil:
-		return "", o, usagef("%s is a file: name the model's directory, which has %s", source,
+		return "", o, usage.Errorf("%s is a file: name the model's directory, which has %s", source,
 			convert.ConfigFile)
 	}
 	snapshot, err := g.download(ctx, source, bytesMax, p)
@@ -114,8 +116,8 @@ func (g *globals) download(
 		CacheDir: cache, BytesMax: bytesMax, Notice: g.importNotice(p),
 		Announce: func(s hub.Snapshot) error {
 			if !g.quiet {
-				fmt.Fprintf(g.err, "downloading %s (%s, licence %s) to %s\n", name, megabytes(s.Bytes),
-					plain(cmp.Or(s.Licence, "unknown")), cache)
+				fmt.Fprintf(g.err, "downloading %s (%s, licence %s) to %s\n", name, display.Megabytes(s.Bytes),
+					display.Plain(cmp.Or(s.Licence, "unknown")), cache)
 			}
 			return nil
 		},
@@ -125,10 +127,10 @@ func (g *globals) download(
 	}.WithEnvironment())
 	switch {
 	case errors.Is(err, hub.ErrName):
-		err = usagef("%.200q is neither a directory nor a name on the Hugging Face Hub, such as "+
+		err = usage.Errorf("%.200q is neither a directory nor a name on the Hugging Face Hub, such as "+
 			"HuggingFaceTB/SmolLM2-135M-Instruct", name)
 	case errors.Is(err, hub.ErrNotFound), errors.Is(err, hub.ErrNoWeights):
-		err = usageError{err}
+		err = usage.Wrap(err)
 	}
 	return snapshot, err
 }
@@ -136,7 +138,7 @@ func (g *globals) download(
 // importError makes the refusal of a model a usage error.
 func importError(err error) error {
 	if errors.Is(err, convert.ErrModel) {
-		return usageError{err}
+		return usage.Wrap(err)
 	}
 	return err
 }
@@ -148,11 +150,11 @@ func (g *globals) importLanguageModel(c *cobra.Command, source, name, out string
 		"explain", "sealed", "answer-bits", "summary", "bootstrap", "version", "garbled",
 	} {
 		if c.Flags().Changed(flag) {
-			return usagef("--%s applies only to an ONNX model, with --data", flag)
+			return usage.Errorf("--%s applies only to an ONNX model, with --data", flag)
 		}
 	}
 	if name != "" && !abi.ValidName(name) {
-		return usagef("invalid --name %.80q: use up to %d letters, digits, _, - and .", name,
+		return usage.Errorf("invalid --name %.80q: use up to %d letters, digits, _, - and .", name,
 			abi.NameBytesMax)
 	}
 	p := newProgress(g)
@@ -196,13 +198,13 @@ func importSummary(b *convert.Brain, o convert.Options) string {
 		m.Inputs[0].Length)
 	if o.Source != "" {
 		fmt.Fprintf(&s, "  source   %s at %.12s, licence %s\n", o.Source, o.Commit,
-			plain(cmp.Or(o.Licence, "unknown")))
+			display.Plain(cmp.Or(o.Licence, "unknown")))
 	}
-	fmt.Fprintf(&s, "  files    %s (%s), %s (%s)\n", b.ModulePath, megabytes(int64(len(b.Module))),
-		b.ModelPath, megabytes(m.Model.Size()))
+	fmt.Fprintf(&s, "  files    %s (%s), %s (%s)\n", b.ModulePath, display.Megabytes(int64(len(b.Module))),
+		b.ModelPath, display.Megabytes(m.Model.Size()))
 	fmt.Fprintf(&s, "  memory   %s on a node; %s per token of context on a client\n",
-		megabytes(b.Costs.NodeBytes), megabytes(b.Costs.CacheBytes))
-	fmt.Fprintf(&s, "  traffic  %s and %d round trips per token\n", megabytes(b.Costs.TrafficBytes),
+		display.Megabytes(b.Costs.NodeBytes), display.Megabytes(b.Costs.CacheBytes))
+	fmt.Fprintf(&s, "  traffic  %s and %d round trips per token\n", display.Megabytes(b.Costs.TrafficBytes),
 		b.Costs.Products)
 	fmt.Fprintf(&s, "next:  cerberus dev --model %s\nthen:  cerberus %s\n", b.ModulePath, use)
 	return s.String()

@@ -7,7 +7,9 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/language/record"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
 
 // verifyChat replays a recorded conversation on this machine.
@@ -16,7 +18,7 @@ func (g *globals) verifyChat(
 ) (err error) {
 	chat, err := record.Parse(data)
 	if err != nil {
-		return usagef("%s: %w", plain(name), err)
+		return usage.Errorf("%s: %w", display.Plain(name), err)
 	}
 	o, err := g.open(ctx)
 	if err != nil {
@@ -47,5 +49,5 @@ func (g *globals) verifyChat(
 		}{brain.Name(), chat.Module, len(chat.Turns)})
 	}
 	return g.printf("replayed: Brain %s (%s) gives every recorded answer\n"+
-		"  this does not show that the conversation took place\n", plain(brain.Name()), chat.Module)
+		"  this does not show that the conversation took place\n", display.Plain(brain.Name()), chat.Module)
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/library/rag"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
 
 // answerFlags say who writes an answer from a library's passages.
@@ -36,7 +37,7 @@ func (f *answerFlags) writer(ctx context.Context, g *globals) (rag.Writer, error
 		return &rag.Brain{Name: f.With}, nil
 	}
 	if err != nil {
-		return nil, usageError{err}
+		return nil, usage.Wrap(err)
 	}
 	return w, nil
 }
@@ -49,7 +50,7 @@ func (f *answerFlags) checkedWriter(ctx context.Context, g *globals) (rag.Writer
 		return nil, err
 	}
 	if err := rag.Check(ctx, w); err != nil {
-		return nil, usageError{err}
+		return nil, usage.Wrap(err)
 	}
 	return w, nil
 }

@@ -11,8 +11,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/library/rag"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
@@ -50,7 +52,7 @@ func brainOnly() []string {
 func refuseFlags(c *cobra.Command, names []string, name, is, belong string) error {
 	for _, flag := range names {
 		if c.Flags().Changed(flag) {
-			return usagef("%s is %s, but --%s applies only to %s", plain(name), is, flag, belong)
+			return usage.Errorf("%s is %s, but --%s applies only to %s", display.Plain(name), is, flag, belong)
 		}
 	}
 	return nil
@@ -126,7 +128,7 @@ func libraryQuestion(c *cobra.Command, args []string, r request) (string, error)
 	}
 	question, err := ingest.Text(r.bytes)
 	if err != nil {
-		return "", usagef("read the question: %w", err)
+		return "", usage.Errorf("read the question: %w", err)
 	}
 	return strings.TrimSpace(question), nil
 }
@@ -185,7 +187,7 @@ func (g *globals) printFound(f *client.Found, answer *gateway.Written, learned s
 	}
 	fmt.Fprintf(&b, "  %s\n%s", searched(f), refusedLines(f))
 	fmt.Fprintf(&b, "  the nodes learned: %s; sent %s, received %s\n", learned,
-		kilobytes(f.Traffic.Sent), kilobytes(f.Traffic.Received))
+		display.Kilobytes(f.Traffic.Sent), display.Kilobytes(f.Traffic.Received))
 	return g.printf("%s", b.String())
 }
 
@@ -212,7 +214,7 @@ func refusedLines(f *client.Found) string {
 		return ""
 	}
 	return fmt.Sprintf("  left out: %s that %s has changed or damaged.\n  To ask the same "+
-		"again can tell that node what you asked about\n", counted(f.RowsRefused, "row"), f.RowsFrom.URL)
+		"again can tell that node what you asked about\n", display.Counted(f.RowsRefused, "row"), f.RowsFrom.URL)
 }
 
 // searched says what was searched, and on whose word.
@@ -226,5 +228,5 @@ func searched(f *client.Found) string {
 	if len(f.Signed) > 1 {
 		return fmt.Sprintf("%s; %d nodes signed the same %s", text, len(f.Signed), what)
 	}
-	return fmt.Sprintf("%s; one node's word: %s", text, plain(f.Alone))
+	return fmt.Sprintf("%s; one node's word: %s", text, display.Plain(f.Alone))
 }

@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/library/rag"
 )
@@ -97,7 +98,7 @@ func matchedLine(p client.Passage) string {
 	if len(words) == 0 {
 		return ""
 	}
-	return "     matched: " + plain(strings.Join(words[:min(len(words), matchedShown)], ", ")) + "\n"
+	return "     matched: " + display.Plain(strings.Join(words[:min(len(words), matchedShown)], ", ")) + "\n"
 }
 
 // excerpt returns a short part of a passage on one line, around its rarest matched word.

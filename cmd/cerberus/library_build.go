@@ -12,7 +12,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/library/build"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/atomicfile"
 	"github.com/cerberus-host/cerberus/library"
 	"github.com/cerberus-host/cerberus/library/extract"
@@ -106,7 +108,7 @@ func (b *libraryBuild) run(ctx context.Context, from []string) error {
 		Name: b.name, Serial: b.serial, Encoder: b.encoder, Home: home, Previous: previous,
 		Progress: p.steps, Notice: func(text string) {
 			if p.done(); !b.g.quiet {
-				fmt.Fprintln(b.g.err, plain(text))
+				fmt.Fprintln(b.g.err, display.Plain(text))
 			}
 		},
 	})
@@ -136,7 +138,7 @@ func (b *libraryBuild) complete(folder string) error {
 		b.name = strings.TrimSuffix(filepath.Base(path), filepath.Ext(path))
 	}
 	if !abi.ValidName(b.name) {
-		return usagef("invalid library name %.80q: set --name to at most %d of the letters a to z "+
+		return usage.Errorf("invalid library name %.80q: set --name to at most %d of the letters a to z "+
 			"and A to Z, digits, \"_\", \"-\", \".\" and inner spaces", b.name, abi.NameBytesMax)
 	}
 	if b.out == "" {
@@ -201,11 +203,11 @@ func (b *libraryBuild) print(built *build.Built, found *extract.Found, bytes int
 	}
 	return errors.Join(
 		b.g.printf("%s  %s\n  %s of %s; %s, the texts %s of it\n",
-			plain(b.out), version, counted(h.Passages, "passage"), counted(found.Documents, "document"),
-			megabytes(bytes), megabytes(int64(h.Rows*h.RowBytes))),
+			display.Plain(b.out), version, display.Counted(h.Passages, "passage"), display.Counted(found.Documents, "document"),
+			display.Megabytes(bytes), display.Megabytes(int64(h.Rows*h.RowBytes))),
 		b.g.printf("  %s\n", encoderLine(built)),
 		b.reader.printReport(found),
-		b.g.printf("let clients ask it: cerberus library publish %q\n", plain(b.out)))
+		b.g.printf("let clients ask it: cerberus library publish %q\n", display.Plain(b.out)))
 }
 
 // encoderLine says how the vectors were computed.
@@ -213,22 +215,7 @@ func encoderLine(built *build.Built) string {
 	if built.Header.Encoder == "" {
 		return "built-in embedding"
 	}
-	return fmt.Sprintf("encoder %s (%s); %s encoded, %d reused", plain(built.Encoder),
-		megabytes(built.Header.Module.Bytes+built.Header.Model.Bytes), counted(built.Encoded, "passage"),
+	return fmt.Sprintf("encoder %s (%s); %s encoded, %d reused", display.Plain(built.Encoder),
+		display.Megabytes(built.Header.Module.Bytes+built.Header.Model.Bytes), display.Counted(built.Encoded, "passage"),
 		built.Header.Passages-built.Encoded)
-}
-
-// counted returns a number with the word for what it counts.
-func counted(n int, what string) string {
-	if n != 1 {
-		what += "s"
-	}
-	return fmt.Sprintf("%d %s", n, what)
-}
-
-func megabytes(bytes int64) string {
-	if bytes < 1e6 {
-		return kilobytes(bytes)
-	}
-	return fmt.Sprintf("%.1f MB", float64(bytes)/1e6)
 }

@@ -9,7 +9,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/library/documents"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/library"
 	"github.com/cerberus-host/cerberus/library/extract"
 )
@@ -63,7 +65,7 @@ func (r *documentReader) read(
 ) (*extract.Found, error) {
 	o := r.options
 	if err := o.Validate(); err != nil {
-		return nil, usagef("%v", err)
+		return nil, usage.Errorf("%v", err)
 	}
 	o.Progress = func(done, total int) { p.steps(done, total, "read") }
 	return documents.Read(ctx, from, o)
@@ -107,10 +109,10 @@ func (r *documentReader) printReport(found *extract.Found) error {
 		offerAll = offerAll || f.PrivateComments > 0
 	}
 	if r.list {
-		fmt.Fprintf(&out, "read %s:\n", counted(len(names), "file"))
+		fmt.Fprintf(&out, "read %s:\n", display.Counted(len(names), "file"))
 		for _, f := range found.Files {
-			fmt.Fprintf(&out, "  %s: %s\n", plain(f.Name),
-				strings.Join(append([]string{counted(f.Passages, "passage")}, noticesOf(f)...), "; "))
+			fmt.Fprintf(&out, "  %s: %s\n", display.Plain(f.Name),
+				strings.Join(append([]string{display.Counted(f.Passages, "passage")}, noticesOf(f)...), "; "))
 		}
 	} else if len(names) > 0 {
 		fmt.Fprintf(&out, "read %s\n", someNames(names))
@@ -121,7 +123,7 @@ func (r *documentReader) printReport(found *extract.Found) error {
 	}
 	for _, u := range found.Unread {
 		if r.list {
-			fmt.Fprintf(&out, "  %s: %s\n", plain(u.File), plain(u.Reason))
+			fmt.Fprintf(&out, "  %s: %s\n", display.Plain(u.File), display.Plain(u.Reason))
 		} else {
 			skipped.add(u.File, u.Reason)
 		}
@@ -145,17 +147,17 @@ func noticesOf(f extract.File) []string {
 		notices = append(notices, "read as "+f.Encoding+" (--encoding overrides this)")
 	}
 	if f.PrivateComments > 0 {
-		notices = append(notices, "left out "+counted(f.PrivateComments, "private comment"))
+		notices = append(notices, "left out "+display.Counted(f.PrivateComments, "private comment"))
 	}
 	if f.UnreadCharacters > 0 {
-		notices = append(notices, "marked "+counted(f.UnreadCharacters, "unknown symbol")+" as \ufffd")
+		notices = append(notices, "marked "+display.Counted(f.UnreadCharacters, "unknown symbol")+" as \ufffd")
 	}
 	if f.UnreadParts > 0 {
-		notices = append(notices, "left out "+counted(f.UnreadParts, "embedded part")+
+		notices = append(notices, "left out "+display.Counted(f.UnreadParts, "embedded part")+
 			", such as a chart or picture (save a Word file as PDF; run OCR on a PDF)")
 	}
 	if f.MergedCells > 0 {
-		notices = append(notices, "marked "+counted(f.MergedCells, "merged cell")+
+		notices = append(notices, "marked "+display.Counted(f.MergedCells, "merged cell")+
 			", whose tables may be misread (use the Word file if there is one)")
 	}
 	if n := len(f.UnreadPages); n > 0 {
@@ -167,7 +169,7 @@ func noticesOf(f extract.File) []string {
 			pages = append(pages, "…")
 		}
 		notices = append(notices, fmt.Sprintf("left out %s without readable text (%s)",
-			counted(n, "page"), strings.Join(pages, ", ")))
+			display.Counted(n, "page"), strings.Join(pages, ", ")))
 	}
 	return notices
 }
@@ -191,7 +193,7 @@ func (g *fileGroups) add(file, remark string) {
 func (g *fileGroups) write(out *strings.Builder) {
 	const remarksMax = 20
 	for _, remark := range g.remarks[:min(len(g.remarks), remarksMax)] {
-		fmt.Fprintf(out, "  %s: %s\n", someNames(g.files[remark]), plain(remark))
+		fmt.Fprintf(out, "  %s: %s\n", someNames(g.files[remark]), display.Plain(remark))
 	}
 	if len(g.remarks) > remarksMax {
 		out.WriteString("  and others (--list names all)\n")
@@ -200,7 +202,7 @@ func (g *fileGroups) write(out *strings.Builder) {
 
 // someNames joins the first few names, and counts the rest.
 func someNames(names []string) string {
-	text := plain(strings.Join(names[:min(len(names), namedFilesMax)], ", "))
+	text := display.Plain(strings.Join(names[:min(len(names), namedFilesMax)], ", "))
 	if more := len(names) - namedFilesMax; more > 0 {
 		text += fmt.Sprintf(" and %d more (--list names all)", more)
 	}

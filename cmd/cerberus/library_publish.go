@@ -11,6 +11,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -34,7 +36,7 @@ func newLibraryPublish(g *globals) *cobra.Command {
 		RunE: g.withClient(func(ctx context.Context, o *opened, args []string) (err error) {
 			f, err := os.Open(args[0])
 			if err != nil {
-				return usageError{fmt.Errorf("open library: %w", err)}
+				return usage.Wrap(fmt.Errorf("open library: %w", err))
 			}
 			defer func() { err = errors.Join(err, f.Close()) }()
 			info, err := f.Stat()
@@ -42,8 +44,9 @@ func newLibraryPublish(g *globals) *cobra.Command {
 				return fmt.Errorf("open library: %w", err)
 			}
 			if info.IsDir() {
-				return usageError{fmt.Errorf("%s is a directory: pass the .library file that "+
-					"`cerberus library build` writes", args[0])}
+				return usage.Wrap(fmt.Errorf("%s is a directory: pass the .library file that "+
+					"`cerberus library build` writes", args[0]))
+
 			}
 			record, err := o.PublishLibrary(ctx, f, info.Size())
 			if err != nil {
@@ -54,7 +57,7 @@ func newLibraryPublish(g *globals) *cobra.Command {
 			if g.json {
 				return g.printJSON(row)
 			}
-			return g.printf("%s  serial %d can be asked: cerberus ask %q \"…\"\n", plain(row.Name),
+			return g.printf("%s  serial %d can be asked: cerberus ask %q \"…\"\n", display.Plain(row.Name),
 				row.Serial, row.Name)
 		}),
 	}
@@ -95,7 +98,7 @@ func newLibraryRow(l *cerberusv1.LibraryRecord) libraryRow {
 	return libraryRow{
 		Name: l.GetName(), Serial: l.GetSerial(), Bytes: l.GetBytes(),
 		Published: time.UnixMilli(l.GetPublishedMs()).UTC().Format(time.RFC3339),
-		Author:    "0x" + hex.EncodeToString(l.GetAuthor()), Digest: digestText(l.GetHeaderDigest()),
+		Author:    "0x" + hex.EncodeToString(l.GetAuthor()), Digest: display.Digest(l.GetHeaderDigest()),
 	}
 }
 
@@ -117,7 +120,7 @@ func newLibraryList(g *globals) *cobra.Command {
 			}
 			t := newTable("library", "serial", "published", "size", "author")
 			for _, r := range rows {
-				t.row(r.Name, r.Serial, r.Published, megabytes(r.Bytes), r.Author)
+				t.row(r.Name, r.Serial, r.Published, display.Megabytes(r.Bytes), r.Author)
 			}
 			return t.print(g)
 		}),

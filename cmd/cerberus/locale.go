@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi/about"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 )
 
 // userLanguage is the tag of the language that the user wants to read, as the environment has it:
@@ -26,7 +27,7 @@ func (g *globals) noticeIgnored(words about.Words) error {
 	if words.Problem == "" || g.quiet {
 		return nil
 	}
-	if _, err := fmt.Fprintln(g.err, plain(words.Problem)); err != nil {
+	if _, err := fmt.Fprintln(g.err, display.Plain(words.Problem)); err != nil {
 		return fmt.Errorf("write notice: %w", err)
 	}
 	return nil

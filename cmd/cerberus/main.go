@@ -11,7 +11,6 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 )
 
@@ -50,14 +49,3 @@ func run(ctx context.Context, args []string, s streams) int {
 }
 
 func exitCode(err error) int { return gateway.KindOf(err).ExitCode() }
-
-// usageError marks an error of the command line itself.
-type usageError struct{ error }
-
-func (u usageError) Unwrap() error { return u.error }
-
-func (usageError) Is(target error) bool { return target == client.ErrUsage }
-
-func usagef(format string, args ...any) error {
-	return usageError{fmt.Errorf(format, args...)}
-}

@@ -17,6 +17,7 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/frontend/mcp"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
 
 const mcpLong = mcp.Privacy + `
@@ -52,22 +53,22 @@ func newMCP(g *globals) *cobra.Command {
 func (g *globals) serveMCP(ctx context.Context, flags *gatewayFlags, o mcp.Options) (err error) {
 	for _, name := range o.Libraries {
 		if !abi.ValidName(name) {
-			return usagef("--library %.80q is not the name of a library; see `cerberus library list`", name)
+			return usage.Errorf("--library %.80q is not the name of a library; see `cerberus library list`", name)
 		}
 	}
 	o.Libraries = slices.Compact(slices.Sorted(slices.Values(o.Libraries)))
 	if len(o.Libraries) > 0 && len(flags.open.Regions) > 0 {
-		return usagef("--region does not limit where a library is searched; omit it or --library")
+		return usage.Errorf("--region does not limit where a library is searched; omit it or --library")
 	}
 	if samePath(g.home, defaultHome()) {
-		return usagef("%s holds your own key, and an agent needs a separate one; name another "+
+		return usage.Errorf("%s holds your own key, and an agent needs a separate one; name another "+
 			"directory, as in `cerberus --home ~/agent mcp`", g.home)
 	}
 	if g.identity != "" && g.identity == os.Getenv("CERBERUS_IDENTITY") {
-		return usagef("an agent needs a separate key, and must not inherit CERBERUS_IDENTITY; unset it")
+		return usage.Errorf("an agent needs a separate key, and must not inherit CERBERUS_IDENTITY; unset it")
 	}
 	if strings.HasPrefix(g.home, "~") {
-		return usagef("--home %q was not expanded by a shell; write the path in full", g.home)
+		return usage.Errorf("--home %q was not expanded by a shell; write the path in full", g.home)
 	}
 	ctx, cancel := withParent(ctx)
 	defer cancel()

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -133,7 +134,7 @@ func (v *networkView) print(g *globals) error {
 	}
 	lines = append(lines, [2]string{"receipts", fmt.Sprint(v.Receipts)})
 	for _, l := range lines {
-		if err := g.printf("%-10s%s\n", l[0], plain(l[1])); err != nil {
+		if err := g.printf("%-10s%s\n", l[0], display.Plain(l[1])); err != nil {
 			return err
 		}
 	}

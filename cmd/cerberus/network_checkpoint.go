@@ -11,6 +11,8 @@ import (
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/history"
 	"github.com/cerberus-host/cerberus/proofs/receipt"
 )
@@ -29,7 +31,7 @@ func newNetworkCheckpoint(g *globals) *cobra.Command {
 		Args: cobra.NoArgs,
 		RunE: g.withClient(func(ctx context.Context, o *opened, _ []string) error {
 			if out == "" {
-				return usagef("--out FILE is required")
+				return usage.Errorf("--out FILE is required")
 			}
 			now, data, err := o.ExportCheckpoint(ctx)
 			if err != nil {
@@ -86,7 +88,7 @@ func readHistories(files []string) (list []*history.History, views []checkpointV
 // historyError gives an error of package history its exit code.
 func historyError(err error) error {
 	if errors.Is(err, history.ErrUndecided) {
-		return usageError{err}
+		return usage.Wrap(err)
 	}
 	return fmt.Errorf("%w: %w", client.ErrVerification, err)
 }
@@ -102,7 +104,7 @@ func (g *globals) verifyCheckpoints(files []string) error {
 	}
 	t := newTable("CHECKPOINT", "RECEIPTS", "TIME", "DIGEST")
 	for _, v := range views {
-		t.row(plain(v.File), v.Receipts, v.Time, v.Digest)
+		t.row(display.Plain(v.File), v.Receipts, v.Time, v.Digest)
 	}
 	return cmp.Or(t.print(g), g.printf("The history is consistent. Compare with the published digests.\n"))
 }

@@ -4,6 +4,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	"github.com/cerberus-host/cerberus/raftstore/ledger"
 )
@@ -32,7 +33,7 @@ func presetTerms(name string) (*cerberusv1.Terms, error) {
 		}
 		names = append(names, p.Name)
 	}
-	return nil, usagef("unknown preset %.20q: choose %s", name, strings.Join(names, ", "))
+	return nil, usage.Errorf("unknown preset %.20q: choose %s", name, strings.Join(names, ", "))
 }
 
 // presetName returns the name of the preset with some terms, or "own".
@@ -60,13 +61,13 @@ func parseShares(values []string) (s shares, _ error) {
 		percent, err := strconv.ParseUint(strings.TrimSuffix(value, "%"), 10, 8)
 		share := parties[strings.TrimSpace(name)]
 		if err != nil || share == nil || seen[share] {
-			return s, usagef("invalid --shares %.40q: name each of owner, node, validators and fund at "+
+			return s, usage.Errorf("invalid --shares %.40q: name each of owner, node, validators and fund at "+
 				"most once, with a whole percentage, as in owner=80,node=20", text)
 		}
 		*share, seen[share] = uint32(percent), true
 	}
 	if sum := s.node + s.validators + s.owner + s.fund; sum != 100 {
-		return s, usagef("the --shares add up to %d, not to 100", sum)
+		return s, usage.Errorf("the --shares add up to %d, not to 100", sum)
 	}
 	return s, nil
 }
@@ -74,7 +75,7 @@ func parseShares(values []string) (s shares, _ error) {
 // apply returns a copy of some terms with these shares.
 func (s shares) apply(t *cerberusv1.Terms) (*cerberusv1.Terms, error) {
 	if t.GetPaidOn() == cerberusv1.PaidOn_PAID_ON_UNSPECIFIED {
-		return nil, usagef("--shares needs terms with prices; name a preset such as vendor")
+		return nil, usage.Errorf("--shares needs terms with prices; name a preset such as vendor")
 	}
 	return &cerberusv1.Terms{
 		PaidOn: t.GetPaidOn(), MinerShare: s.node, ValidatorShare: s.validators, OwnerShare: s.owner,

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -50,7 +51,7 @@ func newNetworkUse(g *globals) *cobra.Command {
 		if len(args) > 0 {
 			terms, err = presetTerms(args[0])
 		} else if len(values) == 0 {
-			err = usagef("name a preset, or give --shares; see `cerberus network use --help`")
+			err = usage.Errorf("name a preset, or give --shares; see `cerberus network use --help`")
 		}
 		if err == nil && len(values) > 0 {
 			own = new(shares)
@@ -154,7 +155,7 @@ func newNetworkIssue(g *globals) *cobra.Command {
 	c.RunE = func(c *cobra.Command, args []string) error {
 		to, err := abi.ParseAddress(args[0])
 		if err != nil {
-			return usageError{err}
+			return usage.Wrap(err)
 		}
 		if req.Amount, err = amountSome(args[1]); err != nil {
 			return err

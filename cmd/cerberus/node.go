@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/config"
 	"github.com/cerberus-host/cerberus/host/telemetry"
@@ -108,7 +109,7 @@ func (f *nodeFlags) load(c *cobra.Command, overrule map[string]string) (config.C
 	}
 	cfg, err := config.Load(config.Sources{File: f.file, Env: os.LookupEnv, Flags: given})
 	if err != nil {
-		return config.Config{}, usageError{err}
+		return config.Config{}, usage.Wrap(err)
 	}
 	return cfg, nil
 }
@@ -207,7 +208,7 @@ func (g *globals) startNode(
 ) (*host.Node, error) {
 	log, err := telemetry.NewLogger(g.err, cfg.LogFormat, cfg.LogLevel)
 	if err != nil {
-		return nil, usageError{err}
+		return nil, usage.Wrap(err)
 	}
 	n, err := host.Open(ctx, host.Options{
 		Config: cfg, Now: time.Now, Log: log, Version: version,

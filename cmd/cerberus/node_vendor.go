@@ -13,6 +13,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/config"
 	"github.com/cerberus-host/cerberus/host/telemetry"
@@ -35,7 +36,7 @@ func (g *globals) vendorConfig(c *cobra.Command, flags *nodeFlags) (config.Confi
 
 	cfg, err := flags.load(c, map[string]string{"vendor_address": self.String()})
 	if err == nil && cfg.VendorAddress != self {
-		return cfg, usagef("--vendor-address is not this home's account, %s; pass the vendor's --home, "+
+		return cfg, usage.Errorf("--vendor-address is not this home's account, %s; pass the vendor's --home, "+
 			"or omit --vendor", self)
 	}
 	return cfg, err

@@ -13,6 +13,7 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/home"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/host/runtime"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -67,7 +68,7 @@ const (
 func (g *globals) openStore() (store client.Store, key *client.IdentityKey, err error) {
 	if g.identity != "" {
 		if key, err = home.ReadIdentity(g.identity); err != nil {
-			return nil, nil, usagef("--identity: %w", err)
+			return nil, nil, usage.Errorf("--identity: %w", err)
 		}
 	}
 	// Other commands save data that must not be lost, such as a seal's secret.
@@ -134,7 +135,7 @@ func (g *globals) open(ctx context.Context) (*opened, error) {
 // node as it is, and so does --max-staleness.
 func (g *globals) openReady(ctx context.Context) (*opened, error) {
 	if g.stale != 0 && (g.stale < time.Millisecond || g.stale > staleMax) {
-		return nil, usagef("--max-staleness must be from 1ms to %s", staleMax)
+		return nil, usage.Errorf("--max-staleness must be from 1ms to %s", staleMax)
 	}
 	o, err := g.open(ctx)
 	if err != nil {

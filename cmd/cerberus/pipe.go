@@ -13,6 +13,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/frontend/pipe"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
 
 const pipeLong = `Pipe answers the calls of the program that started it, one JSON object a line on
@@ -48,7 +49,7 @@ func (g *globals) runPipe(c *cobra.Command, f *gatewayFlags) (err error) {
 	defer stop()
 	defer paceHeap(ctx)()
 	if g.wait, err = c.Flags().GetDuration("wait"); err != nil {
-		return usageError{err}
+		return usage.Wrap(err)
 	}
 	if f.warn = pipe.Warn; f.budget != "" {
 		f.onSpend = pipe.ReportBudget

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 )
 
 const removeLong = `Rm deletes one of your finished tasks, with its inputs, outputs and proof, from
@@ -103,7 +104,7 @@ func (g *globals) verifyPlacement(name string, data []byte) error {
 	if g.json {
 		return g.printJSON(p)
 	}
-	err = g.printf("every word is signed by its node, for cluster %s\n", plain(p.Cluster))
+	err = g.printf("every word is signed by its node, for cluster %s\n", display.Plain(p.Cluster))
 	if err != nil {
 		return err
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/bytesize"
 	"github.com/cerberus-host/cerberus/internal/feasible"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -116,7 +117,7 @@ func (l limit) addFlag(c *cobra.Command) (ask func() error) {
 		v := flags.Duration(name, 0, l.usage)
 		return func() error {
 			if *v != v.Truncate(time.Millisecond) {
-				return usagef("--%s must be a whole number of milliseconds, not %s", name, v)
+				return usage.Errorf("--%s must be a whole number of milliseconds, not %s", name, v)
 			}
 			*field = new(v.Milliseconds())
 			return nil

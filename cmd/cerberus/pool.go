@@ -15,6 +15,8 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/host/identity"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -52,10 +54,10 @@ func newPoolAdd(g *globals) *cobra.Command {
 				Miner: slices.Contains(roles, roleMiner), Validator: slices.Contains(roles, roleValidator),
 			}
 			if len(roles) == 0 || slices.ContainsFunc(roles, invalidRole) {
-				return usagef("--roles takes miner, validator or both")
+				return usage.Errorf("--roles takes miner, validator or both")
 			}
 			if terms.Account, err = abi.ParseAddress(account); err != nil && account != "" {
-				return usagef("--account: %w", err)
+				return usage.Errorf("--account: %w", err)
 			}
 			pool, err := poolAddress(args[0], true)
 			if err != nil {
@@ -112,9 +114,9 @@ func newPoolBond(g *globals) *cobra.Command {
 			case err != nil:
 				return err
 			case old.GetBrain() == 0:
-				return usagef("%s is not a bonded pool; see `cerberus pool list --own`", pool)
+				return usage.Errorf("%s is not a bonded pool; see `cerberus pool list --own`", pool)
 			case bond == "0":
-				return usagef("to withdraw the whole bond, run `cerberus pool remove %s`", pool)
+				return usage.Errorf("to withdraw the whole bond, run `cerberus pool remove %s`", pool)
 			}
 			err = o.SetPool(ctx, pool, client.PoolTerms{
 				Miner: old.GetMiner(), Validator: old.GetValidator(), Brain: abi.BrainID(old.GetBrain()),
@@ -157,7 +159,7 @@ func (g *globals) removePool(ctx context.Context, o *opened, pool abi.Address) e
 		return fmt.Errorf("%w: the pool belongs to the account %#x: use the --home that created it",
 			client.ErrRefused, old.GetAccount())
 	case err == nil && !g.quiet:
-		return g.noticeLine("the bond of " + plain(old.GetBond()) + " units was returned")
+		return g.noticeLine("the bond of " + display.Plain(old.GetBond()) + " units was returned")
 	}
 	return err
 }
@@ -189,7 +191,7 @@ func poolAddress(arg string, create bool) (abi.Address, error) {
 	if strings.HasPrefix(arg, "0x") {
 		address, err := abi.ParseAddress(arg)
 		if err != nil {
-			return address, usageError{err}
+			return address, usage.Wrap(err)
 		}
 		return address, nil
 	}
@@ -215,7 +217,7 @@ func poolKey(path string, create bool) (*identity.Key, error) {
 		}
 	}
 	if err != nil {
-		return nil, usagef("read the pool's key: %w; `cerberus pool add` creates such a file, and "+
+		return nil, usage.Errorf("read the pool's key: %w; `cerberus pool add` creates such a file, and "+
 			"--bond creates one in --home", err)
 	}
 	return key, nil
@@ -281,7 +283,7 @@ func (g *globals) showPools(ctx context.Context, o *opened, address abi.Address)
 	if err := g.printPools(rows); err != nil || resp.GetStake() == "0" {
 		return err
 	}
-	return g.printf("a bonded pool stakes %s units for each task\n", plain(resp.GetStake()))
+	return g.printf("a bonded pool stakes %s units for each task\n", display.Plain(resp.GetStake()))
 }
 
 func (g *globals) printPools(rows []poolRow) error {
@@ -299,7 +301,7 @@ func (g *globals) printPools(rows []poolRow) error {
 		t.row(r.Address, strings.Join(r.Roles, ","), brain, r.Working, r.Accepted, r.Earned, r.Bond,
 			r.Frozen, r.Forfeited)
 		if r.Obstacle != "" {
-			fmt.Fprintf(&notes, "%s gets no work: %s\n", r.Address, plain(r.Obstacle))
+			fmt.Fprintf(&notes, "%s gets no work: %s\n", r.Address, display.Plain(r.Obstacle))
 		}
 	}
 	return errors.Join(t.print(g), g.printf("%s", &notes))

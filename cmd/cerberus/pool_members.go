@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -56,7 +57,7 @@ func (f memberFlags) changes(
 	byRole = map[string]*cerberusv1.SetBrainMembersRequest{}
 	request := func(role string) *cerberusv1.SetBrainMembersRequest {
 		if invalidRole(role) {
-			err = usagef("invalid role %.50q: choose miner or validator", role)
+			err = usage.Errorf("invalid role %.50q: choose miner or validator", role)
 		}
 		if byRole[role] == nil {
 			byRole[role] = &cerberusv1.SetBrainMembersRequest{
@@ -76,7 +77,7 @@ func (f memberFlags) changes(
 		account, parseErr := abi.ParseAddress(text)
 		switch req := request(role); {
 		case parseErr != nil:
-			return nil, usagef("%.60q is not ROLE=ADDRESS: %w", pair, parseErr)
+			return nil, usage.Errorf("%.60q is not ROLE=ADDRESS: %w", pair, parseErr)
 		case i < len(f.add):
 			req.Add = append(req.Add, account[:])
 		default:

@@ -20,7 +20,9 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/pool/worker"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/host/config"
 	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/internal/bytesize"
@@ -89,11 +91,11 @@ func (f *workerFlags) check() (err error) {
 	}
 	switch {
 	case f.brain == "" && (f.pool == "" || f.bond != ""):
-		return usagef("pass --pool FILE for an existing pool, or --brain N --bond UNITS for a new one")
+		return usage.Errorf("pass --pool FILE for an existing pool, or --brain N --bond UNITS for a new one")
 	case f.Slots < 0 || f.Slots > workerSlotsMax:
-		return usagef("--slots must be from 1 to %d", workerSlotsMax)
+		return usage.Errorf("--slots must be from 1 to %d", workerSlotsMax)
 	case !slices.Contains(engines, f.Engine):
-		return usagef("invalid --engine %.20q: choose auto, native, cuda or lattigo", f.Engine)
+		return usage.Errorf("invalid --engine %.20q: choose auto, native, cuda or lattigo", f.Engine)
 	case f.bond != "":
 		if f.bond, err = amount(f.bond); err != nil {
 			return fmt.Errorf("--bond: %w", err)
@@ -155,7 +157,7 @@ func (g *globals) joinPool(ctx context.Context, o *opened, f *workerFlags) (*ide
 	case err != nil, f.brain == "":
 		return key, err
 	case f.bond == "" && old.GetBrain() != uint32(id):
-		return nil, usagef("you have no pool for Brain %d yet: add --bond UNITS", id)
+		return nil, usage.Errorf("you have no pool for Brain %d yet: add --bond UNITS", id)
 	case f.bond == "":
 		return key, nil
 	case old.GetBrain() != 0 && old.GetForfeited() != "0":
@@ -166,7 +168,7 @@ func (g *globals) joinPool(ctx context.Context, o *opened, f *workerFlags) (*ide
 	notice, err := f.setBond(ctx, o, old, client.PoolTerms{
 		Miner:     old.GetMiner() || f.role == roleMiner,
 		Validator: old.GetValidator() || f.role == roleValidator, Brain: id, Bond: f.bond, Key: key,
-	}, shellQuote(path))
+	}, display.ShellQuote(path))
 	if err != nil || g.quiet {
 		return key, err
 	}
@@ -204,8 +206,8 @@ func (f *workerFlags) setBond(
 func checkRerunBrain(ctx context.Context, o *opened, number string) error {
 	d, err := o.Describe(ctx, number)
 	if err == nil && d.Manifest().CheckedBy != abi.CheckRerun {
-		return usagef("a bonded validator only repeats runs, and the answers of %s are not checked "+
-			"that way: choose another Brain, or run `cerberus mine`", plain(d.Name()))
+		return usage.Errorf("a bonded validator only repeats runs, and the answers of %s are not checked "+
+			"that way: choose another Brain, or run `cerberus mine`", display.Plain(d.Name()))
 	}
 	return err
 }

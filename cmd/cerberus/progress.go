@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/internal/clock"
 	"github.com/cerberus-host/cerberus/internal/phases"
@@ -70,7 +71,7 @@ func (p *progress) step(text string) { p.event(client.Event{Phase: text}) }
 func (p *progress) event(e client.Event) {
 	if w, ok := gateway.WarningOf(e); ok && p.warnings != nil {
 		p.done()
-		fmt.Fprintln(p.warnings, "warning:", plain(w.Text))
+		fmt.Fprintln(p.warnings, "warning:", display.Plain(w.Text))
 		return
 	}
 	paused := p.paused.Load()

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/host/port"
 	"github.com/cerberus-host/cerberus/raftstore"
@@ -47,11 +48,11 @@ func newClusterRecover(g *globals) *cobra.Command {
 		Long:  recoverLong, Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			if dir == "" {
-				return usagef("--data-dir DIR is required: give the stopped node's data directory")
+				return usage.Errorf("--data-dir DIR is required: give the stopped node's data directory")
 			}
 			key, err := identity.LoadKey(filepath.Join(dir, "node.key"))
 			if errors.Is(err, fs.ErrNotExist) {
-				return usagef("%s has no node.key: it is not a node's data directory, or the key must be "+
+				return usage.Errorf("%s has no node.key: it is not a node's data directory, or the key must be "+
 					"put back", dir)
 			}
 			if err != nil {
@@ -59,10 +60,10 @@ func newClusterRecover(g *globals) *cobra.Command {
 			}
 			r, err := recoverNode(c.Context(), filepath.Join(dir, "raft"), key, keep, yes)
 			if errors.Is(err, raftstore.ErrLocked) {
-				return usagef("%w: stop the node first", err)
+				return usage.Errorf("%w: stop the node first", err)
 			}
 			if errors.Is(err, raftstore.ErrMembership) {
-				return usageError{err}
+				return usage.Wrap(err)
 			}
 			if err != nil {
 				return err
@@ -90,13 +91,13 @@ func recoverNode(
 	for _, text := range append([]string{self.String()}, keep...) {
 		a, err := abi.ParseAddress(text)
 		if err != nil {
-			return look, usageError{err}
+			return look, usage.Wrap(err)
 		}
 		i := slices.IndexFunc(look.Before, func(m raftstore.MemberStatus) bool {
 			return m.Address == a
 		})
 		if i < 0 {
-			return look, usagef("%s is not a cluster member known to this node", a)
+			return look, usage.Errorf("%s is not a cluster member known to this node", a)
 		}
 		members = append(members, look.Before[i].Member)
 	}
@@ -132,7 +133,7 @@ func checkLost(
 				answers <- nil
 				return
 			}
-			answers <- usagef("%s at %s is alive: restart this node and wait for a leader, or shut that "+
+			answers <- usage.Errorf("%s at %s is alive: restart this node and wait for a leader, or shut that "+
 				"node down permanently", m.Address, m.Endpoint)
 		}()
 	}

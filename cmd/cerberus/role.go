@@ -9,6 +9,7 @@ import (
 	"golang.org/x/crypto/sha3"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -29,11 +30,11 @@ func newRole(g *globals) *cobra.Command {
 			RunE: func(c *cobra.Command, args []string) error {
 				who, err := abi.ParseAddress(args[0])
 				if err != nil {
-					return usageError{err}
+					return usage.Wrap(err)
 				}
 				role, ok := cerberusv1.Role_value["ROLE_"+strings.ToUpper(args[1])]
 				if !ok || role == 0 {
-					return usagef("unknown role %.20q: choose admin, author, client or validator", args[1])
+					return usage.Errorf("unknown role %.20q: choose admin, author, client or validator", args[1])
 				}
 				return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
 					return o.SetRole(ctx, who, cerberusv1.Role(role), grant)

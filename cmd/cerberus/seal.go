@@ -13,6 +13,8 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/seal/list"
 )
 
@@ -76,7 +78,7 @@ func newSealPublish(g *globals) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			terms.Warn = func(text string) { fmt.Fprintln(g.err, "warning:", plain(text)) }
+			terms.Warn = func(text string) { fmt.Fprintln(g.err, "warning:", display.Plain(text)) }
 			return g.publishSeal(c, args[0], model, previous, terms)
 		},
 	}
@@ -95,7 +97,7 @@ func (g *globals) publishSeal(
 ) error {
 	f, err := os.Open(path)
 	if err != nil {
-		return usageError{fmt.Errorf("open the file to publish: %w", err)}
+		return usage.Wrap(fmt.Errorf("open the file to publish: %w", err))
 	}
 	defer func() { _ = f.Close() }() // nothing was written
 	head := make([]byte, 64)
@@ -103,14 +105,15 @@ func (g *globals) publishSeal(
 	var publish sealPublisher
 	switch isList := list.IsFile(head[:n]); {
 	case isList && (model != "" || previous != ""):
-		err = usageError{errors.New("a list has no model: leave out --model and --keep-previous")}
+		err = usage.Wrap(errors.New("a list has no model: leave out --model and --keep-previous"))
 	case isList:
 		publish, err = g.listPublisher(f, terms)
 	case string(head[:4]) == "\x00asm":
 		publish, err = g.brainPublisher(path, model, previous, terms)
 	default:
-		err = usageError{fmt.Errorf("%s is neither a list nor a module: pass the file that `cerberus "+
-			"seal build` or `cerberus brain import --sealed` writes", path)}
+		err = usage.Wrap(fmt.Errorf("%s is neither a list nor a module: pass the file that `cerberus "+
+			"seal build` or `cerberus brain import --sealed` writes", path))
+
 	}
 	if err != nil {
 		return err
@@ -133,7 +136,7 @@ func (g *globals) listPublisher(f *os.File, terms client.SealTerms) (sealPublish
 	}
 	edition, err := list.OpenFile(f, info.Size())
 	if err != nil {
-		return nil, usageError{err}
+		return nil, usage.Wrap(err)
 	}
 	home, err := g.homeDir()
 	if err != nil {
@@ -141,7 +144,7 @@ func (g *globals) listPublisher(f *os.File, terms client.SealTerms) (sealPublish
 	}
 	key, err := list.LoadKey(home, edition.Header)
 	if err != nil {
-		return nil, usageError{err}
+		return nil, usage.Wrap(err)
 	}
 	return func(ctx context.Context, o *opened) (*client.SealStatus, error) {
 		return o.PublishList(ctx, f, info.Size(), key.Bytes(), terms)
@@ -189,7 +192,7 @@ func keepPrevious(
 ) (notice string, _ error) {
 	manifest, err := abi.ModuleManifest(module)
 	if err != nil {
-		return "", usageError{err}
+		return "", usage.Wrap(err)
 	}
 	name = cmp.Or(name, manifest.Name)
 	seals, err := o.Seals(ctx)
@@ -200,7 +203,7 @@ func keepPrevious(
 	case err != nil:
 		return "", err
 	case i < 0 && keep != "":
-		return "", usagef("%s has no other model to keep: leave out --keep-previous", name)
+		return "", usage.Errorf("%s has no other model to keep: leave out --keep-previous", name)
 	case i < 0:
 		return "", nil
 	}

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/frontend/score"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway/csvask"
 	"github.com/cerberus-host/cerberus/cmd/internal/seal/audit"
@@ -75,7 +76,7 @@ func (f *auditFiles) table(
 	}
 	if o.progress.done(); err != nil {
 		return nil, fmt.Errorf("%s must have the rows; are the two files swapped? %w",
-			plain(filepath.Base(f.rows.file)), err)
+			display.Plain(filepath.Base(f.rows.file)), err)
 	}
 	t := &audit.Table{Model: m, Rows: in.Rows}
 	for _, column := range in.Columns {
@@ -137,7 +138,7 @@ func openColumns(ctx context.Context, r request, needed func(string) bool) (io.R
 		}
 	}
 	if columns == nil {
-		return nil, fmt.Errorf("%s has no column of scores", plain(r.file))
+		return nil, fmt.Errorf("%s has no column of scores", display.Plain(r.file))
 	}
 	return file.Read(ctx, columns)
 }

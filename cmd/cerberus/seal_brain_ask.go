@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway/csvask"
 )
 
@@ -39,13 +40,13 @@ func (g *globals) printSealedResult(r *client.Result, text string) error {
 		text += "  warning: " + notice + "\n"
 	}
 	if csvask.NamesVersion(true, r.Version) {
-		text += "  model: " + plain(r.Brain+" "+r.Version) + " (" + r.Module.String() + ")\n"
+		text += "  model: " + display.Plain(r.Brain+" "+r.Version) + " (" + r.Module.String() + ")\n"
 	}
 	text += costLine(r.Cost, "") + protocolLine(r)
 	if err := g.printf("%s", text); err != nil || !g.verbose {
 		return err
 	}
 	return g.printf("  sealed Brain %s (%s)\n  sent %s encrypted, %s keys; received %s; %.1f ms\n",
-		r.Brain, r.Module, kilobytes(r.Bytes.Upload), kilobytes(r.Bytes.Keys),
-		kilobytes(r.Bytes.Download), r.Timings.Total)
+		r.Brain, r.Module, display.Kilobytes(r.Bytes.Upload), display.Kilobytes(r.Bytes.Keys),
+		display.Kilobytes(r.Bytes.Download), r.Timings.Total)
 }

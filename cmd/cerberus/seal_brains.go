@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 )
 
@@ -29,14 +30,6 @@ func sealTitle(s gateway.Sealed) string {
 	default:
 		return s.Text.Title + " (sealed)"
 	}
-}
-
-// renewalText says whether a client's keys for a sealed Brain are renewed.
-func renewalText(renewed bool) string {
-	if renewed {
-		return "renewed automatically"
-	}
-	return "not renewed: clients must " + gateway.KeyAdvice
 }
 
 // withSeals adds seals to the listing of versions. In JSON, a seal without a slot has the number
@@ -74,7 +67,7 @@ func (g *globals) describeList(ctx context.Context, o *opened, ref string) error
 	var rules, example []string
 	for _, k := range info.Keys {
 		rules = append(rules, fmt.Sprintf("%s, matched by the rule %s", k.Column, k.Rule))
-		example = append(example, shellQuote(k.Column+"=VALUE"))
+		example = append(example, display.ShellQuote(k.Column+"=VALUE"))
 	}
 	if len(example) == 1 {
 		example[0] = "VALUE"
@@ -91,13 +84,13 @@ func (g *globals) describeList(ctx context.Context, o *opened, ref string) error
 		{"author", info.Author.String()},
 		{"key", strings.Join(rules, "; ")},
 		{"values", strings.Join(info.Values, ", ")},
-		{"quota", "a key takes " + counted(info.QuestionsPerKey, "question")},
-		{"", quotaText(quota)},
+		{"quota", "a key takes " + display.Counted(info.QuestionsPerKey, "question")},
+		{"", display.Quota(quota)},
 		{"price", price},
 		{"example", "cerberus ask " + info.Name + " " + strings.Join(example, " ")},
 	} {
 		if line[1] != "" {
-			text += fmt.Sprintf("  %-8s %s\n", line[0], plain(line[1]))
+			text += fmt.Sprintf("  %-8s %s\n", line[0], display.Plain(line[1]))
 		}
 	}
 	return g.printf("%s", text)

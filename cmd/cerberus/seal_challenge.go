@@ -14,7 +14,9 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/seal/audit"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/seal/certificate"
 )
 
@@ -51,11 +53,11 @@ func newSealChallenge(g *globals) *cobra.Command {
 	c.RunE = g.offline(func(ctx context.Context, o *opened, args []string) error {
 		switch {
 		case f.all && f.rows != nil || c.Flags().Changed("sample") && (f.all || f.rows != nil):
-			return usagef("use only one of --sample, --row and --all")
+			return usage.Errorf("use only one of --sample, --row and --all")
 		case f.sample < 1 || f.sample > certificate.RowsMax:
-			return usagef("--sample must be from 1 to %d", certificate.RowsMax)
+			return usage.Errorf("--sample must be from 1 to %d", certificate.RowsMax)
 		case len(args) < 3 && (!f.all || f.excerpt != ""):
-			return usagef("name the scores after the rows: score them before the vendor sees any")
+			return usage.Errorf("name the scores after the rows: score them before the vendor sees any")
 		}
 		return f.run(ctx, o, args[0], args[1], append(args, "")[2])
 	})
@@ -119,7 +121,7 @@ func (f *challenger) run(ctx context.Context, o *opened, ref, rows, scores strin
 	if err := f.agree(o, f.yes, fmt.Sprintf("the request discloses %d of %d rows to %s, the author "+
 		"of %s, who may be able to identify them\n  rows     %s\n  columns  %s", len(r.Rows), r.TableRows,
 		m.Author,
-		m.Name(), audit.Ranges(r.Rows), plain(strings.Join(r.Columns, ", ")))); err != nil {
+		m.Name(), audit.Ranges(r.Rows), display.Plain(strings.Join(r.Columns, ", ")))); err != nil {
 		return err
 	}
 	var file []byte
@@ -133,7 +135,7 @@ func (f *challenger) run(ctx context.Context, o *opened, ref, rows, scores strin
 		return f.printJSON(r)
 	}
 	return f.printf("wrote %s (%s), request %.19s by %s\nSend it to the vendor, who answers with "+
-		"`cerberus seal prove`.\n", plain(r.File), kilobytes(int64(len(file))), r.Request, r.Requester)
+		"`cerberus seal prove`.\n", display.Plain(r.File), display.Kilobytes(int64(len(file))), r.Request, r.Requester)
 }
 
 // openModel opens the version that the flags or the scores name, and otherwise the current one.
@@ -153,7 +155,7 @@ func (f *challenger) openModel(
 	// The file may come from the vendor, so the buyer's own records must identify it.
 	_, pin, _ := strings.Cut(ref, "@")
 	if f.author.IsZero() || cmp.Or(pin, scored) != abi.SumDigest(module).String() {
-		return nil, usagef("--module needs --author, and must have the digest in the scores' column " +
+		return nil, usage.Errorf("--module needs --author, and must have the digest in the scores' column " +
 			"\"module\" or in NAME@DIGEST")
 	}
 	return o.LoadCommitted(ctx, module, f.author)
@@ -180,7 +182,7 @@ func (f *challenger) selection(
 	slices.Sort(s.Rows)
 	s.Rows = slices.Compact(s.Rows)
 	if err == nil && (s.Rows == nil || len(s.Rows) > certificate.RowsMax) {
-		err = usagef("a request has 1 to %d rows; select them with --sample or --row",
+		err = usage.Errorf("a request has 1 to %d rows; select them with --sample or --row",
 			certificate.RowsMax)
 	}
 	return s, err

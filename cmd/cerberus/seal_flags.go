@@ -10,6 +10,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
 
 const (
@@ -60,7 +61,7 @@ func (f *sealFlags) parse() (client.SealTerms, error) {
 	for _, text := range f.members {
 		member, err := abi.ParseAddress(text)
 		if err != nil {
-			return terms, usageError{fmt.Errorf("--member: %w", err)}
+			return terms, usage.Wrap(fmt.Errorf("--member: %w", err))
 		}
 		terms.Members = append(terms.Members, member)
 	}
@@ -68,25 +69,26 @@ func (f *sealFlags) parse() (client.SealTerms, error) {
 	for _, text := range f.allow {
 		who, value, _ := strings.Cut(text, "=")
 		if seen[strings.ToLower(who)] {
-			return terms, usageError{fmt.Errorf("--allow names %s twice", who)}
+			return terms, usage.Wrap(fmt.Errorf("--allow names %s twice", who))
 		}
 		seen[strings.ToLower(who)] = true
 		if err := addQuota(&terms, who, value); err != nil {
-			return terms, usageError{fmt.Errorf("--allow %s: %w", text, err)}
+			return terms, usage.Wrap(fmt.Errorf("--allow %s: %w", text, err))
 		}
 	}
 	if f.valid != "" {
 		days, err := strconv.ParseUint(strings.TrimSuffix(f.valid, "d"), 10, 16)
 		if err != nil || days == 0 || days > sealDaysMax {
-			return terms, usageError{fmt.Errorf("--valid %s: give 1 to %d days, such as 40d", f.valid,
-				sealDaysMax)}
+			return terms, usage.Wrap(fmt.Errorf("--valid %s: give 1 to %d days, such as 40d", f.valid,
+				sealDaysMax))
+
 		}
 		terms.Valid = time.Duration(days) * 24 * time.Hour
 	}
 	if f.price != "" {
 		price, err := typedAmount(f.price)
 		if err != nil {
-			return terms, usageError{fmt.Errorf("--price: %w", err)}
+			return terms, usage.Wrap(fmt.Errorf("--price: %w", err))
 		}
 		terms.Price = price.String()
 	}

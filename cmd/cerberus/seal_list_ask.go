@@ -11,7 +11,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/internal/seal/list"
 )
@@ -52,8 +54,8 @@ func (g *globals) askList(
 		return err
 	}
 	if f.out != "" || len(f.keep) > 0 {
-		return usagef("%s is a list, which takes neither --out nor --keep; use --csv, and --record DIR "+
-			"so that a second run pays only for new keys", plain(args[0]))
+		return usage.Errorf("%s is a list, which takes neither --out nor --keep; use --csv, and --record DIR "+
+			"so that a second run pays only for new keys", display.Plain(args[0]))
 	}
 	if r.parquet {
 		r, err = loadParquet(ctx, r)
@@ -68,7 +70,7 @@ func (g *globals) askList(
 	}
 	if f.list.record != "" {
 		if batch.Record, err = client.NewDirStore(f.list.record); err != nil {
-			return usagef("--record: %w", err)
+			return usage.Errorf("--record: %w", err)
 		}
 	}
 	if batch.List, err = o.gateway.OpenList(ctx, batch); err != nil {
@@ -105,9 +107,9 @@ func screeningError(s *client.Screening, failure error, strict bool) error {
 	case failure != nil:
 		return fmt.Errorf("%d of %d keys were not asked: %w", missing, keys, failure)
 	case keys == 1:
-		return usagef("%s: %s", client.NotAsked, s.Answers[0].Cause)
+		return usage.Errorf("%s: %s", client.NotAsked, s.Answers[0].Cause)
 	case missing == keys:
-		return usagef("all %d keys are invalid and were not asked; first error: %s", keys,
+		return usage.Errorf("all %d keys are invalid and were not asked; first error: %s", keys,
 			s.Answers[0].Cause)
 	case strict:
 		return fmt.Errorf("%w for %d of %d rows", gateway.ErrRow, missing, keys)
@@ -121,7 +123,7 @@ func readKeys(
 	l *client.List, args []string, r request, f *askFlags,
 ) (table *client.ListRows, single bool, err error) {
 	if len(args) > 1 && every(args, isFile) {
-		return nil, false, usagef("screen one file at a time, not %d", len(args))
+		return nil, false, usage.Errorf("screen one file at a time, not %d", len(args))
 	}
 	if r.file == "" && (takesBytes(l) || !strings.HasPrefix(args[0], "{") || !json.Valid(r.bytes)) {
 		table, err = argumentKey(l, args)
@@ -146,7 +148,7 @@ func readKeys(
 		return nil, false, err
 	}
 	if options.Limit > len(table.List) {
-		return nil, false, usagef("--row %s is out of range: the table has the rows 1 to %d", f.row,
+		return nil, false, usage.Errorf("--row %s is out of range: the table has the rows 1 to %d", f.row,
 			len(table.List))
 	}
 	table.List, table.Keys = table.List[first-1:], table.Keys[first-1:]
@@ -170,7 +172,7 @@ func argumentKey(l *client.List, args []string) (*client.ListRows, error) {
 		if !info.Optional(i) {
 			required = append(required, i)
 		}
-		columns, forms = append(columns, k.Column), append(forms, shellQuote(k.Column+"=VALUE"))
+		columns, forms = append(columns, k.Column), append(forms, display.ShellQuote(k.Column+"=VALUE"))
 	}
 	key, given := make([]string, len(columns)), make(map[int]bool)
 	for _, arg := range args {
@@ -185,9 +187,9 @@ func argumentKey(l *client.List, args []string) (*client.ListRows, error) {
 	if len(given) != len(args) ||
 		slices.ContainsFunc(required, func(i int) bool { return !given[i] }) {
 		if takesBytes(l) {
-			return nil, usagef("a key of %s is one argument; put it in quotes", plain(l.Name()))
+			return nil, usage.Errorf("a key of %s is one argument; put it in quotes", display.Plain(l.Name()))
 		}
-		return nil, usagef("a key of %s has the form %s", plain(l.Name()), strings.Join(forms, " "))
+		return nil, usage.Errorf("a key of %s has the form %s", display.Plain(l.Name()), strings.Join(forms, " "))
 	}
 	return &client.ListRows{
 		Rows: &client.Rows{Columns: columns, List: []client.Row{{Cells: key}}}, Keys: [][]string{key},

@@ -15,7 +15,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/seal/build"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/internal/seal/list"
 )
@@ -126,7 +128,7 @@ func (b *listBuild) run(ctx context.Context, paths []string) error {
 		}
 	}
 	if err := b.config.Validate(); err != nil {
-		return usageError{err}
+		return usage.Wrap(err)
 	}
 	p := newProgress(b.g)
 	b.config.Progress, b.config.Now = p.steps, time.Now()
@@ -145,7 +147,7 @@ func (b *listBuild) complete(path string) (err error) {
 		c := list.Column{Name: flag}
 		if at := strings.LastIndexByte(flag, '='); at >= 0 {
 			if c.Rule, err = list.ParseRule(flag[at+1:]); err != nil {
-				return usagef("--key %.80q: %w", flag, err)
+				return usage.Errorf("--key %.80q: %w", flag, err)
 			}
 			c.Name = flag[:at]
 		}
@@ -153,21 +155,21 @@ func (b *listBuild) complete(path string) (err error) {
 	}
 	if b.lines != "" {
 		if len(o.Keys)+len(o.Values)+len(o.Columns) > 0 || o.Sheet != "" {
-			return usagef("--lines reads no columns: leave out --key, --value, --column and --sheet")
+			return usage.Errorf("--lines reads no columns: leave out --key, --value, --column and --sheet")
 		}
 		if o.Lines, err = list.ParseRule(b.lines); err != nil {
-			return usagef("--lines: %w", err)
+			return usage.Errorf("--lines: %w", err)
 		}
 	}
 	if err := ingest.CheckEncoding(o.Encoding); err != nil {
-		return usageError{err}
+		return usage.Wrap(err)
 	}
 	if o.Name == "" && path == "-" {
-		return usagef("a list from standard input needs --name")
+		return usage.Errorf("a list from standard input needs --name")
 	}
 	o.Name = cmp.Or(o.Name, strings.TrimSuffix(filepath.Base(path), filepath.Ext(path)))
 	if !abi.ValidName(o.Name) {
-		return usagef("invalid list name %.80q: set --name to at most %d of the letters a to z and "+
+		return usage.Errorf("invalid list name %.80q: set --name to at most %d of the letters a to z and "+
 			"A to Z, digits, \"_\", \"-\", \".\" and inner spaces", o.Name, abi.NameBytesMax)
 	}
 	o.Out = cmp.Or(o.Out, o.Name+list.FileExtension)
@@ -212,7 +214,7 @@ func (b *listBuild) checkLines(f build.File) error {
 	if names := f.Columns(o.Encoding, o.Sheet); len(names) > 0 {
 		columns = "; the columns are " + ingest.List(names)
 	}
-	return usagef("name the key's column with --key COLUMN, or use --lines RULE if each whole "+
+	return usage.Errorf("name the key's column with --key COLUMN, or use --lines RULE if each whole "+
 		"line is a key%s", columns)
 }
 
@@ -239,14 +241,14 @@ func (b *listBuild) print(built *build.Built) error {
 		summary = "1 entry"
 	}
 	if built.Duplicates > 0 {
-		summary += ", " + counted(built.Duplicates, "duplicate") + " merged"
+		summary += ", " + display.Counted(built.Duplicates, "duplicate") + " merged"
 	}
 	if built.Skipped > 0 {
-		summary += ", " + counted(built.Skipped, "invalid row") + " skipped"
+		summary += ", " + display.Counted(built.Skipped, "invalid row") + " skipped"
 	}
 	values, secret := "none", "unchanged"
 	if len(h.Values) > 0 {
-		values = fmt.Sprintf("%s (%s each)", strings.Join(h.Values, ", "), counted(h.ValueBytes, "byte"))
+		values = fmt.Sprintf("%s (%s each)", strings.Join(h.Values, ", "), display.Counted(h.ValueBytes, "byte"))
 	}
 	if built.NewKey {
 		secret = "new"
@@ -261,6 +263,6 @@ func (b *listBuild) print(built *build.Built) error {
 	return b.g.printf("%s  edition %d; %s; %s\n  key     %s\n  first   %s\n  values  %s\n"+
 		"  check   found %d of its own entries, as a sample\n"+
 		"  secret  %s; rebuilds keep it until %s\nlet clients ask it: cerberus seal publish %q\n",
-		plain(out), h.Edition, summary, megabytes(built.Bytes), plain(rules), ingest.List(first),
-		plain(values), built.Found, secret, expires.Format(time.DateOnly), plain(out))
+		display.Plain(out), h.Edition, summary, display.Megabytes(built.Bytes), display.Plain(rules), ingest.List(first),
+		display.Plain(values), built.Found, secret, expires.Format(time.DateOnly), display.Plain(out))
 }

@@ -9,6 +9,8 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
 
 // isScreening reports whether data is one file of a record of screenings.
@@ -21,12 +23,12 @@ func (g *globals) verifyList(ctx context.Context, dir, author string) (err error
 	var want abi.Address
 	if author != "" {
 		if want, err = abi.ParseAddress(author); err != nil {
-			return usagef("--author: %w", err)
+			return usage.Errorf("--author: %w", err)
 		}
 	}
 	all, err := client.VerifyScreenings(ctx, os.DirFS(dir))
 	if err != nil {
-		return fmt.Errorf("%s: %w", plain(dir), err)
+		return fmt.Errorf("%s: %w", display.Plain(dir), err)
 	}
 	for _, s := range all {
 		if author != "" && s.Author != want {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/phases"
 )
 
@@ -31,10 +32,10 @@ func newSealMove(g *globals) *cobra.Command {
 	}
 	c.RunE = func(c *cobra.Command, args []string) (err error) {
 		if move.From, err = abi.ParseAddress(args[0]); err != nil {
-			return usagef("OLD: %w; `cerberus seal show NAME` lists the clients' addresses", err)
+			return usage.Errorf("OLD: %w; `cerberus seal show NAME` lists the clients' addresses", err)
 		}
 		if move.To, err = abi.ParseAddress(args[1]); err != nil {
-			return usagef("NEW: %w; the client's `cerberus role whoami` prints its address", err)
+			return usage.Errorf("NEW: %w; the client's `cerberus role whoami` prints its address", err)
 		}
 		return g.withSealLock(func(ctx context.Context, o *opened, _ []string) error {
 			return g.movePurchases(ctx, o, move)

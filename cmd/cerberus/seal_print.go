@@ -13,6 +13,8 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
 	"github.com/cerberus-host/cerberus/host/config"
 	"github.com/cerberus-host/cerberus/internal/order"
@@ -149,10 +151,10 @@ func (g *globals) printSeal(ctx context.Context, o *opened, s *client.SealStatus
 	fmt.Fprintf(&b, "%s: sealed %s, serial %d of %s, valid through %s\n", s.Name, kind, s.Serial,
 		s.Date.Format(time.DateOnly), s.LastDay.Format(time.DateOnly))
 	if s.Problem != "" {
-		line("problem", "%s", plain(s.Problem))
+		line("problem", "%s", display.Plain(s.Problem))
 	}
 	if s.Kind == client.SealBrain {
-		line("version", "%s (%s)", plain(cmp.Or(s.Version, "unknown")), s.Subject)
+		line("version", "%s (%s)", display.Plain(cmp.Or(s.Version, "unknown")), s.Subject)
 	}
 	line("author", "%s", s.Author)
 	if s.Brain != 0 {
@@ -169,12 +171,12 @@ func (g *globals) printSeal(ctx context.Context, o *opened, s *client.SealStatus
 		}
 	}
 	if s.RenewsKeys != nil {
-		line("keys", "%s", renewalText(*s.RenewsKeys))
+		line("keys", "%s", gateway.RenewalText(*s.RenewsKeys))
 	}
 	if s.GarbledBytes > 0 {
-		line("garbled", "%s", offerText(s.GarbledBytes))
+		line("garbled", "%s", display.GarbledOffer(s.GarbledBytes))
 		if s.Author == o.Address() {
-			line("traffic", "%s", trafficText(s.GarbledBytes))
+			line("traffic", "%s", display.GarbledTraffic(s.GarbledBytes))
 		}
 	}
 	for i, member := range s.Members {
@@ -219,7 +221,7 @@ func confirmationText(s *client.SealStatus, i int) string {
 	}
 	r := s.Reports[i]
 	if !r.Confirmed {
-		return "  not confirmed: " + plain(r.Problem)
+		return "  not confirmed: " + display.Plain(r.Problem)
 	}
 	asked := r.AskedByAnybody
 	for _, n := range r.Asked {
@@ -230,7 +232,7 @@ func confirmationText(s *client.SealStatus, i int) string {
 
 // quotaLines describes each quota, with the questions that the confirming members have counted.
 func quotaLines(s *client.SealStatus) []string {
-	if text := quotaText(s.Quota); text != "" {
+	if text := display.Quota(s.Quota); text != "" {
 		return []string{"you have " + text}
 	}
 	q := s.Quotas
@@ -266,7 +268,7 @@ func usageText(asked, quota uint64, absent int) string {
 		text = fmt.Sprintf("%d asked; the quota is now %d", asked, quota)
 	}
 	if absent > 0 {
-		text = fmt.Sprintf("at least %s (%s did not report)", text, counted(absent, "member"))
+		text = fmt.Sprintf("at least %s (%s did not report)", text, display.Counted(absent, "member"))
 	}
 	return text
 }

@@ -14,6 +14,8 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/seal/certificate"
 )
 
@@ -63,7 +65,7 @@ func (f *proveFlags) run(ctx context.Context, o *opened, args []string) error {
 	}}
 	request, err := readFile(args[0], certificate.BytesMax)
 	if err == nil && !certificate.IsRequest(request) {
-		err = usagef("%s is not a file from `cerberus seal challenge`", plain(args[0]))
+		err = usage.Errorf("%s is not a file from `cerberus seal challenge`", display.Plain(args[0]))
 	}
 	if err = cmp.Or(err, checkNew(result.File)); err == nil && f.module != "" {
 		opts.Module, opts.Model, err = readSealed(f.module, "")
@@ -81,7 +83,7 @@ func (f *proveFlags) run(ctx context.Context, o *opened, args []string) error {
 		return f.printJSON(result)
 	}
 	return f.printf("wrote %s (%s)\nSend it to the requester, who checks it with `cerberus verify`.\n",
-		plain(result.File), kilobytes(int64(len(file))))
+		display.Plain(result.File), display.Kilobytes(int64(len(file))))
 }
 
 func (f *proveFlags) review(o *opened, job client.ProofJob) error {
@@ -93,9 +95,9 @@ func (f *proveFlags) review(o *opened, job client.ProofJob) error {
 			"you know that party, pass its address with --requester", client.ErrRefused, job.Requester)
 	}
 	text := fmt.Sprintf("certify %s of %s, version %s, for %s\n  earlier  %s for this requester\n"+
-		"  work     %s, about %v of CPU time", counted(len(job.Rows), "row"), job.Brain,
-		plain(job.Version),
-		job.Requester, counted(job.EarlierRows, "row"), counted(job.Proofs, "proof"),
+		"  work     %s, about %v of CPU time", display.Counted(len(job.Rows), "row"), job.Brain,
+		display.Plain(job.Version),
+		job.Requester, display.Counted(job.EarlierRows, "row"), display.Counted(job.Proofs, "proof"),
 		time.Duration(job.CPUSeconds)*time.Second)
 	return f.agree(o, f.yes, text)
 }
@@ -131,9 +133,9 @@ func (g *globals) offline(
 // It accepts the empty name.
 func checkNew(name string) error {
 	if _, err := os.Lstat(name); err == nil {
-		return usagef("%s already exists: remove it, or choose another name", plain(name))
+		return usage.Errorf("%s already exists: remove it, or choose another name", display.Plain(name))
 	} else if _, err := os.Stat(filepath.Dir(filepath.Clean(name))); err != nil {
-		return usageError{err}
+		return usage.Wrap(err)
 	}
 	return nil
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -126,19 +127,19 @@ func (g *globals) printReconciliation(r *reconciliation) error {
 		"needed", "balance")
 	notes := []string{"this covers all versions of " + strings.Join(r.Seals, ", ")}
 	for _, reason := range r.Incomplete {
-		notes = append(notes, "incomplete: "+plain(reason))
+		notes = append(notes, "incomplete: "+display.Plain(reason))
 	}
 	for _, b := range r.Buyers {
 		t.row(b.Client, b.Quota, b.Counted, b.Invoiced, b.Refunded, b.Difference, b.Unused, b.Needed,
 			b.Balance)
 		if b.Unchecked > 0 {
 			notes = append(notes, fmt.Sprintf("absent or former members have booked %s for %s, which the "+
-				"difference treats as counted", counted(int(b.Unchecked), "row"), b.Client))
+				"difference treats as counted", display.Counted(int(b.Unchecked), "row"), b.Client))
 		}
 		if b.Difference > 0 {
 			notes = append(notes, fmt.Sprintf("%s has %s without a paid receipt; invoice them yourself, "+
 				"unless they were free or asked in the last minutes", b.Client,
-				counted(int(b.Difference), "row")))
+				display.Counted(int(b.Difference), "row")))
 		} else if b.Difference < 0 {
 			notes = append(notes, b.Client+" has paid for rows that are not in the counts; "+
 				"docs/reference/selling.md lists the causes")

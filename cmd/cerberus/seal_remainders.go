@@ -6,6 +6,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 )
 
 // grantedQuotas returns the questions that each account may ask in all. They differ from the quotas
@@ -63,7 +64,7 @@ func printRemainders(s *client.SealStatus, line func(label, format string, args 
 		line("note", "%s did not report; the shares there count as spent", membersText(absent))
 	}
 
-	command := "cerberus seal set " + shellQuote(s.Name) + " --keep-remainders"
+	command := "cerberus seal set " + display.ShellQuote(s.Name) + " --keep-remainders"
 	switch {
 	case s.Remainders.Kept && len(s.Unconfirmed()) > 0:
 		line("note", "the remainders are not final; when all members respond, run: %s", command)

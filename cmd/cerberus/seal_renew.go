@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/filelock"
 )
 
@@ -81,7 +82,7 @@ func (g *globals) noticeUncovered(name string, kept client.KeptSeals) (err error
 	for _, s := range kept.Unknown {
 		err = errors.Join(err, g.noticeLine(fmt.Sprintf("%s is unchanged: if it is an earlier version "+
 			"of %s, run `cerberus seal set %[1]s --version-of %[2]s`; --version-of %[1]s ends this notice",
-			shellQuote(s.Name), shellQuote(name))))
+			display.ShellQuote(s.Name), display.ShellQuote(name))))
 	}
 	return err
 }

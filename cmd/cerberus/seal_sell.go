@@ -13,6 +13,8 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/seal"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -48,14 +50,14 @@ func newSealSell(g *globals) *cobra.Command {
 	}
 	c.RunE = func(c *cobra.Command, args []string) (err error) {
 		if s.Seal = args[0]; s.Order == "" && c.Flags().Changed("order") {
-			return usagef("--order is empty: give the order's ID")
+			return usage.Errorf("--order is empty: give the order's ID")
 		}
 		if s.Client, err = abi.ParseAddress(args[1]); err != nil {
-			return usagef("%w; the client's `cerberus role whoami` prints its address", err)
+			return usage.Errorf("%w; the client's `cerberus role whoami` prints its address", err)
 		}
 		s.Questions, err = strconv.ParseUint(args[2], 10, 64)
 		if err != nil || s.Questions == 0 || s.Questions > seal.QuotaMax {
-			return usagef("invalid number of questions %.20q: write one such as 10000", args[2])
+			return usage.Errorf("invalid number of questions %.20q: write one such as 10000", args[2])
 		}
 		return g.withSealLock(func(ctx context.Context, o *opened, _ []string) error {
 			return g.sell(ctx, o, s)
@@ -118,10 +120,10 @@ func hasRole(roles *cerberusv1.ListRolesResponse, who abi.Address, role cerberus
 // clientCommand returns the command with which a client asks a seal about a table. It pins a
 // Brain's module, because a job with a new home directory for each run has no other record of it.
 func clientCommand(ctx context.Context, o *opened, s *client.Seal) string {
-	pinned := shellQuote(s.Name + "@" + s.Subject.String())
+	pinned := display.ShellQuote(s.Name + "@" + s.Subject.String())
 	command := "cerberus ask " + pinned + " @rows.csv --out scores.csv"
 	if s.Kind == client.SealList {
-		command = "cerberus ask " + shellQuote(s.Name) + " @rows.csv --csv"
+		command = "cerberus ask " + display.ShellQuote(s.Name) + " @rows.csv --csv"
 	}
 	nodes, _ := o.Nodes(ctx) // Without them, the client must name the node itself.
 	var urls []string
@@ -132,7 +134,7 @@ func clientCommand(ctx context.Context, o *opened, s *client.Seal) string {
 		}
 	}
 	if len(urls) > 0 {
-		command += " --node " + shellQuote(strings.Join(urls, ","))
+		command += " --node " + display.ShellQuote(strings.Join(urls, ","))
 	}
 	if command += " --author " + s.Author.String(); s.Price != "" {
 		command += " --max-price " + s.Price
@@ -146,9 +148,9 @@ func (g *globals) printSale(sold *client.Sold, command string) error {
 	}
 	s := sale{sold, quota(sold.Seals[0]), map[string]uint64{}, command}
 
-	goods := counted(int(s.Questions), "prediction") + " of"
+	goods := display.Counted(int(s.Questions), "prediction") + " of"
 	if sold.Seals[0].Kind != client.SealBrain {
-		goods = counted(int(s.Questions), "lookup") + " in"
+		goods = display.Counted(int(s.Questions), "lookup") + " in"
 	}
 	text := fmt.Sprintf("sold %s %s to %s, whose quota is now %d\n", goods, s.Seal, s.Client, s.Quota)
 	if s.Repeated {
@@ -169,5 +171,5 @@ func (g *globals) printSale(sold *client.Sold, command string) error {
 	} else if s.Receipt != nil {
 		text += fmt.Sprintf("issued %s units to pay for them (receipt %d)\n", s.Units, *s.Receipt)
 	}
-	return g.printf("%sthe client runs:\n  %s\n", text, plain(s.Command))
+	return g.printf("%sthe client runs:\n  %s\n", text, display.Plain(s.Command))
 }

@@ -18,10 +18,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/frontend/apikeys"
 	"github.com/cerberus-host/cerberus/cmd/internal/frontend/loopback"
 	"github.com/cerberus-host/cerberus/cmd/internal/frontend/score"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/tlsfiles"
 	scorev1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/score/v1"
 )
@@ -135,7 +137,7 @@ func (g *globals) runServe(ctx context.Context, f *scoreFlags) (err error) {
 	case gw.OnlyGarbles():
 		c.Log.Info("opening the models without keys; "+gateway.GarbledAdvice, "node", g.node)
 	default:
-		c.Log.Info("opening the models and preparing any keys that they need; "+autoAdvice,
+		c.Log.Info("opening the models and preparing any keys that they need; "+gateway.AutoAdvice,
 			"node", g.node)
 	}
 
@@ -171,7 +173,7 @@ func (f *scoreFlags) openAPIKeys(at *scoreEndpoint) (*apikeys.Set, error) {
 
 	keys, err := apikeys.Open(f.apiKeys)
 	if err != nil {
-		return nil, usagef("--api-keys: %w", err)
+		return nil, usage.Errorf("--api-keys: %w", err)
 	}
 	if key := os.Getenv(apiKeyEnv); key != "" && !keys.Contains(key) {
 		f.config.Log.Warn("the key in " + apiKeyEnv + " is not accepted, because --api-keys lacks it")
@@ -194,9 +196,9 @@ func (f *scoreFlags) gatewayOptions(g *globals) (gateway.Options, error) {
 	case err != nil:
 		return o, err
 	case f.budgetPeriod != 0 && f.budgetPeriod < time.Second:
-		return o, usagef("--budget-period must be at least 1s")
+		return o, usage.Errorf("--budget-period must be at least 1s")
 	case f.budgetPeriod != 0 && shared.budget == "":
-		return o, usagef("--budget-period needs --budget with the units for each period")
+		return o, usage.Errorf("--budget-period needs --budget with the units for each period")
 	}
 
 	o.Budget = cmp.Or(o.Budget, f.budget)
@@ -214,19 +216,19 @@ func (f *scoreFlags) openListener(ctx context.Context, at *scoreEndpoint) (net.L
 	var err error
 	switch forms := []string{score.Label, score.Probabilities, score.Positive}; {
 	case !slices.Contains(forms, f.config.Predictions):
-		return nil, usagef("--predictions must be one of %s", strings.Join(forms, ", "))
+		return nil, usage.Errorf("--predictions must be one of %s", strings.Join(forms, ", "))
 	case len(f.config.Rows.Columns) > 0 && len(f.config.Names) > 1:
-		return nil, usagef("--column applies to one model; start a server for each")
+		return nil, usage.Errorf("--column applies to one model; start a server for each")
 	case f.config.QueueTimeout < 0:
-		return nil, usagef("--queue-timeout must not be negative")
+		return nil, usage.Errorf("--queue-timeout must not be negative")
 	case (f.cert == "") != (f.key == ""):
-		return nil, usagef("--tls-cert and --tls-key need each other")
+		return nil, usage.Errorf("--tls-cert and --tls-key need each other")
 	case f.cert == "":
 		l, _, err = loopback.Listen(ctx, f.listen)
 	default:
 		files, invalid := tlsfiles.Open(f.cert, f.key, time.Now, f.config.Log)
 		if invalid != nil {
-			return nil, usageError{invalid}
+			return nil, usage.Wrap(invalid)
 		}
 		at.URL, f.config.TLS = "https://", &tls.Config{
 			MinVersion: tls.VersionTLS12, NextProtos: []string{"h2", "http/1.1"},
@@ -237,7 +239,7 @@ func (f *scoreFlags) openListener(ctx context.Context, at *scoreEndpoint) (net.L
 		l, err = new(net.ListenConfig).Listen(ctx, "tcp", f.listen)
 	}
 	if errors.Is(err, loopback.ErrAddress) {
-		return nil, usagef("--listen: %w: calls carry rows in plaintext, so any other address needs "+
+		return nil, usage.Errorf("--listen: %w: calls carry rows in plaintext, so any other address needs "+
 			"--tls-cert and --tls-key", err)
 	} else if err != nil {
 		return nil, fmt.Errorf("%w; choose another address with --listen", err)
@@ -307,12 +309,12 @@ func (g *globals) printScoreEndpoint(at scoreEndpoint, d *scorev1.DescribeRespon
 	at.Models = make(map[string]string)
 	for _, m := range d.GetModels() {
 		at.Models[m.GetName()] = m.GetModule()
-		fmt.Fprintf(&models, "model    %s %s, price %s", m.GetName(), plain(m.GetVersion()), m.GetPrice())
+		fmt.Fprintf(&models, "model    %s %s, price %s", m.GetName(), display.Plain(m.GetVersion()), m.GetPrice())
 		if m.Quota != nil {
 			fmt.Fprintf(&models, ", quota %d", m.GetQuota())
 		}
 		if size := at.GarbledBytes[m.GetName()]; size > 0 {
-			fmt.Fprintf(&models, ", offers garbled rows of %s", megabytes(int64(size)))
+			fmt.Fprintf(&models, ", offers garbled rows of %s", display.Megabytes(int64(size)))
 		}
 		models.WriteString("\n")
 	}

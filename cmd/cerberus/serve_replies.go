@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/replies"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/bytesize"
 )
 
@@ -31,9 +32,9 @@ func (f *repliesFlags) open(config *replies.Config) (closeStore func(), _ error)
 	*config = f.config
 	switch {
 	case config.MemoryBytes <= 0:
-		return nil, usagef("--replies-memory-bytes must be positive")
+		return nil, usage.Errorf("--replies-memory-bytes must be positive")
 	case config.Optional && f.url == "":
-		return nil, usagef("--replies-optional needs --replies")
+		return nil, usage.Errorf("--replies-optional needs --replies")
 	case f.url == "":
 		return func() {}, nil
 	}
@@ -41,7 +42,7 @@ func (f *repliesFlags) open(config *replies.Config) (closeStore func(), _ error)
 	logging.Disable() // The server logs each outage once, in its own format.
 	store, err := replies.NewRedis(f.url, os.Getenv(replies.PasswordEnv))
 	if err != nil {
-		return nil, usagef("--replies: %w", err)
+		return nil, usage.Errorf("--replies: %w", err)
 	}
 	config.Shared = store
 	return func() { _ = store.Close() }, nil

@@ -15,6 +15,8 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/proofs/opening"
 )
 
@@ -89,7 +91,7 @@ func newSetup(g *globals) *cobra.Command {
 			RunE: func(c *cobra.Command, args []string) error {
 				d, err := abi.ParseDigest(args[0])
 				if err != nil {
-					return usageError{err}
+					return usage.Wrap(err)
 				}
 				return g.withKeys(func(o *opened, _ []string) error { return o.RemoveSetup(d) })(c, nil)
 			},
@@ -119,10 +121,10 @@ func createSetup(ctx context.Context, o *opened, dir string) (client.Setup, erro
 func checkUnused(dir string) error {
 	entries, err := os.ReadDir(dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return usageError{err}
+		return usage.Wrap(err)
 	}
 	if len(entries) > 0 {
-		return usagef("%s is not empty: choose a new directory", dir)
+		return usage.Errorf("%s is not empty: choose a new directory", dir)
 	}
 	return nil
 }
@@ -182,7 +184,7 @@ func (g *globals) trustSetup(o *opened, arg string) error {
 	if strings.HasPrefix(arg, "sha256:") {
 		d, err := abi.ParseDigest(arg)
 		if err != nil {
-			return usageError{err}
+			return usage.Wrap(err)
 		}
 		if err := o.TrustSetupDigest(d); err != nil {
 			return err
@@ -212,7 +214,7 @@ func (g *globals) completeSetups(
 	var out []cobra.Completion
 	for _, f := range files {
 		if text, err := os.ReadFile(f); err == nil {
-			out = append(out, plain(strings.TrimSpace(string(text))))
+			out = append(out, display.Plain(strings.TrimSpace(string(text))))
 		}
 	}
 	return out, cobra.ShellCompDirectiveNoFileComp

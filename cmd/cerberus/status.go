@@ -11,6 +11,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -93,9 +94,9 @@ func newStatus(g *globals) *cobra.Command {
 			}
 			ready := "ready"
 			if !v.Ready {
-				ready = "not ready: " + plain(v.Reason)
+				ready = "not ready: " + display.Plain(v.Reason)
 			} else if why := s.GetHealth().GetNotReadyReason(); why != "" {
-				ready = "takes no tasks: " + plain(why)
+				ready = "takes no tasks: " + display.Plain(why)
 			}
 			return g.printf("%s  %s\n  cluster   %s\n  identity  %s\n  region    %s\n"+
 				"  version   %s\n  level     %s\n  raft      %s, applied %d of %d\n  leader    %s\n"+
@@ -103,8 +104,8 @@ func newStatus(g *globals) *cobra.Command {
 				"  blobs     %.1f MB stored, %.1f GB of disk free\n"+
 				"  setup     %s\n"+
 				"  proofs    %d pending, %d proved, %d settled, %d rejected, %d failed\n",
-				v.Node, ready, v.Cluster, v.Address, v.regionText(), plain(v.Version), level, plain(v.Raft),
-				v.Applied, v.Commit, v.leaderText(), plain(strings.Join(v.Engines, ", ")), v.Queued,
+				v.Node, ready, v.Cluster, v.Address, v.regionText(), display.Plain(v.Version), level, display.Plain(v.Raft),
+				v.Applied, v.Commit, v.leaderText(), display.Plain(strings.Join(v.Engines, ", ")), v.Queued,
 				v.Running,
 				float64(v.BlobBytes)/1e6, float64(v.DiskFree)/1e9, v.setupText(), v.Proofs.Pending,
 				v.Proofs.Proved, v.Proofs.Settled, v.Proofs.Rejected, v.Proofs.Failed)
@@ -133,7 +134,7 @@ func (v *statusView) regionText() string {
 	if v.Region == "" {
 		return "undeclared"
 	}
-	return plain(v.Region) + " (declared)"
+	return display.Plain(v.Region) + " (declared)"
 }
 
 func (v *statusView) leaderText() string {
@@ -143,7 +144,7 @@ func (v *statusView) leaderText() string {
 	case v.Address:
 		return "this node"
 	default:
-		return v.Leader + " at " + plain(v.LeaderEndpoint)
+		return v.Leader + " at " + display.Plain(v.LeaderEndpoint)
 	}
 }
 

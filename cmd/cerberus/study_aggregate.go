@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
 )
 
@@ -81,5 +82,5 @@ func (g *globals) printVisit(v visitView) error {
 	if v.Done {
 		next = "read the result with `cerberus study result " + v.Study.Ref + "`"
 	}
-	return g.printf("%s%s is %s\n%s\n", text, v.Study.Ref, plain(v.Study.Status), next)
+	return g.printf("%s%s is %s\n%s\n", text, v.Study.Ref, display.Plain(v.Study.Status), next)
 }

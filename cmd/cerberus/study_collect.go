@@ -9,6 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 )
 
@@ -32,7 +33,7 @@ func newStudyCollect(g *globals) *cobra.Command {
 		RunE: func(c *cobra.Command, refs []string) error {
 			account, err := abi.ParseAddress(to)
 			if to != "" && err != nil {
-				return usagef("--to: %w", err)
+				return usage.Errorf("--to: %w", err)
 			}
 			return g.withPerson(c, func(ctx context.Context, p *party.Person, o *opened) error {
 				if to == "" {

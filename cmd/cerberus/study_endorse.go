@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
 	"github.com/cerberus-host/cerberus/internal/study/credential"
 )
@@ -93,5 +94,5 @@ func (g *globals) endorseStudy(
 	if g.json {
 		return g.printJSON(view)
 	}
-	return g.printf("endorsed %s, which is %s\n", view.Study.Ref, plain(view.Study.Status))
+	return g.printf("endorsed %s, which is %s\n", view.Study.Ref, display.Plain(view.Study.Status))
 }

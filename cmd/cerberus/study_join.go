@@ -11,7 +11,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/study"
 )
 
@@ -67,9 +69,9 @@ func newStudyJoin(g *globals) *cobra.Command {
 			case len(args) == 1:
 				return g.joinWithoutTable(c, &f, args[0])
 			case len(f.answers) > 0:
-				return usagef("--answer is for a study of people, which takes no table")
+				return usage.Errorf("--answer is for a study of people, which takes no table")
 			case isAnswer(args[1]):
-				return usagef("there is no table %.80q; to give an answer, write --answer %.80[1]q", args[1])
+				return usage.Errorf("there is no table %.80q; to give an answer, write --answer %.80[1]q", args[1])
 			default:
 				return g.joinAsSite(c, &f, args)
 			}
@@ -103,7 +105,7 @@ func isAnswer(arg string) bool {
 
 func (g *globals) joinAsSite(c *cobra.Command, f *joinFlags, args []string) error {
 	if f.privacyBudget <= 0 || math.IsNaN(f.privacyBudget) || math.IsInf(f.privacyBudget, 0) {
-		return usagef("--privacy-budget must be a positive number")
+		return usage.Errorf("--privacy-budget must be a positive number")
 	}
 	if !c.Flags().Changed("privacy-budget") {
 		f.privacyBudget = 0
@@ -219,7 +221,7 @@ func (g *globals) printDryJoin(s *party.Session, c *party.Consent, known party.N
 
 func (g *globals) printJoined(s *party.Session, c *party.Consent, known party.Names) error {
 	view := viewJoin(s, c, known)
-	ref, status := view.Study.Ref, plain(view.Study.Status)
+	ref, status := view.Study.Ref, display.Plain(view.Study.Status)
 	switch {
 	case g.json:
 		return g.printJSON(view)

@@ -5,6 +5,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/study/credential"
 )
 
@@ -28,7 +29,7 @@ func newStudyKey(g *globals) *cobra.Command {
 		RunE: func(c *cobra.Command, args []string) error {
 			issuer, err := abi.ParseAddress(args[0])
 			if err != nil {
-				return usagef("ISSUER: %w; the issuer gets it from `cerberus role whoami`", err)
+				return usage.Errorf("ISSUER: %w; the issuer gets it from `cerberus role whoami`", err)
 			}
 			home, err := g.homeDir()
 			if err != nil {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
 )
 
@@ -56,7 +57,7 @@ func (g *globals) confirmLeave(ctx context.Context, effect string, yes bool) err
 	if yes || !isTerminal(g.in) || startedByScript() {
 		return g.noticeLine(text)
 	}
-	return g.askConsent(ctx, plain(text)+" Leave?", false)
+	return g.askConsent(ctx, display.Plain(text)+" Leave?", false)
 }
 
 func (g *globals) leaveStudy(ctx context.Context, s *party.Session, ref string, yes bool) error {
@@ -74,5 +75,5 @@ func (g *globals) leaveStudy(ctx context.Context, s *party.Session, ref string, 
 	if g.json {
 		return g.printJSON(view)
 	}
-	return g.printf("%s %s\n", view.Ref, plain(view.Status))
+	return g.printf("%s %s\n", view.Ref, display.Plain(view.Status))
 }

@@ -12,7 +12,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/internal/study/credential"
 )
@@ -71,16 +73,16 @@ func newStudyMembers(g *globals) *cobra.Command {
 
 func readMemberTable(path string, o party.MemberOptions) (*party.MemberTable, error) {
 	if err := ingest.CheckEncoding(o.Encoding); err != nil {
-		return nil, usageError{err}
+		return nil, usage.Wrap(err)
 	}
 	f, err := os.Open(path)
 	if err != nil {
-		return nil, usageError{err}
+		return nil, usage.Wrap(err)
 	}
 	defer func() { _ = f.Close() }() // only read
 	table, err := party.ReadMembers(f, o)
 	if err != nil {
-		return nil, usagef("%s: %w", path, err)
+		return nil, usage.Errorf("%s: %w", path, err)
 	}
 	return table, nil
 }
@@ -117,7 +119,7 @@ func (g *globals) writeMembers(
 		return g.printJSON(made)
 	}
 	names := func(columns []string) string {
-		return cmp.Or(plain(strings.Join(columns, ", ")), "none")
+		return cmp.Or(display.Plain(strings.Join(columns, ", ")), "none")
 	}
 	return g.printf("wrote %s with %d members\nPublic for every key: %s. Not read: %s.\n"+
 		"A study of these members has in its file:\n  \"issuer\": \"%s\",\n  \"members\": \"%s\",\n",

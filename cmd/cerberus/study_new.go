@@ -11,7 +11,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/study"
 	"github.com/cerberus-host/cerberus/internal/study/credential"
 	"github.com/cerberus-host/cerberus/internal/study/privacy"
@@ -65,12 +67,12 @@ func newStudyNew(g *globals) *cobra.Command {
 			case err != nil:
 				return err
 			case c.Flags().Changed("epsilon") && !valid:
-				return usagef("--epsilon takes a number from %v to %v, and applies only with --like",
+				return usage.Errorf("--epsilon takes a number from %v to %v, and applies only with --like",
 					privacy.EpsilonMin, privacy.EpsilonMax)
 			case members != "" && like == "" && sites == nil:
 				return g.draftPoll(d, args[0], members, aggregators)
 			case members != "" || aggregators != nil:
-				return usagef("use --members and --aggregator for people, or --like and --site for sites")
+				return usage.Errorf("use --members and --aggregator for people, or --like and --site for sites")
 			}
 			return g.draftStudy(d, args[0], like, &table)
 		},
@@ -93,15 +95,15 @@ func newStudyDraft(path string, sites []string) (study.Draft, error) {
 	for _, text := range sites {
 		site, err := abi.ParseAddress(text)
 		if err != nil {
-			return d, usagef("--site: %w", err)
+			return d, usage.Errorf("--site: %w", err)
 		}
 		if slices.Contains(d.Sites, site) {
-			return d, usagef("--site names %s twice", site)
+			return d, usage.Errorf("--site names %s twice", site)
 		}
 		d.Sites = append(d.Sites, site)
 	}
 	if n := len(d.Sites); n > 0 && n < study.SitesMin || n > study.SitesMax {
-		return d, usagef("a study has %d to %d sites, but --site names %d",
+		return d, usage.Errorf("a study has %d to %d sites, but --site names %d",
 			study.SitesMin, study.SitesMax, n)
 	}
 	return d, nil
@@ -109,7 +111,7 @@ func newStudyDraft(path string, sites []string) (study.Draft, error) {
 
 func (g *globals) draftStudy(d study.Draft, path, like string, table *studyTableFlags) error {
 	if like == "" {
-		return usagef("give --like a table with the study's columns; a few invented rows are enough; " +
+		return usage.Errorf("give --like a table with the study's columns; a few invented rows are enough; " +
 			"for a study of people, give --members")
 	}
 	o, err := table.options()
@@ -118,7 +120,7 @@ func (g *globals) draftStudy(d study.Draft, path, like string, table *studyTable
 	}
 	example, err := os.Open(like)
 	if err != nil {
-		return usageError{err}
+		return usage.Wrap(err)
 	}
 	defer func() { _ = example.Close() }() // nothing was written
 
@@ -129,9 +131,9 @@ func (g *globals) draftStudy(d study.Draft, path, like string, table *studyTable
 		// The notes say why each column was of no use.
 		var reasons strings.Builder
 		for _, note := range notes {
-			reasons.WriteString("\n  " + plain(note))
+			reasons.WriteString("\n  " + display.Plain(note))
 		}
-		return usagef("%s: %w%s", like, err, &reasons)
+		return usage.Errorf("%s: %w%s", like, err, &reasons)
 	}
 	if err := writeNew(path, file, 0o644); err != nil {
 		return err
@@ -141,7 +143,7 @@ func (g *globals) draftStudy(d study.Draft, path, like string, table *studyTable
 	}
 	text, edit := fmt.Sprintf("Wrote %s.\n", path), "purpose, ranges and analyses"
 	for _, note := range notes {
-		text += plain(note) + "\n"
+		text += display.Plain(note) + "\n"
 	}
 	if d.Epsilon > 0 {
 		edit = "purpose, values and cuts"
@@ -167,16 +169,16 @@ func (g *globals) draftPoll(d study.Draft, path, members string, aggregators []s
 	}
 	list, err := credential.ParseList(data)
 	if err != nil {
-		return usagef("%s: %w", members, err)
+		return usage.Errorf("%s: %w", members, err)
 	}
 	if list.Len() < study.PeopleMin {
-		return usagef("a study needs %d members, but %s has %d", study.PeopleMin, members, list.Len())
+		return usage.Errorf("a study needs %d members, but %s has %d", study.PeopleMin, members, list.Len())
 	}
 	file, edit := d.Poll(list.Issuer(), list.Digest(), list.Len(), aggregators), ""
 	if aggregators == nil {
 		edit = "aggregators, "
 	} else if _, err := study.Parse(file); err != nil {
-		return usagef("--aggregator: the draft would be invalid: %w", err)
+		return usage.Errorf("--aggregator: the draft would be invalid: %w", err)
 	}
 	home, err := g.homeDir()
 	if err != nil {

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/study"
 )
 
@@ -31,7 +32,7 @@ func newStudyOpen(g *globals) *cobra.Command {
 				return err
 			}
 			if bytes.Contains(file.File(), []byte(study.DraftQuestion)) {
-				return usagef("%s still says %q; edit it first, because an opened study cannot change",
+				return usage.Errorf("%s still says %q; edit it first, because an opened study cannot change",
 					args[0], study.DraftQuestion)
 			}
 			if err := g.noticeUnchecked(file); err != nil {

@@ -11,7 +11,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/study"
 )
 
@@ -175,10 +177,10 @@ func parseStudyAnswers(flags []string) (answers map[string]string, err error) {
 	for _, flag := range flags {
 		name, choice, ok := strings.Cut(flag, "=")
 		if !ok {
-			return nil, usagef("--answer %.80q is not QUESTION=CHOICE", flag)
+			return nil, usage.Errorf("--answer %.80q is not QUESTION=CHOICE", flag)
 		}
 		if _, twice := answers[name]; twice {
-			return nil, usagef("--answer names the question %.80q twice", name)
+			return nil, usage.Errorf("--answer names the question %.80q twice", name)
 		}
 		if answers == nil {
 			answers = make(map[string]string)
@@ -194,7 +196,7 @@ func (g *globals) consentAsPerson(
 	ctx context.Context, offer *party.Offer, answers map[string]string, yes bool,
 ) (map[string]string, error) {
 	if answers == nil && yes {
-		return nil, usagef("--yes needs at least one --answer, because a ballot cannot change; " +
+		return nil, usage.Errorf("--yes needs at least one --answer, because a ballot cannot change; " +
 			"--dry-run lists the questions")
 	}
 	if _, err := fmt.Fprint(g.err, offer.Consent); err != nil {
@@ -226,7 +228,7 @@ func (g *globals) askStudyQuestion(
 			fmt.Fprintln(g.err)
 		}
 		if errors.Is(err, io.EOF) {
-			return "", usagef("the input ended before the answer to %s, so nothing was sent; a script "+
+			return "", usage.Errorf("the input ended before the answer to %s, so nothing was sent; a script "+
 				"can answer with --answer %[1]s=CHOICE", q.Name)
 		}
 		if err != nil {
@@ -237,7 +239,7 @@ func (g *globals) askStudyQuestion(
 		if invalid == nil || !isTerminal(g.in) {
 			return choice, invalid
 		}
-		fmt.Fprintln(g.err, plain(invalid.Error()))
+		fmt.Fprintln(g.err, display.Plain(invalid.Error()))
 	}
 }
 
@@ -255,7 +257,7 @@ func readUnbufferedLine(ctx context.Context, in io.Reader) (string, error) {
 			}
 			line = append(line, b[0])
 		}
-		done <- usagef("the answer is longer than %d bytes", lineBytesMax)
+		done <- usage.Errorf("the answer is longer than %d bytes", lineBytesMax)
 	}()
 	select {
 	case err := <-done:

@@ -13,8 +13,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/study/brain"
 	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/study"
 	"github.com/cerberus-host/cerberus/internal/study/protocol"
 	"github.com/cerberus-host/cerberus/internal/study/synthetic"
@@ -79,8 +81,8 @@ func newStudyResult(g *globals) *cobra.Command {
 			return err
 		}
 		if !protocol.IsResult(file) {
-			return usagef("%s is not a result file; pass a study's name, or a file from --out",
-				plain(args[0]))
+			return usage.Errorf("%s is not a result file; pass a study's name, or a file from --out",
+				display.Plain(args[0]))
 		}
 		return g.showResult(c.Context(), args[0], file, f)
 	}
@@ -115,7 +117,7 @@ func checkResultFlags(c *cobra.Command) error {
 
 	for _, pair := range needs {
 		if c.Flags().Changed(pair[0]) && c.Flags().Lookup(pair[1]).Value.String() == "" {
-			return usagef("--%s applies only with --%s", pair[0], pair[1])
+			return usage.Errorf("--%s applies only with --%s", pair[0], pair[1])
 		}
 	}
 	return nil
@@ -127,7 +129,7 @@ func (g *globals) chooseModel(
 ) (*brain.Model, *study.Calibration, error) {
 	model, err := brain.Choose(result.report.Study, result.Results, f.analysis, f.calibrate != "")
 	if err != nil {
-		return nil, nil, usageError{err}
+		return nil, nil, usage.Wrap(err)
 	}
 	if f.calibrate == "" {
 		return model, nil, nil
@@ -142,7 +144,7 @@ func (g *globals) chooseModel(
 	}
 
 	notice := fmt.Sprintf("the intercept %.4g is fitted to %s of %s; the Brain reveals it, and so the "+
-		"outcome's rate or mean in those rows", c.Intercept, counted(c.Rows, "row"), f.calibrate)
+		"outcome's rate or mean in those rows", c.Intercept, display.Counted(c.Rows, "row"), f.calibrate)
 	return model, c, errors.Join(err, g.noticeLine(notice))
 }
 
@@ -166,7 +168,7 @@ func (g *globals) showResult(ctx context.Context, name string, file []byte, f re
 	if f.synthetic != "" {
 		result.Synthetic, err = synthetic.Draw(result.report.Study, result.Results, f.rows)
 		if err != nil {
-			return usagef("--synthetic: %w", err)
+			return usage.Errorf("--synthetic: %w", err)
 		}
 		result.report.Synthetic = result.Synthetic
 	}
@@ -196,10 +198,10 @@ func (g *globals) showResult(ctx context.Context, name string, file []byte, f re
 	}
 	var text string
 	if result.Files != nil {
-		text = "\nwrote: " + plain(strings.Join(result.Files, ", ")) + "\n"
+		text = "\nwrote: " + display.Plain(strings.Join(result.Files, ", ")) + "\n"
 	}
 	if imported != nil {
-		text += "next:  " + plain(afterImport(imported)) + "\n"
+		text += "next:  " + display.Plain(afterImport(imported)) + "\n"
 	}
 	return g.printf("%s", text)
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
 
 // withStudies makes a command's body that has a session with a ready node. Its progress is a line
@@ -82,7 +83,7 @@ func readStudyNames(file string) (known party.Names, err error) {
 	for text, name := range list {
 		who, err := abi.ParseAddress(text)
 		if err != nil {
-			return nil, usagef("%s: %w", file, err)
+			return nil, usage.Errorf("%s: %w", file, err)
 		}
 		known[who] = name
 	}

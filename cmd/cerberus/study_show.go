@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
 	"github.com/cerberus-host/cerberus/internal/study"
 )
@@ -116,7 +117,7 @@ func (g *globals) printStudy(v *studyView) error {
 	}
 	var b strings.Builder
 	line := func(label string, value any) {
-		fmt.Fprintf(&b, "  %-9s %s\n", label, plain(fmt.Sprint(value)))
+		fmt.Fprintf(&b, "  %-9s %s\n", label, display.Plain(fmt.Sprint(value)))
 	}
 	fmt.Fprintf(&b, "%s: %s\n", v.Ref, v.Purpose)
 	line("status", v.Status)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/internal/study"
 )
@@ -56,7 +57,7 @@ func (f *studyTableFlags) options() (study.ReadOptions, error) {
 		column, rest, _ := strings.Cut(text, ":")
 		from, to, ok := strings.Cut(rest, "=")
 		if !ok {
-			return o, usagef("--value %.60q: write COLUMN:CODE=VALUE, such as sex:1=male or age:-9=", text)
+			return o, usage.Errorf("--value %.60q: write COLUMN:CODE=VALUE, such as sex:1=male or age:-9=", text)
 		}
 		o.Recodings = append(o.Recodings, study.Recoding{Column: column, From: from, To: to})
 	}
@@ -109,13 +110,13 @@ func readStudyTable[T any](
 	}
 	file, err := os.Open(path)
 	if err != nil {
-		return nil, usageError{err}
+		return nil, usage.Wrap(err)
 	}
 	defer func() { _ = file.Close() }() // nothing was written
 
 	result, err := read(file, o)
 	if err != nil {
-		return nil, usagef("%s: %w", path, err)
+		return nil, usage.Errorf("%s: %w", path, err)
 	}
 	return result, nil
 }
@@ -139,7 +140,7 @@ func readStudyWith(parse func([]byte) (*study.Study, error), path string) (*stud
 	}
 	s, err := parse(file)
 	if err != nil {
-		return nil, usagef("%s: %w", path, err)
+		return nil, usage.Errorf("%s: %w", path, err)
 	}
 	return s, nil
 }

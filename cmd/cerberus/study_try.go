@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/study"
 	"github.com/cerberus-host/cerberus/internal/study/report"
 )
@@ -61,7 +62,7 @@ func (g *globals) tryStudy(path string, files []string, flags *studyTableFlags) 
 		return err
 	}
 	if s.People() {
-		return usagef("%s is a valid study of people, but only a study of sites can be rehearsed", path)
+		return usage.Errorf("%s is a valid study of people, but only a study of sites can be rehearsed", path)
 	}
 	tables, views := make([]*study.Table, len(files)), make([]rehearsedTable, len(files))
 	for i, file := range files {

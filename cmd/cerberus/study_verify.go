@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
 	"github.com/cerberus-host/cerberus/internal/study"
 	"github.com/cerberus-host/cerberus/internal/study/report"
@@ -45,7 +46,7 @@ type resultBrain struct {
 
 // verifyResult checks a result file and solves its sums. name is for errors.
 func verifyResult(name string, file []byte) (*verifiedResult, error) {
-	r, result, err := party.Report(plain(name), file)
+	r, result, err := party.Report(display.Plain(name), file)
 	if err != nil {
 		return nil, err
 	}
@@ -78,7 +79,7 @@ func (g *globals) verifyStudy(name string, file []byte) error {
 	var b strings.Builder
 	line := func(label string, value any) { fmt.Fprintf(&b, "  %-11s %v\n", label, value) }
 	b.WriteString("verified: the sums are the total of the signed contributions\n")
-	line("cluster", plain(v.Cluster))
+	line("cluster", display.Plain(v.Cluster))
 	line("owner", v.Owner)
 	for _, site := range v.Sites {
 		line("site", site)

@@ -1,13 +1,11 @@
 package main
 
 import (
-	"encoding/hex"
 	"fmt"
-	"math"
 	"strings"
 	"text/tabwriter"
 
-	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 )
 
 // table prints rows in aligned columns.
@@ -26,7 +24,7 @@ func (t *table) print(g *globals) error {
 	for _, r := range t.rows {
 		cells := make([]string, len(r))
 		for i, c := range r {
-			cells[i] = plain(fmt.Sprint(c))
+			cells[i] = display.Plain(fmt.Sprint(c))
 		}
 		fmt.Fprintln(w, strings.Join(cells, "\t"))
 	}
@@ -35,8 +33,3 @@ func (t *table) print(g *globals) error {
 	}
 	return nil
 }
-
-// plain takes out of a text that came from a node what could move the cursor.
-func plain(s string) string { return abi.Printable(s, math.MaxInt) }
-
-func digestText(d []byte) string { return "sha256:" + hex.EncodeToString(d) }

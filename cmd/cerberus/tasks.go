@@ -11,6 +11,8 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -113,7 +115,7 @@ func newTasks(g *globals) *cobra.Command {
 	list := c.RunE
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if limit < 1 {
-			return usagef("--limit must be at least 1")
+			return usage.Errorf("--limit must be at least 1")
 		}
 		return list(c, args)
 	}
@@ -183,7 +185,7 @@ func (g *globals) withTask(
 		id, err := abi.ParseTaskID(args[0])
 		isPrefix := taskPrefix.MatchString(args[0])
 		if err != nil && !isPrefix {
-			return usagef("%.80q is not a task's id, or at least its first 4 digits; list yours with "+
+			return usage.Errorf("%.80q is not a task's id, or at least its first 4 digits; list yours with "+
 				"`cerberus tasks`", args[0])
 		}
 		return g.withClient(func(ctx context.Context, o *opened, _ []string) (err error) {
@@ -200,7 +202,7 @@ func (g *globals) withTask(
 func newTaskRow(t *cerberusv1.Task) taskRow {
 	r := taskRow{
 		ID: hex.EncodeToString(t.GetId()), Brain: t.GetBrainName(),
-		Module: digestText(t.GetModuleDigest()), Engine: t.GetEngine(),
+		Module: display.Digest(t.GetModuleDigest()), Engine: t.GetEngine(),
 		State:  strings.ToLower(strings.TrimPrefix(t.GetState().String(), "TASK_STATE_")),
 		Public: map[string]string{}, Inputs: blobRows(t.GetInputs()),
 		Outputs:   blobRows(t.GetOutputs()),
@@ -222,10 +224,10 @@ func newProofRow(a *cerberusv1.Attestation) proofRow {
 		ByRerun: a.GetByRerun(),
 	}
 	if d := a.GetSetup().GetDigest(); len(d) > 0 {
-		r.Setup = digestText(d)
+		r.Setup = display.Digest(d)
 	}
 	if d := a.GetBundleDigest(); len(d) > 0 {
-		r.Bundle = digestText(d)
+		r.Bundle = display.Digest(d)
 	}
 	for _, v := range a.GetVerdicts() {
 		r.Verdicts = append(r.Verdicts, verdictRow{
@@ -238,7 +240,7 @@ func newProofRow(a *cerberusv1.Attestation) proofRow {
 func blobRows(blobs []*cerberusv1.NamedBlob) []blobRow {
 	rows := make([]blobRow, 0, len(blobs))
 	for _, b := range blobs {
-		rows = append(rows, blobRow{b.GetName(), digestText(b.GetDigest()), b.GetBytes()})
+		rows = append(rows, blobRow{b.GetName(), display.Digest(b.GetDigest()), b.GetBytes()})
 	}
 	return rows
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -30,14 +31,14 @@ func findTask(ctx context.Context, o *opened, prefix string) (abi.TaskID, error)
 			return abi.TaskID{}, err
 		}
 		if more {
-			return abi.TaskID{}, usagef("there are too many tasks to search for %s; use the whole id",
+			return abi.TaskID{}, usage.Errorf("there are too many tasks to search for %s; use the whole id",
 				prefix)
 		}
 		if id, found, err := matchTask(tasks, prefix); found || err != nil {
 			return id, err
 		}
 	}
-	return abi.TaskID{}, usagef("no task's id begins with %s; list yours with `cerberus tasks`",
+	return abi.TaskID{}, usage.Errorf("no task's id begins with %s; list yours with `cerberus tasks`",
 		prefix)
 }
 
@@ -56,7 +57,7 @@ func matchTask(tasks []*cerberusv1.Task, prefix string) (_ abi.TaskID, found boo
 		id, err := abi.ParseTaskID(ids[0])
 		return id, err == nil, err
 	default:
-		return abi.TaskID{}, false, usagef("%d tasks begin with %s, such as %s and %s; use more digits",
+		return abi.TaskID{}, false, usage.Errorf("%d tasks begin with %s, such as %s and %s; use more digits",
 			len(ids), prefix, ids[0], ids[1])
 	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/level"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	"github.com/cerberus-host/cerberus/raftstore/state"
@@ -139,7 +140,7 @@ func newClusterSetTime(g *globals) *cobra.Command {
 		Long: setTimeLong, Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			if file != "" && without {
-				return usagef("--backup cannot be combined with --no-backup")
+				return usage.Errorf("--backup cannot be combined with --no-backup")
 			}
 			if !without {
 				file = cmp.Or(file, "before-set-time-"+time.Now().UTC().Format("20060102-150405")+".backup")

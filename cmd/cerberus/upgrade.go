@@ -12,6 +12,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -37,7 +39,7 @@ func newClusterUpgrade(g *globals) *cobra.Command {
 		Long: upgradeLong, Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			if file != "" && (without || dry) {
-				return usagef("--backup cannot be combined with --no-backup or --dry-run")
+				return usage.Errorf("--backup cannot be combined with --no-backup or --dry-run")
 			}
 			return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
 				levels, err := g.readLevels(ctx, o)
@@ -146,7 +148,7 @@ func programText(n *cerberusv1.Node) string {
 	if n.GetVersion() == "" {
 		return "an unknown program"
 	}
-	return "program " + plain(n.GetVersion())
+	return "program " + display.Plain(n.GetVersion())
 }
 
 // readLevels asks the cluster. A leader that was just elected has not heard all nodes yet.

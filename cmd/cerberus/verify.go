@@ -15,7 +15,9 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/language/record"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
 	"github.com/cerberus-host/cerberus/internal/atomicfile"
 	"github.com/cerberus-host/cerberus/internal/history"
@@ -105,7 +107,7 @@ func (f *verifyFlags) run(c *cobra.Command, args []string) error {
 		return f.certificate.run(c, args, f.author)
 	}
 	if f.author != "" {
-		return usagef("--author applies only to a certificate, or to a directory from `cerberus ask " +
+		return usage.Errorf("--author applies only to a certificate, or to a directory from `cerberus ask " +
 			"LIST --record`")
 	}
 	if history.Is(data) {
@@ -115,8 +117,8 @@ func (f *verifyFlags) run(c *cobra.Command, args []string) error {
 		return f.verifyReceipt(args[0], data, f.voters, f.checkpoints)
 	}
 	if isScreening(data) {
-		return usagef("%s is part of a record of screenings; verify its whole directory, %s",
-			plain(args[0]), plain(filepath.Join(args[0], "..", "..")))
+		return usage.Errorf("%s is part of a record of screenings; verify its whole directory, %s",
+			display.Plain(args[0]), display.Plain(filepath.Join(args[0], "..", "..")))
 	}
 	if protocol.IsResult(data) {
 		return f.verifyStudy(args[0], data)
@@ -127,7 +129,7 @@ func (f *verifyFlags) run(c *cobra.Command, args []string) error {
 	sources := []client.Source{client.DirSource(filepath.Dir(args[0])), shippedSource}
 	if f.with != "" {
 		if _, err := os.ReadDir(f.with); err != nil {
-			return usageError{err}
+			return usage.Wrap(err)
 		}
 		sources = append(sources, client.DirSource(f.with))
 	}
@@ -171,18 +173,18 @@ func (g *globals) printVerification(v *client.Verification, explain bool) error 
 	}
 	err := g.printf("attestation: %s\n  task      %s, %s\n  client    %s\n  node      %s\n"+
 		"  Brain     %s (%s)\n  arguments %s\n  Plan      %s\n  key set   %s\n",
-		v.Attestation, v.Task, whose, v.Client, v.Node, plain(v.Brain), v.Module,
+		v.Attestation, v.Task, whose, v.Client, v.Node, display.Plain(v.Brain), v.Module,
 		argumentsText(v.Arguments), v.Plan, keySet)
 	if err != nil {
 		return err
 	}
 	for _, in := range v.Inputs {
-		if err := g.printf("  input     %s %s\n", plain(in.Name), in.Digest); err != nil {
+		if err := g.printf("  input     %s %s\n", display.Plain(in.Name), in.Digest); err != nil {
 			return err
 		}
 	}
 	for _, out := range v.Outputs {
-		if err := g.printf("  output    %s %s\n", plain(out.Name), out.Digest); err != nil {
+		if err := g.printf("  output    %s %s\n", display.Plain(out.Name), out.Digest); err != nil {
 			return err
 		}
 	}
@@ -213,7 +215,7 @@ func argumentsText(args map[string]string) string {
 	}
 	parts := make([]string, 0, len(args))
 	for _, name := range slices.Sorted(maps.Keys(args)) {
-		parts = append(parts, plain(name)+"="+plain(args[name]))
+		parts = append(parts, display.Plain(name)+"="+display.Plain(args[name]))
 	}
 	return strings.Join(parts, ", ")
 }
@@ -239,7 +241,7 @@ func newAttestation(g *globals) *cobra.Command {
 	}
 	export.RunE = func(c *cobra.Command, args []string) error {
 		if out == "" {
-			return usagef("an output file is required: use -o FILE")
+			return usage.Errorf("an output file is required: use -o FILE")
 		}
 		return g.withTask(func(ctx context.Context, o *opened, id abi.TaskID) error {
 			return g.exportAttestation(ctx, o, id, out, full)
@@ -281,7 +283,7 @@ func (g *globals) exportAttestation(
 	if g.json {
 		return g.printJSON(e)
 	}
-	return g.printf("%s  %s, the bundle and %d blobs\n", e.File, kilobytes(int64(e.Bytes)), e.Blobs)
+	return g.printf("%s  %s, the bundle and %d blobs\n", e.File, display.Kilobytes(int64(e.Bytes)), e.Blobs)
 }
 
 // writeNew writes a file that must not exist yet. A name that cannot be created is a usage error.
@@ -291,9 +293,9 @@ func writeNew(name string, data []byte, mode fs.FileMode) error {
 	case err == nil:
 		return nil
 	case errors.Is(err, fs.ErrExist):
-		return usagef("%s already exists: choose another file", name)
+		return usage.Errorf("%s already exists: choose another file", name)
 	case e != nil && e.Op == "open":
-		return usageError{err}
+		return usage.Wrap(err)
 	default:
 		return fmt.Errorf("write %s: %w", name, err)
 	}

@@ -11,8 +11,10 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/seal/audit"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/seal/certificate"
 )
 
@@ -47,11 +49,11 @@ func (f *certificateFlags) run(c *cobra.Command, args []string, author string) e
 	case err != nil:
 		return err
 	case certificate.IsRequest(data):
-		return usagef("%s is a request; the vendor answers it with `cerberus seal prove`", plain(args[0]))
+		return usage.Errorf("%s is a request; the vendor answers it with `cerberus seal prove`", display.Plain(args[0]))
 	case f.rows == "" || f.scores == "":
-		return usagef("a certificate is compared with your records: name them with --rows and --scores")
+		return usage.Errorf("a certificate is compared with your records: name them with --rows and --scores")
 	case author != "" && (authorFlag{&want}).Set(author) != nil:
-		return usagef("--author %.80q is not an address", author)
+		return usage.Errorf("--author %.80q is not an address", author)
 	}
 	return f.offline(func(ctx context.Context, o *opened, _ []string) error {
 		v, err := f.judge(ctx, o, data, want)
@@ -68,7 +70,7 @@ func (f *certificateFlags) run(c *cobra.Command, args []string, author string) e
 			return cmp.Or(f.printJSON(v), v.Err())
 		}
 		for _, line := range v.Lines() {
-			err = cmp.Or(err, f.printf("%s\n", plain(line)))
+			err = cmp.Or(err, f.printf("%s\n", display.Plain(line)))
 		}
 		return cmp.Or(err, v.Err())
 	})(c, args)
@@ -86,7 +88,7 @@ func (f *certificateFlags) judge(
 	if err == nil && !author.IsZero() {
 		err = checkAuthor(cert, author)
 	} else if err == nil && cert.Requester != o.Address() {
-		err = usagef("the requester could pose as the vendor: get the vendor's address from the vendor " +
+		err = usage.Errorf("the requester could pose as the vendor: get the vendor's address from the vendor " +
 			"itself, and pass it with --author")
 	}
 	if err != nil {
@@ -124,7 +126,7 @@ func (f *grader) gradeCertificate(
 	module = cert.Model.Module()
 	i := slices.IndexFunc(e.Scores, func(s client.ExamScore) bool { return s.Module == module })
 	if i < 0 {
-		return module, nil, usagef("no score to verify is that of its module %s", module)
+		return module, nil, usage.Errorf("no score to verify is that of its module %s", module)
 	}
 	seal, err := o.Seal(ctx, e.Scores[i].Brain, client.SealOptions{})
 	if err != nil {

@@ -43,3 +43,11 @@ func (g *Gateway) keyWarnings(b *client.Brain) []Warning {
 		Text:   fmt.Sprintf("your key for %s is not renewed: %s", b.Name(), KeyAdvice),
 	}}
 }
+
+// RenewalText says whether a client's keys for a sealed Brain are renewed.
+func RenewalText(renewed bool) string {
+	if renewed {
+		return "renewed automatically"
+	}
+	return "not renewed: clients must " + KeyAdvice
+}

@@ -1,0 +1,47 @@
+package display
+
+import (
+	"encoding/hex"
+	"fmt"
+	"math"
+	"strings"
+	"time"
+
+	"github.com/cerberus-host/cerberus/abi"
+)
+
+// Plain removes whatever could move the cursor from a text of a node, a file or a user.
+func Plain(s string) string { return abi.Printable(s, math.MaxInt) }
+
+// ShellQuote returns a text as one word of a POSIX shell.
+func ShellQuote(text string) string {
+	if !strings.ContainsAny(text, " \t!\"#$&'()*;<>?[\\]^`{|}~") {
+		return text
+	}
+	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
+}
+
+// Counted returns a number with the word for what it counts.
+func Counted(n int, what string) string {
+	if n != 1 {
+		what += "s"
+	}
+	return fmt.Sprintf("%d %s", n, what)
+}
+
+// Kilobytes formats a size in units of 1,000 bytes.
+func Kilobytes(n int64) string { return fmt.Sprintf("%.1f KB", float64(n)/1000) }
+
+// Megabytes formats a size, in kilobytes if it is below one megabyte.
+func Megabytes(bytes int64) string {
+	if bytes < 1e6 {
+		return Kilobytes(bytes)
+	}
+	return fmt.Sprintf("%.1f MB", float64(bytes)/1e6)
+}
+
+// Digest formats a digest from a node, whose length is not checked.
+func Digest(d []byte) string { return "sha256:" + hex.EncodeToString(d) }
+
+// Day formats a date as people write it.
+func Day(t time.Time) string { return t.UTC().Format("2 January 2006") }
