@@ -7,6 +7,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
+	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
@@ -33,7 +34,7 @@ func nameHeaders() (address, name []string) {
 // readNames reads a table with an address and a name in each row, as spreadsheets save it. Its
 // first line can name the columns.
 func readNames(file string) (names, error) {
-	raw, err := readFile(file, namesBytesMax)
+	raw, err := userfile.Read(file, namesBytesMax)
 	if err != nil {
 		return nil, err
 	}

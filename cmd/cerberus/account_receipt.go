@@ -13,6 +13,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
+	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
 	"github.com/cerberus-host/cerberus/proofs/receipt"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -78,7 +79,7 @@ func (g *globals) saveReceipt(
 	if err != nil {
 		return err
 	}
-	if err := writeNew(out, data, 0o644); err != nil {
+	if err := userfile.Create(out, data, 0o644); err != nil {
 		return err
 	}
 	o.progress.done()

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
+	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -250,7 +251,7 @@ func newAccountAct(g *globals) *cobra.Command {
 			return usage.Errorf("--signature must be the wallet's signature: 0x and %d hex digits",
 				2*signatureBytes)
 		}
-		raw, err := readFile(args[0], actBytesMax)
+		raw, err := userfile.Read(args[0], actBytesMax)
 		if err != nil {
 			return err
 		}

@@ -21,6 +21,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/rollback"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
+	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
 	"github.com/cerberus-host/cerberus/raftstore"
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
@@ -128,7 +129,7 @@ func (g *globals) saveStopped(dir, name string) error {
 	if err != nil {
 		return err
 	}
-	if err := writeNew(name, data.Bytes(), 0o600); err != nil {
+	if err := userfile.Create(name, data.Bytes(), 0o600); err != nil {
 		return err
 	}
 	return g.printBackup(v, false)
@@ -246,7 +247,7 @@ func newBackupView(name string, size int, b *raftstore.Backup, s *state.View) *b
 
 // readBackup reads a backup and checks all of it.
 func readBackup(name string) ([]byte, *backupView, error) {
-	data, err := readFile(name, client.BackupBytesMax)
+	data, err := userfile.Read(name, client.BackupBytesMax)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -272,7 +273,7 @@ func writeBackup(ctx context.Context, o *opened, name string) (*backupView, erro
 	if err != nil {
 		return nil, err
 	}
-	return v, writeNew(name, data, 0o600)
+	return v, userfile.Create(name, data, 0o600)
 }
 
 func (g *globals) printBackup(v *backupView, all bool) error {

@@ -16,6 +16,7 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
+	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
 	"github.com/cerberus-host/cerberus/internal/brainsrc"
 	"github.com/cerberus-host/cerberus/plugins"
 )
@@ -318,7 +319,7 @@ func brainNumber(n int) (abi.BrainID, error) {
 // openModule reads a built module and opens its model, which by default lies beside it. The model
 // of a module that has none is empty.
 func openModule(file, modelFile string) (module []byte, model io.ReadCloser, err error) {
-	module, err = readFile(file, abi.ModuleBytesMax)
+	module, err = userfile.Read(file, abi.ModuleBytesMax)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -336,21 +337,6 @@ func openModule(file, modelFile string) (module []byte, model io.ReadCloser, err
 		return nil, nil, usage.Wrap(err)
 	}
 	return module, model, nil
-}
-
-func readFile(name string, limit int64) ([]byte, error) {
-	info, err := os.Stat(name)
-	if err != nil {
-		return nil, usage.Wrap(err)
-	}
-	if info.Size() > limit {
-		return nil, usage.Errorf("%s is %d bytes; the limit is %d", name, info.Size(), limit)
-	}
-	b, err := os.ReadFile(name)
-	if err != nil {
-		return nil, usage.Wrap(err)
-	}
-	return b, nil
 }
 
 // withClient makes a command's body that has an open client of a ready node.

@@ -13,6 +13,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
+	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
 	"github.com/cerberus-host/cerberus/host/config"
 	"github.com/cerberus-host/cerberus/host/form"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -212,7 +213,7 @@ func nodeRoles(words []string) (client.NodeRoles, error) {
 
 // writeToken makes a new file that only its owner may read.
 func (g *globals) writeToken(path string, token form.Token) error {
-	if err := writeNew(path, []byte(token.Text()+"\n"), 0o600); err != nil {
+	if err := userfile.Create(path, []byte(token.Text()+"\n"), 0o600); err != nil {
 		return err
 	}
 	if g.json {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
+	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
 	"github.com/cerberus-host/cerberus/host/form"
 )
 
@@ -44,7 +45,7 @@ func newClusterInit(g *globals) *cobra.Command {
 }
 
 func (g *globals) initCluster(ctx context.Context, o *opened, dir string) error {
-	if err := checkUnused(dir); err != nil {
+	if err := userfile.CheckEmptyDir(dir); err != nil {
 		return err
 	}
 	token, err := form.NewToken(rand.Reader)
@@ -64,7 +65,7 @@ func (g *globals) initCluster(ctx context.Context, o *opened, dir string) error 
 		return err
 	}
 	f.Setup = setup.Digest
-	if err := writeNew(f.TokenFile, []byte(token.Text()+"\n"), 0o600); err != nil {
+	if err := userfile.Create(f.TokenFile, []byte(token.Text()+"\n"), 0o600); err != nil {
 		return err
 	}
 	if g.json {

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
+	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -50,7 +51,7 @@ func newDebugProfile(g *globals) *cobra.Command {
 				if err != nil {
 					return err
 				}
-				if err := writeNew(args[1], profile, 0o600); err != nil {
+				if err := userfile.Create(args[1], profile, 0o600); err != nil {
 					return err
 				}
 				if g.json {

@@ -16,6 +16,7 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
+	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
 	"github.com/cerberus-host/cerberus/internal/redact"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -45,7 +46,7 @@ func newDebugBundle(g *globals) *cobra.Command {
 			if err := errors.Join(err, c.Context().Err()); err != nil {
 				return err
 			}
-			if err := writeNew(args[0], data, 0o600); err != nil {
+			if err := userfile.Create(args[0], data, 0o600); err != nil {
 				return err
 			}
 			if g.json {

@@ -15,6 +15,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
+	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
@@ -29,7 +30,7 @@ func (d *examData) add(c *cobra.Command) {
 		if *name == "" {
 			return usage.Errorf("--data FILE is required")
 		}
-		d.bytes, err = readFile(*name, examBytesMax)
+		d.bytes, err = userfile.Read(*name, examBytesMax)
 		return err
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/keybackup"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
+	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
 )
 
 const keysLong = `Secret keys are stored under --home with mode 0600 and are never sent to a node.
@@ -144,11 +145,11 @@ func (g *globals) exportKey(o *opened, name, params, out, passFile string) error
 	if err != nil {
 		return err
 	}
-	return writeNew(out, sealed, 0o600)
+	return userfile.Create(out, sealed, 0o600)
 }
 
 func (g *globals) importKey(o *opened, name, params, in, passFile string) error {
-	data, err := readFile(in, keybackup.BytesMax)
+	data, err := userfile.Read(in, keybackup.BytesMax)
 	if err != nil {
 		return err
 	}
@@ -168,7 +169,7 @@ func (g *globals) importKey(o *opened, name, params, in, passFile string) error 
 // when it is a new one.
 func (g *globals) passphrase(file string, isNew bool) (keybackup.Passphrase, error) {
 	if file != "" {
-		b, err := readFile(file, 64<<10)
+		b, err := userfile.Read(file, 64<<10)
 		if err != nil {
 			return keybackup.Passphrase{}, err
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/frontend/openai"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
+	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
 	"github.com/cerberus-host/cerberus/internal/bytesize"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
@@ -242,7 +243,7 @@ func (g *globals) openLanguageBrain(
 }
 
 func openBuilt(ctx context.Context, o *opened, base string) (*client.Brain, error) {
-	module, err := readFile(base+".wasm", abi.ModuleBytesMax)
+	module, err := userfile.Read(base+".wasm", abi.ModuleBytesMax)
 	if err != nil {
 		return nil, err
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
+	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
 	"github.com/cerberus-host/cerberus/internal/history"
 	"github.com/cerberus-host/cerberus/proofs/receipt"
 )
@@ -37,7 +38,7 @@ func newNetworkCheckpoint(g *globals) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if err := writeNew(out, data, 0o644); err != nil {
+			if err := userfile.Create(out, data, 0o644); err != nil {
 				return err
 			}
 			if o.progress.done(); g.json {
@@ -66,7 +67,7 @@ func newCheckpointView(file string, c *receipt.Checkpoint) checkpointView {
 // readHistories reads checkpoints that must extend one another, and returns the smallest first.
 func readHistories(files []string) (list []*history.History, views []checkpointView, err error) {
 	for _, name := range files {
-		data, err := readFile(name, history.BytesMax)
+		data, err := userfile.Read(name, history.BytesMax)
 		if err != nil {
 			return nil, nil, err
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
+	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
 )
 
 const removeLong = `Rm deletes one of your finished tasks, with its inputs, outputs and proof, from
@@ -60,7 +61,7 @@ func newTaskPlacement(g *globals) *cobra.Command {
 				if err != nil {
 					return err
 				}
-				if err := writeNew(out, data, 0o644); err != nil {
+				if err := userfile.Create(out, data, 0o644); err != nil {
 					return err
 				}
 			}

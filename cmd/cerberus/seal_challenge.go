@@ -17,6 +17,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/seal/audit"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
+	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
 	"github.com/cerberus-host/cerberus/internal/seal/certificate"
 )
 
@@ -129,7 +130,7 @@ func (f *challenger) run(ctx context.Context, o *opened, ref, rows, scores strin
 	if o.progress.done(); err != nil {
 		return err
 	}
-	if err := errors.Join(writeNew(r.File, file, 0o600), f.writeExcerpt(excerpt)); err != nil {
+	if err := errors.Join(userfile.Create(r.File, file, 0o600), f.writeExcerpt(excerpt)); err != nil {
 		return err
 	} else if f.json {
 		return f.printJSON(r)
@@ -148,7 +149,7 @@ func (f *challenger) openModel(
 		}
 		return o.OpenCommitted(ctx, ref, client.SealOptions{Author: f.author})
 	}
-	module, err := readFile(f.module, abi.ModuleBytesMax)
+	module, err := userfile.Read(f.module, abi.ModuleBytesMax)
 	if err != nil {
 		return nil, err
 	}
@@ -196,6 +197,6 @@ func (f *challenger) writeExcerpt(e *audit.Excerpt) error {
 	if err = cmp.Or(err, os.Mkdir(f.excerpt, 0o700)); err != nil {
 		return err
 	}
-	return errors.Join(writeNew(filepath.Join(f.excerpt, "rows.jsonl"), rows, 0o600),
-		writeNew(filepath.Join(f.excerpt, "scores.jsonl"), scores, 0o600))
+	return errors.Join(userfile.Create(filepath.Join(f.excerpt, "rows.jsonl"), rows, 0o600),
+		userfile.Create(filepath.Join(f.excerpt, "scores.jsonl"), scores, 0o600))
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
+	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
 	"github.com/cerberus-host/cerberus/internal/seal/certificate"
 )
 
@@ -63,7 +64,7 @@ func (f *proveFlags) run(ctx context.Context, o *opened, args []string) error {
 		result.ProofJob = job
 		return f.review(o, job)
 	}}
-	request, err := readFile(args[0], certificate.BytesMax)
+	request, err := userfile.Read(args[0], certificate.BytesMax)
 	if err == nil && !certificate.IsRequest(request) {
 		err = usage.Errorf("%s is not a file from `cerberus seal challenge`", display.Plain(args[0]))
 	}
@@ -77,7 +78,7 @@ func (f *proveFlags) run(ctx context.Context, o *opened, args []string) error {
 	if o.progress.done(); err != nil {
 		return err
 	}
-	if err := writeNew(result.File, file, 0o600); err != nil {
+	if err := userfile.Create(result.File, file, 0o600); err != nil {
 		return err
 	} else if f.json {
 		return f.printJSON(result)

@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
@@ -17,6 +16,7 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
+	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
 	"github.com/cerberus-host/cerberus/proofs/opening"
 )
 
@@ -102,7 +102,7 @@ func newSetup(g *globals) *cobra.Command {
 
 // createSetup generates an operator setup in a directory and trusts it.
 func createSetup(ctx context.Context, o *opened, dir string) (client.Setup, error) {
-	if err := checkUnused(dir); err != nil {
+	if err := userfile.CheckEmptyDir(dir); err != nil {
 		return client.Setup{}, err
 	}
 	setup, err := opening.NewOperator(ctx, setupSize, o.progress.steps)
@@ -115,18 +115,6 @@ func createSetup(ctx context.Context, o *opened, dir string) (client.Setup, erro
 		return client.Setup{}, err
 	}
 	return o.TrustSetup(key.Bytes())
-}
-
-// checkUnused returns an error unless dir is missing or an empty directory.
-func checkUnused(dir string) error {
-	entries, err := os.ReadDir(dir)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return usage.Wrap(err)
-	}
-	if len(entries) > 0 {
-		return usage.Errorf("%s is not empty: choose a new directory", dir)
-	}
-	return nil
 }
 
 func (g *globals) printCreatedSetup(s client.Setup, dir string) error {
@@ -154,7 +142,7 @@ func (g *globals) listSetups(o *opened) error {
 }
 
 func (g *globals) showSetup(file string) error {
-	key, err := readFile(file, client.SetupBytesMax)
+	key, err := userfile.Read(file, client.SetupBytesMax)
 	if err != nil {
 		return err
 	}
@@ -191,7 +179,7 @@ func (g *globals) trustSetup(o *opened, arg string) error {
 		}
 		return g.printSetup(client.Setup{Digest: d})
 	}
-	key, err := readFile(arg, client.SetupBytesMax)
+	key, err := userfile.Read(arg, client.SetupBytesMax)
 	if err != nil {
 		return err
 	}

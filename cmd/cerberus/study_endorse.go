@@ -8,6 +8,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
+	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
 	"github.com/cerberus-host/cerberus/internal/study/credential"
 )
 
@@ -37,7 +38,7 @@ func newStudyEndorse(g *globals) *cobra.Command {
 		RunE: func(c *cobra.Command, args []string) (err error) {
 			var list []byte
 			if f.list != "" {
-				if list, err = readFile(f.list, int64(credential.ListBytesMax)); err != nil {
+				if list, err = userfile.Read(f.list, int64(credential.ListBytesMax)); err != nil {
 					return err
 				}
 			}

@@ -15,6 +15,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
+	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/internal/study/credential"
 )
@@ -94,7 +95,7 @@ func (g *globals) writeMembers(
 	if err != nil {
 		return err
 	}
-	if err := writeNew(out, list, 0o644); err != nil {
+	if err := userfile.Create(out, list, 0o644); err != nil {
 		return err
 	}
 	if err := party.KeepList(ctx, g.home, list); err != nil {

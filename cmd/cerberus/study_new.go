@@ -14,6 +14,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
+	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
 	"github.com/cerberus-host/cerberus/internal/study"
 	"github.com/cerberus-host/cerberus/internal/study/credential"
 	"github.com/cerberus-host/cerberus/internal/study/privacy"
@@ -135,7 +136,7 @@ func (g *globals) draftStudy(d study.Draft, path, like string, table *studyTable
 		}
 		return usage.Errorf("%s: %w%s", like, err, &reasons)
 	}
-	if err := writeNew(path, file, 0o644); err != nil {
+	if err := userfile.Create(path, file, 0o644); err != nil {
 		return err
 	}
 	if g.json {
@@ -163,7 +164,7 @@ type draftView struct {
 }
 
 func (g *globals) draftPoll(d study.Draft, path, members string, aggregators []string) error {
-	data, err := readFile(members, int64(credential.ListBytesMax))
+	data, err := userfile.Read(members, int64(credential.ListBytesMax))
 	if err != nil {
 		return err
 	}
@@ -187,7 +188,7 @@ func (g *globals) draftPoll(d study.Draft, path, members string, aggregators []s
 	if err := party.CacheList(home, data); err != nil {
 		return err
 	}
-	if err := writeNew(path, file, 0o644); err != nil {
+	if err := userfile.Create(path, file, 0o644); err != nil {
 		return err
 	}
 	if g.json {

@@ -17,6 +17,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/study/brain"
 	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
+	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
 	"github.com/cerberus-host/cerberus/internal/study"
 	"github.com/cerberus-host/cerberus/internal/study/protocol"
 	"github.com/cerberus-host/cerberus/internal/study/synthetic"
@@ -76,7 +77,7 @@ func newStudyResult(g *globals) *cobra.Command {
 				return g.showResult(ctx, args[0], file, f)
 			})(c, args)
 		}
-		file, err := readFile(args[0], protocol.ResultBytesMax)
+		file, err := userfile.Read(args[0], protocol.ResultBytesMax)
 		if err != nil {
 			return err
 		}
@@ -227,7 +228,7 @@ func saveResult(result *verifiedResult, file []byte, f resultFlags) ([]string, e
 			continue
 		}
 		if !fileHolds(out.name, out.data) {
-			if err := writeNew(out.name, out.data, 0o600); err != nil {
+			if err := userfile.Create(out.name, out.data, 0o600); err != nil {
 				return nil, err
 			}
 		}
@@ -242,7 +243,7 @@ func fileHolds(name string, data []byte) bool {
 	if err != nil || !info.Mode().IsRegular() {
 		return false
 	}
-	old, err := readFile(name, int64(len(data)))
+	old, err := userfile.Read(name, int64(len(data)))
 	return err == nil && bytes.Equal(old, data)
 }
 

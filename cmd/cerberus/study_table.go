@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
+	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/internal/study"
 )
@@ -134,7 +135,7 @@ func (g *globals) noticeUnchecked(s *study.Study) error {
 func readStudy(path string) (*study.Study, error) { return readStudyWith(study.Parse, path) }
 
 func readStudyWith(parse func([]byte) (*study.Study, error), path string) (*study.Study, error) {
-	file, err := readFile(path, study.FileBytesMax)
+	file, err := userfile.Read(path, study.FileBytesMax)
 	if err != nil {
 		return nil, err
 	}

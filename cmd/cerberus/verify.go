@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
@@ -18,8 +17,8 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/language/record"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
+	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
-	"github.com/cerberus-host/cerberus/internal/atomicfile"
 	"github.com/cerberus-host/cerberus/internal/history"
 	"github.com/cerberus-host/cerberus/internal/seal/certificate"
 	"github.com/cerberus-host/cerberus/internal/study/protocol"
@@ -99,7 +98,7 @@ func (f *verifyFlags) run(c *cobra.Command, args []string) error {
 	if info, err := os.Stat(args[0]); err == nil && info.IsDir() && f.checkpoints == nil {
 		return f.verifyList(c.Context(), args[0], f.author)
 	}
-	data, err := readFile(args[0], client.PackBytesMax)
+	data, err := userfile.Read(args[0], client.PackBytesMax)
 	if err != nil {
 		return err
 	}
@@ -275,7 +274,7 @@ func (g *globals) exportAttestation(
 	if err != nil {
 		return err
 	}
-	if err := writeNew(out, data, 0o644); err != nil {
+	if err := userfile.Create(out, data, 0o644); err != nil {
 		return err
 	}
 	o.progress.done()
@@ -284,19 +283,4 @@ func (g *globals) exportAttestation(
 		return g.printJSON(e)
 	}
 	return g.printf("%s  %s, the bundle and %d blobs\n", e.File, display.Kilobytes(int64(e.Bytes)), e.Blobs)
-}
-
-// writeNew writes a file that must not exist yet. A name that cannot be created is a usage error.
-func writeNew(name string, data []byte, mode fs.FileMode) error {
-	err := atomicfile.Create(name, data, mode)
-	switch e, _ := errors.AsType[*fs.PathError](err); {
-	case err == nil:
-		return nil
-	case errors.Is(err, fs.ErrExist):
-		return usage.Errorf("%s already exists: choose another file", name)
-	case e != nil && e.Op == "open":
-		return usage.Wrap(err)
-	default:
-		return fmt.Errorf("write %s: %w", name, err)
-	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/seal/audit"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
+	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
 	"github.com/cerberus-host/cerberus/internal/seal/certificate"
 )
 
@@ -44,7 +45,7 @@ func (f *certificateFlags) given() bool {
 // run verifies the file that args names. author may be empty.
 func (f *certificateFlags) run(c *cobra.Command, args []string, author string) error {
 	var want abi.Address
-	data, err := readFile(args[0], certificate.BytesMax)
+	data, err := userfile.Read(args[0], certificate.BytesMax)
 	switch {
 	case err != nil:
 		return err
@@ -115,7 +116,7 @@ func checkAuthor(c *client.Certificate, author abi.Address) error {
 func (f *grader) gradeCertificate(
 	ctx context.Context, o *opened, e *client.Exam, name string,
 ) (module abi.Digest, _ *gateway.Grade, _ error) {
-	data, err := readFile(name, certificate.BytesMax)
+	data, err := userfile.Read(name, certificate.BytesMax)
 	if err != nil {
 		return module, nil, err
 	}
