@@ -181,7 +181,7 @@ func (g *globals) ask(c *cobra.Command, args []string, f *askFlags) (err error) 
 		return err
 	}
 	defer paceHeap(c.Context())()
-	request, done, err := g.openFirst(args[1:])
+	request, done, err := g.openRequest(args[1:])
 	defer done()
 	if err == nil {
 		request, err = request.decompress(c.Context())
@@ -212,6 +212,22 @@ func (g *globals) ask(c *cobra.Command, args []string, f *askFlags) (err error) 
 	return g.askNamed(c, o, args, request, f, write)
 }
 
+// openRequest opens the first of the arguments after the name, or else standard input. The caller
+// must call done.
+func (g *globals) openRequest(args []string) (_ Source, done func(), _ error) {
+	if len(args) > 0 {
+		return Open(args[0], g.in)
+	}
+
+	if isTerminal(g.in) {
+		err := g.noticeLine("type the request, then Enter and Ctrl-D (Windows: Ctrl-Z)")
+		if err != nil {
+			return Source{}, func() {}, err
+		}
+	}
+	return Open("-", g.in)
+}
+
 func (f *askFlags) checkOut() error {
 	switch {
 	case f.keepTypes && !strings.EqualFold(filepath.Ext(f.out), ".parquet"):
@@ -226,7 +242,7 @@ func (f *askFlags) checkOut() error {
 
 // askNamed asks whatever the cluster has under the name args[0].
 func (g *globals) askNamed(
-	c *cobra.Command, o *opened, args []string, request request, f *askFlags, write rag.Writer,
+	c *cobra.Command, o *opened, args []string, request Source, f *askFlags, write rag.Writer,
 ) error {
 	f.ref, f.Author, f.OneNode = args[0], f.author, f.library.OneNode
 	brain, err := g.openBrain(c.Context(), o, f.ref, f.OpenOptions)
@@ -247,7 +263,7 @@ func (g *globals) askNamed(
 		if request.parquet || f.out != "" || len(f.keep) > 0 || o.gateway.OnlyGarbles() {
 			return err // No library takes those.
 		}
-		if request.file != "" {
+		if request.Name != "" {
 			var failed error
 			if request, failed = request.load(); failed == nil {
 				request.bytes, failed = g.decodeRequest(request, f.rows.Encoding)
@@ -285,7 +301,7 @@ func (g *globals) askNamed(
 
 // askBrain asks about one request or about the rows of a table.
 func (g *globals) askBrain(
-	c *cobra.Command, o *opened, brain *client.Brain, request request, f *askFlags,
+	c *cobra.Command, o *opened, brain *client.Brain, request Source, f *askFlags,
 ) error {
 	language, rows := brain.Manifest().IsLanguage(), c.Flags().Changed("row")
 	if _, _, err := rowRange(f.row); rows && err != nil {
@@ -301,7 +317,7 @@ func (g *globals) askBrain(
 		}
 		return g.askLanguage(c, o, brain, request, f)
 	}
-	if rows || f.out != "" && request.file != "" || isTable(brain, request) && !f.detach {
+	if rows || f.out != "" && request.Name != "" || isTable(brain, request) && !f.detach {
 		return g.askFile(c.Context(), o, brain, request, f)
 	}
 	if f.out != "" {
@@ -312,10 +328,10 @@ func (g *globals) askBrain(
 
 // askOnce asks about one request, and prints the answer unless nobody waits for it.
 func (g *globals) askOnce(
-	ctx context.Context, o *opened, brain *client.Brain, r request, f *askFlags,
+	ctx context.Context, o *opened, brain *client.Brain, r Source, f *askFlags,
 ) error {
 	if isTable(brain, r) {
-		return usage.Errorf("--detach takes one request, but %s is a table", display.Plain(r.file))
+		return usage.Errorf("--detach takes one request, but %s is a table", display.Plain(r.Name))
 	} else if f.controls != nil {
 		return usage.Errorf("--controls takes a table, such as @rows.csv")
 	}

@@ -25,8 +25,6 @@ func every(args []string, is func(string) bool) bool {
 	return len(args) > 0 && !slices.ContainsFunc(args, func(arg string) bool { return !is(arg) })
 }
 
-func isFile(arg string) bool { return strings.HasPrefix(arg, "@") }
-
 // isValue reports whether an argument has the form NAME=VALUE.
 func isValue(arg string) bool {
 	name, _, ok := strings.Cut(arg, "=")
@@ -36,7 +34,7 @@ func isValue(arg string) bool {
 // askArgumentList asks a Brain about its arguments: several files, values, or else the request
 // first.
 func (g *globals) askArgumentList(
-	c *cobra.Command, o *opened, brain *client.Brain, args []string, first request, f *askFlags,
+	c *cobra.Command, o *opened, brain *client.Brain, args []string, first Source, f *askFlags,
 ) (err error) {
 	// Blocks change no row's fields or price. Shared tasks do, so they need the flag, except for the
 	// Brains of conversations, whose tables have always had them.
@@ -49,10 +47,10 @@ func (g *globals) askArgumentList(
 	case every(args, isValue) &&
 		(len(args) > 1 || !takesText(brain) || namesCategory(brain, args[0])):
 		first.bytes, err = brain.ParseValues(args, f.rows.RowOptions)
-	case first.file == "" || f.row != "" || isTable(brain, first):
+	case first.Name == "" || f.row != "" || isTable(brain, first):
 	case len(f.rows.Columns) > 0: // only a table has columns
 		if f.local {
-			return usage.Errorf("--local takes one request, but %s is a table", display.Plain(first.file))
+			return usage.Errorf("--local takes one request, but %s is a table", display.Plain(first.Name))
 		}
 		return g.askFile(c.Context(), o, brain, first, f)
 	default:
@@ -81,18 +79,18 @@ func namesCategory(brain *client.Brain, arg string) bool {
 }
 
 // decodeRequest converts a file in a legacy encoding to UTF-8. Other files stay as they are.
-func (g *globals) decodeRequest(r request, encoding string) ([]byte, error) {
+func (g *globals) decodeRequest(r Source, encoding string) ([]byte, error) {
 	if picture.Is(r.bytes) {
 		return r.bytes, nil
 	}
 	text, legacy, err := ingest.Decode(r.bytes, encoding)
 	if e, ok := errors.AsType[*ingest.InputError](err); ok && e.Code == ingest.CodeEncoding {
-		return nil, usage.Errorf("%s: %w", display.Plain(r.file), err)
+		return nil, usage.Errorf("%s: %w", display.Plain(r.Name), err)
 	}
 	if legacy == "" { // the request's check reports other errors, with the Brain's fields
 		return r.bytes, nil
 	}
-	return []byte(text), g.noticeLine(encodingLine(display.Plain(r.file), legacy))
+	return []byte(text), g.noticeLine(encodingLine(display.Plain(r.Name), legacy))
 }
 
 // askFiles asks about each of several files, as about the rows of a table.
@@ -123,5 +121,5 @@ func (g *globals) askFiles(
 	if err != nil {
 		return err
 	}
-	return g.askTable(ctx, o, brain, &inputTable{Rows: table, name: "the files", short: true}, f)
+	return g.askTable(ctx, o, brain, &Table{Rows: table, name: "the files", short: true}, f)
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -15,33 +14,16 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
 
-// loadFile reads a table's file into memory. Parquet becomes JSON Lines.
-func (g *globals) loadFile(ctx context.Context, name string) ([]byte, error) {
-	r, done, err := g.openFirst([]string{"@" + strings.TrimPrefix(name, "@")})
-	defer done()
-	if err == nil && r.parquet {
-		r, err = loadParquet(ctx, r)
-	} else if err == nil {
-		r, err = r.decompress(ctx)
-	}
-	if err == nil {
-		r, err = r.load()
-	}
-	return r.bytes, err
-}
-
 // readControls returns the files of --controls, or nil without that flag.
-func (g *globals) readControls(
-	ctx context.Context, files []string,
-) (c *gateway.Controls, err error) {
+func readControls(ctx context.Context, files []string) (c *gateway.Controls, err error) {
 	if files == nil {
 		return nil, nil //nolint:nilnil // The table has no controls.
 	} else if len(files) != 2 {
 		return nil, usage.Errorf("--controls takes known rows and their result, such as known.csv,scores.csv")
 	}
 	c = new(gateway.Controls)
-	if c.Data, err = g.loadFile(ctx, files[0]); err == nil {
-		c.Scores, err = g.loadFile(ctx, files[1])
+	if c.Data, err = loadFile(ctx, files[0]); err == nil {
+		c.Scores, err = loadFile(ctx, files[1])
 	}
 	if err != nil {
 		return nil, fmt.Errorf("--controls: %w", err)
@@ -61,7 +43,7 @@ func newSealDisclose(g *globals) *cobra.Command {
 		Example: "  cerberus seal disclose risk disputed.csv",
 	}
 	c.RunE = g.withClient(func(ctx context.Context, o *opened, args []string) error {
-		data, err := g.loadFile(ctx, args[1])
+		data, err := loadFile(ctx, args[1])
 		if err != nil {
 			return err
 		}

@@ -11,7 +11,6 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway/csvask"
-	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/dialogue"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
@@ -22,7 +21,7 @@ const speakerShown, messageShown = 20, 60
 func readsConversations(brain *client.Brain) bool { return brain.About("").Conversations }
 
 // noticeOneMessage warns if a file of several lines is not read as a conversation.
-func (g *globals) noticeOneMessage(brain *client.Brain, r request) error {
+func (g *globals) noticeOneMessage(brain *client.Brain, r Source) error {
 	if !readsConversations(brain) {
 		return nil
 	}
@@ -32,27 +31,8 @@ func (g *globals) noticeOneMessage(brain *client.Brain, r request) error {
 	if isRequest || !strings.Contains(text, "\n") {
 		return nil
 	}
-	return g.noticeLine("warning: " + r.file + " is read as one message; in a conversation, each " +
+	return g.noticeLine("warning: " + r.Name + " is read as one message; in a conversation, each " +
 		`message begins with "Name: " or with WhatsApp's timestamp`)
-}
-
-// unpackChat returns the chat in an archive that is too large for memory, as one with videos is. It
-// returns any other request as it is.
-func (t *inputTable) unpackChat(r request) (request, error) {
-	if r.unread == nil || r.parquet || r.compression != nil {
-		return r, nil
-	}
-
-	text, warnings, err := dialogue.Unzip(r.unread, r.size, sourceBytesMax)
-	if err != nil {
-		return r, usage.Errorf("%s: %w", display.Plain(r.file), err)
-	}
-	if text == nil {
-		return r, nil
-	}
-
-	t.short, t.archiveWarnings = true, warnings
-	return request{bytes: text, file: r.file, size: int64(len(text))}, nil
 }
 
 // A conversationSink adds a summary by speaker to the output of a table. If the output is for

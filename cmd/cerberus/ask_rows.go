@@ -3,14 +3,12 @@ package main
 import (
 	"errors"
 	"fmt"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
-	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
@@ -79,24 +77,6 @@ func (f *rowFlags) unanswered(refused, rows int) error {
 }
 
 // isTable reports whether a request is a file of many: by its name, or else by what is in it.
-func isTable(brain *client.Brain, r request) bool {
-	return r.unread != nil || hasTableName(r.contentName()) || r.file != "" && brain.IsTable(r.bytes)
-}
-
-// rowRange reads "3" or "1-100".
-func rowRange(text string) (first, last int, err error) {
-	from, to, several := strings.Cut(text, "-")
-	if !several {
-		to = from
-	}
-	first, err = strconv.Atoi(from)
-	if err == nil {
-		last, err = strconv.Atoi(to)
-	}
-	if err != nil || first < 1 || last < first {
-		return 0, 0, usage.Errorf("invalid --row %.20q: use a row number from 1, such as 3, or a range, such "+
-			"as 1-100",
-			text)
-	}
-	return first, last, nil
+func isTable(brain *client.Brain, r Source) bool {
+	return r.OnDisk != nil || hasTableName(r.contentName()) || r.Name != "" && brain.IsTable(r.bytes)
 }

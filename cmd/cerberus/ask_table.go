@@ -23,7 +23,7 @@ type tableRun struct {
 	*globals
 
 	brain *client.Brain
-	table *inputTable
+	table *Table
 	flags *askFlags
 	// selection has the rows that --row names, or all.
 	selection gateway.Table
@@ -54,14 +54,14 @@ type answerSink interface {
 // askTable asks about the rows of a table that --row names, or all. Without --csv or --out, the
 // answer to a single selected row is printed as that to a request.
 func (g *globals) askTable(
-	ctx context.Context, o *opened, brain *client.Brain, table *inputTable, f *askFlags,
+	ctx context.Context, o *opened, brain *client.Brain, table *Table, f *askFlags,
 ) (err error) {
 	t := &tableRun{globals: g, brain: brain, table: table, flags: f}
 	t.selection = gateway.Table{
 		Name: f.ref, Module: brain.Module().String(), Read: table.Rows, Count: table.Len(),
 		Options: f.rows.RowOptions,
 	}
-	if t.selection.Controls, err = g.readControls(ctx, f.controls); err != nil {
+	if t.selection.Controls, err = readControls(ctx, f.controls); err != nil {
 		return err
 	}
 	if f.row != "" {
@@ -85,7 +85,7 @@ func (g *globals) askTable(
 		if err := g.noticeTable(table.Rows); err != nil {
 			return err
 		}
-		return g.askOnce(ctx, o, brain, request{bytes: row.Request, notices: row.Notices}, f)
+		return g.askOnce(ctx, o, brain, Source{bytes: row.Request, notices: row.Notices}, f)
 	case f.detach:
 		return usage.Errorf("--detach takes one request, not several rows")
 	case f.why && !brain.Sealed():
@@ -379,4 +379,26 @@ func costText(p output.Progress, charged string) string {
 		text += ": " + display.LostReplies(client.Cost{Lost: p.Lost})
 	}
 	return text
+}
+
+// askFile asks about the table in a file.
+func (g *globals) askFile(
+	ctx context.Context, o *opened, brain *client.Brain, r Source, f *askFlags,
+) error {
+	o.progress.step("read the table")
+	f.rows.AllowEmpty = f.out != ""
+	table, err := readTable(ctx, brain, r, Options{
+		Rows: f.rows.RowOptions, Range: f.row, Keep: f.keep, KeepTypes: f.keepTypes,
+		ToFile: f.out != "", Hash: f.outDir != "", Chats: readsConversations(brain),
+	})
+	o.progress.done()
+	if err != nil {
+		return err
+	}
+
+	for _, line := range table.Notices() {
+		err = errors.Join(err, g.noticeLine(line))
+	}
+
+	return errors.Join(err, g.askTable(ctx, o, brain, table, f))
 }

@@ -2,11 +2,8 @@ package main
 
 import (
 	"cmp"
-	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"io"
 	"path/filepath"
 	"strings"
 
@@ -17,7 +14,6 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/table/output"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/atomicfile"
-	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
 // defaultOut is the value of --out that --out-dir implies.
@@ -46,21 +42,6 @@ func (f *askFlags) outFlag() string {
 		return "--out-dir"
 	}
 	return "--out"
-}
-
-// hash hashes the table's content for --out-dir. It returns the function that opens that content
-// from then on.
-func (t *inputTable) hash(
-	ctx context.Context, open func() (io.ReadCloser, error),
-) (_ func() (io.ReadCloser, error), err error) {
-	t.content, err = job.HashInput(ctx, open)
-	if errors.As(err, new(*ingest.InputError)) {
-		return nil, usage.Errorf("%s: %w", display.Plain(t.name), err)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("read %s: %w", display.Plain(t.name), err)
-	}
-	return t.content.Open, nil
 }
 
 // nameOutput sets --out to the file in --out-dir that belongs to this input, model and options.

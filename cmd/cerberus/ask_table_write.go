@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"iter"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 
@@ -106,7 +105,7 @@ func (t *tableRun) openOutput(ctx context.Context, o *opened) (*output.File, err
 	return file, nil
 }
 
-// tableOptions returns the flags on which the rows of an output depend.
+// Options returns the flags on which the rows of an output depend.
 func (f *askFlags) tableOptions() string {
 	var flags []string
 	add := func(name string, values ...string) {
@@ -280,10 +279,4 @@ func (p *printer) finish(bool) error {
 	}
 	return errors.Join(csvask.Write(p.out, p.table.Rows, p.held, rune(p.flags.sheet[0])),
 		p.noticeRows(p.held))
-}
-
-// statOf returns the description of a request's file, or nil.
-func statOf(r request) os.FileInfo {
-	info, _ := os.Stat(r.file) // A pipe has none.
-	return info
 }

@@ -12,7 +12,7 @@ import (
 )
 
 // submit asks without waiting for the answer, and prints how to get it.
-func (g *globals) submit(ctx context.Context, o *opened, brain *client.Brain, r request) error {
+func (g *globals) submit(ctx context.Context, o *opened, brain *client.Brain, r Source) error {
 	s, err := brain.Submit(ctx, r.bytes)
 	if err != nil {
 		return err

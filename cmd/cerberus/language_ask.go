@@ -17,7 +17,7 @@ import (
 )
 
 // askBuilt asks a language Brain in a file.
-func (g *globals) askBuilt(c *cobra.Command, file string, r request, f *askFlags) (err error) {
+func (g *globals) askBuilt(c *cobra.Command, file string, r Source, f *askFlags) (err error) {
 	o, brain, err := g.openLanguageBrain(c.Context(), file, f.OpenOptions, f.local)
 	if err != nil {
 		return err
@@ -28,7 +28,7 @@ func (g *globals) askBuilt(c *cobra.Command, file string, r request, f *askFlags
 
 // askLanguage asks a language Brain about one request.
 func (g *globals) askLanguage(
-	c *cobra.Command, o *opened, brain *client.Brain, r request, f *askFlags,
+	c *cobra.Command, o *opened, brain *client.Brain, r Source, f *askFlags,
 ) error {
 	name, ctx := brain.Name(), c.Context()
 	if brain.Manifest().Task == abi.TaskChat {
@@ -40,7 +40,7 @@ func (g *globals) askLanguage(
 		return err
 	}
 	if isTable(brain, r) || c.Flags().Changed("row") {
-		return usage.Errorf("--local takes one request, but %s is a table", display.Plain(r.file))
+		return usage.Errorf("--local takes one request, but %s is a table", display.Plain(r.Name))
 	}
 	if len(bytes.TrimSpace(r.bytes)) == 0 {
 		return usage.Errorf("the text is empty")

@@ -85,7 +85,7 @@ func neither(notBrain, notLibrary error) error {
 
 // askLibrary asks the library that args name; notBrain is why there is no Brain to ask.
 func (g *globals) askLibrary(
-	c *cobra.Command, o *opened, args []string, r request, f *askFlags, write rag.Writer,
+	c *cobra.Command, o *opened, args []string, r Source, f *askFlags, write rag.Writer,
 	notBrain error,
 ) error {
 	// The other flags do not apply to a Brain that writes the answer.
@@ -121,7 +121,7 @@ func (g *globals) askLibrary(
 }
 
 // libraryQuestion returns the question of a command, or its usage error if args[0] is a library.
-func libraryQuestion(c *cobra.Command, args []string, r request) (string, error) {
+func libraryQuestion(c *cobra.Command, args []string, r Source) (string, error) {
 	if err := cmp.Or(refuseFlags(c, brainOnly(), args[0], "a library", "Brains"),
 		refuseFlags(c, listOnly(), args[0], "a library", "sealed lists"), oneRequest(args)); err != nil {
 		return "", err

@@ -24,7 +24,7 @@ import (
 // name run main.
 func TestMain(m *testing.M) {
 	// An import or a table in this process has started it.
-	if len(os.Args) > 1 && (os.Args[1] == renderTemplate || os.Args[1] == readParquet) {
+	if len(os.Args) > 1 && (os.Args[1] == renderTemplate || os.Args[1] == ParquetCommand) {
 		main()
 	}
 	// A question in this process compiles its Brain here. The copy that scripts run has a cache.

@@ -22,18 +22,16 @@ import (
 // auditFiles are a table and its result, which stay on disk if they are long, or else a request to
 // the scoring server and its reply.
 type auditFiles struct {
-	*globals
-
 	// scores has no file for an exam.
-	rows, scores request
+	rows, scores Source
 	done         []func()
 }
 
 // openAudit opens the files. The caller must close the result, even after an error.
-func (g *globals) openAudit(ctx context.Context, rows, scores string) (f *auditFiles, err error) {
-	f = &auditFiles{globals: g}
-	open := func(name string) (request, error) {
-		r, done, err := g.openFirst([]string{"@" + strings.TrimPrefix(name, "@")})
+func openAudit(ctx context.Context, rows, scores string) (f *auditFiles, err error) {
+	f = new(auditFiles)
+	open := func(name string) (Source, error) {
+		r, done, err := openFile(name)
 		if f.done = append(f.done, done); err != nil {
 			return r, err
 		}
@@ -63,32 +61,39 @@ func (f *auditFiles) module(ctx context.Context) string {
 
 // table reads the files for a model.
 func (f *auditFiles) table(
-	ctx context.Context, o *opened, m *client.CommittedModel, reading rowFlags,
-) (_ *audit.Table, err error) {
-	o.progress.event(client.Event{Phase: "read the table"})
-	in, flags := &inputTable{info: statOf(f.rows)}, &askFlags{rows: reading}
-	if saved, ok := score.ParseRequest(f.rows.bytes); ok {
-		in.Rows, err = saved.Rows(m, reading.RowOptions)
-	} else if f.rows.parquet {
-		_, err = in.openParquet(ctx, m, f.rows, flags)
-	} else {
-		in.Rows, err = openText(ctx, m, f.rows, flags)
-	}
-	if o.progress.done(); err != nil {
+	ctx context.Context, m *client.CommittedModel, options client.RowOptions,
+) (*audit.Table, error) {
+	in, err := f.readRows(ctx, m, options)
+	if err != nil {
 		return nil, fmt.Errorf("%s must have the rows; are the two files swapped? %w",
-			display.Plain(filepath.Base(f.rows.file)), err)
+			display.Plain(filepath.Base(f.rows.Name)), err)
 	}
-	t := &audit.Table{Model: m, Rows: in.Rows}
+	t := &audit.Table{Model: m, Rows: in}
 	for _, column := range in.Columns {
 		if rows.IsIdentifier(column) {
 			t.IDs = append(t.IDs, column)
 		}
 	}
 	shape, err := m.AnswerShape(ctx)
-	if f.scores.file != "" {
+	if f.scores.Name != "" {
 		t.Scores = f.answers(ctx, t.IDs, shape.Numbers)
 	}
 	return t, cmp.Or(err, in.Err())
+}
+
+// readRows reads the rows of the table, or those of the saved request.
+func (f *auditFiles) readRows(
+	ctx context.Context, m *client.CommittedModel, options client.RowOptions,
+) (*client.Rows, error) {
+	if saved, ok := score.ParseRequest(f.rows.bytes); ok {
+		return saved.Rows(m, options)
+	}
+
+	table, err := readTable(ctx, m, f.rows, Options{Rows: options})
+	if err != nil {
+		return nil, err
+	}
+	return table.Rows, nil
 }
 
 // answers yields the recorded answers with the named identifiers and numbers.
@@ -123,7 +128,7 @@ func (f *auditFiles) answers(
 }
 
 // openColumns returns a file's text, or the needed columns of a Parquet file as JSON Lines.
-func openColumns(ctx context.Context, r request, needed func(string) bool) (io.ReadCloser, error) {
+func openColumns(ctx context.Context, r Source, needed func(string) bool) (io.ReadCloser, error) {
 	if !r.parquet {
 		return r.open()
 	}
@@ -138,7 +143,7 @@ func openColumns(ctx context.Context, r request, needed func(string) bool) (io.R
 		}
 	}
 	if columns == nil {
-		return nil, fmt.Errorf("%s has no column of scores", display.Plain(r.file))
+		return nil, fmt.Errorf("%s has no column of scores", display.Plain(r.Name))
 	}
 	return file.Read(ctx, columns)
 }

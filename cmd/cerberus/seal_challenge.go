@@ -88,7 +88,7 @@ type challenged struct {
 }
 
 func (f *challenger) run(ctx context.Context, o *opened, ref, rows, scores string) error {
-	files, err := f.openAudit(ctx, rows, scores)
+	files, err := openAudit(ctx, rows, scores)
 	defer files.close()
 	if err != nil {
 		return err
@@ -104,7 +104,9 @@ func (f *challenger) run(ctx context.Context, o *opened, ref, rows, scores strin
 	if err := cmp.Or(checkNew(r.File), checkNew(f.excerpt)); err != nil {
 		return err
 	}
-	table, err := files.table(ctx, o, m, f.reading)
+	o.progress.step("read the table")
+	table, err := files.table(ctx, m, f.reading.RowOptions)
+	o.progress.done()
 	if err == nil {
 		err = f.noticeTable(table.Rows)
 	}

@@ -47,7 +47,7 @@ func notForLists() []string {
 
 // askList asks a sealed list about one key, or screens a table.
 func (g *globals) askList(
-	c *cobra.Command, o *opened, args []string, r request, f *askFlags,
+	c *cobra.Command, o *opened, args []string, r Source, f *askFlags,
 ) (err error) {
 	ctx := c.Context()
 	if err := refuseFlags(c, notForLists(), args[0], "a list", "Brains or libraries"); err != nil {
@@ -120,12 +120,12 @@ func screeningError(s *client.Screening, failure error, strict bool) error {
 
 // readKeys returns the keys that the arguments name, and whether the user asked about a single one.
 func readKeys(
-	l *client.List, args []string, r request, f *askFlags,
+	l *client.List, args []string, r Source, f *askFlags,
 ) (table *client.ListRows, single bool, err error) {
 	if len(args) > 1 && every(args, isFile) {
 		return nil, false, usage.Errorf("screen one file at a time, not %d", len(args))
 	}
-	if r.file == "" && (takesBytes(l) || !strings.HasPrefix(args[0], "{") || !json.Valid(r.bytes)) {
+	if r.Name == "" && (takesBytes(l) || !strings.HasPrefix(args[0], "{") || !json.Valid(r.bytes)) {
 		table, err = argumentKey(l, args)
 		return table, true, err
 	}

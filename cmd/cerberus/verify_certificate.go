@@ -80,7 +80,7 @@ func (f *certificateFlags) run(c *cobra.Command, args []string, author string) e
 func (f *certificateFlags) judge(
 	ctx context.Context, o *opened, data []byte, author abi.Address,
 ) (*audit.Verdict, error) {
-	files, err := f.openAudit(ctx, f.rows, f.scores)
+	files, err := openAudit(ctx, f.rows, f.scores)
 	defer files.close()
 	if err != nil {
 		return nil, err
@@ -95,7 +95,9 @@ func (f *certificateFlags) judge(
 	if err != nil {
 		return nil, err
 	}
-	table, err := files.table(ctx, o, cert.Model, f.reading)
+	o.progress.step("read the table")
+	table, err := files.table(ctx, cert.Model, f.reading.RowOptions)
+	o.progress.done()
 	if err != nil {
 		return nil, err
 	}
