@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/addressbook"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -119,7 +120,7 @@ type export struct {
 	month billing.Month
 	// now is when it began.
 	now       time.Time
-	names     names
+	names     addressbook.Book
 	by        []group
 	separator string
 }
@@ -145,9 +146,9 @@ func newExport(g *globals, f *exportFlags, now time.Time) (*export, error) {
 		e.by = append(e.by, groups()[at])
 	}
 	if f.names != "" {
-		e.names, err = readNames(f.names)
+		e.names, err = addressbook.Read(f.names)
 	}
-	e.Name = e.names.of
+	e.Name = e.names.Of
 	return e, err
 }
 

@@ -11,6 +11,7 @@ import (
 	"unicode/utf16"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/addressbook"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -76,9 +77,9 @@ func TestNames(t *testing.T) {
 		"more columns": "city\taddress\tname\nx\t" + north + "\tKöln\ny\t" + both + "\tKöln\n" +
 			"z\t" + east + "\tSüd; Haus 2\n",
 	} {
-		list, err := readNames(writeText(t, text))
-		if err != nil || list.of(north) != "Köln" || list.of(both) != "Köln" ||
-			list.of(east) != "Süd; Haus 2" || list.of(miner) != miner {
+		list, err := addressbook.Read(writeText(t, text))
+		if err != nil || list.Of(north) != "Köln" || list.Of(both) != "Köln" ||
+			list.Of(east) != "Süd; Haus 2" || list.Of(miner) != miner {
 			t.Errorf("%s: %q, %v", name, list, err)
 		}
 	}
@@ -89,7 +90,7 @@ func TestNames(t *testing.T) {
 		"a,b\nc,d\n": "address,name",
 		"":           "empty",
 	} {
-		if _, err := readNames(writeText(t, text)); exitCode(err) != exitUsage ||
+		if _, err := addressbook.Read(writeText(t, text)); exitCode(err) != exitUsage ||
 			!strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v", text, err)
 		}

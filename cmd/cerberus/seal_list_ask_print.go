@@ -6,6 +6,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway/csvask"
+	"github.com/cerberus-host/cerberus/cmd/internal/seal/screening"
 )
 
 // printScreening prints the answers of a list. The notes about a table go to standard error, so
@@ -21,17 +22,17 @@ func (g *globals) printScreening(
 	case single && s.Answers[0].Status == client.NotAsked:
 		return nil // The command's error says so.
 	case single:
-		return g.printf("%s\n  %s\n", strings.Join(describeAnswer(s, &s.Answers[0]), "\n"),
-			strings.Join(screeningNotes(s, g.verbose), "\n  "))
+		return g.printf("%s\n  %s\n", strings.Join(screening.DescribeAnswer(s, &s.Answers[0]), "\n"),
+			strings.Join(screening.ScreeningNotes(s, g.verbose), "\n  "))
 	default:
 		var b strings.Builder
 		for i := range s.Answers {
-			b.WriteString(answerLine(s, &s.Answers[i], table.Kept(i)))
+			b.WriteString(screening.AnswerLine(s, &s.Answers[i], table.Kept(i)))
 		}
 		err = g.printf("%s", b.String())
 	}
-	err = errors.Join(err, g.noticeLine(tallyLine(s)))
-	for _, note := range screeningNotes(s, g.verbose) {
+	err = errors.Join(err, g.noticeLine(screening.TallyLine(s)))
+	for _, note := range screening.ScreeningNotes(s, g.verbose) {
 		err = errors.Join(err, g.noticeLine("  "+note))
 	}
 	return err

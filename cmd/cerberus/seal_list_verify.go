@@ -10,6 +10,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
+	"github.com/cerberus-host/cerberus/cmd/internal/seal/screening"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
 
@@ -43,11 +44,11 @@ func (g *globals) verifyList(ctx context.Context, dir, author string) (err error
 	}
 	var b strings.Builder
 	for _, s := range all {
-		fmt.Fprintf(&b, "verified: %s at %s, %s\n  %s\n", s.Name, s.Time, tallyLine(s),
-			strings.Join(screeningNotes(s, false), "\n  "))
+		fmt.Fprintf(&b, "verified: %s at %s, %s\n  %s\n", s.Name, s.Time, screening.TallyLine(s),
+			strings.Join(screening.ScreeningNotes(s, false), "\n  "))
 		for i := range s.Answers {
 			if a := &s.Answers[i]; a.Status != client.NotListed || g.verbose {
-				b.WriteString("  " + answerLine(s, a, nil))
+				b.WriteString("  " + screening.AnswerLine(s, a, nil))
 			}
 		}
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/addressbook"
 	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
@@ -75,7 +76,7 @@ func readStudyNames(file string) (known party.Names, err error) {
 	if file == "" {
 		return known, nil
 	}
-	list, err := readNames(file)
+	list, err := addressbook.Read(file)
 	if err != nil {
 		return nil, err
 	}

@@ -1,4 +1,4 @@
-package main
+package addressbook
 
 import (
 	"errors"
@@ -14,12 +14,12 @@ import (
 // namesBytesMax bounds a file of names.
 const namesBytesMax = 16 << 20
 
-// names are people's names for addresses. They stay on this machine. Several addresses can have one
+// Book are people's names for addresses. They stay on this machine. Several addresses can have one
 // name.
-type names map[string]string
+type Book map[string]string
 
-// of returns the name of an address, or else the address.
-func (n names) of(address string) string {
+// Of returns the name of an address, or else the address.
+func (n Book) Of(address string) string {
 	if name := n[address]; name != "" {
 		return name
 	}
@@ -31,9 +31,9 @@ func nameHeaders() (address, name []string) {
 	return []string{"address", "account", "key", "node"}, []string{"name", "site", "department"}
 }
 
-// readNames reads a table with an address and a name in each row, as spreadsheets save it. Its
+// Read reads a table with an address and a name in each row, as spreadsheets save it. Its
 // first line can name the columns.
-func readNames(file string) (names, error) {
+func Read(file string) (Book, error) {
 	raw, err := userfile.Read(file, namesBytesMax)
 	if err != nil {
 		return nil, err
@@ -60,7 +60,7 @@ func readNames(file string) (names, error) {
 	if err != nil {
 		return nil, usage.Errorf("%s: %w", file, err)
 	}
-	list := make(names)
+	list := make(Book)
 	for _, row := range rows {
 		cell := row[min(at[0], len(row)-1)]
 		who, err := abi.ParseAddress(cell.Text)

@@ -1,4 +1,4 @@
-package main
+package screening
 
 import (
 	"fmt"
@@ -8,13 +8,13 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 )
 
-// answerLine returns the answer for a row, followed by its key and the other cells.
-func answerLine(s *client.Screening, a *client.ListAnswer, kept []client.KeptCell) string {
+// AnswerLine returns the answer for a row, followed by its key and the other cells.
+func AnswerLine(s *client.Screening, a *client.ListAnswer, kept []client.KeptCell) string {
 	var cells []client.KeptCell
 	for i, text := range a.Key[:min(len(a.Key), len(s.Keys))] {
 		cells = append(cells, client.KeptCell{Column: s.Keys[i].Column, Text: text})
 	}
-	line := strings.Join(describeAnswer(s, a), " | ")
+	line := strings.Join(DescribeAnswer(s, a), " | ")
 	if a.Reason != "" && a.Reason != client.ReasonInvalidKey { // Many rows share such a cause.
 		line = string(a.Status) + ": " + strings.ReplaceAll(a.Reason, "_", " ")
 	}
@@ -25,8 +25,8 @@ func answerLine(s *client.Screening, a *client.ListAnswer, kept []client.KeptCel
 	return display.RowName(a.Line, "") + ": " + line
 }
 
-// describeAnswer is like [client.ListInfo.Describe], and adds the similarity of alike entries.
-func describeAnswer(s *client.Screening, a *client.ListAnswer) []string {
+// DescribeAnswer is like [client.ListInfo.Describe], and adds the similarity of alike entries.
+func DescribeAnswer(s *client.Screening, a *client.ListAnswer) []string {
 	lines := s.Describe(a)
 	for i, entry := range a.Entries {
 		if entry.Status == client.Alike && entry.Name != "" {
@@ -36,8 +36,8 @@ func describeAnswer(s *client.Screening, a *client.ListAnswer) []string {
 	return lines
 }
 
-// tallyLine counts the answers of each status.
-func tallyLine(s *client.Screening) string {
+// TallyLine counts the answers of each status.
+func TallyLine(s *client.Screening) string {
 	parts := []string{fmt.Sprintf("%d %s", s.Count(client.Listed), client.Listed)}
 	for _, status := range []client.ListStatus{client.Alike, client.NotListed, client.NotAsked} {
 		if n := s.Count(status); n > 0 {
@@ -62,8 +62,8 @@ func tallyLine(s *client.Screening) string {
 	return line
 }
 
-// screeningNotes describes the basis and the cost of the answers.
-func screeningNotes(s *client.Screening, verbose bool) []string {
+// ScreeningNotes describes the basis and the cost of the answers.
+func ScreeningNotes(s *client.Screening, verbose bool) []string {
 	notes := []string{fmt.Sprintf("edition %d of %s, signed by %s", s.Edition, s.Date, s.Author)}
 	if s.Count(client.NotListed) > 0 || verbose {
 		var rules []string
