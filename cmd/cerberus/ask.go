@@ -18,6 +18,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/library/rag"
+	"github.com/cerberus-host/cerberus/cmd/internal/table/input"
 	"github.com/cerberus-host/cerberus/cmd/internal/table/output"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
@@ -184,7 +185,7 @@ func (g *globals) ask(c *cobra.Command, args []string, f *askFlags) (err error) 
 	request, done, err := g.openRequest(args[1:])
 	defer done()
 	if err == nil {
-		request, err = request.decompress(c.Context())
+		request, err = request.Decompress(c.Context())
 	}
 	if err != nil {
 		return err
@@ -197,7 +198,7 @@ func (g *globals) ask(c *cobra.Command, args []string, f *askFlags) (err error) 
 		err := refuseFlags(c, []string{"why", "out", "out-dir", "keep", "controls", "garbled"},
 			args[0], "a file", "registered Brains")
 		if err == nil {
-			request, err = request.load()
+			request, err = request.Load()
 		}
 		if err != nil {
 			return err
@@ -214,18 +215,18 @@ func (g *globals) ask(c *cobra.Command, args []string, f *askFlags) (err error) 
 
 // openRequest opens the first of the arguments after the name, or else standard input. The caller
 // must call done.
-func (g *globals) openRequest(args []string) (_ Source, done func(), _ error) {
+func (g *globals) openRequest(args []string) (_ input.Source, done func(), _ error) {
 	if len(args) > 0 {
-		return Open(args[0], g.in)
+		return input.Open(args[0], g.in)
 	}
 
 	if isTerminal(g.in) {
 		err := g.noticeLine("type the request, then Enter and Ctrl-D (Windows: Ctrl-Z)")
 		if err != nil {
-			return Source{}, func() {}, err
+			return input.Source{}, func() {}, err
 		}
 	}
-	return Open("-", g.in)
+	return input.Open("-", g.in)
 }
 
 func (f *askFlags) checkOut() error {
@@ -242,7 +243,7 @@ func (f *askFlags) checkOut() error {
 
 // askNamed asks whatever the cluster has under the name args[0].
 func (g *globals) askNamed(
-	c *cobra.Command, o *opened, args []string, request Source, f *askFlags, write rag.Writer,
+	c *cobra.Command, o *opened, args []string, request input.Source, f *askFlags, write rag.Writer,
 ) error {
 	f.ref, f.Author, f.OneNode = args[0], f.author, f.library.OneNode
 	brain, err := g.openBrain(c.Context(), o, f.ref, f.OpenOptions)
@@ -260,13 +261,13 @@ func (g *globals) askNamed(
 		return g.askList(c, o, args, request, f)
 	}
 	if noBrain(err) {
-		if request.parquet || f.out != "" || len(f.keep) > 0 || o.gateway.OnlyGarbles() {
+		if request.Parquet || f.out != "" || len(f.keep) > 0 || o.gateway.OnlyGarbles() {
 			return err // No library takes those.
 		}
 		if request.Name != "" {
 			var failed error
-			if request, failed = request.load(); failed == nil {
-				request.bytes, failed = g.decodeRequest(request, f.rows.Encoding)
+			if request, failed = request.Load(); failed == nil {
+				request.Bytes, failed = g.decodeRequest(request, f.rows.Encoding)
 			}
 			if failed != nil {
 				return failed
@@ -301,17 +302,17 @@ func (g *globals) askNamed(
 
 // askBrain asks about one request or about the rows of a table.
 func (g *globals) askBrain(
-	c *cobra.Command, o *opened, brain *client.Brain, request Source, f *askFlags,
+	c *cobra.Command, o *opened, brain *client.Brain, request input.Source, f *askFlags,
 ) error {
 	language, rows := brain.Manifest().IsLanguage(), c.Flags().Changed("row")
-	if _, _, err := rowRange(f.row); rows && err != nil {
+	if _, _, err := input.RowRange(f.row); rows && err != nil {
 		return err
 	}
 	if f.local && !language {
 		return usage.Errorf("--local applies only to language Brains, and %s is not one", display.Plain(brain.Name()))
 	}
 	if language && f.out == "" && (f.local || !rows && !isTable(brain, request)) {
-		request, err := request.load()
+		request, err := request.Load()
 		if err != nil {
 			return err
 		}
@@ -328,14 +329,14 @@ func (g *globals) askBrain(
 
 // askOnce asks about one request, and prints the answer unless nobody waits for it.
 func (g *globals) askOnce(
-	ctx context.Context, o *opened, brain *client.Brain, r Source, f *askFlags,
+	ctx context.Context, o *opened, brain *client.Brain, r input.Source, f *askFlags,
 ) error {
 	if isTable(brain, r) {
 		return usage.Errorf("--detach takes one request, but %s is a table", display.Plain(r.Name))
 	} else if f.controls != nil {
 		return usage.Errorf("--controls takes a table, such as @rows.csv")
 	}
-	if err := g.showPublic(o, brain, r.bytes); err != nil {
+	if err := g.showPublic(o, brain, r.Bytes); err != nil {
 		return err
 	}
 	if f.detach {
@@ -349,7 +350,7 @@ func (g *globals) askOnce(
 		return g.submit(ctx, o, paying, r)
 	}
 	answer, err := o.gateway.Ask(ctx, gateway.Question{
-		Name: f.ref, Module: brain.Module().String(), Request: r.bytes,
+		Name: f.ref, Module: brain.Module().String(), Request: r.Bytes,
 	})
 	if errors.Is(err, client.ErrNoAnswer) && brain.Price() != "" {
 		return fmt.Errorf("%w; the question still costs %s units, because nodes must not notice a "+
@@ -359,9 +360,9 @@ func (g *globals) askOnce(
 		return err
 	}
 	o.progress.done()
-	answer.Notices = slices.Concat(r.notices, answer.Notices)
+	answer.Notices = slices.Concat(r.Notices, answer.Notices)
 	if f.why {
-		return g.printWithReasons(ctx, o, answer, r.bytes)
+		return g.printWithReasons(ctx, o, answer, r.Bytes)
 	}
 	return g.printAnswer(answer)
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
+	"github.com/cerberus-host/cerberus/cmd/internal/table/input"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/internal/picture"
@@ -19,7 +20,7 @@ import (
 
 // severalArguments reports whether the arguments after a Brain's name are all files, or all
 // values, and so not a question that lacks its quotes.
-func severalArguments(args []string) bool { return every(args, isFile) || every(args, isValue) }
+func severalArguments(args []string) bool { return every(args, input.IsFile) || every(args, isValue) }
 
 func every(args []string, is func(string) bool) bool {
 	return len(args) > 0 && !slices.ContainsFunc(args, func(arg string) bool { return !is(arg) })
@@ -28,13 +29,13 @@ func every(args []string, is func(string) bool) bool {
 // isValue reports whether an argument has the form NAME=VALUE.
 func isValue(arg string) bool {
 	name, _, ok := strings.Cut(arg, "=")
-	return ok && name != "" && !isFile(arg) && !strings.ContainsAny(name, "{[\"\n")
+	return ok && name != "" && !input.IsFile(arg) && !strings.ContainsAny(name, "{[\"\n")
 }
 
 // askArgumentList asks a Brain about its arguments: several files, values, or else the request
 // first.
 func (g *globals) askArgumentList(
-	c *cobra.Command, o *opened, brain *client.Brain, args []string, first Source, f *askFlags,
+	c *cobra.Command, o *opened, brain *client.Brain, args []string, first input.Source, f *askFlags,
 ) (err error) {
 	// Blocks change no row's fields or price. Shared tasks do, so they need the flag, except for the
 	// Brains of conversations, whose tables have always had them.
@@ -42,11 +43,11 @@ func (g *globals) askArgumentList(
 		f.rows.Together = brain.HasBlocks() || !brain.Sealed() && readsConversations(brain)
 	}
 	switch {
-	case len(args) > 1 && every(args, isFile):
+	case len(args) > 1 && every(args, input.IsFile):
 		return g.askFiles(c.Context(), o, brain, args, f)
 	case every(args, isValue) &&
 		(len(args) > 1 || !takesText(brain) || namesCategory(brain, args[0])):
-		first.bytes, err = brain.ParseValues(args, f.rows.RowOptions)
+		first.Bytes, err = brain.ParseValues(args, f.rows.RowOptions)
 	case first.Name == "" || f.row != "" || isTable(brain, first):
 	case len(f.rows.Columns) > 0: // only a table has columns
 		if f.local {
@@ -54,7 +55,7 @@ func (g *globals) askArgumentList(
 		}
 		return g.askFile(c.Context(), o, brain, first, f)
 	default:
-		first.bytes, err = g.decodeRequest(first, f.rows.Encoding)
+		first.Bytes, err = g.decodeRequest(first, f.rows.Encoding)
 		err = cmp.Or(err, g.noticeOneMessage(brain, first))
 	}
 	if err != nil {
@@ -79,16 +80,16 @@ func namesCategory(brain *client.Brain, arg string) bool {
 }
 
 // decodeRequest converts a file in a legacy encoding to UTF-8. Other files stay as they are.
-func (g *globals) decodeRequest(r Source, encoding string) ([]byte, error) {
-	if picture.Is(r.bytes) {
-		return r.bytes, nil
+func (g *globals) decodeRequest(r input.Source, encoding string) ([]byte, error) {
+	if picture.Is(r.Bytes) {
+		return r.Bytes, nil
 	}
-	text, legacy, err := ingest.Decode(r.bytes, encoding)
+	text, legacy, err := ingest.Decode(r.Bytes, encoding)
 	if e, ok := errors.AsType[*ingest.InputError](err); ok && e.Code == ingest.CodeEncoding {
 		return nil, usage.Errorf("%s: %w", display.Plain(r.Name), err)
 	}
 	if legacy == "" { // the request's check reports other errors, with the Brain's fields
-		return r.bytes, nil
+		return r.Bytes, nil
 	}
 	return []byte(text), g.noticeLine(encodingLine(display.Plain(r.Name), legacy))
 }
@@ -108,18 +109,18 @@ func (g *globals) askFiles(
 		names[i] = strings.TrimPrefix(arg, "@")
 	}
 	table, err := brain.ReadFiles(names, func(name string) ([]byte, error) {
-		r, err := readSource(g.in, []string{"@" + name})
+		r, err := input.ReadSource(g.in, []string{"@" + name})
 		if err != nil {
 			return nil, err
 		}
 		if isTable(brain, r) {
 			return nil, usage.Errorf("%s is a table: ask about one table at a time", display.Plain(name))
 		}
-		r.bytes, err = g.decodeRequest(r, f.rows.Encoding)
-		return r.bytes, cmp.Or(err, g.noticeOneMessage(brain, r))
+		r.Bytes, err = g.decodeRequest(r, f.rows.Encoding)
+		return r.Bytes, cmp.Or(err, g.noticeOneMessage(brain, r))
 	}, f.rows.RowOptions)
 	if err != nil {
 		return err
 	}
-	return g.askTable(ctx, o, brain, &Table{Rows: table, name: "the files", short: true}, f)
+	return g.askTable(ctx, o, brain, &input.Table{Rows: table, Name: "the files", Short: true}, f)
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+	"github.com/cerberus-host/cerberus/cmd/internal/table/input"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
 
@@ -22,8 +23,8 @@ func readControls(ctx context.Context, files []string) (c *gateway.Controls, err
 		return nil, usage.Errorf("--controls takes known rows and their result, such as known.csv,scores.csv")
 	}
 	c = new(gateway.Controls)
-	if c.Data, err = loadFile(ctx, files[0]); err == nil {
-		c.Scores, err = loadFile(ctx, files[1])
+	if c.Data, err = input.LoadFile(ctx, files[0]); err == nil {
+		c.Scores, err = input.LoadFile(ctx, files[1])
 	}
 	if err != nil {
 		return nil, fmt.Errorf("--controls: %w", err)
@@ -43,7 +44,7 @@ func newSealDisclose(g *globals) *cobra.Command {
 		Example: "  cerberus seal disclose risk disputed.csv",
 	}
 	c.RunE = g.withClient(func(ctx context.Context, o *opened, args []string) error {
-		data, err := loadFile(ctx, args[1])
+		data, err := input.LoadFile(ctx, args[1])
 		if err != nil {
 			return err
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway/csvask"
+	"github.com/cerberus-host/cerberus/cmd/internal/table/input"
 	"github.com/cerberus-host/cerberus/internal/dialogue"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
@@ -21,12 +22,12 @@ const speakerShown, messageShown = 20, 60
 func readsConversations(brain *client.Brain) bool { return brain.About("").Conversations }
 
 // noticeOneMessage warns if a file of several lines is not read as a conversation.
-func (g *globals) noticeOneMessage(brain *client.Brain, r Source) error {
+func (g *globals) noticeOneMessage(brain *client.Brain, r input.Source) error {
 	if !readsConversations(brain) {
 		return nil
 	}
 
-	text := strings.TrimSpace(ingest.Normal(string(r.bytes)))
+	text := strings.TrimSpace(ingest.Normal(string(r.Bytes)))
 	isRequest := strings.HasPrefix(text, "{") && dialogue.IsJSON(text)
 	if isRequest || !strings.Contains(text, "\n") {
 		return nil

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+	"github.com/cerberus-host/cerberus/cmd/internal/table/input"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
@@ -77,6 +78,6 @@ func (f *rowFlags) unanswered(refused, rows int) error {
 }
 
 // isTable reports whether a request is a file of many: by its name, or else by what is in it.
-func isTable(brain *client.Brain, r Source) bool {
-	return r.OnDisk != nil || hasTableName(r.contentName()) || r.Name != "" && brain.IsTable(r.bytes)
+func isTable(brain *client.Brain, r input.Source) bool {
+	return r.OnDisk != nil || input.HasTableName(r.ContentName()) || r.Name != "" && brain.IsTable(r.Bytes)
 }

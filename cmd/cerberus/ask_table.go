@@ -12,6 +12,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway/csvask"
 	"github.com/cerberus-host/cerberus/cmd/internal/seal/audit"
+	"github.com/cerberus-host/cerberus/cmd/internal/table/input"
 	"github.com/cerberus-host/cerberus/cmd/internal/table/output"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/english"
@@ -23,7 +24,7 @@ type tableRun struct {
 	*globals
 
 	brain *client.Brain
-	table *Table
+	table *input.Table
 	flags *askFlags
 	// selection has the rows that --row names, or all.
 	selection gateway.Table
@@ -54,7 +55,7 @@ type answerSink interface {
 // askTable asks about the rows of a table that --row names, or all. Without --csv or --out, the
 // answer to a single selected row is printed as that to a request.
 func (g *globals) askTable(
-	ctx context.Context, o *opened, brain *client.Brain, table *Table, f *askFlags,
+	ctx context.Context, o *opened, brain *client.Brain, table *input.Table, f *askFlags,
 ) (err error) {
 	t := &tableRun{globals: g, brain: brain, table: table, flags: f}
 	t.selection = gateway.Table{
@@ -65,7 +66,7 @@ func (g *globals) askTable(
 		return err
 	}
 	if f.row != "" {
-		first, last, err := rowRange(f.row)
+		first, last, err := input.RowRange(f.row)
 		if err == nil && last > table.Len() {
 			err = cmp.Or(table.Err(), usage.Errorf("--row %s is out of range: the table has the rows 1 to %d",
 				f.row, table.Len()))
@@ -85,7 +86,7 @@ func (g *globals) askTable(
 		if err := g.noticeTable(table.Rows); err != nil {
 			return err
 		}
-		return g.askOnce(ctx, o, brain, Source{bytes: row.Request, notices: row.Notices}, f)
+		return g.askOnce(ctx, o, brain, input.Source{Bytes: row.Request, Notices: row.Notices}, f)
 	case f.detach:
 		return usage.Errorf("--detach takes one request, not several rows")
 	case f.why && !brain.Sealed():
@@ -383,11 +384,11 @@ func costText(p output.Progress, charged string) string {
 
 // askFile asks about the table in a file.
 func (g *globals) askFile(
-	ctx context.Context, o *opened, brain *client.Brain, r Source, f *askFlags,
+	ctx context.Context, o *opened, brain *client.Brain, r input.Source, f *askFlags,
 ) error {
 	o.progress.step("read the table")
 	f.rows.AllowEmpty = f.out != ""
-	table, err := readTable(ctx, brain, r, Options{
+	table, err := input.ReadTable(ctx, brain, r, input.Options{
 		Rows: f.rows.RowOptions, Range: f.row, Keep: f.keep, KeepTypes: f.keepTypes,
 		ToFile: f.out != "", Hash: f.outDir != "", Chats: readsConversations(brain),
 	})

@@ -68,7 +68,7 @@ func (t *tableRun) nameOutput(o *opened, run output.Run) error {
 
 	checks := f.OpenOptions
 	checks.AllowDevelopmentSetup = t.development
-	spec := job.NewSpec(t.brain, checks, t.table.content.Digest(), options...)
+	spec := job.NewSpec(t.brain, checks, t.table.Content.Digest(), options...)
 	name := job.KeysOf(o.Client).Name(spec)
 	f.out = filepath.Join(f.outDir, strings.TrimSuffix(f.out, extension)+"-"+name.String()+extension)
 	return nil

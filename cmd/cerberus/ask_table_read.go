@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/table/input"
 	"github.com/cerberus-host/cerberus/cmd/internal/table/parquet"
 )
 
@@ -13,7 +14,7 @@ import (
 // input.
 func newReadParquet(g *globals) *cobra.Command {
 	return &cobra.Command{
-		Use: ParquetCommand, Hidden: true, DisableFlagParsing: true,
+		Use: input.ParquetCommand, Hidden: true, DisableFlagParsing: true,
 		Run: func(_ *cobra.Command, args []string) {
 			if err := parquet.Child(os.Stdin, args, g.out); err != nil {
 				fmt.Fprintln(g.err, err)

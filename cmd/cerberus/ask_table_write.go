@@ -41,7 +41,7 @@ func (s fileSink) finish(complete bool) error { return s.Close(complete) }
 // openOutput opens the file of --out, and says how many rows an earlier run has written.
 func (t *tableRun) openOutput(ctx context.Context, o *opened) (*output.File, error) {
 	f, in := t.flags, t.table
-	kept, err := in.keptColumns(f.keep)
+	kept, err := in.ColumnsToCopy(f.keep)
 	if err != nil {
 		return nil, err
 	}
@@ -54,7 +54,7 @@ func (t *tableRun) openOutput(ctx context.Context, o *opened) (*output.File, err
 
 	run := output.Run{
 		Brain: t.brain.Name(), Module: t.brain.Module().String(), Options: f.tableOptions(),
-		Input: display.Plain(in.name), Source: in.info, Names: in.Columns,
+		Input: display.Plain(in.Name), Source: in.Info, Names: in.Columns,
 		Columns: abi.SumDigest(fmt.Appendf(nil, "%q", in.Columns)).String(),
 	}
 	if t.brain.Sealed() {
@@ -69,9 +69,9 @@ func (t *tableRun) openOutput(ctx context.Context, o *opened) (*output.File, err
 	for _, i := range kept {
 		c := parquet.Column{Kind: parquet.Text}
 		if f.keepTypes {
-			c = in.schema[i]
-		} else if in.schema != nil {
-			c.Kind = in.schema[i].Kind
+			c = in.Schema[i]
+		} else if in.Schema != nil {
+			c.Kind = in.Schema[i].Kind
 		}
 		run.Copied = append(run.Copied, c)
 	}
@@ -204,10 +204,10 @@ func (t *tableRun) newPrinter(ctx context.Context) (*printer, error) {
 		return p, nil
 	}
 	l, fixed, err := t.layout(ctx, nil)
-	if err != nil || !fixed && t.table.short {
+	if err != nil || !fixed && t.table.Short {
 		return p, err
 	}
-	if p.layout = &l; !t.table.short {
+	if p.layout = &l; !t.table.Short {
 		return p, nil
 	}
 	l.NotGiven, l.Notices = false, t.brain.Unchecked()
@@ -261,7 +261,7 @@ func (p *printer) finish(bool) error {
 	}
 	done := p.progress.Rows + p.gaps
 	rest := gateway.Table{First: p.selection.First + done, Count: p.selection.Count - done}
-	if p.brain.Sealed() && p.table.short && rest.Count > 0 {
+	if p.brain.Sealed() && p.table.Short && rest.Count > 0 {
 		for row, err := range rest.Selected(p.table.Rows) {
 			if err != nil {
 				break

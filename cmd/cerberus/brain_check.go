@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
+	"github.com/cerberus-host/cerberus/cmd/internal/table/input"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/proofs/identity"
@@ -48,7 +49,7 @@ func newBrainCheck(g *globals) *cobra.Command {
 			}
 			if request != "" {
 				var err error
-				if o.Request, err = readRequest(g.in, []string{request}); err != nil {
+				if o.Request, err = input.ReadRequest(g.in, []string{request}); err != nil {
 					return err
 				}
 			}

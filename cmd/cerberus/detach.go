@@ -9,15 +9,16 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+	"github.com/cerberus-host/cerberus/cmd/internal/table/input"
 )
 
 // submit asks without waiting for the answer, and prints how to get it.
-func (g *globals) submit(ctx context.Context, o *opened, brain *client.Brain, r Source) error {
-	s, err := brain.Submit(ctx, r.bytes)
+func (g *globals) submit(ctx context.Context, o *opened, brain *client.Brain, r input.Source) error {
+	s, err := brain.Submit(ctx, r.Bytes)
 	if err != nil {
 		return err
 	}
-	s.Notices = slices.Concat(r.notices, s.Notices)
+	s.Notices = slices.Concat(r.Notices, s.Notices)
 	o.progress.done()
 	if g.json {
 		return g.printJSON(s)

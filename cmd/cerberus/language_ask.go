@@ -13,11 +13,12 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+	"github.com/cerberus-host/cerberus/cmd/internal/table/input"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
 
 // askBuilt asks a language Brain in a file.
-func (g *globals) askBuilt(c *cobra.Command, file string, r Source, f *askFlags) (err error) {
+func (g *globals) askBuilt(c *cobra.Command, file string, r input.Source, f *askFlags) (err error) {
 	o, brain, err := g.openLanguageBrain(c.Context(), file, f.OpenOptions, f.local)
 	if err != nil {
 		return err
@@ -28,7 +29,7 @@ func (g *globals) askBuilt(c *cobra.Command, file string, r Source, f *askFlags)
 
 // askLanguage asks a language Brain about one request.
 func (g *globals) askLanguage(
-	c *cobra.Command, o *opened, brain *client.Brain, r Source, f *askFlags,
+	c *cobra.Command, o *opened, brain *client.Brain, r input.Source, f *askFlags,
 ) error {
 	name, ctx := brain.Name(), c.Context()
 	if brain.Manifest().Task == abi.TaskChat {
@@ -42,14 +43,14 @@ func (g *globals) askLanguage(
 	if isTable(brain, r) || c.Flags().Changed("row") {
 		return usage.Errorf("--local takes one request, but %s is a table", display.Plain(r.Name))
 	}
-	if len(bytes.TrimSpace(r.bytes)) == 0 {
+	if len(bytes.TrimSpace(r.Bytes)) == 0 {
 		return usage.Errorf("the text is empty")
 	}
 	opts := client.LanguageOptions{Local: f.local}
 	if err := g.noticeCost(o, brain, opts); err != nil {
 		return err
 	}
-	result, err := o.gateway.AskLanguage(ctx, brain, opts, r.bytes)
+	result, err := o.gateway.AskLanguage(ctx, brain, opts, r.Bytes)
 	if err != nil {
 		return err
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/frontend/openai"
+	"github.com/cerberus-host/cerberus/cmd/internal/table/input"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
 	"github.com/cerberus-host/cerberus/internal/bytesize"
@@ -189,7 +190,7 @@ func (g *globals) chat(c *cobra.Command, args []string, f *chatFlags) (err error
 }
 
 func readPrompt(g *globals, args []string) (string, error) {
-	raw, err := readRequest(g.in, args)
+	raw, err := input.ReadRequest(g.in, args)
 	if err != nil {
 		return "", err
 	}

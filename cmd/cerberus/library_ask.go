@@ -14,6 +14,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/library/rag"
+	"github.com/cerberus-host/cerberus/cmd/internal/table/input"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
@@ -85,7 +86,7 @@ func neither(notBrain, notLibrary error) error {
 
 // askLibrary asks the library that args name; notBrain is why there is no Brain to ask.
 func (g *globals) askLibrary(
-	c *cobra.Command, o *opened, args []string, r Source, f *askFlags, write rag.Writer,
+	c *cobra.Command, o *opened, args []string, r input.Source, f *askFlags, write rag.Writer,
 	notBrain error,
 ) error {
 	// The other flags do not apply to a Brain that writes the answer.
@@ -121,12 +122,12 @@ func (g *globals) askLibrary(
 }
 
 // libraryQuestion returns the question of a command, or its usage error if args[0] is a library.
-func libraryQuestion(c *cobra.Command, args []string, r Source) (string, error) {
+func libraryQuestion(c *cobra.Command, args []string, r input.Source) (string, error) {
 	if err := cmp.Or(refuseFlags(c, brainOnly(), args[0], "a library", "Brains"),
 		refuseFlags(c, listOnly(), args[0], "a library", "sealed lists"), oneRequest(args)); err != nil {
 		return "", err
 	}
-	question, err := ingest.Text(r.bytes)
+	question, err := ingest.Text(r.Bytes)
 	if err != nil {
 		return "", usage.Errorf("read the question: %w", err)
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
+	"github.com/cerberus-host/cerberus/cmd/internal/table/input"
 	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
@@ -24,7 +25,7 @@ import (
 // name run main.
 func TestMain(m *testing.M) {
 	// An import or a table in this process has started it.
-	if len(os.Args) > 1 && (os.Args[1] == renderTemplate || os.Args[1] == ParquetCommand) {
+	if len(os.Args) > 1 && (os.Args[1] == renderTemplate || os.Args[1] == input.ParquetCommand) {
 		main()
 	}
 	// A question in this process compiles its Brain here. The copy that scripts run has a cache.

@@ -14,6 +14,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/frontend/score"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway/csvask"
 	"github.com/cerberus-host/cerberus/cmd/internal/seal/audit"
+	"github.com/cerberus-host/cerberus/cmd/internal/table/input"
 	"github.com/cerberus-host/cerberus/cmd/internal/table/parquet"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/internal/rows"
@@ -23,19 +24,19 @@ import (
 // the scoring server and its reply.
 type auditFiles struct {
 	// scores has no file for an exam.
-	rows, scores Source
+	rows, scores input.Source
 	done         []func()
 }
 
 // openAudit opens the files. The caller must close the result, even after an error.
 func openAudit(ctx context.Context, rows, scores string) (f *auditFiles, err error) {
 	f = new(auditFiles)
-	open := func(name string) (Source, error) {
-		r, done, err := openFile(name)
+	open := func(name string) (input.Source, error) {
+		r, done, err := input.OpenFile(name)
 		if f.done = append(f.done, done); err != nil {
 			return r, err
 		}
-		return r.decompress(ctx)
+		return r.Decompress(ctx)
 	}
 	if f.rows, err = open(rows); err == nil && scores != "" {
 		f.scores, err = open(scores)
@@ -85,11 +86,11 @@ func (f *auditFiles) table(
 func (f *auditFiles) readRows(
 	ctx context.Context, m *client.CommittedModel, options client.RowOptions,
 ) (*client.Rows, error) {
-	if saved, ok := score.ParseRequest(f.rows.bytes); ok {
+	if saved, ok := score.ParseRequest(f.rows.Bytes); ok {
 		return saved.Rows(m, options)
 	}
 
-	table, err := readTable(ctx, m, f.rows, Options{Rows: options})
+	table, err := input.ReadTable(ctx, m, f.rows, input.Options{Rows: options})
 	if err != nil {
 		return nil, err
 	}
@@ -100,7 +101,7 @@ func (f *auditFiles) readRows(
 func (f *auditFiles) answers(
 	ctx context.Context, ids, names []string,
 ) iter.Seq2[csvask.Recorded, error] {
-	if saved, ok := score.ParseReply(f.scores.bytes); ok {
+	if saved, ok := score.ParseReply(f.scores.Bytes); ok {
 		return func(yield func(csvask.Recorded, error) bool) {
 			for _, answer := range saved {
 				answer.IDs = make([]string, len(ids)) // A reply repeats no identifier.
@@ -128,11 +129,11 @@ func (f *auditFiles) answers(
 }
 
 // openColumns returns a file's text, or the needed columns of a Parquet file as JSON Lines.
-func openColumns(ctx context.Context, r Source, needed func(string) bool) (io.ReadCloser, error) {
-	if !r.parquet {
-		return r.open()
+func openColumns(ctx context.Context, r input.Source, needed func(string) bool) (io.ReadCloser, error) {
+	if !r.Parquet {
+		return r.Open()
 	}
-	file, err := openParquet(ctx, r)
+	file, err := input.OpenParquet(ctx, r)
 	if err != nil {
 		return nil, err
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/seal/audit"
+	"github.com/cerberus-host/cerberus/cmd/internal/table/input"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
 	"github.com/cerberus-host/cerberus/internal/seal/certificate"
@@ -169,7 +170,7 @@ func (f *challenger) selection(
 ) (s client.Selection, err error) {
 	s = client.Selection{TableRows: t.Rows.Len(), Sampled: f.rows == nil && !f.all}
 	for _, text := range f.rows {
-		first, last, err := rowRange(text)
+		first, last, err := input.RowRange(text)
 		if err != nil {
 			return s, err
 		}

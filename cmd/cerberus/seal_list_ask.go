@@ -13,6 +13,7 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+	"github.com/cerberus-host/cerberus/cmd/internal/table/input"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/internal/seal/list"
@@ -47,7 +48,7 @@ func notForLists() []string {
 
 // askList asks a sealed list about one key, or screens a table.
 func (g *globals) askList(
-	c *cobra.Command, o *opened, args []string, r Source, f *askFlags,
+	c *cobra.Command, o *opened, args []string, r input.Source, f *askFlags,
 ) (err error) {
 	ctx := c.Context()
 	if err := refuseFlags(c, notForLists(), args[0], "a list", "Brains or libraries"); err != nil {
@@ -57,10 +58,10 @@ func (g *globals) askList(
 		return usage.Errorf("%s is a list, which takes neither --out nor --keep; use --csv, and --record DIR "+
 			"so that a second run pays only for new keys", display.Plain(args[0]))
 	}
-	if r.parquet {
-		r, err = loadParquet(ctx, r)
+	if r.Parquet {
+		r, err = input.LoadParquet(ctx, r)
 	} else {
-		r, err = r.load()
+		r, err = r.Load()
 	}
 	if err != nil {
 		return err
@@ -120,29 +121,29 @@ func screeningError(s *client.Screening, failure error, strict bool) error {
 
 // readKeys returns the keys that the arguments name, and whether the user asked about a single one.
 func readKeys(
-	l *client.List, args []string, r Source, f *askFlags,
+	l *client.List, args []string, r input.Source, f *askFlags,
 ) (table *client.ListRows, single bool, err error) {
-	if len(args) > 1 && every(args, isFile) {
+	if len(args) > 1 && every(args, input.IsFile) {
 		return nil, false, usage.Errorf("screen one file at a time, not %d", len(args))
 	}
-	if r.Name == "" && (takesBytes(l) || !strings.HasPrefix(args[0], "{") || !json.Valid(r.bytes)) {
+	if r.Name == "" && (takesBytes(l) || !strings.HasPrefix(args[0], "{") || !json.Valid(r.Bytes)) {
 		table, err = argumentKey(l, args)
 		return table, true, err
 	}
 	first, options := 1, f.rows.RowOptions
 	options.NoHeader = f.list.noHeader
 	if f.row != "" {
-		if first, options.Limit, err = rowRange(f.row); err != nil {
+		if first, options.Limit, err = input.RowRange(f.row); err != nil {
 			return nil, false, err
 		}
 	}
 	// A single piped password is the key, even if it looks like JSON.
-	piped := takesBytes(l) && !every(args, isFile) && len(options.Columns) == 0 &&
-		!bytes.Contains(bytes.TrimSpace(r.bytes), []byte("\n")) && !ingest.IsWorkbook(r.bytes)
+	piped := takesBytes(l) && !every(args, input.IsFile) && len(options.Columns) == 0 &&
+		!bytes.Contains(bytes.TrimSpace(r.Bytes), []byte("\n")) && !ingest.IsWorkbook(r.Bytes)
 	if f.list.lines || piped {
-		table, err = l.ReadLines(r.bytes, options)
+		table, err = l.ReadLines(r.Bytes, options)
 	} else {
-		table, err = l.ReadKeys(r.bytes, r.contentName(), options)
+		table, err = l.ReadKeys(r.Bytes, r.ContentName(), options)
 	}
 	if err != nil {
 		return nil, false, err
@@ -152,7 +153,7 @@ func readKeys(
 			len(table.List))
 	}
 	table.List, table.Keys = table.List[first-1:], table.Keys[first-1:]
-	return table, len(table.Keys) == 1 && (f.row != "" || !every(args, isFile)), nil
+	return table, len(table.Keys) == 1 && (f.row != "" || !every(args, input.IsFile)), nil
 }
 
 // takesBytes reports whether a list's key is one exact column, for which an argument such as

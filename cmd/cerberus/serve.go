@@ -23,6 +23,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/frontend/loopback"
 	"github.com/cerberus-host/cerberus/cmd/internal/frontend/score"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+	"github.com/cerberus-host/cerberus/cmd/internal/table/input"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/tlsfiles"
 	scorev1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/score/v1"
@@ -268,21 +269,21 @@ func (f *scoreFlags) keepPrice(_ context.Context, e gateway.Estimate) error {
 // parquetRows returns the rows of a Parquet file as JSON objects, up to one more than a call may
 // have. The first has a member for every column.
 func parquetRows(ctx context.Context, file []byte) (rows []json.RawMessage, _ error) {
-	r, done, err := spool(bytes.NewReader(file), "the body")
+	r, done, err := input.Spool(bytes.NewReader(file), "the body")
 	defer done()
 	if err != nil {
 		return nil, err
 	}
-	if r, err = loadParquet(ctx, r); err != nil {
+	if r, err = input.LoadParquet(ctx, r); err != nil {
 		return nil, fmt.Errorf("%w: %w", client.ErrUsage, err)
 	}
-	for line := range bytes.Lines(r.bytes) {
+	for line := range bytes.Lines(r.Bytes) {
 		if rows = append(rows, line); len(rows) > gateway.BatchRowsMax {
 			break
 		}
 	}
 	first := make(map[string]json.RawMessage)
-	for _, name := range r.columns {
+	for _, name := range r.Columns {
 		first[name] = nil
 	}
 	if len(rows) > 0 && json.Unmarshal(rows[0], &first) == nil {

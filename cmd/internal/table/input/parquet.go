@@ -1,4 +1,4 @@
-package main
+package input
 
 import (
 	"context"
@@ -19,7 +19,7 @@ import (
 // ParquetCommand is the name of the hidden command that reads a Parquet file.
 const ParquetCommand = "read-parquet"
 
-func openParquet(ctx context.Context, r Source) (*parquet.File, error) {
+func OpenParquet(ctx context.Context, r Source) (*parquet.File, error) {
 	self, err := os.Executable()
 	if err != nil {
 		return nil, fmt.Errorf("find this program: %w", err)
@@ -31,12 +31,12 @@ func openParquet(ctx context.Context, r Source) (*parquet.File, error) {
 	return file, nil
 }
 
-// openParquet opens the columns of a Parquet file that the Brain reads or that are kept, and
+// OpenParquet opens the columns of a Parquet file that the Brain reads or that are kept, and
 // returns the names of the others.
 func (t *Table) openParquet(
 	ctx context.Context, brain Model, r Source, o Options,
 ) (unread []string, _ error) {
-	file, err := openParquet(ctx, r)
+	file, err := OpenParquet(ctx, r)
 	if err != nil {
 		return nil, err
 	}
@@ -46,7 +46,7 @@ func (t *Table) openParquet(
 	}
 	// One empty row shows which columns the Brain reads.
 	header, err := brain.OpenRows(ctx, client.RowSource{
-		Open: Source{bytes: []byte("{}")}.open, Columns: all, Count: 1,
+		Open: Source{Bytes: []byte("{}")}.Open, Columns: all, Count: 1,
 	}, o.Rows)
 	if err != nil {
 		return nil, withUnevenFiles(err, file.Columns)
@@ -80,7 +80,7 @@ func (t *Table) openParquet(
 		case c.Range:
 			t.notices = append(t.notices, fmt.Sprintf("the pandas index %.80q is not copied to the result; "+
 				"name it in --keep", c.Name))
-		case !c.InPath || t.info.IsDir():
+		case !c.InPath || t.Info.IsDir():
 			unread = append(unread, c.Name)
 		}
 	}
@@ -105,7 +105,7 @@ func (t *Table) openParquet(
 
 // note records a column that is read.
 func (t *Table) note(c parquet.Column) {
-	t.schema = append(t.schema, c)
+	t.Schema = append(t.Schema, c)
 	if c.InPath {
 		t.inPath = append(t.inPath, c.Name)
 	}
@@ -132,13 +132,13 @@ func withUnevenFiles(err error, columns []parquet.Column) error {
 // The directories above a single file need not belong to its table.
 func (t *Table) copiesByDefault(c parquet.Column, o Options) bool {
 	return len(o.Keep) == 0 && c.Kind != parquet.Unsupported && rows.IsIdentifier(c.Name) &&
-		!ingest.HasColumn(c.Name, o.Rows.Ignore) && (!c.InPath || t.info.IsDir()) && !c.Range
+		!ingest.HasColumn(c.Name, o.Rows.Ignore) && (!c.InPath || t.Info.IsDir()) && !c.Range
 }
 
 // verifyParquet compares some columns with the file's statistics, up to the last row that the value
 // of --row selects.
 func verifyParquet(ctx context.Context, file *parquet.File, columns []int, name, row string) error {
-	_, last, err := rowRange(row)
+	_, last, err := RowRange(row)
 	if err != nil { // There is no range, or it is refused later.
 		last = file.Rows
 	}
@@ -148,9 +148,9 @@ func verifyParquet(ctx context.Context, file *parquet.File, columns []int, name,
 	return err
 }
 
-// loadParquet returns the flat columns of a Parquet file as JSON Lines in memory.
-func loadParquet(ctx context.Context, r Source) (Source, error) {
-	file, err := openParquet(ctx, r)
+// LoadParquet returns the flat columns of a Parquet file as JSON Lines in memory.
+func LoadParquet(ctx context.Context, r Source) (Source, error) {
+	file, err := OpenParquet(ctx, r)
 	if err != nil {
 		return r, err
 	}
@@ -173,7 +173,7 @@ func loadParquet(ctx context.Context, r Source) (Source, error) {
 	defer func() { _ = lines.Close() }()
 	r, err = readBounded(lines, strings.TrimSuffix(r.Name, ".parquet")+".jsonl")
 	for _, i := range flat {
-		r.columns = append(r.columns, file.Columns[i].Name)
+		r.Columns = append(r.Columns, file.Columns[i].Name)
 	}
 	return r, err
 }

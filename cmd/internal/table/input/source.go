@@ -1,4 +1,4 @@
-package main
+package input
 
 import (
 	"bytes"
@@ -21,25 +21,25 @@ import (
 
 // A Source is the input of a question or table.
 type Source struct {
-	bytes []byte
-	// notices are those of the row of a table that bytes were made from.
-	notices []string
+	Bytes []byte
+	// Notices are those of the row of a table that bytes were made from.
+	Notices []string
 	// Name is the name of its source, or empty for an argument.
 	Name string
 	// OnDisk, if not nil, is a table of the given size that is not in bytes.
 	OnDisk  *os.File
 	size    int64
-	parquet bool
-	// columns are those of a result of [loadParquet], whose rows omit nulls.
-	columns []string
+	Parquet bool
+	// Columns are those of a result of [LoadParquet], whose rows omit nulls.
+	Columns []string
 	// compression is the format of a compressed file. size and bytes are then those of its content.
 	compression compressed.Format
 	// openHashed, if not nil, opens the content and fails where it differs from the hashed one.
 	openHashed func() (io.ReadCloser, error)
 }
 
-// contentName returns the name that the file would have without its compression.
-func (r Source) contentName() string {
+// ContentName returns the name that the file would have without its compression.
+func (r Source) ContentName() string {
 	if r.compression == nil {
 		return r.Name
 	}
@@ -49,11 +49,11 @@ func (r Source) contentName() string {
 // long reports whether the content is read as a stream.
 func (r Source) long() bool {
 	return r.size > BytesMax ||
-		r.size >= streamedBytesMin && (r.compression != nil || hasTableName(r.Name))
+		r.size >= streamedBytesMin && (r.compression != nil || HasTableName(r.Name))
 }
 
-// decompress verifies a compressed file, and loads its content unless that is long.
-func (r Source) decompress(ctx context.Context) (_ Source, err error) {
+// Decompress verifies a compressed file, and loads its content unless that is long.
+func (r Source) Decompress(ctx context.Context) (_ Source, err error) {
 	if r.compression == nil {
 		return r, nil
 	}
@@ -63,11 +63,11 @@ func (r Source) decompress(ctx context.Context) (_ Source, err error) {
 	} else if err != nil || r.long() {
 		return r, err
 	}
-	return r.load()
+	return r.Load()
 }
 
-// open returns the content from its beginning.
-func (r Source) open() (io.ReadCloser, error) {
+// Open returns the content from its beginning.
+func (r Source) Open() (io.ReadCloser, error) {
 	if r.openHashed != nil {
 		return r.openHashed()
 	}
@@ -76,18 +76,18 @@ func (r Source) open() (io.ReadCloser, error) {
 	} else if r.OnDisk != nil {
 		return io.NopCloser(io.NewSectionReader(r.OnDisk, 0, r.size)), nil
 	}
-	return io.NopCloser(bytes.NewReader(r.bytes)), nil
+	return io.NopCloser(bytes.NewReader(r.Bytes)), nil
 }
 
-// load returns the request with its bytes in memory.
-func (r Source) load() (Source, error) {
+// Load returns the request with its bytes in memory.
+func (r Source) Load() (Source, error) {
 	if r.OnDisk == nil {
 		return r, nil
 	}
-	if r.parquet && r.size == 0 {
+	if r.Parquet && r.size == 0 {
 		return r, usage.Errorf("%s is a directory; name one of its files", display.Plain(r.Name))
 	}
-	content, err := r.open()
+	content, err := r.Open()
 	if err != nil {
 		return r, err
 	}
@@ -104,8 +104,8 @@ const (
 	streamedBytesMin = 1 << 20
 )
 
-// hasTableName reports whether a file's extension is that of a table.
-func hasTableName(name string) bool {
+// HasTableName reports whether a file's extension is that of a table.
+func HasTableName(name string) bool {
 	return slices.Contains([]string{
 		".csv", ".tsv", ".tab", ".jsonl", ".ndjson", ".xlsx", ".xlsm", ".xls", ".parquet",
 	}, strings.ToLower(filepath.Ext(name)))
@@ -120,8 +120,8 @@ func Open(argument string, stdin io.Reader) (_ Source, done func(), _ error) {
 
 	switch {
 	case argument == "-":
-	case !isFile(argument):
-		return Source{bytes: []byte(argument)}, done, nil
+	case !IsFile(argument):
+		return Source{Bytes: []byte(argument)}, done, nil
 	default:
 		name = argument[1:]
 		f, err := os.Open(name)
@@ -141,14 +141,14 @@ func Open(argument string, stdin io.Reader) (_ Source, done func(), _ error) {
 		return Source{}, done, fmt.Errorf("read request from %s: %w", name, err)
 	}
 	if len(head) <= BytesMax && !parquet.Is(head) && compressed.Detect(head) == nil {
-		return Source{bytes: head, Name: name, size: int64(len(head))}, done, nil
+		return Source{Bytes: head, Name: name, size: int64(len(head))}, done, nil
 	}
 	defer done()
-	return spool(io.MultiReader(bytes.NewReader(head), in), name)
+	return Spool(io.MultiReader(bytes.NewReader(head), in), name)
 }
 
-// openFile is [Open] for a file's name, which may begin with "@".
-func openFile(name string) (_ Source, done func(), _ error) {
+// OpenFile is [Open] for a file's name, which may begin with "@".
+func OpenFile(name string) (_ Source, done func(), _ error) {
 	return Open("@"+strings.TrimPrefix(name, "@"), nil)
 }
 
@@ -157,20 +157,20 @@ func openFile(name string) (_ Source, done func(), _ error) {
 func leaveOnDisk(f *os.File, name string) (Source, bool) {
 	info, err := f.Stat()
 	if err == nil && info.IsDir() {
-		return Source{Name: name, OnDisk: f, parquet: true}, true
+		return Source{Name: name, OnDisk: f, Parquet: true}, true
 	}
 	if err != nil || !info.Mode().IsRegular() {
 		return Source{}, false
 	}
 	head := make([]byte, 16)
 	n, _ := f.ReadAt(head, 0) // A later read reports the error.
-	r := Source{Name: name, OnDisk: f, size: info.Size(), parquet: parquet.Is(head[:n])}
+	r := Source{Name: name, OnDisk: f, size: info.Size(), Parquet: parquet.Is(head[:n])}
 	r.compression = compressed.Detect(head[:n])
-	return r, r.parquet || r.compression != nil || r.long()
+	return r, r.Parquet || r.compression != nil || r.long()
 }
 
-// spool copies a pipe to a temporary file, because a table is read twice.
-func spool(in io.Reader, name string) (_ Source, done func(), err error) {
+// Spool copies a pipe to a temporary file, because a table is read twice.
+func Spool(in io.Reader, name string) (_ Source, done func(), err error) {
 	f, err := os.CreateTemp("", "cerberus-table-")
 	if err != nil {
 		return Source{}, func() {}, fmt.Errorf("copy %s: %w", name, err)
@@ -184,17 +184,17 @@ func spool(in io.Reader, name string) (_ Source, done func(), err error) {
 	return r, done, nil
 }
 
-// readRequest reads one request from the argument, a file or standard input.
-func readRequest(in io.Reader, args []string) ([]byte, error) {
-	r, err := readSource(in, args)
-	if err == nil && len(r.bytes) > abi.RequestBytesMax {
-		err = usage.Errorf("the request is %d bytes; the limit is %d", len(r.bytes), abi.RequestBytesMax)
+// ReadRequest reads one request from the argument, a file or standard input.
+func ReadRequest(in io.Reader, args []string) ([]byte, error) {
+	r, err := ReadSource(in, args)
+	if err == nil && len(r.Bytes) > abi.RequestBytesMax {
+		err = usage.Errorf("the request is %d bytes; the limit is %d", len(r.Bytes), abi.RequestBytesMax)
 	}
-	return r.bytes, err
+	return r.Bytes, err
 }
 
-// readSource reads the input from the argument, a file or standard input.
-func readSource(in io.Reader, args []string) (Source, error) {
+// ReadSource reads the input from the argument, a file or standard input.
+func ReadSource(in io.Reader, args []string) (Source, error) {
 	src := "-"
 	if len(args) > 0 {
 		src = args[0]
@@ -211,7 +211,7 @@ func readSource(in io.Reader, args []string) (Source, error) {
 		r, err := readBounded(f, file)
 		return r, errors.Join(err, f.Close())
 	default:
-		return Source{bytes: []byte(src)}, nil
+		return Source{Bytes: []byte(src)}, nil
 	}
 }
 
@@ -223,22 +223,22 @@ func readBounded(r io.Reader, name string) (Source, error) {
 	if len(b) > BytesMax {
 		return Source{}, usage.Errorf("%s is larger than %d MiB", name, BytesMax>>20)
 	}
-	return Source{bytes: b, Name: name, size: int64(len(b))}, nil
+	return Source{Bytes: b, Name: name, size: int64(len(b))}, nil
 }
 
-func isFile(arg string) bool { return strings.HasPrefix(arg, "@") }
+func IsFile(arg string) bool { return strings.HasPrefix(arg, "@") }
 
-// loadFile reads a table's file into memory. Parquet becomes JSON Lines.
-func loadFile(ctx context.Context, name string) ([]byte, error) {
-	r, done, err := openFile(name)
+// LoadFile reads a table's file into memory. Parquet becomes JSON Lines.
+func LoadFile(ctx context.Context, name string) ([]byte, error) {
+	r, done, err := OpenFile(name)
 	defer done()
-	if err == nil && r.parquet {
-		r, err = loadParquet(ctx, r)
+	if err == nil && r.Parquet {
+		r, err = LoadParquet(ctx, r)
 	} else if err == nil {
-		r, err = r.decompress(ctx)
+		r, err = r.Decompress(ctx)
 	}
 	if err == nil {
-		r, err = r.load()
+		r, err = r.Load()
 	}
-	return r.bytes, err
+	return r.Bytes, err
 }

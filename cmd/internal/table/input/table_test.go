@@ -1,4 +1,4 @@
-package main
+package input
 
 import (
 	"archive/zip"
@@ -37,8 +37,8 @@ func TestChatIsUnpackedFromALargeArchive(t *testing.T) {
 	onDisk, large := leaveOnDisk(file, file.Name())
 	table := new(Table)
 	r, err := table.unpackChat(onDisk)
-	if !large || err != nil || string(r.bytes) != "Ann: _chat.txt" || !table.short ||
+	if !large || err != nil || string(r.Bytes) != "Ann: _chat.txt" || !table.Short ||
 		len(table.archiveWarnings) != 1 {
-		t.Errorf("got %q, %+v, %v", r.bytes, table, err)
+		t.Errorf("got %q, %+v, %v", r.Bytes, table, err)
 	}
 }

@@ -1,4 +1,4 @@
-package main
+package input
 
 import (
 	"bytes"
@@ -35,13 +35,13 @@ type Model interface {
 type Table struct {
 	*client.Rows
 
-	name string
-	// info is nil unless the table is a file.
-	info fs.FileInfo
-	// short reports that the table is text or a workbook of at most BytesMax.
-	short bool
-	// schema has the columns that are read from a Parquet file.
-	schema []parquet.Column
+	Name string
+	// Info is nil unless the table is a file.
+	Info fs.FileInfo
+	// Short reports that the table is text or a workbook of at most BytesMax.
+	Short bool
+	// Schema has the columns that are read from a Parquet file.
+	Schema []parquet.Column
 	// unread lists the other columns of a Parquet file.
 	unread []string
 	// inPath lists the columns that come from the names of directories.
@@ -50,8 +50,8 @@ type Table struct {
 	notices []string
 	// archiveWarnings are those about an archive that was unpacked before the table was read.
 	archiveWarnings []string
-	// content is nil without --out-dir.
-	content *job.Input
+	// Content is nil without --out-dir.
+	Content *job.Input
 }
 
 // Options say how a table is read. Errors name the flags of "cerberus ask" that set them.
@@ -70,12 +70,12 @@ type Options struct {
 	Chats bool
 }
 
-// readTable opens the table in a source for a model.
-func readTable(
+// ReadTable opens the table in a source for a model.
+func ReadTable(
 	ctx context.Context, model Model, r Source, o Options,
 ) (_ *Table, err error) {
 	info, _ := os.Stat(r.Name) // A pipe has no description.
-	table := &Table{name: r.Name, info: info, short: !r.parquet && r.size <= BytesMax}
+	table := &Table{Name: r.Name, Info: info, Short: !r.Parquet && r.size <= BytesMax}
 
 	if o.Chats {
 		r, err = table.unpackChat(r)
@@ -84,15 +84,15 @@ func readTable(
 		}
 	}
 
-	if o.Hash && !r.parquet {
-		r.openHashed, err = table.hash(ctx, r.open)
+	if o.Hash && !r.Parquet {
+		r.openHashed, err = table.hash(ctx, r.Open)
 		if err != nil {
 			return nil, err
 		}
 	}
 
 	switch {
-	case r.parquet:
+	case r.Parquet:
 		table.unread, err = table.openParquet(ctx, model, r, o)
 	case len(o.Keep) > 0 && !o.ToFile:
 		err = usage.Errorf("--keep applies to Parquet files and to --out")
@@ -100,7 +100,7 @@ func readTable(
 		err = usage.Errorf("--keep-types needs a Parquet input, which %s is not", display.Plain(r.Name))
 	case o.ToFile && isEmptyJSON(r):
 		table.Rows = &client.Rows{Columns: o.Keep}
-	case o.Chats && table.short: // A stream cannot read a chat.
+	case o.Chats && table.Short: // A stream cannot read a chat.
 		table.Rows, err = readWhole(model, r, o)
 	default:
 		table.Rows, err = openText(ctx, model, r, o)
@@ -130,8 +130,8 @@ func (t *Table) Notices() (lines []string) {
 // isEmptyJSON reports whether a file is JSON without rows, which has no columns either. Any other
 // empty file lacks its header, as after a failed export.
 func isEmptyJSON(r Source) bool {
-	text := string(bytes.Trim(r.bytes, "\ufeff \t\r\n"))
-	ext := strings.ToLower(filepath.Ext(r.contentName()))
+	text := string(bytes.Trim(r.Bytes, "\ufeff \t\r\n"))
+	ext := strings.ToLower(filepath.Ext(r.ContentName()))
 	return text == "[]" ||
 		text == "" && r.OnDisk == nil && slices.Contains([]string{".jsonl", ".ndjson", ".json"}, ext)
 }
@@ -144,7 +144,7 @@ func openText(
 ) (stream *client.Rows, err error) {
 	options := o.Rows
 	if (r.OnDisk != nil || o.ToFile) && options.Sheet == "" {
-		stream, err = brain.OpenRows(ctx, client.RowSource{Open: r.open}, options)
+		stream, err = brain.OpenRows(ctx, client.RowSource{Open: r.Open}, options)
 		if r.size > BytesMax || err == nil && (stream.Err() == nil || o.ToFile) {
 			return stream, err
 		}
@@ -165,23 +165,23 @@ func openText(
 
 // readWhole reads a table into memory, up to the last row that --row selects.
 func readWhole(brain Model, r Source, o Options) (*client.Rows, error) {
-	r, err := r.load()
+	r, err := r.Load()
 	if err != nil {
 		return nil, err
 	}
 
 	options := o.Rows
 	if o.Range != "" {
-		if _, options.Limit, err = rowRange(o.Range); err != nil {
+		if _, options.Limit, err = RowRange(o.Range); err != nil {
 			return nil, err
 		}
 	}
-	return brain.ReadRows(bytes.NewReader(r.bytes), options)
+	return brain.ReadRows(bytes.NewReader(r.Bytes), options)
 }
 
-// keptColumns returns the indices of the columns to copy to an output: the named ones, or else
+// ColumnsToCopy returns the indices of the columns to copy to an output: the named ones, or else
 // those that the Brain does not read.
-func (t *Table) keptColumns(names []string) ([]int, error) {
+func (t *Table) ColumnsToCopy(names []string) ([]int, error) {
 	if len(names) == 0 {
 		return append([]int{}, t.KeptColumns()...), nil
 	}
@@ -206,20 +206,20 @@ func findColumns(columns, names []string) ([]int, error) {
 func (t *Table) hash(
 	ctx context.Context, open func() (io.ReadCloser, error),
 ) (_ func() (io.ReadCloser, error), err error) {
-	t.content, err = job.HashInput(ctx, open)
+	t.Content, err = job.HashInput(ctx, open)
 	if errors.As(err, new(*ingest.InputError)) {
-		return nil, usage.Errorf("%s: %w", display.Plain(t.name), err)
+		return nil, usage.Errorf("%s: %w", display.Plain(t.Name), err)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read %s: %w", display.Plain(t.name), err)
+		return nil, fmt.Errorf("read %s: %w", display.Plain(t.Name), err)
 	}
-	return t.content.Open, nil
+	return t.Content.Open, nil
 }
 
 // unpackChat returns the chat in an archive that is too large for memory, as one with videos is. It
 // returns any other request as it is.
 func (t *Table) unpackChat(r Source) (Source, error) {
-	if r.OnDisk == nil || r.parquet || r.compression != nil {
+	if r.OnDisk == nil || r.Parquet || r.compression != nil {
 		return r, nil
 	}
 
@@ -231,12 +231,12 @@ func (t *Table) unpackChat(r Source) (Source, error) {
 		return r, nil
 	}
 
-	t.short, t.archiveWarnings = true, warnings
-	return Source{bytes: text, Name: r.Name, size: int64(len(text))}, nil
+	t.Short, t.archiveWarnings = true, warnings
+	return Source{Bytes: text, Name: r.Name, size: int64(len(text))}, nil
 }
 
-// rowRange reads "3" or "1-100".
-func rowRange(text string) (first, last int, err error) {
+// RowRange reads "3" or "1-100".
+func RowRange(text string) (first, last int, err error) {
 	from, to, several := strings.Cut(text, "-")
 	if !several {
 		to = from
