@@ -16,6 +16,7 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/seal/audit"
+	"github.com/cerberus-host/cerberus/cmd/internal/seal/auditfiles"
 	"github.com/cerberus-host/cerberus/cmd/internal/table/input"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
@@ -89,12 +90,12 @@ type challenged struct {
 }
 
 func (f *challenger) run(ctx context.Context, o *opened, ref, rows, scores string) error {
-	files, err := openAudit(ctx, rows, scores)
-	defer files.close()
+	files, err := auditfiles.Open(ctx, rows, scores)
+	defer files.Close()
 	if err != nil {
 		return err
 	}
-	m, err := f.openModel(ctx, o, ref, files.module(ctx))
+	m, err := f.openModel(ctx, o, ref, files.Module(ctx))
 	if err != nil {
 		return err
 	}
@@ -106,7 +107,7 @@ func (f *challenger) run(ctx context.Context, o *opened, ref, rows, scores strin
 		return err
 	}
 	o.progress.step("read the table")
-	table, err := files.table(ctx, m, f.reading.RowOptions)
+	table, err := files.Table(ctx, m, f.reading.RowOptions)
 	o.progress.done()
 	if err == nil {
 		err = f.noticeTable(table.Rows)

@@ -14,6 +14,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/seal/audit"
+	"github.com/cerberus-host/cerberus/cmd/internal/seal/auditfiles"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
 	"github.com/cerberus-host/cerberus/internal/seal/certificate"
@@ -80,14 +81,14 @@ func (f *certificateFlags) run(c *cobra.Command, args []string, author string) e
 func (f *certificateFlags) judge(
 	ctx context.Context, o *opened, data []byte, author abi.Address,
 ) (*audit.Verdict, error) {
-	files, err := openAudit(ctx, f.rows, f.scores)
-	defer files.close()
+	files, err := auditfiles.Open(ctx, f.rows, f.scores)
+	defer files.Close()
 	if err != nil {
 		return nil, err
 	}
 	cert, err := o.VerifyCertificate(ctx, data, f.requester)
 	if err == nil && !author.IsZero() {
-		err = checkAuthor(cert, author)
+		err = audit.CheckAuthor(cert, author)
 	} else if err == nil && cert.Requester != o.Address() {
 		err = usage.Errorf("the requester could pose as the vendor: get the vendor's address from the vendor " +
 			"itself, and pass it with --author")
@@ -96,22 +97,12 @@ func (f *certificateFlags) judge(
 		return nil, err
 	}
 	o.progress.step("read the table")
-	table, err := files.table(ctx, cert.Model, f.reading.RowOptions)
+	table, err := files.Table(ctx, cert.Model, f.reading.RowOptions)
 	o.progress.done()
 	if err != nil {
 		return nil, err
 	}
 	return table.Judge(ctx, cert)
-}
-
-// checkAuthor refuses another author's certificate, which the requester could have forged alone.
-func checkAuthor(c *client.Certificate, author abi.Address) error {
-	if c.Model.Author == author {
-		return nil
-	}
-	return fmt.Errorf("%w: the certificate is signed by %s, not by the author %s",
-		client.ErrVerification,
-		c.Model.Author, author)
 }
 
 // gradeCertificate returns the module of an exam that a certificate is for, and its grade.
@@ -136,7 +127,7 @@ func (f *grader) gradeCertificate(
 		return module, nil, fmt.Errorf("find its author: %w", err)
 	}
 	table, err := cert.Model.ReadRows(bytes.NewReader(f.data.bytes), f.rows.RowOptions)
-	if err = cmp.Or(checkAuthor(cert, seal.Author), err); err != nil {
+	if err = cmp.Or(audit.CheckAuthor(cert, seal.Author), err); err != nil {
 		return module, nil, err
 	}
 	grade, err := audit.Grade(ctx, cert, table)

@@ -1,4 +1,4 @@
-package main
+package auditfiles
 
 import (
 	"cmp"
@@ -20,17 +20,17 @@ import (
 	"github.com/cerberus-host/cerberus/internal/rows"
 )
 
-// auditFiles are a table and its result, which stay on disk if they are long, or else a request to
+// Files are a table and its result, which stay on disk if they are long, or else a request to
 // the scoring server and its reply.
-type auditFiles struct {
+type Files struct {
 	// scores has no file for an exam.
 	rows, scores input.Source
 	done         []func()
 }
 
-// openAudit opens the files. The caller must close the result, even after an error.
-func openAudit(ctx context.Context, rows, scores string) (f *auditFiles, err error) {
-	f = new(auditFiles)
+// Open opens the files. The caller must close the result, even after an error.
+func Open(ctx context.Context, rows, scores string) (f *Files, err error) {
+	f = new(Files)
 	open := func(name string) (input.Source, error) {
 		r, done, err := input.OpenFile(name)
 		if f.done = append(f.done, done); err != nil {
@@ -44,14 +44,14 @@ func openAudit(ctx context.Context, rows, scores string) (f *auditFiles, err err
 	return f, err
 }
 
-func (f *auditFiles) close() {
+func (f *Files) Close() {
 	for _, done := range f.done {
 		done()
 	}
 }
 
-// module returns the first module that the scores name, or "".
-func (f *auditFiles) module(ctx context.Context) string {
+// Module returns the first module that the scores name, or "".
+func (f *Files) Module(ctx context.Context) string {
 	for a := range f.answers(ctx, nil, nil) { // An error appears again when the scores are read.
 		if a.Module != "" {
 			return a.Module
@@ -60,8 +60,8 @@ func (f *auditFiles) module(ctx context.Context) string {
 	return ""
 }
 
-// table reads the files for a model.
-func (f *auditFiles) table(
+// Table reads the files for a model.
+func (f *Files) Table(
 	ctx context.Context, m *client.CommittedModel, options client.RowOptions,
 ) (*audit.Table, error) {
 	in, err := f.readRows(ctx, m, options)
@@ -83,7 +83,7 @@ func (f *auditFiles) table(
 }
 
 // readRows reads the rows of the table, or those of the saved request.
-func (f *auditFiles) readRows(
+func (f *Files) readRows(
 	ctx context.Context, m *client.CommittedModel, options client.RowOptions,
 ) (*client.Rows, error) {
 	if saved, ok := score.ParseRequest(f.rows.Bytes); ok {
@@ -98,7 +98,7 @@ func (f *auditFiles) readRows(
 }
 
 // answers yields the recorded answers with the named identifiers and numbers.
-func (f *auditFiles) answers(
+func (f *Files) answers(
 	ctx context.Context, ids, names []string,
 ) iter.Seq2[csvask.Recorded, error] {
 	if saved, ok := score.ParseReply(f.scores.Bytes); ok {
