@@ -137,7 +137,7 @@ func (g *globals) register(
 ) error {
 	v, err := o.RegisterFrom(ctx, id, module, model)
 	if errors.Is(err, client.ErrRefused) {
-		return fmt.Errorf("%w%s", err, slotAdvice(ctx, o, id, module))
+		return fmt.Errorf("%w%s", err, slotAdvice(ctx, o.Client, id, module))
 	}
 	if err != nil {
 		return err
@@ -182,9 +182,9 @@ func (g *globals) warnOfModel(module []byte) error {
 
 // takenSlots returns the slot of the Brain with a name, or 0, and those of all Brains and seals.
 func takenSlots(
-	ctx context.Context, o *opened, name string,
+	ctx context.Context, c *client.Client, name string,
 ) (own abi.BrainID, taken map[abi.BrainID]bool, err error) {
-	brains, err := o.Brains(ctx)
+	brains, err := c.Brains(ctx)
 	if err != nil {
 		return 0, nil, err
 	}
@@ -194,7 +194,7 @@ func takenSlots(
 			own = abi.BrainID(b.GetNumber())
 		}
 	}
-	seals, _ := o.Seals(ctx) // If they cannot be listed, the cluster still refuses their slots.
+	seals, _ := c.Seals(ctx) // If they cannot be listed, the cluster still refuses their slots.
 	for _, s := range seals {
 		taken[s.Brain] = true
 	}
@@ -203,12 +203,12 @@ func takenSlots(
 
 // slotAdvice names a free slot if the given one holds a seal, or a Brain with another name than the
 // module's.
-func slotAdvice(ctx context.Context, o *opened, id abi.BrainID, module []byte) string {
+func slotAdvice(ctx context.Context, c *client.Client, id abi.BrainID, module []byte) string {
 	m, err := abi.ModuleManifest(module)
 	if err != nil {
 		return ""
 	}
-	own, taken, err := takenSlots(ctx, o, m.Name)
+	own, taken, err := takenSlots(ctx, c, m.Name)
 	if err != nil || own != 0 {
 		return ""
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/billing"
 	"github.com/cerberus-host/cerberus/host/hosttest"
 	"github.com/cerberus-host/cerberus/internal/slowtest"
 	"github.com/cerberus-host/cerberus/proofs/typed"
@@ -34,7 +35,7 @@ func TestReclaim(t *testing.T) {
 	c, err := client.New(client.Config{Node: p.nodes[0].URL, Store: store, Now: now})
 	check(err)
 	defer c.Close()
-	terms, err := presetTerms("community")
+	terms, err := billing.PresetTerms("community")
 	check(errors.Join(err, c.SetNetwork(ctx, terms)))
 	owner := c.Address()
 	_, err = c.IssueUnits(ctx, &cerberusv1.IssueUnitsRequest{To: owner[:], Amount: "102400000"})

@@ -60,7 +60,8 @@ func (g *globals) initCluster(ctx context.Context, o *opened, dir string) error 
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return usage.Wrap(fmt.Errorf("create directory: %w", err))
 	}
-	setup, err := createSetup(ctx, o, f.SetupDir)
+	setup, err := createSetup(ctx, o.Client, f.SetupDir, o.progress.steps)
+	o.progress.done()
 	if err != nil {
 		return err
 	}

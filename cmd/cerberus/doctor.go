@@ -297,8 +297,8 @@ func (f *findings) checkCluster(
 	}
 	f.add("brains", err, text)
 	if slices.ContainsFunc(brains, func(b *cerberusv1.Brain) bool { return b.GetPrice() != "" }) {
-		n, err := nodeBonds(ctx, o)
-		f.add("prices", cmp.Or(err, checkBonds(n, brains)), "bonds cover the prices of questions")
+		n, err := billing.NodeBonds(ctx, o.Client)
+		f.add("prices", cmp.Or(err, billing.CheckBonds(n, brains)), "bonds cover the prices of questions")
 	}
 	if !f.add("nodes", cmp.Or(nodesErr, checkSilent(nodes, cuts)),
 		fmt.Sprintf("%d, all alive", len(nodes))) && nodesErr != nil {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/billing"
 	"github.com/cerberus-host/cerberus/cmd/internal/home"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/internal/phases"
@@ -113,7 +114,7 @@ func (f *findings) checkQuestion(
 func (f *findings) checkMiners(
 	ctx context.Context, o *opened, nodes []*cerberusv1.Node, brains []*cerberusv1.Brain,
 ) {
-	needsTasks := func(b *cerberusv1.Brain) bool { return !takesVouchers(b) }
+	needsTasks := func(b *cerberusv1.Brain) bool { return !billing.TakesVouchers(b) }
 	if slices.ContainsFunc(nodes, (*cerberusv1.Node).GetMiner) ||
 		!slices.ContainsFunc(brains, needsTasks) {
 		return

@@ -4,42 +4,15 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/billing"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
-	"github.com/cerberus-host/cerberus/raftstore/ledger"
 )
-
-// presetVendor names the terms under which an author sells the answers of a seal.
-const presetVendor = "vendor"
-
-// presets returns the named terms. Nodes write the names of [ledger.Presets] into the replicated
-// audit log, so a later preset is known only here, and nodes call it "own".
-func presets() []ledger.Preset {
-	vendor := ledger.Terms{PaidOn: ledger.PaidOnResult, Miner: 10, Owner: 90}
-	return append(ledger.Presets(), ledger.Preset{Name: presetVendor, Terms: vendor})
-}
-
-// presetTerms returns the rules that a preset stands for.
-func presetTerms(name string) (*cerberusv1.Terms, error) {
-	var names []string
-	for _, p := range presets() {
-		if p.Name == name {
-			t := p.Terms
-			return &cerberusv1.Terms{
-				PaidOn: cerberusv1.PaidOn(t.PaidOn), MinerShare: t.Miner, ValidatorShare: t.Validators,
-				OwnerShare: t.Owner, FundShare: t.Fund, BondPrices: t.BondPrices, Licences: t.Licences,
-				Transfers: t.Transfers,
-			}, nil
-		}
-		names = append(names, p.Name)
-	}
-	return nil, usage.Errorf("unknown preset %.20q: choose %s", name, strings.Join(names, ", "))
-}
 
 // presetName returns the name of the preset with some terms, or "own".
 func presetName(t *cerberusv1.Terms) string {
-	for _, p := range presets() {
-		if terms, _ := presetTerms(p.Name); newTermsView(terms) == newTermsView(t) {
+	for _, p := range billing.Presets() {
+		if terms, _ := billing.PresetTerms(p.Name); newTermsView(terms) == newTermsView(t) {
 			return p.Name
 		}
 	}

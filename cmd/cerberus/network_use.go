@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/billing"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -36,7 +37,7 @@ func newNetworkUse(g *globals) *cobra.Command {
 	var dry bool
 	var values []string
 	var names []cobra.Completion
-	for _, p := range presets() {
+	for _, p := range billing.Presets() {
 		names = append(names, p.Name)
 	}
 	c := &cobra.Command{
@@ -49,7 +50,7 @@ func newNetworkUse(g *globals) *cobra.Command {
 		var terms *cerberusv1.Terms
 		var own *shares
 		if len(args) > 0 {
-			terms, err = presetTerms(args[0])
+			terms, err = billing.PresetTerms(args[0])
 		} else if len(values) == 0 {
 			err = usage.Errorf("name a preset, or give --shares; see `cerberus network use --help`")
 		}

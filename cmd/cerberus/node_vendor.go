@@ -13,6 +13,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/billing"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/config"
@@ -60,27 +61,18 @@ func (g *globals) startVendor(
 	if err != nil {
 		return nil, err
 	}
-	if _, admin, err := adminRoles(ctx, o); err == nil && !admin {
+	if _, admin, err := adminRoles(ctx, o.Client); err == nil && !admin {
 		log.WarnContext(ctx, "this home is not the cluster's: its account is no admin, and can neither "+
 			"sell nor invoice; restart with the original --home or its backup", "account", o.Address())
 	}
-	if err := useVendorTerms(ctx, o); err != nil {
+	if err := useVendorTerms(ctx, o.Client); err != nil {
 		return nil, errors.Join(err, o.close(ctx))
 	}
+
 	running, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup
-	wg.Go(func() {
-		for running.Err() == nil {
-			err := own.lockSeals(running, func() error { return renewSeals(running, o.Client, log) })
-			if err != nil && running.Err() == nil {
-				log.WarnContext(ctx, "renewing the seals failed", "error", err)
-			}
-			select {
-			case <-time.After(renewalInterval):
-			case <-running.Done():
-			}
-		}
-	})
+	wg.Go(func() { keepRenewed(running, o.Client, own.home, log) })
+
 	return func() {
 		cancel()
 		wg.Wait()
@@ -106,17 +98,35 @@ func renewSeals(ctx context.Context, c *client.Client, log *slog.Logger) error {
 }
 
 // useVendorTerms gives a cluster without prices the terms "vendor".
-func useVendorTerms(ctx context.Context, o *opened) error {
-	network, err := o.Network(ctx)
+func useVendorTerms(ctx context.Context, c *client.Client) error {
+	network, err := c.Network(ctx)
 	if err != nil || network.GetTerms().GetPaidOn() != cerberusv1.PaidOn_PAID_ON_UNSPECIFIED {
 		return err
 	}
-	terms, err := presetTerms(presetVendor)
+	terms, err := billing.PresetTerms(billing.PresetVendor)
 	if err != nil {
 		return err
 	}
-	if err := o.SetNetwork(ctx, terms); err != nil {
+	if err := c.SetNetwork(ctx, terms); err != nil {
 		return fmt.Errorf("--vendor: %w", err)
 	}
 	return nil
+}
+
+// keepRenewed renews the seals of a home when they are due, until ctx ends. It logs failures, and
+// tries again later.
+func keepRenewed(ctx context.Context, c *client.Client, home string, log *slog.Logger) {
+	renew := func() error { return renewSeals(ctx, c, log) }
+
+	for ctx.Err() == nil {
+		err := withLock(ctx, home, func() {}, renew)
+		if err != nil && ctx.Err() == nil {
+			log.WarnContext(ctx, "renewing the seals failed", "error", err)
+		}
+
+		select {
+		case <-time.After(renewalInterval):
+		case <-ctx.Done():
+		}
+	}
 }

@@ -109,14 +109,14 @@ func (h *pipeHandler) register(ctx context.Context, c *pipe.Call) (any, error) {
 		return nil, fmt.Errorf("%w: %w", client.ErrUsage, err)
 	}
 	o, digest := h.gateway.opened, abi.SumDigest(module)
-	id, err := slotFor(ctx, o, m.Name, c.Brain)
+	id, err := slotFor(ctx, o.Client, m.Name, c.Brain)
 	if err != nil {
 		return nil, err
 	}
 	v, err := o.RegisterFrom(ctx, id, module, model)
 	if errors.Is(err, client.ErrRefused) && c.Brain == 0 {
 		// Another process may have taken the slot meanwhile.
-		if next, _ := slotFor(ctx, o, m.Name, 0); next > id {
+		if next, _ := slotFor(ctx, o.Client, m.Name, 0); next > id {
 			return h.register(ctx, c)
 		}
 	}
@@ -139,14 +139,14 @@ func (h *pipeHandler) register(ctx context.Context, c *pipe.Call) (any, error) {
 
 // slotFor returns the given slot or, for 0, that of the Brain with this name, or else the first
 // that holds neither a Brain nor a seal.
-func slotFor(ctx context.Context, o *opened, name string, given int) (abi.BrainID, error) {
+func slotFor(ctx context.Context, c *client.Client, name string, given int) (abi.BrainID, error) {
 	if given < 0 || given > abi.BrainsMax {
 		return 0, fmt.Errorf("%w: brain must be from 1 to %d", client.ErrUsage, abi.BrainsMax)
 	}
 	if given > 0 {
 		return abi.BrainID(given), nil
 	}
-	own, taken, err := takenSlots(ctx, o, name)
+	own, taken, err := takenSlots(ctx, c, name)
 	if err != nil || own != 0 {
 		return own, err
 	}

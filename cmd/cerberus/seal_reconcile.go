@@ -55,7 +55,7 @@ func (r *reconciliation) run(ctx context.Context, o *opened, name string) error 
 	if err != nil {
 		return err
 	}
-	roles, admin, err := adminRoles(ctx, o)
+	roles, admin, err := adminRoles(ctx, o.Client)
 	if !admin || s.Author != o.Address() {
 		return cmp.Or(err, fmt.Errorf("%w: only its author can reconcile %s, and only as an admin; "+
 			"check --home", client.ErrRefused, s.Name))

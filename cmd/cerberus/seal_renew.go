@@ -24,6 +24,16 @@ func (g *globals) lockSeals(ctx context.Context, change func() error) error {
 	if err != nil {
 		return err
 	}
+
+	onWait := func() {
+		_ = g.noticeLine("waiting for another command that changes the seals in " + home)
+	}
+	return withLock(ctx, home, onWait, change)
+}
+
+// withLock calls change while no other process changes the seals of a home. If it has to wait, it
+// calls onWait once.
+func withLock(ctx context.Context, home string, onWait func(), change func() error) error {
 	f, err := os.OpenFile(filepath.Join(home, ".seals.flock"), os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
 		return fmt.Errorf("lock the seals: %w", err)
@@ -31,7 +41,7 @@ func (g *globals) lockSeals(ctx context.Context, change func() error) error {
 	defer func() { _ = f.Close() }() // nothing was written
 	for first := true; !filelock.TryLock(f); first = false {
 		if first {
-			_ = g.noticeLine("waiting for another command that changes the seals in " + home)
+			onWait()
 		}
 		select {
 		case <-time.After(sealLockPoll):

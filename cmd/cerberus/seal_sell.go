@@ -70,7 +70,7 @@ func newSealSell(g *globals) *cobra.Command {
 }
 
 func (g *globals) sell(ctx context.Context, o *opened, s client.Sale) error {
-	if _, admin, err := adminRoles(ctx, o); !admin {
+	if _, admin, err := adminRoles(ctx, o.Client); !admin {
 		return cmp.Or(err, fmt.Errorf("%w: only an admin can admit a client and issue units, and %s is "+
 			"none; check --home, or set the quota with `cerberus seal set NAME --allow ADDRESS=N` and ask "+
 			"an admin for `cerberus role grant` and `cerberus network issue`", client.ErrRefused,
@@ -103,12 +103,12 @@ func (g *globals) sell(ctx context.Context, o *opened, s client.Sale) error {
 }
 
 // adminRoles returns the cluster's roles, and reports whether the user is an admin.
-func adminRoles(ctx context.Context, o *opened) (*cerberusv1.ListRolesResponse, bool, error) {
-	roles, err := o.Roles(ctx)
+func adminRoles(ctx context.Context, c *client.Client) (*cerberusv1.ListRolesResponse, bool, error) {
+	roles, err := c.Roles(ctx)
 	if errors.Is(err, client.ErrRefused) {
 		err = nil
 	}
-	return roles, hasRole(roles, o.Address(), cerberusv1.Role_ROLE_ADMIN), err
+	return roles, hasRole(roles, c.Address(), cerberusv1.Role_ROLE_ADMIN), err
 }
 
 func hasRole(roles *cerberusv1.ListRolesResponse, who abi.Address, role cerberusv1.Role) bool {

@@ -60,7 +60,8 @@ func newSetup(g *globals) *cobra.Command {
 			Long: setupCreateLong, Args: cobra.ExactArgs(1),
 			RunE: func(c *cobra.Command, args []string) error {
 				return g.withKeys(func(o *opened, _ []string) error {
-					s, err := createSetup(c.Context(), o, args[0])
+					s, err := createSetup(c.Context(), o.Client, args[0], o.progress.steps)
+					o.progress.done()
 					if err != nil {
 						return err
 					}
@@ -101,12 +102,13 @@ func newSetup(g *globals) *cobra.Command {
 }
 
 // createSetup generates an operator setup in a directory and trusts it.
-func createSetup(ctx context.Context, o *opened, dir string) (client.Setup, error) {
+func createSetup(
+	ctx context.Context, c *client.Client, dir string, onStep func(done, total int, what string),
+) (client.Setup, error) {
 	if err := userfile.CheckEmptyDir(dir); err != nil {
 		return client.Setup{}, err
 	}
-	setup, err := opening.NewOperator(ctx, setupSize, o.progress.steps)
-	o.progress.done()
+	setup, err := opening.NewOperator(ctx, setupSize, onStep)
 	if err != nil {
 		return client.Setup{}, fmt.Errorf("create setup: %w", err)
 	}
@@ -114,7 +116,7 @@ func createSetup(ctx context.Context, o *opened, dir string) (client.Setup, erro
 	if err := errors.Join(setup.Save(dir), setup.WriteVerifier(&key)); err != nil {
 		return client.Setup{}, err
 	}
-	return o.TrustSetup(key.Bytes())
+	return c.TrustSetup(key.Bytes())
 }
 
 func (g *globals) printCreatedSetup(s client.Setup, dir string) error {

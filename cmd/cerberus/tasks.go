@@ -82,7 +82,7 @@ func newTasks(g *globals) *cobra.Command {
 		Short: "List and manage your tasks",
 		Args:  cobra.NoArgs,
 		RunE: g.withClient(func(ctx context.Context, o *opened, _ []string) error {
-			tasks, more, err := listTasks(ctx, o, all, limit)
+			tasks, more, err := listTasks(ctx, o.Client, all, limit)
 			if err != nil {
 				return err
 			}
@@ -128,11 +128,11 @@ func newTasks(g *globals) *cobra.Command {
 
 // listTasks returns up to limit tasks, page by page, and whether there are more.
 func listTasks(
-	ctx context.Context, o *opened, all bool, limit int,
+	ctx context.Context, c *client.Client, all bool, limit int,
 ) (list []*cerberusv1.Task, more bool, err error) {
 	var before uint64
 	for {
-		page, next, err := o.TasksBefore(ctx, all, min(limit-len(list), client.TasksListedMax), before)
+		page, next, err := c.TasksBefore(ctx, all, min(limit-len(list), client.TasksListedMax), before)
 		if err != nil {
 			return nil, false, err
 		}
@@ -190,7 +190,7 @@ func (g *globals) withTask(
 		}
 		return g.withClient(func(ctx context.Context, o *opened, _ []string) (err error) {
 			if isPrefix {
-				if id, err = findTask(ctx, o, args[0]); err != nil {
+				if id, err = findTask(ctx, o.Client, args[0]); err != nil {
 					return err
 				}
 			}

@@ -21,9 +21,9 @@ var taskPrefix = regexp.MustCompile(`^[0-9a-fA-F]{4,63}$`)
 
 // findTask returns the only task whose id begins with prefix: one of the user's, or else, for an
 // admin, one of any client.
-func findTask(ctx context.Context, o *opened, prefix string) (abi.TaskID, error) {
+func findTask(ctx context.Context, c *client.Client, prefix string) (abi.TaskID, error) {
 	for _, all := range []bool{false, true} {
-		tasks, more, err := listTasks(ctx, o, all, prefixTasksMax)
+		tasks, more, err := listTasks(ctx, c, all, prefixTasksMax)
 		if all && errors.Is(err, client.ErrRefused) {
 			break
 		}

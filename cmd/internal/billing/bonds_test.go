@@ -1,4 +1,4 @@
-package main
+package billing
 
 import (
 	"strings"
@@ -22,12 +22,12 @@ func TestUncovered(t *testing.T) {
 		n := &cerberusv1.GetNetworkResponse{
 			Terms: &cerberusv1.Terms{BondPrices: c.times}, Books: &cerberusv1.Books{Bonded: c.bonds},
 		}
-		why, err := uncovered(n, c.price)
+		why, err := Uncovered(n, c.price)
 		if err != nil || (why == "") != (c.want == "") || !strings.Contains(why, c.want) {
 			t.Errorf("%s: %q, %v", name, why, err)
 		}
 		free, priced := &cerberusv1.Brain{Name: "free"}, &cerberusv1.Brain{Name: "dear", Price: c.price}
-		err = checkBonds(n, []*cerberusv1.Brain{free, priced})
+		err = CheckBonds(n, []*cerberusv1.Brain{free, priced})
 		if (err == nil) != (c.want == "") || (err != nil && !strings.Contains(err.Error(), "dear")) {
 			t.Errorf("%s: doctor says %v", name, err)
 		}
