@@ -13,6 +13,7 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
+	"github.com/cerberus-host/cerberus/cmd/internal/seal/seller"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -55,7 +56,7 @@ func (r *reconciliation) run(ctx context.Context, o *opened, name string) error 
 	if err != nil {
 		return err
 	}
-	roles, admin, err := adminRoles(ctx, o.Client)
+	roles, admin, err := seller.AdminRoles(ctx, o.Client)
 	if !admin || s.Author != o.Address() {
 		return cmp.Or(err, fmt.Errorf("%w: only its author can reconcile %s, and only as an admin; "+
 			"check --home", client.ErrRefused, s.Name))
@@ -85,8 +86,8 @@ func (r *reconciliation) run(ctx context.Context, o *opened, name string) error 
 			return err
 		}
 		books.Advise(b, price, balance, roles.GetOpenToClients() ||
-			hasRole(roles, account, cerberusv1.Role_ROLE_CLIENT) ||
-			hasRole(roles, account, cerberusv1.Role_ROLE_ADMIN))
+			seller.HasRole(roles, account, cerberusv1.Role_ROLE_CLIENT) ||
+			seller.HasRole(roles, account, cerberusv1.Role_ROLE_ADMIN))
 	}
 	return nil
 }

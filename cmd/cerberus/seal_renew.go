@@ -4,19 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
-	"github.com/cerberus-host/cerberus/cmd/internal/filelock"
+	"github.com/cerberus-host/cerberus/cmd/internal/seal/seller"
 )
-
-// sealLockPoll is how often a waiting command tries to take the lock on its home's seals.
-const sealLockPoll = 50 * time.Millisecond
 
 // lockSeals calls change while no other process changes the seals of this home.
 func (g *globals) lockSeals(ctx context.Context, change func() error) error {
@@ -28,28 +23,7 @@ func (g *globals) lockSeals(ctx context.Context, change func() error) error {
 	onWait := func() {
 		_ = g.noticeLine("waiting for another command that changes the seals in " + home)
 	}
-	return withLock(ctx, home, onWait, change)
-}
-
-// withLock calls change while no other process changes the seals of a home. If it has to wait, it
-// calls onWait once.
-func withLock(ctx context.Context, home string, onWait func(), change func() error) error {
-	f, err := os.OpenFile(filepath.Join(home, ".seals.flock"), os.O_CREATE|os.O_RDWR, 0o600)
-	if err != nil {
-		return fmt.Errorf("lock the seals: %w", err)
-	}
-	defer func() { _ = f.Close() }() // nothing was written
-	for first := true; !filelock.TryLock(f); first = false {
-		if first {
-			onWait()
-		}
-		select {
-		case <-time.After(sealLockPoll):
-		case <-ctx.Done():
-			return ctx.Err()
-		}
-	}
-	return change()
+	return seller.WithLock(ctx, home, onWait, change)
 }
 
 // withSealLock is [globals.withClient] for a command that changes seals.

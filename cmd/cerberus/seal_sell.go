@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -14,9 +13,9 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
+	"github.com/cerberus-host/cerberus/cmd/internal/seal/seller"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/seal"
-	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
 const sealSellLong = `Sell lets a client ask a number of further questions. It adds them to the
@@ -70,7 +69,7 @@ func newSealSell(g *globals) *cobra.Command {
 }
 
 func (g *globals) sell(ctx context.Context, o *opened, s client.Sale) error {
-	if _, admin, err := adminRoles(ctx, o.Client); !admin {
+	if _, admin, err := seller.AdminRoles(ctx, o.Client); !admin {
 		return cmp.Or(err, fmt.Errorf("%w: only an admin can admit a client and issue units, and %s is "+
 			"none; check --home, or set the quota with `cerberus seal set NAME --allow ADDRESS=N` and ask "+
 			"an admin for `cerberus role grant` and `cerberus network issue`", client.ErrRefused,
@@ -100,21 +99,6 @@ func (g *globals) sell(ctx context.Context, o *opened, s client.Sale) error {
 		}
 	}
 	return nil
-}
-
-// adminRoles returns the cluster's roles, and reports whether the user is an admin.
-func adminRoles(ctx context.Context, c *client.Client) (*cerberusv1.ListRolesResponse, bool, error) {
-	roles, err := c.Roles(ctx)
-	if errors.Is(err, client.ErrRefused) {
-		err = nil
-	}
-	return roles, hasRole(roles, c.Address(), cerberusv1.Role_ROLE_ADMIN), err
-}
-
-func hasRole(roles *cerberusv1.ListRolesResponse, who abi.Address, role cerberusv1.Role) bool {
-	return slices.ContainsFunc(roles.GetAccounts(), func(a *cerberusv1.Account) bool {
-		return string(a.GetAddress()) == string(who[:]) && slices.Contains(a.GetRoles(), role)
-	})
 }
 
 // clientCommand returns the command with which a client asks a seal about a table. It pins a
