@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
+	"github.com/cerberus-host/cerberus/cmd/internal/setups"
 	"github.com/cerberus-host/cerberus/cmd/internal/table/input"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/fhe"
@@ -93,7 +94,7 @@ func (g *globals) printCheck(report *toolchain.CheckReport) error {
 // adviseAttestation compares the ways to check a result of a Plan, under a setup of the size
 // that `cerberus dev` makes.
 func adviseAttestation(plan *fhe.Plan) (toolchain.Attestation, error) {
-	a, err := identity.Advise(plan, setupSize)
+	a, err := identity.Advise(plan, setups.Size)
 	if errors.Is(err, identity.ErrBound) {
 		return toolchain.Attestation{Advice: "cannot be proven: " + err.Error()}, nil
 	}

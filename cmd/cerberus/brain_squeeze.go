@@ -13,6 +13,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/estimate"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
+	"github.com/cerberus-host/cerberus/cmd/internal/setups"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
@@ -163,7 +164,7 @@ func commitmentOf(plan *fhe.Plan) (*toolchain.Commitment, error) {
 	if err != nil {
 		return nil, err
 	}
-	took, err := prover.ProofTime(s, setupSize)
+	took, err := prover.ProofTime(s, setups.Size)
 	if err != nil {
 		return nil, err
 	}

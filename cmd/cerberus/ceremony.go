@@ -18,6 +18,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
+	"github.com/cerberus-host/cerberus/cmd/internal/setups"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/proofs/ceremony"
 	"github.com/cerberus-host/cerberus/proofs/opening"
@@ -88,7 +89,7 @@ func newCeremonyInit(g *globals) *cobra.Command {
 		},
 	}
 	flags := c.Flags()
-	flags.IntVar(&f.rules.Size, "size", setupSize, "length of a committed vector, a power of two")
+	flags.IntVar(&f.rules.Size, "size", setups.Size, "length of a committed vector, a power of two")
 	flags.StringArrayVar(&f.operators, "operator", nil,
 		"address of a node operator; may be repeated (default: yours)")
 	flags.StringVar(&f.rules.Beacon, "beacon", "",

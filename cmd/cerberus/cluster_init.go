@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/setups"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
 	"github.com/cerberus-host/cerberus/host/form"
@@ -60,7 +61,7 @@ func (g *globals) initCluster(ctx context.Context, o *opened, dir string) error 
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return usage.Wrap(fmt.Errorf("create directory: %w", err))
 	}
-	setup, err := createSetup(ctx, o.Client, f.SetupDir, o.progress.steps)
+	setup, err := setups.Create(ctx, o.Client, f.SetupDir, o.progress.steps)
 	o.progress.done()
 	if err != nil {
 		return err

@@ -17,6 +17,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/setups"
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/config"
 	"github.com/cerberus-host/cerberus/host/identity"
@@ -46,9 +47,6 @@ With --attached, the node belongs to the program that started it: it prints one
 line of JSON when it is ready, and stops when that program or its input ends.
 
 The other flags are the settings of "cerberus node".`
-
-// setupSize is the size of the setup that the shipped Brains are proven under.
-const setupSize = 8192
 
 func newDev(g *globals) *cobra.Command {
 	c := &cobra.Command{
@@ -178,12 +176,12 @@ func (g *globals) devSetup(
 	ctx context.Context, cfg config.Config, generated bool,
 ) (*opening.Setup, error) {
 	if !generated {
-		return loadSetup(cfg.SetupDir)
+		return setups.Load(cfg.SetupDir)
 	}
 	p := newProgress(g)
 	defer p.done()
 	setup, err := opening.LoadDevelopment(ctx,
-		filepath.Join(g.home, "cache", "development-setup"), setupSize, p.steps)
+		filepath.Join(g.home, "cache", "development-setup"), setups.Size, p.steps)
 	if err != nil {
 		return nil, fmt.Errorf("development setup: %w", err)
 	}

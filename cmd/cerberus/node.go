@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/setups"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/config"
@@ -140,7 +141,7 @@ func newNode(g *globals) *cobra.Command {
 			started = g.markStarting(cfg.Listen)
 		}
 		defer started()
-		setup, err := loadSetup(cfg.SetupDir)
+		setup, err := setups.Load(cfg.SetupDir)
 		if err != nil {
 			return err
 		}
@@ -184,19 +185,6 @@ func (g *globals) announceNode(n *host.Node, cfg config.Config) error {
 		})
 	}
 	return g.printf("node %s listens on %s\n", n.Address(), url)
-}
-
-// loadSetup reads the setup in a folder; no folder means no setup.
-func loadSetup(folder string) (*opening.Setup, error) {
-	if folder == "" {
-		return nil, nil //nolint:nilnil // a node without a setup is a node
-	}
-	setup, err := opening.Load(folder)
-	if err != nil {
-		return nil, fmt.Errorf(
-			"%s: %w; set --setup-dir to a directory with the cluster's setup.vk and setup.pk", folder, err)
-	}
-	return setup, nil
 }
 
 // startNode opens and starts a node which proves if setup is not nil, and waits until it takes

@@ -22,6 +22,7 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/pool/worker"
+	"github.com/cerberus-host/cerberus/cmd/internal/setups"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/host/config"
 	"github.com/cerberus-host/cerberus/host/identity"
@@ -103,7 +104,7 @@ func (f *workerFlags) check() (err error) {
 	}
 	f.Slots = cmp.Or(f.Slots, min(workerSlotsMax, max(1, runtime.GOMAXPROCS(0)/2)))
 	f.MemoryBytes = cmp.Or(f.MemoryBytes, sysinfo.FreeMemory(os.DirFS("/"), 4<<30)/2)
-	f.Setup, err = loadSetup(f.setupDir)
+	f.Setup, err = setups.Load(f.setupDir)
 	return err
 }
 

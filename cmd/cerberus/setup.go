@@ -1,10 +1,7 @@
 package main
 
 import (
-	"bytes"
 	"cmp"
-	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -15,6 +12,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
+	"github.com/cerberus-host/cerberus/cmd/internal/setups"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
 	"github.com/cerberus-host/cerberus/proofs/opening"
@@ -60,7 +58,7 @@ func newSetup(g *globals) *cobra.Command {
 			Long: setupCreateLong, Args: cobra.ExactArgs(1),
 			RunE: func(c *cobra.Command, args []string) error {
 				return g.withKeys(func(o *opened, _ []string) error {
-					s, err := createSetup(c.Context(), o.Client, args[0], o.progress.steps)
+					s, err := setups.Create(c.Context(), o.Client, args[0], o.progress.steps)
 					o.progress.done()
 					if err != nil {
 						return err
@@ -99,24 +97,6 @@ func newSetup(g *globals) *cobra.Command {
 		},
 	)
 	return c
-}
-
-// createSetup generates an operator setup in a directory and trusts it.
-func createSetup(
-	ctx context.Context, c *client.Client, dir string, onStep func(done, total int, what string),
-) (client.Setup, error) {
-	if err := userfile.CheckEmptyDir(dir); err != nil {
-		return client.Setup{}, err
-	}
-	setup, err := opening.NewOperator(ctx, setupSize, onStep)
-	if err != nil {
-		return client.Setup{}, fmt.Errorf("create setup: %w", err)
-	}
-	var key bytes.Buffer
-	if err := errors.Join(setup.Save(dir), setup.WriteVerifier(&key)); err != nil {
-		return client.Setup{}, err
-	}
-	return c.TrustSetup(key.Bytes())
 }
 
 func (g *globals) printCreatedSetup(s client.Setup, dir string) error {
