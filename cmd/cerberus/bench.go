@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/bench"
+	"github.com/cerberus-host/cerberus/cmd/internal/modules"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
 
@@ -53,7 +54,7 @@ func newBench(g *globals) *cobra.Command {
 		},
 	}
 	flags := c.Flags()
-	flags.StringVar(&o.Brains, "brains", defaultBrains(), "directory of built Brains")
+	flags.StringVar(&o.Brains, "brains", modules.DefaultDir(), "directory of built Brains")
 	flags.StringVar(&o.Record, "record", "", "write results to AREA.json in this directory")
 	flags.StringVar(&o.Profile, "cpuprofile", "", "write a CPU profile to this file")
 	flags.BoolVar(&o.Baseline, "baseline", false,

@@ -1,24 +1,20 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"strconv"
-	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
+	"github.com/cerberus-host/cerberus/cmd/internal/modules"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
-	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
 	"github.com/cerberus-host/cerberus/internal/brainsrc"
-	"github.com/cerberus-host/cerberus/plugins"
 )
 
 const brainLong = `A Brain is a WebAssembly plugin that computes on encrypted data. Create one from
@@ -98,7 +94,7 @@ func newBrainRegister(g *globals) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			module, weights, err := openModuleOrShipped(args[0], model)
+			module, weights, err := modules.OpenOrShipped(args[0], model)
 			if err != nil {
 				return err
 			}
@@ -115,29 +111,12 @@ func newBrainRegister(g *globals) *cobra.Command {
 	return c
 }
 
-// openModuleOrShipped opens a module file or, if there is none, the shipped Brain of that name.
-func openModuleOrShipped(name, modelFile string) ([]byte, io.ReadCloser, error) {
-	if info, err := os.Stat(name); (err == nil && !info.IsDir()) || modelFile != "" {
-		return openModule(name, modelFile)
-	}
-	shipped, err := plugins.Shipped()
-	if err != nil {
-		return nil, nil, err
-	}
-	for _, b := range shipped {
-		if b.Name == name {
-			return b.Module, io.NopCloser(bytes.NewReader(b.Model)), nil
-		}
-	}
-	return openModule(name, modelFile)
-}
-
 func (g *globals) register(
 	ctx context.Context, o *opened, id abi.BrainID, module []byte, model io.Reader, activate bool,
 ) error {
 	v, err := o.RegisterFrom(ctx, id, module, model)
 	if errors.Is(err, client.ErrRefused) {
-		return fmt.Errorf("%w%s", err, slotAdvice(ctx, o.Client, id, module))
+		return fmt.Errorf("%w%s", err, modules.SlotAdvice(ctx, o.Client, id, module))
 	}
 	if err != nil {
 		return err
@@ -153,7 +132,7 @@ func (g *globals) register(
 		return err
 	}
 	if g.json {
-		return g.printJSON(registration{
+		return g.printJSON(modules.Registration{
 			Brain: id, Module: digest, Plans: len(v.GetPlans()), Active: activate,
 		})
 	}
@@ -178,56 +157,6 @@ func (g *globals) warnOfModel(module []byte) error {
 		err = errors.Join(err, g.noticeLine("warning: "+warning))
 	}
 	return err
-}
-
-// takenSlots returns the slot of the Brain with a name, or 0, and those of all Brains and seals.
-func takenSlots(
-	ctx context.Context, c *client.Client, name string,
-) (own abi.BrainID, taken map[abi.BrainID]bool, err error) {
-	brains, err := c.Brains(ctx)
-	if err != nil {
-		return 0, nil, err
-	}
-	taken = make(map[abi.BrainID]bool)
-	for _, b := range brains {
-		if taken[abi.BrainID(b.GetNumber())] = b.GetName() != ""; b.GetName() == name {
-			own = abi.BrainID(b.GetNumber())
-		}
-	}
-	seals, _ := c.Seals(ctx) // If they cannot be listed, the cluster still refuses their slots.
-	for _, s := range seals {
-		taken[s.Brain] = true
-	}
-	return own, taken, nil
-}
-
-// slotAdvice names a free slot if the given one holds a seal, or a Brain with another name than the
-// module's.
-func slotAdvice(ctx context.Context, c *client.Client, id abi.BrainID, module []byte) string {
-	m, err := abi.ModuleManifest(module)
-	if err != nil {
-		return ""
-	}
-	own, taken, err := takenSlots(ctx, c, m.Name)
-	if err != nil || own != 0 {
-		return ""
-	}
-	free := id
-	for taken[free] {
-		free++
-	}
-	if free == id || free > abi.BrainsMax {
-		return ""
-	}
-	return fmt.Sprintf("\nA new Brain needs a free slot: pass --brain %d.", free)
-}
-
-// registration is what `brain register --json` prints.
-type registration struct {
-	Brain  abi.BrainID `json:"brain"`
-	Module abi.Digest  `json:"module"`
-	Plans  int         `json:"plans"`
-	Active bool        `json:"active"`
 }
 
 func newBrainActivate(g *globals) *cobra.Command {
@@ -314,29 +243,6 @@ func brainNumber(n int) (abi.BrainID, error) {
 		return 0, usage.Errorf("the slot number must be from 1 to %d, not %d", abi.BrainsMax, n)
 	}
 	return abi.BrainID(n), nil
-}
-
-// openModule reads a built module and opens its model, which by default lies beside it. The model
-// of a module that has none is empty.
-func openModule(file, modelFile string) (module []byte, model io.ReadCloser, err error) {
-	module, err = userfile.Read(file, abi.ModuleBytesMax)
-	if err != nil {
-		return nil, nil, err
-	}
-	m, err := abi.ModuleManifest(module)
-	if err != nil {
-		return nil, nil, usage.Wrap(err)
-	}
-	if m.Model == nil {
-		return module, io.NopCloser(strings.NewReader("")), nil
-	}
-	if modelFile == "" {
-		modelFile = strings.TrimSuffix(file, ".wasm") + ".model"
-	}
-	if model, err = os.Open(modelFile); err != nil {
-		return nil, nil, usage.Wrap(err)
-	}
-	return module, model, nil
 }
 
 // withClient makes a command's body that has an open client of a ready node.

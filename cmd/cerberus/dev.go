@@ -17,6 +17,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/modules"
 	"github.com/cerberus-host/cerberus/cmd/internal/setups"
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/config"
@@ -56,7 +57,7 @@ func newDev(g *globals) *cobra.Command {
 		Args:  cobra.NoArgs,
 	}
 	var brains string
-	c.Flags().StringVar(&brains, "brains", defaultBrains(), brainsUsage)
+	c.Flags().StringVar(&brains, "brains", modules.DefaultDir(), brainsUsage)
 	var sources []string
 	c.Flags().StringArrayVar(&sources, "model", nil, modelUsage)
 	var attached bool

@@ -4,14 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
-	"path/filepath"
 	"slices"
 	"sync"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/modules"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/host/runtime"
@@ -29,20 +28,6 @@ type devBrain struct {
 	chat bool
 }
 
-// defaultBrains is the folder of Brains beside this program, as `make build` makes one. It is empty
-// if there is none: then the Brains in the program are taken.
-func defaultBrains() string {
-	exe, err := os.Executable()
-	if err != nil {
-		return ""
-	}
-	dir := filepath.Join(filepath.Dir(exe), "brains")
-	if list, err := filepath.Glob(filepath.Join(dir, "*.wasm")); err != nil || len(list) == 0 {
-		return ""
-	}
-	return dir
-}
-
 // readBrains returns the Brains of a folder, or without one those that ship.
 func readBrains(dir string, mayBeEmpty bool) ([]plugins.Brain, error) {
 	if dir == "" {
@@ -57,22 +42,6 @@ func readBrains(dir string, mayBeEmpty bool) ([]plugins.Brain, error) {
 			"shipped Brains", err)
 	}
 	return list, err
-}
-
-// shippedSource finds the modules and models of the Brains that ship.
-func shippedSource(d abi.Digest, _ int64) ([]byte, error) {
-	list, err := plugins.Shipped()
-	if err != nil {
-		return nil, err
-	}
-	for _, b := range list {
-		for _, content := range [][]byte{b.Module, b.Model} {
-			if abi.SumDigest(content).Equal(d) {
-				return content, nil
-			}
-		}
-	}
-	return nil, fmt.Errorf("find %s among the shipped Brains: %w", d.Short(), fs.ErrNotExist)
 }
 
 // registerAll registers and activates Brains, in their order, each in the slot that it had or a
@@ -201,7 +170,7 @@ func takesLastSlot(b plugins.Brain) bool {
 	if b.Name != "emotion" {
 		return false
 	}
-	_, err := shippedSource(abi.SumDigest(b.Module), 0)
+	_, err := modules.ShippedSource(abi.SumDigest(b.Module), 0)
 	return err == nil
 }
 

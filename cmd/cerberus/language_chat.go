@@ -229,7 +229,7 @@ func (g *globals) openLanguageBrain(
 	}
 	if isFile {
 		if err = g.setGateway(o, opts); err == nil {
-			brain, err = openBuilt(ctx, o, base)
+			brain, err = OpenBuilt(ctx, o, base)
 		}
 	} else {
 		brain, err = g.openBrain(ctx, o, ref, opts)
@@ -243,7 +243,7 @@ func (g *globals) openLanguageBrain(
 	return o, brain, nil
 }
 
-func openBuilt(ctx context.Context, o *opened, base string) (*client.Brain, error) {
+func OpenBuilt(ctx context.Context, o *opened, base string) (*client.Brain, error) {
 	module, err := userfile.Read(base+".wasm", abi.ModuleBytesMax)
 	if err != nil {
 		return nil, err

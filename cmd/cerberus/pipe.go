@@ -13,6 +13,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/frontend/pipe"
+	"github.com/cerberus-host/cerberus/cmd/internal/modules"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
 
@@ -99,7 +100,7 @@ func (h *pipeHandler) handle(ctx context.Context, c *pipe.Call) (any, error) {
 
 // register uploads and activates a module, and accepts it in place of an earlier version.
 func (h *pipeHandler) register(ctx context.Context, c *pipe.Call) (any, error) {
-	module, model, err := openModuleOrShipped(c.File, c.Model)
+	module, model, err := modules.OpenOrShipped(c.File, c.Model)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", client.ErrUsage, err)
 	}
@@ -109,14 +110,14 @@ func (h *pipeHandler) register(ctx context.Context, c *pipe.Call) (any, error) {
 		return nil, fmt.Errorf("%w: %w", client.ErrUsage, err)
 	}
 	o, digest := h.gateway.opened, abi.SumDigest(module)
-	id, err := slotFor(ctx, o.Client, m.Name, c.Brain)
+	id, err := modules.SlotFor(ctx, o.Client, m.Name, c.Brain)
 	if err != nil {
 		return nil, err
 	}
 	v, err := o.RegisterFrom(ctx, id, module, model)
 	if errors.Is(err, client.ErrRefused) && c.Brain == 0 {
 		// Another process may have taken the slot meanwhile.
-		if next, _ := slotFor(ctx, o.Client, m.Name, 0); next > id {
+		if next, _ := modules.SlotFor(ctx, o.Client, m.Name, 0); next > id {
 			return h.register(ctx, c)
 		}
 	}
@@ -131,30 +132,8 @@ func (h *pipeHandler) register(ctx context.Context, c *pipe.Call) (any, error) {
 	}
 	h.gateway.Forget(m.Name)
 	return struct {
-		registration
+		modules.Registration
 
 		Name string `json:"name"`
-	}{registration{Brain: id, Module: digest, Plans: len(v.GetPlans()), Active: true}, m.Name}, nil
-}
-
-// slotFor returns the given slot or, for 0, that of the Brain with this name, or else the first
-// that holds neither a Brain nor a seal.
-func slotFor(ctx context.Context, c *client.Client, name string, given int) (abi.BrainID, error) {
-	if given < 0 || given > abi.BrainsMax {
-		return 0, fmt.Errorf("%w: brain must be from 1 to %d", client.ErrUsage, abi.BrainsMax)
-	}
-	if given > 0 {
-		return abi.BrainID(given), nil
-	}
-	own, taken, err := takenSlots(ctx, c, name)
-	if err != nil || own != 0 {
-		return own, err
-	}
-	for id := abi.BrainID(1); id <= abi.BrainsMax; id++ {
-		if !taken[id] {
-			return id, nil
-		}
-	}
-	return 0, fmt.Errorf("%w: all %d slots are taken; release one with `cerberus brain release`",
-		client.ErrRefused, abi.BrainsMax)
+	}{modules.Registration{Brain: id, Module: digest, Plans: len(v.GetPlans()), Active: true}, m.Name}, nil
 }

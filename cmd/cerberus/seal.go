@@ -14,6 +14,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
+	"github.com/cerberus-host/cerberus/cmd/internal/modules"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/seal/list"
 )
@@ -172,9 +173,9 @@ func (g *globals) brainPublisher(
 	}, nil
 }
 
-// readSealed is like [openModule], but reads the model too.
+// readSealed is like [modules.Open], but reads the model too.
 func readSealed(path, modelFile string) (module, model []byte, _ error) {
-	module, weights, err := openModule(path, modelFile)
+	module, weights, err := modules.Open(path, modelFile)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/language/record"
+	"github.com/cerberus-host/cerberus/cmd/internal/modules"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
@@ -125,7 +126,7 @@ func (f *verifyFlags) run(c *cobra.Command, args []string) error {
 	if client.IsPlacement(data) {
 		return f.verifyPlacement(args[0], data)
 	}
-	sources := []client.Source{client.DirSource(filepath.Dir(args[0])), shippedSource}
+	sources := []client.Source{client.DirSource(filepath.Dir(args[0])), modules.ShippedSource}
 	if f.with != "" {
 		if _, err := os.ReadDir(f.with); err != nil {
 			return usage.Wrap(err)

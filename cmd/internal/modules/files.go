@@ -1,0 +1,86 @@
+package modules
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
+	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
+	"github.com/cerberus-host/cerberus/plugins"
+)
+
+// Open reads a built module and opens its model, which by default lies beside it. The model
+// of a module that has none is empty.
+func Open(file, modelFile string) (module []byte, model io.ReadCloser, err error) {
+	module, err = userfile.Read(file, abi.ModuleBytesMax)
+	if err != nil {
+		return nil, nil, err
+	}
+	m, err := abi.ModuleManifest(module)
+	if err != nil {
+		return nil, nil, usage.Wrap(err)
+	}
+	if m.Model == nil {
+		return module, io.NopCloser(strings.NewReader("")), nil
+	}
+	if modelFile == "" {
+		modelFile = strings.TrimSuffix(file, ".wasm") + ".model"
+	}
+	if model, err = os.Open(modelFile); err != nil {
+		return nil, nil, usage.Wrap(err)
+	}
+	return module, model, nil
+}
+
+// OpenOrShipped opens a module file or, if there is none, the shipped Brain of that name.
+func OpenOrShipped(name, modelFile string) ([]byte, io.ReadCloser, error) {
+	if info, err := os.Stat(name); (err == nil && !info.IsDir()) || modelFile != "" {
+		return Open(name, modelFile)
+	}
+	shipped, err := plugins.Shipped()
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, b := range shipped {
+		if b.Name == name {
+			return b.Module, io.NopCloser(bytes.NewReader(b.Model)), nil
+		}
+	}
+	return Open(name, modelFile)
+}
+
+// DefaultDir is the folder of Brains beside this program, as `make build` makes one. It is empty
+// if there is none: then the Brains in the program are taken.
+func DefaultDir() string {
+	exe, err := os.Executable()
+	if err != nil {
+		return ""
+	}
+	dir := filepath.Join(filepath.Dir(exe), "brains")
+	if list, err := filepath.Glob(filepath.Join(dir, "*.wasm")); err != nil || len(list) == 0 {
+		return ""
+	}
+	return dir
+}
+
+// ShippedSource finds the modules and models of the Brains that ship.
+func ShippedSource(d abi.Digest, _ int64) ([]byte, error) {
+	list, err := plugins.Shipped()
+	if err != nil {
+		return nil, err
+	}
+	for _, b := range list {
+		for _, content := range [][]byte{b.Module, b.Model} {
+			if abi.SumDigest(content).Equal(d) {
+				return content, nil
+			}
+		}
+	}
+	return nil, fmt.Errorf("find %s among the shipped Brains: %w", d.Short(), fs.ErrNotExist)
+}

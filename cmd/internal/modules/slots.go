@@ -1,0 +1,81 @@
+package modules
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client"
+)
+
+// takenSlots returns the slot of the Brain with a name, or 0, and those of all Brains and seals.
+func takenSlots(
+	ctx context.Context, c *client.Client, name string,
+) (own abi.BrainID, taken map[abi.BrainID]bool, err error) {
+	brains, err := c.Brains(ctx)
+	if err != nil {
+		return 0, nil, err
+	}
+	taken = make(map[abi.BrainID]bool)
+	for _, b := range brains {
+		if taken[abi.BrainID(b.GetNumber())] = b.GetName() != ""; b.GetName() == name {
+			own = abi.BrainID(b.GetNumber())
+		}
+	}
+	seals, _ := c.Seals(ctx) // If they cannot be listed, the cluster still refuses their slots.
+	for _, s := range seals {
+		taken[s.Brain] = true
+	}
+	return own, taken, nil
+}
+
+// SlotFor returns the given slot or, for 0, that of the Brain with this name, or else the first
+// that holds neither a Brain nor a seal.
+func SlotFor(ctx context.Context, c *client.Client, name string, given int) (abi.BrainID, error) {
+	if given < 0 || given > abi.BrainsMax {
+		return 0, fmt.Errorf("%w: brain must be from 1 to %d", client.ErrUsage, abi.BrainsMax)
+	}
+	if given > 0 {
+		return abi.BrainID(given), nil
+	}
+	own, taken, err := takenSlots(ctx, c, name)
+	if err != nil || own != 0 {
+		return own, err
+	}
+	for id := abi.BrainID(1); id <= abi.BrainsMax; id++ {
+		if !taken[id] {
+			return id, nil
+		}
+	}
+	return 0, fmt.Errorf("%w: all %d slots are taken; release one with `cerberus brain release`",
+		client.ErrRefused, abi.BrainsMax)
+}
+
+// SlotAdvice names a free slot if the given one holds a seal, or a Brain with another name than the
+// module's.
+func SlotAdvice(ctx context.Context, c *client.Client, id abi.BrainID, module []byte) string {
+	m, err := abi.ModuleManifest(module)
+	if err != nil {
+		return ""
+	}
+	own, taken, err := takenSlots(ctx, c, m.Name)
+	if err != nil || own != 0 {
+		return ""
+	}
+	free := id
+	for taken[free] {
+		free++
+	}
+	if free == id || free > abi.BrainsMax {
+		return ""
+	}
+	return fmt.Sprintf("\nA new Brain needs a free slot: pass --brain %d.", free)
+}
+
+// Registration is what `brain register --json` prints.
+type Registration struct {
+	Brain  abi.BrainID `json:"brain"`
+	Module abi.Digest  `json:"module"`
+	Plans  int         `json:"plans"`
+	Active bool        `json:"active"`
+}
