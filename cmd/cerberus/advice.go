@@ -41,7 +41,7 @@ func (g *globals) advise(c *cobra.Command, args []string, err error) error {
 		return fmt.Errorf("%w\nNo node runs there; %w", err, errNoNode)
 	}
 	refused, ok := errors.AsType[*client.RPCError](err)
-	if !ok || len(args) == 0 || !noBrain(err) && refused.Reason != "unknown_library" {
+	if !ok || len(args) == 0 || !gateway.IsUnknownBrain(err) && refused.Reason != "unknown_library" {
 		return err
 	}
 	if refused.Field == "name" {
@@ -51,7 +51,7 @@ func (g *globals) advise(c *cobra.Command, args []string, err error) error {
 	brains, libraries := g.names(ctx)
 	names := brains
 	switch {
-	case !noBrain(err):
+	case !gateway.IsUnknownBrain(err):
 		names = libraries
 	case c.Name() == "ask":
 		names = append(names, libraries...)

@@ -248,7 +248,7 @@ func (g *globals) askNamed(
 	f.ref, f.Author, f.OneNode = args[0], f.author, f.library.OneNode
 	brain, err := g.openBrain(c.Context(), o, f.ref, f.OpenOptions)
 	if f.why {
-		if gateway.IsList(err) || noBrain(err) {
+		if gateway.IsList(err) || gateway.IsUnknownBrain(err) {
 			return fmt.Errorf("--why applies only to Brains: %w", err)
 		} else if err == nil {
 			err = f.checkWhy(brain)
@@ -260,7 +260,7 @@ func (g *globals) askNamed(
 	if gateway.IsList(err) {
 		return g.askList(c, o, args, request, f)
 	}
-	if noBrain(err) {
+	if gateway.IsUnknownBrain(err) {
 		if request.Parquet || f.out != "" || len(f.keep) > 0 || o.gateway.OnlyGarbles() {
 			return err // No library takes those.
 		}

@@ -137,7 +137,7 @@ func estimateLine(e gateway.Estimate) string {
 func (g *globals) askToPay(p gateway.Priced, questions int) error {
 	costs := fmt.Sprintf("a question to %s costs %s units", display.Plain(p.Name), display.Plain(p.Price))
 	if p.Brain != nil && p.Brain.Manifest().IsLanguage() {
-		costs = fmt.Sprintf("each block of %d tokens of %s costs %s units", blockTokens,
+		costs = fmt.Sprintf("each block of %d tokens of %s costs %s units", gateway.BlockTokens,
 			display.Plain(p.Name), display.Plain(p.Price))
 	} else if questions > 1 {
 		costs += fmt.Sprintf(", and %d questions cost %s", questions, p.Cost(questions))

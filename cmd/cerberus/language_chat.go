@@ -14,6 +14,7 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/frontend/openai"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/table/input"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
@@ -32,12 +33,6 @@ prompt's bytes, in blocks, and --prompt-tokens hides those too. A prompt that
 does not fit gets no answer. With --local no node sees any call, and with a
 .wasm file from "cerberus brain import" none is needed. For details, see
 docs/other-uses/chat.md.`
-
-// Small models drift off the subject at the usual temperature of 1.
-const (
-	chatTemperature = 0.3
-	chatTopP        = 0.9
-)
 
 // chatGCPercent bounds the garbage of a conversation, relative to its live memory.
 const chatGCPercent = 10
@@ -72,9 +67,9 @@ func newChat(g *globals) *cobra.Command {
 	flags := c.Flags()
 	flags.StringVar(&f.system, "system", "", "system message (default: the model's own)")
 	flags.IntVar(&f.answer.MaxTokens, "max-tokens", 0, "longest answer (default 512; 128 with --strict)")
-	flags.Float64Var(&f.answer.Temperature, "temperature", chatTemperature,
+	flags.Float64Var(&f.answer.Temperature, "temperature", gateway.ChatTemperature,
 		"randomness; 0 always takes the likeliest token")
-	flags.Float64Var(&f.answer.TopP, "top-p", chatTopP, "sample from this share of the probability")
+	flags.Float64Var(&f.answer.TopP, "top-p", gateway.ChatTopP, "sample from this share of the probability")
 	flags.IntVar(&f.answer.TopK, "top-k", 0, "sample from this many tokens (default: all)")
 	flags.Uint64Var(&f.answer.Seed, "seed", 0, "repeat the same sampling (default: random)")
 	flags.BoolVar(&f.answer.Strict, "strict", false, "hide token counts; show the answer at the end")
@@ -234,7 +229,7 @@ func (g *globals) openLanguageBrain(
 	} else {
 		brain, err = g.openBrain(ctx, o, ref, opts)
 	}
-	if refused, ok := errors.AsType[*client.RPCError](err); ok && noBrain(err) {
+	if refused, ok := errors.AsType[*client.RPCError](err); ok && gateway.IsUnknownBrain(err) {
 		refused.Field, refused.Fix = "", "List them with `cerberus brains`"
 	}
 	if err != nil {
@@ -292,7 +287,7 @@ func costNotice(name string, cost client.LanguageCost, opts client.LanguageOptio
 	}
 	traffic := cost.TokenBytes
 	if opts.KeepHints {
-		traffic -= cost.HintBytes / blockTokens
+		traffic -= cost.HintBytes / gateway.BlockTokens
 	}
 	text := fmt.Sprintf("%s: the text stays on this machine; padding included, each token takes %s "+
 		"of traffic", name, display.Megabytes(traffic))
@@ -305,9 +300,6 @@ func costNotice(name string, cost client.LanguageCost, opts client.LanguageOptio
 	}
 	return text
 }
-
-// blockTokens is the number of tokens in a block.
-const blockTokens = 64
 
 // note writes a notice to standard error, unless it is empty or notices are suppressed.
 func (g *globals) note(text string) {

@@ -2,10 +2,8 @@ package main
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
-	"os"
 	"strconv"
 	"strings"
 	"sync"
@@ -13,14 +11,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/frontend/apikeys"
 	"github.com/cerberus-host/cerberus/cmd/internal/frontend/loopback"
 	"github.com/cerberus-host/cerberus/cmd/internal/frontend/openai"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
 
 const (
-	// apiKeyEnv names the variable that holds the key of `cerberus serve` and `chat --serve`.
-	apiKeyEnv        = "CERBERUS_API_KEY"
 	defaultAPIListen = "127.0.0.1:7480"
 )
 
@@ -32,7 +29,7 @@ type serveFlags struct {
 
 func (f *serveFlags) add(c *cobra.Command) {
 	c.Flags().StringVar(&f.listen, "listen", defaultAPIListen,
-		"loopback address for --serve (the API key is generated, or read from "+apiKeyEnv+")")
+		"loopback address for --serve (the API key is generated, or read from "+apikeys.Variable+")")
 	c.Flags().StringSliceVar(&f.hosts, "allow-host", nil,
 		"further host names for --serve, such as host.docker.internal")
 	c.Flags().StringSliceVar(&f.origins, "allow-origin", nil,
@@ -54,23 +51,10 @@ func (f *serveFlags) check() error {
 	return nil
 }
 
-// apiKey returns the key in the environment, or else a new one, which it also returns as generated.
-func apiKey() (key, generated string, _ error) {
-	key = os.Getenv(apiKeyEnv)
-	if strings.ContainsFunc(key, func(r rune) bool { return r <= ' ' || r > '~' }) {
-		return "", "", usage.Errorf("%s must be printable ASCII without spaces; unset it to generate a key",
-			apiKeyEnv)
-	} else if key != "" {
-		return key, "", nil
-	}
-	key = "sk-" + rand.Text()
-	return key, key, nil
-}
-
 // serveChat serves an OpenAI-compatible API until ctx ends. It adds the key, the port and the
 // callbacks to config.
 func (g *globals) serveChat(ctx context.Context, f serveFlags, config openai.Config) error {
-	key, generated, err := apiKey()
+	key, generated, err := apikeys.FromEnvironment()
 	if err != nil {
 		return err
 	}
@@ -123,8 +107,8 @@ func (g *globals) printEndpoint(e endpoint) error {
 	case g.json:
 		return g.printJSON(e)
 	case e.Key == "":
-		return g.printf(endpointText, e.BaseURL, "the value of "+apiKeyEnv, e.Model, "openai, os",
-			`os.environ["`+apiKeyEnv+`"]`)
+		return g.printf(endpointText, e.BaseURL, "the value of "+apikeys.Variable, e.Model, "openai, os",
+			`os.environ["`+apikeys.Variable+`"]`)
 	default:
 		return g.printf(endpointText, e.BaseURL, e.Key, e.Model, "openai", strconv.Quote(e.Key))
 	}

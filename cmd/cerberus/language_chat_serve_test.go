@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/frontend/apikeys"
 	"github.com/cerberus-host/cerberus/internal/language/languagetest"
 )
 
@@ -32,7 +33,7 @@ func TestServeWithOpenAIPackage(t *testing.T) {
 		node.stop(t)
 		t.Fatalf("start node: %v\n%s", err, node.log)
 	}
-	t.Setenv(apiKeyEnv, "")
+	t.Setenv(apikeys.Variable, "")
 	printed := startServe(t, "chat", "tiny", "--serve", "--listen", "127.0.0.1:0", "--node", node.URL,
 		"--home", filepath.Join(t.TempDir(), "home"))
 	_, example, _ := strings.Cut(printed, "In Python:\n")

@@ -59,12 +59,6 @@ func refuseFlags(c *cobra.Command, names []string, name, is, belong string) erro
 	return nil
 }
 
-// noBrain reports whether the cluster has no Brain of that name.
-func noBrain(err error) bool {
-	var refused *client.RPCError
-	return errors.As(err, &refused) && refused.Reason == "unknown_brain"
-}
-
 // neither returns why a name cannot be asked that no Brain has.
 func neither(notBrain, notLibrary error) error {
 	var brain, library *client.RPCError

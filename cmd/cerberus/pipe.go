@@ -13,6 +13,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/frontend/pipe"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/modules"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
@@ -94,7 +95,7 @@ func (h *pipeHandler) handle(ctx context.Context, c *pipe.Call) (any, error) {
 		defer h.registering.Unlock()
 		return h.register(ctx, c)
 	}
-	defaults := client.ChatOptions{Temperature: chatTemperature, TopP: chatTopP}
+	defaults := client.ChatOptions{Temperature: gateway.ChatTemperature, TopP: gateway.ChatTopP}
 	return pipe.Calls{Gateway: h.gateway.Gateway, Chat: defaults}.Handle(ctx, c)
 }
 

@@ -24,6 +24,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/frontend/apikeys"
 )
 
 // A chartCluster runs the pods of the Helm chart as processes on loopback.
@@ -173,7 +174,7 @@ func (c *chartCluster) serve() *exec.Cmd {
 		"--author", c.vendor, "--max-price=0.01", "--budget=unlimited", "--garbled=always",
 		"--listen=127.0.0.1:0", "--predictions=positive")
 	cmd.Env = append(os.Environ(), "CERBERUS_HOME="+c.dir+"/buyer", "CERBERUS_NODE="+c.url,
-		apiKeyEnv+"=key")
+		apikeys.Variable+"=key")
 	cmd.Stderr = c.t.Output()
 	out, err := cmd.StdoutPipe()
 	var at scoreEndpoint

@@ -33,7 +33,7 @@ const serveLong = `Serve scores the rows that your programs send over HTTP, gRPC
 protocol. Run it on your side: it holds your keys, and sends only ciphertexts.
 
 It keeps to each model's version and price, and spends at most --budget. Callers
-need a key from --api-keys or ` + apiKeyEnv + `; without either, one is printed.
+need a key from --api-keys or ` + apikeys.Variable + `; without either, one is printed.
 If outsiders will see scores, use --garbled=always. See docs/score/http.md.`
 
 // servedMax is the number of Brains that a gateway keeps open.
@@ -167,7 +167,7 @@ func (g *globals) runServe(ctx context.Context, f *scoreFlags) (err error) {
 // openAPIKeys returns the keys of --api-keys, or else the single key. It sets the endpoint's key.
 func (f *scoreFlags) openAPIKeys(at *scoreEndpoint) (*apikeys.Set, error) {
 	if f.apiKeys == "" {
-		key, generated, err := apiKey()
+		key, generated, err := apikeys.FromEnvironment()
 		at.Key = generated
 		return apikeys.Fixed(key), err
 	}
@@ -176,8 +176,8 @@ func (f *scoreFlags) openAPIKeys(at *scoreEndpoint) (*apikeys.Set, error) {
 	if err != nil {
 		return nil, usage.Errorf("--api-keys: %w", err)
 	}
-	if key := os.Getenv(apiKeyEnv); key != "" && !keys.Contains(key) {
-		f.config.Log.Warn("the key in " + apiKeyEnv + " is not accepted, because --api-keys lacks it")
+	if key := os.Getenv(apikeys.Variable); key != "" && !keys.Contains(key) {
+		f.config.Log.Warn("the key in " + apikeys.Variable + " is not accepted, because --api-keys lacks it")
 	}
 	at.keyFile = f.apiKeys
 	return keys, nil
@@ -323,7 +323,7 @@ func (g *globals) printScoreEndpoint(at scoreEndpoint, d *scorev1.DescribeRespon
 		return g.printJSON(at)
 	}
 
-	key := cmp.Or(at.Key, "$"+apiKeyEnv)
+	key := cmp.Or(at.Key, "$"+apikeys.Variable)
 	source := key
 	if at.keyFile != "" {
 		key, source = "$KEY", "any in "+at.keyFile

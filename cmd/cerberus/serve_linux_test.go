@@ -18,6 +18,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/frontend/apikeys"
 )
 
 // A shop is a vendor's node with the sealed Brain "wine", and a buyer's sidecar.
@@ -85,7 +87,7 @@ func (s *shop) sidecar() *exec.Cmd {
 		"0xAUTHOR", fmt.Sprint(seal["author"]), "https://scores.example.com:7411", s.url,
 		":7491", "127.0.0.1:0")
 	cmd.Args = append(cmd.Args, "--listen=127.0.0.1:0", "--predictions=probabilities")
-	cmd.Env, cmd.Stderr = append(cmd.Env, apiKeyEnv+"=key"), s.t.Output()
+	cmd.Env, cmd.Stderr = append(cmd.Env, apikeys.Variable+"=key"), s.t.Output()
 	out, err := cmd.StdoutPipe()
 	var at scoreEndpoint
 	s.check(errors.Join(err, cmd.Start(), json.NewDecoder(out).Decode(&at)))

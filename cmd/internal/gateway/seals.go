@@ -112,3 +112,9 @@ func (g *Gateway) expiryWarnings(ctx context.Context, s *client.Seal) []Warning 
 			day),
 	}}
 }
+
+// IsUnknownBrain reports whether the cluster has no Brain of that name.
+func IsUnknownBrain(err error) bool {
+	var refused *client.RPCError
+	return errors.As(err, &refused) && refused.Reason == "unknown_brain"
+}
