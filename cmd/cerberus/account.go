@@ -25,6 +25,8 @@ income and spending. Months and days are in UTC.`
 func newAccount(g *globals) *cobra.Command {
 	c := &cobra.Command{
 		Use: "account [ADDRESS]", Short: "Show balances, send units and export usage",
+		Example: "  cerberus account\n" +
+			"  cerberus account statement --month 2026-12",
 		Long: accountLong, Args: cobra.MaximumNArgs(1), SuggestionsMinimumDistance: 2,
 	}
 	c.RunE = func(c *cobra.Command, args []string) error {
@@ -198,7 +200,8 @@ func (v *purseView) printLists(g *globals) error {
 func newAccountList(g *globals) *cobra.Command {
 	c := &cobra.Command{
 		Use: "list", Short: "List accounts that have units or a budget (admins)",
-		Args: cobra.NoArgs,
+		Example: "  cerberus account list",
+		Args:    cobra.NoArgs,
 		RunE: g.withClient(func(ctx context.Context, o *opened, _ []string) error {
 			purses, err := o.Accounts(ctx)
 			if err != nil {

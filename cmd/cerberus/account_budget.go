@@ -79,7 +79,8 @@ func newAccountForget(g *globals) *cobra.Command {
 	var yes bool
 	c := &cobra.Command{
 		Use: "forget ADDRESS", Short: "Erase an address from all receipts (admins)", Long: forgetLong,
-		Args: cobra.ExactArgs(1),
+		Example: "  cerberus account forget 0x31…aa",
+		Args:    cobra.ExactArgs(1),
 	}
 	c.RunE = func(c *cobra.Command, args []string) error {
 		who, err := abi.ParseAddress(args[0])

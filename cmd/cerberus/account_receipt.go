@@ -32,7 +32,8 @@ func newAccountReceipt(g *globals) *cobra.Command {
 	var out string
 	c := &cobra.Command{
 		Use: "receipt TASK|NUMBER", Short: "Show a receipt, or save it with its inclusion proof",
-		Long: accountReceiptLong, Args: cobra.ExactArgs(1), ValidArgsFunction: g.completeTasks,
+		Example: "  cerberus account receipt 4711 --out answer.receipt",
+		Long:    accountReceiptLong, Args: cobra.ExactArgs(1), ValidArgsFunction: g.completeTasks,
 	}
 	c.RunE = func(c *cobra.Command, args []string) error {
 		req, err := whichReceipt(args[0])

@@ -150,7 +150,8 @@ func newAccountBond(g *globals) *cobra.Command {
 	f, what := new(actFlags), new(typed.SetBond)
 	c := &cobra.Command{
 		Use: "bond NODE AMOUNT", Short: "Set the bond of a node that works for you", Long: bondLong,
-		Args: cobra.ExactArgs(2), ValidArgsFunction: g.completeNodes,
+		Example: "  cerberus account bond 0x31…aa 5",
+		Args:    cobra.ExactArgs(2), ValidArgsFunction: g.completeNodes,
 	}
 	c.RunE = func(c *cobra.Command, args []string) (err error) {
 		if what.Node, err = abi.ParseAddress(args[0]); err != nil {

@@ -91,6 +91,7 @@ func newAsk(g *globals) *cobra.Command {
 	f := new(askFlags)
 	c := &cobra.Command{
 		Use:               "ask (BRAIN[@sha256:DIGEST] | LIBRARY | LIST) [REQUEST | NAME=VALUE… | @FILE… | -]",
+		Annotations:       usualFlags("out", "csv", "author", "max-price", "attest"),
 		Short:             "Ask a Brain, a library or a list an encrypted question",
 		Long:              askLong,
 		Example:           askExample,

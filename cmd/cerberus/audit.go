@@ -31,7 +31,8 @@ func newClusterAudit(g *globals) *cobra.Command {
 	)
 	c := &cobra.Command{
 		Use: "audit", Short: "Show the audit log of administrative commands (admins)",
-		Long: auditLong, Args: cobra.NoArgs,
+		Example: "  cerberus cluster audit --after 1200 --json",
+		Long:    auditLong, Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			if table && g.json {
 				return usage.Errorf("--csv and --json cannot be combined")

@@ -59,12 +59,15 @@ hour, so that none is applied twice. Seals can be published at once.`
 func newBackup(g *globals) *cobra.Command {
 	c := &cobra.Command{
 		Use: "backup", Short: "Back up and restore the cluster state (admins)",
+		Example: "  cerberus backup save cluster.backup\n" +
+			"  cerberus backup restore cluster.backup",
 		Long: backupLong, Args: cobra.NoArgs,
 	}
 	c.AddCommand(newBackupSave(g),
 		&cobra.Command{
 			Use: "verify FILE", Short: "Check offline that a backup can be restored",
-			Args: cobra.ExactArgs(1),
+			Example: "  cerberus backup verify cluster.backup",
+			Args:    cobra.ExactArgs(1),
 			RunE: func(_ *cobra.Command, args []string) error {
 				_, v, err := readBackup(args[0])
 				if err != nil {
@@ -75,7 +78,8 @@ func newBackup(g *globals) *cobra.Command {
 		},
 		&cobra.Command{
 			Use: "inspect FILE", Short: "Check a backup offline and show its contents",
-			Args: cobra.ExactArgs(1),
+			Example: "  cerberus backup inspect cluster.backup",
+			Args:    cobra.ExactArgs(1),
 			RunE: func(_ *cobra.Command, args []string) error {
 				_, v, err := readBackup(args[0])
 				if err != nil {
@@ -93,7 +97,8 @@ func newBackupSave(g *globals) *cobra.Command {
 	var dir string
 	c := &cobra.Command{
 		Use: "save FILE", Short: "Write a backup to a new file", Long: saveLong,
-		Args: cobra.ExactArgs(1),
+		Example: "  cerberus backup save cluster.backup",
+		Args:    cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			if dir != "" {
 				return g.saveStopped(dir, args[0])
@@ -139,6 +144,8 @@ func newBackupRestore(g *globals) *cobra.Command {
 	var yes, newCluster bool
 	c := &cobra.Command{
 		Use: "restore FILE", Short: "Replace the cluster state with a backup",
+		Example: "  cerberus backup restore cluster.backup\n" +
+			"  cerberus backup restore cluster.backup --new-cluster --accept-new",
 		Long: restoreLong, Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			data, v, err := readBackup(args[0])

@@ -46,7 +46,9 @@ func newBrainInspect(g *globals) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "inspect FILE.wasm|BRAIN",
 		Short: "Show a module's details, or a Brain's owner and price",
-		Args:  cobra.ExactArgs(1),
+		Example: "  cerberus brain inspect greeting.wasm\n" +
+			"  cerberus brain inspect sentiment",
+		Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			if isBrain(args[0]) {
 				return g.withClient(g.inspectSlot)(c, args)
@@ -162,9 +164,10 @@ func (g *globals) warnOfModel(module []byte) error {
 func newBrainActivate(g *globals) *cobra.Command {
 	var number int
 	c := &cobra.Command{
-		Use:   "activate sha256:DIGEST --brain N",
-		Short: "Select the version that new tasks run",
-		Args:  cobra.ExactArgs(1),
+		Use:     "activate sha256:DIGEST --brain N",
+		Short:   "Select the version that new tasks run",
+		Example: "  cerberus brain activate sha256:9c1d… --brain 9",
+		Args:    cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			id, err := brainNumber(number)
 			if err != nil {
@@ -186,9 +189,10 @@ func newBrainActivate(g *globals) *cobra.Command {
 
 func newBrainRetire(g *globals) *cobra.Command {
 	c := &cobra.Command{
-		Use:   "retire N",
-		Short: "Retire a Brain; its running tasks finish first",
-		Args:  cobra.ExactArgs(1),
+		Use:     "retire N",
+		Short:   "Retire a Brain; its running tasks finish first",
+		Example: "  cerberus brain retire 9",
+		Args:    cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			id, err := parseBrainNumber(args[0])
 			if err != nil {
@@ -208,10 +212,11 @@ value of 0 selects the cluster's default.`
 
 func newBrainQuorum(g *globals) *cobra.Command {
 	c := &cobra.Command{
-		Use:   "quorum N VALIDATORS",
-		Short: "Set how many validators must agree on a Brain's proofs",
-		Long:  quorumLong,
-		Args:  cobra.ExactArgs(2),
+		Use:     "quorum N VALIDATORS",
+		Short:   "Set how many validators must agree on a Brain's proofs",
+		Example: "  cerberus brain quorum 9 2",
+		Long:    quorumLong,
+		Args:    cobra.ExactArgs(2),
 		RunE: func(c *cobra.Command, args []string) error {
 			id, err := parseBrainNumber(args[0])
 			if err != nil {

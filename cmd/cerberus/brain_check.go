@@ -36,10 +36,11 @@ func newBrainCheck(g *globals) *cobra.Command {
 	var tolerance float64
 	o := toolchain.CheckOptions{Advise: adviseAttestation}
 	c := &cobra.Command{
-		Use:   "check FILE.wasm",
-		Short: "Validate a module and show the resources it needs",
-		Long:  checkLong,
-		Args:  cobra.ExactArgs(1),
+		Use:     "check FILE.wasm",
+		Short:   "Validate a module and show the resources it needs",
+		Example: "  cerberus brain check greeting.wasm --request '{\"features\": {\"age\": 60}}'",
+		Long:    checkLong,
+		Args:    cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			o.Module, o.Compiler = args[0], compilerCommand()
 			if c.Flags().Changed("tolerance") {

@@ -107,9 +107,10 @@ func newBrainImport(g *globals) *cobra.Command {
 	var o importer.Options
 	var explain, oneRound bool
 	c := &cobra.Command{
-		Use:   "import {MODEL.onnx --data ROWS.csv | TARIFF | OWNER/NAME | DIRECTORY}",
-		Short: "Create a Brain from an ONNX model, a tariff or a language model",
-		Long:  importLong,
+		Use:         "import {MODEL.onnx --data ROWS.csv | TARIFF | OWNER/NAME | DIRECTORY}",
+		Annotations: usualFlags("data", "sealed", "label", "name", "out"),
+		Short:       "Create a Brain from an ONNX model, a tariff or a language model",
+		Long:        importLong,
 		Example: "  cerberus brain import risk.onnx --data held-out.csv --scores pd --sealed\n" +
 			"  cerberus brain import scorecard.pmml --sealed\n" +
 			"  cerberus brain import digits.onnx --data rows.csv --label digit --name digits\n" +

@@ -30,7 +30,8 @@ func newBrainMint(g *globals) *cobra.Command {
 	var most string
 	c := &cobra.Command{
 		Use: "mint --burn|--stake", Short: "Buy a licence for a free Brain number", Long: mintLong,
-		Args: cobra.NoArgs,
+		Example: "  cerberus brain mint --stake",
+		Args:    cobra.NoArgs,
 	}
 	c.RunE = func(c *cobra.Command, args []string) (err error) {
 		if burn == stake {
@@ -164,8 +165,9 @@ func newBrainTransfer(g *globals) *cobra.Command {
 	f, what := new(actFlags), new(typed.TransferBrain)
 	c := &cobra.Command{
 		Use: "transfer BRAIN ADDRESS", Short: "Transfer a Brain and its licence to another owner",
-		Long: transferLong,
-		Args: cobra.ExactArgs(2),
+		Example: "  cerberus brain transfer 17 0x9a…41",
+		Long:    transferLong,
+		Args:    cobra.ExactArgs(2),
 	}
 	c.RunE = func(c *cobra.Command, args []string) error {
 		id, err := parseBrainNumber(args[0])
@@ -194,8 +196,9 @@ func newBrainRelease(g *globals) *cobra.Command {
 	var yes bool
 	c := &cobra.Command{
 		Use: "release BRAIN", Short: "Retire a Brain and give up its licence",
-		Long: releaseLong,
-		Args: cobra.ExactArgs(1),
+		Example: "  cerberus brain release 17",
+		Long:    releaseLong,
+		Args:    cobra.ExactArgs(1),
 	}
 	c.RunE = func(c *cobra.Command, args []string) error {
 		id, err := parseBrainNumber(args[0])
@@ -232,7 +235,8 @@ units to their owner. Anyone can then take the number with "brain mint".`
 func newBrainReclaim(g *globals) *cobra.Command {
 	c := &cobra.Command{
 		Use: "reclaim BRAIN", Short: "Free the number of an idle Brain", Long: reclaimLong,
-		Args: cobra.ExactArgs(1),
+		Example: "  cerberus brain reclaim 17",
+		Args:    cobra.ExactArgs(1),
 		RunE: g.withClient(func(ctx context.Context, o *opened, args []string) error {
 			id, err := parseBrainNumber(args[0])
 			if err != nil {

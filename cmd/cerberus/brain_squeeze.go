@@ -44,8 +44,10 @@ func newBrainSqueeze(g *globals) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "squeeze FILE.wasm",
 		Short: "Show the cost of a Brain's Plans and each compiler pass's savings",
-		Long:  squeezeLong,
-		Args:  cobra.ExactArgs(1),
+		Example: "  cerberus brain squeeze greeting.wasm\n" +
+			"  cerberus brain squeeze greeting.wasm --report --svg plan.svg",
+		Long: squeezeLong,
+		Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			passes, err := parsePasses(without)
 			if err != nil {

@@ -24,7 +24,10 @@ func newBrains(g *globals) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "brains [BRAIN]",
 		Short: "List the Brains, libraries and lists, or describe one",
-		Args:  cobra.MaximumNArgs(1), ValidArgsFunction: g.completeBrains,
+		Example: "  cerberus brains\n" +
+			"  cerberus brains medical\n" +
+			"  cerberus brains --find \"read handwriting\"",
+		Args: cobra.MaximumNArgs(1), ValidArgsFunction: g.completeBrains,
 		RunE: func(c *cobra.Command, args []string) error {
 			switch finding := c.Flags().Changed("find"); {
 			case finding && (len(args) > 0 || strings.TrimSpace(words) == ""):
@@ -112,10 +115,11 @@ func (g *globals) describeBrain(ctx context.Context, o *opened, ref string) erro
 
 func newBrainList(g *globals) *cobra.Command {
 	c := &cobra.Command{
-		Use:   "list",
-		Short: "List the cluster's Brains with all their versions",
-		Args:  cobra.NoArgs,
-		RunE:  g.listBrains(),
+		Use:     "list",
+		Short:   "List the cluster's Brains with all their versions",
+		Example: "  cerberus brain list",
+		Args:    cobra.NoArgs,
+		RunE:    g.listBrains(),
 	}
 	g.addWait(c)
 	g.addStale(c)

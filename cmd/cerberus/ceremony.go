@@ -58,6 +58,8 @@ const phaseDefault = "24h"
 func newCeremony(g *globals) *cobra.Command {
 	c := &cobra.Command{
 		Use: "ceremony", Short: "Generate a proving setup in a multi-party ceremony",
+		Example: "  cerberus ceremony init ceremony --end1 20m --end2 20m\n" +
+			"  cerberus ceremony contribute ceremony",
 		Long: ceremonyLong, Args: cobra.NoArgs,
 	}
 	c.AddCommand(newCeremonyInit(g), newCeremonyContribute(g), newCeremonyVerify(g),
@@ -77,7 +79,8 @@ func newCeremonyInit(g *globals) *cobra.Command {
 	var f ceremonyFlags
 	c := &cobra.Command{
 		Use: "init DIR", Short: "Start a ceremony in a new directory", Long: ceremonyInitLong,
-		Args: cobra.ExactArgs(1),
+		Example: "  cerberus ceremony init ceremony --end1 20m --end2 20m",
+		Args:    cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			if f.from != "" && !c.Flags().Changed("size") {
 				f.rules.Size = 0
@@ -202,9 +205,10 @@ func (f *ceremonyFlags) begin(
 
 func newCeremonyContribute(g *globals) *cobra.Command {
 	return &cobra.Command{
-		Use:   "contribute DIR",
-		Short: "Add your signed contribution to the open phase",
-		Args:  cobra.ExactArgs(1),
+		Use:     "contribute DIR",
+		Short:   "Add your signed contribution to the open phase",
+		Example: "  cerberus ceremony contribute ceremony",
+		Args:    cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			return g.withKeys(func(o *opened, _ []string) error {
 				made, err := ceremony.Contribute(c.Context(), args[0], o.Client, time.Now())
@@ -245,10 +249,11 @@ made an imported phase 1; check those yourself.`
 
 func newCeremonyVerify(g *globals) *cobra.Command {
 	return &cobra.Command{
-		Use:   "verify DIR",
-		Short: "Verify a ceremony and list its contributors",
-		Long:  ceremonyVerifyLong,
-		Args:  cobra.ExactArgs(1),
+		Use:     "verify DIR",
+		Short:   "Verify a ceremony and list its contributors",
+		Example: "  cerberus ceremony verify ceremony",
+		Long:    ceremonyVerifyLong,
+		Args:    cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			p := newProgress(g)
 			r, err := ceremony.Verify(c.Context(), args[0], p.steps)
@@ -349,9 +354,10 @@ func (v *ceremonyView) details() string {
 func newCeremonyFinish(g *globals) *cobra.Command {
 	var value string
 	c := &cobra.Command{
-		Use:   "finish DIR --value HEX",
-		Short: "Close the open phase with the announced random value",
-		Args:  cobra.ExactArgs(1),
+		Use:     "finish DIR --value HEX",
+		Short:   "Close the open phase with the announced random value",
+		Example: "  cerberus ceremony finish ceremony --value 8f3a…",
+		Args:    cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			now := time.Now()
 			return ceremonyRefusal(g.finishCeremony(c.Context(), args[0], value, now), args[0], now)

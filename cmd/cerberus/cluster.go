@@ -44,6 +44,8 @@ exists.`
 func newCluster(g *globals) *cobra.Command {
 	c := &cobra.Command{
 		Use: "cluster", Short: "Manage a cluster's nodes, limits and upgrades",
+		Example: "  cerberus cluster nodes\n" +
+			"  cerberus cluster token join.token",
 		Long: clusterLong, Args: cobra.NoArgs,
 	}
 	c.AddCommand(newClusterInit(g), newClusterNodes(g), newClusterToken(g), newClusterRemove(g),
@@ -80,6 +82,7 @@ type nodeRow struct {
 func newClusterNodes(g *globals) *cobra.Command {
 	c := &cobra.Command{
 		Use: "nodes", Short: "List the nodes of the cluster", Args: cobra.NoArgs,
+		Example: "  cerberus cluster nodes",
 		RunE: g.withClient(func(ctx context.Context, o *opened, _ []string) error {
 			nodes, err := o.Nodes(ctx)
 			if err != nil {
@@ -166,6 +169,8 @@ func newClusterToken(g *globals) *cobra.Command {
 	)
 	c := &cobra.Command{
 		Use: "token FILE", Short: "Create a join token for a node", Long: tokenLong,
+		Example: "  cerberus cluster token join.token\n" +
+			"  cerberus cluster token join.token --life 1h --roles miner,validator",
 		Args: cobra.ExactArgs(1),
 	}
 	c.RunE = func(c *cobra.Command, args []string) error {
@@ -224,9 +229,10 @@ func (g *globals) writeToken(path string, token form.Token) error {
 
 func newClusterTransfer(g *globals) *cobra.Command {
 	c := &cobra.Command{
-		Use:   "transfer [NODE]",
-		Short: "Transfer leadership to another voter",
-		Args:  cobra.MaximumNArgs(1), ValidArgsFunction: g.completeNodes,
+		Use:     "transfer [NODE]",
+		Short:   "Transfer leadership to another voter",
+		Example: "  cerberus cluster transfer 0x31…aa",
+		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: g.completeNodes,
 		RunE: g.withNode(func(ctx context.Context, o *opened, node abi.Address) error {
 			return o.TransferLeadership(ctx, node)
 		}),

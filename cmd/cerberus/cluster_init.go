@@ -36,7 +36,8 @@ type clusterFiles struct {
 func newClusterInit(g *globals) *cobra.Command {
 	return &cobra.Command{
 		Use: "init DIR", Short: "Create the token and proving setup of a new cluster",
-		Long: clusterInitLong, Args: cobra.ExactArgs(1),
+		Example: "  cerberus cluster init cluster",
+		Long:    clusterInitLong, Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			return g.withKeys(func(o *opened, _ []string) error {
 				return g.initCluster(c.Context(), o, args[0])

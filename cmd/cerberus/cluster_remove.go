@@ -28,6 +28,8 @@ func newClusterRemove(g *globals) *cobra.Command {
 	var dryRun, force bool
 	c := &cobra.Command{
 		Use: "remove NODE", Short: "Remove a node and reassign its tasks", Long: clusterRemoveLong,
+		Example: "  cerberus cluster remove 0x31…aa --dry-run\n" +
+			"  cerberus cluster remove 0x31…aa",
 		Args: cobra.ExactArgs(1), ValidArgsFunction: g.completeNodes,
 	}
 	c.RunE = g.withNode(func(ctx context.Context, o *opened, node abi.Address) error {

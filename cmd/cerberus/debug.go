@@ -23,6 +23,7 @@ If --node lists several nodes, the first one that answers is profiled.`
 func newDebug(g *globals) *cobra.Command {
 	c := &cobra.Command{
 		Use: "debug", Short: "Collect profiles and support bundles (admins)", Args: cobra.NoArgs,
+		Example: "  cerberus debug bundle support.zip",
 	}
 	c.AddCommand(newDebugProfile(g), newDebugBundle(g))
 	return c
@@ -37,7 +38,8 @@ func newDebugProfile(g *globals) *cobra.Command {
 	var duration time.Duration
 	c := &cobra.Command{
 		Use: "profile cpu|heap|goroutine FILE", Short: "Write a node's profile for go tool pprof",
-		Long: profileLong, Args: cobra.ExactArgs(2),
+		Example: "  cerberus debug profile cpu cpu.pprof --duration 30s",
+		Long:    profileLong, Args: cobra.ExactArgs(2),
 		RunE: func(c *cobra.Command, args []string) error {
 			kind, ok := kinds[args[0]]
 			if !ok {

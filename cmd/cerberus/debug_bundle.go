@@ -36,7 +36,8 @@ const bundleNodeTimeout = 30 * time.Second
 func newDebugBundle(g *globals) *cobra.Command {
 	return &cobra.Command{
 		Use: "bundle FILE.zip", Short: "Write a support bundle without secrets",
-		Long: bundleLong, Args: cobra.ExactArgs(1),
+		Example: "  cerberus debug bundle support.zip",
+		Long:    bundleLong, Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			if err := checkAbsent(args[0]); err != nil {
 				return err

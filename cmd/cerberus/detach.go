@@ -34,9 +34,10 @@ func (g *globals) submit(ctx context.Context, o *opened, brain *client.Brain, r 
 
 func newTaskResult(g *globals) *cobra.Command {
 	c := &cobra.Command{
-		Use:   "result TASK",
-		Short: "Wait for the answer to a question asked with --detach",
-		Args:  cobra.ExactArgs(1), ValidArgsFunction: g.completeTasks,
+		Use:     "result TASK",
+		Short:   "Wait for the answer to a question asked with --detach",
+		Example: "  cerberus tasks result 3fa9c1d2",
+		Args:    cobra.ExactArgs(1), ValidArgsFunction: g.completeTasks,
 		RunE: g.withTask(func(ctx context.Context, o *opened, id abi.TaskID) error {
 			brain, err := o.OpenTask(ctx, id)
 			if err != nil {

@@ -51,10 +51,14 @@ The other flags are the settings of "cerberus node".`
 
 func newDev(g *globals) *cobra.Command {
 	c := &cobra.Command{
-		Use:   "dev",
-		Short: "Run a local development node with the shipped Brains",
-		Long:  devLong,
-		Args:  cobra.NoArgs,
+		Use:         "dev",
+		Annotations: usualFlags("model", "brains", "data-dir", "listen", "setup-dir", "attached"),
+		Short:       "Run a local development node with the shipped Brains",
+		Example: "  cerberus dev\n" +
+			"  cerberus dev --model HuggingFaceTB/SmolLM2-135M-Instruct\n" +
+			"  cerberus dev --data-dir ./node --listen 127.0.0.1:7500",
+		Long: devLong,
+		Args: cobra.NoArgs,
 	}
 	var brains string
 	c.Flags().StringVar(&brains, "brains", modules.DefaultDir(), brainsUsage)

@@ -41,8 +41,10 @@ func newDoctor(g *globals) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "doctor",
 		Short: "Diagnose problems with this client and the cluster",
-		Long:  doctorLong,
-		Args:  cobra.NoArgs,
+		Example: "  cerberus doctor\n" +
+			"  cerberus doctor --json --no-question",
+		Long: doctorLong,
+		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			limit, err := billing.ReadAmount(maxPrice)
 			if err != nil {

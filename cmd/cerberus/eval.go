@@ -37,6 +37,7 @@ func newEval(g *globals) *cobra.Command {
 	)
 	c := &cobra.Command{
 		Use:               "eval BRAIN --data ROWS.csv",
+		Annotations:       usualFlags("data", "label", "limit", "together", "attest"),
 		Short:             "Compare a Brain's encrypted and plaintext answers on a data set",
 		Long:              evalLong,
 		Example:           "  cerberus eval sentiment --data reviews.csv --label sentiment",

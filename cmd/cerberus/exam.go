@@ -65,7 +65,8 @@ func newExamShow(g *globals) *cobra.Command {
 	var by abi.Address
 	c := &cobra.Command{
 		Use: "show [EXAM]", Short: "Show the leaderboard of an exam, or of all",
-		Args: cobra.MaximumNArgs(1),
+		Example: "  cerberus exam show reviews",
+		Args:    cobra.MaximumNArgs(1),
 		RunE: g.withClient(func(ctx context.Context, o *opened, args []string) error {
 			return g.showExams(ctx, o, append(args, "")[0], by)
 		}),
@@ -118,7 +119,8 @@ func newExamOpen(g *globals) *cobra.Command {
 	var data examData
 	c := &cobra.Command{
 		Use: "open EXAM --data ROWS.csv", Short: "Let others verify your exam", Long: examOpenLong,
-		Args: cobra.ExactArgs(1),
+		Example: "  cerberus exam open reviews --data hidden.csv",
+		Args:    cobra.ExactArgs(1),
 		RunE: g.withClient(func(ctx context.Context, o *opened, args []string) error {
 			e, err := findExam(ctx, o, args[0], o.Address())
 			if err != nil {
@@ -140,6 +142,7 @@ func newExamRemove(g *globals) *cobra.Command {
 	var by abi.Address
 	c := &cobra.Command{
 		Use: "remove EXAM", Short: "Remove an exam and its scores", Args: cobra.ExactArgs(1),
+		Example: "  cerberus exam remove reviews",
 		RunE: g.withClient(func(ctx context.Context, o *opened, args []string) error {
 			e, err := findExam(ctx, o, args[0], cmp.Or(by, o.Address()))
 			if err != nil {

@@ -123,7 +123,8 @@ func newExamRun(g *globals) *cobra.Command {
 	f := &grader{globals: g}
 	c := &cobra.Command{
 		Use: "run EXAM --data ROWS.csv BRAIN...", Short: "Score Brains, and record the scores",
-		Long: examRunLong, Args: cobra.MinimumNArgs(2),
+		Example: "  cerberus exam run reviews --data hidden.csv sentiment sentiment-large",
+		Long:    examRunLong, Args: cobra.MinimumNArgs(2),
 		RunE: g.withClient(func(ctx context.Context, o *opened, args []string) error {
 			if !abi.ValidName(args[0]) {
 				return usage.Errorf("%.80q is not a name; use letters, digits, \"-\", \"_\" and \".\"", args[0])
@@ -190,7 +191,8 @@ func newExamVerify(g *globals) *cobra.Command {
 	var certificates []string
 	c := &cobra.Command{
 		Use: "verify EXAM --data ROWS.csv [BRAIN...]", Short: "Repeat the scores of an open exam",
-		Long: examVerifyLong, Args: cobra.MinimumNArgs(1),
+		Example: "  cerberus exam verify reviews --data hidden.csv",
+		Long:    examVerifyLong, Args: cobra.MinimumNArgs(1),
 		RunE: g.withClient(func(ctx context.Context, o *opened, args []string) error {
 			e, err := findExam(ctx, o, args[0], by)
 			if err != nil {

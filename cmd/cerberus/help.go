@@ -26,6 +26,14 @@ func addGroup(parent *cobra.Command, title string, commands ...*cobra.Command) {
 	parent.AddCommand(commands...)
 }
 
+// usualAnnotation is the key of [usualFlags] among a command's annotations.
+const usualAnnotation = "usual flags"
+
+// usualFlags returns the Annotations of a command with many flags, whose help lists these first.
+func usualFlags(names ...string) map[string]string {
+	return map[string]string{usualAnnotation: strings.Join(names, " ")}
+}
+
 // flagGroup is a titled section of a command's flags.
 type flagGroup struct {
 	title string
@@ -49,8 +57,8 @@ func groupFlags(c *cobra.Command, groups ...flagGroup) {
 func help(c *cobra.Command, groups []flagGroup, brief bool) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s\n", c.Short)
-	if text := examplesOf(c); text != "" {
-		fmt.Fprintf(&b, "\nExamples:\n%s\n", text)
+	if c.HasExample() {
+		fmt.Fprintf(&b, "\nExamples:\n%s\n", c.Example)
 	}
 	fmt.Fprintf(&b, "\nUsage:\n  %s\n", c.UseLine())
 	if c.HasAvailableSubCommands() {
@@ -58,7 +66,7 @@ func help(c *cobra.Command, groups []flagGroup, brief bool) string {
 		writeCommands(&b, c)
 	}
 	names, lines := flagLines(c.LocalFlags().FlagUsages())
-	usual, groups := arrangeFlags(names, usualFlags()[pathOf(c)], groups)
+	usual, groups := arrangeFlags(names, strings.Fields(c.Annotations[usualAnnotation]), groups)
 	writeFlags(&b, flagGroup{"Flags", usual}, lines)
 	if c.Long != "" {
 		writeLong(&b, c.Long, brief && !c.HasAvailableSubCommands())

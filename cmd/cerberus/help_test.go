@@ -48,10 +48,9 @@ func TestGroupedHelpListsEveryFlag(t *testing.T) {
 	for _, name := range []string{"ask", "dev", "node"} {
 		c := findCommand(t, name)
 		help := helpOf(t, c)
-		names, _ := flagLines(c.LocalFlags().FlagUsages())
-		for _, flag := range names {
-			if n := strings.Count(help, "\n      --"+flag+" "); n != 1 {
-				t.Errorf("the help of %s lists --%s %d times", name, flag, n)
+		for _, flag := range visitedBy(c.LocalFlags().VisitAll) {
+			if n := strings.Count(help, "\n      --"+flag.Name+" "); n != 1 && !flag.Hidden {
+				t.Errorf("the help of %s lists --%s %d times", name, flag.Name, n)
 			}
 		}
 		if !strings.Contains(help, "Global Flags: --home, --identity, --json, --node, --quiet") {
@@ -71,30 +70,24 @@ func TestAskHelpFitsAScreen(t *testing.T) {
 
 // TestHelpBeginsWithExamples checks that every command has examples, and that they parse.
 func TestHelpBeginsWithExamples(t *testing.T) {
-	paths := make(map[string]bool)
 	for todo := []*cobra.Command{newRoot(streams{})}; len(todo) > 0; todo = todo[1:] {
 		c := todo[0]
 		if c.Short == "" { // only the program itself runs it
 			continue
 		}
-		todo, paths[pathOf(c)] = append(todo, c.Commands()...), true
+		todo = append(todo, c.Commands()...)
 		if !strings.HasPrefix(helpOf(t, c), c.Short+"\n\nExamples:\n  ") {
 			t.Errorf("the help of %q does not begin with examples", c.CommandPath())
 		}
-		for _, line := range commandLines("```\n" + examplesOf(c)) {
+		for _, line := range commandLines("```\n" + c.Example) {
 			if err := checkCommand(line); err != nil {
 				t.Errorf("%s: %v", line, err)
 			}
 		}
-		for _, name := range usualFlags()[pathOf(c)] {
+		for name := range strings.FieldsSeq(c.Annotations["usual flags"]) {
 			if c.Flags().Lookup(name) == nil {
 				t.Errorf("%q has no flag --%s", c.CommandPath(), name)
 			}
-		}
-	}
-	for line := range strings.Lines(examples) {
-		if path, _, _ := strings.Cut(line, ":"); !paths[path] {
-			t.Errorf("there is no command for the example %s", line)
 		}
 	}
 }

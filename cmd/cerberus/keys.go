@@ -25,7 +25,11 @@ Brain uses and uploaded once. They are reused for every Brain that needs the
 same keys at no more levels.`
 
 func newKeys(g *globals) *cobra.Command {
-	c := &cobra.Command{Use: "keys", Short: "Manage your secret keys", Long: keysLong}
+	c := &cobra.Command{
+		Use: "keys", Short: "Manage your secret keys", Long: keysLong,
+		Example: "  cerberus keys list\n" +
+			"  cerberus keys export key.backup",
+	}
 	var name, params, file string
 	addKey := func(c *cobra.Command) *cobra.Command {
 		c.Flags().StringVar(&name, "key", client.DefaultKey, "name of the key")
@@ -40,29 +44,34 @@ func newKeys(g *globals) *cobra.Command {
 	c.AddCommand(
 		addKey(&cobra.Command{
 			Use: "new", Short: "Generate a secret key", Args: cobra.NoArgs,
-			RunE: g.withKeys(func(o *opened, _ []string) error { return o.NewKey(name, params) }),
+			Example: "  cerberus keys new --key work",
+			RunE:    g.withKeys(func(o *opened, _ []string) error { return o.NewKey(name, params) }),
 		}),
 		&cobra.Command{
 			Use: "list", Short: "List your secret keys", Args: cobra.NoArgs,
-			RunE: g.withKeys(func(o *opened, _ []string) error { return g.listKeys(o) }),
+			Example: "  cerberus keys list",
+			RunE:    g.withKeys(func(o *opened, _ []string) error { return g.listKeys(o) }),
 		},
 		addFile(addKey(&cobra.Command{
 			Use: "export FILE", Short: "Export a key to a passphrase-encrypted file",
-			Args: cobra.ExactArgs(1),
+			Example: "  cerberus keys export key.backup",
+			Args:    cobra.ExactArgs(1),
 			RunE: g.withKeys(func(o *opened, args []string) error {
 				return g.exportKey(o, name, params, args[0], file)
 			}),
 		})),
 		addFile(addKey(&cobra.Command{
 			Use: "import FILE", Short: "Import a key from an exported file", Args: cobra.ExactArgs(1),
+			Example: "  cerberus keys import key.backup",
 			RunE: g.withKeys(func(o *opened, args []string) error {
 				return g.importKey(o, name, params, args[0], file)
 			}),
 		})),
 		addKey(&cobra.Command{
 			Use: "rm", Args: cobra.NoArgs,
-			Short: "Delete a key; results encrypted under it become unreadable",
-			RunE:  g.withKeys(func(o *opened, _ []string) error { return o.RemoveKey(name, params) }),
+			Short:   "Delete a key; results encrypted under it become unreadable",
+			Example: "  cerberus keys rm --key work",
+			RunE:    g.withKeys(func(o *opened, _ []string) error { return o.RemoveKey(name, params) }),
 		}),
 		addKey(newKeysRevoke(g, &name, &params)),
 		newKeysReplace(g),

@@ -54,9 +54,10 @@ type chatFlags struct {
 func newChat(g *globals) *cobra.Command {
 	f := &chatFlags{confirm: 8 << 30}
 	c := &cobra.Command{
-		Use:   "chat BRAIN[@sha256:DIGEST] [PROMPT | @FILE | -]",
-		Short: "Talk to a language model that cannot read the prompt",
-		Long:  chatLong,
+		Use:         "chat BRAIN[@sha256:DIGEST] [PROMPT | @FILE | -]",
+		Annotations: usualFlags("system", "max-tokens", "temperature", "strict", "serve"),
+		Short:       "Talk to a language model that cannot read the prompt",
+		Long:        chatLong,
 		Example: "  cerberus chat smollm2 \"What is the capital of France?\"\n" +
 			"  cerberus chat smollm2 --strict\n" +
 			"  cerberus chat smollm2 --serve",

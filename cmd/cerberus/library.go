@@ -10,7 +10,10 @@ func newLibrary(g *globals) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "library",
 		Short: "Build and publish text collections for private search",
-		Long:  libraryLong,
+		Example: "  cerberus library build handbook/\n" +
+			"  cerberus library publish handbook.library\n" +
+			"  cerberus ask handbook \"who approves travel?\"",
+		Long: libraryLong,
 	}
 	c.AddCommand(newLibraryBuild(g), newLibraryPublish(g), newLibraryList(g), newLibraryRemove(g))
 	return c

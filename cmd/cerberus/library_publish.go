@@ -105,6 +105,7 @@ func newLibraryRow(l *cerberusv1.LibraryRecord) libraryRow {
 func newLibraryList(g *globals) *cobra.Command {
 	c := &cobra.Command{
 		Use: "list", Short: "List the published libraries", Args: cobra.NoArgs,
+		Example: "  cerberus library list",
 		RunE: g.withClient(func(ctx context.Context, o *opened, _ []string) error {
 			list, err := o.Libraries(ctx)
 			if err != nil {
@@ -137,7 +138,8 @@ have already read.`
 func newLibraryRemove(g *globals) *cobra.Command {
 	c := &cobra.Command{
 		Use: "remove NAME", Short: "Remove a library from the cluster (authors, admins)",
-		Long: libraryRemoveLong, Args: cobra.ExactArgs(1),
+		Example: "  cerberus library remove handbook",
+		Long:    libraryRemoveLong, Args: cobra.ExactArgs(1),
 		RunE: g.withClient(func(ctx context.Context, o *opened, args []string) error {
 			return o.RemoveLibrary(ctx, args[0])
 		}),

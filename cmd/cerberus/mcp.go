@@ -40,7 +40,8 @@ func newMCP(g *globals) *cobra.Command {
 	o := mcp.Options{Version: version, Now: time.Now}
 	c := &cobra.Command{
 		Use: "mcp", Short: "Let an AI agent ask Brains, over the Model Context Protocol",
-		Long: mcpLong, Example: mcpExample, Args: cobra.NoArgs,
+		Annotations: usualFlags("budget", "library", "max-price", "payer"),
+		Long:        mcpLong, Example: mcpExample, Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error { return g.serveMCP(c.Context(), &flags, o) },
 	}
 	flags.add(g, c)

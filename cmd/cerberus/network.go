@@ -24,6 +24,8 @@ records receipts. Use "cerberus network use" to change that.`
 func newNetwork(g *globals) *cobra.Command {
 	c := &cobra.Command{
 		Use: "network", Short: "Show or change the cluster's payment rules and unit supply",
+		Example: "  cerberus network\n" +
+			"  cerberus network use market --dry-run",
 		Long: networkLong, Args: cobra.NoArgs,
 		RunE: g.withClient(func(ctx context.Context, o *opened, _ []string) error {
 			n, err := o.Network(ctx)

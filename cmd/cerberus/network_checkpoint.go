@@ -29,7 +29,8 @@ func newNetworkCheckpoint(g *globals) *cobra.Command {
 	var out string
 	c := &cobra.Command{
 		Use: "checkpoint --out FILE", Short: "Save a signed root of all receipts", Long: checkpointLong,
-		Args: cobra.NoArgs,
+		Example: "  cerberus network checkpoint --out december.checkpoint",
+		Args:    cobra.NoArgs,
 		RunE: g.withClient(func(ctx context.Context, o *opened, _ []string) error {
 			if out == "" {
 				return usage.Errorf("--out FILE is required")

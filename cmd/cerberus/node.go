@@ -117,10 +117,13 @@ func (f *nodeFlags) load(c *cobra.Command, overrule map[string]string) (config.C
 
 func newNode(g *globals) *cobra.Command {
 	c := &cobra.Command{
-		Use:   "node --data-dir DIR",
-		Short: "Run a node",
-		Long:  nodeLong,
-		Args:  cobra.NoArgs,
+		Use:         "node --data-dir DIR",
+		Annotations: usualFlags("data-dir", "listen", "config", "setup-dir", "join"),
+		Short:       "Run a node",
+		Example: "  cerberus node --data-dir /var/lib/cerberus\n" +
+			"  cerberus node --config /etc/cerberus/node.json",
+		Long: nodeLong,
+		Args: cobra.NoArgs,
 	}
 	flags := addNodeFlags(c)
 	vendor := c.Flags().Bool("vendor", false, "sell the answers of your own seals from this node")

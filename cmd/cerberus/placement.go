@@ -24,7 +24,8 @@ reconnect to the cluster.`
 func newTaskRemove(g *globals) *cobra.Command {
 	c := &cobra.Command{
 		Use: "rm TASK", Short: "Delete a finished task and its data on every node",
-		Long: removeLong, Args: cobra.ExactArgs(1), ValidArgsFunction: g.completeTasks,
+		Example: "  cerberus tasks rm 3fa9c1d2",
+		Long:    removeLong, Args: cobra.ExactArgs(1), ValidArgsFunction: g.completeTasks,
 		RunE: g.withTask(func(ctx context.Context, o *opened, id abi.TaskID) error {
 			p, err := o.RemoveTask(ctx, id)
 			if err != nil {
@@ -49,7 +50,8 @@ func newTaskPlacement(g *globals) *cobra.Command {
 	var out string
 	c := &cobra.Command{
 		Use: "placement TASK", Short: "Show which nodes stored a task's data, signed by each node",
-		Long: placementLong, Args: cobra.ExactArgs(1), ValidArgsFunction: g.completeTasks,
+		Example: "  cerberus tasks placement 3fa9c1d2",
+		Long:    placementLong, Args: cobra.ExactArgs(1), ValidArgsFunction: g.completeTasks,
 		RunE: g.withTask(func(ctx context.Context, o *opened, id abi.TaskID) error {
 			p, err := o.Placement(ctx, id)
 			if err != nil {
@@ -82,7 +84,8 @@ run revoke and then "cerberus keys rm".`
 func newKeysRevoke(g *globals, name, params *string) *cobra.Command {
 	c := &cobra.Command{
 		Use: "revoke", Short: "Delete a key's evaluation keys on every node", Long: revokeLong,
-		Args: cobra.NoArgs,
+		Example: "  cerberus keys revoke --key work",
+		Args:    cobra.NoArgs,
 		RunE: g.withClient(func(ctx context.Context, o *opened, _ []string) error {
 			p, err := o.RevokeKeys(ctx, *name, *params)
 			if err != nil {

@@ -129,6 +129,9 @@ func (l limit) addFlag(c *cobra.Command) (ask func() error) {
 func newClusterPolicy(g *globals) *cobra.Command {
 	c := &cobra.Command{
 		Use: "policy", Short: "Show the cluster's limits, or change them (admins)",
+		Annotations: usualFlags("open-to-clients", "blob-copies", "blob-bytes-per-owner-max"),
+		Example: "  cerberus cluster policy\n" +
+			"  cerberus cluster policy --open-to-clients=false --blob-bytes-per-owner-max 10GB",
 		Long: policyLong, Args: cobra.NoArgs,
 	}
 	req := &cerberusv1.SetPolicyRequest{}

@@ -43,9 +43,10 @@ func newClusterRecover(g *globals) *cobra.Command {
 		yes  bool
 	)
 	c := &cobra.Command{
-		Use:   "recover --data-dir DIR",
-		Short: "Recover a stopped node after permanent loss of quorum",
-		Long:  recoverLong, Args: cobra.NoArgs,
+		Use:     "recover --data-dir DIR",
+		Short:   "Recover a stopped node after permanent loss of quorum",
+		Example: "  cerberus cluster recover --data-dir /var/lib/cerberus",
+		Long:    recoverLong, Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			if dir == "" {
 				return usage.Errorf("--data-dir DIR is required: give the stopped node's data directory")

@@ -16,6 +16,8 @@ import (
 func newRole(g *globals) *cobra.Command {
 	c := &cobra.Command{
 		Use: "role", Short: "List, grant and revoke roles, or show your address",
+		Example: "  cerberus role whoami\n" +
+			"  cerberus role grant 0x31…aa author",
 		Args: cobra.NoArgs,
 	}
 	c.AddCommand(newRoleList(g))
@@ -27,6 +29,7 @@ func newRole(g *globals) *cobra.Command {
 		}
 		sub := &cobra.Command{
 			Use: use, Short: short, Args: cobra.ExactArgs(2),
+			Example: "  cerberus role " + strings.Fields(use)[0] + " 0x31…aa author",
 			RunE: func(c *cobra.Command, args []string) error {
 				who, err := abi.ParseAddress(args[0])
 				if err != nil {
@@ -52,6 +55,7 @@ func newWhoami(g *globals) *cobra.Command {
 	var checksum bool
 	c := &cobra.Command{
 		Use: "whoami", Short: "Show the address that you sign with", Args: cobra.NoArgs,
+		Example: "  cerberus role whoami",
 		RunE: g.withKeys(func(o *opened, _ []string) error {
 			address := o.Address().String()
 			if checksum {
@@ -96,6 +100,7 @@ type roleList struct {
 func newRoleList(g *globals) *cobra.Command {
 	c := &cobra.Command{
 		Use: "list", Short: "List the accounts that hold roles", Args: cobra.NoArgs,
+		Example: "  cerberus role list",
 		RunE: g.withClient(func(ctx context.Context, o *opened, _ []string) error {
 			resp, err := o.Roles(ctx)
 			if err != nil {

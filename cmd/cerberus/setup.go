@@ -51,11 +51,14 @@ digest, the key is fetched from the first node, bundle or directory that has it.
 func newSetup(g *globals) *cobra.Command {
 	c := &cobra.Command{
 		Use: "setup", Short: "Create proving setups, and choose which to trust", Long: setupLong,
+		Example: "  cerberus setup list\n" +
+			"  cerberus setup trust setup/setup.vk",
 	}
 	c.AddCommand(
 		&cobra.Command{
 			Use: "create DIR", Short: "Generate a setup for clients that trust you",
-			Long: setupCreateLong, Args: cobra.ExactArgs(1),
+			Example: "  cerberus setup create setup",
+			Long:    setupCreateLong, Args: cobra.ExactArgs(1),
 			RunE: func(c *cobra.Command, args []string) error {
 				return g.withKeys(func(o *opened, _ []string) error {
 					s, err := setups.Create(c.Context(), o.Client, args[0], o.progress.steps)
@@ -69,24 +72,28 @@ func newSetup(g *globals) *cobra.Command {
 		},
 		&cobra.Command{
 			Use: "list", Short: "List the setups that you trust", Args: cobra.NoArgs,
-			RunE: g.withKeys(func(o *opened, _ []string) error { return g.listSetups(o) }),
+			Example: "  cerberus setup list",
+			RunE:    g.withKeys(func(o *opened, _ []string) error { return g.listSetups(o) }),
 		},
 		&cobra.Command{
 			Use: "show FILE", Short: "Show a verifying key's digest and kind",
-			Long: setupShowLong,
-			Args: cobra.ExactArgs(1),
-			RunE: func(_ *cobra.Command, args []string) error { return g.showSetup(args[0]) },
+			Example: "  cerberus setup show setup/setup.vk",
+			Long:    setupShowLong,
+			Args:    cobra.ExactArgs(1),
+			RunE:    func(_ *cobra.Command, args []string) error { return g.showSetup(args[0]) },
 		},
 		&cobra.Command{
 			Use: "trust FILE | sha256:DIGEST", Short: "Trust a setup",
-			Long: setupTrustLong,
-			Args: cobra.ExactArgs(1), ValidArgsFunction: cobra.FixedCompletions(nil,
+			Example: "  cerberus setup trust setup/setup.vk",
+			Long:    setupTrustLong,
+			Args:    cobra.ExactArgs(1), ValidArgsFunction: cobra.FixedCompletions(nil,
 				cobra.ShellCompDirectiveDefault),
 			RunE: g.withKeys(func(o *opened, args []string) error { return g.trustSetup(o, args[0]) }),
 		},
 		&cobra.Command{
 			Use: "remove sha256:DIGEST", Short: "Stop trusting a setup",
-			Args: cobra.ExactArgs(1), ValidArgsFunction: g.completeSetups,
+			Example: "  cerberus setup remove sha256:9c1d…",
+			Args:    cobra.ExactArgs(1), ValidArgsFunction: g.completeSetups,
 			RunE: func(c *cobra.Command, args []string) error {
 				d, err := abi.ParseDigest(args[0])
 				if err != nil {

@@ -68,9 +68,10 @@ type proofsView struct {
 
 func newStatus(g *globals) *cobra.Command {
 	c := &cobra.Command{
-		Use:   "status",
-		Short: "Show the node's status",
-		Args:  cobra.NoArgs,
+		Use:     "status",
+		Short:   "Show the node's status",
+		Example: "  cerberus status",
+		Args:    cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) (err error) {
 			o, err := g.open(c.Context())
 			if err != nil {

@@ -80,7 +80,9 @@ func newTasks(g *globals) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "tasks",
 		Short: "List and manage your tasks",
-		Args:  cobra.NoArgs,
+		Example: "  cerberus tasks\n" +
+			"  cerberus tasks show 3fa9c1d2",
+		Args: cobra.NoArgs,
 		RunE: g.withClient(func(ctx context.Context, o *opened, _ []string) error {
 			tasks, more, err := listTasks(ctx, o.Client, all, limit)
 			if err != nil {
@@ -146,9 +148,10 @@ func listTasks(
 
 func newTaskShow(g *globals) *cobra.Command {
 	c := &cobra.Command{
-		Use:   "show TASK",
-		Short: "Show a task's details as JSON",
-		Args:  cobra.ExactArgs(1), ValidArgsFunction: g.completeTasks,
+		Use:     "show TASK",
+		Short:   "Show a task's details as JSON",
+		Example: "  cerberus tasks show 3fa9c1d2",
+		Args:    cobra.ExactArgs(1), ValidArgsFunction: g.completeTasks,
 		RunE: g.withTask(func(ctx context.Context, o *opened, id abi.TaskID) error {
 			t, err := o.Task(ctx, id)
 			if err != nil {
@@ -165,9 +168,10 @@ func newTaskShow(g *globals) *cobra.Command {
 
 func newTaskCancel(g *globals) *cobra.Command {
 	c := &cobra.Command{
-		Use:   "cancel TASK",
-		Short: "Cancel one of your unfinished tasks",
-		Args:  cobra.ExactArgs(1), ValidArgsFunction: g.completeTasks,
+		Use:     "cancel TASK",
+		Short:   "Cancel one of your unfinished tasks",
+		Example: "  cerberus tasks cancel 3fa9c1d2",
+		Args:    cobra.ExactArgs(1), ValidArgsFunction: g.completeTasks,
 		RunE: g.withTask(func(ctx context.Context, o *opened, id abi.TaskID) error {
 			return o.Cancel(ctx, id)
 		}),

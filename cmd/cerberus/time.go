@@ -82,6 +82,7 @@ func logTimeAhead(t *cerberusv1.GetTimeResponse) bool {
 func newClusterTime(g *globals) *cobra.Command {
 	c := &cobra.Command{
 		Use: "time", Short: "Show log time, the voters' clocks and the bans", Args: cobra.NoArgs,
+		Example: "  cerberus cluster time",
 		RunE: g.withClient(func(ctx context.Context, o *opened, _ []string) error {
 			t, err := o.Time(ctx)
 			if err != nil {
@@ -137,7 +138,8 @@ func newClusterSetTime(g *globals) *cobra.Command {
 	)
 	c := &cobra.Command{
 		Use: "set-time", Short: "Move a log time that is ahead back to now (admins)",
-		Long: setTimeLong, Args: cobra.NoArgs,
+		Example: "  cerberus cluster set-time",
+		Long:    setTimeLong, Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			if file != "" && without {
 				return usage.Errorf("--backup cannot be combined with --no-backup")
@@ -231,7 +233,8 @@ func (g *globals) printSetTime(v *setTimeView) error {
 func newClusterUnban(g *globals) *cobra.Command {
 	c := &cobra.Command{
 		Use: "unban NODE", Short: "Let a banned node take priced tasks again (admins)",
-		Args: cobra.ExactArgs(1), ValidArgsFunction: g.completeNodes,
+		Example: "  cerberus cluster unban 0x31…aa",
+		Args:    cobra.ExactArgs(1), ValidArgsFunction: g.completeNodes,
 		RunE: g.withNode(func(ctx context.Context, o *opened, node abi.Address) error {
 			_, err := o.LiftBan(ctx, node)
 			return err

@@ -36,6 +36,8 @@ func newClusterUpgrade(g *globals) *cobra.Command {
 	)
 	c := &cobra.Command{
 		Use: "upgrade", Short: "Raise the cluster level after upgrading all nodes (admins)",
+		Example: "  cerberus cluster upgrade --dry-run\n" +
+			"  cerberus cluster upgrade",
 		Long: upgradeLong, Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			if file != "" && (without || dry) {

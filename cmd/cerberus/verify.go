@@ -230,6 +230,7 @@ any machine.`
 func newAttestation(g *globals) *cobra.Command {
 	c := &cobra.Command{
 		Use: "attestation", Short: "Export the attestations of your tasks", Args: cobra.NoArgs,
+		Example: "  cerberus attestation export 3fa9c1d2 -o answer.bundle --full",
 	}
 	var (
 		out  string
@@ -237,7 +238,8 @@ func newAttestation(g *globals) *cobra.Command {
 	)
 	export := &cobra.Command{
 		Use: "export TASK -o FILE", Short: "Write the attestation of a task to a file",
-		Long: exportLong, Args: cobra.ExactArgs(1),
+		Example: "  cerberus attestation export 3fa9c1d2 -o answer.bundle --full",
+		Long:    exportLong, Args: cobra.ExactArgs(1),
 	}
 	export.RunE = func(c *cobra.Command, args []string) error {
 		if out == "" {

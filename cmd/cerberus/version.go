@@ -35,6 +35,7 @@ func buildCommit() string {
 func newVersion(g *globals) *cobra.Command {
 	return &cobra.Command{
 		Use: "version", Short: "Show the version", Args: cobra.NoArgs,
+		Example: "  cerberus version",
 		RunE: func(*cobra.Command, []string) error {
 			path, err := kernel.Detect()
 			if err != nil {
