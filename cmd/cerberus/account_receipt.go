@@ -277,6 +277,17 @@ func (v *receiptView) amountText() string {
 	return string(v.Amount) + ": " + strings.Join(parts, ", ")
 }
 
+// ReceiptVerifier checks a file from "cerberus account receipt". With --checkpoint it accepts any
+// file, so that no other kind can pass for a receipt.
+func ReceiptVerifier() Verifier {
+	return Verifier{
+		Accepts: func(e Evidence) bool { return client.IsBooked(e.Data) || e.Checkpoints != nil },
+		Verify: func(g *globals, e Evidence) error {
+			return g.verifyReceipt(e.Name, e.Data, e.Voters, e.Checkpoints)
+		},
+	}
+}
+
 // verifyReceipt verifies a receipt that was saved, and shows it. Without voters it takes those that
 // the file names.
 func (g *globals) verifyReceipt(name string, data []byte, voters, checkpoints []string) error {

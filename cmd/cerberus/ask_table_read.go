@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/table/input"
 	"github.com/cerberus-host/cerberus/cmd/internal/table/parquet"
 )
@@ -18,7 +19,7 @@ func newReadParquet(g *globals) *cobra.Command {
 		Run: func(_ *cobra.Command, args []string) {
 			if err := parquet.Child(os.Stdin, args, g.out); err != nil {
 				fmt.Fprintln(g.err, err)
-				os.Exit(exitUsage)
+				os.Exit(gateway.KindUsage.ExitCode())
 			}
 		},
 	}

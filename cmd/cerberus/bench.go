@@ -30,6 +30,7 @@ func newBench(g *globals) *cobra.Command {
 		Example: "  cerberus bench fhe\n" +
 			"  cerberus bench --record docs/benchmarks",
 		Long:      benchLong,
+		Hidden:    true,
 		ValidArgs: bench.Areas(),
 		RunE: func(c *cobra.Command, args []string) error {
 			o.Areas, o.JSON, o.Out, o.Now = args, g.json, g.out, time.Now

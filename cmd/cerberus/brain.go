@@ -35,7 +35,7 @@ func newBrain(g *globals) *cobra.Command {
 	addGroup(c, "Create:", newBrainNew(g), withEmbeddingFlags(newBrainImport(g)), newBrainBuild(g))
 	addGroup(c, "Examine:", newBrainInspect(g), newBrainCheck(g), newBrainSqueeze(g))
 	addGroup(c, "Deploy:", newBrainList(g), newBrainRegister(g), newBrainActivate(g),
-		newBrainQuorum(g), newBrainMembers(g), newBrainRetire(g))
+		newBrainQuorum(g), newBrainRetire(g))
 	addGroup(c, "Licences and prices:", newBrainMint(g), newBrainPrice(g), newBrainTransfer(g),
 		newBrainRelease(g), newBrainReclaim(g))
 	return c

@@ -21,6 +21,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/parity"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/fhe"
 )
@@ -181,7 +182,7 @@ func newBrainImport(g *globals) *cobra.Command {
 
 func (g *globals) printImport(r *importer.Report, graph []importer.Operator) error {
 	if !g.json {
-		return g.printf("%snext:  %s\n", r.Text(), afterImport(r))
+		return g.printf("%snext:  %s\n", r.Text(), display.PublishCommand(r.ModulePath, r.Sealed != nil))
 	}
 	r.Graph = graph
 	return g.printJSON(struct {
@@ -208,14 +209,6 @@ func (g *globals) printRefusedImport(refusal error, graph []importer.Operator) e
 
 	details["refused"] = refusal.Error()
 	return g.printJSON(details)
-}
-
-// afterImport returns the command that puts an imported Brain on a cluster.
-func afterImport(r *importer.Report) string {
-	if r.Sealed != nil {
-		return "cerberus seal publish " + r.ModulePath
-	}
-	return "cerberus brain register " + r.ModulePath + " --brain 9 --activate"
 }
 
 // importUntilDone is [importer.Import], but returns as soon as ctx is done. The compiler's passes

@@ -41,7 +41,8 @@ func (g *globals) listBriefly(ctx context.Context, o *opened, _ []string) error 
 		t.row(cells[:len(t.headers)]...)
 	}
 	for _, l := range libraries {
-		t.row(l.GetName(), "Library, published "+newLibraryRow(l).Published[:len(time.DateOnly)])
+		published := time.UnixMilli(l.GetPublishedMs()).UTC()
+		t.row(l.GetName(), "Library, published "+published.Format(time.DateOnly))
 	}
 	o.progress.done()
 	if len(t.rows) == 0 {

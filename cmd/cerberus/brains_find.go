@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 )
 
@@ -74,7 +75,7 @@ func (m examinedMatch) examsText() string {
 	const shown = 3
 	var text strings.Builder
 	for _, e := range m.Exams[:min(len(m.Exams), shown)] {
-		fmt.Fprintf(&text, "  exam     %s: %s, reported by %s\n", e.Name, accuracyText(e.Scores[0]),
+		fmt.Fprintf(&text, "  exam     %s: %s, reported by %s\n", e.Name, display.Accuracy(e.Scores[0]),
 			e.Examiner)
 	}
 	if len(m.Exams) > shown {

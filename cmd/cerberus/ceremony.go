@@ -112,7 +112,7 @@ func (g *globals) defaultOperators(c *cobra.Command, f *ceremonyFlags) error {
 	if len(f.operators) > 0 || f.from != "" {
 		return nil // ceremony.InitFrom keeps the earlier operators
 	}
-	return g.withKeys(func(o *opened, _ []string) error {
+	return g.offline(func(_ context.Context, o *opened, _ []string) error {
 		f.operators = []string{o.Address().String()}
 		return nil
 	})(c, nil)
@@ -210,7 +210,7 @@ func newCeremonyContribute(g *globals) *cobra.Command {
 		Example: "  cerberus ceremony contribute ceremony",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			return g.withKeys(func(o *opened, _ []string) error {
+			return g.offline(func(_ context.Context, o *opened, _ []string) error {
 				made, err := ceremony.Contribute(c.Context(), args[0], o.Client, time.Now())
 				if err != nil {
 					return ceremonyRefusal(err, args[0], time.Now())

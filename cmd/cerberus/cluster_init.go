@@ -39,7 +39,7 @@ func newClusterInit(g *globals) *cobra.Command {
 		Example: "  cerberus cluster init cluster",
 		Long:    clusterInitLong, Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			return g.withKeys(func(o *opened, _ []string) error {
+			return g.offline(func(_ context.Context, o *opened, _ []string) error {
 				return g.initCluster(c.Context(), o, args[0])
 			})(c, nil)
 		},

@@ -74,8 +74,8 @@ func (g *globals) completeTasks(
 		tasks, err := o.Tasks(ctx, false, completeTasksMax)
 		var ids []cobra.Completion
 		for _, t := range tasks {
-			r := newTaskRow(t)
-			ids = append(ids, cobra.CompletionWithDesc(r.ID, display.Plain(r.Brain+", "+r.State)))
+			description := display.Plain(t.GetBrainName() + ", " + display.TaskState(t))
+			ids = append(ids, cobra.CompletionWithDesc(hex.EncodeToString(t.GetId()), description))
 		}
 		return ids, err
 	})(c, args, typed)

@@ -84,7 +84,7 @@ func (b *supportBundle) fail(part string, err error) {
 
 func (g *globals) collectBundle(ctx context.Context) *supportBundle {
 	b := &supportBundle{errors: []string{}}
-	b.addText("client.txt", fmt.Appendf(nil, "cerberus %s, %s, %s/%s\ntime: %s\nnodes: %s\n", version,
+	b.addText("client.txt", fmt.Appendf(nil, "cerberus %s, %s, %s/%s\ntime: %s\nnodes: %s\n", g.Version,
 		runtime.Version(), runtime.GOOS, runtime.GOARCH, time.Now().UTC().Format(time.RFC3339),
 		strings.ReplaceAll(g.node, ",", " ")))
 

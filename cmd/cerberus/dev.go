@@ -109,7 +109,7 @@ func (g *globals) runDev(
 	if err != nil {
 		return err
 	}
-	err = g.withKeys(func(o *opened, _ []string) error {
+	err = g.offline(func(_ context.Context, o *opened, _ []string) error {
 		cfg.Admins = append(cfg.Admins, o.Address())
 		cfg.SealsOf = append(cfg.SealsOf, o.Address())
 		return nil

@@ -96,7 +96,7 @@ func (g *globals) showExams(ctx context.Context, o *opened, name string, by abi.
 		}
 		t := newTable("BRAIN", "MODULE", "RIGHT", "ACCURACY (95 % INTERVAL)")
 		for _, s := range e.Scores {
-			t.row(s.Brain, fmt.Sprintf("%.19s", s.Module), s.Right, accuracyText(s))
+			t.row(s.Brain, fmt.Sprintf("%.19s", s.Module), s.Right, display.Accuracy(s))
 		}
 		err := errors.Join(g.printf("%s: %d rows, %s; examiner %s\n", e.Name, e.Rows, state, e.Examiner),
 			t.print(g), g.printf("\n"))
@@ -105,10 +105,6 @@ func (g *globals) showExams(ctx context.Context, o *opened, name string, by abi.
 		}
 	}
 	return g.printf("A score rests on the examiner's word until `cerberus exam verify` repeats it.\n")
-}
-
-func accuracyText(s client.ExamScore) string {
-	return fmt.Sprintf("%.1f %% (%.1f to %.1f)", 100*s.Accuracy, 100*s.Low, 100*s.High)
 }
 
 const examOpenLong = `Open publishes the salt of your exam's digest, so that others can check the file

@@ -17,9 +17,13 @@ const (
 	briefFlags, briefLines = 8, 15
 )
 
-// addGroup adds subcommands that the parent's help lists under a title.
+// addGroup adds subcommands that the parent's help lists under a title, after those with earlier
+// titles. Commands with an empty title come last.
 func addGroup(parent *cobra.Command, title string, commands ...*cobra.Command) {
-	parent.AddGroup(&cobra.Group{ID: title, Title: title})
+	if title != "" && !parent.ContainsGroup(title) {
+		parent.AddGroup(&cobra.Group{ID: title, Title: title})
+	}
+
 	for _, c := range commands {
 		c.GroupID = title
 	}

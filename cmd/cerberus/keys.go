@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 
@@ -45,25 +44,25 @@ func newKeys(g *globals) *cobra.Command {
 		addKey(&cobra.Command{
 			Use: "new", Short: "Generate a secret key", Args: cobra.NoArgs,
 			Example: "  cerberus keys new --key work",
-			RunE:    g.withKeys(func(o *opened, _ []string) error { return o.NewKey(name, params) }),
+			RunE:    g.offline(func(_ context.Context, o *opened, _ []string) error { return o.NewKey(name, params) }),
 		}),
 		&cobra.Command{
 			Use: "list", Short: "List your secret keys", Args: cobra.NoArgs,
 			Example: "  cerberus keys list",
-			RunE:    g.withKeys(func(o *opened, _ []string) error { return g.listKeys(o) }),
+			RunE:    g.offline(func(_ context.Context, o *opened, _ []string) error { return g.listKeys(o) }),
 		},
 		addFile(addKey(&cobra.Command{
 			Use: "export FILE", Short: "Export a key to a passphrase-encrypted file",
 			Example: "  cerberus keys export key.backup",
 			Args:    cobra.ExactArgs(1),
-			RunE: g.withKeys(func(o *opened, args []string) error {
+			RunE: g.offline(func(_ context.Context, o *opened, args []string) error {
 				return g.exportKey(o, name, params, args[0], file)
 			}),
 		})),
 		addFile(addKey(&cobra.Command{
 			Use: "import FILE", Short: "Import a key from an exported file", Args: cobra.ExactArgs(1),
 			Example: "  cerberus keys import key.backup",
-			RunE: g.withKeys(func(o *opened, args []string) error {
+			RunE: g.offline(func(_ context.Context, o *opened, args []string) error {
 				return g.importKey(o, name, params, args[0], file)
 			}),
 		})),
@@ -71,7 +70,7 @@ func newKeys(g *globals) *cobra.Command {
 			Use: "rm", Args: cobra.NoArgs,
 			Short:   "Delete a key; results encrypted under it become unreadable",
 			Example: "  cerberus keys rm --key work",
-			RunE:    g.withKeys(func(o *opened, _ []string) error { return o.RemoveKey(name, params) }),
+			RunE:    g.offline(func(_ context.Context, o *opened, _ []string) error { return o.RemoveKey(name, params) }),
 		}),
 		addKey(newKeysRevoke(g, &name, &params)),
 		newKeysReplace(g),
@@ -109,20 +108,6 @@ func newKeysReplace(g *globals) *cobra.Command {
 	c.Flags().StringVar(&name, "key", client.DefaultKey, "name of the key")
 	g.addWait(c)
 	return c
-}
-
-// withKeys makes the body of a command that works on the store and calls no node.
-func (g *globals) withKeys(
-	body func(o *opened, args []string) error,
-) func(*cobra.Command, []string) error {
-	return func(c *cobra.Command, args []string) (err error) {
-		o, err := g.open(c.Context())
-		if err != nil {
-			return err
-		}
-		defer func() { err = errors.Join(err, o.close(c.Context())) }()
-		return body(o, args)
-	}
 }
 
 func (g *globals) listKeys(o *opened) error {

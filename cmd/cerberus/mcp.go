@@ -37,7 +37,7 @@ const mcpExample = `  cerberus --home ~/agent role whoami    # create the agent'
 
 func newMCP(g *globals) *cobra.Command {
 	flags := gatewayFlags{allowanceOnly: true}
-	o := mcp.Options{Version: version, Now: time.Now}
+	o := mcp.Options{Version: g.Version, Now: time.Now}
 	c := &cobra.Command{
 		Use: "mcp", Short: "Let an AI agent ask Brains, over the Model Context Protocol",
 		Annotations: usualFlags("budget", "library", "max-price", "payer"),

@@ -95,6 +95,16 @@ func historyError(err error) error {
 	return fmt.Errorf("%w: %w", client.ErrVerification, err)
 }
 
+// CheckpointVerifier checks a file from "cerberus network checkpoint".
+func CheckpointVerifier() Verifier {
+	return Verifier{
+		Accepts: func(e Evidence) bool { return history.Is(e.Data) },
+		Verify: func(g *globals, e Evidence) error {
+			return g.verifyCheckpoints(append(e.Checkpoints, e.Name))
+		},
+	}
+}
+
 // verifyCheckpoints prints the digests of checkpoints that belong to one history.
 func (g *globals) verifyCheckpoints(files []string) error {
 	_, views, err := readHistories(files)

@@ -42,9 +42,7 @@ func newNetworkUse(g *globals) *cobra.Command {
 	}
 	c := &cobra.Command{
 		Use: "use [free|shared|market|community|vendor]", Long: useLong, Args: cobra.MaximumNArgs(1),
-		Short: "Choose the payment rules and the shares of a price (admins)",
-		Example: "  cerberus network use market --dry-run\n" +
-			"  cerberus network use market",
+		Short:             "Choose the payment rules and the shares of a price (admins)",
 		Example:           "  cerberus network use vendor\n  cerberus network use --shares owner=70,node=30",
 		ValidArgsFunction: cobra.FixedCompletions(names, cobra.ShellCompDirectiveNoFileComp),
 	}

@@ -202,9 +202,9 @@ func (g *globals) startNode(
 		return nil, usage.Wrap(err)
 	}
 	n, err := host.Open(ctx, host.Options{
-		Config: cfg, Now: time.Now, Log: log, Version: version,
+		Config: cfg, Now: time.Now, Log: log, Version: g.Version,
 		Setup: setup, Compiler: compilerCommand(), Prepared: prepared,
-		LimitMemory: true, TracerProvider: nodeTracing(ctx, log),
+		LimitMemory: true, TracerProvider: g.nodeTracing(ctx, log),
 	})
 	if err != nil {
 		return nil, openError(cfg, err)

@@ -20,7 +20,7 @@ import (
 // vendorConfig is the configuration of "node --vendor", whose vendor is the user's account.
 func (g *globals) vendorConfig(c *cobra.Command, flags *nodeFlags) (config.Config, error) {
 	var self abi.Address
-	err := g.withKeys(func(o *opened, _ []string) error {
+	err := g.offline(func(_ context.Context, o *opened, _ []string) error {
 		self = o.Address()
 		return nil
 	})(c, nil)

@@ -28,9 +28,10 @@ the protocol, see docs/internals/pipe.md.`
 func newPipe(g *globals) *cobra.Command {
 	f := new(gatewayFlags)
 	c := &cobra.Command{
-		Use:   "pipe",
-		Short: "Answer a program's calls on standard input and output",
-		Long:  pipeLong,
+		Use:    "pipe",
+		Hidden: true,
+		Short:  "Answer a program's calls on standard input and output",
+		Long:   pipeLong,
 		Example: `  echo '{"id":1,"do":"hello"}' | cerberus pipe` + "\n" +
 			"  cerberus pipe --budget 2 --max-price 0.05",
 		Args: cobra.NoArgs,
@@ -64,7 +65,7 @@ func (g *globals) runPipe(c *cobra.Command, f *gatewayFlags) (err error) {
 	defer func() { err = errors.Join(err, gw.close(ctx)) }()
 	h := &pipeHandler{globals: g, gateway: gw}
 	err = pipe.Serve(ctx, g.in, g.out, pipe.Config{
-		Handle: h.handle, Version: version, Budget: gw.Budget, Report: f.budget != "",
+		Handle: h.handle, Version: g.Version, Budget: gw.Budget, Report: f.budget != "",
 	})
 	if errors.Is(err, syscall.EPIPE) {
 		return nil

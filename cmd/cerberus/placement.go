@@ -99,6 +99,16 @@ func newKeysRevoke(g *globals, name, params *string) *cobra.Command {
 	return c
 }
 
+// PlacementVerifier checks a report from "cerberus tasks placement".
+func PlacementVerifier() Verifier {
+	return Verifier{
+		Accepts: func(e Evidence) bool { return client.IsPlacement(e.Data) },
+		Verify: func(g *globals, e Evidence) error {
+			return g.verifyPlacement(e.Name, e.Data)
+		},
+	}
+}
+
 // verifyPlacement checks a report that was written to a file, and shows it.
 func (g *globals) verifyPlacement(name string, data []byte) error {
 	p, err := client.ParsePlacement(data)

@@ -136,7 +136,7 @@ func (g *globals) work(ctx context.Context, o *opened, f *workerFlags) (err erro
 	}
 	cfg.Node, cfg.Cluster = pool.WorkerService(), hex.EncodeToString(status.GetClusterId())
 	cfg.LearnVoters = pool.LearnVoters
-	cfg.Validator, cfg.Sandbox, cfg.Release = f.role == roleValidator, o.sandbox, version
+	cfg.Validator, cfg.Sandbox, cfg.Release = f.role == roleValidator, o.sandbox, g.Version
 	cfg.CacheDir = cmp.Or(cfg.CacheDir, filepath.Join(g.home, "cache"))
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(cfg.MemoryBytes))
 	return worker.Run(ctx, cfg)

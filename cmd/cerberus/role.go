@@ -56,7 +56,7 @@ func newWhoami(g *globals) *cobra.Command {
 	c := &cobra.Command{
 		Use: "whoami", Short: "Show the address that you sign with", Args: cobra.NoArgs,
 		Example: "  cerberus role whoami",
-		RunE: g.withKeys(func(o *opened, _ []string) error {
+		RunE: g.offline(func(_ context.Context, o *opened, _ []string) error {
 			address := o.Address().String()
 			if checksum {
 				address = withChecksum(o.Address())

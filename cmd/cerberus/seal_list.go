@@ -6,6 +6,7 @@ import "github.com/spf13/cobra"
 func newList(g *globals) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "list",
+		Hidden:  true,
 		Short:   "Build sealed lists from tables (experimental)",
 		Example: "  cerberus list build watch.csv --key name=name --value reason",
 	}

@@ -117,7 +117,8 @@ func (g *globals) agree(o *opened, yes bool, text string) error {
 	return nil
 }
 
-// offline is like [globals.withClient], but does not wait for a node.
+// offline is like [globals.withClient], but does not wait for a node. It is for commands that can
+// work on the store alone.
 func (g *globals) offline(
 	body func(ctx context.Context, o *opened, args []string) error,
 ) func(*cobra.Command, []string) error {

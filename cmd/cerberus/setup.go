@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -60,7 +61,7 @@ func newSetup(g *globals) *cobra.Command {
 			Example: "  cerberus setup create setup",
 			Long:    setupCreateLong, Args: cobra.ExactArgs(1),
 			RunE: func(c *cobra.Command, args []string) error {
-				return g.withKeys(func(o *opened, _ []string) error {
+				return g.offline(func(_ context.Context, o *opened, _ []string) error {
 					s, err := setups.Create(c.Context(), o.Client, args[0], o.progress.steps)
 					o.progress.done()
 					if err != nil {
@@ -73,7 +74,7 @@ func newSetup(g *globals) *cobra.Command {
 		&cobra.Command{
 			Use: "list", Short: "List the setups that you trust", Args: cobra.NoArgs,
 			Example: "  cerberus setup list",
-			RunE:    g.withKeys(func(o *opened, _ []string) error { return g.listSetups(o) }),
+			RunE:    g.offline(func(_ context.Context, o *opened, _ []string) error { return g.listSetups(o) }),
 		},
 		&cobra.Command{
 			Use: "show FILE", Short: "Show a verifying key's digest and kind",
@@ -88,7 +89,7 @@ func newSetup(g *globals) *cobra.Command {
 			Long:    setupTrustLong,
 			Args:    cobra.ExactArgs(1), ValidArgsFunction: cobra.FixedCompletions(nil,
 				cobra.ShellCompDirectiveDefault),
-			RunE: g.withKeys(func(o *opened, args []string) error { return g.trustSetup(o, args[0]) }),
+			RunE: g.offline(func(_ context.Context, o *opened, args []string) error { return g.trustSetup(o, args[0]) }),
 		},
 		&cobra.Command{
 			Use: "remove sha256:DIGEST", Short: "Stop trusting a setup",
@@ -99,7 +100,7 @@ func newSetup(g *globals) *cobra.Command {
 				if err != nil {
 					return usage.Wrap(err)
 				}
-				return g.withKeys(func(o *opened, _ []string) error { return o.RemoveSetup(d) })(c, nil)
+				return g.offline(func(_ context.Context, o *opened, _ []string) error { return o.RemoveSetup(d) })(c, nil)
 			},
 		},
 	)

@@ -60,7 +60,7 @@ func newStudyMembers(g *globals) *cobra.Command {
 				return err
 			}
 			name := strings.TrimSuffix(filepath.Base(path), filepath.Ext(path)) + ".members"
-			return g.withKeys(func(own *opened, _ []string) error {
+			return g.offline(func(_ context.Context, own *opened, _ []string) error {
 				return g.writeMembers(c.Context(), own.Address(), table, cmp.Or(out, name))
 			})(c, args)
 		},

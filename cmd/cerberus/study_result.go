@@ -202,7 +202,7 @@ func (g *globals) showResult(ctx context.Context, name string, file []byte, f re
 		text = "\nwrote: " + display.Plain(strings.Join(result.Files, ", ")) + "\n"
 	}
 	if imported != nil {
-		text += "next:  " + display.Plain(afterImport(imported)) + "\n"
+		text += "next:  " + display.Plain(display.PublishCommand(imported.ModulePath, imported.Sealed != nil)) + "\n"
 	}
 	return g.printf("%s", text)
 }

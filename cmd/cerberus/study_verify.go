@@ -8,6 +8,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
 	"github.com/cerberus-host/cerberus/internal/study"
+	"github.com/cerberus-host/cerberus/internal/study/protocol"
 	"github.com/cerberus-host/cerberus/internal/study/report"
 	"github.com/cerberus-host/cerberus/internal/study/synthetic"
 )
@@ -65,6 +66,16 @@ func verifyResult(name string, file []byte) (*verifiedResult, error) {
 		}
 	}
 	return v, nil
+}
+
+// ResultVerifier checks a file from "cerberus study result --out".
+func ResultVerifier() Verifier {
+	return Verifier{
+		Accepts: func(e Evidence) bool { return protocol.IsResult(e.Data) },
+		Verify: func(g *globals, e Evidence) error {
+			return g.verifyStudy(e.Name, e.Data)
+		},
+	}
 }
 
 // verifyStudy verifies a file from `cerberus study result --out`, and prints its report again.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/hex"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -123,7 +122,7 @@ func newTasks(g *globals) *cobra.Command {
 	}
 	c.Flags().BoolVar(&all, "all", false, "list the tasks of all clients (admins)")
 	c.Flags().IntVar(&limit, "limit", 100, "maximum number of tasks to list")
-	c.AddCommand(newTaskResult(g), newTaskShow(g), newTaskCancel(g), newTaskRemove(g),
+	c.AddCommand(newTaskShow(g), newTaskCancel(g), newTaskRemove(g),
 		newTaskPlacement(g))
 	return c
 }
@@ -207,7 +206,7 @@ func newTaskRow(t *cerberusv1.Task) taskRow {
 	r := taskRow{
 		ID: hex.EncodeToString(t.GetId()), Brain: t.GetBrainName(),
 		Module: display.Digest(t.GetModuleDigest()), Engine: t.GetEngine(),
-		State:  strings.ToLower(strings.TrimPrefix(t.GetState().String(), "TASK_STATE_")),
+		State:  display.TaskState(t),
 		Public: map[string]string{}, Inputs: blobRows(t.GetInputs()),
 		Outputs:   blobRows(t.GetOutputs()),
 		Submitted: time.UnixMilli(t.GetSubmittedMs()).UTC().Format(time.RFC3339),

@@ -20,9 +20,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
-	"github.com/cerberus-host/cerberus/internal/history"
 	"github.com/cerberus-host/cerberus/internal/seal/certificate"
-	"github.com/cerberus-host/cerberus/internal/study/protocol"
 )
 
 const verifyLong = `Verify checks a file offline. It contacts no node and decrypts nothing.
@@ -64,10 +62,13 @@ type verifyFlags struct {
 	explain             bool
 	voters, checkpoints []string
 	certificate         certificateFlags
+	verifiers           []Verifier
 }
 
-func newVerify(g *globals) *cobra.Command {
-	f := &verifyFlags{globals: g, certificate: certificateFlags{globals: g}}
+// newVerify returns "cerberus verify". It knows attestations, certificates, chats and screenings, and
+// passes any other file to the first of the verifiers that accepts it.
+func newVerify(g *globals, verifiers ...Verifier) *cobra.Command {
+	f := &verifyFlags{globals: g, certificate: certificateFlags{globals: g}, verifiers: verifiers}
 	c := &cobra.Command{
 		Use:   "verify (FILE | DIR)",
 		Short: "Verify an attestation, certificate, receipt or record offline",
@@ -110,22 +111,19 @@ func (f *verifyFlags) run(c *cobra.Command, args []string) error {
 		return usage.Errorf("--author applies only to a certificate, or to a directory from `cerberus ask " +
 			"LIST --record`")
 	}
-	if history.Is(data) {
-		return f.verifyCheckpoints(append(f.checkpoints, args[0]))
+
+	evidence := Evidence{Name: args[0], Data: data, Voters: f.voters, Checkpoints: f.checkpoints}
+	for _, verifier := range f.verifiers {
+		if verifier.Accepts(evidence) {
+			return verifier.Verify(f.globals, evidence)
+		}
 	}
-	if client.IsBooked(data) || f.checkpoints != nil {
-		return f.verifyReceipt(args[0], data, f.voters, f.checkpoints)
-	}
+
 	if isScreening(data) {
 		return usage.Errorf("%s is part of a record of screenings; verify its whole directory, %s",
 			display.Plain(args[0]), display.Plain(filepath.Join(args[0], "..", "..")))
 	}
-	if protocol.IsResult(data) {
-		return f.verifyStudy(args[0], data)
-	}
-	if client.IsPlacement(data) {
-		return f.verifyPlacement(args[0], data)
-	}
+
 	sources := []client.Source{client.DirSource(filepath.Dir(args[0])), modules.ShippedSource}
 	if f.with != "" {
 		if _, err := os.ReadDir(f.with); err != nil {

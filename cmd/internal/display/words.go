@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client"
 )
 
 // Plain removes whatever could move the cursor from a text of a node, a file or a user.
@@ -45,3 +46,16 @@ func Digest(d []byte) string { return "sha256:" + hex.EncodeToString(d) }
 
 // Day formats a date as people write it.
 func Day(t time.Time) string { return t.UTC().Format("2 January 2006") }
+
+// PublishCommand returns the command that puts an imported module on a cluster.
+func PublishCommand(modulePath string, sealed bool) string {
+	if sealed {
+		return "cerberus seal publish " + modulePath
+	}
+	return "cerberus brain register " + modulePath + " --brain 9 --activate"
+}
+
+// Accuracy formats the accuracy of an exam with its confidence interval.
+func Accuracy(s client.ExamScore) string {
+	return fmt.Sprintf("%.1f %% (%.1f to %.1f)", 100*s.Accuracy, 100*s.Low, 100*s.High)
+}

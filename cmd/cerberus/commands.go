@@ -1,0 +1,85 @@
+package main
+
+import "github.com/spf13/cobra"
+
+// The titles under which the help lists the commands.
+const (
+	getStarted  = "Get started:"
+	publish     = "Publish:"
+	checkAndPay = "Check and pay:"
+	integrate   = "Integrate:"
+	mine        = "Mine:"
+	operation   = "Operate:"
+)
+
+// A command is a row in the table of commands.
+type command struct {
+	// parent names a command in an earlier row, or is empty for the root.
+	parent string
+	// group is a title in the parent's help, or empty.
+	group string
+	// build returns the command with its flags and subcommands.
+	build func(*globals) *cobra.Command
+}
+
+// commands returns the table of commands. The groups appear in the help in this order.
+func commands() []command {
+	return []command{
+		{group: getStarted, build: newDev},
+		{group: getStarted, build: newAsk},
+		{group: getStarted, build: newChat},
+		{group: getStarted, build: newWeb},
+		{group: getStarted, build: newBrains},
+
+		{group: publish, build: newBrain},
+		{group: publish, build: newEval},
+		{group: publish, build: newExam},
+		{group: publish, build: newLibrary},
+		{group: publish, build: newSeal},
+		{group: publish, build: newStudy},
+
+		{group: checkAndPay, build: newTasks},
+		{group: checkAndPay, build: verify},
+		{group: checkAndPay, build: newAttestation},
+		{group: checkAndPay, build: newSetup},
+		{group: checkAndPay, build: newKeys},
+		{group: checkAndPay, build: newAccount},
+
+		{group: integrate, build: newServe},
+		{group: integrate, build: newMCP},
+
+		{group: mine, build: newMine},
+		{group: mine, build: newValidate},
+		{group: mine, build: newPool},
+
+		{group: operation, build: newNode},
+		{group: operation, build: newStatus},
+		{group: operation, build: newDoctor},
+		{group: operation, build: newCluster},
+		{group: operation, build: newRole},
+		{group: operation, build: newNetwork},
+		{group: operation, build: newBackup},
+		{group: operation, build: newCeremony},
+		{group: operation, build: newDebug},
+
+		{build: newVersion},
+
+		// These belong to another package than their parent.
+		{parent: "brain", group: "Deploy:", build: newBrainMembers},
+		{parent: "tasks", build: newTaskResult},
+
+		// These are hidden. The last three are child processes, which only the program starts.
+		{build: newBench},
+		{build: newPipe},
+		{build: newList},
+		{build: newSandboxCompile},
+		{build: newRenderTemplate},
+		{build: newReadParquet},
+	}
+}
+
+// verify returns "cerberus verify", which tries the other packages' kinds of files in this order.
+func verify(g *globals) *cobra.Command {
+	return newVerify(g,
+		CheckpointVerifier(), ReceiptVerifier(), ResultVerifier(), PlacementVerifier())
+}
