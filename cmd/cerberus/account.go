@@ -22,7 +22,7 @@ and, if it had a price, the units that it cost. Use "cerberus account export"
 for a month's usage as CSV, and "cerberus account statement" for an account's
 income and spending. Months and days are in UTC.`
 
-func newAccount(g *globals) *cobra.Command {
+func newAccount(env *Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "account [ADDRESS]", Short: "Show balances, send units and export usage",
 		Example: "  cerberus account\n" +
@@ -37,24 +37,24 @@ func newAccount(g *globals) *cobra.Command {
 				return noAddress(c, args[0], err)
 			}
 		}
-		return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
-			p, err := o.Account(ctx, who)
+		return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+			p, err := conn.Account(ctx, who)
 			if err != nil {
 				return err
 			}
-			o.progress.done()
+			conn.progress.done()
 			v := newPurseView(p)
-			if g.json {
-				return g.printJSON(v)
+			if env.JSON {
+				return env.printJSON(v)
 			}
-			return v.print(g)
+			return v.print(env)
 		})(c, nil)
 	}
-	g.addWait(c)
-	g.addStale(c)
-	c.AddCommand(newAccountList(g), newAccountSend(g), newAccountBond(g), newAccountAllow(g),
-		newAccountAct(g), newAccountStatement(g), newAccountExport(g), newAccountReceipt(g),
-		newAccountBudget(g), newAccountForget(g), newAccountCorrect(g))
+	env.addWait(c)
+	env.addStale(c)
+	c.AddCommand(newAccountList(env), newAccountSend(env), newAccountBond(env), newAccountAllow(env),
+		newAccountAct(env), newAccountStatement(env), newAccountExport(env), newAccountReceipt(env),
+		newAccountBudget(env), newAccountForget(env), newAccountCorrect(env))
 	return c
 }
 
@@ -131,7 +131,7 @@ func newPurseView(p *cerberusv1.Purse) *purseView {
 // untilMax is the last second that has four digits for its year.
 const untilMax = 253402300799
 
-func (v *purseView) print(g *globals) error {
+func (v *purseView) print(env *Env) error {
 	lines := []struct {
 		what   string
 		amount billing.Quantity
@@ -144,7 +144,7 @@ func (v *purseView) print(g *globals) error {
 		{"open", v.Open, "set aside for questions and studies that have not ended"},
 		{"earned", v.Earned, "since the cluster began"},
 	}
-	if err := g.printf("%s\n", v.Address); err != nil {
+	if err := env.printf("%s\n", v.Address); err != nil {
 		return err
 	}
 	for i, l := range lines {
@@ -152,22 +152,22 @@ func (v *purseView) print(g *globals) error {
 			continue
 		}
 		amount := display.Plain(string(l.amount))
-		if err := g.printf("  %-9s %s%s\n", l.what, amount, bracketed(l.note)); err != nil {
+		if err := env.printf("  %-9s %s%s\n", l.what, amount, bracketed(l.note)); err != nil {
 			return err
 		}
 	}
 	if v.WorkMonthly > 0 {
-		err := g.printf("  %-9s %d of %d this month\n", "work", v.WorkUsed, v.WorkMonthly)
+		err := env.printf("  %-9s %d of %d this month\n", "work", v.WorkUsed, v.WorkMonthly)
 		if err != nil {
 			return err
 		}
 	}
 	if v.Payer != "" {
-		if err := g.printf("  %-9s booked on %s\n", "questions", v.Payer); err != nil {
+		if err := env.printf("  %-9s booked on %s\n", "questions", v.Payer); err != nil {
 			return err
 		}
 	}
-	return v.printLists(g)
+	return v.printLists(env)
 }
 
 func bracketed(text string) string {
@@ -177,13 +177,13 @@ func bracketed(text string) string {
 	return " (" + text + ")"
 }
 
-func (v *purseView) printLists(g *globals) error {
+func (v *purseView) printLists(env *Env) error {
 	if len(v.Allowances) > 0 {
 		t := newTable("may spend", "of", "a month", "used", "a question", "until")
 		for _, a := range v.Allowances {
-			t.row(a.Spender, a.Payer, a.Monthly, a.Used, a.MaxPrice, a.Until)
+			t.Row(a.Spender, a.Payer, a.Monthly, a.Used, a.MaxPrice, a.Until)
 		}
-		if err := t.print(g); err != nil {
+		if err := t.print(env); err != nil {
 			return err
 		}
 	}
@@ -192,28 +192,28 @@ func (v *purseView) printLists(g *globals) error {
 	}
 	t := newTable("node", "bond", "needed now", "gets no priced questions until")
 	for _, b := range v.Bonds {
-		t.row(b.Node, b.Amount, b.Needed, b.BarredUntil)
+		t.Row(b.Node, b.Amount, b.Needed, b.BarredUntil)
 	}
-	return t.print(g)
+	return t.print(env)
 }
 
-func newAccountList(g *globals) *cobra.Command {
+func newAccountList(env *Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "list", Short: "List accounts that have units or a budget (admins)",
 		Example: "  cerberus account list",
 		Args:    cobra.NoArgs,
-		RunE: g.withClient(func(ctx context.Context, o *opened, _ []string) error {
-			purses, err := o.Accounts(ctx)
+		RunE: env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+			purses, err := conn.Accounts(ctx)
 			if err != nil {
 				return err
 			}
-			o.progress.done()
+			conn.progress.done()
 			rows := make([]*purseView, 0, len(purses))
 			for _, p := range purses {
 				rows = append(rows, newPurseView(p))
 			}
-			if g.json {
-				return g.printJSON(rows)
+			if env.JSON {
+				return env.printJSON(rows)
 			}
 			t := newTable("account", "to spend", "held", "bonds", "locked", "open", "work this month",
 				"of", "booked on")
@@ -222,12 +222,12 @@ func newAccountList(g *globals) *cobra.Command {
 				if v.WorkMonthly > 0 {
 					of = fmt.Sprint(v.WorkMonthly)
 				}
-				t.row(v.Address, v.Free, v.Held, v.Bonded, v.Locked, v.Open, v.WorkUsed, of, v.Payer)
+				t.Row(v.Address, v.Free, v.Held, v.Bonded, v.Locked, v.Open, v.WorkUsed, of, v.Payer)
 			}
-			return t.print(g)
+			return t.print(env)
 		}),
 	}
-	g.addWait(c)
-	g.addStale(c)
+	env.addWait(c)
+	env.addStale(c)
 	return c
 }

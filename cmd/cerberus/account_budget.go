@@ -17,7 +17,7 @@ Work is measured as in "cerberus account export", which shows how much a month
 uses. When a budget is exhausted, the account's questions are rejected until the
 next month (UTC). Work done before the budget was set does not count.`
 
-func newAccountBudget(g *globals) *cobra.Command {
+func newAccountBudget(env *Env) *cobra.Command {
 	var (
 		on   string
 		work uint64
@@ -45,8 +45,8 @@ func newAccountBudget(g *globals) *cobra.Command {
 				return usage.Wrap(err)
 			}
 		}
-		return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
-			now, err := o.Account(ctx, who)
+		return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+			now, err := conn.Account(ctx, who)
 			if err != nil {
 				return err
 			}
@@ -59,10 +59,10 @@ func newAccountBudget(g *globals) *cobra.Command {
 			if payer == who {
 				payer = abi.Address{}
 			}
-			return o.SetBudget(ctx, who, payer, work)
+			return conn.SetBudget(ctx, who, payer, work)
 		})(c, nil)
 	}
-	g.addWait(c)
+	env.addWait(c)
 	c.Flags().StringVar(&on, "on", "", "account to charge; use ADDRESS itself to reset")
 	c.Flags().Uint64Var(&work, "monthly-work", 0, "monthly work limit; 0 means no limit")
 	return c
@@ -75,7 +75,7 @@ verified. The account's balance is unchanged.
 This cannot be undone. Afterwards "cerberus account statement" cannot total the
 address's receipts, so print the statements that you need first.`
 
-func newAccountForget(g *globals) *cobra.Command {
+func newAccountForget(env *Env) *cobra.Command {
 	var yes bool
 	c := &cobra.Command{
 		Use: "forget ADDRESS", Short: "Erase an address from all receipts (admins)", Long: forgetLong,
@@ -87,17 +87,17 @@ func newAccountForget(g *globals) *cobra.Command {
 		if err != nil {
 			return usage.Wrap(err)
 		}
-		return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
+		return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
 			if !yes {
-				o.progress.done()
-				if err := g.confirm(fmt.Sprintf("permanently erase %s from all receipts?", who)); err != nil {
+				conn.progress.done()
+				if err := env.confirm(fmt.Sprintf("permanently erase %s from all receipts?", who)); err != nil {
 					return err
 				}
 			}
-			return o.EraseNames(ctx, who)
+			return conn.EraseNames(ctx, who)
 		})(c, nil)
 	}
-	g.addWait(c)
+	env.addWait(c)
 	c.Flags().BoolVar(&yes, "yes", false, "do not ask for confirmation")
 	return c
 }

@@ -43,7 +43,7 @@ type plannedCorrection struct {
 	question, result string
 }
 
-func newAccountCorrect(g *globals) *cobra.Command {
+func newAccountCorrect(env *Env) *cobra.Command {
 	var f correctFlags
 	c := &cobra.Command{
 		Use: "correct RECEIPT", Short: "Refund a wrong answer, or reverse an issue of units (admins)",
@@ -63,26 +63,26 @@ func newAccountCorrect(g *globals) *cobra.Command {
 		if err := checkNote(f.note); err != nil {
 			return err
 		}
-		return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
-			plan, err := f.plan(ctx, o, number)
+		return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+			plan, err := f.plan(ctx, conn, number)
 			if err != nil {
 				return err
 			}
-			o.progress.done()
+			conn.progress.done()
 			if !f.yes {
-				if err := g.confirm(plan.question); err != nil {
+				if err := env.confirm(plan.question); err != nil {
 					return err
 				}
 			}
-			made, err := o.CorrectUnits(ctx, plan.req)
+			made, err := conn.CorrectUnits(ctx, plan.req)
 			if err != nil {
 				return err
 			}
-			o.progress.done()
-			return g.printReceiptLine(made, "%s", plan.result)
+			conn.progress.done()
+			return env.printReceiptLine(made, "%s", plan.result)
 		})(c, nil)
 	}
-	g.addWait(c)
+	env.addWait(c)
 	c.Flags().StringVar(&f.note, "note", "", "reason, recorded in the new receipt (required)")
 	c.Flags().StringVar(&f.amount, "amount", "", "reverse at most this many `units` of an issue")
 	c.Flags().BoolVar(&f.yes, "yes", false, "do not ask for confirmation")
@@ -93,14 +93,14 @@ func newAccountCorrect(g *globals) *cobra.Command {
 // plan derives a correction from a receipt that the voters signed, so that no single node chooses
 // its accounts and amounts.
 func (f *correctFlags) plan(
-	ctx context.Context, o *opened, number uint64,
+	ctx context.Context, conn *Conn, number uint64,
 ) (*plannedCorrection, error) {
-	b, v, err := verifiedReceipt(ctx, o, number)
+	b, v, err := verifiedReceipt(ctx, conn, number)
 	if err != nil {
 		return nil, err
 	}
 	if v.Receipt.Kind == receipt.Issue {
-		return f.planReversal(ctx, o, b, v)
+		return f.planReversal(ctx, conn, b, v)
 	}
 	if f.amount != "" {
 		return nil, usage.Errorf("--amount applies only to an issue of units, which receipt %d is not", number)
@@ -110,7 +110,7 @@ func (f *correctFlags) plan(
 	}
 	paid := provenReceipt(b.Number, v)
 	reruns, err := rerunPay(paid, func(number uint64) (*cerberusv1.Receipt, error) {
-		_, v, err := verifiedReceipt(ctx, o, number)
+		_, v, err := verifiedReceipt(ctx, conn, number)
 		if err != nil {
 			return nil, err
 		}
@@ -130,9 +130,9 @@ func (f *correctFlags) plan(
 }
 
 func verifiedReceipt(
-	ctx context.Context, o *opened, number uint64,
+	ctx context.Context, conn *Conn, number uint64,
 ) (*client.Booked, *receipt.Verified, error) {
-	b, err := o.Booked(ctx, &cerberusv1.GetReceiptRequest{
+	b, err := conn.Booked(ctx, &cerberusv1.GetReceiptRequest{
 		Which: &cerberusv1.GetReceiptRequest_Number{Number: number},
 	})
 	if err != nil {
@@ -162,14 +162,14 @@ func rerunPay(
 
 // planReversal takes back as much of an issue as its recipient has in free units.
 func (f *correctFlags) planReversal(
-	ctx context.Context, o *opened, b *client.Booked, v *receipt.Verified,
+	ctx context.Context, conn *Conn, b *client.Booked, v *receipt.Verified,
 ) (*plannedCorrection, error) {
 	if v.Names == nil {
 		return nil, fmt.Errorf("%w: receipt %d does not identify its recipient: the address was erased",
 			client.ErrRefused, b.Number)
 	}
 	from, issued := v.Names.Payee, typed.Amount(v.Receipt.Amount)
-	purse, err := o.Account(ctx, from)
+	purse, err := conn.Account(ctx, from)
 	if err != nil {
 		return nil, err
 	}
@@ -188,7 +188,7 @@ func (f *correctFlags) planReversal(
 	proof.ToFund = f.toFund
 	limit := issued
 	if f.amount != "" {
-		if limit, err = typedAmount(f.amount); err != nil {
+		if limit, err = ParseTypedAmount(f.amount); err != nil {
 			return nil, usage.Errorf("--amount: %w", err)
 		}
 	}

@@ -60,9 +60,9 @@ func TestReceiptsOfPools(t *testing.T) {
 			t.Errorf("got %v, want an error with %q", err, want.fix)
 		}
 		var out strings.Builder
-		g := new(globals)
-		g.out = &out
-		if err := g.printReceipt(newReceiptView(r)); err != nil {
+		env := new(Env)
+		env.out = &out
+		if err := printReceipt(env, newReceiptView(r)); err != nil {
 			t.Fatal(err)
 		}
 		for _, text := range []string{"Brain    7", "pool     0x09", want.units} {

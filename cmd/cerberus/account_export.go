@@ -42,7 +42,7 @@ type exportFlags struct {
 	by                      []string
 }
 
-func newAccountExport(g *globals) *cobra.Command {
+func newAccountExport(env *Env) *cobra.Command {
 	f := new(exportFlags)
 	c := &cobra.Command{
 		Use: "export [ADDRESS]", Short: "Export a month's questions or totals as CSV",
@@ -52,7 +52,7 @@ func newAccountExport(g *globals) *cobra.Command {
 			"  cerberus account export --by payer,brain >invoices.csv",
 	}
 	c.RunE = func(c *cobra.Command, args []string) error {
-		e, err := newExport(g, f, time.Now())
+		e, err := newExport(env, f, time.Now())
 		if err != nil {
 			return err
 		}
@@ -64,12 +64,12 @@ func newAccountExport(g *globals) *cobra.Command {
 			}
 			req.Address = who[:]
 		}
-		return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
-			return e.run(ctx, o, req)
+		return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+			return e.run(ctx, conn, req)
 		})(c, nil)
 	}
-	g.addWait(c)
-	g.addStale(c)
+	env.addWait(c)
+	env.addStale(c)
 	c.Flags().StringVar(&f.month, "month", "", "month, such as 2026-12 (default: the current month)")
 	c.Flags().StringSliceVar(&f.by, "by", nil, "print totals grouped by any of: "+
 		strings.Join(groupNames(), ", "))
@@ -114,7 +114,7 @@ func groupNames() []string {
 
 // export prints a month.
 type export struct {
-	*globals
+	*Env
 	billing.Export
 
 	month billing.Month
@@ -125,8 +125,8 @@ type export struct {
 	separator string
 }
 
-func newExport(g *globals, f *exportFlags, now time.Time) (*export, error) {
-	e := &export{globals: g, now: now, separator: f.separator}
+func newExport(env *Env, f *exportFlags, now time.Time) (*export, error) {
+	e := &export{Env: env, now: now, separator: f.separator}
 	if e.separator == "" {
 		return nil, usage.Errorf("--separator must be a comma, a semicolon or a tab")
 	}
@@ -153,13 +153,13 @@ func newExport(g *globals, f *exportFlags, now time.Time) (*export, error) {
 }
 
 func (e *export) run(
-	ctx context.Context, o *opened, req *cerberusv1.ListReceiptsRequest,
+	ctx context.Context, conn *Conn, req *cerberusv1.ListReceiptsRequest,
 ) error {
-	if err := e.Learn(ctx, o); err != nil {
+	if err := e.Learn(ctx, conn); err != nil {
 		return err
 	}
-	e.Receipts = o.BookedReceipts
-	o.progress.done()
+	e.Receipts = conn.BookedReceipts
+	conn.progress.done()
 	e.warnOfOpenSessions()
 
 	if len(e.by) > 0 {
@@ -187,7 +187,7 @@ func (e *export) warnOfOpenSessions() {
 // newSheet begins a table; with JSON it prints nothing.
 func (e *export) newSheet(headers ...string) *billing.Sheet {
 	out := e.out
-	if e.json {
+	if e.JSON {
 		out = io.Discard
 	}
 	return billing.NewSheet(out, rune(e.separator[0]), headers...)
@@ -198,7 +198,7 @@ func (e *export) rows(ctx context.Context, req *cerberusv1.ListReceiptsRequest) 
 	all := []*billing.Question{}
 	w := e.newSheet(billing.Heads()...)
 	err := e.Days(ctx, req, e.month, e.now, func(list []*billing.Question) error {
-		if e.json {
+		if e.JSON {
 			all = append(all, list...)
 			return nil
 		}
@@ -210,7 +210,7 @@ func (e *export) rows(ctx context.Context, req *cerberusv1.ListReceiptsRequest) 
 	if err != nil {
 		return err
 	}
-	if e.json {
+	if e.JSON {
 		return e.printJSON(all)
 	}
 	return w.End()
@@ -286,7 +286,7 @@ func (e *export) sums(ctx context.Context, req *cerberusv1.ListReceiptsRequest) 
 		return err
 	}
 	slices.SortFunc(list, func(a, b *total) int { return slices.Compare(a.key, b.key) })
-	if e.json {
+	if e.JSON {
 		return e.printJSON(list)
 	}
 	var headers []string

@@ -28,31 +28,31 @@ With --out it saves the receipt and its inclusion proof. "cerberus verify FILE"
 can then check offline, even years later, that the receipt is covered by a
 Merkle root that a majority of the cluster's voters signed.`
 
-func newAccountReceipt(g *globals) *cobra.Command {
+func newAccountReceipt(env *Env) *cobra.Command {
 	var out string
 	c := &cobra.Command{
 		Use: "receipt TASK|NUMBER", Short: "Show a receipt, or save it with its inclusion proof",
 		Example: "  cerberus account receipt 4711 --out answer.receipt",
-		Long:    accountReceiptLong, Args: cobra.ExactArgs(1), ValidArgsFunction: g.completeTasks,
+		Long:    accountReceiptLong, Args: cobra.ExactArgs(1), ValidArgsFunction: env.completeTasks,
 	}
 	c.RunE = func(c *cobra.Command, args []string) error {
 		req, err := whichReceipt(args[0])
 		if err != nil {
 			return err
 		}
-		return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
+		return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
 			if out != "" {
-				return g.saveReceipt(ctx, o, req, out)
+				return saveReceipt(ctx, env, conn, req, out)
 			}
-			resp, err := o.BookedReceipt(ctx, req)
+			resp, err := conn.BookedReceipt(ctx, req)
 			if err != nil {
 				return err
 			}
-			o.progress.done()
-			return g.printReceipt(newReceiptView(resp.GetReceipt()))
+			conn.progress.done()
+			return printReceipt(env, newReceiptView(resp.GetReceipt()))
 		})(c, nil)
 	}
-	g.addWait(c)
+	env.addWait(c)
 	c.Flags().StringVarP(&out, "out", "o", "", "save the receipt and its proof to this new file")
 	return c
 }
@@ -69,10 +69,10 @@ func whichReceipt(text string) (*cerberusv1.GetReceiptRequest, error) {
 	return &cerberusv1.GetReceiptRequest{Which: &cerberusv1.GetReceiptRequest_Task{Task: id[:]}}, nil
 }
 
-func (g *globals) saveReceipt(
-	ctx context.Context, o *opened, req *cerberusv1.GetReceiptRequest, out string,
+func saveReceipt(
+	ctx context.Context, env *Env, conn *Conn, req *cerberusv1.GetReceiptRequest, out string,
 ) error {
-	b, err := o.Booked(ctx, req)
+	b, err := conn.Booked(ctx, req)
 	if err != nil {
 		return err
 	}
@@ -83,11 +83,11 @@ func (g *globals) saveReceipt(
 	if err := userfile.Create(out, data, 0o644); err != nil {
 		return err
 	}
-	o.progress.done()
-	if g.json {
-		return g.printJSON(map[string]any{"receipt": b.Number, "file": out})
+	conn.progress.done()
+	if env.JSON {
+		return env.printJSON(map[string]any{"receipt": b.Number, "file": out})
 	}
-	return g.printf("wrote receipt %d to %s: verify it with `cerberus verify %s`\n", b.Number, out, out)
+	return env.printf("wrote receipt %d to %s: verify it with `cerberus verify %s`\n", b.Number, out, out)
 }
 
 // receiptView is a receipt as JSON.
@@ -186,9 +186,9 @@ func provenReceipt(number uint64, v *receipt.Verified) *cerberusv1.Receipt {
 	return out
 }
 
-func (g *globals) printReceipt(v *receiptView) error {
-	if g.json {
-		return g.printJSON(v)
+func printReceipt(env *Env, v *receiptView) error {
+	if env.JSON {
+		return env.printJSON(v)
 	}
 	state := "no answer"
 	if v.Done {
@@ -232,14 +232,14 @@ func (g *globals) printReceipt(v *receiptView) error {
 	if v.Erased {
 		lines = append(lines, [2]string{"names", "erased"})
 	}
-	if err := g.printf("receipt %d: %s\n", v.Number, v.Kind); err != nil {
+	if err := env.printf("receipt %d: %s\n", v.Number, v.Kind); err != nil {
 		return err
 	}
 	for _, l := range lines {
 		if l[1] == "" {
 			continue
 		}
-		if err := g.printf("  %-8s %s\n", l[0], display.Plain(l[1])); err != nil {
+		if err := env.printf("  %-8s %s\n", l[0], display.Plain(l[1])); err != nil {
 			return err
 		}
 	}
@@ -282,15 +282,15 @@ func (v *receiptView) amountText() string {
 func ReceiptVerifier() Verifier {
 	return Verifier{
 		Accepts: func(e Evidence) bool { return client.IsBooked(e.Data) || e.Checkpoints != nil },
-		Verify: func(g *globals, e Evidence) error {
-			return g.verifyReceipt(e.Name, e.Data, e.Voters, e.Checkpoints)
+		Verify: func(env *Env, e Evidence) error {
+			return verifyReceipt(env, e.Name, e.Data, e.Voters, e.Checkpoints)
 		},
 	}
 }
 
 // verifyReceipt verifies a receipt that was saved, and shows it. Without voters it takes those that
 // the file names.
-func (g *globals) verifyReceipt(name string, data []byte, voters, checkpoints []string) error {
+func verifyReceipt(env *Env, name string, data []byte, voters, checkpoints []string) error {
 	b, err := client.ParseBooked(data)
 	if err != nil {
 		return fmt.Errorf("%s: %w", name, err)
@@ -314,7 +314,7 @@ func (g *globals) verifyReceipt(name string, data []byte, voters, checkpoints []
 	if view.Checkpoints, err = checkHistory(checkpoints, b, v); err != nil {
 		return fmt.Errorf("%s: %w", name, err)
 	}
-	if err := g.printReceipt(view); err != nil || g.json {
+	if err := printReceipt(env, view); err != nil || env.JSON {
 		return err
 	}
 	for _, c := range view.Checkpoints {
@@ -322,23 +322,23 @@ func (g *globals) verifyReceipt(name string, data []byte, voters, checkpoints []
 		if b.Number >= c.Receipts {
 			role = "continues"
 		}
-		err := g.printf("It %s the checkpoint of %s. Compare its digest with the published one:\n  %s\n",
+		err := env.printf("It %s the checkpoint of %s. Compare its digest with the published one:\n  %s\n",
 			role, c.Time, c.Digest)
 		if err != nil {
 			return err
 		}
 	}
 	c := v.Checkpoint
-	err = g.printf("It is one of the %d receipts that cluster %s had at %s, by the word of most of its "+
+	err = env.printf("It is one of the %d receipts that cluster %s had at %s, by the word of most of its "+
 		"voters.\n", c.Size, display.Plain(c.Cluster), billing.TimeText(c.AtMS))
 	if err != nil || len(voters) > 0 {
 		return err
 	}
-	if err := g.printf("The file says who they were; compare that, or name them with --voters:\n"); err != nil {
+	if err := env.printf("The file says who they were; compare that, or name them with --voters:\n"); err != nil {
 		return err
 	}
 	for _, a := range known {
-		if err := g.printf("  %s\n", a); err != nil {
+		if err := env.printf("  %s\n", a); err != nil {
 			return err
 		}
 	}

@@ -20,7 +20,7 @@ the current balance that the cluster reports. If they differ, it prints no
 statement and exits with status 4. If the oldest receipts have been pruned, the
 opening balance is derived from the current one, and the statement says so.`
 
-func newAccountStatement(g *globals) *cobra.Command {
+func newAccountStatement(env *Env) *cobra.Command {
 	var which string
 	c := &cobra.Command{
 		Use: "statement [ADDRESS]", Short: "Print an account's monthly statement",
@@ -38,50 +38,50 @@ func newAccountStatement(g *globals) *cobra.Command {
 				return usage.Wrap(err)
 			}
 		}
-		return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
+		return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
 			if who.IsZero() {
-				who = o.Address()
+				who = conn.Address()
 			}
-			s, err := billing.Settled(ctx, o, who, m)
+			s, err := billing.Settled(ctx, conn, who, m)
 			if err != nil {
 				return err
 			}
-			o.progress.done()
-			if g.json {
-				return g.printJSON(s)
+			conn.progress.done()
+			if env.JSON {
+				return env.printJSON(s)
 			}
-			return g.printStatement(s)
+			return printStatement(env, s)
 		})(c, nil)
 	}
-	g.addWait(c)
+	env.addWait(c)
 	c.Flags().StringVar(&which, "month", "", "month, such as 2026-12 (default: the current month)")
 	return c
 }
 
-func (g *globals) printStatement(s *billing.Statement) error {
-	err := g.printf("account %s, %s (UTC)\n", s.Account, s.Span.Begin.Format("January 2006"))
+func printStatement(env *Env, s *billing.Statement) error {
+	err := env.printf("account %s, %s (UTC)\n", s.Account, s.Span.Begin.Format("January 2006"))
 	if err != nil {
 		return err
 	}
 	if len(s.Rows) == 0 && s.Closing == "0" {
-		return g.printf("No units moved. What questions took in work is in `cerberus account export`.\n")
+		return env.printf("No units moved. What questions took in work is in `cerberus account export`.\n")
 	}
 	t := newTable("time", "receipt", "amount", "balance", "what")
-	t.row("", "", "", s.Opening, "at the beginning")
+	t.Row("", "", "", s.Opening, "at the beginning")
 	for _, r := range s.Rows {
 		what := r.What
 		if r.Note != "" {
 			what += ": " + r.Note
 		}
-		t.row(r.Time, r.Receipt, r.Amount, r.Balance, what)
+		t.Row(r.Time, r.Receipt, r.Amount, r.Balance, what)
 	}
-	t.row("", "", "", s.Closing, "at the end")
-	if err := t.print(g); err != nil {
+	t.Row("", "", "", s.Closing, "at the end")
+	if err := t.print(env); err != nil {
 		return err
 	}
 	if s.Complete {
-		return g.printf("It adds up, with all receipts of the account since the first.\n")
+		return env.printf("It adds up, with all receipts of the account since the first.\n")
 	}
-	return g.printf("It adds up. The cluster does not keep the oldest receipts any more: the balance at " +
+	return env.printf("It adds up. The cluster does not keep the oldest receipts any more: the balance at " +
 		"the beginning follows from the one of now.\n")
 }

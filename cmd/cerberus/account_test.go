@@ -28,14 +28,14 @@ func TestAmountsAsTyped(t *testing.T) {
 	for typed, want := range map[string]string{
 		"0.10": "0.1", "5": "5", "1.0": "1", "100": "100", "0": "0", "12.500000": "12.5",
 	} {
-		if got, err := amount(typed); err != nil || got != want {
+		if got, err := ParseAmount(typed); err != nil || got != want {
 			t.Errorf("%s is read as %q, %v", typed, got, err)
 		}
 	}
 	for _, typed := range []string{
 		"", "0,10", "1,000", "-1", "+1", "1e3", "0.0000001", "5 units", ".",
 	} {
-		if got, err := amount(typed); exitCode(err) != exitUsage {
+		if got, err := ParseAmount(typed); exitCode(err) != exitUsage {
 			t.Errorf("%q is read as %q, %v", typed, got, err)
 		}
 	}
@@ -167,7 +167,7 @@ func exported2026(t *testing.T, list []*cerberusv1.Receipt, f exportFlags) strin
 	t.Helper()
 	var out strings.Builder
 	f.month = "2026-12"
-	e, err := newExport(&globals{streams: streams{out: &out}}, &f,
+	e, err := newExport(&Env{Streams: Streams{out: &out}}, &f,
 		time.Date(2027, 1, 15, 0, 0, 0, 0, time.UTC))
 	if err != nil {
 		t.Fatal(err)

@@ -7,18 +7,9 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
 
-// amount reads units as people type them and returns their one spelling, which is signed.
-func amount(text string) (string, error) {
-	a, err := billing.ReadAmount(text)
-	if err != nil {
-		return "", usage.Wrap(err)
-	}
-	return a.String(), nil
-}
-
-// amountSome is [amount] where nothing makes no sense.
+// amountSome is [ParseAmount] where nothing makes no sense.
 func amountSome(text string) (string, error) {
-	a, err := amount(text)
+	a, err := ParseAmount(text)
 	if err == nil && a == "0" {
 		return "", usage.Errorf("the amount must be greater than 0")
 	}

@@ -15,102 +15,7 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// actFlags are the flags of the commands that do something with units or licences. They are signed
-// with the client's own key, or shown for the owner of another address to sign.
-type actFlags struct {
-	from  string
-	typed bool
-}
-
-func (f *actFlags) add(c *cobra.Command) {
-	c.Flags().StringVar(&f.from, "from", "",
-		"address of the wallet that will sign (with --typed-data)")
-	c.Flags().BoolVar(&f.typed, "typed-data", false,
-		"only print the typed data for a wallet to sign; see \"cerberus account act\"")
-}
-
-// signer returns whose wallet signs; the zero address if the client's own key does.
-func (f *actFlags) signer() (abi.Address, error) {
-	switch {
-	case f.typed && f.from == "":
-		return abi.Address{}, usage.Errorf("--typed-data needs --from ADDRESS, the wallet that will sign")
-	case !f.typed && f.from != "":
-		return abi.Address{}, usage.Errorf("your key can sign only for its own address; for %.42s, add "+
-			"--typed-data and sign the output in a wallet", f.from)
-	case !f.typed:
-		return abi.Address{}, nil
-	}
-	from, err := abi.ParseAddress(f.from)
-	if err != nil {
-		return from, usage.Wrap(err)
-	}
-	return from, nil
-}
-
-// act makes the body of a command that does something with units or licences. done prints what is
-// new; nil stands for nothing.
-func (g *globals) act(
-	f *actFlags, what typed.What, done func(o *opened, r *cerberusv1.ActResponse) error,
-) func(*cobra.Command, []string) error {
-	return func(c *cobra.Command, _ []string) error {
-		from, err := f.signer()
-		if err != nil {
-			return err
-		}
-		return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
-			if !from.IsZero() {
-				d, err := o.TypedData(ctx, from, what)
-				if err != nil {
-					return err
-				}
-				text, err := d.JSON()
-				if err != nil {
-					return err
-				}
-				o.progress.done()
-				return g.printf("%s", text)
-			}
-			resp, err := o.Act(ctx, what)
-			if err != nil {
-				return err
-			}
-			o.progress.done()
-			switch {
-			case done == nil:
-				return nil
-			case g.json:
-				return g.printAct(resp)
-			}
-			return done(o, resp)
-		})(c, nil)
-	}
-}
-
-// acted is what the commands print as JSON when it is done.
-type acted struct {
-	// Brain is the number that was minted, Receipt that of the receipt, if units moved.
-	Brain   uint32  `json:"brain,omitempty"`
-	Receipt *uint64 `json:"receipt,omitempty"`
-}
-
-func (g *globals) printAct(r *cerberusv1.ActResponse) error {
-	a := acted{Brain: r.GetBrain()}
-	if r.Receipt != nil {
-		a.Receipt = new(r.GetReceipt())
-	}
-	return g.printJSON(a)
-}
-
-// typedAmount reads an amount that is signed.
-func typedAmount(text string) (typed.Amount, error) {
-	text, err := amount(text)
-	if err != nil {
-		return 0, err
-	}
-	return typed.ParseAmount(text)
-}
-
-func newAccountSend(g *globals) *cobra.Command {
+func newAccountSend(env *Env) *cobra.Command {
 	f, what := new(actFlags), new(typed.Send)
 	c := &cobra.Command{
 		Use: "send ADDRESS AMOUNT", Short: "Send units to another account", Args: cobra.ExactArgs(2),
@@ -120,7 +25,7 @@ func newAccountSend(g *globals) *cobra.Command {
 		if what.To, err = abi.ParseAddress(args[0]); err != nil {
 			return usage.Wrap(err)
 		}
-		if what.Amount, err = typedAmount(args[1]); err != nil {
+		if what.Amount, err = ParseTypedAmount(args[1]); err != nil {
 			return err
 		}
 		if what.Amount == 0 {
@@ -129,11 +34,11 @@ func newAccountSend(g *globals) *cobra.Command {
 		if err := checkNote(what.Note); err != nil {
 			return err
 		}
-		return g.act(f, what, func(_ *opened, r *cerberusv1.ActResponse) error {
-			return g.printReceiptLine(r.GetReceipt(), "%s has %s units more", what.To, what.Amount)
+		return env.act(f, what, func(_ *Conn, r *cerberusv1.ActResponse) error {
+			return env.printReceiptLine(r.GetReceipt(), "%s has %s units more", what.To, what.Amount)
 		})(c, args)
 	}
-	g.addWait(c)
+	env.addWait(c)
 	c.Flags().StringVar(&what.Note, "note", "", "note to record in the receipt")
 	f.add(c)
 	return c
@@ -146,23 +51,23 @@ except for what open questions still need.
 
 The node must also name your account: start it with --account ADDRESS.`
 
-func newAccountBond(g *globals) *cobra.Command {
+func newAccountBond(env *Env) *cobra.Command {
 	f, what := new(actFlags), new(typed.SetBond)
 	c := &cobra.Command{
 		Use: "bond NODE AMOUNT", Short: "Set the bond of a node that works for you", Long: bondLong,
 		Example: "  cerberus account bond 0x31…aa 5",
-		Args:    cobra.ExactArgs(2), ValidArgsFunction: g.completeNodes,
+		Args:    cobra.ExactArgs(2), ValidArgsFunction: env.completeNodes,
 	}
 	c.RunE = func(c *cobra.Command, args []string) (err error) {
 		if what.Node, err = abi.ParseAddress(args[0]); err != nil {
 			return usage.Wrap(err)
 		}
-		if what.Amount, err = typedAmount(args[1]); err != nil {
+		if what.Amount, err = ParseTypedAmount(args[1]); err != nil {
 			return err
 		}
-		return g.act(f, what, nil)(c, args)
+		return env.act(f, what, nil)(c, args)
 	}
-	g.addWait(c)
+	env.addWait(c)
 	f.add(c)
 	return c
 }
@@ -171,7 +76,7 @@ const allowLong = `Allow lets another key, such as that of an application, a bro
 colleague, pay for questions from your account. It replaces any earlier
 allowance for that key, and --monthly 0 revokes it. Months are in UTC.`
 
-func newAccountAllow(g *globals) *cobra.Command {
+func newAccountAllow(env *Env) *cobra.Command {
 	f, what := new(actFlags), new(typed.Allow)
 	var monthly, most, until string
 	c := &cobra.Command{
@@ -188,7 +93,7 @@ func newAccountAllow(g *globals) *cobra.Command {
 		if monthly == "" {
 			return usage.Errorf("--monthly is required: give the monthly limit, or 0 to revoke the allowance")
 		}
-		if what.Monthly, err = typedAmount(monthly); err != nil {
+		if what.Monthly, err = ParseTypedAmount(monthly); err != nil {
 			return err
 		}
 		if what.Monthly > 0 {
@@ -196,9 +101,9 @@ func newAccountAllow(g *globals) *cobra.Command {
 				return err
 			}
 		}
-		return g.act(f, what, nil)(c, args)
+		return env.act(f, what, nil)(c, args)
 	}
-	g.addWait(c)
+	env.addWait(c)
 	c.Flags().StringVar(&monthly, "monthly", "",
 		"monthly limit in units (required); 0 revokes the allowance")
 	c.Flags().StringVar(&most, "max-price", "",
@@ -213,7 +118,7 @@ func newAccountAllow(g *globals) *cobra.Command {
 func allowTerms(what *typed.Allow, most, until string, now time.Time) (err error) {
 	what.MaxPrice = what.Monthly
 	if most != "" {
-		if what.MaxPrice, err = typedAmount(most); err != nil {
+		if what.MaxPrice, err = ParseTypedAmount(most); err != nil {
 			return err
 		}
 	}
@@ -235,7 +140,7 @@ run with --typed-data, and --signature is the wallet's response to
 eth_signTypedData_v4 for that data. The transaction is valid for one hour and
 can be submitted once.`
 
-func newAccountAct(g *globals) *cobra.Command {
+func newAccountAct(env *Env) *cobra.Command {
 	var signature string
 	c := &cobra.Command{
 		Use: "act FILE", Aliases: []string{"submit"},
@@ -260,16 +165,16 @@ func newAccountAct(g *globals) *cobra.Command {
 		if err != nil {
 			return usage.Errorf("%s: %w", args[0], err)
 		}
-		return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
-			resp, err := o.ActSigned(ctx, d, sig)
+		return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+			resp, err := conn.ActSigned(ctx, d, sig)
 			if err != nil {
 				return err
 			}
-			o.progress.done()
-			return g.printActed(d.From, resp)
+			conn.progress.done()
+			return printActed(env, d.From, resp)
 		})(c, nil)
 	}
-	g.addWait(c)
+	env.addWait(c)
 	c.Flags().StringVar(&signature, "signature", "",
 		"signature returned by the wallet, in hex (required)")
 	return c
@@ -281,14 +186,14 @@ const (
 	actBytesMax = 1 << 16
 )
 
-func (g *globals) printActed(who abi.Address, r *cerberusv1.ActResponse) error {
+func printActed(env *Env, who abi.Address, r *cerberusv1.ActResponse) error {
 	switch {
-	case g.json:
-		return g.printAct(r)
+	case env.JSON:
+		return env.printAct(r)
 	case r.GetBrain() > 0:
-		return g.printf("Brain %d belongs to %s\n", r.GetBrain(), who)
+		return env.printf("Brain %d belongs to %s\n", r.GetBrain(), who)
 	case r.Receipt != nil:
-		return g.printReceiptLine(r.GetReceipt(), "done for %s", who)
+		return env.printReceiptLine(r.GetReceipt(), "done for %s", who)
 	}
 	return nil
 }

@@ -17,27 +17,27 @@ import (
 )
 
 // addAdvice makes c and its subcommands add a fix to the errors that any command can have.
-func (g *globals) addAdvice(c *cobra.Command) {
+func (env *Env) addAdvice(c *cobra.Command) {
 	for _, sub := range c.Commands() {
-		g.addAdvice(sub)
+		env.addAdvice(sub)
 	}
 	if run := c.RunE; run != nil {
 		c.RunE = func(c *cobra.Command, args []string) error {
-			g.command, g.waitGiven = pathOf(c), c.Flags().Changed("wait")
-			return g.advise(c, args, run(c, args))
+			env.command, env.waitGiven = pathOf(c), c.Flags().Changed("wait")
+			return env.advise(c, args, run(c, args))
 		}
 	}
 }
 
-func (g *globals) advise(c *cobra.Command, args []string, err error) error {
+func (env *Env) advise(c *cobra.Command, args []string, err error) error {
 	if errors.Is(err, client.ErrUnreachable) {
 		if paid := gateway.Explain(err).Values["paid"]; paid != "" {
 			err = fmt.Errorf("%w\nin all, with the interrupted work, up to %s units are charged", err, paid)
 		}
 	}
 	ctx := c.Context()
-	if errors.Is(err, client.ErrUnreachable) && !errors.Is(err, errNoNode) && !g.starting() &&
-		g.nothingListens(ctx) {
+	if errors.Is(err, client.ErrUnreachable) && !errors.Is(err, errNoNode) && !env.starting() &&
+		env.nothingListens(ctx) {
 		return fmt.Errorf("%w\nNo node runs there; %w", err, errNoNode)
 	}
 	refused, ok := errors.AsType[*client.RPCError](err)
@@ -48,7 +48,7 @@ func (g *globals) advise(c *cobra.Command, args []string, err error) error {
 		refused.Field = "" // of the call, which the user did not write
 	}
 	name, _, _ := strings.Cut(args[0], "@")
-	brains, libraries := g.names(ctx)
+	brains, libraries := env.names(ctx)
 	names := brains
 	switch {
 	case !gateway.IsUnknownBrain(err):
@@ -67,20 +67,20 @@ func (g *globals) advise(c *cobra.Command, args []string, err error) error {
 
 // names returns the names of the cluster's Brains and libraries. They are for a hint, so a failure
 // leaves them out.
-func (g *globals) names(ctx context.Context) (brains, libraries []string) {
+func (env *Env) names(ctx context.Context) (brains, libraries []string) {
 	const timeout = 10 * time.Second
 	ctx, stop := context.WithTimeout(ctx, timeout)
 	defer stop()
-	o, err := g.open(ctx)
+	conn, err := env.open(ctx)
 	if err != nil {
 		return nil, nil
 	}
-	defer func() { _ = o.close(ctx) }()
-	registered, _ := o.Brains(ctx)
+	defer func() { _ = conn.close(ctx) }()
+	registered, _ := conn.Brains(ctx)
 	for _, b := range registered {
 		brains = append(brains, b.GetName())
 	}
-	published, _ := o.Libraries(ctx)
+	published, _ := conn.Libraries(ctx)
 	for _, l := range published {
 		libraries = append(libraries, l.GetName())
 	}

@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -36,29 +35,6 @@ const askExample = `  cerberus ask risk @rows.csv --out scores.csv --author $AUT
   cerberus ask medical exam=heart age=67 sex=male
   cerberus ask handbook "who approves travel?"
   cerberus ask handbook @question.txt --answer-with http://localhost:11434 --model qwen3`
-
-// addRegions adds the flag of the commands that ask.
-func (g *globals) addRegions(c *cobra.Command, regions *[]string) {
-	c.Flags().StringSliceVar(regions, "region", nil,
-		"keep the task and its data in these declared regions")
-	// It fails for a flag that is not there or has a completion already.
-	_ = c.RegisterFlagCompletionFunc("region", g.completeRegions)
-}
-
-// addGuestTime adds the flag of the commands that ask.
-func addGuestTime(c *cobra.Command, t *time.Duration) {
-	c.Flags().DurationVar(t, "guest-time", 0, "set the time and gas budget of encode and decode")
-}
-
-// addNoLongBlocks adds the flag of the commands that ask sealed Brains about tables.
-func addNoLongBlocks(c *cobra.Command, off *bool) {
-	c.Flags().BoolVar(off, "no-long-blocks", false, "ask sealed trees only in slower, short blocks")
-}
-
-// addLimitKeyUse adds the flag of the commands that ask sealed Brains.
-func addLimitKeyUse(c *cobra.Command, on *bool) {
-	c.Flags().BoolVar(on, "limit-key-use", false, "decrypt at most 4,096 sealed scores with each key")
-}
 
 // askFlags are the flags of ask.
 type askFlags struct {
@@ -87,7 +63,7 @@ type askFlags struct {
 	controls []string
 }
 
-func newAsk(g *globals) *cobra.Command {
+func newAsk(env *Env) *cobra.Command {
 	f := new(askFlags)
 	c := &cobra.Command{
 		Use:               "ask (BRAIN[@sha256:DIGEST] | LIBRARY | LIST) [REQUEST | NAME=VALUE… | @FILE… | -]",
@@ -95,13 +71,13 @@ func newAsk(g *globals) *cobra.Command {
 		Short:             "Ask a Brain, a library or a list an encrypted question",
 		Long:              askLong,
 		Example:           askExample,
-		Args:              askArguments,
-		ValidArgsFunction: g.completeBrains,
-		RunE:              func(c *cobra.Command, args []string) error { return g.ask(c, args, f) },
+		Args:              RequestArguments,
+		ValidArgsFunction: env.completeBrains,
+		RunE:              func(c *cobra.Command, args []string) error { return ask(env, c, args, f) },
 	}
-	g.addWait(c)
+	env.addWait(c)
 	c.Flags().StringVar(&f.Key, "key", client.DefaultKey, "name of the secret key")
-	g.addRegions(c, &f.Regions)
+	env.addRegions(c, &f.Regions)
 	addGuestTime(c, &f.GuestTime)
 	f.attest.add(c, "", " (default: wait if available)")
 	f.rows.add(c)
@@ -117,7 +93,7 @@ func newAsk(g *globals) *cobra.Command {
 		"like --out, to a file in `DIR` named after the input's content")
 	c.Flags().StringSliceVar(&f.keep, "keep", nil, "columns to copy to --out, or to read from Parquet")
 	c.Flags().BoolVar(&f.keepTypes, "keep-types", false, "keep column types from Parquet to Parquet")
-	g.addDevelopment(c)
+	env.addDevelopment(c)
 	f.pay.add(c)
 	addOutsource(c, &f.Outsource)
 	f.library.add(c)
@@ -145,27 +121,8 @@ func newAsk(g *globals) *cobra.Command {
 	return c
 }
 
-// askArguments takes a name and a request. More are mostly a question without quotes.
-func askArguments(c *cobra.Command, args []string) error {
-	if len(args) == 3 && c.Flags().Changed("csv") && len(args[2]) == 1 {
-		return fmt.Errorf("--csv takes its separator after an equals sign: --csv=%q", args[2])
-	}
-	if len(args) > 2 && !severalArguments(args[1:]) {
-		return oneRequest(args)
-	}
-	return cobra.MinimumNArgs(1)(c, args)
-}
-
-// oneRequest refuses more than one argument after the name.
-func oneRequest(args []string) error {
-	if len(args) > 2 {
-		return usage.Errorf("the request was split into %d arguments; put it in quotes", len(args)-1)
-	}
-	return nil
-}
-
 // ask asks a built module, or the Brain, list or library of that name.
-func (g *globals) ask(c *cobra.Command, args []string, f *askFlags) (err error) {
+func ask(env *Env, c *cobra.Command, args []string, f *askFlags) (err error) {
 	if f.Attest, err = f.attest.mode(); err != nil {
 		return err
 	}
@@ -178,12 +135,12 @@ func (g *globals) ask(c *cobra.Command, args []string, f *askFlags) (err error) 
 	if f.Payment, err = f.pay.payment(); err != nil {
 		return err
 	}
-	write, err := f.library.answer.checkedWriter(c.Context(), g)
+	write, err := f.library.answer.checkedWriter(c.Context(), env)
 	if err != nil {
 		return err
 	}
 	defer paceHeap(c.Context())()
-	request, done, err := g.openRequest(args[1:])
+	request, done, err := openRequest(env, args[1:])
 	defer done()
 	if err == nil {
 		request, err = request.Decompress(c.Context())
@@ -204,30 +161,30 @@ func (g *globals) ask(c *cobra.Command, args []string, f *askFlags) (err error) 
 		if err != nil {
 			return err
 		}
-		return g.askBuilt(c, args[0], request, f)
+		return askBuilt(env, c, args[0], request, f)
 	}
-	o, err := g.openReady(c.Context())
+	conn, err := env.openReady(c.Context())
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, o.close(c.Context())) }()
-	return g.askNamed(c, o, args, request, f, write)
+	defer func() { err = errors.Join(err, conn.close(c.Context())) }()
+	return askNamed(env, c, conn, args, request, f, write)
 }
 
 // openRequest opens the first of the arguments after the name, or else standard input. The caller
 // must call done.
-func (g *globals) openRequest(args []string) (_ input.Source, done func(), _ error) {
+func openRequest(env *Env, args []string) (_ input.Source, done func(), _ error) {
 	if len(args) > 0 {
-		return input.Open(args[0], g.in)
+		return input.Open(args[0], env.in)
 	}
 
-	if isTerminal(g.in) {
-		err := g.noticeLine("type the request, then Enter and Ctrl-D (Windows: Ctrl-Z)")
+	if isTerminal(env.in) {
+		err := env.noticeLine("type the request, then Enter and Ctrl-D (Windows: Ctrl-Z)")
 		if err != nil {
 			return input.Source{}, func() {}, err
 		}
 	}
-	return input.Open("-", g.in)
+	return input.Open("-", env.in)
 }
 
 func (f *askFlags) checkOut() error {
@@ -243,11 +200,11 @@ func (f *askFlags) checkOut() error {
 }
 
 // askNamed asks whatever the cluster has under the name args[0].
-func (g *globals) askNamed(
-	c *cobra.Command, o *opened, args []string, request input.Source, f *askFlags, write rag.Writer,
+func askNamed(
+	env *Env, c *cobra.Command, conn *Conn, args []string, request input.Source, f *askFlags, write rag.Writer,
 ) error {
 	f.ref, f.Author, f.OneNode = args[0], f.author, f.library.OneNode
-	brain, err := g.openBrain(c.Context(), o, f.ref, f.OpenOptions)
+	brain, err := env.openBrain(c.Context(), conn, f.ref, f.OpenOptions)
 	if f.why {
 		if gateway.IsList(err) || gateway.IsUnknownBrain(err) {
 			return fmt.Errorf("--why applies only to Brains: %w", err)
@@ -259,22 +216,22 @@ func (g *globals) askNamed(
 		return cmp.Or(err, usage.Errorf("--controls applies only to sealed Brains"))
 	}
 	if gateway.IsList(err) {
-		return g.askList(c, o, args, request, f)
+		return askList(env, c, conn, args, request, f)
 	}
 	if gateway.IsUnknownBrain(err) {
-		if request.Parquet || f.out != "" || len(f.keep) > 0 || o.gateway.OnlyGarbles() {
+		if request.Parquet || f.out != "" || len(f.keep) > 0 || conn.gateway.OnlyGarbles() {
 			return err // No library takes those.
 		}
 		if request.Name != "" {
 			var failed error
 			if request, failed = request.Load(); failed == nil {
-				request.Bytes, failed = g.decodeRequest(request, f.rows.Encoding)
+				request.Bytes, failed = decodeRequest(env, request, f.rows.Encoding)
 			}
 			if failed != nil {
 				return failed
 			}
 		}
-		return g.askLibrary(c, o, args, request, f, write, err)
+		return askLibrary(env, c, conn, args, request, f, write, err)
 	}
 	if err != nil {
 		return err
@@ -289,21 +246,21 @@ func (g *globals) askNamed(
 		return usage.Errorf("%s is a public Brain, but --one-node applies only to seals and libraries",
 			display.Plain(args[0]))
 	}
-	o.progress.done() // notices about the request follow
-	if text := garbledNotice(brain.GarbledBytes(), o.gateway.OnlyGarbles()); text != "" {
-		if err := g.noticeLine(text); err != nil {
+	conn.progress.done() // notices about the request follow
+	if text := garbledNotice(brain.GarbledBytes(), conn.gateway.OnlyGarbles()); text != "" {
+		if err := env.noticeLine(text); err != nil {
 			return err
 		}
 	}
-	if err := g.noticeFile(args[1:]); err != nil {
+	if err := env.noticeFile(args[1:]); err != nil {
 		return err
 	}
-	return g.askArgumentList(c, o, brain, args[1:], request, f)
+	return askArgumentList(env, c, conn, brain, args[1:], request, f)
 }
 
 // askBrain asks about one request or about the rows of a table.
-func (g *globals) askBrain(
-	c *cobra.Command, o *opened, brain *client.Brain, request input.Source, f *askFlags,
+func askBrain(
+	env *Env, c *cobra.Command, conn *Conn, brain *client.Brain, request input.Source, f *askFlags,
 ) error {
 	language, rows := brain.Manifest().IsLanguage(), c.Flags().Changed("row")
 	if _, _, err := input.RowRange(f.row); rows && err != nil {
@@ -317,40 +274,40 @@ func (g *globals) askBrain(
 		if err != nil {
 			return err
 		}
-		return g.askLanguage(c, o, brain, request, f)
+		return askLanguage(env, c, conn, brain, request, f)
 	}
 	if rows || f.out != "" && request.Name != "" || isTable(brain, request) && !f.detach {
-		return g.askFile(c.Context(), o, brain, request, f)
+		return askFile(c.Context(), env, conn, brain, request, f)
 	}
 	if f.out != "" {
 		return usage.Errorf("%s takes a table, such as @rows.csv", f.outFlag())
 	}
-	return g.askOnce(c.Context(), o, brain, request, f)
+	return askOnce(c.Context(), env, conn, brain, request, f)
 }
 
 // askOnce asks about one request, and prints the answer unless nobody waits for it.
-func (g *globals) askOnce(
-	ctx context.Context, o *opened, brain *client.Brain, r input.Source, f *askFlags,
+func askOnce(
+	ctx context.Context, env *Env, conn *Conn, brain *client.Brain, r input.Source, f *askFlags,
 ) error {
 	if isTable(brain, r) {
 		return usage.Errorf("--detach takes one request, but %s is a table", display.Plain(r.Name))
 	} else if f.controls != nil {
 		return usage.Errorf("--controls takes a table, such as @rows.csv")
 	}
-	if err := g.showPublic(o, brain, r.Bytes); err != nil {
+	if err := showPublic(env, conn, brain, r.Bytes); err != nil {
 		return err
 	}
 	if f.detach {
-		if _, saved := o.store.(*client.DirStore); !saved {
+		if _, saved := conn.store.(*client.DirStore); !saved {
 			return usage.Errorf("--detach needs a private, writable --home for the key that decrypts the answer")
 		}
-		paying, err := o.gateway.Pay(ctx, brain, 1, nil)
+		paying, err := conn.gateway.Pay(ctx, brain, 1, nil)
 		if err != nil {
 			return err
 		}
-		return g.submit(ctx, o, paying, r)
+		return submit(ctx, env, conn, paying, r)
 	}
-	answer, err := o.gateway.Ask(ctx, gateway.Question{
+	answer, err := conn.gateway.Ask(ctx, gateway.Question{
 		Name: f.ref, Module: brain.Module().String(), Request: r.Bytes,
 	})
 	if errors.Is(err, client.ErrNoAnswer) && brain.Price() != "" {
@@ -360,104 +317,32 @@ func (g *globals) askOnce(
 	if err != nil {
 		return err
 	}
-	o.progress.done()
+	conn.progress.done()
 	answer.Notices = slices.Concat(r.Notices, answer.Notices)
 	if f.why {
-		return g.printWithReasons(ctx, o, answer, r.Bytes)
+		return printWithReasons(ctx, env, conn, answer, r.Bytes)
 	}
-	return g.printAnswer(answer)
-}
-
-// authorFlag is the value of --author.
-type authorFlag struct{ address *abi.Address }
-
-// Set implements pflag.Value.
-func (f authorFlag) Set(text string) (err error) {
-	if *f.address, err = abi.ParseAddress(text); err == nil && f.address.IsZero() {
-		// In the client's options, zero means that no author was named.
-		return errors.New("the zero address signs nothing; the author's `cerberus role whoami` " +
-			"prints the address")
-	}
-	return err
-}
-
-// String implements pflag.Value.
-func (authorFlag) String() string { return "" }
-
-// Type implements pflag.Value.
-func (authorFlag) Type() string { return "ADDRESS" }
-
-// attestFlag is the flag of the commands that ask.
-type attestFlag struct {
-	word string
-}
-
-// add adds the flag with its value where it is not given; hint tells what an empty one means.
-func (f *attestFlag) add(c *cobra.Command, value, hint string) {
-	c.Flags().StringVar(&f.word, "attest", value,
-		"how to check: wait, later, rerun or none"+hint)
-	words := []cobra.Completion{
-		string(client.AttestWait), string(client.AttestLater), string(client.AttestRerun),
-		string(client.AttestNone),
-	}
-	// It fails for a flag that is not there or has a completion already.
-	_ = c.RegisterFlagCompletionFunc("attest",
-		cobra.FixedCompletions(words, cobra.ShellCompDirectiveNoFileComp))
-}
-
-func (f *attestFlag) mode() (client.AttestMode, error) {
-	if f.word == "" {
-		return client.AttestDefault, nil
-	}
-	return client.ParseAttestMode(f.word)
+	return printAnswer(env, answer)
 }
 
 // showPublic tells, before anything is sent, what will leave the machine in clear.
-func (g *globals) showPublic(o *opened, brain *client.Brain, request []byte) error {
+func showPublic(env *Env, conn *Conn, brain *client.Brain, request []byte) error {
 	args, err := brain.PublicArguments(request)
 	if err != nil {
 		return fmt.Errorf("%w; `cerberus brains %s` shows an example", err, display.Plain(brain.Name()))
 	}
-	o.progress.expect(g, brain)
-	if g.quiet || g.brief() && len(args) == 0 {
+	conn.progress.expect(env, brain)
+	if env.quiet || env.brief() && len(args) == 0 {
 		return nil
 	}
-	o.progress.done()
-	return g.noticePublic(args)
+	conn.progress.done()
+	return noticePublic(env, args)
 }
 
-func (g *globals) noticePublic(args abi.Args) error {
+func noticePublic(env *Env, args abi.Args) error {
 	var pairs []string
 	for _, a := range args {
 		pairs = append(pairs, a.Name+"="+a.Value)
 	}
-	return g.notice(pairs)
+	return env.NoticePlaintext(pairs)
 }
-
-// notice tells on standard error what leaves the machine in clear.
-func (g *globals) notice(what []string) error {
-	text := "no part of the request is sent in plaintext"
-	if len(what) > 0 {
-		text = "sent in plaintext: " + strings.Join(what, ", ")
-	}
-	if _, err := fmt.Fprintln(g.err, text); err != nil {
-		return fmt.Errorf("write notice: %w", err)
-	}
-	return nil
-}
-
-// noticeFile tells who asks about the name of a file that it is one.
-func (g *globals) noticeFile(args []string) error {
-	if len(args) == 0 || g.quiet || len(args[0]) > pathBytesMax {
-		return nil
-	}
-	if info, err := os.Stat(args[0]); err != nil || !info.Mode().IsRegular() {
-		return nil //nolint:nilerr // then it is a text
-	}
-	name := display.Plain(args[0])
-	return g.noticeLine(fmt.Sprintf("%q is a file; to ask about its contents, use %s", name,
-		display.ShellQuote("@"+name)))
-}
-
-// pathBytesMax bounds what is taken for the name of a file.
-const pathBytesMax = 4096

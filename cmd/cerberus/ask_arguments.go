@@ -18,24 +18,10 @@ import (
 	"github.com/cerberus-host/cerberus/internal/picture"
 )
 
-// severalArguments reports whether the arguments after a Brain's name are all files, or all
-// values, and so not a question that lacks its quotes.
-func severalArguments(args []string) bool { return every(args, input.IsFile) || every(args, isValue) }
-
-func every(args []string, is func(string) bool) bool {
-	return len(args) > 0 && !slices.ContainsFunc(args, func(arg string) bool { return !is(arg) })
-}
-
-// isValue reports whether an argument has the form NAME=VALUE.
-func isValue(arg string) bool {
-	name, _, ok := strings.Cut(arg, "=")
-	return ok && name != "" && !input.IsFile(arg) && !strings.ContainsAny(name, "{[\"\n")
-}
-
 // askArgumentList asks a Brain about its arguments: several files, values, or else the request
 // first.
-func (g *globals) askArgumentList(
-	c *cobra.Command, o *opened, brain *client.Brain, args []string, first input.Source, f *askFlags,
+func askArgumentList(
+	env *Env, c *cobra.Command, conn *Conn, brain *client.Brain, args []string, first input.Source, f *askFlags,
 ) (err error) {
 	// Blocks change no row's fields or price. Shared tasks do, so they need the flag, except for the
 	// Brains of conversations, whose tables have always had them.
@@ -44,7 +30,7 @@ func (g *globals) askArgumentList(
 	}
 	switch {
 	case len(args) > 1 && every(args, input.IsFile):
-		return g.askFiles(c.Context(), o, brain, args, f)
+		return askFiles(c.Context(), env, conn, brain, args, f)
 	case every(args, isValue) &&
 		(len(args) > 1 || !takesText(brain) || namesCategory(brain, args[0])):
 		first.Bytes, err = brain.ParseValues(args, f.rows.RowOptions)
@@ -53,15 +39,15 @@ func (g *globals) askArgumentList(
 		if f.local {
 			return usage.Errorf("--local takes one request, but %s is a table", display.Plain(first.Name))
 		}
-		return g.askFile(c.Context(), o, brain, first, f)
+		return askFile(c.Context(), env, conn, brain, first, f)
 	default:
-		first.Bytes, err = g.decodeRequest(first, f.rows.Encoding)
-		err = cmp.Or(err, g.noticeOneMessage(brain, first))
+		first.Bytes, err = decodeRequest(env, first, f.rows.Encoding)
+		err = cmp.Or(err, noticeOneMessage(env, brain, first))
 	}
 	if err != nil {
 		return err
 	}
-	return g.askBrain(c, o, brain, first, f)
+	return askBrain(env, c, conn, brain, first, f)
 }
 
 // takesText reports whether a Brain takes plain text, in which an equals sign is just a character.
@@ -80,7 +66,7 @@ func namesCategory(brain *client.Brain, arg string) bool {
 }
 
 // decodeRequest converts a file in a legacy encoding to UTF-8. Other files stay as they are.
-func (g *globals) decodeRequest(r input.Source, encoding string) ([]byte, error) {
+func decodeRequest(env *Env, r input.Source, encoding string) ([]byte, error) {
 	if picture.Is(r.Bytes) {
 		return r.Bytes, nil
 	}
@@ -91,12 +77,12 @@ func (g *globals) decodeRequest(r input.Source, encoding string) ([]byte, error)
 	if legacy == "" { // the request's check reports other errors, with the Brain's fields
 		return r.Bytes, nil
 	}
-	return []byte(text), g.noticeLine(encodingLine(display.Plain(r.Name), legacy))
+	return []byte(text), env.noticeLine(encodingLine(display.Plain(r.Name), legacy))
 }
 
 // askFiles asks about each of several files, as about the rows of a table.
-func (g *globals) askFiles(
-	ctx context.Context, o *opened, brain *client.Brain, args []string, f *askFlags,
+func askFiles(
+	ctx context.Context, env *Env, conn *Conn, brain *client.Brain, args []string, f *askFlags,
 ) error {
 	if f.row != "" || f.local {
 		return usage.Errorf("--row and --local take one file, not %d", len(args))
@@ -109,18 +95,18 @@ func (g *globals) askFiles(
 		names[i] = strings.TrimPrefix(arg, "@")
 	}
 	table, err := brain.ReadFiles(names, func(name string) ([]byte, error) {
-		r, err := input.ReadSource(g.in, []string{"@" + name})
+		r, err := input.ReadSource(env.in, []string{"@" + name})
 		if err != nil {
 			return nil, err
 		}
 		if isTable(brain, r) {
 			return nil, usage.Errorf("%s is a table: ask about one table at a time", display.Plain(name))
 		}
-		r.Bytes, err = g.decodeRequest(r, f.rows.Encoding)
-		return r.Bytes, cmp.Or(err, g.noticeOneMessage(brain, r))
+		r.Bytes, err = decodeRequest(env, r, f.rows.Encoding)
+		return r.Bytes, cmp.Or(err, noticeOneMessage(env, brain, r))
 	}, f.rows.RowOptions)
 	if err != nil {
 		return err
 	}
-	return g.askTable(ctx, o, brain, &input.Table{Rows: table, Name: "the files", Short: true}, f)
+	return askTable(ctx, env, conn, brain, &input.Table{Rows: table, Name: "the files", Short: true}, f)
 }

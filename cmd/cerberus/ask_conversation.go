@@ -22,7 +22,7 @@ const speakerShown, messageShown = 20, 60
 func readsConversations(brain *client.Brain) bool { return brain.About("").Conversations }
 
 // noticeOneMessage warns if a file of several lines is not read as a conversation.
-func (g *globals) noticeOneMessage(brain *client.Brain, r input.Source) error {
+func noticeOneMessage(env *Env, brain *client.Brain, r input.Source) error {
 	if !readsConversations(brain) {
 		return nil
 	}
@@ -32,7 +32,7 @@ func (g *globals) noticeOneMessage(brain *client.Brain, r input.Source) error {
 	if isRequest || !strings.Contains(text, "\n") {
 		return nil
 	}
-	return g.noticeLine("warning: " + r.Name + " is read as one message; in a conversation, each " +
+	return env.noticeLine("warning: " + r.Name + " is read as one message; in a conversation, each " +
 		`message begins with "Name: " or with WhatsApp's timestamp`)
 }
 
@@ -57,7 +57,7 @@ func newConversationSink(t *tableRun) *conversationSink {
 	s.textColumn = slices.IndexFunc(t.table.Columns, func(name string) bool {
 		return !slices.Contains(t.table.Ignored, name) && name != "label"
 	})
-	if t.json || t.flags.sheet != "" || t.flags.out != "" {
+	if t.JSON || t.flags.sheet != "" || t.flags.out != "" {
 		s.next = t.answers
 	}
 
@@ -154,7 +154,7 @@ func (s *conversationSink) finish(complete bool) error {
 	}
 
 	switch {
-	case s.json && s.flags.sheet == "" && s.flags.out == "":
+	case s.JSON && s.flags.sheet == "" && s.flags.out == "":
 		s.summary.Warnings = s.table.Warnings
 		return json.NewEncoder(s.out).Encode(s.summary)
 	case len(s.checks) == 0:

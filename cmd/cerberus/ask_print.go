@@ -15,11 +15,11 @@ import (
 
 // printAnswer prints an answer, with the display name of its label if the Brain has one. In a
 // pipe or a file the text has the label alone: scripts read it.
-func (g *globals) printAnswer(a *gateway.Answer) error {
+func printAnswer(env *Env, a *gateway.Answer) error {
 	brain, r, name := a.Source, a.Result, a.LabelName
 	words := brain.About(userLanguage())
-	if g.json {
-		return g.printJSON(struct {
+	if env.JSON {
+		return env.printJSON(struct {
 			*client.Result
 
 			LabelName string              `json:"label_name,omitempty"`
@@ -27,7 +27,7 @@ func (g *globals) printAnswer(a *gateway.Answer) error {
 			WhyError  string              `json:"why_error,omitempty"`
 		}{r, name, a.Why, a.WhyError})
 	}
-	if name != "" && g.terminal() {
+	if name != "" && env.terminal() {
 		name = " (" + name + ")"
 	} else {
 		name = ""
@@ -36,8 +36,8 @@ func (g *globals) printAnswer(a *gateway.Answer) error {
 	if r.Reasons != nil {
 		text += mainReasons(r)
 	}
-	if !g.terminal() {
-		return errors.Join(g.printResult(r, text, precision), g.noticeLimits(brain, r))
+	if !env.terminal() {
+		return errors.Join(printResult(env, r, text, precision), noticeLimits(env, brain, r))
 	}
 	if r.NotGiven != nil {
 		text += "; " + r.NotGiven.String()
@@ -45,25 +45,25 @@ func (g *globals) printAnswer(a *gateway.Answer) error {
 	if limits := answerLimits(brain, r); limits != "" && r.Vector == nil {
 		text += "\n  " + limits
 	}
-	return g.printResult(r, text, precision)
+	return printResult(env, r, text, precision)
 }
 
 // printResult prints a result with its formatted answer and its precision line.
-func (g *globals) printResult(r *client.Result, text, precision string) error {
+func printResult(env *Env, r *client.Result, text, precision string) error {
 	if s := r.Attestation.State; s == client.AttestationChecked || s == client.AttestationLocal {
-		return g.printLanguageResult(r, text)
+		return printLanguageResult(env, r, text)
 	}
 	if r.Attestation.State == client.AttestationMembers {
-		return g.printSealedResult(r, text)
+		return printSealedResult(env, r, text)
 	}
 	if r.BondedPool != "" {
 		text += "\n  outsourced to the bonded pool " + r.BondedPool
 	}
-	if g.brief() {
-		return g.printf("%s\n%s%s%s", text, resultNotices(r), briefAttestation(r),
+	if env.brief() {
+		return env.printf("%s\n%s%s%s", text, resultNotices(r), briefAttestation(r),
 			costLine(r.Cost, r.Task))
 	}
-	err := g.printf("%s\n%s  attestation: %s\n%s%s%s  task %s\n", text, resultNotices(r),
+	err := env.printf("%s\n%s  attestation: %s\n%s%s%s  task %s\n", text, resultNotices(r),
 		r.Attestation, attestationLine(r), precision, costLine(r.Cost, r.Task), r.Task)
 	if err != nil {
 		return err
@@ -72,7 +72,7 @@ func (g *globals) printResult(r *client.Result, text, precision string) error {
 	if r.Attestation.State == client.AttestationRerun {
 		received = "only the result's digest"
 	}
-	return g.printf("  Brain %s (%s), %.1f FHE steps, engine %s, gas %d\n"+
+	return env.printf("  Brain %s (%s), %.1f FHE steps, engine %s, gas %d\n"+
 		"  sent %s encrypted, %s keys; received %s\n"+
 		"  encode %.1f, keygen %.1f, encrypt %.1f, upload %.1f, queue %.1f, infer %.1f, "+
 		"execute %.1f, attest %.1f, download %.1f, decrypt %.1f ms\n",

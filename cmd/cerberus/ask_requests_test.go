@@ -23,7 +23,7 @@ func TestAskReadsRequests(t *testing.T) {
 			"--node", node.URL, "--home", filepath.Join(dir, "home"),
 		}
 		var out, log strings.Builder
-		if run(t.Context(), append(args, flags...), streams{out: &out, err: &log}) != exitOK {
+		if run(t.Context(), append(args, flags...), Streams{out: &out, err: &log}) != exitOK {
 			return requesttest.Outcome{Refusal: out.String() + log.String()}
 		}
 		return requesttest.OutcomeOf(t, json.RawMessage(out.String()))

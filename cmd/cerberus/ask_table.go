@@ -21,7 +21,7 @@ import (
 
 // A tableRun is the state of a table that is being asked.
 type tableRun struct {
-	*globals
+	*Env
 
 	brain *client.Brain
 	table *input.Table
@@ -54,10 +54,10 @@ type answerSink interface {
 
 // askTable asks about the rows of a table that --row names, or all. Without --csv or --out, the
 // answer to a single selected row is printed as that to a request.
-func (g *globals) askTable(
-	ctx context.Context, o *opened, brain *client.Brain, table *input.Table, f *askFlags,
+func askTable(
+	ctx context.Context, env *Env, conn *Conn, brain *client.Brain, table *input.Table, f *askFlags,
 ) (err error) {
-	t := &tableRun{globals: g, brain: brain, table: table, flags: f}
+	t := &tableRun{Env: env, brain: brain, table: table, flags: f}
 	t.selection = gateway.Table{
 		Name: f.ref, Module: brain.Module().String(), Read: table.Rows, Count: table.Len(),
 		Options: f.rows.RowOptions,
@@ -83,19 +83,19 @@ func (g *globals) askTable(
 		if err = cmp.Or(err, row.Err); err != nil {
 			return usage.Wrap(err)
 		}
-		if err := g.noticeTable(table.Rows); err != nil {
+		if err := env.noticeTable(table.Rows); err != nil {
 			return err
 		}
-		return g.askOnce(ctx, o, brain, input.Source{Bytes: row.Request, Notices: row.Notices}, f)
+		return askOnce(ctx, env, conn, brain, input.Source{Bytes: row.Request, Notices: row.Notices}, f)
 	case f.detach:
 		return usage.Errorf("--detach takes one request, not several rows")
 	case f.why && !brain.Sealed():
 		return usage.Errorf("--why takes one request, not %d; choose one with --row", t.selection.Count)
 	}
-	if err := errors.Join(g.showPublicFields(o, brain), g.noticeTable(table.Rows)); err != nil {
+	if err := errors.Join(env.showPublicFields(conn, brain), env.noticeTable(table.Rows)); err != nil {
 		return err
 	}
-	return t.run(ctx, o)
+	return t.run(ctx, conn)
 }
 
 // rowAt returns a selected row by its position.
@@ -107,10 +107,10 @@ func (t *tableRun) rowAt(position int) (row client.Row, err error) {
 	return row, err
 }
 
-func (t *tableRun) run(ctx context.Context, o *opened) (err error) {
+func (t *tableRun) run(ctx context.Context, conn *Conn) (err error) {
 	f, job := t.flags, t.selection
 	if f.out != "" {
-		if t.file, err = t.openOutput(ctx, o); err != nil {
+		if t.file, err = t.openOutput(ctx, conn); err != nil {
 			return err
 		}
 		t.answers, t.progress, job.Journal = fileSink{t.file}, t.file.Progress(), t.file.ID()
@@ -125,13 +125,13 @@ func (t *tableRun) run(ctx context.Context, o *opened) (err error) {
 	job.First, job.Count = job.First+earlier, job.Count-earlier
 	sheet, err := new(gateway.Sheet), t.table.Err()
 	if job.Count > 0 {
-		sheet, err = t.ask(ctx, o, job, earlier, t.add)
+		sheet, err = t.ask(ctx, conn, job, earlier, t.add)
 	}
 	if t.progress.Rows >= t.selection.Count && f.row != "" {
 		err = nil // A later error of the text is beyond the selection.
 	}
 	if err == nil && t.file != nil {
-		err = t.askCorrected(ctx, o)
+		err = t.askCorrected(ctx, conn)
 	}
 	if sheet != nil {
 		return t.finish(sheet, err)
@@ -142,7 +142,7 @@ func (t *tableRun) run(ctx context.Context, o *opened) (err error) {
 }
 
 // askCorrected asks about the refused rows of the output that have changed in the input.
-func (t *tableRun) askCorrected(ctx context.Context, o *opened) error {
+func (t *tableRun) askCorrected(ctx context.Context, conn *Conn) error {
 	count, corrected := t.file.Corrections()
 	if count == 0 {
 		return nil
@@ -163,7 +163,7 @@ func (t *tableRun) askCorrected(ctx context.Context, o *opened) error {
 			i++
 		}
 	}
-	sheet, err := t.ask(ctx, o, job, 0, func(answers []csvask.Answer) error {
+	sheet, err := t.ask(ctx, conn, job, 0, func(answers []csvask.Answer) error {
 		err := t.file.Correct(answers)
 		t.progress = t.file.Progress()
 		return err
@@ -179,7 +179,7 @@ func (t *tableRun) askCorrected(ctx context.Context, o *opened) error {
 
 // ask passes the answers of a job to add. The progress bar begins at the earlier rows.
 func (t *tableRun) ask(
-	ctx context.Context, o *opened, job gateway.Table, earlier int, add func([]csvask.Answer) error,
+	ctx context.Context, conn *Conn, job gateway.Table, earlier int, add func([]csvask.Answer) error,
 ) (*gateway.Sheet, error) {
 	f, total, terminal := t.flags, earlier+job.Count, isTerminal(t.err)
 	if terminal {
@@ -197,27 +197,27 @@ func (t *tableRun) ask(
 		})
 		defer stop()
 	}
-	o.progress.expect(t.globals, t.brain)
-	o.progress.beginTable(t.globals, earlier, total, f.out != "")
+	conn.progress.expect(t.Env, t.brain)
+	conn.progress.beginTable(t.Env, earlier, total, f.out != "")
 	if job.Stop = ctx.Done(); t.file != nil {
 		job.JournalDir = t.file.JournalDir()
 	}
-	job.OnAsked = func(done, _ int) { o.progress.rows(earlier+done, total) }
-	job.OnBlocks = func(done, _ int, status string) { o.progress.blocks(earlier+done, total, status) }
+	job.OnAsked = func(done, _ int) { conn.progress.rows(earlier+done, total) }
+	job.OnBlocks = func(done, _ int, status string) { conn.progress.blocks(earlier+done, total, status) }
 	job.OnRows = func(rows []gateway.Row) error {
 		if f.out == "" {
-			o.progress.done()
+			conn.progress.done()
 		}
 		answers := make([]csvask.Answer, len(rows))
 		for i, row := range rows {
 			answers[i] = row.Answer
 		}
 		err := add(answers)
-		o.progress.paid(t.progress.Cost, len(rows))
+		conn.progress.paid(t.progress.Cost, len(rows))
 		return err
 	}
-	sheet, err := o.gateway.Rows(work, job)
-	o.progress.rows(0, 0)
+	sheet, err := conn.gateway.Rows(work, job)
+	conn.progress.rows(0, 0)
 	if errors.Is(err, client.ErrPrice) && !terminal {
 		err = errors.Join(err, t.suggestTogether(ctx))
 	}
@@ -298,7 +298,7 @@ func (t *tableRun) finish(sheet *gateway.Sheet, err error) error {
 		}
 		err = errors.Join(err, t.noticeLine(text))
 	}
-	if err == nil && f.outDir != "" && !t.json {
+	if err == nil && f.outDir != "" && !t.JSON {
 		err = t.printf("%s\n", f.out)
 	}
 	switch {
@@ -383,23 +383,23 @@ func costText(p output.Progress, charged string) string {
 }
 
 // askFile asks about the table in a file.
-func (g *globals) askFile(
-	ctx context.Context, o *opened, brain *client.Brain, r input.Source, f *askFlags,
+func askFile(
+	ctx context.Context, env *Env, conn *Conn, brain *client.Brain, r input.Source, f *askFlags,
 ) error {
-	o.progress.step("read the table")
+	conn.progress.step("read the table")
 	f.rows.AllowEmpty = f.out != ""
 	table, err := input.ReadTable(ctx, brain, r, input.Options{
 		Rows: f.rows.RowOptions, Range: f.row, Keep: f.keep, KeepTypes: f.keepTypes,
 		ToFile: f.out != "", Hash: f.outDir != "", Chats: readsConversations(brain),
 	})
-	o.progress.done()
+	conn.progress.done()
 	if err != nil {
 		return err
 	}
 
 	for _, line := range table.Notices() {
-		err = errors.Join(err, g.noticeLine(line))
+		err = errors.Join(err, env.noticeLine(line))
 	}
 
-	return errors.Join(err, g.askTable(ctx, o, brain, table, f))
+	return errors.Join(err, askTable(ctx, env, conn, brain, table, f))
 }

@@ -45,7 +45,7 @@ func (f *askFlags) outFlag() string {
 }
 
 // nameOutput sets --out to the file in --out-dir that belongs to this input, model and options.
-func (t *tableRun) nameOutput(o *opened, run output.Run) error {
+func (t *tableRun) nameOutput(conn *Conn, run output.Run) error {
 	f := t.flags
 	// A repaired input has another name, so the rows before the error would be paid for twice.
 	if err := t.table.Err(); err != nil {
@@ -67,9 +67,9 @@ func (t *tableRun) nameOutput(o *opened, run output.Run) error {
 	options = append(options, string(types))
 
 	checks := f.OpenOptions
-	checks.AllowDevelopmentSetup = t.development
+	checks.AllowDevelopmentSetup = t.AllowDevelopment
 	spec := job.NewSpec(t.brain, checks, t.table.Content.Digest(), options...)
-	name := job.KeysOf(o.Client).Name(spec)
+	name := job.KeysOf(conn.Client).Name(spec)
 	f.out = filepath.Join(f.outDir, strings.TrimSuffix(f.out, extension)+"-"+name.String()+extension)
 	return nil
 }

@@ -13,12 +13,12 @@ import (
 
 // newReadParquet returns the command of the process that reads the Parquet file on its standard
 // input.
-func newReadParquet(g *globals) *cobra.Command {
+func newReadParquet(env *Env) *cobra.Command {
 	return &cobra.Command{
 		Use: input.ParquetCommand, Hidden: true, DisableFlagParsing: true,
 		Run: func(_ *cobra.Command, args []string) {
-			if err := parquet.Child(os.Stdin, args, g.out); err != nil {
-				fmt.Fprintln(g.err, err)
+			if err := parquet.Child(os.Stdin, args, env.out); err != nil {
+				fmt.Fprintln(env.err, err)
 				os.Exit(gateway.KindUsage.ExitCode())
 			}
 		},

@@ -39,7 +39,7 @@ func (s fileSink) add(answers []csvask.Answer) error { return s.Append(answers) 
 func (s fileSink) finish(complete bool) error { return s.Close(complete) }
 
 // openOutput opens the file of --out, and says how many rows an earlier run has written.
-func (t *tableRun) openOutput(ctx context.Context, o *opened) (*output.File, error) {
+func (t *tableRun) openOutput(ctx context.Context, conn *Conn) (*output.File, error) {
 	f, in := t.flags, t.table
 	kept, err := in.ColumnsToCopy(f.keep)
 	if err != nil {
@@ -76,7 +76,7 @@ func (t *tableRun) openOutput(ctx context.Context, o *opened) (*output.File, err
 		run.Copied = append(run.Copied, c)
 	}
 	if f.outDir != "" {
-		if err := t.nameOutput(o, run); err != nil {
+		if err := t.nameOutput(conn, run); err != nil {
 			return nil, err
 		}
 	}
@@ -145,7 +145,7 @@ func (t *tableRun) reportOutput(unwritten int) error {
 	}
 
 	switch {
-	case t.json:
+	case t.JSON:
 	case t.table.Err() != nil && p.Rows == t.selection.Count && t.flags.row == "":
 		return t.noticeLine(fmt.Sprintf("%s has the %d rows before an error in the input; after its "+
 			"repair, the same command continues", t.flags.out, p.Rows))
@@ -229,7 +229,7 @@ func (t *tableRun) newPrinter(ctx context.Context) (*printer, error) {
 func (p *printer) add(answers []csvask.Answer) error {
 	switch {
 	case p.layout != nil && !p.undecided:
-		return errors.Join(p.printCSV(answers), p.noticeRows(answers))
+		return errors.Join(p.printCSV(answers), noticeRows(p.tableRun.Env, answers))
 	case p.flags.sheet != "":
 		p.held = append(p.held, answers...)
 		return nil
@@ -238,7 +238,7 @@ func (p *printer) add(answers []csvask.Answer) error {
 		if errors.Is(a.Why, client.ErrNotAsked) {
 			continue
 		}
-		if err := p.printRow(p.brain, a); err != nil {
+		if err := printRow(p.tableRun.Env, p.brain, a); err != nil {
 			return err
 		}
 	}
@@ -275,8 +275,8 @@ func (p *printer) finish(bool) error {
 		for _, a := range p.held {
 			p.layout.Notices = p.layout.Notices || a.Result != nil && len(a.Notices) > 0
 		}
-		return errors.Join(p.printCSV(p.held), p.noticeRows(p.held))
+		return errors.Join(p.printCSV(p.held), noticeRows(p.tableRun.Env, p.held))
 	}
 	return errors.Join(csvask.Write(p.out, p.table.Rows, p.held, rune(p.flags.sheet[0])),
-		p.noticeRows(p.held))
+		noticeRows(p.tableRun.Env, p.held))
 }

@@ -42,49 +42,49 @@ func effectBar(effect, largest float64) string {
 }
 
 // printGroups prints the reasons of a sealed Brain.
-func (g *globals) printGroups(e *client.Explanation, subject string) error {
+func printGroups(env *Env, e *client.Explanation, subject string) error {
 	if e.Scale == "score" {
 		subject = fmt.Sprintf("the raw score (before its conversion to %q)", display.Plain(e.Target))
 	}
 	t := newTable("REASON", "EFFECT", "")
 	for _, r := range e.Reasons {
-		t.row(display.Plain(r.Input), gateway.EffectText(r.Effect, "+"), effectBar(r.Effect, e.Reasons[0].Effect))
+		t.Row(display.Plain(r.Input), gateway.EffectText(r.Effect, "+"), effectBar(r.Effect, e.Reasons[0].Effect))
 	}
-	return cmp.Or(g.printf("\nThe request moves %s by %s from the model's average.\n", subject,
-		gateway.EffectText(e.Score, "+")), t.print(g))
+	return cmp.Or(env.printf("\nThe request moves %s by %s from the model's average.\n", subject,
+		gateway.EffectText(e.Score, "+")), t.print(env))
 }
 
 // printWithReasons prints an answer and its explanation.
-func (g *globals) printWithReasons(
-	ctx context.Context, o *opened, a *gateway.Answer, request []byte,
+func printWithReasons(
+	ctx context.Context, env *Env, conn *Conn, a *gateway.Answer, request []byte,
 ) error {
-	o.Close() // The node must not see how long the explanation takes.
-	if !g.json {
-		if err := g.printAnswer(a); err != nil {
+	conn.Close() // The node must not see how long the explanation takes.
+	if !env.JSON {
+		if err := printAnswer(env, a); err != nil {
 			return err
 		}
 	}
 	a.Explain(ctx, request)
-	o.progress.done()
+	conn.progress.done()
 	switch {
-	case g.json:
-		return cmp.Or(g.printAnswer(a), ctx.Err())
+	case env.JSON:
+		return cmp.Or(printAnswer(env, a), ctx.Err())
 	case a.Why == nil:
 		cause := strings.TrimPrefix(a.WhyError, client.ErrUsage.Error()+": ")
-		return cmp.Or(ctx.Err(), g.printf("\n%s\n", display.Plain(cause)))
+		return cmp.Or(ctx.Err(), env.printf("\n%s\n", display.Plain(cause)))
 	}
-	return g.printExplanation(a.Why, a.Source.About(userLanguage()))
+	return printExplanation(env, a.Why, a.Source.About(userLanguage()))
 }
 
-func (g *globals) printExplanation(e *client.Explanation, words about.Words) error {
+func printExplanation(env *Env, e *client.Explanation, words about.Words) error {
 	subject := display.Plain(e.Target)
 	if e.Scale != "number" {
 		subject = fmt.Sprintf("the %s of %q", e.Scale, subject)
 	}
 	if e.Grouped {
-		return g.printGroups(e, subject)
+		return printGroups(env, e, subject)
 	}
-	err := g.printf("\nThe request moves %s from %s to %s.\n", subject,
+	err := env.printf("\nThe request moves %s from %s to %s.\n", subject,
 		gateway.EffectText(e.Baseline, ""),
 		gateway.EffectText(e.Score, ""))
 	top := e.Top()
@@ -103,22 +103,22 @@ func (g *globals) printExplanation(e *client.Explanation, words about.Words) err
 		if r.Error > math.Abs(r.Effect)/100 {
 			effect += fmt.Sprintf(" ±%.2g", r.Error)
 		}
-		t.row(display.Plain(name), display.Plain(reference), effect, bar)
+		t.Row(display.Plain(name), display.Plain(reference), effect, bar)
 		rest -= r.Effect
 	}
 	if n := len(e.Reasons) - len(top); n > 0 && e.Reasons[len(top)].Effect != 0 {
-		t.row(fmt.Sprint(n, " more"), "", gateway.EffectText(rest, "+"), "")
+		t.Row(fmt.Sprint(n, " more"), "", gateway.EffectText(rest, "+"), "")
 	}
 	if len(top) > 0 {
-		err = t.print(g)
+		err = t.print(env)
 	}
 	if e.Refused > 0 {
-		err = cmp.Or(err, g.printf("These effects are unreliable: the Brain refused %d mixtures of the "+
+		err = cmp.Or(err, env.printf("These effects are unreliable: the Brain refused %d mixtures of the "+
 			"request and its reference.\n", e.Refused))
 	}
 	if err != nil || len(e.Unexplained) == 0 {
 		return err
 	}
-	return g.printf("Not compared, for lack of a reference: %s\nThe author can add references, or "+
+	return env.printf("Not compared, for lack of a reference: %s\nThe author can add references, or "+
 		"import the model again.\n", display.Plain(strings.Join(e.Unexplained, ", ")))
 }

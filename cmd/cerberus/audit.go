@@ -24,7 +24,7 @@ The cluster retains the latest 4,096 commands from admins, and as many from
 authors and nodes. Commands are numbered consecutively. To archive all of them,
 run audit periodically with --after set to the highest number that you have.`
 
-func newClusterAudit(g *globals) *cobra.Command {
+func newClusterAudit(env *Env) *cobra.Command {
 	var (
 		after uint64
 		table bool
@@ -34,31 +34,31 @@ func newClusterAudit(g *globals) *cobra.Command {
 		Example: "  cerberus cluster audit --after 1200 --json",
 		Long:    auditLong, Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			if table && g.json {
+			if table && env.JSON {
 				return usage.Errorf("--csv and --json cannot be combined")
 			}
-			return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
-				list, _, err := o.AuditRecords(ctx, after)
+			return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+				list, _, err := conn.AuditRecords(ctx, after)
 				if err != nil {
 					return err
 				}
-				o.progress.done()
+				conn.progress.done()
 				rows := make([]auditRow, 0, len(list))
 				for _, r := range list {
 					rows = append(rows, newAuditRow(r))
 				}
-				if err := g.printAudit(rows, table); err != nil {
+				if err := printAudit(env, rows, table); err != nil {
 					return err
 				}
-				if len(rows) > 0 && rows[0].Number > after+1 && !g.quiet {
-					fmt.Fprintf(g.err, "commands %d to %d have been pruned from the audit log\n", after+1,
+				if len(rows) > 0 && rows[0].Number > after+1 && !env.quiet {
+					fmt.Fprintf(env.err, "commands %d to %d have been pruned from the audit log\n", after+1,
 						rows[0].Number-1)
 				}
 				return nil
 			})(c, nil)
 		},
 	}
-	g.addWait(c)
+	env.addWait(c)
 	c.Flags().Uint64Var(&after, "after", 0, "list only commands numbered above this")
 	c.Flags().BoolVar(&table, "csv", false, "print CSV")
 	return c
@@ -95,22 +95,22 @@ func newAuditRow(r *cerberusv1.AuditRecord) auditRow {
 	return row
 }
 
-func (g *globals) printAudit(rows []auditRow, table bool) error {
+func printAudit(env *Env, rows []auditRow, table bool) error {
 	switch {
-	case g.json:
-		return g.printJSON(rows)
+	case env.JSON:
+		return env.printJSON(rows)
 	case table:
-		return g.printAuditCSV(rows)
+		return printAuditCSV(env, rows)
 	}
 	t := newTable("number", "time", "signer", "action", "details", "from")
 	for _, r := range rows {
-		t.row(r.Number, r.Time, r.Signer, r.Action, strings.Join(r.words, " "), r.Remote)
+		t.Row(r.Number, r.Time, r.Signer, r.Action, strings.Join(r.words, " "), r.Remote)
 	}
-	return t.print(g)
+	return t.print(env)
 }
 
-func (g *globals) printAuditCSV(rows []auditRow) error {
-	w := csv.NewWriter(g.out)
+func printAuditCSV(env *Env, rows []auditRow) error {
+	w := csv.NewWriter(env.out)
 	lines := [][]string{{"number", "time", "signer", "action", "details", "node", "remote"}}
 	for _, r := range rows {
 		lines = append(lines, []string{

@@ -1,20 +1,15 @@
 package main
 
 import (
-	"bufio"
 	"bytes"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
-	"os"
 	"path/filepath"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/term"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
@@ -56,14 +51,14 @@ In a cluster with units, priced questions, admin commands and changes to Brains
 and prices are then refused for up to ten minutes, and transfers for up to an
 hour, so that none is applied twice. Seals can be published at once.`
 
-func newBackup(g *globals) *cobra.Command {
+func newBackup(env *Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "backup", Short: "Back up and restore the cluster state (admins)",
 		Example: "  cerberus backup save cluster.backup\n" +
 			"  cerberus backup restore cluster.backup",
 		Long: backupLong, Args: cobra.NoArgs,
 	}
-	c.AddCommand(newBackupSave(g),
+	c.AddCommand(newBackupSave(env),
 		&cobra.Command{
 			Use: "verify FILE", Short: "Check offline that a backup can be restored",
 			Example: "  cerberus backup verify cluster.backup",
@@ -73,7 +68,7 @@ func newBackup(g *globals) *cobra.Command {
 				if err != nil {
 					return err
 				}
-				return g.printBackup(v, false)
+				return printBackup(env, v, false)
 			},
 		},
 		&cobra.Command{
@@ -85,15 +80,15 @@ func newBackup(g *globals) *cobra.Command {
 				if err != nil {
 					return err
 				}
-				return g.printBackup(v, true)
+				return printBackup(env, v, true)
 			},
 		},
-		newBackupRestore(g),
+		newBackupRestore(env),
 	)
 	return c
 }
 
-func newBackupSave(g *globals) *cobra.Command {
+func newBackupSave(env *Env) *cobra.Command {
 	var dir string
 	c := &cobra.Command{
 		Use: "save FILE", Short: "Write a backup to a new file", Long: saveLong,
@@ -101,25 +96,25 @@ func newBackupSave(g *globals) *cobra.Command {
 		Args:    cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			if dir != "" {
-				return g.saveStopped(dir, args[0])
+				return saveStopped(env, dir, args[0])
 			}
-			return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
-				v, err := writeBackup(ctx, o, args[0])
+			return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+				v, err := writeBackup(ctx, conn, args[0])
 				if err != nil {
 					return err
 				}
-				o.progress.done()
-				return g.printBackup(v, false)
+				conn.progress.done()
+				return printBackup(env, v, false)
 			})(c, nil)
 		},
 	}
-	g.addWait(c)
+	env.addWait(c)
 	c.Flags().StringVar(&dir, "data-dir", "", "read a stopped node's data directory instead")
 	return c
 }
 
 // saveStopped writes a backup from the data directory of a stopped node.
-func (g *globals) saveStopped(dir, name string) error {
+func saveStopped(env *Env, dir, name string) error {
 	var data bytes.Buffer
 	_, err := raftstore.BackupStopped(filepath.Join(dir, "raft"), time.Now(), &data)
 	switch {
@@ -137,10 +132,10 @@ func (g *globals) saveStopped(dir, name string) error {
 	if err := userfile.Create(name, data.Bytes(), 0o600); err != nil {
 		return err
 	}
-	return g.printBackup(v, false)
+	return printBackup(env, v, false)
 }
 
-func newBackupRestore(g *globals) *cobra.Command {
+func newBackupRestore(env *Env) *cobra.Command {
 	var yes, newCluster bool
 	c := &cobra.Command{
 		Use: "restore FILE", Short: "Replace the cluster state with a backup",
@@ -152,18 +147,18 @@ func newBackupRestore(g *globals) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
+			return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
 				if !newCluster {
-					return g.rollBack(ctx, o, data, v, yes)
+					return rollBack(ctx, env, conn, data, v, yes)
 				}
-				if err := o.RestoreNew(ctx, data); err != nil {
+				if err := conn.RestoreNew(ctx, data); err != nil {
 					return err
 				}
-				return g.printRestore(ctx, o, v, rollback.IntoNewCluster(v.state), true)
+				return printRestore(ctx, env, conn, v, rollback.IntoNewCluster(v.state), true)
 			})(c, nil)
 		},
 	}
-	g.addWait(c)
+	env.addWait(c)
 	c.Flags().BoolVar(&yes, "yes", false, "do not ask for confirmation")
 	c.Flags().BoolVar(&newCluster, "new-cluster", false,
 		"restore a lost cluster's backup into a new cluster")
@@ -171,35 +166,35 @@ func newBackupRestore(g *globals) *cobra.Command {
 }
 
 // rollBack restores a backup into its own cluster.
-func (g *globals) rollBack(
-	ctx context.Context, o *opened, data []byte, v *backupView, confirmed bool,
+func rollBack(
+	ctx context.Context, env *Env, conn *Conn, data []byte, v *backupView, confirmed bool,
 ) error {
 	if !confirmed {
-		fmt.Fprint(g.err, changesText(g.changesSince(ctx, o, v)))
-		err := g.confirm(fmt.Sprintf("replace the state of cluster %.16s… with the backup of %s? "+
+		fmt.Fprint(env.err, changesText(changesSince(ctx, env, conn, v)))
+		err := env.confirm(fmt.Sprintf("replace the state of cluster %.16s… with the backup of %s? "+
 			"All later changes will be lost", v.Cluster, v.Made))
 		if err != nil {
 			return err
 		}
 	}
-	changes := g.changesSince(ctx, o, v) // the state may have changed during the prompt
-	if err := o.Restore(ctx, data); err != nil {
+	changes := changesSince(ctx, env, conn, v) // the state may have changed during the prompt
+	if err := conn.Restore(ctx, data); err != nil {
 		return err
 	}
-	return g.printRestore(ctx, o, v, changes, false)
+	return printRestore(ctx, env, conn, v, changes, false)
 }
 
 // changesSince compares a backup with the cluster's state. If that state is unreadable, it warns
 // and returns nil, because a restore may be the only repair.
-func (g *globals) changesSince(ctx context.Context, o *opened, v *backupView) []rollback.Change {
+func changesSince(ctx context.Context, env *Env, conn *Conn, v *backupView) []rollback.Change {
 	var now *backupView
-	data, err := o.Backup(ctx)
+	data, err := conn.Backup(ctx)
 	if err == nil {
 		now, err = checkBackup("the current state", data)
 	}
-	o.progress.done()
+	conn.progress.done()
 	if err != nil {
-		fmt.Fprintf(g.err, "cannot list the changes since the backup: %v\n", err)
+		fmt.Fprintf(env.err, "cannot list the changes since the backup: %v\n", err)
 		return nil
 	}
 	if now.Cluster != v.Cluster {
@@ -271,8 +266,8 @@ func checkBackup(name string, data []byte) (*backupView, error) {
 }
 
 // writeBackup writes a backup after it was checked as a restore would check it.
-func writeBackup(ctx context.Context, o *opened, name string) (*backupView, error) {
-	data, err := o.Backup(ctx)
+func writeBackup(ctx context.Context, conn *Conn, name string) (*backupView, error) {
+	data, err := conn.Backup(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -283,15 +278,15 @@ func writeBackup(ctx context.Context, o *opened, name string) (*backupView, erro
 	return v, userfile.Create(name, data, 0o600)
 }
 
-func (g *globals) printBackup(v *backupView, all bool) error {
-	if g.json {
-		return g.printJSON(v)
+func printBackup(env *Env, v *backupView, all bool) error {
+	if env.JSON {
+		return env.printJSON(v)
 	}
-	err := g.printf("%s  whole, made %s of cluster %s\n", v.File, v.Made, v.Cluster)
+	err := env.printf("%s  whole, made %s of cluster %s\n", v.File, v.Made, v.Cluster)
 	if err != nil || !all {
 		return err
 	}
-	err = g.printf("  %s, last command %d\n  %d Brains, %d tasks (%d open), %d blobs named, "+
+	err = env.printf("  %s, last command %d\n  %d Brains, %d tasks (%d open), %d blobs named, "+
 		"%d accounts with roles\n  %d libraries, %d seals, %d studies\n", display.Kilobytes(int64(v.Bytes)),
 		v.Index, v.Brains, v.Tasks, v.Open, v.Blobs, v.Roles, v.Libraries, v.Seals, v.Studies)
 	if err != nil {
@@ -299,24 +294,7 @@ func (g *globals) printBackup(v *backupView, all bool) error {
 	}
 	t := newTable("node", "endpoint", "votes")
 	for _, n := range v.Nodes {
-		t.row(n.Address, n.Endpoint, n.Voter)
+		t.Row(n.Address, n.Endpoint, n.Voter)
 	}
-	return t.print(g)
-}
-
-// confirm asks on the terminal before something that cannot be undone.
-func (g *globals) confirm(question string) error {
-	f, ok := g.in.(*os.File)
-	if !ok || !term.IsTerminal(int(f.Fd())) {
-		return usage.Errorf("cannot confirm without a terminal; rerun with --yes to confirm: %s", question)
-	}
-	fmt.Fprintf(g.err, "%s\ntype yes to continue: ", question)
-	line, err := bufio.NewReader(f).ReadString('\n')
-	if err != nil && !errors.Is(err, io.EOF) {
-		return fmt.Errorf("read answer: %w", err)
-	}
-	if strings.TrimSpace(line) != "yes" {
-		return usage.Errorf("cancelled; nothing was changed")
-	}
-	return nil
+	return t.print(env)
 }

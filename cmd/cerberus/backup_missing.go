@@ -32,12 +32,12 @@ type missingPart struct {
 }
 
 // examineRestore asks the cluster for the Brains, libraries and setup that are missing.
-func examineRestore(ctx context.Context, o *opened, v *backupView) (*restoreView, error) {
-	health, err := o.Health(ctx)
+func examineRestore(ctx context.Context, conn *Conn, v *backupView) (*restoreView, error) {
+	health, err := conn.Health(ctx)
 	if err != nil {
 		return nil, err
 	}
-	status, err := o.Connect(ctx, false)
+	status, err := conn.Connect(ctx, false)
 	if err != nil {
 		return nil, err
 	}
@@ -76,19 +76,19 @@ func setupFix(backup abi.Digest, cluster []byte) string {
 }
 
 // printRestore prints the restored state, the missing blobs and the next steps.
-func (g *globals) printRestore(
-	ctx context.Context, o *opened, v *backupView, changes []rollback.Change, newCluster bool,
+func printRestore(
+	ctx context.Context, env *Env, conn *Conn, v *backupView, changes []rollback.Change, newCluster bool,
 ) error {
-	o.progress.done()
-	r, err := examineRestore(ctx, o, v)
+	conn.progress.done()
+	r, err := examineRestore(ctx, conn, v)
 	if err != nil {
 		// The restore has succeeded, and must not be repeated because of an exit code.
-		fmt.Fprintf(g.err, "run `cerberus doctor` to see what is missing; checking failed: %v\n", err)
+		fmt.Fprintf(env.err, "run `cerberus doctor` to see what is missing; checking failed: %v\n", err)
 		r = &restoreView{backupView: v}
 	}
 	r.Changes = changes
-	if g.json {
-		return g.printJSON(r)
+	if env.JSON {
+		return env.printJSON(r)
 	}
 	text := fmt.Sprintf("cluster %s is as it was at %s\n", v.Cluster, v.Made)
 	if newCluster {
@@ -110,7 +110,7 @@ func (g *globals) printRestore(
 	if newCluster {
 		text += "clients accept the new cluster once: `cerberus status --accept-new`\n"
 	}
-	return g.printf("%s", text)
+	return env.printf("%s", text)
 }
 
 func changesText(changes []rollback.Change) string {

@@ -21,7 +21,7 @@ are printed but not recorded.
 
 docs/benchmarks lists the requirements and options of each area.`
 
-func newBench(g *globals) *cobra.Command {
+func newBench(env *Env) *cobra.Command {
 	var o bench.Options
 	var models []string
 	c := &cobra.Command{
@@ -33,7 +33,7 @@ func newBench(g *globals) *cobra.Command {
 		Hidden:    true,
 		ValidArgs: bench.Areas(),
 		RunE: func(c *cobra.Command, args []string) error {
-			o.Areas, o.JSON, o.Out, o.Now = args, g.json, g.out, time.Now
+			o.Areas, o.JSON, o.Out, o.Now = args, env.JSON, env.out, time.Now
 			for _, m := range models {
 				source, gguf, _ := strings.Cut(m, "=")
 				o.Models = append(o.Models, bench.Model{Source: source, GGUF: gguf})
@@ -43,10 +43,10 @@ func newBench(g *globals) *cobra.Command {
 				o.Program = o.Compiler[0]
 			}
 			o.Log = io.Discard
-			if !g.quiet {
-				o.Log = g.err
+			if !env.quiet {
+				o.Log = env.err
 			}
-			o.Home = g.home
+			o.Home = env.Home
 			err := bench.Run(c.Context(), o)
 			if errors.Is(err, bench.ErrArea) {
 				return usage.Wrap(err)

@@ -68,13 +68,13 @@ func checkOneRound(c *cobra.Command, source string, o importer.Options) error {
 }
 
 // importOneRound is `brain import --one-round`.
-func (g *globals) importOneRound(c *cobra.Command, source string, o importer.Options) error {
+func importOneRound(env *Env, c *cobra.Command, source string, o importer.Options) error {
 	if err := checkOneRound(c, source, o); err != nil {
 		return err
 	}
-	p := newProgress(g)
+	p := newProgress(env)
 	defer p.done()
-	dir, origin, err := g.findLanguageModel(c.Context(), source, oneRoundBytesMax, p)
+	dir, origin, err := findLanguageModel(c.Context(), env, source, oneRoundBytesMax, p)
 	if errors.Is(err, hub.ErrTooLarge) {
 		return usage.Errorf("%v, or %s", err, oneround.Alternative)
 	}
@@ -84,7 +84,7 @@ func (g *globals) importOneRound(c *cobra.Command, source string, o importer.Opt
 	base, _ := c.Flags().GetString("base")
 	var from convert.Options
 	if base != "" {
-		if base, from, err = g.findLanguageModel(c.Context(), base, oneRoundBytesMax, p); err != nil {
+		if base, from, err = findLanguageModel(c.Context(), env, base, oneRoundBytesMax, p); err != nil {
 			return fmt.Errorf("--base: %w", err)
 		}
 	}
@@ -94,10 +94,10 @@ func (g *globals) importOneRound(c *cobra.Command, source string, o importer.Opt
 		BaseSource: from.Source, BaseCommit: from.Commit, BaseLicence: from.Licence,
 		Data: o.Data, Encoding: o.Encoding, Sheet: o.Sheet,
 		Column: cmp.Or(o.Columns...), Label: cmp.Or(o.Label...), Agree: o.Agree, MaxError: o.MaxError,
-		Sealed: o.Sealed, Base: base, Progress: importProgress(g, p, time.Now),
+		Sealed: o.Sealed, Base: base, Progress: LoggedSteps(env, p, time.Now),
 		Warn: func(text string) {
-			if p.done(); !g.quiet {
-				fmt.Fprintln(g.err, "warning:", display.Plain(text))
+			if p.done(); !env.quiet {
+				fmt.Fprintln(env.err, "warning:", display.Plain(text))
 			}
 		},
 	})
@@ -105,12 +105,12 @@ func (g *globals) importOneRound(c *cobra.Command, source string, o importer.Opt
 	if err != nil {
 		return importError(err)
 	}
-	if g.json {
-		return g.printJSON(report)
+	if env.JSON {
+		return env.printJSON(report)
 	}
 	if o.Sealed {
-		return g.printf("%snext:  cerberus seal publish %s\n", report.Text(), report.ModulePath)
+		return env.printf("%snext:  cerberus seal publish %s\n", report.Text(), report.ModulePath)
 	}
-	return g.printf("%snext:  cerberus brain register %s --brain 9 --activate\n", report.Text(),
+	return env.printf("%snext:  cerberus brain register %s --brain 9 --activate\n", report.Text(),
 		report.ModulePath)
 }

@@ -22,7 +22,7 @@ a template or import a trained model, build it, and register it under one of
 the cluster's Brain numbers. See docs/offer/write-a-brain.md and
 docs/offer/import.md.`
 
-func newBrain(g *globals) *cobra.Command {
+func newBrain(env *Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "brain",
 		Short: "Create, build and manage Brains",
@@ -32,16 +32,16 @@ func newBrain(g *globals) *cobra.Command {
 		Long: brainLong,
 		Args: cobra.NoArgs,
 	}
-	addGroup(c, "Create:", newBrainNew(g), withEmbeddingFlags(newBrainImport(g)), newBrainBuild(g))
-	addGroup(c, "Examine:", newBrainInspect(g), newBrainCheck(g), newBrainSqueeze(g))
-	addGroup(c, "Deploy:", newBrainList(g), newBrainRegister(g), newBrainActivate(g),
-		newBrainQuorum(g), newBrainRetire(g))
-	addGroup(c, "Licences and prices:", newBrainMint(g), newBrainPrice(g), newBrainTransfer(g),
-		newBrainRelease(g), newBrainReclaim(g))
+	addGroup(c, "Create:", newBrainNew(env), withEmbeddingFlags(newBrainImport(env)), newBrainBuild(env))
+	addGroup(c, "Examine:", newBrainInspect(env), newBrainCheck(env), newBrainSqueeze(env))
+	addGroup(c, "Deploy:", newBrainList(env), newBrainRegister(env), newBrainActivate(env),
+		newBrainQuorum(env), newBrainRetire(env))
+	addGroup(c, "Licences and prices:", newBrainMint(env), newBrainPrice(env), newBrainTransfer(env),
+		newBrainRelease(env), newBrainReclaim(env))
 	return c
 }
 
-func newBrainInspect(g *globals) *cobra.Command {
+func newBrainInspect(env *Env) *cobra.Command {
 	recipe := false
 	c := &cobra.Command{
 		Use:   "inspect FILE.wasm|BRAIN",
@@ -51,20 +51,22 @@ func newBrainInspect(g *globals) *cobra.Command {
 		Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			if isBrain(args[0]) {
-				return g.withClient(g.inspectSlot)(c, args)
+				return env.withClient(func(ctx context.Context, conn *Conn, args []string) error {
+					return inspectSlot(ctx, env, conn, args)
+				})(c, args)
 			}
 			facts, err := toolchain.Inspect(args[0])
 			switch {
 			case err != nil:
 				return fmt.Errorf("inspect module: %w", err)
-			case g.json:
-				return g.printJSON(facts)
+			case env.JSON:
+				return env.printJSON(facts)
 			case recipe && facts.Recipe == nil:
 				return usage.Errorf("%s has no recipe: it was compiled from source code", args[0])
 			case recipe:
-				return g.printf("%s", facts.Recipe.Text)
+				return env.printf("%s", facts.Recipe.Text)
 			}
-			return g.printf("%s", facts.Text())
+			return env.printf("%s", facts.Text())
 		},
 	}
 	c.Flags().BoolVar(&recipe, "recipe", false,
@@ -79,7 +81,7 @@ an admin grants.
 Instead of a file, you can name a Brain that ships with cerberus, such as
 sentiment.`
 
-func newBrainRegister(g *globals) *cobra.Command {
+func newBrainRegister(env *Env) *cobra.Command {
 	var (
 		number   int
 		model    string
@@ -101,40 +103,40 @@ func newBrainRegister(g *globals) *cobra.Command {
 				return err
 			}
 			defer func() { _ = weights.Close() }() // nothing was written
-			return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
-				return g.register(ctx, o, id, module, weights, activate)
+			return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+				return register(ctx, env, conn, id, module, weights, activate)
 			})(c, nil)
 		},
 	}
-	g.addWait(c)
+	env.addWait(c)
 	c.Flags().IntVar(&number, "brain", 0, "Brain number, 1 to 1024 (required)")
 	c.Flags().StringVar(&model, "model", "", "model file (default: NAME.model next to the module)")
 	c.Flags().BoolVar(&activate, "activate", false, "also activate the version")
 	return c
 }
 
-func (g *globals) register(
-	ctx context.Context, o *opened, id abi.BrainID, module []byte, model io.Reader, activate bool,
+func register(
+	ctx context.Context, env *Env, conn *Conn, id abi.BrainID, module []byte, model io.Reader, activate bool,
 ) error {
-	v, err := o.RegisterFrom(ctx, id, module, model)
+	v, err := conn.RegisterFrom(ctx, id, module, model)
 	if errors.Is(err, client.ErrRefused) {
-		return fmt.Errorf("%w%s", err, modules.SlotAdvice(ctx, o.Client, id, module))
+		return fmt.Errorf("%w%s", err, modules.SlotAdvice(ctx, conn.Client, id, module))
 	}
 	if err != nil {
 		return err
 	}
 	digest := abi.SumDigest(module)
 	if activate {
-		if err := o.Activate(ctx, id, digest); err != nil {
+		if err := conn.Activate(ctx, id, digest); err != nil {
 			return err
 		}
 	}
-	o.progress.done()
-	if err := g.warnOfModel(module); err != nil {
+	conn.progress.done()
+	if err := warnOfModel(env, module); err != nil {
 		return err
 	}
-	if g.json {
-		return g.printJSON(modules.Registration{
+	if env.JSON {
+		return env.printJSON(modules.Registration{
 			Brain: id, Module: digest, Plans: len(v.GetPlans()), Active: activate,
 		})
 	}
@@ -143,25 +145,25 @@ func (g *globals) register(
 		state = ", active"
 	}
 	if v.GetParams() == abi.ParamsMasked {
-		return g.printf("Brain %d: registered %s, a language Brain%s\n", id, digest, state)
+		return env.printf("Brain %d: registered %s, a language Brain%s\n", id, digest, state)
 	}
-	return g.printf("Brain %d: registered %s, Plans: %d%s\n", id, digest, len(v.GetPlans()), state)
+	return env.printf("Brain %d: registered %s, Plans: %d%s\n", id, digest, len(v.GetPlans()), state)
 }
 
 // warnOfModel reports the bytes of a module's model that belong to no tensor.
-func (g *globals) warnOfModel(module []byte) error {
+func warnOfModel(env *Env, module []byte) error {
 	m, err := abi.ModuleManifest(module)
 	if err != nil {
 		return nil //nolint:nilerr // A newer node may have accepted a manifest that is unknown here.
 	}
 
 	for _, warning := range brainsrc.ModelWarnings(m, nil) {
-		err = errors.Join(err, g.noticeLine("warning: "+warning))
+		err = errors.Join(err, env.noticeLine("warning: "+warning))
 	}
 	return err
 }
 
-func newBrainActivate(g *globals) *cobra.Command {
+func newBrainActivate(env *Env) *cobra.Command {
 	var number int
 	c := &cobra.Command{
 		Use:     "activate sha256:DIGEST --brain N",
@@ -177,17 +179,17 @@ func newBrainActivate(g *globals) *cobra.Command {
 			if err != nil {
 				return usage.Wrap(err)
 			}
-			return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
-				return o.Activate(ctx, id, digest)
+			return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+				return conn.Activate(ctx, id, digest)
 			})(c, nil)
 		},
 	}
-	g.addWait(c)
+	env.addWait(c)
 	c.Flags().IntVar(&number, "brain", 0, "Brain number, 1 to 1024 (required)")
 	return c
 }
 
-func newBrainRetire(g *globals) *cobra.Command {
+func newBrainRetire(env *Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "retire N",
 		Short:   "Retire a Brain; its running tasks finish first",
@@ -198,19 +200,19 @@ func newBrainRetire(g *globals) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
-				return o.Retire(ctx, id)
+			return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+				return conn.Retire(ctx, id)
 			})(c, nil)
 		},
 	}
-	g.addWait(c)
+	env.addWait(c)
 	return c
 }
 
 const quorumLong = `Quorum sets how many validators must agree on a proof of the Brain number N. A
 value of 0 selects the cluster's default.`
 
-func newBrainQuorum(g *globals) *cobra.Command {
+func newBrainQuorum(env *Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "quorum N VALIDATORS",
 		Short:   "Set how many validators must agree on a Brain's proofs",
@@ -226,40 +228,11 @@ func newBrainQuorum(g *globals) *cobra.Command {
 			if err != nil {
 				return usage.Errorf("invalid number of validators %.20q", args[1])
 			}
-			return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
-				return o.SetQuorum(ctx, id, uint32(quorum))
+			return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+				return conn.SetQuorum(ctx, id, uint32(quorum))
 			})(c, nil)
 		},
 	}
-	g.addWait(c)
+	env.addWait(c)
 	return c
-}
-
-func parseBrainNumber(text string) (abi.BrainID, error) {
-	n, err := strconv.Atoi(text)
-	if err != nil {
-		return 0, usage.Errorf("invalid Brain number %.20q; `cerberus brain list` shows the numbers", text)
-	}
-	return brainNumber(n)
-}
-
-func brainNumber(n int) (abi.BrainID, error) {
-	if n < 1 || n > abi.BrainsMax {
-		return 0, usage.Errorf("the slot number must be from 1 to %d, not %d", abi.BrainsMax, n)
-	}
-	return abi.BrainID(n), nil
-}
-
-// withClient makes a command's body that has an open client of a ready node.
-func (g *globals) withClient(
-	body func(ctx context.Context, o *opened, args []string) error,
-) func(*cobra.Command, []string) error {
-	return func(c *cobra.Command, args []string) (err error) {
-		o, err := g.openReady(c.Context())
-		if err != nil {
-			return err
-		}
-		defer func() { err = errors.Join(err, o.close(c.Context())) }()
-		return body(c.Context(), o, args)
-	}
 }

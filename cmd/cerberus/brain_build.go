@@ -43,7 +43,7 @@ and runs the same checks.
 The manifest of a language Brain names safetensors, which build quantises into
 NAME.model. docs/reference/language.md has an example.`
 
-func newBrainBuild(g *globals) *cobra.Command {
+func newBrainBuild(env *Env) *cobra.Command {
 	var o toolchain.BuildOptions
 	var garbled bool
 	c := &cobra.Command{
@@ -67,39 +67,39 @@ func newBrainBuild(g *globals) *cobra.Command {
 				o.Garbled = &garbled
 			}
 			o.Compiler = compilerCommand()
-			p := newProgress(g)
+			p := newProgress(env)
 			o.Progress = p.step
 			built, err := toolchain.Build(c.Context(), o)
 			if p.done(); err != nil {
 				return fmt.Errorf("build Brain: %w", err)
 			}
-			if g.json {
-				return g.printJSON(built)
+			if env.JSON {
+				return env.printJSON(built)
 			}
-			err = g.printf("%s\n  module %s  %d bytes\n", built.ModulePath, built.Module,
+			err = env.printf("%s\n  module %s  %d bytes\n", built.ModulePath, built.Module,
 				built.ModuleBytes)
 			if built.Language != nil {
-				err = errors.Join(err, g.printf("\n%s", toolchain.CostText(*built.Language)))
+				err = errors.Join(err, env.printf("\n%s", toolchain.CostText(*built.Language)))
 			}
 			for _, p := range built.Programs {
 				if p.Bootstraps > 0 {
-					err = errors.Join(err, g.printf("  Plan %s, bootstraps: %d\n", p.Plan.Short(), p.Bootstraps))
+					err = errors.Join(err, env.printf("  Plan %s, bootstraps: %d\n", p.Plan.Short(), p.Bootstraps))
 				}
 			}
 			for i, rows := range built.BlockRows {
-				err = errors.Join(err, g.printf("  %sblocks of %d rows\n", []string{"", "long "}[i], rows))
+				err = errors.Join(err, env.printf("  %sblocks of %d rows\n", []string{"", "long "}[i], rows))
 			}
 			for _, warning := range built.Warnings {
-				err = errors.Join(err, g.printf("  warning: %s\n", display.Plain(warning)))
+				err = errors.Join(err, env.printf("  warning: %s\n", display.Plain(warning)))
 			}
 			for _, note := range built.Notes {
-				err = errors.Join(err, g.printf("  note: %s\n", display.Plain(note)))
+				err = errors.Join(err, env.printf("  note: %s\n", display.Plain(note)))
 			}
 			for _, text := range built.Garbled.Lines() {
-				err = errors.Join(err, g.printf("  garbling: %s\n", text))
+				err = errors.Join(err, env.printf("  garbling: %s\n", text))
 			}
 			if built.Sealed {
-				err = errors.Join(err, g.printf("  %s is secret\nnext:  cerberus seal publish %s\n",
+				err = errors.Join(err, env.printf("  %s is secret\nnext:  cerberus seal publish %s\n",
 					built.ModelPath, built.ModulePath))
 			}
 			return err

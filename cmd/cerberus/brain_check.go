@@ -31,7 +31,7 @@ refused. A row fails if it is wrong, traps or overflows.
 The exit status is 0 if the module would be accepted, 2 if it would not, and 1
 if a row of --data fails.`
 
-func newBrainCheck(g *globals) *cobra.Command {
+func newBrainCheck(env *Env) *cobra.Command {
 	var request string
 	var tolerance float64
 	o := toolchain.CheckOptions{Advise: adviseAttestation}
@@ -51,17 +51,17 @@ func newBrainCheck(g *globals) *cobra.Command {
 			}
 			if request != "" {
 				var err error
-				if o.Request, err = input.ReadRequest(g.in, []string{request}); err != nil {
+				if o.Request, err = input.ReadRequest(env.in, []string{request}); err != nil {
 					return err
 				}
 			}
-			p := newProgress(g)
+			p := newProgress(env)
 			o.Progress = p.step
 			report, err := toolchain.Check(c.Context(), o)
 			if p.done(); err != nil {
 				return fmt.Errorf("check module: %w", err)
 			}
-			if err := g.printCheck(report); err != nil {
+			if err := printCheck(env, report); err != nil {
 				return err
 			}
 			if report.Refused {
@@ -85,11 +85,11 @@ func newBrainCheck(g *globals) *cobra.Command {
 	return c
 }
 
-func (g *globals) printCheck(report *toolchain.CheckReport) error {
-	if g.json {
-		return g.printJSON(report)
+func printCheck(env *Env, report *toolchain.CheckReport) error {
+	if env.JSON {
+		return env.printJSON(report)
 	}
-	return g.printf("%s", report.Text())
+	return env.printf("%s", report.Text())
 }
 
 // adviseAttestation compares the ways to check a result of a Plan, under a setup of the size

@@ -6,7 +6,6 @@ import (
 	"encoding/csv"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"math"
 	"slices"
 	"strconv"
@@ -104,7 +103,7 @@ docs/other-uses/transformers.md.
 
 For details, see docs/offer/import.md.`
 
-func newBrainImport(g *globals) *cobra.Command {
+func newBrainImport(env *Env) *cobra.Command {
 	var o importer.Options
 	var explain, oneRound bool
 	c := &cobra.Command{
@@ -120,14 +119,14 @@ func newBrainImport(g *globals) *cobra.Command {
 		Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			if oneRound {
-				return g.importOneRound(c, args[0], o)
+				return importOneRound(env, c, args[0], o)
 			}
 			if err := importer.OtherFormat(args[0]); err != nil {
 				return usage.Wrap(err)
 			}
 			o.Model = args[0]
 			if o.Data == "" && isLanguageModel(args[0]) {
-				return g.importLanguageModel(c, args[0], o.Name, o.Out)
+				return importLanguageModel(env, c, args[0], o.Name, o.Out)
 			}
 			if o.ChooseBits = !c.Flags().Changed("answer-bits"); !o.ChooseBits && !o.Sealed {
 				return usage.Errorf("--answer-bits applies only with --sealed")
@@ -144,9 +143,9 @@ func newBrainImport(g *globals) *cobra.Command {
 					return err
 				}
 			}
-			p := newProgress(g)
+			p := newProgress(env)
 			defer p.done()
-			o.Compiler, o.Progress = compilerCommand(), importProgress(g, p, time.Now)
+			o.Compiler, o.Progress = compilerCommand(), LoggedSteps(env, p, time.Now)
 			o.Price = func(compiled *fhe.Compiled, costs *importer.Costs) error {
 				return priceImport(runs, compiled, costs, o.Sealed)
 			}
@@ -159,11 +158,11 @@ func newBrainImport(g *globals) *cobra.Command {
 			if err != nil && c.Context().Err() != nil {
 				return err
 			}
-			if graph != nil && !g.json {
-				err = errors.Join(err, g.printf("%s\n", importer.GraphText(graph)))
+			if graph != nil && !env.JSON {
+				err = errors.Join(err, env.printf("%s\n", importer.GraphText(graph)))
 			}
-			if g.json && err != nil {
-				err = errors.Join(err, g.printRefusedImport(err, graph))
+			if env.JSON && err != nil {
+				err = errors.Join(err, printRefusedImport(env, err, graph))
 			}
 			if errors.Is(err, importer.ErrModel) || errors.Is(err, onnx.ErrFile) {
 				return usage.Wrap(err)
@@ -171,7 +170,7 @@ func newBrainImport(g *globals) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return g.printImport(report, graph)
+			return printImport(env, report, graph)
 		},
 	}
 	importFlags(c, &o)
@@ -180,12 +179,12 @@ func newBrainImport(g *globals) *cobra.Command {
 	return c
 }
 
-func (g *globals) printImport(r *importer.Report, graph []importer.Operator) error {
-	if !g.json {
-		return g.printf("%snext:  %s\n", r.Text(), display.PublishCommand(r.ModulePath, r.Sealed != nil))
+func printImport(env *Env, r *importer.Report, graph []importer.Operator) error {
+	if !env.JSON {
+		return env.printf("%snext:  %s\n", r.Text(), display.PublishCommand(r.ModulePath, r.Sealed != nil))
 	}
 	r.Graph = graph
-	return g.printJSON(struct {
+	return env.printJSON(struct {
 		*importer.Report
 
 		Path  string          `json:"module_path"`
@@ -194,7 +193,7 @@ func (g *globals) printImport(r *importer.Report, graph []importer.Operator) err
 }
 
 // printRefusedImport prints the details of a refusal as JSON, if it has any.
-func (g *globals) printRefusedImport(refusal error, graph []importer.Operator) error {
+func printRefusedImport(env *Env, refusal error, graph []importer.Operator) error {
 	details := make(map[string]any)
 	if graph != nil {
 		details["graph"] = graph
@@ -208,7 +207,7 @@ func (g *globals) printRefusedImport(refusal error, graph []importer.Operator) e
 	}
 
 	details["refused"] = refusal.Error()
-	return g.printJSON(details)
+	return env.printJSON(details)
 }
 
 // importUntilDone is [importer.Import], but returns as soon as ctx is done. The compiler's passes
@@ -226,22 +225,6 @@ func importUntilDone(ctx context.Context, o importer.Options) (*importer.Report,
 		return report, err
 	case <-ctx.Done():
 		return nil, ctx.Err()
-	}
-}
-
-// progressPause is the least time before and between the lines of progress in a log.
-const progressPause = 3 * time.Second
-
-// importProgress returns the function that shows an import's progress on standard error. Where that
-// is not a terminal, a long import writes a line now and then.
-func importProgress(g *globals, p *progress, now func() time.Time) func(string) {
-	last := now()
-	return func(text string) {
-		p.step(text)
-		if p.out == nil && !g.quiet && now().Sub(last) >= progressPause {
-			fmt.Fprintln(g.err, text)
-			last = now()
-		}
 	}
 }
 

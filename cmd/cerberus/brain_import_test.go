@@ -29,10 +29,10 @@ func TestImportProgress(t *testing.T) {
 	t.Parallel()
 	for quiet, want := range map[bool]string{false: "c\nf\n", true: ""} {
 		var log strings.Builder
-		g := &globals{quiet: quiet}
-		g.err = &log
+		env := &Env{quiet: quiet}
+		env.err = &log
 		var clock time.Time
-		show := importProgress(g, newProgress(g), func() time.Time { return clock })
+		show := LoggedSteps(env, newProgress(env), func() time.Time { return clock })
 		for step := range strings.FieldsSeq("a b c d e f g") {
 			clock = clock.Add(time.Second)
 			show(step)

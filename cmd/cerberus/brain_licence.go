@@ -24,7 +24,7 @@ With --burn the units are destroyed, and each such licence raises the cost of
 the next. With --stake they are locked for at least 90 days and returned when
 you release the Brain. A staked licence cannot be transferred.`
 
-func newBrainMint(g *globals) *cobra.Command {
+func newBrainMint(env *Env) *cobra.Command {
 	f, what := new(actFlags), new(typed.MintBrain)
 	var burn, stake, yes bool
 	var most string
@@ -45,17 +45,17 @@ func newBrainMint(g *globals) *cobra.Command {
 			what.Route = "stake"
 		}
 		if most != "" {
-			if what.MaxCost, err = typedAmount(most); err != nil {
+			if what.MaxCost, err = ParseTypedAmount(most); err != nil {
 				return err
 			}
-		} else if err := g.agreeToCost(c, what, yes || f.typed); err != nil {
+		} else if err := agreeToCost(env, c, what, yes || f.typed); err != nil {
 			return err
 		}
-		return g.act(f, what, func(o *opened, r *cerberusv1.ActResponse) error {
-			return g.printMinted(c.Context(), o, r.GetBrain())
+		return env.act(f, what, func(conn *Conn, r *cerberusv1.ActResponse) error {
+			return printMinted(c.Context(), env, conn, r.GetBrain())
 		})(c, args)
 	}
-	g.addWait(c)
+	env.addWait(c)
 	c.Flags().BoolVar(&burn, "burn", false, "pay by burning units, which are never returned")
 	c.Flags().BoolVar(&stake, "stake", false, "pay by locking units for at least 90 days")
 	c.Flags().StringVar(&most, "max-cost", "",
@@ -66,9 +66,9 @@ func newBrainMint(g *globals) *cobra.Command {
 }
 
 // agreeToCost asks whether a licence may cost what it costs now.
-func (g *globals) agreeToCost(c *cobra.Command, what *typed.MintBrain, yes bool) error {
-	return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
-		n, err := o.Network(ctx)
+func agreeToCost(env *Env, c *cobra.Command, what *typed.MintBrain, yes bool) error {
+	return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+		n, err := conn.Network(ctx)
 		if err != nil {
 			return err
 		}
@@ -83,26 +83,26 @@ func (g *globals) agreeToCost(c *cobra.Command, what *typed.MintBrain, yes bool)
 		if what.MaxCost, err = billing.QuantityOf(cost).Units(); err != nil || yes {
 			return err
 		}
-		o.progress.done()
-		return g.confirm(what.Route + " " + grouped(cost) + question)
+		conn.progress.done()
+		return env.confirm(what.Route + " " + grouped(cost) + question)
 	})(c, nil)
 }
 
 // printMinted says what was got, and until when it binds.
-func (g *globals) printMinted(ctx context.Context, o *opened, number uint32) error {
-	if err := g.printf("Brain %d is yours.", number); err != nil {
+func printMinted(ctx context.Context, env *Env, conn *Conn, number uint32) error {
+	if err := env.printf("Brain %d is yours.", number); err != nil {
 		return err
 	}
-	_, empty, err := o.Slots(ctx)
+	_, empty, err := conn.Slots(ctx)
 	i := slices.IndexFunc(empty, func(b *cerberusv1.Brain) bool { return b.GetNumber() == number })
 	if err != nil || i < 0 {
-		return g.printf("\n") // it is minted all the same
+		return env.printf("\n") // it is minted all the same
 	}
 	l := newSlotRow(empty[i]).Licence
 	if l.LockedUntil == "" {
-		return g.printf(" %s units were burnt for it.\n", grouped(l.Paid))
+		return env.printf(" %s units were burnt for it.\n", grouped(l.Paid))
 	}
-	return g.printf(" %s units are locked until %s; until then it cannot be released.\n",
+	return env.printf(" %s units are locked until %s; until then it cannot be released.\n",
 		grouped(l.Paid), display.Day(l.lockedUntil))
 }
 
@@ -128,7 +128,7 @@ proof.
 Questions that were already asked keep their price. Retiring a Brain clears its
 price.`
 
-func newBrainPrice(g *globals) *cobra.Command {
+func newBrainPrice(env *Env) *cobra.Command {
 	f, what := new(actFlags), new(typed.SetPrice)
 	c := &cobra.Command{
 		Use: "price BRAIN UNITS", Short: "Set the price of a run",
@@ -141,17 +141,17 @@ func newBrainPrice(g *globals) *cobra.Command {
 			return err
 		}
 		what.Brain = uint64(id)
-		if what.Price, err = typedAmount(args[1]); err != nil {
+		if what.Price, err = ParseTypedAmount(args[1]); err != nil {
 			return err
 		}
-		return g.act(f, what, func(*opened, *cerberusv1.ActResponse) error {
+		return env.act(f, what, func(*Conn, *cerberusv1.ActResponse) error {
 			if what.Price == 0 {
-				return g.printf("a run of Brain %d costs nothing from now on\n", id)
+				return env.printf("a run of Brain %d costs nothing from now on\n", id)
 			}
-			return g.printf("a run of Brain %d costs %s units from now on\n", id, what.Price)
+			return env.printf("a run of Brain %d costs %s units from now on\n", id, what.Price)
 		})(c, args)
 	}
-	g.addWait(c)
+	env.addWait(c)
 	f.add(c)
 	return c
 }
@@ -161,7 +161,7 @@ to another address. The new owner then decides which module runs, even if
 you wrote the Brain, and needs the author role to register versions. A staked
 licence cannot be transferred.`
 
-func newBrainTransfer(g *globals) *cobra.Command {
+func newBrainTransfer(env *Env) *cobra.Command {
 	f, what := new(actFlags), new(typed.TransferBrain)
 	c := &cobra.Command{
 		Use: "transfer BRAIN ADDRESS", Short: "Transfer a Brain and its licence to another owner",
@@ -178,11 +178,11 @@ func newBrainTransfer(g *globals) *cobra.Command {
 		if what.To, err = abi.ParseAddress(args[1]); err != nil {
 			return usage.Wrap(err)
 		}
-		return g.act(f, what, func(*opened, *cerberusv1.ActResponse) error {
-			return g.printf("Brain %d belongs to %s\n", id, what.To)
+		return env.act(f, what, func(*Conn, *cerberusv1.ActResponse) error {
+			return env.printf("Brain %d belongs to %s\n", id, what.To)
 		})(c, args)
 	}
-	g.addWait(c)
+	env.addWait(c)
 	f.add(c)
 	return c
 }
@@ -191,7 +191,7 @@ const releaseLong = `Release retires the Brain with the number BRAIN and frees t
 are returned when its last question has finished; burnt units are not. A staked
 licence can be released only after 90 days.`
 
-func newBrainRelease(g *globals) *cobra.Command {
+func newBrainRelease(env *Env) *cobra.Command {
 	f, what := new(actFlags), new(typed.ReleaseBrain)
 	var yes bool
 	c := &cobra.Command{
@@ -207,19 +207,19 @@ func newBrainRelease(g *globals) *cobra.Command {
 		}
 		what.Brain = uint64(id)
 		if !yes && !f.typed {
-			if err := g.confirm("retire Brain " + args[0] + " and give up its licence?"); err != nil {
+			if err := env.confirm("retire Brain " + args[0] + " and give up its licence?"); err != nil {
 				return err
 			}
 		}
-		return g.act(f, what, func(_ *opened, r *cerberusv1.ActResponse) error {
+		return env.act(f, what, func(_ *Conn, r *cerberusv1.ActResponse) error {
 			if r.Receipt != nil {
-				return g.printReceiptLine(r.GetReceipt(), "Brain %d is released, and your units are free", id)
+				return env.printReceiptLine(r.GetReceipt(), "Brain %d is released, and your units are free", id)
 			}
-			return g.printf("Brain %d is released; its number is free when its last question has ended\n",
+			return env.printf("Brain %d is released; its number is free when its last question has ended\n",
 				id)
 		})(c, args)
 	}
-	g.addWait(c)
+	env.addWait(c)
 	c.Flags().BoolVar(&yes, "yes", false, "do not ask for confirmation")
 	f.add(c)
 	return c
@@ -232,31 +232,31 @@ activation or transfer for 180 days. Any such use cancels the notice. A second
 call, 30 days later, retires the Brain or removes its seal, and returns staked
 units to their owner. Anyone can then take the number with "brain mint".`
 
-func newBrainReclaim(g *globals) *cobra.Command {
+func newBrainReclaim(env *Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "reclaim BRAIN", Short: "Free the number of an idle Brain", Long: reclaimLong,
 		Example: "  cerberus brain reclaim 17",
 		Args:    cobra.ExactArgs(1),
-		RunE: g.withClient(func(ctx context.Context, o *opened, args []string) error {
+		RunE: env.withClient(func(ctx context.Context, conn *Conn, args []string) error {
 			id, err := parseBrainNumber(args[0])
 			if err != nil {
 				return err
 			}
-			ends, err := o.ReclaimBrain(ctx, id)
+			ends, err := conn.ReclaimBrain(ctx, id)
 			text := ends.UTC().Format(time.RFC3339)
-			switch o.progress.done(); {
+			switch conn.progress.done(); {
 			case err != nil:
 				return err
-			case g.json && ends.IsZero():
-				return g.printJSON(map[string]any{"brain": id, "free": true})
-			case g.json:
-				return g.printJSON(map[string]any{"brain": id, "free": false, "notice_ends": text})
+			case env.JSON && ends.IsZero():
+				return env.printJSON(map[string]any{"brain": id, "free": true})
+			case env.JSON:
+				return env.printJSON(map[string]any{"brain": id, "free": false, "notice_ends": text})
 			case ends.IsZero():
-				return g.printf("licence %d has ended; `cerberus brain mint` takes its number\n", id)
+				return env.printf("licence %d has ended; `cerberus brain mint` takes its number\n", id)
 			}
-			return g.printf("licence %d has notice until %s; unless it is used, run this again then\n", id, text)
+			return env.printf("licence %d has notice until %s; unless it is used, run this again then\n", id, text)
 		}),
 	}
-	g.addWait(c)
+	env.addWait(c)
 	return c
 }

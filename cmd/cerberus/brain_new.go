@@ -13,7 +13,7 @@ const newLong = `New creates a directory with a small working Brain, test rows, 
 the SDK, so that it builds without a network. The Brain is the same in every
 language: a public linear score, or with --sealed a tariff with secret rules.`
 
-func newBrainNew(g *globals) *cobra.Command {
+func newBrainNew(env *Env) *cobra.Command {
 	var lang string
 	var sealed bool
 	c := &cobra.Command{
@@ -34,10 +34,10 @@ func newBrainNew(g *globals) *cobra.Command {
 			if err := create(args[0], language); err != nil {
 				return usage.Wrap(err)
 			}
-			if g.json {
-				return g.printJSON(map[string]string{"folder": args[0]})
+			if env.JSON {
+				return env.printJSON(map[string]string{"folder": args[0]})
 			}
-			return g.printf("%s has %s, manifest.json, %s and rows.csv\nnext:  cerberus brain build %[1]s\n"+
+			return env.printf("%s has %s, manifest.json, %s and rows.csv\nnext:  cerberus brain build %[1]s\n"+
 				"       cerberus brain check %[4]s.wasm --data %s\n", args[0], language.MainFile(), model,
 				filepath.Base(args[0]), filepath.Join(args[0], "rows.csv"))
 		},

@@ -92,12 +92,12 @@ func isBrain(arg string) bool {
 }
 
 // inspectSlot shows a Brain as the cluster has it.
-func (g *globals) inspectSlot(ctx context.Context, o *opened, args []string) error {
-	brains, empty, err := o.Slots(ctx)
+func inspectSlot(ctx context.Context, env *Env, conn *Conn, args []string) error {
+	brains, empty, err := conn.Slots(ctx)
 	if err != nil {
 		return err
 	}
-	o.progress.done()
+	conn.progress.done()
 	all := slices.Concat(brains, empty)
 	i := slices.IndexFunc(all, func(b *cerberusv1.Brain) bool {
 		return b.GetName() == args[0] || strconv.Itoa(int(b.GetNumber())) == args[0]
@@ -105,13 +105,13 @@ func (g *globals) inspectSlot(ctx context.Context, o *opened, args []string) err
 	if i < 0 {
 		return usage.Errorf("%s is neither a file nor a Brain in the cluster", args[0])
 	}
-	return g.printSlot(all[i])
+	return printSlot(env, all[i])
 }
 
-func (g *globals) printSlot(b *cerberusv1.Brain) error {
+func printSlot(env *Env, b *cerberusv1.Brain) error {
 	row := newSlotRow(b)
-	if g.json {
-		return g.printJSON(struct {
+	if env.JSON {
+		return env.printJSON(struct {
 			Brain uint32 `json:"brain"`
 			Name  string `json:"name"`
 			slotRow
@@ -119,24 +119,24 @@ func (g *globals) printSlot(b *cerberusv1.Brain) error {
 	}
 	t := newTable("brain", strconv.Itoa(int(b.GetNumber())))
 	if b.GetName() == "" {
-		t.row("name", "none yet: the slot is empty")
+		t.Row("name", "none yet: the slot is empty")
 	} else {
-		t.row("name", b.GetName())
+		t.Row("name", b.GetName())
 	}
 	for _, v := range b.GetVersions() {
-		t.row("version", v.GetVersion()+" "+moduleState(v.GetState()))
+		t.Row("version", v.GetVersion()+" "+moduleState(v.GetState()))
 	}
 	if l := row.Licence; l != nil {
-		t.row("owner", l.Owner)
-		t.row("licence", l.text())
+		t.Row("owner", l.Owner)
+		t.Row("licence", l.text())
 		if l.Paid != "0" {
-			t.row("paid", l.Paid+" units")
+			t.Row("paid", l.Paid+" units")
 		}
 	}
 	if row.Price != "" {
-		t.row("price", row.Price+" units for a run")
+		t.Row("price", row.Price+" units for a run")
 	}
-	t.row("miners", b.GetMiners())
-	t.row("validators", b.GetValidators())
-	return t.print(g)
+	t.Row("miners", b.GetMiners())
+	t.Row("validators", b.GetValidators())
+	return t.print(env)
 }

@@ -29,16 +29,16 @@ func TestSlotsAreShown(t *testing.T) {
 		},
 	} {
 		var out bytes.Buffer
-		g := &globals{streams: streams{out: &out, err: io.Discard}}
+		env := &Env{Streams: Streams{out: &out, err: io.Discard}}
 		var rows []brainRow
 		for _, b := range c.slots {
 			rows = append(rows, brainRow{Brain: b.GetNumber(), Name: b.GetName(), slotRow: newSlotRow(b)})
 		}
-		if err := printBrains(g, rows); err != nil {
+		if err := printBrains(env, rows); err != nil {
 			t.Fatal(err)
 		}
 		for _, b := range c.slots {
-			if err := g.printSlot(b); err != nil {
+			if err := printSlot(env, b); err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -34,7 +34,7 @@ Lossy passes run only if the manifest allows them. A separate table shows how
 much they change the results on the model's calibration inputs.
 docs/internals/compiler.md describes all passes.`
 
-func newBrainSqueeze(g *globals) *cobra.Command {
+func newBrainSqueeze(env *Env) *cobra.Command {
 	var (
 		model, arguments, picture string
 		without                   []string
@@ -84,10 +84,10 @@ func newBrainSqueeze(g *globals) *cobra.Command {
 					return err
 				}
 			}
-			if g.json {
-				return g.printJSON(report)
+			if env.JSON {
+				return env.printJSON(report)
 			}
-			return g.printf("%s", report.Text(full))
+			return env.printf("%s", report.Text(full))
 		},
 	}
 	f := c.Flags()

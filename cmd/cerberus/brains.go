@@ -19,7 +19,7 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-func newBrains(g *globals) *cobra.Command {
+func newBrains(env *Env) *cobra.Command {
 	var words string
 	c := &cobra.Command{
 		Use:   "brains [BRAIN]",
@@ -27,49 +27,51 @@ func newBrains(g *globals) *cobra.Command {
 		Example: "  cerberus brains\n" +
 			"  cerberus brains medical\n" +
 			"  cerberus brains --find \"read handwriting\"",
-		Args: cobra.MaximumNArgs(1), ValidArgsFunction: g.completeBrains,
+		Args: cobra.MaximumNArgs(1), ValidArgsFunction: env.completeBrains,
 		RunE: func(c *cobra.Command, args []string) error {
 			switch finding := c.Flags().Changed("find"); {
 			case finding && (len(args) > 0 || strings.TrimSpace(words) == ""):
 				return usage.Errorf(`--find takes its words in quotes, as in --find "read handwriting"`)
 			case finding:
-				return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
-					return g.findBrains(ctx, o, words)
+				return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+					return findBrains(ctx, env, conn, words)
 				})(c, nil)
-			case len(args) == 0 && g.brief():
-				return g.withClient(g.listBriefly)(c, args)
+			case len(args) == 0 && env.brief():
+				return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+					return listBriefly(ctx, env, conn)
+				})(c, args)
 			case len(args) == 0:
-				return g.listBrains()(c, args)
+				return listBrains(env)(c, args)
 			}
-			return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
-				return g.describeBrain(ctx, o, args[0])
+			return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+				return describeBrain(ctx, env, conn, args[0])
 			})(c, nil)
 		},
 	}
 	c.Flags().StringVar(&words, "find", "",
 		"list the five nearest to these `words`, which no node sees")
-	g.addWait(c)
-	g.addStale(c)
+	env.addWait(c)
+	env.addStale(c)
 	return c
 }
 
 // describeBrain tells those who ask a Brain what it takes, in their language where the author did.
-func (g *globals) describeBrain(ctx context.Context, o *opened, ref string) error {
-	brain, err := g.openBrain(ctx, o, ref, client.OpenOptions{})
+func describeBrain(ctx context.Context, env *Env, conn *Conn, ref string) error {
+	brain, err := env.openBrain(ctx, conn, ref, client.OpenOptions{})
 	if gateway.IsList(err) {
-		return g.describeList(ctx, o, ref)
+		return describeList(ctx, env, conn, ref)
 	}
 	if err != nil {
 		return err
 	}
 	var quota *client.Quota
 	if brain.Sealed() {
-		_, quota, _ = o.gateway.Quota(ctx, brain.Name()) // The description is useful without it.
+		_, quota, _ = conn.gateway.Quota(ctx, brain.Name()) // The description is useful without it.
 	}
-	o.progress.done()
+	conn.progress.done()
 	words := brain.About(userLanguage())
-	if g.json {
-		return g.printJSON(struct {
+	if env.JSON {
+		return env.printJSON(struct {
 			*abi.Manifest
 
 			About        about.Words   `json:"about"`
@@ -83,7 +85,7 @@ func (g *globals) describeBrain(ctx context.Context, o *opened, ref string) erro
 			brain.GarbledBytes(),
 		})
 	}
-	if err := g.noticeIgnored(words); err != nil {
+	if err := env.noticeIgnored(words); err != nil {
 		return err
 	}
 	text, err := toolchain.Describe(brain.Manifest(), words)
@@ -91,7 +93,7 @@ func (g *globals) describeBrain(ctx context.Context, o *opened, ref string) erro
 		return err
 	}
 	for line := range strings.Lines(text) {
-		if err := g.printf("%s\n", display.Plain(strings.TrimSuffix(line, "\n"))); err != nil {
+		if err := env.printf("%s\n", display.Plain(strings.TrimSuffix(line, "\n"))); err != nil {
 			return err
 		}
 	}
@@ -110,19 +112,19 @@ func (g *globals) describeBrain(ctx context.Context, o *opened, ref string) erro
 	if text := display.Quota(quota); text != "" {
 		terms += "  quota    you have " + text + "\n"
 	}
-	return g.printf("%s", terms)
+	return env.printf("%s", terms)
 }
 
-func newBrainList(g *globals) *cobra.Command {
+func newBrainList(env *Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "list",
 		Short:   "List the cluster's Brains with all their versions",
 		Example: "  cerberus brain list",
 		Args:    cobra.NoArgs,
-		RunE:    g.listBrains(),
+		RunE:    listBrains(env),
 	}
-	g.addWait(c)
-	g.addStale(c)
+	env.addWait(c)
+	env.addStale(c)
 	return c
 }
 
@@ -144,9 +146,9 @@ type brainRow struct {
 	slotRow
 }
 
-func (g *globals) listBrains() func(*cobra.Command, []string) error {
-	return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
-		brains, empty, err := o.Slots(ctx)
+func listBrains(env *Env) func(*cobra.Command, []string) error {
+	return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+		brains, empty, err := conn.Slots(ctx)
 		if err != nil {
 			return err
 		}
@@ -164,22 +166,22 @@ func (g *globals) listBrains() func(*cobra.Command, []string) error {
 		for _, b := range empty {
 			rows = append(rows, brainRow{Brain: b.GetNumber(), State: "empty", slotRow: newSlotRow(b)})
 		}
-		seals, err := gateway.Seals(ctx, o.Client, "")
+		seals, err := gateway.Seals(ctx, conn.Client, "")
 		if err != nil {
 			return err
 		}
 		rows = withSeals(rows, seals)
 		slices.SortStableFunc(rows, func(a, b brainRow) int { return cmp.Compare(a.Brain, b.Brain) })
-		o.progress.done()
-		if g.json {
-			return g.printJSON(rows)
+		conn.progress.done()
+		if env.JSON {
+			return env.printJSON(rows)
 		}
-		return printBrains(g, rows)
+		return printBrains(env, rows)
 	})
 }
 
 // printBrains shows prices and licences only where there are any.
-func printBrains(g *globals, rows []brainRow) error {
+func printBrains(env *Env, rows []brainRow) error {
 	headers := []string{"brain", "name", "version", "state", "params", "module"}
 	priced := slices.ContainsFunc(rows, func(r brainRow) bool { return r.Price != "" })
 	licensed := slices.ContainsFunc(rows, func(r brainRow) bool { return r.Licence != nil })
@@ -201,13 +203,13 @@ func printBrains(g *globals, rows []brainRow) error {
 		if licensed {
 			cells = append(cells, r.Licence.owner(), r.Licence.text())
 		}
-		t.row(cells...)
+		t.Row(cells...)
 	}
 
-	err := t.print(g)
+	err := t.print(env)
 	for _, r := range rows {
 		if r.RenewsKeys != nil && !*r.RenewsKeys {
-			err = cmp.Or(err, g.noticeLine("keys for "+display.Plain(r.Name)+" are "+gateway.RenewalText(false)))
+			err = cmp.Or(err, env.noticeLine("keys for "+display.Plain(r.Name)+" are "+gateway.RenewalText(false)))
 		}
 	}
 	return err

@@ -12,16 +12,16 @@ import (
 const noBrains = "There is no active Brain and no library; see `cerberus brain --help`."
 
 // listBriefly lists the active Brains with their titles, the seals and the libraries.
-func (g *globals) listBriefly(ctx context.Context, o *opened, _ []string) error {
-	brains, err := o.Summaries(ctx, userLanguage())
+func listBriefly(ctx context.Context, env *Env, conn *Conn) error {
+	brains, err := conn.Summaries(ctx, userLanguage())
 	if err != nil {
 		return err
 	}
-	libraries, err := gateway.Libraries(ctx, o.Client)
+	libraries, err := gateway.Libraries(ctx, conn.Client)
 	if err != nil {
 		return err
 	}
-	seals, err := gateway.Seals(ctx, o.Client, userLanguage())
+	seals, err := gateway.Seals(ctx, conn.Client, userLanguage())
 	if err != nil {
 		return err
 	}
@@ -38,20 +38,20 @@ func (g *globals) listBriefly(ctx context.Context, o *opened, _ []string) error 
 	}
 	for _, b := range brains {
 		cells := []any{b.Record.GetName(), brainTitle(b), newSlotRow(b.Record).Price}
-		t.row(cells[:len(t.headers)]...)
+		t.Row(cells[:len(t.headers)]...)
 	}
 	for _, l := range libraries {
 		published := time.UnixMilli(l.GetPublishedMs()).UTC()
-		t.row(l.GetName(), "Library, published "+published.Format(time.DateOnly))
+		t.Row(l.GetName(), "Library, published "+published.Format(time.DateOnly))
 	}
-	o.progress.done()
+	conn.progress.done()
 	if len(t.rows) == 0 {
-		return g.printf("%s\n", noBrains)
+		return env.printf("%s\n", noBrains)
 	}
-	if err := t.print(g); err != nil {
+	if err := t.print(env); err != nil {
 		return err
 	}
-	return g.printf("\n`cerberus brains NAME` shows how to ask a Brain; --verbose adds versions.\n")
+	return env.printf("\n`cerberus brains NAME` shows how to ask a Brain; --verbose adds versions.\n")
 }
 
 func brainTitle(b client.Summary) string {

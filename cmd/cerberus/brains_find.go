@@ -11,8 +11,8 @@ import (
 )
 
 // findBrains prints the Brains, libraries and lists that are nearest to some words.
-func (g *globals) findBrains(ctx context.Context, o *opened, words string) error {
-	gw, err := gateway.New(o.Client, gateway.Options{Language: userLanguage()})
+func findBrains(ctx context.Context, env *Env, conn *Conn, words string) error {
+	gw, err := gateway.New(conn.Client, gateway.Options{Language: userLanguage()})
 	if err != nil {
 		return err
 	}
@@ -21,7 +21,7 @@ func (g *globals) findBrains(ctx context.Context, o *opened, words string) error
 	if err != nil {
 		return err
 	}
-	exams, err := o.Exams(ctx)
+	exams, err := conn.Exams(ctx)
 	if err != nil {
 		return err
 	}
@@ -29,26 +29,26 @@ func (g *globals) findBrains(ctx context.Context, o *opened, words string) error
 	for i, m := range matches {
 		found[i] = withExams(m, exams)
 	}
-	o.progress.done()
+	conn.progress.done()
 	switch {
-	case g.json:
-		return g.printJSON(found)
+	case env.JSON:
+		return env.printJSON(found)
 	case len(matches) == 0:
-		return g.printf("%s\n", noBrains)
+		return env.printf("%s\n", noBrains)
 	}
 
 	if matches[0].Guess {
-		err := g.noticeLine("no name or description has any of these words; the list is only a guess")
+		err := env.noticeLine("no name or description has any of these words; the list is only a guess")
 		if err != nil {
 			return err
 		}
 	}
 	for _, m := range found {
-		if err := g.printf("%s%s\n", matchText(m.Match), m.examsText()); err != nil {
+		if err := env.printf("%s%s\n", matchText(m.Match), m.examsText()); err != nil {
 			return err
 		}
 	}
-	return g.printf("The nearest need not fit. `cerberus brains NAME` shows how to ask a Brain.\n")
+	return env.printf("The nearest need not fit. `cerberus brains NAME` shows how to ask a Brain.\n")
 }
 
 // examinedMatch is a match with the exams of its active version, each with only that score.

@@ -55,15 +55,15 @@ Phase 1 is skipped with --from, which reuses that of an earlier ceremony, or wit
 // phaseDefault is the default length of a phase.
 const phaseDefault = "24h"
 
-func newCeremony(g *globals) *cobra.Command {
+func newCeremony(env *Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "ceremony", Short: "Generate a proving setup in a multi-party ceremony",
 		Example: "  cerberus ceremony init ceremony --end1 20m --end2 20m\n" +
 			"  cerberus ceremony contribute ceremony",
 		Long: ceremonyLong, Args: cobra.NoArgs,
 	}
-	c.AddCommand(newCeremonyInit(g), newCeremonyContribute(g), newCeremonyVerify(g),
-		newCeremonyFinish(g))
+	c.AddCommand(newCeremonyInit(env), newCeremonyContribute(env), newCeremonyVerify(env),
+		newCeremonyFinish(env))
 	return c
 }
 
@@ -75,7 +75,7 @@ type ceremonyFlags struct {
 	end1, end2   string
 }
 
-func newCeremonyInit(g *globals) *cobra.Command {
+func newCeremonyInit(env *Env) *cobra.Command {
 	var f ceremonyFlags
 	c := &cobra.Command{
 		Use: "init DIR", Short: "Start a ceremony in a new directory", Long: ceremonyInitLong,
@@ -85,10 +85,10 @@ func newCeremonyInit(g *globals) *cobra.Command {
 			if f.from != "" && !c.Flags().Changed("size") {
 				f.rules.Size = 0
 			}
-			if err := g.defaultOperators(c, &f); err != nil {
+			if err := defaultOperators(env, c, &f); err != nil {
 				return err
 			}
-			return ceremonyError(g.beginCeremony(c.Context(), args[0], f, time.Now()))
+			return ceremonyError(beginCeremony(c.Context(), env, args[0], f, time.Now()))
 		},
 	}
 	flags := c.Flags()
@@ -108,12 +108,12 @@ func newCeremonyInit(g *globals) *cobra.Command {
 }
 
 // defaultOperators names the operators if no flag does: the user, or those of the --from ceremony.
-func (g *globals) defaultOperators(c *cobra.Command, f *ceremonyFlags) error {
+func defaultOperators(env *Env, c *cobra.Command, f *ceremonyFlags) error {
 	if len(f.operators) > 0 || f.from != "" {
 		return nil // ceremony.InitFrom keeps the earlier operators
 	}
-	return g.offline(func(_ context.Context, o *opened, _ []string) error {
-		f.operators = []string{o.Address().String()}
+	return env.WithStore(func(_ context.Context, conn *Conn, _ []string) error {
+		f.operators = []string{conn.Address().String()}
 		return nil
 	})(c, nil)
 }
@@ -163,14 +163,14 @@ func parseDeadline(flag, text string, start time.Time) (time.Time, error) {
 	return end, nil
 }
 
-func (g *globals) beginCeremony(
-	ctx context.Context, dir string, f ceremonyFlags, now time.Time,
+func beginCeremony(
+	ctx context.Context, env *Env, dir string, f ceremonyFlags, now time.Time,
 ) error {
 	rules, err := f.parse(now)
 	if err != nil {
 		return err
 	}
-	p := newProgress(g)
+	p := newProgress(env)
 	err = f.begin(ctx, dir, rules, p.steps)
 	p.done()
 	if errors.Is(err, fs.ErrExist) {
@@ -183,7 +183,7 @@ func (g *globals) beginCeremony(
 	if err != nil {
 		return err
 	}
-	return g.printCeremony(r, dir, now)
+	return printCeremony(env, r, dir, now)
 }
 
 // begin starts the ceremony, with phase 1 from where the flags say.
@@ -203,25 +203,25 @@ func (f *ceremonyFlags) begin(
 	return errors.Join(ceremony.Init(ctx, dir, rules, file, onProgress), file.Close())
 }
 
-func newCeremonyContribute(g *globals) *cobra.Command {
+func newCeremonyContribute(env *Env) *cobra.Command {
 	return &cobra.Command{
 		Use:     "contribute DIR",
 		Short:   "Add your signed contribution to the open phase",
 		Example: "  cerberus ceremony contribute ceremony",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			return g.offline(func(_ context.Context, o *opened, _ []string) error {
-				made, err := ceremony.Contribute(c.Context(), args[0], o.Client, time.Now())
+			return env.WithStore(func(_ context.Context, conn *Conn, _ []string) error {
+				made, err := ceremony.Contribute(c.Context(), args[0], conn.Client, time.Now())
 				if err != nil {
 					return ceremonyRefusal(err, args[0], time.Now())
 				}
-				o.progress.done()
-				if g.json {
-					return g.printJSON(contributionView(*made))
+				conn.progress.done()
+				if env.JSON {
+					return env.printJSON(contributionView(*made))
 				}
-				err = g.printf("contribution %d to phase %d by %s\n  %s\n", made.Number, made.Phase,
+				err = env.printf("contribution %d to phase %d by %s\n  %s\n", made.Number, made.Phase,
 					made.Signer, made.Digest)
-				return errors.Join(err, g.printCeremonyProgress(args[0], time.Now()))
+				return errors.Join(err, printCeremonyProgress(env, args[0], time.Now()))
 			})(c, nil)
 		},
 	}
@@ -247,7 +247,7 @@ check that the contributors are independent, that they contributed at the times
 they state, that the beacon values are the ones that the rules announced, or who
 made an imported phase 1; check those yourself.`
 
-func newCeremonyVerify(g *globals) *cobra.Command {
+func newCeremonyVerify(env *Env) *cobra.Command {
 	return &cobra.Command{
 		Use:     "verify DIR",
 		Short:   "Verify a ceremony and list its contributors",
@@ -255,13 +255,13 @@ func newCeremonyVerify(g *globals) *cobra.Command {
 		Long:    ceremonyVerifyLong,
 		Args:    cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			p := newProgress(g)
+			p := newProgress(env)
 			r, err := ceremony.Verify(c.Context(), args[0], p.steps)
 			p.done()
 			if err != nil {
 				return ceremonyRefusal(err, args[0], time.Now())
 			}
-			return g.printCeremony(r, args[0], time.Now())
+			return printCeremony(env, r, args[0], time.Now())
 		},
 	}
 }
@@ -288,7 +288,7 @@ type ceremonyView struct {
 	Setup abi.Digest `json:"setup"`
 }
 
-func (g *globals) printCeremony(r *ceremony.Report, dir string, now time.Time) error {
+func printCeremony(env *Env, r *ceremony.Report, dir string, now time.Time) error {
 	v := ceremonyView{
 		Size: r.Rules.Size, Phase: r.Phase, Operators: r.Rules.Operators, Source: r.Rules.Source,
 		Beacon: r.Rules.Beacon, Contributions: []contribution{}, Transcript: r.Transcript,
@@ -305,29 +305,29 @@ func (g *globals) printCeremony(r *ceremony.Report, dir string, now time.Time) e
 	for _, c := range r.Contributions {
 		v.Contributions = append(v.Contributions, contributionView(c))
 	}
-	if g.json {
-		return g.printJSON(v)
+	if env.JSON {
+		return env.printJSON(v)
 	}
 	state := "ended, setup " + v.Setup.String()
 	if v.Phase != 0 {
 		state = ceremonyStanding(r, now)
 	}
-	if err := g.printf("%s\n%s", state, v.details()); err != nil {
+	if err := env.printf("%s\n%s", state, v.details()); err != nil {
 		return err
 	}
 	if len(v.Contributions) > 0 {
 		t := newTable("phase", "number", "signer", "time")
 		for _, c := range v.Contributions {
-			t.row(c.Phase, c.Number, c.Signer, c.Time)
+			t.Row(c.Phase, c.Number, c.Signer, c.Time)
 		}
-		if err := t.print(g); err != nil {
+		if err := t.print(env); err != nil {
 			return err
 		}
 	}
 	if v.Phase == 0 {
 		return nil
 	}
-	return g.printf("next: %s\n", ceremonyNext(r, dir, now))
+	return env.printf("next: %s\n", ceremonyNext(r, dir, now))
 }
 
 // details returns the lines that a reader must check for themselves.
@@ -351,7 +351,7 @@ func (v *ceremonyView) details() string {
 	return b.String()
 }
 
-func newCeremonyFinish(g *globals) *cobra.Command {
+func newCeremonyFinish(env *Env) *cobra.Command {
 	var value string
 	c := &cobra.Command{
 		Use:     "finish DIR --value HEX",
@@ -360,7 +360,7 @@ func newCeremonyFinish(g *globals) *cobra.Command {
 		Args:    cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			now := time.Now()
-			return ceremonyRefusal(g.finishCeremony(c.Context(), args[0], value, now), args[0], now)
+			return ceremonyRefusal(finishCeremony(c.Context(), env, args[0], value, now), args[0], now)
 		},
 	}
 	c.Flags().StringVar(&value, "value", "", "beacon value, in hex (required)")
@@ -373,31 +373,31 @@ type ceremonyEnd struct {
 	Setup abi.Digest `json:"setup"`
 }
 
-func (g *globals) finishCeremony(
-	ctx context.Context, dir, value string, now time.Time,
+func finishCeremony(
+	ctx context.Context, env *Env, dir, value string, now time.Time,
 ) error {
 	beacon, err := hex.DecodeString(value)
 	if n := len(beacon); err != nil || n < ceremony.BeaconBytesMin || n > ceremony.BeaconBytesMax {
 		return usage.Errorf("--value must be the beacon value: %d to %d bytes in hex; `cerberus ceremony "+
 			"verify %s` says where to find it", ceremony.BeaconBytesMin, ceremony.BeaconBytesMax, dir)
 	}
-	p := newProgress(g)
+	p := newProgress(env)
 	setup, err := ceremony.Finish(ctx, dir, beacon, now, p.steps)
 	p.done()
 	if err != nil {
 		return err
 	}
 	if setup == nil {
-		if g.json {
-			return g.printJSON(ceremonyEnd{Phase: 2})
+		if env.JSON {
+			return env.printJSON(ceremonyEnd{Phase: 2})
 		}
-		return errors.Join(g.printf("phase 1 has ended, "), g.printCeremonyProgress(dir, now))
+		return errors.Join(env.printf("phase 1 has ended, "), printCeremonyProgress(env, dir, now))
 	}
 	v := setup.Verifier()
-	if g.json {
-		return g.printJSON(ceremonyEnd{Setup: v.Digest()})
+	if env.JSON {
+		return env.printJSON(ceremonyEnd{Setup: v.Digest()})
 	}
-	return g.printf("the ceremony has ended: setup %s\n  %s\n", v.Digest(),
+	return env.printf("the ceremony has ended: setup %s\n  %s\n", v.Digest(),
 		filepath.Join(dir, ceremony.SetupFolder, opening.VerifyingFile))
 }
 

@@ -81,12 +81,12 @@ func ceremonyProgress(dir string, now time.Time) (string, error) {
 }
 
 // printCeremonyProgress prints the state and the next step of the ceremony in dir.
-func (g *globals) printCeremonyProgress(dir string, now time.Time) error {
+func printCeremonyProgress(env *Env, dir string, now time.Time) error {
 	text, err := ceremonyProgress(dir, now)
 	if err != nil {
 		return err
 	}
-	return g.printf("%s\n", text)
+	return env.printf("%s\n", text)
 }
 
 // ceremonyRefusal adds the next step to an error about the ceremony in dir, and gives it its exit

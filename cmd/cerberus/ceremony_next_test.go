@@ -16,12 +16,12 @@ import (
 // that the phase failed, and how to go on.
 func TestLateCeremonyNamesTheNextStep(t *testing.T) {
 	var out bytes.Buffer
-	g := &globals{streams: streams{out: &out, err: &out}}
+	env := &Env{Streams: Streams{out: &out, err: &out}}
 	start, value := time.Date(2021, 1, 1, 0, 0, 0, 0, time.UTC), strings.Repeat("5a", 32)
 	home := t.TempDir()
 	for parties, next := range map[int]string{2: "begin again", 3: "--from"} {
 		dir := filepath.Join(t.TempDir(), "late")
-		err := g.beginCeremony(t.Context(), dir, ceremonyFlags{
+		err := beginCeremony(t.Context(), env, dir, ceremonyFlags{
 			rules: ceremony.Rules{Size: 16}, operators: []string{"0x" + strings.Repeat("01", 20)},
 		}, start)
 		if err != nil {
@@ -37,7 +37,7 @@ func TestLateCeremonyNamesTheNextStep(t *testing.T) {
 			}
 		}
 		if parties == ceremony.ContributionsMin {
-			if err := g.finishCeremony(t.Context(), dir, value, start.Add(24*time.Hour)); err != nil {
+			if err := finishCeremony(t.Context(), env, dir, value, start.Add(24*time.Hour)); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -46,7 +46,7 @@ func TestLateCeremonyNamesTheNextStep(t *testing.T) {
 		} {
 			out.Reset()
 			args := append(strings.Fields("ceremony "+command), dir, "--home", home)
-			code := run(t.Context(), args, streams{out: &out, err: &out})
+			code := run(t.Context(), args, Streams{out: &out, err: &out})
 			if text := out.String(); code != want || !strings.Contains(text, next) ||
 				!strings.Contains(text, " failed at 2021-") || strings.Contains(text, "is open") {
 				t.Errorf("%d parties, %s: exit %d\n%s", parties, command, code, text)

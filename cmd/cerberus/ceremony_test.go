@@ -32,8 +32,8 @@ func TestCeremonyEndsInASetup(t *testing.T) {
 	}
 	clock := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	var out bytes.Buffer
-	g := &globals{streams: streams{out: &out, err: &out}}
-	err := g.beginCeremony(t.Context(), folder, ceremonyFlags{
+	env := &Env{Streams: Streams{out: &out, err: &out}}
+	err := beginCeremony(t.Context(), env, folder, ceremonyFlags{
 		rules:     ceremony.Rules{Size: 16, Beacon: "a public value"},
 		operators: []string{parties[0].Address().String()},
 		end1:      "2026-01-02T00:00:00Z", end2: "2026-01-03T00:00:00Z",
@@ -48,7 +48,7 @@ func TestCeremonyEndsInASetup(t *testing.T) {
 			}
 		}
 		clock = clock.Add(24 * time.Hour)
-		err := g.finishCeremony(t.Context(), folder, strings.Repeat("5a", 32), clock)
+		err := finishCeremony(t.Context(), env, folder, strings.Repeat("5a", 32), clock)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -58,7 +58,7 @@ func TestCeremonyEndsInASetup(t *testing.T) {
 	for _, args := range [][]string{
 		{"ceremony", "verify", folder}, {"setup", "trust", key}, {"setup", "list"},
 	} {
-		code := run(t.Context(), append(args, "--home", home), streams{out: &out, err: &out})
+		code := run(t.Context(), append(args, "--home", home), Streams{out: &out, err: &out})
 		if code != exitOK {
 			t.Fatalf("%v: %d\n%s", args, code, &out)
 		}

@@ -41,17 +41,17 @@ requires the admin role. With --founding the token is created offline and shared
 by all founding nodes of a new cluster. It becomes invalid once that cluster
 exists.`
 
-func newCluster(g *globals) *cobra.Command {
+func newCluster(env *Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "cluster", Short: "Manage a cluster's nodes, limits and upgrades",
 		Example: "  cerberus cluster nodes\n" +
 			"  cerberus cluster token join.token",
 		Long: clusterLong, Args: cobra.NoArgs,
 	}
-	c.AddCommand(newClusterInit(g), newClusterNodes(g), newClusterToken(g), newClusterRemove(g),
-		newClusterTransfer(g), newClusterPolicy(g), newClusterAudit(g),
-		newClusterTime(g), newClusterSetTime(g), newClusterUnban(g),
-		newClusterUpgrade(g), newClusterRecover(g))
+	c.AddCommand(newClusterInit(env), newClusterNodes(env), newClusterToken(env), newClusterRemove(env),
+		newClusterTransfer(env), newClusterPolicy(env), newClusterAudit(env),
+		newClusterTime(env), newClusterSetTime(env), newClusterUnban(env),
+		newClusterUpgrade(env), newClusterRecover(env))
 	return c
 }
 
@@ -79,28 +79,28 @@ type nodeRow struct {
 	Setup string `json:"setup"`
 }
 
-func newClusterNodes(g *globals) *cobra.Command {
+func newClusterNodes(env *Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "nodes", Short: "List the nodes of the cluster", Args: cobra.NoArgs,
 		Example: "  cerberus cluster nodes",
-		RunE: g.withClient(func(ctx context.Context, o *opened, _ []string) error {
-			nodes, err := o.Nodes(ctx)
+		RunE: env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+			nodes, err := conn.Nodes(ctx)
 			if err != nil {
 				return err
 			}
-			s, err := o.Connect(ctx, false)
+			s, err := conn.Connect(ctx, false)
 			if err != nil {
 				return err
 			}
-			o.progress.done()
+			conn.progress.done()
 			rows := make([]nodeRow, 0, len(nodes))
 			for _, n := range nodes {
 				row := newNodeRow(n)
 				row.Setup = setupState(s.GetSetup(), n.GetHealth())
 				rows = append(rows, row)
 			}
-			if g.json {
-				return g.printJSON(rows)
+			if env.JSON {
+				return env.printJSON(rows)
 			}
 			t := newTable("node", "endpoint", "state", "raft", "roles", "region (declared)", "tasks",
 				"speed", "works for", "setup")
@@ -109,14 +109,14 @@ func newClusterNodes(g *globals) *cobra.Command {
 				if r.Alive {
 					state = "alive"
 				}
-				t.row(r.Address, r.Endpoint, state, r.Raft, strings.Join(r.Roles, ","), r.Region,
+				t.Row(r.Address, r.Endpoint, state, r.Raft, strings.Join(r.Roles, ","), r.Region,
 					r.Running, r.Speed, r.worksFor(), r.Setup)
 			}
-			return t.print(g)
+			return t.print(env)
 		}),
 	}
-	g.addWait(c)
-	g.addStale(c)
+	env.addWait(c)
+	env.addStale(c)
 	return c
 }
 
@@ -161,7 +161,7 @@ func newNodeRow(n *cerberusv1.Node) nodeRow {
 	return r
 }
 
-func newClusterToken(g *globals) *cobra.Command {
+func newClusterToken(env *Env) *cobra.Command {
 	var (
 		founding bool
 		life     time.Duration
@@ -179,20 +179,20 @@ func newClusterToken(g *globals) *cobra.Command {
 			return err
 		}
 		if founding {
-			return g.writeToken(args[0], token)
+			return writeToken(env, args[0], token)
 		}
 		wanted, err := nodeRoles(roles)
 		if err != nil {
 			return err
 		}
-		return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
-			if err := o.AddToken(ctx, token.Digest(), wanted, life); err != nil {
+		return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+			if err := conn.AddToken(ctx, token.Digest(), wanted, life); err != nil {
 				return err
 			}
-			return g.writeToken(args[0], token)
+			return writeToken(env, args[0], token)
 		})(c, nil)
 	}
-	g.addWait(c)
+	env.addWait(c)
 	c.Flags().BoolVar(&founding, "founding", false,
 		"create the shared token for a new cluster's first nodes")
 	c.Flags().DurationVar(&life, "life", time.Hour, "how long the token is valid")
@@ -217,33 +217,33 @@ func nodeRoles(words []string) (client.NodeRoles, error) {
 }
 
 // writeToken makes a new file that only its owner may read.
-func (g *globals) writeToken(path string, token form.Token) error {
+func writeToken(env *Env, path string, token form.Token) error {
 	if err := userfile.Create(path, []byte(token.Text()+"\n"), 0o600); err != nil {
 		return err
 	}
-	if g.json {
-		return g.printJSON(map[string]string{"file": path})
+	if env.JSON {
+		return env.printJSON(map[string]string{"file": path})
 	}
-	return g.printf("wrote %s: keep it secret, because it admits a node to the cluster\n", path)
+	return env.printf("wrote %s: keep it secret, because it admits a node to the cluster\n", path)
 }
 
-func newClusterTransfer(g *globals) *cobra.Command {
+func newClusterTransfer(env *Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "transfer [NODE]",
 		Short:   "Transfer leadership to another voter",
 		Example: "  cerberus cluster transfer 0x31…aa",
-		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: g.completeNodes,
-		RunE: g.withNode(func(ctx context.Context, o *opened, node abi.Address) error {
-			return o.TransferLeadership(ctx, node)
+		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: env.completeNodes,
+		RunE: withNode(env, func(ctx context.Context, conn *Conn, node abi.Address) error {
+			return conn.TransferLeadership(ctx, node)
 		}),
 	}
-	g.addWait(c)
+	env.addWait(c)
 	return c
 }
 
 // withNode makes the body of a command about one node, the zero address if none is named.
-func (g *globals) withNode(
-	body func(ctx context.Context, o *opened, node abi.Address) error,
+func withNode(
+	env *Env, body func(ctx context.Context, conn *Conn, node abi.Address) error,
 ) func(*cobra.Command, []string) error {
 	return func(c *cobra.Command, args []string) error {
 		var node abi.Address
@@ -253,8 +253,8 @@ func (g *globals) withNode(
 				return usage.Wrap(err)
 			}
 		}
-		return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
-			return body(ctx, o, node)
+		return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+			return body(ctx, conn, node)
 		})(c, nil)
 	}
 }

@@ -33,20 +33,20 @@ type clusterFiles struct {
 	Setup     abi.Digest  `json:"setup"`
 }
 
-func newClusterInit(g *globals) *cobra.Command {
+func newClusterInit(env *Env) *cobra.Command {
 	return &cobra.Command{
 		Use: "init DIR", Short: "Create the token and proving setup of a new cluster",
 		Example: "  cerberus cluster init cluster",
 		Long:    clusterInitLong, Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			return g.offline(func(_ context.Context, o *opened, _ []string) error {
-				return g.initCluster(c.Context(), o, args[0])
+			return env.WithStore(func(_ context.Context, conn *Conn, _ []string) error {
+				return initCluster(c.Context(), env, conn, args[0])
 			})(c, nil)
 		},
 	}
 }
 
-func (g *globals) initCluster(ctx context.Context, o *opened, dir string) error {
+func initCluster(ctx context.Context, env *Env, conn *Conn, dir string) error {
 	if err := userfile.CheckEmptyDir(dir); err != nil {
 		return err
 	}
@@ -55,15 +55,15 @@ func (g *globals) initCluster(ctx context.Context, o *opened, dir string) error 
 		return err
 	}
 	f := clusterFiles{
-		Admin: o.Address(), TokenFile: filepath.Join(dir, "founding.token"),
+		Admin: conn.Address(), TokenFile: filepath.Join(dir, "founding.token"),
 		SetupDir: filepath.Join(dir, "setup"),
 	}
 	//nolint:gosec // a node's user must reach the setup; the token has its own permissions
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return usage.Wrap(fmt.Errorf("create directory: %w", err))
 	}
-	setup, err := setups.Create(ctx, o.Client, f.SetupDir, o.progress.steps)
-	o.progress.done()
+	setup, err := setups.Create(ctx, conn.Client, f.SetupDir, conn.progress.steps)
+	conn.progress.done()
 	if err != nil {
 		return err
 	}
@@ -71,10 +71,10 @@ func (g *globals) initCluster(ctx context.Context, o *opened, dir string) error 
 	if err := userfile.Create(f.TokenFile, []byte(token.Text()+"\n"), 0o600); err != nil {
 		return err
 	}
-	if g.json {
-		return g.printJSON(f)
+	if env.JSON {
+		return env.printJSON(f)
 	}
-	return g.printf("wrote %s, which is secret, and the operator setup %s\n"+
+	return env.printf("wrote %s, which is secret, and the operator setup %s\n"+
 		"copy %s to every node, and start each with:\n"+
 		"  --token-file %[1]s --setup-dir %[2]s --admins %[4]s\n"+
 		"this client trusts the setup; other clients that trust you run:\n"+

@@ -24,43 +24,43 @@ The command warns of every Brain, library, seal, study and setup that the remova
 breaks or leaves with too few copies or members. Use --dry-run to see the
 warnings first.`
 
-func newClusterRemove(g *globals) *cobra.Command {
+func newClusterRemove(env *Env) *cobra.Command {
 	var dryRun, force bool
 	c := &cobra.Command{
 		Use: "remove NODE", Short: "Remove a node and reassign its tasks", Long: clusterRemoveLong,
 		Example: "  cerberus cluster remove 0x31…aa --dry-run\n" +
 			"  cerberus cluster remove 0x31…aa",
-		Args: cobra.ExactArgs(1), ValidArgsFunction: g.completeNodes,
+		Args: cobra.ExactArgs(1), ValidArgsFunction: env.completeNodes,
 	}
-	c.RunE = g.withNode(func(ctx context.Context, o *opened, node abi.Address) error {
+	c.RunE = withNode(env, func(ctx context.Context, conn *Conn, node abi.Address) error {
 		// The node that answers may be the one that leaves, so it is asked beforehand.
-		warnings, err := removalWarnings(ctx, o, node, force)
+		warnings, err := removalWarnings(ctx, conn, node, force)
 		if err != nil {
 			warnings = []string{"data may be at risk, so run `cerberus doctor`: " + err.Error()}
 		}
 		switch {
 		case dryRun:
 		case force:
-			err = o.ForceRemoveNode(ctx, node)
+			err = conn.ForceRemoveNode(ctx, node)
 		default:
-			err = o.RemoveNode(ctx, node)
+			err = conn.RemoveNode(ctx, node)
 		}
 		if err != nil {
 			return err
 		}
-		o.progress.done()
-		if g.json {
-			return g.printJSON(map[string]any{"removed": !dryRun, "warnings": warnings})
+		conn.progress.done()
+		if env.JSON {
+			return env.printJSON(map[string]any{"removed": !dryRun, "warnings": warnings})
 		}
 		for _, w := range warnings {
-			fmt.Fprintf(g.err, "warning: without this node, %s\n", w)
+			fmt.Fprintf(env.err, "warning: without this node, %s\n", w)
 		}
 		if dryRun {
-			return g.printf("nothing was changed\n")
+			return env.printf("nothing was changed\n")
 		}
 		return nil
 	})
-	g.addWait(c)
+	env.addWait(c)
 	c.Flags().BoolVar(&dryRun, "dry-run", false, "print the warnings and change nothing")
 	c.Flags().BoolVar(&force, "force", false, "do not wait for the node to hand over its blobs")
 	return c
@@ -68,9 +68,9 @@ func newClusterRemove(g *globals) *cobra.Command {
 
 // removalWarnings describes the risks that the removal of a node adds or changes.
 func removalWarnings(
-	ctx context.Context, o *opened, node abi.Address, force bool,
+	ctx context.Context, conn *Conn, node abi.Address, force bool,
 ) ([]string, error) {
-	nodes, err := o.Nodes(ctx)
+	nodes, err := conn.Nodes(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -78,11 +78,11 @@ func removalWarnings(
 		func(n *cerberusv1.Node) bool { return bytes.Equal(n.GetAddress(), node[:]) }) {
 		return nil, usage.Errorf("%s is not a member: see `cerberus cluster nodes`", node)
 	}
-	before, err := o.Health(ctx)
+	before, err := conn.Health(ctx)
 	if err != nil {
 		return nil, err
 	}
-	after, err := o.HealthAfterRemoval(ctx, node, force)
+	after, err := conn.HealthAfterRemoval(ctx, node, force)
 	if err != nil || !after.GetSurveyed() {
 		return nil, cmp.Or(err, errors.New(noSurvey))
 	}

@@ -19,7 +19,7 @@ type command struct {
 	// group is a title in the parent's help, or empty.
 	group string
 	// build returns the command with its flags and subcommands.
-	build func(*globals) *cobra.Command
+	build func(*Env) *cobra.Command
 }
 
 // commands returns the table of commands. The groups appear in the help in this order.
@@ -79,7 +79,7 @@ func commands() []command {
 }
 
 // verify returns "cerberus verify", which tries the other packages' kinds of files in this order.
-func verify(g *globals) *cobra.Command {
-	return newVerify(g,
+func verify(env *Env) *cobra.Command {
+	return newVerify(env,
 		CheckpointVerifier(), ReceiptVerifier(), ResultVerifier(), PlacementVerifier())
 }

@@ -24,20 +24,20 @@ type completion = func(*cobra.Command, []string, string) (
 	[]cobra.Completion, cobra.ShellCompDirective)
 
 // offer makes a completion of what a node tells. Without a node there is nothing to offer.
-func (g *globals) offer(
-	words func(ctx context.Context, o *opened) ([]cobra.Completion, error),
+func (env *Env) offer(
+	words func(ctx context.Context, conn *Conn) ([]cobra.Completion, error),
 ) completion {
 	return func(c *cobra.Command, _ []string, _ string) (
 		[]cobra.Completion, cobra.ShellCompDirective,
 	) {
 		ctx, stop := context.WithTimeout(c.Context(), completeWait)
 		defer stop()
-		o, err := g.open(ctx)
+		conn, err := env.open(ctx)
 		if err != nil {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
-		list, err := words(ctx, o)
-		if errors.Join(err, o.close(ctx)) != nil {
+		list, err := words(ctx, conn)
+		if errors.Join(err, conn.close(ctx)) != nil {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
 		return list, cobra.ShellCompDirectiveNoFileComp
@@ -45,14 +45,14 @@ func (g *globals) offer(
 }
 
 // completeBrains offers the names of the Brains; what follows them may be a file.
-func (g *globals) completeBrains(
+func (env *Env) completeBrains(
 	c *cobra.Command, args []string, typed string,
 ) ([]cobra.Completion, cobra.ShellCompDirective) {
 	if len(args) > 0 {
 		return nil, cobra.ShellCompDirectiveDefault
 	}
-	return g.offer(func(ctx context.Context, o *opened) ([]cobra.Completion, error) {
-		brains, err := o.Brains(ctx)
+	return env.offer(func(ctx context.Context, conn *Conn) ([]cobra.Completion, error) {
+		brains, err := conn.Brains(ctx)
 		var names []cobra.Completion
 		for _, b := range brains {
 			if len(b.GetActiveModule()) > 0 {
@@ -64,14 +64,14 @@ func (g *globals) completeBrains(
 }
 
 // completeTasks offers the user's latest tasks.
-func (g *globals) completeTasks(
+func (env *Env) completeTasks(
 	c *cobra.Command, args []string, typed string,
 ) ([]cobra.Completion, cobra.ShellCompDirective) {
 	if len(args) > 0 {
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
-	return g.offer(func(ctx context.Context, o *opened) ([]cobra.Completion, error) {
-		tasks, err := o.Tasks(ctx, false, completeTasksMax)
+	return env.offer(func(ctx context.Context, conn *Conn) ([]cobra.Completion, error) {
+		tasks, err := conn.Tasks(ctx, false, completeTasksMax)
 		var ids []cobra.Completion
 		for _, t := range tasks {
 			description := display.Plain(t.GetBrainName() + ", " + display.TaskState(t))
@@ -82,14 +82,14 @@ func (g *globals) completeTasks(
 }
 
 // completeNodes offers the addresses of the cluster's nodes.
-func (g *globals) completeNodes(
+func (env *Env) completeNodes(
 	c *cobra.Command, args []string, typed string,
 ) ([]cobra.Completion, cobra.ShellCompDirective) {
 	if len(args) > 0 {
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
-	return g.offer(func(ctx context.Context, o *opened) ([]cobra.Completion, error) {
-		nodes, err := o.Nodes(ctx)
+	return env.offer(func(ctx context.Context, conn *Conn) ([]cobra.Completion, error) {
+		nodes, err := conn.Nodes(ctx)
 		var list []cobra.Completion
 		for _, n := range nodes {
 			list = append(list, cobra.CompletionWithDesc("0x"+hex.EncodeToString(n.GetAddress()),
@@ -100,11 +100,11 @@ func (g *globals) completeNodes(
 }
 
 // completeRegions offers the regions that nodes declare.
-func (g *globals) completeRegions(
+func (env *Env) completeRegions(
 	c *cobra.Command, args []string, typed string,
 ) ([]cobra.Completion, cobra.ShellCompDirective) {
-	return g.offer(func(ctx context.Context, o *opened) ([]cobra.Completion, error) {
-		nodes, err := o.Nodes(ctx)
+	return env.offer(func(ctx context.Context, conn *Conn) ([]cobra.Completion, error) {
+		nodes, err := conn.Nodes(ctx)
 		var regions []cobra.Completion
 		for _, n := range nodes {
 			if n.GetRegion() != "" {

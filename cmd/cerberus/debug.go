@@ -20,16 +20,16 @@ memory. It requires the admin role, and works without a leader.
 
 If --node lists several nodes, the first one that answers is profiled.`
 
-func newDebug(g *globals) *cobra.Command {
+func newDebug(env *Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "debug", Short: "Collect profiles and support bundles (admins)", Args: cobra.NoArgs,
 		Example: "  cerberus debug bundle support.zip",
 	}
-	c.AddCommand(newDebugProfile(g), newDebugBundle(g))
+	c.AddCommand(newDebugProfile(env), newDebugBundle(env))
 	return c
 }
 
-func newDebugProfile(g *globals) *cobra.Command {
+func newDebugProfile(env *Env) *cobra.Command {
 	kinds := map[string]cerberusv1.ProfileKind{
 		"cpu":       cerberusv1.ProfileKind_PROFILE_KIND_CPU,
 		"heap":      cerberusv1.ProfileKind_PROFILE_KIND_HEAP,
@@ -48,18 +48,18 @@ func newDebugProfile(g *globals) *cobra.Command {
 			if err := checkAbsent(args[1]); err != nil {
 				return err
 			}
-			return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
-				profile, node, err := o.Profile(ctx, kind, duration)
+			return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+				profile, node, err := conn.Profile(ctx, kind, duration)
 				if err != nil {
 					return err
 				}
 				if err := userfile.Create(args[1], profile, 0o600); err != nil {
 					return err
 				}
-				if g.json {
-					return g.printJSON(map[string]any{"file": args[1], "node": node, "bytes": len(profile)})
+				if env.JSON {
+					return env.printJSON(map[string]any{"file": args[1], "node": node, "bytes": len(profile)})
 				}
-				return g.printf("wrote the %s profile of node %s to %s\n", args[0], node, args[1])
+				return env.printf("wrote the %s profile of node %s to %s\n", args[0], node, args[1])
 			})(c, nil)
 		},
 	}

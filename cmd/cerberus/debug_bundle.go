@@ -33,7 +33,7 @@ Brains and tasks, so read it before you publish it.`
 // bundleNodeTimeout bounds the calls to one node, so that a frozen one does not stop the others.
 const bundleNodeTimeout = 30 * time.Second
 
-func newDebugBundle(g *globals) *cobra.Command {
+func newDebugBundle(env *Env) *cobra.Command {
 	return &cobra.Command{
 		Use: "bundle FILE.zip", Short: "Write a support bundle without secrets",
 		Example: "  cerberus debug bundle support.zip",
@@ -42,7 +42,7 @@ func newDebugBundle(g *globals) *cobra.Command {
 			if err := checkAbsent(args[0]); err != nil {
 				return err
 			}
-			b := g.collectBundle(c.Context())
+			b := collectBundle(c.Context(), env)
 			data, err := b.zip()
 			if err := errors.Join(err, c.Context().Err()); err != nil {
 				return err
@@ -50,13 +50,13 @@ func newDebugBundle(g *globals) *cobra.Command {
 			if err := userfile.Create(args[0], data, 0o600); err != nil {
 				return err
 			}
-			if g.json {
-				return g.printJSON(map[string]any{"file": args[0], "bytes": len(data), "errors": b.errors})
+			if env.JSON {
+				return env.printJSON(map[string]any{"file": args[0], "bytes": len(data), "errors": b.errors})
 			}
 			for _, text := range b.errors {
-				fmt.Fprintf(g.err, "not collected: %s\n", text)
+				fmt.Fprintf(env.err, "not collected: %s\n", text)
 			}
-			return g.printf("wrote %s (%d files, %s)\n", args[0], len(b.files), display.Kilobytes(int64(len(data))))
+			return env.printf("wrote %s (%d files, %s)\n", args[0], len(b.files), display.Kilobytes(int64(len(data))))
 		},
 	}
 }
@@ -82,15 +82,15 @@ func (b *supportBundle) fail(part string, err error) {
 	b.errors = append(b.errors, string(redact.Text(text, os.Environ())))
 }
 
-func (g *globals) collectBundle(ctx context.Context) *supportBundle {
+func collectBundle(ctx context.Context, env *Env) *supportBundle {
 	b := &supportBundle{errors: []string{}}
-	b.addText("client.txt", fmt.Appendf(nil, "cerberus %s, %s, %s/%s\ntime: %s\nnodes: %s\n", g.Version,
+	b.addText("client.txt", fmt.Appendf(nil, "cerberus %s, %s, %s/%s\ntime: %s\nnodes: %s\n", env.Version,
 		runtime.Version(), runtime.GOOS, runtime.GOARCH, time.Now().UTC().Format(time.RFC3339),
-		strings.ReplaceAll(g.node, ",", " ")))
+		strings.ReplaceAll(env.node, ",", " ")))
 
 	var findings bytes.Buffer
-	silent := *g
-	silent.out, silent.err, silent.json, silent.quiet = &findings, io.Discard, true, true
+	silent := *env
+	silent.out, silent.err, silent.JSON, silent.quiet = &findings, io.Discard, true, true
 	doctor := newDoctor(&silent)
 	doctor.SetArgs([]string{"--no-question"}) // a bundle runs no task
 	doctor.SilenceErrors, doctor.SilenceUsage = true, true
@@ -100,11 +100,11 @@ func (g *globals) collectBundle(ctx context.Context) *supportBundle {
 	}
 	b.addText("doctor.json", findings.Bytes())
 
-	for i, address := range strings.Split(g.node, ",") {
+	for i, address := range strings.Split(env.node, ",") {
 		one := silent
 		one.node = strings.TrimSpace(address)
 		dir := fmt.Sprintf("node%d/", i+1)
-		if err := one.collectNode(ctx, b, dir); err != nil {
+		if err := collectNode(ctx, &one, b, dir); err != nil {
 			b.fail(dir, err)
 		}
 	}
@@ -115,20 +115,20 @@ func (g *globals) collectBundle(ctx context.Context) *supportBundle {
 }
 
 // collectNode adds the files of the single node in g.node, up to the first error.
-func (g *globals) collectNode(ctx context.Context, b *supportBundle, dir string) (err error) {
+func collectNode(ctx context.Context, env *Env, b *supportBundle, dir string) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, bundleNodeTimeout)
 	defer cancel()
-	o, err := g.open(ctx)
+	conn, err := env.open(ctx)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, o.close(ctx)) }()
-	status, err := o.Connect(ctx, false)
+	defer func() { err = errors.Join(err, conn.close(ctx)) }()
+	status, err := conn.Connect(ctx, false)
 	if err != nil {
 		return err
 	}
 	b.addText(dir+"status.json", []byte(protojson.Format(status)))
-	d, err := o.Diagnostics(ctx)
+	d, err := conn.Diagnostics(ctx)
 	if err != nil {
 		return err
 	}
@@ -142,7 +142,7 @@ func (g *globals) collectNode(ctx context.Context, b *supportBundle, dir string)
 		{"heap.pprof", cerberusv1.ProfileKind_PROFILE_KIND_HEAP},
 		{"goroutine.pprof", cerberusv1.ProfileKind_PROFILE_KIND_GOROUTINE},
 	} {
-		profile, _, err := o.Profile(ctx, p.kind, 0)
+		profile, _, err := conn.Profile(ctx, p.kind, 0)
 		if err != nil {
 			return err
 		}

@@ -13,33 +13,33 @@ import (
 )
 
 // submit asks without waiting for the answer, and prints how to get it.
-func (g *globals) submit(ctx context.Context, o *opened, brain *client.Brain, r input.Source) error {
+func submit(ctx context.Context, env *Env, conn *Conn, brain *client.Brain, r input.Source) error {
 	s, err := brain.Submit(ctx, r.Bytes)
 	if err != nil {
 		return err
 	}
 	s.Notices = slices.Concat(r.Notices, s.Notices)
-	o.progress.done()
-	if g.json {
-		return g.printJSON(s)
+	conn.progress.done()
+	if env.JSON {
+		return env.printJSON(s)
 	}
 	if s.NotGiven != nil { // the answer is fetched without the request
-		if err := g.noticeLine(s.NotGiven.String()); err != nil {
+		if err := env.noticeLine(s.NotGiven.String()); err != nil {
 			return err
 		}
 	}
-	return g.printf("task %s\n%s%s  answer: cerberus tasks result %s\n", s.Task,
+	return env.printf("task %s\n%s%s  answer: cerberus tasks result %s\n", s.Task,
 		noticeLines(s.Notices), costLine(s.Cost, s.Task), s.Task)
 }
 
-func newTaskResult(g *globals) *cobra.Command {
+func newTaskResult(env *Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "result TASK",
 		Short:   "Wait for the answer to a question asked with --detach",
 		Example: "  cerberus tasks result 3fa9c1d2",
-		Args:    cobra.ExactArgs(1), ValidArgsFunction: g.completeTasks,
-		RunE: g.withTask(func(ctx context.Context, o *opened, id abi.TaskID) error {
-			brain, err := o.OpenTask(ctx, id)
+		Args:    cobra.ExactArgs(1), ValidArgsFunction: env.completeTasks,
+		RunE: env.withTask(func(ctx context.Context, conn *Conn, id abi.TaskID) error {
+			brain, err := conn.OpenTask(ctx, id)
 			if err != nil {
 				return err
 			}
@@ -47,11 +47,11 @@ func newTaskResult(g *globals) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			o.progress.done()
-			return g.printAnswer(gateway.NewAnswer(brain, r, userLanguage()))
+			conn.progress.done()
+			return printAnswer(env, gateway.NewAnswer(brain, r, userLanguage()))
 		}),
 	}
-	g.addWait(c)
-	g.addDevelopment(c)
+	env.addWait(c)
+	env.addDevelopment(c)
 	return c
 }

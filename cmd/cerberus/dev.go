@@ -49,7 +49,7 @@ line of JSON when it is ready, and stops when that program or its input ends.
 
 The other flags are the settings of "cerberus node".`
 
-func newDev(g *globals) *cobra.Command {
+func newDev(env *Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:         "dev",
 		Annotations: usualFlags("model", "brains", "data-dir", "listen", "setup-dir", "attached"),
@@ -71,28 +71,28 @@ func newDev(g *globals) *cobra.Command {
 	c.Flags().Lookup("setup-dir").Usage = "directory of the proving setup (default: a development setup)"
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		if attached {
-			defer g.attach(c)()
+			defer attach(env, c)()
 		}
-		return g.runDev(c, flags, brains, sources)
+		return runDev(env, c, flags, brains, sources)
 	}
 	return c
 }
 
 // attach makes the command end with the parent process or with standard input, and print JSON.
-func (g *globals) attach(c *cobra.Command) context.CancelFunc {
+func attach(env *Env, c *cobra.Command) context.CancelFunc {
 	ctx, cancel := withParent(c.Context())
 	c.SetContext(ctx)
-	g.json = true
+	env.JSON = true
 	go func() {
-		_, _ = io.Copy(io.Discard, g.in) // an error ends the input too
+		_, _ = io.Copy(io.Discard, env.in) // an error ends the input too
 		cancel()
 	}()
 	return cancel
 }
 
 // runDev starts the node, registers the Brains of a directory and the models, and waits.
-func (g *globals) runDev(
-	c *cobra.Command, flags *nodeFlags, brains string, sources []string,
+func runDev(
+	env *Env, c *cobra.Command, flags *nodeFlags, brains string, sources []string,
 ) (err error) {
 	scratch, err := os.MkdirTemp("", "cerberus-dev-")
 	if err != nil {
@@ -103,37 +103,37 @@ func (g *globals) runDev(
 	if err != nil {
 		return err
 	}
-	started := g.markStarting(cfg.Listen)
+	started := env.markStarting(cfg.Listen)
 	defer started()
 	shipped, err := readBrains(brains, len(sources) > 0)
 	if err != nil {
 		return err
 	}
-	err = g.offline(func(_ context.Context, o *opened, _ []string) error {
-		cfg.Admins = append(cfg.Admins, o.Address())
-		cfg.SealsOf = append(cfg.SealsOf, o.Address())
+	err = env.WithStore(func(_ context.Context, conn *Conn, _ []string) error {
+		cfg.Admins = append(cfg.Admins, conn.Address())
+		cfg.SealsOf = append(cfg.SealsOf, conn.Address())
 		return nil
 	})(c, nil)
 	if err != nil {
 		return err
 	}
-	models, err := g.readModels(c.Context(), sources, shipped)
+	models, err := readModels(c.Context(), env, sources, shipped)
 	if err != nil {
 		return err
 	}
 	generated := cfg.SetupDir == "" && !flags.given(c, "setup_dir")
-	setup, err := g.devSetup(c.Context(), cfg, generated)
+	setup, err := devSetup(c.Context(), env, cfg, generated)
 	if err != nil {
 		return err
 	}
 	prepared := make(chan struct{})
-	n, err := g.startNode(c.Context(), cfg, setup, prepared, nil)
+	n, err := startNode(c.Context(), env, cfg, setup, prepared, nil)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, closeNode(n)) }()
 	started()
-	if err := g.meet(c.Context(), nodeURL(n), setup, generated); err != nil {
+	if err := meet(c.Context(), env, nodeURL(n), setup, generated); err != nil {
 		return err
 	}
 	list, err := registerAll(c.Context(), nodeURL(n), key, shipped, c.Flags().Changed("brains"))
@@ -147,7 +147,7 @@ func (g *globals) runDev(
 	}
 	debug.FreeOSMemory() // of the imports and the uploads
 	close(prepared)
-	if err := g.announce(c, n, cfg.DataDir, list, setup, generated); err != nil {
+	if err := announce(env, c, n, cfg.DataDir, list, setup, generated); err != nil {
 		return err
 	}
 	return waitNode(c.Context(), n)
@@ -155,16 +155,16 @@ func (g *globals) runDev(
 
 // meet pins the node's cluster for the user's client, in place of the last one at this address. If
 // dev generated the setup, the client also accepts this cluster's proofs under it.
-func (g *globals) meet(
-	ctx context.Context, node string, setup *opening.Setup, generated bool,
+func meet(
+	ctx context.Context, env *Env, node string, setup *opening.Setup, generated bool,
 ) (err error) {
-	own := *g
-	own.node, own.accept, own.wait = node, true, 0
-	o, err := own.openReady(ctx)
+	own := *env
+	own.node, own.AcceptNew, own.wait = node, true, 0
+	conn, err := own.openReady(ctx)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, o.close(ctx)) }()
+	defer func() { err = errors.Join(err, conn.close(ctx)) }()
 	if !generated {
 		return nil
 	}
@@ -172,21 +172,21 @@ func (g *globals) meet(
 	if err := setup.WriteVerifier(&key); err != nil {
 		return fmt.Errorf("development setup: %w", err)
 	}
-	return o.TrustOwnSetup(ctx, key.Bytes())
+	return conn.TrustOwnSetup(ctx, key.Bytes())
 }
 
 // devSetup returns the setup in the configured folder or, if none was named, the development
 // setup under --home, which it makes once.
-func (g *globals) devSetup(
-	ctx context.Context, cfg config.Config, generated bool,
+func devSetup(
+	ctx context.Context, env *Env, cfg config.Config, generated bool,
 ) (*opening.Setup, error) {
 	if !generated {
 		return setups.Load(cfg.SetupDir)
 	}
-	p := newProgress(g)
+	p := newProgress(env)
 	defer p.done()
 	setup, err := opening.LoadDevelopment(ctx,
-		filepath.Join(g.home, "cache", "development-setup"), setups.Size, p.steps)
+		filepath.Join(env.Home, "cache", "development-setup"), setups.Size, p.steps)
 	if err != nil {
 		return nil, fmt.Errorf("development setup: %w", err)
 	}
@@ -221,8 +221,8 @@ func devConfig(
 }
 
 // announce tells that the node is ready: people in words, scripts in one JSON object.
-func (g *globals) announce(
-	c *cobra.Command, n *host.Node, dataDir string, list []devBrain, setup *opening.Setup,
+func announce(
+	env *Env, c *cobra.Command, n *host.Node, dataDir string, list []devBrain, setup *opening.Setup,
 	generated bool,
 ) error {
 	url := nodeURL(n)
@@ -231,20 +231,20 @@ func (g *globals) announce(
 		digest = setup.Verifier().Digest().String()
 		foreign = !generated && setup.Verifier().Kind() == opening.SetupDevelopment
 	}
-	if g.json {
+	if env.JSON {
 		ready := map[string]any{"node": url, "data_dir": dataDir, "brains": list, "setup": digest}
 		if attached, _ := c.Flags().GetBool("attached"); !attached {
-			return g.printJSON(ready)
+			return env.printJSON(ready)
 		}
 		line, err := json.Marshal(ready)
 		if err != nil {
 			return fmt.Errorf("write output: %w", err)
 		}
-		return g.printf("%s\n", line)
+		return env.printf("%s\n", line)
 	}
 	var b strings.Builder
 	fmt.Fprintf(&b, "node listens on %s, data in %s\n", url, dataDir)
-	if g.brief() {
+	if env.brief() {
 		names := make([]string, len(list))
 		for i, brain := range list {
 			names[i] = brain.Name
@@ -263,9 +263,9 @@ func (g *globals) announce(
 		try = "--node " + url + " " + try
 	}
 	if c.Flags().Changed("home") {
-		try = fmt.Sprintf("--home %q %s", g.home, try)
+		try = fmt.Sprintf("--home %q %s", env.Home, try)
 	}
-	return g.printf("%stry:  cerberus %s\n", b.String(), try)
+	return env.printf("%stry:  cerberus %s\n", b.String(), try)
 }
 
 // firstCommand returns a command to try with these Brains. A foreign setup is a development setup

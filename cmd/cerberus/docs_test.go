@@ -64,7 +64,7 @@ func commandLines(page string) []string {
 func checkCommand(line string) error {
 	// Variables in capitals stand for addresses.
 	line = regexp.MustCompile(`\$[A-Z_]+`).ReplaceAllString(line, abi.Address{1}.String())
-	c, rest, err := newRoot(streams{}).Find(shellWords(line)[1:])
+	c, rest, err := newRoot(Streams{}).Find(shellWords(line)[1:])
 	if err != nil {
 		return err
 	}

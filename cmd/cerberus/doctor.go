@@ -29,13 +29,11 @@ and runs one task. It also asks each Brain that you have sealed. It spends no
 units unless you pass --max-price, which your seals with a price need.`
 
 const (
-	// statusTimeout is how long doctor waits for the status of one address.
-	statusTimeout = 10 * time.Second
 	// electionWait is how long doctor waits for an election before it reports a missing leader.
 	electionWait = 3 * time.Second
 )
 
-func newDoctor(g *globals) *cobra.Command {
+func newDoctor(env *Env) *cobra.Command {
 	var noQuestion bool
 	var maxPrice string
 	c := &cobra.Command{
@@ -50,8 +48,8 @@ func newDoctor(g *globals) *cobra.Command {
 			if err != nil {
 				return usage.Errorf("--max-price: %w", err)
 			}
-			checks := g.diagnose(c.Context(), !noQuestion, limit)
-			if err := checks.print(g); err != nil {
+			checks := diagnose(c.Context(), env, !noQuestion, limit)
+			if err := checks.print(env); err != nil {
 				return err
 			}
 			return checks.err()
@@ -60,7 +58,7 @@ func newDoctor(g *globals) *cobra.Command {
 	c.Flags().BoolVar(&noQuestion, "no-question", false, "do not ask a sample question")
 	c.Flags().StringVar(&maxPrice, "max-price", "0",
 		"`units` to pay at most for the question to each of your own seals")
-	g.addAccept(c)
+	env.addAccept(c)
 	return c
 }
 
@@ -118,9 +116,9 @@ func (f *findings) err() error {
 	return fmt.Errorf("%d of %d checks failed: %w", failed, len(*f), first)
 }
 
-func (f *findings) print(g *globals) error {
-	if g.json {
-		return g.printJSON(f)
+func (f *findings) print(env *Env) error {
+	if env.JSON {
+		return env.printJSON(f)
 	}
 	for _, k := range *f {
 		mark := "ok"
@@ -132,7 +130,7 @@ func (f *findings) print(g *globals) error {
 		case k.Skipped:
 			mark = "skip"
 		}
-		if err := g.printf("%-4s  %-12s %s\n", mark, k.Check, k.Detail); err != nil {
+		if err := env.printf("%-4s  %-12s %s\n", mark, k.Check, k.Detail); err != nil {
 			return err
 		}
 	}
@@ -140,65 +138,57 @@ func (f *findings) print(g *globals) error {
 }
 
 // diagnose runs the checks. Without ask it changes nothing in the cluster.
-func (g *globals) diagnose(ctx context.Context, ask bool, maxPrice typed.Amount) (out findings) {
-	o, err := g.open(ctx)
-	if !out.add("store", err, g.home) {
+func diagnose(ctx context.Context, env *Env, ask bool, maxPrice typed.Amount) (out findings) {
+	conn, err := env.open(ctx)
+	if !out.add("store", err, env.Home) {
 		return out
 	}
-	if _, saved := o.store.(*client.DirStore); !saved {
+	if _, saved := conn.store.(*client.DirStore); !saved {
 		out.warn("home", memoryNotice)
 	}
-	list, err := o.Keys()
+	list, err := conn.Keys()
 	out.add("keys", err, fmt.Sprintf("%d secret keys", len(list)))
-	out.add("identity", nil, o.Address().String())
+	out.add("identity", nil, conn.Address().String())
 	path, err := kernel.Detect()
 	out.add("kernels", err, string(path)+" on this machine")
-	out.fail("close", o.close(ctx))
+	out.fail("close", conn.close(ctx))
 
-	reached := g.reachAfterElection(ctx, &out)
+	reached := reachAfterElection(ctx, env, &out)
 	if len(reached) == 0 {
 		return out
 	}
 	// The rest goes through one node, a ready one if there is any.
-	via := reached[max(0, slices.IndexFunc(reached, func(r contact) bool {
+	via := reached[max(0, slices.IndexFunc(reached, func(r NodeContact) bool {
 		return r.status.GetReady()
 	}))]
-	one := *g
+	one := *env
 	one.node, one.wait, one.waitGiven = via.url, statusTimeout, true // an outage is a finding
-	if o, err = one.open(ctx); err == nil {
-		defer func() { out.fail("close", o.close(ctx)) }()
-		_, err = o.Connect(ctx, false)
+	if conn, err = one.open(ctx); err == nil {
+		defer func() { out.fail("close", conn.close(ctx)) }()
+		_, err = conn.Connect(ctx, false)
 	}
 	if !out.add("node", err, via.url+" answers, version "+via.status.GetVersion()) {
 		return out
 	}
-	if brains := out.checkCluster(ctx, o, via, reached); via.status.GetReady() {
+	if brains := out.checkCluster(ctx, conn, via, reached); via.status.GetReady() {
 		switch {
 		case !ask:
 			out.skip("question", "--no-question is set")
 		case out.err() != nil:
 			out.skip("question", "another check failed")
 		default:
-			out.checkQuestions(ctx, &one, o, via.status.GetSetup(), brains, maxPrice)
+			out.checkQuestions(ctx, &one, conn, via.status.GetSetup(), brains, maxPrice)
 		}
 	}
 	return out
 }
 
-// contact is a node that answered at one of the client's addresses.
-type contact struct {
-	url    string
-	status *cerberusv1.GetStatusResponse
-	// offset is how far its clock is ahead of this machine's.
-	offset time.Duration
-}
-
-// reachAfterElection is [globals.reach], which it repeats once if a node is not ready: the leader
+// reachAfterElection is [reach], which it repeats once if a node is not ready: the leader
 // may have failed a moment ago.
-func (g *globals) reachAfterElection(ctx context.Context, out *findings) []contact {
+func reachAfterElection(ctx context.Context, env *Env, out *findings) []NodeContact {
 	before := len(*out)
-	reached := g.reach(ctx, out)
-	if !slices.ContainsFunc(reached, func(c contact) bool { return !c.status.GetReady() }) {
+	reached := reach(ctx, env, out)
+	if !slices.ContainsFunc(reached, func(c NodeContact) bool { return !c.status.GetReady() }) {
 		return reached
 	}
 	select {
@@ -207,15 +197,15 @@ func (g *globals) reachAfterElection(ctx context.Context, out *findings) []conta
 		return reached
 	}
 	*out = (*out)[:before]
-	return g.reach(ctx, out)
+	return reach(ctx, env, out)
 }
 
 // reach asks each of the client's addresses for its status, and returns those that answer.
-func (g *globals) reach(ctx context.Context, out *findings) (reached []contact) {
-	addresses := strings.Split(g.node, ",")
+func reach(ctx context.Context, env *Env, out *findings) (reached []NodeContact) {
+	addresses := strings.Split(env.node, ",")
 	var first error
 	for _, a := range addresses {
-		c, err := g.contact(ctx, strings.TrimSpace(a))
+		c, err := env.Contact(ctx, strings.TrimSpace(a))
 		if err == nil {
 			reached = append(reached, c)
 		}
@@ -240,33 +230,15 @@ func withAdvice(err error, advice string) error {
 	return err
 }
 
-func (g *globals) contact(ctx context.Context, address string) (_ contact, err error) {
-	one := *g
-	one.node = address
-	o, err := one.open(ctx)
-	if err != nil {
-		return contact{}, err
-	}
-	defer func() { err = errors.Join(err, o.close(ctx)) }()
-	bounded, stop := context.WithTimeout(ctx, statusTimeout)
-	defer stop()
-	s, err := o.Connect(bounded, g.accept)
-	if err != nil && bounded.Err() != nil && ctx.Err() == nil {
-		err = fmt.Errorf("%w: %s has not answered for %s: the node is frozen or cut off",
-			client.ErrUnreachable, address, statusTimeout)
-	}
-	return contact{o.Node(), s, time.Until(time.UnixMilli(s.GetTimeMs()))}, err
-}
-
 // checkCluster checks the nodes and the replicated state, and returns the Brains. Without a ready
 // node it checks only the nodes that answered.
 func (f *findings) checkCluster(
-	ctx context.Context, o *opened, via contact, reached []contact,
+	ctx context.Context, conn *Conn, via NodeContact, reached []NodeContact,
 ) []*cerberusv1.Brain {
 	var nodes []*cerberusv1.Node
 	var nodesErr error
 	if via.status.GetReady() {
-		nodes, nodesErr = heardNodes(ctx, o)
+		nodes, nodesErr = heardNodes(ctx, conn)
 	}
 	reports := nodeReports(reached, nodes, time.Now())
 	trueOffset, err := checkClocks(reports)
@@ -290,28 +262,28 @@ func (f *findings) checkCluster(
 	if !via.status.GetReady() {
 		return nil
 	}
-	brains, empty, err := o.Slots(ctx)
-	f.checkNotices(o.Address(), slices.Concat(brains, empty))
+	brains, empty, err := conn.Slots(ctx)
+	f.checkNotices(conn.Address(), slices.Concat(brains, empty))
 	text = fmt.Sprintf("%d Brains", len(brains))
 	// The nodes report the faults of seals, so a failure here only omits the count.
-	if seals, _ := o.Seals(ctx); len(seals) > 0 {
+	if seals, _ := conn.Seals(ctx); len(seals) > 0 {
 		text += " and " + display.Counted(len(seals), "seal")
 	}
 	f.add("brains", err, text)
 	if slices.ContainsFunc(brains, func(b *cerberusv1.Brain) bool { return b.GetPrice() != "" }) {
-		n, err := billing.NodeBonds(ctx, o.Client)
+		n, err := billing.NodeBonds(ctx, conn.Client)
 		f.add("prices", cmp.Or(err, billing.CheckBonds(n, brains)), "bonds cover the prices of questions")
 	}
 	if !f.add("nodes", cmp.Or(nodesErr, checkSilent(nodes, cuts)),
 		fmt.Sprintf("%d, all alive", len(nodes))) && nodesErr != nil {
 		return brains
 	}
-	f.checkMiners(ctx, o, nodes, brains)
+	f.checkMiners(ctx, conn, nodes, brains)
 	f.add("level", nil, newLevels(via.status, nodes).text())
 	text, err = checkVoters(nodes, cuts)
 	f.add("voters", err, text)
 	text, err = checkSetups(via.status.GetSetup(), nodes)
 	f.add("setup", err, text)
-	f.checkState(ctx, o, nodes, trueOffset)
+	f.checkState(ctx, conn, nodes, trueOffset)
 	return brains
 }

@@ -49,9 +49,9 @@ func TestDoctorWaitsForAnElection(t *testing.T) {
 	mux.Handle(path, handler)
 	server := httptest.NewServer(mux)
 	defer server.Close()
-	g := &globals{home: t.TempDir(), node: server.URL}
+	env := &Env{Home: t.TempDir(), node: server.URL}
 	var out findings
-	reached := g.reachAfterElection(t.Context(), &out)
+	reached := reachAfterElection(t.Context(), env, &out)
 	if len(reached) != 1 || !reached[0].status.GetReady() || len(out) != 0 {
 		t.Errorf("reached %v with findings %v", reached, out)
 	}

@@ -34,7 +34,7 @@ func findCuts(reports []nodeReport) (cuts cutLinks) {
 }
 
 // check names the failed links. Nodes that are not listed are named as the client reached them.
-func (c cutLinks) check(nodes []*cerberusv1.Node, reached []contact) error {
+func (c cutLinks) check(nodes []*cerberusv1.Node, reached []NodeContact) error {
 	nodes = slices.Clone(nodes)
 	for _, r := range reached {
 		nodes = append(nodes, &cerberusv1.Node{Address: r.status.GetNodeAddress(), Endpoint: r.url})

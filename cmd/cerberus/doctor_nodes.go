@@ -42,7 +42,7 @@ type nodeReport struct {
 
 // nodeReports returns the reports of the nodes that answered and of the other live members. The
 // members were listed at the time now.
-func nodeReports(reached []contact, nodes []*cerberusv1.Node, now time.Time) []nodeReport {
+func nodeReports(reached []NodeContact, nodes []*cerberusv1.Node, now time.Time) []nodeReport {
 	var reports []nodeReport
 	seen := make(map[string]bool)
 	for _, c := range reached {
@@ -304,13 +304,13 @@ func checkSetups(cluster *cerberusv1.Setup, nodes []*cerberusv1.Node) (string, e
 // heardNodes lists the nodes once the leader has a new heartbeat from each, or knows that it is
 // silent. A node counts as alive for some seconds after it fails, and under a new leader even if
 // it failed long ago.
-func heardNodes(ctx context.Context, o *opened) ([]*cerberusv1.Node, error) {
+func heardNodes(ctx context.Context, conn *Conn) ([]*cerberusv1.Node, error) {
 	end := time.After(silentWait)
 	tick := time.NewTicker(heardPause)
 	defer tick.Stop()
 	var sinceMS int64
 	for {
-		nodes, err := o.Nodes(ctx)
+		nodes, err := conn.Nodes(ctx)
 		if nowMS := leaderClockMS(nodes); sinceMS == 0 || nowMS < sinceMS {
 			sinceMS = nowMS
 		}
@@ -320,7 +320,7 @@ func heardNodes(ctx context.Context, o *opened) ([]*cerberusv1.Node, error) {
 		select {
 		case <-tick.C:
 		case <-end:
-			return o.Nodes(ctx)
+			return conn.Nodes(ctx)
 		case <-ctx.Done():
 			return nil, ctx.Err()
 		}

@@ -33,25 +33,25 @@ var errBlocksOnly = errors.New("the model answers only whole blocks")
 // checkQuestions asks the cheapest free Brain, and each sealed Brain of the user that costs at most
 // maxPrice.
 func (f *findings) checkQuestions(
-	ctx context.Context, g *globals, o *opened, setup *cerberusv1.Setup, brains []*cerberusv1.Brain,
+	ctx context.Context, env *Env, conn *Conn, setup *cerberusv1.Setup, brains []*cerberusv1.Brain,
 	maxPrice typed.Amount,
 ) {
 	before := len(*f)
 	if name, found := cheapestBrain(brains); found {
-		f.checkQuestion(ctx, g, o, setup, name, client.OpenOptions{})
+		f.checkQuestion(ctx, env, conn, setup, name, client.OpenOptions{})
 	}
-	seals, err := o.Seals(ctx)
+	seals, err := conn.Seals(ctx)
 	if !errors.Is(err, client.ErrRefused) {
 		f.fail("question", err)
 	}
 	for _, s := range seals {
 		switch price, _ := typed.ParseAmount(s.Price); { // A free seal has none.
-		case s.Author != o.Address() || s.Kind != client.SealBrain:
+		case s.Author != conn.Address() || s.Kind != client.SealBrain:
 		case price > maxPrice:
 			f.skip("question", fmt.Sprintf("%s has a price; `cerberus doctor --max-price %s` asks it, "+
 				"and pays from your own account", s.Name, price))
 		default:
-			f.checkQuestion(ctx, g, o, setup, s.Name, client.OpenOptions{
+			f.checkQuestion(ctx, env, conn, setup, s.Name, client.OpenOptions{
 				Author: s.Author, AcceptNew: true, Payment: client.Payment{MaxPrice: s.Price},
 			})
 		}
@@ -64,18 +64,18 @@ func (f *findings) checkQuestions(
 
 // checkQuestion asks a Brain a sample question, from encryption to decryption.
 func (f *findings) checkQuestion(
-	ctx context.Context, g *globals, o *opened, setup *cerberusv1.Setup, name string,
+	ctx context.Context, env *Env, conn *Conn, setup *cerberusv1.Setup, name string,
 	opts client.OpenOptions,
 ) {
 	const check = "question"
 	bounded, stop := context.WithTimeout(ctx, questionTimeout)
 	defer stop()
 	var stall atomic.Value
-	text, err := g.askSample(client.WithEvents(bounded, func(e client.Event) {
+	text, err := askSample(client.WithEvents(bounded, func(e client.Event) {
 		if e.Phase == phases.WaitForMachine {
 			stall.Store(e.Detail)
 		}
-	}), o, setup, name, opts)
+	}), env, conn, setup, name, opts)
 	refusal, refused := errors.AsType[*client.RPCError](err)
 	problem, _ := errors.AsType[client.Problem](err)
 	switch {
@@ -95,7 +95,7 @@ func (f *findings) checkQuestion(
 	case refused && refusal.Reason == "too_few_units":
 		f.skip(check, fmt.Sprintf(
 			"you cannot pay for %s; an admin can run `cerberus network issue %s %s`",
-			name, o.Address(), opts.Payment.MaxPrice))
+			name, conn.Address(), opts.Payment.MaxPrice))
 	case errors.Is(err, errBlocksOnly),
 		bounded.Err() != nil && ctx.Err() == nil && !opts.Author.IsZero():
 		f.warn(check, name+" takes too long for a sample question; test it with `cerberus ask`")
@@ -112,14 +112,14 @@ func (f *findings) checkQuestion(
 
 // checkMiners fails if a Brain needs tasks, but neither a node nor an admitted pool runs them.
 func (f *findings) checkMiners(
-	ctx context.Context, o *opened, nodes []*cerberusv1.Node, brains []*cerberusv1.Brain,
+	ctx context.Context, conn *Conn, nodes []*cerberusv1.Node, brains []*cerberusv1.Brain,
 ) {
 	needsTasks := func(b *cerberusv1.Brain) bool { return !billing.TakesVouchers(b) }
 	if slices.ContainsFunc(nodes, (*cerberusv1.Node).GetMiner) ||
 		!slices.ContainsFunc(brains, needsTasks) {
 		return
 	}
-	pools, _ := o.Pools(ctx, 0, abi.Address{}) // a node of an earlier release has none
+	pools, _ := conn.Pools(ctx, 0, abi.Address{}) // a node of an earlier release has none
 	for _, p := range pools.GetPools() {
 		if p.GetMiner() && p.GetBrain() == 0 {
 			f.skip("miners", "only pools mine, so questions wait unless `cerberus mine` runs; doctor "+
@@ -154,14 +154,14 @@ func cheapestBrain(brains []*cerberusv1.Brain) (name string, found bool) {
 
 // askSample asks a Brain and describes the outcome. The answer is discarded, so the proof is
 // verified under the cluster's setup whether the user trusts it or not.
-func (g *globals) askSample(
-	ctx context.Context, o *opened, setup *cerberusv1.Setup, name string, opts client.OpenOptions,
+func askSample(
+	ctx context.Context, env *Env, conn *Conn, setup *cerberusv1.Setup, name string, opts client.OpenOptions,
 ) (string, error) {
 	// Keys and caches are saved for the next run; pins, trust and receipts stay in memory.
-	store := home.Overlay(o.store, "keys", "keysets", "keycounts", "keycommitments", "cache")
+	store := home.Overlay(conn.store, "keys", "keysets", "keycounts", "keycommitments", "cache")
 	c, err := client.New(client.Config{
-		Node: g.node, Store: store, Identity: o.key, Sandbox: o.sandbox,
-		AllowDevelopmentSetup: true, OnEvent: o.progress.event,
+		Node: env.node, Store: store, Identity: conn.key, Sandbox: conn.sandbox,
+		AllowDevelopmentSetup: true, OnEvent: conn.progress.event,
 	})
 	if err != nil {
 		return "", err

@@ -181,7 +181,7 @@ func TestSIGHUPReloadsTheCertificate(t *testing.T) {
 	}
 	var out strings.Builder
 	args := []string{"status", "--home", t.TempDir(), "--node", n.URL}
-	if code := run(t.Context(), args, streams{out: &out, err: &out}); code != exitOK {
+	if code := run(t.Context(), args, Streams{out: &out, err: &out}); code != exitOK {
 		t.Errorf("exit code %d: %s", code, &out)
 	}
 	n.stop(t)

@@ -20,9 +20,9 @@ import (
 // checkState reports the faults that the replicated state shows. The true time is taken to be
 // trueOffset ahead of this machine's clock.
 func (f *findings) checkState(
-	ctx context.Context, o *opened, nodes []*cerberusv1.Node, trueOffset time.Duration,
+	ctx context.Context, conn *Conn, nodes []*cerberusv1.Node, trueOffset time.Duration,
 ) {
-	h, err := o.Health(ctx)
+	h, err := conn.Health(ctx)
 	if err != nil {
 		f.fail("state", err)
 		return
@@ -34,7 +34,7 @@ func (f *findings) checkState(
 	f.add("log-time", checkLogTime(time.UnixMilli(h.GetLogTimeMs()), time.Now().Add(trueOffset)),
 		"not ahead of the clocks")
 	f.checkRisks(h, nodes)
-	f.fail("work", checkStalls(ctx, o, h.GetStalls()))
+	f.fail("work", checkStalls(ctx, conn, h.GetStalls()))
 	f.fail("bans", checkBans(h.GetBans(), nodes))
 	var unmet error
 	if len(h.GetUnmetLimits()) > 0 {
@@ -50,12 +50,12 @@ func (f *findings) checkState(
 
 // checkStalls names the work that no machine takes. It asks a second time, because a busy machine
 // looks idle between two tasks.
-func checkStalls(ctx context.Context, o *opened, first []*cerberusv1.Stall) error {
+func checkStalls(ctx context.Context, conn *Conn, first []*cerberusv1.Stall) error {
 	if len(first) == 0 {
 		return nil
 	}
 	_ = retry.Sleep(ctx, time.Second) // the call looks at ctx
-	h, err := o.Health(ctx)
+	h, err := conn.Health(ctx)
 	var stalls []string
 	for _, s := range h.GetStalls() {
 		if slices.ContainsFunc(first, func(x *cerberusv1.Stall) bool {

@@ -112,7 +112,7 @@ func TestCellsAreTexts(t *testing.T) {
 
 // reportsOf returns the report of a node of an earlier release, whose status has no NodeHealth.
 func reportsOf(s *cerberusv1.GetStatusResponse) []nodeReport {
-	return nodeReports([]contact{{status: s}}, nil, time.Time{})
+	return nodeReports([]NodeContact{{status: s}}, nil, time.Time{})
 }
 
 func TestDoctorKnowsClocksAndStores(t *testing.T) {

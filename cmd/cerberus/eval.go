@@ -13,6 +13,7 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
 const evalLong = `Eval runs every row through a Brain twice: encrypted, and through the plaintext
@@ -26,7 +27,7 @@ Brain rejects are counted and skipped. With --original the answers are also
 compared with those of another model, such as the one that the Brain was
 imported from.`
 
-func newEval(g *globals) *cobra.Command {
+func newEval(env *Env) *cobra.Command {
 	var (
 		opts   client.OpenOptions
 		data   string
@@ -42,7 +43,7 @@ func newEval(g *globals) *cobra.Command {
 		Long:              evalLong,
 		Example:           "  cerberus eval sentiment --data reviews.csv --label sentiment",
 		Args:              cobra.ExactArgs(1),
-		ValidArgsFunction: g.completeBrains,
+		ValidArgsFunction: env.completeBrains,
 		RunE: func(c *cobra.Command, args []string) (err error) {
 			if data == "" || limit < 0 {
 				return usage.Errorf("--data FILE is required, and --limit must not be negative")
@@ -58,25 +59,25 @@ func newEval(g *globals) *cobra.Command {
 				return usage.Errorf("open rows: %w", err)
 			}
 			defer func() { err = errors.Join(err, rows.Close()) }()
-			o, err := g.openReady(c.Context())
+			conn, err := env.openReady(c.Context())
 			if err != nil {
 				return err
 			}
-			defer func() { err = errors.Join(err, o.close(c.Context())) }()
+			defer func() { err = errors.Join(err, conn.close(c.Context())) }()
 			if attest.word == "" && !opts.Outsource {
-				if opts.Attest, err = attestRows(c.Context(), o, args[0]); err != nil {
+				if opts.Attest, err = attestRows(c.Context(), conn, args[0]); err != nil {
 					return err
 				}
 			}
-			brain, err := g.openBrain(c.Context(), o, args[0], opts)
+			brain, err := env.openBrain(c.Context(), conn, args[0], opts)
 			if err != nil {
 				return err
 			}
 			table.Limit = limit
-			return g.eval(c.Context(), o, brain, rows, &table)
+			return eval(c.Context(), env, conn, brain, rows, &table)
 		},
 	}
-	g.addWait(c)
+	env.addWait(c)
 	c.Flags().StringVar(&data, "data", "", "file of rows, as CSV, xlsx or JSON (required)")
 	c.Flags().IntVar(&limit, "limit", 0, "ask at most this many rows; 0 means all")
 	c.Flags().StringVar(&opts.Key, "key", client.DefaultKey, "name of the secret key")
@@ -86,62 +87,48 @@ func newEval(g *globals) *cobra.Command {
 	table.add(c)
 	pay.add(c)
 	addOutsource(c, &opts.Outsource)
-	g.addRegions(c, &opts.Regions)
+	env.addRegions(c, &opts.Regions)
 	addGuestTime(c, &opts.GuestTime)
 	attest.add(c, "", " (default: none; later or rerun if the Brain needs it)")
-	g.addDevelopment(c)
+	env.addDevelopment(c)
 	return c
 }
 
 // eval reads a table, asks about its rows and prints how many answers are right.
-func (g *globals) eval(
-	ctx context.Context, o *opened, brain *client.Brain, file io.Reader, f *rowFlags,
+func eval(
+	ctx context.Context, env *Env, conn *Conn, brain *client.Brain, file io.Reader, f *rowFlags,
 ) error {
 	table, err := brain.ReadRows(file, f.RowOptions)
 	if err != nil {
 		return err
 	}
-	o.progress.done()
-	if err := errors.Join(g.showPublicFields(o, brain), g.noticeTable(table)); err != nil {
+	conn.progress.done()
+	if err := errors.Join(env.showPublicFields(conn, brain), env.noticeTable(table)); err != nil {
 		return err
 	}
 	tasks, err := brain.Tasks(ctx, table)
 	if err != nil {
 		return err
 	}
-	if brain, err = o.gateway.Pay(ctx, brain, tasks, nil); err != nil {
+	if brain, err = conn.gateway.Pay(ctx, brain, tasks, nil); err != nil {
 		return err
 	}
 	report, err := brain.EvalRows(ctx, table, func(done int) {
-		o.progress.event(client.Event{Phase: fmt.Sprintf("row %d", done)})
+		conn.progress.event(client.Event{Phase: fmt.Sprintf("row %d", done)})
 	})
 	if err != nil {
 		return err
 	}
-	o.progress.done()
-	if g.json {
-		err = g.printJSON(report)
+	conn.progress.done()
+	if env.JSON {
+		err = env.printJSON(report)
 	} else {
-		err = g.printReport(report)
+		err = printReport(env, report)
 	}
 	return errors.Join(err, f.unanswered(len(report.Refused), len(table.List)))
 }
 
-// showPublicFields tells, before anything is sent, what of every row will leave the machine
-// in clear.
-func (g *globals) showPublicFields(o *opened, brain *client.Brain) error {
-	if g.quiet {
-		return nil
-	}
-	var names []string
-	for _, f := range brain.Manifest().PublicFields() {
-		names = append(names, f.Name)
-	}
-	o.progress.done()
-	return g.notice(names)
-}
-
-func (g *globals) printReport(r *client.EvalReport) error {
+func printReport(env *Env, r *client.EvalReport) error {
 	score := fmt.Sprintf("accuracy plain      %.2f %%\naccuracy encrypted  %.2f %%\n"+
 		"agreement           %.2f %%\n", 100*r.AccuracyPlain, 100*r.AccuracyEncrypted, 100*r.Agreement)
 	if n := r.Number; n != nil {
@@ -160,23 +147,23 @@ func (g *globals) printReport(r *client.EvalReport) error {
 	if r.Price != "" {
 		score += fmt.Sprintf("price               %s units\n", r.Price)
 	}
-	err := g.printf("rows                %d\n%supload, at most     %s\n", r.Rows, score,
+	err := env.printf("rows                %d\n%supload, at most     %s\n", r.Rows, score,
 		display.Kilobytes(r.UploadBytesMax))
 	if err != nil {
 		return err
 	}
 	if len(r.Refused) > 0 {
-		if err := g.printf("refused             %d\n", len(r.Refused)); err != nil {
+		if err := env.printf("refused             %d\n", len(r.Refused)); err != nil {
 			return err
 		}
 		for _, row := range r.Refused {
-			if err := g.printf("  line %d: %s\n", row.Line, display.Plain(row.Reason)); err != nil {
+			if err := env.printf("  line %d: %s\n", row.Line, display.Plain(row.Reason)); err != nil {
 				return err
 			}
 		}
 	}
 	if len(r.Unanswered) > 0 {
-		if err := g.printf("never answered      %q\n", r.Unanswered); err != nil {
+		if err := env.printf("never answered      %q\n", r.Unanswered); err != nil {
 			return err
 		}
 	}
@@ -185,13 +172,37 @@ func (g *globals) printReport(r *client.EvalReport) error {
 		phases = append(phases, p)
 	}
 	slices.Sort(phases)
-	if err := g.printf("%-10s %10s %10s\n", "ms", "p50", "p95"); err != nil {
+	if err := env.printf("%-10s %10s %10s\n", "ms", "p50", "p95"); err != nil {
 		return err
 	}
 	for _, p := range phases {
-		if err := g.printf("%-10s %10.2f %10.2f\n", p, r.Timings[p].P50, r.Timings[p].P95); err != nil {
+		if err := env.printf("%-10s %10.2f %10.2f\n", p, r.Timings[p].P50, r.Timings[p].P95); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// attestRows returns the default mode of eval. It asks for no proof unless the Brain's price is
+// paid on one, and does not wait for it then. A Brain without proofs is rerun.
+func attestRows(ctx context.Context, conn *Conn, ref string) (client.AttestMode, error) {
+	brain, err := conn.Describe(ctx, ref)
+	switch {
+	case err != nil:
+		return "", err
+	case brain.Sealed(): // eval refuses it for want of the model
+		return client.AttestDefault, nil
+	case brain.Manifest().NeedsRerun():
+		return client.AttestRerun, nil
+	case brain.Price() == "":
+		return client.AttestNone, nil
+	}
+	n, err := conn.Network(ctx)
+	if err != nil {
+		return "", err
+	}
+	if n.GetTerms().GetPaidOn() == cerberusv1.PaidOn_PAID_ON_PROOF {
+		return client.AttestLater, nil
+	}
+	return client.AttestNone, nil
 }

@@ -21,27 +21,27 @@ cluster keeps the scores and a salted digest of the file, but never the rows.
 The scores rest on the examiner's word. After "exam open", anyone who gets the
 file from the examiner can repeat them with "exam verify".`
 
-func newExam(g *globals) *cobra.Command {
+func newExam(env *Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "exam", Short: "Compare Brains on a hidden test set", Long: examLong,
 		Example: "  cerberus exam run reviews --data hidden.csv sentiment sentiment-large\n" +
 			"  cerberus exam show reviews",
 	}
-	c.AddCommand(newExamRun(g), newExamShow(g), newExamOpen(g), newExamVerify(g), newExamRemove(g))
+	c.AddCommand(newExamRun(env), newExamShow(env), newExamOpen(env), newExamVerify(env), newExamRemove(env))
 	return c
 }
 
 // findExams returns the exams with a name and an examiner; zero values match all.
-func findExams(ctx context.Context, o *opened, name string, by abi.Address) ([]client.Exam, error) {
-	list, err := o.Exams(ctx)
+func findExams(ctx context.Context, conn *Conn, name string, by abi.Address) ([]client.Exam, error) {
+	list, err := conn.Exams(ctx)
 	return slices.DeleteFunc(list, func(e client.Exam) bool {
 		return name != "" && e.Name != name || !by.IsZero() && e.Examiner != by
 	}), err
 }
 
 // findExam is findExams for exactly one.
-func findExam(ctx context.Context, o *opened, name string, by abi.Address) (*client.Exam, error) {
-	switch list, err := findExams(ctx, o, name, by); {
+func findExam(ctx context.Context, conn *Conn, name string, by abi.Address) (*client.Exam, error) {
+	switch list, err := findExams(ctx, conn, name, by); {
 	case err != nil:
 		return nil, err
 	case len(list) == 0 || name == "":
@@ -61,33 +61,33 @@ func noExam(name string, by abi.Address) error {
 	return usage.Errorf("%s has no exam %.80q; `cerberus exam show` lists all", owner, name)
 }
 
-func newExamShow(g *globals) *cobra.Command {
+func newExamShow(env *Env) *cobra.Command {
 	var by abi.Address
 	c := &cobra.Command{
 		Use: "show [EXAM]", Short: "Show the leaderboard of an exam, or of all",
 		Example: "  cerberus exam show reviews",
 		Args:    cobra.MaximumNArgs(1),
-		RunE: g.withClient(func(ctx context.Context, o *opened, args []string) error {
-			return g.showExams(ctx, o, append(args, "")[0], by)
+		RunE: env.withClient(func(ctx context.Context, conn *Conn, args []string) error {
+			return showExams(ctx, env, conn, append(args, "")[0], by)
 		}),
 	}
-	g.addWait(c)
+	env.addWait(c)
 	c.Flags().Var(authorFlag{&by}, "examiner", "show only the exams of this address")
 	return c
 }
 
-func (g *globals) showExams(ctx context.Context, o *opened, name string, by abi.Address) error {
-	list, err := findExams(ctx, o, name, by)
-	o.progress.done()
+func showExams(ctx context.Context, env *Env, conn *Conn, name string, by abi.Address) error {
+	list, err := findExams(ctx, conn, name, by)
+	conn.progress.done()
 	switch {
 	case err != nil:
 		return err
 	case len(list) == 0 && name != "":
 		return noExam(name, by)
-	case g.json:
-		return g.printJSON(list)
+	case env.JSON:
+		return env.printJSON(list)
 	case len(list) == 0:
-		return g.printf("There are no exams; `cerberus exam run` starts one.\n")
+		return env.printf("There are no exams; `cerberus exam run` starts one.\n")
 	}
 	for _, e := range list {
 		state := "hidden since " + display.Day(e.Created)
@@ -96,64 +96,64 @@ func (g *globals) showExams(ctx context.Context, o *opened, name string, by abi.
 		}
 		t := newTable("BRAIN", "MODULE", "RIGHT", "ACCURACY (95 % INTERVAL)")
 		for _, s := range e.Scores {
-			t.row(s.Brain, fmt.Sprintf("%.19s", s.Module), s.Right, display.Accuracy(s))
+			t.Row(s.Brain, fmt.Sprintf("%.19s", s.Module), s.Right, display.Accuracy(s))
 		}
-		err := errors.Join(g.printf("%s: %d rows, %s; examiner %s\n", e.Name, e.Rows, state, e.Examiner),
-			t.print(g), g.printf("\n"))
+		err := errors.Join(env.printf("%s: %d rows, %s; examiner %s\n", e.Name, e.Rows, state, e.Examiner),
+			t.print(env), env.printf("\n"))
 		if err != nil {
 			return err
 		}
 	}
-	return g.printf("A score rests on the examiner's word until `cerberus exam verify` repeats it.\n")
+	return env.printf("A score rests on the examiner's word until `cerberus exam verify` repeats it.\n")
 }
 
 const examOpenLong = `Open publishes the salt of your exam's digest, so that others can check the file
 and repeat the scores. It does not upload the file: pass that on yourself, and
 only afterwards. A version that is registered after the opening cannot enter.`
 
-func newExamOpen(g *globals) *cobra.Command {
+func newExamOpen(env *Env) *cobra.Command {
 	var data examData
 	c := &cobra.Command{
 		Use: "open EXAM --data ROWS.csv", Short: "Let others verify your exam", Long: examOpenLong,
 		Example: "  cerberus exam open reviews --data hidden.csv",
 		Args:    cobra.ExactArgs(1),
-		RunE: g.withClient(func(ctx context.Context, o *opened, args []string) error {
-			e, err := findExam(ctx, o, args[0], o.Address())
+		RunE: env.withClient(func(ctx context.Context, conn *Conn, args []string) error {
+			e, err := findExam(ctx, conn, args[0], conn.Address())
 			if err != nil {
 				return err
 			}
-			if err := o.OpenExam(ctx, e, data.bytes); err != nil {
+			if err := conn.OpenExam(ctx, e, data.bytes); err != nil {
 				return err
 			}
-			return errors.Join(g.showExams(ctx, o, e.Name, e.Examiner),
-				g.noticeLine("the file stays on this machine; give it to those who want to verify"))
+			return errors.Join(showExams(ctx, env, conn, e.Name, e.Examiner),
+				env.noticeLine("the file stays on this machine; give it to those who want to verify"))
 		}),
 	}
-	g.addWait(c)
+	env.addWait(c)
 	data.add(c)
 	return c
 }
 
-func newExamRemove(g *globals) *cobra.Command {
+func newExamRemove(env *Env) *cobra.Command {
 	var by abi.Address
 	c := &cobra.Command{
 		Use: "remove EXAM", Short: "Remove an exam and its scores", Args: cobra.ExactArgs(1),
 		Example: "  cerberus exam remove reviews",
-		RunE: g.withClient(func(ctx context.Context, o *opened, args []string) error {
-			e, err := findExam(ctx, o, args[0], cmp.Or(by, o.Address()))
+		RunE: env.withClient(func(ctx context.Context, conn *Conn, args []string) error {
+			e, err := findExam(ctx, conn, args[0], cmp.Or(by, conn.Address()))
 			if err != nil {
 				return err
 			}
-			if err := o.RemoveExam(ctx, e); err != nil {
+			if err := conn.RemoveExam(ctx, e); err != nil {
 				return err
 			}
-			if o.progress.done(); g.json {
-				return g.printJSON(e)
+			if conn.progress.done(); env.JSON {
+				return env.printJSON(e)
 			}
-			return g.printf("removed exam %s\n", e.Name)
+			return env.printf("removed exam %s\n", e.Name)
 		}),
 	}
-	g.addWait(c)
+	env.addWait(c)
 	c.Flags().Var(authorFlag{&by}, "examiner", "remove this address's exam (admins only)")
 	return c
 }

@@ -37,7 +37,7 @@ func (d *examData) add(c *cobra.Command) {
 
 // grader has the flags of the commands that ask Brains about an exam's rows.
 type grader struct {
-	*globals
+	*Env
 
 	data examData
 	rows rowFlags
@@ -57,14 +57,14 @@ func (f *grader) add(c *cobra.Command) {
 	addGarbled(c, &f.open.Garbled)
 }
 
-func (f *grader) openClassifier(ctx context.Context, o *opened, ref string) (*client.Brain, error) {
+func (f *grader) openClassifier(ctx context.Context, conn *Conn, ref string) (*client.Brain, error) {
 	payment, err := f.pay.payment()
 	if err != nil {
 		return nil, err
 	}
 	options := f.open
 	options.Payment = payment
-	b, err := f.openBrain(ctx, o, ref, options)
+	b, err := f.openBrain(ctx, conn, ref, options)
 	if err == nil && len(b.Manifest().Answer.Labels) == 0 {
 		return nil, usage.Errorf("an exam counts right labels, but %s answers none", display.Plain(ref))
 	}
@@ -72,15 +72,15 @@ func (f *grader) openClassifier(ctx context.Context, o *opened, ref string) (*cl
 }
 
 func (f *grader) grade(
-	ctx context.Context, o *opened, ref string, b *client.Brain,
+	ctx context.Context, conn *Conn, ref string, b *client.Brain,
 ) (*gateway.Grade, error) {
 	f.rows.Together = b.HasBlocks()
 	table, err := b.ReadRows(bytes.NewReader(f.data.bytes), f.rows.RowOptions)
 	if err != nil {
 		return nil, err
 	}
-	if o.progress.done(); b.Sealed() {
-		err = f.showPublicFields(o, b)
+	if conn.progress.done(); b.Sealed() {
+		err = f.showPublicFields(conn, b)
 	}
 	if err := errors.Join(err, f.noticeTable(table)); err != nil {
 		return nil, err
@@ -92,13 +92,13 @@ func (f *grader) grade(
 			return nil, err
 		}
 	}
-	o.progress.rows(0, len(table.List))
-	grade, err := o.gateway.Grade(ctx, b, gateway.Table{
+	conn.progress.rows(0, len(table.List))
+	grade, err := conn.gateway.Grade(ctx, b, gateway.Table{
 		Name: ref, Module: b.Module().String(), Read: table,
-		OnAsked: o.progress.rows, OnBlocks: o.progress.blocks,
+		OnAsked: conn.progress.rows, OnBlocks: conn.progress.blocks,
 	})
-	o.progress.rows(0, 0)
-	switch o.progress.done(); {
+	conn.progress.rows(0, 0)
+	switch conn.progress.done(); {
 	case err != nil:
 		return nil, err
 	case grade.Rows == 0:
@@ -119,27 +119,27 @@ add Brains. A recorded score cannot change, and a refused row counts as wrong.
 A public Brain runs on this machine, free of charge. A sealed Brain is asked
 under encryption, at its price and within your quota.`
 
-func newExamRun(g *globals) *cobra.Command {
-	f := &grader{globals: g}
+func newExamRun(env *Env) *cobra.Command {
+	f := &grader{Env: env}
 	c := &cobra.Command{
 		Use: "run EXAM --data ROWS.csv BRAIN...", Short: "Score Brains, and record the scores",
 		Example: "  cerberus exam run reviews --data hidden.csv sentiment sentiment-large",
 		Long:    examRunLong, Args: cobra.MinimumNArgs(2),
-		RunE: g.withClient(func(ctx context.Context, o *opened, args []string) error {
+		RunE: env.withClient(func(ctx context.Context, conn *Conn, args []string) error {
 			if !abi.ValidName(args[0]) {
 				return usage.Errorf("%.80q is not a name; use letters, digits, \"-\", \"_\" and \".\"", args[0])
 			}
 			for _, ref := range args[1:] { // a misspelt name must not leave half an exam
-				if _, err := o.Describe(ctx, ref); err != nil {
+				if _, err := conn.Describe(ctx, ref); err != nil {
 					return err
 				}
 			}
 			for _, ref := range args[1:] {
-				if err := f.enter(ctx, o, args[0], ref); err != nil {
+				if err := f.enter(ctx, conn, args[0], ref); err != nil {
 					return fmt.Errorf("%s: %w", display.Plain(ref), err)
 				}
 			}
-			return g.showExams(ctx, o, args[0], o.Address())
+			return showExams(ctx, env, conn, args[0], conn.Address())
 		}),
 	}
 	f.add(c)
@@ -147,30 +147,30 @@ func newExamRun(g *globals) *cobra.Command {
 }
 
 // enter records a Brain's score, unless the exam has it.
-func (f *grader) enter(ctx context.Context, o *opened, name, ref string) error {
-	own, err := findExams(ctx, o, name, o.Address())
+func (f *grader) enter(ctx context.Context, conn *Conn, name, ref string) error {
+	own, err := findExams(ctx, conn, name, conn.Address())
 	if err != nil {
 		return err
 	}
-	b, err := f.openClassifier(ctx, o, ref)
+	b, err := f.openClassifier(ctx, conn, ref)
 	if err != nil {
 		return err
 	}
 	for _, e := range own {
-		if o.CheckExamFile(&e, f.data.bytes) != nil {
+		if conn.CheckExamFile(&e, f.data.bytes) != nil {
 			return usage.Errorf("your exam %s has another file; use that one, or another name", name)
 		}
 		same := func(s client.ExamScore) bool { return s.Module == b.Module() }
 		if slices.ContainsFunc(e.Scores, same) {
-			o.progress.done()
+			conn.progress.done()
 			return f.noticeLine(b.Name() + " already has a score, which is kept")
 		}
 	}
-	grade, err := f.grade(ctx, o, ref, b)
+	grade, err := f.grade(ctx, conn, ref, b)
 	if err != nil {
 		return err
 	}
-	if err := o.RecordScore(ctx, name, f.data.bytes, b, grade.Right, grade.Rows); err != nil {
+	if err := conn.RecordScore(ctx, name, f.data.bytes, b, grade.Right, grade.Rows); err != nil {
 		return fmt.Errorf("%d of %d answers are right, but were not recorded: %w", grade.Right,
 			grade.Rows, err)
 	}
@@ -185,16 +185,16 @@ differ by the rows whose label its rounding could change.
 With --certificate, sealed trees are not asked, so you need no quota. The
 examiner requests it with "cerberus seal challenge BRAIN ROWS.csv --all".`
 
-func newExamVerify(g *globals) *cobra.Command {
-	f := &grader{globals: g}
+func newExamVerify(env *Env) *cobra.Command {
+	f := &grader{Env: env}
 	var by abi.Address
 	var certificates []string
 	c := &cobra.Command{
 		Use: "verify EXAM --data ROWS.csv [BRAIN...]", Short: "Repeat the scores of an open exam",
 		Example: "  cerberus exam verify reviews --data hidden.csv",
 		Long:    examVerifyLong, Args: cobra.MinimumNArgs(1),
-		RunE: g.withClient(func(ctx context.Context, o *opened, args []string) error {
-			e, err := findExam(ctx, o, args[0], by)
+		RunE: env.withClient(func(ctx context.Context, conn *Conn, args []string) error {
+			e, err := findExam(ctx, conn, args[0], by)
 			if err != nil {
 				return err
 			}
@@ -206,17 +206,17 @@ func newExamVerify(g *globals) *cobra.Command {
 			e.Scores = slices.DeleteFunc(e.Scores, func(s client.ExamScore) bool {
 				return len(args) > 1 && !slices.Contains(args[1:], s.Brain)
 			})
-			if err := o.CheckExamFile(e, f.data.bytes); err != nil {
+			if err := conn.CheckExamFile(e, f.data.bytes); err != nil {
 				return err
 			}
 			certified := make(map[abi.Digest]*gateway.Grade)
 			for _, name := range certificates {
-				module, grade, err := f.gradeCertificate(ctx, o, e, name)
+				module, grade, err := f.gradeCertificate(ctx, conn, e, name)
 				if certified[module] = grade; err != nil {
 					return fmt.Errorf("%s: %w", display.Plain(name), err)
 				}
 			}
-			return f.verifyScores(ctx, o, e, certified)
+			return f.verifyScores(ctx, conn, e, certified)
 		}),
 	}
 	f.add(c)
@@ -227,17 +227,17 @@ func newExamVerify(g *globals) *cobra.Command {
 }
 
 // repeat grades an examined version again.
-func (f *grader) repeat(ctx context.Context, o *opened, ref string) (*gateway.Grade, error) {
-	b, err := f.openClassifier(ctx, o, ref)
+func (f *grader) repeat(ctx context.Context, conn *Conn, ref string) (*gateway.Grade, error) {
+	b, err := f.openClassifier(ctx, conn, ref)
 	if err != nil {
 		return nil, fmt.Errorf("the examined version must still be active: %w", err)
 	}
-	return f.grade(ctx, o, ref, b)
+	return f.grade(ctx, conn, ref, b)
 }
 
 // verifyScores goes on after a failure, since a version may have been retired.
 func (f *grader) verifyScores(
-	ctx context.Context, o *opened, e *client.Exam, certified map[abi.Digest]*gateway.Grade,
+	ctx context.Context, conn *Conn, e *client.Exam, certified map[abi.Digest]*gateway.Grade,
 ) error {
 	type outcome struct {
 		client.ExamScore
@@ -252,7 +252,7 @@ func (f *grader) verifyScores(
 		var err error
 		if got == nil {
 			result = "verified"
-			got, err = f.repeat(ctx, o, s.Brain+"@"+s.Module.String())
+			got, err = f.repeat(ctx, conn, s.Brain+"@"+s.Module.String())
 		}
 		switch {
 		case err != nil:
@@ -265,11 +265,11 @@ func (f *grader) verifyScores(
 			result = fmt.Sprintf("%d certified; the stated error allows the difference", got.Right)
 		}
 		outcomes = append(outcomes, outcome{s, result})
-		t.row(s.Brain, fmt.Sprintf("%.19s", s.Module), fmt.Sprint(s.Right, " of ", e.Rows), result)
+		t.Row(s.Brain, fmt.Sprintf("%.19s", s.Module), fmt.Sprint(s.Right, " of ", e.Rows), result)
 	}
-	if o.progress.done(); f.json {
+	if conn.progress.done(); f.JSON {
 		return cmp.Or(f.printJSON(outcomes), wrong, failed)
 	}
 	return cmp.Or(f.printf("The file is that of exam %s by %s.\n", e.Name, e.Examiner),
-		t.print(f.globals), wrong, failed)
+		t.print(f.Env), wrong, failed)
 }

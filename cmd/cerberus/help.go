@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
 
 const (
@@ -197,4 +199,43 @@ func flagLines(usages string) (names []string, lines map[string]flagLine) {
 		lines[name] = flagLine{short + "--" + flag, strings.TrimSpace(usage)}
 	}
 	return names, lines
+}
+
+// refuseUnknown makes commands that only hold others show their help, and refuse what is none
+// of the others: cobra would show the help and call it success.
+func refuseUnknown(c *cobra.Command) {
+	for _, sub := range c.Commands() {
+		refuseUnknown(sub)
+	}
+	if c.Runnable() {
+		return
+	}
+	c.Args = cobra.ArbitraryArgs
+	c.SuggestionsMinimumDistance = 2 // letters between what was typed and what is suggested
+	c.RunE = func(c *cobra.Command, args []string) error {
+		if len(args) == 0 {
+			return c.Help()
+		}
+		hint := ""
+		if near := c.SuggestionsFor(args[0]); len(near) > 0 {
+			hint = fmt.Sprintf("; did you mean %q?", near[0])
+		}
+		return usage.Errorf("unknown command %.40q for `%s`, see `%s --help`%s", args[0], c.CommandPath(),
+			c.CommandPath(), hint)
+	}
+}
+
+// usageArgs makes errors about arguments usage errors, so that they exit with 2.
+func usageArgs(c *cobra.Command) {
+	if check := c.Args; check != nil {
+		c.Args = func(c *cobra.Command, args []string) error {
+			if err := check(c, args); err != nil {
+				return usage.Errorf("%w; see `%s --help`", err, c.CommandPath())
+			}
+			return nil
+		}
+	}
+	for _, sub := range c.Commands() {
+		usageArgs(sub)
+	}
 }

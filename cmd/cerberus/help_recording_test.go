@@ -45,7 +45,7 @@ func recordedCommands(t *testing.T) []*cobra.Command {
 	t.Setenv("CERBERUS_NODE", "")
 	t.Setenv("CERBERUS_IDENTITY", "")
 
-	root := newRoot(streams{})
+	root := newRoot(Streams{})
 	root.InitDefaultHelpCmd()
 	root.InitDefaultCompletionCmd()
 	return withSubcommands(root)
@@ -119,7 +119,7 @@ func printedHelp(t *testing.T, args []string) string {
 func printHelp(t *testing.T, args []string, out io.Writer) {
 	t.Helper()
 	var complaint strings.Builder
-	code := run(t.Context(), args, streams{strings.NewReader(""), out, &complaint})
+	code := run(t.Context(), args, Streams{strings.NewReader(""), out, &complaint})
 	if code != 0 || complaint.Len() > 0 {
 		t.Errorf("%q exits with %d: %s", args, code, &complaint)
 	}

@@ -22,7 +22,7 @@ func helpOf(t *testing.T, c *cobra.Command) string {
 
 func findCommand(t *testing.T, path ...string) *cobra.Command {
 	t.Helper()
-	c, _, err := newRoot(streams{}).Find(path)
+	c, _, err := newRoot(Streams{}).Find(path)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -70,7 +70,7 @@ func TestAskHelpFitsAScreen(t *testing.T) {
 
 // TestHelpBeginsWithExamples checks that every command has examples, and that they parse.
 func TestHelpBeginsWithExamples(t *testing.T) {
-	for todo := []*cobra.Command{newRoot(streams{})}; len(todo) > 0; todo = todo[1:] {
+	for todo := []*cobra.Command{newRoot(Streams{})}; len(todo) > 0; todo = todo[1:] {
 		c := todo[0]
 		if c.Short == "" { // only the program itself runs it
 			continue

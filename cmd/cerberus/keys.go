@@ -23,7 +23,7 @@ Nodes compute with evaluation keys, which are generated for the levels that a
 Brain uses and uploaded once. They are reused for every Brain that needs the
 same keys at no more levels.`
 
-func newKeys(g *globals) *cobra.Command {
+func newKeys(env *Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "keys", Short: "Manage your secret keys", Long: keysLong,
 		Example: "  cerberus keys list\n" +
@@ -44,36 +44,36 @@ func newKeys(g *globals) *cobra.Command {
 		addKey(&cobra.Command{
 			Use: "new", Short: "Generate a secret key", Args: cobra.NoArgs,
 			Example: "  cerberus keys new --key work",
-			RunE:    g.offline(func(_ context.Context, o *opened, _ []string) error { return o.NewKey(name, params) }),
+			RunE:    env.WithStore(func(_ context.Context, conn *Conn, _ []string) error { return conn.NewKey(name, params) }),
 		}),
 		&cobra.Command{
 			Use: "list", Short: "List your secret keys", Args: cobra.NoArgs,
 			Example: "  cerberus keys list",
-			RunE:    g.offline(func(_ context.Context, o *opened, _ []string) error { return g.listKeys(o) }),
+			RunE:    env.WithStore(func(_ context.Context, conn *Conn, _ []string) error { return listKeys(env, conn) }),
 		},
 		addFile(addKey(&cobra.Command{
 			Use: "export FILE", Short: "Export a key to a passphrase-encrypted file",
 			Example: "  cerberus keys export key.backup",
 			Args:    cobra.ExactArgs(1),
-			RunE: g.offline(func(_ context.Context, o *opened, args []string) error {
-				return g.exportKey(o, name, params, args[0], file)
+			RunE: env.WithStore(func(_ context.Context, conn *Conn, args []string) error {
+				return exportKey(env, conn, name, params, args[0], file)
 			}),
 		})),
 		addFile(addKey(&cobra.Command{
 			Use: "import FILE", Short: "Import a key from an exported file", Args: cobra.ExactArgs(1),
 			Example: "  cerberus keys import key.backup",
-			RunE: g.offline(func(_ context.Context, o *opened, args []string) error {
-				return g.importKey(o, name, params, args[0], file)
+			RunE: env.WithStore(func(_ context.Context, conn *Conn, args []string) error {
+				return importKey(env, conn, name, params, args[0], file)
 			}),
 		})),
 		addKey(&cobra.Command{
 			Use: "rm", Args: cobra.NoArgs,
 			Short:   "Delete a key; results encrypted under it become unreadable",
 			Example: "  cerberus keys rm --key work",
-			RunE:    g.offline(func(_ context.Context, o *opened, _ []string) error { return o.RemoveKey(name, params) }),
+			RunE:    env.WithStore(func(_ context.Context, conn *Conn, _ []string) error { return conn.RemoveKey(name, params) }),
 		}),
-		addKey(newKeysRevoke(g, &name, &params)),
-		newKeysReplace(g),
+		addKey(newKeysRevoke(env, &name, &params)),
+		newKeysReplace(env),
 	)
 	return c
 }
@@ -85,53 +85,53 @@ may have seen your results; it does not protect the rows that you have sent.
 Finish interrupted tables first, and restart running programs afterwards. The
 keys for exact trees and most linear models are renewed automatically.`
 
-func newKeysReplace(g *globals) *cobra.Command {
+func newKeysReplace(env *Env) *cobra.Command {
 	var name string
 	c := &cobra.Command{
 		Use: "replace NAME", Short: "Replace your key for a sealed Brain", Long: keysReplaceLong,
 		Args: cobra.ExactArgs(1), Example: "  cerberus keys replace risk",
 	}
-	c.RunE = g.withClient(func(ctx context.Context, o *opened, args []string) error {
-		brain, err := o.Open(ctx, args[0], client.OpenOptions{Key: name, AcceptNew: g.accept})
+	c.RunE = env.withClient(func(ctx context.Context, conn *Conn, args []string) error {
+		brain, err := conn.Open(ctx, args[0], client.OpenOptions{Key: name, AcceptNew: env.AcceptNew})
 		if err != nil {
 			return err
 		}
 		deleted, err := brain.ReplaceKeys(ctx)
-		if o.progress.done(); err != nil {
+		if conn.progress.done(); err != nil {
 			return err
-		} else if g.json {
-			return g.printJSON(append([]client.KeyInfo{}, deleted...))
+		} else if env.JSON {
+			return env.printJSON(append([]client.KeyInfo{}, deleted...))
 		}
-		return g.printf("deleted %s for %s; the next question gets a new one\n",
+		return env.printf("deleted %s for %s; the next question gets a new one\n",
 			display.Counted(len(deleted), "key"), display.Plain(brain.Name()))
 	})
 	c.Flags().StringVar(&name, "key", client.DefaultKey, "name of the key")
-	g.addWait(c)
+	env.addWait(c)
 	return c
 }
 
-func (g *globals) listKeys(o *opened) error {
-	list, err := o.Keys()
+func listKeys(env *Env, conn *Conn) error {
+	list, err := conn.Keys()
 	if err != nil {
 		return err
 	}
-	if g.json {
-		return g.printJSON(append([]client.KeyInfo{}, list...))
+	if env.JSON {
+		return env.printJSON(append([]client.KeyInfo{}, list...))
 	}
 	t := newTable("key", "params", "key sets")
 	for _, k := range list {
-		t.row(k.Name, k.Params, k.KeySets)
+		t.Row(k.Name, k.Params, k.KeySets)
 	}
-	return t.print(g)
+	return t.print(env)
 }
 
-func (g *globals) exportKey(o *opened, name, params, out, passFile string) error {
-	raw, err := o.ExportKey(name, params)
+func exportKey(env *Env, conn *Conn, name, params, out, passFile string) error {
+	raw, err := conn.ExportKey(name, params)
 	if err != nil {
 		return err
 	}
 	defer clear(raw)
-	pass, err := g.passphrase(passFile, true)
+	pass, err := passphrase(env, passFile, true)
 	if err != nil {
 		return err
 	}
@@ -142,12 +142,12 @@ func (g *globals) exportKey(o *opened, name, params, out, passFile string) error
 	return userfile.Create(out, sealed, 0o600)
 }
 
-func (g *globals) importKey(o *opened, name, params, in, passFile string) error {
+func importKey(env *Env, conn *Conn, name, params, in, passFile string) error {
 	data, err := userfile.Read(in, keybackup.BytesMax)
 	if err != nil {
 		return err
 	}
-	pass, err := g.passphrase(passFile, false)
+	pass, err := passphrase(env, passFile, false)
 	if err != nil {
 		return err
 	}
@@ -156,12 +156,12 @@ func (g *globals) importKey(o *opened, name, params, in, passFile string) error 
 		return usage.Errorf("%s %w", in, err)
 	}
 	defer clear(raw)
-	return o.ImportKey(name, params, raw)
+	return conn.ImportKey(name, params, raw)
 }
 
 // passphrase reads a passphrase from a file's first line or from the terminal, there twice
 // when it is a new one.
-func (g *globals) passphrase(file string, isNew bool) (keybackup.Passphrase, error) {
+func passphrase(env *Env, file string, isNew bool) (keybackup.Passphrase, error) {
 	if file != "" {
 		b, err := userfile.Read(file, 64<<10)
 		if err != nil {
@@ -169,16 +169,16 @@ func (g *globals) passphrase(file string, isNew bool) (keybackup.Passphrase, err
 		}
 		return checkPassphrase(keybackup.NewPassphrase(b), isNew)
 	}
-	f, ok := g.in.(*os.File)
+	f, ok := env.in.(*os.File)
 	if !ok || !term.IsTerminal(int(f.Fd())) {
 		return keybackup.Passphrase{}, usage.Errorf("cannot prompt for the passphrase without a terminal; " +
 			"use --passphrase-file")
 	}
-	first, err := g.prompt(f, "passphrase: ")
+	first, err := prompt(env, f, "passphrase: ")
 	if err != nil || !isNew {
 		return first, err
 	}
-	again, err := g.prompt(f, "confirm passphrase: ")
+	again, err := prompt(env, f, "confirm passphrase: ")
 	if err != nil {
 		return keybackup.Passphrase{}, err
 	}
@@ -195,10 +195,10 @@ func checkPassphrase(p keybackup.Passphrase, isNew bool) (keybackup.Passphrase, 
 	return p, nil
 }
 
-func (g *globals) prompt(f *os.File, text string) (keybackup.Passphrase, error) {
-	fmt.Fprint(g.err, text)
+func prompt(env *Env, f *os.File, text string) (keybackup.Passphrase, error) {
+	fmt.Fprint(env.err, text)
 	b, err := term.ReadPassword(int(f.Fd()))
-	fmt.Fprintln(g.err)
+	fmt.Fprintln(env.err)
 	if err != nil {
 		return keybackup.Passphrase{}, fmt.Errorf("read passphrase: %w", err)
 	}

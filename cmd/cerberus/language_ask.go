@@ -18,18 +18,18 @@ import (
 )
 
 // askBuilt asks a language Brain in a file.
-func (g *globals) askBuilt(c *cobra.Command, file string, r input.Source, f *askFlags) (err error) {
-	o, brain, err := g.openLanguageBrain(c.Context(), file, f.OpenOptions, f.local)
+func askBuilt(env *Env, c *cobra.Command, file string, r input.Source, f *askFlags) (err error) {
+	conn, brain, err := openLanguageBrain(c.Context(), env, file, f.OpenOptions, f.local)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, o.close(c.Context())) }()
-	return g.askLanguage(c, o, brain, r, f)
+	defer func() { err = errors.Join(err, conn.close(c.Context())) }()
+	return askLanguage(env, c, conn, brain, r, f)
 }
 
 // askLanguage asks a language Brain about one request.
-func (g *globals) askLanguage(
-	c *cobra.Command, o *opened, brain *client.Brain, r input.Source, f *askFlags,
+func askLanguage(
+	env *Env, c *cobra.Command, conn *Conn, brain *client.Brain, r input.Source, f *askFlags,
 ) error {
 	name, ctx := brain.Name(), c.Context()
 	if brain.Manifest().Task == abi.TaskChat {
@@ -47,19 +47,19 @@ func (g *globals) askLanguage(
 		return usage.Errorf("the text is empty")
 	}
 	opts := client.LanguageOptions{Local: f.local}
-	if err := g.noticeCost(o, brain, opts); err != nil {
+	if err := noticeCost(env, conn, brain, opts); err != nil {
 		return err
 	}
-	result, err := o.gateway.AskLanguage(ctx, brain, opts, r.Bytes)
+	result, err := conn.gateway.AskLanguage(ctx, brain, opts, r.Bytes)
 	if err != nil {
 		return err
 	}
-	o.progress.done()
-	return g.printAnswer(gateway.NewAnswer(brain, result, userLanguage()))
+	conn.progress.done()
+	return printAnswer(env, gateway.NewAnswer(brain, result, userLanguage()))
 }
 
 // printLanguageResult prints the answer of a language Brain, of which text is the decoded part.
-func (g *globals) printLanguageResult(r *client.Result, text string) error {
+func printLanguageResult(env *Env, r *client.Result, text string) error {
 	if r.Vector != nil {
 		numbers := make([]string, len(r.Vector))
 		for i, v := range r.Vector {
@@ -82,5 +82,5 @@ func (g *globals) printLanguageResult(r *client.Result, text string) error {
 	for _, w := range r.Warnings {
 		text += "\n  warning: another node took over: " + w
 	}
-	return g.printf("%s\n", text)
+	return env.printf("%s\n", text)
 }

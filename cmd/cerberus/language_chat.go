@@ -1,10 +1,8 @@
 package main
 
 import (
-	"context"
 	"errors"
 	"fmt"
-	"os"
 	"runtime/debug"
 	"strings"
 
@@ -17,7 +15,6 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/table/input"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
-	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
 	"github.com/cerberus-host/cerberus/internal/bytesize"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
@@ -51,7 +48,7 @@ type chatFlags struct {
 	confirm  bytesize.Value
 }
 
-func newChat(g *globals) *cobra.Command {
+func newChat(env *Env) *cobra.Command {
 	f := &chatFlags{confirm: 8 << 30}
 	c := &cobra.Command{
 		Use:         "chat BRAIN[@sha256:DIGEST] [PROMPT | @FILE | -]",
@@ -61,9 +58,9 @@ func newChat(g *globals) *cobra.Command {
 		Example: "  cerberus chat smollm2 \"What is the capital of France?\"\n" +
 			"  cerberus chat smollm2 --strict\n" +
 			"  cerberus chat smollm2 --serve",
-		Args:              askArguments,
-		ValidArgsFunction: g.completeBrains,
-		RunE:              func(c *cobra.Command, args []string) error { return g.chat(c, args, f) },
+		Args:              RequestArguments,
+		ValidArgsFunction: env.completeBrains,
+		RunE:              func(c *cobra.Command, args []string) error { return chat(env, c, args, f) },
 	}
 	flags := c.Flags()
 	flags.StringVar(&f.system, "system", "", "system message (default: the model's own)")
@@ -85,8 +82,8 @@ func newChat(g *globals) *cobra.Command {
 	flags.StringVar(&f.record, "record", "", "write the conversation to a file for \"cerberus verify\"")
 	flags.BoolVar(&f.serve, "serve", false, "serve an OpenAI-compatible API on this machine")
 	f.server.add(c)
-	g.addWait(c)
-	g.addRegions(c, &f.open.Regions)
+	env.addWait(c)
+	env.addRegions(c, &f.open.Regions)
 	addGuestTime(c, &f.open.GuestTime)
 	f.pay.add(c)
 	flags.StringVar(&f.maxTotal, "max-total", "", "price limit for the whole command (default: none)")
@@ -127,19 +124,19 @@ func (f *chatFlags) check(c *cobra.Command, args []string) (err error) {
 	if f.open.Payment, err = f.pay.payment(); err != nil || f.maxTotal == "" {
 		return err
 	}
-	if f.open.Payment.MaxTotal, err = amount(f.maxTotal); err != nil {
+	if f.open.Payment.MaxTotal, err = ParseAmount(f.maxTotal); err != nil {
 		return fmt.Errorf("--max-total: %w", err)
 	}
 	return nil
 }
 
-func (g *globals) chat(c *cobra.Command, args []string, f *chatFlags) (err error) {
+func chat(env *Env, c *cobra.Command, args []string, f *chatFlags) (err error) {
 	if err := f.check(c, args); err != nil {
 		return err
 	}
 	prompt := ""
 	if len(args) > 1 {
-		if prompt, err = readPrompt(g, args[1:]); err != nil {
+		if prompt, err = readPrompt(env, args[1:]); err != nil {
 			return err
 		}
 	}
@@ -147,31 +144,31 @@ func (g *globals) chat(c *cobra.Command, args []string, f *chatFlags) (err error
 	debug.SetGCPercent(chatGCPercent)
 	ctx, held := c.Context(), new(heldOutput)
 	defer func() { err = errors.Join(held.release(), err) }() // after the connections are closed
-	o, brain, err := g.openLanguageBrain(ctx, args[0], f.open, f.language.Local)
+	conn, brain, err := openLanguageBrain(ctx, env, args[0], f.open, f.language.Local)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, o.close(ctx)) }()
+	defer func() { err = errors.Join(err, conn.close(ctx)) }()
 	if brain.Manifest().Task != abi.TaskChat {
 		return usage.Errorf("Brain %s does not chat; use `cerberus ask %[1]s`", display.Plain(brain.Name()))
 	}
-	if err := g.noticeCost(o, brain, f.language); err != nil {
+	if err := noticeCost(env, conn, brain, f.language); err != nil {
 		return err
 	}
-	slot, source := o.gateway.ChatSlot(), o.gateway.ChatSource(brain, f.language, nil)
+	slot, source := conn.gateway.ChatSlot(), conn.gateway.ChatSource(brain, f.language, nil)
 	// A node that is not told of the end books the work by itself.
 	defer func() { _ = slot.Close(ctx) }()
 	if err := slot.Load(ctx, source); err != nil {
 		return err
 	}
 	if f.serve {
-		o.progress.done()
-		return g.serveChat(ctx, f.server, openai.Config{
+		conn.progress.done()
+		return serveChat(ctx, env, f.server, openai.Config{
 			Slot: slot, Source: source, Name: brain.Name(), Defaults: f.answer,
 		})
 	}
 	t := &conversation{
-		globals: g, progress: o.progress, brain: brain, slot: slot, source: source, flags: f,
+		Env: env, progress: conn.progress, brain: brain, slot: slot, source: source, flags: f,
 	}
 	if err := t.begin(); err != nil {
 		return err
@@ -185,8 +182,8 @@ func (g *globals) chat(c *cobra.Command, args []string, f *chatFlags) (err error
 	return t.loop(ctx)
 }
 
-func readPrompt(g *globals, args []string) (string, error) {
-	raw, err := input.ReadRequest(g.in, args)
+func readPrompt(env *Env, args []string) (string, error) {
+	raw, err := input.ReadRequest(env.in, args)
 	if err != nil {
 		return "", err
 	}
@@ -197,114 +194,5 @@ func readPrompt(g *globals, args []string) (string, error) {
 	if strings.TrimSpace(text) == "" {
 		return "", usage.Errorf("the prompt is empty")
 	}
-	return strings.TrimSuffix(text, "\n"), g.noticeFile(args)
-}
-
-// openLanguageBrain opens a Brain of the cluster, or a built one if ref names a module file.
-func (g *globals) openLanguageBrain(
-	ctx context.Context, ref string, opts client.OpenOptions, local bool,
-) (o *opened, brain *client.Brain, err error) {
-	base, isFile := strings.CutSuffix(ref, ".wasm")
-	switch {
-	case strings.HasSuffix(strings.ToLower(ref), ".gguf"):
-		return nil, nil, usage.Errorf("%s: GGUF files are not read; import the model's safetensors "+
-			"repository with `cerberus brain import OWNER/NAME`", display.Plain(ref))
-	case !isFile && strings.Contains(ref, "/"):
-		return nil, nil, usage.Errorf("%s is not a valid Brain name; to use a model's directory or "+
-			"repository, run `cerberus brain import` on it first", display.Plain(ref))
-	case isFile && !local:
-		return nil, nil, usage.Errorf("%s is a file: add --local, or publish it and give the Brain's name",
-			display.Plain(ref))
-	case isFile:
-		o, err = g.open(ctx)
-	default:
-		o, err = g.openReady(ctx)
-	}
-	if err != nil {
-		return nil, nil, err
-	}
-	if isFile {
-		if err = g.setGateway(o, opts); err == nil {
-			brain, err = OpenBuilt(ctx, o, base)
-		}
-	} else {
-		brain, err = g.openBrain(ctx, o, ref, opts)
-	}
-	if refused, ok := errors.AsType[*client.RPCError](err); ok && gateway.IsUnknownBrain(err) {
-		refused.Field, refused.Fix = "", "List them with `cerberus brains`"
-	}
-	if err != nil {
-		return nil, nil, errors.Join(err, o.close(ctx))
-	}
-	return o, brain, nil
-}
-
-func OpenBuilt(ctx context.Context, o *opened, base string) (*client.Brain, error) {
-	module, err := userfile.Read(base+".wasm", abi.ModuleBytesMax)
-	if err != nil {
-		return nil, err
-	}
-	m, err := abi.ModuleManifest(module)
-	if err != nil {
-		return nil, usage.Wrap(err)
-	}
-	var model []byte
-	if m.IsLanguage() {
-		info, err := os.Stat(base + ".model")
-		if err == nil && info.Size() != m.Model.Size() {
-			err = fmt.Errorf("%s has %d bytes instead of %d; import or build the Brain again",
-				display.Plain(base+".model"), info.Size(), m.Model.Size())
-		}
-		if err == nil {
-			model, err = os.ReadFile(base + ".model")
-		}
-		if err != nil {
-			return nil, usage.Wrap(err)
-		}
-	}
-	return o.OpenBuilt(ctx, module, model)
-}
-
-// noticeCost states the traffic and the downloads of a language Brain.
-func (g *globals) noticeCost(o *opened, brain *client.Brain, opts client.LanguageOptions) error {
-	cost, err := brain.LanguageCost()
-	if err != nil {
-		return err
-	}
-	o.progress.done()
-	g.note(costNotice(display.Plain(brain.Name()), cost, opts))
-	return nil
-}
-
-// localAdviceBytes is the memory up to which a model is small enough to recommend --local.
-const localAdviceBytes = 4 << 30
-
-func costNotice(name string, cost client.LanguageCost, opts client.LanguageOptions) string {
-	if opts.Local {
-		if cost.Downloaded {
-			return ""
-		}
-		return fmt.Sprintf("downloading %s once: %s", name, display.Megabytes(cost.ModelBytes))
-	}
-	traffic := cost.TokenBytes
-	if opts.KeepHints {
-		traffic -= cost.HintBytes / gateway.BlockTokens
-	}
-	text := fmt.Sprintf("%s: the text stays on this machine; padding included, each token takes %s "+
-		"of traffic", name, display.Megabytes(traffic))
-	if !cost.Enrolled {
-		text += fmt.Sprintf("\nfirst use: reading the model once (%s) to derive the keys that check the "+
-			"node", display.Megabytes(cost.ModelBytes))
-		if cost.LocalMemoryBytes < localAdviceBytes {
-			text += "\nthis model is small: --local gives the same answers faster, without a node"
-		}
-	}
-	return text
-}
-
-// note writes a notice to standard error, unless it is empty or notices are suppressed.
-func (g *globals) note(text string) {
-	if text != "" && !g.quiet {
-		fmt.Fprintln(g.err, text)
-	}
+	return strings.TrimSuffix(text, "\n"), env.noticeFile(args)
 }

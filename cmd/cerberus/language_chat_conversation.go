@@ -20,8 +20,8 @@ import (
 
 // conversation is the state of the chat command.
 type conversation struct {
-	*globals
-	progress *progress
+	*Env
+	progress *Progress
 	brain    *client.Brain
 	slot     *gateway.ChatSlot
 	source   gateway.ChatSource
@@ -86,7 +86,7 @@ func (t *conversation) userMessages(text string) []client.Message {
 func (t *conversation) answer(ctx context.Context, messages []client.Message) error {
 	out := &chatOutput{out: t.out, progress: t.progress}
 	opts := t.flags.answer
-	if !t.json && !opts.Strict {
+	if !t.JSON && !opts.Strict {
 		opts.OnText = out.write
 	}
 	var abort context.Context
@@ -121,7 +121,7 @@ func (t *conversation) answer(ctx context.Context, messages []client.Message) er
 	}
 	t.addTurn(messages, reply.ChatReply)
 	return errors.Join(ctx.Err(), t.held.add(func() (err error) {
-		if opts.Strict && !t.json {
+		if opts.Strict && !t.JSON {
 			out.write(reply.Text)
 			out.endLine()
 		}
@@ -162,7 +162,7 @@ func (t *conversation) report(
 	if t.flags.language.Local {
 		attestation = client.AttestationLocal
 	}
-	if t.json {
+	if t.JSON {
 		return t.printJSON(struct {
 			*client.ChatReply
 

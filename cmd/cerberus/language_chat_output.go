@@ -18,7 +18,7 @@ import (
 // chatOutput prints one answer, with progress before and after its text.
 type chatOutput struct {
 	out      io.Writer
-	progress *progress
+	progress *Progress
 	muted    atomic.Bool
 	// failed, if not nil, is called when the text cannot be written.
 	failed func()

@@ -53,7 +53,7 @@ func (f *serveFlags) check() error {
 
 // serveChat serves an OpenAI-compatible API until ctx ends. It adds the key, the port and the
 // callbacks to config.
-func (g *globals) serveChat(ctx context.Context, f serveFlags, config openai.Config) error {
+func serveChat(ctx context.Context, env *Env, f serveFlags, config openai.Config) error {
 	key, generated, err := apikeys.FromEnvironment()
 	if err != nil {
 		return err
@@ -72,11 +72,11 @@ func (g *globals) serveChat(ctx context.Context, f serveFlags, config openai.Con
 	config.Warn = func(warning string) {
 		mu.Lock()
 		defer mu.Unlock()
-		fmt.Fprintf(g.err, "warning: %s\n", warning)
+		fmt.Fprintf(env.err, "warning: %s\n", warning)
 	}
 	at := endpoint{BaseURL: "http://" + listener.Addr().String() + "/v1", Model: config.Name}
 	at.Key = generated
-	if err := g.printEndpoint(at); err != nil {
+	if err := printEndpoint(env, at); err != nil {
 		return errors.Join(err, listener.Close())
 	}
 	return openai.Serve(ctx, listener, config)
@@ -102,14 +102,14 @@ In Python:
 Press Ctrl-C to stop.
 `
 
-func (g *globals) printEndpoint(e endpoint) error {
+func printEndpoint(env *Env, e endpoint) error {
 	switch {
-	case g.json:
-		return g.printJSON(e)
+	case env.JSON:
+		return env.printJSON(e)
 	case e.Key == "":
-		return g.printf(endpointText, e.BaseURL, "the value of "+apikeys.Variable, e.Model, "openai, os",
+		return env.printf(endpointText, e.BaseURL, "the value of "+apikeys.Variable, e.Model, "openai, os",
 			`os.environ["`+apikeys.Variable+`"]`)
 	default:
-		return g.printf(endpointText, e.BaseURL, e.Key, e.Model, "openai", strconv.Quote(e.Key))
+		return env.printf(endpointText, e.BaseURL, e.Key, e.Model, "openai", strconv.Quote(e.Key))
 	}
 }

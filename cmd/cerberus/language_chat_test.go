@@ -121,7 +121,7 @@ func execute(t *testing.T, input string, args ...string) (stdout, stderr string,
 
 func TestAnswerIsInertInTerminals(t *testing.T) {
 	var out strings.Builder
-	o := &chatOutput{out: &out, progress: new(progress)}
+	o := &chatOutput{out: &out, progress: new(Progress)}
 	o.write("a\x1b]8;;x\x07\u009b2J\r\n\tb\u202ec é\u200dß")
 	o.endLine()
 	if want := "a\ufffd]8;;x\ufffd\ufffd2J\n\tb\ufffdc é\u200dß\n"; out.String() != want {
@@ -135,7 +135,7 @@ func (w failingWriter) Write([]byte) (int, error) { return 0, w.err }
 
 func TestClosedPipeEndsOnlyTheText(t *testing.T) {
 	for _, err := range []error{syscall.EPIPE, syscall.ENOSPC} {
-		o := &chatOutput{out: failingWriter{err}, progress: new(progress)}
+		o := &chatOutput{out: failingWriter{err}, progress: new(Progress)}
 		o.write("text")
 		if !o.muted.Load() || (o.err == nil) != errors.Is(err, syscall.EPIPE) {
 			t.Errorf("%v: muted %t, error %v", err, o.muted.Load(), o.err)
@@ -189,8 +189,8 @@ func TestTrafficIsConfirmed(t *testing.T) {
 	} {
 		var out strings.Builder
 		c := &conversation{
-			globals:  new(globals),
-			progress: new(progress), flags: &chatFlags{confirm: 100},
+			Env:      new(Env),
+			progress: new(Progress), flags: &chatFlags{confirm: 100},
 		}
 		c.in, c.err = strings.NewReader(tt.input), &out
 		err := c.confirmTraffic(t.Context(), client.ChatTraffic{Least: tt.least}, tt.terminal)

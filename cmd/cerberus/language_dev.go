@@ -15,8 +15,8 @@ const modelUsage = "language model to add: a name on the Hugging Face Hub, a dir
 
 // readModels returns the Brains for the values of --model. Their names must differ from each other
 // and from those of the other Brains, because a name selects a slot.
-func (g *globals) readModels(
-	ctx context.Context, sources []string, others []plugins.Brain,
+func readModels(
+	ctx context.Context, env *Env, sources []string, others []plugins.Brain,
 ) ([]plugins.Brain, error) {
 	taken := make(map[string]bool)
 	for _, b := range others {
@@ -26,7 +26,7 @@ func (g *globals) readModels(
 	}
 	var models []plugins.Brain
 	for _, source := range sources {
-		b, err := g.readModel(ctx, source)
+		b, err := readModel(ctx, env, source)
 		if err != nil {
 			return nil, err
 		}
@@ -44,7 +44,7 @@ func (g *globals) readModels(
 }
 
 // readModel reads a built Brain, or imports a model into the cache under --home.
-func (g *globals) readModel(ctx context.Context, source string) (plugins.Brain, error) {
+func readModel(ctx context.Context, env *Env, source string) (plugins.Brain, error) {
 	if filepath.Ext(source) == ".wasm" {
 		b, err := plugins.ReadBrain(source)
 		if err != nil {
@@ -52,13 +52,13 @@ func (g *globals) readModel(ctx context.Context, source string) (plugins.Brain, 
 		}
 		return b, nil
 	}
-	home, err := g.homeDir()
+	home, err := env.homeDir()
 	if err != nil {
 		return plugins.Brain{}, err
 	}
-	p := newProgress(g)
+	p := newProgress(env)
 	defer p.done()
-	dir, o, err := g.findLanguageModel(ctx, source, 0, p)
+	dir, o, err := findLanguageModel(ctx, env, source, 0, p)
 	if err != nil {
 		return plugins.Brain{}, err
 	}

@@ -21,7 +21,7 @@ func TestImportLanguageModel(t *testing.T) {
 	command := func(args ...string) (int, string) {
 		var text bytes.Buffer
 		args = append([]string{"brain", "import", "--home", t.TempDir(), "--out", out}, args...)
-		return run(t.Context(), args, streams{out: &text, err: &text}), text.String()
+		return run(t.Context(), args, Streams{out: &text, err: &text}), text.String()
 	}
 	for _, test := range []struct {
 		args []string
@@ -82,7 +82,7 @@ func TestDevModels(t *testing.T) {
 	}
 	var text bytes.Buffer
 	args = slices.Concat([]string{"dev"}, args, []string{"--model", cached[0]})
-	code := run(t.Context(), args, streams{out: &text, err: &text})
+	code := run(t.Context(), args, Streams{out: &text, err: &text})
 	if code != exitUsage || !strings.Contains(text.String(), "already named llama") {
 		t.Errorf("two models of one name: exit code %d: %s", code, &text)
 	}

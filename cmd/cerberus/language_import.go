@@ -2,7 +2,6 @@ package main
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -12,22 +11,17 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/language/convert"
-	"github.com/cerberus-host/cerberus/cmd/internal/language/hub"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
 
-// renderTemplate is the name of the hidden command that runs a model's chat template.
-const renderTemplate = "render-template"
-
 // newRenderTemplate returns the command of the process in which an import renders a chat template,
 // so that a template can neither hang nor crash the import.
-func newRenderTemplate(g *globals) *cobra.Command {
+func newRenderTemplate(env *Env) *cobra.Command {
 	return &cobra.Command{
 		Use: renderTemplate, Hidden: true, Args: cobra.NoArgs,
-		RunE: func(*cobra.Command, []string) error { return convert.RenderChild(g.in, g.out) },
+		RunE: func(*cobra.Command, []string) error { return convert.RenderChild(env.in, env.out) },
 	}
 }
 
@@ -58,93 +52,8 @@ func checkImportSource(source string) error {
 	return nil
 }
 
-// isModelFile reports whether a file stands for the language model in its directory.
-func isModelFile(name string) bool {
-	return filepath.Base(name) == convert.ConfigFile || filepath.Ext(name) == ".safetensors"
-}
-
-// findLanguageModel returns the directory of a model and the options to import it. A source that is
-// not a local path is downloaded into the cache under --home; bytesMax is that of [hub.Options].
-func (g *globals) findLanguageModel(
-	ctx context.Context, source string, bytesMax int64, p *progress,
-) (dir string, o convert.Options, err error) {
-	if err := convert.RefuseGGUF(source); err != nil {
-		return "", o, usage.Wrap(err)
-	}
-	self, err := os.Executable()
-	if err != nil {
-		return "", o, fmt.Errorf("find this program: %w", err)
-	}
-	o.Renderer, o.Notice = []string{self, renderTemplate}, g.importNotice(p)
-	o.Progress = func(done, total int64) {
-		p.event(client.Event{Phase: "quantise", Done: done, Total: total})
-	}
-	switch info, err := os.Stat(source); {
-	case err == nil && info.IsDir():
-		return source, o, nil
-	case err == nil && isModelFile(source):
-		return filepath.Dir(source), o, nil
-	case err == nil:
-		return "", o, usage.Errorf("%s is a file: name the model's directory, which has %s", source,
-			convert.ConfigFile)
-	}
-	snapshot, err := g.download(ctx, source, bytesMax, p)
-	o.Source, _, _ = strings.Cut(source, "@")
-	o.Commit, o.Licence = snapshot.Commit, snapshot.Licence
-	return snapshot.Dir, o, err
-}
-
-// importNotice returns a function that prints a sentence in the place of the progress line.
-func (g *globals) importNotice(p *progress) func(string) {
-	return func(text string) {
-		if p.done(); !g.quiet {
-			fmt.Fprintln(g.err, text)
-		}
-	}
-}
-
-func (g *globals) download(
-	ctx context.Context, name string, bytesMax int64, p *progress,
-) (hub.Snapshot, error) {
-	home, err := g.homeDir()
-	if err != nil {
-		return hub.Snapshot{}, err
-	}
-	defer p.done()
-	cache := filepath.Join(home, "cache", "downloads")
-	snapshot, err := hub.Fetch(ctx, name, hub.Options{
-		CacheDir: cache, BytesMax: bytesMax, Notice: g.importNotice(p),
-		Announce: func(s hub.Snapshot) error {
-			if !g.quiet {
-				fmt.Fprintf(g.err, "downloading %s (%s, licence %s) to %s\n", name, display.Megabytes(s.Bytes),
-					display.Plain(cmp.Or(s.Licence, "unknown")), cache)
-			}
-			return nil
-		},
-		Progress: func(done, total int64) {
-			p.event(client.Event{Phase: "download", Done: done, Total: total})
-		},
-	}.WithEnvironment())
-	switch {
-	case errors.Is(err, hub.ErrName):
-		err = usage.Errorf("%.200q is neither a directory nor a name on the Hugging Face Hub, such as "+
-			"HuggingFaceTB/SmolLM2-135M-Instruct", name)
-	case errors.Is(err, hub.ErrNotFound), errors.Is(err, hub.ErrNoWeights):
-		err = usage.Wrap(err)
-	}
-	return snapshot, err
-}
-
-// importError makes the refusal of a model a usage error.
-func importError(err error) error {
-	if errors.Is(err, convert.ErrModel) {
-		return usage.Wrap(err)
-	}
-	return err
-}
-
 // importLanguageModel is `brain import` for a language model.
-func (g *globals) importLanguageModel(c *cobra.Command, source, name, out string) error {
+func importLanguageModel(env *Env, c *cobra.Command, source, name, out string) error {
 	for _, flag := range []string{
 		"label", "columns", "ignore", "labels", "agree", "params", "degree", "edges", "outside",
 		"explain", "sealed", "answer-bits", "summary", "bootstrap", "version", "garbled",
@@ -157,9 +66,9 @@ func (g *globals) importLanguageModel(c *cobra.Command, source, name, out string
 		return usage.Errorf("invalid --name %.80q: use up to %d letters, digits, _, - and .", name,
 			abi.NameBytesMax)
 	}
-	p := newProgress(g)
+	p := newProgress(env)
 	defer p.done()
-	dir, o, err := g.findLanguageModel(c.Context(), source, 0, p)
+	dir, o, err := findLanguageModel(c.Context(), env, source, 0, p)
 	if err != nil {
 		return err
 	}
@@ -169,10 +78,10 @@ func (g *globals) importLanguageModel(c *cobra.Command, source, name, out string
 	if err != nil {
 		return importError(err)
 	}
-	if !g.json {
-		return g.printf("%s", importSummary(b, o))
+	if !env.JSON {
+		return env.printf("%s", importSummary(b, o))
 	}
-	return g.printJSON(map[string]any{
+	return env.printJSON(map[string]any{
 		"name": b.Name, "task": b.Manifest.Task, "architecture": b.Architecture,
 		"chat_template": b.Templated, "context": b.Manifest.Inputs[0].Length,
 		"source": o.Source, "commit": o.Commit, "licence": o.Licence,

@@ -41,7 +41,7 @@ func TestImportSources(t *testing.T) {
 		t.Setenv("HF_HUB_OFFLINE", test.offline)
 		var text bytes.Buffer
 		code := run(t.Context(), []string{"brain", "import", "--home", dir, test.source},
-			streams{out: &text, err: &text})
+			Streams{out: &text, err: &text})
 		if code == exitOK || !strings.Contains(text.String(), test.says) {
 			t.Errorf("%+v: exit code %d:\n%s", test, code, &text)
 		}

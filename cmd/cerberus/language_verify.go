@@ -13,19 +13,19 @@ import (
 )
 
 // verifyChat replays a recorded conversation on this machine.
-func (g *globals) verifyChat(
-	ctx context.Context, name string, data []byte, sources []client.Source,
+func verifyChat(
+	ctx context.Context, env *Env, name string, data []byte, sources []client.Source,
 ) (err error) {
 	chat, err := record.Parse(data)
 	if err != nil {
 		return usage.Errorf("%s: %w", display.Plain(name), err)
 	}
-	o, err := g.open(ctx)
+	conn, err := env.open(ctx)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, o.close(ctx)) }()
-	brain, err := o.OpenStored(ctx, chat.Module, sources...)
+	defer func() { err = errors.Join(err, conn.close(ctx)) }()
+	brain, err := conn.OpenStored(ctx, chat.Module, sources...)
 	if errors.Is(err, client.ErrMissing) {
 		return fmt.Errorf("%w; `cerberus chat BRAIN --local </dev/null` downloads the Brain with its "+
 			"model", err)
@@ -40,14 +40,14 @@ func (g *globals) verifyChat(
 	if err := errors.Join(chat.Replay(ctx, l), l.Close(ctx)); err != nil {
 		return err
 	}
-	o.progress.done()
-	if g.json {
-		return g.printJSON(struct {
+	conn.progress.done()
+	if env.JSON {
+		return env.printJSON(struct {
 			Brain  string     `json:"brain"`
 			Module abi.Digest `json:"module"`
 			Turns  int        `json:"turns"`
 		}{brain.Name(), chat.Module, len(chat.Turns)})
 	}
-	return g.printf("replayed: Brain %s (%s) gives every recorded answer\n"+
+	return env.printf("replayed: Brain %s (%s) gives every recorded answer\n"+
 		"  this does not show that the conversation took place\n", display.Plain(brain.Name()), chat.Module)
 }

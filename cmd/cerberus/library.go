@@ -6,7 +6,7 @@ const libraryLong = `A library is a collection of texts that clients search with
 question or the results to the nodes. Build one, publish it, and search it with
 "cerberus ask NAME QUESTION". For details, see docs/other-uses/search.md.`
 
-func newLibrary(g *globals) *cobra.Command {
+func newLibrary(env *Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "library",
 		Short: "Build and publish text collections for private search",
@@ -15,6 +15,6 @@ func newLibrary(g *globals) *cobra.Command {
 			"  cerberus ask handbook \"who approves travel?\"",
 		Long: libraryLong,
 	}
-	c.AddCommand(newLibraryBuild(g), newLibraryPublish(g), newLibraryList(g), newLibraryRemove(g))
+	c.AddCommand(newLibraryBuild(env), newLibraryPublish(env), newLibraryList(env), newLibraryRemove(env))
 	return c
 }

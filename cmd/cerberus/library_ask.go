@@ -26,7 +26,7 @@ const shownWhole = 3
 type libraryFlags struct {
 	client.LibraryOptions
 
-	answer answerFlags
+	answer WriterFlags
 }
 
 func (f *libraryFlags) add(c *cobra.Command) {
@@ -79,12 +79,12 @@ func neither(notBrain, notLibrary error) error {
 }
 
 // askLibrary asks the library that args name; notBrain is why there is no Brain to ask.
-func (g *globals) askLibrary(
-	c *cobra.Command, o *opened, args []string, r input.Source, f *askFlags, write rag.Writer,
+func askLibrary(
+	env *Env, c *cobra.Command, conn *Conn, args []string, r input.Source, f *askFlags, write rag.Writer,
 	notBrain error,
 ) error {
 	// The other flags do not apply to a Brain that writes the answer.
-	if err := g.setGateway(o, client.OpenOptions{Payment: f.Payment}); err != nil {
+	if err := env.setGateway(conn, client.OpenOptions{Payment: f.Payment}); err != nil {
 		return err
 	}
 	ctx := c.Context()
@@ -92,27 +92,27 @@ func (g *globals) askLibrary(
 	question, misuse := libraryQuestion(c, args, r)
 	q := gateway.Query{
 		Library: args[0], Question: question, Options: f.library.LibraryOptions, Writer: write,
-		OnWrite:       func() { o.progress.event(client.Event{Phase: "writing the answer"}) },
-		AfterLastCall: func() { closeErr = o.close(ctx) },
+		OnWrite:       func() { conn.progress.event(client.Event{Phase: "writing the answer"}) },
+		AfterLastCall: func() { closeErr = conn.close(ctx) },
 	}
 	if misuse != nil {
-		if _, err := o.gateway.OpenLibrary(ctx, q); err != nil {
+		if _, err := conn.gateway.OpenLibrary(ctx, q); err != nil {
 			return neither(notBrain, err)
 		}
 		return misuse
 	}
-	found, err := o.gateway.Search(ctx, q)
+	found, err := conn.gateway.Search(ctx, q)
 	if found == nil {
 		return neither(notBrain, err)
 	}
 	err = errors.Join(err, closeErr)
-	o.progress.done()
+	conn.progress.done()
 	// The passages are printed even if the writer failed, since nodes would notice a retry.
-	if g.json {
-		return errors.Join(err, g.printJSON(found))
+	if env.JSON {
+		return errors.Join(err, env.printJSON(found))
 	}
-	return errors.Join(err, g.printFound(found.Found, found.Answer, found.Learned),
-		g.noticePrompt(found.Answer, len(found.Passages)))
+	return errors.Join(err, printFound(env, found.Found, found.Answer, found.Learned),
+		noticePrompt(env, found.Answer, len(found.Passages)))
 }
 
 // libraryQuestion returns the question of a command, or its usage error if args[0] is a library.
@@ -129,13 +129,13 @@ func libraryQuestion(c *cobra.Command, args []string, r input.Source) (string, e
 }
 
 // noticePrompt says if the writer of an answer did not get all passages.
-func (g *globals) noticePrompt(a *gateway.Written, passages int) error {
+func noticePrompt(env *Env, a *gateway.Written, passages int) error {
 	switch {
 	case a != nil && a.LeftOut > 0:
-		return g.noticeLine(fmt.Sprintf("  the model read the best %d of %d passages; raise "+
+		return env.noticeLine(fmt.Sprintf("  the model read the best %d of %d passages; raise "+
 			"--prompt-bytes for more", passages-a.LeftOut, passages))
 	case a != nil && a.Truncated:
-		return g.noticeLine("  the Brain read only the first passages")
+		return env.noticeLine("  the Brain read only the first passages")
 	default:
 		return nil
 	}
@@ -150,17 +150,17 @@ func writtenText(a *gateway.Written) string {
 }
 
 // printFound prints an answer, if one was written, the passages, and how they were found.
-func (g *globals) printFound(f *client.Found, answer *gateway.Written, learned string) error {
+func printFound(env *Env, f *client.Found, answer *gateway.Written, learned string) error {
 	if f.QuestionTruncated {
-		if err := g.noticeLine(truncatedLine); err != nil {
+		if err := env.noticeLine(truncatedLine); err != nil {
 			return err
 		}
 	}
-	if g.brief() {
-		return g.printf("%s", briefFound(f, answer, allowsBold()))
+	if env.brief() {
+		return env.printf("%s", briefFound(f, answer, allowsBold()))
 	}
 	if f.NoFit && len(f.Passages) > 0 {
-		if err := g.noticeLine(noFitLine); err != nil {
+		if err := env.noticeLine(noFitLine); err != nil {
 			return err
 		}
 	}
@@ -173,17 +173,17 @@ func (g *globals) printFound(f *client.Found, answer *gateway.Written, learned s
 	}
 	for i, p := range f.Passages {
 		b.WriteString(sourceLine(i, p))
-		if g.verbose {
+		if env.verbose {
 			fmt.Fprintf(&b, "     score %.2f\n%s", p.Score, matchedLine(p))
 		}
-		if g.verbose || i < shownWhole && answer == nil {
+		if env.verbose || i < shownWhole && answer == nil {
 			b.WriteString(indent(p.Text))
 		}
 	}
 	fmt.Fprintf(&b, "  %s\n%s", searched(f), refusedLines(f))
 	fmt.Fprintf(&b, "  the nodes learned: %s; sent %s, received %s\n", learned,
 		display.Kilobytes(f.Traffic.Sent), display.Kilobytes(f.Traffic.Received))
-	return g.printf("%s", b.String())
+	return env.printf("%s", b.String())
 }
 
 // sourceLine names the passage with index i.

@@ -31,9 +31,9 @@ func sampleFound() *client.Found {
 func printed(t *testing.T, f *client.Found, a *gateway.Written) string {
 	t.Helper()
 	var out strings.Builder
-	g := &globals{streams: streams{out: &out, err: io.Discard}}
+	env := &Env{Streams: Streams{out: &out, err: io.Discard}}
 	at := time.Date(2026, 12, 24, 18, 4, 0, 0, time.UTC)
-	if err := g.printFound(f, a, gateway.Learned(f, at)); err != nil {
+	if err := printFound(env, f, a, gateway.Learned(f, at)); err != nil {
 		t.Fatal(err)
 	}
 	// The day of publication is that of the reader's clock.
@@ -81,7 +81,7 @@ func TestFoundIsPrintedWithWhatItRestsOn(t *testing.T) {
 
 func TestLibraryRefusalsSayWhatToDo(t *testing.T) {
 	for want, err := range map[string]error{
-		"in quotes": askArguments(&cobra.Command{}, []string{"handbook", "who", "signs"}),
+		"in quotes": RequestArguments(&cobra.Command{}, []string{"handbook", "who", "signs"}),
 		"--name":    publishAdvice(&client.RPCError{Reason: "name_taken", Field: "name"}),
 	} {
 		if err == nil || !strings.Contains(err.Error(), want) {
@@ -126,9 +126,9 @@ func TestBriefFound(t *testing.T) {
 func TestTruncatedQuestionIsNoticed(t *testing.T) {
 	for truncated, want := range map[bool]string{false: "", true: truncatedLine + "\n"} {
 		var notices strings.Builder
-		g, f := &globals{streams: streams{out: io.Discard, err: &notices}}, sampleFound()
+		env, f := &Env{Streams: Streams{out: io.Discard, err: &notices}}, sampleFound()
 		f.QuestionTruncated = truncated
-		if err := g.printFound(f, nil, ""); err != nil || notices.String() != want {
+		if err := printFound(env, f, nil, ""); err != nil || notices.String() != want {
 			t.Errorf("got %q, %v; want %q", notices.String(), err, want)
 		}
 	}

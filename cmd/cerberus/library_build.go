@@ -35,7 +35,7 @@ const libraryFileEnd = ".library"
 
 // libraryBuild has the flags of the command.
 type libraryBuild struct {
-	g         *globals
+	g         *Env
 	name, out string
 	encoder   string
 	serial    uint64
@@ -60,8 +60,8 @@ type builtLibrary struct {
 	readReport
 }
 
-func newLibraryBuild(g *globals) *cobra.Command {
-	b := &libraryBuild{g: g, reader: documentReader{g: g}}
+func newLibraryBuild(env *Env) *cobra.Command {
+	b := &libraryBuild{g: env, reader: documentReader{g: env}}
 	c := &cobra.Command{
 		Use:   "build DOCS…",
 		Short: "Build a library from directories of documents",
@@ -189,7 +189,7 @@ func (b *libraryBuild) print(built *build.Built, found *extract.Found, bytes int
 	if built.Offline != nil {
 		offline = built.Offline.Error()
 	}
-	if b.g.json {
+	if b.g.JSON {
 		return b.g.printJSON(builtLibrary{
 			File: b.out, Bytes: bytes, Name: h.Name, Serial: h.Serial, Digest: h.Digest().String(),
 			Changed: changed, Documents: found.Documents, Passages: h.Passages,

@@ -29,7 +29,7 @@ const namedFilesMax = 5
 
 // documentReader reads the documents for "library build" and reports on them.
 type documentReader struct {
-	g       *globals
+	g       *Env
 	list    bool
 	options extract.Options
 }
@@ -61,7 +61,7 @@ func (r *documentReader) addFlags(c *cobra.Command) {
 }
 
 func (r *documentReader) read(
-	ctx context.Context, from []string, p *progress,
+	ctx context.Context, from []string, p *Progress,
 ) (*extract.Found, error) {
 	o := r.options
 	if err := o.Validate(); err != nil {
@@ -79,7 +79,7 @@ func (r *documentReader) printList(ctx context.Context, from []string) error {
 	if err != nil {
 		return err
 	}
-	if r.g.json {
+	if r.g.JSON {
 		return r.g.printJSON(newReadReport(found))
 	}
 	return r.printReport(found)
@@ -94,7 +94,7 @@ func (r *documentReader) emptyError(found *extract.Found, from []string) error {
 // printReport names the files that were read and those that were left out: all of them with --list,
 // and otherwise a few for each reason.
 func (r *documentReader) printReport(found *extract.Found) error {
-	if r.g.json {
+	if r.g.JSON {
 		return nil
 	}
 	var out strings.Builder

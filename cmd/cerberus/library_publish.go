@@ -26,14 +26,14 @@ version is still served for seven days.
 
 Anyone who may search a library can read all of it.`
 
-func newLibraryPublish(g *globals) *cobra.Command {
+func newLibraryPublish(env *Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "publish FILE",
 		Short:   "Publish a library to the cluster (authors)",
 		Long:    libraryPublishLong,
 		Example: "  cerberus library publish handbook.library",
 		Args:    cobra.ExactArgs(1),
-		RunE: g.withClient(func(ctx context.Context, o *opened, args []string) (err error) {
+		RunE: env.withClient(func(ctx context.Context, conn *Conn, args []string) (err error) {
 			f, err := os.Open(args[0])
 			if err != nil {
 				return usage.Wrap(fmt.Errorf("open library: %w", err))
@@ -48,20 +48,20 @@ func newLibraryPublish(g *globals) *cobra.Command {
 					"`cerberus library build` writes", args[0]))
 
 			}
-			record, err := o.PublishLibrary(ctx, f, info.Size())
+			record, err := conn.PublishLibrary(ctx, f, info.Size())
 			if err != nil {
 				return publishAdvice(err)
 			}
-			o.progress.done()
+			conn.progress.done()
 			row := newLibraryRow(record)
-			if g.json {
-				return g.printJSON(row)
+			if env.JSON {
+				return env.printJSON(row)
 			}
-			return g.printf("%s  serial %d can be asked: cerberus ask %q \"…\"\n", display.Plain(row.Name),
+			return env.printf("%s  serial %d can be asked: cerberus ask %q \"…\"\n", display.Plain(row.Name),
 				row.Serial, row.Name)
 		}),
 	}
-	g.addWait(c)
+	env.addWait(c)
 	return c
 }
 
@@ -102,32 +102,32 @@ func newLibraryRow(l *cerberusv1.LibraryRecord) libraryRow {
 	}
 }
 
-func newLibraryList(g *globals) *cobra.Command {
+func newLibraryList(env *Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "list", Short: "List the published libraries", Args: cobra.NoArgs,
 		Example: "  cerberus library list",
-		RunE: g.withClient(func(ctx context.Context, o *opened, _ []string) error {
-			list, err := o.Libraries(ctx)
+		RunE: env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+			list, err := conn.Libraries(ctx)
 			if err != nil {
 				return err
 			}
-			o.progress.done()
+			conn.progress.done()
 			rows := make([]libraryRow, 0, len(list))
 			for _, l := range list {
 				rows = append(rows, newLibraryRow(l))
 			}
-			if g.json {
-				return g.printJSON(rows)
+			if env.JSON {
+				return env.printJSON(rows)
 			}
 			t := newTable("library", "serial", "published", "size", "author")
 			for _, r := range rows {
-				t.row(r.Name, r.Serial, r.Published, display.Megabytes(r.Bytes), r.Author)
+				t.Row(r.Name, r.Serial, r.Published, display.Megabytes(r.Bytes), r.Author)
 			}
-			return t.print(g)
+			return t.print(env)
 		}),
 	}
-	g.addWait(c)
-	g.addStale(c)
+	env.addWait(c)
+	env.addStale(c)
 	return c
 }
 
@@ -135,15 +135,15 @@ const libraryRemoveLong = `Remove withdraws all versions of a library and frees 
 library's author or an admin may remove it. Clients keep any texts that they
 have already read.`
 
-func newLibraryRemove(g *globals) *cobra.Command {
+func newLibraryRemove(env *Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "remove NAME", Short: "Remove a library from the cluster (authors, admins)",
 		Example: "  cerberus library remove handbook",
 		Long:    libraryRemoveLong, Args: cobra.ExactArgs(1),
-		RunE: g.withClient(func(ctx context.Context, o *opened, args []string) error {
-			return o.RemoveLibrary(ctx, args[0])
+		RunE: env.withClient(func(ctx context.Context, conn *Conn, args []string) error {
+			return conn.RemoveLibrary(ctx, args[0])
 		}),
 	}
-	g.addWait(c)
+	env.addWait(c)
 	return c
 }

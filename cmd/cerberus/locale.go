@@ -2,12 +2,8 @@ package main
 
 import (
 	"cmp"
-	"fmt"
 	"os"
 	"strings"
-
-	"github.com/cerberus-host/cerberus/abi/about"
-	"github.com/cerberus-host/cerberus/cmd/internal/display"
 )
 
 // userLanguage is the tag of the language that the user wants to read, as the environment has it:
@@ -20,15 +16,4 @@ func userLanguage() string {
 		return ""
 	}
 	return strings.ReplaceAll(language, "_", "-")
-}
-
-// noticeIgnored tells on standard error that a Brain's texts are damaged.
-func (g *globals) noticeIgnored(words about.Words) error {
-	if words.Problem == "" || g.quiet {
-		return nil
-	}
-	if _, err := fmt.Fprintln(g.err, display.Plain(words.Problem)); err != nil {
-		return fmt.Errorf("write notice: %w", err)
-	}
-	return nil
 }

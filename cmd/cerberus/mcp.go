@@ -35,23 +35,23 @@ const mcpExample = `  cerberus --home ~/agent role whoami    # create the agent'
   cerberus account allow 0x9a…41 --monthly 20 --max-price 0.05
   cerberus --home ~/agent mcp --budget 2 --library handbook`
 
-func newMCP(g *globals) *cobra.Command {
-	flags := gatewayFlags{allowanceOnly: true}
-	o := mcp.Options{Version: g.Version, Now: time.Now}
+func newMCP(env *Env) *cobra.Command {
+	flags := GatewayFlags{allowanceOnly: true}
+	o := mcp.Options{Version: env.Version, Now: time.Now}
 	c := &cobra.Command{
 		Use: "mcp", Short: "Let an AI agent ask Brains, over the Model Context Protocol",
 		Annotations: usualFlags("budget", "library", "max-price", "payer"),
 		Long:        mcpLong, Example: mcpExample, Args: cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error { return g.serveMCP(c.Context(), &flags, o) },
+		RunE: func(c *cobra.Command, _ []string) error { return serveMCP(c.Context(), env, &flags, o) },
 	}
-	flags.add(g, c)
+	flags.add(env, c)
 	c.Flags().StringArrayVar(&o.Libraries, "library", nil,
 		"library that the agent may search (repeatable)")
 	c.Flags().Lookup("max-price").Usage = "price limit per question (default: that of the allowance)"
 	return c
 }
 
-func (g *globals) serveMCP(ctx context.Context, flags *gatewayFlags, o mcp.Options) (err error) {
+func serveMCP(ctx context.Context, env *Env, flags *GatewayFlags, o mcp.Options) (err error) {
 	for _, name := range o.Libraries {
 		if !abi.ValidName(name) {
 			return usage.Errorf("--library %.80q is not the name of a library; see `cerberus library list`", name)
@@ -61,38 +61,38 @@ func (g *globals) serveMCP(ctx context.Context, flags *gatewayFlags, o mcp.Optio
 	if len(o.Libraries) > 0 && len(flags.open.Regions) > 0 {
 		return usage.Errorf("--region does not limit where a library is searched; omit it or --library")
 	}
-	if samePath(g.home, defaultHome()) {
+	if samePath(env.Home, defaultHome()) {
 		return usage.Errorf("%s holds your own key, and an agent needs a separate one; name another "+
-			"directory, as in `cerberus --home ~/agent mcp`", g.home)
+			"directory, as in `cerberus --home ~/agent mcp`", env.Home)
 	}
-	if g.identity != "" && g.identity == os.Getenv("CERBERUS_IDENTITY") {
+	if env.identity != "" && env.identity == os.Getenv("CERBERUS_IDENTITY") {
 		return usage.Errorf("an agent needs a separate key, and must not inherit CERBERUS_IDENTITY; unset it")
 	}
-	if strings.HasPrefix(g.home, "~") {
-		return usage.Errorf("--home %q was not expanded by a shell; write the path in full", g.home)
+	if strings.HasPrefix(env.Home, "~") {
+		return usage.Errorf("--home %q was not expanded by a shell; write the path in full", env.Home)
 	}
 	ctx, cancel := withParent(ctx)
 	defer cancel()
-	gw, err := g.openGateway(ctx, flags)
+	gw, err := env.openGateway(ctx, flags)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, gw.close(ctx)) }()
-	if !g.quiet { // hosts keep standard error as the server's log
-		fmt.Fprintf(g.err, "serving MCP as %s, with a budget of %s units\n", gw.Client().Address(),
+	if !env.quiet { // hosts keep standard error as the server's log
+		fmt.Fprintf(env.err, "serving MCP as %s, with a budget of %s units\n", gw.Client().Address(),
 			gw.Budget().Limit)
 	}
 	var check sync.WaitGroup
 	defer check.Wait()
 	defer cancel()
-	check.Go(func() { g.warnOfLibraries(ctx, gw.Client(), o.Libraries) })
-	return mcp.Serve(ctx, gw, o, g.in, g.out)
+	check.Go(func() { warnOfLibraries(ctx, env, gw.Client(), o.Libraries) })
+	return mcp.Serve(ctx, gw, o, env.in, env.out)
 }
 
 // warnOfLibraries reports the names that the cluster has no library for. It says nothing if the
 // node does not answer, since the tools report that.
-func (g *globals) warnOfLibraries(ctx context.Context, c *client.Client, names []string) {
-	if len(names) == 0 || g.quiet {
+func warnOfLibraries(ctx context.Context, env *Env, c *client.Client, names []string) {
+	if len(names) == 0 || env.quiet {
 		return
 	}
 	published, err := gateway.Libraries(ctx, c)
@@ -105,7 +105,7 @@ func (g *globals) warnOfLibraries(ctx context.Context, c *client.Client, names [
 	}
 	for _, name := range names {
 		if !known[name] {
-			fmt.Fprintf(g.err, "warning: the cluster has no library %q; see `cerberus library list`\n", name)
+			fmt.Fprintf(env.err, "warning: the cluster has no library %q; see `cerberus library list`\n", name)
 		}
 	}
 }

@@ -56,7 +56,7 @@ func TestMCP(t *testing.T) {
 		t.Helper()
 		var out, log strings.Builder
 		args = append(args, "--home", home, "--node", node.URL)
-		if run(t.Context(), args, streams{strings.NewReader(""), &out, &log}) != exitOK {
+		if run(t.Context(), args, Streams{strings.NewReader(""), &out, &log}) != exitOK {
 			t.Fatalf("%q: %s", args, &log)
 		}
 		return strings.TrimSpace(out.String())
@@ -113,13 +113,13 @@ func TestMCP(t *testing.T) {
 func checkLibraryWarning(t *testing.T, home, node string) {
 	t.Helper()
 	var log strings.Builder
-	g := &globals{streams: streams{err: &log}, home: home, node: node}
-	o, err := g.open(t.Context())
+	env := &Env{Streams: Streams{err: &log}, Home: home, node: node}
+	conn, err := env.open(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer o.close(t.Context())
-	g.warnOfLibraries(t.Context(), o.Client, []string{"hanbdook"})
+	defer conn.close(t.Context())
+	warnOfLibraries(t.Context(), env, conn.Client, []string{"hanbdook"})
 	if !strings.Contains(log.String(), `no library "hanbdook"`) {
 		t.Errorf("no warning of a misspelt library: %q", &log)
 	}

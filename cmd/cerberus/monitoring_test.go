@@ -127,7 +127,7 @@ func TestMonitoringAdviceExists(t *testing.T) {
 		"internal/health/survey.go", "internal/health/seals.go",
 	} {
 		for _, m := range command.FindAllStringSubmatch(repositoryText(t, file), -1) {
-			c, rest, err := newRoot(streams{}).Find(strings.Fields(m[1]))
+			c, rest, err := newRoot(Streams{}).Find(strings.Fields(m[1]))
 			if err != nil || c.HasSubCommands() && len(rest) > 0 {
 				t.Errorf("%s: there is no command `cerberus%s`", file, m[1])
 			}

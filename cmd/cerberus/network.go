@@ -21,28 +21,28 @@ Units are the cluster's internal currency: clients pay them for questions, and
 those who answer earn them. A new cluster is free: it has no units and only
 records receipts. Use "cerberus network use" to change that.`
 
-func newNetwork(g *globals) *cobra.Command {
+func newNetwork(env *Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "network", Short: "Show or change the cluster's payment rules and unit supply",
 		Example: "  cerberus network\n" +
 			"  cerberus network use market --dry-run",
 		Long: networkLong, Args: cobra.NoArgs,
-		RunE: g.withClient(func(ctx context.Context, o *opened, _ []string) error {
-			n, err := o.Network(ctx)
+		RunE: env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+			n, err := conn.Network(ctx)
 			if err != nil {
 				return err
 			}
-			o.progress.done()
+			conn.progress.done()
 			v := newNetworkView(n)
-			if g.json {
-				return g.printJSON(v)
+			if env.JSON {
+				return env.printJSON(v)
 			}
-			return v.print(g)
+			return v.print(env)
 		}),
 	}
-	g.addWait(c)
-	g.addStale(c)
-	c.AddCommand(newNetworkUse(g), newNetworkIssue(g), newNetworkCheckpoint(g))
+	env.addWait(c)
+	env.addStale(c)
+	c.AddCommand(newNetworkUse(env), newNetworkIssue(env), newNetworkCheckpoint(env))
 	return c
 }
 
@@ -112,7 +112,7 @@ func newNetworkView(n *cerberusv1.GetNetworkResponse) *networkView {
 	return v
 }
 
-func (v *networkView) print(g *globals) error {
+func (v *networkView) print(env *Env) error {
 	lines := [][2]string{{"rules", v.Preset}}
 	for _, m := range v.Terms.meaning() {
 		lines = append(lines, [2]string{"", m})
@@ -136,7 +136,7 @@ func (v *networkView) print(g *globals) error {
 	}
 	lines = append(lines, [2]string{"receipts", fmt.Sprint(v.Receipts)})
 	for _, l := range lines {
-		if err := g.printf("%-10s%s\n", l[0], display.Plain(l[1])); err != nil {
+		if err := env.printf("%-10s%s\n", l[0], display.Plain(l[1])); err != nil {
 			return err
 		}
 	}

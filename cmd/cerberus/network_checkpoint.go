@@ -25,31 +25,31 @@ change it, such as on a blockchain or in a repository, and keep the file.
 "cerberus verify RECEIPT --checkpoint FILE" then checks offline that a receipt
 belongs to the same history. The file reveals no names or amounts.`
 
-func newNetworkCheckpoint(g *globals) *cobra.Command {
+func newNetworkCheckpoint(env *Env) *cobra.Command {
 	var out string
 	c := &cobra.Command{
 		Use: "checkpoint --out FILE", Short: "Save a signed root of all receipts", Long: checkpointLong,
 		Example: "  cerberus network checkpoint --out december.checkpoint",
 		Args:    cobra.NoArgs,
-		RunE: g.withClient(func(ctx context.Context, o *opened, _ []string) error {
+		RunE: env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
 			if out == "" {
 				return usage.Errorf("--out FILE is required")
 			}
-			now, data, err := o.ExportCheckpoint(ctx)
+			now, data, err := conn.ExportCheckpoint(ctx)
 			if err != nil {
 				return err
 			}
 			if err := userfile.Create(out, data, 0o644); err != nil {
 				return err
 			}
-			if o.progress.done(); g.json {
-				return g.printJSON(newCheckpointView(out, &now.Checkpoint))
+			if conn.progress.done(); env.JSON {
+				return env.printJSON(newCheckpointView(out, &now.Checkpoint))
 			}
-			return g.printf("wrote the checkpoint of %d receipts to %s; publish its digest:\n%s\n", now.Size,
+			return env.printf("wrote the checkpoint of %d receipts to %s; publish its digest:\n%s\n", now.Size,
 				out, now.SigningDigest())
 		}),
 	}
-	g.addWait(c)
+	env.addWait(c)
 	c.Flags().StringVarP(&out, "out", "o", "", "save the checkpoint to this new file (required)")
 	return c
 }
@@ -99,26 +99,26 @@ func historyError(err error) error {
 func CheckpointVerifier() Verifier {
 	return Verifier{
 		Accepts: func(e Evidence) bool { return history.Is(e.Data) },
-		Verify: func(g *globals, e Evidence) error {
-			return g.verifyCheckpoints(append(e.Checkpoints, e.Name))
+		Verify: func(env *Env, e Evidence) error {
+			return verifyCheckpoints(env, append(e.Checkpoints, e.Name))
 		},
 	}
 }
 
 // verifyCheckpoints prints the digests of checkpoints that belong to one history.
-func (g *globals) verifyCheckpoints(files []string) error {
+func verifyCheckpoints(env *Env, files []string) error {
 	_, views, err := readHistories(files)
 	if err != nil {
 		return err
 	}
-	if g.json {
-		return g.printJSON(views)
+	if env.JSON {
+		return env.printJSON(views)
 	}
 	t := newTable("CHECKPOINT", "RECEIPTS", "TIME", "DIGEST")
 	for _, v := range views {
-		t.row(display.Plain(v.File), v.Receipts, v.Time, v.Digest)
+		t.Row(display.Plain(v.File), v.Receipts, v.Time, v.Digest)
 	}
-	return cmp.Or(t.print(g), g.printf("The history is consistent. Compare with the published digests.\n"))
+	return cmp.Or(t.print(env), env.printf("The history is consistent. Compare with the published digests.\n"))
 }
 
 // checkHistory checks that a verified receipt belongs to the history of the checkpoints in some

@@ -33,7 +33,7 @@ const useLong = `Use switches the cluster to a preset of payment rules:
 Open questions finish under the previous rules. Once the cluster has units,
 validators are trusted with them; see docs/operate/payments.md.`
 
-func newNetworkUse(g *globals) *cobra.Command {
+func newNetworkUse(env *Env) *cobra.Command {
 	var dry bool
 	var values []string
 	var names []cobra.Completion
@@ -61,11 +61,11 @@ func newNetworkUse(g *globals) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
-			return g.useTerms(ctx, o, terms, own, dry)
+		return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+			return useTerms(ctx, env, conn, terms, own, dry)
 		})(c, nil)
 	}
-	g.addWait(c)
+	env.addWait(c)
 	c.Flags().BoolVar(&dry, "dry-run", false, "show the changes without applying them")
 	c.Flags().StringSliceVar(&values, "shares", nil,
 		"`percentages` of a price for owner, node, validators and fund, which add up to 100")
@@ -74,21 +74,21 @@ func newNetworkUse(g *globals) *cobra.Command {
 
 // useTerms sets some terms, or the current ones if those are nil, with own shares unless those are
 // nil.
-func (g *globals) useTerms(
-	ctx context.Context, o *opened, terms *cerberusv1.Terms, own *shares, dry bool,
+func useTerms(
+	ctx context.Context, env *Env, conn *Conn, terms *cerberusv1.Terms, own *shares, dry bool,
 ) error {
-	now, err := o.Network(ctx)
+	now, err := conn.Network(ctx)
 	if terms = cmp.Or(terms, now.GetTerms()); err == nil && own != nil {
 		terms, err = own.apply(terms)
 	}
 	if err == nil && !dry {
-		err = o.SetNetwork(ctx, terms)
+		err = conn.SetNetwork(ctx, terms)
 	}
 	if err != nil {
 		return err
 	}
-	o.progress.done()
-	return g.printChange(termsChange{
+	conn.progress.done()
+	return printChange(env, termsChange{
 		Changed: !dry, From: presetName(now.GetTerms()), To: presetName(terms),
 		Before: newTermsView(now.GetTerms()), After: newTermsView(terms),
 	})
@@ -104,28 +104,28 @@ type termsChange struct {
 	After   termsView `json:"after"`
 }
 
-func (g *globals) printChange(c termsChange) error {
-	if g.json {
-		return g.printJSON(c)
+func printChange(env *Env, c termsChange) error {
+	if env.JSON {
+		return env.printJSON(c)
 	}
 	if c.Before == c.After {
-		return g.printf("nothing changes: the cluster's rules are %s already\n", c.To)
+		return env.printf("nothing changes: the cluster's rules are %s already\n", c.To)
 	}
 	t := newTable("rule", "before", "after")
 	was, is := c.Before.rows(), c.After.rows()
 	for i := range is {
 		if was[i] != is[i] {
-			t.row(is[i][0], was[i][1], is[i][1])
+			t.Row(is[i][0], was[i][1], is[i][1])
 		}
 	}
-	if err := t.print(g); err != nil {
+	if err := t.print(env); err != nil {
 		return err
 	}
 	lead := "From now on:"
 	if !c.Changed {
 		lead = "Nothing was changed. It would mean:"
 	}
-	return g.printf("%s\n  %s\n", lead, strings.Join(c.After.meaning(), "\n  "))
+	return env.printf("%s\n  %s\n", lead, strings.Join(c.After.meaning(), "\n  "))
 }
 
 // rows are the rules, each with its name.
@@ -144,7 +144,7 @@ func (v termsView) rows() [][2]string {
 	}
 }
 
-func newNetworkIssue(g *globals) *cobra.Command {
+func newNetworkIssue(env *Env) *cobra.Command {
 	req := &cerberusv1.IssueUnitsRequest{}
 	c := &cobra.Command{
 		Use: "issue ADDRESS AMOUNT", Short: "Issue new units, or units from the fund, to an account " +
@@ -165,26 +165,18 @@ func newNetworkIssue(g *globals) *cobra.Command {
 			return err
 		}
 		req.To = to[:]
-		return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
-			receipt, err := o.IssueUnits(ctx, req)
+		return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+			receipt, err := conn.IssueUnits(ctx, req)
 			if err != nil {
 				return err
 			}
-			o.progress.done()
-			return g.printReceiptLine(receipt, "%s has %s units more", to, req.GetAmount())
+			conn.progress.done()
+			return env.printReceiptLine(receipt, "%s has %s units more", to, req.GetAmount())
 		})(c, nil)
 	}
-	g.addWait(c)
+	env.addWait(c)
 	c.Flags().StringVar(&req.Note, "note", "", "note to record in the receipt")
 	c.Flags().BoolVar(&req.FromFund, "from-fund", false,
 		"pay from the fund instead of creating units")
 	return c
-}
-
-// printReceiptLine says what was done, and which receipt tells of it.
-func (g *globals) printReceiptLine(receipt uint64, format string, args ...any) error {
-	if g.json {
-		return g.printJSON(map[string]uint64{"receipt": receipt})
-	}
-	return g.printf("%s (receipt %d)\n", fmt.Sprintf(format, args...), receipt)
 }

@@ -115,7 +115,7 @@ func (f *nodeFlags) load(c *cobra.Command, overrule map[string]string) (config.C
 	return cfg, nil
 }
 
-func newNode(g *globals) *cobra.Command {
+func newNode(env *Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:         "node --data-dir DIR",
 		Annotations: usualFlags("data-dir", "listen", "config", "setup-dir", "join"),
@@ -130,7 +130,7 @@ func newNode(g *globals) *cobra.Command {
 	c.RunE = func(c *cobra.Command, _ []string) (err error) {
 		cfg, err := flags.load(c, nil)
 		if *vendor {
-			cfg, err = g.vendorConfig(c, flags)
+			cfg, err = vendorConfig(env, c, flags)
 		}
 		if err != nil {
 			return err
@@ -140,27 +140,27 @@ func newNode(g *globals) *cobra.Command {
 		defer close(hangups)
 		defer signal.Stop(hangups)
 		started := func() {}
-		if isTerminal(g.in) { // a service has no use for a home directory
-			started = g.markStarting(cfg.Listen)
+		if isTerminal(env.in) { // a service has no use for a home directory
+			started = env.markStarting(cfg.Listen)
 		}
 		defer started()
 		setup, err := setups.Load(cfg.SetupDir)
 		if err != nil {
 			return err
 		}
-		n, err := g.startNode(c.Context(), cfg, setup, nil, hangups)
+		n, err := startNode(c.Context(), env, cfg, setup, nil, hangups)
 		if err != nil {
 			return err
 		}
 		defer func() { err = errors.Join(err, closeNode(n)) }()
 		if started(); *vendor {
-			stop, err := g.startVendor(c.Context(), n, cfg)
+			stop, err := startVendor(c.Context(), env, n, cfg)
 			if err != nil {
 				return err
 			}
 			defer stop()
 		}
-		if err := g.announceNode(n, cfg); err != nil {
+		if err := announceNode(env, n, cfg); err != nil {
 			return err
 		}
 		return waitNode(c.Context(), n)
@@ -177,34 +177,34 @@ func nodeURL(n *host.Node) string {
 }
 
 // announceNode tells that the node is ready: people in words, scripts in one JSON object.
-func (g *globals) announceNode(n *host.Node, cfg config.Config) error {
+func announceNode(env *Env, n *host.Node, cfg config.Config) error {
 	url := nodeURL(n)
 	if cfg.Advertise != "" && strings.HasPrefix(url, "https") {
 		url = "https://" + cfg.Advertise // it may listen on every address of the machine
 	}
-	if g.json {
-		return g.printJSON(map[string]string{
+	if env.JSON {
+		return env.printJSON(map[string]string{
 			"node": url, "address": n.Address().String(), "data_dir": cfg.DataDir,
 		})
 	}
-	return g.printf("node %s listens on %s\n", n.Address(), url)
+	return env.printf("node %s listens on %s\n", n.Address(), url)
 }
 
 // startNode opens and starts a node which proves if setup is not nil, and waits until it takes
 // tasks; others learn that it does when prepared is closed. Unless reloads is nil, the node reloads
 // its certificate for each signal on it, until it is closed.
-func (g *globals) startNode(
-	ctx context.Context, cfg config.Config, setup *opening.Setup, prepared <-chan struct{},
+func startNode(
+	ctx context.Context, env *Env, cfg config.Config, setup *opening.Setup, prepared <-chan struct{},
 	reloads <-chan os.Signal,
 ) (*host.Node, error) {
-	log, err := telemetry.NewLogger(g.err, cfg.LogFormat, cfg.LogLevel)
+	log, err := telemetry.NewLogger(env.err, cfg.LogFormat, cfg.LogLevel)
 	if err != nil {
 		return nil, usage.Wrap(err)
 	}
 	n, err := host.Open(ctx, host.Options{
-		Config: cfg, Now: time.Now, Log: log, Version: g.Version,
+		Config: cfg, Now: time.Now, Log: log, Version: env.Version,
 		Setup: setup, Compiler: compilerCommand(), Prepared: prepared,
-		LimitMemory: true, TracerProvider: g.nodeTracing(ctx, log),
+		LimitMemory: true, TracerProvider: env.nodeTracing(ctx, log),
 	})
 	if err != nil {
 		return nil, openError(cfg, err)

@@ -29,7 +29,7 @@ func TestNodeThatCannotOpenNamesTheFix(t *testing.T) {
 	defer taken.Close()
 	var out bytes.Buffer
 	args := []string{"node", "--data-dir", t.TempDir(), "--listen", taken.Addr().String()}
-	if code := run(t.Context(), args, streams{out: &out, err: &out}); code != exitFailure {
+	if code := run(t.Context(), args, Streams{out: &out, err: &out}); code != exitFailure {
 		t.Errorf("exit code %d", code)
 	}
 	if !strings.Contains(out.String(), "another address with --listen") {
@@ -76,7 +76,7 @@ func TestWhoStartsDevIsItsAdmin(t *testing.T) {
 	var out bytes.Buffer
 	args := []string{"role", "grant", "0x0000000000000000000000000000000000000001", "author"}
 	args = append(args, "--home", home, "--node", n.URL)
-	if code := run(t.Context(), args, streams{out: &out, err: &out}); code != exitOK {
+	if code := run(t.Context(), args, Streams{out: &out, err: &out}); code != exitOK {
 		t.Errorf("exit code %d: %s", code, out.String())
 	}
 }

@@ -18,10 +18,10 @@ import (
 )
 
 // vendorConfig is the configuration of "node --vendor", whose vendor is the user's account.
-func (g *globals) vendorConfig(c *cobra.Command, flags *nodeFlags) (config.Config, error) {
+func vendorConfig(env *Env, c *cobra.Command, flags *nodeFlags) (config.Config, error) {
 	var self abi.Address
-	err := g.offline(func(_ context.Context, o *opened, _ []string) error {
-		self = o.Address()
+	err := env.WithStore(func(_ context.Context, conn *Conn, _ []string) error {
+		self = conn.Address()
 		return nil
 	})(c, nil)
 	if err != nil {
@@ -38,37 +38,37 @@ func (g *globals) vendorConfig(c *cobra.Command, flags *nodeFlags) (config.Confi
 
 // startVendor prepares the cluster of "node --vendor", and renews the user's seals until stop is
 // called. It also pins the node for the user's client, in place of an earlier one at its address.
-func (g *globals) startVendor(
-	ctx context.Context, n *host.Node, cfg config.Config,
+func startVendor(
+	ctx context.Context, env *Env, n *host.Node, cfg config.Config,
 ) (stop func(), _ error) {
-	log, err := telemetry.NewLogger(g.err, cfg.LogFormat, cfg.LogLevel)
+	log, err := telemetry.NewLogger(env.err, cfg.LogFormat, cfg.LogLevel)
 	if err != nil {
 		return nil, err
 	}
-	own := *g
-	own.node, own.accept, own.wait, own.quiet = nodeURL(n), true, 0, true
+	own := *env
+	own.node, own.AcceptNew, own.wait, own.quiet = nodeURL(n), true, 0, true
 	if a, ok := n.Addr().(*net.TCPAddr); ok && a.IP.IsUnspecified() {
 		own.node = fmt.Sprintf("http://127.0.0.1:%d", a.Port)
 	}
-	o, err := own.openReady(ctx)
+	conn, err := own.openReady(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if _, admin, err := seller.AdminRoles(ctx, o.Client); err == nil && !admin {
+	if _, admin, err := seller.AdminRoles(ctx, conn.Client); err == nil && !admin {
 		log.WarnContext(ctx, "this home is not the cluster's: its account is no admin, and can neither "+
-			"sell nor invoice; restart with the original --home or its backup", "account", o.Address())
+			"sell nor invoice; restart with the original --home or its backup", "account", conn.Address())
 	}
-	if err := seller.UseVendorTerms(ctx, o.Client); err != nil {
-		return nil, errors.Join(err, o.close(ctx))
+	if err := seller.UseVendorTerms(ctx, conn.Client); err != nil {
+		return nil, errors.Join(err, conn.close(ctx))
 	}
 
 	running, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup
-	wg.Go(func() { seller.KeepRenewed(running, o.Client, own.home, log) })
+	wg.Go(func() { seller.KeepRenewed(running, conn.Client, own.Home, log) })
 
 	return func() {
 		cancel()
 		wg.Wait()
-		_ = o.close(ctx) // The client has nothing left to save.
+		_ = conn.close(ctx) // The client has nothing left to save.
 	}, nil
 }

@@ -2,13 +2,14 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
@@ -27,14 +28,14 @@ const (
 	memoryNotice = "new keys and pins stay in memory: --home is not a private, writable directory"
 )
 
-// opened is a client and what has to be closed with it.
-type opened struct {
+// Conn is a client and what has to be closed with it.
+type Conn struct {
 	*client.Client
-	// gateway is nil unless [globals.setGateway] was called.
+	// gateway is nil unless [Env.setGateway] was called.
 	gateway  *gateway.Gateway
 	store    client.Store
 	key      *client.IdentityKey
-	progress *progress
+	progress *Progress
 	sandbox  *runtime.Runtime
 	// stopTracing exports the remaining spans.
 	stopTracing func(context.Context)
@@ -42,17 +43,17 @@ type opened struct {
 }
 
 // close ends the client in order, also when ctx has ended. Further calls do nothing.
-func (o *opened) close(ctx context.Context) error {
-	o.progress.done()
-	if o.closed {
+func (conn *Conn) close(ctx context.Context) error {
+	conn.progress.done()
+	if conn.closed {
 		return nil
 	}
-	o.closed = true
-	o.Close()
+	conn.closed = true
+	conn.Close()
 	ctx = context.WithoutCancel(ctx)
 	// The node has just seen the connection close, so the time of the export reveals nothing new.
-	o.stopTracing(ctx)
-	if err := o.sandbox.Close(ctx); err != nil {
+	conn.stopTracing(ctx)
+	if err := conn.sandbox.Close(ctx); err != nil {
 		return fmt.Errorf("close sandbox: %w", err)
 	}
 	return nil
@@ -65,21 +66,21 @@ const (
 )
 
 // openStore returns the client's store, and the key of --identity or nil.
-func (g *globals) openStore() (store client.Store, key *client.IdentityKey, err error) {
-	if g.identity != "" {
-		if key, err = home.ReadIdentity(g.identity); err != nil {
+func (env *Env) openStore() (store client.Store, key *client.IdentityKey, err error) {
+	if env.identity != "" {
+		if key, err = home.ReadIdentity(env.identity); err != nil {
 			return nil, nil, usage.Errorf("--identity: %w", err)
 		}
 	}
 	// Other commands save data that must not be lost, such as a seal's secret.
-	group, _, _ := strings.Cut(g.command, " ")
-	job := g.command == "seal show" ||
+	group, _, _ := strings.Cut(env.command, " ")
+	job := env.command == "seal show" ||
 		slices.Contains([]string{"account", "ask", "brains", "doctor", "pipe", "role", "status"}, group)
 	if job && key != nil {
-		store, err = home.Open(g.home)
+		store, err = home.Open(env.Home)
 		return store, key, err
 	}
-	dir, err := g.homeDir()
+	dir, err := env.homeDir()
 	if err == nil {
 		store, err = client.NewDirStore(dir)
 	}
@@ -94,8 +95,8 @@ func (g *globals) openStore() (store client.Store, key *client.IdentityKey, err 
 }
 
 // open makes the client of the command line's globals.
-func (g *globals) open(ctx context.Context) (*opened, error) {
-	store, key, err := g.openStore()
+func (env *Env) open(ctx context.Context) (*Conn, error) {
+	store, key, err := env.openStore()
 	if err != nil {
 		return nil, err
 	}
@@ -105,85 +106,102 @@ func (g *globals) open(ctx context.Context) (*opened, error) {
 	} else if !home.Writable(os.TempDir()) {
 		config.Compiler = nil // A child process needs a directory for its output.
 	}
-	if config.CacheDir == "" && !g.quiet && g.command == "ask" {
-		_, _ = fmt.Fprintln(g.err, memoryNotice)
+	if config.CacheDir == "" && !env.quiet && env.command == "ask" {
+		_, _ = fmt.Fprintln(env.err, memoryNotice)
 	}
-	if g.small {
+	if env.small {
 		config.CompiledBytesMax, config.PoolBytesMax = smallCompiledBytes, smallPoolBytes
 	}
 	sandbox, err := runtime.New(ctx, config)
 	if err != nil {
 		return nil, fmt.Errorf("open sandbox: %w", err)
 	}
-	p := newProgress(g)
-	tracer, stopTracing := g.clientTracing(ctx)
+	p := newProgress(env)
+	tracer, stopTracing := env.clientTracing(ctx)
 	c, err := client.New(client.Config{
-		Node: g.node, Store: store, Identity: key, Sandbox: sandbox, OnEvent: p.event,
-		RetryTimeout:          g.retryTimeout(),
-		AllowDevelopmentSetup: g.development, MaxStaleness: g.stale, TracerProvider: tracer,
+		Node: env.node, Store: store, Identity: key, Sandbox: sandbox, OnEvent: p.event,
+		RetryTimeout:          env.retryTimeout(),
+		AllowDevelopmentSetup: env.AllowDevelopment, MaxStaleness: env.staleness, TracerProvider: tracer,
 	})
 	if err != nil {
 		stopTracing(ctx)
 		return nil, errors.Join(err, sandbox.Close(ctx))
 	}
-	return &opened{
+	return &Conn{
 		Client: c, store: store, key: key, progress: p, sandbox: sandbox, stopTracing: stopTracing,
 	}, nil
 }
 
 // openReady makes the client and waits until the node is ready; a --wait of 0 takes the
 // node as it is, and so does --max-staleness.
-func (g *globals) openReady(ctx context.Context) (*opened, error) {
-	if g.stale != 0 && (g.stale < time.Millisecond || g.stale > staleMax) {
+func (env *Env) openReady(ctx context.Context) (*Conn, error) {
+	if env.staleness != 0 && (env.staleness < time.Millisecond || env.staleness > staleMax) {
 		return nil, usage.Errorf("--max-staleness must be from 1ms to %s", staleMax)
 	}
-	o, err := g.open(ctx)
+	conn, err := env.open(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if err := g.await(ctx, o); err != nil {
-		return nil, errors.Join(err, o.close(ctx))
+	if err := env.await(ctx, conn); err != nil {
+		return nil, errors.Join(err, conn.close(ctx))
 	}
-	return o, nil
+	return conn, nil
 }
 
-func (g *globals) await(ctx context.Context, o *opened) error {
-	if g.accept {
+func (env *Env) await(ctx context.Context, conn *Conn) error {
+	if env.AcceptNew {
 		// Waiting would refuse another node's certificate. One that is starting is asked again.
-		if _, err := o.Connect(ctx, true); err != nil && !errors.Is(err, client.ErrUnreachable) {
+		if _, err := conn.Connect(ctx, true); err != nil && !errors.Is(err, client.ErrUnreachable) {
 			return err
 		}
 	}
-	if g.wait > 0 && g.stale == 0 {
-		if err := g.waitReady(ctx, o); err != nil {
+	if env.wait > 0 && env.staleness == 0 {
+		if err := env.waitReady(ctx, conn); err != nil {
 			return err
 		}
 	}
-	if !g.accept {
+	if !env.AcceptNew {
 		return nil
 	}
-	_, err := g.connect(ctx, o)
+	_, err := env.connect(ctx, conn)
 	return err
 }
 
 // connect pins the cluster and returns a node's status. With --accept-new it first pins the node at
 // every address, because a later failover or redirect would reject a node that has changed.
-func (g *globals) connect(ctx context.Context, o *opened) (*cerberusv1.GetStatusResponse, error) {
-	if addresses := strings.Split(g.node, ","); g.accept && len(addresses) > 1 {
+func (env *Env) connect(ctx context.Context, conn *Conn) (*cerberusv1.GetStatusResponse, error) {
+	if addresses := strings.Split(env.node, ","); env.AcceptNew && len(addresses) > 1 {
 		for _, a := range addresses {
-			_, _ = g.contact(ctx, strings.TrimSpace(a)) // an unreachable node keeps its old pin
+			_, _ = env.Contact(ctx, strings.TrimSpace(a)) // an unreachable node keeps its old pin
 		}
 	}
-	return o.Connect(ctx, g.accept)
+	return conn.Connect(ctx, env.AcceptNew)
 }
 
-// printJSON prints one value as indented JSON.
-func (g *globals) printJSON(v any) error {
-	enc := json.NewEncoder(g.out)
-	enc.SetIndent("", "  ")
-	enc.SetEscapeHTML(false)
-	if err := enc.Encode(v); err != nil {
-		return fmt.Errorf("write output: %w", err)
+// withClient makes a command's body that has an open client of a ready node.
+func (env *Env) withClient(
+	body func(ctx context.Context, conn *Conn, args []string) error,
+) func(*cobra.Command, []string) error {
+	return func(c *cobra.Command, args []string) (err error) {
+		conn, err := env.openReady(c.Context())
+		if err != nil {
+			return err
+		}
+		defer func() { err = errors.Join(err, conn.close(c.Context())) }()
+		return body(c.Context(), conn, args)
 	}
-	return nil
+}
+
+// WithStore is like [Env.withClient], but does not wait for a node. It is for commands that can
+// work on the store alone.
+func (env *Env) WithStore(
+	body func(ctx context.Context, conn *Conn, args []string) error,
+) func(*cobra.Command, []string) error {
+	return func(c *cobra.Command, args []string) error {
+		conn, err := env.open(c.Context())
+		if err != nil {
+			return err
+		}
+		return errors.Join(body(c.Context(), conn, args), conn.close(c.Context()))
+	}
 }

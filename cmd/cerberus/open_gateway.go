@@ -11,8 +11,8 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 )
 
-// gatewayFlags are the flags of the commands that ask on behalf of a program.
-type gatewayFlags struct {
+// GatewayFlags are the flags of the commands that ask on behalf of a program.
+type GatewayFlags struct {
 	open   client.OpenOptions
 	attest attestFlag
 	pay    paymentFlags
@@ -26,7 +26,7 @@ type gatewayFlags struct {
 	confirm func(context.Context, gateway.Estimate) error
 }
 
-func (f *gatewayFlags) add(g *globals, c *cobra.Command) {
+func (f *GatewayFlags) add(env *Env, c *cobra.Command) {
 	addGarbled(c, &f.open.Garbled)
 	addLimitKeyUse(c, &f.open.LimitKeyUse)
 	c.Flags().StringVar(&f.budget, "budget", "", "units that this process may spend (default 0)")
@@ -35,19 +35,19 @@ func (f *gatewayFlags) add(g *globals, c *cobra.Command) {
 	c.Flags().Lookup("max-price").Usage = "price limit per question (default: allowance, or budget)"
 	f.attest.add(c, "", " (default: wait if available)")
 	c.Flags().StringVar(&f.open.Key, "key", client.DefaultKey, "name of the secret key")
-	g.addRegions(c, &f.open.Regions)
+	env.addRegions(c, &f.open.Regions)
 	addGuestTime(c, &f.open.GuestTime)
-	g.addDevelopment(c)
+	env.addDevelopment(c)
 }
 
 // addAccept adds the flags that widen trust, which a command for agents does not have.
-func (f *gatewayFlags) addAccept(g *globals, c *cobra.Command) {
-	g.addAccept(c)
+func (f *GatewayFlags) addAccept(env *Env, c *cobra.Command) {
+	env.addAccept(c)
 	c.Flags().BoolVar(&f.open.OneNode, "one-node", false,
 		"accept one node's signature for a sealed Brain or list")
 }
 
-func (f *gatewayFlags) options(g *globals) (o gateway.Options, err error) {
+func (f *GatewayFlags) options(env *Env) (o gateway.Options, err error) {
 	o = gateway.Options{
 		Open: f.open, Language: userLanguage(), AllowanceOnly: f.allowanceOnly, OnSpend: f.onSpend,
 	}
@@ -55,7 +55,7 @@ func (f *gatewayFlags) options(g *globals) (o gateway.Options, err error) {
 		if f.confirm != nil {
 			return f.confirm(ctx, e)
 		} else if f.warn == nil {
-			g.printWarnings(e)
+			env.printWarnings(e)
 			return nil
 		}
 		for _, w := range e.Warnings {
@@ -63,53 +63,53 @@ func (f *gatewayFlags) options(g *globals) (o gateway.Options, err error) {
 		}
 		return nil
 	}
-	o.Open.AcceptNew = g.accept
+	o.Open.AcceptNew = env.AcceptNew
 	if o.Open.Attest, err = f.attest.mode(); err != nil {
 		return o, err
 	}
 	if o.Open.Payment, err = f.pay.payment(); err != nil || f.budget == "" {
 		return o, err
 	}
-	if o.Budget, err = amount(f.budget); err != nil {
+	if o.Budget, err = ParseAmount(f.budget); err != nil {
 		return o, fmt.Errorf("--budget: %w", err)
 	}
 	return o, nil
 }
 
-// openedGateway is a gateway and the client that is closed with it.
-type openedGateway struct {
+// GatewayConn is a gateway and the client that is closed with it.
+type GatewayConn struct {
 	*gateway.Gateway
 
-	opened *opened
+	Conn *Conn
 }
 
 // openGateway makes a gateway for a program. It contacts no node and shows no progress.
-func (g *globals) openGateway(ctx context.Context, f *gatewayFlags) (*openedGateway, error) {
-	options, err := f.options(g)
+func (env *Env) openGateway(ctx context.Context, f *GatewayFlags) (*GatewayConn, error) {
+	options, err := f.options(env)
 	if err != nil {
 		return nil, err
 	}
-	return g.openGatewayWith(ctx, options)
+	return env.openGatewayWith(ctx, options)
 }
 
-func (g *globals) openGatewayWith(
+func (env *Env) openGatewayWith(
 	ctx context.Context, options gateway.Options,
-) (*openedGateway, error) {
-	quiet := *g
+) (*GatewayConn, error) {
+	quiet := *env
 	quiet.quiet = true
-	o, err := quiet.open(ctx)
+	conn, err := quiet.open(ctx)
 	if err != nil {
 		return nil, err
 	}
-	gw, err := gateway.New(o.Client, options)
+	gw, err := gateway.New(conn.Client, options)
 	if err != nil {
-		return nil, errors.Join(err, o.close(ctx))
+		return nil, errors.Join(err, conn.close(ctx))
 	}
-	return &openedGateway{gw, o}, nil
+	return &GatewayConn{gw, conn}, nil
 }
 
 // close closes the gateway and its client, also when ctx has ended.
-func (o *openedGateway) close(ctx context.Context) error {
-	o.Close(ctx)
-	return o.opened.close(ctx)
+func (conn *GatewayConn) close(ctx context.Context) error {
+	conn.Close(ctx)
+	return conn.Conn.close(ctx)
 }

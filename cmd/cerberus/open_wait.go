@@ -17,7 +17,7 @@ import (
 )
 
 // startGrace is how long a node that was started together with the client has to listen, or to
-// call [globals.markStarting].
+// call [Env.markStarting].
 const startGrace = 500 * time.Millisecond
 
 // errNoNode is the cause of an error when nothing listens at the node's addresses, which are all on
@@ -28,46 +28,46 @@ var errNoNode = errors.New("start one with `cerberus dev` in another terminal, o
 // waitReady waits for the node for up to --wait. If there is none on this machine, a person at a
 // terminal gets an error at once. A script gets a notice and its wait: it may have started a node
 // in a way that the client cannot see, such as in a container.
-func (g *globals) waitReady(ctx context.Context, o *opened) error {
-	wait, stop := context.WithTimeout(ctx, g.wait)
+func (env *Env) waitReady(ctx context.Context, conn *Conn) error {
+	wait, stop := context.WithTimeout(ctx, env.wait)
 	defer stop()
-	if g.wait > startGrace {
+	if env.wait > startGrace {
 		grace, stop := context.WithTimeout(wait, startGrace)
 		defer stop()
-		o.progress.pause(true)
-		err := o.WaitReady(grace)
-		o.progress.pause(false)
+		conn.progress.pause(true)
+		err := conn.WaitReady(grace)
+		conn.progress.pause(false)
 		if !errors.Is(err, client.ErrUnreachable) {
 			return err
 		}
-		if err := g.noticeNoNode(ctx); err != nil {
+		if err := env.noticeNoNode(ctx); err != nil {
 			return err
 		}
 	}
-	return o.WaitReady(wait)
+	return conn.WaitReady(wait)
 }
 
 // retryTimeout returns how long a command outlasts an outage that begins while it runs.
-func (g *globals) retryTimeout() time.Duration {
-	if g.waitGiven && g.wait > 0 {
-		return g.wait
+func (env *Env) retryTimeout() time.Duration {
+	if env.waitGiven && env.wait > 0 {
+		return env.wait
 	}
 	return client.DefaultRetryTimeout
 }
 
 // noticeNoNode says why the client is about to wait, or returns an error if it should not.
-func (g *globals) noticeNoNode(ctx context.Context) error {
-	if g.waitGiven || g.starting() || !g.nothingListens(ctx) {
+func (env *Env) noticeNoNode(ctx context.Context) error {
+	if env.waitGiven || env.starting() || !env.nothingListens(ctx) {
 		return nil
 	}
-	if isTerminal(g.err) && !startedByScript() {
-		return fmt.Errorf("%w: no node runs at %s; %w", client.ErrUnreachable, g.node, errNoNode)
+	if isTerminal(env.err) && !startedByScript() {
+		return fmt.Errorf("%w: no node runs at %s; %w", client.ErrUnreachable, env.node, errNoNode)
 	}
-	if g.quiet {
+	if env.quiet {
 		return nil
 	}
-	_, err := fmt.Fprintf(g.err, "no node runs at %s; %v (waiting up to %s, see --wait)\n", g.node,
-		errNoNode, g.wait)
+	_, err := fmt.Fprintf(env.err, "no node runs at %s; %v (waiting up to %s, see --wait)\n", env.node,
+		errNoNode, env.wait)
 	if err != nil {
 		return fmt.Errorf("write notice: %w", err)
 	}
@@ -75,8 +75,8 @@ func (g *globals) noticeNoNode(ctx context.Context) error {
 }
 
 // localNodes returns the node's addresses as HOST:PORT, or nil unless all are loopback addresses.
-func (g *globals) localNodes() (addresses []string) {
-	for part := range strings.SplitSeq(g.node, ",") {
+func (env *Env) localNodes() (addresses []string) {
+	for part := range strings.SplitSeq(env.node, ",") {
 		u, err := url.Parse(strings.TrimSpace(part))
 		if err != nil || u.Port() == "" {
 			return nil
@@ -91,9 +91,9 @@ func (g *globals) localNodes() (addresses []string) {
 
 // nothingListens reports whether all of the node's addresses are on this machine and refuse
 // connections.
-func (g *globals) nothingListens(ctx context.Context) bool {
+func (env *Env) nothingListens(ctx context.Context) bool {
 	const timeout = 3 * time.Second // Windows takes two seconds to refuse
-	addresses := g.localNodes()
+	addresses := env.localNodes()
 	for _, address := range addresses {
 		conn, err := (&net.Dialer{Timeout: timeout}).DialContext(ctx, "tcp", address)
 		if err == nil {
@@ -108,17 +108,17 @@ func (g *globals) nothingListens(ctx context.Context) bool {
 }
 
 // startingFile returns the name of the file that exists while a node at address starts.
-func (g *globals) startingFile(address string) string {
+func (env *Env) startingFile(address string) string {
 	_, port, _ := net.SplitHostPort(address)
-	return filepath.Join(g.home, "cache", "starting-"+port)
+	return filepath.Join(env.Home, "cache", "starting-"+port)
 }
 
 // starting reports whether a node with this home directory is about to listen at one of the node's
 // addresses.
-func (g *globals) starting() bool {
+func (env *Env) starting() bool {
 	const markLife = 10 * time.Minute // a killed node leaves its mark behind
-	for _, address := range g.localNodes() {
-		info, err := os.Stat(g.startingFile(address))
+	for _, address := range env.localNodes() {
+		info, err := os.Stat(env.startingFile(address))
 		if err == nil && time.Since(info.ModTime()) < markLife {
 			return true
 		}
@@ -128,9 +128,9 @@ func (g *globals) starting() bool {
 
 // markStarting tells clients with this home directory, until done is called, that a node is about
 // to listen at address. It ignores errors, since the mark only decides whether they wait.
-func (g *globals) markStarting(address string) (done func()) {
-	file := g.startingFile(address)
-	if g.home == "" || os.MkdirAll(filepath.Dir(file), 0o700) != nil ||
+func (env *Env) markStarting(address string) (done func()) {
+	file := env.startingFile(address)
+	if env.Home == "" || os.MkdirAll(filepath.Dir(file), 0o700) != nil ||
 		os.WriteFile(file, nil, 0o600) != nil {
 		return func() {}
 	}

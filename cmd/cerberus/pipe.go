@@ -25,8 +25,8 @@ does, and spends at most --budget. The Python and Node packages use it.
 It cancels open calls and exits when its input or its parent process ends. For
 the protocol, see docs/internals/pipe.md.`
 
-func newPipe(g *globals) *cobra.Command {
-	f := new(gatewayFlags)
+func newPipe(env *Env) *cobra.Command {
+	f := new(GatewayFlags)
 	c := &cobra.Command{
 		Use:    "pipe",
 		Hidden: true,
@@ -35,10 +35,10 @@ func newPipe(g *globals) *cobra.Command {
 		Example: `  echo '{"id":1,"do":"hello"}' | cerberus pipe` + "\n" +
 			"  cerberus pipe --budget 2 --max-price 0.05",
 		Args: cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error { return g.runPipe(c, f) },
+		RunE: func(c *cobra.Command, _ []string) error { return runPipe(env, c, f) },
 	}
-	f.add(g, c)
-	f.addAccept(g, c)
+	f.add(env, c)
+	f.addAccept(env, c)
 	addNoLongBlocks(c, &f.open.NoLongBlocks)
 	c.Flags().Var(authorFlag{&f.open.Author}, "author",
 		"ask only Brains and lists that this address has sealed")
@@ -47,25 +47,25 @@ func newPipe(g *globals) *cobra.Command {
 	return c
 }
 
-func (g *globals) runPipe(c *cobra.Command, f *gatewayFlags) (err error) {
+func runPipe(env *Env, c *cobra.Command, f *GatewayFlags) (err error) {
 	ctx, stop := withParent(c.Context())
 	defer stop()
 	defer paceHeap(ctx)()
-	if g.wait, err = c.Flags().GetDuration("wait"); err != nil {
+	if env.wait, err = c.Flags().GetDuration("wait"); err != nil {
 		return usage.Wrap(err)
 	}
 	if f.warn = pipe.Warn; f.budget != "" {
 		f.onSpend = pipe.ReportBudget
 	}
-	f.open.AllowDevelopmentSetup = g.development
-	gw, err := g.openGateway(ctx, f)
+	f.open.AllowDevelopmentSetup = env.AllowDevelopment
+	gw, err := env.openGateway(ctx, f)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, gw.close(ctx)) }()
-	h := &pipeHandler{globals: g, gateway: gw}
-	err = pipe.Serve(ctx, g.in, g.out, pipe.Config{
-		Handle: h.handle, Version: g.Version, Budget: gw.Budget, Report: f.budget != "",
+	h := &pipeHandler{Env: env, gateway: gw}
+	err = pipe.Serve(ctx, env.in, env.out, pipe.Config{
+		Handle: h.handle, Version: env.Version, Budget: gw.Budget, Report: f.budget != "",
 	})
 	if errors.Is(err, syscall.EPIPE) {
 		return nil
@@ -75,9 +75,9 @@ func (g *globals) runPipe(c *cobra.Command, f *gatewayFlags) (err error) {
 
 // pipeHandler adds to the gateway's calls the wait for the node, and register.
 type pipeHandler struct {
-	*globals
+	*Env
 
-	gateway *openedGateway
+	gateway *GatewayConn
 	// ready is set once --wait and --accept-new have been applied.
 	ready atomic.Bool
 	// registering keeps two calls from choosing the same free slot.
@@ -86,7 +86,7 @@ type pipeHandler struct {
 
 func (h *pipeHandler) handle(ctx context.Context, c *pipe.Call) (any, error) {
 	if !h.ready.Load() {
-		if err := h.await(ctx, h.gateway.opened); err != nil {
+		if err := h.await(ctx, h.gateway.Conn); err != nil {
 			return nil, err
 		}
 		h.ready.Store(true)
@@ -111,23 +111,23 @@ func (h *pipeHandler) register(ctx context.Context, c *pipe.Call) (any, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", client.ErrUsage, err)
 	}
-	o, digest := h.gateway.opened, abi.SumDigest(module)
-	id, err := modules.SlotFor(ctx, o.Client, m.Name, c.Brain)
+	conn, digest := h.gateway.Conn, abi.SumDigest(module)
+	id, err := modules.SlotFor(ctx, conn.Client, m.Name, c.Brain)
 	if err != nil {
 		return nil, err
 	}
-	v, err := o.RegisterFrom(ctx, id, module, model)
+	v, err := conn.RegisterFrom(ctx, id, module, model)
 	if errors.Is(err, client.ErrRefused) && c.Brain == 0 {
 		// Another process may have taken the slot meanwhile.
-		if next, _ := modules.SlotFor(ctx, o.Client, m.Name, 0); next > id {
+		if next, _ := modules.SlotFor(ctx, conn.Client, m.Name, 0); next > id {
 			return h.register(ctx, c)
 		}
 	}
 	if err == nil {
-		err = o.Activate(ctx, id, digest)
+		err = conn.Activate(ctx, id, digest)
 	}
 	if err == nil {
-		err = o.AcceptModule(ctx, m.Name, digest)
+		err = conn.AcceptModule(ctx, m.Name, digest)
 	}
 	if err != nil {
 		return nil, err

@@ -21,21 +21,21 @@ not deleted, and neither are your evaluation keys; see "cerberus keys revoke".
 Nodes that do not respond are listed. They keep their copies until they
 reconnect to the cluster.`
 
-func newTaskRemove(g *globals) *cobra.Command {
+func newTaskRemove(env *Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "rm TASK", Short: "Delete a finished task and its data on every node",
 		Example: "  cerberus tasks rm 3fa9c1d2",
-		Long:    removeLong, Args: cobra.ExactArgs(1), ValidArgsFunction: g.completeTasks,
-		RunE: g.withTask(func(ctx context.Context, o *opened, id abi.TaskID) error {
-			p, err := o.RemoveTask(ctx, id)
+		Long:    removeLong, Args: cobra.ExactArgs(1), ValidArgsFunction: env.completeTasks,
+		RunE: env.withTask(func(ctx context.Context, conn *Conn, id abi.TaskID) error {
+			p, err := conn.RemoveTask(ctx, id)
 			if err != nil {
 				return err
 			}
-			o.progress.done()
-			return g.printPlacement(p, "kept: something else needs it")
+			conn.progress.done()
+			return printPlacement(env, p, "kept: something else needs it")
 		}),
 	}
-	g.addWait(c)
+	env.addWait(c)
 	return c
 }
 
@@ -46,18 +46,18 @@ did, and verifies the nodes' signatures. With -o it also saves the report, which
 Regions are declared by node operators and are not verified. You also trust the
 node that you ask to list all the nodes involved.`
 
-func newTaskPlacement(g *globals) *cobra.Command {
+func newTaskPlacement(env *Env) *cobra.Command {
 	var out string
 	c := &cobra.Command{
 		Use: "placement TASK", Short: "Show which nodes stored a task's data, signed by each node",
 		Example: "  cerberus tasks placement 3fa9c1d2",
-		Long:    placementLong, Args: cobra.ExactArgs(1), ValidArgsFunction: g.completeTasks,
-		RunE: g.withTask(func(ctx context.Context, o *opened, id abi.TaskID) error {
-			p, err := o.Placement(ctx, id)
+		Long:    placementLong, Args: cobra.ExactArgs(1), ValidArgsFunction: env.completeTasks,
+		RunE: env.withTask(func(ctx context.Context, conn *Conn, id abi.TaskID) error {
+			p, err := conn.Placement(ctx, id)
 			if err != nil {
 				return err
 			}
-			o.progress.done()
+			conn.progress.done()
 			if out != "" {
 				data, err := p.Encode()
 				if err != nil {
@@ -67,11 +67,11 @@ func newTaskPlacement(g *globals) *cobra.Command {
 					return err
 				}
 			}
-			return g.printPlacement(p, "no node was named")
+			return printPlacement(env, p, "no node was named")
 		}),
 	}
-	g.addWait(c)
-	g.addStale(c)
+	env.addWait(c)
+	env.addStale(c)
 	c.Flags().StringVarP(&out, "out", "o", "", "also write the report to this new file")
 	return c
 }
@@ -81,21 +81,21 @@ every node. Each node signs a deletion receipt. The secret key is not deleted,
 and the next ask that needs evaluation keys uploads them again. To delete both,
 run revoke and then "cerberus keys rm".`
 
-func newKeysRevoke(g *globals, name, params *string) *cobra.Command {
+func newKeysRevoke(env *Env, name, params *string) *cobra.Command {
 	c := &cobra.Command{
 		Use: "revoke", Short: "Delete a key's evaluation keys on every node", Long: revokeLong,
 		Example: "  cerberus keys revoke --key work",
 		Args:    cobra.NoArgs,
-		RunE: g.withClient(func(ctx context.Context, o *opened, _ []string) error {
-			p, err := o.RevokeKeys(ctx, *name, *params)
+		RunE: env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+			p, err := conn.RevokeKeys(ctx, *name, *params)
 			if err != nil {
 				return err
 			}
-			o.progress.done()
-			return g.printPlacement(p, "the cluster does not have it")
+			conn.progress.done()
+			return printPlacement(env, p, "the cluster does not have it")
 		}),
 	}
-	g.addWait(c)
+	env.addWait(c)
 	return c
 }
 
@@ -103,38 +103,38 @@ func newKeysRevoke(g *globals, name, params *string) *cobra.Command {
 func PlacementVerifier() Verifier {
 	return Verifier{
 		Accepts: func(e Evidence) bool { return client.IsPlacement(e.Data) },
-		Verify: func(g *globals, e Evidence) error {
-			return g.verifyPlacement(e.Name, e.Data)
+		Verify: func(env *Env, e Evidence) error {
+			return verifyPlacement(env, e.Name, e.Data)
 		},
 	}
 }
 
 // verifyPlacement checks a report that was written to a file, and shows it.
-func (g *globals) verifyPlacement(name string, data []byte) error {
+func verifyPlacement(env *Env, name string, data []byte) error {
 	p, err := client.ParsePlacement(data)
 	if err != nil {
 		return fmt.Errorf("%s: %w", name, err)
 	}
-	if g.json {
-		return g.printJSON(p)
+	if env.JSON {
+		return env.printJSON(p)
 	}
-	err = g.printf("every word is signed by its node, for cluster %s\n", display.Plain(p.Cluster))
+	err = env.printf("every word is signed by its node, for cluster %s\n", display.Plain(p.Cluster))
 	if err != nil {
 		return err
 	}
-	return g.printPlacement(p, "no node was named")
+	return printPlacement(env, p, "no node was named")
 }
 
 // printPlacement prints where blobs are or were; none is the word for a blob about which no node
 // was asked.
-func (g *globals) printPlacement(p *client.Placement, none string) error {
-	if g.json {
-		return g.printJSON(p)
+func printPlacement(env *Env, p *client.Placement, none string) error {
+	if env.JSON {
+		return env.printJSON(p)
 	}
 	t := newTable("blob", "node", "region (declared)", "state", "had it")
 	for _, b := range p.Blobs {
 		if len(b.Holdings) == 0 {
-			t.row(b.Name, "-", "-", none, "-")
+			t.Row(b.Name, "-", "-", none, "-")
 		}
 		for _, h := range b.Holdings {
 			region := h.Region
@@ -144,14 +144,14 @@ func (g *globals) printPlacement(p *client.Placement, none string) error {
 			if h.State == client.HoldingUnknown {
 				region = "-"
 			}
-			t.row(b.Name, h.Node, region, h.State, staysText(h))
+			t.Row(b.Name, h.Node, region, h.State, staysText(h))
 		}
 	}
-	if err := t.print(g); err != nil {
+	if err := t.print(env); err != nil {
 		return err
 	}
 	for _, node := range p.Silent() {
-		err := g.printf("no word from %s: what it had may still be there\n", node)
+		err := env.printf("no word from %s: what it had may still be there\n", node)
 		if err != nil {
 			return err
 		}

@@ -126,7 +126,7 @@ func (l limit) addFlag(c *cobra.Command) (ask func() error) {
 	return func() error { return nil }
 }
 
-func newClusterPolicy(g *globals) *cobra.Command {
+func newClusterPolicy(env *Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "policy", Short: "Show the cluster's limits, or change them (admins)",
 		Annotations: usualFlags("open-to-clients", "blob-copies", "blob-bytes-per-owner-max"),
@@ -149,58 +149,58 @@ func newClusterPolicy(g *globals) *cobra.Command {
 				}
 			}
 		}
-		return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
+		return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
 			var p *cerberusv1.Policy
 			var err error
 			if changes {
-				p, err = o.SetPolicy(ctx, req)
+				p, err = conn.SetPolicy(ctx, req)
 			} else {
-				p, err = o.Policy(ctx)
+				p, err = conn.Policy(ctx)
 			}
 			if err != nil {
 				return err
 			}
-			if g.warnOfLimits(ctx, o, p); changes {
+			if warnOfLimits(ctx, env, conn, p); changes {
 				return nil
 			}
-			return g.printPolicy(p)
+			return printPolicy(env, p)
 		})(c, nil)
 	}
-	g.addWait(c)
+	env.addWait(c)
 	return c
 }
 
 // warnOfLimits prints the limits of p that the cluster cannot meet. The command has succeeded by
 // now, so a failure to list the nodes only omits the warnings.
-func (g *globals) warnOfLimits(ctx context.Context, o *opened, p *cerberusv1.Policy) {
-	nodes, err := o.Nodes(ctx)
-	o.progress.done()
+func warnOfLimits(ctx context.Context, env *Env, conn *Conn, p *cerberusv1.Policy) {
+	nodes, err := conn.Nodes(ctx)
+	conn.progress.done()
 	if err != nil {
 		return
 	}
 	if p.GetBlobCopies() == 1 && len(nodes) > 1 {
-		fmt.Fprintln(g.err, "warning: blob-copies is 1, so the loss of one disk loses data; "+
+		fmt.Fprintln(env.err, "warning: blob-copies is 1, so the loss of one disk loses data; "+
 			"`cerberus doctor` names it")
 	}
-	pools, _ := o.Pools(ctx, 0, abi.Address{}) // a node of an earlier release has none
+	pools, _ := conn.Pools(ctx, 0, abi.Address{}) // a node of an earlier release has none
 	for _, warning := range feasible.Unmet(p, nodes, pools.GetPools()...) {
-		fmt.Fprintf(g.err, "warning: %s\n", warning)
+		fmt.Fprintf(env.err, "warning: %s\n", warning)
 	}
 }
 
-func (g *globals) printPolicy(p *cerberusv1.Policy) error {
+func printPolicy(env *Env, p *cerberusv1.Policy) error {
 	values := make(map[string]any)
 	t := newTable("limit", "value", "meaning")
 	for _, l := range limits(p, &cerberusv1.SetPolicyRequest{}) {
 		values[l.name] = l.value
 		if ms, ok := l.value.(int64); ok {
-			t.row(l.flag(), time.Duration(ms)*time.Millisecond, l.meaning)
+			t.Row(l.flag(), time.Duration(ms)*time.Millisecond, l.meaning)
 		} else {
-			t.row(l.flag(), fmt.Sprint(l.value), l.meaning)
+			t.Row(l.flag(), fmt.Sprint(l.value), l.meaning)
 		}
 	}
-	if g.json {
-		return g.printJSON(values)
+	if env.JSON {
+		return env.printJSON(values)
 	}
-	return t.print(g)
+	return t.print(env)
 }

@@ -31,25 +31,25 @@ POOL is the pool's key file or its address.`
 // The roles of a pool.
 const roleMiner, roleValidator = "miner", "validator"
 
-func newPool(g *globals) *cobra.Command {
+func newPool(env *Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "pool", Short: "Manage the pools of workers", Long: poolLong,
 		Example: "  cerberus pool add lab.key --roles miner,validator\n  cerberus pool list",
 	}
-	c.AddCommand(newPoolAdd(g), newPoolList(g), newPoolBond(g), newPoolRemove(g), newPoolStake(g))
+	c.AddCommand(newPoolAdd(env), newPoolList(env), newPoolBond(env), newPoolRemove(env), newPoolStake(env))
 	for _, sub := range c.Commands() {
-		g.addWait(sub)
+		env.addWait(sub)
 	}
 	return c
 }
 
-func newPoolAdd(g *globals) *cobra.Command {
+func newPoolAdd(env *Env) *cobra.Command {
 	var roles []string
 	var account string
 	c := &cobra.Command{
 		Use: "add POOL", Short: "Admit a pool, and create its key file if it is missing (admins)",
 		Example: "  cerberus pool add lab.key --roles miner,validator", Args: cobra.ExactArgs(1),
-		RunE: g.withClient(func(ctx context.Context, o *opened, args []string) (err error) {
+		RunE: env.withClient(func(ctx context.Context, conn *Conn, args []string) (err error) {
 			terms := client.PoolTerms{
 				Miner: slices.Contains(roles, roleMiner), Validator: slices.Contains(roles, roleValidator),
 			}
@@ -63,17 +63,17 @@ func newPoolAdd(g *globals) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			old, err := findPool(ctx, o, pool)
+			old, err := findPool(ctx, conn, pool)
 			if err != nil {
 				return err
 			}
 			if account == "" {
 				copy(terms.Account[:], old.GetAccount())
 			}
-			if err := o.SetPool(ctx, pool, terms); err != nil {
+			if err := conn.SetPool(ctx, pool, terms); err != nil {
 				return err
 			}
-			return g.showPools(ctx, o, pool)
+			return showPools(ctx, env, conn, pool)
 		}),
 	}
 	c.Flags().StringSliceVar(&roles, "roles", []string{roleMiner}, "miner, validator or both")
@@ -83,33 +83,33 @@ func newPoolAdd(g *globals) *cobra.Command {
 
 func invalidRole(role string) bool { return role != roleMiner && role != roleValidator }
 
-func newPoolList(g *globals) *cobra.Command {
+func newPoolList(env *Env) *cobra.Command {
 	var own bool
 	c := &cobra.Command{
 		Use: "list", Short: "List the pools with their bonds, work and earnings", Args: cobra.NoArgs,
 		Example: "  cerberus pool list --own",
-		RunE: g.withClient(func(ctx context.Context, o *opened, _ []string) error {
+		RunE: env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
 			if own {
-				return g.showPools(ctx, o, o.Address())
+				return showPools(ctx, env, conn, conn.Address())
 			}
-			return g.showPools(ctx, o, abi.Address{})
+			return showPools(ctx, env, conn, abi.Address{})
 		}),
 	}
 	c.Flags().BoolVar(&own, "own", false, "list only the pools of your account")
 	return c
 }
 
-func newPoolBond(g *globals) *cobra.Command {
+func newPoolBond(env *Env) *cobra.Command {
 	return &cobra.Command{
 		Use: "bond POOL UNITS", Short: "Raise or lower the bond of your pool", Args: cobra.ExactArgs(2),
 		Example: "  cerberus pool bond mine.key 800",
-		RunE: g.withClient(func(ctx context.Context, o *opened, args []string) error {
-			bond, amountErr := amount(args[1])
+		RunE: env.withClient(func(ctx context.Context, conn *Conn, args []string) error {
+			bond, amountErr := ParseAmount(args[1])
 			pool, err := poolAddress(args[0], false)
 			if err := errors.Join(err, amountErr); err != nil {
 				return err
 			}
-			old, err := findPool(ctx, o, pool)
+			old, err := findPool(ctx, conn, pool)
 			switch {
 			case err != nil:
 				return err
@@ -118,39 +118,39 @@ func newPoolBond(g *globals) *cobra.Command {
 			case bond == "0":
 				return usage.Errorf("to withdraw the whole bond, run `cerberus pool remove %s`", pool)
 			}
-			err = o.SetPool(ctx, pool, client.PoolTerms{
+			err = conn.SetPool(ctx, pool, client.PoolTerms{
 				Miner: old.GetMiner(), Validator: old.GetValidator(), Brain: abi.BrainID(old.GetBrain()),
 				Bond: bond,
 			})
 			if err != nil {
 				return err
 			}
-			return g.showPools(ctx, o, pool)
+			return showPools(ctx, env, conn, pool)
 		}),
 	}
 }
 
-func newPoolRemove(g *globals) *cobra.Command {
+func newPoolRemove(env *Env) *cobra.Command {
 	return &cobra.Command{
 		Use: "remove POOL", Short: "Remove a pool, and return its bond", Args: cobra.ExactArgs(1),
 		Example: "  cerberus pool remove lab.key",
-		RunE: g.withClient(func(ctx context.Context, o *opened, args []string) error {
+		RunE: env.withClient(func(ctx context.Context, conn *Conn, args []string) error {
 			pool, err := poolAddress(args[0], false)
 			if err != nil {
 				return err
 			}
-			return g.removePool(ctx, o, pool)
+			return removePool(ctx, env, conn, pool)
 		}),
 	}
 }
 
 // removePool removes a pool, and reports the fate of its bond.
-func (g *globals) removePool(ctx context.Context, o *opened, pool abi.Address) error {
-	old, err := findPool(ctx, o, pool)
+func removePool(ctx context.Context, env *Env, conn *Conn, pool abi.Address) error {
+	old, err := findPool(ctx, conn, pool)
 	if err != nil {
 		return err
 	}
-	err = o.SetPool(ctx, pool, client.PoolTerms{})
+	err = conn.SetPool(ctx, pool, client.PoolTerms{})
 	switch refusal, refused := errors.AsType[*client.RPCError](err); {
 	case old.GetBrain() == 0:
 	case refused && refusal.Reason == "bond_too_small":
@@ -158,29 +158,29 @@ func (g *globals) removePool(ctx context.Context, o *opened, pool abi.Address) e
 	case refused && refusal.Reason == "permission_denied":
 		return fmt.Errorf("%w: the pool belongs to the account %#x: use the --home that created it",
 			client.ErrRefused, old.GetAccount())
-	case err == nil && !g.quiet:
-		return g.noticeLine("the bond of " + display.Plain(old.GetBond()) + " units was returned")
+	case err == nil && !env.quiet:
+		return env.noticeLine("the bond of " + display.Plain(old.GetBond()) + " units was returned")
 	}
 	return err
 }
 
-func newPoolStake(g *globals) *cobra.Command {
+func newPoolStake(env *Env) *cobra.Command {
 	return &cobra.Command{
 		Use: "stake UNITS", Short: "Set the units that a bonded pool risks for each task (admins)",
 		Long:    "A stake opens the cluster to bonded pools, and 0 closes it.",
 		Example: "  cerberus pool stake 10", Args: cobra.ExactArgs(1),
-		RunE: g.withClient(func(ctx context.Context, o *opened, args []string) error {
-			stake, err := amount(args[0])
+		RunE: env.withClient(func(ctx context.Context, conn *Conn, args []string) error {
+			stake, err := ParseAmount(args[0])
 			if err != nil {
 				return err
 			}
-			if err := o.SetPoolStake(ctx, stake); err != nil || g.quiet {
+			if err := conn.SetPoolStake(ctx, stake); err != nil || env.quiet {
 				return err
 			}
 			if stake == "0" {
-				return g.noticeLine("the cluster is closed to bonded pools")
+				return env.noticeLine("the cluster is closed to bonded pools")
 			}
-			return g.noticeLine("bonded pools risk " + stake + " units for each task; an owner opens " +
+			return env.noticeLine("bonded pools risk " + stake + " units for each task; an owner opens " +
 				"a Brain to them with `cerberus brain members`")
 		}),
 	}
@@ -224,8 +224,8 @@ func poolKey(path string, create bool) (*identity.Key, error) {
 }
 
 // findPool returns the record of a pool, or an empty one.
-func findPool(ctx context.Context, o *opened, pool abi.Address) (*cerberusv1.Pool, error) {
-	resp, err := o.Pools(ctx, 0, pool)
+func findPool(ctx context.Context, conn *Conn, pool abi.Address) (*cerberusv1.Pool, error) {
+	resp, err := conn.Pools(ctx, 0, pool)
 	for _, p := range resp.GetPools() {
 		if slices.Equal(p.GetAddress(), pool[:]) {
 			return p, nil
@@ -270,25 +270,25 @@ func poolRows(pools []*cerberusv1.Pool) []poolRow {
 }
 
 // showPools prints the pools with an address or account, or all of them.
-func (g *globals) showPools(ctx context.Context, o *opened, address abi.Address) error {
-	resp, err := o.Pools(ctx, 0, address)
+func showPools(ctx context.Context, env *Env, conn *Conn, address abi.Address) error {
+	resp, err := conn.Pools(ctx, 0, address)
 	if err != nil {
 		return err
 	}
-	o.progress.done()
+	conn.progress.done()
 	rows := poolRows(resp.GetPools())
-	if g.json {
-		return g.printJSON(map[string]any{"stake": resp.GetStake(), "pools": rows})
+	if env.JSON {
+		return env.printJSON(map[string]any{"stake": resp.GetStake(), "pools": rows})
 	}
-	if err := g.printPools(rows); err != nil || resp.GetStake() == "0" {
+	if err := printPools(env, rows); err != nil || resp.GetStake() == "0" {
 		return err
 	}
-	return g.printf("a bonded pool stakes %s units for each task\n", display.Plain(resp.GetStake()))
+	return env.printf("a bonded pool stakes %s units for each task\n", display.Plain(resp.GetStake()))
 }
 
-func (g *globals) printPools(rows []poolRow) error {
+func printPools(env *Env, rows []poolRow) error {
 	if len(rows) == 0 {
-		return g.printf("no pools\n")
+		return env.printf("no pools\n")
 	}
 	t := newTable("POOL", "ROLES", "BRAIN", "WORKING", "ACCEPTED", "EARNED", "BOND", "FROZEN",
 		"FORFEITED")
@@ -298,11 +298,11 @@ func (g *globals) printPools(rows []poolRow) error {
 		if r.Brain == 0 {
 			brain, r.Bond, r.Frozen, r.Forfeited = "any", "-", "-", "-"
 		}
-		t.row(r.Address, strings.Join(r.Roles, ","), brain, r.Working, r.Accepted, r.Earned, r.Bond,
+		t.Row(r.Address, strings.Join(r.Roles, ","), brain, r.Working, r.Accepted, r.Earned, r.Bond,
 			r.Frozen, r.Forfeited)
 		if r.Obstacle != "" {
 			fmt.Fprintf(&notes, "%s gets no work: %s\n", r.Address, display.Plain(r.Obstacle))
 		}
 	}
-	return errors.Join(t.print(g), g.printf("%s", &notes))
+	return errors.Join(t.print(env), env.printf("%s", &notes))
 }

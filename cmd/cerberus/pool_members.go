@@ -22,31 +22,31 @@ Without flags, the command lists the members and their pools.`
 // memberFlags are the flags of `brain members`.
 type memberFlags struct{ anyone, listed, add, remove []string }
 
-func newBrainMembers(g *globals) *cobra.Command {
+func newBrainMembers(env *Env) *cobra.Command {
 	var f memberFlags
 	c := &cobra.Command{
 		Use: "members N", Short: "Show or choose a Brain's miners and validators",
 		Long: brainMembersLong, Example: "  cerberus brain members 17 --anyone miner",
 		Args: cobra.ExactArgs(1),
-		RunE: g.withClient(func(ctx context.Context, o *opened, args []string) error {
+		RunE: env.withClient(func(ctx context.Context, conn *Conn, args []string) error {
 			id, numberErr := parseBrainNumber(args[0])
 			changes, err := f.changes(id)
 			if err := cmp.Or(numberErr, err); err != nil {
 				return err
 			}
 			for _, req := range changes {
-				if err := o.SetBrainMembers(ctx, req); err != nil {
+				if err := conn.SetBrainMembers(ctx, req); err != nil {
 					return err
 				}
 			}
-			return g.showMembers(ctx, o, id)
+			return showMembers(ctx, env, conn, id)
 		}),
 	}
 	c.Flags().StringSliceVar(&f.anyone, "anyone", nil, "open a `ROLE`, miner or validator, to anyone")
 	c.Flags().StringSliceVar(&f.listed, "listed", nil, "limit a `ROLE` to the listed accounts")
 	c.Flags().StringSliceVar(&f.add, "add", nil, "list an account, as `ROLE=ADDRESS`")
 	c.Flags().StringSliceVar(&f.remove, "remove", nil, "remove an account, as `ROLE=ADDRESS`")
-	g.addWait(c)
+	env.addWait(c)
 	return c
 }
 
@@ -108,21 +108,21 @@ func (m brainRole) String() string {
 	return cmp.Or(strings.Join(m.Accounts, "\n            "), "only nodes and admitted pools")
 }
 
-func (g *globals) showMembers(ctx context.Context, o *opened, id abi.BrainID) error {
-	resp, err := o.Pools(ctx, id, abi.Address{})
+func showMembers(ctx context.Context, env *Env, conn *Conn, id abi.BrainID) error {
+	resp, err := conn.Pools(ctx, id, abi.Address{})
 	if err != nil {
 		return err
 	}
-	o.progress.done()
+	conn.progress.done()
 	miners, validators := newBrainRole(resp.GetMiners()), newBrainRole(resp.GetValidators())
 	rows := poolRows(resp.GetPools())
-	if g.json {
-		return g.printJSON(map[string]any{"miners": miners, "validators": validators, "pools": rows})
+	if env.JSON {
+		return env.printJSON(map[string]any{"miners": miners, "validators": validators, "pools": rows})
 	}
 	var note string
 	if resp.GetStake() == "0" {
 		note = "note        the cluster is closed to bonded pools; see `cerberus pool stake`\n"
 	}
-	return cmp.Or(g.printf("miners      %s\nvalidators  %s\n%s\n", miners, validators, note),
-		g.printPools(rows))
+	return cmp.Or(env.printf("miners      %s\nvalidators  %s\n%s\n", miners, validators, note),
+		printPools(env, rows))
 }

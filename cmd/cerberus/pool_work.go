@@ -50,23 +50,23 @@ type workerFlags struct {
 	role, pool, brain, bond, setupDir string
 }
 
-func newMine(g *globals) *cobra.Command {
-	return newWorker(g, "mine", "Run and prove a cluster's tasks on this machine", roleMiner)
+func newMine(env *Env) *cobra.Command {
+	return newWorker(env, "mine", "Run and prove a cluster's tasks on this machine", roleMiner)
 }
 
-func newValidate(g *globals) *cobra.Command {
-	return newWorker(g, "validate", "Check a cluster's results on this machine", roleValidator)
+func newValidate(env *Env) *cobra.Command {
+	return newWorker(env, "validate", "Check a cluster's results on this machine", roleValidator)
 }
 
-func newWorker(g *globals, verb, short, role string) *cobra.Command {
+func newWorker(env *Env, verb, short, role string) *cobra.Command {
 	f := &workerFlags{role: role}
 	c := &cobra.Command{
 		Use: verb, Short: short, Long: workerLong, Args: cobra.NoArgs,
 		Example: fmt.Sprintf("  cerberus %s --pool lab.key --node https://host1:7411\n"+
 			"  cerberus %[1]s --brain 17 --bond 500", verb),
 		PreRunE: func(*cobra.Command, []string) error { return f.check() },
-		RunE: g.withClient(func(ctx context.Context, o *opened, _ []string) error {
-			return g.work(ctx, o, f)
+		RunE: env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+			return work(ctx, env, conn, f)
 		}),
 	}
 	flags := c.Flags()
@@ -81,7 +81,7 @@ func newWorker(g *globals, verb, short, role string) *cobra.Command {
 	flags.StringVar(&f.setupDir, "setup-dir", "", "`directory` of the setup (default: download it)")
 	flags.DurationVar(&f.StopTimeout, "stop-timeout", 10*time.Minute,
 		"time to finish tasks after SIGTERM, SIGHUP or Ctrl-C")
-	g.addWait(c)
+	env.addWait(c)
 	return c
 }
 
@@ -98,7 +98,7 @@ func (f *workerFlags) check() (err error) {
 	case !slices.Contains(engines, f.Engine):
 		return usage.Errorf("invalid --engine %.20q: choose auto, native, cuda or lattigo", f.Engine)
 	case f.bond != "":
-		if f.bond, err = amount(f.bond); err != nil {
+		if f.bond, err = ParseAmount(f.bond); err != nil {
 			return fmt.Errorf("--bond: %w", err)
 		}
 	}
@@ -109,23 +109,23 @@ func (f *workerFlags) check() (err error) {
 }
 
 // work runs a worker until it is stopped.
-func (g *globals) work(ctx context.Context, o *opened, f *workerFlags) (err error) {
+func work(ctx context.Context, env *Env, conn *Conn, f *workerFlags) (err error) {
 	ctx, stop := withHangup(ctx)
 	defer stop()
 	signal.Ignore(syscall.SIGPIPE) // the reader of the log may be gone before the last task
 	cfg := f.Config
-	o.progress.done()
+	conn.progress.done()
 	options := &slog.HandlerOptions{}
-	if g.quiet {
+	if env.quiet {
 		options.Level = slog.LevelWarn
 	}
-	if cfg.Log = slog.New(slog.NewTextHandler(g.out, options)); g.json {
-		cfg.Log = slog.New(slog.NewJSONHandler(g.out, options))
+	if cfg.Log = slog.New(slog.NewTextHandler(env.out, options)); env.JSON {
+		cfg.Log = slog.New(slog.NewJSONHandler(env.out, options))
 	}
-	if cfg.Key, err = g.joinPool(ctx, o, f); err != nil {
+	if cfg.Key, err = joinPool(ctx, env, conn, f); err != nil {
 		return err
 	}
-	pool, err := o.WithIdentity(cfg.Key)
+	pool, err := conn.WithIdentity(cfg.Key)
 	if err != nil {
 		return err
 	}
@@ -136,24 +136,24 @@ func (g *globals) work(ctx context.Context, o *opened, f *workerFlags) (err erro
 	}
 	cfg.Node, cfg.Cluster = pool.WorkerService(), hex.EncodeToString(status.GetClusterId())
 	cfg.LearnVoters = pool.LearnVoters
-	cfg.Validator, cfg.Sandbox, cfg.Release = f.role == roleValidator, o.sandbox, g.Version
-	cfg.CacheDir = cmp.Or(cfg.CacheDir, filepath.Join(g.home, "cache"))
+	cfg.Validator, cfg.Sandbox, cfg.Release = f.role == roleValidator, conn.sandbox, env.Version
+	cfg.CacheDir = cmp.Or(cfg.CacheDir, filepath.Join(env.Home, "cache"))
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(cfg.MemoryBytes))
 	return worker.Run(ctx, cfg)
 }
 
 // joinPool returns the pool's key. With --bond it creates a bonded pool, or raises its bond.
-func (g *globals) joinPool(ctx context.Context, o *opened, f *workerFlags) (*identity.Key, error) {
+func joinPool(ctx context.Context, env *Env, conn *Conn, f *workerFlags) (*identity.Key, error) {
 	id, err := parseBrainNumber(f.brain)
 	if err != nil && f.brain != "" {
 		return nil, err
 	}
-	path := cmp.Or(f.pool, filepath.Join(g.home, fmt.Sprintf("pool-%s-%d.key", f.role, id)))
+	path := cmp.Or(f.pool, filepath.Join(env.Home, fmt.Sprintf("pool-%s-%d.key", f.role, id)))
 	key, err := poolKey(path, f.brain != "")
 	if err != nil {
 		return nil, err
 	}
-	old, err := findPool(ctx, o, key.Address()) // also fails if the node is too old for workers
+	old, err := findPool(ctx, conn, key.Address()) // also fails if the node is too old for workers
 	switch {
 	case err != nil, f.brain == "":
 		return key, err
@@ -163,24 +163,24 @@ func (g *globals) joinPool(ctx context.Context, o *opened, f *workerFlags) (*ide
 		return key, nil
 	case old.GetBrain() != 0 && old.GetForfeited() != "0":
 		// A faulty machine that restarts must not refill its bond until the account is empty.
-		return key, g.noticeLine("ignoring --bond, because the pool has forfeited units: check this " +
+		return key, env.noticeLine("ignoring --bond, because the pool has forfeited units: check this " +
 			"machine, then run `cerberus pool bond`")
 	}
-	notice, err := f.setBond(ctx, o, old, client.PoolTerms{
+	notice, err := f.setBond(ctx, conn, old, client.PoolTerms{
 		Miner:     old.GetMiner() || f.role == roleMiner,
 		Validator: old.GetValidator() || f.role == roleValidator, Brain: id, Bond: f.bond, Key: key,
 	}, display.ShellQuote(path))
-	if err != nil || g.quiet {
+	if err != nil || env.quiet {
 		return key, err
 	}
-	return key, g.noticeLine(notice)
+	return key, env.noticeLine(notice)
 }
 
 // setBond applies --bond to a pool whose key is in a file, and describes the outcome. The same
 // command line runs at every restart, so it never withdraws units, and a refusal is not an error if
 // the pool can already work.
 func (f *workerFlags) setBond(
-	ctx context.Context, o *opened, old *cerberusv1.Pool, terms client.PoolTerms, file string,
+	ctx context.Context, conn *Conn, old *cerberusv1.Pool, terms client.PoolTerms, file string,
 ) (notice string, err error) {
 	usable := old.GetBrain() == uint32(terms.Brain) && old.GetMiner() == terms.Miner &&
 		old.GetValidator() == terms.Validator
@@ -188,10 +188,10 @@ func (f *workerFlags) setBond(
 	asked, _ := typed.ParseAmount(f.bond)      // check has validated it
 	terms.Bond = max(had, asked).String()
 	if !usable && f.role == roleValidator {
-		err = checkRerunBrain(ctx, o, f.brain)
+		err = checkRerunBrain(ctx, conn, f.brain)
 	}
 	if err == nil && (!usable || asked > had) {
-		err = o.SetPool(ctx, terms.Key.Address(), terms)
+		err = conn.SetPool(ctx, terms.Key.Address(), terms)
 	}
 	switch {
 	case usable && errors.Is(err, client.ErrRefused):
@@ -204,8 +204,8 @@ func (f *workerFlags) setBond(
 }
 
 // checkRerunBrain fails unless a Brain can have work for a bonded validator.
-func checkRerunBrain(ctx context.Context, o *opened, number string) error {
-	d, err := o.Describe(ctx, number)
+func checkRerunBrain(ctx context.Context, conn *Conn, number string) error {
+	d, err := conn.Describe(ctx, number)
 	if err == nil && d.Manifest().CheckedBy != abi.CheckRerun {
 		return usage.Errorf("a bonded validator only repeats runs, and the answers of %s are not checked "+
 			"that way: choose another Brain, or run `cerberus mine`", display.Plain(d.Name()))

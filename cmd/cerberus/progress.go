@@ -20,9 +20,9 @@ import (
 // logInterval is the least time between two lines about one phase in a pipe.
 const logInterval = 15 * time.Second
 
-// progress shows the client's events on a terminal, in one line that is overwritten. In a pipe it
-// reports only long waits for a node, except after [progress.expect].
-type progress struct {
+// Progress shows the client's events on a terminal, in one line that is overwritten. In a pipe it
+// reports only long waits for a node, except after [Progress.expect].
+type Progress struct {
 	mu    sync.Mutex
 	out   io.Writer
 	shown bool
@@ -44,31 +44,31 @@ type progress struct {
 	warnings io.Writer
 }
 
-func newProgress(g *globals) *progress {
-	p := &progress{warnings: g.err}
-	if !g.quiet && isTerminal(g.err) {
-		p.out = g.err
+func newProgress(env *Env) *Progress {
+	p := &Progress{warnings: env.err}
+	if !env.quiet && isTerminal(env.err) {
+		p.out = env.err
 	}
-	if !g.quiet {
-		p.waits = gateway.ReportWaits(clock.System, func(line string) { fmt.Fprintln(g.err, line) })
+	if !env.quiet {
+		p.waits = gateway.ReportWaits(clock.System, func(line string) { fmt.Fprintln(env.err, line) })
 	}
 	return p
 }
 
 // expect reports progress in a pipe too, if the Brain takes minutes to answer.
-func (p *progress) expect(g *globals, brain *client.Brain) {
+func (p *Progress) expect(env *Env, brain *client.Brain) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.out == nil && !g.quiet && brain.Manifest().Bootstraps() {
-		p.log = g.err
+	if p.out == nil && !env.quiet && brain.Manifest().Bootstraps() {
+		p.log = env.err
 	}
 }
 
-func (p *progress) pause(paused bool) { p.paused.Store(paused) }
+func (p *Progress) pause(paused bool) { p.paused.Store(paused) }
 
-func (p *progress) step(text string) { p.event(client.Event{Phase: text}) }
+func (p *Progress) step(text string) { p.event(client.Event{Phase: text}) }
 
-func (p *progress) event(e client.Event) {
+func (p *Progress) event(e client.Event) {
 	if w, ok := gateway.WarningOf(e); ok && p.warnings != nil {
 		p.done()
 		fmt.Fprintln(p.warnings, "warning:", display.Plain(w.Text))
@@ -85,7 +85,7 @@ func (p *progress) event(e client.Event) {
 	}
 }
 
-func (p *progress) show(e client.Event) {
+func (p *Progress) show(e client.Event) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	// The events of a task's whole upload alternate with those of its parts.
@@ -124,7 +124,7 @@ type rate struct {
 
 // remaining estimates the time left for key generation, an upload or a rerun, once it has run for
 // two seconds. The caller holds mu.
-func (p *progress) remaining(e client.Event, now time.Time) string {
+func (p *Progress) remaining(e client.Event, now time.Time) string {
 	if verb, _, _ := strings.Cut(e.Phase, " "); verb != "make" && verb != "upload" && verb != "rerun" {
 		return ""
 	}
@@ -146,7 +146,7 @@ func (p *progress) remaining(e client.Event, now time.Time) string {
 }
 
 // steps shows a long computation, step by step.
-func (p *progress) steps(done, total int, what string) {
+func (p *Progress) steps(done, total int, what string) {
 	p.event(client.Event{Phase: what, Done: int64(done), Total: int64(total)})
 }
 
@@ -171,18 +171,18 @@ type tableProgress struct {
 }
 
 // beginTable shows a table of which some rows are done. With log, a pipe gets its progress too.
-func (p *progress) beginTable(g *globals, done, total int, log bool) {
+func (p *Progress) beginTable(env *Env, done, total int, log bool) {
 	p.mu.Lock()
 	p.table = tableProgress{start: clock.System(), first: done, logged: clock.System(), logRows: log}
-	if p.out == nil && !g.quiet {
-		p.table.log = g.err
+	if p.out == nil && !env.quiet {
+		p.table.log = env.err
 	}
 	p.mu.Unlock()
 	p.rows(done, total)
 }
 
 // paid sets the cost of a table so far, after some more rows were written.
-func (p *progress) paid(cost typed.Amount, rows int) {
+func (p *Progress) paid(cost typed.Amount, rows int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.table.cost, p.table.written = cost, p.table.written+rows
@@ -214,11 +214,11 @@ func (t *tableProgress) text(done, total int, now time.Time) string {
 
 // rows shows how many rows of a table are done, also in front of later events. A total of 0 ends
 // that.
-func (p *progress) rows(done, total int) { p.blocks(done, total, "") }
+func (p *Progress) rows(done, total int) { p.blocks(done, total, "") }
 
-// blocks is [progress.rows] with the status of long blocks. The status displaces the bar, because a
+// blocks is [Progress.rows] with the status of long blocks. The status displaces the bar, because a
 // line that wraps cannot be overwritten.
-func (p *progress) blocks(done, total int, status string) {
+func (p *Progress) blocks(done, total int, status string) {
 	p.mu.Lock()
 	if p.prefix = ""; total > 0 {
 		t, now := &p.table, clock.System()
@@ -242,7 +242,7 @@ func (p *progress) blocks(done, total int, status string) {
 }
 
 // done clears the line.
-func (p *progress) done() {
+func (p *Progress) done() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.out != nil && p.shown {
@@ -255,4 +255,20 @@ func bar(done, total int64) string {
 	const width = 20
 	n := int(width * min(done, total) / total)
 	return "[" + strings.Repeat("#", n) + strings.Repeat(".", width-n) + "]"
+}
+
+// progressPause is the least time before and between the lines of progress in a log.
+const progressPause = 3 * time.Second
+
+// LoggedSteps returns the function that shows an import's progress on standard error. Where that
+// is not a terminal, a long import writes a line now and then.
+func LoggedSteps(env *Env, p *Progress, now func() time.Time) func(string) {
+	last := now()
+	return func(text string) {
+		p.step(text)
+		if p.out == nil && !env.quiet && now().Sub(last) >= progressPause {
+			fmt.Fprintln(env.err, text)
+			last = now()
+		}
+	}
 }

@@ -9,7 +9,7 @@ import (
 )
 
 func TestRemainingTime(t *testing.T) {
-	var p progress
+	var p Progress
 	for i, c := range []struct {
 		done int64
 		want string
@@ -23,7 +23,7 @@ func TestRemainingTime(t *testing.T) {
 
 func TestProgressInPipe(t *testing.T) {
 	var out strings.Builder
-	p := progress{log: &out}
+	p := Progress{log: &out}
 	for _, phase := range []string{
 		"encrypt", "upload", "upload evaluation keys", "upload", "upload encrypted x", "rerun", "rerun",
 	} {
@@ -36,7 +36,7 @@ func TestProgressInPipe(t *testing.T) {
 
 func TestProgressOfLongBlocks(t *testing.T) {
 	var terminal, log, warnings strings.Builder
-	p := progress{out: &terminal, warnings: &warnings, table: tableProgress{log: &log}}
+	p := Progress{out: &terminal, warnings: &warnings, table: tableProgress{log: &log}}
 	p.rows(0, 40000)
 	p.blocks(0, 40000, "run 40%, upload 12%")
 	p.event(client.Event{Phase: "encrypt"})

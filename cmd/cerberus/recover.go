@@ -36,7 +36,7 @@ If nodes have only changed addresses, do not recover. Start all of them with
 To keep several nodes, which must include the one with the latest entry, stop
 them all and run the same command with --keep on each.`
 
-func newClusterRecover(g *globals) *cobra.Command {
+func newClusterRecover(env *Env) *cobra.Command {
 	var (
 		dir  string
 		keep []string
@@ -69,7 +69,7 @@ func newClusterRecover(g *globals) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return g.printRecovery(newRecoveryView(key.Address(), r, yes))
+			return printRecovery(env, newRecoveryView(key.Address(), r, yes))
 		},
 	}
 	c.Flags().StringVar(&dir, "data-dir", "", "data directory of the stopped node")
@@ -179,15 +179,15 @@ func newRecoveryView(self abi.Address, r raftstore.Recovery, done bool) *recover
 	return v
 }
 
-func (g *globals) printRecovery(v *recoveryView) error {
-	if g.json {
-		return g.printJSON(v)
+func printRecovery(env *Env, v *recoveryView) error {
+	if env.JSON {
+		return env.printJSON(v)
 	}
 	last := v.LastTime
 	if last == "" {
 		last = "before its newest snapshot"
 	}
-	err := g.printf("node %s has everything up to entry %d of term %d, %s\n"+
+	err := env.printf("node %s has everything up to entry %d of term %d, %s\n"+
 		"what was acknowledged later by others is lost\n", v.Node, v.LastIndex, v.LastTerm, last)
 	if err != nil {
 		return err
@@ -198,19 +198,19 @@ func (g *globals) printRecovery(v *recoveryView) error {
 		if slices.ContainsFunc(v.After, func(a memberRow) bool { return a.Address == m.Address }) {
 			then = "yes"
 		}
-		t.row(m.Address, m.Endpoint, m.Voter, then)
+		t.Row(m.Address, m.Endpoint, m.Voter, then)
 	}
-	if err := t.print(g); err != nil {
+	if err := t.print(env); err != nil {
 		return err
 	}
 	switch {
 	case !v.Needed:
-		return g.printf("nothing is to be done: the members are so already\n")
+		return env.printf("nothing is to be done: the members are so already\n")
 	case v.Done:
-		return g.printf("done; start the node, then `cerberus doctor` says what comes next. "+
+		return env.printf("done; start the node, then `cerberus doctor` says what comes next. "+
 			"The log as it was: %s\n", v.Copy)
 	default:
-		return g.printf("nothing was changed. Repeat with --yes only if those that are left out " +
+		return env.printf("nothing was changed. Repeat with --yes only if those that are left out " +
 			"are lost for good. If they have new addresses, start all nodes with --join and these\n")
 	}
 }

@@ -21,7 +21,7 @@ takes the flags of ` + "[`cerberus`](#cerberus)" + `.
 
 // TestCommandReference keeps docs/reference/commands.md equal to the help.
 func TestCommandReference(t *testing.T) {
-	page := referenceHeader + commandSections(t, newRoot(streams{}), "##")
+	page := referenceHeader + commandSections(t, newRoot(Streams{}), "##")
 	// The defaults of these flags come from the machine and its environment.
 	page = regexp.MustCompile(`(\(env: CERBERUS_(?:HOME|NODE)\)) \(default .*\)`).
 		ReplaceAllString(page, "$1")

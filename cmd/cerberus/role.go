@@ -13,14 +13,14 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-func newRole(g *globals) *cobra.Command {
+func newRole(env *Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "role", Short: "List, grant and revoke roles, or show your address",
 		Example: "  cerberus role whoami\n" +
 			"  cerberus role grant 0x31…aa author",
 		Args: cobra.NoArgs,
 	}
-	c.AddCommand(newRoleList(g))
+	c.AddCommand(newRoleList(env))
 	for _, grant := range []bool{true, false} {
 		use, short := "grant ADDRESS admin|author|client|validator", "Grant a role to an account (admins)"
 		if !grant {
@@ -39,32 +39,32 @@ func newRole(g *globals) *cobra.Command {
 				if !ok || role == 0 {
 					return usage.Errorf("unknown role %.20q: choose admin, author, client or validator", args[1])
 				}
-				return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
-					return o.SetRole(ctx, who, cerberusv1.Role(role), grant)
+				return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+					return conn.SetRole(ctx, who, cerberusv1.Role(role), grant)
 				})(c, nil)
 			},
 		}
-		g.addWait(sub)
+		env.addWait(sub)
 		c.AddCommand(sub)
 	}
-	c.AddCommand(newWhoami(g))
+	c.AddCommand(newWhoami(env))
 	return c
 }
 
-func newWhoami(g *globals) *cobra.Command {
+func newWhoami(env *Env) *cobra.Command {
 	var checksum bool
 	c := &cobra.Command{
 		Use: "whoami", Short: "Show the address that you sign with", Args: cobra.NoArgs,
 		Example: "  cerberus role whoami",
-		RunE: g.offline(func(_ context.Context, o *opened, _ []string) error {
-			address := o.Address().String()
+		RunE: env.WithStore(func(_ context.Context, conn *Conn, _ []string) error {
+			address := conn.Address().String()
 			if checksum {
-				address = withChecksum(o.Address())
+				address = withChecksum(conn.Address())
 			}
-			if g.json {
-				return g.printJSON(map[string]string{"address": address})
+			if env.JSON {
+				return env.printJSON(map[string]string{"address": address})
 			}
-			return g.printf("%s\n", address)
+			return env.printf("%s\n", address)
 		}),
 	}
 	c.Flags().BoolVar(&checksum, "checksum", false,
@@ -97,16 +97,16 @@ type roleList struct {
 	Open bool `json:"open_to_clients"`
 }
 
-func newRoleList(g *globals) *cobra.Command {
+func newRoleList(env *Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "list", Short: "List the accounts that hold roles", Args: cobra.NoArgs,
 		Example: "  cerberus role list",
-		RunE: g.withClient(func(ctx context.Context, o *opened, _ []string) error {
-			resp, err := o.Roles(ctx)
+		RunE: env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+			resp, err := conn.Roles(ctx)
 			if err != nil {
 				return err
 			}
-			o.progress.done()
+			conn.progress.done()
 			out := roleList{Open: resp.GetOpenToClients(), Accounts: []roleRow{}}
 			for _, a := range resp.GetAccounts() {
 				row := roleRow{Address: "0x" + hex.EncodeToString(a.GetAddress())}
@@ -116,24 +116,24 @@ func newRoleList(g *globals) *cobra.Command {
 				}
 				out.Accounts = append(out.Accounts, row)
 			}
-			if g.json {
-				return g.printJSON(out)
+			if env.JSON {
+				return env.printJSON(out)
 			}
-			return out.print(g)
+			return out.print(env)
 		}),
 	}
-	g.addWait(c)
-	g.addStale(c)
+	env.addWait(c)
+	env.addStale(c)
 	return c
 }
 
-func (l *roleList) print(g *globals) error {
+func (l *roleList) print(env *Env) error {
 	t := newTable("account", "roles")
 	for _, r := range l.Accounts {
-		t.row(r.Address, strings.Join(r.Roles, ","))
+		t.Row(r.Address, strings.Join(r.Roles, ","))
 	}
 	if l.Open {
-		t.row("everybody", "client")
+		t.Row("everybody", "client")
 	}
-	return t.print(g)
+	return t.print(env)
 }

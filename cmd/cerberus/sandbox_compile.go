@@ -13,11 +13,11 @@ const sandboxCompile = "sandbox-compile"
 
 // newSandboxCompile is the process in which this program compiles a module, so that what
 // kills the compiler does not kill a node or a client. Nobody but this program calls it.
-func newSandboxCompile(g *globals) *cobra.Command {
+func newSandboxCompile(env *Env) *cobra.Command {
 	return &cobra.Command{
 		Use: sandboxCompile, Hidden: true, DisableFlagParsing: true,
 		Run: func(_ *cobra.Command, args []string) {
-			os.Exit(runtime.CompileChild(args, g.in))
+			os.Exit(runtime.CompileChild(args, env.in))
 		},
 	}
 }

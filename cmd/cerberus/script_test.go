@@ -325,7 +325,7 @@ func TestEveryCommandHasAScript(t *testing.T) {
 		}
 		all.Write(b)
 	}
-	for _, c := range newRoot(streams{}).Commands() {
+	for _, c := range newRoot(Streams{}).Commands() {
 		for _, sub := range append(c.Commands(), c) {
 			if path := sub.CommandPath(); sub.Runnable() && !strings.Contains(all.String(), path+" ") &&
 				!strings.Contains(all.String(), path+"\n") {

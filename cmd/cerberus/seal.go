@@ -27,7 +27,7 @@ any scoring API, a buyer can train an imitation on enough scores.
 Seals are experimental: no outside cryptographer has reviewed them. For details,
 see docs/offer/seal.md.`
 
-func newSeal(g *globals) *cobra.Command {
+func newSeal(env *Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "seal",
 		Short: "Publish lists and Brains that stay secret (experimental)",
@@ -39,9 +39,9 @@ func newSeal(g *globals) *cobra.Command {
 			"  cerberus seal publish watch.list --allow 0x31…aa=10000\n" +
 			"  cerberus ask watch \"Acme Trading\"",
 	}
-	c.AddCommand(newListBuild(g), newSealPublish(g), newSealSell(g), newSealShow(g), newSealSet(g),
-		newSealReconcile(g), newSealRemove(g), newSealDisclose(g), newSealChallenge(g), newSealProve(g))
-	c.AddCommand(newSealMove(g))
+	c.AddCommand(newListBuild(env), newSealPublish(env), newSealSell(env), newSealShow(env), newSealSet(env),
+		newSealReconcile(env), newSealRemove(env), newSealDisclose(env), newSealChallenge(env), newSealProve(env))
+	c.AddCommand(newSealMove(env))
 	return c
 }
 
@@ -63,7 +63,7 @@ and renewals then cover.
 The command fails if a member has not confirmed the seal, which is published
 nevertheless.`
 
-func newSealPublish(g *globals) *cobra.Command {
+func newSealPublish(env *Env) *cobra.Command {
 	var flags sealFlags
 	var model, previous string
 	c := &cobra.Command{
@@ -79,11 +79,11 @@ func newSealPublish(g *globals) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			terms.Warn = func(text string) { fmt.Fprintln(g.err, "warning:", display.Plain(text)) }
-			return g.publishSeal(c, args[0], model, previous, terms)
+			terms.Warn = func(text string) { fmt.Fprintln(env.err, "warning:", display.Plain(text)) }
+			return publishSeal(env, c, args[0], model, previous, terms)
 		},
 	}
-	g.addWait(c)
+	env.addWait(c)
 	flags.add(c)
 	c.Flags().StringVar(&flags.name, "name", "", "name of the seal (default: the list's or Brain's)")
 	c.Flags().StringVar(&model, "model", "", "model file (default: NAME.model next to the module)")
@@ -93,8 +93,8 @@ func newSealPublish(g *globals) *cobra.Command {
 }
 
 // publishSeal opens the file before it connects, so that a wrong path is reported at once.
-func (g *globals) publishSeal(
-	c *cobra.Command, path, model, previous string, terms client.SealTerms,
+func publishSeal(
+	env *Env, c *cobra.Command, path, model, previous string, terms client.SealTerms,
 ) error {
 	f, err := os.Open(path)
 	if err != nil {
@@ -108,9 +108,9 @@ func (g *globals) publishSeal(
 	case isList && (model != "" || previous != ""):
 		err = usage.Wrap(errors.New("a list has no model: leave out --model and --keep-previous"))
 	case isList:
-		publish, err = g.listPublisher(f, terms)
+		publish, err = listPublisher(env, f, terms)
 	case string(head[:4]) == "\x00asm":
-		publish, err = g.brainPublisher(path, model, previous, terms)
+		publish, err = brainPublisher(env, path, model, previous, terms)
 	default:
 		err = usage.Wrap(fmt.Errorf("%s is neither a list nor a module: pass the file that `cerberus "+
 			"seal build` or `cerberus brain import --sealed` writes", path))
@@ -119,18 +119,18 @@ func (g *globals) publishSeal(
 	if err != nil {
 		return err
 	}
-	return g.withSealLock(func(ctx context.Context, o *opened, _ []string) error {
-		status, err := publish(ctx, o)
+	return withSealLock(env, func(ctx context.Context, conn *Conn, _ []string) error {
+		status, err := publish(ctx, conn)
 		if err != nil {
 			return sealAdvice(err)
 		}
-		return g.printPublishedSeal(ctx, o, status)
+		return printPublishedSeal(ctx, env, conn, status)
 	})(c, nil)
 }
 
-type sealPublisher func(ctx context.Context, o *opened) (*client.SealStatus, error)
+type sealPublisher func(ctx context.Context, conn *Conn) (*client.SealStatus, error)
 
-func (g *globals) listPublisher(f *os.File, terms client.SealTerms) (sealPublisher, error) {
+func listPublisher(env *Env, f *os.File, terms client.SealTerms) (sealPublisher, error) {
 	info, err := f.Stat()
 	if err != nil {
 		return nil, fmt.Errorf("open the list: %w", err)
@@ -139,7 +139,7 @@ func (g *globals) listPublisher(f *os.File, terms client.SealTerms) (sealPublish
 	if err != nil {
 		return nil, usage.Wrap(err)
 	}
-	home, err := g.homeDir()
+	home, err := env.homeDir()
 	if err != nil {
 		return nil, err
 	}
@@ -147,29 +147,29 @@ func (g *globals) listPublisher(f *os.File, terms client.SealTerms) (sealPublish
 	if err != nil {
 		return nil, usage.Wrap(err)
 	}
-	return func(ctx context.Context, o *opened) (*client.SealStatus, error) {
-		return o.PublishList(ctx, f, info.Size(), key.Bytes(), terms)
+	return func(ctx context.Context, conn *Conn) (*client.SealStatus, error) {
+		return conn.PublishList(ctx, f, info.Size(), key.Bytes(), terms)
 	}, nil
 }
 
-func (g *globals) brainPublisher(
-	path, modelFile, previous string, terms client.SealTerms,
+func brainPublisher(
+	env *Env, path, modelFile, previous string, terms client.SealTerms,
 ) (sealPublisher, error) {
 	module, model, err := readSealed(path, modelFile)
 	if err != nil {
 		return nil, err
 	}
-	return func(ctx context.Context, o *opened) (*client.SealStatus, error) {
-		notice, err := keepPrevious(ctx, o, module, terms.Name, previous)
+	return func(ctx context.Context, conn *Conn) (*client.SealStatus, error) {
+		notice, err := keepPrevious(ctx, conn, module, terms.Name, previous)
 		if err != nil {
 			return nil, err
 		}
-		status, err := o.PublishSealedBrain(ctx, module, model, terms)
+		status, err := conn.PublishSealedBrain(ctx, module, model, terms)
 		if err != nil {
 			return nil, err
 		}
-		o.progress.done()
-		return status, g.noticeLine(notice)
+		conn.progress.done()
+		return status, env.noticeLine(notice)
 	}, nil
 }
 
@@ -189,14 +189,14 @@ func readSealed(path, modelFile string) (module, model []byte, _ error) {
 // keepPrevious copies the seal that a module will replace to the name keep, unless that is empty.
 // It returns a notice about the replacement, or "" if there will be none.
 func keepPrevious(
-	ctx context.Context, o *opened, module []byte, name, keep string,
+	ctx context.Context, conn *Conn, module []byte, name, keep string,
 ) (notice string, _ error) {
 	manifest, err := abi.ModuleManifest(module)
 	if err != nil {
 		return "", usage.Wrap(err)
 	}
 	name = cmp.Or(name, manifest.Name)
-	seals, err := o.Seals(ctx)
+	seals, err := conn.Seals(ctx)
 	i := slices.IndexFunc(seals, func(s *client.Seal) bool {
 		return s.Name == name && s.Kind == client.SealBrain && s.Subject != abi.SumDigest(module)
 	})
@@ -208,11 +208,11 @@ func keepPrevious(
 	case i < 0:
 		return "", nil
 	}
-	old := o.SealVersion(ctx, seals[i])
+	old := conn.SealVersion(ctx, seals[i])
 	notice = fmt.Sprintf("replaced version %s; if the weights changed, the counts begin at 0; each "+
 		"client must accept the new model with --accept-new", cmp.Or(old, "unknown"))
 	if keep != "" {
-		if err := o.KeepSeal(ctx, name, keep); err != nil {
+		if err := conn.KeepSeal(ctx, name, keep); err != nil {
 			return "", fmt.Errorf("--keep-previous: %w", err)
 		}
 		notice += ", or ask " + keep + " for the old one"
@@ -251,7 +251,7 @@ for a moment, to read that member's final counts.
 The command fails if a member has not confirmed the change, because that member
 may still apply the earlier quotas. Seals are experimental.`
 
-func newSealSet(g *globals) *cobra.Command {
+func newSealSet(env *Env) *cobra.Command {
 	var flags sealFlags
 	var keepRemainders bool
 	c := &cobra.Command{
@@ -267,12 +267,12 @@ func newSealSet(g *globals) *cobra.Command {
 				return err
 			}
 			terms.KeepRemainders = keepRemainders
-			return g.withSealLock(func(ctx context.Context, o *opened, _ []string) error {
-				return g.setSeal(ctx, o, args[0], terms)
+			return withSealLock(env, func(ctx context.Context, conn *Conn, _ []string) error {
+				return setSeal(ctx, env, conn, args[0], terms)
 			})(c, nil)
 		},
 	}
-	g.addWait(c)
+	env.addWait(c)
 	flags.add(c)
 	c.Flags().BoolVar(&keepRemainders, "keep-remainders", false,
 		"set quotas that leave each buyer as many questions as before the members changed")
@@ -283,23 +283,23 @@ const sealShowLong = `Show lists the cluster's seals, or describes one. A client
 its quota. The author sees all quotas, which members have confirmed the seal, and
 how many questions they have counted. Seals are experimental.`
 
-func newSealShow(g *globals) *cobra.Command {
+func newSealShow(env *Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "show [NAME]", Short: "List the seals, or describe one", Long: sealShowLong,
 		Example: "  cerberus seal show\n  cerberus seal show watch",
 		Args:    cobra.MaximumNArgs(1),
-		RunE: g.withClient(func(ctx context.Context, o *opened, args []string) error {
+		RunE: env.withClient(func(ctx context.Context, conn *Conn, args []string) error {
 			if len(args) == 0 {
-				return g.listSeals(ctx, o)
+				return listSeals(ctx, env, conn)
 			}
-			status, err := o.SealStatus(ctx, args[0])
+			status, err := conn.SealStatus(ctx, args[0])
 			if err != nil {
 				return err
 			}
-			return g.printSeal(ctx, o, status)
+			return printSeal(ctx, env, conn, status)
 		}),
 	}
-	g.addWait(c)
+	env.addWait(c)
 	return c
 }
 
@@ -311,19 +311,19 @@ With the --home that published the seal, the command first sets all quotas to 0
 and names the members that have not confirmed this. Those members stop when they
 receive the removal from the log. Seals are experimental.`
 
-func newSealRemove(g *globals) *cobra.Command {
+func newSealRemove(env *Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "remove NAME", Short: "Remove a seal from the cluster (authors, admins)",
 		Long: sealRemoveLong, Example: "  cerberus seal remove watch", Args: cobra.ExactArgs(1),
-		RunE: g.withSealLock(func(ctx context.Context, o *opened, args []string) error {
-			unconfirmed, err := o.RemoveSeal(ctx, args[0])
+		RunE: withSealLock(env, func(ctx context.Context, conn *Conn, args []string) error {
+			unconfirmed, err := conn.RemoveSeal(ctx, args[0])
 			if err != nil {
 				return err
 			}
-			o.progress.done()
-			return g.printRemovedSeal(args[0], unconfirmed)
+			conn.progress.done()
+			return printRemovedSeal(env, args[0], unconfirmed)
 		}),
 	}
-	g.addWait(c)
+	env.addWait(c)
 	return c
 }

@@ -23,7 +23,7 @@ func modelName(b *client.Brain) string {
 }
 
 // printSealedResult prints a sealed Brain's result with its formatted answer.
-func (g *globals) printSealedResult(r *client.Result, text string) error {
+func printSealedResult(env *Env, r *client.Result, text string) error {
 	text += "\n" + resultNotices(r) + "  attestation: " + r.Attestation.String() + "\n"
 	switch r.Precision.Model {
 	case client.ModelExact:
@@ -43,10 +43,10 @@ func (g *globals) printSealedResult(r *client.Result, text string) error {
 		text += "  model: " + display.Plain(r.Brain+" "+r.Version) + " (" + r.Module.String() + ")\n"
 	}
 	text += costLine(r.Cost, "") + protocolLine(r)
-	if err := g.printf("%s", text); err != nil || !g.verbose {
+	if err := env.printf("%s", text); err != nil || !env.verbose {
 		return err
 	}
-	return g.printf("  sealed Brain %s (%s)\n  sent %s encrypted, %s keys; received %s; %.1f ms\n",
+	return env.printf("  sealed Brain %s (%s)\n  sent %s encrypted, %s keys; received %s; %.1f ms\n",
 		r.Brain, r.Module, display.Kilobytes(r.Bytes.Upload), display.Kilobytes(r.Bytes.Keys),
 		display.Kilobytes(r.Bytes.Download), r.Timings.Total)
 }

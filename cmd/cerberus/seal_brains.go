@@ -53,16 +53,16 @@ func withSeals(rows []brainRow, seals []gateway.Sealed) []brainRow {
 }
 
 // describeList tells how to ask a sealed list.
-func (g *globals) describeList(ctx context.Context, o *opened, ref string) error {
-	list, err := o.gateway.OpenList(ctx, gateway.Batch{Name: ref})
+func describeList(ctx context.Context, env *Env, conn *Conn, ref string) error {
+	list, err := conn.gateway.OpenList(ctx, gateway.Batch{Name: ref})
 	if err != nil {
 		return err
 	}
 	info := list.Info()
-	_, quota, _ := o.gateway.Quota(ctx, info.Name) // The description is useful without it.
-	o.progress.done()
-	if g.json {
-		return g.printJSON(info)
+	_, quota, _ := conn.gateway.Quota(ctx, info.Name) // The description is useful without it.
+	conn.progress.done()
+	if env.JSON {
+		return env.printJSON(info)
 	}
 	var rules, example []string
 	for _, k := range info.Keys {
@@ -93,5 +93,5 @@ func (g *globals) describeList(ctx context.Context, o *opened, ref string) error
 			text += fmt.Sprintf("  %-8s %s\n", line[0], display.Plain(line[1]))
 		}
 	}
-	return g.printf("%s", text)
+	return env.printf("%s", text)
 }

@@ -34,7 +34,7 @@ Certificates are experimental; see docs/score/check-a-vendor.md.`
 
 // challenger has the flags of "seal challenge".
 type challenger struct {
-	*globals
+	*Env
 
 	reading              rowFlags
 	rows                 []string
@@ -44,8 +44,8 @@ type challenger struct {
 	author               abi.Address
 }
 
-func newSealChallenge(g *globals) *cobra.Command {
-	f := &challenger{globals: g}
+func newSealChallenge(env *Env) *cobra.Command {
+	f := &challenger{Env: env}
 	c := &cobra.Command{
 		Use:   "challenge NAME ROWS [SCORES]",
 		Short: "Ask a vendor to prove the scores of some rows (clients)",
@@ -53,7 +53,7 @@ func newSealChallenge(g *globals) *cobra.Command {
 		Example: "  cerberus seal challenge risk known.csv known-scores.csv\n" +
 			"  cerberus seal challenge risk today.csv scores.csv --row 17 --excerpt dispute",
 	}
-	c.RunE = g.offline(func(ctx context.Context, o *opened, args []string) error {
+	c.RunE = env.WithStore(func(ctx context.Context, conn *Conn, args []string) error {
 		switch {
 		case f.all && f.rows != nil || c.Flags().Changed("sample") && (f.all || f.rows != nil):
 			return usage.Errorf("use only one of --sample, --row and --all")
@@ -62,7 +62,7 @@ func newSealChallenge(g *globals) *cobra.Command {
 		case len(args) < 3 && (!f.all || f.excerpt != ""):
 			return usage.Errorf("name the scores after the rows: score them before the vendor sees any")
 		}
-		return f.run(ctx, o, args[0], args[1], append(args, "")[2])
+		return f.run(ctx, conn, args[0], args[1], append(args, "")[2])
 	})
 	c.Flags().IntVar(&f.sample, "sample", 96, "disclose so many random rows")
 	c.Flags().StringSliceVar(&f.rows, "row", nil, "disclose these rows instead, such as 17 or 3,20-25")
@@ -89,26 +89,26 @@ type challenged struct {
 	client.Selection
 }
 
-func (f *challenger) run(ctx context.Context, o *opened, ref, rows, scores string) error {
+func (f *challenger) run(ctx context.Context, conn *Conn, ref, rows, scores string) error {
 	files, err := auditfiles.Open(ctx, rows, scores)
 	defer files.Close()
 	if err != nil {
 		return err
 	}
-	m, err := f.openModel(ctx, o, ref, files.Module(ctx))
+	m, err := f.openModel(ctx, conn, ref, files.Module(ctx))
 	if err != nil {
 		return err
 	}
 	r := challenged{
-		File: cmp.Or(f.out, m.Name()+".request"), Requester: o.Address(), Author: m.Author,
+		File: cmp.Or(f.out, m.Name()+".request"), Requester: conn.Address(), Author: m.Author,
 		Module: m.Module(),
 	}
 	if err := cmp.Or(checkNew(r.File), checkNew(f.excerpt)); err != nil {
 		return err
 	}
-	o.progress.step("read the table")
+	conn.progress.step("read the table")
 	table, err := files.Table(ctx, m, f.reading.RowOptions)
-	o.progress.done()
+	conn.progress.done()
 	if err == nil {
 		err = f.noticeTable(table.Rows)
 	}
@@ -119,11 +119,11 @@ func (f *challenger) run(ctx context.Context, o *opened, ref, rows, scores strin
 		return err
 	}
 	excerpt, err := table.Excerpt(ctx, r.Rows)
-	if o.progress.done(); err != nil {
+	if conn.progress.done(); err != nil {
 		return err
 	}
 	r.Columns = m.Columns(table.Rows)
-	if err := f.agree(o, f.yes, fmt.Sprintf("the request discloses %d of %d rows to %s, the author "+
+	if err := agree(f.Env, conn, f.yes, fmt.Sprintf("the request discloses %d of %d rows to %s, the author "+
 		"of %s, who may be able to identify them\n  rows     %s\n  columns  %s", len(r.Rows), r.TableRows,
 		m.Author,
 		m.Name(), audit.Ranges(r.Rows), display.Plain(strings.Join(r.Columns, ", ")))); err != nil {
@@ -131,12 +131,12 @@ func (f *challenger) run(ctx context.Context, o *opened, ref, rows, scores strin
 	}
 	var file []byte
 	file, r.Request, err = m.Challenge(ctx, r.Selection, excerpt.Requests)
-	if o.progress.done(); err != nil {
+	if conn.progress.done(); err != nil {
 		return err
 	}
 	if err := errors.Join(userfile.Create(r.File, file, 0o600), f.writeExcerpt(excerpt)); err != nil {
 		return err
-	} else if f.json {
+	} else if f.JSON {
 		return f.printJSON(r)
 	}
 	return f.printf("wrote %s (%s), request %.19s by %s\nSend it to the vendor, who answers with "+
@@ -145,13 +145,13 @@ func (f *challenger) run(ctx context.Context, o *opened, ref, rows, scores strin
 
 // openModel opens the version that the flags or the scores name, and otherwise the current one.
 func (f *challenger) openModel(
-	ctx context.Context, o *opened, ref, scored string,
+	ctx context.Context, conn *Conn, ref, scored string,
 ) (*client.CommittedModel, error) {
 	if f.module == "" {
 		if _, err := abi.ParseDigest(scored); err == nil && !strings.Contains(ref, "@") {
 			ref += "@" + scored
 		}
-		return o.OpenCommitted(ctx, ref, client.SealOptions{Author: f.author})
+		return conn.OpenCommitted(ctx, ref, client.SealOptions{Author: f.author})
 	}
 	module, err := userfile.Read(f.module, abi.ModuleBytesMax)
 	if err != nil {
@@ -163,7 +163,7 @@ func (f *challenger) openModel(
 		return nil, usage.Errorf("--module needs --author, and must have the digest in the scores' column " +
 			"\"module\" or in NAME@DIGEST")
 	}
-	return o.LoadCommitted(ctx, module, f.author)
+	return conn.LoadCommitted(ctx, module, f.author)
 }
 
 func (f *challenger) selection(

@@ -86,7 +86,7 @@ func (f *sealFlags) parse() (client.SealTerms, error) {
 		terms.Valid = time.Duration(days) * 24 * time.Hour
 	}
 	if f.price != "" {
-		price, err := typedAmount(f.price)
+		price, err := ParseTypedAmount(f.price)
 		if err != nil {
 			return terms, usage.Wrap(fmt.Errorf("--price: %w", err))
 		}

@@ -3,13 +3,13 @@ package main
 import "github.com/spf13/cobra"
 
 // newList returns the hidden command that keeps "list build" working as "seal build".
-func newList(g *globals) *cobra.Command {
+func newList(env *Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "list",
 		Hidden:  true,
 		Short:   "Build sealed lists from tables (experimental)",
 		Example: "  cerberus list build watch.csv --key name=name --value reason",
 	}
-	c.AddCommand(newListBuild(g))
+	c.AddCommand(newListBuild(env))
 	return c
 }

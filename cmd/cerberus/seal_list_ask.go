@@ -47,8 +47,8 @@ func notForLists() []string {
 }
 
 // askList asks a sealed list about one key, or screens a table.
-func (g *globals) askList(
-	c *cobra.Command, o *opened, args []string, r input.Source, f *askFlags,
+func askList(
+	env *Env, c *cobra.Command, conn *Conn, args []string, r input.Source, f *askFlags,
 ) (err error) {
 	ctx := c.Context()
 	if err := refuseFlags(c, notForLists(), args[0], "a list", "Brains or libraries"); err != nil {
@@ -74,24 +74,24 @@ func (g *globals) askList(
 			return usage.Errorf("--record: %w", err)
 		}
 	}
-	if batch.List, err = o.gateway.OpenList(ctx, batch); err != nil {
+	if batch.List, err = conn.gateway.OpenList(ctx, batch); err != nil {
 		return fmt.Errorf("%s: %w", client.NotAsked, err)
 	}
 	table, single, err := readKeys(batch.List, args[1:], r, f)
 	if err != nil {
 		return err
 	}
-	o.progress.done()
-	if err := errors.Join(g.noticeFile(args[1:]), g.noticeTable(table.Rows)); err != nil {
+	conn.progress.done()
+	if err := errors.Join(env.noticeFile(args[1:]), env.noticeTable(table.Rows)); err != nil {
 		return err
 	}
 	var closeErr error
-	batch.Rows, batch.AfterLastCall = table, func() { closeErr = o.close(ctx) }
-	s, err := o.gateway.Screen(ctx, batch)
+	batch.Rows, batch.AfterLastCall = table, func() { closeErr = conn.close(ctx) }
+	s, err := conn.gateway.Screen(ctx, batch)
 	if s == nil {
 		return errors.Join(fmt.Errorf("%s: %w", client.NotAsked, err), closeErr)
 	}
-	if err := g.printScreening(table, s.Screening, single, f.sheet); err != nil {
+	if err := printScreening(env, table, s.Screening, single, f.sheet); err != nil {
 		return errors.Join(err, s.Failure, closeErr)
 	}
 	return errors.Join(screeningError(s.Screening, s.Failure, f.rows.strict), closeErr)

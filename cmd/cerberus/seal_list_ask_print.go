@@ -11,29 +11,29 @@ import (
 
 // printScreening prints the answers of a list. The notes about a table go to standard error, so
 // that the output has one line for each row.
-func (g *globals) printScreening(
-	table *client.ListRows, s *client.Screening, single bool, separator string,
+func printScreening(
+	env *Env, table *client.ListRows, s *client.Screening, single bool, separator string,
 ) (err error) {
 	switch {
 	case separator != "":
-		err = csvask.WriteScreening(g.out, table, s, rune(separator[0]))
-	case g.json:
-		return g.printJSON(s)
+		err = csvask.WriteScreening(env.out, table, s, rune(separator[0]))
+	case env.JSON:
+		return env.printJSON(s)
 	case single && s.Answers[0].Status == client.NotAsked:
 		return nil // The command's error says so.
 	case single:
-		return g.printf("%s\n  %s\n", strings.Join(screening.DescribeAnswer(s, &s.Answers[0]), "\n"),
-			strings.Join(screening.ScreeningNotes(s, g.verbose), "\n  "))
+		return env.printf("%s\n  %s\n", strings.Join(screening.DescribeAnswer(s, &s.Answers[0]), "\n"),
+			strings.Join(screening.ScreeningNotes(s, env.verbose), "\n  "))
 	default:
 		var b strings.Builder
 		for i := range s.Answers {
 			b.WriteString(screening.AnswerLine(s, &s.Answers[i], table.Kept(i)))
 		}
-		err = g.printf("%s", b.String())
+		err = env.printf("%s", b.String())
 	}
-	err = errors.Join(err, g.noticeLine(screening.TallyLine(s)))
-	for _, note := range screening.ScreeningNotes(s, g.verbose) {
-		err = errors.Join(err, g.noticeLine("  "+note))
+	err = errors.Join(err, env.noticeLine(screening.TallyLine(s)))
+	for _, note := range screening.ScreeningNotes(s, env.verbose) {
+		err = errors.Join(err, env.noticeLine("  "+note))
 	}
 	return err
 }

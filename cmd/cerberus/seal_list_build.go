@@ -49,7 +49,7 @@ const pipedListBytesMax = 1 << 30
 
 // listBuild has the flags of the command.
 type listBuild struct {
-	g      *globals
+	g      *Env
 	config build.Config
 	keys   []string
 	lines  string
@@ -78,8 +78,8 @@ type builtList struct {
 	Found      int           `json:"found"`
 }
 
-func newListBuild(g *globals) *cobra.Command {
-	b := &listBuild{g: g}
+func newListBuild(env *Env) *cobra.Command {
+	b := &listBuild{g: env}
 	c := &cobra.Command{
 		Use:   "build FILE...",
 		Short: "Build a sealed list from a table or from lines (experimental)",
@@ -220,7 +220,7 @@ func (b *listBuild) checkLines(f build.File) error {
 
 func (b *listBuild) print(built *build.Built) error {
 	h, out, expires := built.Header, b.config.Out, built.KeyExpires.UTC()
-	if b.g.json {
+	if b.g.JSON {
 		return b.g.printJSON(builtList{
 			File: out, Bytes: built.Bytes, Name: h.Name, Edition: h.Edition, Digest: h.Digest().String(),
 			Keys: h.Keys, Values: append([]string{}, h.Values...), ValueBytes: h.ValueBytes,

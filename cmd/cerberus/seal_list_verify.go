@@ -20,7 +20,7 @@ func isScreening(data []byte) bool {
 }
 
 // verifyList repeats the screenings in a directory of `cerberus ask --record`.
-func (g *globals) verifyList(ctx context.Context, dir, author string) (err error) {
+func verifyList(ctx context.Context, env *Env, dir, author string) (err error) {
 	var want abi.Address
 	if author != "" {
 		if want, err = abi.ParseAddress(author); err != nil {
@@ -37,8 +37,8 @@ func (g *globals) verifyList(ctx context.Context, dir, author string) (err error
 				s.Author, want)
 		}
 	}
-	if g.json {
-		return g.printJSON(struct {
+	if env.JSON {
+		return env.printJSON(struct {
 			Screenings []*client.Screening `json:"screenings"`
 		}{all})
 	}
@@ -47,7 +47,7 @@ func (g *globals) verifyList(ctx context.Context, dir, author string) (err error
 		fmt.Fprintf(&b, "verified: %s at %s, %s\n  %s\n", s.Name, s.Time, screening.TallyLine(s),
 			strings.Join(screening.ScreeningNotes(s, false), "\n  "))
 		for i := range s.Answers {
-			if a := &s.Answers[i]; a.Status != client.NotListed || g.verbose {
+			if a := &s.Answers[i]; a.Status != client.NotListed || env.verbose {
 				b.WriteString("  " + screening.AnswerLine(s, a, nil))
 			}
 		}
@@ -56,5 +56,5 @@ func (g *globals) verifyList(ctx context.Context, dir, author string) (err error
 	if author == "" {
 		b.WriteString("anybody can sign a list: compare the author, or require one with --author\n")
 	}
-	return g.printf("%s", b.String())
+	return env.printf("%s", b.String())
 }

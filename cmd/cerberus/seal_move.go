@@ -24,7 +24,7 @@ absent, its share is withheld and the command fails; repeat it when the member
 has returned. You must be the seals' author and an admin. See
 docs/operate/keys.md.`
 
-func newSealMove(g *globals) *cobra.Command {
+func newSealMove(env *Env) *cobra.Command {
 	var move client.Move
 	c := &cobra.Command{
 		Use: "move OLD NEW", Short: "Move a client's purchases to its new address (vendors)",
@@ -37,38 +37,38 @@ func newSealMove(g *globals) *cobra.Command {
 		if move.To, err = abi.ParseAddress(args[1]); err != nil {
 			return usage.Errorf("NEW: %w; the client's `cerberus role whoami` prints its address", err)
 		}
-		return g.withSealLock(func(ctx context.Context, o *opened, _ []string) error {
-			return g.movePurchases(ctx, o, move)
+		return withSealLock(env, func(ctx context.Context, conn *Conn, _ []string) error {
+			return movePurchases(ctx, env, conn, move)
 		})(c, nil)
 	}
-	g.addWait(c)
+	env.addWait(c)
 	addAllowCopy(c, &move.AllowCopy)
 	return c
 }
 
-func (g *globals) movePurchases(ctx context.Context, o *opened, move client.Move) error {
+func movePurchases(ctx context.Context, env *Env, conn *Conn, move client.Move) error {
 	// The wait can take minutes, so it is announced in a pipe too.
 	var announce sync.Once
 	ctx = client.WithEvents(ctx, func(e client.Event) {
 		if e.Phase == phases.WaitForBooking {
 			announce.Do(func() {
-				o.progress.done()
-				_ = g.noticeLine("the old key is stopped; waiting for the members to book " + e.Detail)
+				conn.progress.done()
+				_ = env.noticeLine("the old key is stopped; waiting for the members to book " + e.Detail)
 			})
 		}
 	})
 
-	moved, err := o.Move(ctx, move)
+	moved, err := conn.Move(ctx, move)
 	if err != nil {
 		return err
 	}
-	o.progress.done()
+	conn.progress.done()
 
-	if err := g.printMove(moved); err != nil {
+	if err := printMove(env, moved); err != nil {
 		return err
 	}
 	for _, warning := range moved.Warnings {
-		fmt.Fprintln(g.err, "warning:", warning)
+		fmt.Fprintln(env.err, "warning:", warning)
 	}
 
 	if len(moved.Absent) > 0 {
@@ -79,16 +79,16 @@ func (g *globals) movePurchases(ctx context.Context, o *opened, move client.Move
 	return nil
 }
 
-func (g *globals) printMove(moved *client.Moved) error {
-	if g.json {
-		return g.printJSON(moved)
+func printMove(env *Env, moved *client.Moved) error {
+	if env.JSON {
+		return env.printJSON(moved)
 	}
 
 	t := newTable("seal", "quota", "asked", "withheld", "moved")
 	for _, s := range moved.Seals {
-		t.row(s.Name, s.Quota, s.Asked, s.Withheld, s.Moved)
+		t.Row(s.Name, s.Quota, s.Asked, s.Withheld, s.Moved)
 	}
-	if err := t.print(g); err != nil {
+	if err := t.print(env); err != nil {
 		return err
 	}
 
@@ -99,5 +99,5 @@ func (g *globals) printMove(moved *client.Moved) error {
 	if len(moved.Absent) > 0 && moved.UnitsLeft != "0" {
 		text += moved.UnitsLeft + " units remain with the old address for the withheld shares\n"
 	}
-	return g.printf("%s", text)
+	return env.printf("%s", text)
 }

@@ -22,30 +22,30 @@ import (
 	"github.com/cerberus-host/cerberus/proofs/typed"
 )
 
-func (g *globals) listSeals(ctx context.Context, o *opened) error {
-	seals, err := o.Seals(ctx)
+func listSeals(ctx context.Context, env *Env, conn *Conn) error {
+	seals, err := conn.Seals(ctx)
 	if err != nil {
 		return err
 	}
-	o.progress.done()
-	if g.json {
-		return g.printJSON(append([]*client.Seal{}, seals...))
+	conn.progress.done()
+	if env.JSON {
+		return env.printJSON(append([]*client.Seal{}, seals...))
 	}
 	if len(seals) == 0 {
-		return g.printf("the cluster has no seals\n")
+		return env.printf("the cluster has no seals\n")
 	}
 	t := newTable("seal", "kind", "serial", "last day", "members", "price", "author")
 	for _, s := range seals {
-		t.row(s.Name, s.Kind, s.Serial, s.LastDay.Format(time.DateOnly), len(s.Members),
+		t.Row(s.Name, s.Kind, s.Serial, s.LastDay.Format(time.DateOnly), len(s.Members),
 			cmp.Or(s.Price, "free"), s.Author)
 	}
-	return t.print(g)
+	return t.print(env)
 }
 
 // printPublishedSeal prints a new record, and returns an error that names the members that have not
 // confirmed it.
-func (g *globals) printPublishedSeal(ctx context.Context, o *opened, s *client.SealStatus) error {
-	return cmp.Or(g.printSeal(ctx, o, s), unconfirmedError(s))
+func printPublishedSeal(ctx context.Context, env *Env, conn *Conn, s *client.SealStatus) error {
+	return cmp.Or(printSeal(ctx, env, conn, s), unconfirmedError(s))
 }
 
 func unconfirmedError(s *client.SealStatus) error {
@@ -66,9 +66,9 @@ func membersText(members []abi.Address) string {
 }
 
 // printRemovedSeal prints the removal, and the members that know of it only through the log.
-func (g *globals) printRemovedSeal(name string, unconfirmed []abi.Address) error {
-	if g.json {
-		return g.printJSON(struct {
+func printRemovedSeal(env *Env, name string, unconfirmed []abi.Address) error {
+	if env.JSON {
+		return env.printJSON(struct {
 			Removed     string        `json:"removed"`
 			Unconfirmed []abi.Address `json:"unconfirmed"`
 		}{name, append([]abi.Address{}, unconfirmed...)})
@@ -78,7 +78,7 @@ func (g *globals) printRemovedSeal(name string, unconfirmed []abi.Address) error
 		text += "  not confirmed by " + membersText(unconfirmed) + "; a member that does not receive " +
 			"the log serves the seal until its last day\n"
 	}
-	return g.printf("%s", text)
+	return env.printf("%s", text)
 }
 
 // copyWarningAnswers is the order of magnitude of the answers that imitate a small model. The
@@ -102,12 +102,12 @@ func copyWarning(s *client.SealStatus) string {
 
 // authorPart returns the author's part of a question's price and its percentage. The part is empty
 // for a free seal, for other accounts, and if the cluster's terms cannot be read.
-func authorPart(ctx context.Context, o *opened, s *client.Seal) (part string, percent uint32) {
+func authorPart(ctx context.Context, conn *Conn, s *client.Seal) (part string, percent uint32) {
 	price, err := typed.ParseAmount(s.Price)
-	if err != nil || s.Author != o.Address() {
+	if err != nil || s.Author != conn.Address() {
 		return "", 0
 	}
-	network, err := o.Network(ctx)
+	network, err := conn.Network(ctx)
 	if err != nil {
 		return "", 0
 	}
@@ -126,11 +126,11 @@ func partText(part string, percent uint32) string {
 	return text
 }
 
-func (g *globals) printSeal(ctx context.Context, o *opened, s *client.SealStatus) error {
+func printSeal(ctx context.Context, env *Env, conn *Conn, s *client.SealStatus) error {
 	warning := copyWarning(s)
-	part, percent := authorPart(ctx, o, s.Seal)
-	if o.progress.done(); g.json {
-		return g.printJSON(struct {
+	part, percent := authorPart(ctx, conn, s.Seal)
+	if conn.progress.done(); env.JSON {
+		return env.printJSON(struct {
 			*client.SealStatus
 
 			AuthorPart string `json:"author_part,omitempty"`
@@ -163,7 +163,7 @@ func (g *globals) printSeal(ctx context.Context, o *opened, s *client.SealStatus
 	if part != "" {
 		line("you get", "%s", partText(part, percent))
 	}
-	if price, err := typed.ParseAmount(s.Price); err == nil && s.Author == o.Address() &&
+	if price, err := typed.ParseAmount(s.Price); err == nil && s.Author == conn.Address() &&
 		s.Kind == client.SealBrain && price > config.CreditDefault/squeeze.BlockScoresMax {
 		if credit, ok := order.Times(squeeze.BlockScoresMax, uint64(price)); ok {
 			line("credit", "blocks of %d rows need members with --vendor or --credit %s; with less they are shorter",
@@ -175,7 +175,7 @@ func (g *globals) printSeal(ctx context.Context, o *opened, s *client.SealStatus
 	}
 	if s.GarbledBytes > 0 {
 		line("garbled", "%s", display.GarbledOffer(s.GarbledBytes))
-		if s.Author == o.Address() {
+		if s.Author == conn.Address() {
 			line("traffic", "%s", display.GarbledTraffic(s.GarbledBytes))
 		}
 	}
@@ -198,7 +198,7 @@ func (g *globals) printSeal(ctx context.Context, o *opened, s *client.SealStatus
 			"so an account can exceed its quota")
 	}
 	printQuotasElsewhere(s, line)
-	return g.printf("%s", b.String())
+	return env.printf("%s", b.String())
 }
 
 // printQuotasElsewhere lists the quotas that a seal had in other clusters.

@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -30,19 +29,19 @@ know. Certificates are experimental; see docs/score/check-a-vendor.md.`
 
 // proveFlags are the flags of "seal prove".
 type proveFlags struct {
-	*globals
+	*Env
 
 	out, module string
 	requester   abi.Address
 	yes         bool
 }
 
-func newSealProve(g *globals) *cobra.Command {
-	f := &proveFlags{globals: g}
+func newSealProve(env *Env) *cobra.Command {
+	f := &proveFlags{Env: env}
 	c := &cobra.Command{
 		Use: "prove REQUEST", Short: "Certify your model's scores for a client's rows (authors)",
 		Long: sealProveLong, Example: "  cerberus seal prove risk.request",
-		Args: cobra.ExactArgs(1), RunE: g.offline(f.run),
+		Args: cobra.ExactArgs(1), RunE: env.WithStore(f.run),
 	}
 	c.Flags().StringVarP(&f.out, "out", "o", "",
 		"file of the certificate (default: beside the request)")
@@ -54,15 +53,15 @@ func newSealProve(g *globals) *cobra.Command {
 	return c
 }
 
-func (f *proveFlags) run(ctx context.Context, o *opened, args []string) error {
+func (f *proveFlags) run(ctx context.Context, conn *Conn, args []string) error {
 	result := struct {
 		File string `json:"file"`
 		client.ProofJob
 	}{File: cmp.Or(f.out, strings.TrimSuffix(args[0], ".request")+".certificate")}
 	opts := client.ProveOptions{Confirm: func(job client.ProofJob) error {
-		o.progress.done()
+		conn.progress.done()
 		result.ProofJob = job
-		return f.review(o, job)
+		return f.review(conn, job)
 	}}
 	request, err := userfile.Read(args[0], certificate.BytesMax)
 	if err == nil && !certificate.IsRequest(request) {
@@ -74,24 +73,24 @@ func (f *proveFlags) run(ctx context.Context, o *opened, args []string) error {
 	if err != nil {
 		return err
 	}
-	file, err := o.Prove(ctx, request, opts)
-	if o.progress.done(); err != nil {
+	file, err := conn.Prove(ctx, request, opts)
+	if conn.progress.done(); err != nil {
 		return err
 	}
 	if err := userfile.Create(result.File, file, 0o600); err != nil {
 		return err
-	} else if f.json {
+	} else if f.JSON {
 		return f.printJSON(result)
 	}
 	return f.printf("wrote %s (%s)\nSend it to the requester, who checks it with `cerberus verify`.\n",
 		display.Plain(result.File), display.Kilobytes(int64(len(file))))
 }
 
-func (f *proveFlags) review(o *opened, job client.ProofJob) error {
+func (f *proveFlags) review(conn *Conn, job client.ProofJob) error {
 	if !f.requester.IsZero() && f.requester != job.Requester {
 		return fmt.Errorf("%w: the request is from %s, not %s", client.ErrRefused, job.Requester,
 			f.requester)
-	} else if f.requester.IsZero() && !job.Customer && job.Requester != o.Address() {
+	} else if f.requester.IsZero() && !job.Customer && job.Requester != conn.Address() {
 		return fmt.Errorf("%w: the request is from %s, which has no known quota for this version; if "+
 			"you know that party, pass its address with --requester", client.ErrRefused, job.Requester)
 	}
@@ -100,35 +99,21 @@ func (f *proveFlags) review(o *opened, job client.ProofJob) error {
 		display.Plain(job.Version),
 		job.Requester, display.Counted(job.EarlierRows, "row"), display.Counted(job.Proofs, "proof"),
 		time.Duration(job.CPUSeconds)*time.Second)
-	return f.agree(o, f.yes, text)
+	return agree(f.Env, conn, f.yes, text)
 }
 
 // agree asks for confirmation of a text, or only shows it if yes is set. Long work follows, so a
 // pipe gets the progress from then on.
-func (g *globals) agree(o *opened, yes bool, text string) error {
-	if o.progress.out == nil && !g.quiet {
-		o.progress.log = g.err
+func agree(env *Env, conn *Conn, yes bool, text string) error {
+	if conn.progress.out == nil && !env.quiet {
+		conn.progress.log = env.err
 	}
 	if !yes {
-		return g.confirm(text)
-	} else if !g.quiet {
-		fmt.Fprintln(g.err, text)
+		return env.confirm(text)
+	} else if !env.quiet {
+		fmt.Fprintln(env.err, text)
 	}
 	return nil
-}
-
-// offline is like [globals.withClient], but does not wait for a node. It is for commands that can
-// work on the store alone.
-func (g *globals) offline(
-	body func(ctx context.Context, o *opened, args []string) error,
-) func(*cobra.Command, []string) error {
-	return func(c *cobra.Command, args []string) error {
-		o, err := g.open(c.Context())
-		if err != nil {
-			return err
-		}
-		return errors.Join(body(c.Context(), o, args), o.close(c.Context()))
-	}
 }
 
 // checkNew reports, before a long computation, that a file exists or that its directory does not.

@@ -34,38 +34,38 @@ type reconciliation struct {
 	Buyers     []*billing.Buyer `json:"buyers"`
 }
 
-func newSealReconcile(g *globals) *cobra.Command {
+func newSealReconcile(env *Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "reconcile NAME", Short: "Compare each buyer's counts, invoices and balance (vendors)",
 		Long: sealReconcileLong, Example: "  cerberus seal reconcile risk", Args: cobra.ExactArgs(1),
-		RunE: g.withClient(func(ctx context.Context, o *opened, args []string) error {
+		RunE: env.withClient(func(ctx context.Context, conn *Conn, args []string) error {
 			r := new(reconciliation)
-			if err := r.run(ctx, o, args[0]); err != nil {
+			if err := r.run(ctx, conn, args[0]); err != nil {
 				return err
 			}
-			o.progress.done()
-			return g.printReconciliation(r)
+			conn.progress.done()
+			return printReconciliation(env, r)
 		}),
 	}
-	g.addWait(c)
+	env.addWait(c)
 	return c
 }
 
-func (r *reconciliation) run(ctx context.Context, o *opened, name string) error {
-	s, err := o.SealStatus(ctx, name)
+func (r *reconciliation) run(ctx context.Context, conn *Conn, name string) error {
+	s, err := conn.SealStatus(ctx, name)
 	if err != nil {
 		return err
 	}
-	roles, admin, err := seller.AdminRoles(ctx, o.Client)
-	if !admin || s.Author != o.Address() {
+	roles, admin, err := seller.AdminRoles(ctx, conn.Client)
+	if !admin || s.Author != conn.Address() {
 		return cmp.Or(err, fmt.Errorf("%w: only its author can reconcile %s, and only as an admin; "+
 			"check --home", client.ErrRefused, s.Name))
 	}
 	books := billing.NewReconciliation(s.Author)
-	if err := r.addReports(ctx, o, books, s.Seal); err != nil {
+	if err := r.addReports(ctx, conn, books, s.Seal); err != nil {
 		return err
 	}
-	if r.Buyers, err = books.Buyers(ctx, o.BookedReceipts); err != nil {
+	if r.Buyers, err = books.Buyers(ctx, conn.BookedReceipts); err != nil {
 		return err
 	}
 	for _, move := range s.Moving {
@@ -80,7 +80,7 @@ func (r *reconciliation) run(ctx context.Context, o *opened, name string) error 
 		if err != nil {
 			continue // the pool
 		}
-		purse, err := o.Account(ctx, account)
+		purse, err := conn.Account(ctx, account)
 		balance, invalid := billing.QuantityOf(purse.GetFree()).Units()
 		if err := cmp.Or(err, invalid); err != nil {
 			return err
@@ -95,15 +95,15 @@ func (r *reconciliation) run(ctx context.Context, o *opened, name string) error 
 // addReports asks the members of a seal and of its kept versions, and then those of each seal that
 // a report covers, since it may have other members.
 func (r *reconciliation) addReports(
-	ctx context.Context, o *opened, books *billing.Reconciliation, s *client.Seal,
+	ctx context.Context, conn *Conn, books *billing.Reconciliation, s *client.Seal,
 ) error {
-	kept, err := o.KeptSeals(ctx, s.Name)
+	kept, err := conn.KeptSeals(ctx, s.Name)
 	if err != nil {
 		return err
 	}
 	add := func(s *client.Seal, quotas bool) {
 		r.Seals = append(r.Seals, s.Name)
-		for _, usage := range o.SealUsage(ctx, s) {
+		for _, usage := range conn.SealUsage(ctx, s) {
 			usage.Quotas = grantedQuotas(usage.Quotas, usage.Totals)
 			books.Add(s, usage, quotas)
 		}
@@ -112,7 +112,7 @@ func (r *reconciliation) addReports(
 	for _, s := range slices.Concat(kept.Covered, kept.Ending) {
 		add(s, true)
 	}
-	seals, err := o.Seals(ctx)
+	seals, err := conn.Seals(ctx)
 	next := func(s *client.Seal) bool { return books.Covers(s) && !slices.Contains(r.Seals, s.Name) }
 	for i := slices.IndexFunc(seals, next); i >= 0; i = slices.IndexFunc(seals, next) {
 		add(seals[i], false)
@@ -120,9 +120,9 @@ func (r *reconciliation) addReports(
 	return err
 }
 
-func (g *globals) printReconciliation(r *reconciliation) error {
-	if g.json {
-		return g.printJSON(r)
+func printReconciliation(env *Env, r *reconciliation) error {
+	if env.JSON {
+		return env.printJSON(r)
 	}
 	t := newTable("buyer", "quota", "counted", "invoiced", "refunded", "difference", "unused",
 		"needed", "balance")
@@ -131,7 +131,7 @@ func (g *globals) printReconciliation(r *reconciliation) error {
 		notes = append(notes, "incomplete: "+display.Plain(reason))
 	}
 	for _, b := range r.Buyers {
-		t.row(b.Client, b.Quota, b.Counted, b.Invoiced, b.Refunded, b.Difference, b.Unused, b.Needed,
+		t.Row(b.Client, b.Quota, b.Counted, b.Invoiced, b.Refunded, b.Difference, b.Unused, b.Needed,
 			b.Balance)
 		if b.Unchecked > 0 {
 			notes = append(notes, fmt.Sprintf("absent or former members have booked %s for %s, which the "+
@@ -154,5 +154,5 @@ func (g *globals) printReconciliation(r *reconciliation) error {
 				strings.Join(b.Repairs, "\n  "))
 		}
 	}
-	return cmp.Or(t.print(g), g.printf("%s\n", strings.Join(notes, "\n")))
+	return cmp.Or(t.print(env), env.printf("%s\n", strings.Join(notes, "\n")))
 }

@@ -41,7 +41,7 @@ type sale struct {
 	Command string `json:"command"`
 }
 
-func newSealSell(g *globals) *cobra.Command {
+func newSealSell(env *Env) *cobra.Command {
 	var s client.Sale
 	c := &cobra.Command{
 		Use: "sell NAME ADDRESS QUESTIONS", Short: "Give a client a quota and the units for it (vendors)",
@@ -58,35 +58,35 @@ func newSealSell(g *globals) *cobra.Command {
 		if err != nil || s.Questions == 0 || s.Questions > seal.QuotaMax {
 			return usage.Errorf("invalid number of questions %.20q: write one such as 10000", args[2])
 		}
-		return g.withSealLock(func(ctx context.Context, o *opened, _ []string) error {
-			return g.sell(ctx, o, s)
+		return withSealLock(env, func(ctx context.Context, conn *Conn, _ []string) error {
+			return sell(ctx, env, conn, s)
 		})(c, nil)
 	}
-	g.addWait(c)
+	env.addWait(c)
 	addAllowCopy(c, &s.AllowCopy)
 	c.Flags().StringVar(&s.Order, "order", "", "`ID` of the order, which makes a repetition harmless")
 	return c
 }
 
-func (g *globals) sell(ctx context.Context, o *opened, s client.Sale) error {
-	if _, admin, err := seller.AdminRoles(ctx, o.Client); !admin {
+func sell(ctx context.Context, env *Env, conn *Conn, s client.Sale) error {
+	if _, admin, err := seller.AdminRoles(ctx, conn.Client); !admin {
 		return cmp.Or(err, fmt.Errorf("%w: only an admin can admit a client and issue units, and %s is "+
 			"none; check --home, or set the quota with `cerberus seal set NAME --allow ADDRESS=N` and ask "+
 			"an admin for `cerberus role grant` and `cerberus network issue`", client.ErrRefused,
-			o.Address()))
+			conn.Address()))
 	}
-	sold, err := o.Sell(ctx, s)
+	sold, err := conn.Sell(ctx, s)
 	if err != nil {
 		return err
 	}
-	command := clientCommand(ctx, o, sold.Seals[0].Seal)
-	kept, _ := o.KeptSeals(ctx, sold.Seal) // The sale is complete without the notice.
-	o.progress.done()
-	if err := cmp.Or(g.printSale(sold, command), g.noticeUncovered(sold.Seal, kept)); err != nil {
+	command := clientCommand(ctx, conn, sold.Seals[0].Seal)
+	kept, _ := conn.KeptSeals(ctx, sold.Seal) // The sale is complete without the notice.
+	conn.progress.done()
+	if err := cmp.Or(printSale(env, sold, command), noticeUncovered(env, sold.Seal, kept)); err != nil {
 		return err
 	}
 	for _, warning := range sold.Warnings {
-		fmt.Fprintln(g.err, "warning:", warning)
+		fmt.Fprintln(env.err, "warning:", warning)
 	}
 	for _, status := range sold.Seals {
 		if err := unconfirmedError(status); err != nil {
@@ -95,7 +95,7 @@ func (g *globals) sell(ctx context.Context, o *opened, s client.Sale) error {
 			if s.Order == "" {
 				return err
 			}
-			fmt.Fprintln(g.err, "warning:", err)
+			fmt.Fprintln(env.err, "warning:", err)
 		}
 	}
 	return nil
@@ -103,13 +103,13 @@ func (g *globals) sell(ctx context.Context, o *opened, s client.Sale) error {
 
 // clientCommand returns the command with which a client asks a seal about a table. It pins a
 // Brain's module, because a job with a new home directory for each run has no other record of it.
-func clientCommand(ctx context.Context, o *opened, s *client.Seal) string {
+func clientCommand(ctx context.Context, conn *Conn, s *client.Seal) string {
 	pinned := display.ShellQuote(s.Name + "@" + s.Subject.String())
 	command := "cerberus ask " + pinned + " @rows.csv --out scores.csv"
 	if s.Kind == client.SealList {
 		command = "cerberus ask " + display.ShellQuote(s.Name) + " @rows.csv --csv"
 	}
-	nodes, _ := o.Nodes(ctx) // Without them, the client must name the node itself.
+	nodes, _ := conn.Nodes(ctx) // Without them, the client must name the node itself.
 	var urls []string
 	for _, n := range nodes {
 		if len(n.GetAddress()) == abi.AddressBytes && n.GetEndpoint() != "" &&
@@ -126,7 +126,7 @@ func clientCommand(ctx context.Context, o *opened, s *client.Seal) string {
 	return command
 }
 
-func (g *globals) printSale(sold *client.Sold, command string) error {
+func printSale(env *Env, sold *client.Sold, command string) error {
 	quota := func(of *client.SealStatus) uint64 {
 		return grantedQuotas(*cmp.Or(of.Quotas, new(client.SealQuotas)), of.Totals).Accounts[sold.Client]
 	}
@@ -147,13 +147,13 @@ func (g *globals) printSale(sold *client.Sold, command string) error {
 				kept.Name, n, cmp.Or(kept.Price, "0"))
 		}
 	}
-	if g.json {
-		return g.printJSON(s)
+	if env.JSON {
+		return env.printJSON(s)
 	}
 	if s.Repeated {
 		text += "for the current version and price, "
 	} else if s.Receipt != nil {
 		text += fmt.Sprintf("issued %s units to pay for them (receipt %d)\n", s.Units, *s.Receipt)
 	}
-	return g.printf("%sthe client runs:\n  %s\n", text, display.Plain(s.Command))
+	return env.printf("%sthe client runs:\n  %s\n", text, display.Plain(s.Command))
 }

@@ -41,7 +41,7 @@ const servedMax = 16
 
 // scoreFlags are the flags of `cerberus serve`.
 type scoreFlags struct {
-	gatewayFlags
+	GatewayFlags
 
 	listen, monitor, cert, key string
 	apiKeys                    string
@@ -51,7 +51,7 @@ type scoreFlags struct {
 	config                     score.Config
 }
 
-func newServe(g *globals) *cobra.Command {
+func newServe(env *Env) *cobra.Command {
 	f := new(scoreFlags)
 	c := &cobra.Command{
 		Use: "serve NAME...", Short: "Score rows for programs over HTTP, gRPC and MLflow's protocol",
@@ -60,12 +60,12 @@ func newServe(g *globals) *cobra.Command {
 		Args:    cobra.RangeArgs(1, servedMax),
 		RunE: func(c *cobra.Command, names []string) error {
 			f.config.Names = names
-			return g.runServe(c.Context(), f)
+			return runServe(c.Context(), env, f)
 		},
 	}
-	f.add(g, c)
+	f.add(env, c)
 	f.replies.add(c)
-	g.addWait(c)
+	env.addWait(c)
 	flags := c.Flags()
 	flags.Lookup("max-price").Usage = "price limit per row (default: allowance, or the known price)"
 	flags.Lookup("budget").Usage = "units that this process may spend, or unlimited (default 0)"
@@ -93,11 +93,11 @@ func newServe(g *globals) *cobra.Command {
 	return c
 }
 
-func (g *globals) runServe(ctx context.Context, f *scoreFlags) (err error) {
+func runServe(ctx context.Context, env *Env, f *scoreFlags) (err error) {
 	c := &f.config
-	c.Log, c.Now, c.ReadParquet = slog.New(slog.NewTextHandler(g.err, nil)), time.Now, parquetRows
-	if g.json {
-		c.Log = slog.New(slog.NewJSONHandler(g.err, nil))
+	c.Log, c.Now, c.ReadParquet = slog.New(slog.NewTextHandler(env.err, nil)), time.Now, parquetRows
+	if env.JSON {
+		c.Log = slog.New(slog.NewJSONHandler(env.err, nil))
 	}
 
 	closeStore, err := f.replies.open(&c.Replies)
@@ -123,28 +123,28 @@ func (g *globals) runServe(ctx context.Context, f *scoreFlags) (err error) {
 		defer func() { _ = monitor.Close() }()
 	}
 
-	options, err := f.gatewayOptions(g)
+	options, err := f.gatewayOptions(env)
 	if err != nil {
 		return err
 	}
-	gw, err := g.openGatewayWith(ctx, options)
+	gw, err := env.openGatewayWith(ctx, options)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, gw.close(ctx)) }()
 	c.Gateway = gw.Gateway
 	switch {
-	case g.quiet:
+	case env.quiet:
 	case gw.OnlyGarbles():
-		c.Log.Info("opening the models without keys; "+gateway.GarbledAdvice, "node", g.node)
+		c.Log.Info("opening the models without keys; "+gateway.GarbledAdvice, "node", env.node)
 	default:
 		c.Log.Info("opening the models and preparing any keys that they need; "+gateway.AutoAdvice,
-			"node", g.node)
+			"node", env.node)
 	}
 
-	waiting := *g
-	waiting.waitGiven = g.waitGiven || c.KeepTrying // An absent node is then expected.
-	c.AwaitNode = func(ctx context.Context) error { return waiting.await(ctx, gw.opened) }
+	waiting := *env
+	waiting.waitGiven = env.waitGiven || c.KeepTrying // An absent node is then expected.
+	c.AwaitNode = func(ctx context.Context) error { return waiting.await(ctx, gw.Conn) }
 
 	var s *score.Server
 	c.OnStarted = func() error {
@@ -153,7 +153,7 @@ func (g *globals) runServe(ctx context.Context, f *scoreFlags) (err error) {
 			return err
 		}
 		at.GarbledBytes = s.GarbledBytes()
-		return g.printScoreEndpoint(at, described)
+		return printScoreEndpoint(env, at, described)
 	}
 	s = score.New(*c)
 
@@ -184,15 +184,15 @@ func (f *scoreFlags) openAPIKeys(at *scoreEndpoint) (*apikeys.Set, error) {
 }
 
 // gatewayOptions adds the server's own flags to those that it shares with other front ends.
-func (f *scoreFlags) gatewayOptions(g *globals) (gateway.Options, error) {
-	shared := f.gatewayFlags
+func (f *scoreFlags) gatewayOptions(env *Env) (gateway.Options, error) {
+	shared := f.GatewayFlags
 	shared.open.NoLongBlocks = true
 	shared.confirm = f.keepPrice
 	if f.budget == gateway.Unlimited {
 		shared.budget = ""
 	}
 
-	o, err := shared.options(g)
+	o, err := shared.options(env)
 	switch {
 	case err != nil:
 		return o, err
@@ -305,7 +305,7 @@ type scoreEndpoint struct {
 	keyFile string
 }
 
-func (g *globals) printScoreEndpoint(at scoreEndpoint, d *scorev1.DescribeResponse) error {
+func printScoreEndpoint(env *Env, at scoreEndpoint, d *scorev1.DescribeResponse) error {
 	var models strings.Builder
 	at.Models = make(map[string]string)
 	for _, m := range d.GetModels() {
@@ -319,8 +319,8 @@ func (g *globals) printScoreEndpoint(at scoreEndpoint, d *scorev1.DescribeRespon
 		}
 		models.WriteString("\n")
 	}
-	if g.json {
-		return g.printJSON(at)
+	if env.JSON {
+		return env.printJSON(at)
 	}
 
 	key := cmp.Or(at.Key, "$"+apikeys.Variable)
@@ -328,7 +328,7 @@ func (g *globals) printScoreEndpoint(at scoreEndpoint, d *scorev1.DescribeRespon
 	if at.keyFile != "" {
 		key, source = "$KEY", "any in "+at.keyFile
 	}
-	return g.printf("ready    %s\nAPI key  %s\n%s\nTo see the columns:\n  curl -H \"Authorization: "+
+	return env.printf("ready    %s\nAPI key  %s\n%s\nTo see the columns:\n  curl -H \"Authorization: "+
 		"Bearer %s\" --json '{}' %[1]s/cerberus.score.v1.ScoreService/Describe\n", at.URL, source,
 		&models, key)
 }

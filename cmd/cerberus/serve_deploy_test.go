@@ -29,7 +29,7 @@ func TestServeManifests(t *testing.T) {
 		"sidecar.yaml": {"/livez", "/livez", ""},
 	} {
 		c := firstContainer(t, file)
-		serve, args, err := newRoot(streams{}).Find(c.Args)
+		serve, args, err := newRoot(Streams{}).Find(c.Args)
 		if err == nil {
 			err = serve.ParseFlags(args)
 		}

@@ -49,7 +49,7 @@ const setupShowLong = `Show prints the digest and kind of a verifying key, witho
 const setupTrustLong = `Trust pins a setup, given its verifying key in FILE or its digest. With a
 digest, the key is fetched from the first node, bundle or directory that has it.`
 
-func newSetup(g *globals) *cobra.Command {
+func newSetup(env *Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "setup", Short: "Create proving setups, and choose which to trust", Long: setupLong,
 		Example: "  cerberus setup list\n" +
@@ -61,27 +61,27 @@ func newSetup(g *globals) *cobra.Command {
 			Example: "  cerberus setup create setup",
 			Long:    setupCreateLong, Args: cobra.ExactArgs(1),
 			RunE: func(c *cobra.Command, args []string) error {
-				return g.offline(func(_ context.Context, o *opened, _ []string) error {
-					s, err := setups.Create(c.Context(), o.Client, args[0], o.progress.steps)
-					o.progress.done()
+				return env.WithStore(func(_ context.Context, conn *Conn, _ []string) error {
+					s, err := setups.Create(c.Context(), conn.Client, args[0], conn.progress.steps)
+					conn.progress.done()
 					if err != nil {
 						return err
 					}
-					return g.printCreatedSetup(s, args[0])
+					return printCreatedSetup(env, s, args[0])
 				})(c, nil)
 			},
 		},
 		&cobra.Command{
 			Use: "list", Short: "List the setups that you trust", Args: cobra.NoArgs,
 			Example: "  cerberus setup list",
-			RunE:    g.offline(func(_ context.Context, o *opened, _ []string) error { return g.listSetups(o) }),
+			RunE:    env.WithStore(func(_ context.Context, conn *Conn, _ []string) error { return listSetups(env, conn) }),
 		},
 		&cobra.Command{
 			Use: "show FILE", Short: "Show a verifying key's digest and kind",
 			Example: "  cerberus setup show setup/setup.vk",
 			Long:    setupShowLong,
 			Args:    cobra.ExactArgs(1),
-			RunE:    func(_ *cobra.Command, args []string) error { return g.showSetup(args[0]) },
+			RunE:    func(_ *cobra.Command, args []string) error { return showSetup(env, args[0]) },
 		},
 		&cobra.Command{
 			Use: "trust FILE | sha256:DIGEST", Short: "Trust a setup",
@@ -89,49 +89,54 @@ func newSetup(g *globals) *cobra.Command {
 			Long:    setupTrustLong,
 			Args:    cobra.ExactArgs(1), ValidArgsFunction: cobra.FixedCompletions(nil,
 				cobra.ShellCompDirectiveDefault),
-			RunE: g.offline(func(_ context.Context, o *opened, args []string) error { return g.trustSetup(o, args[0]) }),
+			RunE: env.WithStore(func(_ context.Context, conn *Conn, args []string) error { return trustSetup(env, conn, args[0]) }),
 		},
 		&cobra.Command{
 			Use: "remove sha256:DIGEST", Short: "Stop trusting a setup",
 			Example: "  cerberus setup remove sha256:9c1d…",
-			Args:    cobra.ExactArgs(1), ValidArgsFunction: g.completeSetups,
+			Args:    cobra.ExactArgs(1),
+			ValidArgsFunction: func(*cobra.Command, []string, string) (
+				[]cobra.Completion, cobra.ShellCompDirective,
+			) {
+				return completeSetups(env)
+			},
 			RunE: func(c *cobra.Command, args []string) error {
 				d, err := abi.ParseDigest(args[0])
 				if err != nil {
 					return usage.Wrap(err)
 				}
-				return g.offline(func(_ context.Context, o *opened, _ []string) error { return o.RemoveSetup(d) })(c, nil)
+				return env.WithStore(func(_ context.Context, conn *Conn, _ []string) error { return conn.RemoveSetup(d) })(c, nil)
 			},
 		},
 	)
 	return c
 }
 
-func (g *globals) printCreatedSetup(s client.Setup, dir string) error {
-	if g.json {
-		return g.printJSON(s)
+func printCreatedSetup(env *Env, s client.Setup, dir string) error {
+	if env.JSON {
+		return env.printJSON(s)
 	}
-	return g.printf("wrote an operator setup to %s; this client trusts it\n"+
+	return env.printf("wrote an operator setup to %s; this client trusts it\n"+
 		"copy the directory to every node, and start each with --setup-dir\n"+
 		"clients that trust you run: cerberus setup trust %s\n", dir, s.Digest)
 }
 
-func (g *globals) listSetups(o *opened) error {
-	list, err := o.Setups()
+func listSetups(env *Env, conn *Conn) error {
+	list, err := conn.Setups()
 	if err != nil {
 		return err
 	}
-	if g.json {
-		return g.printJSON(append([]client.Setup{}, list...))
+	if env.JSON {
+		return env.printJSON(append([]client.Setup{}, list...))
 	}
 	t := newTable("setup", "kind", "size")
 	for _, s := range list {
-		t.row(s.Digest, cmp.Or(s.Kind, "key not here yet"), s.Size)
+		t.Row(s.Digest, cmp.Or(s.Kind, "key not here yet"), s.Size)
 	}
-	return t.print(g)
+	return t.print(env)
 }
 
-func (g *globals) showSetup(file string) error {
+func showSetup(env *Env, file string) error {
 	key, err := userfile.Read(file, client.SetupBytesMax)
 	if err != nil {
 		return err
@@ -140,52 +145,50 @@ func (g *globals) showSetup(file string) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", file, err)
 	}
-	return g.printSetup(s)
+	return printSetup(env, s)
 }
 
-func (g *globals) printSetup(s client.Setup) error {
-	if g.json {
-		return g.printJSON(s)
+func printSetup(env *Env, s client.Setup) error {
+	if env.JSON {
+		return env.printJSON(s)
 	}
 	if s.Kind == "" {
-		return g.printf("setup %s, its key is not here yet\n", s.Digest)
+		return env.printf("setup %s, its key is not here yet\n", s.Digest)
 	}
 	note := ""
 	if s.Kind == string(opening.SetupOperator) {
 		note = "; its creator could forge attestations"
 	}
-	return g.printf("setup %s, kind %s, vectors of %d%s\n", s.Digest, s.Kind, s.Size, note)
+	return env.printf("setup %s, kind %s, vectors of %d%s\n", s.Digest, s.Kind, s.Size, note)
 }
 
 // trustSetup takes a digest for a digest and anything else for a file.
-func (g *globals) trustSetup(o *opened, arg string) error {
+func trustSetup(env *Env, conn *Conn, arg string) error {
 	if strings.HasPrefix(arg, "sha256:") {
 		d, err := abi.ParseDigest(arg)
 		if err != nil {
 			return usage.Wrap(err)
 		}
-		if err := o.TrustSetupDigest(d); err != nil {
+		if err := conn.TrustSetupDigest(d); err != nil {
 			return err
 		}
-		return g.printSetup(client.Setup{Digest: d})
+		return printSetup(env, client.Setup{Digest: d})
 	}
 	key, err := userfile.Read(arg, client.SetupBytesMax)
 	if err != nil {
 		return err
 	}
-	s, err := o.TrustSetup(key)
+	s, err := conn.TrustSetup(key)
 	if err != nil {
 		return fmt.Errorf("%s: %w", arg, err)
 	}
-	return g.printSetup(s)
+	return printSetup(env, s)
 }
 
 // completeSetups offers the digests of the trusted setups to the shell. It makes no store
 // where there is none.
-func (g *globals) completeSetups(
-	*cobra.Command, []string, string,
-) ([]cobra.Completion, cobra.ShellCompDirective) {
-	files, err := filepath.Glob(filepath.Join(g.home, "setups", "*.pin"))
+func completeSetups(env *Env) ([]cobra.Completion, cobra.ShellCompDirective) {
+	files, err := filepath.Glob(filepath.Join(env.Home, "setups", "*.pin"))
 	if err != nil {
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}

@@ -66,30 +66,30 @@ type proofsView struct {
 	Failed   uint64 `json:"failed"`
 }
 
-func newStatus(g *globals) *cobra.Command {
+func newStatus(env *Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "status",
 		Short:   "Show the node's status",
 		Example: "  cerberus status",
 		Args:    cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) (err error) {
-			o, err := g.open(c.Context())
+			conn, err := env.open(c.Context())
 			if err != nil {
 				return err
 			}
-			defer func() { err = errors.Join(err, o.close(c.Context())) }()
-			s, err := g.connect(c.Context(), o)
+			defer func() { err = errors.Join(err, conn.close(c.Context())) }()
+			s, err := env.connect(c.Context(), conn)
 			if err != nil {
 				return err
 			}
-			v, err := newStatusView(o, s)
+			v, err := newStatusView(conn, s)
 			if err != nil {
 				return err
 			}
-			if g.json {
-				return g.printJSON(v)
+			if env.JSON {
+				return env.printJSON(v)
 			}
-			level, err := levelText(c.Context(), o, s)
+			level, err := levelText(c.Context(), conn, s)
 			if err != nil {
 				return err
 			}
@@ -99,7 +99,7 @@ func newStatus(g *globals) *cobra.Command {
 			} else if why := s.GetHealth().GetNotReadyReason(); why != "" {
 				ready = "takes no tasks: " + display.Plain(why)
 			}
-			return g.printf("%s  %s\n  cluster   %s\n  identity  %s\n  region    %s\n"+
+			return env.printf("%s  %s\n  cluster   %s\n  identity  %s\n  region    %s\n"+
 				"  version   %s\n  level     %s\n  raft      %s, applied %d of %d\n  leader    %s\n"+
 				"  engines   %s\n  tasks     %d queued, %d running\n"+
 				"  blobs     %.1f MB stored, %.1f GB of disk free\n"+
@@ -112,19 +112,19 @@ func newStatus(g *globals) *cobra.Command {
 				v.Proofs.Proved, v.Proofs.Settled, v.Proofs.Rejected, v.Proofs.Failed)
 		},
 	}
-	g.addAccept(c)
+	env.addAccept(c)
 	return c
 }
 
 // levelText tells the level of the cluster, and who is ready for the next. The nodes are asked
 // only if there may be one.
 func levelText(
-	ctx context.Context, o *opened, s *cerberusv1.GetStatusResponse,
+	ctx context.Context, conn *Conn, s *cerberusv1.GetStatusResponse,
 ) (string, error) {
 	if !s.GetReady() || s.GetLevel() == s.GetLevelKnown() {
 		return fmt.Sprint(s.GetLevel()), nil
 	}
-	nodes, err := o.Nodes(ctx)
+	nodes, err := conn.Nodes(ctx)
 	if err != nil {
 		return "", err
 	}
@@ -168,11 +168,11 @@ func (v *statusView) setupText() string {
 }
 
 func newStatusView(
-	o *opened, s *cerberusv1.GetStatusResponse,
+	conn *Conn, s *cerberusv1.GetStatusResponse,
 ) (*statusView, error) {
 	counts := s.GetAttestations()
 	v := &statusView{
-		Node: o.Node(), Region: s.GetRegion(), LeaderEndpoint: s.GetLeaderEndpoint(),
+		Node: conn.Node(), Region: s.GetRegion(), LeaderEndpoint: s.GetLeaderEndpoint(),
 		Address: "0x" + hex.EncodeToString(s.GetNodeAddress()),
 		Cluster: hex.EncodeToString(s.GetClusterId()), Version: s.GetVersion(),
 		Level: s.GetLevel(), LevelKnown: s.GetLevelKnown(),
@@ -202,6 +202,6 @@ func newStatusView(
 	}
 	v.Setup = digest.String()
 	v.SetupKind = strings.ToLower(strings.TrimPrefix(setup.GetKind().String(), "SETUP_KIND_"))
-	v.SetupTrusted, err = o.TrustsSetup(digest)
+	v.SetupTrusted, err = conn.TrustsSetup(digest)
 	return v, err
 }

@@ -9,7 +9,7 @@ members of a list. For details, see docs/other-uses/studies.md.
 
 Studies are experimental: no outside cryptographer has reviewed them.`
 
-func newStudy(g *globals) *cobra.Command {
+func newStudy(env *Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "study",
 		Short: "Learn from many owners' data without seeing it (experimental)",
@@ -18,36 +18,36 @@ func newStudy(g *globals) *cobra.Command {
 			"  cerberus study join heart-2027 patients.csv --names sites.csv\n" +
 			"  cerberus study show heart-2027",
 	}
-	addGroup(c, "Design a study and read its result:", studyOwnerCommands(g)...)
-	addGroup(c, "Contribute:", studyContributorCommands(g)...)
-	addGroup(c, "Run studies of people:", studyIssuerCommands(g)...)
+	addGroup(c, "Design a study and read its result:", studyOwnerCommands(env)...)
+	addGroup(c, "Contribute:", studyContributorCommands(env)...)
+	addGroup(c, "Run studies of people:", studyIssuerCommands(env)...)
 	return c
 }
 
-func studyOwnerCommands(g *globals) []*cobra.Command {
+func studyOwnerCommands(env *Env) []*cobra.Command {
 	return []*cobra.Command{
-		newStudyNew(g),
-		newStudyTry(g),
-		newStudyOpen(g),
-		newStudyResult(g),
+		newStudyNew(env),
+		newStudyTry(env),
+		newStudyOpen(env),
+		newStudyResult(env),
 	}
 }
 
-func studyContributorCommands(g *globals) []*cobra.Command {
+func studyContributorCommands(env *Env) []*cobra.Command {
 	return []*cobra.Command{
-		newStudyJoin(g),
-		newStudyLeave(g),
-		newStudyList(g),
-		newStudyShow(g),
-		newStudyKey(g),
-		newStudyCollect(g),
+		newStudyJoin(env),
+		newStudyLeave(env),
+		newStudyList(env),
+		newStudyShow(env),
+		newStudyKey(env),
+		newStudyCollect(env),
 	}
 }
 
-func studyIssuerCommands(g *globals) []*cobra.Command {
+func studyIssuerCommands(env *Env) []*cobra.Command {
 	return []*cobra.Command{
-		newStudyMembers(g),
-		newStudyEndorse(g),
-		newStudyAggregate(g),
+		newStudyMembers(env),
+		newStudyEndorse(env),
+		newStudyAggregate(env),
 	}
 }

@@ -25,7 +25,7 @@ remain, or if the others refuse more than one in twenty of those you accepted.
 Never copy or restore the key: two shares can disclose a ballot. If the key is
 lost, the study has no result. Studies are experimental.`
 
-func newStudyAggregate(g *globals) *cobra.Command {
+func newStudyAggregate(env *Env) *cobra.Command {
 	var wait bool
 	c := &cobra.Command{
 		Use:   "aggregate NAME[@DIGEST]",
@@ -35,11 +35,11 @@ func newStudyAggregate(g *globals) *cobra.Command {
 			"  cerberus study aggregate wages@41b7c09e5d3a2f68 --wait",
 		Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			g.wait = time.Minute // for the node; here --wait is for the study
-			if err := g.checkRole(c, args[0], (*party.Person).CheckAggregator); err != nil {
+			env.wait = time.Minute // for the node; here --wait is for the study
+			if err := checkRole(env, c, args[0], (*party.Person).CheckAggregator); err != nil {
 				return err
 			}
-			return g.withStudies(func(ctx context.Context, s *party.Session, _ []string) error {
+			return withStudies(env, func(ctx context.Context, s *party.Session, _ []string) error {
 				st, err := s.Find(ctx, args[0])
 				if err != nil {
 					return err
@@ -48,11 +48,11 @@ func newStudyAggregate(g *globals) *cobra.Command {
 				if err != nil {
 					return err
 				}
-				return g.printVisit(visitView{Visit: visit, Study: viewStudy(s, st, nil)})
+				return printVisit(env, visitView{Visit: visit, Study: viewStudy(s, st, nil)})
 			})(c, nil)
 		},
 	}
-	g.addAccept(c)
+	env.addAccept(c)
 	c.Flags().BoolVar(&wait, "wait", false, "wait for the end and for the other aggregators")
 	return c
 }
@@ -64,9 +64,9 @@ type visitView struct {
 	Study *studyView `json:"study"`
 }
 
-func (g *globals) printVisit(v visitView) error {
-	if g.json {
-		return g.printJSON(v)
+func printVisit(env *Env, v visitView) error {
+	if env.JSON {
+		return env.printJSON(v)
 	}
 	var text string
 	if v.Accepted {
@@ -82,5 +82,5 @@ func (g *globals) printVisit(v visitView) error {
 	if v.Done {
 		next = "read the result with `cerberus study result " + v.Study.Ref + "`"
 	}
-	return g.printf("%s%s is %s\n%s\n", text, v.Study.Ref, display.Plain(v.Study.Status), next)
+	return env.printf("%s%s is %s\n%s\n", text, v.Study.Ref, display.Plain(v.Study.Status), next)
 }

@@ -22,7 +22,7 @@ after its payment has ended, in UTC.
 Collecting shows the cluster that the account's owner took part in those
 studies. The command warns of that, and asks. Studies are experimental.`
 
-func newStudyCollect(g *globals) *cobra.Command {
+func newStudyCollect(env *Env) *cobra.Command {
 	var to string
 	var yes bool
 	c := &cobra.Command{
@@ -35,34 +35,34 @@ func newStudyCollect(g *globals) *cobra.Command {
 			if to != "" && err != nil {
 				return usage.Errorf("--to: %w", err)
 			}
-			return g.withPerson(c, func(ctx context.Context, p *party.Person, o *opened) error {
+			return withPerson(env, c, func(ctx context.Context, p *party.Person, conn *Conn) error {
 				if to == "" {
-					account = o.Address()
+					account = conn.Address()
 				}
 				if len(refs) == 0 {
 					switch due, held, err := duePay(ctx, p); {
 					case err != nil:
 						return err
 					case !due:
-						return g.printCollected(
+						return printCollected(env,
 							&party.Collected{To: account, Units: "0", Studies: []string{}, Held: held.String()})
 					}
 				}
-				if _, err := fmt.Fprintln(g.err, party.CollectWarning); err != nil {
+				if _, err := fmt.Fprintln(env.err, party.CollectWarning); err != nil {
 					return fmt.Errorf("write the warning: %w", err)
 				}
-				if err := g.askConsent(ctx, "Collect to "+account.String()+"?", yes); err != nil {
+				if err := askConsent(ctx, env, "Collect to "+account.String()+"?", yes); err != nil {
 					return err
 				}
 				collected, err := p.Collect(ctx, account, refs...)
 				if err != nil {
 					return err
 				}
-				return g.printCollected(collected)
+				return printCollected(env, collected)
 			})
 		},
 	}
-	g.addWait(c)
+	env.addWait(c)
 	c.Flags().StringVar(&to, "to", "", "address that receives the units (default: your own)")
 	c.Flags().BoolVar(&yes, "yes", false, "agree without being asked")
 	return c
@@ -79,9 +79,9 @@ func duePay(ctx context.Context, p *party.Person) (due bool, held typed.Amount, 
 	return due, held, err
 }
 
-func (g *globals) printCollected(c *party.Collected) error {
-	if g.json {
-		return g.printJSON(c)
+func printCollected(env *Env, c *party.Collected) error {
+	if env.JSON {
+		return env.printJSON(c)
 	}
 	text := "there is no pay to collect now\n"
 	if len(c.Studies) > 0 {
@@ -90,5 +90,5 @@ func (g *globals) printCollected(c *party.Collected) error {
 	if c.Held != "0" {
 		text += c.Held + " units are held until the day after their payment has ended, in UTC\n"
 	}
-	return g.printf("%s", text)
+	return env.printf("%s", text)
 }

@@ -27,7 +27,7 @@ type endorseFlags struct {
 	again, yes bool
 }
 
-func newStudyEndorse(g *globals) *cobra.Command {
+func newStudyEndorse(env *Env) *cobra.Command {
 	var f endorseFlags
 	c := &cobra.Command{
 		Use:     "endorse NAME[@DIGEST]",
@@ -42,15 +42,15 @@ func newStudyEndorse(g *globals) *cobra.Command {
 					return err
 				}
 			}
-			if err := g.checkRole(c, args[0], (*party.Person).CheckIssuer); err != nil {
+			if err := checkRole(env, c, args[0], (*party.Person).CheckIssuer); err != nil {
 				return err
 			}
-			return g.withStudies(func(ctx context.Context, s *party.Session, _ []string) error {
-				return g.endorseStudy(ctx, s, args[0], list, f)
+			return withStudies(env, func(ctx context.Context, s *party.Session, _ []string) error {
+				return endorseStudy(ctx, env, s, args[0], list, f)
 			})(c, nil)
 		},
 	}
-	g.addWait(c)
+	env.addWait(c)
 	flags := c.Flags()
 	flags.StringVar(&f.list, "list", "", "your list of members, if it was made in another home")
 	flags.BoolVar(&f.again, "again", false, "allow overlaps with studies that you endorsed")
@@ -64,8 +64,8 @@ type endorseView struct {
 	Overlaps []string   `json:"overlaps"`
 }
 
-func (g *globals) endorseStudy(
-	ctx context.Context, s *party.Session, ref string, list []byte, f endorseFlags,
+func endorseStudy(
+	ctx context.Context, env *Env, s *party.Session, ref string, list []byte, f endorseFlags,
 ) error {
 	st, err := s.Find(ctx, ref)
 	if err != nil {
@@ -79,21 +79,21 @@ func (g *globals) endorseStudy(
 	for _, overlap := range review.Overlaps {
 		text += "Overlap: " + overlap + "\n"
 	}
-	if _, err := fmt.Fprint(g.err, text); err != nil {
+	if _, err := fmt.Fprint(env.err, text); err != nil {
 		return fmt.Errorf("write the study: %w", err)
 	}
 	if err := review.Err(f.again); err != nil {
 		return err
 	}
-	if err := g.askConsent(ctx, "Endorse?", f.yes); err != nil {
+	if err := askConsent(ctx, env, "Endorse?", f.yes); err != nil {
 		return err
 	}
 	if err := s.Endorse(ctx, review, f.again); err != nil {
 		return err
 	}
 	view := endorseView{viewStudy(s, st, nil), append([]string{}, review.Overlaps...)}
-	if g.json {
-		return g.printJSON(view)
+	if env.JSON {
+		return env.printJSON(view)
 	}
-	return g.printf("endorsed %s, which is %s\n", view.Study.Ref, display.Plain(view.Study.Status))
+	return env.printf("endorsed %s, which is %s\n", view.Study.Ref, display.Plain(view.Study.Status))
 }

@@ -54,7 +54,7 @@ type joinFlags struct {
 	privacyBudget       float64
 }
 
-func newStudyJoin(g *globals) *cobra.Command {
+func newStudyJoin(env *Env) *cobra.Command {
 	var f joinFlags
 	c := &cobra.Command{
 		Use:   "join NAME[@DIGEST] [TABLE]",
@@ -67,17 +67,17 @@ func newStudyJoin(g *globals) *cobra.Command {
 		RunE: func(c *cobra.Command, args []string) error {
 			switch {
 			case len(args) == 1:
-				return g.joinWithoutTable(c, &f, args[0])
+				return joinWithoutTable(env, c, &f, args[0])
 			case len(f.answers) > 0:
 				return usage.Errorf("--answer is for a study of people, which takes no table")
 			case isAnswer(args[1]):
 				return usage.Errorf("there is no table %.80q; to give an answer, write --answer %.80[1]q", args[1])
 			default:
-				return g.joinAsSite(c, &f, args)
+				return joinAsSite(env, c, &f, args)
 			}
 		},
 	}
-	g.addWait(c)
+	env.addWait(c)
 	addStudyNames(c, &f.names)
 	flags := c.Flags()
 	flags.BoolVar(&f.dryRun, "dry-run", false, "show what would be released, and send nothing")
@@ -103,7 +103,7 @@ func isAnswer(arg string) bool {
 	return err != nil && strings.Contains(arg, "=")
 }
 
-func (g *globals) joinAsSite(c *cobra.Command, f *joinFlags, args []string) error {
+func joinAsSite(env *Env, c *cobra.Command, f *joinFlags, args []string) error {
 	if f.privacyBudget <= 0 || math.IsNaN(f.privacyBudget) || math.IsInf(f.privacyBudget, 0) {
 		return usage.Errorf("--privacy-budget must be a positive number")
 	}
@@ -115,18 +115,18 @@ func (g *globals) joinAsSite(c *cobra.Command, f *joinFlags, args []string) erro
 	if err != nil {
 		return err
 	}
-	if err := g.checkRole(c, args[0], (*party.Person).CheckSite); err != nil {
+	if err := checkRole(env, c, args[0], (*party.Person).CheckSite); err != nil {
 		return err
 	}
 	// An unknown name may be a member's typing error, or a node's lie.
-	switch member, err := g.actsAsMember(c.Context(), args[0]); {
+	switch member, err := actsAsMember(c.Context(), env, args[0]); {
 	case err != nil:
 		return err
 	case member && f.names == "":
 		return fmt.Errorf("%w: no study of people called %.100q is open; to join as a site pass "+
 			"--names, which tells the node your address", client.ErrRefused, args[0])
 	}
-	return g.withStudies(func(ctx context.Context, s *party.Session, _ []string) error {
+	return withStudies(env, func(ctx context.Context, s *party.Session, _ []string) error {
 		st, err := s.Find(ctx, args[0])
 		if err != nil {
 			return err
@@ -148,22 +148,22 @@ func (g *globals) joinAsSite(c *cobra.Command, f *joinFlags, args []string) erro
 			return err
 		}
 		if f.dryRun {
-			return errors.Join(g.printDryJoin(s, consent, known), consent.Err())
+			return errors.Join(printDryJoin(env, s, consent, known), consent.Err())
 		}
-		if _, err := fmt.Fprint(g.err, consent.Text()); err != nil {
+		if _, err := fmt.Fprint(env.err, consent.Text()); err != nil {
 			return fmt.Errorf("write the consent: %w", err)
 		}
 		if err := consent.Err(); err != nil {
 			return err
 		}
 		given := st.Shared(s.Client.Address()) // then there is nothing left to agree to
-		if err := g.askConsent(ctx, "Contribute?", f.yes || given); err != nil {
+		if err := askConsent(ctx, env, "Contribute?", f.yes || given); err != nil {
 			return err
 		}
 		if err := s.Join(ctx, consent, !f.noWait); err != nil {
 			return err
 		}
-		return g.printJoined(s, consent, known)
+		return printJoined(env, s, consent, known)
 	})(c, nil)
 }
 
@@ -195,7 +195,7 @@ func viewJoin(s *party.Session, c *party.Consent, known party.Names) *joinView {
 	}
 }
 
-func (g *globals) printDryJoin(s *party.Session, c *party.Consent, known party.Names) error {
+func printDryJoin(env *Env, s *party.Session, c *party.Consent, known party.Names) error {
 	view, t := viewJoin(s, c, known), newTable("YOUR SUM", "VALUE")
 	if c.Study.File.Private() {
 		t = newTable("YOUR COUNT", "BEFORE NOISE")
@@ -204,31 +204,31 @@ func (g *globals) printDryJoin(s *party.Session, c *party.Consent, known party.N
 		labels := c.Study.File.Labels()
 		for i, value := range c.Study.File.Format(c.Sums) {
 			view.Sums = append(view.Sums, labelledSum{labels[i], value})
-			t.row(labels[i], value)
+			t.Row(labels[i], value)
 		}
 	}
-	if g.json {
-		return g.printJSON(view)
+	if env.JSON {
+		return env.printJSON(view)
 	}
-	if err := g.printf("%s", c.Text()); err != nil || c.Sums == nil {
+	if err := env.printf("%s", c.Text()); err != nil || c.Sums == nil {
 		return err
 	}
-	if err := g.printf("\n"); err != nil {
+	if err := env.printf("\n"); err != nil {
 		return err
 	}
-	return t.print(g)
+	return t.print(env)
 }
 
-func (g *globals) printJoined(s *party.Session, c *party.Consent, known party.Names) error {
+func printJoined(env *Env, s *party.Session, c *party.Consent, known party.Names) error {
 	view := viewJoin(s, c, known)
 	ref, status := view.Study.Ref, display.Plain(view.Study.Status)
 	switch {
-	case g.json:
-		return g.printJSON(view)
+	case env.JSON:
+		return env.printJSON(view)
 	case !view.Shared:
-		return g.printf("%s is %s; run this command again to continue\n", ref, status)
+		return env.printf("%s is %s; run this command again to continue\n", ref, status)
 	default:
-		return g.printf("you gave your share; %s is %s\nread the result with `cerberus study result "+
+		return env.printf("you gave your share; %s is %s\nread the result with `cerberus study result "+
 			"%[1]s`\n", ref, status)
 	}
 }

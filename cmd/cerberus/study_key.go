@@ -19,7 +19,7 @@ from the issuer itself. Later calls print the same key.
 The key does not reveal which studies you join or what you answer. The secret
 also holds your uncollected pay, and "cerberus keys export" does not include it.`
 
-func newStudyKey(g *globals) *cobra.Command {
+func newStudyKey(env *Env) *cobra.Command {
 	return &cobra.Command{
 		Use:     "key ISSUER",
 		Short:   "Print your member key for an issuer (experimental)",
@@ -31,7 +31,7 @@ func newStudyKey(g *globals) *cobra.Command {
 			if err != nil {
 				return usage.Errorf("ISSUER: %w; the issuer gets it from `cerberus role whoami`", err)
 			}
-			home, err := g.homeDir()
+			home, err := env.homeDir()
 			if err != nil {
 				return err
 			}
@@ -39,17 +39,17 @@ func newStudyKey(g *globals) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if g.json {
-				return g.printJSON(struct {
+			if env.JSON {
+				return env.printJSON(struct {
 					Issuer  abi.Address    `json:"issuer"`
 					Key     credential.Key `json:"key"`
 					Created bool           `json:"created"`
 				}{issuer, key, created})
 			}
-			if err := g.printf("%s\n", key); err != nil || !created {
+			if err := env.printf("%s\n", key); err != nil || !created {
 				return err
 			}
-			return g.noticeLine("pinned the issuer " + issuer.String() + "; send it this key")
+			return env.noticeLine("pinned the issuer " + issuer.String() + "; send it this key")
 		},
 	}
 }

@@ -23,7 +23,7 @@ until the study's end, and you cannot join again.
 Leaving is final, so the command asks first if you type it on a terminal.
 Studies are experimental.`
 
-func newStudyLeave(g *globals) *cobra.Command {
+func newStudyLeave(env *Env) *cobra.Command {
 	var end, yes bool
 	c := &cobra.Command{
 		Use:     "leave NAME[@DIGEST]",
@@ -32,19 +32,19 @@ func newStudyLeave(g *globals) *cobra.Command {
 		Example: "  cerberus study leave heart-2027",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			switch member, err := g.actsAsMember(c.Context(), args[0]); {
+			switch member, err := actsAsMember(c.Context(), env, args[0]); {
 			case err != nil:
 				return err
 			case member && !end:
-				return g.leaveAsPerson(c, args[0], yes)
+				return leaveAsPerson(env, c, args[0], yes)
 			default:
-				return g.withStudies(func(ctx context.Context, s *party.Session, _ []string) error {
-					return g.leaveStudy(ctx, s, args[0], yes)
+				return withStudies(env, func(ctx context.Context, s *party.Session, _ []string) error {
+					return leaveStudy(ctx, env, s, args[0], yes)
 				})(c, nil)
 			}
 		},
 	}
-	g.addWait(c)
+	env.addWait(c)
 	c.Flags().BoolVar(&end, "end", false, "end the study instead of withdrawing your ballot")
 	c.Flags().BoolVar(&yes, "yes", false, "agree without being asked")
 	return c
@@ -52,18 +52,18 @@ func newStudyLeave(g *globals) *cobra.Command {
 
 // confirmLeave states the effect of leaving, and asks a person who typed the command. A script is
 // not asked, even on a terminal.
-func (g *globals) confirmLeave(ctx context.Context, effect string, yes bool) error {
+func confirmLeave(ctx context.Context, env *Env, effect string, yes bool) error {
 	text := "Leaving is final: " + effect + "."
-	if yes || !isTerminal(g.in) || startedByScript() {
-		return g.noticeLine(text)
+	if yes || !isTerminal(env.in) || startedByScript() {
+		return env.noticeLine(text)
 	}
-	return g.askConsent(ctx, display.Plain(text)+" Leave?", false)
+	return askConsent(ctx, env, display.Plain(text)+" Leave?", false)
 }
 
-func (g *globals) leaveStudy(ctx context.Context, s *party.Session, ref string, yes bool) error {
+func leaveStudy(ctx context.Context, env *Env, s *party.Session, ref string, yes bool) error {
 	st, err := s.Find(ctx, ref)
 	if err == nil && !st.Ended() && !st.Complete() {
-		err = g.confirmLeave(ctx, st.Ref()+" will end for all parties, without a result", yes)
+		err = confirmLeave(ctx, env, st.Ref()+" will end for all parties, without a result", yes)
 	}
 	if err != nil {
 		return err
@@ -72,8 +72,8 @@ func (g *globals) leaveStudy(ctx context.Context, s *party.Session, ref string, 
 		return err
 	}
 	view := viewStudy(s, st, nil)
-	if g.json {
-		return g.printJSON(view)
+	if env.JSON {
+		return env.printJSON(view)
 	}
-	return g.printf("%s %s\n", view.Ref, display.Plain(view.Status))
+	return env.printf("%s %s\n", view.Ref, display.Plain(view.Status))
 }

@@ -16,7 +16,7 @@ If you have a member key, it shows instead the studies that you can join and
 your ballots: whether each was counted, and its pay. The node is not told your
 address. Studies are experimental.`
 
-func newStudyList(g *globals) *cobra.Command {
+func newStudyList(env *Env) *cobra.Command {
 	var all bool
 	c := &cobra.Command{
 		Use:     "list",
@@ -25,22 +25,24 @@ func newStudyList(g *globals) *cobra.Command {
 		Example: "  cerberus study list",
 		Args:    cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			switch member, err := g.isMember(c.Context()); {
+			switch member, err := isMember(c.Context(), env); {
 			case err != nil:
 				return err
 			case member && !all:
-				return g.listAsPerson(c)
+				return listAsPerson(env, c)
 			default:
-				return g.withStudies(g.listStudies)(c, nil)
+				return withStudies(env, func(ctx context.Context, s *party.Session, _ []string) error {
+					return listStudies(ctx, env, s)
+				})(c, nil)
 			}
 		},
 	}
-	g.addWait(c)
+	env.addWait(c)
 	c.Flags().BoolVar(&all, "all", false, "list all studies although you have a member key")
 	return c
 }
 
-func (g *globals) listStudies(ctx context.Context, s *party.Session, _ []string) error {
+func listStudies(ctx context.Context, env *Env, s *party.Session) error {
 	list, err := s.List(ctx)
 	if err != nil {
 		return err
@@ -50,14 +52,14 @@ func (g *globals) listStudies(ctx context.Context, s *party.Session, _ []string)
 	for i, st := range list {
 		v := viewStudy(s, st, nil)
 		views[i] = v
-		t.row(v.Ref, v.Kind, v.State, v.Ends.Format(time.RFC3339), v.Pay, v.Purpose)
+		t.Row(v.Ref, v.Kind, v.State, v.Ends.Format(time.RFC3339), v.Pay, v.Purpose)
 	}
 	switch {
-	case g.json:
-		return g.printJSON(views)
+	case env.JSON:
+		return env.printJSON(views)
 	case len(list) == 0:
-		return g.noticeLine("there are no studies for your address, " + s.Client.Address().String())
+		return env.noticeLine("there are no studies for your address, " + s.Client.Address().String())
 	default:
-		return t.print(g)
+		return t.print(env)
 	}
 }

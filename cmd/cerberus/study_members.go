@@ -41,7 +41,7 @@ type memberList struct {
 	NotRead    []string    `json:"not_read"`
 }
 
-func newStudyMembers(g *globals) *cobra.Command {
+func newStudyMembers(env *Env) *cobra.Command {
 	var (
 		o   party.MemberOptions
 		out string
@@ -60,8 +60,8 @@ func newStudyMembers(g *globals) *cobra.Command {
 				return err
 			}
 			name := strings.TrimSuffix(filepath.Base(path), filepath.Ext(path)) + ".members"
-			return g.offline(func(_ context.Context, own *opened, _ []string) error {
-				return g.writeMembers(c.Context(), own.Address(), table, cmp.Or(out, name))
+			return env.WithStore(func(_ context.Context, own *Conn, _ []string) error {
+				return writeMembers(c.Context(), env, own.Address(), table, cmp.Or(out, name))
 			})(c, args)
 		},
 	}
@@ -88,8 +88,8 @@ func readMemberTable(path string, o party.MemberOptions) (*party.MemberTable, er
 	return table, nil
 }
 
-func (g *globals) writeMembers(
-	ctx context.Context, issuer abi.Address, table *party.MemberTable, out string,
+func writeMembers(
+	ctx context.Context, env *Env, issuer abi.Address, table *party.MemberTable, out string,
 ) error {
 	list, err := credential.NewList(issuer, table.Attributes, table.Members, rand.Reader)
 	if err != nil {
@@ -98,15 +98,15 @@ func (g *globals) writeMembers(
 	if err := userfile.Create(out, list, 0o644); err != nil {
 		return err
 	}
-	if err := party.KeepList(ctx, g.home, list); err != nil {
+	if err := party.KeepList(ctx, env.Home, list); err != nil {
 		_ = os.Remove(out) // its studies could not be endorsed
 		return err
 	}
-	if err := g.noticeLine(table.SheetNotice); err != nil {
+	if err := env.noticeLine(table.SheetNotice); err != nil {
 		return err
 	}
 	if table.Hidden > 0 {
-		err := g.noticeLine(fmt.Sprintf("the list includes %d rows that the sheet hides", table.Hidden))
+		err := env.noticeLine(fmt.Sprintf("the list includes %d rows that the sheet hides", table.Hidden))
 		if err != nil {
 			return err
 		}
@@ -116,13 +116,13 @@ func (g *globals) writeMembers(
 		Attributes: append([]string{}, table.Attributes...),
 		NotRead:    append([]string{}, table.NotRead...),
 	}
-	if g.json {
-		return g.printJSON(made)
+	if env.JSON {
+		return env.printJSON(made)
 	}
 	names := func(columns []string) string {
 		return cmp.Or(display.Plain(strings.Join(columns, ", ")), "none")
 	}
-	return g.printf("wrote %s with %d members\nPublic for every key: %s. Not read: %s.\n"+
+	return env.printf("wrote %s with %d members\nPublic for every key: %s. Not read: %s.\n"+
 		"A study of these members has in its file:\n  \"issuer\": \"%s\",\n  \"members\": \"%s\",\n",
 		out, made.Count, names(made.Attributes), names(made.NotRead), issuer, made.Members)
 }

@@ -42,7 +42,7 @@ be public or made up.
 With --members, it drafts a study of people for a list from "cerberus study
 members", with room for a ballot from each member.`
 
-func newStudyNew(g *globals) *cobra.Command {
+func newStudyNew(env *Env) *cobra.Command {
 	var (
 		table              studyTableFlags
 		like, members      string
@@ -71,11 +71,11 @@ func newStudyNew(g *globals) *cobra.Command {
 				return usage.Errorf("--epsilon takes a number from %v to %v, and applies only with --like",
 					privacy.EpsilonMin, privacy.EpsilonMax)
 			case members != "" && like == "" && sites == nil:
-				return g.draftPoll(d, args[0], members, aggregators)
+				return draftPoll(env, d, args[0], members, aggregators)
 			case members != "" || aggregators != nil:
 				return usage.Errorf("use --members and --aggregator for people, or --like and --site for sites")
 			}
-			return g.draftStudy(d, args[0], like, &table)
+			return draftStudy(env, d, args[0], like, &table)
 		},
 	}
 	c.Flags().StringVar(&like, "like", "", "example `table` with the study's columns")
@@ -110,7 +110,7 @@ func newStudyDraft(path string, sites []string) (study.Draft, error) {
 	return d, nil
 }
 
-func (g *globals) draftStudy(d study.Draft, path, like string, table *studyTableFlags) error {
+func draftStudy(env *Env, d study.Draft, path, like string, table *studyTableFlags) error {
 	if like == "" {
 		return usage.Errorf("give --like a table with the study's columns; a few invented rows are enough; " +
 			"for a study of people, give --members")
@@ -139,8 +139,8 @@ func (g *globals) draftStudy(d study.Draft, path, like string, table *studyTable
 	if err := userfile.Create(path, file, 0o644); err != nil {
 		return err
 	}
-	if g.json {
-		return g.printJSON(draftView{path, append([]string{}, omitted...), notes})
+	if env.JSON {
+		return env.printJSON(draftView{path, append([]string{}, omitted...), notes})
 	}
 	text, edit := fmt.Sprintf("Wrote %s.\n", path), "purpose, ranges and analyses"
 	for _, note := range notes {
@@ -152,7 +152,7 @@ func (g *globals) draftStudy(d study.Draft, path, like string, table *studyTable
 	if d.Sites == nil {
 		edit = "sites, " + edit
 	}
-	return g.printf("%sEdit its %s, and rehearse it:\n  cerberus study try %s %s\n",
+	return env.printf("%sEdit its %s, and rehearse it:\n  cerberus study try %s %s\n",
 		text, edit, path, like)
 }
 
@@ -163,7 +163,7 @@ type draftView struct {
 	Notes   []string `json:"notes,omitempty"`
 }
 
-func (g *globals) draftPoll(d study.Draft, path, members string, aggregators []string) error {
+func draftPoll(env *Env, d study.Draft, path, members string, aggregators []string) error {
 	data, err := userfile.Read(members, int64(credential.ListBytesMax))
 	if err != nil {
 		return err
@@ -181,7 +181,7 @@ func (g *globals) draftPoll(d study.Draft, path, members string, aggregators []s
 	} else if _, err := study.Parse(file); err != nil {
 		return usage.Errorf("--aggregator: the draft would be invalid: %w", err)
 	}
-	home, err := g.homeDir()
+	home, err := env.homeDir()
 	if err != nil {
 		return err
 	}
@@ -191,9 +191,9 @@ func (g *globals) draftPoll(d study.Draft, path, members string, aggregators []s
 	if err := userfile.Create(path, file, 0o644); err != nil {
 		return err
 	}
-	if g.json {
-		return g.printJSON(draftView{path, []string{}, nil})
+	if env.JSON {
+		return env.printJSON(draftView{path, []string{}, nil})
 	}
-	return g.printf("Wrote %s.\nEdit its %spurpose, questions, minimum and end, and open it:\n"+
+	return env.printf("Wrote %s.\nEdit its %spurpose, questions, minimum and end, and open it:\n"+
 		"  cerberus study open %[1]s\n", path, edit)
 }

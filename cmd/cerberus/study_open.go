@@ -19,7 +19,7 @@ whatever is not paid returns to you.
 The key with which you read the result is kept in your --home. Opening the same
 file again changes nothing while its study is running. Studies are experimental.`
 
-func newStudyOpen(g *globals) *cobra.Command {
+func newStudyOpen(env *Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "open FILE",
 		Short:   "Open a study in the cluster",
@@ -35,39 +35,39 @@ func newStudyOpen(g *globals) *cobra.Command {
 				return usage.Errorf("%s still says %q; edit it first, because an opened study cannot change",
 					args[0], study.DraftQuestion)
 			}
-			if err := g.noticeUnchecked(file); err != nil {
+			if err := noticeUnchecked(env, file); err != nil {
 				return err
 			}
-			return g.withStudies(func(ctx context.Context, s *party.Session, _ []string) error {
+			return withStudies(env, func(ctx context.Context, s *party.Session, _ []string) error {
 				st, err := s.Open(ctx, file.File())
 				if err != nil {
 					return err
 				}
-				return g.printOpenedStudy(s, st)
+				return printOpenedStudy(env, s, st)
 			})(c, nil)
 		},
 	}
-	g.addWait(c)
+	env.addWait(c)
 	return c
 }
 
-func (g *globals) printOpenedStudy(s *party.Session, st *party.Study) error {
+func printOpenedStudy(env *Env, s *party.Session, st *party.Study) error {
 	view := viewStudy(s, st, nil)
-	if g.json {
-		return g.printJSON(view)
+	if env.JSON {
+		return env.printJSON(view)
 	}
-	if err := g.printf("%s\n", st.Ref()); err != nil {
+	if err := env.printf("%s\n", st.Ref()); err != nil {
 		return err
 	}
 	if st.File.Pay > 0 {
-		if err := g.noticeLine(view.Held + " units are set aside"); err != nil {
+		if err := env.noticeLine(view.Held + " units are set aside"); err != nil {
 			return err
 		}
 	}
 	if st.File.People() {
-		return g.noticeLine(fmt.Sprintf("next, the issuer runs `cerberus study endorse %s`, and each "+
+		return env.noticeLine(fmt.Sprintf("next, the issuer runs `cerberus study endorse %s`, and each "+
 			"aggregator `cerberus study aggregate %[1]s`", st.Ref()))
 	}
-	return g.noticeLine(fmt.Sprintf("next, each site runs `cerberus study join %s TABLE --names "+
+	return env.noticeLine(fmt.Sprintf("next, each site runs `cerberus study join %s TABLE --names "+
 		"SITES.csv`", st.Ref()))
 }

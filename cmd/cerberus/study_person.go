@@ -17,39 +17,39 @@ import (
 	"github.com/cerberus-host/cerberus/internal/study"
 )
 
-// withPerson runs body for the home's person. Unlike [globals.withClient], it does not even wait
+// withPerson runs body for the home's person. Unlike [Env.withClient], it does not even wait
 // for the node under the home's identity, which would name the sender of the next ballot.
-func (g *globals) withPerson(
-	c *cobra.Command, body func(context.Context, *party.Person, *opened) error,
+func withPerson(
+	env *Env, c *cobra.Command, body func(context.Context, *party.Person, *Conn) error,
 ) (err error) {
 	ctx := c.Context()
-	o, err := g.open(ctx)
+	conn, err := env.open(ctx)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, o.close(ctx)) }()
-	anonymous, err := o.WithIdentity(nil)
+	defer func() { err = errors.Join(err, conn.close(ctx)) }()
+	anonymous, err := conn.WithIdentity(nil)
 	if err != nil {
 		return err
 	}
-	err = g.await(ctx, &opened{Client: anonymous, progress: o.progress})
+	err = env.await(ctx, &Conn{Client: anonymous, progress: conn.progress})
 	anonymous.Close()
 	if err != nil {
 		return err
 	}
-	o.progress.pause(true)
-	o.progress.done()
-	p, err := party.NewPerson(o.Client, g.home)
+	conn.progress.pause(true)
+	conn.progress.done()
+	p, err := party.NewPerson(conn.Client, env.Home)
 	if err != nil {
 		return err
 	}
-	p.Progress = func(text string) { _ = g.noticeLine(text) } // the ballot does not depend on it
-	return body(ctx, p, o)
+	p.Progress = func(text string) { _ = env.noticeLine(text) } // the ballot does not depend on it
+	return body(ctx, p, conn)
 }
 
 // isMember reports whether the home has a member key. It calls no node.
-func (g *globals) isMember(ctx context.Context) (bool, error) {
-	home, err := g.homeDir()
+func isMember(ctx context.Context, env *Env) (bool, error) {
+	home, err := env.homeDir()
 	if err != nil {
 		return false, err
 	}
@@ -58,8 +58,8 @@ func (g *globals) isMember(ctx context.Context) (bool, error) {
 }
 
 // hasBallot reports whether the home has a ballot for the study that ref names. It calls no node.
-func (g *globals) hasBallot(ctx context.Context, ref string) (bool, error) {
-	home, err := g.homeDir()
+func hasBallot(ctx context.Context, env *Env, ref string) (bool, error) {
+	home, err := env.homeDir()
 	if err != nil {
 		return false, err
 	}
@@ -68,11 +68,11 @@ func (g *globals) hasBallot(ctx context.Context, ref string) (bool, error) {
 
 // actsAsMember reports whether the home has a member key and is no site of the study that ref
 // names. It calls no node, so a node cannot make a member sign with the home's identity.
-func (g *globals) actsAsMember(ctx context.Context, ref string) (bool, error) {
-	if member, err := g.isMember(ctx); !member || err != nil {
+func actsAsMember(ctx context.Context, env *Env, ref string) (bool, error) {
+	if member, err := isMember(ctx, env); !member || err != nil {
 		return false, err
 	}
-	store, err := party.OpenStore(g.home)
+	store, err := party.OpenStore(env.Home)
 	if err != nil {
 		return false, err
 	}
@@ -82,32 +82,32 @@ func (g *globals) actsAsMember(ctx context.Context, ref string) (bool, error) {
 
 // checkRole runs an anonymous check of the user's role in a study, if the home has a member key.
 // Commands call it before they sign with the home's identity.
-func (g *globals) checkRole(
-	c *cobra.Command, ref string, check func(*party.Person, context.Context, string) error,
+func checkRole(
+	env *Env, c *cobra.Command, ref string, check func(*party.Person, context.Context, string) error,
 ) error {
-	if member, err := g.isMember(c.Context()); !member || err != nil {
+	if member, err := isMember(c.Context(), env); !member || err != nil {
 		return err
 	}
-	return g.withPerson(c, func(ctx context.Context, p *party.Person, _ *opened) error {
+	return withPerson(env, c, func(ctx context.Context, p *party.Person, _ *Conn) error {
 		return check(p, ctx, ref)
 	})
 }
 
-// readStudy runs a body that reads the study that ref names. A member reads anonymously, unless
+// loadStudy runs a body that reads the study that ref names. A member reads anonymously, unless
 // signed is set.
-func (g *globals) readStudy(
-	c *cobra.Command, ref string, signed bool, body func(context.Context, *party.Session) error,
+func loadStudy(
+	env *Env, c *cobra.Command, ref string, signed bool, body func(context.Context, *party.Session) error,
 ) error {
-	member, err := g.actsAsMember(c.Context(), ref)
+	member, err := actsAsMember(c.Context(), env, ref)
 	if err != nil {
 		return err
 	}
 	if !member || signed {
-		return g.withStudies(func(ctx context.Context, s *party.Session, _ []string) error {
+		return withStudies(env, func(ctx context.Context, s *party.Session, _ []string) error {
 			return body(ctx, s)
 		})(c, nil)
 	}
-	err = g.withPerson(c, func(ctx context.Context, p *party.Person, _ *opened) error {
+	err = withPerson(env, c, func(ctx context.Context, p *party.Person, _ *Conn) error {
 		return p.Read(func(s *party.Session) error { return body(ctx, s) })
 	})
 	if errors.Is(err, party.ErrUnknown) {
@@ -119,12 +119,12 @@ func (g *globals) readStudy(
 
 // joinWithoutTable continues a site's contribution, or joins as a person. It decides before any
 // call is signed with a member's identity.
-func (g *globals) joinWithoutTable(c *cobra.Command, f *joinFlags, ref string) error {
-	member, err := g.isMember(c.Context())
+func joinWithoutTable(env *Env, c *cobra.Command, f *joinFlags, ref string) error {
+	member, err := isMember(c.Context(), env)
 	if err != nil {
 		return err
 	}
-	store, err := party.OpenStore(g.home)
+	store, err := party.OpenStore(env.Home)
 	if err != nil {
 		return err
 	}
@@ -133,20 +133,20 @@ func (g *globals) joinWithoutTable(c *cobra.Command, f *joinFlags, ref string) e
 		return err
 	}
 	if !site || len(f.answers) > 0 {
-		err := g.joinAsPerson(c, f, ref)
+		err := joinAsPerson(env, c, f, ref)
 		if member || len(f.answers) > 0 || !errors.Is(err, party.ErrUnknown) {
 			return err
 		}
 	}
-	return g.joinAsSite(c, f, []string{ref})
+	return joinAsSite(env, c, f, []string{ref})
 }
 
-func (g *globals) joinAsPerson(c *cobra.Command, f *joinFlags, ref string) error {
+func joinAsPerson(env *Env, c *cobra.Command, f *joinFlags, ref string) error {
 	answers, err := parseStudyAnswers(f.answers)
 	if err != nil {
 		return err
 	}
-	return g.withPerson(c, func(ctx context.Context, p *party.Person, _ *opened) error {
+	return withPerson(env, c, func(ctx context.Context, p *party.Person, _ *Conn) error {
 		offer, err := p.Offer(ctx, ref)
 		if err != nil {
 			return err
@@ -155,11 +155,11 @@ func (g *globals) joinAsPerson(c *cobra.Command, f *joinFlags, ref string) error
 			return err
 		}
 		if f.dryRun {
-			return g.printOffer(offer, answers)
+			return printOffer(env, offer, answers)
 		}
-		joined, err := g.hasBallot(ctx, offer.ID)
+		joined, err := hasBallot(ctx, env, offer.ID)
 		if err == nil && !joined {
-			answers, err = g.consentAsPerson(ctx, offer, answers, f.yes)
+			answers, err = consentAsPerson(ctx, env, offer, answers, f.yes)
 		}
 		if err != nil {
 			return err
@@ -168,7 +168,7 @@ func (g *globals) joinAsPerson(c *cobra.Command, f *joinFlags, ref string) error
 		if err != nil {
 			return err
 		}
-		return g.printGrant(grant)
+		return printGrant(env, grant)
 	})
 }
 
@@ -192,40 +192,40 @@ func parseStudyAnswers(flags []string) (answers map[string]string, err error) {
 
 // consentAsPerson shows the consent text, asks the questions unless there are answers, and returns
 // the answers if the person agrees.
-func (g *globals) consentAsPerson(
-	ctx context.Context, offer *party.Offer, answers map[string]string, yes bool,
+func consentAsPerson(
+	ctx context.Context, env *Env, offer *party.Offer, answers map[string]string, yes bool,
 ) (map[string]string, error) {
 	if answers == nil && yes {
 		return nil, usage.Errorf("--yes needs at least one --answer, because a ballot cannot change; " +
 			"--dry-run lists the questions")
 	}
-	if _, err := fmt.Fprint(g.err, offer.Consent); err != nil {
+	if _, err := fmt.Fprint(env.err, offer.Consent); err != nil {
 		return nil, fmt.Errorf("write the consent: %w", err)
 	}
 	if answers == nil {
 		answers = make(map[string]string)
 		for _, q := range offer.Questions {
-			choice, err := g.askStudyQuestion(ctx, offer, q)
+			choice, err := askStudyQuestion(ctx, env, offer, q)
 			if err != nil {
 				return nil, err
 			}
 			answers[q.Name] = choice
 		}
 	}
-	fmt.Fprintf(g.err, "Your answers: %s.\n", describeAnswers(offer, answers))
-	return answers, g.askConsent(ctx, "Contribute?", yes)
+	fmt.Fprintf(env.err, "Your answers: %s.\n", describeAnswers(offer, answers))
+	return answers, askConsent(ctx, env, "Contribute?", yes)
 }
 
 // askStudyQuestion asks one question until it gets a valid choice.
-func (g *globals) askStudyQuestion(
-	ctx context.Context, offer *party.Offer, q party.Question,
+func askStudyQuestion(
+	ctx context.Context, env *Env, offer *party.Offer, q party.Question,
 ) (string, error) {
 	for {
-		fmt.Fprintf(g.err, "%s [%s; Enter for %s] ", q.Text, strings.Join(q.Choices, ", "),
+		fmt.Fprintf(env.err, "%s [%s; Enter for %s] ", q.Text, strings.Join(q.Choices, ", "),
 			study.NoAnswer)
-		line, err := readUnbufferedLine(ctx, g.in)
-		if err != nil || !isTerminal(g.in) {
-			fmt.Fprintln(g.err)
+		line, err := readUnbufferedLine(ctx, env.in)
+		if err != nil || !isTerminal(env.in) {
+			fmt.Fprintln(env.err)
 		}
 		if errors.Is(err, io.EOF) {
 			return "", usage.Errorf("the input ended before the answer to %s, so nothing was sent; a script "+
@@ -236,10 +236,10 @@ func (g *globals) askStudyQuestion(
 		}
 		choice := strings.TrimSpace(line)
 		invalid := offer.Check(map[string]string{q.Name: choice})
-		if invalid == nil || !isTerminal(g.in) {
+		if invalid == nil || !isTerminal(env.in) {
 			return choice, invalid
 		}
-		fmt.Fprintln(g.err, display.Plain(invalid.Error()))
+		fmt.Fprintln(env.err, display.Plain(invalid.Error()))
 	}
 }
 
@@ -275,46 +275,46 @@ func describeAnswers(offer *party.Offer, answers map[string]string) string {
 	return strings.Join(texts, "; ")
 }
 
-func (g *globals) printOffer(offer *party.Offer, answers map[string]string) error {
-	if g.json {
-		return g.printJSON(offer)
+func printOffer(env *Env, offer *party.Offer, answers map[string]string) error {
+	if env.JSON {
+		return env.printJSON(offer)
 	}
 	text := offer.Consent
 	if answers != nil {
 		text += "Your answers: " + describeAnswers(offer, answers) + ".\n"
 	}
-	if err := g.printf("%s\n", text); err != nil {
+	if err := env.printf("%s\n", text); err != nil {
 		return err
 	}
 	t := newTable("QUESTION", "CHOICES", "TEXT")
 	for _, q := range offer.Questions {
-		t.row(q.Name, strings.Join(q.Choices, ", "), q.Text)
+		t.Row(q.Name, strings.Join(q.Choices, ", "), q.Text)
 	}
-	return t.print(g)
+	return t.print(env)
 }
 
-func (g *globals) printGrant(grant *party.Grant) error {
-	if g.json {
-		return g.printJSON(grant)
+func printGrant(env *Env, grant *party.Grant) error {
+	if env.JSON {
+		return env.printJSON(grant)
 	}
-	return g.printf("%s: %s\n", grant.Ref, grant.Says)
+	return env.printf("%s: %s\n", grant.Ref, grant.Says)
 }
 
-func (g *globals) leaveAsPerson(c *cobra.Command, ref string, yes bool) error {
-	joined, err := g.hasBallot(c.Context(), ref)
+func leaveAsPerson(env *Env, c *cobra.Command, ref string, yes bool) error {
+	joined, err := hasBallot(c.Context(), env, ref)
 	if joined {
-		err = g.confirmLeave(c.Context(), "your ballot will not be counted or paid, and you cannot "+
+		err = confirmLeave(c.Context(), env, "your ballot will not be counted or paid, and you cannot "+
 			"join "+ref+" again", yes)
 	}
 	if err != nil {
 		return err
 	}
-	return g.withPerson(c, func(ctx context.Context, p *party.Person, _ *opened) error {
+	return withPerson(env, c, func(ctx context.Context, p *party.Person, _ *Conn) error {
 		grant, err := p.Leave(ctx, ref)
 		if err != nil {
 			return err
 		}
-		return g.printGrant(grant)
+		return printGrant(env, grant)
 	})
 }
 
@@ -324,8 +324,8 @@ type personView struct {
 	Grants []*party.Grant `json:"grants"`
 }
 
-func (g *globals) listAsPerson(c *cobra.Command) error {
-	return g.withPerson(c, func(ctx context.Context, p *party.Person, _ *opened) error {
+func listAsPerson(env *Env, c *cobra.Command) error {
+	return withPerson(env, c, func(ctx context.Context, p *party.Person, _ *Conn) error {
 		offers, err := p.Offers(ctx)
 		if err != nil {
 			return err
@@ -334,26 +334,26 @@ func (g *globals) listAsPerson(c *cobra.Command) error {
 		switch {
 		case err != nil:
 			return err
-		case g.json:
-			return g.printJSON(personView{
+		case env.JSON:
+			return env.printJSON(personView{
 				Offers: append([]*party.Offer{}, offers...), Grants: append([]*party.Grant{}, grants...),
 			})
 		case len(offers)+len(grants) == 0:
-			return g.noticeLine("no open study fits your member keys; --all lists all studies, " +
+			return env.noticeLine("no open study fits your member keys; --all lists all studies, " +
 				"and tells the node your address")
 		}
-		return g.printPersonStudies(offers, grants)
+		return printPersonStudies(env, offers, grants)
 	})
 }
 
-func (g *globals) printPersonStudies(offers []*party.Offer, grants []*party.Grant) error {
+func printPersonStudies(env *Env, offers []*party.Offer, grants []*party.Grant) error {
 	t := newTable("STUDY", "BALLOT", "ENDS", "PAY", "EARNED", "UNCOLLECTED", "PURPOSE")
 	for _, o := range offers {
-		t.row(o.Ref, "you can join", o.Ends.Format(time.RFC3339), o.Pay, "-", "-", o.Purpose)
+		t.Row(o.Ref, "you can join", o.Ends.Format(time.RFC3339), o.Pay, "-", "-", o.Purpose)
 	}
 	var notes string
 	for _, x := range grants {
-		t.row(x.Ref, strings.ReplaceAll(string(x.State), "_", " "), x.Ends.Format(time.RFC3339), x.Pay,
+		t.Row(x.Ref, strings.ReplaceAll(string(x.State), "_", " "), x.Ends.Format(time.RFC3339), x.Pay,
 			x.Earned, x.Uncollected, x.Purpose)
 		switch x.State {
 		case party.GrantSent, party.GrantCounted, party.GrantWithdrawn, party.GrantFailed:
@@ -361,8 +361,8 @@ func (g *globals) printPersonStudies(offers []*party.Offer, grants []*party.Gran
 			notes += x.Ref + ": " + x.Says + "\n"
 		}
 	}
-	if err := t.print(g); err != nil {
+	if err := t.print(env); err != nil {
 		return err
 	}
-	return g.printf("%s", notes)
+	return env.printf("%s", notes)
 }

@@ -49,7 +49,7 @@ type resultFlags struct {
 	table studyTableFlags
 }
 
-func newStudyResult(g *globals) *cobra.Command {
+func newStudyResult(env *Env) *cobra.Command {
 	var f resultFlags
 	c := &cobra.Command{
 		Use:   "result (STUDY | FILE)",
@@ -66,15 +66,15 @@ func newStudyResult(g *globals) *cobra.Command {
 			return err
 		}
 		if !strings.ContainsAny(args[0], `./\`) { // A study's name has none of these.
-			if err := g.checkRole(c, args[0], (*party.Person).CheckReader); err != nil {
+			if err := checkRole(env, c, args[0], (*party.Person).CheckReader); err != nil {
 				return err
 			}
-			return g.withStudies(func(ctx context.Context, s *party.Session, _ []string) error {
+			return withStudies(env, func(ctx context.Context, s *party.Session, _ []string) error {
 				file, err := s.Result(ctx, args[0])
 				if err != nil {
 					return err
 				}
-				return g.showResult(ctx, args[0], file, f)
+				return showResult(ctx, env, args[0], file, f)
 			})(c, args)
 		}
 		file, err := userfile.Read(args[0], protocol.ResultBytesMax)
@@ -85,7 +85,7 @@ func newStudyResult(g *globals) *cobra.Command {
 			return usage.Errorf("%s is not a result file; pass a study's name, or a file from --out",
 				display.Plain(args[0]))
 		}
-		return g.showResult(c.Context(), args[0], file, f)
+		return showResult(c.Context(), env, args[0], file, f)
 	}
 	flags := c.Flags()
 	flags.StringVarP(&f.out, "out", "o", "", `write the result file for "cerberus verify"`)
@@ -125,8 +125,8 @@ func checkResultFlags(c *cobra.Command) error {
 }
 
 // chooseModel returns the regression for --brain, and its calibration if --calibrate asks for one.
-func (g *globals) chooseModel(
-	result *verifiedResult, f *resultFlags,
+func chooseModel(
+	env *Env, result *verifiedResult, f *resultFlags,
 ) (*brain.Model, *study.Calibration, error) {
 	model, err := brain.Choose(result.report.Study, result.Results, f.analysis, f.calibrate != "")
 	if err != nil {
@@ -141,16 +141,16 @@ func (g *globals) chooseModel(
 		return nil, nil, err
 	}
 	for _, note := range c.Notes {
-		err = errors.Join(err, g.noticeLine(note))
+		err = errors.Join(err, env.noticeLine(note))
 	}
 
 	notice := fmt.Sprintf("the intercept %.4g is fitted to %s of %s; the Brain reveals it, and so the "+
 		"outcome's rate or mean in those rows", c.Intercept, display.Counted(c.Rows, "row"), f.calibrate)
-	return model, c, errors.Join(err, g.noticeLine(notice))
+	return model, c, errors.Join(err, env.noticeLine(notice))
 }
 
 // showResult verifies a result file, writes the requested files and prints the report.
-func (g *globals) showResult(ctx context.Context, name string, file []byte, f resultFlags) error {
+func showResult(ctx context.Context, env *Env, name string, file []byte, f resultFlags) error {
 	result, err := verifyResult(name, file)
 	if err != nil {
 		return err
@@ -162,7 +162,7 @@ func (g *globals) showResult(ctx context.Context, name string, file []byte, f re
 	var model *brain.Model
 	var calibration *study.Calibration
 	if f.brain != "" {
-		if model, calibration, err = g.chooseModel(result, &f); err != nil {
+		if model, calibration, err = chooseModel(env, result, &f); err != nil {
 			return err
 		}
 	}
@@ -177,14 +177,14 @@ func (g *globals) showResult(ctx context.Context, name string, file []byte, f re
 	if result.Files, err = saveResult(result, file, f); err != nil {
 		return err
 	}
-	if !g.json {
-		if err := g.printf("%s", result.report.Text()); err != nil {
+	if !env.JSON {
+		if err := env.printf("%s", result.report.Text()); err != nil {
 			return err
 		}
 	}
 	var imported *importer.Report
 	if model != nil {
-		if imported, err = g.importResult(ctx, model, result.Study, f.brain); err != nil {
+		if imported, err = importResult(ctx, env, model, result.Study, f.brain); err != nil {
 			return err
 		}
 		result.Brain = &resultBrain{
@@ -194,8 +194,8 @@ func (g *globals) showResult(ctx context.Context, name string, file []byte, f re
 		result.Files = append(result.Files, imported.ModulePath,
 			strings.TrimSuffix(imported.ModulePath, ".wasm")+".model")
 	}
-	if g.json {
-		return g.printJSON(result)
+	if env.JSON {
+		return env.printJSON(result)
 	}
 	var text string
 	if result.Files != nil {
@@ -204,7 +204,7 @@ func (g *globals) showResult(ctx context.Context, name string, file []byte, f re
 	if imported != nil {
 		text += "next:  " + display.Plain(display.PublishCommand(imported.ModulePath, imported.Sealed != nil)) + "\n"
 	}
-	return g.printf("%s", text)
+	return env.printf("%s", text)
 }
 
 // saveResult writes the files that the flags name, and returns their names. It replaces no file,
@@ -247,14 +247,14 @@ func fileHolds(name string, data []byte) bool {
 	return err == nil && bytes.Equal(old, data)
 }
 
-func (g *globals) importResult(
-	ctx context.Context, model *brain.Model, studyID, path string,
+func importResult(
+	ctx context.Context, env *Env, model *brain.Model, studyID, path string,
 ) (*importer.Report, error) {
-	p := newProgress(g)
+	p := newProgress(env)
 	defer p.done()
 	imported, err := model.Import(ctx, studyID, importer.Options{
 		Name: filepath.Base(path), Out: filepath.Dir(path),
-		Compiler: compilerCommand(), Progress: importProgress(g, p, time.Now),
+		Compiler: compilerCommand(), Progress: LoggedSteps(env, p, time.Now),
 	})
 	if err != nil {
 		return nil, fmt.Errorf("--brain: %w", err)

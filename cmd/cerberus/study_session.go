@@ -18,31 +18,31 @@ import (
 
 // withStudies makes a command's body that has a session with a ready node. Its progress is a line
 // for each change, also in a pipe, because a study can wait for days.
-func (g *globals) withStudies(
-	body func(ctx context.Context, s *party.Session, args []string) error,
+func withStudies(
+	env *Env, body func(ctx context.Context, s *party.Session, args []string) error,
 ) func(*cobra.Command, []string) error {
-	return g.withClient(func(ctx context.Context, o *opened, args []string) error {
-		s, err := party.NewSession(o.Client, g.home)
+	return env.withClient(func(ctx context.Context, conn *Conn, args []string) error {
+		s, err := party.NewSession(conn.Client, env.Home)
 		if err != nil {
 			return err
 		}
-		o.progress.pause(true)
-		o.progress.done()
-		s.Progress = func(text string) { _ = g.noticeLine(text) } // the study goes on without it
+		conn.progress.pause(true)
+		conn.progress.done()
+		s.Progress = func(text string) { _ = env.noticeLine(text) } // the study goes on without it
 		return body(ctx, s, args)
 	})
 }
 
 // askConsent asks a question on standard error, and refuses unless the answer is yes. With yes, the
 // value of --yes, it does not ask.
-func (g *globals) askConsent(ctx context.Context, question string, yes bool) error {
+func askConsent(ctx context.Context, env *Env, question string, yes bool) error {
 	if yes {
 		return nil
 	}
-	fmt.Fprintf(g.err, "%s [y/N] ", question)
+	fmt.Fprintf(env.err, "%s [y/N] ", question)
 	answer := make(chan string, 1)
 	go func() {
-		line, _ := bufio.NewReader(io.LimitReader(g.in, 1<<10)).ReadString('\n') // no answer is a no
+		line, _ := bufio.NewReader(io.LimitReader(env.in, 1<<10)).ReadString('\n') // no answer is a no
 		answer <- line
 	}()
 	var line string
@@ -50,8 +50,8 @@ func (g *globals) askConsent(ctx context.Context, question string, yes bool) err
 	case line = <-answer:
 	case <-ctx.Done():
 	}
-	if !isTerminal(g.in) || !strings.HasSuffix(line, "\n") {
-		fmt.Fprintln(g.err)
+	if !isTerminal(env.in) || !strings.HasSuffix(line, "\n") {
+		fmt.Fprintln(env.err)
 	}
 	switch word := strings.ToLower(strings.TrimSpace(line)); {
 	case ctx.Err() != nil:

@@ -20,7 +20,7 @@ site or aggregator has taken. It verifies their signatures, and refuses a study
 whose parties, end or pay in the log differ from its file. Studies are
 experimental.`
 
-func newStudyShow(g *globals) *cobra.Command {
+func newStudyShow(env *Env) *cobra.Command {
 	var namesFile string
 	var file, signed bool
 	c := &cobra.Command{
@@ -35,20 +35,20 @@ func newStudyShow(g *globals) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return g.readStudy(c, args[0], signed, func(ctx context.Context, s *party.Session) error {
+			return loadStudy(env, c, args[0], signed, func(ctx context.Context, s *party.Session) error {
 				st, err := s.Find(ctx, args[0])
 				switch {
 				case err != nil:
 					return err
 				case file:
-					return g.printf("%s", st.File.File())
+					return env.printf("%s", st.File.File())
 				default:
-					return g.printStudy(viewStudy(s, st, known))
+					return printStudy(env, viewStudy(s, st, known))
 				}
 			})
 		},
 	}
-	g.addWait(c)
+	env.addWait(c)
 	addStudyNames(c, &namesFile)
 	c.Flags().BoolVar(&file, "file", false, "print the study's file")
 	c.Flags().BoolVar(&signed, "signed", false, "ask under your address, even with a member key")
@@ -111,9 +111,9 @@ func viewStudy(s *party.Session, st *party.Study, known party.Names) *studyView 
 	return v
 }
 
-func (g *globals) printStudy(v *studyView) error {
-	if g.json {
-		return g.printJSON(v)
+func printStudy(env *Env, v *studyView) error {
+	if env.JSON {
+		return env.printJSON(v)
 	}
 	var b strings.Builder
 	line := func(label string, value any) {
@@ -143,10 +143,10 @@ func (g *globals) printStudy(v *studyView) error {
 		if p.You {
 			name = "you"
 		}
-		t.row(p.Address, name, word[p.Accepted], word[p.Contributed || p.Checked], word[p.Shared])
+		t.Row(p.Address, name, word[p.Accepted], word[p.Contributed || p.Checked], word[p.Shared])
 	}
-	if err := g.printf("%s\n", b.String()); err != nil {
+	if err := env.printf("%s\n", b.String()); err != nil {
 		return err
 	}
-	return t.print(g)
+	return t.print(env)
 }

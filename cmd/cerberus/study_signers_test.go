@@ -80,7 +80,7 @@ func runIn(t *testing.T, home string, code int, line string) string {
 	t.Helper()
 	var out, log strings.Builder
 	args := append(strings.Fields(line), "--home", home)
-	got := run(t.Context(), args, streams{in: strings.NewReader(""), out: &out, err: &log})
+	got := run(t.Context(), args, Streams{in: strings.NewReader(""), out: &out, err: &log})
 	if got != code {
 		t.Errorf("%s: exit code %d, want %d: %s", line, got, code, &log)
 	}
@@ -141,10 +141,10 @@ func TestMemberSignsOnlyOnRequest(t *testing.T) {
 	}
 
 	// A node's refusal must not provoke a signed search for similar names.
-	join, _, _ := newRoot(streams{}).Find([]string{"study", "join"})
+	join, _, _ := newRoot(Streams{}).Find([]string{"study", "join"})
 	join.SetContext(t.Context())
-	g := &globals{home: "member", node: os.Getenv("CERBERUS_NODE"), quiet: true}
-	g.advise(join, []string{"agm"}, &client.RPCError{Reason: "unknown_library"})
+	env := &Env{Home: "member", node: os.Getenv("CERBERUS_NODE"), quiet: true}
+	env.advise(join, []string{"agm"}, &client.RPCError{Reason: "unknown_library"})
 	log.expect(t, member, "advice", false)
 
 	call := openPage(t, "member")

@@ -123,15 +123,15 @@ func readStudyTable[T any](
 }
 
 // noticeUnchecked recommends the current version for a study with a logistic regression.
-func (g *globals) noticeUnchecked(s *study.Study) error {
+func noticeUnchecked(env *Env, s *study.Study) error {
 	if !s.Unchecked() {
 		return nil
 	}
-	return g.noticeLine(`with "study": 2 in the file, a logistic regression is exact or checked; ` +
+	return env.noticeLine(`with "study": 2 in the file, a logistic regression is exact or checked; ` +
 		"version 1 cannot tell when it is wrong")
 }
 
-// readStudy reads a study file.
+// loadStudy reads a study file.
 func readStudy(path string) (*study.Study, error) { return readStudyWith(study.Parse, path) }
 
 func readStudyWith(parse func([]byte) (*study.Study, error), path string) (*study.Study, error) {

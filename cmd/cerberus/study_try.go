@@ -27,7 +27,7 @@ with a table's name and a colon, as in --value south.csv:sex:1=male.
 
 Studies are experimental.`
 
-func newStudyTry(g *globals) *cobra.Command {
+func newStudyTry(env *Env) *cobra.Command {
 	var table studyTableFlags
 	c := &cobra.Command{
 		Use:     "try FILE TABLE...",
@@ -36,7 +36,7 @@ func newStudyTry(g *globals) *cobra.Command {
 		Example: "  cerberus study try heart.json north.csv south.csv",
 		Args:    cobra.RangeArgs(2, 1+study.SitesMax),
 		RunE: func(_ *cobra.Command, args []string) error {
-			return g.tryStudy(args[0], args[1:], &table)
+			return tryStudy(env, args[0], args[1:], &table)
 		},
 	}
 	table.add(c)
@@ -56,7 +56,7 @@ type rehearsedTable struct {
 	Disclosures []string `json:"disclosures,omitempty"`
 }
 
-func (g *globals) tryStudy(path string, files []string, flags *studyTableFlags) error {
+func tryStudy(env *Env, path string, files []string, flags *studyTableFlags) error {
 	s, err := readStudyWith(study.ParseDraft, path)
 	if err != nil {
 		return err
@@ -74,11 +74,11 @@ func (g *globals) tryStudy(path string, files []string, flags *studyTableFlags) 
 		views[i] = rehearsedTable{file, t.Rows, t.LeftOut, t.Partial, t.NotRead, t.Notes, t.Disclosures()}
 	}
 	joint, pooled, err := s.Rehearse(tables)
-	if err = errors.Join(err, g.noticeUnchecked(s)); err != nil {
+	if err = errors.Join(err, noticeUnchecked(env, s)); err != nil {
 		return err
 	}
-	if g.json {
-		return g.printJSON(struct {
+	if env.JSON {
+		return env.printJSON(struct {
 			Tables  []rehearsedTable `json:"tables"`
 			Results *study.Results   `json:"results"`
 			Pooled  *study.Results   `json:"pooled"`
@@ -88,7 +88,7 @@ func (g *globals) tryStudy(path string, files []string, flags *studyTableFlags) 
 	for _, v := range views {
 		v.write(&b)
 	}
-	return g.printf("%s\n%s", &b, (&report.Report{Study: s, Results: joint, Pooled: pooled}).Text())
+	return env.printf("%s\n%s", &b, (&report.Report{Study: s, Results: joint, Pooled: pooled}).Text())
 }
 
 func (v *rehearsedTable) write(b *strings.Builder) {

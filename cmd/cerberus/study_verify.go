@@ -72,20 +72,20 @@ func verifyResult(name string, file []byte) (*verifiedResult, error) {
 func ResultVerifier() Verifier {
 	return Verifier{
 		Accepts: func(e Evidence) bool { return protocol.IsResult(e.Data) },
-		Verify: func(g *globals, e Evidence) error {
-			return g.verifyStudy(e.Name, e.Data)
+		Verify: func(env *Env, e Evidence) error {
+			return verifyStudy(env, e.Name, e.Data)
 		},
 	}
 }
 
 // verifyStudy verifies a file from `cerberus study result --out`, and prints its report again.
-func (g *globals) verifyStudy(name string, file []byte) error {
+func verifyStudy(env *Env, name string, file []byte) error {
 	v, err := verifyResult(name, file)
 	if err != nil {
 		return err
 	}
-	if g.json {
-		return g.printJSON(v)
+	if env.JSON {
+		return env.printJSON(v)
 	}
 	var b strings.Builder
 	line := func(label string, value any) { fmt.Fprintf(&b, "  %-11s %v\n", label, value) }
@@ -107,6 +107,6 @@ func (g *globals) verifyStudy(name string, file []byte) error {
 		line("refused", v.Refused)
 		limits = "that the people were members and gave valid ballots is the aggregators' word"
 	}
-	return g.printf("%s\n%s\n%s\nanybody can run a study: compare the addresses with those that you "+
+	return env.printf("%s\n%s\n%s\nanybody can run a study: compare the addresses with those that you "+
 		"know\n", b.String(), v.report.Text(), limits)
 }

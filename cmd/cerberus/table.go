@@ -8,18 +8,18 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 )
 
-// table prints rows in aligned columns.
-type table struct {
+// Table prints rows in aligned columns.
+type Table struct {
 	headers []string
 	rows    [][]any
 }
 
-func newTable(headers ...string) *table { return &table{headers: headers} }
+func newTable(headers ...string) *Table { return &Table{headers: headers} }
 
-func (t *table) row(cells ...any) { t.rows = append(t.rows, cells) }
+func (t *Table) Row(cells ...any) { t.rows = append(t.rows, cells) }
 
-func (t *table) print(g *globals) error {
-	w := tabwriter.NewWriter(g.out, 0, 0, 2, ' ', 0)
+func (t *Table) print(env *Env) error {
+	w := tabwriter.NewWriter(env.out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(w, strings.Join(t.headers, "\t"))
 	for _, r := range t.rows {
 		cells := make([]string, len(r))

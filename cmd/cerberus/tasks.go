@@ -15,9 +15,6 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// taskDigitsShown is how much of a task's id the brief listing shows.
-const taskDigitsShown = 12
-
 // taskRow is one task in the listing. Digests and sizes are all that a node knows of it.
 type taskRow struct {
 	ID        string            `json:"id"`
@@ -71,7 +68,7 @@ type blobRow struct {
 	Bytes  int64  `json:"bytes"`
 }
 
-func newTasks(g *globals) *cobra.Command {
+func newTasks(env *Env) *cobra.Command {
 	var (
 		all   bool
 		limit int
@@ -82,14 +79,14 @@ func newTasks(g *globals) *cobra.Command {
 		Example: "  cerberus tasks\n" +
 			"  cerberus tasks show 3fa9c1d2",
 		Args: cobra.NoArgs,
-		RunE: g.withClient(func(ctx context.Context, o *opened, _ []string) error {
-			tasks, more, err := listTasks(ctx, o.Client, all, limit)
+		RunE: env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+			tasks, more, err := listTasks(ctx, conn.Client, all, limit)
 			if err != nil {
 				return err
 			}
-			o.progress.done()
-			if more && !g.quiet {
-				if _, err := fmt.Fprintf(g.err, "showing the newest %d tasks; raise --limit to see more\n",
+			conn.progress.done()
+			if more && !env.quiet {
+				if _, err := fmt.Fprintf(env.err, "showing the newest %d tasks; raise --limit to see more\n",
 					limit); err != nil {
 					return fmt.Errorf("write notice: %w", err)
 				}
@@ -98,21 +95,21 @@ func newTasks(g *globals) *cobra.Command {
 			for _, t := range tasks {
 				rows = append(rows, newTaskRow(t))
 			}
-			if g.json {
-				return g.printJSON(rows)
+			if env.JSON {
+				return env.printJSON(rows)
 			}
 			t := newTable("task", "brain", "state", "attestation", "execute ms", "engine", "submitted")
 			for _, r := range rows {
-				if g.brief() {
+				if env.brief() {
 					r.ID = r.ID[:min(len(r.ID), taskDigitsShown)]
 				}
-				t.row(r.ID, r.Brain, r.State, r.Attestation.text(), r.ExecuteMS, r.Engine, r.Submitted)
+				t.Row(r.ID, r.Brain, r.State, r.Attestation.text(), r.ExecuteMS, r.Engine, r.Submitted)
 			}
-			return t.print(g)
+			return t.print(env)
 		}),
 	}
-	g.addWait(c)
-	g.addStale(c)
+	env.addWait(c)
+	env.addStale(c)
 	list := c.RunE
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if limit < 1 {
@@ -122,84 +119,43 @@ func newTasks(g *globals) *cobra.Command {
 	}
 	c.Flags().BoolVar(&all, "all", false, "list the tasks of all clients (admins)")
 	c.Flags().IntVar(&limit, "limit", 100, "maximum number of tasks to list")
-	c.AddCommand(newTaskShow(g), newTaskCancel(g), newTaskRemove(g),
-		newTaskPlacement(g))
+	c.AddCommand(newTaskShow(env), newTaskCancel(env), newTaskRemove(env),
+		newTaskPlacement(env))
 	return c
 }
 
-// listTasks returns up to limit tasks, page by page, and whether there are more.
-func listTasks(
-	ctx context.Context, c *client.Client, all bool, limit int,
-) (list []*cerberusv1.Task, more bool, err error) {
-	var before uint64
-	for {
-		page, next, err := c.TasksBefore(ctx, all, min(limit-len(list), client.TasksListedMax), before)
-		if err != nil {
-			return nil, false, err
-		}
-		list = append(list, page...)
-		if next == 0 || len(list) >= limit {
-			return list, next != 0, nil
-		}
-		before = next
-	}
-}
-
-func newTaskShow(g *globals) *cobra.Command {
+func newTaskShow(env *Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "show TASK",
 		Short:   "Show a task's details as JSON",
 		Example: "  cerberus tasks show 3fa9c1d2",
-		Args:    cobra.ExactArgs(1), ValidArgsFunction: g.completeTasks,
-		RunE: g.withTask(func(ctx context.Context, o *opened, id abi.TaskID) error {
-			t, err := o.Task(ctx, id)
+		Args:    cobra.ExactArgs(1), ValidArgsFunction: env.completeTasks,
+		RunE: env.withTask(func(ctx context.Context, conn *Conn, id abi.TaskID) error {
+			t, err := conn.Task(ctx, id)
 			if err != nil {
 				return err
 			}
-			o.progress.done()
-			return g.printJSON(newTaskRow(t))
+			conn.progress.done()
+			return env.printJSON(newTaskRow(t))
 		}),
 	}
-	g.addWait(c)
-	g.addStale(c)
+	env.addWait(c)
+	env.addStale(c)
 	return c
 }
 
-func newTaskCancel(g *globals) *cobra.Command {
+func newTaskCancel(env *Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "cancel TASK",
 		Short:   "Cancel one of your unfinished tasks",
 		Example: "  cerberus tasks cancel 3fa9c1d2",
-		Args:    cobra.ExactArgs(1), ValidArgsFunction: g.completeTasks,
-		RunE: g.withTask(func(ctx context.Context, o *opened, id abi.TaskID) error {
-			return o.Cancel(ctx, id)
+		Args:    cobra.ExactArgs(1), ValidArgsFunction: env.completeTasks,
+		RunE: env.withTask(func(ctx context.Context, conn *Conn, id abi.TaskID) error {
+			return conn.Cancel(ctx, id)
 		}),
 	}
-	g.addWait(c)
+	env.addWait(c)
 	return c
-}
-
-// withTask makes the body of a command about one task. The argument is its id or a unique
-// prefix, and is checked before a node is called.
-func (g *globals) withTask(
-	body func(ctx context.Context, o *opened, id abi.TaskID) error,
-) func(*cobra.Command, []string) error {
-	return func(c *cobra.Command, args []string) error {
-		id, err := abi.ParseTaskID(args[0])
-		isPrefix := taskPrefix.MatchString(args[0])
-		if err != nil && !isPrefix {
-			return usage.Errorf("%.80q is not a task's id, or at least its first 4 digits; list yours with "+
-				"`cerberus tasks`", args[0])
-		}
-		return g.withClient(func(ctx context.Context, o *opened, _ []string) (err error) {
-			if isPrefix {
-				if id, err = findTask(ctx, o.Client, args[0]); err != nil {
-					return err
-				}
-			}
-			return body(ctx, o, id)
-		})(c, nil)
-	}
 }
 
 func newTaskRow(t *cerberusv1.Task) taskRow {

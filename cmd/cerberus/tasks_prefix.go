@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/spf13/cobra"
+
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
@@ -59,5 +61,49 @@ func matchTask(tasks []*cerberusv1.Task, prefix string) (_ abi.TaskID, found boo
 	default:
 		return abi.TaskID{}, false, usage.Errorf("%d tasks begin with %s, such as %s and %s; use more digits",
 			len(ids), prefix, ids[0], ids[1])
+	}
+}
+
+// taskDigitsShown is how much of a task's id the brief listing shows.
+const taskDigitsShown = 12
+
+// withTask makes the body of a command about one task. The argument is its id or a unique
+// prefix, and is checked before a node is called.
+func (env *Env) withTask(
+	body func(ctx context.Context, conn *Conn, id abi.TaskID) error,
+) func(*cobra.Command, []string) error {
+	return func(c *cobra.Command, args []string) error {
+		id, err := abi.ParseTaskID(args[0])
+		isPrefix := taskPrefix.MatchString(args[0])
+		if err != nil && !isPrefix {
+			return usage.Errorf("%.80q is not a task's id, or at least its first 4 digits; list yours with "+
+				"`cerberus tasks`", args[0])
+		}
+		return env.withClient(func(ctx context.Context, conn *Conn, _ []string) (err error) {
+			if isPrefix {
+				if id, err = findTask(ctx, conn.Client, args[0]); err != nil {
+					return err
+				}
+			}
+			return body(ctx, conn, id)
+		})(c, nil)
+	}
+}
+
+// listTasks returns up to limit tasks, page by page, and whether there are more.
+func listTasks(
+	ctx context.Context, c *client.Client, all bool, limit int,
+) (list []*cerberusv1.Task, more bool, err error) {
+	var before uint64
+	for {
+		page, next, err := c.TasksBefore(ctx, all, min(limit-len(list), client.TasksListedMax), before)
+		if err != nil {
+			return nil, false, err
+		}
+		list = append(list, page...)
+		if next == 0 || len(list) >= limit {
+			return list, next != 0, nil
+		}
+		before = next
 	}
 }

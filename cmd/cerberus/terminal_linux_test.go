@@ -115,11 +115,11 @@ func TestWithoutANode(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			g := &globals{home: t.TempDir()}
+			env := &Env{Home: t.TempDir()}
 			if name == "starting" {
-				defer g.markStarting("127.0.0.1:1")()
+				defer env.markStarting("127.0.0.1:1")()
 			}
-			_, screen := onTerminal(t, g.home, "sh", "-c", c.script)
+			_, screen := onTerminal(t, env.Home, "sh", "-c", c.script)
 			if got := awaitText(t, screen, failure, waiting, notice); got != c.want {
 				t.Errorf("got %q, want %q", got, c.want)
 			}

@@ -79,26 +79,26 @@ func logTimeAhead(t *cerberusv1.GetTimeResponse) bool {
 	return t.GetLogTimeMs() > bestClockMS(t)+state.AheadMaxMS
 }
 
-func newClusterTime(g *globals) *cobra.Command {
+func newClusterTime(env *Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "time", Short: "Show log time, the voters' clocks and the bans", Args: cobra.NoArgs,
 		Example: "  cerberus cluster time",
-		RunE: g.withClient(func(ctx context.Context, o *opened, _ []string) error {
-			t, err := o.Time(ctx)
+		RunE: env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+			t, err := conn.Time(ctx)
 			if err != nil {
 				return err
 			}
-			o.progress.done()
-			return g.printTime(newTimeView(t))
+			conn.progress.done()
+			return printTime(env, newTimeView(t))
 		}),
 	}
-	g.addWait(c)
+	env.addWait(c)
 	return c
 }
 
-func (g *globals) printTime(v *timeView) error {
-	if g.json {
-		return g.printJSON(v)
+func printTime(env *Env, v *timeView) error {
+	if env.JSON {
+		return env.printJSON(v)
 	}
 	logTime, clusterTime := v.LogTime, v.ClusterTime
 	if v.Ahead {
@@ -115,7 +115,7 @@ func (g *globals) printTime(v *timeView) error {
 	for _, b := range v.Bans {
 		text += fmt.Sprintf("ban           %s until %s\n", b.Node, b.Until)
 	}
-	return g.printf("%s", text)
+	return env.printf("%s", text)
 }
 
 // setTimeView is the JSON form of `cluster set-time`.
@@ -131,7 +131,7 @@ type setTimeView struct {
 	RefusedUntil string `json:"refused_until"`
 }
 
-func newClusterSetTime(g *globals) *cobra.Command {
+func newClusterSetTime(env *Env) *cobra.Command {
 	var (
 		file    string
 		without bool
@@ -147,29 +147,29 @@ func newClusterSetTime(g *globals) *cobra.Command {
 			if !without {
 				file = cmp.Or(file, "before-set-time-"+time.Now().UTC().Format("20060102-150405")+".backup")
 			}
-			return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
-				v, err := g.setTime(ctx, o, file)
+			return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+				v, err := setTime(ctx, env, conn, file)
 				if err != nil {
 					return err
 				}
-				o.progress.done()
-				return g.printSetTime(v)
+				conn.progress.done()
+				return printSetTime(env, v)
 			})(c, nil)
 		},
 	}
-	g.addWait(c)
+	env.addWait(c)
 	c.Flags().StringVar(&file, "backup", "", "backup file (default: before-set-time-TIME.backup)")
 	c.Flags().BoolVar(&without, "no-backup", false, "skip the backup")
 	return c
 }
 
 // setTime saves a backup unless file is empty, raises the level if necessary, and sets the time.
-func (g *globals) setTime(ctx context.Context, o *opened, file string) (*setTimeView, error) {
-	levels, err := g.readLevels(ctx, o)
+func setTime(ctx context.Context, env *Env, conn *Conn, file string) (*setTimeView, error) {
+	levels, err := readLevels(ctx, env, conn)
 	if err != nil {
 		return nil, err
 	}
-	t, err := o.Time(ctx)
+	t, err := conn.Time(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -188,33 +188,33 @@ func (g *globals) setTime(ctx context.Context, o *opened, file string) (*setTime
 		return nil, err
 	}
 	if v.Backup = file; file != "" {
-		if _, err := writeBackup(ctx, o, file); err != nil {
+		if _, err := writeBackup(ctx, conn, file); err != nil {
 			return nil, err
 		}
 	}
 	if raise {
-		if v.RaisedTo, err = o.RaiseLevel(ctx, level.TimeRepair); err != nil {
+		if v.RaisedTo, err = conn.RaiseLevel(ctx, level.TimeRepair); err != nil {
 			return nil, err
 		}
 	}
-	resp, err := o.SetTime(ctx)
+	resp, err := conn.SetTime(ctx)
 	if err != nil {
 		return nil, err
 	}
 	if v.Changed = resp.GetChanged(); resp.GetRefusedUntilMs() > 0 {
 		v.RefusedUntil = utcText(resp.GetRefusedUntilMs())
 	}
-	t, err = o.Time(ctx)
+	t, err = conn.Time(ctx)
 	v.LogTime = utcText(t.GetLogTimeMs())
 	return v, err
 }
 
-func (g *globals) printSetTime(v *setTimeView) error {
-	if g.json {
-		return g.printJSON(v)
+func printSetTime(env *Env, v *setTimeView) error {
+	if env.JSON {
+		return env.printJSON(v)
 	}
 	if !v.Changed {
-		return g.printf("log time is %s, which is not ahead; nothing was changed\n", v.LogTime)
+		return env.printf("log time is %s, which is not ahead; nothing was changed\n", v.LogTime)
 	}
 	text := fmt.Sprintf("log time was %s and is %s now\n", v.Before, v.LogTime)
 	if v.Backup != "" {
@@ -226,20 +226,20 @@ func (g *globals) printSetTime(v *setTimeView) error {
 	if v.RefusedUntil != "" {
 		text += "to prevent replay, calls that expire by " + v.RefusedUntil + " are refused\n"
 	}
-	return g.printf("%sif the cluster has units, payments and admin commands resume in six minutes\n",
+	return env.printf("%sif the cluster has units, payments and admin commands resume in six minutes\n",
 		text)
 }
 
-func newClusterUnban(g *globals) *cobra.Command {
+func newClusterUnban(env *Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "unban NODE", Short: "Let a banned node take priced tasks again (admins)",
 		Example: "  cerberus cluster unban 0x31…aa",
-		Args:    cobra.ExactArgs(1), ValidArgsFunction: g.completeNodes,
-		RunE: g.withNode(func(ctx context.Context, o *opened, node abi.Address) error {
-			_, err := o.LiftBan(ctx, node)
+		Args:    cobra.ExactArgs(1), ValidArgsFunction: env.completeNodes,
+		RunE: withNode(env, func(ctx context.Context, conn *Conn, node abi.Address) error {
+			_, err := conn.LiftBan(ctx, node)
 			return err
 		}),
 	}
-	g.addWait(c)
+	env.addWait(c)
 	return c
 }

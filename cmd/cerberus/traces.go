@@ -17,10 +17,10 @@ const traceFlushTimeout = 2 * time.Second
 
 // startTracing returns the provider that the environment configures, or nil, and a function that
 // exports its remaining spans. A problem with tracing never fails a command; it goes to warn.
-func (g *globals) startTracing(
+func (env *Env) startTracing(
 	ctx context.Context, service string, warn func(error),
 ) (_ trace.TracerProvider, stop func(context.Context)) {
-	provider, err := otlp.New(ctx, service, g.Version, warn)
+	provider, err := otlp.New(ctx, service, env.Version, warn)
 	if err != nil {
 		if !errors.Is(err, otlp.ErrOff) {
 			warn(err)
@@ -36,18 +36,18 @@ func (g *globals) startTracing(
 	}
 }
 
-// clientTracing is [globals.startTracing] for a client.
-func (g *globals) clientTracing(ctx context.Context) (trace.TracerProvider, func(context.Context)) {
-	return g.startTracing(ctx, "cerberus", func(err error) {
-		if !g.quiet {
-			fmt.Fprintf(g.err, "cerberus: cannot export traces: %s\n", err)
+// clientTracing is [Env.startTracing] for a client.
+func (env *Env) clientTracing(ctx context.Context) (trace.TracerProvider, func(context.Context)) {
+	return env.startTracing(ctx, "cerberus", func(err error) {
+		if !env.quiet {
+			fmt.Fprintf(env.err, "cerberus: cannot export traces: %s\n", err)
 		}
 	})
 }
 
-// nodeTracing is [globals.startTracing] for a node, which flushes the provider when it closes.
-func (g *globals) nodeTracing(ctx context.Context, log *slog.Logger) trace.TracerProvider {
-	provider, _ := g.startTracing(ctx, "cerberus-node", func(err error) {
+// nodeTracing is [Env.startTracing] for a node, which flushes the provider when it closes.
+func (env *Env) nodeTracing(ctx context.Context, log *slog.Logger) trace.TracerProvider {
+	provider, _ := env.startTracing(ctx, "cerberus-node", func(err error) {
 		log.WarnContext(ctx, "cannot export traces", "error", err)
 	})
 	return provider

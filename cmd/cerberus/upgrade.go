@@ -29,7 +29,7 @@ names the node and changes nothing.`
 // heardWait is how long the command waits for a new leader to hear of all nodes.
 const heardWait = 10 * time.Second
 
-func newClusterUpgrade(g *globals) *cobra.Command {
+func newClusterUpgrade(env *Env) *cobra.Command {
 	var (
 		file         string
 		without, dry bool
@@ -43,8 +43,8 @@ func newClusterUpgrade(g *globals) *cobra.Command {
 			if file != "" && (without || dry) {
 				return usage.Errorf("--backup cannot be combined with --no-backup or --dry-run")
 			}
-			return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
-				levels, err := g.readLevels(ctx, o)
+			return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+				levels, err := readLevels(ctx, env, conn)
 				if err != nil {
 					return err
 				}
@@ -52,23 +52,23 @@ func newClusterUpgrade(g *globals) *cobra.Command {
 				if levels.blocked() == nil && !levels.done() && !dry {
 					if !without {
 						v.Backup = cmp.Or(file, backupName(levels, time.Now()))
-						if _, err := writeBackup(ctx, o, v.Backup); err != nil {
+						if _, err := writeBackup(ctx, conn, v.Backup); err != nil {
 							return err
 						}
 					}
-					if v.Level, err = o.RaiseLevel(ctx, levels.next); err != nil {
+					if v.Level, err = conn.RaiseLevel(ctx, levels.next); err != nil {
 						return err
 					}
 				}
-				o.progress.done()
-				if err := g.printUpgrade(levels, v); err != nil {
+				conn.progress.done()
+				if err := printUpgrade(env, levels, v); err != nil {
 					return err
 				}
 				return levels.blocked()
 			})(c, nil)
 		},
 	}
-	g.addWait(c)
+	env.addWait(c)
 	c.Flags().StringVar(&file, "backup", "",
 		"backup file (default: before-level-LEVEL-TIME.backup)")
 	c.Flags().BoolVar(&without, "no-backup", false, "skip the backup")
@@ -154,20 +154,20 @@ func programText(n *cerberusv1.Node) string {
 }
 
 // readLevels asks the cluster. A leader that was just elected has not heard all nodes yet.
-func (g *globals) readLevels(ctx context.Context, o *opened) (*levels, error) {
-	s, err := o.Connect(ctx, g.accept)
+func readLevels(ctx context.Context, env *Env, conn *Conn) (*levels, error) {
+	s, err := conn.Connect(ctx, env.AcceptNew)
 	if err != nil {
 		return nil, err
 	}
 	if s.GetLevelKnown() == 0 {
 		return nil, fmt.Errorf("%w: the node at %s is too old for this command: install the new binary "+
-			"on it first", client.ErrRefused, o.Node())
+			"on it first", client.ErrRefused, conn.Node())
 	}
 	end := time.After(heardWait)
 	tick := time.NewTicker(heardWait / 20)
 	defer tick.Stop()
 	for {
-		nodes, err := o.Nodes(ctx)
+		nodes, err := conn.Nodes(ctx)
 		if err != nil {
 			return nil, err
 		}
@@ -220,9 +220,9 @@ func newUpgradeView(l *levels) *upgradeView {
 	return v
 }
 
-func (g *globals) printUpgrade(l *levels, v *upgradeView) error {
-	if g.json {
-		return g.printJSON(v)
+func printUpgrade(env *Env, l *levels, v *upgradeView) error {
+	if env.JSON {
+		return env.printJSON(v)
 	}
 	t := newTable("node", "endpoint", "state", "program", "knows level")
 	for _, n := range v.Nodes {
@@ -230,9 +230,9 @@ func (g *globals) printUpgrade(l *levels, v *upgradeView) error {
 		if n.Alive {
 			state = "alive"
 		}
-		t.row(n.Address, n.Endpoint, state, cmp.Or(n.Version, "unknown"), n.LevelKnown)
+		t.Row(n.Address, n.Endpoint, state, cmp.Or(n.Version, "unknown"), n.LevelKnown)
 	}
-	if err := t.print(g); err != nil {
+	if err := t.print(env); err != nil {
 		return err
 	}
 	switch {
@@ -241,11 +241,11 @@ func (g *globals) printUpgrade(l *levels, v *upgradeView) error {
 		if v.Backup != "" {
 			backup = "; the backup from before is " + v.Backup
 		}
-		return g.printf("the cluster has level %d now%s\n", v.Level, backup)
+		return env.printf("the cluster has level %d now%s\n", v.Level, backup)
 	case l.done():
-		return g.printf("the cluster has level %d, and no node knows a higher one\n", v.Level)
+		return env.printf("the cluster has level %d, and no node knows a higher one\n", v.Level)
 	case l.blocked() == nil:
-		return g.printf("the cluster has level %d, and all nodes are ready for level %d\n", v.Level, l.next)
+		return env.printf("the cluster has level %d, and all nodes are ready for level %d\n", v.Level, l.next)
 	}
-	return g.printf("the cluster stays at level %d\n", v.Level)
+	return env.printf("the cluster stays at level %d\n", v.Level)
 }

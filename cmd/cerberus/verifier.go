@@ -15,5 +15,5 @@ type Verifier struct {
 	// Accepts reports whether the evidence is of this kind.
 	Accepts func(Evidence) bool
 	// Verify checks the evidence, and prints the result.
-	Verify func(*globals, Evidence) error
+	Verify func(*Env, Evidence) error
 }

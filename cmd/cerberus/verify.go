@@ -12,7 +12,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/language/record"
@@ -56,7 +55,7 @@ the sums are the total of the signed contributions, and prints the report again.
 
 // verifyFlags are the flags of "verify".
 type verifyFlags struct {
-	*globals
+	*Env
 
 	with, author        string
 	explain             bool
@@ -67,8 +66,8 @@ type verifyFlags struct {
 
 // newVerify returns "cerberus verify". It knows attestations, certificates, chats and screenings, and
 // passes any other file to the first of the verifiers that accepts it.
-func newVerify(g *globals, verifiers ...Verifier) *cobra.Command {
-	f := &verifyFlags{globals: g, certificate: certificateFlags{globals: g}, verifiers: verifiers}
+func newVerify(env *Env, verifiers ...Verifier) *cobra.Command {
+	f := &verifyFlags{Env: env, certificate: certificateFlags{Env: env}, verifiers: verifiers}
 	c := &cobra.Command{
 		Use:   "verify (FILE | DIR)",
 		Short: "Verify an attestation, certificate, receipt or record offline",
@@ -89,7 +88,7 @@ func newVerify(g *globals, verifiers ...Verifier) *cobra.Command {
 		"for a receipt, a file from \"cerberus network checkpoint\"; can be repeated")
 	c.Flags().StringVar(&f.author, "author", "", "for a certificate or directory, the required author")
 	f.certificate.add(c)
-	g.addDevelopment(c)
+	env.addDevelopment(c)
 	return c
 }
 
@@ -98,7 +97,7 @@ func (f *verifyFlags) run(c *cobra.Command, args []string) error {
 		return f.certificate.run(c, args, f.author)
 	}
 	if info, err := os.Stat(args[0]); err == nil && info.IsDir() && f.checkpoints == nil {
-		return f.verifyList(c.Context(), args[0], f.author)
+		return verifyList(c.Context(), f.Env, args[0], f.author)
 	}
 	data, err := userfile.Read(args[0], client.PackBytesMax)
 	if err != nil {
@@ -115,7 +114,7 @@ func (f *verifyFlags) run(c *cobra.Command, args []string) error {
 	evidence := Evidence{Name: args[0], Data: data, Voters: f.voters, Checkpoints: f.checkpoints}
 	for _, verifier := range f.verifiers {
 		if verifier.Accepts(evidence) {
-			return verifier.Verify(f.globals, evidence)
+			return verifier.Verify(f.Env, evidence)
 		}
 	}
 
@@ -132,35 +131,35 @@ func (f *verifyFlags) run(c *cobra.Command, args []string) error {
 		sources = append(sources, client.DirSource(f.with))
 	}
 	if record.Is(data) {
-		return f.verifyChat(c.Context(), args[0], data, sources)
+		return verifyChat(c.Context(), f.Env, args[0], data, sources)
 	}
 	pack, err := client.ParsePack(data)
 	if err != nil {
 		return fmt.Errorf("%s: %w", args[0], err)
 	}
-	return f.verify(c.Context(), pack, sources, f.explain)
+	return verifyBundle(c.Context(), f.Env, pack, sources, f.explain)
 }
 
-func (g *globals) verify(
-	ctx context.Context, pack *client.Pack, sources []client.Source, explain bool,
+func verifyBundle(
+	ctx context.Context, env *Env, pack *client.Pack, sources []client.Source, explain bool,
 ) (err error) {
-	o, err := g.open(ctx)
+	conn, err := env.open(ctx)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, o.close(ctx)) }()
-	v, err := o.Verify(ctx, pack, sources...)
+	defer func() { err = errors.Join(err, conn.close(ctx)) }()
+	v, err := conn.Verify(ctx, pack, sources...)
 	if err != nil {
 		return err
 	}
-	o.progress.done()
-	if g.json {
-		return g.printJSON(v)
+	conn.progress.done()
+	if env.JSON {
+		return env.printJSON(v)
 	}
-	return g.printVerification(v, explain)
+	return printVerification(env, v, explain)
 }
 
-func (g *globals) printVerification(v *client.Verification, explain bool) error {
+func printVerification(env *Env, v *client.Verification, explain bool) error {
 	whose := "not a task of yours: that somebody asked for it is not proven"
 	if v.Own {
 		whose = "as you asked for it"
@@ -169,7 +168,7 @@ func (g *globals) printVerification(v *client.Verification, explain bool) error 
 	if !v.KeySet.IsZero() {
 		keySet = v.KeySet.String()
 	}
-	err := g.printf("attestation: %s\n  task      %s, %s\n  client    %s\n  node      %s\n"+
+	err := env.printf("attestation: %s\n  task      %s, %s\n  client    %s\n  node      %s\n"+
 		"  Brain     %s (%s)\n  arguments %s\n  Plan      %s\n  key set   %s\n",
 		v.Attestation, v.Task, whose, v.Client, v.Node, display.Plain(v.Brain), v.Module,
 		argumentsText(v.Arguments), v.Plan, keySet)
@@ -177,29 +176,29 @@ func (g *globals) printVerification(v *client.Verification, explain bool) error 
 		return err
 	}
 	for _, in := range v.Inputs {
-		if err := g.printf("  input     %s %s\n", display.Plain(in.Name), in.Digest); err != nil {
+		if err := env.printf("  input     %s %s\n", display.Plain(in.Name), in.Digest); err != nil {
 			return err
 		}
 	}
 	for _, out := range v.Outputs {
-		if err := g.printf("  output    %s %s\n", display.Plain(out.Name), out.Digest); err != nil {
+		if err := env.printf("  output    %s %s\n", display.Plain(out.Name), out.Digest); err != nil {
 			return err
 		}
 	}
 	n := v.Counters
-	err = g.printf("  cost      %.1f FHE steps: %d key switches, %d products, %d rescales\n",
+	err = env.printf("  cost      %.1f FHE steps: %d key switches, %d products, %d rescales\n",
 		float64(n.Work)/squeeze.StepWork, n.Relinearisations+n.Rotations+n.HoistedRotations,
 		n.CiphertextProducts+n.PlaintextProducts, n.Rescales)
 	if err != nil {
 		return err
 	}
-	err = g.printf("  precision %d bits proven, %d if the node was honest\n  verified in %.1f ms\n",
+	err = env.printf("  precision %d bits proven, %d if the node was honest\n  verified in %.1f ms\n",
 		v.Attestation.ProvenBits, v.Attestation.HonestBits, v.Attestation.VerifyMS)
 	if err != nil || !explain {
 		return err
 	}
 	for _, line := range v.Explain {
-		if err := g.printf("  %s\n", line); err != nil {
+		if err := env.printf("  %s\n", line); err != nil {
 			return err
 		}
 	}
@@ -216,72 +215,4 @@ func argumentsText(args map[string]string) string {
 		parts = append(parts, display.Plain(name)+"="+display.Plain(args[name]))
 	}
 	return strings.Join(parts, ", ")
-}
-
-const exportLong = `Export downloads the attestation of a task and writes it to a bundle for
-"cerberus verify". If the proof is still being generated, it waits.
-
-The other data that verification needs is saved in your store under --home. With
---full it is also included in the bundle, which can then be verified offline on
-any machine.`
-
-func newAttestation(g *globals) *cobra.Command {
-	c := &cobra.Command{
-		Use: "attestation", Short: "Export the attestations of your tasks", Args: cobra.NoArgs,
-		Example: "  cerberus attestation export 3fa9c1d2 -o answer.bundle --full",
-	}
-	var (
-		out  string
-		full bool
-	)
-	export := &cobra.Command{
-		Use: "export TASK -o FILE", Short: "Write the attestation of a task to a file",
-		Example: "  cerberus attestation export 3fa9c1d2 -o answer.bundle --full",
-		Long:    exportLong, Args: cobra.ExactArgs(1),
-	}
-	export.RunE = func(c *cobra.Command, args []string) error {
-		if out == "" {
-			return usage.Errorf("an output file is required: use -o FILE")
-		}
-		return g.withTask(func(ctx context.Context, o *opened, id abi.TaskID) error {
-			return g.exportAttestation(ctx, o, id, out, full)
-		})(c, args)
-	}
-	g.addWait(export)
-	export.Flags().StringVarP(&out, "out", "o", "", "output file, which must not exist (required)")
-	export.Flags().BoolVar(&full, "full", false,
-		"include the module, model, key set, inputs and verifying key")
-	c.AddCommand(export)
-	return c
-}
-
-// exported is what `attestation export --json` prints.
-type exported struct {
-	Task  string `json:"task"`
-	File  string `json:"file"`
-	Bytes int    `json:"bytes"`
-	// Blobs counts what is in the file beside the bundle.
-	Blobs int `json:"blobs"`
-}
-
-func (g *globals) exportAttestation(
-	ctx context.Context, o *opened, id abi.TaskID, out string, full bool,
-) error {
-	pack, err := o.Export(ctx, id, full)
-	if err != nil {
-		return err
-	}
-	data, err := pack.Encode()
-	if err != nil {
-		return err
-	}
-	if err := userfile.Create(out, data, 0o644); err != nil {
-		return err
-	}
-	o.progress.done()
-	e := exported{Task: id.String(), File: out, Bytes: len(data), Blobs: pack.Len()}
-	if g.json {
-		return g.printJSON(e)
-	}
-	return g.printf("%s  %s, the bundle and %d blobs\n", e.File, display.Kilobytes(int64(e.Bytes)), e.Blobs)
 }

@@ -1,18 +1,14 @@
 package main
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
-	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/seal/audit"
 	"github.com/cerberus-host/cerberus/cmd/internal/seal/auditfiles"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
@@ -22,7 +18,7 @@ import (
 
 // certificateFlags are the flags of "verify" for a certificate.
 type certificateFlags struct {
-	*globals
+	*Env
 
 	rows, scores string
 	requester    abi.Address
@@ -57,15 +53,15 @@ func (f *certificateFlags) run(c *cobra.Command, args []string, author string) e
 	case author != "" && (authorFlag{&want}).Set(author) != nil:
 		return usage.Errorf("--author %.80q is not an address", author)
 	}
-	return f.offline(func(ctx context.Context, o *opened, _ []string) error {
-		v, err := f.judge(ctx, o, data, want)
-		if o.progress.done(); err != nil {
+	return f.WithStore(func(ctx context.Context, conn *Conn, _ []string) error {
+		v, err := f.judge(ctx, conn, data, want)
+		if conn.progress.done(); err != nil {
 			return err
 		}
 		if v.Outdated {
 			fmt.Fprintln(f.err, "warning: this certificate is not for your last sample of this model")
 		}
-		if f.json {
+		if f.JSON {
 			for _, warning := range v.Warnings() {
 				fmt.Fprintln(f.err, "warning:", warning)
 			}
@@ -79,57 +75,28 @@ func (f *certificateFlags) run(c *cobra.Command, args []string, author string) e
 }
 
 func (f *certificateFlags) judge(
-	ctx context.Context, o *opened, data []byte, author abi.Address,
+	ctx context.Context, conn *Conn, data []byte, author abi.Address,
 ) (*audit.Verdict, error) {
 	files, err := auditfiles.Open(ctx, f.rows, f.scores)
 	defer files.Close()
 	if err != nil {
 		return nil, err
 	}
-	cert, err := o.VerifyCertificate(ctx, data, f.requester)
+	cert, err := conn.VerifyCertificate(ctx, data, f.requester)
 	if err == nil && !author.IsZero() {
 		err = audit.CheckAuthor(cert, author)
-	} else if err == nil && cert.Requester != o.Address() {
+	} else if err == nil && cert.Requester != conn.Address() {
 		err = usage.Errorf("the requester could pose as the vendor: get the vendor's address from the vendor " +
 			"itself, and pass it with --author")
 	}
 	if err != nil {
 		return nil, err
 	}
-	o.progress.step("read the table")
+	conn.progress.step("read the table")
 	table, err := files.Table(ctx, cert.Model, f.reading.RowOptions)
-	o.progress.done()
+	conn.progress.done()
 	if err != nil {
 		return nil, err
 	}
 	return table.Judge(ctx, cert)
-}
-
-// gradeCertificate returns the module of an exam that a certificate is for, and its grade.
-func (f *grader) gradeCertificate(
-	ctx context.Context, o *opened, e *client.Exam, name string,
-) (module abi.Digest, _ *gateway.Grade, _ error) {
-	data, err := userfile.Read(name, certificate.BytesMax)
-	if err != nil {
-		return module, nil, err
-	}
-	cert, err := o.VerifyCertificate(ctx, data, e.Examiner)
-	if err != nil {
-		return module, nil, err
-	}
-	module = cert.Model.Module()
-	i := slices.IndexFunc(e.Scores, func(s client.ExamScore) bool { return s.Module == module })
-	if i < 0 {
-		return module, nil, usage.Errorf("no score to verify is that of its module %s", module)
-	}
-	seal, err := o.Seal(ctx, e.Scores[i].Brain, client.SealOptions{})
-	if err != nil {
-		return module, nil, fmt.Errorf("find its author: %w", err)
-	}
-	table, err := cert.Model.ReadRows(bytes.NewReader(f.data.bytes), f.rows.RowOptions)
-	if err = cmp.Or(audit.CheckAuthor(cert, seal.Author), err); err != nil {
-		return module, nil, err
-	}
-	grade, err := audit.Grade(ctx, cert, table)
-	return module, grade, err
 }

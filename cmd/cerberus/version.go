@@ -32,7 +32,7 @@ func buildCommit() string {
 	return cmp.Or(commit, revision, "unknown")
 }
 
-func newVersion(g *globals) *cobra.Command {
+func newVersion(env *Env) *cobra.Command {
 	return &cobra.Command{
 		Use: "version", Short: "Show the version", Args: cobra.NoArgs,
 		Example: "  cerberus version",
@@ -40,7 +40,7 @@ func newVersion(g *globals) *cobra.Command {
 			path, err := kernel.Detect()
 			if err != nil {
 				path = "unknown"
-				fmt.Fprintln(g.err, "warning:", err)
+				fmt.Fprintln(env.err, "warning:", err)
 			}
 			v := map[string]string{
 				"version": version, "commit": buildCommit(), "abi": abi.Version, "go": runtime.Version(),
@@ -55,10 +55,10 @@ func newVersion(g *globals) *cobra.Command {
 					}
 				}
 			}
-			if g.json {
-				return g.printJSON(v)
+			if env.JSON {
+				return env.printJSON(v)
 			}
-			return g.printf("cerberus %s (%s), %s, %s, %s kernels, commit %s\n",
+			return env.printf("cerberus %s (%s), %s, %s, %s kernels, commit %s\n",
 				version, abi.Version, v["go"], v["platform"], path, v["commit"])
 		},
 	}

@@ -14,10 +14,10 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
 
-// answerFlags say who writes an answer from a library's passages.
-type answerFlags struct{ rag.Options }
+// WriterFlags say who writes an answer from a library's passages.
+type WriterFlags struct{ rag.Options }
 
-func (f *answerFlags) add(c *cobra.Command) {
+func (f *WriterFlags) add(c *cobra.Command) {
 	c.Flags().StringVar(&f.With, "answer-with", "",
 		"chat Brain, program, or URL of a model, to write an answer")
 	c.Flags().StringVar(&f.Model, "model", "",
@@ -30,10 +30,10 @@ func (f *answerFlags) add(c *cobra.Command) {
 
 // writer returns the writer of answers, or nil without --answer-with. A name is that of a program
 // if there is one, and otherwise that of a chat Brain.
-func (f *answerFlags) writer(ctx context.Context, g *globals) (rag.Writer, error) {
-	f.Key, f.Errors = os.Getenv(rag.KeyEnv), g.err
+func (f *WriterFlags) writer(ctx context.Context, env *Env) (rag.Writer, error) {
+	f.Key, f.Errors = os.Getenv(rag.KeyEnv), env.err
 	w, err := rag.New(f.Options)
-	if errors.Is(err, exec.ErrNotFound) && abi.ValidName(f.With) && g.isChatBrain(ctx, f.With) {
+	if errors.Is(err, exec.ErrNotFound) && abi.ValidName(f.With) && env.isChatBrain(ctx, f.With) {
 		return &rag.Brain{Name: f.With}, nil
 	}
 	if err != nil {
@@ -42,10 +42,10 @@ func (f *answerFlags) writer(ctx context.Context, g *globals) (rag.Writer, error
 	return w, nil
 }
 
-// checkedWriter is [answerFlags.writer] for one question. It finds mistakes in the choice of a
+// checkedWriter is [WriterFlags.writer] for one question. It finds mistakes in the choice of a
 // model before the library is asked.
-func (f *answerFlags) checkedWriter(ctx context.Context, g *globals) (rag.Writer, error) {
-	w, err := f.writer(ctx, g)
+func (f *WriterFlags) checkedWriter(ctx context.Context, env *Env) (rag.Writer, error) {
+	w, err := f.writer(ctx, env)
 	if err != nil {
 		return nil, err
 	}
@@ -55,11 +55,11 @@ func (f *answerFlags) checkedWriter(ctx context.Context, g *globals) (rag.Writer
 	return w, nil
 }
 
-func (g *globals) isChatBrain(ctx context.Context, name string) bool {
-	o, err := g.open(ctx)
+func (env *Env) isChatBrain(ctx context.Context, name string) bool {
+	conn, err := env.open(ctx)
 	if err != nil {
 		return false
 	}
-	d, err := o.Describe(ctx, name)
-	return errors.Join(err, o.close(ctx)) == nil && d.Manifest().Task == abi.TaskChat
+	d, err := conn.Describe(ctx, name)
+	return errors.Join(err, conn.close(ctx)) == nil && d.Manifest().Task == abi.TaskChat
 }

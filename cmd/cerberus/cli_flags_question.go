@@ -1,0 +1,161 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/table/input"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
+)
+
+// RequestArguments takes a name and a request. More are mostly a question without quotes.
+func RequestArguments(c *cobra.Command, args []string) error {
+	if len(args) == 3 && c.Flags().Changed("csv") && len(args[2]) == 1 {
+		return fmt.Errorf("--csv takes its separator after an equals sign: --csv=%q", args[2])
+	}
+	if len(args) > 2 && !severalArguments(args[1:]) {
+		return oneRequest(args)
+	}
+	return cobra.MinimumNArgs(1)(c, args)
+}
+
+// oneRequest refuses more than one argument after the name.
+func oneRequest(args []string) error {
+	if len(args) > 2 {
+		return usage.Errorf("the request was split into %d arguments; put it in quotes", len(args)-1)
+	}
+	return nil
+}
+
+// severalArguments reports whether the arguments after a Brain's name are all files, or all
+// values, and so not a question that lacks its quotes.
+func severalArguments(args []string) bool { return every(args, input.IsFile) || every(args, isValue) }
+
+func every(args []string, is func(string) bool) bool {
+	return len(args) > 0 && !slices.ContainsFunc(args, func(arg string) bool { return !is(arg) })
+}
+
+// isValue reports whether an argument has the form NAME=VALUE.
+func isValue(arg string) bool {
+	name, _, ok := strings.Cut(arg, "=")
+	return ok && name != "" && !input.IsFile(arg) && !strings.ContainsAny(name, "{[\"\n")
+}
+
+// addRegions adds the flag of the commands that ask.
+func (env *Env) addRegions(c *cobra.Command, regions *[]string) {
+	c.Flags().StringSliceVar(regions, "region", nil,
+		"keep the task and its data in these declared regions")
+	// It fails for a flag that is not there or has a completion already.
+	_ = c.RegisterFlagCompletionFunc("region", env.completeRegions)
+}
+
+// addGuestTime adds the flag of the commands that ask.
+func addGuestTime(c *cobra.Command, t *time.Duration) {
+	c.Flags().DurationVar(t, "guest-time", 0, "set the time and gas budget of encode and decode")
+}
+
+// addNoLongBlocks adds the flag of the commands that ask sealed Brains about tables.
+func addNoLongBlocks(c *cobra.Command, off *bool) {
+	c.Flags().BoolVar(off, "no-long-blocks", false, "ask sealed trees only in slower, short blocks")
+}
+
+// addLimitKeyUse adds the flag of the commands that ask sealed Brains.
+func addLimitKeyUse(c *cobra.Command, on *bool) {
+	c.Flags().BoolVar(on, "limit-key-use", false, "decrypt at most 4,096 sealed scores with each key")
+}
+
+// attestFlag is the flag of the commands that ask.
+type attestFlag struct {
+	word string
+}
+
+// add adds the flag with its value where it is not given; hint tells what an empty one means.
+func (f *attestFlag) add(c *cobra.Command, value, hint string) {
+	c.Flags().StringVar(&f.word, "attest", value,
+		"how to check: wait, later, rerun or none"+hint)
+	words := []cobra.Completion{
+		string(client.AttestWait), string(client.AttestLater), string(client.AttestRerun),
+		string(client.AttestNone),
+	}
+	// It fails for a flag that is not there or has a completion already.
+	_ = c.RegisterFlagCompletionFunc("attest",
+		cobra.FixedCompletions(words, cobra.ShellCompDirectiveNoFileComp))
+}
+
+func (f *attestFlag) mode() (client.AttestMode, error) {
+	if f.word == "" {
+		return client.AttestDefault, nil
+	}
+	return client.ParseAttestMode(f.word)
+}
+
+// addGarbled adds the flag of the commands that ask sealed Brains.
+func addGarbled(c *cobra.Command, mode *client.GarbledMode) {
+	c.Flags().Var(garbledFlag{mode}, "garbled", "use garbled rows: auto (default), always or never")
+
+	modes := []cobra.Completion{
+		string(client.GarbledAuto), string(client.GarbledAlways), string(client.GarbledNever),
+	}
+	// It fails only for a flag that is absent or has a completion already.
+	_ = c.RegisterFlagCompletionFunc("garbled",
+		cobra.FixedCompletions(modes, cobra.ShellCompDirectiveNoFileComp))
+}
+
+// garbledFlag is the value of --garbled.
+type garbledFlag struct{ mode *client.GarbledMode }
+
+// Set implements pflag.Value. It refuses an empty value, so that an unset shell variable cannot
+// turn always into auto.
+func (f garbledFlag) Set(text string) error {
+	mode := client.GarbledMode(text)
+	if mode == "" || mode.Check() != nil {
+		return errors.New("must be auto, always or never")
+	}
+
+	*f.mode = mode
+	return nil
+}
+
+// String implements pflag.Value.
+func (f garbledFlag) String() string { return string(*f.mode) }
+
+// Type implements pflag.Value.
+func (garbledFlag) Type() string { return "WHEN" }
+
+// addOutsource adds the flag by which a client lets strangers work on its questions.
+func addOutsource(c *cobra.Command, outsource *bool) {
+	c.Flags().BoolVar(outsource, "outsource", false,
+		"let strangers' machines compute priced questions, still encrypted")
+}
+
+// paymentFlags are the flags of the commands that ask.
+type paymentFlags struct{ most, payer string }
+
+func (f *paymentFlags) add(c *cobra.Command) {
+	c.Flags().StringVar(&f.most, "max-price", "",
+		"price limit per question (default: allowance, or prompt)")
+	c.Flags().StringVar(&f.payer, "payer", "",
+		"account that pays, if it gave you an allowance")
+}
+
+// payment reads the flags before anything is asked.
+func (f *paymentFlags) payment() (p client.Payment, err error) {
+	if f.most != "" {
+		if p.MaxPrice, err = ParseAmount(f.most); err != nil {
+			return p, fmt.Errorf("--max-price: %w", err)
+		}
+	}
+	if f.payer != "" {
+		if p.Payer, err = abi.ParseAddress(f.payer); err != nil {
+			return p, usage.Errorf("--payer: %w", err)
+		}
+	}
+	return p, nil
+}

@@ -1,0 +1,118 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
+	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
+)
+
+// openLanguageBrain opens a Brain of the cluster, or a built one if ref names a module file.
+func openLanguageBrain(
+	ctx context.Context, env *Env, ref string, opts client.OpenOptions, local bool,
+) (conn *Conn, brain *client.Brain, err error) {
+	base, isFile := strings.CutSuffix(ref, ".wasm")
+	switch {
+	case strings.HasSuffix(strings.ToLower(ref), ".gguf"):
+		return nil, nil, usage.Errorf("%s: GGUF files are not read; import the model's safetensors "+
+			"repository with `cerberus brain import OWNER/NAME`", display.Plain(ref))
+	case !isFile && strings.Contains(ref, "/"):
+		return nil, nil, usage.Errorf("%s is not a valid Brain name; to use a model's directory or "+
+			"repository, run `cerberus brain import` on it first", display.Plain(ref))
+	case isFile && !local:
+		return nil, nil, usage.Errorf("%s is a file: add --local, or publish it and give the Brain's name",
+			display.Plain(ref))
+	case isFile:
+		conn, err = env.open(ctx)
+	default:
+		conn, err = env.openReady(ctx)
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	if isFile {
+		if err = env.setGateway(conn, opts); err == nil {
+			brain, err = OpenBuilt(ctx, conn, base)
+		}
+	} else {
+		brain, err = env.openBrain(ctx, conn, ref, opts)
+	}
+	if refused, ok := errors.AsType[*client.RPCError](err); ok && gateway.IsUnknownBrain(err) {
+		refused.Field, refused.Fix = "", "List them with `cerberus brains`"
+	}
+	if err != nil {
+		return nil, nil, errors.Join(err, conn.close(ctx))
+	}
+	return conn, brain, nil
+}
+
+func OpenBuilt(ctx context.Context, conn *Conn, base string) (*client.Brain, error) {
+	module, err := userfile.Read(base+".wasm", abi.ModuleBytesMax)
+	if err != nil {
+		return nil, err
+	}
+	m, err := abi.ModuleManifest(module)
+	if err != nil {
+		return nil, usage.Wrap(err)
+	}
+	var model []byte
+	if m.IsLanguage() {
+		info, err := os.Stat(base + ".model")
+		if err == nil && info.Size() != m.Model.Size() {
+			err = fmt.Errorf("%s has %d bytes instead of %d; import or build the Brain again",
+				display.Plain(base+".model"), info.Size(), m.Model.Size())
+		}
+		if err == nil {
+			model, err = os.ReadFile(base + ".model")
+		}
+		if err != nil {
+			return nil, usage.Wrap(err)
+		}
+	}
+	return conn.OpenBuilt(ctx, module, model)
+}
+
+// localAdviceBytes is the memory up to which a model is small enough to recommend --local.
+const localAdviceBytes = 4 << 30
+
+// noticeCost states the traffic and the downloads of a language Brain.
+func noticeCost(env *Env, conn *Conn, brain *client.Brain, opts client.LanguageOptions) error {
+	cost, err := brain.LanguageCost()
+	if err != nil {
+		return err
+	}
+	conn.progress.done()
+	env.note(costNotice(display.Plain(brain.Name()), cost, opts))
+	return nil
+}
+
+func costNotice(name string, cost client.LanguageCost, opts client.LanguageOptions) string {
+	if opts.Local {
+		if cost.Downloaded {
+			return ""
+		}
+		return fmt.Sprintf("downloading %s once: %s", name, display.Megabytes(cost.ModelBytes))
+	}
+	traffic := cost.TokenBytes
+	if opts.KeepHints {
+		traffic -= cost.HintBytes / gateway.BlockTokens
+	}
+	text := fmt.Sprintf("%s: the text stays on this machine; padding included, each token takes %s "+
+		"of traffic", name, display.Megabytes(traffic))
+	if !cost.Enrolled {
+		text += fmt.Sprintf("\nfirst use: reading the model once (%s) to derive the keys that check the "+
+			"node", display.Megabytes(cost.ModelBytes))
+		if cost.LocalMemoryBytes < localAdviceBytes {
+			text += "\nthis model is small: --local gives the same answers faster, without a node"
+		}
+	}
+	return text
+}

@@ -1,0 +1,56 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"errors"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/display"
+	"github.com/cerberus-host/cerberus/cmd/internal/table/input"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
+)
+
+const sealDiscloseLong = `Disclose records in your --home that the vendor of a sealed Brain knows the rows
+of a table, for example after a dispute. "cerberus ask --controls" then never
+uses them, because a member could recognise them. No row is sent.`
+
+func newSealDisclose(env *Env) *cobra.Command {
+	var f rowFlags
+	c := &cobra.Command{
+		Use: "disclose NAME FILE", Short: "Exclude rows that a vendor knows from your controls (clients)",
+		Long: sealDiscloseLong, Args: cobra.ExactArgs(2),
+		Example: "  cerberus seal disclose risk disputed.csv",
+	}
+	c.RunE = env.withClient(func(ctx context.Context, conn *Conn, args []string) error {
+		data, err := input.LoadFile(ctx, args[1])
+		if err != nil {
+			return err
+		}
+		brain, err := conn.Open(ctx, args[0], client.OpenOptions{AcceptNew: env.AcceptNew})
+		if conn.progress.done(); err != nil {
+			return err
+		}
+		table, err := brain.ReadRows(bytes.NewReader(data), f.RowOptions)
+		if err != nil {
+			return err
+		}
+		var requests [][]byte
+		for _, row := range table.List {
+			if requests = append(requests, row.Request); row.Err != nil {
+				return usage.Wrap(row.Err)
+			}
+		}
+		if err := errors.Join(env.noticeTable(table), conn.Disclose(requests)); err != nil {
+			return err
+		} else if env.JSON {
+			return env.printJSON(map[string]int{"rows": len(requests)})
+		}
+		return env.printf("%s will never serve as controls\n", display.Counted(len(requests), "row"))
+	})
+	env.addWait(c)
+	f.addReading(c)
+	return c
+}
