@@ -9,6 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -22,7 +23,7 @@ and, if it had a price, the units that it cost. Use "cerberus account export"
 for a month's usage as CSV, and "cerberus account statement" for an account's
 income and spending. Months and days are in UTC.`
 
-func newAccount(env *Env) *cobra.Command {
+func newAccount(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "account [ADDRESS]", Short: "Show balances, send units and export usage",
 		Example: "  cerberus account\n" +
@@ -37,21 +38,21 @@ func newAccount(env *Env) *cobra.Command {
 				return noAddress(c, args[0], err)
 			}
 		}
-		return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+		return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 			p, err := conn.Account(ctx, who)
 			if err != nil {
 				return err
 			}
-			conn.progress.done()
+			conn.Progress.Done()
 			v := newPurseView(p)
 			if env.JSON {
-				return env.printJSON(v)
+				return env.PrintJSON(v)
 			}
 			return v.print(env)
 		})(c, nil)
 	}
-	env.addWait(c)
-	env.addStale(c)
+	env.AddWait(c)
+	env.AddStale(c)
 	c.AddCommand(newAccountList(env), newAccountSend(env), newAccountBond(env), newAccountAllow(env),
 		newAccountAct(env), newAccountStatement(env), newAccountExport(env), newAccountReceipt(env),
 		newAccountBudget(env), newAccountForget(env), newAccountCorrect(env))
@@ -131,7 +132,7 @@ func newPurseView(p *cerberusv1.Purse) *purseView {
 // untilMax is the last second that has four digits for its year.
 const untilMax = 253402300799
 
-func (v *purseView) print(env *Env) error {
+func (v *purseView) print(env *cli.Env) error {
 	lines := []struct {
 		what   string
 		amount billing.Quantity
@@ -144,7 +145,7 @@ func (v *purseView) print(env *Env) error {
 		{"open", v.Open, "set aside for questions and studies that have not ended"},
 		{"earned", v.Earned, "since the cluster began"},
 	}
-	if err := env.printf("%s\n", v.Address); err != nil {
+	if err := env.Printf("%s\n", v.Address); err != nil {
 		return err
 	}
 	for i, l := range lines {
@@ -152,18 +153,18 @@ func (v *purseView) print(env *Env) error {
 			continue
 		}
 		amount := display.Plain(string(l.amount))
-		if err := env.printf("  %-9s %s%s\n", l.what, amount, bracketed(l.note)); err != nil {
+		if err := env.Printf("  %-9s %s%s\n", l.what, amount, bracketed(l.note)); err != nil {
 			return err
 		}
 	}
 	if v.WorkMonthly > 0 {
-		err := env.printf("  %-9s %d of %d this month\n", "work", v.WorkUsed, v.WorkMonthly)
+		err := env.Printf("  %-9s %d of %d this month\n", "work", v.WorkUsed, v.WorkMonthly)
 		if err != nil {
 			return err
 		}
 	}
 	if v.Payer != "" {
-		if err := env.printf("  %-9s booked on %s\n", "questions", v.Payer); err != nil {
+		if err := env.Printf("  %-9s booked on %s\n", "questions", v.Payer); err != nil {
 			return err
 		}
 	}
@@ -177,45 +178,45 @@ func bracketed(text string) string {
 	return " (" + text + ")"
 }
 
-func (v *purseView) printLists(env *Env) error {
+func (v *purseView) printLists(env *cli.Env) error {
 	if len(v.Allowances) > 0 {
-		t := newTable("may spend", "of", "a month", "used", "a question", "until")
+		t := cli.NewTable("may spend", "of", "a month", "used", "a question", "until")
 		for _, a := range v.Allowances {
 			t.Row(a.Spender, a.Payer, a.Monthly, a.Used, a.MaxPrice, a.Until)
 		}
-		if err := t.print(env); err != nil {
+		if err := t.Print(env); err != nil {
 			return err
 		}
 	}
 	if len(v.Bonds) == 0 {
 		return nil
 	}
-	t := newTable("node", "bond", "needed now", "gets no priced questions until")
+	t := cli.NewTable("node", "bond", "needed now", "gets no priced questions until")
 	for _, b := range v.Bonds {
 		t.Row(b.Node, b.Amount, b.Needed, b.BarredUntil)
 	}
-	return t.print(env)
+	return t.Print(env)
 }
 
-func newAccountList(env *Env) *cobra.Command {
+func newAccountList(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "list", Short: "List accounts that have units or a budget (admins)",
 		Example: "  cerberus account list",
 		Args:    cobra.NoArgs,
-		RunE: env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+		RunE: env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 			purses, err := conn.Accounts(ctx)
 			if err != nil {
 				return err
 			}
-			conn.progress.done()
+			conn.Progress.Done()
 			rows := make([]*purseView, 0, len(purses))
 			for _, p := range purses {
 				rows = append(rows, newPurseView(p))
 			}
 			if env.JSON {
-				return env.printJSON(rows)
+				return env.PrintJSON(rows)
 			}
-			t := newTable("account", "to spend", "held", "bonds", "locked", "open", "work this month",
+			t := cli.NewTable("account", "to spend", "held", "bonds", "locked", "open", "work this month",
 				"of", "booked on")
 			for _, v := range rows {
 				of := "no limit"
@@ -224,10 +225,10 @@ func newAccountList(env *Env) *cobra.Command {
 				}
 				t.Row(v.Address, v.Free, v.Held, v.Bonded, v.Locked, v.Open, v.WorkUsed, of, v.Payer)
 			}
-			return t.print(env)
+			return t.Print(env)
 		}),
 	}
-	env.addWait(c)
-	env.addStale(c)
+	env.AddWait(c)
+	env.AddStale(c)
 	return c
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
 
@@ -17,7 +18,7 @@ Work is measured as in "cerberus account export", which shows how much a month
 uses. When a budget is exhausted, the account's questions are rejected until the
 next month (UTC). Work done before the budget was set does not count.`
 
-func newAccountBudget(env *Env) *cobra.Command {
+func newAccountBudget(env *cli.Env) *cobra.Command {
 	var (
 		on   string
 		work uint64
@@ -45,7 +46,7 @@ func newAccountBudget(env *Env) *cobra.Command {
 				return usage.Wrap(err)
 			}
 		}
-		return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+		return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 			now, err := conn.Account(ctx, who)
 			if err != nil {
 				return err
@@ -62,7 +63,7 @@ func newAccountBudget(env *Env) *cobra.Command {
 			return conn.SetBudget(ctx, who, payer, work)
 		})(c, nil)
 	}
-	env.addWait(c)
+	env.AddWait(c)
 	c.Flags().StringVar(&on, "on", "", "account to charge; use ADDRESS itself to reset")
 	c.Flags().Uint64Var(&work, "monthly-work", 0, "monthly work limit; 0 means no limit")
 	return c
@@ -75,7 +76,7 @@ verified. The account's balance is unchanged.
 This cannot be undone. Afterwards "cerberus account statement" cannot total the
 address's receipts, so print the statements that you need first.`
 
-func newAccountForget(env *Env) *cobra.Command {
+func newAccountForget(env *cli.Env) *cobra.Command {
 	var yes bool
 	c := &cobra.Command{
 		Use: "forget ADDRESS", Short: "Erase an address from all receipts (admins)", Long: forgetLong,
@@ -87,17 +88,17 @@ func newAccountForget(env *Env) *cobra.Command {
 		if err != nil {
 			return usage.Wrap(err)
 		}
-		return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+		return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 			if !yes {
-				conn.progress.done()
-				if err := env.confirm(fmt.Sprintf("permanently erase %s from all receipts?", who)); err != nil {
+				conn.Progress.Done()
+				if err := env.Confirm(fmt.Sprintf("permanently erase %s from all receipts?", who)); err != nil {
 					return err
 				}
 			}
 			return conn.EraseNames(ctx, who)
 		})(c, nil)
 	}
-	env.addWait(c)
+	env.AddWait(c)
 	c.Flags().BoolVar(&yes, "yes", false, "do not ask for confirmation")
 	return c
 }

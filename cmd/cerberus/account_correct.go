@@ -12,6 +12,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/proofs/receipt"
 	"github.com/cerberus-host/cerberus/proofs/typed"
@@ -43,7 +44,7 @@ type plannedCorrection struct {
 	question, result string
 }
 
-func newAccountCorrect(env *Env) *cobra.Command {
+func newAccountCorrect(env *cli.Env) *cobra.Command {
 	var f correctFlags
 	c := &cobra.Command{
 		Use: "correct RECEIPT", Short: "Refund a wrong answer, or reverse an issue of units (admins)",
@@ -63,14 +64,14 @@ func newAccountCorrect(env *Env) *cobra.Command {
 		if err := checkNote(f.note); err != nil {
 			return err
 		}
-		return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+		return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 			plan, err := f.plan(ctx, conn, number)
 			if err != nil {
 				return err
 			}
-			conn.progress.done()
+			conn.Progress.Done()
 			if !f.yes {
-				if err := env.confirm(plan.question); err != nil {
+				if err := env.Confirm(plan.question); err != nil {
 					return err
 				}
 			}
@@ -78,11 +79,11 @@ func newAccountCorrect(env *Env) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			conn.progress.done()
-			return env.printReceiptLine(made, "%s", plan.result)
+			conn.Progress.Done()
+			return env.PrintReceiptLine(made, "%s", plan.result)
 		})(c, nil)
 	}
-	env.addWait(c)
+	env.AddWait(c)
 	c.Flags().StringVar(&f.note, "note", "", "reason, recorded in the new receipt (required)")
 	c.Flags().StringVar(&f.amount, "amount", "", "reverse at most this many `units` of an issue")
 	c.Flags().BoolVar(&f.yes, "yes", false, "do not ask for confirmation")
@@ -93,7 +94,7 @@ func newAccountCorrect(env *Env) *cobra.Command {
 // plan derives a correction from a receipt that the voters signed, so that no single node chooses
 // its accounts and amounts.
 func (f *correctFlags) plan(
-	ctx context.Context, conn *Conn, number uint64,
+	ctx context.Context, conn *cli.Conn, number uint64,
 ) (*plannedCorrection, error) {
 	b, v, err := verifiedReceipt(ctx, conn, number)
 	if err != nil {
@@ -130,7 +131,7 @@ func (f *correctFlags) plan(
 }
 
 func verifiedReceipt(
-	ctx context.Context, conn *Conn, number uint64,
+	ctx context.Context, conn *cli.Conn, number uint64,
 ) (*client.Booked, *receipt.Verified, error) {
 	b, err := conn.Booked(ctx, &cerberusv1.GetReceiptRequest{
 		Which: &cerberusv1.GetReceiptRequest_Number{Number: number},
@@ -162,7 +163,7 @@ func rerunPay(
 
 // planReversal takes back as much of an issue as its recipient has in free units.
 func (f *correctFlags) planReversal(
-	ctx context.Context, conn *Conn, b *client.Booked, v *receipt.Verified,
+	ctx context.Context, conn *cli.Conn, b *client.Booked, v *receipt.Verified,
 ) (*plannedCorrection, error) {
 	if v.Names == nil {
 		return nil, fmt.Errorf("%w: receipt %d does not identify its recipient: the address was erased",
@@ -188,7 +189,7 @@ func (f *correctFlags) planReversal(
 	proof.ToFund = f.toFund
 	limit := issued
 	if f.amount != "" {
-		if limit, err = ParseTypedAmount(f.amount); err != nil {
+		if limit, err = cli.ParseTypedAmount(f.amount); err != nil {
 			return nil, usage.Errorf("--amount: %w", err)
 		}
 	}

@@ -1,10 +1,13 @@
 package main
 
 import (
+	"bytes"
 	"strings"
 	"testing"
 
+	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -60,8 +63,8 @@ func TestReceiptsOfPools(t *testing.T) {
 			t.Errorf("got %v, want an error with %q", err, want.fix)
 		}
 		var out strings.Builder
-		env := new(Env)
-		env.out = &out
+		env := new(cli.Env)
+		env.Out = &out
 		if err := printReceipt(env, newReceiptView(r)); err != nil {
 			t.Fatal(err)
 		}
@@ -70,5 +73,26 @@ func TestReceiptsOfPools(t *testing.T) {
 				t.Errorf("%q is not in:\n%s", text, &out)
 			}
 		}
+	}
+}
+
+func TestReceiptOfAStudysPay(t *testing.T) {
+	owner, site, study := abi.Address{1}, abi.Address{2}, abi.Digest{3}
+	r := &cerberusv1.Receipt{
+		Kind: cerberusv1.ReceiptKind_RECEIPT_KIND_STUDY_PAY, ModuleDigest: study[:], Payer: owner[:],
+		Payee: site[:], Amount: "102", ToMiner: "100", ToFund: "2",
+	}
+	v := newReceiptView(r)
+	if got := v.amountText(); got != "102: 100 to the contributor, 2 to the fund" ||
+		v.Study != study.String() || v.Module != "" {
+		t.Errorf("the receipt shows %q and %+v", got, v)
+	}
+	req, err := correction(r, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if takings := req.GetTakings(); len(takings) != 1 || takings[0].GetAmount() != "100" ||
+		!bytes.Equal(takings[0].GetFrom(), site[:]) || !bytes.Equal(req.GetTo(), owner[:]) {
+		t.Errorf("its correction is %v", req)
 	}
 }

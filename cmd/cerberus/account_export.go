@@ -13,6 +13,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/addressbook"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -42,7 +43,7 @@ type exportFlags struct {
 	by                      []string
 }
 
-func newAccountExport(env *Env) *cobra.Command {
+func newAccountExport(env *cli.Env) *cobra.Command {
 	f := new(exportFlags)
 	c := &cobra.Command{
 		Use: "export [ADDRESS]", Short: "Export a month's questions or totals as CSV",
@@ -64,12 +65,12 @@ func newAccountExport(env *Env) *cobra.Command {
 			}
 			req.Address = who[:]
 		}
-		return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+		return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 			return e.run(ctx, conn, req)
 		})(c, nil)
 	}
-	env.addWait(c)
-	env.addStale(c)
+	env.AddWait(c)
+	env.AddStale(c)
 	c.Flags().StringVar(&f.month, "month", "", "month, such as 2026-12 (default: the current month)")
 	c.Flags().StringSliceVar(&f.by, "by", nil, "print totals grouped by any of: "+
 		strings.Join(groupNames(), ", "))
@@ -114,7 +115,7 @@ func groupNames() []string {
 
 // export prints a month.
 type export struct {
-	*Env
+	*cli.Env
 	billing.Export
 
 	month billing.Month
@@ -125,12 +126,12 @@ type export struct {
 	separator string
 }
 
-func newExport(env *Env, f *exportFlags, now time.Time) (*export, error) {
+func newExport(env *cli.Env, f *exportFlags, now time.Time) (*export, error) {
 	e := &export{Env: env, now: now, separator: f.separator}
 	if e.separator == "" {
 		return nil, usage.Errorf("--separator must be a comma, a semicolon or a tab")
 	}
-	if err := checkSheet("separator", e.separator); err != nil {
+	if err := cli.CheckSheet("separator", e.separator); err != nil {
 		return nil, err
 	}
 	var err error
@@ -153,13 +154,13 @@ func newExport(env *Env, f *exportFlags, now time.Time) (*export, error) {
 }
 
 func (e *export) run(
-	ctx context.Context, conn *Conn, req *cerberusv1.ListReceiptsRequest,
+	ctx context.Context, conn *cli.Conn, req *cerberusv1.ListReceiptsRequest,
 ) error {
 	if err := e.Learn(ctx, conn); err != nil {
 		return err
 	}
 	e.Receipts = conn.BookedReceipts
-	conn.progress.done()
+	conn.Progress.Done()
 	e.warnOfOpenSessions()
 
 	if len(e.by) > 0 {
@@ -175,18 +176,18 @@ func (e *export) warnOfOpenSessions() {
 	case !e.now.Before(e.month.End):
 		// A session is dated by its booking, so a month that has ended cannot gain one.
 	case len(e.Silent) > 0:
-		fmt.Fprintf(e.err, "warning: this export omits any sessions that are still open at nodes that "+
+		fmt.Fprintf(e.Err, "warning: this export omits any sessions that are still open at nodes that "+
 			"do not respond (%s); restart them before those sessions expire, in under an hour, and "+
 			"export again\n", strings.Join(e.Silent, ", "))
-	case !e.quiet:
-		fmt.Fprintln(e.err, "note: the month has not ended, and the rows of the last minutes may not "+
+	case !e.Quiet:
+		fmt.Fprintln(e.Err, "note: the month has not ended, and the rows of the last minutes may not "+
 			"be booked yet")
 	}
 }
 
 // newSheet begins a table; with JSON it prints nothing.
 func (e *export) newSheet(headers ...string) *billing.Sheet {
-	out := e.out
+	out := e.Out
 	if e.JSON {
 		out = io.Discard
 	}
@@ -211,7 +212,7 @@ func (e *export) rows(ctx context.Context, req *cerberusv1.ListReceiptsRequest) 
 		return err
 	}
 	if e.JSON {
-		return e.printJSON(all)
+		return e.PrintJSON(all)
 	}
 	return w.End()
 }
@@ -287,7 +288,7 @@ func (e *export) sums(ctx context.Context, req *cerberusv1.ListReceiptsRequest) 
 	}
 	slices.SortFunc(list, func(a, b *total) int { return slices.Compare(a.key, b.key) })
 	if e.JSON {
-		return e.printJSON(list)
+		return e.PrintJSON(list)
 	}
 	var headers []string
 	for _, by := range e.by {

@@ -11,6 +11,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
@@ -28,19 +29,19 @@ With --out it saves the receipt and its inclusion proof. "cerberus verify FILE"
 can then check offline, even years later, that the receipt is covered by a
 Merkle root that a majority of the cluster's voters signed.`
 
-func newAccountReceipt(env *Env) *cobra.Command {
+func newAccountReceipt(env *cli.Env) *cobra.Command {
 	var out string
 	c := &cobra.Command{
 		Use: "receipt TASK|NUMBER", Short: "Show a receipt, or save it with its inclusion proof",
 		Example: "  cerberus account receipt 4711 --out answer.receipt",
-		Long:    accountReceiptLong, Args: cobra.ExactArgs(1), ValidArgsFunction: env.completeTasks,
+		Long:    accountReceiptLong, Args: cobra.ExactArgs(1), ValidArgsFunction: env.CompleteTasks,
 	}
 	c.RunE = func(c *cobra.Command, args []string) error {
 		req, err := whichReceipt(args[0])
 		if err != nil {
 			return err
 		}
-		return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+		return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 			if out != "" {
 				return saveReceipt(ctx, env, conn, req, out)
 			}
@@ -48,11 +49,11 @@ func newAccountReceipt(env *Env) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			conn.progress.done()
+			conn.Progress.Done()
 			return printReceipt(env, newReceiptView(resp.GetReceipt()))
 		})(c, nil)
 	}
-	env.addWait(c)
+	env.AddWait(c)
 	c.Flags().StringVarP(&out, "out", "o", "", "save the receipt and its proof to this new file")
 	return c
 }
@@ -70,7 +71,7 @@ func whichReceipt(text string) (*cerberusv1.GetReceiptRequest, error) {
 }
 
 func saveReceipt(
-	ctx context.Context, env *Env, conn *Conn, req *cerberusv1.GetReceiptRequest, out string,
+	ctx context.Context, env *cli.Env, conn *cli.Conn, req *cerberusv1.GetReceiptRequest, out string,
 ) error {
 	b, err := conn.Booked(ctx, req)
 	if err != nil {
@@ -83,11 +84,11 @@ func saveReceipt(
 	if err := userfile.Create(out, data, 0o644); err != nil {
 		return err
 	}
-	conn.progress.done()
+	conn.Progress.Done()
 	if env.JSON {
-		return env.printJSON(map[string]any{"receipt": b.Number, "file": out})
+		return env.PrintJSON(map[string]any{"receipt": b.Number, "file": out})
 	}
-	return env.printf("wrote receipt %d to %s: verify it with `cerberus verify %s`\n", b.Number, out, out)
+	return env.Printf("wrote receipt %d to %s: verify it with `cerberus verify %s`\n", b.Number, out, out)
 }
 
 // receiptView is a receipt as JSON.
@@ -186,9 +187,9 @@ func provenReceipt(number uint64, v *receipt.Verified) *cerberusv1.Receipt {
 	return out
 }
 
-func printReceipt(env *Env, v *receiptView) error {
+func printReceipt(env *cli.Env, v *receiptView) error {
 	if env.JSON {
-		return env.printJSON(v)
+		return env.PrintJSON(v)
 	}
 	state := "no answer"
 	if v.Done {
@@ -232,14 +233,14 @@ func printReceipt(env *Env, v *receiptView) error {
 	if v.Erased {
 		lines = append(lines, [2]string{"names", "erased"})
 	}
-	if err := env.printf("receipt %d: %s\n", v.Number, v.Kind); err != nil {
+	if err := env.Printf("receipt %d: %s\n", v.Number, v.Kind); err != nil {
 		return err
 	}
 	for _, l := range lines {
 		if l[1] == "" {
 			continue
 		}
-		if err := env.printf("  %-8s %s\n", l[0], display.Plain(l[1])); err != nil {
+		if err := env.Printf("  %-8s %s\n", l[0], display.Plain(l[1])); err != nil {
 			return err
 		}
 	}
@@ -279,10 +280,10 @@ func (v *receiptView) amountText() string {
 
 // ReceiptVerifier checks a file from "cerberus account receipt". With --checkpoint it accepts any
 // file, so that no other kind can pass for a receipt.
-func ReceiptVerifier() Verifier {
-	return Verifier{
-		Accepts: func(e Evidence) bool { return client.IsBooked(e.Data) || e.Checkpoints != nil },
-		Verify: func(env *Env, e Evidence) error {
+func ReceiptVerifier() cli.Verifier {
+	return cli.Verifier{
+		Accepts: func(e cli.Evidence) bool { return client.IsBooked(e.Data) || e.Checkpoints != nil },
+		Verify: func(env *cli.Env, e cli.Evidence) error {
 			return verifyReceipt(env, e.Name, e.Data, e.Voters, e.Checkpoints)
 		},
 	}
@@ -290,7 +291,7 @@ func ReceiptVerifier() Verifier {
 
 // verifyReceipt verifies a receipt that was saved, and shows it. Without voters it takes those that
 // the file names.
-func verifyReceipt(env *Env, name string, data []byte, voters, checkpoints []string) error {
+func verifyReceipt(env *cli.Env, name string, data []byte, voters, checkpoints []string) error {
 	b, err := client.ParseBooked(data)
 	if err != nil {
 		return fmt.Errorf("%s: %w", name, err)
@@ -322,23 +323,23 @@ func verifyReceipt(env *Env, name string, data []byte, voters, checkpoints []str
 		if b.Number >= c.Receipts {
 			role = "continues"
 		}
-		err := env.printf("It %s the checkpoint of %s. Compare its digest with the published one:\n  %s\n",
+		err := env.Printf("It %s the checkpoint of %s. Compare its digest with the published one:\n  %s\n",
 			role, c.Time, c.Digest)
 		if err != nil {
 			return err
 		}
 	}
 	c := v.Checkpoint
-	err = env.printf("It is one of the %d receipts that cluster %s had at %s, by the word of most of its "+
+	err = env.Printf("It is one of the %d receipts that cluster %s had at %s, by the word of most of its "+
 		"voters.\n", c.Size, display.Plain(c.Cluster), billing.TimeText(c.AtMS))
 	if err != nil || len(voters) > 0 {
 		return err
 	}
-	if err := env.printf("The file says who they were; compare that, or name them with --voters:\n"); err != nil {
+	if err := env.Printf("The file says who they were; compare that, or name them with --voters:\n"); err != nil {
 		return err
 	}
 	for _, a := range known {
-		if err := env.printf("  %s\n", a); err != nil {
+		if err := env.Printf("  %s\n", a); err != nil {
 			return err
 		}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
 
@@ -20,7 +21,7 @@ the current balance that the cluster reports. If they differ, it prints no
 statement and exits with status 4. If the oldest receipts have been pruned, the
 opening balance is derived from the current one, and the statement says so.`
 
-func newAccountStatement(env *Env) *cobra.Command {
+func newAccountStatement(env *cli.Env) *cobra.Command {
 	var which string
 	c := &cobra.Command{
 		Use: "statement [ADDRESS]", Short: "Print an account's monthly statement",
@@ -38,7 +39,7 @@ func newAccountStatement(env *Env) *cobra.Command {
 				return usage.Wrap(err)
 			}
 		}
-		return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+		return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 			if who.IsZero() {
 				who = conn.Address()
 			}
@@ -46,27 +47,27 @@ func newAccountStatement(env *Env) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			conn.progress.done()
+			conn.Progress.Done()
 			if env.JSON {
-				return env.printJSON(s)
+				return env.PrintJSON(s)
 			}
 			return printStatement(env, s)
 		})(c, nil)
 	}
-	env.addWait(c)
+	env.AddWait(c)
 	c.Flags().StringVar(&which, "month", "", "month, such as 2026-12 (default: the current month)")
 	return c
 }
 
-func printStatement(env *Env, s *billing.Statement) error {
-	err := env.printf("account %s, %s (UTC)\n", s.Account, s.Span.Begin.Format("January 2006"))
+func printStatement(env *cli.Env, s *billing.Statement) error {
+	err := env.Printf("account %s, %s (UTC)\n", s.Account, s.Span.Begin.Format("January 2006"))
 	if err != nil {
 		return err
 	}
 	if len(s.Rows) == 0 && s.Closing == "0" {
-		return env.printf("No units moved. What questions took in work is in `cerberus account export`.\n")
+		return env.Printf("No units moved. What questions took in work is in `cerberus account export`.\n")
 	}
-	t := newTable("time", "receipt", "amount", "balance", "what")
+	t := cli.NewTable("time", "receipt", "amount", "balance", "what")
 	t.Row("", "", "", s.Opening, "at the beginning")
 	for _, r := range s.Rows {
 		what := r.What
@@ -76,12 +77,12 @@ func printStatement(env *Env, s *billing.Statement) error {
 		t.Row(r.Time, r.Receipt, r.Amount, r.Balance, what)
 	}
 	t.Row("", "", "", s.Closing, "at the end")
-	if err := t.print(env); err != nil {
+	if err := t.Print(env); err != nil {
 		return err
 	}
 	if s.Complete {
-		return env.printf("It adds up, with all receipts of the account since the first.\n")
+		return env.Printf("It adds up, with all receipts of the account since the first.\n")
 	}
-	return env.printf("It adds up. The cluster does not keep the oldest receipts any more: the balance at " +
+	return env.Printf("It adds up. The cluster does not keep the oldest receipts any more: the balance at " +
 		"the beginning follows from the one of now.\n")
 }

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"encoding/binary"
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -11,8 +12,10 @@ import (
 	"unicode/utf16"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/addressbook"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -24,23 +27,6 @@ const (
 	miner = "0x0000000000000000000000000000000000000009"
 )
 
-func TestAmountsAsTyped(t *testing.T) {
-	for typed, want := range map[string]string{
-		"0.10": "0.1", "5": "5", "1.0": "1", "100": "100", "0": "0", "12.500000": "12.5",
-	} {
-		if got, err := ParseAmount(typed); err != nil || got != want {
-			t.Errorf("%s is read as %q, %v", typed, got, err)
-		}
-	}
-	for _, typed := range []string{
-		"", "0,10", "1,000", "-1", "+1", "1e3", "0.0000001", "5 units", ".",
-	} {
-		if got, err := ParseAmount(typed); exitCode(err) != exitUsage {
-			t.Errorf("%q is read as %q, %v", typed, got, err)
-		}
-	}
-}
-
 func TestMonths(t *testing.T) {
 	now := time.Date(2026, 12, 24, 23, 30, 0, 0, time.FixedZone("", 2*3600))
 	for text, want := range map[string]string{"": "2026-12", "2026-02": "2026-02"} {
@@ -49,7 +35,7 @@ func TestMonths(t *testing.T) {
 		}
 	}
 	for _, text := range []string{"2027-01", "2026-13", "december", "12-2026", "2026-12-01"} {
-		if m, err := parseMonth(text, now); exitCode(err) != exitUsage {
+		if m, err := parseMonth(text, now); !errors.Is(err, client.ErrUsage) {
 			t.Errorf("%q is %s, %v", text, m, err)
 		}
 	}
@@ -90,7 +76,7 @@ func TestNames(t *testing.T) {
 		"a,b\nc,d\n": "address,name",
 		"":           "empty",
 	} {
-		if _, err := addressbook.Read(writeText(t, text)); exitCode(err) != exitUsage ||
+		if _, err := addressbook.Read(writeText(t, text)); !errors.Is(err, client.ErrUsage) ||
 			!strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v", text, err)
 		}
@@ -167,7 +153,7 @@ func exported2026(t *testing.T, list []*cerberusv1.Receipt, f exportFlags) strin
 	t.Helper()
 	var out strings.Builder
 	f.month = "2026-12"
-	e, err := newExport(&Env{Streams: Streams{out: &out}}, &f,
+	e, err := newExport(&cli.Env{Streams: cli.Streams{Out: &out}}, &f,
 		time.Date(2027, 1, 15, 0, 0, 0, 0, time.UTC))
 	if err != nil {
 		t.Fatal(err)

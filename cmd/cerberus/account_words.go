@@ -4,12 +4,13 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
 
-// amountSome is [ParseAmount] where nothing makes no sense.
+// amountSome is [cli.ParseAmount] where nothing makes no sense.
 func amountSome(text string) (string, error) {
-	a, err := ParseAmount(text)
+	a, err := cli.ParseAmount(text)
 	if err == nil && a == "0" {
 		return "", usage.Errorf("the amount must be greater than 0")
 	}

@@ -9,14 +9,15 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-func newAccountSend(env *Env) *cobra.Command {
-	f, what := new(actFlags), new(typed.Send)
+func newAccountSend(env *cli.Env) *cobra.Command {
+	f, what := new(cli.ActFlags), new(typed.Send)
 	c := &cobra.Command{
 		Use: "send ADDRESS AMOUNT", Short: "Send units to another account", Args: cobra.ExactArgs(2),
 		Example: "  cerberus account send 0x00000000000000000000000000000000000000aa 12.5 --note rent",
@@ -25,7 +26,7 @@ func newAccountSend(env *Env) *cobra.Command {
 		if what.To, err = abi.ParseAddress(args[0]); err != nil {
 			return usage.Wrap(err)
 		}
-		if what.Amount, err = ParseTypedAmount(args[1]); err != nil {
+		if what.Amount, err = cli.ParseTypedAmount(args[1]); err != nil {
 			return err
 		}
 		if what.Amount == 0 {
@@ -34,13 +35,13 @@ func newAccountSend(env *Env) *cobra.Command {
 		if err := checkNote(what.Note); err != nil {
 			return err
 		}
-		return env.act(f, what, func(_ *Conn, r *cerberusv1.ActResponse) error {
-			return env.printReceiptLine(r.GetReceipt(), "%s has %s units more", what.To, what.Amount)
+		return env.Act(f, what, func(_ *cli.Conn, r *cerberusv1.ActResponse) error {
+			return env.PrintReceiptLine(r.GetReceipt(), "%s has %s units more", what.To, what.Amount)
 		})(c, args)
 	}
-	env.addWait(c)
+	env.AddWait(c)
 	c.Flags().StringVar(&what.Note, "note", "", "note to record in the receipt")
-	f.add(c)
+	f.Add(c)
 	return c
 }
 
@@ -51,24 +52,24 @@ except for what open questions still need.
 
 The node must also name your account: start it with --account ADDRESS.`
 
-func newAccountBond(env *Env) *cobra.Command {
-	f, what := new(actFlags), new(typed.SetBond)
+func newAccountBond(env *cli.Env) *cobra.Command {
+	f, what := new(cli.ActFlags), new(typed.SetBond)
 	c := &cobra.Command{
 		Use: "bond NODE AMOUNT", Short: "Set the bond of a node that works for you", Long: bondLong,
 		Example: "  cerberus account bond 0x31…aa 5",
-		Args:    cobra.ExactArgs(2), ValidArgsFunction: env.completeNodes,
+		Args:    cobra.ExactArgs(2), ValidArgsFunction: env.CompleteNodes,
 	}
 	c.RunE = func(c *cobra.Command, args []string) (err error) {
 		if what.Node, err = abi.ParseAddress(args[0]); err != nil {
 			return usage.Wrap(err)
 		}
-		if what.Amount, err = ParseTypedAmount(args[1]); err != nil {
+		if what.Amount, err = cli.ParseTypedAmount(args[1]); err != nil {
 			return err
 		}
-		return env.act(f, what, nil)(c, args)
+		return env.Act(f, what, nil)(c, args)
 	}
-	env.addWait(c)
-	f.add(c)
+	env.AddWait(c)
+	f.Add(c)
 	return c
 }
 
@@ -76,8 +77,8 @@ const allowLong = `Allow lets another key, such as that of an application, a bro
 colleague, pay for questions from your account. It replaces any earlier
 allowance for that key, and --monthly 0 revokes it. Months are in UTC.`
 
-func newAccountAllow(env *Env) *cobra.Command {
-	f, what := new(actFlags), new(typed.Allow)
+func newAccountAllow(env *cli.Env) *cobra.Command {
+	f, what := new(cli.ActFlags), new(typed.Allow)
 	var monthly, most, until string
 	c := &cobra.Command{
 		Use: "allow ADDRESS", Short: "Let another key pay for questions from your account",
@@ -93,7 +94,7 @@ func newAccountAllow(env *Env) *cobra.Command {
 		if monthly == "" {
 			return usage.Errorf("--monthly is required: give the monthly limit, or 0 to revoke the allowance")
 		}
-		if what.Monthly, err = ParseTypedAmount(monthly); err != nil {
+		if what.Monthly, err = cli.ParseTypedAmount(monthly); err != nil {
 			return err
 		}
 		if what.Monthly > 0 {
@@ -101,16 +102,16 @@ func newAccountAllow(env *Env) *cobra.Command {
 				return err
 			}
 		}
-		return env.act(f, what, nil)(c, args)
+		return env.Act(f, what, nil)(c, args)
 	}
-	env.addWait(c)
+	env.AddWait(c)
 	c.Flags().StringVar(&monthly, "monthly", "",
 		"monthly limit in units (required); 0 revokes the allowance")
 	c.Flags().StringVar(&most, "max-price", "",
 		"maximum price per question (default: the monthly limit)")
 	c.Flags().StringVar(&until, "until", "",
 		"last valid day, such as 2027-12-31 (default: one year from now)")
-	f.add(c)
+	f.Add(c)
 	return c
 }
 
@@ -118,7 +119,7 @@ func newAccountAllow(env *Env) *cobra.Command {
 func allowTerms(what *typed.Allow, most, until string, now time.Time) (err error) {
 	what.MaxPrice = what.Monthly
 	if most != "" {
-		if what.MaxPrice, err = ParseTypedAmount(most); err != nil {
+		if what.MaxPrice, err = cli.ParseTypedAmount(most); err != nil {
 			return err
 		}
 	}
@@ -140,7 +141,7 @@ run with --typed-data, and --signature is the wallet's response to
 eth_signTypedData_v4 for that data. The transaction is valid for one hour and
 can be submitted once.`
 
-func newAccountAct(env *Env) *cobra.Command {
+func newAccountAct(env *cli.Env) *cobra.Command {
 	var signature string
 	c := &cobra.Command{
 		Use: "act FILE", Aliases: []string{"submit"},
@@ -165,16 +166,16 @@ func newAccountAct(env *Env) *cobra.Command {
 		if err != nil {
 			return usage.Errorf("%s: %w", args[0], err)
 		}
-		return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+		return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 			resp, err := conn.ActSigned(ctx, d, sig)
 			if err != nil {
 				return err
 			}
-			conn.progress.done()
+			conn.Progress.Done()
 			return printActed(env, d.From, resp)
 		})(c, nil)
 	}
-	env.addWait(c)
+	env.AddWait(c)
 	c.Flags().StringVar(&signature, "signature", "",
 		"signature returned by the wallet, in hex (required)")
 	return c
@@ -186,14 +187,14 @@ const (
 	actBytesMax = 1 << 16
 )
 
-func printActed(env *Env, who abi.Address, r *cerberusv1.ActResponse) error {
+func printActed(env *cli.Env, who abi.Address, r *cerberusv1.ActResponse) error {
 	switch {
 	case env.JSON:
-		return env.printAct(r)
+		return env.PrintAct(r)
 	case r.GetBrain() > 0:
-		return env.printf("Brain %d belongs to %s\n", r.GetBrain(), who)
+		return env.Printf("Brain %d belongs to %s\n", r.GetBrain(), who)
 	case r.Receipt != nil:
-		return env.printReceiptLine(r.GetReceipt(), "done for %s", who)
+		return env.PrintReceiptLine(r.GetReceipt(), "done for %s", who)
 	}
 	return nil
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/library/rag"
@@ -42,8 +43,8 @@ type askFlags struct {
 
 	// ref is the first argument.
 	ref     string
-	attest  attestFlag
-	rows    rowFlags
+	attest  cli.AttestFlag
+	rows    cli.RowFlags
 	sheet   string
 	row     string
 	out     string
@@ -53,7 +54,7 @@ type askFlags struct {
 	why     bool
 	local   bool
 	library libraryFlags
-	pay     paymentFlags
+	pay     cli.PaymentFlags
 	// author is the address that must have signed a seal; zero for the one of first use.
 	author abi.Address
 	list   listFlags
@@ -63,24 +64,24 @@ type askFlags struct {
 	controls []string
 }
 
-func newAsk(env *Env) *cobra.Command {
+func newAsk(env *cli.Env) *cobra.Command {
 	f := new(askFlags)
 	c := &cobra.Command{
 		Use:               "ask (BRAIN[@sha256:DIGEST] | LIBRARY | LIST) [REQUEST | NAME=VALUE… | @FILE… | -]",
-		Annotations:       usualFlags("out", "csv", "author", "max-price", "attest"),
+		Annotations:       cli.UsualFlags("out", "csv", "author", "max-price", "attest"),
 		Short:             "Ask a Brain, a library or a list an encrypted question",
 		Long:              askLong,
 		Example:           askExample,
-		Args:              RequestArguments,
-		ValidArgsFunction: env.completeBrains,
+		Args:              cli.RequestArguments,
+		ValidArgsFunction: env.CompleteBrains,
 		RunE:              func(c *cobra.Command, args []string) error { return ask(env, c, args, f) },
 	}
-	env.addWait(c)
+	env.AddWait(c)
 	c.Flags().StringVar(&f.Key, "key", client.DefaultKey, "name of the secret key")
-	env.addRegions(c, &f.Regions)
-	addGuestTime(c, &f.GuestTime)
-	f.attest.add(c, "", " (default: wait if available)")
-	f.rows.add(c)
+	env.AddRegions(c, &f.Regions)
+	cli.AddGuestTime(c, &f.GuestTime)
+	f.attest.Add(c, "", " (default: wait if available)")
+	f.rows.Add(c)
 	c.Flags().BoolVar(&f.detach, "detach", false,
 		"do not wait; get the answer with \"cerberus tasks result\"")
 	c.Flags().BoolVar(&f.why, "why", false, "show the main reasons for the answer")
@@ -93,27 +94,27 @@ func newAsk(env *Env) *cobra.Command {
 		"like --out, to a file in `DIR` named after the input's content")
 	c.Flags().StringSliceVar(&f.keep, "keep", nil, "columns to copy to --out, or to read from Parquet")
 	c.Flags().BoolVar(&f.keepTypes, "keep-types", false, "keep column types from Parquet to Parquet")
-	env.addDevelopment(c)
-	f.pay.add(c)
-	addOutsource(c, &f.Outsource)
+	env.AddDevelopment(c)
+	f.pay.Add(c)
+	cli.AddOutsource(c, &f.Outsource)
 	f.library.add(c)
 	f.list.add(c)
-	c.Flags().Var(authorFlag{&f.author}, "author", "address that must have signed the seal")
+	c.Flags().Var(cli.AuthorFlag{Address: &f.author}, "author", "address that must have signed the seal")
 	c.Flags().StringSliceVar(&f.controls, "controls", nil,
 		"hide known rows in a table and check them: `ROWS,SCORES`")
-	addNoLongBlocks(c, &f.NoLongBlocks)
-	addLimitKeyUse(c, &f.LimitKeyUse)
-	addGarbled(c, &f.Garbled)
-	groupFlags(c,
-		flagGroup{"Verification Flags", []string{"allow-development-setup", "accept-new"}},
-		flagGroup{"Table Flags", []string{
+	cli.AddNoLongBlocks(c, &f.NoLongBlocks)
+	cli.AddLimitKeyUse(c, &f.LimitKeyUse)
+	cli.AddGarbled(c, &f.Garbled)
+	cli.GroupFlags(c,
+		cli.FlagGroup{Title: "Verification Flags", Names: []string{"allow-development-setup", "accept-new"}},
+		cli.FlagGroup{Title: "Table Flags", Names: []string{
 			"out", "out-dir", "keep", "keep-types", "row", "ignore", "column", "sheet", "encoding",
 			"decimal", "strict",
 		}},
-		flagGroup{"Library Flags", libraryOnly()},
-		flagGroup{
-			"Seal Flags (experimental)",
-			append([]string{
+		cli.FlagGroup{Title: "Library Flags", Names: libraryOnly()},
+		cli.FlagGroup{
+			Title: "Seal Flags (experimental)",
+			Names: append([]string{
 				"author", "one-node", "controls", "no-long-blocks", "limit-key-use", "garbled",
 			}, listOnly()...),
 		},
@@ -122,24 +123,24 @@ func newAsk(env *Env) *cobra.Command {
 }
 
 // ask asks a built module, or the Brain, list or library of that name.
-func ask(env *Env, c *cobra.Command, args []string, f *askFlags) (err error) {
-	if f.Attest, err = f.attest.mode(); err != nil {
+func ask(env *cli.Env, c *cobra.Command, args []string, f *askFlags) (err error) {
+	if f.Attest, err = f.attest.Mode(); err != nil {
 		return err
 	}
 	if f.why && f.detach {
 		return usage.Errorf("--why cannot be combined with --detach")
 	}
-	if err := cmp.Or(checkSheet("csv", f.sheet), f.checkOutDir(c), f.checkOut()); err != nil {
+	if err := cmp.Or(cli.CheckSheet("csv", f.sheet), f.checkOutDir(c), f.checkOut()); err != nil {
 		return err
 	}
-	if f.Payment, err = f.pay.payment(); err != nil {
+	if f.Payment, err = f.pay.Payment(); err != nil {
 		return err
 	}
-	write, err := f.library.answer.checkedWriter(c.Context(), env)
+	write, err := f.library.answer.CheckedWriter(c.Context(), env)
 	if err != nil {
 		return err
 	}
-	defer paceHeap(c.Context())()
+	defer cli.PaceHeap(c.Context())()
 	request, done, err := openRequest(env, args[1:])
 	defer done()
 	if err == nil {
@@ -150,7 +151,7 @@ func ask(env *Env, c *cobra.Command, args []string, f *askFlags) (err error) {
 	}
 	_, absent := os.Stat(args[0])
 	if strings.HasSuffix(args[0], ".wasm") && (f.local || absent == nil) {
-		if err := oneRequest(args); err != nil {
+		if err := cli.OneRequest(args); err != nil {
 			return err
 		}
 		err := refuseFlags(c, []string{"why", "out", "out-dir", "keep", "controls", "garbled"},
@@ -163,28 +164,28 @@ func ask(env *Env, c *cobra.Command, args []string, f *askFlags) (err error) {
 		}
 		return askBuilt(env, c, args[0], request, f)
 	}
-	conn, err := env.openReady(c.Context())
+	conn, err := env.OpenReady(c.Context())
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, conn.close(c.Context())) }()
+	defer func() { err = errors.Join(err, conn.Shutdown(c.Context())) }()
 	return askNamed(env, c, conn, args, request, f, write)
 }
 
 // openRequest opens the first of the arguments after the name, or else standard input. The caller
 // must call done.
-func openRequest(env *Env, args []string) (_ input.Source, done func(), _ error) {
+func openRequest(env *cli.Env, args []string) (_ input.Source, done func(), _ error) {
 	if len(args) > 0 {
-		return input.Open(args[0], env.in)
+		return input.Open(args[0], env.In)
 	}
 
-	if isTerminal(env.in) {
-		err := env.noticeLine("type the request, then Enter and Ctrl-D (Windows: Ctrl-Z)")
+	if cli.IsTerminal(env.In) {
+		err := env.NoticeLine("type the request, then Enter and Ctrl-D (Windows: Ctrl-Z)")
 		if err != nil {
 			return input.Source{}, func() {}, err
 		}
 	}
-	return input.Open("-", env.in)
+	return input.Open("-", env.In)
 }
 
 func (f *askFlags) checkOut() error {
@@ -201,10 +202,10 @@ func (f *askFlags) checkOut() error {
 
 // askNamed asks whatever the cluster has under the name args[0].
 func askNamed(
-	env *Env, c *cobra.Command, conn *Conn, args []string, request input.Source, f *askFlags, write rag.Writer,
+	env *cli.Env, c *cobra.Command, conn *cli.Conn, args []string, request input.Source, f *askFlags, write rag.Writer,
 ) error {
 	f.ref, f.Author, f.OneNode = args[0], f.author, f.library.OneNode
-	brain, err := env.openBrain(c.Context(), conn, f.ref, f.OpenOptions)
+	brain, err := env.OpenBrain(c.Context(), conn, f.ref, f.OpenOptions)
 	if f.why {
 		if gateway.IsList(err) || gateway.IsUnknownBrain(err) {
 			return fmt.Errorf("--why applies only to Brains: %w", err)
@@ -219,7 +220,7 @@ func askNamed(
 		return askList(env, c, conn, args, request, f)
 	}
 	if gateway.IsUnknownBrain(err) {
-		if request.Parquet || f.out != "" || len(f.keep) > 0 || conn.gateway.OnlyGarbles() {
+		if request.Parquet || f.out != "" || len(f.keep) > 0 || conn.Gateway.OnlyGarbles() {
 			return err // No library takes those.
 		}
 		if request.Name != "" {
@@ -246,13 +247,13 @@ func askNamed(
 		return usage.Errorf("%s is a public Brain, but --one-node applies only to seals and libraries",
 			display.Plain(args[0]))
 	}
-	conn.progress.done() // notices about the request follow
-	if text := garbledNotice(brain.GarbledBytes(), conn.gateway.OnlyGarbles()); text != "" {
-		if err := env.noticeLine(text); err != nil {
+	conn.Progress.Done() // notices about the request follow
+	if text := garbledNotice(brain.GarbledBytes(), conn.Gateway.OnlyGarbles()); text != "" {
+		if err := env.NoticeLine(text); err != nil {
 			return err
 		}
 	}
-	if err := env.noticeFile(args[1:]); err != nil {
+	if err := env.NoticeFile(args[1:]); err != nil {
 		return err
 	}
 	return askArgumentList(env, c, conn, brain, args[1:], request, f)
@@ -260,7 +261,7 @@ func askNamed(
 
 // askBrain asks about one request or about the rows of a table.
 func askBrain(
-	env *Env, c *cobra.Command, conn *Conn, brain *client.Brain, request input.Source, f *askFlags,
+	env *cli.Env, c *cobra.Command, conn *cli.Conn, brain *client.Brain, request input.Source, f *askFlags,
 ) error {
 	language, rows := brain.Manifest().IsLanguage(), c.Flags().Changed("row")
 	if _, _, err := input.RowRange(f.row); rows && err != nil {
@@ -287,7 +288,7 @@ func askBrain(
 
 // askOnce asks about one request, and prints the answer unless nobody waits for it.
 func askOnce(
-	ctx context.Context, env *Env, conn *Conn, brain *client.Brain, r input.Source, f *askFlags,
+	ctx context.Context, env *cli.Env, conn *cli.Conn, brain *client.Brain, r input.Source, f *askFlags,
 ) error {
 	if isTable(brain, r) {
 		return usage.Errorf("--detach takes one request, but %s is a table", display.Plain(r.Name))
@@ -298,16 +299,16 @@ func askOnce(
 		return err
 	}
 	if f.detach {
-		if _, saved := conn.store.(*client.DirStore); !saved {
+		if _, saved := conn.Store.(*client.DirStore); !saved {
 			return usage.Errorf("--detach needs a private, writable --home for the key that decrypts the answer")
 		}
-		paying, err := conn.gateway.Pay(ctx, brain, 1, nil)
+		paying, err := conn.Gateway.Pay(ctx, brain, 1, nil)
 		if err != nil {
 			return err
 		}
 		return submit(ctx, env, conn, paying, r)
 	}
-	answer, err := conn.gateway.Ask(ctx, gateway.Question{
+	answer, err := conn.Gateway.Ask(ctx, gateway.Question{
 		Name: f.ref, Module: brain.Module().String(), Request: r.Bytes,
 	})
 	if errors.Is(err, client.ErrNoAnswer) && brain.Price() != "" {
@@ -317,7 +318,7 @@ func askOnce(
 	if err != nil {
 		return err
 	}
-	conn.progress.done()
+	conn.Progress.Done()
 	answer.Notices = slices.Concat(r.Notices, answer.Notices)
 	if f.why {
 		return printWithReasons(ctx, env, conn, answer, r.Bytes)
@@ -326,20 +327,20 @@ func askOnce(
 }
 
 // showPublic tells, before anything is sent, what will leave the machine in clear.
-func showPublic(env *Env, conn *Conn, brain *client.Brain, request []byte) error {
+func showPublic(env *cli.Env, conn *cli.Conn, brain *client.Brain, request []byte) error {
 	args, err := brain.PublicArguments(request)
 	if err != nil {
 		return fmt.Errorf("%w; `cerberus brains %s` shows an example", err, display.Plain(brain.Name()))
 	}
-	conn.progress.expect(env, brain)
-	if env.quiet || env.brief() && len(args) == 0 {
+	conn.Progress.Expect(env, brain)
+	if env.Quiet || env.Brief() && len(args) == 0 {
 		return nil
 	}
-	conn.progress.done()
+	conn.Progress.Done()
 	return noticePublic(env, args)
 }
 
-func noticePublic(env *Env, args abi.Args) error {
+func noticePublic(env *cli.Env, args abi.Args) error {
 	var pairs []string
 	for _, a := range args {
 		pairs = append(pairs, a.Name+"="+a.Value)

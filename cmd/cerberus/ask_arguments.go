@@ -11,6 +11,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/table/input"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
@@ -21,7 +22,7 @@ import (
 // askArgumentList asks a Brain about its arguments: several files, values, or else the request
 // first.
 func askArgumentList(
-	env *Env, c *cobra.Command, conn *Conn, brain *client.Brain, args []string, first input.Source, f *askFlags,
+	env *cli.Env, c *cobra.Command, conn *cli.Conn, brain *client.Brain, args []string, first input.Source, f *askFlags,
 ) (err error) {
 	// Blocks change no row's fields or price. Shared tasks do, so they need the flag, except for the
 	// Brains of conversations, whose tables have always had them.
@@ -29,9 +30,9 @@ func askArgumentList(
 		f.rows.Together = brain.HasBlocks() || !brain.Sealed() && readsConversations(brain)
 	}
 	switch {
-	case len(args) > 1 && every(args, input.IsFile):
+	case len(args) > 1 && cli.Every(args, input.IsFile):
 		return askFiles(c.Context(), env, conn, brain, args, f)
-	case every(args, isValue) &&
+	case cli.Every(args, cli.IsValue) &&
 		(len(args) > 1 || !takesText(brain) || namesCategory(brain, args[0])):
 		first.Bytes, err = brain.ParseValues(args, f.rows.RowOptions)
 	case first.Name == "" || f.row != "" || isTable(brain, first):
@@ -66,7 +67,7 @@ func namesCategory(brain *client.Brain, arg string) bool {
 }
 
 // decodeRequest converts a file in a legacy encoding to UTF-8. Other files stay as they are.
-func decodeRequest(env *Env, r input.Source, encoding string) ([]byte, error) {
+func decodeRequest(env *cli.Env, r input.Source, encoding string) ([]byte, error) {
 	if picture.Is(r.Bytes) {
 		return r.Bytes, nil
 	}
@@ -77,12 +78,12 @@ func decodeRequest(env *Env, r input.Source, encoding string) ([]byte, error) {
 	if legacy == "" { // the request's check reports other errors, with the Brain's fields
 		return r.Bytes, nil
 	}
-	return []byte(text), env.noticeLine(encodingLine(display.Plain(r.Name), legacy))
+	return []byte(text), env.NoticeLine(cli.EncodingLine(display.Plain(r.Name), legacy))
 }
 
 // askFiles asks about each of several files, as about the rows of a table.
 func askFiles(
-	ctx context.Context, env *Env, conn *Conn, brain *client.Brain, args []string, f *askFlags,
+	ctx context.Context, env *cli.Env, conn *cli.Conn, brain *client.Brain, args []string, f *askFlags,
 ) error {
 	if f.row != "" || f.local {
 		return usage.Errorf("--row and --local take one file, not %d", len(args))
@@ -95,7 +96,7 @@ func askFiles(
 		names[i] = strings.TrimPrefix(arg, "@")
 	}
 	table, err := brain.ReadFiles(names, func(name string) ([]byte, error) {
-		r, err := input.ReadSource(env.in, []string{"@" + name})
+		r, err := input.ReadSource(env.In, []string{"@" + name})
 		if err != nil {
 			return nil, err
 		}

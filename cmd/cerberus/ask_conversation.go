@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway/csvask"
 	"github.com/cerberus-host/cerberus/cmd/internal/table/input"
@@ -22,7 +23,7 @@ const speakerShown, messageShown = 20, 60
 func readsConversations(brain *client.Brain) bool { return brain.About("").Conversations }
 
 // noticeOneMessage warns if a file of several lines is not read as a conversation.
-func noticeOneMessage(env *Env, brain *client.Brain, r input.Source) error {
+func noticeOneMessage(env *cli.Env, brain *client.Brain, r input.Source) error {
 	if !readsConversations(brain) {
 		return nil
 	}
@@ -32,7 +33,7 @@ func noticeOneMessage(env *Env, brain *client.Brain, r input.Source) error {
 	if isRequest || !strings.Contains(text, "\n") {
 		return nil
 	}
-	return env.noticeLine("warning: " + r.Name + " is read as one message; in a conversation, each " +
+	return env.NoticeLine("warning: " + r.Name + " is read as one message; in a conversation, each " +
 		`message begins with "Name: " or with WhatsApp's timestamp`)
 }
 
@@ -132,7 +133,7 @@ func (s *conversationSink) printMessage(a csvask.Answer) error {
 		place = display.Plain(a.File)
 	}
 	speaker := oneLine(cellOf(a.Row, s.speakerColumn), speakerShown)
-	return s.printf("%s  %-*s  %-13s  %s\n", place, s.speakerWidth, speaker, answer, text)
+	return s.Printf("%s  %-*s  %-13s  %s\n", place, s.speakerWidth, speaker, answer, text)
 }
 
 // refusalCause returns the reason why a message has no answer, in the Brain's words if it gave
@@ -156,20 +157,20 @@ func (s *conversationSink) finish(complete bool) error {
 	switch {
 	case s.JSON && s.flags.sheet == "" && s.flags.out == "":
 		s.summary.Warnings = s.table.Warnings
-		return json.NewEncoder(s.out).Encode(s.summary)
+		return json.NewEncoder(s.Out).Encode(s.summary)
 	case len(s.checks) == 0:
 		return nil
 	case s.next == nil:
-		return s.printf("\n%s\n  computed on encrypted data; attestation: %s\n",
+		return s.Printf("\n%s\n  computed on encrypted data; attestation: %s\n",
 			strings.Join(s.summaryLines(), "\n"), strings.Join(s.checks, ", "))
 	}
 
 	var err error
 	if s.earlierRows > 0 {
-		err = s.noticeLine("this summary leaves out the messages of earlier runs")
+		err = s.NoticeLine("this summary leaves out the messages of earlier runs")
 	}
 	for _, line := range s.summaryLines() {
-		err = errors.Join(err, s.noticeLine(line))
+		err = errors.Join(err, s.NoticeLine(line))
 	}
 	return err
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
@@ -15,11 +16,11 @@ import (
 
 // printAnswer prints an answer, with the display name of its label if the Brain has one. In a
 // pipe or a file the text has the label alone: scripts read it.
-func printAnswer(env *Env, a *gateway.Answer) error {
+func printAnswer(env *cli.Env, a *gateway.Answer) error {
 	brain, r, name := a.Source, a.Result, a.LabelName
-	words := brain.About(userLanguage())
+	words := brain.About(cli.UserLanguage())
 	if env.JSON {
-		return env.printJSON(struct {
+		return env.PrintJSON(struct {
 			*client.Result
 
 			LabelName string              `json:"label_name,omitempty"`
@@ -27,7 +28,7 @@ func printAnswer(env *Env, a *gateway.Answer) error {
 			WhyError  string              `json:"why_error,omitempty"`
 		}{r, name, a.Why, a.WhyError})
 	}
-	if name != "" && env.terminal() {
+	if name != "" && env.Terminal() {
 		name = " (" + name + ")"
 	} else {
 		name = ""
@@ -36,7 +37,7 @@ func printAnswer(env *Env, a *gateway.Answer) error {
 	if r.Reasons != nil {
 		text += mainReasons(r)
 	}
-	if !env.terminal() {
+	if !env.Terminal() {
 		return errors.Join(printResult(env, r, text, precision), noticeLimits(env, brain, r))
 	}
 	if r.NotGiven != nil {
@@ -49,7 +50,7 @@ func printAnswer(env *Env, a *gateway.Answer) error {
 }
 
 // printResult prints a result with its formatted answer and its precision line.
-func printResult(env *Env, r *client.Result, text, precision string) error {
+func printResult(env *cli.Env, r *client.Result, text, precision string) error {
 	if s := r.Attestation.State; s == client.AttestationChecked || s == client.AttestationLocal {
 		return printLanguageResult(env, r, text)
 	}
@@ -59,11 +60,11 @@ func printResult(env *Env, r *client.Result, text, precision string) error {
 	if r.BondedPool != "" {
 		text += "\n  outsourced to the bonded pool " + r.BondedPool
 	}
-	if env.brief() {
-		return env.printf("%s\n%s%s%s", text, resultNotices(r), briefAttestation(r),
+	if env.Brief() {
+		return env.Printf("%s\n%s%s%s", text, resultNotices(r), briefAttestation(r),
 			costLine(r.Cost, r.Task))
 	}
-	err := env.printf("%s\n%s  attestation: %s\n%s%s%s  task %s\n", text, resultNotices(r),
+	err := env.Printf("%s\n%s  attestation: %s\n%s%s%s  task %s\n", text, resultNotices(r),
 		r.Attestation, attestationLine(r), precision, costLine(r.Cost, r.Task), r.Task)
 	if err != nil {
 		return err
@@ -72,7 +73,7 @@ func printResult(env *Env, r *client.Result, text, precision string) error {
 	if r.Attestation.State == client.AttestationRerun {
 		received = "only the result's digest"
 	}
-	return env.printf("  Brain %s (%s), %.1f FHE steps, engine %s, gas %d\n"+
+	return env.Printf("  Brain %s (%s), %.1f FHE steps, engine %s, gas %d\n"+
 		"  sent %s encrypted, %s keys; received %s\n"+
 		"  encode %.1f, keygen %.1f, encrypt %.1f, upload %.1f, queue %.1f, infer %.1f, "+
 		"execute %.1f, attest %.1f, download %.1f, decrypt %.1f ms\n",
@@ -90,7 +91,7 @@ func briefAttestation(r *client.Result) string {
 	}
 	if r.Attestation.State == client.AttestationUnverified {
 		short := *r
-		short.Task = r.Task[:min(len(r.Task), taskDigitsShown)]
+		short.Task = r.Task[:min(len(r.Task), cli.TaskDigitsShown)]
 		text += attestationLine(&short)
 	}
 	return text
@@ -115,7 +116,7 @@ func noticeLines(notices []string) (text string) {
 // answerText returns an answer as people read it; note follows its label. Only a text that the
 // Brain answers can have several lines.
 func answerText(brain *client.Brain, r *client.Result, note string) string {
-	text := toolchain.AnswerText(brain.Manifest(), brain.About(userLanguage()), r.Answer, note)
+	text := toolchain.AnswerText(brain.Manifest(), brain.About(cli.UserLanguage()), r.Answer, note)
 	lines := strings.Split(text+rounding(r), "\n")
 	for i := range lines {
 		lines[i] = display.Plain(lines[i])

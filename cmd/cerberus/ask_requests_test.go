@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/frontend/requesttest"
 )
 
@@ -23,7 +24,7 @@ func TestAskReadsRequests(t *testing.T) {
 			"--node", node.URL, "--home", filepath.Join(dir, "home"),
 		}
 		var out, log strings.Builder
-		if run(t.Context(), append(args, flags...), Streams{out: &out, err: &log}) != exitOK {
+		if run(t.Context(), append(args, flags...), cli.Streams{Out: &out, Err: &log}) != exitOK {
 			return requesttest.Outcome{Refusal: out.String() + log.String()}
 		}
 		return requesttest.OutcomeOf(t, json.RawMessage(out.String()))

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway/csvask"
@@ -13,7 +14,7 @@ import (
 
 // limitsLine returns the first sentence of a Brain's limits of use, or "".
 func limitsLine(brain *client.Brain) string {
-	text := gateway.NotFor(brain, userLanguage())
+	text := gateway.NotFor(brain, cli.UserLanguage())
 	for _, end := range []string{". ", "。"} {
 		if at := strings.Index(text, end); at >= 0 {
 			text = text[:at+len(end)]
@@ -23,22 +24,22 @@ func limitsLine(brain *client.Brain) string {
 }
 
 // noticeLimits writes to standard error which values a request lacked, and the Brain's limits.
-func noticeLimits(env *Env, brain *client.Brain, r *client.Result) error {
+func noticeLimits(env *cli.Env, brain *client.Brain, r *client.Result) error {
 	if r.NotGiven != nil {
-		if err := env.noticeLine(r.NotGiven.String()); err != nil {
+		if err := env.NoticeLine(r.NotGiven.String()); err != nil {
 			return err
 		}
 	}
-	return env.noticeLine(answerLimits(brain, r))
+	return env.NoticeLine(answerLimits(brain, r))
 }
 
 // noticeRows prints the notices about rows whose answers went into a spreadsheet.
-func noticeRows(env *Env, answers []csvask.Answer) error {
+func noticeRows(env *cli.Env, answers []csvask.Answer) error {
 	for _, a := range answers {
 		if a.Result == nil || len(a.Notices) == 0 {
 			continue
 		}
-		err := env.noticeLine(display.RowName(a.Line, a.File) + ": " + strings.Join(a.Notices, "; "))
+		err := env.NoticeLine(display.RowName(a.Line, a.File) + ": " + strings.Join(a.Notices, "; "))
 		if err != nil {
 			return err
 		}
@@ -47,18 +48,18 @@ func noticeRows(env *Env, answers []csvask.Answer) error {
 }
 
 // printRow prints the answer to a row in a line.
-func printRow(env *Env, brain *client.Brain, a csvask.Answer) error {
+func printRow(env *cli.Env, brain *client.Brain, a csvask.Answer) error {
 	if env.JSON {
 		line, err := json.Marshal(a)
 		if err != nil {
 			return fmt.Errorf("write output: %w", err)
 		}
-		return env.printf("%s\n", line)
+		return env.Printf("%s\n", line)
 	}
 	row := display.RowName(a.Line, a.File)
 	if a.Refused != "" {
 		reason := strings.TrimPrefix(a.Refused, client.ErrRefused.Error()+": ")
-		return env.printf("%s: refused: %s%s\n", row, display.Plain(reason), display.KeptCells(a.Kept))
+		return env.Printf("%s: refused: %s%s\n", row, display.Plain(reason), display.KeptCells(a.Kept))
 	}
 	name := ""
 	if a.LabelName != "" {
@@ -71,13 +72,13 @@ func printRow(env *Env, brain *client.Brain, a csvask.Answer) error {
 	if note := a.Precision.LabelNotice(); note != "" {
 		checked += "; " + note
 	}
-	if a.NotGiven != nil && env.terminal() {
+	if a.NotGiven != nil && env.Terminal() {
 		checked += "  " + a.NotGiven.String()
 	} else if a.NotGiven != nil { // Scripts expect the line to end with the attestation.
-		if err := env.noticeLine(row + ": " + a.NotGiven.String()); err != nil {
+		if err := env.NoticeLine(row + ": " + a.NotGiven.String()); err != nil {
 			return err
 		}
 	}
-	return env.printf("%s: %s  attestation: %s%s\n%s", row, display.Plain(text),
+	return env.Printf("%s: %s  attestation: %s%s\n%s", row, display.Plain(text),
 		checked, display.KeptCells(a.Kept), resultNotices(a.Result))
 }

@@ -8,6 +8,7 @@ import (
 	"math"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway/csvask"
@@ -21,7 +22,7 @@ import (
 
 // A tableRun is the state of a table that is being asked.
 type tableRun struct {
-	*Env
+	*cli.Env
 
 	brain *client.Brain
 	table *input.Table
@@ -55,7 +56,7 @@ type answerSink interface {
 // askTable asks about the rows of a table that --row names, or all. Without --csv or --out, the
 // answer to a single selected row is printed as that to a request.
 func askTable(
-	ctx context.Context, env *Env, conn *Conn, brain *client.Brain, table *input.Table, f *askFlags,
+	ctx context.Context, env *cli.Env, conn *cli.Conn, brain *client.Brain, table *input.Table, f *askFlags,
 ) (err error) {
 	t := &tableRun{Env: env, brain: brain, table: table, flags: f}
 	t.selection = gateway.Table{
@@ -83,7 +84,7 @@ func askTable(
 		if err = cmp.Or(err, row.Err); err != nil {
 			return usage.Wrap(err)
 		}
-		if err := env.noticeTable(table.Rows); err != nil {
+		if err := env.NoticeTable(table.Rows); err != nil {
 			return err
 		}
 		return askOnce(ctx, env, conn, brain, input.Source{Bytes: row.Request, Notices: row.Notices}, f)
@@ -92,7 +93,7 @@ func askTable(
 	case f.why && !brain.Sealed():
 		return usage.Errorf("--why takes one request, not %d; choose one with --row", t.selection.Count)
 	}
-	if err := errors.Join(env.showPublicFields(conn, brain), env.noticeTable(table.Rows)); err != nil {
+	if err := errors.Join(env.ShowPublicFields(conn, brain), env.NoticeTable(table.Rows)); err != nil {
 		return err
 	}
 	return t.run(ctx, conn)
@@ -107,7 +108,7 @@ func (t *tableRun) rowAt(position int) (row client.Row, err error) {
 	return row, err
 }
 
-func (t *tableRun) run(ctx context.Context, conn *Conn) (err error) {
+func (t *tableRun) run(ctx context.Context, conn *cli.Conn) (err error) {
 	f, job := t.flags, t.selection
 	if f.out != "" {
 		if t.file, err = t.openOutput(ctx, conn); err != nil {
@@ -142,12 +143,12 @@ func (t *tableRun) run(ctx context.Context, conn *Conn) (err error) {
 }
 
 // askCorrected asks about the refused rows of the output that have changed in the input.
-func (t *tableRun) askCorrected(ctx context.Context, conn *Conn) error {
+func (t *tableRun) askCorrected(ctx context.Context, conn *cli.Conn) error {
 	count, corrected := t.file.Corrections()
 	if count == 0 {
 		return nil
 	}
-	if err := t.noticeLine("asking about " + display.Counted(count, "corrected row")); err != nil {
+	if err := t.NoticeLine("asking about " + display.Counted(count, "corrected row")); err != nil {
 		return err
 	}
 	job := t.selection
@@ -169,7 +170,7 @@ func (t *tableRun) askCorrected(ctx context.Context, conn *Conn) error {
 		return err
 	})
 	if sheet != nil {
-		err = errors.Join(err, t.noticeLine(sheet.NoticeSummary()))
+		err = errors.Join(err, t.NoticeLine(sheet.NoticeSummary()))
 	}
 	if err != nil {
 		return fmt.Errorf("ask about the corrected rows: %w", err)
@@ -179,45 +180,45 @@ func (t *tableRun) askCorrected(ctx context.Context, conn *Conn) error {
 
 // ask passes the answers of a job to add. The progress bar begins at the earlier rows.
 func (t *tableRun) ask(
-	ctx context.Context, conn *Conn, job gateway.Table, earlier int, add func([]csvask.Answer) error,
+	ctx context.Context, conn *cli.Conn, job gateway.Table, earlier int, add func([]csvask.Answer) error,
 ) (*gateway.Sheet, error) {
-	f, total, terminal := t.flags, earlier+job.Count, isTerminal(t.err)
+	f, total, terminal := t.flags, earlier+job.Count, cli.IsTerminal(t.Err)
 	if terminal {
 		if err := t.suggestTogether(ctx); err != nil {
 			return nil, err
 		}
 	}
-	ctx, stop := withHangup(ctx)
+	ctx, stop := cli.WithHangup(ctx)
 	defer stop()
 	work := ctx
 	if t.brain.HasBlocks() || f.rows.Together || f.out != "" {
-		work, stop = secondInterrupt(ctx, func() {
-			fmt.Fprintln(t.err, "\nfinishing the current rows, which count once they are sent; "+
+		work, stop = cli.SecondInterrupt(ctx, func() {
+			fmt.Fprintln(t.Err, "\nfinishing the current rows, which count once they are sent; "+
 				"interrupt again to stop now")
 		})
 		defer stop()
 	}
-	conn.progress.expect(t.Env, t.brain)
-	conn.progress.beginTable(t.Env, earlier, total, f.out != "")
+	conn.Progress.Expect(t.Env, t.brain)
+	conn.Progress.BeginTable(t.Env, earlier, total, f.out != "")
 	if job.Stop = ctx.Done(); t.file != nil {
 		job.JournalDir = t.file.JournalDir()
 	}
-	job.OnAsked = func(done, _ int) { conn.progress.rows(earlier+done, total) }
-	job.OnBlocks = func(done, _ int, status string) { conn.progress.blocks(earlier+done, total, status) }
+	job.OnAsked = func(done, _ int) { conn.Progress.Rows(earlier+done, total) }
+	job.OnBlocks = func(done, _ int, status string) { conn.Progress.Blocks(earlier+done, total, status) }
 	job.OnRows = func(rows []gateway.Row) error {
 		if f.out == "" {
-			conn.progress.done()
+			conn.Progress.Done()
 		}
 		answers := make([]csvask.Answer, len(rows))
 		for i, row := range rows {
 			answers[i] = row.Answer
 		}
 		err := add(answers)
-		conn.progress.paid(t.progress.Cost, len(rows))
+		conn.Progress.Paid(t.progress.Cost, len(rows))
 		return err
 	}
-	sheet, err := conn.gateway.Rows(work, job)
-	conn.progress.rows(0, 0)
+	sheet, err := conn.Gateway.Rows(work, job)
+	conn.Progress.Rows(0, 0)
 	if errors.Is(err, client.ErrPrice) && !terminal {
 		err = errors.Join(err, t.suggestTogether(ctx))
 	}
@@ -257,7 +258,7 @@ func (t *tableRun) suggestTogether(ctx context.Context) error {
 			continue
 		}
 		if places, err := t.brain.Places(ctx, row.Request); err == nil && places > 1 {
-			return t.noticeLine(fmt.Sprintf("with --together, one task and one price would answer up to %d "+
+			return t.NoticeLine(fmt.Sprintf("with --together, one task and one price would answer up to %d "+
 				"rows", places))
 		}
 		break
@@ -274,46 +275,46 @@ func (t *tableRun) finish(sheet *gateway.Sheet, err error) error {
 	err = errors.Join(t.answers.finish(err == nil), err)
 	if f.out != "" {
 		p.FirstError = t.file.Progress().FirstError // Corrections change it.
-		err = errors.Join(err, t.noticeLine(sheet.NoticeSummary()), t.reportOutput(sheet.Unwritten))
+		err = errors.Join(err, t.NoticeLine(sheet.NoticeSummary()), t.reportOutput(sheet.Unwritten))
 		if sheet.Charged = ""; p.Declined > 0 && p.Lost == 0 {
 			sheet.Charged = p.Cost.String()
 		}
 	}
 	if t.brain.Sealed() && p.Rows > p.Refused {
 		if !t.wasFinished() {
-			err = errors.Join(err, t.noticeLine(protocolsText(protocolsOf(p), t.brain.GarbledBytes())))
+			err = errors.Join(err, t.NoticeLine(protocolsText(protocolsOf(p), t.brain.GarbledBytes())))
 		}
 		if t.flags.LimitKeyUse && !t.wasFinished() {
-			err = errors.Join(err, t.noticeLine("no key has decrypted more than 4,096 scores in this run"))
+			err = errors.Join(err, t.NoticeLine("no key has decrypted more than 4,096 scores in this run"))
 		}
-		err = errors.Join(err, t.noticeLine("answered by "+modelName(t.brain)))
+		err = errors.Join(err, t.NoticeLine("answered by "+modelName(t.brain)))
 	}
 	if p.Controls > 0 && !errors.Is(err, client.ErrVerification) {
-		err = errors.Join(err, t.noticeLine(controlsText(p)))
+		err = errors.Join(err, t.NoticeLine(controlsText(p)))
 	}
 	if p.Cost > 0 {
 		text := costText(p, sheet.Charged)
 		if t.earlier > 0 {
 			text = "with the earlier runs, " + text
 		}
-		err = errors.Join(err, t.noticeLine(text))
+		err = errors.Join(err, t.NoticeLine(text))
 	}
 	if err == nil && f.outDir != "" && !t.JSON {
-		err = t.printf("%s\n", f.out)
+		err = t.Printf("%s\n", f.out)
 	}
 	switch {
 	case err != nil:
 		return err
 	case p.Refused == p.Rows && p.Rows > 0:
 		return usage.Errorf("all %d rows were rejected; first error: %s", p.Rows, display.Plain(p.FirstError))
-	case p.Refused > 0 && !f.rows.strict && !readsConversations(t.brain): // Its summary counts them.
+	case p.Refused > 0 && !f.rows.Strict && !readsConversations(t.brain): // Its summary counts them.
 		text := fmt.Sprintf("no answer for %d of %d rows", p.Refused, p.Rows)
 		if f.out != "" {
 			text += "; first error: " + display.Plain(p.FirstError)
 		}
-		err = t.noticeLine(text)
+		err = t.NoticeLine(text)
 	}
-	return errors.Join(err, t.noticeLine(t.limits()), f.rows.unanswered(p.Refused, p.Rows))
+	return errors.Join(err, t.NoticeLine(t.limits()), f.rows.Unanswered(p.Refused, p.Rows))
 }
 
 // explainRest adds the first row without an answer to the error that ended the table, and says how
@@ -349,7 +350,7 @@ func (t *tableRun) explainRest(err error) error {
 	case errors.Is(err, client.ErrUnreachable) && t.brain.Price() != "":
 		advice += fmt.Sprintf("; the task or block from row %d on may be paid already", first)
 	}
-	return errors.Join(err, t.noticeLine(advice))
+	return errors.Join(err, t.NoticeLine(advice))
 }
 
 // controlsText describes the controls that a table has passed, and the change that they can miss.
@@ -384,21 +385,21 @@ func costText(p output.Progress, charged string) string {
 
 // askFile asks about the table in a file.
 func askFile(
-	ctx context.Context, env *Env, conn *Conn, brain *client.Brain, r input.Source, f *askFlags,
+	ctx context.Context, env *cli.Env, conn *cli.Conn, brain *client.Brain, r input.Source, f *askFlags,
 ) error {
-	conn.progress.step("read the table")
+	conn.Progress.Step("read the table")
 	f.rows.AllowEmpty = f.out != ""
 	table, err := input.ReadTable(ctx, brain, r, input.Options{
 		Rows: f.rows.RowOptions, Range: f.row, Keep: f.keep, KeepTypes: f.keepTypes,
 		ToFile: f.out != "", Hash: f.outDir != "", Chats: readsConversations(brain),
 	})
-	conn.progress.done()
+	conn.Progress.Done()
 	if err != nil {
 		return err
 	}
 
 	for _, line := range table.Notices() {
-		err = errors.Join(err, env.noticeLine(line))
+		err = errors.Join(err, env.NoticeLine(line))
 	}
 
 	return errors.Join(err, askTable(ctx, env, conn, brain, table, f))

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/table/job"
 	"github.com/cerberus-host/cerberus/cmd/internal/table/output"
@@ -45,7 +46,7 @@ func (f *askFlags) outFlag() string {
 }
 
 // nameOutput sets --out to the file in --out-dir that belongs to this input, model and options.
-func (t *tableRun) nameOutput(conn *Conn, run output.Run) error {
+func (t *tableRun) nameOutput(conn *cli.Conn, run output.Run) error {
 	f := t.flags
 	// A repaired input has another name, so the rows before the error would be paid for twice.
 	if err := t.table.Err(); err != nil {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/table/input"
 	"github.com/cerberus-host/cerberus/cmd/internal/table/parquet"
@@ -13,12 +14,12 @@ import (
 
 // newReadParquet returns the command of the process that reads the Parquet file on its standard
 // input.
-func newReadParquet(env *Env) *cobra.Command {
+func newReadParquet(env *cli.Env) *cobra.Command {
 	return &cobra.Command{
 		Use: input.ParquetCommand, Hidden: true, DisableFlagParsing: true,
 		Run: func(_ *cobra.Command, args []string) {
-			if err := parquet.Child(os.Stdin, args, env.out); err != nil {
-				fmt.Fprintln(env.err, err)
+			if err := parquet.Child(os.Stdin, args, env.Out); err != nil {
+				fmt.Fprintln(env.Err, err)
 				os.Exit(gateway.KindUsage.ExitCode())
 			}
 		},

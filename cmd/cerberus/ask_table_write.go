@@ -12,6 +12,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway/csvask"
@@ -39,7 +40,7 @@ func (s fileSink) add(answers []csvask.Answer) error { return s.Append(answers) 
 func (s fileSink) finish(complete bool) error { return s.Close(complete) }
 
 // openOutput opens the file of --out, and says how many rows an earlier run has written.
-func (t *tableRun) openOutput(ctx context.Context, conn *Conn) (*output.File, error) {
+func (t *tableRun) openOutput(ctx context.Context, conn *cli.Conn) (*output.File, error) {
 	f, in := t.flags, t.table
 	kept, err := in.ColumnsToCopy(f.keep)
 	if err != nil {
@@ -95,7 +96,7 @@ func (t *tableRun) openOutput(ctx context.Context, conn *Conn) (*output.File, er
 	}
 	if done := file.Progress().Rows; done > 0 && done < t.selection.Count {
 		if err = file.Extensible(); err == nil {
-			err = t.noticeLine(fmt.Sprintf("%s has %d of %d rows; continuing", f.out, done,
+			err = t.NoticeLine(fmt.Sprintf("%s has %d of %d rows; continuing", f.out, done,
 				t.selection.Count))
 		}
 	}
@@ -139,7 +140,7 @@ func (t *tableRun) reportOutput(unwritten int) error {
 	p := t.progress
 	if unwritten > 0 {
 		text := "sent, but not yet in the output or its cost: " + display.Counted(unwritten, "question")
-		if err := t.noticeLine(text); err != nil {
+		if err := t.NoticeLine(text); err != nil {
 			return err
 		}
 	}
@@ -147,13 +148,13 @@ func (t *tableRun) reportOutput(unwritten int) error {
 	switch {
 	case t.JSON:
 	case t.table.Err() != nil && p.Rows == t.selection.Count && t.flags.row == "":
-		return t.noticeLine(fmt.Sprintf("%s has the %d rows before an error in the input; after its "+
+		return t.NoticeLine(fmt.Sprintf("%s has the %d rows before an error in the input; after its "+
 			"repair, the same command continues", t.flags.out, p.Rows))
 	case t.wasFinished():
-		return t.noticeLine(fmt.Sprintf("%s already has all %d rows; nothing was asked or paid",
+		return t.NoticeLine(fmt.Sprintf("%s already has all %d rows; nothing was asked or paid",
 			t.flags.out, p.Rows))
 	default:
-		return t.noticeLine(fmt.Sprintf("%s has %d of %d rows", t.flags.out, p.Rows, t.selection.Count))
+		return t.NoticeLine(fmt.Sprintf("%s has %d of %d rows", t.flags.out, p.Rows, t.selection.Count))
 	}
 
 	report := map[string]any{
@@ -166,7 +167,7 @@ func (t *tableRun) reportOutput(unwritten int) error {
 		report["renews_keys"] = t.brain.RenewsKeys()
 		report["protocols"] = protocolsOf(p)
 	}
-	return json.NewEncoder(t.out).Encode(report)
+	return json.NewEncoder(t.Out).Encode(report)
 }
 
 // wasFinished reports whether earlier runs have left no work in the file of --out-dir.
@@ -250,7 +251,7 @@ func (p *printer) printCSV(answers []csvask.Answer) error {
 	if !p.begun {
 		p.begun, text = true, p.layout.Header(separator)
 	}
-	return p.printf("%s%s", text, p.layout.Rows(answers, separator))
+	return p.Printf("%s%s", text, p.layout.Rows(answers, separator))
 }
 
 // finish completes CSV. That of a short table and a sealed Brain lists the rows that were not
@@ -277,6 +278,6 @@ func (p *printer) finish(bool) error {
 		}
 		return errors.Join(p.printCSV(p.held), noticeRows(p.tableRun.Env, p.held))
 	}
-	return errors.Join(csvask.Write(p.out, p.table.Rows, p.held, rune(p.flags.sheet[0])),
+	return errors.Join(csvask.Write(p.Out, p.table.Rows, p.held, rune(p.flags.sheet[0])),
 		noticeRows(p.tableRun.Env, p.held))
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
@@ -42,21 +43,21 @@ func effectBar(effect, largest float64) string {
 }
 
 // printGroups prints the reasons of a sealed Brain.
-func printGroups(env *Env, e *client.Explanation, subject string) error {
+func printGroups(env *cli.Env, e *client.Explanation, subject string) error {
 	if e.Scale == "score" {
 		subject = fmt.Sprintf("the raw score (before its conversion to %q)", display.Plain(e.Target))
 	}
-	t := newTable("REASON", "EFFECT", "")
+	t := cli.NewTable("REASON", "EFFECT", "")
 	for _, r := range e.Reasons {
 		t.Row(display.Plain(r.Input), gateway.EffectText(r.Effect, "+"), effectBar(r.Effect, e.Reasons[0].Effect))
 	}
-	return cmp.Or(env.printf("\nThe request moves %s by %s from the model's average.\n", subject,
-		gateway.EffectText(e.Score, "+")), t.print(env))
+	return cmp.Or(env.Printf("\nThe request moves %s by %s from the model's average.\n", subject,
+		gateway.EffectText(e.Score, "+")), t.Print(env))
 }
 
 // printWithReasons prints an answer and its explanation.
 func printWithReasons(
-	ctx context.Context, env *Env, conn *Conn, a *gateway.Answer, request []byte,
+	ctx context.Context, env *cli.Env, conn *cli.Conn, a *gateway.Answer, request []byte,
 ) error {
 	conn.Close() // The node must not see how long the explanation takes.
 	if !env.JSON {
@@ -65,18 +66,18 @@ func printWithReasons(
 		}
 	}
 	a.Explain(ctx, request)
-	conn.progress.done()
+	conn.Progress.Done()
 	switch {
 	case env.JSON:
 		return cmp.Or(printAnswer(env, a), ctx.Err())
 	case a.Why == nil:
 		cause := strings.TrimPrefix(a.WhyError, client.ErrUsage.Error()+": ")
-		return cmp.Or(ctx.Err(), env.printf("\n%s\n", display.Plain(cause)))
+		return cmp.Or(ctx.Err(), env.Printf("\n%s\n", display.Plain(cause)))
 	}
-	return printExplanation(env, a.Why, a.Source.About(userLanguage()))
+	return printExplanation(env, a.Why, a.Source.About(cli.UserLanguage()))
 }
 
-func printExplanation(env *Env, e *client.Explanation, words about.Words) error {
+func printExplanation(env *cli.Env, e *client.Explanation, words about.Words) error {
 	subject := display.Plain(e.Target)
 	if e.Scale != "number" {
 		subject = fmt.Sprintf("the %s of %q", e.Scale, subject)
@@ -84,14 +85,14 @@ func printExplanation(env *Env, e *client.Explanation, words about.Words) error 
 	if e.Grouped {
 		return printGroups(env, e, subject)
 	}
-	err := env.printf("\nThe request moves %s from %s to %s.\n", subject,
+	err := env.Printf("\nThe request moves %s from %s to %s.\n", subject,
 		gateway.EffectText(e.Baseline, ""),
 		gateway.EffectText(e.Score, ""))
 	top := e.Top()
 	if err != nil {
 		return err
 	}
-	t, rest := newTable("REASON", "COMPARED WITH", "EFFECT", ""), e.Score-e.Baseline
+	t, rest := cli.NewTable("REASON", "COMPARED WITH", "EFFECT", ""), e.Score-e.Baseline
 	for _, r := range top {
 		names := words.Inputs[r.Input].Values
 		name := r.Input + " = " + cmp.Or(names[r.Value], r.Value, "missing")
@@ -110,15 +111,15 @@ func printExplanation(env *Env, e *client.Explanation, words about.Words) error 
 		t.Row(fmt.Sprint(n, " more"), "", gateway.EffectText(rest, "+"), "")
 	}
 	if len(top) > 0 {
-		err = t.print(env)
+		err = t.Print(env)
 	}
 	if e.Refused > 0 {
-		err = cmp.Or(err, env.printf("These effects are unreliable: the Brain refused %d mixtures of the "+
+		err = cmp.Or(err, env.Printf("These effects are unreliable: the Brain refused %d mixtures of the "+
 			"request and its reference.\n", e.Refused))
 	}
 	if err != nil || len(e.Unexplained) == 0 {
 		return err
 	}
-	return env.printf("Not compared, for lack of a reference: %s\nThe author can add references, or "+
+	return env.Printf("Not compared, for lack of a reference: %s\nThe author can add references, or "+
 		"import the model again.\n", display.Plain(strings.Join(e.Unexplained, ", ")))
 }

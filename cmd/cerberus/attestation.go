@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
@@ -18,7 +19,7 @@ The other data that verification needs is saved in your store under --home. With
 --full it is also included in the bundle, which can then be verified offline on
 any machine.`
 
-func newAttestation(env *Env) *cobra.Command {
+func newAttestation(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "attestation", Short: "Export the attestations of your tasks", Args: cobra.NoArgs,
 		Example: "  cerberus attestation export 3fa9c1d2 -o answer.bundle --full",
@@ -36,11 +37,11 @@ func newAttestation(env *Env) *cobra.Command {
 		if out == "" {
 			return usage.Errorf("an output file is required: use -o FILE")
 		}
-		return env.withTask(func(ctx context.Context, conn *Conn, id abi.TaskID) error {
+		return env.WithTask(func(ctx context.Context, conn *cli.Conn, id abi.TaskID) error {
 			return exportAttestation(ctx, env, conn, id, out, full)
 		})(c, args)
 	}
-	env.addWait(export)
+	env.AddWait(export)
 	export.Flags().StringVarP(&out, "out", "o", "", "output file, which must not exist (required)")
 	export.Flags().BoolVar(&full, "full", false,
 		"include the module, model, key set, inputs and verifying key")
@@ -58,7 +59,7 @@ type exported struct {
 }
 
 func exportAttestation(
-	ctx context.Context, env *Env, conn *Conn, id abi.TaskID, out string, full bool,
+	ctx context.Context, env *cli.Env, conn *cli.Conn, id abi.TaskID, out string, full bool,
 ) error {
 	pack, err := conn.Export(ctx, id, full)
 	if err != nil {
@@ -71,10 +72,10 @@ func exportAttestation(
 	if err := userfile.Create(out, data, 0o644); err != nil {
 		return err
 	}
-	conn.progress.done()
+	conn.Progress.Done()
 	e := exported{Task: id.String(), File: out, Bytes: len(data), Blobs: pack.Len()}
 	if env.JSON {
-		return env.printJSON(e)
+		return env.PrintJSON(e)
 	}
-	return env.printf("%s  %s, the bundle and %d blobs\n", e.File, display.Kilobytes(int64(e.Bytes)), e.Blobs)
+	return env.Printf("%s  %s, the bundle and %d blobs\n", e.File, display.Kilobytes(int64(e.Bytes)), e.Blobs)
 }

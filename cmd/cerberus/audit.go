@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -24,7 +25,7 @@ The cluster retains the latest 4,096 commands from admins, and as many from
 authors and nodes. Commands are numbered consecutively. To archive all of them,
 run audit periodically with --after set to the highest number that you have.`
 
-func newClusterAudit(env *Env) *cobra.Command {
+func newClusterAudit(env *cli.Env) *cobra.Command {
 	var (
 		after uint64
 		table bool
@@ -37,12 +38,12 @@ func newClusterAudit(env *Env) *cobra.Command {
 			if table && env.JSON {
 				return usage.Errorf("--csv and --json cannot be combined")
 			}
-			return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+			return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 				list, _, err := conn.AuditRecords(ctx, after)
 				if err != nil {
 					return err
 				}
-				conn.progress.done()
+				conn.Progress.Done()
 				rows := make([]auditRow, 0, len(list))
 				for _, r := range list {
 					rows = append(rows, newAuditRow(r))
@@ -50,15 +51,15 @@ func newClusterAudit(env *Env) *cobra.Command {
 				if err := printAudit(env, rows, table); err != nil {
 					return err
 				}
-				if len(rows) > 0 && rows[0].Number > after+1 && !env.quiet {
-					fmt.Fprintf(env.err, "commands %d to %d have been pruned from the audit log\n", after+1,
+				if len(rows) > 0 && rows[0].Number > after+1 && !env.Quiet {
+					fmt.Fprintf(env.Err, "commands %d to %d have been pruned from the audit log\n", after+1,
 						rows[0].Number-1)
 				}
 				return nil
 			})(c, nil)
 		},
 	}
-	env.addWait(c)
+	env.AddWait(c)
 	c.Flags().Uint64Var(&after, "after", 0, "list only commands numbered above this")
 	c.Flags().BoolVar(&table, "csv", false, "print CSV")
 	return c
@@ -95,22 +96,22 @@ func newAuditRow(r *cerberusv1.AuditRecord) auditRow {
 	return row
 }
 
-func printAudit(env *Env, rows []auditRow, table bool) error {
+func printAudit(env *cli.Env, rows []auditRow, table bool) error {
 	switch {
 	case env.JSON:
-		return env.printJSON(rows)
+		return env.PrintJSON(rows)
 	case table:
 		return printAuditCSV(env, rows)
 	}
-	t := newTable("number", "time", "signer", "action", "details", "from")
+	t := cli.NewTable("number", "time", "signer", "action", "details", "from")
 	for _, r := range rows {
 		t.Row(r.Number, r.Time, r.Signer, r.Action, strings.Join(r.words, " "), r.Remote)
 	}
-	return t.print(env)
+	return t.Print(env)
 }
 
-func printAuditCSV(env *Env, rows []auditRow) error {
-	w := csv.NewWriter(env.out)
+func printAuditCSV(env *cli.Env, rows []auditRow) error {
+	w := csv.NewWriter(env.Out)
 	lines := [][]string{{"number", "time", "signer", "action", "details", "node", "remote"}}
 	for _, r := range rows {
 		lines = append(lines, []string{

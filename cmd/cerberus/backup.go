@@ -13,6 +13,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/rollback"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
@@ -51,7 +52,7 @@ In a cluster with units, priced questions, admin commands and changes to Brains
 and prices are then refused for up to ten minutes, and transfers for up to an
 hour, so that none is applied twice. Seals can be published at once.`
 
-func newBackup(env *Env) *cobra.Command {
+func newBackup(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "backup", Short: "Back up and restore the cluster state (admins)",
 		Example: "  cerberus backup save cluster.backup\n" +
@@ -88,7 +89,7 @@ func newBackup(env *Env) *cobra.Command {
 	return c
 }
 
-func newBackupSave(env *Env) *cobra.Command {
+func newBackupSave(env *cli.Env) *cobra.Command {
 	var dir string
 	c := &cobra.Command{
 		Use: "save FILE", Short: "Write a backup to a new file", Long: saveLong,
@@ -98,23 +99,23 @@ func newBackupSave(env *Env) *cobra.Command {
 			if dir != "" {
 				return saveStopped(env, dir, args[0])
 			}
-			return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+			return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 				v, err := writeBackup(ctx, conn, args[0])
 				if err != nil {
 					return err
 				}
-				conn.progress.done()
+				conn.Progress.Done()
 				return printBackup(env, v, false)
 			})(c, nil)
 		},
 	}
-	env.addWait(c)
+	env.AddWait(c)
 	c.Flags().StringVar(&dir, "data-dir", "", "read a stopped node's data directory instead")
 	return c
 }
 
 // saveStopped writes a backup from the data directory of a stopped node.
-func saveStopped(env *Env, dir, name string) error {
+func saveStopped(env *cli.Env, dir, name string) error {
 	var data bytes.Buffer
 	_, err := raftstore.BackupStopped(filepath.Join(dir, "raft"), time.Now(), &data)
 	switch {
@@ -135,7 +136,7 @@ func saveStopped(env *Env, dir, name string) error {
 	return printBackup(env, v, false)
 }
 
-func newBackupRestore(env *Env) *cobra.Command {
+func newBackupRestore(env *cli.Env) *cobra.Command {
 	var yes, newCluster bool
 	c := &cobra.Command{
 		Use: "restore FILE", Short: "Replace the cluster state with a backup",
@@ -147,7 +148,7 @@ func newBackupRestore(env *Env) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+			return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 				if !newCluster {
 					return rollBack(ctx, env, conn, data, v, yes)
 				}
@@ -158,7 +159,7 @@ func newBackupRestore(env *Env) *cobra.Command {
 			})(c, nil)
 		},
 	}
-	env.addWait(c)
+	env.AddWait(c)
 	c.Flags().BoolVar(&yes, "yes", false, "do not ask for confirmation")
 	c.Flags().BoolVar(&newCluster, "new-cluster", false,
 		"restore a lost cluster's backup into a new cluster")
@@ -167,11 +168,11 @@ func newBackupRestore(env *Env) *cobra.Command {
 
 // rollBack restores a backup into its own cluster.
 func rollBack(
-	ctx context.Context, env *Env, conn *Conn, data []byte, v *backupView, confirmed bool,
+	ctx context.Context, env *cli.Env, conn *cli.Conn, data []byte, v *backupView, confirmed bool,
 ) error {
 	if !confirmed {
-		fmt.Fprint(env.err, changesText(changesSince(ctx, env, conn, v)))
-		err := env.confirm(fmt.Sprintf("replace the state of cluster %.16s… with the backup of %s? "+
+		fmt.Fprint(env.Err, changesText(changesSince(ctx, env, conn, v)))
+		err := env.Confirm(fmt.Sprintf("replace the state of cluster %.16s… with the backup of %s? "+
 			"All later changes will be lost", v.Cluster, v.Made))
 		if err != nil {
 			return err
@@ -186,15 +187,15 @@ func rollBack(
 
 // changesSince compares a backup with the cluster's state. If that state is unreadable, it warns
 // and returns nil, because a restore may be the only repair.
-func changesSince(ctx context.Context, env *Env, conn *Conn, v *backupView) []rollback.Change {
+func changesSince(ctx context.Context, env *cli.Env, conn *cli.Conn, v *backupView) []rollback.Change {
 	var now *backupView
 	data, err := conn.Backup(ctx)
 	if err == nil {
 		now, err = checkBackup("the current state", data)
 	}
-	conn.progress.done()
+	conn.Progress.Done()
 	if err != nil {
-		fmt.Fprintf(env.err, "cannot list the changes since the backup: %v\n", err)
+		fmt.Fprintf(env.Err, "cannot list the changes since the backup: %v\n", err)
 		return nil
 	}
 	if now.Cluster != v.Cluster {
@@ -266,7 +267,7 @@ func checkBackup(name string, data []byte) (*backupView, error) {
 }
 
 // writeBackup writes a backup after it was checked as a restore would check it.
-func writeBackup(ctx context.Context, conn *Conn, name string) (*backupView, error) {
+func writeBackup(ctx context.Context, conn *cli.Conn, name string) (*backupView, error) {
 	data, err := conn.Backup(ctx)
 	if err != nil {
 		return nil, err
@@ -278,23 +279,23 @@ func writeBackup(ctx context.Context, conn *Conn, name string) (*backupView, err
 	return v, userfile.Create(name, data, 0o600)
 }
 
-func printBackup(env *Env, v *backupView, all bool) error {
+func printBackup(env *cli.Env, v *backupView, all bool) error {
 	if env.JSON {
-		return env.printJSON(v)
+		return env.PrintJSON(v)
 	}
-	err := env.printf("%s  whole, made %s of cluster %s\n", v.File, v.Made, v.Cluster)
+	err := env.Printf("%s  whole, made %s of cluster %s\n", v.File, v.Made, v.Cluster)
 	if err != nil || !all {
 		return err
 	}
-	err = env.printf("  %s, last command %d\n  %d Brains, %d tasks (%d open), %d blobs named, "+
+	err = env.Printf("  %s, last command %d\n  %d Brains, %d tasks (%d open), %d blobs named, "+
 		"%d accounts with roles\n  %d libraries, %d seals, %d studies\n", display.Kilobytes(int64(v.Bytes)),
 		v.Index, v.Brains, v.Tasks, v.Open, v.Blobs, v.Roles, v.Libraries, v.Seals, v.Studies)
 	if err != nil {
 		return err
 	}
-	t := newTable("node", "endpoint", "votes")
+	t := cli.NewTable("node", "endpoint", "votes")
 	for _, n := range v.Nodes {
 		t.Row(n.Address, n.Endpoint, n.Voter)
 	}
-	return t.print(env)
+	return t.Print(env)
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/rollback"
 	"github.com/cerberus-host/cerberus/internal/remedy"
@@ -32,7 +33,7 @@ type missingPart struct {
 }
 
 // examineRestore asks the cluster for the Brains, libraries and setup that are missing.
-func examineRestore(ctx context.Context, conn *Conn, v *backupView) (*restoreView, error) {
+func examineRestore(ctx context.Context, conn *cli.Conn, v *backupView) (*restoreView, error) {
 	health, err := conn.Health(ctx)
 	if err != nil {
 		return nil, err
@@ -77,18 +78,18 @@ func setupFix(backup abi.Digest, cluster []byte) string {
 
 // printRestore prints the restored state, the missing blobs and the next steps.
 func printRestore(
-	ctx context.Context, env *Env, conn *Conn, v *backupView, changes []rollback.Change, newCluster bool,
+	ctx context.Context, env *cli.Env, conn *cli.Conn, v *backupView, changes []rollback.Change, newCluster bool,
 ) error {
-	conn.progress.done()
+	conn.Progress.Done()
 	r, err := examineRestore(ctx, conn, v)
 	if err != nil {
 		// The restore has succeeded, and must not be repeated because of an exit code.
-		fmt.Fprintf(env.err, "run `cerberus doctor` to see what is missing; checking failed: %v\n", err)
+		fmt.Fprintf(env.Err, "run `cerberus doctor` to see what is missing; checking failed: %v\n", err)
 		r = &restoreView{backupView: v}
 	}
 	r.Changes = changes
 	if env.JSON {
-		return env.printJSON(r)
+		return env.PrintJSON(r)
 	}
 	text := fmt.Sprintf("cluster %s is as it was at %s\n", v.Cluster, v.Made)
 	if newCluster {
@@ -110,7 +111,7 @@ func printRestore(
 	if newCluster {
 		text += "clients accept the new cluster once: `cerberus status --accept-new`\n"
 	}
-	return env.printf("%s", text)
+	return env.Printf("%s", text)
 }
 
 func changesText(changes []rollback.Change) string {

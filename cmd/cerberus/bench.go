@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/bench"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/modules"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
@@ -21,7 +22,7 @@ are printed but not recorded.
 
 docs/benchmarks lists the requirements and options of each area.`
 
-func newBench(env *Env) *cobra.Command {
+func newBench(env *cli.Env) *cobra.Command {
 	var o bench.Options
 	var models []string
 	c := &cobra.Command{
@@ -33,18 +34,18 @@ func newBench(env *Env) *cobra.Command {
 		Hidden:    true,
 		ValidArgs: bench.Areas(),
 		RunE: func(c *cobra.Command, args []string) error {
-			o.Areas, o.JSON, o.Out, o.Now = args, env.JSON, env.out, time.Now
+			o.Areas, o.JSON, o.Out, o.Now = args, env.JSON, env.Out, time.Now
 			for _, m := range models {
 				source, gguf, _ := strings.Cut(m, "=")
 				o.Models = append(o.Models, bench.Model{Source: source, GGUF: gguf})
 			}
-			o.Compiler = compilerCommand()
+			o.Compiler = cli.CompilerCommand()
 			if o.Compiler != nil {
 				o.Program = o.Compiler[0]
 			}
 			o.Log = io.Discard
-			if !env.quiet {
-				o.Log = env.err
+			if !env.Quiet {
+				o.Log = env.Err
 			}
 			o.Home = env.Home
 			err := bench.Run(c.Context(), o)

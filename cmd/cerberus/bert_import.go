@@ -10,6 +10,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
 	"github.com/cerberus-host/cerberus/cmd/internal/bert/oneround"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/language/convert"
 	"github.com/cerberus-host/cerberus/cmd/internal/language/hub"
@@ -68,12 +69,12 @@ func checkOneRound(c *cobra.Command, source string, o importer.Options) error {
 }
 
 // importOneRound is `brain import --one-round`.
-func importOneRound(env *Env, c *cobra.Command, source string, o importer.Options) error {
+func importOneRound(env *cli.Env, c *cobra.Command, source string, o importer.Options) error {
 	if err := checkOneRound(c, source, o); err != nil {
 		return err
 	}
-	p := newProgress(env)
-	defer p.done()
+	p := cli.NewProgress(env)
+	defer p.Done()
 	dir, origin, err := findLanguageModel(c.Context(), env, source, oneRoundBytesMax, p)
 	if errors.Is(err, hub.ErrTooLarge) {
 		return usage.Errorf("%v, or %s", err, oneround.Alternative)
@@ -94,23 +95,23 @@ func importOneRound(env *Env, c *cobra.Command, source string, o importer.Option
 		BaseSource: from.Source, BaseCommit: from.Commit, BaseLicence: from.Licence,
 		Data: o.Data, Encoding: o.Encoding, Sheet: o.Sheet,
 		Column: cmp.Or(o.Columns...), Label: cmp.Or(o.Label...), Agree: o.Agree, MaxError: o.MaxError,
-		Sealed: o.Sealed, Base: base, Progress: LoggedSteps(env, p, time.Now),
+		Sealed: o.Sealed, Base: base, Progress: cli.LoggedSteps(env, p, time.Now),
 		Warn: func(text string) {
-			if p.done(); !env.quiet {
-				fmt.Fprintln(env.err, "warning:", display.Plain(text))
+			if p.Done(); !env.Quiet {
+				fmt.Fprintln(env.Err, "warning:", display.Plain(text))
 			}
 		},
 	})
-	p.done()
+	p.Done()
 	if err != nil {
 		return importError(err)
 	}
 	if env.JSON {
-		return env.printJSON(report)
+		return env.PrintJSON(report)
 	}
 	if o.Sealed {
-		return env.printf("%snext:  cerberus seal publish %s\n", report.Text(), report.ModulePath)
+		return env.Printf("%snext:  cerberus seal publish %s\n", report.Text(), report.ModulePath)
 	}
-	return env.printf("%snext:  cerberus brain register %s --brain 9 --activate\n", report.Text(),
+	return env.Printf("%snext:  cerberus brain register %s --brain 9 --activate\n", report.Text(),
 		report.ModulePath)
 }

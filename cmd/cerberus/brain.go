@@ -12,6 +12,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/modules"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/brainsrc"
@@ -22,7 +23,7 @@ a template or import a trained model, build it, and register it under one of
 the cluster's Brain numbers. See docs/offer/write-a-brain.md and
 docs/offer/import.md.`
 
-func newBrain(env *Env) *cobra.Command {
+func newBrain(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "brain",
 		Short: "Create, build and manage Brains",
@@ -32,16 +33,16 @@ func newBrain(env *Env) *cobra.Command {
 		Long: brainLong,
 		Args: cobra.NoArgs,
 	}
-	addGroup(c, "Create:", newBrainNew(env), withEmbeddingFlags(newBrainImport(env)), newBrainBuild(env))
-	addGroup(c, "Examine:", newBrainInspect(env), newBrainCheck(env), newBrainSqueeze(env))
-	addGroup(c, "Deploy:", newBrainList(env), newBrainRegister(env), newBrainActivate(env),
+	cli.AddGroup(c, "Create:", newBrainNew(env), withEmbeddingFlags(newBrainImport(env)), newBrainBuild(env))
+	cli.AddGroup(c, "Examine:", newBrainInspect(env), newBrainCheck(env), newBrainSqueeze(env))
+	cli.AddGroup(c, "Deploy:", newBrainList(env), newBrainRegister(env), newBrainActivate(env),
 		newBrainQuorum(env), newBrainRetire(env))
-	addGroup(c, "Licences and prices:", newBrainMint(env), newBrainPrice(env), newBrainTransfer(env),
+	cli.AddGroup(c, "Licences and prices:", newBrainMint(env), newBrainPrice(env), newBrainTransfer(env),
 		newBrainRelease(env), newBrainReclaim(env))
 	return c
 }
 
-func newBrainInspect(env *Env) *cobra.Command {
+func newBrainInspect(env *cli.Env) *cobra.Command {
 	recipe := false
 	c := &cobra.Command{
 		Use:   "inspect FILE.wasm|BRAIN",
@@ -51,7 +52,7 @@ func newBrainInspect(env *Env) *cobra.Command {
 		Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			if isBrain(args[0]) {
-				return env.withClient(func(ctx context.Context, conn *Conn, args []string) error {
+				return env.WithClient(func(ctx context.Context, conn *cli.Conn, args []string) error {
 					return inspectSlot(ctx, env, conn, args)
 				})(c, args)
 			}
@@ -60,13 +61,13 @@ func newBrainInspect(env *Env) *cobra.Command {
 			case err != nil:
 				return fmt.Errorf("inspect module: %w", err)
 			case env.JSON:
-				return env.printJSON(facts)
+				return env.PrintJSON(facts)
 			case recipe && facts.Recipe == nil:
 				return usage.Errorf("%s has no recipe: it was compiled from source code", args[0])
 			case recipe:
-				return env.printf("%s", facts.Recipe.Text)
+				return env.Printf("%s", facts.Recipe.Text)
 			}
-			return env.printf("%s", facts.Text())
+			return env.Printf("%s", facts.Text())
 		},
 	}
 	c.Flags().BoolVar(&recipe, "recipe", false,
@@ -81,7 +82,7 @@ an admin grants.
 Instead of a file, you can name a Brain that ships with cerberus, such as
 sentiment.`
 
-func newBrainRegister(env *Env) *cobra.Command {
+func newBrainRegister(env *cli.Env) *cobra.Command {
 	var (
 		number   int
 		model    string
@@ -94,7 +95,7 @@ func newBrainRegister(env *Env) *cobra.Command {
 		Example: "  cerberus brain register greeting.wasm --brain 9 --activate",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			id, err := brainNumber(number)
+			id, err := cli.BrainNumber(number)
 			if err != nil {
 				return err
 			}
@@ -103,12 +104,12 @@ func newBrainRegister(env *Env) *cobra.Command {
 				return err
 			}
 			defer func() { _ = weights.Close() }() // nothing was written
-			return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+			return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 				return register(ctx, env, conn, id, module, weights, activate)
 			})(c, nil)
 		},
 	}
-	env.addWait(c)
+	env.AddWait(c)
 	c.Flags().IntVar(&number, "brain", 0, "Brain number, 1 to 1024 (required)")
 	c.Flags().StringVar(&model, "model", "", "model file (default: NAME.model next to the module)")
 	c.Flags().BoolVar(&activate, "activate", false, "also activate the version")
@@ -116,7 +117,7 @@ func newBrainRegister(env *Env) *cobra.Command {
 }
 
 func register(
-	ctx context.Context, env *Env, conn *Conn, id abi.BrainID, module []byte, model io.Reader, activate bool,
+	ctx context.Context, env *cli.Env, conn *cli.Conn, id abi.BrainID, module []byte, model io.Reader, activate bool,
 ) error {
 	v, err := conn.RegisterFrom(ctx, id, module, model)
 	if errors.Is(err, client.ErrRefused) {
@@ -131,12 +132,12 @@ func register(
 			return err
 		}
 	}
-	conn.progress.done()
+	conn.Progress.Done()
 	if err := warnOfModel(env, module); err != nil {
 		return err
 	}
 	if env.JSON {
-		return env.printJSON(modules.Registration{
+		return env.PrintJSON(modules.Registration{
 			Brain: id, Module: digest, Plans: len(v.GetPlans()), Active: activate,
 		})
 	}
@@ -145,25 +146,25 @@ func register(
 		state = ", active"
 	}
 	if v.GetParams() == abi.ParamsMasked {
-		return env.printf("Brain %d: registered %s, a language Brain%s\n", id, digest, state)
+		return env.Printf("Brain %d: registered %s, a language Brain%s\n", id, digest, state)
 	}
-	return env.printf("Brain %d: registered %s, Plans: %d%s\n", id, digest, len(v.GetPlans()), state)
+	return env.Printf("Brain %d: registered %s, Plans: %d%s\n", id, digest, len(v.GetPlans()), state)
 }
 
 // warnOfModel reports the bytes of a module's model that belong to no tensor.
-func warnOfModel(env *Env, module []byte) error {
+func warnOfModel(env *cli.Env, module []byte) error {
 	m, err := abi.ModuleManifest(module)
 	if err != nil {
 		return nil //nolint:nilerr // A newer node may have accepted a manifest that is unknown here.
 	}
 
 	for _, warning := range brainsrc.ModelWarnings(m, nil) {
-		err = errors.Join(err, env.noticeLine("warning: "+warning))
+		err = errors.Join(err, env.NoticeLine("warning: "+warning))
 	}
 	return err
 }
 
-func newBrainActivate(env *Env) *cobra.Command {
+func newBrainActivate(env *cli.Env) *cobra.Command {
 	var number int
 	c := &cobra.Command{
 		Use:     "activate sha256:DIGEST --brain N",
@@ -171,7 +172,7 @@ func newBrainActivate(env *Env) *cobra.Command {
 		Example: "  cerberus brain activate sha256:9c1d… --brain 9",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			id, err := brainNumber(number)
+			id, err := cli.BrainNumber(number)
 			if err != nil {
 				return err
 			}
@@ -179,40 +180,40 @@ func newBrainActivate(env *Env) *cobra.Command {
 			if err != nil {
 				return usage.Wrap(err)
 			}
-			return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+			return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 				return conn.Activate(ctx, id, digest)
 			})(c, nil)
 		},
 	}
-	env.addWait(c)
+	env.AddWait(c)
 	c.Flags().IntVar(&number, "brain", 0, "Brain number, 1 to 1024 (required)")
 	return c
 }
 
-func newBrainRetire(env *Env) *cobra.Command {
+func newBrainRetire(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "retire N",
 		Short:   "Retire a Brain; its running tasks finish first",
 		Example: "  cerberus brain retire 9",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			id, err := parseBrainNumber(args[0])
+			id, err := cli.ParseBrainNumber(args[0])
 			if err != nil {
 				return err
 			}
-			return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+			return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 				return conn.Retire(ctx, id)
 			})(c, nil)
 		},
 	}
-	env.addWait(c)
+	env.AddWait(c)
 	return c
 }
 
 const quorumLong = `Quorum sets how many validators must agree on a proof of the Brain number N. A
 value of 0 selects the cluster's default.`
 
-func newBrainQuorum(env *Env) *cobra.Command {
+func newBrainQuorum(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "quorum N VALIDATORS",
 		Short:   "Set how many validators must agree on a Brain's proofs",
@@ -220,7 +221,7 @@ func newBrainQuorum(env *Env) *cobra.Command {
 		Long:    quorumLong,
 		Args:    cobra.ExactArgs(2),
 		RunE: func(c *cobra.Command, args []string) error {
-			id, err := parseBrainNumber(args[0])
+			id, err := cli.ParseBrainNumber(args[0])
 			if err != nil {
 				return err
 			}
@@ -228,11 +229,11 @@ func newBrainQuorum(env *Env) *cobra.Command {
 			if err != nil {
 				return usage.Errorf("invalid number of validators %.20q", args[1])
 			}
-			return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+			return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 				return conn.SetQuorum(ctx, id, uint32(quorum))
 			})(c, nil)
 		},
 	}
-	env.addWait(c)
+	env.AddWait(c)
 	return c
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
@@ -43,7 +44,7 @@ and runs the same checks.
 The manifest of a language Brain names safetensors, which build quantises into
 NAME.model. docs/reference/language.md has an example.`
 
-func newBrainBuild(env *Env) *cobra.Command {
+func newBrainBuild(env *cli.Env) *cobra.Command {
 	var o toolchain.BuildOptions
 	var garbled bool
 	c := &cobra.Command{
@@ -66,40 +67,40 @@ func newBrainBuild(env *Env) *cobra.Command {
 			if c.Flags().Changed("garbled") {
 				o.Garbled = &garbled
 			}
-			o.Compiler = compilerCommand()
-			p := newProgress(env)
-			o.Progress = p.step
+			o.Compiler = cli.CompilerCommand()
+			p := cli.NewProgress(env)
+			o.Progress = p.Step
 			built, err := toolchain.Build(c.Context(), o)
-			if p.done(); err != nil {
+			if p.Done(); err != nil {
 				return fmt.Errorf("build Brain: %w", err)
 			}
 			if env.JSON {
-				return env.printJSON(built)
+				return env.PrintJSON(built)
 			}
-			err = env.printf("%s\n  module %s  %d bytes\n", built.ModulePath, built.Module,
+			err = env.Printf("%s\n  module %s  %d bytes\n", built.ModulePath, built.Module,
 				built.ModuleBytes)
 			if built.Language != nil {
-				err = errors.Join(err, env.printf("\n%s", toolchain.CostText(*built.Language)))
+				err = errors.Join(err, env.Printf("\n%s", toolchain.CostText(*built.Language)))
 			}
 			for _, p := range built.Programs {
 				if p.Bootstraps > 0 {
-					err = errors.Join(err, env.printf("  Plan %s, bootstraps: %d\n", p.Plan.Short(), p.Bootstraps))
+					err = errors.Join(err, env.Printf("  Plan %s, bootstraps: %d\n", p.Plan.Short(), p.Bootstraps))
 				}
 			}
 			for i, rows := range built.BlockRows {
-				err = errors.Join(err, env.printf("  %sblocks of %d rows\n", []string{"", "long "}[i], rows))
+				err = errors.Join(err, env.Printf("  %sblocks of %d rows\n", []string{"", "long "}[i], rows))
 			}
 			for _, warning := range built.Warnings {
-				err = errors.Join(err, env.printf("  warning: %s\n", display.Plain(warning)))
+				err = errors.Join(err, env.Printf("  warning: %s\n", display.Plain(warning)))
 			}
 			for _, note := range built.Notes {
-				err = errors.Join(err, env.printf("  note: %s\n", display.Plain(note)))
+				err = errors.Join(err, env.Printf("  note: %s\n", display.Plain(note)))
 			}
 			for _, text := range built.Garbled.Lines() {
-				err = errors.Join(err, env.printf("  garbling: %s\n", text))
+				err = errors.Join(err, env.Printf("  garbling: %s\n", text))
 			}
 			if built.Sealed {
-				err = errors.Join(err, env.printf("  %s is secret\nnext:  cerberus seal publish %s\n",
+				err = errors.Join(err, env.Printf("  %s is secret\nnext:  cerberus seal publish %s\n",
 					built.ModelPath, built.ModulePath))
 			}
 			return err
@@ -116,6 +117,6 @@ func newBrainBuild(env *Env) *cobra.Command {
 		"for sealed exact trees: allow fast garbled rows, which are not post-quantum (experimental)")
 	c.Flags().StringVar(&o.Data, "data", "",
 		"rows on which --new-guest compares answers, in the format of eval")
-	addDecimal(c, &o.Decimal)
+	cli.AddDecimal(c, &o.Decimal)
 	return c
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/setups"
 	"github.com/cerberus-host/cerberus/cmd/internal/table/input"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
@@ -31,7 +32,7 @@ refused. A row fails if it is wrong, traps or overflows.
 The exit status is 0 if the module would be accepted, 2 if it would not, and 1
 if a row of --data fails.`
 
-func newBrainCheck(env *Env) *cobra.Command {
+func newBrainCheck(env *cli.Env) *cobra.Command {
 	var request string
 	var tolerance float64
 	o := toolchain.CheckOptions{Advise: adviseAttestation}
@@ -42,7 +43,7 @@ func newBrainCheck(env *Env) *cobra.Command {
 		Long:    checkLong,
 		Args:    cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			o.Module, o.Compiler = args[0], compilerCommand()
+			o.Module, o.Compiler = args[0], cli.CompilerCommand()
 			if c.Flags().Changed("tolerance") {
 				o.Tolerance = &tolerance
 			}
@@ -51,14 +52,14 @@ func newBrainCheck(env *Env) *cobra.Command {
 			}
 			if request != "" {
 				var err error
-				if o.Request, err = input.ReadRequest(env.in, []string{request}); err != nil {
+				if o.Request, err = input.ReadRequest(env.In, []string{request}); err != nil {
 					return err
 				}
 			}
-			p := newProgress(env)
-			o.Progress = p.step
+			p := cli.NewProgress(env)
+			o.Progress = p.Step
 			report, err := toolchain.Check(c.Context(), o)
-			if p.done(); err != nil {
+			if p.Done(); err != nil {
 				return fmt.Errorf("check module: %w", err)
 			}
 			if err := printCheck(env, report); err != nil {
@@ -77,7 +78,7 @@ func newBrainCheck(env *Env) *cobra.Command {
 	c.Flags().StringVar(&request, "request", "",
 		"sample request: JSON, @FILE, or - for standard input")
 	c.Flags().StringVar(&o.Data, "data", "", "table to run without encryption")
-	addDecimal(c, &o.Decimal)
+	cli.AddDecimal(c, &o.Decimal)
 	c.Flags().StringVar(&o.Label, "label", "",
 		"expected column, or none (default: label, or an answer's number)")
 	c.Flags().Float64Var(&tolerance, "tolerance", 0,
@@ -85,11 +86,11 @@ func newBrainCheck(env *Env) *cobra.Command {
 	return c
 }
 
-func printCheck(env *Env, report *toolchain.CheckReport) error {
+func printCheck(env *cli.Env, report *toolchain.CheckReport) error {
 	if env.JSON {
-		return env.printJSON(report)
+		return env.PrintJSON(report)
 	}
-	return env.printf("%s", report.Text())
+	return env.Printf("%s", report.Text())
 }
 
 // adviseAttestation compares the ways to check a result of a Plan, under a setup of the size

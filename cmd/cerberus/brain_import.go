@@ -20,6 +20,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/parity"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/fhe"
@@ -103,12 +104,12 @@ docs/other-uses/transformers.md.
 
 For details, see docs/offer/import.md.`
 
-func newBrainImport(env *Env) *cobra.Command {
+func newBrainImport(env *cli.Env) *cobra.Command {
 	var o importer.Options
 	var explain, oneRound bool
 	c := &cobra.Command{
 		Use:         "import {MODEL.onnx --data ROWS.csv | TARIFF | OWNER/NAME | DIRECTORY}",
-		Annotations: usualFlags("data", "sealed", "label", "name", "out"),
+		Annotations: cli.UsualFlags("data", "sealed", "label", "name", "out"),
 		Short:       "Create a Brain from an ONNX model, a tariff or a language model",
 		Long:        importLong,
 		Example: "  cerberus brain import risk.onnx --data held-out.csv --scores pd --sealed\n" +
@@ -143,9 +144,9 @@ func newBrainImport(env *Env) *cobra.Command {
 					return err
 				}
 			}
-			p := newProgress(env)
-			defer p.done()
-			o.Compiler, o.Progress = compilerCommand(), LoggedSteps(env, p, time.Now)
+			p := cli.NewProgress(env)
+			defer p.Done()
+			o.Compiler, o.Progress = cli.CompilerCommand(), cli.LoggedSteps(env, p, time.Now)
 			o.Price = func(compiled *fhe.Compiled, costs *importer.Costs) error {
 				return priceImport(runs, compiled, costs, o.Sealed)
 			}
@@ -154,12 +155,12 @@ func newBrainImport(env *Env) *cobra.Command {
 				o.Explain = func(g []importer.Operator) { graph = g }
 			}
 			report, err := importUntilDone(c.Context(), o)
-			p.done()
+			p.Done()
 			if err != nil && c.Context().Err() != nil {
 				return err
 			}
 			if graph != nil && !env.JSON {
-				err = errors.Join(err, env.printf("%s\n", importer.GraphText(graph)))
+				err = errors.Join(err, env.Printf("%s\n", importer.GraphText(graph)))
 			}
 			if env.JSON && err != nil {
 				err = errors.Join(err, printRefusedImport(env, err, graph))
@@ -179,12 +180,12 @@ func newBrainImport(env *Env) *cobra.Command {
 	return c
 }
 
-func printImport(env *Env, r *importer.Report, graph []importer.Operator) error {
+func printImport(env *cli.Env, r *importer.Report, graph []importer.Operator) error {
 	if !env.JSON {
-		return env.printf("%snext:  %s\n", r.Text(), display.PublishCommand(r.ModulePath, r.Sealed != nil))
+		return env.Printf("%snext:  %s\n", r.Text(), display.PublishCommand(r.ModulePath, r.Sealed != nil))
 	}
 	r.Graph = graph
-	return env.printJSON(struct {
+	return env.PrintJSON(struct {
 		*importer.Report
 
 		Path  string          `json:"module_path"`
@@ -193,7 +194,7 @@ func printImport(env *Env, r *importer.Report, graph []importer.Operator) error 
 }
 
 // printRefusedImport prints the details of a refusal as JSON, if it has any.
-func printRefusedImport(env *Env, refusal error, graph []importer.Operator) error {
+func printRefusedImport(env *cli.Env, refusal error, graph []importer.Operator) error {
 	details := make(map[string]any)
 	if graph != nil {
 		details["graph"] = graph
@@ -207,7 +208,7 @@ func printRefusedImport(env *Env, refusal error, graph []importer.Operator) erro
 	}
 
 	details["refused"] = refusal.Error()
-	return env.printJSON(details)
+	return env.PrintJSON(details)
 }
 
 // importUntilDone is [importer.Import], but returns as soon as ctx is done. The compiler's passes
@@ -267,8 +268,8 @@ func checkImport(o importer.Options) error {
 func importFlags(c *cobra.Command, o *importer.Options) {
 	f := c.Flags()
 	f.StringVar(&o.Data, "data", "", "held-out rows, as CSV, xlsx or JSON (required for ONNX)")
-	addFileFlags(c, &o.Encoding, &o.Sheet)
-	addDecimal(c, &o.Decimal)
+	cli.AddFileFlags(c, &o.Encoding, &o.Sheet)
+	cli.AddDecimal(c, &o.Decimal)
 	f.StringSliceVar(&o.Label, "label", nil,
 		"column of expected answers (default: the one that is not an input)")
 	f.StringSliceVar(&o.Columns, "columns", nil, "input columns, in the model's order")

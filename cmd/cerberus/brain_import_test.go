@@ -3,9 +3,7 @@ package main
 import (
 	"context"
 	"errors"
-	"strings"
 	"testing"
-	"time"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
 )
@@ -21,24 +19,5 @@ func TestImportInterrupted(t *testing.T) {
 	}})
 	if !errors.Is(err, context.Canceled) {
 		t.Errorf("got %v, want %v", err, context.Canceled)
-	}
-}
-
-// TestImportProgress checks that a long import writes a few lines to a pipe, unless it is quiet.
-func TestImportProgress(t *testing.T) {
-	t.Parallel()
-	for quiet, want := range map[bool]string{false: "c\nf\n", true: ""} {
-		var log strings.Builder
-		env := &Env{quiet: quiet}
-		env.err = &log
-		var clock time.Time
-		show := LoggedSteps(env, newProgress(env), func() time.Time { return clock })
-		for step := range strings.FieldsSeq("a b c d e f g") {
-			clock = clock.Add(time.Second)
-			show(step)
-		}
-		if log.String() != want {
-			t.Errorf("quiet %v: got %q, want %q", quiet, log.String(), want)
-		}
 	}
 }

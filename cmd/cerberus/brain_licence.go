@@ -10,6 +10,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/proofs/typed"
@@ -24,8 +25,8 @@ With --burn the units are destroyed, and each such licence raises the cost of
 the next. With --stake they are locked for at least 90 days and returned when
 you release the Brain. A staked licence cannot be transferred.`
 
-func newBrainMint(env *Env) *cobra.Command {
-	f, what := new(actFlags), new(typed.MintBrain)
+func newBrainMint(env *cli.Env) *cobra.Command {
+	f, what := new(cli.ActFlags), new(typed.MintBrain)
 	var burn, stake, yes bool
 	var most string
 	c := &cobra.Command{
@@ -37,7 +38,7 @@ func newBrainMint(env *Env) *cobra.Command {
 		if burn == stake {
 			return usage.Errorf("specify either --burn or --stake; see `%s --help`", c.CommandPath())
 		}
-		if _, err := f.signer(); err != nil {
+		if _, err := f.Signer(); err != nil {
 			return err
 		}
 		what.Route = "burn"
@@ -45,29 +46,29 @@ func newBrainMint(env *Env) *cobra.Command {
 			what.Route = "stake"
 		}
 		if most != "" {
-			if what.MaxCost, err = ParseTypedAmount(most); err != nil {
+			if what.MaxCost, err = cli.ParseTypedAmount(most); err != nil {
 				return err
 			}
-		} else if err := agreeToCost(env, c, what, yes || f.typed); err != nil {
+		} else if err := agreeToCost(env, c, what, yes || f.Typed); err != nil {
 			return err
 		}
-		return env.act(f, what, func(conn *Conn, r *cerberusv1.ActResponse) error {
+		return env.Act(f, what, func(conn *cli.Conn, r *cerberusv1.ActResponse) error {
 			return printMinted(c.Context(), env, conn, r.GetBrain())
 		})(c, args)
 	}
-	env.addWait(c)
+	env.AddWait(c)
 	c.Flags().BoolVar(&burn, "burn", false, "pay by burning units, which are never returned")
 	c.Flags().BoolVar(&stake, "stake", false, "pay by locking units for at least 90 days")
 	c.Flags().StringVar(&most, "max-cost", "",
 		"maximum cost in units (default: confirm the current cost)")
 	c.Flags().BoolVar(&yes, "yes", false, "do not ask for confirmation")
-	f.add(c)
+	f.Add(c)
 	return c
 }
 
 // agreeToCost asks whether a licence may cost what it costs now.
-func agreeToCost(env *Env, c *cobra.Command, what *typed.MintBrain, yes bool) error {
-	return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+func agreeToCost(env *cli.Env, c *cobra.Command, what *typed.MintBrain, yes bool) error {
+	return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 		n, err := conn.Network(ctx)
 		if err != nil {
 			return err
@@ -83,26 +84,26 @@ func agreeToCost(env *Env, c *cobra.Command, what *typed.MintBrain, yes bool) er
 		if what.MaxCost, err = billing.QuantityOf(cost).Units(); err != nil || yes {
 			return err
 		}
-		conn.progress.done()
-		return env.confirm(what.Route + " " + grouped(cost) + question)
+		conn.Progress.Done()
+		return env.Confirm(what.Route + " " + grouped(cost) + question)
 	})(c, nil)
 }
 
 // printMinted says what was got, and until when it binds.
-func printMinted(ctx context.Context, env *Env, conn *Conn, number uint32) error {
-	if err := env.printf("Brain %d is yours.", number); err != nil {
+func printMinted(ctx context.Context, env *cli.Env, conn *cli.Conn, number uint32) error {
+	if err := env.Printf("Brain %d is yours.", number); err != nil {
 		return err
 	}
 	_, empty, err := conn.Slots(ctx)
 	i := slices.IndexFunc(empty, func(b *cerberusv1.Brain) bool { return b.GetNumber() == number })
 	if err != nil || i < 0 {
-		return env.printf("\n") // it is minted all the same
+		return env.Printf("\n") // it is minted all the same
 	}
 	l := newSlotRow(empty[i]).Licence
 	if l.LockedUntil == "" {
-		return env.printf(" %s units were burnt for it.\n", grouped(l.Paid))
+		return env.Printf(" %s units were burnt for it.\n", grouped(l.Paid))
 	}
-	return env.printf(" %s units are locked until %s; until then it cannot be released.\n",
+	return env.Printf(" %s units are locked until %s; until then it cannot be released.\n",
 		grouped(l.Paid), display.Day(l.lockedUntil))
 }
 
@@ -128,31 +129,31 @@ proof.
 Questions that were already asked keep their price. Retiring a Brain clears its
 price.`
 
-func newBrainPrice(env *Env) *cobra.Command {
-	f, what := new(actFlags), new(typed.SetPrice)
+func newBrainPrice(env *cli.Env) *cobra.Command {
+	f, what := new(cli.ActFlags), new(typed.SetPrice)
 	c := &cobra.Command{
 		Use: "price BRAIN UNITS", Short: "Set the price of a run",
 		Long: priceLong,
 		Args: cobra.ExactArgs(2), Example: "  cerberus brain price 17 0.05",
 	}
 	c.RunE = func(c *cobra.Command, args []string) error {
-		id, err := parseBrainNumber(args[0])
+		id, err := cli.ParseBrainNumber(args[0])
 		if err != nil {
 			return err
 		}
 		what.Brain = uint64(id)
-		if what.Price, err = ParseTypedAmount(args[1]); err != nil {
+		if what.Price, err = cli.ParseTypedAmount(args[1]); err != nil {
 			return err
 		}
-		return env.act(f, what, func(*Conn, *cerberusv1.ActResponse) error {
+		return env.Act(f, what, func(*cli.Conn, *cerberusv1.ActResponse) error {
 			if what.Price == 0 {
-				return env.printf("a run of Brain %d costs nothing from now on\n", id)
+				return env.Printf("a run of Brain %d costs nothing from now on\n", id)
 			}
-			return env.printf("a run of Brain %d costs %s units from now on\n", id, what.Price)
+			return env.Printf("a run of Brain %d costs %s units from now on\n", id, what.Price)
 		})(c, args)
 	}
-	env.addWait(c)
-	f.add(c)
+	env.AddWait(c)
+	f.Add(c)
 	return c
 }
 
@@ -161,8 +162,8 @@ to another address. The new owner then decides which module runs, even if
 you wrote the Brain, and needs the author role to register versions. A staked
 licence cannot be transferred.`
 
-func newBrainTransfer(env *Env) *cobra.Command {
-	f, what := new(actFlags), new(typed.TransferBrain)
+func newBrainTransfer(env *cli.Env) *cobra.Command {
+	f, what := new(cli.ActFlags), new(typed.TransferBrain)
 	c := &cobra.Command{
 		Use: "transfer BRAIN ADDRESS", Short: "Transfer a Brain and its licence to another owner",
 		Example: "  cerberus brain transfer 17 0x9a…41",
@@ -170,7 +171,7 @@ func newBrainTransfer(env *Env) *cobra.Command {
 		Args:    cobra.ExactArgs(2),
 	}
 	c.RunE = func(c *cobra.Command, args []string) error {
-		id, err := parseBrainNumber(args[0])
+		id, err := cli.ParseBrainNumber(args[0])
 		if err != nil {
 			return err
 		}
@@ -178,12 +179,12 @@ func newBrainTransfer(env *Env) *cobra.Command {
 		if what.To, err = abi.ParseAddress(args[1]); err != nil {
 			return usage.Wrap(err)
 		}
-		return env.act(f, what, func(*Conn, *cerberusv1.ActResponse) error {
-			return env.printf("Brain %d belongs to %s\n", id, what.To)
+		return env.Act(f, what, func(*cli.Conn, *cerberusv1.ActResponse) error {
+			return env.Printf("Brain %d belongs to %s\n", id, what.To)
 		})(c, args)
 	}
-	env.addWait(c)
-	f.add(c)
+	env.AddWait(c)
+	f.Add(c)
 	return c
 }
 
@@ -191,8 +192,8 @@ const releaseLong = `Release retires the Brain with the number BRAIN and frees t
 are returned when its last question has finished; burnt units are not. A staked
 licence can be released only after 90 days.`
 
-func newBrainRelease(env *Env) *cobra.Command {
-	f, what := new(actFlags), new(typed.ReleaseBrain)
+func newBrainRelease(env *cli.Env) *cobra.Command {
+	f, what := new(cli.ActFlags), new(typed.ReleaseBrain)
 	var yes bool
 	c := &cobra.Command{
 		Use: "release BRAIN", Short: "Retire a Brain and give up its licence",
@@ -201,27 +202,27 @@ func newBrainRelease(env *Env) *cobra.Command {
 		Args:    cobra.ExactArgs(1),
 	}
 	c.RunE = func(c *cobra.Command, args []string) error {
-		id, err := parseBrainNumber(args[0])
+		id, err := cli.ParseBrainNumber(args[0])
 		if err != nil {
 			return err
 		}
 		what.Brain = uint64(id)
-		if !yes && !f.typed {
-			if err := env.confirm("retire Brain " + args[0] + " and give up its licence?"); err != nil {
+		if !yes && !f.Typed {
+			if err := env.Confirm("retire Brain " + args[0] + " and give up its licence?"); err != nil {
 				return err
 			}
 		}
-		return env.act(f, what, func(_ *Conn, r *cerberusv1.ActResponse) error {
+		return env.Act(f, what, func(_ *cli.Conn, r *cerberusv1.ActResponse) error {
 			if r.Receipt != nil {
-				return env.printReceiptLine(r.GetReceipt(), "Brain %d is released, and your units are free", id)
+				return env.PrintReceiptLine(r.GetReceipt(), "Brain %d is released, and your units are free", id)
 			}
-			return env.printf("Brain %d is released; its number is free when its last question has ended\n",
+			return env.Printf("Brain %d is released; its number is free when its last question has ended\n",
 				id)
 		})(c, args)
 	}
-	env.addWait(c)
+	env.AddWait(c)
 	c.Flags().BoolVar(&yes, "yes", false, "do not ask for confirmation")
-	f.add(c)
+	f.Add(c)
 	return c
 }
 
@@ -232,31 +233,31 @@ activation or transfer for 180 days. Any such use cancels the notice. A second
 call, 30 days later, retires the Brain or removes its seal, and returns staked
 units to their owner. Anyone can then take the number with "brain mint".`
 
-func newBrainReclaim(env *Env) *cobra.Command {
+func newBrainReclaim(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "reclaim BRAIN", Short: "Free the number of an idle Brain", Long: reclaimLong,
 		Example: "  cerberus brain reclaim 17",
 		Args:    cobra.ExactArgs(1),
-		RunE: env.withClient(func(ctx context.Context, conn *Conn, args []string) error {
-			id, err := parseBrainNumber(args[0])
+		RunE: env.WithClient(func(ctx context.Context, conn *cli.Conn, args []string) error {
+			id, err := cli.ParseBrainNumber(args[0])
 			if err != nil {
 				return err
 			}
 			ends, err := conn.ReclaimBrain(ctx, id)
 			text := ends.UTC().Format(time.RFC3339)
-			switch conn.progress.done(); {
+			switch conn.Progress.Done(); {
 			case err != nil:
 				return err
 			case env.JSON && ends.IsZero():
-				return env.printJSON(map[string]any{"brain": id, "free": true})
+				return env.PrintJSON(map[string]any{"brain": id, "free": true})
 			case env.JSON:
-				return env.printJSON(map[string]any{"brain": id, "free": false, "notice_ends": text})
+				return env.PrintJSON(map[string]any{"brain": id, "free": false, "notice_ends": text})
 			case ends.IsZero():
-				return env.printf("licence %d has ended; `cerberus brain mint` takes its number\n", id)
+				return env.Printf("licence %d has ended; `cerberus brain mint` takes its number\n", id)
 			}
-			return env.printf("licence %d has notice until %s; unless it is used, run this again then\n", id, text)
+			return env.Printf("licence %d has notice until %s; unless it is used, run this again then\n", id, text)
 		}),
 	}
-	env.addWait(c)
+	env.AddWait(c)
 	return c
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
 
@@ -13,7 +14,7 @@ const newLong = `New creates a directory with a small working Brain, test rows, 
 the SDK, so that it builds without a network. The Brain is the same in every
 language: a public linear score, or with --sealed a tariff with secret rules.`
 
-func newBrainNew(env *Env) *cobra.Command {
+func newBrainNew(env *cli.Env) *cobra.Command {
 	var lang string
 	var sealed bool
 	c := &cobra.Command{
@@ -35,9 +36,9 @@ func newBrainNew(env *Env) *cobra.Command {
 				return usage.Wrap(err)
 			}
 			if env.JSON {
-				return env.printJSON(map[string]string{"folder": args[0]})
+				return env.PrintJSON(map[string]string{"folder": args[0]})
 			}
-			return env.printf("%s has %s, manifest.json, %s and rows.csv\nnext:  cerberus brain build %[1]s\n"+
+			return env.Printf("%s has %s, manifest.json, %s and rows.csv\nnext:  cerberus brain build %[1]s\n"+
 				"       cerberus brain check %[4]s.wasm --data %s\n", args[0], language.MainFile(), model,
 				filepath.Base(args[0]), filepath.Join(args[0], "rows.csv"))
 		},

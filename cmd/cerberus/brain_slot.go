@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -92,12 +93,12 @@ func isBrain(arg string) bool {
 }
 
 // inspectSlot shows a Brain as the cluster has it.
-func inspectSlot(ctx context.Context, env *Env, conn *Conn, args []string) error {
+func inspectSlot(ctx context.Context, env *cli.Env, conn *cli.Conn, args []string) error {
 	brains, empty, err := conn.Slots(ctx)
 	if err != nil {
 		return err
 	}
-	conn.progress.done()
+	conn.Progress.Done()
 	all := slices.Concat(brains, empty)
 	i := slices.IndexFunc(all, func(b *cerberusv1.Brain) bool {
 		return b.GetName() == args[0] || strconv.Itoa(int(b.GetNumber())) == args[0]
@@ -108,16 +109,16 @@ func inspectSlot(ctx context.Context, env *Env, conn *Conn, args []string) error
 	return printSlot(env, all[i])
 }
 
-func printSlot(env *Env, b *cerberusv1.Brain) error {
+func printSlot(env *cli.Env, b *cerberusv1.Brain) error {
 	row := newSlotRow(b)
 	if env.JSON {
-		return env.printJSON(struct {
+		return env.PrintJSON(struct {
 			Brain uint32 `json:"brain"`
 			Name  string `json:"name"`
 			slotRow
 		}{b.GetNumber(), b.GetName(), row})
 	}
-	t := newTable("brain", strconv.Itoa(int(b.GetNumber())))
+	t := cli.NewTable("brain", strconv.Itoa(int(b.GetNumber())))
 	if b.GetName() == "" {
 		t.Row("name", "none yet: the slot is empty")
 	} else {
@@ -138,5 +139,5 @@ func printSlot(env *Env, b *cerberusv1.Brain) error {
 	}
 	t.Row("miners", b.GetMiners())
 	t.Row("validators", b.GetValidators())
-	return t.print(env)
+	return t.Print(env)
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -29,7 +30,7 @@ func TestSlotsAreShown(t *testing.T) {
 		},
 	} {
 		var out bytes.Buffer
-		env := &Env{Streams: Streams{out: &out, err: io.Discard}}
+		env := &cli.Env{Streams: cli.Streams{Out: &out, Err: io.Discard}}
 		var rows []brainRow
 		for _, b := range c.slots {
 			rows = append(rows, brainRow{Brain: b.GetNumber(), Name: b.GetName(), slotRow: newSlotRow(b)})

@@ -13,6 +13,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/estimate"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/setups"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/fhe"
@@ -34,7 +35,7 @@ Lossy passes run only if the manifest allows them. A separate table shows how
 much they change the results on the model's calibration inputs.
 docs/internals/compiler.md describes all passes.`
 
-func newBrainSqueeze(env *Env) *cobra.Command {
+func newBrainSqueeze(env *cli.Env) *cobra.Command {
 	var (
 		model, arguments, picture string
 		without                   []string
@@ -62,7 +63,7 @@ func newBrainSqueeze(env *Env) *cobra.Command {
 			}
 			report, err := toolchain.Squeeze(c.Context(), toolchain.SqueezeOptions{
 				Module: args[0], Model: model, Without: passes, RotationKeysMax: keysMax,
-				Compiler: compilerCommand(),
+				Compiler: cli.CompilerCommand(),
 				Time: func(p *fhe.Compiled) (toolchain.RunTime, error) {
 					return timeOf(c.Context(), runs, p, measure)
 				},
@@ -85,9 +86,9 @@ func newBrainSqueeze(env *Env) *cobra.Command {
 				}
 			}
 			if env.JSON {
-				return env.printJSON(report)
+				return env.PrintJSON(report)
 			}
-			return env.printf("%s", report.Text(full))
+			return env.Printf("%s", report.Text(full))
 		},
 	}
 	f := c.Flags()

@@ -13,13 +13,14 @@ import (
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-func newBrains(env *Env) *cobra.Command {
+func newBrains(env *cli.Env) *cobra.Command {
 	var words string
 	c := &cobra.Command{
 		Use:   "brains [BRAIN]",
@@ -27,37 +28,37 @@ func newBrains(env *Env) *cobra.Command {
 		Example: "  cerberus brains\n" +
 			"  cerberus brains medical\n" +
 			"  cerberus brains --find \"read handwriting\"",
-		Args: cobra.MaximumNArgs(1), ValidArgsFunction: env.completeBrains,
+		Args: cobra.MaximumNArgs(1), ValidArgsFunction: env.CompleteBrains,
 		RunE: func(c *cobra.Command, args []string) error {
 			switch finding := c.Flags().Changed("find"); {
 			case finding && (len(args) > 0 || strings.TrimSpace(words) == ""):
 				return usage.Errorf(`--find takes its words in quotes, as in --find "read handwriting"`)
 			case finding:
-				return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+				return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 					return findBrains(ctx, env, conn, words)
 				})(c, nil)
-			case len(args) == 0 && env.brief():
-				return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+			case len(args) == 0 && env.Brief():
+				return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 					return listBriefly(ctx, env, conn)
 				})(c, args)
 			case len(args) == 0:
 				return listBrains(env)(c, args)
 			}
-			return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+			return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 				return describeBrain(ctx, env, conn, args[0])
 			})(c, nil)
 		},
 	}
 	c.Flags().StringVar(&words, "find", "",
 		"list the five nearest to these `words`, which no node sees")
-	env.addWait(c)
-	env.addStale(c)
+	env.AddWait(c)
+	env.AddStale(c)
 	return c
 }
 
 // describeBrain tells those who ask a Brain what it takes, in their language where the author did.
-func describeBrain(ctx context.Context, env *Env, conn *Conn, ref string) error {
-	brain, err := env.openBrain(ctx, conn, ref, client.OpenOptions{})
+func describeBrain(ctx context.Context, env *cli.Env, conn *cli.Conn, ref string) error {
+	brain, err := env.OpenBrain(ctx, conn, ref, client.OpenOptions{})
 	if gateway.IsList(err) {
 		return describeList(ctx, env, conn, ref)
 	}
@@ -66,12 +67,12 @@ func describeBrain(ctx context.Context, env *Env, conn *Conn, ref string) error 
 	}
 	var quota *client.Quota
 	if brain.Sealed() {
-		_, quota, _ = conn.gateway.Quota(ctx, brain.Name()) // The description is useful without it.
+		_, quota, _ = conn.Gateway.Quota(ctx, brain.Name()) // The description is useful without it.
 	}
-	conn.progress.done()
-	words := brain.About(userLanguage())
+	conn.Progress.Done()
+	words := brain.About(cli.UserLanguage())
 	if env.JSON {
-		return env.printJSON(struct {
+		return env.PrintJSON(struct {
 			*abi.Manifest
 
 			About        about.Words   `json:"about"`
@@ -85,7 +86,7 @@ func describeBrain(ctx context.Context, env *Env, conn *Conn, ref string) error 
 			brain.GarbledBytes(),
 		})
 	}
-	if err := env.noticeIgnored(words); err != nil {
+	if err := env.NoticeIgnored(words); err != nil {
 		return err
 	}
 	text, err := toolchain.Describe(brain.Manifest(), words)
@@ -93,7 +94,7 @@ func describeBrain(ctx context.Context, env *Env, conn *Conn, ref string) error 
 		return err
 	}
 	for line := range strings.Lines(text) {
-		if err := env.printf("%s\n", display.Plain(strings.TrimSuffix(line, "\n"))); err != nil {
+		if err := env.Printf("%s\n", display.Plain(strings.TrimSuffix(line, "\n"))); err != nil {
 			return err
 		}
 	}
@@ -112,10 +113,10 @@ func describeBrain(ctx context.Context, env *Env, conn *Conn, ref string) error 
 	if text := display.Quota(quota); text != "" {
 		terms += "  quota    you have " + text + "\n"
 	}
-	return env.printf("%s", terms)
+	return env.Printf("%s", terms)
 }
 
-func newBrainList(env *Env) *cobra.Command {
+func newBrainList(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "list",
 		Short:   "List the cluster's Brains with all their versions",
@@ -123,8 +124,8 @@ func newBrainList(env *Env) *cobra.Command {
 		Args:    cobra.NoArgs,
 		RunE:    listBrains(env),
 	}
-	env.addWait(c)
-	env.addStale(c)
+	env.AddWait(c)
+	env.AddStale(c)
 	return c
 }
 
@@ -146,8 +147,8 @@ type brainRow struct {
 	slotRow
 }
 
-func listBrains(env *Env) func(*cobra.Command, []string) error {
-	return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+func listBrains(env *cli.Env) func(*cobra.Command, []string) error {
+	return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 		brains, empty, err := conn.Slots(ctx)
 		if err != nil {
 			return err
@@ -172,16 +173,16 @@ func listBrains(env *Env) func(*cobra.Command, []string) error {
 		}
 		rows = withSeals(rows, seals)
 		slices.SortStableFunc(rows, func(a, b brainRow) int { return cmp.Compare(a.Brain, b.Brain) })
-		conn.progress.done()
+		conn.Progress.Done()
 		if env.JSON {
-			return env.printJSON(rows)
+			return env.PrintJSON(rows)
 		}
 		return printBrains(env, rows)
 	})
 }
 
 // printBrains shows prices and licences only where there are any.
-func printBrains(env *Env, rows []brainRow) error {
+func printBrains(env *cli.Env, rows []brainRow) error {
 	headers := []string{"brain", "name", "version", "state", "params", "module"}
 	priced := slices.ContainsFunc(rows, func(r brainRow) bool { return r.Price != "" })
 	licensed := slices.ContainsFunc(rows, func(r brainRow) bool { return r.Licence != nil })
@@ -191,7 +192,7 @@ func printBrains(env *Env, rows []brainRow) error {
 	if licensed {
 		headers = append(headers, "owner", "licence")
 	}
-	t := newTable(headers...)
+	t := cli.NewTable(headers...)
 	for _, r := range rows {
 		cells := []any{r.Brain, r.Name, cmp.Or(r.ModelVersion, r.Version), r.State, r.Params, r.Module}
 		if r.Brain == 0 { // A seal needs no slot.
@@ -206,10 +207,10 @@ func printBrains(env *Env, rows []brainRow) error {
 		t.Row(cells...)
 	}
 
-	err := t.print(env)
+	err := t.Print(env)
 	for _, r := range rows {
 		if r.RenewsKeys != nil && !*r.RenewsKeys {
-			err = cmp.Or(err, env.noticeLine("keys for "+display.Plain(r.Name)+" are "+gateway.RenewalText(false)))
+			err = cmp.Or(err, env.NoticeLine("keys for "+display.Plain(r.Name)+" are "+gateway.RenewalText(false)))
 		}
 	}
 	return err

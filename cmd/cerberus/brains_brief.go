@@ -6,14 +6,15 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 )
 
 const noBrains = "There is no active Brain and no library; see `cerberus brain --help`."
 
 // listBriefly lists the active Brains with their titles, the seals and the libraries.
-func listBriefly(ctx context.Context, env *Env, conn *Conn) error {
-	brains, err := conn.Summaries(ctx, userLanguage())
+func listBriefly(ctx context.Context, env *cli.Env, conn *cli.Conn) error {
+	brains, err := conn.Summaries(ctx, cli.UserLanguage())
 	if err != nil {
 		return err
 	}
@@ -21,7 +22,7 @@ func listBriefly(ctx context.Context, env *Env, conn *Conn) error {
 	if err != nil {
 		return err
 	}
-	seals, err := gateway.Seals(ctx, conn.Client, userLanguage())
+	seals, err := gateway.Seals(ctx, conn.Client, cli.UserLanguage())
 	if err != nil {
 		return err
 	}
@@ -32,26 +33,26 @@ func listBriefly(ctx context.Context, env *Env, conn *Conn) error {
 		}
 		brains = append(brains, s.Summary)
 	}
-	t := newTable("name", "description")
+	t := cli.NewTable("name", "description")
 	if slices.ContainsFunc(brains, func(b client.Summary) bool { return b.Record.GetPrice() != "" }) {
-		t.headers = append(t.headers, "price")
+		t.Headers = append(t.Headers, "price")
 	}
 	for _, b := range brains {
 		cells := []any{b.Record.GetName(), brainTitle(b), newSlotRow(b.Record).Price}
-		t.Row(cells[:len(t.headers)]...)
+		t.Row(cells[:len(t.Headers)]...)
 	}
 	for _, l := range libraries {
 		published := time.UnixMilli(l.GetPublishedMs()).UTC()
 		t.Row(l.GetName(), "Library, published "+published.Format(time.DateOnly))
 	}
-	conn.progress.done()
-	if len(t.rows) == 0 {
-		return env.printf("%s\n", noBrains)
+	conn.Progress.Done()
+	if len(t.Rows) == 0 {
+		return env.Printf("%s\n", noBrains)
 	}
-	if err := t.print(env); err != nil {
+	if err := t.Print(env); err != nil {
 		return err
 	}
-	return env.printf("\n`cerberus brains NAME` shows how to ask a Brain; --verbose adds versions.\n")
+	return env.Printf("\n`cerberus brains NAME` shows how to ask a Brain; --verbose adds versions.\n")
 }
 
 func brainTitle(b client.Summary) string {

@@ -6,13 +6,14 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 )
 
 // findBrains prints the Brains, libraries and lists that are nearest to some words.
-func findBrains(ctx context.Context, env *Env, conn *Conn, words string) error {
-	gw, err := gateway.New(conn.Client, gateway.Options{Language: userLanguage()})
+func findBrains(ctx context.Context, env *cli.Env, conn *cli.Conn, words string) error {
+	gw, err := gateway.New(conn.Client, gateway.Options{Language: cli.UserLanguage()})
 	if err != nil {
 		return err
 	}
@@ -29,26 +30,26 @@ func findBrains(ctx context.Context, env *Env, conn *Conn, words string) error {
 	for i, m := range matches {
 		found[i] = withExams(m, exams)
 	}
-	conn.progress.done()
+	conn.Progress.Done()
 	switch {
 	case env.JSON:
-		return env.printJSON(found)
+		return env.PrintJSON(found)
 	case len(matches) == 0:
-		return env.printf("%s\n", noBrains)
+		return env.Printf("%s\n", noBrains)
 	}
 
 	if matches[0].Guess {
-		err := env.noticeLine("no name or description has any of these words; the list is only a guess")
+		err := env.NoticeLine("no name or description has any of these words; the list is only a guess")
 		if err != nil {
 			return err
 		}
 	}
 	for _, m := range found {
-		if err := env.printf("%s%s\n", matchText(m.Match), m.examsText()); err != nil {
+		if err := env.Printf("%s%s\n", matchText(m.Match), m.examsText()); err != nil {
 			return err
 		}
 	}
-	return env.printf("The nearest need not fit. `cerberus brains NAME` shows how to ask a Brain.\n")
+	return env.Printf("The nearest need not fit. `cerberus brains NAME` shows how to ask a Brain.\n")
 }
 
 // examinedMatch is a match with the exams of its active version, each with only that score.

@@ -17,6 +17,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/setups"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
@@ -55,7 +56,7 @@ Phase 1 is skipped with --from, which reuses that of an earlier ceremony, or wit
 // phaseDefault is the default length of a phase.
 const phaseDefault = "24h"
 
-func newCeremony(env *Env) *cobra.Command {
+func newCeremony(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "ceremony", Short: "Generate a proving setup in a multi-party ceremony",
 		Example: "  cerberus ceremony init ceremony --end1 20m --end2 20m\n" +
@@ -75,7 +76,7 @@ type ceremonyFlags struct {
 	end1, end2   string
 }
 
-func newCeremonyInit(env *Env) *cobra.Command {
+func newCeremonyInit(env *cli.Env) *cobra.Command {
 	var f ceremonyFlags
 	c := &cobra.Command{
 		Use: "init DIR", Short: "Start a ceremony in a new directory", Long: ceremonyInitLong,
@@ -108,11 +109,11 @@ func newCeremonyInit(env *Env) *cobra.Command {
 }
 
 // defaultOperators names the operators if no flag does: the user, or those of the --from ceremony.
-func defaultOperators(env *Env, c *cobra.Command, f *ceremonyFlags) error {
+func defaultOperators(env *cli.Env, c *cobra.Command, f *ceremonyFlags) error {
 	if len(f.operators) > 0 || f.from != "" {
 		return nil // ceremony.InitFrom keeps the earlier operators
 	}
-	return env.WithStore(func(_ context.Context, conn *Conn, _ []string) error {
+	return env.WithStore(func(_ context.Context, conn *cli.Conn, _ []string) error {
 		f.operators = []string{conn.Address().String()}
 		return nil
 	})(c, nil)
@@ -164,15 +165,15 @@ func parseDeadline(flag, text string, start time.Time) (time.Time, error) {
 }
 
 func beginCeremony(
-	ctx context.Context, env *Env, dir string, f ceremonyFlags, now time.Time,
+	ctx context.Context, env *cli.Env, dir string, f ceremonyFlags, now time.Time,
 ) error {
 	rules, err := f.parse(now)
 	if err != nil {
 		return err
 	}
-	p := newProgress(env)
-	err = f.begin(ctx, dir, rules, p.steps)
-	p.done()
+	p := cli.NewProgress(env)
+	err = f.begin(ctx, dir, rules, p.Steps)
+	p.Done()
 	if errors.Is(err, fs.ErrExist) {
 		return fmt.Errorf("%w: choose a new directory", err)
 	}
@@ -203,23 +204,23 @@ func (f *ceremonyFlags) begin(
 	return errors.Join(ceremony.Init(ctx, dir, rules, file, onProgress), file.Close())
 }
 
-func newCeremonyContribute(env *Env) *cobra.Command {
+func newCeremonyContribute(env *cli.Env) *cobra.Command {
 	return &cobra.Command{
 		Use:     "contribute DIR",
 		Short:   "Add your signed contribution to the open phase",
 		Example: "  cerberus ceremony contribute ceremony",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			return env.WithStore(func(_ context.Context, conn *Conn, _ []string) error {
+			return env.WithStore(func(_ context.Context, conn *cli.Conn, _ []string) error {
 				made, err := ceremony.Contribute(c.Context(), args[0], conn.Client, time.Now())
 				if err != nil {
 					return ceremonyRefusal(err, args[0], time.Now())
 				}
-				conn.progress.done()
+				conn.Progress.Done()
 				if env.JSON {
-					return env.printJSON(contributionView(*made))
+					return env.PrintJSON(contributionView(*made))
 				}
-				err = env.printf("contribution %d to phase %d by %s\n  %s\n", made.Number, made.Phase,
+				err = env.Printf("contribution %d to phase %d by %s\n  %s\n", made.Number, made.Phase,
 					made.Signer, made.Digest)
 				return errors.Join(err, printCeremonyProgress(env, args[0], time.Now()))
 			})(c, nil)
@@ -247,7 +248,7 @@ check that the contributors are independent, that they contributed at the times
 they state, that the beacon values are the ones that the rules announced, or who
 made an imported phase 1; check those yourself.`
 
-func newCeremonyVerify(env *Env) *cobra.Command {
+func newCeremonyVerify(env *cli.Env) *cobra.Command {
 	return &cobra.Command{
 		Use:     "verify DIR",
 		Short:   "Verify a ceremony and list its contributors",
@@ -255,9 +256,9 @@ func newCeremonyVerify(env *Env) *cobra.Command {
 		Long:    ceremonyVerifyLong,
 		Args:    cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			p := newProgress(env)
-			r, err := ceremony.Verify(c.Context(), args[0], p.steps)
-			p.done()
+			p := cli.NewProgress(env)
+			r, err := ceremony.Verify(c.Context(), args[0], p.Steps)
+			p.Done()
 			if err != nil {
 				return ceremonyRefusal(err, args[0], time.Now())
 			}
@@ -288,7 +289,7 @@ type ceremonyView struct {
 	Setup abi.Digest `json:"setup"`
 }
 
-func printCeremony(env *Env, r *ceremony.Report, dir string, now time.Time) error {
+func printCeremony(env *cli.Env, r *ceremony.Report, dir string, now time.Time) error {
 	v := ceremonyView{
 		Size: r.Rules.Size, Phase: r.Phase, Operators: r.Rules.Operators, Source: r.Rules.Source,
 		Beacon: r.Rules.Beacon, Contributions: []contribution{}, Transcript: r.Transcript,
@@ -306,28 +307,28 @@ func printCeremony(env *Env, r *ceremony.Report, dir string, now time.Time) erro
 		v.Contributions = append(v.Contributions, contributionView(c))
 	}
 	if env.JSON {
-		return env.printJSON(v)
+		return env.PrintJSON(v)
 	}
 	state := "ended, setup " + v.Setup.String()
 	if v.Phase != 0 {
 		state = ceremonyStanding(r, now)
 	}
-	if err := env.printf("%s\n%s", state, v.details()); err != nil {
+	if err := env.Printf("%s\n%s", state, v.details()); err != nil {
 		return err
 	}
 	if len(v.Contributions) > 0 {
-		t := newTable("phase", "number", "signer", "time")
+		t := cli.NewTable("phase", "number", "signer", "time")
 		for _, c := range v.Contributions {
 			t.Row(c.Phase, c.Number, c.Signer, c.Time)
 		}
-		if err := t.print(env); err != nil {
+		if err := t.Print(env); err != nil {
 			return err
 		}
 	}
 	if v.Phase == 0 {
 		return nil
 	}
-	return env.printf("next: %s\n", ceremonyNext(r, dir, now))
+	return env.Printf("next: %s\n", ceremonyNext(r, dir, now))
 }
 
 // details returns the lines that a reader must check for themselves.
@@ -351,7 +352,7 @@ func (v *ceremonyView) details() string {
 	return b.String()
 }
 
-func newCeremonyFinish(env *Env) *cobra.Command {
+func newCeremonyFinish(env *cli.Env) *cobra.Command {
 	var value string
 	c := &cobra.Command{
 		Use:     "finish DIR --value HEX",
@@ -374,30 +375,30 @@ type ceremonyEnd struct {
 }
 
 func finishCeremony(
-	ctx context.Context, env *Env, dir, value string, now time.Time,
+	ctx context.Context, env *cli.Env, dir, value string, now time.Time,
 ) error {
 	beacon, err := hex.DecodeString(value)
 	if n := len(beacon); err != nil || n < ceremony.BeaconBytesMin || n > ceremony.BeaconBytesMax {
 		return usage.Errorf("--value must be the beacon value: %d to %d bytes in hex; `cerberus ceremony "+
 			"verify %s` says where to find it", ceremony.BeaconBytesMin, ceremony.BeaconBytesMax, dir)
 	}
-	p := newProgress(env)
-	setup, err := ceremony.Finish(ctx, dir, beacon, now, p.steps)
-	p.done()
+	p := cli.NewProgress(env)
+	setup, err := ceremony.Finish(ctx, dir, beacon, now, p.Steps)
+	p.Done()
 	if err != nil {
 		return err
 	}
 	if setup == nil {
 		if env.JSON {
-			return env.printJSON(ceremonyEnd{Phase: 2})
+			return env.PrintJSON(ceremonyEnd{Phase: 2})
 		}
-		return errors.Join(env.printf("phase 1 has ended, "), printCeremonyProgress(env, dir, now))
+		return errors.Join(env.Printf("phase 1 has ended, "), printCeremonyProgress(env, dir, now))
 	}
 	v := setup.Verifier()
 	if env.JSON {
-		return env.printJSON(ceremonyEnd{Setup: v.Digest()})
+		return env.PrintJSON(ceremonyEnd{Setup: v.Digest()})
 	}
-	return env.printf("the ceremony has ended: setup %s\n  %s\n", v.Digest(),
+	return env.Printf("the ceremony has ended: setup %s\n  %s\n", v.Digest(),
 		filepath.Join(dir, ceremony.SetupFolder, opening.VerifyingFile))
 }
 

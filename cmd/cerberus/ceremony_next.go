@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"time"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/proofs/ceremony"
 )
@@ -81,12 +82,12 @@ func ceremonyProgress(dir string, now time.Time) (string, error) {
 }
 
 // printCeremonyProgress prints the state and the next step of the ceremony in dir.
-func printCeremonyProgress(env *Env, dir string, now time.Time) error {
+func printCeremonyProgress(env *cli.Env, dir string, now time.Time) error {
 	text, err := ceremonyProgress(dir, now)
 	if err != nil {
 		return err
 	}
-	return env.printf("%s\n", text)
+	return env.Printf("%s\n", text)
 }
 
 // ceremonyRefusal adds the next step to an error about the ceremony in dir, and gives it its exit

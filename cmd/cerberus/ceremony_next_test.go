@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/proofs/ceremony"
 )
@@ -16,7 +18,7 @@ import (
 // that the phase failed, and how to go on.
 func TestLateCeremonyNamesTheNextStep(t *testing.T) {
 	var out bytes.Buffer
-	env := &Env{Streams: Streams{out: &out, err: &out}}
+	env := &cli.Env{Streams: cli.Streams{Out: &out, Err: &out}}
 	start, value := time.Date(2021, 1, 1, 0, 0, 0, 0, time.UTC), strings.Repeat("5a", 32)
 	home := t.TempDir()
 	for parties, next := range map[int]string{2: "begin again", 3: "--from"} {
@@ -42,11 +44,11 @@ func TestLateCeremonyNamesTheNextStep(t *testing.T) {
 			}
 		}
 		for command, want := range map[string]int{
-			"contribute": exitRefused, "finish --value " + value: exitRefused, "verify": exitOK,
+			"contribute": gateway.KindRefused.ExitCode(), "finish --value " + value: gateway.KindRefused.ExitCode(), "verify": 0,
 		} {
 			out.Reset()
 			args := append(strings.Fields("ceremony "+command), dir, "--home", home)
-			code := run(t.Context(), args, Streams{out: &out, err: &out})
+			code := runCommand(t, args, &out)
 			if text := out.String(); code != want || !strings.Contains(text, next) ||
 				!strings.Contains(text, " failed at 2021-") || strings.Contains(text, "is open") {
 				t.Errorf("%d parties, %s: exit %d\n%s", parties, command, code, text)

@@ -3,12 +3,16 @@ package main
 import (
 	"bytes"
 	"crypto/rand"
+	"io"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/spf13/cobra"
+
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/proofs/ceremony"
 )
@@ -32,7 +36,7 @@ func TestCeremonyEndsInASetup(t *testing.T) {
 	}
 	clock := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	var out bytes.Buffer
-	env := &Env{Streams: Streams{out: &out, err: &out}}
+	env := &cli.Env{Streams: cli.Streams{Out: &out, Err: &out}}
 	err := beginCeremony(t.Context(), env, folder, ceremonyFlags{
 		rules:     ceremony.Rules{Size: 16, Beacon: "a public value"},
 		operators: []string{parties[0].Address().String()},
@@ -58,8 +62,8 @@ func TestCeremonyEndsInASetup(t *testing.T) {
 	for _, args := range [][]string{
 		{"ceremony", "verify", folder}, {"setup", "trust", key}, {"setup", "list"},
 	} {
-		code := run(t.Context(), append(args, "--home", home), Streams{out: &out, err: &out})
-		if code != exitOK {
+		code := runCommand(t, append(args, "--home", home), &out)
+		if code != 0 {
 			t.Fatalf("%v: %d\n%s", args, code, &out)
 		}
 	}
@@ -77,4 +81,15 @@ func TestCeremonyEndsInASetup(t *testing.T) {
 			t.Errorf("%q is missing in\n%s", want, text)
 		}
 	}
+}
+
+// runCommand executes a command line of this package, and returns its exit code.
+func runCommand(t *testing.T, args []string, out io.Writer) int {
+	t.Helper()
+	root := &cobra.Command{Use: "cerberus"}
+	env := cli.NewEnv(root, cli.Streams{Out: out, Err: out}, "")
+	root.AddCommand(newCeremony(env), newSetup(env))
+	env.Prepare(root)
+
+	return cli.Run(t.Context(), root, args)
 }

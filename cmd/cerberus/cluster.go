@@ -12,6 +12,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
 	"github.com/cerberus-host/cerberus/host/config"
@@ -41,7 +42,7 @@ requires the admin role. With --founding the token is created offline and shared
 by all founding nodes of a new cluster. It becomes invalid once that cluster
 exists.`
 
-func newCluster(env *Env) *cobra.Command {
+func newCluster(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "cluster", Short: "Manage a cluster's nodes, limits and upgrades",
 		Example: "  cerberus cluster nodes\n" +
@@ -79,11 +80,11 @@ type nodeRow struct {
 	Setup string `json:"setup"`
 }
 
-func newClusterNodes(env *Env) *cobra.Command {
+func newClusterNodes(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "nodes", Short: "List the nodes of the cluster", Args: cobra.NoArgs,
 		Example: "  cerberus cluster nodes",
-		RunE: env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+		RunE: env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 			nodes, err := conn.Nodes(ctx)
 			if err != nil {
 				return err
@@ -92,7 +93,7 @@ func newClusterNodes(env *Env) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			conn.progress.done()
+			conn.Progress.Done()
 			rows := make([]nodeRow, 0, len(nodes))
 			for _, n := range nodes {
 				row := newNodeRow(n)
@@ -100,9 +101,9 @@ func newClusterNodes(env *Env) *cobra.Command {
 				rows = append(rows, row)
 			}
 			if env.JSON {
-				return env.printJSON(rows)
+				return env.PrintJSON(rows)
 			}
-			t := newTable("node", "endpoint", "state", "raft", "roles", "region (declared)", "tasks",
+			t := cli.NewTable("node", "endpoint", "state", "raft", "roles", "region (declared)", "tasks",
 				"speed", "works for", "setup")
 			for _, r := range rows {
 				state := "silent"
@@ -112,11 +113,11 @@ func newClusterNodes(env *Env) *cobra.Command {
 				t.Row(r.Address, r.Endpoint, state, r.Raft, strings.Join(r.Roles, ","), r.Region,
 					r.Running, r.Speed, r.worksFor(), r.Setup)
 			}
-			return t.print(env)
+			return t.Print(env)
 		}),
 	}
-	env.addWait(c)
-	env.addStale(c)
+	env.AddWait(c)
+	env.AddStale(c)
 	return c
 }
 
@@ -161,7 +162,7 @@ func newNodeRow(n *cerberusv1.Node) nodeRow {
 	return r
 }
 
-func newClusterToken(env *Env) *cobra.Command {
+func newClusterToken(env *cli.Env) *cobra.Command {
 	var (
 		founding bool
 		life     time.Duration
@@ -185,14 +186,14 @@ func newClusterToken(env *Env) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+		return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 			if err := conn.AddToken(ctx, token.Digest(), wanted, life); err != nil {
 				return err
 			}
 			return writeToken(env, args[0], token)
 		})(c, nil)
 	}
-	env.addWait(c)
+	env.AddWait(c)
 	c.Flags().BoolVar(&founding, "founding", false,
 		"create the shared token for a new cluster's first nodes")
 	c.Flags().DurationVar(&life, "life", time.Hour, "how long the token is valid")
@@ -217,33 +218,33 @@ func nodeRoles(words []string) (client.NodeRoles, error) {
 }
 
 // writeToken makes a new file that only its owner may read.
-func writeToken(env *Env, path string, token form.Token) error {
+func writeToken(env *cli.Env, path string, token form.Token) error {
 	if err := userfile.Create(path, []byte(token.Text()+"\n"), 0o600); err != nil {
 		return err
 	}
 	if env.JSON {
-		return env.printJSON(map[string]string{"file": path})
+		return env.PrintJSON(map[string]string{"file": path})
 	}
-	return env.printf("wrote %s: keep it secret, because it admits a node to the cluster\n", path)
+	return env.Printf("wrote %s: keep it secret, because it admits a node to the cluster\n", path)
 }
 
-func newClusterTransfer(env *Env) *cobra.Command {
+func newClusterTransfer(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "transfer [NODE]",
 		Short:   "Transfer leadership to another voter",
 		Example: "  cerberus cluster transfer 0x31…aa",
-		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: env.completeNodes,
-		RunE: withNode(env, func(ctx context.Context, conn *Conn, node abi.Address) error {
+		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: env.CompleteNodes,
+		RunE: withNode(env, func(ctx context.Context, conn *cli.Conn, node abi.Address) error {
 			return conn.TransferLeadership(ctx, node)
 		}),
 	}
-	env.addWait(c)
+	env.AddWait(c)
 	return c
 }
 
 // withNode makes the body of a command about one node, the zero address if none is named.
 func withNode(
-	env *Env, body func(ctx context.Context, conn *Conn, node abi.Address) error,
+	env *cli.Env, body func(ctx context.Context, conn *cli.Conn, node abi.Address) error,
 ) func(*cobra.Command, []string) error {
 	return func(c *cobra.Command, args []string) error {
 		var node abi.Address
@@ -253,7 +254,7 @@ func withNode(
 				return usage.Wrap(err)
 			}
 		}
-		return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+		return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 			return body(ctx, conn, node)
 		})(c, nil)
 	}

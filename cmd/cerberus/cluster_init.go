@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/setups"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
@@ -33,20 +34,20 @@ type clusterFiles struct {
 	Setup     abi.Digest  `json:"setup"`
 }
 
-func newClusterInit(env *Env) *cobra.Command {
+func newClusterInit(env *cli.Env) *cobra.Command {
 	return &cobra.Command{
 		Use: "init DIR", Short: "Create the token and proving setup of a new cluster",
 		Example: "  cerberus cluster init cluster",
 		Long:    clusterInitLong, Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			return env.WithStore(func(_ context.Context, conn *Conn, _ []string) error {
+			return env.WithStore(func(_ context.Context, conn *cli.Conn, _ []string) error {
 				return initCluster(c.Context(), env, conn, args[0])
 			})(c, nil)
 		},
 	}
 }
 
-func initCluster(ctx context.Context, env *Env, conn *Conn, dir string) error {
+func initCluster(ctx context.Context, env *cli.Env, conn *cli.Conn, dir string) error {
 	if err := userfile.CheckEmptyDir(dir); err != nil {
 		return err
 	}
@@ -62,8 +63,8 @@ func initCluster(ctx context.Context, env *Env, conn *Conn, dir string) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return usage.Wrap(fmt.Errorf("create directory: %w", err))
 	}
-	setup, err := setups.Create(ctx, conn.Client, f.SetupDir, conn.progress.steps)
-	conn.progress.done()
+	setup, err := setups.Create(ctx, conn.Client, f.SetupDir, conn.Progress.Steps)
+	conn.Progress.Done()
 	if err != nil {
 		return err
 	}
@@ -72,9 +73,9 @@ func initCluster(ctx context.Context, env *Env, conn *Conn, dir string) error {
 		return err
 	}
 	if env.JSON {
-		return env.printJSON(f)
+		return env.PrintJSON(f)
 	}
-	return env.printf("wrote %s, which is secret, and the operator setup %s\n"+
+	return env.Printf("wrote %s, which is secret, and the operator setup %s\n"+
 		"copy %s to every node, and start each with:\n"+
 		"  --token-file %[1]s --setup-dir %[2]s --admins %[4]s\n"+
 		"this client trusts the setup; other clients that trust you run:\n"+

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/health"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -24,15 +25,15 @@ The command warns of every Brain, library, seal, study and setup that the remova
 breaks or leaves with too few copies or members. Use --dry-run to see the
 warnings first.`
 
-func newClusterRemove(env *Env) *cobra.Command {
+func newClusterRemove(env *cli.Env) *cobra.Command {
 	var dryRun, force bool
 	c := &cobra.Command{
 		Use: "remove NODE", Short: "Remove a node and reassign its tasks", Long: clusterRemoveLong,
 		Example: "  cerberus cluster remove 0x31…aa --dry-run\n" +
 			"  cerberus cluster remove 0x31…aa",
-		Args: cobra.ExactArgs(1), ValidArgsFunction: env.completeNodes,
+		Args: cobra.ExactArgs(1), ValidArgsFunction: env.CompleteNodes,
 	}
-	c.RunE = withNode(env, func(ctx context.Context, conn *Conn, node abi.Address) error {
+	c.RunE = withNode(env, func(ctx context.Context, conn *cli.Conn, node abi.Address) error {
 		// The node that answers may be the one that leaves, so it is asked beforehand.
 		warnings, err := removalWarnings(ctx, conn, node, force)
 		if err != nil {
@@ -48,19 +49,19 @@ func newClusterRemove(env *Env) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		conn.progress.done()
+		conn.Progress.Done()
 		if env.JSON {
-			return env.printJSON(map[string]any{"removed": !dryRun, "warnings": warnings})
+			return env.PrintJSON(map[string]any{"removed": !dryRun, "warnings": warnings})
 		}
 		for _, w := range warnings {
-			fmt.Fprintf(env.err, "warning: without this node, %s\n", w)
+			fmt.Fprintf(env.Err, "warning: without this node, %s\n", w)
 		}
 		if dryRun {
-			return env.printf("nothing was changed\n")
+			return env.Printf("nothing was changed\n")
 		}
 		return nil
 	})
-	env.addWait(c)
+	env.AddWait(c)
 	c.Flags().BoolVar(&dryRun, "dry-run", false, "print the warnings and change nothing")
 	c.Flags().BoolVar(&force, "force", false, "do not wait for the node to hand over its blobs")
 	return c
@@ -68,7 +69,7 @@ func newClusterRemove(env *Env) *cobra.Command {
 
 // removalWarnings describes the risks that the removal of a node adds or changes.
 func removalWarnings(
-	ctx context.Context, conn *Conn, node abi.Address, force bool,
+	ctx context.Context, conn *cli.Conn, node abi.Address, force bool,
 ) ([]string, error) {
 	nodes, err := conn.Nodes(ctx)
 	if err != nil {

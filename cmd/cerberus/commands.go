@@ -1,6 +1,10 @@
 package main
 
-import "github.com/spf13/cobra"
+import (
+	"github.com/spf13/cobra"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
+)
 
 // The titles under which the help lists the commands.
 const (
@@ -19,7 +23,7 @@ type command struct {
 	// group is a title in the parent's help, or empty.
 	group string
 	// build returns the command with its flags and subcommands.
-	build func(*Env) *cobra.Command
+	build func(*cli.Env) *cobra.Command
 }
 
 // commands returns the table of commands. The groups appear in the help in this order.
@@ -72,14 +76,14 @@ func commands() []command {
 		{build: newBench},
 		{build: newPipe},
 		{build: newList},
-		{build: newSandboxCompile},
+		{build: cli.NewSandboxCompile},
 		{build: newRenderTemplate},
 		{build: newReadParquet},
 	}
 }
 
 // verify returns "cerberus verify", which tries the other packages' kinds of files in this order.
-func verify(env *Env) *cobra.Command {
+func verify(env *cli.Env) *cobra.Command {
 	return newVerify(env,
 		CheckpointVerifier(), ReceiptVerifier(), ResultVerifier(), PlacementVerifier())
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/host/runtime"
 	"github.com/cerberus-host/cerberus/internal/compileonce"
 )
@@ -24,7 +25,7 @@ func mainOnce() {
 		!strings.HasPrefix(os.Getenv("HF_ENDPOINT"), "http://127.0.0.1:") {
 		_ = os.Setenv("HF_HUB_OFFLINE", "1")
 	}
-	if len(os.Args) < 2 || os.Args[1] != sandboxCompile || os.Getenv(compilesItself) != "" {
+	if len(os.Args) < 2 || os.Args[1] != cli.SandboxCompile || os.Getenv(compilesItself) != "" {
 		main()
 		return
 	}
@@ -52,7 +53,7 @@ func newSandbox(t *testing.T) *runtime.Runtime {
 		t.Fatal(err)
 	}
 	sandbox, err := runtime.New(t.Context(), runtime.Config{
-		Compiler: []string{program, sandboxCompile},
+		Compiler: []string{program, cli.SandboxCompile},
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -20,7 +21,7 @@ memory. It requires the admin role, and works without a leader.
 
 If --node lists several nodes, the first one that answers is profiled.`
 
-func newDebug(env *Env) *cobra.Command {
+func newDebug(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "debug", Short: "Collect profiles and support bundles (admins)", Args: cobra.NoArgs,
 		Example: "  cerberus debug bundle support.zip",
@@ -29,7 +30,7 @@ func newDebug(env *Env) *cobra.Command {
 	return c
 }
 
-func newDebugProfile(env *Env) *cobra.Command {
+func newDebugProfile(env *cli.Env) *cobra.Command {
 	kinds := map[string]cerberusv1.ProfileKind{
 		"cpu":       cerberusv1.ProfileKind_PROFILE_KIND_CPU,
 		"heap":      cerberusv1.ProfileKind_PROFILE_KIND_HEAP,
@@ -48,7 +49,7 @@ func newDebugProfile(env *Env) *cobra.Command {
 			if err := checkAbsent(args[1]); err != nil {
 				return err
 			}
-			return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+			return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 				profile, node, err := conn.Profile(ctx, kind, duration)
 				if err != nil {
 					return err
@@ -57,9 +58,9 @@ func newDebugProfile(env *Env) *cobra.Command {
 					return err
 				}
 				if env.JSON {
-					return env.printJSON(map[string]any{"file": args[1], "node": node, "bytes": len(profile)})
+					return env.PrintJSON(map[string]any{"file": args[1], "node": node, "bytes": len(profile)})
 				}
-				return env.printf("wrote the %s profile of node %s to %s\n", args[0], node, args[1])
+				return env.Printf("wrote the %s profile of node %s to %s\n", args[0], node, args[1])
 			})(c, nil)
 		},
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/encoding/protojson"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
 	"github.com/cerberus-host/cerberus/internal/redact"
@@ -33,7 +34,7 @@ Brains and tasks, so read it before you publish it.`
 // bundleNodeTimeout bounds the calls to one node, so that a frozen one does not stop the others.
 const bundleNodeTimeout = 30 * time.Second
 
-func newDebugBundle(env *Env) *cobra.Command {
+func newDebugBundle(env *cli.Env) *cobra.Command {
 	return &cobra.Command{
 		Use: "bundle FILE.zip", Short: "Write a support bundle without secrets",
 		Example: "  cerberus debug bundle support.zip",
@@ -51,12 +52,12 @@ func newDebugBundle(env *Env) *cobra.Command {
 				return err
 			}
 			if env.JSON {
-				return env.printJSON(map[string]any{"file": args[0], "bytes": len(data), "errors": b.errors})
+				return env.PrintJSON(map[string]any{"file": args[0], "bytes": len(data), "errors": b.errors})
 			}
 			for _, text := range b.errors {
-				fmt.Fprintf(env.err, "not collected: %s\n", text)
+				fmt.Fprintf(env.Err, "not collected: %s\n", text)
 			}
-			return env.printf("wrote %s (%d files, %s)\n", args[0], len(b.files), display.Kilobytes(int64(len(data))))
+			return env.Printf("wrote %s (%d files, %s)\n", args[0], len(b.files), display.Kilobytes(int64(len(data))))
 		},
 	}
 }
@@ -82,15 +83,15 @@ func (b *supportBundle) fail(part string, err error) {
 	b.errors = append(b.errors, string(redact.Text(text, os.Environ())))
 }
 
-func collectBundle(ctx context.Context, env *Env) *supportBundle {
+func collectBundle(ctx context.Context, env *cli.Env) *supportBundle {
 	b := &supportBundle{errors: []string{}}
 	b.addText("client.txt", fmt.Appendf(nil, "cerberus %s, %s, %s/%s\ntime: %s\nnodes: %s\n", env.Version,
 		runtime.Version(), runtime.GOOS, runtime.GOARCH, time.Now().UTC().Format(time.RFC3339),
-		strings.ReplaceAll(env.node, ",", " ")))
+		strings.ReplaceAll(env.Node, ",", " ")))
 
 	var findings bytes.Buffer
 	silent := *env
-	silent.out, silent.err, silent.JSON, silent.quiet = &findings, io.Discard, true, true
+	silent.Out, silent.Err, silent.JSON, silent.Quiet = &findings, io.Discard, true, true
 	doctor := newDoctor(&silent)
 	doctor.SetArgs([]string{"--no-question"}) // a bundle runs no task
 	doctor.SilenceErrors, doctor.SilenceUsage = true, true
@@ -100,9 +101,9 @@ func collectBundle(ctx context.Context, env *Env) *supportBundle {
 	}
 	b.addText("doctor.json", findings.Bytes())
 
-	for i, address := range strings.Split(env.node, ",") {
+	for i, address := range strings.Split(env.Node, ",") {
 		one := silent
-		one.node = strings.TrimSpace(address)
+		one.Node = strings.TrimSpace(address)
 		dir := fmt.Sprintf("node%d/", i+1)
 		if err := collectNode(ctx, &one, b, dir); err != nil {
 			b.fail(dir, err)
@@ -115,14 +116,14 @@ func collectBundle(ctx context.Context, env *Env) *supportBundle {
 }
 
 // collectNode adds the files of the single node in g.node, up to the first error.
-func collectNode(ctx context.Context, env *Env, b *supportBundle, dir string) (err error) {
+func collectNode(ctx context.Context, env *cli.Env, b *supportBundle, dir string) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, bundleNodeTimeout)
 	defer cancel()
-	conn, err := env.open(ctx)
+	conn, err := env.Open(ctx)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, conn.close(ctx)) }()
+	defer func() { err = errors.Join(err, conn.Shutdown(ctx)) }()
 	status, err := conn.Connect(ctx, false)
 	if err != nil {
 		return err

@@ -17,6 +17,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/modules"
 	"github.com/cerberus-host/cerberus/cmd/internal/setups"
 	"github.com/cerberus-host/cerberus/host"
@@ -49,10 +50,10 @@ line of JSON when it is ready, and stops when that program or its input ends.
 
 The other flags are the settings of "cerberus node".`
 
-func newDev(env *Env) *cobra.Command {
+func newDev(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:         "dev",
-		Annotations: usualFlags("model", "brains", "data-dir", "listen", "setup-dir", "attached"),
+		Annotations: cli.UsualFlags("model", "brains", "data-dir", "listen", "setup-dir", "attached"),
 		Short:       "Run a local development node with the shipped Brains",
 		Example: "  cerberus dev\n" +
 			"  cerberus dev --model HuggingFaceTB/SmolLM2-135M-Instruct\n" +
@@ -79,12 +80,12 @@ func newDev(env *Env) *cobra.Command {
 }
 
 // attach makes the command end with the parent process or with standard input, and print JSON.
-func attach(env *Env, c *cobra.Command) context.CancelFunc {
-	ctx, cancel := withParent(c.Context())
+func attach(env *cli.Env, c *cobra.Command) context.CancelFunc {
+	ctx, cancel := cli.WithParent(c.Context())
 	c.SetContext(ctx)
 	env.JSON = true
 	go func() {
-		_, _ = io.Copy(io.Discard, env.in) // an error ends the input too
+		_, _ = io.Copy(io.Discard, env.In) // an error ends the input too
 		cancel()
 	}()
 	return cancel
@@ -92,7 +93,7 @@ func attach(env *Env, c *cobra.Command) context.CancelFunc {
 
 // runDev starts the node, registers the Brains of a directory and the models, and waits.
 func runDev(
-	env *Env, c *cobra.Command, flags *nodeFlags, brains string, sources []string,
+	env *cli.Env, c *cobra.Command, flags *nodeFlags, brains string, sources []string,
 ) (err error) {
 	scratch, err := os.MkdirTemp("", "cerberus-dev-")
 	if err != nil {
@@ -103,13 +104,13 @@ func runDev(
 	if err != nil {
 		return err
 	}
-	started := env.markStarting(cfg.Listen)
+	started := env.MarkStarting(cfg.Listen)
 	defer started()
 	shipped, err := readBrains(brains, len(sources) > 0)
 	if err != nil {
 		return err
 	}
-	err = env.WithStore(func(_ context.Context, conn *Conn, _ []string) error {
+	err = env.WithStore(func(_ context.Context, conn *cli.Conn, _ []string) error {
 		cfg.Admins = append(cfg.Admins, conn.Address())
 		cfg.SealsOf = append(cfg.SealsOf, conn.Address())
 		return nil
@@ -156,15 +157,15 @@ func runDev(
 // meet pins the node's cluster for the user's client, in place of the last one at this address. If
 // dev generated the setup, the client also accepts this cluster's proofs under it.
 func meet(
-	ctx context.Context, env *Env, node string, setup *opening.Setup, generated bool,
+	ctx context.Context, env *cli.Env, node string, setup *opening.Setup, generated bool,
 ) (err error) {
 	own := *env
-	own.node, own.AcceptNew, own.wait = node, true, 0
-	conn, err := own.openReady(ctx)
+	own.Node, own.AcceptNew, own.Wait = node, true, 0
+	conn, err := own.OpenReady(ctx)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, conn.close(ctx)) }()
+	defer func() { err = errors.Join(err, conn.Shutdown(ctx)) }()
 	if !generated {
 		return nil
 	}
@@ -178,15 +179,15 @@ func meet(
 // devSetup returns the setup in the configured folder or, if none was named, the development
 // setup under --home, which it makes once.
 func devSetup(
-	ctx context.Context, env *Env, cfg config.Config, generated bool,
+	ctx context.Context, env *cli.Env, cfg config.Config, generated bool,
 ) (*opening.Setup, error) {
 	if !generated {
 		return setups.Load(cfg.SetupDir)
 	}
-	p := newProgress(env)
-	defer p.done()
+	p := cli.NewProgress(env)
+	defer p.Done()
 	setup, err := opening.LoadDevelopment(ctx,
-		filepath.Join(env.Home, "cache", "development-setup"), setups.Size, p.steps)
+		filepath.Join(env.Home, "cache", "development-setup"), setups.Size, p.Steps)
 	if err != nil {
 		return nil, fmt.Errorf("development setup: %w", err)
 	}
@@ -222,7 +223,7 @@ func devConfig(
 
 // announce tells that the node is ready: people in words, scripts in one JSON object.
 func announce(
-	env *Env, c *cobra.Command, n *host.Node, dataDir string, list []devBrain, setup *opening.Setup,
+	env *cli.Env, c *cobra.Command, n *host.Node, dataDir string, list []devBrain, setup *opening.Setup,
 	generated bool,
 ) error {
 	url := nodeURL(n)
@@ -234,17 +235,17 @@ func announce(
 	if env.JSON {
 		ready := map[string]any{"node": url, "data_dir": dataDir, "brains": list, "setup": digest}
 		if attached, _ := c.Flags().GetBool("attached"); !attached {
-			return env.printJSON(ready)
+			return env.PrintJSON(ready)
 		}
 		line, err := json.Marshal(ready)
 		if err != nil {
 			return fmt.Errorf("write output: %w", err)
 		}
-		return env.printf("%s\n", line)
+		return env.Printf("%s\n", line)
 	}
 	var b strings.Builder
 	fmt.Fprintf(&b, "node listens on %s, data in %s\n", url, dataDir)
-	if env.brief() {
+	if env.Brief() {
 		names := make([]string, len(list))
 		for i, brain := range list {
 			names[i] = brain.Name
@@ -265,7 +266,7 @@ func announce(
 	if c.Flags().Changed("home") {
 		try = fmt.Sprintf("--home %q %s", env.Home, try)
 	}
-	return env.printf("%stry:  cerberus %s\n", b.String(), try)
+	return env.Printf("%stry:  cerberus %s\n", b.String(), try)
 }
 
 // firstCommand returns a command to try with these Brains. A foreign setup is a development setup

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/modules"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/host/identity"
@@ -50,7 +51,7 @@ func readBrains(dir string, mayBeEmpty bool) ([]plugins.Brain, error) {
 func registerAll(
 	ctx context.Context, node string, key *identity.Key, brains []plugins.Brain, replace bool,
 ) (out []devBrain, err error) {
-	sandbox, err := runtime.New(ctx, runtime.Config{Compiler: compilerCommand()})
+	sandbox, err := runtime.New(ctx, runtime.Config{Compiler: cli.CompilerCommand()})
 	if err != nil {
 		return nil, fmt.Errorf("open sandbox: %w", err)
 	}

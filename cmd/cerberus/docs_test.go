@@ -11,6 +11,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 )
 
 // TestDocumentedCommands: every command line of the documents has a command and flags that
@@ -64,7 +65,7 @@ func commandLines(page string) []string {
 func checkCommand(line string) error {
 	// Variables in capitals stand for addresses.
 	line = regexp.MustCompile(`\$[A-Z_]+`).ReplaceAllString(line, abi.Address{1}.String())
-	c, rest, err := newRoot(Streams{}).Find(shellWords(line)[1:])
+	c, rest, err := newRoot(cli.Streams{}).Find(shellWords(line)[1:])
 	if err != nil {
 		return err
 	}

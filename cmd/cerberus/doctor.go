@@ -13,6 +13,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/fhe/native/kernel"
@@ -33,7 +34,7 @@ const (
 	electionWait = 3 * time.Second
 )
 
-func newDoctor(env *Env) *cobra.Command {
+func newDoctor(env *cli.Env) *cobra.Command {
 	var noQuestion bool
 	var maxPrice string
 	c := &cobra.Command{
@@ -58,7 +59,7 @@ func newDoctor(env *Env) *cobra.Command {
 	c.Flags().BoolVar(&noQuestion, "no-question", false, "do not ask a sample question")
 	c.Flags().StringVar(&maxPrice, "max-price", "0",
 		"`units` to pay at most for the question to each of your own seals")
-	env.addAccept(c)
+	env.AddAccept(c)
 	return c
 }
 
@@ -116,9 +117,9 @@ func (f *findings) err() error {
 	return fmt.Errorf("%d of %d checks failed: %w", failed, len(*f), first)
 }
 
-func (f *findings) print(env *Env) error {
+func (f *findings) print(env *cli.Env) error {
 	if env.JSON {
-		return env.printJSON(f)
+		return env.PrintJSON(f)
 	}
 	for _, k := range *f {
 		mark := "ok"
@@ -130,7 +131,7 @@ func (f *findings) print(env *Env) error {
 		case k.Skipped:
 			mark = "skip"
 		}
-		if err := env.printf("%-4s  %-12s %s\n", mark, k.Check, k.Detail); err != nil {
+		if err := env.Printf("%-4s  %-12s %s\n", mark, k.Check, k.Detail); err != nil {
 			return err
 		}
 	}
@@ -138,46 +139,46 @@ func (f *findings) print(env *Env) error {
 }
 
 // diagnose runs the checks. Without ask it changes nothing in the cluster.
-func diagnose(ctx context.Context, env *Env, ask bool, maxPrice typed.Amount) (out findings) {
-	conn, err := env.open(ctx)
+func diagnose(ctx context.Context, env *cli.Env, ask bool, maxPrice typed.Amount) (out findings) {
+	conn, err := env.Open(ctx)
 	if !out.add("store", err, env.Home) {
 		return out
 	}
-	if _, saved := conn.store.(*client.DirStore); !saved {
-		out.warn("home", memoryNotice)
+	if _, saved := conn.Store.(*client.DirStore); !saved {
+		out.warn("home", cli.MemoryNotice)
 	}
 	list, err := conn.Keys()
 	out.add("keys", err, fmt.Sprintf("%d secret keys", len(list)))
 	out.add("identity", nil, conn.Address().String())
 	path, err := kernel.Detect()
 	out.add("kernels", err, string(path)+" on this machine")
-	out.fail("close", conn.close(ctx))
+	out.fail("close", conn.Shutdown(ctx))
 
 	reached := reachAfterElection(ctx, env, &out)
 	if len(reached) == 0 {
 		return out
 	}
 	// The rest goes through one node, a ready one if there is any.
-	via := reached[max(0, slices.IndexFunc(reached, func(r NodeContact) bool {
-		return r.status.GetReady()
+	via := reached[max(0, slices.IndexFunc(reached, func(r cli.NodeContact) bool {
+		return r.Status.GetReady()
 	}))]
 	one := *env
-	one.node, one.wait, one.waitGiven = via.url, statusTimeout, true // an outage is a finding
-	if conn, err = one.open(ctx); err == nil {
-		defer func() { out.fail("close", conn.close(ctx)) }()
+	one.Node, one.Wait, one.WaitGiven = via.URL, cli.StatusTimeout, true // an outage is a finding
+	if conn, err = one.Open(ctx); err == nil {
+		defer func() { out.fail("close", conn.Shutdown(ctx)) }()
 		_, err = conn.Connect(ctx, false)
 	}
-	if !out.add("node", err, via.url+" answers, version "+via.status.GetVersion()) {
+	if !out.add("node", err, via.URL+" answers, version "+via.Status.GetVersion()) {
 		return out
 	}
-	if brains := out.checkCluster(ctx, conn, via, reached); via.status.GetReady() {
+	if brains := out.checkCluster(ctx, conn, via, reached); via.Status.GetReady() {
 		switch {
 		case !ask:
 			out.skip("question", "--no-question is set")
 		case out.err() != nil:
 			out.skip("question", "another check failed")
 		default:
-			out.checkQuestions(ctx, &one, conn, via.status.GetSetup(), brains, maxPrice)
+			out.checkQuestions(ctx, &one, conn, via.Status.GetSetup(), brains, maxPrice)
 		}
 	}
 	return out
@@ -185,10 +186,10 @@ func diagnose(ctx context.Context, env *Env, ask bool, maxPrice typed.Amount) (o
 
 // reachAfterElection is [reach], which it repeats once if a node is not ready: the leader
 // may have failed a moment ago.
-func reachAfterElection(ctx context.Context, env *Env, out *findings) []NodeContact {
+func reachAfterElection(ctx context.Context, env *cli.Env, out *findings) []cli.NodeContact {
 	before := len(*out)
 	reached := reach(ctx, env, out)
-	if !slices.ContainsFunc(reached, func(c NodeContact) bool { return !c.status.GetReady() }) {
+	if !slices.ContainsFunc(reached, func(c cli.NodeContact) bool { return !c.Status.GetReady() }) {
 		return reached
 	}
 	select {
@@ -201,8 +202,8 @@ func reachAfterElection(ctx context.Context, env *Env, out *findings) []NodeCont
 }
 
 // reach asks each of the client's addresses for its status, and returns those that answer.
-func reach(ctx context.Context, env *Env, out *findings) (reached []NodeContact) {
-	addresses := strings.Split(env.node, ",")
+func reach(ctx context.Context, env *cli.Env, out *findings) (reached []cli.NodeContact) {
+	addresses := strings.Split(env.Node, ",")
 	var first error
 	for _, a := range addresses {
 		c, err := env.Contact(ctx, strings.TrimSpace(a))
@@ -233,11 +234,11 @@ func withAdvice(err error, advice string) error {
 // checkCluster checks the nodes and the replicated state, and returns the Brains. Without a ready
 // node it checks only the nodes that answered.
 func (f *findings) checkCluster(
-	ctx context.Context, conn *Conn, via NodeContact, reached []NodeContact,
+	ctx context.Context, conn *cli.Conn, via cli.NodeContact, reached []cli.NodeContact,
 ) []*cerberusv1.Brain {
 	var nodes []*cerberusv1.Node
 	var nodesErr error
-	if via.status.GetReady() {
+	if via.Status.GetReady() {
 		nodes, nodesErr = heardNodes(ctx, conn)
 	}
 	reports := nodeReports(reached, nodes, time.Now())
@@ -245,7 +246,7 @@ func (f *findings) checkCluster(
 	f.add("clock", err, "all within "+clockMax.String()+" of each other")
 	text, err := checkDisks(reports)
 	f.add("disk", err, text)
-	if tables := via.status.GetTables(); len(tables) > 0 {
+	if tables := via.Status.GetTables(); len(tables) > 0 {
 		text, err := checkTables(tables)
 		f.add("tables", err, text)
 	}
@@ -259,7 +260,7 @@ func (f *findings) checkCluster(
 	cuts := findCuts(reports)
 	f.fail("links", cuts.check(nodes, reached))
 	f.add("ready", checkReady(reports), "every node that answers takes tasks")
-	if !via.status.GetReady() {
+	if !via.Status.GetReady() {
 		return nil
 	}
 	brains, empty, err := conn.Slots(ctx)
@@ -279,10 +280,10 @@ func (f *findings) checkCluster(
 		return brains
 	}
 	f.checkMiners(ctx, conn, nodes, brains)
-	f.add("level", nil, newLevels(via.status, nodes).text())
+	f.add("level", nil, newLevels(via.Status, nodes).text())
 	text, err = checkVoters(nodes, cuts)
 	f.add("voters", err, text)
-	text, err = checkSetups(via.status.GetSetup(), nodes)
+	text, err = checkSetups(via.Status.GetSetup(), nodes)
 	f.add("setup", err, text)
 	f.checkState(ctx, conn, nodes, trueOffset)
 	return brains

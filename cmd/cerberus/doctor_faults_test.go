@@ -1,10 +1,8 @@
 package main
 
 import (
-	"context"
 	"net"
 	"net/http"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -13,13 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/hosttest"
 	"github.com/cerberus-host/cerberus/internal/slowtest"
-	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
-	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
 )
 
 // The tests in this file inject a fault into real nodes, and check that doctor names it and the
@@ -33,44 +27,6 @@ func TestSetTimeFromAWrongClock(t *testing.T) {
 	if code != exitRefused || !strings.Contains(stderr, "behind the cluster's; compare them") {
 		t.Errorf("exit code %d: %s", code, stderr)
 	}
-}
-
-// TestDoctorWaitsForAnElection checks that a leader's failure a moment ago is not reported as a
-// cluster without a leader.
-func TestDoctorWaitsForAnElection(t *testing.T) {
-	n := hosttest.Start(t, time.Now, nil)
-	var calls atomic.Int32
-	status, err := n.Admin.Nodes.GetStatus(t.Context(), &cerberusv1.GetStatusRequest{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	path, handler := cerberusv1connect.NewNodeServiceHandler(electing{status: status, calls: &calls})
-	mux := http.NewServeMux()
-	mux.Handle(path, handler)
-	server := httptest.NewServer(mux)
-	defer server.Close()
-	env := &Env{Home: t.TempDir(), node: server.URL}
-	var out findings
-	reached := reachAfterElection(t.Context(), env, &out)
-	if len(reached) != 1 || !reached[0].status.GetReady() || len(out) != 0 {
-		t.Errorf("reached %v with findings %v", reached, out)
-	}
-}
-
-// electing is a node that is ready from the second request for its status.
-type electing struct {
-	cerberusv1connect.UnimplementedNodeServiceHandler
-
-	status *cerberusv1.GetStatusResponse
-	calls  *atomic.Int32
-}
-
-func (e electing) GetStatus(
-	context.Context, *cerberusv1.GetStatusRequest,
-) (*cerberusv1.GetStatusResponse, error) {
-	status := proto.CloneOf(e.status)
-	status.Ready = e.calls.Add(1) > 1
-	return status, nil
 }
 
 // fillable returns an option under which a node's disk is full while the flag is set.
@@ -161,7 +117,7 @@ func TestDoctorFrozenAddress(t *testing.T) {
 	}
 }
 
-func findingOf(t *testing.T, list []finding, check string) finding {
+func findingOf(t *testing.T, list []reportedFinding, check string) reportedFinding {
 	t.Helper()
 	for _, k := range list {
 		if k.Check == check {
@@ -169,7 +125,7 @@ func findingOf(t *testing.T, list []finding, check string) finding {
 		}
 	}
 	t.Fatalf("no check %q in %+v", check, list)
-	return finding{}
+	return reportedFinding{}
 }
 
 func TestDoctorSetups(t *testing.T) {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/internal/health"
 	"github.com/cerberus-host/cerberus/internal/wording"
@@ -42,11 +43,11 @@ type nodeReport struct {
 
 // nodeReports returns the reports of the nodes that answered and of the other live members. The
 // members were listed at the time now.
-func nodeReports(reached []NodeContact, nodes []*cerberusv1.Node, now time.Time) []nodeReport {
+func nodeReports(reached []cli.NodeContact, nodes []*cerberusv1.Node, now time.Time) []nodeReport {
 	var reports []nodeReport
 	seen := make(map[string]bool)
 	for _, c := range reached {
-		s := c.status
+		s := c.Status
 		if seen[string(s.GetNodeAddress())] {
 			continue
 		}
@@ -56,9 +57,9 @@ func nodeReports(reached []NodeContact, nodes []*cerberusv1.Node, now time.Time)
 			DiskFreeBytes: s.GetDiskFreeBytes(), DiskFloorBytes: s.GetDiskFloorBytes(),
 		}
 		reports = append(reports, nodeReport{
-			NodeHealth: cmp.Or(s.GetHealth(), earlierRelease), offset: c.offset,
+			NodeHealth: cmp.Or(s.GetHealth(), earlierRelease), offset: c.Offset,
 			address:  s.GetNodeAddress(),
-			name:     nodeText(&cerberusv1.Node{Address: s.GetNodeAddress(), Endpoint: c.url}),
+			name:     nodeText(&cerberusv1.Node{Address: s.GetNodeAddress(), Endpoint: c.URL}),
 			unusable: !s.GetReady(), leaderless: len(s.GetLeaderAddress()) == 0,
 		})
 	}
@@ -304,7 +305,7 @@ func checkSetups(cluster *cerberusv1.Setup, nodes []*cerberusv1.Node) (string, e
 // heardNodes lists the nodes once the leader has a new heartbeat from each, or knows that it is
 // silent. A node counts as alive for some seconds after it fails, and under a new leader even if
 // it failed long ago.
-func heardNodes(ctx context.Context, conn *Conn) ([]*cerberusv1.Node, error) {
+func heardNodes(ctx context.Context, conn *cli.Conn) ([]*cerberusv1.Node, error) {
 	end := time.After(silentWait)
 	tick := time.NewTicker(heardPause)
 	defer tick.Stop()

@@ -77,10 +77,10 @@ func (p *patient) must(args ...string) string {
 }
 
 // doctor returns the findings of `cerberus doctor` and its exit code.
-func (p *patient) doctor(args ...string) ([]finding, int) {
+func (p *patient) doctor(args ...string) ([]reportedFinding, int) {
 	p.t.Helper()
 	stdout, stderr, code := p.run(append([]string{"doctor", "--json"}, args...)...)
-	var list []finding
+	var list []reportedFinding
 	if err := json.Unmarshal([]byte(stdout), &list); err != nil {
 		p.t.Fatalf("%v\n%s%s", err, stdout, stderr)
 	}
@@ -190,4 +190,10 @@ func corruptBlobs(t *testing.T, dataDir string) {
 	if err != nil || flipped == 0 {
 		t.Fatalf("corrupted %d blobs: %v", flipped, err)
 	}
+}
+
+// reportedFinding is an entry in the output of `cerberus doctor --json`.
+type reportedFinding struct {
+	Check, Detail        string
+	OK, Warning, Skipped bool
 }

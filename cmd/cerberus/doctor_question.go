@@ -14,6 +14,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/home"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/internal/phases"
@@ -33,7 +34,7 @@ var errBlocksOnly = errors.New("the model answers only whole blocks")
 // checkQuestions asks the cheapest free Brain, and each sealed Brain of the user that costs at most
 // maxPrice.
 func (f *findings) checkQuestions(
-	ctx context.Context, env *Env, conn *Conn, setup *cerberusv1.Setup, brains []*cerberusv1.Brain,
+	ctx context.Context, env *cli.Env, conn *cli.Conn, setup *cerberusv1.Setup, brains []*cerberusv1.Brain,
 	maxPrice typed.Amount,
 ) {
 	before := len(*f)
@@ -64,7 +65,7 @@ func (f *findings) checkQuestions(
 
 // checkQuestion asks a Brain a sample question, from encryption to decryption.
 func (f *findings) checkQuestion(
-	ctx context.Context, env *Env, conn *Conn, setup *cerberusv1.Setup, name string,
+	ctx context.Context, env *cli.Env, conn *cli.Conn, setup *cerberusv1.Setup, name string,
 	opts client.OpenOptions,
 ) {
 	const check = "question"
@@ -112,7 +113,7 @@ func (f *findings) checkQuestion(
 
 // checkMiners fails if a Brain needs tasks, but neither a node nor an admitted pool runs them.
 func (f *findings) checkMiners(
-	ctx context.Context, conn *Conn, nodes []*cerberusv1.Node, brains []*cerberusv1.Brain,
+	ctx context.Context, conn *cli.Conn, nodes []*cerberusv1.Node, brains []*cerberusv1.Brain,
 ) {
 	needsTasks := func(b *cerberusv1.Brain) bool { return !billing.TakesVouchers(b) }
 	if slices.ContainsFunc(nodes, (*cerberusv1.Node).GetMiner) ||
@@ -155,13 +156,13 @@ func cheapestBrain(brains []*cerberusv1.Brain) (name string, found bool) {
 // askSample asks a Brain and describes the outcome. The answer is discarded, so the proof is
 // verified under the cluster's setup whether the user trusts it or not.
 func askSample(
-	ctx context.Context, env *Env, conn *Conn, setup *cerberusv1.Setup, name string, opts client.OpenOptions,
+	ctx context.Context, env *cli.Env, conn *cli.Conn, setup *cerberusv1.Setup, name string, opts client.OpenOptions,
 ) (string, error) {
 	// Keys and caches are saved for the next run; pins, trust and receipts stay in memory.
-	store := home.Overlay(conn.store, "keys", "keysets", "keycounts", "keycommitments", "cache")
+	store := home.Overlay(conn.Store, "keys", "keysets", "keycounts", "keycommitments", "cache")
 	c, err := client.New(client.Config{
-		Node: env.node, Store: store, Identity: conn.key, Sandbox: conn.sandbox,
-		AllowDevelopmentSetup: true, OnEvent: conn.progress.event,
+		Node: env.Node, Store: store, Identity: conn.Key, Sandbox: conn.Sandbox,
+		AllowDevelopmentSetup: true, OnEvent: conn.Progress.Event,
 	})
 	if err != nil {
 		return "", err

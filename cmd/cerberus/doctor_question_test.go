@@ -10,13 +10,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/hosttest"
 	"github.com/cerberus-host/cerberus/internal/slowtest"
 	"github.com/cerberus-host/cerberus/proofs/opening"
-	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
 // question runs doctor and checks its exit code and the finding of its question.
@@ -102,23 +100,5 @@ func TestDoctorVerifiesTheProof(t *testing.T) {
 	pins, err := os.ReadFile(filepath.Join(p.home, "brains.lock"))
 	if err != nil || strings.Contains(string(pins), "exam") {
 		t.Errorf("pins: %s, %v", pins, err)
-	}
-}
-
-func TestDoctorChoosesTheCheapestBrain(t *testing.T) {
-	brain := func(name, params, price string, bytes int64) *cerberusv1.Brain {
-		return &cerberusv1.Brain{Name: name, Price: price, Versions: []*cerberusv1.ModuleVersion{{
-			Params: params, ModuleBytes: bytes, State: cerberusv1.ModuleState_MODULE_STATE_ACTIVE,
-		}}}
-	}
-	inactive := brain("inactive", "ckks-13", "", 1)
-	inactive.Versions[0].State = cerberusv1.ModuleState_MODULE_STATE_UNSPECIFIED
-	name, _ := cheapestBrain([]*cerberusv1.Brain{
-		brain("deep", "ckks-14", "", 1), brain("large", "ckks-13", "", 9), inactive,
-		brain("priced", "ckks-13", "0.05", 1), brain("insecure", hosttest.Params, "", 1),
-		brain("small", "ckks-13", "", 5), brain("language", abi.ParamsMasked, "", 1),
-	})
-	if name != "small" {
-		t.Errorf("chose %q", name)
 	}
 }

@@ -19,6 +19,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/config"
 	"github.com/cerberus-host/cerberus/host/hosttest"
@@ -181,7 +182,7 @@ func TestSIGHUPReloadsTheCertificate(t *testing.T) {
 	}
 	var out strings.Builder
 	args := []string{"status", "--home", t.TempDir(), "--node", n.URL}
-	if code := run(t.Context(), args, Streams{out: &out, err: &out}); code != exitOK {
+	if code := run(t.Context(), args, cli.Streams{Out: &out, Err: &out}); code != exitOK {
 		t.Errorf("exit code %d: %s", code, &out)
 	}
 	n.stop(t)

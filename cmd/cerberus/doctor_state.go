@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/internal/health"
 	"github.com/cerberus-host/cerberus/internal/retry"
@@ -20,7 +21,7 @@ import (
 // checkState reports the faults that the replicated state shows. The true time is taken to be
 // trueOffset ahead of this machine's clock.
 func (f *findings) checkState(
-	ctx context.Context, conn *Conn, nodes []*cerberusv1.Node, trueOffset time.Duration,
+	ctx context.Context, conn *cli.Conn, nodes []*cerberusv1.Node, trueOffset time.Duration,
 ) {
 	h, err := conn.Health(ctx)
 	if err != nil {
@@ -50,7 +51,7 @@ func (f *findings) checkState(
 
 // checkStalls names the work that no machine takes. It asks a second time, because a busy machine
 // looks idle between two tasks.
-func checkStalls(ctx context.Context, conn *Conn, first []*cerberusv1.Stall) error {
+func checkStalls(ctx context.Context, conn *cli.Conn, first []*cerberusv1.Stall) error {
 	if len(first) == 0 {
 		return nil
 	}

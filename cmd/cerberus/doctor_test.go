@@ -1,11 +1,21 @@
 package main
 
 import (
+	"context"
+	"net/http"
+	"net/http/httptest"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
+	"github.com/cerberus-host/cerberus/host/hosttest"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
 )
 
 // TestDoctorKnowsClusters: what is wrong with a cluster is found, with its remedy, and nothing
@@ -98,21 +108,9 @@ func TestDoctorWaitsForSignsOfLife(t *testing.T) {
 	}
 }
 
-// TestCellsAreTexts: a spreadsheet must not compute what somebody else wrote.
-func TestCellsAreTexts(t *testing.T) {
-	for text, want := range map[string]string{
-		"": "", "grant_role": "grant_role", "=1+1": "'=1+1", "@SUM(A1)": "'@SUM(A1)", "-3": "'-3",
-		"+3": "'+3", "\t=1": "\ufffd=1",
-	} {
-		if got := cell(text); got != want {
-			t.Errorf("%q becomes %q, want %q", text, got, want)
-		}
-	}
-}
-
 // reportsOf returns the report of a node of an earlier release, whose status has no NodeHealth.
 func reportsOf(s *cerberusv1.GetStatusResponse) []nodeReport {
-	return nodeReports([]NodeContact{{status: s}}, nil, time.Time{})
+	return nodeReports([]cli.NodeContact{{Status: s}}, nil, time.Time{})
 }
 
 func TestDoctorKnowsClocksAndStores(t *testing.T) {
@@ -151,5 +149,61 @@ func TestDoctorKnowsClocksAndStores(t *testing.T) {
 		if err := checkBuckets(reportsOf(s)); (err != nil) != failing {
 			t.Errorf("the bucket fails: %v, said: %v", failing, err)
 		}
+	}
+}
+
+// TestDoctorWaitsForAnElection checks that a leader's failure a moment ago is not reported as a
+// cluster without a leader.
+func TestDoctorWaitsForAnElection(t *testing.T) {
+	n := hosttest.Start(t, time.Now, nil)
+	var calls atomic.Int32
+	status, err := n.Admin.Nodes.GetStatus(t.Context(), &cerberusv1.GetStatusRequest{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	path, handler := cerberusv1connect.NewNodeServiceHandler(electing{status: status, calls: &calls})
+	mux := http.NewServeMux()
+	mux.Handle(path, handler)
+	server := httptest.NewServer(mux)
+	defer server.Close()
+	env := &cli.Env{Home: t.TempDir(), Node: server.URL}
+	var out findings
+	reached := reachAfterElection(t.Context(), env, &out)
+	if len(reached) != 1 || !reached[0].Status.GetReady() || len(out) != 0 {
+		t.Errorf("reached %v with findings %v", reached, out)
+	}
+}
+
+// electing is a node that is ready from the second request for its status.
+type electing struct {
+	cerberusv1connect.UnimplementedNodeServiceHandler
+
+	status *cerberusv1.GetStatusResponse
+	calls  *atomic.Int32
+}
+
+func (e electing) GetStatus(
+	context.Context, *cerberusv1.GetStatusRequest,
+) (*cerberusv1.GetStatusResponse, error) {
+	status := proto.CloneOf(e.status)
+	status.Ready = e.calls.Add(1) > 1
+	return status, nil
+}
+
+func TestDoctorChoosesTheCheapestBrain(t *testing.T) {
+	brain := func(name, params, price string, bytes int64) *cerberusv1.Brain {
+		return &cerberusv1.Brain{Name: name, Price: price, Versions: []*cerberusv1.ModuleVersion{{
+			Params: params, ModuleBytes: bytes, State: cerberusv1.ModuleState_MODULE_STATE_ACTIVE,
+		}}}
+	}
+	inactive := brain("inactive", "ckks-13", "", 1)
+	inactive.Versions[0].State = cerberusv1.ModuleState_MODULE_STATE_UNSPECIFIED
+	name, _ := cheapestBrain([]*cerberusv1.Brain{
+		brain("deep", "ckks-14", "", 1), brain("large", "ckks-13", "", 9), inactive,
+		brain("priced", "ckks-13", "0.05", 1), brain("insecure", hosttest.Params, "", 1),
+		brain("small", "ckks-13", "", 5), brain("language", abi.ParamsMasked, "", 1),
+	})
+	if name != "small" {
+		t.Errorf("chose %q", name)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -27,31 +28,31 @@ Brain rejects are counted and skipped. With --original the answers are also
 compared with those of another model, such as the one that the Brain was
 imported from.`
 
-func newEval(env *Env) *cobra.Command {
+func newEval(env *cli.Env) *cobra.Command {
 	var (
 		opts   client.OpenOptions
 		data   string
 		limit  int
-		attest attestFlag
-		table  rowFlags
-		pay    paymentFlags
+		attest cli.AttestFlag
+		table  cli.RowFlags
+		pay    cli.PaymentFlags
 	)
 	c := &cobra.Command{
 		Use:               "eval BRAIN --data ROWS.csv",
-		Annotations:       usualFlags("data", "label", "limit", "together", "attest"),
+		Annotations:       cli.UsualFlags("data", "label", "limit", "together", "attest"),
 		Short:             "Compare a Brain's encrypted and plaintext answers on a data set",
 		Long:              evalLong,
 		Example:           "  cerberus eval sentiment --data reviews.csv --label sentiment",
 		Args:              cobra.ExactArgs(1),
-		ValidArgsFunction: env.completeBrains,
+		ValidArgsFunction: env.CompleteBrains,
 		RunE: func(c *cobra.Command, args []string) (err error) {
 			if data == "" || limit < 0 {
 				return usage.Errorf("--data FILE is required, and --limit must not be negative")
 			}
-			if opts.Attest, err = attest.mode(); err != nil {
+			if opts.Attest, err = attest.Mode(); err != nil {
 				return err
 			}
-			if opts.Payment, err = pay.payment(); err != nil {
+			if opts.Payment, err = pay.Payment(); err != nil {
 				return err
 			}
 			rows, err := os.Open(data)
@@ -59,17 +60,17 @@ func newEval(env *Env) *cobra.Command {
 				return usage.Errorf("open rows: %w", err)
 			}
 			defer func() { err = errors.Join(err, rows.Close()) }()
-			conn, err := env.openReady(c.Context())
+			conn, err := env.OpenReady(c.Context())
 			if err != nil {
 				return err
 			}
-			defer func() { err = errors.Join(err, conn.close(c.Context())) }()
-			if attest.word == "" && !opts.Outsource {
+			defer func() { err = errors.Join(err, conn.Shutdown(c.Context())) }()
+			if attest.Word == "" && !opts.Outsource {
 				if opts.Attest, err = attestRows(c.Context(), conn, args[0]); err != nil {
 					return err
 				}
 			}
-			brain, err := env.openBrain(c.Context(), conn, args[0], opts)
+			brain, err := env.OpenBrain(c.Context(), conn, args[0], opts)
 			if err != nil {
 				return err
 			}
@@ -77,58 +78,58 @@ func newEval(env *Env) *cobra.Command {
 			return eval(c.Context(), env, conn, brain, rows, &table)
 		},
 	}
-	env.addWait(c)
+	env.AddWait(c)
 	c.Flags().StringVar(&data, "data", "", "file of rows, as CSV, xlsx or JSON (required)")
 	c.Flags().IntVar(&limit, "limit", 0, "ask at most this many rows; 0 means all")
 	c.Flags().StringVar(&opts.Key, "key", client.DefaultKey, "name of the secret key")
 	c.Flags().StringVar(&table.Label, "label", "", "column of expected answers (default: label)")
 	c.Flags().StringVar(&table.Original, "original", "",
 		"column of another model's answers, for comparison")
-	table.add(c)
-	pay.add(c)
-	addOutsource(c, &opts.Outsource)
-	env.addRegions(c, &opts.Regions)
-	addGuestTime(c, &opts.GuestTime)
-	attest.add(c, "", " (default: none; later or rerun if the Brain needs it)")
-	env.addDevelopment(c)
+	table.Add(c)
+	pay.Add(c)
+	cli.AddOutsource(c, &opts.Outsource)
+	env.AddRegions(c, &opts.Regions)
+	cli.AddGuestTime(c, &opts.GuestTime)
+	attest.Add(c, "", " (default: none; later or rerun if the Brain needs it)")
+	env.AddDevelopment(c)
 	return c
 }
 
 // eval reads a table, asks about its rows and prints how many answers are right.
 func eval(
-	ctx context.Context, env *Env, conn *Conn, brain *client.Brain, file io.Reader, f *rowFlags,
+	ctx context.Context, env *cli.Env, conn *cli.Conn, brain *client.Brain, file io.Reader, f *cli.RowFlags,
 ) error {
 	table, err := brain.ReadRows(file, f.RowOptions)
 	if err != nil {
 		return err
 	}
-	conn.progress.done()
-	if err := errors.Join(env.showPublicFields(conn, brain), env.noticeTable(table)); err != nil {
+	conn.Progress.Done()
+	if err := errors.Join(env.ShowPublicFields(conn, brain), env.NoticeTable(table)); err != nil {
 		return err
 	}
 	tasks, err := brain.Tasks(ctx, table)
 	if err != nil {
 		return err
 	}
-	if brain, err = conn.gateway.Pay(ctx, brain, tasks, nil); err != nil {
+	if brain, err = conn.Gateway.Pay(ctx, brain, tasks, nil); err != nil {
 		return err
 	}
 	report, err := brain.EvalRows(ctx, table, func(done int) {
-		conn.progress.event(client.Event{Phase: fmt.Sprintf("row %d", done)})
+		conn.Progress.Event(client.Event{Phase: fmt.Sprintf("row %d", done)})
 	})
 	if err != nil {
 		return err
 	}
-	conn.progress.done()
+	conn.Progress.Done()
 	if env.JSON {
-		err = env.printJSON(report)
+		err = env.PrintJSON(report)
 	} else {
 		err = printReport(env, report)
 	}
-	return errors.Join(err, f.unanswered(len(report.Refused), len(table.List)))
+	return errors.Join(err, f.Unanswered(len(report.Refused), len(table.List)))
 }
 
-func printReport(env *Env, r *client.EvalReport) error {
+func printReport(env *cli.Env, r *client.EvalReport) error {
 	score := fmt.Sprintf("accuracy plain      %.2f %%\naccuracy encrypted  %.2f %%\n"+
 		"agreement           %.2f %%\n", 100*r.AccuracyPlain, 100*r.AccuracyEncrypted, 100*r.Agreement)
 	if n := r.Number; n != nil {
@@ -147,23 +148,23 @@ func printReport(env *Env, r *client.EvalReport) error {
 	if r.Price != "" {
 		score += fmt.Sprintf("price               %s units\n", r.Price)
 	}
-	err := env.printf("rows                %d\n%supload, at most     %s\n", r.Rows, score,
+	err := env.Printf("rows                %d\n%supload, at most     %s\n", r.Rows, score,
 		display.Kilobytes(r.UploadBytesMax))
 	if err != nil {
 		return err
 	}
 	if len(r.Refused) > 0 {
-		if err := env.printf("refused             %d\n", len(r.Refused)); err != nil {
+		if err := env.Printf("refused             %d\n", len(r.Refused)); err != nil {
 			return err
 		}
 		for _, row := range r.Refused {
-			if err := env.printf("  line %d: %s\n", row.Line, display.Plain(row.Reason)); err != nil {
+			if err := env.Printf("  line %d: %s\n", row.Line, display.Plain(row.Reason)); err != nil {
 				return err
 			}
 		}
 	}
 	if len(r.Unanswered) > 0 {
-		if err := env.printf("never answered      %q\n", r.Unanswered); err != nil {
+		if err := env.Printf("never answered      %q\n", r.Unanswered); err != nil {
 			return err
 		}
 	}
@@ -172,11 +173,11 @@ func printReport(env *Env, r *client.EvalReport) error {
 		phases = append(phases, p)
 	}
 	slices.Sort(phases)
-	if err := env.printf("%-10s %10s %10s\n", "ms", "p50", "p95"); err != nil {
+	if err := env.Printf("%-10s %10s %10s\n", "ms", "p50", "p95"); err != nil {
 		return err
 	}
 	for _, p := range phases {
-		if err := env.printf("%-10s %10.2f %10.2f\n", p, r.Timings[p].P50, r.Timings[p].P95); err != nil {
+		if err := env.Printf("%-10s %10.2f %10.2f\n", p, r.Timings[p].P50, r.Timings[p].P95); err != nil {
 			return err
 		}
 	}
@@ -185,7 +186,7 @@ func printReport(env *Env, r *client.EvalReport) error {
 
 // attestRows returns the default mode of eval. It asks for no proof unless the Brain's price is
 // paid on one, and does not wait for it then. A Brain without proofs is rerun.
-func attestRows(ctx context.Context, conn *Conn, ref string) (client.AttestMode, error) {
+func attestRows(ctx context.Context, conn *cli.Conn, ref string) (client.AttestMode, error) {
 	brain, err := conn.Describe(ctx, ref)
 	switch {
 	case err != nil:

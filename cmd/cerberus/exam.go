@@ -11,6 +11,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
@@ -21,7 +22,7 @@ cluster keeps the scores and a salted digest of the file, but never the rows.
 The scores rest on the examiner's word. After "exam open", anyone who gets the
 file from the examiner can repeat them with "exam verify".`
 
-func newExam(env *Env) *cobra.Command {
+func newExam(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "exam", Short: "Compare Brains on a hidden test set", Long: examLong,
 		Example: "  cerberus exam run reviews --data hidden.csv sentiment sentiment-large\n" +
@@ -32,7 +33,7 @@ func newExam(env *Env) *cobra.Command {
 }
 
 // findExams returns the exams with a name and an examiner; zero values match all.
-func findExams(ctx context.Context, conn *Conn, name string, by abi.Address) ([]client.Exam, error) {
+func findExams(ctx context.Context, conn *cli.Conn, name string, by abi.Address) ([]client.Exam, error) {
 	list, err := conn.Exams(ctx)
 	return slices.DeleteFunc(list, func(e client.Exam) bool {
 		return name != "" && e.Name != name || !by.IsZero() && e.Examiner != by
@@ -40,7 +41,7 @@ func findExams(ctx context.Context, conn *Conn, name string, by abi.Address) ([]
 }
 
 // findExam is findExams for exactly one.
-func findExam(ctx context.Context, conn *Conn, name string, by abi.Address) (*client.Exam, error) {
+func findExam(ctx context.Context, conn *cli.Conn, name string, by abi.Address) (*client.Exam, error) {
 	switch list, err := findExams(ctx, conn, name, by); {
 	case err != nil:
 		return nil, err
@@ -61,63 +62,63 @@ func noExam(name string, by abi.Address) error {
 	return usage.Errorf("%s has no exam %.80q; `cerberus exam show` lists all", owner, name)
 }
 
-func newExamShow(env *Env) *cobra.Command {
+func newExamShow(env *cli.Env) *cobra.Command {
 	var by abi.Address
 	c := &cobra.Command{
 		Use: "show [EXAM]", Short: "Show the leaderboard of an exam, or of all",
 		Example: "  cerberus exam show reviews",
 		Args:    cobra.MaximumNArgs(1),
-		RunE: env.withClient(func(ctx context.Context, conn *Conn, args []string) error {
+		RunE: env.WithClient(func(ctx context.Context, conn *cli.Conn, args []string) error {
 			return showExams(ctx, env, conn, append(args, "")[0], by)
 		}),
 	}
-	env.addWait(c)
-	c.Flags().Var(authorFlag{&by}, "examiner", "show only the exams of this address")
+	env.AddWait(c)
+	c.Flags().Var(cli.AuthorFlag{Address: &by}, "examiner", "show only the exams of this address")
 	return c
 }
 
-func showExams(ctx context.Context, env *Env, conn *Conn, name string, by abi.Address) error {
+func showExams(ctx context.Context, env *cli.Env, conn *cli.Conn, name string, by abi.Address) error {
 	list, err := findExams(ctx, conn, name, by)
-	conn.progress.done()
+	conn.Progress.Done()
 	switch {
 	case err != nil:
 		return err
 	case len(list) == 0 && name != "":
 		return noExam(name, by)
 	case env.JSON:
-		return env.printJSON(list)
+		return env.PrintJSON(list)
 	case len(list) == 0:
-		return env.printf("There are no exams; `cerberus exam run` starts one.\n")
+		return env.Printf("There are no exams; `cerberus exam run` starts one.\n")
 	}
 	for _, e := range list {
 		state := "hidden since " + display.Day(e.Created)
 		if !e.Opened.IsZero() {
 			state = "open since " + display.Day(e.Opened)
 		}
-		t := newTable("BRAIN", "MODULE", "RIGHT", "ACCURACY (95 % INTERVAL)")
+		t := cli.NewTable("BRAIN", "MODULE", "RIGHT", "ACCURACY (95 % INTERVAL)")
 		for _, s := range e.Scores {
 			t.Row(s.Brain, fmt.Sprintf("%.19s", s.Module), s.Right, display.Accuracy(s))
 		}
-		err := errors.Join(env.printf("%s: %d rows, %s; examiner %s\n", e.Name, e.Rows, state, e.Examiner),
-			t.print(env), env.printf("\n"))
+		err := errors.Join(env.Printf("%s: %d rows, %s; examiner %s\n", e.Name, e.Rows, state, e.Examiner),
+			t.Print(env), env.Printf("\n"))
 		if err != nil {
 			return err
 		}
 	}
-	return env.printf("A score rests on the examiner's word until `cerberus exam verify` repeats it.\n")
+	return env.Printf("A score rests on the examiner's word until `cerberus exam verify` repeats it.\n")
 }
 
 const examOpenLong = `Open publishes the salt of your exam's digest, so that others can check the file
 and repeat the scores. It does not upload the file: pass that on yourself, and
 only afterwards. A version that is registered after the opening cannot enter.`
 
-func newExamOpen(env *Env) *cobra.Command {
+func newExamOpen(env *cli.Env) *cobra.Command {
 	var data examData
 	c := &cobra.Command{
 		Use: "open EXAM --data ROWS.csv", Short: "Let others verify your exam", Long: examOpenLong,
 		Example: "  cerberus exam open reviews --data hidden.csv",
 		Args:    cobra.ExactArgs(1),
-		RunE: env.withClient(func(ctx context.Context, conn *Conn, args []string) error {
+		RunE: env.WithClient(func(ctx context.Context, conn *cli.Conn, args []string) error {
 			e, err := findExam(ctx, conn, args[0], conn.Address())
 			if err != nil {
 				return err
@@ -126,20 +127,20 @@ func newExamOpen(env *Env) *cobra.Command {
 				return err
 			}
 			return errors.Join(showExams(ctx, env, conn, e.Name, e.Examiner),
-				env.noticeLine("the file stays on this machine; give it to those who want to verify"))
+				env.NoticeLine("the file stays on this machine; give it to those who want to verify"))
 		}),
 	}
-	env.addWait(c)
+	env.AddWait(c)
 	data.add(c)
 	return c
 }
 
-func newExamRemove(env *Env) *cobra.Command {
+func newExamRemove(env *cli.Env) *cobra.Command {
 	var by abi.Address
 	c := &cobra.Command{
 		Use: "remove EXAM", Short: "Remove an exam and its scores", Args: cobra.ExactArgs(1),
 		Example: "  cerberus exam remove reviews",
-		RunE: env.withClient(func(ctx context.Context, conn *Conn, args []string) error {
+		RunE: env.WithClient(func(ctx context.Context, conn *cli.Conn, args []string) error {
 			e, err := findExam(ctx, conn, args[0], cmp.Or(by, conn.Address()))
 			if err != nil {
 				return err
@@ -147,13 +148,13 @@ func newExamRemove(env *Env) *cobra.Command {
 			if err := conn.RemoveExam(ctx, e); err != nil {
 				return err
 			}
-			if conn.progress.done(); env.JSON {
-				return env.printJSON(e)
+			if conn.Progress.Done(); env.JSON {
+				return env.PrintJSON(e)
 			}
-			return env.printf("removed exam %s\n", e.Name)
+			return env.Printf("removed exam %s\n", e.Name)
 		}),
 	}
-	env.addWait(c)
-	c.Flags().Var(authorFlag{&by}, "examiner", "remove this address's exam (admins only)")
+	env.AddWait(c)
+	c.Flags().Var(cli.AuthorFlag{Address: &by}, "examiner", "remove this address's exam (admins only)")
 	return c
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/seal/audit"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
@@ -18,7 +19,7 @@ import (
 
 // gradeCertificate returns the module of an exam that a certificate is for, and its grade.
 func (f *grader) gradeCertificate(
-	ctx context.Context, conn *Conn, e *client.Exam, name string,
+	ctx context.Context, conn *cli.Conn, e *client.Exam, name string,
 ) (module abi.Digest, _ *gateway.Grade, _ error) {
 	data, err := userfile.Read(name, certificate.BytesMax)
 	if err != nil {

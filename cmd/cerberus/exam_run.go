@@ -12,6 +12,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
@@ -37,34 +38,34 @@ func (d *examData) add(c *cobra.Command) {
 
 // grader has the flags of the commands that ask Brains about an exam's rows.
 type grader struct {
-	*Env
+	*cli.Env
 
 	data examData
-	rows rowFlags
-	pay  paymentFlags
+	rows cli.RowFlags
+	pay  cli.PaymentFlags
 
 	open client.OpenOptions
 }
 
 func (f *grader) add(c *cobra.Command) {
-	f.addWait(c)
+	f.AddWait(c)
 	f.data.add(c)
 	c.Flags().StringVar(&f.rows.Label, "label", "", "column of expected answers (default: label)")
-	f.rows.addReading(c)
-	f.pay.add(c)
-	addNoLongBlocks(c, &f.open.NoLongBlocks)
-	addLimitKeyUse(c, &f.open.LimitKeyUse)
-	addGarbled(c, &f.open.Garbled)
+	f.rows.AddReading(c)
+	f.pay.Add(c)
+	cli.AddNoLongBlocks(c, &f.open.NoLongBlocks)
+	cli.AddLimitKeyUse(c, &f.open.LimitKeyUse)
+	cli.AddGarbled(c, &f.open.Garbled)
 }
 
-func (f *grader) openClassifier(ctx context.Context, conn *Conn, ref string) (*client.Brain, error) {
-	payment, err := f.pay.payment()
+func (f *grader) openClassifier(ctx context.Context, conn *cli.Conn, ref string) (*client.Brain, error) {
+	payment, err := f.pay.Payment()
 	if err != nil {
 		return nil, err
 	}
 	options := f.open
 	options.Payment = payment
-	b, err := f.openBrain(ctx, conn, ref, options)
+	b, err := f.OpenBrain(ctx, conn, ref, options)
 	if err == nil && len(b.Manifest().Answer.Labels) == 0 {
 		return nil, usage.Errorf("an exam counts right labels, but %s answers none", display.Plain(ref))
 	}
@@ -72,33 +73,33 @@ func (f *grader) openClassifier(ctx context.Context, conn *Conn, ref string) (*c
 }
 
 func (f *grader) grade(
-	ctx context.Context, conn *Conn, ref string, b *client.Brain,
+	ctx context.Context, conn *cli.Conn, ref string, b *client.Brain,
 ) (*gateway.Grade, error) {
 	f.rows.Together = b.HasBlocks()
 	table, err := b.ReadRows(bytes.NewReader(f.data.bytes), f.rows.RowOptions)
 	if err != nil {
 		return nil, err
 	}
-	if conn.progress.done(); b.Sealed() {
-		err = f.showPublicFields(conn, b)
+	if conn.Progress.Done(); b.Sealed() {
+		err = f.ShowPublicFields(conn, b)
 	}
-	if err := errors.Join(err, f.noticeTable(table)); err != nil {
+	if err := errors.Join(err, f.NoticeTable(table)); err != nil {
 		return nil, err
 	}
 	if len(table.Unassigned) > 0 {
 		const warning = "warning: %s is scored without %s, for which the file has no column"
 		notice := fmt.Sprintf(warning, b.Name(), ingest.List(table.Unassigned))
-		if err := f.noticeLine(notice); err != nil {
+		if err := f.NoticeLine(notice); err != nil {
 			return nil, err
 		}
 	}
-	conn.progress.rows(0, len(table.List))
-	grade, err := conn.gateway.Grade(ctx, b, gateway.Table{
+	conn.Progress.Rows(0, len(table.List))
+	grade, err := conn.Gateway.Grade(ctx, b, gateway.Table{
 		Name: ref, Module: b.Module().String(), Read: table,
-		OnAsked: conn.progress.rows, OnBlocks: conn.progress.blocks,
+		OnAsked: conn.Progress.Rows, OnBlocks: conn.Progress.Blocks,
 	})
-	conn.progress.rows(0, 0)
-	switch conn.progress.done(); {
+	conn.Progress.Rows(0, 0)
+	switch conn.Progress.Done(); {
 	case err != nil:
 		return nil, err
 	case grade.Rows == 0:
@@ -106,7 +107,7 @@ func (f *grader) grade(
 	case len(grade.Refused) == grade.Rows:
 		return nil, usage.Errorf("all %d rows were refused; %s", grade.Rows, grade.Refused[0].Error())
 	case len(grade.Refused) > 0:
-		err = f.noticeLine(fmt.Sprintf("%s refused %d of the rows, which count as wrong; the first is %s",
+		err = f.NoticeLine(fmt.Sprintf("%s refused %d of the rows, which count as wrong; the first is %s",
 			b.Name(), len(grade.Refused), grade.Refused[0]))
 	}
 	return grade, err
@@ -119,13 +120,13 @@ add Brains. A recorded score cannot change, and a refused row counts as wrong.
 A public Brain runs on this machine, free of charge. A sealed Brain is asked
 under encryption, at its price and within your quota.`
 
-func newExamRun(env *Env) *cobra.Command {
+func newExamRun(env *cli.Env) *cobra.Command {
 	f := &grader{Env: env}
 	c := &cobra.Command{
 		Use: "run EXAM --data ROWS.csv BRAIN...", Short: "Score Brains, and record the scores",
 		Example: "  cerberus exam run reviews --data hidden.csv sentiment sentiment-large",
 		Long:    examRunLong, Args: cobra.MinimumNArgs(2),
-		RunE: env.withClient(func(ctx context.Context, conn *Conn, args []string) error {
+		RunE: env.WithClient(func(ctx context.Context, conn *cli.Conn, args []string) error {
 			if !abi.ValidName(args[0]) {
 				return usage.Errorf("%.80q is not a name; use letters, digits, \"-\", \"_\" and \".\"", args[0])
 			}
@@ -147,7 +148,7 @@ func newExamRun(env *Env) *cobra.Command {
 }
 
 // enter records a Brain's score, unless the exam has it.
-func (f *grader) enter(ctx context.Context, conn *Conn, name, ref string) error {
+func (f *grader) enter(ctx context.Context, conn *cli.Conn, name, ref string) error {
 	own, err := findExams(ctx, conn, name, conn.Address())
 	if err != nil {
 		return err
@@ -162,8 +163,8 @@ func (f *grader) enter(ctx context.Context, conn *Conn, name, ref string) error 
 		}
 		same := func(s client.ExamScore) bool { return s.Module == b.Module() }
 		if slices.ContainsFunc(e.Scores, same) {
-			conn.progress.done()
-			return f.noticeLine(b.Name() + " already has a score, which is kept")
+			conn.Progress.Done()
+			return f.NoticeLine(b.Name() + " already has a score, which is kept")
 		}
 	}
 	grade, err := f.grade(ctx, conn, ref, b)
@@ -185,7 +186,7 @@ differ by the rows whose label its rounding could change.
 With --certificate, sealed trees are not asked, so you need no quota. The
 examiner requests it with "cerberus seal challenge BRAIN ROWS.csv --all".`
 
-func newExamVerify(env *Env) *cobra.Command {
+func newExamVerify(env *cli.Env) *cobra.Command {
 	f := &grader{Env: env}
 	var by abi.Address
 	var certificates []string
@@ -193,7 +194,7 @@ func newExamVerify(env *Env) *cobra.Command {
 		Use: "verify EXAM --data ROWS.csv [BRAIN...]", Short: "Repeat the scores of an open exam",
 		Example: "  cerberus exam verify reviews --data hidden.csv",
 		Long:    examVerifyLong, Args: cobra.MinimumNArgs(1),
-		RunE: env.withClient(func(ctx context.Context, conn *Conn, args []string) error {
+		RunE: env.WithClient(func(ctx context.Context, conn *cli.Conn, args []string) error {
 			e, err := findExam(ctx, conn, args[0], by)
 			if err != nil {
 				return err
@@ -220,14 +221,14 @@ func newExamVerify(env *Env) *cobra.Command {
 		}),
 	}
 	f.add(c)
-	c.Flags().Var(authorFlag{&by}, "examiner", "the examiner, if several have an exam of that name")
+	c.Flags().Var(cli.AuthorFlag{Address: &by}, "examiner", "the examiner, if several have an exam of that name")
 	c.Flags().StringArrayVar(&certificates, "certificate", nil,
 		"`file` from \"cerberus seal prove\"; can be repeated")
 	return c
 }
 
 // repeat grades an examined version again.
-func (f *grader) repeat(ctx context.Context, conn *Conn, ref string) (*gateway.Grade, error) {
+func (f *grader) repeat(ctx context.Context, conn *cli.Conn, ref string) (*gateway.Grade, error) {
 	b, err := f.openClassifier(ctx, conn, ref)
 	if err != nil {
 		return nil, fmt.Errorf("the examined version must still be active: %w", err)
@@ -237,7 +238,7 @@ func (f *grader) repeat(ctx context.Context, conn *Conn, ref string) (*gateway.G
 
 // verifyScores goes on after a failure, since a version may have been retired.
 func (f *grader) verifyScores(
-	ctx context.Context, conn *Conn, e *client.Exam, certified map[abi.Digest]*gateway.Grade,
+	ctx context.Context, conn *cli.Conn, e *client.Exam, certified map[abi.Digest]*gateway.Grade,
 ) error {
 	type outcome struct {
 		client.ExamScore
@@ -246,7 +247,7 @@ func (f *grader) verifyScores(
 	}
 	var outcomes []outcome
 	var wrong, failed error
-	t := newTable("BRAIN", "MODULE", "RIGHT", "RESULT")
+	t := cli.NewTable("BRAIN", "MODULE", "RIGHT", "RESULT")
 	for _, s := range e.Scores {
 		got, result := certified[s.Module], "certified"
 		var err error
@@ -267,9 +268,9 @@ func (f *grader) verifyScores(
 		outcomes = append(outcomes, outcome{s, result})
 		t.Row(s.Brain, fmt.Sprintf("%.19s", s.Module), fmt.Sprint(s.Right, " of ", e.Rows), result)
 	}
-	if conn.progress.done(); f.JSON {
-		return cmp.Or(f.printJSON(outcomes), wrong, failed)
+	if conn.Progress.Done(); f.JSON {
+		return cmp.Or(f.PrintJSON(outcomes), wrong, failed)
 	}
-	return cmp.Or(f.printf("The file is that of exam %s by %s.\n", e.Name, e.Examiner),
-		t.print(f.Env), wrong, failed)
+	return cmp.Or(f.Printf("The file is that of exam %s by %s.\n", e.Name, e.Examiner),
+		t.Print(f.Env), wrong, failed)
 }

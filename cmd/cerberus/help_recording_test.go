@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/internal/goldentest"
 )
 
@@ -45,7 +46,7 @@ func recordedCommands(t *testing.T) []*cobra.Command {
 	t.Setenv("CERBERUS_NODE", "")
 	t.Setenv("CERBERUS_IDENTITY", "")
 
-	root := newRoot(Streams{})
+	root := newRoot(cli.Streams{})
 	root.InitDefaultHelpCmd()
 	root.InitDefaultCompletionCmd()
 	return withSubcommands(root)
@@ -119,7 +120,7 @@ func printedHelp(t *testing.T, args []string) string {
 func printHelp(t *testing.T, args []string, out io.Writer) {
 	t.Helper()
 	var complaint strings.Builder
-	code := run(t.Context(), args, Streams{strings.NewReader(""), out, &complaint})
+	code := run(t.Context(), args, cli.Streams{In: strings.NewReader(""), Out: out, Err: &complaint})
 	if code != 0 || complaint.Len() > 0 {
 		t.Errorf("%q exits with %d: %s", args, code, &complaint)
 	}

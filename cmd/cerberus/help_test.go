@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/internal/goldentest"
 )
 
@@ -22,7 +23,7 @@ func helpOf(t *testing.T, c *cobra.Command) string {
 
 func findCommand(t *testing.T, path ...string) *cobra.Command {
 	t.Helper()
-	c, _, err := newRoot(Streams{}).Find(path)
+	c, _, err := newRoot(cli.Streams{}).Find(path)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -61,7 +62,7 @@ func TestGroupedHelpListsEveryFlag(t *testing.T) {
 
 func TestAskHelpFitsAScreen(t *testing.T) {
 	const linesMax = 36
-	text := help(findCommand(t, "ask"), nil, true)
+	text := cli.Help(findCommand(t, "ask"), nil, true)
 	if n := strings.Count(text, "\n"); n > linesMax || !strings.Contains(text, " --guest-time") {
 		t.Errorf("the help of ask has %d lines, want at most %d that name all flags:\n%s", n, linesMax,
 			text)
@@ -70,7 +71,7 @@ func TestAskHelpFitsAScreen(t *testing.T) {
 
 // TestHelpBeginsWithExamples checks that every command has examples, and that they parse.
 func TestHelpBeginsWithExamples(t *testing.T) {
-	for todo := []*cobra.Command{newRoot(Streams{})}; len(todo) > 0; todo = todo[1:] {
+	for todo := []*cobra.Command{newRoot(cli.Streams{})}; len(todo) > 0; todo = todo[1:] {
 		c := todo[0]
 		if c.Short == "" { // only the program itself runs it
 			continue

@@ -9,6 +9,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/keybackup"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
@@ -23,7 +24,7 @@ Nodes compute with evaluation keys, which are generated for the levels that a
 Brain uses and uploaded once. They are reused for every Brain that needs the
 same keys at no more levels.`
 
-func newKeys(env *Env) *cobra.Command {
+func newKeys(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "keys", Short: "Manage your secret keys", Long: keysLong,
 		Example: "  cerberus keys list\n" +
@@ -44,25 +45,25 @@ func newKeys(env *Env) *cobra.Command {
 		addKey(&cobra.Command{
 			Use: "new", Short: "Generate a secret key", Args: cobra.NoArgs,
 			Example: "  cerberus keys new --key work",
-			RunE:    env.WithStore(func(_ context.Context, conn *Conn, _ []string) error { return conn.NewKey(name, params) }),
+			RunE:    env.WithStore(func(_ context.Context, conn *cli.Conn, _ []string) error { return conn.NewKey(name, params) }),
 		}),
 		&cobra.Command{
 			Use: "list", Short: "List your secret keys", Args: cobra.NoArgs,
 			Example: "  cerberus keys list",
-			RunE:    env.WithStore(func(_ context.Context, conn *Conn, _ []string) error { return listKeys(env, conn) }),
+			RunE:    env.WithStore(func(_ context.Context, conn *cli.Conn, _ []string) error { return listKeys(env, conn) }),
 		},
 		addFile(addKey(&cobra.Command{
 			Use: "export FILE", Short: "Export a key to a passphrase-encrypted file",
 			Example: "  cerberus keys export key.backup",
 			Args:    cobra.ExactArgs(1),
-			RunE: env.WithStore(func(_ context.Context, conn *Conn, args []string) error {
+			RunE: env.WithStore(func(_ context.Context, conn *cli.Conn, args []string) error {
 				return exportKey(env, conn, name, params, args[0], file)
 			}),
 		})),
 		addFile(addKey(&cobra.Command{
 			Use: "import FILE", Short: "Import a key from an exported file", Args: cobra.ExactArgs(1),
 			Example: "  cerberus keys import key.backup",
-			RunE: env.WithStore(func(_ context.Context, conn *Conn, args []string) error {
+			RunE: env.WithStore(func(_ context.Context, conn *cli.Conn, args []string) error {
 				return importKey(env, conn, name, params, args[0], file)
 			}),
 		})),
@@ -70,7 +71,7 @@ func newKeys(env *Env) *cobra.Command {
 			Use: "rm", Args: cobra.NoArgs,
 			Short:   "Delete a key; results encrypted under it become unreadable",
 			Example: "  cerberus keys rm --key work",
-			RunE:    env.WithStore(func(_ context.Context, conn *Conn, _ []string) error { return conn.RemoveKey(name, params) }),
+			RunE:    env.WithStore(func(_ context.Context, conn *cli.Conn, _ []string) error { return conn.RemoveKey(name, params) }),
 		}),
 		addKey(newKeysRevoke(env, &name, &params)),
 		newKeysReplace(env),
@@ -85,47 +86,47 @@ may have seen your results; it does not protect the rows that you have sent.
 Finish interrupted tables first, and restart running programs afterwards. The
 keys for exact trees and most linear models are renewed automatically.`
 
-func newKeysReplace(env *Env) *cobra.Command {
+func newKeysReplace(env *cli.Env) *cobra.Command {
 	var name string
 	c := &cobra.Command{
 		Use: "replace NAME", Short: "Replace your key for a sealed Brain", Long: keysReplaceLong,
 		Args: cobra.ExactArgs(1), Example: "  cerberus keys replace risk",
 	}
-	c.RunE = env.withClient(func(ctx context.Context, conn *Conn, args []string) error {
+	c.RunE = env.WithClient(func(ctx context.Context, conn *cli.Conn, args []string) error {
 		brain, err := conn.Open(ctx, args[0], client.OpenOptions{Key: name, AcceptNew: env.AcceptNew})
 		if err != nil {
 			return err
 		}
 		deleted, err := brain.ReplaceKeys(ctx)
-		if conn.progress.done(); err != nil {
+		if conn.Progress.Done(); err != nil {
 			return err
 		} else if env.JSON {
-			return env.printJSON(append([]client.KeyInfo{}, deleted...))
+			return env.PrintJSON(append([]client.KeyInfo{}, deleted...))
 		}
-		return env.printf("deleted %s for %s; the next question gets a new one\n",
+		return env.Printf("deleted %s for %s; the next question gets a new one\n",
 			display.Counted(len(deleted), "key"), display.Plain(brain.Name()))
 	})
 	c.Flags().StringVar(&name, "key", client.DefaultKey, "name of the key")
-	env.addWait(c)
+	env.AddWait(c)
 	return c
 }
 
-func listKeys(env *Env, conn *Conn) error {
+func listKeys(env *cli.Env, conn *cli.Conn) error {
 	list, err := conn.Keys()
 	if err != nil {
 		return err
 	}
 	if env.JSON {
-		return env.printJSON(append([]client.KeyInfo{}, list...))
+		return env.PrintJSON(append([]client.KeyInfo{}, list...))
 	}
-	t := newTable("key", "params", "key sets")
+	t := cli.NewTable("key", "params", "key sets")
 	for _, k := range list {
 		t.Row(k.Name, k.Params, k.KeySets)
 	}
-	return t.print(env)
+	return t.Print(env)
 }
 
-func exportKey(env *Env, conn *Conn, name, params, out, passFile string) error {
+func exportKey(env *cli.Env, conn *cli.Conn, name, params, out, passFile string) error {
 	raw, err := conn.ExportKey(name, params)
 	if err != nil {
 		return err
@@ -142,7 +143,7 @@ func exportKey(env *Env, conn *Conn, name, params, out, passFile string) error {
 	return userfile.Create(out, sealed, 0o600)
 }
 
-func importKey(env *Env, conn *Conn, name, params, in, passFile string) error {
+func importKey(env *cli.Env, conn *cli.Conn, name, params, in, passFile string) error {
 	data, err := userfile.Read(in, keybackup.BytesMax)
 	if err != nil {
 		return err
@@ -161,7 +162,7 @@ func importKey(env *Env, conn *Conn, name, params, in, passFile string) error {
 
 // passphrase reads a passphrase from a file's first line or from the terminal, there twice
 // when it is a new one.
-func passphrase(env *Env, file string, isNew bool) (keybackup.Passphrase, error) {
+func passphrase(env *cli.Env, file string, isNew bool) (keybackup.Passphrase, error) {
 	if file != "" {
 		b, err := userfile.Read(file, 64<<10)
 		if err != nil {
@@ -169,7 +170,7 @@ func passphrase(env *Env, file string, isNew bool) (keybackup.Passphrase, error)
 		}
 		return checkPassphrase(keybackup.NewPassphrase(b), isNew)
 	}
-	f, ok := env.in.(*os.File)
+	f, ok := env.In.(*os.File)
 	if !ok || !term.IsTerminal(int(f.Fd())) {
 		return keybackup.Passphrase{}, usage.Errorf("cannot prompt for the passphrase without a terminal; " +
 			"use --passphrase-file")
@@ -195,10 +196,10 @@ func checkPassphrase(p keybackup.Passphrase, isNew bool) (keybackup.Passphrase, 
 	return p, nil
 }
 
-func prompt(env *Env, f *os.File, text string) (keybackup.Passphrase, error) {
-	fmt.Fprint(env.err, text)
+func prompt(env *cli.Env, f *os.File, text string) (keybackup.Passphrase, error) {
+	fmt.Fprint(env.Err, text)
 	b, err := term.ReadPassword(int(f.Fd()))
-	fmt.Fprintln(env.err)
+	fmt.Fprintln(env.Err)
 	if err != nil {
 		return keybackup.Passphrase{}, fmt.Errorf("read passphrase: %w", err)
 	}

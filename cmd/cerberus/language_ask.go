@@ -11,6 +11,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/table/input"
@@ -18,18 +19,18 @@ import (
 )
 
 // askBuilt asks a language Brain in a file.
-func askBuilt(env *Env, c *cobra.Command, file string, r input.Source, f *askFlags) (err error) {
+func askBuilt(env *cli.Env, c *cobra.Command, file string, r input.Source, f *askFlags) (err error) {
 	conn, brain, err := openLanguageBrain(c.Context(), env, file, f.OpenOptions, f.local)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, conn.close(c.Context())) }()
+	defer func() { err = errors.Join(err, conn.Shutdown(c.Context())) }()
 	return askLanguage(env, c, conn, brain, r, f)
 }
 
 // askLanguage asks a language Brain about one request.
 func askLanguage(
-	env *Env, c *cobra.Command, conn *Conn, brain *client.Brain, r input.Source, f *askFlags,
+	env *cli.Env, c *cobra.Command, conn *cli.Conn, brain *client.Brain, r input.Source, f *askFlags,
 ) error {
 	name, ctx := brain.Name(), c.Context()
 	if brain.Manifest().Task == abi.TaskChat {
@@ -50,16 +51,16 @@ func askLanguage(
 	if err := noticeCost(env, conn, brain, opts); err != nil {
 		return err
 	}
-	result, err := conn.gateway.AskLanguage(ctx, brain, opts, r.Bytes)
+	result, err := conn.Gateway.AskLanguage(ctx, brain, opts, r.Bytes)
 	if err != nil {
 		return err
 	}
-	conn.progress.done()
-	return printAnswer(env, gateway.NewAnswer(brain, result, userLanguage()))
+	conn.Progress.Done()
+	return printAnswer(env, gateway.NewAnswer(brain, result, cli.UserLanguage()))
 }
 
 // printLanguageResult prints the answer of a language Brain, of which text is the decoded part.
-func printLanguageResult(env *Env, r *client.Result, text string) error {
+func printLanguageResult(env *cli.Env, r *client.Result, text string) error {
 	if r.Vector != nil {
 		numbers := make([]string, len(r.Vector))
 		for i, v := range r.Vector {
@@ -82,5 +83,5 @@ func printLanguageResult(env *Env, r *client.Result, text string) error {
 	for _, w := range r.Warnings {
 		text += "\n  warning: another node took over: " + w
 	}
-	return env.printf("%s\n", text)
+	return env.Printf("%s\n", text)
 }

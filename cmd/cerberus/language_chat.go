@@ -10,6 +10,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/frontend/openai"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
@@ -39,7 +40,7 @@ type chatFlags struct {
 	open     client.OpenOptions
 	language client.LanguageOptions
 	answer   client.ChatOptions
-	pay      paymentFlags
+	pay      cli.PaymentFlags
 	maxTotal string
 	system   string
 	record   string
@@ -48,18 +49,18 @@ type chatFlags struct {
 	confirm  bytesize.Value
 }
 
-func newChat(env *Env) *cobra.Command {
+func newChat(env *cli.Env) *cobra.Command {
 	f := &chatFlags{confirm: 8 << 30}
 	c := &cobra.Command{
 		Use:         "chat BRAIN[@sha256:DIGEST] [PROMPT | @FILE | -]",
-		Annotations: usualFlags("system", "max-tokens", "temperature", "strict", "serve"),
+		Annotations: cli.UsualFlags("system", "max-tokens", "temperature", "strict", "serve"),
 		Short:       "Talk to a language model that cannot read the prompt",
 		Long:        chatLong,
 		Example: "  cerberus chat smollm2 \"What is the capital of France?\"\n" +
 			"  cerberus chat smollm2 --strict\n" +
 			"  cerberus chat smollm2 --serve",
-		Args:              RequestArguments,
-		ValidArgsFunction: env.completeBrains,
+		Args:              cli.RequestArguments,
+		ValidArgsFunction: env.CompleteBrains,
 		RunE:              func(c *cobra.Command, args []string) error { return chat(env, c, args, f) },
 	}
 	flags := c.Flags()
@@ -82,18 +83,18 @@ func newChat(env *Env) *cobra.Command {
 	flags.StringVar(&f.record, "record", "", "write the conversation to a file for \"cerberus verify\"")
 	flags.BoolVar(&f.serve, "serve", false, "serve an OpenAI-compatible API on this machine")
 	f.server.add(c)
-	env.addWait(c)
-	env.addRegions(c, &f.open.Regions)
-	addGuestTime(c, &f.open.GuestTime)
-	f.pay.add(c)
+	env.AddWait(c)
+	env.AddRegions(c, &f.open.Regions)
+	cli.AddGuestTime(c, &f.open.GuestTime)
+	f.pay.Add(c)
 	flags.StringVar(&f.maxTotal, "max-total", "", "price limit for the whole command (default: none)")
 	flags.Lookup("max-price").Usage = "price limit per block (default: allowance, or prompt)"
 	flags.Lookup("region").Usage = "use only nodes in these declared regions"
-	groupFlags(c,
-		flagGroup{"Answer Flags", []string{
+	cli.GroupFlags(c,
+		cli.FlagGroup{Title: "Answer Flags", Names: []string{
 			"system", "max-tokens", "temperature", "top-p", "top-k", "seed",
 		}},
-		flagGroup{"Privacy Flags", []string{"strict", "prompt-tokens", "local", "region", "guest-time"}},
+		cli.FlagGroup{Title: "Privacy Flags", Names: []string{"strict", "prompt-tokens", "local", "region", "guest-time"}},
 	)
 	return c
 }
@@ -121,16 +122,16 @@ func (f *chatFlags) check(c *cobra.Command, args []string) (err error) {
 	if err := f.server.check(); err != nil {
 		return err
 	}
-	if f.open.Payment, err = f.pay.payment(); err != nil || f.maxTotal == "" {
+	if f.open.Payment, err = f.pay.Payment(); err != nil || f.maxTotal == "" {
 		return err
 	}
-	if f.open.Payment.MaxTotal, err = ParseAmount(f.maxTotal); err != nil {
+	if f.open.Payment.MaxTotal, err = cli.ParseAmount(f.maxTotal); err != nil {
 		return fmt.Errorf("--max-total: %w", err)
 	}
 	return nil
 }
 
-func chat(env *Env, c *cobra.Command, args []string, f *chatFlags) (err error) {
+func chat(env *cli.Env, c *cobra.Command, args []string, f *chatFlags) (err error) {
 	if err := f.check(c, args); err != nil {
 		return err
 	}
@@ -148,27 +149,27 @@ func chat(env *Env, c *cobra.Command, args []string, f *chatFlags) (err error) {
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, conn.close(ctx)) }()
+	defer func() { err = errors.Join(err, conn.Shutdown(ctx)) }()
 	if brain.Manifest().Task != abi.TaskChat {
 		return usage.Errorf("Brain %s does not chat; use `cerberus ask %[1]s`", display.Plain(brain.Name()))
 	}
 	if err := noticeCost(env, conn, brain, f.language); err != nil {
 		return err
 	}
-	slot, source := conn.gateway.ChatSlot(), conn.gateway.ChatSource(brain, f.language, nil)
+	slot, source := conn.Gateway.ChatSlot(), conn.Gateway.ChatSource(brain, f.language, nil)
 	// A node that is not told of the end books the work by itself.
 	defer func() { _ = slot.Close(ctx) }()
 	if err := slot.Load(ctx, source); err != nil {
 		return err
 	}
 	if f.serve {
-		conn.progress.done()
+		conn.Progress.Done()
 		return serveChat(ctx, env, f.server, openai.Config{
 			Slot: slot, Source: source, Name: brain.Name(), Defaults: f.answer,
 		})
 	}
 	t := &conversation{
-		Env: env, progress: conn.progress, brain: brain, slot: slot, source: source, flags: f,
+		Env: env, progress: conn.Progress, brain: brain, slot: slot, source: source, flags: f,
 	}
 	if err := t.begin(); err != nil {
 		return err
@@ -182,8 +183,8 @@ func chat(env *Env, c *cobra.Command, args []string, f *chatFlags) (err error) {
 	return t.loop(ctx)
 }
 
-func readPrompt(env *Env, args []string) (string, error) {
-	raw, err := input.ReadRequest(env.in, args)
+func readPrompt(env *cli.Env, args []string) (string, error) {
+	raw, err := input.ReadRequest(env.In, args)
 	if err != nil {
 		return "", err
 	}
@@ -194,5 +195,5 @@ func readPrompt(env *Env, args []string) (string, error) {
 	if strings.TrimSpace(text) == "" {
 		return "", usage.Errorf("the prompt is empty")
 	}
-	return strings.TrimSuffix(text, "\n"), env.noticeFile(args)
+	return strings.TrimSuffix(text, "\n"), env.NoticeFile(args)
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/language/record"
@@ -20,8 +21,8 @@ import (
 
 // conversation is the state of the chat command.
 type conversation struct {
-	*Env
-	progress *Progress
+	*cli.Env
+	progress *cli.Progress
 	brain    *client.Brain
 	slot     *gateway.ChatSlot
 	source   gateway.ChatSource
@@ -71,7 +72,7 @@ func (t *conversation) once(ctx context.Context, prompt string) error {
 }
 
 // terminal reports whether a person types the messages.
-func (t *conversation) terminal() bool { return isTerminal(t.in) }
+func (t *conversation) terminal() bool { return cli.IsTerminal(t.In) }
 
 func (t *conversation) userMessages(text string) []client.Message {
 	var list []client.Message
@@ -84,7 +85,7 @@ func (t *conversation) userMessages(text string) []client.Message {
 // answer adds messages to the conversation and prints the answer. Without messages it continues the
 // last answer.
 func (t *conversation) answer(ctx context.Context, messages []client.Message) error {
-	out := &chatOutput{out: t.out, progress: t.progress}
+	out := &chatOutput{out: t.Out, progress: t.progress}
 	opts := t.flags.answer
 	if !t.JSON && !opts.Strict {
 		opts.OnText = out.write
@@ -95,10 +96,10 @@ func (t *conversation) answer(ctx context.Context, messages []client.Message) er
 		abort, stop = context.WithCancel(ctx)
 		out.failed = stop // there is no node to hide a closed pipe from
 	} else {
-		abort, stop = out.muteOnInterrupt(ctx, t.err)
+		abort, stop = out.muteOnInterrupt(ctx, t.Err)
 	}
 	defer stop()
-	t.progress.pause(true)
+	t.progress.Pause(true)
 	started := time.Now()
 	opts.OnTraffic = func(traffic client.ChatTraffic) error {
 		asked := time.Now()
@@ -110,9 +111,9 @@ func (t *conversation) answer(ctx context.Context, messages []client.Message) er
 		Source: t.source, Messages: append(t.record.Messages(), messages...), Options: opts, Abort: abort,
 	})
 	took := time.Since(started)
-	t.progress.pause(false)
+	t.progress.Pause(false)
 	out.endLine()
-	t.progress.done()
+	t.progress.Done()
 	if err != nil && t.flags.language.Local && out.muted.Load() {
 		return out.err
 	}
@@ -156,14 +157,14 @@ func (t *conversation) report(
 	before := t.used
 	t.used = now
 	for _, w := range now.Warnings[len(before.Warnings):] {
-		fmt.Fprintf(t.err, "warning: another node took over: %s\n", w)
+		fmt.Fprintf(t.Err, "warning: another node took over: %s\n", w)
 	}
 	brain, attestation := t.brain, client.AttestationChecked
 	if t.flags.language.Local {
 		attestation = client.AttestationLocal
 	}
 	if t.JSON {
-		return t.printJSON(struct {
+		return t.PrintJSON(struct {
 			*client.ChatReply
 
 			Brain       string               `json:"brain"`
@@ -175,22 +176,22 @@ func (t *conversation) report(
 	}
 	switch size := brain.Manifest().Inputs[0].Length; {
 	case reply.Cut && reply.CachedTokens+reply.PromptTokens+reply.Tokens >= size:
-		t.note(fmt.Sprintf("  cut after %d tokens, at the end of the model's context", reply.Tokens))
+		t.Note(fmt.Sprintf("  cut after %d tokens, at the end of the model's context", reply.Tokens))
 	case reply.Cut && t.last:
-		t.note(fmt.Sprintf("  cut after %d tokens; raise --max-tokens for more", reply.Tokens))
+		t.Note(fmt.Sprintf("  cut after %d tokens; raise --max-tokens for more", reply.Tokens))
 	case reply.Cut:
-		t.note(fmt.Sprintf("  cut after %d tokens; /more continues", reply.Tokens))
+		t.Note(fmt.Sprintf("  cut after %d tokens; /more continues", reply.Tokens))
 	}
 	if t.flags.language.Local {
-		t.note(fmt.Sprintf("  computed on this machine: %d tokens in %.1f s", reply.Tokens, took.Seconds()))
+		t.Note(fmt.Sprintf("  computed on this machine: %d tokens in %.1f s", reply.Tokens, took.Seconds()))
 		return nil
 	}
-	t.note(fmt.Sprintf("  checked: every product, on this machine\n"+
+	t.Note(fmt.Sprintf("  checked: every product, on this machine\n"+
 		"  %d tokens in %.1f s; the node saw %d slots for prompt and answer, and %s of traffic",
 		reply.Tokens, took.Seconds(), reply.Slots,
 		display.Megabytes(now.Sent+now.Received-before.Sent-before.Received)))
 	if now.Amount != "" {
-		t.note(fmt.Sprintf("  price so far: %s units for %d blocks", now.Amount, now.Blocks))
+		t.Note(fmt.Sprintf("  price so far: %s units for %d blocks", now.Amount, now.Blocks))
 	}
 	return nil
 }

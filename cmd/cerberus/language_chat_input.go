@@ -28,18 +28,18 @@ const chatCommands = "type a message, /more, /new or /quit"
 func (t *conversation) loop(ctx context.Context) (err error) {
 	defer func() { err = errors.Join(t.refused, err) }()
 	terminal := t.terminal()
-	if t.progress.done(); terminal {
-		t.note(chatCommands)
+	if t.progress.Done(); terminal {
+		t.Note(chatCommands)
 		var stop context.CancelFunc
 		ctx, stop = signal.NotifyContext(context.WithoutCancel(ctx), syscall.SIGTERM)
 		defer stop()
 	}
-	lines, readErr := readLines(ctx, t.in, terminal)
+	lines, readErr := readLines(ctx, t.In, terminal)
 	t.lines = lines
 	for {
 		if terminal {
 			t.slot.Warm(ctx, t.source)
-			fmt.Fprint(t.err, "> ")
+			fmt.Fprint(t.Err, "> ")
 		}
 		turn, stop := signal.NotifyContext(ctx, os.Interrupt)
 		line, more := "/quit", true
@@ -58,7 +58,7 @@ func (t *conversation) loop(ctx context.Context) (err error) {
 			return err
 		}
 		if err = errors.Join(t.refused, err); terminal && err != nil && !interrupted {
-			fmt.Fprintf(t.err, "cerberus: %v\n", err)
+			fmt.Fprintf(t.Err, "cerberus: %v\n", err)
 		}
 		if terminal {
 			t.refused = nil
@@ -74,14 +74,14 @@ func (t *conversation) confirmTraffic(ctx context.Context, c client.ChatTraffic,
 	if c.Most > c.Least {
 		text += fmt.Sprintf(", or up to %s if the answer is long", display.Megabytes(c.Most))
 	}
-	if t.progress.done(); !ask || c.Least <= int64(t.flags.confirm) {
-		t.note(text)
+	if t.progress.Done(); !ask || c.Least <= int64(t.flags.confirm) {
+		t.Note(text)
 		return nil
 	}
 	if t.lines == nil {
-		t.lines, _ = readLines(ctx, t.in, true) // no answer is a no
+		t.lines, _ = readLines(ctx, t.In, true) // no answer is a no
 	}
-	fmt.Fprintf(t.err, "%s. Continue? [y/N] ", text)
+	fmt.Fprintf(t.Err, "%s. Continue? [y/N] ", text)
 	select {
 	case line := <-t.lines:
 		if word := strings.ToLower(strings.TrimSpace(line)); word == "y" || word == "yes" {
@@ -131,7 +131,7 @@ func (t *conversation) handle(ctx context.Context, line string) (quit bool, err 
 	case word == "" || word == "/quit":
 		return word != "", nil
 	case word == "/help":
-		t.note(chatCommands)
+		t.Note(chatCommands)
 		return false, nil
 	case word == "/new" && t.flags.record != "" && len(t.record.Turns) > 0:
 		return false, usage.Errorf("--record holds one conversation; quit, and start again with another file")

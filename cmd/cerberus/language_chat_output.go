@@ -12,13 +12,14 @@ import (
 	"unicode"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/internal/phases"
 )
 
 // chatOutput prints one answer, with progress before and after its text.
 type chatOutput struct {
 	out      io.Writer
-	progress *Progress
+	progress *cli.Progress
 	muted    atomic.Bool
 	// failed, if not nil, is called when the text cannot be written.
 	failed func()
@@ -35,7 +36,7 @@ func (o *chatOutput) write(text string) {
 	if text = inert(text); text == "" || o.muted.Load() {
 		return
 	}
-	o.progress.done()
+	o.progress.Done()
 	o.open, o.begun = !strings.HasSuffix(text, "\n"), true
 	if _, err := io.WriteString(o.out, text); err != nil {
 		o.muted.Store(true)
@@ -62,14 +63,14 @@ func (o *chatOutput) event(e client.Event) {
 	if e.Phase == phases.PadAnswer {
 		o.endLine()
 		e.Phase = "hiding the answer's length"
-		o.progress.show(e)
+		o.progress.Show(e)
 		return
 	}
 	// The work must not wait for a reader that blocks in write.
 	if o.mu.TryLock() {
 		defer o.mu.Unlock()
 		if !o.begun {
-			o.progress.show(e)
+			o.progress.Show(e)
 		}
 	}
 }
@@ -117,7 +118,7 @@ func inert(text string) string {
 func (o *chatOutput) muteOnInterrupt(
 	ctx context.Context, notices io.Writer,
 ) (context.Context, context.CancelFunc) {
-	return secondInterrupt(ctx, func() {
+	return cli.SecondInterrupt(ctx, func() {
 		o.muted.Store(true)
 		fmt.Fprintln(notices, "\nfinishing the answer, so that the node cannot tell when you stopped it; "+
 			"interrupt again to stop now")

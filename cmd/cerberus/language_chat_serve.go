@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/frontend/apikeys"
 	"github.com/cerberus-host/cerberus/cmd/internal/frontend/loopback"
 	"github.com/cerberus-host/cerberus/cmd/internal/frontend/openai"
@@ -53,7 +54,7 @@ func (f *serveFlags) check() error {
 
 // serveChat serves an OpenAI-compatible API until ctx ends. It adds the key, the port and the
 // callbacks to config.
-func serveChat(ctx context.Context, env *Env, f serveFlags, config openai.Config) error {
+func serveChat(ctx context.Context, env *cli.Env, f serveFlags, config openai.Config) error {
 	key, generated, err := apikeys.FromEnvironment()
 	if err != nil {
 		return err
@@ -72,7 +73,7 @@ func serveChat(ctx context.Context, env *Env, f serveFlags, config openai.Config
 	config.Warn = func(warning string) {
 		mu.Lock()
 		defer mu.Unlock()
-		fmt.Fprintf(env.err, "warning: %s\n", warning)
+		fmt.Fprintf(env.Err, "warning: %s\n", warning)
 	}
 	at := endpoint{BaseURL: "http://" + listener.Addr().String() + "/v1", Model: config.Name}
 	at.Key = generated
@@ -102,14 +103,14 @@ In Python:
 Press Ctrl-C to stop.
 `
 
-func printEndpoint(env *Env, e endpoint) error {
+func printEndpoint(env *cli.Env, e endpoint) error {
 	switch {
 	case env.JSON:
-		return env.printJSON(e)
+		return env.PrintJSON(e)
 	case e.Key == "":
-		return env.printf(endpointText, e.BaseURL, "the value of "+apikeys.Variable, e.Model, "openai, os",
+		return env.Printf(endpointText, e.BaseURL, "the value of "+apikeys.Variable, e.Model, "openai, os",
 			`os.environ["`+apikeys.Variable+`"]`)
 	default:
-		return env.printf(endpointText, e.BaseURL, e.Key, e.Model, "openai", strconv.Quote(e.Key))
+		return env.Printf(endpointText, e.BaseURL, e.Key, e.Model, "openai", strconv.Quote(e.Key))
 	}
 }

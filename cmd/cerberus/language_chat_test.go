@@ -2,16 +2,13 @@ package main
 
 import (
 	"bytes"
-	"context"
 	"errors"
 	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
-	"testing/synctest"
 
 	"github.com/rogpeppe/go-internal/testscript"
 	"golang.org/x/text/encoding/unicode"
@@ -117,87 +114,6 @@ func execute(t *testing.T, input string, args ...string) (stdout, stderr string,
 		t.Fatal(err)
 	}
 	return out.String(), messages.String(), cmd.ProcessState.ExitCode()
-}
-
-func TestAnswerIsInertInTerminals(t *testing.T) {
-	var out strings.Builder
-	o := &chatOutput{out: &out, progress: new(Progress)}
-	o.write("a\x1b]8;;x\x07\u009b2J\r\n\tb\u202ec é\u200dß")
-	o.endLine()
-	if want := "a\ufffd]8;;x\ufffd\ufffd2J\n\tb\ufffdc é\u200dß\n"; out.String() != want {
-		t.Errorf("got %q, want %q", &out, want)
-	}
-}
-
-type failingWriter struct{ err error }
-
-func (w failingWriter) Write([]byte) (int, error) { return 0, w.err }
-
-func TestClosedPipeEndsOnlyTheText(t *testing.T) {
-	for _, err := range []error{syscall.EPIPE, syscall.ENOSPC} {
-		o := &chatOutput{out: failingWriter{err}, progress: new(Progress)}
-		o.write("text")
-		if !o.muted.Load() || (o.err == nil) != errors.Is(err, syscall.EPIPE) {
-			t.Errorf("%v: muted %t, error %v", err, o.muted.Load(), o.err)
-		}
-	}
-}
-
-// noticeWriter signals each write.
-type noticeWriter chan struct{}
-
-func (w noticeWriter) Write(p []byte) (int, error) {
-	w <- struct{}{}
-	return len(p), nil
-}
-
-func TestInterruptEndsOnlyTheText(t *testing.T) {
-	ctx, interrupt := context.WithCancel(t.Context())
-	notice, o := make(noticeWriter), new(chatOutput)
-	work, stop := o.muteOnInterrupt(ctx, notice)
-	defer stop()
-	interrupt()
-	<-notice
-	if work.Err() != nil || !o.muted.Load() {
-		t.Errorf("work: %v, muted %t", work.Err(), o.muted.Load())
-	}
-}
-
-func TestFinishedAnswerReportsNoInterrupt(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		for range 100 {
-			ctx, cancel := context.WithCancel(t.Context())
-			_, stop := secondInterrupt(ctx, func() { t.Error("an interrupt is reported") })
-			stop()
-			cancel()
-		}
-		synctest.Wait()
-	})
-}
-
-func TestTrafficIsConfirmed(t *testing.T) {
-	for _, tt := range []struct {
-		least                  int64
-		input                  string
-		terminal, asks, goesOn bool
-	}{
-		{100, "", true, false, true},
-		{101, "", false, false, true},
-		{101, "y\n", true, true, true},
-		{101, "\n", true, true, false},
-		{101, "", true, true, false},
-	} {
-		var out strings.Builder
-		c := &conversation{
-			Env:      new(Env),
-			progress: new(Progress), flags: &chatFlags{confirm: 100},
-		}
-		c.in, c.err = strings.NewReader(tt.input), &out
-		err := c.confirmTraffic(t.Context(), client.ChatTraffic{Least: tt.least}, tt.terminal)
-		if (err == nil) != tt.goesOn || strings.Contains(out.String(), "[y/N]") != tt.asks {
-			t.Errorf("%+v: %v after %q", tt, err, &out)
-		}
-	}
 }
 
 func TestDevOnABusyMachine(t *testing.T) {

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/language/convert"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/plugins"
@@ -16,7 +17,7 @@ const modelUsage = "language model to add: a name on the Hugging Face Hub, a dir
 // readModels returns the Brains for the values of --model. Their names must differ from each other
 // and from those of the other Brains, because a name selects a slot.
 func readModels(
-	ctx context.Context, env *Env, sources []string, others []plugins.Brain,
+	ctx context.Context, env *cli.Env, sources []string, others []plugins.Brain,
 ) ([]plugins.Brain, error) {
 	taken := make(map[string]bool)
 	for _, b := range others {
@@ -44,7 +45,7 @@ func readModels(
 }
 
 // readModel reads a built Brain, or imports a model into the cache under --home.
-func readModel(ctx context.Context, env *Env, source string) (plugins.Brain, error) {
+func readModel(ctx context.Context, env *cli.Env, source string) (plugins.Brain, error) {
 	if filepath.Ext(source) == ".wasm" {
 		b, err := plugins.ReadBrain(source)
 		if err != nil {
@@ -52,12 +53,12 @@ func readModel(ctx context.Context, env *Env, source string) (plugins.Brain, err
 		}
 		return b, nil
 	}
-	home, err := env.homeDir()
+	home, err := env.HomeDir()
 	if err != nil {
 		return plugins.Brain{}, err
 	}
-	p := newProgress(env)
-	defer p.done()
+	p := cli.NewProgress(env)
+	defer p.Done()
 	dir, o, err := findLanguageModel(ctx, env, source, 0, p)
 	if err != nil {
 		return plugins.Brain{}, err

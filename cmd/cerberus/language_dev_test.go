@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 )
 
 // tinyModels is the directory of the importer's tiny random models.
@@ -21,7 +22,7 @@ func TestImportLanguageModel(t *testing.T) {
 	command := func(args ...string) (int, string) {
 		var text bytes.Buffer
 		args = append([]string{"brain", "import", "--home", t.TempDir(), "--out", out}, args...)
-		return run(t.Context(), args, Streams{out: &text, err: &text}), text.String()
+		return run(t.Context(), args, cli.Streams{Out: &text, Err: &text}), text.String()
 	}
 	for _, test := range []struct {
 		args []string
@@ -82,7 +83,7 @@ func TestDevModels(t *testing.T) {
 	}
 	var text bytes.Buffer
 	args = slices.Concat([]string{"dev"}, args, []string{"--model", cached[0]})
-	code := run(t.Context(), args, Streams{out: &text, err: &text})
+	code := run(t.Context(), args, cli.Streams{Out: &text, Err: &text})
 	if code != exitUsage || !strings.Contains(text.String(), "already named llama") {
 		t.Errorf("two models of one name: exit code %d: %s", code, &text)
 	}

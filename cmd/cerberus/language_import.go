@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/language/convert"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
@@ -18,10 +19,10 @@ import (
 
 // newRenderTemplate returns the command of the process in which an import renders a chat template,
 // so that a template can neither hang nor crash the import.
-func newRenderTemplate(env *Env) *cobra.Command {
+func newRenderTemplate(env *cli.Env) *cobra.Command {
 	return &cobra.Command{
 		Use: renderTemplate, Hidden: true, Args: cobra.NoArgs,
-		RunE: func(*cobra.Command, []string) error { return convert.RenderChild(env.in, env.out) },
+		RunE: func(*cobra.Command, []string) error { return convert.RenderChild(env.In, env.Out) },
 	}
 }
 
@@ -53,7 +54,7 @@ func checkImportSource(source string) error {
 }
 
 // importLanguageModel is `brain import` for a language model.
-func importLanguageModel(env *Env, c *cobra.Command, source, name, out string) error {
+func importLanguageModel(env *cli.Env, c *cobra.Command, source, name, out string) error {
 	for _, flag := range []string{
 		"label", "columns", "ignore", "labels", "agree", "params", "degree", "edges", "outside",
 		"explain", "sealed", "answer-bits", "summary", "bootstrap", "version", "garbled",
@@ -66,22 +67,22 @@ func importLanguageModel(env *Env, c *cobra.Command, source, name, out string) e
 		return usage.Errorf("invalid --name %.80q: use up to %d letters, digits, _, - and .", name,
 			abi.NameBytesMax)
 	}
-	p := newProgress(env)
-	defer p.done()
+	p := cli.NewProgress(env)
+	defer p.Done()
 	dir, o, err := findLanguageModel(c.Context(), env, source, 0, p)
 	if err != nil {
 		return err
 	}
 	o.Name, o.Out = name, out
 	b, err := convert.Import(c.Context(), dir, o)
-	p.done()
+	p.Done()
 	if err != nil {
 		return importError(err)
 	}
 	if !env.JSON {
-		return env.printf("%s", importSummary(b, o))
+		return env.Printf("%s", importSummary(b, o))
 	}
-	return env.printJSON(map[string]any{
+	return env.PrintJSON(map[string]any{
 		"name": b.Name, "task": b.Manifest.Task, "architecture": b.Architecture,
 		"chat_template": b.Templated, "context": b.Manifest.Inputs[0].Length,
 		"source": o.Source, "commit": o.Commit, "licence": o.Licence,

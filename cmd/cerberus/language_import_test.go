@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/language/convert"
 	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
@@ -41,7 +42,7 @@ func TestImportSources(t *testing.T) {
 		t.Setenv("HF_HUB_OFFLINE", test.offline)
 		var text bytes.Buffer
 		code := run(t.Context(), []string{"brain", "import", "--home", dir, test.source},
-			Streams{out: &text, err: &text})
+			cli.Streams{Out: &text, Err: &text})
 		if code == exitOK || !strings.Contains(text.String(), test.says) {
 			t.Errorf("%+v: exit code %d:\n%s", test, code, &text)
 		}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/language/record"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
@@ -14,17 +15,17 @@ import (
 
 // verifyChat replays a recorded conversation on this machine.
 func verifyChat(
-	ctx context.Context, env *Env, name string, data []byte, sources []client.Source,
+	ctx context.Context, env *cli.Env, name string, data []byte, sources []client.Source,
 ) (err error) {
 	chat, err := record.Parse(data)
 	if err != nil {
 		return usage.Errorf("%s: %w", display.Plain(name), err)
 	}
-	conn, err := env.open(ctx)
+	conn, err := env.Open(ctx)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, conn.close(ctx)) }()
+	defer func() { err = errors.Join(err, conn.Shutdown(ctx)) }()
 	brain, err := conn.OpenStored(ctx, chat.Module, sources...)
 	if errors.Is(err, client.ErrMissing) {
 		return fmt.Errorf("%w; `cerberus chat BRAIN --local </dev/null` downloads the Brain with its "+
@@ -40,14 +41,14 @@ func verifyChat(
 	if err := errors.Join(chat.Replay(ctx, l), l.Close(ctx)); err != nil {
 		return err
 	}
-	conn.progress.done()
+	conn.Progress.Done()
 	if env.JSON {
-		return env.printJSON(struct {
+		return env.PrintJSON(struct {
 			Brain  string     `json:"brain"`
 			Module abi.Digest `json:"module"`
 			Turns  int        `json:"turns"`
 		}{brain.Name(), chat.Module, len(chat.Turns)})
 	}
-	return env.printf("replayed: Brain %s (%s) gives every recorded answer\n"+
+	return env.Printf("replayed: Brain %s (%s) gives every recorded answer\n"+
 		"  this does not show that the conversation took place\n", display.Plain(brain.Name()), chat.Module)
 }

@@ -1,12 +1,16 @@
 package main
 
-import "github.com/spf13/cobra"
+import (
+	"github.com/spf13/cobra"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
+)
 
 const libraryLong = `A library is a collection of texts that clients search without revealing the
 question or the results to the nodes. Build one, publish it, and search it with
 "cerberus ask NAME QUESTION". For details, see docs/other-uses/search.md.`
 
-func newLibrary(env *Env) *cobra.Command {
+func newLibrary(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "library",
 		Short: "Build and publish text collections for private search",

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/library/rag"
@@ -26,7 +27,7 @@ const shownWhole = 3
 type libraryFlags struct {
 	client.LibraryOptions
 
-	answer WriterFlags
+	answer cli.WriterFlags
 }
 
 func (f *libraryFlags) add(c *cobra.Command) {
@@ -34,7 +35,7 @@ func (f *libraryFlags) add(c *cobra.Command) {
 		"always search on the nodes; never download the texts")
 	c.Flags().BoolVar(&f.OneNode, "one-node", false,
 		"accept one node's signature for a sealed Brain, list or library")
-	f.answer.add(c)
+	f.answer.Add(c)
 }
 
 // libraryOnly and brainOnly are the names of the flags that mean nothing to the other.
@@ -80,11 +81,11 @@ func neither(notBrain, notLibrary error) error {
 
 // askLibrary asks the library that args name; notBrain is why there is no Brain to ask.
 func askLibrary(
-	env *Env, c *cobra.Command, conn *Conn, args []string, r input.Source, f *askFlags, write rag.Writer,
+	env *cli.Env, c *cobra.Command, conn *cli.Conn, args []string, r input.Source, f *askFlags, write rag.Writer,
 	notBrain error,
 ) error {
 	// The other flags do not apply to a Brain that writes the answer.
-	if err := env.setGateway(conn, client.OpenOptions{Payment: f.Payment}); err != nil {
+	if err := env.SetGateway(conn, client.OpenOptions{Payment: f.Payment}); err != nil {
 		return err
 	}
 	ctx := c.Context()
@@ -92,24 +93,24 @@ func askLibrary(
 	question, misuse := libraryQuestion(c, args, r)
 	q := gateway.Query{
 		Library: args[0], Question: question, Options: f.library.LibraryOptions, Writer: write,
-		OnWrite:       func() { conn.progress.event(client.Event{Phase: "writing the answer"}) },
-		AfterLastCall: func() { closeErr = conn.close(ctx) },
+		OnWrite:       func() { conn.Progress.Event(client.Event{Phase: "writing the answer"}) },
+		AfterLastCall: func() { closeErr = conn.Shutdown(ctx) },
 	}
 	if misuse != nil {
-		if _, err := conn.gateway.OpenLibrary(ctx, q); err != nil {
+		if _, err := conn.Gateway.OpenLibrary(ctx, q); err != nil {
 			return neither(notBrain, err)
 		}
 		return misuse
 	}
-	found, err := conn.gateway.Search(ctx, q)
+	found, err := conn.Gateway.Search(ctx, q)
 	if found == nil {
 		return neither(notBrain, err)
 	}
 	err = errors.Join(err, closeErr)
-	conn.progress.done()
+	conn.Progress.Done()
 	// The passages are printed even if the writer failed, since nodes would notice a retry.
 	if env.JSON {
-		return errors.Join(err, env.printJSON(found))
+		return errors.Join(err, env.PrintJSON(found))
 	}
 	return errors.Join(err, printFound(env, found.Found, found.Answer, found.Learned),
 		noticePrompt(env, found.Answer, len(found.Passages)))
@@ -118,7 +119,7 @@ func askLibrary(
 // libraryQuestion returns the question of a command, or its usage error if args[0] is a library.
 func libraryQuestion(c *cobra.Command, args []string, r input.Source) (string, error) {
 	if err := cmp.Or(refuseFlags(c, brainOnly(), args[0], "a library", "Brains"),
-		refuseFlags(c, listOnly(), args[0], "a library", "sealed lists"), oneRequest(args)); err != nil {
+		refuseFlags(c, listOnly(), args[0], "a library", "sealed lists"), cli.OneRequest(args)); err != nil {
 		return "", err
 	}
 	question, err := ingest.Text(r.Bytes)
@@ -129,13 +130,13 @@ func libraryQuestion(c *cobra.Command, args []string, r input.Source) (string, e
 }
 
 // noticePrompt says if the writer of an answer did not get all passages.
-func noticePrompt(env *Env, a *gateway.Written, passages int) error {
+func noticePrompt(env *cli.Env, a *gateway.Written, passages int) error {
 	switch {
 	case a != nil && a.LeftOut > 0:
-		return env.noticeLine(fmt.Sprintf("  the model read the best %d of %d passages; raise "+
+		return env.NoticeLine(fmt.Sprintf("  the model read the best %d of %d passages; raise "+
 			"--prompt-bytes for more", passages-a.LeftOut, passages))
 	case a != nil && a.Truncated:
-		return env.noticeLine("  the Brain read only the first passages")
+		return env.NoticeLine("  the Brain read only the first passages")
 	default:
 		return nil
 	}
@@ -150,17 +151,17 @@ func writtenText(a *gateway.Written) string {
 }
 
 // printFound prints an answer, if one was written, the passages, and how they were found.
-func printFound(env *Env, f *client.Found, answer *gateway.Written, learned string) error {
+func printFound(env *cli.Env, f *client.Found, answer *gateway.Written, learned string) error {
 	if f.QuestionTruncated {
-		if err := env.noticeLine(truncatedLine); err != nil {
+		if err := env.NoticeLine(truncatedLine); err != nil {
 			return err
 		}
 	}
-	if env.brief() {
-		return env.printf("%s", briefFound(f, answer, allowsBold()))
+	if env.Brief() {
+		return env.Printf("%s", briefFound(f, answer, allowsBold()))
 	}
 	if f.NoFit && len(f.Passages) > 0 {
-		if err := env.noticeLine(noFitLine); err != nil {
+		if err := env.NoticeLine(noFitLine); err != nil {
 			return err
 		}
 	}
@@ -173,17 +174,17 @@ func printFound(env *Env, f *client.Found, answer *gateway.Written, learned stri
 	}
 	for i, p := range f.Passages {
 		b.WriteString(sourceLine(i, p))
-		if env.verbose {
+		if env.Verbose {
 			fmt.Fprintf(&b, "     score %.2f\n%s", p.Score, matchedLine(p))
 		}
-		if env.verbose || i < shownWhole && answer == nil {
+		if env.Verbose || i < shownWhole && answer == nil {
 			b.WriteString(indent(p.Text))
 		}
 	}
 	fmt.Fprintf(&b, "  %s\n%s", searched(f), refusedLines(f))
 	fmt.Fprintf(&b, "  the nodes learned: %s; sent %s, received %s\n", learned,
 		display.Kilobytes(f.Traffic.Sent), display.Kilobytes(f.Traffic.Received))
-	return env.printf("%s", b.String())
+	return env.Printf("%s", b.String())
 }
 
 // sourceLine names the passage with index i.

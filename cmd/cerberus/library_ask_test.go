@@ -6,9 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/spf13/cobra"
-
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 )
 
@@ -31,7 +30,7 @@ func sampleFound() *client.Found {
 func printed(t *testing.T, f *client.Found, a *gateway.Written) string {
 	t.Helper()
 	var out strings.Builder
-	env := &Env{Streams: Streams{out: &out, err: io.Discard}}
+	env := &cli.Env{Streams: cli.Streams{Out: &out, Err: io.Discard}}
 	at := time.Date(2026, 12, 24, 18, 4, 0, 0, time.UTC)
 	if err := printFound(env, f, a, gateway.Learned(f, at)); err != nil {
 		t.Fatal(err)
@@ -79,17 +78,6 @@ func TestFoundIsPrintedWithWhatItRestsOn(t *testing.T) {
 	}
 }
 
-func TestLibraryRefusalsSayWhatToDo(t *testing.T) {
-	for want, err := range map[string]error{
-		"in quotes": RequestArguments(&cobra.Command{}, []string{"handbook", "who", "signs"}),
-		"--name":    publishAdvice(&client.RPCError{Reason: "name_taken", Field: "name"}),
-	} {
-		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v", want, err)
-		}
-	}
-}
-
 func TestBriefFound(t *testing.T) {
 	f := sampleFound()
 	f.Passages[0].Matched = "together"
@@ -126,7 +114,7 @@ func TestBriefFound(t *testing.T) {
 func TestTruncatedQuestionIsNoticed(t *testing.T) {
 	for truncated, want := range map[bool]string{false: "", true: truncatedLine + "\n"} {
 		var notices strings.Builder
-		env, f := &Env{Streams: Streams{out: io.Discard, err: &notices}}, sampleFound()
+		env, f := &cli.Env{Streams: cli.Streams{Out: io.Discard, Err: &notices}}, sampleFound()
 		f.QuestionTruncated = truncated
 		if err := printFound(env, f, nil, ""); err != nil || notices.String() != want {
 			t.Errorf("got %q, %v; want %q", notices.String(), err, want)

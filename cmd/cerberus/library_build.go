@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/library/build"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
@@ -35,7 +36,7 @@ const libraryFileEnd = ".library"
 
 // libraryBuild has the flags of the command.
 type libraryBuild struct {
-	g         *Env
+	g         *cli.Env
 	name, out string
 	encoder   string
 	serial    uint64
@@ -60,7 +61,7 @@ type builtLibrary struct {
 	readReport
 }
 
-func newLibraryBuild(env *Env) *cobra.Command {
+func newLibraryBuild(env *cli.Env) *cobra.Command {
 	b := &libraryBuild{g: env, reader: documentReader{g: env}}
 	c := &cobra.Command{
 		Use:   "build DOCS…",
@@ -89,7 +90,7 @@ func (b *libraryBuild) run(ctx context.Context, from []string) error {
 	if err := b.complete(from[0]); err != nil {
 		return err
 	}
-	home, err := b.g.homeDir()
+	home, err := b.g.HomeDir()
 	if err != nil {
 		return err
 	}
@@ -98,22 +99,22 @@ func (b *libraryBuild) run(ctx context.Context, from []string) error {
 		return err
 	}
 	defer closePrevious()
-	p := newProgress(b.g)
-	defer p.done()
+	p := cli.NewProgress(b.g)
+	defer p.Done()
 	found, err := b.reader.read(ctx, from, p)
 	if err != nil {
 		return err
 	}
 	built, err := build.Build(ctx, found.Passages, build.Options{
 		Name: b.name, Serial: b.serial, Encoder: b.encoder, Home: home, Previous: previous,
-		Progress: p.steps, Notice: func(text string) {
-			if p.done(); !b.g.quiet {
-				fmt.Fprintln(b.g.err, display.Plain(text))
+		Progress: p.Steps, Notice: func(text string) {
+			if p.Done(); !b.g.Quiet {
+				fmt.Fprintln(b.g.Err, display.Plain(text))
 			}
 		},
 	})
 	if errors.Is(err, library.ErrEmpty) {
-		p.done()
+		p.Done()
 		return b.reader.emptyError(found, from)
 	}
 	if err != nil {
@@ -124,7 +125,7 @@ func (b *libraryBuild) run(ctx context.Context, from []string) error {
 	if err != nil {
 		return err
 	}
-	p.done()
+	p.Done()
 	return b.print(built, found, bytes)
 }
 
@@ -190,7 +191,7 @@ func (b *libraryBuild) print(built *build.Built, found *extract.Found, bytes int
 		offline = built.Offline.Error()
 	}
 	if b.g.JSON {
-		return b.g.printJSON(builtLibrary{
+		return b.g.PrintJSON(builtLibrary{
 			File: b.out, Bytes: bytes, Name: h.Name, Serial: h.Serial, Digest: h.Digest().String(),
 			Changed: changed, Documents: found.Documents, Passages: h.Passages,
 			TextBytes: h.Rows * h.RowBytes, Encoder: built.Encoder, Encoded: built.Encoded,
@@ -202,12 +203,12 @@ func (b *libraryBuild) print(built *build.Built, found *extract.Found, bytes int
 		version += ", as before: the texts have not changed"
 	}
 	return errors.Join(
-		b.g.printf("%s  %s\n  %s of %s; %s, the texts %s of it\n",
+		b.g.Printf("%s  %s\n  %s of %s; %s, the texts %s of it\n",
 			display.Plain(b.out), version, display.Counted(h.Passages, "passage"), display.Counted(found.Documents, "document"),
 			display.Megabytes(bytes), display.Megabytes(int64(h.Rows*h.RowBytes))),
-		b.g.printf("  %s\n", encoderLine(built)),
+		b.g.Printf("  %s\n", encoderLine(built)),
 		b.reader.printReport(found),
-		b.g.printf("let clients ask it: cerberus library publish %q\n", display.Plain(b.out)))
+		b.g.Printf("let clients ask it: cerberus library publish %q\n", display.Plain(b.out)))
 }
 
 // encoderLine says how the vectors were computed.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/library/documents"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
@@ -29,7 +30,7 @@ const namedFilesMax = 5
 
 // documentReader reads the documents for "library build" and reports on them.
 type documentReader struct {
-	g       *Env
+	g       *cli.Env
 	list    bool
 	options extract.Options
 }
@@ -61,26 +62,26 @@ func (r *documentReader) addFlags(c *cobra.Command) {
 }
 
 func (r *documentReader) read(
-	ctx context.Context, from []string, p *Progress,
+	ctx context.Context, from []string, p *cli.Progress,
 ) (*extract.Found, error) {
 	o := r.options
 	if err := o.Validate(); err != nil {
 		return nil, usage.Errorf("%v", err)
 	}
-	o.Progress = func(done, total int) { p.steps(done, total, "read") }
+	o.Progress = func(done, total int) { p.Steps(done, total, "read") }
 	return documents.Read(ctx, from, o)
 }
 
 // printList reads the documents and prints the full report.
 func (r *documentReader) printList(ctx context.Context, from []string) error {
-	p := newProgress(r.g)
+	p := cli.NewProgress(r.g)
 	found, err := r.read(ctx, from, p)
-	p.done()
+	p.Done()
 	if err != nil {
 		return err
 	}
 	if r.g.JSON {
-		return r.g.printJSON(newReadReport(found))
+		return r.g.PrintJSON(newReadReport(found))
 	}
 	return r.printReport(found)
 }
@@ -137,7 +138,7 @@ func (r *documentReader) printReport(found *extract.Found) error {
 	if offerAll {
 		out.WriteString("--all includes drafts, private comments, node_modules and ignored files\n")
 	}
-	return r.g.printf("%s", out.String())
+	return r.g.Printf("%s", out.String())
 }
 
 // noticesOf describes the guesses and omissions in a file that was read.

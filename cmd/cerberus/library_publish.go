@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -26,14 +27,14 @@ version is still served for seven days.
 
 Anyone who may search a library can read all of it.`
 
-func newLibraryPublish(env *Env) *cobra.Command {
+func newLibraryPublish(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "publish FILE",
 		Short:   "Publish a library to the cluster (authors)",
 		Long:    libraryPublishLong,
 		Example: "  cerberus library publish handbook.library",
 		Args:    cobra.ExactArgs(1),
-		RunE: env.withClient(func(ctx context.Context, conn *Conn, args []string) (err error) {
+		RunE: env.WithClient(func(ctx context.Context, conn *cli.Conn, args []string) (err error) {
 			f, err := os.Open(args[0])
 			if err != nil {
 				return usage.Wrap(fmt.Errorf("open library: %w", err))
@@ -52,16 +53,16 @@ func newLibraryPublish(env *Env) *cobra.Command {
 			if err != nil {
 				return publishAdvice(err)
 			}
-			conn.progress.done()
+			conn.Progress.Done()
 			row := newLibraryRow(record)
 			if env.JSON {
-				return env.printJSON(row)
+				return env.PrintJSON(row)
 			}
-			return env.printf("%s  serial %d can be asked: cerberus ask %q \"…\"\n", display.Plain(row.Name),
+			return env.Printf("%s  serial %d can be asked: cerberus ask %q \"…\"\n", display.Plain(row.Name),
 				row.Serial, row.Name)
 		}),
 	}
-	env.addWait(c)
+	env.AddWait(c)
 	return c
 }
 
@@ -102,32 +103,32 @@ func newLibraryRow(l *cerberusv1.LibraryRecord) libraryRow {
 	}
 }
 
-func newLibraryList(env *Env) *cobra.Command {
+func newLibraryList(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "list", Short: "List the published libraries", Args: cobra.NoArgs,
 		Example: "  cerberus library list",
-		RunE: env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+		RunE: env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 			list, err := conn.Libraries(ctx)
 			if err != nil {
 				return err
 			}
-			conn.progress.done()
+			conn.Progress.Done()
 			rows := make([]libraryRow, 0, len(list))
 			for _, l := range list {
 				rows = append(rows, newLibraryRow(l))
 			}
 			if env.JSON {
-				return env.printJSON(rows)
+				return env.PrintJSON(rows)
 			}
-			t := newTable("library", "serial", "published", "size", "author")
+			t := cli.NewTable("library", "serial", "published", "size", "author")
 			for _, r := range rows {
 				t.Row(r.Name, r.Serial, r.Published, display.Megabytes(r.Bytes), r.Author)
 			}
-			return t.print(env)
+			return t.Print(env)
 		}),
 	}
-	env.addWait(c)
-	env.addStale(c)
+	env.AddWait(c)
+	env.AddStale(c)
 	return c
 }
 
@@ -135,15 +136,15 @@ const libraryRemoveLong = `Remove withdraws all versions of a library and frees 
 library's author or an admin may remove it. Clients keep any texts that they
 have already read.`
 
-func newLibraryRemove(env *Env) *cobra.Command {
+func newLibraryRemove(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "remove NAME", Short: "Remove a library from the cluster (authors, admins)",
 		Example: "  cerberus library remove handbook",
 		Long:    libraryRemoveLong, Args: cobra.ExactArgs(1),
-		RunE: env.withClient(func(ctx context.Context, conn *Conn, args []string) error {
+		RunE: env.WithClient(func(ctx context.Context, conn *cli.Conn, args []string) error {
 			return conn.RemoveLibrary(ctx, args[0])
 		}),
 	}
-	env.addWait(c)
+	env.AddWait(c)
 	return c
 }

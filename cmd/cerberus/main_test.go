@@ -17,8 +17,19 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/table/input"
 	"github.com/cerberus-host/cerberus/internal/slowtest"
+)
+
+// Exit codes, as `cerberus help` documents them.
+const (
+	exitOK           = 0
+	exitFailure      = 1
+	exitUsage        = 2
+	exitRefused      = 3
+	exitVerification = 4
+	exitUnreachable  = 5
 )
 
 // TestMain lets the test binary stand in for cerberus: children that are started under that
@@ -30,7 +41,7 @@ func TestMain(m *testing.M) {
 	}
 	// A question in this process compiles its Brain here. The copy that scripts run has a cache.
 	isCopy := strings.TrimSuffix(filepath.Base(os.Args[0]), ".exe") == "cerberus"
-	if len(os.Args) > 1 && os.Args[1] == sandboxCompile && !isCopy {
+	if len(os.Args) > 1 && os.Args[1] == cli.SandboxCompile && !isCopy {
 		main()
 	}
 	testscript.Main(suite{m}, map[string]func(){"cerberus": mainOnce})

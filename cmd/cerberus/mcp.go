@@ -15,6 +15,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/frontend/mcp"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
@@ -35,64 +36,64 @@ const mcpExample = `  cerberus --home ~/agent role whoami    # create the agent'
   cerberus account allow 0x9a…41 --monthly 20 --max-price 0.05
   cerberus --home ~/agent mcp --budget 2 --library handbook`
 
-func newMCP(env *Env) *cobra.Command {
-	flags := GatewayFlags{allowanceOnly: true}
+func newMCP(env *cli.Env) *cobra.Command {
+	flags := cli.GatewayFlags{AllowanceOnly: true}
 	o := mcp.Options{Version: env.Version, Now: time.Now}
 	c := &cobra.Command{
 		Use: "mcp", Short: "Let an AI agent ask Brains, over the Model Context Protocol",
-		Annotations: usualFlags("budget", "library", "max-price", "payer"),
+		Annotations: cli.UsualFlags("budget", "library", "max-price", "payer"),
 		Long:        mcpLong, Example: mcpExample, Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error { return serveMCP(c.Context(), env, &flags, o) },
 	}
-	flags.add(env, c)
+	flags.Add(env, c)
 	c.Flags().StringArrayVar(&o.Libraries, "library", nil,
 		"library that the agent may search (repeatable)")
 	c.Flags().Lookup("max-price").Usage = "price limit per question (default: that of the allowance)"
 	return c
 }
 
-func serveMCP(ctx context.Context, env *Env, flags *GatewayFlags, o mcp.Options) (err error) {
+func serveMCP(ctx context.Context, env *cli.Env, flags *cli.GatewayFlags, o mcp.Options) (err error) {
 	for _, name := range o.Libraries {
 		if !abi.ValidName(name) {
 			return usage.Errorf("--library %.80q is not the name of a library; see `cerberus library list`", name)
 		}
 	}
 	o.Libraries = slices.Compact(slices.Sorted(slices.Values(o.Libraries)))
-	if len(o.Libraries) > 0 && len(flags.open.Regions) > 0 {
+	if len(o.Libraries) > 0 && len(flags.Open.Regions) > 0 {
 		return usage.Errorf("--region does not limit where a library is searched; omit it or --library")
 	}
-	if samePath(env.Home, defaultHome()) {
+	if samePath(env.Home, cli.DefaultHome()) {
 		return usage.Errorf("%s holds your own key, and an agent needs a separate one; name another "+
 			"directory, as in `cerberus --home ~/agent mcp`", env.Home)
 	}
-	if env.identity != "" && env.identity == os.Getenv("CERBERUS_IDENTITY") {
+	if env.Identity != "" && env.Identity == os.Getenv("CERBERUS_IDENTITY") {
 		return usage.Errorf("an agent needs a separate key, and must not inherit CERBERUS_IDENTITY; unset it")
 	}
 	if strings.HasPrefix(env.Home, "~") {
 		return usage.Errorf("--home %q was not expanded by a shell; write the path in full", env.Home)
 	}
-	ctx, cancel := withParent(ctx)
+	ctx, cancel := cli.WithParent(ctx)
 	defer cancel()
-	gw, err := env.openGateway(ctx, flags)
+	gw, err := env.OpenGateway(ctx, flags)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, gw.close(ctx)) }()
-	if !env.quiet { // hosts keep standard error as the server's log
-		fmt.Fprintf(env.err, "serving MCP as %s, with a budget of %s units\n", gw.Client().Address(),
+	defer func() { err = errors.Join(err, gw.Shutdown(ctx)) }()
+	if !env.Quiet { // hosts keep standard error as the server's log
+		fmt.Fprintf(env.Err, "serving MCP as %s, with a budget of %s units\n", gw.Client().Address(),
 			gw.Budget().Limit)
 	}
 	var check sync.WaitGroup
 	defer check.Wait()
 	defer cancel()
 	check.Go(func() { warnOfLibraries(ctx, env, gw.Client(), o.Libraries) })
-	return mcp.Serve(ctx, gw, o, env.in, env.out)
+	return mcp.Serve(ctx, gw, o, env.In, env.Out)
 }
 
 // warnOfLibraries reports the names that the cluster has no library for. It says nothing if the
 // node does not answer, since the tools report that.
-func warnOfLibraries(ctx context.Context, env *Env, c *client.Client, names []string) {
-	if len(names) == 0 || env.quiet {
+func warnOfLibraries(ctx context.Context, env *cli.Env, c *client.Client, names []string) {
+	if len(names) == 0 || env.Quiet {
 		return
 	}
 	published, err := gateway.Libraries(ctx, c)
@@ -105,7 +106,7 @@ func warnOfLibraries(ctx context.Context, env *Env, c *client.Client, names []st
 	}
 	for _, name := range names {
 		if !known[name] {
-			fmt.Fprintf(env.err, "warning: the cluster has no library %q; see `cerberus library list`\n", name)
+			fmt.Fprintf(env.Err, "warning: the cluster has no library %q; see `cerberus library list`\n", name)
 		}
 	}
 }

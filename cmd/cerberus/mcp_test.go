@@ -1,7 +1,10 @@
 package main
 
 import (
+	"bufio"
+	"context"
 	"encoding/json"
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -10,6 +13,8 @@ import (
 	"testing"
 
 	sdk "github.com/modelcontextprotocol/go-sdk/mcp"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 )
 
 // agentReply has the members of a tool's result that the test reads.
@@ -56,7 +61,7 @@ func TestMCP(t *testing.T) {
 		t.Helper()
 		var out, log strings.Builder
 		args = append(args, "--home", home, "--node", node.URL)
-		if run(t.Context(), args, Streams{strings.NewReader(""), &out, &log}) != exitOK {
+		if run(t.Context(), args, cli.Streams{In: strings.NewReader(""), Out: &out, Err: &log}) != exitOK {
 			t.Fatalf("%q: %s", args, &log)
 		}
 		return strings.TrimSpace(out.String())
@@ -110,17 +115,26 @@ func TestMCP(t *testing.T) {
 	ask("the new module", "brain_changed")
 }
 
+// checkLibraryWarning checks that the server reports a misspelt library while it waits for calls.
 func checkLibraryWarning(t *testing.T, home, node string) {
 	t.Helper()
-	var log strings.Builder
-	env := &Env{Streams: Streams{err: &log}, Home: home, node: node}
-	conn, err := env.open(t.Context())
-	if err != nil {
+	ctx, stop := context.WithTimeout(t.Context(), startWait)
+	defer stop()
+
+	server := exec.CommandContext(ctx, "cerberus", "mcp", "--home", home, "--node", node,
+		"--library", "hanbdook")
+	calls, callsErr := server.StdinPipe()
+	log, logErr := server.StderrPipe()
+	if err := errors.Join(callsErr, logErr, server.Start()); err != nil {
 		t.Fatal(err)
 	}
-	defer conn.close(t.Context())
-	warnOfLibraries(t.Context(), env, conn.Client, []string{"hanbdook"})
-	if !strings.Contains(log.String(), `no library "hanbdook"`) {
-		t.Errorf("no warning of a misspelt library: %q", &log)
+
+	warned := false
+	for lines := bufio.NewScanner(log); !warned && lines.Scan(); {
+		warned = strings.Contains(lines.Text(), `no library "hanbdook"`)
+	}
+
+	if err := errors.Join(calls.Close(), server.Wait()); err != nil || !warned {
+		t.Errorf("warned of a misspelt library: %v; the server ended with %v", warned, err)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/language/convert"
 	"github.com/cerberus-host/cerberus/cmd/internal/language/hub"
@@ -27,7 +28,7 @@ func isModelFile(name string) bool {
 // findLanguageModel returns the directory of a model and the options to import it. A source that is
 // not a local path is downloaded into the cache under --home; bytesMax is that of [hub.Options].
 func findLanguageModel(
-	ctx context.Context, env *Env, source string, bytesMax int64, p *Progress,
+	ctx context.Context, env *cli.Env, source string, bytesMax int64, p *cli.Progress,
 ) (dir string, o convert.Options, err error) {
 	if err := convert.RefuseGGUF(source); err != nil {
 		return "", o, usage.Wrap(err)
@@ -38,7 +39,7 @@ func findLanguageModel(
 	}
 	o.Renderer, o.Notice = []string{self, renderTemplate}, importNotice(env, p)
 	o.Progress = func(done, total int64) {
-		p.event(client.Event{Phase: "quantise", Done: done, Total: total})
+		p.Event(client.Event{Phase: "quantise", Done: done, Total: total})
 	}
 	switch info, err := os.Stat(source); {
 	case err == nil && info.IsDir():
@@ -56,25 +57,25 @@ func findLanguageModel(
 }
 
 func download(
-	ctx context.Context, env *Env, name string, bytesMax int64, p *Progress,
+	ctx context.Context, env *cli.Env, name string, bytesMax int64, p *cli.Progress,
 ) (hub.Snapshot, error) {
-	home, err := env.homeDir()
+	home, err := env.HomeDir()
 	if err != nil {
 		return hub.Snapshot{}, err
 	}
-	defer p.done()
+	defer p.Done()
 	cache := filepath.Join(home, "cache", "downloads")
 	snapshot, err := hub.Fetch(ctx, name, hub.Options{
 		CacheDir: cache, BytesMax: bytesMax, Notice: importNotice(env, p),
 		Announce: func(s hub.Snapshot) error {
-			if !env.quiet {
-				fmt.Fprintf(env.err, "downloading %s (%s, licence %s) to %s\n", name, display.Megabytes(s.Bytes),
+			if !env.Quiet {
+				fmt.Fprintf(env.Err, "downloading %s (%s, licence %s) to %s\n", name, display.Megabytes(s.Bytes),
 					display.Plain(cmp.Or(s.Licence, "unknown")), cache)
 			}
 			return nil
 		},
 		Progress: func(done, total int64) {
-			p.event(client.Event{Phase: "download", Done: done, Total: total})
+			p.Event(client.Event{Phase: "download", Done: done, Total: total})
 		},
 	}.WithEnvironment())
 	switch {
@@ -88,10 +89,10 @@ func download(
 }
 
 // importNotice returns a function that prints a sentence in the place of the progress line.
-func importNotice(env *Env, p *Progress) func(string) {
+func importNotice(env *cli.Env, p *cli.Progress) func(string) {
 	return func(text string) {
-		if p.done(); !env.quiet {
-			fmt.Fprintln(env.err, text)
+		if p.Done(); !env.Quiet {
+			fmt.Fprintln(env.Err, text)
 		}
 	}
 }

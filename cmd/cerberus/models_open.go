@@ -9,6 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
@@ -17,8 +18,8 @@ import (
 
 // openLanguageBrain opens a Brain of the cluster, or a built one if ref names a module file.
 func openLanguageBrain(
-	ctx context.Context, env *Env, ref string, opts client.OpenOptions, local bool,
-) (conn *Conn, brain *client.Brain, err error) {
+	ctx context.Context, env *cli.Env, ref string, opts client.OpenOptions, local bool,
+) (conn *cli.Conn, brain *client.Brain, err error) {
 	base, isFile := strings.CutSuffix(ref, ".wasm")
 	switch {
 	case strings.HasSuffix(strings.ToLower(ref), ".gguf"):
@@ -31,30 +32,30 @@ func openLanguageBrain(
 		return nil, nil, usage.Errorf("%s is a file: add --local, or publish it and give the Brain's name",
 			display.Plain(ref))
 	case isFile:
-		conn, err = env.open(ctx)
+		conn, err = env.Open(ctx)
 	default:
-		conn, err = env.openReady(ctx)
+		conn, err = env.OpenReady(ctx)
 	}
 	if err != nil {
 		return nil, nil, err
 	}
 	if isFile {
-		if err = env.setGateway(conn, opts); err == nil {
+		if err = env.SetGateway(conn, opts); err == nil {
 			brain, err = OpenBuilt(ctx, conn, base)
 		}
 	} else {
-		brain, err = env.openBrain(ctx, conn, ref, opts)
+		brain, err = env.OpenBrain(ctx, conn, ref, opts)
 	}
 	if refused, ok := errors.AsType[*client.RPCError](err); ok && gateway.IsUnknownBrain(err) {
 		refused.Field, refused.Fix = "", "List them with `cerberus brains`"
 	}
 	if err != nil {
-		return nil, nil, errors.Join(err, conn.close(ctx))
+		return nil, nil, errors.Join(err, conn.Shutdown(ctx))
 	}
 	return conn, brain, nil
 }
 
-func OpenBuilt(ctx context.Context, conn *Conn, base string) (*client.Brain, error) {
+func OpenBuilt(ctx context.Context, conn *cli.Conn, base string) (*client.Brain, error) {
 	module, err := userfile.Read(base+".wasm", abi.ModuleBytesMax)
 	if err != nil {
 		return nil, err
@@ -84,13 +85,13 @@ func OpenBuilt(ctx context.Context, conn *Conn, base string) (*client.Brain, err
 const localAdviceBytes = 4 << 30
 
 // noticeCost states the traffic and the downloads of a language Brain.
-func noticeCost(env *Env, conn *Conn, brain *client.Brain, opts client.LanguageOptions) error {
+func noticeCost(env *cli.Env, conn *cli.Conn, brain *client.Brain, opts client.LanguageOptions) error {
 	cost, err := brain.LanguageCost()
 	if err != nil {
 		return err
 	}
-	conn.progress.done()
-	env.note(costNotice(display.Plain(brain.Name()), cost, opts))
+	conn.Progress.Done()
+	env.Note(costNotice(display.Plain(brain.Name()), cost, opts))
 	return nil
 }
 

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/internal/alerttest"
 )
 
@@ -127,7 +128,7 @@ func TestMonitoringAdviceExists(t *testing.T) {
 		"internal/health/survey.go", "internal/health/seals.go",
 	} {
 		for _, m := range command.FindAllStringSubmatch(repositoryText(t, file), -1) {
-			c, rest, err := newRoot(Streams{}).Find(strings.Fields(m[1]))
+			c, rest, err := newRoot(cli.Streams{}).Find(strings.Fields(m[1]))
 			if err != nil || c.HasSubCommands() && len(rest) > 0 {
 				t.Errorf("%s: there is no command `cerberus%s`", file, m[1])
 			}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -21,27 +22,27 @@ Units are the cluster's internal currency: clients pay them for questions, and
 those who answer earn them. A new cluster is free: it has no units and only
 records receipts. Use "cerberus network use" to change that.`
 
-func newNetwork(env *Env) *cobra.Command {
+func newNetwork(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "network", Short: "Show or change the cluster's payment rules and unit supply",
 		Example: "  cerberus network\n" +
 			"  cerberus network use market --dry-run",
 		Long: networkLong, Args: cobra.NoArgs,
-		RunE: env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+		RunE: env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 			n, err := conn.Network(ctx)
 			if err != nil {
 				return err
 			}
-			conn.progress.done()
+			conn.Progress.Done()
 			v := newNetworkView(n)
 			if env.JSON {
-				return env.printJSON(v)
+				return env.PrintJSON(v)
 			}
 			return v.print(env)
 		}),
 	}
-	env.addWait(c)
-	env.addStale(c)
+	env.AddWait(c)
+	env.AddStale(c)
 	c.AddCommand(newNetworkUse(env), newNetworkIssue(env), newNetworkCheckpoint(env))
 	return c
 }
@@ -112,7 +113,7 @@ func newNetworkView(n *cerberusv1.GetNetworkResponse) *networkView {
 	return v
 }
 
-func (v *networkView) print(env *Env) error {
+func (v *networkView) print(env *cli.Env) error {
 	lines := [][2]string{{"rules", v.Preset}}
 	for _, m := range v.Terms.meaning() {
 		lines = append(lines, [2]string{"", m})
@@ -136,7 +137,7 @@ func (v *networkView) print(env *Env) error {
 	}
 	lines = append(lines, [2]string{"receipts", fmt.Sprint(v.Receipts)})
 	for _, l := range lines {
-		if err := env.printf("%-10s%s\n", l[0], display.Plain(l[1])); err != nil {
+		if err := env.Printf("%-10s%s\n", l[0], display.Plain(l[1])); err != nil {
 			return err
 		}
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
@@ -25,13 +26,13 @@ change it, such as on a blockchain or in a repository, and keep the file.
 "cerberus verify RECEIPT --checkpoint FILE" then checks offline that a receipt
 belongs to the same history. The file reveals no names or amounts.`
 
-func newNetworkCheckpoint(env *Env) *cobra.Command {
+func newNetworkCheckpoint(env *cli.Env) *cobra.Command {
 	var out string
 	c := &cobra.Command{
 		Use: "checkpoint --out FILE", Short: "Save a signed root of all receipts", Long: checkpointLong,
 		Example: "  cerberus network checkpoint --out december.checkpoint",
 		Args:    cobra.NoArgs,
-		RunE: env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+		RunE: env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 			if out == "" {
 				return usage.Errorf("--out FILE is required")
 			}
@@ -42,14 +43,14 @@ func newNetworkCheckpoint(env *Env) *cobra.Command {
 			if err := userfile.Create(out, data, 0o644); err != nil {
 				return err
 			}
-			if conn.progress.done(); env.JSON {
-				return env.printJSON(newCheckpointView(out, &now.Checkpoint))
+			if conn.Progress.Done(); env.JSON {
+				return env.PrintJSON(newCheckpointView(out, &now.Checkpoint))
 			}
-			return env.printf("wrote the checkpoint of %d receipts to %s; publish its digest:\n%s\n", now.Size,
+			return env.Printf("wrote the checkpoint of %d receipts to %s; publish its digest:\n%s\n", now.Size,
 				out, now.SigningDigest())
 		}),
 	}
-	env.addWait(c)
+	env.AddWait(c)
 	c.Flags().StringVarP(&out, "out", "o", "", "save the checkpoint to this new file (required)")
 	return c
 }
@@ -96,29 +97,29 @@ func historyError(err error) error {
 }
 
 // CheckpointVerifier checks a file from "cerberus network checkpoint".
-func CheckpointVerifier() Verifier {
-	return Verifier{
-		Accepts: func(e Evidence) bool { return history.Is(e.Data) },
-		Verify: func(env *Env, e Evidence) error {
+func CheckpointVerifier() cli.Verifier {
+	return cli.Verifier{
+		Accepts: func(e cli.Evidence) bool { return history.Is(e.Data) },
+		Verify: func(env *cli.Env, e cli.Evidence) error {
 			return verifyCheckpoints(env, append(e.Checkpoints, e.Name))
 		},
 	}
 }
 
 // verifyCheckpoints prints the digests of checkpoints that belong to one history.
-func verifyCheckpoints(env *Env, files []string) error {
+func verifyCheckpoints(env *cli.Env, files []string) error {
 	_, views, err := readHistories(files)
 	if err != nil {
 		return err
 	}
 	if env.JSON {
-		return env.printJSON(views)
+		return env.PrintJSON(views)
 	}
-	t := newTable("CHECKPOINT", "RECEIPTS", "TIME", "DIGEST")
+	t := cli.NewTable("CHECKPOINT", "RECEIPTS", "TIME", "DIGEST")
 	for _, v := range views {
 		t.Row(display.Plain(v.File), v.Receipts, v.Time, v.Digest)
 	}
-	return cmp.Or(t.print(env), env.printf("The history is consistent. Compare with the published digests.\n"))
+	return cmp.Or(t.Print(env), env.Printf("The history is consistent. Compare with the published digests.\n"))
 }
 
 // checkHistory checks that a verified receipt belongs to the history of the checkpoints in some

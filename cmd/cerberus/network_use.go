@@ -10,6 +10,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -33,7 +34,7 @@ const useLong = `Use switches the cluster to a preset of payment rules:
 Open questions finish under the previous rules. Once the cluster has units,
 validators are trusted with them; see docs/operate/payments.md.`
 
-func newNetworkUse(env *Env) *cobra.Command {
+func newNetworkUse(env *cli.Env) *cobra.Command {
 	var dry bool
 	var values []string
 	var names []cobra.Completion
@@ -61,11 +62,11 @@ func newNetworkUse(env *Env) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+		return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 			return useTerms(ctx, env, conn, terms, own, dry)
 		})(c, nil)
 	}
-	env.addWait(c)
+	env.AddWait(c)
 	c.Flags().BoolVar(&dry, "dry-run", false, "show the changes without applying them")
 	c.Flags().StringSliceVar(&values, "shares", nil,
 		"`percentages` of a price for owner, node, validators and fund, which add up to 100")
@@ -75,7 +76,7 @@ func newNetworkUse(env *Env) *cobra.Command {
 // useTerms sets some terms, or the current ones if those are nil, with own shares unless those are
 // nil.
 func useTerms(
-	ctx context.Context, env *Env, conn *Conn, terms *cerberusv1.Terms, own *shares, dry bool,
+	ctx context.Context, env *cli.Env, conn *cli.Conn, terms *cerberusv1.Terms, own *shares, dry bool,
 ) error {
 	now, err := conn.Network(ctx)
 	if terms = cmp.Or(terms, now.GetTerms()); err == nil && own != nil {
@@ -87,7 +88,7 @@ func useTerms(
 	if err != nil {
 		return err
 	}
-	conn.progress.done()
+	conn.Progress.Done()
 	return printChange(env, termsChange{
 		Changed: !dry, From: presetName(now.GetTerms()), To: presetName(terms),
 		Before: newTermsView(now.GetTerms()), After: newTermsView(terms),
@@ -104,28 +105,28 @@ type termsChange struct {
 	After   termsView `json:"after"`
 }
 
-func printChange(env *Env, c termsChange) error {
+func printChange(env *cli.Env, c termsChange) error {
 	if env.JSON {
-		return env.printJSON(c)
+		return env.PrintJSON(c)
 	}
 	if c.Before == c.After {
-		return env.printf("nothing changes: the cluster's rules are %s already\n", c.To)
+		return env.Printf("nothing changes: the cluster's rules are %s already\n", c.To)
 	}
-	t := newTable("rule", "before", "after")
+	t := cli.NewTable("rule", "before", "after")
 	was, is := c.Before.rows(), c.After.rows()
 	for i := range is {
 		if was[i] != is[i] {
 			t.Row(is[i][0], was[i][1], is[i][1])
 		}
 	}
-	if err := t.print(env); err != nil {
+	if err := t.Print(env); err != nil {
 		return err
 	}
 	lead := "From now on:"
 	if !c.Changed {
 		lead = "Nothing was changed. It would mean:"
 	}
-	return env.printf("%s\n  %s\n", lead, strings.Join(c.After.meaning(), "\n  "))
+	return env.Printf("%s\n  %s\n", lead, strings.Join(c.After.meaning(), "\n  "))
 }
 
 // rows are the rules, each with its name.
@@ -144,7 +145,7 @@ func (v termsView) rows() [][2]string {
 	}
 }
 
-func newNetworkIssue(env *Env) *cobra.Command {
+func newNetworkIssue(env *cli.Env) *cobra.Command {
 	req := &cerberusv1.IssueUnitsRequest{}
 	c := &cobra.Command{
 		Use: "issue ADDRESS AMOUNT", Short: "Issue new units, or units from the fund, to an account " +
@@ -165,16 +166,16 @@ func newNetworkIssue(env *Env) *cobra.Command {
 			return err
 		}
 		req.To = to[:]
-		return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+		return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 			receipt, err := conn.IssueUnits(ctx, req)
 			if err != nil {
 				return err
 			}
-			conn.progress.done()
-			return env.printReceiptLine(receipt, "%s has %s units more", to, req.GetAmount())
+			conn.Progress.Done()
+			return env.PrintReceiptLine(receipt, "%s has %s units more", to, req.GetAmount())
 		})(c, nil)
 	}
-	env.addWait(c)
+	env.AddWait(c)
 	c.Flags().StringVar(&req.Note, "note", "", "note to record in the receipt")
 	c.Flags().BoolVar(&req.FromFund, "from-fund", false,
 		"pay from the fund instead of creating units")

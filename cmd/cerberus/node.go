@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/setups"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/host"
@@ -64,20 +65,20 @@ func addNodeFlags(c *cobra.Command) *nodeFlags {
 			c.Flags().Lookup(s.Flag()).NoOptDefVal = "true"
 		}
 	}
-	groupFlags(c,
-		flagGroup{"Cluster Flags", []string{
+	cli.GroupFlags(c,
+		cli.FlagGroup{Title: "Cluster Flags", Names: []string{
 			"advertise", "join", "expect", "token-file", "roles", "region", "account", "min-price",
 			"credit",
 		}},
-		flagGroup{"Access Flags", []string{
+		cli.FlagGroup{Title: "Access Flags", Names: []string{
 			"admins", "open-to-clients", "allowed-origins", "tls-cert", "tls-key",
 		}},
-		flagGroup{"Compute Flags", []string{
+		cli.FlagGroup{Title: "Compute Flags", Names: []string{
 			"engine", "workers", "memory-bytes", "seal-memory-bytes", "library-memory-bytes",
 			"language-memory-bytes", "seal-gpu",
 			"task-timeout", "stop-timeout",
 		}},
-		flagGroup{"Storage Flags", []string{
+		cli.FlagGroup{Title: "Storage Flags", Names: []string{
 			"task-retention", "disk-floor-bytes", "blob-bytes-max", "blob-cache-bytes-max", "bucket",
 			"bucket-credentials", "backup-to", "backup-interval", "backup-keep",
 		}},
@@ -115,10 +116,10 @@ func (f *nodeFlags) load(c *cobra.Command, overrule map[string]string) (config.C
 	return cfg, nil
 }
 
-func newNode(env *Env) *cobra.Command {
+func newNode(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:         "node --data-dir DIR",
-		Annotations: usualFlags("data-dir", "listen", "config", "setup-dir", "join"),
+		Annotations: cli.UsualFlags("data-dir", "listen", "config", "setup-dir", "join"),
 		Short:       "Run a node",
 		Example: "  cerberus node --data-dir /var/lib/cerberus\n" +
 			"  cerberus node --config /etc/cerberus/node.json",
@@ -140,8 +141,8 @@ func newNode(env *Env) *cobra.Command {
 		defer close(hangups)
 		defer signal.Stop(hangups)
 		started := func() {}
-		if isTerminal(env.in) { // a service has no use for a home directory
-			started = env.markStarting(cfg.Listen)
+		if cli.IsTerminal(env.In) { // a service has no use for a home directory
+			started = env.MarkStarting(cfg.Listen)
 		}
 		defer started()
 		setup, err := setups.Load(cfg.SetupDir)
@@ -177,34 +178,34 @@ func nodeURL(n *host.Node) string {
 }
 
 // announceNode tells that the node is ready: people in words, scripts in one JSON object.
-func announceNode(env *Env, n *host.Node, cfg config.Config) error {
+func announceNode(env *cli.Env, n *host.Node, cfg config.Config) error {
 	url := nodeURL(n)
 	if cfg.Advertise != "" && strings.HasPrefix(url, "https") {
 		url = "https://" + cfg.Advertise // it may listen on every address of the machine
 	}
 	if env.JSON {
-		return env.printJSON(map[string]string{
+		return env.PrintJSON(map[string]string{
 			"node": url, "address": n.Address().String(), "data_dir": cfg.DataDir,
 		})
 	}
-	return env.printf("node %s listens on %s\n", n.Address(), url)
+	return env.Printf("node %s listens on %s\n", n.Address(), url)
 }
 
 // startNode opens and starts a node which proves if setup is not nil, and waits until it takes
 // tasks; others learn that it does when prepared is closed. Unless reloads is nil, the node reloads
 // its certificate for each signal on it, until it is closed.
 func startNode(
-	ctx context.Context, env *Env, cfg config.Config, setup *opening.Setup, prepared <-chan struct{},
+	ctx context.Context, env *cli.Env, cfg config.Config, setup *opening.Setup, prepared <-chan struct{},
 	reloads <-chan os.Signal,
 ) (*host.Node, error) {
-	log, err := telemetry.NewLogger(env.err, cfg.LogFormat, cfg.LogLevel)
+	log, err := telemetry.NewLogger(env.Err, cfg.LogFormat, cfg.LogLevel)
 	if err != nil {
 		return nil, usage.Wrap(err)
 	}
 	n, err := host.Open(ctx, host.Options{
 		Config: cfg, Now: time.Now, Log: log, Version: env.Version,
-		Setup: setup, Compiler: compilerCommand(), Prepared: prepared,
-		LimitMemory: true, TracerProvider: env.nodeTracing(ctx, log),
+		Setup: setup, Compiler: cli.CompilerCommand(), Prepared: prepared,
+		LimitMemory: true, TracerProvider: env.NodeTracing(ctx, log),
 	})
 	if err != nil {
 		return nil, openError(cfg, err)

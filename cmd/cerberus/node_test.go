@@ -2,9 +2,6 @@ package main
 
 import (
 	"bytes"
-	"errors"
-	"fmt"
-	"io/fs"
 	"net"
 	"os"
 	"os/exec"
@@ -14,10 +11,9 @@ import (
 	"testing"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/host/config"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/plugins"
-	"github.com/cerberus-host/cerberus/raftstore"
 )
 
 // TestNodeThatCannotOpenNamesTheFix: what is wrong with the machine is put right by a flag.
@@ -29,17 +25,11 @@ func TestNodeThatCannotOpenNamesTheFix(t *testing.T) {
 	defer taken.Close()
 	var out bytes.Buffer
 	args := []string{"node", "--data-dir", t.TempDir(), "--listen", taken.Addr().String()}
-	if code := run(t.Context(), args, Streams{out: &out, err: &out}); code != exitFailure {
+	if code := run(t.Context(), args, cli.Streams{Out: &out, Err: &out}); code != exitFailure {
 		t.Errorf("exit code %d", code)
 	}
 	if !strings.Contains(out.String(), "another address with --listen") {
 		t.Errorf("a taken port: %s", out.String())
-	}
-	for _, cause := range []error{fs.ErrPermission, raftstore.ErrLocked} {
-		err = openError(config.Config{}, fmt.Errorf("open: %w", cause))
-		if !errors.Is(err, cause) || !strings.Contains(err.Error(), "--data-dir") {
-			t.Errorf("a folder that is not to be had: %v", err)
-		}
 	}
 }
 
@@ -76,7 +66,7 @@ func TestWhoStartsDevIsItsAdmin(t *testing.T) {
 	var out bytes.Buffer
 	args := []string{"role", "grant", "0x0000000000000000000000000000000000000001", "author"}
 	args = append(args, "--home", home, "--node", n.URL)
-	if code := run(t.Context(), args, Streams{out: &out, err: &out}); code != exitOK {
+	if code := run(t.Context(), args, cli.Streams{Out: &out, Err: &out}); code != exitOK {
 		t.Errorf("exit code %d: %s", code, out.String())
 	}
 }

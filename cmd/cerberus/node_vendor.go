@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/seal/seller"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/host"
@@ -18,9 +19,9 @@ import (
 )
 
 // vendorConfig is the configuration of "node --vendor", whose vendor is the user's account.
-func vendorConfig(env *Env, c *cobra.Command, flags *nodeFlags) (config.Config, error) {
+func vendorConfig(env *cli.Env, c *cobra.Command, flags *nodeFlags) (config.Config, error) {
 	var self abi.Address
-	err := env.WithStore(func(_ context.Context, conn *Conn, _ []string) error {
+	err := env.WithStore(func(_ context.Context, conn *cli.Conn, _ []string) error {
 		self = conn.Address()
 		return nil
 	})(c, nil)
@@ -39,18 +40,18 @@ func vendorConfig(env *Env, c *cobra.Command, flags *nodeFlags) (config.Config, 
 // startVendor prepares the cluster of "node --vendor", and renews the user's seals until stop is
 // called. It also pins the node for the user's client, in place of an earlier one at its address.
 func startVendor(
-	ctx context.Context, env *Env, n *host.Node, cfg config.Config,
+	ctx context.Context, env *cli.Env, n *host.Node, cfg config.Config,
 ) (stop func(), _ error) {
-	log, err := telemetry.NewLogger(env.err, cfg.LogFormat, cfg.LogLevel)
+	log, err := telemetry.NewLogger(env.Err, cfg.LogFormat, cfg.LogLevel)
 	if err != nil {
 		return nil, err
 	}
 	own := *env
-	own.node, own.AcceptNew, own.wait, own.quiet = nodeURL(n), true, 0, true
+	own.Node, own.AcceptNew, own.Wait, own.Quiet = nodeURL(n), true, 0, true
 	if a, ok := n.Addr().(*net.TCPAddr); ok && a.IP.IsUnspecified() {
-		own.node = fmt.Sprintf("http://127.0.0.1:%d", a.Port)
+		own.Node = fmt.Sprintf("http://127.0.0.1:%d", a.Port)
 	}
-	conn, err := own.openReady(ctx)
+	conn, err := own.OpenReady(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -59,7 +60,7 @@ func startVendor(
 			"sell nor invoice; restart with the original --home or its backup", "account", conn.Address())
 	}
 	if err := seller.UseVendorTerms(ctx, conn.Client); err != nil {
-		return nil, errors.Join(err, conn.close(ctx))
+		return nil, errors.Join(err, conn.Shutdown(ctx))
 	}
 
 	running, cancel := context.WithCancel(ctx)
@@ -69,6 +70,6 @@ func startVendor(
 	return func() {
 		cancel()
 		wg.Wait()
-		_ = conn.close(ctx) // The client has nothing left to save.
+		_ = conn.Shutdown(ctx) // The client has nothing left to save.
 	}, nil
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/frontend/pipe"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/modules"
@@ -25,8 +26,8 @@ does, and spends at most --budget. The Python and Node packages use it.
 It cancels open calls and exits when its input or its parent process ends. For
 the protocol, see docs/internals/pipe.md.`
 
-func newPipe(env *Env) *cobra.Command {
-	f := new(GatewayFlags)
+func newPipe(env *cli.Env) *cobra.Command {
+	f := new(cli.GatewayFlags)
 	c := &cobra.Command{
 		Use:    "pipe",
 		Hidden: true,
@@ -37,35 +38,35 @@ func newPipe(env *Env) *cobra.Command {
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error { return runPipe(env, c, f) },
 	}
-	f.add(env, c)
-	f.addAccept(env, c)
-	addNoLongBlocks(c, &f.open.NoLongBlocks)
-	c.Flags().Var(authorFlag{&f.open.Author}, "author",
+	f.Add(env, c)
+	f.AddAccept(env, c)
+	cli.AddNoLongBlocks(c, &f.Open.NoLongBlocks)
+	c.Flags().Var(cli.AuthorFlag{Address: &f.Open.Author}, "author",
 		"ask only Brains and lists that this address has sealed")
-	// Not addWait: all commands share its variable, and a program needs an error at once.
+	// Not AddWait: all commands share its variable, and a program needs an error at once.
 	c.Flags().Duration("wait", 0, "how long the first call waits for the node to be ready")
 	return c
 }
 
-func runPipe(env *Env, c *cobra.Command, f *GatewayFlags) (err error) {
-	ctx, stop := withParent(c.Context())
+func runPipe(env *cli.Env, c *cobra.Command, f *cli.GatewayFlags) (err error) {
+	ctx, stop := cli.WithParent(c.Context())
 	defer stop()
-	defer paceHeap(ctx)()
-	if env.wait, err = c.Flags().GetDuration("wait"); err != nil {
+	defer cli.PaceHeap(ctx)()
+	if env.Wait, err = c.Flags().GetDuration("wait"); err != nil {
 		return usage.Wrap(err)
 	}
-	if f.warn = pipe.Warn; f.budget != "" {
-		f.onSpend = pipe.ReportBudget
+	if f.Warn = pipe.Warn; f.Budget != "" {
+		f.OnSpend = pipe.ReportBudget
 	}
-	f.open.AllowDevelopmentSetup = env.AllowDevelopment
-	gw, err := env.openGateway(ctx, f)
+	f.Open.AllowDevelopmentSetup = env.AllowDevelopment
+	gw, err := env.OpenGateway(ctx, f)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, gw.close(ctx)) }()
+	defer func() { err = errors.Join(err, gw.Shutdown(ctx)) }()
 	h := &pipeHandler{Env: env, gateway: gw}
-	err = pipe.Serve(ctx, env.in, env.out, pipe.Config{
-		Handle: h.handle, Version: env.Version, Budget: gw.Budget, Report: f.budget != "",
+	err = pipe.Serve(ctx, env.In, env.Out, pipe.Config{
+		Handle: h.handle, Version: env.Version, Budget: gw.Budget, Report: f.Budget != "",
 	})
 	if errors.Is(err, syscall.EPIPE) {
 		return nil
@@ -75,9 +76,9 @@ func runPipe(env *Env, c *cobra.Command, f *GatewayFlags) (err error) {
 
 // pipeHandler adds to the gateway's calls the wait for the node, and register.
 type pipeHandler struct {
-	*Env
+	*cli.Env
 
-	gateway *GatewayConn
+	gateway *cli.GatewayConn
 	// ready is set once --wait and --accept-new have been applied.
 	ready atomic.Bool
 	// registering keeps two calls from choosing the same free slot.
@@ -86,7 +87,7 @@ type pipeHandler struct {
 
 func (h *pipeHandler) handle(ctx context.Context, c *pipe.Call) (any, error) {
 	if !h.ready.Load() {
-		if err := h.await(ctx, h.gateway.Conn); err != nil {
+		if err := h.Await(ctx, h.gateway.Conn); err != nil {
 			return nil, err
 		}
 		h.ready.Store(true)

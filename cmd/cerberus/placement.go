@@ -10,6 +10,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
 )
@@ -21,21 +22,21 @@ not deleted, and neither are your evaluation keys; see "cerberus keys revoke".
 Nodes that do not respond are listed. They keep their copies until they
 reconnect to the cluster.`
 
-func newTaskRemove(env *Env) *cobra.Command {
+func newTaskRemove(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "rm TASK", Short: "Delete a finished task and its data on every node",
 		Example: "  cerberus tasks rm 3fa9c1d2",
-		Long:    removeLong, Args: cobra.ExactArgs(1), ValidArgsFunction: env.completeTasks,
-		RunE: env.withTask(func(ctx context.Context, conn *Conn, id abi.TaskID) error {
+		Long:    removeLong, Args: cobra.ExactArgs(1), ValidArgsFunction: env.CompleteTasks,
+		RunE: env.WithTask(func(ctx context.Context, conn *cli.Conn, id abi.TaskID) error {
 			p, err := conn.RemoveTask(ctx, id)
 			if err != nil {
 				return err
 			}
-			conn.progress.done()
+			conn.Progress.Done()
 			return printPlacement(env, p, "kept: something else needs it")
 		}),
 	}
-	env.addWait(c)
+	env.AddWait(c)
 	return c
 }
 
@@ -46,18 +47,18 @@ did, and verifies the nodes' signatures. With -o it also saves the report, which
 Regions are declared by node operators and are not verified. You also trust the
 node that you ask to list all the nodes involved.`
 
-func newTaskPlacement(env *Env) *cobra.Command {
+func newTaskPlacement(env *cli.Env) *cobra.Command {
 	var out string
 	c := &cobra.Command{
 		Use: "placement TASK", Short: "Show which nodes stored a task's data, signed by each node",
 		Example: "  cerberus tasks placement 3fa9c1d2",
-		Long:    placementLong, Args: cobra.ExactArgs(1), ValidArgsFunction: env.completeTasks,
-		RunE: env.withTask(func(ctx context.Context, conn *Conn, id abi.TaskID) error {
+		Long:    placementLong, Args: cobra.ExactArgs(1), ValidArgsFunction: env.CompleteTasks,
+		RunE: env.WithTask(func(ctx context.Context, conn *cli.Conn, id abi.TaskID) error {
 			p, err := conn.Placement(ctx, id)
 			if err != nil {
 				return err
 			}
-			conn.progress.done()
+			conn.Progress.Done()
 			if out != "" {
 				data, err := p.Encode()
 				if err != nil {
@@ -70,8 +71,8 @@ func newTaskPlacement(env *Env) *cobra.Command {
 			return printPlacement(env, p, "no node was named")
 		}),
 	}
-	env.addWait(c)
-	env.addStale(c)
+	env.AddWait(c)
+	env.AddStale(c)
 	c.Flags().StringVarP(&out, "out", "o", "", "also write the report to this new file")
 	return c
 }
@@ -81,44 +82,44 @@ every node. Each node signs a deletion receipt. The secret key is not deleted,
 and the next ask that needs evaluation keys uploads them again. To delete both,
 run revoke and then "cerberus keys rm".`
 
-func newKeysRevoke(env *Env, name, params *string) *cobra.Command {
+func newKeysRevoke(env *cli.Env, name, params *string) *cobra.Command {
 	c := &cobra.Command{
 		Use: "revoke", Short: "Delete a key's evaluation keys on every node", Long: revokeLong,
 		Example: "  cerberus keys revoke --key work",
 		Args:    cobra.NoArgs,
-		RunE: env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+		RunE: env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 			p, err := conn.RevokeKeys(ctx, *name, *params)
 			if err != nil {
 				return err
 			}
-			conn.progress.done()
+			conn.Progress.Done()
 			return printPlacement(env, p, "the cluster does not have it")
 		}),
 	}
-	env.addWait(c)
+	env.AddWait(c)
 	return c
 }
 
 // PlacementVerifier checks a report from "cerberus tasks placement".
-func PlacementVerifier() Verifier {
-	return Verifier{
-		Accepts: func(e Evidence) bool { return client.IsPlacement(e.Data) },
-		Verify: func(env *Env, e Evidence) error {
+func PlacementVerifier() cli.Verifier {
+	return cli.Verifier{
+		Accepts: func(e cli.Evidence) bool { return client.IsPlacement(e.Data) },
+		Verify: func(env *cli.Env, e cli.Evidence) error {
 			return verifyPlacement(env, e.Name, e.Data)
 		},
 	}
 }
 
 // verifyPlacement checks a report that was written to a file, and shows it.
-func verifyPlacement(env *Env, name string, data []byte) error {
+func verifyPlacement(env *cli.Env, name string, data []byte) error {
 	p, err := client.ParsePlacement(data)
 	if err != nil {
 		return fmt.Errorf("%s: %w", name, err)
 	}
 	if env.JSON {
-		return env.printJSON(p)
+		return env.PrintJSON(p)
 	}
-	err = env.printf("every word is signed by its node, for cluster %s\n", display.Plain(p.Cluster))
+	err = env.Printf("every word is signed by its node, for cluster %s\n", display.Plain(p.Cluster))
 	if err != nil {
 		return err
 	}
@@ -127,11 +128,11 @@ func verifyPlacement(env *Env, name string, data []byte) error {
 
 // printPlacement prints where blobs are or were; none is the word for a blob about which no node
 // was asked.
-func printPlacement(env *Env, p *client.Placement, none string) error {
+func printPlacement(env *cli.Env, p *client.Placement, none string) error {
 	if env.JSON {
-		return env.printJSON(p)
+		return env.PrintJSON(p)
 	}
-	t := newTable("blob", "node", "region (declared)", "state", "had it")
+	t := cli.NewTable("blob", "node", "region (declared)", "state", "had it")
 	for _, b := range p.Blobs {
 		if len(b.Holdings) == 0 {
 			t.Row(b.Name, "-", "-", none, "-")
@@ -147,11 +148,11 @@ func printPlacement(env *Env, p *client.Placement, none string) error {
 			t.Row(b.Name, h.Node, region, h.State, staysText(h))
 		}
 	}
-	if err := t.print(env); err != nil {
+	if err := t.Print(env); err != nil {
 		return err
 	}
 	for _, node := range p.Silent() {
-		err := env.printf("no word from %s: what it had may still be there\n", node)
+		err := env.Printf("no word from %s: what it had may still be there\n", node)
 		if err != nil {
 			return err
 		}

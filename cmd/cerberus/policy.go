@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/bytesize"
 	"github.com/cerberus-host/cerberus/internal/feasible"
@@ -126,10 +127,10 @@ func (l limit) addFlag(c *cobra.Command) (ask func() error) {
 	return func() error { return nil }
 }
 
-func newClusterPolicy(env *Env) *cobra.Command {
+func newClusterPolicy(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "policy", Short: "Show the cluster's limits, or change them (admins)",
-		Annotations: usualFlags("open-to-clients", "blob-copies", "blob-bytes-per-owner-max"),
+		Annotations: cli.UsualFlags("open-to-clients", "blob-copies", "blob-bytes-per-owner-max"),
 		Example: "  cerberus cluster policy\n" +
 			"  cerberus cluster policy --open-to-clients=false --blob-bytes-per-owner-max 10GB",
 		Long: policyLong, Args: cobra.NoArgs,
@@ -149,7 +150,7 @@ func newClusterPolicy(env *Env) *cobra.Command {
 				}
 			}
 		}
-		return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+		return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 			var p *cerberusv1.Policy
 			var err error
 			if changes {
@@ -166,31 +167,31 @@ func newClusterPolicy(env *Env) *cobra.Command {
 			return printPolicy(env, p)
 		})(c, nil)
 	}
-	env.addWait(c)
+	env.AddWait(c)
 	return c
 }
 
 // warnOfLimits prints the limits of p that the cluster cannot meet. The command has succeeded by
 // now, so a failure to list the nodes only omits the warnings.
-func warnOfLimits(ctx context.Context, env *Env, conn *Conn, p *cerberusv1.Policy) {
+func warnOfLimits(ctx context.Context, env *cli.Env, conn *cli.Conn, p *cerberusv1.Policy) {
 	nodes, err := conn.Nodes(ctx)
-	conn.progress.done()
+	conn.Progress.Done()
 	if err != nil {
 		return
 	}
 	if p.GetBlobCopies() == 1 && len(nodes) > 1 {
-		fmt.Fprintln(env.err, "warning: blob-copies is 1, so the loss of one disk loses data; "+
+		fmt.Fprintln(env.Err, "warning: blob-copies is 1, so the loss of one disk loses data; "+
 			"`cerberus doctor` names it")
 	}
 	pools, _ := conn.Pools(ctx, 0, abi.Address{}) // a node of an earlier release has none
 	for _, warning := range feasible.Unmet(p, nodes, pools.GetPools()...) {
-		fmt.Fprintf(env.err, "warning: %s\n", warning)
+		fmt.Fprintf(env.Err, "warning: %s\n", warning)
 	}
 }
 
-func printPolicy(env *Env, p *cerberusv1.Policy) error {
+func printPolicy(env *cli.Env, p *cerberusv1.Policy) error {
 	values := make(map[string]any)
-	t := newTable("limit", "value", "meaning")
+	t := cli.NewTable("limit", "value", "meaning")
 	for _, l := range limits(p, &cerberusv1.SetPolicyRequest{}) {
 		values[l.name] = l.value
 		if ms, ok := l.value.(int64); ok {
@@ -200,7 +201,7 @@ func printPolicy(env *Env, p *cerberusv1.Policy) error {
 		}
 	}
 	if env.JSON {
-		return env.printJSON(values)
+		return env.PrintJSON(values)
 	}
-	return t.print(env)
+	return t.Print(env)
 }

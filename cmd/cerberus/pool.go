@@ -15,6 +15,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/host/identity"
@@ -31,25 +32,25 @@ POOL is the pool's key file or its address.`
 // The roles of a pool.
 const roleMiner, roleValidator = "miner", "validator"
 
-func newPool(env *Env) *cobra.Command {
+func newPool(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "pool", Short: "Manage the pools of workers", Long: poolLong,
 		Example: "  cerberus pool add lab.key --roles miner,validator\n  cerberus pool list",
 	}
 	c.AddCommand(newPoolAdd(env), newPoolList(env), newPoolBond(env), newPoolRemove(env), newPoolStake(env))
 	for _, sub := range c.Commands() {
-		env.addWait(sub)
+		env.AddWait(sub)
 	}
 	return c
 }
 
-func newPoolAdd(env *Env) *cobra.Command {
+func newPoolAdd(env *cli.Env) *cobra.Command {
 	var roles []string
 	var account string
 	c := &cobra.Command{
 		Use: "add POOL", Short: "Admit a pool, and create its key file if it is missing (admins)",
 		Example: "  cerberus pool add lab.key --roles miner,validator", Args: cobra.ExactArgs(1),
-		RunE: env.withClient(func(ctx context.Context, conn *Conn, args []string) (err error) {
+		RunE: env.WithClient(func(ctx context.Context, conn *cli.Conn, args []string) (err error) {
 			terms := client.PoolTerms{
 				Miner: slices.Contains(roles, roleMiner), Validator: slices.Contains(roles, roleValidator),
 			}
@@ -83,12 +84,12 @@ func newPoolAdd(env *Env) *cobra.Command {
 
 func invalidRole(role string) bool { return role != roleMiner && role != roleValidator }
 
-func newPoolList(env *Env) *cobra.Command {
+func newPoolList(env *cli.Env) *cobra.Command {
 	var own bool
 	c := &cobra.Command{
 		Use: "list", Short: "List the pools with their bonds, work and earnings", Args: cobra.NoArgs,
 		Example: "  cerberus pool list --own",
-		RunE: env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+		RunE: env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 			if own {
 				return showPools(ctx, env, conn, conn.Address())
 			}
@@ -99,12 +100,12 @@ func newPoolList(env *Env) *cobra.Command {
 	return c
 }
 
-func newPoolBond(env *Env) *cobra.Command {
+func newPoolBond(env *cli.Env) *cobra.Command {
 	return &cobra.Command{
 		Use: "bond POOL UNITS", Short: "Raise or lower the bond of your pool", Args: cobra.ExactArgs(2),
 		Example: "  cerberus pool bond mine.key 800",
-		RunE: env.withClient(func(ctx context.Context, conn *Conn, args []string) error {
-			bond, amountErr := ParseAmount(args[1])
+		RunE: env.WithClient(func(ctx context.Context, conn *cli.Conn, args []string) error {
+			bond, amountErr := cli.ParseAmount(args[1])
 			pool, err := poolAddress(args[0], false)
 			if err := errors.Join(err, amountErr); err != nil {
 				return err
@@ -130,11 +131,11 @@ func newPoolBond(env *Env) *cobra.Command {
 	}
 }
 
-func newPoolRemove(env *Env) *cobra.Command {
+func newPoolRemove(env *cli.Env) *cobra.Command {
 	return &cobra.Command{
 		Use: "remove POOL", Short: "Remove a pool, and return its bond", Args: cobra.ExactArgs(1),
 		Example: "  cerberus pool remove lab.key",
-		RunE: env.withClient(func(ctx context.Context, conn *Conn, args []string) error {
+		RunE: env.WithClient(func(ctx context.Context, conn *cli.Conn, args []string) error {
 			pool, err := poolAddress(args[0], false)
 			if err != nil {
 				return err
@@ -145,7 +146,7 @@ func newPoolRemove(env *Env) *cobra.Command {
 }
 
 // removePool removes a pool, and reports the fate of its bond.
-func removePool(ctx context.Context, env *Env, conn *Conn, pool abi.Address) error {
+func removePool(ctx context.Context, env *cli.Env, conn *cli.Conn, pool abi.Address) error {
 	old, err := findPool(ctx, conn, pool)
 	if err != nil {
 		return err
@@ -158,29 +159,29 @@ func removePool(ctx context.Context, env *Env, conn *Conn, pool abi.Address) err
 	case refused && refusal.Reason == "permission_denied":
 		return fmt.Errorf("%w: the pool belongs to the account %#x: use the --home that created it",
 			client.ErrRefused, old.GetAccount())
-	case err == nil && !env.quiet:
-		return env.noticeLine("the bond of " + display.Plain(old.GetBond()) + " units was returned")
+	case err == nil && !env.Quiet:
+		return env.NoticeLine("the bond of " + display.Plain(old.GetBond()) + " units was returned")
 	}
 	return err
 }
 
-func newPoolStake(env *Env) *cobra.Command {
+func newPoolStake(env *cli.Env) *cobra.Command {
 	return &cobra.Command{
 		Use: "stake UNITS", Short: "Set the units that a bonded pool risks for each task (admins)",
 		Long:    "A stake opens the cluster to bonded pools, and 0 closes it.",
 		Example: "  cerberus pool stake 10", Args: cobra.ExactArgs(1),
-		RunE: env.withClient(func(ctx context.Context, conn *Conn, args []string) error {
-			stake, err := ParseAmount(args[0])
+		RunE: env.WithClient(func(ctx context.Context, conn *cli.Conn, args []string) error {
+			stake, err := cli.ParseAmount(args[0])
 			if err != nil {
 				return err
 			}
-			if err := conn.SetPoolStake(ctx, stake); err != nil || env.quiet {
+			if err := conn.SetPoolStake(ctx, stake); err != nil || env.Quiet {
 				return err
 			}
 			if stake == "0" {
-				return env.noticeLine("the cluster is closed to bonded pools")
+				return env.NoticeLine("the cluster is closed to bonded pools")
 			}
-			return env.noticeLine("bonded pools risk " + stake + " units for each task; an owner opens " +
+			return env.NoticeLine("bonded pools risk " + stake + " units for each task; an owner opens " +
 				"a Brain to them with `cerberus brain members`")
 		}),
 	}
@@ -224,7 +225,7 @@ func poolKey(path string, create bool) (*identity.Key, error) {
 }
 
 // findPool returns the record of a pool, or an empty one.
-func findPool(ctx context.Context, conn *Conn, pool abi.Address) (*cerberusv1.Pool, error) {
+func findPool(ctx context.Context, conn *cli.Conn, pool abi.Address) (*cerberusv1.Pool, error) {
 	resp, err := conn.Pools(ctx, 0, pool)
 	for _, p := range resp.GetPools() {
 		if slices.Equal(p.GetAddress(), pool[:]) {
@@ -270,27 +271,27 @@ func poolRows(pools []*cerberusv1.Pool) []poolRow {
 }
 
 // showPools prints the pools with an address or account, or all of them.
-func showPools(ctx context.Context, env *Env, conn *Conn, address abi.Address) error {
+func showPools(ctx context.Context, env *cli.Env, conn *cli.Conn, address abi.Address) error {
 	resp, err := conn.Pools(ctx, 0, address)
 	if err != nil {
 		return err
 	}
-	conn.progress.done()
+	conn.Progress.Done()
 	rows := poolRows(resp.GetPools())
 	if env.JSON {
-		return env.printJSON(map[string]any{"stake": resp.GetStake(), "pools": rows})
+		return env.PrintJSON(map[string]any{"stake": resp.GetStake(), "pools": rows})
 	}
 	if err := printPools(env, rows); err != nil || resp.GetStake() == "0" {
 		return err
 	}
-	return env.printf("a bonded pool stakes %s units for each task\n", display.Plain(resp.GetStake()))
+	return env.Printf("a bonded pool stakes %s units for each task\n", display.Plain(resp.GetStake()))
 }
 
-func printPools(env *Env, rows []poolRow) error {
+func printPools(env *cli.Env, rows []poolRow) error {
 	if len(rows) == 0 {
-		return env.printf("no pools\n")
+		return env.Printf("no pools\n")
 	}
-	t := newTable("POOL", "ROLES", "BRAIN", "WORKING", "ACCEPTED", "EARNED", "BOND", "FROZEN",
+	t := cli.NewTable("POOL", "ROLES", "BRAIN", "WORKING", "ACCEPTED", "EARNED", "BOND", "FROZEN",
 		"FORFEITED")
 	var notes strings.Builder
 	for _, r := range rows {
@@ -304,5 +305,5 @@ func printPools(env *Env, rows []poolRow) error {
 			fmt.Fprintf(&notes, "%s gets no work: %s\n", r.Address, display.Plain(r.Obstacle))
 		}
 	}
-	return errors.Join(t.print(env), env.printf("%s", &notes))
+	return errors.Join(t.Print(env), env.Printf("%s", &notes))
 }

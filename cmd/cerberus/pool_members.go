@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -22,14 +23,14 @@ Without flags, the command lists the members and their pools.`
 // memberFlags are the flags of `brain members`.
 type memberFlags struct{ anyone, listed, add, remove []string }
 
-func newBrainMembers(env *Env) *cobra.Command {
+func newBrainMembers(env *cli.Env) *cobra.Command {
 	var f memberFlags
 	c := &cobra.Command{
 		Use: "members N", Short: "Show or choose a Brain's miners and validators",
 		Long: brainMembersLong, Example: "  cerberus brain members 17 --anyone miner",
 		Args: cobra.ExactArgs(1),
-		RunE: env.withClient(func(ctx context.Context, conn *Conn, args []string) error {
-			id, numberErr := parseBrainNumber(args[0])
+		RunE: env.WithClient(func(ctx context.Context, conn *cli.Conn, args []string) error {
+			id, numberErr := cli.ParseBrainNumber(args[0])
 			changes, err := f.changes(id)
 			if err := cmp.Or(numberErr, err); err != nil {
 				return err
@@ -46,7 +47,7 @@ func newBrainMembers(env *Env) *cobra.Command {
 	c.Flags().StringSliceVar(&f.listed, "listed", nil, "limit a `ROLE` to the listed accounts")
 	c.Flags().StringSliceVar(&f.add, "add", nil, "list an account, as `ROLE=ADDRESS`")
 	c.Flags().StringSliceVar(&f.remove, "remove", nil, "remove an account, as `ROLE=ADDRESS`")
-	env.addWait(c)
+	env.AddWait(c)
 	return c
 }
 
@@ -108,21 +109,21 @@ func (m brainRole) String() string {
 	return cmp.Or(strings.Join(m.Accounts, "\n            "), "only nodes and admitted pools")
 }
 
-func showMembers(ctx context.Context, env *Env, conn *Conn, id abi.BrainID) error {
+func showMembers(ctx context.Context, env *cli.Env, conn *cli.Conn, id abi.BrainID) error {
 	resp, err := conn.Pools(ctx, id, abi.Address{})
 	if err != nil {
 		return err
 	}
-	conn.progress.done()
+	conn.Progress.Done()
 	miners, validators := newBrainRole(resp.GetMiners()), newBrainRole(resp.GetValidators())
 	rows := poolRows(resp.GetPools())
 	if env.JSON {
-		return env.printJSON(map[string]any{"miners": miners, "validators": validators, "pools": rows})
+		return env.PrintJSON(map[string]any{"miners": miners, "validators": validators, "pools": rows})
 	}
 	var note string
 	if resp.GetStake() == "0" {
 		note = "note        the cluster is closed to bonded pools; see `cerberus pool stake`\n"
 	}
-	return cmp.Or(env.printf("miners      %s\nvalidators  %s\n%s\n", miners, validators, note),
+	return cmp.Or(env.Printf("miners      %s\nvalidators  %s\n%s\n", miners, validators, note),
 		printPools(env, rows))
 }

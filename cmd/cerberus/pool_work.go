@@ -20,6 +20,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/pool/worker"
 	"github.com/cerberus-host/cerberus/cmd/internal/setups"
@@ -50,22 +51,22 @@ type workerFlags struct {
 	role, pool, brain, bond, setupDir string
 }
 
-func newMine(env *Env) *cobra.Command {
+func newMine(env *cli.Env) *cobra.Command {
 	return newWorker(env, "mine", "Run and prove a cluster's tasks on this machine", roleMiner)
 }
 
-func newValidate(env *Env) *cobra.Command {
+func newValidate(env *cli.Env) *cobra.Command {
 	return newWorker(env, "validate", "Check a cluster's results on this machine", roleValidator)
 }
 
-func newWorker(env *Env, verb, short, role string) *cobra.Command {
+func newWorker(env *cli.Env, verb, short, role string) *cobra.Command {
 	f := &workerFlags{role: role}
 	c := &cobra.Command{
 		Use: verb, Short: short, Long: workerLong, Args: cobra.NoArgs,
 		Example: fmt.Sprintf("  cerberus %s --pool lab.key --node https://host1:7411\n"+
 			"  cerberus %[1]s --brain 17 --bond 500", verb),
 		PreRunE: func(*cobra.Command, []string) error { return f.check() },
-		RunE: env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+		RunE: env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 			return work(ctx, env, conn, f)
 		}),
 	}
@@ -81,7 +82,7 @@ func newWorker(env *Env, verb, short, role string) *cobra.Command {
 	flags.StringVar(&f.setupDir, "setup-dir", "", "`directory` of the setup (default: download it)")
 	flags.DurationVar(&f.StopTimeout, "stop-timeout", 10*time.Minute,
 		"time to finish tasks after SIGTERM, SIGHUP or Ctrl-C")
-	env.addWait(c)
+	env.AddWait(c)
 	return c
 }
 
@@ -98,7 +99,7 @@ func (f *workerFlags) check() (err error) {
 	case !slices.Contains(engines, f.Engine):
 		return usage.Errorf("invalid --engine %.20q: choose auto, native, cuda or lattigo", f.Engine)
 	case f.bond != "":
-		if f.bond, err = ParseAmount(f.bond); err != nil {
+		if f.bond, err = cli.ParseAmount(f.bond); err != nil {
 			return fmt.Errorf("--bond: %w", err)
 		}
 	}
@@ -109,18 +110,18 @@ func (f *workerFlags) check() (err error) {
 }
 
 // work runs a worker until it is stopped.
-func work(ctx context.Context, env *Env, conn *Conn, f *workerFlags) (err error) {
-	ctx, stop := withHangup(ctx)
+func work(ctx context.Context, env *cli.Env, conn *cli.Conn, f *workerFlags) (err error) {
+	ctx, stop := cli.WithHangup(ctx)
 	defer stop()
 	signal.Ignore(syscall.SIGPIPE) // the reader of the log may be gone before the last task
 	cfg := f.Config
-	conn.progress.done()
+	conn.Progress.Done()
 	options := &slog.HandlerOptions{}
-	if env.quiet {
+	if env.Quiet {
 		options.Level = slog.LevelWarn
 	}
-	if cfg.Log = slog.New(slog.NewTextHandler(env.out, options)); env.JSON {
-		cfg.Log = slog.New(slog.NewJSONHandler(env.out, options))
+	if cfg.Log = slog.New(slog.NewTextHandler(env.Out, options)); env.JSON {
+		cfg.Log = slog.New(slog.NewJSONHandler(env.Out, options))
 	}
 	if cfg.Key, err = joinPool(ctx, env, conn, f); err != nil {
 		return err
@@ -136,15 +137,15 @@ func work(ctx context.Context, env *Env, conn *Conn, f *workerFlags) (err error)
 	}
 	cfg.Node, cfg.Cluster = pool.WorkerService(), hex.EncodeToString(status.GetClusterId())
 	cfg.LearnVoters = pool.LearnVoters
-	cfg.Validator, cfg.Sandbox, cfg.Release = f.role == roleValidator, conn.sandbox, env.Version
+	cfg.Validator, cfg.Sandbox, cfg.Release = f.role == roleValidator, conn.Sandbox, env.Version
 	cfg.CacheDir = cmp.Or(cfg.CacheDir, filepath.Join(env.Home, "cache"))
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(cfg.MemoryBytes))
 	return worker.Run(ctx, cfg)
 }
 
 // joinPool returns the pool's key. With --bond it creates a bonded pool, or raises its bond.
-func joinPool(ctx context.Context, env *Env, conn *Conn, f *workerFlags) (*identity.Key, error) {
-	id, err := parseBrainNumber(f.brain)
+func joinPool(ctx context.Context, env *cli.Env, conn *cli.Conn, f *workerFlags) (*identity.Key, error) {
+	id, err := cli.ParseBrainNumber(f.brain)
 	if err != nil && f.brain != "" {
 		return nil, err
 	}
@@ -163,24 +164,24 @@ func joinPool(ctx context.Context, env *Env, conn *Conn, f *workerFlags) (*ident
 		return key, nil
 	case old.GetBrain() != 0 && old.GetForfeited() != "0":
 		// A faulty machine that restarts must not refill its bond until the account is empty.
-		return key, env.noticeLine("ignoring --bond, because the pool has forfeited units: check this " +
+		return key, env.NoticeLine("ignoring --bond, because the pool has forfeited units: check this " +
 			"machine, then run `cerberus pool bond`")
 	}
 	notice, err := f.setBond(ctx, conn, old, client.PoolTerms{
 		Miner:     old.GetMiner() || f.role == roleMiner,
 		Validator: old.GetValidator() || f.role == roleValidator, Brain: id, Bond: f.bond, Key: key,
 	}, display.ShellQuote(path))
-	if err != nil || env.quiet {
+	if err != nil || env.Quiet {
 		return key, err
 	}
-	return key, env.noticeLine(notice)
+	return key, env.NoticeLine(notice)
 }
 
 // setBond applies --bond to a pool whose key is in a file, and describes the outcome. The same
 // command line runs at every restart, so it never withdraws units, and a refusal is not an error if
 // the pool can already work.
 func (f *workerFlags) setBond(
-	ctx context.Context, conn *Conn, old *cerberusv1.Pool, terms client.PoolTerms, file string,
+	ctx context.Context, conn *cli.Conn, old *cerberusv1.Pool, terms client.PoolTerms, file string,
 ) (notice string, err error) {
 	usable := old.GetBrain() == uint32(terms.Brain) && old.GetMiner() == terms.Miner &&
 		old.GetValidator() == terms.Validator
@@ -204,7 +205,7 @@ func (f *workerFlags) setBond(
 }
 
 // checkRerunBrain fails unless a Brain can have work for a bonded validator.
-func checkRerunBrain(ctx context.Context, conn *Conn, number string) error {
+func checkRerunBrain(ctx context.Context, conn *cli.Conn, number string) error {
 	d, err := conn.Describe(ctx, number)
 	if err == nil && d.Manifest().CheckedBy != abi.CheckRerun {
 		return usage.Errorf("a bonded validator only repeats runs, and the answers of %s are not checked "+

@@ -15,6 +15,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/home"
+
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/config"
 	"github.com/cerberus-host/cerberus/host/hosttest"
@@ -72,7 +74,7 @@ func TestDoctorNoWorkers(t *testing.T) {
 	p, key := clusterPatient(t, c), filepath.Join(t.TempDir(), "lab.key")
 	p.must("brain", "register", brains(t).mood.ModulePath, "--brain", "1", "--activate")
 	p.must("pool", "add", key)
-	pool, err := poolKey(key, false)
+	pool, err := home.ReadIdentity(key)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/host/port"
@@ -36,7 +37,7 @@ If nodes have only changed addresses, do not recover. Start all of them with
 To keep several nodes, which must include the one with the latest entry, stop
 them all and run the same command with --keep on each.`
 
-func newClusterRecover(env *Env) *cobra.Command {
+func newClusterRecover(env *cli.Env) *cobra.Command {
 	var (
 		dir  string
 		keep []string
@@ -179,20 +180,20 @@ func newRecoveryView(self abi.Address, r raftstore.Recovery, done bool) *recover
 	return v
 }
 
-func printRecovery(env *Env, v *recoveryView) error {
+func printRecovery(env *cli.Env, v *recoveryView) error {
 	if env.JSON {
-		return env.printJSON(v)
+		return env.PrintJSON(v)
 	}
 	last := v.LastTime
 	if last == "" {
 		last = "before its newest snapshot"
 	}
-	err := env.printf("node %s has everything up to entry %d of term %d, %s\n"+
+	err := env.Printf("node %s has everything up to entry %d of term %d, %s\n"+
 		"what was acknowledged later by others is lost\n", v.Node, v.LastIndex, v.LastTerm, last)
 	if err != nil {
 		return err
 	}
-	t := newTable("member", "endpoint", "votes now", "then")
+	t := cli.NewTable("member", "endpoint", "votes now", "then")
 	for _, m := range v.Before {
 		then := "no: left out"
 		if slices.ContainsFunc(v.After, func(a memberRow) bool { return a.Address == m.Address }) {
@@ -200,17 +201,17 @@ func printRecovery(env *Env, v *recoveryView) error {
 		}
 		t.Row(m.Address, m.Endpoint, m.Voter, then)
 	}
-	if err := t.print(env); err != nil {
+	if err := t.Print(env); err != nil {
 		return err
 	}
 	switch {
 	case !v.Needed:
-		return env.printf("nothing is to be done: the members are so already\n")
+		return env.Printf("nothing is to be done: the members are so already\n")
 	case v.Done:
-		return env.printf("done; start the node, then `cerberus doctor` says what comes next. "+
+		return env.Printf("done; start the node, then `cerberus doctor` says what comes next. "+
 			"The log as it was: %s\n", v.Copy)
 	default:
-		return env.printf("nothing was changed. Repeat with --yes only if those that are left out " +
+		return env.Printf("nothing was changed. Repeat with --yes only if those that are left out " +
 			"are lost for good. If they have new addresses, start all nodes with --join and these\n")
 	}
 }

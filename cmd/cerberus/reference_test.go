@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/internal/goldentest"
 )
 
@@ -21,7 +22,7 @@ takes the flags of ` + "[`cerberus`](#cerberus)" + `.
 
 // TestCommandReference keeps docs/reference/commands.md equal to the help.
 func TestCommandReference(t *testing.T) {
-	page := referenceHeader + commandSections(t, newRoot(Streams{}), "##")
+	page := referenceHeader + commandSections(t, newRoot(cli.Streams{}), "##")
 	// The defaults of these flags come from the machine and its environment.
 	page = regexp.MustCompile(`(\(env: CERBERUS_(?:HOME|NODE)\)) \(default .*\)`).
 		ReplaceAllString(page, "$1")

@@ -9,11 +9,12 @@ import (
 	"golang.org/x/crypto/sha3"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-func newRole(env *Env) *cobra.Command {
+func newRole(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "role", Short: "List, grant and revoke roles, or show your address",
 		Example: "  cerberus role whoami\n" +
@@ -39,32 +40,32 @@ func newRole(env *Env) *cobra.Command {
 				if !ok || role == 0 {
 					return usage.Errorf("unknown role %.20q: choose admin, author, client or validator", args[1])
 				}
-				return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+				return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 					return conn.SetRole(ctx, who, cerberusv1.Role(role), grant)
 				})(c, nil)
 			},
 		}
-		env.addWait(sub)
+		env.AddWait(sub)
 		c.AddCommand(sub)
 	}
 	c.AddCommand(newWhoami(env))
 	return c
 }
 
-func newWhoami(env *Env) *cobra.Command {
+func newWhoami(env *cli.Env) *cobra.Command {
 	var checksum bool
 	c := &cobra.Command{
 		Use: "whoami", Short: "Show the address that you sign with", Args: cobra.NoArgs,
 		Example: "  cerberus role whoami",
-		RunE: env.WithStore(func(_ context.Context, conn *Conn, _ []string) error {
+		RunE: env.WithStore(func(_ context.Context, conn *cli.Conn, _ []string) error {
 			address := conn.Address().String()
 			if checksum {
 				address = withChecksum(conn.Address())
 			}
 			if env.JSON {
-				return env.printJSON(map[string]string{"address": address})
+				return env.PrintJSON(map[string]string{"address": address})
 			}
-			return env.printf("%s\n", address)
+			return env.Printf("%s\n", address)
 		}),
 	}
 	c.Flags().BoolVar(&checksum, "checksum", false,
@@ -97,16 +98,16 @@ type roleList struct {
 	Open bool `json:"open_to_clients"`
 }
 
-func newRoleList(env *Env) *cobra.Command {
+func newRoleList(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "list", Short: "List the accounts that hold roles", Args: cobra.NoArgs,
 		Example: "  cerberus role list",
-		RunE: env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+		RunE: env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 			resp, err := conn.Roles(ctx)
 			if err != nil {
 				return err
 			}
-			conn.progress.done()
+			conn.Progress.Done()
 			out := roleList{Open: resp.GetOpenToClients(), Accounts: []roleRow{}}
 			for _, a := range resp.GetAccounts() {
 				row := roleRow{Address: "0x" + hex.EncodeToString(a.GetAddress())}
@@ -117,23 +118,23 @@ func newRoleList(env *Env) *cobra.Command {
 				out.Accounts = append(out.Accounts, row)
 			}
 			if env.JSON {
-				return env.printJSON(out)
+				return env.PrintJSON(out)
 			}
 			return out.print(env)
 		}),
 	}
-	env.addWait(c)
-	env.addStale(c)
+	env.AddWait(c)
+	env.AddStale(c)
 	return c
 }
 
-func (l *roleList) print(env *Env) error {
-	t := newTable("account", "roles")
+func (l *roleList) print(env *cli.Env) error {
+	t := cli.NewTable("account", "roles")
 	for _, r := range l.Accounts {
 		t.Row(r.Address, strings.Join(r.Roles, ","))
 	}
 	if l.Open {
 		t.Row("everybody", "client")
 	}
-	return t.print(env)
+	return t.Print(env)
 }

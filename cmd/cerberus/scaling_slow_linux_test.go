@@ -24,6 +24,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/billing"
 	"github.com/cerberus-host/cerberus/cmd/internal/frontend/apikeys"
 )
 
@@ -177,7 +178,7 @@ func (c *chartCluster) serve() *exec.Cmd {
 		apikeys.Variable+"=key")
 	cmd.Stderr = c.t.Output()
 	out, err := cmd.StdoutPipe()
-	var at scoreEndpoint
+	var at struct{ URL string }
 	c.check(errors.Join(err, cmd.Start(), json.NewDecoder(out).Decode(&at)))
 	c.at = at.URL
 	return cmd
@@ -287,7 +288,7 @@ func TestScalingGuide(t *testing.T) {
 		t.Errorf("%d rows were left before %d calls, but seal set reports %+v", left, changing, r)
 	}
 
-	var books reconciliation
+	var books struct{ Buyers []*billing.Buyer }
 	c.decode(&books, "vendor", "seal", "reconcile", "risk")
 	if b := books.Buyers[0]; b.Quota != bought || int(b.Unused) != left-changing {
 		t.Errorf("%d of %d rows are left, but seal reconcile reports %+v", left-changing, bought, b)

@@ -19,6 +19,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/internal/slowtest"
 	"github.com/cerberus-host/cerberus/proofs/opening"
 )
@@ -325,7 +326,7 @@ func TestEveryCommandHasAScript(t *testing.T) {
 		}
 		all.Write(b)
 	}
-	for _, c := range newRoot(Streams{}).Commands() {
+	for _, c := range newRoot(cli.Streams{}).Commands() {
 		for _, sub := range append(c.Commands(), c) {
 			if path := sub.CommandPath(); sub.Runnable() && !strings.Contains(all.String(), path+" ") &&
 				!strings.Contains(all.String(), path+"\n") {

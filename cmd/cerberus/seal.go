@@ -13,6 +13,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/modules"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
@@ -27,7 +28,7 @@ any scoring API, a buyer can train an imitation on enough scores.
 Seals are experimental: no outside cryptographer has reviewed them. For details,
 see docs/offer/seal.md.`
 
-func newSeal(env *Env) *cobra.Command {
+func newSeal(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "seal",
 		Short: "Publish lists and Brains that stay secret (experimental)",
@@ -63,7 +64,7 @@ and renewals then cover.
 The command fails if a member has not confirmed the seal, which is published
 nevertheless.`
 
-func newSealPublish(env *Env) *cobra.Command {
+func newSealPublish(env *cli.Env) *cobra.Command {
 	var flags sealFlags
 	var model, previous string
 	c := &cobra.Command{
@@ -79,11 +80,11 @@ func newSealPublish(env *Env) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			terms.Warn = func(text string) { fmt.Fprintln(env.err, "warning:", display.Plain(text)) }
+			terms.Warn = func(text string) { fmt.Fprintln(env.Err, "warning:", display.Plain(text)) }
 			return publishSeal(env, c, args[0], model, previous, terms)
 		},
 	}
-	env.addWait(c)
+	env.AddWait(c)
 	flags.add(c)
 	c.Flags().StringVar(&flags.name, "name", "", "name of the seal (default: the list's or Brain's)")
 	c.Flags().StringVar(&model, "model", "", "model file (default: NAME.model next to the module)")
@@ -94,7 +95,7 @@ func newSealPublish(env *Env) *cobra.Command {
 
 // publishSeal opens the file before it connects, so that a wrong path is reported at once.
 func publishSeal(
-	env *Env, c *cobra.Command, path, model, previous string, terms client.SealTerms,
+	env *cli.Env, c *cobra.Command, path, model, previous string, terms client.SealTerms,
 ) error {
 	f, err := os.Open(path)
 	if err != nil {
@@ -119,7 +120,7 @@ func publishSeal(
 	if err != nil {
 		return err
 	}
-	return withSealLock(env, func(ctx context.Context, conn *Conn, _ []string) error {
+	return withSealLock(env, func(ctx context.Context, conn *cli.Conn, _ []string) error {
 		status, err := publish(ctx, conn)
 		if err != nil {
 			return sealAdvice(err)
@@ -128,9 +129,9 @@ func publishSeal(
 	})(c, nil)
 }
 
-type sealPublisher func(ctx context.Context, conn *Conn) (*client.SealStatus, error)
+type sealPublisher func(ctx context.Context, conn *cli.Conn) (*client.SealStatus, error)
 
-func listPublisher(env *Env, f *os.File, terms client.SealTerms) (sealPublisher, error) {
+func listPublisher(env *cli.Env, f *os.File, terms client.SealTerms) (sealPublisher, error) {
 	info, err := f.Stat()
 	if err != nil {
 		return nil, fmt.Errorf("open the list: %w", err)
@@ -139,7 +140,7 @@ func listPublisher(env *Env, f *os.File, terms client.SealTerms) (sealPublisher,
 	if err != nil {
 		return nil, usage.Wrap(err)
 	}
-	home, err := env.homeDir()
+	home, err := env.HomeDir()
 	if err != nil {
 		return nil, err
 	}
@@ -147,19 +148,19 @@ func listPublisher(env *Env, f *os.File, terms client.SealTerms) (sealPublisher,
 	if err != nil {
 		return nil, usage.Wrap(err)
 	}
-	return func(ctx context.Context, conn *Conn) (*client.SealStatus, error) {
+	return func(ctx context.Context, conn *cli.Conn) (*client.SealStatus, error) {
 		return conn.PublishList(ctx, f, info.Size(), key.Bytes(), terms)
 	}, nil
 }
 
 func brainPublisher(
-	env *Env, path, modelFile, previous string, terms client.SealTerms,
+	env *cli.Env, path, modelFile, previous string, terms client.SealTerms,
 ) (sealPublisher, error) {
 	module, model, err := readSealed(path, modelFile)
 	if err != nil {
 		return nil, err
 	}
-	return func(ctx context.Context, conn *Conn) (*client.SealStatus, error) {
+	return func(ctx context.Context, conn *cli.Conn) (*client.SealStatus, error) {
 		notice, err := keepPrevious(ctx, conn, module, terms.Name, previous)
 		if err != nil {
 			return nil, err
@@ -168,8 +169,8 @@ func brainPublisher(
 		if err != nil {
 			return nil, err
 		}
-		conn.progress.done()
-		return status, env.noticeLine(notice)
+		conn.Progress.Done()
+		return status, env.NoticeLine(notice)
 	}, nil
 }
 
@@ -189,7 +190,7 @@ func readSealed(path, modelFile string) (module, model []byte, _ error) {
 // keepPrevious copies the seal that a module will replace to the name keep, unless that is empty.
 // It returns a notice about the replacement, or "" if there will be none.
 func keepPrevious(
-	ctx context.Context, conn *Conn, module []byte, name, keep string,
+	ctx context.Context, conn *cli.Conn, module []byte, name, keep string,
 ) (notice string, _ error) {
 	manifest, err := abi.ModuleManifest(module)
 	if err != nil {
@@ -251,7 +252,7 @@ for a moment, to read that member's final counts.
 The command fails if a member has not confirmed the change, because that member
 may still apply the earlier quotas. Seals are experimental.`
 
-func newSealSet(env *Env) *cobra.Command {
+func newSealSet(env *cli.Env) *cobra.Command {
 	var flags sealFlags
 	var keepRemainders bool
 	c := &cobra.Command{
@@ -267,12 +268,12 @@ func newSealSet(env *Env) *cobra.Command {
 				return err
 			}
 			terms.KeepRemainders = keepRemainders
-			return withSealLock(env, func(ctx context.Context, conn *Conn, _ []string) error {
+			return withSealLock(env, func(ctx context.Context, conn *cli.Conn, _ []string) error {
 				return setSeal(ctx, env, conn, args[0], terms)
 			})(c, nil)
 		},
 	}
-	env.addWait(c)
+	env.AddWait(c)
 	flags.add(c)
 	c.Flags().BoolVar(&keepRemainders, "keep-remainders", false,
 		"set quotas that leave each buyer as many questions as before the members changed")
@@ -283,12 +284,12 @@ const sealShowLong = `Show lists the cluster's seals, or describes one. A client
 its quota. The author sees all quotas, which members have confirmed the seal, and
 how many questions they have counted. Seals are experimental.`
 
-func newSealShow(env *Env) *cobra.Command {
+func newSealShow(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "show [NAME]", Short: "List the seals, or describe one", Long: sealShowLong,
 		Example: "  cerberus seal show\n  cerberus seal show watch",
 		Args:    cobra.MaximumNArgs(1),
-		RunE: env.withClient(func(ctx context.Context, conn *Conn, args []string) error {
+		RunE: env.WithClient(func(ctx context.Context, conn *cli.Conn, args []string) error {
 			if len(args) == 0 {
 				return listSeals(ctx, env, conn)
 			}
@@ -299,7 +300,7 @@ func newSealShow(env *Env) *cobra.Command {
 			return printSeal(ctx, env, conn, status)
 		}),
 	}
-	env.addWait(c)
+	env.AddWait(c)
 	return c
 }
 
@@ -311,19 +312,19 @@ With the --home that published the seal, the command first sets all quotas to 0
 and names the members that have not confirmed this. Those members stop when they
 receive the removal from the log. Seals are experimental.`
 
-func newSealRemove(env *Env) *cobra.Command {
+func newSealRemove(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "remove NAME", Short: "Remove a seal from the cluster (authors, admins)",
 		Long: sealRemoveLong, Example: "  cerberus seal remove watch", Args: cobra.ExactArgs(1),
-		RunE: withSealLock(env, func(ctx context.Context, conn *Conn, args []string) error {
+		RunE: withSealLock(env, func(ctx context.Context, conn *cli.Conn, args []string) error {
 			unconfirmed, err := conn.RemoveSeal(ctx, args[0])
 			if err != nil {
 				return err
 			}
-			conn.progress.done()
+			conn.Progress.Done()
 			return printRemovedSeal(env, args[0], unconfirmed)
 		}),
 	}
-	env.addWait(c)
+	env.AddWait(c)
 	return c
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway/csvask"
 )
@@ -23,7 +24,7 @@ func modelName(b *client.Brain) string {
 }
 
 // printSealedResult prints a sealed Brain's result with its formatted answer.
-func printSealedResult(env *Env, r *client.Result, text string) error {
+func printSealedResult(env *cli.Env, r *client.Result, text string) error {
 	text += "\n" + resultNotices(r) + "  attestation: " + r.Attestation.String() + "\n"
 	switch r.Precision.Model {
 	case client.ModelExact:
@@ -43,10 +44,10 @@ func printSealedResult(env *Env, r *client.Result, text string) error {
 		text += "  model: " + display.Plain(r.Brain+" "+r.Version) + " (" + r.Module.String() + ")\n"
 	}
 	text += costLine(r.Cost, "") + protocolLine(r)
-	if err := env.printf("%s", text); err != nil || !env.verbose {
+	if err := env.Printf("%s", text); err != nil || !env.Verbose {
 		return err
 	}
-	return env.printf("  sealed Brain %s (%s)\n  sent %s encrypted, %s keys; received %s; %.1f ms\n",
+	return env.Printf("  sealed Brain %s (%s)\n  sent %s encrypted, %s keys; received %s; %.1f ms\n",
 		r.Brain, r.Module, display.Kilobytes(r.Bytes.Upload), display.Kilobytes(r.Bytes.Keys),
 		display.Kilobytes(r.Bytes.Download), r.Timings.Total)
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 )
@@ -53,16 +54,16 @@ func withSeals(rows []brainRow, seals []gateway.Sealed) []brainRow {
 }
 
 // describeList tells how to ask a sealed list.
-func describeList(ctx context.Context, env *Env, conn *Conn, ref string) error {
-	list, err := conn.gateway.OpenList(ctx, gateway.Batch{Name: ref})
+func describeList(ctx context.Context, env *cli.Env, conn *cli.Conn, ref string) error {
+	list, err := conn.Gateway.OpenList(ctx, gateway.Batch{Name: ref})
 	if err != nil {
 		return err
 	}
 	info := list.Info()
-	_, quota, _ := conn.gateway.Quota(ctx, info.Name) // The description is useful without it.
-	conn.progress.done()
+	_, quota, _ := conn.Gateway.Quota(ctx, info.Name) // The description is useful without it.
+	conn.Progress.Done()
 	if env.JSON {
-		return env.printJSON(info)
+		return env.PrintJSON(info)
 	}
 	var rules, example []string
 	for _, k := range info.Keys {
@@ -93,5 +94,5 @@ func describeList(ctx context.Context, env *Env, conn *Conn, ref string) error {
 			text += fmt.Sprintf("  %-8s %s\n", line[0], display.Plain(line[1]))
 		}
 	}
-	return env.printf("%s", text)
+	return env.Printf("%s", text)
 }

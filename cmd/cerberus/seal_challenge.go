@@ -14,6 +14,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/seal/audit"
 	"github.com/cerberus-host/cerberus/cmd/internal/seal/auditfiles"
@@ -34,9 +35,9 @@ Certificates are experimental; see docs/score/check-a-vendor.md.`
 
 // challenger has the flags of "seal challenge".
 type challenger struct {
-	*Env
+	*cli.Env
 
-	reading              rowFlags
+	reading              cli.RowFlags
 	rows                 []string
 	sample               int
 	all, yes             bool
@@ -44,7 +45,7 @@ type challenger struct {
 	author               abi.Address
 }
 
-func newSealChallenge(env *Env) *cobra.Command {
+func newSealChallenge(env *cli.Env) *cobra.Command {
 	f := &challenger{Env: env}
 	c := &cobra.Command{
 		Use:   "challenge NAME ROWS [SCORES]",
@@ -53,7 +54,7 @@ func newSealChallenge(env *Env) *cobra.Command {
 		Example: "  cerberus seal challenge risk known.csv known-scores.csv\n" +
 			"  cerberus seal challenge risk today.csv scores.csv --row 17 --excerpt dispute",
 	}
-	c.RunE = env.WithStore(func(ctx context.Context, conn *Conn, args []string) error {
+	c.RunE = env.WithStore(func(ctx context.Context, conn *cli.Conn, args []string) error {
 		switch {
 		case f.all && f.rows != nil || c.Flags().Changed("sample") && (f.all || f.rows != nil):
 			return usage.Errorf("use only one of --sample, --row and --all")
@@ -70,11 +71,11 @@ func newSealChallenge(env *Env) *cobra.Command {
 	c.Flags().StringVarP(&f.out, "out", "o", "", "file of the request (default: NAME.request)")
 	c.Flags().StringVar(&f.excerpt, "excerpt", "",
 		"new `directory` for just those rows and their scores")
-	c.Flags().Var(authorFlag{&f.author}, "author", "the model's author (default: that of the seal)")
+	c.Flags().Var(cli.AuthorFlag{Address: &f.author}, "author", "the model's author (default: that of the seal)")
 	c.Flags().StringVar(&f.module, "module", "",
 		"module `file` of a version that is no longer offered")
 	c.Flags().BoolVar(&f.yes, "yes", false, "do not ask for consent")
-	f.reading.addReading(c)
+	f.reading.AddReading(c)
 	return c
 }
 
@@ -89,7 +90,7 @@ type challenged struct {
 	client.Selection
 }
 
-func (f *challenger) run(ctx context.Context, conn *Conn, ref, rows, scores string) error {
+func (f *challenger) run(ctx context.Context, conn *cli.Conn, ref, rows, scores string) error {
 	files, err := auditfiles.Open(ctx, rows, scores)
 	defer files.Close()
 	if err != nil {
@@ -106,11 +107,11 @@ func (f *challenger) run(ctx context.Context, conn *Conn, ref, rows, scores stri
 	if err := cmp.Or(checkNew(r.File), checkNew(f.excerpt)); err != nil {
 		return err
 	}
-	conn.progress.step("read the table")
+	conn.Progress.Step("read the table")
 	table, err := files.Table(ctx, m, f.reading.RowOptions)
-	conn.progress.done()
+	conn.Progress.Done()
 	if err == nil {
-		err = f.noticeTable(table.Rows)
+		err = f.NoticeTable(table.Rows)
 	}
 	if err != nil {
 		return err
@@ -119,7 +120,7 @@ func (f *challenger) run(ctx context.Context, conn *Conn, ref, rows, scores stri
 		return err
 	}
 	excerpt, err := table.Excerpt(ctx, r.Rows)
-	if conn.progress.done(); err != nil {
+	if conn.Progress.Done(); err != nil {
 		return err
 	}
 	r.Columns = m.Columns(table.Rows)
@@ -131,21 +132,21 @@ func (f *challenger) run(ctx context.Context, conn *Conn, ref, rows, scores stri
 	}
 	var file []byte
 	file, r.Request, err = m.Challenge(ctx, r.Selection, excerpt.Requests)
-	if conn.progress.done(); err != nil {
+	if conn.Progress.Done(); err != nil {
 		return err
 	}
 	if err := errors.Join(userfile.Create(r.File, file, 0o600), f.writeExcerpt(excerpt)); err != nil {
 		return err
 	} else if f.JSON {
-		return f.printJSON(r)
+		return f.PrintJSON(r)
 	}
-	return f.printf("wrote %s (%s), request %.19s by %s\nSend it to the vendor, who answers with "+
+	return f.Printf("wrote %s (%s), request %.19s by %s\nSend it to the vendor, who answers with "+
 		"`cerberus seal prove`.\n", display.Plain(r.File), display.Kilobytes(int64(len(file))), r.Request, r.Requester)
 }
 
 // openModel opens the version that the flags or the scores name, and otherwise the current one.
 func (f *challenger) openModel(
-	ctx context.Context, conn *Conn, ref, scored string,
+	ctx context.Context, conn *cli.Conn, ref, scored string,
 ) (*client.CommittedModel, error) {
 	if f.module == "" {
 		if _, err := abi.ParseDigest(scored); err == nil && !strings.Contains(ref, "@") {

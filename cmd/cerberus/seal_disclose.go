@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/table/input"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
@@ -17,20 +18,20 @@ const sealDiscloseLong = `Disclose records in your --home that the vendor of a s
 of a table, for example after a dispute. "cerberus ask --controls" then never
 uses them, because a member could recognise them. No row is sent.`
 
-func newSealDisclose(env *Env) *cobra.Command {
-	var f rowFlags
+func newSealDisclose(env *cli.Env) *cobra.Command {
+	var f cli.RowFlags
 	c := &cobra.Command{
 		Use: "disclose NAME FILE", Short: "Exclude rows that a vendor knows from your controls (clients)",
 		Long: sealDiscloseLong, Args: cobra.ExactArgs(2),
 		Example: "  cerberus seal disclose risk disputed.csv",
 	}
-	c.RunE = env.withClient(func(ctx context.Context, conn *Conn, args []string) error {
+	c.RunE = env.WithClient(func(ctx context.Context, conn *cli.Conn, args []string) error {
 		data, err := input.LoadFile(ctx, args[1])
 		if err != nil {
 			return err
 		}
 		brain, err := conn.Open(ctx, args[0], client.OpenOptions{AcceptNew: env.AcceptNew})
-		if conn.progress.done(); err != nil {
+		if conn.Progress.Done(); err != nil {
 			return err
 		}
 		table, err := brain.ReadRows(bytes.NewReader(data), f.RowOptions)
@@ -43,14 +44,14 @@ func newSealDisclose(env *Env) *cobra.Command {
 				return usage.Wrap(row.Err)
 			}
 		}
-		if err := errors.Join(env.noticeTable(table), conn.Disclose(requests)); err != nil {
+		if err := errors.Join(env.NoticeTable(table), conn.Disclose(requests)); err != nil {
 			return err
 		} else if env.JSON {
-			return env.printJSON(map[string]int{"rows": len(requests)})
+			return env.PrintJSON(map[string]int{"rows": len(requests)})
 		}
-		return env.printf("%s will never serve as controls\n", display.Counted(len(requests), "row"))
+		return env.Printf("%s will never serve as controls\n", display.Counted(len(requests), "row"))
 	})
-	env.addWait(c)
-	f.addReading(c)
+	env.AddWait(c)
+	f.AddReading(c)
 	return c
 }

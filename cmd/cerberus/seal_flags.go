@@ -10,6 +10,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
 
@@ -86,7 +87,7 @@ func (f *sealFlags) parse() (client.SealTerms, error) {
 		terms.Valid = time.Duration(days) * 24 * time.Hour
 	}
 	if f.price != "" {
-		price, err := ParseTypedAmount(f.price)
+		price, err := cli.ParseTypedAmount(f.price)
 		if err != nil {
 			return terms, usage.Wrap(fmt.Errorf("--price: %w", err))
 		}

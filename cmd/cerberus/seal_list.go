@@ -1,9 +1,13 @@
 package main
 
-import "github.com/spf13/cobra"
+import (
+	"github.com/spf13/cobra"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
+)
 
 // newList returns the hidden command that keeps "list build" working as "seal build".
-func newList(env *Env) *cobra.Command {
+func newList(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "list",
 		Hidden:  true,

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/table/input"
@@ -48,7 +49,7 @@ func notForLists() []string {
 
 // askList asks a sealed list about one key, or screens a table.
 func askList(
-	env *Env, c *cobra.Command, conn *Conn, args []string, r input.Source, f *askFlags,
+	env *cli.Env, c *cobra.Command, conn *cli.Conn, args []string, r input.Source, f *askFlags,
 ) (err error) {
 	ctx := c.Context()
 	if err := refuseFlags(c, notForLists(), args[0], "a list", "Brains or libraries"); err != nil {
@@ -74,27 +75,27 @@ func askList(
 			return usage.Errorf("--record: %w", err)
 		}
 	}
-	if batch.List, err = conn.gateway.OpenList(ctx, batch); err != nil {
+	if batch.List, err = conn.Gateway.OpenList(ctx, batch); err != nil {
 		return fmt.Errorf("%s: %w", client.NotAsked, err)
 	}
 	table, single, err := readKeys(batch.List, args[1:], r, f)
 	if err != nil {
 		return err
 	}
-	conn.progress.done()
-	if err := errors.Join(env.noticeFile(args[1:]), env.noticeTable(table.Rows)); err != nil {
+	conn.Progress.Done()
+	if err := errors.Join(env.NoticeFile(args[1:]), env.NoticeTable(table.Rows)); err != nil {
 		return err
 	}
 	var closeErr error
-	batch.Rows, batch.AfterLastCall = table, func() { closeErr = conn.close(ctx) }
-	s, err := conn.gateway.Screen(ctx, batch)
+	batch.Rows, batch.AfterLastCall = table, func() { closeErr = conn.Shutdown(ctx) }
+	s, err := conn.Gateway.Screen(ctx, batch)
 	if s == nil {
 		return errors.Join(fmt.Errorf("%s: %w", client.NotAsked, err), closeErr)
 	}
 	if err := printScreening(env, table, s.Screening, single, f.sheet); err != nil {
 		return errors.Join(err, s.Failure, closeErr)
 	}
-	return errors.Join(screeningError(s.Screening, s.Failure, f.rows.strict), closeErr)
+	return errors.Join(screeningError(s.Screening, s.Failure, f.rows.Strict), closeErr)
 }
 
 // screeningError returns the command's error. Whether keys are listed never affects it.
@@ -123,7 +124,7 @@ func screeningError(s *client.Screening, failure error, strict bool) error {
 func readKeys(
 	l *client.List, args []string, r input.Source, f *askFlags,
 ) (table *client.ListRows, single bool, err error) {
-	if len(args) > 1 && every(args, input.IsFile) {
+	if len(args) > 1 && cli.Every(args, input.IsFile) {
 		return nil, false, usage.Errorf("screen one file at a time, not %d", len(args))
 	}
 	if r.Name == "" && (takesBytes(l) || !strings.HasPrefix(args[0], "{") || !json.Valid(r.Bytes)) {
@@ -138,7 +139,7 @@ func readKeys(
 		}
 	}
 	// A single piped password is the key, even if it looks like JSON.
-	piped := takesBytes(l) && !every(args, input.IsFile) && len(options.Columns) == 0 &&
+	piped := takesBytes(l) && !cli.Every(args, input.IsFile) && len(options.Columns) == 0 &&
 		!bytes.Contains(bytes.TrimSpace(r.Bytes), []byte("\n")) && !ingest.IsWorkbook(r.Bytes)
 	if f.list.lines || piped {
 		table, err = l.ReadLines(r.Bytes, options)
@@ -153,7 +154,7 @@ func readKeys(
 			len(table.List))
 	}
 	table.List, table.Keys = table.List[first-1:], table.Keys[first-1:]
-	return table, len(table.Keys) == 1 && (f.row != "" || !every(args, input.IsFile)), nil
+	return table, len(table.Keys) == 1 && (f.row != "" || !cli.Every(args, input.IsFile)), nil
 }
 
 // takesBytes reports whether a list's key is one exact column, for which an argument such as

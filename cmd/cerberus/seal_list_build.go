@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/seal/build"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
@@ -49,7 +50,7 @@ const pipedListBytesMax = 1 << 30
 
 // listBuild has the flags of the command.
 type listBuild struct {
-	g      *Env
+	g      *cli.Env
 	config build.Config
 	keys   []string
 	lines  string
@@ -78,7 +79,7 @@ type builtList struct {
 	Found      int           `json:"found"`
 }
 
-func newListBuild(env *Env) *cobra.Command {
+func newListBuild(env *cli.Env) *cobra.Command {
 	b := &listBuild{g: env}
 	c := &cobra.Command{
 		Use:   "build FILE...",
@@ -95,7 +96,7 @@ func newListBuild(env *Env) *cobra.Command {
 	f.StringArrayVar(&b.keys, "key", nil, "key column, as `COLUMN[=RULE]` (repeatable)")
 	f.StringArrayVar(&o.Values, "value", nil, "`COLUMN` that a match reveals (repeatable)")
 	f.StringVar(&b.lines, "lines", "", "read one key per line with this `RULE` (default: inferred)")
-	f.Var(columnsFlag{&o.Columns}, "column", "read a key or value from columns of other names")
+	f.Var(cli.ColumnsFlag{Columns: &o.Columns}, "column", "read a key or value from columns of other names")
 	f.BoolVar(&o.NoHeader, "no-header", false, "name the columns by their numbers, from 1")
 	f.StringArrayVar(&o.Empty, "empty", nil, "`TEXT` that marks an empty cell (repeatable)")
 	f.StringVar(&o.Split, "split", "", "`CHARACTERS` between the keys in a cell (default: by the rule)")
@@ -107,7 +108,7 @@ func newListBuild(env *Env) *cobra.Command {
 		"pad or truncate values to this length, at most 256 (default: the longest)")
 	f.BoolVar(&o.SkipInvalid, "skip-invalid", false, "leave out invalid rows, such as empty keys")
 	f.BoolVar(&o.NewKey, "new-key", false, "replace the list's secret key now")
-	addFileFlags(c, &o.Encoding, &o.Sheet)
+	cli.AddFileFlags(c, &o.Encoding, &o.Sheet)
 	return c
 }
 
@@ -130,10 +131,10 @@ func (b *listBuild) run(ctx context.Context, paths []string) error {
 	if err := b.config.Validate(); err != nil {
 		return usage.Wrap(err)
 	}
-	p := newProgress(b.g)
-	b.config.Progress, b.config.Now = p.steps, time.Now()
+	p := cli.NewProgress(b.g)
+	b.config.Progress, b.config.Now = p.Steps, time.Now()
 	built, err := build.Build(ctx, files, b.config)
-	p.done()
+	p.Done()
 	if err != nil {
 		return fmt.Errorf("build a list from %s: %w", strings.Join(paths, ", "), err)
 	}
@@ -173,13 +174,13 @@ func (b *listBuild) complete(path string) (err error) {
 			"A to Z, digits, \"_\", \"-\", \".\" and inner spaces", o.Name, abi.NameBytesMax)
 	}
 	o.Out = cmp.Or(o.Out, o.Name+list.FileExtension)
-	o.Home, err = b.g.homeDir()
+	o.Home, err = b.g.HomeDir()
 	return err
 }
 
 // open returns the source and its size, and a function that closes it.
 func (b *listBuild) open(path string) (io.ReaderAt, int64, func(), error) {
-	from := b.g.in
+	from := b.g.In
 	if path != "-" {
 		f, err := os.Open(path)
 		if err != nil {
@@ -221,7 +222,7 @@ func (b *listBuild) checkLines(f build.File) error {
 func (b *listBuild) print(built *build.Built) error {
 	h, out, expires := built.Header, b.config.Out, built.KeyExpires.UTC()
 	if b.g.JSON {
-		return b.g.printJSON(builtList{
+		return b.g.PrintJSON(builtList{
 			File: out, Bytes: built.Bytes, Name: h.Name, Edition: h.Edition, Digest: h.Digest().String(),
 			Keys: h.Keys, Values: append([]string{}, h.Values...), ValueBytes: h.ValueBytes,
 			TableBytes: h.TableBytes(), Entries: built.Entries, Duplicates: built.Duplicates,
@@ -232,7 +233,7 @@ func (b *listBuild) print(built *build.Built) error {
 		})
 	}
 	for _, notice := range built.Notices {
-		if err := b.g.noticeLine(notice); err != nil {
+		if err := b.g.NoticeLine(notice); err != nil {
 			return err
 		}
 	}
@@ -260,7 +261,7 @@ func (b *listBuild) print(built *build.Built) error {
 	for i, key := range built.FirstKeys {
 		first[i] = strings.Join(key, " | ")
 	}
-	return b.g.printf("%s  edition %d; %s; %s\n  key     %s\n  first   %s\n  values  %s\n"+
+	return b.g.Printf("%s  edition %d; %s; %s\n  key     %s\n  first   %s\n  values  %s\n"+
 		"  check   found %d of its own entries, as a sample\n"+
 		"  secret  %s; rebuilds keep it until %s\nlet clients ask it: cerberus seal publish %q\n",
 		display.Plain(out), h.Edition, summary, display.Megabytes(built.Bytes), display.Plain(rules), ingest.List(first),

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/seal/screening"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
@@ -20,7 +21,7 @@ func isScreening(data []byte) bool {
 }
 
 // verifyList repeats the screenings in a directory of `cerberus ask --record`.
-func verifyList(ctx context.Context, env *Env, dir, author string) (err error) {
+func verifyList(ctx context.Context, env *cli.Env, dir, author string) (err error) {
 	var want abi.Address
 	if author != "" {
 		if want, err = abi.ParseAddress(author); err != nil {
@@ -38,7 +39,7 @@ func verifyList(ctx context.Context, env *Env, dir, author string) (err error) {
 		}
 	}
 	if env.JSON {
-		return env.printJSON(struct {
+		return env.PrintJSON(struct {
 			Screenings []*client.Screening `json:"screenings"`
 		}{all})
 	}
@@ -47,7 +48,7 @@ func verifyList(ctx context.Context, env *Env, dir, author string) (err error) {
 		fmt.Fprintf(&b, "verified: %s at %s, %s\n  %s\n", s.Name, s.Time, screening.TallyLine(s),
 			strings.Join(screening.ScreeningNotes(s, false), "\n  "))
 		for i := range s.Answers {
-			if a := &s.Answers[i]; a.Status != client.NotListed || env.verbose {
+			if a := &s.Answers[i]; a.Status != client.NotListed || env.Verbose {
 				b.WriteString("  " + screening.AnswerLine(s, a, nil))
 			}
 		}
@@ -56,5 +57,5 @@ func verifyList(ctx context.Context, env *Env, dir, author string) (err error) {
 	if author == "" {
 		b.WriteString("anybody can sign a list: compare the author, or require one with --author\n")
 	}
-	return env.printf("%s", b.String())
+	return env.Printf("%s", b.String())
 }

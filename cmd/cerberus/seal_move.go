@@ -9,6 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/phases"
 )
@@ -24,7 +25,7 @@ absent, its share is withheld and the command fails; repeat it when the member
 has returned. You must be the seals' author and an admin. See
 docs/operate/keys.md.`
 
-func newSealMove(env *Env) *cobra.Command {
+func newSealMove(env *cli.Env) *cobra.Command {
 	var move client.Move
 	c := &cobra.Command{
 		Use: "move OLD NEW", Short: "Move a client's purchases to its new address (vendors)",
@@ -37,23 +38,23 @@ func newSealMove(env *Env) *cobra.Command {
 		if move.To, err = abi.ParseAddress(args[1]); err != nil {
 			return usage.Errorf("NEW: %w; the client's `cerberus role whoami` prints its address", err)
 		}
-		return withSealLock(env, func(ctx context.Context, conn *Conn, _ []string) error {
+		return withSealLock(env, func(ctx context.Context, conn *cli.Conn, _ []string) error {
 			return movePurchases(ctx, env, conn, move)
 		})(c, nil)
 	}
-	env.addWait(c)
+	env.AddWait(c)
 	addAllowCopy(c, &move.AllowCopy)
 	return c
 }
 
-func movePurchases(ctx context.Context, env *Env, conn *Conn, move client.Move) error {
+func movePurchases(ctx context.Context, env *cli.Env, conn *cli.Conn, move client.Move) error {
 	// The wait can take minutes, so it is announced in a pipe too.
 	var announce sync.Once
 	ctx = client.WithEvents(ctx, func(e client.Event) {
 		if e.Phase == phases.WaitForBooking {
 			announce.Do(func() {
-				conn.progress.done()
-				_ = env.noticeLine("the old key is stopped; waiting for the members to book " + e.Detail)
+				conn.Progress.Done()
+				_ = env.NoticeLine("the old key is stopped; waiting for the members to book " + e.Detail)
 			})
 		}
 	})
@@ -62,13 +63,13 @@ func movePurchases(ctx context.Context, env *Env, conn *Conn, move client.Move) 
 	if err != nil {
 		return err
 	}
-	conn.progress.done()
+	conn.Progress.Done()
 
 	if err := printMove(env, moved); err != nil {
 		return err
 	}
 	for _, warning := range moved.Warnings {
-		fmt.Fprintln(env.err, "warning:", warning)
+		fmt.Fprintln(env.Err, "warning:", warning)
 	}
 
 	if len(moved.Absent) > 0 {
@@ -79,16 +80,16 @@ func movePurchases(ctx context.Context, env *Env, conn *Conn, move client.Move) 
 	return nil
 }
 
-func printMove(env *Env, moved *client.Moved) error {
+func printMove(env *cli.Env, moved *client.Moved) error {
 	if env.JSON {
-		return env.printJSON(moved)
+		return env.PrintJSON(moved)
 	}
 
-	t := newTable("seal", "quota", "asked", "withheld", "moved")
+	t := cli.NewTable("seal", "quota", "asked", "withheld", "moved")
 	for _, s := range moved.Seals {
 		t.Row(s.Name, s.Quota, s.Asked, s.Withheld, s.Moved)
 	}
-	if err := t.print(env); err != nil {
+	if err := t.Print(env); err != nil {
 		return err
 	}
 
@@ -99,5 +100,5 @@ func printMove(env *Env, moved *client.Moved) error {
 	if len(moved.Absent) > 0 && moved.UnitsLeft != "0" {
 		text += moved.UnitsLeft + " units remain with the old address for the withheld shares\n"
 	}
-	return env.printf("%s", text)
+	return env.Printf("%s", text)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
@@ -22,29 +23,29 @@ import (
 	"github.com/cerberus-host/cerberus/proofs/typed"
 )
 
-func listSeals(ctx context.Context, env *Env, conn *Conn) error {
+func listSeals(ctx context.Context, env *cli.Env, conn *cli.Conn) error {
 	seals, err := conn.Seals(ctx)
 	if err != nil {
 		return err
 	}
-	conn.progress.done()
+	conn.Progress.Done()
 	if env.JSON {
-		return env.printJSON(append([]*client.Seal{}, seals...))
+		return env.PrintJSON(append([]*client.Seal{}, seals...))
 	}
 	if len(seals) == 0 {
-		return env.printf("the cluster has no seals\n")
+		return env.Printf("the cluster has no seals\n")
 	}
-	t := newTable("seal", "kind", "serial", "last day", "members", "price", "author")
+	t := cli.NewTable("seal", "kind", "serial", "last day", "members", "price", "author")
 	for _, s := range seals {
 		t.Row(s.Name, s.Kind, s.Serial, s.LastDay.Format(time.DateOnly), len(s.Members),
 			cmp.Or(s.Price, "free"), s.Author)
 	}
-	return t.print(env)
+	return t.Print(env)
 }
 
 // printPublishedSeal prints a new record, and returns an error that names the members that have not
 // confirmed it.
-func printPublishedSeal(ctx context.Context, env *Env, conn *Conn, s *client.SealStatus) error {
+func printPublishedSeal(ctx context.Context, env *cli.Env, conn *cli.Conn, s *client.SealStatus) error {
 	return cmp.Or(printSeal(ctx, env, conn, s), unconfirmedError(s))
 }
 
@@ -66,9 +67,9 @@ func membersText(members []abi.Address) string {
 }
 
 // printRemovedSeal prints the removal, and the members that know of it only through the log.
-func printRemovedSeal(env *Env, name string, unconfirmed []abi.Address) error {
+func printRemovedSeal(env *cli.Env, name string, unconfirmed []abi.Address) error {
 	if env.JSON {
-		return env.printJSON(struct {
+		return env.PrintJSON(struct {
 			Removed     string        `json:"removed"`
 			Unconfirmed []abi.Address `json:"unconfirmed"`
 		}{name, append([]abi.Address{}, unconfirmed...)})
@@ -78,7 +79,7 @@ func printRemovedSeal(env *Env, name string, unconfirmed []abi.Address) error {
 		text += "  not confirmed by " + membersText(unconfirmed) + "; a member that does not receive " +
 			"the log serves the seal until its last day\n"
 	}
-	return env.printf("%s", text)
+	return env.Printf("%s", text)
 }
 
 // copyWarningAnswers is the order of magnitude of the answers that imitate a small model. The
@@ -102,7 +103,7 @@ func copyWarning(s *client.SealStatus) string {
 
 // authorPart returns the author's part of a question's price and its percentage. The part is empty
 // for a free seal, for other accounts, and if the cluster's terms cannot be read.
-func authorPart(ctx context.Context, conn *Conn, s *client.Seal) (part string, percent uint32) {
+func authorPart(ctx context.Context, conn *cli.Conn, s *client.Seal) (part string, percent uint32) {
 	price, err := typed.ParseAmount(s.Price)
 	if err != nil || s.Author != conn.Address() {
 		return "", 0
@@ -126,11 +127,11 @@ func partText(part string, percent uint32) string {
 	return text
 }
 
-func printSeal(ctx context.Context, env *Env, conn *Conn, s *client.SealStatus) error {
+func printSeal(ctx context.Context, env *cli.Env, conn *cli.Conn, s *client.SealStatus) error {
 	warning := copyWarning(s)
 	part, percent := authorPart(ctx, conn, s.Seal)
-	if conn.progress.done(); env.JSON {
-		return env.printJSON(struct {
+	if conn.Progress.Done(); env.JSON {
+		return env.PrintJSON(struct {
 			*client.SealStatus
 
 			AuthorPart string `json:"author_part,omitempty"`
@@ -198,7 +199,7 @@ func printSeal(ctx context.Context, env *Env, conn *Conn, s *client.SealStatus) 
 			"so an account can exceed its quota")
 	}
 	printQuotasElsewhere(s, line)
-	return env.printf("%s", b.String())
+	return env.Printf("%s", b.String())
 }
 
 // printQuotasElsewhere lists the quotas that a seal had in other clusters.

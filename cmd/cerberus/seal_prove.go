@@ -13,6 +13,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
@@ -29,14 +30,14 @@ know. Certificates are experimental; see docs/score/check-a-vendor.md.`
 
 // proveFlags are the flags of "seal prove".
 type proveFlags struct {
-	*Env
+	*cli.Env
 
 	out, module string
 	requester   abi.Address
 	yes         bool
 }
 
-func newSealProve(env *Env) *cobra.Command {
+func newSealProve(env *cli.Env) *cobra.Command {
 	f := &proveFlags{Env: env}
 	c := &cobra.Command{
 		Use: "prove REQUEST", Short: "Certify your model's scores for a client's rows (authors)",
@@ -47,19 +48,19 @@ func newSealProve(env *Env) *cobra.Command {
 		"file of the certificate (default: beside the request)")
 	c.Flags().StringVar(&f.module, "module", "",
 		"your `NAME.wasm` of a replaced version, beside its model")
-	c.Flags().Var(authorFlag{&f.requester}, "requester",
+	c.Flags().Var(cli.AuthorFlag{Address: &f.requester}, "requester",
 		"the expected requester (default: any with a quota)")
 	c.Flags().BoolVar(&f.yes, "yes", false, "do not ask for confirmation")
 	return c
 }
 
-func (f *proveFlags) run(ctx context.Context, conn *Conn, args []string) error {
+func (f *proveFlags) run(ctx context.Context, conn *cli.Conn, args []string) error {
 	result := struct {
 		File string `json:"file"`
 		client.ProofJob
 	}{File: cmp.Or(f.out, strings.TrimSuffix(args[0], ".request")+".certificate")}
 	opts := client.ProveOptions{Confirm: func(job client.ProofJob) error {
-		conn.progress.done()
+		conn.Progress.Done()
 		result.ProofJob = job
 		return f.review(conn, job)
 	}}
@@ -74,19 +75,19 @@ func (f *proveFlags) run(ctx context.Context, conn *Conn, args []string) error {
 		return err
 	}
 	file, err := conn.Prove(ctx, request, opts)
-	if conn.progress.done(); err != nil {
+	if conn.Progress.Done(); err != nil {
 		return err
 	}
 	if err := userfile.Create(result.File, file, 0o600); err != nil {
 		return err
 	} else if f.JSON {
-		return f.printJSON(result)
+		return f.PrintJSON(result)
 	}
-	return f.printf("wrote %s (%s)\nSend it to the requester, who checks it with `cerberus verify`.\n",
+	return f.Printf("wrote %s (%s)\nSend it to the requester, who checks it with `cerberus verify`.\n",
 		display.Plain(result.File), display.Kilobytes(int64(len(file))))
 }
 
-func (f *proveFlags) review(conn *Conn, job client.ProofJob) error {
+func (f *proveFlags) review(conn *cli.Conn, job client.ProofJob) error {
 	if !f.requester.IsZero() && f.requester != job.Requester {
 		return fmt.Errorf("%w: the request is from %s, not %s", client.ErrRefused, job.Requester,
 			f.requester)
@@ -104,14 +105,14 @@ func (f *proveFlags) review(conn *Conn, job client.ProofJob) error {
 
 // agree asks for confirmation of a text, or only shows it if yes is set. Long work follows, so a
 // pipe gets the progress from then on.
-func agree(env *Env, conn *Conn, yes bool, text string) error {
-	if conn.progress.out == nil && !env.quiet {
-		conn.progress.log = env.err
+func agree(env *cli.Env, conn *cli.Conn, yes bool, text string) error {
+	if conn.Progress.Out == nil && !env.Quiet {
+		conn.Progress.Log = env.Err
 	}
 	if !yes {
-		return env.confirm(text)
-	} else if !env.quiet {
-		fmt.Fprintln(env.err, text)
+		return env.Confirm(text)
+	} else if !env.Quiet {
+		fmt.Fprintln(env.Err, text)
 	}
 	return nil
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/seal/seller"
 	"github.com/cerberus-host/cerberus/proofs/typed"
@@ -34,24 +35,24 @@ type reconciliation struct {
 	Buyers     []*billing.Buyer `json:"buyers"`
 }
 
-func newSealReconcile(env *Env) *cobra.Command {
+func newSealReconcile(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "reconcile NAME", Short: "Compare each buyer's counts, invoices and balance (vendors)",
 		Long: sealReconcileLong, Example: "  cerberus seal reconcile risk", Args: cobra.ExactArgs(1),
-		RunE: env.withClient(func(ctx context.Context, conn *Conn, args []string) error {
+		RunE: env.WithClient(func(ctx context.Context, conn *cli.Conn, args []string) error {
 			r := new(reconciliation)
 			if err := r.run(ctx, conn, args[0]); err != nil {
 				return err
 			}
-			conn.progress.done()
+			conn.Progress.Done()
 			return printReconciliation(env, r)
 		}),
 	}
-	env.addWait(c)
+	env.AddWait(c)
 	return c
 }
 
-func (r *reconciliation) run(ctx context.Context, conn *Conn, name string) error {
+func (r *reconciliation) run(ctx context.Context, conn *cli.Conn, name string) error {
 	s, err := conn.SealStatus(ctx, name)
 	if err != nil {
 		return err
@@ -95,7 +96,7 @@ func (r *reconciliation) run(ctx context.Context, conn *Conn, name string) error
 // addReports asks the members of a seal and of its kept versions, and then those of each seal that
 // a report covers, since it may have other members.
 func (r *reconciliation) addReports(
-	ctx context.Context, conn *Conn, books *billing.Reconciliation, s *client.Seal,
+	ctx context.Context, conn *cli.Conn, books *billing.Reconciliation, s *client.Seal,
 ) error {
 	kept, err := conn.KeptSeals(ctx, s.Name)
 	if err != nil {
@@ -120,11 +121,11 @@ func (r *reconciliation) addReports(
 	return err
 }
 
-func printReconciliation(env *Env, r *reconciliation) error {
+func printReconciliation(env *cli.Env, r *reconciliation) error {
 	if env.JSON {
-		return env.printJSON(r)
+		return env.PrintJSON(r)
 	}
-	t := newTable("buyer", "quota", "counted", "invoiced", "refunded", "difference", "unused",
+	t := cli.NewTable("buyer", "quota", "counted", "invoiced", "refunded", "difference", "unused",
 		"needed", "balance")
 	notes := []string{"this covers all versions of " + strings.Join(r.Seals, ", ")}
 	for _, reason := range r.Incomplete {
@@ -154,5 +155,5 @@ func printReconciliation(env *Env, r *reconciliation) error {
 				strings.Join(b.Repairs, "\n  "))
 		}
 	}
-	return cmp.Or(t.print(env), env.printf("%s\n", strings.Join(notes, "\n")))
+	return cmp.Or(t.Print(env), env.Printf("%s\n", strings.Join(notes, "\n")))
 }

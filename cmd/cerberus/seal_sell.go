@@ -12,6 +12,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/seal/seller"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
@@ -41,7 +42,7 @@ type sale struct {
 	Command string `json:"command"`
 }
 
-func newSealSell(env *Env) *cobra.Command {
+func newSealSell(env *cli.Env) *cobra.Command {
 	var s client.Sale
 	c := &cobra.Command{
 		Use: "sell NAME ADDRESS QUESTIONS", Short: "Give a client a quota and the units for it (vendors)",
@@ -58,17 +59,17 @@ func newSealSell(env *Env) *cobra.Command {
 		if err != nil || s.Questions == 0 || s.Questions > seal.QuotaMax {
 			return usage.Errorf("invalid number of questions %.20q: write one such as 10000", args[2])
 		}
-		return withSealLock(env, func(ctx context.Context, conn *Conn, _ []string) error {
+		return withSealLock(env, func(ctx context.Context, conn *cli.Conn, _ []string) error {
 			return sell(ctx, env, conn, s)
 		})(c, nil)
 	}
-	env.addWait(c)
+	env.AddWait(c)
 	addAllowCopy(c, &s.AllowCopy)
 	c.Flags().StringVar(&s.Order, "order", "", "`ID` of the order, which makes a repetition harmless")
 	return c
 }
 
-func sell(ctx context.Context, env *Env, conn *Conn, s client.Sale) error {
+func sell(ctx context.Context, env *cli.Env, conn *cli.Conn, s client.Sale) error {
 	if _, admin, err := seller.AdminRoles(ctx, conn.Client); !admin {
 		return cmp.Or(err, fmt.Errorf("%w: only an admin can admit a client and issue units, and %s is "+
 			"none; check --home, or set the quota with `cerberus seal set NAME --allow ADDRESS=N` and ask "+
@@ -81,12 +82,12 @@ func sell(ctx context.Context, env *Env, conn *Conn, s client.Sale) error {
 	}
 	command := clientCommand(ctx, conn, sold.Seals[0].Seal)
 	kept, _ := conn.KeptSeals(ctx, sold.Seal) // The sale is complete without the notice.
-	conn.progress.done()
+	conn.Progress.Done()
 	if err := cmp.Or(printSale(env, sold, command), noticeUncovered(env, sold.Seal, kept)); err != nil {
 		return err
 	}
 	for _, warning := range sold.Warnings {
-		fmt.Fprintln(env.err, "warning:", warning)
+		fmt.Fprintln(env.Err, "warning:", warning)
 	}
 	for _, status := range sold.Seals {
 		if err := unconfirmedError(status); err != nil {
@@ -95,7 +96,7 @@ func sell(ctx context.Context, env *Env, conn *Conn, s client.Sale) error {
 			if s.Order == "" {
 				return err
 			}
-			fmt.Fprintln(env.err, "warning:", err)
+			fmt.Fprintln(env.Err, "warning:", err)
 		}
 	}
 	return nil
@@ -103,7 +104,7 @@ func sell(ctx context.Context, env *Env, conn *Conn, s client.Sale) error {
 
 // clientCommand returns the command with which a client asks a seal about a table. It pins a
 // Brain's module, because a job with a new home directory for each run has no other record of it.
-func clientCommand(ctx context.Context, conn *Conn, s *client.Seal) string {
+func clientCommand(ctx context.Context, conn *cli.Conn, s *client.Seal) string {
 	pinned := display.ShellQuote(s.Name + "@" + s.Subject.String())
 	command := "cerberus ask " + pinned + " @rows.csv --out scores.csv"
 	if s.Kind == client.SealList {
@@ -126,7 +127,7 @@ func clientCommand(ctx context.Context, conn *Conn, s *client.Seal) string {
 	return command
 }
 
-func printSale(env *Env, sold *client.Sold, command string) error {
+func printSale(env *cli.Env, sold *client.Sold, command string) error {
 	quota := func(of *client.SealStatus) uint64 {
 		return grantedQuotas(*cmp.Or(of.Quotas, new(client.SealQuotas)), of.Totals).Accounts[sold.Client]
 	}
@@ -148,12 +149,12 @@ func printSale(env *Env, sold *client.Sold, command string) error {
 		}
 	}
 	if env.JSON {
-		return env.printJSON(s)
+		return env.PrintJSON(s)
 	}
 	if s.Repeated {
 		text += "for the current version and price, "
 	} else if s.Receipt != nil {
 		text += fmt.Sprintf("issued %s units to pay for them (receipt %d)\n", s.Units, *s.Receipt)
 	}
-	return env.printf("%sthe client runs:\n  %s\n", text, display.Plain(s.Command))
+	return env.Printf("%sthe client runs:\n  %s\n", text, display.Plain(s.Command))
 }

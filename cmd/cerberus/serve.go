@@ -18,6 +18,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/frontend/apikeys"
 	"github.com/cerberus-host/cerberus/cmd/internal/frontend/loopback"
@@ -41,7 +42,7 @@ const servedMax = 16
 
 // scoreFlags are the flags of `cerberus serve`.
 type scoreFlags struct {
-	GatewayFlags
+	cli.GatewayFlags
 
 	listen, monitor, cert, key string
 	apiKeys                    string
@@ -51,7 +52,7 @@ type scoreFlags struct {
 	config                     score.Config
 }
 
-func newServe(env *Env) *cobra.Command {
+func newServe(env *cli.Env) *cobra.Command {
 	f := new(scoreFlags)
 	c := &cobra.Command{
 		Use: "serve NAME...", Short: "Score rows for programs over HTTP, gRPC and MLflow's protocol",
@@ -63,9 +64,9 @@ func newServe(env *Env) *cobra.Command {
 			return runServe(c.Context(), env, f)
 		},
 	}
-	f.add(env, c)
+	f.Add(env, c)
 	f.replies.add(c)
-	env.addWait(c)
+	env.AddWait(c)
 	flags := c.Flags()
 	flags.Lookup("max-price").Usage = "price limit per row (default: allowance, or the known price)"
 	flags.Lookup("budget").Usage = "units that this process may spend, or unlimited (default 0)"
@@ -77,8 +78,8 @@ func newServe(env *Env) *cobra.Command {
 		"wait for a failed member instead of paying another")
 	flags.BoolVar(&f.config.KeepTrying, "keep-trying", false,
 		"stay unready instead of exiting if a model cannot be opened")
-	flags.BoolVar(&f.open.OneNode, "one-node", false, "accept one node's signature for a sealed Brain")
-	flags.Var(authorFlag{&f.open.Author}, "author", "serve only Brains that this address has sealed")
+	flags.BoolVar(&f.Open.OneNode, "one-node", false, "accept one node's signature for a sealed Brain")
+	flags.Var(cli.AuthorFlag{Address: &f.Open.Author}, "author", "serve only Brains that this address has sealed")
 	flags.StringVar(&f.listen, "listen", "127.0.0.1:7490", "address; all but loopback need --tls-cert")
 	flags.StringVar(&f.cert, "tls-cert", "", "PEM file with the certificate for --listen")
 	flags.StringVar(&f.key, "tls-key", "", "PEM file with the private key of --tls-cert")
@@ -93,11 +94,11 @@ func newServe(env *Env) *cobra.Command {
 	return c
 }
 
-func runServe(ctx context.Context, env *Env, f *scoreFlags) (err error) {
+func runServe(ctx context.Context, env *cli.Env, f *scoreFlags) (err error) {
 	c := &f.config
-	c.Log, c.Now, c.ReadParquet = slog.New(slog.NewTextHandler(env.err, nil)), time.Now, parquetRows
+	c.Log, c.Now, c.ReadParquet = slog.New(slog.NewTextHandler(env.Err, nil)), time.Now, parquetRows
 	if env.JSON {
-		c.Log = slog.New(slog.NewJSONHandler(env.err, nil))
+		c.Log = slog.New(slog.NewJSONHandler(env.Err, nil))
 	}
 
 	closeStore, err := f.replies.open(&c.Replies)
@@ -127,24 +128,24 @@ func runServe(ctx context.Context, env *Env, f *scoreFlags) (err error) {
 	if err != nil {
 		return err
 	}
-	gw, err := env.openGatewayWith(ctx, options)
+	gw, err := env.OpenGatewayWith(ctx, options)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, gw.close(ctx)) }()
+	defer func() { err = errors.Join(err, gw.Shutdown(ctx)) }()
 	c.Gateway = gw.Gateway
 	switch {
-	case env.quiet:
+	case env.Quiet:
 	case gw.OnlyGarbles():
-		c.Log.Info("opening the models without keys; "+gateway.GarbledAdvice, "node", env.node)
+		c.Log.Info("opening the models without keys; "+gateway.GarbledAdvice, "node", env.Node)
 	default:
 		c.Log.Info("opening the models and preparing any keys that they need; "+gateway.AutoAdvice,
-			"node", env.node)
+			"node", env.Node)
 	}
 
 	waiting := *env
-	waiting.waitGiven = env.waitGiven || c.KeepTrying // An absent node is then expected.
-	c.AwaitNode = func(ctx context.Context) error { return waiting.await(ctx, gw.Conn) }
+	waiting.WaitGiven = env.WaitGiven || c.KeepTrying // An absent node is then expected.
+	c.AwaitNode = func(ctx context.Context) error { return waiting.Await(ctx, gw.Conn) }
 
 	var s *score.Server
 	c.OnStarted = func() error {
@@ -157,7 +158,7 @@ func runServe(ctx context.Context, env *Env, f *scoreFlags) (err error) {
 	}
 	s = score.New(*c)
 
-	work, stop := secondInterrupt(ctx, func() {
+	work, stop := cli.SecondInterrupt(ctx, func() {
 		c.Log.Info("finishing the calls in progress; interrupt again to cancel them")
 	})
 	defer stop()
@@ -184,25 +185,25 @@ func (f *scoreFlags) openAPIKeys(at *scoreEndpoint) (*apikeys.Set, error) {
 }
 
 // gatewayOptions adds the server's own flags to those that it shares with other front ends.
-func (f *scoreFlags) gatewayOptions(env *Env) (gateway.Options, error) {
+func (f *scoreFlags) gatewayOptions(env *cli.Env) (gateway.Options, error) {
 	shared := f.GatewayFlags
-	shared.open.NoLongBlocks = true
-	shared.confirm = f.keepPrice
-	if f.budget == gateway.Unlimited {
-		shared.budget = ""
+	shared.Open.NoLongBlocks = true
+	shared.Confirm = f.keepPrice
+	if f.Budget == gateway.Unlimited {
+		shared.Budget = ""
 	}
 
-	o, err := shared.options(env)
+	o, err := shared.Options(env)
 	switch {
 	case err != nil:
 		return o, err
 	case f.budgetPeriod != 0 && f.budgetPeriod < time.Second:
 		return o, usage.Errorf("--budget-period must be at least 1s")
-	case f.budgetPeriod != 0 && shared.budget == "":
+	case f.budgetPeriod != 0 && shared.Budget == "":
 		return o, usage.Errorf("--budget-period needs --budget with the units for each period")
 	}
 
-	o.Budget = cmp.Or(o.Budget, f.budget)
+	o.Budget = cmp.Or(o.Budget, f.Budget)
 	o.BudgetPeriod = f.budgetPeriod
 	o.Failover = !f.noFailover
 	o.OnStoreError = func(err error) {
@@ -305,7 +306,7 @@ type scoreEndpoint struct {
 	keyFile string
 }
 
-func printScoreEndpoint(env *Env, at scoreEndpoint, d *scorev1.DescribeResponse) error {
+func printScoreEndpoint(env *cli.Env, at scoreEndpoint, d *scorev1.DescribeResponse) error {
 	var models strings.Builder
 	at.Models = make(map[string]string)
 	for _, m := range d.GetModels() {
@@ -320,7 +321,7 @@ func printScoreEndpoint(env *Env, at scoreEndpoint, d *scorev1.DescribeResponse)
 		models.WriteString("\n")
 	}
 	if env.JSON {
-		return env.printJSON(at)
+		return env.PrintJSON(at)
 	}
 
 	key := cmp.Or(at.Key, "$"+apikeys.Variable)
@@ -328,7 +329,7 @@ func printScoreEndpoint(env *Env, at scoreEndpoint, d *scorev1.DescribeResponse)
 	if at.keyFile != "" {
 		key, source = "$KEY", "any in "+at.keyFile
 	}
-	return env.printf("ready    %s\nAPI key  %s\n%s\nTo see the columns:\n  curl -H \"Authorization: "+
+	return env.Printf("ready    %s\nAPI key  %s\n%s\nTo see the columns:\n  curl -H \"Authorization: "+
 		"Bearer %s\" --json '{}' %[1]s/cerberus.score.v1.ScoreService/Describe\n", at.URL, source,
 		&models, key)
 }

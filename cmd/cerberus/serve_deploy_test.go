@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 )
 
 type httpProbe struct {
@@ -29,7 +31,7 @@ func TestServeManifests(t *testing.T) {
 		"sidecar.yaml": {"/livez", "/livez", ""},
 	} {
 		c := firstContainer(t, file)
-		serve, args, err := newRoot(Streams{}).Find(c.Args)
+		serve, args, err := newRoot(cli.Streams{}).Find(c.Args)
 		if err == nil {
 			err = serve.ParseFlags(args)
 		}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/setups"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
@@ -49,7 +50,7 @@ const setupShowLong = `Show prints the digest and kind of a verifying key, witho
 const setupTrustLong = `Trust pins a setup, given its verifying key in FILE or its digest. With a
 digest, the key is fetched from the first node, bundle or directory that has it.`
 
-func newSetup(env *Env) *cobra.Command {
+func newSetup(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "setup", Short: "Create proving setups, and choose which to trust", Long: setupLong,
 		Example: "  cerberus setup list\n" +
@@ -61,9 +62,9 @@ func newSetup(env *Env) *cobra.Command {
 			Example: "  cerberus setup create setup",
 			Long:    setupCreateLong, Args: cobra.ExactArgs(1),
 			RunE: func(c *cobra.Command, args []string) error {
-				return env.WithStore(func(_ context.Context, conn *Conn, _ []string) error {
-					s, err := setups.Create(c.Context(), conn.Client, args[0], conn.progress.steps)
-					conn.progress.done()
+				return env.WithStore(func(_ context.Context, conn *cli.Conn, _ []string) error {
+					s, err := setups.Create(c.Context(), conn.Client, args[0], conn.Progress.Steps)
+					conn.Progress.Done()
 					if err != nil {
 						return err
 					}
@@ -74,7 +75,7 @@ func newSetup(env *Env) *cobra.Command {
 		&cobra.Command{
 			Use: "list", Short: "List the setups that you trust", Args: cobra.NoArgs,
 			Example: "  cerberus setup list",
-			RunE:    env.WithStore(func(_ context.Context, conn *Conn, _ []string) error { return listSetups(env, conn) }),
+			RunE:    env.WithStore(func(_ context.Context, conn *cli.Conn, _ []string) error { return listSetups(env, conn) }),
 		},
 		&cobra.Command{
 			Use: "show FILE", Short: "Show a verifying key's digest and kind",
@@ -89,7 +90,7 @@ func newSetup(env *Env) *cobra.Command {
 			Long:    setupTrustLong,
 			Args:    cobra.ExactArgs(1), ValidArgsFunction: cobra.FixedCompletions(nil,
 				cobra.ShellCompDirectiveDefault),
-			RunE: env.WithStore(func(_ context.Context, conn *Conn, args []string) error { return trustSetup(env, conn, args[0]) }),
+			RunE: env.WithStore(func(_ context.Context, conn *cli.Conn, args []string) error { return trustSetup(env, conn, args[0]) }),
 		},
 		&cobra.Command{
 			Use: "remove sha256:DIGEST", Short: "Stop trusting a setup",
@@ -105,38 +106,38 @@ func newSetup(env *Env) *cobra.Command {
 				if err != nil {
 					return usage.Wrap(err)
 				}
-				return env.WithStore(func(_ context.Context, conn *Conn, _ []string) error { return conn.RemoveSetup(d) })(c, nil)
+				return env.WithStore(func(_ context.Context, conn *cli.Conn, _ []string) error { return conn.RemoveSetup(d) })(c, nil)
 			},
 		},
 	)
 	return c
 }
 
-func printCreatedSetup(env *Env, s client.Setup, dir string) error {
+func printCreatedSetup(env *cli.Env, s client.Setup, dir string) error {
 	if env.JSON {
-		return env.printJSON(s)
+		return env.PrintJSON(s)
 	}
-	return env.printf("wrote an operator setup to %s; this client trusts it\n"+
+	return env.Printf("wrote an operator setup to %s; this client trusts it\n"+
 		"copy the directory to every node, and start each with --setup-dir\n"+
 		"clients that trust you run: cerberus setup trust %s\n", dir, s.Digest)
 }
 
-func listSetups(env *Env, conn *Conn) error {
+func listSetups(env *cli.Env, conn *cli.Conn) error {
 	list, err := conn.Setups()
 	if err != nil {
 		return err
 	}
 	if env.JSON {
-		return env.printJSON(append([]client.Setup{}, list...))
+		return env.PrintJSON(append([]client.Setup{}, list...))
 	}
-	t := newTable("setup", "kind", "size")
+	t := cli.NewTable("setup", "kind", "size")
 	for _, s := range list {
 		t.Row(s.Digest, cmp.Or(s.Kind, "key not here yet"), s.Size)
 	}
-	return t.print(env)
+	return t.Print(env)
 }
 
-func showSetup(env *Env, file string) error {
+func showSetup(env *cli.Env, file string) error {
 	key, err := userfile.Read(file, client.SetupBytesMax)
 	if err != nil {
 		return err
@@ -148,22 +149,22 @@ func showSetup(env *Env, file string) error {
 	return printSetup(env, s)
 }
 
-func printSetup(env *Env, s client.Setup) error {
+func printSetup(env *cli.Env, s client.Setup) error {
 	if env.JSON {
-		return env.printJSON(s)
+		return env.PrintJSON(s)
 	}
 	if s.Kind == "" {
-		return env.printf("setup %s, its key is not here yet\n", s.Digest)
+		return env.Printf("setup %s, its key is not here yet\n", s.Digest)
 	}
 	note := ""
 	if s.Kind == string(opening.SetupOperator) {
 		note = "; its creator could forge attestations"
 	}
-	return env.printf("setup %s, kind %s, vectors of %d%s\n", s.Digest, s.Kind, s.Size, note)
+	return env.Printf("setup %s, kind %s, vectors of %d%s\n", s.Digest, s.Kind, s.Size, note)
 }
 
 // trustSetup takes a digest for a digest and anything else for a file.
-func trustSetup(env *Env, conn *Conn, arg string) error {
+func trustSetup(env *cli.Env, conn *cli.Conn, arg string) error {
 	if strings.HasPrefix(arg, "sha256:") {
 		d, err := abi.ParseDigest(arg)
 		if err != nil {
@@ -187,7 +188,7 @@ func trustSetup(env *Env, conn *Conn, arg string) error {
 
 // completeSetups offers the digests of the trusted setups to the shell. It makes no store
 // where there is none.
-func completeSetups(env *Env) ([]cobra.Completion, cobra.ShellCompDirective) {
+func completeSetups(env *cli.Env) ([]cobra.Completion, cobra.ShellCompDirective) {
 	files, err := filepath.Glob(filepath.Join(env.Home, "setups", "*.pin"))
 	if err != nil {
 		return nil, cobra.ShellCompDirectiveNoFileComp

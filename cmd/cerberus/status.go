@@ -11,6 +11,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -66,19 +67,19 @@ type proofsView struct {
 	Failed   uint64 `json:"failed"`
 }
 
-func newStatus(env *Env) *cobra.Command {
+func newStatus(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "status",
 		Short:   "Show the node's status",
 		Example: "  cerberus status",
 		Args:    cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) (err error) {
-			conn, err := env.open(c.Context())
+			conn, err := env.Open(c.Context())
 			if err != nil {
 				return err
 			}
-			defer func() { err = errors.Join(err, conn.close(c.Context())) }()
-			s, err := env.connect(c.Context(), conn)
+			defer func() { err = errors.Join(err, conn.Shutdown(c.Context())) }()
+			s, err := env.Connect(c.Context(), conn)
 			if err != nil {
 				return err
 			}
@@ -87,7 +88,7 @@ func newStatus(env *Env) *cobra.Command {
 				return err
 			}
 			if env.JSON {
-				return env.printJSON(v)
+				return env.PrintJSON(v)
 			}
 			level, err := levelText(c.Context(), conn, s)
 			if err != nil {
@@ -99,7 +100,7 @@ func newStatus(env *Env) *cobra.Command {
 			} else if why := s.GetHealth().GetNotReadyReason(); why != "" {
 				ready = "takes no tasks: " + display.Plain(why)
 			}
-			return env.printf("%s  %s\n  cluster   %s\n  identity  %s\n  region    %s\n"+
+			return env.Printf("%s  %s\n  cluster   %s\n  identity  %s\n  region    %s\n"+
 				"  version   %s\n  level     %s\n  raft      %s, applied %d of %d\n  leader    %s\n"+
 				"  engines   %s\n  tasks     %d queued, %d running\n"+
 				"  blobs     %.1f MB stored, %.1f GB of disk free\n"+
@@ -112,14 +113,14 @@ func newStatus(env *Env) *cobra.Command {
 				v.Proofs.Proved, v.Proofs.Settled, v.Proofs.Rejected, v.Proofs.Failed)
 		},
 	}
-	env.addAccept(c)
+	env.AddAccept(c)
 	return c
 }
 
 // levelText tells the level of the cluster, and who is ready for the next. The nodes are asked
 // only if there may be one.
 func levelText(
-	ctx context.Context, conn *Conn, s *cerberusv1.GetStatusResponse,
+	ctx context.Context, conn *cli.Conn, s *cerberusv1.GetStatusResponse,
 ) (string, error) {
 	if !s.GetReady() || s.GetLevel() == s.GetLevelKnown() {
 		return fmt.Sprint(s.GetLevel()), nil
@@ -168,7 +169,7 @@ func (v *statusView) setupText() string {
 }
 
 func newStatusView(
-	conn *Conn, s *cerberusv1.GetStatusResponse,
+	conn *cli.Conn, s *cerberusv1.GetStatusResponse,
 ) (*statusView, error) {
 	counts := s.GetAttestations()
 	v := &statusView{

@@ -1,6 +1,10 @@
 package main
 
-import "github.com/spf13/cobra"
+import (
+	"github.com/spf13/cobra"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
+)
 
 const studyLong = `A study computes counts, means and regressions over the data of many owners.
 Each contributor sends the masked sums of its own rows, and the study's readers
@@ -9,7 +13,7 @@ members of a list. For details, see docs/other-uses/studies.md.
 
 Studies are experimental: no outside cryptographer has reviewed them.`
 
-func newStudy(env *Env) *cobra.Command {
+func newStudy(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "study",
 		Short: "Learn from many owners' data without seeing it (experimental)",
@@ -18,13 +22,13 @@ func newStudy(env *Env) *cobra.Command {
 			"  cerberus study join heart-2027 patients.csv --names sites.csv\n" +
 			"  cerberus study show heart-2027",
 	}
-	addGroup(c, "Design a study and read its result:", studyOwnerCommands(env)...)
-	addGroup(c, "Contribute:", studyContributorCommands(env)...)
-	addGroup(c, "Run studies of people:", studyIssuerCommands(env)...)
+	cli.AddGroup(c, "Design a study and read its result:", studyOwnerCommands(env)...)
+	cli.AddGroup(c, "Contribute:", studyContributorCommands(env)...)
+	cli.AddGroup(c, "Run studies of people:", studyIssuerCommands(env)...)
 	return c
 }
 
-func studyOwnerCommands(env *Env) []*cobra.Command {
+func studyOwnerCommands(env *cli.Env) []*cobra.Command {
 	return []*cobra.Command{
 		newStudyNew(env),
 		newStudyTry(env),
@@ -33,7 +37,7 @@ func studyOwnerCommands(env *Env) []*cobra.Command {
 	}
 }
 
-func studyContributorCommands(env *Env) []*cobra.Command {
+func studyContributorCommands(env *cli.Env) []*cobra.Command {
 	return []*cobra.Command{
 		newStudyJoin(env),
 		newStudyLeave(env),
@@ -44,7 +48,7 @@ func studyContributorCommands(env *Env) []*cobra.Command {
 	}
 }
 
-func studyIssuerCommands(env *Env) []*cobra.Command {
+func studyIssuerCommands(env *cli.Env) []*cobra.Command {
 	return []*cobra.Command{
 		newStudyMembers(env),
 		newStudyEndorse(env),

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
 )
@@ -25,7 +26,7 @@ remain, or if the others refuse more than one in twenty of those you accepted.
 Never copy or restore the key: two shares can disclose a ballot. If the key is
 lost, the study has no result. Studies are experimental.`
 
-func newStudyAggregate(env *Env) *cobra.Command {
+func newStudyAggregate(env *cli.Env) *cobra.Command {
 	var wait bool
 	c := &cobra.Command{
 		Use:   "aggregate NAME[@DIGEST]",
@@ -35,7 +36,7 @@ func newStudyAggregate(env *Env) *cobra.Command {
 			"  cerberus study aggregate wages@41b7c09e5d3a2f68 --wait",
 		Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			env.wait = time.Minute // for the node; here --wait is for the study
+			env.Wait = time.Minute // for the node; here --wait is for the study
 			if err := checkRole(env, c, args[0], (*party.Person).CheckAggregator); err != nil {
 				return err
 			}
@@ -52,7 +53,7 @@ func newStudyAggregate(env *Env) *cobra.Command {
 			})(c, nil)
 		},
 	}
-	env.addAccept(c)
+	env.AddAccept(c)
 	c.Flags().BoolVar(&wait, "wait", false, "wait for the end and for the other aggregators")
 	return c
 }
@@ -64,9 +65,9 @@ type visitView struct {
 	Study *studyView `json:"study"`
 }
 
-func printVisit(env *Env, v visitView) error {
+func printVisit(env *cli.Env, v visitView) error {
 	if env.JSON {
-		return env.printJSON(v)
+		return env.PrintJSON(v)
 	}
 	var text string
 	if v.Accepted {
@@ -82,5 +83,5 @@ func printVisit(env *Env, v visitView) error {
 	if v.Done {
 		next = "read the result with `cerberus study result " + v.Study.Ref + "`"
 	}
-	return env.printf("%s%s is %s\n%s\n", text, v.Study.Ref, display.Plain(v.Study.Status), next)
+	return env.Printf("%s%s is %s\n%s\n", text, v.Study.Ref, display.Plain(v.Study.Status), next)
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/proofs/typed"
@@ -22,7 +23,7 @@ after its payment has ended, in UTC.
 Collecting shows the cluster that the account's owner took part in those
 studies. The command warns of that, and asks. Studies are experimental.`
 
-func newStudyCollect(env *Env) *cobra.Command {
+func newStudyCollect(env *cli.Env) *cobra.Command {
 	var to string
 	var yes bool
 	c := &cobra.Command{
@@ -35,7 +36,7 @@ func newStudyCollect(env *Env) *cobra.Command {
 			if to != "" && err != nil {
 				return usage.Errorf("--to: %w", err)
 			}
-			return withPerson(env, c, func(ctx context.Context, p *party.Person, conn *Conn) error {
+			return withPerson(env, c, func(ctx context.Context, p *party.Person, conn *cli.Conn) error {
 				if to == "" {
 					account = conn.Address()
 				}
@@ -48,7 +49,7 @@ func newStudyCollect(env *Env) *cobra.Command {
 							&party.Collected{To: account, Units: "0", Studies: []string{}, Held: held.String()})
 					}
 				}
-				if _, err := fmt.Fprintln(env.err, party.CollectWarning); err != nil {
+				if _, err := fmt.Fprintln(env.Err, party.CollectWarning); err != nil {
 					return fmt.Errorf("write the warning: %w", err)
 				}
 				if err := askConsent(ctx, env, "Collect to "+account.String()+"?", yes); err != nil {
@@ -62,7 +63,7 @@ func newStudyCollect(env *Env) *cobra.Command {
 			})
 		},
 	}
-	env.addWait(c)
+	env.AddWait(c)
 	c.Flags().StringVar(&to, "to", "", "address that receives the units (default: your own)")
 	c.Flags().BoolVar(&yes, "yes", false, "agree without being asked")
 	return c
@@ -79,9 +80,9 @@ func duePay(ctx context.Context, p *party.Person) (due bool, held typed.Amount, 
 	return due, held, err
 }
 
-func printCollected(env *Env, c *party.Collected) error {
+func printCollected(env *cli.Env, c *party.Collected) error {
 	if env.JSON {
-		return env.printJSON(c)
+		return env.PrintJSON(c)
 	}
 	text := "there is no pay to collect now\n"
 	if len(c.Studies) > 0 {
@@ -90,5 +91,5 @@ func printCollected(env *Env, c *party.Collected) error {
 	if c.Held != "0" {
 		text += c.Held + " units are held until the day after their payment has ended, in UTC\n"
 	}
-	return env.printf("%s", text)
+	return env.Printf("%s", text)
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
 	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
@@ -27,7 +28,7 @@ type endorseFlags struct {
 	again, yes bool
 }
 
-func newStudyEndorse(env *Env) *cobra.Command {
+func newStudyEndorse(env *cli.Env) *cobra.Command {
 	var f endorseFlags
 	c := &cobra.Command{
 		Use:     "endorse NAME[@DIGEST]",
@@ -50,7 +51,7 @@ func newStudyEndorse(env *Env) *cobra.Command {
 			})(c, nil)
 		},
 	}
-	env.addWait(c)
+	env.AddWait(c)
 	flags := c.Flags()
 	flags.StringVar(&f.list, "list", "", "your list of members, if it was made in another home")
 	flags.BoolVar(&f.again, "again", false, "allow overlaps with studies that you endorsed")
@@ -65,7 +66,7 @@ type endorseView struct {
 }
 
 func endorseStudy(
-	ctx context.Context, env *Env, s *party.Session, ref string, list []byte, f endorseFlags,
+	ctx context.Context, env *cli.Env, s *party.Session, ref string, list []byte, f endorseFlags,
 ) error {
 	st, err := s.Find(ctx, ref)
 	if err != nil {
@@ -79,7 +80,7 @@ func endorseStudy(
 	for _, overlap := range review.Overlaps {
 		text += "Overlap: " + overlap + "\n"
 	}
-	if _, err := fmt.Fprint(env.err, text); err != nil {
+	if _, err := fmt.Fprint(env.Err, text); err != nil {
 		return fmt.Errorf("write the study: %w", err)
 	}
 	if err := review.Err(f.again); err != nil {
@@ -93,7 +94,7 @@ func endorseStudy(
 	}
 	view := endorseView{viewStudy(s, st, nil), append([]string{}, review.Overlaps...)}
 	if env.JSON {
-		return env.printJSON(view)
+		return env.PrintJSON(view)
 	}
-	return env.printf("endorsed %s, which is %s\n", view.Study.Ref, display.Plain(view.Study.Status))
+	return env.Printf("endorsed %s, which is %s\n", view.Study.Ref, display.Plain(view.Study.Status))
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
@@ -54,7 +55,7 @@ type joinFlags struct {
 	privacyBudget       float64
 }
 
-func newStudyJoin(env *Env) *cobra.Command {
+func newStudyJoin(env *cli.Env) *cobra.Command {
 	var f joinFlags
 	c := &cobra.Command{
 		Use:   "join NAME[@DIGEST] [TABLE]",
@@ -77,7 +78,7 @@ func newStudyJoin(env *Env) *cobra.Command {
 			}
 		},
 	}
-	env.addWait(c)
+	env.AddWait(c)
 	addStudyNames(c, &f.names)
 	flags := c.Flags()
 	flags.BoolVar(&f.dryRun, "dry-run", false, "show what would be released, and send nothing")
@@ -103,7 +104,7 @@ func isAnswer(arg string) bool {
 	return err != nil && strings.Contains(arg, "=")
 }
 
-func joinAsSite(env *Env, c *cobra.Command, f *joinFlags, args []string) error {
+func joinAsSite(env *cli.Env, c *cobra.Command, f *joinFlags, args []string) error {
 	if f.privacyBudget <= 0 || math.IsNaN(f.privacyBudget) || math.IsInf(f.privacyBudget, 0) {
 		return usage.Errorf("--privacy-budget must be a positive number")
 	}
@@ -150,7 +151,7 @@ func joinAsSite(env *Env, c *cobra.Command, f *joinFlags, args []string) error {
 		if f.dryRun {
 			return errors.Join(printDryJoin(env, s, consent, known), consent.Err())
 		}
-		if _, err := fmt.Fprint(env.err, consent.Text()); err != nil {
+		if _, err := fmt.Fprint(env.Err, consent.Text()); err != nil {
 			return fmt.Errorf("write the consent: %w", err)
 		}
 		if err := consent.Err(); err != nil {
@@ -195,10 +196,10 @@ func viewJoin(s *party.Session, c *party.Consent, known party.Names) *joinView {
 	}
 }
 
-func printDryJoin(env *Env, s *party.Session, c *party.Consent, known party.Names) error {
-	view, t := viewJoin(s, c, known), newTable("YOUR SUM", "VALUE")
+func printDryJoin(env *cli.Env, s *party.Session, c *party.Consent, known party.Names) error {
+	view, t := viewJoin(s, c, known), cli.NewTable("YOUR SUM", "VALUE")
 	if c.Study.File.Private() {
-		t = newTable("YOUR COUNT", "BEFORE NOISE")
+		t = cli.NewTable("YOUR COUNT", "BEFORE NOISE")
 	}
 	if c.Sums != nil {
 		labels := c.Study.File.Labels()
@@ -208,27 +209,27 @@ func printDryJoin(env *Env, s *party.Session, c *party.Consent, known party.Name
 		}
 	}
 	if env.JSON {
-		return env.printJSON(view)
+		return env.PrintJSON(view)
 	}
-	if err := env.printf("%s", c.Text()); err != nil || c.Sums == nil {
+	if err := env.Printf("%s", c.Text()); err != nil || c.Sums == nil {
 		return err
 	}
-	if err := env.printf("\n"); err != nil {
+	if err := env.Printf("\n"); err != nil {
 		return err
 	}
-	return t.print(env)
+	return t.Print(env)
 }
 
-func printJoined(env *Env, s *party.Session, c *party.Consent, known party.Names) error {
+func printJoined(env *cli.Env, s *party.Session, c *party.Consent, known party.Names) error {
 	view := viewJoin(s, c, known)
 	ref, status := view.Study.Ref, display.Plain(view.Study.Status)
 	switch {
 	case env.JSON:
-		return env.printJSON(view)
+		return env.PrintJSON(view)
 	case !view.Shared:
-		return env.printf("%s is %s; run this command again to continue\n", ref, status)
+		return env.Printf("%s is %s; run this command again to continue\n", ref, status)
 	default:
-		return env.printf("you gave your share; %s is %s\nread the result with `cerberus study result "+
+		return env.Printf("you gave your share; %s is %s\nread the result with `cerberus study result "+
 			"%[1]s`\n", ref, status)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/study/credential"
@@ -19,7 +20,7 @@ from the issuer itself. Later calls print the same key.
 The key does not reveal which studies you join or what you answer. The secret
 also holds your uncollected pay, and "cerberus keys export" does not include it.`
 
-func newStudyKey(env *Env) *cobra.Command {
+func newStudyKey(env *cli.Env) *cobra.Command {
 	return &cobra.Command{
 		Use:     "key ISSUER",
 		Short:   "Print your member key for an issuer (experimental)",
@@ -31,7 +32,7 @@ func newStudyKey(env *Env) *cobra.Command {
 			if err != nil {
 				return usage.Errorf("ISSUER: %w; the issuer gets it from `cerberus role whoami`", err)
 			}
-			home, err := env.homeDir()
+			home, err := env.HomeDir()
 			if err != nil {
 				return err
 			}
@@ -40,16 +41,16 @@ func newStudyKey(env *Env) *cobra.Command {
 				return err
 			}
 			if env.JSON {
-				return env.printJSON(struct {
+				return env.PrintJSON(struct {
 					Issuer  abi.Address    `json:"issuer"`
 					Key     credential.Key `json:"key"`
 					Created bool           `json:"created"`
 				}{issuer, key, created})
 			}
-			if err := env.printf("%s\n", key); err != nil || !created {
+			if err := env.Printf("%s\n", key); err != nil || !created {
 				return err
 			}
-			return env.noticeLine("pinned the issuer " + issuer.String() + "; send it this key")
+			return env.NoticeLine("pinned the issuer " + issuer.String() + "; send it this key")
 		},
 	}
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
 )
@@ -23,7 +24,7 @@ until the study's end, and you cannot join again.
 Leaving is final, so the command asks first if you type it on a terminal.
 Studies are experimental.`
 
-func newStudyLeave(env *Env) *cobra.Command {
+func newStudyLeave(env *cli.Env) *cobra.Command {
 	var end, yes bool
 	c := &cobra.Command{
 		Use:     "leave NAME[@DIGEST]",
@@ -44,7 +45,7 @@ func newStudyLeave(env *Env) *cobra.Command {
 			}
 		},
 	}
-	env.addWait(c)
+	env.AddWait(c)
 	c.Flags().BoolVar(&end, "end", false, "end the study instead of withdrawing your ballot")
 	c.Flags().BoolVar(&yes, "yes", false, "agree without being asked")
 	return c
@@ -52,15 +53,15 @@ func newStudyLeave(env *Env) *cobra.Command {
 
 // confirmLeave states the effect of leaving, and asks a person who typed the command. A script is
 // not asked, even on a terminal.
-func confirmLeave(ctx context.Context, env *Env, effect string, yes bool) error {
+func confirmLeave(ctx context.Context, env *cli.Env, effect string, yes bool) error {
 	text := "Leaving is final: " + effect + "."
-	if yes || !isTerminal(env.in) || startedByScript() {
-		return env.noticeLine(text)
+	if yes || !cli.IsTerminal(env.In) || cli.StartedByScript() {
+		return env.NoticeLine(text)
 	}
 	return askConsent(ctx, env, display.Plain(text)+" Leave?", false)
 }
 
-func leaveStudy(ctx context.Context, env *Env, s *party.Session, ref string, yes bool) error {
+func leaveStudy(ctx context.Context, env *cli.Env, s *party.Session, ref string, yes bool) error {
 	st, err := s.Find(ctx, ref)
 	if err == nil && !st.Ended() && !st.Complete() {
 		err = confirmLeave(ctx, env, st.Ref()+" will end for all parties, without a result", yes)
@@ -73,7 +74,7 @@ func leaveStudy(ctx context.Context, env *Env, s *party.Session, ref string, yes
 	}
 	view := viewStudy(s, st, nil)
 	if env.JSON {
-		return env.printJSON(view)
+		return env.PrintJSON(view)
 	}
-	return env.printf("%s %s\n", view.Ref, display.Plain(view.Status))
+	return env.Printf("%s %s\n", view.Ref, display.Plain(view.Status))
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
 )
 
@@ -16,7 +17,7 @@ If you have a member key, it shows instead the studies that you can join and
 your ballots: whether each was counted, and its pay. The node is not told your
 address. Studies are experimental.`
 
-func newStudyList(env *Env) *cobra.Command {
+func newStudyList(env *cli.Env) *cobra.Command {
 	var all bool
 	c := &cobra.Command{
 		Use:     "list",
@@ -37,18 +38,18 @@ func newStudyList(env *Env) *cobra.Command {
 			}
 		},
 	}
-	env.addWait(c)
+	env.AddWait(c)
 	c.Flags().BoolVar(&all, "all", false, "list all studies although you have a member key")
 	return c
 }
 
-func listStudies(ctx context.Context, env *Env, s *party.Session) error {
+func listStudies(ctx context.Context, env *cli.Env, s *party.Session) error {
 	list, err := s.List(ctx)
 	if err != nil {
 		return err
 	}
 	views := make([]*studyView, len(list))
-	t := newTable("STUDY", "KIND", "STATE", "ENDS", "PAY", "PURPOSE")
+	t := cli.NewTable("STUDY", "KIND", "STATE", "ENDS", "PAY", "PURPOSE")
 	for i, st := range list {
 		v := viewStudy(s, st, nil)
 		views[i] = v
@@ -56,10 +57,10 @@ func listStudies(ctx context.Context, env *Env, s *party.Session) error {
 	}
 	switch {
 	case env.JSON:
-		return env.printJSON(views)
+		return env.PrintJSON(views)
 	case len(list) == 0:
-		return env.noticeLine("there are no studies for your address, " + s.Client.Address().String())
+		return env.NoticeLine("there are no studies for your address, " + s.Client.Address().String())
 	default:
-		return t.print(env)
+		return t.Print(env)
 	}
 }

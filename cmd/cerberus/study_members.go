@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
@@ -41,7 +42,7 @@ type memberList struct {
 	NotRead    []string    `json:"not_read"`
 }
 
-func newStudyMembers(env *Env) *cobra.Command {
+func newStudyMembers(env *cli.Env) *cobra.Command {
 	var (
 		o   party.MemberOptions
 		out string
@@ -60,7 +61,7 @@ func newStudyMembers(env *Env) *cobra.Command {
 				return err
 			}
 			name := strings.TrimSuffix(filepath.Base(path), filepath.Ext(path)) + ".members"
-			return env.WithStore(func(_ context.Context, own *Conn, _ []string) error {
+			return env.WithStore(func(_ context.Context, own *cli.Conn, _ []string) error {
 				return writeMembers(c.Context(), env, own.Address(), table, cmp.Or(out, name))
 			})(c, args)
 		},
@@ -68,7 +69,7 @@ func newStudyMembers(env *Env) *cobra.Command {
 	c.Flags().StringVarP(&out, "out", "o", "", "output file (default: the table's name with .members)")
 	c.Flags().StringSliceVar(&o.Attributes, "attributes", nil,
 		"`COLUMNS` to publish, or \"\" for none (default: all but the keys)")
-	addFileFlags(c, &o.Encoding, &o.Sheet)
+	cli.AddFileFlags(c, &o.Encoding, &o.Sheet)
 	return c
 }
 
@@ -89,7 +90,7 @@ func readMemberTable(path string, o party.MemberOptions) (*party.MemberTable, er
 }
 
 func writeMembers(
-	ctx context.Context, env *Env, issuer abi.Address, table *party.MemberTable, out string,
+	ctx context.Context, env *cli.Env, issuer abi.Address, table *party.MemberTable, out string,
 ) error {
 	list, err := credential.NewList(issuer, table.Attributes, table.Members, rand.Reader)
 	if err != nil {
@@ -102,11 +103,11 @@ func writeMembers(
 		_ = os.Remove(out) // its studies could not be endorsed
 		return err
 	}
-	if err := env.noticeLine(table.SheetNotice); err != nil {
+	if err := env.NoticeLine(table.SheetNotice); err != nil {
 		return err
 	}
 	if table.Hidden > 0 {
-		err := env.noticeLine(fmt.Sprintf("the list includes %d rows that the sheet hides", table.Hidden))
+		err := env.NoticeLine(fmt.Sprintf("the list includes %d rows that the sheet hides", table.Hidden))
 		if err != nil {
 			return err
 		}
@@ -117,12 +118,12 @@ func writeMembers(
 		NotRead:    append([]string{}, table.NotRead...),
 	}
 	if env.JSON {
-		return env.printJSON(made)
+		return env.PrintJSON(made)
 	}
 	names := func(columns []string) string {
 		return cmp.Or(display.Plain(strings.Join(columns, ", ")), "none")
 	}
-	return env.printf("wrote %s with %d members\nPublic for every key: %s. Not read: %s.\n"+
+	return env.Printf("wrote %s with %d members\nPublic for every key: %s. Not read: %s.\n"+
 		"A study of these members has in its file:\n  \"issuer\": \"%s\",\n  \"members\": \"%s\",\n",
 		out, made.Count, names(made.Attributes), names(made.NotRead), issuer, made.Members)
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
@@ -42,7 +43,7 @@ be public or made up.
 With --members, it drafts a study of people for a list from "cerberus study
 members", with room for a ballot from each member.`
 
-func newStudyNew(env *Env) *cobra.Command {
+func newStudyNew(env *cli.Env) *cobra.Command {
 	var (
 		table              studyTableFlags
 		like, members      string
@@ -110,7 +111,7 @@ func newStudyDraft(path string, sites []string) (study.Draft, error) {
 	return d, nil
 }
 
-func draftStudy(env *Env, d study.Draft, path, like string, table *studyTableFlags) error {
+func draftStudy(env *cli.Env, d study.Draft, path, like string, table *studyTableFlags) error {
 	if like == "" {
 		return usage.Errorf("give --like a table with the study's columns; a few invented rows are enough; " +
 			"for a study of people, give --members")
@@ -140,7 +141,7 @@ func draftStudy(env *Env, d study.Draft, path, like string, table *studyTableFla
 		return err
 	}
 	if env.JSON {
-		return env.printJSON(draftView{path, append([]string{}, omitted...), notes})
+		return env.PrintJSON(draftView{path, append([]string{}, omitted...), notes})
 	}
 	text, edit := fmt.Sprintf("Wrote %s.\n", path), "purpose, ranges and analyses"
 	for _, note := range notes {
@@ -152,7 +153,7 @@ func draftStudy(env *Env, d study.Draft, path, like string, table *studyTableFla
 	if d.Sites == nil {
 		edit = "sites, " + edit
 	}
-	return env.printf("%sEdit its %s, and rehearse it:\n  cerberus study try %s %s\n",
+	return env.Printf("%sEdit its %s, and rehearse it:\n  cerberus study try %s %s\n",
 		text, edit, path, like)
 }
 
@@ -163,7 +164,7 @@ type draftView struct {
 	Notes   []string `json:"notes,omitempty"`
 }
 
-func draftPoll(env *Env, d study.Draft, path, members string, aggregators []string) error {
+func draftPoll(env *cli.Env, d study.Draft, path, members string, aggregators []string) error {
 	data, err := userfile.Read(members, int64(credential.ListBytesMax))
 	if err != nil {
 		return err
@@ -181,7 +182,7 @@ func draftPoll(env *Env, d study.Draft, path, members string, aggregators []stri
 	} else if _, err := study.Parse(file); err != nil {
 		return usage.Errorf("--aggregator: the draft would be invalid: %w", err)
 	}
-	home, err := env.homeDir()
+	home, err := env.HomeDir()
 	if err != nil {
 		return err
 	}
@@ -192,8 +193,8 @@ func draftPoll(env *Env, d study.Draft, path, members string, aggregators []stri
 		return err
 	}
 	if env.JSON {
-		return env.printJSON(draftView{path, []string{}, nil})
+		return env.PrintJSON(draftView{path, []string{}, nil})
 	}
-	return env.printf("Wrote %s.\nEdit its %spurpose, questions, minimum and end, and open it:\n"+
+	return env.Printf("Wrote %s.\nEdit its %spurpose, questions, minimum and end, and open it:\n"+
 		"  cerberus study open %[1]s\n", path, edit)
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/study"
@@ -19,7 +20,7 @@ whatever is not paid returns to you.
 The key with which you read the result is kept in your --home. Opening the same
 file again changes nothing while its study is running. Studies are experimental.`
 
-func newStudyOpen(env *Env) *cobra.Command {
+func newStudyOpen(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "open FILE",
 		Short:   "Open a study in the cluster",
@@ -47,27 +48,27 @@ func newStudyOpen(env *Env) *cobra.Command {
 			})(c, nil)
 		},
 	}
-	env.addWait(c)
+	env.AddWait(c)
 	return c
 }
 
-func printOpenedStudy(env *Env, s *party.Session, st *party.Study) error {
+func printOpenedStudy(env *cli.Env, s *party.Session, st *party.Study) error {
 	view := viewStudy(s, st, nil)
 	if env.JSON {
-		return env.printJSON(view)
+		return env.PrintJSON(view)
 	}
-	if err := env.printf("%s\n", st.Ref()); err != nil {
+	if err := env.Printf("%s\n", st.Ref()); err != nil {
 		return err
 	}
 	if st.File.Pay > 0 {
-		if err := env.noticeLine(view.Held + " units are set aside"); err != nil {
+		if err := env.NoticeLine(view.Held + " units are set aside"); err != nil {
 			return err
 		}
 	}
 	if st.File.People() {
-		return env.noticeLine(fmt.Sprintf("next, the issuer runs `cerberus study endorse %s`, and each "+
+		return env.NoticeLine(fmt.Sprintf("next, the issuer runs `cerberus study endorse %s`, and each "+
 			"aggregator `cerberus study aggregate %[1]s`", st.Ref()))
 	}
-	return env.noticeLine(fmt.Sprintf("next, each site runs `cerberus study join %s TABLE --names "+
+	return env.NoticeLine(fmt.Sprintf("next, each site runs `cerberus study join %s TABLE --names "+
 		"SITES.csv`", st.Ref()))
 }

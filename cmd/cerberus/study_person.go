@@ -11,45 +11,46 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/study"
 )
 
-// withPerson runs body for the home's person. Unlike [Env.withClient], it does not even wait
+// withPerson runs body for the home's person. Unlike [cli.Env.WithClient], it does not even wait
 // for the node under the home's identity, which would name the sender of the next ballot.
 func withPerson(
-	env *Env, c *cobra.Command, body func(context.Context, *party.Person, *Conn) error,
+	env *cli.Env, c *cobra.Command, body func(context.Context, *party.Person, *cli.Conn) error,
 ) (err error) {
 	ctx := c.Context()
-	conn, err := env.open(ctx)
+	conn, err := env.Open(ctx)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, conn.close(ctx)) }()
+	defer func() { err = errors.Join(err, conn.Shutdown(ctx)) }()
 	anonymous, err := conn.WithIdentity(nil)
 	if err != nil {
 		return err
 	}
-	err = env.await(ctx, &Conn{Client: anonymous, progress: conn.progress})
+	err = env.Await(ctx, &cli.Conn{Client: anonymous, Progress: conn.Progress})
 	anonymous.Close()
 	if err != nil {
 		return err
 	}
-	conn.progress.pause(true)
-	conn.progress.done()
+	conn.Progress.Pause(true)
+	conn.Progress.Done()
 	p, err := party.NewPerson(conn.Client, env.Home)
 	if err != nil {
 		return err
 	}
-	p.Progress = func(text string) { _ = env.noticeLine(text) } // the ballot does not depend on it
+	p.Progress = func(text string) { _ = env.NoticeLine(text) } // the ballot does not depend on it
 	return body(ctx, p, conn)
 }
 
 // isMember reports whether the home has a member key. It calls no node.
-func isMember(ctx context.Context, env *Env) (bool, error) {
-	home, err := env.homeDir()
+func isMember(ctx context.Context, env *cli.Env) (bool, error) {
+	home, err := env.HomeDir()
 	if err != nil {
 		return false, err
 	}
@@ -58,8 +59,8 @@ func isMember(ctx context.Context, env *Env) (bool, error) {
 }
 
 // hasBallot reports whether the home has a ballot for the study that ref names. It calls no node.
-func hasBallot(ctx context.Context, env *Env, ref string) (bool, error) {
-	home, err := env.homeDir()
+func hasBallot(ctx context.Context, env *cli.Env, ref string) (bool, error) {
+	home, err := env.HomeDir()
 	if err != nil {
 		return false, err
 	}
@@ -68,7 +69,7 @@ func hasBallot(ctx context.Context, env *Env, ref string) (bool, error) {
 
 // actsAsMember reports whether the home has a member key and is no site of the study that ref
 // names. It calls no node, so a node cannot make a member sign with the home's identity.
-func actsAsMember(ctx context.Context, env *Env, ref string) (bool, error) {
+func actsAsMember(ctx context.Context, env *cli.Env, ref string) (bool, error) {
 	if member, err := isMember(ctx, env); !member || err != nil {
 		return false, err
 	}
@@ -83,12 +84,12 @@ func actsAsMember(ctx context.Context, env *Env, ref string) (bool, error) {
 // checkRole runs an anonymous check of the user's role in a study, if the home has a member key.
 // Commands call it before they sign with the home's identity.
 func checkRole(
-	env *Env, c *cobra.Command, ref string, check func(*party.Person, context.Context, string) error,
+	env *cli.Env, c *cobra.Command, ref string, check func(*party.Person, context.Context, string) error,
 ) error {
 	if member, err := isMember(c.Context(), env); !member || err != nil {
 		return err
 	}
-	return withPerson(env, c, func(ctx context.Context, p *party.Person, _ *Conn) error {
+	return withPerson(env, c, func(ctx context.Context, p *party.Person, _ *cli.Conn) error {
 		return check(p, ctx, ref)
 	})
 }
@@ -96,7 +97,7 @@ func checkRole(
 // loadStudy runs a body that reads the study that ref names. A member reads anonymously, unless
 // signed is set.
 func loadStudy(
-	env *Env, c *cobra.Command, ref string, signed bool, body func(context.Context, *party.Session) error,
+	env *cli.Env, c *cobra.Command, ref string, signed bool, body func(context.Context, *party.Session) error,
 ) error {
 	member, err := actsAsMember(c.Context(), env, ref)
 	if err != nil {
@@ -107,7 +108,7 @@ func loadStudy(
 			return body(ctx, s)
 		})(c, nil)
 	}
-	err = withPerson(env, c, func(ctx context.Context, p *party.Person, _ *Conn) error {
+	err = withPerson(env, c, func(ctx context.Context, p *party.Person, _ *cli.Conn) error {
 		return p.Read(func(s *party.Session) error { return body(ctx, s) })
 	})
 	if errors.Is(err, party.ErrUnknown) {
@@ -119,7 +120,7 @@ func loadStudy(
 
 // joinWithoutTable continues a site's contribution, or joins as a person. It decides before any
 // call is signed with a member's identity.
-func joinWithoutTable(env *Env, c *cobra.Command, f *joinFlags, ref string) error {
+func joinWithoutTable(env *cli.Env, c *cobra.Command, f *joinFlags, ref string) error {
 	member, err := isMember(c.Context(), env)
 	if err != nil {
 		return err
@@ -141,12 +142,12 @@ func joinWithoutTable(env *Env, c *cobra.Command, f *joinFlags, ref string) erro
 	return joinAsSite(env, c, f, []string{ref})
 }
 
-func joinAsPerson(env *Env, c *cobra.Command, f *joinFlags, ref string) error {
+func joinAsPerson(env *cli.Env, c *cobra.Command, f *joinFlags, ref string) error {
 	answers, err := parseStudyAnswers(f.answers)
 	if err != nil {
 		return err
 	}
-	return withPerson(env, c, func(ctx context.Context, p *party.Person, _ *Conn) error {
+	return withPerson(env, c, func(ctx context.Context, p *party.Person, _ *cli.Conn) error {
 		offer, err := p.Offer(ctx, ref)
 		if err != nil {
 			return err
@@ -193,13 +194,13 @@ func parseStudyAnswers(flags []string) (answers map[string]string, err error) {
 // consentAsPerson shows the consent text, asks the questions unless there are answers, and returns
 // the answers if the person agrees.
 func consentAsPerson(
-	ctx context.Context, env *Env, offer *party.Offer, answers map[string]string, yes bool,
+	ctx context.Context, env *cli.Env, offer *party.Offer, answers map[string]string, yes bool,
 ) (map[string]string, error) {
 	if answers == nil && yes {
 		return nil, usage.Errorf("--yes needs at least one --answer, because a ballot cannot change; " +
 			"--dry-run lists the questions")
 	}
-	if _, err := fmt.Fprint(env.err, offer.Consent); err != nil {
+	if _, err := fmt.Fprint(env.Err, offer.Consent); err != nil {
 		return nil, fmt.Errorf("write the consent: %w", err)
 	}
 	if answers == nil {
@@ -212,20 +213,20 @@ func consentAsPerson(
 			answers[q.Name] = choice
 		}
 	}
-	fmt.Fprintf(env.err, "Your answers: %s.\n", describeAnswers(offer, answers))
+	fmt.Fprintf(env.Err, "Your answers: %s.\n", describeAnswers(offer, answers))
 	return answers, askConsent(ctx, env, "Contribute?", yes)
 }
 
 // askStudyQuestion asks one question until it gets a valid choice.
 func askStudyQuestion(
-	ctx context.Context, env *Env, offer *party.Offer, q party.Question,
+	ctx context.Context, env *cli.Env, offer *party.Offer, q party.Question,
 ) (string, error) {
 	for {
-		fmt.Fprintf(env.err, "%s [%s; Enter for %s] ", q.Text, strings.Join(q.Choices, ", "),
+		fmt.Fprintf(env.Err, "%s [%s; Enter for %s] ", q.Text, strings.Join(q.Choices, ", "),
 			study.NoAnswer)
-		line, err := readUnbufferedLine(ctx, env.in)
-		if err != nil || !isTerminal(env.in) {
-			fmt.Fprintln(env.err)
+		line, err := readUnbufferedLine(ctx, env.In)
+		if err != nil || !cli.IsTerminal(env.In) {
+			fmt.Fprintln(env.Err)
 		}
 		if errors.Is(err, io.EOF) {
 			return "", usage.Errorf("the input ended before the answer to %s, so nothing was sent; a script "+
@@ -236,10 +237,10 @@ func askStudyQuestion(
 		}
 		choice := strings.TrimSpace(line)
 		invalid := offer.Check(map[string]string{q.Name: choice})
-		if invalid == nil || !isTerminal(env.in) {
+		if invalid == nil || !cli.IsTerminal(env.In) {
 			return choice, invalid
 		}
-		fmt.Fprintln(env.err, display.Plain(invalid.Error()))
+		fmt.Fprintln(env.Err, display.Plain(invalid.Error()))
 	}
 }
 
@@ -275,32 +276,32 @@ func describeAnswers(offer *party.Offer, answers map[string]string) string {
 	return strings.Join(texts, "; ")
 }
 
-func printOffer(env *Env, offer *party.Offer, answers map[string]string) error {
+func printOffer(env *cli.Env, offer *party.Offer, answers map[string]string) error {
 	if env.JSON {
-		return env.printJSON(offer)
+		return env.PrintJSON(offer)
 	}
 	text := offer.Consent
 	if answers != nil {
 		text += "Your answers: " + describeAnswers(offer, answers) + ".\n"
 	}
-	if err := env.printf("%s\n", text); err != nil {
+	if err := env.Printf("%s\n", text); err != nil {
 		return err
 	}
-	t := newTable("QUESTION", "CHOICES", "TEXT")
+	t := cli.NewTable("QUESTION", "CHOICES", "TEXT")
 	for _, q := range offer.Questions {
 		t.Row(q.Name, strings.Join(q.Choices, ", "), q.Text)
 	}
-	return t.print(env)
+	return t.Print(env)
 }
 
-func printGrant(env *Env, grant *party.Grant) error {
+func printGrant(env *cli.Env, grant *party.Grant) error {
 	if env.JSON {
-		return env.printJSON(grant)
+		return env.PrintJSON(grant)
 	}
-	return env.printf("%s: %s\n", grant.Ref, grant.Says)
+	return env.Printf("%s: %s\n", grant.Ref, grant.Says)
 }
 
-func leaveAsPerson(env *Env, c *cobra.Command, ref string, yes bool) error {
+func leaveAsPerson(env *cli.Env, c *cobra.Command, ref string, yes bool) error {
 	joined, err := hasBallot(c.Context(), env, ref)
 	if joined {
 		err = confirmLeave(c.Context(), env, "your ballot will not be counted or paid, and you cannot "+
@@ -309,7 +310,7 @@ func leaveAsPerson(env *Env, c *cobra.Command, ref string, yes bool) error {
 	if err != nil {
 		return err
 	}
-	return withPerson(env, c, func(ctx context.Context, p *party.Person, _ *Conn) error {
+	return withPerson(env, c, func(ctx context.Context, p *party.Person, _ *cli.Conn) error {
 		grant, err := p.Leave(ctx, ref)
 		if err != nil {
 			return err
@@ -324,8 +325,8 @@ type personView struct {
 	Grants []*party.Grant `json:"grants"`
 }
 
-func listAsPerson(env *Env, c *cobra.Command) error {
-	return withPerson(env, c, func(ctx context.Context, p *party.Person, _ *Conn) error {
+func listAsPerson(env *cli.Env, c *cobra.Command) error {
+	return withPerson(env, c, func(ctx context.Context, p *party.Person, _ *cli.Conn) error {
 		offers, err := p.Offers(ctx)
 		if err != nil {
 			return err
@@ -335,19 +336,19 @@ func listAsPerson(env *Env, c *cobra.Command) error {
 		case err != nil:
 			return err
 		case env.JSON:
-			return env.printJSON(personView{
+			return env.PrintJSON(personView{
 				Offers: append([]*party.Offer{}, offers...), Grants: append([]*party.Grant{}, grants...),
 			})
 		case len(offers)+len(grants) == 0:
-			return env.noticeLine("no open study fits your member keys; --all lists all studies, " +
+			return env.NoticeLine("no open study fits your member keys; --all lists all studies, " +
 				"and tells the node your address")
 		}
 		return printPersonStudies(env, offers, grants)
 	})
 }
 
-func printPersonStudies(env *Env, offers []*party.Offer, grants []*party.Grant) error {
-	t := newTable("STUDY", "BALLOT", "ENDS", "PAY", "EARNED", "UNCOLLECTED", "PURPOSE")
+func printPersonStudies(env *cli.Env, offers []*party.Offer, grants []*party.Grant) error {
+	t := cli.NewTable("STUDY", "BALLOT", "ENDS", "PAY", "EARNED", "UNCOLLECTED", "PURPOSE")
 	for _, o := range offers {
 		t.Row(o.Ref, "you can join", o.Ends.Format(time.RFC3339), o.Pay, "-", "-", o.Purpose)
 	}
@@ -361,8 +362,8 @@ func printPersonStudies(env *Env, offers []*party.Offer, grants []*party.Grant) 
 			notes += x.Ref + ": " + x.Says + "\n"
 		}
 	}
-	if err := t.print(env); err != nil {
+	if err := t.Print(env); err != nil {
 		return err
 	}
-	return env.printf("%s", notes)
+	return env.Printf("%s", notes)
 }

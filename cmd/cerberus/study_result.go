@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/study/brain"
 	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
@@ -49,7 +50,7 @@ type resultFlags struct {
 	table studyTableFlags
 }
 
-func newStudyResult(env *Env) *cobra.Command {
+func newStudyResult(env *cli.Env) *cobra.Command {
 	var f resultFlags
 	c := &cobra.Command{
 		Use:   "result (STUDY | FILE)",
@@ -101,7 +102,7 @@ func newStudyResult(env *Env) *cobra.Command {
 	flags.StringVar(&f.synthetic, "synthetic", "",
 		"write a private study's synthetic table to this `file`")
 	flags.IntVar(&f.rows, "rows", 0, "with --synthetic: the number of rows (default: the study's)")
-	groupFlags(c, flagGroup{"Flags for the table of --calibrate", calibrationFlags()})
+	cli.GroupFlags(c, cli.FlagGroup{Title: "Flags for the table of --calibrate", Names: calibrationFlags()})
 	return c
 }
 
@@ -126,7 +127,7 @@ func checkResultFlags(c *cobra.Command) error {
 
 // chooseModel returns the regression for --brain, and its calibration if --calibrate asks for one.
 func chooseModel(
-	env *Env, result *verifiedResult, f *resultFlags,
+	env *cli.Env, result *verifiedResult, f *resultFlags,
 ) (*brain.Model, *study.Calibration, error) {
 	model, err := brain.Choose(result.report.Study, result.Results, f.analysis, f.calibrate != "")
 	if err != nil {
@@ -141,16 +142,16 @@ func chooseModel(
 		return nil, nil, err
 	}
 	for _, note := range c.Notes {
-		err = errors.Join(err, env.noticeLine(note))
+		err = errors.Join(err, env.NoticeLine(note))
 	}
 
 	notice := fmt.Sprintf("the intercept %.4g is fitted to %s of %s; the Brain reveals it, and so the "+
 		"outcome's rate or mean in those rows", c.Intercept, display.Counted(c.Rows, "row"), f.calibrate)
-	return model, c, errors.Join(err, env.noticeLine(notice))
+	return model, c, errors.Join(err, env.NoticeLine(notice))
 }
 
 // showResult verifies a result file, writes the requested files and prints the report.
-func showResult(ctx context.Context, env *Env, name string, file []byte, f resultFlags) error {
+func showResult(ctx context.Context, env *cli.Env, name string, file []byte, f resultFlags) error {
 	result, err := verifyResult(name, file)
 	if err != nil {
 		return err
@@ -178,7 +179,7 @@ func showResult(ctx context.Context, env *Env, name string, file []byte, f resul
 		return err
 	}
 	if !env.JSON {
-		if err := env.printf("%s", result.report.Text()); err != nil {
+		if err := env.Printf("%s", result.report.Text()); err != nil {
 			return err
 		}
 	}
@@ -195,7 +196,7 @@ func showResult(ctx context.Context, env *Env, name string, file []byte, f resul
 			strings.TrimSuffix(imported.ModulePath, ".wasm")+".model")
 	}
 	if env.JSON {
-		return env.printJSON(result)
+		return env.PrintJSON(result)
 	}
 	var text string
 	if result.Files != nil {
@@ -204,7 +205,7 @@ func showResult(ctx context.Context, env *Env, name string, file []byte, f resul
 	if imported != nil {
 		text += "next:  " + display.Plain(display.PublishCommand(imported.ModulePath, imported.Sealed != nil)) + "\n"
 	}
-	return env.printf("%s", text)
+	return env.Printf("%s", text)
 }
 
 // saveResult writes the files that the flags name, and returns their names. It replaces no file,
@@ -248,13 +249,13 @@ func fileHolds(name string, data []byte) bool {
 }
 
 func importResult(
-	ctx context.Context, env *Env, model *brain.Model, studyID, path string,
+	ctx context.Context, env *cli.Env, model *brain.Model, studyID, path string,
 ) (*importer.Report, error) {
-	p := newProgress(env)
-	defer p.done()
+	p := cli.NewProgress(env)
+	defer p.Done()
 	imported, err := model.Import(ctx, studyID, importer.Options{
 		Name: filepath.Base(path), Out: filepath.Dir(path),
-		Compiler: compilerCommand(), Progress: LoggedSteps(env, p, time.Now),
+		Compiler: cli.CompilerCommand(), Progress: cli.LoggedSteps(env, p, time.Now),
 	})
 	if err != nil {
 		return nil, fmt.Errorf("--brain: %w", err)

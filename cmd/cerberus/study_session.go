@@ -12,6 +12,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/addressbook"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
@@ -19,30 +20,30 @@ import (
 // withStudies makes a command's body that has a session with a ready node. Its progress is a line
 // for each change, also in a pipe, because a study can wait for days.
 func withStudies(
-	env *Env, body func(ctx context.Context, s *party.Session, args []string) error,
+	env *cli.Env, body func(ctx context.Context, s *party.Session, args []string) error,
 ) func(*cobra.Command, []string) error {
-	return env.withClient(func(ctx context.Context, conn *Conn, args []string) error {
+	return env.WithClient(func(ctx context.Context, conn *cli.Conn, args []string) error {
 		s, err := party.NewSession(conn.Client, env.Home)
 		if err != nil {
 			return err
 		}
-		conn.progress.pause(true)
-		conn.progress.done()
-		s.Progress = func(text string) { _ = env.noticeLine(text) } // the study goes on without it
+		conn.Progress.Pause(true)
+		conn.Progress.Done()
+		s.Progress = func(text string) { _ = env.NoticeLine(text) } // the study goes on without it
 		return body(ctx, s, args)
 	})
 }
 
 // askConsent asks a question on standard error, and refuses unless the answer is yes. With yes, the
 // value of --yes, it does not ask.
-func askConsent(ctx context.Context, env *Env, question string, yes bool) error {
+func askConsent(ctx context.Context, env *cli.Env, question string, yes bool) error {
 	if yes {
 		return nil
 	}
-	fmt.Fprintf(env.err, "%s [y/N] ", question)
+	fmt.Fprintf(env.Err, "%s [y/N] ", question)
 	answer := make(chan string, 1)
 	go func() {
-		line, _ := bufio.NewReader(io.LimitReader(env.in, 1<<10)).ReadString('\n') // no answer is a no
+		line, _ := bufio.NewReader(io.LimitReader(env.In, 1<<10)).ReadString('\n') // no answer is a no
 		answer <- line
 	}()
 	var line string
@@ -50,8 +51,8 @@ func askConsent(ctx context.Context, env *Env, question string, yes bool) error 
 	case line = <-answer:
 	case <-ctx.Done():
 	}
-	if !isTerminal(env.in) || !strings.HasSuffix(line, "\n") {
-		fmt.Fprintln(env.err)
+	if !cli.IsTerminal(env.In) || !strings.HasSuffix(line, "\n") {
+		fmt.Fprintln(env.Err)
 	}
 	switch word := strings.ToLower(strings.TrimSpace(line)); {
 	case ctx.Err() != nil:

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
 	"github.com/cerberus-host/cerberus/internal/study"
@@ -20,7 +21,7 @@ site or aggregator has taken. It verifies their signatures, and refuses a study
 whose parties, end or pay in the log differ from its file. Studies are
 experimental.`
 
-func newStudyShow(env *Env) *cobra.Command {
+func newStudyShow(env *cli.Env) *cobra.Command {
 	var namesFile string
 	var file, signed bool
 	c := &cobra.Command{
@@ -41,14 +42,14 @@ func newStudyShow(env *Env) *cobra.Command {
 				case err != nil:
 					return err
 				case file:
-					return env.printf("%s", st.File.File())
+					return env.Printf("%s", st.File.File())
 				default:
 					return printStudy(env, viewStudy(s, st, known))
 				}
 			})
 		},
 	}
-	env.addWait(c)
+	env.AddWait(c)
 	addStudyNames(c, &namesFile)
 	c.Flags().BoolVar(&file, "file", false, "print the study's file")
 	c.Flags().BoolVar(&signed, "signed", false, "ask under your address, even with a member key")
@@ -111,9 +112,9 @@ func viewStudy(s *party.Session, st *party.Study, known party.Names) *studyView 
 	return v
 }
 
-func printStudy(env *Env, v *studyView) error {
+func printStudy(env *cli.Env, v *studyView) error {
 	if env.JSON {
-		return env.printJSON(v)
+		return env.PrintJSON(v)
 	}
 	var b strings.Builder
 	line := func(label string, value any) {
@@ -125,7 +126,7 @@ func printStudy(env *Env, v *studyView) error {
 	line("ends", v.Ends.Format(time.RFC3339))
 	line("pay", v.Pay+" units for each contributor")
 	line("releases", strings.Join(v.Releases, "; "))
-	t := newTable("SITE", "NAME", "ACCEPTED", "CONTRIBUTED", "SHARE")
+	t := cli.NewTable("SITE", "NAME", "ACCEPTED", "CONTRIBUTED", "SHARE")
 	if v.Kind == "people" {
 		line("issuer", v.Issuer)
 		for _, c := range v.file.Columns {
@@ -135,7 +136,7 @@ func printStudy(env *Env, v *studyView) error {
 		}
 		line("ballots", v.Contributions)
 		line("minimum", fmt.Sprint(v.file.Minimum, " ballots, or there is no result"))
-		t = newTable("AGGREGATOR", "NAME", "ACCEPTED", "CHECKED", "SHARE")
+		t = cli.NewTable("AGGREGATOR", "NAME", "ACCEPTED", "CHECKED", "SHARE")
 	}
 	word := map[bool]string{true: "yes", false: "no"}
 	for _, p := range v.Parties {
@@ -145,8 +146,8 @@ func printStudy(env *Env, v *studyView) error {
 		}
 		t.Row(p.Address, name, word[p.Accepted], word[p.Contributed || p.Checked], word[p.Shared])
 	}
-	if err := env.printf("%s\n", b.String()); err != nil {
+	if err := env.Printf("%s\n", b.String()); err != nil {
 		return err
 	}
-	return t.print(env)
+	return t.Print(env)
 }

@@ -17,8 +17,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/spf13/cobra"
+
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/internal/slowtest"
 	"github.com/cerberus-host/cerberus/internal/study/credential"
@@ -80,7 +83,7 @@ func runIn(t *testing.T, home string, code int, line string) string {
 	t.Helper()
 	var out, log strings.Builder
 	args := append(strings.Fields(line), "--home", home)
-	got := run(t.Context(), args, Streams{in: strings.NewReader(""), out: &out, err: &log})
+	got := run(t.Context(), args, cli.Streams{In: strings.NewReader(""), Out: &out, Err: &log})
 	if got != code {
 		t.Errorf("%s: exit code %d, want %d: %s", line, got, code, &log)
 	}
@@ -141,10 +144,16 @@ func TestMemberSignsOnlyOnRequest(t *testing.T) {
 	}
 
 	// A node's refusal must not provoke a signed search for similar names.
-	join, _, _ := newRoot(Streams{}).Find([]string{"study", "join"})
-	join.SetContext(t.Context())
-	env := &Env{Home: "member", node: os.Getenv("CERBERUS_NODE"), quiet: true}
-	env.advise(join, []string{"agm"}, &client.RPCError{Reason: "unknown_library"})
+	root := &cobra.Command{}
+	env := cli.NewEnv(root, cli.Streams{Err: io.Discard}, "")
+	root.AddCommand(&cobra.Command{
+		Use: "join",
+		RunE: func(*cobra.Command, []string) error {
+			return &client.RPCError{Reason: "unknown_library"}
+		},
+	})
+	env.Prepare(root)
+	cli.Run(t.Context(), root, []string{"join", "agm", "--home", "member", "--quiet"})
 	log.expect(t, member, "advice", false)
 
 	call := openPage(t, "member")

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
 	"github.com/cerberus-host/cerberus/internal/ingest"
@@ -26,13 +27,13 @@ type studyTableFlags struct {
 }
 
 func (f *studyTableFlags) add(c *cobra.Command) {
-	addDecimal(c, &f.decimal)
-	addFileFlags(c, &f.encoding, &f.sheet)
+	cli.AddDecimal(c, &f.decimal)
+	cli.AddFileFlags(c, &f.encoding, &f.sheet)
 }
 
 // addCodes adds the flags that translate a site's own names for columns and values.
 func (f *studyTableFlags) addCodes(c *cobra.Command) {
-	c.Flags().Var(columnsFlag{&f.columns}, "column", "read a study's column from one of another name")
+	c.Flags().Var(cli.ColumnsFlag{Columns: &f.columns}, "column", "read a study's column from one of another name")
 	c.Flags().StringArrayVar(&f.values, "value", nil,
 		"translate a `COLUMN:CODE=VALUE`; no VALUE means missing")
 	c.Flags().StringArrayVar(&f.persons, "person", nil,
@@ -123,11 +124,11 @@ func readStudyTable[T any](
 }
 
 // noticeUnchecked recommends the current version for a study with a logistic regression.
-func noticeUnchecked(env *Env, s *study.Study) error {
+func noticeUnchecked(env *cli.Env, s *study.Study) error {
 	if !s.Unchecked() {
 		return nil
 	}
-	return env.noticeLine(`with "study": 2 in the file, a logistic regression is exact or checked; ` +
+	return env.NoticeLine(`with "study": 2 in the file, a logistic regression is exact or checked; ` +
 		"version 1 cannot tell when it is wrong")
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/study"
 	"github.com/cerberus-host/cerberus/internal/study/report"
@@ -27,7 +28,7 @@ with a table's name and a colon, as in --value south.csv:sex:1=male.
 
 Studies are experimental.`
 
-func newStudyTry(env *Env) *cobra.Command {
+func newStudyTry(env *cli.Env) *cobra.Command {
 	var table studyTableFlags
 	c := &cobra.Command{
 		Use:     "try FILE TABLE...",
@@ -56,7 +57,7 @@ type rehearsedTable struct {
 	Disclosures []string `json:"disclosures,omitempty"`
 }
 
-func tryStudy(env *Env, path string, files []string, flags *studyTableFlags) error {
+func tryStudy(env *cli.Env, path string, files []string, flags *studyTableFlags) error {
 	s, err := readStudyWith(study.ParseDraft, path)
 	if err != nil {
 		return err
@@ -78,7 +79,7 @@ func tryStudy(env *Env, path string, files []string, flags *studyTableFlags) err
 		return err
 	}
 	if env.JSON {
-		return env.printJSON(struct {
+		return env.PrintJSON(struct {
 			Tables  []rehearsedTable `json:"tables"`
 			Results *study.Results   `json:"results"`
 			Pooled  *study.Results   `json:"pooled"`
@@ -88,7 +89,7 @@ func tryStudy(env *Env, path string, files []string, flags *studyTableFlags) err
 	for _, v := range views {
 		v.write(&b)
 	}
-	return env.printf("%s\n%s", &b, (&report.Report{Study: s, Results: joint, Pooled: pooled}).Text())
+	return env.Printf("%s\n%s", &b, (&report.Report{Study: s, Results: joint, Pooled: pooled}).Text())
 }
 
 func (v *rehearsedTable) write(b *strings.Builder) {

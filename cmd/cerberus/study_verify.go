@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
 	"github.com/cerberus-host/cerberus/internal/study"
@@ -69,23 +70,23 @@ func verifyResult(name string, file []byte) (*verifiedResult, error) {
 }
 
 // ResultVerifier checks a file from "cerberus study result --out".
-func ResultVerifier() Verifier {
-	return Verifier{
-		Accepts: func(e Evidence) bool { return protocol.IsResult(e.Data) },
-		Verify: func(env *Env, e Evidence) error {
+func ResultVerifier() cli.Verifier {
+	return cli.Verifier{
+		Accepts: func(e cli.Evidence) bool { return protocol.IsResult(e.Data) },
+		Verify: func(env *cli.Env, e cli.Evidence) error {
 			return verifyStudy(env, e.Name, e.Data)
 		},
 	}
 }
 
 // verifyStudy verifies a file from `cerberus study result --out`, and prints its report again.
-func verifyStudy(env *Env, name string, file []byte) error {
+func verifyStudy(env *cli.Env, name string, file []byte) error {
 	v, err := verifyResult(name, file)
 	if err != nil {
 		return err
 	}
 	if env.JSON {
-		return env.printJSON(v)
+		return env.PrintJSON(v)
 	}
 	var b strings.Builder
 	line := func(label string, value any) { fmt.Fprintf(&b, "  %-11s %v\n", label, value) }
@@ -107,6 +108,6 @@ func verifyStudy(env *Env, name string, file []byte) error {
 		line("refused", v.Refused)
 		limits = "that the people were members and gave valid ballots is the aggregators' word"
 	}
-	return env.printf("%s\n%s\n%s\nanybody can run a study: compare the addresses with those that you "+
+	return env.Printf("%s\n%s\n%s\nanybody can run a study: compare the addresses with those that you "+
 		"know\n", b.String(), v.report.Text(), limits)
 }

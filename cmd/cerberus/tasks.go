@@ -10,6 +10,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -68,7 +69,7 @@ type blobRow struct {
 	Bytes  int64  `json:"bytes"`
 }
 
-func newTasks(env *Env) *cobra.Command {
+func newTasks(env *cli.Env) *cobra.Command {
 	var (
 		all   bool
 		limit int
@@ -79,14 +80,14 @@ func newTasks(env *Env) *cobra.Command {
 		Example: "  cerberus tasks\n" +
 			"  cerberus tasks show 3fa9c1d2",
 		Args: cobra.NoArgs,
-		RunE: env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
-			tasks, more, err := listTasks(ctx, conn.Client, all, limit)
+		RunE: env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
+			tasks, more, err := cli.ListTasks(ctx, conn.Client, all, limit)
 			if err != nil {
 				return err
 			}
-			conn.progress.done()
-			if more && !env.quiet {
-				if _, err := fmt.Fprintf(env.err, "showing the newest %d tasks; raise --limit to see more\n",
+			conn.Progress.Done()
+			if more && !env.Quiet {
+				if _, err := fmt.Fprintf(env.Err, "showing the newest %d tasks; raise --limit to see more\n",
 					limit); err != nil {
 					return fmt.Errorf("write notice: %w", err)
 				}
@@ -96,20 +97,20 @@ func newTasks(env *Env) *cobra.Command {
 				rows = append(rows, newTaskRow(t))
 			}
 			if env.JSON {
-				return env.printJSON(rows)
+				return env.PrintJSON(rows)
 			}
-			t := newTable("task", "brain", "state", "attestation", "execute ms", "engine", "submitted")
+			t := cli.NewTable("task", "brain", "state", "attestation", "execute ms", "engine", "submitted")
 			for _, r := range rows {
-				if env.brief() {
-					r.ID = r.ID[:min(len(r.ID), taskDigitsShown)]
+				if env.Brief() {
+					r.ID = r.ID[:min(len(r.ID), cli.TaskDigitsShown)]
 				}
 				t.Row(r.ID, r.Brain, r.State, r.Attestation.text(), r.ExecuteMS, r.Engine, r.Submitted)
 			}
-			return t.print(env)
+			return t.Print(env)
 		}),
 	}
-	env.addWait(c)
-	env.addStale(c)
+	env.AddWait(c)
+	env.AddStale(c)
 	list := c.RunE
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if limit < 1 {
@@ -124,37 +125,37 @@ func newTasks(env *Env) *cobra.Command {
 	return c
 }
 
-func newTaskShow(env *Env) *cobra.Command {
+func newTaskShow(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "show TASK",
 		Short:   "Show a task's details as JSON",
 		Example: "  cerberus tasks show 3fa9c1d2",
-		Args:    cobra.ExactArgs(1), ValidArgsFunction: env.completeTasks,
-		RunE: env.withTask(func(ctx context.Context, conn *Conn, id abi.TaskID) error {
+		Args:    cobra.ExactArgs(1), ValidArgsFunction: env.CompleteTasks,
+		RunE: env.WithTask(func(ctx context.Context, conn *cli.Conn, id abi.TaskID) error {
 			t, err := conn.Task(ctx, id)
 			if err != nil {
 				return err
 			}
-			conn.progress.done()
-			return env.printJSON(newTaskRow(t))
+			conn.Progress.Done()
+			return env.PrintJSON(newTaskRow(t))
 		}),
 	}
-	env.addWait(c)
-	env.addStale(c)
+	env.AddWait(c)
+	env.AddStale(c)
 	return c
 }
 
-func newTaskCancel(env *Env) *cobra.Command {
+func newTaskCancel(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "cancel TASK",
 		Short:   "Cancel one of your unfinished tasks",
 		Example: "  cerberus tasks cancel 3fa9c1d2",
-		Args:    cobra.ExactArgs(1), ValidArgsFunction: env.completeTasks,
-		RunE: env.withTask(func(ctx context.Context, conn *Conn, id abi.TaskID) error {
+		Args:    cobra.ExactArgs(1), ValidArgsFunction: env.CompleteTasks,
+		RunE: env.WithTask(func(ctx context.Context, conn *cli.Conn, id abi.TaskID) error {
 			return conn.Cancel(ctx, id)
 		}),
 	}
-	env.addWait(c)
+	env.AddWait(c)
 	return c
 }
 

@@ -19,6 +19,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
@@ -115,9 +116,9 @@ func TestWithoutANode(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			env := &Env{Home: t.TempDir()}
+			env := &cli.Env{Home: t.TempDir()}
 			if name == "starting" {
-				defer env.markStarting("127.0.0.1:1")()
+				defer env.MarkStarting("127.0.0.1:1")()
 			}
 			_, screen := onTerminal(t, env.Home, "sh", "-c", c.script)
 			if got := awaitText(t, screen, failure, waiting, notice); got != c.want {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/level"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -79,26 +80,26 @@ func logTimeAhead(t *cerberusv1.GetTimeResponse) bool {
 	return t.GetLogTimeMs() > bestClockMS(t)+state.AheadMaxMS
 }
 
-func newClusterTime(env *Env) *cobra.Command {
+func newClusterTime(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "time", Short: "Show log time, the voters' clocks and the bans", Args: cobra.NoArgs,
 		Example: "  cerberus cluster time",
-		RunE: env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+		RunE: env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 			t, err := conn.Time(ctx)
 			if err != nil {
 				return err
 			}
-			conn.progress.done()
+			conn.Progress.Done()
 			return printTime(env, newTimeView(t))
 		}),
 	}
-	env.addWait(c)
+	env.AddWait(c)
 	return c
 }
 
-func printTime(env *Env, v *timeView) error {
+func printTime(env *cli.Env, v *timeView) error {
 	if env.JSON {
-		return env.printJSON(v)
+		return env.PrintJSON(v)
 	}
 	logTime, clusterTime := v.LogTime, v.ClusterTime
 	if v.Ahead {
@@ -115,7 +116,7 @@ func printTime(env *Env, v *timeView) error {
 	for _, b := range v.Bans {
 		text += fmt.Sprintf("ban           %s until %s\n", b.Node, b.Until)
 	}
-	return env.printf("%s", text)
+	return env.Printf("%s", text)
 }
 
 // setTimeView is the JSON form of `cluster set-time`.
@@ -131,7 +132,7 @@ type setTimeView struct {
 	RefusedUntil string `json:"refused_until"`
 }
 
-func newClusterSetTime(env *Env) *cobra.Command {
+func newClusterSetTime(env *cli.Env) *cobra.Command {
 	var (
 		file    string
 		without bool
@@ -147,24 +148,24 @@ func newClusterSetTime(env *Env) *cobra.Command {
 			if !without {
 				file = cmp.Or(file, "before-set-time-"+time.Now().UTC().Format("20060102-150405")+".backup")
 			}
-			return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+			return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 				v, err := setTime(ctx, env, conn, file)
 				if err != nil {
 					return err
 				}
-				conn.progress.done()
+				conn.Progress.Done()
 				return printSetTime(env, v)
 			})(c, nil)
 		},
 	}
-	env.addWait(c)
+	env.AddWait(c)
 	c.Flags().StringVar(&file, "backup", "", "backup file (default: before-set-time-TIME.backup)")
 	c.Flags().BoolVar(&without, "no-backup", false, "skip the backup")
 	return c
 }
 
 // setTime saves a backup unless file is empty, raises the level if necessary, and sets the time.
-func setTime(ctx context.Context, env *Env, conn *Conn, file string) (*setTimeView, error) {
+func setTime(ctx context.Context, env *cli.Env, conn *cli.Conn, file string) (*setTimeView, error) {
 	levels, err := readLevels(ctx, env, conn)
 	if err != nil {
 		return nil, err
@@ -209,12 +210,12 @@ func setTime(ctx context.Context, env *Env, conn *Conn, file string) (*setTimeVi
 	return v, err
 }
 
-func printSetTime(env *Env, v *setTimeView) error {
+func printSetTime(env *cli.Env, v *setTimeView) error {
 	if env.JSON {
-		return env.printJSON(v)
+		return env.PrintJSON(v)
 	}
 	if !v.Changed {
-		return env.printf("log time is %s, which is not ahead; nothing was changed\n", v.LogTime)
+		return env.Printf("log time is %s, which is not ahead; nothing was changed\n", v.LogTime)
 	}
 	text := fmt.Sprintf("log time was %s and is %s now\n", v.Before, v.LogTime)
 	if v.Backup != "" {
@@ -226,20 +227,20 @@ func printSetTime(env *Env, v *setTimeView) error {
 	if v.RefusedUntil != "" {
 		text += "to prevent replay, calls that expire by " + v.RefusedUntil + " are refused\n"
 	}
-	return env.printf("%sif the cluster has units, payments and admin commands resume in six minutes\n",
+	return env.Printf("%sif the cluster has units, payments and admin commands resume in six minutes\n",
 		text)
 }
 
-func newClusterUnban(env *Env) *cobra.Command {
+func newClusterUnban(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "unban NODE", Short: "Let a banned node take priced tasks again (admins)",
 		Example: "  cerberus cluster unban 0x31…aa",
-		Args:    cobra.ExactArgs(1), ValidArgsFunction: env.completeNodes,
-		RunE: withNode(env, func(ctx context.Context, conn *Conn, node abi.Address) error {
+		Args:    cobra.ExactArgs(1), ValidArgsFunction: env.CompleteNodes,
+		RunE: withNode(env, func(ctx context.Context, conn *cli.Conn, node abi.Address) error {
 			_, err := conn.LiftBan(ctx, node)
 			return err
 		}),
 	}
-	env.addWait(c)
+	env.AddWait(c)
 	return c
 }

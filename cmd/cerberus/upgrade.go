@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -29,7 +30,7 @@ names the node and changes nothing.`
 // heardWait is how long the command waits for a new leader to hear of all nodes.
 const heardWait = 10 * time.Second
 
-func newClusterUpgrade(env *Env) *cobra.Command {
+func newClusterUpgrade(env *cli.Env) *cobra.Command {
 	var (
 		file         string
 		without, dry bool
@@ -43,7 +44,7 @@ func newClusterUpgrade(env *Env) *cobra.Command {
 			if file != "" && (without || dry) {
 				return usage.Errorf("--backup cannot be combined with --no-backup or --dry-run")
 			}
-			return env.withClient(func(ctx context.Context, conn *Conn, _ []string) error {
+			return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 				levels, err := readLevels(ctx, env, conn)
 				if err != nil {
 					return err
@@ -60,7 +61,7 @@ func newClusterUpgrade(env *Env) *cobra.Command {
 						return err
 					}
 				}
-				conn.progress.done()
+				conn.Progress.Done()
 				if err := printUpgrade(env, levels, v); err != nil {
 					return err
 				}
@@ -68,7 +69,7 @@ func newClusterUpgrade(env *Env) *cobra.Command {
 			})(c, nil)
 		},
 	}
-	env.addWait(c)
+	env.AddWait(c)
 	c.Flags().StringVar(&file, "backup", "",
 		"backup file (default: before-level-LEVEL-TIME.backup)")
 	c.Flags().BoolVar(&without, "no-backup", false, "skip the backup")
@@ -154,7 +155,7 @@ func programText(n *cerberusv1.Node) string {
 }
 
 // readLevels asks the cluster. A leader that was just elected has not heard all nodes yet.
-func readLevels(ctx context.Context, env *Env, conn *Conn) (*levels, error) {
+func readLevels(ctx context.Context, env *cli.Env, conn *cli.Conn) (*levels, error) {
 	s, err := conn.Connect(ctx, env.AcceptNew)
 	if err != nil {
 		return nil, err
@@ -220,11 +221,11 @@ func newUpgradeView(l *levels) *upgradeView {
 	return v
 }
 
-func printUpgrade(env *Env, l *levels, v *upgradeView) error {
+func printUpgrade(env *cli.Env, l *levels, v *upgradeView) error {
 	if env.JSON {
-		return env.printJSON(v)
+		return env.PrintJSON(v)
 	}
-	t := newTable("node", "endpoint", "state", "program", "knows level")
+	t := cli.NewTable("node", "endpoint", "state", "program", "knows level")
 	for _, n := range v.Nodes {
 		state := "silent"
 		if n.Alive {
@@ -232,7 +233,7 @@ func printUpgrade(env *Env, l *levels, v *upgradeView) error {
 		}
 		t.Row(n.Address, n.Endpoint, state, cmp.Or(n.Version, "unknown"), n.LevelKnown)
 	}
-	if err := t.print(env); err != nil {
+	if err := t.Print(env); err != nil {
 		return err
 	}
 	switch {
@@ -241,11 +242,11 @@ func printUpgrade(env *Env, l *levels, v *upgradeView) error {
 		if v.Backup != "" {
 			backup = "; the backup from before is " + v.Backup
 		}
-		return env.printf("the cluster has level %d now%s\n", v.Level, backup)
+		return env.Printf("the cluster has level %d now%s\n", v.Level, backup)
 	case l.done():
-		return env.printf("the cluster has level %d, and no node knows a higher one\n", v.Level)
+		return env.Printf("the cluster has level %d, and no node knows a higher one\n", v.Level)
 	case l.blocked() == nil:
-		return env.printf("the cluster has level %d, and all nodes are ready for level %d\n", v.Level, l.next)
+		return env.Printf("the cluster has level %d, and all nodes are ready for level %d\n", v.Level, l.next)
 	}
-	return env.printf("the cluster stays at level %d\n", v.Level)
+	return env.Printf("the cluster stays at level %d\n", v.Level)
 }

@@ -15,7 +15,6 @@ import (
 	"github.com/cerberus-host/cerberus/host/hosttest"
 	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/internal/slowtest"
-	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
 
@@ -75,62 +74,4 @@ func TestUpgradeScript(t *testing.T) {
 			},
 		},
 	})
-}
-
-// TestWhoHoldsTheLevelBack: what an operator reads depends on what the leader has heard.
-func TestWhoHoldsTheLevelBack(t *testing.T) {
-	node := func(known uint32, version string) *cerberusv1.Node {
-		return &cerberusv1.Node{
-			Address: make([]byte, 20), Endpoint: version + ":1", Alive: true, LevelKnown: known,
-			Version: version,
-		}
-	}
-	leads := func(n *cerberusv1.Node) *cerberusv1.Node {
-		n.Leader = true
-		return n
-	}
-	silent := node(2, "c")
-	silent.Alive = false
-	for name, c := range map[string]struct {
-		level, known uint32
-		nodes        []*cerberusv1.Node
-		want         string
-	}{
-		"from before levels": {0, 0, []*cerberusv1.Node{node(0, "")}, "0"},
-		"the newest":         {2, 2, []*cerberusv1.Node{leads(node(2, "a")), node(2, "b")}, "2"},
-		"all ready": {
-			0, 2,
-			[]*cerberusv1.Node{leads(node(2, "a")), node(2, "b")},
-			"0; all nodes are ready for 2: `cerberus cluster upgrade`",
-		},
-		"all ready for the next": {
-			0, 2,
-			[]*cerberusv1.Node{leads(node(2, "a")), node(1, "b")},
-			"0; all nodes are ready for 1: `cerberus cluster upgrade`",
-		},
-		"one behind": {
-			1, 2,
-			[]*cerberusv1.Node{leads(node(2, "a")), node(1, "b")},
-			"1; not ready for 2: 0x" + strings.Repeat("0", 40) + " (b:1) has program b, which knows level 1",
-		},
-		"one silent": {
-			1, 2,
-			[]*cerberusv1.Node{leads(node(2, "a")), silent},
-			"1; not ready for 2: 0x" + strings.Repeat("0", 40) + " (c:1) is silent",
-		},
-		"an old leader": {
-			0, 1,
-			[]*cerberusv1.Node{node(0, ""), leads(node(0, ""))},
-			"0; not ready for 1: 0x" + strings.Repeat("0", 40) +
-				" (:1) leads with a program that is too old",
-		},
-	} {
-		l := newLevels(&cerberusv1.GetStatusResponse{Level: c.level, LevelKnown: c.known}, c.nodes)
-		if got := l.text(); got != c.want {
-			t.Errorf("%s: %s", name, got)
-		}
-		if blocked := l.blocked() != nil; blocked != strings.Contains(c.want, "not ready") {
-			t.Errorf("%s: blocked: %t", name, blocked)
-		}
-	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/language/record"
 	"github.com/cerberus-host/cerberus/cmd/internal/modules"
@@ -55,18 +56,18 @@ the sums are the total of the signed contributions, and prints the report again.
 
 // verifyFlags are the flags of "verify".
 type verifyFlags struct {
-	*Env
+	*cli.Env
 
 	with, author        string
 	explain             bool
 	voters, checkpoints []string
 	certificate         certificateFlags
-	verifiers           []Verifier
+	verifiers           []cli.Verifier
 }
 
 // newVerify returns "cerberus verify". It knows attestations, certificates, chats and screenings, and
 // passes any other file to the first of the verifiers that accepts it.
-func newVerify(env *Env, verifiers ...Verifier) *cobra.Command {
+func newVerify(env *cli.Env, verifiers ...cli.Verifier) *cobra.Command {
 	f := &verifyFlags{Env: env, certificate: certificateFlags{Env: env}, verifiers: verifiers}
 	c := &cobra.Command{
 		Use:   "verify (FILE | DIR)",
@@ -88,7 +89,7 @@ func newVerify(env *Env, verifiers ...Verifier) *cobra.Command {
 		"for a receipt, a file from \"cerberus network checkpoint\"; can be repeated")
 	c.Flags().StringVar(&f.author, "author", "", "for a certificate or directory, the required author")
 	f.certificate.add(c)
-	env.addDevelopment(c)
+	env.AddDevelopment(c)
 	return c
 }
 
@@ -111,7 +112,7 @@ func (f *verifyFlags) run(c *cobra.Command, args []string) error {
 			"LIST --record`")
 	}
 
-	evidence := Evidence{Name: args[0], Data: data, Voters: f.voters, Checkpoints: f.checkpoints}
+	evidence := cli.Evidence{Name: args[0], Data: data, Voters: f.voters, Checkpoints: f.checkpoints}
 	for _, verifier := range f.verifiers {
 		if verifier.Accepts(evidence) {
 			return verifier.Verify(f.Env, evidence)
@@ -141,25 +142,25 @@ func (f *verifyFlags) run(c *cobra.Command, args []string) error {
 }
 
 func verifyBundle(
-	ctx context.Context, env *Env, pack *client.Pack, sources []client.Source, explain bool,
+	ctx context.Context, env *cli.Env, pack *client.Pack, sources []client.Source, explain bool,
 ) (err error) {
-	conn, err := env.open(ctx)
+	conn, err := env.Open(ctx)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, conn.close(ctx)) }()
+	defer func() { err = errors.Join(err, conn.Shutdown(ctx)) }()
 	v, err := conn.Verify(ctx, pack, sources...)
 	if err != nil {
 		return err
 	}
-	conn.progress.done()
+	conn.Progress.Done()
 	if env.JSON {
-		return env.printJSON(v)
+		return env.PrintJSON(v)
 	}
 	return printVerification(env, v, explain)
 }
 
-func printVerification(env *Env, v *client.Verification, explain bool) error {
+func printVerification(env *cli.Env, v *client.Verification, explain bool) error {
 	whose := "not a task of yours: that somebody asked for it is not proven"
 	if v.Own {
 		whose = "as you asked for it"
@@ -168,7 +169,7 @@ func printVerification(env *Env, v *client.Verification, explain bool) error {
 	if !v.KeySet.IsZero() {
 		keySet = v.KeySet.String()
 	}
-	err := env.printf("attestation: %s\n  task      %s, %s\n  client    %s\n  node      %s\n"+
+	err := env.Printf("attestation: %s\n  task      %s, %s\n  client    %s\n  node      %s\n"+
 		"  Brain     %s (%s)\n  arguments %s\n  Plan      %s\n  key set   %s\n",
 		v.Attestation, v.Task, whose, v.Client, v.Node, display.Plain(v.Brain), v.Module,
 		argumentsText(v.Arguments), v.Plan, keySet)
@@ -176,29 +177,29 @@ func printVerification(env *Env, v *client.Verification, explain bool) error {
 		return err
 	}
 	for _, in := range v.Inputs {
-		if err := env.printf("  input     %s %s\n", display.Plain(in.Name), in.Digest); err != nil {
+		if err := env.Printf("  input     %s %s\n", display.Plain(in.Name), in.Digest); err != nil {
 			return err
 		}
 	}
 	for _, out := range v.Outputs {
-		if err := env.printf("  output    %s %s\n", display.Plain(out.Name), out.Digest); err != nil {
+		if err := env.Printf("  output    %s %s\n", display.Plain(out.Name), out.Digest); err != nil {
 			return err
 		}
 	}
 	n := v.Counters
-	err = env.printf("  cost      %.1f FHE steps: %d key switches, %d products, %d rescales\n",
+	err = env.Printf("  cost      %.1f FHE steps: %d key switches, %d products, %d rescales\n",
 		float64(n.Work)/squeeze.StepWork, n.Relinearisations+n.Rotations+n.HoistedRotations,
 		n.CiphertextProducts+n.PlaintextProducts, n.Rescales)
 	if err != nil {
 		return err
 	}
-	err = env.printf("  precision %d bits proven, %d if the node was honest\n  verified in %.1f ms\n",
+	err = env.Printf("  precision %d bits proven, %d if the node was honest\n  verified in %.1f ms\n",
 		v.Attestation.ProvenBits, v.Attestation.HonestBits, v.Attestation.VerifyMS)
 	if err != nil || !explain {
 		return err
 	}
 	for _, line := range v.Explain {
-		if err := env.printf("  %s\n", line); err != nil {
+		if err := env.Printf("  %s\n", line); err != nil {
 			return err
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/seal/audit"
 	"github.com/cerberus-host/cerberus/cmd/internal/seal/auditfiles"
@@ -18,20 +19,20 @@ import (
 
 // certificateFlags are the flags of "verify" for a certificate.
 type certificateFlags struct {
-	*Env
+	*cli.Env
 
 	rows, scores string
 	requester    abi.Address
-	reading      rowFlags
+	reading      cli.RowFlags
 }
 
 func (f *certificateFlags) add(c *cobra.Command) {
 	c.Flags().StringVar(&f.rows, "rows", "", "for a certificate, the challenged table or its excerpt")
 	c.Flags().StringVar(&f.scores, "scores", "",
 		"for a certificate, the recorded scores of those rows")
-	c.Flags().Var(authorFlag{&f.requester}, "requester",
+	c.Flags().Var(cli.AuthorFlag{Address: &f.requester}, "requester",
 		"for a certificate, its requester (default: you)")
-	f.reading.addReading(c)
+	f.reading.AddReading(c)
 }
 
 // given reports whether the user expects a certificate. No other kind of file may pass for one.
@@ -50,32 +51,32 @@ func (f *certificateFlags) run(c *cobra.Command, args []string, author string) e
 		return usage.Errorf("%s is a request; the vendor answers it with `cerberus seal prove`", display.Plain(args[0]))
 	case f.rows == "" || f.scores == "":
 		return usage.Errorf("a certificate is compared with your records: name them with --rows and --scores")
-	case author != "" && (authorFlag{&want}).Set(author) != nil:
+	case author != "" && (cli.AuthorFlag{Address: &want}).Set(author) != nil:
 		return usage.Errorf("--author %.80q is not an address", author)
 	}
-	return f.WithStore(func(ctx context.Context, conn *Conn, _ []string) error {
+	return f.WithStore(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 		v, err := f.judge(ctx, conn, data, want)
-		if conn.progress.done(); err != nil {
+		if conn.Progress.Done(); err != nil {
 			return err
 		}
 		if v.Outdated {
-			fmt.Fprintln(f.err, "warning: this certificate is not for your last sample of this model")
+			fmt.Fprintln(f.Err, "warning: this certificate is not for your last sample of this model")
 		}
 		if f.JSON {
 			for _, warning := range v.Warnings() {
-				fmt.Fprintln(f.err, "warning:", warning)
+				fmt.Fprintln(f.Err, "warning:", warning)
 			}
-			return cmp.Or(f.printJSON(v), v.Err())
+			return cmp.Or(f.PrintJSON(v), v.Err())
 		}
 		for _, line := range v.Lines() {
-			err = cmp.Or(err, f.printf("%s\n", display.Plain(line)))
+			err = cmp.Or(err, f.Printf("%s\n", display.Plain(line)))
 		}
 		return cmp.Or(err, v.Err())
 	})(c, args)
 }
 
 func (f *certificateFlags) judge(
-	ctx context.Context, conn *Conn, data []byte, author abi.Address,
+	ctx context.Context, conn *cli.Conn, data []byte, author abi.Address,
 ) (*audit.Verdict, error) {
 	files, err := auditfiles.Open(ctx, f.rows, f.scores)
 	defer files.Close()
@@ -92,9 +93,9 @@ func (f *certificateFlags) judge(
 	if err != nil {
 		return nil, err
 	}
-	conn.progress.step("read the table")
+	conn.Progress.Step("read the table")
 	table, err := files.Table(ctx, cert.Model, f.reading.RowOptions)
-	conn.progress.done()
+	conn.Progress.Done()
 	if err != nil {
 		return nil, err
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/fhe/native/kernel"
 	source "github.com/cerberus-host/cerberus/internal/version"
 )
@@ -32,7 +33,7 @@ func buildCommit() string {
 	return cmp.Or(commit, revision, "unknown")
 }
 
-func newVersion(env *Env) *cobra.Command {
+func newVersion(env *cli.Env) *cobra.Command {
 	return &cobra.Command{
 		Use: "version", Short: "Show the version", Args: cobra.NoArgs,
 		Example: "  cerberus version",
@@ -40,7 +41,7 @@ func newVersion(env *Env) *cobra.Command {
 			path, err := kernel.Detect()
 			if err != nil {
 				path = "unknown"
-				fmt.Fprintln(env.err, "warning:", err)
+				fmt.Fprintln(env.Err, "warning:", err)
 			}
 			v := map[string]string{
 				"version": version, "commit": buildCommit(), "abi": abi.Version, "go": runtime.Version(),
@@ -56,9 +57,9 @@ func newVersion(env *Env) *cobra.Command {
 				}
 			}
 			if env.JSON {
-				return env.printJSON(v)
+				return env.PrintJSON(v)
 			}
-			return env.printf("cerberus %s (%s), %s, %s, %s kernels, commit %s\n",
+			return env.Printf("cerberus %s (%s), %s, %s, %s kernels, commit %s\n",
 				version, abi.Version, v["go"], v["platform"], path, v["commit"])
 		},
 	}

@@ -1,0 +1,161 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/table/input"
+	"github.com/cerberus-host/cerberus/cmd/internal/usage"
+)
+
+// RequestArguments takes a name and a request. More are mostly a question without quotes.
+func RequestArguments(c *cobra.Command, args []string) error {
+	if len(args) == 3 && c.Flags().Changed("csv") && len(args[2]) == 1 {
+		return fmt.Errorf("--csv takes its separator after an equals sign: --csv=%q", args[2])
+	}
+	if len(args) > 2 && !severalArguments(args[1:]) {
+		return OneRequest(args)
+	}
+	return cobra.MinimumNArgs(1)(c, args)
+}
+
+// OneRequest refuses more than one argument after the name.
+func OneRequest(args []string) error {
+	if len(args) > 2 {
+		return usage.Errorf("the request was split into %d arguments; put it in quotes", len(args)-1)
+	}
+	return nil
+}
+
+// severalArguments reports whether the arguments after a Brain's name are all files, or all
+// values, and so not a question that lacks its quotes.
+func severalArguments(args []string) bool { return Every(args, input.IsFile) || Every(args, IsValue) }
+
+func Every(args []string, is func(string) bool) bool {
+	return len(args) > 0 && !slices.ContainsFunc(args, func(arg string) bool { return !is(arg) })
+}
+
+// IsValue reports whether an argument has the form NAME=VALUE.
+func IsValue(arg string) bool {
+	name, _, ok := strings.Cut(arg, "=")
+	return ok && name != "" && !input.IsFile(arg) && !strings.ContainsAny(name, "{[\"\n")
+}
+
+// AddRegions adds the flag of the commands that ask.
+func (env *Env) AddRegions(c *cobra.Command, regions *[]string) {
+	c.Flags().StringSliceVar(regions, "region", nil,
+		"keep the task and its data in these declared regions")
+	// It fails for a flag that is not there or has a completion already.
+	_ = c.RegisterFlagCompletionFunc("region", env.completeRegions)
+}
+
+// AddGuestTime adds the flag of the commands that ask.
+func AddGuestTime(c *cobra.Command, t *time.Duration) {
+	c.Flags().DurationVar(t, "guest-time", 0, "set the time and gas budget of encode and decode")
+}
+
+// AddNoLongBlocks adds the flag of the commands that ask sealed Brains about tables.
+func AddNoLongBlocks(c *cobra.Command, off *bool) {
+	c.Flags().BoolVar(off, "no-long-blocks", false, "ask sealed trees only in slower, short blocks")
+}
+
+// AddLimitKeyUse adds the flag of the commands that ask sealed Brains.
+func AddLimitKeyUse(c *cobra.Command, on *bool) {
+	c.Flags().BoolVar(on, "limit-key-use", false, "decrypt at most 4,096 sealed scores with each key")
+}
+
+// AttestFlag is the flag of the commands that ask.
+type AttestFlag struct {
+	Word string
+}
+
+// Add adds the flag with its value where it is not given; hint tells what an empty one means.
+func (f *AttestFlag) Add(c *cobra.Command, value, hint string) {
+	c.Flags().StringVar(&f.Word, "attest", value,
+		"how to check: wait, later, rerun or none"+hint)
+	words := []cobra.Completion{
+		string(client.AttestWait), string(client.AttestLater), string(client.AttestRerun),
+		string(client.AttestNone),
+	}
+	// It fails for a flag that is not there or has a completion already.
+	_ = c.RegisterFlagCompletionFunc("attest",
+		cobra.FixedCompletions(words, cobra.ShellCompDirectiveNoFileComp))
+}
+
+func (f *AttestFlag) Mode() (client.AttestMode, error) {
+	if f.Word == "" {
+		return client.AttestDefault, nil
+	}
+	return client.ParseAttestMode(f.Word)
+}
+
+// AddGarbled adds the flag of the commands that ask sealed Brains.
+func AddGarbled(c *cobra.Command, mode *client.GarbledMode) {
+	c.Flags().Var(garbledFlag{mode}, "garbled", "use garbled rows: auto (default), always or never")
+
+	modes := []cobra.Completion{
+		string(client.GarbledAuto), string(client.GarbledAlways), string(client.GarbledNever),
+	}
+	// It fails only for a flag that is absent or has a completion already.
+	_ = c.RegisterFlagCompletionFunc("garbled",
+		cobra.FixedCompletions(modes, cobra.ShellCompDirectiveNoFileComp))
+}
+
+// garbledFlag is the value of --garbled.
+type garbledFlag struct{ mode *client.GarbledMode }
+
+// Set implements pflag.Value. It refuses an empty value, so that an unset shell variable cannot
+// turn always into auto.
+func (f garbledFlag) Set(text string) error {
+	mode := client.GarbledMode(text)
+	if mode == "" || mode.Check() != nil {
+		return errors.New("must be auto, always or never")
+	}
+
+	*f.mode = mode
+	return nil
+}
+
+// String implements pflag.Value.
+func (f garbledFlag) String() string { return string(*f.mode) }
+
+// Type implements pflag.Value.
+func (garbledFlag) Type() string { return "WHEN" }
+
+// AddOutsource adds the flag by which a client lets strangers work on its questions.
+func AddOutsource(c *cobra.Command, outsource *bool) {
+	c.Flags().BoolVar(outsource, "outsource", false,
+		"let strangers' machines compute priced questions, still encrypted")
+}
+
+// PaymentFlags are the flags of the commands that ask.
+type PaymentFlags struct{ most, payer string }
+
+func (f *PaymentFlags) Add(c *cobra.Command) {
+	c.Flags().StringVar(&f.most, "max-price", "",
+		"price limit per question (default: allowance, or prompt)")
+	c.Flags().StringVar(&f.payer, "payer", "",
+		"account that pays, if it gave you an allowance")
+}
+
+// Payment reads the flags before anything is asked.
+func (f *PaymentFlags) Payment() (p client.Payment, err error) {
+	if f.most != "" {
+		if p.MaxPrice, err = ParseAmount(f.most); err != nil {
+			return p, fmt.Errorf("--max-price: %w", err)
+		}
+	}
+	if f.payer != "" {
+		if p.Payer, err = abi.ParseAddress(f.payer); err != nil {
+			return p, usage.Errorf("--payer: %w", err)
+		}
+	}
+	return p, nil
+}
