@@ -11,6 +11,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
 	"github.com/cerberus-host/cerberus/cmd/internal/bert/oneround"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli/models"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/language/convert"
 	"github.com/cerberus-host/cerberus/cmd/internal/language/hub"
@@ -75,7 +76,7 @@ func importOneRound(env *cli.Env, c *cobra.Command, source string, o importer.Op
 	}
 	p := cli.NewProgress(env)
 	defer p.Done()
-	dir, origin, err := findLanguageModel(c.Context(), env, source, oneRoundBytesMax, p)
+	dir, origin, err := models.Find(c.Context(), env, source, oneRoundBytesMax, p)
 	if errors.Is(err, hub.ErrTooLarge) {
 		return usage.Errorf("%v, or %s", err, oneround.Alternative)
 	}
@@ -85,7 +86,7 @@ func importOneRound(env *cli.Env, c *cobra.Command, source string, o importer.Op
 	base, _ := c.Flags().GetString("base")
 	var from convert.Options
 	if base != "" {
-		if base, from, err = findLanguageModel(c.Context(), env, base, oneRoundBytesMax, p); err != nil {
+		if base, from, err = models.Find(c.Context(), env, base, oneRoundBytesMax, p); err != nil {
 			return fmt.Errorf("--base: %w", err)
 		}
 	}
@@ -104,7 +105,7 @@ func importOneRound(env *cli.Env, c *cobra.Command, source string, o importer.Op
 	})
 	p.Done()
 	if err != nil {
-		return importError(err)
+		return models.ImportError(err)
 	}
 	if env.JSON {
 		return env.PrintJSON(report)

@@ -12,6 +12,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli/models"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/table/input"
@@ -20,7 +21,7 @@ import (
 
 // askBuilt asks a language Brain in a file.
 func askBuilt(env *cli.Env, c *cobra.Command, file string, r input.Source, f *askFlags) (err error) {
-	conn, brain, err := openLanguageBrain(c.Context(), env, file, f.OpenOptions, f.local)
+	conn, brain, err := models.Open(c.Context(), env, file, f.OpenOptions, f.local)
 	if err != nil {
 		return err
 	}
@@ -48,7 +49,7 @@ func askLanguage(
 		return usage.Errorf("the text is empty")
 	}
 	opts := client.LanguageOptions{Local: f.local}
-	if err := noticeCost(env, conn, brain, opts); err != nil {
+	if err := models.NoticeCost(env, conn, brain, opts); err != nil {
 		return err
 	}
 	result, err := conn.Gateway.AskLanguage(ctx, brain, opts, r.Bytes)

@@ -11,6 +11,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli/models"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/frontend/openai"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
@@ -145,7 +146,7 @@ func chat(env *cli.Env, c *cobra.Command, args []string, f *chatFlags) (err erro
 	debug.SetGCPercent(chatGCPercent)
 	ctx, held := c.Context(), new(heldOutput)
 	defer func() { err = errors.Join(held.release(), err) }() // after the connections are closed
-	conn, brain, err := openLanguageBrain(ctx, env, args[0], f.open, f.language.Local)
+	conn, brain, err := models.Open(ctx, env, args[0], f.open, f.language.Local)
 	if err != nil {
 		return err
 	}
@@ -153,7 +154,7 @@ func chat(env *cli.Env, c *cobra.Command, args []string, f *chatFlags) (err erro
 	if brain.Manifest().Task != abi.TaskChat {
 		return usage.Errorf("Brain %s does not chat; use `cerberus ask %[1]s`", display.Plain(brain.Name()))
 	}
-	if err := noticeCost(env, conn, brain, f.language); err != nil {
+	if err := models.NoticeCost(env, conn, brain, f.language); err != nil {
 		return err
 	}
 	slot, source := conn.Gateway.ChatSlot(), conn.Gateway.ChatSource(brain, f.language, nil)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli/models"
 	"github.com/cerberus-host/cerberus/cmd/internal/language/convert"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/plugins"
@@ -59,13 +60,13 @@ func readModel(ctx context.Context, env *cli.Env, source string) (plugins.Brain,
 	}
 	p := cli.NewProgress(env)
 	defer p.Done()
-	dir, o, err := findLanguageModel(ctx, env, source, 0, p)
+	dir, o, err := models.Find(ctx, env, source, 0, p)
 	if err != nil {
 		return plugins.Brain{}, err
 	}
 	module, err := convert.Cached(ctx, filepath.Join(home, "cache", "imported"), dir, o)
 	if err != nil {
-		return plugins.Brain{}, importError(err)
+		return plugins.Brain{}, models.ImportError(err)
 	}
 	return plugins.ReadBrain(module)
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli/models"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/language/convert"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
@@ -21,7 +22,7 @@ import (
 // so that a template can neither hang nor crash the import.
 func newRenderTemplate(env *cli.Env) *cobra.Command {
 	return &cobra.Command{
-		Use: renderTemplate, Hidden: true, Args: cobra.NoArgs,
+		Use: models.RenderTemplate, Hidden: true, Args: cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error { return convert.RenderChild(env.In, env.Out) },
 	}
 }
@@ -30,7 +31,7 @@ func newRenderTemplate(env *cli.Env) *cobra.Command {
 // hub rather than an ONNX file.
 func isLanguageModel(source string) bool {
 	if info, err := os.Stat(source); err == nil {
-		return info.IsDir() || isModelFile(source)
+		return info.IsDir() || models.IsModelFile(source)
 	}
 	return strings.Contains(source, "/") && !strings.EqualFold(filepath.Ext(source), ".onnx")
 }
@@ -69,7 +70,7 @@ func importLanguageModel(env *cli.Env, c *cobra.Command, source, name, out strin
 	}
 	p := cli.NewProgress(env)
 	defer p.Done()
-	dir, o, err := findLanguageModel(c.Context(), env, source, 0, p)
+	dir, o, err := models.Find(c.Context(), env, source, 0, p)
 	if err != nil {
 		return err
 	}
@@ -77,7 +78,7 @@ func importLanguageModel(env *cli.Env, c *cobra.Command, source, name, out strin
 	b, err := convert.Import(c.Context(), dir, o)
 	p.Done()
 	if err != nil {
-		return importError(err)
+		return models.ImportError(err)
 	}
 	if !env.JSON {
 		return env.Printf("%s", importSummary(b, o))

@@ -1,4 +1,4 @@
-package main
+package models
 
 import (
 	"cmp"
@@ -17,17 +17,17 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
 
-// renderTemplate is the name of the hidden command that runs a model's chat template.
-const renderTemplate = "render-template"
+// RenderTemplate is the name of the hidden command that runs a model's chat template.
+const RenderTemplate = "render-template"
 
-// isModelFile reports whether a file stands for the language model in its directory.
-func isModelFile(name string) bool {
+// IsModelFile reports whether a file stands for the language model in its directory.
+func IsModelFile(name string) bool {
 	return filepath.Base(name) == convert.ConfigFile || filepath.Ext(name) == ".safetensors"
 }
 
-// findLanguageModel returns the directory of a model and the options to import it. A source that is
+// Find returns the directory of a model and the options to import it. A source that is
 // not a local path is downloaded into the cache under --home; bytesMax is that of [hub.Options].
-func findLanguageModel(
+func Find(
 	ctx context.Context, env *cli.Env, source string, bytesMax int64, p *cli.Progress,
 ) (dir string, o convert.Options, err error) {
 	if err := convert.RefuseGGUF(source); err != nil {
@@ -37,14 +37,14 @@ func findLanguageModel(
 	if err != nil {
 		return "", o, fmt.Errorf("find this program: %w", err)
 	}
-	o.Renderer, o.Notice = []string{self, renderTemplate}, importNotice(env, p)
+	o.Renderer, o.Notice = []string{self, RenderTemplate}, importNotice(env, p)
 	o.Progress = func(done, total int64) {
 		p.Event(client.Event{Phase: "quantise", Done: done, Total: total})
 	}
 	switch info, err := os.Stat(source); {
 	case err == nil && info.IsDir():
 		return source, o, nil
-	case err == nil && isModelFile(source):
+	case err == nil && IsModelFile(source):
 		return filepath.Dir(source), o, nil
 	case err == nil:
 		return "", o, usage.Errorf("%s is a file: name the model's directory, which has %s", source,
@@ -97,8 +97,8 @@ func importNotice(env *cli.Env, p *cli.Progress) func(string) {
 	}
 }
 
-// importError makes the refusal of a model a usage error.
-func importError(err error) error {
+// ImportError makes the refusal of a model a usage error.
+func ImportError(err error) error {
 	if errors.Is(err, convert.ErrModel) {
 		return usage.Wrap(err)
 	}

@@ -1,4 +1,4 @@
-package main
+package models
 
 import (
 	"context"
@@ -16,8 +16,8 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
 )
 
-// openLanguageBrain opens a Brain of the cluster, or a built one if ref names a module file.
-func openLanguageBrain(
+// Open opens a Brain of the cluster, or a built one if ref names a module file.
+func Open(
 	ctx context.Context, env *cli.Env, ref string, opts client.OpenOptions, local bool,
 ) (conn *cli.Conn, brain *client.Brain, err error) {
 	base, isFile := strings.CutSuffix(ref, ".wasm")
@@ -41,7 +41,7 @@ func openLanguageBrain(
 	}
 	if isFile {
 		if err = env.SetGateway(conn, opts); err == nil {
-			brain, err = OpenBuilt(ctx, conn, base)
+			brain, err = openBuilt(ctx, conn, base)
 		}
 	} else {
 		brain, err = env.OpenBrain(ctx, conn, ref, opts)
@@ -55,7 +55,7 @@ func openLanguageBrain(
 	return conn, brain, nil
 }
 
-func OpenBuilt(ctx context.Context, conn *cli.Conn, base string) (*client.Brain, error) {
+func openBuilt(ctx context.Context, conn *cli.Conn, base string) (*client.Brain, error) {
 	module, err := userfile.Read(base+".wasm", abi.ModuleBytesMax)
 	if err != nil {
 		return nil, err
@@ -84,8 +84,8 @@ func OpenBuilt(ctx context.Context, conn *cli.Conn, base string) (*client.Brain,
 // localAdviceBytes is the memory up to which a model is small enough to recommend --local.
 const localAdviceBytes = 4 << 30
 
-// noticeCost states the traffic and the downloads of a language Brain.
-func noticeCost(env *cli.Env, conn *cli.Conn, brain *client.Brain, opts client.LanguageOptions) error {
+// NoticeCost states the traffic and the downloads of a language Brain.
+func NoticeCost(env *cli.Env, conn *cli.Conn, brain *client.Brain, opts client.LanguageOptions) error {
 	cost, err := brain.LanguageCost()
 	if err != nil {
 		return err
