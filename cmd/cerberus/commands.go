@@ -4,6 +4,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
+	"github.com/cerberus-host/cerberus/cmd/internal/command/bench"
 )
 
 // The titles under which the help lists the commands.
@@ -73,7 +74,7 @@ func commands() []command {
 		{parent: "tasks", build: newTaskResult},
 
 		// These are hidden. The last three are child processes, which only the program starts.
-		{build: newBench},
+		{build: bench.New},
 		{build: newPipe},
 		{build: newList},
 		{build: cli.NewSandboxCompile},

@@ -1,4 +1,4 @@
-package main
+package bench
 
 import (
 	"errors"
@@ -22,7 +22,7 @@ are printed but not recorded.
 
 docs/benchmarks lists the requirements and options of each area.`
 
-func newBench(env *cli.Env) *cobra.Command {
+func New(env *cli.Env) *cobra.Command {
 	var o bench.Options
 	var models []string
 	c := &cobra.Command{
