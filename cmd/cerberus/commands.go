@@ -5,6 +5,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/command/bench"
+	"github.com/cerberus-host/cerberus/cmd/internal/command/pool"
 )
 
 // The titles under which the help lists the commands.
@@ -53,9 +54,9 @@ func commands() []command {
 		{group: integrate, build: newServe},
 		{group: integrate, build: newMCP},
 
-		{group: mine, build: newMine},
-		{group: mine, build: newValidate},
-		{group: mine, build: newPool},
+		{group: mine, build: pool.NewMine},
+		{group: mine, build: pool.NewValidate},
+		{group: mine, build: pool.New},
 
 		{group: operation, build: newNode},
 		{group: operation, build: newStatus},
@@ -70,7 +71,7 @@ func commands() []command {
 		{build: newVersion},
 
 		// These belong to another package than their parent.
-		{parent: "brain", group: "Deploy:", build: newBrainMembers},
+		{parent: "brain", group: "Deploy:", build: pool.NewBrainMembers},
 		{parent: "tasks", build: newTaskResult},
 
 		// These are hidden. The last three are child processes, which only the program starts.

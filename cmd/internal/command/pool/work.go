@@ -1,4 +1,4 @@
-package main
+package pool
 
 import (
 	"cmp"
@@ -51,11 +51,11 @@ type workerFlags struct {
 	role, pool, brain, bond, setupDir string
 }
 
-func newMine(env *cli.Env) *cobra.Command {
+func NewMine(env *cli.Env) *cobra.Command {
 	return newWorker(env, "mine", "Run and prove a cluster's tasks on this machine", roleMiner)
 }
 
-func newValidate(env *cli.Env) *cobra.Command {
+func NewValidate(env *cli.Env) *cobra.Command {
 	return newWorker(env, "validate", "Check a cluster's results on this machine", roleValidator)
 }
 

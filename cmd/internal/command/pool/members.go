@@ -1,4 +1,4 @@
-package main
+package pool
 
 import (
 	"cmp"
@@ -23,7 +23,7 @@ Without flags, the command lists the members and their pools.`
 // memberFlags are the flags of `brain members`.
 type memberFlags struct{ anyone, listed, add, remove []string }
 
-func newBrainMembers(env *cli.Env) *cobra.Command {
+func NewBrainMembers(env *cli.Env) *cobra.Command {
 	var f memberFlags
 	c := &cobra.Command{
 		Use: "members N", Short: "Show or choose a Brain's miners and validators",

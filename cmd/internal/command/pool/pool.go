@@ -1,4 +1,4 @@
-package main
+package pool
 
 import (
 	"context"
@@ -32,7 +32,7 @@ POOL is the pool's key file or its address.`
 // The roles of a pool.
 const roleMiner, roleValidator = "miner", "validator"
 
-func newPool(env *cli.Env) *cobra.Command {
+func New(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "pool", Short: "Manage the pools of workers", Long: poolLong,
 		Example: "  cerberus pool add lab.key --roles miner,validator\n  cerberus pool list",
