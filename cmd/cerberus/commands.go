@@ -5,6 +5,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/command/bench"
+	"github.com/cerberus-host/cerberus/cmd/internal/command/library"
 	"github.com/cerberus-host/cerberus/cmd/internal/command/pool"
 )
 
@@ -40,7 +41,7 @@ func commands() []command {
 		{group: publish, build: newBrain},
 		{group: publish, build: newEval},
 		{group: publish, build: newExam},
-		{group: publish, build: newLibrary},
+		{group: publish, build: library.New},
 		{group: publish, build: newSeal},
 		{group: publish, build: newStudy},
 

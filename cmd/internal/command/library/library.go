@@ -1,4 +1,4 @@
-package main
+package library
 
 import (
 	"github.com/spf13/cobra"
@@ -10,7 +10,7 @@ const libraryLong = `A library is a collection of texts that clients search with
 question or the results to the nodes. Build one, publish it, and search it with
 "cerberus ask NAME QUESTION". For details, see docs/other-uses/search.md.`
 
-func newLibrary(env *cli.Env) *cobra.Command {
+func New(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "library",
 		Short: "Build and publish text collections for private search",
