@@ -5,6 +5,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/command/bench"
+	"github.com/cerberus-host/cerberus/cmd/internal/command/chat"
 	"github.com/cerberus-host/cerberus/cmd/internal/command/library"
 	"github.com/cerberus-host/cerberus/cmd/internal/command/pool"
 )
@@ -34,7 +35,7 @@ func commands() []command {
 	return []command{
 		{group: getStarted, build: newDev},
 		{group: getStarted, build: newAsk},
-		{group: getStarted, build: newChat},
+		{group: getStarted, build: chat.New},
 		{group: getStarted, build: newWeb},
 		{group: getStarted, build: newBrains},
 

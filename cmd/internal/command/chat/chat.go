@@ -1,4 +1,4 @@
-package main
+package chat
 
 import (
 	"errors"
@@ -50,7 +50,7 @@ type chatFlags struct {
 	confirm  bytesize.Value
 }
 
-func newChat(env *cli.Env) *cobra.Command {
+func New(env *cli.Env) *cobra.Command {
 	f := &chatFlags{confirm: 8 << 30}
 	c := &cobra.Command{
 		Use:         "chat BRAIN[@sha256:DIGEST] [PROMPT | @FILE | -]",
