@@ -8,6 +8,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/command/chat"
 	"github.com/cerberus-host/cerberus/cmd/internal/command/library"
 	"github.com/cerberus-host/cerberus/cmd/internal/command/pool"
+	"github.com/cerberus-host/cerberus/cmd/internal/command/study"
 )
 
 // The titles under which the help lists the commands.
@@ -44,7 +45,7 @@ func commands() []command {
 		{group: publish, build: newExam},
 		{group: publish, build: library.New},
 		{group: publish, build: newSeal},
-		{group: publish, build: newStudy},
+		{group: publish, build: study.New},
 
 		{group: checkAndPay, build: newTasks},
 		{group: checkAndPay, build: verify},
@@ -89,5 +90,5 @@ func commands() []command {
 // verify returns "cerberus verify", which tries the other packages' kinds of files in this order.
 func verify(env *cli.Env) *cobra.Command {
 	return newVerify(env,
-		CheckpointVerifier(), ReceiptVerifier(), ResultVerifier(), PlacementVerifier())
+		CheckpointVerifier(), ReceiptVerifier(), study.ResultVerifier(), PlacementVerifier())
 }

@@ -1,4 +1,4 @@
-package main
+package study
 
 import (
 	"github.com/spf13/cobra"
@@ -13,7 +13,7 @@ members of a list. For details, see docs/other-uses/studies.md.
 
 Studies are experimental: no outside cryptographer has reviewed them.`
 
-func newStudy(env *cli.Env) *cobra.Command {
+func New(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "study",
 		Short: "Learn from many owners' data without seeing it (experimental)",
