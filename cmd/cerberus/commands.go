@@ -8,6 +8,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/command/chat"
 	"github.com/cerberus-host/cerberus/cmd/internal/command/library"
 	"github.com/cerberus-host/cerberus/cmd/internal/command/pool"
+	"github.com/cerberus-host/cerberus/cmd/internal/command/serve"
 	"github.com/cerberus-host/cerberus/cmd/internal/command/study"
 )
 
@@ -37,7 +38,7 @@ func commands() []command {
 		{group: getStarted, build: newDev},
 		{group: getStarted, build: newAsk},
 		{group: getStarted, build: chat.New},
-		{group: getStarted, build: newWeb},
+		{group: getStarted, build: serve.NewWeb},
 		{group: getStarted, build: newBrains},
 
 		{group: publish, build: newBrain},
@@ -54,8 +55,8 @@ func commands() []command {
 		{group: checkAndPay, build: newKeys},
 		{group: checkAndPay, build: newAccount},
 
-		{group: integrate, build: newServe},
-		{group: integrate, build: newMCP},
+		{group: integrate, build: serve.New},
+		{group: integrate, build: serve.NewMCP},
 
 		{group: mine, build: pool.NewMine},
 		{group: mine, build: pool.NewValidate},
@@ -79,7 +80,7 @@ func commands() []command {
 
 		// These are hidden. The last three are child processes, which only the program starts.
 		{build: bench.New},
-		{build: newPipe},
+		{build: serve.NewPipe},
 		{build: newList},
 		{build: cli.NewSandboxCompile},
 		{build: newRenderTemplate},

@@ -1,4 +1,4 @@
-package main
+package serve
 
 import (
 	"bytes"
@@ -52,7 +52,7 @@ type scoreFlags struct {
 	config                     score.Config
 }
 
-func newServe(env *cli.Env) *cobra.Command {
+func New(env *cli.Env) *cobra.Command {
 	f := new(scoreFlags)
 	c := &cobra.Command{
 		Use: "serve NAME...", Short: "Score rows for programs over HTTP, gRPC and MLflow's protocol",

@@ -1,4 +1,4 @@
-package main
+package serve
 
 import (
 	"context"
@@ -36,7 +36,7 @@ const mcpExample = `  cerberus --home ~/agent role whoami    # create the agent'
   cerberus account allow 0x9a…41 --monthly 20 --max-price 0.05
   cerberus --home ~/agent mcp --budget 2 --library handbook`
 
-func newMCP(env *cli.Env) *cobra.Command {
+func NewMCP(env *cli.Env) *cobra.Command {
 	flags := cli.GatewayFlags{AllowanceOnly: true}
 	o := mcp.Options{Version: env.Version, Now: time.Now}
 	c := &cobra.Command{

@@ -1,4 +1,4 @@
-package main
+package serve
 
 import (
 	"context"
@@ -34,7 +34,7 @@ const webIdle = 30 * time.Minute
 // webMemory is above what a question needs: from there on garbage is collected sooner.
 const webMemory = 112 << 20
 
-func newWeb(env *cli.Env) *cobra.Command {
+func NewWeb(env *cli.Env) *cobra.Command {
 	o := webui.Options{Now: time.Now}
 	var answer cli.WriterFlags // who writes answers from the passages of libraries
 	var stay bool

@@ -1,4 +1,4 @@
-package main
+package serve
 
 import (
 	"context"
@@ -26,7 +26,7 @@ does, and spends at most --budget. The Python and Node packages use it.
 It cancels open calls and exits when its input or its parent process ends. For
 the protocol, see docs/internals/pipe.md.`
 
-func newPipe(env *cli.Env) *cobra.Command {
+func NewPipe(env *cli.Env) *cobra.Command {
 	f := new(cli.GatewayFlags)
 	c := &cobra.Command{
 		Use:    "pipe",
