@@ -7,6 +7,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/command/bench"
 	"github.com/cerberus-host/cerberus/cmd/internal/command/chat"
 	"github.com/cerberus-host/cerberus/cmd/internal/command/library"
+	"github.com/cerberus-host/cerberus/cmd/internal/command/operate"
 	"github.com/cerberus-host/cerberus/cmd/internal/command/pool"
 	"github.com/cerberus-host/cerberus/cmd/internal/command/serve"
 	"github.com/cerberus-host/cerberus/cmd/internal/command/study"
@@ -63,14 +64,14 @@ func commands() []command {
 		{group: mine, build: pool.New},
 
 		{group: operation, build: newNode},
-		{group: operation, build: newStatus},
-		{group: operation, build: newDoctor},
-		{group: operation, build: newCluster},
-		{group: operation, build: newRole},
+		{group: operation, build: operate.NewStatus},
+		{group: operation, build: operate.NewDoctor},
+		{group: operation, build: operate.NewCluster},
+		{group: operation, build: operate.NewRole},
 		{group: operation, build: newNetwork},
-		{group: operation, build: newBackup},
+		{group: operation, build: operate.NewBackup},
 		{group: operation, build: newCeremony},
-		{group: operation, build: newDebug},
+		{group: operation, build: operate.NewDebug},
 
 		{build: newVersion},
 

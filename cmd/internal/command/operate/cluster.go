@@ -1,4 +1,4 @@
-package main
+package operate
 
 import (
 	"context"
@@ -42,7 +42,7 @@ requires the admin role. With --founding the token is created offline and shared
 by all founding nodes of a new cluster. It becomes invalid once that cluster
 exists.`
 
-func newCluster(env *cli.Env) *cobra.Command {
+func NewCluster(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "cluster", Short: "Manage a cluster's nodes, limits and upgrades",
 		Example: "  cerberus cluster nodes\n" +

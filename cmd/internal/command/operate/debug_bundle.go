@@ -1,4 +1,4 @@
-package main
+package operate
 
 import (
 	"archive/zip"
@@ -92,7 +92,7 @@ func collectBundle(ctx context.Context, env *cli.Env) *supportBundle {
 	var findings bytes.Buffer
 	silent := *env
 	silent.Out, silent.Err, silent.JSON, silent.Quiet = &findings, io.Discard, true, true
-	doctor := newDoctor(&silent)
+	doctor := NewDoctor(&silent)
 	doctor.SetArgs([]string{"--no-question"}) // a bundle runs no task
 	doctor.SilenceErrors, doctor.SilenceUsage = true, true
 	// A failed check is a finding. Only a lack of findings is an error of the bundle.

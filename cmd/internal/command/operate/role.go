@@ -1,4 +1,4 @@
-package main
+package operate
 
 import (
 	"context"
@@ -14,7 +14,7 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-func newRole(env *cli.Env) *cobra.Command {
+func NewRole(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "role", Short: "List, grant and revoke roles, or show your address",
 		Example: "  cerberus role whoami\n" +

@@ -1,4 +1,4 @@
-package main
+package operate
 
 import (
 	"context"
@@ -67,7 +67,7 @@ type proofsView struct {
 	Failed   uint64 `json:"failed"`
 }
 
-func newStatus(env *cli.Env) *cobra.Command {
+func NewStatus(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "status",
 		Short:   "Show the node's status",

@@ -1,4 +1,4 @@
-package main
+package operate
 
 import (
 	"context"
@@ -21,7 +21,7 @@ memory. It requires the admin role, and works without a leader.
 
 If --node lists several nodes, the first one that answers is profiled.`
 
-func newDebug(env *cli.Env) *cobra.Command {
+func NewDebug(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "debug", Short: "Collect profiles and support bundles (admins)", Args: cobra.NoArgs,
 		Example: "  cerberus debug bundle support.zip",

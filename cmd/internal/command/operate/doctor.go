@@ -1,4 +1,4 @@
-package main
+package operate
 
 import (
 	"cmp"
@@ -34,7 +34,7 @@ const (
 	electionWait = 3 * time.Second
 )
 
-func newDoctor(env *cli.Env) *cobra.Command {
+func NewDoctor(env *cli.Env) *cobra.Command {
 	var noQuestion bool
 	var maxPrice string
 	c := &cobra.Command{

@@ -1,4 +1,4 @@
-package main
+package operate
 
 import (
 	"bytes"
@@ -52,7 +52,7 @@ In a cluster with units, priced questions, admin commands and changes to Brains
 and prices are then refused for up to ten minutes, and transfers for up to an
 hour, so that none is applied twice. Seals can be published at once.`
 
-func newBackup(env *cli.Env) *cobra.Command {
+func NewBackup(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "backup", Short: "Back up and restore the cluster state (admins)",
 		Example: "  cerberus backup save cluster.backup\n" +

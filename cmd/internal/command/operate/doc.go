@@ -1,0 +1,5 @@
+// Package operate has the commands with which an operator examines and changes a running cluster:
+// "status", "doctor", "cluster", "role", "backup" and "debug".
+//
+// It may use cli and the packages that own its subject, but no other command package.
+package operate
