@@ -9,6 +9,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/command/library"
 	"github.com/cerberus-host/cerberus/cmd/internal/command/operate"
 	"github.com/cerberus-host/cerberus/cmd/internal/command/pool"
+	"github.com/cerberus-host/cerberus/cmd/internal/command/proof"
 	"github.com/cerberus-host/cerberus/cmd/internal/command/serve"
 	"github.com/cerberus-host/cerberus/cmd/internal/command/study"
 )
@@ -52,7 +53,7 @@ func commands() []command {
 		{group: checkAndPay, build: newTasks},
 		{group: checkAndPay, build: verify},
 		{group: checkAndPay, build: newAttestation},
-		{group: checkAndPay, build: newSetup},
+		{group: checkAndPay, build: proof.NewSetup},
 		{group: checkAndPay, build: newKeys},
 		{group: checkAndPay, build: newAccount},
 
@@ -70,7 +71,7 @@ func commands() []command {
 		{group: operation, build: operate.NewRole},
 		{group: operation, build: newNetwork},
 		{group: operation, build: operate.NewBackup},
-		{group: operation, build: newCeremony},
+		{group: operation, build: proof.NewCeremony},
 		{group: operation, build: operate.NewDebug},
 
 		{build: newVersion},
@@ -91,6 +92,6 @@ func commands() []command {
 
 // verify returns "cerberus verify", which tries the other packages' kinds of files in this order.
 func verify(env *cli.Env) *cobra.Command {
-	return newVerify(env,
+	return proof.NewVerify(env,
 		CheckpointVerifier(), ReceiptVerifier(), study.ResultVerifier(), PlacementVerifier())
 }

@@ -1,4 +1,4 @@
-package main
+package proof
 
 import (
 	"cmp"
@@ -50,7 +50,7 @@ const setupShowLong = `Show prints the digest and kind of a verifying key, witho
 const setupTrustLong = `Trust pins a setup, given its verifying key in FILE or its digest. With a
 digest, the key is fetched from the first node, bundle or directory that has it.`
 
-func newSetup(env *cli.Env) *cobra.Command {
+func NewSetup(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "setup", Short: "Create proving setups, and choose which to trust", Long: setupLong,
 		Example: "  cerberus setup list\n" +

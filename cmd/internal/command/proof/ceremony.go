@@ -1,4 +1,4 @@
-package main
+package proof
 
 import (
 	"cmp"
@@ -56,7 +56,7 @@ Phase 1 is skipped with --from, which reuses that of an earlier ceremony, or wit
 // phaseDefault is the default length of a phase.
 const phaseDefault = "24h"
 
-func newCeremony(env *cli.Env) *cobra.Command {
+func NewCeremony(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "ceremony", Short: "Generate a proving setup in a multi-party ceremony",
 		Example: "  cerberus ceremony init ceremony --end1 20m --end2 20m\n" +

@@ -1,4 +1,4 @@
-package main
+package proof
 
 import (
 	"context"
@@ -65,9 +65,9 @@ type verifyFlags struct {
 	verifiers           []cli.Verifier
 }
 
-// newVerify returns "cerberus verify". It knows attestations, certificates, chats and screenings, and
+// NewVerify returns "cerberus verify". It knows attestations, certificates, chats and screenings, and
 // passes any other file to the first of the verifiers that accepts it.
-func newVerify(env *cli.Env, verifiers ...cli.Verifier) *cobra.Command {
+func NewVerify(env *cli.Env, verifiers ...cli.Verifier) *cobra.Command {
 	f := &verifyFlags{Env: env, certificate: certificateFlags{Env: env}, verifiers: verifiers}
 	c := &cobra.Command{
 		Use:   "verify (FILE | DIR)",

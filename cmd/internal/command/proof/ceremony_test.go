@@ -1,4 +1,4 @@
-package main
+package proof
 
 import (
 	"bytes"
@@ -88,7 +88,7 @@ func runCommand(t *testing.T, args []string, out io.Writer) int {
 	t.Helper()
 	root := &cobra.Command{Use: "cerberus"}
 	env := cli.NewEnv(root, cli.Streams{Out: out, Err: out}, "")
-	root.AddCommand(newCeremony(env), newSetup(env))
+	root.AddCommand(NewCeremony(env), NewSetup(env))
 	env.Prepare(root)
 
 	return cli.Run(t.Context(), root, args)
