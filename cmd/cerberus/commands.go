@@ -12,6 +12,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/command/proof"
 	"github.com/cerberus-host/cerberus/cmd/internal/command/serve"
 	"github.com/cerberus-host/cerberus/cmd/internal/command/study"
+	"github.com/cerberus-host/cerberus/cmd/internal/command/tasks"
 )
 
 // The titles under which the help lists the commands.
@@ -50,11 +51,11 @@ func commands() []command {
 		{group: publish, build: newSeal},
 		{group: publish, build: study.New},
 
-		{group: checkAndPay, build: newTasks},
+		{group: checkAndPay, build: tasks.New},
 		{group: checkAndPay, build: verify},
-		{group: checkAndPay, build: newAttestation},
+		{group: checkAndPay, build: tasks.NewAttestation},
 		{group: checkAndPay, build: proof.NewSetup},
-		{group: checkAndPay, build: newKeys},
+		{group: checkAndPay, build: tasks.NewKeys},
 		{group: checkAndPay, build: newAccount},
 
 		{group: integrate, build: serve.New},
@@ -93,5 +94,5 @@ func commands() []command {
 // verify returns "cerberus verify", which tries the other packages' kinds of files in this order.
 func verify(env *cli.Env) *cobra.Command {
 	return proof.NewVerify(env,
-		CheckpointVerifier(), ReceiptVerifier(), study.ResultVerifier(), PlacementVerifier())
+		CheckpointVerifier(), ReceiptVerifier(), study.ResultVerifier(), tasks.PlacementVerifier())
 }

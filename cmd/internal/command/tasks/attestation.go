@@ -1,4 +1,4 @@
-package main
+package tasks
 
 import (
 	"context"
@@ -19,7 +19,7 @@ The other data that verification needs is saved in your store under --home. With
 --full it is also included in the bundle, which can then be verified offline on
 any machine.`
 
-func newAttestation(env *cli.Env) *cobra.Command {
+func NewAttestation(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "attestation", Short: "Export the attestations of your tasks", Args: cobra.NoArgs,
 		Example: "  cerberus attestation export 3fa9c1d2 -o answer.bundle --full",

@@ -1,4 +1,4 @@
-package main
+package tasks
 
 import (
 	"context"
@@ -24,7 +24,7 @@ Nodes compute with evaluation keys, which are generated for the levels that a
 Brain uses and uploaded once. They are reused for every Brain that needs the
 same keys at no more levels.`
 
-func newKeys(env *cli.Env) *cobra.Command {
+func NewKeys(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "keys", Short: "Manage your secret keys", Long: keysLong,
 		Example: "  cerberus keys list\n" +

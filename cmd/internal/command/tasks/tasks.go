@@ -1,4 +1,4 @@
-package main
+package tasks
 
 import (
 	"context"
@@ -69,7 +69,7 @@ type blobRow struct {
 	Bytes  int64  `json:"bytes"`
 }
 
-func newTasks(env *cli.Env) *cobra.Command {
+func New(env *cli.Env) *cobra.Command {
 	var (
 		all   bool
 		limit int
