@@ -4,6 +4,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
+	"github.com/cerberus-host/cerberus/cmd/internal/command/account"
 	"github.com/cerberus-host/cerberus/cmd/internal/command/bench"
 	"github.com/cerberus-host/cerberus/cmd/internal/command/chat"
 	"github.com/cerberus-host/cerberus/cmd/internal/command/library"
@@ -56,7 +57,7 @@ func commands() []command {
 		{group: checkAndPay, build: tasks.NewAttestation},
 		{group: checkAndPay, build: proof.NewSetup},
 		{group: checkAndPay, build: tasks.NewKeys},
-		{group: checkAndPay, build: newAccount},
+		{group: checkAndPay, build: account.New},
 
 		{group: integrate, build: serve.New},
 		{group: integrate, build: serve.NewMCP},
@@ -70,7 +71,7 @@ func commands() []command {
 		{group: operation, build: operate.NewDoctor},
 		{group: operation, build: operate.NewCluster},
 		{group: operation, build: operate.NewRole},
-		{group: operation, build: newNetwork},
+		{group: operation, build: account.NewNetwork},
 		{group: operation, build: operate.NewBackup},
 		{group: operation, build: proof.NewCeremony},
 		{group: operation, build: operate.NewDebug},
@@ -94,5 +95,5 @@ func commands() []command {
 // verify returns "cerberus verify", which tries the other packages' kinds of files in this order.
 func verify(env *cli.Env) *cobra.Command {
 	return proof.NewVerify(env,
-		CheckpointVerifier(), ReceiptVerifier(), study.ResultVerifier(), tasks.PlacementVerifier())
+		account.CheckpointVerifier(), account.ReceiptVerifier(), study.ResultVerifier(), tasks.PlacementVerifier())
 }

@@ -1,4 +1,4 @@
-package main
+package account
 
 import (
 	"context"
@@ -23,7 +23,7 @@ and, if it had a price, the units that it cost. Use "cerberus account export"
 for a month's usage as CSV, and "cerberus account statement" for an account's
 income and spending. Months and days are in UTC.`
 
-func newAccount(env *cli.Env) *cobra.Command {
+func New(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "account [ADDRESS]", Short: "Show balances, send units and export usage",
 		Example: "  cerberus account\n" +

@@ -1,4 +1,4 @@
-package main
+package account
 
 import (
 	"context"
@@ -22,7 +22,7 @@ Units are the cluster's internal currency: clients pay them for questions, and
 those who answer earn them. A new cluster is free: it has no units and only
 records receipts. Use "cerberus network use" to change that.`
 
-func newNetwork(env *cli.Env) *cobra.Command {
+func NewNetwork(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "network", Short: "Show or change the cluster's payment rules and unit supply",
 		Example: "  cerberus network\n" +
