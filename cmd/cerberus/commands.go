@@ -11,6 +11,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/command/operate"
 	"github.com/cerberus-host/cerberus/cmd/internal/command/pool"
 	"github.com/cerberus-host/cerberus/cmd/internal/command/proof"
+	"github.com/cerberus-host/cerberus/cmd/internal/command/seal"
 	"github.com/cerberus-host/cerberus/cmd/internal/command/serve"
 	"github.com/cerberus-host/cerberus/cmd/internal/command/study"
 	"github.com/cerberus-host/cerberus/cmd/internal/command/tasks"
@@ -49,7 +50,7 @@ func commands() []command {
 		{group: publish, build: newEval},
 		{group: publish, build: newExam},
 		{group: publish, build: library.New},
-		{group: publish, build: newSeal},
+		{group: publish, build: seal.New},
 		{group: publish, build: study.New},
 
 		{group: checkAndPay, build: tasks.New},
@@ -85,7 +86,7 @@ func commands() []command {
 		// These are hidden. The last three are child processes, which only the program starts.
 		{build: bench.New},
 		{build: serve.NewPipe},
-		{build: newList},
+		{build: seal.NewList},
 		{build: cli.NewSandboxCompile},
 		{build: newRenderTemplate},
 		{build: newReadParquet},

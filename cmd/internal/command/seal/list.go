@@ -1,4 +1,4 @@
-package main
+package seal
 
 import (
 	"github.com/spf13/cobra"
@@ -6,8 +6,8 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 )
 
-// newList returns the hidden command that keeps "list build" working as "seal build".
-func newList(env *cli.Env) *cobra.Command {
+// NewList returns the hidden command that keeps "list build" working as "seal build".
+func NewList(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "list",
 		Hidden:  true,

@@ -1,4 +1,4 @@
-package main
+package seal
 
 import (
 	"cmp"
@@ -28,7 +28,7 @@ any scoring API, a buyer can train an imitation on enough scores.
 Seals are experimental: no outside cryptographer has reviewed them. For details,
 see docs/offer/seal.md.`
 
-func newSeal(env *cli.Env) *cobra.Command {
+func New(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "seal",
 		Short: "Publish lists and Brains that stay secret (experimental)",
