@@ -7,6 +7,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/command/account"
 	"github.com/cerberus-host/cerberus/cmd/internal/command/bench"
 	"github.com/cerberus-host/cerberus/cmd/internal/command/chat"
+	"github.com/cerberus-host/cerberus/cmd/internal/command/exam"
 	"github.com/cerberus-host/cerberus/cmd/internal/command/library"
 	"github.com/cerberus-host/cerberus/cmd/internal/command/operate"
 	"github.com/cerberus-host/cerberus/cmd/internal/command/pool"
@@ -47,8 +48,8 @@ func commands() []command {
 		{group: getStarted, build: newBrains},
 
 		{group: publish, build: newBrain},
-		{group: publish, build: newEval},
-		{group: publish, build: newExam},
+		{group: publish, build: exam.NewEval},
+		{group: publish, build: exam.New},
 		{group: publish, build: library.New},
 		{group: publish, build: seal.New},
 		{group: publish, build: study.New},

@@ -1,4 +1,4 @@
-package main
+package exam
 
 import (
 	"context"
@@ -28,7 +28,7 @@ Brain rejects are counted and skipped. With --original the answers are also
 compared with those of another model, such as the one that the Brain was
 imported from.`
 
-func newEval(env *cli.Env) *cobra.Command {
+func NewEval(env *cli.Env) *cobra.Command {
 	var (
 		opts   client.OpenOptions
 		data   string

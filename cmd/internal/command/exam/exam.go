@@ -1,4 +1,4 @@
-package main
+package exam
 
 import (
 	"cmp"
@@ -22,7 +22,7 @@ cluster keeps the scores and a salted digest of the file, but never the rows.
 The scores rest on the examiner's word. After "exam open", anyone who gets the
 file from the examiner can repeat them with "exam verify".`
 
-func newExam(env *cli.Env) *cobra.Command {
+func New(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "exam", Short: "Compare Brains on a hidden test set", Long: examLong,
 		Example: "  cerberus exam run reviews --data hidden.csv sentiment sentiment-large\n" +

@@ -1,0 +1,4 @@
+// Package exam has the commands that score Brains on rows with known answers: "eval" and "exam".
+//
+// It may use cli and the packages that own its subject, but no other command package.
+package exam
