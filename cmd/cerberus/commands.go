@@ -6,6 +6,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/command/account"
 	"github.com/cerberus-host/cerberus/cmd/internal/command/bench"
+	"github.com/cerberus-host/cerberus/cmd/internal/command/brain"
 	"github.com/cerberus-host/cerberus/cmd/internal/command/chat"
 	"github.com/cerberus-host/cerberus/cmd/internal/command/exam"
 	"github.com/cerberus-host/cerberus/cmd/internal/command/library"
@@ -45,9 +46,9 @@ func commands() []command {
 		{group: getStarted, build: newAsk},
 		{group: getStarted, build: chat.New},
 		{group: getStarted, build: serve.NewWeb},
-		{group: getStarted, build: newBrains},
+		{group: getStarted, build: brain.NewBrains},
 
-		{group: publish, build: newBrain},
+		{group: publish, build: brain.New},
 		{group: publish, build: exam.NewEval},
 		{group: publish, build: exam.New},
 		{group: publish, build: library.New},
@@ -89,7 +90,7 @@ func commands() []command {
 		{build: serve.NewPipe},
 		{build: seal.NewList},
 		{build: cli.NewSandboxCompile},
-		{build: newRenderTemplate},
+		{build: brain.NewRenderTemplate},
 		{build: newReadParquet},
 	}
 }

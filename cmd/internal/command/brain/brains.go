@@ -1,4 +1,4 @@
-package main
+package brain
 
 import (
 	"cmp"
@@ -20,7 +20,7 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-func newBrains(env *cli.Env) *cobra.Command {
+func NewBrains(env *cli.Env) *cobra.Command {
 	var words string
 	c := &cobra.Command{
 		Use:   "brains [BRAIN]",

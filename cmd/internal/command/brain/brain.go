@@ -1,4 +1,4 @@
-package main
+package brain
 
 import (
 	"context"
@@ -23,7 +23,7 @@ a template or import a trained model, build it, and register it under one of
 the cluster's Brain numbers. See docs/offer/write-a-brain.md and
 docs/offer/import.md.`
 
-func newBrain(env *cli.Env) *cobra.Command {
+func New(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "brain",
 		Short: "Create, build and manage Brains",

@@ -1,4 +1,4 @@
-package main
+package brain
 
 import (
 	"cmp"
@@ -18,9 +18,9 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
 
-// newRenderTemplate returns the command of the process in which an import renders a chat template,
+// NewRenderTemplate returns the command of the process in which an import renders a chat template,
 // so that a template can neither hang nor crash the import.
-func newRenderTemplate(env *cli.Env) *cobra.Command {
+func NewRenderTemplate(env *cli.Env) *cobra.Command {
 	return &cobra.Command{
 		Use: models.RenderTemplate, Hidden: true, Args: cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error { return convert.RenderChild(env.In, env.Out) },
