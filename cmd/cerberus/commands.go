@@ -5,6 +5,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/command/account"
+	"github.com/cerberus-host/cerberus/cmd/internal/command/ask"
 	"github.com/cerberus-host/cerberus/cmd/internal/command/bench"
 	"github.com/cerberus-host/cerberus/cmd/internal/command/brain"
 	"github.com/cerberus-host/cerberus/cmd/internal/command/chat"
@@ -43,7 +44,7 @@ type command struct {
 func commands() []command {
 	return []command{
 		{group: getStarted, build: newDev},
-		{group: getStarted, build: newAsk},
+		{group: getStarted, build: ask.New},
 		{group: getStarted, build: chat.New},
 		{group: getStarted, build: serve.NewWeb},
 		{group: getStarted, build: brain.NewBrains},
@@ -83,7 +84,7 @@ func commands() []command {
 
 		// These belong to another package than their parent.
 		{parent: "brain", group: "Deploy:", build: pool.NewBrainMembers},
-		{parent: "tasks", build: newTaskResult},
+		{parent: "tasks", build: ask.NewTaskResult},
 
 		// These are hidden. The last three are child processes, which only the program starts.
 		{build: bench.New},
@@ -91,7 +92,7 @@ func commands() []command {
 		{build: seal.NewList},
 		{build: cli.NewSandboxCompile},
 		{build: brain.NewRenderTemplate},
-		{build: newReadParquet},
+		{build: ask.NewReadParquet},
 	}
 }
 

@@ -1,4 +1,4 @@
-package main
+package ask
 
 import (
 	"cmp"
@@ -64,7 +64,7 @@ type askFlags struct {
 	controls []string
 }
 
-func newAsk(env *cli.Env) *cobra.Command {
+func New(env *cli.Env) *cobra.Command {
 	f := new(askFlags)
 	c := &cobra.Command{
 		Use:               "ask (BRAIN[@sha256:DIGEST] | LIBRARY | LIST) [REQUEST | NAME=VALUE… | @FILE… | -]",

@@ -1,4 +1,4 @@
-package main
+package ask
 
 import (
 	"github.com/cerberus-host/cerberus/client"

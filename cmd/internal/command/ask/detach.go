@@ -1,4 +1,4 @@
-package main
+package ask
 
 import (
 	"context"
@@ -33,7 +33,7 @@ func submit(ctx context.Context, env *cli.Env, conn *cli.Conn, brain *client.Bra
 		noticeLines(s.Notices), costLine(s.Cost, s.Task), s.Task)
 }
 
-func newTaskResult(env *cli.Env) *cobra.Command {
+func NewTaskResult(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "result TASK",
 		Short:   "Wait for the answer to a question asked with --detach",

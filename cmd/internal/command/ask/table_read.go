@@ -1,4 +1,4 @@
-package main
+package ask
 
 import (
 	"fmt"
@@ -12,9 +12,9 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/table/parquet"
 )
 
-// newReadParquet returns the command of the process that reads the Parquet file on its standard
+// NewReadParquet returns the command of the process that reads the Parquet file on its standard
 // input.
-func newReadParquet(env *cli.Env) *cobra.Command {
+func NewReadParquet(env *cli.Env) *cobra.Command {
 	return &cobra.Command{
 		Use: input.ParquetCommand, Hidden: true, DisableFlagParsing: true,
 		Run: func(_ *cobra.Command, args []string) {
