@@ -81,7 +81,7 @@ linters:
             - pkg: go.etcd.io/bbolt
               desc: only the log and the counts of a member are in bbolt
         programs:
-          files: ["!**/cmd/cerberus/**"]
+          files: ["!**/cmd/cerberus/**", "!**/cmd/internal/{cli,command}/**"]
           deny:
             - pkg: github.com/spf13/cobra
               desc: only programs have command lines
@@ -274,7 +274,7 @@ linters:
           - forbidigo
         text: golden files share
       # Programs print, exit and read the clock.
-      - path: ^(cmd/cerberus[a-z-]*|cmd/internal/bench|test|tools/[a-z]+|library/train|plugins/[a-z-]+/train)/
+      - path: ^(cmd/cerberus[a-z-]*|cmd/internal/(bench|cli|command)|test|tools/[a-z]+|library/train|plugins/[a-z-]+/train)/
         linters:
           - forbidigo
         text: (prints nothing|ends the process|clock as a parameter)

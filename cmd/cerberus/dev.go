@@ -69,7 +69,8 @@ func newDev(env *cli.Env) *cobra.Command {
 	c.Flags().BoolVar(&attached, "attached", false,
 		"report readiness in one line of JSON; stop with the parent process or standard input")
 	flags := addNodeFlags(c)
-	c.Flags().Lookup("setup-dir").Usage = "directory of the proving setup (default: a development setup)"
+	c.Flags().Lookup(
+		"setup-dir").Usage = "directory of the proving setup (default: a development setup)"
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		if attached {
 			defer attach(env, c)()
@@ -223,7 +224,8 @@ func devConfig(
 
 // announce tells that the node is ready: people in words, scripts in one JSON object.
 func announce(
-	env *cli.Env, c *cobra.Command, n *host.Node, dataDir string, list []devBrain, setup *opening.Setup,
+	env *cli.Env, c *cobra.Command, n *host.Node, dataDir string, list []devBrain,
+	setup *opening.Setup,
 	generated bool,
 ) error {
 	url := nodeURL(n)

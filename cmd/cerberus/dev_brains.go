@@ -39,8 +39,9 @@ func readBrains(dir string, mayBeEmpty bool) ([]plugins.Brain, error) {
 		if info, err := os.Stat(dir); mayBeEmpty && err == nil && info.IsDir() {
 			return nil, nil
 		}
-		return nil, usage.Errorf("%w: create one with `cerberus brain build`, or omit --brains to use the "+
-			"shipped Brains", err)
+		return nil,
+			usage.Errorf("%w: create one with `cerberus brain build`, or omit --brains to use the "+
+				"shipped Brains", err)
 	}
 	return list, err
 }

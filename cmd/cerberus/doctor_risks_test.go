@@ -102,7 +102,8 @@ func TestDoctorGrownCluster(t *testing.T) {
 		o.Config.Roles = []string{config.RoleMiner}
 		fillable(&full)(o)
 	})
-	p.sick(exitFailure, "copies: Brain mood has a blob with 1 of 2 copies, library recipes .* the setup")
+	p.sick(exitFailure,
+		"copies: Brain mood has a blob with 1 of 2 copies, library recipes .* the setup")
 	p.alerts("CerberusAtRisk")
 	full.Store(false)
 	p.healthy()

@@ -37,7 +37,8 @@ const (
 // name run main.
 func TestMain(m *testing.M) {
 	// An import or a table in this process has started it.
-	if len(os.Args) > 1 && (os.Args[1] == models.RenderTemplate || os.Args[1] == input.ParquetCommand) {
+	if len(os.Args) > 1 && (os.Args[1] == models.RenderTemplate ||
+		os.Args[1] == input.ParquetCommand) {
 		main()
 	}
 	// A question in this process compiles its Brain here. The copy that scripts run has a cache.

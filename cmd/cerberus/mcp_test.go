@@ -61,7 +61,9 @@ func TestMCP(t *testing.T) {
 		t.Helper()
 		var out, log strings.Builder
 		args = append(args, "--home", home, "--node", node.URL)
-		if run(t.Context(), args, cli.Streams{In: strings.NewReader(""), Out: &out, Err: &log}) != exitOK {
+		if run(t.Context(), args, cli.Streams{
+			In: strings.NewReader(""), Out: &out, Err: &log,
+		}) != exitOK {
 			t.Fatalf("%q: %s", args, &log)
 		}
 		return strings.TrimSpace(out.String())

@@ -195,7 +195,8 @@ func announceNode(env *cli.Env, n *host.Node, cfg config.Config) error {
 // tasks; others learn that it does when prepared is closed. Unless reloads is nil, the node reloads
 // its certificate for each signal on it, until it is closed.
 func startNode(
-	ctx context.Context, env *cli.Env, cfg config.Config, setup *opening.Setup, prepared <-chan struct{},
+	ctx context.Context, env *cli.Env, cfg config.Config, setup *opening.Setup,
+	prepared <-chan struct{},
 	reloads <-chan os.Signal,
 ) (*host.Node, error) {
 	log, err := telemetry.NewLogger(env.Err, cfg.LogFormat, cfg.LogLevel)

@@ -31,8 +31,9 @@ func vendorConfig(env *cli.Env, c *cobra.Command, flags *nodeFlags) (config.Conf
 
 	cfg, err := flags.load(c, map[string]string{"vendor_address": self.String()})
 	if err == nil && cfg.VendorAddress != self {
-		return cfg, usage.Errorf("--vendor-address is not this home's account, %s; pass the vendor's --home, "+
-			"or omit --vendor", self)
+		return cfg,
+			usage.Errorf("--vendor-address is not this home's account, %s; pass the vendor's --home, "+
+				"or omit --vendor", self)
 	}
 	return cfg, err
 }

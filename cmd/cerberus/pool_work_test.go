@@ -16,7 +16,6 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/home"
-
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/config"
 	"github.com/cerberus-host/cerberus/host/hosttest"

@@ -38,10 +38,12 @@ func Read(file string) (Book, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	text, err := ingest.Text(raw)
 	if err != nil {
 		return nil, usage.Errorf("%s: %w", file, err)
 	}
+
 	addressHeaders, labelHeaders := nameHeaders()
 	table, err := ingest.ReadTable(text, "address,name", func(s string) bool {
 		word := strings.ToLower(strings.TrimSpace(s))
@@ -51,15 +53,18 @@ func Read(file string) (Book, error) {
 	if err != nil {
 		return nil, usage.Errorf("%s: %w", file, err)
 	}
+
 	rows := table.Rows
 	// Without a line of names the first row is one like the others.
 	if slices.ContainsFunc(table.Columns, func(c ingest.Cell) bool { return isAddress(c.Text) }) {
 		rows = append([][]ingest.Cell{table.Columns}, rows...)
 	}
+
 	at, err := nameColumns(table.Columns, rows)
 	if err != nil {
 		return nil, usage.Errorf("%s: %w", file, err)
 	}
+
 	list := make(Book)
 	for _, row := range rows {
 		cell := row[min(at[0], len(row)-1)]
@@ -67,17 +72,21 @@ func Read(file string) (Book, error) {
 		if err != nil {
 			return nil, usage.Errorf("%s: %w", file, cell.Errorf("%s", err))
 		}
+
 		name := ""
 		if at[1] < len(row) {
 			// Spreadsheets and web pages leave other spaces between words than people type.
 			name = strings.Join(strings.Fields(row[at[1]].Text), " ")
 		}
 		if other := list[who.String()]; other != "" && other != name {
-			return nil, usage.Errorf("%s: %w", file, cell.Errorf("%s has two names, %.40q and %.40q; remove one",
-				who, other, name))
+			return nil, usage.Errorf("%s: %w", file,
+				cell.Errorf("%s has two names, %.40q and %.40q; remove one",
+					who, other, name))
 		}
+
 		list[who.String()] = name
 	}
+
 	return list, nil
 }
 
@@ -96,6 +105,7 @@ func nameColumns(columns []ingest.Cell, rows [][]ingest.Cell) (at [2]int, err er
 			return slices.Contains(words, strings.ToLower(strings.TrimSpace(c.Text)))
 		})
 	}
+
 	at = [2]int{find(addressHeaders), find(labelHeaders)}
 	if at[0] < 0 && len(rows) > 0 { // the addresses tell their column
 		at[0] = slices.IndexFunc(rows[0], func(c ingest.Cell) bool { return isAddress(c.Text) })
@@ -106,5 +116,6 @@ func nameColumns(columns []ingest.Cell, rows [][]ingest.Cell) (at [2]int, err er
 	if at[0] < 0 || at[1] < 0 || at[0] == at[1] {
 		return at, columns[0].Errorf("expected two columns, address and name")
 	}
+
 	return at, nil
 }

@@ -18,14 +18,17 @@ func Uncovered(n *cerberusv1.GetNetworkResponse, price string) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	bonds, err := QuantityOf(n.GetBooks().GetBonded()).Units()
 	if err != nil {
 		return "", err
 	}
+
 	times := typed.Amount(n.GetTerms().GetBondPrices())
 	if times == 0 || each <= bonds/times {
 		return "", nil
 	}
+
 	return fmt.Sprintf("no node takes a question for %s units: its bond has to be %d times that, and "+
 		"all bonds together are %s; who runs a node can put up more with `cerberus account bond`",
 		each, times, bonds), nil
@@ -38,14 +41,17 @@ func NodeBonds(ctx context.Context, c *client.Client) (*cerberusv1.GetNetworkRes
 	if err != nil || n.GetTerms().GetBondPrices() == 0 || n.GetBooks() == nil {
 		return n, err
 	}
+
 	bonds, err := QuantityOf(n.GetBooks().GetBonded()).Units()
 	pools, _ := c.Pools(ctx, 0, abi.Address{}) // a node of an earlier release has none
 	for _, p := range pools.GetPools() {
 		bond, _ := typed.ParseAmount(p.GetBond())
-		if bonds -= min(bonds, bond); p.GetBrain() == 0 && p.GetMiner() {
+		bonds -= min(bonds, bond)
+		if p.GetBrain() == 0 && p.GetMiner() {
 			n.Terms.BondPrices = 0
 		}
 	}
+
 	n.Books.Bonded = bonds.String()
 	return n, err
 }
@@ -64,6 +70,7 @@ func CheckBonds(n *cerberusv1.GetNetworkResponse, brains []*cerberusv1.Brain) er
 		if b.GetPrice() == "" || TakesVouchers(b) {
 			continue
 		}
+
 		why, err := Uncovered(n, b.GetPrice())
 		if err != nil {
 			return err

@@ -37,6 +37,7 @@ func (f *ActFlags) Signer() (abi.Address, error) {
 	case !f.Typed:
 		return abi.Address{}, nil
 	}
+
 	from, err := abi.ParseAddress(f.from)
 	if err != nil {
 		return from, usage.Wrap(err)
@@ -60,17 +61,21 @@ func (env *Env) Act(
 				if err != nil {
 					return err
 				}
+
 				text, err := d.JSON()
 				if err != nil {
 					return err
 				}
+
 				conn.Progress.Done()
 				return env.Printf("%s", text)
 			}
+
 			resp, err := conn.Act(ctx, what)
 			if err != nil {
 				return err
 			}
+
 			conn.Progress.Done()
 			switch {
 			case done == nil:
@@ -78,6 +83,7 @@ func (env *Env) Act(
 			case env.JSON:
 				return env.PrintAct(resp)
 			}
+
 			return done(conn, resp)
 		})(c, nil)
 	}

@@ -35,11 +35,13 @@ func (env *Env) advise(c *cobra.Command, args []string, err error) error {
 			err = fmt.Errorf("%w\nin all, with the interrupted work, up to %s units are charged", err, paid)
 		}
 	}
+
 	ctx := c.Context()
 	if errors.Is(err, client.ErrUnreachable) && !errors.Is(err, errNoNode) && !env.starting() &&
 		env.nothingListens(ctx) {
 		return fmt.Errorf("%w\nNo node runs there; %w", err, errNoNode)
 	}
+
 	refused, ok := errors.AsType[*client.RPCError](err)
 	if !ok || len(args) == 0 || !gateway.IsUnknownBrain(err) && refused.Reason != "unknown_library" {
 		return err
@@ -47,6 +49,7 @@ func (env *Env) advise(c *cobra.Command, args []string, err error) error {
 	if refused.Field == "name" {
 		refused.Field = "" // of the call, which the user did not write
 	}
+
 	name, _, _ := strings.Cut(args[0], "@")
 	brains, libraries := env.names(ctx)
 	names := brains
@@ -56,9 +59,11 @@ func (env *Env) advise(c *cobra.Command, args []string, err error) error {
 	case c.Name() == "ask":
 		names = append(names, libraries...)
 	case slices.Contains(libraries, name):
-		refused.Fix = fmt.Sprintf("It is a library: ask it with `cerberus ask %s QUESTION`", display.Plain(name))
+		refused.Fix = fmt.Sprintf("It is a library: ask it with `cerberus ask %s QUESTION`",
+			display.Plain(name))
 		return err
 	}
+
 	if near, ok := suggest.Near(name, names); ok && near != name {
 		refused.Fix = fmt.Sprintf("Did you mean %q?", display.Plain(near))
 	}
@@ -71,18 +76,22 @@ func (env *Env) names(ctx context.Context) (brains, libraries []string) {
 	const timeout = 10 * time.Second
 	ctx, stop := context.WithTimeout(ctx, timeout)
 	defer stop()
+
 	conn, err := env.Open(ctx)
 	if err != nil {
 		return nil, nil
 	}
 	defer func() { _ = conn.Shutdown(ctx) }()
+
 	registered, _ := conn.Brains(ctx)
 	for _, b := range registered {
 		brains = append(brains, b.GetName())
 	}
+
 	published, _ := conn.Libraries(ctx)
 	for _, l := range published {
 		libraries = append(libraries, l.GetName())
 	}
+
 	return brains, libraries
 }

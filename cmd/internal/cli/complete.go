@@ -32,10 +32,12 @@ func (env *Env) offer(
 	) {
 		ctx, stop := context.WithTimeout(c.Context(), completeWait)
 		defer stop()
+
 		conn, err := env.Open(ctx)
 		if err != nil {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
+
 		list, err := words(ctx, conn)
 		if errors.Join(err, conn.Shutdown(ctx)) != nil {
 			return nil, cobra.ShellCompDirectiveNoFileComp

@@ -48,6 +48,7 @@ func (conn *Conn) Shutdown(ctx context.Context) error {
 	if conn.closed {
 		return nil
 	}
+
 	conn.closed = true
 	conn.Close()
 	ctx = context.WithoutCancel(ctx)
@@ -68,10 +69,12 @@ const (
 // openStore returns the client's store, and the key of --identity or nil.
 func (env *Env) openStore() (store client.Store, key *client.IdentityKey, err error) {
 	if env.Identity != "" {
-		if key, err = home.ReadIdentity(env.Identity); err != nil {
+		key, err = home.ReadIdentity(env.Identity)
+		if err != nil {
 			return nil, nil, usage.Errorf("--identity: %w", err)
 		}
 	}
+
 	// Other commands save data that must not be lost, such as a seal's secret.
 	group, _, _ := strings.Cut(env.command, " ")
 	job := env.command == "seal show" ||
@@ -80,6 +83,7 @@ func (env *Env) openStore() (store client.Store, key *client.IdentityKey, err er
 		store, err = home.Open(env.Home)
 		return store, key, err
 	}
+
 	dir, err := env.HomeDir()
 	if err == nil {
 		store, err = client.NewDirStore(dir)
@@ -88,6 +92,7 @@ func (env *Env) openStore() (store client.Store, key *client.IdentityKey, err er
 		_, err = store.Read("identity.key") // A new identity would be lost.
 		store = home.Overlay(store)
 	}
+
 	if job && err != nil {
 		err = fmt.Errorf("%w; in a container, pass your key with --identity FILE", err)
 	}
@@ -100,6 +105,7 @@ func (env *Env) Open(ctx context.Context) (*Conn, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	config := runtime.Config{Compiler: CompilerCommand()}
 	if dir, ok := store.(*client.DirStore); ok {
 		config.CacheDir = home.CompiledDir(dir.Root())
@@ -109,13 +115,17 @@ func (env *Env) Open(ctx context.Context) (*Conn, error) {
 	if config.CacheDir == "" && !env.Quiet && env.command == "ask" {
 		_, _ = fmt.Fprintln(env.Err, MemoryNotice)
 	}
+
 	if env.Small {
-		config.CompiledBytesMax, config.PoolBytesMax = smallCompiledBytes, smallPoolBytes
+		config.CompiledBytesMax = smallCompiledBytes
+		config.PoolBytesMax = smallPoolBytes
 	}
+
 	sandbox, err := runtime.New(ctx, config)
 	if err != nil {
 		return nil, fmt.Errorf("open sandbox: %w", err)
 	}
+
 	p := NewProgress(env)
 	tracer, stopTracing := env.clientTracing(ctx)
 	c, err := client.New(client.Config{
@@ -127,6 +137,7 @@ func (env *Env) Open(ctx context.Context) (*Conn, error) {
 		stopTracing(ctx)
 		return nil, errors.Join(err, sandbox.Close(ctx))
 	}
+
 	return &Conn{
 		Client: c, Store: store, Key: key, Progress: p, Sandbox: sandbox, stopTracing: stopTracing,
 	}, nil
@@ -138,6 +149,7 @@ func (env *Env) OpenReady(ctx context.Context) (*Conn, error) {
 	if env.staleness != 0 && (env.staleness < time.Millisecond || env.staleness > staleMax) {
 		return nil, usage.Errorf("--max-staleness must be from 1ms to %s", staleMax)
 	}
+
 	conn, err := env.Open(ctx)
 	if err != nil {
 		return nil, err
@@ -155,6 +167,7 @@ func (env *Env) Await(ctx context.Context, conn *Conn) error {
 			return err
 		}
 	}
+
 	if env.Wait > 0 && env.staleness == 0 {
 		if err := env.waitReady(ctx, conn); err != nil {
 			return err
@@ -163,6 +176,7 @@ func (env *Env) Await(ctx context.Context, conn *Conn) error {
 	if !env.AcceptNew {
 		return nil
 	}
+
 	_, err := env.Connect(ctx, conn)
 	return err
 }

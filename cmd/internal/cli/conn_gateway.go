@@ -63,14 +63,20 @@ func (f *GatewayFlags) Options(env *Env) (o gateway.Options, err error) {
 		}
 		return nil
 	}
+
 	o.Open.AcceptNew = env.AcceptNew
-	if o.Open.Attest, err = f.attest.Mode(); err != nil {
+	o.Open.Attest, err = f.attest.Mode()
+	if err != nil {
 		return o, err
 	}
-	if o.Open.Payment, err = f.pay.Payment(); err != nil || f.Budget == "" {
+
+	o.Open.Payment, err = f.pay.Payment()
+	if err != nil || f.Budget == "" {
 		return o, err
 	}
-	if o.Budget, err = ParseAmount(f.Budget); err != nil {
+
+	o.Budget, err = ParseAmount(f.Budget)
+	if err != nil {
 		return o, fmt.Errorf("--budget: %w", err)
 	}
 	return o, nil
@@ -101,6 +107,7 @@ func (env *Env) OpenGatewayWith(
 	if err != nil {
 		return nil, err
 	}
+
 	gw, err := gateway.New(conn.Client, options)
 	if err != nil {
 		return nil, errors.Join(err, conn.Shutdown(ctx))

@@ -31,9 +31,11 @@ var errNoNode = errors.New("start one with `cerberus dev` in another terminal, o
 func (env *Env) waitReady(ctx context.Context, conn *Conn) error {
 	wait, stop := context.WithTimeout(ctx, env.Wait)
 	defer stop()
+
 	if env.Wait > startGrace {
 		grace, stop := context.WithTimeout(wait, startGrace)
 		defer stop()
+
 		conn.Progress.Pause(true)
 		err := conn.WaitReady(grace)
 		conn.Progress.Pause(false)
@@ -44,6 +46,7 @@ func (env *Env) waitReady(ctx context.Context, conn *Conn) error {
 			return err
 		}
 	}
+
 	return conn.WaitReady(wait)
 }
 
@@ -66,6 +69,7 @@ func (env *Env) noticeNoNode(ctx context.Context) error {
 	if env.Quiet {
 		return nil
 	}
+
 	_, err := fmt.Fprintf(env.Err, "no node runs at %s; %v (waiting up to %s, see --wait)\n", env.Node,
 		errNoNode, env.Wait)
 	if err != nil {
@@ -104,6 +108,7 @@ func (env *Env) nothingListens(ctx context.Context) bool {
 			return false
 		}
 	}
+
 	return len(addresses) > 0
 }
 

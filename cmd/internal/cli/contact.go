@@ -29,8 +29,10 @@ func (env *Env) Contact(ctx context.Context, address string) (_ NodeContact, err
 		return NodeContact{}, err
 	}
 	defer func() { err = errors.Join(err, conn.Shutdown(ctx)) }()
+
 	bounded, stop := context.WithTimeout(ctx, StatusTimeout)
 	defer stop()
+
 	s, err := conn.Connect(bounded, env.AcceptNew)
 	if err != nil && bounded.Err() != nil && ctx.Err() == nil {
 		err = fmt.Errorf("%w: %s has not answered for %s: the node is frozen or cut off",

@@ -45,7 +45,8 @@ type AuthorFlag struct{ Address *abi.Address }
 
 // Set implements pflag.Value.
 func (f AuthorFlag) Set(text string) (err error) {
-	if *f.Address, err = abi.ParseAddress(text); err == nil && f.Address.IsZero() {
+	*f.Address, err = abi.ParseAddress(text)
+	if err == nil && f.Address.IsZero() {
 		// In the client's options, zero means that no author was named.
 		return errors.New("the zero address signs nothing; the author's `cerberus role whoami` " +
 			"prints the address")
@@ -91,7 +92,8 @@ func (f decimalFlag) Set(text string) error {
 // CheckSheet refuses a separator that spreadsheets do not know.
 func CheckSheet(flag, separator string) error {
 	if !slices.Contains([]string{"", ",", ";", "\t"}, separator) {
-		return usage.Errorf("--%s must be a comma, a semicolon (--%s=';') or a tab (--%s=$'\\t'), not %.20q",
+		return usage.Errorf(
+			"--%s must be a comma, a semicolon (--%s=';') or a tab (--%s=$'\\t'), not %.20q",
 			flag, flag, flag, separator)
 	}
 	return nil
@@ -118,7 +120,8 @@ func ParseTypedAmount(text string) (typed.Amount, error) {
 func ParseBrainNumber(text string) (abi.BrainID, error) {
 	n, err := strconv.Atoi(text)
 	if err != nil {
-		return 0, usage.Errorf("invalid Brain number %.20q; `cerberus brain list` shows the numbers", text)
+		return 0, usage.Errorf("invalid Brain number %.20q; `cerberus brain list` shows the numbers",
+			text)
 	}
 	return BrainNumber(n)
 }

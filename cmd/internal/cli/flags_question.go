@@ -36,7 +36,9 @@ func OneRequest(args []string) error {
 
 // severalArguments reports whether the arguments after a Brain's name are all files, or all
 // values, and so not a question that lacks its quotes.
-func severalArguments(args []string) bool { return Every(args, input.IsFile) || Every(args, IsValue) }
+func severalArguments(args []string) bool {
+	return Every(args, input.IsFile) || Every(args, IsValue)
+}
 
 func Every(args []string, is func(string) bool) bool {
 	return len(args) > 0 && !slices.ContainsFunc(args, func(arg string) bool { return !is(arg) })
@@ -148,12 +150,14 @@ func (f *PaymentFlags) Add(c *cobra.Command) {
 // Payment reads the flags before anything is asked.
 func (f *PaymentFlags) Payment() (p client.Payment, err error) {
 	if f.most != "" {
-		if p.MaxPrice, err = ParseAmount(f.most); err != nil {
+		p.MaxPrice, err = ParseAmount(f.most)
+		if err != nil {
 			return p, fmt.Errorf("--max-price: %w", err)
 		}
 	}
 	if f.payer != "" {
-		if p.Payer, err = abi.ParseAddress(f.payer); err != nil {
+		p.Payer, err = abi.ParseAddress(f.payer)
+		if err != nil {
 			return p, usage.Errorf("--payer: %w", err)
 		}
 	}

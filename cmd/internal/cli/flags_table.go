@@ -66,6 +66,7 @@ func (f ColumnsFlag) Set(text string) error {
 	if *f.Columns == nil {
 		*f.Columns = make(map[string]string)
 	}
+
 	(*f.Columns)[field] = column
 	return nil
 }

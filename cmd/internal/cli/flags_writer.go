@@ -31,7 +31,8 @@ func (f *WriterFlags) Add(c *cobra.Command) {
 // Writer returns the writer of answers, or nil without --answer-with. A name is that of a program
 // if there is one, and otherwise that of a chat Brain.
 func (f *WriterFlags) Writer(ctx context.Context, env *Env) (rag.Writer, error) {
-	f.Key, f.Errors = os.Getenv(rag.KeyEnv), env.Err
+	f.Key = os.Getenv(rag.KeyEnv)
+	f.Errors = env.Err
 	w, err := rag.New(f.Options)
 	if errors.Is(err, exec.ErrNotFound) && abi.ValidName(f.With) && env.isChatBrain(ctx, f.With) {
 		return &rag.Brain{Name: f.With}, nil
@@ -39,6 +40,7 @@ func (f *WriterFlags) Writer(ctx context.Context, env *Env) (rag.Writer, error) 
 	if err != nil {
 		return nil, usage.Wrap(err)
 	}
+
 	return w, nil
 }
 

@@ -66,17 +66,20 @@ func Help(c *cobra.Command, groups []FlagGroup, brief bool) string {
 	if c.HasExample() {
 		fmt.Fprintf(&b, "\nExamples:\n%s\n", c.Example)
 	}
+
 	fmt.Fprintf(&b, "\nUsage:\n  %s\n", c.UseLine())
 	if c.HasAvailableSubCommands() {
 		fmt.Fprintf(&b, "  %s [command]\n", c.CommandPath())
 		writeCommands(&b, c)
 	}
+
 	names, lines := flagLines(c.LocalFlags().FlagUsages())
 	usual, groups := arrangeFlags(names, strings.Fields(c.Annotations[usualAnnotation]), groups)
 	writeFlags(&b, FlagGroup{"Flags", usual}, lines)
 	if c.Long != "" {
 		writeLong(&b, c.Long, brief && !c.HasAvailableSubCommands())
 	}
+
 	var more []string
 	for _, g := range groups {
 		if brief && len(names) > briefFlags {
@@ -85,6 +88,7 @@ func Help(c *cobra.Command, groups []FlagGroup, brief bool) string {
 			writeFlags(&b, g, lines)
 		}
 	}
+
 	if len(more) > 0 {
 		fmt.Fprintf(&b, "\nMore Flags (--help --verbose describes them):\n%s", wrapFlags(more))
 	}
@@ -145,11 +149,13 @@ func arrangeFlags(names, usual []string, groups []FlagGroup) ([]string, []FlagGr
 		}
 		return taken
 	}
+
 	usual = take(usual)
 	var arranged []FlagGroup
 	for _, g := range groups {
 		arranged = append(arranged, FlagGroup{g.Title, take(g.Names)})
 	}
+
 	connection := FlagGroup{"Connection Flags", take([]string{"wait", "accept-new", "max-staleness"})}
 	if len(usual) == 0 {
 		return left, append(arranged, connection)
@@ -162,10 +168,12 @@ func writeFlags(b *strings.Builder, g FlagGroup, lines map[string]flagLine) {
 	if len(g.Names) == 0 {
 		return
 	}
+
 	width := 0
 	for _, name := range g.Names {
 		width = max(width, len(lines[name].flag))
 	}
+
 	fmt.Fprintf(b, "\n%s:\n", g.Title)
 	for _, name := range g.Names {
 		fmt.Fprintf(b, "%-*s   %s\n", width, lines[name].flag, lines[name].usage)
@@ -174,13 +182,16 @@ func writeFlags(b *strings.Builder, g FlagGroup, lines map[string]flagLine) {
 
 // wrapFlags returns the names of flags on indented lines.
 func wrapFlags(names []string) string {
-	text, line := "", " "
+	text := ""
+	line := " "
 	for _, name := range names {
 		if len(line)+len(" --")+len(name) > helpColumns {
-			text, line = text+line+"\n", " "
+			text = text + line + "\n"
+			line = " "
 		}
 		line += " --" + name
 	}
+
 	return text + line + "\n"
 }
 
@@ -207,9 +218,11 @@ func refuseUnknown(c *cobra.Command) {
 	for _, sub := range c.Commands() {
 		refuseUnknown(sub)
 	}
+
 	if c.Runnable() {
 		return
 	}
+
 	c.Args = cobra.ArbitraryArgs
 	c.SuggestionsMinimumDistance = 2 // letters between what was typed and what is suggested
 	c.RunE = func(c *cobra.Command, args []string) error {

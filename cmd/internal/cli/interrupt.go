@@ -16,11 +16,14 @@ func SecondInterrupt(ctx context.Context, notify func()) (context.Context, conte
 		case <-work.Done():
 		case <-ctx.Done():
 		}
+
 		if work.Err() != nil { // ctx may have ended too, after the work
 			return
 		}
+
 		again, release := signal.NotifyContext(work, os.Interrupt, syscall.SIGTERM)
 		defer release()
+
 		notify()
 		<-again.Done()
 		stop()

@@ -16,6 +16,7 @@ func watchParent() func(context.Context) bool {
 	return func(ctx context.Context) bool {
 		tick := time.NewTicker(parentInterval)
 		defer tick.Stop()
+
 		for os.Getppid() == parent {
 			select {
 			case <-tick.C:
@@ -23,6 +24,7 @@ func watchParent() func(context.Context) bool {
 				return false
 			}
 		}
+
 		return true
 	}
 }

@@ -15,12 +15,14 @@ func watchParent() func(context.Context) bool {
 			return false
 		}
 		defer func() { _ = syscall.CloseHandle(parent) }()
+
 		for ctx.Err() == nil {
 			event, err := syscall.WaitForSingleObject(parent, uint32(parentInterval.Milliseconds()))
 			if event != syscall.WAIT_TIMEOUT {
 				return err == nil
 			}
 		}
+
 		return false
 	}
 }

@@ -49,10 +49,12 @@ func (env *Env) review(conn *Conn, e gateway.Estimate) error {
 	if !unlimited && line == "" && len(e.Warnings) == 0 {
 		return nil
 	}
+
 	conn.Progress.Done()
 	if err := env.NoticeLine(line); err != nil {
 		return err
 	}
+
 	env.printWarnings(e)
 	switch {
 	case unlimited:
@@ -60,6 +62,7 @@ func (env *Env) review(conn *Conn, e gateway.Estimate) error {
 	case e.Covered == e.Questions || e.Covered == 0 || !IsTerminal(env.In) || !IsTerminal(env.Err):
 		return nil
 	}
+
 	yes, err := env.askYes(fmt.Sprintf("Ask the first %d", e.Covered))
 	if err == nil && !yes {
 		err = fmt.Errorf("%w: you declined, so nothing was sent; the author of %s can raise your quota "+
@@ -90,6 +93,7 @@ func estimateLine(e gateway.Estimate) string {
 			parts[0] += fmt.Sprintf(", of which %d are controls", e.Controls)
 		}
 	}
+
 	if text := display.Quota(e.Quota); text != "" {
 		parts = append(parts, "quota: "+text)
 	}
@@ -98,19 +102,22 @@ func estimateLine(e gateway.Estimate) string {
 
 // askToPay asks a person at the terminal about the price.
 func (env *Env) askToPay(p gateway.Priced, questions int) error {
-	costs := fmt.Sprintf("a question to %s costs %s units", display.Plain(p.Name), display.Plain(p.Price))
+	costs := fmt.Sprintf("a question to %s costs %s units", display.Plain(p.Name),
+		display.Plain(p.Price))
 	if p.Brain != nil && p.Brain.Manifest().IsLanguage() {
 		costs = fmt.Sprintf("each block of %d tokens of %s costs %s units", gateway.BlockTokens,
 			display.Plain(p.Name), display.Plain(p.Price))
 	} else if questions > 1 {
 		costs += fmt.Sprintf(", and %d questions cost %s", questions, p.Cost(questions))
 	}
+
 	refuse := func(why string) error {
 		return fmt.Errorf("%w: %w: %s; %s", client.ErrRefused, client.ErrPrice, costs, why)
 	}
 	if !IsTerminal(env.In) {
 		return refuse("to accept, rerun with --max-price " + display.Plain(p.Price))
 	}
+
 	yes, err := env.askYes(costs + ". Pay")
 	if err == nil && !yes {
 		err = refuse("you declined, so nothing was sent at that price")
@@ -123,14 +130,17 @@ func (env *Env) noticeBonds(ctx context.Context, conn *Conn, price string) error
 	if env.Quiet {
 		return nil
 	}
+
 	n, err := billing.NodeBonds(ctx, conn.Client)
 	if err != nil {
 		return err
 	}
+
 	why, err := billing.Uncovered(n, price)
 	if err != nil || why == "" {
 		return err
 	}
+
 	conn.Progress.Done()
 	if _, err := fmt.Fprintf(env.Err, "the question will wait: %s\n", why); err != nil {
 		return fmt.Errorf("write notice: %w", err)

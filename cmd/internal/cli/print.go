@@ -81,6 +81,7 @@ func (env *Env) NoticeTable(table *client.Rows) error {
 	for _, warning := range table.Warnings {
 		lines = append(lines, "warning: "+warning)
 	}
+
 	if table.Encoding != "" {
 		lines = append(lines, EncodingLine("the table", table.Encoding))
 	}
@@ -91,10 +92,12 @@ func (env *Env) NoticeTable(table *client.Rows) error {
 	if table.Hidden > 0 {
 		lines = append(lines, fmt.Sprintf("rows that the sheet hides are included: %d", table.Hidden))
 	}
+
 	if table.Fractions != nil {
 		lines = append(lines, "percentages are read as fractions, 12.5% as 0.125, in: "+
 			strings.Join(table.Fractions, ", "))
 	}
+
 	unnamed := func(name string) bool { return name == "" }
 	if named := slices.DeleteFunc(slices.Clone(table.Ignored), unnamed); len(named) > 0 {
 		lines = append(lines, "columns that stay on this machine: "+strings.Join(named, ", "))
@@ -103,11 +106,13 @@ func (env *Env) NoticeTable(table *client.Rows) error {
 		lines = append(lines, "fields without a column: "+ingest.List(table.Unassigned)+
 			"; assign one with --column FIELD=COLUMN, or every row is answered without them")
 	}
+
 	for _, line := range lines {
 		if err := env.NoticeLine(line); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 

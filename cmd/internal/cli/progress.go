@@ -74,12 +74,15 @@ func (p *Progress) Event(e client.Event) {
 		fmt.Fprintln(p.warnings, "warning:", display.Plain(w.Text))
 		return
 	}
+
 	paused := p.paused.Load()
 	if !paused {
 		p.Show(e)
 	}
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	if p.waits != nil && (paused || p.Out == nil && p.Log == nil) {
 		p.waits(e)
 	}
@@ -88,6 +91,7 @@ func (p *Progress) Event(e client.Event) {
 func (p *Progress) Show(e client.Event) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	// The events of a task's whole upload alternate with those of its parts.
 	part := e.Phase == phases.UploadKeys || strings.HasPrefix(e.Phase, phases.UploadInputPrefix)
 	if p.Out == nil && p.Log == nil || part && p.phase == "upload" {
@@ -96,6 +100,7 @@ func (p *Progress) Show(e client.Event) {
 	if p.table.busy && p.Out != nil && !strings.HasPrefix(e.Phase, "wait") {
 		e = client.Event{}
 	}
+
 	now := clock.System()
 	text := p.prefix + e.Phase
 	if e.Detail != "" {
@@ -105,6 +110,7 @@ func (p *Progress) Show(e client.Event) {
 		text += fmt.Sprintf(" %s %d %%", bar(e.Done, e.Total), 100*e.Done/e.Total)
 		text += p.remaining(e, now)
 	}
+
 	switch {
 	case p.Out != nil:
 		fmt.Fprintf(p.Out, "\r\x1b[K%s", text)
@@ -113,6 +119,7 @@ func (p *Progress) Show(e client.Event) {
 		fmt.Fprintln(p.Log, text)
 		p.logged = now
 	}
+
 	p.phase = e.Phase
 }
 
@@ -131,16 +138,20 @@ func (p *Progress) remaining(e client.Event, now time.Time) string {
 	if p.rates == nil {
 		p.rates = make(map[string]rate)
 	}
+
 	r := p.rates[e.Phase]
 	if r.last == 0 || e.Done < r.last { // a resumed upload jumps from 0
-		r.start, r.first = now, e.Done
+		r.start = now
+		r.first = e.Done
 	}
+
 	r.last = e.Done
 	p.rates[e.Phase] = r
 	elapsed := now.Sub(r.start)
 	if elapsed < 2*time.Second || e.Done == r.first || e.Done >= e.Total {
 		return ""
 	}
+
 	left := time.Duration(float64(elapsed) * float64(e.Total-e.Done) / float64(e.Done-r.first))
 	return fmt.Sprintf(", about %v left", max(left.Round(time.Second), time.Second))
 }
@@ -192,12 +203,15 @@ func (p *Progress) Paid(cost typed.Amount, rows int) {
 func (t *tableProgress) text(done, total int, now time.Time) string {
 	text := fmt.Sprintf("%s %d of %d rows", bar(int64(done), int64(total)), done, total)
 	if done != t.done { // Rows arrive in blocks, so the rate must not fall in between.
-		t.done, t.reached = done, now
+		t.done = done
+		t.reached = now
 	}
+
 	elapsed := t.reached.Sub(t.start)
 	if t.start.IsZero() || done <= t.first || elapsed < time.Second {
 		return text
 	}
+
 	rate := float64(done-t.first) / elapsed.Seconds()
 	text += fmt.Sprintf(", %.*f/s", int(min(max(2-math.Log10(rate), 0), 3)), rate)
 	if t.cost > 0 && t.first+t.written < done {
@@ -205,6 +219,7 @@ func (t *tableProgress) text(done, total int, now time.Time) string {
 	} else if t.cost > 0 {
 		text += fmt.Sprintf(", %s units", t.cost)
 	}
+
 	left := math.Ceil(float64(total-done)/rate - now.Sub(t.reached).Seconds())
 	if left <= 0 {
 		return text
@@ -220,18 +235,23 @@ func (p *Progress) Rows(done, total int) { p.Blocks(done, total, "") }
 // line that wraps cannot be overwritten.
 func (p *Progress) Blocks(done, total int, status string) {
 	p.mu.Lock()
-	if p.prefix = ""; total > 0 {
-		t, now := &p.table, clock.System()
+	p.prefix = ""
+	if total > 0 {
+		t := &p.table
+		now := clock.System()
 		line := t.text(done, total, now)
-		if p.prefix = line + "  "; status != "" {
+		p.prefix = line + "  "
+		if status != "" {
 			_, line, _ = strings.Cut(line+"; blocks: "+status, " ")
 			p.prefix = fmt.Sprintf("%.77s  ", line)
 		}
+
 		if t.log != nil && (t.logRows || status != "") && now.Sub(t.logged) >= logInterval {
 			t.logged = now
 			fmt.Fprintln(t.log, line)
 		}
 	}
+
 	p.table.busy = status != "" || total > 0 && !p.table.start.IsZero() && done > p.table.first
 	p.mu.Unlock()
 	if total > 0 {

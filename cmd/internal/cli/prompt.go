@@ -28,8 +28,10 @@ func (env *Env) askYes(question string) (bool, error) {
 func (env *Env) Confirm(question string) error {
 	f, ok := env.In.(*os.File)
 	if !ok || !term.IsTerminal(int(f.Fd())) {
-		return usage.Errorf("cannot confirm without a terminal; rerun with --yes to confirm: %s", question)
+		return usage.Errorf("cannot confirm without a terminal; rerun with --yes to confirm: %s",
+			question)
 	}
+
 	fmt.Fprintf(env.Err, "%s\ntype yes to continue: ", question)
 	line, err := bufio.NewReader(f).ReadString('\n')
 	if err != nil && !errors.Is(err, io.EOF) {

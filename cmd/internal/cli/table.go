@@ -28,6 +28,7 @@ func (t *Table) Print(env *Env) error {
 		}
 		fmt.Fprintln(w, strings.Join(cells, "\t"))
 	}
+
 	if err := w.Flush(); err != nil {
 		return fmt.Errorf("write output: %w", err)
 	}

@@ -36,6 +36,7 @@ func findTask(ctx context.Context, c *client.Client, prefix string) (abi.TaskID,
 			return abi.TaskID{}, usage.Errorf("there are too many tasks to search for %s; use the whole id",
 				prefix)
 		}
+
 		if id, found, err := matchTask(tasks, prefix); found || err != nil {
 			return id, err
 		}
@@ -59,8 +60,9 @@ func matchTask(tasks []*cerberusv1.Task, prefix string) (_ abi.TaskID, found boo
 		id, err := abi.ParseTaskID(ids[0])
 		return id, err == nil, err
 	default:
-		return abi.TaskID{}, false, usage.Errorf("%d tasks begin with %s, such as %s and %s; use more digits",
-			len(ids), prefix, ids[0], ids[1])
+		return abi.TaskID{}, false,
+			usage.Errorf("%d tasks begin with %s, such as %s and %s; use more digits",
+				len(ids), prefix, ids[0], ids[1])
 	}
 }
 
@@ -79,9 +81,11 @@ func (env *Env) WithTask(
 			return usage.Errorf("%.80q is not a task's id, or at least its first 4 digits; list yours with "+
 				"`cerberus tasks`", args[0])
 		}
+
 		return env.WithClient(func(ctx context.Context, conn *Conn, _ []string) (err error) {
 			if isPrefix {
-				if id, err = findTask(ctx, conn.Client, args[0]); err != nil {
+				id, err = findTask(ctx, conn.Client, args[0])
+				if err != nil {
 					return err
 				}
 			}

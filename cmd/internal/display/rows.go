@@ -21,10 +21,12 @@ func KeptCells(cells []client.KeptCell) (text string) {
 		}
 		return s
 	}
+
 	words := make([]string, len(cells))
 	for i, c := range cells {
 		words[i] = word(c.Column) + "=" + word(c.Text)
 	}
+
 	if len(words) == 0 {
 		return ""
 	}

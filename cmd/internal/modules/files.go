@@ -22,6 +22,7 @@ func Open(file, modelFile string) (module []byte, model io.ReadCloser, err error
 	if err != nil {
 		return nil, nil, err
 	}
+
 	m, err := abi.ModuleManifest(module)
 	if err != nil {
 		return nil, nil, usage.Wrap(err)
@@ -32,7 +33,9 @@ func Open(file, modelFile string) (module []byte, model io.ReadCloser, err error
 	if modelFile == "" {
 		modelFile = strings.TrimSuffix(file, ".wasm") + ".model"
 	}
-	if model, err = os.Open(modelFile); err != nil {
+
+	model, err = os.Open(modelFile)
+	if err != nil {
 		return nil, nil, usage.Wrap(err)
 	}
 	return module, model, nil
@@ -43,15 +46,18 @@ func OpenOrShipped(name, modelFile string) ([]byte, io.ReadCloser, error) {
 	if info, err := os.Stat(name); (err == nil && !info.IsDir()) || modelFile != "" {
 		return Open(name, modelFile)
 	}
+
 	shipped, err := plugins.Shipped()
 	if err != nil {
 		return nil, nil, err
 	}
+
 	for _, b := range shipped {
 		if b.Name == name {
 			return b.Module, io.NopCloser(bytes.NewReader(b.Model)), nil
 		}
 	}
+
 	return Open(name, modelFile)
 }
 
@@ -75,6 +81,7 @@ func ShippedSource(d abi.Digest, _ int64) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	for _, b := range list {
 		for _, content := range [][]byte{b.Module, b.Model} {
 			if abi.SumDigest(content).Equal(d) {
@@ -82,5 +89,6 @@ func ShippedSource(d abi.Digest, _ int64) ([]byte, error) {
 			}
 		}
 	}
+
 	return nil, fmt.Errorf("find %s among the shipped Brains: %w", d.Short(), fs.ErrNotExist)
 }

@@ -16,16 +16,20 @@ func takenSlots(
 	if err != nil {
 		return 0, nil, err
 	}
+
 	taken = make(map[abi.BrainID]bool)
 	for _, b := range brains {
-		if taken[abi.BrainID(b.GetNumber())] = b.GetName() != ""; b.GetName() == name {
+		taken[abi.BrainID(b.GetNumber())] = b.GetName() != ""
+		if b.GetName() == name {
 			own = abi.BrainID(b.GetNumber())
 		}
 	}
+
 	seals, _ := c.Seals(ctx) // If they cannot be listed, the cluster still refuses their slots.
 	for _, s := range seals {
 		taken[s.Brain] = true
 	}
+
 	return own, taken, nil
 }
 
@@ -38,15 +42,18 @@ func SlotFor(ctx context.Context, c *client.Client, name string, given int) (abi
 	if given > 0 {
 		return abi.BrainID(given), nil
 	}
+
 	own, taken, err := takenSlots(ctx, c, name)
 	if err != nil || own != 0 {
 		return own, err
 	}
+
 	for id := abi.BrainID(1); id <= abi.BrainsMax; id++ {
 		if !taken[id] {
 			return id, nil
 		}
 	}
+
 	return 0, fmt.Errorf("%w: all %d slots are taken; release one with `cerberus brain release`",
 		client.ErrRefused, abi.BrainsMax)
 }
@@ -58,14 +65,17 @@ func SlotAdvice(ctx context.Context, c *client.Client, id abi.BrainID, module []
 	if err != nil {
 		return ""
 	}
+
 	own, taken, err := takenSlots(ctx, c, m.Name)
 	if err != nil || own != 0 {
 		return ""
 	}
+
 	free := id
 	for taken[free] {
 		free++
 	}
+
 	if free == id || free > abi.BrainsMax {
 		return ""
 	}

@@ -34,10 +34,12 @@ func Create(
 	if err := userfile.CheckEmptyDir(dir); err != nil {
 		return client.Setup{}, err
 	}
+
 	setup, err := opening.NewOperator(ctx, Size, onStep)
 	if err != nil {
 		return client.Setup{}, fmt.Errorf("create setup: %w", err)
 	}
+
 	var key bytes.Buffer
 	if err := errors.Join(setup.Save(dir), setup.WriteVerifier(&key)); err != nil {
 		return client.Setup{}, err

@@ -19,6 +19,7 @@ func Read(name string, limit int64) ([]byte, error) {
 	if info.Size() > limit {
 		return nil, usage.Errorf("%s is %d bytes; the limit is %d", name, info.Size(), limit)
 	}
+
 	b, err := os.ReadFile(name)
 	if err != nil {
 		return nil, usage.Wrap(err)

@@ -33,10 +33,12 @@ func Find(
 	if err := convert.RefuseGGUF(source); err != nil {
 		return "", o, usage.Wrap(err)
 	}
+
 	self, err := os.Executable()
 	if err != nil {
 		return "", o, fmt.Errorf("find this program: %w", err)
 	}
+
 	o.Renderer, o.Notice = []string{self, RenderTemplate}, importNotice(env, p)
 	o.Progress = func(done, total int64) {
 		p.Event(client.Event{Phase: "quantise", Done: done, Total: total})
@@ -50,9 +52,11 @@ func Find(
 		return "", o, usage.Errorf("%s is a file: name the model's directory, which has %s", source,
 			convert.ConfigFile)
 	}
+
 	snapshot, err := download(ctx, env, source, bytesMax, p)
 	o.Source, _, _ = strings.Cut(source, "@")
-	o.Commit, o.Licence = snapshot.Commit, snapshot.Licence
+	o.Commit = snapshot.Commit
+	o.Licence = snapshot.Licence
 	return snapshot.Dir, o, err
 }
 
@@ -64,12 +68,14 @@ func download(
 		return hub.Snapshot{}, err
 	}
 	defer p.Done()
+
 	cache := filepath.Join(home, "cache", "downloads")
 	snapshot, err := hub.Fetch(ctx, name, hub.Options{
 		CacheDir: cache, BytesMax: bytesMax, Notice: importNotice(env, p),
 		Announce: func(s hub.Snapshot) error {
 			if !env.Quiet {
-				fmt.Fprintf(env.Err, "downloading %s (%s, licence %s) to %s\n", name, display.Megabytes(s.Bytes),
+				fmt.Fprintf(env.Err, "downloading %s (%s, licence %s) to %s\n", name,
+					display.Megabytes(s.Bytes),
 					display.Plain(cmp.Or(s.Licence, "unknown")), cache)
 			}
 			return nil
@@ -78,6 +84,7 @@ func download(
 			p.Event(client.Event{Phase: "download", Done: done, Total: total})
 		},
 	}.WithEnvironment())
+
 	switch {
 	case errors.Is(err, hub.ErrName):
 		err = usage.Errorf("%.200q is neither a directory nor a name on the Hugging Face Hub, such as "+
@@ -85,13 +92,15 @@ func download(
 	case errors.Is(err, hub.ErrNotFound), errors.Is(err, hub.ErrNoWeights):
 		err = usage.Wrap(err)
 	}
+
 	return snapshot, err
 }
 
 // importNotice returns a function that prints a sentence in the place of the progress line.
 func importNotice(env *cli.Env, p *cli.Progress) func(string) {
 	return func(text string) {
-		if p.Done(); !env.Quiet {
+		p.Done()
+		if !env.Quiet {
 			fmt.Fprintln(env.Err, text)
 		}
 	}

@@ -29,8 +29,9 @@ func Open(
 		return nil, nil, usage.Errorf("%s is not a valid Brain name; to use a model's directory or "+
 			"repository, run `cerberus brain import` on it first", display.Plain(ref))
 	case isFile && !local:
-		return nil, nil, usage.Errorf("%s is a file: add --local, or publish it and give the Brain's name",
-			display.Plain(ref))
+		return nil, nil,
+			usage.Errorf("%s is a file: add --local, or publish it and give the Brain's name",
+				display.Plain(ref))
 	case isFile:
 		conn, err = env.Open(ctx)
 	default:
@@ -39,15 +40,19 @@ func Open(
 	if err != nil {
 		return nil, nil, err
 	}
+
 	if isFile {
-		if err = env.SetGateway(conn, opts); err == nil {
+		err = env.SetGateway(conn, opts)
+		if err == nil {
 			brain, err = openBuilt(ctx, conn, base)
 		}
 	} else {
 		brain, err = env.OpenBrain(ctx, conn, ref, opts)
 	}
+
 	if refused, ok := errors.AsType[*client.RPCError](err); ok && gateway.IsUnknownBrain(err) {
-		refused.Field, refused.Fix = "", "List them with `cerberus brains`"
+		refused.Field = ""
+		refused.Fix = "List them with `cerberus brains`"
 	}
 	if err != nil {
 		return nil, nil, errors.Join(err, conn.Shutdown(ctx))
@@ -60,10 +65,12 @@ func openBuilt(ctx context.Context, conn *cli.Conn, base string) (*client.Brain,
 	if err != nil {
 		return nil, err
 	}
+
 	m, err := abi.ModuleManifest(module)
 	if err != nil {
 		return nil, usage.Wrap(err)
 	}
+
 	var model []byte
 	if m.IsLanguage() {
 		info, err := os.Stat(base + ".model")
@@ -74,10 +81,12 @@ func openBuilt(ctx context.Context, conn *cli.Conn, base string) (*client.Brain,
 		if err == nil {
 			model, err = os.ReadFile(base + ".model")
 		}
+
 		if err != nil {
 			return nil, usage.Wrap(err)
 		}
 	}
+
 	return conn.OpenBuilt(ctx, module, model)
 }
 
@@ -85,7 +94,9 @@ func openBuilt(ctx context.Context, conn *cli.Conn, base string) (*client.Brain,
 const localAdviceBytes = 4 << 30
 
 // NoticeCost states the traffic and the downloads of a language Brain.
-func NoticeCost(env *cli.Env, conn *cli.Conn, brain *client.Brain, opts client.LanguageOptions) error {
+func NoticeCost(
+	env *cli.Env, conn *cli.Conn, brain *client.Brain, opts client.LanguageOptions,
+) error {
 	cost, err := brain.LanguageCost()
 	if err != nil {
 		return err
@@ -102,10 +113,12 @@ func costNotice(name string, cost client.LanguageCost, opts client.LanguageOptio
 		}
 		return fmt.Sprintf("downloading %s once: %s", name, display.Megabytes(cost.ModelBytes))
 	}
+
 	traffic := cost.TokenBytes
 	if opts.KeepHints {
 		traffic -= cost.HintBytes / gateway.BlockTokens
 	}
+
 	text := fmt.Sprintf("%s: the text stays on this machine; padding included, each token takes %s "+
 		"of traffic", name, display.Megabytes(traffic))
 	if !cost.Enrolled {
@@ -115,5 +128,6 @@ func costNotice(name string, cost client.LanguageCost, opts client.LanguageOptio
 			text += "\nthis model is small: --local gives the same answers faster, without a node"
 		}
 	}
+
 	return text
 }

@@ -30,11 +30,13 @@ func New(env *cli.Env) *cobra.Command {
 			"  cerberus account statement --month 2026-12",
 		Long: accountLong, Args: cobra.MaximumNArgs(1), SuggestionsMinimumDistance: 2,
 	}
+
 	c.RunE = func(c *cobra.Command, args []string) error {
 		var who abi.Address
 		if len(args) > 0 {
 			var err error
-			if who, err = abi.ParseAddress(args[0]); err != nil {
+			who, err = abi.ParseAddress(args[0])
+			if err != nil {
 				return noAddress(c, args[0], err)
 			}
 		}
@@ -43,6 +45,7 @@ func New(env *cli.Env) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			conn.Progress.Done()
 			v := newPurseView(p)
 			if env.JSON {
@@ -51,6 +54,7 @@ func New(env *cli.Env) *cobra.Command {
 			return v.print(env)
 		})(c, nil)
 	}
+
 	env.AddWait(c)
 	env.AddStale(c)
 	c.AddCommand(newAccountList(env), newAccountSend(env), newAccountBond(env), newAccountAllow(env),
@@ -112,6 +116,7 @@ func newPurseView(p *cerberusv1.Purse) *purseView {
 		WorkUsed:    p.GetWorkUsed(),
 		WorkMonthly: p.GetWorkMonthly(), Allowances: []allowanceView{}, Bonds: []bondView{},
 	}
+
 	for _, a := range p.GetAllowances() {
 		v.Allowances = append(v.Allowances, allowanceView{
 			billing.AddressText(a.GetPayer()), billing.AddressText(a.GetSpender()),
@@ -120,12 +125,14 @@ func newPurseView(p *cerberusv1.Purse) *purseView {
 			time.Unix(int64(min(a.GetUntil(), untilMax)), 0).UTC().Format(time.RFC3339),
 		})
 	}
+
 	for _, b := range p.GetBonds() {
 		v.Bonds = append(v.Bonds, bondView{
 			billing.AddressText(b.GetNode()), billing.QuantityOf(b.GetAmount()),
 			billing.QuantityOf(b.GetNeeded()), billing.TimeText(b.GetBarredUntilMs()),
 		})
 	}
+
 	return v
 }
 
@@ -145,9 +152,11 @@ func (v *purseView) print(env *cli.Env) error {
 		{"open", v.Open, "set aside for questions and studies that have not ended"},
 		{"earned", v.Earned, "since the cluster began"},
 	}
+
 	if err := env.Printf("%s\n", v.Address); err != nil {
 		return err
 	}
+
 	for i, l := range lines {
 		if i > 0 && l.amount == "0" {
 			continue
@@ -157,12 +166,14 @@ func (v *purseView) print(env *cli.Env) error {
 			return err
 		}
 	}
+
 	if v.WorkMonthly > 0 {
 		err := env.Printf("  %-9s %d of %d this month\n", "work", v.WorkUsed, v.WorkMonthly)
 		if err != nil {
 			return err
 		}
 	}
+
 	if v.Payer != "" {
 		if err := env.Printf("  %-9s booked on %s\n", "questions", v.Payer); err != nil {
 			return err
@@ -188,13 +199,16 @@ func (v *purseView) printLists(env *cli.Env) error {
 			return err
 		}
 	}
+
 	if len(v.Bonds) == 0 {
 		return nil
 	}
+
 	t := cli.NewTable("node", "bond", "needed now", "gets no priced questions until")
 	for _, b := range v.Bonds {
 		t.Row(b.Node, b.Amount, b.Needed, b.BarredUntil)
 	}
+
 	return t.Print(env)
 }
 
@@ -208,14 +222,17 @@ func newAccountList(env *cli.Env) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			conn.Progress.Done()
 			rows := make([]*purseView, 0, len(purses))
 			for _, p := range purses {
 				rows = append(rows, newPurseView(p))
 			}
+
 			if env.JSON {
 				return env.PrintJSON(rows)
 			}
+
 			t := cli.NewTable("account", "to spend", "held", "bonds", "locked", "open", "work this month",
 				"of", "booked on")
 			for _, v := range rows {
@@ -225,9 +242,11 @@ func newAccountList(env *cli.Env) *cobra.Command {
 				}
 				t.Row(v.Address, v.Free, v.Held, v.Bonded, v.Locked, v.Open, v.WorkUsed, of, v.Payer)
 			}
+
 			return t.Print(env)
 		}),
 	}
+
 	env.AddWait(c)
 	env.AddStale(c)
 	return c

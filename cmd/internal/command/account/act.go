@@ -17,16 +17,21 @@ import (
 )
 
 func newAccountSend(env *cli.Env) *cobra.Command {
-	f, what := new(cli.ActFlags), new(typed.Send)
+	f := new(cli.ActFlags)
+	what := new(typed.Send)
 	c := &cobra.Command{
 		Use: "send ADDRESS AMOUNT", Short: "Send units to another account", Args: cobra.ExactArgs(2),
 		Example: "  cerberus account send 0x00000000000000000000000000000000000000aa 12.5 --note rent",
 	}
+
 	c.RunE = func(c *cobra.Command, args []string) (err error) {
-		if what.To, err = abi.ParseAddress(args[0]); err != nil {
+		what.To, err = abi.ParseAddress(args[0])
+		if err != nil {
 			return usage.Wrap(err)
 		}
-		if what.Amount, err = cli.ParseTypedAmount(args[1]); err != nil {
+
+		what.Amount, err = cli.ParseTypedAmount(args[1])
+		if err != nil {
 			return err
 		}
 		if what.Amount == 0 {
@@ -35,10 +40,12 @@ func newAccountSend(env *cli.Env) *cobra.Command {
 		if err := checkNote(what.Note); err != nil {
 			return err
 		}
+
 		return env.Act(f, what, func(_ *cli.Conn, r *cerberusv1.ActResponse) error {
 			return env.PrintReceiptLine(r.GetReceipt(), "%s has %s units more", what.To, what.Amount)
 		})(c, args)
 	}
+
 	env.AddWait(c)
 	c.Flags().StringVar(&what.Note, "note", "", "note to record in the receipt")
 	f.Add(c)
@@ -53,21 +60,26 @@ except for what open questions still need.
 The node must also name your account: start it with --account ADDRESS.`
 
 func newAccountBond(env *cli.Env) *cobra.Command {
-	f, what := new(cli.ActFlags), new(typed.SetBond)
+	f := new(cli.ActFlags)
+	what := new(typed.SetBond)
 	c := &cobra.Command{
 		Use: "bond NODE AMOUNT", Short: "Set the bond of a node that works for you", Long: bondLong,
 		Example: "  cerberus account bond 0x31…aa 5",
 		Args:    cobra.ExactArgs(2), ValidArgsFunction: env.CompleteNodes,
 	}
+
 	c.RunE = func(c *cobra.Command, args []string) (err error) {
-		if what.Node, err = abi.ParseAddress(args[0]); err != nil {
+		what.Node, err = abi.ParseAddress(args[0])
+		if err != nil {
 			return usage.Wrap(err)
 		}
-		if what.Amount, err = cli.ParseTypedAmount(args[1]); err != nil {
+		what.Amount, err = cli.ParseTypedAmount(args[1])
+		if err != nil {
 			return err
 		}
 		return env.Act(f, what, nil)(c, args)
 	}
+
 	env.AddWait(c)
 	f.Add(c)
 	return c
@@ -78,7 +90,8 @@ colleague, pay for questions from your account. It replaces any earlier
 allowance for that key, and --monthly 0 revokes it. Months are in UTC.`
 
 func newAccountAllow(env *cli.Env) *cobra.Command {
-	f, what := new(cli.ActFlags), new(typed.Allow)
+	f := new(cli.ActFlags)
+	what := new(typed.Allow)
 	var monthly, most, until string
 	c := &cobra.Command{
 		Use: "allow ADDRESS", Short: "Let another key pay for questions from your account",
@@ -87,16 +100,22 @@ func newAccountAllow(env *cli.Env) *cobra.Command {
 		Example: "  cerberus account allow 0x00000000000000000000000000000000000000aa --monthly 200 " +
 			"--max-price 0.10 --until 2027-12-31",
 	}
+
 	c.RunE = func(c *cobra.Command, args []string) (err error) {
-		if what.Spender, err = abi.ParseAddress(args[0]); err != nil {
+		what.Spender, err = abi.ParseAddress(args[0])
+		if err != nil {
 			return usage.Wrap(err)
 		}
 		if monthly == "" {
-			return usage.Errorf("--monthly is required: give the monthly limit, or 0 to revoke the allowance")
+			return usage.Errorf(
+				"--monthly is required: give the monthly limit, or 0 to revoke the allowance")
 		}
-		if what.Monthly, err = cli.ParseTypedAmount(monthly); err != nil {
+
+		what.Monthly, err = cli.ParseTypedAmount(monthly)
+		if err != nil {
 			return err
 		}
+
 		if what.Monthly > 0 {
 			if err := allowTerms(what, most, until, time.Now()); err != nil {
 				return err
@@ -104,6 +123,7 @@ func newAccountAllow(env *cli.Env) *cobra.Command {
 		}
 		return env.Act(f, what, nil)(c, args)
 	}
+
 	env.AddWait(c)
 	c.Flags().StringVar(&monthly, "monthly", "",
 		"monthly limit in units (required); 0 revokes the allowance")
@@ -119,19 +139,23 @@ func newAccountAllow(env *cli.Env) *cobra.Command {
 func allowTerms(what *typed.Allow, most, until string, now time.Time) (err error) {
 	what.MaxPrice = what.Monthly
 	if most != "" {
-		if what.MaxPrice, err = cli.ParseTypedAmount(most); err != nil {
+		what.MaxPrice, err = cli.ParseTypedAmount(most)
+		if err != nil {
 			return err
 		}
 	}
+
 	end := now.AddDate(1, 0, 0).Truncate(time.Second)
 	if until != "" {
-		if end, err = parseDay(until); err != nil {
+		end, err = parseDay(until)
+		if err != nil {
 			return err
 		}
 	}
 	if !end.After(now) {
 		return usage.Errorf("--until %s is in the past", until)
 	}
+
 	what.Until = uint64(end.Unix())
 	return nil
 }
@@ -152,20 +176,24 @@ func newAccountAct(env *cli.Env) *cobra.Command {
 			"--from 0x00000000000000000000000000000000000000bb --typed-data >send.json\n" +
 			"  cerberus account act send.json --signature 0x…",
 	}
+
 	c.RunE = func(c *cobra.Command, args []string) error {
 		sig, err := hex.DecodeString(strings.TrimPrefix(strings.TrimSpace(signature), "0x"))
 		if err != nil || len(sig) != signatureBytes {
 			return usage.Errorf("--signature must be the wallet's signature: 0x and %d hex digits",
 				2*signatureBytes)
 		}
+
 		raw, err := userfile.Read(args[0], actBytesMax)
 		if err != nil {
 			return err
 		}
+
 		d, err := typed.ParseJSON(raw)
 		if err != nil {
 			return usage.Errorf("%s: %w", args[0], err)
 		}
+
 		return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 			resp, err := conn.ActSigned(ctx, d, sig)
 			if err != nil {
@@ -175,6 +203,7 @@ func newAccountAct(env *cli.Env) *cobra.Command {
 			return printActed(env, d.From, resp)
 		})(c, nil)
 	}
+
 	env.AddWait(c)
 	c.Flags().StringVar(&signature, "signature", "",
 		"signature returned by the wallet, in hex (required)")

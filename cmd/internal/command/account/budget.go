@@ -23,6 +23,7 @@ func newAccountBudget(env *cli.Env) *cobra.Command {
 		on   string
 		work uint64
 	)
+
 	c := &cobra.Command{
 		Use: "budget ADDRESS", Short: "Set an address's paying account or monthly work limit (admins)",
 		Long: budgetLong, Args: cobra.ExactArgs(1),
@@ -31,21 +32,27 @@ func newAccountBudget(env *cli.Env) *cobra.Command {
 			"  cerberus account budget 0x00000000000000000000000000000000000000bb " +
 			"--on 0x00000000000000000000000000000000000000aa",
 	}
+
 	c.RunE = func(c *cobra.Command, args []string) error {
 		who, err := abi.ParseAddress(args[0])
 		if err != nil {
 			return usage.Wrap(err)
 		}
-		booked, limited := c.Flags().Changed("on"), c.Flags().Changed("monthly-work")
+
+		booked := c.Flags().Changed("on")
+		limited := c.Flags().Changed("monthly-work")
 		if !booked && !limited {
 			return usage.Errorf("specify --on ACCOUNT, --monthly-work N, or both")
 		}
+
 		var payer abi.Address
 		if booked {
-			if payer, err = abi.ParseAddress(on); err != nil {
+			payer, err = abi.ParseAddress(on)
+			if err != nil {
 				return usage.Wrap(err)
 			}
 		}
+
 		return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 			now, err := conn.Account(ctx, who)
 			if err != nil {
@@ -57,12 +64,14 @@ func newAccountBudget(env *cli.Env) *cobra.Command {
 			if !limited {
 				work = now.GetWorkMonthly()
 			}
+
 			if payer == who {
 				payer = abi.Address{}
 			}
 			return conn.SetBudget(ctx, who, payer, work)
 		})(c, nil)
 	}
+
 	env.AddWait(c)
 	c.Flags().StringVar(&on, "on", "", "account to charge; use ADDRESS itself to reset")
 	c.Flags().Uint64Var(&work, "monthly-work", 0, "monthly work limit; 0 means no limit")
@@ -83,6 +92,7 @@ func newAccountForget(env *cli.Env) *cobra.Command {
 		Example: "  cerberus account forget 0x31…aa",
 		Args:    cobra.ExactArgs(1),
 	}
+
 	c.RunE = func(c *cobra.Command, args []string) error {
 		who, err := abi.ParseAddress(args[0])
 		if err != nil {
@@ -98,6 +108,7 @@ func newAccountForget(env *cli.Env) *cobra.Command {
 			return conn.EraseNames(ctx, who)
 		})(c, nil)
 	}
+
 	env.AddWait(c)
 	c.Flags().BoolVar(&yes, "yes", false, "do not ask for confirmation")
 	return c

@@ -52,6 +52,7 @@ func newAccountCorrect(env *cli.Env) *cobra.Command {
 		Args:    cobra.ExactArgs(1),
 		Example: "  cerberus account correct 1234 --note \"the answer was wrong: see ticket 7\"",
 	}
+
 	c.RunE = func(c *cobra.Command, args []string) error {
 		number, err := strconv.ParseUint(args[0], 10, 64)
 		if err != nil {
@@ -61,28 +62,34 @@ func newAccountCorrect(env *cli.Env) *cobra.Command {
 		if f.note == "" {
 			return usage.Errorf("--note is required: give the reason, which is recorded in the new receipt")
 		}
+
 		if err := checkNote(f.note); err != nil {
 			return err
 		}
+
 		return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 			plan, err := f.plan(ctx, conn, number)
 			if err != nil {
 				return err
 			}
+
 			conn.Progress.Done()
 			if !f.yes {
 				if err := env.Confirm(plan.question); err != nil {
 					return err
 				}
 			}
+
 			made, err := conn.CorrectUnits(ctx, plan.req)
 			if err != nil {
 				return err
 			}
+
 			conn.Progress.Done()
 			return env.PrintReceiptLine(made, "%s", plan.result)
 		})(c, nil)
 	}
+
 	env.AddWait(c)
 	c.Flags().StringVar(&f.note, "note", "", "reason, recorded in the new receipt (required)")
 	c.Flags().StringVar(&f.amount, "amount", "", "reverse at most this many `units` of an issue")
@@ -104,11 +111,15 @@ func (f *correctFlags) plan(
 		return f.planReversal(ctx, conn, b, v)
 	}
 	if f.amount != "" {
-		return nil, usage.Errorf("--amount applies only to an issue of units, which receipt %d is not", number)
+		return nil, usage.Errorf("--amount applies only to an issue of units, which receipt %d is not",
+			number)
 	}
+
 	if f.toFund {
-		return nil, usage.Errorf("--to-fund applies only to an issue of units, which receipt %d is not", number)
+		return nil, usage.Errorf("--to-fund applies only to an issue of units, which receipt %d is not",
+			number)
 	}
+
 	paid := provenReceipt(b.Number, v)
 	reruns, err := rerunPay(paid, func(number uint64) (*cerberusv1.Receipt, error) {
 		_, v, err := verifiedReceipt(ctx, conn, number)
@@ -120,10 +131,12 @@ func (f *correctFlags) plan(
 	if err != nil {
 		return nil, err
 	}
+
 	req, err := correction(paid, f.note, reruns...)
 	if err != nil {
 		return nil, err
 	}
+
 	text, back, err := correctionText(req)
 	return &plannedCorrection{
 		req, text, fmt.Sprintf("%s has %s units back", billing.AddressText(req.GetTo()), back),
@@ -151,6 +164,7 @@ func rerunPay(
 	if paid.GetKind() != cerberusv1.ReceiptKind_RECEIPT_KIND_TASK || paid.GetProven() {
 		return nil, nil
 	}
+
 	next, err := get(paid.GetNumber() + 1)
 	if e, ok := errors.AsType[*client.RPCError](err); ok && e.Reason == "unknown_receipt" {
 		return nil, nil
@@ -169,11 +183,13 @@ func (f *correctFlags) planReversal(
 		return nil, fmt.Errorf("%w: receipt %d does not identify its recipient: the address was erased",
 			client.ErrRefused, b.Number)
 	}
+
 	from, issued := v.Names.Payee, typed.Amount(v.Receipt.Amount)
 	purse, err := conn.Account(ctx, from)
 	if err != nil {
 		return nil, err
 	}
+
 	free, err := billing.QuantityOf(purse.GetFree()).Units()
 	if err != nil {
 		return nil, err
@@ -182,17 +198,21 @@ func (f *correctFlags) planReversal(
 		return nil, fmt.Errorf("%w: %s has no free units to take back; `cerberus account statement %s` "+
 			"shows whether they were spent or the issue is already reversed", client.ErrRefused, from, from)
 	}
+
 	proof, err := b.Reversal()
 	if err != nil {
 		return nil, err
 	}
+
 	proof.ToFund = f.toFund
 	limit := issued
 	if f.amount != "" {
-		if limit, err = cli.ParseTypedAmount(f.amount); err != nil {
+		limit, err = cli.ParseTypedAmount(f.amount)
+		if err != nil {
 			return nil, usage.Errorf("--amount: %w", err)
 		}
 	}
+
 	amount := min(free, issued, limit)
 	what := fmt.Sprintf("%s of the %s units that receipt %d issued", amount, issued, b.Number)
 	question := fmt.Sprintf("%s loses %s", from, what)
@@ -201,6 +221,7 @@ func (f *correctFlags) planReversal(
 	} else if amount < issued {
 		question += "\nThe rest cannot be taken back later"
 	}
+
 	return &plannedCorrection{&cerberusv1.CorrectUnitsRequest{
 		Receipt: b.Number, Note: f.note, Reversal: proof,
 		Takings: []*cerberusv1.Taking{{From: from[:], Amount: amount.String()}},
@@ -226,15 +247,18 @@ func correction(
 		return refuse("is neither a payment for an answer or in a study nor an issue of units; ask " +
 			"the recipient to send the units back")
 	}
+
 	sums := make(map[string]billing.Quantity)
 	type share struct {
 		who    []byte
 		amount string
 	}
+
 	shares := []share{{r.GetPayee(), r.GetToMiner()}, {r.GetOwner(), r.GetToOwner()}}
 	for _, rerun := range reruns {
 		shares = append(shares, share{rerun.GetPayee(), rerun.GetAmount()})
 	}
+
 	for _, part := range shares {
 		if billing.QuantityOf(part.amount) == "0" {
 			continue
@@ -242,21 +266,26 @@ func correction(
 		if len(part.who) == 0 {
 			return refuse("does not identify every recipient: addresses were erased")
 		}
+
 		sum := billing.QuantityOf(string(sums[string(part.who)]))
 		if err := sum.Add(billing.Quantity(part.amount)); err != nil {
 			return nil, err
 		}
+
 		sums[string(part.who)] = sum
 	}
+
 	if len(sums) == 0 {
 		return refuse("has nothing to refund: neither the node nor the owner was paid")
 	}
 	if len(req.GetTo()) == 0 {
 		return refuse("does not identify the payer: the address was erased")
 	}
+
 	for who, amount := range sums {
 		req.Takings = append(req.Takings, &cerberusv1.Taking{From: []byte(who), Amount: string(amount)})
 	}
+
 	slices.SortFunc(req.GetTakings(), func(a, b *cerberusv1.Taking) int {
 		return bytes.Compare(a.GetFrom(), b.GetFrom())
 	})

@@ -52,11 +52,13 @@ func newAccountExport(env *cli.Env) *cobra.Command {
 			"  cerberus account export --month 2026-12 --by payer,node --names sites.csv >december.csv\n" +
 			"  cerberus account export --by payer,brain >invoices.csv",
 	}
+
 	c.RunE = func(c *cobra.Command, args []string) error {
 		e, err := newExport(env, f, time.Now())
 		if err != nil {
 			return err
 		}
+
 		req := &cerberusv1.ListReceiptsRequest{}
 		if len(args) > 0 {
 			who, err := abi.ParseAddress(args[0])
@@ -65,10 +67,12 @@ func newAccountExport(env *cli.Env) *cobra.Command {
 			}
 			req.Address = who[:]
 		}
+
 		return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 			return e.run(ctx, conn, req)
 		})(c, nil)
 	}
+
 	env.AddWait(c)
 	env.AddStale(c)
 	c.Flags().StringVar(&f.month, "month", "", "month, such as 2026-12 (default: the current month)")
@@ -134,10 +138,13 @@ func newExport(env *cli.Env, f *exportFlags, now time.Time) (*export, error) {
 	if err := cli.CheckSheet("separator", e.separator); err != nil {
 		return nil, err
 	}
+
 	var err error
-	if e.month, err = parseMonth(f.month, now); err != nil {
+	e.month, err = parseMonth(f.month, now)
+	if err != nil {
 		return nil, err
 	}
+
 	for _, name := range f.by {
 		at := slices.Index(groupNames(), strings.TrimSpace(name))
 		if at < 0 {
@@ -146,9 +153,11 @@ func newExport(env *cli.Env, f *exportFlags, now time.Time) (*export, error) {
 		}
 		e.by = append(e.by, groups()[at])
 	}
+
 	if f.names != "" {
 		e.names, err = addressbook.Read(f.names)
 	}
+
 	e.Name = e.names.Of
 	return e, err
 }
@@ -211,6 +220,7 @@ func (e *export) rows(ctx context.Context, req *cerberusv1.ListReceiptsRequest) 
 	if err != nil {
 		return err
 	}
+
 	if e.JSON {
 		return e.PrintJSON(all)
 	}
@@ -243,19 +253,24 @@ func (t *total) add(b *billing.Question) error {
 	if b.Proof == "accepted" {
 		t.Proven++
 	}
+
 	if b.Refunded {
 		t.Refunded++
 	}
+
 	t.Rows += b.Rows
-	if t.Work += b.Work; t.Work < b.Work {
+	t.Work += b.Work
+	if t.Work < b.Work {
 		return fmt.Errorf("the total work of %s overflows; use a finer grouping with --by",
 			strings.Join(t.key, ", "))
 	}
+
 	for i, q := range t.All() {
 		if err := q.Add(*b.All()[i]); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -268,6 +283,7 @@ func (e *export) sums(ctx context.Context, req *cerberusv1.ListReceiptsRequest) 
 		for i, by := range e.by {
 			key[i] = by.of(b)
 		}
+
 		id := strings.Join(key, "\x00")
 		t := found[id]
 		if t == nil {
@@ -281,19 +297,23 @@ func (e *export) sums(ctx context.Context, req *cerberusv1.ListReceiptsRequest) 
 			found[id] = t
 			list = append(list, t)
 		}
+
 		return t.add(b)
 	})
 	if err != nil {
 		return err
 	}
+
 	slices.SortFunc(list, func(a, b *total) int { return slices.Compare(a.key, b.key) })
 	if e.JSON {
 		return e.PrintJSON(list)
 	}
+
 	var headers []string
 	for _, by := range e.by {
 		headers = append(headers, by.name)
 	}
+
 	w := e.newSheet(append(headers, "questions", "done", "proven", "refunded", "work",
 		"price", "to_miner", "to_validators", "to_owner", "to_fund", "rows")...)
 	for _, t := range list {
@@ -304,5 +324,6 @@ func (e *export) sums(ctx context.Context, req *cerberusv1.ListReceiptsRequest) 
 		w.Row(append(cells, t.Questions, t.Done, t.Proven, t.Refunded, t.Work, t.Price, t.ToMiner,
 			t.ToValidators, t.ToOwner, t.ToFund, t.Rows)...)
 	}
+
 	return w.End()
 }

@@ -33,6 +33,7 @@ func NewNetwork(env *cli.Env) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			conn.Progress.Done()
 			v := newNetworkView(n)
 			if env.JSON {
@@ -41,6 +42,7 @@ func NewNetwork(env *cli.Env) *cobra.Command {
 			return v.print(env)
 		}),
 	}
+
 	env.AddWait(c)
 	env.AddStale(c)
 	c.AddCommand(newNetworkUse(env), newNetworkIssue(env), newNetworkCheckpoint(env))
@@ -99,11 +101,13 @@ func newNetworkView(n *cerberusv1.GetNetworkResponse) *networkView {
 			Refunds: make(map[string]uint64),
 		},
 	}
+
 	for _, r := range day.GetRefunds() {
 		v.Day.Refunds[billing.RefundWord(r.GetReason())] = r.GetTasks()
 		v.Day.words = append(v.Day.words,
 			fmt.Sprintf("%d because %s", r.GetTasks(), client.RefundText(r.GetReason())))
 	}
+
 	if b := n.GetBooks(); b != nil {
 		v.Books = &booksView{
 			b.GetIssued(), b.GetFree(), b.GetHeld(), b.GetBonded(), b.GetLocked(), b.GetOpen(),
@@ -118,29 +122,35 @@ func (v *networkView) print(env *cli.Env) error {
 	for _, m := range v.Terms.meaning() {
 		lines = append(lines, [2]string{"", m})
 	}
+
 	lines = append(lines, v.Books.lines()...)
 	if v.Terms.Licences {
 		lines = append(lines, [2]string{"licence", fmt.Sprintf(
 			"the next one costs %s units to burn, or %s to stake", v.BurnCost, v.StakeCost)})
 	}
+
 	day := fmt.Sprintf("%d questions, %d answered, %d proven", v.Day.Tasks, v.Day.Done, v.Day.Proven)
 	if v.Day.Done > 0 {
 		day += fmt.Sprintf("; half of them within %s, 95 of 100 within %s", seconds(v.Day.LatencyMedian),
 			seconds(v.Day.LatencyP95))
 	}
+
 	lines = append(lines,
 		[2]string{"Brains", fmt.Sprint(v.Brains)},
 		[2]string{"nodes", fmt.Sprintf("%d, %d of them alive", v.Nodes, v.NodesAlive)},
 		[2]string{"24 hours", day})
+
 	if len(v.Day.words) > 0 {
 		lines = append(lines, [2]string{"refunds", strings.Join(v.Day.words, "; ")})
 	}
+
 	lines = append(lines, [2]string{"receipts", fmt.Sprint(v.Receipts)})
 	for _, l := range lines {
 		if err := env.Printf("%-10s%s\n", l[0], display.Plain(l[1])); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -149,6 +159,7 @@ func (b *booksView) lines() [][2]string {
 	if b == nil {
 		return nil
 	}
+
 	lines := [][2]string{{"units", b.Issued + " issued"}}
 	for _, p := range [][2]string{
 		{b.Free, "to spend"},
@@ -164,6 +175,7 @@ func (b *booksView) lines() [][2]string {
 			lines = append(lines, [2]string{"", p[0] + " " + p[1]})
 		}
 	}
+
 	return lines
 }
 
@@ -206,10 +218,12 @@ func (v termsView) meaning() []string {
 	if v.PaidOn == "nothing" {
 		return []string{"nothing has a price"}
 	}
+
 	when := "when the answer is there"
 	if v.PaidOn == "proof" {
 		when = "when validators accepted the result"
 	}
+
 	list := []string{
 		"a question's price is paid " + when + ", and given back otherwise", "of 100 units " + v.shares(),
 	}
@@ -220,6 +234,7 @@ func (v termsView) meaning() []string {
 	if v.Licences {
 		list = append(list, "a Brain's number takes a licence")
 	}
+
 	if !v.Transfers {
 		list = append(list, "only admins move units")
 	}

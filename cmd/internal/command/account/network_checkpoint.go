@@ -36,6 +36,7 @@ func newNetworkCheckpoint(env *cli.Env) *cobra.Command {
 			if out == "" {
 				return usage.Errorf("--out FILE is required")
 			}
+
 			now, data, err := conn.ExportCheckpoint(ctx)
 			if err != nil {
 				return err
@@ -43,13 +44,18 @@ func newNetworkCheckpoint(env *cli.Env) *cobra.Command {
 			if err := userfile.Create(out, data, 0o644); err != nil {
 				return err
 			}
-			if conn.Progress.Done(); env.JSON {
+
+			conn.Progress.Done()
+			if env.JSON {
 				return env.PrintJSON(newCheckpointView(out, &now.Checkpoint))
 			}
-			return env.Printf("wrote the checkpoint of %d receipts to %s; publish its digest:\n%s\n", now.Size,
+
+			return env.Printf("wrote the checkpoint of %d receipts to %s; publish its digest:\n%s\n",
+				now.Size,
 				out, now.SigningDigest())
 		}),
 	}
+
 	env.AddWait(c)
 	c.Flags().StringVarP(&out, "out", "o", "", "save the checkpoint to this new file (required)")
 	return c
@@ -79,12 +85,14 @@ func readHistories(files []string) (list []*history.History, views []checkpointV
 		}
 		list, views = append(list, h), append(views, newCheckpointView(name, &h.Checkpoint))
 	}
+
 	slices.SortFunc(list, func(a, b *history.History) int { return cmp.Compare(a.Size, b.Size) })
 	for i := 1; i < len(list); i++ {
 		if err := list[i].Extends(&list[i-1].Checkpoint); err != nil {
 			return nil, nil, historyError(err)
 		}
 	}
+
 	return list, views, nil
 }
 
@@ -115,11 +123,14 @@ func verifyCheckpoints(env *cli.Env, files []string) error {
 	if env.JSON {
 		return env.PrintJSON(views)
 	}
+
 	t := cli.NewTable("CHECKPOINT", "RECEIPTS", "TIME", "DIGEST")
 	for _, v := range views {
 		t.Row(display.Plain(v.File), v.Receipts, v.Time, v.Digest)
 	}
-	return cmp.Or(t.Print(env), env.Printf("The history is consistent. Compare with the published digests.\n"))
+
+	return cmp.Or(t.Print(env),
+		env.Printf("The history is consistent. Compare with the published digests.\n"))
 }
 
 // checkHistory checks that a verified receipt belongs to the history of the checkpoints in some
@@ -139,6 +150,7 @@ func checkHistory(files []string, b *client.Booked, v *receipt.Verified) ([]chec
 			return nil, historyError(failed)
 		}
 	}
+
 	if !confirmed {
 		return nil, err
 	}

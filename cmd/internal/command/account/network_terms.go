@@ -28,17 +28,20 @@ func parseShares(values []string) (s shares, _ error) {
 		"owner": &s.owner, "author": &s.owner, "node": &s.node, "miner": &s.node,
 		"validators": &s.validators, "fund": &s.fund,
 	}
+
 	seen := make(map[*uint32]bool)
 	for _, text := range values {
 		name, value, _ := strings.Cut(text, "=")
 		percent, err := strconv.ParseUint(strings.TrimSuffix(value, "%"), 10, 8)
 		share := parties[strings.TrimSpace(name)]
 		if err != nil || share == nil || seen[share] {
-			return s, usage.Errorf("invalid --shares %.40q: name each of owner, node, validators and fund at "+
-				"most once, with a whole percentage, as in owner=80,node=20", text)
+			return s,
+				usage.Errorf("invalid --shares %.40q: name each of owner, node, validators and fund at "+
+					"most once, with a whole percentage, as in owner=80,node=20", text)
 		}
 		*share, seen[share] = uint32(percent), true
 	}
+
 	if sum := s.node + s.validators + s.owner + s.fund; sum != 100 {
 		return s, usage.Errorf("the --shares add up to %d, not to 100", sum)
 	}

@@ -41,12 +41,14 @@ func newNetworkUse(env *cli.Env) *cobra.Command {
 	for _, p := range billing.Presets() {
 		names = append(names, p.Name)
 	}
+
 	c := &cobra.Command{
 		Use: "use [free|shared|market|community|vendor]", Long: useLong, Args: cobra.MaximumNArgs(1),
 		Short:             "Choose the payment rules and the shares of a price (admins)",
 		Example:           "  cerberus network use vendor\n  cerberus network use --shares owner=70,node=30",
 		ValidArgsFunction: cobra.FixedCompletions(names, cobra.ShellCompDirectiveNoFileComp),
 	}
+
 	c.RunE = func(c *cobra.Command, args []string) (err error) {
 		var terms *cerberusv1.Terms
 		var own *shares
@@ -59,13 +61,16 @@ func newNetworkUse(env *cli.Env) *cobra.Command {
 			own = new(shares)
 			*own, err = parseShares(values)
 		}
+
 		if err != nil {
 			return err
 		}
+
 		return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 			return useTerms(ctx, env, conn, terms, own, dry)
 		})(c, nil)
 	}
+
 	env.AddWait(c)
 	c.Flags().BoolVar(&dry, "dry-run", false, "show the changes without applying them")
 	c.Flags().StringSliceVar(&values, "shares", nil,
@@ -79,15 +84,18 @@ func useTerms(
 	ctx context.Context, env *cli.Env, conn *cli.Conn, terms *cerberusv1.Terms, own *shares, dry bool,
 ) error {
 	now, err := conn.Network(ctx)
-	if terms = cmp.Or(terms, now.GetTerms()); err == nil && own != nil {
+	terms = cmp.Or(terms, now.GetTerms())
+	if err == nil && own != nil {
 		terms, err = own.apply(terms)
 	}
 	if err == nil && !dry {
 		err = conn.SetNetwork(ctx, terms)
 	}
+
 	if err != nil {
 		return err
 	}
+
 	conn.Progress.Done()
 	return printChange(env, termsChange{
 		Changed: !dry, From: presetName(now.GetTerms()), To: presetName(terms),
@@ -112,16 +120,20 @@ func printChange(env *cli.Env, c termsChange) error {
 	if c.Before == c.After {
 		return env.Printf("nothing changes: the cluster's rules are %s already\n", c.To)
 	}
+
 	t := cli.NewTable("rule", "before", "after")
-	was, is := c.Before.rows(), c.After.rows()
+	was := c.Before.rows()
+	is := c.After.rows()
 	for i := range is {
 		if was[i] != is[i] {
 			t.Row(is[i][0], was[i][1], is[i][1])
 		}
 	}
+
 	if err := t.Print(env); err != nil {
 		return err
 	}
+
 	lead := "From now on:"
 	if !c.Changed {
 		lead = "Nothing was changed. It would mean:"
@@ -154,17 +166,21 @@ func newNetworkIssue(env *cli.Env) *cobra.Command {
 			"--note \"budget of 2027\"",
 		Args: cobra.ExactArgs(2),
 	}
+
 	c.RunE = func(c *cobra.Command, args []string) error {
 		to, err := abi.ParseAddress(args[0])
 		if err != nil {
 			return usage.Wrap(err)
 		}
-		if req.Amount, err = amountSome(args[1]); err != nil {
+
+		req.Amount, err = amountSome(args[1])
+		if err != nil {
 			return err
 		}
 		if err := checkNote(req.GetNote()); err != nil {
 			return err
 		}
+
 		req.To = to[:]
 		return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 			receipt, err := conn.IssueUnits(ctx, req)
@@ -175,6 +191,7 @@ func newNetworkIssue(env *cli.Env) *cobra.Command {
 			return env.PrintReceiptLine(receipt, "%s has %s units more", to, req.GetAmount())
 		})(c, nil)
 	}
+
 	env.AddWait(c)
 	c.Flags().StringVar(&req.Note, "note", "", "note to record in the receipt")
 	c.Flags().BoolVar(&req.FromFund, "from-fund", false,

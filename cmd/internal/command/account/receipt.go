@@ -36,6 +36,7 @@ func newAccountReceipt(env *cli.Env) *cobra.Command {
 		Example: "  cerberus account receipt 4711 --out answer.receipt",
 		Long:    accountReceiptLong, Args: cobra.ExactArgs(1), ValidArgsFunction: env.CompleteTasks,
 	}
+
 	c.RunE = func(c *cobra.Command, args []string) error {
 		req, err := whichReceipt(args[0])
 		if err != nil {
@@ -53,6 +54,7 @@ func newAccountReceipt(env *cli.Env) *cobra.Command {
 			return printReceipt(env, newReceiptView(resp.GetReceipt()))
 		})(c, nil)
 	}
+
 	env.AddWait(c)
 	c.Flags().StringVarP(&out, "out", "o", "", "save the receipt and its proof to this new file")
 	return c
@@ -77,6 +79,7 @@ func saveReceipt(
 	if err != nil {
 		return err
 	}
+
 	data, err := b.Encode()
 	if err != nil {
 		return err
@@ -84,11 +87,13 @@ func saveReceipt(
 	if err := userfile.Create(out, data, 0o644); err != nil {
 		return err
 	}
+
 	conn.Progress.Done()
 	if env.JSON {
 		return env.PrintJSON(map[string]any{"receipt": b.Number, "file": out})
 	}
-	return env.Printf("wrote receipt %d to %s: verify it with `cerberus verify %s`\n", b.Number, out, out)
+	return env.Printf("wrote receipt %d to %s: verify it with `cerberus verify %s`\n", b.Number, out,
+		out)
 }
 
 // receiptView is a receipt as JSON.
@@ -144,6 +149,7 @@ func newReceiptView(r *cerberusv1.Receipt) *receiptView {
 		Owner: billing.AddressText(r.GetOwner()), Note: r.GetNote(), Erased: r.GetErased(),
 		refund: r.GetRefund(), forfeit: billing.IsForfeit(r), rerun: billing.IsRerunPay(r),
 	}
+
 	if number, ok := billing.Corrects(r); ok {
 		v.Corrects = &number
 	}
@@ -153,6 +159,7 @@ func newReceiptView(r *cerberusv1.Receipt) *receiptView {
 	if billing.IsWork(r) {
 		v.Module = display.Digest(r.GetModuleDigest())
 	}
+
 	if billing.IsStudyPay(r) || r.GetKind() == cerberusv1.ReceiptKind_RECEIPT_KIND_CONTRIBUTION {
 		v.Study = display.Digest(r.GetModuleDigest())
 	}
@@ -170,19 +177,24 @@ func provenReceipt(number uint64, v *receipt.Verified) *cerberusv1.Receipt {
 		Amount: text(r.Amount), ToMiner: text(r.ToMiner), ToValidators: text(r.ToValidators),
 		ToOwner: text(r.ToOwner), ToFund: text(r.ToFund), Erased: v.Names == nil,
 	}
+
 	somebody := func(a abi.Address) []byte {
 		if a.IsZero() {
 			return nil
 		}
 		return a[:]
 	}
+
 	out.Node = somebody(r.Node)
 	if corrected, ok := r.Corrects(); ok {
-		out.Corrects, out.Work = &corrected, 0
+		out.Corrects = &corrected
+		out.Work = 0
 	}
+
 	if n := v.Names; n != nil {
 		out.Client, out.Payer, out.Payee = somebody(n.Client), somebody(n.Payer), somebody(n.Payee)
-		out.Owner, out.Note = somebody(n.Owner), n.Note
+		out.Owner = somebody(n.Owner)
+		out.Note = n.Note
 	}
 	return out
 }
@@ -191,6 +203,7 @@ func printReceipt(env *cli.Env, v *receiptView) error {
 	if env.JSON {
 		return env.PrintJSON(v)
 	}
+
 	state := "no answer"
 	if v.Done {
 		state = "answered"
@@ -198,17 +211,21 @@ func printReceipt(env *cli.Env, v *receiptView) error {
 	if v.Proven {
 		state += ", proof accepted"
 	}
+
 	refund := [2]string{"refund", client.RefundText(v.refund)}
 	if v.Kind == "calls" {
-		state, refund[0] = "served, without a proof", "unpaid"
+		state = "served, without a proof"
+		refund[0] = "unpaid"
 	}
 	if v.Study != "" && v.Refund != "" {
 		refund = [2]string{"state", "withdrawn"}
 	}
+
 	lines := [][2]string{{"ended", v.Ended}, {"study", v.Study}}
 	if v.forfeit || v.rerun {
 		lines = append(lines, [2]string{"Brain", fmt.Sprint(v.Brain)}, [2]string{"pool", v.Node})
 	}
+
 	if v.Module != "" {
 		lines = append(lines, [][2]string{
 			{"task", v.Task},
@@ -218,6 +235,7 @@ func printReceipt(env *cli.Env, v *receiptView) error {
 			{"work", fmt.Sprint(v.Work)},
 		}...)
 	}
+
 	lines = append(lines, [][2]string{
 		{"client", v.Client},
 		{"payer", v.Payer},
@@ -227,6 +245,7 @@ func printReceipt(env *cli.Env, v *receiptView) error {
 		refund,
 		{"note", v.Note},
 	}...)
+
 	if v.Corrects != nil {
 		lines = append(lines, [2]string{"corrects", fmt.Sprintf("receipt %d", *v.Corrects)})
 	}
@@ -236,6 +255,7 @@ func printReceipt(env *cli.Env, v *receiptView) error {
 	if err := env.Printf("receipt %d: %s\n", v.Number, v.Kind); err != nil {
 		return err
 	}
+
 	for _, l := range lines {
 		if l[1] == "" {
 			continue
@@ -244,6 +264,7 @@ func printReceipt(env *cli.Env, v *receiptView) error {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -258,6 +279,7 @@ func (v *receiptView) amountText() string {
 	case v.Study != "":
 		payee = "the contributor"
 	}
+
 	var parts []string
 	for _, p := range []struct {
 		amount billing.Quantity
@@ -272,6 +294,7 @@ func (v *receiptView) amountText() string {
 			parts = append(parts, fmt.Sprintf("%s to %s", p.amount, p.who))
 		}
 	}
+
 	if len(parts) == 0 {
 		return string(v.Amount)
 	}
@@ -296,6 +319,7 @@ func verifyReceipt(env *cli.Env, name string, data []byte, voters, checkpoints [
 	if err != nil {
 		return fmt.Errorf("%s: %w", name, err)
 	}
+
 	known := b.Voters
 	if len(voters) > 0 {
 		known = nil
@@ -307,41 +331,51 @@ func verifyReceipt(env *cli.Env, name string, data []byte, voters, checkpoints [
 			known = append(known, a)
 		}
 	}
+
 	v, err := b.Verify(known)
 	if err != nil {
 		return fmt.Errorf("%s: %w", name, err)
 	}
+
 	view := newReceiptView(provenReceipt(b.Number, v))
-	if view.Checkpoints, err = checkHistory(checkpoints, b, v); err != nil {
+	view.Checkpoints, err = checkHistory(checkpoints, b, v)
+	if err != nil {
 		return fmt.Errorf("%s: %w", name, err)
 	}
 	if err := printReceipt(env, view); err != nil || env.JSON {
 		return err
 	}
+
 	for _, c := range view.Checkpoints {
 		role := "is in"
 		if b.Number >= c.Receipts {
 			role = "continues"
 		}
-		err := env.Printf("It %s the checkpoint of %s. Compare its digest with the published one:\n  %s\n",
+		err := env.Printf(
+			"It %s the checkpoint of %s. Compare its digest with the published one:\n  %s\n",
 			role, c.Time, c.Digest)
 		if err != nil {
 			return err
 		}
 	}
+
 	c := v.Checkpoint
-	err = env.Printf("It is one of the %d receipts that cluster %s had at %s, by the word of most of its "+
-		"voters.\n", c.Size, display.Plain(c.Cluster), billing.TimeText(c.AtMS))
+	err = env.Printf(
+		"It is one of the %d receipts that cluster %s had at %s, by the word of most of its "+
+			"voters.\n", c.Size, display.Plain(c.Cluster), billing.TimeText(c.AtMS))
 	if err != nil || len(voters) > 0 {
 		return err
 	}
-	if err := env.Printf("The file says who they were; compare that, or name them with --voters:\n"); err != nil {
+	if err := env.Printf(
+		"The file says who they were; compare that, or name them with --voters:\n"); err != nil {
 		return err
 	}
+
 	for _, a := range known {
 		if err := env.Printf("  %s\n", a); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }

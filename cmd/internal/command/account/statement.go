@@ -28,25 +28,31 @@ func newAccountStatement(env *cli.Env) *cobra.Command {
 		Long: statementLong, Args: cobra.MaximumNArgs(1),
 		Example: "  cerberus account statement --month 2026-12",
 	}
+
 	c.RunE = func(c *cobra.Command, args []string) error {
 		m, err := parseMonth(which, time.Now())
 		if err != nil {
 			return err
 		}
+
 		var who abi.Address
 		if len(args) > 0 {
-			if who, err = abi.ParseAddress(args[0]); err != nil {
+			who, err = abi.ParseAddress(args[0])
+			if err != nil {
 				return usage.Wrap(err)
 			}
 		}
+
 		return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 			if who.IsZero() {
 				who = conn.Address()
 			}
+
 			s, err := billing.Settled(ctx, conn, who, m)
 			if err != nil {
 				return err
 			}
+
 			conn.Progress.Done()
 			if env.JSON {
 				return env.PrintJSON(s)
@@ -54,6 +60,7 @@ func newAccountStatement(env *cli.Env) *cobra.Command {
 			return printStatement(env, s)
 		})(c, nil)
 	}
+
 	env.AddWait(c)
 	c.Flags().StringVar(&which, "month", "", "month, such as 2026-12 (default: the current month)")
 	return c
@@ -65,8 +72,10 @@ func printStatement(env *cli.Env, s *billing.Statement) error {
 		return err
 	}
 	if len(s.Rows) == 0 && s.Closing == "0" {
-		return env.Printf("No units moved. What questions took in work is in `cerberus account export`.\n")
+		return env.Printf(
+			"No units moved. What questions took in work is in `cerberus account export`.\n")
 	}
+
 	t := cli.NewTable("time", "receipt", "amount", "balance", "what")
 	t.Row("", "", "", s.Opening, "at the beginning")
 	for _, r := range s.Rows {
@@ -76,6 +85,7 @@ func printStatement(env *cli.Env, s *billing.Statement) error {
 		}
 		t.Row(r.Time, r.Receipt, r.Amount, r.Balance, what)
 	}
+
 	t.Row("", "", "", s.Closing, "at the end")
 	if err := t.Print(env); err != nil {
 		return err
@@ -83,6 +93,8 @@ func printStatement(env *cli.Env, s *billing.Statement) error {
 	if s.Complete {
 		return env.Printf("It adds up, with all receipts of the account since the first.\n")
 	}
-	return env.Printf("It adds up. The cluster does not keep the oldest receipts any more: the balance at " +
-		"the beginning follows from the one of now.\n")
+
+	return env.Printf(
+		"It adds up. The cluster does not keep the oldest receipts any more: the balance at " +
+			"the beginning follows from the one of now.\n")
 }

@@ -22,13 +22,15 @@ import (
 // askArgumentList asks a Brain about its arguments: several files, values, or else the request
 // first.
 func askArgumentList(
-	env *cli.Env, c *cobra.Command, conn *cli.Conn, brain *client.Brain, args []string, first input.Source, f *askFlags,
+	env *cli.Env, c *cobra.Command, conn *cli.Conn, brain *client.Brain, args []string,
+	first input.Source, f *askFlags,
 ) (err error) {
 	// Blocks change no row's fields or price. Shared tasks do, so they need the flag, except for the
 	// Brains of conversations, whose tables have always had them.
 	if !c.Flags().Changed("together") {
 		f.rows.Together = brain.HasBlocks() || !brain.Sealed() && readsConversations(brain)
 	}
+
 	switch {
 	case len(args) > 1 && cli.Every(args, input.IsFile):
 		return askFiles(c.Context(), env, conn, brain, args, f)
@@ -41,6 +43,7 @@ func askArgumentList(
 			return usage.Errorf("--local takes one request, but %s is a table", display.Plain(first.Name))
 		}
 		return askFile(c.Context(), env, conn, brain, first, f)
+
 	default:
 		first.Bytes, err = decodeRequest(env, first, f.rows.Encoding)
 		err = cmp.Or(err, noticeOneMessage(env, brain, first))
@@ -48,6 +51,7 @@ func askArgumentList(
 	if err != nil {
 		return err
 	}
+
 	return askBrain(env, c, conn, brain, first, f)
 }
 
@@ -71,6 +75,7 @@ func decodeRequest(env *cli.Env, r input.Source, encoding string) ([]byte, error
 	if picture.Is(r.Bytes) {
 		return r.Bytes, nil
 	}
+
 	text, legacy, err := ingest.Decode(r.Bytes, encoding)
 	if e, ok := errors.AsType[*ingest.InputError](err); ok && e.Code == ingest.CodeEncoding {
 		return nil, usage.Errorf("%s: %w", display.Plain(r.Name), err)
@@ -88,13 +93,16 @@ func askFiles(
 	if f.row != "" || f.local {
 		return usage.Errorf("--row and --local take one file, not %d", len(args))
 	} else if f.out != "" {
-		return usage.Errorf("%s takes one table, not %d; give each its own command and %[1]s", f.outFlag(),
+		return usage.Errorf("%s takes one table, not %d; give each its own command and %[1]s",
+			f.outFlag(),
 			len(args))
 	}
+
 	names := make([]string, len(args))
 	for i, arg := range args {
 		names[i] = strings.TrimPrefix(arg, "@")
 	}
+
 	table, err := brain.ReadFiles(names, func(name string) ([]byte, error) {
 		r, err := input.ReadSource(env.In, []string{"@" + name})
 		if err != nil {
@@ -109,5 +117,7 @@ func askFiles(
 	if err != nil {
 		return err
 	}
-	return askTable(ctx, env, conn, brain, &input.Table{Rows: table, Name: "the files", Short: true}, f)
+
+	return askTable(ctx, env, conn, brain, &input.Table{Rows: table, Name: "the files", Short: true},
+		f)
 }

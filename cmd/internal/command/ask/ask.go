@@ -76,6 +76,7 @@ func New(env *cli.Env) *cobra.Command {
 		ValidArgsFunction: env.CompleteBrains,
 		RunE:              func(c *cobra.Command, args []string) error { return ask(env, c, args, f) },
 	}
+
 	env.AddWait(c)
 	c.Flags().StringVar(&f.Key, "key", client.DefaultKey, "name of the secret key")
 	env.AddRegions(c, &f.Regions)
@@ -99,14 +100,17 @@ func New(env *cli.Env) *cobra.Command {
 	cli.AddOutsource(c, &f.Outsource)
 	f.library.add(c)
 	f.list.add(c)
-	c.Flags().Var(cli.AuthorFlag{Address: &f.author}, "author", "address that must have signed the seal")
+	c.Flags().Var(cli.AuthorFlag{Address: &f.author}, "author",
+		"address that must have signed the seal")
 	c.Flags().StringSliceVar(&f.controls, "controls", nil,
 		"hide known rows in a table and check them: `ROWS,SCORES`")
 	cli.AddNoLongBlocks(c, &f.NoLongBlocks)
 	cli.AddLimitKeyUse(c, &f.LimitKeyUse)
 	cli.AddGarbled(c, &f.Garbled)
 	cli.GroupFlags(c,
-		cli.FlagGroup{Title: "Verification Flags", Names: []string{"allow-development-setup", "accept-new"}},
+		cli.FlagGroup{
+			Title: "Verification Flags", Names: []string{"allow-development-setup", "accept-new"},
+		},
 		cli.FlagGroup{Title: "Table Flags", Names: []string{
 			"out", "out-dir", "keep", "keep-types", "row", "ignore", "column", "sheet", "encoding",
 			"decimal", "strict",
@@ -119,12 +123,14 @@ func New(env *cli.Env) *cobra.Command {
 			}, listOnly()...),
 		},
 	)
+
 	return c
 }
 
 // ask asks a built module, or the Brain, list or library of that name.
 func ask(env *cli.Env, c *cobra.Command, args []string, f *askFlags) (err error) {
-	if f.Attest, err = f.attest.Mode(); err != nil {
+	f.Attest, err = f.attest.Mode()
+	if err != nil {
 		return err
 	}
 	if f.why && f.detach {
@@ -133,14 +139,18 @@ func ask(env *cli.Env, c *cobra.Command, args []string, f *askFlags) (err error)
 	if err := cmp.Or(cli.CheckSheet("csv", f.sheet), f.checkOutDir(c), f.checkOut()); err != nil {
 		return err
 	}
-	if f.Payment, err = f.pay.Payment(); err != nil {
+
+	f.Payment, err = f.pay.Payment()
+	if err != nil {
 		return err
 	}
+
 	write, err := f.library.answer.CheckedWriter(c.Context(), env)
 	if err != nil {
 		return err
 	}
 	defer cli.PaceHeap(c.Context())()
+
 	request, done, err := openRequest(env, args[1:])
 	defer done()
 	if err == nil {
@@ -149,11 +159,13 @@ func ask(env *cli.Env, c *cobra.Command, args []string, f *askFlags) (err error)
 	if err != nil {
 		return err
 	}
+
 	_, absent := os.Stat(args[0])
 	if strings.HasSuffix(args[0], ".wasm") && (f.local || absent == nil) {
 		if err := cli.OneRequest(args); err != nil {
 			return err
 		}
+
 		err := refuseFlags(c, []string{"why", "out", "out-dir", "keep", "controls", "garbled"},
 			args[0], "a file", "registered Brains")
 		if err == nil {
@@ -164,11 +176,13 @@ func ask(env *cli.Env, c *cobra.Command, args []string, f *askFlags) (err error)
 		}
 		return askBuilt(env, c, args[0], request, f)
 	}
+
 	conn, err := env.OpenReady(c.Context())
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, conn.Shutdown(c.Context())) }()
+
 	return askNamed(env, c, conn, args, request, f, write)
 }
 
@@ -202,7 +216,8 @@ func (f *askFlags) checkOut() error {
 
 // askNamed asks whatever the cluster has under the name args[0].
 func askNamed(
-	env *cli.Env, c *cobra.Command, conn *cli.Conn, args []string, request input.Source, f *askFlags, write rag.Writer,
+	env *cli.Env, c *cobra.Command, conn *cli.Conn, args []string, request input.Source, f *askFlags,
+	write rag.Writer,
 ) error {
 	f.ref, f.Author, f.OneNode = args[0], f.author, f.library.OneNode
 	brain, err := env.OpenBrain(c.Context(), conn, f.ref, f.OpenOptions)
@@ -213,19 +228,22 @@ func askNamed(
 			err = f.checkWhy(brain)
 		}
 	}
+
 	if f.controls != nil && (err != nil || !brain.Sealed()) {
 		return cmp.Or(err, usage.Errorf("--controls applies only to sealed Brains"))
 	}
 	if gateway.IsList(err) {
 		return askList(env, c, conn, args, request, f)
 	}
+
 	if gateway.IsUnknownBrain(err) {
 		if request.Parquet || f.out != "" || len(f.keep) > 0 || conn.Gateway.OnlyGarbles() {
 			return err // No library takes those.
 		}
 		if request.Name != "" {
 			var failed error
-			if request, failed = request.Load(); failed == nil {
+			request, failed = request.Load()
+			if failed == nil {
 				request.Bytes, failed = decodeRequest(env, request, f.rows.Encoding)
 			}
 			if failed != nil {
@@ -234,6 +252,7 @@ func askNamed(
 		}
 		return askLibrary(env, c, conn, args, request, f, write, err)
 	}
+
 	if err != nil {
 		return err
 	}
@@ -243,10 +262,12 @@ func askNamed(
 	if err := refuseFlags(c, listOnly(), args[0], "a Brain", "sealed lists"); err != nil {
 		return err
 	}
+
 	if !brain.Sealed() && f.OneNode {
 		return usage.Errorf("%s is a public Brain, but --one-node applies only to seals and libraries",
 			display.Plain(args[0]))
 	}
+
 	conn.Progress.Done() // notices about the request follow
 	if text := garbledNotice(brain.GarbledBytes(), conn.Gateway.OnlyGarbles()); text != "" {
 		if err := env.NoticeLine(text); err != nil {
@@ -256,20 +277,25 @@ func askNamed(
 	if err := env.NoticeFile(args[1:]); err != nil {
 		return err
 	}
+
 	return askArgumentList(env, c, conn, brain, args[1:], request, f)
 }
 
 // askBrain asks about one request or about the rows of a table.
 func askBrain(
-	env *cli.Env, c *cobra.Command, conn *cli.Conn, brain *client.Brain, request input.Source, f *askFlags,
+	env *cli.Env, c *cobra.Command, conn *cli.Conn, brain *client.Brain, request input.Source,
+	f *askFlags,
 ) error {
-	language, rows := brain.Manifest().IsLanguage(), c.Flags().Changed("row")
+	language := brain.Manifest().IsLanguage()
+	rows := c.Flags().Changed("row")
 	if _, _, err := input.RowRange(f.row); rows && err != nil {
 		return err
 	}
 	if f.local && !language {
-		return usage.Errorf("--local applies only to language Brains, and %s is not one", display.Plain(brain.Name()))
+		return usage.Errorf("--local applies only to language Brains, and %s is not one",
+			display.Plain(brain.Name()))
 	}
+
 	if language && f.out == "" && (f.local || !rows && !isTable(brain, request)) {
 		request, err := request.Load()
 		if err != nil {
@@ -280,6 +306,7 @@ func askBrain(
 	if rows || f.out != "" && request.Name != "" || isTable(brain, request) && !f.detach {
 		return askFile(c.Context(), env, conn, brain, request, f)
 	}
+
 	if f.out != "" {
 		return usage.Errorf("%s takes a table, such as @rows.csv", f.outFlag())
 	}
@@ -288,7 +315,8 @@ func askBrain(
 
 // askOnce asks about one request, and prints the answer unless nobody waits for it.
 func askOnce(
-	ctx context.Context, env *cli.Env, conn *cli.Conn, brain *client.Brain, r input.Source, f *askFlags,
+	ctx context.Context, env *cli.Env, conn *cli.Conn, brain *client.Brain, r input.Source,
+	f *askFlags,
 ) error {
 	if isTable(brain, r) {
 		return usage.Errorf("--detach takes one request, but %s is a table", display.Plain(r.Name))
@@ -298,9 +326,11 @@ func askOnce(
 	if err := showPublic(env, conn, brain, r.Bytes); err != nil {
 		return err
 	}
+
 	if f.detach {
 		if _, saved := conn.Store.(*client.DirStore); !saved {
-			return usage.Errorf("--detach needs a private, writable --home for the key that decrypts the answer")
+			return usage.Errorf(
+				"--detach needs a private, writable --home for the key that decrypts the answer")
 		}
 		paying, err := conn.Gateway.Pay(ctx, brain, 1, nil)
 		if err != nil {
@@ -308,6 +338,7 @@ func askOnce(
 		}
 		return submit(ctx, env, conn, paying, r)
 	}
+
 	answer, err := conn.Gateway.Ask(ctx, gateway.Question{
 		Name: f.ref, Module: brain.Module().String(), Request: r.Bytes,
 	})
@@ -318,6 +349,7 @@ func askOnce(
 	if err != nil {
 		return err
 	}
+
 	conn.Progress.Done()
 	answer.Notices = slices.Concat(r.Notices, answer.Notices)
 	if f.why {
@@ -332,10 +364,12 @@ func showPublic(env *cli.Env, conn *cli.Conn, brain *client.Brain, request []byt
 	if err != nil {
 		return fmt.Errorf("%w; `cerberus brains %s` shows an example", err, display.Plain(brain.Name()))
 	}
+
 	conn.Progress.Expect(env, brain)
 	if env.Quiet || env.Brief() && len(args) == 0 {
 		return nil
 	}
+
 	conn.Progress.Done()
 	return noticePublic(env, args)
 }

@@ -14,10 +14,13 @@ func readControls(ctx context.Context, files []string) (c *gateway.Controls, err
 	if files == nil {
 		return nil, nil //nolint:nilnil // The table has no controls.
 	} else if len(files) != 2 {
-		return nil, usage.Errorf("--controls takes known rows and their result, such as known.csv,scores.csv")
+		return nil,
+			usage.Errorf("--controls takes known rows and their result, such as known.csv,scores.csv")
 	}
+
 	c = new(gateway.Controls)
-	if c.Data, err = input.LoadFile(ctx, files[0]); err == nil {
+	c.Data, err = input.LoadFile(ctx, files[0])
+	if err == nil {
 		c.Scores, err = input.LoadFile(ctx, files[1])
 	}
 	if err != nil {

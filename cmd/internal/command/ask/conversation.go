@@ -116,7 +116,8 @@ func (s *conversationSink) add(answers []csvask.Answer) error {
 }
 
 func (s *conversationSink) printMessage(a csvask.Answer) error {
-	answer, text := "not scored", oneLine(cellOf(a.Row, s.textColumn), messageShown)
+	answer := "not scored"
+	text := oneLine(cellOf(a.Row, s.textColumn), messageShown)
 	if a.Result == nil {
 		text += " (" + display.Plain(refusalCause(a)) + ")"
 	} else if confidence, ok := a.Answer.Confidence(); ok {
@@ -189,7 +190,8 @@ func (s *conversationSink) summaryLines() []string {
 		}
 
 		name := cmp.Or(oneLine(speaker.Name, messageShown), "without a name")
-		lines = append(lines, fmt.Sprintf("%s: %s: %s", name, display.Counted(speaker.Messages, "message"),
+		lines = append(lines, fmt.Sprintf("%s: %s: %s", name, display.Counted(speaker.Messages,
+			"message"),
 			strings.Join(counts, ", ")))
 	}
 	return lines

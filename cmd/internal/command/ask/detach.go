@@ -14,21 +14,26 @@ import (
 )
 
 // submit asks without waiting for the answer, and prints how to get it.
-func submit(ctx context.Context, env *cli.Env, conn *cli.Conn, brain *client.Brain, r input.Source) error {
+func submit(
+	ctx context.Context, env *cli.Env, conn *cli.Conn, brain *client.Brain, r input.Source,
+) error {
 	s, err := brain.Submit(ctx, r.Bytes)
 	if err != nil {
 		return err
 	}
+
 	s.Notices = slices.Concat(r.Notices, s.Notices)
 	conn.Progress.Done()
 	if env.JSON {
 		return env.PrintJSON(s)
 	}
+
 	if s.NotGiven != nil { // the answer is fetched without the request
 		if err := env.NoticeLine(s.NotGiven.String()); err != nil {
 			return err
 		}
 	}
+
 	return env.Printf("task %s\n%s%s  answer: cerberus tasks result %s\n", s.Task,
 		noticeLines(s.Notices), costLine(s.Cost, s.Task), s.Task)
 }
@@ -44,14 +49,17 @@ func NewTaskResult(env *cli.Env) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			r, err := brain.Result(ctx, id)
 			if err != nil {
 				return err
 			}
+
 			conn.Progress.Done()
 			return printAnswer(env, gateway.NewAnswer(brain, r, cli.UserLanguage()))
 		}),
 	}
+
 	env.AddWait(c)
 	env.AddDevelopment(c)
 	return c

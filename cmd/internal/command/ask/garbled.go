@@ -18,7 +18,8 @@ func garbledNotice(rowBytes int, always bool) string {
 	case !always:
 		return gateway.AutoAdvice
 	}
-	return fmt.Sprintf("each row downloads %s; %s", display.Megabytes(int64(rowBytes)), gateway.GarbledAdvice)
+	return fmt.Sprintf("each row downloads %s; %s", display.Megabytes(int64(rowBytes)),
+		gateway.GarbledAdvice)
 }
 
 // protocolLine names the protocol of a sealed Brain's result.
@@ -26,7 +27,8 @@ func protocolLine(r *client.Result) string {
 	if r.Protocol != client.ProtocolGarbled {
 		return "  protocol: CKKS\n"
 	}
-	return "  protocol: garbled (experimental), " + display.Megabytes(r.Bytes.Download) + " downloaded\n"
+	return "  protocol: garbled (experimental), " + display.Megabytes(r.Bytes.Download) +
+		" downloaded\n"
 }
 
 // protocolsOf counts the answers of a sealed Brain's table, including those of earlier runs.

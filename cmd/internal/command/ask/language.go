@@ -20,7 +20,9 @@ import (
 )
 
 // askBuilt asks a language Brain in a file.
-func askBuilt(env *cli.Env, c *cobra.Command, file string, r input.Source, f *askFlags) (err error) {
+func askBuilt(
+	env *cli.Env, c *cobra.Command, file string, r input.Source, f *askFlags,
+) (err error) {
 	conn, brain, err := models.Open(c.Context(), env, file, f.OpenOptions, f.local)
 	if err != nil {
 		return err
@@ -33,10 +35,13 @@ func askBuilt(env *cli.Env, c *cobra.Command, file string, r input.Source, f *as
 func askLanguage(
 	env *cli.Env, c *cobra.Command, conn *cli.Conn, brain *client.Brain, r input.Source, f *askFlags,
 ) error {
-	name, ctx := brain.Name(), c.Context()
+	name := brain.Name()
+	ctx := c.Context()
 	if brain.Manifest().Task == abi.TaskChat {
-		return usage.Errorf("Brain %s holds conversations; use `cerberus chat %[1]s`", display.Plain(name))
+		return usage.Errorf("Brain %s holds conversations; use `cerberus chat %[1]s`",
+			display.Plain(name))
 	}
+
 	err := refuseFlags(c, []string{"key", "attest", "detach", "together"}, name, "a language Brain",
 		"Brains that run as tasks")
 	if err != nil {
@@ -45,17 +50,21 @@ func askLanguage(
 	if isTable(brain, r) || c.Flags().Changed("row") {
 		return usage.Errorf("--local takes one request, but %s is a table", display.Plain(r.Name))
 	}
+
 	if len(bytes.TrimSpace(r.Bytes)) == 0 {
 		return usage.Errorf("the text is empty")
 	}
+
 	opts := client.LanguageOptions{Local: f.local}
 	if err := models.NoticeCost(env, conn, brain, opts); err != nil {
 		return err
 	}
+
 	result, err := conn.Gateway.AskLanguage(ctx, brain, opts, r.Bytes)
 	if err != nil {
 		return err
 	}
+
 	conn.Progress.Done()
 	return printAnswer(env, gateway.NewAnswer(brain, result, cli.UserLanguage()))
 }
@@ -69,6 +78,7 @@ func printLanguageResult(env *cli.Env, r *client.Result, text string) error {
 		}
 		text = strings.Join(numbers, " ")
 	}
+
 	if r.Attestation.State == client.AttestationLocal {
 		text += fmt.Sprintf("\n  computed on this machine in %.1f s", r.Timings.Total/1000)
 	} else {
@@ -78,11 +88,14 @@ func printLanguageResult(env *cli.Env, r *client.Result, text string) error {
 	if r.Price != "" {
 		text += fmt.Sprintf("\n  price %s units, paid by %s", display.Plain(r.Price), r.Payer)
 	}
+
 	if r.Truncated {
 		text += "\n  warning: the text has too many tokens, so the model saw only its start"
 	}
+
 	for _, w := range r.Warnings {
 		text += "\n  warning: another node took over: " + w
 	}
+
 	return env.Printf("%s\n", text)
 }

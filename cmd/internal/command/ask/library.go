@@ -54,7 +54,8 @@ func brainOnly() []string {
 func refuseFlags(c *cobra.Command, names []string, name, is, belong string) error {
 	for _, flag := range names {
 		if c.Flags().Changed(flag) {
-			return usage.Errorf("%s is %s, but --%s applies only to %s", display.Plain(name), is, flag, belong)
+			return usage.Errorf("%s is %s, but --%s applies only to %s", display.Plain(name), is, flag,
+				belong)
 		}
 	}
 	return nil
@@ -81,13 +82,15 @@ func neither(notBrain, notLibrary error) error {
 
 // askLibrary asks the library that args name; notBrain is why there is no Brain to ask.
 func askLibrary(
-	env *cli.Env, c *cobra.Command, conn *cli.Conn, args []string, r input.Source, f *askFlags, write rag.Writer,
+	env *cli.Env, c *cobra.Command, conn *cli.Conn, args []string, r input.Source, f *askFlags,
+	write rag.Writer,
 	notBrain error,
 ) error {
 	// The other flags do not apply to a Brain that writes the answer.
 	if err := env.SetGateway(conn, client.OpenOptions{Payment: f.Payment}); err != nil {
 		return err
 	}
+
 	ctx := c.Context()
 	var closeErr error
 	question, misuse := libraryQuestion(c, args, r)
@@ -96,22 +99,26 @@ func askLibrary(
 		OnWrite:       func() { conn.Progress.Event(client.Event{Phase: "writing the answer"}) },
 		AfterLastCall: func() { closeErr = conn.Shutdown(ctx) },
 	}
+
 	if misuse != nil {
 		if _, err := conn.Gateway.OpenLibrary(ctx, q); err != nil {
 			return neither(notBrain, err)
 		}
 		return misuse
 	}
+
 	found, err := conn.Gateway.Search(ctx, q)
 	if found == nil {
 		return neither(notBrain, err)
 	}
+
 	err = errors.Join(err, closeErr)
 	conn.Progress.Done()
 	// The passages are printed even if the writer failed, since nodes would notice a retry.
 	if env.JSON {
 		return errors.Join(err, env.PrintJSON(found))
 	}
+
 	return errors.Join(err, printFound(env, found.Found, found.Answer, found.Learned),
 		noticePrompt(env, found.Answer, len(found.Passages)))
 }
@@ -119,7 +126,8 @@ func askLibrary(
 // libraryQuestion returns the question of a command, or its usage error if args[0] is a library.
 func libraryQuestion(c *cobra.Command, args []string, r input.Source) (string, error) {
 	if err := cmp.Or(refuseFlags(c, brainOnly(), args[0], "a library", "Brains"),
-		refuseFlags(c, listOnly(), args[0], "a library", "sealed lists"), cli.OneRequest(args)); err != nil {
+		refuseFlags(c, listOnly(), args[0], "a library", "sealed lists"),
+		cli.OneRequest(args)); err != nil {
 		return "", err
 	}
 	question, err := ingest.Text(r.Bytes)
@@ -160,11 +168,13 @@ func printFound(env *cli.Env, f *client.Found, answer *gateway.Written, learned 
 	if env.Brief() {
 		return env.Printf("%s", briefFound(f, answer, allowsBold()))
 	}
+
 	if f.NoFit && len(f.Passages) > 0 {
 		if err := env.NoticeLine(noFitLine); err != nil {
 			return err
 		}
 	}
+
 	var b strings.Builder
 	if answer != nil {
 		b.WriteString(writtenText(answer))
@@ -172,6 +182,7 @@ func printFound(env *cli.Env, f *client.Found, answer *gateway.Written, learned 
 	if len(f.Passages) == 0 {
 		b.WriteString("nothing was found\n")
 	}
+
 	for i, p := range f.Passages {
 		b.WriteString(sourceLine(i, p))
 		if env.Verbose {
@@ -181,6 +192,7 @@ func printFound(env *cli.Env, f *client.Found, answer *gateway.Written, learned 
 			b.WriteString(indent(p.Text))
 		}
 	}
+
 	fmt.Fprintf(&b, "  %s\n%s", searched(f), refusedLines(f))
 	fmt.Fprintf(&b, "  the nodes learned: %s; sent %s, received %s\n", learned,
 		display.Kilobytes(f.Traffic.Sent), display.Kilobytes(f.Traffic.Received))
@@ -210,7 +222,8 @@ func refusedLines(f *client.Found) string {
 		return ""
 	}
 	return fmt.Sprintf("  left out: %s that %s has changed or damaged.\n  To ask the same "+
-		"again can tell that node what you asked about\n", display.Counted(f.RowsRefused, "row"), f.RowsFrom.URL)
+		"again can tell that node what you asked about\n", display.Counted(f.RowsRefused, "row"),
+		f.RowsFrom.URL)
 }
 
 // searched says what was searched, and on whose word.
@@ -219,10 +232,12 @@ func searched(f *client.Found) string {
 	text := fmt.Sprintf("searched all %d passages of %s", f.Searched, date)
 	what := "answer"
 	if f.Way == client.LibraryDownloaded {
-		text, what = text+" on this machine", "texts"
+		text = text + " on this machine"
+		what = "texts"
 	}
 	if len(f.Signed) > 1 {
 		return fmt.Sprintf("%s; %d nodes signed the same %s", text, len(f.Signed), what)
 	}
+
 	return fmt.Sprintf("%s; one node's word: %s", text, display.Plain(f.Alone))
 }

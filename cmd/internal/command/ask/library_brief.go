@@ -40,16 +40,20 @@ func briefFound(f *client.Found, answer *gateway.Written, bold bool) string {
 	case f.NoFit:
 		b.WriteString(noFitLine + "\n\n")
 	}
+
 	var shown []int
 	if answer != nil {
 		b.WriteString(writtenText(answer))
-		if shown = cited(answer, len(f.Passages)); len(shown) == 0 {
+		shown = cited(answer, len(f.Passages))
+		if len(shown) == 0 {
 			b.WriteString("  the answer cites no passage; these are the best:\n")
 		}
 	}
+
 	if len(shown) == 0 {
 		shown = bestSources(f)
 	}
+
 	for _, i := range shown {
 		p := f.Passages[i]
 		b.WriteString(sourceLine(i, p) + matchedLine(p))
@@ -63,6 +67,7 @@ func briefFound(f *client.Found, answer *gateway.Written, bold bool) string {
 			b.WriteString(indent(emphasize(p, excerpt(p), bold)))
 		}
 	}
+
 	b.WriteString("\n" + refusedLines(f))
 	fmt.Fprintf(&b, "  %s\n  the nodes cannot read the question; --verbose shows all passages found\n",
 		searched(f))
@@ -98,13 +103,15 @@ func matchedLine(p client.Passage) string {
 	if len(words) == 0 {
 		return ""
 	}
-	return "     matched: " + display.Plain(strings.Join(words[:min(len(words), matchedShown)], ", ")) + "\n"
+	return "     matched: " + display.Plain(strings.Join(words[:min(len(words), matchedShown)],
+		", ")) + "\n"
 }
 
 // excerpt returns a short part of a passage on one line, around its rarest matched word.
 func excerpt(p client.Passage) string {
 	text := strings.Join(strings.Fields(p.Text), " ")
-	runes, start := []rune(text), 0
+	runes := []rune(text)
+	start := 0
 	p.Matched, _, _ = strings.Cut(p.Matched, " ")
 	if marks := p.Marks(text); len(marks) > 0 {
 		at := utf8.RuneCountInString(text[:marks[0][0]])
@@ -113,6 +120,7 @@ func excerpt(p client.Passage) string {
 			start += i + 1
 		}
 	}
+
 	text = string(runes[start:min(len(runes), start+excerptRunes)])
 	if start+excerptRunes < len(runes) {
 		if i := strings.LastIndexByte(text, ' '); i > len(text)-excerptLead {
@@ -123,6 +131,7 @@ func excerpt(p client.Passage) string {
 	if start > 0 {
 		text = "…" + text
 	}
+
 	return text
 }
 
@@ -131,12 +140,14 @@ func emphasize(p client.Passage, text string, bold bool) string {
 	if !bold {
 		return text
 	}
+
 	var b strings.Builder
 	at := 0
 	for _, m := range p.Marks(text) {
 		b.WriteString(text[at:m[0]] + "\x1b[1m" + text[m[0]:m[1]] + "\x1b[22m")
 		at = m[1]
 	}
+
 	return b.String() + text[at:]
 }
 

@@ -56,9 +56,11 @@ func askList(
 		return err
 	}
 	if f.out != "" || len(f.keep) > 0 {
-		return usage.Errorf("%s is a list, which takes neither --out nor --keep; use --csv, and --record DIR "+
-			"so that a second run pays only for new keys", display.Plain(args[0]))
+		return usage.Errorf(
+			"%s is a list, which takes neither --out nor --keep; use --csv, and --record DIR "+
+				"so that a second run pays only for new keys", display.Plain(args[0]))
 	}
+
 	if r.Parquet {
 		r, err = input.LoadParquet(ctx, r)
 	} else {
@@ -67,25 +69,32 @@ func askList(
 	if err != nil {
 		return err
 	}
+
 	batch := gateway.Batch{
 		Name: args[0], NoDownload: f.library.NoDownload, Threshold: f.list.threshold,
 	}
 	if f.list.record != "" {
-		if batch.Record, err = client.NewDirStore(f.list.record); err != nil {
+		batch.Record, err = client.NewDirStore(f.list.record)
+		if err != nil {
 			return usage.Errorf("--record: %w", err)
 		}
 	}
-	if batch.List, err = conn.Gateway.OpenList(ctx, batch); err != nil {
+
+	batch.List, err = conn.Gateway.OpenList(ctx, batch)
+	if err != nil {
 		return fmt.Errorf("%s: %w", client.NotAsked, err)
 	}
+
 	table, single, err := readKeys(batch.List, args[1:], r, f)
 	if err != nil {
 		return err
 	}
+
 	conn.Progress.Done()
 	if err := errors.Join(env.NoticeFile(args[1:]), env.NoticeTable(table.Rows)); err != nil {
 		return err
 	}
+
 	var closeErr error
 	batch.Rows, batch.AfterLastCall = table, func() { closeErr = conn.Shutdown(ctx) }
 	s, err := conn.Gateway.Screen(ctx, batch)
@@ -95,12 +104,14 @@ func askList(
 	if err := printScreening(env, table, s.Screening, single, f.sheet); err != nil {
 		return errors.Join(err, s.Failure, closeErr)
 	}
+
 	return errors.Join(screeningError(s.Screening, s.Failure, f.rows.Strict), closeErr)
 }
 
 // screeningError returns the command's error. Whether keys are listed never affects it.
 func screeningError(s *client.Screening, failure error, strict bool) error {
-	missing, keys := s.Count(client.NotAsked), len(s.Answers)
+	missing := s.Count(client.NotAsked)
+	keys := len(s.Answers)
 	switch {
 	case missing == 0:
 		return failure
@@ -131,13 +142,17 @@ func readKeys(
 		table, err = argumentKey(l, args)
 		return table, true, err
 	}
-	first, options := 1, f.rows.RowOptions
+
+	first := 1
+	options := f.rows.RowOptions
 	options.NoHeader = f.list.noHeader
 	if f.row != "" {
-		if first, options.Limit, err = input.RowRange(f.row); err != nil {
+		first, options.Limit, err = input.RowRange(f.row)
+		if err != nil {
 			return nil, false, err
 		}
 	}
+
 	// A single piped password is the key, even if it looks like JSON.
 	piped := takesBytes(l) && !cli.Every(args, input.IsFile) && len(options.Columns) == 0 &&
 		!bytes.Contains(bytes.TrimSpace(r.Bytes), []byte("\n")) && !ingest.IsWorkbook(r.Bytes)
@@ -149,10 +164,12 @@ func readKeys(
 	if err != nil {
 		return nil, false, err
 	}
+
 	if options.Limit > len(table.List) {
 		return nil, false, usage.Errorf("--row %s is out of range: the table has the rows 1 to %d", f.row,
 			len(table.List))
 	}
+
 	table.List, table.Keys = table.List[first-1:], table.Keys[first-1:]
 	return table, len(table.Keys) == 1 && (f.row != "" || !cli.Every(args, input.IsFile)), nil
 }
@@ -176,23 +193,31 @@ func argumentKey(l *client.List, args []string) (*client.ListRows, error) {
 		}
 		columns, forms = append(columns, k.Column), append(forms, display.ShellQuote(k.Column+"=VALUE"))
 	}
-	key, given := make([]string, len(columns)), make(map[int]bool)
+
+	key := make([]string, len(columns))
+	given := make(map[int]bool)
 	for _, arg := range args {
 		name, value, isPair := strings.Cut(arg, "=")
 		i, _ := ingest.FindColumn(ingest.Normal(name), columns) // an ambiguous name is no column
 		if isPair && i >= 0 && !takesBytes(l) {
-			key[i], given[i] = value, true
+			key[i] = value
+			given[i] = true
 		} else if takesBytes(l) || len(required) == 1 && (!isPair || strings.Contains(name, "://")) {
-			key[required[0]], given[required[0]] = arg, true
+			key[required[0]] = arg
+			given[required[0]] = true
 		}
 	}
+
 	if len(given) != len(args) ||
 		slices.ContainsFunc(required, func(i int) bool { return !given[i] }) {
 		if takesBytes(l) {
-			return nil, usage.Errorf("a key of %s is one argument; put it in quotes", display.Plain(l.Name()))
+			return nil, usage.Errorf("a key of %s is one argument; put it in quotes",
+				display.Plain(l.Name()))
 		}
-		return nil, usage.Errorf("a key of %s has the form %s", display.Plain(l.Name()), strings.Join(forms, " "))
+		return nil, usage.Errorf("a key of %s has the form %s", display.Plain(l.Name()),
+			strings.Join(forms, " "))
 	}
+
 	return &client.ListRows{
 		Rows: &client.Rows{Columns: columns, List: []client.Row{{Cells: key}}}, Keys: [][]string{key},
 	}, nil

@@ -32,9 +32,11 @@ func printScreening(
 		}
 		err = env.Printf("%s", b.String())
 	}
+
 	err = errors.Join(err, env.NoticeLine(screening.TallyLine(s)))
 	for _, note := range screening.ScreeningNotes(s, env.Verbose) {
 		err = errors.Join(err, env.NoticeLine("  "+note))
 	}
+
 	return err
 }

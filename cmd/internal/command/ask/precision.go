@@ -22,6 +22,7 @@ func precisionLine(words about.Words, r *client.Result) string {
 	if p == nil {
 		return ""
 	}
+
 	scores := "each score is within " + roundUp(p.Scores)
 	text := scores
 	if n := len(p.Numbers); n > 0 && n <= numbersShownMax {
@@ -33,20 +34,25 @@ func precisionLine(words about.Words, r *client.Result) string {
 		}
 		text = strings.Join(parts, " and ")
 	}
+
 	const sampled = " of the plain result; in spot checks at that bound, "
 	settles := "; that settles the label"
 	switch {
 	case p.Sampled && text != scores:
-		text, settles = scores+sampled+text, " and the label is the same"
+		text = scores + sampled + text
+		settles = " and the label is the same"
 	case p.Sampled && p.Label == client.LabelSettled:
-		text, settles = scores+sampled, "the label is the same"
+		text = scores + sampled
+		settles = "the label is the same"
 	default:
 		text += " of the plain result"
 	}
+
 	verified := r.Attestation.State == client.AttestationVerified
 	if verified {
 		text = "whatever the node did, " + text
 	}
+
 	if note := p.LabelNotice(); note != "" {
 		text += "; " + note
 	} else if verified && p.Label == client.LabelSettled {
@@ -60,6 +66,7 @@ func roundUp(bound float64) string {
 	if bound == 0 {
 		return "0"
 	}
+
 	exponent := int(math.Floor(math.Log10(bound))) - 1
 	digits := math.Ceil(bound / math.Pow10(exponent))
 	text := strconv.FormatFloat(digits*math.Pow10(exponent), 'f', max(0, -exponent), 64)

@@ -14,6 +14,7 @@ func costLine(r client.Cost, task string) string {
 		note := "  " + display.LostReplies(r) + "\n"
 		r.Lost = 0
 		return costLine(r, task) + note
+
 	case r.Price == "":
 		return ""
 	case r.Refund != "":
@@ -25,6 +26,7 @@ func costLine(r client.Cost, task string) string {
 		return fmt.Sprintf("  price %s units, paid by %s\n", display.Plain(r.Price), r.Payer)
 	default:
 		return fmt.Sprintf("  price %s units of %s: paid when validators accepted the result, and "+
-			"given back otherwise;\n  see `cerberus account receipt %s`\n", display.Plain(r.Price), r.Payer, task)
+			"given back otherwise;\n  see `cerberus account receipt %s`\n", display.Plain(r.Price), r.Payer,
+			task)
 	}
 }

@@ -17,7 +17,9 @@ import (
 // printAnswer prints an answer, with the display name of its label if the Brain has one. In a
 // pipe or a file the text has the label alone: scripts read it.
 func printAnswer(env *cli.Env, a *gateway.Answer) error {
-	brain, r, name := a.Source, a.Result, a.LabelName
+	brain := a.Source
+	r := a.Result
+	name := a.LabelName
 	words := brain.About(cli.UserLanguage())
 	if env.JSON {
 		return env.PrintJSON(struct {
@@ -28,18 +30,22 @@ func printAnswer(env *cli.Env, a *gateway.Answer) error {
 			WhyError  string              `json:"why_error,omitempty"`
 		}{r, name, a.Why, a.WhyError})
 	}
+
 	if name != "" && env.Terminal() {
 		name = " (" + name + ")"
 	} else {
 		name = ""
 	}
-	text, precision := answerText(brain, r, name), precisionLine(words, r)
+
+	text := answerText(brain, r, name)
+	precision := precisionLine(words, r)
 	if r.Reasons != nil {
 		text += mainReasons(r)
 	}
 	if !env.Terminal() {
 		return errors.Join(printResult(env, r, text, precision), noticeLimits(env, brain, r))
 	}
+
 	if r.NotGiven != nil {
 		text += "; " + r.NotGiven.String()
 	}
@@ -60,19 +66,23 @@ func printResult(env *cli.Env, r *client.Result, text, precision string) error {
 	if r.BondedPool != "" {
 		text += "\n  outsourced to the bonded pool " + r.BondedPool
 	}
+
 	if env.Brief() {
 		return env.Printf("%s\n%s%s%s", text, resultNotices(r), briefAttestation(r),
 			costLine(r.Cost, r.Task))
 	}
+
 	err := env.Printf("%s\n%s  attestation: %s\n%s%s%s  task %s\n", text, resultNotices(r),
 		r.Attestation, attestationLine(r), precision, costLine(r.Cost, r.Task), r.Task)
 	if err != nil {
 		return err
 	}
+
 	t, received := r.Timings, display.Kilobytes(r.Bytes.Download)
 	if r.Attestation.State == client.AttestationRerun {
 		received = "only the result's digest"
 	}
+
 	return env.Printf("  Brain %s (%s), %.1f FHE steps, engine %s, gas %d\n"+
 		"  sent %s encrypted, %s keys; received %s\n"+
 		"  encode %.1f, keygen %.1f, encrypt %.1f, upload %.1f, queue %.1f, infer %.1f, "+
@@ -89,6 +99,7 @@ func briefAttestation(r *client.Result) string {
 	if doubt := r.Precision.LabelNotice(); doubt != "" {
 		text += "  warning: " + doubt + "\n"
 	}
+
 	if r.Attestation.State == client.AttestationUnverified {
 		short := *r
 		short.Task = r.Task[:min(len(r.Task), cli.TaskDigitsShown)]

@@ -7,5 +7,6 @@ import (
 
 // isTable reports whether a request is a file of many: by its name, or else by what is in it.
 func isTable(brain *client.Brain, r input.Source) bool {
-	return r.OnDisk != nil || input.HasTableName(r.ContentName()) || r.Name != "" && brain.IsTable(r.Bytes)
+	return r.OnDisk != nil || input.HasTableName(r.ContentName()) || r.Name != "" &&
+		brain.IsTable(r.Bytes)
 }

@@ -56,22 +56,27 @@ func printRow(env *cli.Env, brain *client.Brain, a csvask.Answer) error {
 		}
 		return env.Printf("%s\n", line)
 	}
+
 	row := display.RowName(a.Line, a.File)
 	if a.Refused != "" {
 		reason := strings.TrimPrefix(a.Refused, client.ErrRefused.Error()+": ")
 		return env.Printf("%s: refused: %s%s\n", row, display.Plain(reason), display.KeptCells(a.Kept))
 	}
+
 	name := ""
 	if a.LabelName != "" {
 		name = " (" + display.Plain(a.LabelName) + ")"
 	}
-	text, checked := answerText(brain, a.Result, name), a.Attestation.String()
+
+	text := answerText(brain, a.Result, name)
+	checked := a.Attestation.String()
 	if a.Reasons != nil {
 		text += mainReasons(a.Result)
 	}
 	if note := a.Precision.LabelNotice(); note != "" {
 		checked += "; " + note
 	}
+
 	if a.NotGiven != nil && env.Terminal() {
 		checked += "  " + a.NotGiven.String()
 	} else if a.NotGiven != nil { // Scripts expect the line to end with the attestation.
@@ -79,6 +84,7 @@ func printRow(env *cli.Env, brain *client.Brain, a csvask.Answer) error {
 			return err
 		}
 	}
+
 	return env.Printf("%s: %s  attestation: %s%s\n%s", row, display.Plain(text),
 		checked, display.KeptCells(a.Kept), resultNotices(a.Result))
 }

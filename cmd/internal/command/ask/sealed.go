@@ -34,6 +34,7 @@ func printSealedResult(env *cli.Env, r *client.Result, text string) error {
 	default:
 		text += "  approximate: the stated error does not cover differences from the trained model\n"
 	}
+
 	if r.Precision.Sampled && rounding(r) != "" {
 		text += "  the error is estimated from spot checks at the bound of the scores\n"
 	}
@@ -43,10 +44,12 @@ func printSealedResult(env *cli.Env, r *client.Result, text string) error {
 	if csvask.NamesVersion(true, r.Version) {
 		text += "  model: " + display.Plain(r.Brain+" "+r.Version) + " (" + r.Module.String() + ")\n"
 	}
+
 	text += costLine(r.Cost, "") + protocolLine(r)
 	if err := env.Printf("%s", text); err != nil || !env.Verbose {
 		return err
 	}
+
 	return env.Printf("  sealed Brain %s (%s)\n  sent %s encrypted, %s keys; received %s; %.1f ms\n",
 		r.Brain, r.Module, display.Kilobytes(r.Bytes.Upload), display.Kilobytes(r.Bytes.Keys),
 		display.Kilobytes(r.Bytes.Download), r.Timings.Total)

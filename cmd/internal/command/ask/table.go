@@ -56,27 +56,35 @@ type answerSink interface {
 // askTable asks about the rows of a table that --row names, or all. Without --csv or --out, the
 // answer to a single selected row is printed as that to a request.
 func askTable(
-	ctx context.Context, env *cli.Env, conn *cli.Conn, brain *client.Brain, table *input.Table, f *askFlags,
+	ctx context.Context, env *cli.Env, conn *cli.Conn, brain *client.Brain, table *input.Table,
+	f *askFlags,
 ) (err error) {
 	t := &tableRun{Env: env, brain: brain, table: table, flags: f}
 	t.selection = gateway.Table{
 		Name: f.ref, Module: brain.Module().String(), Read: table.Rows, Count: table.Len(),
 		Options: f.rows.RowOptions,
 	}
-	if t.selection.Controls, err = readControls(ctx, f.controls); err != nil {
+
+	t.selection.Controls, err = readControls(ctx, f.controls)
+	if err != nil {
 		return err
 	}
+
 	if f.row != "" {
 		first, last, err := input.RowRange(f.row)
 		if err == nil && last > table.Len() {
-			err = cmp.Or(table.Err(), usage.Errorf("--row %s is out of range: the table has the rows 1 to %d",
-				f.row, table.Len()))
+			err = cmp.Or(table.Err(),
+				usage.Errorf("--row %s is out of range: the table has the rows 1 to %d",
+					f.row, table.Len()))
 		}
 		if err != nil {
 			return err
 		}
-		t.selection.First, t.selection.Count = first-1, last-first+1
+
+		t.selection.First = first - 1
+		t.selection.Count = last - first + 1
 	}
+
 	one := t.selection.Count == 1 && f.controls == nil
 	switch {
 	case one && (f.why || f.row != "") && f.out == "" && (f.sheet == "" || f.detach):
@@ -93,6 +101,7 @@ func askTable(
 	case f.why && !brain.Sealed():
 		return usage.Errorf("--why takes one request, not %d; choose one with --row", t.selection.Count)
 	}
+
 	if err := errors.Join(env.ShowPublicFields(conn, brain), env.NoticeTable(table.Rows)); err != nil {
 		return err
 	}
@@ -109,31 +118,38 @@ func (t *tableRun) rowAt(position int) (row client.Row, err error) {
 }
 
 func (t *tableRun) run(ctx context.Context, conn *cli.Conn) (err error) {
-	f, job := t.flags, t.selection
+	f := t.flags
+	job := t.selection
 	if f.out != "" {
-		if t.file, err = t.openOutput(ctx, conn); err != nil {
+		t.file, err = t.openOutput(ctx, conn)
+		if err != nil {
 			return err
 		}
 		t.answers, t.progress, job.Journal = fileSink{t.file}, t.file.Progress(), t.file.ID()
 	} else if t.answers, err = t.newPrinter(ctx); err != nil {
 		return err
 	}
+
 	if readsConversations(t.brain) {
 		t.answers = newConversationSink(t)
 	}
+
 	earlier := t.progress.Rows
 	t.earlierRows, t.earlier = earlier, t.progress.Cost
 	job.First, job.Count = job.First+earlier, job.Count-earlier
-	sheet, err := new(gateway.Sheet), t.table.Err()
+	sheet := new(gateway.Sheet)
+	err = t.table.Err()
 	if job.Count > 0 {
 		sheet, err = t.ask(ctx, conn, job, earlier, t.add)
 	}
+
 	if t.progress.Rows >= t.selection.Count && f.row != "" {
 		err = nil // A later error of the text is beyond the selection.
 	}
 	if err == nil && t.file != nil {
 		err = t.askCorrected(ctx, conn)
 	}
+
 	if sheet != nil {
 		return t.finish(sheet, err)
 	} else if t.file != nil {
@@ -151,24 +167,29 @@ func (t *tableRun) askCorrected(ctx context.Context, conn *cli.Conn) error {
 	if err := t.NoticeLine("asking about " + display.Counted(count, "corrected row")); err != nil {
 		return err
 	}
+
 	job := t.selection
 	job.First, job.Count, job.Journal = t.file.Progress().Corrected, count, t.file.CorrectionsID()
 	job.Subset = func(yield func(client.Row, error) bool) {
-		i, left := 0, count
+		i := 0
+		left := count
 		for row, err := range t.selection.Selected(t.table.Rows) {
 			if corrected(i) || err != nil {
-				if left--; !yield(row, err) || left == 0 {
+				left--
+				if !yield(row, err) || left == 0 {
 					return
 				}
 			}
 			i++
 		}
 	}
+
 	sheet, err := t.ask(ctx, conn, job, 0, func(answers []csvask.Answer) error {
 		err := t.file.Correct(answers)
 		t.progress = t.file.Progress()
 		return err
 	})
+
 	if sheet != nil {
 		err = errors.Join(err, t.NoticeLine(sheet.NoticeSummary()))
 	}
@@ -180,7 +201,8 @@ func (t *tableRun) askCorrected(ctx context.Context, conn *cli.Conn) error {
 
 // ask passes the answers of a job to add. The progress bar begins at the earlier rows.
 func (t *tableRun) ask(
-	ctx context.Context, conn *cli.Conn, job gateway.Table, earlier int, add func([]csvask.Answer) error,
+	ctx context.Context, conn *cli.Conn, job gateway.Table, earlier int,
+	add func([]csvask.Answer) error,
 ) (*gateway.Sheet, error) {
 	f, total, terminal := t.flags, earlier+job.Count, cli.IsTerminal(t.Err)
 	if terminal {
@@ -188,8 +210,10 @@ func (t *tableRun) ask(
 			return nil, err
 		}
 	}
+
 	ctx, stop := cli.WithHangup(ctx)
 	defer stop()
+
 	work := ctx
 	if t.brain.HasBlocks() || f.rows.Together || f.out != "" {
 		work, stop = cli.SecondInterrupt(ctx, func() {
@@ -198,25 +222,33 @@ func (t *tableRun) ask(
 		})
 		defer stop()
 	}
+
 	conn.Progress.Expect(t.Env, t.brain)
 	conn.Progress.BeginTable(t.Env, earlier, total, f.out != "")
-	if job.Stop = ctx.Done(); t.file != nil {
+	job.Stop = ctx.Done()
+	if t.file != nil {
 		job.JournalDir = t.file.JournalDir()
 	}
+
 	job.OnAsked = func(done, _ int) { conn.Progress.Rows(earlier+done, total) }
-	job.OnBlocks = func(done, _ int, status string) { conn.Progress.Blocks(earlier+done, total, status) }
+	job.OnBlocks = func(done, _ int, status string) {
+		conn.Progress.Blocks(earlier+done, total, status)
+	}
 	job.OnRows = func(rows []gateway.Row) error {
 		if f.out == "" {
 			conn.Progress.Done()
 		}
+
 		answers := make([]csvask.Answer, len(rows))
 		for i, row := range rows {
 			answers[i] = row.Answer
 		}
+
 		err := add(answers)
 		conn.Progress.Paid(t.progress.Cost, len(rows))
 		return err
 	}
+
 	sheet, err := conn.Gateway.Rows(work, job)
 	conn.Progress.Rows(0, 0)
 	if errors.Is(err, client.ErrPrice) && !terminal {
@@ -249,37 +281,47 @@ func (t *tableRun) suggestTogether(ctx context.Context) error {
 	if t.flags.rows.Together || t.brain.Sealed() {
 		return nil
 	}
+
 	valid := 0
 	for row, err := range t.selection.Selected(t.table.Rows) {
 		if err != nil || row.Err != nil {
 			continue
 		}
-		if valid++; valid < long {
+
+		valid++
+		if valid < long {
 			continue
 		}
 		if places, err := t.brain.Places(ctx, row.Request); err == nil && places > 1 {
 			return t.NoticeLine(fmt.Sprintf("with --together, one task and one price would answer up to %d "+
 				"rows", places))
 		}
+
 		break
 	}
+
 	return nil
 }
 
 // finish ends the output and prints the notices of a table, also if err has ended it early.
 func (t *tableRun) finish(sheet *gateway.Sheet, err error) error {
-	f, p, total := t.flags, t.progress, t.selection.Count
+	f := t.flags
+	p := t.progress
+	total := t.selection.Count
 	if err != nil && p.Rows < total {
 		err = t.explainRest(err)
 	}
+
 	err = errors.Join(t.answers.finish(err == nil), err)
 	if f.out != "" {
 		p.FirstError = t.file.Progress().FirstError // Corrections change it.
 		err = errors.Join(err, t.NoticeLine(sheet.NoticeSummary()), t.reportOutput(sheet.Unwritten))
-		if sheet.Charged = ""; p.Declined > 0 && p.Lost == 0 {
+		sheet.Charged = ""
+		if p.Declined > 0 && p.Lost == 0 {
 			sheet.Charged = p.Cost.String()
 		}
 	}
+
 	if t.brain.Sealed() && p.Rows > p.Refused {
 		if !t.wasFinished() {
 			err = errors.Join(err, t.NoticeLine(protocolsText(protocolsOf(p), t.brain.GarbledBytes())))
@@ -289,9 +331,11 @@ func (t *tableRun) finish(sheet *gateway.Sheet, err error) error {
 		}
 		err = errors.Join(err, t.NoticeLine("answered by "+modelName(t.brain)))
 	}
+
 	if p.Controls > 0 && !errors.Is(err, client.ErrVerification) {
 		err = errors.Join(err, t.NoticeLine(controlsText(p)))
 	}
+
 	if p.Cost > 0 {
 		text := costText(p, sheet.Charged)
 		if t.earlier > 0 {
@@ -302,11 +346,13 @@ func (t *tableRun) finish(sheet *gateway.Sheet, err error) error {
 	if err == nil && f.outDir != "" && !t.JSON {
 		err = t.Printf("%s\n", f.out)
 	}
+
 	switch {
 	case err != nil:
 		return err
 	case p.Refused == p.Rows && p.Rows > 0:
-		return usage.Errorf("all %d rows were rejected; first error: %s", p.Rows, display.Plain(p.FirstError))
+		return usage.Errorf("all %d rows were rejected; first error: %s", p.Rows,
+			display.Plain(p.FirstError))
 	case p.Refused > 0 && !f.rows.Strict && !readsConversations(t.brain): // Its summary counts them.
 		text := fmt.Sprintf("no answer for %d of %d rows", p.Refused, p.Rows)
 		if f.out != "" {
@@ -314,22 +360,27 @@ func (t *tableRun) finish(sheet *gateway.Sheet, err error) error {
 		}
 		err = t.NoticeLine(text)
 	}
+
 	return errors.Join(err, t.NoticeLine(t.limits()), f.rows.Unanswered(p.Refused, p.Rows))
 }
 
 // explainRest adds the first row without an answer to the error that ended the table, and says how
 // to continue.
 func (t *tableRun) explainRest(err error) error {
-	total, at, row := t.selection.Count, t.progress.Rows, t.gap.Row
+	total := t.selection.Count
+	at := t.progress.Rows
+	row := t.gap.Row
 	if t.gaps > 0 {
 		at = t.gapAt
 	} else if row, _ = t.rowAt(at); row.Line == 0 {
 		return err // The text has an error there, which names its place.
 	}
+
 	err = fmt.Errorf("%s: %w", display.RowName(row.Line, row.File), err)
 	if t.brain.Sealed() {
 		err = fmt.Errorf("%d of %d rows were not asked, from %w", total-t.progress.Rows, total, err)
 	}
+
 	first := t.selection.First + at + 1
 	advice := fmt.Sprintf("to ask about the remaining rows, use --row %d-%d", first,
 		t.selection.First+total)
@@ -350,6 +401,7 @@ func (t *tableRun) explainRest(err error) error {
 	case errors.Is(err, client.ErrUnreachable) && t.brain.Price() != "":
 		advice += fmt.Sprintf("; the task or block from row %d on may be paid already", first)
 	}
+
 	return errors.Join(err, t.NoticeLine(advice))
 }
 
@@ -361,8 +413,10 @@ func controlsText(p output.Progress) string {
 	}
 
 	percent := math.Ceil(1000*audit.UnnoticedShare(p.DistinctControls)) / 10
-	return fmt.Sprintf("%s; with %s among them, a change in up to %.1f %% of the rows could have gone "+
-		"unnoticed, at 95 %% confidence", text, display.Counted(p.DistinctControls, "distinct row"), percent)
+	return fmt.Sprintf(
+		"%s; with %s among them, a change in up to %.1f %% of the rows could have gone "+
+			"unnoticed, at 95 %% confidence", text, display.Counted(p.DistinctControls, "distinct row"),
+		percent)
 }
 
 // costText describes the total cost of a table. charged, if not empty, replaces their sum.
@@ -372,10 +426,12 @@ func costText(p output.Progress, charged string) string {
 		return fmt.Sprintf("%d answers and the rows that the Brain refused cost %s units", answered,
 			charged)
 	}
+
 	text := display.Counted(answered, "answer")
 	if p.Controls > 0 {
 		text += " and " + display.Counted(p.Controls, "control")
 	}
+
 	text += fmt.Sprintf(" cost %s units", p.Cost)
 	if p.Lost > 0 {
 		text += ": " + display.LostReplies(client.Cost{Lost: p.Lost})
@@ -385,7 +441,8 @@ func costText(p output.Progress, charged string) string {
 
 // askFile asks about the table in a file.
 func askFile(
-	ctx context.Context, env *cli.Env, conn *cli.Conn, brain *client.Brain, r input.Source, f *askFlags,
+	ctx context.Context, env *cli.Env, conn *cli.Conn, brain *client.Brain, r input.Source,
+	f *askFlags,
 ) error {
 	conn.Progress.Step("read the table")
 	f.rows.AllowEmpty = f.out != ""

@@ -32,7 +32,8 @@ func (f *askFlags) checkOutDir(c *cobra.Command) error {
 
 	f.out = cmp.Or(f.out, defaultOut)
 	if name := filepath.Base(f.out); name != f.out {
-		return usage.Errorf("with --out-dir, --out takes a name without a directory, such as %s", display.Plain(name))
+		return usage.Errorf("with --out-dir, --out takes a name without a directory, such as %s",
+			display.Plain(name))
 	}
 	return nil
 }

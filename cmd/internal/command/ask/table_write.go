@@ -26,7 +26,8 @@ func (t *tableRun) layout(
 ) (_ csvask.Layout, fixed bool, _ error) {
 	shape, err := t.brain.AnswerShape(ctx)
 	l := csvask.NewLayout(t.table.Columns, copied)
-	l.Numbers, l.Bounded = shape.Numbers, shape.Model == client.ModelBounded
+	l.Numbers = shape.Numbers
+	l.Bounded = shape.Model == client.ModelBounded
 	l.NotGiven, l.Notices, l.Reasons = true, true, t.brain.ReasonGroups() != nil
 	l.Versioned = csvask.NamesVersion(t.brain.Sealed(), t.brain.Manifest().Version)
 	return l, shape.Fixed, err
@@ -41,7 +42,8 @@ func (s fileSink) finish(complete bool) error { return s.Close(complete) }
 
 // openOutput opens the file of --out, and says how many rows an earlier run has written.
 func (t *tableRun) openOutput(ctx context.Context, conn *cli.Conn) (*output.File, error) {
-	f, in := t.flags, t.table
+	f := t.flags
+	in := t.table
 	kept, err := in.ColumnsToCopy(f.keep)
 	if err != nil {
 		return nil, err
@@ -61,10 +63,12 @@ func (t *tableRun) openOutput(ctx context.Context, conn *cli.Conn) (*output.File
 	if t.brain.Sealed() {
 		run.Version = t.brain.Manifest().Version
 	}
-	if run.Layout, _, err = t.layout(ctx, kept); err != nil {
+	run.Layout, _, err = t.layout(ctx, kept)
+	if err != nil {
 		return nil, err
 	}
-	if run.Layout.Unlabeled = len(t.brain.Manifest().Answer.Labels) == 0; f.sheet != "" {
+	run.Layout.Unlabeled = len(t.brain.Manifest().Answer.Labels) == 0
+	if f.sheet != "" {
 		run.Separator = rune(f.sheet[0])
 	}
 	for _, i := range kept {
@@ -85,7 +89,8 @@ func (t *tableRun) openOutput(ctx context.Context, conn *cli.Conn) (*output.File
 		return func(yield func(client.Row, error) bool) {
 			i := 0
 			for row, err := range in.All(t.selection.First + n) {
-				if i++; (i > t.selection.First || err != nil) && !yield(row, err) {
+				i++
+				if (i > t.selection.First || err != nil) && !yield(row, err) {
 					return
 				}
 			}
@@ -95,7 +100,8 @@ func (t *tableRun) openOutput(ctx context.Context, conn *cli.Conn) (*output.File
 		return nil, err
 	}
 	if done := file.Progress().Rows; done > 0 && done < t.selection.Count {
-		if err = file.Extensible(); err == nil {
+		err = file.Extensible()
+		if err == nil {
 			err = t.NoticeLine(fmt.Sprintf("%s has %d of %d rows; continuing", f.out, done,
 				t.selection.Count))
 		}
@@ -116,9 +122,11 @@ func (f *askFlags) tableOptions() string {
 			}
 		}
 	}
+
 	for _, field := range slices.Sorted(maps.Keys(f.rows.Columns)) {
 		add("column", field+"="+f.rows.Columns[field])
 	}
+
 	add("ignore", f.rows.Ignore...)
 	add("keep", f.keep...)
 	add("decimal", f.rows.Decimal)
@@ -129,6 +137,7 @@ func (f *askFlags) tableOptions() string {
 	if f.controls != nil { // An output is checked in all rows, or in none.
 		flags = append(flags, "--controls")
 	}
+
 	if f.keepTypes {
 		flags = append(flags, "--keep-types")
 	}
@@ -208,7 +217,8 @@ func (t *tableRun) newPrinter(ctx context.Context) (*printer, error) {
 	if err != nil || !fixed && t.table.Short {
 		return p, err
 	}
-	if p.layout = &l; !t.table.Short {
+	p.layout = &l
+	if !t.table.Short {
 		return p, nil
 	}
 	l.NotGiven, l.Notices = false, t.brain.Unchecked()
@@ -247,7 +257,8 @@ func (p *printer) add(answers []csvask.Answer) error {
 }
 
 func (p *printer) printCSV(answers []csvask.Answer) error {
-	separator, text := rune(p.flags.sheet[0]), []byte(nil)
+	separator := rune(p.flags.sheet[0])
+	text := []byte(nil)
 	if !p.begun {
 		p.begun, text = true, p.layout.Header(separator)
 	}
@@ -260,6 +271,7 @@ func (p *printer) finish(bool) error {
 	if p.flags.sheet == "" {
 		return nil
 	}
+
 	done := p.progress.Rows + p.gaps
 	rest := gateway.Table{First: p.selection.First + done, Count: p.selection.Count - done}
 	if p.brain.Sealed() && p.table.Short && rest.Count > 0 {
@@ -272,12 +284,14 @@ func (p *printer) finish(bool) error {
 			}
 		}
 	}
+
 	if p.layout != nil {
 		for _, a := range p.held {
 			p.layout.Notices = p.layout.Notices || a.Result != nil && len(a.Notices) > 0
 		}
 		return errors.Join(p.printCSV(p.held), noticeRows(p.tableRun.Env, p.held))
 	}
+
 	return errors.Join(csvask.Write(p.Out, p.table.Rows, p.held, rune(p.flags.sheet[0])),
 		noticeRows(p.tableRun.Env, p.held))
 }

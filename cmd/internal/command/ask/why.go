@@ -49,7 +49,8 @@ func printGroups(env *cli.Env, e *client.Explanation, subject string) error {
 	}
 	t := cli.NewTable("REASON", "EFFECT", "")
 	for _, r := range e.Reasons {
-		t.Row(display.Plain(r.Input), gateway.EffectText(r.Effect, "+"), effectBar(r.Effect, e.Reasons[0].Effect))
+		t.Row(display.Plain(r.Input), gateway.EffectText(r.Effect, "+"), effectBar(r.Effect,
+			e.Reasons[0].Effect))
 	}
 	return cmp.Or(env.Printf("\nThe request moves %s by %s from the model's average.\n", subject,
 		gateway.EffectText(e.Score, "+")), t.Print(env))
@@ -65,6 +66,7 @@ func printWithReasons(
 			return err
 		}
 	}
+
 	a.Explain(ctx, request)
 	conn.Progress.Done()
 	switch {
@@ -74,6 +76,7 @@ func printWithReasons(
 		cause := strings.TrimPrefix(a.WhyError, client.ErrUsage.Error()+": ")
 		return cmp.Or(ctx.Err(), env.Printf("\n%s\n", display.Plain(cause)))
 	}
+
 	return printExplanation(env, a.Why, a.Source.About(cli.UserLanguage()))
 }
 
@@ -85,6 +88,7 @@ func printExplanation(env *cli.Env, e *client.Explanation, words about.Words) er
 	if e.Grouped {
 		return printGroups(env, e, subject)
 	}
+
 	err := env.Printf("\nThe request moves %s from %s to %s.\n", subject,
 		gateway.EffectText(e.Baseline, ""),
 		gateway.EffectText(e.Score, ""))
@@ -92,7 +96,9 @@ func printExplanation(env *cli.Env, e *client.Explanation, words about.Words) er
 	if err != nil {
 		return err
 	}
-	t, rest := cli.NewTable("REASON", "COMPARED WITH", "EFFECT", ""), e.Score-e.Baseline
+
+	t := cli.NewTable("REASON", "COMPARED WITH", "EFFECT", "")
+	rest := e.Score - e.Baseline
 	for _, r := range top {
 		names := words.Inputs[r.Input].Values
 		name := r.Input + " = " + cmp.Or(names[r.Value], r.Value, "missing")
@@ -100,13 +106,17 @@ func printExplanation(env *cli.Env, e *client.Explanation, words about.Words) er
 		if r.Word != "" {
 			name = fmt.Sprintf("%q", r.Word)
 		}
-		effect, bar := gateway.EffectText(r.Effect, "+"), effectBar(r.Effect, top[0].Effect)
+
+		effect := gateway.EffectText(r.Effect, "+")
+		bar := effectBar(r.Effect, top[0].Effect)
 		if r.Error > math.Abs(r.Effect)/100 {
 			effect += fmt.Sprintf(" ±%.2g", r.Error)
 		}
+
 		t.Row(display.Plain(name), display.Plain(reference), effect, bar)
 		rest -= r.Effect
 	}
+
 	if n := len(e.Reasons) - len(top); n > 0 && e.Reasons[len(top)].Effect != 0 {
 		t.Row(fmt.Sprint(n, " more"), "", gateway.EffectText(rest, "+"), "")
 	}
@@ -114,12 +124,15 @@ func printExplanation(env *cli.Env, e *client.Explanation, words about.Words) er
 		err = t.Print(env)
 	}
 	if e.Refused > 0 {
-		err = cmp.Or(err, env.Printf("These effects are unreliable: the Brain refused %d mixtures of the "+
-			"request and its reference.\n", e.Refused))
+		err = cmp.Or(err,
+			env.Printf("These effects are unreliable: the Brain refused %d mixtures of the "+
+				"request and its reference.\n", e.Refused))
 	}
+
 	if err != nil || len(e.Unexplained) == 0 {
 		return err
 	}
+
 	return env.Printf("Not compared, for lack of a reference: %s\nThe author can add references, or "+
 		"import the model again.\n", display.Plain(strings.Join(e.Unexplained, ", ")))
 }

@@ -34,19 +34,25 @@ func New(env *cli.Env) *cobra.Command {
 		Hidden:    true,
 		ValidArgs: bench.Areas(),
 		RunE: func(c *cobra.Command, args []string) error {
-			o.Areas, o.JSON, o.Out, o.Now = args, env.JSON, env.Out, time.Now
+			o.Areas = args
+			o.JSON = env.JSON
+			o.Out = env.Out
+			o.Now = time.Now
 			for _, m := range models {
 				source, gguf, _ := strings.Cut(m, "=")
 				o.Models = append(o.Models, bench.Model{Source: source, GGUF: gguf})
 			}
+
 			o.Compiler = cli.CompilerCommand()
 			if o.Compiler != nil {
 				o.Program = o.Compiler[0]
 			}
+
 			o.Log = io.Discard
 			if !env.Quiet {
 				o.Log = env.Err
 			}
+
 			o.Home = env.Home
 			err := bench.Run(c.Context(), o)
 			if errors.Is(err, bench.ErrArea) {
@@ -55,6 +61,7 @@ func New(env *cli.Env) *cobra.Command {
 			return err
 		},
 	}
+
 	flags := c.Flags()
 	flags.StringVar(&o.Brains, "brains", modules.DefaultDir(), "directory of built Brains")
 	flags.StringVar(&o.Record, "record", "", "write results to AREA.json in this directory")

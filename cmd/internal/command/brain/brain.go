@@ -33,11 +33,14 @@ func New(env *cli.Env) *cobra.Command {
 		Long: brainLong,
 		Args: cobra.NoArgs,
 	}
-	cli.AddGroup(c, "Create:", newBrainNew(env), withEmbeddingFlags(newBrainImport(env)), newBrainBuild(env))
+
+	cli.AddGroup(c, "Create:", newBrainNew(env), withEmbeddingFlags(newBrainImport(env)),
+		newBrainBuild(env))
 	cli.AddGroup(c, "Examine:", newBrainInspect(env), newBrainCheck(env), newBrainSqueeze(env))
 	cli.AddGroup(c, "Deploy:", newBrainList(env), newBrainRegister(env), newBrainActivate(env),
 		newBrainQuorum(env), newBrainRetire(env))
-	cli.AddGroup(c, "Licences and prices:", newBrainMint(env), newBrainPrice(env), newBrainTransfer(env),
+	cli.AddGroup(c, "Licences and prices:", newBrainMint(env), newBrainPrice(env),
+		newBrainTransfer(env),
 		newBrainRelease(env), newBrainReclaim(env))
 	return c
 }
@@ -56,6 +59,7 @@ func newBrainInspect(env *cli.Env) *cobra.Command {
 					return inspectSlot(ctx, env, conn, args)
 				})(c, args)
 			}
+
 			facts, err := toolchain.Inspect(args[0])
 			switch {
 			case err != nil:
@@ -67,9 +71,11 @@ func newBrainInspect(env *cli.Env) *cobra.Command {
 			case recipe:
 				return env.Printf("%s", facts.Recipe.Text)
 			}
+
 			return env.Printf("%s", facts.Text())
 		},
 	}
+
 	c.Flags().BoolVar(&recipe, "recipe", false,
 		"print the recipe of an imported model, as in recipe.txt")
 	return c
@@ -88,6 +94,7 @@ func newBrainRegister(env *cli.Env) *cobra.Command {
 		model    string
 		activate bool
 	)
+
 	c := &cobra.Command{
 		Use:     "register MODULE.wasm --brain N",
 		Short:   "Register a module version under a Brain number",
@@ -99,16 +106,19 @@ func newBrainRegister(env *cli.Env) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			module, weights, err := modules.OpenOrShipped(args[0], model)
 			if err != nil {
 				return err
 			}
 			defer func() { _ = weights.Close() }() // nothing was written
+
 			return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 				return register(ctx, env, conn, id, module, weights, activate)
 			})(c, nil)
 		},
 	}
+
 	env.AddWait(c)
 	c.Flags().IntVar(&number, "brain", 0, "Brain number, 1 to 1024 (required)")
 	c.Flags().StringVar(&model, "model", "", "model file (default: NAME.model next to the module)")
@@ -117,7 +127,8 @@ func newBrainRegister(env *cli.Env) *cobra.Command {
 }
 
 func register(
-	ctx context.Context, env *cli.Env, conn *cli.Conn, id abi.BrainID, module []byte, model io.Reader, activate bool,
+	ctx context.Context, env *cli.Env, conn *cli.Conn, id abi.BrainID, module []byte, model io.Reader,
+	activate bool,
 ) error {
 	v, err := conn.RegisterFrom(ctx, id, module, model)
 	if errors.Is(err, client.ErrRefused) {
@@ -126,21 +137,25 @@ func register(
 	if err != nil {
 		return err
 	}
+
 	digest := abi.SumDigest(module)
 	if activate {
 		if err := conn.Activate(ctx, id, digest); err != nil {
 			return err
 		}
 	}
+
 	conn.Progress.Done()
 	if err := warnOfModel(env, module); err != nil {
 		return err
 	}
+
 	if env.JSON {
 		return env.PrintJSON(modules.Registration{
 			Brain: id, Module: digest, Plans: len(v.GetPlans()), Active: activate,
 		})
 	}
+
 	state := ""
 	if activate {
 		state = ", active"
@@ -176,15 +191,18 @@ func newBrainActivate(env *cli.Env) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			digest, err := abi.ParseDigest(args[0])
 			if err != nil {
 				return usage.Wrap(err)
 			}
+
 			return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 				return conn.Activate(ctx, id, digest)
 			})(c, nil)
 		},
 	}
+
 	env.AddWait(c)
 	c.Flags().IntVar(&number, "brain", 0, "Brain number, 1 to 1024 (required)")
 	return c
@@ -225,10 +243,12 @@ func newBrainQuorum(env *cli.Env) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			quorum, err := strconv.ParseUint(args[1], 10, 32)
 			if err != nil {
 				return usage.Errorf("invalid number of validators %.20q", args[1])
 			}
+
 			return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 				return conn.SetQuorum(ctx, id, uint32(quorum))
 			})(c, nil)

@@ -37,10 +37,12 @@ func NewBrains(env *cli.Env) *cobra.Command {
 				return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 					return findBrains(ctx, env, conn, words)
 				})(c, nil)
+
 			case len(args) == 0 && env.Brief():
 				return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 					return listBriefly(ctx, env, conn)
 				})(c, args)
+
 			case len(args) == 0:
 				return listBrains(env)(c, args)
 			}
@@ -49,6 +51,7 @@ func NewBrains(env *cli.Env) *cobra.Command {
 			})(c, nil)
 		},
 	}
+
 	c.Flags().StringVar(&words, "find", "",
 		"list the five nearest to these `words`, which no node sees")
 	env.AddWait(c)
@@ -65,10 +68,12 @@ func describeBrain(ctx context.Context, env *cli.Env, conn *cli.Conn, ref string
 	if err != nil {
 		return err
 	}
+
 	var quota *client.Quota
 	if brain.Sealed() {
 		_, quota, _ = conn.Gateway.Quota(ctx, brain.Name()) // The description is useful without it.
 	}
+
 	conn.Progress.Done()
 	words := brain.About(cli.UserLanguage())
 	if env.JSON {
@@ -86,18 +91,22 @@ func describeBrain(ctx context.Context, env *cli.Env, conn *cli.Conn, ref string
 			brain.GarbledBytes(),
 		})
 	}
+
 	if err := env.NoticeIgnored(words); err != nil {
 		return err
 	}
+
 	text, err := toolchain.Describe(brain.Manifest(), words)
 	if err != nil {
 		return err
 	}
+
 	for line := range strings.Lines(text) {
 		if err := env.Printf("%s\n", display.Plain(strings.TrimSuffix(line, "\n"))); err != nil {
 			return err
 		}
 	}
+
 	var terms string
 	if brain.Sealed() {
 		terms = fmt.Sprintf("  sealed   the model stays with the members in `cerberus seal show %s`\n"+
@@ -107,6 +116,7 @@ func describeBrain(ctx context.Context, env *cli.Env, conn *cli.Conn, ref string
 	if brain.GarbledBytes() > 0 {
 		terms += "  garbled  " + display.GarbledOffer(brain.GarbledBytes()) + "\n"
 	}
+
 	if brain.Price() != "" {
 		terms += "  price    " + display.Plain(brain.Price()) + " units for a question\n"
 	}
@@ -124,6 +134,7 @@ func newBrainList(env *cli.Env) *cobra.Command {
 		Args:    cobra.NoArgs,
 		RunE:    listBrains(env),
 	}
+
 	env.AddWait(c)
 	env.AddStale(c)
 	return c
@@ -153,6 +164,7 @@ func listBrains(env *cli.Env) func(*cobra.Command, []string) error {
 		if err != nil {
 			return err
 		}
+
 		rows := []brainRow{}
 		for _, b := range brains {
 			for _, v := range b.GetVersions() {
@@ -164,13 +176,16 @@ func listBrains(env *cli.Env) func(*cobra.Command, []string) error {
 				})
 			}
 		}
+
 		for _, b := range empty {
 			rows = append(rows, brainRow{Brain: b.GetNumber(), State: "empty", slotRow: newSlotRow(b)})
 		}
+
 		seals, err := gateway.Seals(ctx, conn.Client, "")
 		if err != nil {
 			return err
 		}
+
 		rows = withSeals(rows, seals)
 		slices.SortStableFunc(rows, func(a, b brainRow) int { return cmp.Compare(a.Brain, b.Brain) })
 		conn.Progress.Done()
@@ -204,13 +219,15 @@ func printBrains(env *cli.Env, rows []brainRow) error {
 		if licensed {
 			cells = append(cells, r.Licence.owner(), r.Licence.text())
 		}
+
 		t.Row(cells...)
 	}
 
 	err := t.Print(env)
 	for _, r := range rows {
 		if r.RenewsKeys != nil && !*r.RenewsKeys {
-			err = cmp.Or(err, env.NoticeLine("keys for "+display.Plain(r.Name)+" are "+gateway.RenewalText(false)))
+			err = cmp.Or(err, env.NoticeLine("keys for "+display.Plain(r.Name)+" are "+
+				gateway.RenewalText(false)))
 		}
 	}
 	return err

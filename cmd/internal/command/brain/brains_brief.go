@@ -18,14 +18,17 @@ func listBriefly(ctx context.Context, env *cli.Env, conn *cli.Conn) error {
 	if err != nil {
 		return err
 	}
+
 	libraries, err := gateway.Libraries(ctx, conn.Client)
 	if err != nil {
 		return err
 	}
+
 	seals, err := gateway.Seals(ctx, conn.Client, cli.UserLanguage())
 	if err != nil {
 		return err
 	}
+
 	for _, s := range seals {
 		s.Task, s.Text.Title = s.Seal.Kind, sealTitle(s)
 		if s.RenewsKeys != nil && !*s.RenewsKeys {
@@ -33,18 +36,22 @@ func listBriefly(ctx context.Context, env *cli.Env, conn *cli.Conn) error {
 		}
 		brains = append(brains, s.Summary)
 	}
+
 	t := cli.NewTable("name", "description")
 	if slices.ContainsFunc(brains, func(b client.Summary) bool { return b.Record.GetPrice() != "" }) {
 		t.Headers = append(t.Headers, "price")
 	}
+
 	for _, b := range brains {
 		cells := []any{b.Record.GetName(), brainTitle(b), newSlotRow(b.Record).Price}
 		t.Row(cells[:len(t.Headers)]...)
 	}
+
 	for _, l := range libraries {
 		published := time.UnixMilli(l.GetPublishedMs()).UTC()
 		t.Row(l.GetName(), "Library, published "+published.Format(time.DateOnly))
 	}
+
 	conn.Progress.Done()
 	if len(t.Rows) == 0 {
 		return env.Printf("%s\n", noBrains)

@@ -79,6 +79,7 @@ func (m examinedMatch) examsText() string {
 		fmt.Fprintf(&text, "  exam     %s: %s, reported by %s\n", e.Name, display.Accuracy(e.Scores[0]),
 			e.Examiner)
 	}
+
 	if len(m.Exams) > shown {
 		fmt.Fprintf(&text, "  exam     `cerberus exam show` lists %d more\n", len(m.Exams)-shown)
 	}
@@ -90,6 +91,7 @@ func matchText(m gateway.Match) string {
 	if m.Kind == gateway.KindLibrary {
 		return m.Name + ": a library\n"
 	}
+
 	text := m.Name
 	switch {
 	case m.Kind == gateway.KindList:
@@ -97,9 +99,11 @@ func matchText(m gateway.Match) string {
 	case m.Title != m.Name:
 		text += ": " + m.Title
 	}
+
 	if m.Sealed && m.Kind == gateway.KindBrain {
 		text += " (sealed)"
 	}
+
 	text += "\n"
 	price := m.Price + " units for a question"
 	switch {
@@ -108,10 +112,12 @@ func matchText(m gateway.Match) string {
 	case m.LanguageModel:
 		price = m.Price + " units for a block of tokens"
 	}
+
 	for _, line := range [][2]string{{"about", m.Summary}, {"not for", m.NotFor}, {"price", price}} {
 		if line[1] != "" {
 			text += fmt.Sprintf("  %-8s %s\n", line[0], line[1])
 		}
 	}
+
 	return text
 }

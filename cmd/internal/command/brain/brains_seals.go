@@ -42,12 +42,15 @@ func withSeals(rows []brainRow, seals []gateway.Sealed) []brainRow {
 			Brain: uint32(s.Brain), Name: s.Name, Version: fmt.Sprint(s.Serial),
 			Module: s.Subject.String(), State: "sealed " + s.Kind,
 		}
-		row.Price, row.ModelVersion = s.Price, sealed.Version
+
+		row.Price = s.Price
+		row.ModelVersion = sealed.Version
 		row.RenewsKeys = sealed.RenewsKeys
 		i := slices.IndexFunc(rows, func(r brainRow) bool { return r.Brain == row.Brain })
 		if s.Brain != 0 && i >= 0 && rows[i].Module == "" { // the slot has no module of its own
 			row.slotRow, rows = rows[i].slotRow, slices.Delete(rows, i, i+1)
 		}
+
 		rows = append(rows, row)
 	}
 	return rows
@@ -59,25 +62,30 @@ func describeList(ctx context.Context, env *cli.Env, conn *cli.Conn, ref string)
 	if err != nil {
 		return err
 	}
+
 	info := list.Info()
 	_, quota, _ := conn.Gateway.Quota(ctx, info.Name) // The description is useful without it.
 	conn.Progress.Done()
 	if env.JSON {
 		return env.PrintJSON(info)
 	}
+
 	var rules, example []string
 	for _, k := range info.Keys {
 		rules = append(rules, fmt.Sprintf("%s, matched by the rule %s", k.Column, k.Rule))
 		example = append(example, display.ShellQuote(k.Column+"=VALUE"))
 	}
+
 	if len(example) == 1 {
 		example[0] = "VALUE"
 	}
+
 	text := fmt.Sprintf("%s: a sealed list (experimental) of %d entries\n", info.Name, info.Entries)
 	price := ""
 	if info.Price != "" {
 		price = info.Price + " units for a question"
 	}
+
 	for _, line := range [][2]string{
 		{"title", info.Title},
 		{"source", info.Source},
@@ -94,5 +102,6 @@ func describeList(ctx context.Context, env *cli.Env, conn *cli.Conn, ref string)
 			text += fmt.Sprintf("  %-8s %s\n", line[0], display.Plain(line[1]))
 		}
 	}
+
 	return env.Printf("%s", text)
 }

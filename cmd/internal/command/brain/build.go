@@ -64,41 +64,52 @@ func newBrainBuild(env *cli.Env) *cobra.Command {
 			if o.Data != "" && !o.NewGuest {
 				return usage.Errorf("--data requires --new-guest: its rows are used to compare the two guests")
 			}
+
 			if c.Flags().Changed("garbled") {
 				o.Garbled = &garbled
 			}
+
 			o.Compiler = cli.CompilerCommand()
 			p := cli.NewProgress(env)
 			o.Progress = p.Step
 			built, err := toolchain.Build(c.Context(), o)
-			if p.Done(); err != nil {
+			p.Done()
+			if err != nil {
 				return fmt.Errorf("build Brain: %w", err)
 			}
+
 			if env.JSON {
 				return env.PrintJSON(built)
 			}
+
 			err = env.Printf("%s\n  module %s  %d bytes\n", built.ModulePath, built.Module,
 				built.ModuleBytes)
 			if built.Language != nil {
 				err = errors.Join(err, env.Printf("\n%s", toolchain.CostText(*built.Language)))
 			}
+
 			for _, p := range built.Programs {
 				if p.Bootstraps > 0 {
 					err = errors.Join(err, env.Printf("  Plan %s, bootstraps: %d\n", p.Plan.Short(), p.Bootstraps))
 				}
 			}
+
 			for i, rows := range built.BlockRows {
 				err = errors.Join(err, env.Printf("  %sblocks of %d rows\n", []string{"", "long "}[i], rows))
 			}
+
 			for _, warning := range built.Warnings {
 				err = errors.Join(err, env.Printf("  warning: %s\n", display.Plain(warning)))
 			}
+
 			for _, note := range built.Notes {
 				err = errors.Join(err, env.Printf("  note: %s\n", display.Plain(note)))
 			}
+
 			for _, text := range built.Garbled.Lines() {
 				err = errors.Join(err, env.Printf("  garbling: %s\n", text))
 			}
+
 			if built.Sealed {
 				err = errors.Join(err, env.Printf("  %s is secret\nnext:  cerberus seal publish %s\n",
 					built.ModelPath, built.ModulePath))
@@ -106,6 +117,7 @@ func newBrainBuild(env *cli.Env) *cobra.Command {
 			return err
 		},
 	}
+
 	c.Flags().StringVarP(&o.Out, "out", "o", ".", "output directory, or a file name ending in .wasm")
 	c.Flags().StringVar(&o.Module, "module", "", "prebuilt module to use instead of a directory")
 	c.Flags().StringVar(&o.Manifest, "manifest", "", "manifest file for --module")

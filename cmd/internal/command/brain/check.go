@@ -50,21 +50,26 @@ func newBrainCheck(env *cli.Env) *cobra.Command {
 			if o.Data == "" && (o.Label != "" || o.Tolerance != nil) || !(tolerance >= 0) {
 				return usage.Errorf("--label and --tolerance need --data, and a tolerance cannot be negative")
 			}
+
 			if request != "" {
 				var err error
-				if o.Request, err = input.ReadRequest(env.In, []string{request}); err != nil {
+				o.Request, err = input.ReadRequest(env.In, []string{request})
+				if err != nil {
 					return err
 				}
 			}
+
 			p := cli.NewProgress(env)
 			o.Progress = p.Step
 			report, err := toolchain.Check(c.Context(), o)
-			if p.Done(); err != nil {
+			p.Done()
+			if err != nil {
 				return fmt.Errorf("check module: %w", err)
 			}
 			if err := printCheck(env, report); err != nil {
 				return err
 			}
+
 			if report.Refused {
 				return usage.Errorf("%s would be refused with %s", args[0], report.Reasons[0].Reason)
 			}
@@ -74,6 +79,7 @@ func newBrainCheck(env *cli.Env) *cobra.Command {
 			return nil
 		},
 	}
+
 	c.Flags().StringVar(&o.Model, "model", "", "model file (default: NAME.model next to the module)")
 	c.Flags().StringVar(&request, "request", "",
 		"sample request: JSON, @FILE, or - for standard input")
@@ -103,6 +109,7 @@ func adviseAttestation(plan *fhe.Plan) (toolchain.Attestation, error) {
 	if err != nil {
 		return toolchain.Attestation{}, err
 	}
+
 	return toolchain.Attestation{
 		Advice: a.Word(), VerifyUS: a.Verify, VerifyCommittedUS: a.VerifyCommitted, RerunUS: a.Rerun,
 	}, nil

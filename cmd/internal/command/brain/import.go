@@ -125,27 +125,35 @@ func newBrainImport(env *cli.Env) *cobra.Command {
 			if err := importer.OtherFormat(args[0]); err != nil {
 				return usage.Wrap(err)
 			}
+
 			o.Model = args[0]
 			if o.Data == "" && isLanguageModel(args[0]) {
 				return importLanguageModel(env, c, args[0], o.Name, o.Out)
 			}
-			if o.ChooseBits = !c.Flags().Changed("answer-bits"); !o.ChooseBits && !o.Sealed {
+
+			o.ChooseBits = !c.Flags().Changed("answer-bits")
+			if !o.ChooseBits && !o.Sealed {
 				return usage.Errorf("--answer-bits applies only with --sealed")
 			}
 			if err := cmp.Or(checkImportSource(args[0]), checkImport(o)); err != nil {
 				return err
 			}
+
 			runs, err := estimate.NewRuns()
 			if err != nil {
 				return err
 			}
+
 			if o.Sealed {
-				if o.Speed, err = estimate.MeasureSpeed(); err != nil {
+				o.Speed, err = estimate.MeasureSpeed()
+				if err != nil {
 					return err
 				}
 			}
+
 			p := cli.NewProgress(env)
 			defer p.Done()
+
 			o.Compiler, o.Progress = cli.CompilerCommand(), cli.LoggedSteps(env, p, time.Now)
 			o.Price = func(compiled *fhe.Compiled, costs *importer.Costs) error {
 				return priceImport(runs, compiled, costs, o.Sealed)
@@ -154,6 +162,7 @@ func newBrainImport(env *cli.Env) *cobra.Command {
 			if explain {
 				o.Explain = func(g []importer.Operator) { graph = g }
 			}
+
 			report, err := importUntilDone(c.Context(), o)
 			p.Done()
 			if err != nil && c.Context().Err() != nil {
@@ -162,6 +171,7 @@ func newBrainImport(env *cli.Env) *cobra.Command {
 			if graph != nil && !env.JSON {
 				err = errors.Join(err, env.Printf("%s\n", importer.GraphText(graph)))
 			}
+
 			if env.JSON && err != nil {
 				err = errors.Join(err, printRefusedImport(env, err, graph))
 			}
@@ -171,9 +181,11 @@ func newBrainImport(env *cli.Env) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			return printImport(env, report, graph)
 		},
 	}
+
 	importFlags(c, &o)
 	c.Flags().BoolVar(&explain, "explain", false, "also show how each operator was translated")
 	c.Flags().BoolVar(&oneRound, "one-round", false, "run a small BERT entirely under encryption")
@@ -182,7 +194,8 @@ func newBrainImport(env *cli.Env) *cobra.Command {
 
 func printImport(env *cli.Env, r *importer.Report, graph []importer.Operator) error {
 	if !env.JSON {
-		return env.Printf("%snext:  %s\n", r.Text(), display.PublishCommand(r.ModulePath, r.Sealed != nil))
+		return env.Printf("%snext:  %s\n", r.Text(), display.PublishCommand(r.ModulePath,
+			r.Sealed != nil))
 	}
 	r.Graph = graph
 	return env.PrintJSON(struct {
@@ -221,6 +234,7 @@ func importUntilDone(ctx context.Context, o importer.Options) (*importer.Report,
 		report, err = importer.Import(ctx, o)
 		done <- err
 	}()
+
 	select {
 	case err := <-done:
 		return report, err
@@ -235,26 +249,32 @@ func checkImport(o importer.Options) error {
 	isAdditive := importer.IsAdditive(o.Model)
 	switch {
 	case !isAdditive && (len(o.Ranges) > 0 || o.PublicProducts || o.NoReasonCodes):
-		return usage.Errorf("--range, --public-products and --no-reason-codes apply only to tariffs and " +
-			"scorecards, and not to ONNX files")
+		return usage.Errorf(
+			"--range, --public-products and --no-reason-codes apply only to tariffs and " +
+				"scorecards, and not to ONNX files")
 	case o.Data == "" && !isAdditive || !(o.Agree >= 0 && o.Agree <= 1) || o.Degree < 0:
-		return usage.Errorf("--data FILE is required, --agree must be from 0 to 1, and --degree must not be " +
-			"negative")
+		return usage.Errorf(
+			"--data FILE is required, --agree must be from 0 to 1, and --degree must not be " +
+				"negative")
 	case o.Pool != "" && o.Pool != importer.PoolAverage:
 		return usage.Errorf("invalid --pool %.20q: the only choice is average", o.Pool)
 	case !(o.MaxError >= 0 && o.MaxError <= math.MaxFloat32):
 		return usage.Errorf("invalid --max-error %v: it must be a positive number", o.MaxError)
 	case !(o.Scores.Tolerance >= 0 && o.Scores.Tolerance <= math.MaxFloat32):
-		return usage.Errorf("invalid --scores-tolerance %v: it must be a positive number", o.Scores.Tolerance)
+		return usage.Errorf("invalid --scores-tolerance %v: it must be a positive number",
+			o.Scores.Tolerance)
 	case len(o.Scores.Columns) == 0 &&
 		(o.Scores.Columns != nil || o.Scores.Outputs != nil || o.Scores.Scale != nil ||
 			o.Scores.Tolerance > 0):
 		return usage.Errorf("name the column of the production system's scores with --scores")
+
 	case len(o.IntendedUse) > about.ProseBytesMax:
-		return usage.Errorf("--summary has %d bytes; shorten it to %d", len(o.IntendedUse), about.ProseBytesMax)
+		return usage.Errorf("--summary has %d bytes; shorten it to %d", len(o.IntendedUse),
+			about.ProseBytesMax)
 	case o.Version != "" && !abi.ValidName(o.Version):
-		return usage.Errorf("invalid --version %.80q: use up to 64 letters, digits, spaces, _, - and ., as in "+
-			"2027-01", o.Version)
+		return usage.Errorf(
+			"invalid --version %.80q: use up to 64 letters, digits, spaces, _, - and ., as in "+
+				"2027-01", o.Version)
 	case !slices.Contains(edges, o.Edges):
 		return usage.Errorf("invalid --edges %.20q: choose data, model or walk", o.Edges)
 	case !slices.Contains([]string{
@@ -262,6 +282,7 @@ func checkImport(o importer.Options) error {
 	}, o.Outside):
 		return usage.Errorf("invalid --outside %.20q: choose warn, refuse or clamp", o.Outside)
 	}
+
 	return nil
 }
 
@@ -306,7 +327,8 @@ func importFlags(c *cobra.Command, o *importer.Options) {
 func tariffImportFlags(c *cobra.Command, o *importer.Options) {
 	f := c.Flags()
 	o.Ranges = make(map[string][2]float64)
-	f.Func("range", "for a tariff: the public `range` COLUMN=LOW,HIGH of a number (default: around --data)",
+	f.Func("range",
+		"for a tariff: the public `range` COLUMN=LOW,HIGH of a number (default: around --data)",
 		func(text string) error {
 			at := strings.LastIndex(text, "=")
 			first, second, _ := strings.Cut(text[at+1:], ",")
@@ -318,6 +340,7 @@ func tariffImportFlags(c *cobra.Command, o *importer.Options) {
 			o.Ranges[text[:at]] = [2]float64{low, high}
 			return nil
 		})
+
 	f.BoolVar(&o.PublicProducts, "public-products", false,
 		"for a sealed tariff: publish which numbers it multiplies or divides")
 	f.BoolVar(&o.NoReasonCodes, "no-reason-codes", false,
@@ -332,7 +355,8 @@ func scoreImportFlags(c *cobra.Command, o *importer.Options) {
 		"the class of each column of --scores (default: its name, or the second of two)")
 	f.Float64Var(&o.Scores.Tolerance, "scores-tolerance", 0,
 		"largest difference from --scores (default: half of their last digit)")
-	f.Func("scores-points", "the `scale` SCORE,ODDS,PDO[,LOW,HIGH], if --scores are a classifier's points",
+	f.Func("scores-points",
+		"the `scale` SCORE,ODDS,PDO[,LOW,HIGH], if --scores are a classifier's points",
 		func(text string) (err error) {
 			o.Scores.Scale, err = parity.ParseScale(text)
 			return err
@@ -372,6 +396,7 @@ func sealedImportFlags(c *cobra.Command, o *importer.Options) {
 			o.Reasons = append(o.Reasons, importer.Reason{Name: fields[0], Columns: fields[1:]})
 			return nil
 		})
+
 	f.StringVar(&o.TrainingRows, "training-rows", "",
 		"with --reason: a `file` with the rows of training, if the model records no weights")
 	o.BinWidths = make(map[string]float64)
@@ -403,7 +428,8 @@ func priceImport(
 	}
 	costs.RunUS = took.Microseconds()
 	took, err = estimate.Encryption(compiled.Plan)
-	if costs.EncryptUS = took.Microseconds(); err != nil || unproven {
+	costs.EncryptUS = took.Microseconds()
+	if err != nil || unproven {
 		return err
 	}
 	proof, err := commitmentOf(compiled.Plan)

@@ -35,20 +35,25 @@ func withEmbeddingFlags(c *cobra.Command) *cobra.Command {
 		case !applies && (*base != "" || *publish):
 			return usage.Errorf("--base and --own-embeddings apply only with --one-round --sealed")
 		case applies && (*base != "") == *publish:
-			return usage.Errorf("the embeddings of a sealed BERT are public, and fine-tuned ones show the words " +
-				"of the training texts: pass either --base MODEL to check that they are the pretrained " +
-				"model's, or --own-embeddings")
+			return usage.Errorf(
+				"the embeddings of a sealed BERT are public, and fine-tuned ones show the words " +
+					"of the training texts: pass either --base MODEL to check that they are the pretrained " +
+					"model's, or --own-embeddings")
 		}
+
 		return nil
 	}
+
 	return c
 }
 
 func checkOneRound(c *cobra.Command, source string, o importer.Options) error {
 	if c.Flags().Changed("labels") {
-		return usage.Errorf("with --one-round, the labels are id2label in the model's config.json: edit " +
-			"that file instead of passing --labels")
+		return usage.Errorf(
+			"with --one-round, the labels are id2label in the model's config.json: edit " +
+				"that file instead of passing --labels")
 	}
+
 	for _, flag := range []string{
 		"ignore", "original", "params", "degree", "pool", "edges", "outside", "explain",
 		"answer-bits", "grid", "bootstrap", "garbled",
@@ -57,6 +62,7 @@ func checkOneRound(c *cobra.Command, source string, o importer.Options) error {
 			return usage.Errorf("--%s applies only to an ONNX model, not with --one-round", flag)
 		}
 	}
+
 	switch {
 	case !isLanguageModel(source):
 		return cmp.Or(checkImportSource(source),
@@ -66,6 +72,7 @@ func checkOneRound(c *cobra.Command, source string, o importer.Options) error {
 	case len(o.Columns) > 1 || len(o.Label) > 1:
 		return usage.Errorf("with --one-round, --columns and --label each name one column")
 	}
+
 	return checkImport(o)
 }
 
@@ -74,8 +81,10 @@ func importOneRound(env *cli.Env, c *cobra.Command, source string, o importer.Op
 	if err := checkOneRound(c, source, o); err != nil {
 		return err
 	}
+
 	p := cli.NewProgress(env)
 	defer p.Done()
+
 	dir, origin, err := models.Find(c.Context(), env, source, oneRoundBytesMax, p)
 	if errors.Is(err, hub.ErrTooLarge) {
 		return usage.Errorf("%v, or %s", err, oneround.Alternative)
@@ -83,13 +92,16 @@ func importOneRound(env *cli.Env, c *cobra.Command, source string, o importer.Op
 	if err != nil {
 		return err
 	}
+
 	base, _ := c.Flags().GetString("base")
 	var from convert.Options
 	if base != "" {
-		if base, from, err = models.Find(c.Context(), env, base, oneRoundBytesMax, p); err != nil {
+		base, from, err = models.Find(c.Context(), env, base, oneRoundBytesMax, p)
+		if err != nil {
 			return fmt.Errorf("--base: %w", err)
 		}
 	}
+
 	report, err := oneround.Import(c.Context(), dir, oneround.Options{
 		Name: o.Name, Version: o.Version, Out: o.Out, Summary: o.IntendedUse,
 		Source: origin.Source, Commit: origin.Commit, Licence: origin.Licence,
@@ -98,11 +110,13 @@ func importOneRound(env *cli.Env, c *cobra.Command, source string, o importer.Op
 		Column: cmp.Or(o.Columns...), Label: cmp.Or(o.Label...), Agree: o.Agree, MaxError: o.MaxError,
 		Sealed: o.Sealed, Base: base, Progress: cli.LoggedSteps(env, p, time.Now),
 		Warn: func(text string) {
-			if p.Done(); !env.Quiet {
+			p.Done()
+			if !env.Quiet {
 				fmt.Fprintln(env.Err, "warning:", display.Plain(text))
 			}
 		},
 	})
+
 	p.Done()
 	if err != nil {
 		return models.ImportError(err)
@@ -113,6 +127,7 @@ func importOneRound(env *cli.Env, c *cobra.Command, source string, o importer.Op
 	if o.Sealed {
 		return env.Printf("%snext:  cerberus seal publish %s\n", report.Text(), report.ModulePath)
 	}
+
 	return env.Printf("%snext:  cerberus brain register %s --brain 9 --activate\n", report.Text(),
 		report.ModulePath)
 }

@@ -41,11 +41,14 @@ func checkImportSource(source string) error {
 	if err := convert.RefuseGGUF(source); err != nil {
 		return usage.Wrap(err)
 	}
+
 	info, err := os.Stat(source)
 	if err == nil && info.IsDir() {
-		return usage.Errorf("%s is a directory: name an ONNX file, add --one-round for a BERT classifier, or "+
-			"omit --data for a language model", display.Plain(source))
+		return usage.Errorf(
+			"%s is a directory: name an ONNX file, add --one-round for a BERT classifier, or "+
+				"omit --data for a language model", display.Plain(source))
 	}
+
 	if errors.Is(err, os.ErrNotExist) &&
 		!strings.EqualFold(filepath.Ext(source), ".onnx") {
 		return usage.Errorf("there is no file or directory %s; a model on the hub is named OWNER/NAME",
@@ -64,17 +67,22 @@ func importLanguageModel(env *cli.Env, c *cobra.Command, source, name, out strin
 			return usage.Errorf("--%s applies only to an ONNX model, with --data", flag)
 		}
 	}
+
 	if name != "" && !abi.ValidName(name) {
 		return usage.Errorf("invalid --name %.80q: use up to %d letters, digits, _, - and .", name,
 			abi.NameBytesMax)
 	}
+
 	p := cli.NewProgress(env)
 	defer p.Done()
+
 	dir, o, err := models.Find(c.Context(), env, source, 0, p)
 	if err != nil {
 		return err
 	}
-	o.Name, o.Out = name, out
+
+	o.Name = name
+	o.Out = out
 	b, err := convert.Import(c.Context(), dir, o)
 	p.Done()
 	if err != nil {
@@ -83,6 +91,7 @@ func importLanguageModel(env *cli.Env, c *cobra.Command, source, name, out strin
 	if !env.JSON {
 		return env.Printf("%s", importSummary(b, o))
 	}
+
 	return env.PrintJSON(map[string]any{
 		"name": b.Name, "task": b.Manifest.Task, "architecture": b.Architecture,
 		"chat_template": b.Templated, "context": b.Manifest.Inputs[0].Length,
@@ -95,27 +104,33 @@ func importLanguageModel(env *cli.Env, c *cobra.Command, source, name, out strin
 func importSummary(b *convert.Brain, o convert.Options) string {
 	var s strings.Builder
 	m := b.Manifest
-	kind, use := "base model, which continues a text", "chat "+b.Name
+	kind := "base model, which continues a text"
+	use := "chat " + b.Name
 	switch {
 	case m.Task == abi.TaskClassify:
-		kind, use = "classifier with "+fmt.Sprint(len(m.Answer.Labels))+" labels", "ask "+b.Name+" TEXT"
+		kind = "classifier with " + fmt.Sprint(len(m.Answer.Labels)) + " labels"
+		use = "ask " + b.Name + " TEXT"
 	case m.Task == abi.TaskEmbed:
-		kind, use = "sentence encoder with "+fmt.Sprint(m.Outputs[0].Length)+" dimensions",
-			"ask "+b.Name+" TEXT"
+		kind = "sentence encoder with " + fmt.Sprint(m.Outputs[0].Length) + " dimensions"
+		use = "ask " + b.Name + " TEXT"
 	case b.Templated:
 		kind = "chat model"
 	}
+
 	fmt.Fprintf(&s, "%s: %s (%s), context of %d tokens\n", b.Name, kind, b.Architecture,
 		m.Inputs[0].Length)
 	if o.Source != "" {
 		fmt.Fprintf(&s, "  source   %s at %.12s, licence %s\n", o.Source, o.Commit,
 			display.Plain(cmp.Or(o.Licence, "unknown")))
 	}
-	fmt.Fprintf(&s, "  files    %s (%s), %s (%s)\n", b.ModulePath, display.Megabytes(int64(len(b.Module))),
+
+	fmt.Fprintf(&s, "  files    %s (%s), %s (%s)\n", b.ModulePath,
+		display.Megabytes(int64(len(b.Module))),
 		b.ModelPath, display.Megabytes(m.Model.Size()))
 	fmt.Fprintf(&s, "  memory   %s on a node; %s per token of context on a client\n",
 		display.Megabytes(b.Costs.NodeBytes), display.Megabytes(b.Costs.CacheBytes))
-	fmt.Fprintf(&s, "  traffic  %s and %d round trips per token\n", display.Megabytes(b.Costs.TrafficBytes),
+	fmt.Fprintf(&s, "  traffic  %s and %d round trips per token\n",
+		display.Megabytes(b.Costs.TrafficBytes),
 		b.Costs.Products)
 	fmt.Fprintf(&s, "next:  cerberus dev --model %s\nthen:  cerberus %s\n", b.ModulePath, use)
 	return s.String()

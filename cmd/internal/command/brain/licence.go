@@ -26,7 +26,8 @@ the next. With --stake they are locked for at least 90 days and returned when
 you release the Brain. A staked licence cannot be transferred.`
 
 func newBrainMint(env *cli.Env) *cobra.Command {
-	f, what := new(cli.ActFlags), new(typed.MintBrain)
+	f := new(cli.ActFlags)
+	what := new(typed.MintBrain)
 	var burn, stake, yes bool
 	var most string
 	c := &cobra.Command{
@@ -34,6 +35,7 @@ func newBrainMint(env *cli.Env) *cobra.Command {
 		Example: "  cerberus brain mint --stake",
 		Args:    cobra.NoArgs,
 	}
+
 	c.RunE = func(c *cobra.Command, args []string) (err error) {
 		if burn == stake {
 			return usage.Errorf("specify either --burn or --stake; see `%s --help`", c.CommandPath())
@@ -41,21 +43,26 @@ func newBrainMint(env *cli.Env) *cobra.Command {
 		if _, err := f.Signer(); err != nil {
 			return err
 		}
+
 		what.Route = "burn"
 		if stake {
 			what.Route = "stake"
 		}
+
 		if most != "" {
-			if what.MaxCost, err = cli.ParseTypedAmount(most); err != nil {
+			what.MaxCost, err = cli.ParseTypedAmount(most)
+			if err != nil {
 				return err
 			}
 		} else if err := agreeToCost(env, c, what, yes || f.Typed); err != nil {
 			return err
 		}
+
 		return env.Act(f, what, func(conn *cli.Conn, r *cerberusv1.ActResponse) error {
 			return printMinted(c.Context(), env, conn, r.GetBrain())
 		})(c, args)
 	}
+
 	env.AddWait(c)
 	c.Flags().BoolVar(&burn, "burn", false, "pay by burning units, which are never returned")
 	c.Flags().BoolVar(&stake, "stake", false, "pay by locking units for at least 90 days")
@@ -73,17 +80,24 @@ func agreeToCost(env *cli.Env, c *cobra.Command, what *typed.MintBrain, yes bool
 		if err != nil {
 			return err
 		}
-		cost, question := n.GetBurnCost(), " units for a licence? They will not be returned"
+
+		cost := n.GetBurnCost()
+		question := " units for a licence? They will not be returned"
 		if what.Route == "stake" {
-			cost, question = n.GetStakeCost(), " units for a licence, for at least 90 days?"
+			cost = n.GetStakeCost()
+			question = " units for a licence, for at least 90 days?"
 		}
 		if cost == "" {
-			return usage.Errorf("this cluster does not use licences; `cerberus brain register` accepts any free " +
-				"slot")
+			return usage.Errorf(
+				"this cluster does not use licences; `cerberus brain register` accepts any free " +
+					"slot")
 		}
-		if what.MaxCost, err = billing.QuantityOf(cost).Units(); err != nil || yes {
+
+		what.MaxCost, err = billing.QuantityOf(cost).Units()
+		if err != nil || yes {
 			return err
 		}
+
 		conn.Progress.Done()
 		return env.Confirm(what.Route + " " + grouped(cost) + question)
 	})(c, nil)
@@ -94,15 +108,18 @@ func printMinted(ctx context.Context, env *cli.Env, conn *cli.Conn, number uint3
 	if err := env.Printf("Brain %d is yours.", number); err != nil {
 		return err
 	}
+
 	_, empty, err := conn.Slots(ctx)
 	i := slices.IndexFunc(empty, func(b *cerberusv1.Brain) bool { return b.GetNumber() == number })
 	if err != nil || i < 0 {
 		return env.Printf("\n") // it is minted all the same
 	}
+
 	l := newSlotRow(empty[i]).Licence
 	if l.LockedUntil == "" {
 		return env.Printf(" %s units were burnt for it.\n", grouped(l.Paid))
 	}
+
 	return env.Printf(" %s units are locked until %s; until then it cannot be released.\n",
 		grouped(l.Paid), display.Day(l.lockedUntil))
 }
@@ -130,21 +147,26 @@ Questions that were already asked keep their price. Retiring a Brain clears its
 price.`
 
 func newBrainPrice(env *cli.Env) *cobra.Command {
-	f, what := new(cli.ActFlags), new(typed.SetPrice)
+	f := new(cli.ActFlags)
+	what := new(typed.SetPrice)
 	c := &cobra.Command{
 		Use: "price BRAIN UNITS", Short: "Set the price of a run",
 		Long: priceLong,
 		Args: cobra.ExactArgs(2), Example: "  cerberus brain price 17 0.05",
 	}
+
 	c.RunE = func(c *cobra.Command, args []string) error {
 		id, err := cli.ParseBrainNumber(args[0])
 		if err != nil {
 			return err
 		}
+
 		what.Brain = uint64(id)
-		if what.Price, err = cli.ParseTypedAmount(args[1]); err != nil {
+		what.Price, err = cli.ParseTypedAmount(args[1])
+		if err != nil {
 			return err
 		}
+
 		return env.Act(f, what, func(*cli.Conn, *cerberusv1.ActResponse) error {
 			if what.Price == 0 {
 				return env.Printf("a run of Brain %d costs nothing from now on\n", id)
@@ -152,6 +174,7 @@ func newBrainPrice(env *cli.Env) *cobra.Command {
 			return env.Printf("a run of Brain %d costs %s units from now on\n", id, what.Price)
 		})(c, args)
 	}
+
 	env.AddWait(c)
 	f.Add(c)
 	return c
@@ -163,26 +186,32 @@ you wrote the Brain, and needs the author role to register versions. A staked
 licence cannot be transferred.`
 
 func newBrainTransfer(env *cli.Env) *cobra.Command {
-	f, what := new(cli.ActFlags), new(typed.TransferBrain)
+	f := new(cli.ActFlags)
+	what := new(typed.TransferBrain)
 	c := &cobra.Command{
 		Use: "transfer BRAIN ADDRESS", Short: "Transfer a Brain and its licence to another owner",
 		Example: "  cerberus brain transfer 17 0x9a…41",
 		Long:    transferLong,
 		Args:    cobra.ExactArgs(2),
 	}
+
 	c.RunE = func(c *cobra.Command, args []string) error {
 		id, err := cli.ParseBrainNumber(args[0])
 		if err != nil {
 			return err
 		}
+
 		what.Brain = uint64(id)
-		if what.To, err = abi.ParseAddress(args[1]); err != nil {
+		what.To, err = abi.ParseAddress(args[1])
+		if err != nil {
 			return usage.Wrap(err)
 		}
+
 		return env.Act(f, what, func(*cli.Conn, *cerberusv1.ActResponse) error {
 			return env.Printf("Brain %d belongs to %s\n", id, what.To)
 		})(c, args)
 	}
+
 	env.AddWait(c)
 	f.Add(c)
 	return c
@@ -193,7 +222,8 @@ are returned when its last question has finished; burnt units are not. A staked
 licence can be released only after 90 days.`
 
 func newBrainRelease(env *cli.Env) *cobra.Command {
-	f, what := new(cli.ActFlags), new(typed.ReleaseBrain)
+	f := new(cli.ActFlags)
+	what := new(typed.ReleaseBrain)
 	var yes bool
 	c := &cobra.Command{
 		Use: "release BRAIN", Short: "Retire a Brain and give up its licence",
@@ -201,17 +231,20 @@ func newBrainRelease(env *cli.Env) *cobra.Command {
 		Long:    releaseLong,
 		Args:    cobra.ExactArgs(1),
 	}
+
 	c.RunE = func(c *cobra.Command, args []string) error {
 		id, err := cli.ParseBrainNumber(args[0])
 		if err != nil {
 			return err
 		}
+
 		what.Brain = uint64(id)
 		if !yes && !f.Typed {
 			if err := env.Confirm("retire Brain " + args[0] + " and give up its licence?"); err != nil {
 				return err
 			}
 		}
+
 		return env.Act(f, what, func(_ *cli.Conn, r *cerberusv1.ActResponse) error {
 			if r.Receipt != nil {
 				return env.PrintReceiptLine(r.GetReceipt(), "Brain %d is released, and your units are free", id)
@@ -220,6 +253,7 @@ func newBrainRelease(env *cli.Env) *cobra.Command {
 				id)
 		})(c, args)
 	}
+
 	env.AddWait(c)
 	c.Flags().BoolVar(&yes, "yes", false, "do not ask for confirmation")
 	f.Add(c)
@@ -243,9 +277,11 @@ func newBrainReclaim(env *cli.Env) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			ends, err := conn.ReclaimBrain(ctx, id)
 			text := ends.UTC().Format(time.RFC3339)
-			switch conn.Progress.Done(); {
+			conn.Progress.Done()
+			switch {
 			case err != nil:
 				return err
 			case env.JSON && ends.IsZero():
@@ -255,7 +291,9 @@ func newBrainReclaim(env *cli.Env) *cobra.Command {
 			case ends.IsZero():
 				return env.Printf("licence %d has ended; `cerberus brain mint` takes its number\n", id)
 			}
-			return env.Printf("licence %d has notice until %s; unless it is used, run this again then\n", id, text)
+
+			return env.Printf("licence %d has notice until %s; unless it is used, run this again then\n", id,
+				text)
 		}),
 	}
 	env.AddWait(c)

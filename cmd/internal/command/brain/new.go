@@ -28,21 +28,28 @@ func newBrainNew(env *cli.Env) *cobra.Command {
 			if err != nil {
 				return usage.Wrap(err)
 			}
-			create, model := toolchain.Create, "model.bin"
+
+			create := toolchain.Create
+			model := "model.bin"
 			if sealed {
-				create, model = toolchain.CreateSealed, "rules.json"
+				create = toolchain.CreateSealed
+				model = "rules.json"
 			}
 			if err := create(args[0], language); err != nil {
 				return usage.Wrap(err)
 			}
+
 			if env.JSON {
 				return env.PrintJSON(map[string]string{"folder": args[0]})
 			}
-			return env.Printf("%s has %s, manifest.json, %s and rows.csv\nnext:  cerberus brain build %[1]s\n"+
-				"       cerberus brain check %[4]s.wasm --data %s\n", args[0], language.MainFile(), model,
+
+			return env.Printf(
+				"%s has %s, manifest.json, %s and rows.csv\nnext:  cerberus brain build %[1]s\n"+
+					"       cerberus brain check %[4]s.wasm --data %s\n", args[0], language.MainFile(), model,
 				filepath.Base(args[0]), filepath.Join(args[0], "rows.csv"))
 		},
 	}
+
 	c.Flags().StringVar(&lang, "lang", string(toolchain.Go),
 		"language: go, rust or c")
 	c.Flags().BoolVar(&sealed, "sealed", false, "start from a tariff with secret rules")

@@ -98,6 +98,7 @@ func inspectSlot(ctx context.Context, env *cli.Env, conn *cli.Conn, args []strin
 	if err != nil {
 		return err
 	}
+
 	conn.Progress.Done()
 	all := slices.Concat(brains, empty)
 	i := slices.IndexFunc(all, func(b *cerberusv1.Brain) bool {
@@ -118,15 +119,18 @@ func printSlot(env *cli.Env, b *cerberusv1.Brain) error {
 			slotRow
 		}{b.GetNumber(), b.GetName(), row})
 	}
+
 	t := cli.NewTable("brain", strconv.Itoa(int(b.GetNumber())))
 	if b.GetName() == "" {
 		t.Row("name", "none yet: the slot is empty")
 	} else {
 		t.Row("name", b.GetName())
 	}
+
 	for _, v := range b.GetVersions() {
 		t.Row("version", v.GetVersion()+" "+moduleState(v.GetState()))
 	}
+
 	if l := row.Licence; l != nil {
 		t.Row("owner", l.Owner)
 		t.Row("licence", l.text())
@@ -137,6 +141,7 @@ func printSlot(env *cli.Env, b *cerberusv1.Brain) error {
 	if row.Price != "" {
 		t.Row("price", row.Price+" units for a run")
 	}
+
 	t.Row("miners", b.GetMiners())
 	t.Row("validators", b.GetValidators())
 	return t.Print(env)

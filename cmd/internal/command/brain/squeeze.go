@@ -42,6 +42,7 @@ func newBrainSqueeze(env *cli.Env) *cobra.Command {
 		full, measure             bool
 		keysMax                   int
 	)
+
 	c := &cobra.Command{
 		Use:   "squeeze FILE.wasm",
 		Short: "Show the cost of a Brain's Plans and each compiler pass's savings",
@@ -57,10 +58,12 @@ func newBrainSqueeze(env *cli.Env) *cobra.Command {
 			if keysMax < 0 {
 				return usage.Errorf("--keys-max is %d; it must not be negative", keysMax)
 			}
+
 			runs, err := estimate.NewRuns()
 			if err != nil {
 				return err
 			}
+
 			report, err := toolchain.Squeeze(c.Context(), toolchain.SqueezeOptions{
 				Module: args[0], Model: model, Without: passes, RotationKeysMax: keysMax,
 				Compiler: cli.CompilerCommand(),
@@ -72,14 +75,17 @@ func newBrainSqueeze(env *cli.Env) *cobra.Command {
 			if errors.Is(err, toolchain.ErrNoPlan) {
 				return usage.Errorf("%v", err)
 			}
+
 			if err != nil {
 				return fmt.Errorf("squeeze Brain: %w", err)
 			}
+
 			if c.Flags().Changed("args") {
 				if err := pickPlan(report, arguments); err != nil {
 					return err
 				}
 			}
+
 			if picture != "" {
 				if err := drawPlan(report, picture); err != nil {
 					return err
@@ -91,6 +97,7 @@ func newBrainSqueeze(env *cli.Env) *cobra.Command {
 			return env.Printf("%s", report.Text(full))
 		},
 	}
+
 	f := c.Flags()
 	f.StringVar(&model, "model", "", "model file (default: NAME.model next to the module)")
 	f.StringVar(&arguments, "args", "", "show only the Plan for these public arguments: NAME=VALUE,…")
@@ -149,6 +156,7 @@ func timeOf(
 	if err != nil {
 		return t, err
 	}
+
 	t.RunUS = took.Microseconds()
 	if measure {
 		took, err = runs.Measure(ctx, c, measuredFor)
@@ -167,10 +175,12 @@ func commitmentOf(plan *fhe.Plan) (*toolchain.Commitment, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	took, err := prover.ProofTime(s, setups.Size)
 	if err != nil {
 		return nil, err
 	}
+
 	wires, committed := s.Committed()
 	return &toolchain.Commitment{Wires: wires, Bits: committed, ProveUS: took.Microseconds()}, nil
 }

@@ -64,12 +64,15 @@ func New(env *cli.Env) *cobra.Command {
 		ValidArgsFunction: env.CompleteBrains,
 		RunE:              func(c *cobra.Command, args []string) error { return chat(env, c, args, f) },
 	}
+
 	flags := c.Flags()
 	flags.StringVar(&f.system, "system", "", "system message (default: the model's own)")
-	flags.IntVar(&f.answer.MaxTokens, "max-tokens", 0, "longest answer (default 512; 128 with --strict)")
+	flags.IntVar(&f.answer.MaxTokens, "max-tokens", 0,
+		"longest answer (default 512; 128 with --strict)")
 	flags.Float64Var(&f.answer.Temperature, "temperature", gateway.ChatTemperature,
 		"randomness; 0 always takes the likeliest token")
-	flags.Float64Var(&f.answer.TopP, "top-p", gateway.ChatTopP, "sample from this share of the probability")
+	flags.Float64Var(&f.answer.TopP, "top-p", gateway.ChatTopP,
+		"sample from this share of the probability")
 	flags.IntVar(&f.answer.TopK, "top-k", 0, "sample from this many tokens (default: all)")
 	flags.Uint64Var(&f.answer.Seed, "seed", 0, "repeat the same sampling (default: random)")
 	flags.BoolVar(&f.answer.Strict, "strict", false, "hide token counts; show the answer at the end")
@@ -81,7 +84,8 @@ func New(env *cli.Env) *cobra.Command {
 		"refuse a model that needs more memory (default 8GiB)")
 	flags.Var(&f.confirm, "confirm-bytes", "on a terminal, ask before a message needs more traffic")
 	flags.Lookup("confirm-bytes").DefValue = "8GiB"
-	flags.StringVar(&f.record, "record", "", "write the conversation to a file for \"cerberus verify\"")
+	flags.StringVar(&f.record, "record", "",
+		"write the conversation to a file for \"cerberus verify\"")
 	flags.BoolVar(&f.serve, "serve", false, "serve an OpenAI-compatible API on this machine")
 	f.server.add(c)
 	env.AddWait(c)
@@ -95,8 +99,13 @@ func New(env *cli.Env) *cobra.Command {
 		cli.FlagGroup{Title: "Answer Flags", Names: []string{
 			"system", "max-tokens", "temperature", "top-p", "top-k", "seed",
 		}},
-		cli.FlagGroup{Title: "Privacy Flags", Names: []string{"strict", "prompt-tokens", "local", "region", "guest-time"}},
+		cli.FlagGroup{
+			Title: "Privacy Flags", Names: []string{
+				"strict", "prompt-tokens", "local", "region", "guest-time",
+			},
+		},
 	)
+
 	return c
 }
 
@@ -114,19 +123,25 @@ func (f *chatFlags) check(c *cobra.Command, args []string) (err error) {
 	case c.Flags().Changed("seed") && a.Seed == 0:
 		return usage.Errorf("--seed must be at least 1")
 	case f.serve && (len(args) > 1 || f.record != "" || f.system != ""):
-		return usage.Errorf("--serve takes its messages from requests; omit the prompt, --system and --record")
+		return usage.Errorf(
+			"--serve takes its messages from requests; omit the prompt, --system and --record")
 	case !f.serve && c.Flags().Changed("listen"):
 		return usage.Errorf("--listen needs --serve")
 	case !f.serve && len(f.server.hosts)+len(f.server.origins) > 0:
 		return usage.Errorf("--allow-host and --allow-origin need --serve")
 	}
+
 	if err := f.server.check(); err != nil {
 		return err
 	}
-	if f.open.Payment, err = f.pay.Payment(); err != nil || f.maxTotal == "" {
+
+	f.open.Payment, err = f.pay.Payment()
+	if err != nil || f.maxTotal == "" {
 		return err
 	}
-	if f.open.Payment.MaxTotal, err = cli.ParseAmount(f.maxTotal); err != nil {
+
+	f.open.Payment.MaxTotal, err = cli.ParseAmount(f.maxTotal)
+	if err != nil {
 		return fmt.Errorf("--max-total: %w", err)
 	}
 	return nil
@@ -136,39 +151,51 @@ func chat(env *cli.Env, c *cobra.Command, args []string, f *chatFlags) (err erro
 	if err := f.check(c, args); err != nil {
 		return err
 	}
+
 	prompt := ""
 	if len(args) > 1 {
-		if prompt, err = readPrompt(env, args[1:]); err != nil {
+		prompt, err = readPrompt(env, args[1:])
+		if err != nil {
 			return err
 		}
 	}
+
 	// Masks and tables fill the heap, and have no pointers to scan.
 	debug.SetGCPercent(chatGCPercent)
-	ctx, held := c.Context(), new(heldOutput)
+	ctx := c.Context()
+	held := new(heldOutput)
 	defer func() { err = errors.Join(held.release(), err) }() // after the connections are closed
+
 	conn, brain, err := models.Open(ctx, env, args[0], f.open, f.language.Local)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, conn.Shutdown(ctx)) }()
+
 	if brain.Manifest().Task != abi.TaskChat {
-		return usage.Errorf("Brain %s does not chat; use `cerberus ask %[1]s`", display.Plain(brain.Name()))
+		return usage.Errorf("Brain %s does not chat; use `cerberus ask %[1]s`",
+			display.Plain(brain.Name()))
 	}
 	if err := models.NoticeCost(env, conn, brain, f.language); err != nil {
 		return err
 	}
-	slot, source := conn.Gateway.ChatSlot(), conn.Gateway.ChatSource(brain, f.language, nil)
+
+	slot := conn.Gateway.ChatSlot()
+	source := conn.Gateway.ChatSource(brain, f.language, nil)
 	// A node that is not told of the end books the work by itself.
 	defer func() { _ = slot.Close(ctx) }()
+
 	if err := slot.Load(ctx, source); err != nil {
 		return err
 	}
+
 	if f.serve {
 		conn.Progress.Done()
 		return serveChat(ctx, env, f.server, openai.Config{
 			Slot: slot, Source: source, Name: brain.Name(), Defaults: f.answer,
 		})
 	}
+
 	t := &conversation{
 		Env: env, progress: conn.Progress, brain: brain, slot: slot, source: source, flags: f,
 	}
@@ -178,6 +205,7 @@ func chat(env *cli.Env, c *cobra.Command, args []string, f *chatFlags) (err erro
 	if f.answer.Strict && !f.language.Local && (len(args) > 1 || !t.terminal()) {
 		t.held = held
 	}
+
 	if len(args) > 1 {
 		return t.once(ctx, prompt)
 	}
@@ -189,6 +217,7 @@ func readPrompt(env *cli.Env, args []string) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	text, err := ingest.Text(raw)
 	if err != nil {
 		return "", usage.Errorf("read the prompt: %w", err)

@@ -55,6 +55,7 @@ func (t *conversation) begin() error {
 			return err
 		}
 	}
+
 	t.restart()
 	return nil
 }
@@ -90,6 +91,7 @@ func (t *conversation) answer(ctx context.Context, messages []client.Message) er
 	if !t.JSON && !opts.Strict {
 		opts.OnText = out.write
 	}
+
 	var abort context.Context
 	var stop context.CancelFunc
 	if t.flags.language.Local {
@@ -99,6 +101,7 @@ func (t *conversation) answer(ctx context.Context, messages []client.Message) er
 		abort, stop = out.muteOnInterrupt(ctx, t.Err)
 	}
 	defer stop()
+
 	t.progress.Pause(true)
 	started := time.Now()
 	opts.OnTraffic = func(traffic client.ChatTraffic) error {
@@ -107,6 +110,7 @@ func (t *conversation) answer(ctx context.Context, messages []client.Message) er
 		started = started.Add(time.Since(asked))
 		return err
 	}
+
 	reply, err := t.slot.Reply(client.WithEvents(ctx, out.event), gateway.ChatRequest{
 		Source: t.source, Messages: append(t.record.Messages(), messages...), Options: opts, Abort: abort,
 	})
@@ -117,9 +121,11 @@ func (t *conversation) answer(ctx context.Context, messages []client.Message) er
 	if err != nil && t.flags.language.Local && out.muted.Load() {
 		return out.err
 	}
+
 	if err != nil {
 		return err
 	}
+
 	t.addTurn(messages, reply.ChatReply)
 	return errors.Join(ctx.Err(), t.held.add(func() (err error) {
 		if opts.Strict && !t.JSON {
@@ -142,9 +148,12 @@ func (t *conversation) addTurn(messages []client.Message, reply *client.ChatRepl
 	if t.terminal() && reply.Truncated {
 		return
 	}
-	if t.cut = reply.Cut; reply.Truncated {
+
+	t.cut = reply.Cut
+	if reply.Truncated {
 		t.lost++
 	}
+
 	turn := record.Turn{Messages: messages, Options: reply.Options, Answer: reply.Text}
 	turn.Options.PromptTokens = 0 // see record.Turn
 	t.record.Turns = append(t.record.Turns, turn)
@@ -159,10 +168,13 @@ func (t *conversation) report(
 	for _, w := range now.Warnings[len(before.Warnings):] {
 		fmt.Fprintf(t.Err, "warning: another node took over: %s\n", w)
 	}
-	brain, attestation := t.brain, client.AttestationChecked
+
+	brain := t.brain
+	attestation := client.AttestationChecked
 	if t.flags.language.Local {
 		attestation = client.AttestationLocal
 	}
+
 	if t.JSON {
 		return t.PrintJSON(struct {
 			*client.ChatReply
@@ -174,6 +186,7 @@ func (t *conversation) report(
 			Usage       client.LanguageUsage `json:"usage"`
 		}{reply, brain.Name(), brain.Module(), attestation, took.Seconds(), now})
 	}
+
 	switch size := brain.Manifest().Inputs[0].Length; {
 	case reply.Cut && reply.CachedTokens+reply.PromptTokens+reply.Tokens >= size:
 		t.Note(fmt.Sprintf("  cut after %d tokens, at the end of the model's context", reply.Tokens))
@@ -182,14 +195,18 @@ func (t *conversation) report(
 	case reply.Cut:
 		t.Note(fmt.Sprintf("  cut after %d tokens; /more continues", reply.Tokens))
 	}
+
 	if t.flags.language.Local {
-		t.Note(fmt.Sprintf("  computed on this machine: %d tokens in %.1f s", reply.Tokens, took.Seconds()))
+		t.Note(fmt.Sprintf("  computed on this machine: %d tokens in %.1f s", reply.Tokens,
+			took.Seconds()))
 		return nil
 	}
+
 	t.Note(fmt.Sprintf("  checked: every product, on this machine\n"+
 		"  %d tokens in %.1f s; the node saw %d slots for prompt and answer, and %s of traffic",
 		reply.Tokens, took.Seconds(), reply.Slots,
 		display.Megabytes(now.Sent+now.Received-before.Sent-before.Received)))
+
 	if now.Amount != "" {
 		t.Note(fmt.Sprintf("  price so far: %s units for %d blocks", now.Amount, now.Blocks))
 	}
@@ -203,6 +220,7 @@ func (t *conversation) save() error {
 	if t.flags.record == "" || len(answered.Turns) == 0 {
 		return nil
 	}
+
 	data, err := json.MarshalIndent(answered, "", "  ")
 	if err == nil {
 		err = os.WriteFile(t.flags.record, append(data, '\n'), 0o600)

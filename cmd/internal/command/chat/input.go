@@ -27,13 +27,16 @@ const chatCommands = "type a message, /more, /new or /quit"
 // interrupt ends only the answer.
 func (t *conversation) loop(ctx context.Context) (err error) {
 	defer func() { err = errors.Join(t.refused, err) }()
+
 	terminal := t.terminal()
-	if t.progress.Done(); terminal {
+	t.progress.Done()
+	if terminal {
 		t.Note(chatCommands)
 		var stop context.CancelFunc
 		ctx, stop = signal.NotifyContext(context.WithoutCancel(ctx), syscall.SIGTERM)
 		defer stop()
 	}
+
 	lines, readErr := readLines(ctx, t.In, terminal)
 	t.lines = lines
 	for {
@@ -41,23 +44,29 @@ func (t *conversation) loop(ctx context.Context) (err error) {
 			t.slot.Warm(ctx, t.source)
 			fmt.Fprint(t.Err, "> ")
 		}
+
 		turn, stop := signal.NotifyContext(ctx, os.Interrupt)
-		line, more := "/quit", true
+		line := "/quit"
+		more := true
 		select {
 		case line, more = <-lines:
 		case <-turn.Done():
 		}
+
 		if !more {
 			stop()
 			return *readErr
 		}
+
 		quit, err := t.handle(turn, line)
 		interrupted := turn.Err() != nil
 		stop()
 		if quit || err != nil && (!terminal || ctx.Err() != nil) {
 			return err
 		}
-		if err = errors.Join(t.refused, err); terminal && err != nil && !interrupted {
+
+		err = errors.Join(t.refused, err)
+		if terminal && err != nil && !interrupted {
 			fmt.Fprintf(t.Err, "cerberus: %v\n", err)
 		}
 		if terminal {
@@ -69,18 +78,22 @@ func (t *conversation) loop(ctx context.Context) (err error) {
 // confirmTraffic states the traffic of a message. If ask is set and even the shortest answer
 // exceeds --confirm-bytes, it returns an error unless the user agrees.
 func (t *conversation) confirmTraffic(ctx context.Context, c client.ChatTraffic, ask bool) error {
-	text := fmt.Sprintf("expected traffic: %s for %d prompt slots and the answer", display.Megabytes(c.Least),
+	text := fmt.Sprintf("expected traffic: %s for %d prompt slots and the answer",
+		display.Megabytes(c.Least),
 		c.PromptSlots)
 	if c.Most > c.Least {
 		text += fmt.Sprintf(", or up to %s if the answer is long", display.Megabytes(c.Most))
 	}
-	if t.progress.Done(); !ask || c.Least <= int64(t.flags.confirm) {
+
+	t.progress.Done()
+	if !ask || c.Least <= int64(t.flags.confirm) {
 		t.Note(text)
 		return nil
 	}
 	if t.lines == nil {
 		t.lines, _ = readLines(ctx, t.In, true) // no answer is a no
 	}
+
 	fmt.Fprintf(t.Err, "%s. Continue? [y/N] ", text)
 	select {
 	case line := <-t.lines:
@@ -98,9 +111,12 @@ func readLines(ctx context.Context, in io.Reader, terminal bool) (<-chan string,
 	if !terminal {
 		in = transform.NewReader(in, unicode.BOMOverride(transform.Nop)) // Windows saves UTF-16
 	}
-	lines, failure := make(chan string), new(error)
+
+	lines := make(chan string)
+	failure := new(error)
 	go func() {
 		defer close(lines)
+
 		scanner := bufio.NewScanner(in)
 		scanner.Buffer(nil, abi.RequestBytesMax)
 		for scanner.Scan() {
@@ -115,10 +131,12 @@ func readLines(ctx context.Context, in io.Reader, terminal bool) (<-chan string,
 				return
 			}
 		}
+
 		if err := scanner.Err(); err != nil {
 			*failure = usage.Errorf("read a message: %w", err)
 		}
 	}()
+
 	return lines, failure
 }
 
@@ -134,7 +152,8 @@ func (t *conversation) handle(ctx context.Context, line string) (quit bool, err 
 		t.Note(chatCommands)
 		return false, nil
 	case word == "/new" && t.flags.record != "" && len(t.record.Turns) > 0:
-		return false, usage.Errorf("--record holds one conversation; quit, and start again with another file")
+		return false,
+			usage.Errorf("--record holds one conversation; quit, and start again with another file")
 	case word == "/new":
 		t.restart()
 		return false, nil

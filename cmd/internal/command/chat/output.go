@@ -33,11 +33,15 @@ type chatOutput struct {
 func (o *chatOutput) write(text string) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if text = inert(text); text == "" || o.muted.Load() {
+
+	text = inert(text)
+	if text == "" || o.muted.Load() {
 		return
 	}
+
 	o.progress.Done()
-	o.open, o.begun = !strings.HasSuffix(text, "\n"), true
+	o.open = !strings.HasSuffix(text, "\n")
+	o.begun = true
 	if _, err := io.WriteString(o.out, text); err != nil {
 		o.muted.Store(true)
 		if o.failed != nil {
@@ -120,7 +124,8 @@ func (o *chatOutput) muteOnInterrupt(
 ) (context.Context, context.CancelFunc) {
 	return cli.SecondInterrupt(ctx, func() {
 		o.muted.Store(true)
-		fmt.Fprintln(notices, "\nfinishing the answer, so that the node cannot tell when you stopped it; "+
-			"interrupt again to stop now")
+		fmt.Fprintln(notices,
+			"\nfinishing the answer, so that the node cannot tell when you stopped it; "+
+				"interrupt again to stop now")
 	})
 }

@@ -46,7 +46,8 @@ func (f *serveFlags) check() error {
 	}
 	for _, origin := range f.origins {
 		if _, host, _ := strings.Cut(origin, "://"); host == "" || strings.ContainsAny(host, "/*") {
-			return usage.Errorf("--allow-origin takes SCHEME://HOST[:PORT] without a wildcard, not %q", origin)
+			return usage.Errorf("--allow-origin takes SCHEME://HOST[:PORT] without a wildcard, not %q",
+				origin)
 		}
 	}
 	return nil
@@ -59,22 +60,29 @@ func serveChat(ctx context.Context, env *cli.Env, f serveFlags, config openai.Co
 	if err != nil {
 		return err
 	}
+
 	listener, port, err := loopback.Listen(ctx, f.listen)
 	if errors.Is(err, loopback.ErrAddress) {
-		return usage.Errorf("--listen: %w: the API carries your prompts in plaintext; to use it from another "+
-			"machine, forward the port with ssh -L", err)
+		return usage.Errorf(
+			"--listen: %w: the API carries your prompts in plaintext; to use it from another "+
+				"machine, forward the port with ssh -L", err)
 	}
 	if err != nil {
 		return fmt.Errorf("%w; choose another port with --listen", err)
 	}
+
 	var mu sync.Mutex
-	config.Key, config.Port, config.Now = key, port, time.Now
-	config.Hosts, config.Origins = f.hosts, f.origins
+	config.Key = key
+	config.Port = port
+	config.Now = time.Now
+	config.Hosts = f.hosts
+	config.Origins = f.origins
 	config.Warn = func(warning string) {
 		mu.Lock()
 		defer mu.Unlock()
 		fmt.Fprintf(env.Err, "warning: %s\n", warning)
 	}
+
 	at := endpoint{BaseURL: "http://" + listener.Addr().String() + "/v1", Model: config.Name}
 	at.Key = generated
 	if err := printEndpoint(env, at); err != nil {
@@ -108,7 +116,8 @@ func printEndpoint(env *cli.Env, e endpoint) error {
 	case env.JSON:
 		return env.PrintJSON(e)
 	case e.Key == "":
-		return env.Printf(endpointText, e.BaseURL, "the value of "+apikeys.Variable, e.Model, "openai, os",
+		return env.Printf(endpointText, e.BaseURL, "the value of "+apikeys.Variable, e.Model,
+			"openai, os",
 			`os.environ["`+apikeys.Variable+`"]`)
 	default:
 		return env.Printf(endpointText, e.BaseURL, e.Key, e.Model, "openai", strconv.Quote(e.Key))

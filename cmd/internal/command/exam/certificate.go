@@ -25,23 +25,28 @@ func (f *grader) gradeCertificate(
 	if err != nil {
 		return module, nil, err
 	}
+
 	cert, err := conn.VerifyCertificate(ctx, data, e.Examiner)
 	if err != nil {
 		return module, nil, err
 	}
+
 	module = cert.Model.Module()
 	i := slices.IndexFunc(e.Scores, func(s client.ExamScore) bool { return s.Module == module })
 	if i < 0 {
 		return module, nil, usage.Errorf("no score to verify is that of its module %s", module)
 	}
+
 	seal, err := conn.Seal(ctx, e.Scores[i].Brain, client.SealOptions{})
 	if err != nil {
 		return module, nil, fmt.Errorf("find its author: %w", err)
 	}
+
 	table, err := cert.Model.ReadRows(bytes.NewReader(f.data.bytes), f.rows.RowOptions)
 	if err = cmp.Or(audit.CheckAuthor(cert, seal.Author), err); err != nil {
 		return module, nil, err
 	}
+
 	grade, err := audit.Grade(ctx, cert, table)
 	return module, grade, err
 }

@@ -37,6 +37,7 @@ func NewEval(env *cli.Env) *cobra.Command {
 		table  cli.RowFlags
 		pay    cli.PaymentFlags
 	)
+
 	c := &cobra.Command{
 		Use:               "eval BRAIN --data ROWS.csv",
 		Annotations:       cli.UsualFlags("data", "label", "limit", "together", "attest"),
@@ -49,35 +50,46 @@ func NewEval(env *cli.Env) *cobra.Command {
 			if data == "" || limit < 0 {
 				return usage.Errorf("--data FILE is required, and --limit must not be negative")
 			}
-			if opts.Attest, err = attest.Mode(); err != nil {
+
+			opts.Attest, err = attest.Mode()
+			if err != nil {
 				return err
 			}
-			if opts.Payment, err = pay.Payment(); err != nil {
+
+			opts.Payment, err = pay.Payment()
+			if err != nil {
 				return err
 			}
+
 			rows, err := os.Open(data)
 			if err != nil {
 				return usage.Errorf("open rows: %w", err)
 			}
 			defer func() { err = errors.Join(err, rows.Close()) }()
+
 			conn, err := env.OpenReady(c.Context())
 			if err != nil {
 				return err
 			}
 			defer func() { err = errors.Join(err, conn.Shutdown(c.Context())) }()
+
 			if attest.Word == "" && !opts.Outsource {
-				if opts.Attest, err = attestRows(c.Context(), conn, args[0]); err != nil {
+				opts.Attest, err = attestRows(c.Context(), conn, args[0])
+				if err != nil {
 					return err
 				}
 			}
+
 			brain, err := env.OpenBrain(c.Context(), conn, args[0], opts)
 			if err != nil {
 				return err
 			}
+
 			table.Limit = limit
 			return eval(c.Context(), env, conn, brain, rows, &table)
 		},
 	}
+
 	env.AddWait(c)
 	c.Flags().StringVar(&data, "data", "", "file of rows, as CSV, xlsx or JSON (required)")
 	c.Flags().IntVar(&limit, "limit", 0, "ask at most this many rows; 0 means all")
@@ -97,29 +109,36 @@ func NewEval(env *cli.Env) *cobra.Command {
 
 // eval reads a table, asks about its rows and prints how many answers are right.
 func eval(
-	ctx context.Context, env *cli.Env, conn *cli.Conn, brain *client.Brain, file io.Reader, f *cli.RowFlags,
+	ctx context.Context, env *cli.Env, conn *cli.Conn, brain *client.Brain, file io.Reader,
+	f *cli.RowFlags,
 ) error {
 	table, err := brain.ReadRows(file, f.RowOptions)
 	if err != nil {
 		return err
 	}
+
 	conn.Progress.Done()
 	if err := errors.Join(env.ShowPublicFields(conn, brain), env.NoticeTable(table)); err != nil {
 		return err
 	}
+
 	tasks, err := brain.Tasks(ctx, table)
 	if err != nil {
 		return err
 	}
-	if brain, err = conn.Gateway.Pay(ctx, brain, tasks, nil); err != nil {
+
+	brain, err = conn.Gateway.Pay(ctx, brain, tasks, nil)
+	if err != nil {
 		return err
 	}
+
 	report, err := brain.EvalRows(ctx, table, func(done int) {
 		conn.Progress.Event(client.Event{Phase: fmt.Sprintf("row %d", done)})
 	})
 	if err != nil {
 		return err
 	}
+
 	conn.Progress.Done()
 	if env.JSON {
 		err = env.PrintJSON(report)
@@ -133,12 +152,14 @@ func printReport(env *cli.Env, r *client.EvalReport) error {
 	score := fmt.Sprintf("accuracy plain      %.2f %%\naccuracy encrypted  %.2f %%\n"+
 		"agreement           %.2f %%\n", 100*r.AccuracyPlain, 100*r.AccuracyEncrypted, 100*r.Agreement)
 	if n := r.Number; n != nil {
-		score = fmt.Sprintf("errors of           %s\nmean, plain         %.6g\nmean, encrypted     %.6g\n"+
-			"rms, plain          %.6g\nrms, encrypted      %.6g\nR2, plain           %.4f\n"+
-			"R2, encrypted       %.4f\nplain or encrypted  differ by at most %.2g\n",
+		score = fmt.Sprintf(
+			"errors of           %s\nmean, plain         %.6g\nmean, encrypted     %.6g\n"+
+				"rms, plain          %.6g\nrms, encrypted      %.6g\nR2, plain           %.4f\n"+
+				"R2, encrypted       %.4f\nplain or encrypted  differ by at most %.2g\n",
 			n.Name, n.MeanErrorPlain, n.MeanErrorEncrypted, n.RMSErrorPlain, n.RMSErrorEncrypted,
 			n.R2Plain, n.R2Encrypted, n.DifferenceMax)
 	}
+
 	if o := r.Original; o != nil && r.Number != nil {
 		score += fmt.Sprintf("from the original   %.2g on average, at most %.2g\n", o.DifferenceMean,
 			o.DifferenceMax)
@@ -148,11 +169,13 @@ func printReport(env *cli.Env, r *client.EvalReport) error {
 	if r.Price != "" {
 		score += fmt.Sprintf("price               %s units\n", r.Price)
 	}
+
 	err := env.Printf("rows                %d\n%supload, at most     %s\n", r.Rows, score,
 		display.Kilobytes(r.UploadBytesMax))
 	if err != nil {
 		return err
 	}
+
 	if len(r.Refused) > 0 {
 		if err := env.Printf("refused             %d\n", len(r.Refused)); err != nil {
 			return err
@@ -163,24 +186,29 @@ func printReport(env *cli.Env, r *client.EvalReport) error {
 			}
 		}
 	}
+
 	if len(r.Unanswered) > 0 {
 		if err := env.Printf("never answered      %q\n", r.Unanswered); err != nil {
 			return err
 		}
 	}
+
 	phases := make([]string, 0, len(r.Timings))
 	for p := range r.Timings {
 		phases = append(phases, p)
 	}
+
 	slices.Sort(phases)
 	if err := env.Printf("%-10s %10s %10s\n", "ms", "p50", "p95"); err != nil {
 		return err
 	}
+
 	for _, p := range phases {
 		if err := env.Printf("%-10s %10.2f %10.2f\n", p, r.Timings[p].P50, r.Timings[p].P95); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -198,6 +226,7 @@ func attestRows(ctx context.Context, conn *cli.Conn, ref string) (client.AttestM
 	case brain.Price() == "":
 		return client.AttestNone, nil
 	}
+
 	n, err := conn.Network(ctx)
 	if err != nil {
 		return "", err

@@ -28,12 +28,15 @@ func New(env *cli.Env) *cobra.Command {
 		Example: "  cerberus exam run reviews --data hidden.csv sentiment sentiment-large\n" +
 			"  cerberus exam show reviews",
 	}
-	c.AddCommand(newExamRun(env), newExamShow(env), newExamOpen(env), newExamVerify(env), newExamRemove(env))
+	c.AddCommand(newExamRun(env), newExamShow(env), newExamOpen(env), newExamVerify(env),
+		newExamRemove(env))
 	return c
 }
 
 // findExams returns the exams with a name and an examiner; zero values match all.
-func findExams(ctx context.Context, conn *cli.Conn, name string, by abi.Address) ([]client.Exam, error) {
+func findExams(
+	ctx context.Context, conn *cli.Conn, name string, by abi.Address,
+) ([]client.Exam, error) {
 	list, err := conn.Exams(ctx)
 	return slices.DeleteFunc(list, func(e client.Exam) bool {
 		return name != "" && e.Name != name || !by.IsZero() && e.Examiner != by
@@ -41,14 +44,17 @@ func findExams(ctx context.Context, conn *cli.Conn, name string, by abi.Address)
 }
 
 // findExam is findExams for exactly one.
-func findExam(ctx context.Context, conn *cli.Conn, name string, by abi.Address) (*client.Exam, error) {
+func findExam(
+	ctx context.Context, conn *cli.Conn, name string, by abi.Address,
+) (*client.Exam, error) {
 	switch list, err := findExams(ctx, conn, name, by); {
 	case err != nil:
 		return nil, err
 	case len(list) == 0 || name == "":
 		return nil, noExam(name, by)
 	case len(list) > 1:
-		return nil, usage.Errorf("%d examiners have an exam %s; choose one with --examiner", len(list), name)
+		return nil, usage.Errorf("%d examiners have an exam %s; choose one with --examiner", len(list),
+			name)
 	default:
 		return &list[0], nil
 	}
@@ -72,12 +78,15 @@ func newExamShow(env *cli.Env) *cobra.Command {
 			return showExams(ctx, env, conn, append(args, "")[0], by)
 		}),
 	}
+
 	env.AddWait(c)
 	c.Flags().Var(cli.AuthorFlag{Address: &by}, "examiner", "show only the exams of this address")
 	return c
 }
 
-func showExams(ctx context.Context, env *cli.Env, conn *cli.Conn, name string, by abi.Address) error {
+func showExams(
+	ctx context.Context, env *cli.Env, conn *cli.Conn, name string, by abi.Address,
+) error {
 	list, err := findExams(ctx, conn, name, by)
 	conn.Progress.Done()
 	switch {
@@ -90,22 +99,28 @@ func showExams(ctx context.Context, env *cli.Env, conn *cli.Conn, name string, b
 	case len(list) == 0:
 		return env.Printf("There are no exams; `cerberus exam run` starts one.\n")
 	}
+
 	for _, e := range list {
 		state := "hidden since " + display.Day(e.Created)
 		if !e.Opened.IsZero() {
 			state = "open since " + display.Day(e.Opened)
 		}
+
 		t := cli.NewTable("BRAIN", "MODULE", "RIGHT", "ACCURACY (95 % INTERVAL)")
 		for _, s := range e.Scores {
 			t.Row(s.Brain, fmt.Sprintf("%.19s", s.Module), s.Right, display.Accuracy(s))
 		}
-		err := errors.Join(env.Printf("%s: %d rows, %s; examiner %s\n", e.Name, e.Rows, state, e.Examiner),
+
+		err := errors.Join(env.Printf("%s: %d rows, %s; examiner %s\n", e.Name, e.Rows, state,
+			e.Examiner),
 			t.Print(env), env.Printf("\n"))
 		if err != nil {
 			return err
 		}
 	}
-	return env.Printf("A score rests on the examiner's word until `cerberus exam verify` repeats it.\n")
+
+	return env.Printf(
+		"A score rests on the examiner's word until `cerberus exam verify` repeats it.\n")
 }
 
 const examOpenLong = `Open publishes the salt of your exam's digest, so that others can check the file
@@ -130,6 +145,7 @@ func newExamOpen(env *cli.Env) *cobra.Command {
 				env.NoticeLine("the file stays on this machine; give it to those who want to verify"))
 		}),
 	}
+
 	env.AddWait(c)
 	data.add(c)
 	return c
@@ -148,12 +164,15 @@ func newExamRemove(env *cli.Env) *cobra.Command {
 			if err := conn.RemoveExam(ctx, e); err != nil {
 				return err
 			}
-			if conn.Progress.Done(); env.JSON {
+
+			conn.Progress.Done()
+			if env.JSON {
 				return env.PrintJSON(e)
 			}
 			return env.Printf("removed exam %s\n", e.Name)
 		}),
 	}
+
 	env.AddWait(c)
 	c.Flags().Var(cli.AuthorFlag{Address: &by}, "examiner", "remove this address's exam (admins only)")
 	return c

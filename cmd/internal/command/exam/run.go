@@ -58,11 +58,14 @@ func (f *grader) add(c *cobra.Command) {
 	cli.AddGarbled(c, &f.open.Garbled)
 }
 
-func (f *grader) openClassifier(ctx context.Context, conn *cli.Conn, ref string) (*client.Brain, error) {
+func (f *grader) openClassifier(
+	ctx context.Context, conn *cli.Conn, ref string,
+) (*client.Brain, error) {
 	payment, err := f.pay.Payment()
 	if err != nil {
 		return nil, err
 	}
+
 	options := f.open
 	options.Payment = payment
 	b, err := f.OpenBrain(ctx, conn, ref, options)
@@ -80,12 +83,15 @@ func (f *grader) grade(
 	if err != nil {
 		return nil, err
 	}
-	if conn.Progress.Done(); b.Sealed() {
+
+	conn.Progress.Done()
+	if b.Sealed() {
 		err = f.ShowPublicFields(conn, b)
 	}
 	if err := errors.Join(err, f.NoticeTable(table)); err != nil {
 		return nil, err
 	}
+
 	if len(table.Unassigned) > 0 {
 		const warning = "warning: %s is scored without %s, for which the file has no column"
 		notice := fmt.Sprintf(warning, b.Name(), ingest.List(table.Unassigned))
@@ -93,13 +99,16 @@ func (f *grader) grade(
 			return nil, err
 		}
 	}
+
 	conn.Progress.Rows(0, len(table.List))
 	grade, err := conn.Gateway.Grade(ctx, b, gateway.Table{
 		Name: ref, Module: b.Module().String(), Read: table,
 		OnAsked: conn.Progress.Rows, OnBlocks: conn.Progress.Blocks,
 	})
+
 	conn.Progress.Rows(0, 0)
-	switch conn.Progress.Done(); {
+	conn.Progress.Done()
+	switch {
 	case err != nil:
 		return nil, err
 	case grade.Rows == 0:
@@ -110,6 +119,7 @@ func (f *grader) grade(
 		err = f.NoticeLine(fmt.Sprintf("%s refused %d of the rows, which count as wrong; the first is %s",
 			b.Name(), len(grade.Refused), grade.Refused[0]))
 	}
+
 	return grade, err
 }
 
@@ -130,19 +140,23 @@ func newExamRun(env *cli.Env) *cobra.Command {
 			if !abi.ValidName(args[0]) {
 				return usage.Errorf("%.80q is not a name; use letters, digits, \"-\", \"_\" and \".\"", args[0])
 			}
+
 			for _, ref := range args[1:] { // a misspelt name must not leave half an exam
 				if _, err := conn.Describe(ctx, ref); err != nil {
 					return err
 				}
 			}
+
 			for _, ref := range args[1:] {
 				if err := f.enter(ctx, conn, args[0], ref); err != nil {
 					return fmt.Errorf("%s: %w", display.Plain(ref), err)
 				}
 			}
+
 			return showExams(ctx, env, conn, args[0], conn.Address())
 		}),
 	}
+
 	f.add(c)
 	return c
 }
@@ -153,10 +167,12 @@ func (f *grader) enter(ctx context.Context, conn *cli.Conn, name, ref string) er
 	if err != nil {
 		return err
 	}
+
 	b, err := f.openClassifier(ctx, conn, ref)
 	if err != nil {
 		return err
 	}
+
 	for _, e := range own {
 		if conn.CheckExamFile(&e, f.data.bytes) != nil {
 			return usage.Errorf("your exam %s has another file; use that one, or another name", name)
@@ -167,6 +183,7 @@ func (f *grader) enter(ctx context.Context, conn *cli.Conn, name, ref string) er
 			return f.NoticeLine(b.Name() + " already has a score, which is kept")
 		}
 	}
+
 	grade, err := f.grade(ctx, conn, ref, b)
 	if err != nil {
 		return err
@@ -199,29 +216,36 @@ func newExamVerify(env *cli.Env) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			for _, name := range args[1:] {
 				if !slices.ContainsFunc(e.Scores, func(s client.ExamScore) bool { return s.Brain == name }) {
 					return usage.Errorf("exam %s has no score of %.80q", e.Name, name)
 				}
 			}
+
 			e.Scores = slices.DeleteFunc(e.Scores, func(s client.ExamScore) bool {
 				return len(args) > 1 && !slices.Contains(args[1:], s.Brain)
 			})
 			if err := conn.CheckExamFile(e, f.data.bytes); err != nil {
 				return err
 			}
+
 			certified := make(map[abi.Digest]*gateway.Grade)
 			for _, name := range certificates {
 				module, grade, err := f.gradeCertificate(ctx, conn, e, name)
-				if certified[module] = grade; err != nil {
+				certified[module] = grade
+				if err != nil {
 					return fmt.Errorf("%s: %w", display.Plain(name), err)
 				}
 			}
+
 			return f.verifyScores(ctx, conn, e, certified)
 		}),
 	}
+
 	f.add(c)
-	c.Flags().Var(cli.AuthorFlag{Address: &by}, "examiner", "the examiner, if several have an exam of that name")
+	c.Flags().Var(cli.AuthorFlag{Address: &by}, "examiner",
+		"the examiner, if several have an exam of that name")
 	c.Flags().StringArrayVar(&certificates, "certificate", nil,
 		"`file` from \"cerberus seal prove\"; can be repeated")
 	return c
@@ -245,16 +269,19 @@ func (f *grader) verifyScores(
 
 		Result string `json:"result"`
 	}
+
 	var outcomes []outcome
 	var wrong, failed error
 	t := cli.NewTable("BRAIN", "MODULE", "RIGHT", "RESULT")
 	for _, s := range e.Scores {
-		got, result := certified[s.Module], "certified"
+		got := certified[s.Module]
+		result := "certified"
 		var err error
 		if got == nil {
 			result = "verified"
 			got, err = f.repeat(ctx, conn, s.Brain+"@"+s.Module.String())
 		}
+
 		switch {
 		case err != nil:
 			result, failed = "not repeated", errors.Join(failed, fmt.Errorf("%s: %w", s.Brain, err))
@@ -265,12 +292,16 @@ func (f *grader) verifyScores(
 		case certified[s.Module] != nil && got.Right != s.Right:
 			result = fmt.Sprintf("%d certified; the stated error allows the difference", got.Right)
 		}
+
 		outcomes = append(outcomes, outcome{s, result})
 		t.Row(s.Brain, fmt.Sprintf("%.19s", s.Module), fmt.Sprint(s.Right, " of ", e.Rows), result)
 	}
-	if conn.Progress.Done(); f.JSON {
+
+	conn.Progress.Done()
+	if f.JSON {
 		return cmp.Or(f.PrintJSON(outcomes), wrong, failed)
 	}
+
 	return cmp.Or(f.Printf("The file is that of exam %s by %s.\n", e.Name, e.Examiner),
 		t.Print(f.Env), wrong, failed)
 }

@@ -72,6 +72,7 @@ func newLibraryBuild(env *cli.Env) *cobra.Command {
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(c *cobra.Command, args []string) error { return b.run(c.Context(), args) },
 	}
+
 	c.Flags().StringVar(&b.name, "name", "",
 		"name of the library (default: the first directory's name)")
 	c.Flags().StringVarP(&b.out, "out", "o", "", "output file (default: NAME.library)")
@@ -90,25 +91,31 @@ func (b *libraryBuild) run(ctx context.Context, from []string) error {
 	if err := b.complete(from[0]); err != nil {
 		return err
 	}
+
 	home, err := b.g.HomeDir()
 	if err != nil {
 		return err
 	}
+
 	previous, closePrevious, err := libraryAt(b.out)
 	if err != nil {
 		return err
 	}
 	defer closePrevious()
+
 	p := cli.NewProgress(b.g)
 	defer p.Done()
+
 	found, err := b.reader.read(ctx, from, p)
 	if err != nil {
 		return err
 	}
+
 	built, err := build.Build(ctx, found.Passages, build.Options{
 		Name: b.name, Serial: b.serial, Encoder: b.encoder, Home: home, Previous: previous,
 		Progress: p.Steps, Notice: func(text string) {
-			if p.Done(); !b.g.Quiet {
+			p.Done()
+			if !b.g.Quiet {
 				fmt.Fprintln(b.g.Err, display.Plain(text))
 			}
 		},
@@ -117,14 +124,17 @@ func (b *libraryBuild) run(ctx context.Context, from []string) error {
 		p.Done()
 		return b.reader.emptyError(found, from)
 	}
+
 	if err != nil {
 		return fmt.Errorf("build library: %w", err)
 	}
+
 	closePrevious() // Windows does not replace an open file.
 	bytes, err := writeLibrary(b.out, built.Collection)
 	if err != nil {
 		return err
 	}
+
 	p.Done()
 	return b.print(built, found, bytes)
 }
@@ -142,6 +152,7 @@ func (b *libraryBuild) complete(folder string) error {
 		return usage.Errorf("invalid library name %.80q: set --name to at most %d of the letters a to z "+
 			"and A to Z, digits, \"_\", \"-\", \".\" and inner spaces", b.name, abi.NameBytesMax)
 	}
+
 	if b.out == "" {
 		b.out = b.name + libraryFileEnd
 	}
@@ -158,12 +169,14 @@ func libraryAt(path string) (*library.Collection, func(), error) {
 	if err != nil {
 		return nil, nil, fmt.Errorf("open existing library: %w", err)
 	}
+
 	closeFile := func() { _ = f.Close() }
 	info, err := f.Stat()
 	if err != nil {
 		closeFile()
 		return nil, nil, fmt.Errorf("open existing library: %w", err)
 	}
+
 	c, err := library.OpenFile(f, info.Size())
 	if err != nil {
 		closeFile()
@@ -186,10 +199,13 @@ func writeLibrary(path string, c *library.Collection) (bytes int64, err error) {
 }
 
 func (b *libraryBuild) print(built *build.Built, found *extract.Found, bytes int64) error {
-	h, changed, offline := built.Header, built.Changed, ""
+	h := built.Header
+	changed := built.Changed
+	offline := ""
 	if built.Offline != nil {
 		offline = built.Offline.Error()
 	}
+
 	if b.g.JSON {
 		return b.g.PrintJSON(builtLibrary{
 			File: b.out, Bytes: bytes, Name: h.Name, Serial: h.Serial, Digest: h.Digest().String(),
@@ -198,13 +214,16 @@ func (b *libraryBuild) print(built *build.Built, found *extract.Found, bytes int
 			Offline: offline, readReport: newReadReport(found),
 		})
 	}
+
 	version := fmt.Sprintf("serial %d", h.Serial)
 	if !changed {
 		version += ", as before: the texts have not changed"
 	}
+
 	return errors.Join(
 		b.g.Printf("%s  %s\n  %s of %s; %s, the texts %s of it\n",
-			display.Plain(b.out), version, display.Counted(h.Passages, "passage"), display.Counted(found.Documents, "document"),
+			display.Plain(b.out), version, display.Counted(h.Passages, "passage"),
+			display.Counted(found.Documents, "document"),
 			display.Megabytes(bytes), display.Megabytes(int64(h.Rows*h.RowBytes))),
 		b.g.Printf("  %s\n", encoderLine(built)),
 		b.reader.printReport(found),
@@ -217,6 +236,7 @@ func encoderLine(built *build.Built) string {
 		return "built-in embedding"
 	}
 	return fmt.Sprintf("encoder %s (%s); %s encoded, %d reused", display.Plain(built.Encoder),
-		display.Megabytes(built.Header.Module.Bytes+built.Header.Model.Bytes), display.Counted(built.Encoded, "passage"),
+		display.Megabytes(built.Header.Module.Bytes+built.Header.Model.Bytes),
+		display.Counted(built.Encoded, "passage"),
 		built.Header.Passages-built.Encoded)
 }

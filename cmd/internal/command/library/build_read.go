@@ -83,6 +83,7 @@ func (r *documentReader) printList(ctx context.Context, from []string) error {
 	if r.g.JSON {
 		return r.g.PrintJSON(newReadReport(found))
 	}
+
 	return r.printReport(found)
 }
 
@@ -98,6 +99,7 @@ func (r *documentReader) printReport(found *extract.Found) error {
 	if r.g.JSON {
 		return nil
 	}
+
 	var out strings.Builder
 	var names []string
 	var notices, skipped fileGroups
@@ -109,6 +111,7 @@ func (r *documentReader) printReport(found *extract.Found) error {
 		}
 		offerAll = offerAll || f.PrivateComments > 0
 	}
+
 	if r.list {
 		fmt.Fprintf(&out, "read %s:\n", display.Counted(len(names), "file"))
 		for _, f := range found.Files {
@@ -119,9 +122,11 @@ func (r *documentReader) printReport(found *extract.Found) error {
 		fmt.Fprintf(&out, "read %s\n", someNames(names))
 		notices.write(&out)
 	}
+
 	if len(found.Unread) > 0 {
 		out.WriteString("left out:\n")
 	}
+
 	for _, u := range found.Unread {
 		if r.list {
 			fmt.Fprintf(&out, "  %s: %s\n", display.Plain(u.File), display.Plain(u.Reason))
@@ -131,10 +136,12 @@ func (r *documentReader) printReport(found *extract.Found) error {
 		offerAll = offerAll || u.Code == extract.CodeIgnored || u.Code == extract.CodeDraft ||
 			u.Code == extract.CodeDependency
 	}
+
 	skipped.write(&out)
 	for _, pattern := range found.UnusedExcludes {
 		fmt.Fprintf(&out, "--exclude %q matched no file\n", pattern)
 	}
+
 	if offerAll {
 		out.WriteString("--all includes drafts, private comments, node_modules and ignored files\n")
 	}
@@ -151,8 +158,10 @@ func noticesOf(f extract.File) []string {
 		notices = append(notices, "left out "+display.Counted(f.PrivateComments, "private comment"))
 	}
 	if f.UnreadCharacters > 0 {
-		notices = append(notices, "marked "+display.Counted(f.UnreadCharacters, "unknown symbol")+" as \ufffd")
+		notices = append(notices, "marked "+display.Counted(f.UnreadCharacters, "unknown symbol")+
+			" as \ufffd")
 	}
+
 	if f.UnreadParts > 0 {
 		notices = append(notices, "left out "+display.Counted(f.UnreadParts, "embedded part")+
 			", such as a chart or picture (save a Word file as PDF; run OCR on a PDF)")
@@ -161,6 +170,7 @@ func noticesOf(f extract.File) []string {
 		notices = append(notices, "marked "+display.Counted(f.MergedCells, "merged cell")+
 			", whose tables may be misread (use the Word file if there is one)")
 	}
+
 	if n := len(f.UnreadPages); n > 0 {
 		var pages []string
 		for _, page := range f.UnreadPages[:min(n, namedFilesMax)] {
@@ -172,6 +182,7 @@ func noticesOf(f extract.File) []string {
 		notices = append(notices, fmt.Sprintf("left out %s without readable text (%s)",
 			display.Counted(n, "page"), strings.Join(pages, ", ")))
 	}
+
 	return notices
 }
 

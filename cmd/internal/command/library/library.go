@@ -19,6 +19,7 @@ func New(env *cli.Env) *cobra.Command {
 			"  cerberus ask handbook \"who approves travel?\"",
 		Long: libraryLong,
 	}
-	c.AddCommand(newLibraryBuild(env), newLibraryPublish(env), newLibraryList(env), newLibraryRemove(env))
+	c.AddCommand(newLibraryBuild(env), newLibraryPublish(env), newLibraryList(env),
+		newLibraryRemove(env))
 	return c
 }

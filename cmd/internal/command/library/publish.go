@@ -40,24 +40,28 @@ func newLibraryPublish(env *cli.Env) *cobra.Command {
 				return usage.Wrap(fmt.Errorf("open library: %w", err))
 			}
 			defer func() { err = errors.Join(err, f.Close()) }()
+
 			info, err := f.Stat()
 			if err != nil {
 				return fmt.Errorf("open library: %w", err)
 			}
+
 			if info.IsDir() {
 				return usage.Wrap(fmt.Errorf("%s is a directory: pass the .library file that "+
 					"`cerberus library build` writes", args[0]))
-
 			}
+
 			record, err := conn.PublishLibrary(ctx, f, info.Size())
 			if err != nil {
 				return publishAdvice(err)
 			}
+
 			conn.Progress.Done()
 			row := newLibraryRow(record)
 			if env.JSON {
 				return env.PrintJSON(row)
 			}
+
 			return env.Printf("%s  serial %d can be asked: cerberus ask %q \"…\"\n", display.Plain(row.Name),
 				row.Serial, row.Name)
 		}),
@@ -72,6 +76,7 @@ func publishAdvice(err error) error {
 	if !errors.As(err, &refused) {
 		return err
 	}
+
 	advised := *refused
 	switch refused.Reason {
 	case "name_taken":
@@ -82,6 +87,7 @@ func publishAdvice(err error) error {
 	default:
 		return err
 	}
+
 	return &advised
 }
 
@@ -112,21 +118,26 @@ func newLibraryList(env *cli.Env) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			conn.Progress.Done()
 			rows := make([]libraryRow, 0, len(list))
 			for _, l := range list {
 				rows = append(rows, newLibraryRow(l))
 			}
+
 			if env.JSON {
 				return env.PrintJSON(rows)
 			}
+
 			t := cli.NewTable("library", "serial", "published", "size", "author")
 			for _, r := range rows {
 				t.Row(r.Name, r.Serial, r.Published, display.Megabytes(r.Bytes), r.Author)
 			}
+
 			return t.Print(env)
 		}),
 	}
+
 	env.AddWait(c)
 	env.AddStale(c)
 	return c

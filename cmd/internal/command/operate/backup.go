@@ -109,6 +109,7 @@ func newBackupSave(env *cli.Env) *cobra.Command {
 			})(c, nil)
 		},
 	}
+
 	env.AddWait(c)
 	c.Flags().StringVar(&dir, "data-dir", "", "read a stopped node's data directory instead")
 	return c
@@ -126,6 +127,7 @@ func saveStopped(env *cli.Env, dir, name string) error {
 	case err != nil:
 		return fmt.Errorf("read %s: %w", dir, err)
 	}
+
 	v, err := checkBackup(name, data.Bytes())
 	if err != nil {
 		return err
@@ -159,6 +161,7 @@ func newBackupRestore(env *cli.Env) *cobra.Command {
 			})(c, nil)
 		},
 	}
+
 	env.AddWait(c)
 	c.Flags().BoolVar(&yes, "yes", false, "do not ask for confirmation")
 	c.Flags().BoolVar(&newCluster, "new-cluster", false,
@@ -178,6 +181,7 @@ func rollBack(
 			return err
 		}
 	}
+
 	changes := changesSince(ctx, env, conn, v) // the state may have changed during the prompt
 	if err := conn.Restore(ctx, data); err != nil {
 		return err
@@ -187,12 +191,15 @@ func rollBack(
 
 // changesSince compares a backup with the cluster's state. If that state is unreadable, it warns
 // and returns nil, because a restore may be the only repair.
-func changesSince(ctx context.Context, env *cli.Env, conn *cli.Conn, v *backupView) []rollback.Change {
+func changesSince(
+	ctx context.Context, env *cli.Env, conn *cli.Conn, v *backupView,
+) []rollback.Change {
 	var now *backupView
 	data, err := conn.Backup(ctx)
 	if err == nil {
 		now, err = checkBackup("the current state", data)
 	}
+
 	conn.Progress.Done()
 	if err != nil {
 		fmt.Fprintf(env.Err, "cannot list the changes since the backup: %v\n", err)
@@ -283,19 +290,24 @@ func printBackup(env *cli.Env, v *backupView, all bool) error {
 	if env.JSON {
 		return env.PrintJSON(v)
 	}
+
 	err := env.Printf("%s  whole, made %s of cluster %s\n", v.File, v.Made, v.Cluster)
 	if err != nil || !all {
 		return err
 	}
+
 	err = env.Printf("  %s, last command %d\n  %d Brains, %d tasks (%d open), %d blobs named, "+
-		"%d accounts with roles\n  %d libraries, %d seals, %d studies\n", display.Kilobytes(int64(v.Bytes)),
+		"%d accounts with roles\n  %d libraries, %d seals, %d studies\n",
+		display.Kilobytes(int64(v.Bytes)),
 		v.Index, v.Brains, v.Tasks, v.Open, v.Blobs, v.Roles, v.Libraries, v.Seals, v.Studies)
 	if err != nil {
 		return err
 	}
+
 	t := cli.NewTable("node", "endpoint", "votes")
 	for _, n := range v.Nodes {
 		t.Row(n.Address, n.Endpoint, n.Voter)
 	}
+
 	return t.Print(env)
 }

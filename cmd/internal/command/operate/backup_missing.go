@@ -38,10 +38,12 @@ func examineRestore(ctx context.Context, conn *cli.Conn, v *backupView) (*restor
 	if err != nil {
 		return nil, err
 	}
+
 	status, err := conn.Connect(ctx, false)
 	if err != nil {
 		return nil, err
 	}
+
 	r := &restoreView{backupView: v, Missing: []missingPart{}}
 	for _, u := range health.GetUnavailable() {
 		if len(u.GetHolders()) == 0 {
@@ -50,6 +52,7 @@ func examineRestore(ctx context.Context, conn *cli.Conn, v *backupView) (*restor
 			})
 		}
 	}
+
 	if fix := setupFix(v.Setup, status.GetSetup().GetDigest()); fix != "" {
 		r.Missing = append(r.Missing, missingPart{
 			Kind: remedy.Setup, Name: v.Setup.String(), Fix: fix, subject: "setup " + v.Setup.String(),
@@ -78,7 +81,8 @@ func setupFix(backup abi.Digest, cluster []byte) string {
 
 // printRestore prints the restored state, the missing blobs and the next steps.
 func printRestore(
-	ctx context.Context, env *cli.Env, conn *cli.Conn, v *backupView, changes []rollback.Change, newCluster bool,
+	ctx context.Context, env *cli.Env, conn *cli.Conn, v *backupView, changes []rollback.Change,
+	newCluster bool,
 ) error {
 	conn.Progress.Done()
 	r, err := examineRestore(ctx, conn, v)
@@ -87,19 +91,23 @@ func printRestore(
 		fmt.Fprintf(env.Err, "run `cerberus doctor` to see what is missing; checking failed: %v\n", err)
 		r = &restoreView{backupView: v}
 	}
+
 	r.Changes = changes
 	if env.JSON {
 		return env.PrintJSON(r)
 	}
+
 	text := fmt.Sprintf("cluster %s is as it was at %s\n", v.Cluster, v.Made)
 	if newCluster {
 		text = fmt.Sprintf("the new cluster has the roles, limits and Brains of cluster %s, as of %s\n",
 			v.Cluster, v.Made)
 	}
+
 	text += changesText(changes)
 	for _, m := range r.Missing {
 		text += fmt.Sprintf("  %s is missing. %s\n", display.Plain(m.subject), display.Plain(m.Fix))
 	}
+
 	if newCluster && v.Seals > 0 {
 		text += "with several nodes, `seal publish` needs --member for each member; it then prints how " +
 			"to grant the old quotas\n"
@@ -108,6 +116,7 @@ func printRestore(
 		text += "priced questions and admin commands are refused until " + r.PricesPausedUntil +
 			", so that none is applied twice\n"
 	}
+
 	if newCluster {
 		text += "clients accept the new cluster once: `cerberus status --accept-new`\n"
 	}

@@ -49,7 +49,8 @@ func NewCluster(env *cli.Env) *cobra.Command {
 			"  cerberus cluster token join.token",
 		Long: clusterLong, Args: cobra.NoArgs,
 	}
-	c.AddCommand(newClusterInit(env), newClusterNodes(env), newClusterToken(env), newClusterRemove(env),
+	c.AddCommand(newClusterInit(env), newClusterNodes(env), newClusterToken(env),
+		newClusterRemove(env),
 		newClusterTransfer(env), newClusterPolicy(env), newClusterAudit(env),
 		newClusterTime(env), newClusterSetTime(env), newClusterUnban(env),
 		newClusterUpgrade(env), newClusterRecover(env))
@@ -89,10 +90,12 @@ func newClusterNodes(env *cli.Env) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			s, err := conn.Connect(ctx, false)
 			if err != nil {
 				return err
 			}
+
 			conn.Progress.Done()
 			rows := make([]nodeRow, 0, len(nodes))
 			for _, n := range nodes {
@@ -100,9 +103,11 @@ func newClusterNodes(env *cli.Env) *cobra.Command {
 				row.Setup = setupState(s.GetSetup(), n.GetHealth())
 				rows = append(rows, row)
 			}
+
 			if env.JSON {
 				return env.PrintJSON(rows)
 			}
+
 			t := cli.NewTable("node", "endpoint", "state", "raft", "roles", "region (declared)", "tasks",
 				"speed", "works for", "setup")
 			for _, r := range rows {
@@ -113,9 +118,11 @@ func newClusterNodes(env *cli.Env) *cobra.Command {
 				t.Row(r.Address, r.Endpoint, state, r.Raft, strings.Join(r.Roles, ","), r.Region,
 					r.Running, r.Speed, r.worksFor(), r.Setup)
 			}
+
 			return t.Print(env)
 		}),
 	}
+
 	env.AddWait(c)
 	env.AddStale(c)
 	return c
@@ -140,6 +147,7 @@ func newNodeRow(n *cerberusv1.Node) nodeRow {
 		Joined:     time.UnixMilli(n.GetJoinedMs()).UTC().Format(time.RFC3339),
 		Roles:      []string{},
 	}
+
 	r.Account = r.Address
 	if len(n.GetAccount()) > 0 {
 		r.Account = "0x" + hex.EncodeToString(n.GetAccount())
@@ -147,6 +155,7 @@ func newNodeRow(n *cerberusv1.Node) nodeRow {
 	if r.Leader {
 		r.Raft = "leader"
 	}
+
 	for _, role := range []struct {
 		word string
 		has  bool
@@ -159,6 +168,7 @@ func newNodeRow(n *cerberusv1.Node) nodeRow {
 			r.Roles = append(r.Roles, role.word)
 		}
 	}
+
 	return r
 }
 
@@ -168,12 +178,14 @@ func newClusterToken(env *cli.Env) *cobra.Command {
 		life     time.Duration
 		roles    []string
 	)
+
 	c := &cobra.Command{
 		Use: "token FILE", Short: "Create a join token for a node", Long: tokenLong,
 		Example: "  cerberus cluster token join.token\n" +
 			"  cerberus cluster token join.token --life 1h --roles miner,validator",
 		Args: cobra.ExactArgs(1),
 	}
+
 	c.RunE = func(c *cobra.Command, args []string) error {
 		token, err := form.NewToken(rand.Reader)
 		if err != nil {
@@ -182,10 +194,12 @@ func newClusterToken(env *cli.Env) *cobra.Command {
 		if founding {
 			return writeToken(env, args[0], token)
 		}
+
 		wanted, err := nodeRoles(roles)
 		if err != nil {
 			return err
 		}
+
 		return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 			if err := conn.AddToken(ctx, token.Digest(), wanted, life); err != nil {
 				return err
@@ -193,6 +207,7 @@ func newClusterToken(env *cli.Env) *cobra.Command {
 			return writeToken(env, args[0], token)
 		})(c, nil)
 	}
+
 	env.AddWait(c)
 	c.Flags().BoolVar(&founding, "founding", false,
 		"create the shared token for a new cluster's first nodes")
@@ -250,7 +265,8 @@ func withNode(
 		var node abi.Address
 		if len(args) > 0 {
 			var err error
-			if node, err = abi.ParseAddress(args[0]); err != nil {
+			node, err = abi.ParseAddress(args[0])
+			if err != nil {
 				return usage.Wrap(err)
 			}
 		}

@@ -30,6 +30,7 @@ func newClusterAudit(env *cli.Env) *cobra.Command {
 		after uint64
 		table bool
 	)
+
 	c := &cobra.Command{
 		Use: "audit", Short: "Show the audit log of administrative commands (admins)",
 		Example: "  cerberus cluster audit --after 1200 --json",
@@ -43,11 +44,13 @@ func newClusterAudit(env *cli.Env) *cobra.Command {
 				if err != nil {
 					return err
 				}
+
 				conn.Progress.Done()
 				rows := make([]auditRow, 0, len(list))
 				for _, r := range list {
 					rows = append(rows, newAuditRow(r))
 				}
+
 				if err := printAudit(env, rows, table); err != nil {
 					return err
 				}
@@ -59,6 +62,7 @@ func newClusterAudit(env *cli.Env) *cobra.Command {
 			})(c, nil)
 		},
 	}
+
 	env.AddWait(c)
 	c.Flags().Uint64Var(&after, "after", 0, "list only commands numbered above this")
 	c.Flags().BoolVar(&table, "csv", false, "print CSV")
@@ -86,13 +90,16 @@ func newAuditRow(r *cerberusv1.AuditRecord) auditRow {
 		Signer: "0x" + hex.EncodeToString(r.GetSigner()), Action: r.GetAction(),
 		Details: make(map[string]string), Remote: r.GetRemote(),
 	}
+
 	if len(r.GetNode()) > 0 {
 		row.Node = "0x" + hex.EncodeToString(r.GetNode())
 	}
+
 	for _, d := range r.GetDetails() {
 		row.Details[d.GetName()] = d.GetValue()
 		row.words = append(row.words, d.GetName()+"="+d.GetValue())
 	}
+
 	return row
 }
 
@@ -103,10 +110,12 @@ func printAudit(env *cli.Env, rows []auditRow, table bool) error {
 	case table:
 		return printAuditCSV(env, rows)
 	}
+
 	t := cli.NewTable("number", "time", "signer", "action", "details", "from")
 	for _, r := range rows {
 		t.Row(r.Number, r.Time, r.Signer, r.Action, strings.Join(r.words, " "), r.Remote)
 	}
+
 	return t.Print(env)
 }
 
@@ -119,11 +128,13 @@ func printAuditCSV(env *cli.Env, rows []auditRow) error {
 			r.Node, r.Remote,
 		})
 	}
+
 	for _, line := range lines {
 		for i := range line {
 			line[i] = cell(line[i])
 		}
 	}
+
 	if err := w.WriteAll(lines); err != nil {
 		return fmt.Errorf("write output: %w", err)
 	}

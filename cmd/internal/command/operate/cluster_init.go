@@ -51,23 +51,28 @@ func initCluster(ctx context.Context, env *cli.Env, conn *cli.Conn, dir string) 
 	if err := userfile.CheckEmptyDir(dir); err != nil {
 		return err
 	}
+
 	token, err := form.NewToken(rand.Reader)
 	if err != nil {
 		return err
 	}
+
 	f := clusterFiles{
 		Admin: conn.Address(), TokenFile: filepath.Join(dir, "founding.token"),
 		SetupDir: filepath.Join(dir, "setup"),
 	}
+
 	//nolint:gosec // a node's user must reach the setup; the token has its own permissions
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return usage.Wrap(fmt.Errorf("create directory: %w", err))
 	}
+
 	setup, err := setups.Create(ctx, conn.Client, f.SetupDir, conn.Progress.Steps)
 	conn.Progress.Done()
 	if err != nil {
 		return err
 	}
+
 	f.Setup = setup.Digest
 	if err := userfile.Create(f.TokenFile, []byte(token.Text()+"\n"), 0o600); err != nil {
 		return err
@@ -75,6 +80,7 @@ func initCluster(ctx context.Context, env *cli.Env, conn *cli.Conn, dir string) 
 	if env.JSON {
 		return env.PrintJSON(f)
 	}
+
 	return env.Printf("wrote %s, which is secret, and the operator setup %s\n"+
 		"copy %s to every node, and start each with:\n"+
 		"  --token-file %[1]s --setup-dir %[2]s --admins %[4]s\n"+

@@ -101,12 +101,14 @@ func (l limit) flag() string {
 
 // addFlag makes a flag for the limit. What it returns writes the flag's value into the request.
 func (l limit) addFlag(c *cobra.Command) (ask func() error) {
-	flags, name := c.Flags(), l.flag()
+	flags := c.Flags()
+	name := l.flag()
 	switch field := l.asked.(type) {
 	case **bool:
 		v := flags.Bool(name, false, l.usage)
 		flags.Lookup(name).NoOptDefVal = "" // "--open-to-clients false" is no flag and a stray word
 		return func() error { *field = v; return nil }
+
 	case **uint32:
 		v := flags.Uint32(name, 0, l.usage)
 		return func() error { *field = v; return nil }
@@ -114,6 +116,7 @@ func (l limit) addFlag(c *cobra.Command) (ask func() error) {
 		var v bytesize.Value
 		flags.Var(&v, name, l.usage)
 		return func() error { *field = new(uint64(v)); return nil }
+
 	case **int64:
 		v := flags.Duration(name, 0, l.usage)
 		return func() error {
@@ -124,6 +127,7 @@ func (l limit) addFlag(c *cobra.Command) (ask func() error) {
 			return nil
 		}
 	}
+
 	return func() error { return nil }
 }
 
@@ -135,11 +139,13 @@ func newClusterPolicy(env *cli.Env) *cobra.Command {
 			"  cerberus cluster policy --open-to-clients=false --blob-bytes-per-owner-max 10GB",
 		Long: policyLong, Args: cobra.NoArgs,
 	}
+
 	req := &cerberusv1.SetPolicyRequest{}
 	asks := make(map[string]func() error)
 	for _, l := range limits(nil, req) {
 		asks[l.flag()] = l.addFlag(c)
 	}
+
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		changes := false
 		for name, ask := range asks {
@@ -161,12 +167,15 @@ func newClusterPolicy(env *cli.Env) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if warnOfLimits(ctx, env, conn, p); changes {
+
+			warnOfLimits(ctx, env, conn, p)
+			if changes {
 				return nil
 			}
 			return printPolicy(env, p)
 		})(c, nil)
 	}
+
 	env.AddWait(c)
 	return c
 }
@@ -183,6 +192,7 @@ func warnOfLimits(ctx context.Context, env *cli.Env, conn *cli.Conn, p *cerberus
 		fmt.Fprintln(env.Err, "warning: blob-copies is 1, so the loss of one disk loses data; "+
 			"`cerberus doctor` names it")
 	}
+
 	pools, _ := conn.Pools(ctx, 0, abi.Address{}) // a node of an earlier release has none
 	for _, warning := range feasible.Unmet(p, nodes, pools.GetPools()...) {
 		fmt.Fprintf(env.Err, "warning: %s\n", warning)
@@ -200,6 +210,7 @@ func printPolicy(env *cli.Env, p *cerberusv1.Policy) error {
 			t.Row(l.flag(), fmt.Sprint(l.value), l.meaning)
 		}
 	}
+
 	if env.JSON {
 		return env.PrintJSON(values)
 	}

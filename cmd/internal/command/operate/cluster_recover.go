@@ -43,6 +43,7 @@ func newClusterRecover(env *cli.Env) *cobra.Command {
 		keep []string
 		yes  bool
 	)
+
 	c := &cobra.Command{
 		Use:     "recover --data-dir DIR",
 		Short:   "Recover a stopped node after permanent loss of quorum",
@@ -52,14 +53,17 @@ func newClusterRecover(env *cli.Env) *cobra.Command {
 			if dir == "" {
 				return usage.Errorf("--data-dir DIR is required: give the stopped node's data directory")
 			}
+
 			key, err := identity.LoadKey(filepath.Join(dir, "node.key"))
 			if errors.Is(err, fs.ErrNotExist) {
-				return usage.Errorf("%s has no node.key: it is not a node's data directory, or the key must be "+
-					"put back", dir)
+				return usage.Errorf(
+					"%s has no node.key: it is not a node's data directory, or the key must be "+
+						"put back", dir)
 			}
 			if err != nil {
 				return err
 			}
+
 			r, err := recoverNode(c.Context(), filepath.Join(dir, "raft"), key, keep, yes)
 			if errors.Is(err, raftstore.ErrLocked) {
 				return usage.Errorf("%w: stop the node first", err)
@@ -70,9 +74,11 @@ func newClusterRecover(env *cli.Env) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			return printRecovery(env, newRecoveryView(key.Address(), r, yes))
 		},
 	}
+
 	c.Flags().StringVar(&dir, "data-dir", "", "data directory of the stopped node")
 	c.Flags().StringSliceVar(&keep, "keep", nil,
 		"addresses of other surviving voters (default: only this node)")
@@ -89,20 +95,24 @@ func recoverNode(
 	if err != nil || len(keep) == 0 && !yes {
 		return look, err
 	}
+
 	var members []raftstore.Member
 	for _, text := range append([]string{self.String()}, keep...) {
 		a, err := abi.ParseAddress(text)
 		if err != nil {
 			return look, usage.Wrap(err)
 		}
+
 		i := slices.IndexFunc(look.Before, func(m raftstore.MemberStatus) bool {
 			return m.Address == a
 		})
 		if i < 0 {
 			return look, usage.Errorf("%s is not a cluster member known to this node", a)
 		}
+
 		members = append(members, look.Before[i].Member)
 	}
+
 	// Every node that is kept has to arrive at the same list.
 	slices.SortFunc(members, func(a, b raftstore.Member) int {
 		return bytes.Compare(a.Address[:], b.Address[:])
@@ -124,6 +134,7 @@ func checkLost(
 ) error {
 	ctx, stop := context.WithTimeout(ctx, aliveWait)
 	defer stop()
+
 	dialer := &port.Dialer{Certificates: identity.NewCertificates(key, time.Now), Now: time.Now}
 	answers := make(chan error, len(known))
 	for _, m := range known {
@@ -135,14 +146,17 @@ func checkLost(
 				answers <- nil
 				return
 			}
-			answers <- usage.Errorf("%s at %s is alive: restart this node and wait for a leader, or shut that "+
-				"node down permanently", m.Address, m.Endpoint)
+			answers <- usage.Errorf(
+				"%s at %s is alive: restart this node and wait for a leader, or shut that "+
+					"node down permanently", m.Address, m.Endpoint)
 		}()
 	}
+
 	var errs []error
 	for range known {
 		errs = append(errs, <-answers)
 	}
+
 	return errors.Join(errs...)
 }
 
@@ -170,10 +184,12 @@ func newRecoveryView(self abi.Address, r raftstore.Recovery, done bool) *recover
 		}
 		return out
 	}
+
 	v := &recoveryView{
 		Node: self.String(), Done: done, Needed: r.Needed, LastIndex: uint64(r.LastIndex),
 		LastTerm: r.LastTerm, Before: members(r.Before), After: members(r.After), Copy: r.Copy,
 	}
+
 	if !r.LastTime.IsZero() {
 		v.LastTime = r.LastTime.UTC().Format(time.RFC3339)
 	}
@@ -184,15 +200,18 @@ func printRecovery(env *cli.Env, v *recoveryView) error {
 	if env.JSON {
 		return env.PrintJSON(v)
 	}
+
 	last := v.LastTime
 	if last == "" {
 		last = "before its newest snapshot"
 	}
+
 	err := env.Printf("node %s has everything up to entry %d of term %d, %s\n"+
 		"what was acknowledged later by others is lost\n", v.Node, v.LastIndex, v.LastTerm, last)
 	if err != nil {
 		return err
 	}
+
 	t := cli.NewTable("member", "endpoint", "votes now", "then")
 	for _, m := range v.Before {
 		then := "no: left out"
@@ -201,9 +220,11 @@ func printRecovery(env *cli.Env, v *recoveryView) error {
 		}
 		t.Row(m.Address, m.Endpoint, m.Voter, then)
 	}
+
 	if err := t.Print(env); err != nil {
 		return err
 	}
+
 	switch {
 	case !v.Needed:
 		return env.Printf("nothing is to be done: the members are so already\n")

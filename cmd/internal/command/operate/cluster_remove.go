@@ -33,12 +33,14 @@ func newClusterRemove(env *cli.Env) *cobra.Command {
 			"  cerberus cluster remove 0x31…aa",
 		Args: cobra.ExactArgs(1), ValidArgsFunction: env.CompleteNodes,
 	}
+
 	c.RunE = withNode(env, func(ctx context.Context, conn *cli.Conn, node abi.Address) error {
 		// The node that answers may be the one that leaves, so it is asked beforehand.
 		warnings, err := removalWarnings(ctx, conn, node, force)
 		if err != nil {
 			warnings = []string{"data may be at risk, so run `cerberus doctor`: " + err.Error()}
 		}
+
 		switch {
 		case dryRun:
 		case force:
@@ -49,18 +51,22 @@ func newClusterRemove(env *cli.Env) *cobra.Command {
 		if err != nil {
 			return err
 		}
+
 		conn.Progress.Done()
 		if env.JSON {
 			return env.PrintJSON(map[string]any{"removed": !dryRun, "warnings": warnings})
 		}
+
 		for _, w := range warnings {
 			fmt.Fprintf(env.Err, "warning: without this node, %s\n", w)
 		}
+
 		if dryRun {
 			return env.Printf("nothing was changed\n")
 		}
 		return nil
 	})
+
 	env.AddWait(c)
 	c.Flags().BoolVar(&dryRun, "dry-run", false, "print the warnings and change nothing")
 	c.Flags().BoolVar(&force, "force", false, "do not wait for the node to hand over its blobs")
@@ -79,14 +85,17 @@ func removalWarnings(
 		func(n *cerberusv1.Node) bool { return bytes.Equal(n.GetAddress(), node[:]) }) {
 		return nil, usage.Errorf("%s is not a member: see `cerberus cluster nodes`", node)
 	}
+
 	before, err := conn.Health(ctx)
 	if err != nil {
 		return nil, err
 	}
+
 	after, err := conn.HealthAfterRemoval(ctx, node, force)
 	if err != nil || !after.GetSurveyed() {
 		return nil, cmp.Or(err, errors.New(noSurvey))
 	}
+
 	known := health.Risks(before, nodes)
 	added := slices.DeleteFunc(health.Risks(after, nodes), func(r *cerberusv1.Risk) bool {
 		return slices.ContainsFunc(known, func(k *cerberusv1.Risk) bool { return proto.Equal(k, r) })

@@ -56,12 +56,15 @@ func newTimeView(t *cerberusv1.GetTimeResponse) *timeView {
 		LogTime: utcText(t.GetLogTimeMs()), ClusterTime: utcText(t.GetClusterTimeMs()),
 		Confirmed: t.GetConfirmed(), Ahead: logTimeAhead(t), Clocks: []clockView{}, Bans: []banView{},
 	}
+
 	for _, c := range t.GetClocks() {
 		v.Clocks = append(v.Clocks, clockView{"0x" + hex.EncodeToString(c.GetNode()), c.GetOffsetMs()})
 	}
+
 	for _, b := range t.GetBans() {
 		v.Bans = append(v.Bans, banView{"0x" + hex.EncodeToString(b.GetNode()), utcText(b.GetUntilMs())})
 	}
+
 	return v
 }
 
@@ -101,21 +104,26 @@ func printTime(env *cli.Env, v *timeView) error {
 	if env.JSON {
 		return env.PrintJSON(v)
 	}
-	logTime, clusterTime := v.LogTime, v.ClusterTime
+
+	logTime := v.LogTime
+	clusterTime := v.ClusterTime
 	if v.Ahead {
 		logTime += ", which is ahead: run `cerberus cluster set-time`"
 	}
 	if !v.Confirmed {
 		clusterTime += ", until a voter or a signed request confirms the node's clock"
 	}
+
 	text := fmt.Sprintf("log time      %s\ncluster time  %s\n", logTime, clusterTime)
 	for _, c := range v.Clocks {
 		offset := (time.Duration(c.OffsetMS) * time.Millisecond).Round(time.Second)
 		text += fmt.Sprintf("clock         %s is off by %s\n", c.Node, offset)
 	}
+
 	for _, b := range v.Bans {
 		text += fmt.Sprintf("ban           %s until %s\n", b.Node, b.Until)
 	}
+
 	return env.Printf("%s", text)
 }
 
@@ -137,6 +145,7 @@ func newClusterSetTime(env *cli.Env) *cobra.Command {
 		file    string
 		without bool
 	)
+
 	c := &cobra.Command{
 		Use: "set-time", Short: "Move a log time that is ahead back to now (admins)",
 		Example: "  cerberus cluster set-time",
@@ -158,6 +167,7 @@ func newClusterSetTime(env *cli.Env) *cobra.Command {
 			})(c, nil)
 		},
 	}
+
 	env.AddWait(c)
 	c.Flags().StringVar(&file, "backup", "", "backup file (default: before-set-time-TIME.backup)")
 	c.Flags().BoolVar(&without, "no-backup", false, "skip the backup")
@@ -170,10 +180,12 @@ func setTime(ctx context.Context, env *cli.Env, conn *cli.Conn, file string) (*s
 	if err != nil {
 		return nil, err
 	}
+
 	t, err := conn.Time(ctx)
 	if err != nil {
 		return nil, err
 	}
+
 	v := &setTimeView{Before: utcText(t.GetLogTimeMs()), LogTime: utcText(t.GetLogTimeMs())}
 	// The node checks this too, but only after the level was raised, which cannot be undone.
 	off := time.Since(time.UnixMilli(bestClockMS(t)))
@@ -184,27 +196,36 @@ func setTime(ctx context.Context, env *cli.Env, conn *cli.Conn, file string) (*s
 	if !logTimeAhead(t) {
 		return v, nil
 	}
+
 	raise := levels.level < level.TimeRepair
 	if err := levels.blocked(); raise && err != nil {
 		return nil, err
 	}
-	if v.Backup = file; file != "" {
+
+	v.Backup = file
+	if file != "" {
 		if _, err := writeBackup(ctx, conn, file); err != nil {
 			return nil, err
 		}
 	}
+
 	if raise {
-		if v.RaisedTo, err = conn.RaiseLevel(ctx, level.TimeRepair); err != nil {
+		v.RaisedTo, err = conn.RaiseLevel(ctx, level.TimeRepair)
+		if err != nil {
 			return nil, err
 		}
 	}
+
 	resp, err := conn.SetTime(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if v.Changed = resp.GetChanged(); resp.GetRefusedUntilMs() > 0 {
+
+	v.Changed = resp.GetChanged()
+	if resp.GetRefusedUntilMs() > 0 {
 		v.RefusedUntil = utcText(resp.GetRefusedUntilMs())
 	}
+
 	t, err = conn.Time(ctx)
 	v.LogTime = utcText(t.GetLogTimeMs())
 	return v, err
@@ -217,6 +238,7 @@ func printSetTime(env *cli.Env, v *setTimeView) error {
 	if !v.Changed {
 		return env.Printf("log time is %s, which is not ahead; nothing was changed\n", v.LogTime)
 	}
+
 	text := fmt.Sprintf("log time was %s and is %s now\n", v.Before, v.LogTime)
 	if v.Backup != "" {
 		text += "the backup from before is " + v.Backup + "\n"
@@ -227,7 +249,9 @@ func printSetTime(env *cli.Env, v *setTimeView) error {
 	if v.RefusedUntil != "" {
 		text += "to prevent replay, calls that expire by " + v.RefusedUntil + " are refused\n"
 	}
-	return env.Printf("%sif the cluster has units, payments and admin commands resume in six minutes\n",
+
+	return env.Printf(
+		"%sif the cluster has units, payments and admin commands resume in six minutes\n",
 		text)
 }
 

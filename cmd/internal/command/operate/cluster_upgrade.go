@@ -35,6 +35,7 @@ func newClusterUpgrade(env *cli.Env) *cobra.Command {
 		file         string
 		without, dry bool
 	)
+
 	c := &cobra.Command{
 		Use: "upgrade", Short: "Raise the cluster level after upgrading all nodes (admins)",
 		Example: "  cerberus cluster upgrade --dry-run\n" +
@@ -49,6 +50,7 @@ func newClusterUpgrade(env *cli.Env) *cobra.Command {
 				if err != nil {
 					return err
 				}
+
 				v := newUpgradeView(levels)
 				if levels.blocked() == nil && !levels.done() && !dry {
 					if !without {
@@ -57,10 +59,12 @@ func newClusterUpgrade(env *cli.Env) *cobra.Command {
 							return err
 						}
 					}
-					if v.Level, err = conn.RaiseLevel(ctx, levels.next); err != nil {
+					v.Level, err = conn.RaiseLevel(ctx, levels.next)
+					if err != nil {
 						return err
 					}
 				}
+
 				conn.Progress.Done()
 				if err := printUpgrade(env, levels, v); err != nil {
 					return err
@@ -69,6 +73,7 @@ func newClusterUpgrade(env *cli.Env) *cobra.Command {
 			})(c, nil)
 		},
 	}
+
 	env.AddWait(c)
 	c.Flags().StringVar(&file, "backup", "",
 		"backup file (default: before-level-LEVEL-TIME.backup)")
@@ -92,22 +97,27 @@ type levels struct {
 
 func newLevels(s *cerberusv1.GetStatusResponse, nodes []*cerberusv1.Node) *levels {
 	l := &levels{level: s.GetLevel(), next: s.GetLevel(), nodes: nodes}
-	lowest, highest := s.GetLevelKnown(), s.GetLevelKnown()
+	lowest := s.GetLevelKnown()
+	highest := s.GetLevelKnown()
 	for _, n := range nodes {
 		lowest, highest = min(lowest, n.GetLevelKnown()), max(highest, n.GetLevelKnown())
 	}
-	if l.next = max(l.next, lowest); l.next == l.level {
+
+	l.next = max(l.next, lowest)
+	if l.next == l.level {
 		l.next = max(l.next, highest)
 	}
 	if l.done() {
 		return l
 	}
+
 	i := slices.IndexFunc(nodes, (*cerberusv1.Node).GetLeader)
 	if i >= 0 && nodes[i].GetVersion() == "" {
 		// It is from before nodes told each other what they know, and says nothing of anybody.
 		l.behind = []string{nodeText(nodes[i]) + " leads with a program that is too old"}
 		return l
 	}
+
 	for _, n := range nodes {
 		switch {
 		case !n.GetAlive():
@@ -117,6 +127,7 @@ func newLevels(s *cerberusv1.GetStatusResponse, nodes []*cerberusv1.Node) *level
 				programText(n), n.GetLevelKnown()))
 		}
 	}
+
 	return l
 }
 
@@ -164,19 +175,23 @@ func readLevels(ctx context.Context, env *cli.Env, conn *cli.Conn) (*levels, err
 		return nil, fmt.Errorf("%w: the node at %s is too old for this command: install the new binary "+
 			"on it first", client.ErrRefused, conn.Node())
 	}
+
 	end := time.After(heardWait)
 	tick := time.NewTicker(heardWait / 20)
 	defer tick.Stop()
+
 	for {
 		nodes, err := conn.Nodes(ctx)
 		if err != nil {
 			return nil, err
 		}
+
 		l := newLevels(s, nodes)
 		unheard := func(n *cerberusv1.Node) bool { return n.GetAlive() && n.GetVersion() == "" }
 		if l.blocked() == nil || !slices.ContainsFunc(nodes, unheard) {
 			return l, nil
 		}
+
 		select {
 		case <-tick.C:
 		case <-end:
@@ -225,6 +240,7 @@ func printUpgrade(env *cli.Env, l *levels, v *upgradeView) error {
 	if env.JSON {
 		return env.PrintJSON(v)
 	}
+
 	t := cli.NewTable("node", "endpoint", "state", "program", "knows level")
 	for _, n := range v.Nodes {
 		state := "silent"
@@ -233,9 +249,11 @@ func printUpgrade(env *cli.Env, l *levels, v *upgradeView) error {
 		}
 		t.Row(n.Address, n.Endpoint, state, cmp.Or(n.Version, "unknown"), n.LevelKnown)
 	}
+
 	if err := t.Print(env); err != nil {
 		return err
 	}
+
 	switch {
 	case v.Level > v.Before:
 		backup := ""
@@ -246,7 +264,9 @@ func printUpgrade(env *cli.Env, l *levels, v *upgradeView) error {
 	case l.done():
 		return env.Printf("the cluster has level %d, and no node knows a higher one\n", v.Level)
 	case l.blocked() == nil:
-		return env.Printf("the cluster has level %d, and all nodes are ready for level %d\n", v.Level, l.next)
+		return env.Printf("the cluster has level %d, and all nodes are ready for level %d\n", v.Level,
+			l.next)
 	}
+
 	return env.Printf("the cluster stays at level %d\n", v.Level)
 }

@@ -36,6 +36,7 @@ func newDebugProfile(env *cli.Env) *cobra.Command {
 		"heap":      cerberusv1.ProfileKind_PROFILE_KIND_HEAP,
 		"goroutine": cerberusv1.ProfileKind_PROFILE_KIND_GOROUTINE,
 	}
+
 	var duration time.Duration
 	c := &cobra.Command{
 		Use: "profile cpu|heap|goroutine FILE", Short: "Write a node's profile for go tool pprof",
@@ -49,6 +50,7 @@ func newDebugProfile(env *cli.Env) *cobra.Command {
 			if err := checkAbsent(args[1]); err != nil {
 				return err
 			}
+
 			return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 				profile, node, err := conn.Profile(ctx, kind, duration)
 				if err != nil {
@@ -60,10 +62,12 @@ func newDebugProfile(env *cli.Env) *cobra.Command {
 				if env.JSON {
 					return env.PrintJSON(map[string]any{"file": args[1], "node": node, "bytes": len(profile)})
 				}
+
 				return env.Printf("wrote the %s profile of node %s to %s\n", args[0], node, args[1])
 			})(c, nil)
 		},
 	}
+
 	c.Flags().DurationVar(&duration, "duration", 10*time.Second,
 		"how long to sample the CPU, at most 1m")
 	return c

@@ -43,6 +43,7 @@ func newDebugBundle(env *cli.Env) *cobra.Command {
 			if err := checkAbsent(args[0]); err != nil {
 				return err
 			}
+
 			b := collectBundle(c.Context(), env)
 			data, err := b.zip()
 			if err := errors.Join(err, c.Context().Err()); err != nil {
@@ -51,13 +52,17 @@ func newDebugBundle(env *cli.Env) *cobra.Command {
 			if err := userfile.Create(args[0], data, 0o600); err != nil {
 				return err
 			}
+
 			if env.JSON {
 				return env.PrintJSON(map[string]any{"file": args[0], "bytes": len(data), "errors": b.errors})
 			}
+
 			for _, text := range b.errors {
 				fmt.Fprintf(env.Err, "not collected: %s\n", text)
 			}
-			return env.Printf("wrote %s (%d files, %s)\n", args[0], len(b.files), display.Kilobytes(int64(len(data))))
+
+			return env.Printf("wrote %s (%d files, %s)\n", args[0], len(b.files),
+				display.Kilobytes(int64(len(data))))
 		},
 	}
 }
@@ -85,16 +90,21 @@ func (b *supportBundle) fail(part string, err error) {
 
 func collectBundle(ctx context.Context, env *cli.Env) *supportBundle {
 	b := &supportBundle{errors: []string{}}
-	b.addText("client.txt", fmt.Appendf(nil, "cerberus %s, %s, %s/%s\ntime: %s\nnodes: %s\n", env.Version,
+	b.addText("client.txt", fmt.Appendf(nil, "cerberus %s, %s, %s/%s\ntime: %s\nnodes: %s\n",
+		env.Version,
 		runtime.Version(), runtime.GOOS, runtime.GOARCH, time.Now().UTC().Format(time.RFC3339),
 		strings.ReplaceAll(env.Node, ",", " ")))
 
 	var findings bytes.Buffer
 	silent := *env
-	silent.Out, silent.Err, silent.JSON, silent.Quiet = &findings, io.Discard, true, true
+	silent.Out = &findings
+	silent.Err = io.Discard
+	silent.JSON = true
+	silent.Quiet = true
 	doctor := NewDoctor(&silent)
 	doctor.SetArgs([]string{"--no-question"}) // a bundle runs no task
-	doctor.SilenceErrors, doctor.SilenceUsage = true, true
+	doctor.SilenceErrors = true
+	doctor.SilenceUsage = true
 	// A failed check is a finding. Only a lack of findings is an error of the bundle.
 	if err := doctor.ExecuteContext(ctx); err != nil && findings.Len() == 0 {
 		b.fail("doctor.json", err)
@@ -119,20 +129,24 @@ func collectBundle(ctx context.Context, env *cli.Env) *supportBundle {
 func collectNode(ctx context.Context, env *cli.Env, b *supportBundle, dir string) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, bundleNodeTimeout)
 	defer cancel()
+
 	conn, err := env.Open(ctx)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, conn.Shutdown(ctx)) }()
+
 	status, err := conn.Connect(ctx, false)
 	if err != nil {
 		return err
 	}
+
 	b.addText(dir+"status.json", []byte(protojson.Format(status)))
 	d, err := conn.Diagnostics(ctx)
 	if err != nil {
 		return err
 	}
+
 	b.addText(dir+"settings.json", d.GetSettings())
 	b.addText(dir+"metrics.txt", d.GetMetrics())
 	b.addText(dir+"log.jsonl", d.GetLog())
@@ -149,6 +163,7 @@ func collectNode(ctx context.Context, env *cli.Env, b *supportBundle, dir string
 		}
 		b.files = append(b.files, bundleFile{dir + p.name, profile})
 	}
+
 	return nil
 }
 
@@ -166,6 +181,7 @@ func (b *supportBundle) zip() ([]byte, error) {
 			return nil, fmt.Errorf("write %s: %w", f.name, err)
 		}
 	}
+
 	err := archive.Close()
 	return out.Bytes(), err
 }

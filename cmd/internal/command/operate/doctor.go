@@ -56,6 +56,7 @@ func NewDoctor(env *cli.Env) *cobra.Command {
 			return checks.err()
 		},
 	}
+
 	c.Flags().BoolVar(&noQuestion, "no-question", false, "do not ask a sample question")
 	c.Flags().StringVar(&maxPrice, "max-price", "0",
 		"`units` to pay at most for the question to each of your own seals")
@@ -111,6 +112,7 @@ func (f *findings) err() error {
 			first = cmp.Or(first, k.err)
 		}
 	}
+
 	if failed == 0 {
 		return nil
 	}
@@ -164,7 +166,8 @@ func diagnose(ctx context.Context, env *cli.Env, ask bool, maxPrice typed.Amount
 	}))]
 	one := *env
 	one.Node, one.Wait, one.WaitGiven = via.URL, cli.StatusTimeout, true // an outage is a finding
-	if conn, err = one.Open(ctx); err == nil {
+	conn, err = one.Open(ctx)
+	if err == nil {
 		defer func() { out.fail("close", conn.Shutdown(ctx)) }()
 		_, err = conn.Connect(ctx, false)
 	}
@@ -192,11 +195,13 @@ func reachAfterElection(ctx context.Context, env *cli.Env, out *findings) []cli.
 	if !slices.ContainsFunc(reached, func(c cli.NodeContact) bool { return !c.Status.GetReady() }) {
 		return reached
 	}
+
 	select {
 	case <-time.After(electionWait):
 	case <-ctx.Done():
 		return reached
 	}
+
 	*out = (*out)[:before]
 	return reach(ctx, env, out)
 }
@@ -216,6 +221,7 @@ func reach(ctx context.Context, env *cli.Env, out *findings) (reached []cli.Node
 				"or take the address out of --node"), strings.TrimSpace(a)+" answers")
 		}
 	}
+
 	if len(reached) == 0 {
 		out.fail("node", withAdvice(first, "start or restart it with `cerberus node`; if it exits, "+
 			"its log says why"))
@@ -241,6 +247,7 @@ func (f *findings) checkCluster(
 	if via.Status.GetReady() {
 		nodes, nodesErr = heardNodes(ctx, conn)
 	}
+
 	reports := nodeReports(reached, nodes, time.Now())
 	trueOffset, err := checkClocks(reports)
 	f.add("clock", err, "all within "+clockMax.String()+" of each other")
@@ -250,12 +257,14 @@ func (f *findings) checkCluster(
 		text, err := checkTables(tables)
 		f.add("tables", err, text)
 	}
+
 	f.fail("bucket", checkBuckets(reports))
 	f.fail("backups", checkBackups(reports))
 	f.checkCertificates(reports, time.Now().Add(trueOffset))
 	if text := damagedText(reports); text != "" {
 		f.warn("corruption", text)
 	}
+
 	f.checkAudits(reports, nodes)
 	cuts := findCuts(reports)
 	f.fail("links", cuts.check(nodes, reached))
@@ -263,6 +272,7 @@ func (f *findings) checkCluster(
 	if !via.Status.GetReady() {
 		return nil
 	}
+
 	brains, empty, err := conn.Slots(ctx)
 	f.checkNotices(conn.Address(), slices.Concat(brains, empty))
 	text = fmt.Sprintf("%d Brains", len(brains))
@@ -270,6 +280,7 @@ func (f *findings) checkCluster(
 	if seals, _ := conn.Seals(ctx); len(seals) > 0 {
 		text += " and " + display.Counted(len(seals), "seal")
 	}
+
 	f.add("brains", err, text)
 	if slices.ContainsFunc(brains, func(b *cerberusv1.Brain) bool { return b.GetPrice() != "" }) {
 		n, err := billing.NodeBonds(ctx, conn.Client)
@@ -279,6 +290,7 @@ func (f *findings) checkCluster(
 		fmt.Sprintf("%d, all alive", len(nodes))) && nodesErr != nil {
 		return brains
 	}
+
 	f.checkMiners(ctx, conn, nodes, brains)
 	f.add("level", nil, newLevels(via.Status, nodes).text())
 	text, err = checkVoters(nodes, cuts)

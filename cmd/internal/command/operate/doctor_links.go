@@ -20,9 +20,11 @@ func findCuts(reports []nodeReport) (cuts cutLinks) {
 	seen := make(map[cutLink]bool)
 	add := func(from, to []byte) {
 		if l := (cutLink{string(from), string(to)}); !seen[l] {
-			cuts, seen[l] = append(cuts, l), true
+			cuts = append(cuts, l)
+			seen[l] = true
 		}
 	}
+
 	for _, r := range reports {
 		for _, to := range r.GetUnreachableNodes() {
 			add(r.address, to)
@@ -31,6 +33,7 @@ func findCuts(reports []nodeReport) (cuts cutLinks) {
 			add(from, r.address)
 		}
 	}
+
 	return cuts
 }
 
@@ -40,11 +43,13 @@ func (c cutLinks) check(nodes []*cerberusv1.Node, reached []cli.NodeContact) err
 	for _, r := range reached {
 		nodes = append(nodes, &cerberusv1.Node{Address: r.Status.GetNodeAddress(), Endpoint: r.URL})
 	}
+
 	var faults []string
 	for _, l := range c {
 		faults = append(faults, health.NodeName([]byte(l.from), nodes)+" cannot connect to "+
 			health.NodeName([]byte(l.to), nodes))
 	}
+
 	return problems(faults, "both ends are running: open that port in the firewall, or correct "+
 		"`cerberus node --advertise`, and stop any node that runs from a copied data directory")
 }
@@ -62,22 +67,27 @@ func (c cutLinks) tolerance(voters []*cerberusv1.Node, quorum int) int {
 	if len(c) == 0 || len(voters) > state.VotersMax {
 		return len(voters) - quorum
 	}
+
 	canLead := func(leader *cerberusv1.Node) bool {
 		linked := 0
 		for _, n := range voters {
-			a, b := string(leader.GetAddress()), string(n.GetAddress())
+			a := string(leader.GetAddress())
+			b := string(n.GetAddress())
 			if !slices.Contains(c, cutLink{a, b}) && !slices.Contains(c, cutLink{b, a}) {
 				linked++
 			}
 		}
 		return linked >= quorum
 	}
+
 	if !slices.ContainsFunc(voters, canLead) {
 		return -1
 	}
+
 	least := len(voters)
 	for i := range voters {
 		least = min(least, 1+c.tolerance(slices.Concat(voters[:i], voters[i+1:]), quorum))
 	}
+
 	return least
 }

@@ -51,11 +51,13 @@ func nodeReports(reached []cli.NodeContact, nodes []*cerberusv1.Node, now time.T
 		if seen[string(s.GetNodeAddress())] {
 			continue
 		}
+
 		seen[string(s.GetNodeAddress())] = true
 		earlierRelease := &cerberusv1.NodeHealth{
 			NotReadyReason: s.GetNotReadyReason(), BucketFailing: s.GetBucketFailing(),
 			DiskFreeBytes: s.GetDiskFreeBytes(), DiskFloorBytes: s.GetDiskFloorBytes(),
 		}
+
 		reports = append(reports, nodeReport{
 			NodeHealth: cmp.Or(s.GetHealth(), earlierRelease), offset: c.Offset,
 			address:  s.GetNodeAddress(),
@@ -63,6 +65,7 @@ func nodeReports(reached []cli.NodeContact, nodes []*cerberusv1.Node, now time.T
 			unusable: !s.GetReady(), leaderless: len(s.GetLeaderAddress()) == 0,
 		})
 	}
+
 	leaderMS := leaderClockMS(nodes)
 	for _, n := range nodes {
 		if n.GetAlive() && n.GetHealth() != nil && leaderMS != 0 && !seen[string(n.GetAddress())] {
@@ -72,6 +75,7 @@ func nodeReports(reached []cli.NodeContact, nodes []*cerberusv1.Node, now time.T
 			})
 		}
 	}
+
 	return reports
 }
 
@@ -94,19 +98,23 @@ func checkClocks(reports []nodeReport) (time.Duration, error) {
 		return r.offset, fmt.Errorf("the clock of %s is %s this machine's; set both by NTP, "+
 			"for example with `timedatectl set-ntp true`", r.name, offsetText(r.offset))
 	}
+
 	clocks := append([]nodeReport{{name: "this machine"}}, reports...)
 	slices.SortStableFunc(clocks, func(a, b nodeReport) int { return cmp.Compare(a.offset, b.offset) })
 	// Of two middle clocks, the one closer to this machine's counts.
-	median, other := clocks[len(clocks)/2].offset, clocks[(len(clocks)-1)/2].offset
+	median := clocks[len(clocks)/2].offset
+	other := clocks[(len(clocks)-1)/2].offset
 	if other.Abs() < median.Abs() {
 		median = other
 	}
+
 	var wrong []string
 	for _, c := range clocks {
 		if apart := (c.offset - median).Round(time.Second); apart.Abs() > clockMax {
 			wrong = append(wrong, "the clock of "+c.name+" is "+offsetText(apart)+" the others")
 		}
 	}
+
 	return median, problems(wrong, "signed requests and deadlines need the right time: set it "+
 		"by NTP, for example with `timedatectl set-ntp true`")
 }
@@ -137,13 +145,15 @@ func checkDisks(reports []nodeReport) (string, error) {
 	var low []string
 	least := reports[0].GetDiskFreeBytes()
 	for _, r := range reports {
-		free, floor := r.GetDiskFreeBytes(), r.GetDiskFloorBytes()
+		free := r.GetDiskFreeBytes()
+		floor := r.GetDiskFloorBytes()
 		least = min(least, free)
 		if free < 2*floor {
 			low = append(low, fmt.Sprintf("%s has %.0f MB free, and rejects work below %.0f MB", r.name,
 				float64(free)/1e6, float64(floor)/1e6))
 		}
 	}
+
 	return fmt.Sprintf("%.1f GB free on the fullest node", float64(least)/1e9),
 		problems(low, "enlarge the disk, or free space outside the data directory (`df -h`)")
 }
@@ -181,6 +191,7 @@ func (f *findings) checkCertificates(reports []nodeReport, now time.Time) {
 		if ms == 0 {
 			continue
 		}
+
 		firstMS = min(cmp.Or(firstMS, ms), ms)
 		if ms < now.UnixMilli() {
 			due = append(due, "the certificate of "+r.name+" expired at "+utcText(ms))
@@ -188,6 +199,7 @@ func (f *findings) checkCertificates(reports []nodeReport, now time.Time) {
 			due = append(due, "the certificate of "+r.name+" expires at "+utcText(ms))
 		}
 	}
+
 	err := problems(due, "clients reject an expired one: replace the files of --tls-cert and "+
 		"--tls-key, which the node reloads")
 	if err != nil && firstMS >= now.UnixMilli() {
@@ -216,9 +228,11 @@ func damagedText(reports []nodeReport) string {
 			damaged = append(damaged, fmt.Sprintf("%d on %s", n, r.name))
 		}
 	}
+
 	if len(damaged) == 0 {
 		return ""
 	}
+
 	return "corrupt blobs found since the node started: " + strings.Join(damaged, ", ") +
 		"; check the disk, and if it is failing, add a new node (`cerberus cluster token FILE`) " +
 		"and remove this one"
@@ -284,6 +298,7 @@ func checkSetups(cluster *cerberusv1.Setup, nodes []*cerberusv1.Node) (string, e
 	if cluster == nil {
 		return "none, so answers are not proven: see `cerberus setup create --help`", nil
 	}
+
 	var wrong []string
 	for _, n := range nodes {
 		if !n.GetAlive() || !n.GetMiner() && !n.GetValidator() {
@@ -297,6 +312,7 @@ func checkSetups(cluster *cerberusv1.Setup, nodes []*cerberusv1.Node) (string, e
 				display.Digest(n.GetHealth().GetSetupDigest()))
 		}
 	}
+
 	return display.Digest(cluster.GetDigest()), problems(wrong, "such a node neither proves nor "+
 		"verifies: copy the directory of the cluster's setup, "+display.Digest(cluster.GetDigest())+
 		", to it and restart it with `cerberus node --setup-dir DIR`")
@@ -309,6 +325,7 @@ func heardNodes(ctx context.Context, conn *cli.Conn) ([]*cerberusv1.Node, error)
 	end := time.After(silentWait)
 	tick := time.NewTicker(heardPause)
 	defer tick.Stop()
+
 	var sinceMS int64
 	for {
 		nodes, err := conn.Nodes(ctx)
@@ -318,6 +335,7 @@ func heardNodes(ctx context.Context, conn *cli.Conn) ([]*cerberusv1.Node, error)
 		if err != nil || !unheard(nodes, sinceMS) {
 			return nodes, err
 		}
+
 		select {
 		case <-tick.C:
 		case <-end:
@@ -350,6 +368,7 @@ func checkSilent(nodes []*cerberusv1.Node, cuts cutLinks) error {
 			silent = append(silent, nodeText(n))
 		}
 	}
+
 	if len(silent) == 0 {
 		return problems(cutOff, "it gets no work until its links are repaired")
 	}
@@ -357,6 +376,7 @@ func checkSilent(nodes []*cerberusv1.Node, cuts cutLinks) error {
 		return fmt.Errorf("silent: %s. %s. Restart any other with `cerberus node`",
 			strings.Join(silent, ", "), health.RemoveLeftOut)
 	}
+
 	return fmt.Errorf("silent: %s; check its process, disk and network, and restart it with "+
 		"`cerberus node`; if it is lost for good, take it out with `cerberus cluster remove`",
 		strings.Join(silent, ", "))
@@ -386,6 +406,7 @@ func checkVoters(nodes []*cerberusv1.Node, cuts cutLinks) (string, error) {
 			}
 		}
 	}
+
 	quorum := voters/2 + 1
 	spare := cuts.tolerance(alive, quorum)
 	switch {
@@ -393,6 +414,7 @@ func checkVoters(nodes []*cerberusv1.Node, cuts cutLinks) (string, error) {
 		return "", fmt.Errorf("%d of %d nodes that are to vote are silent and have no vote, as after a "+
 			"recovery: take them out (%s), then add others (`cerberus cluster token FILE`)", len(lost),
 			voters+len(lost), strings.Join(lost, ", "))
+
 	case voters == 1:
 		return "1: the state is lost with this node's disk; keep backups", nil
 	case voters == 2:

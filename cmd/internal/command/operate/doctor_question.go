@@ -34,17 +34,20 @@ var errBlocksOnly = errors.New("the model answers only whole blocks")
 // checkQuestions asks the cheapest free Brain, and each sealed Brain of the user that costs at most
 // maxPrice.
 func (f *findings) checkQuestions(
-	ctx context.Context, env *cli.Env, conn *cli.Conn, setup *cerberusv1.Setup, brains []*cerberusv1.Brain,
+	ctx context.Context, env *cli.Env, conn *cli.Conn, setup *cerberusv1.Setup,
+	brains []*cerberusv1.Brain,
 	maxPrice typed.Amount,
 ) {
 	before := len(*f)
 	if name, found := cheapestBrain(brains); found {
 		f.checkQuestion(ctx, env, conn, setup, name, client.OpenOptions{})
 	}
+
 	seals, err := conn.Seals(ctx)
 	if !errors.Is(err, client.ErrRefused) {
 		f.fail("question", err)
 	}
+
 	for _, s := range seals {
 		switch price, _ := typed.ParseAmount(s.Price); { // A free seal has none.
 		case s.Author != conn.Address() || s.Kind != client.SealBrain:
@@ -57,6 +60,7 @@ func (f *findings) checkQuestions(
 			})
 		}
 	}
+
 	if len(*f) == before {
 		f.skip("question", "no Brain is active, free and answered by a task; "+
 			"test another author's sealed model with `cerberus ask`")
@@ -71,12 +75,14 @@ func (f *findings) checkQuestion(
 	const check = "question"
 	bounded, stop := context.WithTimeout(ctx, questionTimeout)
 	defer stop()
+
 	var stall atomic.Value
 	text, err := askSample(client.WithEvents(bounded, func(e client.Event) {
 		if e.Phase == phases.WaitForMachine {
 			stall.Store(e.Detail)
 		}
 	}), env, conn, setup, name, opts)
+
 	refusal, refused := errors.AsType[*client.RPCError](err)
 	problem, _ := errors.AsType[client.Problem](err)
 	switch {
@@ -90,6 +96,7 @@ func (f *findings) checkQuestion(
 		}
 		// The client runs a task on zeros in place of such a request, and reports its failure first.
 		f.add(check, nil, name+" ran a task; it cannot interpret the sample, so there is no answer")
+
 	case problem.Code == client.ProblemSetupChanged, problem.Code == client.ProblemPrice,
 		refused && (refusal.Code == connect.CodePermissionDenied || refusal.Reason == "budget_spent"):
 		f.skip(check, fmt.Sprintf("you cannot ask %s: %s", name, err))
@@ -97,6 +104,7 @@ func (f *findings) checkQuestion(
 		f.skip(check, fmt.Sprintf(
 			"you cannot pay for %s; an admin can run `cerberus network issue %s %s`",
 			name, conn.Address(), opts.Payment.MaxPrice))
+
 	case errors.Is(err, errBlocksOnly),
 		bounded.Err() != nil && ctx.Err() == nil && !opts.Author.IsZero():
 		f.warn(check, name+" takes too long for a sample question; test it with `cerberus ask`")
@@ -120,6 +128,7 @@ func (f *findings) checkMiners(
 		!slices.ContainsFunc(brains, needsTasks) {
 		return
 	}
+
 	pools, _ := conn.Pools(ctx, 0, abi.Address{}) // a node of an earlier release has none
 	for _, p := range pools.GetPools() {
 		if p.GetMiner() && p.GetBrain() == 0 {
@@ -128,6 +137,7 @@ func (f *findings) checkMiners(
 			return
 		}
 	}
+
 	f.fail("miners", errors.New("no node or admitted pool runs tasks: add a node with the role "+
 		"miner, or run `cerberus pool add` and `cerberus mine`"))
 }
@@ -144,9 +154,12 @@ func cheapestBrain(brains []*cerberusv1.Brain) (name string, found bool) {
 				v.GetState() != cerberusv1.ModuleState_MODULE_STATE_ACTIVE {
 				continue
 			}
+
 			cost := []int64{int64(params.N() * params.QCount()), v.GetModuleBytes() + v.GetModelBytes()}
 			if !found || slices.Compare(cost, least) < 0 {
-				name, least, found = b.GetName(), cost, true
+				name = b.GetName()
+				least = cost
+				found = true
 			}
 		}
 	}
@@ -156,7 +169,8 @@ func cheapestBrain(brains []*cerberusv1.Brain) (name string, found bool) {
 // askSample asks a Brain and describes the outcome. The answer is discarded, so the proof is
 // verified under the cluster's setup whether the user trusts it or not.
 func askSample(
-	ctx context.Context, env *cli.Env, conn *cli.Conn, setup *cerberusv1.Setup, name string, opts client.OpenOptions,
+	ctx context.Context, env *cli.Env, conn *cli.Conn, setup *cerberusv1.Setup, name string,
+	opts client.OpenOptions,
 ) (string, error) {
 	// Keys and caches are saved for the next run; pins, trust and receipts stay in memory.
 	store := home.Overlay(conn.Store, "keys", "keysets", "keycounts", "keycommitments", "cache")
@@ -168,6 +182,7 @@ func askSample(
 		return "", err
 	}
 	defer c.Close()
+
 	trusted := true
 	if digest, absent := abi.DigestFromBytes(setup.GetDigest()); absent == nil {
 		trusted, err = c.TrustsSetup(digest)
@@ -175,10 +190,12 @@ func askSample(
 			return "", err
 		}
 	}
+
 	r, err := askActive(ctx, c, name, opts)
 	if err != nil {
 		return "", err
 	}
+
 	text := fmt.Sprintf("%s answered in %.1f s, attestation: %s", name, r.Timings.Total/1000,
 		r.Attestation.State)
 	if !trusted && r.Attestation.State == client.AttestationVerified {
@@ -199,9 +216,11 @@ func askActive(
 	if err != nil {
 		return nil, err
 	}
+
 	if b.QuestionsMin() > 1 {
 		return nil, errBlocksOnly
 	}
+
 	request, err := b.SampleRequest()
 	if err != nil {
 		return nil, err

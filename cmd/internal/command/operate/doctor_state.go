@@ -32,6 +32,7 @@ func (f *findings) checkState(
 		f.skip("state", "this node's release does not report log time, lost blobs, bans or limits")
 		return
 	}
+
 	f.add("log-time", checkLogTime(time.UnixMilli(h.GetLogTimeMs()), time.Now().Add(trueOffset)),
 		"not ahead of the clocks")
 	f.checkRisks(h, nodes)
@@ -41,6 +42,7 @@ func (f *findings) checkState(
 	if len(h.GetUnmetLimits()) > 0 {
 		unmet = errors.New(strings.Join(h.GetUnmetLimits(), "; "))
 	}
+
 	f.add("limits", unmet, "the cluster can meet its policy")
 	if until := h.GetPricesPausedUntilMs(); until > 0 {
 		f.fail("restore", fmt.Errorf("after a restore or `cluster set-time`, priced questions and admin "+
@@ -55,6 +57,7 @@ func checkStalls(ctx context.Context, conn *cli.Conn, first []*cerberusv1.Stall)
 	if len(first) == 0 {
 		return nil
 	}
+
 	_ = retry.Sleep(ctx, time.Second) // the call looks at ctx
 	h, err := conn.Health(ctx)
 	var stalls []string
@@ -66,6 +69,7 @@ func checkStalls(ctx context.Context, conn *cli.Conn, first []*cerberusv1.Stall)
 				s.GetRole(), s.GetTasks(), time.Duration(s.GetWaitedMs()/1000)*time.Second, s.GetReason()))
 		}
 	}
+
 	return cmp.Or(err, problems(stalls, stallFix))
 }
 
@@ -119,18 +123,21 @@ const tableFull = 90
 
 // checkTables looks for tables that are almost full: a full table rejects new entries.
 func checkTables(tables []*cerberusv1.Table) (string, error) {
-	fullest, most := "", uint64(0)
+	fullest := ""
+	most := uint64(0)
 	var full []string
 	for _, t := range tables {
 		percent := 100 * t.GetUsed() / max(t.GetMax(), 1)
 		if percent >= most {
-			fullest, most = t.GetName(), percent
+			fullest = t.GetName()
+			most = percent
 		}
 		if percent >= tableFull {
 			full = append(full, fmt.Sprintf("%s: %d of %d; %s", display.Plain(t.GetName()), t.GetUsed(),
 				t.GetMax(), tableFix(t.GetName())))
 		}
 	}
+
 	if len(full) > 0 {
 		return "", fmt.Errorf("almost full, and a full table rejects new entries: %s",
 			strings.Join(full, "; "))
@@ -161,8 +168,10 @@ func tableFix(name string) string {
 func (f *findings) checkNotices(owner abi.Address, slots []*cerberusv1.Brain) {
 	for _, b := range slots {
 		if l := b.GetLicence(); l.GetNoticeEndsMs() > 0 && bytes.Equal(l.GetOwner(), owner[:]) {
-			f.warn("licence", fmt.Sprintf("your Brain %d is idle, and can be reclaimed from %s; to keep it, "+
-				"ask it or activate a version", b.GetNumber(), display.Day(time.UnixMilli(l.GetNoticeEndsMs()))))
+			f.warn("licence",
+				fmt.Sprintf("your Brain %d is idle, and can be reclaimed from %s; to keep it, "+
+					"ask it or activate a version", b.GetNumber(),
+					display.Day(time.UnixMilli(l.GetNoticeEndsMs()))))
 		}
 	}
 }

@@ -21,13 +21,16 @@ func NewRole(env *cli.Env) *cobra.Command {
 			"  cerberus role grant 0x31…aa author",
 		Args: cobra.NoArgs,
 	}
+
 	c.AddCommand(newRoleList(env))
 	for _, grant := range []bool{true, false} {
-		use, short := "grant ADDRESS admin|author|client|validator", "Grant a role to an account (admins)"
+		use := "grant ADDRESS admin|author|client|validator"
+		short := "Grant a role to an account (admins)"
 		if !grant {
-			use, short = "revoke ADDRESS admin|author|client|validator",
-				"Revoke a role from an account (admins)"
+			use = "revoke ADDRESS admin|author|client|validator"
+			short = "Revoke a role from an account (admins)"
 		}
+
 		sub := &cobra.Command{
 			Use: use, Short: short, Args: cobra.ExactArgs(2),
 			Example: "  cerberus role " + strings.Fields(use)[0] + " 0x31…aa author",
@@ -36,18 +39,22 @@ func NewRole(env *cli.Env) *cobra.Command {
 				if err != nil {
 					return usage.Wrap(err)
 				}
+
 				role, ok := cerberusv1.Role_value["ROLE_"+strings.ToUpper(args[1])]
 				if !ok || role == 0 {
 					return usage.Errorf("unknown role %.20q: choose admin, author, client or validator", args[1])
 				}
+
 				return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 					return conn.SetRole(ctx, who, cerberusv1.Role(role), grant)
 				})(c, nil)
 			},
 		}
+
 		env.AddWait(sub)
 		c.AddCommand(sub)
 	}
+
 	c.AddCommand(newWhoami(env))
 	return c
 }
@@ -68,6 +75,7 @@ func newWhoami(env *cli.Env) *cobra.Command {
 			return env.Printf("%s\n", address)
 		}),
 	}
+
 	c.Flags().BoolVar(&checksum, "checksum", false,
 		"use mixed case (EIP-55), so that a mistyped copy is refused")
 	return c
@@ -75,7 +83,8 @@ func newWhoami(env *cli.Env) *cobra.Command {
 
 // withChecksum returns an address in the mixed case of EIP-55.
 func withChecksum(a abi.Address) string {
-	digits, hash := hex.AppendEncode(nil, a[:]), sha3.NewLegacyKeccak256()
+	digits := hex.AppendEncode(nil, a[:])
+	hash := sha3.NewLegacyKeccak256()
 	hash.Write(digits)
 	for i, h := range hex.EncodeToString(hash.Sum(nil))[:len(digits)] {
 		if digits[i] >= 'a' && h >= '8' {
@@ -107,6 +116,7 @@ func newRoleList(env *cli.Env) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			conn.Progress.Done()
 			out := roleList{Open: resp.GetOpenToClients(), Accounts: []roleRow{}}
 			for _, a := range resp.GetAccounts() {
@@ -117,12 +127,14 @@ func newRoleList(env *cli.Env) *cobra.Command {
 				}
 				out.Accounts = append(out.Accounts, row)
 			}
+
 			if env.JSON {
 				return env.PrintJSON(out)
 			}
 			return out.print(env)
 		}),
 	}
+
 	env.AddWait(c)
 	env.AddStale(c)
 	return c

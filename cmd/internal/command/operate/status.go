@@ -79,10 +79,12 @@ func NewStatus(env *cli.Env) *cobra.Command {
 				return err
 			}
 			defer func() { err = errors.Join(err, conn.Shutdown(c.Context())) }()
+
 			s, err := env.Connect(c.Context(), conn)
 			if err != nil {
 				return err
 			}
+
 			v, err := newStatusView(conn, s)
 			if err != nil {
 				return err
@@ -90,23 +92,27 @@ func NewStatus(env *cli.Env) *cobra.Command {
 			if env.JSON {
 				return env.PrintJSON(v)
 			}
+
 			level, err := levelText(c.Context(), conn, s)
 			if err != nil {
 				return err
 			}
+
 			ready := "ready"
 			if !v.Ready {
 				ready = "not ready: " + display.Plain(v.Reason)
 			} else if why := s.GetHealth().GetNotReadyReason(); why != "" {
 				ready = "takes no tasks: " + display.Plain(why)
 			}
+
 			return env.Printf("%s  %s\n  cluster   %s\n  identity  %s\n  region    %s\n"+
 				"  version   %s\n  level     %s\n  raft      %s, applied %d of %d\n  leader    %s\n"+
 				"  engines   %s\n  tasks     %d queued, %d running\n"+
 				"  blobs     %.1f MB stored, %.1f GB of disk free\n"+
 				"  setup     %s\n"+
 				"  proofs    %d pending, %d proved, %d settled, %d rejected, %d failed\n",
-				v.Node, ready, v.Cluster, v.Address, v.regionText(), display.Plain(v.Version), level, display.Plain(v.Raft),
+				v.Node, ready, v.Cluster, v.Address, v.regionText(), display.Plain(v.Version), level,
+				display.Plain(v.Raft),
 				v.Applied, v.Commit, v.leaderText(), display.Plain(strings.Join(v.Engines, ", ")), v.Queued,
 				v.Running,
 				float64(v.BlobBytes)/1e6, float64(v.DiskFree)/1e9, v.setupText(), v.Proofs.Pending,
@@ -155,16 +161,19 @@ func (v *statusView) setupText() string {
 	if v.Setup == "" {
 		return "none: results are not proven"
 	}
+
 	text := v.Setup + " (" + v.SetupKind + "), which you do not trust"
 	if v.SetupTrusted {
 		text = v.Setup + " (" + v.SetupKind + "), which you trust"
 	}
+
 	switch v.NodeSetup {
 	case setupNone:
 		text += "\n            this node has no setup, so it neither proves nor verifies"
 	case setupDifferent:
 		text += "\n            this node has another setup, so it neither proves nor verifies"
 	}
+
 	return text
 }
 
@@ -186,21 +195,26 @@ func newStatusView(
 			counts.GetFailed(),
 		},
 	}
+
 	v.Tables = []tableRow{}
 	for _, t := range s.GetTables() {
 		v.Tables = append(v.Tables, tableRow{t.GetName(), t.GetUsed(), t.GetMax()})
 	}
+
 	if leader := s.GetLeaderAddress(); len(leader) > 0 {
 		v.Leader = "0x" + hex.EncodeToString(leader)
 	}
+
 	setup := s.GetSetup()
 	if setup == nil {
 		return v, nil
 	}
+
 	digest, err := abi.DigestFromBytes(setup.GetDigest())
 	if err != nil {
 		return nil, fmt.Errorf("%w: the cluster's setup: %w", client.ErrVerification, err)
 	}
+
 	v.Setup = digest.String()
 	v.SetupKind = strings.ToLower(strings.TrimPrefix(setup.GetKind().String(), "SETUP_KIND_"))
 	v.SetupTrusted, err = conn.TrustsSetup(digest)

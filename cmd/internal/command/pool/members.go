@@ -35,14 +35,17 @@ func NewBrainMembers(env *cli.Env) *cobra.Command {
 			if err := cmp.Or(numberErr, err); err != nil {
 				return err
 			}
+
 			for _, req := range changes {
 				if err := conn.SetBrainMembers(ctx, req); err != nil {
 					return err
 				}
 			}
+
 			return showMembers(ctx, env, conn, id)
 		}),
 	}
+
 	c.Flags().StringSliceVar(&f.anyone, "anyone", nil, "open a `ROLE`, miner or validator, to anyone")
 	c.Flags().StringSliceVar(&f.listed, "listed", nil, "limit a `ROLE` to the listed accounts")
 	c.Flags().StringSliceVar(&f.add, "add", nil, "list an account, as `ROLE=ADDRESS`")
@@ -67,12 +70,15 @@ func (f memberFlags) changes(
 		}
 		return byRole[role]
 	}
+
 	for _, role := range f.anyone {
 		request(role).Open = true
 	}
+
 	for _, role := range f.listed {
 		request(role).Close = true
 	}
+
 	for i, pair := range append(f.add, f.remove...) {
 		role, text, _ := strings.Cut(pair, "=")
 		account, parseErr := abi.ParseAddress(text)
@@ -85,6 +91,7 @@ func (f memberFlags) changes(
 			req.Remove = append(req.Remove, account[:])
 		}
 	}
+
 	return byRole, err
 }
 
@@ -114,16 +121,20 @@ func showMembers(ctx context.Context, env *cli.Env, conn *cli.Conn, id abi.Brain
 	if err != nil {
 		return err
 	}
+
 	conn.Progress.Done()
-	miners, validators := newBrainRole(resp.GetMiners()), newBrainRole(resp.GetValidators())
+	miners := newBrainRole(resp.GetMiners())
+	validators := newBrainRole(resp.GetValidators())
 	rows := poolRows(resp.GetPools())
 	if env.JSON {
 		return env.PrintJSON(map[string]any{"miners": miners, "validators": validators, "pools": rows})
 	}
+
 	var note string
 	if resp.GetStake() == "0" {
 		note = "note        the cluster is closed to bonded pools; see `cerberus pool stake`\n"
 	}
+
 	return cmp.Or(env.Printf("miners      %s\nvalidators  %s\n%s\n", miners, validators, note),
 		printPools(env, rows))
 }

@@ -37,7 +37,8 @@ func New(env *cli.Env) *cobra.Command {
 		Use: "pool", Short: "Manage the pools of workers", Long: poolLong,
 		Example: "  cerberus pool add lab.key --roles miner,validator\n  cerberus pool list",
 	}
-	c.AddCommand(newPoolAdd(env), newPoolList(env), newPoolBond(env), newPoolRemove(env), newPoolStake(env))
+	c.AddCommand(newPoolAdd(env), newPoolList(env), newPoolBond(env), newPoolRemove(env),
+		newPoolStake(env))
 	for _, sub := range c.Commands() {
 		env.AddWait(sub)
 	}
@@ -57,13 +58,17 @@ func newPoolAdd(env *cli.Env) *cobra.Command {
 			if len(roles) == 0 || slices.ContainsFunc(roles, invalidRole) {
 				return usage.Errorf("--roles takes miner, validator or both")
 			}
-			if terms.Account, err = abi.ParseAddress(account); err != nil && account != "" {
+
+			terms.Account, err = abi.ParseAddress(account)
+			if err != nil && account != "" {
 				return usage.Errorf("--account: %w", err)
 			}
+
 			pool, err := poolAddress(args[0], true)
 			if err != nil {
 				return err
 			}
+
 			old, err := findPool(ctx, conn, pool)
 			if err != nil {
 				return err
@@ -74,9 +79,11 @@ func newPoolAdd(env *cli.Env) *cobra.Command {
 			if err := conn.SetPool(ctx, pool, terms); err != nil {
 				return err
 			}
+
 			return showPools(ctx, env, conn, pool)
 		}),
 	}
+
 	c.Flags().StringSliceVar(&roles, "roles", []string{roleMiner}, "miner, validator or both")
 	c.Flags().StringVar(&account, "account", "", "account that gets the pool's pay (default: yours)")
 	return c
@@ -96,6 +103,7 @@ func newPoolList(env *cli.Env) *cobra.Command {
 			return showPools(ctx, env, conn, abi.Address{})
 		}),
 	}
+
 	c.Flags().BoolVar(&own, "own", false, "list only the pools of your account")
 	return c
 }
@@ -110,6 +118,7 @@ func newPoolBond(env *cli.Env) *cobra.Command {
 			if err := errors.Join(err, amountErr); err != nil {
 				return err
 			}
+
 			old, err := findPool(ctx, conn, pool)
 			switch {
 			case err != nil:
@@ -119,6 +128,7 @@ func newPoolBond(env *cli.Env) *cobra.Command {
 			case bond == "0":
 				return usage.Errorf("to withdraw the whole bond, run `cerberus pool remove %s`", pool)
 			}
+
 			err = conn.SetPool(ctx, pool, client.PoolTerms{
 				Miner: old.GetMiner(), Validator: old.GetValidator(), Brain: abi.BrainID(old.GetBrain()),
 				Bond: bond,
@@ -151,6 +161,7 @@ func removePool(ctx context.Context, env *cli.Env, conn *cli.Conn, pool abi.Addr
 	if err != nil {
 		return err
 	}
+
 	err = conn.SetPool(ctx, pool, client.PoolTerms{})
 	switch refusal, refused := errors.AsType[*client.RPCError](err); {
 	case old.GetBrain() == 0:
@@ -162,6 +173,7 @@ func removePool(ctx context.Context, env *cli.Env, conn *cli.Conn, pool abi.Addr
 	case err == nil && !env.Quiet:
 		return env.NoticeLine("the bond of " + display.Plain(old.GetBond()) + " units was returned")
 	}
+
 	return err
 }
 
@@ -181,6 +193,7 @@ func newPoolStake(env *cli.Env) *cobra.Command {
 			if stake == "0" {
 				return env.NoticeLine("the cluster is closed to bonded pools")
 			}
+
 			return env.NoticeLine("bonded pools risk " + stake + " units for each task; an owner opens " +
 				"a Brain to them with `cerberus brain members`")
 		}),
@@ -196,6 +209,7 @@ func poolAddress(arg string, create bool) (abi.Address, error) {
 		}
 		return address, nil
 	}
+
 	key, err := poolKey(arg, create)
 	if err != nil {
 		return abi.Address{}, err
@@ -210,13 +224,16 @@ func poolKey(path string, create bool) (*identity.Key, error) {
 		key, _, err := identity.LoadOrCreateKey(path, rand.Reader)
 		return key, err
 	}
+
 	var key *identity.Key
 	if err == nil {
 		text, readErr := io.ReadAll(io.LimitReader(f, 1<<10))
-		if err = errors.Join(readErr, f.Close()); err == nil {
+		err = errors.Join(readErr, f.Close())
+		if err == nil {
 			key, err = identity.ParseKey(text)
 		}
 	}
+
 	if err != nil {
 		return nil, usage.Errorf("read the pool's key: %w; `cerberus pool add` creates such a file, and "+
 			"--bond creates one in --home", err)
@@ -276,6 +293,7 @@ func showPools(ctx context.Context, env *cli.Env, conn *cli.Conn, address abi.Ad
 	if err != nil {
 		return err
 	}
+
 	conn.Progress.Done()
 	rows := poolRows(resp.GetPools())
 	if env.JSON {
@@ -291,19 +309,25 @@ func printPools(env *cli.Env, rows []poolRow) error {
 	if len(rows) == 0 {
 		return env.Printf("no pools\n")
 	}
+
 	t := cli.NewTable("POOL", "ROLES", "BRAIN", "WORKING", "ACCEPTED", "EARNED", "BOND", "FROZEN",
 		"FORFEITED")
 	var notes strings.Builder
 	for _, r := range rows {
 		var brain any = r.Brain
 		if r.Brain == 0 {
-			brain, r.Bond, r.Frozen, r.Forfeited = "any", "-", "-", "-"
+			brain = "any"
+			r.Bond = "-"
+			r.Frozen = "-"
+			r.Forfeited = "-"
 		}
+
 		t.Row(r.Address, strings.Join(r.Roles, ","), brain, r.Working, r.Accepted, r.Earned, r.Bond,
 			r.Frozen, r.Forfeited)
 		if r.Obstacle != "" {
 			fmt.Fprintf(&notes, "%s gets no work: %s\n", r.Address, display.Plain(r.Obstacle))
 		}
 	}
+
 	return errors.Join(t.Print(env), env.Printf("%s", &notes))
 }

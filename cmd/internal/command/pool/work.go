@@ -70,6 +70,7 @@ func newWorker(env *cli.Env, verb, short, role string) *cobra.Command {
 			return work(ctx, env, conn, f)
 		}),
 	}
+
 	flags := c.Flags()
 	flags.StringVar(&f.pool, "pool", "", "`file` with the pool's key")
 	flags.StringVar(&f.brain, "brain", "", "`number` of the Brain that a bonded pool works for")
@@ -93,16 +94,19 @@ func (f *workerFlags) check() (err error) {
 	}
 	switch {
 	case f.brain == "" && (f.pool == "" || f.bond != ""):
-		return usage.Errorf("pass --pool FILE for an existing pool, or --brain N --bond UNITS for a new one")
+		return usage.Errorf(
+			"pass --pool FILE for an existing pool, or --brain N --bond UNITS for a new one")
 	case f.Slots < 0 || f.Slots > workerSlotsMax:
 		return usage.Errorf("--slots must be from 1 to %d", workerSlotsMax)
 	case !slices.Contains(engines, f.Engine):
 		return usage.Errorf("invalid --engine %.20q: choose auto, native, cuda or lattigo", f.Engine)
 	case f.bond != "":
-		if f.bond, err = cli.ParseAmount(f.bond); err != nil {
+		f.bond, err = cli.ParseAmount(f.bond)
+		if err != nil {
 			return fmt.Errorf("--bond: %w", err)
 		}
 	}
+
 	f.Slots = cmp.Or(f.Slots, min(workerSlotsMax, max(1, runtime.GOMAXPROCS(0)/2)))
 	f.MemoryBytes = cmp.Or(f.MemoryBytes, sysinfo.FreeMemory(os.DirFS("/"), 4<<30)/2)
 	f.Setup, err = setups.Load(f.setupDir)
@@ -113,6 +117,7 @@ func (f *workerFlags) check() (err error) {
 func work(ctx context.Context, env *cli.Env, conn *cli.Conn, f *workerFlags) (err error) {
 	ctx, stop := cli.WithHangup(ctx)
 	defer stop()
+
 	signal.Ignore(syscall.SIGPIPE) // the reader of the log may be gone before the last task
 	cfg := f.Config
 	conn.Progress.Done()
@@ -120,40 +125,54 @@ func work(ctx context.Context, env *cli.Env, conn *cli.Conn, f *workerFlags) (er
 	if env.Quiet {
 		options.Level = slog.LevelWarn
 	}
-	if cfg.Log = slog.New(slog.NewTextHandler(env.Out, options)); env.JSON {
+
+	cfg.Log = slog.New(slog.NewTextHandler(env.Out, options))
+	if env.JSON {
 		cfg.Log = slog.New(slog.NewJSONHandler(env.Out, options))
 	}
-	if cfg.Key, err = joinPool(ctx, env, conn, f); err != nil {
+
+	cfg.Key, err = joinPool(ctx, env, conn, f)
+	if err != nil {
 		return err
 	}
+
 	pool, err := conn.WithIdentity(cfg.Key)
 	if err != nil {
 		return err
 	}
 	defer pool.Close()
+
 	status, err := pool.Connect(ctx, false)
 	if err != nil {
 		return err
 	}
+
 	cfg.Node, cfg.Cluster = pool.WorkerService(), hex.EncodeToString(status.GetClusterId())
 	cfg.LearnVoters = pool.LearnVoters
-	cfg.Validator, cfg.Sandbox, cfg.Release = f.role == roleValidator, conn.Sandbox, env.Version
+	cfg.Validator = f.role == roleValidator
+	cfg.Sandbox = conn.Sandbox
+	cfg.Release = env.Version
 	cfg.CacheDir = cmp.Or(cfg.CacheDir, filepath.Join(env.Home, "cache"))
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(cfg.MemoryBytes))
+
 	return worker.Run(ctx, cfg)
 }
 
 // joinPool returns the pool's key. With --bond it creates a bonded pool, or raises its bond.
-func joinPool(ctx context.Context, env *cli.Env, conn *cli.Conn, f *workerFlags) (*identity.Key, error) {
+func joinPool(
+	ctx context.Context, env *cli.Env, conn *cli.Conn, f *workerFlags,
+) (*identity.Key, error) {
 	id, err := cli.ParseBrainNumber(f.brain)
 	if err != nil && f.brain != "" {
 		return nil, err
 	}
+
 	path := cmp.Or(f.pool, filepath.Join(env.Home, fmt.Sprintf("pool-%s-%d.key", f.role, id)))
 	key, err := poolKey(path, f.brain != "")
 	if err != nil {
 		return nil, err
 	}
+
 	old, err := findPool(ctx, conn, key.Address()) // also fails if the node is too old for workers
 	switch {
 	case err != nil, f.brain == "":
@@ -167,6 +186,7 @@ func joinPool(ctx context.Context, env *cli.Env, conn *cli.Conn, f *workerFlags)
 		return key, env.NoticeLine("ignoring --bond, because the pool has forfeited units: check this " +
 			"machine, then run `cerberus pool bond`")
 	}
+
 	notice, err := f.setBond(ctx, conn, old, client.PoolTerms{
 		Miner:     old.GetMiner() || f.role == roleMiner,
 		Validator: old.GetValidator() || f.role == roleValidator, Brain: id, Bond: f.bond, Key: key,
@@ -191,9 +211,11 @@ func (f *workerFlags) setBond(
 	if !usable && f.role == roleValidator {
 		err = checkRerunBrain(ctx, conn, f.brain)
 	}
+
 	if err == nil && (!usable || asked > had) {
 		err = conn.SetPool(ctx, terms.Key.Address(), terms)
 	}
+
 	switch {
 	case usable && errors.Is(err, client.ErrRefused):
 		return fmt.Sprintf("leaving the bond at %s units: %s", had, err), nil
@@ -201,6 +223,7 @@ func (f *workerFlags) setBond(
 		return fmt.Sprintf("leaving the bond at %s units, above --bond; `cerberus pool bond %s %s` "+
 			"lowers it, with the same --home", had, file, asked), err
 	}
+
 	return fmt.Sprintf("%s units are bonded; `cerberus pool remove %s` returns them", asked, file), err
 }
 
@@ -208,8 +231,9 @@ func (f *workerFlags) setBond(
 func checkRerunBrain(ctx context.Context, conn *cli.Conn, number string) error {
 	d, err := conn.Describe(ctx, number)
 	if err == nil && d.Manifest().CheckedBy != abi.CheckRerun {
-		return usage.Errorf("a bonded validator only repeats runs, and the answers of %s are not checked "+
-			"that way: choose another Brain, or run `cerberus mine`", display.Plain(d.Name()))
+		return usage.Errorf(
+			"a bonded validator only repeats runs, and the answers of %s are not checked "+
+				"that way: choose another Brain, or run `cerberus mine`", display.Plain(d.Name()))
 	}
 	return err
 }

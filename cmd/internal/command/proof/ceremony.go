@@ -92,6 +92,7 @@ func newCeremonyInit(env *cli.Env) *cobra.Command {
 			return ceremonyError(beginCeremony(c.Context(), env, args[0], f, time.Now()))
 		},
 	}
+
 	flags := c.Flags()
 	flags.IntVar(&f.rules.Size, "size", setups.Size, "length of a committed vector, a power of two")
 	flags.StringArrayVar(&f.operators, "operator", nil,
@@ -130,6 +131,7 @@ func (f *ceremonyFlags) parse(now time.Time) (rules ceremony.Rules, err error) {
 		}
 		rules.Operators = append(rules.Operators, a)
 	}
+
 	skipsPhase1 := f.powers != "" || f.from != ""
 	switch {
 	case f.from != "" && f.powers+rules.Source != "":
@@ -137,11 +139,13 @@ func (f *ceremonyFlags) parse(now time.Time) (rules ceremony.Rules, err error) {
 	case skipsPhase1 && f.end1 != "":
 		return rules, usage.Errorf("--from and --powers skip phase 1: omit --end1")
 	case !skipsPhase1:
-		if rules.End1, err = parseDeadline("--end1", f.end1, now); err != nil {
+		rules.End1, err = parseDeadline("--end1", f.end1, now)
+		if err != nil {
 			return rules, err
 		}
 		now = rules.End1
 	}
+
 	rules.End2, err = parseDeadline("--end2", f.end2, now)
 	return rules, err
 }
@@ -157,6 +161,7 @@ func parseDeadline(flag, text string, start time.Time) (time.Time, error) {
 		}
 		end = start.Add(d).Truncate(time.Second)
 	}
+
 	if !end.After(start) {
 		return end, usage.Errorf("%s must be after %s, when its phase begins", flag,
 			start.UTC().Format(time.RFC3339))
@@ -171,6 +176,7 @@ func beginCeremony(
 	if err != nil {
 		return err
 	}
+
 	p := cli.NewProgress(env)
 	err = f.begin(ctx, dir, rules, p.Steps)
 	p.Done()
@@ -180,6 +186,7 @@ func beginCeremony(
 	if err != nil {
 		return err
 	}
+
 	r, err := ceremony.Describe(dir)
 	if err != nil {
 		return err
@@ -197,6 +204,7 @@ func (f *ceremonyFlags) begin(
 	if f.powers == "" {
 		return ceremony.Init(ctx, dir, rules, nil, onProgress)
 	}
+
 	file, err := os.Open(f.powers)
 	if err != nil {
 		return usage.Wrap(err)
@@ -216,10 +224,12 @@ func newCeremonyContribute(env *cli.Env) *cobra.Command {
 				if err != nil {
 					return ceremonyRefusal(err, args[0], time.Now())
 				}
+
 				conn.Progress.Done()
 				if env.JSON {
 					return env.PrintJSON(contributionView(*made))
 				}
+
 				err = env.Printf("contribution %d to phase %d by %s\n  %s\n", made.Number, made.Phase,
 					made.Signer, made.Digest)
 				return errors.Join(err, printCeremonyProgress(env, args[0], time.Now()))
@@ -295,20 +305,25 @@ func printCeremony(env *cli.Env, r *ceremony.Report, dir string, now time.Time) 
 		Beacon: r.Rules.Beacon, Contributions: []contribution{}, Transcript: r.Transcript,
 		Setup: r.Setup, State: r.State(now), Powers: cmp.Or(r.Powers, r.Rules.Powers),
 	}
+
 	for i, end := range []time.Time{r.Rules.End1, r.Rules.End2} {
 		if !end.IsZero() {
 			v.Ends[i] = end.UTC().Format(time.RFC3339)
 		}
 	}
+
 	for i, b := range r.Beacons {
 		v.Beacons[i] = hex.EncodeToString(b)
 	}
+
 	for _, c := range r.Contributions {
 		v.Contributions = append(v.Contributions, contributionView(c))
 	}
+
 	if env.JSON {
 		return env.PrintJSON(v)
 	}
+
 	state := "ended, setup " + v.Setup.String()
 	if v.Phase != 0 {
 		state = ceremonyStanding(r, now)
@@ -316,6 +331,7 @@ func printCeremony(env *cli.Env, r *ceremony.Report, dir string, now time.Time) 
 	if err := env.Printf("%s\n%s", state, v.details()); err != nil {
 		return err
 	}
+
 	if len(v.Contributions) > 0 {
 		t := cli.NewTable("phase", "number", "signer", "time")
 		for _, c := range v.Contributions {
@@ -325,6 +341,7 @@ func printCeremony(env *cli.Env, r *ceremony.Report, dir string, now time.Time) 
 			return err
 		}
 	}
+
 	if v.Phase == 0 {
 		return nil
 	}
@@ -337,17 +354,20 @@ func (v *ceremonyView) details() string {
 	for _, o := range v.Operators {
 		fmt.Fprintf(&b, "  operator  %s\n", o)
 	}
+
 	fmt.Fprintf(&b, "  beacon    %s\n", display.Plain(v.Beacon))
 	for i, value := range v.Beacons {
 		if value != "" {
 			fmt.Fprintf(&b, "  value     %s ended phase %d (deadline %s)\n", value, i+1, v.Ends[i])
 		}
 	}
+
 	if !v.Powers.IsZero() {
 		fmt.Fprintf(&b, "  powers    %s\n", v.Powers)
 	}
 	if v.Source != "" {
-		fmt.Fprintf(&b, "  source    %s; its contributors are not verified here\n", display.Plain(v.Source))
+		fmt.Fprintf(&b, "  source    %s; its contributors are not verified here\n",
+			display.Plain(v.Source))
 	}
 	return b.String()
 }
@@ -364,6 +384,7 @@ func newCeremonyFinish(env *cli.Env) *cobra.Command {
 			return ceremonyRefusal(finishCeremony(c.Context(), env, args[0], value, now), args[0], now)
 		},
 	}
+
 	c.Flags().StringVar(&value, "value", "", "beacon value, in hex (required)")
 	return c
 }
@@ -379,25 +400,30 @@ func finishCeremony(
 ) error {
 	beacon, err := hex.DecodeString(value)
 	if n := len(beacon); err != nil || n < ceremony.BeaconBytesMin || n > ceremony.BeaconBytesMax {
-		return usage.Errorf("--value must be the beacon value: %d to %d bytes in hex; `cerberus ceremony "+
-			"verify %s` says where to find it", ceremony.BeaconBytesMin, ceremony.BeaconBytesMax, dir)
+		return usage.Errorf(
+			"--value must be the beacon value: %d to %d bytes in hex; `cerberus ceremony "+
+				"verify %s` says where to find it", ceremony.BeaconBytesMin, ceremony.BeaconBytesMax, dir)
 	}
+
 	p := cli.NewProgress(env)
 	setup, err := ceremony.Finish(ctx, dir, beacon, now, p.Steps)
 	p.Done()
 	if err != nil {
 		return err
 	}
+
 	if setup == nil {
 		if env.JSON {
 			return env.PrintJSON(ceremonyEnd{Phase: 2})
 		}
 		return errors.Join(env.Printf("phase 1 has ended, "), printCeremonyProgress(env, dir, now))
 	}
+
 	v := setup.Verifier()
 	if env.JSON {
 		return env.PrintJSON(ceremonyEnd{Setup: v.Digest()})
 	}
+
 	return env.Printf("the ceremony has ended: setup %s\n  %s\n", v.Digest(),
 		filepath.Join(dir, ceremony.SetupFolder, opening.VerifyingFile))
 }

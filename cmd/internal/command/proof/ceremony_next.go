@@ -103,6 +103,7 @@ func ceremonyRefusal(err error, dir string, now time.Time) error {
 		return ceremonyError(fmt.Errorf("%w\nnext: get an intact copy of %s from the previous party",
 			err, dir))
 	}
+
 	text, unreadable := ceremonyProgress(dir, now)
 	switch {
 	case !refusedByCeremony(err):
@@ -112,5 +113,6 @@ func ceremonyRefusal(err error, dir string, now time.Time) error {
 	default:
 		err = fmt.Errorf("%w\n%s", err, text)
 	}
+
 	return ceremonyError(err)
 }

@@ -44,7 +44,8 @@ func TestLateCeremonyNamesTheNextStep(t *testing.T) {
 			}
 		}
 		for command, want := range map[string]int{
-			"contribute": gateway.KindRefused.ExitCode(), "finish --value " + value: gateway.KindRefused.ExitCode(), "verify": 0,
+			"contribute":              gateway.KindRefused.ExitCode(),
+			"finish --value " + value: gateway.KindRefused.ExitCode(), "verify": 0,
 		} {
 			out.Reset()
 			args := append(strings.Fields("ceremony "+command), dir, "--home", home)

@@ -75,7 +75,9 @@ func NewSetup(env *cli.Env) *cobra.Command {
 		&cobra.Command{
 			Use: "list", Short: "List the setups that you trust", Args: cobra.NoArgs,
 			Example: "  cerberus setup list",
-			RunE:    env.WithStore(func(_ context.Context, conn *cli.Conn, _ []string) error { return listSetups(env, conn) }),
+			RunE: env.WithStore(func(_ context.Context, conn *cli.Conn, _ []string) error {
+				return listSetups(env, conn)
+			}),
 		},
 		&cobra.Command{
 			Use: "show FILE", Short: "Show a verifying key's digest and kind",
@@ -90,7 +92,9 @@ func NewSetup(env *cli.Env) *cobra.Command {
 			Long:    setupTrustLong,
 			Args:    cobra.ExactArgs(1), ValidArgsFunction: cobra.FixedCompletions(nil,
 				cobra.ShellCompDirectiveDefault),
-			RunE: env.WithStore(func(_ context.Context, conn *cli.Conn, args []string) error { return trustSetup(env, conn, args[0]) }),
+			RunE: env.WithStore(func(_ context.Context, conn *cli.Conn, args []string) error {
+				return trustSetup(env, conn, args[0])
+			}),
 		},
 		&cobra.Command{
 			Use: "remove sha256:DIGEST", Short: "Stop trusting a setup",
@@ -106,7 +110,9 @@ func NewSetup(env *cli.Env) *cobra.Command {
 				if err != nil {
 					return usage.Wrap(err)
 				}
-				return env.WithStore(func(_ context.Context, conn *cli.Conn, _ []string) error { return conn.RemoveSetup(d) })(c, nil)
+				return env.WithStore(func(_ context.Context, conn *cli.Conn, _ []string) error {
+					return conn.RemoveSetup(d)
+				})(c, nil)
 			},
 		},
 	)
@@ -130,10 +136,12 @@ func listSetups(env *cli.Env, conn *cli.Conn) error {
 	if env.JSON {
 		return env.PrintJSON(append([]client.Setup{}, list...))
 	}
+
 	t := cli.NewTable("setup", "kind", "size")
 	for _, s := range list {
 		t.Row(s.Digest, cmp.Or(s.Kind, "key not here yet"), s.Size)
 	}
+
 	return t.Print(env)
 }
 
@@ -156,6 +164,7 @@ func printSetup(env *cli.Env, s client.Setup) error {
 	if s.Kind == "" {
 		return env.Printf("setup %s, its key is not here yet\n", s.Digest)
 	}
+
 	note := ""
 	if s.Kind == string(opening.SetupOperator) {
 		note = "; its creator could forge attestations"
@@ -175,10 +184,12 @@ func trustSetup(env *cli.Env, conn *cli.Conn, arg string) error {
 		}
 		return printSetup(env, client.Setup{Digest: d})
 	}
+
 	key, err := userfile.Read(arg, client.SetupBytesMax)
 	if err != nil {
 		return err
 	}
+
 	s, err := conn.TrustSetup(key)
 	if err != nil {
 		return fmt.Errorf("%s: %w", arg, err)
@@ -193,11 +204,13 @@ func completeSetups(env *cli.Env) ([]cobra.Completion, cobra.ShellCompDirective)
 	if err != nil {
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
+
 	var out []cobra.Completion
 	for _, f := range files {
 		if text, err := os.ReadFile(f); err == nil {
 			out = append(out, display.Plain(strings.TrimSpace(string(text))))
 		}
 	}
+
 	return out, cobra.ShellCompDirectiveNoFileComp
 }

@@ -65,8 +65,8 @@ type verifyFlags struct {
 	verifiers           []cli.Verifier
 }
 
-// NewVerify returns "cerberus verify". It knows attestations, certificates, chats and screenings, and
-// passes any other file to the first of the verifiers that accepts it.
+// NewVerify returns "cerberus verify". It knows attestations, certificates, chats and screenings,
+// and passes any other file to the first of the verifiers that accepts it.
 func NewVerify(env *cli.Env, verifiers ...cli.Verifier) *cobra.Command {
 	f := &verifyFlags{Env: env, certificate: certificateFlags{Env: env}, verifiers: verifiers}
 	c := &cobra.Command{
@@ -80,6 +80,7 @@ func NewVerify(env *cli.Env, verifiers ...cli.Verifier) *cobra.Command {
 		Args: cobra.ExactArgs(1),
 		RunE: f.run,
 	}
+
 	c.Flags().StringVar(&f.with, "with", "",
 		"directory to search for the module, model, key set and inputs")
 	c.Flags().BoolVar(&f.explain, "explain", false, "also print what the proof relies on")
@@ -108,8 +109,9 @@ func (f *verifyFlags) run(c *cobra.Command, args []string) error {
 		return f.certificate.run(c, args, f.author)
 	}
 	if f.author != "" {
-		return usage.Errorf("--author applies only to a certificate, or to a directory from `cerberus ask " +
-			"LIST --record`")
+		return usage.Errorf(
+			"--author applies only to a certificate, or to a directory from `cerberus ask " +
+				"LIST --record`")
 	}
 
 	evidence := cli.Evidence{Name: args[0], Data: data, Voters: f.voters, Checkpoints: f.checkpoints}
@@ -149,10 +151,12 @@ func verifyBundle(
 		return err
 	}
 	defer func() { err = errors.Join(err, conn.Shutdown(ctx)) }()
+
 	v, err := conn.Verify(ctx, pack, sources...)
 	if err != nil {
 		return err
 	}
+
 	conn.Progress.Done()
 	if env.JSON {
 		return env.PrintJSON(v)
@@ -165,10 +169,12 @@ func printVerification(env *cli.Env, v *client.Verification, explain bool) error
 	if v.Own {
 		whose = "as you asked for it"
 	}
+
 	keySet := "none"
 	if !v.KeySet.IsZero() {
 		keySet = v.KeySet.String()
 	}
+
 	err := env.Printf("attestation: %s\n  task      %s, %s\n  client    %s\n  node      %s\n"+
 		"  Brain     %s (%s)\n  arguments %s\n  Plan      %s\n  key set   %s\n",
 		v.Attestation, v.Task, whose, v.Client, v.Node, display.Plain(v.Brain), v.Module,
@@ -176,16 +182,19 @@ func printVerification(env *cli.Env, v *client.Verification, explain bool) error
 	if err != nil {
 		return err
 	}
+
 	for _, in := range v.Inputs {
 		if err := env.Printf("  input     %s %s\n", display.Plain(in.Name), in.Digest); err != nil {
 			return err
 		}
 	}
+
 	for _, out := range v.Outputs {
 		if err := env.Printf("  output    %s %s\n", display.Plain(out.Name), out.Digest); err != nil {
 			return err
 		}
 	}
+
 	n := v.Counters
 	err = env.Printf("  cost      %.1f FHE steps: %d key switches, %d products, %d rescales\n",
 		float64(n.Work)/squeeze.StepWork, n.Relinearisations+n.Rotations+n.HoistedRotations,
@@ -193,16 +202,19 @@ func printVerification(env *cli.Env, v *client.Verification, explain bool) error
 	if err != nil {
 		return err
 	}
+
 	err = env.Printf("  precision %d bits proven, %d if the node was honest\n  verified in %.1f ms\n",
 		v.Attestation.ProvenBits, v.Attestation.HonestBits, v.Attestation.VerifyMS)
 	if err != nil || !explain {
 		return err
 	}
+
 	for _, line := range v.Explain {
 		if err := env.Printf("  %s\n", line); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 

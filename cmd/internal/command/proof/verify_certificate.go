@@ -48,29 +48,36 @@ func (f *certificateFlags) run(c *cobra.Command, args []string, author string) e
 	case err != nil:
 		return err
 	case certificate.IsRequest(data):
-		return usage.Errorf("%s is a request; the vendor answers it with `cerberus seal prove`", display.Plain(args[0]))
+		return usage.Errorf("%s is a request; the vendor answers it with `cerberus seal prove`",
+			display.Plain(args[0]))
 	case f.rows == "" || f.scores == "":
-		return usage.Errorf("a certificate is compared with your records: name them with --rows and --scores")
+		return usage.Errorf(
+			"a certificate is compared with your records: name them with --rows and --scores")
 	case author != "" && (cli.AuthorFlag{Address: &want}).Set(author) != nil:
 		return usage.Errorf("--author %.80q is not an address", author)
 	}
+
 	return f.WithStore(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 		v, err := f.judge(ctx, conn, data, want)
-		if conn.Progress.Done(); err != nil {
+		conn.Progress.Done()
+		if err != nil {
 			return err
 		}
 		if v.Outdated {
 			fmt.Fprintln(f.Err, "warning: this certificate is not for your last sample of this model")
 		}
+
 		if f.JSON {
 			for _, warning := range v.Warnings() {
 				fmt.Fprintln(f.Err, "warning:", warning)
 			}
 			return cmp.Or(f.PrintJSON(v), v.Err())
 		}
+
 		for _, line := range v.Lines() {
 			err = cmp.Or(err, f.Printf("%s\n", display.Plain(line)))
 		}
+
 		return cmp.Or(err, v.Err())
 	})(c, args)
 }
@@ -83,16 +90,19 @@ func (f *certificateFlags) judge(
 	if err != nil {
 		return nil, err
 	}
+
 	cert, err := conn.VerifyCertificate(ctx, data, f.requester)
 	if err == nil && !author.IsZero() {
 		err = audit.CheckAuthor(cert, author)
 	} else if err == nil && cert.Requester != conn.Address() {
-		err = usage.Errorf("the requester could pose as the vendor: get the vendor's address from the vendor " +
-			"itself, and pass it with --author")
+		err = usage.Errorf(
+			"the requester could pose as the vendor: get the vendor's address from the vendor " +
+				"itself, and pass it with --author")
 	}
 	if err != nil {
 		return nil, err
 	}
+
 	conn.Progress.Step("read the table")
 	table, err := files.Table(ctx, cert.Model, f.reading.RowOptions)
 	conn.Progress.Done()

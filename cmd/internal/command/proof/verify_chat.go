@@ -21,11 +21,13 @@ func verifyChat(
 	if err != nil {
 		return usage.Errorf("%s: %w", display.Plain(name), err)
 	}
+
 	conn, err := env.Open(ctx)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, conn.Shutdown(ctx)) }()
+
 	brain, err := conn.OpenStored(ctx, chat.Module, sources...)
 	if errors.Is(err, client.ErrMissing) {
 		return fmt.Errorf("%w; `cerberus chat BRAIN --local </dev/null` downloads the Brain with its "+
@@ -34,6 +36,7 @@ func verifyChat(
 	if err != nil {
 		return err
 	}
+
 	l, err := brain.Language(ctx, client.LanguageOptions{Local: true})
 	if err != nil {
 		return err
@@ -41,6 +44,7 @@ func verifyChat(
 	if err := errors.Join(chat.Replay(ctx, l), l.Close(ctx)); err != nil {
 		return err
 	}
+
 	conn.Progress.Done()
 	if env.JSON {
 		return env.PrintJSON(struct {
@@ -49,6 +53,8 @@ func verifyChat(
 			Turns  int        `json:"turns"`
 		}{brain.Name(), chat.Module, len(chat.Turns)})
 	}
+
 	return env.Printf("replayed: Brain %s (%s) gives every recorded answer\n"+
-		"  this does not show that the conversation took place\n", display.Plain(brain.Name()), chat.Module)
+		"  this does not show that the conversation took place\n", display.Plain(brain.Name()),
+		chat.Module)
 }

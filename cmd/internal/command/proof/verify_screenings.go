@@ -24,25 +24,30 @@ func isScreening(data []byte) bool {
 func verifyList(ctx context.Context, env *cli.Env, dir, author string) (err error) {
 	var want abi.Address
 	if author != "" {
-		if want, err = abi.ParseAddress(author); err != nil {
+		want, err = abi.ParseAddress(author)
+		if err != nil {
 			return usage.Errorf("--author: %w", err)
 		}
 	}
+
 	all, err := client.VerifyScreenings(ctx, os.DirFS(dir))
 	if err != nil {
 		return fmt.Errorf("%s: %w", display.Plain(dir), err)
 	}
+
 	for _, s := range all {
 		if author != "" && s.Author != want {
 			return fmt.Errorf("%w: list %s is signed by %s, not by %s", client.ErrVerification, s.Name,
 				s.Author, want)
 		}
 	}
+
 	if env.JSON {
 		return env.PrintJSON(struct {
 			Screenings []*client.Screening `json:"screenings"`
 		}{all})
 	}
+
 	var b strings.Builder
 	for _, s := range all {
 		fmt.Fprintf(&b, "verified: %s at %s, %s\n  %s\n", s.Name, s.Time, screening.TallyLine(s),
@@ -53,6 +58,7 @@ func verifyList(ctx context.Context, env *cli.Env, dir, author string) (err erro
 			}
 		}
 	}
+
 	b.WriteString("this does not show when the keys were screened, or that none were left out\n")
 	if author == "" {
 		b.WriteString("anybody can sign a list: compare the author, or require one with --author\n")

@@ -54,6 +54,7 @@ func newSealChallenge(env *cli.Env) *cobra.Command {
 		Example: "  cerberus seal challenge risk known.csv known-scores.csv\n" +
 			"  cerberus seal challenge risk today.csv scores.csv --row 17 --excerpt dispute",
 	}
+
 	c.RunE = env.WithStore(func(ctx context.Context, conn *cli.Conn, args []string) error {
 		switch {
 		case f.all && f.rows != nil || c.Flags().Changed("sample") && (f.all || f.rows != nil):
@@ -65,13 +66,15 @@ func newSealChallenge(env *cli.Env) *cobra.Command {
 		}
 		return f.run(ctx, conn, args[0], args[1], append(args, "")[2])
 	})
+
 	c.Flags().IntVar(&f.sample, "sample", 96, "disclose so many random rows")
 	c.Flags().StringSliceVar(&f.rows, "row", nil, "disclose these rows instead, such as 17 or 3,20-25")
 	c.Flags().BoolVar(&f.all, "all", false, "disclose all rows instead")
 	c.Flags().StringVarP(&f.out, "out", "o", "", "file of the request (default: NAME.request)")
 	c.Flags().StringVar(&f.excerpt, "excerpt", "",
 		"new `directory` for just those rows and their scores")
-	c.Flags().Var(cli.AuthorFlag{Address: &f.author}, "author", "the model's author (default: that of the seal)")
+	c.Flags().Var(cli.AuthorFlag{Address: &f.author}, "author",
+		"the model's author (default: that of the seal)")
 	c.Flags().StringVar(&f.module, "module", "",
 		"module `file` of a version that is no longer offered")
 	c.Flags().BoolVar(&f.yes, "yes", false, "do not ask for consent")
@@ -96,17 +99,21 @@ func (f *challenger) run(ctx context.Context, conn *cli.Conn, ref, rows, scores 
 	if err != nil {
 		return err
 	}
+
 	m, err := f.openModel(ctx, conn, ref, files.Module(ctx))
 	if err != nil {
 		return err
 	}
+
 	r := challenged{
 		File: cmp.Or(f.out, m.Name()+".request"), Requester: conn.Address(), Author: m.Author,
 		Module: m.Module(),
 	}
+
 	if err := cmp.Or(checkNew(r.File), checkNew(f.excerpt)); err != nil {
 		return err
 	}
+
 	conn.Progress.Step("read the table")
 	table, err := files.Table(ctx, m, f.reading.RowOptions)
 	conn.Progress.Done()
@@ -116,32 +123,44 @@ func (f *challenger) run(ctx context.Context, conn *cli.Conn, ref, rows, scores 
 	if err != nil {
 		return err
 	}
-	if r.Selection, err = f.selection(ctx, table); err != nil {
+
+	r.Selection, err = f.selection(ctx, table)
+	if err != nil {
 		return err
 	}
+
 	excerpt, err := table.Excerpt(ctx, r.Rows)
-	if conn.Progress.Done(); err != nil {
+	conn.Progress.Done()
+	if err != nil {
 		return err
 	}
+
 	r.Columns = m.Columns(table.Rows)
-	if err := agree(f.Env, conn, f.yes, fmt.Sprintf("the request discloses %d of %d rows to %s, the author "+
-		"of %s, who may be able to identify them\n  rows     %s\n  columns  %s", len(r.Rows), r.TableRows,
-		m.Author,
-		m.Name(), audit.Ranges(r.Rows), display.Plain(strings.Join(r.Columns, ", ")))); err != nil {
+	if err := agree(f.Env, conn, f.yes,
+		fmt.Sprintf("the request discloses %d of %d rows to %s, the author "+
+			"of %s, who may be able to identify them\n  rows     %s\n  columns  %s", len(r.Rows),
+			r.TableRows,
+			m.Author,
+			m.Name(), audit.Ranges(r.Rows), display.Plain(strings.Join(r.Columns, ", ")))); err != nil {
 		return err
 	}
+
 	var file []byte
 	file, r.Request, err = m.Challenge(ctx, r.Selection, excerpt.Requests)
-	if conn.Progress.Done(); err != nil {
+	conn.Progress.Done()
+	if err != nil {
 		return err
 	}
+
 	if err := errors.Join(userfile.Create(r.File, file, 0o600), f.writeExcerpt(excerpt)); err != nil {
 		return err
 	} else if f.JSON {
 		return f.PrintJSON(r)
 	}
+
 	return f.Printf("wrote %s (%s), request %.19s by %s\nSend it to the vendor, who answers with "+
-		"`cerberus seal prove`.\n", display.Plain(r.File), display.Kilobytes(int64(len(file))), r.Request, r.Requester)
+		"`cerberus seal prove`.\n", display.Plain(r.File), display.Kilobytes(int64(len(file))), r.Request,
+		r.Requester)
 }
 
 // openModel opens the version that the flags or the scores name, and otherwise the current one.
@@ -154,15 +173,18 @@ func (f *challenger) openModel(
 		}
 		return conn.OpenCommitted(ctx, ref, client.SealOptions{Author: f.author})
 	}
+
 	module, err := userfile.Read(f.module, abi.ModuleBytesMax)
 	if err != nil {
 		return nil, err
 	}
+
 	// The file may come from the vendor, so the buyer's own records must identify it.
 	_, pin, _ := strings.Cut(ref, "@")
 	if f.author.IsZero() || cmp.Or(pin, scored) != abi.SumDigest(module).String() {
-		return nil, usage.Errorf("--module needs --author, and must have the digest in the scores' column " +
-			"\"module\" or in NAME@DIGEST")
+		return nil,
+			usage.Errorf("--module needs --author, and must have the digest in the scores' column " +
+				"\"module\" or in NAME@DIGEST")
 	}
 	return conn.LoadCommitted(ctx, module, f.author)
 }
@@ -180,11 +202,13 @@ func (f *challenger) selection(
 			s.Rows = append(s.Rows, first+i)
 		}
 	}
+
 	if s.Sampled {
 		s.Rows, err = t.Sample(ctx, f.sample)
 	} else if f.all {
 		s.Rows, err = t.Sample(ctx, certificate.RowsMax+1)
 	}
+
 	slices.Sort(s.Rows)
 	s.Rows = slices.Compact(s.Rows)
 	if err == nil && (s.Rows == nil || len(s.Rows) > certificate.RowsMax) {

@@ -25,25 +25,32 @@ func newSealDisclose(env *cli.Env) *cobra.Command {
 		Long: sealDiscloseLong, Args: cobra.ExactArgs(2),
 		Example: "  cerberus seal disclose risk disputed.csv",
 	}
+
 	c.RunE = env.WithClient(func(ctx context.Context, conn *cli.Conn, args []string) error {
 		data, err := input.LoadFile(ctx, args[1])
 		if err != nil {
 			return err
 		}
+
 		brain, err := conn.Open(ctx, args[0], client.OpenOptions{AcceptNew: env.AcceptNew})
-		if conn.Progress.Done(); err != nil {
+		conn.Progress.Done()
+		if err != nil {
 			return err
 		}
+
 		table, err := brain.ReadRows(bytes.NewReader(data), f.RowOptions)
 		if err != nil {
 			return err
 		}
+
 		var requests [][]byte
 		for _, row := range table.List {
-			if requests = append(requests, row.Request); row.Err != nil {
+			requests = append(requests, row.Request)
+			if row.Err != nil {
 				return usage.Wrap(row.Err)
 			}
 		}
+
 		if err := errors.Join(env.NoticeTable(table), conn.Disclose(requests)); err != nil {
 			return err
 		} else if env.JSON {
@@ -51,6 +58,7 @@ func newSealDisclose(env *cli.Env) *cobra.Command {
 		}
 		return env.Printf("%s will never serve as controls\n", display.Counted(len(requests), "row"))
 	})
+
 	env.AddWait(c)
 	f.AddReading(c)
 	return c

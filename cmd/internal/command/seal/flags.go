@@ -41,7 +41,8 @@ func (f *sealFlags) add(c *cobra.Command) {
 		"take over the seal's quotas from the cluster with this `ID`; counts begin at 0")
 	flags.StringVar(&f.versionOf, "version-of", "",
 		"let the sales and renewals of the seal with this `name` cover this one")
-	flags.StringVar(&f.valid, "valid", "", "`days` until the seal expires (default: as before, or 40d)")
+	flags.StringVar(&f.valid, "valid", "",
+		"`days` until the seal expires (default: as before, or 40d)")
 	flags.StringVar(&f.price, "price", "", "price of a question in `units`; 0 for free")
 	flags.Uint16Var(&f.brain, "brain", 0,
 		"Brain `number` for booking questions (default with a price: the lowest available)")
@@ -59,6 +60,7 @@ func (f *sealFlags) parse() (client.SealTerms, error) {
 		Name: f.name, Brain: abi.BrainID(f.brain), AllowCopy: f.allowCopy,
 		Allow: map[abi.Address]uint64{}, QuotasFrom: f.quotasFrom, VersionOf: f.versionOf,
 	}
+
 	for _, text := range f.members {
 		member, err := abi.ParseAddress(text)
 		if err != nil {
@@ -66,6 +68,7 @@ func (f *sealFlags) parse() (client.SealTerms, error) {
 		}
 		terms.Members = append(terms.Members, member)
 	}
+
 	seen := map[string]bool{}
 	for _, text := range f.allow {
 		who, value, _ := strings.Cut(text, "=")
@@ -77,15 +80,16 @@ func (f *sealFlags) parse() (client.SealTerms, error) {
 			return terms, usage.Wrap(fmt.Errorf("--allow %s: %w", text, err))
 		}
 	}
+
 	if f.valid != "" {
 		days, err := strconv.ParseUint(strings.TrimSuffix(f.valid, "d"), 10, 16)
 		if err != nil || days == 0 || days > sealDaysMax {
 			return terms, usage.Wrap(fmt.Errorf("--valid %s: give 1 to %d days, such as 40d", f.valid,
 				sealDaysMax))
-
 		}
 		terms.Valid = time.Duration(days) * 24 * time.Hour
 	}
+
 	if f.price != "" {
 		price, err := cli.ParseTypedAmount(f.price)
 		if err != nil {
@@ -106,6 +110,7 @@ func addQuota(terms *client.SealTerms, who, value string) error {
 		terms.Anybody = &n
 		return nil
 	}
+
 	account, err := abi.ParseAddress(who)
 	switch {
 	case err != nil:
@@ -115,5 +120,6 @@ func addQuota(terms *client.SealTerms, who, value string) error {
 	default:
 		terms.Allow[account] = n
 	}
+
 	return nil
 }

@@ -92,14 +92,18 @@ func newListBuild(env *cli.Env) *cobra.Command {
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(c *cobra.Command, args []string) error { return b.run(c.Context(), args) },
 	}
-	f, o := c.Flags(), &b.config
+
+	f := c.Flags()
+	o := &b.config
 	f.StringArrayVar(&b.keys, "key", nil, "key column, as `COLUMN[=RULE]` (repeatable)")
 	f.StringArrayVar(&o.Values, "value", nil, "`COLUMN` that a match reveals (repeatable)")
 	f.StringVar(&b.lines, "lines", "", "read one key per line with this `RULE` (default: inferred)")
-	f.Var(cli.ColumnsFlag{Columns: &o.Columns}, "column", "read a key or value from columns of other names")
+	f.Var(cli.ColumnsFlag{Columns: &o.Columns}, "column",
+		"read a key or value from columns of other names")
 	f.BoolVar(&o.NoHeader, "no-header", false, "name the columns by their numbers, from 1")
 	f.StringArrayVar(&o.Empty, "empty", nil, "`TEXT` that marks an empty cell (repeatable)")
-	f.StringVar(&o.Split, "split", "", "`CHARACTERS` between the keys in a cell (default: by the rule)")
+	f.StringVar(&o.Split, "split", "",
+		"`CHARACTERS` between the keys in a cell (default: by the rule)")
 	f.StringVar(&o.Title, "title", "", "public title of the list")
 	f.StringVar(&o.Source, "source", "", "public note on the origin of the entries")
 	f.StringVar(&o.Name, "name", "", "name of the list (default: the file's name)")
@@ -116,6 +120,7 @@ func (b *listBuild) run(ctx context.Context, paths []string) error {
 	if err := b.complete(paths[0]); err != nil {
 		return err
 	}
+
 	files := make([]build.File, len(paths))
 	for i, path := range paths {
 		from, size, closeSource, err := b.open(path)
@@ -128,9 +133,11 @@ func (b *listBuild) run(ctx context.Context, paths []string) error {
 			return err
 		}
 	}
+
 	if err := b.config.Validate(); err != nil {
 		return usage.Wrap(err)
 	}
+
 	p := cli.NewProgress(b.g)
 	b.config.Progress, b.config.Now = p.Steps, time.Now()
 	built, err := build.Build(ctx, files, b.config)
@@ -147,32 +154,39 @@ func (b *listBuild) complete(path string) (err error) {
 	for _, flag := range b.keys {
 		c := list.Column{Name: flag}
 		if at := strings.LastIndexByte(flag, '='); at >= 0 {
-			if c.Rule, err = list.ParseRule(flag[at+1:]); err != nil {
+			c.Rule, err = list.ParseRule(flag[at+1:])
+			if err != nil {
 				return usage.Errorf("--key %.80q: %w", flag, err)
 			}
 			c.Name = flag[:at]
 		}
 		o.Keys = append(o.Keys, c)
 	}
+
 	if b.lines != "" {
 		if len(o.Keys)+len(o.Values)+len(o.Columns) > 0 || o.Sheet != "" {
 			return usage.Errorf("--lines reads no columns: leave out --key, --value, --column and --sheet")
 		}
-		if o.Lines, err = list.ParseRule(b.lines); err != nil {
+		o.Lines, err = list.ParseRule(b.lines)
+		if err != nil {
 			return usage.Errorf("--lines: %w", err)
 		}
 	}
+
 	if err := ingest.CheckEncoding(o.Encoding); err != nil {
 		return usage.Wrap(err)
 	}
 	if o.Name == "" && path == "-" {
 		return usage.Errorf("a list from standard input needs --name")
 	}
+
 	o.Name = cmp.Or(o.Name, strings.TrimSuffix(filepath.Base(path), filepath.Ext(path)))
 	if !abi.ValidName(o.Name) {
-		return usage.Errorf("invalid list name %.80q: set --name to at most %d of the letters a to z and "+
-			"A to Z, digits, \"_\", \"-\", \".\" and inner spaces", o.Name, abi.NameBytesMax)
+		return usage.Errorf(
+			"invalid list name %.80q: set --name to at most %d of the letters a to z and "+
+				"A to Z, digits, \"_\", \"-\", \".\" and inner spaces", o.Name, abi.NameBytesMax)
 	}
+
 	o.Out = cmp.Or(o.Out, o.Name+list.FileExtension)
 	o.Home, err = b.g.HomeDir()
 	return err
@@ -186,13 +200,16 @@ func (b *listBuild) open(path string) (io.ReaderAt, int64, func(), error) {
 		if err != nil {
 			return nil, 0, nil, fmt.Errorf("read the entries: %w", err)
 		}
+
 		closeFile := func() { _ = f.Close() }
 		if info, err := f.Stat(); err == nil && info.Mode().IsRegular() {
 			return f, info.Size(), closeFile, nil
 		}
 		defer closeFile()
+
 		from = f
 	}
+
 	data, err := io.ReadAll(io.LimitReader(from, pipedListBytesMax+1))
 	if err == nil && len(data) > pipedListBytesMax {
 		err = errors.New("a pipe can carry at most 1 GiB: save the entries in a file")
@@ -211,10 +228,12 @@ func (b *listBuild) checkLines(f build.File) error {
 		len(o.Values)+len(o.Columns) == 0 && o.Sheet == "" && !f.MayBeTable(o.Encoding) {
 		return nil
 	}
+
 	columns := ""
 	if names := f.Columns(o.Encoding, o.Sheet); len(names) > 0 {
 		columns = "; the columns are " + ingest.List(names)
 	}
+
 	return usage.Errorf("name the key's column with --key COLUMN, or use --lines RULE if each whole "+
 		"line is a key%s", columns)
 }
@@ -232,11 +251,13 @@ func (b *listBuild) print(built *build.Built) error {
 			FirstKeys: built.FirstKeys, Found: built.Found,
 		})
 	}
+
 	for _, notice := range built.Notices {
 		if err := b.g.NoticeLine(notice); err != nil {
 			return err
 		}
 	}
+
 	summary := fmt.Sprintf("%d entries", built.Entries)
 	if built.Entries == 1 {
 		summary = "1 entry"
@@ -247,23 +268,31 @@ func (b *listBuild) print(built *build.Built) error {
 	if built.Skipped > 0 {
 		summary += ", " + display.Counted(built.Skipped, "invalid row") + " skipped"
 	}
-	values, secret := "none", "unchanged"
+
+	values := "none"
+	secret := "unchanged"
 	if len(h.Values) > 0 {
-		values = fmt.Sprintf("%s (%s each)", strings.Join(h.Values, ", "), display.Counted(h.ValueBytes, "byte"))
+		values = fmt.Sprintf("%s (%s each)", strings.Join(h.Values, ", "), display.Counted(h.ValueBytes,
+			"byte"))
 	}
 	if built.NewKey {
 		secret = "new"
 	}
-	rules, first := h.Rules(), make([]string, len(built.FirstKeys))
+
+	rules := h.Rules()
+	first := make([]string, len(built.FirstKeys))
 	if n := h.KeysPerQuestion(); n > 1 {
 		rules += fmt.Sprintf("; a key takes %d questions of a quota", n)
 	}
+
 	for i, key := range built.FirstKeys {
 		first[i] = strings.Join(key, " | ")
 	}
+
 	return b.g.Printf("%s  edition %d; %s; %s\n  key     %s\n  first   %s\n  values  %s\n"+
 		"  check   found %d of its own entries, as a sample\n"+
 		"  secret  %s; rebuilds keep it until %s\nlet clients ask it: cerberus seal publish %q\n",
-		display.Plain(out), h.Edition, summary, display.Megabytes(built.Bytes), display.Plain(rules), ingest.List(first),
+		display.Plain(out), h.Edition, summary, display.Megabytes(built.Bytes), display.Plain(rules),
+		ingest.List(first),
 		display.Plain(values), built.Found, secret, expires.Format(time.DateOnly), display.Plain(out))
 }

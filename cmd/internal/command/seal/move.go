@@ -31,17 +31,23 @@ func newSealMove(env *cli.Env) *cobra.Command {
 		Use: "move OLD NEW", Short: "Move a client's purchases to its new address (vendors)",
 		Long: sealMoveLong, Example: "  cerberus seal move 0x9e…41 0x5c…07", Args: cobra.ExactArgs(2),
 	}
+
 	c.RunE = func(c *cobra.Command, args []string) (err error) {
-		if move.From, err = abi.ParseAddress(args[0]); err != nil {
+		move.From, err = abi.ParseAddress(args[0])
+		if err != nil {
 			return usage.Errorf("OLD: %w; `cerberus seal show NAME` lists the clients' addresses", err)
 		}
-		if move.To, err = abi.ParseAddress(args[1]); err != nil {
+
+		move.To, err = abi.ParseAddress(args[1])
+		if err != nil {
 			return usage.Errorf("NEW: %w; the client's `cerberus role whoami` prints its address", err)
 		}
+
 		return withSealLock(env, func(ctx context.Context, conn *cli.Conn, _ []string) error {
 			return movePurchases(ctx, env, conn, move)
 		})(c, nil)
 	}
+
 	env.AddWait(c)
 	addAllowCopy(c, &move.AllowCopy)
 	return c

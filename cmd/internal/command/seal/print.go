@@ -28,6 +28,7 @@ func listSeals(ctx context.Context, env *cli.Env, conn *cli.Conn) error {
 	if err != nil {
 		return err
 	}
+
 	conn.Progress.Done()
 	if env.JSON {
 		return env.PrintJSON(append([]*client.Seal{}, seals...))
@@ -35,17 +36,21 @@ func listSeals(ctx context.Context, env *cli.Env, conn *cli.Conn) error {
 	if len(seals) == 0 {
 		return env.Printf("the cluster has no seals\n")
 	}
+
 	t := cli.NewTable("seal", "kind", "serial", "last day", "members", "price", "author")
 	for _, s := range seals {
 		t.Row(s.Name, s.Kind, s.Serial, s.LastDay.Format(time.DateOnly), len(s.Members),
 			cmp.Or(s.Price, "free"), s.Author)
 	}
+
 	return t.Print(env)
 }
 
 // printPublishedSeal prints a new record, and returns an error that names the members that have not
 // confirmed it.
-func printPublishedSeal(ctx context.Context, env *cli.Env, conn *cli.Conn, s *client.SealStatus) error {
+func printPublishedSeal(
+	ctx context.Context, env *cli.Env, conn *cli.Conn, s *client.SealStatus,
+) error {
 	return cmp.Or(printSeal(ctx, env, conn, s), unconfirmedError(s))
 }
 
@@ -74,6 +79,7 @@ func printRemovedSeal(env *cli.Env, name string, unconfirmed []abi.Address) erro
 			Unconfirmed []abi.Address `json:"unconfirmed"`
 		}{name, append([]abi.Address{}, unconfirmed...)})
 	}
+
 	text := "removed the seal " + name + "\n"
 	if len(unconfirmed) > 0 {
 		text += "  not confirmed by " + membersText(unconfirmed) + "; a member that does not receive " +
@@ -91,10 +97,12 @@ func copyWarning(s *client.SealStatus) string {
 	if s.Kind != client.SealBrain || s.Quotas == nil {
 		return ""
 	}
+
 	total := min(s.Quotas.Anybody, copyWarningAnswers)
 	for _, quota := range s.Quotas.Accounts {
 		total += min(quota, copyWarningAnswers)
 	}
+
 	if total < copyWarningAnswers {
 		return ""
 	}
@@ -108,10 +116,12 @@ func authorPart(ctx context.Context, conn *cli.Conn, s *client.Seal) (part strin
 	if err != nil || s.Author != conn.Address() {
 		return "", 0
 	}
+
 	network, err := conn.Network(ctx)
 	if err != nil {
 		return "", 0
 	}
+
 	percent = network.GetTerms().GetOwnerShare()
 	return billing.Part(price, percent), percent
 }
@@ -130,7 +140,8 @@ func partText(part string, percent uint32) string {
 func printSeal(ctx context.Context, env *cli.Env, conn *cli.Conn, s *client.SealStatus) error {
 	warning := copyWarning(s)
 	part, percent := authorPart(ctx, conn, s.Seal)
-	if conn.Progress.Done(); env.JSON {
+	conn.Progress.Done()
+	if env.JSON {
 		return env.PrintJSON(struct {
 			*client.SealStatus
 
@@ -138,6 +149,7 @@ func printSeal(ctx context.Context, env *cli.Env, conn *cli.Conn, s *client.Seal
 			Warning    string `json:"warning,omitempty"`
 		}{s, part, warning})
 	}
+
 	var b strings.Builder
 	line := func(label, format string, args ...any) {
 		fmt.Fprintf(&b, "  %-8s %s\n", label, fmt.Sprintf(format, args...))
@@ -146,9 +158,11 @@ func printSeal(ctx context.Context, env *cli.Env, conn *cli.Conn, s *client.Seal
 	if s.Kind == client.SealBrain {
 		kind = "Brain"
 	}
+
 	if s.Edition > 0 {
 		kind += fmt.Sprintf(", edition %d", s.Edition)
 	}
+
 	fmt.Fprintf(&b, "%s: sealed %s, serial %d of %s, valid through %s\n", s.Name, kind, s.Serial,
 		s.Date.Format(time.DateOnly), s.LastDay.Format(time.DateOnly))
 	if s.Problem != "" {
@@ -157,6 +171,7 @@ func printSeal(ctx context.Context, env *cli.Env, conn *cli.Conn, s *client.Seal
 	if s.Kind == client.SealBrain {
 		line("version", "%s (%s)", display.Plain(cmp.Or(s.Version, "unknown")), s.Subject)
 	}
+
 	line("author", "%s", s.Author)
 	if s.Brain != 0 {
 		line("price", "%s units for a question, in slot %d", cmp.Or(s.Price, "0"), s.Brain)
@@ -164,40 +179,48 @@ func printSeal(ctx context.Context, env *cli.Env, conn *cli.Conn, s *client.Seal
 	if part != "" {
 		line("you get", "%s", partText(part, percent))
 	}
+
 	if price, err := typed.ParseAmount(s.Price); err == nil && s.Author == conn.Address() &&
 		s.Kind == client.SealBrain && price > config.CreditDefault/squeeze.BlockScoresMax {
 		if credit, ok := order.Times(squeeze.BlockScoresMax, uint64(price)); ok {
-			line("credit", "blocks of %d rows need members with --vendor or --credit %s; with less they are shorter",
+			line("credit",
+				"blocks of %d rows need members with --vendor or --credit %s; with less they are shorter",
 				squeeze.BlockScoresMax, typed.Amount(credit))
 		}
 	}
 	if s.RenewsKeys != nil {
 		line("keys", "%s", gateway.RenewalText(*s.RenewsKeys))
 	}
+
 	if s.GarbledBytes > 0 {
 		line("garbled", "%s", display.GarbledOffer(s.GarbledBytes))
 		if s.Author == conn.Address() {
 			line("traffic", "%s", display.GarbledTraffic(s.GarbledBytes))
 		}
 	}
+
 	for i, member := range s.Members {
 		line("member", "%s%s", member, confirmationText(s, i))
 	}
+
 	for _, text := range quotaLines(s) {
 		line("quota", "%s", text)
 	}
+
 	if warning != "" {
 		line("note", "%s", warning)
 	}
 	if s.Kind == client.SealBrain && len(s.Members) == 1 {
 		line("note", "with one member, no second member checks the answers")
 	}
+
 	if s.Remainders != nil {
 		printRemainders(s, line)
 	} else if s.MembersChanged {
 		line("note", "the members have changed: each allows its new share, and a new one counts from 0, "+
 			"so an account can exceed its quota")
 	}
+
 	printQuotasElsewhere(s, line)
 	return env.Printf("%s", b.String())
 }
@@ -220,14 +243,17 @@ func confirmationText(s *client.SealStatus, i int) string {
 	if len(s.Reports) == 0 {
 		return ""
 	}
+
 	r := s.Reports[i]
 	if !r.Confirmed {
 		return "  not confirmed: " + display.Plain(r.Problem)
 	}
+
 	asked := r.AskedByAnybody
 	for _, n := range r.Asked {
 		asked += n
 	}
+
 	return "  confirmed, " + strconv.FormatUint(asked, 10) + " asked"
 }
 
@@ -236,26 +262,32 @@ func quotaLines(s *client.SealStatus) []string {
 	if text := display.Quota(s.Quota); text != "" {
 		return []string{"you have " + text}
 	}
+
 	q := s.Quotas
 	if q == nil {
 		return nil
 	}
 	if len(q.Accounts) == 0 && q.Anybody == 0 {
-		return []string{fmt.Sprintf("only you may ask; to admit others: cerberus seal sell %q ADDRESS N, "+
-			"or cerberus seal set %[1]q --allow ADDRESS=N", s.Name)}
+		return []string{fmt.Sprintf(
+			"only you may ask; to admit others: cerberus seal sell %q ADDRESS N, "+
+				"or cerberus seal set %[1]q --allow ADDRESS=N", s.Name)}
 	}
-	asked, pool := map[abi.Address]uint64{}, uint64(0)
+
+	asked := map[abi.Address]uint64{}
+	pool := uint64(0)
 	for _, r := range s.Reports {
 		pool += r.AskedByAnybody
 		for account, n := range r.Asked {
 			asked[account] += n
 		}
 	}
+
 	var lines []string
 	for _, account := range slices.SortedFunc(maps.Keys(q.Accounts), seal.CompareAddresses) {
 		usage := accountUsageText(s, account, asked[account], q.Accounts[account])
 		lines = append(lines, account.String()+"  "+usage)
 	}
+
 	if _, kept := s.Totals[abi.Address{}]; kept || q.Anybody > 0 {
 		lines = append(lines, sealPool+" else  "+accountUsageText(s, abi.Address{}, pool, q.Anybody))
 	}

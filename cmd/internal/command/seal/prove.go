@@ -44,6 +44,7 @@ func newSealProve(env *cli.Env) *cobra.Command {
 		Long: sealProveLong, Example: "  cerberus seal prove risk.request",
 		Args: cobra.ExactArgs(1), RunE: env.WithStore(f.run),
 	}
+
 	c.Flags().StringVarP(&f.out, "out", "o", "",
 		"file of the certificate (default: beside the request)")
 	c.Flags().StringVar(&f.module, "module", "",
@@ -59,30 +60,38 @@ func (f *proveFlags) run(ctx context.Context, conn *cli.Conn, args []string) err
 		File string `json:"file"`
 		client.ProofJob
 	}{File: cmp.Or(f.out, strings.TrimSuffix(args[0], ".request")+".certificate")}
+
 	opts := client.ProveOptions{Confirm: func(job client.ProofJob) error {
 		conn.Progress.Done()
 		result.ProofJob = job
 		return f.review(conn, job)
 	}}
+
 	request, err := userfile.Read(args[0], certificate.BytesMax)
 	if err == nil && !certificate.IsRequest(request) {
 		err = usage.Errorf("%s is not a file from `cerberus seal challenge`", display.Plain(args[0]))
 	}
-	if err = cmp.Or(err, checkNew(result.File)); err == nil && f.module != "" {
+
+	err = cmp.Or(err, checkNew(result.File))
+	if err == nil && f.module != "" {
 		opts.Module, opts.Model, err = readSealed(f.module, "")
 	}
 	if err != nil {
 		return err
 	}
+
 	file, err := conn.Prove(ctx, request, opts)
-	if conn.Progress.Done(); err != nil {
+	conn.Progress.Done()
+	if err != nil {
 		return err
 	}
+
 	if err := userfile.Create(result.File, file, 0o600); err != nil {
 		return err
 	} else if f.JSON {
 		return f.PrintJSON(result)
 	}
+
 	return f.Printf("wrote %s (%s)\nSend it to the requester, who checks it with `cerberus verify`.\n",
 		display.Plain(result.File), display.Kilobytes(int64(len(file))))
 }

@@ -66,7 +66,8 @@ func (r *reconciliation) run(ctx context.Context, conn *cli.Conn, name string) e
 	if err := r.addReports(ctx, conn, books, s.Seal); err != nil {
 		return err
 	}
-	if r.Buyers, err = books.Buyers(ctx, conn.BookedReceipts); err != nil {
+	r.Buyers, err = books.Buyers(ctx, conn.BookedReceipts)
+	if err != nil {
 		return err
 	}
 	for _, move := range s.Moving {
@@ -81,11 +82,13 @@ func (r *reconciliation) run(ctx context.Context, conn *cli.Conn, name string) e
 		if err != nil {
 			continue // the pool
 		}
+
 		purse, err := conn.Account(ctx, account)
 		balance, invalid := billing.QuantityOf(purse.GetFree()).Units()
 		if err := cmp.Or(err, invalid); err != nil {
 			return err
 		}
+
 		books.Advise(b, price, balance, roles.GetOpenToClients() ||
 			seller.HasRole(roles, account, cerberusv1.Role_ROLE_CLIENT) ||
 			seller.HasRole(roles, account, cerberusv1.Role_ROLE_ADMIN))
@@ -102,6 +105,7 @@ func (r *reconciliation) addReports(
 	if err != nil {
 		return err
 	}
+
 	add := func(s *client.Seal, quotas bool) {
 		r.Seals = append(r.Seals, s.Name)
 		for _, usage := range conn.SealUsage(ctx, s) {
@@ -109,15 +113,18 @@ func (r *reconciliation) addReports(
 			books.Add(s, usage, quotas)
 		}
 	}
+
 	add(s, true)
 	for _, s := range slices.Concat(kept.Covered, kept.Ending) {
 		add(s, true)
 	}
+
 	seals, err := conn.Seals(ctx)
 	next := func(s *client.Seal) bool { return books.Covers(s) && !slices.Contains(r.Seals, s.Name) }
 	for i := slices.IndexFunc(seals, next); i >= 0; i = slices.IndexFunc(seals, next) {
 		add(seals[i], false)
 	}
+
 	return err
 }
 
@@ -125,12 +132,14 @@ func printReconciliation(env *cli.Env, r *reconciliation) error {
 	if env.JSON {
 		return env.PrintJSON(r)
 	}
+
 	t := cli.NewTable("buyer", "quota", "counted", "invoiced", "refunded", "difference", "unused",
 		"needed", "balance")
 	notes := []string{"this covers all versions of " + strings.Join(r.Seals, ", ")}
 	for _, reason := range r.Incomplete {
 		notes = append(notes, "incomplete: "+display.Plain(reason))
 	}
+
 	for _, b := range r.Buyers {
 		t.Row(b.Client, b.Quota, b.Counted, b.Invoiced, b.Refunded, b.Difference, b.Unused, b.Needed,
 			b.Balance)
@@ -138,6 +147,7 @@ func printReconciliation(env *cli.Env, r *reconciliation) error {
 			notes = append(notes, fmt.Sprintf("absent or former members have booked %s for %s, which the "+
 				"difference treats as counted", display.Counted(int(b.Unchecked), "row"), b.Client))
 		}
+
 		if b.Difference > 0 {
 			notes = append(notes, fmt.Sprintf("%s has %s without a paid receipt; invoice them yourself, "+
 				"unless they were free or asked in the last minutes", b.Client,
@@ -146,6 +156,7 @@ func printReconciliation(env *cli.Env, r *reconciliation) error {
 			notes = append(notes, b.Client+" has paid for rows that are not in the counts; "+
 				"docs/reference/selling.md lists the causes")
 		}
+
 		if len(b.Repairs) > 0 && b.Difference > 0 {
 			notes = append(notes, "take no units back while "+b.Client+" is scoring: its open sessions "+
 				"will still be booked, so it would pay twice")
@@ -155,5 +166,6 @@ func printReconciliation(env *cli.Env, r *reconciliation) error {
 				strings.Join(b.Repairs, "\n  "))
 		}
 	}
+
 	return cmp.Or(t.Print(env), env.Printf("%s\n", strings.Join(notes, "\n")))
 }

@@ -23,6 +23,7 @@ func grantedQuotas(
 			granted.Accounts[account] = total.Granted
 		}
 	}
+
 	return granted
 }
 

@@ -45,16 +45,19 @@ func setSeal(
 	if err != nil {
 		return err
 	}
+
 	errs := []error{printPublishedSeal(ctx, env, conn, status), listErr}
 	for _, s := range kept.Covered {
 		renewed, err := conn.SetSeal(ctx, s.Name, client.SealTerms{Valid: terms.Valid})
-		if conn.Progress.Done(); err != nil {
+		conn.Progress.Done()
+		if err != nil {
 			errs = append(errs, fmt.Errorf("renew the kept version %s: %w", s.Name, err))
 			continue
 		}
 		errs = append(errs, unconfirmedError(renewed), env.NoticeLine("also renewed the kept version "+
 			s.Name+", with its own members, quotas and price"))
 	}
+
 	return errors.Join(append(errs, noticeUncovered(env, name, kept))...)
 }
 

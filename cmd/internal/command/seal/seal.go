@@ -40,8 +40,11 @@ func New(env *cli.Env) *cobra.Command {
 			"  cerberus seal publish watch.list --allow 0x31…aa=10000\n" +
 			"  cerberus ask watch \"Acme Trading\"",
 	}
-	c.AddCommand(newListBuild(env), newSealPublish(env), newSealSell(env), newSealShow(env), newSealSet(env),
-		newSealReconcile(env), newSealRemove(env), newSealDisclose(env), newSealChallenge(env), newSealProve(env))
+
+	c.AddCommand(newListBuild(env), newSealPublish(env), newSealSell(env), newSealShow(env),
+		newSealSet(env),
+		newSealReconcile(env), newSealRemove(env), newSealDisclose(env), newSealChallenge(env),
+		newSealProve(env))
 	c.AddCommand(newSealMove(env))
 	return c
 }
@@ -84,6 +87,7 @@ func newSealPublish(env *cli.Env) *cobra.Command {
 			return publishSeal(env, c, args[0], model, previous, terms)
 		},
 	}
+
 	env.AddWait(c)
 	flags.add(c)
 	c.Flags().StringVar(&flags.name, "name", "", "name of the seal (default: the list's or Brain's)")
@@ -102,6 +106,7 @@ func publishSeal(
 		return usage.Wrap(fmt.Errorf("open the file to publish: %w", err))
 	}
 	defer func() { _ = f.Close() }() // nothing was written
+
 	head := make([]byte, 64)
 	n, _ := io.ReadFull(f, head) // a short or unreadable file is neither kind
 	var publish sealPublisher
@@ -120,6 +125,7 @@ func publishSeal(
 	if err != nil {
 		return err
 	}
+
 	return withSealLock(env, func(ctx context.Context, conn *cli.Conn, _ []string) error {
 		status, err := publish(ctx, conn)
 		if err != nil {
@@ -136,18 +142,22 @@ func listPublisher(env *cli.Env, f *os.File, terms client.SealTerms) (sealPublis
 	if err != nil {
 		return nil, fmt.Errorf("open the list: %w", err)
 	}
+
 	edition, err := list.OpenFile(f, info.Size())
 	if err != nil {
 		return nil, usage.Wrap(err)
 	}
+
 	home, err := env.HomeDir()
 	if err != nil {
 		return nil, err
 	}
+
 	key, err := list.LoadKey(home, edition.Header)
 	if err != nil {
 		return nil, usage.Wrap(err)
 	}
+
 	return func(ctx context.Context, conn *cli.Conn) (*client.SealStatus, error) {
 		return conn.PublishList(ctx, f, info.Size(), key.Bytes(), terms)
 	}, nil
@@ -165,10 +175,12 @@ func brainPublisher(
 		if err != nil {
 			return nil, err
 		}
+
 		status, err := conn.PublishSealedBrain(ctx, module, model, terms)
 		if err != nil {
 			return nil, err
 		}
+
 		conn.Progress.Done()
 		return status, env.NoticeLine(notice)
 	}, nil
@@ -181,7 +193,9 @@ func readSealed(path, modelFile string) (module, model []byte, _ error) {
 		return nil, nil, err
 	}
 	defer func() { _ = weights.Close() }() // nothing was written
-	if model, err = io.ReadAll(io.LimitReader(weights, abi.ModelBytesMax+1)); err != nil {
+
+	model, err = io.ReadAll(io.LimitReader(weights, abi.ModelBytesMax+1))
+	if err != nil {
 		err = fmt.Errorf("read the model: %w", err)
 	}
 	return module, model, err
@@ -196,6 +210,7 @@ func keepPrevious(
 	if err != nil {
 		return "", usage.Wrap(err)
 	}
+
 	name = cmp.Or(name, manifest.Name)
 	seals, err := conn.Seals(ctx)
 	i := slices.IndexFunc(seals, func(s *client.Seal) bool {
@@ -209,6 +224,7 @@ func keepPrevious(
 	case i < 0:
 		return "", nil
 	}
+
 	old := conn.SealVersion(ctx, seals[i])
 	notice = fmt.Sprintf("replaced version %s; if the weights changed, the counts begin at 0; each "+
 		"client must accept the new model with --accept-new", cmp.Or(old, "unknown"))
@@ -218,6 +234,7 @@ func keepPrevious(
 		}
 		notice += ", or ask " + keep + " for the old one"
 	}
+
 	if old == manifest.Version {
 		notice += "; to tell models apart, import each with its own --version"
 	}
@@ -231,7 +248,8 @@ func sealAdvice(err error) error {
 		return err
 	}
 	advised := *refused
-	advised.Field, advised.Fix = "", "Publish the seal with another --name"
+	advised.Field = ""
+	advised.Fix = "Publish the seal with another --name"
 	return &advised
 }
 
@@ -273,6 +291,7 @@ func newSealSet(env *cli.Env) *cobra.Command {
 			})(c, nil)
 		},
 	}
+
 	env.AddWait(c)
 	flags.add(c)
 	c.Flags().BoolVar(&keepRemainders, "keep-remainders", false,

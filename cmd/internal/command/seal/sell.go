@@ -48,21 +48,28 @@ func newSealSell(env *cli.Env) *cobra.Command {
 		Use: "sell NAME ADDRESS QUESTIONS", Short: "Give a client a quota and the units for it (vendors)",
 		Long: sealSellLong, Example: "  cerberus seal sell risk 0x9e…41 10000", Args: cobra.ExactArgs(3),
 	}
+
 	c.RunE = func(c *cobra.Command, args []string) (err error) {
-		if s.Seal = args[0]; s.Order == "" && c.Flags().Changed("order") {
+		s.Seal = args[0]
+		if s.Order == "" && c.Flags().Changed("order") {
 			return usage.Errorf("--order is empty: give the order's ID")
 		}
-		if s.Client, err = abi.ParseAddress(args[1]); err != nil {
+
+		s.Client, err = abi.ParseAddress(args[1])
+		if err != nil {
 			return usage.Errorf("%w; the client's `cerberus role whoami` prints its address", err)
 		}
+
 		s.Questions, err = strconv.ParseUint(args[2], 10, 64)
 		if err != nil || s.Questions == 0 || s.Questions > seal.QuotaMax {
 			return usage.Errorf("invalid number of questions %.20q: write one such as 10000", args[2])
 		}
+
 		return withSealLock(env, func(ctx context.Context, conn *cli.Conn, _ []string) error {
 			return sell(ctx, env, conn, s)
 		})(c, nil)
 	}
+
 	env.AddWait(c)
 	addAllowCopy(c, &s.AllowCopy)
 	c.Flags().StringVar(&s.Order, "order", "", "`ID` of the order, which makes a repetition harmless")
@@ -76,19 +83,24 @@ func sell(ctx context.Context, env *cli.Env, conn *cli.Conn, s client.Sale) erro
 			"an admin for `cerberus role grant` and `cerberus network issue`", client.ErrRefused,
 			conn.Address()))
 	}
+
 	sold, err := conn.Sell(ctx, s)
 	if err != nil {
 		return err
 	}
+
 	command := clientCommand(ctx, conn, sold.Seals[0].Seal)
 	kept, _ := conn.KeptSeals(ctx, sold.Seal) // The sale is complete without the notice.
 	conn.Progress.Done()
-	if err := cmp.Or(printSale(env, sold, command), noticeUncovered(env, sold.Seal, kept)); err != nil {
+	if err := cmp.Or(printSale(env, sold, command), noticeUncovered(env, sold.Seal,
+		kept)); err != nil {
 		return err
 	}
+
 	for _, warning := range sold.Warnings {
 		fmt.Fprintln(env.Err, "warning:", warning)
 	}
+
 	for _, status := range sold.Seals {
 		if err := unconfirmedError(status); err != nil {
 			err = fmt.Errorf("the sale is complete and must not be repeated, but a member's share of the "+
@@ -99,6 +111,7 @@ func sell(ctx context.Context, env *cli.Env, conn *cli.Conn, s client.Sale) erro
 			fmt.Fprintln(env.Err, "warning:", err)
 		}
 	}
+
 	return nil
 }
 
@@ -110,6 +123,7 @@ func clientCommand(ctx context.Context, conn *cli.Conn, s *client.Seal) string {
 	if s.Kind == client.SealList {
 		command = "cerberus ask " + display.ShellQuote(s.Name) + " @rows.csv --csv"
 	}
+
 	nodes, _ := conn.Nodes(ctx) // Without them, the client must name the node itself.
 	var urls []string
 	for _, n := range nodes {
@@ -118,10 +132,13 @@ func clientCommand(ctx context.Context, conn *cli.Conn, s *client.Seal) string {
 			urls = append(urls, "https://"+n.GetEndpoint())
 		}
 	}
+
 	if len(urls) > 0 {
 		command += " --node " + display.ShellQuote(strings.Join(urls, ","))
 	}
-	if command += " --author " + s.Author.String(); s.Price != "" {
+
+	command += " --author " + s.Author.String()
+	if s.Price != "" {
 		command += " --max-price " + s.Price
 	}
 	return command

@@ -45,6 +45,7 @@ func NewMCP(env *cli.Env) *cobra.Command {
 		Long:        mcpLong, Example: mcpExample, Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error { return serveMCP(c.Context(), env, &flags, o) },
 	}
+
 	flags.Add(env, c)
 	c.Flags().StringArrayVar(&o.Libraries, "library", nil,
 		"library that the agent may search (repeatable)")
@@ -52,12 +53,16 @@ func NewMCP(env *cli.Env) *cobra.Command {
 	return c
 }
 
-func serveMCP(ctx context.Context, env *cli.Env, flags *cli.GatewayFlags, o mcp.Options) (err error) {
+func serveMCP(
+	ctx context.Context, env *cli.Env, flags *cli.GatewayFlags, o mcp.Options,
+) (err error) {
 	for _, name := range o.Libraries {
 		if !abi.ValidName(name) {
-			return usage.Errorf("--library %.80q is not the name of a library; see `cerberus library list`", name)
+			return usage.Errorf("--library %.80q is not the name of a library; see `cerberus library list`",
+				name)
 		}
 	}
+
 	o.Libraries = slices.Compact(slices.Sorted(slices.Values(o.Libraries)))
 	if len(o.Libraries) > 0 && len(flags.Open.Regions) > 0 {
 		return usage.Errorf("--region does not limit where a library is searched; omit it or --library")
@@ -66,26 +71,33 @@ func serveMCP(ctx context.Context, env *cli.Env, flags *cli.GatewayFlags, o mcp.
 		return usage.Errorf("%s holds your own key, and an agent needs a separate one; name another "+
 			"directory, as in `cerberus --home ~/agent mcp`", env.Home)
 	}
+
 	if env.Identity != "" && env.Identity == os.Getenv("CERBERUS_IDENTITY") {
-		return usage.Errorf("an agent needs a separate key, and must not inherit CERBERUS_IDENTITY; unset it")
+		return usage.Errorf(
+			"an agent needs a separate key, and must not inherit CERBERUS_IDENTITY; unset it")
 	}
 	if strings.HasPrefix(env.Home, "~") {
 		return usage.Errorf("--home %q was not expanded by a shell; write the path in full", env.Home)
 	}
+
 	ctx, cancel := cli.WithParent(ctx)
 	defer cancel()
+
 	gw, err := env.OpenGateway(ctx, flags)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, gw.Shutdown(ctx)) }()
+
 	if !env.Quiet { // hosts keep standard error as the server's log
 		fmt.Fprintf(env.Err, "serving MCP as %s, with a budget of %s units\n", gw.Client().Address(),
 			gw.Budget().Limit)
 	}
+
 	var check sync.WaitGroup
 	defer check.Wait()
 	defer cancel()
+
 	check.Go(func() { warnOfLibraries(ctx, env, gw.Client(), o.Libraries) })
 	return mcp.Serve(ctx, gw, o, env.In, env.Out)
 }
@@ -96,17 +108,21 @@ func warnOfLibraries(ctx context.Context, env *cli.Env, c *client.Client, names 
 	if len(names) == 0 || env.Quiet {
 		return
 	}
+
 	published, err := gateway.Libraries(ctx, c)
 	if err != nil {
 		return
 	}
+
 	known := make(map[string]bool)
 	for _, l := range published {
 		known[l.GetName()] = true
 	}
+
 	for _, name := range names {
 		if !known[name] {
-			fmt.Fprintf(env.Err, "warning: the cluster has no library %q; see `cerberus library list`\n", name)
+			fmt.Fprintf(env.Err, "warning: the cluster has no library %q; see `cerberus library list`\n",
+				name)
 		}
 	}
 }
@@ -116,11 +132,13 @@ func samePath(a, b string) bool {
 	if a == "" || b == "" {
 		return false
 	}
+
 	infoA, errA := os.Stat(a)
 	infoB, errB := os.Stat(b)
 	if errA == nil && errB == nil {
 		return os.SameFile(infoA, infoB)
 	}
+
 	a, errA = filepath.Abs(a)
 	b, errB = filepath.Abs(b)
 	return errA == nil && errB == nil && a == b

@@ -38,6 +38,7 @@ func NewPipe(env *cli.Env) *cobra.Command {
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error { return runPipe(env, c, f) },
 	}
+
 	f.Add(env, c)
 	f.AddAccept(env, c)
 	cli.AddNoLongBlocks(c, &f.Open.NoLongBlocks)
@@ -52,18 +53,24 @@ func runPipe(env *cli.Env, c *cobra.Command, f *cli.GatewayFlags) (err error) {
 	ctx, stop := cli.WithParent(c.Context())
 	defer stop()
 	defer cli.PaceHeap(ctx)()
-	if env.Wait, err = c.Flags().GetDuration("wait"); err != nil {
+
+	env.Wait, err = c.Flags().GetDuration("wait")
+	if err != nil {
 		return usage.Wrap(err)
 	}
-	if f.Warn = pipe.Warn; f.Budget != "" {
+
+	f.Warn = pipe.Warn
+	if f.Budget != "" {
 		f.OnSpend = pipe.ReportBudget
 	}
+
 	f.Open.AllowDevelopmentSetup = env.AllowDevelopment
 	gw, err := env.OpenGateway(ctx, f)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, gw.Shutdown(ctx)) }()
+
 	h := &pipeHandler{Env: env, gateway: gw}
 	err = pipe.Serve(ctx, env.In, env.Out, pipe.Config{
 		Handle: h.handle, Version: env.Version, Budget: gw.Budget, Report: f.Budget != "",
@@ -92,11 +99,13 @@ func (h *pipeHandler) handle(ctx context.Context, c *pipe.Call) (any, error) {
 		}
 		h.ready.Store(true)
 	}
+
 	if c.Do == "register" {
 		h.registering.Lock()
 		defer h.registering.Unlock()
 		return h.register(ctx, c)
 	}
+
 	defaults := client.ChatOptions{Temperature: gateway.ChatTemperature, TopP: gateway.ChatTopP}
 	return pipe.Calls{Gateway: h.gateway.Gateway, Chat: defaults}.Handle(ctx, c)
 }
@@ -108,15 +117,19 @@ func (h *pipeHandler) register(ctx context.Context, c *pipe.Call) (any, error) {
 		return nil, fmt.Errorf("%w: %w", client.ErrUsage, err)
 	}
 	defer func() { _ = model.Close() }() // nothing was written
+
 	m, err := abi.ModuleManifest(module)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", client.ErrUsage, err)
 	}
-	conn, digest := h.gateway.Conn, abi.SumDigest(module)
+
+	conn := h.gateway.Conn
+	digest := abi.SumDigest(module)
 	id, err := modules.SlotFor(ctx, conn.Client, m.Name, c.Brain)
 	if err != nil {
 		return nil, err
 	}
+
 	v, err := conn.RegisterFrom(ctx, id, module, model)
 	if errors.Is(err, client.ErrRefused) && c.Brain == 0 {
 		// Another process may have taken the slot meanwhile.
@@ -127,16 +140,20 @@ func (h *pipeHandler) register(ctx context.Context, c *pipe.Call) (any, error) {
 	if err == nil {
 		err = conn.Activate(ctx, id, digest)
 	}
+
 	if err == nil {
 		err = conn.AcceptModule(ctx, m.Name, digest)
 	}
 	if err != nil {
 		return nil, err
 	}
+
 	h.gateway.Forget(m.Name)
 	return struct {
 		modules.Registration
 
 		Name string `json:"name"`
-	}{modules.Registration{Brain: id, Module: digest, Plans: len(v.GetPlans()), Active: true}, m.Name}, nil
+	}{
+		modules.Registration{Brain: id, Module: digest, Plans: len(v.GetPlans()), Active: true}, m.Name,
+	}, nil
 }

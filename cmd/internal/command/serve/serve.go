@@ -64,6 +64,7 @@ func New(env *cli.Env) *cobra.Command {
 			return runServe(c.Context(), env, f)
 		},
 	}
+
 	f.Add(env, c)
 	f.replies.add(c)
 	env.AddWait(c)
@@ -79,7 +80,8 @@ func New(env *cli.Env) *cobra.Command {
 	flags.BoolVar(&f.config.KeepTrying, "keep-trying", false,
 		"stay unready instead of exiting if a model cannot be opened")
 	flags.BoolVar(&f.Open.OneNode, "one-node", false, "accept one node's signature for a sealed Brain")
-	flags.Var(cli.AuthorFlag{Address: &f.Open.Author}, "author", "serve only Brains that this address has sealed")
+	flags.Var(cli.AuthorFlag{Address: &f.Open.Author}, "author",
+		"serve only Brains that this address has sealed")
 	flags.StringVar(&f.listen, "listen", "127.0.0.1:7490", "address; all but loopback need --tls-cert")
 	flags.StringVar(&f.cert, "tls-cert", "", "PEM file with the certificate for --listen")
 	flags.StringVar(&f.key, "tls-key", "", "PEM file with the private key of --tls-cert")
@@ -96,7 +98,9 @@ func New(env *cli.Env) *cobra.Command {
 
 func runServe(ctx context.Context, env *cli.Env, f *scoreFlags) (err error) {
 	c := &f.config
-	c.Log, c.Now, c.ReadParquet = slog.New(slog.NewTextHandler(env.Err, nil)), time.Now, parquetRows
+	c.Log = slog.New(slog.NewTextHandler(env.Err, nil))
+	c.Now = time.Now
+	c.ReadParquet = parquetRows
 	if env.JSON {
 		c.Log = slog.New(slog.NewJSONHandler(env.Err, nil))
 	}
@@ -108,7 +112,8 @@ func runServe(ctx context.Context, env *cli.Env, f *scoreFlags) (err error) {
 	defer closeStore()
 
 	var at scoreEndpoint
-	if c.Keys, err = f.openAPIKeys(&at); err != nil {
+	c.Keys, err = f.openAPIKeys(&at)
+	if err != nil {
 		return err
 	}
 	l, err := f.openListener(ctx, &at)
@@ -118,7 +123,8 @@ func runServe(ctx context.Context, env *cli.Env, f *scoreFlags) (err error) {
 	defer func() { _ = l.Close() }() // Serve may have closed it.
 	var monitor net.Listener
 	if f.monitor != "" {
-		if monitor, err = new(net.ListenConfig).Listen(ctx, "tcp", f.monitor); err != nil {
+		monitor, err = new(net.ListenConfig).Listen(ctx, "tcp", f.monitor)
+		if err != nil {
 			return fmt.Errorf("--metrics-listen: %w", err)
 		}
 		defer func() { _ = monitor.Close() }()
@@ -178,7 +184,8 @@ func (f *scoreFlags) openAPIKeys(at *scoreEndpoint) (*apikeys.Set, error) {
 		return nil, usage.Errorf("--api-keys: %w", err)
 	}
 	if key := os.Getenv(apikeys.Variable); key != "" && !keys.Contains(key) {
-		f.config.Log.Warn("the key in " + apikeys.Variable + " is not accepted, because --api-keys lacks it")
+		f.config.Log.Warn("the key in " + apikeys.Variable +
+			" is not accepted, because --api-keys lacks it")
 	}
 	at.keyFile = f.apiKeys
 	return keys, nil
@@ -232,20 +239,24 @@ func (f *scoreFlags) openListener(ctx context.Context, at *scoreEndpoint) (net.L
 		if invalid != nil {
 			return nil, usage.Wrap(invalid)
 		}
+
 		at.URL, f.config.TLS = "https://", &tls.Config{
 			MinVersion: tls.VersionTLS12, NextProtos: []string{"h2", "http/1.1"},
 			GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 				return files.Certificate(), nil
 			},
 		}
+
 		l, err = new(net.ListenConfig).Listen(ctx, "tcp", f.listen)
 	}
 	if errors.Is(err, loopback.ErrAddress) {
-		return nil, usage.Errorf("--listen: %w: calls carry rows in plaintext, so any other address needs "+
-			"--tls-cert and --tls-key", err)
+		return nil,
+			usage.Errorf("--listen: %w: calls carry rows in plaintext, so any other address needs "+
+				"--tls-cert and --tls-key", err)
 	} else if err != nil {
 		return nil, fmt.Errorf("%w; choose another address with --listen", err)
 	}
+
 	at.URL = cmp.Or(at.URL, "http://") + l.Addr().String()
 	return l, nil
 }
@@ -257,6 +268,7 @@ func (f *scoreFlags) keepPrice(_ context.Context, e gateway.Estimate) error {
 		return fmt.Errorf("%w: %w: a question to %s costs %s units, which is more than you have accepted",
 			client.ErrRefused, client.ErrPrice, e.Name, e.Price)
 	}
+
 	for _, w := range e.Warnings {
 		if w.Code == gateway.WarningKeyNotRenewed {
 			f.config.Log.Warn("a model's key is not renewed", "code", w.Code, "text", w.Text)
@@ -264,6 +276,7 @@ func (f *scoreFlags) keepPrice(_ context.Context, e gateway.Estimate) error {
 		}
 		f.config.Log.Warn("a model's terms are changing", "code", w.Code, "text", w.Text)
 	}
+
 	return nil
 }
 
@@ -275,18 +288,24 @@ func parquetRows(ctx context.Context, file []byte) (rows []json.RawMessage, _ er
 	if err != nil {
 		return nil, err
 	}
-	if r, err = input.LoadParquet(ctx, r); err != nil {
+
+	r, err = input.LoadParquet(ctx, r)
+	if err != nil {
 		return nil, fmt.Errorf("%w: %w", client.ErrUsage, err)
 	}
+
 	for line := range bytes.Lines(r.Bytes) {
-		if rows = append(rows, line); len(rows) > gateway.BatchRowsMax {
+		rows = append(rows, line)
+		if len(rows) > gateway.BatchRowsMax {
 			break
 		}
 	}
+
 	first := make(map[string]json.RawMessage)
 	for _, name := range r.Columns {
 		first[name] = nil
 	}
+
 	if len(rows) > 0 && json.Unmarshal(rows[0], &first) == nil {
 		rows[0], err = json.Marshal(first)
 	}
@@ -311,7 +330,8 @@ func printScoreEndpoint(env *cli.Env, at scoreEndpoint, d *scorev1.DescribeRespo
 	at.Models = make(map[string]string)
 	for _, m := range d.GetModels() {
 		at.Models[m.GetName()] = m.GetModule()
-		fmt.Fprintf(&models, "model    %s %s, price %s", m.GetName(), display.Plain(m.GetVersion()), m.GetPrice())
+		fmt.Fprintf(&models, "model    %s %s, price %s", m.GetName(), display.Plain(m.GetVersion()),
+			m.GetPrice())
 		if m.Quota != nil {
 			fmt.Fprintf(&models, ", quota %d", m.GetQuota())
 		}
@@ -327,7 +347,8 @@ func printScoreEndpoint(env *cli.Env, at scoreEndpoint, d *scorev1.DescribeRespo
 	key := cmp.Or(at.Key, "$"+apikeys.Variable)
 	source := key
 	if at.keyFile != "" {
-		key, source = "$KEY", "any in "+at.keyFile
+		key = "$KEY"
+		source = "any in " + at.keyFile
 	}
 	return env.Printf("ready    %s\nAPI key  %s\n%s\nTo see the columns:\n  curl -H \"Authorization: "+
 		"Bearer %s\" --json '{}' %[1]s/cerberus.score.v1.ScoreService/Describe\n", at.URL, source,

@@ -48,17 +48,23 @@ func NewWeb(env *cli.Env) *cobra.Command {
 			if o.Idle <= 0 {
 				return usage.Errorf("--idle must be greater than 0, such as %s", webIdle)
 			}
+
 			write, err := answer.Writer(c.Context(), env)
 			if err != nil {
 				return err
 			}
-			if o.Build.Home, err = env.HomeDir(); err != nil {
+
+			o.Build.Home, err = env.HomeDir()
+			if err != nil {
 				return err
 			}
-			o.Write, o.Trials = write, env.AllowDevelopment
+
+			o.Write = write
+			o.Trials = env.AllowDevelopment
 			return web(c.Context(), env, o, !stay)
 		},
 	}
+
 	c.Flags().Uint16Var(&o.Port, "port", 0, "port to listen on (default: any free port)")
 	c.Flags().DurationVar(&o.Idle, "idle", webIdle, "exit after the page has been idle this long")
 	answer.Add(c)
@@ -80,6 +86,7 @@ func web(ctx context.Context, env *cli.Env, o webui.Options, browse bool) (err e
 	if _, loadsModel := o.Write.(*rag.Brain); !loadsModel {
 		debug.SetMemoryLimit(webMemory)
 	}
+
 	quiet := *env
 	quiet.Quiet, quiet.Small = true, true // the page shows the progress
 	cl, err := quiet.Open(ctx)
@@ -87,13 +94,16 @@ func web(ctx context.Context, env *cli.Env, o webui.Options, browse bool) (err e
 		return err
 	}
 	defer func() { err = errors.Join(err, cl.Shutdown(ctx)) }()
+
 	if env.AcceptNew {
 		if _, err := env.Connect(ctx, cl); err != nil {
 			return err
 		}
 	}
+
 	var door door
 	defer func() { err = errors.Join(err, door.close()) }()
+
 	o.Invite = func(links []string) error {
 		if err := door.close(); err != nil {
 			return err
@@ -106,6 +116,7 @@ func web(ctx context.Context, env *cli.Env, o webui.Options, browse bool) (err e
 		}
 		return sayLinks(env, links)
 	}
+
 	return webui.Run(ctx, cl.Client, o)
 }
 

@@ -21,22 +21,27 @@ func (d *door) open(ctx context.Context, link string) error {
 	if program == "" {
 		return nil
 	}
+
 	file, err := os.CreateTemp("", "cerberus-web-*.html") // with mode 0600
 	if err != nil {
 		return fmt.Errorf("create redirect file: %w", err)
 	}
+
 	d.path = file.Name()
 	_, err = fmt.Fprintf(file, "<!doctype html><meta charset=\"utf-8\"><title>cerberus</title>\n"+
 		"<meta http-equiv=\"refresh\" content=\"0;url=%s\">\n", html.EscapeString(link))
 	if err := errors.Join(err, file.Close()); err != nil {
 		return fmt.Errorf("write redirect file: %w", err)
 	}
+
 	//nolint:gosec // the program is the system's own
 	c := exec.CommandContext(context.WithoutCancel(ctx), program, append(args, d.path)...)
 	if err := c.Start(); err != nil {
 		return fmt.Errorf("start %s: %w", program, err)
 	}
+
 	go func() { _ = c.Wait() }() // it says nothing that helps: the link is printed as well
+
 	return nil
 }
 

@@ -53,6 +53,7 @@ func newStudyAggregate(env *cli.Env) *cobra.Command {
 			})(c, nil)
 		},
 	}
+
 	env.AddAccept(c)
 	c.Flags().BoolVar(&wait, "wait", false, "wait for the end and for the other aggregators")
 	return c
@@ -69,6 +70,7 @@ func printVisit(env *cli.Env, v visitView) error {
 	if env.JSON {
 		return env.PrintJSON(v)
 	}
+
 	var text string
 	if v.Accepted {
 		text += "published your key\n"
@@ -79,6 +81,7 @@ func printVisit(env *cli.Env, v visitView) error {
 	if v.Shared {
 		text += "gave your share and erased your key\n"
 	}
+
 	next := "run this command again when that has changed, or with --wait"
 	if v.Done {
 		next = "read the result with `cerberus study result " + v.Study.Ref + "`"

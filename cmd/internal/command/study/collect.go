@@ -40,6 +40,7 @@ func newStudyCollect(env *cli.Env) *cobra.Command {
 				if to == "" {
 					account = conn.Address()
 				}
+
 				if len(refs) == 0 {
 					switch due, held, err := duePay(ctx, p); {
 					case err != nil:
@@ -49,12 +50,14 @@ func newStudyCollect(env *cli.Env) *cobra.Command {
 							&party.Collected{To: account, Units: "0", Studies: []string{}, Held: held.String()})
 					}
 				}
+
 				if _, err := fmt.Fprintln(env.Err, party.CollectWarning); err != nil {
 					return fmt.Errorf("write the warning: %w", err)
 				}
 				if err := askConsent(ctx, env, "Collect to "+account.String()+"?", yes); err != nil {
 					return err
 				}
+
 				collected, err := p.Collect(ctx, account, refs...)
 				if err != nil {
 					return err
@@ -63,6 +66,7 @@ func newStudyCollect(env *cli.Env) *cobra.Command {
 			})
 		},
 	}
+
 	env.AddWait(c)
 	c.Flags().StringVar(&to, "to", "", "address that receives the units (default: your own)")
 	c.Flags().BoolVar(&yes, "yes", false, "agree without being asked")
@@ -84,6 +88,7 @@ func printCollected(env *cli.Env, c *party.Collected) error {
 	if env.JSON {
 		return env.PrintJSON(c)
 	}
+
 	text := "there is no pay to collect now\n"
 	if len(c.Studies) > 0 {
 		text = fmt.Sprintf("moved %s units to %s from %s\n", c.Units, c.To, strings.Join(c.Studies, ", "))

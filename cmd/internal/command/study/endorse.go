@@ -39,18 +39,21 @@ func newStudyEndorse(env *cli.Env) *cobra.Command {
 		RunE: func(c *cobra.Command, args []string) (err error) {
 			var list []byte
 			if f.list != "" {
-				if list, err = userfile.Read(f.list, int64(credential.ListBytesMax)); err != nil {
+				list, err = userfile.Read(f.list, int64(credential.ListBytesMax))
+				if err != nil {
 					return err
 				}
 			}
 			if err := checkRole(env, c, args[0], (*party.Person).CheckIssuer); err != nil {
 				return err
 			}
+
 			return withStudies(env, func(ctx context.Context, s *party.Session, _ []string) error {
 				return endorseStudy(ctx, env, s, args[0], list, f)
 			})(c, nil)
 		},
 	}
+
 	env.AddWait(c)
 	flags := c.Flags()
 	flags.StringVar(&f.list, "list", "", "your list of members, if it was made in another home")
@@ -72,14 +75,17 @@ func endorseStudy(
 	if err != nil {
 		return err
 	}
+
 	review, err := s.Review(ctx, st, list)
 	if err != nil {
 		return err
 	}
+
 	text := review.Text
 	for _, overlap := range review.Overlaps {
 		text += "Overlap: " + overlap + "\n"
 	}
+
 	if _, err := fmt.Fprint(env.Err, text); err != nil {
 		return fmt.Errorf("write the study: %w", err)
 	}
@@ -89,9 +95,11 @@ func endorseStudy(
 	if err := askConsent(ctx, env, "Endorse?", f.yes); err != nil {
 		return err
 	}
+
 	if err := s.Endorse(ctx, review, f.again); err != nil {
 		return err
 	}
+
 	view := endorseView{viewStudy(s, st, nil), append([]string{}, review.Overlaps...)}
 	if env.JSON {
 		return env.PrintJSON(view)

@@ -72,12 +72,14 @@ func newStudyJoin(env *cli.Env) *cobra.Command {
 			case len(f.answers) > 0:
 				return usage.Errorf("--answer is for a study of people, which takes no table")
 			case isAnswer(args[1]):
-				return usage.Errorf("there is no table %.80q; to give an answer, write --answer %.80[1]q", args[1])
+				return usage.Errorf("there is no table %.80q; to give an answer, write --answer %.80[1]q",
+					args[1])
 			default:
 				return joinAsSite(env, c, &f, args)
 			}
 		},
 	}
+
 	env.AddWait(c)
 	addStudyNames(c, &f.names)
 	flags := c.Flags()
@@ -132,6 +134,7 @@ func joinAsSite(env *cli.Env, c *cobra.Command, f *joinFlags, args []string) err
 		if err != nil {
 			return err
 		}
+
 		var rows *study.Table
 		if len(args) == 2 && !st.File.People() { // Prepare refuses a study of people
 			rows, err = s.ReadTable(ctx, st, func() (*study.Table, error) {
@@ -141,6 +144,7 @@ func joinAsSite(env *cli.Env, c *cobra.Command, f *joinFlags, args []string) err
 				return err
 			}
 		}
+
 		consent, err := s.Prepare(ctx, st, rows, party.JoinOptions{
 			Names: known, Again: f.again, AllowSmallGroups: f.smallGroups,
 			OneRowPerPerson: f.oneRowPerPerson, PrivacyBudget: f.privacyBudget,
@@ -151,12 +155,14 @@ func joinAsSite(env *cli.Env, c *cobra.Command, f *joinFlags, args []string) err
 		if f.dryRun {
 			return errors.Join(printDryJoin(env, s, consent, known), consent.Err())
 		}
+
 		if _, err := fmt.Fprint(env.Err, consent.Text()); err != nil {
 			return fmt.Errorf("write the consent: %w", err)
 		}
 		if err := consent.Err(); err != nil {
 			return err
 		}
+
 		given := st.Shared(s.Client.Address()) // then there is nothing left to agree to
 		if err := askConsent(ctx, env, "Contribute?", f.yes || given); err != nil {
 			return err
@@ -197,10 +203,12 @@ func viewJoin(s *party.Session, c *party.Consent, known party.Names) *joinView {
 }
 
 func printDryJoin(env *cli.Env, s *party.Session, c *party.Consent, known party.Names) error {
-	view, t := viewJoin(s, c, known), cli.NewTable("YOUR SUM", "VALUE")
+	view := viewJoin(s, c, known)
+	t := cli.NewTable("YOUR SUM", "VALUE")
 	if c.Study.File.Private() {
 		t = cli.NewTable("YOUR COUNT", "BEFORE NOISE")
 	}
+
 	if c.Sums != nil {
 		labels := c.Study.File.Labels()
 		for i, value := range c.Study.File.Format(c.Sums) {
@@ -211,6 +219,7 @@ func printDryJoin(env *cli.Env, s *party.Session, c *party.Consent, known party.
 	if env.JSON {
 		return env.PrintJSON(view)
 	}
+
 	if err := env.Printf("%s", c.Text()); err != nil || c.Sums == nil {
 		return err
 	}

@@ -32,14 +32,17 @@ func newStudyKey(env *cli.Env) *cobra.Command {
 			if err != nil {
 				return usage.Errorf("ISSUER: %w; the issuer gets it from `cerberus role whoami`", err)
 			}
+
 			home, err := env.HomeDir()
 			if err != nil {
 				return err
 			}
+
 			key, created, err := party.MemberKey(c.Context(), home, issuer)
 			if err != nil {
 				return err
 			}
+
 			if env.JSON {
 				return env.PrintJSON(struct {
 					Issuer  abi.Address    `json:"issuer"`
@@ -50,6 +53,7 @@ func newStudyKey(env *cli.Env) *cobra.Command {
 			if err := env.Printf("%s\n", key); err != nil || !created {
 				return err
 			}
+
 			return env.NoticeLine("pinned the issuer " + issuer.String() + "; send it this key")
 		},
 	}

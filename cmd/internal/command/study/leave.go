@@ -45,6 +45,7 @@ func newStudyLeave(env *cli.Env) *cobra.Command {
 			}
 		},
 	}
+
 	env.AddWait(c)
 	c.Flags().BoolVar(&end, "end", false, "end the study instead of withdrawing your ballot")
 	c.Flags().BoolVar(&yes, "yes", false, "agree without being asked")
@@ -72,6 +73,7 @@ func leaveStudy(ctx context.Context, env *cli.Env, s *party.Session, ref string,
 	if err := s.Leave(ctx, st); err != nil {
 		return err
 	}
+
 	view := viewStudy(s, st, nil)
 	if env.JSON {
 		return env.PrintJSON(view)

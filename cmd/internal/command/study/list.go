@@ -38,6 +38,7 @@ func newStudyList(env *cli.Env) *cobra.Command {
 			}
 		},
 	}
+
 	env.AddWait(c)
 	c.Flags().BoolVar(&all, "all", false, "list all studies although you have a member key")
 	return c
@@ -48,6 +49,7 @@ func listStudies(ctx context.Context, env *cli.Env, s *party.Session) error {
 	if err != nil {
 		return err
 	}
+
 	views := make([]*studyView, len(list))
 	t := cli.NewTable("STUDY", "KIND", "STATE", "ENDS", "PAY", "PURPOSE")
 	for i, st := range list {
@@ -55,6 +57,7 @@ func listStudies(ctx context.Context, env *cli.Env, s *party.Session) error {
 		views[i] = v
 		t.Row(v.Ref, v.Kind, v.State, v.Ends.Format(time.RFC3339), v.Pay, v.Purpose)
 	}
+
 	switch {
 	case env.JSON:
 		return env.PrintJSON(views)

@@ -47,6 +47,7 @@ func newStudyMembers(env *cli.Env) *cobra.Command {
 		o   party.MemberOptions
 		out string
 	)
+
 	c := &cobra.Command{
 		Use:   "members TABLE",
 		Short: "Make an issuer's list of members (experimental)",
@@ -66,6 +67,7 @@ func newStudyMembers(env *cli.Env) *cobra.Command {
 			})(c, args)
 		},
 	}
+
 	c.Flags().StringVarP(&out, "out", "o", "", "output file (default: the table's name with .members)")
 	c.Flags().StringSliceVar(&o.Attributes, "attributes", nil,
 		"`COLUMNS` to publish, or \"\" for none (default: all but the keys)")
@@ -77,11 +79,13 @@ func readMemberTable(path string, o party.MemberOptions) (*party.MemberTable, er
 	if err := ingest.CheckEncoding(o.Encoding); err != nil {
 		return nil, usage.Wrap(err)
 	}
+
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, usage.Wrap(err)
 	}
 	defer func() { _ = f.Close() }() // only read
+
 	table, err := party.ReadMembers(f, o)
 	if err != nil {
 		return nil, usage.Errorf("%s: %w", path, err)
@@ -103,23 +107,28 @@ func writeMembers(
 		_ = os.Remove(out) // its studies could not be endorsed
 		return err
 	}
+
 	if err := env.NoticeLine(table.SheetNotice); err != nil {
 		return err
 	}
+
 	if table.Hidden > 0 {
 		err := env.NoticeLine(fmt.Sprintf("the list includes %d rows that the sheet hides", table.Hidden))
 		if err != nil {
 			return err
 		}
 	}
+
 	made := memberList{
 		File: out, Issuer: issuer, Members: abi.SumDigest(list), Count: len(table.Members),
 		Attributes: append([]string{}, table.Attributes...),
 		NotRead:    append([]string{}, table.NotRead...),
 	}
+
 	if env.JSON {
 		return env.PrintJSON(made)
 	}
+
 	names := func(columns []string) string {
 		return cmp.Or(display.Plain(strings.Join(columns, ", ")), "none")
 	}

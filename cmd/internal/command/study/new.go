@@ -50,6 +50,7 @@ func newStudyNew(env *cli.Env) *cobra.Command {
 		sites, aggregators []string
 		epsilon            float64
 	)
+
 	c := &cobra.Command{
 		Use:   "new FILE (--like TABLE | --members LIST)",
 		Short: "Draft a study file from a table or a list of members",
@@ -76,9 +77,11 @@ func newStudyNew(env *cli.Env) *cobra.Command {
 			case members != "" || aggregators != nil:
 				return usage.Errorf("use --members and --aggregator for people, or --like and --site for sites")
 			}
+
 			return draftStudy(env, d, args[0], like, &table)
 		},
 	}
+
 	c.Flags().StringVar(&like, "like", "", "example `table` with the study's columns")
 	c.Flags().StringSliceVar(&sites, "site", nil, "`address` of a site; repeat it for all, 3 to 32")
 	c.Flags().StringVar(&members, "members", "", "issuer's `list`, for a study of people")
@@ -94,6 +97,7 @@ func newStudyDraft(path string, sites []string) (study.Draft, error) {
 		Name: strings.TrimSuffix(filepath.Base(path), filepath.Ext(path)),
 		Ends: time.Now().AddDate(0, 0, studyDraftDays),
 	}
+
 	for _, text := range sites {
 		site, err := abi.ParseAddress(text)
 		if err != nil {
@@ -104,6 +108,7 @@ func newStudyDraft(path string, sites []string) (study.Draft, error) {
 		}
 		d.Sites = append(d.Sites, site)
 	}
+
 	if n := len(d.Sites); n > 0 && n < study.SitesMin || n > study.SitesMax {
 		return d, usage.Errorf("a study has %d to %d sites, but --site names %d",
 			study.SitesMin, study.SitesMax, n)
@@ -113,8 +118,9 @@ func newStudyDraft(path string, sites []string) (study.Draft, error) {
 
 func draftStudy(env *cli.Env, d study.Draft, path, like string, table *studyTableFlags) error {
 	if like == "" {
-		return usage.Errorf("give --like a table with the study's columns; a few invented rows are enough; " +
-			"for a study of people, give --members")
+		return usage.Errorf(
+			"give --like a table with the study's columns; a few invented rows are enough; " +
+				"for a study of people, give --members")
 	}
 	o, err := table.options()
 	if err != nil {
@@ -143,7 +149,8 @@ func draftStudy(env *cli.Env, d study.Draft, path, like string, table *studyTabl
 	if env.JSON {
 		return env.PrintJSON(draftView{path, append([]string{}, omitted...), notes})
 	}
-	text, edit := fmt.Sprintf("Wrote %s.\n", path), "purpose, ranges and analyses"
+	text := fmt.Sprintf("Wrote %s.\n", path)
+	edit := "purpose, ranges and analyses"
 	for _, note := range notes {
 		text += display.Plain(note) + "\n"
 	}
@@ -169,19 +176,24 @@ func draftPoll(env *cli.Env, d study.Draft, path, members string, aggregators []
 	if err != nil {
 		return err
 	}
+
 	list, err := credential.ParseList(data)
 	if err != nil {
 		return usage.Errorf("%s: %w", members, err)
 	}
 	if list.Len() < study.PeopleMin {
-		return usage.Errorf("a study needs %d members, but %s has %d", study.PeopleMin, members, list.Len())
+		return usage.Errorf("a study needs %d members, but %s has %d", study.PeopleMin, members,
+			list.Len())
 	}
-	file, edit := d.Poll(list.Issuer(), list.Digest(), list.Len(), aggregators), ""
+
+	file := d.Poll(list.Issuer(), list.Digest(), list.Len(), aggregators)
+	edit := ""
 	if aggregators == nil {
 		edit = "aggregators, "
 	} else if _, err := study.Parse(file); err != nil {
 		return usage.Errorf("--aggregator: the draft would be invalid: %w", err)
 	}
+
 	home, err := env.HomeDir()
 	if err != nil {
 		return err
@@ -192,9 +204,11 @@ func draftPoll(env *cli.Env, d study.Draft, path, members string, aggregators []
 	if err := userfile.Create(path, file, 0o644); err != nil {
 		return err
 	}
+
 	if env.JSON {
 		return env.PrintJSON(draftView{path, []string{}, nil})
 	}
+
 	return env.Printf("Wrote %s.\nEdit its %spurpose, questions, minimum and end, and open it:\n"+
 		"  cerberus study open %[1]s\n", path, edit)
 }

@@ -36,9 +36,11 @@ func newStudyOpen(env *cli.Env) *cobra.Command {
 				return usage.Errorf("%s still says %q; edit it first, because an opened study cannot change",
 					args[0], study.DraftQuestion)
 			}
+
 			if err := noticeUnchecked(env, file); err != nil {
 				return err
 			}
+
 			return withStudies(env, func(ctx context.Context, s *party.Session, _ []string) error {
 				st, err := s.Open(ctx, file.File())
 				if err != nil {
@@ -60,6 +62,7 @@ func printOpenedStudy(env *cli.Env, s *party.Session, st *party.Study) error {
 	if err := env.Printf("%s\n", st.Ref()); err != nil {
 		return err
 	}
+
 	if st.File.Pay > 0 {
 		if err := env.NoticeLine(view.Held + " units are set aside"); err != nil {
 			return err
@@ -69,6 +72,7 @@ func printOpenedStudy(env *cli.Env, s *party.Session, st *party.Study) error {
 		return env.NoticeLine(fmt.Sprintf("next, the issuer runs `cerberus study endorse %s`, and each "+
 			"aggregator `cerberus study aggregate %[1]s`", st.Ref()))
 	}
+
 	return env.NoticeLine(fmt.Sprintf("next, each site runs `cerberus study join %s TABLE --names "+
 		"SITES.csv`", st.Ref()))
 }

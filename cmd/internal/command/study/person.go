@@ -29,21 +29,25 @@ func withPerson(
 		return err
 	}
 	defer func() { err = errors.Join(err, conn.Shutdown(ctx)) }()
+
 	anonymous, err := conn.WithIdentity(nil)
 	if err != nil {
 		return err
 	}
+
 	err = env.Await(ctx, &cli.Conn{Client: anonymous, Progress: conn.Progress})
 	anonymous.Close()
 	if err != nil {
 		return err
 	}
+
 	conn.Progress.Pause(true)
 	conn.Progress.Done()
 	p, err := party.NewPerson(conn.Client, env.Home)
 	if err != nil {
 		return err
 	}
+
 	p.Progress = func(text string) { _ = env.NoticeLine(text) } // the ballot does not depend on it
 	return body(ctx, p, conn)
 }
@@ -84,7 +88,8 @@ func actsAsMember(ctx context.Context, env *cli.Env, ref string) (bool, error) {
 // checkRole runs an anonymous check of the user's role in a study, if the home has a member key.
 // Commands call it before they sign with the home's identity.
 func checkRole(
-	env *cli.Env, c *cobra.Command, ref string, check func(*party.Person, context.Context, string) error,
+	env *cli.Env, c *cobra.Command, ref string,
+	check func(*party.Person, context.Context, string) error,
 ) error {
 	if member, err := isMember(c.Context(), env); !member || err != nil {
 		return err
@@ -97,17 +102,20 @@ func checkRole(
 // loadStudy runs a body that reads the study that ref names. A member reads anonymously, unless
 // signed is set.
 func loadStudy(
-	env *cli.Env, c *cobra.Command, ref string, signed bool, body func(context.Context, *party.Session) error,
+	env *cli.Env, c *cobra.Command, ref string, signed bool,
+	body func(context.Context, *party.Session) error,
 ) error {
 	member, err := actsAsMember(c.Context(), env, ref)
 	if err != nil {
 		return err
 	}
+
 	if !member || signed {
 		return withStudies(env, func(ctx context.Context, s *party.Session, _ []string) error {
 			return body(ctx, s)
 		})(c, nil)
 	}
+
 	err = withPerson(env, c, func(ctx context.Context, p *party.Person, _ *cli.Conn) error {
 		return p.Read(func(s *party.Session) error { return body(ctx, s) })
 	})
@@ -125,14 +133,17 @@ func joinWithoutTable(env *cli.Env, c *cobra.Command, f *joinFlags, ref string) 
 	if err != nil {
 		return err
 	}
+
 	store, err := party.OpenStore(env.Home)
 	if err != nil {
 		return err
 	}
+
 	site, err := store.JoinedAsSite(c.Context(), ref)
 	if err != nil {
 		return err
 	}
+
 	if !site || len(f.answers) > 0 {
 		err := joinAsPerson(env, c, f, ref)
 		if member || len(f.answers) > 0 || !errors.Is(err, party.ErrUnknown) {
@@ -158,6 +169,7 @@ func joinAsPerson(env *cli.Env, c *cobra.Command, f *joinFlags, ref string) erro
 		if f.dryRun {
 			return printOffer(env, offer, answers)
 		}
+
 		joined, err := hasBallot(ctx, env, offer.ID)
 		if err == nil && !joined {
 			answers, err = consentAsPerson(ctx, env, offer, answers, f.yes)
@@ -165,6 +177,7 @@ func joinAsPerson(env *cli.Env, c *cobra.Command, f *joinFlags, ref string) erro
 		if err != nil {
 			return err
 		}
+
 		grant, err := p.Join(ctx, offer.ID, answers)
 		if err != nil {
 			return err
@@ -186,6 +199,7 @@ func parseStudyAnswers(flags []string) (answers map[string]string, err error) {
 		if answers == nil {
 			answers = make(map[string]string)
 		}
+
 		answers[name] = choice
 	}
 	return answers, nil
@@ -203,6 +217,7 @@ func consentAsPerson(
 	if _, err := fmt.Fprint(env.Err, offer.Consent); err != nil {
 		return nil, fmt.Errorf("write the consent: %w", err)
 	}
+
 	if answers == nil {
 		answers = make(map[string]string)
 		for _, q := range offer.Questions {
@@ -213,6 +228,7 @@ func consentAsPerson(
 			answers[q.Name] = choice
 		}
 	}
+
 	fmt.Fprintf(env.Err, "Your answers: %s.\n", describeAnswers(offer, answers))
 	return answers, askConsent(ctx, env, "Contribute?", yes)
 }
@@ -229,17 +245,21 @@ func askStudyQuestion(
 			fmt.Fprintln(env.Err)
 		}
 		if errors.Is(err, io.EOF) {
-			return "", usage.Errorf("the input ended before the answer to %s, so nothing was sent; a script "+
-				"can answer with --answer %[1]s=CHOICE", q.Name)
+			return "",
+				usage.Errorf("the input ended before the answer to %s, so nothing was sent; a script "+
+					"can answer with --answer %[1]s=CHOICE", q.Name)
 		}
+
 		if err != nil {
 			return "", err
 		}
+
 		choice := strings.TrimSpace(line)
 		invalid := offer.Check(map[string]string{q.Name: choice})
 		if invalid == nil || !cli.IsTerminal(env.In) {
 			return choice, invalid
 		}
+
 		fmt.Fprintln(env.Err, display.Plain(invalid.Error()))
 	}
 }
@@ -260,6 +280,7 @@ func readUnbufferedLine(ctx context.Context, in io.Reader) (string, error) {
 		}
 		done <- usage.Errorf("the answer is longer than %d bytes", lineBytesMax)
 	}()
+
 	select {
 	case err := <-done:
 		return string(line), err
@@ -280,6 +301,7 @@ func printOffer(env *cli.Env, offer *party.Offer, answers map[string]string) err
 	if env.JSON {
 		return env.PrintJSON(offer)
 	}
+
 	text := offer.Consent
 	if answers != nil {
 		text += "Your answers: " + describeAnswers(offer, answers) + ".\n"
@@ -287,10 +309,12 @@ func printOffer(env *cli.Env, offer *party.Offer, answers map[string]string) err
 	if err := env.Printf("%s\n", text); err != nil {
 		return err
 	}
+
 	t := cli.NewTable("QUESTION", "CHOICES", "TEXT")
 	for _, q := range offer.Questions {
 		t.Row(q.Name, strings.Join(q.Choices, ", "), q.Text)
 	}
+
 	return t.Print(env)
 }
 
@@ -310,6 +334,7 @@ func leaveAsPerson(env *cli.Env, c *cobra.Command, ref string, yes bool) error {
 	if err != nil {
 		return err
 	}
+
 	return withPerson(env, c, func(ctx context.Context, p *party.Person, _ *cli.Conn) error {
 		grant, err := p.Leave(ctx, ref)
 		if err != nil {
@@ -331,6 +356,7 @@ func listAsPerson(env *cli.Env, c *cobra.Command) error {
 		if err != nil {
 			return err
 		}
+
 		grants, err := p.Grants(ctx)
 		switch {
 		case err != nil:
@@ -343,6 +369,7 @@ func listAsPerson(env *cli.Env, c *cobra.Command) error {
 			return env.NoticeLine("no open study fits your member keys; --all lists all studies, " +
 				"and tells the node your address")
 		}
+
 		return printPersonStudies(env, offers, grants)
 	})
 }
@@ -352,6 +379,7 @@ func printPersonStudies(env *cli.Env, offers []*party.Offer, grants []*party.Gra
 	for _, o := range offers {
 		t.Row(o.Ref, "you can join", o.Ends.Format(time.RFC3339), o.Pay, "-", "-", o.Purpose)
 	}
+
 	var notes string
 	for _, x := range grants {
 		t.Row(x.Ref, strings.ReplaceAll(string(x.State), "_", " "), x.Ends.Format(time.RFC3339), x.Pay,
@@ -362,6 +390,7 @@ func printPersonStudies(env *cli.Env, offers []*party.Offer, grants []*party.Gra
 			notes += x.Ref + ": " + x.Says + "\n"
 		}
 	}
+
 	if err := t.Print(env); err != nil {
 		return err
 	}

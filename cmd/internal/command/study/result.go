@@ -62,10 +62,12 @@ func newStudyResult(env *cli.Env) *cobra.Command {
 			"  cerberus study result census.result --synthetic rows.csv",
 		Args: cobra.ExactArgs(1),
 	}
+
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if err := checkResultFlags(c); err != nil {
 			return err
 		}
+
 		if !strings.ContainsAny(args[0], `./\`) { // A study's name has none of these.
 			if err := checkRole(env, c, args[0], (*party.Person).CheckReader); err != nil {
 				return err
@@ -78,6 +80,7 @@ func newStudyResult(env *cli.Env) *cobra.Command {
 				return showResult(ctx, env, args[0], file, f)
 			})(c, args)
 		}
+
 		file, err := userfile.Read(args[0], protocol.ResultBytesMax)
 		if err != nil {
 			return err
@@ -88,6 +91,7 @@ func newStudyResult(env *cli.Env) *cobra.Command {
 		}
 		return showResult(c.Context(), env, args[0], file, f)
 	}
+
 	flags := c.Flags()
 	flags.StringVarP(&f.out, "out", "o", "", `write the result file for "cerberus verify"`)
 	flags.StringVar(&f.csv, "csv", "", "write the estimates to this file, for R or a spreadsheet")
@@ -102,7 +106,9 @@ func newStudyResult(env *cli.Env) *cobra.Command {
 	flags.StringVar(&f.synthetic, "synthetic", "",
 		"write a private study's synthetic table to this `file`")
 	flags.IntVar(&f.rows, "rows", 0, "with --synthetic: the number of rows (default: the study's)")
-	cli.GroupFlags(c, cli.FlagGroup{Title: "Flags for the table of --calibrate", Names: calibrationFlags()})
+	cli.GroupFlags(c, cli.FlagGroup{
+		Title: "Flags for the table of --calibrate", Names: calibrationFlags(),
+	})
 	return c
 }
 
@@ -145,8 +151,9 @@ func chooseModel(
 		err = errors.Join(err, env.NoticeLine(note))
 	}
 
-	notice := fmt.Sprintf("the intercept %.4g is fitted to %s of %s; the Brain reveals it, and so the "+
-		"outcome's rate or mean in those rows", c.Intercept, display.Counted(c.Rows, "row"), f.calibrate)
+	notice := fmt.Sprintf(
+		"the intercept %.4g is fitted to %s of %s; the Brain reveals it, and so the "+
+			"outcome's rate or mean in those rows", c.Intercept, display.Counted(c.Rows, "row"), f.calibrate)
 	return model, c, errors.Join(err, env.NoticeLine(notice))
 }
 
@@ -156,14 +163,16 @@ func showResult(ctx context.Context, env *cli.Env, name string, file []byte, f r
 	if err != nil {
 		return err
 	}
-	if result.report.Names, err = readStudyNames(f.names); err != nil {
+	result.report.Names, err = readStudyNames(f.names)
+	if err != nil {
 		return err
 	}
 
 	var model *brain.Model
 	var calibration *study.Calibration
 	if f.brain != "" {
-		if model, calibration, err = chooseModel(env, result, &f); err != nil {
+		model, calibration, err = chooseModel(env, result, &f)
+		if err != nil {
 			return err
 		}
 	}
@@ -175,7 +184,8 @@ func showResult(ctx context.Context, env *cli.Env, name string, file []byte, f r
 		result.report.Synthetic = result.Synthetic
 	}
 
-	if result.Files, err = saveResult(result, file, f); err != nil {
+	result.Files, err = saveResult(result, file, f)
+	if err != nil {
 		return err
 	}
 	if !env.JSON {
@@ -185,13 +195,16 @@ func showResult(ctx context.Context, env *cli.Env, name string, file []byte, f r
 	}
 	var imported *importer.Report
 	if model != nil {
-		if imported, err = importResult(ctx, env, model, result.Study, f.brain); err != nil {
+		imported, err = importResult(ctx, env, model, result.Study, f.brain)
+		if err != nil {
 			return err
 		}
+
 		result.Brain = &resultBrain{
 			Name: imported.Name, Module: imported.Module, File: imported.ModulePath,
 			Calibration: calibration,
 		}
+
 		result.Files = append(result.Files, imported.ModulePath,
 			strings.TrimSuffix(imported.ModulePath, ".wasm")+".model")
 	}
@@ -203,7 +216,8 @@ func showResult(ctx context.Context, env *cli.Env, name string, file []byte, f r
 		text = "\nwrote: " + display.Plain(strings.Join(result.Files, ", ")) + "\n"
 	}
 	if imported != nil {
-		text += "next:  " + display.Plain(display.PublishCommand(imported.ModulePath, imported.Sealed != nil)) + "\n"
+		text += "next:  " + display.Plain(display.PublishCommand(imported.ModulePath,
+			imported.Sealed != nil)) + "\n"
 	}
 	return env.Printf("%s", text)
 }
@@ -253,6 +267,7 @@ func importResult(
 ) (*importer.Report, error) {
 	p := cli.NewProgress(env)
 	defer p.Done()
+
 	imported, err := model.Import(ctx, studyID, importer.Options{
 		Name: filepath.Base(path), Out: filepath.Dir(path),
 		Compiler: cli.CompilerCommand(), Progress: cli.LoggedSteps(env, p, time.Now),

@@ -40,20 +40,24 @@ func askConsent(ctx context.Context, env *cli.Env, question string, yes bool) er
 	if yes {
 		return nil
 	}
+
 	fmt.Fprintf(env.Err, "%s [y/N] ", question)
 	answer := make(chan string, 1)
 	go func() {
 		line, _ := bufio.NewReader(io.LimitReader(env.In, 1<<10)).ReadString('\n') // no answer is a no
 		answer <- line
 	}()
+
 	var line string
 	select {
 	case line = <-answer:
 	case <-ctx.Done():
 	}
+
 	if !cli.IsTerminal(env.In) || !strings.HasSuffix(line, "\n") {
 		fmt.Fprintln(env.Err)
 	}
+
 	switch word := strings.ToLower(strings.TrimSpace(line)); {
 	case ctx.Err() != nil:
 		return ctx.Err()
@@ -69,7 +73,8 @@ func askConsent(ctx context.Context, env *cli.Env, question string, yes bool) er
 
 // addStudyNames adds the flag for the user's names of sites.
 func addStudyNames(c *cobra.Command, file *string) {
-	c.Flags().StringVar(file, "names", "", "table with the address and name of each site that you know")
+	c.Flags().StringVar(file, "names", "",
+		"table with the address and name of each site that you know")
 }
 
 // readStudyNames reads the file of --names. It returns nil without one.
@@ -77,10 +82,12 @@ func readStudyNames(file string) (known party.Names, err error) {
 	if file == "" {
 		return known, nil
 	}
+
 	list, err := addressbook.Read(file)
 	if err != nil {
 		return nil, err
 	}
+
 	known = make(party.Names, len(list))
 	for text, name := range list {
 		who, err := abi.ParseAddress(text)
@@ -89,5 +96,6 @@ func readStudyNames(file string) (known party.Names, err error) {
 		}
 		known[who] = name
 	}
+
 	return known, nil
 }

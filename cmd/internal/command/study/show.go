@@ -49,6 +49,7 @@ func newStudyShow(env *cli.Env) *cobra.Command {
 			})
 		},
 	}
+
 	env.AddWait(c)
 	addStudyNames(c, &namesFile)
 	c.Flags().BoolVar(&file, "file", false, "print the study's file")
@@ -92,7 +93,8 @@ type studyPartyView struct {
 }
 
 func viewStudy(s *party.Session, st *party.Study, known party.Names) *studyView {
-	node, now := st.Node.GetStudy(), s.Now()
+	node := st.Node.GetStudy()
+	now := s.Now()
 	v := &studyView{
 		Ref: st.Ref(), Name: st.File.Name, Digest: st.Digest, Purpose: st.File.Purpose, Kind: "sites",
 		Owner: st.Opening.Owner, Issuer: st.File.Issuer, Ends: st.File.Ends, Pay: st.File.Pay.String(),
@@ -100,15 +102,18 @@ func viewStudy(s *party.Session, st *party.Study, known party.Names) *studyView 
 		Status: st.Status(now, known), file: st.File,
 		Contributions: node.GetContributions() - min(node.GetWithdrawn(), node.GetContributions()),
 	}
+
 	if st.File.People() {
 		v.Kind = "people"
 	}
+
 	for _, who := range st.File.Aggregators {
 		v.Parties = append(v.Parties, studyPartyView{
 			Address: who, Name: known[who], You: who == s.Client.Address(), Accepted: st.Accepted(who),
 			Contributed: st.Contributed(who), Checked: st.Checked(who), Shared: st.Shared(who),
 		})
 	}
+
 	return v
 }
 
@@ -116,6 +121,7 @@ func printStudy(env *cli.Env, v *studyView) error {
 	if env.JSON {
 		return env.PrintJSON(v)
 	}
+
 	var b strings.Builder
 	line := func(label string, value any) {
 		fmt.Fprintf(&b, "  %-9s %s\n", label, display.Plain(fmt.Sprint(value)))
@@ -138,6 +144,7 @@ func printStudy(env *cli.Env, v *studyView) error {
 		line("minimum", fmt.Sprint(v.file.Minimum, " ballots, or there is no result"))
 		t = cli.NewTable("AGGREGATOR", "NAME", "ACCEPTED", "CHECKED", "SHARE")
 	}
+
 	word := map[bool]string{true: "yes", false: "no"}
 	for _, p := range v.Parties {
 		name := cmp.Or(p.Name, "-")
@@ -146,6 +153,7 @@ func printStudy(env *cli.Env, v *studyView) error {
 		}
 		t.Row(p.Address, name, word[p.Accepted], word[p.Contributed || p.Checked], word[p.Shared])
 	}
+
 	if err := env.Printf("%s\n", b.String()); err != nil {
 		return err
 	}

@@ -22,6 +22,7 @@ func New(env *cli.Env) *cobra.Command {
 			"  cerberus study join heart-2027 patients.csv --names sites.csv\n" +
 			"  cerberus study show heart-2027",
 	}
+
 	cli.AddGroup(c, "Design a study and read its result:", studyOwnerCommands(env)...)
 	cli.AddGroup(c, "Contribute:", studyContributorCommands(env)...)
 	cli.AddGroup(c, "Run studies of people:", studyIssuerCommands(env)...)

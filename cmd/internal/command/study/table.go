@@ -33,7 +33,8 @@ func (f *studyTableFlags) add(c *cobra.Command) {
 
 // addCodes adds the flags that translate a site's own names for columns and values.
 func (f *studyTableFlags) addCodes(c *cobra.Command) {
-	c.Flags().Var(cli.ColumnsFlag{Columns: &f.columns}, "column", "read a study's column from one of another name")
+	c.Flags().Var(cli.ColumnsFlag{Columns: &f.columns}, "column",
+		"read a study's column from one of another name")
 	c.Flags().StringArrayVar(&f.values, "value", nil,
 		"translate a `COLUMN:CODE=VALUE`; no VALUE means missing")
 	c.Flags().StringArrayVar(&f.persons, "person", nil,
@@ -59,7 +60,8 @@ func (f *studyTableFlags) options() (study.ReadOptions, error) {
 		column, rest, _ := strings.Cut(text, ":")
 		from, to, ok := strings.Cut(rest, "=")
 		if !ok {
-			return o, usage.Errorf("--value %.60q: write COLUMN:CODE=VALUE, such as sex:1=male or age:-9=", text)
+			return o, usage.Errorf("--value %.60q: write COLUMN:CODE=VALUE, such as sex:1=male or age:-9=",
+				text)
 		}
 		o.Recodings = append(o.Recodings, study.Recoding{Column: column, From: from, To: to})
 	}

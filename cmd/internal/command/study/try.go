@@ -40,6 +40,7 @@ func newStudyTry(env *cli.Env) *cobra.Command {
 			return tryStudy(env, args[0], args[1:], &table)
 		},
 	}
+
 	table.add(c)
 	table.addCodes(c)
 	table.addAbsent(c)
@@ -63,9 +64,12 @@ func tryStudy(env *cli.Env, path string, files []string, flags *studyTableFlags)
 		return err
 	}
 	if s.People() {
-		return usage.Errorf("%s is a valid study of people, but only a study of sites can be rehearsed", path)
+		return usage.Errorf("%s is a valid study of people, but only a study of sites can be rehearsed",
+			path)
 	}
-	tables, views := make([]*study.Table, len(files)), make([]rehearsedTable, len(files))
+
+	tables := make([]*study.Table, len(files))
+	views := make([]rehearsedTable, len(files))
 	for i, file := range files {
 		t, err := flags.forTable(file, files).read(s, file)
 		if err != nil {
@@ -74,10 +78,12 @@ func tryStudy(env *cli.Env, path string, files []string, flags *studyTableFlags)
 		tables[i] = t
 		views[i] = rehearsedTable{file, t.Rows, t.LeftOut, t.Partial, t.NotRead, t.Notes, t.Disclosures()}
 	}
+
 	joint, pooled, err := s.Rehearse(tables)
 	if err = errors.Join(err, noticeUnchecked(env, s)); err != nil {
 		return err
 	}
+
 	if env.JSON {
 		return env.PrintJSON(struct {
 			Tables  []rehearsedTable `json:"tables"`
@@ -85,10 +91,12 @@ func tryStudy(env *cli.Env, path string, files []string, flags *studyTableFlags)
 			Pooled  *study.Results   `json:"pooled"`
 		}{views, joint, pooled})
 	}
+
 	var b strings.Builder
 	for _, v := range views {
 		v.write(&b)
 	}
+
 	return env.Printf("%s\n%s", &b, (&report.Report{Study: s, Results: joint, Pooled: pooled}).Text())
 }
 
@@ -97,17 +105,21 @@ func (v *rehearsedTable) write(b *strings.Builder) {
 	if v.Rows == 1 {
 		unit = "row"
 	}
+
 	fmt.Fprintf(b, "%s: %d %s%s.\n", v.File, v.Rows, unit,
 		study.DescribeIncomplete(v.LeftOut, v.Partial))
 	if v.NotRead != nil {
 		fmt.Fprintf(b, "  Not read: %s.\n", strings.Join(v.NotRead, ", "))
 	}
+
 	for _, note := range v.Notes {
 		fmt.Fprintf(b, "  %s\n", note)
 	}
+
 	if v.Disclosures != nil {
 		b.WriteString("  Without --allow-small-groups, join would stop:\n")
 	}
+
 	for _, text := range v.Disclosures {
 		fmt.Fprintf(b, "  - %s\n", text)
 	}

@@ -52,13 +52,17 @@ func verifyResult(name string, file []byte) (*verifiedResult, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	s := result.Study
 	v := &verifiedResult{
 		Study: r.ID, Digest: s.Digest, Results: r.Results, report: r,
 		Purpose: s.File.Purpose, Cluster: s.Cluster, Owner: s.Opening.Owner, Sites: s.File.Sites,
 	}
+
 	if s.File.People() {
-		v.Issuer, v.Aggregators, v.Refused = s.File.Issuer, s.File.Aggregators, result.Refused
+		v.Issuer = s.File.Issuer
+		v.Aggregators = s.File.Aggregators
+		v.Refused = result.Refused
 		v.Questions = make(map[string]string)
 		for _, c := range s.File.Columns {
 			if c.Question != "" {
@@ -66,6 +70,7 @@ func verifyResult(name string, file []byte) (*verifiedResult, error) {
 			}
 		}
 	}
+
 	return v, nil
 }
 
@@ -88,6 +93,7 @@ func verifyStudy(env *cli.Env, name string, file []byte) error {
 	if env.JSON {
 		return env.PrintJSON(v)
 	}
+
 	var b strings.Builder
 	line := func(label string, value any) { fmt.Fprintf(&b, "  %-11s %v\n", label, value) }
 	b.WriteString("verified: the sums are the total of the signed contributions\n")
@@ -96,10 +102,12 @@ func verifyStudy(env *cli.Env, name string, file []byte) error {
 	for _, site := range v.Sites {
 		line("site", site)
 	}
+
 	limits := "this does not show that the data are true"
 	if v.report.Study.Private() {
 		limits += ", or that a site added its noise"
 	}
+
 	if v.report.Study.People() {
 		line("issuer", v.Issuer)
 		for _, aggregator := range v.Aggregators {
@@ -108,6 +116,8 @@ func verifyStudy(env *cli.Env, name string, file []byte) error {
 		line("refused", v.Refused)
 		limits = "that the people were members and gave valid ballots is the aggregators' word"
 	}
-	return env.Printf("%s\n%s\n%s\nanybody can run a study: compare the addresses with those that you "+
-		"know\n", b.String(), v.report.Text(), limits)
+
+	return env.Printf(
+		"%s\n%s\n%s\nanybody can run a study: compare the addresses with those that you "+
+			"know\n", b.String(), v.report.Text(), limits)
 }

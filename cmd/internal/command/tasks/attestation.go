@@ -24,15 +24,18 @@ func NewAttestation(env *cli.Env) *cobra.Command {
 		Use: "attestation", Short: "Export the attestations of your tasks", Args: cobra.NoArgs,
 		Example: "  cerberus attestation export 3fa9c1d2 -o answer.bundle --full",
 	}
+
 	var (
 		out  string
 		full bool
 	)
+
 	export := &cobra.Command{
 		Use: "export TASK -o FILE", Short: "Write the attestation of a task to a file",
 		Example: "  cerberus attestation export 3fa9c1d2 -o answer.bundle --full",
 		Long:    exportLong, Args: cobra.ExactArgs(1),
 	}
+
 	export.RunE = func(c *cobra.Command, args []string) error {
 		if out == "" {
 			return usage.Errorf("an output file is required: use -o FILE")
@@ -41,6 +44,7 @@ func NewAttestation(env *cli.Env) *cobra.Command {
 			return exportAttestation(ctx, env, conn, id, out, full)
 		})(c, args)
 	}
+
 	env.AddWait(export)
 	export.Flags().StringVarP(&out, "out", "o", "", "output file, which must not exist (required)")
 	export.Flags().BoolVar(&full, "full", false,
@@ -65,6 +69,7 @@ func exportAttestation(
 	if err != nil {
 		return err
 	}
+
 	data, err := pack.Encode()
 	if err != nil {
 		return err
@@ -72,10 +77,12 @@ func exportAttestation(
 	if err := userfile.Create(out, data, 0o644); err != nil {
 		return err
 	}
+
 	conn.Progress.Done()
 	e := exported{Task: id.String(), File: out, Bytes: len(data), Blobs: pack.Len()}
 	if env.JSON {
 		return env.PrintJSON(e)
 	}
-	return env.Printf("%s  %s, the bundle and %d blobs\n", e.File, display.Kilobytes(int64(e.Bytes)), e.Blobs)
+	return env.Printf("%s  %s, the bundle and %d blobs\n", e.File, display.Kilobytes(int64(e.Bytes)),
+		e.Blobs)
 }

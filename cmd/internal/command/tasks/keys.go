@@ -30,27 +30,34 @@ func NewKeys(env *cli.Env) *cobra.Command {
 		Example: "  cerberus keys list\n" +
 			"  cerberus keys export key.backup",
 	}
+
 	var name, params, file string
 	addKey := func(c *cobra.Command) *cobra.Command {
 		c.Flags().StringVar(&name, "key", client.DefaultKey, "name of the key")
 		c.Flags().StringVar(&params, "params", "ckks-13", "parameter set of the key")
 		return c
 	}
+
 	addFile := func(c *cobra.Command) *cobra.Command {
 		c.Flags().StringVar(&file, "passphrase-file", "",
 			"read the passphrase from the first line of this file instead of prompting")
 		return c
 	}
+
 	c.AddCommand(
 		addKey(&cobra.Command{
 			Use: "new", Short: "Generate a secret key", Args: cobra.NoArgs,
 			Example: "  cerberus keys new --key work",
-			RunE:    env.WithStore(func(_ context.Context, conn *cli.Conn, _ []string) error { return conn.NewKey(name, params) }),
+			RunE: env.WithStore(func(_ context.Context, conn *cli.Conn, _ []string) error {
+				return conn.NewKey(name, params)
+			}),
 		}),
 		&cobra.Command{
 			Use: "list", Short: "List your secret keys", Args: cobra.NoArgs,
 			Example: "  cerberus keys list",
-			RunE:    env.WithStore(func(_ context.Context, conn *cli.Conn, _ []string) error { return listKeys(env, conn) }),
+			RunE: env.WithStore(func(_ context.Context, conn *cli.Conn, _ []string) error {
+				return listKeys(env, conn)
+			}),
 		},
 		addFile(addKey(&cobra.Command{
 			Use: "export FILE", Short: "Export a key to a passphrase-encrypted file",
@@ -71,11 +78,14 @@ func NewKeys(env *cli.Env) *cobra.Command {
 			Use: "rm", Args: cobra.NoArgs,
 			Short:   "Delete a key; results encrypted under it become unreadable",
 			Example: "  cerberus keys rm --key work",
-			RunE:    env.WithStore(func(_ context.Context, conn *cli.Conn, _ []string) error { return conn.RemoveKey(name, params) }),
+			RunE: env.WithStore(func(_ context.Context, conn *cli.Conn, _ []string) error {
+				return conn.RemoveKey(name, params)
+			}),
 		}),
 		addKey(newKeysRevoke(env, &name, &params)),
 		newKeysReplace(env),
 	)
+
 	return c
 }
 
@@ -92,20 +102,25 @@ func newKeysReplace(env *cli.Env) *cobra.Command {
 		Use: "replace NAME", Short: "Replace your key for a sealed Brain", Long: keysReplaceLong,
 		Args: cobra.ExactArgs(1), Example: "  cerberus keys replace risk",
 	}
+
 	c.RunE = env.WithClient(func(ctx context.Context, conn *cli.Conn, args []string) error {
 		brain, err := conn.Open(ctx, args[0], client.OpenOptions{Key: name, AcceptNew: env.AcceptNew})
 		if err != nil {
 			return err
 		}
+
 		deleted, err := brain.ReplaceKeys(ctx)
-		if conn.Progress.Done(); err != nil {
+		conn.Progress.Done()
+		if err != nil {
 			return err
 		} else if env.JSON {
 			return env.PrintJSON(append([]client.KeyInfo{}, deleted...))
 		}
+
 		return env.Printf("deleted %s for %s; the next question gets a new one\n",
 			display.Counted(len(deleted), "key"), display.Plain(brain.Name()))
 	})
+
 	c.Flags().StringVar(&name, "key", client.DefaultKey, "name of the key")
 	env.AddWait(c)
 	return c
@@ -119,10 +134,12 @@ func listKeys(env *cli.Env, conn *cli.Conn) error {
 	if env.JSON {
 		return env.PrintJSON(append([]client.KeyInfo{}, list...))
 	}
+
 	t := cli.NewTable("key", "params", "key sets")
 	for _, k := range list {
 		t.Row(k.Name, k.Params, k.KeySets)
 	}
+
 	return t.Print(env)
 }
 
@@ -132,10 +149,12 @@ func exportKey(env *cli.Env, conn *cli.Conn, name, params, out, passFile string)
 		return err
 	}
 	defer clear(raw)
+
 	pass, err := passphrase(env, passFile, true)
 	if err != nil {
 		return err
 	}
+
 	sealed, err := keybackup.Seal(raw, pass, keybackup.Work)
 	if err != nil {
 		return err
@@ -148,15 +167,18 @@ func importKey(env *cli.Env, conn *cli.Conn, name, params, in, passFile string) 
 	if err != nil {
 		return err
 	}
+
 	pass, err := passphrase(env, passFile, false)
 	if err != nil {
 		return err
 	}
+
 	raw, err := keybackup.Open(data, pass)
 	if err != nil {
 		return usage.Errorf("%s %w", in, err)
 	}
 	defer clear(raw)
+
 	return conn.ImportKey(name, params, raw)
 }
 
@@ -170,15 +192,19 @@ func passphrase(env *cli.Env, file string, isNew bool) (keybackup.Passphrase, er
 		}
 		return checkPassphrase(keybackup.NewPassphrase(b), isNew)
 	}
+
 	f, ok := env.In.(*os.File)
 	if !ok || !term.IsTerminal(int(f.Fd())) {
-		return keybackup.Passphrase{}, usage.Errorf("cannot prompt for the passphrase without a terminal; " +
-			"use --passphrase-file")
+		return keybackup.Passphrase{},
+			usage.Errorf("cannot prompt for the passphrase without a terminal; " +
+				"use --passphrase-file")
 	}
+
 	first, err := prompt(env, f, "passphrase: ")
 	if err != nil || !isNew {
 		return first, err
 	}
+
 	again, err := prompt(env, f, "confirm passphrase: ")
 	if err != nil {
 		return keybackup.Passphrase{}, err

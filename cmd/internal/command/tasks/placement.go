@@ -58,6 +58,7 @@ func newTaskPlacement(env *cli.Env) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			conn.Progress.Done()
 			if out != "" {
 				data, err := p.Encode()
@@ -68,9 +69,11 @@ func newTaskPlacement(env *cli.Env) *cobra.Command {
 					return err
 				}
 			}
+
 			return printPlacement(env, p, "no node was named")
 		}),
 	}
+
 	env.AddWait(c)
 	env.AddStale(c)
 	c.Flags().StringVarP(&out, "out", "o", "", "also write the report to this new file")
@@ -119,6 +122,7 @@ func verifyPlacement(env *cli.Env, name string, data []byte) error {
 	if env.JSON {
 		return env.PrintJSON(p)
 	}
+
 	err = env.Printf("every word is signed by its node, for cluster %s\n", display.Plain(p.Cluster))
 	if err != nil {
 		return err
@@ -132,6 +136,7 @@ func printPlacement(env *cli.Env, p *client.Placement, none string) error {
 	if env.JSON {
 		return env.PrintJSON(p)
 	}
+
 	t := cli.NewTable("blob", "node", "region (declared)", "state", "had it")
 	for _, b := range p.Blobs {
 		if len(b.Holdings) == 0 {
@@ -148,15 +153,18 @@ func printPlacement(env *cli.Env, p *client.Placement, none string) error {
 			t.Row(b.Name, h.Node, region, h.State, staysText(h))
 		}
 	}
+
 	if err := t.Print(env); err != nil {
 		return err
 	}
+
 	for _, node := range p.Silent() {
 		err := env.Printf("no word from %s: what it had may still be there\n", node)
 		if err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 
@@ -165,10 +173,12 @@ func staysText(h client.Holding) string {
 	if h.State == client.HoldingUnknown {
 		return h.Missing
 	}
+
 	var parts []string
 	if h.Omitted > 0 {
 		parts = append(parts, fmt.Sprintf("%d earlier times", h.Omitted))
 	}
+
 	at := func(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.RFC3339) }
 	for _, s := range h.Stays {
 		text := fmt.Sprintf("%s (%s) to ", at(s.CameMS), s.CameWhy)
@@ -179,6 +189,7 @@ func staysText(h client.Holding) string {
 		}
 		parts = append(parts, text)
 	}
+
 	if len(parts) == 0 {
 		return "never"
 	}

@@ -74,6 +74,7 @@ func New(env *cli.Env) *cobra.Command {
 		all   bool
 		limit int
 	)
+
 	c := &cobra.Command{
 		Use:   "tasks",
 		Short: "List and manage your tasks",
@@ -85,6 +86,7 @@ func New(env *cli.Env) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			conn.Progress.Done()
 			if more && !env.Quiet {
 				if _, err := fmt.Fprintf(env.Err, "showing the newest %d tasks; raise --limit to see more\n",
@@ -92,13 +94,16 @@ func New(env *cli.Env) *cobra.Command {
 					return fmt.Errorf("write notice: %w", err)
 				}
 			}
+
 			rows := make([]taskRow, 0, len(tasks))
 			for _, t := range tasks {
 				rows = append(rows, newTaskRow(t))
 			}
+
 			if env.JSON {
 				return env.PrintJSON(rows)
 			}
+
 			t := cli.NewTable("task", "brain", "state", "attestation", "execute ms", "engine", "submitted")
 			for _, r := range rows {
 				if env.Brief() {
@@ -106,9 +111,11 @@ func New(env *cli.Env) *cobra.Command {
 				}
 				t.Row(r.ID, r.Brain, r.State, r.Attestation.text(), r.ExecuteMS, r.Engine, r.Submitted)
 			}
+
 			return t.Print(env)
 		}),
 	}
+
 	env.AddWait(c)
 	env.AddStale(c)
 	list := c.RunE
@@ -118,6 +125,7 @@ func New(env *cli.Env) *cobra.Command {
 		}
 		return list(c, args)
 	}
+
 	c.Flags().BoolVar(&all, "all", false, "list the tasks of all clients (admins)")
 	c.Flags().IntVar(&limit, "limit", 100, "maximum number of tasks to list")
 	c.AddCommand(newTaskShow(env), newTaskCancel(env), newTaskRemove(env),
@@ -140,6 +148,7 @@ func newTaskShow(env *cli.Env) *cobra.Command {
 			return env.PrintJSON(newTaskRow(t))
 		}),
 	}
+
 	env.AddWait(c)
 	env.AddStale(c)
 	return c
@@ -183,17 +192,20 @@ func newProofRow(a *cerberusv1.Attestation) proofRow {
 		ProveMS: float64(a.GetProveUs()) / 1000, Failure: a.GetFailureMessage(),
 		ByRerun: a.GetByRerun(),
 	}
+
 	if d := a.GetSetup().GetDigest(); len(d) > 0 {
 		r.Setup = display.Digest(d)
 	}
 	if d := a.GetBundleDigest(); len(d) > 0 {
 		r.Bundle = display.Digest(d)
 	}
+
 	for _, v := range a.GetVerdicts() {
 		r.Verdicts = append(r.Verdicts, verdictRow{
 			"0x" + hex.EncodeToString(v.GetValidator()), v.GetAccepted(), v.GetReason(),
 		})
 	}
+
 	return r
 }
 

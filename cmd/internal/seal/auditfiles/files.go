@@ -33,12 +33,15 @@ func Open(ctx context.Context, rows, scores string) (f *Files, err error) {
 	f = new(Files)
 	open := func(name string) (input.Source, error) {
 		r, done, err := input.OpenFile(name)
-		if f.done = append(f.done, done); err != nil {
+		f.done = append(f.done, done)
+		if err != nil {
 			return r, err
 		}
 		return r.Decompress(ctx)
 	}
-	if f.rows, err = open(rows); err == nil && scores != "" {
+
+	f.rows, err = open(rows)
+	if err == nil && scores != "" {
 		f.scores, err = open(scores)
 	}
 	return f, err
@@ -69,12 +72,14 @@ func (f *Files) Table(
 		return nil, fmt.Errorf("%s must have the rows; are the two files swapped? %w",
 			display.Plain(filepath.Base(f.rows.Name)), err)
 	}
+
 	t := &audit.Table{Model: m, Rows: in}
 	for _, column := range in.Columns {
 		if rows.IsIdentifier(column) {
 			t.IDs = append(t.IDs, column)
 		}
 	}
+
 	shape, err := m.AnswerShape(ctx)
 	if f.scores.Name != "" {
 		t.Scores = f.answers(ctx, t.IDs, shape.Numbers)
@@ -124,25 +129,31 @@ func (f *Files) answers(
 			yield(csvask.Recorded{}, fmt.Errorf("%w; %s", err, csvask.OrderAdvice))
 			return
 		}
+
 		csvask.Read(in, ids, names, 1)(yield)
 	}
 }
 
 // openColumns returns a file's text, or the needed columns of a Parquet file as JSON Lines.
-func openColumns(ctx context.Context, r input.Source, needed func(string) bool) (io.ReadCloser, error) {
+func openColumns(
+	ctx context.Context, r input.Source, needed func(string) bool,
+) (io.ReadCloser, error) {
 	if !r.Parquet {
 		return r.Open()
 	}
+
 	file, err := input.OpenParquet(ctx, r)
 	if err != nil {
 		return nil, err
 	}
+
 	var columns []int
 	for i, c := range file.Columns {
 		if c.Kind != parquet.Unsupported && needed(c.Name) {
 			columns = append(columns, i)
 		}
 	}
+
 	if columns == nil {
 		return nil, fmt.Errorf("%s has no column of scores", display.Plain(r.Name))
 	}

@@ -14,10 +14,12 @@ func AnswerLine(s *client.Screening, a *client.ListAnswer, kept []client.KeptCel
 	for i, text := range a.Key[:min(len(a.Key), len(s.Keys))] {
 		cells = append(cells, client.KeptCell{Column: s.Keys[i].Column, Text: text})
 	}
+
 	line := strings.Join(DescribeAnswer(s, a), " | ")
 	if a.Reason != "" && a.Reason != client.ReasonInvalidKey { // Many rows share such a cause.
 		line = string(a.Status) + ": " + strings.ReplaceAll(a.Reason, "_", " ")
 	}
+
 	line += display.KeptCells(append(cells, kept...)) + "\n"
 	if a.Line == 0 {
 		return line
@@ -44,7 +46,10 @@ func TallyLine(s *client.Screening) string {
 			parts = append(parts, fmt.Sprintf("%d %s", n, status))
 		}
 	}
-	line, open, doubtful := display.Counted(len(s.Answers), "key")+": "+strings.Join(parts, ", "), 0, 0
+
+	line := display.Counted(len(s.Answers), "key") + ": " + strings.Join(parts, ", ")
+	open := 0
+	doubtful := 0
 	for i := range s.Answers {
 		if s.Answers[i].MayBeListed {
 			open++
@@ -53,6 +58,7 @@ func TallyLine(s *client.Screening) string {
 			doubtful++
 		}
 	}
+
 	if doubtful > 0 {
 		line += fmt.Sprintf("; notes cast doubt on %d of those not listed", doubtful)
 	}
@@ -75,9 +81,11 @@ func ScreeningNotes(s *client.Screening, verbose bool) []string {
 		}
 		notes = append(notes, "compared "+strings.Join(rules, ", "))
 	}
+
 	if s.Alone != "" {
 		notes = append(notes, "only one node checked the table: "+display.Plain(s.Alone))
 	}
+
 	if s.Cost.Price != "" {
 		note := fmt.Sprintf("%s cost %s units, paid by %s", display.Counted(s.Questions, "question"),
 			display.Plain(s.Cost.Price), s.Cost.Payer)
@@ -86,9 +94,11 @@ func ScreeningNotes(s *client.Screening, verbose bool) []string {
 		}
 		notes = append(notes, note)
 	}
+
 	if s.Cost.Lost > 0 {
 		notes = append(notes, display.LostReplies(s.Cost))
 	}
+
 	if s.Way != "" && (verbose || len(s.Answers) > 1) {
 		way := "fetched rows privately"
 		if s.Way == client.LibraryDownloaded {
@@ -98,5 +108,6 @@ func ScreeningNotes(s *client.Screening, verbose bool) []string {
 			display.Counted(s.Questions, "question"), way, display.Kilobytes(s.Traffic.Sent),
 			display.Kilobytes(s.Traffic.Received)))
 	}
+
 	return notes
 }

@@ -18,6 +18,7 @@ func WithLock(ctx context.Context, home string, onWait func(), change func() err
 		return fmt.Errorf("lock the seals: %w", err)
 	}
 	defer func() { _ = f.Close() }() // nothing was written
+
 	for first := true; !filelock.TryLock(f); first = false {
 		if first {
 			onWait()
@@ -28,6 +29,7 @@ func WithLock(ctx context.Context, home string, onWait func(), change func() err
 			return ctx.Err()
 		}
 	}
+
 	return change()
 }
 

@@ -35,6 +35,7 @@ func KeepRenewed(ctx context.Context, c *client.Client, home string, log *slog.L
 func renewSeals(ctx context.Context, c *client.Client, log *slog.Logger) error {
 	ctx, cancel := context.WithTimeout(ctx, renewalInterval)
 	defer cancel()
+
 	due, failed := c.DueSeals(ctx)
 	for _, s := range due {
 		renewed, err := c.SetSeal(ctx, s.Name, client.SealTerms{})
@@ -45,5 +46,6 @@ func renewSeals(ctx context.Context, c *client.Client, log *slog.Logger) error {
 		log.InfoContext(ctx, "renewed a seal", "seal", s.Name,
 			"last_day", renewed.LastDay.Format(time.DateOnly))
 	}
+
 	return failed
 }

@@ -11,7 +11,9 @@ import (
 )
 
 // AdminRoles returns the cluster's roles, and reports whether the user is an admin.
-func AdminRoles(ctx context.Context, c *client.Client) (*cerberusv1.ListRolesResponse, bool, error) {
+func AdminRoles(
+	ctx context.Context, c *client.Client,
+) (*cerberusv1.ListRolesResponse, bool, error) {
 	roles, err := c.Roles(ctx)
 	if errors.Is(err, client.ErrRefused) {
 		err = nil

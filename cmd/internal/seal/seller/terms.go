@@ -15,6 +15,7 @@ func UseVendorTerms(ctx context.Context, c *client.Client) error {
 	if err != nil || network.GetTerms().GetPaidOn() != cerberusv1.PaidOn_PAID_ON_UNSPECIFIED {
 		return err
 	}
+
 	terms, err := billing.PresetTerms(billing.PresetVendor)
 	if err != nil {
 		return err

@@ -40,10 +40,12 @@ func (t *Table) openParquet(
 	if err != nil {
 		return nil, err
 	}
+
 	all := make([]string, len(file.Columns))
 	for i, c := range file.Columns {
 		all[i] = c.Name
 	}
+
 	// One empty row shows which columns the Brain reads.
 	header, err := brain.OpenRows(ctx, client.RowSource{
 		Open: Source{Bytes: []byte("{}")}.Open, Columns: all, Count: 1,
@@ -51,10 +53,12 @@ func (t *Table) openParquet(
 	if err != nil {
 		return nil, withUnevenFiles(err, file.Columns)
 	}
+
 	kept, err := findColumns(all, o.Keep)
 	if err != nil {
 		return nil, err
 	}
+
 	source := client.RowSource{Columns: []string{}, Count: file.Rows}
 	var indices []int
 	for i, c := range file.Columns {
@@ -62,13 +66,15 @@ func (t *Table) openParquet(
 		if rows.HasKeySets(brain.Manifest()) && c.Kind != parquet.Unsupported && !c.Range {
 			needed = needed || !ingest.HasColumn(c.Name, o.Rows.Ignore) // The rows decide.
 		}
+
 		nested := slices.ContainsFunc(c.Members, func(name string) bool {
 			return ingest.HasColumn(name, header.Unassigned)
 		}) && !ingest.HasColumn(c.Name, o.Rows.Ignore)
 		switch {
 		case c.Kind == parquet.Unsupported && (needed || nested):
-			return nil, usage.Errorf("the column %.80q of %s is nested or binary; write its values as columns of "+
-				"numbers or texts", c.Name, display.Plain(r.Name))
+			return nil,
+				usage.Errorf("the column %.80q of %s is nested or binary; write its values as columns of "+
+					"numbers or texts", c.Name, display.Plain(r.Name))
 		case needed && slices.Contains(source.Columns, c.Name):
 			return nil, usage.Errorf("%s has two columns %.80q; rename one", display.Plain(r.Name), c.Name)
 		case c.AbsentFrom != "" && !slices.Contains(header.Ignored, header.Columns[i]):
@@ -84,21 +90,26 @@ func (t *Table) openParquet(
 			unread = append(unread, c.Name)
 		}
 	}
+
 	if len(indices) == 0 {
-		return nil, usage.Errorf("%s has no column that %s reads; its columns are %s", display.Plain(r.Name),
+		return nil, usage.Errorf("%s has no column that %s reads; its columns are %s",
+			display.Plain(r.Name),
 			display.Plain(brain.Name()), ingest.List(all))
 	}
 	if err := verifyParquet(ctx, file, indices, r.Name, o.Range); err != nil {
 		return nil, err
 	}
+
 	// After an interrupt, the rows that were sent are still written.
 	reading := context.WithoutCancel(ctx)
 	source.Open = func() (io.ReadCloser, error) { return file.Read(reading, indices) }
 	if o.Hash {
-		if source.Open, err = t.hash(ctx, source.Open); err != nil {
+		source.Open, err = t.hash(ctx, source.Open)
+		if err != nil {
 			return nil, err
 		}
 	}
+
 	t.Rows, err = brain.OpenRows(reading, source, o.Rows)
 	return unread, err
 }
@@ -142,7 +153,8 @@ func verifyParquet(ctx context.Context, file *parquet.File, columns []int, name,
 	if err != nil { // There is no range, or it is refused later.
 		last = file.Rows
 	}
-	if err = file.Verify(ctx, columns, last); err != nil && ctx.Err() == nil {
+	err = file.Verify(ctx, columns, last)
+	if err != nil && ctx.Err() == nil {
 		return usage.Errorf("%s: %w", display.Plain(name), err)
 	}
 	return err
@@ -154,26 +166,31 @@ func LoadParquet(ctx context.Context, r Source) (Source, error) {
 	if err != nil {
 		return r, err
 	}
+
 	var flat []int
 	for i, c := range file.Columns {
 		if c.Kind != parquet.Unsupported && (!c.InPath || r.size == 0) && !c.Range {
 			flat = append(flat, i)
 		}
 	}
+
 	if len(flat) == 0 {
 		return r, usage.Errorf("%s has only nested or binary columns", display.Plain(r.Name))
 	}
 	if err := verifyParquet(ctx, file, flat, r.Name, ""); err != nil {
 		return r, err
 	}
+
 	lines, err := file.Read(ctx, flat)
 	if err != nil {
 		return r, err
 	}
 	defer func() { _ = lines.Close() }()
+
 	r, err = readBounded(lines, strings.TrimSuffix(r.Name, ".parquet")+".jsonl")
 	for _, i := range flat {
 		r.Columns = append(r.Columns, file.Columns[i].Name)
 	}
+
 	return r, err
 }

@@ -57,6 +57,7 @@ func (r Source) Decompress(ctx context.Context) (_ Source, err error) {
 	if r.compression == nil {
 		return r, nil
 	}
+
 	r.size, err = r.compression.Verify(ctx, io.NewSectionReader(r.OnDisk, 0, r.size))
 	if err != nil && ctx.Err() == nil {
 		return r, usage.Errorf("%s: %w", display.Plain(r.Name), err)
@@ -87,10 +88,12 @@ func (r Source) Load() (Source, error) {
 	if r.Parquet && r.size == 0 {
 		return r, usage.Errorf("%s is a directory; name one of its files", display.Plain(r.Name))
 	}
+
 	content, err := r.Open()
 	if err != nil {
 		return r, err
 	}
+
 	loaded, err := readBounded(content, r.Name)
 	loaded.compression = r.compression
 	return loaded, errors.Join(err, content.Close())
@@ -116,7 +119,8 @@ func HasTableName(name string) bool {
 // an error.
 func Open(argument string, stdin io.Reader) (_ Source, done func(), _ error) {
 	done = func() {}
-	name, in := "standard input", stdin
+	name := "standard input"
+	in := stdin
 
 	switch {
 	case argument == "-":
@@ -162,6 +166,7 @@ func leaveOnDisk(f *os.File, name string) (Source, bool) {
 	if err != nil || !info.Mode().IsRegular() {
 		return Source{}, false
 	}
+
 	head := make([]byte, 16)
 	n, _ := f.ReadAt(head, 0) // A later read reports the error.
 	r := Source{Name: name, OnDisk: f, size: info.Size(), Parquet: parquet.Is(head[:n])}
@@ -175,11 +180,13 @@ func Spool(in io.Reader, name string) (_ Source, done func(), err error) {
 	if err != nil {
 		return Source{}, func() {}, fmt.Errorf("copy %s: %w", name, err)
 	}
+
 	_ = os.Remove(f.Name()) // Except on Windows, it then vanishes even if the process is killed.
 	done = func() { _, _ = f.Close(), os.Remove(f.Name()) }
 	if _, err := io.Copy(f, in); err != nil {
 		return Source{}, done, fmt.Errorf("copy %s to a temporary file: %w", name, err)
 	}
+
 	r, _ := leaveOnDisk(f, name)
 	return r, done, nil
 }
@@ -199,6 +206,7 @@ func ReadSource(in io.Reader, args []string) (Source, error) {
 	if len(args) > 0 {
 		src = args[0]
 	}
+
 	file, isFile := strings.CutPrefix(src, "@")
 	switch {
 	case src == "-":
@@ -240,5 +248,6 @@ func LoadFile(ctx context.Context, name string) ([]byte, error) {
 	if err == nil {
 		r, err = r.Load()
 	}
+
 	return r.Bytes, err
 }

@@ -155,6 +155,7 @@ func openText(
 			return nil, err
 		}
 	}
+
 	whole, err := readWhole(brain, r, o)
 	if e, ok := errors.AsType[*ingest.InputError](err); ok && e.Code == ingest.CodeTooLarge &&
 		stream != nil {
@@ -172,7 +173,8 @@ func readWhole(brain Model, r Source, o Options) (*client.Rows, error) {
 
 	options := o.Rows
 	if o.Range != "" {
-		if _, options.Limit, err = RowRange(o.Range); err != nil {
+		_, options.Limit, err = RowRange(o.Range)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -231,7 +233,8 @@ func (t *Table) unpackChat(r Source) (Source, error) {
 		return r, nil
 	}
 
-	t.Short, t.archiveWarnings = true, warnings
+	t.Short = true
+	t.archiveWarnings = warnings
 	return Source{Bytes: text, Name: r.Name, size: int64(len(text))}, nil
 }
 
@@ -241,14 +244,17 @@ func RowRange(text string) (first, last int, err error) {
 	if !several {
 		to = from
 	}
+
 	first, err = strconv.Atoi(from)
 	if err == nil {
 		last, err = strconv.Atoi(to)
 	}
+
 	if err != nil || first < 1 || last < first {
-		return 0, 0, usage.Errorf("invalid --row %.20q: use a row number from 1, such as 3, or a range, such "+
-			"as 1-100",
-			text)
+		return 0, 0,
+			usage.Errorf("invalid --row %.20q: use a row number from 1, such as 3, or a range, such "+
+				"as 1-100",
+				text)
 	}
 	return first, last, nil
 }
