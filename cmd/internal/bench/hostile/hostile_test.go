@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime/debug"
 	"strings"
 	"testing"
 	"time"
@@ -29,6 +30,13 @@ const (
 	// test beside it may need.
 	memoryMax = abi.MemoryPagesMax<<16 + 128<<20
 )
+
+// TestMain restores the runtime's default for the garbage collector, which `make test` changes,
+// because the limits on resident memory include garbage.
+func TestMain(m *testing.M) {
+	debug.SetGCPercent(100)
+	m.Run()
+}
 
 func newTrial(tb testing.TB, c runtime.Config) *trial.Trial {
 	tb.Helper()
