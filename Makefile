@@ -143,8 +143,21 @@ TEST_NEXT     = go test -vet=off -tags next -run 'Compilers|Golden|Later|Level|N
 
 # Tests of clusters wait much of their time, so more packages run at once than there are cores, and
 # the longest of them start first.
-PARALLEL = $(shell echo $$((2 * $$(getconf _NPROCESSORS_ONLN) + 1)))
-LONGEST  := ./cmd/cerberus ./host ./client
+PARALLEL      = $(shell echo $$((2 * $$(getconf _NPROCESSORS_ONLN) + 1)))
+LONGEST      := ./cmd/cerberus ./host ./client
+longest-first = $(filter $(1),$(LONGEST)) $(filter-out $(LONGEST),$(1))
+
+# Less garbage collection saves CPU time, and costs memory that `test-slow` and `race` cannot spare.
+# A test that depends on the collector sets its own value.
+quick stress test test-heavy test-next: export GOGC ?= 400
+
+# The targets test, test-heavy, test-slow and race take the packages that match ONLY and not EXCEPT.
+# $(call choose,FLAGS) lists their directories, as the go command sees them with those flags.
+ONLY       ?= ./...
+EXCEPT     ?=
+directories = $(patsubst $(shell go list -m)/%,./%,$(shell go list -e -find $(1)))
+choose      = $(filter-out $(if $(EXCEPT),$(call directories,$(1) $(EXCEPT))),$(call directories,$(1) $(ONLY)))
+CHOSEN      = $(or $(call choose,),$(error ONLY and EXCEPT leave no package))
 
 # The revision that `make quick` compares the working tree with.
 BASE ?= HEAD
@@ -174,25 +187,31 @@ GO_TEST := go test -json -vet=off -p $(PARALLEL) -timeout 40m
 CLUSTER ?=
 
 # The packages of `make test`. `make check` runs the tests of the repository's linter.
-TESTED = $(LONGEST) $(filter-out %/tools/internal/lint,$(shell go list -e ./...))
+TESTED = $(call longest-first,$(filter-out ./tools/internal/lint,$(CHOSEN)))
 
 # The run with the tag next skips nothing, because `make test-heavy` does not set that tag.
 .PHONY: test
 test: list-skipped ## Run the tests, except most of those that start nodes or take long (minutes)
 	@go build -o bin/testreport ./tools/testreport
+	next='$(filter $(call choose,-tags next),$(NEXT_PACKAGES))'
 	export CERBERUS_QUICK=$(if $(CLUSTER),,1) CERBERUS_QUICK_KEEP=TestMainJobs
 	{
 		status=0
 		$(GO_TEST) $(TESTED) || status=$$?
-		CERBERUS_QUICK= $(TEST_NEXT) -json $(NEXT_PACKAGES) || status=$$?
+		[[ -z $$next ]] || CERBERUS_QUICK= $(TEST_NEXT) -json $$next || status=$$?
 		exit $$status
 	} 2>&1 | tee bin/test.json | bin/testreport
 
+# A selection of packages may have no heavy test. If the whole module has none, the first pass is broken.
 .PHONY: test-heavy
 test-heavy: ## Run the tests that the last `make test` skipped as heavy
 	@[[ -f bin/test.json ]] || { echo 'test-heavy: run `make test` first' >&2; exit 2; }
-	bin/testreport -heavy <bin/test.json >bin/heavy.txt
-	packages=$$(cut -d ' ' -f 1 bin/heavy.txt)
+	bin/testreport -heavy $(if $(filter-out ./...,$(ONLY))$(EXCEPT),-allow-none) <bin/test.json >bin/heavy.txt
+	packages=$$(awk -v chosen=' $(CHOSEN) ' 'index(chosen, " " $$1 " ") { print $$1 }' bin/heavy.txt)
+	if [[ -z $$packages ]]; then
+		echo 'test-heavy: the last `make test` skipped no heavy test in these packages'
+		exit 0
+	fi
 	first=$$(grep -xF $(addprefix -e ,$(LONGEST)) <<<"$$packages") || true
 	CERBERUS_QUICK= $(GO_TEST) -count=1 -exec '"$(CURDIR)/tools/run-listed.sh" "$(CURDIR)/bin/heavy.txt"' \
 		$$first $$packages 2>&1 | tee bin/test-heavy.json | bin/testreport
@@ -205,12 +224,9 @@ test-cluster: ## Run the tests of `make test` and `make test-heavy` in one pass
 test-next: ## Run the tests of levels and versions with the build tag next
 	$(TEST_NEXT) ./proofs/... ./fhe/squeeze ./raftstore/... ./client ./host/...
 
-# `make test-slow` and `make race` test those packages that match ONLY and not EXCEPT, and that have
-# a file which matches the pattern $(1). `make test CLUSTER=1` covers the others as well as they could.
-ONLY     ?= ./...
-EXCEPT   ?=
-matching  = $(shell grep -rlE --include='*.go' '$(1)' . | xargs dirname | sed 's|^\.|$(shell go list -m)|')
-selected  = $(filter $(call matching,$(1)),$(filter-out $(if $(EXCEPT),$(shell go list $(EXCEPT))),$(shell go list $(ONLY))))
+# `make test-slow` and `make race` test only those chosen packages that have a file which matches the
+# pattern $(1). `make test CLUSTER=1` covers the others as well as they could.
+selected = $(filter $(shell grep -rlE --include='*.go' '$(1)' . | xargs dirname),$(CHOSEN))
 
 # Files that read the tag slow, and files that run goroutines, or nodes which do.
 SLOW_FILES       := slowtest\.(Only|Or|Asked|Late)\b|go:build.*slow|/fhe/fhetest"

@@ -12,6 +12,8 @@ import (
 	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
+var errNoHeavy = errors.New("the last run skipped no heavy test: run `make test` first")
+
 // listHeavy prints a line for each package in which slowtest.Heavy skipped a test, with the
 // package's directory and a -run pattern.
 //
@@ -37,7 +39,7 @@ func listHeavy(in io.Reader, out io.Writer) error {
 		}
 	}
 	if len(heavy) == 0 {
-		return errors.New("the last run skipped no heavy test: run `make test` first")
+		return errNoHeavy
 	}
 
 	for _, dir := range slices.Sorted(maps.Keys(heavy)) {

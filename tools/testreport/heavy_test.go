@@ -2,6 +2,7 @@ package main
 
 import (
 	"encoding/json"
+	"errors"
 	"strings"
 	"testing"
 
@@ -11,8 +12,8 @@ import (
 func TestListHeavy(t *testing.T) {
 	var events, out strings.Builder
 	events.WriteString("go: warning\n")
-	if err := listHeavy(strings.NewReader(events.String()), &out); err == nil {
-		t.Error("a run without heavy tests was accepted")
+	if err := listHeavy(strings.NewReader(events.String()), &out); !errors.Is(err, errNoHeavy) {
+		t.Errorf("a run without heavy tests gives the error %v", err)
 	}
 
 	const skip = "    a_test.go:1: " + slowtest.HeavyMessage + "\n"

@@ -11,6 +11,7 @@ import (
 	"bufio"
 	"cmp"
 	"encoding/json"
+	"errors"
 	"flag"
 	"fmt"
 	"io"
@@ -33,10 +34,15 @@ var message = regexp.MustCompile(`^\s+\S+\.go:\d+: `)
 func main() {
 	slowest := flag.Int("slowest", 30, "number of packages and of tests to list")
 	heavy := flag.Bool("heavy", false, "list the tests that were skipped as heavy")
+	allowNone := flag.Bool("allow-none", false, "with -heavy, accept a run that skipped no such test")
 	flag.Parse()
 
 	if *heavy {
-		if err := listHeavy(os.Stdin, os.Stdout); err != nil {
+		err := listHeavy(os.Stdin, os.Stdout)
+		if *allowNone && errors.Is(err, errNoHeavy) {
+			return
+		}
+		if err != nil {
 			fmt.Fprintln(os.Stderr, "testreport:", err)
 			os.Exit(1)
 		}
