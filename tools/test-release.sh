@@ -51,7 +51,7 @@ END
     while read -r target; do
       # CI covers test-cluster with `make test` and `make test-heavy`.
       if [[ "$listed|test-release|test-cluster|" != *"|$target"[$'|\n']* ]] &&
-        ! grep -qE "^timed make( .*)? $target( |$)" .ci/run; then
+        ! grep -qE "^ *timed make( .*)? $target( |$)" .ci/run; then
         echo "1|$target|$target"
       fi
     done < <(sed -nE 's/^(test-[a-z0-9-]+):.*/\1/p' Makefile)

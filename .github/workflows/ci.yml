@@ -20,6 +20,10 @@ jobs:
     container: &container
       image: golang:1.26-bookworm
       options: --privileged --init
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [lint, wheel, go-cmd, go-host, go-other]
     steps:
       - &checkout
         uses: actions/checkout@v4
@@ -38,13 +42,14 @@ jobs:
           environment-name: tests
           create-args: python=3.12 pip
           init-shell: none
+      # Each part compiles other packages, and only the first job to save a key is kept.
       - uses: actions/cache@v4
         with:
-          key: go-${{ hashFiles('go.sum', 'Makefile', '.golangci.yml', '.ci/tools.txt') }}
+          key: go-${{ matrix.part }}-${{ hashFiles('go.sum', 'Makefile', '.golangci.yml', '.ci/tools.txt') }}
           path: |
             ~/.cache/go-build
             ~/.cache/cerberus-lint/cache
-      - run: .ci/run
+      - run: .ci/run ${{ matrix.part }}
 
   release:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'

@@ -86,7 +86,7 @@ func TestPartsLeaveOutNothing(t *testing.T) {
 		return regexp.MustCompile(`(?m)^[a-z0-9-]+:`).FindAllString(string(out), -1)
 	}
 	var inParts []string
-	matrix := regexp.MustCompile(`part: \[(.*)\]`).FindSubmatch(tree[".github/workflows/ci.yml"].Data)
+	matrix := regexp.MustCompile(`part: \[(\d.*)\]`).FindSubmatch(tree[".github/workflows/ci.yml"].Data)
 	for part := range strings.SplitSeq(string(matrix[1]), ", ") {
 		inParts = append(inParts, steps(part)...)
 	}
@@ -94,7 +94,7 @@ func TestPartsLeaveOutNothing(t *testing.T) {
 		t.Errorf("the parts run %v, but a whole run has %v", inParts, whole)
 	}
 	for _, target := range []string{"test", "test-heavy"} {
-		if !regexp.MustCompile(`(?m)^timed make ` + target + `( \||$)`).Match(tree[".ci/run"].Data) {
+		if !regexp.MustCompile(`(?m)^ *timed make ` + target + `( \||$)`).Match(tree[".ci/run"].Data) {
 			t.Errorf("CI does not run a plain `make %s`, and no part replaces it", target)
 		}
 	}
