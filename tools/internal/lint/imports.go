@@ -115,11 +115,61 @@ func CheckLayers(packages []Package, layers []string) []Finding {
 	return findings
 }
 
+// An Order lists the packages below a directory, each of which imports only earlier ones.
+type Order struct {
+	// Dir is relative to the root module. Its own package may import all that are below it.
+	Dir string
+	// Stages has space-separated names of directories in Dir. The packages of one stage do not import
+	// each other.
+	Stages []string
+}
+
+// CheckOrder reports each import against an order, and each package below its directory that it
+// does not list.
+func CheckOrder(packages []Package, order Order) []Finding {
+	stageOf := func(importPath string) (stage int, below bool) {
+		name, below := strings.CutPrefix(importPath, modulePath+"/"+order.Dir+"/")
+		return slices.IndexFunc(order.Stages, func(names string) bool {
+			return slices.Contains(strings.Fields(names), name)
+		}), below
+	}
+
+	var findings []Finding
+	for _, p := range packages {
+		own, below := stageOf(p.ImportPath)
+		if !below {
+			continue
+		}
+
+		rel, _ := relative(p.ImportPath)
+		if own < 0 {
+			findings = append(findings, Finding{
+				Rule: "order", Path: rel,
+				Text: "not in a stage: add it to tools/internal/lint/layers.go and docs/ARCHITECTURE.md",
+			})
+			continue
+		}
+
+		for _, name := range p.Imports {
+			if stage, below := stageOf(name); below && stage >= own {
+				dep, _ := relative(name)
+				findings = append(findings, Finding{
+					Rule: "order", Path: rel, Name: dep,
+					Text: "imports " + dep + ", which is not in an earlier stage",
+				})
+			}
+		}
+	}
+	return findings
+}
+
 // A Wall forbids a package to depend on another, directly or indirectly.
 type Wall struct {
 	// From is a package of ours, relative; To is a full path or a relative one, each
 	// with an optional /... .
 	From, To string
+	// Except has space-separated patterns of packages that From does not include.
+	Except string
 	// Why is printed when the wall is broken.
 	Why string
 }
@@ -134,7 +184,7 @@ func CheckWalls(packages []Package, walls []Wall) []Finding {
 	for _, w := range walls {
 		for _, p := range packages {
 			rel, ours := relative(p.ImportPath)
-			if !ours || !allows([]string{w.From}, rel) {
+			if !ours || !allows([]string{w.From}, rel) || allows(strings.Fields(w.Except), rel) {
 				continue
 			}
 			if chain := reach(imports, p.ImportPath, w.To); chain != nil {

@@ -41,3 +41,39 @@ func TestWalls(t *testing.T) {
 		{From: "client", To: "apart", Why: "they do not meet"},
 	}), "wall")
 }
+
+// TestRulesOfTheProgram checks the repository's own rules for the commands and the importer.
+func TestRulesOfTheProgram(t *testing.T) {
+	const importer = "author/importer/"
+	for _, test := range []struct {
+		from, to string
+		rules    []string
+	}{
+		{"command/ask", "cli", nil},
+		{"command/ask", "cli/models", nil},
+		{"cli/models", "cli", nil},
+		{"cli", "billing", nil},
+		{"command/ask", "command/seal", []string{"wall"}},
+		{"cli", "command/seal", []string{"wall"}},
+		{"billing", "command/seal", []string{"wall"}},
+		{"billing", "cli", []string{"wall"}},
+
+		{"author/importer", importer + "network", nil},
+		{importer + "exact", importer + "ensemble", nil},
+		{importer + "exact", "author/onnx", nil},
+		{importer + "exact", importer + "network", []string{"order"}},
+		{importer + "terms", importer + "network", []string{"order"}},
+		{importer + "network", importer + "exact", []string{"order"}},
+		{importer + "draft", importer + "network", []string{"order"}},
+		{importer + "unlisted", importer + "num", []string{"order"}},
+	} {
+		t.Run(test.from+" imports "+test.to, func(t *testing.T) {
+			const dir = module + "cmd/internal/"
+			packages := []lint.Package{{ImportPath: dir + test.from, Imports: []string{dir + test.to}}}
+
+			findings := lint.CheckWalls(packages, lint.Walls())
+			findings = append(findings, lint.CheckOrder(packages, lint.ImporterOrder())...)
+			expect(t, findings, test.rules...)
+		})
+	}
+}

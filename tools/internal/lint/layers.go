@@ -19,6 +19,22 @@ func Layers() []string {
 	}
 }
 
+// ImporterOrder returns the stages of the importer, as docs/ARCHITECTURE.md lists them.
+func ImporterOrder() Order {
+	return Order{
+		Dir: "cmd/internal/author/importer",
+		Stages: []string{
+			"num", "show", "spec", "graph", "inputs", "split", "judge", "report", "draft", "examine",
+			"ensemble", "exact network terms",
+		},
+	}
+}
+
+const (
+	cliPackages     = "cmd/internal/cli/..."
+	commandPackages = "cmd/internal/command/*"
+)
+
 const (
 	protobufLib = "google.golang.org/protobuf/..."
 	lattigoLib  = "github.com/tuneinsight/lattigo/v5/..."
@@ -39,6 +55,8 @@ func Walls() []Wall {
 		small     = "a verifier must stay small"
 		payments  = "the paid exchange knows no encryption"
 		shared    = "every layer may import internal"
+		apart     = "commands share code through cli or the package that owns its subject"
+		noFlags   = "a package that owns a subject knows no command line"
 	)
 	return []Wall{
 		{From: "abi", To: protobufLib, Why: "guests compile the contract"},
@@ -56,6 +74,11 @@ func Walls() []Wall {
 		{From: "fhe/squeeze", To: lattigoLib, Why: oneFHE},
 		{From: "library/...", To: "proofs/...", Why: "searches are not attested"},
 		{From: "cmd/cerberus", To: puregoLib, Why: "it is linked statically; cmd/cerberus-gpu is not"},
+		{From: "cmd/internal/...", To: commandPackages, Why: apart},
+		{
+			From: "cmd/internal/...", Except: cliPackages + " cmd/internal/command/...",
+			To: cliPackages, Why: noFlags,
+		},
 		{From: "raftstore/...", To: wazeroLib, Why: "applying a log entry runs no guest"},
 		{From: "raftstore/...", To: lattigoLib, Why: "applying a log entry runs no FHE operation"},
 		{From: "host/validator", To: "fhe/lattigo", Why: noKernel},
