@@ -157,7 +157,7 @@ func (c *Client) Open(ctx context.Context, ref string, opts OpenOptions) (_ *Bra
 	if err != nil {
 		return nil, err
 	}
-	status, err := c.connect(ctx, opts.AcceptNew)
+	status, err := c.connectToOpen(ctx, name, opts.AcceptNew)
 	if err != nil {
 		return nil, err
 	}

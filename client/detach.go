@@ -19,6 +19,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
 	"github.com/cerberus-host/cerberus/host/hostcall"
 	"github.com/cerberus-host/cerberus/internal/ctxmutex"
+	"github.com/cerberus-host/cerberus/internal/startup"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -211,7 +212,7 @@ func (c *Client) OpenTask(ctx context.Context, id abi.TaskID) (_ *Brain, err err
 	if err != nil {
 		return nil, err
 	}
-	status, err := c.connect(ctx, false)
+	status, err := c.connect(startup.WithoutPass(ctx), false) // It needs the setup.
 	if err != nil {
 		return nil, err
 	}

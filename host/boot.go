@@ -12,6 +12,7 @@ import (
 	"github.com/cerberus-host/cerberus/internal/level"
 	"github.com/cerberus-host/cerberus/internal/retry"
 	"github.com/cerberus-host/cerberus/proofs/attest"
+	"github.com/cerberus-host/cerberus/proofs/opening"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 	"github.com/cerberus-host/cerberus/raftstore"
 	"github.com/cerberus-host/cerberus/raftstore/state"
@@ -66,7 +67,10 @@ func (n *Node) boot(ctx context.Context) error {
 	n.work.Go(func() { n.chores.Follow(ctx, index) })
 	// From here on this node answers for its blobs, which the setup's first copy is one of.
 	n.work.Go(func() { n.replicas.Run(ctx) })
-	if err := n.announceSetup(ctx); err != nil {
+	if n.late != nil {
+		adopt := func(setup *opening.Setup) error { return n.adoptSetup(ctx, setup) }
+		n.work.Go(func() { n.gate.ReceiveSetup(ctx, adopt) })
+	} else if err := n.startTasks(ctx); err != nil {
 		return err
 	}
 	n.work.Go(func() { n.chores.Collect(ctx) })
@@ -78,12 +82,6 @@ func (n *Node) boot(ctx context.Context) error {
 	n.work.Go(func() { n.member.Audit(ctx) })
 	n.work.Go(func() { n.member.Recover(ctx) })
 	n.work.Go(func() { n.measures.Run(ctx) })
-	n.work.Go(func() { n.miner.Prove(ctx) })
-	n.work.Go(func() { n.judge.Run(ctx) })
-	n.work.Go(func() { n.relay.Run(ctx) })
-	if n.opts.Config.Has(config.RoleMiner) {
-		n.work.Go(func() { n.miner.Run(ctx) })
-	}
 	close(n.booted)
 	n.opts.Log.InfoContext(ctx, "ready", "cluster", hex.EncodeToString(n.book.Cluster()))
 	return nil

@@ -17,11 +17,14 @@ const reasonBytesMax, failedAuditsMax = 200, 256
 var errDiskFull = errors.New("the disk is full")
 
 // accepting is the readiness probe: it returns nil if the node accepts new tasks. Unlike
-// [Node.ready], it fails on a full disk. Clients wait for ready before every command, and must
-// still be able to save a backup from such a node.
+// [Node.ready], it fails on a full disk and during a preparation. Clients wait for ready before
+// every command, and must still be able to save a backup from such a node, or to publish a seal.
 func (n *Node) accepting() error {
 	if err := n.ready(); err != nil {
 		return err
+	}
+	if n.gate != nil && !n.gate.Complete() {
+		return ErrPreparing
 	}
 	disk, err := n.store.Stats()
 	if err == nil && disk.FreeBytes < disk.FloorBytes {
@@ -48,8 +51,8 @@ func (n *Node) health() *cerberusv1.NodeHealth {
 	if disk, err := n.store.Stats(); err == nil {
 		h.DiskFreeBytes, h.DiskFloorBytes = disk.FreeBytes, disk.FloorBytes
 	}
-	if n.opts.Setup != nil {
-		digest := n.opts.Setup.Verifier().Digest()
+	if setup := n.setup.Load(); setup != nil {
+		digest := setup.Verifier().Digest()
 		h.SetupDigest = digest[:]
 	}
 	if expiry, expiring := n.net.port.CertificateExpiry(); !expiry.IsZero() {

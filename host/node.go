@@ -34,7 +34,9 @@ import (
 	"github.com/cerberus-host/cerberus/host/service"
 	"github.com/cerberus-host/cerberus/host/validator"
 	"github.com/cerberus-host/cerberus/internal/cores"
+	"github.com/cerberus-host/cerberus/internal/startup"
 	"github.com/cerberus-host/cerberus/internal/wording"
+	"github.com/cerberus-host/cerberus/proofs/opening"
 	"github.com/cerberus-host/cerberus/raftstore"
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
@@ -68,6 +70,12 @@ type Node struct {
 	book *logbook.Book
 	// clock keeps cluster time.
 	clock *timekeeper.Keeper
+	// gate is nil unless the node is prepared while it serves, and late unless its setup is a part of
+	// that preparation.
+	gate *startup.Gate
+	late *lateSetup
+	// setup is [Options.Setup], or the late setup once it has arrived.
+	setup atomic.Pointer[opening.Setup]
 
 	net      network
 	meeting  *form.Meeting
@@ -139,6 +147,10 @@ func Open(ctx context.Context, opts Options) (*Node, error) {
 	}
 	n := &Node{
 		opts: opts, booted: make(chan struct{}), fatal: make(chan struct{}), cores: cores.New(0),
+	}
+	n.setup.Store(opts.Setup)
+	if n.gate = startup.GateOf(ctx); n.gate != nil && n.gate.HasLateSetup() {
+		n.late = new(lateSetup)
 	}
 	if n.opts.Log, err = n.tail.tee(opts.Log); err != nil {
 		return nil, err

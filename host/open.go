@@ -324,5 +324,5 @@ func (n *Node) serve(metrics *telemetry.Metrics) (http.Handler, error) {
 		mux.Handle("GET "+path, status)
 	}
 	mux.Handle("/", api.Origins(n.opts.Config.AllowedOrigins, public))
-	return metrics.Observe(mux, n.opts.Log, n.opts.Now), nil
+	return metrics.Observe(n.holdRequests(mux), n.opts.Log, n.opts.Now), nil
 }

@@ -31,11 +31,12 @@ func holders(v *state.View, role state.Role) []abi.Address {
 // announceSetup offers this node's setup to the cluster, and logs if the node has none or another
 // one than the cluster. Anything that must wait for the operator continues in the background.
 func (n *Node) announceSetup(ctx context.Context) error {
-	if n.opts.Setup == nil {
+	setup := n.setup.Load()
+	if setup == nil {
 		n.work.Go(func() { n.reportMissingSetup(ctx) })
 		return nil
 	}
-	v := n.opts.Setup.Verifier()
+	v := setup.Verifier()
 	if v.Kind() == opening.SetupDevelopment {
 		n.opts.Log.WarnContext(ctx, "a development setup is insecure: its creator can forge proofs",
 			"setup", v.Digest())
@@ -187,7 +188,7 @@ func (n *Node) restoreSetupKey(ctx context.Context, key *state.Blob) {
 // there to keep a copy: the cluster takes no uploads either then.
 func (n *Node) storeSetupKey(ctx context.Context) (abi.Digest, error) {
 	var file bytes.Buffer
-	if err := n.opts.Setup.WriteVerifier(&file); err != nil {
+	if err := n.setup.Load().WriteVerifier(&file); err != nil {
 		return abi.Digest{}, err
 	}
 	for {

@@ -43,15 +43,17 @@ func (n *Node) wireWork(
 		MinPrice:     uint64(n.opts.Config.MinPrice),
 		ScaleTimeout: n.opts.Config.TaskTimeout == config.TaskTimeoutDefault,
 	}
-	if n.opts.Setup != nil {
-		cfg.Proofs = miner.Proofs{
-			Setup: n.opts.Setup, Prover: n.engines.Prover(n.opts.Setup), Cores: n.cores,
-			MemoryBytes: n.opts.share(), KeysDir: n.opts.path("keycommitments"),
-			SpoolDir: n.opts.path("spool"), Build: n.opts.Version,
-		}
+	cfg.Proofs = miner.Proofs{
+		Cores: n.cores, MemoryBytes: n.opts.share(), KeysDir: n.opts.path("keycommitments"),
+		SpoolDir: n.opts.path("spool"), Build: n.opts.Version,
+	}
+	if n.late != nil {
+		cfg.Proofs.Setup = &n.late.prover
+	} else if n.opts.Setup != nil {
+		cfg.Proofs.Setup, cfg.Proofs.Prover = n.opts.Setup, n.engines.Prover(n.opts.Setup)
 	}
 	n.relay = pool.New(pool.Config{
-		Catalog: records, Registry: reg, Keep: cfg.Keep, Setup: n.opts.Setup, Release: n.opts.Version,
+		Catalog: records, Registry: reg, Keep: cfg.Keep, Setup: n.setup.Load, Release: n.opts.Version,
 		Ready: n.accepting, Serving: n.serving.Done(),
 	})
 	if err := errors.Join(n.relay.Register(metrics), n.wireJudge(reg, w, metrics)); err != nil {
@@ -87,7 +89,9 @@ func (n *Node) wireJudge(
 		Self: n.book.Self(), Now: n.opts.Now,
 		AllowDevelopmentSetup: true, KeyBytesMax: n.opts.share(), // who configured it accepts it
 	}
-	if n.opts.Setup != nil {
+	if n.late != nil {
+		cfg.Setup = &n.late.verifier
+	} else if n.opts.Setup != nil {
 		cfg.Setup = n.opts.Setup.Verifier()
 	}
 	v, err := validator.New(cfg)

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -38,7 +39,7 @@ type attester struct {
 	// keep stores and records what belongs to a task's proof.
 	keep func(ctx context.Context, data []byte, t *state.Task) (abi.Digest, error)
 	// commits makes commitments to key sets; nil without a setup.
-	commits *keyCommitter
+	commits atomic.Pointer[keyCommitter]
 	// fetch brings the client's blobs here: another node may have run the task.
 	fetch func(ctx context.Context, t *state.Task) error
 	pace  pace
@@ -51,11 +52,11 @@ type attester struct {
 func (a *attester) run(ctx context.Context) {
 	var work sync.WaitGroup
 	defer work.Wait()
-	if a.commits != nil {
-		if err := a.commits.tidy(); err != nil {
+	if commits := a.commits.Load(); commits != nil {
+		if err := commits.tidy(); err != nil {
 			a.Log.WarnContext(ctx, "deleting old key commitments failed", "error", err)
 		}
-		work.Go(func() { a.commits.run(ctx) })
+		work.Go(func() { commits.run(ctx) })
 	}
 	logbook.Repeat(ctx, a.bell, func(ctx context.Context) bool { return a.proveNext(ctx, &work) })
 }

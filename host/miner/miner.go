@@ -19,6 +19,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/registry"
 	"github.com/cerberus-host/cerberus/host/telemetry"
 	"github.com/cerberus-host/cerberus/internal/cores"
+	"github.com/cerberus-host/cerberus/internal/startup"
 	"github.com/cerberus-host/cerberus/proofs/attest"
 	"github.com/cerberus-host/cerberus/proofs/opening"
 	"github.com/cerberus-host/cerberus/proofs/prover"
@@ -113,12 +114,25 @@ func newAttester(cfg Config) (*attester, error) {
 	if with.Setup == nil {
 		return a, nil
 	}
-	var err error
-	a.commits, err = newKeyCommitter(cfg.Book, cfg.Catalog.Replicas.For(holdings.Run), cfg.Store,
+	if pending, ok := with.Setup.(*startup.PendingProver); ok {
+		pending.Bind = func(setup, prover opening.Prover) error {
+			cfg.Proofs.Setup, cfg.Proofs.Prover = setup, prover
+			return a.bind(cfg)
+		}
+		return a, nil
+	}
+	return a, a.bind(cfg)
+}
+
+// bind prepares the attester to prove under the configured setup. The miner must not be running.
+func (a *attester) bind(cfg Config) error {
+	with := cfg.Proofs
+	commits, err := newKeyCommitter(cfg.Book, cfg.Catalog.Replicas.For(holdings.Run), cfg.Store,
 		with.Setup, with.KeysDir)
 	if err != nil {
-		return nil, err
+		return err
 	}
+	a.commits.Store(commits)
 	// Recorded integers and what the prover derives from them have a half each.
 	half := max(1, with.MemoryBytes/int64(2*a.most))
 	a.newProver = func(onProgress func(prover.Progress)) (*prover.Prover, error) {
@@ -128,16 +142,16 @@ func newAttester(cfg Config) (*attester, error) {
 	}
 	// What a killed process left there is of no use.
 	if err := errors.Join(os.RemoveAll(with.SpoolDir), os.MkdirAll(with.SpoolDir, 0o700)); err != nil {
-		return nil, fmt.Errorf("create the directory for witnesses: %w", err)
+		return fmt.Errorf("create the directory for witnesses: %w", err)
 	}
 	a.setup = with.Setup.Verifier().Digest()
 	a.proving = worker.Proving{
 		Setup: a.setup, Node: a.Self(), Build: with.Build, Cores: with.Cores,
-		WitnessBytesMax: half, SpoolDir: with.SpoolDir, KeyCommitments: a.commits.find,
+		WitnessBytesMax: half, SpoolDir: with.SpoolDir, KeyCommitments: commits.find,
 		Sign: func(d abi.Digest) attest.Signature { return attest.Signature(a.Key.Sign(d)) },
 	}
 	a.proving.Prover, err = a.newProver(nil)
-	return a, err
+	return err
 }
 
 const (
@@ -189,8 +203,8 @@ func (m *Miner) Drain(ctx context.Context) { m.scheduler.Drain(ctx) }
 // CommitKeys asks for commitments to the key set of a task, for the version of proofs that the
 // newest clients get.
 func (m *Miner) CommitKeys(d abi.Digest) {
-	if m.attester.commits != nil {
-		m.attester.commits.want(keysFor{d, m.attester.version(math.MaxUint32)})
+	if commits := m.attester.commits.Load(); commits != nil {
+		commits.want(keysFor{d, m.attester.version(math.MaxUint32)})
 	}
 }
 
@@ -204,7 +218,7 @@ type Load struct {
 
 // Load returns the counts of the miner's work in progress.
 func (m *Miner) Load() Load {
-	return Load{m.scheduler.Running(), m.attester.underWay(), m.attester.commits.count()}
+	return Load{m.scheduler.Running(), m.attester.underWay(), m.attester.commits.Load().count()}
 }
 
 // ProofsOwed counts the proofs that this node owes, those under way included; -1 if the state

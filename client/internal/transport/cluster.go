@@ -104,6 +104,7 @@ func New(cfg Config) *Cluster {
 			retrier{c, c.via}.interceptor(),
 			staleReads(cfg.MaxStaleness.Milliseconds()),
 			connect.UnaryInterceptorFunc(attachRequest),
+			connect.UnaryInterceptorFunc(showPass),
 		),
 	)
 	c.nodes = cerberusv1connect.NewNodeServiceClient(c.HTTP, c.URL, c.Options)

@@ -67,7 +67,10 @@ func (c *Cluster) newConn(via *failover, id typed.Cluster, mode RetryMode) Conn 
 	signer := identity.NewTransport(monitor{via}, c.env.Identity, c.env.Now, c.env.Rand)
 	signer.SetCluster(id[:])
 
-	options := []connect.ClientOption{connect.WithReadMaxBytes(ReadBytesMax)}
+	options := []connect.ClientOption{
+		connect.WithReadMaxBytes(ReadBytesMax),
+		connect.WithInterceptors(connect.UnaryInterceptorFunc(showPass)),
+	}
 	if mode == WithRetries {
 		options = append(options, connect.WithInterceptors(retrier{c, via}.interceptor()))
 	}

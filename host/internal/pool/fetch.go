@@ -81,7 +81,7 @@ func commitmentsOf(data []byte) abi.Digest {
 }
 
 func (r *Relay) fetchSetup(d abi.Digest, offset int64) (*cerberusv1.FetchResponse, error) {
-	if r.Setup == nil || r.Setup.Verifier().Digest() != d {
+	if setup := r.Setup(); setup == nil || setup.Verifier().Digest() != d {
 		return nil, &api.Error{
 			Reason: api.NoSetup, Message: "this node lacks the setup " + d.Short(),
 			Fix: "Start the node or the worker with --setup-dir.",
@@ -97,10 +97,10 @@ func (r *Relay) fetchSetup(d abi.Digest, offset int64) (*cerberusv1.FetchRespons
 func (r *Relay) encodeSetup() ([]byte, error) {
 	const lengthBytes = 4
 	file := bytes.NewBuffer(make([]byte, lengthBytes))
-	if err := r.Setup.WriteVerifier(file); err != nil {
+	if err := r.Setup().WriteVerifier(file); err != nil {
 		return nil, err
 	}
 	binary.BigEndian.PutUint32(file.Bytes(), uint32(file.Len()-lengthBytes))
-	err := r.Setup.WriteProver(file)
+	err := r.Setup().WriteProver(file)
 	return file.Bytes(), err
 }

@@ -26,15 +26,15 @@ const logTimeout = 4 * time.Second
 // blocks the state.
 const longRound = 5 * time.Millisecond
 
-// Config configures a [Relay]. All fields but Setup are required.
+// Config configures a [Relay]. All fields are required.
 type Config struct {
 	*catalog.Catalog
 
 	Registry *registry.Registry
 	// Keep stores and records the bundle of a task.
 	Keep func(ctx context.Context, data []byte, t *state.Task) (abi.Digest, error)
-	// Setup is the proving setup that workers can download.
-	Setup *opening.Setup
+	// Setup returns the proving setup that workers can download, or nil.
+	Setup func() *opening.Setup
 	// Release is the version of this program.
 	Release string
 	// Ready returns nil, or why the node takes no tasks.
