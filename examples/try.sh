@@ -12,10 +12,11 @@ export CERBERUS_HOME=$work/home
 
 echo '$ cerberus dev'
 mkfifo ready
-cerberus dev --listen 127.0.0.1:0 --json >ready 2>log &
+cerberus dev --listen 127.0.0.1:0 >ready 2>log &
 trap 'kill $! 2>/dev/null || true; wait; rm -rf "$work"' EXIT
 exec <ready
-address='"node": ?"([^"]+)"'
+# The node takes seals from its first line on. Calls for the shipped Brains wait until it has them.
+address='listens on ([^,]+),'
 until [[ ${line-} =~ $address ]]; do
   read -r line || { cat log >&2 && exit 1; }
 done

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"crypto/rand"
 	"encoding/json"
@@ -9,17 +8,20 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"os/signal"
 	"path/filepath"
-	"runtime/debug"
 	"slices"
 	"strings"
+	"syscall"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
+	"github.com/cerberus-host/cerberus/cmd/internal/modules"
+	"github.com/cerberus-host/cerberus/cmd/internal/setups"
 
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/client"
-	"github.com/cerberus-host/cerberus/cmd/internal/cli"
-	"github.com/cerberus-host/cerberus/cmd/internal/modules"
-	"github.com/cerberus-host/cerberus/cmd/internal/setups"
+	"github.com/cerberus-host/cerberus/cmd/internal/devnode"
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/config"
 	"github.com/cerberus-host/cerberus/host/identity"
@@ -50,16 +52,18 @@ line of JSON when it is ready, and stops when that program or its input ends.
 
 The other flags are the settings of "cerberus node".`
 
+const brainsUsage = "directory of built Brains to use instead of the shipped ones"
+
 func newDev(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
-		Use:         "dev",
-		Annotations: cli.UsualFlags("model", "brains", "data-dir", "listen", "setup-dir", "attached"),
-		Short:       "Run a local development node with the shipped Brains",
+		Use:   "dev",
+		Short: "Run a local development node with the shipped Brains",
+		Long:  devLong,
 		Example: "  cerberus dev\n" +
 			"  cerberus dev --model HuggingFaceTB/SmolLM2-135M-Instruct\n" +
 			"  cerberus dev --data-dir ./node --listen 127.0.0.1:7500",
-		Long: devLong,
-		Args: cobra.NoArgs,
+		Annotations: cli.UsualFlags("model", "brains", "data-dir", "listen", "setup-dir", "attached"),
+		Args:        cobra.NoArgs,
 	}
 	var brains string
 	c.Flags().StringVar(&brains, "brains", modules.DefaultDir(), brainsUsage)
@@ -92,7 +96,7 @@ func attach(env *cli.Env, c *cobra.Command) context.CancelFunc {
 	return cancel
 }
 
-// runDev starts the node, registers the Brains of a directory and the models, and waits.
+// runDev starts the node, prepares it with the Brains of a directory and the models, and waits.
 func runDev(
 	env *cli.Env, c *cobra.Command, flags *nodeFlags, brains string, sources []string,
 ) (err error) {
@@ -101,14 +105,18 @@ func runDev(
 		return fmt.Errorf("create temporary directory: %w", err)
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(scratch)) }()
+
 	cfg, key, err := devConfig(c, flags, scratch)
 	if err != nil {
 		return err
 	}
 	started := env.MarkStarting(cfg.Listen)
 	defer started()
-	shipped, err := readBrains(brains, len(sources) > 0)
-	if err != nil {
+
+	plan := devnode.Config{
+		Admin: key, Replace: c.Flags().Changed("brains"), Compiler: cli.CompilerCommand(),
+	}
+	if plan.Brains, err = devnode.ReadBrains(brains, len(sources) > 0); err != nil {
 		return err
 	}
 	err = env.WithStore(func(_ context.Context, conn *cli.Conn, _ []string) error {
@@ -119,80 +127,88 @@ func runDev(
 	if err != nil {
 		return err
 	}
-	models, err := readModels(c.Context(), env, sources, shipped)
-	if err != nil {
+	if plan.Models, err = readModels(c.Context(), env, sources, plan.Brains); err != nil {
 		return err
 	}
-	generated := cfg.SetupDir == "" && !flags.given(c, "setup_dir")
-	setup, err := devSetup(c.Context(), env, cfg, generated)
-	if err != nil {
+
+	// Scripts take any JSON for the end of the start, and a model can take longer than a call waits.
+	report := devReport{dataDir: cfg.DataDir, early: !env.JSON && len(sources) == 0}
+	if report.setup, err = setups.Load(cfg.SetupDir); err != nil {
 		return err
 	}
-	prepared := make(chan struct{})
-	n, err := startNode(c.Context(), env, cfg, setup, prepared, nil)
+	if cfg.SetupDir == "" && !flags.given(c, "setup_dir") {
+		plan.MakeSetup = func(ctx context.Context) (*opening.Setup, error) { return devSetup(ctx, env) }
+	}
+
+	preparation := devnode.New(plan)
+	n, err := startNode(preparation.Guard(c.Context()), env, cfg, report.setup, nil)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, closeNode(n)) }()
 	started()
-	if err := meet(c.Context(), env, nodeURL(n), setup, generated); err != nil {
-		return err
-	}
-	list, err := registerAll(c.Context(), nodeURL(n), key, shipped, c.Flags().Changed("brains"))
-	if err == nil && len(models) > 0 {
-		var more []devBrain
-		more, err = registerAll(c.Context(), nodeURL(n), key, models, true)
-		list = append(list, more...)
-	}
-	if err != nil {
-		return err
-	}
-	debug.FreeOSMemory() // of the imports and the uploads
-	close(prepared)
-	if err := announce(env, c, n, cfg.DataDir, list, setup, generated); err != nil {
+
+	if err := prepareDev(env, c, preparation, n, report); err != nil {
 		return err
 	}
 	return waitNode(c.Context(), n)
 }
 
-// meet pins the node's cluster for the user's client, in place of the last one at this address. If
-// dev generated the setup, the client also accepts this cluster's proofs under it.
-func meet(
-	ctx context.Context, env *cli.Env, node string, setup *opening.Setup, generated bool,
+// devReport is what dev says about its node.
+type devReport struct {
+	url, dataDir string
+	brains       []devnode.Brain
+	// setup is nil if the node proves nothing. generated reports that dev has made it.
+	setup     *opening.Setup
+	generated bool
+	// early says that the address and the Brains are printed before the preparation is complete.
+	early bool
+}
+
+// prepareDev takes the node through its preparation, and reports on it.
+func prepareDev(
+	env *cli.Env, c *cobra.Command, p *devnode.Preparation, n *host.Node, r devReport,
 ) (err error) {
+	ctx := c.Context()
+	r.url = nodeURL(n)
+
 	own := *env
-	own.Node, own.AcceptNew, own.Wait = node, true, 0
-	conn, err := own.OpenReady(ctx)
+	own.Node = r.url
+	user, err := own.Open(ctx)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, conn.Shutdown(ctx)) }()
-	if !generated {
-		return nil
+	defer func() { err = errors.Join(err, user.Shutdown(ctx)) }()
+
+	if r.brains, err = p.Serve(ctx, user.Client); err != nil {
+		return err
 	}
-	var key bytes.Buffer
-	if err := setup.WriteVerifier(&key); err != nil {
-		return fmt.Errorf("development setup: %w", err)
+	if r.early {
+		if err := env.Printf("%s", servingText(env, r)); err != nil {
+			return err
+		}
 	}
-	return conn.TrustOwnSetup(ctx, key.Bytes())
+
+	generated, err := p.Finish(ctx, n)
+	if r.early && ctx.Err() != nil {
+		return nil // The user has stopped a node that was announced, which is no failure.
+	}
+	if err != nil {
+		return err
+	}
+	if generated != nil {
+		r.setup, r.generated = generated, true
+	}
+	return announce(env, c, r)
 }
 
-// devSetup returns the setup in the configured folder or, if none was named, the development
-// setup under --home, which it makes once.
-func devSetup(
-	ctx context.Context, env *cli.Env, cfg config.Config, generated bool,
-) (*opening.Setup, error) {
-	if !generated {
-		return setups.Load(cfg.SetupDir)
-	}
+// devSetup returns the development setup under --home, which it makes once.
+func devSetup(ctx context.Context, env *cli.Env) (*opening.Setup, error) {
 	p := cli.NewProgress(env)
 	defer p.Done()
-	setup, err := opening.LoadDevelopment(ctx,
-		filepath.Join(env.Home, "cache", "development-setup"), setups.Size, p.Steps)
-	if err != nil {
-		return nil, fmt.Errorf("development setup: %w", err)
-	}
-	return setup, nil
+	defer context.AfterFunc(ctx, p.Done)() // An interrupted command does not wait for the generation.
+	return opening.LoadDevelopment(ctx, filepath.Join(env.Home, "cache", "development-setup"),
+		setups.Size, p.Steps)
 }
 
 // devConfig is the configuration of a node whose admin is a key in its data directory and
@@ -222,62 +238,87 @@ func devConfig(
 	return cfg, key, nil
 }
 
-// announce tells that the node is ready: people in words, scripts in one JSON object.
-func announce(
-	env *cli.Env, c *cobra.Command, n *host.Node, dataDir string, list []devBrain,
-	setup *opening.Setup,
-	generated bool,
-) error {
-	url := nodeURL(n)
-	digest, foreign := "", false
-	if setup != nil {
-		digest = setup.Verifier().Digest().String()
-		foreign = !generated && setup.Verifier().Kind() == opening.SetupDevelopment
-	}
+// announce tells that the node is complete: people in words, scripts in one JSON object.
+func announce(env *cli.Env, c *cobra.Command, r devReport) error {
 	if env.JSON {
-		ready := map[string]any{"node": url, "data_dir": dataDir, "brains": list, "setup": digest}
-		if attached, _ := c.Flags().GetBool("attached"); !attached {
-			return env.PrintJSON(ready)
-		}
-		line, err := json.Marshal(ready)
-		if err != nil {
-			return fmt.Errorf("write output: %w", err)
-		}
-		return env.Printf("%s\n", line)
+		return announceJSON(env, c, r)
 	}
+	if !r.early {
+		return env.Printf("%s%s", servingText(env, r), completeText(env, c, r))
+	}
+
+	// A script may have closed its pipe after the first line, which must not stop the node.
+	broken := make(chan os.Signal, 1)
+	signal.Notify(broken, syscall.SIGPIPE)
+	defer signal.Stop(broken)
+	_ = env.Printf("%s", completeText(env, c, r))
+	return nil
+}
+
+func announceJSON(env *cli.Env, c *cobra.Command, r devReport) error {
+	ready := map[string]any{"node": r.url, "data_dir": r.dataDir, "brains": r.brains, "setup": ""}
+	if r.setup != nil {
+		ready["setup"] = r.setup.Verifier().Digest().String()
+	}
+	if attached, _ := c.Flags().GetBool("attached"); !attached {
+		return env.PrintJSON(ready)
+	}
+
+	line, err := json.Marshal(ready)
+	if err != nil {
+		return fmt.Errorf("write output: %w", err)
+	}
+	return env.Printf("%s\n", line)
+}
+
+// servingText returns the lines that hold as soon as the node serves.
+func servingText(env *cli.Env, r devReport) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "node listens on %s, data in %s\n", url, dataDir)
+	fmt.Fprintf(&b, "node listens on %s, data in %s\n", r.url, r.dataDir)
+
 	if env.Brief() {
-		names := make([]string, len(list))
-		for i, brain := range list {
+		names := make([]string, len(r.brains))
+		for i, brain := range r.brains {
 			names[i] = brain.Name
 		}
 		fmt.Fprintf(&b, "  Brains: %s\n", strings.Join(names, ", "))
-	} else {
-		for _, brain := range list {
-			fmt.Fprintf(&b, "  Brain %d  %-16s %s\n", brain.Number, brain.Name, brain.Module)
-		}
-		if digest != "" {
-			fmt.Fprintf(&b, "  proves under setup %s (%s)\n", digest, setup.Verifier().Kind())
+		return b.String()
+	}
+
+	for _, brain := range r.brains {
+		fmt.Fprintf(&b, "  Brain %d  %-16s %s\n", brain.Number, brain.Name, brain.Module)
+	}
+	return b.String()
+}
+
+// completeText returns the lines that follow when the preparation is complete.
+func completeText(env *cli.Env, c *cobra.Command, r devReport) string {
+	proves, foreign := "", false
+	if r.setup != nil {
+		v := r.setup.Verifier()
+		foreign = !r.generated && v.Kind() == opening.SetupDevelopment
+		if !env.Brief() {
+			proves = fmt.Sprintf("  proves under setup %s (%s)\n", v.Digest(), v.Kind())
 		}
 	}
-	try := firstCommand(list, foreign)
-	if url != client.DefaultNode {
-		try = "--node " + url + " " + try
+
+	try := firstCommand(r.brains, foreign)
+	if r.url != client.DefaultNode {
+		try = "--node " + r.url + " " + try
 	}
 	if c.Flags().Changed("home") {
 		try = fmt.Sprintf("--home %q %s", env.Home, try)
 	}
-	return env.Printf("%stry:  cerberus %s\n", b.String(), try)
+	return fmt.Sprintf("%stry:  cerberus %s\n", proves, try)
 }
 
 // firstCommand returns a command to try with these Brains. A foreign setup is a development setup
 // that dev did not generate.
-func firstCommand(list []devBrain, foreign bool) string {
-	if i := slices.IndexFunc(list, func(b devBrain) bool { return b.chat }); i >= 0 {
+func firstCommand(list []devnode.Brain, foreign bool) string {
+	if i := slices.IndexFunc(list, func(b devnode.Brain) bool { return b.Chat }); i >= 0 {
 		return "chat " + list[i].Name
 	}
-	if !slices.ContainsFunc(list, func(b devBrain) bool { return b.Name == "sentiment" }) {
+	if !slices.ContainsFunc(list, func(b devnode.Brain) bool { return b.Name == "sentiment" }) {
 		return "brains"
 	}
 	const ask = `ask sentiment "a joy from start to end"`

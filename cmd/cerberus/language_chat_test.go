@@ -13,7 +13,6 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 	"golang.org/x/text/encoding/unicode"
 
-	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/internal/language/languagetest"
 )
 
@@ -114,22 +113,4 @@ func execute(t *testing.T, input string, args ...string) (stdout, stderr string,
 		t.Fatal(err)
 	}
 	return out.String(), messages.String(), cmd.ProcessState.ExitCode()
-}
-
-func TestDevOnABusyMachine(t *testing.T) {
-	for _, failures := range []int{1, busyAttempts} {
-		calls := 0
-		err := retryBusy(func() error {
-			if calls++; calls > failures {
-				return nil
-			}
-			return errors.Join(client.ErrRefused, &client.RPCError{Reason: "request_expired"})
-		})
-		if (err == nil) != (failures == 1) || errors.Is(err, client.ErrRefused) {
-			t.Errorf("after %d expired requests: %v", failures, err)
-		}
-	}
-	if list, err := readBrains(t.TempDir(), true); err != nil || len(list) > 0 {
-		t.Errorf("an empty directory has %d Brains, %v", len(list), err)
-	}
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli/models"
+	"github.com/cerberus-host/cerberus/cmd/internal/devnode"
 	"github.com/cerberus-host/cerberus/cmd/internal/table/input"
 	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
@@ -114,10 +115,10 @@ type devNode struct {
 	log *strings.Builder
 	// ready has the outcome of the start.
 	ready   chan error
-	URL     string     `json:"node"`
-	Address string     `json:"address"`
-	DataDir string     `json:"data_dir"`
-	Brains  []devBrain `json:"brains"`
+	URL     string          `json:"node"`
+	Address string          `json:"address"`
+	DataDir string          `json:"data_dir"`
+	Brains  []devnode.Brain `json:"brains"`
 }
 
 // startDev starts a node with the test Brains that proves nothing, and stops it when the test

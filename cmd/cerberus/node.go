@@ -149,7 +149,7 @@ func newNode(env *cli.Env) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		n, err := startNode(c.Context(), env, cfg, setup, nil, hangups)
+		n, err := startNode(c.Context(), env, cfg, setup, hangups)
 		if err != nil {
 			return err
 		}
@@ -192,11 +192,10 @@ func announceNode(env *cli.Env, n *host.Node, cfg config.Config) error {
 }
 
 // startNode opens and starts a node which proves if setup is not nil, and waits until it takes
-// tasks; others learn that it does when prepared is closed. Unless reloads is nil, the node reloads
-// its certificate for each signal on it, until it is closed.
+// tasks. Unless reloads is nil, the node reloads its certificate for each signal on it, until it is
+// closed.
 func startNode(
 	ctx context.Context, env *cli.Env, cfg config.Config, setup *opening.Setup,
-	prepared <-chan struct{},
 	reloads <-chan os.Signal,
 ) (*host.Node, error) {
 	log, err := telemetry.NewLogger(env.Err, cfg.LogFormat, cfg.LogLevel)
@@ -205,7 +204,7 @@ func startNode(
 	}
 	n, err := host.Open(ctx, host.Options{
 		Config: cfg, Now: time.Now, Log: log, Version: env.Version,
-		Setup: setup, Compiler: cli.CompilerCommand(), Prepared: prepared,
+		Setup: setup, Compiler: cli.CompilerCommand(),
 		LimitMemory: true, TracerProvider: env.NodeTracing(ctx, log),
 	})
 	if err != nil {

@@ -6,14 +6,10 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
-	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
-	"github.com/cerberus-host/cerberus/host/identity"
-	"github.com/cerberus-host/cerberus/plugins"
 )
 
 // TestNodeThatCannotOpenNamesTheFix: what is wrong with the machine is put right by a flag.
@@ -68,37 +64,5 @@ func TestWhoStartsDevIsItsAdmin(t *testing.T) {
 	args = append(args, "--home", home, "--node", n.URL)
 	if code := run(t.Context(), args, cli.Streams{Out: &out, Err: &out}); code != exitOK {
 		t.Errorf("exit code %d: %s", code, out.String())
-	}
-}
-
-// TestDevKeepsPinnedBrains: clients have pinned the Brains of a data directory, so those that come
-// with a newer program replace them only if the user names their folder.
-func TestDevKeepsPinnedBrains(t *testing.T) {
-	n := startDev(t)
-	key, _, err := identity.LoadOrCreateKey(filepath.Join(n.DataDir, "dev-admin.key"), nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	module, err := os.ReadFile(brains(t).mood.ModulePath)
-	if err == nil {
-		module, err = abi.AppendSection(module, "newer", nil)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	newer := []plugins.Brain{{Name: "mood", Module: module}}
-	was := n.Brains[slices.IndexFunc(n.Brains, func(b devBrain) bool { return b.Name == "mood" })]
-	for _, test := range []struct {
-		replace bool
-		want    abi.Digest
-	}{{false, was.Module}, {true, abi.SumDigest(module)}} {
-		list, err := registerAll(t.Context(), n.URL, key, newer, test.replace)
-		if err != nil {
-			t.Fatal(err)
-		}
-		want := devBrain{Number: was.Number, Name: "mood", Module: test.want}
-		if len(list) != 1 || list[0] != want {
-			t.Errorf("replace %v: registered %v, want %v", test.replace, list, want)
-		}
 	}
 }

@@ -23,7 +23,10 @@ func (env *Env) addAdvice(c *cobra.Command) {
 	}
 	if run := c.RunE; run != nil {
 		c.RunE = func(c *cobra.Command, args []string) error {
-			env.command, env.WaitGiven = pathOf(c), c.Flags().Changed("wait")
+			env.command = pathOf(c)
+			env.WaitGiven = c.Flags().Changed("wait")
+			c.SetContext(withStartupPass(c.Context(), env.command))
+
 			return env.advise(c, args, run(c, args))
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/internal/startup"
 )
 
 // startGrace is how long a node that was started together with the client has to listen, or to
@@ -48,6 +49,15 @@ func (env *Env) waitReady(ctx context.Context, conn *Conn) error {
 	}
 
 	return conn.WaitReady(wait)
+}
+
+// withStartupPass lets the commands that work with seals begin while `cerberus dev` still prepares
+// its node. The node holds those of their calls that need more.
+func withStartupPass(ctx context.Context, command string) context.Context {
+	if group, _, _ := strings.Cut(command, " "); group == "seal" || group == "ask" {
+		return startup.WithEarlyPass(ctx)
+	}
+	return ctx
 }
 
 // retryTimeout returns how long a command outlasts an outage that begins while it runs.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/internal/startup"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -33,10 +34,14 @@ func (env *Env) Contact(ctx context.Context, address string) (_ NodeContact, err
 	bounded, stop := context.WithTimeout(ctx, StatusTimeout)
 	defer stop()
 
-	s, err := conn.Connect(bounded, env.AcceptNew)
+	s, err := conn.Connect(startup.WithEarlyPass(bounded), env.AcceptNew)
 	if err != nil && bounded.Err() != nil && ctx.Err() == nil {
 		err = fmt.Errorf("%w: %s has not answered for %s: the node is frozen or cut off",
 			client.ErrUnreachable, address, StatusTimeout)
 	}
+	if err == nil && startup.MayBeIncomplete(s) { // The node is not frozen, so it may take longer.
+		s, err = conn.Connect(startup.WithoutPass(ctx), env.AcceptNew)
+	}
+
 	return NodeContact{conn.Node(), s, time.Until(time.UnixMilli(s.GetTimeMs()))}, err
 }
