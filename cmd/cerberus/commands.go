@@ -11,6 +11,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/command/chat"
 	"github.com/cerberus-host/cerberus/cmd/internal/command/exam"
 	"github.com/cerberus-host/cerberus/cmd/internal/command/library"
+	"github.com/cerberus-host/cerberus/cmd/internal/command/node"
 	"github.com/cerberus-host/cerberus/cmd/internal/command/operate"
 	"github.com/cerberus-host/cerberus/cmd/internal/command/pool"
 	"github.com/cerberus-host/cerberus/cmd/internal/command/proof"
@@ -43,7 +44,7 @@ type command struct {
 // commands returns the table of commands. The groups appear in the help in this order.
 func commands() []command {
 	return []command{
-		{group: getStarted, build: newDev},
+		{group: getStarted, build: node.NewDev},
 		{group: getStarted, build: ask.New},
 		{group: getStarted, build: chat.New},
 		{group: getStarted, build: serve.NewWeb},
@@ -70,7 +71,7 @@ func commands() []command {
 		{group: mine, build: pool.NewValidate},
 		{group: mine, build: pool.New},
 
-		{group: operation, build: newNode},
+		{group: operation, build: node.New},
 		{group: operation, build: operate.NewStatus},
 		{group: operation, build: operate.NewDoctor},
 		{group: operation, build: operate.NewCluster},

@@ -1,4 +1,4 @@
-package main
+package node
 
 import (
 	"context"
@@ -116,7 +116,7 @@ func (f *nodeFlags) load(c *cobra.Command, overrule map[string]string) (config.C
 	return cfg, nil
 }
 
-func newNode(env *cli.Env) *cobra.Command {
+func New(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:         "node --data-dir DIR",
 		Annotations: cli.UsualFlags("data-dir", "listen", "config", "setup-dir", "join"),

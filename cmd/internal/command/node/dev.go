@@ -1,4 +1,4 @@
-package main
+package node
 
 import (
 	"context"
@@ -14,14 +14,13 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/cerberus-host/cerberus/cmd/internal/cli"
-	"github.com/cerberus-host/cerberus/cmd/internal/modules"
-	"github.com/cerberus-host/cerberus/cmd/internal/setups"
-
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/devnode"
+	"github.com/cerberus-host/cerberus/cmd/internal/modules"
+	"github.com/cerberus-host/cerberus/cmd/internal/setups"
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/config"
 	"github.com/cerberus-host/cerberus/host/identity"
@@ -54,7 +53,7 @@ The other flags are the settings of "cerberus node".`
 
 const brainsUsage = "directory of built Brains to use instead of the shipped ones"
 
-func newDev(env *cli.Env) *cobra.Command {
+func NewDev(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "dev",
 		Short: "Run a local development node with the shipped Brains",
