@@ -53,6 +53,7 @@ The other flags are the settings of "cerberus node".`
 
 const brainsUsage = "directory of built Brains to use instead of the shipped ones"
 
+// NewDev returns "cerberus dev".
 func NewDev(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "dev",

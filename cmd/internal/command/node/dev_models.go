@@ -26,12 +26,14 @@ func readModels(
 			taken[m.Name] = true
 		}
 	}
+
 	var models []plugins.Brain
 	for _, source := range sources {
 		b, err := readModel(ctx, env, source)
 		if err != nil {
 			return nil, err
 		}
+
 		m, err := abi.ModuleManifest(b.Module)
 		if err != nil {
 			return nil, usage.Errorf("--model %s: %w", source, err)
@@ -40,8 +42,10 @@ func readModels(
 			return nil, usage.Errorf("--model %s: another Brain is already named %s; import the model with "+
 				"`cerberus brain import --name OTHER`, and pass --model OTHER.wasm", source, m.Name)
 		}
+
 		taken[m.Name], models = true, append(models, b)
 	}
+
 	return models, nil
 }
 
@@ -54,16 +58,20 @@ func readModel(ctx context.Context, env *cli.Env, source string) (plugins.Brain,
 		}
 		return b, nil
 	}
+
 	home, err := env.HomeDir()
 	if err != nil {
 		return plugins.Brain{}, err
 	}
+
 	p := cli.NewProgress(env)
 	defer p.Done()
+
 	dir, o, err := models.Find(ctx, env, source, 0, p)
 	if err != nil {
 		return plugins.Brain{}, err
 	}
+
 	module, err := convert.Cached(ctx, filepath.Join(home, "cache", "imported"), dir, o)
 	if err != nil {
 		return plugins.Brain{}, models.ImportError(err)

@@ -65,6 +65,7 @@ func addNodeFlags(c *cobra.Command) *nodeFlags {
 			c.Flags().Lookup(s.Flag()).NoOptDefVal = "true"
 		}
 	}
+
 	cli.GroupFlags(c,
 		cli.FlagGroup{Title: "Cluster Flags", Names: []string{
 			"advertise", "join", "expect", "token-file", "roles", "region", "account", "min-price",
@@ -83,6 +84,7 @@ func addNodeFlags(c *cobra.Command) *nodeFlags {
 			"bucket-credentials", "backup-to", "backup-interval", "backup-keep",
 		}},
 	)
+
 	return f
 }
 
@@ -104,11 +106,13 @@ func (f *nodeFlags) load(c *cobra.Command, overrule map[string]string) (config.C
 			given[s.Key] = *f.values[s.Key]
 		}
 	}
+
 	for key, value := range overrule {
 		if _, ok := given[key]; !ok {
 			given[key] = value
 		}
 	}
+
 	cfg, err := config.Load(config.Sources{File: f.file, Env: os.LookupEnv, Flags: given})
 	if err != nil {
 		return config.Config{}, usage.Wrap(err)
@@ -116,6 +120,7 @@ func (f *nodeFlags) load(c *cobra.Command, overrule map[string]string) (config.C
 	return cfg, nil
 }
 
+// New returns "cerberus node".
 func New(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:         "node --data-dir DIR",
@@ -126,6 +131,7 @@ func New(env *cli.Env) *cobra.Command {
 		Long: nodeLong,
 		Args: cobra.NoArgs,
 	}
+
 	flags := addNodeFlags(c)
 	vendor := c.Flags().Bool("vendor", false, "sell the answers of your own seals from this node")
 	c.RunE = func(c *cobra.Command, _ []string) (err error) {
@@ -136,36 +142,44 @@ func New(env *cli.Env) *cobra.Command {
 		if err != nil {
 			return err
 		}
+
 		hangups := make(chan os.Signal, 1)
 		signal.Notify(hangups, syscall.SIGHUP)
 		defer close(hangups)
 		defer signal.Stop(hangups)
+
 		started := func() {}
 		if cli.IsTerminal(env.In) { // a service has no use for a home directory
 			started = env.MarkStarting(cfg.Listen)
 		}
 		defer started()
+
 		setup, err := setups.Load(cfg.SetupDir)
 		if err != nil {
 			return err
 		}
+
 		n, err := startNode(c.Context(), env, cfg, setup, hangups)
 		if err != nil {
 			return err
 		}
 		defer func() { err = errors.Join(err, closeNode(n)) }()
-		if started(); *vendor {
+
+		started()
+		if *vendor {
 			stop, err := startVendor(c.Context(), env, n, cfg)
 			if err != nil {
 				return err
 			}
 			defer stop()
 		}
+
 		if err := announceNode(env, n, cfg); err != nil {
 			return err
 		}
 		return waitNode(c.Context(), n)
 	}
+
 	return c
 }
 
@@ -183,6 +197,7 @@ func announceNode(env *cli.Env, n *host.Node, cfg config.Config) error {
 	if cfg.Advertise != "" && strings.HasPrefix(url, "https") {
 		url = "https://" + cfg.Advertise // it may listen on every address of the machine
 	}
+
 	if env.JSON {
 		return env.PrintJSON(map[string]string{
 			"node": url, "address": n.Address().String(), "data_dir": cfg.DataDir,
@@ -202,6 +217,7 @@ func startNode(
 	if err != nil {
 		return nil, usage.Wrap(err)
 	}
+
 	n, err := host.Open(ctx, host.Options{
 		Config: cfg, Now: time.Now, Log: log, Version: env.Version,
 		Setup: setup, Compiler: cli.CompilerCommand(),
@@ -210,6 +226,7 @@ func startNode(
 	if err != nil {
 		return nil, openError(cfg, err)
 	}
+
 	if reloads != nil {
 		go func() {
 			for range reloads {
@@ -218,6 +235,7 @@ func startNode(
 			}
 		}()
 	}
+
 	err = n.Start(ctx)
 	if err == nil {
 		err = n.WaitReady(ctx)
@@ -228,6 +246,7 @@ func startNode(
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("start node: %w", err), closeNode(n))
 	}
+
 	return n, nil
 }
 

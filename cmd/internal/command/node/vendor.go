@@ -48,7 +48,10 @@ func startVendor(
 		return nil, err
 	}
 	own := *env
-	own.Node, own.AcceptNew, own.Wait, own.Quiet = nodeURL(n), true, 0, true
+	own.Node = nodeURL(n)
+	own.AcceptNew = true
+	own.Wait = 0
+	own.Quiet = true
 	if a, ok := n.Addr().(*net.TCPAddr); ok && a.IP.IsUnspecified() {
 		own.Node = fmt.Sprintf("http://127.0.0.1:%d", a.Port)
 	}
