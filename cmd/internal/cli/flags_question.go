@@ -3,8 +3,6 @@ package cli
 import (
 	"errors"
 	"fmt"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -15,12 +13,14 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
 
-// RequestArguments takes a name and a request. More are mostly a question without quotes.
+// RequestArguments accepts a name, and then a request, several files or several values. Any other
+// list of arguments is most likely a question that lacks its quotes.
 func RequestArguments(c *cobra.Command, args []string) error {
 	if len(args) == 3 && c.Flags().Changed("csv") && len(args[2]) == 1 {
 		return fmt.Errorf("--csv takes its separator after an equals sign: --csv=%q", args[2])
 	}
-	if len(args) > 2 && !severalArguments(args[1:]) {
+
+	if len(args) > 2 && !input.AreFiles(args[1:]) && !input.AreValues(args[1:]) {
 		return OneRequest(args)
 	}
 	return cobra.MinimumNArgs(1)(c, args)
@@ -32,22 +32,6 @@ func OneRequest(args []string) error {
 		return usage.Errorf("the request was split into %d arguments; put it in quotes", len(args)-1)
 	}
 	return nil
-}
-
-// severalArguments reports whether the arguments after a Brain's name are all files, or all
-// values, and so not a question that lacks its quotes.
-func severalArguments(args []string) bool {
-	return Every(args, input.IsFile) || Every(args, IsValue)
-}
-
-func Every(args []string, is func(string) bool) bool {
-	return len(args) > 0 && !slices.ContainsFunc(args, func(arg string) bool { return !is(arg) })
-}
-
-// IsValue reports whether an argument has the form NAME=VALUE.
-func IsValue(arg string) bool {
-	name, _, ok := strings.Cut(arg, "=")
-	return ok && name != "" && !input.IsFile(arg) && !strings.ContainsAny(name, "{[\"\n")
 }
 
 // AddRegions adds the flag of the commands that ask.

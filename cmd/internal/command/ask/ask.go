@@ -2,24 +2,18 @@ package ask
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
-	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/library/rag"
 	"github.com/cerberus-host/cerberus/cmd/internal/table/input"
-	"github.com/cerberus-host/cerberus/cmd/internal/table/output"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
 
@@ -37,33 +31,7 @@ const askExample = `  cerberus ask risk @rows.csv --out scores.csv --author $AUT
   cerberus ask handbook "who approves travel?"
   cerberus ask handbook @question.txt --answer-with http://localhost:11434 --model qwen3`
 
-// askFlags are the flags of ask.
-type askFlags struct {
-	client.OpenOptions
-
-	// ref is the first argument.
-	ref     string
-	attest  cli.AttestFlag
-	rows    cli.RowFlags
-	sheet   string
-	row     string
-	out     string
-	outDir  string
-	keep    []string
-	detach  bool
-	why     bool
-	local   bool
-	library libraryFlags
-	pay     cli.PaymentFlags
-	// author is the address that must have signed a seal; zero for the one of first use.
-	author abi.Address
-	list   listFlags
-	// keepTypes gives the copied columns of a Parquet output their types in the input.
-	keepTypes bool
-	// controls names the files of known rows and of their scores.
-	controls []string
-}
-
+// New returns "cerberus ask".
 func New(env *cli.Env) *cobra.Command {
 	f := new(askFlags)
 	c := &cobra.Command{
@@ -77,53 +45,7 @@ func New(env *cli.Env) *cobra.Command {
 		RunE:              func(c *cobra.Command, args []string) error { return ask(env, c, args, f) },
 	}
 
-	env.AddWait(c)
-	c.Flags().StringVar(&f.Key, "key", client.DefaultKey, "name of the secret key")
-	env.AddRegions(c, &f.Regions)
-	cli.AddGuestTime(c, &f.GuestTime)
-	f.attest.Add(c, "", " (default: wait if available)")
-	f.rows.Add(c)
-	c.Flags().BoolVar(&f.detach, "detach", false,
-		"do not wait; get the answer with \"cerberus tasks result\"")
-	c.Flags().BoolVar(&f.why, "why", false, "show the main reasons for the answer")
-	c.Flags().BoolVar(&f.local, "local", false, "run a language Brain on this machine")
-	c.Flags().StringVar(&f.sheet, "csv", "", "print rows and answers as CSV with this separator")
-	c.Flags().Lookup("csv").NoOptDefVal = ","
-	c.Flags().StringVar(&f.row, "row", "", "ask only this row or range, such as 3 or 1-100")
-	c.Flags().StringVar(&f.out, "out", "", "write a table's answers to this file, or continue it")
-	c.Flags().StringVar(&f.outDir, "out-dir", "",
-		"like --out, to a file in `DIR` named after the input's content")
-	c.Flags().StringSliceVar(&f.keep, "keep", nil, "columns to copy to --out, or to read from Parquet")
-	c.Flags().BoolVar(&f.keepTypes, "keep-types", false, "keep column types from Parquet to Parquet")
-	env.AddDevelopment(c)
-	f.pay.Add(c)
-	cli.AddOutsource(c, &f.Outsource)
-	f.library.add(c)
-	f.list.add(c)
-	c.Flags().Var(cli.AuthorFlag{Address: &f.author}, "author",
-		"address that must have signed the seal")
-	c.Flags().StringSliceVar(&f.controls, "controls", nil,
-		"hide known rows in a table and check them: `ROWS,SCORES`")
-	cli.AddNoLongBlocks(c, &f.NoLongBlocks)
-	cli.AddLimitKeyUse(c, &f.LimitKeyUse)
-	cli.AddGarbled(c, &f.Garbled)
-	cli.GroupFlags(c,
-		cli.FlagGroup{
-			Title: "Verification Flags", Names: []string{"allow-development-setup", "accept-new"},
-		},
-		cli.FlagGroup{Title: "Table Flags", Names: []string{
-			"out", "out-dir", "keep", "keep-types", "row", "ignore", "column", "sheet", "encoding",
-			"decimal", "strict",
-		}},
-		cli.FlagGroup{Title: "Library Flags", Names: libraryOnly()},
-		cli.FlagGroup{
-			Title: "Seal Flags (experimental)",
-			Names: append([]string{
-				"author", "one-node", "controls", "no-long-blocks", "limit-key-use", "garbled",
-			}, listOnly()...),
-		},
-	)
-
+	f.add(env, c)
 	return c
 }
 
@@ -186,40 +108,15 @@ func ask(env *cli.Env, c *cobra.Command, args []string, f *askFlags) (err error)
 	return askNamed(env, c, conn, args, request, f, write)
 }
 
-// openRequest opens the first of the arguments after the name, or else standard input. The caller
-// must call done.
-func openRequest(env *cli.Env, args []string) (_ input.Source, done func(), _ error) {
-	if len(args) > 0 {
-		return input.Open(args[0], env.In)
-	}
-
-	if cli.IsTerminal(env.In) {
-		err := env.NoticeLine("type the request, then Enter and Ctrl-D (Windows: Ctrl-Z)")
-		if err != nil {
-			return input.Source{}, func() {}, err
-		}
-	}
-	return input.Open("-", env.In)
-}
-
-func (f *askFlags) checkOut() error {
-	switch {
-	case f.keepTypes && !strings.EqualFold(filepath.Ext(f.out), ".parquet"):
-		return usage.Errorf("--keep-types needs a Parquet output, such as --out scores.parquet")
-	case f.out == "":
-		return nil
-	case f.detach || f.local:
-		return usage.Errorf("%s cannot be combined with --detach or --local", f.outFlag())
-	}
-	return output.CheckName(f.out)
-}
-
 // askNamed asks whatever the cluster has under the name args[0].
 func askNamed(
 	env *cli.Env, c *cobra.Command, conn *cli.Conn, args []string, request input.Source, f *askFlags,
 	write rag.Writer,
 ) error {
-	f.ref, f.Author, f.OneNode = args[0], f.author, f.library.OneNode
+	f.ref = args[0]
+	f.Author = f.author
+	f.OneNode = f.library.OneNode
+
 	brain, err := env.OpenBrain(c.Context(), conn, f.ref, f.OpenOptions)
 	if f.why {
 		if gateway.IsList(err) || gateway.IsUnknownBrain(err) {
@@ -278,106 +175,5 @@ func askNamed(
 		return err
 	}
 
-	return askArgumentList(env, c, conn, brain, args[1:], request, f)
-}
-
-// askBrain asks about one request or about the rows of a table.
-func askBrain(
-	env *cli.Env, c *cobra.Command, conn *cli.Conn, brain *client.Brain, request input.Source,
-	f *askFlags,
-) error {
-	language := brain.Manifest().IsLanguage()
-	rows := c.Flags().Changed("row")
-	if _, _, err := input.RowRange(f.row); rows && err != nil {
-		return err
-	}
-	if f.local && !language {
-		return usage.Errorf("--local applies only to language Brains, and %s is not one",
-			display.Plain(brain.Name()))
-	}
-
-	if language && f.out == "" && (f.local || !rows && !isTable(brain, request)) {
-		request, err := request.Load()
-		if err != nil {
-			return err
-		}
-		return askLanguage(env, c, conn, brain, request, f)
-	}
-	if rows || f.out != "" && request.Name != "" || isTable(brain, request) && !f.detach {
-		return askFile(c.Context(), env, conn, brain, request, f)
-	}
-
-	if f.out != "" {
-		return usage.Errorf("%s takes a table, such as @rows.csv", f.outFlag())
-	}
-	return askOnce(c.Context(), env, conn, brain, request, f)
-}
-
-// askOnce asks about one request, and prints the answer unless nobody waits for it.
-func askOnce(
-	ctx context.Context, env *cli.Env, conn *cli.Conn, brain *client.Brain, r input.Source,
-	f *askFlags,
-) error {
-	if isTable(brain, r) {
-		return usage.Errorf("--detach takes one request, but %s is a table", display.Plain(r.Name))
-	} else if f.controls != nil {
-		return usage.Errorf("--controls takes a table, such as @rows.csv")
-	}
-	if err := showPublic(env, conn, brain, r.Bytes); err != nil {
-		return err
-	}
-
-	if f.detach {
-		if _, saved := conn.Store.(*client.DirStore); !saved {
-			return usage.Errorf(
-				"--detach needs a private, writable --home for the key that decrypts the answer")
-		}
-		paying, err := conn.Gateway.Pay(ctx, brain, 1, nil)
-		if err != nil {
-			return err
-		}
-		return submit(ctx, env, conn, paying, r)
-	}
-
-	answer, err := conn.Gateway.Ask(ctx, gateway.Question{
-		Name: f.ref, Module: brain.Module().String(), Request: r.Bytes,
-	})
-	if errors.Is(err, client.ErrNoAnswer) && brain.Price() != "" {
-		return fmt.Errorf("%w; the question still costs %s units, because nodes must not notice a "+
-			"refusal", err, display.Plain(brain.Price()))
-	}
-	if err != nil {
-		return err
-	}
-
-	conn.Progress.Done()
-	answer.Notices = slices.Concat(r.Notices, answer.Notices)
-	if f.why {
-		return printWithReasons(ctx, env, conn, answer, r.Bytes)
-	}
-	return printAnswer(env, answer)
-}
-
-// showPublic tells, before anything is sent, what will leave the machine in clear.
-func showPublic(env *cli.Env, conn *cli.Conn, brain *client.Brain, request []byte) error {
-	args, err := brain.PublicArguments(request)
-	if err != nil {
-		return fmt.Errorf("%w; `cerberus brains %s` shows an example", err, display.Plain(brain.Name()))
-	}
-
-	conn.Progress.Expect(env, brain)
-	if env.Quiet || env.Brief() && len(args) == 0 {
-		return nil
-	}
-
-	conn.Progress.Done()
-	return noticePublic(env, args)
-}
-
-func noticePublic(env *cli.Env, args abi.Args) error {
-	var pairs []string
-	for _, a := range args {
-		pairs = append(pairs, a.Name+"="+a.Value)
-	}
-	return env.NoticePlaintext(pairs)
+	return askArguments(env, c, conn, brain, args[1:], request, f)
 }

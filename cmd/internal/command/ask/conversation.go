@@ -12,38 +12,21 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway/csvask"
-	"github.com/cerberus-host/cerberus/cmd/internal/table/input"
+	"github.com/cerberus-host/cerberus/cmd/internal/table/scoring"
 	"github.com/cerberus-host/cerberus/internal/dialogue"
-	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
 // The widths of a speaker's name and of a message in a line of output, in characters.
 const speakerShown, messageShown = 20, 60
 
-func readsConversations(brain *client.Brain) bool { return brain.About("").Conversations }
-
-// noticeOneMessage warns if a file of several lines is not read as a conversation.
-func noticeOneMessage(env *cli.Env, brain *client.Brain, r input.Source) error {
-	if !readsConversations(brain) {
-		return nil
-	}
-
-	text := strings.TrimSpace(ingest.Normal(string(r.Bytes)))
-	isRequest := strings.HasPrefix(text, "{") && dialogue.IsJSON(text)
-	if isRequest || !strings.Contains(text, "\n") {
-		return nil
-	}
-	return env.NoticeLine("warning: " + r.Name + " is read as one message; in a conversation, each " +
-		`message begins with "Name: " or with WhatsApp's timestamp`)
-}
-
 // A conversationSink adds a summary by speaker to the output of a table. If the output is for
 // people, it also prints the messages itself.
 type conversationSink struct {
-	*tableRun
+	run *tableRun
+	env *cli.Env
 
 	// next is the sink for CSV, JSON or a file, or nil.
-	next answerSink
+	next scoring.Sink
 	// speakerColumn and textColumn are -1 if the table has no such column.
 	speakerColumn, textColumn int
 	speakerWidth              int
@@ -52,19 +35,20 @@ type conversationSink struct {
 	checks []string
 }
 
-func newConversationSink(t *tableRun) *conversationSink {
-	s := &conversationSink{tableRun: t, speakerColumn: dialogue.FindSpeaker(t.table.Columns)}
+// newConversationSink wraps a sink, or replaces it if it prints lines for people.
+func newConversationSink(t *tableRun, sink scoring.Sink) *conversationSink {
+	s := &conversationSink{run: t, env: t.env, speakerColumn: dialogue.FindSpeaker(t.Table.Columns)}
 	s.summary.Speakers = []*dialogue.Speaker{}
-	s.textColumn = slices.IndexFunc(t.table.Columns, func(name string) bool {
-		return !slices.Contains(t.table.Ignored, name) && name != "label"
+	s.textColumn = slices.IndexFunc(t.Table.Columns, func(name string) bool {
+		return !slices.Contains(t.Table.Ignored, name) && name != "label"
 	})
-	if t.JSON || t.flags.sheet != "" || t.flags.out != "" {
-		s.next = t.answers
+	if t.env.JSON || t.flags.sheet != "" || t.flags.out != "" {
+		s.next = sink
 	}
 
-	for _, row := range t.table.List {
-		s.speakerWidth = max(s.speakerWidth, len([]rune(oneLine(cellOf(row, s.speakerColumn),
-			speakerShown))))
+	for _, row := range t.Table.List {
+		speaker := oneLine(cellOf(row, s.speakerColumn), speakerShown)
+		s.speakerWidth = max(s.speakerWidth, len([]rune(speaker)))
 	}
 	return s
 }
@@ -85,9 +69,9 @@ func oneLine(text string, width int) string {
 	return string(line)
 }
 
-func (s *conversationSink) add(answers []csvask.Answer) error {
+func (s *conversationSink) Add(answers []csvask.Answer) error {
 	if s.next != nil {
-		if err := s.next.add(answers); err != nil {
+		if err := s.next.Add(answers); err != nil {
 			return err
 		}
 	}
@@ -134,7 +118,7 @@ func (s *conversationSink) printMessage(a csvask.Answer) error {
 		place = display.Plain(a.File)
 	}
 	speaker := oneLine(cellOf(a.Row, s.speakerColumn), speakerShown)
-	return s.Printf("%s  %-*s  %-13s  %s\n", place, s.speakerWidth, speaker, answer, text)
+	return s.env.Printf("%s  %-*s  %-13s  %s\n", place, s.speakerWidth, speaker, answer, text)
 }
 
 // refusalCause returns the reason why a message has no answer, in the Brain's words if it gave
@@ -146,32 +130,32 @@ func refusalCause(a csvask.Answer) string {
 	return a.Refused
 }
 
-// finish prints the summary. It goes to standard error if standard output is CSV, or is reserved
+// Finish prints the summary. It goes to standard error if standard output is CSV, or is reserved
 // for the report of a file.
-func (s *conversationSink) finish(complete bool) error {
+func (s *conversationSink) Finish(complete bool) error {
 	if s.next != nil {
-		if err := s.next.finish(complete); err != nil {
+		if err := s.next.Finish(complete); err != nil {
 			return err
 		}
 	}
 
 	switch {
-	case s.JSON && s.flags.sheet == "" && s.flags.out == "":
-		s.summary.Warnings = s.table.Warnings
-		return json.NewEncoder(s.Out).Encode(s.summary)
+	case s.env.JSON && s.run.flags.sheet == "" && s.run.flags.out == "":
+		s.summary.Warnings = s.run.Table.Warnings
+		return json.NewEncoder(s.env.Out).Encode(s.summary)
 	case len(s.checks) == 0:
 		return nil
 	case s.next == nil:
-		return s.Printf("\n%s\n  computed on encrypted data; attestation: %s\n",
+		return s.env.Printf("\n%s\n  computed on encrypted data; attestation: %s\n",
 			strings.Join(s.summaryLines(), "\n"), strings.Join(s.checks, ", "))
 	}
 
 	var err error
-	if s.earlierRows > 0 {
-		err = s.NoticeLine("this summary leaves out the messages of earlier runs")
+	if s.run.Earlier.Rows > 0 {
+		err = s.env.NoticeLine("this summary leaves out the messages of earlier runs")
 	}
 	for _, line := range s.summaryLines() {
-		err = errors.Join(err, s.NoticeLine(line))
+		err = errors.Join(err, s.env.NoticeLine(line))
 	}
 	return err
 }
@@ -190,9 +174,8 @@ func (s *conversationSink) summaryLines() []string {
 		}
 
 		name := cmp.Or(oneLine(speaker.Name, messageShown), "without a name")
-		lines = append(lines, fmt.Sprintf("%s: %s: %s", name, display.Counted(speaker.Messages,
-			"message"),
-			strings.Join(counts, ", ")))
+		messages := display.Counted(speaker.Messages, "message")
+		lines = append(lines, fmt.Sprintf("%s: %s: %s", name, messages, strings.Join(counts, ", ")))
 	}
 	return lines
 }

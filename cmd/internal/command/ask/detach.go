@@ -38,6 +38,7 @@ func submit(
 		noticeLines(s.Notices), costLine(s.Cost, s.Task), s.Task)
 }
 
+// NewTaskResult returns "cerberus tasks result".
 func NewTaskResult(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "result TASK",

@@ -47,7 +47,7 @@ func askLanguage(
 	if err != nil {
 		return err
 	}
-	if isTable(brain, r) || c.Flags().Changed("row") {
+	if r.IsTableFor(brain) || c.Flags().Changed("row") {
 		return usage.Errorf("--local takes one request, but %s is a table", display.Plain(r.Name))
 	}
 

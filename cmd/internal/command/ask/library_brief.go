@@ -103,8 +103,9 @@ func matchedLine(p client.Passage) string {
 	if len(words) == 0 {
 		return ""
 	}
-	return "     matched: " + display.Plain(strings.Join(words[:min(len(words), matchedShown)],
-		", ")) + "\n"
+
+	words = words[:min(len(words), matchedShown)]
+	return "     matched: " + display.Plain(strings.Join(words, ", ")) + "\n"
 }
 
 // excerpt returns a short part of a passage on one line, around its rarest matched word.

@@ -1,11 +1,8 @@
 package ask
 
 import (
-	"bytes"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -14,38 +11,11 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway/csvask"
+	"github.com/cerberus-host/cerberus/cmd/internal/seal/screening"
 	"github.com/cerberus-host/cerberus/cmd/internal/table/input"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
-	"github.com/cerberus-host/cerberus/internal/ingest"
-	"github.com/cerberus-host/cerberus/internal/seal/list"
 )
-
-// listFlags are the flags of ask that are for sealed lists only.
-type listFlags struct {
-	record          string
-	lines, noHeader bool
-	threshold       int
-}
-
-func (f *listFlags) add(c *cobra.Command) {
-	c.Flags().StringVar(&f.record, "record", "",
-		"keep a list's answers and proofs in this directory")
-	c.Flags().BoolVar(&f.lines, "lines", false, "read one key of a list from each line of the file")
-	c.Flags().BoolVar(&f.noHeader, "no-header", false, "name the columns of a list's keys by number")
-	c.Flags().IntVar(&f.threshold, "threshold", 0,
-		fmt.Sprintf("least similarity of a list's match, 1 to 100 (party: %d)", list.PartyThreshold))
-}
-
-// listOnly returns the names of the listFlags.
-func listOnly() []string { return []string{"record", "lines", "no-header", "threshold"} }
-
-// notForLists are the flags of ask that mean nothing to a list.
-func notForLists() []string {
-	return []string{
-		"key", "region", "guest-time", "attest", "decimal", "together", "detach", "local",
-		"allow-development-setup", "answer-with", "model", "prompt-bytes", "answer-elsewhere",
-	}
-}
 
 // askList asks a sealed list about one key, or screens a table.
 func askList(
@@ -56,9 +26,8 @@ func askList(
 		return err
 	}
 	if f.out != "" || len(f.keep) > 0 {
-		return usage.Errorf(
-			"%s is a list, which takes neither --out nor --keep; use --csv, and --record DIR "+
-				"so that a second run pays only for new keys", display.Plain(args[0]))
+		return usage.Errorf("%s is a list, which takes neither --out nor --keep; use --csv, and "+
+			"--record DIR so that a second run pays only for new keys", display.Plain(args[0]))
 	}
 
 	if r.Parquet {
@@ -85,7 +54,9 @@ func askList(
 		return fmt.Errorf("%s: %w", client.NotAsked, err)
 	}
 
-	table, single, err := readKeys(batch.List, args[1:], r, f)
+	options := screening.KeyOptions{Rows: f.rows.RowOptions, Range: f.row, Lines: f.list.lines}
+	options.Rows.NoHeader = f.list.noHeader
+	table, single, err := screening.ReadKeys(batch.List, args[1:], r, options)
 	if err != nil {
 		return err
 	}
@@ -96,7 +67,8 @@ func askList(
 	}
 
 	var closeErr error
-	batch.Rows, batch.AfterLastCall = table, func() { closeErr = conn.Shutdown(ctx) }
+	batch.Rows = table
+	batch.AfterLastCall = func() { closeErr = conn.Shutdown(ctx) }
 	s, err := conn.Gateway.Screen(ctx, batch)
 	if s == nil {
 		return errors.Join(fmt.Errorf("%s: %w", client.NotAsked, err), closeErr)
@@ -131,94 +103,33 @@ func screeningError(s *client.Screening, failure error, strict bool) error {
 	}
 }
 
-// readKeys returns the keys that the arguments name, and whether the user asked about a single one.
-func readKeys(
-	l *client.List, args []string, r input.Source, f *askFlags,
-) (table *client.ListRows, single bool, err error) {
-	if len(args) > 1 && cli.Every(args, input.IsFile) {
-		return nil, false, usage.Errorf("screen one file at a time, not %d", len(args))
-	}
-	if r.Name == "" && (takesBytes(l) || !strings.HasPrefix(args[0], "{") || !json.Valid(r.Bytes)) {
-		table, err = argumentKey(l, args)
-		return table, true, err
-	}
-
-	first := 1
-	options := f.rows.RowOptions
-	options.NoHeader = f.list.noHeader
-	if f.row != "" {
-		first, options.Limit, err = input.RowRange(f.row)
-		if err != nil {
-			return nil, false, err
+// printScreening prints the answers of a list. The notes about a table go to standard error, so
+// that the output has one line for each row.
+func printScreening(
+	env *cli.Env, table *client.ListRows, s *client.Screening, single bool, separator string,
+) (err error) {
+	switch {
+	case separator != "":
+		err = csvask.WriteScreening(env.Out, table, s, rune(separator[0]))
+	case env.JSON:
+		return env.PrintJSON(s)
+	case single && s.Answers[0].Status == client.NotAsked:
+		return nil // The command's error says so.
+	case single:
+		return env.Printf("%s\n  %s\n", strings.Join(screening.DescribeAnswer(s, &s.Answers[0]), "\n"),
+			strings.Join(screening.ScreeningNotes(s, env.Verbose), "\n  "))
+	default:
+		var b strings.Builder
+		for i := range s.Answers {
+			b.WriteString(screening.AnswerLine(s, &s.Answers[i], table.Kept(i)))
 		}
+		err = env.Printf("%s", b.String())
 	}
 
-	// A single piped password is the key, even if it looks like JSON.
-	piped := takesBytes(l) && !cli.Every(args, input.IsFile) && len(options.Columns) == 0 &&
-		!bytes.Contains(bytes.TrimSpace(r.Bytes), []byte("\n")) && !ingest.IsWorkbook(r.Bytes)
-	if f.list.lines || piped {
-		table, err = l.ReadLines(r.Bytes, options)
-	} else {
-		table, err = l.ReadKeys(r.Bytes, r.ContentName(), options)
-	}
-	if err != nil {
-		return nil, false, err
+	err = errors.Join(err, env.NoticeLine(screening.TallyLine(s)))
+	for _, note := range screening.ScreeningNotes(s, env.Verbose) {
+		err = errors.Join(err, env.NoticeLine("  "+note))
 	}
 
-	if options.Limit > len(table.List) {
-		return nil, false, usage.Errorf("--row %s is out of range: the table has the rows 1 to %d", f.row,
-			len(table.List))
-	}
-
-	table.List, table.Keys = table.List[first-1:], table.Keys[first-1:]
-	return table, len(table.Keys) == 1 && (f.row != "" || !cli.Every(args, input.IsFile)), nil
-}
-
-// takesBytes reports whether a list's key is one exact column, for which an argument such as
-// "key=123" is the key itself.
-func takesBytes(l *client.List) bool {
-	keys := l.Info().Keys
-	return len(keys) == 1 && keys[0].Rule == string(list.Exact)
-}
-
-// argumentKey reads one key from arguments: a COLUMN=VALUE for each key column, or the bare value
-// if only one is required.
-func argumentKey(l *client.List, args []string) (*client.ListRows, error) {
-	var columns, forms []string
-	var required []int
-	info := l.Info()
-	for i, k := range info.Keys {
-		if !info.Optional(i) {
-			required = append(required, i)
-		}
-		columns, forms = append(columns, k.Column), append(forms, display.ShellQuote(k.Column+"=VALUE"))
-	}
-
-	key := make([]string, len(columns))
-	given := make(map[int]bool)
-	for _, arg := range args {
-		name, value, isPair := strings.Cut(arg, "=")
-		i, _ := ingest.FindColumn(ingest.Normal(name), columns) // an ambiguous name is no column
-		if isPair && i >= 0 && !takesBytes(l) {
-			key[i] = value
-			given[i] = true
-		} else if takesBytes(l) || len(required) == 1 && (!isPair || strings.Contains(name, "://")) {
-			key[required[0]] = arg
-			given[required[0]] = true
-		}
-	}
-
-	if len(given) != len(args) ||
-		slices.ContainsFunc(required, func(i int) bool { return !given[i] }) {
-		if takesBytes(l) {
-			return nil, usage.Errorf("a key of %s is one argument; put it in quotes",
-				display.Plain(l.Name()))
-		}
-		return nil, usage.Errorf("a key of %s has the form %s", display.Plain(l.Name()),
-			strings.Join(forms, " "))
-	}
-
-	return &client.ListRows{
-		Rows: &client.Rows{Columns: columns, List: []client.Row{{Cells: key}}}, Keys: [][]string{key},
-	}, nil
+	return err
 }

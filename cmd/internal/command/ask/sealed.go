@@ -1,12 +1,14 @@
 package ask
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway/csvask"
 )
 
@@ -53,4 +55,25 @@ func printSealedResult(env *cli.Env, r *client.Result, text string) error {
 	return env.Printf("  sealed Brain %s (%s)\n  sent %s encrypted, %s keys; received %s; %.1f ms\n",
 		r.Brain, r.Module, display.Kilobytes(r.Bytes.Upload), display.Kilobytes(r.Bytes.Keys),
 		display.Kilobytes(r.Bytes.Download), r.Timings.Total)
+}
+
+// protocolLine names the protocol of a sealed Brain's result.
+func protocolLine(r *client.Result) string {
+	if r.Protocol != client.ProtocolGarbled {
+		return "  protocol: CKKS\n"
+	}
+	return "  protocol: garbled (experimental), " + display.Megabytes(r.Bytes.Download) +
+		" downloaded\n"
+}
+
+// garbledNotice says who may see the results of a Brain with garbled rows. It is "" for others.
+func garbledNotice(rowBytes int, always bool) string {
+	switch {
+	case rowBytes == 0:
+		return ""
+	case !always:
+		return gateway.AutoAdvice
+	}
+	return fmt.Sprintf("each row downloads %s; %s", display.Megabytes(int64(rowBytes)),
+		gateway.GarbledAdvice)
 }

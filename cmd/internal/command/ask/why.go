@@ -12,16 +12,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
-	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
-
-// checkWhy refuses --why for a Brain or an output that would have no reasons.
-func (f *askFlags) checkWhy(b *client.Brain) error {
-	if !b.Sealed() && (f.sheet != "" || f.out != "") {
-		return usage.Errorf("--why cannot be combined with --csv or --out for a public Brain")
-	}
-	return gateway.CanExplain(b)
-}
 
 // mainReasons lists the main reasons with their target, which need not be the answer's label.
 func mainReasons(r *client.Result) string {
@@ -47,11 +38,13 @@ func printGroups(env *cli.Env, e *client.Explanation, subject string) error {
 	if e.Scale == "score" {
 		subject = fmt.Sprintf("the raw score (before its conversion to %q)", display.Plain(e.Target))
 	}
+
 	t := cli.NewTable("REASON", "EFFECT", "")
 	for _, r := range e.Reasons {
-		t.Row(display.Plain(r.Input), gateway.EffectText(r.Effect, "+"), effectBar(r.Effect,
-			e.Reasons[0].Effect))
+		bar := effectBar(r.Effect, e.Reasons[0].Effect)
+		t.Row(display.Plain(r.Input), gateway.EffectText(r.Effect, "+"), bar)
 	}
+
 	return cmp.Or(env.Printf("\nThe request moves %s by %s from the model's average.\n", subject,
 		gateway.EffectText(e.Score, "+")), t.Print(env))
 }
@@ -90,13 +83,12 @@ func printExplanation(env *cli.Env, e *client.Explanation, words about.Words) er
 	}
 
 	err := env.Printf("\nThe request moves %s from %s to %s.\n", subject,
-		gateway.EffectText(e.Baseline, ""),
-		gateway.EffectText(e.Score, ""))
-	top := e.Top()
+		gateway.EffectText(e.Baseline, ""), gateway.EffectText(e.Score, ""))
 	if err != nil {
 		return err
 	}
 
+	top := e.Top()
 	t := cli.NewTable("REASON", "COMPARED WITH", "EFFECT", "")
 	rest := e.Score - e.Baseline
 	for _, r := range top {
@@ -124,11 +116,9 @@ func printExplanation(env *cli.Env, e *client.Explanation, words about.Words) er
 		err = t.Print(env)
 	}
 	if e.Refused > 0 {
-		err = cmp.Or(err,
-			env.Printf("These effects are unreliable: the Brain refused %d mixtures of the "+
-				"request and its reference.\n", e.Refused))
+		err = cmp.Or(err, env.Printf("These effects are unreliable: the Brain refused %d mixtures of "+
+			"the request and its reference.\n", e.Refused))
 	}
-
 	if err != nil || len(e.Unexplained) == 0 {
 		return err
 	}

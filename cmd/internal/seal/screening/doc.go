@@ -1,5 +1,5 @@
-// Package screening describes the answers of a sealed list for people, in the same words when they
-// are asked and when their record is verified.
+// Package screening reads the keys that a user asks a sealed list about, and describes the answers
+// for people. They get the same words when they are asked and when their record is verified.
 //
-// It uses only client and display, and prints nothing.
+// It may use client, usage, display and table/input, and prints nothing.
 package screening

@@ -19,6 +19,7 @@ import (
 // ParquetCommand is the name of the hidden command that reads a Parquet file.
 const ParquetCommand = "read-parquet"
 
+// OpenParquet reads the schema of a Parquet source in a child process, which runs [ParquetCommand].
 func OpenParquet(ctx context.Context, r Source) (*parquet.File, error) {
 	self, err := os.Executable()
 	if err != nil {
@@ -31,7 +32,7 @@ func OpenParquet(ctx context.Context, r Source) (*parquet.File, error) {
 	return file, nil
 }
 
-// OpenParquet opens the columns of a Parquet file that the Brain reads or that are kept, and
+// openParquet opens the columns of a Parquet file that the Brain reads or that are kept, and
 // returns the names of the others.
 func (t *Table) openParquet(
 	ctx context.Context, brain Model, r Source, o Options,
@@ -72,16 +73,16 @@ func (t *Table) openParquet(
 		}) && !ingest.HasColumn(c.Name, o.Rows.Ignore)
 		switch {
 		case c.Kind == parquet.Unsupported && (needed || nested):
-			return nil,
-				usage.Errorf("the column %.80q of %s is nested or binary; write its values as columns of "+
-					"numbers or texts", c.Name, display.Plain(r.Name))
+			return nil, usage.Errorf("the column %.80q of %s is nested or binary; write its values as "+
+				"columns of numbers or texts", c.Name, display.Plain(r.Name))
 		case needed && slices.Contains(source.Columns, c.Name):
 			return nil, usage.Errorf("%s has two columns %.80q; rename one", display.Plain(r.Name), c.Name)
 		case c.AbsentFrom != "" && !slices.Contains(header.Ignored, header.Columns[i]):
 			return nil, usage.Errorf("%s: %s, which others have; add the column, or move the file",
 				display.Plain(r.Name), absence(c))
 		case needed || t.copiesByDefault(c, o):
-			indices, source.Columns = append(indices, i), append(source.Columns, c.Name)
+			indices = append(indices, i)
+			source.Columns = append(source.Columns, c.Name)
 			t.note(c)
 		case c.Range:
 			t.notices = append(t.notices, fmt.Sprintf("the pandas index %.80q is not copied to the result; "+
@@ -93,8 +94,7 @@ func (t *Table) openParquet(
 
 	if len(indices) == 0 {
 		return nil, usage.Errorf("%s has no column that %s reads; its columns are %s",
-			display.Plain(r.Name),
-			display.Plain(brain.Name()), ingest.List(all))
+			display.Plain(r.Name), display.Plain(brain.Name()), ingest.List(all))
 	}
 	if err := verifyParquet(ctx, file, indices, r.Name, o.Range); err != nil {
 		return nil, err

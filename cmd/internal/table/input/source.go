@@ -8,8 +8,6 @@ import (
 	"io"
 	"math"
 	"os"
-	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -21,18 +19,23 @@ import (
 
 // A Source is the input of a question or table.
 type Source struct {
+	// Bytes is the content, unless OnDisk is set.
 	Bytes []byte
-	// Notices are those of the row of a table that bytes were made from.
+	// Notices are those of the table's row from which Bytes was made.
 	Notices []string
-	// Name is the name of its source, or empty for an argument.
+	// Name is that of the file or "standard input". It is empty for the text of an argument.
 	Name string
-	// OnDisk, if not nil, is a table of the given size that is not in bytes.
-	OnDisk  *os.File
-	size    int64
+	// OnDisk, if not nil, is the file or directory whose content has not been loaded.
+	OnDisk *os.File
+	// Parquet reports that OnDisk is a Parquet file, or a directory of them.
 	Parquet bool
 	// Columns are those of a result of [LoadParquet], whose rows omit nulls.
 	Columns []string
-	// compression is the format of a compressed file. size and bytes are then those of its content.
+
+	// size is that of the content, or 0 for a directory.
+	size int64
+	// compression is the format of a compressed file. [Source.Decompress] gives size and Bytes the
+	// values of its content.
 	compression compressed.Format
 	// openHashed, if not nil, opens the content and fails where it differs from the hashed one.
 	openHashed func() (io.ReadCloser, error)
@@ -49,7 +52,7 @@ func (r Source) ContentName() string {
 // long reports whether the content is read as a stream.
 func (r Source) long() bool {
 	return r.size > BytesMax ||
-		r.size >= streamedBytesMin && (r.compression != nil || HasTableName(r.Name))
+		r.size >= streamedBytesMin && (r.compression != nil || hasTableName(r.Name))
 }
 
 // Decompress verifies a compressed file, and loads its content unless that is long.
@@ -80,7 +83,7 @@ func (r Source) Open() (io.ReadCloser, error) {
 	return io.NopCloser(bytes.NewReader(r.Bytes)), nil
 }
 
-// Load returns the request with its bytes in memory.
+// Load returns the source with its content in Bytes.
 func (r Source) Load() (Source, error) {
 	if r.OnDisk == nil {
 		return r, nil
@@ -107,16 +110,9 @@ const (
 	streamedBytesMin = 1 << 20
 )
 
-// HasTableName reports whether a file's extension is that of a table.
-func HasTableName(name string) bool {
-	return slices.Contains([]string{
-		".csv", ".tsv", ".tab", ".jsonl", ".ndjson", ".xlsx", ".xlsm", ".xls", ".parquet",
-	}, strings.ToLower(filepath.Ext(name)))
-}
-
-// Open opens the request that an argument names: a text, @FILE, or "-" for stdin. It leaves
-// a long table, a Parquet file or a compressed file on disk. The caller must call done, even after
-// an error.
+// Open opens the request that an argument names: a text, @FILE, or "-" for stdin. It leaves a long
+// table, a Parquet file or a compressed file on disk. The caller must call done, even after an
+// error.
 func Open(argument string, stdin io.Reader) (_ Source, done func(), _ error) {
 	done = func() {}
 	name := "standard input"
@@ -174,7 +170,8 @@ func leaveOnDisk(f *os.File, name string) (Source, bool) {
 	return r, r.Parquet || r.compression != nil || r.long()
 }
 
-// Spool copies a pipe to a temporary file, because a table is read twice.
+// Spool copies a pipe to a temporary file, because a table is read twice. The caller must call
+// done, even after an error.
 func Spool(in io.Reader, name string) (_ Source, done func(), err error) {
 	f, err := os.CreateTemp("", "cerberus-table-")
 	if err != nil {
@@ -191,7 +188,8 @@ func Spool(in io.Reader, name string) (_ Source, done func(), err error) {
 	return r, done, nil
 }
 
-// ReadRequest reads one request from the argument, a file or standard input.
+// ReadRequest is like [ReadSource], but returns only the bytes, and refuses more than a request may
+// have.
 func ReadRequest(in io.Reader, args []string) ([]byte, error) {
 	r, err := ReadSource(in, args)
 	if err == nil && len(r.Bytes) > abi.RequestBytesMax {
@@ -200,7 +198,8 @@ func ReadRequest(in io.Reader, args []string) ([]byte, error) {
 	return r.Bytes, err
 }
 
-// ReadSource reads the input from the argument, a file or standard input.
+// ReadSource reads into memory what the first argument names: a text, @FILE, or "-" for in. Without
+// arguments it reads in. Unlike [Open], it detects no format.
 func ReadSource(in io.Reader, args []string) (Source, error) {
 	src := "-"
 	if len(args) > 0 {
@@ -233,8 +232,6 @@ func readBounded(r io.Reader, name string) (Source, error) {
 	}
 	return Source{Bytes: b, Name: name, size: int64(len(b))}, nil
 }
-
-func IsFile(arg string) bool { return strings.HasPrefix(arg, "@") }
 
 // LoadFile reads a table's file into memory. Parquet becomes JSON Lines.
 func LoadFile(ctx context.Context, name string) ([]byte, error) {

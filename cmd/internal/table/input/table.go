@@ -10,7 +10,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -31,17 +30,21 @@ type Model interface {
 	OpenRows(ctx context.Context, source client.RowSource, o client.RowOptions) (*client.Rows, error)
 }
 
-// An Table is a table with its source.
+// A Table has the rows that a model has read from a [Source].
 type Table struct {
 	*client.Rows
 
+	// Name is that of the source.
 	Name string
 	// Info is nil unless the table is a file.
 	Info fs.FileInfo
-	// Short reports that the table is text or a workbook of at most BytesMax.
+	// Short reports that the table is text or a workbook of at most [BytesMax].
 	Short bool
 	// Schema has the columns that are read from a Parquet file.
 	Schema []parquet.Column
+	// Content has the digest of the table. It is nil without [Options.Hash].
+	Content *job.Input
+
 	// unread lists the other columns of a Parquet file.
 	unread []string
 	// inPath lists the columns that come from the names of directories.
@@ -50,12 +53,11 @@ type Table struct {
 	notices []string
 	// archiveWarnings are those about an archive that was unpacked before the table was read.
 	archiveWarnings []string
-	// Content is nil without --out-dir.
-	Content *job.Input
 }
 
 // Options say how a table is read. Errors name the flags of "cerberus ask" that set them.
 type Options struct {
+	// Rows go to the model's reader.
 	Rows client.RowOptions
 	// Range is the value of --row, or empty for all rows.
 	Range string
@@ -71,9 +73,7 @@ type Options struct {
 }
 
 // ReadTable opens the table in a source for a model.
-func ReadTable(
-	ctx context.Context, model Model, r Source, o Options,
-) (_ *Table, err error) {
+func ReadTable(ctx context.Context, model Model, r Source, o Options) (_ *Table, err error) {
 	info, _ := os.Stat(r.Name) // A pipe has no description.
 	table := &Table{Name: r.Name, Info: info, Short: !r.Parquet && r.size <= BytesMax}
 
@@ -236,25 +236,4 @@ func (t *Table) unpackChat(r Source) (Source, error) {
 	t.Short = true
 	t.archiveWarnings = warnings
 	return Source{Bytes: text, Name: r.Name, size: int64(len(text))}, nil
-}
-
-// RowRange reads "3" or "1-100".
-func RowRange(text string) (first, last int, err error) {
-	from, to, several := strings.Cut(text, "-")
-	if !several {
-		to = from
-	}
-
-	first, err = strconv.Atoi(from)
-	if err == nil {
-		last, err = strconv.Atoi(to)
-	}
-
-	if err != nil || first < 1 || last < first {
-		return 0, 0,
-			usage.Errorf("invalid --row %.20q: use a row number from 1, such as 3, or a range, such "+
-				"as 1-100",
-				text)
-	}
-	return first, last, nil
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/table/parquet"
 )
 
-// NewReadParquet returns the command of the process that reads the Parquet file on its standard
-// input.
+// NewReadParquet returns the hidden "cerberus read-parquet", the child process that reads the
+// Parquet file on its standard input.
 func NewReadParquet(env *cli.Env) *cobra.Command {
 	return &cobra.Command{
 		Use: input.ParquetCommand, Hidden: true, DisableFlagParsing: true,

@@ -2,50 +2,35 @@ package ask
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"strings"
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
-	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway/csvask"
 )
 
-// limitsLine returns the first sentence of a Brain's limits of use, or "".
-func limitsLine(brain *client.Brain) string {
-	text := gateway.NotFor(brain, cli.UserLanguage())
-	for _, end := range []string{". ", "。"} {
-		if at := strings.Index(text, end); at >= 0 {
-			text = text[:at+len(end)]
-		}
-	}
-	return display.Plain(strings.TrimSpace(text))
+// A lineSink prints the answers to a table, one on each line.
+type lineSink struct {
+	env   *cli.Env
+	brain *client.Brain
 }
 
-// noticeLimits writes to standard error which values a request lacked, and the Brain's limits.
-func noticeLimits(env *cli.Env, brain *client.Brain, r *client.Result) error {
-	if r.NotGiven != nil {
-		if err := env.NoticeLine(r.NotGiven.String()); err != nil {
-			return err
-		}
-	}
-	return env.NoticeLine(answerLimits(brain, r))
-}
-
-// noticeRows prints the notices about rows whose answers went into a spreadsheet.
-func noticeRows(env *cli.Env, answers []csvask.Answer) error {
+func (s lineSink) Add(answers []csvask.Answer) error {
 	for _, a := range answers {
-		if a.Result == nil || len(a.Notices) == 0 {
+		if errors.Is(a.Why, client.ErrNotAsked) {
 			continue
 		}
-		err := env.NoticeLine(display.RowName(a.Line, a.File) + ": " + strings.Join(a.Notices, "; "))
-		if err != nil {
+		if err := printRow(s.env, s.brain, a); err != nil {
 			return err
 		}
 	}
 	return nil
 }
+
+func (lineSink) Finish(bool) error { return nil }
 
 // printRow prints the answer to a row in a line.
 func printRow(env *cli.Env, brain *client.Brain, a csvask.Answer) error {
@@ -87,4 +72,18 @@ func printRow(env *cli.Env, brain *client.Brain, a csvask.Answer) error {
 
 	return env.Printf("%s: %s  attestation: %s%s\n%s", row, display.Plain(text),
 		checked, display.KeptCells(a.Kept), resultNotices(a.Result))
+}
+
+// noticeRows prints the notices about rows whose answers went into a spreadsheet.
+func noticeRows(env *cli.Env, answers []csvask.Answer) error {
+	for _, a := range answers {
+		if a.Result == nil || len(a.Notices) == 0 {
+			continue
+		}
+		err := env.NoticeLine(display.RowName(a.Line, a.File) + ": " + strings.Join(a.Notices, "; "))
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
