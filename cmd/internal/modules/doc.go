@@ -1,5 +1,5 @@
-// Package modules finds built Brains, in files or among those that ship, and the slots of a cluster
-// in which they can be registered.
+// Package modules finds built Brains, in files or among those that ship, and registers them in a
+// suitable slot of a cluster.
 //
-// It uses client and plugins, and prints nothing.
+// It may use client, plugins, usage, display and userfile, and prints nothing.
 package modules

@@ -15,8 +15,8 @@ import (
 	"github.com/cerberus-host/cerberus/plugins"
 )
 
-// Open reads a built module and opens its model, which by default lies beside it. The model
-// of a module that has none is empty.
+// Open reads a built module and opens its model, which by default lies beside it. The model of a
+// module that has none is empty. The caller must close it.
 func Open(file, modelFile string) (module []byte, model io.ReadCloser, err error) {
 	module, err = userfile.Read(file, abi.ModuleBytesMax)
 	if err != nil {
@@ -61,8 +61,8 @@ func OpenOrShipped(name, modelFile string) ([]byte, io.ReadCloser, error) {
 	return Open(name, modelFile)
 }
 
-// DefaultDir is the folder of Brains beside this program, as `make build` makes one. It is empty
-// if there is none: then the Brains in the program are taken.
+// DefaultDir returns the directory of Brains that `make build` puts beside this program. If there
+// is none, it returns "", which stands for the Brains inside the program.
 func DefaultDir() string {
 	exe, err := os.Executable()
 	if err != nil {
@@ -75,7 +75,8 @@ func DefaultDir() string {
 	return dir
 }
 
-// ShippedSource finds the modules and models of the Brains that ship.
+// ShippedSource returns the module or model of a shipped Brain by its digest. Its error matches
+// [fs.ErrNotExist] if none has that digest.
 func ShippedSource(d abi.Digest, _ int64) ([]byte, error) {
 	list, err := plugins.Shipped()
 	if err != nil {

@@ -58,8 +58,8 @@ func SlotFor(ctx context.Context, c *client.Client, name string, given int) (abi
 		client.ErrRefused, abi.BrainsMax)
 }
 
-// SlotAdvice names a free slot if the given one holds a seal, or a Brain with another name than the
-// module's.
+// SlotAdvice returns a line to append to an error, which names a free slot, if the given one holds
+// a seal or a Brain with another name than the module's. Otherwise it returns "".
 func SlotAdvice(ctx context.Context, c *client.Client, id abi.BrainID, module []byte) string {
 	m, err := abi.ModuleManifest(module)
 	if err != nil {
@@ -84,8 +84,11 @@ func SlotAdvice(ctx context.Context, c *client.Client, id abi.BrainID, module []
 
 // Registration is what `brain register --json` prints.
 type Registration struct {
+	// Brain is the slot, and Module the digest of the module in it.
 	Brain  abi.BrainID `json:"brain"`
 	Module abi.Digest  `json:"module"`
-	Plans  int         `json:"plans"`
-	Active bool        `json:"active"`
+	// Plans is the number of the module's plans.
+	Plans int `json:"plans"`
+	// Active reports that questions to the Brain go to this module.
+	Active bool `json:"active"`
 }

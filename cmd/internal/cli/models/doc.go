@@ -1,5 +1,6 @@
 // Package models finds, downloads and opens language models for the commands that import, serve,
 // ask and chat with them, and tells the user what that costs.
 //
-// It may use cli and the packages below cmd/internal/language, but no command package.
+// It may use cli, the gateway, modules and the packages below cmd/internal/language, but no command
+// package.
 package models

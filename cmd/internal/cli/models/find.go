@@ -39,10 +39,12 @@ func Find(
 		return "", o, fmt.Errorf("find this program: %w", err)
 	}
 
-	o.Renderer, o.Notice = []string{self, RenderTemplate}, importNotice(env, p)
+	o.Renderer = []string{self, RenderTemplate}
+	o.Notice = importNotice(env, p)
 	o.Progress = func(done, total int64) {
 		p.Event(client.Event{Phase: "quantise", Done: done, Total: total})
 	}
+
 	switch info, err := os.Stat(source); {
 	case err == nil && info.IsDir():
 		return source, o, nil
@@ -75,8 +77,7 @@ func download(
 		Announce: func(s hub.Snapshot) error {
 			if !env.Quiet {
 				fmt.Fprintf(env.Err, "downloading %s (%s, licence %s) to %s\n", name,
-					display.Megabytes(s.Bytes),
-					display.Plain(cmp.Or(s.Licence, "unknown")), cache)
+					display.Megabytes(s.Bytes), display.Plain(cmp.Or(s.Licence, "unknown")), cache)
 			}
 			return nil
 		},

@@ -4,23 +4,22 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"strings"
 
-	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+	"github.com/cerberus-host/cerberus/cmd/internal/modules"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
-	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
 )
 
-// Open opens a Brain of the cluster, or a built one if ref names a module file.
+// Open opens a Brain of the cluster, or a built one if ref names a module file, which needs local.
+// The caller must shut the connection down.
 func Open(
 	ctx context.Context, env *cli.Env, ref string, opts client.OpenOptions, local bool,
 ) (conn *cli.Conn, brain *client.Brain, err error) {
-	base, isFile := strings.CutSuffix(ref, ".wasm")
+	isFile := strings.HasSuffix(ref, ".wasm")
 	switch {
 	case strings.HasSuffix(strings.ToLower(ref), ".gguf"):
 		return nil, nil, usage.Errorf("%s: GGUF files are not read; import the model's safetensors "+
@@ -29,9 +28,8 @@ func Open(
 		return nil, nil, usage.Errorf("%s is not a valid Brain name; to use a model's directory or "+
 			"repository, run `cerberus brain import` on it first", display.Plain(ref))
 	case isFile && !local:
-		return nil, nil,
-			usage.Errorf("%s is a file: add --local, or publish it and give the Brain's name",
-				display.Plain(ref))
+		return nil, nil, usage.Errorf("%s is a file: add --local, or publish it and give the Brain's "+
+			"name", display.Plain(ref))
 	case isFile:
 		conn, err = env.Open(ctx)
 	default:
@@ -44,7 +42,7 @@ func Open(
 	if isFile {
 		err = env.SetGateway(conn, opts)
 		if err == nil {
-			brain, err = openBuilt(ctx, conn, base)
+			brain, err = openBuilt(ctx, conn, ref)
 		}
 	} else {
 		brain, err = env.OpenBrain(ctx, conn, ref, opts)
@@ -60,33 +58,11 @@ func Open(
 	return conn, brain, nil
 }
 
-func openBuilt(ctx context.Context, conn *cli.Conn, base string) (*client.Brain, error) {
-	module, err := userfile.Read(base+".wasm", abi.ModuleBytesMax)
+func openBuilt(ctx context.Context, conn *cli.Conn, file string) (*client.Brain, error) {
+	module, model, err := modules.ReadLanguage(file)
 	if err != nil {
 		return nil, err
 	}
-
-	m, err := abi.ModuleManifest(module)
-	if err != nil {
-		return nil, usage.Wrap(err)
-	}
-
-	var model []byte
-	if m.IsLanguage() {
-		info, err := os.Stat(base + ".model")
-		if err == nil && info.Size() != m.Model.Size() {
-			err = fmt.Errorf("%s has %d bytes instead of %d; import or build the Brain again",
-				display.Plain(base+".model"), info.Size(), m.Model.Size())
-		}
-		if err == nil {
-			model, err = os.ReadFile(base + ".model")
-		}
-
-		if err != nil {
-			return nil, usage.Wrap(err)
-		}
-	}
-
 	return conn.OpenBuilt(ctx, module, model)
 }
 

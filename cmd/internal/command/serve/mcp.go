@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -19,6 +18,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/frontend/mcp"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
+	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
 )
 
 const mcpLong = mcp.Privacy + `
@@ -36,6 +36,7 @@ const mcpExample = `  cerberus --home ~/agent role whoami    # create the agent'
   cerberus account allow 0x9a…41 --monthly 20 --max-price 0.05
   cerberus --home ~/agent mcp --budget 2 --library handbook`
 
+// NewMCP returns "cerberus mcp".
 func NewMCP(env *cli.Env) *cobra.Command {
 	flags := cli.GatewayFlags{AllowanceOnly: true}
 	o := mcp.Options{Version: env.Version, Now: time.Now}
@@ -67,14 +68,14 @@ func serveMCP(
 	if len(o.Libraries) > 0 && len(flags.Open.Regions) > 0 {
 		return usage.Errorf("--region does not limit where a library is searched; omit it or --library")
 	}
-	if samePath(env.Home, cli.DefaultHome()) {
+
+	if userfile.Same(env.Home, cli.DefaultHome()) {
 		return usage.Errorf("%s holds your own key, and an agent needs a separate one; name another "+
 			"directory, as in `cerberus --home ~/agent mcp`", env.Home)
 	}
-
 	if env.Identity != "" && env.Identity == os.Getenv("CERBERUS_IDENTITY") {
-		return usage.Errorf(
-			"an agent needs a separate key, and must not inherit CERBERUS_IDENTITY; unset it")
+		return usage.Errorf("an agent needs a separate key, and must not inherit CERBERUS_IDENTITY; " +
+			"unset it")
 	}
 	if strings.HasPrefix(env.Home, "~") {
 		return usage.Errorf("--home %q was not expanded by a shell; write the path in full", env.Home)
@@ -125,21 +126,4 @@ func warnOfLibraries(ctx context.Context, env *cli.Env, c *client.Client, names 
 				name)
 		}
 	}
-}
-
-// samePath reports whether two paths name the same file, which need not exist yet.
-func samePath(a, b string) bool {
-	if a == "" || b == "" {
-		return false
-	}
-
-	infoA, errA := os.Stat(a)
-	infoB, errB := os.Stat(b)
-	if errA == nil && errB == nil {
-		return os.SameFile(infoA, infoB)
-	}
-
-	a, errA = filepath.Abs(a)
-	b, errB = filepath.Abs(b)
-	return errA == nil && errB == nil && a == b
 }

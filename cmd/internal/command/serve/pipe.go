@@ -3,14 +3,12 @@ package serve
 import (
 	"context"
 	"errors"
-	"fmt"
 	"sync"
 	"sync/atomic"
 	"syscall"
 
 	"github.com/spf13/cobra"
 
-	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/frontend/pipe"
@@ -26,6 +24,7 @@ does, and spends at most --budget. The Python and Node packages use it.
 It cancels open calls and exits when its input or its parent process ends. For
 the protocol, see docs/internals/pipe.md.`
 
+// NewPipe returns the hidden "cerberus pipe".
 func NewPipe(env *cli.Env) *cobra.Command {
 	f := new(cli.GatewayFlags)
 	c := &cobra.Command{
@@ -71,7 +70,7 @@ func runPipe(env *cli.Env, c *cobra.Command, f *cli.GatewayFlags) (err error) {
 	}
 	defer func() { err = errors.Join(err, gw.Shutdown(ctx)) }()
 
-	h := &pipeHandler{Env: env, gateway: gw}
+	h := &pipeHandler{env: env, gateway: gw}
 	err = pipe.Serve(ctx, env.In, env.Out, pipe.Config{
 		Handle: h.handle, Version: env.Version, Budget: gw.Budget, Report: f.Budget != "",
 	})
@@ -83,8 +82,7 @@ func runPipe(env *cli.Env, c *cobra.Command, f *cli.GatewayFlags) (err error) {
 
 // pipeHandler adds to the gateway's calls the wait for the node, and register.
 type pipeHandler struct {
-	*cli.Env
-
+	env     *cli.Env
 	gateway *cli.GatewayConn
 	// ready is set once --wait and --accept-new have been applied.
 	ready atomic.Bool
@@ -94,15 +92,13 @@ type pipeHandler struct {
 
 func (h *pipeHandler) handle(ctx context.Context, c *pipe.Call) (any, error) {
 	if !h.ready.Load() {
-		if err := h.Await(ctx, h.gateway.Conn); err != nil {
+		if err := h.env.Await(ctx, h.gateway.Conn); err != nil {
 			return nil, err
 		}
 		h.ready.Store(true)
 	}
 
 	if c.Do == "register" {
-		h.registering.Lock()
-		defer h.registering.Unlock()
 		return h.register(ctx, c)
 	}
 
@@ -110,50 +106,16 @@ func (h *pipeHandler) handle(ctx context.Context, c *pipe.Call) (any, error) {
 	return pipe.Calls{Gateway: h.gateway.Gateway, Chat: defaults}.Handle(ctx, c)
 }
 
-// register uploads and activates a module, and accepts it in place of an earlier version.
+// register installs a module, and makes the gateway forget the earlier version.
 func (h *pipeHandler) register(ctx context.Context, c *pipe.Call) (any, error) {
-	module, model, err := modules.OpenOrShipped(c.File, c.Model)
-	if err != nil {
-		return nil, fmt.Errorf("%w: %w", client.ErrUsage, err)
-	}
-	defer func() { _ = model.Close() }() // nothing was written
+	h.registering.Lock()
+	defer h.registering.Unlock()
 
-	m, err := abi.ModuleManifest(module)
-	if err != nil {
-		return nil, fmt.Errorf("%w: %w", client.ErrUsage, err)
-	}
-
-	conn := h.gateway.Conn
-	digest := abi.SumDigest(module)
-	id, err := modules.SlotFor(ctx, conn.Client, m.Name, c.Brain)
+	installed, err := modules.Install(ctx, h.gateway.Conn.Client, c.File, c.Model, c.Brain)
 	if err != nil {
 		return nil, err
 	}
 
-	v, err := conn.RegisterFrom(ctx, id, module, model)
-	if errors.Is(err, client.ErrRefused) && c.Brain == 0 {
-		// Another process may have taken the slot meanwhile.
-		if next, _ := modules.SlotFor(ctx, conn.Client, m.Name, 0); next > id {
-			return h.register(ctx, c)
-		}
-	}
-	if err == nil {
-		err = conn.Activate(ctx, id, digest)
-	}
-
-	if err == nil {
-		err = conn.AcceptModule(ctx, m.Name, digest)
-	}
-	if err != nil {
-		return nil, err
-	}
-
-	h.gateway.Forget(m.Name)
-	return struct {
-		modules.Registration
-
-		Name string `json:"name"`
-	}{
-		modules.Registration{Brain: id, Module: digest, Plans: len(v.GetPlans()), Active: true}, m.Name,
-	}, nil
+	h.gateway.Forget(installed.Name)
+	return installed, nil
 }

@@ -1,11 +1,9 @@
 package serve
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"crypto/tls"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -17,17 +15,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
-	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/frontend/apikeys"
 	"github.com/cerberus-host/cerberus/cmd/internal/frontend/loopback"
 	"github.com/cerberus-host/cerberus/cmd/internal/frontend/score"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
-	"github.com/cerberus-host/cerberus/cmd/internal/table/input"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/tlsfiles"
-	scorev1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/score/v1"
 )
 
 const serveLong = `Serve scores the rows that your programs send over HTTP, gRPC or MLflow's
@@ -52,6 +46,7 @@ type scoreFlags struct {
 	config                     score.Config
 }
 
+// New returns "cerberus serve".
 func New(env *cli.Env) *cobra.Command {
 	f := new(scoreFlags)
 	c := &cobra.Command{
@@ -100,7 +95,6 @@ func runServe(ctx context.Context, env *cli.Env, f *scoreFlags) (err error) {
 	c := &f.config
 	c.Log = slog.New(slog.NewTextHandler(env.Err, nil))
 	c.Now = time.Now
-	c.ReadParquet = parquetRows
 	if env.JSON {
 		c.Log = slog.New(slog.NewJSONHandler(env.Err, nil))
 	}
@@ -116,11 +110,13 @@ func runServe(ctx context.Context, env *cli.Env, f *scoreFlags) (err error) {
 	if err != nil {
 		return err
 	}
+
 	l, err := f.openListener(ctx, &at)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = l.Close() }() // Serve may have closed it.
+
 	var monitor net.Listener
 	if f.monitor != "" {
 		monitor, err = new(net.ListenConfig).Listen(ctx, "tcp", f.monitor)
@@ -134,12 +130,14 @@ func runServe(ctx context.Context, env *cli.Env, f *scoreFlags) (err error) {
 	if err != nil {
 		return err
 	}
+
 	gw, err := env.OpenGatewayWith(ctx, options)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, gw.Shutdown(ctx)) }()
 	c.Gateway = gw.Gateway
+
 	switch {
 	case env.Quiet:
 	case gw.OnlyGarbles():
@@ -195,7 +193,7 @@ func (f *scoreFlags) openAPIKeys(at *scoreEndpoint) (*apikeys.Set, error) {
 func (f *scoreFlags) gatewayOptions(env *cli.Env) (gateway.Options, error) {
 	shared := f.GatewayFlags
 	shared.Open.NoLongBlocks = true
-	shared.Confirm = f.keepPrice
+	shared.Confirm = score.KeepPrice(f.config.Log)
 	if f.Budget == gateway.Unlimited {
 		shared.Budget = ""
 	}
@@ -240,7 +238,8 @@ func (f *scoreFlags) openListener(ctx context.Context, at *scoreEndpoint) (net.L
 			return nil, usage.Wrap(invalid)
 		}
 
-		at.URL, f.config.TLS = "https://", &tls.Config{
+		at.URL = "https://"
+		f.config.TLS = &tls.Config{
 			MinVersion: tls.VersionTLS12, NextProtos: []string{"h2", "http/1.1"},
 			GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 				return files.Certificate(), nil
@@ -250,107 +249,12 @@ func (f *scoreFlags) openListener(ctx context.Context, at *scoreEndpoint) (net.L
 		l, err = new(net.ListenConfig).Listen(ctx, "tcp", f.listen)
 	}
 	if errors.Is(err, loopback.ErrAddress) {
-		return nil,
-			usage.Errorf("--listen: %w: calls carry rows in plaintext, so any other address needs "+
-				"--tls-cert and --tls-key", err)
+		return nil, usage.Errorf("--listen: %w: calls carry rows in plaintext, so any other address "+
+			"needs --tls-cert and --tls-key", err)
 	} else if err != nil {
 		return nil, fmt.Errorf("%w; choose another address with --listen", err)
 	}
 
 	at.URL = cmp.Or(at.URL, "http://") + l.Addr().String()
 	return l, nil
-}
-
-// keepPrice refuses a price above the limit, or above the known price if there is no limit.
-func (f *scoreFlags) keepPrice(_ context.Context, e gateway.Estimate) error {
-	rose := func(w gateway.Warning) bool { return w.Code == gateway.WarningPriceRose }
-	if e.AboveLimit || !e.Limited && slices.ContainsFunc(e.Warnings, rose) {
-		return fmt.Errorf("%w: %w: a question to %s costs %s units, which is more than you have accepted",
-			client.ErrRefused, client.ErrPrice, e.Name, e.Price)
-	}
-
-	for _, w := range e.Warnings {
-		if w.Code == gateway.WarningKeyNotRenewed {
-			f.config.Log.Warn("a model's key is not renewed", "code", w.Code, "text", w.Text)
-			continue
-		}
-		f.config.Log.Warn("a model's terms are changing", "code", w.Code, "text", w.Text)
-	}
-
-	return nil
-}
-
-// parquetRows returns the rows of a Parquet file as JSON objects, up to one more than a call may
-// have. The first has a member for every column.
-func parquetRows(ctx context.Context, file []byte) (rows []json.RawMessage, _ error) {
-	r, done, err := input.Spool(bytes.NewReader(file), "the body")
-	defer done()
-	if err != nil {
-		return nil, err
-	}
-
-	r, err = input.LoadParquet(ctx, r)
-	if err != nil {
-		return nil, fmt.Errorf("%w: %w", client.ErrUsage, err)
-	}
-
-	for line := range bytes.Lines(r.Bytes) {
-		rows = append(rows, line)
-		if len(rows) > gateway.BatchRowsMax {
-			break
-		}
-	}
-
-	first := make(map[string]json.RawMessage)
-	for _, name := range r.Columns {
-		first[name] = nil
-	}
-
-	if len(rows) > 0 && json.Unmarshal(rows[0], &first) == nil {
-		rows[0], err = json.Marshal(first)
-	}
-	return rows, err
-}
-
-// scoreEndpoint tells a program how to call the server.
-type scoreEndpoint struct {
-	URL string `json:"url"`
-	// Key is empty unless it was generated.
-	Key string `json:"api_key,omitempty"`
-	// Models has the digest of each model's module by its name.
-	Models map[string]string `json:"models"`
-	// GarbledBytes is [score.Server.GarbledBytes].
-	GarbledBytes map[string]int `json:"garbled_bytes,omitempty"`
-
-	keyFile string
-}
-
-func printScoreEndpoint(env *cli.Env, at scoreEndpoint, d *scorev1.DescribeResponse) error {
-	var models strings.Builder
-	at.Models = make(map[string]string)
-	for _, m := range d.GetModels() {
-		at.Models[m.GetName()] = m.GetModule()
-		fmt.Fprintf(&models, "model    %s %s, price %s", m.GetName(), display.Plain(m.GetVersion()),
-			m.GetPrice())
-		if m.Quota != nil {
-			fmt.Fprintf(&models, ", quota %d", m.GetQuota())
-		}
-		if size := at.GarbledBytes[m.GetName()]; size > 0 {
-			fmt.Fprintf(&models, ", offers garbled rows of %s", display.Megabytes(int64(size)))
-		}
-		models.WriteString("\n")
-	}
-	if env.JSON {
-		return env.PrintJSON(at)
-	}
-
-	key := cmp.Or(at.Key, "$"+apikeys.Variable)
-	source := key
-	if at.keyFile != "" {
-		key = "$KEY"
-		source = "any in " + at.keyFile
-	}
-	return env.Printf("ready    %s\nAPI key  %s\n%s\nTo see the columns:\n  curl -H \"Authorization: "+
-		"Bearer %s\" --json '{}' %[1]s/cerberus.score.v1.ScoreService/Describe\n", at.URL, source,
-		&models, key)
 }

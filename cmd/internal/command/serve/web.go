@@ -34,6 +34,7 @@ const webIdle = 30 * time.Minute
 // webMemory is above what a question needs: from there on garbage is collected sooner.
 const webMemory = 112 << 20
 
+// NewWeb returns "cerberus web".
 func NewWeb(env *cli.Env) *cobra.Command {
 	o := webui.Options{Now: time.Now}
 	var answer cli.WriterFlags // who writes answers from the passages of libraries
@@ -101,27 +102,27 @@ func web(ctx context.Context, env *cli.Env, o webui.Options, browse bool) (err e
 		}
 	}
 
-	var door door
-	defer func() { err = errors.Join(err, door.close()) }()
+	var launcher webui.Launcher
+	defer func() { err = errors.Join(err, launcher.Close()) }()
 
 	o.Invite = func(links []string) error {
-		if err := door.close(); err != nil {
+		if err := launcher.Close(); err != nil {
 			return err
 		}
 		if browse {
-			browse = false // once: a link that is printed later is for another browser
-			if err := door.open(ctx, links[0]); err != nil {
+			browse = false // Any later link is for another browser.
+			if err := launcher.Open(ctx, links[0]); err != nil {
 				fmt.Fprintf(env.Err, "cannot open a browser: %v\n", err)
 			}
 		}
-		return sayLinks(env, links)
+		return printLinks(env, links)
 	}
 
 	return webui.Run(ctx, cl.Client, o)
 }
 
-// sayLinks prints the links that let one browser in.
-func sayLinks(env *cli.Env, links []string) error {
+// printLinks prints the links that let one browser in.
+func printLinks(env *cli.Env, links []string) error {
 	if env.JSON {
 		return env.PrintJSON(struct {
 			Links []string `json:"links"`

@@ -61,7 +61,7 @@ func (s *Server) invoke(w http.ResponseWriter, r *http.Request) {
 			return input{rows: rows}, err
 		},
 		"application/vnd.apache.parquet": func() (input, error) {
-			rows, err := s.config.ReadParquet(r.Context(), body)
+			rows, err := parquetRecords(r.Context(), body)
 			return input{rows: rows}, err
 		},
 	}[kind]

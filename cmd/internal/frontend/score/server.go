@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -54,10 +53,8 @@ type Config struct {
 	QueueTimeout time.Duration
 	// Replies selects the store for idempotency keys. The server sets its secret, log and clock.
 	Replies replies.Config
-	// ReadParquet converts a Parquet file to a JSON object for each row.
-	ReadParquet func(ctx context.Context, file []byte) ([]json.RawMessage, error)
-	Log         *slog.Logger
-	Now         func() time.Time
+	Log     *slog.Logger
+	Now     func() time.Time
 
 	// AwaitNode returns when a node is ready. It precedes each attempt to open the models.
 	AwaitNode func(ctx context.Context) error

@@ -1,4 +1,4 @@
-package serve
+package webui
 
 import (
 	"context"
@@ -11,23 +11,23 @@ import (
 	"runtime"
 )
 
-// door is a file that leads a browser to a link. Others see the command lines of this machine's
-// processes, but not the file; so no command line has the link's code.
-type door struct{ path string }
+// A Launcher leads the user's browser to a sign-in link. Other users can read the command lines of
+// this machine, so the link is in a private file, and the browser gets only that file's name.
+type Launcher struct{ path string }
 
-// open shows the link in the person's browser, if this is a machine with a screen.
-func (d *door) open(ctx context.Context, link string) error {
+// Open shows a link in the browser, if this machine has a screen.
+func (l *Launcher) Open(ctx context.Context, link string) error {
 	program, args := browserCommand()
 	if program == "" {
 		return nil
 	}
 
-	file, err := os.CreateTemp("", "cerberus-web-*.html") // with mode 0600
+	file, err := os.CreateTemp("", "cerberus-web-*.html") // Its mode is 0600.
 	if err != nil {
 		return fmt.Errorf("create redirect file: %w", err)
 	}
 
-	d.path = file.Name()
+	l.path = file.Name()
 	_, err = fmt.Fprintf(file, "<!doctype html><meta charset=\"utf-8\"><title>cerberus</title>\n"+
 		"<meta http-equiv=\"refresh\" content=\"0;url=%s\">\n", html.EscapeString(link))
 	if err := errors.Join(err, file.Close()); err != nil {
@@ -35,20 +35,20 @@ func (d *door) open(ctx context.Context, link string) error {
 	}
 
 	//nolint:gosec // the program is the system's own
-	c := exec.CommandContext(context.WithoutCancel(ctx), program, append(args, d.path)...)
+	c := exec.CommandContext(context.WithoutCancel(ctx), program, append(args, l.path)...)
 	if err := c.Start(); err != nil {
 		return fmt.Errorf("start %s: %w", program, err)
 	}
 
-	go func() { _ = c.Wait() }() // it says nothing that helps: the link is printed as well
-
+	// A failure of the browser needs no report, since the user also gets the link.
+	go func() { _ = c.Wait() }()
 	return nil
 }
 
-// close removes the file: its link was used, or ran out.
-func (d *door) close() error {
-	path := d.path
-	d.path = ""
+// Close removes the file, once its link was used or has expired. The launcher can be opened again.
+func (l *Launcher) Close() error {
+	path := l.path
+	l.path = ""
 	if path == "" {
 		return nil
 	}
@@ -58,7 +58,8 @@ func (d *door) close() error {
 	return nil
 }
 
-// browserCommand is what opens a file in the person's browser; empty where there is no screen.
+// browserCommand returns the command that opens a file in the user's browser. program is empty if
+// there is no screen.
 func browserCommand() (program string, args []string) {
 	switch runtime.GOOS {
 	case "darwin":
