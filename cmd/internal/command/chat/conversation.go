@@ -2,10 +2,8 @@ package chat
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
 	"os/signal"
 	"syscall"
 	"time"
@@ -16,12 +14,12 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/language/record"
-	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
 
 // conversation is the state of the chat command.
 type conversation struct {
 	*cli.Env
+
 	progress *cli.Progress
 	brain    *client.Brain
 	slot     *gateway.ChatSlot
@@ -47,11 +45,7 @@ func (t *conversation) begin() error {
 	// A closed pipe must end the text, not the work, or the node would see when it closed.
 	signal.Ignore(syscall.SIGPIPE)
 	if name := t.flags.record; name != "" {
-		file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
-		if err != nil {
-			return usage.Errorf("--record needs a new file: %w", err)
-		}
-		if err := errors.Join(file.Close(), os.Remove(name)); err != nil {
+		if err := record.CheckNewFile(name); err != nil {
 			return err
 		}
 	}
@@ -121,7 +115,6 @@ func (t *conversation) answer(ctx context.Context, messages []client.Message) er
 	if err != nil && t.flags.language.Local && out.muted.Load() {
 		return out.err
 	}
-
 	if err != nil {
 		return err
 	}
@@ -220,13 +213,5 @@ func (t *conversation) save() error {
 	if t.flags.record == "" || len(answered.Turns) == 0 {
 		return nil
 	}
-
-	data, err := json.MarshalIndent(answered, "", "  ")
-	if err == nil {
-		err = os.WriteFile(t.flags.record, append(data, '\n'), 0o600)
-	}
-	if err != nil {
-		return fmt.Errorf("write the record: %w", err)
-	}
-	return nil
+	return answered.WriteFile(t.flags.record)
 }

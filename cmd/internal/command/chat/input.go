@@ -1,22 +1,18 @@
 package chat
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"os/signal"
 	"strings"
 	"syscall"
 
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
-
-	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
+	"github.com/cerberus-host/cerberus/cmd/internal/table/input"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
@@ -37,7 +33,7 @@ func (t *conversation) loop(ctx context.Context) (err error) {
 		defer stop()
 	}
 
-	lines, readErr := readLines(ctx, t.In, terminal)
+	lines, readErr := input.Lines(ctx, t.In, terminal)
 	t.lines = lines
 	for {
 		if terminal {
@@ -79,8 +75,7 @@ func (t *conversation) loop(ctx context.Context) (err error) {
 // exceeds --confirm-bytes, it returns an error unless the user agrees.
 func (t *conversation) confirmTraffic(ctx context.Context, c client.ChatTraffic, ask bool) error {
 	text := fmt.Sprintf("expected traffic: %s for %d prompt slots and the answer",
-		display.Megabytes(c.Least),
-		c.PromptSlots)
+		display.Megabytes(c.Least), c.PromptSlots)
 	if c.Most > c.Least {
 		text += fmt.Sprintf(", or up to %s if the answer is long", display.Megabytes(c.Most))
 	}
@@ -91,7 +86,7 @@ func (t *conversation) confirmTraffic(ctx context.Context, c client.ChatTraffic,
 		return nil
 	}
 	if t.lines == nil {
-		t.lines, _ = readLines(ctx, t.In, true) // no answer is a no
+		t.lines, _ = input.Lines(ctx, t.In, true) // no answer is a no
 	}
 
 	fmt.Fprintf(t.Err, "%s. Continue? [y/N] ", text)
@@ -106,40 +101,6 @@ func (t *conversation) confirmTraffic(ctx context.Context, c client.ChatTraffic,
 	}
 }
 
-// readLines sends the lines of in. The error is set when the channel is closed.
-func readLines(ctx context.Context, in io.Reader, terminal bool) (<-chan string, *error) {
-	if !terminal {
-		in = transform.NewReader(in, unicode.BOMOverride(transform.Nop)) // Windows saves UTF-16
-	}
-
-	lines := make(chan string)
-	failure := new(error)
-	go func() {
-		defer close(lines)
-
-		scanner := bufio.NewScanner(in)
-		scanner.Buffer(nil, abi.RequestBytesMax)
-		for scanner.Scan() {
-			line, err := ingest.Text(scanner.Bytes())
-			if err != nil {
-				*failure = usage.Errorf("read a message: %w", err)
-				return
-			}
-			select {
-			case lines <- line:
-			case <-ctx.Done():
-				return
-			}
-		}
-
-		if err := scanner.Err(); err != nil {
-			*failure = usage.Errorf("read a message: %w", err)
-		}
-	}()
-
-	return lines, failure
-}
-
 // handle runs a command or answers a message.
 func (t *conversation) handle(ctx context.Context, line string) (quit bool, err error) {
 	word := strings.TrimSpace(line)
@@ -152,8 +113,8 @@ func (t *conversation) handle(ctx context.Context, line string) (quit bool, err 
 		t.Note(chatCommands)
 		return false, nil
 	case word == "/new" && t.flags.record != "" && len(t.record.Turns) > 0:
-		return false,
-			usage.Errorf("--record holds one conversation; quit, and start again with another file")
+		return false, usage.Errorf("--record holds one conversation; quit, and start again with " +
+			"another file")
 	case word == "/new":
 		t.restart()
 		return false, nil
@@ -167,4 +128,20 @@ func (t *conversation) handle(ctx context.Context, line string) (quit bool, err 
 	default:
 		return false, t.answer(ctx, t.userMessages(line))
 	}
+}
+
+func readPrompt(env *cli.Env, args []string) (string, error) {
+	raw, err := input.ReadRequest(env.In, args)
+	if err != nil {
+		return "", err
+	}
+
+	text, err := ingest.Text(raw)
+	if err != nil {
+		return "", usage.Errorf("read the prompt: %w", err)
+	}
+	if strings.TrimSpace(text) == "" {
+		return "", usage.Errorf("the prompt is empty")
+	}
+	return strings.TrimSuffix(text, "\n"), env.NoticeFile(args)
 }

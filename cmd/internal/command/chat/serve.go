@@ -18,9 +18,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
 
-const (
-	defaultAPIListen = "127.0.0.1:7480"
-)
+const defaultAPIListen = "127.0.0.1:7480"
 
 // serveFlags are the flags of `cerberus chat --serve`.
 type serveFlags struct {
@@ -63,9 +61,8 @@ func serveChat(ctx context.Context, env *cli.Env, f serveFlags, config openai.Co
 
 	listener, port, err := loopback.Listen(ctx, f.listen)
 	if errors.Is(err, loopback.ErrAddress) {
-		return usage.Errorf(
-			"--listen: %w: the API carries your prompts in plaintext; to use it from another "+
-				"machine, forward the port with ssh -L", err)
+		return usage.Errorf("--listen: %w: the API carries your prompts in plaintext; to use it from "+
+			"another machine, forward the port with ssh -L", err)
 	}
 	if err != nil {
 		return fmt.Errorf("%w; choose another port with --listen", err)
@@ -117,8 +114,7 @@ func printEndpoint(env *cli.Env, e endpoint) error {
 		return env.PrintJSON(e)
 	case e.Key == "":
 		return env.Printf(endpointText, e.BaseURL, "the value of "+apikeys.Variable, e.Model,
-			"openai, os",
-			`os.environ["`+apikeys.Variable+`"]`)
+			"openai, os", `os.environ["`+apikeys.Variable+`"]`)
 	default:
 		return env.Printf(endpointText, e.BaseURL, e.Key, e.Model, "openai", strconv.Quote(e.Key))
 	}
