@@ -12,13 +12,15 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// ActFlags are the flags of the commands that do something with units or licences. They are signed
-// with the client's own key, or shown for the owner of another address to sign.
+// ActFlags are the flags of the commands that move units or change licences. Such an act is signed
+// with the client's own key, or printed for the wallet of another address to sign.
 type ActFlags struct {
-	from  string
+	from string
+	// Typed is the value of --typed-data.
 	Typed bool
 }
 
+// Add adds --from and --typed-data.
 func (f *ActFlags) Add(c *cobra.Command) {
 	c.Flags().StringVar(&f.from, "from", "",
 		"address of the wallet that will sign (with --typed-data)")
@@ -26,7 +28,7 @@ func (f *ActFlags) Add(c *cobra.Command) {
 		"only print the typed data for a wallet to sign; see \"cerberus account act\"")
 }
 
-// Signer returns whose wallet signs; the zero address if the client's own key does.
+// Signer returns the address of the wallet that signs, or zero if the client's own key does.
 func (f *ActFlags) Signer() (abi.Address, error) {
 	switch {
 	case f.Typed && f.from == "":
@@ -45,8 +47,8 @@ func (f *ActFlags) Signer() (abi.Address, error) {
 	return from, nil
 }
 
-// Act makes the body of a command that does something with units or licences. done prints what is
-// new; nil stands for nothing.
+// Act returns the body of a command that signs and sends an act, or only prints its typed data.
+// done prints the result, except as JSON. If done is nil, no result is printed in either form.
 func (env *Env) Act(
 	f *ActFlags, what typed.What, done func(conn *Conn, r *cerberusv1.ActResponse) error,
 ) func(*cobra.Command, []string) error {
@@ -89,13 +91,14 @@ func (env *Env) Act(
 	}
 }
 
-// acted is what the commands print as JSON when it is done.
+// acted is the result of an act in JSON.
 type acted struct {
 	// Brain is the number that was minted, Receipt that of the receipt, if units moved.
 	Brain   uint32  `json:"brain,omitempty"`
 	Receipt *uint64 `json:"receipt,omitempty"`
 }
 
+// PrintAct prints the result of an act as JSON.
 func (env *Env) PrintAct(r *cerberusv1.ActResponse) error {
 	a := acted{Brain: r.GetBrain()}
 	if r.Receipt != nil {
@@ -104,7 +107,8 @@ func (env *Env) PrintAct(r *cerberusv1.ActResponse) error {
 	return env.PrintJSON(a)
 }
 
-// PrintReceiptLine says what was done, and which receipt tells of it.
+// PrintReceiptLine prints what was done with the number of its receipt, or only that number as
+// JSON.
 func (env *Env) PrintReceiptLine(receipt uint64, format string, args ...any) error {
 	if env.JSON {
 		return env.PrintJSON(map[string]uint64{"receipt": receipt})

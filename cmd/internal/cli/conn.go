@@ -25,18 +25,25 @@ const (
 	// staleMax is the most that nodes let a reader ask for.
 	staleMax = api.StalenessMax
 
+	// MemoryNotice warns that the store cannot keep what the client learns.
 	MemoryNotice = "new keys and pins stay in memory: --home is not a private, writable directory"
 )
 
-// Conn is a client and what has to be closed with it.
+// A Conn is an open client with all that must be closed with it. [Conn.Shutdown] does that.
 type Conn struct {
 	*client.Client
+
 	// Gateway is nil unless [Env.SetGateway] was called.
-	Gateway  *gateway.Gateway
-	Store    client.Store
-	Key      *client.IdentityKey
+	Gateway *gateway.Gateway
+	// Store has the client's keys and pins. It is a [client.DirStore] if they are saved in --home.
+	Store client.Store
+	// Key is that of --identity, or nil if the client uses the one in its store.
+	Key *client.IdentityKey
+	// Progress shows the client's events. Call its Done before printing.
 	Progress *Progress
-	Sandbox  *runtime.Runtime
+	// Sandbox runs the client's guests.
+	Sandbox *runtime.Runtime
+
 	// stopTracing exports the remaining spans.
 	stopTracing func(context.Context)
 	closed      bool
@@ -60,7 +67,7 @@ func (conn *Conn) Shutdown(ctx context.Context) error {
 	return nil
 }
 
-// What the sandbox of a small program keeps: the code of about two Brains, and an instance of one.
+// With [Env.Small], the sandbox keeps the code of about two Brains, and an instance of one.
 const (
 	smallCompiledBytes = 16 << 20
 	smallPoolBytes     = 8 << 20
@@ -99,7 +106,7 @@ func (env *Env) openStore() (store client.Store, key *client.IdentityKey, err er
 	return store, key, err
 }
 
-// Open makes the client of the command line's globals.
+// Open returns a client for the global flags. It contacts no node.
 func (env *Env) Open(ctx context.Context) (*Conn, error) {
 	store, key, err := env.openStore()
 	if err != nil {
@@ -143,8 +150,7 @@ func (env *Env) Open(ctx context.Context) (*Conn, error) {
 	}, nil
 }
 
-// OpenReady makes the client and waits until the node is ready; a --wait of 0 takes the
-// node as it is, and so does --max-staleness.
+// OpenReady is [Env.Open] followed by [Env.Await].
 func (env *Env) OpenReady(ctx context.Context) (*Conn, error) {
 	if env.staleness != 0 && (env.staleness < time.Millisecond || env.staleness > staleMax) {
 		return nil, usage.Errorf("--max-staleness must be from 1ms to %s", staleMax)
@@ -160,6 +166,8 @@ func (env *Env) OpenReady(ctx context.Context) (*Conn, error) {
 	return conn, nil
 }
 
+// Await waits until the node is ready, and applies --accept-new. With a --wait of 0, or with
+// --max-staleness, it takes the node as it is.
 func (env *Env) Await(ctx context.Context, conn *Conn) error {
 	if env.AcceptNew {
 		// Waiting would refuse another node's certificate. One that is starting is asked again.
@@ -192,7 +200,8 @@ func (env *Env) Connect(ctx context.Context, conn *Conn) (*cerberusv1.GetStatusR
 	return conn.Connect(ctx, env.AcceptNew)
 }
 
-// WithClient makes a command's body that has an open client of a ready node.
+// WithClient returns the RunE of a command whose body needs a client of a ready node. It shuts the
+// client down afterwards.
 func (env *Env) WithClient(
 	body func(ctx context.Context, conn *Conn, args []string) error,
 ) func(*cobra.Command, []string) error {

@@ -13,19 +13,23 @@ import (
 
 // GatewayFlags are the flags of the commands that ask on behalf of a program.
 type GatewayFlags struct {
-	Open   client.OpenOptions
+	// Open receives the flags that say how to open a Brain.
+	Open client.OpenOptions
+	// Budget is the value of --budget, as it was typed.
+	Budget string
 	attest AttestFlag
 	pay    PaymentFlags
-	Budget string
+
 	// AllowanceOnly and OnSpend are those of [gateway.Options]. The command sets them.
 	AllowanceOnly bool
 	OnSpend       func(context.Context)
 	// Warn receives the warnings of a call. If it is nil, they go to standard error.
 	Warn func(context.Context, gateway.Warning)
-	// Confirm, if not nil, replaces warn, and can refuse a call.
+	// Confirm, if not nil, replaces Warn, and can refuse a call.
 	Confirm func(context.Context, gateway.Estimate) error
 }
 
+// Add adds the flags for payment, verification and keys.
 func (f *GatewayFlags) Add(env *Env, c *cobra.Command) {
 	AddGarbled(c, &f.Open.Garbled)
 	AddLimitKeyUse(c, &f.Open.LimitKeyUse)
@@ -47,6 +51,7 @@ func (f *GatewayFlags) AddAccept(env *Env, c *cobra.Command) {
 		"accept one node's signature for a sealed Brain or list")
 }
 
+// Options checks the flags, and returns the options of a gateway.
 func (f *GatewayFlags) Options(env *Env) (o gateway.Options, err error) {
 	o = gateway.Options{
 		Open: f.Open, Language: UserLanguage(), AllowanceOnly: f.AllowanceOnly, OnSpend: f.OnSpend,
@@ -86,6 +91,7 @@ func (f *GatewayFlags) Options(env *Env) (o gateway.Options, err error) {
 type GatewayConn struct {
 	*gateway.Gateway
 
+	// Conn has the gateway's client.
 	Conn *Conn
 }
 
@@ -98,6 +104,8 @@ func (env *Env) OpenGateway(ctx context.Context, f *GatewayFlags) (*GatewayConn,
 	return env.OpenGatewayWith(ctx, options)
 }
 
+// OpenGatewayWith is [Env.OpenGateway] for a command that changes the result of
+// [GatewayFlags.Options].
 func (env *Env) OpenGatewayWith(
 	ctx context.Context, options gateway.Options,
 ) (*GatewayConn, error) {
@@ -112,7 +120,7 @@ func (env *Env) OpenGatewayWith(
 	if err != nil {
 		return nil, errors.Join(err, conn.Shutdown(ctx))
 	}
-	return &GatewayConn{gw, conn}, nil
+	return &GatewayConn{Gateway: gw, Conn: conn}, nil
 }
 
 // Shutdown closes the gateway and its client, also when ctx has ended.

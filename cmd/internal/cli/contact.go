@@ -11,17 +11,20 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// StatusTimeout is how long doctor waits for the status of one address.
+// StatusTimeout is how long [Env.Contact] waits for the status of one address.
 const StatusTimeout = 10 * time.Second
 
 // NodeContact is a node that answered at one of the client's addresses.
 type NodeContact struct {
+	// URL is the node's address, and Status its answer.
 	URL    string
 	Status *cerberusv1.GetStatusResponse
 	// Offset is how far its clock is ahead of this machine's.
 	Offset time.Duration
 }
 
+// Contact asks the node at one address for its status, through a client of its own. It pins the
+// node as any first use does.
 func (env *Env) Contact(ctx context.Context, address string) (_ NodeContact, err error) {
 	one := *env
 	one.Node = address

@@ -9,7 +9,9 @@
 //	env.go      [Env], which has the streams and the global flags, and [Run]
 //	conn*.go    [Conn], an open client, and the wait for its node
 //	flags*.go   flags that several commands have
-//	print.go    results on standard output, and notices on standard error
+//	print.go    results on standard output
+//	notice.go   notices on standard error
+//	progress*   [Progress], the line that a terminal overwrites
 //	price.go    a person's consent to a price
 //	help.go     the layout of the help
 //	advice.go   fixes for the errors that any command can have

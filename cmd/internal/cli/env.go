@@ -23,33 +23,41 @@ type Streams struct {
 	Err io.Writer
 }
 
-// Env are the flags that every client command has.
+// Env is what every command gets: the streams, and the values of the shared flags. Those are set
+// only once the command runs. A copy with other values opens another kind of client.
 type Env struct {
 	Streams
+
 	// Version is that of the program.
 	Version string
 
-	Node  string
-	Home  string
-	JSON  bool
-	Quiet bool
-	// Identity is the file of the signing key, or empty for the key in home.
+	// Node is a node's address, or a comma-separated list.
+	Node string
+	// Home is the directory for keys, pins and caches. It can be empty: see [Env.HomeDir].
+	Home string
+	// Identity is the file of the signing key, or empty for the key in Home.
 	Identity string
-	// command is the path of the running command, such as "seal show".
-	command string
+	// JSON prints results as JSON.
+	JSON bool
+	// Quiet suppresses progress and notices.
+	Quiet bool
 	// Verbose turns the brief forms for terminals off.
 	Verbose bool
-	Wait    time.Duration
-	// WaitGiven reports whether --wait is on the command line.
+
+	// Wait is how long to wait for the node, and WaitGiven reports whether the user has set that.
+	Wait      time.Duration
 	WaitGiven bool
-	// staleness is how old answers may be; 0 means not at all.
-	staleness time.Duration
 	// AcceptNew takes a cluster or Brain that differs from the one of first use.
 	AcceptNew bool
 	// AllowDevelopment allows attestations under development setups.
 	AllowDevelopment bool
-	// Small keeps less in memory, for a program that waits most of the time.
+	// staleness is how old the cluster's state may be. Zero asks for the current state.
+	staleness time.Duration
+
+	// Small keeps less in memory. A command that waits most of the time sets it.
 	Small bool
+	// command is the path of the running command, such as "seal show".
+	command string
 }
 
 // NewEnv connects the root command to the streams, and adds the flags that every command has. It
@@ -98,7 +106,7 @@ func envOr(name, otherwise string) string {
 	return otherwise
 }
 
-// DefaultHome is the user's own directory for cerberus.
+// DefaultHome returns the user's own directory for cerberus, or "" if the system names none.
 func DefaultHome() string {
 	dir, err := os.UserConfigDir()
 	if err != nil {

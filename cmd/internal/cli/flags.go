@@ -15,26 +15,26 @@ import (
 	"github.com/cerberus-host/cerberus/proofs/typed"
 )
 
-// AddWait adds the flag of the commands that wait for a node.
+// AddWait adds --wait and --accept-new, for a command that waits for a node.
 func (env *Env) AddWait(c *cobra.Command) {
 	c.Flags().DurationVar(&env.Wait, "wait", time.Minute,
 		"how long to wait for the node to be ready")
 	env.AddAccept(c)
 }
 
-// AddAccept adds the flag of the commands that call a node.
+// AddAccept adds --accept-new, for a command that calls a node.
 func (env *Env) AddAccept(c *cobra.Command) {
 	c.Flags().BoolVar(&env.AcceptNew, "accept-new", false,
 		"accept a Brain, node or cluster that changed since first use")
 }
 
-// AddStale adds the flag of the commands that only read the cluster's state.
+// AddStale adds --max-staleness, for a command that only reads the cluster's state.
 func (env *Env) AddStale(c *cobra.Command) {
 	c.Flags().DurationVar(&env.staleness, "max-staleness", 0,
 		"accept state up to this old, even from a node without a leader (default: current state)")
 }
 
-// AddDevelopment adds the flag of the commands that verify attestations.
+// AddDevelopment adds --allow-development-setup, for a command that verifies attestations.
 func (env *Env) AddDevelopment(c *cobra.Command) {
 	c.Flags().BoolVar(&env.AllowDevelopment, "allow-development-setup", false,
 		"accept proofs under an insecure development setup")
@@ -89,17 +89,17 @@ func (f decimalFlag) Set(text string) error {
 	return nil
 }
 
-// CheckSheet refuses a separator that spreadsheets do not know.
+// CheckSheet refuses a separator of CSV that spreadsheets do not know. flag is the name of its
+// flag.
 func CheckSheet(flag, separator string) error {
 	if !slices.Contains([]string{"", ",", ";", "\t"}, separator) {
-		return usage.Errorf(
-			"--%s must be a comma, a semicolon (--%s=';') or a tab (--%s=$'\\t'), not %.20q",
-			flag, flag, flag, separator)
+		return usage.Errorf("--%s must be a comma, a semicolon (--%s=';') or a tab (--%s=$'\\t'), "+
+			"not %.20q", flag, flag, flag, separator)
 	}
 	return nil
 }
 
-// ParseAmount reads units as people type them and returns their one spelling, which is signed.
+// ParseAmount reads units as people type them, and returns the one spelling that can be signed.
 func ParseAmount(text string) (string, error) {
 	a, err := billing.ReadAmount(text)
 	if err != nil {
@@ -108,7 +108,7 @@ func ParseAmount(text string) (string, error) {
 	return a.String(), nil
 }
 
-// ParseTypedAmount reads an amount that is signed.
+// ParseTypedAmount is like [ParseAmount], but returns a number.
 func ParseTypedAmount(text string) (typed.Amount, error) {
 	text, err := ParseAmount(text)
 	if err != nil {
@@ -117,6 +117,7 @@ func ParseTypedAmount(text string) (typed.Amount, error) {
 	return typed.ParseAmount(text)
 }
 
+// ParseBrainNumber reads the number of a Brain's slot from an argument.
 func ParseBrainNumber(text string) (abi.BrainID, error) {
 	n, err := strconv.Atoi(text)
 	if err != nil {
@@ -126,6 +127,7 @@ func ParseBrainNumber(text string) (abi.BrainID, error) {
 	return BrainNumber(n)
 }
 
+// BrainNumber returns the slot with a number, or a usage error if there is none.
 func BrainNumber(n int) (abi.BrainID, error) {
 	if n < 1 || n > abi.BrainsMax {
 		return 0, usage.Errorf("the slot number must be from 1 to %d, not %d", abi.BrainsMax, n)

@@ -34,7 +34,7 @@ func OneRequest(args []string) error {
 	return nil
 }
 
-// AddRegions adds the flag of the commands that ask.
+// AddRegions adds --region, for a command that asks.
 func (env *Env) AddRegions(c *cobra.Command, regions *[]string) {
 	c.Flags().StringSliceVar(regions, "region", nil,
 		"keep the task and its data in these declared regions")
@@ -42,30 +42,30 @@ func (env *Env) AddRegions(c *cobra.Command, regions *[]string) {
 	_ = c.RegisterFlagCompletionFunc("region", env.completeRegions)
 }
 
-// AddGuestTime adds the flag of the commands that ask.
+// AddGuestTime adds --guest-time, for a command that asks.
 func AddGuestTime(c *cobra.Command, t *time.Duration) {
 	c.Flags().DurationVar(t, "guest-time", 0, "set the time and gas budget of encode and decode")
 }
 
-// AddNoLongBlocks adds the flag of the commands that ask sealed Brains about tables.
+// AddNoLongBlocks adds --no-long-blocks, for a command that asks sealed Brains about tables.
 func AddNoLongBlocks(c *cobra.Command, off *bool) {
 	c.Flags().BoolVar(off, "no-long-blocks", false, "ask sealed trees only in slower, short blocks")
 }
 
-// AddLimitKeyUse adds the flag of the commands that ask sealed Brains.
+// AddLimitKeyUse adds --limit-key-use, for a command that asks sealed Brains.
 func AddLimitKeyUse(c *cobra.Command, on *bool) {
 	c.Flags().BoolVar(on, "limit-key-use", false, "decrypt at most 4,096 sealed scores with each key")
 }
 
-// AttestFlag is the flag of the commands that ask.
+// AttestFlag is the flag --attest.
 type AttestFlag struct {
+	// Word is the value as it was typed.
 	Word string
 }
 
-// Add adds the flag with its value where it is not given; hint tells what an empty one means.
+// Add adds the flag with a default value. hint ends its description, and explains an empty default.
 func (f *AttestFlag) Add(c *cobra.Command, value, hint string) {
-	c.Flags().StringVar(&f.Word, "attest", value,
-		"how to check: wait, later, rerun or none"+hint)
+	c.Flags().StringVar(&f.Word, "attest", value, "how to check: wait, later, rerun or none"+hint)
 	words := []cobra.Completion{
 		string(client.AttestWait), string(client.AttestLater), string(client.AttestRerun),
 		string(client.AttestNone),
@@ -75,6 +75,7 @@ func (f *AttestFlag) Add(c *cobra.Command, value, hint string) {
 		cobra.FixedCompletions(words, cobra.ShellCompDirectiveNoFileComp))
 }
 
+// Mode checks the flag, and returns the mode that it names.
 func (f *AttestFlag) Mode() (client.AttestMode, error) {
 	if f.Word == "" {
 		return client.AttestDefault, nil
@@ -82,7 +83,7 @@ func (f *AttestFlag) Mode() (client.AttestMode, error) {
 	return client.ParseAttestMode(f.Word)
 }
 
-// AddGarbled adds the flag of the commands that ask sealed Brains.
+// AddGarbled adds --garbled, for a command that asks sealed Brains.
 func AddGarbled(c *cobra.Command, mode *client.GarbledMode) {
 	c.Flags().Var(garbledFlag{mode}, "garbled", "use garbled rows: auto (default), always or never")
 
@@ -115,23 +116,23 @@ func (f garbledFlag) String() string { return string(*f.mode) }
 // Type implements pflag.Value.
 func (garbledFlag) Type() string { return "WHEN" }
 
-// AddOutsource adds the flag by which a client lets strangers work on its questions.
+// AddOutsource adds --outsource, with which a client lets strangers work on its questions.
 func AddOutsource(c *cobra.Command, outsource *bool) {
 	c.Flags().BoolVar(outsource, "outsource", false,
 		"let strangers' machines compute priced questions, still encrypted")
 }
 
-// PaymentFlags are the flags of the commands that ask.
+// PaymentFlags say who pays for questions, and at most how much.
 type PaymentFlags struct{ most, payer string }
 
+// Add adds --max-price and --payer.
 func (f *PaymentFlags) Add(c *cobra.Command) {
 	c.Flags().StringVar(&f.most, "max-price", "",
 		"price limit per question (default: allowance, or prompt)")
-	c.Flags().StringVar(&f.payer, "payer", "",
-		"account that pays, if it gave you an allowance")
+	c.Flags().StringVar(&f.payer, "payer", "", "account that pays, if it gave you an allowance")
 }
 
-// Payment reads the flags before anything is asked.
+// Payment checks the flags, and returns their values.
 func (f *PaymentFlags) Payment() (p client.Payment, err error) {
 	if f.most != "" {
 		p.MaxPrice, err = ParseAmount(f.most)

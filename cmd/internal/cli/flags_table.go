@@ -16,9 +16,11 @@ import (
 type RowFlags struct {
 	client.RowOptions
 
+	// Strict makes a row without an answer an error: see [RowFlags.Unanswered].
 	Strict bool
 }
 
+// Add adds the flags of [RowFlags.AddReading], and those that say how to ask about the rows.
 func (f *RowFlags) Add(c *cobra.Command) {
 	f.AddReading(c)
 	c.Flags().BoolVar(&f.Together, "together", false,
@@ -29,8 +31,7 @@ func (f *RowFlags) Add(c *cobra.Command) {
 // AddReading adds the flags that say how to read the table.
 func (f *RowFlags) AddReading(c *cobra.Command) {
 	c.Flags().Var(ColumnsFlag{&f.Columns}, "column", "read a field from a column of another name")
-	c.Flags().StringSliceVar(&f.Ignore, "ignore", nil,
-		"columns to leave out of the request")
+	c.Flags().StringSliceVar(&f.Ignore, "ignore", nil, "columns to leave out of the request")
 	c.Flags().StringVar(&f.Decimal, "decimal", "",
 		"decimal separator, \".\" or \",\" (default: detected)")
 	AddFileFlags(c, &f.Encoding, &f.Sheet)

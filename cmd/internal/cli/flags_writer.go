@@ -17,6 +17,7 @@ import (
 // WriterFlags say who writes an answer from a library's passages.
 type WriterFlags struct{ rag.Options }
 
+// Add adds --answer-with and the flags that go with it.
 func (f *WriterFlags) Add(c *cobra.Command) {
 	c.Flags().StringVar(&f.With, "answer-with", "",
 		"chat Brain, program, or URL of a model, to write an answer")

@@ -43,6 +43,7 @@ func UsualFlags(names ...string) map[string]string {
 // FlagGroup is a titled section of a command's flags.
 type FlagGroup struct {
 	Title string
+	// Names are those of the flags, without dashes.
 	Names []string
 }
 
@@ -186,7 +187,7 @@ func wrapFlags(names []string) string {
 	line := " "
 	for _, name := range names {
 		if len(line)+len(" --")+len(name) > helpColumns {
-			text = text + line + "\n"
+			text += line + "\n"
 			line = " "
 		}
 		line += " --" + name
@@ -212,8 +213,8 @@ func flagLines(usages string) (names []string, lines map[string]flagLine) {
 	return names, lines
 }
 
-// refuseUnknown makes commands that only hold others show their help, and refuse what is none
-// of the others: cobra would show the help and call it success.
+// refuseUnknown makes a command that only holds others show its help, and refuse an unknown
+// subcommand. cobra would show the help for that too, and report success.
 func refuseUnknown(c *cobra.Command) {
 	for _, sub := range c.Commands() {
 		refuseUnknown(sub)

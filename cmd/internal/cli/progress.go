@@ -3,7 +3,6 @@ package cli
 import (
 	"fmt"
 	"io"
-	"math"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -14,7 +13,6 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/internal/clock"
 	"github.com/cerberus-host/cerberus/internal/phases"
-	"github.com/cerberus-host/cerberus/proofs/typed"
 )
 
 // logInterval is the least time between two lines about one phase in a pipe.
@@ -23,8 +21,13 @@ const logInterval = 15 * time.Second
 // Progress shows the client's events on a terminal, in one line that is overwritten. In a pipe it
 // reports only long waits for a node, except after [Progress.Expect].
 type Progress struct {
-	mu    sync.Mutex
-	Out   io.Writer
+	// Out is the terminal, or nil if there is none or --quiet is set.
+	Out io.Writer
+	// Log, if not nil, gets whole lines in place of Out.
+	Log io.Writer
+
+	mu sync.Mutex
+	// shown reports that Out has a line to clear.
 	shown bool
 	// prefix precedes the client's events while a table is asked about.
 	prefix string
@@ -33,8 +36,7 @@ type Progress struct {
 	paused atomic.Bool
 	// rates has the progress of each phase that shows its remaining time.
 	rates map[string]rate
-	// Log, if not nil, gets whole lines in place of out. logged is the time of the last one.
-	Log    io.Writer
+	// logged is the time of the last line in Log.
 	logged time.Time
 	// phase is that of the last event that was shown.
 	phase string
@@ -44,6 +46,7 @@ type Progress struct {
 	warnings io.Writer
 }
 
+// NewProgress returns a display on standard error. [Env.Open] makes one for its client.
 func NewProgress(env *Env) *Progress {
 	p := &Progress{warnings: env.Err}
 	if !env.Quiet && IsTerminal(env.Err) {
@@ -64,10 +67,15 @@ func (p *Progress) Expect(env *Env, brain *client.Brain) {
 	}
 }
 
+// Pause makes [Progress.Event] show nothing but warnings and long waits, until it is called with
+// false.
 func (p *Progress) Pause(paused bool) { p.paused.Store(paused) }
 
+// Step shows a text in place of the last one.
 func (p *Progress) Step(text string) { p.Event(client.Event{Phase: text}) }
 
+// Event shows an event unless the display is paused. It prints a warning on a line of its own, even
+// with --quiet.
 func (p *Progress) Event(e client.Event) {
 	if w, ok := gateway.WarningOf(e); ok && p.warnings != nil {
 		p.Done()
@@ -88,6 +96,7 @@ func (p *Progress) Event(e client.Event) {
 	}
 }
 
+// Show shows an event even while the display is paused.
 func (p *Progress) Show(e client.Event) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -159,106 +168,6 @@ func (p *Progress) remaining(e client.Event, now time.Time) string {
 // Steps shows a long computation, step by step.
 func (p *Progress) Steps(done, total int, what string) {
 	p.Event(client.Event{Phase: what, Done: int64(done), Total: int64(total)})
-}
-
-// tableProgress is the state of a table's bar.
-type tableProgress struct {
-	// first is the number of rows that were done at the time start.
-	start time.Time
-	first int
-	// done is the number of rows that have been done since the time reached.
-	reached time.Time
-	done    int
-	// cost is that of the written rows, which lag behind while a block is decoded.
-	cost    typed.Amount
-	written int
-	// busy reports that several blocks may be under way, whose phases would alternate.
-	busy bool
-	// log, if not nil, gets a line from time to time because there is no terminal. Unless logRows
-	// is set, it gets them only during long blocks.
-	log     io.Writer
-	logRows bool
-	logged  time.Time
-}
-
-// BeginTable shows a table of which some rows are done. With log, a pipe gets its progress too.
-func (p *Progress) BeginTable(env *Env, done, total int, log bool) {
-	p.mu.Lock()
-	p.table = tableProgress{start: clock.System(), first: done, logged: clock.System(), logRows: log}
-	if p.Out == nil && !env.Quiet {
-		p.table.log = env.Err
-	}
-	p.mu.Unlock()
-	p.Rows(done, total)
-}
-
-// Paid sets the cost of a table so far, after some more rows were written.
-func (p *Progress) Paid(cost typed.Amount, rows int) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.table.cost, p.table.written = cost, p.table.written+rows
-}
-
-// text returns the bar with the rows, and then their rate and cost and the remaining time.
-func (t *tableProgress) text(done, total int, now time.Time) string {
-	text := fmt.Sprintf("%s %d of %d rows", bar(int64(done), int64(total)), done, total)
-	if done != t.done { // Rows arrive in blocks, so the rate must not fall in between.
-		t.done = done
-		t.reached = now
-	}
-
-	elapsed := t.reached.Sub(t.start)
-	if t.start.IsZero() || done <= t.first || elapsed < time.Second {
-		return text
-	}
-
-	rate := float64(done-t.first) / elapsed.Seconds()
-	text += fmt.Sprintf(", %.*f/s", int(min(max(2-math.Log10(rate), 0), 3)), rate)
-	if t.cost > 0 && t.first+t.written < done {
-		text += fmt.Sprintf(", %s+ units", t.cost)
-	} else if t.cost > 0 {
-		text += fmt.Sprintf(", %s units", t.cost)
-	}
-
-	left := math.Ceil(float64(total-done)/rate - now.Sub(t.reached).Seconds())
-	if left <= 0 {
-		return text
-	}
-	return fmt.Sprintf("%s, %v left", text, time.Duration(left)*time.Second)
-}
-
-// Rows shows how many rows of a table are done, also in front of later events. A total of 0 ends
-// that.
-func (p *Progress) Rows(done, total int) { p.Blocks(done, total, "") }
-
-// Blocks is [Progress.Rows] with the status of long blocks. The status displaces the bar, because a
-// line that wraps cannot be overwritten.
-func (p *Progress) Blocks(done, total int, status string) {
-	p.mu.Lock()
-	p.prefix = ""
-	if total > 0 {
-		t := &p.table
-		now := clock.System()
-		line := t.text(done, total, now)
-		p.prefix = line + "  "
-		if status != "" {
-			_, line, _ = strings.Cut(line+"; blocks: "+status, " ")
-			p.prefix = fmt.Sprintf("%.77s  ", line)
-		}
-
-		if t.log != nil && (t.logRows || status != "") && now.Sub(t.logged) >= logInterval {
-			t.logged = now
-			fmt.Fprintln(t.log, line)
-		}
-	}
-
-	p.table.busy = status != "" || total > 0 && !p.table.start.IsZero() && done > p.table.first
-	p.mu.Unlock()
-	if total > 0 {
-		p.Event(client.Event{})
-	} else {
-		p.Done()
-	}
 }
 
 // Done clears the line.

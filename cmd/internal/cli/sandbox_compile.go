@@ -8,11 +8,11 @@ import (
 	"github.com/cerberus-host/cerberus/host/runtime"
 )
 
-// SandboxCompile is the name of the hidden command.
+// SandboxCompile is the name of the hidden command that compiles a module.
 const SandboxCompile = "sandbox-compile"
 
-// NewSandboxCompile is the process in which this program compiles a module, so that what
-// kills the compiler does not kill a node or a client. Nobody but this program calls it.
+// NewSandboxCompile returns the hidden "cerberus sandbox-compile". Modules are compiled in that
+// child process, so that whatever kills the compiler does not kill a node or a client.
 func NewSandboxCompile(env *Env) *cobra.Command {
 	return &cobra.Command{
 		Use: SandboxCompile, Hidden: true, DisableFlagParsing: true,
@@ -22,8 +22,8 @@ func NewSandboxCompile(env *Env) *cobra.Command {
 	}
 }
 
-// CompilerCommand is what starts that process; nil, if this program cannot be found, means
-// that modules are compiled in this one.
+// CompilerCommand returns the command line of that process. If this program cannot be found, it
+// returns nil, and modules are compiled in this process.
 func CompilerCommand() []string {
 	self, err := os.Executable()
 	if err != nil {

@@ -60,9 +60,8 @@ func matchTask(tasks []*cerberusv1.Task, prefix string) (_ abi.TaskID, found boo
 		id, err := abi.ParseTaskID(ids[0])
 		return id, err == nil, err
 	default:
-		return abi.TaskID{}, false,
-			usage.Errorf("%d tasks begin with %s, such as %s and %s; use more digits",
-				len(ids), prefix, ids[0], ids[1])
+		return abi.TaskID{}, false, usage.Errorf("%d tasks begin with %s, such as %s and %s; use more "+
+			"digits", len(ids), prefix, ids[0], ids[1])
 	}
 }
 

@@ -22,7 +22,8 @@ func ShellQuote(text string) string {
 	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }
 
-// Counted returns a number with the word for what it counts.
+// Counted returns a number with the word for what it counts, such as "1 row" or "2 rows". The
+// word's plural must end in a plain s.
 func Counted(n int, what string) string {
 	if n != 1 {
 		what += "s"
@@ -44,7 +45,7 @@ func Megabytes(bytes int64) string {
 // Digest formats a digest from a node, whose length is not checked.
 func Digest(d []byte) string { return "sha256:" + hex.EncodeToString(d) }
 
-// Day formats a date as people write it.
+// Day formats the date in UTC as people write it, such as "2 January 2006".
 func Day(t time.Time) string { return t.UTC().Format("2 January 2006") }
 
 // PublishCommand returns the command that puts an imported module on a cluster.
