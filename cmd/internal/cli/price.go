@@ -21,8 +21,8 @@ func (env *Env) OpenBrain(
 	return conn.Gateway.Open(ctx, ref)
 }
 
-// SetGateway gives conn a gateway at which a person agrees to prices. The gateway holds nothing that
-// needs closing unless it chats.
+// SetGateway gives conn a gateway at which a person agrees to prices. The gateway holds nothing
+// that needs closing unless it chats.
 func (env *Env) SetGateway(conn *Conn, opts client.OpenOptions) (err error) {
 	opts.AcceptNew = env.AcceptNew
 	conn.Gateway, err = gateway.New(conn.Client, gateway.Options{

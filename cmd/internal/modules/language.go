@@ -10,8 +10,8 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
 )
 
-// ReadLanguage reads a built module into memory. For a language Brain it also reads the model beside
-// it, and for any other Brain model is nil.
+// ReadLanguage reads a built module into memory. For a language Brain it also reads the model
+// beside it, and for any other Brain model is nil.
 func ReadLanguage(file string) (module, model []byte, err error) {
 	module, err = userfile.Read(file, abi.ModuleBytesMax)
 	if err != nil {

@@ -198,7 +198,9 @@ func (t *tableRun) askCorrected(ctx context.Context) error {
 }
 
 // ask runs a job, and handles its interrupts. The progress bar begins at the earlier rows.
-func (t *tableRun) ask(ctx context.Context, job gateway.Table, earlier int) (*gateway.Sheet, error) {
+func (t *tableRun) ask(
+	ctx context.Context, job gateway.Table, earlier int,
+) (*gateway.Sheet, error) {
 	terminal := cli.IsTerminal(t.env.Err)
 	if terminal {
 		if err := t.suggestTogether(ctx); err != nil {

@@ -10,8 +10,9 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 )
 
-// KeepPrice returns the [gateway.Options.Confirm] of a server, which has nobody to ask. It refuses a
-// price above the limit, or above the known price if there is no limit, and logs all other warnings.
+// KeepPrice returns the [gateway.Options.Confirm] of a server, which has nobody to ask. It refuses
+// a price above the limit, or above the known price if there is no limit, and logs all other
+// warnings.
 func KeepPrice(log *slog.Logger) func(context.Context, gateway.Estimate) error {
 	return func(ctx context.Context, e gateway.Estimate) error {
 		rose := func(w gateway.Warning) bool { return w.Code == gateway.WarningPriceRose }

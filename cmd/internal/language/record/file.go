@@ -9,8 +9,8 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
 
-// CheckNewFile returns an error unless a file of that name can be created. It leaves none behind, so
-// that a conversation without an answer has no record.
+// CheckNewFile returns an error unless a file of that name can be created. It leaves none behind,
+// so that a conversation without an answer has no record.
 func CheckNewFile(name string) error {
 	file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {

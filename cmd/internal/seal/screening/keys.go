@@ -14,7 +14,8 @@ import (
 	"github.com/cerberus-host/cerberus/internal/seal/list"
 )
 
-// KeyOptions say how [ReadKeys] reads a file. Errors name the flags of "cerberus ask" that set them.
+// KeyOptions say how [ReadKeys] reads a file. Errors name the flags of "cerberus ask" that set
+// them.
 type KeyOptions struct {
 	// Rows go to the list's reader.
 	Rows client.RowOptions
@@ -24,9 +25,9 @@ type KeyOptions struct {
 	Lines bool
 }
 
-// ReadKeys returns the keys that the arguments after a list's name stand for. r is the loaded source
-// of the first argument, or of standard input. single reports that the user asked about one key,
-// and not about a file that happens to have one.
+// ReadKeys returns the keys that the arguments after a list's name stand for. r is the loaded
+// source of the first argument, or of standard input. single reports that the user asked about one
+// key, and not about a file that happens to have one.
 func ReadKeys(
 	l *client.List, args []string, r input.Source, o KeyOptions,
 ) (table *client.ListRows, single bool, err error) {
