@@ -3,8 +3,10 @@ package brain
 import (
 	"context"
 	"slices"
+	"strings"
 	"time"
 
+	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
@@ -67,4 +69,24 @@ func brainTitle(b client.Summary) string {
 		return "(no description; `cerberus brains " + b.Record.GetName() + "` says why)"
 	}
 	return b.Text.Title
+}
+
+// titleBytesMax bounds a summary that stands in for a title.
+const titleBytesMax = 72
+
+// sealTitle returns the description of a seal in the brief listing.
+func sealTitle(s gateway.Sealed) string {
+	switch {
+	case s.IsList() && s.Text.Title != s.Seal.Name:
+		return s.Text.Title + " (sealed list)"
+	case s.IsList():
+		return "Sealed list, published " + s.Seal.Date.Format(time.DateOnly)
+	case s.Text.Title == s.Seal.Name && s.Text.Summary != "":
+		first, _, _ := strings.Cut(s.Text.Summary, ". ")
+		return abi.Printable(strings.TrimSuffix(first, "."), titleBytesMax) + " (sealed)"
+	case s.Text.Title == s.Seal.Name:
+		return "Sealed Brain"
+	default:
+		return s.Text.Title + " (sealed)"
+	}
 }

@@ -44,7 +44,7 @@ and runs the same checks.
 The manifest of a language Brain names safetensors, which build quantises into
 NAME.model. docs/reference/language.md has an example.`
 
-func newBrainBuild(env *cli.Env) *cobra.Command {
+func newBuild(env *cli.Env) *cobra.Command {
 	var o toolchain.BuildOptions
 	var garbled bool
 	c := &cobra.Command{

@@ -32,7 +32,7 @@ refused. A row fails if it is wrong, traps or overflows.
 The exit status is 0 if the module would be accepted, 2 if it would not, and 1
 if a row of --data fails.`
 
-func newBrainCheck(env *cli.Env) *cobra.Command {
+func newCheck(env *cli.Env) *cobra.Command {
 	var request string
 	var tolerance float64
 	o := toolchain.CheckOptions{Advise: adviseAttestation}

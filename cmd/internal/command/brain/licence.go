@@ -2,139 +2,16 @@ package brain
 
 import (
 	"context"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/cmd/internal/billing"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
-	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
-
-const mintLong = `Mint buys the licence for the lowest free number, in a cluster that requires
-licences. The holder decides which module runs, sets the price, and receives
-the owner's share of each payment.
-
-With --burn the units are destroyed, and each such licence raises the cost of
-the next. With --stake they are locked for at least 90 days and returned when
-you release the Brain. A staked licence cannot be transferred.`
-
-func newBrainMint(env *cli.Env) *cobra.Command {
-	f := new(cli.ActFlags)
-	what := new(typed.MintBrain)
-	var burn, stake, yes bool
-	var most string
-	c := &cobra.Command{
-		Use: "mint --burn|--stake", Short: "Buy a licence for a free Brain number", Long: mintLong,
-		Example: "  cerberus brain mint --stake",
-		Args:    cobra.NoArgs,
-	}
-
-	c.RunE = func(c *cobra.Command, args []string) (err error) {
-		if burn == stake {
-			return usage.Errorf("specify either --burn or --stake; see `%s --help`", c.CommandPath())
-		}
-		if _, err := f.Signer(); err != nil {
-			return err
-		}
-
-		what.Route = "burn"
-		if stake {
-			what.Route = "stake"
-		}
-
-		if most != "" {
-			what.MaxCost, err = cli.ParseTypedAmount(most)
-			if err != nil {
-				return err
-			}
-		} else if err := agreeToCost(env, c, what, yes || f.Typed); err != nil {
-			return err
-		}
-
-		return env.Act(f, what, func(conn *cli.Conn, r *cerberusv1.ActResponse) error {
-			return printMinted(c.Context(), env, conn, r.GetBrain())
-		})(c, args)
-	}
-
-	env.AddWait(c)
-	c.Flags().BoolVar(&burn, "burn", false, "pay by burning units, which are never returned")
-	c.Flags().BoolVar(&stake, "stake", false, "pay by locking units for at least 90 days")
-	c.Flags().StringVar(&most, "max-cost", "",
-		"maximum cost in units (default: confirm the current cost)")
-	c.Flags().BoolVar(&yes, "yes", false, "do not ask for confirmation")
-	f.Add(c)
-	return c
-}
-
-// agreeToCost asks whether a licence may cost what it costs now.
-func agreeToCost(env *cli.Env, c *cobra.Command, what *typed.MintBrain, yes bool) error {
-	return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
-		n, err := conn.Network(ctx)
-		if err != nil {
-			return err
-		}
-
-		cost := n.GetBurnCost()
-		question := " units for a licence? They will not be returned"
-		if what.Route == "stake" {
-			cost = n.GetStakeCost()
-			question = " units for a licence, for at least 90 days?"
-		}
-		if cost == "" {
-			return usage.Errorf(
-				"this cluster does not use licences; `cerberus brain register` accepts any free " +
-					"slot")
-		}
-
-		what.MaxCost, err = billing.QuantityOf(cost).Units()
-		if err != nil || yes {
-			return err
-		}
-
-		conn.Progress.Done()
-		return env.Confirm(what.Route + " " + grouped(cost) + question)
-	})(c, nil)
-}
-
-// printMinted says what was got, and until when it binds.
-func printMinted(ctx context.Context, env *cli.Env, conn *cli.Conn, number uint32) error {
-	if err := env.Printf("Brain %d is yours.", number); err != nil {
-		return err
-	}
-
-	_, empty, err := conn.Slots(ctx)
-	i := slices.IndexFunc(empty, func(b *cerberusv1.Brain) bool { return b.GetNumber() == number })
-	if err != nil || i < 0 {
-		return env.Printf("\n") // it is minted all the same
-	}
-
-	l := newSlotRow(empty[i]).Licence
-	if l.LockedUntil == "" {
-		return env.Printf(" %s units were burnt for it.\n", grouped(l.Paid))
-	}
-
-	return env.Printf(" %s units are locked until %s; until then it cannot be released.\n",
-		grouped(l.Paid), display.Day(l.lockedUntil))
-}
-
-// grouped writes an amount with marks between the thousands, for people.
-func grouped(amount string) string {
-	whole, decimals, fraction := strings.Cut(amount, ".")
-	for i := len(whole) - 3; i > 0; i -= 3 {
-		whole = whole[:i] + "," + whole[i:]
-	}
-	if fraction {
-		whole += "." + decimals
-	}
-	return whole
-}
 
 const priceLong = `Price sets the price of one run of the Brain with the number BRAIN; 0 makes it
 free. Only the owner or an admin may set it. The owner is the licence holder or,
@@ -146,7 +23,7 @@ proof.
 Questions that were already asked keep their price. Retiring a Brain clears its
 price.`
 
-func newBrainPrice(env *cli.Env) *cobra.Command {
+func newPrice(env *cli.Env) *cobra.Command {
 	f := new(cli.ActFlags)
 	what := new(typed.SetPrice)
 	c := &cobra.Command{
@@ -185,7 +62,7 @@ to another address. The new owner then decides which module runs, even if
 you wrote the Brain, and needs the author role to register versions. A staked
 licence cannot be transferred.`
 
-func newBrainTransfer(env *cli.Env) *cobra.Command {
+func newTransfer(env *cli.Env) *cobra.Command {
 	f := new(cli.ActFlags)
 	what := new(typed.TransferBrain)
 	c := &cobra.Command{
@@ -221,7 +98,7 @@ const releaseLong = `Release retires the Brain with the number BRAIN and frees t
 are returned when its last question has finished; burnt units are not. A staked
 licence can be released only after 90 days.`
 
-func newBrainRelease(env *cli.Env) *cobra.Command {
+func newRelease(env *cli.Env) *cobra.Command {
 	f := new(cli.ActFlags)
 	what := new(typed.ReleaseBrain)
 	var yes bool
@@ -267,7 +144,7 @@ activation or transfer for 180 days. Any such use cancels the notice. A second
 call, 30 days later, retires the Brain or removes its seal, and returns staked
 units to their owner. Anyone can then take the number with "brain mint".`
 
-func newBrainReclaim(env *cli.Env) *cobra.Command {
+func newReclaim(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "reclaim BRAIN", Short: "Free the number of an idle Brain", Long: reclaimLong,
 		Example: "  cerberus brain reclaim 17",

@@ -14,7 +14,7 @@ const newLong = `New creates a directory with a small working Brain, test rows, 
 the SDK, so that it builds without a network. The Brain is the same in every
 language: a public linear score, or with --sealed a tariff with secret rules.`
 
-func newBrainNew(env *cli.Env) *cobra.Command {
+func newNew(env *cli.Env) *cobra.Command {
 	var lang string
 	var sealed bool
 	c := &cobra.Command{

@@ -1,18 +1,10 @@
 package brain
 
 import (
-	"context"
 	"encoding/hex"
-	"os"
-	"path/filepath"
-	"slices"
-	"strconv"
 	"time"
 
-	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
-	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -84,65 +76,4 @@ func (l *licenceRow) text() string {
 		return "staked"
 	}
 	return l.Route
-}
-
-// isBrain reports whether an argument is the name or number of a Brain and no file.
-func isBrain(arg string) bool {
-	_, err := os.Stat(arg)
-	return os.IsNotExist(err) && abi.ValidName(arg) && filepath.Ext(arg) != ".wasm"
-}
-
-// inspectSlot shows a Brain as the cluster has it.
-func inspectSlot(ctx context.Context, env *cli.Env, conn *cli.Conn, args []string) error {
-	brains, empty, err := conn.Slots(ctx)
-	if err != nil {
-		return err
-	}
-
-	conn.Progress.Done()
-	all := slices.Concat(brains, empty)
-	i := slices.IndexFunc(all, func(b *cerberusv1.Brain) bool {
-		return b.GetName() == args[0] || strconv.Itoa(int(b.GetNumber())) == args[0]
-	})
-	if i < 0 {
-		return usage.Errorf("%s is neither a file nor a Brain in the cluster", args[0])
-	}
-	return printSlot(env, all[i])
-}
-
-func printSlot(env *cli.Env, b *cerberusv1.Brain) error {
-	row := newSlotRow(b)
-	if env.JSON {
-		return env.PrintJSON(struct {
-			Brain uint32 `json:"brain"`
-			Name  string `json:"name"`
-			slotRow
-		}{b.GetNumber(), b.GetName(), row})
-	}
-
-	t := cli.NewTable("brain", strconv.Itoa(int(b.GetNumber())))
-	if b.GetName() == "" {
-		t.Row("name", "none yet: the slot is empty")
-	} else {
-		t.Row("name", b.GetName())
-	}
-
-	for _, v := range b.GetVersions() {
-		t.Row("version", v.GetVersion()+" "+moduleState(v.GetState()))
-	}
-
-	if l := row.Licence; l != nil {
-		t.Row("owner", l.Owner)
-		t.Row("licence", l.text())
-		if l.Paid != "0" {
-			t.Row("paid", l.Paid+" units")
-		}
-	}
-	if row.Price != "" {
-		t.Row("price", row.Price+" units for a run")
-	}
-
-	t.Row("miners", b.GetMiners())
-	t.Row("validators", b.GetValidators())
-	return t.Print(env)
 }

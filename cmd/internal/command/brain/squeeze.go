@@ -14,12 +14,9 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/estimate"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
-	"github.com/cerberus-host/cerberus/cmd/internal/setups"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
-	"github.com/cerberus-host/cerberus/proofs/identity"
-	"github.com/cerberus-host/cerberus/proofs/prover"
 )
 
 const squeezeLong = `Squeeze compiles a module's Programs as registration does, and then again with
@@ -35,7 +32,7 @@ Lossy passes run only if the manifest allows them. A separate table shows how
 much they change the results on the model's calibration inputs.
 docs/internals/compiler.md describes all passes.`
 
-func newBrainSqueeze(env *cli.Env) *cobra.Command {
+func newSqueeze(env *cli.Env) *cobra.Command {
 	var (
 		model, arguments, picture string
 		without                   []string
@@ -163,24 +160,4 @@ func timeOf(
 		t.MeasuredUS = took.Microseconds()
 	}
 	return t, err
-}
-
-// commitmentOf counts what the prover of a Plan commits to in the newest version of proofs, and
-// estimates its time.
-func commitmentOf(plan *fhe.Plan) (*toolchain.Commitment, error) {
-	s, err := identity.Build(plan, identity.Options{Version: prover.Versions()[0]})
-	if errors.Is(err, identity.ErrBound) {
-		return nil, nil //nolint:nilnil // nil says that the Plan cannot be proven
-	}
-	if err != nil {
-		return nil, err
-	}
-
-	took, err := prover.ProofTime(s, setups.Size)
-	if err != nil {
-		return nil, err
-	}
-
-	wires, committed := s.Committed()
-	return &toolchain.Commitment{Wires: wires, Bits: committed, ProveUS: took.Microseconds()}, nil
 }

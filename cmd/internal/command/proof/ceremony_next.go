@@ -6,7 +6,6 @@ import (
 	"io/fs"
 	"time"
 
-	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/proofs/ceremony"
 )
@@ -79,15 +78,6 @@ func ceremonyProgress(dir string, now time.Time) (string, error) {
 		return next, nil
 	}
 	return ceremonyStanding(r, now) + "\n" + next, nil
-}
-
-// printCeremonyProgress prints the state and the next step of the ceremony in dir.
-func printCeremonyProgress(env *cli.Env, dir string, now time.Time) error {
-	text, err := ceremonyProgress(dir, now)
-	if err != nil {
-		return err
-	}
-	return env.Printf("%s\n", text)
 }
 
 // ceremonyRefusal adds the next step to an error about the ceremony in dir, and gives it its exit

@@ -1,14 +1,9 @@
 package proof
 
 import (
-	"context"
-	"errors"
 	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
-	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -19,7 +14,6 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/modules"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
-	"github.com/cerberus-host/cerberus/fhe/squeeze"
 	"github.com/cerberus-host/cerberus/internal/seal/certificate"
 )
 
@@ -141,91 +135,4 @@ func (f *verifyFlags) run(c *cobra.Command, args []string) error {
 		return fmt.Errorf("%s: %w", args[0], err)
 	}
 	return verifyBundle(c.Context(), f.Env, pack, sources, f.explain)
-}
-
-func verifyBundle(
-	ctx context.Context, env *cli.Env, pack *client.Pack, sources []client.Source, explain bool,
-) (err error) {
-	conn, err := env.Open(ctx)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, conn.Shutdown(ctx)) }()
-
-	v, err := conn.Verify(ctx, pack, sources...)
-	if err != nil {
-		return err
-	}
-
-	conn.Progress.Done()
-	if env.JSON {
-		return env.PrintJSON(v)
-	}
-	return printVerification(env, v, explain)
-}
-
-func printVerification(env *cli.Env, v *client.Verification, explain bool) error {
-	whose := "not a task of yours: that somebody asked for it is not proven"
-	if v.Own {
-		whose = "as you asked for it"
-	}
-
-	keySet := "none"
-	if !v.KeySet.IsZero() {
-		keySet = v.KeySet.String()
-	}
-
-	err := env.Printf("attestation: %s\n  task      %s, %s\n  client    %s\n  node      %s\n"+
-		"  Brain     %s (%s)\n  arguments %s\n  Plan      %s\n  key set   %s\n",
-		v.Attestation, v.Task, whose, v.Client, v.Node, display.Plain(v.Brain), v.Module,
-		argumentsText(v.Arguments), v.Plan, keySet)
-	if err != nil {
-		return err
-	}
-
-	for _, in := range v.Inputs {
-		if err := env.Printf("  input     %s %s\n", display.Plain(in.Name), in.Digest); err != nil {
-			return err
-		}
-	}
-
-	for _, out := range v.Outputs {
-		if err := env.Printf("  output    %s %s\n", display.Plain(out.Name), out.Digest); err != nil {
-			return err
-		}
-	}
-
-	n := v.Counters
-	err = env.Printf("  cost      %.1f FHE steps: %d key switches, %d products, %d rescales\n",
-		float64(n.Work)/squeeze.StepWork, n.Relinearisations+n.Rotations+n.HoistedRotations,
-		n.CiphertextProducts+n.PlaintextProducts, n.Rescales)
-	if err != nil {
-		return err
-	}
-
-	err = env.Printf("  precision %d bits proven, %d if the node was honest\n  verified in %.1f ms\n",
-		v.Attestation.ProvenBits, v.Attestation.HonestBits, v.Attestation.VerifyMS)
-	if err != nil || !explain {
-		return err
-	}
-
-	for _, line := range v.Explain {
-		if err := env.Printf("  %s\n", line); err != nil {
-			return err
-		}
-	}
-
-	return nil
-}
-
-// argumentsText lists public arguments in the order of their names.
-func argumentsText(args map[string]string) string {
-	if len(args) == 0 {
-		return "none"
-	}
-	parts := make([]string, 0, len(args))
-	for _, name := range slices.Sorted(maps.Keys(args)) {
-		parts = append(parts, display.Plain(name)+"="+display.Plain(args[name]))
-	}
-	return strings.Join(parts, ", ")
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
 )
 
-const studyAggregateLong = "" +
+const aggregateLong = "" +
 	`Aggregate takes an aggregator's next steps in a study of people. Run it three
 times with the same --home, or once with --wait:
 
@@ -26,12 +26,12 @@ remain, or if the others refuse more than one in twenty of those you accepted.
 Never copy or restore the key: two shares can disclose a ballot. If the key is
 lost, the study has no result. Studies are experimental.`
 
-func newStudyAggregate(env *cli.Env) *cobra.Command {
+func newAggregate(env *cli.Env) *cobra.Command {
 	var wait bool
 	c := &cobra.Command{
 		Use:   "aggregate NAME[@DIGEST]",
 		Short: "Accept a study, check its ballots and give your share (aggregators)",
-		Long:  studyAggregateLong,
+		Long:  aggregateLong,
 		Example: "  cerberus study aggregate wages@41b7c09e5d3a2f68\n" +
 			"  cerberus study aggregate wages@41b7c09e5d3a2f68 --wait",
 		Args: cobra.ExactArgs(1),

@@ -14,7 +14,7 @@ import (
 	"github.com/cerberus-host/cerberus/proofs/typed"
 )
 
-const studyCollectLong = "" +
+const collectLong = "" +
 	`Collect moves your pay for ballots to your account, from the studies that you
 name or from all of them. Each study pays an address that only your member key
 controls. The pay can stay there for any time, and can be moved once the day
@@ -23,13 +23,13 @@ after its payment has ended, in UTC.
 Collecting shows the cluster that the account's owner took part in those
 studies. The command warns of that, and asks. Studies are experimental.`
 
-func newStudyCollect(env *cli.Env) *cobra.Command {
+func newCollect(env *cli.Env) *cobra.Command {
 	var to string
 	var yes bool
 	c := &cobra.Command{
 		Use:     "collect [NAME[@DIGEST]]...",
 		Short:   "Move the pay for your ballots to your account (members)",
-		Long:    studyCollectLong,
+		Long:    collectLong,
 		Example: "  cerberus study collect\n  cerberus study collect wages --to 0x31…aa",
 		RunE: func(c *cobra.Command, refs []string) error {
 			account, err := abi.ParseAddress(to)

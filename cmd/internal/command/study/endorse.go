@@ -13,7 +13,7 @@ import (
 	"github.com/cerberus-host/cerberus/internal/study/credential"
 )
 
-const studyEndorseLong = "" +
+const endorseLong = "" +
 	`Endorse publishes your list of members and lets them join a study of people.
 Members join only studies that you endorsed, so they rely on your judgement of
 the questions and the aggregators, of whom at least one must be honest. The
@@ -28,12 +28,12 @@ type endorseFlags struct {
 	again, yes bool
 }
 
-func newStudyEndorse(env *cli.Env) *cobra.Command {
+func newEndorse(env *cli.Env) *cobra.Command {
 	var f endorseFlags
 	c := &cobra.Command{
 		Use:     "endorse NAME[@DIGEST]",
 		Short:   "Let your members join a study (issuers)",
-		Long:    studyEndorseLong,
+		Long:    endorseLong,
 		Example: "  cerberus study endorse wages@41b7c09e5d3a2f68",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) (err error) {

@@ -10,7 +10,7 @@ import (
 	"github.com/cerberus-host/cerberus/internal/study/credential"
 )
 
-const studyKeyLong = `Key prints your member key for an issuer, such as a union or a club. Send it to
+const keyLong = `Key prints your member key for an issuer, such as a union or a club. Send it to
 the issuer, who puts it on its list of members. It needs no node.
 
 The first call creates a secret in your --home and pins the issuer: you are
@@ -20,11 +20,11 @@ from the issuer itself. Later calls print the same key.
 The key does not reveal which studies you join or what you answer. The secret
 also holds your uncollected pay, and "cerberus keys export" does not include it.`
 
-func newStudyKey(env *cli.Env) *cobra.Command {
+func newKey(env *cli.Env) *cobra.Command {
 	return &cobra.Command{
 		Use:     "key ISSUER",
 		Short:   "Print your member key for an issuer (experimental)",
-		Long:    studyKeyLong,
+		Long:    keyLong,
 		Example: "  cerberus study key 0x5b3c4f82288cdd70ff46be10ada651558a877ee0 > me.txt",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {

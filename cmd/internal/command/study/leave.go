@@ -10,7 +10,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
 )
 
-const studyLeaveLong = "" +
+const leaveLong = "" +
 	`Leave ends a study for all parties, without a result. A site or an aggregator can
 leave until it has made its share. Its key is erased first, so its contribution
 stays secret even if the cluster ignores the request.
@@ -24,12 +24,12 @@ until the study's end, and you cannot join again.
 Leaving is final, so the command asks first if you type it on a terminal.
 Studies are experimental.`
 
-func newStudyLeave(env *cli.Env) *cobra.Command {
+func newLeave(env *cli.Env) *cobra.Command {
 	var end, yes bool
 	c := &cobra.Command{
 		Use:     "leave NAME[@DIGEST]",
 		Short:   "Leave or cancel a study",
-		Long:    studyLeaveLong,
+		Long:    leaveLong,
 		Example: "  cerberus study leave heart-2027",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -79,4 +79,23 @@ func leaveStudy(ctx context.Context, env *cli.Env, s *party.Session, ref string,
 		return env.PrintJSON(view)
 	}
 	return env.Printf("%s %s\n", view.Ref, display.Plain(view.Status))
+}
+
+func leaveAsPerson(env *cli.Env, c *cobra.Command, ref string, yes bool) error {
+	joined, err := hasBallot(c.Context(), env, ref)
+	if joined {
+		err = confirmLeave(c.Context(), env, "your ballot will not be counted or paid, and you cannot "+
+			"join "+ref+" again", yes)
+	}
+	if err != nil {
+		return err
+	}
+
+	return withPerson(env, c, func(ctx context.Context, p *party.Person, _ *cli.Conn) error {
+		grant, err := p.Leave(ctx, ref)
+		if err != nil {
+			return err
+		}
+		return printGrant(env, grant)
+	})
 }

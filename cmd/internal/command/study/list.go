@@ -2,6 +2,7 @@ package study
 
 import (
 	"context"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -10,19 +11,19 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
 )
 
-const studyListLong = `List shows the studies that you own or are invited to, and all studies of
+const listLong = `List shows the studies that you own or are invited to, and all studies of
 people, newest first.
 
 If you have a member key, it shows instead the studies that you can join and
 your ballots: whether each was counted, and its pay. The node is not told your
 address. Studies are experimental.`
 
-func newStudyList(env *cli.Env) *cobra.Command {
+func newList(env *cli.Env) *cobra.Command {
 	var all bool
 	c := &cobra.Command{
 		Use:     "list",
 		Short:   "List the studies that concern you",
-		Long:    studyListLong,
+		Long:    listLong,
 		Example: "  cerberus study list",
 		Args:    cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -66,4 +67,57 @@ func listStudies(ctx context.Context, env *cli.Env, s *party.Session) error {
 	default:
 		return t.Print(env)
 	}
+}
+
+// personView is the JSON of a member's "study list".
+type personView struct {
+	Offers []*party.Offer `json:"offers"`
+	Grants []*party.Grant `json:"grants"`
+}
+
+func listAsPerson(env *cli.Env, c *cobra.Command) error {
+	return withPerson(env, c, func(ctx context.Context, p *party.Person, _ *cli.Conn) error {
+		offers, err := p.Offers(ctx)
+		if err != nil {
+			return err
+		}
+
+		grants, err := p.Grants(ctx)
+		switch {
+		case err != nil:
+			return err
+		case env.JSON:
+			return env.PrintJSON(personView{
+				Offers: append([]*party.Offer{}, offers...), Grants: append([]*party.Grant{}, grants...),
+			})
+		case len(offers)+len(grants) == 0:
+			return env.NoticeLine("no open study fits your member keys; --all lists all studies, " +
+				"and tells the node your address")
+		}
+
+		return printPersonStudies(env, offers, grants)
+	})
+}
+
+func printPersonStudies(env *cli.Env, offers []*party.Offer, grants []*party.Grant) error {
+	t := cli.NewTable("STUDY", "BALLOT", "ENDS", "PAY", "EARNED", "UNCOLLECTED", "PURPOSE")
+	for _, o := range offers {
+		t.Row(o.Ref, "you can join", o.Ends.Format(time.RFC3339), o.Pay, "-", "-", o.Purpose)
+	}
+
+	var notes string
+	for _, x := range grants {
+		t.Row(x.Ref, strings.ReplaceAll(string(x.State), "_", " "), x.Ends.Format(time.RFC3339), x.Pay,
+			x.Earned, x.Uncollected, x.Purpose)
+		switch x.State {
+		case party.GrantSent, party.GrantCounted, party.GrantWithdrawn, party.GrantFailed:
+		default:
+			notes += x.Ref + ": " + x.Says + "\n"
+		}
+	}
+
+	if err := t.Print(env); err != nil {
+		return err
+	}
+	return env.Printf("%s", notes)
 }

@@ -21,7 +21,7 @@ import (
 	"github.com/cerberus-host/cerberus/internal/study/credential"
 )
 
-const studyMembersLong = `Members makes an issuer's list from a table (CSV, xlsx or JSON rows). You are
+const membersLong = `Members makes an issuer's list from a table (CSV, xlsx or JSON rows). You are
 the issuer. It needs no node.
 
 The column "key" has the keys that members got from "cerberus study key". Up to
@@ -42,7 +42,7 @@ type memberList struct {
 	NotRead    []string    `json:"not_read"`
 }
 
-func newStudyMembers(env *cli.Env) *cobra.Command {
+func newMembers(env *cli.Env) *cobra.Command {
 	var (
 		o   party.MemberOptions
 		out string
@@ -51,7 +51,7 @@ func newStudyMembers(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "members TABLE",
 		Short: "Make an issuer's list of members (experimental)",
-		Long:  studyMembersLong,
+		Long:  membersLong,
 		Example: "  cerberus study members members.csv --out union.members\n" +
 			"  cerberus study members staff.xlsx --attributes born,branch",
 		Args: cobra.ExactArgs(1),

@@ -21,10 +21,10 @@ import (
 	"github.com/cerberus-host/cerberus/internal/study/privacy"
 )
 
-// studyDraftDays is the time from a draft to the end that it proposes.
-const studyDraftDays = 30
+// draftDays is the time from a draft to the end that it proposes.
+const draftDays = 30
 
-const studyNewLong = `New drafts a study file with the columns of an example table: a count of each
+const newLong = `New drafts a study file with the columns of an example table: a count of each
 choice, the mean of each number, and a regression of the last column on the
 others, within sites and across them. Edit the purpose, the ranges and the
 analyses, and rehearse the file with "cerberus study try". It needs no node,
@@ -43,9 +43,9 @@ be public or made up.
 With --members, it drafts a study of people for a list from "cerberus study
 members", with room for a ballot from each member.`
 
-func newStudyNew(env *cli.Env) *cobra.Command {
+func newNew(env *cli.Env) *cobra.Command {
 	var (
-		table              studyTableFlags
+		table              tableFlags
 		like, members      string
 		sites, aggregators []string
 		epsilon            float64
@@ -54,7 +54,7 @@ func newStudyNew(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "new FILE (--like TABLE | --members LIST)",
 		Short: "Draft a study file from a table or a list of members",
-		Long:  studyNewLong,
+		Long:  newLong,
 		Example: "  cerberus study new heart.json --like example.csv\n" +
 			"  cerberus study new census.json --like example.csv --epsilon 1\n" +
 			"  cerberus study new heart.json --like example.xlsx \\\n" +
@@ -63,7 +63,7 @@ func newStudyNew(env *cli.Env) *cobra.Command {
 			"    --aggregator 0x7d…11 --aggregator 0x31…aa",
 		Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			d, err := newStudyDraft(args[0], sites)
+			d, err := newDraft(args[0], sites)
 			d.Epsilon = epsilon
 			valid := epsilon >= privacy.EpsilonMin && epsilon <= privacy.EpsilonMax && members == ""
 			switch {
@@ -92,10 +92,10 @@ func newStudyNew(env *cli.Env) *cobra.Command {
 	return c
 }
 
-func newStudyDraft(path string, sites []string) (study.Draft, error) {
+func newDraft(path string, sites []string) (study.Draft, error) {
 	d := study.Draft{
 		Name: strings.TrimSuffix(filepath.Base(path), filepath.Ext(path)),
-		Ends: time.Now().AddDate(0, 0, studyDraftDays),
+		Ends: time.Now().AddDate(0, 0, draftDays),
 	}
 
 	for _, text := range sites {
@@ -116,7 +116,7 @@ func newStudyDraft(path string, sites []string) (study.Draft, error) {
 	return d, nil
 }
 
-func draftStudy(env *cli.Env, d study.Draft, path, like string, table *studyTableFlags) error {
+func draftStudy(env *cli.Env, d study.Draft, path, like string, table *tableFlags) error {
 	if like == "" {
 		return usage.Errorf(
 			"give --like a table with the study's columns; a few invented rows are enough; " +

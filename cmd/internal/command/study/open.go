@@ -13,18 +13,18 @@ import (
 	"github.com/cerberus-host/cerberus/internal/study"
 )
 
-const studyOpenLong = `Open publishes a study file in the cluster, and prints the name by which the
+const openLong = `Open publishes a study file in the cluster, and prints the name by which the
 others join it. It sets the pay of all contributors aside, with the fund's part;
 whatever is not paid returns to you.
 
 The key with which you read the result is kept in your --home. Opening the same
 file again changes nothing while its study is running. Studies are experimental.`
 
-func newStudyOpen(env *cli.Env) *cobra.Command {
+func newOpen(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "open FILE",
 		Short:   "Open a study in the cluster",
-		Long:    studyOpenLong,
+		Long:    openLong,
 		Example: "  cerberus study open heart.json",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -46,7 +46,7 @@ func newStudyOpen(env *cli.Env) *cobra.Command {
 				if err != nil {
 					return err
 				}
-				return printOpenedStudy(env, s, st)
+				return printOpened(env, s, st)
 			})(c, nil)
 		},
 	}
@@ -54,7 +54,7 @@ func newStudyOpen(env *cli.Env) *cobra.Command {
 	return c
 }
 
-func printOpenedStudy(env *cli.Env, s *party.Session, st *party.Study) error {
+func printOpened(env *cli.Env, s *party.Session, st *party.Study) error {
 	view := viewStudy(s, st, nil)
 	if env.JSON {
 		return env.PrintJSON(view)
@@ -75,4 +75,13 @@ func printOpenedStudy(env *cli.Env, s *party.Session, st *party.Study) error {
 
 	return env.NoticeLine(fmt.Sprintf("next, each site runs `cerberus study join %s TABLE --names "+
 		"SITES.csv`", st.Ref()))
+}
+
+// noticeUnchecked recommends the current version for a study with a logistic regression.
+func noticeUnchecked(env *cli.Env, s *study.Study) error {
+	if !s.Unchecked() {
+		return nil
+	}
+	return env.NoticeLine(`with "study": 2 in the file, a logistic regression is exact or checked; ` +
+		"version 1 cannot tell when it is wrong")
 }

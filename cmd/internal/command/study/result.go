@@ -24,7 +24,7 @@ import (
 	"github.com/cerberus-host/cerberus/internal/study/synthetic"
 )
 
-const studyResultLong = `Result prints the report of a finished study (experimental). It opens the
+const resultLong = `Result prints the report of a finished study (experimental). It opens the
 aggregators' shares and checks their sum against the signed commitments. Only the
 study's readers can do so: its owner, and its sites or aggregators.
 
@@ -47,15 +47,15 @@ type resultFlags struct {
 	synthetic, calibrate         string
 	rows                         int
 	// table says how to read the table of calibrate.
-	table studyTableFlags
+	table tableFlags
 }
 
-func newStudyResult(env *cli.Env) *cobra.Command {
+func newResult(env *cli.Env) *cobra.Command {
 	var f resultFlags
 	c := &cobra.Command{
 		Use:   "result (STUDY | FILE)",
 		Short: "Print a study's report, and save it or its model",
-		Long:  studyResultLong,
+		Long:  resultLong,
 		Example: "  cerberus study result heart-2027 --out heart.result --html heart.html\n" +
 			"  cerberus study result heart.result --csv heart.csv --brain heart\n" +
 			"  cerberus study result heart.result --brain heart --calibrate patients.csv\n" +
@@ -96,7 +96,7 @@ func newStudyResult(env *cli.Env) *cobra.Command {
 	flags.StringVarP(&f.out, "out", "o", "", `write the result file for "cerberus verify"`)
 	flags.StringVar(&f.csv, "csv", "", "write the estimates to this file, for R or a spreadsheet")
 	flags.StringVar(&f.html, "html", "", "write the report to this file, as one page")
-	addStudyNames(c, &f.names)
+	addNames(c, &f.names)
 	flags.StringVar(&f.brain, "brain", "", "create a Brain with this name, or DIRECTORY/NAME")
 	flags.IntVar(&f.analysis, "analysis", 0,
 		"with --brain: the regression's number in the report (default: the only one)")

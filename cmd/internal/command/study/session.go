@@ -1,11 +1,9 @@
 package study
 
 import (
-	"bufio"
 	"context"
+	"errors"
 	"fmt"
-	"io"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -34,49 +32,6 @@ func withStudies(
 	})
 }
 
-// askConsent asks a question on standard error, and refuses unless the answer is yes. With yes, the
-// value of --yes, it does not ask.
-func askConsent(ctx context.Context, env *cli.Env, question string, yes bool) error {
-	if yes {
-		return nil
-	}
-
-	fmt.Fprintf(env.Err, "%s [y/N] ", question)
-	answer := make(chan string, 1)
-	go func() {
-		line, _ := bufio.NewReader(io.LimitReader(env.In, 1<<10)).ReadString('\n') // no answer is a no
-		answer <- line
-	}()
-
-	var line string
-	select {
-	case line = <-answer:
-	case <-ctx.Done():
-	}
-
-	if !cli.IsTerminal(env.In) || !strings.HasSuffix(line, "\n") {
-		fmt.Fprintln(env.Err)
-	}
-
-	switch word := strings.ToLower(strings.TrimSpace(line)); {
-	case ctx.Err() != nil:
-		return ctx.Err()
-	case word == "y" || word == "yes":
-		return nil
-	case line == "":
-		return fmt.Errorf("%w: there was no answer, so nothing was sent; a script can agree with --yes",
-			client.ErrRefused)
-	default:
-		return fmt.Errorf("%w: you declined, so nothing was sent", client.ErrRefused)
-	}
-}
-
-// addStudyNames adds the flag for the user's names of sites.
-func addStudyNames(c *cobra.Command, file *string) {
-	c.Flags().StringVar(file, "names", "",
-		"table with the address and name of each site that you know")
-}
-
 // readStudyNames reads the file of --names. It returns nil without one.
 func readStudyNames(file string) (known party.Names, err error) {
 	if file == "" {
@@ -98,4 +53,112 @@ func readStudyNames(file string) (known party.Names, err error) {
 	}
 
 	return known, nil
+}
+
+// withPerson runs body for the home's person. Unlike [cli.Env.WithClient], it does not even wait
+// for the node under the home's identity, which would name the sender of the next ballot.
+func withPerson(
+	env *cli.Env, c *cobra.Command, body func(context.Context, *party.Person, *cli.Conn) error,
+) (err error) {
+	ctx := c.Context()
+	conn, err := env.Open(ctx)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, conn.Shutdown(ctx)) }()
+
+	anonymous, err := conn.WithIdentity(nil)
+	if err != nil {
+		return err
+	}
+
+	err = env.Await(ctx, &cli.Conn{Client: anonymous, Progress: conn.Progress})
+	anonymous.Close()
+	if err != nil {
+		return err
+	}
+
+	conn.Progress.Pause(true)
+	conn.Progress.Done()
+	p, err := party.NewPerson(conn.Client, env.Home)
+	if err != nil {
+		return err
+	}
+
+	p.Progress = func(text string) { _ = env.NoticeLine(text) } // the ballot does not depend on it
+	return body(ctx, p, conn)
+}
+
+// isMember reports whether the home has a member key. It calls no node.
+func isMember(ctx context.Context, env *cli.Env) (bool, error) {
+	home, err := env.HomeDir()
+	if err != nil {
+		return false, err
+	}
+	issuers, err := party.Issuers(ctx, home)
+	return len(issuers) > 0, err
+}
+
+// hasBallot reports whether the home has a ballot for the study that ref names. It calls no node.
+func hasBallot(ctx context.Context, env *cli.Env, ref string) (bool, error) {
+	home, err := env.HomeDir()
+	if err != nil {
+		return false, err
+	}
+	return party.HasBallot(ctx, home, ref)
+}
+
+// actsAsMember reports whether the home has a member key and is no site of the study that ref
+// names. It calls no node, so a node cannot make a member sign with the home's identity.
+func actsAsMember(ctx context.Context, env *cli.Env, ref string) (bool, error) {
+	if member, err := isMember(ctx, env); !member || err != nil {
+		return false, err
+	}
+	store, err := party.OpenStore(env.Home)
+	if err != nil {
+		return false, err
+	}
+	site, err := store.JoinedAsSite(ctx, ref)
+	return !site, err
+}
+
+// checkRole runs an anonymous check of the user's role in a study, if the home has a member key.
+// Commands call it before they sign with the home's identity.
+func checkRole(
+	env *cli.Env, c *cobra.Command, ref string,
+	check func(*party.Person, context.Context, string) error,
+) error {
+	if member, err := isMember(c.Context(), env); !member || err != nil {
+		return err
+	}
+	return withPerson(env, c, func(ctx context.Context, p *party.Person, _ *cli.Conn) error {
+		return check(p, ctx, ref)
+	})
+}
+
+// withReader runs a body that reads the study that ref names. A member reads anonymously, unless
+// signed is set.
+func withReader(
+	env *cli.Env, c *cobra.Command, ref string, signed bool,
+	body func(context.Context, *party.Session) error,
+) error {
+	member, err := actsAsMember(c.Context(), env, ref)
+	if err != nil {
+		return err
+	}
+
+	if !member || signed {
+		return withStudies(env, func(ctx context.Context, s *party.Session, _ []string) error {
+			return body(ctx, s)
+		})(c, nil)
+	}
+
+	err = withPerson(env, c, func(ctx context.Context, p *party.Person, _ *cli.Conn) error {
+		return p.Read(func(s *party.Session) error { return body(ctx, s) })
+	})
+	if errors.Is(err, party.ErrUnknown) {
+		return fmt.Errorf("%w: the cluster has no study of people called %.100q; for a study of sites "+
+			"pass --signed, which tells the node your address", client.ErrRefused, ref)
+	}
+	return err
 }

@@ -9,25 +9,23 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
-	"github.com/cerberus-host/cerberus/internal/study"
 )
 
-const studyShowLong = `Show describes a study: its purpose, what it releases, and the steps that each
+const showLong = `Show describes a study: its purpose, what it releases, and the steps that each
 site or aggregator has taken. It verifies their signatures, and refuses a study
 whose parties, end or pay in the log differ from its file. Studies are
 experimental.`
 
-func newStudyShow(env *cli.Env) *cobra.Command {
+func newShow(env *cli.Env) *cobra.Command {
 	var namesFile string
 	var file, signed bool
 	c := &cobra.Command{
 		Use:   "show NAME[@DIGEST]",
 		Short: "Describe a study and its progress",
-		Long:  studyShowLong,
+		Long:  showLong,
 		Example: "  cerberus study show heart-2027 --names sites.csv\n" +
 			"  cerberus study show heart-2027 --file",
 		Args: cobra.ExactArgs(1),
@@ -36,7 +34,7 @@ func newStudyShow(env *cli.Env) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return loadStudy(env, c, args[0], signed, func(ctx context.Context, s *party.Session) error {
+			return withReader(env, c, args[0], signed, func(ctx context.Context, s *party.Session) error {
 				st, err := s.Find(ctx, args[0])
 				switch {
 				case err != nil:
@@ -51,70 +49,10 @@ func newStudyShow(env *cli.Env) *cobra.Command {
 	}
 
 	env.AddWait(c)
-	addStudyNames(c, &namesFile)
+	addNames(c, &namesFile)
 	c.Flags().BoolVar(&file, "file", false, "print the study's file")
 	c.Flags().BoolVar(&signed, "signed", false, "ask under your address, even with a member key")
 	return c
-}
-
-// studyView is a study as the commands print it.
-type studyView struct {
-	Ref     string     `json:"ref"`
-	Name    string     `json:"name"`
-	Digest  abi.Digest `json:"digest"`
-	Purpose string     `json:"purpose"`
-	// Kind is "sites" or "people".
-	Kind     string      `json:"kind"`
-	Owner    abi.Address `json:"owner"`
-	Issuer   abi.Address `json:"issuer,omitzero"`
-	Ends     time.Time   `json:"ends"`
-	Pay      string      `json:"pay"`
-	Held     string      `json:"held"`
-	Releases []string    `json:"releases"`
-	// State is "running", "complete" or "ended". Status adds the cause or the missing parties.
-	State  string `json:"state"`
-	Status string `json:"status"`
-	// Contributions is the node's count, without the withdrawn ones.
-	Contributions uint32           `json:"contributions"`
-	Parties       []studyPartyView `json:"parties"`
-
-	file *study.Study
-}
-
-// studyPartyView has the steps of a site or an aggregator.
-type studyPartyView struct {
-	Address     abi.Address `json:"address"`
-	Name        string      `json:"name,omitempty"`
-	You         bool        `json:"you"`
-	Accepted    bool        `json:"accepted"`
-	Contributed bool        `json:"contributed"`
-	Checked     bool        `json:"checked"`
-	Shared      bool        `json:"shared"`
-}
-
-func viewStudy(s *party.Session, st *party.Study, known party.Names) *studyView {
-	node := st.Node.GetStudy()
-	now := s.Now()
-	v := &studyView{
-		Ref: st.Ref(), Name: st.File.Name, Digest: st.Digest, Purpose: st.File.Purpose, Kind: "sites",
-		Owner: st.Opening.Owner, Issuer: st.File.Issuer, Ends: st.File.Ends, Pay: st.File.Pay.String(),
-		Held: cmp.Or(node.GetHeld(), "0"), Releases: st.File.Releases(), State: st.State(now),
-		Status: st.Status(now, known), file: st.File,
-		Contributions: node.GetContributions() - min(node.GetWithdrawn(), node.GetContributions()),
-	}
-
-	if st.File.People() {
-		v.Kind = "people"
-	}
-
-	for _, who := range st.File.Aggregators {
-		v.Parties = append(v.Parties, studyPartyView{
-			Address: who, Name: known[who], You: who == s.Client.Address(), Accepted: st.Accepted(who),
-			Contributed: st.Contributed(who), Checked: st.Checked(who), Shared: st.Shared(who),
-		})
-	}
-
-	return v
 }
 
 func printStudy(env *cli.Env, v *studyView) error {

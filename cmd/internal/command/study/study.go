@@ -23,36 +23,36 @@ func New(env *cli.Env) *cobra.Command {
 			"  cerberus study show heart-2027",
 	}
 
-	cli.AddGroup(c, "Design a study and read its result:", studyOwnerCommands(env)...)
-	cli.AddGroup(c, "Contribute:", studyContributorCommands(env)...)
-	cli.AddGroup(c, "Run studies of people:", studyIssuerCommands(env)...)
+	cli.AddGroup(c, "Design a study and read its result:", ownerCommands(env)...)
+	cli.AddGroup(c, "Contribute:", contributorCommands(env)...)
+	cli.AddGroup(c, "Run studies of people:", issuerCommands(env)...)
 	return c
 }
 
-func studyOwnerCommands(env *cli.Env) []*cobra.Command {
+func ownerCommands(env *cli.Env) []*cobra.Command {
 	return []*cobra.Command{
-		newStudyNew(env),
-		newStudyTry(env),
-		newStudyOpen(env),
-		newStudyResult(env),
+		newNew(env),
+		newTry(env),
+		newOpen(env),
+		newResult(env),
 	}
 }
 
-func studyContributorCommands(env *cli.Env) []*cobra.Command {
+func contributorCommands(env *cli.Env) []*cobra.Command {
 	return []*cobra.Command{
-		newStudyJoin(env),
-		newStudyLeave(env),
-		newStudyList(env),
-		newStudyShow(env),
-		newStudyKey(env),
-		newStudyCollect(env),
+		newJoin(env),
+		newLeave(env),
+		newList(env),
+		newShow(env),
+		newKey(env),
+		newCollect(env),
 	}
 }
 
-func studyIssuerCommands(env *cli.Env) []*cobra.Command {
+func issuerCommands(env *cli.Env) []*cobra.Command {
 	return []*cobra.Command{
-		newStudyMembers(env),
-		newStudyEndorse(env),
-		newStudyAggregate(env),
+		newMembers(env),
+		newEndorse(env),
+		newAggregate(env),
 	}
 }

@@ -7,7 +7,7 @@ import (
 )
 
 func TestCodesOfOneTable(t *testing.T) {
-	flags := studyTableFlags{
+	flags := tableFlags{
 		columns: map[string]string{"a.csv:sex": "gender", "sex": "Sex", "b.csv:age": "years"},
 		values:  []string{"a.csv:sex:1=male", "b.csv:sex:1=female", "age:-9="},
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/cerberus-host/cerberus/internal/study/report"
 )
 
-const studyTryLong = `Try rehearses a study of sites on this machine, with one table for each site.
+const tryLong = `Try rehearses a study of sites on this machine, with one table for each site.
 It prints the checks at which "cerberus study join" would stop, and the report
 that the study would give, beside the ordinary fit of all rows together. The
 file's list of sites may be empty. Nothing is sent or stored.
@@ -28,12 +28,12 @@ with a table's name and a colon, as in --value south.csv:sex:1=male.
 
 Studies are experimental.`
 
-func newStudyTry(env *cli.Env) *cobra.Command {
-	var table studyTableFlags
+func newTry(env *cli.Env) *cobra.Command {
+	var table tableFlags
 	c := &cobra.Command{
 		Use:     "try FILE TABLE...",
 		Short:   "Rehearse a study on local tables",
-		Long:    studyTryLong,
+		Long:    tryLong,
 		Example: "  cerberus study try heart.json north.csv south.csv",
 		Args:    cobra.RangeArgs(2, 1+study.SitesMax),
 		RunE: func(_ *cobra.Command, args []string) error {
@@ -58,7 +58,7 @@ type rehearsedTable struct {
 	Disclosures []string `json:"disclosures,omitempty"`
 }
 
-func tryStudy(env *cli.Env, path string, files []string, flags *studyTableFlags) error {
+func tryStudy(env *cli.Env, path string, files []string, flags *tableFlags) error {
 	s, err := readStudyWith(study.ParseDraft, path)
 	if err != nil {
 		return err
