@@ -11,7 +11,6 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
-	"github.com/cerberus-host/cerberus/proofs/typed"
 )
 
 const collectLong = "" +
@@ -42,7 +41,7 @@ func newCollect(env *cli.Env) *cobra.Command {
 				}
 
 				if len(refs) == 0 {
-					switch due, held, err := duePay(ctx, p); {
+					switch due, held, err := p.DuePay(ctx); {
 					case err != nil:
 						return err
 					case !due:
@@ -71,17 +70,6 @@ func newCollect(env *cli.Env) *cobra.Command {
 	c.Flags().StringVar(&to, "to", "", "address that receives the units (default: your own)")
 	c.Flags().BoolVar(&yes, "yes", false, "agree without being asked")
 	return c
-}
-
-// duePay reports whether there may be pay to collect now, and returns the pay that is still held.
-func duePay(ctx context.Context, p *party.Person) (due bool, held typed.Amount, err error) {
-	grants, err := p.Grants(ctx)
-	for _, x := range grants {
-		due = due || x.Uncollected != x.Held || x.State == party.GrantUnknown && x.Earned != x.Pay
-		amount, _ := typed.ParseAmount(x.Held) // it is the text of an Amount
-		held += amount
-	}
-	return due, held, err
 }
 
 func printCollected(env *cli.Env, c *party.Collected) error {

@@ -93,11 +93,9 @@ func askQuestion(
 			fmt.Fprintln(env.Err)
 		}
 		if errors.Is(err, io.EOF) {
-			return "",
-				usage.Errorf("the input ended before the answer to %s, so nothing was sent; a script "+
-					"can answer with --answer %[1]s=CHOICE", q.Name)
+			return "", usage.Errorf("the input ended before the answer to %s, so nothing was sent; "+
+				"a script can answer with --answer %[1]s=CHOICE", q.Name)
 		}
-
 		if err != nil {
 			return "", err
 		}

@@ -108,12 +108,7 @@ func joinWithoutTable(env *cli.Env, c *cobra.Command, f *joinFlags, ref string) 
 		return err
 	}
 
-	store, err := party.OpenStore(env.Home)
-	if err != nil {
-		return err
-	}
-
-	site, err := store.JoinedAsSite(c.Context(), ref)
+	site, err := party.IsSite(c.Context(), env.Home, ref)
 	if err != nil {
 		return err
 	}

@@ -24,13 +24,14 @@ func joinAsSite(env *cli.Env, c *cobra.Command, f *joinFlags, args []string) err
 		f.privacyBudget = 0
 	}
 
-	known, err := readStudyNames(f.names)
+	known, err := party.ReadNames(f.names)
 	if err != nil {
 		return err
 	}
 	if err := checkRole(env, c, args[0], (*party.Person).CheckSite); err != nil {
 		return err
 	}
+
 	// An unknown name may be a member's typing error, or a node's lie.
 	switch member, err := actsAsMember(c.Context(), env, args[0]); {
 	case err != nil:
@@ -39,6 +40,7 @@ func joinAsSite(env *cli.Env, c *cobra.Command, f *joinFlags, args []string) err
 		return fmt.Errorf("%w: no study of people called %.100q is open; to join as a site pass "+
 			"--names, which tells the node your address", client.ErrRefused, args[0])
 	}
+
 	return withStudies(env, func(ctx context.Context, s *party.Session, _ []string) error {
 		st, err := s.Find(ctx, args[0])
 		if err != nil {
@@ -48,7 +50,7 @@ func joinAsSite(env *cli.Env, c *cobra.Command, f *joinFlags, args []string) err
 		var rows *study.Table
 		if len(args) == 2 && !st.File.People() { // Prepare refuses a study of people
 			rows, err = s.ReadTable(ctx, st, func() (*study.Table, error) {
-				return f.table.read(st.File, args[1])
+				return party.ReadTableFile(args[1], &f.table.TableOptions, st.File.ReadTable)
 			})
 			if err != nil {
 				return err
@@ -148,7 +150,7 @@ func printJoined(env *cli.Env, s *party.Session, c *party.Consent, known party.N
 	case !view.Shared:
 		return env.Printf("%s is %s; run this command again to continue\n", ref, status)
 	default:
-		return env.Printf("you gave your share; %s is %s\nread the result with `cerberus study result "+
-			"%[1]s`\n", ref, status)
+		return env.Printf("you gave your share; %s is %s\n"+
+			"read the result with `cerberus study result %[1]s`\n", ref, status)
 	}
 }

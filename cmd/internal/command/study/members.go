@@ -3,9 +3,7 @@ package study
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 
@@ -15,10 +13,6 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
-	"github.com/cerberus-host/cerberus/cmd/internal/usage"
-	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
-	"github.com/cerberus-host/cerberus/internal/ingest"
-	"github.com/cerberus-host/cerberus/internal/study/credential"
 )
 
 const membersLong = `Members makes an issuer's list from a table (CSV, xlsx or JSON rows). You are
@@ -57,10 +51,11 @@ func newMembers(env *cli.Env) *cobra.Command {
 		Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			path := args[0]
-			table, err := readMemberTable(path, o)
+			table, err := party.ReadMemberFile(path, o)
 			if err != nil {
 				return err
 			}
+
 			name := strings.TrimSuffix(filepath.Base(path), filepath.Ext(path)) + ".members"
 			return env.WithStore(func(_ context.Context, own *cli.Conn, _ []string) error {
 				return writeMembers(c.Context(), env, own.Address(), table, cmp.Or(out, name))
@@ -75,36 +70,11 @@ func newMembers(env *cli.Env) *cobra.Command {
 	return c
 }
 
-func readMemberTable(path string, o party.MemberOptions) (*party.MemberTable, error) {
-	if err := ingest.CheckEncoding(o.Encoding); err != nil {
-		return nil, usage.Wrap(err)
-	}
-
-	f, err := os.Open(path)
-	if err != nil {
-		return nil, usage.Wrap(err)
-	}
-	defer func() { _ = f.Close() }() // only read
-
-	table, err := party.ReadMembers(f, o)
-	if err != nil {
-		return nil, usage.Errorf("%s: %w", path, err)
-	}
-	return table, nil
-}
-
 func writeMembers(
 	ctx context.Context, env *cli.Env, issuer abi.Address, table *party.MemberTable, out string,
 ) error {
-	list, err := credential.NewList(issuer, table.Attributes, table.Members, rand.Reader)
+	digest, err := table.WriteList(ctx, env.Home, issuer, out)
 	if err != nil {
-		return err
-	}
-	if err := userfile.Create(out, list, 0o644); err != nil {
-		return err
-	}
-	if err := party.KeepList(ctx, env.Home, list); err != nil {
-		_ = os.Remove(out) // its studies could not be endorsed
 		return err
 	}
 
@@ -120,7 +90,7 @@ func writeMembers(
 	}
 
 	made := memberList{
-		File: out, Issuer: issuer, Members: abi.SumDigest(list), Count: len(table.Members),
+		File: out, Issuer: issuer, Members: digest, Count: len(table.Members),
 		Attributes: append([]string{}, table.Attributes...),
 		NotRead:    append([]string{}, table.NotRead...),
 	}

@@ -2,10 +2,7 @@ package study
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -13,16 +10,11 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
-	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
+	"github.com/cerberus-host/cerberus/cmd/internal/study/design"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
-	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
 	"github.com/cerberus-host/cerberus/internal/study"
-	"github.com/cerberus-host/cerberus/internal/study/credential"
 	"github.com/cerberus-host/cerberus/internal/study/privacy"
 )
-
-// draftDays is the time from a draft to the end that it proposes.
-const draftDays = 30
 
 const newLong = `New drafts a study file with the columns of an example table: a count of each
 choice, the mean of each number, and a regression of the last column on the
@@ -63,12 +55,17 @@ func newNew(env *cli.Env) *cobra.Command {
 			"    --aggregator 0x7d…11 --aggregator 0x31…aa",
 		Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			d, err := newDraft(args[0], sites)
+			addresses, err := parseSites(sites)
+			if err != nil {
+				return err
+			}
+
+			d := design.NewDraft(args[0], time.Now())
+			d.Sites = addresses
 			d.Epsilon = epsilon
+
 			valid := epsilon >= privacy.EpsilonMin && epsilon <= privacy.EpsilonMax && members == ""
 			switch {
-			case err != nil:
-				return err
 			case c.Flags().Changed("epsilon") && !valid:
 				return usage.Errorf("--epsilon takes a number from %v to %v, and applies only with --like",
 					privacy.EpsilonMin, privacy.EpsilonMax)
@@ -92,68 +89,46 @@ func newNew(env *cli.Env) *cobra.Command {
 	return c
 }
 
-func newDraft(path string, sites []string) (study.Draft, error) {
-	d := study.Draft{
-		Name: strings.TrimSuffix(filepath.Base(path), filepath.Ext(path)),
-		Ends: time.Now().AddDate(0, 0, draftDays),
-	}
-
-	for _, text := range sites {
+// parseSites parses the values of --site. It returns nil if there are none.
+func parseSites(texts []string) (sites []abi.Address, err error) {
+	for _, text := range texts {
 		site, err := abi.ParseAddress(text)
 		if err != nil {
-			return d, usage.Errorf("--site: %w", err)
+			return nil, usage.Errorf("--site: %w", err)
 		}
-		if slices.Contains(d.Sites, site) {
-			return d, usage.Errorf("--site names %s twice", site)
+		if slices.Contains(sites, site) {
+			return nil, usage.Errorf("--site names %s twice", site)
 		}
-		d.Sites = append(d.Sites, site)
+		sites = append(sites, site)
 	}
 
-	if n := len(d.Sites); n > 0 && n < study.SitesMin || n > study.SitesMax {
-		return d, usage.Errorf("a study has %d to %d sites, but --site names %d",
+	if n := len(sites); n > 0 && n < study.SitesMin || n > study.SitesMax {
+		return nil, usage.Errorf("a study has %d to %d sites, but --site names %d",
 			study.SitesMin, study.SitesMax, n)
 	}
-	return d, nil
+	return sites, nil
 }
 
 func draftStudy(env *cli.Env, d study.Draft, path, like string, table *tableFlags) error {
 	if like == "" {
-		return usage.Errorf(
-			"give --like a table with the study's columns; a few invented rows are enough; " +
-				"for a study of people, give --members")
+		return usage.Errorf("give --like a table with the study's columns; a few invented rows are " +
+			"enough; for a study of people, give --members")
 	}
-	o, err := table.options()
-	if err != nil {
-		return err
-	}
-	example, err := os.Open(like)
-	if err != nil {
-		return usage.Wrap(err)
-	}
-	defer func() { _ = example.Close() }() // nothing was written
 
-	var notes []string
-	d.Notice = func(note string) { notes = append(notes, note) }
-	file, omitted, err := d.Like(example, o)
+	omitted, notes, err := design.WriteLike(d, path, like, &table.TableOptions)
 	if err != nil {
-		// The notes say why each column was of no use.
-		var reasons strings.Builder
-		for _, note := range notes {
-			reasons.WriteString("\n  " + display.Plain(note))
-		}
-		return usage.Errorf("%s: %w%s", like, err, &reasons)
-	}
-	if err := userfile.Create(path, file, 0o644); err != nil {
 		return err
 	}
 	if env.JSON {
 		return env.PrintJSON(draftView{path, append([]string{}, omitted...), notes})
 	}
+
 	text := fmt.Sprintf("Wrote %s.\n", path)
-	edit := "purpose, ranges and analyses"
 	for _, note := range notes {
 		text += display.Plain(note) + "\n"
 	}
+
+	edit := "purpose, ranges and analyses"
 	if d.Epsilon > 0 {
 		edit = "purpose, values and cuts"
 	}
@@ -172,36 +147,16 @@ type draftView struct {
 }
 
 func draftPoll(env *cli.Env, d study.Draft, path, members string, aggregators []string) error {
-	data, err := userfile.Read(members, int64(credential.ListBytesMax))
+	poll, err := design.NewPoll(d, members, aggregators)
 	if err != nil {
 		return err
-	}
-
-	list, err := credential.ParseList(data)
-	if err != nil {
-		return usage.Errorf("%s: %w", members, err)
-	}
-	if list.Len() < study.PeopleMin {
-		return usage.Errorf("a study needs %d members, but %s has %d", study.PeopleMin, members,
-			list.Len())
-	}
-
-	file := d.Poll(list.Issuer(), list.Digest(), list.Len(), aggregators)
-	edit := ""
-	if aggregators == nil {
-		edit = "aggregators, "
-	} else if _, err := study.Parse(file); err != nil {
-		return usage.Errorf("--aggregator: the draft would be invalid: %w", err)
 	}
 
 	home, err := env.HomeDir()
 	if err != nil {
 		return err
 	}
-	if err := party.CacheList(home, data); err != nil {
-		return err
-	}
-	if err := userfile.Create(path, file, 0o644); err != nil {
+	if err := poll.Write(home, path); err != nil {
 		return err
 	}
 
@@ -209,6 +164,10 @@ func draftPoll(env *cli.Env, d study.Draft, path, members string, aggregators []
 		return env.PrintJSON(draftView{path, []string{}, nil})
 	}
 
+	edit := ""
+	if aggregators == nil {
+		edit = "aggregators, "
+	}
 	return env.Printf("Wrote %s.\nEdit its %spurpose, questions, minimum and end, and open it:\n"+
 		"  cerberus study open %[1]s\n", path, edit)
 }

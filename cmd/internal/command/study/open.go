@@ -1,15 +1,14 @@
 package study
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
+	"github.com/cerberus-host/cerberus/cmd/internal/study/design"
 	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
-	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/internal/study"
 )
 
@@ -28,15 +27,10 @@ func newOpen(env *cli.Env) *cobra.Command {
 		Example: "  cerberus study open heart.json",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			file, err := readStudy(args[0])
+			file, err := design.ReadFinal(args[0])
 			if err != nil {
 				return err
 			}
-			if bytes.Contains(file.File(), []byte(study.DraftQuestion)) {
-				return usage.Errorf("%s still says %q; edit it first, because an opened study cannot change",
-					args[0], study.DraftQuestion)
-			}
-
 			if err := noticeUnchecked(env, file); err != nil {
 				return err
 			}
@@ -73,8 +67,8 @@ func printOpened(env *cli.Env, s *party.Session, st *party.Study) error {
 			"aggregator `cerberus study aggregate %[1]s`", st.Ref()))
 	}
 
-	return env.NoticeLine(fmt.Sprintf("next, each site runs `cerberus study join %s TABLE --names "+
-		"SITES.csv`", st.Ref()))
+	return env.NoticeLine(fmt.Sprintf(
+		"next, each site runs `cerberus study join %s TABLE --names SITES.csv`", st.Ref()))
 }
 
 // noticeUnchecked recommends the current version for a study with a logistic regression.

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 	"time"
@@ -143,7 +142,7 @@ func chooseModel(
 		return model, nil, nil
 	}
 
-	c, err := readStudyTable(&f.table, f.calibrate, model.Calibrate)
+	c, err := party.ReadTableFile(f.calibrate, &f.table.TableOptions, model.Calibrate)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -151,9 +150,9 @@ func chooseModel(
 		err = errors.Join(err, env.NoticeLine(note))
 	}
 
-	notice := fmt.Sprintf(
-		"the intercept %.4g is fitted to %s of %s; the Brain reveals it, and so the "+
-			"outcome's rate or mean in those rows", c.Intercept, display.Counted(c.Rows, "row"), f.calibrate)
+	notice := fmt.Sprintf("the intercept %.4g is fitted to %s of %s; the Brain reveals it, and so "+
+		"the outcome's rate or mean in those rows",
+		c.Intercept, display.Counted(c.Rows, "row"), f.calibrate)
 	return model, c, errors.Join(err, env.NoticeLine(notice))
 }
 
@@ -163,7 +162,7 @@ func showResult(ctx context.Context, env *cli.Env, name string, file []byte, f r
 	if err != nil {
 		return err
 	}
-	result.report.Names, err = readStudyNames(f.names)
+	result.report.Names, err = party.ReadNames(f.names)
 	if err != nil {
 		return err
 	}
@@ -229,6 +228,7 @@ func saveResult(result *verifiedResult, file []byte, f resultFlags) ([]string, e
 	if err != nil {
 		return nil, err
 	}
+
 	var rows bytes.Buffer
 	if result.Synthetic != nil {
 		_ = result.Synthetic.WriteCSV(&rows) // A buffer accepts every write.
@@ -242,24 +242,12 @@ func saveResult(result *verifiedResult, file []byte, f resultFlags) ([]string, e
 		if out.name == "" {
 			continue
 		}
-		if !fileHolds(out.name, out.data) {
-			if err := userfile.Create(out.name, out.data, 0o600); err != nil {
-				return nil, err
-			}
+		if err := userfile.Ensure(out.name, out.data, 0o600); err != nil {
+			return nil, err
 		}
 		names = append(names, out.name)
 	}
 	return names, nil
-}
-
-// fileHolds reports whether a regular file has exactly these contents.
-func fileHolds(name string, data []byte) bool {
-	info, err := os.Stat(name)
-	if err != nil || !info.Mode().IsRegular() {
-		return false
-	}
-	old, err := userfile.Read(name, int64(len(data)))
-	return err == nil && bytes.Equal(old, data)
 }
 
 func importResult(

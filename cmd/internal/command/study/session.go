@@ -7,12 +7,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
-	"github.com/cerberus-host/cerberus/cmd/internal/addressbook"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
-	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
 
 // withStudies makes a command's body that has a session with a ready node. Its progress is a line
@@ -25,34 +22,12 @@ func withStudies(
 		if err != nil {
 			return err
 		}
+
 		conn.Progress.Pause(true)
 		conn.Progress.Done()
 		s.Progress = func(text string) { _ = env.NoticeLine(text) } // the study goes on without it
 		return body(ctx, s, args)
 	})
-}
-
-// readStudyNames reads the file of --names. It returns nil without one.
-func readStudyNames(file string) (known party.Names, err error) {
-	if file == "" {
-		return known, nil
-	}
-
-	list, err := addressbook.Read(file)
-	if err != nil {
-		return nil, err
-	}
-
-	known = make(party.Names, len(list))
-	for text, name := range list {
-		who, err := abi.ParseAddress(text)
-		if err != nil {
-			return nil, usage.Errorf("%s: %w", file, err)
-		}
-		known[who] = name
-	}
-
-	return known, nil
 }
 
 // withPerson runs body for the home's person. Unlike [cli.Env.WithClient], it does not even wait
@@ -95,8 +70,7 @@ func isMember(ctx context.Context, env *cli.Env) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	issuers, err := party.Issuers(ctx, home)
-	return len(issuers) > 0, err
+	return party.IsMember(ctx, home)
 }
 
 // hasBallot reports whether the home has a ballot for the study that ref names. It calls no node.
@@ -111,15 +85,11 @@ func hasBallot(ctx context.Context, env *cli.Env, ref string) (bool, error) {
 // actsAsMember reports whether the home has a member key and is no site of the study that ref
 // names. It calls no node, so a node cannot make a member sign with the home's identity.
 func actsAsMember(ctx context.Context, env *cli.Env, ref string) (bool, error) {
-	if member, err := isMember(ctx, env); !member || err != nil {
-		return false, err
-	}
-	store, err := party.OpenStore(env.Home)
+	home, err := env.HomeDir()
 	if err != nil {
 		return false, err
 	}
-	site, err := store.JoinedAsSite(ctx, ref)
-	return !site, err
+	return party.ActsAsMember(ctx, home, ref)
 }
 
 // checkRole runs an anonymous check of the user's role in a study, if the home has a member key.

@@ -30,7 +30,7 @@ func newShow(env *cli.Env) *cobra.Command {
 			"  cerberus study show heart-2027 --file",
 		Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			known, err := readStudyNames(namesFile)
+			known, err := party.ReadNames(namesFile)
 			if err != nil {
 				return err
 			}

@@ -13,6 +13,7 @@ members of a list. For details, see docs/other-uses/studies.md.
 
 Studies are experimental: no outside cryptographer has reviewed them.`
 
+// New returns "cerberus study".
 func New(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "study",

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
-	"github.com/cerberus-host/cerberus/cmd/internal/usage"
+	"github.com/cerberus-host/cerberus/cmd/internal/study/design"
 	"github.com/cerberus-host/cerberus/internal/study"
 	"github.com/cerberus-host/cerberus/internal/study/report"
 )
@@ -59,24 +59,17 @@ type rehearsedTable struct {
 }
 
 func tryStudy(env *cli.Env, path string, files []string, flags *tableFlags) error {
-	s, err := readStudyWith(study.ParseDraft, path)
+	s, tables, err := design.ReadRehearsal(path, files, &flags.TableOptions)
 	if err != nil {
 		return err
 	}
-	if s.People() {
-		return usage.Errorf("%s is a valid study of people, but only a study of sites can be rehearsed",
-			path)
-	}
 
-	tables := make([]*study.Table, len(files))
-	views := make([]rehearsedTable, len(files))
-	for i, file := range files {
-		t, err := flags.forTable(file, files).read(s, file)
-		if err != nil {
-			return err
+	views := make([]rehearsedTable, len(tables))
+	for i, t := range tables {
+		views[i] = rehearsedTable{
+			File: files[i], Rows: t.Rows, LeftOut: t.LeftOut, Partial: t.Partial, NotRead: t.NotRead,
+			Notes: t.Notes, Disclosures: t.Disclosures(),
 		}
-		tables[i] = t
-		views[i] = rehearsedTable{file, t.Rows, t.LeftOut, t.Partial, t.NotRead, t.Notes, t.Disclosures()}
 	}
 
 	joint, pooled, err := s.Rehearse(tables)
@@ -119,7 +112,6 @@ func (v *rehearsedTable) write(b *strings.Builder) {
 	if v.Disclosures != nil {
 		b.WriteString("  Without --allow-small-groups, join would stop:\n")
 	}
-
 	for _, text := range v.Disclosures {
 		fmt.Fprintf(b, "  - %s\n", text)
 	}

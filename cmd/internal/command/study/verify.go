@@ -118,6 +118,6 @@ func verifyStudy(env *cli.Env, name string, file []byte) error {
 	}
 
 	return env.Printf(
-		"%s\n%s\n%s\nanybody can run a study: compare the addresses with those that you "+
-			"know\n", b.String(), v.report.Text(), limits)
+		"%s\n%s\n%s\nanybody can run a study: compare the addresses with those that you know\n",
+		b.String(), v.report.Text(), limits)
 }

@@ -33,9 +33,9 @@ type MemberTable struct {
 	SheetNotice string
 }
 
-// ReadMembers reads a table with a column "key" of member keys, and attributes that are whole
+// readMembers reads a table with a column "key" of member keys, and attributes that are whole
 // numbers. An error in a cell has its line and column.
-func ReadMembers(from io.Reader, o MemberOptions) (*MemberTable, error) {
+func readMembers(from io.Reader, o MemberOptions) (*MemberTable, error) {
 	rows, err := ingest.OpenRows(from, o.Encoding, o.Sheet, "key,age", func(name string) bool {
 		return ingest.SameColumn(name, keyColumn) || ingest.HasColumn(name, o.Attributes)
 	})

@@ -40,7 +40,7 @@ type Review struct {
 }
 
 // Review checks that the user can endorse a study. list is the issuer's list of members, or nil for
-// one that [KeepList] recorded. It never comes from the cluster.
+// one that [keepList] recorded. It never comes from the cluster.
 func (s *Session) Review(ctx context.Context, st *Study, list []byte) (r *Review, err error) {
 	file := st.File
 	if err := st.checkIssuer(s.Client.Address()); err != nil {

@@ -98,9 +98,9 @@ func readSecrets(f *Folder) (map[abi.Address]credential.Secret, error) {
 	return secrets, nil
 }
 
-// KeepList records a list of members as one that the owner of a home directory made. An issuer
+// keepList records a list of members as one that the owner of a home directory made. An issuer
 // endorses only studies of such lists, because anyone can write its address into a list.
-func KeepList(ctx context.Context, home string, list []byte) error {
+func keepList(ctx context.Context, home string, list []byte) error {
 	store, err := OpenStore(home)
 	if err != nil {
 		return err
@@ -115,7 +115,7 @@ func KeepList(ctx context.Context, home string, list []byte) error {
 
 func ownListFile(list abi.Digest) string { return hex.EncodeToString(list[:]) + ".members" }
 
-// ownList returns a list that [KeepList] recorded, or nil.
+// ownList returns a list that [keepList] recorded, or nil.
 func (s *Store) ownList(ctx context.Context, digest abi.Digest) ([]byte, error) {
 	f, err := s.Shared(ctx)
 	if err != nil {
@@ -169,7 +169,7 @@ func whereOf(file *study.Study) map[string][2]uint32 {
 
 func cachedListFile(list abi.Digest) string { return hex.EncodeToString(list[:]) + ".list" }
 
-// CacheList lets [Session.Open] check studies against a list. Unlike [KeepList], it does not let
+// CacheList lets [Session.Open] check studies against a list. Unlike [keepList], it does not let
 // the user endorse them.
 func CacheList(home string, list []byte) error {
 	s, err := OpenStore(home)

@@ -63,7 +63,7 @@ func startUnion(t *testing.T, nodes int) *union {
 	made, err := credentialtest.NewIssuer(issuer, []string{"age"}, members)
 	must(t, err)
 	u.list = made.List()
-	must(t, KeepList(t.Context(), filepath.Dir(u.issuer.Store.root), u.list))
+	must(t, keepList(t.Context(), filepath.Dir(u.issuer.Store.root), u.list))
 	return u
 }
 

@@ -74,7 +74,7 @@ func (p *Person) CheckReader(ctx context.Context, ref string) error {
 		return err
 	}
 	// An anonymous caller sees neither studies of sites nor removed studies.
-	site, errSite := p.store.JoinedAsSite(ctx, ref)
+	site, errSite := p.store.joinedAsSite(ctx, ref)
 	owner, errOwner := p.store.opened(ctx, ref)
 	result, errResult := (&Session{Store: p.store}).storedResult(ctx, ref)
 	if site || owner || result != nil {

@@ -29,9 +29,9 @@ type siteRecord struct {
 	Blob         []byte `json:"blob,omitempty"`
 }
 
-// JoinedAsSite reports whether the store has a site's consent to a study that ref names. It needs
+// joinedAsSite reports whether the store has a site's consent to a study that ref names. It needs
 // no cluster.
-func (s *Store) JoinedAsSite(ctx context.Context, ref string) (joined bool, err error) {
+func (s *Store) joinedAsSite(ctx context.Context, ref string) (joined bool, err error) {
 	r, err := parseReference(ref)
 	if err != nil {
 		return false, err
