@@ -11,6 +11,7 @@ a template or import a trained model, build it, and register it under one of
 the cluster's Brain numbers. See docs/offer/write-a-brain.md and
 docs/offer/import.md.`
 
+// New returns "cerberus brain".
 func New(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "brain",
@@ -22,13 +23,11 @@ func New(env *cli.Env) *cobra.Command {
 		Args: cobra.NoArgs,
 	}
 
-	cli.AddGroup(c, "Create:", newNew(env), withEmbeddingFlags(newBrainImport(env)),
-		newBuild(env))
+	cli.AddGroup(c, "Create:", newNew(env), withEmbeddingFlags(newBrainImport(env)), newBuild(env))
 	cli.AddGroup(c, "Examine:", newInspect(env), newCheck(env), newSqueeze(env))
-	cli.AddGroup(c, "Deploy:", newList(env), newRegister(env), newActivate(env),
-		newQuorum(env), newRetire(env))
-	cli.AddGroup(c, "Licences and prices:", newMint(env), newPrice(env),
-		newTransfer(env),
-		newRelease(env), newReclaim(env))
+	cli.AddGroup(c, "Deploy:",
+		newList(env), newRegister(env), newActivate(env), newQuorum(env), newRetire(env))
+	cli.AddGroup(c, "Licences and prices:",
+		newMint(env), newPrice(env), newTransfer(env), newRelease(env), newReclaim(env))
 	return c
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
 
+// NewBrains returns "cerberus brains".
 func NewBrains(env *cli.Env) *cobra.Command {
 	var words string
 	c := &cobra.Command{
@@ -27,15 +28,14 @@ func NewBrains(env *cli.Env) *cobra.Command {
 				return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 					return findBrains(ctx, env, conn, words)
 				})(c, nil)
-
 			case len(args) == 0 && env.Brief():
 				return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 					return listBriefly(ctx, env, conn)
 				})(c, args)
-
 			case len(args) == 0:
 				return listBrains(env)(c, args)
 			}
+
 			return env.WithClient(func(ctx context.Context, conn *cli.Conn, _ []string) error {
 				return describeBrain(ctx, env, conn, args[0])
 			})(c, nil)

@@ -18,18 +18,22 @@ func findBrains(ctx context.Context, env *cli.Env, conn *cli.Conn, words string)
 		return err
 	}
 	defer gw.Close(ctx)
+
 	matches, err := gw.Find(ctx, gateway.FindRequest{Words: words})
 	if err != nil {
 		return err
 	}
+
 	exams, err := conn.Exams(ctx)
 	if err != nil {
 		return err
 	}
+
 	found := make([]examinedMatch, len(matches))
 	for i, m := range matches {
 		found[i] = withExams(m, exams)
 	}
+
 	conn.Progress.Done()
 	switch {
 	case env.JSON:
@@ -44,6 +48,7 @@ func findBrains(ctx context.Context, env *cli.Env, conn *cli.Conn, words string)
 			return err
 		}
 	}
+
 	for _, m := range found {
 		if err := env.Printf("%s%s\n", matchText(m.Match), m.examsText()); err != nil {
 			return err

@@ -81,40 +81,7 @@ func newBuild(env *cli.Env) *cobra.Command {
 			if env.JSON {
 				return env.PrintJSON(built)
 			}
-
-			err = env.Printf("%s\n  module %s  %d bytes\n", built.ModulePath, built.Module,
-				built.ModuleBytes)
-			if built.Language != nil {
-				err = errors.Join(err, env.Printf("\n%s", toolchain.CostText(*built.Language)))
-			}
-
-			for _, p := range built.Programs {
-				if p.Bootstraps > 0 {
-					err = errors.Join(err, env.Printf("  Plan %s, bootstraps: %d\n", p.Plan.Short(), p.Bootstraps))
-				}
-			}
-
-			for i, rows := range built.BlockRows {
-				err = errors.Join(err, env.Printf("  %sblocks of %d rows\n", []string{"", "long "}[i], rows))
-			}
-
-			for _, warning := range built.Warnings {
-				err = errors.Join(err, env.Printf("  warning: %s\n", display.Plain(warning)))
-			}
-
-			for _, note := range built.Notes {
-				err = errors.Join(err, env.Printf("  note: %s\n", display.Plain(note)))
-			}
-
-			for _, text := range built.Garbled.Lines() {
-				err = errors.Join(err, env.Printf("  garbling: %s\n", text))
-			}
-
-			if built.Sealed {
-				err = errors.Join(err, env.Printf("  %s is secret\nnext:  cerberus seal publish %s\n",
-					built.ModelPath, built.ModulePath))
-			}
-			return err
+			return printBuilt(env, built)
 		},
 	}
 
@@ -131,4 +98,35 @@ func newBuild(env *cli.Env) *cobra.Command {
 		"rows on which --new-guest compares answers, in the format of eval")
 	cli.AddDecimal(c, &o.Decimal)
 	return c
+}
+
+func printBuilt(env *cli.Env, built *toolchain.Built) error {
+	err := env.Printf("%s\n  module %s  %d bytes\n", built.ModulePath, built.Module,
+		built.ModuleBytes)
+	if built.Language != nil {
+		err = errors.Join(err, env.Printf("\n%s", toolchain.CostText(*built.Language)))
+	}
+	for _, p := range built.Programs {
+		if p.Bootstraps > 0 {
+			err = errors.Join(err, env.Printf("  Plan %s, bootstraps: %d\n", p.Plan.Short(), p.Bootstraps))
+		}
+	}
+	for i, rows := range built.BlockRows {
+		err = errors.Join(err, env.Printf("  %sblocks of %d rows\n", []string{"", "long "}[i], rows))
+	}
+	for _, warning := range built.Warnings {
+		err = errors.Join(err, env.Printf("  warning: %s\n", display.Plain(warning)))
+	}
+	for _, note := range built.Notes {
+		err = errors.Join(err, env.Printf("  note: %s\n", display.Plain(note)))
+	}
+	for _, text := range built.Garbled.Lines() {
+		err = errors.Join(err, env.Printf("  garbling: %s\n", text))
+	}
+
+	if built.Sealed {
+		err = errors.Join(err, env.Printf("  %s is secret\nnext:  cerberus seal publish %s\n",
+			built.ModelPath, built.ModulePath))
+	}
+	return err
 }

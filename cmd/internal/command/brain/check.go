@@ -1,18 +1,15 @@
 package brain
 
 import (
-	"errors"
 	"fmt"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/forecast"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
-	"github.com/cerberus-host/cerberus/cmd/internal/setups"
 	"github.com/cerberus-host/cerberus/cmd/internal/table/input"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
-	"github.com/cerberus-host/cerberus/fhe"
-	"github.com/cerberus-host/cerberus/proofs/identity"
 )
 
 const checkLong = `Check runs the checks that a node runs when a module is registered. It needs no
@@ -35,7 +32,7 @@ if a row of --data fails.`
 func newCheck(env *cli.Env) *cobra.Command {
 	var request string
 	var tolerance float64
-	o := toolchain.CheckOptions{Advise: adviseAttestation}
+	o := toolchain.CheckOptions{Advise: forecast.Attestation}
 	c := &cobra.Command{
 		Use:     "check FILE.wasm",
 		Short:   "Validate a module and show the resources it needs",
@@ -97,20 +94,4 @@ func printCheck(env *cli.Env, report *toolchain.CheckReport) error {
 		return env.PrintJSON(report)
 	}
 	return env.Printf("%s", report.Text())
-}
-
-// adviseAttestation compares the ways to check a result of a Plan, under a setup of the size
-// that `cerberus dev` makes.
-func adviseAttestation(plan *fhe.Plan) (toolchain.Attestation, error) {
-	a, err := identity.Advise(plan, setups.Size)
-	if errors.Is(err, identity.ErrBound) {
-		return toolchain.Attestation{Advice: "cannot be proven: " + err.Error()}, nil
-	}
-	if err != nil {
-		return toolchain.Attestation{}, err
-	}
-
-	return toolchain.Attestation{
-		Advice: a.Word(), VerifyUS: a.Verify, VerifyCommittedUS: a.VerifyCommitted, RerunUS: a.Rerun,
-	}, nil
 }

@@ -44,13 +44,11 @@ func checkImportSource(source string) error {
 
 	info, err := os.Stat(source)
 	if err == nil && info.IsDir() {
-		return usage.Errorf(
-			"%s is a directory: name an ONNX file, add --one-round for a BERT classifier, or "+
-				"omit --data for a language model", display.Plain(source))
+		return usage.Errorf("%s is a directory: name an ONNX file, add --one-round for a BERT "+
+			"classifier, or omit --data for a language model", display.Plain(source))
 	}
 
-	if errors.Is(err, os.ErrNotExist) &&
-		!strings.EqualFold(filepath.Ext(source), ".onnx") {
+	if errors.Is(err, os.ErrNotExist) && !strings.EqualFold(filepath.Ext(source), ".onnx") {
 		return usage.Errorf("there is no file or directory %s; a model on the hub is named OWNER/NAME",
 			display.Plain(source))
 	}
@@ -125,13 +123,11 @@ func importSummary(b *convert.Brain, o convert.Options) string {
 	}
 
 	fmt.Fprintf(&s, "  files    %s (%s), %s (%s)\n", b.ModulePath,
-		display.Megabytes(int64(len(b.Module))),
-		b.ModelPath, display.Megabytes(m.Model.Size()))
+		display.Megabytes(int64(len(b.Module))), b.ModelPath, display.Megabytes(m.Model.Size()))
 	fmt.Fprintf(&s, "  memory   %s on a node; %s per token of context on a client\n",
 		display.Megabytes(b.Costs.NodeBytes), display.Megabytes(b.Costs.CacheBytes))
 	fmt.Fprintf(&s, "  traffic  %s and %d round trips per token\n",
-		display.Megabytes(b.Costs.TrafficBytes),
-		b.Costs.Products)
+		display.Megabytes(b.Costs.TrafficBytes), b.Costs.Products)
 	fmt.Fprintf(&s, "next:  cerberus dev --model %s\nthen:  cerberus %s\n", b.ModulePath, use)
 	return s.String()
 }

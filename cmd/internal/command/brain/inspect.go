@@ -28,7 +28,7 @@ func newInspect(env *cli.Env) *cobra.Command {
 		RunE: func(c *cobra.Command, args []string) error {
 			if isBrain(args[0]) {
 				return env.WithClient(func(ctx context.Context, conn *cli.Conn, args []string) error {
-					return inspectSlot(ctx, env, conn, args)
+					return inspectSlot(ctx, env, conn, args[0])
 				})(c, args)
 			}
 
@@ -60,7 +60,7 @@ func isBrain(arg string) bool {
 }
 
 // inspectSlot shows a Brain as the cluster has it.
-func inspectSlot(ctx context.Context, env *cli.Env, conn *cli.Conn, args []string) error {
+func inspectSlot(ctx context.Context, env *cli.Env, conn *cli.Conn, ref string) error {
 	brains, empty, err := conn.Slots(ctx)
 	if err != nil {
 		return err
@@ -69,10 +69,10 @@ func inspectSlot(ctx context.Context, env *cli.Env, conn *cli.Conn, args []strin
 	conn.Progress.Done()
 	all := slices.Concat(brains, empty)
 	i := slices.IndexFunc(all, func(b *cerberusv1.Brain) bool {
-		return b.GetName() == args[0] || strconv.Itoa(int(b.GetNumber())) == args[0]
+		return b.GetName() == ref || strconv.Itoa(int(b.GetNumber())) == ref
 	})
 	if i < 0 {
-		return usage.Errorf("%s is neither a file nor a Brain in the cluster", args[0])
+		return usage.Errorf("%s is neither a file nor a Brain in the cluster", ref)
 	}
 	return printSlot(env, all[i])
 }

@@ -87,8 +87,7 @@ func agreeToCost(env *cli.Env, c *cobra.Command, what *typed.MintBrain, yes bool
 		}
 		if cost == "" {
 			return usage.Errorf(
-				"this cluster does not use licences; `cerberus brain register` accepts any free " +
-					"slot")
+				"this cluster does not use licences; `cerberus brain register` accepts any free slot")
 		}
 
 		what.MaxCost, err = billing.QuantityOf(cost).Units()

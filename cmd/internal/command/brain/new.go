@@ -50,8 +50,7 @@ func newNew(env *cli.Env) *cobra.Command {
 		},
 	}
 
-	c.Flags().StringVar(&lang, "lang", string(toolchain.Go),
-		"language: go, rust or c")
+	c.Flags().StringVar(&lang, "lang", string(toolchain.Go), "language: go, rust or c")
 	c.Flags().BoolVar(&sealed, "sealed", false, "start from a tariff with secret rules")
 	return c
 }

@@ -3,16 +3,13 @@ package brain
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/modules"
-	"github.com/cerberus-host/cerberus/internal/brainsrc"
 )
 
 const registerLong = `Register uploads a module to the cluster, either as a new Brain with a free number
@@ -64,26 +61,20 @@ func register(
 	ctx context.Context, env *cli.Env, conn *cli.Conn, id abi.BrainID, module []byte, model io.Reader,
 	activate bool,
 ) error {
-	v, err := conn.RegisterFrom(ctx, id, module, model)
-	if errors.Is(err, client.ErrRefused) {
-		return fmt.Errorf("%w%s", err, modules.SlotAdvice(ctx, conn.Client, id, module))
+	v, err := modules.Register(ctx, conn.Client, id, module, model, activate)
+	if err != nil {
+		return err
+	}
+
+	conn.Progress.Done()
+	for _, warning := range modules.ModelWarnings(module) {
+		err = errors.Join(err, env.NoticeLine("warning: "+warning))
 	}
 	if err != nil {
 		return err
 	}
 
 	digest := abi.SumDigest(module)
-	if activate {
-		if err := conn.Activate(ctx, id, digest); err != nil {
-			return err
-		}
-	}
-
-	conn.Progress.Done()
-	if err := warnOfModel(env, module); err != nil {
-		return err
-	}
-
 	if env.JSON {
 		return env.PrintJSON(modules.Registration{
 			Brain: id, Module: digest, Plans: len(v.GetPlans()), Active: activate,
@@ -98,17 +89,4 @@ func register(
 		return env.Printf("Brain %d: registered %s, a language Brain%s\n", id, digest, state)
 	}
 	return env.Printf("Brain %d: registered %s, Plans: %d%s\n", id, digest, len(v.GetPlans()), state)
-}
-
-// warnOfModel reports the bytes of a module's model that belong to no tensor.
-func warnOfModel(env *cli.Env, module []byte) error {
-	m, err := abi.ModuleManifest(module)
-	if err != nil {
-		return nil //nolint:nilerr // A newer node may have accepted a manifest that is unknown here.
-	}
-
-	for _, warning := range brainsrc.ModelWarnings(m, nil) {
-		err = errors.Join(err, env.NoticeLine("warning: "+warning))
-	}
-	return err
 }

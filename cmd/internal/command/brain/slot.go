@@ -59,7 +59,7 @@ func (l *licenceRow) owner() string {
 	return l.Owner
 }
 
-// text says how the owner came to the licence, and until when it binds him.
+// text says how the owner got the licence, and until when it is binding.
 func (l *licenceRow) text() string {
 	switch {
 	case l == nil:

@@ -1,17 +1,14 @@
 package brain
 
 import (
-	"context"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
-	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/estimate"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/forecast"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
@@ -65,29 +62,29 @@ func newSqueeze(env *cli.Env) *cobra.Command {
 				Module: args[0], Model: model, Without: passes, RotationKeysMax: keysMax,
 				Compiler: cli.CompilerCommand(),
 				Time: func(p *fhe.Compiled) (toolchain.RunTime, error) {
-					return timeOf(c.Context(), runs, p, measure)
+					return forecast.RunTime(c.Context(), runs, p, measure)
 				},
 				Commit: commitmentOf,
 			})
 			if errors.Is(err, toolchain.ErrNoPlan) {
 				return usage.Errorf("%v", err)
 			}
-
 			if err != nil {
 				return fmt.Errorf("squeeze Brain: %w", err)
 			}
 
 			if c.Flags().Changed("args") {
-				if err := pickPlan(report, arguments); err != nil {
-					return err
+				if err := report.Select(arguments); err != nil {
+					return usage.Wrap(err)
 				}
 			}
 
 			if picture != "" {
-				if err := drawPlan(report, picture); err != nil {
+				if err := report.Draw(picture); err != nil {
 					return err
 				}
 			}
+
 			if env.JSON {
 				return env.PrintJSON(report)
 			}
@@ -116,48 +113,4 @@ func parsePasses(names []string) ([]squeeze.Pass, error) {
 		out = append(out, squeeze.Pass(name))
 	}
 	return out, nil
-}
-
-// pickPlan leaves the Plan of one combination of public arguments in a report.
-func pickPlan(r *toolchain.SqueezeReport, args string) error {
-	var have []string
-	for _, p := range r.Plans {
-		if p.Args == args {
-			r.Plans = []toolchain.SqueezedPlan{p}
-			return nil
-		}
-		have = append(have, fmt.Sprintf("%q", p.Args))
-	}
-	return usage.Errorf("there is no Plan for %.80q, only for %s", args, strings.Join(have, ", "))
-}
-
-func drawPlan(r *toolchain.SqueezeReport, path string) error {
-	text, err := squeeze.Picture(r.Plans[0].Plan)
-	if err == nil {
-		err = os.WriteFile(path, []byte(text), 0o644) //nolint:gosec // a document
-	}
-	if err != nil {
-		return fmt.Errorf("draw Plan: %w", err)
-	}
-	return nil
-}
-
-// measuredFor is how long the runs of one Plan are repeated.
-const measuredFor = 300 * time.Millisecond
-
-// timeOf predicts the time of a run, and measures it if that is asked for.
-func timeOf(
-	ctx context.Context, runs *estimate.Runs, c *fhe.Compiled, measure bool,
-) (t toolchain.RunTime, err error) {
-	took, err := runs.Predict(c.Plan)
-	if err != nil {
-		return t, err
-	}
-
-	t.RunUS = took.Microseconds()
-	if measure {
-		took, err = runs.Measure(ctx, c, measuredFor)
-		t.MeasuredUS = took.Microseconds()
-	}
-	return t, err
 }
