@@ -1,5 +1,5 @@
 // Package setups creates and loads the directories with a proving setup, in the one size that the
-// program uses.
+// program uses. It also pins the setups that a client trusts.
 //
-// It uses client and the proofs, and prints nothing.
+// It uses client, the proofs, usage and userfile, and prints nothing.
 package setups

@@ -4,16 +4,14 @@ import (
 	"context"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
+	"github.com/cerberus-host/cerberus/cmd/internal/setups/ceremonies"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/proofs/ceremony"
 	"github.com/cerberus-host/cerberus/proofs/opening"
@@ -35,6 +33,7 @@ the nodes' proving key and the verifying key, setup.vk, for "cerberus setup
 trust". docs/operate/proving-setup.md has a worked example. If your clients
 trust you, "cerberus setup create" is enough.`
 
+// NewCeremony returns "cerberus ceremony".
 func NewCeremony(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "ceremony", Short: "Generate a proving setup in a multi-party ceremony",
@@ -57,7 +56,7 @@ func newCeremonyContribute(env *cli.Env) *cobra.Command {
 			return env.WithStore(func(_ context.Context, conn *cli.Conn, _ []string) error {
 				made, err := ceremony.Contribute(c.Context(), args[0], conn.Client, time.Now())
 				if err != nil {
-					return ceremonyRefusal(err, args[0], time.Now())
+					return ceremonies.Explain(err, args[0], time.Now())
 				}
 
 				conn.Progress.Done()
@@ -90,7 +89,7 @@ func newCeremonyVerify(env *cli.Env) *cobra.Command {
 			r, err := ceremony.Verify(c.Context(), args[0], p.Steps)
 			p.Done()
 			if err != nil {
-				return ceremonyRefusal(err, args[0], time.Now())
+				return ceremonies.Explain(err, args[0], time.Now())
 			}
 			return printCeremony(env, r, args[0], time.Now())
 		},
@@ -106,7 +105,8 @@ func newCeremonyFinish(env *cli.Env) *cobra.Command {
 		Args:    cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			now := time.Now()
-			return ceremonyRefusal(finishCeremony(c.Context(), env, args[0], value, now), args[0], now)
+			err := finishCeremony(c.Context(), env, args[0], value, now)
+			return ceremonies.Explain(err, args[0], now)
 		},
 	}
 
@@ -120,14 +120,12 @@ type ceremonyEnd struct {
 	Setup abi.Digest `json:"setup"`
 }
 
-func finishCeremony(
-	ctx context.Context, env *cli.Env, dir, value string, now time.Time,
-) error {
+func finishCeremony(ctx context.Context, env *cli.Env, dir, value string, now time.Time) error {
 	beacon, err := hex.DecodeString(value)
 	if n := len(beacon); err != nil || n < ceremony.BeaconBytesMin || n > ceremony.BeaconBytesMax {
-		return usage.Errorf(
-			"--value must be the beacon value: %d to %d bytes in hex; `cerberus ceremony "+
-				"verify %s` says where to find it", ceremony.BeaconBytesMin, ceremony.BeaconBytesMax, dir)
+		return usage.Errorf("--value must be the beacon value: %d to %d bytes in hex; "+
+			"`cerberus ceremony verify %s` says where to find it",
+			ceremony.BeaconBytesMin, ceremony.BeaconBytesMax, dir)
 	}
 
 	p := cli.NewProgress(env)
@@ -151,32 +149,4 @@ func finishCeremony(
 
 	return env.Printf("the ceremony has ended: setup %s\n  %s\n", v.Digest(),
 		filepath.Join(dir, ceremony.SetupFolder, opening.VerifyingFile))
-}
-
-// ceremonyError gives an error of a ceremony its exit code.
-func ceremonyError(err error) error {
-	switch {
-	case invalidCeremony(err):
-		return fmt.Errorf("%w: %w", client.ErrVerification, err)
-	case refusedByCeremony(err):
-		return fmt.Errorf("%w: %w", client.ErrRefused, err)
-	case errors.Is(err, ceremony.ErrRules):
-		return usage.Wrap(err)
-	}
-	return err
-}
-
-// invalidCeremony reports whether an error is about corrupt or forged files.
-func invalidCeremony(err error) bool {
-	return slices.ContainsFunc([]error{
-		ceremony.ErrTranscript, ceremony.ErrContribution, ceremony.ErrPowers,
-	}, func(target error) bool { return errors.Is(err, target) })
-}
-
-// refusedByCeremony reports whether an error is about a step that the rules do not allow.
-func refusedByCeremony(err error) bool {
-	return slices.ContainsFunc([]error{
-		ceremony.ErrRepeated, ceremony.ErrTooFew, ceremony.ErrOperators, ceremony.ErrLate,
-		ceremony.ErrEarly, ceremony.ErrFinished,
-	}, func(target error) bool { return errors.Is(err, target) })
 }

@@ -3,10 +3,6 @@ package proof
 import (
 	"cmp"
 	"context"
-	"errors"
-	"fmt"
-	"io/fs"
-	"os"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -14,9 +10,9 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/setups"
+	"github.com/cerberus-host/cerberus/cmd/internal/setups/ceremonies"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/proofs/ceremony"
-	"github.com/cerberus-host/cerberus/proofs/opening"
 )
 
 const ceremonyInitLong = `Init writes the rules of a ceremony into a new directory.
@@ -55,7 +51,7 @@ func newCeremonyInit(env *cli.Env) *cobra.Command {
 			if err := defaultOperators(env, c, &f); err != nil {
 				return err
 			}
-			return ceremonyError(beginCeremony(c.Context(), env, args[0], f, time.Now()))
+			return ceremonies.Classify(beginCeremony(c.Context(), env, args[0], f, time.Now()))
 		},
 	}
 
@@ -89,7 +85,7 @@ func defaultOperators(env *cli.Env, c *cobra.Command, f *ceremonyFlags) error {
 // parse returns the rules that the flags describe.
 func (f *ceremonyFlags) parse(now time.Time) (rules ceremony.Rules, err error) {
 	rules = f.rules
-	rules.Beacon = cmp.Or(rules.Beacon, defaultBeacon)
+	rules.Beacon = cmp.Or(rules.Beacon, ceremonies.DefaultBeacon)
 	for _, o := range f.operators {
 		a, err := abi.ParseAddress(o)
 		if err != nil {
@@ -144,36 +140,11 @@ func beginCeremony(
 	}
 
 	p := cli.NewProgress(env)
-	err = f.begin(ctx, dir, rules, p.Steps)
+	origin := ceremonies.Origin{Ceremony: f.from, Powers: f.powers}
+	r, err := ceremonies.Begin(ctx, dir, rules, origin, p.Steps)
 	p.Done()
-	if errors.Is(err, fs.ErrExist) {
-		return fmt.Errorf("%w: choose a new directory", err)
-	}
-	if err != nil {
-		return err
-	}
-
-	r, err := ceremony.Describe(dir)
 	if err != nil {
 		return err
 	}
 	return printCeremony(env, r, dir, now)
-}
-
-// begin starts the ceremony, with phase 1 from where the flags say.
-func (f *ceremonyFlags) begin(
-	ctx context.Context, dir string, rules ceremony.Rules, onProgress opening.Progress,
-) error {
-	if f.from != "" {
-		return ceremony.InitFrom(ctx, dir, rules, f.from, onProgress)
-	}
-	if f.powers == "" {
-		return ceremony.Init(ctx, dir, rules, nil, onProgress)
-	}
-
-	file, err := os.Open(f.powers)
-	if err != nil {
-		return usage.Wrap(err)
-	}
-	return errors.Join(ceremony.Init(ctx, dir, rules, file, onProgress), file.Close())
 }

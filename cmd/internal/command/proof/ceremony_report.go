@@ -10,6 +10,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
+	"github.com/cerberus-host/cerberus/cmd/internal/setups/ceremonies"
 	"github.com/cerberus-host/cerberus/proofs/ceremony"
 )
 
@@ -77,7 +78,7 @@ func printCeremony(env *cli.Env, r *ceremony.Report, dir string, now time.Time) 
 
 	state := "ended, setup " + v.Setup.String()
 	if v.Phase != 0 {
-		state = ceremonyStanding(r, now)
+		state = ceremonies.Standing(r, now)
 	}
 	if err := env.Printf("%s\n%s", state, v.details()); err != nil {
 		return err
@@ -96,7 +97,7 @@ func printCeremony(env *cli.Env, r *ceremony.Report, dir string, now time.Time) 
 	if v.Phase == 0 {
 		return nil
 	}
-	return env.Printf("next: %s\n", ceremonyNext(r, dir, now))
+	return env.Printf("next: %s\n", ceremonies.NextStep(r, dir, now))
 }
 
 // details returns the lines that a reader must check for themselves.
@@ -125,7 +126,7 @@ func (v *ceremonyView) details() string {
 
 // printCeremonyProgress prints the state and the next step of the ceremony in dir.
 func printCeremonyProgress(env *cli.Env, dir string, now time.Time) error {
-	text, err := ceremonyProgress(dir, now)
+	text, err := ceremonies.Progress(dir, now)
 	if err != nil {
 		return err
 	}

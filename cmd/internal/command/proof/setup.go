@@ -3,10 +3,6 @@ package proof
 import (
 	"cmp"
 	"context"
-	"fmt"
-	"os"
-	"path/filepath"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -16,7 +12,6 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/setups"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
-	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
 	"github.com/cerberus-host/cerberus/proofs/opening"
 )
 
@@ -50,73 +45,101 @@ const setupShowLong = `Show prints the digest and kind of a verifying key, witho
 const setupTrustLong = `Trust pins a setup, given its verifying key in FILE or its digest. With a
 digest, the key is fetched from the first node, bundle or directory that has it.`
 
+// NewSetup returns "cerberus setup".
 func NewSetup(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "setup", Short: "Create proving setups, and choose which to trust", Long: setupLong,
 		Example: "  cerberus setup list\n" +
 			"  cerberus setup trust setup/setup.vk",
 	}
-	c.AddCommand(
-		&cobra.Command{
-			Use: "create DIR", Short: "Generate a setup for clients that trust you",
-			Example: "  cerberus setup create setup",
-			Long:    setupCreateLong, Args: cobra.ExactArgs(1),
-			RunE: func(c *cobra.Command, args []string) error {
-				return env.WithStore(func(_ context.Context, conn *cli.Conn, _ []string) error {
-					s, err := setups.Create(c.Context(), conn.Client, args[0], conn.Progress.Steps)
-					conn.Progress.Done()
-					if err != nil {
-						return err
-					}
-					return printCreatedSetup(env, s, args[0])
-				})(c, nil)
-			},
-		},
-		&cobra.Command{
-			Use: "list", Short: "List the setups that you trust", Args: cobra.NoArgs,
-			Example: "  cerberus setup list",
-			RunE: env.WithStore(func(_ context.Context, conn *cli.Conn, _ []string) error {
-				return listSetups(env, conn)
-			}),
-		},
-		&cobra.Command{
-			Use: "show FILE", Short: "Show a verifying key's digest and kind",
-			Example: "  cerberus setup show setup/setup.vk",
-			Long:    setupShowLong,
-			Args:    cobra.ExactArgs(1),
-			RunE:    func(_ *cobra.Command, args []string) error { return showSetup(env, args[0]) },
-		},
-		&cobra.Command{
-			Use: "trust FILE | sha256:DIGEST", Short: "Trust a setup",
-			Example: "  cerberus setup trust setup/setup.vk",
-			Long:    setupTrustLong,
-			Args:    cobra.ExactArgs(1), ValidArgsFunction: cobra.FixedCompletions(nil,
-				cobra.ShellCompDirectiveDefault),
-			RunE: env.WithStore(func(_ context.Context, conn *cli.Conn, args []string) error {
-				return trustSetup(env, conn, args[0])
-			}),
-		},
-		&cobra.Command{
-			Use: "remove sha256:DIGEST", Short: "Stop trusting a setup",
-			Example: "  cerberus setup remove sha256:9c1d…",
-			Args:    cobra.ExactArgs(1),
-			ValidArgsFunction: func(*cobra.Command, []string, string) (
-				[]cobra.Completion, cobra.ShellCompDirective,
-			) {
-				return completeSetups(env)
-			},
-			RunE: func(c *cobra.Command, args []string) error {
-				d, err := abi.ParseDigest(args[0])
-				if err != nil {
-					return usage.Wrap(err)
-				}
-				return env.WithStore(func(_ context.Context, conn *cli.Conn, _ []string) error {
-					return conn.RemoveSetup(d)
-				})(c, nil)
-			},
-		},
-	)
+	c.AddCommand(newSetupCreate(env), newSetupList(env), newSetupShow(env), newSetupTrust(env),
+		newSetupRemove(env))
 	return c
+}
+
+func newSetupCreate(env *cli.Env) *cobra.Command {
+	return &cobra.Command{
+		Use:     "create DIR",
+		Short:   "Generate a setup for clients that trust you",
+		Long:    setupCreateLong,
+		Example: "  cerberus setup create setup",
+		Args:    cobra.ExactArgs(1),
+		RunE: env.WithStore(func(ctx context.Context, conn *cli.Conn, args []string) error {
+			s, err := setups.Create(ctx, conn.Client, args[0], conn.Progress.Steps)
+			conn.Progress.Done()
+			if err != nil {
+				return err
+			}
+			return printCreatedSetup(env, s, args[0])
+		}),
+	}
+}
+
+func newSetupList(env *cli.Env) *cobra.Command {
+	return &cobra.Command{
+		Use:     "list",
+		Short:   "List the setups that you trust",
+		Example: "  cerberus setup list",
+		Args:    cobra.NoArgs,
+		RunE: env.WithStore(func(_ context.Context, conn *cli.Conn, _ []string) error {
+			return listSetups(env, conn)
+		}),
+	}
+}
+
+func newSetupShow(env *cli.Env) *cobra.Command {
+	return &cobra.Command{
+		Use:     "show FILE",
+		Short:   "Show a verifying key's digest and kind",
+		Long:    setupShowLong,
+		Example: "  cerberus setup show setup/setup.vk",
+		Args:    cobra.ExactArgs(1),
+		RunE: func(_ *cobra.Command, args []string) error {
+			s, err := setups.Inspect(args[0])
+			if err != nil {
+				return err
+			}
+			return printSetup(env, s)
+		},
+	}
+}
+
+func newSetupTrust(env *cli.Env) *cobra.Command {
+	return &cobra.Command{
+		Use:               "trust FILE | sha256:DIGEST",
+		Short:             "Trust a setup",
+		Long:              setupTrustLong,
+		Example:           "  cerberus setup trust setup/setup.vk",
+		Args:              cobra.ExactArgs(1),
+		ValidArgsFunction: cobra.FixedCompletions(nil, cobra.ShellCompDirectiveDefault),
+		RunE: env.WithStore(func(_ context.Context, conn *cli.Conn, args []string) error {
+			s, err := setups.Trust(conn.Client, args[0])
+			if err != nil {
+				return err
+			}
+			return printSetup(env, s)
+		}),
+	}
+}
+
+func newSetupRemove(env *cli.Env) *cobra.Command {
+	return &cobra.Command{
+		Use:               "remove sha256:DIGEST",
+		Short:             "Stop trusting a setup",
+		Example:           "  cerberus setup remove sha256:9c1d…",
+		Args:              cobra.ExactArgs(1),
+		ValidArgsFunction: completeSetups(env),
+		RunE: func(c *cobra.Command, args []string) error {
+			digest, err := abi.ParseDigest(args[0])
+			if err != nil {
+				return usage.Wrap(err)
+			}
+
+			return env.WithStore(func(_ context.Context, conn *cli.Conn, _ []string) error {
+				return conn.RemoveSetup(digest)
+			})(c, nil)
+		},
+	}
 }
 
 func printCreatedSetup(env *cli.Env, s client.Setup, dir string) error {
@@ -145,18 +168,6 @@ func listSetups(env *cli.Env, conn *cli.Conn) error {
 	return t.Print(env)
 }
 
-func showSetup(env *cli.Env, file string) error {
-	key, err := userfile.Read(file, client.SetupBytesMax)
-	if err != nil {
-		return err
-	}
-	s, err := client.ReadSetup(key)
-	if err != nil {
-		return fmt.Errorf("%s: %w", file, err)
-	}
-	return printSetup(env, s)
-}
-
 func printSetup(env *cli.Env, s client.Setup) error {
 	if env.JSON {
 		return env.PrintJSON(s)
@@ -172,45 +183,13 @@ func printSetup(env *cli.Env, s client.Setup) error {
 	return env.Printf("setup %s, kind %s, vectors of %d%s\n", s.Digest, s.Kind, s.Size, note)
 }
 
-// trustSetup takes a digest for a digest and anything else for a file.
-func trustSetup(env *cli.Env, conn *cli.Conn, arg string) error {
-	if strings.HasPrefix(arg, "sha256:") {
-		d, err := abi.ParseDigest(arg)
-		if err != nil {
-			return usage.Wrap(err)
+// completeSetups offers the digests of the trusted setups to the shell.
+func completeSetups(env *cli.Env) cobra.CompletionFunc {
+	return func(*cobra.Command, []string, string) ([]cobra.Completion, cobra.ShellCompDirective) {
+		var digests []cobra.Completion
+		for _, pin := range setups.Pins(env.Home) {
+			digests = append(digests, display.Plain(pin))
 		}
-		if err := conn.TrustSetupDigest(d); err != nil {
-			return err
-		}
-		return printSetup(env, client.Setup{Digest: d})
+		return digests, cobra.ShellCompDirectiveNoFileComp
 	}
-
-	key, err := userfile.Read(arg, client.SetupBytesMax)
-	if err != nil {
-		return err
-	}
-
-	s, err := conn.TrustSetup(key)
-	if err != nil {
-		return fmt.Errorf("%s: %w", arg, err)
-	}
-	return printSetup(env, s)
-}
-
-// completeSetups offers the digests of the trusted setups to the shell. It makes no store
-// where there is none.
-func completeSetups(env *cli.Env) ([]cobra.Completion, cobra.ShellCompDirective) {
-	files, err := filepath.Glob(filepath.Join(env.Home, "setups", "*.pin"))
-	if err != nil {
-		return nil, cobra.ShellCompDirectiveNoFileComp
-	}
-
-	var out []cobra.Completion
-	for _, f := range files {
-		if text, err := os.ReadFile(f); err == nil {
-			out = append(out, display.Plain(strings.TrimSpace(string(text))))
-		}
-	}
-
-	return out, cobra.ShellCompDirectiveNoFileComp
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/language/record"
 	"github.com/cerberus-host/cerberus/cmd/internal/modules"
+	"github.com/cerberus-host/cerberus/cmd/internal/seal/screening"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
 	"github.com/cerberus-host/cerberus/internal/seal/certificate"
@@ -95,6 +96,7 @@ func (f *verifyFlags) run(c *cobra.Command, args []string) error {
 	if info, err := os.Stat(args[0]); err == nil && info.IsDir() && f.checkpoints == nil {
 		return verifyList(c.Context(), f.Env, args[0], f.author)
 	}
+
 	data, err := userfile.Read(args[0], client.PackBytesMax)
 	if err != nil {
 		return err
@@ -104,8 +106,7 @@ func (f *verifyFlags) run(c *cobra.Command, args []string) error {
 	}
 	if f.author != "" {
 		return usage.Errorf(
-			"--author applies only to a certificate, or to a directory from `cerberus ask " +
-				"LIST --record`")
+			"--author applies only to a certificate, or to a directory from `cerberus ask LIST --record`")
 	}
 
 	evidence := cli.Evidence{Name: args[0], Data: data, Voters: f.voters, Checkpoints: f.checkpoints}
@@ -115,7 +116,7 @@ func (f *verifyFlags) run(c *cobra.Command, args []string) error {
 		}
 	}
 
-	if isScreening(data) {
+	if screening.IsRecordFile(data) {
 		return usage.Errorf("%s is part of a record of screenings; verify its whole directory, %s",
 			display.Plain(args[0]), display.Plain(filepath.Join(args[0], "..", "..")))
 	}
@@ -127,9 +128,11 @@ func (f *verifyFlags) run(c *cobra.Command, args []string) error {
 		}
 		sources = append(sources, client.DirSource(f.with))
 	}
+
 	if record.Is(data) {
 		return verifyChat(c.Context(), f.Env, args[0], data, sources)
 	}
+
 	pack, err := client.ParsePack(data)
 	if err != nil {
 		return fmt.Errorf("%s: %w", args[0], err)

@@ -10,7 +10,6 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
 	"github.com/cerberus-host/cerberus/cmd/internal/display"
-	"github.com/cerberus-host/cerberus/cmd/internal/seal/audit"
 	"github.com/cerberus-host/cerberus/cmd/internal/seal/auditfiles"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 	"github.com/cerberus-host/cerberus/cmd/internal/userfile"
@@ -58,7 +57,16 @@ func (f *certificateFlags) run(c *cobra.Command, args []string, author string) e
 	}
 
 	return f.WithStore(func(ctx context.Context, conn *cli.Conn, _ []string) error {
-		v, err := f.judge(ctx, conn, data, want)
+		comparison := auditfiles.Comparison{
+			Rows: f.rows, Scores: f.scores, Reading: f.reading.RowOptions,
+			Requester: f.requester, Author: want,
+			OnRead: func() func() {
+				conn.Progress.Step("read the table")
+				return conn.Progress.Done
+			},
+		}
+
+		v, err := comparison.Judge(ctx, conn.Client, data)
 		conn.Progress.Done()
 		if err != nil {
 			return err
@@ -80,34 +88,4 @@ func (f *certificateFlags) run(c *cobra.Command, args []string, author string) e
 
 		return cmp.Or(err, v.Err())
 	})(c, args)
-}
-
-func (f *certificateFlags) judge(
-	ctx context.Context, conn *cli.Conn, data []byte, author abi.Address,
-) (*audit.Verdict, error) {
-	files, err := auditfiles.Open(ctx, f.rows, f.scores)
-	defer files.Close()
-	if err != nil {
-		return nil, err
-	}
-
-	cert, err := conn.VerifyCertificate(ctx, data, f.requester)
-	if err == nil && !author.IsZero() {
-		err = audit.CheckAuthor(cert, author)
-	} else if err == nil && cert.Requester != conn.Address() {
-		err = usage.Errorf(
-			"the requester could pose as the vendor: get the vendor's address from the vendor " +
-				"itself, and pass it with --author")
-	}
-	if err != nil {
-		return nil, err
-	}
-
-	conn.Progress.Step("read the table")
-	table, err := files.Table(ctx, cert.Model, f.reading.RowOptions)
-	conn.Progress.Done()
-	if err != nil {
-		return nil, err
-	}
-	return table.Judge(ctx, cert)
 }

@@ -3,7 +3,6 @@ package proof
 import (
 	"context"
 	"errors"
-	"fmt"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
@@ -28,20 +27,8 @@ func verifyChat(
 	}
 	defer func() { err = errors.Join(err, conn.Shutdown(ctx)) }()
 
-	brain, err := conn.OpenStored(ctx, chat.Module, sources...)
-	if errors.Is(err, client.ErrMissing) {
-		return fmt.Errorf("%w; `cerberus chat BRAIN --local </dev/null` downloads the Brain with its "+
-			"model", err)
-	}
+	brain, err := chat.Verify(ctx, conn.Client, sources...)
 	if err != nil {
-		return err
-	}
-
-	l, err := brain.Language(ctx, client.LanguageOptions{Local: true})
-	if err != nil {
-		return err
-	}
-	if err := errors.Join(chat.Replay(ctx, l), l.Close(ctx)); err != nil {
 		return err
 	}
 
@@ -51,10 +38,10 @@ func verifyChat(
 			Brain  string     `json:"brain"`
 			Module abi.Digest `json:"module"`
 			Turns  int        `json:"turns"`
-		}{brain.Name(), chat.Module, len(chat.Turns)})
+		}{brain, chat.Module, len(chat.Turns)})
 	}
 
 	return env.Printf("replayed: Brain %s (%s) gives every recorded answer\n"+
-		"  this does not show that the conversation took place\n", display.Plain(brain.Name()),
+		"  this does not show that the conversation took place\n", display.Plain(brain),
 		chat.Module)
 }

@@ -1,45 +1,31 @@
 package proof
 
 import (
-	"bytes"
 	"context"
 	"fmt"
-	"os"
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/cli"
-	"github.com/cerberus-host/cerberus/cmd/internal/display"
 	"github.com/cerberus-host/cerberus/cmd/internal/seal/screening"
 	"github.com/cerberus-host/cerberus/cmd/internal/usage"
 )
 
-// isScreening reports whether data is one file of a record of screenings.
-func isScreening(data []byte) bool {
-	return bytes.HasPrefix(data, []byte(`{"format":"cerberus screening `))
-}
-
 // verifyList repeats the screenings in a directory of `cerberus ask --record`.
-func verifyList(ctx context.Context, env *cli.Env, dir, author string) (err error) {
-	var want abi.Address
+func verifyList(ctx context.Context, env *cli.Env, dir, author string) error {
+	var required *abi.Address
 	if author != "" {
-		want, err = abi.ParseAddress(author)
+		address, err := abi.ParseAddress(author)
 		if err != nil {
 			return usage.Errorf("--author: %w", err)
 		}
+		required = &address
 	}
 
-	all, err := client.VerifyScreenings(ctx, os.DirFS(dir))
+	all, err := screening.VerifyRecord(ctx, dir, required)
 	if err != nil {
-		return fmt.Errorf("%s: %w", display.Plain(dir), err)
-	}
-
-	for _, s := range all {
-		if author != "" && s.Author != want {
-			return fmt.Errorf("%w: list %s is signed by %s, not by %s", client.ErrVerification, s.Name,
-				s.Author, want)
-		}
+		return err
 	}
 
 	if env.JSON {
