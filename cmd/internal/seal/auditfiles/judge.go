@@ -26,10 +26,11 @@ func (m *Comparison) Judge(
 	ctx context.Context, c *client.Client, certificate []byte,
 ) (*audit.Verdict, error) {
 	files, err := Open(ctx, m.Rows, m.Scores)
-	defer files.Close()
 	if err != nil {
+		files.Close() // One of the two files may be open.
 		return nil, err
 	}
+	defer files.Close()
 
 	verified, err := c.VerifyCertificate(ctx, certificate, m.Requester)
 	if err != nil {
