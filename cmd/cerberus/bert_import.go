@@ -62,7 +62,7 @@ func checkOneRound(c *cobra.Command, source string, o importer.Options) error {
 	case len(o.Columns) > 1 || len(o.Label) > 1:
 		return usagef("with --one-round, --columns and --label each name one column")
 	}
-	return checkImport(o)
+	return checkImport(o, false)
 }
 
 // importOneRound is `brain import --one-round`.

@@ -119,7 +119,8 @@ func newBrainImport(g *globals) *cobra.Command {
 			if oneRound {
 				return g.importOneRound(c, args[0], o)
 			}
-			if err := importer.OtherFormat(args[0]); err != nil {
+			format, err := importer.FormatOf(args[0])
+			if err != nil {
 				return usageError{err}
 			}
 			o.Model = args[0]
@@ -129,7 +130,8 @@ func newBrainImport(g *globals) *cobra.Command {
 			if o.ChooseBits = !c.Flags().Changed("answer-bits"); !o.ChooseBits && !o.Sealed {
 				return usagef("--answer-bits applies only with --sealed")
 			}
-			if err := cmp.Or(checkImportSource(args[0]), checkImport(o)); err != nil {
+			err = cmp.Or(checkImportSource(args[0]), checkImport(o, format.IsAdditive()))
+			if err != nil {
 				return err
 			}
 			runs, err := estimate.NewRuns()
@@ -251,9 +253,8 @@ func importProgress(g *globals, p *progress, now func() time.Time) func(string) 
 }
 
 // checkImport refuses invalid flags.
-func checkImport(o importer.Options) error {
+func checkImport(o importer.Options, isAdditive bool) error {
 	edges := []string{"", importer.EdgesData, importer.EdgesModel, importer.EdgesWalk}
-	isAdditive := importer.IsAdditive(o.Model)
 	switch {
 	case !isAdditive && (len(o.Ranges) > 0 || o.PublicProducts || o.NoReasonCodes):
 		return usagef("--range, --public-products and --no-reason-codes apply only to tariffs and " +

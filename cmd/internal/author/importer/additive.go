@@ -2,7 +2,6 @@ package importer
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -15,18 +14,19 @@ import (
 // An additiveImport converts an additive model. It takes the place of the stages that analyse an
 // ONNX graph, and shares those from the ensemble on.
 type additiveImport struct {
+	// Job is the job for a method of trees, and Ensemble has the model's terms as trees.
+	Job      *Job
+	Ensemble *ensemble
+
+	*additiveTable
 	model   *additive.Model
 	forest  *additive.Forest
 	options Options
-	table   *table
-	// columnOf has the table's column for each field that is an input of the model.
-	columnOf map[int]int
-	// rows has the values of the model's fields for each row of the table.
-	rows [][]float64
 }
 
-// attemptAdditive is [attempt] for an additive model.
-func attemptAdditive(ctx context.Context, m *additive.Model, o Options) (*draft, error) {
+// convertAdditive checks an additive model, reads or generates its rows, and converts its terms to
+// trees. It narrows the model to the rows that it answers.
+func convertAdditive(m *additive.Model, o Options) (*additiveImport, error) {
 	if err := o.checkAdditive(m); err != nil {
 		return nil, err
 	}
@@ -41,8 +41,7 @@ func attemptAdditive(ctx context.Context, m *additive.Model, o Options) (*draft,
 	}
 
 	a := &additiveImport{model: m, options: o}
-	raw, err := a.readRows()
-	if err != nil {
+	if err := a.readRows(); err != nil {
 		return nil, err
 	}
 	v := a.evaluate()
@@ -52,20 +51,14 @@ func attemptAdditive(ctx context.Context, m *additive.Model, o Options) (*draft,
 		}
 	}
 
-	e := a.ensemble()
-	if len(e.reaches) == 0 {
+	a.Ensemble = a.ensemble()
+	if len(a.Ensemble.reaches) == 0 {
 		return nil, Problem{"the model gives every row the same result", "check its values"}
 	}
-	d, err := a.draft(ctx, v, e)
-	if err != nil {
+	if err := a.prepareJob(v); err != nil {
 		return nil, err
 	}
-
-	err = d.examine(ctx, raw, a.options)
-	if missed, ok := errors.AsType[*limitError](err); ok {
-		return nil, a.imprecise(missed)
-	}
-	return d, err
+	return a, nil
 }
 
 // checkAdditive refuses the options that do not suit an additive model.
@@ -154,8 +147,8 @@ func (a *additiveImport) lower(rows [][]float64) error {
 
 // knownRows returns the rows that are not held out.
 func (a *additiveImport) knownRows() (rows [][]float64) {
-	for _, at := range cut(len(a.rows)).known {
-		rows = append(rows, a.rows[at])
+	for _, at := range cut(len(a.values)).known {
+		rows = append(rows, a.values[at])
 	}
 	return rows
 }
@@ -163,9 +156,9 @@ func (a *additiveImport) knownRows() (rows [][]float64) {
 // evaluate returns a view with the model's own answers to the rows, and a graph without nodes.
 func (a *additiveImport) evaluate() *view {
 	m := a.model
-	scores := &onnx.Tensor{Shape: []int{len(a.rows), len(m.Intercepts)}}
-	numbers := grid{rows: len(a.rows), cols: max(1, len(m.Labels))}
-	for _, row := range a.rows {
+	scores := &onnx.Tensor{Shape: []int{len(a.values), len(m.Intercepts)}}
+	numbers := grid{rows: len(a.values), cols: max(1, len(m.Labels))}
+	for _, row := range a.values {
 		own := m.Scores(row)
 		scores.Values = append(scores.Values, own...)
 		numbers.v = append(numbers.v, m.Answer(own)...)
@@ -180,47 +173,38 @@ func (a *additiveImport) evaluate() *view {
 	}
 }
 
-// draft makes the Brain of the forest's ensemble.
-func (a *additiveImport) draft(ctx context.Context, v *view, e *ensemble) (*draft, error) {
+// prepareJob sets the job, and gives the ensemble the model's reason codes.
+func (a *additiveImport) prepareJob(v *view) error {
 	o, t := a.options, a.table
 	if at := slices.IndexFunc(v.file.numbers.v, func(x float64) bool { return !finite(x) }); at >= 0 {
-		return nil, Problem{
+		return Problem{
 			fmt.Sprintf("the model's result for row %d is %v", t.places[at/v.file.numbers.cols]+1,
 				v.file.numbers.v[at]),
 			"check its link and its values, or narrow the numbers with --range",
 		}
 	}
 	if o.Sealed {
-		if err := v.checkSealed(o); err != nil {
-			return nil, err
+		if err := v.checkSealable(o.PublicLastSteps); err != nil {
+			return err
 		}
 	}
 	if err := t.readTraining(o); err != nil {
-		return nil, err
+		return err
 	}
 
-	j, err := newJudge(v, t, o)
+	job, err := NewJob(v, t, o)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if a.givesCodes() {
-		if err := a.addReasonCodes(e, j.numbers[0]); err != nil {
-			return nil, err
+		if err := a.addReasonCodes(a.Ensemble, job.judge.numbers[0]); err != nil {
+			return err
 		}
 	}
 
-	o.IntendedUse = cmp.Or(o.IntendedUse, a.summary())
-	s := &search{judge: j, known: cut(len(t.rows)).known, options: o, ending: v.ending}
-	d, err := s.lowerEnsemble(ctx, e, t)
-	if err != nil {
-		return nil, err
-	}
-
-	d.judge = j
-	j.reportScores(d.report, o)
-	d.reportNames(t.client)
-	a.describe(d)
-	return d, nil
+	job.options.IntendedUse = cmp.Or(o.IntendedUse, a.summary())
+	a.Job = job
+	return nil
 }
 
 // imprecise returns the refusal of a Brain that misses the limits on its errors.

@@ -28,10 +28,6 @@ type Additive struct {
 	Accepted []string `json:"accepted,omitempty"`
 }
 
-// additiveNote is the counterpart of [exactNote].
-const additiveNote = "members compare encrypted digits with the model's own bands, so every row " +
-	"gets the right ones. Repeated questions can find the edges of the bands"
-
 // describe adds the facts about the additive model to the report of its draft.
 func (a *additiveImport) describe(d *draft) {
 	f := a.forest
@@ -119,7 +115,7 @@ func (r *Additive) reference() string {
 // a number, so it names the columns that take only whole steps.
 func (a *additiveImport) summary() string {
 	text := a.table.client.summary(a.options.Name)
-	for _, field := range a.inputs() {
+	for _, field := range askedFields(a.model) {
 		f := &a.model.Fields[field]
 		if more := " It takes " + acceptedText(f) + "."; f.Per > 0 && f.Codes == nil &&
 			len(text+more) <= about.ProseBytesMax {

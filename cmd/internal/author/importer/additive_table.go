@@ -15,9 +15,30 @@ import (
 // generatedRows is the number of rows on which a model is tested if its author passes none.
 const generatedRows = 600
 
-// readRows reads the table of the options, and returns its file. Without one, it lowers the model
-// and generates rows at the ends of its bands.
-func (a *additiveImport) readRows() (raw []byte, err error) {
+// additiveTable is the table of an additive model.
+type additiveTable struct {
+	table *table
+	// columnOf has the table's column for each field that is an input of the model.
+	columnOf map[int]int
+	// values has the values of the model's fields for each row of the table.
+	values [][]float64
+
+	model *additive.Model
+}
+
+// readAdditiveTable is [readTable] for an additive model.
+func readAdditiveTable(raw []byte, m *additive.Model, o Options) (*additiveTable, error) {
+	a := &additiveTable{model: m}
+	if err := a.read(raw, o); err != nil {
+		return nil, err
+	}
+	return a, a.table.readCells(o.checkColumns())
+}
+
+// readRows reads the table of the options. Without one, it lowers the model and generates rows at
+// the ends of its bands.
+func (a *additiveImport) readRows() (err error) {
+	var raw []byte
 	if a.options.Data != "" {
 		raw, err = readBounded(a.options.Data, fileMax)
 	} else {
@@ -25,22 +46,17 @@ func (a *additiveImport) readRows() (raw []byte, err error) {
 		raw, err = a.generateRows()
 	}
 	if err != nil {
-		return nil, err
-	}
-	if err := a.readTable(raw); err != nil {
-		return nil, err
+		return err
 	}
 
-	if columns := a.options.checkColumns(); len(columns) > 0 {
-		a.options.cells, err = a.table.readCells(raw, columns)
-	}
-	return raw, err
+	a.additiveTable, err = readAdditiveTable(raw, a.model, a.options)
+	return err
 }
 
-// inputs returns the fields that requests must have.
-func (a *additiveImport) inputs() (fields []int) {
-	for i, used := range a.model.Used() {
-		if used && a.model.Fields[i].Formula == nil {
+// askedFields returns the fields of an additive model that requests must have.
+func askedFields(m *additive.Model) (fields []int) {
+	for i, used := range m.Used() {
+		if used && m.Fields[i].Formula == nil {
 			fields = append(fields, i)
 		}
 	}
@@ -59,8 +75,8 @@ func (a *additiveImport) generateRows() ([]byte, error) {
 
 	random := learn.NewRandom(1)
 	rows := a.model.Rows(generatedRows, func(n int) int { return int(random.Float64() * float64(n)) })
-	inputs := a.inputs()
-	if len(rows) < rowsMin || inputs == nil {
+	fields := askedFields(a.model)
+	if len(rows) < rowsMin || fields == nil {
 		return nil, Problem{
 			"the model gives all rows the same result, or accepts hardly any",
 			"check its values, or pass typical rows with --data",
@@ -70,7 +86,7 @@ func (a *additiveImport) generateRows() ([]byte, error) {
 	objects := make([]map[string]any, len(rows))
 	for i, row := range rows {
 		objects[i] = make(map[string]any)
-		for _, field := range inputs {
+		for _, field := range fields {
 			objects[i][a.model.Fields[field].Name] = cellFor(&a.model.Fields[field], row[field])
 		}
 	}
@@ -100,16 +116,15 @@ func unlistedName(names []string) string {
 	return name
 }
 
-// readTable is [readTable] for an additive model.
-func (a *additiveImport) readTable(raw []byte) error {
-	o := a.options
+// read matches the columns with the model's fields, and reads the rows as requests.
+func (a *additiveTable) read(raw []byte, o Options) error {
 	file, err := ingest.Open(raw, o.Encoding, o.Sheet)
 	if err != nil {
 		return err
 	}
 
-	inputs := a.inputs()
-	for _, field := range inputs {
+	fields := askedFields(a.model)
+	for _, field := range fields {
 		o.Columns = append(o.Columns, a.model.Fields[field].Name)
 	}
 	header, err := readHeader(file, new(onnx.Model), o)
@@ -124,7 +139,7 @@ func (a *additiveImport) readTable(raw []byte) error {
 		return err
 	}
 
-	t, err := a.assign(header, inputs, o)
+	t, err := a.assign(header, fields, o)
 	if err != nil {
 		return err
 	}
@@ -149,7 +164,7 @@ func (a *additiveImport) readTable(raw []byte) error {
 	}
 
 	if o.Data != "" {
-		t.account(o, a.obstacleTo)
+		t.account(o.Scores.Columns, a.obstacleTo)
 		t.surveyNames(new(onnx.Model))
 	}
 	t.measureColumns()
@@ -157,7 +172,7 @@ func (a *additiveImport) readTable(raw []byte) error {
 }
 
 // assign matches the table's columns with the options and with some fields.
-func (a *additiveImport) assign(header *ingest.Table, fields []int, o Options) (*table, error) {
+func (a *additiveTable) assign(header *ingest.Table, fields []int, o Options) (*table, error) {
 	c := &client{sealed: o.Sealed, extrapolates: true, front: front{calculator: newCalculator(nil)}}
 	t := &table{client: c}
 	h, err := t.reserve(header, o)
@@ -215,7 +230,7 @@ func columnFor(f *additive.Field) column {
 }
 
 // valuesOf returns the values of the model's inputs in a row of the table.
-func (a *additiveImport) valuesOf(cells []cell) []float64 {
+func (a *additiveTable) valuesOf(cells []cell) []float64 {
 	row := make([]float64, len(a.model.Fields))
 	for field := range row {
 		f := &a.model.Fields[field]
@@ -236,7 +251,7 @@ func (a *additiveImport) valuesOf(cells []cell) []float64 {
 }
 
 // obstacleTo returns the reason why the model has no answer to a row, or nil if it has one.
-func (a *additiveImport) obstacleTo(cells []cell) *obstacle {
+func (a *additiveTable) obstacleTo(cells []cell) *obstacle {
 	row := a.valuesOf(cells)
 	if a.model.Scores(row) != nil {
 		return nil
@@ -253,8 +268,8 @@ func (a *additiveImport) obstacleTo(cells []cell) *obstacle {
 	return &obstacle{text: "the model is not defined for this combination of values"}
 }
 
-// dropUndefined sets the rows of the import, and removes those that the model has no answer to.
-func (a *additiveImport) dropUndefined() error {
+// dropUndefined sets the values of the rows, and removes those that the model has no answer to.
+func (a *additiveTable) dropUndefined() error {
 	t := a.table
 	all := len(t.rows)
 	reported := make(map[int]bool)
@@ -262,11 +277,11 @@ func (a *additiveImport) dropUndefined() error {
 
 	t.keep(func(at int) bool {
 		row := a.valuesOf(t.rows[at])
-		if len(a.rows) == rowsMax {
+		if len(a.values) == rowsMax {
 			return false
 		}
 		if a.model.Scores(row) != nil {
-			a.rows = append(a.rows, row)
+			a.values = append(a.values, row)
 			return true
 		}
 

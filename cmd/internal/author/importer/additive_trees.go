@@ -29,10 +29,8 @@ type translation struct {
 // ensemble returns the trees of the forest, and adds the columns that clients compute for them.
 func (a *additiveImport) ensemble() *ensemble {
 	f := a.forest
-	e := &ensemble{
-		offset: slices.Clone(f.Intercepts), gains: slices.Repeat([]float64{1}, len(f.Intercepts)),
-		reaches: make(map[feature]bool), narrowed: make(map[int]bool), additive: f,
-	}
+	e := newEnsemble(f.Intercepts)
+	e.additive = f
 	tr := &translation{
 		additiveImport: a, algebra: newAlgebra(), ensemble: e,
 		tested: make(map[int]int), formulas: make(map[*additive.Formula]*formula),
@@ -181,12 +179,12 @@ func (tr *translation) translate(from *additive.Formula) *formula {
 }
 
 // input returns the one formula that reads a column.
-func (tr *translation) input(column int) *formula {
+func (a *algebra) input(column int) *formula {
 	key := formulaKey{bits: uint64(column), op: "column"}
-	if tr.known[key] == nil {
-		tr.known[key] = &formula{kind: formulaColumn, column: column}
+	if a.known[key] == nil {
+		a.known[key] = &formula{kind: formulaColumn, column: column}
 	}
-	return tr.known[key]
+	return a.known[key]
 }
 
 // completeClient gives the columns their public ranges, and computes the new ones for all rows.
@@ -200,6 +198,13 @@ func (tr *translation) completeClient() {
 		col.unbounded = tr.options.Data == ""
 	}
 
+	t.computeColumns()
+}
+
+// computeColumns completes the table after columns with formulas have been added to its client. It
+// computes them for all rows, measures all columns again, and lays out the client's vector.
+func (t *table) computeColumns() {
+	c := t.client
 	var formulas []*formula
 	for _, col := range c.columns {
 		if col.formula != nil {

@@ -9,7 +9,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 )
 
-// relaxationsMax bounds how often [advise] loosens the limits.
+// relaxationsMax bounds how often [Format.advise] loosens the limits.
 const relaxationsMax = 5
 
 // sealedAdvice is for a sealed model that misses the limits by far, or is too large to try again.
@@ -19,15 +19,16 @@ const sealedAdvice = "a sealed network must hold for all requests within the col
 // advise turns a miss of the limits into a refusal whose advice works. Looser limits can lead the
 // search to a cheaper Brain that misses them too, so it imports the model with every flag that it
 // recommends. With bootstrapping there is no search, so the report shows which limits hold.
-func advise(ctx context.Context, o Options, missed *limitError) error {
+// final is the result of [finalReport].
+func (f Format) advise(ctx context.Context, o Options, missed *limitError, final *Report) error {
 	progress := o.Progress
 	o.Explain, o.Price, o.retry = nil, nil, true
 	o.Progress = func(text string) { progress("the limits are missed; trying other flags: " + text) }
 	try := missed.try
-	if r := missed.report; o.RoundCuts != 0 && r != nil && r.Sealed.Moved > 0 {
+	if o.RoundCuts != 0 && final != nil && final.Sealed.Moved > 0 {
 		return Problem{
 			"with rounded thresholds, " + missed.what, "raise or omit --round-cuts, bin the columns " +
-				"before training, or accept that with " + o.accepting(r).limitFlags(o),
+				"before training, or accept that with " + o.accepting(final).limitFlags(o),
 		}
 	}
 	if o.Sealed {
@@ -36,27 +37,27 @@ func advise(ctx context.Context, o Options, missed *limitError) error {
 		}
 		finer := o
 		if finer.AnswerBits = abi.AnswerBitsMax; o.AnswerBits < finer.AnswerBits {
-			if _, err := attempt(ctx, finer); err == nil {
+			if _, err := f.attempt(ctx, finer); err == nil {
 				return Problem{missed.what, fmt.Sprint("use --answer-bits ", finer.AnswerBits)}
 			}
 		}
 	}
 	if free, flags := o.unforced(); flags != "" {
-		if _, err := attempt(ctx, free); err == nil {
+		if _, err := f.attempt(ctx, free); err == nil {
 			try = append(try, "omit "+flags)
 		}
 	}
 	looser, next := o, missed
 	for range relaxationsMax {
-		if next.report != nil {
-			try = append(try, "accept that with "+looser.accepting(next.report).limitFlags(o))
+		if final != nil {
+			try = append(try, "accept that with "+looser.accepting(final).limitFlags(o))
 			break
 		}
 		if next.agree != nil {
 			looser.Agree = min(looser.Agree, *next.agree)
 		}
 		looser.MaxError = max(looser.MaxError, next.maxError)
-		_, err := attempt(ctx, looser)
+		d, err := f.attempt(ctx, looser)
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
@@ -67,11 +68,21 @@ func advise(ctx context.Context, o Options, missed *limitError) error {
 		if !errors.As(err, &next) {
 			return fmt.Errorf("%s; with looser limits: %w", missed.what, err)
 		}
+		final = finalReport(d, looser)
 	}
 	if try == nil {
 		try = []string{"provide more rows, or train a smaller model"}
 	}
 	return Problem{missed.what, strings.Join(try, ", or ")}
+}
+
+// finalReport returns the report of a draft that has missed the limits, if other limits would lead
+// to the same Brain. Otherwise it returns nil, as it does without a draft.
+func finalReport(d *draft, o Options) *Report {
+	if d == nil || !o.Bootstrap && o.RoundCuts == 0 {
+		return nil
+	}
+	return d.report
 }
 
 // accepting returns the options with limits that both the held-out rows and all rows meet.

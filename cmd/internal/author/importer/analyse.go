@@ -50,11 +50,12 @@ type step struct {
 
 // analysis classifies the tensors between the client's vector and the scores.
 type analysis struct {
-	model    *onnx.Model
-	shape    func(tensor string) []int
-	facts    map[string]fact
-	steps    []step
-	problems []Problem
+	model *onnx.Model
+	shape func(tensor string) []int
+	facts map[string]fact
+	steps []step
+	// refused has the nodes that cannot be computed on encrypted values.
+	refused []unsupported
 }
 
 // analyse classifies the part of the graph that computes the scores.
@@ -75,6 +76,14 @@ func analyse(m *onnx.Model, scores string, shape func(string) []int) *analysis {
 	a.atom(scores)
 	a.steps = append(a.steps, step{kind: stepScores, out: scores, args: []string{scores}})
 	return a
+}
+
+// refusal returns the problems of the operators that a node cannot compute, or nil.
+func (a *analysis) refusal() error {
+	if len(a.refused) == 0 {
+		return nil
+	}
+	return grouped(a.refused)
 }
 
 // needed returns the nodes that the tensors depend on, in topological order.
@@ -136,7 +145,7 @@ func (a *analysis) node(n *onnx.Node) fact {
 	case each && kind != onnx.Other:
 		return fact{affine, base}
 	case n.Forest != nil:
-		return fact{kind: affine} // search.lowerTrees handles it
+		return fact{kind: affine} // Package ensemble reads the trees.
 	case kind == onnx.Linear || kind == onnx.Product && len(varying) == 1 && !divides(n, varying[0]) ||
 		prepares(n) && (categories(n) != nil || n.Op == "Imputer" && math.IsNaN(n.Float("missing", 0))):
 		for _, in := range varying {
@@ -146,7 +155,7 @@ func (a *analysis) node(n *onnx.Node) fact {
 	case n.Op == "Mul" && len(varying) == 2:
 		return a.product(n, varying)
 	}
-	a.problems = append(a.problems, problemOf(n))
+	a.refused = append(a.refused, uncomputable(n))
 	return fact{kind: lost}
 }
 
@@ -180,9 +189,9 @@ func prepares(n *onnx.Node) bool {
 
 func (a *analysis) product(n *onnx.Node, varying []string) fact {
 	if !slices.Equal(a.shape(varying[0]), a.shape(varying[1])) {
-		a.problems = append(a.problems, problemOr(n, Problem{
+		a.refused = append(a.refused, unsupported{n, Problem{
 			"it multiplies encrypted tensors of different shapes", "expand both to the same shape",
-		}))
+		}})
 		return fact{kind: lost}
 	}
 	for _, in := range varying {

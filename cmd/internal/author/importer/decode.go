@@ -3,7 +3,6 @@ package importer
 import (
 	"slices"
 
-	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
@@ -36,21 +35,6 @@ func (j *judge) shown(numbers []float64) []float64 {
 		return numbers
 	}
 	return []float64{slices.Max(numbers)}[:len(j.answered())]
-}
-
-// lines returns the decode section of the recipe.
-func (j *judge) lines(f *fitted, outputs []abi.Output) []recipe.Line {
-	var out []recipe.Line
-	for _, o := range outputs {
-		if o.Name != sumVector {
-			out = append(out, &recipe.Scores{Output: o.Name, Gain: f.gain})
-		}
-	}
-	if f.over != nil {
-		out = append(out, &recipe.Over{Output: sumVector, Gain: f.over.gain, Least: f.over.least},
-			&recipe.PlusNumbers{Numbers: f.over.offset})
-	}
-	return append(out, j.answerLines()...)
 }
 
 // answerLines returns the lines that lead from the model's scores to the answer.

@@ -23,14 +23,16 @@ const (
 )
 
 // A deepBudget bounds the work of [lowerDeep]: the rows of the calibration times the network's
-// units, and times its terms.
+// units, and times its terms. The zero budget suffices only to check the operators.
 type deepBudget struct{ values, products int64 }
 
+// importBudget suffices for every network.
 func importBudget() deepBudget { return deepBudget{1 << 27, math.MaxInt64} }
 
 // offerBudget suffices to price ResNet-20.
 func offerBudget() deepBudget { return deepBudget{1 << 22, 1 << 31} }
 
+// errBudget is returned for a network that exceeds its [deepBudget].
 var errBudget = errors.New("the network is too large for an estimate")
 
 // checkBootstrap refuses options that do not go with bootstrapping.
@@ -56,7 +58,7 @@ func (o Options) checkBootstrap() error {
 // withOffer adds the cost of bootstrapping to the refusal of a network that may be too deep.
 func withOffer(ctx context.Context, v *view, t *table, o Options, refusal error) error {
 	// Two hidden layers have enough levels for the highest degrees.
-	deep := len(v.found.problems) > 0 || len(v.found.steps) > 3
+	deep := v.found.refusal() != nil || len(v.found.steps) > 3
 	if !deep || !errors.Is(refusal, ErrModel) || o.Bootstrap || o.retry {
 		return refusal
 	}
@@ -120,15 +122,15 @@ func (c Costs) bootstrapText() string {
 		some(c.Bootstraps, "bootstrap"), took, size(c.KeyBytes), size(c.NodeBytes))
 }
 
-// lowerDeep returns a draft that bootstraps, or errBudget.
+// lowerDeep returns a draft that bootstraps, or [errBudget].
 func lowerDeep(
 	ctx context.Context, v *view, t *table, o Options, budget deepBudget,
 ) (*draft, error) {
-	if len(forests(v.model, v.ending.scores)) > 0 {
+	if v.hasTrees() {
 		return nil, Problem{"decision trees do not need bootstrapping", "omit --bootstrap"}
 	}
 	params, failed := fhe.ParamsByName(cmp.Or(o.Params, bootstrapParams))
-	j, err := newJudge(v, t, o)
+	job, err := NewJob(v, t, o)
 	if err = cmp.Or(failed, err, t.client.readable()); err != nil {
 		return nil, err
 	}
@@ -152,14 +154,14 @@ func lowerDeep(
 	}
 	n := newDeepNetwork(layers, layouts)
 	rows := int(min(budget.values/int64(n.units()), budget.products/terms))
-	x := t.client.vectors(t.rows).some(cut(len(t.rows)).known).sample(max(rowsMin, rows))
-	if err := n.calibrate(ctx, x, o); err != nil {
+	x := t.client.vectors(t.rows).some(job.known).sample(max(rowsMin, rows))
+	if err := n.calibrate(ctx, x, o.Degree, o.Progress); err != nil {
 		return nil, err
 	}
-	j.warnings = append(j.warnings, n.warnings()...)
+	job.judge.warnings = append(job.judge.warnings, n.warnings()...)
 	n.placeBounds()
 	o.Progress("compiling for " + params.Name())
-	s := &search{judge: j, options: o}
+	s := &search{Job: *job}
 	d, err := interruptible(ctx, func() (*draft, error) { return s.deepDraft(t, n, params) })
 	if err != nil {
 		return nil, err
@@ -187,14 +189,14 @@ func (s *search) deepDraft(t *table, n *deepNetwork, params *fhe.Params) (*draft
 		}
 	}
 	d := s.files(t, f, w, false)
-	d.judge, d.manifest.Params, d.manifest.CheckedBy = s.judge, params.Name(), abi.CheckRerun
+	d.manifest.Params, d.manifest.CheckedBy = params.Name(), abi.CheckRerun
 	for _, line := range d.recipe.Encode {
 		if l, ok := line.(*recipe.Number); ok {
 			l.To.Slot = input.layout.Slots[l.To.Slot]
 		}
 	}
 	costs, err := s.deepCosts(d)
-	d.report = s.report(t, f, offsetBits, costs)
+	d.report = s.NewReport(s.describe(f, offsetBits), costs)
 	d.report.Kind = some(len(f.degrees), "layer") + " with curves"
 	return d, err
 }

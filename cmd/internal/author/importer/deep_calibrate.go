@@ -27,11 +27,13 @@ const (
 )
 
 // calibrate chooses all scales, bounds and series from rows of the client's vector.
-func (n *deepNetwork) calibrate(ctx context.Context, x grid, o Options) error {
+func (n *deepNetwork) calibrate(
+	ctx context.Context, x grid, degree int, progress func(string),
+) error {
 	done := 0
 	_, err := n.run(ctx, x, func(l *deepLayer, arguments []grid) (g grid, err error) {
 		done++
-		o.Progress(fmt.Sprintf("calibrating layer %d of %d", done, len(n.layers)-1))
+		progress(fmt.Sprintf("calibrating layer %d of %d", done, len(n.layers)-1))
 		for i, a := range l.arguments {
 			reach := most(arguments[i].v)
 			if !(reach < errorMax) {
@@ -47,7 +49,7 @@ func (n *deepNetwork) calibrate(ctx context.Context, x grid, o Options) error {
 			l.result.scale = l.uniform(gainFor(boundMargin * most(g.v)))
 			l.arguments[0].scale, l.arguments[0].limit = l.result.scale, scoreSize
 		case l.Activation != nil:
-			if err := l.approximate(g, o.Degree); err != nil {
+			if err := l.approximate(g, degree); err != nil {
 				return g, err
 			}
 		case len(arguments) == 2:

@@ -12,7 +12,7 @@ import (
 
 // unroll returns the layers from the client's vector to the scores.
 func (v *view) unroll(ctx context.Context, c *client, slots int) ([]*unroll.Layer, error) {
-	g, err := v.deepGraph(&mapper{model: v.model, client: c, shape: v.shape, cancelled: ctx.Err})
+	g, err := v.deepGraph(v.mapper(ctx, c))
 	if err != nil {
 		return nil, err
 	}

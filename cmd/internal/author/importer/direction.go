@@ -13,7 +13,7 @@ const reversedChance = 0.005
 // checkDirection refuses a model that ranks the table's targets backwards, by more than chance
 // explains. If chance can explain it, or the author insists, it only warns.
 func (j *judge) checkDirection(o Options) error {
-	trends, err := j.trends(o)
+	trends, err := j.trends(o.Export.Rising)
 	if err != nil || len(trends) == 0 {
 		return err
 	}
@@ -43,11 +43,12 @@ type trend struct {
 	what, fix string
 }
 
-// trends returns a trend for each number of a regression, or for each pair of classes.
-func (j *judge) trends(o Options) ([]trend, error) {
+// trends returns a trend for each number of a regression, or for each pair of classes. rising is
+// [Export.Rising].
+func (j *judge) trends(rising string) ([]trend, error) {
 	rows := sequence(j.original.rows)
-	if o.Export.Rising != "" && j.labels == nil {
-		targets, err := o.cells.Numbers(o.Export.Rising)
+	if rising != "" && j.labels == nil {
+		targets, err := j.table.cells.Numbers(rising)
 		if err != nil {
 			return nil, Problem{What: err.Error()}
 		}

@@ -29,37 +29,30 @@ func (s *search) draft(ctx context.Context, t *table, f *fitted) (*draft, error)
 	if err != nil {
 		return nil, err
 	}
-	return s.finish(ctx, t, f, out, bits)
+	return s.finish(ctx, f, out, bits)
 }
 
 // rerunNote tells the author that a Brain is of the class [abi.CheckRerun].
 const rerunNote = "no precision can be proven, so the Brain is of the class rerun: a client checks " +
 	"each answer by doing the node's work again, and has no proof to show to others"
 
-// finish completes the costs of a deployment, and begins its report.
-func (s *search) finish(
-	ctx context.Context, t *table, f *fitted, out deployment, bits int,
-) (*draft, error) {
-	out.draft.factorMax = out.compiled.FactorMax
-	if out.draft.manifest.NeedsRerun() && !s.options.Sealed {
-		out.draft.notes = append(out.draft.notes, rerunNote)
+// finish completes the deployment of a network whose weights have so many bits.
+func (s *search) finish(ctx context.Context, f *fitted, out deployment, bits int) (*draft, error) {
+	if f.errors != nil {
+		if err := f.stateErrors(out, s.table.client.slots); err != nil {
+			return nil, err
+		}
 	}
+
 	out.costs.Layers = f.costs()
-	if s.options.Price != nil {
-		if err := s.options.Price(out.compiled, &out.costs); err != nil {
-			return nil, err
-		}
+	d, err := s.Finish(ctx, out, s.describe(f, bits))
+	if err != nil {
+		return nil, err
 	}
-	out.draft.report = s.report(t, f, bits, out.costs)
-	d := out.draft
+
+	d.report.Tried = s.tried
 	if s.options.Sealed {
-		if err := s.seal(t, f, out); err != nil {
-			return nil, err
-		}
-	}
-	out.compiled = nil
-	if d.collect(); s.options.Sealed && !d.block {
-		return d, s.addBlock(ctx, d)
+		s.describeSeal(d, f)
 	}
 	return d, nil
 }
@@ -125,10 +118,10 @@ func (s *search) matrices(
 
 // files makes the recipe and the manifest. With dots each score is an output by itself.
 func (s *search) files(t *table, f *fitted, w *writer, dots bool) *draft {
-	d := &draft{
-		manifest: s.manifest(t, w), model: w.blob.Bytes(),
-		forest: s.options.Sealed && s.network == nil, block: s.blockOnly,
-	}
+	d := s.NewDraft(w.tensors, w.length)
+	d.model = w.blob.Bytes()
+	d.forest, d.block = s.options.Sealed && s.network == nil, s.blockOnly
+
 	notFor := ""
 	if d.forest {
 		notFor = gridLimits
@@ -155,7 +148,7 @@ func (s *search) files(t *table, f *fitted, w *writer, dots bool) *draft {
 	}
 	d.recipe = &recipe.Recipe{
 		Encode: append(t.client.lines(m.Inputs[0].Length), t.client.clamps()...), Infer: w.lines,
-		Decode: s.judge.lines(f, m.Outputs),
+		Decode: s.DecodeLines(f.decoding(), m.Outputs),
 	}
 	if f.sphere != nil {
 		f.sphere.declare(d, w.results[factorAtom])
@@ -201,7 +194,7 @@ func (s *search) narrow(ctx context.Context, full *fitted) (*fitted, int, error)
 		}
 		after := s.agreement(have, refused)
 		addScaled(have.v, -1, want.v)
-		if most(have.v) <= near*f.limit*f.gain && after.Differ <= before.Differ && s.enough(after) {
+		if most(have.v) <= near*f.limit*f.gain && after.Differ <= before.Differ && after.enough() {
 			return f, bits, nil
 		}
 	}

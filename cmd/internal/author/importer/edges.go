@@ -25,7 +25,7 @@ func (s *search) roundThresholds(e *ensemble, t *table) (*ensemble, error) {
 		refine(ladders, len(known), min(slots, abi.VectorLengthMax/e.leaves))
 		rounded := e.rounded(ladders)
 		same := s.judge.compare(rounded.scores(t, known), known)
-		if s.enough(same) {
+		if same.enough() {
 			return rounded, nil
 		}
 		if i == 0 || same.Excess() < best.Excess() {

@@ -33,6 +33,14 @@ type ensemble struct {
 	additive *additive.Forest
 }
 
+// newEnsemble returns an ensemble without trees, whose scores begin at the offsets.
+func newEnsemble(offset []float64) *ensemble {
+	return &ensemble{
+		offset: slices.Clone(offset), gains: slices.Repeat([]float64{1}, len(offset)),
+		reaches: make(map[feature]bool), narrowed: make(map[int]bool), doubtful: make(map[int]bool),
+	}
+}
+
 // tree lists its nodes in preorder. A branch's subtree for no follows it directly.
 type tree []treeNode
 
@@ -52,14 +60,15 @@ func forests(m *onnx.Model, tensor string) []*onnx.Node {
 	return slices.DeleteFunc(needed(m, tensor), func(n *onnx.Node) bool { return n.Forest == nil })
 }
 
-// ensemble translates the trees of a model. Its scores must be affine in their outputs.
-func (m *mapper) ensemble(ctx context.Context, v *view) (*ensemble, error) {
-	nodes, atoms := forests(m.model, v.ending.scores), []string{clientVector}
+// readEnsemble translates the trees of a model. Its scores must be affine in their outputs.
+func readEnsemble(ctx context.Context, v *view, c *client) (*ensemble, error) {
+	m := v.mapper(ctx, c)
+	nodes, atoms := forests(v.model, v.ending.scores), []string{clientVector}
 	if len(v.found.steps) > 1 {
-		return nil, m.nonlinear(v, nodes[0])
+		return nil, nonlinear(v, nodes[0])
 	}
 	for _, n := range nodes {
-		if len(m.shape(n.Inputs[0])) == 0 || m.shape(n.Outputs[0]) == nil {
+		if len(v.shape(n.Inputs[0])) == 0 || v.shape(n.Outputs[0]) == nil {
 			return nil, Problem{What: fmt.Sprintf("the trees of %s do not make one prediction per row",
 				n.Name)}
 		}
@@ -69,21 +78,18 @@ func (m *mapper) ensemble(ctx context.Context, v *view) (*ensemble, error) {
 	if err != nil {
 		return nil, err
 	}
-	scores = scores.mixed(v.ending)
-	e := &ensemble{
-		offset: slices.Clone(scores.offset), gains: slices.Repeat([]float64{1}, len(scores.offset)),
-		reaches: make(map[feature]bool), narrowed: make(map[int]bool),
-		doubtful: make(map[int]bool), trusted: m.model.Producer == exporter,
-	}
+	scores = v.ending.mixed(scores)
+	e := newEnsemble(scores.offset)
+	e.trusted = v.model.Producer == exporter
 	known := make(map[string][]source)
 	for _, part := range scores.parts {
 		at := slices.Index(atoms, part.atom) - 1
-		if at < 0 || len(forests(m.model, nodes[at].Inputs[0])) > 0 {
+		if at < 0 || len(forests(v.model, nodes[at].Inputs[0])) > 0 {
 			return nil, combined(nodes[0])
 		}
 		n, input, weights := nodes[at], nodes[at].Inputs[0], part.dense()
 		if known[input] == nil {
-			if known[input], err = m.sources(ctx, input); err != nil {
+			if known[input], err = sources(ctx, v.model, c, input); err != nil {
 				return nil, err
 			}
 		}
@@ -91,7 +97,7 @@ func (m *mapper) ensemble(ctx context.Context, v *view) (*ensemble, error) {
 			if err := ctx.Err(); err != nil {
 				return nil, err
 			}
-			if err := e.add(n, t, known[input], m.client, weights); err != nil {
+			if err := e.add(n, t, known[input], c, weights); err != nil {
 				return nil, err
 			}
 		}
@@ -107,9 +113,9 @@ func (m *mapper) ensemble(ctx context.Context, v *view) (*ensemble, error) {
 
 // nonlinear returns the refusal of trees with a step that is neither affine nor the client's. It
 // names the last operator that is a function of one number, since others combine the trees.
-func (m *mapper) nonlinear(v *view, trees *onnx.Node) Problem {
-	for _, n := range slices.Backward(needed(m.model, v.ending.scores)) {
-		if n.Kind() == onnx.Curve && len(forests(m.model, n.Outputs[0])) < 2 &&
+func nonlinear(v *view, trees *onnx.Node) Problem {
+	for _, n := range slices.Backward(needed(v.model, v.ending.scores)) {
+		if n.Kind() == onnx.Curve && len(forests(v.model, n.Outputs[0])) < 2 &&
 			!slices.Contains([]string{"Sigmoid", "Exp"}, n.Op) {
 			return problemOr(n, Problem{
 				"neither clients nor nodes can apply it exactly before or after trees",

@@ -24,61 +24,54 @@ const (
 	movedNote = "approximate: --round-cuts has moved %s, and a number between a threshold and its " +
 		"cut takes the other branch. The lines above compare the two models; the stated error of an " +
 		"answer does not cover this"
-	gridNote = "approximate: each threshold has moved to the grid, so a number between the two takes " +
-		"the other branch; all other requests get the trees' exact scores before rounding"
 )
 
-// sealTrees makes a sealed Brain of a normalised ensemble, and returns a note that tells the
-// author how its answers differ from the model's.
+// additiveNote is the counterpart of [exactNote] for an additive model.
+const additiveNote = "members compare encrypted digits with the model's own bands, so every row " +
+	"gets the right ones. Repeated questions can find the edges of the bands"
+
+// A sealer makes the exact Brain of a job.
+type sealer struct{ *Job }
+
+// sealExact makes a sealed Brain of a normalised ensemble. It also returns a note that tells the
+// author how the Brain's answers differ from the model's.
 //
-// The thresholds must stay secret, so the client cannot compare its row with them. There are two
-// ways around that. In an exact Brain ([search.sealExactly]), the client encrypts the digits of
-// each column's key, and members compare them with the trees' own thresholds. On a grid
-// ([search.sealOnGrid]), the client compares its row with public numbers and the thresholds move
-// to those, so some rows take another branch. docs/reference/sealed-trees.md compares the two.
-//
-// The grid is used at once if the options ask for one or name a parameter set other than that of
-// forests. Otherwise it is tried only after an [inexactError], and the draft then gets a
-// warning, so that an author never receives a grid unawares. If the grid refuses the model too,
-// the error describes the limit of the exact method, which is the default.
-//
-// The fallback reuses e and t, so a failed sealExactly must leave the ensemble and the client as
-// it found them. In particular, it replaces e.offset and e.gains only on success: the caller
-// writes them into the recipe's decode section, where they would scale a grid's scores wrongly.
-// sealOnGrid makes no such promise, and must therefore come last.
-func (s *search) sealTrees(ctx context.Context, e *ensemble, t *table) (*draft, string, error) {
-	o := s.options
-	if o.wantsGrid() {
-		d, err := s.sealOnGrid(ctx, e, t)
-		return d, gridNote, err
+// The error is an [inexactError] if a grid may take the place of the exact method. The grid reuses
+// the ensemble and the job's client, so a failure leaves them as they were. In particular, sealExact
+// replaces the ensemble's offsets and gains only on success: they are written into the recipe's
+// decode section, where they would scale a grid's scores wrongly.
+func sealExact(ctx context.Context, job *Job, e *ensemble) (*draft, string, error) {
+	s := &sealer{job}
+	d, err := s.sealExactly(ctx, e, job.table)
+	if limit, ok := errors.AsType[inexactError](err); ok {
+		return nil, "", s.refusal(limit, e.additive != nil)
 	}
-	d, err := s.sealExactly(ctx, e, t)
-	limit, ok := errors.AsType[inexactError](err)
-	switch {
-	case err == nil && d.report.Sealed.Moved > 0:
-		return d, fmt.Sprintf(movedNote, some(d.report.Sealed.Moved, "threshold")), nil
-	case ok && e.additive != nil:
-		return nil, "", Problem{limit.What, smallerAdditive}
-	// A grid would ignore these options.
-	case ok && (o.PublicCuts || o.RoundCuts != 0 || o.Reasons != nil):
-		return nil, "", Problem{limit.What, limit.Try + orPublic}
-	case ok && o.Garbled:
-		return nil, "", Problem{"--garbled needs exact trees, but " + limit.What, limit.Try}
-	case err == nil && !d.report.Sealed.Exact:
+	if err != nil {
+		return nil, "", err
+	}
+
+	switch sealed := d.report.Sealed; {
+	case sealed.Moved > 0:
+		return d, fmt.Sprintf(movedNote, some(sealed.Moved, "threshold")), nil
+	case !sealed.Exact:
 		return d, inexactNote, nil
 	case e.additive != nil:
-		return d, additiveNote, err
-	case !ok:
-		return d, exactNote, err
+		return d, additiveNote, nil
 	}
-	if d, err = s.sealOnGrid(ctx, e, t); errors.Is(err, ErrModel) {
-		return nil, "", Problem{limit.What, limit.Try + orPublic}
+	return d, exactNote, nil
+}
+
+// refusal returns the limit itself if a grid may be tried, and otherwise the final refusal.
+func (s *sealer) refusal(limit inexactError, additive bool) error {
+	switch o := s.options; {
+	case additive:
+		return Problem{limit.What, smallerAdditive}
+	case o.PublicCuts || o.RoundCuts != 0 || o.Reasons != nil: // A grid would ignore these options.
+		return Problem{limit.What, limit.Try + orPublic}
+	case o.Garbled:
+		return Problem{"--garbled needs exact trees, but " + limit.What, limit.Try}
 	}
-	if err == nil {
-		d.warnings = append(d.warnings, fmt.Sprintf("the answers are approximate, because %s; for exact "+
-			"ones, %s", limit.What, limit.Try))
-	}
-	return d, gridNote, err
+	return limit
 }
 
 func (o Options) wantsGrid() bool {
@@ -108,7 +101,7 @@ type exactForest struct {
 }
 
 // sealExactly makes the Brain in which members compare keys with the trees' own thresholds.
-func (s *search) sealExactly(ctx context.Context, e *ensemble, t *table) (*draft, error) {
+func (s *sealer) sealExactly(ctx context.Context, e *ensemble, t *table) (*draft, error) {
 	switch {
 	case e.countsWords(t.client):
 		return nil, inexactError{Problem{"the trees split on counted words", "use a linear model"}}
@@ -137,7 +130,7 @@ func (s *search) sealExactly(ctx context.Context, e *ensemble, t *table) (*draft
 		}
 	}
 	useBins(base.columns, s.options.BinWidths)
-	f := base.keyed(e, s.options, s.judge.labels == nil)
+	f := base.keyed(e, listing{s.options.PublicCuts, s.options.RoundCuts}, s.judge.labels == nil)
 	f.Shape.Approximate = f.moved > 0 || len(e.doubtful) > 0 || t.client.outside == OutsideClamp ||
 		e.roundingWarnings(t) != nil || t.client.inexactFormulas() != nil
 	if s.options.Garbled {
@@ -155,18 +148,18 @@ func (s *search) sealExactly(ctx context.Context, e *ensemble, t *table) (*draft
 	return d, err
 }
 
-// listed returns the columns with the lists that the options ask for.
-func (f *exactForest) listed(o Options) (columns []*keyColumn) {
+// listed returns the columns with the lists that l asks for.
+func (f *exactForest) listed(l listing) (columns []*keyColumn) {
 	for _, k := range f.columns {
-		columns = append(columns, k.listed(o))
+		columns = append(columns, k.listed(l))
 	}
 	return columns
 }
 
 // keyed returns a new forest with the columns of [exactForest.listed], the ensemble's trees over
 // their keys, and a measured shape.
-func (f *exactForest) keyed(e *ensemble, o Options, separate bool) *exactForest {
-	g := &exactForest{columns: f.listed(o), answers: f.answers, reasons: e.reasons}
+func (f *exactForest) keyed(e *ensemble, l listing, separate bool) *exactForest {
+	g := &exactForest{columns: f.listed(l), answers: f.answers, reasons: e.reasons}
 	for _, k := range g.columns {
 		c := forest.Column{Bits: k.lattice.Bits, Lanes: forest.LanesMax}
 		if n := len(k.col.values); n > 1 {

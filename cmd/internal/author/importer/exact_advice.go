@@ -43,7 +43,7 @@ func (f *exactForest) publication() string {
 
 // advise adds the options that would make tables cheaper to the report of a forest, and the
 // cheapest remedy if it has no long block. base is the forest from which f was made.
-func (s *search) advise(ctx context.Context, d *draft, e *ensemble, base, f *exactForest) error {
+func (s *sealer) advise(ctx context.Context, d *draft, e *ensemble, base, f *exactForest) error {
 	if f.additive { // Its author cannot train other trees, and rounding would move the bands.
 		if d.report.Long == nil {
 			d.warnings = append(d.warnings, "the model is too large for long blocks, which are much "+
@@ -52,8 +52,8 @@ func (s *search) advise(ctx context.Context, d *draft, e *ensemble, base, f *exa
 		return nil
 	}
 
-	withCuts := func(o Options) *exactForest {
-		g := base.keyed(e, o, s.judge.labels == nil)
+	withCuts := func(l listing) *exactForest {
+		g := base.keyed(e, l, s.judge.labels == nil)
 		g.AnswerBits, g.Record = f.AnswerBits, f.Record
 		return g
 	}
@@ -81,7 +81,7 @@ func (s *search) advise(ctx context.Context, d *draft, e *ensemble, base, f *exa
 
 	s.options.Progress("finding a change that allows long blocks")
 	r.LongRemedy, err = interruptible(ctx, func() (*Remedy, error) {
-		return findRemedy(f.Forest, withCuts(Options{RoundCuts: advisedCuts}).Forest)
+		return findRemedy(f.Forest, withCuts(listing{round: advisedCuts}).Forest)
 	})
 	if err == nil {
 		d.warnings = append(d.warnings, f.noLongWarning(r.LongRemedy))
@@ -91,22 +91,22 @@ func (s *search) advise(ctx context.Context, d *draft, e *ensemble, base, f *exa
 
 // cutOptions returns the options that would shorten the keys of f considerably. Trees with rounded
 // thresholds stand in for those of binned columns.
-func (s *search) cutOptions(
-	ctx context.Context, base, f *exactForest, withCuts func(Options) *exactForest,
+func (s *sealer) cutOptions(
+	ctx context.Context, base, f *exactForest, withCuts func(listing) *exactForest,
 ) (options []Option, _ error) {
 	const savedBitsMin, bins = 32, 64
-	for _, o := range []Options{{RoundCuts: bins}, {RoundCuts: advisedCuts}, {PublicCuts: true}} {
-		if keyBits(f.columns)-keyBits(base.listed(o)) < max(savedBitsMin, keyBits(f.columns)/8) {
+	for _, l := range []listing{{round: bins}, {round: advisedCuts}, {public: true}} {
+		if keyBits(f.columns)-keyBits(base.listed(l)) < max(savedBitsMin, keyBits(f.columns)/8) {
 			continue
 		}
 
-		g := withCuts(o)
+		g := withCuts(l)
 		option := Option{Name: "--public-cuts", Effect: "exact, but " + g.publication()}
-		if o.RoundCuts == bins {
+		if l.round == bins {
 			option.Name = "round the columns to 60 equal steps, in training and in these rows"
 			option.Effect = "exact, and only the steps become public"
-		} else if o.RoundCuts != 0 {
-			option.Name = fmt.Sprint("--round-cuts ", o.RoundCuts)
+		} else if l.round != 0 {
+			option.Name = fmt.Sprint("--round-cuts ", l.round)
 			option.Effect = "approximate: moves " + some(g.moved, "secret threshold") + ", and shows " +
 				"rough quantiles of your rows"
 		}
@@ -120,7 +120,7 @@ func (s *search) cutOptions(
 }
 
 // priceOption sets the costs of an option to those of a forest, if that has a long block.
-func (s *search) priceOption(ctx context.Context, option *Option, f sealing.Forest) error {
+func (s *sealer) priceOption(ctx context.Context, option *Option, f sealing.Forest) error {
 	s.options.Progress("estimating the option " + option.Name)
 	p, err := interruptible(ctx, func() (*sealing.Plan, error) { return f.Preview(sealing.Long) })
 	if sealing.BeyondLimits(err) {

@@ -27,8 +27,8 @@ func (o Options) checkGarbled() error {
 }
 
 // checkGarbled refuses garbled rows for a model without trees.
-func (v *view) checkGarbled(o Options) error {
-	if o.Garbled && len(forests(v.model, v.ending.scores)) == 0 {
+func (v *view) checkGarbled(garbled bool) error {
+	if garbled && !v.hasTrees() {
 		return Problem{"only decision trees can be garbled, and the model has none", "omit --garbled"}
 	}
 	return nil
@@ -36,7 +36,7 @@ func (v *view) checkGarbled(o Options) error {
 
 // checkGarbledSize refuses a forest whose garbled answers would be too large. It tries each remedy
 // before it recommends it. base is the forest from which f was made.
-func (s *search) checkGarbledSize(e *ensemble, base, f *exactForest) error {
+func (s *sealer) checkGarbledSize(e *ensemble, base, f *exactForest) error {
 	check := func(trees sealing.Forest) error {
 		trees.AnswerBits = s.options.AnswerBits
 		_, err := trees.Garble(nil)
@@ -48,14 +48,14 @@ func (s *search) checkGarbledSize(e *ensemble, base, f *exactForest) error {
 	}
 
 	var remedies []string
-	fitsWith := func(o Options) bool {
-		return check(base.keyed(e, o, s.judge.labels == nil).Forest) == nil
+	fitsWith := func(l listing) bool {
+		return check(base.keyed(e, l, s.judge.labels == nil).Forest) == nil
 	}
 	if !s.options.PublicCuts && s.options.RoundCuts == 0 {
-		if fitsWith(Options{RoundCuts: 256}) {
+		if fitsWith(listing{round: 256}) {
 			remedies = append(remedies, "use --round-cuts 256 (approximate)")
 		}
-		if fitsWith(Options{PublicCuts: true}) {
+		if fitsWith(listing{public: true}) {
 			remedies = append(remedies, "use --public-cuts (publishes the thresholds)")
 		}
 	}

@@ -282,7 +282,7 @@ func newPullback(g *function, k *keyColumn, cuts []float64) *pullback {
 	for _, category := range k.col.values {
 		p.images = append(p.images, g.at(cell{text: category}))
 	}
-	if g.calculator == nil || !k.col.numeric() {
+	if g.isIdentity() || !k.col.numeric() {
 		return p
 	}
 	const points, octaves = 512, 40
@@ -294,10 +294,8 @@ func newPullback(g *function, k *keyColumn, cuts []float64) *pullback {
 		far := math.Ldexp(max(1, -k.col.low, k.col.high), i)
 		x = append(x, far, -far)
 	}
-	for _, f := range g.calculator.order {
-		if f.kind == formulaConstant {
-			cuts = append(cuts, f.number, shortest(float32(f.number)))
-		}
+	for _, v := range g.constants() {
+		cuts = append(cuts, v, shortest(float32(v)))
 	}
 	for _, v := range slices.Compact(slices.Sorted(slices.Values(cuts))) {
 		below, above := math.Floor(v), math.Ceil(v)
@@ -330,7 +328,7 @@ func (p *pullback) of(s stepFunction) (out stepFunction) {
 		}
 		return out
 	}
-	if p.calculator == nil {
+	if p.isIdentity() {
 		return s
 	}
 	text := fmt.Sprint(s)

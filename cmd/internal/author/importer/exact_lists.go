@@ -48,7 +48,7 @@ func (o Options) checkCuts() error {
 
 // checkCuts refuses options for lists of cuts that do not suit the model.
 func (v *view) checkCuts(t *table, o Options) error {
-	if (o.PublicCuts || o.RoundCuts != 0) && len(forests(v.model, v.ending.scores)) == 0 {
+	if (o.PublicCuts || o.RoundCuts != 0) && !v.hasTrees() {
 		return Problem{"the model has no trees", "omit --public-cuts and --round-cuts"}
 	}
 	for _, name := range slices.Sorted(maps.Keys(o.BinWidths)) {
@@ -208,23 +208,23 @@ func (k *keyColumn) within(l recipe.Lattice) bool {
 		!slices.ContainsFunc(k.cuts, func(t float64) bool { return !l.Has(k.compared(t)) })
 }
 
-// listed returns a copy of the column with the list that the options ask for, if that shortens its
+// listed returns a copy of the column with the list that is asked for, if that shortens its
 // key. The codes of categories are never rounded.
-func (k keyColumn) listed(o Options) *keyColumn {
+func (k keyColumn) listed(asked listing) *keyColumn {
 	var cuts []float64
 	switch {
 	case k.col.values != nil:
-	case o.PublicCuts:
+	case asked.public:
 		cuts = k.paddedThresholds()
-	case o.RoundCuts != 0 && k.col.codes == nil && k.lattice.Bits > shiftFor(float64(o.RoundCuts)):
-		cuts = roundNumbers(k.values, o.RoundCuts-2)
+	case asked.round != 0 && k.col.codes == nil && k.lattice.Bits > shiftFor(float64(asked.round)):
+		cuts = roundNumbers(k.values, asked.round-2)
 	}
 	for i := 0; i < len(cuts) && k.lattice.Float == 32; i++ {
 		cuts[i] = float64(float32(cuts[i]))
 	}
 	l := recipe.ListOf(k.lattice.Float, ascending(cuts))
 	if cuts != nil && l.Valid() && l.Bits < k.lattice.Bits {
-		k.lattice, k.published, k.rounded = l, o.PublicCuts, !o.PublicCuts
+		k.lattice, k.published, k.rounded = l, asked.public, !asked.public
 	}
 	return &k
 }
@@ -286,4 +286,11 @@ func (k *keyColumn) keyOf(threshold float64) uint64 {
 	down := own - rows(func(v float64) bool { return k.lattice.KeyOf(v) >= key })
 	up := rows(func(v float64) bool { return k.lattice.KeyOf(v) > key }) - own
 	return key - uint64(btoi(cmp.Or(down-up, cmp.Compare(t-cuts[key-2], cuts[key-1]-t)) < 0))
+}
+
+// A listing selects a public list of cuts, as [Options.PublicCuts] and [Options.RoundCuts] do. The
+// zero listing selects none.
+type listing struct {
+	public bool
+	round  int
 }

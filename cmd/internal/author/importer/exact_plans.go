@@ -24,18 +24,18 @@ const tableTensor = "trees"
 
 // forestDraft returns a draft with the model, the manifest and the infer section of a forest, whose
 // last scores are those of so many reasons.
-func (s *search) forestDraft(f sealing.Forest, reasons int, t *table) (*draft, error) {
+func (s *sealer) forestDraft(f sealing.Forest, reasons int) (*draft, error) {
 	table := forest.Table(f.Trees)
 	if len(table) > abi.VectorLengthMax {
 		return nil, fhe.ErrLimit
 	}
 	table = append(table, make([]int64, period(len(table))-len(table))...)
-	w := &writer{length: f.Shape.Length()}
-	w.tensors = []abi.Tensor{{Name: tableTensor, Type: abi.Int64, Shape: []int{len(table)}}}
-	m := s.manifest(t, w)
-	m.Params, m.CheckedBy, m.Inputs[0].Length = abi.ParamsForest, abi.CheckRerun, w.length
+	tensor := abi.Tensor{Name: tableTensor, Type: abi.Int64, Shape: []int{len(table)}}
+	d := s.NewDraft([]abi.Tensor{tensor}, f.Shape.Length())
+	m, r := d.manifest, d.recipe
+	m.Params, m.CheckedBy, m.Inputs[0].Length = abi.ParamsForest, abi.CheckRerun, f.Shape.Length()
 	m.Model.Sealed.AnswerBits = f.AnswerBits
-	r := &recipe.Recipe{Infer: []recipe.Line{&recipe.Input{Result: "x", Vector: inputVector}}}
+	r.Infer = []recipe.Line{&recipe.Input{Result: "x", Vector: inputVector}}
 	for k := range f.Shape.Scores {
 		name, result := scoreName(k, f.Shape.Scores-reasons), fmt.Sprint("r", k+1)
 		if group := k - (f.Shape.Scores - reasons); group >= 0 {
@@ -47,7 +47,7 @@ func (s *search) forestDraft(f sealing.Forest, reasons int, t *table) (*draft, e
 			A: "x", Shape: f.Shape.Encode(),
 		}, &recipe.Output{Output: name, A: result})
 	}
-	d := &draft{manifest: m, recipe: r}
+
 	for _, v := range table {
 		d.model = binary.LittleEndian.AppendUint64(d.model, uint64(v))
 	}
@@ -56,12 +56,10 @@ func (s *search) forestDraft(f sealing.Forest, reasons int, t *table) (*draft, e
 
 // choosePlans completes the forest's settings, and returns previews of its Plans. If it has none,
 // the error is an [inexactError].
-func (s *search) choosePlans(
-	ctx context.Context, f *exactForest, t *table,
-) ([]*sealing.Plan, error) {
+func (s *sealer) choosePlans(ctx context.Context, f *exactForest) ([]*sealing.Plan, error) {
 	f.AnswerBits, f.SmallBlock = s.options.AnswerBits, s.options.smallBlock || s.options.retry
 	f.Record = func(variant sealing.Forest) (b sealing.Brain, err error) {
-		d, err := s.forestDraft(variant, f.reasons.count(), t)
+		d, err := s.forestDraft(variant, f.reasons.count())
 		if err = cmp.Or(ctx.Err(), err); err == nil {
 			b.Manifest, b.Model = d.manifest, fhe.ReadModel(d.model)
 			b.Manifest.Model.Digest = b.Model.Digest()
@@ -91,7 +89,7 @@ const exactError = 0.001
 
 // scoreError returns the error of a score within which the bits of an answer are chosen. Numbers
 // other than probabilities get the most bits.
-func (s *search) scoreError() float64 {
+func (s *sealer) scoreError() float64 {
 	if !s.options.ChooseBits {
 		return math.Inf(1)
 	}
@@ -111,7 +109,7 @@ func (s *search) scoreError() float64 {
 }
 
 // draftForest makes all files of the Brain.
-func (s *search) draftForest(ctx context.Context, f *exactForest, t *table) (*draft, error) {
+func (s *sealer) draftForest(ctx context.Context, f *exactForest, t *table) (*draft, error) {
 	// The lines are made with a copy of the client, which a grid still needs if the Plans fail.
 	client := *t.client
 	client.columns = slices.Clone(client.columns)
@@ -122,19 +120,22 @@ func (s *search) draftForest(ctx context.Context, f *exactForest, t *table) (*dr
 			"merge rare categories before training, or use fewer bins or cuts",
 		}}
 	}
-	plans, err := s.choosePlans(ctx, f, t)
+	plans, err := s.choosePlans(ctx, f)
 	if err != nil {
 		return nil, err
 	}
-	d, err := s.forestDraft(f.Forest, f.reasons.count(), t)
+	d, err := s.forestDraft(f.Forest, f.reasons.count())
 	if err != nil {
 		return nil, err
 	}
-	decoded, outputs := &fitted{gain: slices.Max(f.gains)},
-		d.manifest.Outputs[:f.Shape.Scores-f.reasons.count()]
+
+	scores := Scores{Gain: slices.Max(f.gains), Kind: KindTrees, WeightBits: forest.Frac}
+	outputs := d.manifest.Outputs[:f.Shape.Scores-f.reasons.count()]
 	d.recipe.Encode = lines
-	d.recipe.Decode = s.judge.lines(decoded, slices.Repeat(outputs, 1+btoi(f.mirrored)))
-	d.about, d.report = t.client.about(s.options.Name, ""), s.report(t, decoded, forest.Frac, Costs{})
+	d.recipe.Decode = s.DecodeLines(scores, slices.Repeat(outputs, 1+btoi(f.mirrored)))
+	d.about = t.client.about(s.options.Name, "")
+	d.report = s.NewReport(scores, Costs{})
+
 	for _, p := range plans {
 		costs, err := s.forestCosts(p)
 		if err != nil {
@@ -149,7 +150,7 @@ func (s *search) draftForest(ctx context.Context, f *exactForest, t *table) (*dr
 }
 
 // forestCosts returns the costs of a Plan, without those that [draft.addPlan] adds.
-func (s *search) forestCosts(p *sealing.Plan) (*Costs, error) {
+func (s *sealer) forestCosts(p *sealing.Plan) (*Costs, error) {
 	noise := cmp.Or(p.Face.Noise, p.Face.Forest.Noise)
 	costs := &Costs{
 		Params: p.Face.Params.Name(), Levels: p.Cost.Depth, KeyBytes: p.Cost.KeyBytes,
@@ -163,18 +164,18 @@ func (s *search) forestCosts(p *sealing.Plan) (*Costs, error) {
 }
 
 // describeForest adds the description of the seal to the report of a draft that has its Plans.
-func (s *search) describeForest(d *draft, f *exactForest, c *client) {
-	r := &Sealed{
-		AnswerBits: f.AnswerBits, Numbers: f.Shape.Scores, Bits: d.rounding.Bits(),
-		Rounding: slices.Max(f.gains) * d.stated, Exact: !f.Shape.Approximate,
-		Linear: f.Shape.Copies > 0, CopyAnswers: roughly(sealing.Leaves(f.Trees...)),
-		Garbled: f.garbling(d.faces[0], s.options.Garbled),
-		Public: append(append(c.publicParts(), s.judge.ending.publicParts()...),
-			"each tested column's decimals or step, magnitude and kind of threshold",
-			"its number of thresholds as a power of four, and its most on a path as a power of two",
-			"the depth and the most columns on a path as powers of two",
-			"roughly the size of the trees, the scores' range and the noise"),
-	}
+func (s *sealer) describeForest(d *draft, f *exactForest, c *client) {
+	r := d.NewSealed(c, f.AnswerBits)
+	r.Numbers, r.Rounding = f.Shape.Scores, slices.Max(f.gains)*d.stated
+	r.Exact, r.Linear = !f.Shape.Approximate, f.Shape.Copies > 0
+	r.CopyAnswers = roughly(sealing.Leaves(f.Trees...))
+	r.Garbled = f.garbling(d.faces[0], s.options.Garbled)
+	r.Public = append(r.Public,
+		"each tested column's decimals or step, magnitude and kind of threshold",
+		"its number of thresholds as a power of four, and its most on a path as a power of two",
+		"the depth and the most columns on a path as powers of two",
+		"roughly the size of the trees, the scores' range and the noise")
+
 	if d.report.Sealed = r; r.Linear {
 		r.CopyAnswers = f.Shape.Copies + 1
 	}

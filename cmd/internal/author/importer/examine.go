@@ -26,16 +26,16 @@ type examination struct {
 }
 
 // examine completes the draft's report from the answers of its recipe. It refuses a Brain that
-// misses the limits. raw is the file that the table was read from.
-func (d *draft) examine(ctx context.Context, raw []byte, o Options) error {
-	j, r, t := d.judge, d.report, d.judge.table
+// misses the limits.
+func (d *draft) examine(ctx context.Context) error {
+	j, r, t, o := d.job.judge, d.report, d.job.table, d.job.options
+	reportInputs(d)
+
 	w, err := newTwin(d)
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrModel, err)
 	}
-	options := t.readOptions()
-	options.Limit = t.places[len(t.places)-1] + 1
-	list, err := rows.Read(raw, w.manifest, w.texts, options)
+	list, err := t.reread(w.manifest, w.texts)
 	if err != nil {
 		return fmt.Errorf("%w: the Brain cannot read the table: %w", ErrModel, err)
 	}
@@ -222,4 +222,18 @@ func (r *Report) verdict() error {
 			"the Brain wider ranges")
 	}
 	return nil
+}
+
+// reportInputs adds the published names to the report, and the comparison with the production
+// system. The columns that this comparison has read do not count as ignored.
+func reportInputs(d *draft) {
+	r, checked := d.report, d.job.options.checkColumns()
+	r.Scores = d.job.judge.production
+	r.Ignored = slices.DeleteFunc(slices.Clone(r.Ignored), func(name string) bool {
+		return slices.ContainsFunc(checked, func(c string) bool { return samePlain(c, name) })
+	})
+
+	names, warnings := d.job.table.client.publishedNames(d.recipe.Encode)
+	r.Names = names
+	d.warnings = append(d.warnings, warnings...)
 }

@@ -63,7 +63,7 @@ func GraphText(graph []Operator) string {
 // graph describes each operator. It uses synthetic rows if the table could not be read.
 func (v *view) graph(ctx context.Context) []Operator {
 	if v.found == nil && len(v.model.Unknown) == 0 && v.values == nil {
-		if other, err := look(ctx, v.whole, syntheticTable(v.whole)); err == nil {
+		if other := newView(v.whole); other.look(ctx, syntheticTable(v.whole)) == nil {
 			v = other
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"math"
-	"os"
 	"testing"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -28,17 +27,20 @@ type Draft struct {
 	*Report
 
 	draft *draft
-	data  string
 }
 
 // Convert is [Import] without the build and the larger blocks, which take most of the time.
 func Convert(ctx context.Context, o Options) (*Draft, error) {
 	o.Name, o.Progress, o.smallBlock = "draft", func(string) {}, true
-	d, err := convert(ctx, o)
+	f, err := FormatOf(o.Model)
 	if err != nil {
 		return nil, err
 	}
-	return &Draft{d.report, d, o.Data}, nil
+	d, err := f.convert(ctx, o)
+	if err != nil {
+		return nil, err
+	}
+	return &Draft{d.report, d}, nil
 }
 
 // Ask answers a request without encryption.
@@ -56,12 +58,9 @@ func (d *Draft) Ask(request string) (hostcall.Answer, error) {
 
 // Reexamine changes the recipe, and examines the draft again.
 func (d *Draft) Reexamine(ctx context.Context, change func(*recipe.Recipe)) error {
-	raw, err := os.ReadFile(d.data)
-	if err != nil {
-		return err
-	}
+
 	change(d.draft.recipe)
-	return d.draft.examine(ctx, raw, Options{Progress: func(string) {}})
+	return d.draft.examine(ctx)
 }
 
 // IntendedUse returns the text that a refusal quotes.

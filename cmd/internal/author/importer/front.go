@@ -260,3 +260,6 @@ func (c *client) frontNotes() []string {
 		"recipe shows their parameters, such as means, imputed values and bin edges",
 		list(c.front.operators))}
 }
+
+// steps names the operators that the client computes, as the file does.
+func (c *client) steps() []string { return c.front.operators }

@@ -16,7 +16,6 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/estimate"
-	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/parity"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
 	"github.com/cerberus-host/cerberus/fhe"
@@ -29,10 +28,10 @@ import (
 // Options configure an import.
 type Options struct {
 	// Model is an ONNX file or an additive model, and Data a table of rows that the model was not
-	// trained on. Data may be empty if the model [IsAdditive].
+	// trained on. Data may be empty if the model is additive.
 	Model, Data string
 	// Encoding names the legacy encoding of Data, and Sheet its sheet if it is a workbook. Both may be
-	// empty if the file shows them. For a table of bins, see [readTariff].
+	// empty if the file shows them. For a table of bins, the sheet can also be that of the bins.
 	Encoding, Sheet string
 	// Decimal is the decimal separator of Data, or 0 to infer it.
 	Decimal ingest.Decimal
@@ -127,13 +126,13 @@ type Options struct {
 	// Explain, if set, receives the translation of each operator, even if the model is refused.
 	Explain func([]Operator)
 
-	// cells has the table's rows if there are any [Options.checkColumns].
-	cells *parity.Table
+	// The importer sets the other fields itself.
+
 	// choseBins reports that the author's Sheet was that of a table of bins, and is now empty.
 	choseBins bool
 	// withBins reports that Data is also the file of a table of bins.
 	withBins bool
-	// retry is set while [advise] tries other options.
+	// retry is set while the importer tries other options, to find advice that works.
 	retry bool
 	// smallBlock is [sealing.Forest.SmallBlock].
 	smallBlock bool
@@ -150,129 +149,153 @@ const (
 )
 
 // Import converts a trained model into a Brain. It writes a directory that people can read and
-// edit, and builds it with [toolchain.Build].
+// edit, builds it, and returns the report on it.
 func Import(ctx context.Context, o Options) (*Report, error) {
+	f, err := FormatOf(o.Model)
+	if err != nil {
+		return nil, err
+	}
+	return f.compile(ctx, o)
+}
+
+// compile is [Import] for a model in the format.
+func (f Format) compile(ctx context.Context, o Options) (*Report, error) {
 	var err error
-	if o.Name, err = nameOf(o); err != nil {
+	o.Name, err = nameOf(o.Name, o.Model)
+	if err != nil {
 		return nil, err
 	}
 	if o.Progress == nil {
 		o.Progress = func(string) {}
 	}
-	d, err := convert(ctx, o)
+
+	d, err := f.convert(ctx, o)
 	if err != nil {
 		return nil, err
 	}
-	return d.write(ctx, o)
+	return d.write(ctx)
 }
 
-// convert is [attempt] with advice for a model that misses the limits.
-func convert(ctx context.Context, o Options) (*draft, error) {
-	d, err := attempt(ctx, o)
+// convert is [Format.attempt] with advice for a model that misses the limits.
+func (f Format) convert(ctx context.Context, o Options) (*draft, error) {
+	d, err := f.attempt(ctx, o)
 	if missed, ok := errors.AsType[*limitError](err); ok {
-		return nil, offering(advise(ctx, o, missed), missed.offer)
+		return nil, offering(f.advise(ctx, o, missed, finalReport(d, o)), missed.offer)
 	}
 	return d, err
 }
 
-// attempt reads the files, and returns a draft that meets the limits.
-func attempt(ctx context.Context, o Options) (*draft, error) {
-	err := cmp.Or(o.checkBootstrap(), o.checkSealed(), o.checkCuts(), o.checkGarbled())
+// attempt reads the files, and returns a draft that meets the limits. If a finished draft misses
+// them, attempt returns it with the error.
+func (f Format) attempt(ctx context.Context, o Options) (*draft, error) {
+	if err := o.Check(); err != nil {
+		return nil, err
+	}
+
+	o.Progress("reading the model")
+	if f.IsAdditive() {
+		return f.attemptTerms(ctx, o)
+	}
+	return f.attemptGraph(ctx, o)
+}
+
+// attemptTerms is [Format.attempt] for an additive model.
+func (f Format) attemptTerms(ctx context.Context, o Options) (*draft, error) {
+	m, err := f.readTerms(&o)
 	if err != nil {
 		return nil, err
 	}
-	o.Progress("reading the model")
-	if reader := additiveReaderOf(o.Model); reader != nil {
-		m, err := reader.read(&o)
-		if err != nil {
-			return nil, err
-		}
-		return attemptAdditive(ctx, m, o)
-	}
-	return attemptONNX(ctx, o)
-}
-
-// attemptONNX is [attempt] for an ONNX file.
-func attemptONNX(ctx context.Context, o Options) (*draft, error) {
-	model, err := onnx.ReadFile(ctx, o.Model)
-	if model == nil {
-		if errors.Is(err, onnx.ErrFile) && filepath.Ext(o.Model) != ".onnx" {
-			err = fmt.Errorf("%w; export the model as ONNX, with skl2onnx or torch.onnx for example", err)
-		}
+	converted, err := convertAdditive(m, o)
+	if err != nil {
 		return nil, err
 	}
-	raw, failed := readBounded(o.Data, fileMax)
-	if failed != nil {
-		return nil, failed
+
+	d, err := lowerTrees(ctx, converted.Job, converted.Ensemble)
+	if err != nil {
+		return nil, err
 	}
+	converted.describe(d)
+
+	err = d.examine(ctx)
+	if missed, ok := errors.AsType[*limitError](err); ok {
+		return nil, converted.imprecise(missed)
+	}
+	return d, err
+}
+
+// Check refuses options that are invalid for every model, or that contradict each other.
+func (o Options) Check() error {
+	return cmp.Or(o.checkBootstrap(), o.checkSealed(), o.checkCuts(), o.checkGarbled())
+}
+
+// attemptGraph is [Format.attempt] for a graph of operators.
+func (f Format) attemptGraph(ctx context.Context, o Options) (*draft, error) {
+	// A model with unknown operators comes with an error, but its operators can still be explained.
+	model, unknown := f.readGraph(ctx, o.Model)
+	if model == nil {
+		return nil, unknown
+	}
+	raw, err := readBounded(o.Data, fileMax)
+	if err != nil {
+		return nil, err
+	}
+
 	var notes []string
-	if err == nil {
+	if unknown == nil {
 		if err := checkInputs(model); err != nil {
 			return nil, err
 		}
 		model, notes = settleOutputs(ctx, model)
 	}
-	v := &view{whole: model, model: model}
+	v := newView(model)
 	if o.Explain != nil {
 		defer func() { o.Explain(v.graph(ctx)) }()
 	}
-	if err != nil {
-		return nil, unknownOperators(model, err)
+	if unknown != nil {
+		return nil, unknownOperators(model, unknown)
 	}
+
 	t, err := readTable(raw, model, o)
 	if err != nil {
 		return nil, err
 	}
-	if columns := o.checkColumns(); len(columns) > 0 {
-		o.cells, err = t.readCells(raw, columns)
-		if err != nil {
-			return nil, err
-		}
-	}
-
 	o.Progress("evaluating the model")
-	inputs := t.fileInputs()
-	v, err = look(ctx, model, t)
-	// The file's own failure is the truer cause, so it comes first.
-	if v.file, failed = inputs.run(ctx, model); failed != nil || err != nil {
-		return nil, cmp.Or(failed, err)
-	}
-	trees := len(forests(v.model, v.ending.scores)) > 0
-	if err := cmp.Or(v.checkCuts(t, o), o.checkReasons(trees), v.checkGarbled(o)); err != nil {
+	if err := v.evaluate(ctx, t); err != nil {
 		return nil, err
 	}
-	d, err := lower(ctx, v, t, o)
-	if err == nil {
-		d.notes = slices.Concat(d.notes, notes, model.Notes)
-		d.warnings = append(d.warnings, model.Warnings...)
-		d.judge.reportScores(d.report, o)
-		d.reportNames(t.client)
-		err = d.examine(ctx, raw, o)
-		if missed, ok := errors.AsType[*limitError](err); ok && (o.Bootstrap || o.RoundCuts != 0) {
-			missed.report = d.report
-		}
+	if err := v.checkOptions(t, o); err != nil {
+		return nil, err
 	}
+
+	d, err := lowerGraph(ctx, v, t, o)
+	if err != nil {
+		return nil, withOffer(ctx, v, t, o, err)
+	}
+	d.notes = slices.Concat(d.notes, notes, model.Notes)
+	d.warnings = append(d.warnings, model.Warnings...)
+
+	err = d.examine(ctx)
 	return d, withOffer(ctx, v, t, o, err)
 }
 
 // nameOf returns the name of the Brain and of its directory. The default is derived from the name
 // of the model's file.
-func nameOf(o Options) (string, error) {
-	if o.Name != "" {
-		if !abi.ValidName(o.Name) || strings.Trim(o.Name, ". ") == "" {
+func nameOf(given, path string) (string, error) {
+	if given != "" {
+		if !abi.ValidName(given) || strings.Trim(given, ". ") == "" {
 			return "", Problem{
-				fmt.Sprintf("%q is not a valid Brain name", o.Name),
+				fmt.Sprintf("%q is not a valid Brain name", given),
 				"use up to 64 letters from a to z, digits, spaces, _, - and .",
 			}
 		}
-		return o.Name, nil
+		return given, nil
 	}
 	name := strings.Map(func(r rune) rune {
 		if !abi.ValidName(string(r)) {
 			return '-'
 		}
 		return r
-	}, strings.TrimSuffix(filepath.Base(o.Model), filepath.Ext(o.Model)))
+	}, strings.TrimSuffix(filepath.Base(path), filepath.Ext(path)))
 	name = strings.Trim(name[:min(len(name), abi.NameBytesMax)], "-. ")
 	return cmp.Or(name, "model"), nil
 }
@@ -299,7 +322,8 @@ type draft struct {
 	notes, warnings []string
 	// factorMax is that of the compiled Plan, see [fhe.Compiled].
 	factorMax int
-	judge     *judge
+	// job is the job that the draft was made for.
+	job *Job
 	// rounding and faces are nil unless the Brain is sealed.
 	rounding *blind.Scheme
 	faces    []*face.Face
@@ -313,8 +337,8 @@ type draft struct {
 	forest, block bool
 }
 
-// mixed returns the one score that an ending makes of several.
-func (a affineMap) mixed(e ending) affineMap {
+// mixed returns the one score that the ending makes of several, or a itself if it mixes none.
+func (e ending) mixed(a affineMap) affineMap {
 	if e.mix == nil {
 		return a
 	}
@@ -349,7 +373,8 @@ func (d *draft) files() (map[string][]byte, error) {
 }
 
 // write writes the Brain's directory, and builds it.
-func (d *draft) write(ctx context.Context, o Options) (*Report, error) {
+func (d *draft) write(ctx context.Context) (*Report, error) {
+	o := d.job.options
 	o.Progress("building")
 	files, err := d.files()
 	if err = cmp.Or(ctx.Err(), err); err != nil {

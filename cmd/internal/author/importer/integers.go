@@ -64,7 +64,7 @@ func (n *network) sums(slots []slot) []integral.Sum {
 // roundScores makes the client round each score that is always an integer, if its error is below
 // one half. The model's last steps and its label then start from the exact score. gains has the
 // factor from the outputs to each score, or is nil if the recipe's first line has it for all.
-func (s *search) roundScores(d *draft, sums []integral.Sum, gains []float64) error {
+func (job *Job) roundScores(d *draft, sums []integral.Sum, gains []float64) error {
 	up, down := make([]float64, len(sums)), make([]float64, len(sums))
 	if first, ok := d.recipe.Decode[0].(*recipe.Scores); ok && gains == nil {
 		gains = slices.Repeat([]float64{first.Gain}, len(sums))
@@ -77,7 +77,7 @@ func (s *search) roundScores(d *draft, sums []integral.Sum, gains []float64) err
 			continue
 		}
 
-		worst, err := d.worstError(math.Abs(gains[k]), sum.Magnitude(), s.judge.table.client.slots)
+		worst, err := d.worstError(math.Abs(gains[k]), sum.Magnitude(), job.table.client.slots)
 		if err != nil {
 			return err
 		}
@@ -90,17 +90,17 @@ func (s *search) roundScores(d *draft, sums []integral.Sum, gains []float64) err
 	}
 
 	if rounded > 0 {
-		at := len(d.recipe.Decode) - len(s.judge.answerLines())
+		at := len(d.recipe.Decode) - len(job.judge.answerLines())
 		d.recipe.Decode = slices.Insert[[]recipe.Line, recipe.Line](d.recipe.Decode, at,
 			&recipe.PlusNumbers{Numbers: up}, &recipe.PlusNumbers{Numbers: down})
 	}
-	s.reportRounding(d, rounded, len(sums), tooLarge)
+	job.reportRounding(d, rounded, len(sums), tooLarge)
 	return nil
 }
 
 // reportRounding says how many scores are rounded, or why an author who may expect integers gets
 // none. tooLarge is the largest error of an integer score that is not rounded, or 0.
-func (s *search) reportRounding(d *draft, rounded, scores int, tooLarge float64) {
+func (job *Job) reportRounding(d *draft, rounded, scores int, tooLarge float64) {
 	sealed := d.report.Sealed
 	if rounded > 0 {
 		subject := "the model's scores"
@@ -122,7 +122,7 @@ func (s *search) reportRounding(d *draft, rounded, scores int, tooLarge float64)
 		}
 		d.warnings = append(d.warnings, fmt.Sprintf("the model's integers are not rounded, because "+
 			"their error can reach %s, and rounding needs less than 0.5; %s", brief(tooLarge), fix))
-	case rounded == 0 && s.judge.suggestsIntegers():
+	case rounded == 0 && job.judge.suggestsIntegers():
 		d.notes = append(d.notes, "the answers are not rounded, because the model's leaves or weights "+
 			"do not guarantee an integer for every request; a score that equals a cut-off can fall on "+
 			"either side of it")

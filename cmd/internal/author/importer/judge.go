@@ -49,8 +49,8 @@ func newJudge(v *view, t *table, o Options) (*judge, error) {
 		}
 	}
 	j := &judge{table: t, ending: v.ending, warnings: slices.Concat(o.Export.Warnings, t.warnings)}
-	j.dropGuessedTruth(v, t, o)
-	if err := j.name(v, t, o); err != nil {
+	j.dropGuessedTruth(v, t, o.Label)
+	if err := j.name(v, t, o.Labels); err != nil {
 		return nil, err
 	}
 	file, err := j.referToFile(v.file)
@@ -66,7 +66,7 @@ func newJudge(v *view, t *table, o Options) (*judge, error) {
 	if err := j.findTruth(t); err != nil {
 		return nil, err
 	}
-	j.setLimits(o, cut(len(t.rows)).known)
+	j.setLimits(o.Agree, o.MaxError, cut(len(t.rows)).known)
 	j.ending.mix = nil // The node computes the mix.
 
 	if err := j.checkScores(o); err != nil {
@@ -77,12 +77,12 @@ func newJudge(v *view, t *table, o Options) (*judge, error) {
 			return nil, err
 		}
 	}
-	j.warnOfGuesses(v, t, o)
+	j.warnOfGuesses(v, t, o.Labels)
 	return j, j.checkTargets(t, o)
 }
 
 // warnOfGuesses reports the facts that neither the file nor the production system has confirmed.
-func (j *judge) warnOfGuesses(v *view, t *table, o Options) {
+func (j *judge) warnOfGuesses(v *view, t *table, given []string) {
 	// Scores confirm the order only if they name all classes but one.
 	p := j.production
 	if j.guessedOrder && (p == nil || !p.Named || len(p.Outputs) < len(j.labels)-1) {
@@ -90,7 +90,7 @@ func (j *judge) warnOfGuesses(v *view, t *table, o Options) {
 			"sorted order ("+list(j.labels)+"); state the order of training with --labels")
 	}
 
-	renumbered := len(o.Labels) == 0 && j.renumbered(t)
+	renumbered := len(given) == 0 && j.renumbered(t)
 	if renumbered {
 		j.warnings = append(j.warnings, fmt.Sprintf("column %q contains %s, but the Brain answers %s; "+
 			"name the classes that its numbers stand for with --labels", t.labels[0],
@@ -129,8 +129,8 @@ func (j *judge) renumbered(t *table) bool {
 
 // dropGuessedTruth ignores a column that was taken for the correct answers of a clustering only
 // because the model does not read it. The column stays if it has the model's own clusters.
-func (j *judge) dropGuessedTruth(v *view, t *table, o Options) {
-	if !j.ending.least || len(o.Label) > 0 || len(t.labels) == 0 ||
+func (j *judge) dropGuessedTruth(v *view, t *table, named []string) {
+	if !j.ending.least || len(named) > 0 || len(t.labels) == 0 ||
 		slices.Equal(t.column(), v.file.labels) {
 		return
 	}
@@ -168,20 +168,20 @@ func (j *judge) faithful(file reference, gaps bool) error {
 const anotherModel = 0.8
 
 // name decides whether the Brain answers labels or numbers, and names them.
-func (j *judge) name(v *view, t *table, o Options) error {
+func (j *judge) name(v *view, t *table, given []string) error {
 	a, truth := answerOf(v.model), t.column()
 	own := j.ending.classes
 	if own == nil {
 		own = a.names
 	}
-	if len(o.Labels) > 0 && own != nil && !slices.Equal(own, o.Labels) && !integers(own) {
+	if len(given) > 0 && own != nil && !slices.Equal(own, given) && !integers(own) {
 		return Problem{
 			"--labels differs in order or names from the model's own classes, which are " + list(own),
 			"omit --labels",
 		}
 	}
 	classes := len(j.ending.numbers(gridOf(v.values[j.ending.scores]).row(0)))
-	if own == nil && len(o.Labels) == 0 && (v.numeric || !classifies(truth, classes, v.file.numbers)) {
+	if own == nil && len(given) == 0 && (v.numeric || !classifies(truth, classes, v.file.numbers)) {
 		return j.nameNumbers(a, t, v.file.numbers.cols)
 	}
 	if classes == 1 {
@@ -192,8 +192,8 @@ func (j *judge) name(v *view, t *table, o Options) error {
 		j.ending.steps, classes = append(slices.Clone(j.ending.steps), both), 2
 	}
 	switch j.labels = own; {
-	case len(o.Labels) > 0:
-		j.labels = o.Labels
+	case len(given) > 0:
+		j.labels = given
 	case own == nil || standFor(truth, own):
 		j.labels = sortedLabels(truth)
 		j.guessedOrder = true

@@ -160,7 +160,7 @@ func TestOtherFormat(t *testing.T) {
 		if err := os.WriteFile(path, []byte(head), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		err := importer.OtherFormat(path)
+		_, err := importer.FormatOf(path)
 		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got %v, want %q", head, err, want)
 		}

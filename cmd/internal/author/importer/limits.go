@@ -24,16 +24,16 @@ const (
 )
 
 // setLimits chooses the limit on the error of each number from the rows that are not held out.
-func (j *judge) setLimits(o Options, known []int) {
-	j.agree = o.Agree
+func (j *judge) setLimits(agree, maxError float64, known []int) {
+	j.agree = agree
 	all := j.original.some(known)
 	j.limits = make([]float64, len(j.answered()))
 	for c := range j.limits {
 		values := j.values(c, known)
 		limit := deviationShare * math.Sqrt(variance(values))
 		switch {
-		case o.MaxError > 0:
-			j.limits[c] = o.MaxError
+		case maxError > 0:
+			j.limits[c] = maxError
 			continue
 		case j.labels != nil && probabilities(all):
 			limit = min(probabilityError, max(limit, probabilityError/10))
@@ -66,7 +66,7 @@ func roundUp(v float64) float64 {
 const numberMargin = 0.85
 
 // enough reports whether the limits hold with a margin for the held-out rows.
-func (s *search) enough(a agreement) bool {
+func (a agreement) enough() bool {
 	return a.labelExcess() <= 1 && a.numberExcess() <= numberMargin
 }
 
@@ -84,8 +84,6 @@ type limitError struct {
 	slow bool
 	// offer, if not empty, proposes bootstrapping.
 	offer string
-	// report is set if other limits would lead to the same Brain.
-	report *Report
 }
 
 func (e *limitError) Error() string { return e.what }

@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -15,7 +16,7 @@ import (
 type view struct {
 	// whole is the model of the file, and model the part after the client's steps.
 	whole, model *onnx.Model
-	// values has the model's tensors, as [evaluate] returns them.
+	// values has the model's tensors, as [tensorsOf] returns them.
 	values map[string]*onnx.Tensor
 	ending ending
 	found  *analysis
@@ -29,29 +30,48 @@ type view struct {
 	numeric bool
 }
 
-// look runs the model on all rows, and classifies its operators.
-func look(ctx context.Context, whole *onnx.Model, t *table) (*view, error) {
-	v := &view{whole: whole, model: whole}
-	m, err := t.client.countWords(t.client.cutFront(whole), t.rows)
+// newView returns the view of a graph that has not been evaluated yet.
+func newView(whole *onnx.Model) *view { return &view{whole: whole, model: whole} }
+
+// evaluate runs the graph on all rows, finds its scores, and classifies the operators before them.
+// It adapts the table's client to the part of the model that the node computes.
+func (v *view) evaluate(ctx context.Context, t *table) error {
+	given := t.fileInputs()
+	err := v.look(ctx, t)
+
+	// The file's own failure is the truer cause, so it comes first.
+	file, failed := given.run(ctx, v.whole)
+	v.file = file
+	return cmp.Or(failed, err)
+}
+
+// checkOptions refuses the options that do not suit an evaluated model.
+func (v *view) checkOptions(t *table, o Options) error {
+	return cmp.Or(v.checkCuts(t, o), o.checkReasons(v.hasTrees()), v.checkGarbled(o.Garbled))
+}
+
+// look is [view.evaluate] without the outputs of the whole file.
+func (v *view) look(ctx context.Context, t *table) error {
+	m, err := t.client.countWords(t.client.cutFront(v.whole), t.rows)
 	if err != nil {
-		return v, err
+		return err
 	}
 	t.client.layOut()
 	v.model = m
 	a := answerOf(m)
 	if len(a.outputs()) == 0 {
-		return v, Problem{What: "the model has no output", Try: "export it with its predictions as " +
+		return Problem{What: "the model has no output", Try: "export it with its predictions as " +
 			"outputs"}
 	}
-	if v.values, err = evaluate(ctx, m, t, a); err != nil {
-		return v, err
+	if v.values, err = tensorsOf(ctx, m, t, a); err != nil {
+		return err
 	}
 	if err := v.findEnding(len(t.rows)); err != nil {
-		return v, err
+		return err
 	}
 	v.found = analyse(v.model, v.ending.scores, v.shape)
-	t.client.allowOutside(len(forests(v.model, v.ending.scores)) > 0, len(v.found.steps) == 1)
-	return v, nil
+	t.client.allowOutside(v.hasTrees(), len(v.found.steps) == 1)
+	return nil
 }
 
 // shape returns the shape of a tensor without its batch axis, or nil if it is unknown.
@@ -79,9 +99,9 @@ func syntheticTable(m *onnx.Model) *table {
 	return t
 }
 
-// evaluate returns all tensors of the model. To save memory, only those that can belong to the
+// tensorsOf returns all tensors of the model. To save memory, only those that can belong to the
 // ending have all rows of the table; the others have two.
-func evaluate(
+func tensorsOf(
 	ctx context.Context, m *onnx.Model, t *table, a answer,
 ) (map[string]*onnx.Tensor, error) {
 	run := func(rows [][]cell, want []string) (map[string]*onnx.Tensor, error) {
@@ -144,3 +164,6 @@ func unevaluated(ctx context.Context, err error) error {
 		fmt.Sprintf("the model cannot be evaluated: %v", err), "check that onnxruntime can run it",
 	}
 }
+
+// hasTrees reports whether the scores depend on decision trees.
+func (v *view) hasTrees() bool { return len(forests(v.model, v.ending.scores)) > 0 }

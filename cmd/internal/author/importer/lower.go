@@ -12,7 +12,14 @@ import (
 	"github.com/cerberus-host/cerberus/fhe"
 )
 
-// lowerNetwork finds a recipe for a model without trees.
+// draftLevelled makes the Brain of a model without trees, in a parameter set that has enough
+// levels for it.
+func draftLevelled(ctx context.Context, job *Job, v *view) (*draft, error) {
+	s := &search{Job: *job}
+	return s.lowerNetwork(ctx, v.mapper(ctx, job.table.client), v, job.table)
+}
+
+// lowerNetwork recovers the model's layers, and finds a recipe for them.
 func (s *search) lowerNetwork(ctx context.Context, m *mapper, v *view, t *table) (*draft, error) {
 	if err := s.checkSize(v); err != nil {
 		return nil, err
@@ -25,7 +32,7 @@ func (s *search) lowerNetwork(ctx context.Context, m *mapper, v *view, t *table)
 	if s.network, err = m.layersOf(v.found); err != nil {
 		return nil, err
 	}
-	*s.network.scores() = s.network.scores().mixed(s.ending)
+	*s.network.scores() = v.ending.mixed(*s.network.scores())
 	if s.hides(t.client) {
 		return s.draft(ctx, t, s.hideWeights(t))
 	}
@@ -81,7 +88,7 @@ func (s *search) lowerHidden(ctx context.Context, v *view, t *table) (*draft, er
 		t.client.extrapolates = true
 	}
 	e, err := newExamples(ctx, s.network, newMixer(known, t.client.slots), s.objective(),
-		s.unpooled(ctx, v, t.client))
+		unpooledScores(ctx, v, t.client))
 	if err != nil {
 		return nil, err
 	}

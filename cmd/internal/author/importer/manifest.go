@@ -18,27 +18,28 @@ func (f *fitted) output() abi.Output {
 }
 
 // manifest returns the Brain's manifest without its outputs.
-func (s *search) manifest(t *table, w *writer) *abi.Manifest {
+func (job *Job) manifest(tensors []abi.Tensor, length int) *abi.Manifest {
+	t := job.table
 	m := &abi.Manifest{
-		Manifest: abi.ManifestVersion, Name: s.options.Name, Task: abi.TaskClassify,
-		Version: cmp.Or(s.options.Version, "1.0.0"), Request: t.client.request(),
+		Manifest: abi.ManifestVersion, Name: job.options.Name, Task: abi.TaskClassify,
+		Version: cmp.Or(job.options.Version, "1.0.0"), Request: t.client.request(),
 		Inputs: []abi.Input{{
-			Name: inputVector, Packing: abi.PackSlots, Length: max(w.length, len(t.client.slots)), Bound: 1,
+			Name: inputVector, Packing: abi.PackSlots, Length: max(length, len(t.client.slots)), Bound: 1,
 		}},
-		Model:       &abi.Model{File: modelFile, Tensors: w.tensors},
-		Answer:      abi.Answer{Labels: s.judge.labels, Numbers: s.judge.numbers},
-		IntendedUse: cmp.Or(s.options.IntendedUse, t.client.summary(s.options.Name)),
+		Model:       &abi.Model{File: modelFile, Tensors: tensors},
+		Answer:      abi.Answer{Labels: job.judge.labels, Numbers: job.judge.numbers},
+		IntendedUse: cmp.Or(job.options.IntendedUse, t.client.summary(job.options.Name)),
 	}
-	if s.options.Sealed {
-		m.Model.Sealed = &abi.Sealed{AnswerBits: s.options.AnswerBits}
+	if job.options.Sealed {
+		m.Model.Sealed = &abi.Sealed{AnswerBits: job.options.AnswerBits}
 	}
-	if s.judge.labels == nil {
+	if job.judge.labels == nil {
 		m.Task = abi.TaskRegress
-	} else if s.judge.named() && slices.ContainsFunc(m.Answer.Labels, func(l string) bool {
+	} else if job.judge.named() && slices.ContainsFunc(m.Answer.Labels, func(l string) bool {
 		return strings.Trim(l, "abcdefghijklmnopqrstuvwxyz0123456789_") != ""
 	}) {
 		m.Answer.Numbers = slices.Clone(m.Answer.Labels) // names of any other kind have to be declared
-		if s.judge.ending.shares() {
+		if job.judge.ending.shares() {
 			m.Answer.Numbers = append(m.Answer.Numbers, confidence)
 		}
 	}

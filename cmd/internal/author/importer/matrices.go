@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -172,4 +173,9 @@ func (m *mapper) run(tensor string, atoms []string, unit, first, count int) (gri
 		return grid{}, notPerRow(tensor)
 	}
 	return g, nil
+}
+
+// mapper returns the mapper of the part of the model that follows a client's steps.
+func (v *view) mapper(ctx context.Context, c *client) *mapper {
+	return &mapper{model: v.model, client: c, shape: v.shape, cancelled: ctx.Err}
 }

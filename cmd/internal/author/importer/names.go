@@ -134,8 +134,9 @@ func (t *table) testsMembership(m *onnx.Model, at int) bool {
 	return other != nil && !slices.Equal(other, first)
 }
 
-// reportNames adds the published names to the report, with warnings about those that may be secret.
-func (d *draft) reportNames(c *client) {
+// publishedNames returns the names that a module with the given encode section publishes, and
+// warnings about those that may be secret.
+func (c *client) publishedNames(encode []recipe.Line) (names []Names, warnings []string) {
 	for i := range c.columns {
 		col := &c.columns[i]
 		if col.use == columnUnused {
@@ -143,8 +144,8 @@ func (d *draft) reportNames(c *client) {
 		}
 
 		n := Names{Column: col.name, Names: col.published()}
-		exposed := col.padded && d.singlesOut(col)
-		if len(n.Names) == 0 && c.sealed && d.singlesOut(col) {
+		exposed := col.padded && col.singledOut(encode)
+		if len(n.Names) == 0 && c.sealed && col.singledOut(encode) {
 			if codes := c.comparedCodes(i); len(codes) > 1 { // A single number is a sentinel.
 				n.Names = codes
 				exposed = true
@@ -155,11 +156,12 @@ func (d *draft) reportNames(c *client) {
 		}
 
 		n.Special = exposed || col.survey.selective
-		d.report.Names = append(d.report.Names, n)
+		names = append(names, n)
 		if warning := col.namesWarning(n, exposed, c.sealed); warning != "" {
-			d.warnings = append(d.warnings, warning)
+			warnings = append(warnings, warning)
 		}
 	}
+	return names, warnings
 }
 
 // comparedCodes returns the numbers with which the first steps test a column for equality.
@@ -183,21 +185,21 @@ func (c *client) comparedCodes(at int) (codes []string) {
 	return distinct(codes)
 }
 
-// singlesOut reports whether the recipe has a step that treats a column's names differently.
-func (d *draft) singlesOut(col *column) bool {
-	return slices.ContainsFunc(d.recipe.Encode, func(line recipe.Line) bool {
+// singledOut reports whether one of the client's lines treats the column's names differently.
+func (c *column) singledOut(encode []recipe.Line) bool {
+	return slices.ContainsFunc(encode, func(line recipe.Line) bool {
 		switch l := line.(type) {
 		case *recipe.Lookup:
-			return l.Field == col.name && len(l.Cases) < len(col.choices())
+			return l.Field == c.name && len(l.Cases) < len(c.choices())
 		case *recipe.Read:
-			return l.Of == col.value()
+			return l.Of == c.value()
 		}
 		return false
 	})
 }
 
 // namesWarning returns the warning about a column's published names, or "". exposed is the result
-// of [draft.singlesOut].
+// of [column.singledOut].
 func (c *column) namesWarning(n Names, exposed, sealed bool) string {
 	unexpected := slices.DeleteFunc(slices.Clone(n.Names), func(name string) bool {
 		return c.vocabulary == nil || c.vocabulary[name]

@@ -37,7 +37,7 @@ type obstacle struct {
 // account explains each row of the file that is not among the table's rows. A bin that the model
 // lacks may show only in those, so it also examines the rows beyond [readMax]. undefined returns
 // the obstacle to a row that can be read, or nil.
-func (t *table) account(o Options, undefined func(row []cell) *obstacle) {
+func (t *table) account(scoreColumns []string, undefined func(row []cell) *obstacle) {
 	file := t.file
 	t.file = nil
 	t.coverage.Rows = len(file.Rows)
@@ -46,14 +46,14 @@ func (t *table) account(o Options, undefined func(row []cell) *obstacle) {
 	c := *t.client
 	c.columns = slices.Clone(c.columns)
 
-	scoresIn := scoreCounter(file, o.Scores.Columns)
+	scoresIn := scoreCounter(file, scoreColumns)
 	obstacles := make(map[string]*obstacle)
 	scoredObstacles := 0
 
 	for place, r := range file.Rows {
 		scores := scoresIn(r)
 		if _, tested := slices.BinarySearch(t.places, place); tested {
-			t.coverage.Unscored += btoi(scores < len(o.Scores.Columns))
+			t.coverage.Unscored += btoi(scores < len(scoreColumns))
 			continue
 		}
 		t.coverage.Uncompared += btoi(scores > 0)

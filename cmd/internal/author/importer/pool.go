@@ -30,9 +30,9 @@ func (v *view) averagePools() {
 	v.found = analyse(model, v.ending.scores, v.shape)
 }
 
-// unpooled returns the function that computes the scores of the model with its max pooling, or nil
+// unpooledScores returns the function that computes the scores of the model with its max pooling, or nil
 // if the pooling was not replaced. The network is fitted to these scores.
-func (s *search) unpooled(ctx context.Context, v *view, c *client) func(x grid) (grid, error) {
+func unpooledScores(ctx context.Context, v *view, c *client) func(x grid) (grid, error) {
 	if v.unpooled == nil {
 		return nil
 	}
@@ -49,6 +49,6 @@ func (s *search) unpooled(ctx context.Context, v *view, c *client) func(x grid) 
 		same := affineMap{
 			parts: []matrix{unitMatrix(clientVector, scores.cols)}, offset: make([]float64, scores.cols),
 		}
-		return same.mixed(s.ending).of(map[string]grid{clientVector: scores}, x.rows), nil
+		return v.ending.mixed(same).of(map[string]grid{clientVector: scores}, x.rows), nil
 	}
 }

@@ -114,20 +114,47 @@ func reasons() map[string]Problem {
 	}
 }
 
-// problemOf returns why a node cannot be imported.
-func problemOf(n *onnx.Node) Problem {
-	return problemOr(n, Problem{
+// An unsupported is a node that cannot be imported.
+type unsupported struct {
+	node *onnx.Node
+	// otherwise is the cause if the node's operator has none of its own.
+	otherwise Problem
+}
+
+// uncomputable returns a node that cannot be computed on encrypted values.
+func uncomputable(n *onnx.Node) unsupported {
+	return unsupported{n, Problem{
 		"it cannot be computed on encrypted values",
 		"build this step from sums, products and element-wise activations",
-	})
+	}}
 }
+
+// operator returns the name that the file gives the node's operator.
+func (u unsupported) operator() string { return cmp.Or(u.node.From, u.node.Op) }
+
+// cause returns the reason for the refusal, without the name of the node.
+func (u unsupported) cause() Problem {
+	return cmp.Or(reasons()[u.operator()], reasons()[u.node.Op], u.otherwise)
+}
+
+// problem returns the refusal of the node, and of so many others with the same operator and cause.
+func (u unsupported) problem(others int) Problem {
+	nodes := u.node.Name
+	if others > 0 {
+		nodes += fmt.Sprintf(" and %d more", others)
+	}
+
+	p := u.cause()
+	p.What = fmt.Sprintf("%s (%s): %s", u.operator(), nodes, p.What)
+	return p
+}
+
+// problemOf returns why a node cannot be imported.
+func problemOf(n *onnx.Node) Problem { return uncomputable(n).problem(0) }
 
 // problemOr is [problemOf] with the reason for an operator that has none of its own.
 func problemOr(n *onnx.Node, otherwise Problem) Problem {
-	op := cmp.Or(n.From, n.Op)
-	p := cmp.Or(reasons()[op], reasons()[n.Op], otherwise)
-	p.What = fmt.Sprintf("%s (%s): %s", op, n.Name, p.What)
-	return p
+	return unsupported{n, otherwise}.problem(0)
 }
 
 // unknownOperators returns the refusal of a model that [onnx.ReadFile] returned with an error.
@@ -135,36 +162,36 @@ func unknownOperators(m *onnx.Model, err error) error {
 	if len(m.Unknown) == 0 {
 		return err
 	}
-	var problems []Problem
+	var nodes []unsupported
 	for _, n := range m.Unknown {
-		problems = append(problems, problemOr(n, Problem{
+		nodes = append(nodes, unsupported{n, Problem{
 			"the importer does not know this operator",
 			"export the model with standard operators, or without this step",
-		}))
+		}})
 	}
-	return grouped(problems)
+	return grouped(nodes)
 }
 
-// grouped merges the problems of nodes with the same operator and reason, and names the first node.
-func grouped(problems []Problem) Problems {
-	var out Problems
-	more := make(map[string]int)
-	first := make(map[string]int)
-	for _, p := range problems {
-		op, rest, _ := strings.Cut(p.What, " (")
-		_, why, _ := strings.Cut(rest, "): ")
-		if _, known := first[op+why]; !known {
-			first[op+why] = len(out)
-			out = append(out, p)
-			continue
+// grouped returns one problem for all nodes with the same operator and cause, which names the first.
+func grouped(nodes []unsupported) Problems {
+	type group struct{ operator, cause string }
+	groupOf := func(u unsupported) group { return group{u.operator(), u.cause().What} }
+
+	var firsts []unsupported
+	counts := make(map[group]int)
+	for _, u := range nodes {
+		g := groupOf(u)
+		if counts[g] == 0 {
+			firsts = append(firsts, u)
 		}
-		more[op+why]++
+		counts[g]++
 	}
-	for key, n := range more {
-		p := &out[first[key]]
-		p.What = strings.Replace(p.What, "): ", fmt.Sprintf(" and %d more): ", n), 1)
+
+	var problems Problems
+	for _, u := range firsts {
+		problems = append(problems, u.problem(counts[groupOf(u)]-1))
 	}
-	return out
+	return problems
 }
 
 // number formats a number without an exponent.

@@ -139,7 +139,7 @@ func (s *search) fitProjected(ctx context.Context) (*fitted, error) {
 			return nil, err
 		}
 		same := s.agreement(scores, refused)
-		if !s.enough(same) || slices.Max(f.errors) > f.limit/2 {
+		if !same.enough() || slices.Max(f.errors) > f.limit/2 {
 			continue
 		}
 		best = f

@@ -76,7 +76,7 @@ func (o Options) checkReasons(trees bool) error {
 }
 
 // findReasons gives each leaf of a normalised ensemble an effect for each group of columns.
-func (s *search) findReasons(ctx context.Context, e *ensemble, t *table) error {
+func (s *sealer) findReasons(ctx context.Context, e *ensemble, t *table) error {
 	s.options.Progress("fitting the reasons")
 	r := new(Reasons)
 	f := new(attribution.Forest)
@@ -266,7 +266,7 @@ func (r *Reasons) group(f *attribution.Forest, e *ensemble, c *client, reasons [
 // adverseScore sets the target of the reasons, and returns the weights of the sum of scores that
 // they divide. A weight is the mean slope of the adverse number in that score over the rows, so a
 // single score gets a sign, and the folds of a mean get about equal shares.
-func (s *search) adverseScore(r *Reasons, scores grid) ([]float64, error) {
+func (s *sealer) adverseScore(r *Reasons, scores grid) ([]float64, error) {
 	j, adverse := s.judge, s.options.Adverse
 	target, sign := findLabel(adverse, j.labels), 1.0
 	switch {

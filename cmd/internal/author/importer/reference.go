@@ -20,8 +20,8 @@ const (
 	ReferenceOriginal = "original"
 )
 
-// fileInputs are the inputs of the whole file. They must be taken from a table before [look] adapts
-// it to the part of the model that the node computes.
+// fileInputs are the inputs of the whole file. They must be taken from a table before [view.look]
+// adapts it to the part of the model that the node computes.
 type fileInputs struct {
 	// rows has the rows of the table, and places their indices in its file.
 	rows   map[string]*onnx.Tensor

@@ -1,47 +1,106 @@
 package importer
 
-import "context"
+import (
+	"context"
+	"errors"
+	"fmt"
+)
 
-// lower finds a recipe that answers as the model does.
-func lower(ctx context.Context, v *view, t *table, o Options) (*draft, error) {
+// lowerGraph chooses the method for an evaluated graph, and returns its draft.
+func lowerGraph(ctx context.Context, v *view, t *table, o Options) (*draft, error) {
 	if o.Bootstrap {
 		d, err := lowerDeep(ctx, v, t, o, importBudget())
 		v.deep = err == nil
 		return d, err
 	}
-	if o.Pool == PoolAverage && len(v.found.problems) > 0 {
+
+	if o.Pool == PoolAverage && v.found.refusal() != nil {
 		v.averagePools()
 	}
-	if len(v.found.problems) > 0 {
-		return nil, grouped(v.found.problems)
+	if err := v.found.refusal(); err != nil {
+		return nil, err
 	}
-	j, err := newJudge(v, t, o)
+
+	job, err := NewJob(v, t, o)
 	if err != nil {
 		return nil, err
 	}
 	if o.Sealed {
-		if err := v.checkSealed(o); err != nil {
+		if err := v.checkSealable(o.PublicLastSteps); err != nil {
 			return nil, err
 		}
 	}
-	s := &search{judge: j, known: cut(len(t.rows)).known, options: o, ending: v.ending}
-	d, err := s.lowerModel(ctx, v, t)
-	if err != nil {
-		return nil, err
-	}
-	d.judge = j
-	return d, nil
-}
-
-// lowerModel chooses the lowering for the kind of model.
-func (s *search) lowerModel(ctx context.Context, v *view, t *table) (*draft, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	m, e := v.model, v.ending
-	mapper := &mapper{model: m, client: t.client, shape: v.shape, cancelled: ctx.Err}
-	if len(forests(m, e.scores)) > 0 {
-		return s.lowerTrees(ctx, mapper, v, t)
+
+	if !v.hasTrees() {
+		return draftLevelled(ctx, job, v)
 	}
-	return s.lowerNetwork(ctx, mapper, v, t)
+	o.Progress("reading the trees")
+	e, err := readEnsemble(ctx, v, t.client)
+	if err != nil {
+		return nil, err
+	}
+	return lowerTrees(ctx, job, e)
+}
+
+// lowerTrees chooses the method for trees that have not been normalised, and returns its draft.
+func lowerTrees(ctx context.Context, job *Job, e *ensemble) (*draft, error) {
+	sums := e.sums()
+	if err := e.normalise(job.judge.labels == nil); err != nil {
+		return nil, err
+	}
+
+	method := draftPublicTrees
+	if job.options.Sealed {
+		method = sealTrees
+	}
+	d, note, err := method(ctx, job, e)
+	if err != nil {
+		return nil, err
+	}
+
+	if err := job.roundScores(d, sums, e.gains); err != nil {
+		return nil, err
+	}
+	d.notes = append(d.notes, note)
+	e.complete(d)
+	return d, nil
+}
+
+// sealTrees makes a sealed Brain of a normalised ensemble, and returns a note that tells the
+// author how its answers differ from the model's.
+//
+// The thresholds must stay secret, so the client cannot compare its row with them. There are two
+// ways around that. In an exact Brain, the client encrypts the digits of each column's key, and
+// members compare them with the trees' own thresholds. On a grid, the client compares its row with
+// public numbers and the thresholds move to those, so some rows take another branch.
+// docs/reference/sealed-trees.md compares the two.
+//
+// The grid is used at once if the options ask for one or name a parameter set other than that of
+// forests. Otherwise it is tried only after an [inexactError], and the draft then gets a
+// warning, so that an author never receives a grid unawares. If the grid refuses the model too,
+// the error describes the limit of the exact method, which is the default.
+func sealTrees(ctx context.Context, job *Job, e *ensemble) (*draft, string, error) {
+	if job.options.wantsGrid() {
+		return draftOnGrid(ctx, job, e)
+	}
+
+	d, note, err := sealExact(ctx, job, e)
+	limit, tooLarge := errors.AsType[inexactError](err)
+	if !tooLarge {
+		return d, note, err
+	}
+
+	d, note, err = draftOnGrid(ctx, job, e)
+	if errors.Is(err, ErrModel) {
+		return nil, "", Problem{limit.What, limit.Try + orPublic}
+	}
+	if err != nil {
+		return nil, "", err
+	}
+	d.warnings = append(d.warnings, fmt.Sprintf("the answers are approximate, because %s; for exact "+
+		"ones, %s", limit.What, limit.Try))
+	return d, note, nil
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/parity"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/internal/recipe"
@@ -43,14 +44,22 @@ func (o Options) checkColumns() []string {
 	return columns
 }
 
-// readCells returns all cells of the table's rows. The given columns are spelled as in the options.
-func (t *table) readCells(raw []byte, columns []string) (*parity.Table, error) {
+// reread reads the table's file up to its last row, as the client of a module does.
+func (t *table) reread(m *abi.Manifest, texts *about.Section) (*rows.List, error) {
 	options := t.readOptions()
 	options.Limit = t.places[len(t.places)-1] + 1
-	manifest := &abi.Manifest{Request: t.client.request()}
-	found, err := rows.Read(raw, manifest, t.client.about("", ""), options)
+	return rows.Read(t.raw, m, texts, options)
+}
+
+// readCells keeps all cells of the table's rows if the checks read some columns. It spells those
+// as they are given.
+func (t *table) readCells(columns []string) error {
+	if len(columns) == 0 {
+		return nil
+	}
+	found, err := t.reread(&abi.Manifest{Request: t.client.request()}, t.client.about("", ""))
 	if err != nil {
-		return nil, err
+		return err
 	}
 
 	trimmed := func(texts []string) []string {
@@ -71,7 +80,8 @@ func (t *table) readCells(raw []byte, columns []string) (*parity.Table, error) {
 			cells.Columns[at] = name
 		}
 	}
-	return cells, nil
+	t.cells = cells
+	return nil
 }
 
 // checkScores compares the reference with the scores of the production system, if there are any.
@@ -83,9 +93,9 @@ func (j *judge) checkScores(o Options) error {
 		return Problem{"the model answers only a label, so it has no scores to compare", "omit --scores"}
 	}
 
-	model, err := j.predictions(o)
+	model, err := j.predictions(o.Export.Classes)
 	if err == nil {
-		j.production, err = parity.Compare(o.cells, model, o.Scores)
+		j.production, err = parity.Compare(j.table.cells, model, o.Scores)
 	}
 	if _, ok := errors.AsType[*parity.MismatchError](err); ok {
 		return fmt.Errorf("%w: %w", ErrModel, err)
@@ -97,10 +107,10 @@ func (j *judge) checkScores(o Options) error {
 }
 
 // predictions returns the numbers that the supplied scores should match.
-func (j *judge) predictions(o Options) (parity.Model, error) {
+func (j *judge) predictions(classes []ExportClass) (parity.Model, error) {
 	model := parity.Model{Classifier: true, Margin: j.ending.endsIn(recipe.Margin)}
-	for _, class := range o.Export.Classes {
-		values, err := o.cells.Numbers(class.Column)
+	for _, class := range classes {
+		values, err := j.table.cells.Numbers(class.Column)
 		if err != nil {
 			return model, err
 		}
@@ -123,14 +133,6 @@ func (j *judge) predictions(o Options) (parity.Model, error) {
 		model.Outputs = append(model.Outputs, parity.Output{Name: name, Values: values})
 	}
 	return model, nil
-}
-
-// reportScores adds the result of [judge.checkScores] to a report.
-func (j *judge) reportScores(r *Report, o Options) {
-	r.Scores = j.production
-	r.Ignored = slices.DeleteFunc(slices.Clone(r.Ignored), func(name string) bool {
-		return slices.ContainsFunc(o.checkColumns(), func(c string) bool { return samePlain(c, name) })
-	})
 }
 
 // comparedText names the reference, and reports whether production scores confirm it.

@@ -2,6 +2,7 @@ package importer
 
 import (
 	"fmt"
+	"maps"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -40,9 +41,10 @@ func (o Options) checkSealed() error {
 	return nil
 }
 
-// checkSealed refuses a model whose last steps have trained parameters, unless those may be public.
-func (v *view) checkSealed(o Options) error {
-	if shown := v.ending.parameters(); shown != nil && !o.PublicLastSteps {
+// checkSealable refuses a model whose last steps have trained parameters, unless those may be
+// public.
+func (v *view) checkSealable(publicLastSteps bool) error {
+	if shown := v.ending.parameters(); shown != nil && !publicLastSteps {
 		return Problem{
 			"clients would compute the model's last steps, such as a calibration of probabilities or " +
 				"the weights of a vote, which makes their trained parameters public (" + list(shown) + ")",
@@ -108,19 +110,27 @@ func (s *search) checkAnswer(scores int, linear bool) error {
 
 // seal completes a sealed deployment. Its answers have no proof, because a second member checks
 // them by running the Plan again.
-func (s *search) seal(t *table, f *fitted, out deployment) error {
+func (job *Job) seal(out deployment, scores Scores) error {
 	d := out.draft
 	d.manifest.ToleranceBits, d.manifest.CheckedBy = 0, abi.CheckRerun
-	if f.errors != nil {
-		if err := f.stateErrors(out, t.client.slots); err != nil {
-			return err
-		}
-	}
 	if err := d.addDeployed(out, d.report.Costs); err != nil {
 		return err
 	}
-	d.report.Sealed = s.sealedReport(t.client, f, d)
+
+	r := d.NewSealed(job.table.client, job.options.AnswerBits)
+	r.Numbers = r.Bits / r.AnswerBits
+	r.Rounding = scores.Gain * slices.Max(slices.Collect(maps.Values(d.rounding.Errors())))
+	d.report.Sealed = r
 	return nil
+}
+
+// NewSealed begins the description of the seal of a draft that has its Plans. It lists the facts
+// that the client's first and last steps make public, to which each method adds its own.
+func (d *draft) NewSealed(c *client, answerBits int) *Sealed {
+	return &Sealed{
+		AnswerBits: answerBits, Bits: d.rounding.Bits(),
+		Public: append(c.publicParts(), d.job.judge.ending.publicParts()...),
+	}
 }
 
 // rounder returns a function that adds a new error of rounding to results with each call, the same

@@ -47,8 +47,8 @@ func (d *draft) addDeployed(out deployment, costs Costs) error {
 }
 
 // addBlock adds the Plan for a block to a sealed draft that has the Plan for one row.
-func (s *search) addBlock(ctx context.Context, d *draft) error {
-	s.options.Progress("compiling for blocks of rows")
+func (job *Job) addBlock(ctx context.Context, d *draft) error {
+	job.options.Progress("compiling for blocks of rows")
 	block := *d
 	block.block = true
 	out, err := price(ctx, &block)
@@ -57,8 +57,8 @@ func (s *search) addBlock(ctx context.Context, d *draft) error {
 			"table row by row")
 		return nil
 	}
-	if err == nil && s.options.Price != nil {
-		err = s.options.Price(out.compiled, &out.costs)
+	if err == nil && job.options.Price != nil {
+		err = job.options.Price(out.compiled, &out.costs)
 	}
 	if err != nil {
 		return err

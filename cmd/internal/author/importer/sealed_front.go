@@ -83,6 +83,19 @@ func (c *client) function(at int) (*function, error) {
 	return g, nil
 }
 
+// isIdentity reports whether the function is its source column itself.
+func (g *function) isIdentity() bool { return g.calculator == nil }
+
+// constants returns the numbers in the formula of a function that is not the identity.
+func (g *function) constants() (numbers []float64) {
+	for _, f := range g.calculator.order {
+		if f.kind == formulaConstant {
+			numbers = append(numbers, f.number)
+		}
+	}
+	return numbers
+}
+
 // sentinels returns the numbers that the function replaces with a missing value.
 func (g *function) sentinels() (numbers []float64) {
 	if g.calculator == nil {
@@ -190,10 +203,14 @@ type hiddenSlot struct {
 // bends reports whether a function of a number leaves its line anywhere, except at the number that
 // stands for a missing value.
 func (h hiddenSlot) bends(sentinel float64) bool {
-	if _, _, ok := h.scan.line(); !ok {
-		return true
-	}
-	return slices.ContainsFunc(inOrder([]*formula{h.formula}), func(f *formula) bool {
+	_, _, straight := h.scan.line()
+	return !straight || h.formula.bends(sentinel)
+}
+
+// bends reports whether a formula has a step that is not linear, other than the test for the number
+// that stands for a missing value.
+func (f *formula) bends(sentinel float64) bool {
+	return slices.ContainsFunc(inOrder([]*formula{f}), func(f *formula) bool {
 		constant := func(x *formula) bool { return x.kind == formulaConstant }
 		switch f.op { //nolint:exhaustive // The other operators are not linear.
 		case "", recipe.OpAdd, recipe.OpSub, recipe.OpSingle, recipe.OpMissing, recipe.OpIf:
@@ -239,7 +256,7 @@ func (s *search) hiddenSlots(t *table) (axes []*axis, hidden map[*axis][]hiddenS
 			return nil, nil, err
 		}
 		f := c.columns[own.column].formula
-		if g.calculator == nil || f.indicates() {
+		if g.isIdentity() || f.indicates() {
 			continue
 		}
 		at := slices.IndexFunc(axes, func(a *axis) bool { return a.column == g.source })
@@ -311,7 +328,7 @@ func (s *search) conceal(t *table) error {
 		s.ranged = cmp.Or(s.ranged, stepped[0].col.name)
 		s.judge.notes = append(s.judge.notes, fmt.Sprintf("the first steps (%s) have trained "+
 			"parameters, so the node computes them on the grid, with one value for each cell",
-			list(c.front.operators)))
+			list(c.steps())))
 		if len(s.network.layers) == 1 {
 			s.judge.warnings = append(s.judge.warnings, "the answers are approximate, because a number "+
 				"near the edge of a bin can get the neighbouring bin's weight; for exact bins, pass "+

@@ -2,7 +2,6 @@ package importer
 
 import (
 	"fmt"
-	"maps"
 	"math"
 	"slices"
 	"strconv"
@@ -58,13 +57,10 @@ type Sealed struct {
 	Garbled *sealing.Garbling `json:"garbled,omitempty"`
 }
 
-func (s *search) sealedReport(c *client, f *fitted, d *draft) *Sealed {
-	r := &Sealed{
-		AnswerBits: s.options.AnswerBits, Bits: d.rounding.Bits(), Linear: len(f.layers) == 1,
-		Rounding: f.gain * slices.Max(slices.Collect(maps.Values(d.rounding.Errors()))),
-		Public:   append(c.publicParts(), s.judge.ending.publicParts()...),
-	}
-	r.Numbers = r.Bits / r.AnswerBits
+// describeSeal adds the facts about a network to the description of its seal.
+func (s *search) describeSeal(d *draft, f *fitted) {
+	r, c := d.report.Sealed, s.table.client
+	r.Linear = len(f.layers) == 1
 	if largest := most(s.atCorners.v); largest > 0 && finite(largest) {
 		scores, _ := f.answers(s.corners)
 		addScaled(scores.v, -1, s.atCorners.v)
@@ -102,7 +98,6 @@ func (s *search) sealedReport(c *client, f *fitted, d *draft) *Sealed {
 		r.Public = append(r.Public, "the offsets of the scores")
 	}
 	r.Public = append(r.Public, "the size of the weights as powers of two")
-	return r
 }
 
 // roughly rounds a count down to one significant digit.

@@ -43,6 +43,18 @@ type box struct {
 	values []float64
 }
 
+// gridNote tells the author how trees on a grid differ from the model.
+const gridNote = "approximate: each threshold has moved to the grid, so a number between the two takes " +
+	"the other branch; all other requests get the trees' exact scores before rounding"
+
+// draftOnGrid makes a sealed Brain of a normalised ensemble whose thresholds move to a public grid,
+// and returns a note that tells the author so. Even a failure changes the ensemble and the client.
+func draftOnGrid(ctx context.Context, job *Job, e *ensemble) (*draft, string, error) {
+	s := &search{Job: *job}
+	d, err := s.sealOnGrid(ctx, e, job.table)
+	return d, gridNote, err
+}
+
 // sealOnGrid makes the Brain in which the node finds the leaves on the coarsest grids that keep the
 // answers.
 func (s *search) sealOnGrid(ctx context.Context, e *ensemble, t *table) (*draft, error) {
@@ -89,7 +101,7 @@ func (s *search) sealOnGrid(ctx context.Context, e *ensemble, t *table) (*draft,
 		boxes := forest.boxes()
 		same := s.judge.compare(forest.scores(boxes, t, s.known), s.known)
 		// Grids beyond the room of a Plan for one row are tried only to avoid a refusal.
-		enough, fixed := s.enough(same), s.options.Grid != 0
+		enough, fixed := same.enough(), s.options.Grid != 0
 		if enough && (fixed || total >= room || 1-same.Share <= differMax) {
 			t.client.send(slots)
 			s.blockOnly = e.depth > 1 && len(slots) > room

@@ -21,13 +21,12 @@ type Tried struct {
 
 // search looks for the cheapest Brain that answers as the model does.
 type search struct {
+	// Job is a copy, so that a copy of the search can try other options.
+	Job
+
 	network *network
-	judge   *judge
-	ending  ending
-	// x has the client's vector for each row, and known the indices of those that are not held out.
-	x       grid
-	known   []int
-	options Options
+	// x has the client's vector for each row.
+	x grid
 	// domain is nil unless the model is a sealed network. If that has hidden layers, corners has some
 	// corners of the domain, and atCorners the model's scores for them.
 	domain             *domain
@@ -58,7 +57,7 @@ func (s *search) candidates(ctx context.Context, e *examples) (good, short []can
 		if err != nil {
 			return nil, nil, err
 		}
-		if !s.enough(c.same) {
+		if !c.same.enough() {
 			short = append(short, c)
 		} else if good = append(good, c); s.ample(c) {
 			return append([]candidate{c}, byLoss(good[:len(good)-1])...), short, nil

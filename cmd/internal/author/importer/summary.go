@@ -2,21 +2,26 @@ package importer
 
 import "fmt"
 
-// report returns the part of the report that describes the Brain. [draft.examine] adds the part
-// about its answers.
-func (s *search) report(t *table, f *fitted, bits int, costs Costs) *Report {
-	return &Report{
-		Name: s.options.Name, Columns: t.client.asked(), Kind: s.kind(t.client), Degrees: f.degrees,
-		Bits: bits, Costs: costs, Ignored: t.ignored, Tried: s.tried, Regression: s.judge.labels == nil,
-		Clamped: t.client.outside == OutsideClamp, Unread: t.unread[:min(len(t.unread), 5)],
-		Notes: append(t.client.wordNotes(), t.notes()...), Coverage: t.coverage,
+// describe returns the plain description of a network's scores. Its weights have so many bits.
+func (s *search) describe(f *fitted, bits int) Scores {
+	scores := f.decoding()
+	scores.Kind, scores.WeightBits, scores.Degrees = s.kind(s.table.client), bits, f.degrees
+	return scores
+}
+
+// decoding returns the part of [search.describe] that a client needs to recover the scores.
+func (f *fitted) decoding() Scores {
+	scores := Scores{Gain: f.gain}
+	if f.over != nil {
+		scores.Divisor = &Divisor{Gain: f.over.gain, Least: f.over.least, Offset: f.over.offset}
 	}
+	return scores
 }
 
 // kind describes the model in a few words.
 func (s *search) kind(c *client) string {
 	if s.network == nil {
-		return "trees"
+		return KindTrees
 	}
 	if len(c.words) == c.asked() && len(s.network.layers) == 1 {
 		return "counted words"

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/parity"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/internal/rows"
 )
@@ -40,6 +41,10 @@ type table struct {
 	// decimal is [Options.Decimal].
 	decimal ingest.Decimal
 
+	// cells has all cells of the rows if there are any [Options.checkColumns].
+	cells *parity.Table
+	// raw is the file that the table was read from.
+	raw []byte
 	// file has all rows until [table.account] has counted them in coverage.
 	file     *rows.List
 	coverage Coverage
@@ -96,9 +101,12 @@ func readTable(raw []byte, m *onnx.Model, o Options) (*table, error) {
 		return nil, err
 	}
 	t.keep(func(row int) bool { return row < rowsMax })
-	t.account(o, t.client.gapIn)
+	t.account(o.Scores.Columns, t.client.gapIn)
 	t.measure(m, o.Ranges)
-	return t, t.engineer()
+	if err := t.engineer(); err != nil {
+		return nil, err
+	}
+	return t, t.readCells(o.checkColumns())
 }
 
 // keep drops the rows for which wanted is false.
@@ -174,7 +182,7 @@ func (t *table) read(raw []byte, file *ingest.Table) error {
 		}
 		return out
 	}
-	t.file = found
+	t.raw, t.file = raw, found
 	for place, r := range found.Rows {
 		if len(t.rows) == readMax {
 			break
@@ -265,7 +273,8 @@ func (c *column) textOf(request map[string]any) (string, error) {
 
 // notes returns the report's notes on accepted cells that may be mistakes, and on the client's
 // steps.
-func (t *table) notes() (notes []string) {
+func (t *table) notes() []string {
+	notes := t.client.wordNotes()
 	if t.encoding != "" {
 		notes = append(notes, "the table was read as "+t.encoding+"; --encoding overrides that")
 	}

@@ -205,8 +205,8 @@ func (v *view) findEnding(n int) error {
 			return nil
 		}
 	}
-	if problems := analyse(v.model, t.answer.outputs()[0], v.shape).problems; problems != nil {
-		return grouped(problems)
+	if err := analyse(v.model, t.answer.outputs()[0], v.shape).refusal(); err != nil {
+		return err
 	}
 	return Problem{
 		"the model's outputs do not follow from one list of scores for each row",

@@ -33,7 +33,7 @@ type source struct {
 	missing float64
 }
 
-// probe is a row that differs from the base row of [mapper.sources] in one feature.
+// probe is a row that differs from the base row of [sources] in one feature.
 type probe struct {
 	feature
 	// category is the index of a category; number is a multiple of the base row's number, or a count.
@@ -85,11 +85,10 @@ func (p probe) row(c *client, base []cell) []cell {
 }
 
 // sources returns the source of each element of a tensor, by evaluating the model up to there.
-func (m *mapper) sources(ctx context.Context, tensor string) ([]source, error) {
-	c := m.client
+func sources(ctx context.Context, m *onnx.Model, c *client, tensor string) ([]source, error) {
 	base, probes := c.probes()
 	run := func(cells [][]cell) (grid, error) {
-		values, err := m.model.RunContext(ctx, c.given(cells), tensor)
+		values, err := m.RunContext(ctx, c.given(cells), tensor)
 		if err != nil {
 			return grid{}, fmt.Errorf("evaluate %s: %w", tensor, err)
 		}

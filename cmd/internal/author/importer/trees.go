@@ -62,38 +62,13 @@ func (e *ensemble) countsWords(c *client) bool {
 	return false
 }
 
-// lowerTrees finds a recipe for a model with trees.
-func (s *search) lowerTrees(ctx context.Context, m *mapper, v *view, t *table) (*draft, error) {
-	s.options.Progress("reading the trees")
-	e, err := m.ensemble(ctx, v)
-	if err != nil {
-		return nil, err
-	}
-	return s.lowerEnsemble(ctx, e, t)
-}
+// complete adds the parts that all methods share to a draft of the trees: the lines that restore
+// their offsets and gains, and the notes on rows that may take another branch.
+func (e *ensemble) complete(d *draft) {
+	t := d.job.table
+	d.recipe.Decode = e.decode(d.recipe.Decode, d.report, d.job.judge.ending)
+	d.warnings = append(d.warnings, e.roundingWarnings(t)...)
 
-// lowerEnsemble finds a recipe for trees that have not been normalised.
-func (s *search) lowerEnsemble(ctx context.Context, e *ensemble, t *table) (*draft, error) {
-	sums := e.sums()
-	if err := e.normalise(s.judge.labels == nil); err != nil {
-		return nil, err
-	}
-	switch {
-	case s.options.Sealed:
-	case s.options.Edges == EdgesData:
-		e.narrow()
-	default:
-		e.rank(t.client)
-	}
-	d, note, err := s.placeTrees(ctx, e, t)
-	if err != nil {
-		return nil, err
-	}
-	if err := s.roundScores(d, sums, e.gains); err != nil {
-		return nil, err
-	}
-	d.recipe.Decode = e.decode(d.recipe.Decode, d.report, s.judge.ending)
-	d.notes, d.warnings = append(d.notes, note), append(d.warnings, e.roundingWarnings(t)...)
 	var names []string
 	for i, col := range t.client.columns {
 		if e.doubtful[i] && col.formula != nil {
@@ -107,11 +82,22 @@ func (s *search) lowerEnsemble(ctx context.Context, e *ensemble, t *table) (*dra
 			", so rounding can decide the branch of a row on a threshold. For exact answers, train the "+
 			"trees on the table's own columns; Python's export also undoes scalers")
 	}
-	return d, nil
 }
 
-// placeTrees decides whether the node or the client finds the leaves. The note reports that choice,
-// and the parts of the trees that become public.
+// draftPublicTrees makes a public Brain of a normalised ensemble. It also returns a note that tells
+// the author whether the node or the client finds the leaves, and which parts become public.
+func draftPublicTrees(ctx context.Context, job *Job, e *ensemble) (*draft, string, error) {
+	if job.options.Edges == EdgesData {
+		e.narrow()
+	} else {
+		e.rank(job.table.client)
+	}
+
+	s := &search{Job: *job}
+	return s.placeTrees(ctx, e, job.table)
+}
+
+// placeTrees decides whether the node or the client finds the leaves.
 func (s *search) placeTrees(
 	ctx context.Context, e *ensemble, t *table,
 ) (d *draft, note string, err error) {
@@ -123,9 +109,7 @@ func (s *search) placeTrees(
 			"leaves. The trees and these values are public, so a client could compute the answer " +
 			"alone. With --sealed the node does the work and the trees stay secret"
 	)
-	if s.options.Sealed {
-		return s.sealTrees(ctx, e, t)
-	}
+
 	why := ""
 	switch edges := s.options.Edges; edges {
 	case EdgesWalk:

@@ -218,7 +218,7 @@ func (s *search) walkWithDots(
 		d, f := s.walkFiles(e, w, t, parts, node, true)
 		out, err := deployDots(ctx, d, params, frac)
 		if err == nil {
-			return s.finish(ctx, t, f, out, offsetBits)
+			return s.finish(ctx, f, out, offsetBits)
 		}
 		if frac <= walkFractionMin || ctx.Err() != nil {
 			return nil, err
@@ -274,7 +274,7 @@ func (s *search) walkWithMatrices(
 		if err != nil {
 			return nil, err
 		}
-		return s.finish(ctx, t, f, out, offsetBits)
+		return s.finish(ctx, f, out, offsetBits)
 	}
 	slots, largest := w.first, 0
 	for _, values := range w.values {

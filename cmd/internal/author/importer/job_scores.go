@@ -1,0 +1,93 @@
+package importer
+
+import (
+	"context"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/recipe"
+)
+
+// Scores describes the numbers that the node computes. It is all that decoding, sealing and
+// reporting need to know of a method.
+type Scores struct {
+	// Gain is the factor by which the client multiplies them.
+	Gain float64
+	// Divisor is nil unless the client then divides them.
+	Divisor *Divisor
+
+	// Kind describes the model in a few words, such as "linear".
+	Kind string
+	// WeightBits is the precision of the weights.
+	WeightBits int
+	// Degrees has the degree of each polynomial that replaces an activation.
+	Degrees []int
+}
+
+// KindTrees is the [Scores.Kind] of decision trees.
+const KindTrees = "trees"
+
+// A Divisor is the square root of the output [sumVector].
+type Divisor struct {
+	// The client multiplies the output by Gain, and takes a result below Least for 0.
+	Gain, Least float64
+	// Offset is added to the scores after the division.
+	Offset []float64
+}
+
+// DecodeLines returns the decode section of a recipe whose outputs have the scores.
+func (job *Job) DecodeLines(scores Scores, outputs []abi.Output) []recipe.Line {
+	var lines []recipe.Line
+	for _, o := range outputs {
+		if o.Name != sumVector {
+			lines = append(lines, &recipe.Scores{Output: o.Name, Gain: scores.Gain})
+		}
+	}
+
+	if by := scores.Divisor; by != nil {
+		lines = append(lines, &recipe.Over{Output: sumVector, Gain: by.Gain, Least: by.Least},
+			&recipe.PlusNumbers{Numbers: by.Offset})
+	}
+	return append(lines, job.judge.answerLines()...)
+}
+
+// NewReport returns the part of the report that describes the Brain. Package examine adds the part
+// about its answers.
+func (job *Job) NewReport(scores Scores, costs Costs) *Report {
+	t := job.table
+	return &Report{
+		Name: job.options.Name, Columns: t.client.asked(), Regression: job.judge.labels == nil,
+		Kind: scores.Kind, Degrees: scores.Degrees, Bits: scores.WeightBits, Costs: costs,
+		Clamped: t.client.outside == OutsideClamp, Coverage: t.coverage,
+		Ignored: t.ignored, Unread: t.unread[:min(len(t.unread), 5)], Notes: t.notes(),
+	}
+}
+
+// Finish completes the costs of a deployment, begins its report, and seals it if the options say so.
+func (job *Job) Finish(ctx context.Context, out deployment, scores Scores) (*draft, error) {
+	d, o := out.draft, job.options
+	d.factorMax = out.compiled.FactorMax
+	if d.manifest.NeedsRerun() && !o.Sealed {
+		d.notes = append(d.notes, rerunNote)
+	}
+
+	if o.Price != nil {
+		if err := o.Price(out.compiled, &out.costs); err != nil {
+			return nil, err
+		}
+	}
+	d.report = job.NewReport(scores, out.costs)
+
+	if o.Sealed {
+		if err := job.seal(out, scores); err != nil {
+			return nil, err
+		}
+	}
+
+	// The Plan for one row is freed before that for a block is compiled.
+	out.compiled = nil
+	d.collect()
+	if o.Sealed && !d.block {
+		return d, job.addBlock(ctx, d)
+	}
+	return d, nil
+}
