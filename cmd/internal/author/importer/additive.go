@@ -27,7 +27,7 @@ type additiveImport struct {
 // convertAdditive checks an additive model, reads or generates its rows, and converts its terms to
 // trees. It narrows the model to the rows that it answers.
 func convertAdditive(m *additive.Model, o Options) (*additiveImport, error) {
-	if err := o.checkAdditive(m); err != nil {
+	if err := checkAdditiveOptions(o, m); err != nil {
 		return nil, err
 	}
 	if err := m.Verify(); err != nil {
@@ -61,8 +61,8 @@ func convertAdditive(m *additive.Model, o Options) (*additiveImport, error) {
 	return a, nil
 }
 
-// checkAdditive refuses the options that do not suit an additive model.
-func (o Options) checkAdditive(m *additive.Model) error {
+// checkAdditiveOptions refuses the options that do not suit an additive model.
+func checkAdditiveOptions(o Options, m *additive.Model) error {
 	used := m.Used()
 	var products []string
 	for i, f := range m.Fields {
@@ -164,9 +164,9 @@ func (a *additiveImport) evaluate() *view {
 		numbers.v = append(numbers.v, m.Answer(own)...)
 	}
 
-	graph := &onnx.Model{Outputs: []onnx.Value{{Name: m.Target, Labels: m.Labels}}}
+	empty := &onnx.Model{Outputs: []onnx.Value{{Name: m.Target, Labels: m.Labels}}}
 	return &view{
-		whole: graph, model: graph, values: map[string]*onnx.Tensor{scoreVector: scores},
+		whole: empty, model: empty, values: map[string]*onnx.Tensor{scoreVector: scores},
 		ending:  ending{scores: scoreVector, steps: m.Steps, classes: m.Labels},
 		file:    outputs{numbers: numbers},
 		numeric: m.Labels == nil,

@@ -4,29 +4,10 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/additive"
 )
-
-// Additive describes how an additive model became trees.
-type Additive struct {
-	// Source is the kind of its file, and Parameters the number of its values.
-	Source     string `json:"source"`
-	Parameters int    `json:"parameters"`
-	// Verified is the number of the source's own results that the model reproduces.
-	Verified int `json:"verified_rows"`
-	// Generated reports that the rows of the report are the ends of bands, and not the author's.
-	Generated bool `json:"generated_rows"`
-	// Lines names the numbers that are sent as digits, and Curves those whose curves are approximated
-	// by steps. Error bounds their effect on a raw score, and is part of an answer's stated error.
-	Lines  []string `json:"lines,omitempty"`
-	Curves []string `json:"approximate_curves,omitempty"`
-	Error  float64  `json:"error"`
-	// Accepted describes the numbers that clients accept, for each column that has a restriction.
-	Accepted []string `json:"accepted,omitempty"`
-}
 
 // describe adds the facts about the additive model to the report of its draft.
 func (a *additiveImport) describe(d *draft) {
@@ -76,39 +57,6 @@ func acceptedText(f *additive.Field) string {
 		text += fmt.Sprintf(" with at most %s", some(int(math.Round(math.Log10(f.Per))), "decimal"))
 	}
 	return text
-}
-
-// text writes the report's lines on an additive model.
-func (r *Additive) text(line func(label, format string, args ...any)) {
-	var parts []string
-	if r.Lines != nil {
-		parts = append(parts, "the digits of "+list(r.Lines))
-	}
-	if r.Curves != nil {
-		parts = append(parts, "the steps that replace the curves in "+list(r.Curves))
-	}
-
-	text := "all terms are exact"
-	if parts != nil {
-		text = fmt.Sprintf("%s change a raw score by at most %s, which the stated error includes; all "+
-			"other terms are exact", strings.Join(parts, " and "), brief(r.Error))
-	}
-	if r.Verified > 0 {
-		text += "; it reproduces " + some(r.Verified, "test row") + " of its source"
-	}
-	line("model", "%s with %s; %s", r.Source, some(r.Parameters, "parameter"), text)
-
-	if r.Accepted != nil {
-		line("accepts", "%s; clients refuse other numbers", strings.Join(r.Accepted, "; "))
-	}
-}
-
-// reference names the answers with which the Brain was compared.
-func (r *Additive) reference() string {
-	if r.Generated {
-		return "the file's results for generated rows at the ends of its bands"
-	}
-	return "the file's results"
 }
 
 // summary returns the default description of the Brain. A client quotes it when the recipe refuses

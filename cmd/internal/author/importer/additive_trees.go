@@ -178,15 +178,6 @@ func (tr *translation) translate(from *additive.Formula) *formula {
 	return f
 }
 
-// input returns the one formula that reads a column.
-func (a *algebra) input(column int) *formula {
-	key := formulaKey{bits: uint64(column), op: "column"}
-	if a.known[key] == nil {
-		a.known[key] = &formula{kind: formulaColumn, column: column}
-	}
-	return a.known[key]
-}
-
 // completeClient gives the columns their public ranges, and computes the new ones for all rows.
 func (tr *translation) completeClient() {
 	t, c := tr.table, tr.table.client
@@ -199,26 +190,6 @@ func (tr *translation) completeClient() {
 	}
 
 	t.computeColumns()
-}
-
-// computeColumns completes the table after columns with formulas have been added to its client. It
-// computes them for all rows, measures all columns again, and lays out the client's vector.
-func (t *table) computeColumns() {
-	c := t.client
-	var formulas []*formula
-	for _, col := range c.columns {
-		if col.formula != nil {
-			formulas = append(formulas, col.formula)
-		}
-	}
-	c.front.calculator = newCalculator(formulas)
-
-	for i, row := range t.rows {
-		t.rows[i] = append(row, make([]cell, len(c.columns)-len(row))...)
-		c.compute(t.rows[i], false)
-	}
-	t.measureColumns()
-	c.layOut()
 }
 
 // limitsOf returns the range that a module states for a field of numbers, or nil if it has none. An

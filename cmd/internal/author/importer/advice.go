@@ -28,7 +28,7 @@ func (f Format) advise(ctx context.Context, o Options, missed *limitError, final
 	if o.RoundCuts != 0 && final != nil && final.Sealed.Moved > 0 {
 		return Problem{
 			"with rounded thresholds, " + missed.what, "raise or omit --round-cuts, bin the columns " +
-				"before training, or accept that with " + o.accepting(final).limitFlags(o),
+				"before training, or accept that with " + accepting(o, final).limitFlags(o),
 		}
 	}
 	if o.Sealed {
@@ -42,7 +42,7 @@ func (f Format) advise(ctx context.Context, o Options, missed *limitError, final
 			}
 		}
 	}
-	if free, flags := o.unforced(); flags != "" {
+	if free, flags := unforced(o); flags != "" {
 		if _, err := f.attempt(ctx, free); err == nil {
 			try = append(try, "omit "+flags)
 		}
@@ -50,7 +50,7 @@ func (f Format) advise(ctx context.Context, o Options, missed *limitError, final
 	looser, next := o, missed
 	for range relaxationsMax {
 		if final != nil {
-			try = append(try, "accept that with "+looser.accepting(final).limitFlags(o))
+			try = append(try, "accept that with "+accepting(looser, final).limitFlags(o))
 			break
 		}
 		if next.agree != nil {
@@ -86,7 +86,7 @@ func finalReport(d *draft, o Options) *Report {
 }
 
 // accepting returns the options with limits that both the held-out rows and all rows meet.
-func (o Options) accepting(r *Report) Options {
+func accepting(o Options, r *Report) Options {
 	numbers := max(r.Same.numberExcess(), r.All.numberExcess()) > 1
 	for _, a := range []agreement{r.Same, r.All} {
 		// MaxError replaces the limits of all numbers, including those that hold.
@@ -102,7 +102,7 @@ func (o Options) accepting(r *Report) Options {
 }
 
 // unforced returns the options without those that can cost accuracy, and their flags.
-func (o Options) unforced() (Options, string) {
+func unforced(o Options) (Options, string) {
 	var flags []string
 	if o.Edges == EdgesData && !o.Sealed {
 		o.Edges, flags = "", append(flags, "--edges")
@@ -114,16 +114,4 @@ func (o Options) unforced() (Options, string) {
 		o.Params, flags = "", append(flags, "--params")
 	}
 	return o, strings.Join(flags, " and ")
-}
-
-// limitFlags returns the flags that set the limits in which o differs from given.
-func (o Options) limitFlags(given Options) string {
-	var flags []string
-	if o.Agree != given.Agree {
-		flags = append(flags, "--agree "+number(o.Agree))
-	}
-	if o.MaxError != given.MaxError {
-		flags = append(flags, "--max-error "+number(o.MaxError))
-	}
-	return strings.Join(flags, " ")
 }

@@ -114,20 +114,6 @@ func (j *judge) values(c int, rows []int) []float64 {
 	return out
 }
 
-// errorMax stands for an error that is not finite, which JSON cannot represent.
-const errorMax = math.MaxFloat32
-
-// distance returns the absolute difference of two numbers, at most [errorMax].
-func distance(have, want float64) float64 {
-	if d := math.Abs(have - want); d < errorMax {
-		return d
-	}
-	if have == want {
-		return 0
-	}
-	return errorMax
-}
-
 // summarise returns the statistics of errors, of which there is at least one.
 func summarise(name string, errs []float64, limit float64) NumberError {
 	sorted := slices.Sorted(slices.Values(errs))
@@ -140,18 +126,6 @@ func summarise(name string, errs []float64, limit float64) NumberError {
 		e.Over += btoi(v > limit)
 	}
 	return e
-}
-
-// variance returns the variance of values.
-func variance(values []float64) float64 {
-	mean, squares, n := 0.0, 0.0, float64(len(values))
-	for _, v := range values {
-		mean += v / n
-	}
-	for _, v := range values {
-		squares += float64((v - mean) * (v - mean))
-	}
-	return squares / n
 }
 
 // explained returns the coefficient of determination, R2, of predictions of want that have the

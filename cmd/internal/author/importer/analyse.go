@@ -86,26 +86,6 @@ func (a *analysis) refusal() error {
 	return grouped(a.refused)
 }
 
-// needed returns the nodes that the tensors depend on, in topological order.
-func needed(m *onnx.Model, tensors ...string) []*onnx.Node {
-	want := make(map[string]bool)
-	for _, t := range tensors {
-		want[t] = true
-	}
-	var out []*onnx.Node
-	for _, n := range slices.Backward(m.Nodes) {
-		if !slices.ContainsFunc(n.Outputs, func(t string) bool { return want[t] }) {
-			continue
-		}
-		out = append(out, n)
-		for _, in := range n.Inputs {
-			want[in] = true
-		}
-	}
-	slices.Reverse(out)
-	return out
-}
-
 // atom adds the step that computes a curve, so that a matrix can take its result.
 func (a *analysis) atom(tensor string) {
 	f := a.facts[tensor]
@@ -177,16 +157,6 @@ func (a *analysis) elementwise(n *onnx.Node, varying []string) bool {
 	return true
 }
 
-// divides reports whether a tensor is the divisor of a node.
-func divides(n *onnx.Node, tensor string) bool {
-	return n.Op == "Div" && n.Inputs[1] == tensor
-}
-
-// prepares reports whether a node is an encoder or an imputer, which the client computes.
-func prepares(n *onnx.Node) bool {
-	return slices.Contains([]string{"OneHotEncoder", "LabelEncoder", "Imputer"}, n.Op)
-}
-
 func (a *analysis) product(n *onnx.Node, varying []string) fact {
 	if !slices.Equal(a.shape(varying[0]), a.shape(varying[1])) {
 		a.refused = append(a.refused, unsupported{n, Problem{
@@ -200,4 +170,31 @@ func (a *analysis) product(n *onnx.Node, varying []string) fact {
 	out := n.Outputs[0]
 	a.steps = append(a.steps, step{kind: stepProduct, out: out, args: varying})
 	return fact{affine, out}
+}
+
+// becomes returns how a node before the scores is computed.
+func (a *analysis) becomes(n *onnx.Node) string {
+	if prepares(n) {
+		return BecomesClient
+	}
+	produces := func(kind stepKind) bool {
+		return slices.ContainsFunc(a.steps, func(s step) bool {
+			return s.kind == kind && s.out == n.Outputs[0]
+		})
+	}
+	switch f := a.facts[n.Outputs[0]]; {
+	case n.Forest != nil:
+		return BecomesTrees
+	case f.kind == lost && slices.ContainsFunc(n.Inputs, a.isLost):
+		return BecomesLost
+	case f.kind == lost:
+		return BecomesNothing
+	case f.kind == fixed:
+		return BecomesNumber
+	case f.kind == curve || produces(stepCurve):
+		return BecomesCurve
+	case produces(stepProduct):
+		return BecomesProduct
+	}
+	return BecomesMatrix
 }

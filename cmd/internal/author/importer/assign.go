@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -345,4 +346,17 @@ func countProblem(takes, have int, left, labels []string) Problem {
 		p.What += ", besides " + list(labels)
 	}
 	return p
+}
+
+// findLabel returns the index of the label that a text means, or -1. It ignores case, and takes 1.0
+// for 1.
+func findLabel(text string, labels []string) int {
+	if i := slices.Index(labels, text); i >= 0 {
+		return i
+	}
+	v, err := strconv.ParseFloat(text, 64)
+	return slices.IndexFunc(labels, func(l string) bool {
+		w, other := strconv.ParseFloat(l, 64)
+		return err == nil && other == nil && v == w || strings.EqualFold(strings.TrimSpace(l), text)
+	})
 }

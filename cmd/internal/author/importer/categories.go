@@ -74,14 +74,6 @@ func (c *client) textColumns(m *onnx.Model, tensor string) ([]int, error) {
 	return columns, nil
 }
 
-// categories returns the texts that an encoder knows.
-func categories(n *onnx.Node) []string {
-	if keys := n.Tensor("keys"); keys != nil && prepares(n) {
-		return keys.Texts
-	}
-	return nil
-}
-
 // learn sets a column's categories from the nodes that read it. cells are its cells in the table.
 func (c *column) learn(m *onnx.Model, nodes []*onnx.Node, cells []string) {
 	var encoders []*onnx.Node

@@ -154,15 +154,6 @@ func (c *client) asked() (n int) {
 	return n
 }
 
-// width returns the number of elements of a shape.
-func width(shape []int) int {
-	n := 1
-	for _, d := range shape {
-		n *= d
-	}
-	return n
-}
-
 // layOut assigns the slots of the client's vector to the columns.
 func (c *client) layOut() {
 	c.slots = nil
@@ -188,15 +179,6 @@ func (c *client) layOut() {
 func (c *client) wordsOf(column int) *words {
 	at := slices.IndexFunc(c.words, func(w *words) bool { return w.column == column })
 	return c.words[at]
-}
-
-// shiftFor returns the exponent of the smallest power of two that is at least v.
-func shiftFor(v float64) int {
-	part, shift := math.Frexp(max(v, 0x1p-20))
-	if part == 0.5 {
-		shift--
-	}
-	return shift
 }
 
 // cell is a row's value in one column: a number, which is NaN if it is missing, a category, or a
@@ -333,4 +315,16 @@ func (c *client) request() []abi.Field {
 	return append([]abi.Field{{
 		Name: numbersField, Type: abi.FieldNumbers, Keys: map[string][]string{"": numbers},
 	}}, fields...)
+}
+
+// numbers returns a row with each category replaced by its index.
+func (c *client) numbers(row []cell) []float64 {
+	out := make([]float64, len(row))
+	for i, v := range row {
+		out[i] = v.number
+		if values := c.columns[i].values; values != nil {
+			out[i] = float64(slices.Index(values, v.text))
+		}
+	}
+	return out
 }

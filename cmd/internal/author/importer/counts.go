@@ -155,8 +155,8 @@ func (w *words) weigh(m *onnx.Model, to string) error {
 		}
 		for i, count := range counts.v {
 			weight := out.v[i%n]
-			if !(weight > 0 && math.Abs(out.v[i]-weight*f(count)) <= exact*weight*f(count)) ||
-				w.norm == "" && math.Abs(weight-1) > exact {
+			if !(weight > 0 && math.Abs(out.v[i]-weight*f(count)) <= tolerance32*weight*f(count)) ||
+				w.norm == "" && math.Abs(weight-1) > tolerance32 {
 				return false
 			}
 		}

@@ -17,7 +17,7 @@ type activation struct {
 }
 
 // activationOf finds the function that leads from one tensor to another.
-func (m *mapper) activationOf(from, to string) (activation, error) {
+func activationOf(m *mapper, from, to string) (activation, error) {
 	shape := m.shape(from)
 	n := width(shape)
 	return classify(func(x []float64) ([]float64, error) {
@@ -86,8 +86,6 @@ func portable(v float64) float64 {
 	fraction, exponent := math.Frexp(v)
 	return math.Ldexp(math.Round(math.Ldexp(fraction, 21)), exponent-21)
 }
-
-func finite(v float64) bool { return math.Abs(v) <= math.MaxFloat64 }
 
 // bins is the number of points at which a function is sampled.
 const bins = 400

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/packing"
@@ -18,8 +17,7 @@ import (
 )
 
 const (
-	bootstrapParams = "ckks-16b"
-	smallerNetwork  = "use fewer or smaller layers, or shorter sequences"
+	smallerNetwork = "use fewer or smaller layers, or shorter sequences"
 )
 
 // A deepBudget bounds the work of [lowerDeep]: the rows of the calibration times the network's
@@ -35,93 +33,6 @@ func offerBudget() deepBudget { return deepBudget{1 << 22, 1 << 31} }
 // errBudget is returned for a network that exceeds its [deepBudget].
 var errBudget = errors.New("the network is too large for an estimate")
 
-// checkBootstrap refuses options that do not go with bootstrapping.
-func (o Options) checkBootstrap() error {
-	params, err := fhe.ParamsByName(cmp.Or(o.Params, bootstrapParams))
-	switch {
-	case !o.Bootstrap:
-	case o.Sealed:
-		return Problem{
-			"an ONNX model that bootstraps cannot be sealed, because clients need its weights to check " +
-				"that a request stays in range", "omit --sealed",
-		}
-	case err != nil || !params.Bootstraps():
-		return Problem{fmt.Sprintf("%.40q is not a set for bootstrapping", o.Params), "omit --params"}
-	case o.Pool != "":
-		return Problem{"with bootstrapping, max pooling needs no replacement", "omit --pool"}
-	case o.Degree > abi.PolyDegreeMax:
-		return Problem{fmt.Sprintf("--degree is at most %d", abi.PolyDegreeMax), "omit --degree"}
-	}
-	return nil
-}
-
-// withOffer adds the cost of bootstrapping to the refusal of a network that may be too deep.
-func withOffer(ctx context.Context, v *view, t *table, o Options, refusal error) error {
-	// Two hidden layers have enough levels for the highest degrees.
-	deep := v.found.refusal() != nil || len(v.found.steps) > 3
-	if !deep || !errors.Is(refusal, ErrModel) || o.Bootstrap || o.retry {
-		return refusal
-	}
-	offer := bootstrapOffer(ctx, v, t, o)
-	if offer == "" {
-		return cmp.Or(ctx.Err(), refusal)
-	}
-	if missed, ok := errors.AsType[*limitError](refusal); ok {
-		missed.offer = offer
-		return refusal
-	}
-	return offering(refusal, offer)
-}
-
-// bootstrapOffer proposes bootstrapping, or returns "" if that is known to fail.
-func bootstrapOffer(ctx context.Context, v *view, t *table, o Options) string {
-	var omit []string
-	if o.Pool != "" {
-		o.Pool, omit = "", append(omit, "--pool")
-	}
-	if params, err := fhe.ParamsByName(o.Params); err == nil && !params.Bootstraps() {
-		o.Params, omit = "", append(omit, "--params")
-	}
-	if o.Bootstrap = true; o.checkBootstrap() != nil {
-		return ""
-	}
-	offer, budget := "pass --bootstrap", offerBudget()
-	if omit != nil {
-		// Only check the operators: the view may have lost its max pooling.
-		offer, budget = offer+" without "+strings.Join(omit, " and "), deepBudget{}
-	}
-	progress := o.Progress
-	o.Progress = func(text string) { progress("estimating the cost of bootstrapping: " + text) }
-	d, err := lowerDeep(ctx, v, t, o, budget)
-	switch {
-	case errors.Is(err, errBudget):
-		return offer + ", which is much slower and has no proof. Its cost has not been estimated, " +
-			"and its accuracy has not been tested"
-	case err != nil:
-		return ""
-	}
-	return offer + ", which takes " + d.report.Costs.bootstrapText() +
-		". Its accuracy has not been tested"
-}
-
-func offering(refusal error, offer string) error {
-	if offer == "" || !errors.Is(refusal, ErrModel) {
-		return refusal
-	}
-	return fmt.Errorf("%w\nAlternatively, %s", refusal, offer)
-}
-
-// bootstrapText describes the costs of a Plan in a set for bootstrapping.
-func (c Costs) bootstrapText() string {
-	took := fmt.Sprintf("%.2f million FHE steps", float64(c.Steps)/1e6)
-	if c.RunUS > 0 {
-		took += fmt.Sprintf(" (about %s of one core)", seconds(c.RunUS))
-	}
-	return fmt.Sprintf("%s and %s for each answer, %s of keys once, and %s of a node's memory; "+
-		"there is no proof, so a client repeats that work to check an answer",
-		some(c.Bootstraps, "bootstrap"), took, size(c.KeyBytes), size(c.NodeBytes))
-}
-
 // lowerDeep returns a draft that bootstraps, or [errBudget].
 func lowerDeep(
 	ctx context.Context, v *view, t *table, o Options, budget deepBudget,
@@ -135,7 +46,7 @@ func lowerDeep(
 		return nil, err
 	}
 	o.Progress("reading the weights")
-	layers, err := v.unroll(ctx, t.client, params.Slots())
+	layers, err := unrollLayers(ctx, v, t.client, params.Slots())
 	if err != nil {
 		return nil, err
 	}

@@ -1,7 +1,6 @@
 package importer
 
 import (
-	"bytes"
 	"math/rand/v2"
 	"testing"
 
@@ -14,6 +13,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
 	"github.com/cerberus-host/cerberus/host/hostcall"
 	"github.com/cerberus-host/cerberus/internal/nativerun"
+	"github.com/cerberus-host/cerberus/internal/recipe/follow"
 	brain "github.com/cerberus-host/cerberus/sdk-wasm/go"
 )
 
@@ -31,7 +31,7 @@ func (d *Draft) EncryptedError(t *testing.T, request []byte) float64 {
 	ctx, random, w := t.Context(), rand.NewChaCha8([32]byte{1}), Must(newTwin(d.draft))
 	parsed := Must(hostcall.ParseRequest(w.manifest, request))
 	run := Must(hostcall.NewEncode(abi.Digest{}, w.manifest, nil, parsed))
-	Must(0, nativerun.Run(run, w.encoder, brain.RunEncode))
+	Must(0, nativerun.Run(run, follow.New(d.draft.recipe.Text), brain.RunEncode))
 	p, blob, options, err := d.draft.program()
 	c := Must(squeeze.CompileWith(Must(p, err), blob, encode.New(), options))
 	secret := Must(lattigo.GenerateSecret(p.Params, random))
@@ -52,11 +52,4 @@ func UpperEnds(model, table []byte) (ends []float64) {
 		ends = append(ends, col.high)
 	}
 	return ends
-}
-
-// CheckModel finishes a network whose weights have that many tensors and bytes.
-func CheckModel(tensors, length int) error {
-	var w writer
-	w.tensors, w.blob = make([]abi.Tensor, tensors), *bytes.NewBuffer(make([]byte, length))
-	return w.deepNetwork(&deepNetwork{layers: []*deepLayer{{}}})
 }

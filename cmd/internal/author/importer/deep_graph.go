@@ -10,9 +10,9 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/unroll"
 )
 
-// unroll returns the layers from the client's vector to the scores.
-func (v *view) unroll(ctx context.Context, c *client, slots int) ([]*unroll.Layer, error) {
-	g, err := v.deepGraph(v.mapper(ctx, c))
+// unrollLayers returns the layers from the client's vector to the scores.
+func unrollLayers(ctx context.Context, v *view, c *client, slots int) ([]*unroll.Layer, error) {
+	g, err := deepGraph(v, v.mapper(ctx, c))
 	if err != nil {
 		return nil, err
 	}
@@ -38,10 +38,8 @@ func (v *view) unroll(ctx context.Context, c *client, slots int) ([]*unroll.Laye
 	return layers, nil
 }
 
-func isRecurrent(n *onnx.Node) bool { return n.Op == "RNN" || n.Op == "GRU" || n.Op == "LSTM" }
-
 // deepGraph returns the graph after the encoders and imputers, which the client computes.
-func (v *view) deepGraph(m *mapper) (unroll.Graph, error) {
+func deepGraph(v *view, m *mapper) (unroll.Graph, error) {
 	g := unroll.Graph{
 		Model: v.model, Given: make(map[string]unroll.Tensor), Inputs: len(m.client.slots),
 		Result: v.ending.scores, Mix: v.ending.mix, Plus: v.ending.plus,
@@ -75,13 +73,13 @@ func (v *view) deepGraph(m *mapper) (unroll.Graph, error) {
 		if err != nil {
 			return g, err
 		}
-		g.Given[name] = a.tensor()
+		g.Given[name] = unrolledTensor(a)
 	}
 	return g, nil
 }
 
-// tensor converts a function of the client's vector.
-func (a affineMap) tensor() unroll.Tensor {
+// unrolledTensor converts a function of the client's vector.
+func unrolledTensor(a affineMap) unroll.Tensor {
 	forms := make([]unroll.Form, len(a.offset))
 	for i, v := range a.offset {
 		forms[i].Constant = v
@@ -92,18 +90,4 @@ func (a affineMap) tensor() unroll.Tensor {
 		})
 	}
 	return unroll.Tensor{Shape: append([]int{1}, a.shape...), Forms: forms}
-}
-
-// acceptDeep updates the operators of [view.graph] for a model that was imported with
-// bootstrapping, which computes those that the levelled sets cannot.
-func acceptDeep(n *onnx.Node, becomes string) string {
-	switch {
-	case becomes != BecomesNothing && becomes != BecomesLost:
-		return becomes
-	case n.Kind() == onnx.Curve || n.Kind() == onnx.Other:
-		return BecomesCurve
-	case n.Op == "Mul":
-		return BecomesProduct
-	}
-	return BecomesMatrix
 }

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
 )
 
@@ -95,13 +94,4 @@ func TestDeepFeatureRanges(t *testing.T) {
 			t.Errorf("%s: got %v, want %v", name, got, want)
 		}
 	}
-}
-
-func TestDeepModelSize(t *testing.T) {
-	t.Parallel()
-	if err := importer.CheckModel(abi.TensorsMax, abi.ModelBytesMax); err != nil {
-		t.Error(err)
-	}
-	wantRefusal(t, importer.CheckModel(abi.TensorsMax+1, 0), "packed weights exceed")
-	wantRefusal(t, importer.CheckModel(1, abi.ModelBytesMax+1), "packed weights exceed")
 }

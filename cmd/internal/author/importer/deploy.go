@@ -186,3 +186,44 @@ func interruptible[T any](ctx context.Context, f func() (T, error)) (T, error) {
 		return none, ctx.Err()
 	}
 }
+
+// rerunNote tells the author that a Brain is of the class [abi.CheckRerun].
+const rerunNote = "no precision can be proven, so the Brain is of the class rerun: a client checks " +
+	"each answer by doing the node's work again, and has no proof to show to others"
+
+// Finish completes the costs of a deployment, begins its report, and seals it if the options say so.
+func (job *Job) Finish(ctx context.Context, out deployment, scores Scores) (*draft, error) {
+	d, o := out.draft, job.options
+	d.factorMax = out.compiled.FactorMax
+	if d.manifest.NeedsRerun() && !o.Sealed {
+		d.notes = append(d.notes, rerunNote)
+	}
+
+	if o.Price != nil {
+		if err := o.Price(out.compiled, &out.costs); err != nil {
+			return nil, err
+		}
+	}
+	d.report = job.NewReport(scores, out.costs)
+
+	if o.Sealed {
+		if err := job.seal(out, scores); err != nil {
+			return nil, err
+		}
+	}
+
+	// The Plan for one row is freed before that for a block is compiled.
+	out.compiled = nil
+	d.collect()
+	if o.Sealed && !d.block {
+		return d, job.addBlock(ctx, d)
+	}
+	return d, nil
+}
+
+// dotBits is the number of fractional bits that the weights and the input of a dot product share:
+// those of the smallest modulus, less those of the scores.
+const dotBits = 40
+
+// noiseDeviations is how many times its usual size the error of encryption can be.
+const noiseDeviations = 6

@@ -32,10 +32,6 @@ func (s *search) draft(ctx context.Context, t *table, f *fitted) (*draft, error)
 	return s.finish(ctx, f, out, bits)
 }
 
-// rerunNote tells the author that a Brain is of the class [abi.CheckRerun].
-const rerunNote = "no precision can be proven, so the Brain is of the class rerun: a client checks " +
-	"each answer by doing the node's work again, and has no proof to show to others"
-
 // finish completes the deployment of a network whose weights have so many bits.
 func (s *search) finish(ctx context.Context, f *fitted, out deployment, bits int) (*draft, error) {
 	if f.errors != nil {
@@ -74,7 +70,7 @@ func (s *search) cheapest(ctx context.Context, t *table, f *fitted, bits int) (d
 		return dots, err
 	}
 	matrices, other := s.matrices(ctx, t, f, bits, sets)
-	if err == nil && (other != nil || dots.costs.total() < matrices.costs.total()) {
+	if err == nil && (other != nil || totalBytes(dots.costs) < totalBytes(matrices.costs)) {
 		return dots, ctx.Err()
 	}
 	return matrices, other
@@ -223,4 +219,23 @@ func (f *fitted) round(bits int) *fitted {
 		out.layers = append(out.layers, l)
 	}
 	return &out
+}
+
+// output returns the manifest's entry for the scores of a network.
+func (f *fitted) output() abi.Output {
+	return abi.Output{
+		Name: scoreVector, Length: len(f.layers[len(f.layers)-1].arguments[0].offset),
+		Bound: bound(f.limit),
+	}
+}
+
+// gridLimits is the limit of use of sealed trees. Only the author sees the import's report, and the
+// error bound that a client prints covers rounding alone.
+const gridLimits = "Not for exact agreement with the trained model: a value near a threshold can " +
+	"take the other branch, which the error bound does not cover."
+
+// totalBytes returns the bytes that a client transfers for its first questions.
+func totalBytes(c Costs) int64 {
+	const questions = 10
+	return c.KeyBytes + questions*(c.UploadBytes+c.DownloadBytes)
 }

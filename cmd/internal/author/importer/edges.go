@@ -15,7 +15,7 @@ func (s *search) roundThresholds(e *ensemble, t *table) (*ensemble, error) {
 		ladders []*ladder
 		best    agreement
 	)
-	asked := e.thresholds(t.client)
+	asked := thresholdsOf(e, t.client)
 	for at := range t.client.columns {
 		if asked[at] != nil {
 			ladders = append(ladders, newLadder(t, known, at, asked[at], e.reaches[feature{column: at}]))
@@ -23,7 +23,7 @@ func (s *search) roundThresholds(e *ensemble, t *table) (*ensemble, error) {
 	}
 	for i, slots := range []int{256, 512, 1024} {
 		refine(ladders, len(known), min(slots, abi.VectorLengthMax/e.leaves))
-		rounded := e.rounded(ladders)
+		rounded := withLadders(e, ladders)
 		same := s.judge.compare(rounded.scores(t, known), known)
 		if same.enough() {
 			return rounded, nil
@@ -35,8 +35,8 @@ func (s *search) roundThresholds(e *ensemble, t *table) (*ensemble, error) {
 	return nil, best.refusal(numberMargin)
 }
 
-// rounded returns a copy of the trees in which each threshold is replaced by one of its ladder.
-func (e *ensemble) rounded(ladders []*ladder) *ensemble {
+// withLadders returns a copy of the trees in which each threshold is replaced by one of its ladder.
+func withLadders(e *ensemble, ladders []*ladder) *ensemble {
 	out := *e
 	out.trees = make([]tree, len(e.trees))
 	for i, t := range e.trees {
@@ -58,34 +58,6 @@ func (e *ensemble) rounded(ladders []*ladder) *ensemble {
 	return &out
 }
 
-// scores returns the scores of some rows of a table without texts.
-func (e *ensemble) scores(t *table, rows []int) grid {
-	out := newGrid(len(rows), len(e.offset))
-	for i, at := range rows {
-		row, sums := t.rows[at], out.row(i)
-		copy(sums, e.offset)
-		for _, nodes := range e.trees {
-			n := 0
-			for nodes[n].values == nil {
-				q := &nodes[n].question
-				v := row[q.column].number
-				if values := t.client.columns[q.column].values; values != nil {
-					v = float64(slices.Index(values, row[q.column].text))
-				}
-				if q.answer(v) {
-					n = nodes[n].yes
-				} else {
-					n++
-				}
-			}
-			for k, v := range nodes[n].values {
-				sums[k] += float64(v * e.gains[k])
-			}
-		}
-	}
-	return out
-}
-
 // stepCounts returns the numbers of steps that are tried for a column.
 func stepCounts() []int { return []int{8, 16, 32, 64, 128, 256, 512, 1024} }
 
@@ -95,7 +67,7 @@ func endShares() []float64 { return []float64{1, 0.5, 0.2, 0.1, 0.05, 0.02, 0.01
 
 // evenEdges returns round numbers at even steps, from the low end of a column over a share of its
 // span.
-func (c *column) evenEdges(most int, share float64) []float32 {
+func evenEdges(c *column, most int, share float64) []float32 {
 	span := (c.high - c.low) * share
 	step := math.Pow(10, math.Floor(math.Log10(max(span, 0x1p-60)/float64(most))))
 	for _, more := range []float64{2, 2.5, 2, 2} {
@@ -115,12 +87,6 @@ func (c *column) evenEdges(most int, share float64) []float32 {
 		out = []float32{float32(c.low)}
 	}
 	return out
-}
-
-// roundTo removes the floating-point error from a multiple of step.
-func roundTo(v, step float64) float64 {
-	digits := math.Pow(10, max(0, 2-math.Floor(math.Log10(step))))
-	return math.Round(v*digits) / digits
 }
 
 // refine chooses a level for each ladder, with at most total thresholds in all. Finer steps go
@@ -175,7 +141,7 @@ func newLadder(t *table, rows []int, at int, asked []float32, reaches bool) *lad
 	slices.Sort(k.values)
 	for _, share := range endShares() {
 		for _, n := range stepCounts() {
-			edges := col.evenEdges(n, share)
+			edges := evenEdges(col, n, share)
 			for i, edge := range edges {
 				if reaches {
 					edges[i] = before(edge)

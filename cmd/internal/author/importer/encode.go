@@ -128,3 +128,6 @@ func (c *client) readable() error {
 	}
 	return p
 }
+
+// inputVector names the vector that a client encrypts.
+const inputVector = "x"

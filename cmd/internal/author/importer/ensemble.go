@@ -7,7 +7,9 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/additive"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/integral"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
 )
 
 // ensemble holds all decision trees of a model, in terms of the request's features. The scores are
@@ -53,11 +55,6 @@ type treeNode struct {
 	// cover is [onnx.Branch.Cover], and effects has a leaf's value for each reason.
 	cover   float64
 	effects []float64
-}
-
-// forests returns the nodes with trees that a tensor depends on.
-func forests(m *onnx.Model, tensor string) []*onnx.Node {
-	return slices.DeleteFunc(needed(m, tensor), func(n *onnx.Node) bool { return n.Forest == nil })
 }
 
 // readEnsemble translates the trees of a model. Its scores must be affine in their outputs.
@@ -262,3 +259,83 @@ func (e *ensemble) normalise(separate bool) error {
 	}
 	return nil
 }
+
+// scores returns the scores of some rows of a table without texts.
+func (e *ensemble) scores(t *table, rows []int) grid {
+	out := newGrid(len(rows), len(e.offset))
+	for i, at := range rows {
+		row, sums := t.rows[at], out.row(i)
+		copy(sums, e.offset)
+		for _, nodes := range e.trees {
+			n := 0
+			for nodes[n].values == nil {
+				q := &nodes[n].question
+				v := row[q.column].number
+				if values := t.client.columns[q.column].values; values != nil {
+					v = float64(slices.Index(values, row[q.column].text))
+				}
+				if q.answer(v) {
+					n = nodes[n].yes
+				} else {
+					n++
+				}
+			}
+			for k, v := range nodes[n].values {
+				sums[k] += float64(v * e.gains[k])
+			}
+		}
+	}
+	return out
+}
+
+// sums describes the results of each score. The ensemble must not be normalised yet. It returns nil
+// if the trees only approximate the model.
+func (e *ensemble) sums() []integral.Sum {
+	if e.additive != nil && e.additive.Error > 0 {
+		return nil
+	}
+
+	sums := make([]integral.Sum, len(e.offset))
+	for k := range sums {
+		sums[k].Add(e.offset[k])
+		for _, t := range e.trees {
+			var term []float64
+			for values := range t.leaves {
+				term = append(term, values[k])
+			}
+			sums[k].Add(term...)
+		}
+	}
+	return sums
+}
+
+func (e *ensemble) countsWords(c *client) bool {
+	for f := range e.reaches {
+		if c.columns[f.column].text {
+			return true
+		}
+	}
+	return false
+}
+
+// chooseReasonGain sets the gain of the leaves' effects. All groups share it, so that the module
+// does not show which of them matter most.
+func (e *ensemble) chooseReasonGain() {
+	groups := e.reasons.count()
+	bounds := make([]float64, 2*groups)
+	for _, t := range e.trees {
+		largest := make([]float64, len(bounds))
+		for _, n := range t {
+			for g := 0; g < groups && n.values != nil; g++ {
+				largest[2*g] = max(largest[2*g], n.effects[g])
+				largest[2*g+1] = max(largest[2*g+1], -n.effects[g])
+			}
+		}
+		addScaled(bounds, 1, largest)
+	}
+	e.reasons.Gain = sealing.PublicGain(slices.Max(bounds))
+}
+
+// exporter is the producer of the files that Python's export writes. Their trees round a feature to
+// 32 bits only if the trained model does.
+const exporter = "cerberus_host"

@@ -1,15 +1,10 @@
 package importer
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"math"
-	"slices"
 
-	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
 	"github.com/cerberus-host/cerberus/internal/forest"
 )
 
@@ -74,31 +69,8 @@ func (s *sealer) refusal(limit inexactError, additive bool) error {
 	return limit
 }
 
-func (o Options) wantsGrid() bool {
-	return o.Grid != 0 || o.Edges == EdgesData || o.Params != "" && o.Params != abi.ParamsForest
-}
-
 // inexactError is the refusal of trees that an exact Brain cannot hold, although a grid might.
 type inexactError struct{ Problem }
-
-// An exactForest holds trees over the keys of their columns.
-type exactForest struct {
-	sealing.Forest
-
-	columns []*keyColumn
-	// answers has the answer to each of the ensemble's questions.
-	answers map[*question]columnAnswer
-	// published and moved count the thresholds that lists reveal, and that they lack.
-	published, moved int
-	// A score of the model is its offset plus its gain times the forest's score. If mirrored is set,
-	// the model has two scores with opposite gains, and the forest computes one for both.
-	offsets, gains []float64
-	mirrored       bool
-	// reasons, if not nil, describes the scores that follow those of the model.
-	reasons *Reasons
-	// additive is set for the trees of an additive model.
-	additive bool
-}
 
 // sealExactly makes the Brain in which members compare keys with the trees' own thresholds.
 func (s *sealer) sealExactly(ctx context.Context, e *ensemble, t *table) (*draft, error) {
@@ -148,135 +120,9 @@ func (s *sealer) sealExactly(ctx context.Context, e *ensemble, t *table) (*draft
 	return d, err
 }
 
-// listed returns the columns with the lists that l asks for.
-func (f *exactForest) listed(l listing) (columns []*keyColumn) {
-	for _, k := range f.columns {
-		columns = append(columns, k.listed(l))
-	}
-	return columns
-}
-
-// keyed returns a new forest with the columns of [exactForest.listed], the ensemble's trees over
-// their keys, and a measured shape.
-func (f *exactForest) keyed(e *ensemble, l listing, separate bool) *exactForest {
-	g := &exactForest{columns: f.listed(l), answers: f.answers, reasons: e.reasons}
-	for _, k := range g.columns {
-		c := forest.Column{Bits: k.lattice.Bits, Lanes: forest.LanesMax}
-		if n := len(k.col.values); n > 1 {
-			c.Lanes = n - 1
-		}
-		g.Shape.Columns = append(g.Shape.Columns, c)
-		for _, t := range k.cuts {
-			g.published += btoi(k.published)
-			g.moved += btoi(!k.lattice.Has(k.compared(t)))
-		}
-	}
-	g.convert(e, separate)
-	if e.additive != nil {
-		g.additive = true
-		g.Parameters = max(1, e.additive.Parameters/len(e.offset)) // Each score is an equation.
-		g.Approximation = e.additive.Error / math.Abs(slices.MinFunc(g.gains, byMagnitude))
-	}
-	g.Measure()
-	if n := g.reasons.count(); n > 0 { // An answer reveals a step of each group.
-		g.Shape.Copies = (g.Shape.Copies + n - 1) / n
-	}
-	return g
-}
-
-func byMagnitude(a, b float64) int { return cmp.Compare(math.Abs(a), math.Abs(b)) }
-
 func tooHigh(depth int) inexactError {
 	return inexactError{Problem{
 		fmt.Sprintf("the trees have depth %d, which is too deep to compare their columns exactly", depth),
 		"train them with max_depth=30",
 	}}
-}
-
-// convert translates the ensemble into trees over keys with integer leaves, and sets the offsets
-// and gains with which a client recovers the model's scores:
-//
-//	score of the model = offset + gain * score of the forest
-//
-// Every score of the forest must lie in [-1, 1] for every row, because the Plan fills the last
-// modulus with that range, and a larger score could wrap around unnoticed. The sums of each
-// tree's least and greatest leaves bound the score without any knowledge of the rows.
-//
-// The offset and the gain are public, and the exact middle and width of that range would reveal
-// sums of leaves. So the offset is a round number near the middle, and the gain is rounded up to
-// four significant bits. For example, scores from 10 to 13.1 get the offset 11.5625 and the gain
-// 1.625. The difference between the ensemble's offset and the public one stays secret in an
-// extra tree of one leaf. That tree comes last, where other methods of f expect it.
-//
-// With separate, each score gets a gain of its own; otherwise all share the largest. If there
-// are two scores with the same gain and opposite values in every leaf, the forest keeps only the
-// second, and the first is recovered with the negated gain.
-//
-// The ensemble must be normalised, and is not modified. It must be the one that
-// [exactForest.chooseKeys] was given, since the answers are indexed by the addresses of questions.
-func (f *exactForest) convert(e *ensemble, separate bool) {
-	n := len(e.offset)
-	low, high := make([]float64, n), make([]float64, n)
-	f.mirrored = n == 2 && e.gains[0] == e.gains[1]
-	for _, t := range e.trees {
-		for k := range n {
-			least, greatest := math.Inf(1), math.Inf(-1)
-			for values := range t.leaves {
-				least, greatest = min(least, values[k]), max(greatest, values[k])
-				f.mirrored = f.mirrored && math.Abs(values[0]+values[1]) < 0x1p-26
-			}
-			low[k], high[k] = low[k]+least, high[k]+greatest
-		}
-	}
-	// The offset is public, so it is a round number near the middle of the range. An exact middle
-	// would be a sum of leaves.
-	middles, spans := make([]float64, n), make([]float64, n)
-	for k := range n {
-		half, middle := (high[k]-low[k])/2*e.gains[k], e.offset[k]+float64((low[k]+high[k])/2*e.gains[k])
-		offset := sealing.PublicOffset(middle, half)
-		f.offsets = append(f.offsets, offset)
-		middles[k], spans[k] = (e.offset[k]-offset)/e.gains[k], half+math.Abs(middle-offset)
-	}
-	if f.mirrored { // The scores share the last tree too, so their offsets must keep their sum.
-		f.offsets[0], spans[0] = float64(float32(e.offset[0]+e.offset[1]))-f.offsets[1], spans[1]
-	}
-	for _, span := range spans {
-		if !separate {
-			span = slices.Max(spans)
-		}
-		f.gains = append(f.gains, sealing.PublicGain(span))
-	}
-	leaf := func(values, effects []float64) *forest.Tree {
-		out := make([]int64, n+f.reasons.count())
-		for g, v := range effects {
-			out[n+g] = int64(math.Round(math.Ldexp(v/f.reasons.Gain, forest.Frac)))
-		}
-		for k, v := range values {
-			out[k] = int64(math.Round(math.Ldexp(v*e.gains[k]/f.gains[k], forest.Frac)))
-		}
-		return &forest.Tree{Values: out[btoi(f.mirrored):]}
-	}
-	var subtree func(t tree, at int) *forest.Tree
-	subtree = func(t tree, at int) *forest.Tree {
-		if t[at].values != nil {
-			return leaf(t[at].values, t[at].effects)
-		}
-		a := f.answers[&t[at].question]
-		test, no, yes := f.columns[a.column].test(a.stepFunction), at+1, t[at].yes
-		if test.inverted {
-			no, yes = yes, no
-		}
-		if len(test.set) == 0 {
-			return subtree(t, no)
-		}
-		return &forest.Tree{Column: a.column, Set: test.set, No: subtree(t, no), Yes: subtree(t, yes)}
-	}
-	for _, t := range e.trees {
-		f.Trees = append(f.Trees, subtree(t, 0))
-	}
-	f.Trees = append(f.Trees, leaf(middles, nil))
-	f.Shape.Scores = n - btoi(f.mirrored) + f.reasons.count()
-	if f.mirrored {
-		f.gains[0] = -f.gains[1]
-	}
 }

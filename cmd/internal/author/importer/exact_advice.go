@@ -10,18 +10,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
 )
 
-// An Option is a way to make the long blocks of exact trees cheaper.
-type Option struct {
-	Name string `json:"name"`
-	// Effect describes the option's accuracy and the facts that it reveals.
-	Effect string `json:"effect"`
-	// RunUS and UploadBytes are those of a million rows in long blocks, or 0 if these do not fit.
-	RunUS       int64 `json:"run_us"`
-	UploadBytes int64 `json:"upload_bytes"`
-}
-
 const (
-	million = 1_000_000
 	// fastLeaves is about the number of leaves that one row takes a second for.
 	fastLeaves = 4000
 	// advisedCuts is the [Options.RoundCuts] that reports suggest, and shallowDepth the depth that

@@ -11,29 +11,6 @@ import (
 	"github.com/cerberus-host/cerberus/internal/seal/garble"
 )
 
-// checkGarbled refuses the options that rule out garbled rows.
-func (o Options) checkGarbled() error {
-	switch {
-	case !o.Garbled:
-	case !o.Sealed:
-		return Problem{"--garbled applies only to sealed trees", "add --sealed, or omit --garbled"}
-	case o.wantsGrid():
-		return Problem{
-			"--garbled needs exact trees, but --grid, --edges or --params selects a grid",
-			"omit those flags, or omit --garbled",
-		}
-	}
-	return nil
-}
-
-// checkGarbled refuses garbled rows for a model without trees.
-func (v *view) checkGarbled(garbled bool) error {
-	if garbled && !v.hasTrees() {
-		return Problem{"only decision trees can be garbled, and the model has none", "omit --garbled"}
-	}
-	return nil
-}
-
 // checkGarbledSize refuses a forest whose garbled answers would be too large. It tries each remedy
 // before it recommends it. base is the forest from which f was made.
 func (s *sealer) checkGarbledSize(e *ensemble, base, f *exactForest) error {

@@ -2,7 +2,6 @@ package importer
 
 import (
 	"context"
-	"fmt"
 	"math"
 	"math/bits"
 	"slices"
@@ -25,7 +24,7 @@ type keyColumn struct {
 	published, rounded bool
 }
 
-// A stepFunction is the answer to a question as a function of a column's number, or of the index of
+// A stepFunctionOf is the answer to a question as a function of a column's number, or of the index of
 // its category.
 type stepFunction struct {
 	// The answer is first up to the first cut, and changes above each cut.
@@ -56,8 +55,8 @@ func (s stepFunction) onIntegers() stepFunction {
 	return s
 }
 
-// stepFunction returns the answer as a function of the 64-bit value of the question's feature.
-func (q *question) stepFunction() stepFunction {
+// stepFunctionOf returns the answer as a function of the 64-bit value of the question's feature.
+func stepFunctionOf(q *question) stepFunction {
 	s := stepFunction{cuts: slices.Clone(q.exact), missing: q.missing}
 	for _, t := range q.thresholds[len(q.exact):] {
 		s.cuts = append(s.cuts, widen(t))
@@ -90,7 +89,7 @@ func (f *exactForest) chooseKeys(ctx context.Context, e *ensemble, t *table, kno
 	// sets has the features that are tested for membership, as the codes of categories are.
 	cuts, sets := make(map[int][]float64), make(map[int]bool)
 	for q := range e.branches {
-		cuts[q.column] = append(cuts[q.column], q.stepFunction().cuts...)
+		cuts[q.column] = append(cuts[q.column], stepFunctionOf(q).cuts...)
 		sets[q.column] = sets[q.column] || len(q.thresholds) > 1
 	}
 	for at := range c.columns {
@@ -114,7 +113,7 @@ func (f *exactForest) chooseKeys(ctx context.Context, e *ensemble, t *table, kno
 			return err
 		}
 		p := features[q.column]
-		answer := p.of(q.stepFunction())
+		answer := p.of(stepFunctionOf(q))
 		if sets[q.column] && p.key.col.formula.integral() {
 			answer = answer.onIntegers()
 		}
@@ -256,108 +255,4 @@ func (f *exactForest) lines(c *client) []recipe.Line {
 		to.Slot += k.lattice.Elements()
 	}
 	return append(out, c.clamps()...)
-}
-
-// A pullback expresses questions about a feature as questions about the column that the feature is
-// a function of, so that the function's trained parameters stay secret.
-type pullback struct {
-	*function
-	key *keyColumn
-	// samples are ascending numbers of the column, and images the feature at each, or at each
-	// category.
-	samples, images []float64
-	known           map[string]stepFunction
-}
-
-// newPullback samples the function so that no answer changes twice between two samples. cuts are
-// those of all questions about the feature.
-//
-// Unless the function [formula.rounds], it only passes on the number, its magnitude or an integer
-// beside it, or chooses by comparing those with constants. An answer can then change only at such a
-// constant or a cut, at its negative, or at a multiple of 1/2 beside these. The samples include all
-// those places and a number between any two. For other functions, which make a Brain approximate,
-// they also include the numbers of the rows, and others within and far beyond the column's range.
-func newPullback(g *function, k *keyColumn, cuts []float64) *pullback {
-	p := &pullback{function: g, key: k, known: make(map[string]stepFunction)}
-	for _, category := range k.col.values {
-		p.images = append(p.images, g.at(cell{text: category}))
-	}
-	if g.isIdentity() || !k.col.numeric() {
-		return p
-	}
-	const points, octaves = 512, 40
-	x := slices.Concat(k.values, k.col.codes, []float64{0})
-	for i := range points + 1 {
-		x = append(x, k.col.low+float64((k.col.high-k.col.low)*float64(i)/points))
-	}
-	for i := range octaves {
-		far := math.Ldexp(max(1, -k.col.low, k.col.high), i)
-		x = append(x, far, -far)
-	}
-	for _, v := range g.constants() {
-		cuts = append(cuts, v, shortest(float32(v)))
-	}
-	for _, v := range slices.Compact(slices.Sorted(slices.Values(cuts))) {
-		below, above := math.Floor(v), math.Ceil(v)
-		for _, near := range []float64{v, below - 1, below, above, above + 1} {
-			if math.Abs(v) < math.MaxFloat32 {
-				x = append(x, near, -near)
-			}
-		}
-	}
-	x = slices.Compact(slices.Sorted(slices.Values(x)))
-	for i := range x[1:] {
-		x = append(x, (x[i]+x[i+1])/2)
-	}
-	p.samples = slices.Compact(slices.Sorted(slices.Values(x)))
-	for _, v := range p.samples {
-		p.images = append(p.images, g.at(cell{number: v}))
-	}
-	return p
-}
-
-// of returns a question about the feature as one about the column. For a number, it finds each
-// change of the answer between two samples by bisection, to the last bit.
-func (p *pullback) of(s stepFunction) (out stepFunction) {
-	if values := p.key.col.values; values != nil {
-		out.first = s.at(p.images[0])
-		for i, image := range p.images {
-			if s.at(image) != out.at(float64(i)) {
-				out.cuts = append(out.cuts, widen(before(float32(i))))
-			}
-		}
-		return out
-	}
-	if p.isIdentity() {
-		return s
-	}
-	text := fmt.Sprint(s)
-	if out, ok := p.known[text]; ok {
-		return out
-	}
-	answer := func(v float64) bool { return s.at(p.at(cell{number: v})) }
-	out.first, out.missing = s.at(p.images[0]), answer(math.NaN())
-	for i, below := 1, out.first; i < len(p.samples); i++ {
-		if s.at(p.images[i]) != below {
-			out.cuts = append(out.cuts, lastWith(p.samples[i-1], p.samples[i], answer))
-			below = !below
-		}
-	}
-	p.known[text] = out
-	return out
-}
-
-// lastWith returns a number from low on that has the answer of low, and whose successor has that of
-// high. The two must not have opposite signs.
-func lastWith(low, high float64, answer func(float64) bool) float64 {
-	want, sign := answer(low), math.Copysign(1, low+high)
-	a, b := int64(math.Float64bits(math.Abs(low))), int64(math.Float64bits(math.Abs(high)))
-	for a-b > 1 || b-a > 1 {
-		if middle := a + (b-a)/2; answer(sign*math.Float64frombits(uint64(middle))) == want {
-			a = middle
-		} else {
-			b = middle
-		}
-	}
-	return sign * math.Float64frombits(uint64(a))
 }

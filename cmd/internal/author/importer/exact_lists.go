@@ -2,8 +2,6 @@ package importer
 
 import (
 	"cmp"
-	"fmt"
-	"maps"
 	"math"
 	"slices"
 	"sort"
@@ -17,47 +15,9 @@ import (
 // [Options.PublicCuts] is made of thresholds.
 
 const (
-	// The range of [Options.RoundCuts].
-	roundCutsMin, roundCutsMax = 4, 4096
 	// binsMax is the most steps that the rows of a binned column may span.
 	binsMax = 256
 )
-
-// checkCuts refuses options for lists of cuts that are invalid or would have no effect.
-func (o Options) checkCuts() error {
-	switch {
-	case len(o.BinWidths) > 0 && !o.Sealed:
-		return Problem{"--bin-width applies only to sealed trees", "add --sealed"}
-	case !o.PublicCuts && o.RoundCuts == 0:
-	case o.PublicCuts && o.RoundCuts != 0:
-		return Problem{"--public-cuts publishes the thresholds, but --round-cuts moves them", "omit one"}
-	case !o.Sealed:
-		return Problem{"--public-cuts and --round-cuts apply only to sealed trees", "add --sealed"}
-	case o.wantsGrid():
-		return Problem{
-			"--public-cuts and --round-cuts do not apply to a grid", "omit --grid, --edges and --params",
-		}
-	case !o.PublicCuts && (o.RoundCuts < roundCutsMin || o.RoundCuts > roundCutsMax):
-		return Problem{
-			fmt.Sprintf("--round-cuts is %d, outside %d to %d", o.RoundCuts, roundCutsMin, roundCutsMax),
-			"use --round-cuts 256",
-		}
-	}
-	return nil
-}
-
-// checkCuts refuses options for lists of cuts that do not suit the model.
-func (v *view) checkCuts(t *table, o Options) error {
-	if (o.PublicCuts || o.RoundCuts != 0) && !v.hasTrees() {
-		return Problem{"the model has no trees", "omit --public-cuts and --round-cuts"}
-	}
-	for _, name := range slices.Sorted(maps.Keys(o.BinWidths)) {
-		if !slices.ContainsFunc(t.client.columns, func(c column) bool { return c.name == name }) {
-			return Problem{fmt.Sprintf("the model has no column %.80q", name), "correct --bin-width"}
-		}
-	}
-	return nil
-}
 
 // keyBits returns the width of all keys of a row.
 func keyBits(columns []*keyColumn) (n int) {

@@ -8,15 +8,6 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
 )
 
-// A Remedy is a change after which exact trees get long blocks. Fields that are 0 need no change.
-type Remedy struct {
-	// RoundCuts is the [Options.RoundCuts] for the import.
-	RoundCuts int `json:"round_cuts,omitempty"`
-	// MaxDepth and Trees are the depth and the number of trees to train.
-	MaxDepth int `json:"max_depth,omitempty"`
-	Trees    int `json:"trees,omitempty"`
-}
-
 // findRemedy returns the cheapest change that gives a forest long blocks, or nil if it finds none.
 // rounded is the same forest with [advisedCuts].
 //

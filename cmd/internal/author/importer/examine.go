@@ -25,9 +25,9 @@ type examination struct {
 	simulated bool
 }
 
-// examine completes the draft's report from the answers of its recipe. It refuses a Brain that
+// examineDraft completes the draft's report from the answers of its recipe. It refuses a Brain that
 // misses the limits.
-func (d *draft) examine(ctx context.Context) error {
+func examineDraft(ctx context.Context, d *draft) error {
 	j, r, t, o := d.job.judge, d.report, d.job.table, d.job.options
 	reportInputs(d)
 
@@ -89,7 +89,7 @@ func (d *draft) examine(ctx context.Context) error {
 			return err
 		}
 	}
-	return r.verdict()
+	return verdict(r)
 }
 
 // progressRows is the number of rows between two reports of progress.
@@ -161,53 +161,12 @@ func (e *examination) settles(lines []recipe.Line, results map[string][]float64)
 	return enclosure.DecodeStrict(lines, results, bounds).Label != ""
 }
 
-// Bounds extends the measurements on the held-out rows to other rows from the same source. Each
-// share holds with the stated confidence.
-type Bounds struct {
-	Confidence float64 `json:"confidence"`
-	// Refused bounds the share of rows that clients refuse, and Differ the share of the other rows
-	// that get another label than from the reference.
-	Refused float64 `json:"refused"`
-	Differ  float64 `json:"differ"`
-	// Beyond bounds the share of answers in which a number is off by more than its entry in Errors.
-	Beyond float64            `json:"beyond"`
-	Errors map[string]float64 `json:"errors,omitempty"`
-}
-
-const (
-	boundsConfidence = 0.999
-	// noiseDeviations is how many times its usual size the error of encryption can be.
-	noiseDeviations = 6
-	// float32Error allows for a trained model that computes with 32 bits. It is relative to the
-	// largest value of a number.
-	float32Error = 1e-4
-)
-
-func (e *examination) bounds(r *Report) Bounds {
-	b := Bounds{
-		Confidence: boundsConfidence, Refused: upperShare(r.Refused, r.HeldOut, boundsConfidence),
-		Beyond: upperShare(0, r.Same.Rows, boundsConfidence), Errors: make(map[string]float64),
-	}
-	if e.labels != nil {
-		b.Differ = upperShare(r.Same.Differ, r.Same.Rows, boundsConfidence)
-	}
-	largest := e.original.largest()
-	for c, n := range r.Same.Numbers {
-		size := largest[c]
-		if e.labels != nil {
-			size = slices.Max(largest)
-		}
-		b.Errors[n.Name] = roundUp(n.Largest + noiseDeviations*e.noise[c] + float32Error*size)
-	}
-	return b
-}
-
 // refusedUsual is the share of refused rows above which the report warns.
 const refusedUsual = 0.05
 
 // verdict refuses a Brain that misses a limit by more than chance explains, and warns of a smaller
 // miss.
-func (r *Report) verdict() error {
+func verdict(r *Report) error {
 	switch {
 	case r.Same.missed():
 		return r.Same.refusal(numberMargin)
@@ -236,4 +195,27 @@ func reportInputs(d *draft) {
 	names, warnings := d.job.table.client.publishedNames(d.recipe.Encode)
 	r.Names = names
 	d.warnings = append(d.warnings, warnings...)
+}
+
+const (
+	boundsConfidence = 0.999
+)
+
+func (e *examination) bounds(r *Report) Bounds {
+	b := Bounds{
+		Confidence: boundsConfidence, Refused: upperShare(r.Refused, r.HeldOut, boundsConfidence),
+		Beyond: upperShare(0, r.Same.Rows, boundsConfidence), Errors: make(map[string]float64),
+	}
+	if e.labels != nil {
+		b.Differ = upperShare(r.Same.Differ, r.Same.Rows, boundsConfidence)
+	}
+	largest := e.original.largest()
+	for c, n := range r.Same.Numbers {
+		size := largest[c]
+		if e.labels != nil {
+			size = slices.Max(largest)
+		}
+		b.Errors[n.Name] = roundUp(n.Largest + noiseDeviations*e.noise[c] + float32Error*size)
+	}
+	return b
 }

@@ -3,62 +3,10 @@ package importer
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
-	"strings"
-	"text/tabwriter"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 )
-
-// The values of [Operator.Becomes].
-const (
-	// BecomesClient is done by the client before it encrypts, BecomesTail after it has decrypted.
-	BecomesClient = "client"
-	BecomesTail   = "tail"
-	// BecomesMatrix, BecomesCurve, BecomesProduct and BecomesTrees are computed on encrypted numbers.
-	BecomesMatrix  = "matrix"
-	BecomesCurve   = "curve"
-	BecomesProduct = "product"
-	BecomesTrees   = "trees"
-	// BecomesNumber is the same for all requests.
-	BecomesNumber = "number"
-	// BecomesNothing is refused, and BecomesLost depends on a refused operator.
-	BecomesNothing = "refused"
-	BecomesLost    = "lost"
-)
-
-// Operator describes how an operator of the model's file is computed. Becomes has several entries
-// if the operator is translated to several nodes.
-type Operator struct {
-	Operator string   `json:"operator"`
-	Name     string   `json:"name"`
-	Becomes  []string `json:"becomes"`
-	// Width is the number of its values for a row, or 0 if that is unknown.
-	Width int `json:"width,omitempty"`
-	// Why has the advice for a refused operator.
-	Why string `json:"why,omitempty"`
-}
-
-// GraphText formats a graph as a table with a line for each operator.
-func GraphText(graph []Operator) string {
-	var b strings.Builder
-	w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
-	_, _ = fmt.Fprintln(w, "operator\tname\tnumbers\tbecomes")
-	for _, o := range graph {
-		width := ""
-		if o.Width > 0 {
-			width = fmt.Sprint(o.Width)
-		}
-		becomes := strings.Join(o.Becomes, ", ")
-		if o.Why != "" {
-			becomes += ": " + o.Why
-		}
-		_, _ = fmt.Fprintf(w, "%.40s\t%.60s\t%s\t%s\n", o.Operator, o.Name, width, becomes)
-	}
-	_ = w.Flush()
-	return b.String()
-}
 
 // graph describes each operator. It uses synthetic rows if the table could not be read.
 func (v *view) graph(ctx context.Context) []Operator {
@@ -77,7 +25,7 @@ func (v *view) graph(ctx context.Context) []Operator {
 		scores = []string{v.ending.scores}
 	}
 	for _, n := range needed(v.model, scores...) {
-		if became[n] = v.found.became(n); v.deep {
+		if became[n] = v.found.becomes(n); v.deep {
 			became[n] = acceptDeep(n, became[n])
 		}
 		if became[n] == BecomesClient { // with all that leads to it
@@ -114,28 +62,15 @@ func (v *view) graph(ctx context.Context) []Operator {
 	return out
 }
 
-// became returns how a node before the scores is computed.
-func (a *analysis) became(n *onnx.Node) string {
-	if prepares(n) {
-		return BecomesClient
-	}
-	produces := func(kind stepKind) bool {
-		return slices.ContainsFunc(a.steps, func(s step) bool {
-			return s.kind == kind && s.out == n.Outputs[0]
-		})
-	}
-	switch f := a.facts[n.Outputs[0]]; {
-	case n.Forest != nil:
-		return BecomesTrees
-	case f.kind == lost && slices.ContainsFunc(n.Inputs, a.isLost):
-		return BecomesLost
-	case f.kind == lost:
-		return BecomesNothing
-	case f.kind == fixed:
-		return BecomesNumber
-	case f.kind == curve || produces(stepCurve):
+// acceptDeep updates the operators of [view.graph] for a model that was imported with
+// bootstrapping, which computes those that the levelled sets cannot.
+func acceptDeep(n *onnx.Node, becomes string) string {
+	switch {
+	case becomes != BecomesNothing && becomes != BecomesLost:
+		return becomes
+	case n.Kind() == onnx.Curve || n.Kind() == onnx.Other:
 		return BecomesCurve
-	case produces(stepProduct):
+	case n.Op == "Mul":
 		return BecomesProduct
 	}
 	return BecomesMatrix

@@ -60,7 +60,7 @@ func (d *Draft) Ask(request string) (hostcall.Answer, error) {
 func (d *Draft) Reexamine(ctx context.Context, change func(*recipe.Recipe)) error {
 
 	change(d.draft.recipe)
-	return d.draft.examine(ctx)
+	return examineDraft(ctx, d.draft)
 }
 
 // IntendedUse returns the text that a refusal quotes.
@@ -123,12 +123,8 @@ func (d *Draft) Range(column string) (low, high float64) {
 // Parts returns the files that go into the module, and the weights.
 func (d *Draft) Parts(t *testing.T) (public, secret string) {
 	t.Helper()
-	files, err := d.draft.files()
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(files["recipe.txt"]) + string(files[manifestFile]) + string(files[aboutFile]),
-		string(files[modelFile])
+	manifest, texts := sure(indented(d.draft.manifest)), sure(indented(d.draft.about))
+	return d.draft.recipe.Text() + string(manifest) + string(texts), string(d.draft.model)
 }
 
 // Faces returns the faces of a sealed draft without their costs.

@@ -2,7 +2,6 @@ package importer
 
 import (
 	"math"
-	"slices"
 
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/internal/recipe"
@@ -48,8 +47,6 @@ func (f *fittedLayer) depth() int {
 }
 
 const (
-	// scoreSize bounds the scores on the node. Large scores lose less to noise.
-	scoreSize = 8
 	// scoreRoom is the ratio of the scores' limit to the largest score that was seen.
 	scoreRoom = 1.5
 )
@@ -89,28 +86,6 @@ func (f *fitted) measure(reach float64) {
 
 // gainFor returns the smallest power of two that brings reach within [scoreSize].
 func gainFor(reach float64) float64 { return math.Ldexp(1, shiftFor(reach)) / scoreSize }
-
-// scaled returns the map for atoms that have other sizes, with each element divided by its number
-// in by, or by the only one.
-func (a affineMap) scaled(sizes map[string][]float64, by []float64) affineMap {
-	divisor := func(row int) float64 { return by[min(row, len(by)-1)] }
-	out := affineMap{offset: slices.Clone(a.offset), shape: a.shape}
-	for r := range out.offset {
-		out.offset[r] /= divisor(r)
-	}
-	for _, p := range a.parts {
-		p.weights = slices.Clone(p.weights)
-		size := sizes[p.atom]
-		p.each(func(row, col int, w *float64) {
-			if size != nil {
-				*w *= size[col]
-			}
-			*w /= divisor(row)
-		})
-		out.parts = append(out.parts, p)
-	}
-	return out
-}
 
 // answers returns the model's scores for rows of the client's vector. For each row, outside has the
 // largest ratio of a value to its bound: above 1, a client refuses the request.
@@ -159,19 +134,4 @@ func (f *fittedLayer) of(atoms map[string]grid, outside []float64) grid {
 		}
 	}
 	return out
-}
-
-// divide divides the scores and adds the offset, as the client does.
-func (o *over) divide(x, scores grid) {
-	sums := newGrid(x.rows, 1)
-	sums.addProduct(x, o.weights)
-	for i := range scores.rows {
-		for j := range scores.row(i) {
-			if sum := sums.v[i] * o.gain; sum < o.least {
-				scores.row(i)[j] = o.offset[j]
-			} else {
-				scores.row(i)[j] = scores.row(i)[j]/math.Sqrt(sum) + o.offset[j]
-			}
-		}
-	}
 }

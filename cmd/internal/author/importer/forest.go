@@ -40,7 +40,7 @@ func (s *search) evaluateTrees(ctx context.Context, e *ensemble, t *table) (*dra
 		return nil, err
 	}
 	t.client.slots = in.slots
-	return s.draft(ctx, t, e.fitted(in.layers(e)...))
+	return s.draft(ctx, t, fittedTrees(e, in.layers(e)...))
 }
 
 // comparisons is the client's vector for trees that the node evaluates.
@@ -51,8 +51,8 @@ type comparisons struct {
 	index map[slot]int
 }
 
-// thresholds returns the sorted thresholds of each column of numbers, as often as they occur.
-func (e *ensemble) thresholds(c *client) map[int][]float32 {
+// thresholdsOf returns the sorted thresholds of each column of numbers, as often as they occur.
+func thresholdsOf(e *ensemble, c *client) map[int][]float32 {
 	out := make(map[int][]float32)
 	for q := range e.branches {
 		if c.columns[q.column].values == nil && len(q.thresholds) > 0 {
@@ -70,7 +70,7 @@ func (e *ensemble) thresholds(c *client) map[int][]float32 {
 func newComparisons(e *ensemble, c *client) *comparisons {
 	in := &comparisons{columns: c.columns, index: make(map[slot]int)}
 	add := func(key, s slot) { in.index[key], in.slots = len(in.slots), append(in.slots, s) }
-	thresholds, missing := e.thresholds(c), make(map[int]bool)
+	thresholds, missing := thresholdsOf(e, c), make(map[int]bool)
 	for q := range e.branches {
 		missing[q.column] = missing[q.column] || q.missing
 	}

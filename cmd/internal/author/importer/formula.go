@@ -56,8 +56,6 @@ func (f *formula) finite() bool {
 	return finite(f.number)
 }
 
-func identical(a, b float64) bool { return a == b || math.IsNaN(a) && math.IsNaN(b) }
-
 // is reports whether the formula is the constant v.
 func (f *formula) is(v float64) bool { return f.kind == formulaConstant && f.number == v }
 
@@ -309,4 +307,13 @@ func (f *formula) read(row []cell) float64 {
 	default:
 		return f.number
 	}
+}
+
+// input returns the one formula that reads a column.
+func (a *algebra) input(column int) *formula {
+	key := formulaKey{bits: uint64(column), op: "column"}
+	if a.known[key] == nil {
+		a.known[key] = &formula{kind: formulaColumn, column: column}
+	}
+	return a.known[key]
 }

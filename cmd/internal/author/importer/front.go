@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
+	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
 // front is the part of a model that the client computes before it encrypts: the steps before the
@@ -263,3 +264,33 @@ func (c *client) frontNotes() []string {
 
 // steps names the operators that the client computes, as the file does.
 func (c *client) steps() []string { return c.front.operators }
+
+// computeColumns completes the table after columns with formulas have been added to its client. It
+// computes them for all rows, measures all columns again, and lays out the client's vector.
+func (t *table) computeColumns() {
+	c := t.client
+	var formulas []*formula
+	for _, col := range c.columns {
+		if col.formula != nil {
+			formulas = append(formulas, col.formula)
+		}
+	}
+	c.front.calculator = newCalculator(formulas)
+
+	for i, row := range t.rows {
+		t.rows[i] = append(row, make([]cell, len(c.columns)-len(row))...)
+		c.compute(t.rows[i], false)
+	}
+	t.measureColumns()
+	c.layOut()
+}
+
+// calculated reports whether the client computes the column's numbers with arithmetic. Imputing
+// only chooses between a number and a constant.
+func (c *column) calculated() bool {
+	f := c.formula
+	if f == nil || f.operands == nil {
+		return c.text
+	}
+	return f.op != recipe.OpIf || f.operands[1].operands != nil || f.operands[2].operands != nil
+}

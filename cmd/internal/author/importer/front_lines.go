@@ -94,5 +94,3 @@ func (w *formulaWriter) postfix(words []string, f *formula) []string {
 	}
 	return append(words, w.tables[f.table])
 }
-
-func literal(v float64) string { return strconv.FormatFloat(v, 'g', -1, 64) }

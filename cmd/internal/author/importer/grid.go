@@ -70,44 +70,56 @@ func moments(all []grid) (means, deviations []float64) {
 	return means, deviations
 }
 
-// dot returns the inner product of a and the start of b.
-//
-// Here and elsewhere, converting a product to float64 keeps the compiler from fusing it with an
-// addition, which would make a Brain depend on the machine.
-func dot(a, b []float64) (sum float64) {
-	for i, v := range a {
-		sum += float64(v * b[i])
-	}
-	return sum
-}
-
-// addScaled adds factor times x to the start of to.
-func addScaled(to []float64, factor float64, x []float64) {
-	to = to[:len(x)]
-	for i, v := range x {
-		to[i] += float64(factor * v)
-	}
-}
-
-// most returns the largest absolute value.
-func most(values []float64) float64 {
-	out := 0.0
-	for _, v := range values {
-		out = max(out, math.Abs(v))
-	}
-	return out
-}
-
 // addProduct adds the product of a matrix, a row for each column of g, with each row of in.
 func (g grid) addProduct(in grid, weights []float64) {
 	g.addMatrix(in, matrix{rows: g.cols, cols: in.cols, weights: weights})
 }
 
-// bound returns the smallest power of two that is at least v, from 1 to 2^30.
-func bound(v float64) int {
-	b := 1
-	for float64(b) < v && b < 1<<30 {
-		b *= 2
+// addMatrix adds the product of a matrix with each row of in. It takes four rows at a time, whose
+// sums the CPU can compute in parallel.
+func (g grid) addMatrix(in grid, m matrix) {
+	for i := 0; i < in.rows; i += 4 {
+		row := func(k int) []float64 { return in.row(min(i+k, in.rows-1))[:m.cols] }
+		x0, x1, x2, x3 := row(0), row(1), row(2), row(3)
+		for r := range m.rows {
+			var s0, s1, s2, s3 float64
+			columns, weights := m.row(r)
+			for c, w := range weights {
+				if columns != nil {
+					c = int(columns[c])
+				}
+				s0 += float64(w * x0[c])
+				s1 += float64(w * x1[c])
+				s2 += float64(w * x2[c])
+				s3 += float64(w * x3[c])
+			}
+			sums := [...]float64{s0, s1, s2, s3}
+			for k, sum := range sums[:min(4, in.rows-i)] {
+				g.v[(i+k)*g.cols+r] += sum
+			}
+		}
 	}
-	return b
+}
+
+// addTransposed adds the product of the transposed matrix with each row of in.
+func (g grid) addTransposed(in grid, m matrix) {
+	for r := range m.rows {
+		columns, weights := m.row(r)
+		for i := range in.rows {
+			to, factor := g.row(i), in.v[i*in.cols+r]
+			if columns == nil {
+				addScaled(to, factor, weights)
+			}
+			for at, c := range columns {
+				to[c] += float64(factor * weights[at])
+			}
+		}
+	}
+}
+
+// divideRows divides each row by its factor.
+func (g grid) divideRows(factors grid) {
+	for at := range g.v {
+		g.v[at] /= factors.v[at/g.cols]
+	}
 }

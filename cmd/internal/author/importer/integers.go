@@ -18,49 +18,6 @@ import (
 // new guest, so older clients still recognise the module, bound its error and send it controls.
 const roundingShift = 3 << 51
 
-// sums describes the results of each score. The ensemble must not be normalised yet. It returns nil
-// if the trees only approximate the model.
-func (e *ensemble) sums() []integral.Sum {
-	if e.additive != nil && e.additive.Error > 0 {
-		return nil
-	}
-
-	sums := make([]integral.Sum, len(e.offset))
-	for k := range sums {
-		sums[k].Add(e.offset[k])
-		for _, t := range e.trees {
-			var term []float64
-			for values := range t.leaves {
-				term = append(term, values[k])
-			}
-			sums[k].Add(term...)
-		}
-	}
-	return sums
-}
-
-// sums describes the results of each score of a linear model whose inputs are all 0 or 1. It
-// returns nil for other networks, and for those whose weights [search.narrow] may shorten.
-func (n *network) sums(slots []slot) []integral.Sum {
-	scores := n.scores()
-	continuous := func(s slot) bool {
-		return s.kind != slotValue && s.kind != slotStep && s.kind != slotEmpty
-	}
-	if len(n.layers) > 1 || slices.ContainsFunc(slots, continuous) ||
-		len(slots)*len(scores.offset) > fewWeights {
-		return nil
-	}
-
-	sums := make([]integral.Sum, len(scores.offset))
-	for k := range sums {
-		sums[k].Add(scores.offset[k])
-	}
-	for _, part := range scores.parts {
-		part.each(func(k, _ int, weight *float64) { sums[k].Add(0, *weight) })
-	}
-	return sums
-}
-
 // roundScores makes the client round each score that is always an integer, if its error is below
 // one half. The model's last steps and its label then start from the exact score. gains has the
 // factor from the outputs to each score, or is nil if the recipe's first line has it for all.
@@ -129,15 +86,6 @@ func (job *Job) reportRounding(d *draft, rounded, scores int, tooLarge float64) 
 	}
 }
 
-// suggestsIntegers reports whether a regression answers points, or integers for most rows.
-func (j *judge) suggestsIntegers() bool {
-	integers := 0
-	for _, v := range j.original.v {
-		integers += btoi(v == math.Round(v))
-	}
-	return j.labels == nil && (2*integers > len(j.original.v) || slices.Contains(j.numbers, "points"))
-}
-
 // worstError bounds the error of a score, which is gain times an output and at most magnitude, for
 // all requests and Plans.
 func (d *draft) worstError(gain, magnitude float64, slots []slot) (float64, error) {
@@ -197,3 +145,6 @@ func leastFactor(sphere *recipe.Sphere, slots []slot) float64 {
 	}
 	return 1 / math.Sqrt(squares)
 }
+
+// quantisedBits is the precision of a score with quantised leaves, relative to its bound.
+const quantisedBits = 18

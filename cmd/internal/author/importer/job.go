@@ -1,6 +1,10 @@
 package importer
 
 import (
+	"cmp"
+	"slices"
+	"strings"
+
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
@@ -29,4 +33,33 @@ func NewJob(v *view, t *table, o Options) (*Job, error) {
 func (job *Job) NewDraft(tensors []abi.Tensor, length int) *draft {
 	// The job is copied, because it may be part of a method's state, which can be large.
 	return &draft{job: new(*job), manifest: job.manifest(tensors, length), recipe: new(recipe.Recipe)}
+}
+
+// manifest returns the Brain's manifest without its outputs.
+func (job *Job) manifest(tensors []abi.Tensor, length int) *abi.Manifest {
+	t := job.table
+	m := &abi.Manifest{
+		Manifest: abi.ManifestVersion, Name: job.options.Name, Task: abi.TaskClassify,
+		Version: cmp.Or(job.options.Version, "1.0.0"), Request: t.client.request(),
+		Inputs: []abi.Input{{
+			Name: inputVector, Packing: abi.PackSlots, Length: max(length, len(t.client.slots)), Bound: 1,
+		}},
+		Model:       &abi.Model{File: modelFile, Tensors: tensors},
+		Answer:      abi.Answer{Labels: job.judge.labels, Numbers: job.judge.numbers},
+		IntendedUse: cmp.Or(job.options.IntendedUse, t.client.summary(job.options.Name)),
+	}
+	if job.options.Sealed {
+		m.Model.Sealed = &abi.Sealed{AnswerBits: job.options.AnswerBits}
+	}
+	if job.judge.labels == nil {
+		m.Task = abi.TaskRegress
+	} else if job.judge.named() && slices.ContainsFunc(m.Answer.Labels, func(l string) bool {
+		return strings.Trim(l, "abcdefghijklmnopqrstuvwxyz0123456789_") != ""
+	}) {
+		m.Answer.Numbers = slices.Clone(m.Answer.Labels) // names of any other kind have to be declared
+		if job.judge.ending.shares() {
+			m.Answer.Numbers = append(m.Answer.Numbers, confidence)
+		}
+	}
+	return m
 }

@@ -1,7 +1,7 @@
 package importer
 
 import (
-	"context"
+	"fmt"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/internal/recipe"
@@ -62,32 +62,22 @@ func (job *Job) NewReport(scores Scores, costs Costs) *Report {
 	}
 }
 
-// Finish completes the costs of a deployment, begins its report, and seals it if the options say so.
-func (job *Job) Finish(ctx context.Context, out deployment, scores Scores) (*draft, error) {
-	d, o := out.draft, job.options
-	d.factorMax = out.compiled.FactorMax
-	if d.manifest.NeedsRerun() && !o.Sealed {
-		d.notes = append(d.notes, rerunNote)
-	}
+// scoreVector names the output that has all scores.
+const scoreVector = "score"
 
-	if o.Price != nil {
-		if err := o.Price(out.compiled, &out.costs); err != nil {
-			return nil, err
-		}
-	}
-	d.report = job.NewReport(scores, out.costs)
+// factorVector names the input and the output that have the factor of a projected vector.
+const factorVector = "t"
 
-	if o.Sealed {
-		if err := job.seal(out, scores); err != nil {
-			return nil, err
-		}
+// scoreName names one of several outputs.
+func scoreName(i, of int) string {
+	if of == 1 {
+		return scoreVector
 	}
-
-	// The Plan for one row is freed before that for a block is compiled.
-	out.compiled = nil
-	d.collect()
-	if o.Sealed && !d.block {
-		return d, job.addBlock(ctx, d)
-	}
-	return d, nil
+	return fmt.Sprintf("%s%d", scoreVector, i)
 }
+
+// sumVector names the output by whose square root the scores are divided.
+const sumVector = "sum"
+
+// scoreSize bounds the scores on the node. Large scores lose less to noise.
+const scoreSize = 8

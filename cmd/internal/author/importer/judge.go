@@ -3,9 +3,9 @@ package importer
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/parity"
 	"github.com/cerberus-host/cerberus/internal/ingest"
@@ -277,7 +277,7 @@ func (j *judge) findTruth(t *table) (err error) {
 
 // probabilities reports whether all numbers lie between 0 and 1, up to rounding.
 func probabilities(numbers grid) bool {
-	return !slices.ContainsFunc(numbers.v, func(v float64) bool { return v < -exact || v > 1+exact })
+	return !slices.ContainsFunc(numbers.v, func(v float64) bool { return v < -tolerance32 || v > 1+tolerance32 })
 }
 
 // integers reports whether labels are integers.
@@ -288,11 +288,6 @@ func integers(labels []string) bool {
 	})
 }
 
-// distinct returns the distinct texts, sorted.
-func distinct(texts []string) []string {
-	return slices.Compact(slices.Sorted(slices.Values(texts)))
-}
-
 // standFor reports whether a model's labels are integers that stand for the names in the table.
 func standFor(truth, labels []string) bool {
 	names := distinct(truth)
@@ -301,18 +296,6 @@ func standFor(truth, labels []string) bool {
 		return err == nil
 	}
 	return integers(labels) && len(names) == len(labels) && !slices.ContainsFunc(names, number)
-}
-
-// column returns the correct answers if they are one column.
-func (t *table) column() []string {
-	if len(t.labels) != 1 {
-		return nil
-	}
-	out := make([]string, len(t.truth))
-	for i, row := range t.truth {
-		out[i] = row[0]
-	}
-	return out
 }
 
 // classifies reports whether a model without a label is a classifier, given the correct answers and
@@ -336,19 +319,6 @@ func classifies(truth []string, classes int, numbers grid) bool {
 	return len(names) == 2 && explained(errs, want) <= 0
 }
 
-// findLabel returns the index of the label that a text means, or -1. It ignores case, and takes 1.0
-// for 1.
-func findLabel(text string, labels []string) int {
-	if i := slices.Index(labels, text); i >= 0 {
-		return i
-	}
-	v, err := strconv.ParseFloat(text, 64)
-	return slices.IndexFunc(labels, func(l string) bool {
-		w, other := strconv.ParseFloat(l, 64)
-		return err == nil && other == nil && v == w || strings.EqualFold(strings.TrimSpace(l), text)
-	})
-}
-
 // sortedLabels returns the distinct labels in the order in which training libraries number them.
 func sortedLabels(truth []string) []string {
 	labels := distinct(truth)
@@ -363,22 +333,11 @@ func sortedLabels(truth []string) []string {
 	return labels
 }
 
-func btoi(b bool) int {
-	if b {
-		return 1
+// suggestsIntegers reports whether a regression answers points, or integers for most rows.
+func (j *judge) suggestsIntegers() bool {
+	integers := 0
+	for _, v := range j.original.v {
+		integers += btoi(v == math.Round(v))
 	}
-	return 0
-}
-
-// parts divides the rows of a table. Only the known rows may influence the Brain, and the report is
-// about the held-out rows in report.
-type parts struct{ known, report []int }
-
-// cut holds out every third row.
-func cut(rows int) parts {
-	var thirds [3][]int
-	for i := range rows {
-		thirds[i%3] = append(thirds[i%3], i)
-	}
-	return parts{known: slices.Concat(thirds[0], thirds[1]), report: thirds[2]}
+	return j.labels == nil && (2*integers > len(j.original.v) || slices.Contains(j.numbers, "points"))
 }

@@ -5,12 +5,8 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strconv"
 	"strings"
 )
-
-// DefaultAgree is the usual value of [Options.Agree].
-const DefaultAgree = 0.99
 
 // The default limits on the error of a number.
 const (
@@ -42,23 +38,9 @@ func (j *judge) setLimits(agree, maxError float64, known []int) {
 		}
 
 		// A number that is nearly 0 in all known rows says nothing about the model's scale.
-		floor := exact * min(1, most(j.original.v))
-		j.limits[c] = roundUp(cmp.Or(max(limit, float32Error*most(values), floor), exact))
+		floor := tolerance32 * min(1, most(j.original.v))
+		j.limits[c] = roundUp(cmp.Or(max(limit, float32Error*most(values), floor), tolerance32))
 	}
-}
-
-// roundUp rounds a positive number up to two significant digits.
-func roundUp(v float64) float64 {
-	switch {
-	case v == 0:
-		return 0
-	case !(v < errorMax):
-		return errorMax
-	}
-	digits, exponent, _ := strings.Cut(strconv.FormatFloat(v, 'e', 9, 64), "e")
-	leading, _ := strconv.ParseFloat(digits, 64)
-	up, _ := strconv.ParseFloat(fmt.Sprintf("%.1fe%s", math.Ceil(leading*10-1e-6)/10, exponent), 64)
-	return up
 }
 
 // numberMargin is the part of a number's limit that the search may use. Errors are larger on
@@ -125,3 +107,7 @@ func (a agreement) lostLabels() string {
 	return fmt.Sprintf("only %s of %d rows keep their label, and the limit is %s", percent(a.Share),
 		a.Rows, percent(a.agree))
 }
+
+// float32Error allows for a trained model that computes with 32 bits. It is relative to the
+// largest value of a number.
+const float32Error = 1e-4

@@ -20,7 +20,7 @@ type view struct {
 	values map[string]*onnx.Tensor
 	ending ending
 	found  *analysis
-	// file has the outputs of the whole model, as [fileInputs.run] computed them.
+	// file has the outputs of the whole model, as [fileInputsOf.run] computed them.
 	file outputs
 	// unpooled is nil unless max pooling was replaced. It is then the model with its max pooling.
 	unpooled *onnx.Model
@@ -36,18 +36,13 @@ func newView(whole *onnx.Model) *view { return &view{whole: whole, model: whole}
 // evaluate runs the graph on all rows, finds its scores, and classifies the operators before them.
 // It adapts the table's client to the part of the model that the node computes.
 func (v *view) evaluate(ctx context.Context, t *table) error {
-	given := t.fileInputs()
+	given := fileInputsOf(t)
 	err := v.look(ctx, t)
 
 	// The file's own failure is the truer cause, so it comes first.
 	file, failed := given.run(ctx, v.whole)
 	v.file = file
 	return cmp.Or(failed, err)
-}
-
-// checkOptions refuses the options that do not suit an evaluated model.
-func (v *view) checkOptions(t *table, o Options) error {
-	return cmp.Or(v.checkCuts(t, o), o.checkReasons(v.hasTrees()), v.checkGarbled(o.Garbled))
 }
 
 // look is [view.evaluate] without the outputs of the whole file.
@@ -80,23 +75,6 @@ func (v *view) shape(tensor string) []int {
 		return t.Shape[1:]
 	}
 	return nil
-}
-
-// syntheticTable returns arbitrary rows for a model's inputs.
-func syntheticTable(m *onnx.Model) *table {
-	t := &table{client: &client{inputs: m.Inputs}}
-	t.client.columns = t.client.places()
-	if t.client.findWords(m) != nil {
-		t.client.words = nil
-	}
-	for i := range rowsMin {
-		row := make([]cell, len(t.client.columns))
-		for c := range row {
-			row[c].number = math.Sin(float64(i*len(row) + c))
-		}
-		t.rows = append(t.rows, row)
-	}
-	return t
 }
 
 // tensorsOf returns all tensors of the model. To save memory, only those that can belong to the
@@ -151,7 +129,7 @@ func tensorsOf(
 func endsWith(values, end []float64) bool {
 	return len(values) >= len(end) &&
 		slices.EqualFunc(values[len(values)-len(end):], end, func(a, b float64) bool {
-			return !(math.Abs(a-b) > exact*max(1, math.Abs(b))) // true for NaN, which has its own refusal
+			return !(math.Abs(a-b) > tolerance32*max(1, math.Abs(b))) // true for NaN, which has its own refusal
 		})
 }
 
@@ -167,3 +145,18 @@ func unevaluated(ctx context.Context, err error) error {
 
 // hasTrees reports whether the scores depend on decision trees.
 func (v *view) hasTrees() bool { return len(forests(v.model, v.ending.scores)) > 0 }
+
+// lostGaps reports whether missing values reach trees that send all of them the same way. skl2onnx
+// writes such trees for forests that learned a direction at each split.
+func (v *view) lostGaps() bool {
+	sendsYes := func(tree onnx.Tree) bool {
+		return slices.ContainsFunc(tree, func(b onnx.Branch) bool { return b.MissingYes })
+	}
+	return slices.ContainsFunc(v.model.Nodes, func(n *onnx.Node) bool {
+		if n.Forest == nil || slices.ContainsFunc(n.Forest.Trees, sendsYes) {
+			return false
+		}
+		features := v.values[n.Inputs[0]]
+		return features != nil && slices.ContainsFunc(features.Values, math.IsNaN)
+	})
+}

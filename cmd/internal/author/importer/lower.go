@@ -10,6 +10,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/internal/seal/blind"
 )
 
 // draftLevelled makes the Brain of a model without trees, in a parameter set that has enough
@@ -24,12 +25,12 @@ func (s *search) lowerNetwork(ctx context.Context, m *mapper, v *view, t *table)
 	if err := s.checkSize(v); err != nil {
 		return nil, err
 	}
-	if err := m.checkChain(v.found); err != nil && s.options.Params == "" {
+	if err := checkChain(m, v.found); err != nil && s.options.Params == "" {
 		return nil, err
 	}
 	s.options.Progress("reading the weights")
 	var err error
-	if s.network, err = m.layersOf(v.found); err != nil {
+	if s.network, err = layersOf(m, v.found); err != nil {
 		return nil, err
 	}
 	*s.network.scores() = v.ending.mixed(*s.network.scores())
@@ -67,7 +68,7 @@ func (s *search) lowerLayers(ctx context.Context, v *view, t *table) (*draft, er
 		if err := s.keepRanges(reason); err != nil {
 			return nil, err
 		}
-		s.domain = t.client.domain()
+		s.domain = domainOf(t.client)
 	}
 	if len(s.network.layers) == 1 {
 		return s.draft(ctx, t, s.linear(t.client))
@@ -143,7 +144,7 @@ func (s *search) checkSize(v *view) error {
 
 // checkChain refuses a large network that is too deep, before it takes minutes to recover its
 // weights. Each hidden layer needs at least two levels.
-func (m *mapper) checkChain(a *analysis) error {
+func checkChain(m *mapper, a *analysis) error {
 	var atoms []string
 	levels, units, last := make(map[string]int), 0, 0
 	for _, s := range a.steps {
@@ -274,4 +275,26 @@ func (s *search) choose(ctx context.Context, t *table, good, short []candidate) 
 	return nil, slices.MinFunc(short, func(a, b candidate) int {
 		return cmp.Compare(a.same.Excess(), b.same.Excess())
 	}).same.refusal(numberMargin)
+}
+
+// checkAnswer refuses a sealed model with too many scores for one answer.
+func (s *search) checkAnswer(scores int, linear bool) error {
+	numbers := period(scores)
+	if linear && scores < abi.OutputsMax {
+		numbers = scores
+	}
+	bits := s.options.AnswerBits
+	if !s.options.Sealed || numbers*bits <= blind.AnswerBitsMax {
+		return nil
+	}
+	p := Problem{
+		fmt.Sprintf("the model's %d scores take %d numbers of %d bits, but a sealed answer has at most "+
+			"%d bits", scores, numbers, bits, blind.AnswerBitsMax),
+		fmt.Sprintf("use a model with at most %d scores",
+			blind.AnswerBitsMax/abi.AnswerBitsMin) + orPublic,
+	}
+	if fit := blind.AnswerBitsMax / numbers; fit >= abi.AnswerBitsMin {
+		p.Try = fmt.Sprintf("use --answer-bits %d", fit)
+	}
+	return p
 }

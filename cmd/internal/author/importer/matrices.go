@@ -9,14 +9,6 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 )
 
-// affineMap is an affine tensor as matrices and a constant.
-type affineMap struct {
-	parts  []matrix
-	offset []float64
-	// shape is that of the tensor, nil if it does not matter.
-	shape []int
-}
-
 // mapper finds the matrices of a model. They come from evaluating the graph, so that no operator
 // needs a rule of its own.
 type mapper struct {

@@ -1,7 +1,5 @@
 package importer
 
-import "slices"
-
 // matrix maps one atom to an affine tensor. It has a row for each element of the tensor.
 type matrix struct {
 	atom       string
@@ -11,6 +9,9 @@ type matrix struct {
 	columns []int32
 	ends    []int
 }
+
+// sparse reports whether the matrix stores only some of its weights.
+func (m matrix) sparse() bool { return m.ends != nil }
 
 // row returns the weights of a row and their columns, which are nil for a dense matrix.
 func (m matrix) row(r int) (columns []int32, weights []float64) {
@@ -85,59 +86,15 @@ func unitMatrix(atom string, n int) matrix {
 	return matrixOf(atom, n, n, entries)
 }
 
-// cloneMaps returns copies of the maps that can be changed, except for the weights of sparse
-// matrices, which are shared.
-func cloneMaps(list []affineMap) []affineMap {
-	out := slices.Clone(list)
-	for i, a := range out {
-		out[i].offset, out[i].parts = slices.Clone(a.offset), slices.Clone(a.parts)
-		for k, p := range a.parts {
-			if p.ends == nil {
-				out[i].parts[k].weights = slices.Clone(p.weights)
-			}
-		}
+// widened returns the matrix padded with zeros to cols columns.
+func (m matrix) widened(cols int) matrix {
+	if m.ends != nil {
+		m.cols = cols
+		return m
+	}
+	out := matrix{atom: m.atom, rows: m.rows, cols: cols, weights: make([]float64, m.rows*cols)}
+	for r := range m.rows {
+		copy(out.weights[r*cols:], m.weights[r*m.cols:][:m.cols])
 	}
 	return out
-}
-
-// addMatrix adds the product of a matrix with each row of in. It takes four rows at a time, whose
-// sums the CPU can compute in parallel.
-func (g grid) addMatrix(in grid, m matrix) {
-	for i := 0; i < in.rows; i += 4 {
-		row := func(k int) []float64 { return in.row(min(i+k, in.rows-1))[:m.cols] }
-		x0, x1, x2, x3 := row(0), row(1), row(2), row(3)
-		for r := range m.rows {
-			var s0, s1, s2, s3 float64
-			columns, weights := m.row(r)
-			for c, w := range weights {
-				if columns != nil {
-					c = int(columns[c])
-				}
-				s0 += float64(w * x0[c])
-				s1 += float64(w * x1[c])
-				s2 += float64(w * x2[c])
-				s3 += float64(w * x3[c])
-			}
-			sums := [...]float64{s0, s1, s2, s3}
-			for k, sum := range sums[:min(4, in.rows-i)] {
-				g.v[(i+k)*g.cols+r] += sum
-			}
-		}
-	}
-}
-
-// addTransposed adds the product of the transposed matrix with each row of in.
-func (g grid) addTransposed(in grid, m matrix) {
-	for r := range m.rows {
-		columns, weights := m.row(r)
-		for i := range in.rows {
-			to, factor := g.row(i), in.v[i*in.cols+r]
-			if columns == nil {
-				addScaled(to, factor, weights)
-			}
-			for at, c := range columns {
-				to[c] += float64(factor * weights[at])
-			}
-		}
-	}
 }

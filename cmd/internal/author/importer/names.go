@@ -16,21 +16,6 @@ type Names struct {
 	Special bool `json:"special,omitempty"`
 }
 
-// text describes the first few names.
-func (n Names) text() string {
-	count := some(len(n.Names), "public name")
-	return fmt.Sprintf("%s of %q: %s", count, n.Column, quoteNames(n.Names))
-}
-
-// quoteNames is [list] for texts that may be long or unprintable.
-func quoteNames(names []string) string {
-	quoted := make([]string, len(names))
-	for i, name := range names {
-		quoted[i] = fmt.Sprintf("%.40q", name)
-	}
-	return list(quoted)
-}
-
 // published returns the column's categories or codes.
 func (c *column) published() []string {
 	names := c.choices()

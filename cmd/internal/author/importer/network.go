@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/integral"
 )
 
 // layer is a step together with the matrices that compute its arguments.
@@ -25,7 +26,7 @@ type network struct {
 }
 
 // layersOf recovers the matrices and activations of all steps.
-func (m *mapper) layersOf(a *analysis) (*network, error) {
+func layersOf(m *mapper, a *analysis) (*network, error) {
 	n := &network{}
 	atoms := []string{clientVector}
 	for _, s := range a.steps {
@@ -42,7 +43,7 @@ func (m *mapper) layersOf(a *analysis) (*network, error) {
 				return nil, fmt.Errorf("%w: %s does not depend on the input features", ErrModel, arg)
 			}
 			for i, p := range affine.parts {
-				if len(a.steps) == 1 || p.fitsLine() {
+				if len(a.steps) == 1 || fitsLine(p) {
 					affine.parts[i] = p.dense()
 				}
 			}
@@ -50,7 +51,7 @@ func (m *mapper) layersOf(a *analysis) (*network, error) {
 		}
 		if s.kind == stepCurve {
 			var err error
-			if l.activation, err = m.activationOf(s.args[0], s.out); err != nil {
+			if l.activation, err = activationOf(m, s.args[0], s.out); err != nil {
 				return nil, err
 			}
 		}
@@ -60,7 +61,7 @@ func (m *mapper) layersOf(a *analysis) (*network, error) {
 }
 
 // fitsLine reports whether the matrix is small enough for one line of a recipe.
-func (m matrix) fitsLine() bool { return m.rows <= abi.VectorLengthMax/m.cols }
+func fitsLine(m matrix) bool { return m.rows <= abi.VectorLengthMax/m.cols }
 
 // clone returns a copy whose dense matrices can be changed.
 func (n *network) clone() *network {
@@ -103,14 +104,24 @@ func (l *layer) most(of map[string]int) int {
 	return n
 }
 
-// of returns the map's values for rows of the atoms.
-func (a affineMap) of(atoms map[string]grid, rows int) grid {
-	g := newGrid(rows, len(a.offset))
-	for i := range g.rows {
-		copy(g.row(i), a.offset)
+// sums describes the results of each score of a linear model whose inputs are all 0 or 1. It
+// returns nil for other networks, and for those whose weights [search.narrow] may shorten.
+func (n *network) sums(slots []slot) []integral.Sum {
+	scores := n.scores()
+	continuous := func(s slot) bool {
+		return s.kind != slotValue && s.kind != slotStep && s.kind != slotEmpty
 	}
-	for _, p := range a.parts {
-		g.addMatrix(atoms[p.atom], p)
+	if len(n.layers) > 1 || slices.ContainsFunc(slots, continuous) ||
+		len(slots)*len(scores.offset) > fewWeights {
+		return nil
 	}
-	return g
+
+	sums := make([]integral.Sum, len(scores.offset))
+	for k := range sums {
+		sums[k].Add(scores.offset[k])
+	}
+	for _, part := range scores.parts {
+		part.each(func(k, _ int, weight *float64) { sums[k].Add(0, *weight) })
+	}
+	return sums
 }

@@ -2,13 +2,10 @@ package importer
 
 import (
 	"cmp"
-	"encoding/csv"
 	"errors"
 	"fmt"
 	"math"
 	"slices"
-	"strconv"
-	"strings"
 )
 
 // quality returns the accuracy of the answers to some rows, or the smallest R2 of a regression's
@@ -182,15 +179,6 @@ func (j *judge) means(c int, target func(row int) float64) (have, want float64, 
 
 // namedClasses reports whether a file names its classes, so that --labels cannot reorder them.
 func namedClasses(classes []string) bool { return classes != nil && !integers(classes) }
-
-// commas returns names as the value of a flag that takes a list.
-func commas(names []string) string {
-	var b strings.Builder
-	w := csv.NewWriter(&b)
-	_ = w.Write(names) // A strings.Builder does not fail.
-	w.Flush()
-	return strconv.Quote(strings.TrimSuffix(b.String(), "\n"))
-}
 
 // ranking returns the area under the ROC curve of one class: the probability that one of its rows
 // has a better score for it than a row of another class. It is 1 if there is no other class.

@@ -48,8 +48,8 @@ func coarse(v float64) float64 {
 	return math.Ldexp(math.Ceil(fraction*8), exponent-3)
 }
 
-// units returns the number of units among the map's elements.
-func (a affineMap) units() int {
+// unitCount returns the number of units among the map's elements.
+func unitCount(a affineMap) int {
 	if len(a.shape) > 1 && a.shape[0] > 0 {
 		return a.shape[0]
 	}
@@ -84,7 +84,7 @@ func ranges(values []grid, units int) (low, high []float64) {
 func fitPolynomials(
 	ctx context.Context, l *layer, e *examples, z []grid, degree int, spans []span,
 ) (*polynomials, error) {
-	units := l.arguments[0].units()
+	units := unitCount(l.arguments[0])
 	p := &polynomials{each: z[0].cols / units, series: newGrid(units, degree+1)}
 	low, high := ranges(z, units)
 	cover := around

@@ -40,7 +40,7 @@ func (s *search) checkProjection(c *client) error {
 	case len(c.words) > 0: // The axes would publish the frequencies of the terms.
 		return unprojectedError("the model counts words")
 	case len(c.slots) > sphereMax ||
-		slices.ContainsFunc(n.parts(), func(p matrix) bool { return p.ends != nil }):
+		slices.ContainsFunc(n.parts(), func(p matrix) bool { return p.sparse() }):
 		return unprojectedError("the model's layers are too wide")
 	case scores >= abi.OutputsMax:
 		return unprojectedError("the model has too many scores")

@@ -8,13 +8,6 @@ import (
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
-// The values of [Options.Outside].
-const (
-	OutsideWarn   = "warn"
-	OutsideRefuse = "refuse"
-	OutsideClamp  = "clamp"
-)
-
 // headroomBits is by how many powers of two a linear model's numbers may exceed their ranges. Each
 // costs a bit of precision, or two if the model also takes the squares of the numbers.
 const headroomBits, squaresHeadroomBits = 4, 1
@@ -100,21 +93,6 @@ func (c *column) measure(values []float64) {
 	if high <= 0 {
 		c.high = min(c.high, 0)
 	}
-}
-
-// roundStep returns 1, 2 or 5 times a power of ten, 5 to 12 of which make the span.
-func roundStep(span float64) float64 {
-	if span == 0 {
-		return 1
-	}
-	step := math.Pow(10, math.Floor(math.Log10(span))-1)
-	for _, more := range []float64{2, 2.5, 2} {
-		if span/step <= 12 {
-			break
-		}
-		step *= more
-	}
-	return step
 }
 
 // saturates reports whether the columns look like the pixels of a flattened picture: there are

@@ -1,10 +1,6 @@
 package importer
 
 import (
-	"fmt"
-	"math"
-	"strings"
-
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/parity"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
@@ -75,227 +71,34 @@ type Report struct {
 	ModulePath string     `json:"-"`
 }
 
-// A Line is a part of a report for people. The first has no label.
-type Line struct {
-	Label string `json:"label"`
-	Text  string `json:"text"`
+// Tried is a choice that the search considered and did not take.
+type Tried struct {
+	Degrees []int   `json:"degrees,omitempty"`
+	Params  string  `json:"params,omitempty"`
+	Share   float64 `json:"share,omitempty"`
+	// Largest is the largest error of a number with these degrees.
+	Largest float64 `json:"largest_error,omitempty"`
+	// Why is the reason why a parameter set was rejected.
+	Why string `json:"why,omitempty"`
 }
 
-// Text formats the report for people.
-func (r *Report) Text() string {
-	var b strings.Builder
-	lines := r.Lines()
-	b.WriteString(lines[0].Text + "\n")
-	for _, l := range lines[1:] {
-		fmt.Fprintf(&b, "  %-11s %s\n", l.Label, l.Text)
-	}
-	return b.String()
+// Bounds extends the measurements on the held-out rows to other rows from the same source. Each
+// share holds with the stated confidence.
+type Bounds struct {
+	Confidence float64 `json:"confidence"`
+	// Refused bounds the share of rows that clients refuse, and Differ the share of the other rows
+	// that get another label than from the reference.
+	Refused float64 `json:"refused"`
+	Differ  float64 `json:"differ"`
+	// Beyond bounds the share of answers in which a number is off by more than its entry in Errors.
+	Beyond float64            `json:"beyond"`
+	Errors map[string]float64 `json:"errors,omitempty"`
 }
 
-// Lines returns the parts of [Report.Text].
-func (r *Report) Lines() (lines []Line) {
-	line := func(label, format string, args ...any) {
-		lines = append(lines, Line{label, fmt.Sprintf(format, args...)})
-	}
-	readers := "Nodes and all who may ask can read the weights."
-	if r.Sealed != nil {
-		readers = "Sealed (experimental): only the seal's members get the weights."
-	}
-	line("", "%s: %s, %s. %s", r.Name, some(r.Columns, "column"), r.Kind, readers)
-	if r.Additive != nil {
-		r.Additive.text(line)
-	}
-	line("compared", "%s", r.comparedText())
-	if r.Sealed != nil {
-		r.decisionText(line)
-	}
-	if r.Additive == nil || !r.Additive.Generated { // Generated rows say nothing about real ones.
-		r.answersText(line)
-	}
-	if r.Sealed != nil {
-		r.Sealed.text(line)
-	}
-	for _, n := range r.Names {
-		line("names", "%s", n.text())
-	}
-	if r.Clamped {
-		line("clamped", "a number outside its column's range counts as the nearer end, so a wrong "+
-			"unit goes unnoticed")
-	}
-	if r.Sealed == nil {
-		r.Costs.publicText(line)
-		line("precision", "%s", r.precisionText())
-	}
-	if len(r.Degrees) > 0 {
-		line("curves", "polynomials of degree %s", strings.Trim(fmt.Sprint(r.Degrees), "[]"))
-	}
-	if len(r.Ignored) > 0 {
-		line("ignored", "the columns %s", list(r.Ignored))
-	}
-	if len(r.Unread) > 0 {
-		line("unread", "%s", strings.Join(r.Unread, "; "))
-	}
-	for _, n := range r.Notes {
-		line("note", "%s", n)
-	}
-	for _, t := range r.Tried {
-		line("also tried", "%s", t.text())
-	}
-	for _, w := range r.Warnings {
-		line("warning", "%s", w)
-	}
-	return lines
-}
-
-// publicText writes the costs of a public Brain.
-func (c Costs) publicText(line func(label, format string, args ...any)) {
-	if c.Steps > 0 {
-		line("costs", "%s, %s", c.Params, c.bootstrapText())
-		line("traffic", "%s for each question, %s back", size(c.UploadBytes), size(c.DownloadBytes))
-		return
-	}
-	line("costs", "%s, %s; keys %s once, %s for each question, %s back; a node needs %s",
-		c.Params, some(c.Levels, "level"), size(c.KeyBytes), size(c.UploadBytes),
-		size(c.DownloadBytes), size(c.NodeBytes))
-	if c.RunUS > 0 {
-		line("time", "about %s of one core of this machine; a proof about %s; a client encrypts for %s, "+
-			"and pads a single question to about 0.1 s", seconds(c.RunUS), seconds(c.ProveUS),
-			seconds(c.EncryptUS))
-	}
-	if c.Rows > 0 {
-		line("a table", "%d rows share one task, its proof and its price", c.Rows)
-	}
-}
-
-// seconds formats microseconds with about two significant digits.
-func seconds(us int64) string {
-	const minute, hour, day = 60e6, 3600e6, 86400e6
-	switch t := float64(us); {
-	case t >= 4*day:
-		return fmt.Sprintf("%.0f days", t/day)
-	case t >= 2*hour:
-		return fmt.Sprintf("%.2g h", t/hour)
-	case t >= 5*minute:
-		return fmt.Sprintf("%.0f min", t/minute)
-	case t >= 10e6:
-		return fmt.Sprintf("%d s", us/1e6)
-	}
-	return fmt.Sprintf("%.2g s", float64(us)/1e6)
-}
-
-// textConfidence is the confidence of the text's conclusions about other rows.
-const textConfidence = 0.95
-
-// answersText writes the lines about the held-out rows.
-func (r *Report) answersText(line func(label, format string, args ...any)) {
-	reference, same := "the file", r.Same
-	if r.Reference == ReferenceOriginal {
-		reference = "original"
-	}
-	if r.Original != nil {
-		what := "right"
-		if r.Regression {
-			what = "of the variance explained (R2)"
-		}
-		line(reference, "%.3f %s on %d held-out rows", *r.Original, what, r.HeldOut)
-		line("imported", "%.3f", *r.Imported)
-	}
-	if !r.Regression {
-		share := "all"
-		if same.Differ > 0 {
-			share = percent(same.Share)
-		}
-		line("same label", "as the %s in %s of %d held-out rows: so in more than %s of others",
-			r.Reference, share, same.Rows,
-			percent(1-upperShare(same.Differ, same.Rows, textConfidence)))
-	}
-	numbers := same.Numbers
-	if !r.Regression && len(numbers) > 0 {
-		all := NumberError{Name: "a score"}
-		if r.Probabilities {
-			all.Name = "a probability"
-		}
-		if r.NumbersReference != r.Reference {
-			all.Name += ", against the file"
-		}
-		for _, n := range numbers {
-			all.Typical, all.P95 = max(all.Typical, n.Typical), max(all.P95, n.P95)
-			all.Largest = max(all.Largest, n.Largest)
-		}
-		numbers = []NumberError{all}
-	}
-	for _, n := range numbers {
-		line("error", "of %s: typically %s, within %s in 95 %% of the rows, at most %s", n.Name,
-			brief(n.Typical), brief(n.P95), brief(n.Largest))
-	}
-	refused := "none"
-	if r.Refused > 0 {
-		refused = fmt.Sprintf("%d (%s)", r.Refused, percent(float64(r.Refused)/float64(r.HeldOut)))
-	}
-	if c := r.Coverage; c.Unanswered > 0 {
-		line("refused", "%d (%s) of all %d rows, which the model cannot answer; of the others, %s of %d "+
-			"held-out rows", c.Unanswered, percent(float64(c.Unanswered)/float64(c.Rows)), c.Rows, refused,
-			r.HeldOut)
-		return
-	}
-	line("refused", "%s of %d held-out rows: so fewer than %s of others", refused, r.HeldOut,
-		percent(upperShare(r.Refused, r.HeldOut, textConfidence)))
-}
-
-// precisionText describes the error that encryption adds to the errors of the conversion.
-func (r *Report) precisionText() string {
-	text := fmt.Sprintf("of encryption alone: usually 2^%d of the largest score", -r.Costs.HonestBits)
-	if r.Costs.ProvenBits < 1 {
-		return text + "; no bound is proven"
-	}
-	text += fmt.Sprintf(", 2^%d proven", -r.Costs.ProvenBits)
-	if r.Settled != nil {
-		text += fmt.Sprintf("; a proof settles the label in %s of the rows", percent(*r.Settled))
-	}
-	return text
-}
-
-func (t Tried) text() string {
-	if t.Why != "" {
-		return t.Params + ": " + t.Why
-	}
-	text := fmt.Sprintf("degree %s: %s", strings.Trim(fmt.Sprint(t.Degrees), "[]"), percent(t.Share))
-	if t.Largest > 0 {
-		text += ", largest error " + brief(t.Largest)
-	}
-	return text
-}
-
-// percent formats a share with one decimal. It rounds down, so that only 1 is 100.0 %.
-func percent(share float64) string {
-	return fmt.Sprintf("%.1f %%", math.Floor(1000*share+slack)/10)
-}
-
-// brief formats an error with two significant digits, rounded up.
-func brief(v float64) string {
-	if v = roundUp(v); v != 0 && (v < 1e-4 || v >= 1e12) {
-		return fmt.Sprintf("%.1e", v)
-	}
-	return number(v)
-}
-
-// some returns a count with its noun.
-func some(n int, thing string) string {
-	if n != 1 {
-		thing += "s"
-	}
-	return fmt.Sprint(n, " ", thing)
-}
-
-func size(n int64) string {
-	if n < 1e6 {
-		return fmt.Sprintf("%d KB", (n+999)/1000)
-	}
-	if n >= 999.5e9 {
-		return fmt.Sprintf("%.3g TB", float64(n)/1e12)
-	}
-	if n >= 999.5e6 {
-		return fmt.Sprintf("%.3g GB", float64(n)/1e9)
-	}
-	return fmt.Sprintf("%.3g MB", float64(n)/1e6)
-}
+// The references that a report can compare a Brain with.
+const (
+	// ReferenceFile is the outputs of the ONNX file.
+	ReferenceFile = "file"
+	// ReferenceOriginal is the trained model's answers in the columns of [Options.Original].
+	ReferenceOriginal = "original"
+)

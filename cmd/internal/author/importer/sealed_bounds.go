@@ -43,8 +43,8 @@ type domain struct {
 	sphere bool
 }
 
-// domain returns the vectors of all requests that are not refused.
-func (c *client) domain() *domain {
+// domainOf returns the vectors of all requests that are not refused.
+func domainOf(c *client) *domain {
 	d := &domain{client: c, spans: make([]span, len(c.slots))}
 	for i, s := range c.slots {
 		switch col := &c.columns[s.column]; {

@@ -2,29 +2,11 @@ package importer
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
-	"strconv"
-	"strings"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/estimate"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
 )
-
-// An Estimate is the predicted cost of scoring a table with a sealed Brain.
-type Estimate struct {
-	Rows int `json:"rows"`
-	// Plan is the Plan that answers most of the rows.
-	Plan sealing.Kind `json:"plan"`
-	// RunUS is the time of a member, and EncryptUS that of the client, on one core each.
-	RunUS     int64 `json:"run_us"`
-	EncryptUS int64 `json:"encrypt_us"`
-	// UploadBytes excludes the keys.
-	UploadBytes   int64 `json:"upload_bytes"`
-	DownloadBytes int64 `json:"download_bytes"`
-	// MemoryBytes is the memory of a member.
-	MemoryBytes int64 `json:"memory_bytes"`
-}
 
 // The times of the work around the engine and the encryption on the reference machine, which
 // [estimate.Speed] converts to the author's. Both sides also hash each uploaded byte twice.
@@ -117,46 +99,4 @@ func (d *draft) estimate(rows int, speed estimate.Speed) Estimate {
 	return e
 }
 
-// decisionText writes the first lines of a sealed Brain's report: its accuracy and its costs.
-func (r *Report) decisionText(line func(label, format string, args ...any)) {
-	s, text := r.Sealed, "approximate"
-	if s.Exact {
-		text = "exact"
-	} else if s.Error > 0 {
-		text = "each with its own stated error"
-	}
-	if len(r.All.Numbers) > 0 {
-		text += fmt.Sprintf("; the largest simulated error in %d rows is %s", r.All.Rows, brief(s.LargestError))
-	}
-	if s.StatedError > 0 && (s.Exact || s.Error > 0) {
-		text += ", and the largest stated one " + brief(s.StatedError)
-	}
-	line("answers", "%s", text)
-	const cells = "%-9s %-9s %-9s %-9s %s"
-	line("rows", cells, "member", "client", "upload", "download", "member's memory")
-	for _, e := range s.Estimates {
-		line(strings.ReplaceAll(strconv.Itoa(e.Rows), "000", ",000"), cells, seconds(e.RunUS),
-			seconds(e.EncryptUS), size(e.UploadBytes), size(e.DownloadBytes), size(e.MemoryBytes))
-	}
-	keys, setting := r.Costs.KeyBytes, r.Costs.MemberBytes
-	if r.Block != nil {
-		keys, setting = max(keys, r.Block.KeyBytes), max(setting, r.Block.MemberBytes)
-	}
-	flags := "--memory-bytes " + strings.ReplaceAll(size(setting), " ", "")
-	if r.Long != nil && r.Long.MemberBytes > setting {
-		flags += fmt.Sprintf(", and --seal-memory-bytes %dMB for long blocks", r.Long.MemoryBytes/1e6)
-	}
-	line("costs", "are for one core, without compilation and up to %s of keys; a member needs %s",
-		size(keys), flags)
-	if r.Long != nil && s.LongRowsMin <= r.Long.Rows {
-		line("long blocks", "answer up to %d rows at once, in tables of at least %d; clients and "+
-			"members before release 0.7 take short blocks, which are slower", r.Long.Rows, s.LongRowsMin)
-	}
-	for _, o := range s.Options {
-		cost := "still no long block"
-		if o.UploadBytes > 0 {
-			cost = fmt.Sprintf("a million rows in %s and %s", seconds(o.RunUS), size(o.UploadBytes))
-		}
-		line("option", "%s: %s; %s", o.Name, cost, o.Effect)
-	}
-}
+const million = 1_000_000

@@ -5,128 +5,11 @@ import (
 	"fmt"
 	"math"
 	"slices"
-
-	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
 // The steps before a model's first weights can have trained parameters: imputed values, bin edges,
 // quantiles, or a scaler before a power. A sealed recipe must not show them. If such a step reads
 // one column, the client sends that column instead, and the step becomes part of the first weights.
-
-// secret reports whether a formula has a parameter that training may have chosen.
-func (f *formula) secret() bool {
-	return slices.ContainsFunc(inOrder([]*formula{f}), func(f *formula) bool {
-		for _, v := range f.codes {
-			if trained(v) {
-				return true
-			}
-		}
-		return f.kind == formulaPick || f.kind == formulaCode && trained(f.number) ||
-			slices.ContainsFunc(f.operands, f.secretOperand)
-	})
-}
-
-// secretOperand reports whether an operand of f is a constant that training may have chosen.
-func (f *formula) secretOperand(x *formula) bool {
-	if x.kind != formulaConstant || !finite(x.number) {
-		return false
-	}
-	switch f.op { //nolint:exhaustive // The other operators are arithmetic.
-	case recipe.OpEqual: // It names a category or a sentinel.
-		return false
-	case recipe.OpLess, recipe.OpAtMost:
-		return x.number != 0
-	case recipe.OpPow:
-		return !usualExponent(x.number)
-	case recipe.OpIf:
-		return f.operands[0].op == recipe.OpMissing || trained(x.number)
-	}
-	return trained(x.number)
-}
-
-// selects reports whether a formula would show which names of a published vocabulary the model
-// knows. That is no secret if clients must refuse the others.
-func (c *client) selects(f *formula) bool {
-	return f.kind == formulaCode && c.columns[f.column].padded && !math.IsInf(f.number, 0)
-}
-
-// function is a column as a function of one column of the request.
-type function struct {
-	// source is that column, and calculator is nil if the function is the column itself.
-	source     int
-	calculator *calculator
-	columns    []column
-	row        []cell
-}
-
-// function returns the function that the node computes for a column. It is the identity unless the
-// column has a secret formula.
-func (c *client) function(at int) (*function, error) {
-	g, f := &function{source: at, columns: c.columns}, c.columns[at].formula
-	if f == nil || c.columns[at].banded || !f.secret() && !c.selects(f) {
-		return g, nil
-	}
-	if names := c.readBy(f); len(names) != 1 {
-		return nil, Problem{
-			fmt.Sprintf("clients would combine the columns %s in the steps before the first weights (%s), "+
-				"which makes the trained parameters of those steps public", list(names),
-				list(c.front.operators)),
-			"combine the raw columns before training, and declare each result with --formula" + orPublic,
-		}
-	}
-	g.calculator, g.row = newCalculator([]*formula{f}), make([]cell, len(c.columns))
-	for _, read := range g.calculator.order {
-		if read.column >= 0 {
-			g.source = read.column
-		}
-	}
-	return g, nil
-}
-
-// isIdentity reports whether the function is its source column itself.
-func (g *function) isIdentity() bool { return g.calculator == nil }
-
-// constants returns the numbers in the formula of a function that is not the identity.
-func (g *function) constants() (numbers []float64) {
-	for _, f := range g.calculator.order {
-		if f.kind == formulaConstant {
-			numbers = append(numbers, f.number)
-		}
-	}
-	return numbers
-}
-
-// sentinels returns the numbers that the function replaces with a missing value.
-func (g *function) sentinels() (numbers []float64) {
-	if g.calculator == nil {
-		return nil
-	}
-	for _, f := range g.calculator.order {
-		if f.kind != formulaOperation || f.op != recipe.OpIf || f.operands[0].op != recipe.OpEqual ||
-			f.operands[1].kind != formulaConstant || !math.IsNaN(f.operands[1].number) {
-			continue
-		}
-		for _, x := range f.operands[0].operands {
-			if x.kind == formulaConstant && math.IsNaN(g.at(cell{number: x.number})) {
-				numbers = append(numbers, x.number)
-			}
-		}
-	}
-	return numbers
-}
-
-// at returns the function's value. The value of a category itself is its index.
-func (g *function) at(v cell) float64 {
-	if g.calculator != nil {
-		g.row[g.source] = v
-		g.calculator.run(g.row, false)
-		return g.calculator.values[len(g.calculator.values)-1]
-	}
-	if values := g.columns[g.source].values; values != nil {
-		return float64(slices.Index(values, v.text))
-	}
-	return v.number
-}
 
 // scan is a function of a number, sampled over the column's range.
 type scan struct {
@@ -165,30 +48,13 @@ func (s *scan) line() (slope, offset float64, ok bool) {
 	}
 	slope = (s.y[last] - s.y[0]) / (float64(s.x[last]) - float64(s.x[0]))
 	offset = s.y[0] - float64(slope*float64(s.x[0]))
-	tolerance := exact * most(s.y)
+	tolerance := tolerance32 * most(s.y)
 	for i, x := range s.x {
 		if math.Abs(float64(slope*float64(x))+offset-s.y[i]) > tolerance {
 			return 0, 0, false
 		}
 	}
 	return slope, offset, true
-}
-
-// send makes slots the client's vector, and drops the formulas that they do not need.
-func (c *client) send(slots []slot) {
-	sent := make(map[int]bool)
-	for _, s := range slots {
-		sent[s.column] = true
-	}
-	var formulas []*formula
-	for i := range c.columns {
-		if col := &c.columns[i]; col.formula != nil && sent[i] {
-			formulas = append(formulas, col.formula)
-		} else if col.formula != nil {
-			col.use = columnUnused
-		}
-	}
-	c.slots, c.front.calculator = slots, newCalculator(formulas)
 }
 
 // hiddenSlot is a slot of the client's vector that the node computes instead.
@@ -205,44 +71,6 @@ type hiddenSlot struct {
 func (h hiddenSlot) bends(sentinel float64) bool {
 	_, _, straight := h.scan.line()
 	return !straight || h.formula.bends(sentinel)
-}
-
-// bends reports whether a formula has a step that is not linear, other than the test for the number
-// that stands for a missing value.
-func (f *formula) bends(sentinel float64) bool {
-	return slices.ContainsFunc(inOrder([]*formula{f}), func(f *formula) bool {
-		constant := func(x *formula) bool { return x.kind == formulaConstant }
-		switch f.op { //nolint:exhaustive // The other operators are not linear.
-		case "", recipe.OpAdd, recipe.OpSub, recipe.OpSingle, recipe.OpMissing, recipe.OpIf:
-			return f.kind == formulaPick
-		case recipe.OpMul:
-			return !slices.ContainsFunc(f.operands, constant)
-		case recipe.OpDiv:
-			return !constant(f.operands[1])
-		case recipe.OpEqual:
-			return !slices.ContainsFunc(f.operands, func(x *formula) bool {
-				return constant(x) && float32(x.number) == float32(sentinel)
-			}) && f.operands[0].op != recipe.OpMissing
-		}
-		return true
-	})
-}
-
-// indicates reports whether a formula only tells whether a column has one of some codes. Those are
-// public, so a client can compute it, and no grid makes a known code of 1.4.
-func (f *formula) indicates() bool {
-	flag := func(x *formula) bool {
-		return x.op == recipe.OpIf || x.op == recipe.OpEqual ||
-			x.kind == formulaConstant && !trained(x.number)
-	}
-	return flag(f) && !slices.ContainsFunc(inOrder([]*formula{f}), func(g *formula) bool {
-		if g.op == recipe.OpIf {
-			return !flag(g.operands[1]) || !flag(g.operands[2])
-		}
-		return g.kind != formulaConstant && g.kind != formulaColumn && !slices.Contains([]recipe.Operator{
-			recipe.OpTrunc, recipe.OpSingle, recipe.OpEqual, recipe.OpMissing, recipe.OpMax,
-		}, g.op)
-	})
 }
 
 // hiddenSlots returns the slots with secret formulas by the axes of their sources, which are in the
@@ -264,7 +92,7 @@ func (s *search) hiddenSlots(t *table) (axes []*axis, hidden map[*axis][]hiddenS
 			at, axes = len(axes), append(axes, newAxis(t, s.known, g.source))
 		}
 		h := hiddenSlot{index: i, formula: f}
-		h.of = func(v cell) float64 { return own.valueOf(g.at(v), slots) }
+		h.of = func(v cell) float64 { return slotElement(own, g.at(v), slots) }
 		if axes[at].col.numeric() {
 			h.scan = axes[at].scan(h.of)
 		}
@@ -273,13 +101,13 @@ func (s *search) hiddenSlots(t *table) (axes []*axis, hidden map[*axis][]hiddenS
 	return axes, hidden, nil
 }
 
-// valueOf returns the slot's element for a number. An infinite one counts as the end of the slot.
-func (s slot) valueOf(v float64, all []slot) float64 {
+// slotElement returns the slot's element for a number. An infinite one counts as the end of the slot.
+func slotElement(s slot, v float64, all []slot) float64 {
 	switch {
 	case s.kind == slotEmpty:
 		return float64(btoi(math.IsNaN(v)))
 	case s.kind == slotSquare:
-		root := all[s.of].valueOf(v, all)
+		root := slotElement(all[s.of], v, all)
 		return root * root
 	case math.IsNaN(v):
 		return 0

@@ -190,9 +190,6 @@ func (a *axis) repeats(low, high float32) int {
 		(atMost(a.distinct, high) - atMost(a.distinct, low))
 }
 
-// stepsMax bounds the comparisons of a request.
-const stepsMax = 4096
-
 // ladder returns the grids of the column, the coarsest first.
 func (a *axis) ladder() *ladder {
 	k := &ladder{column: a.column}

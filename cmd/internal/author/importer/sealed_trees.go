@@ -150,9 +150,9 @@ func (s *search) draftBoxes(
 		return nil, err
 	}
 	if depth <= 1 {
-		return s.draft(ctx, t, forest.fitted(forest.sum(boxes, len(t.client.slots))))
+		return s.draft(ctx, t, fittedTrees(forest.ensemble, forest.sum(boxes, len(t.client.slots))))
 	}
-	return s.draft(ctx, t, forest.fitted(forest.layers(boxes, len(t.client.slots), depth)...))
+	return s.draft(ctx, t, fittedTrees(forest.ensemble, forest.layers(boxes, len(t.client.slots), depth)...))
 }
 
 func (s *search) newSealedForest(e *ensemble, t *table) (*sealedForest, error) {
@@ -176,7 +176,7 @@ func (s *search) newSealedForest(e *ensemble, t *table) (*sealedForest, error) {
 		f.functions[at], f.axisOf[at] = g, i
 	}
 	for _, nodes := range e.trees {
-		nodes.weigh(0, 1, func(q *question, weight float64) {
+		weighQuestions(nodes, 0, 1, func(q *question, weight float64) {
 			a := axes[f.axisOf[q.column]]
 			a.weight += weight
 			for _, v := range q.sentinels {
@@ -194,15 +194,15 @@ func (s *search) newSealedForest(e *ensemble, t *table) (*sealedForest, error) {
 	return f, nil
 }
 
-// weigh calls ask for the questions of the subtree at a node that a share of the rows reaches, with
+// weighQuestions calls ask for the questions of the subtree at a node that a share of the rows reaches, with
 // an estimate of their effect on the scores. It returns the mean of the subtree's leaves.
-func (t tree) weigh(at int, share float64, ask func(*question, float64)) []float64 {
+func weighQuestions(t tree, at int, share float64, ask func(*question, float64)) []float64 {
 	n := &t[at]
 	if n.values != nil {
 		return slices.Clone(n.values)
 	}
 	const part = 0.7 // Branches are uneven, and most rows take the larger side.
-	mean, change := t.weigh(at+1, share*part, ask), t.weigh(n.yes, share*part, ask)
+	mean, change := weighQuestions(t, at+1, share*part, ask), weighQuestions(t, n.yes, share*part, ask)
 	addScaled(change, -1, mean)
 	ask(&n.question, share*max(most(change), 0x1p-20))
 	addScaled(mean, 0.5, change)

@@ -4,20 +4,12 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
-)
 
-// Tried is a choice that the search considered and did not take.
-type Tried struct {
-	Degrees []int   `json:"degrees,omitempty"`
-	Params  string  `json:"params,omitempty"`
-	Share   float64 `json:"share,omitempty"`
-	// Largest is the largest error of a number with these degrees.
-	Largest float64 `json:"largest_error,omitempty"`
-	// Why is the reason why a parameter set was rejected.
-	Why string `json:"why,omitempty"`
-}
+	"github.com/cerberus-host/cerberus/internal/learn"
+)
 
 // search looks for the cheapest Brain that answers as the model does.
 type search struct {
@@ -80,7 +72,7 @@ func byLoss(list []candidate) []candidate {
 // spare. That flattery is greatest at low degrees, where only a small error on the examples counts.
 func (s *search) ample(c candidate) bool {
 	const excessMax, relativeMax = 2.0 / 3, 0.025
-	if c.same.negligible() {
+	if negligible(c.same) {
 		return true
 	}
 	next := s.raised(c.degrees)
@@ -99,7 +91,7 @@ func (s *search) ample(c candidate) bool {
 
 // negligible reports whether no label differs and even the largest error of every number is a small
 // fraction of its limit.
-func (a agreement) negligible() bool {
+func negligible(a agreement) bool {
 	const margin = 50
 	return a.Differ == 0 && len(a.Numbers) > 0 &&
 		!slices.ContainsFunc(a.Numbers, func(n NumberError) bool { return margin*n.Largest > n.Limit })
@@ -171,4 +163,18 @@ func (s *search) agreement(scores grid, refused []bool) agreement {
 	a.Rows, a.Differ = len(refused), a.Differ+len(refused)-len(rows)
 	a.Share *= float64(len(rows)) / float64(max(1, a.Rows))
 	return a
+}
+
+// blur adds about the error of rounding to the scores of a sealed network, so that the search
+// prefers polynomials with tighter bounds. The finished Brain is judged with the exact error.
+func (s *search) blur(f *fitted, scores grid) {
+	if !s.options.Sealed {
+		return
+	}
+	random := learn.NewRandom(1)
+	step := math.Ldexp(f.gain*float64(bound(f.limit)), 1-s.options.AnswerBits)
+	width := step * math.Sqrt(float64(2*period(scores.cols)-1))
+	for i := range scores.v {
+		scores.v[i] += float64(width * (random.Float64() - 0.5))
+	}
 }

@@ -18,14 +18,11 @@ import (
 // size for every request, however far out it lies, and low degrees are accurate.
 type sphere recipe.Sphere
 
-// The client's factor t is called factorAtom among the atoms, and factorVector in the recipe.
-const factorAtom, factorVector = "\x00factor", "t"
+// factorAtom names the client's factor t among the atoms. The recipe calls it [factorVector].
+const factorAtom = "\x00factor"
 
 // sphereMax bounds the elements of a projected vector, each of which lengthens the recipe.
 const sphereMax = 2048
-
-// typicalSquares is a typical row's sum of squares, to which the projection adds 1.
-const typicalSquares = 5
 
 // homogeneous reports whether the network has hidden layers, and all of them scale with their
 // arguments.
@@ -78,11 +75,11 @@ func (n *network) absorb(inline bool) {
 func (n *network) hasSpareColumn() bool {
 	return !slices.ContainsFunc(n.parts(), func(p matrix) bool {
 		if p.atom != clientVector {
-			return !p.fitsLine()
+			return !fitsLine(p)
 		}
 		diagonals := min(period(p.rows), period(p.cols))
 		p.cols++
-		return !p.fitsLine() || min(period(p.rows), period(p.cols)) > diagonals
+		return !fitsLine(p) || min(period(p.rows), period(p.cols)) > diagonals
 	})
 }
 
@@ -176,11 +173,4 @@ func (s *sphere) atoms(x grid) map[string]grid {
 		factors.v[i] = follow.Project((*recipe.Sphere)(s), projected.row(i))
 	}
 	return map[string]grid{clientVector: projected, factorAtom: factors}
-}
-
-// divideRows divides each row by its factor.
-func (g grid) divideRows(factors grid) {
-	for at := range g.v {
-		g.v[at] /= factors.v[at/g.cols]
-	}
 }

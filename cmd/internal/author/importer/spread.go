@@ -3,7 +3,6 @@ package importer
 import (
 	"fmt"
 	"maps"
-	"math/bits"
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -47,9 +46,6 @@ func (w *writer) spreadInput(elements int) {
 	w.results[clientVector], w.layouts[clientVector] = x, l
 }
 
-// period returns the smallest power of two that is at least length.
-func period(length int) int { return 1 << bits.Len(uint(max(length, 1)-1)) }
-
 // spread writes an affine tensor as diagonals, with its result in the layout to.
 func (w *writer) spread(a affineMap, to layout) string {
 	sum := ""
@@ -73,7 +69,7 @@ func (w *writer) spread(a affineMap, to layout) string {
 }
 
 // withoutFactor returns the map without the part of [factorAtom], which suits every layout.
-func (a affineMap) withoutFactor() affineMap {
+func withoutFactor(a affineMap) affineMap {
 	a.parts = slices.DeleteFunc(slices.Clone(a.parts), func(p matrix) bool {
 		return p.atom == factorAtom
 	})

@@ -6,8 +6,8 @@ func (n *network) squares(c *client) {
 	var kept []layer
 	for i := range n.layers {
 		l := &n.layers[i]
-		if l.kind == stepCurve && l.activation.square != 0 && l.arguments[0].single(c) {
-			n.replace(i, c.square(l.arguments[0], l.activation.square))
+		if l.kind == stepCurve && l.activation.square != 0 && readsSingleSlots(l.arguments[0], c) {
+			n.replace(i, sendSquares(c, l.arguments[0], l.activation.square))
 			continue
 		}
 		kept = append(kept, *l)
@@ -24,21 +24,8 @@ func (n *network) squares(c *client) {
 	}
 }
 
-// widened returns the matrix padded with zeros to cols columns.
-func (m matrix) widened(cols int) matrix {
-	if m.ends != nil {
-		m.cols = cols
-		return m
-	}
-	out := matrix{atom: m.atom, rows: m.rows, cols: cols, weights: make([]float64, m.rows*cols)}
-	for r := range m.rows {
-		copy(out.weights[r*cols:], m.weights[r*m.cols:][:m.cols])
-	}
-	return out
-}
-
-// single reports whether each element depends on at most one slot, which holds a number.
-func (a affineMap) single(c *client) bool {
+// readsSingleSlots reports whether each element depends on at most one slot, which holds a number.
+func readsSingleSlots(a affineMap, c *client) bool {
 	if len(a.parts) != 1 || a.parts[0].atom != clientVector {
 		return false
 	}
@@ -51,9 +38,9 @@ func (a affineMap) single(c *client) bool {
 	return single
 }
 
-// square returns factor times the squares of elements that each depend on one column. It appends
+// sendSquares returns factor times the squares of elements that each depend on one column. It appends
 // the square of each column to the client's vector.
-func (c *client) square(a affineMap, factor float64) affineMap {
+func sendSquares(c *client, a affineMap, factor float64) affineMap {
 	p := a.parts[0].dense()
 	place := make(map[int]int) // the square of each slot
 	for i, s := range c.slots {

@@ -1,6 +1,13 @@
 package importer
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/cerberus-host/cerberus/abi"
+)
 
 // describe returns the plain description of a network's scores. Its weights have so many bits.
 func (s *search) describe(f *fitted, bits int) Scores {
@@ -48,4 +55,73 @@ func (s *search) layers() string {
 		return "one layer with curves"
 	}
 	return fmt.Sprintf("%d layers with curves", curves)
+}
+
+// describeSeal adds the facts about a network to the description of its seal.
+func (s *search) describeSeal(d *draft, f *fitted) {
+	r, c := d.report.Sealed, s.table.client
+	r.Linear = len(f.layers) == 1
+	if largest := most(s.atCorners.v); largest > 0 && finite(largest) {
+		scores, _ := f.answers(s.corners)
+		addScaled(scores.v, -1, s.atCorners.v)
+		r.Corners = most(scores.v) / largest
+	}
+	if f.errors != nil {
+		o := d.manifest.Outputs
+		r.Error = r.Rounding + f.gain*float64(o[0].Bound)/1e6*float64(
+			slices.MaxFunc(o, func(a, b abi.Output) int { return a.ErrorPPM - b.ErrorPPM }).ErrorPPM)
+		r.Public = append(r.Public, "each column's rough mean and deviation, and each category's share",
+			"each score's error, which follows the size of its weights")
+	}
+	units, weights := 0, 0
+	var widths []string
+	for i, l := range f.layers {
+		if n := len(l.arguments[0].offset); i < len(f.layers)-1 {
+			units, widths = units+n, append(widths, strconv.Itoa(n))
+		}
+		for _, p := range l.arguments[0].parts {
+			weights += len(p.weights)
+		}
+	}
+	switch {
+	case r.Linear:
+		r.Public, r.CopyAnswers = append(r.Public, "that the model is linear"), len(c.slots)+1
+	case s.network == nil:
+		r.Public = append(r.Public, fmt.Sprintf("%d leaves, each on at most %d columns", units,
+			max(len(f.layers[0].series)-1, f.layers[0].table.rows+1)))
+		r.CopyAnswers = roughly(units)
+	default:
+		r.Public = append(r.Public, "layers of "+strings.Join(widths, ", ")+" units, and their degrees")
+		r.CopyAnswers = roughly(weights / len(f.layers[len(f.layers)-1].arguments[0].offset))
+	}
+	if s.network == nil || s.judge.ending.bias != nil {
+		r.Public = append(r.Public, "the offsets of the scores")
+	}
+	r.Public = append(r.Public, "the size of the weights as powers of two")
+}
+
+// costs lists the layers of a network. It returns nil for a single layer or parallel branches.
+func (f *fitted) costs() []Layer {
+	for i, l := range f.layers {
+		if len(f.layers) < 2 || i > 0 && !l.follows(f.layers[i-1].out) {
+			return nil
+		}
+	}
+	out, level := make([]Layer, len(f.layers)), 0
+	for i, l := range slices.Backward(f.layers) {
+		level += l.depth() + 1
+		shape := l.arguments[0].shape
+		if len(shape) == 0 {
+			shape = []int{len(l.arguments[0].offset)}
+		}
+		makes := strings.ReplaceAll(fmt.Sprint(shape), " ", "x")
+		out[i] = Layer{Makes: strings.Trim(makes, "[]"), Level: level}
+	}
+	return out
+}
+
+func (f *fittedLayer) follows(atom string) bool {
+	return slices.ContainsFunc(f.arguments, func(a affineMap) bool {
+		return slices.ContainsFunc(a.parts, func(p matrix) bool { return p.atom == atom })
+	})
 }

@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/parity"
 	"github.com/cerberus-host/cerberus/internal/ingest"
@@ -138,19 +140,6 @@ func cellsOf(file *ingest.Table, name string) (cells []string) {
 		}
 	}
 	return cells
-}
-
-// list joins the first few names, and counts the others.
-func list(names []string) string {
-	const shown = 8
-	names = slices.Clone(names)
-	for i, name := range names {
-		names[i] = cmp.Or(name, `""`)
-	}
-	if len(names) > shown {
-		return strings.Join(names[:shown], ", ") + fmt.Sprintf(" and %d more", len(names)-shown)
-	}
-	return strings.Join(names, ", ")
 }
 
 // readMax is how many rows are read, so that rowsMax remain even if the model has no answer to
@@ -338,4 +327,99 @@ func parseNumber(text string) (float64, error) {
 		return v, nil
 	}
 	return ingest.Number(text, ',')
+}
+
+const (
+	// rowsMin is the smallest number of rows that is accepted. Rows after rowsMax are skipped.
+	rowsMin = 30
+	rowsMax = 3000
+)
+
+// column returns the correct answers if they are one column.
+func (t *table) column() []string {
+	if len(t.labels) != 1 {
+		return nil
+	}
+	out := make([]string, len(t.truth))
+	for i, row := range t.truth {
+		out[i] = row[0]
+	}
+	return out
+}
+
+// numbersIn parses the cells of the named columns, from the column first on.
+func (t *table) numbersIn(cells [][]string, names []string, first int) (grid, error) {
+	decimal := cmp.Or(t.decimal, ingest.CommonDecimal(slices.Concat(cells...)))
+	out := newGrid(len(cells), len(names)-first)
+	for i, row := range cells {
+		for c, text := range row[first:] {
+			v, err := ingest.Number(text, decimal)
+			if err != nil || !(math.Abs(v) < errorMax) {
+				return out, Problem{
+					fmt.Sprintf("column %q contains %.80q, but the model predicts numbers",
+						names[first+c], text),
+					"correct that cell, or name another column",
+				}
+			}
+			out.row(i)[c] = v
+		}
+	}
+	return out, nil
+}
+
+// reread reads the table's file up to its last row, as the client of a module does.
+func (t *table) reread(m *abi.Manifest, texts *about.Section) (*rows.List, error) {
+	options := t.readOptions()
+	options.Limit = t.places[len(t.places)-1] + 1
+	return rows.Read(t.raw, m, texts, options)
+}
+
+// readCells keeps all cells of the table's rows if the checks read some columns. It spells those
+// as they are given.
+func (t *table) readCells(columns []string) error {
+	if len(columns) == 0 {
+		return nil
+	}
+	found, err := t.reread(&abi.Manifest{Request: t.client.request()}, t.client.about("", ""))
+	if err != nil {
+		return err
+	}
+
+	trimmed := func(texts []string) []string {
+		out := make([]string, len(found.Columns))
+		for i := range min(len(texts), len(out)) {
+			out[i] = strings.TrimSpace(texts[i])
+		}
+		return out
+	}
+	cells := &parity.Table{Columns: trimmed(found.Columns), Decimal: t.decimal}
+	for _, place := range t.places {
+		row := parity.Row{Number: place + 1, Cells: trimmed(found.Rows[place].Cells)}
+		cells.Rows = append(cells.Rows, row)
+	}
+
+	for _, name := range columns {
+		if at, _ := ingest.FindColumn(name, cells.Columns, samePlain); at >= 0 {
+			cells.Columns[at] = name
+		}
+	}
+	t.cells = cells
+	return nil
+}
+
+// syntheticTable returns arbitrary rows for a model's inputs.
+func syntheticTable(m *onnx.Model) *table {
+	t := &table{client: &client{inputs: m.Inputs}}
+	t.client.columns = t.client.places()
+	if t.client.findWords(m) != nil {
+		t.client.words = nil
+	}
+	for i := range rowsMin {
+		row := make([]cell, len(t.client.columns))
+		for c := range row {
+			row[c].number = math.Sin(float64(i*len(row) + c))
+		}
+		t.rows = append(t.rows, row)
+	}
+	return t
 }

@@ -7,42 +7,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/internal/recipe"
-	"github.com/cerberus-host/cerberus/internal/recipe/follow"
 )
-
-// ending is the part of a model that the client computes after it has decrypted the scores.
-type ending struct {
-	// scores is the last tensor that is computed on encrypted numbers.
-	scores string
-	// mix, if not nil, has the weights of a sum that replaces the scores, and plus is its constant.
-	mix  []float64
-	plus float64
-	// steps lead from the scores to the numbers that the model answers.
-	steps []recipe.Line
-	// members is the number of scores that the steps transform one by one.
-	members int
-	// The label is that of the largest number, or of the smallest if least is set. bias, if not nil,
-	// is added to the numbers for that decision alone.
-	least bool
-	bias  []float64
-	// lastWins gives the second class a probability that equals the [ending.threshold].
-	lastWins bool
-	// classes has the file's label for each number, or is nil if the file outputs no label.
-	classes []string
-	// alone reports that the Brain answers the label without the numbers.
-	alone bool
-	// coupled reports that the model only approximates the numbers, by iteration.
-	coupled bool
-}
-
-// forms returns the lines that apply the named forms.
-func forms(names ...string) []recipe.Line {
-	var out []recipe.Line
-	for _, name := range names {
-		out = append(out, &recipe.Form{Form: name})
-	}
-	return out
-}
 
 // endings returns the usual steps from scores to numbers, in the order in which they are tried.
 func endings() [][]recipe.Line {
@@ -58,78 +23,6 @@ func endings() [][]recipe.Line {
 		forms(recipe.Exp),
 		forms(recipe.Positive),
 	}
-}
-
-// isForm reports whether a line applies one of the named forms.
-func isForm(line recipe.Line, names ...string) bool {
-	form, ok := line.(*recipe.Form)
-	return ok && slices.Contains(names, form.Form)
-}
-
-// endsIn reports whether the last step applies one of the named forms.
-func (e ending) endsIn(names ...string) bool {
-	return len(e.steps) > 0 && isForm(e.steps[len(e.steps)-1], names...)
-}
-
-// numbers returns the numbers that the client computes from the scores of one row, or nil if the
-// steps do not apply to so many scores.
-func (e ending) numbers(scores []float64) []float64 {
-	s := slices.Clone(scores)
-	if e.mix != nil {
-		sum := e.plus
-		for i, by := range e.mix {
-			sum += float64(by * scores[i]) //nolint:gosec // mix has a factor for each score.
-		}
-		s = []float64{sum}
-	}
-	for _, line := range e.steps {
-		if len(s) != 1 && isForm(line, recipe.Sigmoid, recipe.Margin) {
-			return nil
-		}
-		s = follow.Transform(line, s)
-	}
-	return s
-}
-
-// merit returns the value by which class i competes for the label.
-func (e ending) merit(numbers []float64, i int) float64 {
-	v := numbers[i]
-	if e.bias != nil {
-		v += e.bias[i]
-	}
-	if e.least {
-		return -v
-	}
-	return v
-}
-
-// tie is the relative difference up to which two classes are tied. It covers the rounding of a
-// file's 32-bit weights.
-const tie = 1e-6
-
-// best returns the index of the label. Of tied classes it is the first, as in scikit-learn, unless
-// a threshold decides.
-func (e ending) best(numbers []float64) int {
-	if t, ok := e.threshold(); ok {
-		return e.thresholdLabel(t, numbers)
-	}
-
-	at := 0
-	for i := range numbers {
-		if top := e.merit(numbers, at); e.merit(numbers, i)-top > tie*math.Abs(top) {
-			at = i
-		}
-	}
-	return at
-}
-
-// shares reports whether the numbers are probabilities of which the largest is that of the label.
-func (e ending) shares() bool {
-	if len(e.steps) == 0 || e.least || e.bias != nil {
-		return false
-	}
-	_, average := e.steps[len(e.steps)-1].(*recipe.Average)
-	return average || e.endsIn(recipe.Softmax, recipe.Sigmoid, recipe.Shares)
 }
 
 // cuts returns, in order, the tensors through which all paths to the outputs lead.
@@ -294,8 +187,6 @@ func (t *tail) rowsOf(tensor string) (grid, bool) {
 	return gridOf(v), true
 }
 
-func gridOf(t *onnx.Tensor) grid { return grid{t.Shape[0], width(t.Shape[1:]), t.Values} }
-
 // computable reports whether the client or the node can compute every operator before a tensor.
 func computable(m *onnx.Model, tensor string) bool {
 	return !slices.ContainsFunc(needed(m, tensor), func(n *onnx.Node) bool {
@@ -354,8 +245,6 @@ func (t *tail) platt(cut string, scores grid) (ending, bool) {
 }
 
 const (
-	// exact is the relative error up to which an ending reproduces the model's numbers.
-	exact = 1e-5
 	// coupled is the same for probabilities that libsvm approximates iteratively.
 	coupled = 5e-3
 )
@@ -389,7 +278,7 @@ func (t *tail) fits(m *onnx.Model, e *ending, scores grid) bool {
 // reproduces reports whether the ending's numbers for a row are those of the model, if it has any.
 // The error of a number below unit is relative to unit.
 func (e ending) reproduces(numbers, want []float64, unit float64) bool {
-	tolerance := exact
+	tolerance := tolerance32
 	if e.coupled {
 		tolerance = coupled
 	}
@@ -408,7 +297,7 @@ func (e ending) reproduces(numbers, want []float64, unit float64) bool {
 // rounding and a further slack.
 func (e ending) allows(numbers []float64, classes []string, label string, slack float64) bool {
 	at, top := slices.Index(classes, label), e.merit(numbers, e.best(numbers))
-	return at >= 0 && top-e.merit(numbers, at) <= exact*max(1, math.Abs(top))+slack
+	return at >= 0 && top-e.merit(numbers, at) <= tolerance32*max(1, math.Abs(top))+slack
 }
 
 // classes returns the file's label for each number. If the graph does not show them, they are the

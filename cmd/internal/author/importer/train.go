@@ -119,7 +119,7 @@ func newTrainer(a *approximation, atoms []map[string]grid) (t *trainer, work int
 		for _, argument := range l.arguments {
 			weights := make([]*adam, len(argument.parts))
 			for i, p := range argument.parts {
-				if work += len(p.weights); p.ends == nil && t.spreads[p.atom] > 0 {
+				if work += len(p.weights); !p.sparse() && t.spreads[p.atom] > 0 {
 					weights[i] = newAdam(len(p.weights))
 				}
 			}

@@ -4,14 +4,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strconv"
-
-	"github.com/cerberus-host/cerberus/internal/recipe"
 )
-
-// exporter is the producer of the files that Python's export writes. Their trees round a feature to
-// 32 bits only if the trained model does.
-const exporter = "cerberus_host"
 
 // rank makes the trees exact in the columns that have 64-bit thresholds.
 //
@@ -52,76 +45,6 @@ func (e *ensemble) narrow() {
 	for q := range e.branches {
 		e.narrowed[q.column] = e.narrowed[q.column] || q.exact != nil
 	}
-}
-
-// compared returns the number that trees compare with their thresholds.
-func (c *column) compared(v float64) float32 {
-	if c.cuts == nil || math.IsNaN(v) {
-		return float32(v)
-	}
-	rank, _ := slices.BinarySearch(c.cuts, v)
-	return float32(rank)
-}
-
-// comparedValue returns the name of [column.compared] in a recipe.
-func (c *client) comparedValue(column int) recipe.Value {
-	if c.columns[column].cuts == nil {
-		return c.columns[column].value()
-	}
-	return recipe.Computed("rank" + strconv.Itoa(column))
-}
-
-// rankLines returns the lines that compute the ranks. That of a missing number is missing.
-func (c *client) rankLines() (out []recipe.Line) {
-	for i, col := range c.columns {
-		if col.cuts == nil {
-			continue
-		}
-		x, rank := col.name, c.comparedValue(i)
-		if col.formula == nil {
-			x = "n" + strconv.Itoa(i)
-			out = append(out, &recipe.Read{Name: x, Of: col.value()})
-		}
-		words := []string{x, string(recipe.OpMissing), x, "0"}
-		for _, cut := range col.cuts {
-			words = append(words, literal(cut), x, string(recipe.OpLess), string(recipe.OpAdd))
-		}
-		words = append(words, string(recipe.OpIf))
-		if col.banded { // Infinity marks a number that clients must refuse, so it gets no rank.
-			isInfinite := []string{x, literal(math.Inf(1)), string(recipe.OpEqual), x}
-			words = slices.Concat(isInfinite, words, []string{string(recipe.OpIf)})
-		}
-		out = append(out, &recipe.Let{Name: rank.Key, Words: words})
-		if col.empty {
-			out = append(out, &recipe.Optional{Of: rank})
-		}
-	}
-	return out
-}
-
-// narrow returns the float32 that stands for a 64-bit threshold in trees without ranks. Numbers of
-// up to six digits are above the result, once they are rounded, exactly if they are above t.
-func narrow(t float64) float32 {
-	v := writable(float32(t))
-	if shortest(v) > t {
-		return writable(before(v))
-	}
-	return v
-}
-
-// widen returns the threshold t' for which x > t' if float32(x) > t.
-func widen(t float32) float64 {
-	middle := (float64(t) + float64(after(t))) / 2
-	if float32(middle) > t {
-		return math.Nextafter(middle, math.Inf(-1))
-	}
-	return middle
-}
-
-// shortest returns the number with the fewest digits that rounds to v.
-func shortest(v float32) float64 {
-	x, _ := strconv.ParseFloat(strconv.FormatFloat(float64(v), 'g', -1, 32), 64)
-	return x
 }
 
 // roundingWarnings names the columns whose values are rounded together before trees test them.

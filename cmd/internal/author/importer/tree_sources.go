@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
-	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
 // feature is a value of a request that trees test: a number, a category, or the count of a term.
@@ -41,9 +40,9 @@ type probe struct {
 	number   float64
 }
 
-// probes returns the base row and its variations. A number takes a power of two and its negative,
+// probesOf returns the base row and its variations. A number takes a power of two and its negative,
 // which give a column that is only passed on a factor of exactly 1 and an offset of exactly 0.
-func (c *client) probes() (base []cell, list []probe) {
+func probesOf(c *client) (base []cell, list []probe) {
 	const between = 0.375 // A third number shows whether the function is affine.
 	base = make([]cell, len(c.columns))
 	for i, col := range c.columns {
@@ -86,7 +85,7 @@ func (p probe) row(c *client, base []cell) []cell {
 
 // sources returns the source of each element of a tensor, by evaluating the model up to there.
 func sources(ctx context.Context, m *onnx.Model, c *client, tensor string) ([]source, error) {
-	base, probes := c.probes()
+	base, probes := probesOf(c)
 	run := func(cells [][]cell) (grid, error) {
 		values, err := m.RunContext(ctx, c.given(cells), tensor)
 		if err != nil {
@@ -127,16 +126,6 @@ func sources(ctx context.Context, m *onnx.Model, c *client, tensor string) ([]so
 		s.scaled = s.factor != 0 && !plain || slices.ContainsFunc(s.codes, inexact)
 	}
 	return out, nil
-}
-
-// calculated reports whether the client computes the column's numbers with arithmetic. Imputing
-// only chooses between a number and a constant.
-func (c *column) calculated() bool {
-	f := c.formula
-	if f == nil || f.operands == nil {
-		return c.text
-	}
-	return f.op != recipe.OpIf || f.operands[1].operands != nil || f.operands[2].operands != nil
 }
 
 // observe records that the element is v for a probe, and first for the base row, whose number in
@@ -295,10 +284,3 @@ func (s *source) setThresholds(
 	slices.Sort(q.thresholds)
 	return first
 }
-
-func before(v float32) float32 { return math.Nextafter32(v, float32(math.Inf(-1))) }
-
-func after(v float32) float32 { return math.Nextafter32(v, float32(math.Inf(1))) }
-
-// writable moves a threshold to where a recipe can hold both it and the number after it.
-func writable(v float32) float32 { return min(max(v, -math.MaxFloat32), before(math.MaxFloat32)) }

@@ -73,11 +73,11 @@ func (w *twin) results(request []byte) (map[string][]float64, error) {
 	if err := nativerun.Run(run, w.encoder, brain.RunEncode); err != nil {
 		return nil, err
 	}
-	inputs, err := run.Inputs()
+	vectors, err := run.Inputs()
 	if err != nil {
 		return nil, err
 	}
-	return w.program.EvalWithin(inputs, w.manifest.Outputs, w.factorMax)
+	return w.program.EvalWithin(vectors, w.manifest.Outputs, w.factorMax)
 }
 
 // decode returns the answer that the client makes of the node's results.

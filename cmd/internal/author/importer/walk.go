@@ -43,7 +43,7 @@ func newWalk(ctx context.Context, e *ensemble, c *client) (*walk, error) {
 		for _, n := range t {
 			if n.values == nil {
 				if _, known := numbers[n.feature]; !known {
-					numbers[n.feature], w.features = len(w.features), append(w.features, n.line(c))
+					numbers[n.feature], w.features = len(w.features), append(w.features, featureLine(n.question.feature, c))
 				}
 				line.AddBranch(numbers[n.feature], n.thresholds, n.missing)
 				continue
@@ -64,8 +64,8 @@ func newWalk(ctx context.Context, e *ensemble, c *client) (*walk, error) {
 	return w, nil
 }
 
-// line returns the recipe's line for the feature.
-func (f feature) line(c *client) recipe.Line {
+// featureLine returns the recipe's line for the feature.
+func featureLine(f feature, c *client) recipe.Line {
 	switch col := &c.columns[f.column]; {
 	case col.text:
 		at := f.term + slices.IndexFunc(c.slots, func(s slot) bool { return s.column == f.column })
@@ -132,7 +132,7 @@ func (w *walk) place(capacity int) []matrix {
 }
 
 // smallerTrees returns the advice for trees that are larger than a limit by some ratio.
-func (e *ensemble) smallerTrees(ratio float64) string {
+func smallerTrees(e *ensemble, ratio float64) string {
 	const margin = 0.9
 	each := int(margin * float64(e.leaves) / ratio / float64(len(e.trees)))
 	if each < 8 {
@@ -158,7 +158,7 @@ func (s *search) walkTrees(ctx context.Context, e *ensemble, t *table) (*draft, 
 		return nil, Problem{
 			fmt.Sprintf("the trees have %d leaves and take %s in a recipe, which has room for %s",
 				e.leaves, size(int64(need)), size(int64(room))),
-			e.smallerTrees(float64(need) / float64(max(1, room))),
+			smallerTrees(e, float64(need)/float64(max(1, room))),
 		}
 	}
 	sets := s.sets(nil)
@@ -178,7 +178,7 @@ func (s *search) walkFiles(
 	e *ensemble, w *walk, t *table, parts []matrix, node *writer, dots bool,
 ) (*draft, *fitted) {
 	scores := affineMap{parts: parts, offset: make([]float64, len(e.offset))}
-	f := e.fitted(fittedLayer{kind: stepScores, arguments: []affineMap{scores}})
+	f := fittedTrees(e, fittedLayer{kind: stepScores, arguments: []affineMap{scores}})
 	node.length = parts[0].cols
 	d := s.files(t, f, node, dots)
 	for _, p := range parts[1:] {
@@ -284,6 +284,6 @@ func (s *search) walkWithMatrices(
 	return nil, Problem{
 		fmt.Sprintf("the trees have %d different leaves, and for %d scores a request has room for "+
 			"%d vectors of %d", slots, len(e.offset), abi.InputsMax, capacity),
-		e.smallerTrees(float64(e.leaves) / float64(min(room, capacity*len(e.trees)))),
+		smallerTrees(e, float64(e.leaves)/float64(min(room, capacity*len(e.trees)))),
 	}
 }

@@ -72,7 +72,7 @@ func (w *writer) network(f *fitted, slots int) error {
 				continue
 			}
 			if at == 0 {
-				to, ok := arrange(a.withoutFactor(), w.layouts, slots)
+				to, ok := arrange(withoutFactor(a), w.layouts, slots)
 				if !ok {
 					return errSlots
 				}
@@ -125,7 +125,7 @@ func (w *writer) weighted(do string, values []float64, of string) string {
 func (w *writer) affine(a affineMap) string {
 	sum := ""
 	for _, p := range a.parts {
-		p = p.within(w.layouts[p.atom])
+		p = inLayout(p, w.layouts[p.atom])
 		tensor, result := w.name("w"), w.name("r")
 		w.put(tensor, p.weights, w.bits, p.rows, p.cols)
 		w.lines = append(w.lines, &recipe.Matrix{
@@ -140,8 +140,8 @@ func (w *writer) affine(a affineMap) string {
 	return w.weighted(recipe.Plus, a.offset, sum)
 }
 
-// within returns the dense matrix for an input in the layout l.
-func (m matrix) within(l layout) matrix {
+// inLayout returns the dense matrix for an input in the layout l.
+func inLayout(m matrix, l layout) matrix {
 	if l.slots == nil {
 		return m.dense()
 	}
@@ -184,21 +184,6 @@ func (w *writer) dots(f *fitted) {
 		Result: "sum", Do: recipe.Dot, Weights: recipe.Weights{Tensor: "s"}, Count: p.cols, A: "x",
 	}, &recipe.Output{Output: sumVector, A: "sum"})
 }
-
-// sumVector names the output by whose square root the scores are divided.
-const sumVector = "sum"
-
-// scoreName names one of several outputs.
-func scoreName(i, of int) string {
-	if of == 1 {
-		return scoreVector
-	}
-	return fmt.Sprintf("%s%d", scoreVector, i)
-}
-
-// dotBits is the number of fractional bits that the weights and the input of a dot product share:
-// those of the smallest modulus, less those of the scores.
-const dotBits = 40
 
 // dotFraction returns the fractional bits of the weights of a dot product. They get a little less
 // than half of [dotBits], because the input has noise.

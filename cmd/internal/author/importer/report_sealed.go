@@ -3,13 +3,10 @@ package importer
 import (
 	"fmt"
 	"math"
-	"slices"
 	"strconv"
 	"strings"
 
-	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
-	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
 // Sealed describes the information that the module and the answers of a sealed Brain reveal.
@@ -57,47 +54,38 @@ type Sealed struct {
 	Garbled *sealing.Garbling `json:"garbled,omitempty"`
 }
 
-// describeSeal adds the facts about a network to the description of its seal.
-func (s *search) describeSeal(d *draft, f *fitted) {
-	r, c := d.report.Sealed, s.table.client
-	r.Linear = len(f.layers) == 1
-	if largest := most(s.atCorners.v); largest > 0 && finite(largest) {
-		scores, _ := f.answers(s.corners)
-		addScaled(scores.v, -1, s.atCorners.v)
-		r.Corners = most(scores.v) / largest
-	}
-	if f.errors != nil {
-		o := d.manifest.Outputs
-		r.Error = r.Rounding + f.gain*float64(o[0].Bound)/1e6*float64(
-			slices.MaxFunc(o, func(a, b abi.Output) int { return a.ErrorPPM - b.ErrorPPM }).ErrorPPM)
-		r.Public = append(r.Public, "each column's rough mean and deviation, and each category's share",
-			"each score's error, which follows the size of its weights")
-	}
-	units, weights := 0, 0
-	var widths []string
-	for i, l := range f.layers {
-		if n := len(l.arguments[0].offset); i < len(f.layers)-1 {
-			units, widths = units+n, append(widths, strconv.Itoa(n))
-		}
-		for _, p := range l.arguments[0].parts {
-			weights += len(p.weights)
-		}
-	}
-	switch {
-	case r.Linear:
-		r.Public, r.CopyAnswers = append(r.Public, "that the model is linear"), len(c.slots)+1
-	case s.network == nil:
-		r.Public = append(r.Public, fmt.Sprintf("%d leaves, each on at most %d columns", units,
-			max(len(f.layers[0].series)-1, f.layers[0].table.rows+1)))
-		r.CopyAnswers = roughly(units)
-	default:
-		r.Public = append(r.Public, "layers of "+strings.Join(widths, ", ")+" units, and their degrees")
-		r.CopyAnswers = roughly(weights / len(f.layers[len(f.layers)-1].arguments[0].offset))
-	}
-	if s.network == nil || s.judge.ending.bias != nil {
-		r.Public = append(r.Public, "the offsets of the scores")
-	}
-	r.Public = append(r.Public, "the size of the weights as powers of two")
+// An Estimate is the predicted cost of scoring a table with a sealed Brain.
+type Estimate struct {
+	Rows int `json:"rows"`
+	// Plan is the Plan that answers most of the rows.
+	Plan sealing.Kind `json:"plan"`
+	// RunUS is the time of a member, and EncryptUS that of the client, on one core each.
+	RunUS     int64 `json:"run_us"`
+	EncryptUS int64 `json:"encrypt_us"`
+	// UploadBytes excludes the keys.
+	UploadBytes   int64 `json:"upload_bytes"`
+	DownloadBytes int64 `json:"download_bytes"`
+	// MemoryBytes is the memory of a member.
+	MemoryBytes int64 `json:"memory_bytes"`
+}
+
+// An Option is a way to make the long blocks of exact trees cheaper.
+type Option struct {
+	Name string `json:"name"`
+	// Effect describes the option's accuracy and the facts that it reveals.
+	Effect string `json:"effect"`
+	// RunUS and UploadBytes are those of a million rows in long blocks, or 0 if these do not fit.
+	RunUS       int64 `json:"run_us"`
+	UploadBytes int64 `json:"upload_bytes"`
+}
+
+// A Remedy is a change after which exact trees get long blocks. Fields that are 0 need no change.
+type Remedy struct {
+	// RoundCuts is the [Options.RoundCuts] for the import.
+	RoundCuts int `json:"round_cuts,omitempty"`
+	// MaxDepth and Trees are the depth and the number of trees to train.
+	MaxDepth int `json:"max_depth,omitempty"`
+	Trees    int `json:"trees,omitempty"`
 }
 
 // roughly rounds a count down to one significant digit.
@@ -106,62 +94,52 @@ func roughly(n int) int {
 	return max(1, n/unit*unit)
 }
 
-// publicParts describes the information in the client's part of a sealed model.
-func (c *client) publicParts() []string {
-	parts, names := []string{some(c.asked(), "column") + " with their ranges"}, 0
-	for _, col := range c.columns {
-		if col.asked() {
-			names += len(col.choices()) + len(col.codes)
+// decisionText writes the first lines of a sealed Brain's report: its accuracy and its costs.
+func (r *Report) decisionText(line func(label, format string, args ...any)) {
+	s, text := r.Sealed, "approximate"
+	if s.Exact {
+		text = "exact"
+	} else if s.Error > 0 {
+		text = "each with its own stated error"
+	}
+	if len(r.All.Numbers) > 0 {
+		text += fmt.Sprintf("; the largest simulated error in %d rows is %s", r.All.Rows, brief(s.LargestError))
+	}
+	if s.StatedError > 0 && (s.Exact || s.Error > 0) {
+		text += ", and the largest stated one " + brief(s.StatedError)
+	}
+	line("answers", "%s", text)
+	const cells = "%-9s %-9s %-9s %-9s %s"
+	line("rows", cells, "member", "client", "upload", "download", "member's memory")
+	for _, e := range s.Estimates {
+		line(strings.ReplaceAll(strconv.Itoa(e.Rows), "000", ",000"), cells, seconds(e.RunUS),
+			seconds(e.EncryptUS), size(e.UploadBytes), size(e.DownloadBytes), size(e.MemoryBytes))
+	}
+	keys, setting := r.Costs.KeyBytes, r.Costs.MemberBytes
+	if r.Block != nil {
+		keys, setting = max(keys, r.Block.KeyBytes), max(setting, r.Block.MemberBytes)
+	}
+	flags := "--memory-bytes " + strings.ReplaceAll(size(setting), " ", "")
+	if r.Long != nil && r.Long.MemberBytes > setting {
+		flags += fmt.Sprintf(", and --seal-memory-bytes %dMB for long blocks", r.Long.MemoryBytes/1e6)
+	}
+	line("costs", "are for one core, without compilation and up to %s of keys; a member needs %s",
+		size(keys), flags)
+	if r.Long != nil && s.LongRowsMin <= r.Long.Rows {
+		line("long blocks", "answer up to %d rows at once, in tables of at least %d; clients and "+
+			"members before release 0.7 take short blocks, which are slower", r.Long.Rows, s.LongRowsMin)
+	}
+	for _, o := range s.Options {
+		cost := "still no long block"
+		if o.UploadBytes > 0 {
+			cost = fmt.Sprintf("a million rows in %s and %s", seconds(o.RunUS), size(o.UploadBytes))
 		}
+		line("option", "%s: %s; %s", o.Name, cost, o.Effect)
 	}
-	if names > 0 {
-		parts[0] += " and " + some(names, "category name")
-	}
-	steps, stepped := 0, make(map[int]bool)
-	for _, s := range c.slots {
-		if s.kind == slotStep {
-			steps, stepped[s.column] = steps+1, true
-		}
-	}
-	if steps > 0 {
-		parts = append(parts, fmt.Sprintf("a grid of %s on %s", some(steps, "round number"),
-			some(len(stepped), "column")))
-	}
-	for _, e := range c.engineered {
-		parts = append(parts, "the formula "+e.text)
-	}
-	if len(c.words) > 0 {
-		parts = append(parts, "the vocabulary")
-	}
-	if len(c.front.calculator.order) > 0 {
-		parts = append(parts, "the first steps, which have no trained parameters")
-	}
-	return parts
 }
 
-// publicParts describes the parameters of the client's last steps.
-func (e ending) publicParts() (parts []string) {
-	var bounds []string
-	for _, line := range e.steps {
-		if step, ok := line.(*recipe.Apply); ok && step.Function == recipe.ApplyClip {
-			for _, v := range step.Numbers {
-				if math.Abs(v) < math.MaxFloat32 {
-					bounds = append(bounds, number(shortest(float32(v))))
-				}
-			}
-		}
-	}
-	if bounds != nil {
-		parts = append(parts, "the limits of its last steps ("+list(distinct(bounds))+")")
-	}
-	if shown := e.parameters(); shown != nil {
-		parts = append(parts, "the parameters of its last steps ("+list(shown)+")")
-	}
-	if len(e.bias) == 2 {
-		parts = append(parts, fmt.Sprintf("the decision threshold (%.4g)", (1+e.bias[0]-e.bias[1])/2))
-	}
-	return parts
-}
+// typicalSquares is a typical row's sum of squares, to which the projection adds 1.
+const typicalSquares = 5
 
 // text writes the lines of a report that only a sealed Brain has.
 func (r *Sealed) text(line func(label, format string, args ...any)) {

@@ -2,49 +2,15 @@ package importer
 
 import (
 	"cmp"
+	"maps"
+	"math"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
 )
-
-// output returns the manifest's entry for the scores of a network.
-func (f *fitted) output() abi.Output {
-	return abi.Output{
-		Name: scoreVector, Length: len(f.layers[len(f.layers)-1].arguments[0].offset),
-		Bound: bound(f.limit),
-	}
-}
-
-// manifest returns the Brain's manifest without its outputs.
-func (job *Job) manifest(tensors []abi.Tensor, length int) *abi.Manifest {
-	t := job.table
-	m := &abi.Manifest{
-		Manifest: abi.ManifestVersion, Name: job.options.Name, Task: abi.TaskClassify,
-		Version: cmp.Or(job.options.Version, "1.0.0"), Request: t.client.request(),
-		Inputs: []abi.Input{{
-			Name: inputVector, Packing: abi.PackSlots, Length: max(length, len(t.client.slots)), Bound: 1,
-		}},
-		Model:       &abi.Model{File: modelFile, Tensors: tensors},
-		Answer:      abi.Answer{Labels: job.judge.labels, Numbers: job.judge.numbers},
-		IntendedUse: cmp.Or(job.options.IntendedUse, t.client.summary(job.options.Name)),
-	}
-	if job.options.Sealed {
-		m.Model.Sealed = &abi.Sealed{AnswerBits: job.options.AnswerBits}
-	}
-	if job.judge.labels == nil {
-		m.Task = abi.TaskRegress
-	} else if job.judge.named() && slices.ContainsFunc(m.Answer.Labels, func(l string) bool {
-		return strings.Trim(l, "abcdefghijklmnopqrstuvwxyz0123456789_") != ""
-	}) {
-		m.Answer.Numbers = slices.Clone(m.Answer.Labels) // names of any other kind have to be declared
-		if job.judge.ending.shares() {
-			m.Answer.Numbers = append(m.Answer.Numbers, confidence)
-		}
-	}
-	return m
-}
 
 // summary returns the default description of a Brain. It names the first columns, which say more to
 // a search than the model's name.
@@ -65,11 +31,6 @@ func (c *client) summary(name string) string {
 	}
 	return text + "."
 }
-
-// gridLimits is the limit of use of sealed trees. Only the author sees the import's report, and the
-// error bound that a client prints covers rounding alone.
-const gridLimits = "Not for exact agreement with the trained model: a value near a threshold can " +
-	"take the other branch, which the error bound does not cover."
 
 // about describes the inputs, for the author to correct and to add units to. Clients take their
 // warnings from it, and refuse a number outside a range that is not advisory. If the section would
@@ -134,4 +95,68 @@ func (c *client) describe(col *column) (in about.Input) {
 		}
 	}
 	return in
+}
+
+// addReferences gives each input the value with which explanations compare it, unless the section
+// has no room for all.
+func (t *table) addReferences(section *about.Section) {
+	before := section.Languages["en"]
+	text := before
+	text.Inputs = maps.Clone(before.Inputs)
+	for i, col := range t.client.columns {
+		if !col.asked() || col.text {
+			continue
+		}
+		in := text.Inputs[col.name]
+		in.Reference = t.typical(i)
+		if in.Reference != "" && in.Reference == abi.Printable(in.Reference, about.ProseBytesMax) {
+			text.Inputs[col.name] = in
+		}
+	}
+	section.Languages["en"] = text
+	if file, err := indented(section); err != nil || len(file) > about.BytesMax {
+		section.Languages["en"] = before
+	}
+}
+
+// fewIntegers is the most different integers in a column that is taken for categories.
+const fewIntegers = 8
+
+// typical returns the commonest category of a column, or else its mean, which is rounded if all
+// values are integers. It returns "" for a column without values.
+func (t *table) typical(at int) string {
+	col, counts := &t.client.columns[at], map[string]int{}
+	sentinel, hasSentinel := col.sentinel()
+	sum, n, whole := 0.0, 0.0, true
+	for _, row := range t.rows {
+		switch v := row[at].number; {
+		case !col.numeric():
+			counts[row[at].text]++
+		case !finite(v) || hasSentinel && v == sentinel:
+		default:
+			counts[number(v)]++
+			sum, n, whole = sum+v, n+1, whole && v == math.Trunc(v)
+		}
+	}
+	if n == 0 || col.codes != nil || whole && len(counts) <= fewIntegers {
+		candidates, commonest := slices.Sorted(maps.Keys(counts)), ""
+		if !col.numeric() {
+			candidates = col.choices()
+		}
+		delete(counts, "")
+		for _, value := range candidates {
+			if counts[value] > counts[commonest] {
+				commonest = value
+			}
+		}
+		return commonest
+	}
+	mean, _ := strconv.ParseFloat(strconv.FormatFloat(sum/n, 'g', 6, 64), 64)
+	if whole {
+		mean = math.Floor(sum/n + 0.5)
+	}
+	if col.ranged() {
+		mean = min(max(mean, col.low), col.high)
+	}
+	return number(mean)
 }

@@ -1,0 +1,73 @@
+package importer
+
+import (
+	"encoding/json"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/author/additive"
+	"github.com/cerberus-host/cerberus/internal/learn"
+)
+
+// generatedRows is the number of rows on which a model is tested if its author passes none.
+const generatedRows = 600
+
+// readRows reads the table of the options. Without one, it lowers the model and generates rows at
+// the ends of its bands.
+func (a *additiveImport) readRows() (err error) {
+	var raw []byte
+	if a.options.Data != "" {
+		raw, err = readBounded(a.options.Data, fileMax)
+	} else {
+		a.options.Encoding, a.options.Sheet = "", ""
+		raw, err = a.generateRows()
+	}
+	if err != nil {
+		return err
+	}
+
+	a.additiveTable, err = readAdditiveTable(raw, a.model, a.options)
+	return err
+}
+
+// generateRows returns a table in JSON.
+func (a *additiveImport) generateRows() ([]byte, error) {
+	var tested [][]float64
+	for _, c := range a.model.Checks {
+		tested = append(tested, c.Row)
+	}
+	if err := a.lower(tested); err != nil {
+		return nil, err
+	}
+
+	random := learn.NewRandom(1)
+	rows := a.model.Rows(generatedRows, func(n int) int { return int(random.Float64() * float64(n)) })
+	fields := askedFields(a.model)
+	if len(rows) < rowsMin || fields == nil {
+		return nil, Problem{
+			"the model gives all rows the same result, or accepts hardly any",
+			"check its values, or pass typical rows with --data",
+		}
+	}
+
+	objects := make([]map[string]any, len(rows))
+	for i, row := range rows {
+		objects[i] = make(map[string]any)
+		for _, field := range fields {
+			objects[i][a.model.Fields[field].Name] = cellFor(&a.model.Fields[field], row[field])
+		}
+	}
+	return json.Marshal(objects)
+}
+
+// cellFor returns a field's value as a cell of JSON.
+func cellFor(f *additive.Field, v float64) any {
+	switch {
+	case v == additive.Missing:
+		return nil
+	case f.Categories == nil:
+		return v
+	case v == additive.Other:
+		return unlistedName(f.Categories)
+	default:
+		return f.Categories[int(v)-1]
+	}
+}

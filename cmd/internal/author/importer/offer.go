@@ -1,0 +1,67 @@
+package importer
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/cerberus-host/cerberus/fhe"
+)
+
+// withOffer adds the cost of bootstrapping to the refusal of a network that may be too deep.
+func withOffer(ctx context.Context, v *view, t *table, o Options, refusal error) error {
+	// Two hidden layers have enough levels for the highest degrees.
+	deep := v.found.refusal() != nil || len(v.found.steps) > 3
+	if !deep || !errors.Is(refusal, ErrModel) || o.Bootstrap || o.retry {
+		return refusal
+	}
+	offer := bootstrapOffer(ctx, v, t, o)
+	if offer == "" {
+		return cmp.Or(ctx.Err(), refusal)
+	}
+	if missed, ok := errors.AsType[*limitError](refusal); ok {
+		missed.offer = offer
+		return refusal
+	}
+	return offering(refusal, offer)
+}
+
+// bootstrapOffer proposes bootstrapping, or returns "" if that is known to fail.
+func bootstrapOffer(ctx context.Context, v *view, t *table, o Options) string {
+	var omit []string
+	if o.Pool != "" {
+		o.Pool, omit = "", append(omit, "--pool")
+	}
+	if params, err := fhe.ParamsByName(o.Params); err == nil && !params.Bootstraps() {
+		o.Params, omit = "", append(omit, "--params")
+	}
+	if o.Bootstrap = true; o.checkBootstrap() != nil {
+		return ""
+	}
+	offer, budget := "pass --bootstrap", offerBudget()
+	if omit != nil {
+		// Only check the operators: the view may have lost its max pooling.
+		offer, budget = offer+" without "+strings.Join(omit, " and "), deepBudget{}
+	}
+	progress := o.Progress
+	o.Progress = func(text string) { progress("estimating the cost of bootstrapping: " + text) }
+	d, err := lowerDeep(ctx, v, t, o, budget)
+	switch {
+	case errors.Is(err, errBudget):
+		return offer + ", which is much slower and has no proof. Its cost has not been estimated, " +
+			"and its accuracy has not been tested"
+	case err != nil:
+		return ""
+	}
+	return offer + ", which takes " + bootstrapText(d.report.Costs) +
+		". Its accuracy has not been tested"
+}
+
+func offering(refusal error, offer string) error {
+	if offer == "" || !errors.Is(refusal, ErrModel) {
+		return refusal
+	}
+	return fmt.Errorf("%w\nAlternatively, %s", refusal, offer)
+}

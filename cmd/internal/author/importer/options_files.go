@@ -1,0 +1,20 @@
+package importer
+
+import (
+	"fmt"
+	"os"
+)
+
+// fileMax bounds the size of a table's file.
+const fileMax = 256 << 20
+
+func readBounded(path string, limit int64) ([]byte, error) {
+	info, err := os.Stat(path)
+	if err != nil {
+		return nil, err
+	}
+	if !info.Mode().IsRegular() || info.Size() > limit {
+		return nil, fmt.Errorf("%w: %s is not a regular file of at most %d MB", ErrModel, path, limit>>20)
+	}
+	return os.ReadFile(path)
+}

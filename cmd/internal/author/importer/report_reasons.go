@@ -1,0 +1,87 @@
+package importer
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/cerberus-host/cerberus/abi/about"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/attribution"
+)
+
+// Reasons describes the reasons that a sealed Brain gives with each score.
+type Reasons struct {
+	about.Reasons
+	attribution.Agreement
+
+	// Speedup is the result of [attribution.Forest.Speedup].
+	Speedup float64 `json:"imitation_speedup"`
+	// Weights is the source of the weights with which the average score is taken: "model",
+	// "training rows", "import rows" or "baselines". Unrecorded has the groups for which the model
+	// records none.
+	Weights    string   `json:"weights"`
+	Unrecorded []string `json:"unrecorded_weights,omitempty"`
+}
+
+// The values of [Reasons.Weights].
+const (
+	weightsOfModel    = "model"
+	weightsOfTraining = "training rows"
+	weightsOfImport   = "import rows"
+	// A scorecard with reason codes has a baseline for each term instead of weights.
+	weightsOfBaselines = "baselines"
+)
+
+// count returns the number of groups. r may be nil.
+func (r *Reasons) count() int {
+	if r == nil {
+		return 0
+	}
+	return len(r.Groups)
+}
+
+// warnings returns the report's warnings about the reasons.
+func (r *Reasons) warnings() (out []string) {
+	if r.Weights == weightsOfImport {
+		out = append(out, fmt.Sprintf("the model records no training weights for %s, so the import's "+
+			"rows stand in for the average row, and another import can give other reasons; pass the "+
+			"rows of training with --training-rows", quoteNames(r.Unrecorded)))
+	}
+
+	const manyUnexplained = 0.1
+	if r.Unexplained > manyUnexplained && r.FitError > 0 {
+		out = append(out, fmt.Sprintf("%s of the most adverse rows get no reason, because no effect "+
+			"exceeds the error of the fit; shallower trees have a smaller error", percent(r.Unexplained)))
+	}
+	return out
+}
+
+// text writes the report's lines on the reasons.
+func (r *Reasons) text(line func(label, format string, args ...any)) {
+	target := fmt.Sprintf("%q", r.Target)
+	if r.Low {
+		target = "low " + target
+	}
+	if r.Weights == weightsOfBaselines {
+		line("reasons", "for %s: the scorecard's own codes %s, ranked by their distance from its "+
+			"baselines. Every answer has them, which makes the model easier to copy; --no-reason-codes "+
+			"omits them", target, strings.Join(r.Groups, "; "))
+		return
+	}
+	line("reasons", "for %s: %s. In the %d most adverse held-out rows, TreeSHAP's first reason comes "+
+		"first in %s, and first or second in %s", target, strings.Join(r.Groups, "; "), r.Rows,
+		percent(r.First), percent(r.FirstTwo))
+
+	var places []string
+	for i, p := range r.Places {
+		places = append(places, fmt.Sprintf("reason %d in %d of %d", i+1, p.Same, p.Named))
+	}
+	line("", "the list of up to four reasons is TreeSHAP's in %s of those rows, and lacks only its "+
+		"end in another %s; it agrees on %s", percent(r.SameList), percent(r.ShorterList),
+		strings.Join(places, ", "))
+	line("", "%s of them get a reason with the wrong sign, which TreeSHAP counts in their favour, "+
+		"and %s get none", percent(r.WrongSign), percent(r.Unexplained))
+	line("", "a reason must exceed the error of the fit, %s; effects differ from TreeSHAP's by up to "+
+		"%s; the weights come from the %s", brief(r.FitError), brief(r.LargestError), r.Weights)
+	line("", "every answer has them, so an honest buyer imitates the model with about %.2g times "+
+		"fewer answers; to charge for them, publish this Brain beside one without reasons", r.Speedup)
+}

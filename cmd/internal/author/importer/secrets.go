@@ -1,0 +1,143 @@
+package importer
+
+import (
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/cerberus-host/cerberus/internal/recipe"
+)
+
+// trained reports whether a constant may be the result of training, unlike those that are part of
+// common functions, such as the 1 of log1p or the tiny number that guards a division.
+func trained(v float64) bool {
+	const tiny = 1e-11
+	return math.Abs(v) < math.MaxFloat32 && math.Abs(v) > tiny && math.Abs(v) != 1
+}
+
+func usualExponent(v float64) bool { return slices.Contains([]float64{-1, 0.5, 2, 3, 4}, v) }
+
+// secret reports whether a formula has a parameter that training may have chosen.
+func (f *formula) secret() bool {
+	return slices.ContainsFunc(inOrder([]*formula{f}), func(f *formula) bool {
+		for _, v := range f.codes {
+			if trained(v) {
+				return true
+			}
+		}
+		return f.kind == formulaPick || f.kind == formulaCode && trained(f.number) ||
+			slices.ContainsFunc(f.operands, f.secretOperand)
+	})
+}
+
+// secretOperand reports whether an operand of f is a constant that training may have chosen.
+func (f *formula) secretOperand(x *formula) bool {
+	if x.kind != formulaConstant || !finite(x.number) {
+		return false
+	}
+	switch f.op { //nolint:exhaustive // The other operators are arithmetic.
+	case recipe.OpEqual: // It names a category or a sentinel.
+		return false
+	case recipe.OpLess, recipe.OpAtMost:
+		return x.number != 0
+	case recipe.OpPow:
+		return !usualExponent(x.number)
+	case recipe.OpIf:
+		return f.operands[0].op == recipe.OpMissing || trained(x.number)
+	}
+	return trained(x.number)
+}
+
+// selects reports whether a formula would show which names of a published vocabulary the model
+// knows. That is no secret if clients must refuse the others.
+func (c *client) selects(f *formula) bool {
+	return f.kind == formulaCode && c.columns[f.column].padded && !math.IsInf(f.number, 0)
+}
+
+// indicates reports whether a formula only tells whether a column has one of some codes. Those are
+// public, so a client can compute it, and no grid makes a known code of 1.4.
+func (f *formula) indicates() bool {
+	flag := func(x *formula) bool {
+		return x.op == recipe.OpIf || x.op == recipe.OpEqual ||
+			x.kind == formulaConstant && !trained(x.number)
+	}
+	return flag(f) && !slices.ContainsFunc(inOrder([]*formula{f}), func(g *formula) bool {
+		if g.op == recipe.OpIf {
+			return !flag(g.operands[1]) || !flag(g.operands[2])
+		}
+		return g.kind != formulaConstant && g.kind != formulaColumn && !slices.Contains([]recipe.Operator{
+			recipe.OpTrunc, recipe.OpSingle, recipe.OpEqual, recipe.OpMissing, recipe.OpMax,
+		}, g.op)
+	})
+}
+
+// bends reports whether a formula has a step that is not linear, other than the test for the number
+// that stands for a missing value.
+func (f *formula) bends(sentinel float64) bool {
+	return slices.ContainsFunc(inOrder([]*formula{f}), func(f *formula) bool {
+		constant := func(x *formula) bool { return x.kind == formulaConstant }
+		switch f.op { //nolint:exhaustive // The other operators are not linear.
+		case "", recipe.OpAdd, recipe.OpSub, recipe.OpSingle, recipe.OpMissing, recipe.OpIf:
+			return f.kind == formulaPick
+		case recipe.OpMul:
+			return !slices.ContainsFunc(f.operands, constant)
+		case recipe.OpDiv:
+			return !constant(f.operands[1])
+		case recipe.OpEqual:
+			return !slices.ContainsFunc(f.operands, func(x *formula) bool {
+				return constant(x) && float32(x.number) == float32(sentinel)
+			}) && f.operands[0].op != recipe.OpMissing
+		}
+		return true
+	})
+}
+
+// send makes slots the client's vector, and drops the formulas that they do not need.
+func (c *client) send(slots []slot) {
+	sent := make(map[int]bool)
+	for _, s := range slots {
+		sent[s.column] = true
+	}
+	var formulas []*formula
+	for i := range c.columns {
+		if col := &c.columns[i]; col.formula != nil && sent[i] {
+			formulas = append(formulas, col.formula)
+		} else if col.formula != nil {
+			col.use = columnUnused
+		}
+	}
+	c.slots, c.front.calculator = slots, newCalculator(formulas)
+}
+
+// publicParts describes the information in the client's part of a sealed model.
+func (c *client) publicParts() []string {
+	parts, names := []string{some(c.asked(), "column") + " with their ranges"}, 0
+	for _, col := range c.columns {
+		if col.asked() {
+			names += len(col.choices()) + len(col.codes)
+		}
+	}
+	if names > 0 {
+		parts[0] += " and " + some(names, "category name")
+	}
+	steps, stepped := 0, make(map[int]bool)
+	for _, s := range c.slots {
+		if s.kind == slotStep {
+			steps, stepped[s.column] = steps+1, true
+		}
+	}
+	if steps > 0 {
+		parts = append(parts, fmt.Sprintf("a grid of %s on %s", some(steps, "round number"),
+			some(len(stepped), "column")))
+	}
+	for _, e := range c.engineered {
+		parts = append(parts, "the formula "+e.text)
+	}
+	if len(c.words) > 0 {
+		parts = append(parts, "the vocabulary")
+	}
+	if len(c.front.calculator.order) > 0 {
+		parts = append(parts, "the first steps, which have no trained parameters")
+	}
+	return parts
+}

@@ -1,0 +1,63 @@
+package importer
+
+import (
+	"fmt"
+	"math"
+	"strconv"
+)
+
+// number formats a number without an exponent.
+func number(v float64) string { return strconv.FormatFloat(v, 'f', -1, 64) }
+
+func literal(v float64) string { return strconv.FormatFloat(v, 'g', -1, 64) }
+
+// brief formats an error with two significant digits, rounded up.
+func brief(v float64) string {
+	if v = roundUp(v); v != 0 && (v < 1e-4 || v >= 1e12) {
+		return fmt.Sprintf("%.1e", v)
+	}
+	return number(v)
+}
+
+// percent formats a share with one decimal. It rounds down, so that only 1 is 100.0 %.
+func percent(share float64) string {
+	const slack = 1e-9 // It absorbs the rounding of the product.
+	return fmt.Sprintf("%.1f %%", math.Floor(1000*share+slack)/10)
+}
+
+func size(n int64) string {
+	if n < 1e6 {
+		return fmt.Sprintf("%d KB", (n+999)/1000)
+	}
+	if n >= 999.5e9 {
+		return fmt.Sprintf("%.3g TB", float64(n)/1e12)
+	}
+	if n >= 999.5e6 {
+		return fmt.Sprintf("%.3g GB", float64(n)/1e9)
+	}
+	return fmt.Sprintf("%.3g MB", float64(n)/1e6)
+}
+
+// seconds formats microseconds with about two significant digits.
+func seconds(us int64) string {
+	const minute, hour, day = 60e6, 3600e6, 86400e6
+	switch t := float64(us); {
+	case t >= 4*day:
+		return fmt.Sprintf("%.0f days", t/day)
+	case t >= 2*hour:
+		return fmt.Sprintf("%.2g h", t/hour)
+	case t >= 5*minute:
+		return fmt.Sprintf("%.0f min", t/minute)
+	case t >= 10e6:
+		return fmt.Sprintf("%d s", us/1e6)
+	}
+	return fmt.Sprintf("%.2g s", float64(us)/1e6)
+}
+
+// some returns a count with its noun.
+func some(n int, thing string) string {
+	if n != 1 {
+		thing += "s"
+	}
+	return fmt.Sprint(n, " ", thing)
+}

@@ -1,0 +1,48 @@
+package importer
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+)
+
+// checkOptions refuses the options that do not suit an evaluated model.
+func (v *view) checkOptions(t *table, o Options) error {
+	return cmp.Or(v.checkCuts(t, o), o.checkReasons(v.hasTrees()), v.checkGarbled(o.Garbled))
+}
+
+// checkSealable refuses a model whose last steps have trained parameters, unless those may be
+// public.
+func (v *view) checkSealable(publicLastSteps bool) error {
+	if shown := v.ending.parameters(); shown != nil && !publicLastSteps {
+		return Problem{
+			"clients would compute the model's last steps, such as a calibration of probabilities or " +
+				"the weights of a vote, which makes their trained parameters public (" + list(shown) + ")",
+			"allow that with --public-last-steps, which keeps the rest of the model secret; " +
+				"docs/reference/lending.md lists the calibrations that stay secret",
+		}
+	}
+	return nil
+}
+
+// checkCuts refuses options for lists of cuts that do not suit the model.
+func (v *view) checkCuts(t *table, o Options) error {
+	if (o.PublicCuts || o.RoundCuts != 0) && !v.hasTrees() {
+		return Problem{"the model has no trees", "omit --public-cuts and --round-cuts"}
+	}
+	for _, name := range slices.Sorted(maps.Keys(o.BinWidths)) {
+		if !slices.ContainsFunc(t.client.columns, func(c column) bool { return c.name == name }) {
+			return Problem{fmt.Sprintf("the model has no column %.80q", name), "correct --bin-width"}
+		}
+	}
+	return nil
+}
+
+// checkGarbled refuses garbled rows for a model without trees.
+func (v *view) checkGarbled(garbled bool) error {
+	if garbled && !v.hasTrees() {
+		return Problem{"only decision trees can be garbled, and the model has none", "omit --garbled"}
+	}
+	return nil
+}
