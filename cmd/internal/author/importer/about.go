@@ -10,6 +10,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 )
 
 // summary returns the default description of a Brain. It names the first columns, which say more to
@@ -132,7 +133,7 @@ func (t *table) typical(at int) string {
 		switch v := row[at].number; {
 		case !col.numeric():
 			counts[row[at].text]++
-		case !finite(v) || hasSentinel && v == sentinel:
+		case !num.Finite(v) || hasSentinel && v == sentinel:
 		default:
 			counts[number(v)]++
 			sum, n, whole = sum+v, n+1, whole && v == math.Trunc(v)

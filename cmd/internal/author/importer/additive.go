@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/additive"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 )
 
@@ -157,11 +158,11 @@ func (a *additiveImport) knownRows() (rows [][]float64) {
 func (a *additiveImport) evaluate() *view {
 	m := a.model
 	scores := &onnx.Tensor{Shape: []int{len(a.values), len(m.Intercepts)}}
-	numbers := grid{rows: len(a.values), cols: max(1, len(m.Labels))}
+	numbers := num.Grid{Rows: len(a.values), Cols: max(1, len(m.Labels))}
 	for _, row := range a.values {
 		own := m.Scores(row)
 		scores.Values = append(scores.Values, own...)
-		numbers.v = append(numbers.v, m.Answer(own)...)
+		numbers.Values = append(numbers.Values, m.Answer(own)...)
 	}
 
 	empty := &onnx.Model{Outputs: []onnx.Value{{Name: m.Target, Labels: m.Labels}}}
@@ -176,10 +177,12 @@ func (a *additiveImport) evaluate() *view {
 // prepareJob sets the job, and gives the ensemble the model's reason codes.
 func (a *additiveImport) prepareJob(v *view) error {
 	o, t := a.options, a.table
-	if at := slices.IndexFunc(v.file.numbers.v, func(x float64) bool { return !finite(x) }); at >= 0 {
+	if at := slices.IndexFunc(v.file.numbers.Values, func(x float64) bool {
+		return !num.Finite(x)
+	}); at >= 0 {
 		return Problem{
-			fmt.Sprintf("the model's result for row %d is %v", t.places[at/v.file.numbers.cols]+1,
-				v.file.numbers.v[at]),
+			fmt.Sprintf("the model's result for row %d is %v", t.places[at/v.file.numbers.Cols]+1,
+				v.file.numbers.Values[at]),
 			"check its link and its values, or narrow the numbers with --range",
 		}
 	}
@@ -211,7 +214,7 @@ func (a *additiveImport) prepareJob(v *view) error {
 func (a *additiveImport) imprecise(missed *limitError) error {
 	fix := "the error grows with the range of all possible scores, so cap extreme values"
 	if wide := slices.Concat(a.forest.Lines, a.forest.Curves); wide != nil {
-		fix += ", narrow " + list(distinct(wide)) + " with --range"
+		fix += ", narrow " + list(num.Distinct(wide)) + " with --range"
 	}
 
 	looser := a.options

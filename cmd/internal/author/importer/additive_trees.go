@@ -9,6 +9,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/additive"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/internal/forest"
 )
 
@@ -123,7 +124,7 @@ func (tr *translation) question(field int, cut float64) (q question, inverted bo
 	case cut == additive.Missing:
 		q.missing, inverted = true, true
 	default:
-		q.exact, q.thresholds = []float64{cut}, []float32{narrow(cut)}
+		q.exact, q.thresholds = []float64{cut}, []float32{num.Narrow(cut)}
 	}
 	return q, inverted
 }

@@ -3,6 +3,8 @@ package importer
 import (
 	"math"
 	"slices"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 )
 
 // agreement compares a Brain's answers to some rows with the reference.
@@ -55,10 +57,10 @@ type reply struct {
 
 // compare measures the answers that follow from scores against the reference. Row i of scores
 // belongs to row rows[i] of the table.
-func (j *judge) compare(scores grid, rows []int) agreement {
+func (j *judge) compare(scores num.Grid, rows []int) agreement {
 	answers := make([]reply, len(rows))
 	for i := range rows {
-		numbers := j.ending.numbers(scores.row(i))
+		numbers := j.ending.numbers(scores.Row(i))
 		answers[i] = reply{label: j.ending.best(numbers), numbers: j.shown(numbers)}
 	}
 	return j.measure(answers, rows)
@@ -80,7 +82,7 @@ func (j *judge) measure(all []reply, places []int) agreement {
 	for c, name := range j.answered() {
 		errs, want := make([]float64, len(rows)), j.values(c, rows)
 		for i, answer := range answers {
-			errs[i] = distance(answer.numbers[c], want[i])
+			errs[i] = num.Distance(answer.numbers[c], want[i])
 		}
 		a.Numbers = append(a.Numbers, summarise(name, errs, j.limits[c]))
 		if j.labels == nil {
@@ -109,7 +111,7 @@ func (j *judge) measure(all []reply, places []int) agreement {
 func (j *judge) values(c int, rows []int) []float64 {
 	out := make([]float64, len(rows))
 	for i, at := range rows {
-		out[i] = j.shown(j.original.row(at))[c]
+		out[i] = j.shown(j.original.Row(at))[c]
 	}
 	return out
 }
@@ -123,7 +125,7 @@ func summarise(name string, errs []float64, limit float64) NumberError {
 		Largest: sorted[n-1], Limit: limit,
 	}
 	for _, v := range sorted {
-		e.Over += btoi(v > limit)
+		e.Over += num.Bit(v > limit)
 	}
 	return e
 }
@@ -131,14 +133,14 @@ func summarise(name string, errs []float64, limit float64) NumberError {
 // explained returns the coefficient of determination, R2, of predictions of want that have the
 // given errors. It is 1 if want is constant.
 func explained(errs, want []float64) float64 {
-	total, squares := variance(want), 0.0
+	total, squares := num.Variance(want), 0.0
 	if !(total > 0 && total < math.Inf(1)) {
 		return 1
 	}
 	for _, e := range errs {
 		squares += float64(e * e)
 	}
-	return max(-errorMax, 1-squares/float64(len(errs))/total)
+	return max(-num.ErrorMax, 1-squares/float64(len(errs))/total)
 }
 
 // Excess returns the largest ratio of a measured error to its limit. The limits hold if it is at
@@ -161,7 +163,9 @@ const significance = 0.05
 
 // missed reports whether the rows miss a limit by more than chance explains.
 func (a agreement) missed() bool {
-	unlikely := func(k, n int, share float64) bool { return atLeast(k, n, share) < significance }
+	unlikely := func(k, n int, share float64) bool {
+		return num.ChanceAtLeast(k, n, share) < significance
+	}
 	return unlikely(a.Differ, a.Rows, 1-a.agree) ||
 		slices.ContainsFunc(a.labels, func(t tally) bool {
 			return t.loss() > 0 && unlikely(t.differ, t.rows, labelFactor*(1-a.agree))

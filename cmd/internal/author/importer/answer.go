@@ -3,6 +3,7 @@ package importer
 import (
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 )
 
@@ -22,7 +23,7 @@ func answerOf(m *onnx.Model) answer {
 	for _, o := range m.Outputs {
 		whole := o.Type == onnx.Text || o.Type == onnx.Whole
 		switch {
-		case whole && a.label == "" && width(o.Shape) == 1:
+		case whole && a.label == "" && num.Width(o.Shape) == 1:
 			a.label = o.Name
 		case !whole && a.numbers == "":
 			a.numbers, a.names = o.Name, o.Labels

@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/fhe"
 )
 
@@ -41,24 +42,24 @@ type quality struct {
 // polynomials produce. It also returns the atoms of each batch.
 func (e *examples) approximate(
 	ctx context.Context, degrees []int,
-) (*approximation, []map[string]grid, error) {
+) (*approximation, []map[string]num.Grid, error) {
 	a := &approximation{examples: e, degrees: degrees}
-	atoms, spans := make([]map[string]grid, len(e.batches)), maps.Clone(e.spans)
+	atoms, spans := make([]map[string]num.Grid, len(e.batches)), maps.Clone(e.spans)
 	for b := range atoms {
 		atoms[b] = maps.Clone(e.batches[b].atoms)
 	}
 	for _, l := range e.layers {
-		l.arguments = cloneMaps(l.arguments)
+		l.arguments = num.CloneAffines(l.arguments)
 		own := approximateLayer{layer: l}
-		z := make([][]grid, len(l.arguments))
+		z := make([][]num.Grid, len(l.arguments))
 		for k, argument := range l.arguments {
 			for b := range atoms {
 				if err := ctx.Err(); err != nil {
 					return nil, nil, err
 				}
-				z[k] = append(z[k], argument.of(atoms[b], e.batches[b].scores.rows))
+				z[k] = append(z[k], argument.Of(atoms[b], e.batches[b].scores.Rows))
 			}
-			_, spread := moments(z[k])
+			_, spread := num.Moments(z[k])
 			own.spreads = append(own.spreads, spread)
 		}
 		switch l.kind {
@@ -75,7 +76,7 @@ func (e *examples) approximate(
 				own.boundProduct(e.domain, spans)
 			}
 			for b, g := range z[0] {
-				atoms[b][l.out] = g.times(z[1][b])
+				atoms[b][l.out] = g.Times(z[1][b])
 			}
 		case stepScores:
 			a.quality = e.assess(z[0])
@@ -88,7 +89,7 @@ func (e *examples) approximate(
 // fitCurve fits the layer's polynomials to the arguments z. For a sealed network, their intervals
 // follow from the spans of the atoms, to which it adds the layer's own.
 func (l *approximateLayer) fitCurve(
-	ctx context.Context, e *examples, z []grid, degree int, spans map[string][]span,
+	ctx context.Context, e *examples, z []num.Grid, degree int, spans map[string][]span,
 ) (err error) {
 	var arguments []span
 	if e.domain != nil {
@@ -116,8 +117,8 @@ func (l *approximateLayer) boundProduct(d *domain, spans map[string][]span) {
 }
 
 // reaches returns a bound on the size of each element.
-func reaches(values []grid) []float64 {
-	low, high := ranges(values, values[0].cols)
+func reaches(values []num.Grid) []float64 {
+	low, high := ranges(values, values[0].Cols)
 	for i := range high {
 		reach := max(high[i], -low[i])
 		high[i] = around(-reach, reach).half
@@ -127,36 +128,36 @@ func reaches(values []grid) []float64 {
 
 // assess compares the last layer's values for each batch with the model's scores. It overwrites
 // the values.
-func (e *examples) assess(values []grid) (q quality) {
+func (e *examples) assess(values []num.Grid) (q quality) {
 	off, rows := 0.0, 0
 	for i, b := range e.batches {
-		q.largest = max(q.largest, most(values[i].v))
-		values[i].divideRows(b.atoms[factorAtom])
+		q.largest = max(q.largest, num.MaxAbs(values[i].Values))
+		values[i].DivideRows(b.atoms[factorAtom])
 		loss, _ := e.goal.gradient(values[i], b.scores)
-		q.loss, rows = q.loss+loss, rows+b.scores.rows
-		for at, want := range b.scores.v {
-			off += float64((values[i].v[at] - want) * (values[i].v[at] - want))
+		q.loss, rows = q.loss+loss, rows+b.scores.Rows
+		for at, want := range b.scores.Values {
+			off += float64((values[i].Values[at] - want) * (values[i].Values[at] - want))
 		}
 		values[i] = b.scores
 	}
-	_, spread := moments(values)
+	_, spread := num.Moments(values)
 	q.loss /= float64(rows)
-	q.relative = math.Sqrt(off / float64(rows) / (dot(spread, spread) + 0x1p-100))
+	q.relative = math.Sqrt(off / float64(rows) / (num.Dot(spread, spread) + 0x1p-100))
 	return q
 }
 
 // forward evaluates a batch. It returns all atoms, and the arguments of each layer.
-func (a *approximation) forward(b batch) (atoms map[string]grid, z [][]grid) {
-	atoms, z = maps.Clone(b.atoms), make([][]grid, len(a.layers))
+func (a *approximation) forward(b batch) (atoms map[string]num.Grid, z [][]num.Grid) {
+	atoms, z = maps.Clone(b.atoms), make([][]num.Grid, len(a.layers))
 	for i, l := range a.layers {
 		for _, argument := range l.arguments {
-			z[i] = append(z[i], argument.of(atoms, b.scores.rows))
+			z[i] = append(z[i], argument.Of(atoms, b.scores.Rows))
 		}
 		switch l.kind {
 		case stepCurve:
 			atoms[l.out] = l.curve.of(z[i][0])
 		case stepProduct:
-			atoms[l.out] = z[i][0].times(z[i][1])
+			atoms[l.out] = z[i][0].Times(z[i][1])
 		case stepScores:
 		}
 	}
@@ -170,7 +171,7 @@ func (a *approximation) settle(ctx context.Context) error {
 			l.curve.raiseLeading()
 		}
 	}
-	var values []grid
+	var values []num.Grid
 	for _, b := range a.examples.batches {
 		if err := ctx.Err(); err != nil {
 			return err
@@ -192,11 +193,11 @@ func (a *approximation) finish(n *network) *fitted {
 	f.measure(a.largest * scoreRoom)
 	u := units{size: make(map[string][]float64), shift: make(map[string][]float64)}
 	for i, l := range a.layers {
-		arguments := cloneMaps(l.arguments)
+		arguments := num.CloneAffines(l.arguments)
 		for k, original := range n.layers[i].arguments {
-			for at, p := range original.parts {
-				if p.atom == clientVector {
-					arguments[k].parts[at] = p
+			for at, p := range original.Parts {
+				if p.Atom == clientVector {
+					arguments[k].Parts[at] = p
 				}
 			}
 		}
@@ -213,7 +214,7 @@ func (a *approximation) finish(n *network) *fitted {
 				out.arguments = append(out.arguments, u.node(argument, l.reaches[k]))
 			}
 		case stepScores:
-			out.arguments = []affineMap{u.node(arguments[0], []float64{f.gain})}
+			out.arguments = []num.Affine{u.node(arguments[0], []float64{f.gain})}
 		}
 		f.layers = append(f.layers, out)
 	}
@@ -222,35 +223,35 @@ func (a *approximation) finish(n *network) *fitted {
 
 // node returns a map of the model's atoms as a map of the node's, divided by a number for each
 // element or by one for all. It overwrites the offset of a.
-func (u units) node(a affineMap, by []float64) affineMap {
-	for _, p := range a.parts {
-		if shift := u.shift[p.atom]; shift != nil {
-			p.each(func(row, col int, w *float64) { a.offset[row] += float64(*w * shift[col]) })
+func (u units) node(a num.Affine, by []float64) num.Affine {
+	for _, p := range a.Parts {
+		if shift := u.shift[p.Atom]; shift != nil {
+			p.Each(func(row, col int, w *float64) { a.Offset[row] += float64(*w * shift[col]) })
 		}
 	}
-	return a.scaled(u.size, by)
+	return a.Scaled(u.size, by)
 }
 
 // curve fills in a layer that applies the polynomials to the argument. The intervals move into the
 // argument's matrices, and the leading and constant coefficients into those of later layers.
-func (u units) curve(out *fittedLayer, argument affineMap, p *polynomials) {
-	n, degree := len(argument.offset), p.series.cols-1
+func (u units) curve(out *fittedLayer, argument num.Affine, p *polynomials) {
+	n, degree := len(argument.Offset), p.series.Cols-1
 	by, size, shift := make([]float64, n), make([]float64, n), make([]float64, n)
 	if out.series = p.shared; p.shared == nil {
-		out.table = newGrid(degree-1, n)
+		out.table = num.NewGrid(degree-1, n)
 	}
 	for j := range n {
-		v, c := p.intervals[j/p.each], p.series.row(j/p.each)
-		argument.offset[j] -= v.middle
+		v, c := p.intervals[j/p.each], p.series.Row(j/p.each)
+		argument.Offset[j] -= v.middle
 		if p.shared != nil {
 			by[j], size[j] = v.half, p.sizes[j/p.each]
 			continue
 		}
 		by[j], size[j], shift[j] = v.half/fhe.CurveBound, c[degree]/2, c[0]
 		for k := 1; k < degree && c[degree] != 0; k++ {
-			out.table.row(k - 1)[j] = c[k] / c[degree]
+			out.table.Row(k - 1)[j] = c[k] / c[degree]
 		}
 	}
-	out.arguments = []affineMap{u.node(argument, by)}
+	out.arguments = []num.Affine{u.node(argument, by)}
 	u.size[out.out], u.shift[out.out] = size, shift
 }

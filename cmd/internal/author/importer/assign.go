@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
@@ -263,7 +264,7 @@ func (t *table) checkNumbers(header *ingest.Table) error {
 func (c *client) places() []column {
 	var out []column
 	for _, in := range c.inputs {
-		for at := range width(in.Shape) {
+		for at := range num.Width(in.Shape) {
 			col := column{input: in.Name, at: at}
 			if in.Type == onnx.Text {
 				col.values = []string{}
@@ -285,7 +286,7 @@ func (h *headers) guessLabels(
 	if a := answerOf(m); a.label == "" && a.numbers != "" {
 		for _, o := range m.Outputs {
 			if o.Name == a.numbers {
-				answers = width(o.Shape)
+				answers = num.Width(o.Shape)
 			}
 		}
 	}

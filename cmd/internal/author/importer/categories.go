@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
@@ -25,7 +26,7 @@ func (c *client) findCategories(m *onnx.Model, rows *ingest.Table) error {
 			col.learn(m, encoders[i], cellsOf(rows, col.name))
 			col.padCategories()
 			if c.sealed {
-				slices.Sort(col.values[btoi(col.open):]) // An encoder's order can be a ranking by risk.
+				slices.Sort(col.values[num.Bit(col.open):]) // An encoder's order can be a ranking by risk.
 			}
 		}
 	}
@@ -153,7 +154,7 @@ func (c *client) checkCategories() error {
 }
 
 // trained returns the categories that the model was trained on.
-func (c *column) trained() []string { return c.values[btoi(c.invented):] }
+func (c *column) trained() []string { return c.values[num.Bit(c.invented):] }
 
 // choices returns the sorted categories that a request can name.
 func (c *column) choices() []string {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
@@ -149,7 +150,7 @@ type client struct {
 // asked returns how many columns a request has.
 func (c *client) asked() (n int) {
 	for _, col := range c.columns {
-		n += btoi(col.asked())
+		n += num.Bit(col.asked())
 	}
 	return n
 }
@@ -206,25 +207,25 @@ func (c *client) vector(row []cell) []float64 {
 				out[i] = math.Ldexp(v.number-s.middle, -s.shift)
 			}
 		case slotEmpty:
-			out[i] = float64(btoi(math.IsNaN(v.number)))
+			out[i] = float64(num.Bit(math.IsNaN(v.number)))
 		case slotValue:
-			out[i] = float64(btoi(v.text == s.value))
+			out[i] = float64(num.Bit(v.text == s.value))
 		case slotTerm:
 			out[i] = math.Ldexp(v.counts[s.of], -s.shift)
 		case slotSquare:
 			out[i] = out[s.of] * out[s.of]
 		case slotStep:
-			out[i] = float64(btoi(c.columns[s.column].compared(v.number) > s.edge))
+			out[i] = float64(num.Bit(c.columns[s.column].compared(v.number) > s.edge))
 		}
 	}
 	return out
 }
 
 // vectors returns the vectors of rows.
-func (c *client) vectors(rows [][]cell) grid {
-	g := newGrid(len(rows), len(c.slots))
+func (c *client) vectors(rows [][]cell) num.Grid {
+	g := num.NewGrid(len(rows), len(c.slots))
 	for i, row := range rows {
-		copy(g.row(i), c.vector(row))
+		copy(g.Row(i), c.vector(row))
 	}
 	return g
 }
@@ -262,7 +263,7 @@ func (c *client) given(rows [][]cell) map[string]*onnx.Tensor { return c.givenTo
 func (c *client) givenTo(inputs []onnx.Value, rows [][]cell) map[string]*onnx.Tensor {
 	out := make(map[string]*onnx.Tensor)
 	for _, in := range inputs {
-		n := len(rows) * width(in.Shape)
+		n := len(rows) * num.Width(in.Shape)
 		t := &onnx.Tensor{Shape: append([]int{len(rows)}, in.Shape...)}
 		if in.Type == onnx.Text {
 			t.Texts = make([]string, n)
@@ -278,7 +279,7 @@ func (c *client) givenTo(inputs []onnx.Value, rows [][]cell) map[string]*onnx.Te
 		if t == nil {
 			continue
 		}
-		step := width(t.Shape[1:])
+		step := num.Width(t.Shape[1:])
 		for i, row := range rows {
 			switch {
 			case row == nil:

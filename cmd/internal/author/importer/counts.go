@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
@@ -37,13 +38,13 @@ func (c *client) countWords(m *onnx.Model, rows [][]cell) (*onnx.Model, error) {
 	}
 	for _, w := range c.words {
 		counts := gridOf(values[w.made])
-		if counts.cols != len(w.terms) {
+		if counts.Cols != len(w.terms) {
 			return nil, Problem{What: fmt.Sprintf("%s outputs %d term counts, but its vocabulary has %d "+
 				"terms", w.node.Name,
-				counts.cols, len(w.terms))}
+				counts.Cols, len(w.terms))}
 		}
 		for i, row := range rows {
-			row[w.column].counts = counts.row(i)
+			row[w.column].counts = counts.Row(i)
 		}
 		c.columns[w.column].input, c.columns[w.column].at = w.made, 0
 	}
@@ -140,23 +141,24 @@ func (w *words) weigh(m *onnx.Model, to string) error {
 	if to == from {
 		return nil
 	}
-	counts := newGrid(3, n)
+	counts := num.NewGrid(3, n)
 	for i := range n {
-		counts.row(0)[i], counts.row(1)[i] = 1, float64(i+2)
+		counts.Row(0)[i], counts.Row(1)[i] = 1, float64(i+2)
 	}
-	values, err := m.Run(map[string]*onnx.Tensor{from: {Shape: []int{3, n}, Values: counts.v}}, to)
+	values, err := m.Run(map[string]*onnx.Tensor{from: {Shape: []int{3, n}, Values: counts.Values}},
+		to)
 	if err != nil {
 		return err
 	}
 	out := gridOf(values[to])
 	follows := func(f func(count float64) float64) bool {
-		if out.rows != 3 || out.cols != n {
+		if out.Rows != 3 || out.Cols != n {
 			return false
 		}
-		for i, count := range counts.v {
-			weight := out.v[i%n]
-			if !(weight > 0 && math.Abs(out.v[i]-weight*f(count)) <= tolerance32*weight*f(count)) ||
-				w.norm == "" && math.Abs(weight-1) > tolerance32 {
+		for i, count := range counts.Values {
+			weight := out.Values[i%n]
+			if !(weight > 0 && math.Abs(out.Values[i]-weight*f(count)) <= num.Tolerance*weight*f(count)) ||
+				w.norm == "" && math.Abs(weight-1) > num.Tolerance {
 				return false
 			}
 		}
@@ -177,7 +179,7 @@ func (w *words) weigh(m *onnx.Model, to string) error {
 				w.node.Name), "use a TfidfVectorizer or a CountVectorizer",
 		}
 	}
-	weights := slices.Clone(out.row(0))
+	weights := slices.Clone(out.Row(0))
 	first := weights[0]
 	for i, v := range weights { // a recipe has room for few digits
 		weights[i], _ = strconv.ParseFloat(strconv.FormatFloat(v/first, 'g', 6, 64), 64)

@@ -3,6 +3,7 @@ package importer
 import (
 	"math"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 )
 
@@ -19,7 +20,7 @@ type activation struct {
 // activationOf finds the function that leads from one tensor to another.
 func activationOf(m *mapper, from, to string) (activation, error) {
 	shape := m.shape(from)
-	n := width(shape)
+	n := num.Width(shape)
 	return classify(func(x []float64) ([]float64, error) {
 		rows := (len(x) + n - 1) / n
 		t := &onnx.Tensor{Shape: append([]int{rows}, shape...), Values: make([]float64, rows*n)}
@@ -51,7 +52,7 @@ func classify(f func(x []float64) ([]float64, error)) (activation, error) {
 		b, holds := homogeneous(power, y[0], y[1]), true
 		want, _ := b.at(x)
 		for i := range want {
-			holds = holds && want[i] == y[i] && finite(y[i])
+			holds = holds && want[i] == y[i] && num.Finite(y[i])
 		}
 		if holds {
 			return b, nil
@@ -104,12 +105,12 @@ type sampled struct{ x, y, weight []float64 }
 // Cholesky factor of the normal equations.
 func (s sampled) fit(degree int) ([]float64, triangle) {
 	n := degree + 1
-	gram, c, t := newGrid(n, n), make([]float64, n), make([]float64, n)
+	gram, c, t := num.NewGrid(n, n), make([]float64, n), make([]float64, n)
 	for at, x := range s.x {
 		chebyshev(t, x)
 		for i := range n {
 			w := s.weight[at] * t[i]
-			addScaled(gram.row(i)[i:], w, t[i:])
+			num.AddScaled(gram.Row(i)[i:], w, t[i:])
 			c[i] += float64(w * s.y[at])
 		}
 	}
@@ -137,19 +138,19 @@ func series(c []float64, x float64) float64 {
 }
 
 // triangle is an upper triangular matrix R.
-type triangle grid
+type triangle num.Grid
 
 // cholesky returns the R for which R'R is the positive definite matrix whose upper half is in a.
 // It overwrites a.
-func cholesky(a grid) triangle {
-	for i := range a.rows {
-		row := a.row(i)
+func cholesky(a num.Grid) triangle {
+	for i := range a.Rows {
+		row := a.Row(i)
 		pivot := math.Sqrt(row[i])
-		for j := i; j < a.cols; j++ {
+		for j := i; j < a.Cols; j++ {
 			row[j] /= pivot
 		}
-		for j := i + 1; j < a.rows; j++ {
-			addScaled(a.row(j)[j:], -row[j], row[j:])
+		for j := i + 1; j < a.Rows; j++ {
+			num.AddScaled(a.Row(j)[j:], -row[j], row[j:])
 		}
 	}
 	return triangle(a)
@@ -158,16 +159,16 @@ func cholesky(a grid) triangle {
 // solve replaces v with the solution x of Rx = v.
 func (r triangle) solve(v []float64) {
 	for i := len(v) - 1; i >= 0; i-- {
-		row := grid(r).row(i)
-		v[i] = (v[i] - dot(row[i+1:], v[i+1:])) / row[i]
+		row := num.Grid(r).Row(i)
+		v[i] = (v[i] - num.Dot(row[i+1:], v[i+1:])) / row[i]
 	}
 }
 
 // solveTransposed replaces v with the solution x of R'x = v.
 func (r triangle) solveTransposed(v []float64) {
 	for i := range v {
-		row := grid(r).row(i)
+		row := num.Grid(r).Row(i)
 		v[i] /= row[i]
-		addScaled(v[i+1:], -v[i], row[i+1:])
+		num.AddScaled(v[i+1:], -v[i], row[i+1:])
 	}
 }

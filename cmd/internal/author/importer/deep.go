@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/packing"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
@@ -65,7 +66,7 @@ func lowerDeep(
 	}
 	n := newDeepNetwork(layers, layouts)
 	rows := int(min(budget.values/int64(n.units()), budget.products/terms))
-	x := t.client.vectors(t.rows).some(job.known).sample(max(rowsMin, rows))
+	x := t.client.vectors(t.rows).Select(job.known).Sample(max(rowsMin, rows))
 	if err := n.calibrate(ctx, x, o.Degree, o.Progress); err != nil {
 		return nil, err
 	}
@@ -78,7 +79,7 @@ func lowerDeep(
 		return nil, err
 	}
 	o.Progress("simulating the noise of encryption")
-	d.report.Costs.HonestBits, err = n.precision(ctx, x.sample(rowsMin))
+	d.report.Costs.HonestBits, err = n.precision(ctx, x.Sample(rowsMin))
 	return d, err
 }
 
@@ -91,7 +92,7 @@ func (s *search) deepDraft(t *table, n *deepNetwork, params *fhe.Params) (*draft
 	}
 	// The manifest and the client's lines depend only on the number and the size of the scores.
 	f := &fitted{
-		layers: []fittedLayer{{arguments: []affineMap{{offset: make([]float64, scores.Len())}}}},
+		layers: []fittedLayer{{arguments: []num.Affine{{Offset: make([]float64, scores.Len())}}}},
 		gain:   scores.result.scale[0], limit: scoreSize,
 	}
 	for _, l := range n.layers {

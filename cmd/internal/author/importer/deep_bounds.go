@@ -3,6 +3,7 @@ package importer
 import (
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/fhe"
 )
 
@@ -31,7 +32,7 @@ func (n *deepNetwork) depthGraph() (g depthGraph) {
 		for _, a := range l.arguments {
 			node := depthNode{deepVector: &a.deepVector}
 			for _, source := range a.sources {
-				node.operands = append(node.operands, depthEdge{results[source], btoi(!l.copies(a, source))})
+				node.operands = append(node.operands, depthEdge{results[source], num.Bit(!l.copies(a, source))})
 			}
 			result.operands, g = append(result.operands, depthEdge{len(g), levels}), append(g, node)
 		}

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 )
 
 const (
@@ -28,15 +29,15 @@ const (
 
 // calibrate chooses all scales, bounds and series from rows of the client's vector.
 func (n *deepNetwork) calibrate(
-	ctx context.Context, x grid, degree int, progress func(string),
+	ctx context.Context, x num.Grid, degree int, progress func(string),
 ) error {
 	done := 0
-	_, err := n.run(ctx, x, func(l *deepLayer, arguments []grid) (g grid, err error) {
+	_, err := n.run(ctx, x, func(l *deepLayer, arguments []num.Grid) (g num.Grid, err error) {
 		done++
 		progress(fmt.Sprintf("calibrating layer %d of %d", done, len(n.layers)-1))
 		for i, a := range l.arguments {
-			reach := most(arguments[i].v)
-			if !(reach < errorMax) {
+			reach := num.MaxAbs(arguments[i].Values)
+			if !(reach < num.ErrorMax) {
 				return g, Problem{
 					fmt.Sprintf("the layer %.80q has values that are not finite", l.Name), "check its weights",
 				}
@@ -46,14 +47,14 @@ func (n *deepNetwork) calibrate(
 		}
 		switch g = arguments[0]; {
 		case l.lastUser == nil:
-			l.result.scale = l.uniform(gainFor(boundMargin * most(g.v)))
+			l.result.scale = l.uniform(gainFor(boundMargin * num.MaxAbs(g.Values)))
 			l.arguments[0].scale, l.arguments[0].limit = l.result.scale, scoreSize
 		case l.Activation != nil:
 			if err := l.approximate(g, degree); err != nil {
 				return g, err
 			}
 		case len(arguments) == 2:
-			g = g.times(arguments[1])
+			g = g.Times(arguments[1])
 			l.result.scale = l.uniform(l.arguments[0].scale[0] * l.arguments[1].scale[0])
 		default:
 			l.result.scale = l.arguments[0].scale
@@ -83,23 +84,23 @@ func unitFor(reach float64) float64 {
 	if reach >= 0x1p-4 && reach <= 8 {
 		return 1
 	}
-	return math.Ldexp(1, shiftFor(reach))
+	return math.Ldexp(1, num.ShiftFor(reach))
 }
 
-func (v *deepVector) setLimit(values grid) {
+func (v *deepVector) setLimit(values num.Grid) {
 	v.limit = 1
 	for i, scale := range v.scale {
-		v.limit = max(v.limit, bound(boundMargin*most(values.row(i))/scale))
+		v.limit = max(v.limit, num.Bound(boundMargin*num.MaxAbs(values.Row(i))/scale))
 	}
 }
 
 // channelRanges returns for each element the radius of its channel's interval around 0.
-func (l *deepLayer) channelRanges(g grid) []float64 {
+func (l *deepLayer) channelRanges(g num.Grid) []float64 {
 	type moments struct{ count, sum, squares, largest float64 }
 	channels := make(map[int]moments)
 	for i, cell := range l.Cells {
 		m := channels[cell/l.Grid.Area()]
-		for _, v := range g.row(i) {
+		for _, v := range g.Row(i) {
 			m = moments{m.count + 1, m.sum + v, m.squares + float64(v*v), max(m.largest, math.Abs(v))}
 		}
 		channels[cell/l.Grid.Area()] = m
@@ -121,7 +122,7 @@ func (l *deepLayer) channelRanges(g grid) []float64 {
 
 // approximate fits the layer's series to its arguments g, and replaces them with their activations.
 // A function such as ReLU commutes with scaling, so each channel can have its own interval.
-func (l *deepLayer) approximate(g grid, degree int) error {
+func (l *deepLayer) approximate(g num.Grid, degree int) error {
 	f, err := classify(l.Activation)
 	if err != nil {
 		return err
@@ -130,7 +131,7 @@ func (l *deepLayer) approximate(g grid, degree int) error {
 	if a.limit = 1; f.power == 1 {
 		a.scale = l.channelRanges(g)
 	} else {
-		low, high := slices.Min(g.v), slices.Max(g.v)
+		low, high := slices.Min(g.Values), slices.Max(g.Values)
 		radius := coarse(max(rangeMargin*(high-low)/2, 0x1p-10))
 		a.scale, a.centre = l.uniform(radius), math.Round((low+high)/radius*16)*radius/32
 	}
@@ -142,7 +143,7 @@ func (l *deepLayer) approximate(g grid, degree int) error {
 	if s.y, err = f.at(points); err != nil {
 		return err
 	}
-	if slices.ContainsFunc(s.y, func(y float64) bool { return !finite(y) }) {
+	if slices.ContainsFunc(s.y, func(y float64) bool { return !num.Finite(y) }) {
 		return Problem{
 			fmt.Sprintf("the activation %.80q is not finite everywhere from %.3g to %.3g, which is the "+
 				"range of its inputs with a margin", l.Name, points[0], points[len(points)-1]),
@@ -150,7 +151,7 @@ func (l *deepLayer) approximate(g grid, degree int) error {
 		}
 	}
 	if l.result.scale = a.scale; f.power != 1 {
-		l.result.scale = l.uniform(unitFor(most(s.y)))
+		l.result.scale = l.uniform(unitFor(num.MaxAbs(s.y)))
 	}
 	for i := range s.y {
 		s.y[i] /= l.result.scale[0]
@@ -165,7 +166,7 @@ func (l *deepLayer) approximate(g grid, degree int) error {
 		}
 		return p
 	}
-	for chunk := range slices.Chunk(g.v, probeValuesMax) {
+	for chunk := range slices.Chunk(g.Values, probeValuesMax) {
 		y, err := f.at(chunk)
 		if err != nil {
 			return err
@@ -177,12 +178,12 @@ func (l *deepLayer) approximate(g grid, degree int) error {
 
 // density returns points of [-1, 1] whose weights add up to 1. Most of the weight follows a
 // histogram of the vector's values; the rest keeps a series accurate on the whole interval.
-func (v *deepVector) density(g grid, symmetric bool) (s sampled) {
+func (v *deepVector) density(g num.Grid, symmetric bool) (s sampled) {
 	const cells, even = 64, 0.02
 	var counts [cells]float64
 	cell := func(x float64) int { return min(max(int((x+1)*cells/2), 0), cells-1) }
 	for i, scale := range v.scale {
-		for _, value := range g.row(i) {
+		for _, value := range g.Row(i) {
 			counts[cell((value-v.centre)/scale)]++
 		}
 	}
@@ -192,7 +193,7 @@ func (v *deepVector) density(g grid, symmetric bool) (s sampled) {
 		if symmetric {
 			count = (count + counts[cell(-x)]) / 2
 		}
-		share := count / float64(len(g.v)) * (binEdge(i+0.5) - binEdge(i)) * cells / 2
+		share := count / float64(len(g.Values)) * (binEdge(i+0.5) - binEdge(i)) * cells / 2
 		s.x, s.weight = append(s.x, x), append(s.weight, float64((1-even)*share)+even/bins/2)
 	}
 	return s
@@ -217,7 +218,7 @@ func (s sampled) lowestSeries(degree int, kinked bool) (c []float64, worst float
 		squares := 0.0
 		worst = 0
 		for i, x := range s.x {
-			off := distance(series(c, x)/span, s.y[i]/span)
+			off := num.Distance(series(c, x)/span, s.y[i]/span)
 			squares, worst = squares+float64(s.weight[i]*off*off), max(worst, off)
 		}
 		if math.Sqrt(squares) <= seriesError && worst <= seriesErrorTarget {

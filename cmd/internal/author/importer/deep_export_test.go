@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/encode"
@@ -42,8 +43,8 @@ func (d *Draft) EncryptedError(t *testing.T, request []byte) float64 {
 	plan, keys := Must(engine.LoadPlan(ctx, c)), Must(engine.LoadKeys(ctx, set))
 	out := Must(fhe.Execute(ctx, plan, keys, in, fhe.RunOptions{}))
 	scores := Must(lattigo.DecryptVector(secret, c.Plan.Outputs[0], out[0]))
-	addScaled(scores, -1, Must(w.results(request))[scoreVector])
-	return most(scores) / scoreSize
+	num.AddScaled(scores, -1, Must(w.results(request))[scoreVector])
+	return num.MaxAbs(scores) / scoreSize
 }
 
 // UpperEnds returns the upper end of each column's range.

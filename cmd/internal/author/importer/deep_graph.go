@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/unroll"
 )
@@ -79,15 +80,15 @@ func deepGraph(v *view, m *mapper) (unroll.Graph, error) {
 }
 
 // unrolledTensor converts a function of the client's vector.
-func unrolledTensor(a affineMap) unroll.Tensor {
-	forms := make([]unroll.Form, len(a.offset))
-	for i, v := range a.offset {
+func unrolledTensor(a num.Affine) unroll.Tensor {
+	forms := make([]unroll.Form, len(a.Offset))
+	for i, v := range a.Offset {
 		forms[i].Constant = v
 	}
-	for _, p := range a.parts {
-		p.each(func(row, col int, w *float64) {
+	for _, p := range a.Parts {
+		p.Each(func(row, col int, w *float64) {
 			forms[row].Terms = append(forms[row].Terms, unroll.Term{Index: uint16(col), Weight: float32(*w)})
 		})
 	}
-	return unroll.Tensor{Shape: append([]int{1}, a.shape...), Forms: forms}
+	return unroll.Tensor{Shape: append([]int{1}, a.Shape...), Forms: forms}
 }

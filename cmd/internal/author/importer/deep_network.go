@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/packing"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/unroll"
 	"github.com/cerberus-host/cerberus/internal/learn"
@@ -103,31 +104,32 @@ func (l *deepLayer) copies(a *deepArgument, source *deepLayer) bool {
 // arguments. Unlike x, all these grids have a row for each element and a column for each request,
 // in the model's units.
 func (n *deepNetwork) run(
-	ctx context.Context, x grid, compute func(l *deepLayer, arguments []grid) (grid, error),
-) (scores grid, err error) {
-	values := make([]grid, n.layers[len(n.layers)-1].ID+1)
-	values[0] = newGrid(x.cols, x.rows)
-	for i, v := range x.v {
-		values[0].row(i % x.cols)[i/x.cols] = v
+	ctx context.Context, x num.Grid,
+	compute func(l *deepLayer, arguments []num.Grid) (num.Grid, error),
+) (scores num.Grid, err error) {
+	values := make([]num.Grid, n.layers[len(n.layers)-1].ID+1)
+	values[0] = num.NewGrid(x.Cols, x.Rows)
+	for i, v := range x.Values {
+		values[0].Row(i % x.Cols)[i/x.Cols] = v
 	}
 	for _, l := range n.layers[1:] {
-		var arguments []grid
+		var arguments []num.Grid
 		for _, a := range l.arguments {
-			g := newGrid(l.Len(), x.rows)
+			g := num.NewGrid(l.Len(), x.Rows)
 			for i, f := range a.forms {
 				if err := ctx.Err(); err != nil {
-					return grid{}, err
+					return num.Grid{}, err
 				}
-				evaluateForm(g.row(i), f, values)
+				evaluateForm(g.Row(i), f, values)
 			}
 			arguments = append(arguments, g)
 		}
 		if values[l.ID], err = compute(l, arguments); err != nil {
-			return grid{}, err
+			return num.Grid{}, err
 		}
 		for _, earlier := range n.layers {
 			if earlier.lastUser == l {
-				values[earlier.ID] = grid{}
+				values[earlier.ID] = num.Grid{}
 			}
 		}
 	}
@@ -135,11 +137,11 @@ func (n *deepNetwork) run(
 }
 
 // evaluateForm sets out to the form's value for each request. It takes four terms at a time.
-func evaluateForm(out []float64, f unroll.Form, values []grid) {
+func evaluateForm(out []float64, f unroll.Form, values []num.Grid) {
 	for i := range out {
 		out[i] = f.Constant
 	}
-	row := func(t unroll.Term) []float64 { return values[t.Layer].row(int(t.Index))[:len(out)] }
+	row := func(t unroll.Term) []float64 { return values[t.Layer].Row(int(t.Index))[:len(out)] }
 	t := f.Terms
 	for ; len(t) >= 4; t = t[4:] {
 		a, b, c, d := row(t[0]), row(t[1]), row(t[2]), row(t[3])
@@ -150,7 +152,7 @@ func evaluateForm(out []float64, f unroll.Form, values []grid) {
 		}
 	}
 	for _, term := range t {
-		addScaled(out, float64(term.Weight), row(term))
+		num.AddScaled(out, float64(term.Weight), row(term))
 	}
 }
 
@@ -164,38 +166,38 @@ const (
 )
 
 // disturb adds the errors of encryption to the vector's values, unless random is nil.
-func (v *deepVector) disturb(g grid, random *learn.Random) {
-	for i := 0; i < len(g.v) && random != nil; i++ {
-		scale, noise := v.scale[i/g.cols], (random.Float64()-0.5)*math.Sqrt(12)
+func (v *deepVector) disturb(g num.Grid, random *learn.Random) {
+	for i := 0; i < len(g.Values) && random != nil; i++ {
+		scale, noise := v.scale[i/g.Cols], (random.Float64()-0.5)*math.Sqrt(12)
 		off := noise * layerNoise
 		if limit := float64(v.limit); v.bounded {
-			x := (g.v[i] - v.centre) / scale / limit
+			x := (g.Values[i] - v.centre) / scale / limit
 			off = limit * (float64(noise*bootstrapNoise) + float64(bootstrapCubic*x*x*x))
 		}
-		g.v[i] += float64(off * scale)
+		g.Values[i] += float64(off * scale)
 	}
 }
 
 // simulate is like run with the series in place of the activations, and with noise if random is not
 // nil. It also reports which requests leave the interval of a series.
 func (n *deepNetwork) simulate(
-	ctx context.Context, x grid, random *learn.Random,
-) (scores grid, outside []bool, err error) {
-	outside = make([]bool, x.rows)
-	scores, err = n.run(ctx, x, func(l *deepLayer, arguments []grid) (grid, error) {
+	ctx context.Context, x num.Grid, random *learn.Random,
+) (scores num.Grid, outside []bool, err error) {
+	outside = make([]bool, x.Rows)
+	scores, err = n.run(ctx, x, func(l *deepLayer, arguments []num.Grid) (num.Grid, error) {
 		for i, a := range l.arguments {
 			a.disturb(arguments[i], random)
 		}
 		g, a := arguments[0], l.arguments[0]
 		if len(arguments) == 2 {
-			g = g.times(arguments[1])
+			g = g.Times(arguments[1])
 		}
-		for i := 0; i < len(g.v) && l.series != nil; i++ {
-			at := (g.v[i] - a.centre) / a.scale[i/g.cols]
+		for i := 0; i < len(g.Values) && l.series != nil; i++ {
+			at := (g.Values[i] - a.centre) / a.scale[i/g.Cols]
 			if !(math.Abs(at) <= 1) {
-				outside[i%g.cols] = true
+				outside[i%g.Cols] = true
 			}
-			g.v[i] = series(l.series, at) * l.result.scale[i/g.cols]
+			g.Values[i] = series(l.series, at) * l.result.scale[i/g.Cols]
 		}
 		l.result.disturb(g, random)
 		return g, nil
@@ -205,7 +207,7 @@ func (n *deepNetwork) simulate(
 
 // precision returns the bits of the scores' bound that survive simulated noise. It refuses a
 // network that comes near the tolerance of clients.
-func (n *deepNetwork) precision(ctx context.Context, x grid) (int, error) {
+func (n *deepNetwork) precision(ctx context.Context, x num.Grid) (int, error) {
 	want, refused, err := n.simulate(ctx, x, nil)
 	if err != nil {
 		return 0, err
@@ -215,12 +217,12 @@ func (n *deepNetwork) precision(ctx context.Context, x grid) (int, error) {
 		return 0, err
 	}
 	worst := 0.0
-	for i, v := range want.v {
-		if !refused[i%want.cols] {
-			worst = max(worst, distance(have.v[i], v))
+	for i, v := range want.Values {
+		if !refused[i%want.Cols] {
+			worst = max(worst, num.Distance(have.Values[i], v))
 		}
 	}
-	bits := -shiftFor(worst / scoreSize / n.layers[len(n.layers)-1].result.scale[0])
+	bits := -num.ShiftFor(worst / scoreSize / n.layers[len(n.layers)-1].result.scale[0])
 	if bits < honestBitsMin {
 		return 0, Problem{
 			errNoise.Error() + ", because the network amplifies small errors",

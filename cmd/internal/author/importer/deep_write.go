@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/packing"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/internal/recipe"
@@ -63,7 +64,7 @@ func (w *writer) deepArgument(
 	for i, f := range a.forms {
 		offset[l.layout.Slots[i]] = (f.Constant - a.centre) / a.scale[i]
 	}
-	largest := most(offset)
+	largest := num.MaxAbs(offset)
 	for _, source := range a.sources {
 		if l.copies(a, source) {
 			sum = w.plus(sum, results[source])
@@ -80,7 +81,7 @@ func (w *writer) deepArgument(
 				Result: result, Weights: recipe.Weights{Tensor: tensor}, Blocks: t.Blocks, Repeat: t.Repeat,
 				Length: t.Length, A: results[source], Offsets: t.Offsets,
 			})
-			sum, largest = w.plus(sum, result), max(largest, most(t.Values))
+			sum, largest = w.plus(sum, result), max(largest, num.MaxAbs(t.Values))
 		}
 		if err := w.checkModel(); err != nil {
 			return "", err
@@ -92,7 +93,7 @@ func (w *writer) deepArgument(
 				l.Name, largest), "provide rows that vary as real requests do, or normalise the layer's inputs",
 		}
 	}
-	if most(offset) == 0 {
+	if num.MaxAbs(offset) == 0 {
 		return sum, nil
 	}
 	return w.weighted(recipe.Plus, offset, sum), nil

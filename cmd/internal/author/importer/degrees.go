@@ -5,6 +5,7 @@ import (
 	"math/bits"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/fhe"
 )
 
@@ -19,7 +20,7 @@ func perUnit(degree int) bool { return degree == 2 || degree == 4 || degree == 8
 // depth returns the levels that a polynomial takes.
 func depth(degree int) int {
 	// The next matrix applies the leading coefficient of a unit's own polynomial.
-	return chebyshevDepth(degree) - btoi(perUnit(degree))
+	return chebyshevDepth(degree) - num.Bit(perUnit(degree))
 }
 
 func chebyshevDepth(degree int) int { return bits.Len(uint(degree)) }
@@ -51,7 +52,7 @@ func (n *network) stages() [][]int {
 func (n *network) levels(degrees []int) (count int, products []int) {
 	before := make(map[string]int)
 	for _, l := range n.layers {
-		used, more := l.most(before)+1, btoi(l.kind == stepProduct)
+		used, more := l.most(before)+1, num.Bit(l.kind == stepProduct)
 		if l.kind == stepCurve {
 			more, degrees = depth(degrees[0]), degrees[1:]
 		}

@@ -191,7 +191,8 @@ func interruptible[T any](ctx context.Context, f func() (T, error)) (T, error) {
 const rerunNote = "no precision can be proven, so the Brain is of the class rerun: a client checks " +
 	"each answer by doing the node's work again, and has no proof to show to others"
 
-// Finish completes the costs of a deployment, begins its report, and seals it if the options say so.
+// Finish completes the costs of a deployment, begins its report, and seals it if the options say
+// so.
 func (job *Job) Finish(ctx context.Context, out deployment, scores Scores) (*draft, error) {
 	d, o := out.draft, job.options
 	d.factorMax = out.compiled.FactorMax

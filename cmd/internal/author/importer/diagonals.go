@@ -4,6 +4,8 @@ import (
 	"maps"
 	"math"
 	"slices"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 )
 
 // diagonals is a matrix in diagonal form: by maps each rotation of the input to the weights that
@@ -22,10 +24,10 @@ type slotWeight struct {
 	weight float64
 }
 
-func diagonalsOf(p matrix, from, to layout) diagonals {
+func diagonalsOf(p num.Matrix, from, to layout) diagonals {
 	d := diagonals{from: from, by: make(map[int][]slotWeight)}
 	m := min(from.period, to.period)
-	p.each(func(row, col int, w *float64) {
+	p.Each(func(row, col int, w *float64) {
 		if *w == 0 {
 			return
 		}
@@ -101,7 +103,7 @@ func (s *steps) count(rotations, seen []int, generation int) {
 		baby := t % s.giant % s.baby
 		if seen[baby] != generation {
 			seen[baby] = generation
-			s.rotations += 2 * btoi(s.first+baby != 0)
+			s.rotations += 2 * num.Bit(s.first+baby != 0)
 		}
 		if by := t - baby - last; by != 0 { // Horner's rule, so that many steps share a key
 			last = t - baby

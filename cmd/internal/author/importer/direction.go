@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"math"
 	"slices"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 )
 
 // reversedChance is the probability with which a model without any skill is refused as reversed.
@@ -46,7 +48,7 @@ type trend struct {
 // trends returns a trend for each number of a regression, or for each pair of classes. rising is
 // [Export.Rising].
 func (j *judge) trends(rising string) ([]trend, error) {
-	rows := sequence(j.original.rows)
+	rows := num.Sequence(j.original.Rows)
 	if rising != "" && j.labels == nil {
 		targets, err := j.table.cells.Numbers(rising)
 		if err != nil {
@@ -60,10 +62,10 @@ func (j *judge) trends(rising string) ([]trend, error) {
 	}
 
 	var trends []trend
-	for c := range j.right.cols {
+	for c := range j.right.Cols {
 		targets := make([]float64, len(rows))
 		for i := range targets {
-			targets[i] = j.right.row(i)[c]
+			targets[i] = j.right.Row(i)[c]
 		}
 		trends = append(trends, trend{
 			z:    rankTrend(j.values(c, rows), targets),
@@ -117,13 +119,13 @@ func (j *judge) classMembers() [][]int {
 func (j *judge) classTrend(a, b int, members [][]int, relative bool) trend {
 	var preferences, targets []float64
 	for i, row := range slices.Concat(members[a], members[b]) {
-		numbers := j.original.row(row)
+		numbers := j.original.Row(row)
 		preference := numbers[a] - numbers[b]
 		if sum := numbers[a] + numbers[b]; relative && sum > 0 {
 			preference /= sum
 		}
 		preferences = append(preferences, preference)
-		targets = append(targets, float64(btoi(i < len(members[a]))))
+		targets = append(targets, float64(num.Bit(i < len(members[a]))))
 	}
 
 	t := trend{

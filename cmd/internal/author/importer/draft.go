@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
@@ -60,7 +61,7 @@ func (s *search) cheapest(ctx context.Context, t *table, f *fitted, bits int) (d
 		_, err := fhe.ParamsByName(s.options.Params)
 		return deployment{}, err
 	}
-	if len(f.layers) > 1 || len(f.layers[0].arguments[0].offset) >= abi.OutputsMax {
+	if len(f.layers) > 1 || len(f.layers[0].arguments[0].Offset) >= abi.OutputsMax {
 		return s.matrices(ctx, t, f, bits, sets)
 	}
 	w := &writer{}
@@ -169,8 +170,8 @@ func (s *search) narrow(ctx context.Context, full *fitted) (*fitted, int, error)
 	weights := 0
 	for _, l := range full.layers {
 		for _, a := range l.arguments {
-			for _, p := range a.parts {
-				weights += len(p.weights)
+			for _, p := range a.Parts {
+				weights += len(p.Weights)
 			}
 		}
 	}
@@ -189,8 +190,9 @@ func (s *search) narrow(ctx context.Context, full *fitted) (*fitted, int, error)
 			return nil, 0, err
 		}
 		after := s.agreement(have, refused)
-		addScaled(have.v, -1, want.v)
-		if most(have.v) <= near*f.limit*f.gain && after.Differ <= before.Differ && after.enough() {
+		num.AddScaled(have.Values, -1, want.Values)
+		if num.MaxAbs(have.Values) <= near*f.limit*f.gain && after.Differ <= before.Differ &&
+			after.enough() {
 			return f, bits, nil
 		}
 	}
@@ -207,12 +209,12 @@ func (f *fitted) round(bits int) *fitted {
 		out.over = &o
 	}
 	for _, l := range f.layers {
-		l.series, l.table.v = rounded(l.series, offsetBits), rounded(l.table.v, offsetBits)
+		l.series, l.table.Values = rounded(l.series, offsetBits), rounded(l.table.Values, offsetBits)
 		l.arguments = slices.Clone(l.arguments)
 		for i, a := range l.arguments {
-			a.offset, a.parts = rounded(a.offset, offsetBits), slices.Clone(a.parts)
-			for k, p := range a.parts {
-				a.parts[k].weights = rounded(p.weights, bits)
+			a.Offset, a.Parts = rounded(a.Offset, offsetBits), slices.Clone(a.Parts)
+			for k, p := range a.Parts {
+				a.Parts[k].Weights = rounded(p.Weights, bits)
 			}
 			l.arguments[i] = a
 		}
@@ -224,8 +226,8 @@ func (f *fitted) round(bits int) *fitted {
 // output returns the manifest's entry for the scores of a network.
 func (f *fitted) output() abi.Output {
 	return abi.Output{
-		Name: scoreVector, Length: len(f.layers[len(f.layers)-1].arguments[0].offset),
-		Bound: bound(f.limit),
+		Name: scoreVector, Length: len(f.layers[len(f.layers)-1].arguments[0].Offset),
+		Bound: num.Bound(f.limit),
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 )
 
 // roundThresholds returns the trees with round thresholds in place of their own, and with as few as
@@ -81,7 +82,7 @@ func evenEdges(c *column, most int, share float64) []float32 {
 	}
 	var out []float32
 	for k := math.Ceil(c.low / step); k*step < c.low+span; k++ {
-		out = append(out, float32(roundTo(k*step, step)))
+		out = append(out, float32(num.RoundTo(k*step, step)))
 	}
 	if len(out) == 0 {
 		out = []float32{float32(c.low)}
@@ -144,7 +145,7 @@ func newLadder(t *table, rows []int, at int, asked []float32, reaches bool) *lad
 			edges := evenEdges(col, n, share)
 			for i, edge := range edges {
 				if reaches {
-					edges[i] = before(edge)
+					edges[i] = num.Before(edge)
 				}
 			}
 			k.edges = append(k.edges, edges)
@@ -177,7 +178,7 @@ func wrongSide(values, asked, edges []float32) (n float64) {
 func substitute(values, edges []float32, edge float32) (at, wrong int) {
 	below := func(edge float32) int {
 		n, _ := slices.BinarySearchFunc(values, edge, func(v, edge float32) int {
-			return btoi(v > edge)*2 - 1
+			return num.Bit(v > edge)*2 - 1
 		})
 		return n
 	}

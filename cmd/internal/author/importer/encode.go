@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
@@ -84,7 +85,7 @@ func (c *client) stepLines(out []recipe.Line, at int) []recipe.Line {
 	s := c.slots[at]
 	value, edge, comparison := c.comparedValue(s.column), s.edge, recipe.Above
 	if s.reached {
-		edge, comparison = after(edge), recipe.AtLeast
+		edge, comparison = num.After(edge), recipe.AtLeast
 	}
 	if last, ok := out[len(out)-1].(*recipe.Steps); ok && last.Of == value {
 		last.Edges = append(last.Edges, edge)

@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 	"github.com/cerberus-host/cerberus/internal/recipe/follow"
 )
@@ -116,29 +117,29 @@ func (e ending) shares() bool {
 }
 
 // mixed returns the one score that the ending makes of several, or a itself if it mixes none.
-func (e ending) mixed(a affineMap) affineMap {
+func (e ending) mixed(a num.Affine) num.Affine {
 	if e.mix == nil {
 		return a
 	}
-	out := affineMap{offset: []float64{e.plus}}
+	out := num.Affine{Offset: []float64{e.plus}}
 	for r, by := range e.mix {
-		out.offset[0] += by * a.offset[r]
+		out.Offset[0] += by * a.Offset[r]
 	}
-	for _, p := range a.parts {
-		one := matrix{atom: p.atom, rows: 1, cols: p.cols, weights: make([]float64, p.cols)}
-		p.each(func(row, col int, w *float64) { one.weights[col] += float64(e.mix[row] * *w) })
-		out.parts = append(out.parts, one)
+	for _, p := range a.Parts {
+		one := num.Matrix{Atom: p.Atom, Rows: 1, Cols: p.Cols, Weights: make([]float64, p.Cols)}
+		p.Each(func(row, col int, w *float64) { one.Weights[col] += float64(e.mix[row] * *w) })
+		out.Parts = append(out.Parts, one)
 	}
 	return out
 }
 
 // slope returns the ratio of a number's change to that of score k, if each row gets that score from
 // the next row.
-func (e ending) slope(scores grid, k, number int) float64 {
+func (e ending) slope(scores num.Grid, k, number int) float64 {
 	rise, run := 0.0, 0x1p-500
-	for i := range scores.rows - 1 {
-		row, moved := scores.row(i), slices.Clone(scores.row(i))
-		moved[k] = scores.row(i + 1)[k]
+	for i := range scores.Rows - 1 {
+		row, moved := scores.Row(i), slices.Clone(scores.Row(i))
+		moved[k] = scores.Row(i + 1)[k]
 		rise += math.Copysign(1, moved[k]-row[k]) * (e.numbers(moved)[number] - e.numbers(row)[number])
 		run += math.Abs(moved[k] - row[k])
 	}
@@ -174,13 +175,13 @@ func (e ending) publicParts() (parts []string) {
 		if step, ok := line.(*recipe.Apply); ok && step.Function == recipe.ApplyClip {
 			for _, v := range step.Numbers {
 				if math.Abs(v) < math.MaxFloat32 {
-					bounds = append(bounds, number(shortest(float32(v))))
+					bounds = append(bounds, number(num.Shortest(float32(v))))
 				}
 			}
 		}
 	}
 	if bounds != nil {
-		parts = append(parts, "the limits of its last steps ("+list(distinct(bounds))+")")
+		parts = append(parts, "the limits of its last steps ("+list(num.Distinct(bounds))+")")
 	}
 	if shown := e.parameters(); shown != nil {
 		parts = append(parts, "the parameters of its last steps ("+list(shown)+")")

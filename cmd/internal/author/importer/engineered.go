@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
@@ -211,7 +212,7 @@ func (t *table) engineer() error {
 		for r, row := range t.rows {
 			calc.run(row, false)
 			got, want := calc.values[len(calc.values)-1], row[e.column].number
-			if identical(got, want) || math.IsNaN(got) && want == col.missingNumber() {
+			if num.Identical(got, want) || math.IsNaN(got) && want == col.missingNumber() {
 				continue
 			}
 			if e.inexact = true; !(math.Abs(got-want) <= tolerance*max(math.Abs(want), tolerance)) {
@@ -243,7 +244,7 @@ func (t *table) requireOperands(calc *calculator) {
 			calc.run(row, false)
 			plain := calc.values[len(calc.values)-1]
 			calc.run(row, true)
-			col.empty = col.empty && identical(plain, calc.values[len(calc.values)-1])
+			col.empty = col.empty && num.Identical(plain, calc.values[len(calc.values)-1])
 		}
 	}
 }

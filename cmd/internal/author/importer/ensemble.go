@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/additive"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/integral"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
@@ -76,15 +77,15 @@ func readEnsemble(ctx context.Context, v *view, c *client) (*ensemble, error) {
 		return nil, err
 	}
 	scores = v.ending.mixed(scores)
-	e := newEnsemble(scores.offset)
+	e := newEnsemble(scores.Offset)
 	e.trusted = v.model.Producer == exporter
 	known := make(map[string][]source)
-	for _, part := range scores.parts {
-		at := slices.Index(atoms, part.atom) - 1
+	for _, part := range scores.Parts {
+		at := slices.Index(atoms, part.Atom) - 1
 		if at < 0 || len(forests(v.model, nodes[at].Inputs[0])) > 0 {
 			return nil, combined(nodes[0])
 		}
-		n, input, weights := nodes[at], nodes[at].Inputs[0], part.dense()
+		n, input, weights := nodes[at], nodes[at].Inputs[0], part.Dense()
 		if known[input] == nil {
 			if known[input], err = sources(ctx, v.model, c, input); err != nil {
 				return nil, err
@@ -133,7 +134,9 @@ func combined(n *onnx.Node) Problem {
 
 // add appends a tree of a node, without the branches that send all requests the same way. scores
 // maps the node's output to the scores.
-func (e *ensemble) add(n *onnx.Node, t onnx.Tree, from []source, c *client, scores matrix) error {
+func (e *ensemble) add(
+	n *onnx.Node, t onnx.Tree, from []source, c *client, scores num.Matrix,
+) error {
 	// yesOf is the index of the branch whose subtree for yes begins here, or -1.
 	type visit struct{ at, yesOf, depth int }
 	out := make(tree, 0, len(t))
@@ -145,16 +148,16 @@ func (e *ensemble) add(n *onnx.Node, t onnx.Tree, from []source, c *client, scor
 		}
 		b := &t[v.at]
 		if b.Test == "" {
-			values := newGrid(1, scores.rows)
+			values := num.NewGrid(1, scores.Rows)
 			if b.Adds != nil {
-				values.addProduct(grid{1, len(b.Adds), b.Adds}, scores.weights)
+				values.AddProduct(num.Grid{Rows: 1, Cols: len(b.Adds), Values: b.Adds}, scores.Weights)
 			}
-			out = append(out, treeNode{values: values.v, cover: b.Cover})
+			out = append(out, treeNode{values: values.Values, cover: b.Cover})
 			e.leaves, e.depth = e.leaves+1, max(e.depth, v.depth)
 			continue
 		}
 		s := &from[b.Column]
-		if s.invalid || !finite(s.factor) {
+		if s.invalid || !num.Finite(s.factor) {
 			return Problem{
 				fmt.Sprintf("the trees of %s split on a value that clients cannot compute from column %q",
 					n.Name, c.columns[s.column].name),
@@ -236,12 +239,12 @@ func (e *ensemble) normalise(separate bool) error {
 	low, high := e.centre()
 	e.positive = true
 	for k := range e.gains {
-		e.positive = e.positive && e.offset[k]+low[k] >= -rounding*math.Abs(e.offset[k])
+		e.positive = e.positive && e.offset[k]+low[k] >= -num.Rounding*math.Abs(e.offset[k])
 		reach := max(-low[k], high[k])
 		if !separate {
-			reach = max(most(low), most(high))
+			reach = max(num.MaxAbs(low), num.MaxAbs(high))
 		}
-		if !finite(reach) || !finite(e.offset[k]) {
+		if !num.Finite(reach) || !num.Finite(e.offset[k]) {
 			return Problem{
 				"a leaf of the trees has a value that is not finite",
 				"train the model on finite targets",
@@ -261,10 +264,10 @@ func (e *ensemble) normalise(separate bool) error {
 }
 
 // scores returns the scores of some rows of a table without texts.
-func (e *ensemble) scores(t *table, rows []int) grid {
-	out := newGrid(len(rows), len(e.offset))
+func (e *ensemble) scores(t *table, rows []int) num.Grid {
+	out := num.NewGrid(len(rows), len(e.offset))
 	for i, at := range rows {
-		row, sums := t.rows[at], out.row(i)
+		row, sums := t.rows[at], out.Row(i)
 		copy(sums, e.offset)
 		for _, nodes := range e.trees {
 			n := 0
@@ -331,7 +334,7 @@ func (e *ensemble) chooseReasonGain() {
 				largest[2*g+1] = max(largest[2*g+1], -n.effects[g])
 			}
 		}
-		addScaled(bounds, 1, largest)
+		num.AddScaled(bounds, 1, largest)
 	}
 	e.reasons.Gain = sealing.PublicGain(slices.Max(bounds))
 }

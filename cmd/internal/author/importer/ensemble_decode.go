@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
@@ -24,9 +25,10 @@ func (e *ensemble) complete(d *draft) {
 		}
 	}
 	if names != nil {
-		d.notes = append(d.notes, "the trees test numbers that are computed from "+list(distinct(names))+
-			", so rounding can decide the branch of a row on a threshold. For exact answers, train the "+
-			"trees on the table's own columns; Python's export also undoes scalers")
+		d.notes = append(d.notes,
+			"the trees test numbers that are computed from "+list(num.Distinct(names))+
+				", so rounding can decide the branch of a row on a threshold. For exact answers, train the "+
+				"trees on the table's own columns; Python's export also undoes scalers")
 	}
 }
 
@@ -53,7 +55,7 @@ func (e *ensemble) decode(lines []recipe.Line, r *Report, end ending) []recipe.L
 	var scale []recipe.Line
 	if largest := slices.Max(e.gains); slices.Min(e.gains) < largest {
 		factors := make([]float64, len(e.gains))
-		addScaled(factors, 1/largest, e.gains)
+		num.AddScaled(factors, 1/largest, e.gains)
 		scale = append(scale, &recipe.TimesNumbers{Numbers: factors})
 	}
 	scale = append(scale, &recipe.PlusNumbers{Numbers: e.offset})

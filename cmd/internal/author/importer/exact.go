@@ -32,9 +32,9 @@ type sealer struct{ *Job }
 // author how the Brain's answers differ from the model's.
 //
 // The error is an [inexactError] if a grid may take the place of the exact method. The grid reuses
-// the ensemble and the job's client, so a failure leaves them as they were. In particular, sealExact
-// replaces the ensemble's offsets and gains only on success: they are written into the recipe's
-// decode section, where they would scale a grid's scores wrongly.
+// the ensemble and the job's client, so a failure leaves them as they were. In particular,
+// sealExact replaces the ensemble's offsets and gains only on success: they are written into the
+// recipe's decode section, where they would scale a grid's scores wrongly.
 func sealExact(ctx context.Context, job *Job, e *ensemble) (*draft, string, error) {
 	s := &sealer{job}
 	d, err := s.sealExactly(ctx, e, job.table)

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
 )
 
@@ -179,7 +180,7 @@ func (f *exactForest) fewerLeaves() string {
 	return fmt.Sprintf("train at most %d trees with max_leaf_nodes=%d (max_leaves in XGBoost, num_leaves "+
 		"in LightGBM, depth=%d in CatBoost), or raise min_samples_leaf; in a boosting machine, lower "+
 		"interactions or max_interaction_bins", trees, fastLeaves/trees,
-		shiftFor(float64(fastLeaves/trees+1))-1)
+		num.ShiftFor(float64(fastLeaves/trees+1))-1)
 }
 
 // tooLarge returns the refusal of a forest of which only so many trees fit.

@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
 	"github.com/cerberus-host/cerberus/internal/forest"
 )
@@ -47,8 +48,8 @@ func (f *exactForest) keyed(e *ensemble, l listing, separate bool) *exactForest 
 		}
 		g.Shape.Columns = append(g.Shape.Columns, c)
 		for _, t := range k.cuts {
-			g.published += btoi(k.published)
-			g.moved += btoi(!k.lattice.Has(k.compared(t)))
+			g.published += num.Bit(k.published)
+			g.moved += num.Bit(!k.lattice.Has(k.compared(t)))
 		}
 	}
 	g.convert(e, separate)
@@ -127,7 +128,7 @@ func (f *exactForest) convert(e *ensemble, separate bool) {
 		for k, v := range values {
 			out[k] = int64(math.Round(math.Ldexp(v*e.gains[k]/f.gains[k], forest.Frac)))
 		}
-		return &forest.Tree{Values: out[btoi(f.mirrored):]}
+		return &forest.Tree{Values: out[num.Bit(f.mirrored):]}
 	}
 	var subtree func(t tree, at int) *forest.Tree
 	subtree = func(t tree, at int) *forest.Tree {
@@ -148,7 +149,7 @@ func (f *exactForest) convert(e *ensemble, separate bool) {
 		f.Trees = append(f.Trees, subtree(t, 0))
 	}
 	f.Trees = append(f.Trees, leaf(middles, nil))
-	f.Shape.Scores = n - btoi(f.mirrored) + f.reasons.count()
+	f.Shape.Scores = n - num.Bit(f.mirrored) + f.reasons.count()
 	if f.mirrored {
 		f.gains[0] = -f.gains[1]
 	}

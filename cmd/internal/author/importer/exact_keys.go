@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/internal/forest"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
@@ -24,8 +25,8 @@ type keyColumn struct {
 	published, rounded bool
 }
 
-// A stepFunctionOf is the answer to a question as a function of a column's number, or of the index of
-// its category.
+// A stepFunctionOf is the answer to a question as a function of a column's number, or of the index
+// of its category.
 type stepFunction struct {
 	// The answer is first up to the first cut, and changes above each cut.
 	first bool
@@ -48,7 +49,7 @@ func (s stepFunction) onIntegers() stepFunction {
 	s.cuts = slices.Clone(s.cuts)
 	for i, t := range s.cuts {
 		if math.Abs(t) < 1<<20 {
-			s.cuts[i] = widen(before(float32(math.Floor(t) + 1)))
+			s.cuts[i] = num.Widen(num.Before(float32(math.Floor(t) + 1)))
 		}
 	}
 	slices.Sort(s.cuts)
@@ -59,7 +60,7 @@ func (s stepFunction) onIntegers() stepFunction {
 func stepFunctionOf(q *question) stepFunction {
 	s := stepFunction{cuts: slices.Clone(q.exact), missing: q.missing}
 	for _, t := range q.thresholds[len(q.exact):] {
-		s.cuts = append(s.cuts, widen(t))
+		s.cuts = append(s.cuts, num.Widen(t))
 	}
 	return s
 }
@@ -155,7 +156,7 @@ func (k *keyColumn) compared(cut float64) float64 {
 func floor32(v float64) float32 {
 	f := float32(v)
 	if float64(f) > v {
-		return before(f)
+		return num.Before(f)
 	}
 	return f
 }
@@ -187,7 +188,7 @@ func (k *keyColumn) chooseLattice() {
 	slices.Sort(k.cuts)
 	k.cuts = slices.Compact(k.cuts)
 	float := 32
-	if slices.ContainsFunc(k.cuts, func(t float64) bool { return widen(floor32(t)) != t }) {
+	if slices.ContainsFunc(k.cuts, func(t float64) bool { return num.Widen(floor32(t)) != t }) {
 		float = 64
 	}
 	k.lattice = recipe.Lattice{Float: float, Bits: float}
@@ -227,7 +228,7 @@ func spanning(l recipe.Lattice, numbers []float64) recipe.Lattice {
 		last, l.Signed = max(last, math.Abs(multiple)), l.Signed || multiple < 0
 	}
 	// There are two more keys than cuts.
-	l.Bits = bits.Len64((uint64(min(last, 0x1p55))+1)*uint64(l.Window)+1) + btoi(l.Signed)
+	l.Bits = bits.Len64((uint64(min(last, 0x1p55))+1)*uint64(l.Window)+1) + num.Bit(l.Signed)
 	return l
 }
 

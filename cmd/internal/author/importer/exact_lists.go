@@ -7,6 +7,7 @@ import (
 	"sort"
 	"strconv"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/internal/learn"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
@@ -110,7 +111,7 @@ func (k *keyColumn) binList(step float64) recipe.Lattice {
 				return cmp.Compare(math.Abs(a-middle), math.Abs(b-middle))
 			})
 			cuts = slices.Concat(fixed, cuts)
-			for n := max(4, period(among+2)); n < 2*len(cuts)+4; n *= 2 {
+			for n := max(4, num.Period(among+2)); n < 2*len(cuts)+4; n *= 2 {
 				l := recipe.ListOf(best.Float, ascending(cuts[:min(n-2, len(cuts))]))
 				if l.Bits < best.Bits && k.within(l) {
 					best = l
@@ -133,7 +134,7 @@ func binCuts(values []float64, float int) (lists [][]float64) {
 			for _, b := range values[i+apart[0] : min(i+apart[1]+1, len(values))] {
 				v := (a + b) / 2
 				if float == 32 {
-					below = append(below, float64(before(float32(v))))
+					below = append(below, float64(num.Before(float32(v))))
 					nearest, other = append(nearest, float64(float32(v))), append(other, float64(floor32(v)))
 					continue
 				}
@@ -176,7 +177,7 @@ func (k keyColumn) listed(asked listing) *keyColumn {
 	case k.col.values != nil:
 	case asked.public:
 		cuts = k.paddedThresholds()
-	case asked.round != 0 && k.col.codes == nil && k.lattice.Bits > shiftFor(float64(asked.round)):
+	case asked.round != 0 && k.col.codes == nil && k.lattice.Bits > num.ShiftFor(float64(asked.round)):
 		cuts = roundNumbers(k.values, asked.round-2)
 	}
 	for i := 0; i < len(cuts) && k.lattice.Float == 32; i++ {
@@ -196,7 +197,7 @@ func (k *keyColumn) paddedThresholds() (cuts []float64) {
 	}
 	var ends column
 	ends.measure(k.values)
-	for random := learn.NewRandom(1); len(cuts) < max(4, period(len(k.cuts)+2))-2; {
+	for random := learn.NewRandom(1); len(cuts) < max(4, num.Period(len(k.cuts)+2))-2; {
 		cuts = append(cuts, ends.low+float64(random.Float64()*(ends.high-ends.low)))
 	}
 	return cuts
@@ -245,7 +246,7 @@ func (k *keyColumn) keyOf(threshold float64) uint64 {
 	own := rows(func(v float64) bool { return v > threshold })
 	down := own - rows(func(v float64) bool { return k.lattice.KeyOf(v) >= key })
 	up := rows(func(v float64) bool { return k.lattice.KeyOf(v) > key }) - own
-	return key - uint64(btoi(cmp.Or(down-up, cmp.Compare(t-cuts[key-2], cuts[key-1]-t)) < 0))
+	return key - uint64(num.Bit(cmp.Or(down-up, cmp.Compare(t-cuts[key-2], cuts[key-1]-t)) < 0))
 }
 
 // A listing selects a public list of cuts, as [Options.PublicCuts] and [Options.RoundCuts] do. The

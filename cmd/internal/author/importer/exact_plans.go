@@ -11,6 +11,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/internal/forest"
@@ -29,7 +30,7 @@ func (s *sealer) forestDraft(f sealing.Forest, reasons int) (*draft, error) {
 	if len(table) > abi.VectorLengthMax {
 		return nil, fhe.ErrLimit
 	}
-	table = append(table, make([]int64, period(len(table))-len(table))...)
+	table = append(table, make([]int64, num.Period(len(table))-len(table))...)
 	tensor := abi.Tensor{Name: tableTensor, Type: abi.Int64, Shape: []int{len(table)}}
 	d := s.NewDraft([]abi.Tensor{tensor}, f.Shape.Length())
 	m, r := d.manifest, d.recipe
@@ -132,7 +133,7 @@ func (s *sealer) draftForest(ctx context.Context, f *exactForest, t *table) (*dr
 	scores := Scores{Gain: slices.Max(f.gains), Kind: KindTrees, WeightBits: forest.Frac}
 	outputs := d.manifest.Outputs[:f.Shape.Scores-f.reasons.count()]
 	d.recipe.Encode = lines
-	d.recipe.Decode = s.DecodeLines(scores, slices.Repeat(outputs, 1+btoi(f.mirrored)))
+	d.recipe.Decode = s.DecodeLines(scores, slices.Repeat(outputs, 1+num.Bit(f.mirrored)))
 	d.about = t.client.about(s.options.Name, "")
 	d.report = s.NewReport(scores, Costs{})
 
@@ -155,7 +156,7 @@ func (s *sealer) forestCosts(p *sealing.Plan) (*Costs, error) {
 	costs := &Costs{
 		Params: p.Face.Params.Name(), Levels: p.Cost.Depth, KeyBytes: p.Cost.KeyBytes,
 		UploadBytes: p.Cost.InputBytes, NodeBytes: p.Cost.KeyBytes + p.Cost.EncodedBytes + p.Cost.Peak,
-		HonestBits: forest.Frac - shiftFor(float64(noise)/noiseDeviations),
+		HonestBits: forest.Frac - num.ShiftFor(float64(noise)/noiseDeviations),
 	}
 	if s.options.Price == nil {
 		return costs, nil

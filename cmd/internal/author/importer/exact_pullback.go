@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"math"
 	"slices"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 )
 
 // A pullback expresses questions about a feature as questions about the column that the feature is
@@ -24,7 +26,7 @@ func (p *pullback) of(s stepFunction) (out stepFunction) {
 		out.first = s.at(p.images[0])
 		for i, image := range p.images {
 			if s.at(image) != out.at(float64(i)) {
-				out.cuts = append(out.cuts, widen(before(float32(i))))
+				out.cuts = append(out.cuts, num.Widen(num.Before(float32(i))))
 			}
 		}
 		return out
@@ -74,7 +76,7 @@ func newPullback(g *function, k *keyColumn, cuts []float64) *pullback {
 		x = append(x, far, -far)
 	}
 	for _, v := range g.constants() {
-		cuts = append(cuts, v, shortest(float32(v)))
+		cuts = append(cuts, v, num.Shortest(float32(v)))
 	}
 	for _, v := range slices.Compact(slices.Sorted(slices.Values(cuts))) {
 		below, above := math.Floor(v), math.Ceil(v)

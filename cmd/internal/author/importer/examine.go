@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 	"github.com/cerberus-host/cerberus/internal/recipe/enclosure"
 	"github.com/cerberus-host/cerberus/internal/rows"
@@ -56,10 +57,10 @@ func examineDraft(ctx context.Context, d *draft) error {
 		all, scores = append(all, answer), append(scores, results)
 		if _, ok := slices.BinarySearch(heldOut, i); ok {
 			held = append(held, answer)
-			settled += btoi(answer.refused == nil && proven && e.settles(d.recipe.Decode, results))
+			settled += num.Bit(answer.refused == nil && proven && e.settles(d.recipe.Decode, results))
 		}
 	}
-	r.All, r.Same = j.measure(all, sequence(len(all))), j.measure(held, heldOut)
+	r.All, r.Same = j.measure(all, num.Sequence(len(all))), j.measure(held, heldOut)
 	r.HeldOut, r.Refused, r.Outside = len(held), len(held)-r.Same.Rows, len(all)-r.All.Rows
 	if 2*r.Refused > r.HeldOut {
 		first := held[slices.IndexFunc(held, func(a reply) bool { return a.refused != nil })]
@@ -109,7 +110,7 @@ func (e *examination) ask(row rows.Row, at int) (reply, map[string][]float64) {
 	if plain.refused != nil {
 		return plain, nil
 	}
-	worst, want := plain, e.shown(e.original.row(at))
+	worst, want := plain, e.shown(e.original.Row(at))
 	if e.round != nil {
 		results = e.round(results)
 		if worst = e.decode(results); worst.refused != nil {
@@ -126,8 +127,8 @@ func (e *examination) ask(row rows.Row, at int) (reply, map[string][]float64) {
 			worst.label = noisy.label
 		}
 		for c, v := range noisy.numbers {
-			e.noise[c] = max(e.noise[c], distance(v, plain.numbers[c]))
-			if !e.simulated && distance(v, want[c]) > distance(worst.numbers[c], want[c]) {
+			e.noise[c] = max(e.noise[c], num.Distance(v, plain.numbers[c]))
+			if !e.simulated && num.Distance(v, want[c]) > num.Distance(worst.numbers[c], want[c]) {
 				worst.numbers[c] = v
 			}
 		}
@@ -203,19 +204,19 @@ const (
 
 func (e *examination) bounds(r *Report) Bounds {
 	b := Bounds{
-		Confidence: boundsConfidence, Refused: upperShare(r.Refused, r.HeldOut, boundsConfidence),
-		Beyond: upperShare(0, r.Same.Rows, boundsConfidence), Errors: make(map[string]float64),
+		Confidence: boundsConfidence, Refused: num.UpperShare(r.Refused, r.HeldOut, boundsConfidence),
+		Beyond: num.UpperShare(0, r.Same.Rows, boundsConfidence), Errors: make(map[string]float64),
 	}
 	if e.labels != nil {
-		b.Differ = upperShare(r.Same.Differ, r.Same.Rows, boundsConfidence)
+		b.Differ = num.UpperShare(r.Same.Differ, r.Same.Rows, boundsConfidence)
 	}
-	largest := e.original.largest()
+	largest := e.original.Largest()
 	for c, n := range r.Same.Numbers {
 		size := largest[c]
 		if e.labels != nil {
 			size = slices.Max(largest)
 		}
-		b.Errors[n.Name] = roundUp(n.Largest + noiseDeviations*e.noise[c] + float32Error*size)
+		b.Errors[n.Name] = num.RoundUp(n.Largest + noiseDeviations*e.noise[c] + float32Error*size)
 	}
 	return b
 }

@@ -6,6 +6,8 @@ import (
 	"maps"
 	"math"
 	"slices"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 )
 
 // examples are generated requests with the model's scores for them.
@@ -16,7 +18,7 @@ type examples struct {
 	batches []batch
 	goal    objective
 	// products has the matrices of those atoms.
-	products map[string]matrix
+	products map[string]num.Matrix
 	// domain and spans, the values of the products on it, are nil unless the network is sealed.
 	domain *domain
 	spans  map[string][]span
@@ -43,8 +45,8 @@ func (e *examples) fixes(atom string) bool {
 
 // batch has the examples of one step of training.
 type batch struct {
-	atoms  map[string]grid
-	scores grid
+	atoms  map[string]num.Grid
+	scores num.Grid
 	// weights has the sensitivity of each example's answer to an error in a hidden layer.
 	weights []float64
 }
@@ -62,15 +64,16 @@ const (
 // newExamples generates examples for a network. Their scores come from reference, or from the
 // network itself if that is nil.
 func newExamples(
-	ctx context.Context, n *network, m *mixer, goal objective, reference func(grid) (grid, error),
+	ctx context.Context, n *network, m *mixer, goal objective,
+	reference func(num.Grid) (num.Grid, error),
 ) (*examples, error) {
 	e := &examples{goal: goal}
 	e.products = e.split(n)
 	work, values := 1, 1
 	for _, p := range n.parts() {
-		work, values = work+len(p.weights), values+p.rows
+		work, values = work+len(p.Weights), values+p.Rows
 	}
-	count := min(batchesMax, work, 2*m.rows.rows, batchesWork/batchRows/work,
+	count := min(batchesMax, work, 2*m.rows.Rows, batchesWork/batchRows/work,
 		batchesValues/batchRows/values)
 	for range max(count, batchesMin) {
 		if err := ctx.Err(); err != nil {
@@ -79,8 +82,8 @@ func newExamples(
 		x := m.next(batchRows)
 		b := batch{atoms: n.sphere.atoms(x)}
 		for atom, p := range e.products {
-			b.atoms[atom] = newGrid(batchRows, p.rows)
-			b.atoms[atom].addMatrix(b.atoms[clientVector], p)
+			b.atoms[atom] = num.NewGrid(batchRows, p.Rows)
+			b.atoms[atom].AddMatrix(b.atoms[clientVector], p)
 		}
 		delete(b.atoms, clientVector)
 		var err error
@@ -107,36 +110,36 @@ func newExamples(
 // weigh sets the weights of the scores and of the examples. The numbers of a regression count
 // relative to their variance.
 func (e *examples) weigh() {
-	var scores []grid
+	var scores []num.Grid
 	for _, b := range e.batches {
 		scores = append(scores, b.scores)
 	}
-	_, deviations := moments(scores)
+	_, deviations := num.Moments(scores)
 	for _, d := range deviations {
 		scale := e.goal.squares
 		if e.goal.logits == 0 {
-			scale = 1 / max(d*d, dot(deviations, deviations)*0x1p-40, 0x1p-100)
+			scale = 1 / max(d*d, num.Dot(deviations, deviations)*0x1p-40, 0x1p-100)
 		}
 		e.goal.scales = append(e.goal.scales, scale)
 	}
 	for at := range e.batches {
 		b := &e.batches[at]
-		for i, t := range b.atoms[factorAtom].v {
-			b.weights = append(b.weights, e.goal.weight(b.scores.row(i))/(t*t))
+		for i, t := range b.atoms[factorAtom].Values {
+			b.weights = append(b.weights, e.goal.weight(b.scores.Row(i))/(t*t))
 		}
 	}
 }
 
 // split sets the layers, and returns the matrices of the client's vector by their new atoms.
-func (e *examples) split(n *network) map[string]matrix {
-	products := make(map[string]matrix)
+func (e *examples) split(n *network) map[string]num.Matrix {
+	products := make(map[string]num.Matrix)
 	for _, l := range n.layers {
-		l.arguments = cloneMaps(l.arguments)
+		l.arguments = num.CloneAffines(l.arguments)
 		for _, a := range l.arguments {
-			for i, p := range a.parts {
-				if p.atom == clientVector {
+			for i, p := range a.Parts {
+				if p.Atom == clientVector {
 					atom := fmt.Sprint("\x00product ", len(products))
-					products[atom], a.parts[i] = p, unitMatrix(atom, p.rows)
+					products[atom], a.Parts[i] = p, num.UnitMatrix(atom, p.Rows)
 				}
 			}
 		}
@@ -148,34 +151,34 @@ func (e *examples) split(n *network) map[string]matrix {
 // add adds the examples of a batch whose scores are finite.
 func (e *examples) add(b batch) {
 	var valid []int
-	for i := range b.scores.rows {
-		if finite(most(b.scores.row(i))) {
+	for i := range b.scores.Rows {
+		if num.Finite(num.MaxAbs(b.scores.Row(i))) {
 			valid = append(valid, i)
 		}
 	}
 	if len(valid) == 0 {
 		return
 	}
-	b.scores = b.scores.some(valid)
+	b.scores = b.scores.Select(valid)
 	for atom, g := range b.atoms {
-		b.atoms[atom] = g.some(valid)
+		b.atoms[atom] = g.Select(valid)
 	}
 	e.batches = append(e.batches, b)
 }
 
 // exact returns the scores with the model's own activations. It adds the hidden layers to atoms.
-func (e *examples) exact(atoms map[string]grid) (z grid, err error) {
+func (e *examples) exact(atoms map[string]num.Grid) (z num.Grid, err error) {
 	for _, l := range e.layers {
-		z = l.arguments[0].of(atoms, batchRows)
+		z = l.arguments[0].Of(atoms, batchRows)
 		switch l.kind {
 		case stepCurve:
-			if z.v, err = l.activation.at(z.v); err != nil {
+			if z.Values, err = l.activation.at(z.Values); err != nil {
 				return z, err
 			}
 		case stepProduct:
-			z = z.times(l.arguments[1].of(atoms, batchRows))
+			z = z.Times(l.arguments[1].Of(atoms, batchRows))
 		case stepScores:
-			z.divideRows(atoms[factorAtom])
+			z.DivideRows(atoms[factorAtom])
 		}
 		atoms[l.out] = z
 	}
@@ -185,10 +188,10 @@ func (e *examples) exact(atoms map[string]grid) (z grid, err error) {
 // importance returns, for each element of a layer, the sum of the squares of the weights that later
 // layers give it.
 func (e *examples) importance(l *layer) []float64 {
-	out := make([]float64, len(l.arguments[0].offset))
+	out := make([]float64, len(l.arguments[0].Offset))
 	for _, p := range (&network{layers: e.layers}).parts() {
-		if p.atom == l.out {
-			p.each(func(_, col int, w *float64) { out[col] += float64(*w * *w) })
+		if p.Atom == l.out {
+			p.Each(func(_, col int, w *float64) { out[col] += float64(*w * *w) })
 		}
 	}
 	return out
@@ -208,7 +211,7 @@ type objective struct {
 // probabilities returns the softmax of several scores, or the sigmoid of one.
 func (o objective) probabilities(scores []float64) []float64 {
 	p := make([]float64, len(scores), len(scores)+1)
-	addScaled(p, o.logits, scores)
+	num.AddScaled(p, o.logits, scores)
 	if len(p) == 1 {
 		p = append(p, 0)
 	}
@@ -242,39 +245,40 @@ func (o objective) weight(want []float64) (sum float64) {
 }
 
 // gradient returns the loss of a batch's scores, and its gradient.
-func (o objective) gradient(have, want grid) (loss float64, g grid) {
-	g = newGrid(have.rows, have.cols)
-	for i := range have.rows {
-		p, q := o.probabilities(have.row(i)), o.probabilities(want.row(i))
-		for j, v := range have.row(i) {
-			off := v - want.row(i)[j]
-			g.row(i)[j] = float64(o.logits*(p[j]-q[j])) + float64(o.scales[j]*off)
-			loss += float64(g.row(i)[j] * off)
+func (o objective) gradient(have, want num.Grid) (loss float64, g num.Grid) {
+	g = num.NewGrid(have.Rows, have.Cols)
+	for i := range have.Rows {
+		p, q := o.probabilities(have.Row(i)), o.probabilities(want.Row(i))
+		for j, v := range have.Row(i) {
+			off := v - want.Row(i)[j]
+			g.Row(i)[j] = float64(o.logits*(p[j]-q[j])) + float64(o.scales[j]*off)
+			loss += float64(g.Row(i)[j] * off)
 		}
 	}
 	return loss, g
 }
 
-// unpooledScores returns the function that computes the scores of the model with its max pooling, or nil
-// if the pooling was not replaced. The network is fitted to these scores.
-func unpooledScores(ctx context.Context, v *view, c *client) func(x grid) (grid, error) {
+// unpooledScores returns the function that computes the scores of the model with its max pooling,
+// or nil if the pooling was not replaced. The network is fitted to these scores.
+func unpooledScores(ctx context.Context, v *view, c *client) func(x num.Grid) (num.Grid, error) {
 	if v.unpooled == nil {
 		return nil
 	}
-	return func(x grid) (grid, error) {
-		rows := make([][]cell, x.rows)
+	return func(x num.Grid) (num.Grid, error) {
+		rows := make([][]cell, x.Rows)
 		for i := range rows {
-			rows[i] = c.cells(x.row(i))
+			rows[i] = c.cells(x.Row(i))
 		}
 		values, err := v.unpooled.RunContext(ctx, c.given(rows), v.ending.scores)
 		if err != nil {
-			return grid{}, err
+			return num.Grid{}, err
 		}
 		scores := gridOf(values[v.ending.scores])
-		same := affineMap{
-			parts: []matrix{unitMatrix(clientVector, scores.cols)}, offset: make([]float64, scores.cols),
+		same := num.Affine{
+			Parts:  []num.Matrix{num.UnitMatrix(clientVector, scores.Cols)},
+			Offset: make([]float64, scores.Cols),
 		}
-		return v.ending.mixed(same).of(map[string]grid{clientVector: scores}, x.rows), nil
+		return v.ending.mixed(same).Of(map[string]num.Grid{clientVector: scores}, x.Rows), nil
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 )
 
@@ -44,7 +45,7 @@ func (v *view) graph(ctx context.Context) []Operator {
 		o := Operator{Operator: cmp.Or(n.From, n.Op), Name: n.Name}
 		becomes := cmp.Or(became[n], BecomesTail)
 		if shape := v.shape(n.Outputs[0]); shape != nil && becomes != BecomesNumber {
-			o.Width = width(shape)
+			o.Width = num.Width(shape)
 		}
 		if becomes == BecomesNothing {
 			o.Why = problemOf(n).Try

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/host/hostcall"
 	"github.com/cerberus-host/cerberus/internal/forest"
@@ -18,8 +19,8 @@ import (
 )
 
 var (
-	AtLeast    = atLeast
-	UpperShare = upperShare
+	AtLeast    = num.ChanceAtLeast
+	UpperShare = num.UpperShare
 )
 
 // Draft is a Brain that has been examined, but not built.

@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 )
 
@@ -30,9 +31,9 @@ func (in fileInputs) run(ctx context.Context, m *onnx.Model) (outputs, error) {
 	if err != nil {
 		return out, err
 	}
-	for i, v := range out.numbers.v {
-		if !(math.Abs(v) < errorMax) {
-			return out, invalidOutput(m, in.places[i/out.numbers.cols]+1, v)
+	for i, v := range out.numbers.Values {
+		if !(math.Abs(v) < num.ErrorMax) {
+			return out, invalidOutput(m, in.places[i/out.numbers.Cols]+1, v)
 		}
 	}
 	return out, nil
@@ -88,7 +89,8 @@ func widenThresholds(
 		node, forest := *n, *n.Forest
 		node.Forest, out.Nodes[i], forest.Trees = &forest, &node, nil
 		for _, tree := range n.Forest.Trees {
-			forest.Trees = append(forest.Trees, widened(tree, grid{2, len(features) / 2, features}))
+			forest.Trees = append(forest.Trees,
+				widened(tree, num.Grid{Rows: 2, Cols: len(features) / 2, Values: features}))
 		}
 	}
 	return &out
@@ -96,17 +98,17 @@ func widenThresholds(
 
 // widened is [widenThresholds] for one tree. The two rows of features are those for columns that
 // are all 0 and all 1.
-func widened(tree onnx.Tree, features grid) onnx.Tree {
+func widened(tree onnx.Tree, features num.Grid) onnx.Tree {
 	tree = slices.Clone(tree)
 	for i := range tree {
 		b := &tree[i]
 		if b.Test == "" {
 			continue
 		}
-		offset, one := features.row(0)[b.Column], features.row(1)[b.Column]
-		by := rounding * (math.Abs(b.Edge) + math.Abs(offset))
+		offset, one := features.Row(0)[b.Column], features.Row(1)[b.Column]
+		by := num.Rounding * (math.Abs(b.Edge) + math.Abs(offset))
 		switch {
-		case offset == 0 && one == 1 || !(by < errorMax):
+		case offset == 0 && one == 1 || !(by < num.ErrorMax):
 		case b.Test == "<" || b.Test == ">=":
 			b.Edge -= by
 		case b.Test == "<=" || b.Test == ">":

@@ -3,6 +3,7 @@ package importer
 import (
 	"math"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
@@ -29,21 +30,21 @@ type fitted struct {
 type fittedLayer struct {
 	kind      stepKind
 	out       string
-	arguments []affineMap
+	arguments []num.Affine
 	// A curve has either one Chebyshev series, or the table of a [recipe.Curves].
 	series []float64
-	table  grid
+	table  num.Grid
 }
 
 // depth returns the levels that the layer takes after its matrices.
 func (f *fittedLayer) depth() int {
 	switch {
 	case f.kind != stepCurve:
-		return btoi(f.kind == stepProduct)
+		return num.Bit(f.kind == stepProduct)
 	case len(f.series) > 0:
 		return chebyshevDepth(len(f.series) - 1)
 	}
-	return depth(f.table.rows + 1)
+	return depth(f.table.Rows + 1)
 }
 
 const (
@@ -53,19 +54,19 @@ const (
 
 // fitScores scales the scores of a network that needs no intervals. x has the client's vectors of
 // the known rows. The limit exceeds their largest score by at least more.
-func (f *fitted) fitScores(x grid, more float64) {
+func (f *fitted) fitScores(x num.Grid, more float64) {
 	plain := *f
 	plain.over = nil
 	scores, _ := plain.answers(x)
-	f.measure(max(scoreRoom*most(scores.v), most(scores.v)+more))
+	f.measure(max(scoreRoom*num.MaxAbs(scores.Values), num.MaxAbs(scores.Values)+more))
 	last := &f.layers[len(f.layers)-1].arguments[0]
-	*last = last.scaled(nil, []float64{f.gain})
+	*last = last.Scaled(nil, []float64{f.gain})
 	if f.over == nil {
 		return
 	}
-	sums := newGrid(x.rows, 1)
-	sums.addProduct(x, f.over.weights)
-	f.over.gain = gainFor(scoreRoom * most(sums.v))
+	sums := num.NewGrid(x.Rows, 1)
+	sums.AddProduct(x, f.over.weights)
+	f.over.gain = gainFor(scoreRoom * num.MaxAbs(sums.Values))
 	for i := range f.over.weights {
 		f.over.weights[i] /= f.over.gain
 	}
@@ -85,25 +86,26 @@ func (f *fitted) measure(reach float64) {
 }
 
 // gainFor returns the smallest power of two that brings reach within [scoreSize].
-func gainFor(reach float64) float64 { return math.Ldexp(1, shiftFor(reach)) / scoreSize }
+func gainFor(reach float64) float64 { return math.Ldexp(1, num.ShiftFor(reach)) / scoreSize }
 
 // answers returns the model's scores for rows of the client's vector. For each row, outside has the
 // largest ratio of a value to its bound: above 1, a client refuses the request.
-func (f *fitted) answers(x grid) (scores grid, outside []float64) {
+func (f *fitted) answers(x num.Grid) (scores num.Grid, outside []float64) {
 	atoms := f.sphere.atoms(x)
-	outside = make([]float64, x.rows)
+	outside = make([]float64, x.Rows)
 	for _, l := range f.layers {
 		scores = l.of(atoms, outside)
 		atoms[l.out] = scores
 	}
-	factors, limit := atoms[factorAtom], float64(bound(f.limit))
-	for i := range scores.rows {
-		outside[i] = max(outside[i], most(scores.row(i))/limit, recipe.SphereFactorMin/factors.v[i])
-		for j := range scores.row(i) {
-			scores.row(i)[j] *= f.gain
+	factors, limit := atoms[factorAtom], float64(num.Bound(f.limit))
+	for i := range scores.Rows {
+		outside[i] = max(outside[i], num.MaxAbs(scores.Row(i))/limit,
+			recipe.SphereFactorMin/factors.Values[i])
+		for j := range scores.Row(i) {
+			scores.Row(i)[j] *= f.gain
 		}
 	}
-	scores.divideRows(factors)
+	scores.DivideRows(factors)
 	if f.over != nil {
 		f.over.divide(x, scores)
 	}
@@ -111,26 +113,26 @@ func (f *fitted) answers(x grid) (scores grid, outside []float64) {
 }
 
 // of returns the layer's values for rows of the atoms, and updates outside.
-func (f *fittedLayer) of(atoms map[string]grid, outside []float64) grid {
-	out := f.arguments[0].of(atoms, len(outside))
+func (f *fittedLayer) of(atoms map[string]num.Grid, outside []float64) num.Grid {
+	out := f.arguments[0].Of(atoms, len(outside))
 	switch {
 	case f.kind == stepProduct:
-		return out.times(f.arguments[1].of(atoms, len(outside)))
+		return out.Times(f.arguments[1].Of(atoms, len(outside)))
 	case f.kind == stepScores:
 	case len(f.series) > 0:
-		for at, v := range out.v {
-			outside[at/out.cols] = max(outside[at/out.cols], math.Abs(v))
-			out.v[at] = series(f.series, v)
+		for at, v := range out.Values {
+			outside[at/out.Cols] = max(outside[at/out.Cols], math.Abs(v))
+			out.Values[at] = series(f.series, v)
 		}
 	default:
-		for at, v := range out.v {
-			outside[at/out.cols] = max(outside[at/out.cols], math.Abs(v)/fhe.CurveBound)
+		for at, v := range out.Values {
+			outside[at/out.Cols] = max(outside[at/out.Cols], math.Abs(v)/fhe.CurveBound)
 			sum, previous, power := 0.0, 2.0, v
-			for k := at % out.cols; k < len(f.table.v); k += out.cols {
-				sum += float64(f.table.v[k] * power)
+			for k := at % out.Cols; k < len(f.table.Values); k += out.Cols {
+				sum += float64(f.table.Values[k] * power)
 				previous, power = power, float64(v*power)-previous
 			}
-			out.v[at] = sum + power
+			out.Values[at] = sum + power
 		}
 	}
 	return out

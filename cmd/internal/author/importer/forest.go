@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 )
 
 // A node finds the leaves of decision trees with a matrix and a polynomial. The client sends 1 for
@@ -113,9 +115,9 @@ func (in *comparisons) addAnswer(row []float64, q *question, by float64) {
 // layers returns the layer that finds the leaves and the one that adds up their values.
 func (in *comparisons) layers(e *ensemble) []fittedLayer {
 	step, scores := 2*inside/float64(e.depth), len(e.offset)
-	count := matrix{atom: clientVector, rows: e.leaves, cols: len(in.slots)}
-	values := matrix{atom: leavesAtom, rows: scores, cols: e.leaves}
-	values.weights = make([]float64, scores*e.leaves)
+	count := num.Matrix{Atom: clientVector, Rows: e.leaves, Cols: len(in.slots)}
+	values := num.Matrix{Atom: leavesAtom, Rows: scores, Cols: e.leaves}
+	values.Weights = make([]float64, scores*e.leaves)
 	var offset []float64
 	// A leaf's count is inside if all answers lead to it, and one step less for each that does not.
 	var descend func(t tree, at int, row []float64, constant float64)
@@ -123,9 +125,9 @@ func (in *comparisons) layers(e *ensemble) []fittedLayer {
 		n := &t[at]
 		if n.values != nil {
 			for k, v := range n.values {
-				values.weights[k*e.leaves+len(offset)] = v
+				values.Weights[k*e.leaves+len(offset)] = v
 			}
-			count.weights, offset = append(count.weights, row...), append(offset, constant)
+			count.Weights, offset = append(count.Weights, row...), append(offset, constant)
 			return
 		}
 		yes := slices.Clone(row)
@@ -135,16 +137,16 @@ func (in *comparisons) layers(e *ensemble) []fittedLayer {
 		descend(t, n.yes, yes, constant-step)
 	}
 	for _, t := range e.trees {
-		descend(t, 0, make([]float64, count.cols), inside)
+		descend(t, 0, make([]float64, count.Cols), inside)
 	}
 	return []fittedLayer{
 		{
 			kind: stepCurve, out: leavesAtom, series: leafIndicator(e.depth),
-			arguments: []affineMap{{parts: []matrix{count}, offset: offset}},
+			arguments: []num.Affine{{Parts: []num.Matrix{count}, Offset: offset}},
 		},
 		{
 			kind:      stepScores,
-			arguments: []affineMap{{parts: []matrix{values}, offset: make([]float64, scores)}},
+			arguments: []num.Affine{{Parts: []num.Matrix{values}, Offset: make([]float64, scores)}},
 		},
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
@@ -49,11 +50,11 @@ func (f *formula) code(category string) float64 {
 // finite reports whether all values of a constant or a code are finite.
 func (f *formula) finite() bool {
 	for _, v := range f.codes {
-		if !finite(v) {
+		if !num.Finite(v) {
 			return false
 		}
 	}
-	return finite(f.number)
+	return num.Finite(f.number)
 }
 
 // is reports whether the formula is the constant v.
@@ -188,7 +189,7 @@ func (a *algebra) fold(op recipe.Operator, x []*formula) *formula {
 			for i, operand := range x {
 				values[i] = operand.code(category)
 			}
-			if v := op.Apply(values); !identical(v, otherwise) {
+			if v := op.Apply(values); !num.Identical(v, otherwise) {
 				codes[category] = v
 			}
 		}

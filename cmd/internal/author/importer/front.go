@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
@@ -59,7 +60,7 @@ func (c *client) findFront(m *onnx.Model) {
 		c.columns[at].setSentinel(v)
 	}
 	for at, codes := range t.codes {
-		codes = slices.DeleteFunc(codes, func(v float64) bool { return !finite(v) })
+		codes = slices.DeleteFunc(codes, func(v float64) bool { return !num.Finite(v) })
 		c.columns[at].codes = slices.Compact(slices.Sorted(slices.Values(codes)))
 	}
 	c.front.name(m)

@@ -3,6 +3,7 @@ package importer
 import (
 	"math"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
@@ -15,15 +16,15 @@ type over struct {
 }
 
 // divide divides the scores and adds the offset, as the client does.
-func (o *over) divide(x, scores grid) {
-	sums := newGrid(x.rows, 1)
-	sums.addProduct(x, o.weights)
-	for i := range scores.rows {
-		for j := range scores.row(i) {
-			if sum := sums.v[i] * o.gain; sum < o.least {
-				scores.row(i)[j] = o.offset[j]
+func (o *over) divide(x, scores num.Grid) {
+	sums := num.NewGrid(x.Rows, 1)
+	sums.AddProduct(x, o.weights)
+	for i := range scores.Rows {
+		for j := range scores.Row(i) {
+			if sum := sums.Values[i] * o.gain; sum < o.least {
+				scores.Row(i)[j] = o.offset[j]
 			} else {
-				scores.row(i)[j] = scores.row(i)[j]/math.Sqrt(sum) + o.offset[j]
+				scores.Row(i)[j] = scores.Row(i)[j]/math.Sqrt(sum) + o.offset[j]
 			}
 		}
 	}
@@ -42,21 +43,21 @@ func (s *search) hideWeights(t *table) *fitted {
 	w.hidden = true
 	after := s.network.layers[0].arguments[0]
 	t.client.slots = w.slots()
-	p := after.parts[0]
-	last := p.widened(len(t.client.slots))
-	for i := range last.weights {
-		if at := i % last.cols; at < p.cols {
-			last.weights[i] *= w.weights[at]
+	p := after.Parts[0]
+	last := p.Widened(len(t.client.slots))
+	for i := range last.Weights {
+		if at := i % last.Cols; at < p.Cols {
+			last.Weights[i] *= w.weights[at]
 		}
 	}
 	f := &fitted{gain: 1, limit: math.Inf(1)}
-	f.over = &over{offset: after.offset, weights: make([]float64, last.cols)}
+	f.over = &over{offset: after.Offset, weights: make([]float64, last.Cols)}
 	for i, v := range w.weights {
-		f.over.weights[p.cols+i] = v * v
+		f.over.weights[p.Cols+i] = v * v
 	}
-	score := affineMap{parts: []matrix{last}, offset: make([]float64, len(after.offset))}
-	f.layers = []fittedLayer{{kind: stepScores, arguments: []affineMap{score}}}
+	score := num.Affine{Parts: []num.Matrix{last}, Offset: make([]float64, len(after.Offset))}
+	f.layers = []fittedLayer{{kind: stepScores, arguments: []num.Affine{score}}}
 	s.x = t.client.vectors(t.rows)
-	f.fitScores(s.x.some(s.known), 0)
+	f.fitScores(s.x.Select(s.known), 0)
 	return f
 }

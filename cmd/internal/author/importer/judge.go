@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/parity"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/internal/recipe"
@@ -23,7 +24,7 @@ type judge struct {
 	// truth has the index of each row's correct label, or -1 if the model does not know it. right has
 	// the correct numbers of a regression. Both are empty if the table has no correct answers.
 	truth []int
-	right grid
+	right num.Grid
 	// agree is the share of rows that must keep their label, and limits has the limit on the error of
 	// each number that [judge.answered] names.
 	agree  float64
@@ -41,7 +42,7 @@ type judge struct {
 // the trained model.
 func newJudge(v *view, t *table, o Options) (*judge, error) {
 	scores := gridOf(v.values[v.ending.scores])
-	if slices.Equal(scores.v[scores.cols:], scores.v[:len(scores.v)-scores.cols]) {
+	if slices.Equal(scores.Values[scores.Cols:], scores.Values[:len(scores.Values)-scores.Cols]) {
 		return nil, Problem{
 			"the model gives the same scores for all rows",
 			"check that the rows differ in the columns that it uses, and have the units of the " +
@@ -94,7 +95,7 @@ func (j *judge) warnOfGuesses(v *view, t *table, given []string) {
 	if renumbered {
 		j.warnings = append(j.warnings, fmt.Sprintf("column %q contains %s, but the Brain answers %s; "+
 			"name the classes that its numbers stand for with --labels", t.labels[0],
-			list(distinct(t.column())), list(j.labels)))
+			list(num.Distinct(t.column())), list(j.labels)))
 	}
 	if j.production != nil {
 		return
@@ -109,7 +110,7 @@ func (j *judge) warnOfGuesses(v *view, t *table, given []string) {
 	if v.lostGaps() {
 		j.warnings = append(j.warnings, lostGaps+"; pass --scores to check these rows")
 	}
-	if j.truth == nil && j.right.v == nil && len(t.client.inputs) < t.client.asked() {
+	if j.truth == nil && j.right.Values == nil && len(t.client.inputs) < t.client.asked() {
 		j.warnings = append(j.warnings, "the table has no correct answers and the file no column "+
 			"names, so a wrong or missing column goes unnoticed; pass --scores, or "+checkOrder)
 	}
@@ -122,7 +123,9 @@ func (j *judge) renumbered(t *table) bool {
 		return false
 	}
 
-	classes := slices.DeleteFunc(distinct(t.column()), func(text string) bool { return text == "" })
+	classes := slices.DeleteFunc(num.Distinct(t.column()), func(text string) bool {
+		return text == ""
+	})
 	unknown := func(text string) bool { return findLabel(text, j.labels) < 0 }
 	return len(classes) <= len(j.labels) && slices.ContainsFunc(classes, unknown)
 }
@@ -145,7 +148,7 @@ const lostGaps = "the rows have empty cells, which the file's trees all send the
 
 // faithful refuses a file whose own outputs miss the limits against the trained model's answers.
 func (j *judge) faithful(file reference, gaps bool) error {
-	rows := sequence(file.original.rows)
+	rows := num.Sequence(file.original.Rows)
 	a := j.measure(j.replies(file, rows), rows)
 	if !a.missed() {
 		return nil
@@ -180,9 +183,9 @@ func (j *judge) name(v *view, t *table, given []string) error {
 			"omit --labels",
 		}
 	}
-	classes := len(j.ending.numbers(gridOf(v.values[j.ending.scores]).row(0)))
+	classes := len(j.ending.numbers(gridOf(v.values[j.ending.scores]).Row(0)))
 	if own == nil && len(given) == 0 && (v.numeric || !classifies(truth, classes, v.file.numbers)) {
-		return j.nameNumbers(a, t, v.file.numbers.cols)
+		return j.nameNumbers(a, t, v.file.numbers.Cols)
 	}
 	if classes == 1 {
 		var both recipe.Line = &recipe.Form{Form: recipe.Margin}
@@ -198,7 +201,7 @@ func (j *judge) name(v *view, t *table, given []string) error {
 		j.labels = sortedLabels(truth)
 		j.guessedOrder = true
 	}
-	if len(j.labels) != classes || len(distinct(j.labels)) != classes {
+	if len(j.labels) != classes || len(num.Distinct(j.labels)) != classes {
 		return Problem{
 			fmt.Sprintf("the model has %d classes, but the labels are %s", classes, list(j.labels)),
 			fmt.Sprintf("list all %d classes in the model's order with --labels", classes),
@@ -266,18 +269,20 @@ func (j *judge) findTruth(t *table) (err error) {
 	}
 	p := Problem{
 		fmt.Sprintf("column %q contains %s, but the model predicts %s", t.labels[0],
-			list(distinct(texts)), list(j.labels)),
+			list(num.Distinct(texts)), list(j.labels)),
 		"write the correct labels as the model does, or name their column with --label",
 	}
-	if integers(j.labels) && len(distinct(texts)) <= len(j.labels) {
+	if integers(j.labels) && len(num.Distinct(texts)) <= len(j.labels) {
 		p.Try = "name the classes that these numbers stand for with --labels"
 	}
 	return p
 }
 
 // probabilities reports whether all numbers lie between 0 and 1, up to rounding.
-func probabilities(numbers grid) bool {
-	return !slices.ContainsFunc(numbers.v, func(v float64) bool { return v < -tolerance32 || v > 1+tolerance32 })
+func probabilities(numbers num.Grid) bool {
+	return !slices.ContainsFunc(numbers.Values, func(v float64) bool {
+		return v < -num.Tolerance || v > 1+num.Tolerance
+	})
 }
 
 // integers reports whether labels are integers.
@@ -290,7 +295,7 @@ func integers(labels []string) bool {
 
 // standFor reports whether a model's labels are integers that stand for the names in the table.
 func standFor(truth, labels []string) bool {
-	names := distinct(truth)
+	names := num.Distinct(truth)
 	number := func(name string) bool {
 		_, err := ingest.Number(name, '.')
 		return err == nil
@@ -300,8 +305,8 @@ func standFor(truth, labels []string) bool {
 
 // classifies reports whether a model without a label is a classifier, given the correct answers and
 // its own numbers. A single number that predicts two values is a regression, and not a logit.
-func classifies(truth []string, classes int, numbers grid) bool {
-	names := distinct(truth)
+func classifies(truth []string, classes int, numbers num.Grid) bool {
+	names := num.Distinct(truth)
 	if len(names) == 0 {
 		return false
 	}
@@ -311,7 +316,7 @@ func classifies(truth []string, classes int, numbers grid) bool {
 		if want[i], err = parseNumber(text); err != nil {
 			return classes > 1 || len(names) == 2
 		}
-		errs[i] = numbers.row(i)[0] - want[i]
+		errs[i] = numbers.Row(i)[0] - want[i]
 	}
 	if classes > 1 {
 		return len(names) <= classes
@@ -321,7 +326,7 @@ func classifies(truth []string, classes int, numbers grid) bool {
 
 // sortedLabels returns the distinct labels in the order in which training libraries number them.
 func sortedLabels(truth []string) []string {
-	labels := distinct(truth)
+	labels := num.Distinct(truth)
 	slices.SortStableFunc(labels, func(a, b string) int {
 		x, errX := strconv.ParseFloat(a, 64)
 		y, errY := strconv.ParseFloat(b, 64)
@@ -336,8 +341,9 @@ func sortedLabels(truth []string) []string {
 // suggestsIntegers reports whether a regression answers points, or integers for most rows.
 func (j *judge) suggestsIntegers() bool {
 	integers := 0
-	for _, v := range j.original.v {
-		integers += btoi(v == math.Round(v))
+	for _, v := range j.original.Values {
+		integers += num.Bit(v == math.Round(v))
 	}
-	return j.labels == nil && (2*integers > len(j.original.v) || slices.Contains(j.numbers, "points"))
+	return j.labels == nil &&
+		(2*integers > len(j.original.Values) || slices.Contains(j.numbers, "points"))
 }

@@ -3,6 +3,8 @@ package importer
 import (
 	"math"
 	"math/bits"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 )
 
 // layout says where the elements of a tensor lie in a vector.
@@ -34,7 +36,7 @@ func (l layout) place(values []float64) []float64 {
 // in turn where they add the fewest diagonals. Windows are found in the matrix, not in the
 // operators.
 type arranger struct {
-	a      affineMap
+	a      num.Affine
 	from   map[string]layout
 	length int
 	// within has the offset of each element's window from the start of its channel, and channels has
@@ -47,18 +49,18 @@ type arranger struct {
 const rotationCost = 10
 
 // arrange returns the cheapest layout that it finds, and reports whether the vector has room.
-func arrange(a affineMap, from map[string]layout, length int) (best layout, ok bool) {
+func arrange(a num.Affine, from map[string]layout, length int) (best layout, ok bool) {
 	r := &arranger{a: a, from: from, length: length}
 	r.findWindows()
 	cheapest := math.MaxInt
-	for period := period(len(a.offset)); period <= length; period *= 2 {
+	for period := num.Period(len(a.Offset)); period <= length; period *= 2 {
 		l := layout{length: length, period: period}
 		if l.slots = r.place(period); l.slots == nil {
 			continue
 		}
 		cost := 0
-		for _, p := range a.parts {
-			d := diagonalsOf(p, from[p.atom], l)
+		for _, p := range a.Parts {
+			d := diagonalsOf(p, from[p.Atom], l)
 			cost += len(d.by) + rotationCost*(d.steps().rotations+bits.Len(uint(d.folds(l)-1)))
 		}
 		if cost < cheapest {
@@ -70,9 +72,9 @@ func arrange(a affineMap, from map[string]layout, length int) (best layout, ok b
 
 // findWindows finds along which axes of the tensor the window moves.
 func (r *arranger) findWindows() {
-	rows := len(r.a.offset)
-	shape := r.a.shape
-	if width(shape) != rows {
+	rows := len(r.a.Offset)
+	shape := r.a.Shape
+	if num.Width(shape) != rows {
 		shape = []int{rows}
 	}
 	low, count := r.begins()
@@ -100,10 +102,10 @@ func (r *arranger) findWindows() {
 
 // begins returns, for each element, the first slot that it depends on and the number of such slots.
 func (r *arranger) begins() (low, count []int) {
-	low, count = make([]int, len(r.a.offset)), make([]int, len(r.a.offset))
-	p := r.a.parts[0]
-	from := r.from[p.atom]
-	p.each(func(row, col int, w *float64) {
+	low, count = make([]int, len(r.a.Offset)), make([]int, len(r.a.Offset))
+	p := r.a.Parts[0]
+	from := r.from[p.Atom]
+	p.Each(func(row, col int, w *float64) {
 		if *w == 0 {
 			return
 		}
@@ -139,8 +141,8 @@ func (r *arranger) place(period int) []int {
 	slots := make([]int, len(r.within))
 	taken := make([]bool, period)
 	var used [][]bool // the diagonals of each part
-	for _, p := range r.a.parts {
-		used = append(used, make([]bool, min(period, r.from[p.atom].period)))
+	for _, p := range r.a.Parts {
+		used = append(used, make([]bool, min(period, r.from[p.Atom].period)))
 	}
 	for c, elements := range r.channels {
 		if len(elements) == 1 && len(r.channels) == len(slots) {
@@ -171,11 +173,11 @@ func (r *arranger) place(period int) []int {
 // needs returns the diagonals of each part that a channel needs if it begins at slot 0.
 func (r *arranger) needs(elements []int, used [][]bool) [][]int {
 	out := make([][]int, len(used))
-	for i, p := range r.a.parts {
+	for i, p := range r.a.Parts {
 		seen := make([]bool, len(used[i]))
-		from := r.from[p.atom].slots
+		from := r.from[p.Atom].slots
 		for _, e := range elements {
-			columns, weights := p.row(e)
+			columns, weights := p.Row(e)
 			for at, w := range weights {
 				if columns != nil {
 					at = int(columns[at])

@@ -6,6 +6,8 @@ import (
 	"math"
 	"slices"
 	"strings"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 )
 
 // The default limits on the error of a number.
@@ -22,11 +24,11 @@ const (
 // setLimits chooses the limit on the error of each number from the rows that are not held out.
 func (j *judge) setLimits(agree, maxError float64, known []int) {
 	j.agree = agree
-	all := j.original.some(known)
+	all := j.original.Select(known)
 	j.limits = make([]float64, len(j.answered()))
 	for c := range j.limits {
 		values := j.values(c, known)
-		limit := deviationShare * math.Sqrt(variance(values))
+		limit := deviationShare * math.Sqrt(num.Variance(values))
 		switch {
 		case maxError > 0:
 			j.limits[c] = maxError
@@ -34,12 +36,13 @@ func (j *judge) setLimits(agree, maxError float64, known []int) {
 		case j.labels != nil && probabilities(all):
 			limit = min(probabilityError, max(limit, probabilityError/10))
 		case j.labels != nil:
-			limit = spanShare * (slices.Max(all.v) - slices.Min(all.v))
+			limit = spanShare * (slices.Max(all.Values) - slices.Min(all.Values))
 		}
 
 		// A number that is nearly 0 in all known rows says nothing about the model's scale.
-		floor := tolerance32 * min(1, most(j.original.v))
-		j.limits[c] = roundUp(cmp.Or(max(limit, float32Error*most(values), floor), tolerance32))
+		floor := num.Tolerance * min(1, num.MaxAbs(j.original.Values))
+		j.limits[c] = num.RoundUp(cmp.Or(max(limit, float32Error*num.MaxAbs(values), floor),
+			num.Tolerance))
 	}
 }
 
@@ -91,7 +94,7 @@ func (a agreement) refusal(margin float64) *limitError {
 		what = append(what, fmt.Sprintf("the number %q is off by %s or more in 5 %% of %d rows, %s %s",
 			worst.Name, brief(worst.P95), a.Rows, relation, number(worst.Limit)))
 		for _, n := range a.Numbers {
-			e.maxError = max(e.maxError, roundUp(n.P95/numberMargin))
+			e.maxError = max(e.maxError, num.RoundUp(n.P95/numberMargin))
 		}
 	}
 	e.what = strings.Join(what, "; ")

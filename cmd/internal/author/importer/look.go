@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 )
 
@@ -55,8 +56,11 @@ func (v *view) look(ctx context.Context, t *table) error {
 	v.model = m
 	a := answerOf(m)
 	if len(a.outputs()) == 0 {
-		return Problem{What: "the model has no output", Try: "export it with its predictions as " +
-			"outputs"}
+		return Problem{
+			What: "the model has no output",
+			Try: "export it with its predictions as " +
+				"outputs",
+		}
 	}
 	if v.values, err = tensorsOf(ctx, m, t, a); err != nil {
 		return err
@@ -109,7 +113,7 @@ func tensorsOf(
 			full = append(full, name)
 		}
 	}
-	more, err := run(t.rows, distinct(full))
+	more, err := run(t.rows, num.Distinct(full))
 	if err != nil {
 		return nil, err
 	}
@@ -129,7 +133,8 @@ func tensorsOf(
 func endsWith(values, end []float64) bool {
 	return len(values) >= len(end) &&
 		slices.EqualFunc(values[len(values)-len(end):], end, func(a, b float64) bool {
-			return !(math.Abs(a-b) > tolerance32*max(1, math.Abs(b))) // true for NaN, which has its own refusal
+			return !(math.Abs(a-b) > num.Tolerance*max(1,
+				math.Abs(b))) // true for NaN, which has its own refusal
 		})
 }
 

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/internal/seal/blind"
 )
@@ -53,7 +54,7 @@ func (s *search) lowerNetwork(ctx context.Context, m *mapper, v *view, t *table)
 // lowerLayers finds a recipe for the search's network.
 func (s *search) lowerLayers(ctx context.Context, v *view, t *table) (*draft, error) {
 	if s.options.Sealed {
-		err := s.checkAnswer(len(s.network.scores().offset), len(s.network.layers) == 1)
+		err := s.checkAnswer(len(s.network.scores().Offset), len(s.network.layers) == 1)
 		if err = cmp.Or(err, s.conceal(t)); err != nil {
 			return nil, err
 		}
@@ -82,9 +83,9 @@ func (s *search) lowerHidden(ctx context.Context, v *view, t *table) (*draft, er
 		return nil, err
 	}
 	s.options.Progress("generating examples")
-	known := s.x.some(s.known)
+	known := s.x.Select(s.known)
 	// The axes of a sphere would show the scaler and the size of each column's weights.
-	if s.network.homogeneous() && known.cols <= sphereMax && !s.options.Sealed {
+	if s.network.homogeneous() && known.Cols <= sphereMax && !s.options.Sealed {
 		s.network.project(known)
 		t.client.extrapolates = true
 	}
@@ -118,7 +119,7 @@ const slowUnits = 2000
 // units counts the values that the network's layers compute.
 func (n *network) units() (count int) {
 	for _, l := range n.layers {
-		count += len(l.arguments[0].offset)
+		count += len(l.arguments[0].Offset)
 	}
 	return count
 }
@@ -131,7 +132,7 @@ func (s *search) checkSize(v *view) error {
 	sets := s.sets(nil)
 	slots := sets[len(sets)-1].Slots()
 	for _, step := range v.found.steps {
-		if n := width(v.shape(step.args[0])); n > slots {
+		if n := num.Width(v.shape(step.args[0])); n > slots {
 			return Problem{
 				fmt.Sprintf("the layer that produces %s has %d values, but a ciphertext holds at most %d",
 					step.args[0], n, slots),
@@ -211,11 +212,11 @@ func (s *search) linear(c *client) *fitted {
 	}
 	more := 0.0
 	if c.headroom > 0 { // Any one element may go to the end of its slot.
-		for _, p := range l.arguments[0].parts {
-			more = max(more, most(p.weights))
+		for _, p := range l.arguments[0].Parts {
+			more = max(more, num.MaxAbs(p.Weights))
 		}
 	}
-	f.fitScores(s.x.some(s.known), more)
+	f.fitScores(s.x.Select(s.known), more)
 	return f
 }
 
@@ -279,7 +280,7 @@ func (s *search) choose(ctx context.Context, t *table, good, short []candidate) 
 
 // checkAnswer refuses a sealed model with too many scores for one answer.
 func (s *search) checkAnswer(scores int, linear bool) error {
-	numbers := period(scores)
+	numbers := num.Period(scores)
 	if linear && scores < abi.OutputsMax {
 		numbers = scores
 	}

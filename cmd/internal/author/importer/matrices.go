@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 )
 
@@ -26,38 +27,39 @@ const clientVector = ""
 const probeValuesMax = 1 << 20
 
 // affine returns a tensor as a function of the atoms, with sparse matrices.
-func (m *mapper) affine(tensor string, atoms []string) (affineMap, error) {
+func (m *mapper) affine(tensor string, atoms []string) (num.Affine, error) {
 	atoms = m.reaching(tensor, atoms)
 	offset, err := m.run(tensor, atoms, -1, 0, 1)
 	if err != nil {
-		return affineMap{}, err
+		return num.Affine{}, err
 	}
-	out := affineMap{offset: offset.v, shape: m.shape(tensor)}
+	out := num.Affine{Offset: offset.Values, Shape: m.shape(tensor)}
 	for at, atom := range atoms {
 		cols := m.width(atom)
-		var found []entry
-		step := max(1, probeValuesMax/max(cols, offset.cols))
+		var found []num.Entry
+		step := max(1, probeValuesMax/max(cols, offset.Cols))
 		for first := 0; first < cols; first += step {
 			if err := m.cancelled(); err != nil {
-				return affineMap{}, err
+				return num.Affine{}, err
 			}
 			g, err := m.run(tensor, atoms, at, first, min(step, cols-first))
 			if err != nil {
-				return affineMap{}, err
+				return num.Affine{}, err
 			}
-			for i := range g.rows {
-				for r, v := range g.row(i) {
-					if v != offset.v[r] {
-						found = append(found, entry{int32(r), int32(first + i), v - offset.v[r]})
+			for i := range g.Rows {
+				for r, v := range g.Row(i) {
+					if v != offset.Values[r] {
+						found = append(found,
+							num.Entry{Row: int32(r), Col: int32(first + i), Weight: v - offset.Values[r]})
 					}
 				}
 			}
 			if len(found) > weightsMax {
-				return affineMap{}, layerTooLarge(tensor, offset.cols, cols)
+				return num.Affine{}, layerTooLarge(tensor, offset.Cols, cols)
 			}
 		}
 		if len(found) > 0 {
-			out.parts = append(out.parts, matrixOf(atom, offset.cols, cols, found))
+			out.Parts = append(out.Parts, num.MatrixOf(atom, offset.Cols, cols, found))
 		}
 	}
 	return out, nil
@@ -81,7 +83,7 @@ func layerTooLarge(tensor string, rows, cols int) error {
 
 // fits refuses a layer before it takes minutes to find its weights.
 func (m *mapper) fits(tensor string, atoms []string) error {
-	rows := width(m.shape(tensor))
+	rows := num.Width(m.shape(tensor))
 	for _, atom := range m.reaching(tensor, atoms) {
 		if cols := m.width(atom); rows > cellsMax/cols {
 			return layerTooLarge(tensor, rows, cols)
@@ -94,7 +96,7 @@ func (m *mapper) width(atom string) int {
 	if atom == clientVector {
 		return len(m.client.slots)
 	}
-	return width(m.shape(atom))
+	return num.Width(m.shape(atom))
 }
 
 // reaching returns the atoms that a tensor depends on.
@@ -130,22 +132,22 @@ func (m *mapper) reaching(tensor string, atoms []string) []string {
 
 // run evaluates a tensor for count rows. The atom with the index unit holds the unit vectors from
 // first on, and all others are 0.
-func (m *mapper) run(tensor string, atoms []string, unit, first, count int) (grid, error) {
+func (m *mapper) run(tensor string, atoms []string, unit, first, count int) (num.Grid, error) {
 	given := make(map[string]*onnx.Tensor)
 	for at, atom := range atoms {
-		g := newGrid(count, m.width(atom))
+		g := num.NewGrid(count, m.width(atom))
 		if at == unit {
 			for i := range count {
-				g.row(i)[first+i] = 1
+				g.Row(i)[first+i] = 1
 			}
 		}
 		if atom != clientVector {
-			given[atom] = &onnx.Tensor{Shape: append([]int{count}, m.shape(atom)...), Values: g.v}
+			given[atom] = &onnx.Tensor{Shape: append([]int{count}, m.shape(atom)...), Values: g.Values}
 			continue
 		}
 		rows := make([][]cell, count)
 		for i := range rows {
-			rows[i] = m.client.cells(g.row(i))
+			rows[i] = m.client.cells(g.Row(i))
 		}
 		maps.Copy(given, m.client.given(rows))
 	}
@@ -157,12 +159,12 @@ func (m *mapper) run(tensor string, atoms []string, unit, first, count int) (gri
 	}
 	values, err := m.model.Run(given, tensor)
 	if err != nil {
-		return grid{}, fmt.Errorf("%w: evaluate %s: %w", ErrModel, tensor, err)
+		return num.Grid{}, fmt.Errorf("%w: evaluate %s: %w", ErrModel, tensor, err)
 	}
 	// A Squeeze removes the axis of a single row, so only the number of values is reliable.
-	g := grid{count, width(m.shape(tensor)), values[tensor].Values}
-	if len(g.v) != g.rows*g.cols {
-		return grid{}, notPerRow(tensor)
+	g := num.Grid{Rows: count, Cols: num.Width(m.shape(tensor)), Values: values[tensor].Values}
+	if len(g.Values) != g.Rows*g.Cols {
+		return num.Grid{}, notPerRow(tensor)
 	}
 	return g, nil
 }

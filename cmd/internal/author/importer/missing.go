@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 )
 
@@ -57,7 +58,7 @@ func (t *table) findOptional() {
 		col.empty = true
 		for k := range c.columns {
 			if computed, v := &c.columns[k], plain[k].number; computed.formula != nil &&
-				!(identical(v, wary[k].number) && (identical(v, base[k].number) || computed.takes(v))) {
+				!(num.Identical(v, wary[k].number) && (num.Identical(v, base[k].number) || computed.takes(v))) {
 				col.empty = false
 			}
 		}
@@ -69,7 +70,7 @@ func (t *table) completeRow() []cell {
 	row := slices.Clone(t.rows[0])
 	for i := range row {
 		row[i].number = 0
-		known := func(other []cell) bool { return finite(other[i].number) }
+		known := func(other []cell) bool { return num.Finite(other[i].number) }
 		if at := slices.IndexFunc(t.rows, known); at >= 0 {
 			row[i].number = t.rows[at][i].number
 		}
@@ -93,7 +94,7 @@ func (t *table) handled(base []cell) map[int]bool {
 			columns, rows = append(columns, i), append(rows, row)
 		}
 	}
-	var answers grid
+	var answers num.Grid
 	if numbers := answerOf(m).numbers; numbers != "" && rows != nil {
 		values, err := m.Run(c.givenTo(m.Inputs, rows), numbers)
 		if err != nil || len(values[numbers].Shape) == 0 || values[numbers].Shape[0] != len(rows) {
@@ -103,7 +104,7 @@ func (t *table) handled(base []cell) map[int]bool {
 	}
 	handled := make(map[int]bool)
 	for row, i := range columns {
-		handled[i] = answers.v == nil || !slices.ContainsFunc(answers.row(row), math.IsNaN)
+		handled[i] = answers.Values == nil || !slices.ContainsFunc(answers.Row(row), math.IsNaN)
 	}
 	return handled
 }
@@ -123,7 +124,7 @@ func (t *table) handlesGaps(n *onnx.Node) bool {
 }
 
 // takes reports whether the model answers a row with that number in the column.
-func (c *column) takes(v float64) bool { return finite(v) || math.IsNaN(v) && c.empty }
+func (c *column) takes(v float64) bool { return num.Finite(v) || math.IsNaN(v) && c.empty }
 
 // dropUnanswered leaves out the rows that the model has no answer to, which clients will refuse.
 func (t *table) dropUnanswered() error {

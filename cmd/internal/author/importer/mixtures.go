@@ -3,6 +3,7 @@ package importer
 import (
 	"math"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/internal/learn"
 )
 
@@ -10,7 +11,7 @@ import (
 // mixtures and never to the rows themselves: a few hundred rows would be overfitted, and might be
 // recovered from the result. The sequence is the same on every machine.
 type mixer struct {
-	rows   grid
+	rows   num.Grid
 	slots  []slot
 	random *learn.Random
 	// means and deviations describe each element. floors and ceilings are the values at which many
@@ -18,10 +19,10 @@ type mixer struct {
 	means, deviations, floors, ceilings []float64
 }
 
-func newMixer(rows grid, slots []slot) *mixer {
+func newMixer(rows num.Grid, slots []slot) *mixer {
 	m := &mixer{rows: rows, slots: slots, random: learn.NewRandom(1)}
-	m.means, m.deviations = moments([]grid{rows})
-	for c := range rows.cols {
+	m.means, m.deviations = num.Moments([]num.Grid{rows})
+	for c := range rows.Cols {
 		m.floors, m.ceilings = append(m.floors, -m.end(c, -1)), append(m.ceilings, m.end(c, 1))
 	}
 	return m
@@ -31,8 +32,8 @@ func newMixer(rows grid, slots []slot) *mixer {
 func (m *mixer) end(element int, sign float64) float64 {
 	const several = 4
 	end, count := math.Inf(-1), 0
-	for i := range m.rows.rows {
-		if v := sign * m.rows.row(i)[element]; v > end {
+	for i := range m.rows.Rows {
+		if v := sign * m.rows.Row(i)[element]; v > end {
 			end, count = v, 1
 		} else if v == end {
 			count++
@@ -45,10 +46,10 @@ func (m *mixer) end(element int, sign float64) float64 {
 }
 
 // next returns so many mixtures.
-func (m *mixer) next(count int) grid {
-	out := newGrid(count, m.rows.cols)
+func (m *mixer) next(count int) num.Grid {
+	out := num.NewGrid(count, m.rows.Cols)
 	for i := range count {
-		x := out.row(i)
+		x := out.Row(i)
 		m.combine(x)
 		stretch, noise := float64(m.signed()*stretchMax), m.random.Float64()*noiseMax
 		for c, v := range x {
@@ -91,7 +92,7 @@ func (m *mixer) combine(x []float64) {
 	}
 }
 
-func (m *mixer) pick() []float64 { return m.rows.row(int(m.random.Uint64() % uint64(m.rows.rows))) }
+func (m *mixer) pick() []float64 { return m.rows.Row(int(m.random.Uint64() % uint64(m.rows.Rows))) }
 
 // signed returns a uniform number in [-1, 1).
 func (m *mixer) signed() float64 { return 2*m.random.Float64() - 1 }

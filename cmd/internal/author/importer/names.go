@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
@@ -67,13 +68,13 @@ func (t *table) countNames(at int) nameSurvey {
 			counts[row[at].text]++
 		case slices.ContainsFunc(col.codes, same):
 			counts[number(v)]++
-		case finite(v) && v != col.missingNumber():
+		case num.Finite(v) && v != col.missingNumber():
 			s.unlisted++
 		}
 	}
 
 	for _, count := range counts {
-		s.unique += btoi(count == 1)
+		s.unique += num.Bit(count == 1)
 	}
 	return s
 }
@@ -98,7 +99,7 @@ func (t *table) testsMembership(m *onnx.Model, at int) bool {
 	}
 
 	var listed []cell
-	unknown := cell{number: 2*most(col.codes) + 1}
+	unknown := cell{number: 2*num.MaxAbs(col.codes) + 1}
 	for _, code := range col.codes {
 		listed = append(listed, cell{number: code})
 	}
@@ -167,7 +168,7 @@ func (c *client) comparedCodes(at int) (codes []string) {
 			}
 		}
 	}
-	return distinct(codes)
+	return num.Distinct(codes)
 }
 
 // singledOut reports whether one of the client's lines treats the column's names differently.

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/integral"
 )
 
@@ -12,7 +13,7 @@ import (
 type layer struct {
 	step
 	// arguments has one map, or two for a product, in the model's own units.
-	arguments []affineMap
+	arguments []num.Affine
 	// activation is set only for a curve.
 	activation activation
 }
@@ -39,12 +40,12 @@ func layersOf(m *mapper, a *analysis) (*network, error) {
 			if err != nil {
 				return nil, err
 			}
-			if len(affine.parts) == 0 {
+			if len(affine.Parts) == 0 {
 				return nil, fmt.Errorf("%w: %s does not depend on the input features", ErrModel, arg)
 			}
-			for i, p := range affine.parts {
+			for i, p := range affine.Parts {
 				if len(a.steps) == 1 || fitsLine(p) {
-					affine.parts[i] = p.dense()
+					affine.Parts[i] = p.Dense()
 				}
 			}
 			l.arguments = append(l.arguments, affine)
@@ -61,25 +62,25 @@ func layersOf(m *mapper, a *analysis) (*network, error) {
 }
 
 // fitsLine reports whether the matrix is small enough for one line of a recipe.
-func fitsLine(m matrix) bool { return m.rows <= abi.VectorLengthMax/m.cols }
+func fitsLine(m num.Matrix) bool { return m.Rows <= abi.VectorLengthMax/m.Cols }
 
 // clone returns a copy whose dense matrices can be changed.
 func (n *network) clone() *network {
 	out := &network{layers: slices.Clone(n.layers)}
 	for i, l := range n.layers {
-		out.layers[i].arguments = cloneMaps(l.arguments)
+		out.layers[i].arguments = num.CloneAffines(l.arguments)
 	}
 	return out
 }
 
 // scores returns the map that computes the scores.
-func (n *network) scores() *affineMap { return &n.layers[len(n.layers)-1].arguments[0] }
+func (n *network) scores() *num.Affine { return &n.layers[len(n.layers)-1].arguments[0] }
 
 // parts returns the matrices of all layers.
-func (n *network) parts() (out []matrix) {
+func (n *network) parts() (out []num.Matrix) {
 	for _, l := range n.layers {
 		for _, a := range l.arguments {
-			out = append(out, a.parts...)
+			out = append(out, a.Parts...)
 		}
 	}
 	return out
@@ -88,7 +89,7 @@ func (n *network) parts() (out []matrix) {
 // curves returns the number of layers with an activation.
 func (n *network) curves() (count int) {
 	for _, l := range n.layers {
-		count += btoi(l.kind == stepCurve)
+		count += num.Bit(l.kind == stepCurve)
 	}
 	return count
 }
@@ -97,8 +98,8 @@ func (n *network) curves() (count int) {
 func (l *layer) most(of map[string]int) int {
 	n := 0
 	for _, a := range l.arguments {
-		for _, p := range a.parts {
-			n = max(n, of[p.atom])
+		for _, p := range a.Parts {
+			n = max(n, of[p.Atom])
 		}
 	}
 	return n
@@ -112,16 +113,16 @@ func (n *network) sums(slots []slot) []integral.Sum {
 		return s.kind != slotValue && s.kind != slotStep && s.kind != slotEmpty
 	}
 	if len(n.layers) > 1 || slices.ContainsFunc(slots, continuous) ||
-		len(slots)*len(scores.offset) > fewWeights {
+		len(slots)*len(scores.Offset) > fewWeights {
 		return nil
 	}
 
-	sums := make([]integral.Sum, len(scores.offset))
+	sums := make([]integral.Sum, len(scores.Offset))
 	for k := range sums {
-		sums[k].Add(scores.offset[k])
+		sums[k].Add(scores.Offset[k])
 	}
-	for _, part := range scores.parts {
-		part.each(func(k, _ int, weight *float64) { sums[k].Add(0, *weight) })
+	for _, part := range scores.Parts {
+		part.Each(func(k, _ int, weight *float64) { sums[k].Add(0, *weight) })
 	}
 	return sums
 }

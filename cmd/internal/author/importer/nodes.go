@@ -3,6 +3,7 @@ package importer
 import (
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 )
 
@@ -64,4 +65,6 @@ func divides(n *onnx.Node, tensor string) bool {
 
 func isRecurrent(n *onnx.Node) bool { return n.Op == "RNN" || n.Op == "GRU" || n.Op == "LSTM" }
 
-func gridOf(t *onnx.Tensor) grid { return grid{t.Shape[0], width(t.Shape[1:]), t.Values} }
+func gridOf(t *onnx.Tensor) num.Grid {
+	return num.Grid{Rows: t.Shape[0], Cols: num.Width(t.Shape[1:]), Values: t.Values}
+}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/internal/rows"
 )
@@ -53,10 +54,10 @@ func (t *table) account(scoreColumns []string, undefined func(row []cell) *obsta
 	for place, r := range file.Rows {
 		scores := scoresIn(r)
 		if _, tested := slices.BinarySearch(t.places, place); tested {
-			t.coverage.Unscored += btoi(scores < len(scoreColumns))
+			t.coverage.Unscored += num.Bit(scores < len(scoreColumns))
 			continue
 		}
-		t.coverage.Uncompared += btoi(scores > 0)
+		t.coverage.Uncompared += num.Bit(scores > 0)
 
 		var found *obstacle
 		if row, err := c.take(r); err != nil {
@@ -70,7 +71,7 @@ func (t *table) account(scoreColumns []string, undefined func(row []cell) *obsta
 		}
 
 		t.coverage.Unanswered++
-		scoredObstacles += btoi(scores > 0)
+		scoredObstacles += num.Bit(scores > 0)
 		if obstacles[found.kind] == nil {
 			found.first = place + 1
 			obstacles[found.kind] = found
@@ -99,7 +100,7 @@ func scoreCounter(file *rows.List, names []string) func(rows.Row) int {
 
 	return func(r rows.Row) (scores int) {
 		for _, at := range columns {
-			scores += btoi(at < len(r.Cells) && !ingest.Missing(r.Cells[at]))
+			scores += num.Bit(at < len(r.Cells) && !ingest.Missing(r.Cells[at]))
 		}
 		return scores
 	}

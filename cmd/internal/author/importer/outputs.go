@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 )
 
@@ -21,13 +22,13 @@ func indices(n int) []string {
 // outputs has the values of an [answer] for the rows of a table.
 type outputs struct {
 	// numbers has no columns, and labels is nil, if the model lacks that output.
-	numbers grid
+	numbers num.Grid
 	labels  []string
 }
 
 // outputsOf reads an answer's outputs from the tensors that a model computed for n rows.
 func outputsOf(a answer, values map[string]*onnx.Tensor, n int) (outputs, error) {
-	out := outputs{numbers: grid{rows: n}}
+	out := outputs{numbers: num.Grid{Rows: n}}
 	for _, name := range a.outputs() {
 		if values[name] == nil {
 			return out, notPerRow(name) // It is a constant.
@@ -39,7 +40,7 @@ func outputsOf(a answer, values map[string]*onnx.Tensor, n int) (outputs, error)
 		if len(v) == 0 || len(v)%n != 0 {
 			return out, notPerRow(a.numbers)
 		}
-		out.numbers = grid{n, len(v) / n, v}
+		out.numbers = num.Grid{Rows: n, Cols: len(v) / n, Values: v}
 	}
 	if a.label != "" {
 		if out.labels = textsOf(values[a.label]); len(out.labels) != n {
@@ -69,7 +70,7 @@ func settleOutputs(ctx context.Context, m *onnx.Model) (_ *onnx.Model, notes []s
 	scalars := a.label == ""
 	for _, o := range m.Outputs {
 		names = append(names, o.Name)
-		scalars = scalars && o.Type == onnx.Number && width(o.Shape) == 1
+		scalars = scalars && o.Type == onnx.Number && num.Width(o.Shape) == 1
 		if !slices.Contains(a.outputs(), o.Name) {
 			others = append(others, o.Name)
 		}
@@ -77,7 +78,7 @@ func settleOutputs(ctx context.Context, m *onnx.Model) (_ *onnx.Model, notes []s
 	switch {
 	case scalars && len(names) > 1:
 		var joined string
-		m, joined = m.Joined(names, sequence(len(names)))
+		m, joined = m.Joined(names, num.Sequence(len(names)))
 		m.Outputs = []onnx.Value{{Name: joined, Shape: []int{len(names)}}}
 	case scalars && len(names) == 1:
 		m.Outputs = []onnx.Value{{Name: a.numbers, Shape: []int{trueWidth(ctx, m, a)}}}

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"math"
 	"slices"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 )
 
 // quality returns the accuracy of the answers to some rows, or the smallest R2 of a regression's
@@ -15,20 +17,20 @@ func (j *judge) quality(answers []reply, rows []int) *float64 {
 	if j.truth != nil {
 		right := 0
 		for i, at := range rows {
-			right += btoi(answers[i].refused == nil && answers[i].label == j.truth[at])
+			right += num.Bit(answers[i].refused == nil && answers[i].label == j.truth[at])
 		}
 		return new(float64(right) / float64(len(rows)))
 	}
-	if j.right.v == nil {
+	if j.right.Values == nil {
 		return nil
 	}
 	worst := 1.0
-	for c := range j.right.cols {
+	for c := range j.right.Cols {
 		var errs, want []float64
 		for i, at := range rows {
 			if answers[i].refused == nil {
-				want = append(want, j.right.row(at)[c])
-				errs = append(errs, distance(answers[i].numbers[c], j.right.row(at)[c]))
+				want = append(want, j.right.Row(at)[c])
+				errs = append(errs, num.Distance(answers[i].numbers[c], j.right.Row(at)[c]))
 			}
 		}
 		worst = min(worst, explained(errs, want))
@@ -40,7 +42,7 @@ func (j *judge) quality(answers []reply, rows []int) *float64 {
 func (j *judge) replies(r reference, rows []int) []reply {
 	out := make([]reply, len(rows))
 	for i, at := range rows {
-		out[i].numbers = j.shown(r.original.row(at))
+		out[i].numbers = j.shown(r.original.Row(at))
 		if r.label != nil {
 			out[i].label = r.label[at]
 		}
@@ -79,7 +81,7 @@ func (j *judge) checkTargets(t *table, o Options) error {
 // plausible refuses a model that is no better on the table than a constant answer. The usual cause
 // is that columns or labels are in another order than in training.
 func (j *judge) plausible(t *table, o Options) error {
-	rows := sequence(j.original.rows)
+	rows := num.Sequence(j.original.Rows)
 	q := j.quality(j.replies(j.reference, rows), rows)
 	if q == nil || j.labels == nil && *q >= 0 {
 		return nil
@@ -106,7 +108,7 @@ func (j *judge) plausible(t *table, o Options) error {
 	for i, at := range j.truth {
 		if at >= 0 {
 			count[at]++
-			right[at] += btoi(j.label[i] == at)
+			right[at] += num.Bit(j.label[i] == at)
 		}
 	}
 	recalls := 0.0 // Guessing gives a sum of 1.
@@ -135,8 +137,8 @@ func (j *judge) warnOfBias() {
 	const advice = "if it was trained with an offset, such as a base_margin, an init_score or the " +
 		"logarithm of an exposure, state that with offset= in Python's export"
 
-	for c := range j.right.cols {
-		if have, want, far := j.means(c, func(row int) float64 { return j.right.row(row)[c] }); far {
+	for c := range j.right.Cols {
+		if have, want, far := j.means(c, func(row int) float64 { return j.right.Row(row)[c] }); far {
 			j.warnings = append(j.warnings, fmt.Sprintf("the model's mean prediction of %s is %.3g, but "+
 				"the mean target is %.3g; %s", j.numbers[c], have, want, advice))
 		}
@@ -146,7 +148,9 @@ func (j *judge) warnOfBias() {
 		return
 	}
 	for c, label := range slices.Backward(j.labels) {
-		have, want, far := j.means(c, func(row int) float64 { return float64(btoi(j.truth[row] == c)) })
+		have, want, far := j.means(c, func(row int) float64 {
+			return float64(num.Bit(j.truth[row] == c))
+		})
 		if far {
 			j.warnings = append(j.warnings, fmt.Sprintf("the model's mean probability of %q is %.3g, but "+
 				"that class's share of the rows is %.3g; class weights or sampling can explain that, but %s",
@@ -160,15 +164,15 @@ func (j *judge) warnOfBias() {
 // are far apart, by more than chance explains.
 func (j *judge) means(c int, target func(row int) float64) (have, want float64, far bool) {
 	const deviations, share = 3, 0.2
-	n := float64(j.original.rows)
-	errs := make([]float64, j.original.rows)
+	n := float64(j.original.Rows)
+	errs := make([]float64, j.original.Rows)
 	for row := range errs {
-		have += j.original.row(row)[c] / n
+		have += j.original.Row(row)[c] / n
 		want += target(row) / n
-		errs[row] = j.original.row(row)[c] - target(row)
+		errs[row] = j.original.Row(row)[c] - target(row)
 	}
 
-	spread := variance(errs)
+	spread := num.Variance(errs)
 	if j.labels != nil {
 		// The errors understate the variance for a rare class, of which the table may have no row.
 		spread = max(spread, have*(1-have))
@@ -183,14 +187,14 @@ func namedClasses(classes []string) bool { return classes != nil && !integers(cl
 // ranking returns the area under the ROC curve of one class: the probability that one of its rows
 // has a better score for it than a row of another class. It is 1 if there is no other class.
 func (j *judge) ranking(class int) float64 {
-	merit := func(row int) float64 { return j.ending.merit(j.original.row(row), class) }
-	rows := sequence(j.original.rows)
+	merit := func(row int) float64 { return j.ending.merit(j.original.Row(row), class) }
+	rows := num.Sequence(j.original.Rows)
 	slices.SortFunc(rows, func(a, b int) int { return cmp.Compare(merit(a), merit(b)) })
 	var own, others, wins float64
 	for len(rows) > 0 {
 		tied, tiedOwn := 0, 0.0
 		for ; tied < len(rows) && merit(rows[tied]) == merit(rows[0]); tied++ {
-			tiedOwn += float64(btoi(j.truth[rows[tied]] == class))
+			tiedOwn += float64(num.Bit(j.truth[rows[tied]] == class))
 		}
 		tiedOthers := float64(tied) - tiedOwn
 		wins += tiedOwn * (others + tiedOthers/2)
@@ -204,18 +208,18 @@ func (j *judge) ranking(class int) float64 {
 
 // correlation returns the smallest correlation between a number of a regression and its target.
 func (j *judge) correlation() float64 {
-	rows, least := sequence(j.right.rows), 1.0
-	for c := range j.right.cols {
+	rows, least := num.Sequence(j.right.Rows), 1.0
+	for c := range j.right.Cols {
 		have, want, sums := j.values(c, rows), make([]float64, len(rows)), make([]float64, len(rows))
 		for i := range rows {
-			want[i] = j.right.row(i)[c]
+			want[i] = j.right.Row(i)[c]
 			sums[i] = have[i] + want[i]
 		}
-		a, b := variance(have), variance(want)
+		a, b := num.Variance(have), num.Variance(want)
 		if a == 0 || b == 0 {
 			return 0
 		}
-		least = min(least, (variance(sums)-a-b)/(2*math.Sqrt(a*b)))
+		least = min(least, (num.Variance(sums)-a-b)/(2*math.Sqrt(a*b)))
 	}
 	return least
 }

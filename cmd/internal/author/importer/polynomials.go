@@ -4,6 +4,8 @@ import (
 	"context"
 	"math"
 	"slices"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 )
 
 // polynomials replace the activation of a layer. A unit is an element, or a channel of a
@@ -13,7 +15,7 @@ type polynomials struct {
 	each      int
 	intervals []interval
 	// series has a row for each unit: the Chebyshev series on its interval.
-	series grid
+	series num.Grid
 	// factors has the factor of each unit's normal equations, if the polynomials are per unit.
 	factors []triangle
 	// Otherwise, each row of series is shared times the unit's element of sizes.
@@ -49,22 +51,22 @@ func coarse(v float64) float64 {
 }
 
 // unitCount returns the number of units among the map's elements.
-func unitCount(a affineMap) int {
-	if len(a.shape) > 1 && a.shape[0] > 0 {
-		return a.shape[0]
+func unitCount(a num.Affine) int {
+	if len(a.Shape) > 1 && a.Shape[0] > 0 {
+		return a.Shape[0]
 	}
-	return len(a.offset)
+	return len(a.Offset)
 }
 
 // ranges returns the smallest and the largest value of each of so many units. A unit that hardly
 // varies gets a wider range, because other requests may move it more than the examples do.
-func ranges(values []grid, units int) (low, high []float64) {
+func ranges(values []num.Grid, units int) (low, high []float64) {
 	low = slices.Repeat([]float64{math.Inf(1)}, units)
 	high = slices.Repeat([]float64{math.Inf(-1)}, units)
 	for _, g := range values {
-		each := g.cols / units
-		for at := range g.rows * units {
-			u, own := at%units, g.v[at*each:][:each]
+		each := g.Cols / units
+		for at := range g.Rows * units {
+			u, own := at%units, g.Values[at*each:][:each]
 			low[u], high[u] = min(low[u], slices.Min(own)), max(high[u], slices.Max(own))
 		}
 	}
@@ -82,10 +84,10 @@ func ranges(values []grid, units int) (low, high []float64) {
 // fitPolynomials fits polynomials to the layer's activation by weighted least squares. z has the
 // layer's arguments for each batch of e. The intervals contain the spans or, if those are nil, z.
 func fitPolynomials(
-	ctx context.Context, l *layer, e *examples, z []grid, degree int, spans []span,
+	ctx context.Context, l *layer, e *examples, z []num.Grid, degree int, spans []span,
 ) (*polynomials, error) {
 	units := unitCount(l.arguments[0])
-	p := &polynomials{each: z[0].cols / units, series: newGrid(units, degree+1)}
+	p := &polynomials{each: z[0].Cols / units, series: num.NewGrid(units, degree+1)}
 	low, high := ranges(z, units)
 	cover := around
 	if spans != nil {
@@ -115,19 +117,19 @@ func fitPolynomials(
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
-		s, err := l.activation.sample(v, counts.row(u), unitPrior)
+		s, err := l.activation.sample(v, counts.Row(u), unitPrior)
 		if err != nil {
 			return nil, err
 		}
 		c, factor := s.fit(degree)
-		copy(p.series.row(u), c)
+		copy(p.series.Row(u), c)
 		p.factors = append(p.factors, factor)
 	}
 	return p, nil
 }
 
 // histograms returns, for each unit, the total weight of the examples in each bin of its interval.
-func (p *polynomials) histograms(ctx context.Context, e *examples, z []grid) (grid, error) {
+func (p *polynomials) histograms(ctx context.Context, e *examples, z []num.Grid) (num.Grid, error) {
 	const cells = 8 * bins
 	binOf := make([]int, cells+1)
 	for cell, bin := 0, 0; cell <= cells; cell++ {
@@ -136,18 +138,18 @@ func (p *polynomials) histograms(ctx context.Context, e *examples, z []grid) (gr
 		}
 		binOf[cell] = bin
 	}
-	counts := newGrid(len(p.intervals), bins)
+	counts := num.NewGrid(len(p.intervals), bins)
 	for b, g := range z {
 		for i, weight := range e.batches[b].weights {
-			for j, v := range g.row(i) {
+			for j, v := range g.Row(i) {
 				u := j / p.each
-				if x := p.intervals[u].position(v); finite(x) {
-					counts.row(u)[binOf[int((x+1)*cells/2)]] += weight
+				if x := p.intervals[u].position(v); num.Finite(x) {
+					counts.Row(u)[binOf[int((x+1)*cells/2)]] += weight
 				}
 			}
 		}
 		if err := ctx.Err(); err != nil {
-			return grid{}, err
+			return num.Grid{}, err
 		}
 	}
 	return counts, nil
@@ -172,14 +174,14 @@ func (b activation) sample(v interval, counts []float64, prior float64) (s sampl
 	}
 	total, seen := 0x1p-100, 0x1p-100
 	for i, n := range counts {
-		if n > 0 && finite(s.y[i]) {
+		if n > 0 && num.Finite(s.y[i]) {
 			total, seen = total+n, max(seen, math.Abs(s.y[i]))
 		}
 	}
 	for i, y := range s.y {
 		weight := counts[i]/total + prior/bins
 		switch {
-		case !finite(y): // outside the function's domain
+		case !num.Finite(y): // outside the function's domain
 			s.y[i], weight = 0, weight*0x1p-20
 		case b.power == 0 && math.Abs(y) > seen:
 			// An exponential would otherwise be fitted where it is largest, beyond all examples.
@@ -191,7 +193,7 @@ func (b activation) sample(v interval, counts []float64, prior float64) (s sampl
 }
 
 // fitShared fits one polynomial for all units. importance has the weight of each element.
-func (p *polynomials) fitShared(b activation, counts grid, importance []float64) error {
+func (p *polynomials) fitShared(b activation, counts num.Grid, importance []float64) error {
 	domain := p.intervals[0]
 	if b.power != 0 {
 		domain = interval{half: 1}
@@ -205,33 +207,33 @@ func (p *polynomials) fitShared(b activation, counts grid, importance []float64)
 		for _, w := range importance[u*p.each:][:p.each] {
 			weight += w
 		}
-		addScaled(all, weight*size*size, counts.row(u))
+		num.AddScaled(all, weight*size*size, counts.Row(u))
 		p.sizes = append(p.sizes, size)
 	}
 	s, err := b.sample(domain, all, sharedPrior)
 	if err != nil {
 		return err
 	}
-	p.shared, _ = s.fit(p.series.cols - 1)
-	gain := max(most(p.shared), 0x1p-20)
+	p.shared, _ = s.fit(p.series.Cols - 1)
+	gain := max(num.MaxAbs(p.shared), 0x1p-20)
 	for k := range p.shared {
 		p.shared[k] /= gain
 	}
 	for u := range p.sizes {
 		p.sizes[u] *= gain
-		addScaled(p.series.row(u), p.sizes[u], p.shared)
+		num.AddScaled(p.series.Row(u), p.sizes[u], p.shared)
 	}
 	return nil
 }
 
 // of returns the polynomials' values for the arguments z.
-func (p *polynomials) of(z grid) grid {
-	y := newGrid(z.rows, z.cols)
+func (p *polynomials) of(z num.Grid) num.Grid {
+	y := num.NewGrid(z.Rows, z.Cols)
 	for u, v := range p.intervals {
-		c := p.series.row(u)
-		for i := range z.rows {
-			for at := i*z.cols + u*p.each; at < i*z.cols+(u+1)*p.each; at++ {
-				y.v[at] = series(c, v.position(z.v[at]))
+		c := p.series.Row(u)
+		for i := range z.Rows {
+			for at := i*z.Cols + u*p.each; at < i*z.Cols+(u+1)*p.each; at++ {
+				y.Values[at] = series(c, v.position(z.Values[at]))
 			}
 		}
 	}
@@ -245,16 +247,16 @@ const leadingRatio = 64
 // raiseLeading enlarges leading coefficients that are too small, and changes the others so that the
 // error grows least.
 func (p *polynomials) raiseLeading() {
-	degree := p.series.cols - 1
+	degree := p.series.Cols - 1
 	for u, factor := range p.factors {
-		c := p.series.row(u)
-		least := most(c[1:degree]) / leadingRatio
+		c := p.series.Row(u)
+		least := num.MaxAbs(c[1:degree]) / leadingRatio
 		if math.Abs(c[degree]) >= least {
 			continue
 		}
 		direction := make([]float64, degree+1)
 		direction[degree] = 1
 		factor.solve(direction)
-		addScaled(c, (math.Copysign(least, c[degree])-c[degree])/direction[degree], direction)
+		num.AddScaled(c, (math.Copysign(least, c[degree])-c[degree])/direction[degree], direction)
 	}
 }

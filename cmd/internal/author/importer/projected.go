@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/fhe"
 )
 
@@ -30,7 +31,7 @@ func (e unprojectedError) Error() string { return string(e) }
 // projection.
 func (s *search) checkProjection(c *client) error {
 	n := s.network
-	switch scores := len(n.scores().offset); {
+	switch scores := len(n.scores().Offset); {
 	case s.options.Outside != "" && s.options.Outside != OutsideWarn:
 		return unprojectedError("--outside is " + s.options.Outside)
 	case len(n.layers) > 1 && !n.homogeneous():
@@ -40,7 +41,7 @@ func (s *search) checkProjection(c *client) error {
 	case len(c.words) > 0: // The axes would publish the frequencies of the terms.
 		return unprojectedError("the model counts words")
 	case len(c.slots) > sphereMax ||
-		slices.ContainsFunc(n.parts(), func(p matrix) bool { return p.sparse() }):
+		slices.ContainsFunc(n.parts(), func(p num.Matrix) bool { return p.Sparse() }):
 		return unprojectedError("the model's layers are too wide")
 	case scores >= abi.OutputsMax:
 		return unprojectedError("the model has too many scores")
@@ -63,7 +64,7 @@ func (s *search) sealProjected(ctx context.Context, t *table) (*draft, error) {
 	if own.options.ChooseBits {
 		own.options.AnswerBits = abi.AnswerBitsMax
 	}
-	own.network.sphere = publicSphere(s.x.some(s.known), c.slots)
+	own.network.sphere = publicSphere(s.x.Select(s.known), c.slots)
 	own.network.absorb(len(own.network.layers) > 1 && own.network.hasSpareColumn())
 	f, err := own.fitProjected(ctx)
 	if err != nil {
@@ -95,17 +96,17 @@ func (s *search) keepRanges(reason error) error {
 // publicSphere returns axes that depend on the rows alone: each element's standard deviation as a
 // power of two, and its mean in quarters of that. A few hundred rows understate the deviation of a
 // sparse column, so it counts as at least an eighth of the range.
-func publicSphere(x grid, slots []slot) *sphere {
+func publicSphere(x num.Grid, slots []slot) *sphere {
 	s := &sphere{Vector: inputVector, Factor: factorVector, Radius: 1}
-	means, deviations := moments([]grid{x})
+	means, deviations := num.Moments([]num.Grid{x})
 	for c, mean := range means {
-		seen := point(x.v[c])
-		for i := range x.rows {
-			seen = seen.with(point(x.row(i)[c]))
+		seen := point(x.Values[c])
+		for i := range x.Rows {
+			seen = seen.with(point(x.Row(i)[c]))
 		}
-		unit := math.Ldexp(1, shiftFor(max(deviations[c], (seen.high-seen.low)/8)/math.Sqrt2))
+		unit := math.Ldexp(1, num.ShiftFor(max(deviations[c], (seen.high-seen.low)/8)/math.Sqrt2))
 		if seen.low == seen.high { // Other rows may differ by 1, or by the number itself.
-			unit = math.Ldexp(1, max(0, shiftFor(max(1, math.Abs(slots[c].middle)))-slots[c].shift))
+			unit = math.Ldexp(1, max(0, num.ShiftFor(max(1, math.Abs(slots[c].middle)))-slots[c].shift))
 		}
 		s.Axes = append(s.Axes, math.Round(4*mean/unit)*unit/4, 1/unit)
 	}
@@ -160,23 +161,23 @@ func (s *search) fitProjected(ctx context.Context) (*fitted, error) {
 func (s *search) projected(degrees []int) *fitted {
 	f := &fitted{degrees: degrees, sphere: s.network.sphere, gain: 1}
 	values, errs, sizes := map[string][]span{}, map[string][]span{}, map[string][]float64{}
-	inherited := func(a affineMap) []span {
-		sent := func(p matrix) bool { return errs[p.atom] == nil }
-		a.parts = slices.DeleteFunc(slices.Clone(a.parts), sent)
+	inherited := func(a num.Affine) []span {
+		sent := func(p num.Matrix) bool { return errs[p.Atom] == nil }
+		a.Parts = slices.DeleteFunc(slices.Clone(a.Parts), sent)
 		return s.domain.of(a, errs)
 	}
 	for i, l := range s.network.layers {
-		a := l.arguments[0].scaled(sizes, []float64{1})
-		own := fittedLayer{kind: l.kind, out: l.out, arguments: []affineMap{a}}
+		a := l.arguments[0].Scaled(sizes, []float64{1})
+		own := fittedLayer{kind: l.kind, out: l.out, arguments: []num.Affine{a}}
 		if l.kind == stepCurve {
 			for _, v := range s.domain.of(a, values) {
 				sizes[l.out] = append(sizes[l.out], max(v.reach()*sealedMargin, 0x1p-20))
 			}
-			own.arguments[0] = a.scaled(nil, sizes[l.out])
+			own.arguments[0] = a.Scaled(nil, sizes[l.out])
 			ends, _ := l.activation.at([]float64{-1, 1}) // A homogeneous function cannot fail.
 			var off span
 			own.series, off = bentSeries(ends[0], ends[1], degrees[i])
-			values[l.out] = slices.Repeat([]span{image(own.series, span{-1, 1})}, len(a.offset))
+			values[l.out] = slices.Repeat([]span{image(own.series, span{-1, 1})}, len(a.Offset))
 			for _, e := range inherited(own.arguments[0]) {
 				errs[l.out] = append(errs[l.out], e.scaled(-ends[0]).with(e.scaled(ends[1])).plus(off))
 			}
@@ -221,9 +222,9 @@ func (f *fitted) stateErrors(out deployment, slots []slot) error {
 	// terms returns the size of the terms that a score's centres add, and at least its bound.
 	terms := func(score int, bound float64) float64 {
 		if len(f.layers) > 1 {
-			return bound * math.Sqrt(1+dot(centres, centres))
+			return bound * math.Sqrt(1+num.Dot(centres, centres))
 		}
-		_, row := f.layers[0].arguments[0].parts[0].row(score)
+		_, row := f.layers[0].arguments[0].Parts[0].Row(score)
 		for c, w := range row {
 			bound += math.Abs(w * centres[c])
 		}

@@ -5,24 +5,25 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
 // separately writes each element of a map as an output of its own, which a member can round alone.
 // The map has no offset. With dots, its atoms are packed into coefficients.
-func (w *writer) separately(a affineMap, dots bool) {
-	sums := make([]string, len(a.offset))
-	for _, p := range a.parts {
+func (w *writer) separately(a num.Affine, dots bool) {
+	sums := make([]string, len(a.Offset))
+	for _, p := range a.Parts {
 		tensor := w.name("w")
-		w.put(tensor, p.weights, offsetBits, p.rows, p.cols)
-		for r := range p.rows {
-			result, in := w.name("r"), w.results[p.atom]
-			row := recipe.Weights{Tensor: tensor, Offset: r * p.cols}
+		w.put(tensor, p.Weights, offsetBits, p.Rows, p.Cols)
+		for r := range p.Rows {
+			result, in := w.name("r"), w.results[p.Atom]
+			row := recipe.Weights{Tensor: tensor, Offset: r * p.Cols}
 			var line recipe.Line = &recipe.Matrix{
-				Result: result, Weights: row, Rows: 1, Columns: p.cols, A: in,
+				Result: result, Weights: row, Rows: 1, Columns: p.Cols, A: in,
 			}
 			if dots {
-				line = &recipe.Weighted{Result: result, Do: recipe.Dot, Weights: row, Count: p.cols, A: in}
+				line = &recipe.Weighted{Result: result, Do: recipe.Dot, Weights: row, Count: p.Cols, A: in}
 			}
 			w.lines = append(w.lines, line)
 			sums[r] = w.plus(sums[r], result)
@@ -36,8 +37,8 @@ func (w *writer) separately(a affineMap, dots bool) {
 // projectedDots is [writer.dots] for a projected model.
 func (w *writer) projectedDots(f *fitted) {
 	a, largest := f.layers[0].arguments[0], []float64(nil)
-	for _, p := range a.parts {
-		largest = append(largest, most(p.weights))
+	for _, p := range a.Parts {
+		largest = append(largest, num.MaxAbs(p.Weights))
 	}
 	w.fracMax = dotFraction(largest)
 	w.inputs(f)

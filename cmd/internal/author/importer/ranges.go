@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
@@ -53,7 +54,7 @@ func (c *client) declare(ranges map[string][2]float64) {
 		r, ok := ranges[col.name]
 		switch {
 		case !ok || col.formula != nil:
-		case finite(r[0]) && finite(r[1]):
+		case num.Finite(r[0]) && num.Finite(r[1]):
 			col.low, col.high = r[0], r[1]
 		default:
 			col.unbounded = col.use == columnRead
@@ -64,7 +65,7 @@ func (c *client) declare(ranges map[string][2]float64) {
 // finiteIn returns the finite numbers of a column.
 func finiteIn(rows [][]cell, column int) (values []float64) {
 	for _, row := range rows {
-		if v := row[column].number; finite(v) {
+		if v := row[column].number; num.Finite(v) {
 			values = append(values, v)
 		}
 	}
@@ -84,9 +85,9 @@ func (c *column) measure(values []float64) {
 		c.low, c.high = low, high
 		return
 	}
-	step := roundStep(high - low)
-	c.low = roundTo((math.Floor(low/step)-1)*step, step)
-	c.high = roundTo((math.Ceil(high/step)+1)*step, step)
+	step := num.RoundStep(high - low)
+	c.low = num.RoundTo((math.Floor(low/step)-1)*step, step)
+	c.high = num.RoundTo((math.Ceil(high/step)+1)*step, step)
 	if low >= 0 {
 		c.low = max(c.low, 0)
 	}
@@ -110,7 +111,7 @@ func (c *client) saturates(rows [][]cell) bool {
 	}
 	low, high, reach := slices.Min(lows), slices.Max(highs), 0
 	for i := range lows {
-		reach += btoi(highs[i]-lows[i] >= (1-near)*(high-low))
+		reach += num.Bit(highs[i]-lows[i] >= (1-near)*(high-low))
 	}
 	return part*reach >= len(lows)
 }
@@ -206,7 +207,7 @@ func (c *client) withUnknownCodes(row []cell) []cell {
 	row = slices.Clone(row)
 	for i, col := range c.columns {
 		if col.values == nil && len(col.codes) > 0 {
-			row[i].number = 2*most(col.codes) + 1
+			row[i].number = 2*num.MaxAbs(col.codes) + 1
 		}
 	}
 	c.compute(row, false)
@@ -286,8 +287,8 @@ func (c *client) warns() bool {
 func (c *client) numberSlot(at int) slot {
 	col := &c.columns[at]
 	largest := max(math.Abs(col.low), math.Abs(col.high))
-	s := slot{kind: slotNumber, column: at, shift: shiftFor(largest)}
-	switch half := shiftFor((col.high - col.low) / 2); {
+	s := slot{kind: slotNumber, column: at, shift: num.ShiftFor(largest)}
+	switch half := num.ShiftFor((col.high - col.low) / 2); {
 	case c.headroom > 0 && col.low == col.high:
 		s.shift = max(s.shift, 0)
 	case half < s.shift-1: // The numbers are far from 0, as years are.

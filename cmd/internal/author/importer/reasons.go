@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/attribution"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/internal/forest"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
@@ -52,7 +53,7 @@ func (s *sealer) findReasons(ctx context.Context, e *ensemble, t *table) error {
 	if err := f.Fit(ctx, known); err != nil {
 		return err
 	}
-	r.FitError = roundUp(f.FitError)
+	r.FitError = num.RoundUp(f.FitError)
 	r.Agreement = f.Agreement(heldOut, r.FitError)
 	r.Speedup = f.Speedup(rows)
 	e.reasons = r
@@ -66,8 +67,8 @@ func (s *sealer) findReasons(ctx context.Context, e *ensemble, t *table) error {
 	return nil
 }
 
-// weighTrees gives weights to the trees that record none: those of the training rows or, if there are
-// none, those of the import's rows.
+// weighTrees gives weights to the trees that record none: those of the training rows or, if there
+// are none, those of the import's rows.
 func weighTrees(r *Reasons, f *attribution.Forest, training, known [][]float64) {
 	// A sample misses rare leaves, so each leaf then starts with a part of a row.
 	const samplePrior = 0.25
@@ -89,13 +90,16 @@ func weighTrees(r *Reasons, f *attribution.Forest, training, known [][]float64) 
 	}
 }
 
-// groupColumns assigns the tested columns to their groups. A column that no reason names is its own group.
-func groupColumns(r *Reasons, f *attribution.Forest, e *ensemble, c *client, reasons []Reason) error {
+// groupColumns assigns the tested columns to their groups. A column that no reason names is its own
+// group.
+func groupColumns(
+	r *Reasons, f *attribution.Forest, e *ensemble, c *client, reasons []Reason,
+) error {
 	names, err := c.reasonNames(reasons)
 	if err != nil {
 		return err
 	}
-	f.Columns, f.GroupOf = sequence(len(c.columns)), slices.Repeat([]int{-1}, len(c.columns))
+	f.Columns, f.GroupOf = num.Sequence(len(c.columns)), slices.Repeat([]int{-1}, len(c.columns))
 	for i, col := range c.columns {
 		if _, tested := e.reaches[feature{column: i}]; !tested {
 			continue
@@ -131,7 +135,7 @@ func groupColumns(r *Reasons, f *attribution.Forest, e *ensemble, c *client, rea
 // adverseScore sets the target of the reasons, and returns the weights of the sum of scores that
 // they divide. A weight is the mean slope of the adverse number in that score over the rows, so a
 // single score gets a sign, and the folds of a mean get about equal shares.
-func (s *sealer) adverseScore(r *Reasons, scores grid) ([]float64, error) {
+func (s *sealer) adverseScore(r *Reasons, scores num.Grid) ([]float64, error) {
 	j, adverse := s.judge, s.options.Adverse
 	target, sign := findLabel(adverse, j.labels), 1.0
 	switch {
@@ -139,7 +143,7 @@ func (s *sealer) adverseScore(r *Reasons, scores grid) ([]float64, error) {
 		return nil, Problem{"reasons explain a single number", "train one model for each target"}
 	case j.labels == nil && (adverse == "" || adverse == "high" || adverse == "low"):
 		target, r.Target, r.Low = 0, j.numbers[0], adverse == "low"
-		sign = float64(1 - 2*btoi(r.Low))
+		sign = float64(1 - 2*num.Bit(r.Low))
 	case j.labels == nil:
 		return nil, Problem{"--adverse names no direction", "set it to high or low"}
 	case adverse == "" && len(j.labels) == 2 && slices.Contains([]string{"0", "False"}, j.labels[0]):
@@ -161,12 +165,12 @@ func (s *sealer) adverseScore(r *Reasons, scores grid) ([]float64, error) {
 	} else if j.labels == nil && !slices.ContainsFunc(j.ending.steps, curved) {
 		r.Scale = "number"
 	}
-	weights, total := make([]float64, scores.cols), 0.0
+	weights, total := make([]float64, scores.Cols), 0.0
 	for k := range weights {
 		weights[k] = j.ending.slope(scores, k, target)
 		total += math.Abs(weights[k])
 	}
-	if total == 0 || !finite(total) {
+	if total == 0 || !num.Finite(total) {
 		return nil, Problem{"the answer hardly changes in these rows", "provide more varied rows"}
 	}
 	for k, w := range weights { // Rounding removes the machine's own exponential function.

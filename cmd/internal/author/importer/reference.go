@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
@@ -12,7 +13,7 @@ import (
 // reference has the answers that a Brain should give.
 type reference struct {
 	// original has the numbers of each row, and label the index of its label.
-	original grid
+	original num.Grid
 	label    []int
 	// trained reports that the numbers are the trained model's rather than the file's.
 	trained bool
@@ -25,10 +26,10 @@ func (j *judge) referToFile(file outputs) (reference, error) {
 		return r, nil
 	}
 	if j.ending.alone {
-		r.original = newGrid(file.numbers.rows, len(j.labels))
+		r.original = num.NewGrid(file.numbers.Rows, len(j.labels))
 	}
-	for i := range r.original.rows {
-		numbers := r.original.row(i)
+	for i := range r.original.Rows {
+		numbers := r.original.Row(i)
 		at := j.ending.best(numbers)
 		if file.labels != nil {
 			own := slices.Index(j.ending.classes, file.labels[i])
@@ -53,17 +54,17 @@ func (j *judge) referToFile(file outputs) (reference, error) {
 }
 
 // bothClasses adds the first of two classes to numbers that have only the second.
-func (j *judge) bothClasses(numbers grid) grid {
-	if len(j.labels) != 2 || numbers.cols != 1 {
+func (j *judge) bothClasses(numbers num.Grid) num.Grid {
+	if len(j.labels) != 2 || numbers.Cols != 1 {
 		return numbers
 	}
 	sum := 1.0
 	if j.ending.endsIn(recipe.Margin) {
 		sum = 0
 	}
-	both := newGrid(numbers.rows, 2)
-	for i, v := range numbers.v {
-		both.v[2*i], both.v[2*i+1] = sum-v, v
+	both := num.NewGrid(numbers.Rows, 2)
+	for i, v := range numbers.Values {
+		both.Values[2*i], both.Values[2*i+1] = sum-v, v
 	}
 	return both
 }
@@ -72,7 +73,7 @@ func (j *judge) bothClasses(numbers grid) grid {
 // label, the numbers remain those of the file.
 func (j *judge) referToColumns(t *table, file reference) (reference, error) {
 	r, names := reference{original: file.original}, t.originals
-	complete := func(n int) bool { return n == file.original.cols || n == 1 && len(j.labels) == 2 }
+	complete := func(n int) bool { return n == file.original.Cols || n == 1 && len(j.labels) == 2 }
 	first := 0
 	if j.labels != nil && (len(names) == 1 || complete(len(names)-1)) {
 		for _, row := range t.original {
@@ -94,7 +95,7 @@ func (j *judge) referToColumns(t *table, file reference) (reference, error) {
 	if !complete(len(names)-first) || j.ending.alone {
 		return r, Problem{
 			fmt.Sprintf("--original names %s, but the model answers %s", some(len(names), "column"),
-				some(file.original.cols, "number")),
+				some(file.original.Cols, "number")),
 			"name the column of its label, if it has one, and then all its numbers or none",
 		}
 	}
@@ -102,8 +103,8 @@ func (j *judge) referToColumns(t *table, file reference) (reference, error) {
 	r.original, r.trained = j.bothClasses(numbers), true
 	if first == 0 && j.labels != nil {
 		r.label = nil
-		for i := range r.original.rows {
-			r.label = append(r.label, j.ending.best(r.original.row(i)))
+		for i := range r.original.Rows {
+			r.label = append(r.label, j.ending.best(r.original.Row(i)))
 		}
 	}
 	return r, err

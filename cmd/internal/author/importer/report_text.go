@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"text/tabwriter"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 )
 
 // A Line is a part of a report for people. The first has no label.
@@ -158,7 +160,7 @@ func (r *Report) answersText(line func(label, format string, args ...any)) {
 		}
 		line("same label", "as the %s in %s of %d held-out rows: so in more than %s of others",
 			r.Reference, share, same.Rows,
-			percent(1-upperShare(same.Differ, same.Rows, textConfidence)))
+			percent(1-num.UpperShare(same.Differ, same.Rows, textConfidence)))
 	}
 	numbers := same.Numbers
 	if !r.Regression && len(numbers) > 0 {
@@ -190,7 +192,7 @@ func (r *Report) answersText(line func(label, format string, args ...any)) {
 		return
 	}
 	line("refused", "%s of %d held-out rows: so fewer than %s of others", refused, r.HeldOut,
-		percent(upperShare(r.Refused, r.HeldOut, textConfidence)))
+		percent(num.UpperShare(r.Refused, r.HeldOut, textConfidence)))
 }
 
 // precisionText describes the error that encryption adds to the errors of the conversion.

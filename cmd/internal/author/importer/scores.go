@@ -50,9 +50,9 @@ func (j *judge) predictions(classes []ExportClass) (parity.Model, error) {
 		names = j.numbers
 	}
 	for c, name := range names {
-		values := make([]float64, j.original.rows)
+		values := make([]float64, j.original.Rows)
 		for i := range values {
-			values[i] = j.original.row(i)[c]
+			values[i] = j.original.Row(i)[c]
 		}
 		model.Outputs = append(model.Outputs, parity.Output{Name: name, Values: values})
 	}

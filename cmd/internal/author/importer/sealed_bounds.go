@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/internal/learn"
 	"github.com/cerberus-host/cerberus/internal/recipe"
@@ -87,7 +88,7 @@ func (p *contribution) add(kind slotKind, values span, w float64) {
 		*p.instead = p.instead.with(point(w))
 	case slotTerm:
 		p.terms = p.terms.with(point(w))
-		p.squares[btoi(w > 0)] += float64(w * w)
+		p.squares[num.Bit(w > 0)] += float64(w * w)
 		fallthrough
 	case slotNumber, slotSquare:
 		p.sum = p.sum.plus(values.scaled(w))
@@ -108,16 +109,16 @@ func (p *contribution) total(norm string) span {
 }
 
 // product returns the values of each element of a matrix's product with the client's vector.
-func (d *domain) product(m matrix) []span {
+func (d *domain) product(m num.Matrix) []span {
 	c := d.client
 	norms := make([]string, len(c.columns))
 	for _, w := range c.words {
 		norms[w.column] = w.norm
 	}
-	out, parts := make([]span, m.rows), make([]contribution, len(c.columns))
+	out, parts := make([]span, m.Rows), make([]contribution, len(c.columns))
 	weights := make([]float64, len(c.slots))
 	for r := range out {
-		columns, row := m.row(r)
+		columns, row := m.Row(r)
 		clear(parts)
 		clear(weights)
 		for i, w := range row {
@@ -137,25 +138,25 @@ func (d *domain) product(m matrix) []span {
 }
 
 // of returns the values of each element of a map, given those of the atoms other than the client's.
-func (d *domain) of(a affineMap, atoms map[string][]span) []span {
-	out := make([]span, len(a.offset))
-	for r, v := range a.offset {
+func (d *domain) of(a num.Affine, atoms map[string][]span) []span {
+	out := make([]span, len(a.Offset))
+	for r, v := range a.Offset {
 		out[r] = point(v)
 	}
 	squares := make([]float64, len(out))
-	for _, p := range a.parts {
-		if d.sphere && (p.atom == clientVector || p.atom == factorAtom) {
-			p.each(func(row, _ int, w *float64) { squares[row] += float64(*w * *w) })
+	for _, p := range a.Parts {
+		if d.sphere && (p.Atom == clientVector || p.Atom == factorAtom) {
+			p.Each(func(row, _ int, w *float64) { squares[row] += float64(*w * *w) })
 			continue
 		}
-		if p.atom == clientVector {
+		if p.Atom == clientVector {
 			for r, s := range d.product(p) {
 				out[r] = out[r].plus(s)
 			}
 			continue
 		}
-		values := atoms[p.atom]
-		p.each(func(row, col int, w *float64) { out[row] = out[row].plus(values[col].scaled(*w)) })
+		values := atoms[p.Atom]
+		p.Each(func(row, col int, w *float64) { out[row] = out[row].plus(values[col].scaled(*w)) })
 	}
 	for r, sum := range squares {
 		out[r] = out[r].plus(span{-1, 1}.scaled(math.Sqrt(sum)))
@@ -190,11 +191,11 @@ func covering(low, high float64) interval {
 
 // unitRanges returns the smallest and the largest value of each of so many units.
 func unitRanges(values []span, units int) (low, high []float64) {
-	ends := newGrid(2, len(values))
+	ends := num.NewGrid(2, len(values))
 	for i, s := range values {
-		ends.row(0)[i], ends.row(1)[i] = s.low, s.high
+		ends.Row(0)[i], ends.Row(1)[i] = s.low, s.high
 	}
-	return ranges([]grid{ends}, units)
+	return ranges([]num.Grid{ends}, units)
 }
 
 // images returns the values of the polynomials for arguments within z.
@@ -202,7 +203,7 @@ func (p *polynomials) images(z []span) []span {
 	out := make([]span, len(z))
 	for i, s := range z {
 		v := p.intervals[i/p.each]
-		out[i] = image(p.series.row(i/p.each), span{v.position(s.low), v.position(s.high)})
+		out[i] = image(p.series.Row(i/p.each), span{v.position(s.low), v.position(s.high)})
 	}
 	return out
 }
@@ -249,8 +250,8 @@ func (f *fitted) bounds(d *domain) (reach float64, inside bool) {
 // argument.
 func (f *fittedLayer) unitSeries(element int) []float64 {
 	out := []float64{0}
-	for k := range f.table.rows {
-		out = append(out, 2*f.table.row(k)[element])
+	for k := range f.table.Rows {
+		out = append(out, 2*f.table.Row(k)[element])
 	}
 	return append(out, 2)
 }
@@ -261,12 +262,12 @@ func (f *fitted) boundScores(d *domain) {
 	before := f.gain
 	f.measure(reach * before * sealedMargin)
 	last := &f.layers[len(f.layers)-1].arguments[0]
-	*last = last.scaled(nil, []float64{f.gain / before})
+	*last = last.Scaled(nil, []float64{f.gain / before})
 }
 
 // checkBounds refuses a finished network that some vector of the domain takes out of its bounds.
 func (f *fitted) checkBounds(d *domain) error {
-	if reach, inside := f.bounds(d); !inside || !(reach <= float64(bound(f.limit))) {
+	if reach, inside := f.bounds(d); !inside || !(reach <= float64(num.Bound(f.limit))) {
 		return Problem{
 			"the network's values cannot be bounded for all requests within the columns' ranges",
 			"use fewer hidden layers" + orPublic,
@@ -277,12 +278,12 @@ func (f *fitted) checkBounds(d *domain) error {
 
 // corners returns some vectors whose numbers are at random ends of their ranges, and the model's
 // scores for them. Their other slots are those of the rows.
-func (e *examples) corners(rows grid) (x, scores grid, err error) {
+func (e *examples) corners(rows num.Grid) (x, scores num.Grid, err error) {
 	random := learn.NewRandom(1)
-	x = newGrid(batchRows, rows.cols)
-	for r := range x.rows {
-		row := x.row(r)
-		copy(row, rows.row(r%rows.rows))
+	x = num.NewGrid(batchRows, rows.Cols)
+	for r := range x.Rows {
+		row := x.Row(r)
+		copy(row, rows.Row(r%rows.Rows))
 		for i, s := range e.domain.client.slots {
 			switch s.kind {
 			case slotSquare:
@@ -298,8 +299,8 @@ func (e *examples) corners(rows grid) (x, scores grid, err error) {
 	}
 	atoms := (*sphere)(nil).atoms(x)
 	for atom, p := range e.products {
-		atoms[atom] = newGrid(x.rows, p.rows)
-		atoms[atom].addMatrix(x, p)
+		atoms[atom] = num.NewGrid(x.Rows, p.Rows)
+		atoms[atom].AddMatrix(x, p)
 	}
 	scores, err = e.exact(atoms)
 	return x, scores, err

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"math"
 	"slices"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 )
 
 // The steps before a model's first weights can have trained parameters: imputed values, bin edges,
@@ -33,7 +35,7 @@ func (a *axis) scan(of func(cell) float64) *scan {
 	slices.Sort(x)
 	s := &scan{}
 	for _, v := range slices.Compact(x) {
-		if y := of(cell{number: float64(v)}); finite(y) && v != float32(a.col.missingNumber()) {
+		if y := of(cell{number: float64(v)}); num.Finite(y) && v != float32(a.col.missingNumber()) {
 			s.x, s.y = append(s.x, v), append(s.y, y)
 		}
 	}
@@ -48,7 +50,7 @@ func (s *scan) line() (slope, offset float64, ok bool) {
 	}
 	slope = (s.y[last] - s.y[0]) / (float64(s.x[last]) - float64(s.x[0]))
 	offset = s.y[0] - float64(slope*float64(s.x[0]))
-	tolerance := tolerance32 * most(s.y)
+	tolerance := num.Tolerance * num.MaxAbs(s.y)
 	for i, x := range s.x {
 		if math.Abs(float64(slope*float64(x))+offset-s.y[i]) > tolerance {
 			return 0, 0, false
@@ -101,11 +103,12 @@ func (s *search) hiddenSlots(t *table) (axes []*axis, hidden map[*axis][]hiddenS
 	return axes, hidden, nil
 }
 
-// slotElement returns the slot's element for a number. An infinite one counts as the end of the slot.
+// slotElement returns the slot's element for a number. An infinite one counts as the end of the
+// slot.
 func slotElement(s slot, v float64, all []slot) float64 {
 	switch {
 	case s.kind == slotEmpty:
-		return float64(btoi(math.IsNaN(v)))
+		return float64(num.Bit(math.IsNaN(v)))
 	case s.kind == slotSquare:
 		root := slotElement(all[s.of], v, all)
 		return root * root
@@ -232,18 +235,18 @@ func (r *rewriting) addAffine(c *client, a *axis, hidden []hiddenSlot) bool {
 func (r *rewriting) apply(n *network) {
 	for _, l := range n.layers {
 		for _, a := range l.arguments {
-			for i, p := range a.parts {
-				if p.atom != clientVector {
+			for i, p := range a.Parts {
+				if p.Atom != clientVector {
 					continue
 				}
-				out := matrix{atom: clientVector, rows: p.rows}.widened(len(r.to))
-				p.each(func(row, col int, w *float64) {
-					a.offset[row] += float64(*w * r.constants[col])
+				out := num.Matrix{Atom: clientVector, Rows: p.Rows}.Widened(len(r.to))
+				p.Each(func(row, col int, w *float64) {
+					a.Offset[row] += float64(*w * r.constants[col])
 					for _, to := range r.weights[col] {
-						out.weights[row*out.cols+to.slot] += float64(*w * to.weight)
+						out.Weights[row*out.Cols+to.slot] += float64(*w * to.weight)
 					}
 				})
-				a.parts[i] = out
+				a.Parts[i] = out
 			}
 		}
 	}

@@ -4,6 +4,8 @@ import (
 	"math"
 	"slices"
 	"sort"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 )
 
 // The client of a sealed Brain must not know the model's thresholds. It compares a number with all
@@ -45,7 +47,7 @@ func newAxis(t *table, known []int, at int) *axis {
 		a.sentinels = []float32{float32(v)}
 	}
 	for _, row := range known {
-		if v := t.rows[row][at].number; finite(v) {
+		if v := t.rows[row][at].number; num.Finite(v) {
 			a.values = append(a.values, float32(v))
 		}
 	}
@@ -64,7 +66,8 @@ func newAxis(t *table, known []int, at int) *axis {
 // isolate gives numbers a cell of their own, unless they are categories.
 func (a *axis) isolate(numbers ...float64) {
 	for _, v := range numbers {
-		if finite(v) && !slices.Contains(a.col.codes, v) && !slices.Contains(a.sentinels, float32(v)) {
+		if num.Finite(v) && !slices.Contains(a.col.codes, v) && !slices.Contains(a.sentinels,
+			float32(v)) {
 			a.sentinels = append(a.sentinels, float32(v))
 		}
 	}
@@ -118,8 +121,8 @@ func (a *axis) addFunction(row, values []float64, by float64) float64 {
 // ends returns the ends of cell k of a grid. The cell excludes the lower one. An outer cell ends
 // with the column's range, or else a little beyond its edge.
 func (a *axis) ends(edges []float32, k int) (low, high float32) {
-	room := float32(roundStep(a.col.high - a.col.low))
-	if low = min(before(float32(a.col.low)), edges[0]-room); k > 0 {
+	room := float32(num.RoundStep(a.col.high - a.col.low))
+	if low = min(num.Before(float32(a.col.low)), edges[0]-room); k > 0 {
 		low = edges[k-1]
 	}
 	if high = max(float32(a.col.high), edges[len(edges)-1]+room); k < len(edges) {
@@ -134,7 +137,7 @@ func (a *axis) typical(edges []float32, k int) (v float32, only bool) {
 	const several = 3
 	low, high := a.ends(edges, k)
 	if only = float64(high)-float64(low) <= 1.01*a.resolution; only && a.reached {
-		return after(low), true
+		return num.After(low), true
 	}
 	from, to := atMost(a.values, low), atMost(a.values, high)
 	switch {
@@ -145,9 +148,9 @@ func (a *axis) typical(edges []float32, k int) (v float32, only bool) {
 	case k == 0:
 		return high, false
 	case k == len(edges):
-		return after(low), false
+		return num.After(low), false
 	}
-	return max(low/2+high/2, after(low)), false
+	return max(low/2+high/2, num.After(low)), false
 }
 
 // atMost returns how many of the sorted values are at most v.
@@ -178,10 +181,10 @@ func (a *axis) wrong(edges []float32) (sum float64) {
 		low, high := a.ends(edges, k)
 		different := a.rank(high) - a.rank(low)
 		// Rows that repeat the typical number are on the right side of every threshold.
-		repeated := a.repeats(low, high) - a.repeats(before(typical), typical)
+		repeated := a.repeats(low, high) - a.repeats(num.Before(typical), typical)
 		sum += float64(different * (different + float64(repeated)))
 	}
-	return math.Ldexp(sum, shiftFor(a.weight)) / float64(len(a.distinct)+1)
+	return math.Ldexp(sum, num.ShiftFor(a.weight)) / float64(len(a.distinct)+1)
 }
 
 // repeats returns how many rows above low and at most high repeat an earlier number.
@@ -230,7 +233,7 @@ func (a *axis) grid(step, growth float64) []float32 {
 		if size := math.Abs(x) * growth; growth > 0 && (size < by || size >= 2*by) {
 			by = max(step, roundBelow(max(size, step)))
 		}
-		if x = math.Floor(x/by+1e-6) + float64(btoi(points != nil)); len(points) == stepsMax {
+		if x = math.Floor(x/by+1e-6) + float64(num.Bit(points != nil)); len(points) == stepsMax {
 			return nil
 		}
 		x *= by
@@ -240,12 +243,12 @@ func (a *axis) grid(step, growth float64) []float32 {
 	for _, x := range slices.Concat(points, a.outer(), a.col.codes) {
 		edge := float32(math.Round(x/step*1e3) / 1e3 * step)
 		if a.reached {
-			edge = before(edge)
+			edge = num.Before(edge)
 		}
-		edges = append(edges, writable(edge))
+		edges = append(edges, num.Writable(edge))
 	}
 	for _, v := range a.sentinels {
-		edges = append(edges, writable(before(v)), writable(v))
+		edges = append(edges, num.Writable(num.Before(v)), num.Writable(v))
 	}
 	slices.Sort(edges)
 	return slices.Compact(edges)
@@ -254,7 +257,7 @@ func (a *axis) grid(step, growth float64) []float32 {
 // outer returns a few points beyond each end of the column's range that a threshold lies beyond.
 func (a *axis) outer() (points []float64) {
 	for _, steps := range []float64{1, 2, 4, 8, 16, 32} {
-		by := float64(steps * roundStep(a.col.high-a.col.low))
+		by := float64(steps * num.RoundStep(a.col.high-a.col.low))
 		if a.below {
 			points = append(points, a.col.low-by)
 		}
@@ -285,7 +288,7 @@ func newGrids(axes []*axis) *grids {
 // choose gives the axes the best grids with about total slots in all, and appends those to slots.
 func (g *grids) choose(slots []slot, total int) []slot {
 	for _, a := range g.axes {
-		total -= max(len(a.col.values)-1, btoi(a.optional()))
+		total -= max(len(a.col.values)-1, num.Bit(a.optional()))
 	}
 	refine(g.ladders, 0, total)
 	ladders := g.ladders

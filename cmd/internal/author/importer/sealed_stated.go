@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi/about"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/internal/recipe/enclosure"
 	"github.com/cerberus-host/cerberus/internal/stated"
 )
@@ -41,8 +42,8 @@ func (d *draft) stateErrors(results []map[string][]float64) error {
 	errs, sizes := make(map[string][]float64), make(map[string][]float64)
 	for _, values := range results {
 		for name, ends := range enclosure.Decode(d.recipe.Decode, values, bounds).Numbers {
-			if finite(ends[0]) && finite(ends[1]) {
-				errs[name] = append(errs[name], distance(ends[0], ends[1])/2)
+			if num.Finite(ends[0]) && num.Finite(ends[1]) {
+				errs[name] = append(errs[name], num.Distance(ends[0], ends[1])/2)
 				sizes[name] = append(sizes[name], math.Abs(ends[0]+ends[1])/2)
 			}
 		}

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 )
 
 // A sealed Brain with a grid finds leaves as forest.go describes, but on the cells of public grids.
@@ -77,10 +78,10 @@ func (s *search) sealOnGrid(ctx context.Context, e *ensemble, t *table) (*draft,
 			fmt.Sprintf("train the trees with max_depth=%d", sealedColumnsAdvised) + orPublic,
 		}
 	}
-	room := min(stepsMax, sealedCountsMax/period(e.leaves))
-	total := min(room, sealedCountsMax/2/period(e.leaves))
+	room := min(stepsMax, sealedCountsMax/num.Period(e.leaves))
+	total := min(room, sealedCountsMax/2/num.Period(e.leaves))
 	if e.depth == 1 { // More inputs would let a seal allow more answers than a copy takes.
-		total = min(room, period(4*e.leaves))
+		total = min(room, num.Period(4*e.leaves))
 	}
 	if s.options.Grid != 0 && (e.depth > 1 || s.options.Grid < total) {
 		total = s.options.Grid
@@ -130,7 +131,7 @@ func (f *sealedForest) columnsOnPath() int {
 		tests[i]++
 		depth := max(below(t, at+1), below(t, n.yes))
 		tests[i]--
-		return depth + btoi(tests[i] == 0)
+		return depth + num.Bit(tests[i] == 0)
 	}
 	depth := 0
 	for _, t := range f.trees {
@@ -152,7 +153,8 @@ func (s *search) draftBoxes(
 	if depth <= 1 {
 		return s.draft(ctx, t, fittedTrees(forest.ensemble, forest.sum(boxes, len(t.client.slots))))
 	}
-	return s.draft(ctx, t, fittedTrees(forest.ensemble, forest.layers(boxes, len(t.client.slots), depth)...))
+	return s.draft(ctx, t,
+		fittedTrees(forest.ensemble, forest.layers(boxes, len(t.client.slots), depth)...))
 }
 
 func (s *search) newSealedForest(e *ensemble, t *table) (*sealedForest, error) {
@@ -194,8 +196,9 @@ func (s *search) newSealedForest(e *ensemble, t *table) (*sealedForest, error) {
 	return f, nil
 }
 
-// weighQuestions calls ask for the questions of the subtree at a node that a share of the rows reaches, with
-// an estimate of their effect on the scores. It returns the mean of the subtree's leaves.
+// weighQuestions calls ask for the questions of the subtree at a node that a share of the rows
+// reaches, with an estimate of their effect on the scores. It returns the mean of the subtree's
+// leaves.
 func weighQuestions(t tree, at int, share float64, ask func(*question, float64)) []float64 {
 	n := &t[at]
 	if n.values != nil {
@@ -203,9 +206,9 @@ func weighQuestions(t tree, at int, share float64, ask func(*question, float64))
 	}
 	const part = 0.7 // Branches are uneven, and most rows take the larger side.
 	mean, change := weighQuestions(t, at+1, share*part, ask), weighQuestions(t, n.yes, share*part, ask)
-	addScaled(change, -1, mean)
-	ask(&n.question, share*max(most(change), 0x1p-20))
-	addScaled(mean, 0.5, change)
+	num.AddScaled(change, -1, mean)
+	ask(&n.question, share*max(num.MaxAbs(change), 0x1p-20))
+	num.AddScaled(mean, 0.5, change)
 	return mean
 }
 
@@ -227,7 +230,7 @@ func (f *sealedForest) boxes() (out []box) {
 		i, values := f.axisOf[n.column], features[n.column]
 		sides := [2][]float64{make([]float64, len(values)), make([]float64, len(values))}
 		for k, v := range values {
-			sides[btoi(n.answer(v))][k] = float64(btoi(cells[i] == nil || cells[i][k] == 1))
+			sides[num.Bit(n.answer(v))][k] = float64(num.Bit(cells[i] == nil || cells[i][k] == 1))
 		}
 		for side, next := range []int{at + 1, n.yes} {
 			if slices.Max(sides[side]) == 1 {
@@ -244,13 +247,13 @@ func (f *sealedForest) boxes() (out []box) {
 }
 
 // scores returns the scores that the boxes give some rows of the table.
-func (f *sealedForest) scores(boxes []box, t *table, rows []int) grid {
-	out, cells := newGrid(len(rows), len(f.offset)), make([]int, len(f.axes))
+func (f *sealedForest) scores(boxes []box, t *table, rows []int) num.Grid {
+	out, cells := num.NewGrid(len(rows), len(f.offset)), make([]int, len(f.axes))
 	for r, at := range rows {
 		for i, a := range f.axes {
 			cells[i] = a.cellOf(t.rows[at][a.column])
 		}
-		copy(out.row(r), f.offset)
+		copy(out.Row(r), f.offset)
 	next:
 		for _, b := range boxes {
 			for i, stay := range b.cells {
@@ -259,7 +262,7 @@ func (f *sealedForest) scores(boxes []box, t *table, rows []int) grid {
 				}
 			}
 			for k, v := range b.values {
-				out.row(r)[k] += float64(v * f.gains[k])
+				out.Row(r)[k] += float64(v * f.gains[k])
 			}
 		}
 	}
@@ -272,7 +275,7 @@ func (a *axis) cellOf(v cell) int {
 	case a.col.values != nil:
 		return max(0, slices.Index(a.col.values, v.text))
 	case math.IsNaN(v.number):
-		return (len(a.edges) + 1) * btoi(a.optional())
+		return (len(a.edges) + 1) * num.Bit(a.optional())
 	}
 	k, _ := slices.BinarySearch(a.edges, float32(v.number))
 	return k
@@ -280,59 +283,59 @@ func (a *axis) cellOf(v cell) int {
 
 // sum returns the only layer of boxes that each have one column.
 func (f *sealedForest) sum(boxes []box, slots int) fittedLayer {
-	scores := matrix{atom: clientVector, rows: len(f.offset)}.widened(slots)
-	offset := make([]float64, scores.rows)
+	scores := num.Matrix{Atom: clientVector, Rows: len(f.offset)}.Widened(slots)
+	offset := make([]float64, scores.Rows)
 	for _, b := range boxes {
 		for k, v := range b.values {
 			if len(b.cells) == 0 {
 				offset[k] += v
 			}
 			for i, stay := range b.cells {
-				offset[k] += f.axes[i].addFunction(scores.weights[k*slots:], stay, v)
+				offset[k] += f.axes[i].addFunction(scores.Weights[k*slots:], stay, v)
 			}
 		}
 	}
 	return fittedLayer{
-		kind: stepScores, arguments: []affineMap{{parts: []matrix{scores}, offset: offset}},
+		kind: stepScores, arguments: []num.Affine{{Parts: []num.Matrix{scores}, Offset: offset}},
 	}
 }
 
 // layers returns layers that each find as many leaves as one line of a recipe has room for, and the
 // layer that adds up their values. Matrices written as diagonals would show the splits.
 func (f *sealedForest) layers(boxes []box, slots, depth int) (out []fittedLayer) {
-	if perUnit(period(depth)) { // Such polynomials save a level, and let the compiler pack matrices.
-		depth = period(depth)
+	if perUnit(num.Period(depth)) { // Such polynomials save a level, and let the compiler pack matrices.
+		depth = num.Period(depth)
 	}
 	step, indicator := 2*inside/float64(depth), leafIndicator(depth)
-	scores := affineMap{offset: make([]float64, len(f.offset))}
+	scores := num.Affine{Offset: make([]float64, len(f.offset))}
 	u := units{size: make(map[string][]float64), shift: make(map[string][]float64)}
-	count := (len(boxes)*period(slots)-1)/abi.VectorLengthMax + 1
+	count := (len(boxes)*num.Period(slots)-1)/abi.VectorLengthMax + 1
 	for n := range count {
 		part := boxes[n*len(boxes)/count : (n+1)*len(boxes)/count]
 		l := fittedLayer{kind: stepCurve, out: fmt.Sprint(leavesAtom, n)}
-		wrong := matrix{atom: clientVector, rows: len(part)}.widened(slots)
-		values := matrix{atom: l.out, rows: len(f.offset)}.widened(len(part))
+		wrong := num.Matrix{Atom: clientVector, Rows: len(part)}.Widened(slots)
+		values := num.Matrix{Atom: l.out, Rows: len(f.offset)}.Widened(len(part))
 		offset := make([]float64, len(part))
 		for r, b := range part {
 			offset[r] = inside - float64(step*float64(len(b.cells)))
 			for _, i := range slices.Sorted(maps.Keys(b.cells)) {
-				offset[r] += f.axes[i].addFunction(wrong.weights[r*slots:], b.cells[i], step)
+				offset[r] += f.axes[i].addFunction(wrong.Weights[r*slots:], b.cells[i], step)
 			}
 			for k, v := range b.values {
-				values.weights[k*len(part)+r] = v
+				values.Weights[k*len(part)+r] = v
 			}
 		}
 		p := &polynomials{
 			each: len(part), intervals: []interval{{half: 1}}, sizes: []float64{1},
-			series: grid{rows: 1, cols: depth + 1, v: indicator},
+			series: num.Grid{Rows: 1, Cols: depth + 1, Values: indicator},
 		}
 		if !perUnit(depth) {
 			p.shared = indicator
 		}
-		u.curve(&l, affineMap{parts: []matrix{wrong}, offset: offset}, p)
-		out, scores.parts = append(out, l), append(scores.parts, values)
+		u.curve(&l, num.Affine{Parts: []num.Matrix{wrong}, Offset: offset}, p)
+		out, scores.Parts = append(out, l), append(scores.Parts, values)
 	}
 	return append(out, fittedLayer{
-		kind: stepScores, arguments: []affineMap{u.node(scores, []float64{1})},
+		kind: stepScores, arguments: []num.Affine{u.node(scores, []float64{1})},
 	})
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/internal/learn"
 )
 
@@ -18,11 +19,11 @@ type search struct {
 
 	network *network
 	// x has the client's vector for each row.
-	x grid
+	x num.Grid
 	// domain is nil unless the model is a sealed network. If that has hidden layers, corners has some
 	// corners of the domain, and atCorners the model's scores for them.
 	domain             *domain
-	corners, atCorners grid
+	corners, atCorners num.Grid
 	tried              []Tried
 	// ranged names a column for which a sealed model's first steps are known only within its range.
 	ranged string
@@ -110,7 +111,7 @@ func (c candidate) rejected() Tried {
 func (s *search) fit(ctx context.Context, e *examples, lists [][]int) (candidate, error) {
 	var (
 		best  *approximation
-		atoms []map[string]grid
+		atoms []map[string]num.Grid
 	)
 	for _, degrees := range lists {
 		s.options.Progress("fitting polynomials of degree " + strings.Trim(fmt.Sprint(degrees), "[]"))
@@ -137,13 +138,15 @@ func (s *search) fit(ctx context.Context, e *examples, lists [][]int) (candidate
 }
 
 // answers returns the scores of the known rows, and whether a client would refuse each.
-func (s *search) answers(ctx context.Context, f *fitted) (all grid, refused []bool, err error) {
+func (s *search) answers(ctx context.Context, f *fitted) (all num.Grid, refused []bool, err error) {
 	for rows := range slices.Chunk(s.known, batchRows) {
 		if err := ctx.Err(); err != nil {
-			return grid{}, nil, err
+			return num.Grid{}, nil, err
 		}
-		scores, outside := f.answers(s.x.some(rows))
-		all = grid{rows: all.rows + scores.rows, cols: scores.cols, v: append(all.v, scores.v...)}
+		scores, outside := f.answers(s.x.Select(rows))
+		all = num.Grid{
+			Rows: all.Rows + scores.Rows, Cols: scores.Cols, Values: append(all.Values, scores.Values...),
+		}
 		for _, v := range outside {
 			refused = append(refused, !(v <= 1))
 		}
@@ -152,14 +155,14 @@ func (s *search) answers(ctx context.Context, f *fitted) (all grid, refused []bo
 }
 
 // agreement judges the result of [search.answers]. A refused row counts as a changed label.
-func (s *search) agreement(scores grid, refused []bool) agreement {
+func (s *search) agreement(scores num.Grid, refused []bool) agreement {
 	var answered, rows []int
 	for i, row := range s.known[:len(refused)] {
 		if !refused[i] {
 			answered, rows = append(answered, i), append(rows, row)
 		}
 	}
-	a := s.judge.compare(scores.some(answered), rows)
+	a := s.judge.compare(scores.Select(answered), rows)
 	a.Rows, a.Differ = len(refused), a.Differ+len(refused)-len(rows)
 	a.Share *= float64(len(rows)) / float64(max(1, a.Rows))
 	return a
@@ -167,14 +170,14 @@ func (s *search) agreement(scores grid, refused []bool) agreement {
 
 // blur adds about the error of rounding to the scores of a sealed network, so that the search
 // prefers polynomials with tighter bounds. The finished Brain is judged with the exact error.
-func (s *search) blur(f *fitted, scores grid) {
+func (s *search) blur(f *fitted, scores num.Grid) {
 	if !s.options.Sealed {
 		return
 	}
 	random := learn.NewRandom(1)
-	step := math.Ldexp(f.gain*float64(bound(f.limit)), 1-s.options.AnswerBits)
-	width := step * math.Sqrt(float64(2*period(scores.cols)-1))
-	for i := range scores.v {
-		scores.v[i] += float64(width * (random.Float64() - 0.5))
+	step := math.Ldexp(f.gain*float64(num.Bound(f.limit)), 1-s.options.AnswerBits)
+	width := step * math.Sqrt(float64(2*num.Period(scores.Cols)-1))
+	for i := range scores.Values {
+		scores.Values[i] += float64(width * (random.Float64() - 0.5))
 	}
 }

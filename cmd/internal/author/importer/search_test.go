@@ -3,6 +3,8 @@ package importer
 import (
 	"reflect"
 	"testing"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 )
 
 // skeleton returns a search for a network without weights. Each layer is its name followed by the
@@ -10,11 +12,11 @@ import (
 func skeleton(layers ...[]string) *search {
 	n := &network{}
 	for _, names := range layers {
-		var a affineMap
+		var a num.Affine
 		for _, atom := range names[1:] {
-			a.parts = append(a.parts, matrix{atom: atom})
+			a.Parts = append(a.Parts, num.Matrix{Atom: atom})
 		}
-		n.layers = append(n.layers, layer{step: step{out: names[0]}, arguments: []affineMap{a}})
+		n.layers = append(n.layers, layer{step: step{out: names[0]}, arguments: []num.Affine{a}})
 	}
 	n.layers[len(layers)-1].kind = stepScores
 	return &search{network: n}

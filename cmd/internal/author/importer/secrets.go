@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
@@ -32,7 +33,7 @@ func (f *formula) secret() bool {
 
 // secretOperand reports whether an operand of f is a constant that training may have chosen.
 func (f *formula) secretOperand(x *formula) bool {
-	if x.kind != formulaConstant || !finite(x.number) {
+	if x.kind != formulaConstant || !num.Finite(x.number) {
 		return false
 	}
 	switch f.op { //nolint:exhaustive // The other operators are arithmetic.

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"math"
 	"strconv"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 )
 
 // number formats a number without an exponent.
@@ -13,7 +15,7 @@ func literal(v float64) string { return strconv.FormatFloat(v, 'g', -1, 64) }
 
 // brief formats an error with two significant digits, rounded up.
 func brief(v float64) string {
-	if v = roundUp(v); v != 0 && (v < 1e-4 || v >= 1e12) {
+	if v = num.RoundUp(v); v != 0 && (v < 1e-4 || v >= 1e12) {
 		return fmt.Sprintf("%.1e", v)
 	}
 	return number(v)

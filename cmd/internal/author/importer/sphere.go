@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 	"github.com/cerberus-host/cerberus/internal/recipe/follow"
 )
@@ -35,7 +36,7 @@ func (n *network) homogeneous() bool {
 
 // project rewrites a homogeneous network for projected vectors. x has the client's vectors of the
 // rows that are not held out.
-func (n *network) project(x grid) {
+func (n *network) project(x num.Grid) {
 	n.sphere = &sphere{Vector: inputVector, Factor: factorVector, Radius: 1, Axes: n.axes(x)}
 	n.sphere.scale(x)
 	n.sphere.enlarge(x)
@@ -52,19 +53,19 @@ func (n *network) absorb(inline bool) {
 	for _, l := range n.layers {
 		for k := range l.arguments {
 			a := &l.arguments[k]
-			first := slices.IndexFunc(a.parts, func(p matrix) bool { return p.atom == clientVector })
+			first := slices.IndexFunc(a.Parts, func(p num.Matrix) bool { return p.Atom == clientVector })
 			if first >= 0 {
-				a.parts[first] = n.sphere.absorb(a.parts[first], a.offset)
+				a.Parts[first] = n.sphere.absorb(a.Parts[first], a.Offset)
 			}
-			bias := a.offset
-			a.offset = make([]float64, len(bias))
+			bias := a.Offset
+			a.Offset = make([]float64, len(bias))
 			switch {
 			case first >= 0 && inline:
 				for r, b := range bias {
-					a.parts[first].weights[r*(last+1)+last] = b
+					a.Parts[first].Weights[r*(last+1)+last] = b
 				}
-			case most(bias) > 0:
-				a.parts = append(a.parts, matrix{atom: factorAtom, rows: len(bias), cols: 1, weights: bias})
+			case num.MaxAbs(bias) > 0:
+				a.Parts = append(a.Parts, num.Matrix{Atom: factorAtom, Rows: len(bias), Cols: 1, Weights: bias})
 			}
 		}
 	}
@@ -73,29 +74,29 @@ func (n *network) absorb(inline bool) {
 // hasSpareColumn reports whether the client's vector can take one more element at almost no cost.
 // The factor's own ciphertext is then needed only at lower levels, where it is smaller.
 func (n *network) hasSpareColumn() bool {
-	return !slices.ContainsFunc(n.parts(), func(p matrix) bool {
-		if p.atom != clientVector {
+	return !slices.ContainsFunc(n.parts(), func(p num.Matrix) bool {
+		if p.Atom != clientVector {
 			return !fitsLine(p)
 		}
-		diagonals := min(period(p.rows), period(p.cols))
-		p.cols++
-		return !fitsLine(p) || min(period(p.rows), period(p.cols)) > diagonals
+		diagonals := min(num.Period(p.Rows), num.Period(p.Cols))
+		p.Cols++
+		return !fitsLine(p) || min(num.Period(p.Rows), num.Period(p.Cols)) > diagonals
 	})
 }
 
 // axes returns a centre and a weight for each element of x. The weight is the norm of the element's
 // weights in the model. The centre is the mean, rounded to about the standard deviation, so that a
 // value that occurs in one row alone does not show in it.
-func (n *network) axes(x grid) []float64 {
-	axes := make([]float64, 2*x.cols)
+func (n *network) axes(x num.Grid) []float64 {
+	axes := make([]float64, 2*x.Cols)
 	for _, p := range n.parts() {
-		if p.atom == clientVector {
-			p.each(func(_, col int, w *float64) { axes[2*col+1] += float64(*w * *w) })
+		if p.Atom == clientVector {
+			p.Each(func(_, col int, w *float64) { axes[2*col+1] += float64(*w * *w) })
 		}
 	}
-	means, deviations := moments([]grid{x})
+	means, deviations := num.Moments([]num.Grid{x})
 	for c, mean := range means {
-		step := math.Ldexp(1, shiftFor(deviations[c]/2))
+		step := math.Ldexp(1, num.ShiftFor(deviations[c]/2))
 		axes[2*c], axes[2*c+1] = math.Round(mean/step)*step, math.Sqrt(axes[2*c+1])
 	}
 	return axes
@@ -103,22 +104,22 @@ func (n *network) axes(x grid) []float64 {
 
 // scale scales the weights of x's elements so that the median row has [typicalSquares], and rounds
 // them to two digits.
-func (s *sphere) scale(x grid) {
-	squares := make([]float64, x.rows)
+func (s *sphere) scale(x num.Grid) {
+	squares := make([]float64, x.Rows)
 	for i := range squares {
-		for c, v := range x.row(i) {
+		for c, v := range x.Row(i) {
 			u := (v - s.Axes[2*c]) * s.Axes[2*c+1]
 			squares[i] += float64(u * u)
 		}
 	}
 	slices.Sort(squares)
 	// If most rows lie at the centre, the others decide.
-	typical := max(squares[x.rows/2], squares[x.rows-1-x.rows/16]/64)
+	typical := max(squares[x.Rows/2], squares[x.Rows-1-x.Rows/16]/64)
 	if typical == 0 {
 		typical = 1
 	}
 	gain := math.Sqrt(typicalSquares / coarse(typical))
-	for c := range x.cols {
+	for c := range x.Cols {
 		weight := strconv.FormatFloat(s.Axes[2*c+1]*gain, 'e', 1, 64)
 		s.Axes[2*c+1], _ = strconv.ParseFloat(weight, 64)
 	}
@@ -126,24 +127,24 @@ func (s *sphere) scale(x grid) {
 
 // enlarge chooses the radius at which most rows just fit into [-1, 1]. The elements of a long
 // vector would otherwise be small, and lose more to noise.
-func (s *sphere) enlarge(x grid) {
-	projected, largest := s.atoms(x)[clientVector], make([]float64, x.rows)
+func (s *sphere) enlarge(x num.Grid) {
+	projected, largest := s.atoms(x)[clientVector], make([]float64, x.Rows)
 	for i := range largest {
-		largest[i] = most(projected.row(i))
+		largest[i] = num.MaxAbs(projected.Row(i))
 	}
 	slices.Sort(largest)
-	s.Radius = coarse(1 / max(largest[x.rows-1-x.rows/16], 1.0/16))
+	s.Radius = coarse(1 / max(largest[x.Rows-1-x.Rows/16], 1.0/16))
 }
 
 // absorb returns the matrix for centred and weighted elements, and adds the centres' share to bias.
-func (s *sphere) absorb(p matrix, bias []float64) matrix {
-	p.each(func(row, col int, w *float64) {
+func (s *sphere) absorb(p num.Matrix, bias []float64) num.Matrix {
+	p.Each(func(row, col int, w *float64) {
 		bias[row] += float64(*w * s.Axes[2*col])
 		if weight := s.Axes[2*col+1]; weight != 0 {
 			*w /= weight * s.Radius
 		}
 	})
-	return p.widened(len(s.Axes) / 2)
+	return p.Widened(len(s.Axes) / 2)
 }
 
 // declare adds the projection to a draft. Decoding has no access to the request, so the factor goes
@@ -162,15 +163,15 @@ func (s *sphere) declare(d *draft, echo string) {
 }
 
 // atoms returns the atoms that the client makes of its vectors x. A nil sphere changes nothing.
-func (s *sphere) atoms(x grid) map[string]grid {
-	factors := grid{rows: x.rows, cols: 1, v: slices.Repeat([]float64{1}, x.rows)}
+func (s *sphere) atoms(x num.Grid) map[string]num.Grid {
+	factors := num.Grid{Rows: x.Rows, Cols: 1, Values: slices.Repeat([]float64{1}, x.Rows)}
 	if s == nil {
-		return map[string]grid{clientVector: x, factorAtom: factors}
+		return map[string]num.Grid{clientVector: x, factorAtom: factors}
 	}
-	projected := newGrid(x.rows, len(s.Axes)/2)
-	for i := range x.rows {
-		copy(projected.row(i), x.row(i))
-		factors.v[i] = follow.Project((*recipe.Sphere)(s), projected.row(i))
+	projected := num.NewGrid(x.Rows, len(s.Axes)/2)
+	for i := range x.Rows {
+		copy(projected.Row(i), x.Row(i))
+		factors.Values[i] = follow.Project((*recipe.Sphere)(s), projected.Row(i))
 	}
-	return map[string]grid{clientVector: projected, factorAtom: factors}
+	return map[string]num.Grid{clientVector: projected, factorAtom: factors}
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
@@ -20,12 +21,12 @@ func (f *fitted) spreads(slots int) int {
 		for i, l := range f.layers {
 			wide[l.out] = i < count
 			for _, a := range l.arguments {
-				for _, p := range a.parts {
-					cols := p.cols
-					if wide[p.atom] {
+				for _, p := range a.Parts {
+					cols := p.Cols
+					if wide[p.Atom] {
 						cols = slots
 					}
-					if i >= count && p.rows > abi.VectorLengthMax/cols {
+					if i >= count && p.Rows > abi.VectorLengthMax/cols {
 						count, again = i+1, true
 					}
 				}
@@ -38,7 +39,7 @@ func (f *fitted) spreads(slots int) int {
 // spreadInput replicates the client's vector over all slots, so that a rotation brings every
 // element to every channel.
 func (w *writer) spreadInput(elements int) {
-	l := layout{length: w.length, period: period(elements), slots: sequence(elements)}
+	l := layout{length: w.length, period: num.Period(elements), slots: num.Sequence(elements)}
 	x := w.results[clientVector]
 	for by := l.length / 2; by >= l.period; by /= 2 {
 		x = w.plus(x, w.rotated(x, by))
@@ -47,31 +48,31 @@ func (w *writer) spreadInput(elements int) {
 }
 
 // spread writes an affine tensor as diagonals, with its result in the layout to.
-func (w *writer) spread(a affineMap, to layout) string {
+func (w *writer) spread(a num.Affine, to layout) string {
 	sum := ""
-	for _, p := range a.parts {
-		if p.atom == factorAtom { // A vector of one element fills all slots.
-			p.rows, p.weights = to.length, to.place(p.weights)
-			sum = w.plus(sum, w.affine(affineMap{parts: []matrix{p}}))
+	for _, p := range a.Parts {
+		if p.Atom == factorAtom { // A vector of one element fills all slots.
+			p.Rows, p.Weights = to.length, to.place(p.Weights)
+			sum = w.plus(sum, w.affine(num.Affine{Parts: []num.Matrix{p}}))
 			continue
 		}
-		d := diagonalsOf(p, w.layouts[p.atom], to)
-		part := w.diagonals(d, w.results[p.atom], to)
+		d := diagonalsOf(p, w.layouts[p.Atom], to)
+		part := w.diagonals(d, w.results[p.Atom], to)
 		for by := to.period; by < d.from.period; by *= 2 {
 			part = w.plus(part, w.rotated(part, by))
 		}
 		sum = w.plus(sum, part)
 	}
-	if most(a.offset) == 0 {
+	if num.MaxAbs(a.Offset) == 0 {
 		return sum
 	}
-	return w.weighted(recipe.Plus, to.place(a.offset), sum)
+	return w.weighted(recipe.Plus, to.place(a.Offset), sum)
 }
 
 // withoutFactor returns the map without the part of [factorAtom], which suits every layout.
-func withoutFactor(a affineMap) affineMap {
-	a.parts = slices.DeleteFunc(slices.Clone(a.parts), func(p matrix) bool {
-		return p.atom == factorAtom
+func withoutFactor(a num.Affine) num.Affine {
+	a.Parts = slices.DeleteFunc(slices.Clone(a.Parts), func(p num.Matrix) bool {
+		return p.Atom == factorAtom
 	})
 	return a
 }

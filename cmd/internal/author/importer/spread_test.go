@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/internal/learn"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
@@ -17,28 +18,28 @@ type picture struct {
 }
 
 // conv returns the matrix of a convolution with random weights.
-func (p picture) conv(atom string, random *learn.Random) affineMap {
+func (p picture) conv(atom string, random *learn.Random) num.Affine {
 	rows, cols := p.out[0]*p.out[1]*p.out[2], p.in[0]*p.in[1]*p.in[2]
 	weights := make([]float64, p.out[0]*p.in[0]*p.kernel*p.kernel)
 	for i := range weights {
 		weights[i] = random.Float64() - 0.5
 	}
-	m := matrix{atom: atom, rows: rows, cols: cols, weights: make([]float64, rows*cols)}
-	a := affineMap{offset: make([]float64, rows), shape: p.out[:]}
+	m := num.Matrix{Atom: atom, Rows: rows, Cols: cols, Weights: make([]float64, rows*cols)}
+	a := num.Affine{Offset: make([]float64, rows), Shape: p.out[:]}
 	for r := range rows {
 		o, y, x := r/(p.out[1]*p.out[2]), r/p.out[2]%p.out[1], r%p.out[2]
-		a.offset[r] = float64(o + 1)
+		a.Offset[r] = float64(o + 1)
 		for c := range p.in[0] {
 			for k := range p.kernel * p.kernel {
 				fromY, fromX := y*p.stride+k/p.kernel-p.edge, x*p.stride+k%p.kernel-p.edge
 				if fromY >= 0 && fromY < p.in[1] && fromX >= 0 && fromX < p.in[2] {
 					at := (c*p.in[1]+fromY)*p.in[2] + fromX
-					m.weights[r*cols+at] = weights[(o*p.in[0]+c)*p.kernel*p.kernel+k]
+					m.Weights[r*cols+at] = weights[(o*p.in[0]+c)*p.kernel*p.kernel+k]
 				}
 			}
 		}
 	}
-	a.parts = []matrix{m}
+	a.Parts = []num.Matrix{m}
 	return a
 }
 
@@ -81,10 +82,10 @@ func TestSpread(t *testing.T) {
 			if name == "one dimension" { // all elements matter to all
 				second = c.second.dense(random)
 			}
-			cols := first.parts[0].cols
+			cols := first.Parts[0].Cols
 			w.spreadInput(cols)
 			products := 0
-			for _, a := range []affineMap{first, second} {
+			for _, a := range []num.Affine{first, second} {
 				to, ok := arrange(a, w.layouts, w.length)
 				if !ok {
 					t.Fatal("there is no room")
@@ -97,15 +98,15 @@ func TestSpread(t *testing.T) {
 			if products > c.most {
 				t.Errorf("the first takes %d products, want %d at most", products, c.most)
 			}
-			x := newGrid(1, cols)
-			for i := range x.v {
-				x.v[i] = random.Float64() - 0.5
+			x := num.NewGrid(1, cols)
+			for i := range x.Values {
+				x.Values[i] = random.Float64() - 0.5
 			}
-			want := second.of(map[string]grid{"h": first.of(map[string]grid{clientVector: x}, 1)}, 1)
-			have := w.run(t, x.v)[w.results["h"]]
+			want := second.Of(map[string]num.Grid{"h": first.Of(map[string]num.Grid{clientVector: x}, 1)}, 1)
+			have := w.run(t, x.Values)[w.results["h"]]
 			for i, slot := range w.layouts["h"].slots {
-				if math.Abs(have[slot]-want.v[i]) > 1e-4 {
-					t.Fatalf("element %d is %v, want %v", i, have[slot], want.v[i])
+				if math.Abs(have[slot]-want.Values[i]) > 1e-4 {
+					t.Fatalf("element %d is %v, want %v", i, have[slot], want.Values[i])
 				}
 			}
 		})
@@ -113,10 +114,10 @@ func TestSpread(t *testing.T) {
 }
 
 // dense returns a matrix without zeros.
-func (p picture) dense(random *learn.Random) affineMap {
+func (p picture) dense(random *learn.Random) num.Affine {
 	a := p.conv("h", random)
-	for i := range a.parts[0].weights {
-		a.parts[0].weights[i] = random.Float64() - 0.5
+	for i := range a.Parts[0].Weights {
+		a.Parts[0].Weights[i] = random.Float64() - 0.5
 	}
 	return a
 }

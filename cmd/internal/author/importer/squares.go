@@ -1,5 +1,7 @@
 package importer
 
+import "github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+
 // squares moves the squares of single columns, as in naive Bayes and k-means, from the network into
 // the client's vector. Their layers become affine in that longer vector.
 func (n *network) squares(c *client) {
@@ -15,9 +17,9 @@ func (n *network) squares(c *client) {
 	n.layers = kept
 	for _, l := range n.layers {
 		for _, a := range l.arguments {
-			for i, p := range a.parts {
-				if p.atom == clientVector {
-					a.parts[i] = p.widened(len(c.slots))
+			for i, p := range a.Parts {
+				if p.Atom == clientVector {
+					a.Parts[i] = p.Widened(len(c.slots))
 				}
 			}
 		}
@@ -25,12 +27,12 @@ func (n *network) squares(c *client) {
 }
 
 // readsSingleSlots reports whether each element depends on at most one slot, which holds a number.
-func readsSingleSlots(a affineMap, c *client) bool {
-	if len(a.parts) != 1 || a.parts[0].atom != clientVector {
+func readsSingleSlots(a num.Affine, c *client) bool {
+	if len(a.Parts) != 1 || a.Parts[0].Atom != clientVector {
 		return false
 	}
 	single, last := true, -1
-	a.parts[0].each(func(row, col int, w *float64) {
+	a.Parts[0].Each(func(row, col int, w *float64) {
 		if *w != 0 {
 			single, last = single && row != last && c.slots[col].kind == slotNumber, row
 		}
@@ -38,65 +40,65 @@ func readsSingleSlots(a affineMap, c *client) bool {
 	return single
 }
 
-// sendSquares returns factor times the squares of elements that each depend on one column. It appends
-// the square of each column to the client's vector.
-func sendSquares(c *client, a affineMap, factor float64) affineMap {
-	p := a.parts[0].dense()
+// sendSquares returns factor times the squares of elements that each depend on one column. It
+// appends the square of each column to the client's vector.
+func sendSquares(c *client, a num.Affine, factor float64) num.Affine {
+	p := a.Parts[0].Dense()
 	place := make(map[int]int) // the square of each slot
 	for i, s := range c.slots {
 		if s.kind == slotSquare {
 			place[s.of] = i
 		}
 	}
-	for i, s := range c.slots[:p.cols] {
+	for i, s := range c.slots[:p.Cols] {
 		if s.kind == slotNumber && place[i] == 0 {
 			place[i] = len(c.slots)
 			c.slots = append(c.slots, slot{kind: slotSquare, column: s.column, of: i})
 		}
 	}
-	out := affineMap{offset: make([]float64, len(a.offset))}
-	m := matrix{atom: clientVector, rows: p.rows, cols: len(c.slots)}
-	m.weights = make([]float64, m.rows*m.cols)
-	for r, b := range a.offset {
-		out.offset[r] = factor * b * b
-		for at, w := range p.weights[r*p.cols:][:p.cols] {
+	out := num.Affine{Offset: make([]float64, len(a.Offset))}
+	m := num.Matrix{Atom: clientVector, Rows: p.Rows, Cols: len(c.slots)}
+	m.Weights = make([]float64, m.Rows*m.Cols)
+	for r, b := range a.Offset {
+		out.Offset[r] = factor * b * b
+		for at, w := range p.Weights[r*p.Cols:][:p.Cols] {
 			if w != 0 {
-				m.weights[r*m.cols+at] = factor * 2 * w * b
-				m.weights[r*m.cols+place[at]] = factor * w * w
+				m.Weights[r*m.Cols+at] = factor * 2 * w * b
+				m.Weights[r*m.Cols+place[at]] = factor * w * w
 			}
 		}
 	}
-	out.parts = []matrix{m}
+	out.Parts = []num.Matrix{m}
 	return out
 }
 
 // replace puts an affine map of the client's vector in the place of an atom.
-func (n *network) replace(layer int, by affineMap) {
+func (n *network) replace(layer int, by num.Affine) {
 	atom := n.layers[layer].out
 	for i := layer + 1; i < len(n.layers); i++ {
 		for k := range n.layers[i].arguments {
 			a := &n.layers[i].arguments[k]
-			var parts []matrix
-			sum := matrix{atom: clientVector, rows: len(a.offset)}.widened(by.parts[0].cols)
-			for _, p := range a.parts {
-				switch p.atom {
+			var parts []num.Matrix
+			sum := num.Matrix{Atom: clientVector, Rows: len(a.Offset)}.Widened(by.Parts[0].Cols)
+			for _, p := range a.Parts {
+				switch p.Atom {
 				case clientVector:
-					p.each(func(row, col int, w *float64) { sum.weights[row*sum.cols+col] += *w })
+					p.Each(func(row, col int, w *float64) { sum.Weights[row*sum.Cols+col] += *w })
 				case atom:
-					p.each(func(row, col int, w *float64) {
-						a.offset[row] += float64(*w * by.offset[col])
-						for at, v := range by.parts[0].weights[col*sum.cols:][:sum.cols] {
-							sum.weights[row*sum.cols+at] += float64(*w * v)
+					p.Each(func(row, col int, w *float64) {
+						a.Offset[row] += float64(*w * by.Offset[col])
+						for at, v := range by.Parts[0].Weights[col*sum.Cols:][:sum.Cols] {
+							sum.Weights[row*sum.Cols+at] += float64(*w * v)
 						}
 					})
 				default:
 					parts = append(parts, p)
 				}
 			}
-			if most(sum.weights) > 0 {
-				parts = append([]matrix{sum}, parts...)
+			if num.MaxAbs(sum.Weights) > 0 {
+				parts = append([]num.Matrix{sum}, parts...)
 			}
-			a.parts = parts
+			a.Parts = parts
 		}
 	}
 }

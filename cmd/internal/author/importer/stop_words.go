@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 )
 
 // englishStopWords is the list that scikit-learn uses for stop_words="english"; see NOTICE.
@@ -49,7 +51,7 @@ func (w *words) findStopWords(texts []string) {
 	split := w.splitter.function()
 	unknown := make(map[string]int) // the number of texts that have a word
 	for _, text := range texts {
-		for _, word := range distinct(split(text)) {
+		for _, word := range num.Distinct(split(text)) {
 			if !known[word] {
 				unknown[word]++
 			}

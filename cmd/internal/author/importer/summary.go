@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 )
 
 // describe returns the plain description of a network's scores. Its weights have so many bits.
@@ -43,8 +44,8 @@ func (s *search) kind(c *client) string {
 func (s *search) layers() string {
 	curves, products := 0, 0
 	for _, l := range s.network.layers {
-		curves += btoi(l.kind == stepCurve)
-		products += btoi(l.kind == stepProduct)
+		curves += num.Bit(l.kind == stepCurve)
+		products += num.Bit(l.kind == stepProduct)
 	}
 	switch {
 	case curves+products == 0:
@@ -61,10 +62,10 @@ func (s *search) layers() string {
 func (s *search) describeSeal(d *draft, f *fitted) {
 	r, c := d.report.Sealed, s.table.client
 	r.Linear = len(f.layers) == 1
-	if largest := most(s.atCorners.v); largest > 0 && finite(largest) {
+	if largest := num.MaxAbs(s.atCorners.Values); largest > 0 && num.Finite(largest) {
 		scores, _ := f.answers(s.corners)
-		addScaled(scores.v, -1, s.atCorners.v)
-		r.Corners = most(scores.v) / largest
+		num.AddScaled(scores.Values, -1, s.atCorners.Values)
+		r.Corners = num.MaxAbs(scores.Values) / largest
 	}
 	if f.errors != nil {
 		o := d.manifest.Outputs
@@ -76,11 +77,11 @@ func (s *search) describeSeal(d *draft, f *fitted) {
 	units, weights := 0, 0
 	var widths []string
 	for i, l := range f.layers {
-		if n := len(l.arguments[0].offset); i < len(f.layers)-1 {
+		if n := len(l.arguments[0].Offset); i < len(f.layers)-1 {
 			units, widths = units+n, append(widths, strconv.Itoa(n))
 		}
-		for _, p := range l.arguments[0].parts {
-			weights += len(p.weights)
+		for _, p := range l.arguments[0].Parts {
+			weights += len(p.Weights)
 		}
 	}
 	switch {
@@ -88,11 +89,11 @@ func (s *search) describeSeal(d *draft, f *fitted) {
 		r.Public, r.CopyAnswers = append(r.Public, "that the model is linear"), len(c.slots)+1
 	case s.network == nil:
 		r.Public = append(r.Public, fmt.Sprintf("%d leaves, each on at most %d columns", units,
-			max(len(f.layers[0].series)-1, f.layers[0].table.rows+1)))
+			max(len(f.layers[0].series)-1, f.layers[0].table.Rows+1)))
 		r.CopyAnswers = roughly(units)
 	default:
 		r.Public = append(r.Public, "layers of "+strings.Join(widths, ", ")+" units, and their degrees")
-		r.CopyAnswers = roughly(weights / len(f.layers[len(f.layers)-1].arguments[0].offset))
+		r.CopyAnswers = roughly(weights / len(f.layers[len(f.layers)-1].arguments[0].Offset))
 	}
 	if s.network == nil || s.judge.ending.bias != nil {
 		r.Public = append(r.Public, "the offsets of the scores")
@@ -110,9 +111,9 @@ func (f *fitted) costs() []Layer {
 	out, level := make([]Layer, len(f.layers)), 0
 	for i, l := range slices.Backward(f.layers) {
 		level += l.depth() + 1
-		shape := l.arguments[0].shape
+		shape := l.arguments[0].Shape
 		if len(shape) == 0 {
-			shape = []int{len(l.arguments[0].offset)}
+			shape = []int{len(l.arguments[0].Offset)}
 		}
 		makes := strings.ReplaceAll(fmt.Sprint(shape), " ", "x")
 		out[i] = Layer{Makes: strings.Trim(makes, "[]"), Level: level}
@@ -121,7 +122,7 @@ func (f *fitted) costs() []Layer {
 }
 
 func (f *fittedLayer) follows(atom string) bool {
-	return slices.ContainsFunc(f.arguments, func(a affineMap) bool {
-		return slices.ContainsFunc(a.parts, func(p matrix) bool { return p.atom == atom })
+	return slices.ContainsFunc(f.arguments, func(a num.Affine) bool {
+		return slices.ContainsFunc(a.Parts, func(p num.Matrix) bool { return p.Atom == atom })
 	})
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/parity"
 	"github.com/cerberus-host/cerberus/internal/ingest"
@@ -284,7 +285,7 @@ func (t *table) notes() []string {
 				"such as %.40q", col.name, some(len(col.unseen), "row"), col.unseen[0]))
 		}
 		filled := func(row []cell) bool {
-			return col.numeric() && finite(row[i].number) || row[i].text != col.absent
+			return col.numeric() && num.Finite(row[i].number) || row[i].text != col.absent
 		}
 		if col.asked() && col.empty && !slices.ContainsFunc(t.rows, filled) {
 			notes = append(notes, fmt.Sprintf("%q has no known value in any row", col.name))
@@ -308,7 +309,7 @@ func (c *client) measureTexts(header *ingest.Table) {
 		for _, text := range cellsOf(header, col.name) {
 			longest = max(longest, len(text))
 		}
-		col.bytes = min(bound(4*float64(longest)), abi.RequestBytesMax)
+		col.bytes = min(num.Bound(4*float64(longest)), abi.RequestBytesMax)
 	}
 }
 
@@ -348,20 +349,20 @@ func (t *table) column() []string {
 }
 
 // numbersIn parses the cells of the named columns, from the column first on.
-func (t *table) numbersIn(cells [][]string, names []string, first int) (grid, error) {
+func (t *table) numbersIn(cells [][]string, names []string, first int) (num.Grid, error) {
 	decimal := cmp.Or(t.decimal, ingest.CommonDecimal(slices.Concat(cells...)))
-	out := newGrid(len(cells), len(names)-first)
+	out := num.NewGrid(len(cells), len(names)-first)
 	for i, row := range cells {
 		for c, text := range row[first:] {
 			v, err := ingest.Number(text, decimal)
-			if err != nil || !(math.Abs(v) < errorMax) {
+			if err != nil || !(math.Abs(v) < num.ErrorMax) {
 				return out, Problem{
 					fmt.Sprintf("column %q contains %.80q, but the model predicts numbers",
 						names[first+c], text),
 					"correct that cell, or name another column",
 				}
 			}
-			out.row(i)[c] = v
+			out.Row(i)[c] = v
 		}
 	}
 	return out, nil

@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
@@ -92,7 +93,7 @@ func (v *view) findEnding(n int) error {
 		}
 	}
 	if t.answer.label != "" {
-		t.answer.numbers, t.want.numbers = "", grid{rows: n}
+		t.answer.numbers, t.want.numbers = "", num.Grid{Rows: n}
 		if v.ending, ok = t.search(); ok {
 			v.ending.alone = true
 			return nil
@@ -129,7 +130,7 @@ func (t *tail) search() (ending, bool) {
 			continue
 		}
 		for _, mix := range [][]float64{{0, 1}, {-1, 1}, nil} {
-			if mix != nil && scores.cols != 2 {
+			if mix != nil && scores.Cols != 2 {
 				continue
 			}
 			for _, steps := range endings() {
@@ -172,17 +173,17 @@ func (t *tail) labelBias() (bias []float64, lastWins bool) {
 	}
 
 	constant := t.model.Constants[sum.Inputs[1]]
-	if numbers != t.answer.numbers || constant == nil || len(constant.Values) != t.want.numbers.cols {
+	if numbers != t.answer.numbers || constant == nil || len(constant.Values) != t.want.numbers.Cols {
 		return nil, false
 	}
 	return constant.Values, choice.Int("select_last_index", 0) == 1
 }
 
 // rowsOf returns the values of a tensor that has numbers for each row.
-func (t *tail) rowsOf(tensor string) (grid, bool) {
+func (t *tail) rowsOf(tensor string) (num.Grid, bool) {
 	v := t.values[tensor]
-	if v == nil || len(v.Values) == 0 || len(v.Shape) == 0 || v.Shape[0] != t.want.numbers.rows {
-		return grid{}, false
+	if v == nil || len(v.Values) == 0 || len(v.Shape) == 0 || v.Shape[0] != t.want.numbers.Rows {
+		return num.Grid{}, false
 	}
 	return gridOf(v), true
 }
@@ -198,7 +199,7 @@ func computable(m *onnx.Model, tensor string) bool {
 // for each pair of them.
 func (t *tail) votes() (ending, bool) {
 	labelOnly := *t
-	labelOnly.answer.numbers, labelOnly.want.numbers = "", grid{rows: t.want.numbers.rows}
+	labelOnly.answer.numbers, labelOnly.want.numbers = "", num.Grid{Rows: t.want.numbers.Rows}
 	for _, n := range needed(t.model, t.answer.label) {
 		if classes := n.Int("classes", 0); n.Op == "Votes" && classes > 2 && t.want.labels != nil {
 			steps := []recipe.Line{&recipe.Votes{Classes: classes}}
@@ -214,16 +215,16 @@ func (t *tail) votes() (ending, bool) {
 // platt finds the probabilities of a support vector machine with two classes, which are a sigmoid
 // of an affine function of its score. The label follows the sign of the score, so it is not always
 // that of the larger probability.
-func (t *tail) platt(cut string, scores grid) (ending, bool) {
+func (t *tail) platt(cut string, scores num.Grid) (ending, bool) {
 	p := t.want.numbers
 	svm := func(n *onnx.Node) bool { return n.From == "SVMClassifier" }
-	if scores.cols != 1 || p.cols != 2 || !slices.ContainsFunc(t.model.Nodes, svm) {
+	if scores.Cols != 1 || p.Cols != 2 || !slices.ContainsFunc(t.model.Nodes, svm) {
 		return ending{}, false
 	}
 	// Fit a line to the logits. Those of confident answers are imprecise, and weigh little.
 	var all, x, y, xx, xy float64
-	for i, s := range scores.v {
-		no, yes := p.row(i)[0], p.row(i)[1]
+	for i, s := range scores.Values {
+		no, yes := p.Row(i)[0], p.Row(i)[1]
 		if w := no * no * yes * yes; w > 0 {
 			logit := math.Log(yes / no)
 			all, x, y, xx, xy = all+w, x+w*s, y+w*logit, xx+w*s*s, xy+w*s*logit
@@ -251,11 +252,11 @@ const (
 
 // fits reports whether an ending reproduces the outputs of a model, on the rows and on all others.
 // It may set the ending's classes.
-func (t *tail) fits(m *onnx.Model, e *ending, scores grid) bool {
+func (t *tail) fits(m *onnx.Model, e *ending, scores num.Grid) bool {
 	var numbers [][]float64
-	for i := range scores.rows {
-		numbers = append(numbers, e.numbers(scores.row(i)))
-		if !e.reproduces(numbers[i], t.want.numbers.row(i), 1) {
+	for i := range scores.Rows {
+		numbers = append(numbers, e.numbers(scores.Row(i)))
+		if !e.reproduces(numbers[i], t.want.numbers.Row(i), 1) {
 			return false
 		}
 	}
@@ -278,7 +279,7 @@ func (t *tail) fits(m *onnx.Model, e *ending, scores grid) bool {
 // reproduces reports whether the ending's numbers for a row are those of the model, if it has any.
 // The error of a number below unit is relative to unit.
 func (e ending) reproduces(numbers, want []float64, unit float64) bool {
-	tolerance := tolerance32
+	tolerance := num.Tolerance
 	if e.coupled {
 		tolerance = coupled
 	}
@@ -297,7 +298,7 @@ func (e ending) reproduces(numbers, want []float64, unit float64) bool {
 // rounding and a further slack.
 func (e ending) allows(numbers []float64, classes []string, label string, slack float64) bool {
 	at, top := slices.Index(classes, label), e.merit(numbers, e.best(numbers))
-	return at >= 0 && top-e.merit(numbers, at) <= tolerance32*max(1, math.Abs(top))+slack
+	return at >= 0 && top-e.merit(numbers, at) <= num.Tolerance*max(1, math.Abs(top))+slack
 }
 
 // classes returns the file's label for each number. If the graph does not show them, they are the

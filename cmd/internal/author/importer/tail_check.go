@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/internal/learn"
 )
@@ -59,7 +60,7 @@ func (t *tail) accounts(m *onnx.Model, e ending) bool {
 		ends := make(map[string]*onnx.Tensor)
 		for _, atom := range atoms {
 			shape := append([]int{2}, s.shape(atom)...)
-			values := make([]float64, width(shape))
+			values := make([]float64, num.Width(shape))
 			if f := trees[atom]; f != nil {
 				sign := math.Copysign(1, random.Float64()-0.5)
 				values = append(extremeSum(f, line, -sign), extremeSum(f, line, sign)...)
@@ -103,9 +104,10 @@ func (s *sweep) findNodes() {
 			made[out] = out != ""
 		}
 	}
-	s.starts = slices.DeleteFunc(distinct(append(s.starts, s.ending.scores)), func(name string) bool {
-		return made[name] || !s.varies(name)
-	})
+	s.starts = slices.DeleteFunc(num.Distinct(append(s.starts, s.ending.scores)),
+		func(name string) bool {
+			return made[name] || !s.varies(name)
+		})
 }
 
 func (s *sweep) varies(tensor string) bool {
@@ -184,7 +186,7 @@ func positions(bounded bool) (at []float64) {
 func runFrom(
 	m *onnx.Model, given map[string]*onnx.Tensor, want []string,
 ) (map[string]*onnx.Tensor, error) {
-	values, err := m.Run(given, slices.DeleteFunc(distinct(want), func(name string) bool {
+	values, err := m.Run(given, slices.DeleteFunc(num.Distinct(want), func(name string) bool {
 		return name == "" || given[name] != nil || m.Constants[name] != nil
 	})...)
 	if err == nil {
@@ -236,7 +238,7 @@ func (s *sweep) compare(ends map[string]*onnx.Tensor, at []float64) (points []st
 		if conditional(n) {
 			want = append(want, n.Inputs...)
 		}
-		size += width(s.shape(n.Outputs[0]))
+		size += num.Width(s.shape(n.Outputs[0]))
 	}
 	for batch := range slices.Chunk(at, max(1, pointValuesMax/size)) {
 		rows := len(batch) + 1 // With two rows or more, a Squeeze cannot remove the batch.
@@ -254,8 +256,8 @@ func (s *sweep) compare(ends map[string]*onnx.Tensor, at []float64) (points []st
 		}
 		scores := gridOf(values[s.ending.scores])
 		for i, position := range batch {
-			numbers := s.ending.numbers(scores.row(i))
-			if !s.agrees(numbers, most(scores.row(i)), out, i) {
+			numbers := s.ending.numbers(scores.Row(i))
+			if !s.agrees(numbers, num.MaxAbs(scores.Row(i)), out, i) {
 				return nil, false
 			}
 			p := stop{position, s.conditions(values, i, rows)}
@@ -273,8 +275,8 @@ func (s *sweep) compare(ends map[string]*onnx.Tensor, at []float64) (points []st
 func along(ends *onnx.Tensor, at []float64) *onnx.Tensor {
 	g, out := gridOf(ends), &onnx.Tensor{Shape: append([]int{len(at)}, ends.Shape[1:]...)}
 	for _, position := range at {
-		for i, from := range g.row(0) {
-			out.Values = append(out.Values, from+float64(position*(g.row(1)[i]-from)))
+		for i, from := range g.Row(0) {
+			out.Values = append(out.Values, from+float64(position*(g.Row(1)[i]-from)))
 		}
 	}
 	return out
@@ -294,7 +296,7 @@ func (s *sweep) conditions(values map[string]*onnx.Tensor, row, rows int) (out [
 		if c := s.model.Constants[name]; c != nil {
 			return c.Values
 		} else if t := values[name]; t != nil && len(t.Values)%rows == 0 {
-			return grid{rows, len(t.Values) / rows, t.Values}.row(row)
+			return num.Grid{Rows: rows, Cols: len(t.Values) / rows, Values: t.Values}.Row(row)
 		}
 		return nil
 	}
@@ -315,14 +317,15 @@ func (s *sweep) conditions(values map[string]*onnx.Tensor, row, rows int) (out [
 // agrees reports whether an ending's numbers are those of a row of the outputs, or the model has no
 // answer there. Ties decide no label, and a file compares scores of the given size as float32s.
 func (s *sweep) agrees(numbers []float64, size float64, out outputs, row int) bool {
-	if !finite(most(out.numbers.row(row))) || out.numbers.cols == 0 && !finite(most(numbers)) {
+	if !num.Finite(num.MaxAbs(out.numbers.Row(row))) || out.numbers.Cols == 0 &&
+		!num.Finite(num.MaxAbs(numbers)) {
 		return true
 	}
 	// The unit of small numbers, such as rates of claims, is that of the rows.
-	unit := min(1, most(s.want.numbers.v))
+	unit := min(1, num.MaxAbs(s.want.numbers.Values))
 	if s.ending.coupled { // A sweep finds libsvm's largest error, which adds to that of the fit.
 		unit = 2
 	}
-	return s.ending.reproduces(numbers, out.numbers.row(row), unit) && (out.labels == nil ||
+	return s.ending.reproduces(numbers, out.numbers.Row(row), unit) && (out.labels == nil ||
 		s.ending.allows(numbers, s.ending.classes, out.labels[row], size*0x1p-22))
 }

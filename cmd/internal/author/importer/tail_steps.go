@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
@@ -38,12 +39,12 @@ const chainsMax = 256
 func (t *tail) extend() error {
 	e := t.ending
 	scores, _ := t.rowsOf(e.scores)
-	if e.mix != nil || scores.cols > chainsMax {
+	if e.mix != nil || scores.Cols > chainsMax {
 		return nil
 	}
 	r := &tracer{tail: t, made: producers(t.model), sources: make(map[*onnx.Node][]*chain)}
 	if ends := r.calibrators(e.scores, make(map[string]bool)); len(ends) > 0 {
-		group := scores.cols
+		group := scores.Cols
 		if group == 2 {
 			group = 1
 		}
@@ -60,17 +61,17 @@ func (t *tail) extend() error {
 		}
 	}
 	if ends := r.logits(e.scores); len(ends) > 0 {
-		average := &recipe.Average{Classes: scores.cols}
+		average := &recipe.Average{Classes: scores.Cols}
 		if ok, err := r.adopt(ends, &recipe.Form{Form: recipe.Exp}, average); ok || err != nil {
 			return err
 		}
 	}
-	if scores.cols == 1 {
+	if scores.Cols == 1 {
 		if ok, err := r.adoptSum(element{e.scores, 0}); ok || err != nil {
 			return err
 		}
 	}
-	ends := make([]element, scores.cols)
+	ends := make([]element, scores.Cols)
 	for i := range ends {
 		ends[i] = element{e.scores, i}
 	}
@@ -107,7 +108,7 @@ func (r *tracer) adopt(ends []element, then ...recipe.Line) (bool, error) {
 		}
 		if name := c.from.tensor; given[name] == nil {
 			given[name], first[name], tensors = r.values[name], total, append(tensors, name)
-			total += width(r.shape(name))
+			total += num.Width(r.shape(name))
 		}
 		elements = append(elements, first[c.from.tensor]+c.from.at)
 	}
@@ -141,7 +142,7 @@ func (r *tracer) calibrators(tensor string, seen map[string]bool) (ends []elemen
 		return nil
 	}
 	seen[tensor] = true
-	if g, ok := r.rowsOf(tensor); ok && g.cols == 1 &&
+	if g, ok := r.rowsOf(tensor); ok && g.Cols == 1 &&
 		(n.Op == "Interpolate" || n.Op == "Div" && r.model.Constants[n.Inputs[0]] != nil) {
 		return []element{{tensor, 0}}
 	}
@@ -159,7 +160,7 @@ func (r *tracer) voters(tensor string) (ends []element) {
 		return nil
 	}
 	for _, in := range n.Inputs {
-		if g, ok := r.rowsOf(in); !ok || g.cols != 2 {
+		if g, ok := r.rowsOf(in); !ok || g.Cols != 2 {
 			return nil
 		}
 		ends = append(ends, element{in, 1})
@@ -182,7 +183,7 @@ func (r *tracer) logits(tensor string) (ends []element) {
 		if softmax == nil || softmax.Op != "Softmax" || len(ends) > chainsMax {
 			return nil
 		}
-		for class := range width(r.shape(softmax.Inputs[0])) {
+		for class := range num.Width(r.shape(softmax.Inputs[0])) {
 			ends = append(ends, element{softmax.Inputs[0], class})
 		}
 	}
@@ -199,7 +200,7 @@ func (r *tracer) adoptSum(end element) (bool, error) {
 	}
 	var ends []element
 	for _, in := range n.Inputs {
-		if g, ok := r.rowsOf(in); !ok || g.cols != width(r.shape(c.from.tensor)) {
+		if g, ok := r.rowsOf(in); !ok || g.Cols != num.Width(r.shape(c.from.tensor)) {
 			return false, nil
 		}
 		ends = append(ends, element{in, c.from.at})
@@ -245,7 +246,7 @@ func (r *tracer) trace(end element) (kept, c chain) {
 
 // call returns the step that applies a function, or nil if a recipe cannot hold its parameters.
 func call(function string, numbers ...float64) []recipe.Apply {
-	if !finite(most(numbers)) {
+	if !num.Finite(num.MaxAbs(numbers)) {
 		return nil
 	}
 	return []recipe.Apply{{Function: function, Numbers: numbers}}
@@ -282,9 +283,9 @@ func (r *tracer) function(n *onnx.Node) (argument string, steps []recipe.Apply) 
 		steps = call(recipe.ApplyClip, scalar(1, -math.MaxFloat64), scalar(2, math.MaxFloat64))
 	case "Max", "Min":
 		if len(n.Inputs) == 2 {
-			bound := btoi(r.model.Constants[argument] == nil)
+			bound := num.Bit(r.model.Constants[argument] == nil)
 			limits := []float64{-math.MaxFloat64, math.MaxFloat64}
-			limits[btoi(n.Op == "Min")] = scalar(bound, 0)
+			limits[num.Bit(n.Op == "Min")] = scalar(bound, 0)
 			argument, steps = n.Inputs[1-bound], call(recipe.ApplyClip, limits...)
 		}
 	case "Mul":
@@ -302,7 +303,8 @@ func (r *tracer) function(n *onnx.Node) (argument string, steps []recipe.Apply) 
 		}
 		steps = call(recipe.ApplyInterpolate, points...)
 	}
-	if _, ok := r.rowsOf(argument); !ok || width(r.shape(argument)) != width(r.shape(n.Outputs[0])) {
+	if _, ok := r.rowsOf(argument); !ok ||
+		num.Width(r.shape(argument)) != num.Width(r.shape(n.Outputs[0])) {
 		return "", nil
 	}
 	return argument, steps
@@ -316,14 +318,14 @@ func (r *tracer) probe(n *onnx.Node) []*chain {
 	for _, in := range n.Inputs {
 		if g, ok := r.rowsOf(in); ok && !slices.Contains(open, in) {
 			open = append(open, in)
-			for at := range min(g.cols, chainsMax+1) {
+			for at := range min(g.Cols, chainsMax+1) {
 				from = append(from, element{in, at})
 			}
 		}
 	}
 	scales := n.Kind() == onnx.Product && len(open) == 1 && n.Inputs[0] != n.Inputs[1] &&
 		!divides(n, open[0])
-	cols := width(r.shape(n.Outputs[0]))
+	cols := num.Width(r.shape(n.Outputs[0]))
 	if n.Kind() != onnx.Linear && !scales || from == nil || max(len(from), cols) > chainsMax {
 		return nil
 	}
@@ -331,21 +333,21 @@ func (r *tracer) probe(n *onnx.Node) []*chain {
 	given := make(map[string]*onnx.Tensor)
 	for _, in := range open {
 		shape := append([]int{rows}, r.shape(in)...)
-		given[in] = &onnx.Tensor{Shape: shape, Values: make([]float64, width(shape))}
+		given[in] = &onnx.Tensor{Shape: shape, Values: make([]float64, num.Width(shape))}
 	}
 	for i, e := range from {
-		gridOf(given[e.tensor]).row(1 + i)[e.at] = 1
+		gridOf(given[e.tensor]).Row(1 + i)[e.at] = 1
 	}
 	values, err := r.model.Run(given, n.Outputs[0])
 	if err != nil || len(values[n.Outputs[0]].Values) != rows*cols {
 		return nil
 	}
-	g := grid{rows, cols, values[n.Outputs[0]].Values}
+	g := num.Grid{Rows: rows, Cols: cols, Values: values[n.Outputs[0]].Values}
 	out := make([]*chain, cols)
-	for c, offset := range g.row(0) {
+	for c, offset := range g.Row(0) {
 		count := 0
 		for i, e := range from {
-			if factor := g.row(1 + i)[c] - offset; factor != 0 {
+			if factor := g.Row(1 + i)[c] - offset; factor != 0 {
 				out[c], count = &chain{from: e}, count+1
 				if factor != 1 || offset != 0 {
 					out[c].steps = call(recipe.ApplyAffine, factor, offset)

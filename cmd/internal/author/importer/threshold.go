@@ -3,6 +3,7 @@ package importer
 import (
 	"math"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
@@ -54,7 +55,7 @@ func (e ending) thresholdLines(t float64, labels []string) []recipe.Line {
 func (e ending) thresholdLabel(t float64, numbers []float64) int {
 	lead := e.merit(numbers, 1) - e.merit(numbers, 0)
 	if math.Abs(lead) <= thresholdTies(t, 0) {
-		return btoi(e.lastWins)
+		return num.Bit(e.lastWins)
 	}
-	return btoi(lead > 0)
+	return num.Bit(lead > 0)
 }

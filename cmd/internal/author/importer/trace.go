@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
@@ -263,7 +264,7 @@ func (t *frontTracer) each(f func(x []*formula) *formula, in ...*symbols) *symbo
 	if shape == nil {
 		return nil
 	}
-	out := &symbols{shape: shape, elements: make([]*formula, width(shape))}
+	out := &symbols{shape: shape, elements: make([]*formula, num.Width(shape))}
 	x := make([]*formula, len(in))
 	for i := range out.elements {
 		for k, s := range in {
@@ -293,7 +294,7 @@ func broadcastShape(in []*symbols) []int {
 			if n != 1 && *size != 1 && n != *size {
 				return nil
 			}
-			if *size = max(*size, n); width(shape) > symbolsMax {
+			if *size = max(*size, n); num.Width(shape) > symbolsMax {
 				return nil
 			}
 		}
@@ -322,7 +323,7 @@ func (t *frontTracer) reduce(s *symbols, axes []int, f func(line []*formula) *fo
 		}
 		out.shape[(axis+len(s.shape))%len(s.shape)] = 1
 	}
-	lines := make([][]*formula, width(out.shape))
+	lines := make([][]*formula, num.Width(out.shape))
 	for i, element := range s.elements {
 		at := broadcastIndex(i, s.shape, out.shape)
 		lines[at] = append(lines[at], element)

@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
@@ -26,7 +27,7 @@ func (t *frontTracer) onTexts(n *onnx.Node, in []*symbols) *symbols {
 				return nil
 			}
 			return t.tabulate(column, func(category string) float64 {
-				return float64(btoi(x[0].text(category) == x[1].text(category)))
+				return float64(num.Bit(x[0].text(category) == x[1].text(category)))
 			})
 		}, in...)
 	case n.Op == "Where" && !in[0].texts() && in[1].texts() && in[2].texts():
@@ -36,7 +37,7 @@ func (t *frontTracer) onTexts(n *onnx.Node, in []*symbols) *symbols {
 				return nil
 			}
 			return t.tabulateText(column, func(category string) string {
-				return x[1+btoi(x[0].code(category) == 0)].text(category)
+				return x[1+num.Bit(x[0].code(category) == 0)].text(category)
 			})
 		}, in...)
 	}
@@ -70,7 +71,7 @@ func (t *frontTracer) tabulate(column int, f func(category string) float64) *for
 	categories := t.categoriesOf(column)
 	otherwise, codes := f(categories[0]), make(map[string]float64)
 	for _, category := range categories[1:] {
-		if v := f(category); !identical(v, otherwise) {
+		if v := f(category); !num.Identical(v, otherwise) {
 			codes[category] = v
 		}
 	}
@@ -105,7 +106,7 @@ func (t *frontTracer) encode(n *onnx.Node, in *symbols) *symbols {
 	if n.Op == "OneHotEncoder" {
 		out.shape = append(slices.Clone(in.shape), len(keys.Texts)+len(keys.Values))
 	}
-	if width(out.shape) > symbolsMax {
+	if num.Width(out.shape) > symbolsMax {
 		return nil
 	}
 	for _, x := range in.elements {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
@@ -146,7 +147,7 @@ func (t *frontTracer) impute(n *onnx.Node, in *symbols) *symbols {
 	values, gone := n.Floats("values"), n.Float("missing", math.NaN())
 	fills := t.symbolsOf(&onnx.Tensor{Shape: []int{len(values)}, Values: values}, nil)
 	return t.each(func(x []*formula) *formula {
-		if x[0].kind == formulaColumn && finite(gone) && x[1].finite() {
+		if x[0].kind == formulaColumn && num.Finite(gone) && x[1].finite() {
 			t.sentinels[x[0].column] = gone
 		}
 		return t.apply(recipe.OpIf, t.matches(n, x[0], gone), x[1], x[0])

@@ -4,6 +4,8 @@ import (
 	"context"
 	"math"
 	"slices"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 )
 
 // trainer adjusts an approximation so that its scores approach the model's. It uses Adam on the
@@ -66,7 +68,7 @@ const (
 // trained returns the approximation after training, or untrained in the rare case that this is
 // better. atoms has the atoms of each batch.
 func (a *approximation) trained(
-	ctx context.Context, atoms []map[string]grid,
+	ctx context.Context, atoms []map[string]num.Grid,
 ) (*approximation, error) {
 	const exact = 0x1p-20
 	before := a.loss
@@ -85,7 +87,7 @@ func (a *approximation) trained(
 	return a, a.settle(ctx)
 }
 
-func (a *approximation) train(ctx context.Context, atoms []map[string]grid) error {
+func (a *approximation) train(ctx context.Context, atoms []map[string]num.Grid) error {
 	t, work := newTrainer(a, atoms)
 	steps := min(epochs*len(a.examples.batches), max(2*warmUp, stepsWork/batchRows/work))
 	rate := learningRate * min(a.relative, 1)
@@ -100,38 +102,38 @@ func (a *approximation) train(ctx context.Context, atoms []map[string]grid) erro
 }
 
 // newTrainer also returns the work of one example, in products.
-func newTrainer(a *approximation, atoms []map[string]grid) (t *trainer, work int) {
+func newTrainer(a *approximation, atoms []map[string]num.Grid) (t *trainer, work int) {
 	t = &trainer{
 		approximation: a, means: make(map[string][]float64), spreads: make(map[string]float64),
 	}
 	describe := func(atom string) (deviations []float64) {
-		values := make([]grid, len(atoms))
+		values := make([]num.Grid, len(atoms))
 		for b := range values {
 			values[b] = atoms[b][atom]
 		}
-		t.means[atom], deviations = moments(values)
-		t.spreads[atom] = math.Sqrt(dot(deviations, deviations))
+		t.means[atom], deviations = num.Moments(values)
+		t.spreads[atom] = math.Sqrt(num.Dot(deviations, deviations))
 		return deviations
 	}
 	describe(factorAtom)
 	for _, l := range a.layers {
 		var s layerState
 		for _, argument := range l.arguments {
-			weights := make([]*adam, len(argument.parts))
-			for i, p := range argument.parts {
-				if work += len(p.weights); !p.sparse() && t.spreads[p.atom] > 0 {
-					weights[i] = newAdam(len(p.weights))
+			weights := make([]*adam, len(argument.Parts))
+			for i, p := range argument.Parts {
+				if work += len(p.Weights); !p.Sparse() && t.spreads[p.Atom] > 0 {
+					weights[i] = newAdam(len(p.Weights))
 				}
 			}
-			s.offsets = append(s.offsets, newAdam(len(argument.offset)))
+			s.offsets = append(s.offsets, newAdam(len(argument.Offset)))
 			s.weights = append(s.weights, weights)
 		}
 		if l.kind != stepScores {
 			s.sizes = describe(l.out)
 		}
 		if p := l.curve; p != nil {
-			if work += 2 * p.each * len(p.series.v); p.shared == nil && !a.examples.fixes(l.out) {
-				s.series = newAdam(len(p.series.v))
+			if work += 2 * p.each * len(p.series.Values); p.shared == nil && !a.examples.fixes(l.out) {
+				s.series = newAdam(len(p.series.Values))
 			}
 		}
 		t.layers = append(t.layers, s)
@@ -143,32 +145,32 @@ func newTrainer(a *approximation, atoms []map[string]grid) (t *trainer, work int
 func (t *trainer) backward(b batch) {
 	atoms, z := t.forward(b)
 	scores, factors := z[len(z)-1][0], atoms[factorAtom]
-	scores.divideRows(factors)
+	scores.DivideRows(factors)
 	_, last := t.examples.goal.gradient(scores, b.scores)
-	last.divideRows(factors)
-	byAtom := make(map[string]grid)
+	last.DivideRows(factors)
+	byAtom := make(map[string]num.Grid)
 	for _, l := range t.approximation.layers[:len(z)-1] {
-		byAtom[l.out] = newGrid(scores.rows, atoms[l.out].cols)
+		byAtom[l.out] = num.NewGrid(scores.Rows, atoms[l.out].Cols)
 	}
 	for i, l := range slices.Backward(t.approximation.layers) {
-		s, byArgument := t.layers[i], []grid{last}
+		s, byArgument := t.layers[i], []num.Grid{last}
 		switch l.kind {
 		case stepCurve:
-			byArgument = []grid{l.curve.backward(z[i][0], byAtom[l.out], s.series)}
+			byArgument = []num.Grid{l.curve.backward(z[i][0], byAtom[l.out], s.series)}
 		case stepProduct:
-			byArgument = []grid{byAtom[l.out].times(z[i][1]), byAtom[l.out].times(z[i][0])}
+			byArgument = []num.Grid{byAtom[l.out].Times(z[i][1]), byAtom[l.out].Times(z[i][0])}
 		case stepScores:
 		}
 		for k, g := range byArgument {
-			for row := range g.rows {
-				addScaled(s.offsets[k].gradient, 1, g.row(row))
+			for row := range g.Rows {
+				num.AddScaled(s.offsets[k].gradient, 1, g.Row(row))
 			}
-			for at, p := range l.arguments[k].parts {
-				if to, hidden := byAtom[p.atom]; hidden {
-					to.addTransposed(g, p)
+			for at, p := range l.arguments[k].Parts {
+				if to, hidden := byAtom[p.Atom]; hidden {
+					to.AddTransposed(g, p)
 				}
 				if w := s.weights[k][at]; w != nil {
-					addOuter(w.gradient, g, atoms[p.atom])
+					addOuter(w.gradient, g, atoms[p.Atom])
 				}
 			}
 		}
@@ -176,36 +178,36 @@ func (t *trainer) backward(b batch) {
 }
 
 // addOuter adds to a matrix the outer products of the rows of g and x.
-func addOuter(weights []float64, g, x grid) {
-	for r := range g.cols {
-		for i := range g.rows {
-			addScaled(weights[r*x.cols:][:x.cols], g.row(i)[r], x.row(i))
+func addOuter(weights []float64, g, x num.Grid) {
+	for r := range g.Cols {
+		for i := range g.Rows {
+			num.AddScaled(weights[r*x.Cols:][:x.Cols], g.Row(i)[r], x.Row(i))
 		}
 	}
 }
 
 // backward turns the gradient g of the values into that of the arguments z, in place, and adds that
 // of the coefficients to series unless it is nil.
-func (p *polynomials) backward(z, g grid, series *adam) grid {
-	n := p.series.cols
+func (p *polynomials) backward(z, g num.Grid, series *adam) num.Grid {
+	n := p.series.Cols
 	t, slopes := make([]float64, n), make([]float64, n+1)
 	// Arguments that drift into the margin of their interval are pushed back.
-	push := pushBack * math.Sqrt(dot(g.v, g.v)/float64(len(g.v)))
+	push := pushBack * math.Sqrt(num.Dot(g.Values, g.Values)/float64(len(g.Values)))
 	for u, v := range p.intervals {
 		for k := n - 1; k >= 1; k-- { // the series of the derivative, with twice its constant
-			slopes[k-1] = slopes[k+1] + float64(float64(2*k)/v.half*p.series.row(u)[k])
+			slopes[k-1] = slopes[k+1] + float64(float64(2*k)/v.half*p.series.Row(u)[k])
 		}
 		slopes[0] /= 2
-		for i := range z.rows {
-			for at := i*z.cols + u*p.each; at < i*z.cols+(u+1)*p.each; at++ {
-				x := v.position(z.v[at])
+		for i := range z.Rows {
+			for at := i*z.Cols + u*p.each; at < i*z.Cols+(u+1)*p.each; at++ {
+				x := v.position(z.Values[at])
 				chebyshev(t, x)
 				if series != nil {
-					addScaled(series.gradient[u*n:][:n], g.v[at], t)
+					num.AddScaled(series.gradient[u*n:][:n], g.Values[at], t)
 				}
-				g.v[at] = float64(g.v[at] * dot(t, slopes))
+				g.Values[at] = float64(g.Values[at] * num.Dot(t, slopes))
 				if beyond := math.Abs(x) - 1/margin; beyond > 0 {
-					g.v[at] += float64(push * math.Copysign(beyond, x))
+					g.Values[at] += float64(push * math.Copysign(beyond, x))
 				}
 			}
 		}
@@ -225,13 +227,13 @@ func (t *trainer) update(rate float64) {
 			continue
 		}
 		for k, argument := range l.arguments {
-			for at, p := range argument.parts {
+			for at, p := range argument.Parts {
 				if w := s.weights[k][at]; w != nil {
-					t.updateMatrix(p, argument.offset, w, s.offsets[k], l.spreads[k], rate)
+					t.updateMatrix(p, argument.Offset, w, s.offsets[k], l.spreads[k], rate)
 				}
 			}
 			for r, spread := range l.spreads[k] {
-				argument.offset[r] += float64(rate * spread * s.offsets[k].direction(r))
+				argument.Offset[r] += float64(rate * spread * s.offsets[k].direction(r))
 			}
 		}
 	}
@@ -240,16 +242,16 @@ func (t *trainer) update(rate float64) {
 // updateMatrix steps as if the matrix's inputs were centred, which takes far fewer steps for inputs
 // that are all positive. Zero weights stay zero, because they save work on the node.
 func (t *trainer) updateMatrix(
-	p matrix, offset []float64, weights, offsets *adam, spreads []float64, rate float64,
+	p num.Matrix, offset []float64, weights, offsets *adam, spreads []float64, rate float64,
 ) {
-	means := t.means[p.atom]
+	means := t.means[p.Atom]
 	for r, spread := range spreads {
-		addScaled(weights.gradient[r*p.cols:][:p.cols], -offsets.gradient[r], means)
-		size := rate * spread / t.spreads[p.atom]
+		num.AddScaled(weights.gradient[r*p.Cols:][:p.Cols], -offsets.gradient[r], means)
+		size := rate * spread / t.spreads[p.Atom]
 		for c, mean := range means {
-			at := r*p.cols + c
-			if step := float64(size * weights.direction(at)); p.weights[at] != 0 {
-				p.weights[at] += step
+			at := r*p.Cols + c
+			if step := float64(size * weights.direction(at)); p.Weights[at] != 0 {
+				p.Weights[at] += step
 				offset[r] -= float64(step * mean)
 			}
 		}
@@ -258,7 +260,7 @@ func (t *trainer) updateMatrix(
 
 // update steps in the basis of polynomials that are orthonormal on each unit's arguments.
 func (p *polynomials) update(series *adam, sizes []float64, rate float64) {
-	n := p.series.cols
+	n := p.series.Cols
 	step := make([]float64, n)
 	for u, factor := range p.factors {
 		factor.solveTransposed(series.gradient[u*n:][:n])
@@ -266,6 +268,6 @@ func (p *polynomials) update(series *adam, sizes []float64, rate float64) {
 			step[k] = series.direction(u*n + k)
 		}
 		factor.solve(step)
-		addScaled(p.series.row(u), rate*most(sizes[u*p.each:][:p.each]), step)
+		num.AddScaled(p.series.Row(u), rate*num.MaxAbs(sizes[u*p.each:][:p.each]), step)
 	}
 }

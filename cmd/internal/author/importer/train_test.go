@@ -5,36 +5,37 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/internal/learn"
 )
 
 // randomGrid returns numbers from -1 to 1.
-func randomGrid(random *learn.Random, rows, cols int) grid {
-	g := newGrid(rows, cols)
-	for i := range g.v {
-		g.v[i] = 2*random.Float64() - 1
+func randomGrid(random *learn.Random, rows, cols int) num.Grid {
+	g := num.NewGrid(rows, cols)
+	for i := range g.Values {
+		g.Values[i] = 2*random.Float64() - 1
 	}
 	return g
 }
 
 // branched returns a network of 6 inputs and its examples. Its second layer has the given kind, and
 // its scores also read the first.
-func branched(t *testing.T, second stepKind) (*network, *examples, grid) {
+func branched(t *testing.T, second stepKind) (*network, *examples, num.Grid) {
 	random := learn.NewRandom(2)
-	from := func(rows int, atoms ...string) affineMap {
-		a := affineMap{offset: randomGrid(random, 1, rows).v}
+	from := func(rows int, atoms ...string) num.Affine {
+		a := num.Affine{Offset: randomGrid(random, 1, rows).Values}
 		for _, atom := range atoms {
-			a.parts = append(a.parts, matrix{
-				atom: atom, rows: rows, cols: 6, weights: randomGrid(random, rows, 6).v,
+			a.Parts = append(a.Parts, num.Matrix{
+				Atom: atom, Rows: rows, Cols: 6, Weights: randomGrid(random, rows, 6).Values,
 			})
 		}
 		return a
 	}
 	relu := homogeneous(1, 0, 1)
 	n := &network{layers: []layer{
-		{step{kind: stepCurve, out: "a"}, []affineMap{from(6, clientVector)}, relu},
-		{step{kind: second, out: "b"}, []affineMap{from(6, "a")}, relu},
-		{step{kind: stepScores, out: "s"}, []affineMap{from(3, "a", "b")}, activation{}},
+		{step{kind: stepCurve, out: "a"}, []num.Affine{from(6, clientVector)}, relu},
+		{step{kind: second, out: "b"}, []num.Affine{from(6, "a")}, relu},
+		{step{kind: stepScores, out: "s"}, []num.Affine{from(3, "a", "b")}, activation{}},
 	}}
 	x := randomGrid(random, 16, 6)
 	if l := &n.layers[1]; second == stepProduct {
@@ -63,7 +64,7 @@ func TestGradients(t *testing.T) {
 		trainer.backward(b)
 		loss := func() float64 {
 			_, z := a.forward(b)
-			z[2][0].divideRows(b.atoms[factorAtom])
+			z[2][0].DivideRows(b.atoms[factorAtom])
 			sum, _ := e.goal.gradient(z[2][0], b.scores)
 			return sum / 2
 		}
@@ -79,9 +80,9 @@ func TestGradients(t *testing.T) {
 				}
 			}
 		}
-		check("coefficient", a.layers[0].curve.series.v, trainer.layers[0].series)
-		check("offset", a.layers[0].arguments[0].offset, trainer.layers[0].offsets[0])
-		check("weight", a.layers[1].arguments[0].parts[0].weights, trainer.layers[1].weights[0][0])
+		check("coefficient", a.layers[0].curve.series.Values, trainer.layers[0].series)
+		check("offset", a.layers[0].arguments[0].Offset, trainer.layers[0].offsets[0])
+		check("weight", a.layers[1].arguments[0].Parts[0].Weights, trainer.layers[1].weights[0][0])
 	}
 }
 
@@ -94,7 +95,7 @@ func TestTraining(t *testing.T) {
 		degrees []int
 	}{{stepCurve, []int{2, 4}}, {stepCurve, []int{7, 8}}, {stepProduct, []int{2}}} {
 		n, e, x := branched(t, c.kind)
-		original := slices.Clone(n.layers[0].arguments[0].parts[0].weights)
+		original := slices.Clone(n.layers[0].arguments[0].Parts[0].Weights)
 		a, atoms, err := e.approximate(t.Context(), c.degrees)
 		if err != nil {
 			t.Fatal(err)
@@ -106,14 +107,14 @@ func TestTraining(t *testing.T) {
 		f := a.finish(n)
 		got, _ := f.answers(newMixer(x, nil).next(batchRows))
 		_, z := a.forward(e.batches[0])
-		z[2][0].divideRows(e.batches[0].atoms[factorAtom])
-		if addScaled(got.v, -1, z[2][0].v); !(most(got.v) < 1e-9) {
-			t.Errorf("%v: the node's form is off by %v", c.degrees, most(got.v))
+		z[2][0].DivideRows(e.batches[0].atoms[factorAtom])
+		if num.AddScaled(got.Values, -1, z[2][0].Values); !(num.MaxAbs(got.Values) < 1e-9) {
+			t.Errorf("%v: the node's form is off by %v", c.degrees, num.MaxAbs(got.Values))
 		}
-		p := f.layers[0].arguments[0].parts[0]
-		p.each(func(row, col int, w *float64) {
-			first := row * p.cols
-			if want := original[first+col] * p.weights[first] / original[first]; math.Abs(*w-want) > 1e-9 {
+		p := f.layers[0].arguments[0].Parts[0]
+		p.Each(func(row, col int, w *float64) {
+			first := row * p.Cols
+			if want := original[first+col] * p.Weights[first] / original[first]; math.Abs(*w-want) > 1e-9 {
 				t.Fatalf("%v: the direction of unit %d has changed", c.degrees, row)
 			}
 		})
@@ -126,8 +127,8 @@ func TestSingleRowsDoNotShow(t *testing.T) {
 	if a, b := around(-3.01, 7.02), around(-3.05, 7.11); a != b || a.middle+a.half < 7.11 {
 		t.Errorf("similar ranges have the intervals %v and %v", a, b)
 	}
-	x := newGrid(40, 1)
-	x.v[7] = 12345
+	x := num.NewGrid(40, 1)
+	x.Values[7] = 12345
 	if centre := (&network{}).axes(x)[0]; centre != 0 {
 		t.Errorf("one row moves the centre to %v", centre)
 	}

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"math"
 	"slices"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 )
 
 // rank makes the trees exact in the columns that have 64-bit thresholds.
@@ -22,7 +24,7 @@ func (e *ensemble) rank(c *client) {
 			continue
 		}
 		for _, t := range q.thresholds[len(q.exact):] { // other trees of the model have 32 bits
-			q.exact = append(q.exact, widen(t))
+			q.exact = append(q.exact, num.Widen(t))
 		}
 		c.columns[q.column].cuts = append(c.columns[q.column].cuts, q.exact...)
 	}
@@ -77,13 +79,13 @@ func mergesIn32Bits(rows [][]cell, column int) bool {
 	for unit := 1.0; unit <= 1e6; unit *= 10 {
 		largest, fits := 0.0, true
 		for _, row := range rows {
-			if v := row[column].number; finite(v) {
+			if v := row[column].number; num.Finite(v) {
 				largest, fits = max(largest, math.Abs(v)), fits && math.Round(v*unit)/unit == v
 			}
 		}
 		if fits {
 			v := float32(largest)
-			return float64(after(v)-v)*unit > 1
+			return float64(num.After(v)-v)*unit > 1
 		}
 	}
 	return false

@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 )
 
@@ -60,7 +61,7 @@ func probesOf(c *client) (base []cell, list []probe) {
 		case col.use == columnSent:
 			_, exponent := math.Frexp(max(math.Abs(col.low), math.Abs(col.high)))
 			base[i].number = math.Ldexp(4, exponent)
-			for _, times := range []float64{-1, between, math.NaN()}[:2+btoi(col.empty)] {
+			for _, times := range []float64{-1, between, math.NaN()}[:2+num.Bit(col.empty)] {
 				list = append(list, probe{feature: feature{column: i}, number: times})
 			}
 		}
@@ -86,10 +87,10 @@ func (p probe) row(c *client, base []cell) []cell {
 // sources returns the source of each element of a tensor, by evaluating the model up to there.
 func sources(ctx context.Context, m *onnx.Model, c *client, tensor string) ([]source, error) {
 	base, probes := probesOf(c)
-	run := func(cells [][]cell) (grid, error) {
+	run := func(cells [][]cell) (num.Grid, error) {
 		values, err := m.RunContext(ctx, c.given(cells), tensor)
 		if err != nil {
-			return grid{}, fmt.Errorf("evaluate %s: %w", tensor, err)
+			return num.Grid{}, fmt.Errorf("evaluate %s: %w", tensor, err)
 		}
 		return gridOf(values[tensor]), nil
 	}
@@ -97,7 +98,7 @@ func sources(ctx context.Context, m *onnx.Model, c *client, tensor string) ([]so
 	if err != nil {
 		return nil, err
 	}
-	first, out := g.row(0), make([]source, g.cols)
+	first, out := g.Row(0), make([]source, g.Cols)
 	for i, v := range first {
 		out[i].offset = v
 	}
@@ -110,15 +111,15 @@ func sources(ctx context.Context, m *onnx.Model, c *client, tensor string) ([]so
 			return nil, err
 		}
 		for k, p := range batch {
-			for i, v := range g.row(k + 1) {
+			for i, v := range g.Row(k + 1) {
 				s := &out[i]
-				if !identical(v, first[i]) || s.varies && s.feature == p.feature {
+				if !num.Identical(v, first[i]) || s.varies && s.feature == p.feature {
 					s.observe(p, &c.columns[p.column], base[p.column].number, first[i], v)
 				}
 			}
 		}
 	}
-	inexact := func(v float64) bool { return !identical(v, float64(float32(v))) }
+	inexact := func(v float64) bool { return !num.Identical(v, float64(float32(v))) }
 	for i := range out {
 		s := &out[i]
 		col := &c.columns[s.column]
@@ -182,7 +183,7 @@ func (s *source) tolerance(threshold float64) float64 {
 	if !s.scaled {
 		return 0
 	}
-	return rounding * (math.Abs(threshold) + math.Abs(s.offset))
+	return num.Rounding * (math.Abs(threshold) + math.Abs(s.offset))
 }
 
 // doubtful reports whether rounding can decide a branch. The library has computed the element with
@@ -248,7 +249,7 @@ func (s *source) setThresholds(
 	if b.Test != "in" {
 		points = append(points, b.Edge)
 	}
-	points = slices.DeleteFunc(points, func(p float64) bool { return !finite(p) })
+	points = slices.DeleteFunc(points, func(p float64) bool { return !num.Finite(p) })
 	if len(points) == 0 {
 		return b.Holds(0) // An infinite threshold separates only missing values.
 	}
@@ -269,12 +270,12 @@ func (s *source) setThresholds(
 		centre, width := (p-s.offset)/s.factor, s.tolerance(p)/math.Abs(s.factor)
 		add := func(exact float64, rounded float32) {
 			if wide {
-				q.exact, rounded = append(q.exact, exact), narrow(exact)
+				q.exact, rounded = append(q.exact, exact), num.Narrow(exact)
 			}
-			q.thresholds = append(q.thresholds, writable(rounded))
+			q.thresholds = append(q.thresholds, num.Writable(rounded))
 		}
 		if at != below {
-			add(math.Nextafter(p, math.Inf(-1)), before(float32(centre-width)))
+			add(math.Nextafter(p, math.Inf(-1)), num.Before(float32(centre-width)))
 		}
 		if above != at {
 			add(p, float32(centre+width))

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/host/hostcall"
 	"github.com/cerberus-host/cerberus/internal/brainsrc"
@@ -116,7 +117,7 @@ func (w *twin) disturbed(results map[string][]float64, bits, label int) []map[st
 			for i := range values {
 				sign := s[2]
 				if !divisor(o) {
-					sign = cmp.Or(s[btoi(score%classes != label)], math.Copysign(1, -values[i]))
+					sign = cmp.Or(s[num.Bit(score%classes != label)], math.Copysign(1, -values[i]))
 					score++
 				}
 				values[i] += math.Ldexp(sign*float64(o.Bound), -bits)

@@ -128,7 +128,8 @@ func unknownOperators(m *onnx.Model, err error) error {
 	return grouped(nodes)
 }
 
-// grouped returns one problem for all nodes with the same operator and cause, which names the first.
+// grouped returns one problem for all nodes with the same operator and cause, which names the
+// first.
 func grouped(nodes []unsupported) Problems {
 	type group struct{ operator, cause string }
 	groupOf := func(u unsupported) group { return group{u.operator(), u.cause().What} }

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
@@ -43,7 +44,8 @@ func newWalk(ctx context.Context, e *ensemble, c *client) (*walk, error) {
 		for _, n := range t {
 			if n.values == nil {
 				if _, known := numbers[n.feature]; !known {
-					numbers[n.feature], w.features = len(w.features), append(w.features, featureLine(n.question.feature, c))
+					numbers[n.feature], w.features = len(w.features),
+						append(w.features, featureLine(n.question.feature, c))
 				}
 				line.AddBranch(numbers[n.feature], n.thresholds, n.missing)
 				continue
@@ -99,7 +101,7 @@ func inputName(i int) string {
 
 // place distributes the trees over inputs of at most capacity slots, and returns the matrix from
 // each input to the scores. It returns nil if that takes more inputs than a task may have.
-func (w *walk) place(capacity int) []matrix {
+func (w *walk) place(capacity int) []num.Matrix {
 	lengths := []int{w.first}
 	for i, t := range w.trees {
 		if lengths[len(lengths)-1]+len(w.values[i]) > capacity {
@@ -112,17 +114,17 @@ func (w *walk) place(capacity int) []matrix {
 	if len(lengths) > abi.InputsMax || slices.Max(lengths) > capacity || lengths[0] == 0 {
 		return nil
 	}
-	scores, parts := len(w.values[0][0]), make([]matrix, len(lengths))
+	scores, parts := len(w.values[0][0]), make([]num.Matrix, len(lengths))
 	for at, length := range lengths {
-		p := matrix{atom: inputName(at), rows: scores, cols: length}
-		p.weights = make([]float64, scores*length)
+		p := num.Matrix{Atom: inputName(at), Rows: scores, Cols: length}
+		p.Weights = make([]float64, scores*length)
 		for i, t := range w.trees {
-			if t.To.Vector != p.atom {
+			if t.To.Vector != p.Atom {
 				continue
 			}
 			for slot, values := range w.values[i] {
 				for k, v := range values {
-					p.weights[k*length+t.To.Slot+slot] = v
+					p.Weights[k*length+t.To.Slot+slot] = v
 				}
 			}
 		}
@@ -175,15 +177,15 @@ func (s *search) walkTrees(ctx context.Context, e *ensemble, t *table) (*draft, 
 
 // walkFiles makes the files of a Brain whose node multiplies each input by its part.
 func (s *search) walkFiles(
-	e *ensemble, w *walk, t *table, parts []matrix, node *writer, dots bool,
+	e *ensemble, w *walk, t *table, parts []num.Matrix, node *writer, dots bool,
 ) (*draft, *fitted) {
-	scores := affineMap{parts: parts, offset: make([]float64, len(e.offset))}
-	f := fittedTrees(e, fittedLayer{kind: stepScores, arguments: []affineMap{scores}})
-	node.length = parts[0].cols
+	scores := num.Affine{Parts: parts, Offset: make([]float64, len(e.offset))}
+	f := fittedTrees(e, fittedLayer{kind: stepScores, arguments: []num.Affine{scores}})
+	node.length = parts[0].Cols
 	d := s.files(t, f, node, dots)
 	for _, p := range parts[1:] {
 		in := d.manifest.Inputs[0]
-		in.Name, in.Length = p.atom, p.cols
+		in.Name, in.Length = p.Atom, p.Cols
 		d.manifest.Inputs = append(d.manifest.Inputs, in)
 		d.recipe.Encode = append(d.recipe.Encode, &recipe.Vector{Name: in.Name, Length: in.Length})
 	}
@@ -207,13 +209,13 @@ func (s *search) walkWithDots(
 	for frac := walkFraction(p, len(e.trees)); ; frac-- {
 		node := &writer{lines: []recipe.Line{&recipe.Input{Result: "x", Vector: inputVector}}}
 		node.fracMax = frac
-		node.put("w", p.weights, offsetBits, p.rows, p.cols)
-		for k := range p.rows {
+		node.put("w", p.Weights, offsetBits, p.Rows, p.Cols)
+		for k := range p.Rows {
 			sum := node.name("r")
 			node.lines = append(node.lines, &recipe.Weighted{
-				Result: sum, Do: recipe.Dot, Weights: recipe.Weights{Tensor: "w", Offset: k * p.cols},
-				Count: p.cols, A: "x",
-			}, &recipe.Output{Output: scoreName(k, p.rows), A: sum})
+				Result: sum, Do: recipe.Dot, Weights: recipe.Weights{Tensor: "w", Offset: k * p.Cols},
+				Count: p.Cols, A: "x",
+			}, &recipe.Output{Output: scoreName(k, p.Rows), A: sum})
 		}
 		d, f := s.walkFiles(e, w, t, parts, node, true)
 		out, err := deployDots(ctx, d, params, frac)
@@ -232,11 +234,11 @@ const walkFractionMin = 14
 // walkFraction returns the fractional bits of the leaves' values that minimise the error of a
 // score. They share dotBits with the scale of the input. The rounding error grows with the number
 // of trees, and the noise with the norm of the values, since slots that are 0 have noise too.
-func walkFraction(p matrix, trees int) int {
+func walkFraction(p num.Matrix, trees int) int {
 	const noise = 13 // four standard deviations of the noise of a fresh ciphertext
 	squares := 0x1p-40
-	for k := range p.rows {
-		_, row := p.row(k)
+	for k := range p.Rows {
+		_, row := p.Row(k)
 		sum := 0.0
 		for _, v := range row {
 			sum += float64(v * v)
@@ -261,10 +263,10 @@ func (s *search) walkWithMatrices(
 		node, sum := &writer{}, ""
 		for _, p := range parts {
 			tensor, product := node.name("w"), node.name("r")
-			node.put(tensor, p.weights, offsetBits, p.rows, p.cols)
-			node.lines = append(node.lines, &recipe.Input{Result: p.atom, Vector: p.atom}, &recipe.Matrix{
-				Result: product, Weights: recipe.Weights{Tensor: tensor}, Rows: p.rows, Columns: p.cols,
-				A: p.atom,
+			node.put(tensor, p.Weights, offsetBits, p.Rows, p.Cols)
+			node.lines = append(node.lines, &recipe.Input{Result: p.Atom, Vector: p.Atom}, &recipe.Matrix{
+				Result: product, Weights: recipe.Weights{Tensor: tensor}, Rows: p.Rows, Columns: p.Cols,
+				A: p.Atom,
 			})
 			sum = node.plus(sum, product)
 		}

@@ -6,6 +6,7 @@ import (
 	"math"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 )
 
 // fracMax bounds the fractional bits of weights: a Plan's constants have scales of about as many.
@@ -22,9 +23,9 @@ type weights struct {
 
 // fraction returns the most fractional bits with which the values fit into integers of that size.
 func fraction(values []float64, bits int) int {
-	_, exponent := math.Frexp(most(values))
+	_, exponent := math.Frexp(num.MaxAbs(values))
 	frac := min(bits-1-exponent, fracMax)
-	if math.RoundToEven(math.Ldexp(most(values), frac)) > math.Ldexp(1, bits-1)-1 {
+	if math.RoundToEven(math.Ldexp(num.MaxAbs(values), frac)) > math.Ldexp(1, bits-1)-1 {
 		frac--
 	}
 	return max(frac, 0)

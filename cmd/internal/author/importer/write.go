@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
@@ -48,13 +49,13 @@ func (w *writer) network(f *fitted, slots int) error {
 	if spreads == len(f.layers) {
 		return Problem{
 			What: fmt.Sprintf("the model has %d outputs, too many after a layer of this size",
-				len(f.layers[spreads-1].arguments[0].offset)),
+				len(f.layers[spreads-1].arguments[0].Offset)),
 			Try: "use a model with fewer outputs",
 		}
 	}
 	if spreads > 0 {
 		w.length = slots
-		if w.spreadInput(f.layers[0].arguments[0].parts[0].cols); w.layouts[clientVector].period > slots {
+		if w.spreadInput(f.layers[0].arguments[0].Parts[0].Cols); w.layouts[clientVector].period > slots {
 			return errSlots
 		}
 	}
@@ -94,17 +95,17 @@ func (w *writer) activate(l fittedLayer, args []string) string {
 	case l.kind == stepProduct:
 		return w.times(args[0], args[1])
 	case len(l.series) > 0:
-		return w.series(l.series, args[0], len(l.arguments[0].offset))
+		return w.series(l.series, args[0], len(l.arguments[0].Offset))
 	}
 	var table []float64
-	for k := range l.table.rows {
-		table = append(table, w.layouts[l.out].place(l.table.row(k))...)
+	for k := range l.table.Rows {
+		table = append(table, w.layouts[l.out].place(l.table.Row(k))...)
 	}
 	tensor, result := w.name("w"), w.name("r")
-	w.put(tensor, table, offsetBits, l.table.rows, len(table)/l.table.rows)
+	w.put(tensor, table, offsetBits, l.table.Rows, len(table)/l.table.Rows)
 	w.lines = append(w.lines, &recipe.Curves{
 		Result: result, Weights: recipe.Weights{Tensor: tensor}, Count: len(table),
-		Degree: l.table.rows + 1, A: args[0],
+		Degree: l.table.Rows + 1, A: args[0],
 	})
 	return result
 }
@@ -122,32 +123,32 @@ func (w *writer) weighted(do string, values []float64, of string) string {
 	return result
 }
 
-func (w *writer) affine(a affineMap) string {
+func (w *writer) affine(a num.Affine) string {
 	sum := ""
-	for _, p := range a.parts {
-		p = inLayout(p, w.layouts[p.atom])
+	for _, p := range a.Parts {
+		p = inLayout(p, w.layouts[p.Atom])
 		tensor, result := w.name("w"), w.name("r")
-		w.put(tensor, p.weights, w.bits, p.rows, p.cols)
+		w.put(tensor, p.Weights, w.bits, p.Rows, p.Cols)
 		w.lines = append(w.lines, &recipe.Matrix{
-			Result: result, Weights: recipe.Weights{Tensor: tensor}, Rows: p.rows, Columns: p.cols,
-			A: w.results[p.atom],
+			Result: result, Weights: recipe.Weights{Tensor: tensor}, Rows: p.Rows, Columns: p.Cols,
+			A: w.results[p.Atom],
 		})
 		sum = w.plus(sum, result)
 	}
-	if most(a.offset) == 0 {
+	if num.MaxAbs(a.Offset) == 0 {
 		return sum
 	}
-	return w.weighted(recipe.Plus, a.offset, sum)
+	return w.weighted(recipe.Plus, a.Offset, sum)
 }
 
 // inLayout returns the dense matrix for an input in the layout l.
-func inLayout(m matrix, l layout) matrix {
+func inLayout(m num.Matrix, l layout) num.Matrix {
 	if l.slots == nil {
-		return m.dense()
+		return m.Dense()
 	}
-	out := matrix{atom: m.atom, rows: m.rows, cols: l.length}
-	out.weights = make([]float64, m.rows*l.length)
-	m.each(func(row, col int, w *float64) { out.weights[row*l.length+l.slots[col]] = *w })
+	out := num.Matrix{Atom: m.Atom, Rows: m.Rows, Cols: l.length}
+	out.Weights = make([]float64, m.Rows*l.length)
+	m.Each(func(row, col int, w *float64) { out.Weights[row*l.length+l.slots[col]] = *w })
 	return out
 }
 
@@ -160,34 +161,34 @@ func (w *writer) dots(f *fitted) {
 		return
 	}
 	a := f.layers[0].arguments[0]
-	p := a.parts[0]
+	p := a.Parts[0]
 	w.inputs(f)
-	w.fracMax = dotFraction(p.weights)
-	w.put("w", p.weights, offsetBits, p.rows, p.cols)
-	w.put("b", a.offset, offsetBits, len(a.offset))
-	for r := range p.rows {
+	w.fracMax = dotFraction(p.Weights)
+	w.put("w", p.Weights, offsetBits, p.Rows, p.Cols)
+	w.put("b", a.Offset, offsetBits, len(a.Offset))
+	for r := range p.Rows {
 		product, result := w.name("r"), w.name("r")
 		w.lines = append(w.lines, &recipe.Weighted{
-			Result: product, Do: recipe.Dot, Weights: recipe.Weights{Tensor: "w", Offset: r * p.cols},
-			Count: p.cols, A: "x",
+			Result: product, Do: recipe.Dot, Weights: recipe.Weights{Tensor: "w", Offset: r * p.Cols},
+			Count: p.Cols, A: "x",
 		}, &recipe.Weighted{
 			Result: result, Do: recipe.Plus, Weights: recipe.Weights{Tensor: "b", Offset: r}, Count: 1,
 			A: product,
-		}, &recipe.Output{Output: scoreName(r, p.rows), A: result})
+		}, &recipe.Output{Output: scoreName(r, p.Rows), A: result})
 	}
 	if f.over == nil {
 		return
 	}
 	w.fracMax = min(w.fracMax, dotFraction(f.over.weights))
-	w.put("s", f.over.weights, offsetBits, p.cols)
+	w.put("s", f.over.weights, offsetBits, p.Cols)
 	w.lines = append(w.lines, &recipe.Weighted{
-		Result: "sum", Do: recipe.Dot, Weights: recipe.Weights{Tensor: "s"}, Count: p.cols, A: "x",
+		Result: "sum", Do: recipe.Dot, Weights: recipe.Weights{Tensor: "s"}, Count: p.Cols, A: "x",
 	}, &recipe.Output{Output: sumVector, A: "sum"})
 }
 
 // dotFraction returns the fractional bits of the weights of a dot product. They get a little less
 // than half of [dotBits], because the input has noise.
 func dotFraction(weights []float64) int {
-	_, exponent := math.Frexp(most(weights))
+	_, exponent := math.Frexp(num.MaxAbs(weights))
 	return max(0, (dotBits-4-exponent)/2)
 }

@@ -1,13 +1,13 @@
-package importer
+package num
 
 import (
 	"math"
 	"sort"
 )
 
-// atLeast returns the probability of k or more successes in n trials that each succeed with
+// ChanceAtLeast returns the probability of k or more successes in n trials that each succeed with
 // probability p.
-func atLeast(k, n int, p float64) float64 {
+func ChanceAtLeast(k, n int, p float64) float64 {
 	switch {
 	case k <= 0 || p >= 1:
 		return 1
@@ -26,11 +26,11 @@ func atLeast(k, n int, p float64) float64 {
 	return sum
 }
 
-// upperShare returns the Clopper-Pearson upper bound on the probability of an event that occurred
+// UpperShare returns the Clopper-Pearson upper bound on the probability of an event that occurred
 // in k of n trials, rounded up to a multiple of 0.1 %.
-func upperShare(k, n int, confidence float64) float64 {
+func UpperShare(k, n int, confidence float64) float64 {
 	const steps = 1000
 	return float64(sort.Search(steps, func(i int) bool {
-		return atLeast(k+1, n, float64(i)/steps) >= confidence
+		return ChanceAtLeast(k+1, n, float64(i)/steps) >= confidence
 	})) / steps
 }
