@@ -11,6 +11,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 )
 
 // summary returns the default description of a Brain. It names the first columns, which say more to
@@ -54,7 +55,7 @@ func (c *client) about(name, notFor string) *about.Section {
 	slices.SortStableFunc(described, func(a, b string) int { return cmp.Compare(sizes[a], sizes[b]) })
 	section := &about.Section{About: about.Version, Languages: map[string]about.Text{"en": text}}
 	for _, name := range slices.Backward(described) {
-		if file, err := indented(section); err == nil && len(file) <= about.BytesMax {
+		if file, err := show.JSON(section); err == nil && len(file) <= about.BytesMax {
 			break
 		}
 		delete(text.Inputs, name)
@@ -86,11 +87,12 @@ func (c *client) describe(col *column) (in about.Input) {
 		in.Range = *col.limits
 	}
 	for _, code := range col.codes {
-		in.Categories = append(in.Categories, number(code))
+		in.Categories = append(in.Categories, show.Number(code))
 	}
 	if col.values != nil && col.long() && !col.unlisted && len(col.choices()) > 0 {
 		in.Categories = col.choices()
-		in.Help = abi.Printable("The model was trained on "+list(in.Categories)+".", about.ProseBytesMax)
+		in.Help = abi.Printable("The model was trained on "+show.List(in.Categories)+".",
+			about.ProseBytesMax)
 		if abi.ValidLabel(in.Categories[0]) {
 			in.Example = in.Categories[0]
 		}
@@ -115,7 +117,7 @@ func (t *table) addReferences(section *about.Section) {
 		}
 	}
 	section.Languages["en"] = text
-	if file, err := indented(section); err != nil || len(file) > about.BytesMax {
+	if file, err := show.JSON(section); err != nil || len(file) > about.BytesMax {
 		section.Languages["en"] = before
 	}
 }
@@ -135,7 +137,7 @@ func (t *table) typical(at int) string {
 			counts[row[at].text]++
 		case !num.Finite(v) || hasSentinel && v == sentinel:
 		default:
-			counts[number(v)]++
+			counts[show.Number(v)]++
 			sum, n, whole = sum+v, n+1, whole && v == math.Trunc(v)
 		}
 	}
@@ -159,5 +161,5 @@ func (t *table) typical(at int) string {
 	if col.ranged() {
 		mean = min(max(mean, col.low), col.high)
 	}
-	return number(mean)
+	return show.Number(mean)
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/additive"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 )
 
@@ -83,7 +84,7 @@ func checkAdditiveOptions(o Options, m *additive.Model) error {
 	case products != nil && o.Sealed && !o.PublicProducts:
 		return Problem{
 			"members cannot multiply or divide two numbers without bands, so clients would compute the " +
-				"public formula " + list(products),
+				"public formula " + show.List(products),
 			"allow that with --public-products, which keeps the coefficients secret, or divide one of " +
 				"the numbers into bands",
 		}
@@ -214,7 +215,7 @@ func (a *additiveImport) prepareJob(v *view) error {
 func (a *additiveImport) imprecise(missed *limitError) error {
 	fix := "the error grows with the range of all possible scores, so cap extreme values"
 	if wide := slices.Concat(a.forest.Lines, a.forest.Curves); wide != nil {
-		fix += ", narrow " + list(num.Distinct(wide)) + " with --range"
+		fix += ", narrow " + show.List(num.Distinct(wide)) + " with --range"
 	}
 
 	looser := a.options

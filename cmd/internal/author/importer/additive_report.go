@@ -7,6 +7,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/additive"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 )
 
 // describe adds the facts about the additive model to the report of its draft.
@@ -37,7 +38,7 @@ func (a *additiveImport) describe(d *draft) {
 	if sealed := d.report.Sealed; sealed != nil {
 		sealed.Public = append(sealed.Public, products...)
 		if f.Lines != nil {
-			sealed.Public = append(sealed.Public, "that there are lines in "+list(f.Lines))
+			sealed.Public = append(sealed.Public, "that there are lines in "+show.List(f.Lines))
 		}
 	}
 }
@@ -54,7 +55,7 @@ func acceptedText(f *additive.Field) string {
 	case f.Per == 1:
 		text += " in whole numbers"
 	case f.Per > 1:
-		text += fmt.Sprintf(" with at most %s", some(int(math.Round(math.Log10(f.Per))), "decimal"))
+		text += fmt.Sprintf(" with at most %s", show.Count(int(math.Round(math.Log10(f.Per))), "decimal"))
 	}
 	return text
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/additive"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/internal/forest"
 )
 
@@ -204,7 +205,7 @@ func limitsOf(f *additive.Field) *about.Range {
 		if math.Abs(v) == math.MaxFloat64 {
 			return nil
 		}
-		if len(literal(outside)) < len(literal(v)) {
+		if len(show.Literal(outside)) < len(show.Literal(v)) {
 			v = outside
 		}
 		return &v

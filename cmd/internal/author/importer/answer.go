@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 )
 
@@ -60,7 +61,7 @@ func textsOf(t *onnx.Tensor) []string {
 	}
 	out := make([]string, len(t.Values))
 	for i, v := range t.Values {
-		out[i] = number(v)
+		out[i] = show.Number(v)
 	}
 	return out
 }

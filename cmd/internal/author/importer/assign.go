@@ -9,6 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
@@ -33,7 +34,7 @@ func (h *headers) take(name, what string) (string, error) {
 	if i < 0 {
 		return "", Problem{
 			What: fmt.Sprintf("the table has no column %q, which %s", name, what),
-			Try:  "the columns are " + list(h.names),
+			Try:  "the columns are " + show.List(h.names),
 		}
 	}
 	name = h.left[i]
@@ -254,7 +255,7 @@ func (t *table) checkNumbers(header *ingest.Table) error {
 		return nil
 	}
 	return Problem{
-		fmt.Sprintf("the model expects numbers, but %s", list(texts)),
+		fmt.Sprintf("the model expects numbers, but %s", show.List(texts)),
 		"write numbers without units; name the feature columns with --columns and the target column " +
 			"with --label, or check whether a column is missing",
 	}
@@ -339,12 +340,12 @@ func countProblem(takes, have int, left, labels []string) Problem {
 	}
 	p := Problem{
 		What: fmt.Sprintf("the model expects %d columns, but the table has %d: %s",
-			takes, have, list(left)),
+			takes, have, show.List(left)),
 		Try: "exclude extra columns with --ignore, or list the feature columns in the model's order " +
 			"with --columns",
 	}
 	if len(labels) > 0 {
-		p.What += ", besides " + list(labels)
+		p.What += ", besides " + show.List(labels)
 	}
 	return p
 }

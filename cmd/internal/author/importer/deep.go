@@ -10,6 +10,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/packing"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
@@ -109,7 +110,7 @@ func (s *search) deepDraft(t *table, n *deepNetwork, params *fhe.Params) (*draft
 	}
 	costs, err := s.deepCosts(d)
 	d.report = s.NewReport(s.describe(f, offsetBits), costs)
-	d.report.Kind = some(len(f.degrees), "layer") + " with curves"
+	d.report.Kind = show.Count(len(f.degrees), "layer") + " with curves"
 	return d, err
 }
 

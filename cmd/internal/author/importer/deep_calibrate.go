@@ -9,6 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 )
 
 const (
@@ -73,7 +74,7 @@ func (n *deepNetwork) warnings() []string {
 	}
 	return []string{fmt.Sprintf("the least accurate polynomial, in the layer %.80q, is off by up to "+
 		"%s %% of the activation's span; requests unlike your rows can have larger errors than reported",
-		l.Name, brief(100*l.worst))}
+		l.Name, show.Brief(100*l.worst))}
 }
 
 func (l *deepLayer) uniform(v float64) []float64 { return slices.Repeat([]float64{v}, l.Len()) }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/packing"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/internal/recipe"
@@ -42,7 +43,8 @@ func (w *writer) checkModel() error {
 		return nil
 	}
 	return Problem{
-		fmt.Sprintf("the packed weights exceed the limits of %s and %d tensors", size(abi.ModelBytesMax),
+		fmt.Sprintf("the packed weights exceed the limits of %s and %d tensors",
+			show.Bytes(abi.ModelBytesMax),
 			abi.TensorsMax), smallerNetwork,
 	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 	"github.com/cerberus-host/cerberus/internal/seal/blind"
@@ -52,9 +53,9 @@ const (
 
 // files returns the contents of the Brain's directory.
 func (d *draft) files() (map[string][]byte, error) {
-	manifest, errManifest := indented(d.manifest)
-	texts, errTexts := indented(d.about)
-	summary, errReport := indented(d.report)
+	manifest, errManifest := show.JSON(d.manifest)
+	texts, errTexts := show.JSON(d.about)
+	summary, errReport := show.JSON(d.report)
 	return map[string][]byte{
 		manifestFile: manifest, aboutFile: texts, "report.json": summary,
 		"recipe.txt": []byte(d.recipe.Text()), modelFile: d.model,

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
@@ -121,7 +122,7 @@ func (c *client) readable() error {
 	}
 	p := Problem{
 		fmt.Sprintf("the client's part of the model is %s larger than the limit of %s",
-			size(int64(-room)), size(recipe.BytesMax-restBytes)),
+			show.Bytes(int64(-room)), show.Bytes(recipe.BytesMax-restBytes)),
 		"merge rare categories, for example with min_frequency of OneHotEncoder",
 	}
 	if c.words != nil {

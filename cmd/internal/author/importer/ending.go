@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 	"github.com/cerberus-host/cerberus/internal/recipe/follow"
 )
@@ -156,7 +157,7 @@ func (e ending) parameters() (shown []string) {
 		case !ok || step.Function == recipe.ApplyClip:
 		case step.Function == recipe.ApplyPower && usualExponent(step.Numbers[0]):
 		case step.Function == recipe.ApplyInterpolate:
-			shown = append(shown, "an isotonic calibration of "+some(len(step.Numbers)/2, "point"))
+			shown = append(shown, "an isotonic calibration of "+show.Count(len(step.Numbers)/2, "point"))
 		default:
 			for _, v := range step.Numbers {
 				if trained(v) && math.Abs(v*float64(e.members)-1) > tie {
@@ -175,16 +176,16 @@ func (e ending) publicParts() (parts []string) {
 		if step, ok := line.(*recipe.Apply); ok && step.Function == recipe.ApplyClip {
 			for _, v := range step.Numbers {
 				if math.Abs(v) < math.MaxFloat32 {
-					bounds = append(bounds, number(num.Shortest(float32(v))))
+					bounds = append(bounds, show.Number(num.Shortest(float32(v))))
 				}
 			}
 		}
 	}
 	if bounds != nil {
-		parts = append(parts, "the limits of its last steps ("+list(num.Distinct(bounds))+")")
+		parts = append(parts, "the limits of its last steps ("+show.List(num.Distinct(bounds))+")")
 	}
 	if shown := e.parameters(); shown != nil {
-		parts = append(parts, "the parameters of its last steps ("+list(shown)+")")
+		parts = append(parts, "the parameters of its last steps ("+show.List(shown)+")")
 	}
 	if len(e.bias) == 2 {
 		parts = append(parts, fmt.Sprintf("the decision threshold (%.4g)", (1+e.bias[0]-e.bias[1])/2))

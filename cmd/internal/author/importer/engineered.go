@@ -14,6 +14,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
@@ -137,7 +138,8 @@ func (p *formulaParser) call(name string, args ...ast.Expr) *formula {
 	aliases := map[string]string{"where": "if", "==": "=", "&&": "min", "||": "max"}
 	op := recipe.Operator(cmp.Or(aliases[name], name))
 	if len(args) == 0 || op.Operands() != len(args) {
-		return p.fail(fmt.Errorf("there is no operator %q with %s", name, some(len(args), "operand")))
+		return p.fail(fmt.Errorf("there is no operator %q with %s", name,
+			show.Count(len(args), "operand")))
 	}
 	var x []*formula
 	for _, arg := range args {

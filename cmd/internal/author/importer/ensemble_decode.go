@@ -6,6 +6,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
@@ -26,7 +27,7 @@ func (e *ensemble) complete(d *draft) {
 	}
 	if names != nil {
 		d.notes = append(d.notes,
-			"the trees test numbers that are computed from "+list(num.Distinct(names))+
+			"the trees test numbers that are computed from "+show.List(num.Distinct(names))+
 				", so rounding can decide the branch of a row on a threshold. For exact answers, train the "+
 				"trees on the table's own columns; Python's export also undoes scalers")
 	}

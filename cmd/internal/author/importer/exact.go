@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/internal/forest"
 )
 
@@ -47,7 +48,7 @@ func sealExact(ctx context.Context, job *Job, e *ensemble) (*draft, string, erro
 
 	switch sealed := d.report.Sealed; {
 	case sealed.Moved > 0:
-		return d, fmt.Sprintf(movedNote, some(sealed.Moved, "threshold")), nil
+		return d, fmt.Sprintf(movedNote, show.Count(sealed.Moved, "threshold")), nil
 	case !sealed.Exact:
 		return d, inexactNote, nil
 	case e.additive != nil:

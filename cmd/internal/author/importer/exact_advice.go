@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
 )
 
@@ -27,7 +28,8 @@ const (
 
 // publication describes the thresholds that the forest's lists reveal.
 func (f *exactForest) publication() string {
-	return "anyone with the module can read " + some(f.published, "threshold") + ", and those of " +
+	return "anyone with the module can read " + show.Count(f.published,
+		"threshold") + ", and those of " +
 		"XGBoost are training values that can identify training rows"
 }
 
@@ -97,7 +99,8 @@ func (s *sealer) cutOptions(
 			option.Effect = "exact, and only the steps become public"
 		} else if l.round != 0 {
 			option.Name = fmt.Sprint("--round-cuts ", l.round)
-			option.Effect = "approximate: moves " + some(g.moved, "secret threshold") + ", and shows " +
+			option.Effect = "approximate: moves " + show.Count(g.moved,
+				"secret threshold") + ", and shows " +
 				"rough quantiles of your rows"
 		}
 
@@ -161,10 +164,10 @@ func (f *exactForest) longKeys() (phrase string, share float64) {
 
 	var parts []string
 	if unrounded != nil {
-		parts = append(parts, "the unrounded columns "+list(unrounded))
+		parts = append(parts, "the unrounded columns "+show.List(unrounded))
 	}
 	if wide != nil {
-		parts = append(parts, "the many possible values of "+list(wide))
+		parts = append(parts, "the many possible values of "+show.List(wide))
 	}
 	return strings.Join(parts, " and "), float64(long) / float64(max(1, all))
 }
@@ -188,11 +191,12 @@ func (f *exactForest) tooLarge(fitting int) inexactError {
 	leaves := sealing.Leaves(f.Trees...)
 	p := Problem{
 		fmt.Sprintf("%s with %d leaves on %s are too large to evaluate exactly",
-			some(len(f.Trees)-1, "tree"), leaves, some(len(f.columns), "column")), "train on fewer columns",
+			show.Count(len(f.Trees)-1, "tree"), leaves, show.Count(len(f.columns), "column")),
+		"train on fewer columns",
 	}
 	if fitting > 0 {
 		p.Try = fmt.Sprintf("train at most %s of this size, or %d leaves in all (n_estimators, "+
-			"max_leaf_nodes)", some(fitting, "tree"), sealing.Leaves(f.Trees[:fitting]...))
+			"max_leaf_nodes)", show.Count(fitting, "tree"), sealing.Leaves(f.Trees[:fitting]...))
 	} else if leaves > fastLeaves {
 		p.Try += ", or " + f.fewerLeaves()
 	}
@@ -220,7 +224,7 @@ func (f *exactForest) costWarnings(plans []*sealing.Plan) (warnings []string) {
 	case slow && leaves > 2*fastLeaves:
 		warnings = append(warnings, fmt.Sprint(leaves, " leaves")+effect+f.fewerLeaves())
 	case large:
-		warnings = append(warnings, some(len(f.columns), "column")+effect+
+		warnings = append(warnings, show.Count(len(f.columns), "column")+effect+
 			"train on fewer, or bin them coarsely")
 	}
 
@@ -245,7 +249,7 @@ func (f *exactForest) slowRowCause() string {
 	}
 	switch leaves := sealing.Leaves(f.Trees...); {
 	case categorical != nil:
-		return "the many categories of " + list(categorical)
+		return "the many categories of " + show.List(categorical)
 	case len(f.columns) > manyColumns:
 		return fmt.Sprintf("%d leaves on as many as %d columns", leaves, len(f.columns))
 	default:

@@ -6,6 +6,7 @@ import (
 	"sort"
 	"strings"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
 	"github.com/cerberus-host/cerberus/internal/seal/face"
 	"github.com/cerberus-host/cerberus/internal/seal/garble"
@@ -41,11 +42,11 @@ func (s *sealer) checkGarbledSize(e *ensemble, base, f *exactForest) error {
 	trees := len(f.Trees) - 1
 	fitting := sort.Search(trees, func(n int) bool { return check(f.Prefix(n+2)) != nil })
 	if fitting > 0 {
-		remedies = append(remedies, "train at most "+some(fitting, "tree")+" of this size")
+		remedies = append(remedies, "train at most "+show.Count(fitting, "tree")+" of this size")
 	}
 
 	return Problem{
-		fmt.Sprintf("for %s with %d leaves on keys of %d bits in all, %v", some(trees, "tree"),
+		fmt.Sprintf("for %s with %d leaves on keys of %d bits in all, %v", show.Count(trees, "tree"),
 			sealing.Leaves(f.Trees...), keyBits(f.columns), err),
 		strings.Join(append(remedies, "omit --garbled"), ", or "),
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/internal/forest"
@@ -187,7 +188,7 @@ func (s *sealer) describeForest(d *draft, f *exactForest, c *client) {
 		r.LongRowsMin = d.module.LongRowsMin()
 	}
 	if f.published > 0 {
-		r.Public = append(r.Public, some(f.published, "threshold"))
+		r.Public = append(r.Public, show.Count(f.published, "threshold"))
 		d.warnings = append(d.warnings, "with --public-cuts, "+f.publication())
 	}
 	if slices.ContainsFunc(f.columns, func(k *keyColumn) bool { return k.rounded }) {

@@ -5,6 +5,7 @@ import (
 	"math"
 	"strings"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
 )
 
@@ -46,7 +47,8 @@ func findRemedy(f, rounded sealing.Forest) (*Remedy, error) {
 
 // noLongWarning tells the author why the forest has no long block, and how to get one.
 func (f *exactForest) noLongWarning(r *Remedy) string {
-	cause := fmt.Sprintf("%d leaves on %s", sealing.Leaves(f.Trees...), some(len(f.columns), "column"))
+	cause := fmt.Sprintf("%d leaves on %s", sealing.Leaves(f.Trees...),
+		show.Count(len(f.columns), "column"))
 	if columns, share := f.longKeys(); share > 0.5 {
 		cause = columns
 	}
@@ -68,7 +70,7 @@ func (f *exactForest) noLongWarning(r *Remedy) string {
 	}
 	if r.Trees > 0 {
 		changes = append(changes, fmt.Sprintf("train %s instead of %d (n_estimators)",
-			some(r.Trees, "tree"), len(f.Trees)-1))
+			show.Count(r.Trees, "tree"), len(f.Trees)-1))
 	}
 	return warning + "the cheapest change that allows them is to " + strings.Join(changes, " and ")
 }

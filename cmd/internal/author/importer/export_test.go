@@ -9,6 +9,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/host/hostcall"
 	"github.com/cerberus-host/cerberus/internal/forest"
@@ -124,7 +125,7 @@ func (d *Draft) Range(column string) (low, high float64) {
 // Parts returns the files that go into the module, and the weights.
 func (d *Draft) Parts(t *testing.T) (public, secret string) {
 	t.Helper()
-	manifest, texts := sure(indented(d.draft.manifest)), sure(indented(d.draft.about))
+	manifest, texts := sure(show.JSON(d.draft.manifest)), sure(show.JSON(d.draft.about))
 	return d.draft.recipe.Text() + string(manifest) + string(texts), string(d.draft.model)
 }
 

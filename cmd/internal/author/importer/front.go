@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
@@ -260,7 +261,7 @@ func (c *client) frontNotes() []string {
 	}
 	return []string{fmt.Sprintf("clients compute the steps before the first weights (%s), so the "+
 		"recipe shows their parameters, such as means, imputed values and bin edges",
-		list(c.front.operators))}
+		show.List(c.front.operators))}
 }
 
 // steps names the operators that the client computes, as the file does.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
@@ -62,10 +63,10 @@ func (w *formulaWriter) define(f *formula) recipe.Line {
 		return &recipe.Read{Name: w.names[f], Of: w.columns[f.column].value()}
 	case formulaCode:
 		l := &recipe.Lookup{
-			Name: w.names[f], Field: w.columns[f.column].name, Otherwise: literal(f.number),
+			Name: w.names[f], Field: w.columns[f.column].name, Otherwise: show.Literal(f.number),
 		}
 		for _, category := range slices.Sorted(maps.Keys(f.codes)) {
-			l.Cases = append(l.Cases, recipe.Case{Value: category, Number: literal(f.codes[category])})
+			l.Cases = append(l.Cases, recipe.Case{Value: category, Number: show.Literal(f.codes[category])})
 		}
 		return l
 	default:
@@ -78,7 +79,7 @@ func (w *formulaWriter) postfix(words []string, f *formula) []string {
 	for _, operand := range f.operands {
 		switch {
 		case operand.kind == formulaConstant:
-			words = append(words, literal(operand.number))
+			words = append(words, show.Literal(operand.number))
 		case w.names[operand] != "":
 			words = append(words, w.names[operand])
 		default:

@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
@@ -72,8 +73,8 @@ func (c *client) function(at int) (*function, error) {
 	if names := c.readBy(f); len(names) != 1 {
 		return nil, Problem{
 			fmt.Sprintf("clients would combine the columns %s in the steps before the first weights (%s), "+
-				"which makes the trained parameters of those steps public", list(names),
-				list(c.front.operators)),
+				"which makes the trained parameters of those steps public", show.List(names),
+				show.List(c.front.operators)),
 			"combine the raw columns before training, and declare each result with --formula" + orPublic,
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/integral"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
 	"github.com/cerberus-host/cerberus/internal/recipe"
@@ -78,7 +79,7 @@ func (job *Job) reportRounding(d *draft, rounded, scores int, tooLarge float64) 
 			fix = fmt.Sprintf("use --answer-bits %d, or %s", abi.AnswerBitsMax, fix)
 		}
 		d.warnings = append(d.warnings, fmt.Sprintf("the model's integers are not rounded, because "+
-			"their error can reach %s, and rounding needs less than 0.5; %s", brief(tooLarge), fix))
+			"their error can reach %s, and rounding needs less than 0.5; %s", show.Brief(tooLarge), fix))
 	case rounded == 0 && job.judge.suggestsIntegers():
 		d.notes = append(d.notes, "the answers are not rounded, because the model's leaves or weights "+
 			"do not guarantee an integer for every request; a score that equals a cut-off can fall on "+

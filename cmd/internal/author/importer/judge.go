@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/parity"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/internal/recipe"
@@ -88,14 +89,14 @@ func (j *judge) warnOfGuesses(v *view, t *table, given []string) {
 	p := j.production
 	if j.guessedOrder && (p == nil || !p.Named || len(p.Outputs) < len(j.labels)-1) {
 		j.warnings = append(j.warnings, "the model does not name its classes, so they were taken in "+
-			"sorted order ("+list(j.labels)+"); state the order of training with --labels")
+			"sorted order ("+show.List(j.labels)+"); state the order of training with --labels")
 	}
 
 	renumbered := len(given) == 0 && j.renumbered(t)
 	if renumbered {
 		j.warnings = append(j.warnings, fmt.Sprintf("column %q contains %s, but the Brain answers %s; "+
 			"name the classes that its numbers stand for with --labels", t.labels[0],
-			list(num.Distinct(t.column())), list(j.labels)))
+			show.List(num.Distinct(t.column())), show.List(j.labels)))
 	}
 	if j.production != nil {
 		return
@@ -137,8 +138,9 @@ func (j *judge) dropGuessedTruth(v *view, t *table, named []string) {
 		slices.Equal(t.column(), v.file.labels) {
 		return
 	}
-	j.notes = append(j.notes, "the model is a clustering, so "+list(t.labels)+" is not compared with "+
-		"its answers; name a column of expected clusters with --label")
+	j.notes = append(j.notes,
+		"the model is a clustering, so "+show.List(t.labels)+" is not compared with "+
+			"its answers; name a column of expected clusters with --label")
 	t.ignored, t.labels = append(t.ignored, t.labels...), nil
 }
 
@@ -179,7 +181,7 @@ func (j *judge) name(v *view, t *table, given []string) error {
 	}
 	if len(given) > 0 && own != nil && !slices.Equal(own, given) && !integers(own) {
 		return Problem{
-			"--labels differs in order or names from the model's own classes, which are " + list(own),
+			"--labels differs in order or names from the model's own classes, which are " + show.List(own),
 			"omit --labels",
 		}
 	}
@@ -203,7 +205,7 @@ func (j *judge) name(v *view, t *table, given []string) error {
 	}
 	if len(j.labels) != classes || len(num.Distinct(j.labels)) != classes {
 		return Problem{
-			fmt.Sprintf("the model has %d classes, but the labels are %s", classes, list(j.labels)),
+			fmt.Sprintf("the model has %d classes, but the labels are %s", classes, show.List(j.labels)),
 			fmt.Sprintf("list all %d classes in the model's order with --labels", classes),
 		}
 	}
@@ -269,7 +271,7 @@ func (j *judge) findTruth(t *table) (err error) {
 	}
 	p := Problem{
 		fmt.Sprintf("column %q contains %s, but the model predicts %s", t.labels[0],
-			list(num.Distinct(texts)), list(j.labels)),
+			show.List(num.Distinct(texts)), show.List(j.labels)),
 		"write the correct labels as the model does, or name their column with --label",
 	}
 	if integers(j.labels) && len(num.Distinct(texts)) <= len(j.labels) {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 )
 
 // The default limits on the error of a number.
@@ -92,7 +93,7 @@ func (a agreement) refusal(margin float64) *limitError {
 			relation = "which leaves no margin to the limit of"
 		}
 		what = append(what, fmt.Sprintf("the number %q is off by %s or more in 5 %% of %d rows, %s %s",
-			worst.Name, brief(worst.P95), a.Rows, relation, number(worst.Limit)))
+			worst.Name, show.Brief(worst.P95), a.Rows, relation, show.Number(worst.Limit)))
 		for _, n := range a.Numbers {
 			e.maxError = max(e.maxError, num.RoundUp(n.P95/numberMargin))
 		}
@@ -105,10 +106,11 @@ func (a agreement) refusal(margin float64) *limitError {
 func (a agreement) lostLabels() string {
 	if t := a.weakest(); t.loss()/labelFactor > 1-a.Share {
 		return fmt.Sprintf("only %d of the %d rows with the label %q keep it, and the limit for one "+
-			"label is %s", t.rows-t.differ, t.rows, t.label, percent(1-labelFactor*(1-a.agree)))
+			"label is %s", t.rows-t.differ, t.rows, t.label, show.Percent(1-labelFactor*(1-a.agree)))
 	}
-	return fmt.Sprintf("only %s of %d rows keep their label, and the limit is %s", percent(a.Share),
-		a.Rows, percent(a.agree))
+	return fmt.Sprintf("only %s of %d rows keep their label, and the limit is %s",
+		show.Percent(a.Share),
+		a.Rows, show.Percent(a.agree))
 }
 
 // float32Error allows for a trained model that computes with 32 bits. It is relative to the

@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 )
 
@@ -142,7 +143,7 @@ func (t *table) dropUnanswered() error {
 		if col.formula != nil {
 			p = Problem{
 				fmt.Sprintf("the model is not defined for the values of %s in %d rows",
-					list(t.client.readBy(col.formula)), before-len(t.rows)),
+					show.List(t.client.readBy(col.formula)), before-len(t.rows)),
 				"use the same units and categories as in the training data",
 			}
 		}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
@@ -21,7 +22,7 @@ type Names struct {
 func (c *column) published() []string {
 	names := c.choices()
 	for _, code := range c.codes {
-		names = append(names, number(code))
+		names = append(names, show.Number(code))
 	}
 	return names
 }
@@ -67,7 +68,7 @@ func (t *table) countNames(at int) nameSurvey {
 		case !col.numeric():
 			counts[row[at].text]++
 		case slices.ContainsFunc(col.codes, same):
-			counts[number(v)]++
+			counts[show.Number(v)]++
 		case num.Finite(v) && v != col.missingNumber():
 			s.unlisted++
 		}
@@ -164,7 +165,7 @@ func (c *client) comparedCodes(at int) (codes []string) {
 		}
 		for _, operand := range f.operands {
 			if operand.kind == formulaConstant {
-				codes = append(codes, number(operand.number))
+				codes = append(codes, show.Number(operand.number))
 			}
 		}
 	}
@@ -203,11 +204,11 @@ func (c *column) namesWarning(n Names, exposed, sealed bool) string {
 		}
 		return fmt.Sprintf("the module lists only the special names of %q (%s), and %d of %d rows have "+
 			"others; if that list is secret, %s, and if it is personal data, train without the column",
-			c.name, quoteNames(n.Names), c.survey.unlisted, c.survey.rows, fix)
+			c.name, show.Quoted(n.Names), c.survey.unlisted, c.survey.rows, fix)
 	case len(unexpected) > 0:
 		return fmt.Sprintf("the module also publishes %s of %q that the model knows but the vocabulary "+
 			"lacks (%s); add them to --categories, or train without them",
-			some(len(unexpected), "name"), c.name, quoteNames(unexpected))
+			show.Count(len(unexpected), "name"), c.name, show.Quoted(unexpected))
 	case c.vocabulary == nil && 2*c.survey.unique > c.survey.rows:
 		return fmt.Sprintf("the published names of %q identify %d of %d rows; if they are personal "+
 			"data, train without the column, and otherwise confirm them with --categories",

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/internal/rows"
 )
@@ -85,7 +86,7 @@ func (t *table) account(scoreColumns []string, undefined func(row []cell) *obsta
 	if n := t.coverage.Uncompared - scoredObstacles; n > 0 {
 		t.omissions = append(t.omissions, fmt.Sprintf("the import tests only the first %d usable rows, so "+
 			"it did not compare the production scores of %s; shuffle the rows, or put the rare ones first",
-			rowsMax, some(n, "further row")))
+			rowsMax, show.Count(n, "further row")))
 	}
 }
 
@@ -126,12 +127,12 @@ func (t *table) warnOfObstacles(obstacles map[string]*obstacle, scored int) {
 	var causes []string
 	rest := t.coverage.Unanswered
 	for _, o := range sorted[:min(len(sorted), causesMax)] {
-		cause := fmt.Sprintf("%s, first row %d (%s)", some(o.rows, "row"), o.first, o.text)
+		cause := fmt.Sprintf("%s, first row %d (%s)", show.Count(o.rows, "row"), o.first, o.text)
 		causes = append(causes, cause)
 		rest -= o.rows
 	}
 	if rest > 0 {
-		causes = append(causes, some(rest, "row")+" with other causes")
+		causes = append(causes, show.Count(rest, "row")+" with other causes")
 	}
 
 	text := fmt.Sprintf("the model cannot answer %d of the %d rows", t.coverage.Unanswered,
@@ -153,7 +154,7 @@ func (c *client) gapIn(row []cell) *obstacle {
 
 		text := fmt.Sprintf("%q is empty", col.name)
 		if col.formula != nil {
-			text = "the model is not defined for the values of " + list(c.readBy(col.formula))
+			text = "the model is not defined for the values of " + show.List(c.readBy(col.formula))
 		}
 		return &obstacle{kind: text, text: text}
 	}

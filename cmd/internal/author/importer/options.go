@@ -6,6 +6,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/estimate"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/parity"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/internal/ingest"
@@ -196,10 +197,10 @@ func (o Options) wantsGrid() bool {
 func (o Options) limitFlags(given Options) string {
 	var flags []string
 	if o.Agree != given.Agree {
-		flags = append(flags, "--agree "+number(o.Agree))
+		flags = append(flags, "--agree "+show.Number(o.Agree))
 	}
 	if o.MaxError != given.MaxError {
-		flags = append(flags, "--max-error "+number(o.MaxError))
+		flags = append(flags, "--max-error "+show.Number(o.MaxError))
 	}
 	return strings.Join(flags, " ")
 }

@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 )
 
@@ -83,7 +84,7 @@ func settleOutputs(ctx context.Context, m *onnx.Model) (_ *onnx.Model, notes []s
 	case scalars && len(names) == 1:
 		m.Outputs = []onnx.Value{{Name: a.numbers, Shape: []int{trueWidth(ctx, m, a)}}}
 	case others != nil:
-		notes = append(notes, "the Brain leaves out these outputs of the file: "+list(others))
+		notes = append(notes, "the Brain leaves out these outputs of the file: "+show.List(others))
 	}
 	return m, notes
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 )
 
 // quality returns the accuracy of the answers to some rows, or the smallest R2 of a regression's
@@ -86,15 +87,15 @@ func (j *judge) plausible(t *table, o Options) error {
 	if q == nil || j.labels == nil && *q >= 0 {
 		return nil
 	}
-	anyway := "; to import the model without this check, pass --ignore " + commas(t.labels)
+	anyway := "; to import the model without this check, pass --ignore " + show.Commas(t.labels)
 	if j.labels != nil && len(o.Labels) == 0 && !slices.Equal(j.labels, j.ending.classes) {
-		anyway += " --labels " + commas(j.labels)
+		anyway += " --labels " + show.Commas(j.labels)
 	}
 	if len(o.Label) > 0 {
 		anyway += " and omit --label"
 	}
 	if j.labels == nil {
-		what := "the model is less accurate than the mean of the targets in " + list(t.labels)
+		what := "the model is less accurate than the mean of the targets in " + show.List(t.labels)
 		if len(o.Label) == 0 { // The guessed targets may be a feature, which must not be ignored.
 			anyway = ", or name the column of the targets with --label"
 		}
@@ -123,7 +124,7 @@ func (j *judge) plausible(t *table, o Options) error {
 	try := checkOrder
 	if names, share := j.likely(); share > (1+usual)/2 && !namedClasses(j.ending.classes) {
 		try = fmt.Sprintf("if that is the order of its classes, pass --labels %s, with which the "+
-			"accuracy is %.1f %%", commas(names), 100*share)
+			"accuracy is %.1f %%", show.Commas(names), 100*share)
 	}
 	return Problem{
 		fmt.Sprintf("the model has an accuracy of %.1f %% on the rows, no better than always "+

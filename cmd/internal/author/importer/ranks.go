@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
@@ -38,11 +39,11 @@ func (c *client) rankLines() (out []recipe.Line) {
 		}
 		words := []string{x, string(recipe.OpMissing), x, "0"}
 		for _, cut := range col.cuts {
-			words = append(words, literal(cut), x, string(recipe.OpLess), string(recipe.OpAdd))
+			words = append(words, show.Literal(cut), x, string(recipe.OpLess), string(recipe.OpAdd))
 		}
 		words = append(words, string(recipe.OpIf))
 		if col.banded { // Infinity marks a number that clients must refuse, so it gets no rank.
-			isInfinite := []string{x, literal(math.Inf(1)), string(recipe.OpEqual), x}
+			isInfinite := []string{x, show.Literal(math.Inf(1)), string(recipe.OpEqual), x}
 			words = slices.Concat(isInfinite, words, []string{string(recipe.OpIf)})
 		}
 		out = append(out, &recipe.Let{Name: rank.Key, Words: words})

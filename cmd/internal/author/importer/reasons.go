@@ -8,6 +8,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/attribution"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/internal/forest"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
@@ -113,7 +114,9 @@ func groupColumns(
 				names[name] = name
 			}
 			if names[name] != names[read[0]] {
-				return Problem{"a step before the trees combines " + list(read), "give them the same reason"}
+				return Problem{
+					"a step before the trees combines " + show.List(read), "give them the same reason",
+				}
 			}
 		}
 		if !slices.Contains(r.Groups, names[read[0]]) {
@@ -125,7 +128,7 @@ func groupColumns(
 	if f.Groups = len(r.Groups); f.Groups+len(e.offset) > forest.ScoresMax {
 		return Problem{
 			fmt.Sprintf("there are %d reasons, counting each column without one (%s)", f.Groups,
-				list(r.Groups)),
+				show.List(r.Groups)),
 			fmt.Sprintf("put the columns into at most %d groups", forest.ScoresMax-len(e.offset)),
 		}
 	}
@@ -151,7 +154,7 @@ func (s *sealer) adverseScore(r *Reasons, scores num.Grid) ([]float64, error) {
 	case adverse == "" || target < 0:
 		return nil, Problem{
 			"reasons need the label of a refusal",
-			"set --adverse to one of " + list(j.labels),
+			"set --adverse to one of " + show.List(j.labels),
 		}
 	default:
 		r.Target = j.labels[target]

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
@@ -84,7 +85,7 @@ func (j *judge) referToColumns(t *table, file reference) (reference, error) {
 		} else if _, err := ingest.Number(t.original[at][0], '.'); err != nil || !complete(len(names)) {
 			return r, Problem{
 				fmt.Sprintf("column %q contains %.80q, but the model predicts %s", names[0],
-					t.original[at][0], list(j.labels)),
+					t.original[at][0], show.List(j.labels)),
 				"write the trained model's labels as the model names them",
 			}
 		}
@@ -94,8 +95,8 @@ func (j *judge) referToColumns(t *table, file reference) (reference, error) {
 	}
 	if !complete(len(names)-first) || j.ending.alone {
 		return r, Problem{
-			fmt.Sprintf("--original names %s, but the model answers %s", some(len(names), "column"),
-				some(file.original.Cols, "number")),
+			fmt.Sprintf("--original names %s, but the model answers %s", show.Count(len(names), "column"),
+				show.Count(file.original.Cols, "number")),
 			"name the column of its label, if it has one, and then all its numbers or none",
 		}
 	}

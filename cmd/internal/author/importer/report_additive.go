@@ -3,6 +3,8 @@ package importer
 import (
 	"fmt"
 	"strings"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 )
 
 // Additive describes how an additive model became trees.
@@ -27,21 +29,21 @@ type Additive struct {
 func (r *Additive) text(line func(label, format string, args ...any)) {
 	var parts []string
 	if r.Lines != nil {
-		parts = append(parts, "the digits of "+list(r.Lines))
+		parts = append(parts, "the digits of "+show.List(r.Lines))
 	}
 	if r.Curves != nil {
-		parts = append(parts, "the steps that replace the curves in "+list(r.Curves))
+		parts = append(parts, "the steps that replace the curves in "+show.List(r.Curves))
 	}
 
 	text := "all terms are exact"
 	if parts != nil {
 		text = fmt.Sprintf("%s change a raw score by at most %s, which the stated error includes; all "+
-			"other terms are exact", strings.Join(parts, " and "), brief(r.Error))
+			"other terms are exact", strings.Join(parts, " and "), show.Brief(r.Error))
 	}
 	if r.Verified > 0 {
-		text += "; it reproduces " + some(r.Verified, "test row") + " of its source"
+		text += "; it reproduces " + show.Count(r.Verified, "test row") + " of its source"
 	}
-	line("model", "%s with %s; %s", r.Source, some(r.Parameters, "parameter"), text)
+	line("model", "%s with %s; %s", r.Source, show.Count(r.Parameters, "parameter"), text)
 
 	if r.Accepted != nil {
 		line("accepts", "%s; clients refuse other numbers", strings.Join(r.Accepted, "; "))

@@ -6,6 +6,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/attribution"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 )
 
 // Reasons describes the reasons that a sealed Brain gives with each score.
@@ -44,13 +45,14 @@ func (r *Reasons) warnings() (out []string) {
 	if r.Weights == weightsOfImport {
 		out = append(out, fmt.Sprintf("the model records no training weights for %s, so the import's "+
 			"rows stand in for the average row, and another import can give other reasons; pass the "+
-			"rows of training with --training-rows", quoteNames(r.Unrecorded)))
+			"rows of training with --training-rows", show.Quoted(r.Unrecorded)))
 	}
 
 	const manyUnexplained = 0.1
 	if r.Unexplained > manyUnexplained && r.FitError > 0 {
 		out = append(out, fmt.Sprintf("%s of the most adverse rows get no reason, because no effect "+
-			"exceeds the error of the fit; shallower trees have a smaller error", percent(r.Unexplained)))
+			"exceeds the error of the fit; shallower trees have a smaller error",
+			show.Percent(r.Unexplained)))
 	}
 	return out
 }
@@ -69,19 +71,19 @@ func (r *Reasons) text(line func(label, format string, args ...any)) {
 	}
 	line("reasons", "for %s: %s. In the %d most adverse held-out rows, TreeSHAP's first reason comes "+
 		"first in %s, and first or second in %s", target, strings.Join(r.Groups, "; "), r.Rows,
-		percent(r.First), percent(r.FirstTwo))
+		show.Percent(r.First), show.Percent(r.FirstTwo))
 
 	var places []string
 	for i, p := range r.Places {
 		places = append(places, fmt.Sprintf("reason %d in %d of %d", i+1, p.Same, p.Named))
 	}
 	line("", "the list of up to four reasons is TreeSHAP's in %s of those rows, and lacks only its "+
-		"end in another %s; it agrees on %s", percent(r.SameList), percent(r.ShorterList),
+		"end in another %s; it agrees on %s", show.Percent(r.SameList), show.Percent(r.ShorterList),
 		strings.Join(places, ", "))
 	line("", "%s of them get a reason with the wrong sign, which TreeSHAP counts in their favour, "+
-		"and %s get none", percent(r.WrongSign), percent(r.Unexplained))
+		"and %s get none", show.Percent(r.WrongSign), show.Percent(r.Unexplained))
 	line("", "a reason must exceed the error of the fit, %s; effects differ from TreeSHAP's by up to "+
-		"%s; the weights come from the %s", brief(r.FitError), brief(r.LargestError), r.Weights)
+		"%s; the weights come from the %s", show.Brief(r.FitError), show.Brief(r.LargestError), r.Weights)
 	line("", "every answer has them, so an honest buyer imitates the model with about %.2g times "+
 		"fewer answers; to charge for them, publish this Brain beside one without reasons", r.Speedup)
 }

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
 )
 
@@ -103,28 +104,30 @@ func (r *Report) decisionText(line func(label, format string, args ...any)) {
 		text = "each with its own stated error"
 	}
 	if len(r.All.Numbers) > 0 {
-		text += fmt.Sprintf("; the largest simulated error in %d rows is %s", r.All.Rows, brief(s.LargestError))
+		text += fmt.Sprintf("; the largest simulated error in %d rows is %s", r.All.Rows,
+			show.Brief(s.LargestError))
 	}
 	if s.StatedError > 0 && (s.Exact || s.Error > 0) {
-		text += ", and the largest stated one " + brief(s.StatedError)
+		text += ", and the largest stated one " + show.Brief(s.StatedError)
 	}
 	line("answers", "%s", text)
 	const cells = "%-9s %-9s %-9s %-9s %s"
 	line("rows", cells, "member", "client", "upload", "download", "member's memory")
 	for _, e := range s.Estimates {
-		line(strings.ReplaceAll(strconv.Itoa(e.Rows), "000", ",000"), cells, seconds(e.RunUS),
-			seconds(e.EncryptUS), size(e.UploadBytes), size(e.DownloadBytes), size(e.MemoryBytes))
+		line(strings.ReplaceAll(strconv.Itoa(e.Rows), "000", ",000"), cells, show.Duration(e.RunUS),
+			show.Duration(e.EncryptUS), show.Bytes(e.UploadBytes), show.Bytes(e.DownloadBytes),
+			show.Bytes(e.MemoryBytes))
 	}
 	keys, setting := r.Costs.KeyBytes, r.Costs.MemberBytes
 	if r.Block != nil {
 		keys, setting = max(keys, r.Block.KeyBytes), max(setting, r.Block.MemberBytes)
 	}
-	flags := "--memory-bytes " + strings.ReplaceAll(size(setting), " ", "")
+	flags := "--memory-bytes " + strings.ReplaceAll(show.Bytes(setting), " ", "")
 	if r.Long != nil && r.Long.MemberBytes > setting {
 		flags += fmt.Sprintf(", and --seal-memory-bytes %dMB for long blocks", r.Long.MemoryBytes/1e6)
 	}
 	line("costs", "are for one core, without compilation and up to %s of keys; a member needs %s",
-		size(keys), flags)
+		show.Bytes(keys), flags)
 	if r.Long != nil && s.LongRowsMin <= r.Long.Rows {
 		line("long blocks", "answer up to %d rows at once, in tables of at least %d; clients and "+
 			"members before release 0.7 take short blocks, which are slower", r.Long.Rows, s.LongRowsMin)
@@ -132,7 +135,8 @@ func (r *Report) decisionText(line func(label, format string, args ...any)) {
 	for _, o := range s.Options {
 		cost := "still no long block"
 		if o.UploadBytes > 0 {
-			cost = fmt.Sprintf("a million rows in %s and %s", seconds(o.RunUS), size(o.UploadBytes))
+			cost = fmt.Sprintf("a million rows in %s and %s", show.Duration(o.RunUS),
+				show.Bytes(o.UploadBytes))
 		}
 		line("option", "%s: %s; %s", o.Name, cost, o.Effect)
 	}
@@ -145,7 +149,7 @@ const typicalSquares = 5
 func (r *Sealed) text(line func(label, format string, args ...any)) {
 	if r.Corners > 0 {
 		line("corners", "of the ranges, far from the rows: scores are off by up to %s of the largest",
-			percent(math.Ceil(1000*r.Corners)/1000))
+			show.Percent(math.Ceil(1000*r.Corners)/1000))
 	}
 	if r.Reasons != nil {
 		r.Reasons.text(line)
@@ -154,15 +158,15 @@ func (r *Sealed) text(line func(label, format string, args ...any)) {
 	for _, text := range r.Garbled.Lines() {
 		line("garbling", "%s", text)
 	}
-	effect := "rounding changes a score by at most " + brief(r.Rounding)
+	effect := "rounding changes a score by at most " + show.Brief(r.Rounding)
 	if r.Exact {
 		effect = "rounding and noise change a raw score, such as a logit, by at most " +
-			brief(r.Rounding)
+			show.Brief(r.Rounding)
 	} else if r.Error > 0 {
 		effect = fmt.Sprintf("the stated error of a score is %s for a typical row, and grows with a "+
-			"row's distance from the others", brief(r.Error*math.Sqrt(typicalSquares+1)))
+			"row's distance from the others", show.Brief(r.Error*math.Sqrt(typicalSquares+1)))
 	}
-	line("an answer", "%s of %d bits; %s", some(r.Numbers, "number"), r.AnswerBits, effect)
+	line("an answer", "%s of %d bits; %s", show.Count(r.Numbers, "number"), r.AnswerBits, effect)
 	if r.Linear {
 		line("a copy", "takes about %d answers, because the model is linear or additive; a seal cannot "+
 			"keep it from an account with that quota", r.CopyAnswers)

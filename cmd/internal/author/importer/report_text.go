@@ -6,6 +6,7 @@ import (
 	"text/tabwriter"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 )
 
 // A Line is a part of a report for people. The first has no label.
@@ -34,7 +35,7 @@ func (r *Report) Lines() (lines []Line) {
 	if r.Sealed != nil {
 		readers = "Sealed (experimental): only the seal's members get the weights."
 	}
-	line("", "%s: %s, %s. %s", r.Name, some(r.Columns, "column"), r.Kind, readers)
+	line("", "%s: %s, %s. %s", r.Name, show.Count(r.Columns, "column"), r.Kind, readers)
 	if r.Additive != nil {
 		r.Additive.text(line)
 	}
@@ -63,7 +64,7 @@ func (r *Report) Lines() (lines []Line) {
 		line("curves", "polynomials of degree %s", strings.Trim(fmt.Sprint(r.Degrees), "[]"))
 	}
 	if len(r.Ignored) > 0 {
-		line("ignored", "the columns %s", list(r.Ignored))
+		line("ignored", "the columns %s", show.List(r.Ignored))
 	}
 	if len(r.Unread) > 0 {
 		line("unread", "%s", strings.Join(r.Unread, "; "))
@@ -102,23 +103,24 @@ func (r *Report) comparedText() string {
 		rest = "; the others were not compared"
 	}
 	return fmt.Sprintf("with %s, which match your production scores for %s in %s, to within %s%s",
-		reference, commas(r.Scores.Outputs), covered, brief(r.Scores.Largest), rest)
+		reference, show.Commas(r.Scores.Outputs), covered, show.Brief(r.Scores.Largest), rest)
 }
 
 // publicCostsText writes the costs of a public Brain.
 func publicCostsText(c Costs, line func(label, format string, args ...any)) {
 	if c.Steps > 0 {
 		line("costs", "%s, %s", c.Params, bootstrapText(c))
-		line("traffic", "%s for each question, %s back", size(c.UploadBytes), size(c.DownloadBytes))
+		line("traffic", "%s for each question, %s back", show.Bytes(c.UploadBytes),
+			show.Bytes(c.DownloadBytes))
 		return
 	}
 	line("costs", "%s, %s; keys %s once, %s for each question, %s back; a node needs %s",
-		c.Params, some(c.Levels, "level"), size(c.KeyBytes), size(c.UploadBytes),
-		size(c.DownloadBytes), size(c.NodeBytes))
+		c.Params, show.Count(c.Levels, "level"), show.Bytes(c.KeyBytes), show.Bytes(c.UploadBytes),
+		show.Bytes(c.DownloadBytes), show.Bytes(c.NodeBytes))
 	if c.RunUS > 0 {
 		line("time", "about %s of one core of this machine; a proof about %s; a client encrypts for %s, "+
-			"and pads a single question to about 0.1 s", seconds(c.RunUS), seconds(c.ProveUS),
-			seconds(c.EncryptUS))
+			"and pads a single question to about 0.1 s", show.Duration(c.RunUS), show.Duration(c.ProveUS),
+			show.Duration(c.EncryptUS))
 	}
 	if c.Rows > 0 {
 		line("a table", "%d rows share one task, its proof and its price", c.Rows)
@@ -129,11 +131,11 @@ func publicCostsText(c Costs, line func(label, format string, args ...any)) {
 func bootstrapText(c Costs) string {
 	took := fmt.Sprintf("%.2f million FHE steps", float64(c.Steps)/1e6)
 	if c.RunUS > 0 {
-		took += fmt.Sprintf(" (about %s of one core)", seconds(c.RunUS))
+		took += fmt.Sprintf(" (about %s of one core)", show.Duration(c.RunUS))
 	}
 	return fmt.Sprintf("%s and %s for each answer, %s of keys once, and %s of a node's memory; "+
 		"there is no proof, so a client repeats that work to check an answer",
-		some(c.Bootstraps, "bootstrap"), took, size(c.KeyBytes), size(c.NodeBytes))
+		show.Count(c.Bootstraps, "bootstrap"), took, show.Bytes(c.KeyBytes), show.Bytes(c.NodeBytes))
 }
 
 // textConfidence is the confidence of the text's conclusions about other rows.
@@ -156,11 +158,11 @@ func (r *Report) answersText(line func(label, format string, args ...any)) {
 	if !r.Regression {
 		share := "all"
 		if same.Differ > 0 {
-			share = percent(same.Share)
+			share = show.Percent(same.Share)
 		}
 		line("same label", "as the %s in %s of %d held-out rows: so in more than %s of others",
 			r.Reference, share, same.Rows,
-			percent(1-num.UpperShare(same.Differ, same.Rows, textConfidence)))
+			show.Percent(1-num.UpperShare(same.Differ, same.Rows, textConfidence)))
 	}
 	numbers := same.Numbers
 	if !r.Regression && len(numbers) > 0 {
@@ -179,20 +181,21 @@ func (r *Report) answersText(line func(label, format string, args ...any)) {
 	}
 	for _, n := range numbers {
 		line("error", "of %s: typically %s, within %s in 95 %% of the rows, at most %s", n.Name,
-			brief(n.Typical), brief(n.P95), brief(n.Largest))
+			show.Brief(n.Typical), show.Brief(n.P95), show.Brief(n.Largest))
 	}
 	refused := "none"
 	if r.Refused > 0 {
-		refused = fmt.Sprintf("%d (%s)", r.Refused, percent(float64(r.Refused)/float64(r.HeldOut)))
+		refused = fmt.Sprintf("%d (%s)", r.Refused, show.Percent(float64(r.Refused)/float64(r.HeldOut)))
 	}
 	if c := r.Coverage; c.Unanswered > 0 {
 		line("refused", "%d (%s) of all %d rows, which the model cannot answer; of the others, %s of %d "+
-			"held-out rows", c.Unanswered, percent(float64(c.Unanswered)/float64(c.Rows)), c.Rows, refused,
+			"held-out rows", c.Unanswered, show.Percent(float64(c.Unanswered)/float64(c.Rows)), c.Rows,
+			refused,
 			r.HeldOut)
 		return
 	}
 	line("refused", "%s of %d held-out rows: so fewer than %s of others", refused, r.HeldOut,
-		percent(num.UpperShare(r.Refused, r.HeldOut, textConfidence)))
+		show.Percent(num.UpperShare(r.Refused, r.HeldOut, textConfidence)))
 }
 
 // precisionText describes the error that encryption adds to the errors of the conversion.
@@ -203,7 +206,7 @@ func (r *Report) precisionText() string {
 	}
 	text += fmt.Sprintf(", 2^%d proven", -r.Costs.ProvenBits)
 	if r.Settled != nil {
-		text += fmt.Sprintf("; a proof settles the label in %s of the rows", percent(*r.Settled))
+		text += fmt.Sprintf("; a proof settles the label in %s of the rows", show.Percent(*r.Settled))
 	}
 	return text
 }
@@ -212,17 +215,18 @@ func (t Tried) text() string {
 	if t.Why != "" {
 		return t.Params + ": " + t.Why
 	}
-	text := fmt.Sprintf("degree %s: %s", strings.Trim(fmt.Sprint(t.Degrees), "[]"), percent(t.Share))
+	text := fmt.Sprintf("degree %s: %s", strings.Trim(fmt.Sprint(t.Degrees), "[]"),
+		show.Percent(t.Share))
 	if t.Largest > 0 {
-		text += ", largest error " + brief(t.Largest)
+		text += ", largest error " + show.Brief(t.Largest)
 	}
 	return text
 }
 
 // namesText describes the first few names.
 func namesText(n Names) string {
-	count := some(len(n.Names), "public name")
-	return fmt.Sprintf("%s of %q: %s", count, n.Column, quoteNames(n.Names))
+	count := show.Count(len(n.Names), "public name")
+	return fmt.Sprintf("%s of %q: %s", count, n.Column, show.Quoted(n.Names))
 }
 
 // GraphText formats a graph as a table with a line for each operator.

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 )
 
 // The steps before a model's first weights can have trained parameters: imputed values, bin edges,
@@ -159,7 +160,7 @@ func (s *search) conceal(t *table) error {
 		s.ranged = cmp.Or(s.ranged, stepped[0].col.name)
 		s.judge.notes = append(s.judge.notes, fmt.Sprintf("the first steps (%s) have trained "+
 			"parameters, so the node computes them on the grid, with one value for each cell",
-			list(c.steps())))
+			show.List(c.steps())))
 		if len(s.network.layers) == 1 {
 			s.judge.warnings = append(s.judge.warnings, "the answers are approximate, because a number "+
 				"near the edge of a bin can get the neighbouring bin's weight; for exact bins, pass "+

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/internal/recipe/enclosure"
 	"github.com/cerberus-host/cerberus/internal/stated"
 )
@@ -56,7 +57,7 @@ func (d *draft) stateErrors(results []map[string][]float64) error {
 		if d.stated > 0 && r.Regression && bound.Typical > largeShare*median {
 			r.Warnings = append(r.Warnings, fmt.Sprintf("the stated error of %s is typically %s, but its "+
 				"median is only %s; the error follows the largest leaves, so cap extreme targets or train "+
-				"on their logarithm", name, brief(bound.Typical), brief(median)))
+				"on their logarithm", name, show.Brief(bound.Typical), show.Brief(median)))
 		}
 	}
 	return nil

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
@@ -112,14 +113,14 @@ func (c *client) send(slots []slot) {
 
 // publicParts describes the information in the client's part of a sealed model.
 func (c *client) publicParts() []string {
-	parts, names := []string{some(c.asked(), "column") + " with their ranges"}, 0
+	parts, names := []string{show.Count(c.asked(), "column") + " with their ranges"}, 0
 	for _, col := range c.columns {
 		if col.asked() {
 			names += len(col.choices()) + len(col.codes)
 		}
 	}
 	if names > 0 {
-		parts[0] += " and " + some(names, "category name")
+		parts[0] += " and " + show.Count(names, "category name")
 	}
 	steps, stepped := 0, make(map[int]bool)
 	for _, s := range c.slots {
@@ -128,8 +129,8 @@ func (c *client) publicParts() []string {
 		}
 	}
 	if steps > 0 {
-		parts = append(parts, fmt.Sprintf("a grid of %s on %s", some(steps, "round number"),
-			some(len(stepped), "column")))
+		parts = append(parts, fmt.Sprintf("a grid of %s on %s", show.Count(steps, "round number"),
+			show.Count(len(stepped), "column")))
 	}
 	for _, e := range c.engineered {
 		parts = append(parts, "the formula "+e.text)

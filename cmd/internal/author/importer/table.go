@@ -11,6 +11,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/parity"
 	"github.com/cerberus-host/cerberus/internal/ingest"
@@ -273,7 +274,8 @@ func (t *table) notes() []string {
 			fmt.Sprintf("the table was read from the sheet %.80q", t.sheet)))
 	}
 	if n := t.coverage.Unscored; n > 0 {
-		notes = append(notes, fmt.Sprintf("a production score is missing in %s", some(n, "tested row")))
+		notes = append(notes,
+			fmt.Sprintf("a production score is missing in %s", show.Count(n, "tested row")))
 	}
 	if n := t.coverage.Surplus; n > 0 {
 		notes = append(notes, fmt.Sprintf("the first %d usable rows were tested, and %d others were not",
@@ -282,7 +284,7 @@ func (t *table) notes() []string {
 	for i, col := range t.client.columns {
 		if col.unseen != nil && !col.unlisted {
 			notes = append(notes, fmt.Sprintf("%q has a category that the model was not trained on in %s, "+
-				"such as %.40q", col.name, some(len(col.unseen), "row"), col.unseen[0]))
+				"such as %.40q", col.name, show.Count(len(col.unseen), "row"), col.unseen[0]))
 		}
 		filled := func(row []cell) bool {
 			return col.numeric() && num.Finite(row[i].number) || row[i].text != col.absent
@@ -292,8 +294,9 @@ func (t *table) notes() []string {
 		}
 	}
 	if texts := t.client.inexactFormulas(); texts != nil {
-		notes = append(notes, "the rows differ in their last digits from "+list(texts)+", which matters "+
-			"only for a number on a threshold of trees or bins")
+		notes = append(notes,
+			"the rows differ in their last digits from "+show.List(texts)+", which matters "+
+				"only for a number on a threshold of trees or bins")
 	}
 	return append(notes, t.client.frontNotes()...)
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 )
 
 // rank makes the trees exact in the columns that have 64-bit thresholds.
@@ -70,7 +71,7 @@ func (e *ensemble) roundingWarnings(t *table) []string {
 	return []string{fmt.Sprintf("32-bit floats cannot tell neighbouring values apart in %s, so a row "+
 		"can take another branch than in the trained model; subtract an offset before training, or "+
 		"use Python's export without a grid, which keeps 64 bits behind scalers and imputers",
-		list(names))}
+		show.List(names))}
 }
 
 // mergesIn32Bits reports whether a column has a fixed number of decimals, at most six, and values

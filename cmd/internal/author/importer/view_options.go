@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 )
 
 // checkOptions refuses the options that do not suit an evaluated model.
@@ -18,7 +20,7 @@ func (v *view) checkSealable(publicLastSteps bool) error {
 	if shown := v.ending.parameters(); shown != nil && !publicLastSteps {
 		return Problem{
 			"clients would compute the model's last steps, such as a calibration of probabilities or " +
-				"the weights of a vote, which makes their trained parameters public (" + list(shown) + ")",
+				"the weights of a vote, which makes their trained parameters public (" + show.List(shown) + ")",
 			"allow that with --public-last-steps, which keeps the rest of the model secret; " +
 				"docs/reference/lending.md lists the calibrations that stay secret",
 		}

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
@@ -118,7 +119,7 @@ func (c *client) padCodes() error {
 				}
 			}
 			col.codes = append(col.codes, code)
-			col.vocabulary[number(code)] = true
+			col.vocabulary[show.Number(code)] = true
 		}
 
 		slices.Sort(col.codes)

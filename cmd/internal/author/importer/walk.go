@@ -9,6 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
@@ -159,7 +160,7 @@ func (s *search) walkTrees(ctx context.Context, e *ensemble, t *table) (*draft, 
 	if room := t.client.room(); need > room {
 		return nil, Problem{
 			fmt.Sprintf("the trees have %d leaves and take %s in a recipe, which has room for %s",
-				e.leaves, size(int64(need)), size(int64(room))),
+				e.leaves, show.Bytes(int64(need)), show.Bytes(int64(room))),
 			smallerTrees(e, float64(need)/float64(max(1, room))),
 		}
 	}

@@ -1,4 +1,4 @@
-package importer
+package show
 
 import (
 	"cmp"
@@ -9,8 +9,8 @@ import (
 	"strings"
 )
 
-// list joins the first few names, and counts the others.
-func list(names []string) string {
+// List joins the first few names, and counts the others.
+func List(names []string) string {
 	const shown = 8
 	names = slices.Clone(names)
 	for i, name := range names {
@@ -22,17 +22,17 @@ func list(names []string) string {
 	return strings.Join(names, ", ")
 }
 
-// quoteNames is [list] for texts that may be long or unprintable.
-func quoteNames(names []string) string {
+// Quoted is [List] for texts that may be long or unprintable.
+func Quoted(names []string) string {
 	quoted := make([]string, len(names))
 	for i, name := range names {
 		quoted[i] = fmt.Sprintf("%.40q", name)
 	}
-	return list(quoted)
+	return List(quoted)
 }
 
-// commas returns names as the value of a flag that takes a list.
-func commas(names []string) string {
+// Commas returns names as the value of a flag that takes a list.
+func Commas(names []string) string {
 	var b strings.Builder
 	w := csv.NewWriter(&b)
 	_ = w.Write(names) // A strings.Builder does not fail.

@@ -1,11 +1,11 @@
-package importer
+package show
 
 import (
 	"bytes"
 	"encoding/json"
 )
 
-func indented(v any) ([]byte, error) {
+func JSON(v any) ([]byte, error) {
 	var b bytes.Buffer
 	enc := json.NewEncoder(&b)
 	enc.SetEscapeHTML(false)

@@ -1,4 +1,4 @@
-package importer
+package show
 
 import (
 	"fmt"
@@ -8,26 +8,26 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 )
 
-// number formats a number without an exponent.
-func number(v float64) string { return strconv.FormatFloat(v, 'f', -1, 64) }
+// Number formats a number without an exponent.
+func Number(v float64) string { return strconv.FormatFloat(v, 'f', -1, 64) }
 
-func literal(v float64) string { return strconv.FormatFloat(v, 'g', -1, 64) }
+func Literal(v float64) string { return strconv.FormatFloat(v, 'g', -1, 64) }
 
-// brief formats an error with two significant digits, rounded up.
-func brief(v float64) string {
+// Brief formats an error with two significant digits, rounded up.
+func Brief(v float64) string {
 	if v = num.RoundUp(v); v != 0 && (v < 1e-4 || v >= 1e12) {
 		return fmt.Sprintf("%.1e", v)
 	}
-	return number(v)
+	return Number(v)
 }
 
-// percent formats a share with one decimal. It rounds down, so that only 1 is 100.0 %.
-func percent(share float64) string {
+// Percent formats a share with one decimal. It rounds down, so that only 1 is 100.0 %.
+func Percent(share float64) string {
 	const slack = 1e-9 // It absorbs the rounding of the product.
 	return fmt.Sprintf("%.1f %%", math.Floor(1000*share+slack)/10)
 }
 
-func size(n int64) string {
+func Bytes(n int64) string {
 	if n < 1e6 {
 		return fmt.Sprintf("%d KB", (n+999)/1000)
 	}
@@ -40,8 +40,8 @@ func size(n int64) string {
 	return fmt.Sprintf("%.3g MB", float64(n)/1e6)
 }
 
-// seconds formats microseconds with about two significant digits.
-func seconds(us int64) string {
+// Duration formats microseconds with about two significant digits.
+func Duration(us int64) string {
 	const minute, hour, day = 60e6, 3600e6, 86400e6
 	switch t := float64(us); {
 	case t >= 4*day:
@@ -56,8 +56,8 @@ func seconds(us int64) string {
 	return fmt.Sprintf("%.2g s", float64(us)/1e6)
 }
 
-// some returns a count with its noun.
-func some(n int, thing string) string {
+// Count returns a count with its noun.
+func Count(n int, thing string) string {
 	if n != 1 {
 		thing += "s"
 	}
