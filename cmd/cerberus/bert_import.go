@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/bert/oneround"
 	"github.com/cerberus-host/cerberus/cmd/internal/language/convert"
 	"github.com/cerberus-host/cerberus/cmd/internal/language/hub"
@@ -40,7 +40,7 @@ func withEmbeddingFlags(c *cobra.Command) *cobra.Command {
 	return c
 }
 
-func checkOneRound(c *cobra.Command, source string, o importer.Options) error {
+func checkOneRound(c *cobra.Command, source string, o spec.Options) error {
 	if c.Flags().Changed("labels") {
 		return usagef("with --one-round, the labels are id2label in the model's config.json: edit " +
 			"that file instead of passing --labels")
@@ -66,7 +66,7 @@ func checkOneRound(c *cobra.Command, source string, o importer.Options) error {
 }
 
 // importOneRound is `brain import --one-round`.
-func (g *globals) importOneRound(c *cobra.Command, source string, o importer.Options) error {
+func (g *globals) importOneRound(c *cobra.Command, source string, o spec.Options) error {
 	if err := checkOneRound(c, source, o); err != nil {
 		return err
 	}

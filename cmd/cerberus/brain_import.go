@@ -19,6 +19,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/estimate"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/parity"
 	"github.com/cerberus-host/cerberus/fhe"
@@ -103,7 +104,7 @@ docs/other-uses/transformers.md.
 For details, see docs/offer/import.md.`
 
 func newBrainImport(g *globals) *cobra.Command {
-	var o importer.Options
+	var o spec.Options
 	var explain, oneRound bool
 	c := &cobra.Command{
 		Use:   "import {MODEL.onnx --data ROWS.csv | TARIFF | OWNER/NAME | DIRECTORY}",
@@ -146,12 +147,12 @@ func newBrainImport(g *globals) *cobra.Command {
 			p := newProgress(g)
 			defer p.done()
 			o.Compiler, o.Progress = compilerCommand(), importProgress(g, p, time.Now)
-			o.Price = func(compiled *fhe.Compiled, costs *importer.Costs) error {
+			o.Price = func(compiled *fhe.Compiled, costs *spec.Costs) error {
 				return priceImport(runs, compiled, costs, o.Sealed)
 			}
-			var graph []importer.Operator
+			var graph []spec.Operator
 			if explain {
-				o.Explain = func(g []importer.Operator) { graph = g }
+				o.Explain = func(g []spec.Operator) { graph = g }
 			}
 			report, err := importUntilDone(c.Context(), o)
 			p.done()
@@ -164,7 +165,7 @@ func newBrainImport(g *globals) *cobra.Command {
 			if g.json && err != nil {
 				err = errors.Join(err, g.printRefusedImport(err, graph))
 			}
-			if errors.Is(err, importer.ErrModel) || errors.Is(err, onnx.ErrFile) {
+			if errors.Is(err, spec.ErrModel) || errors.Is(err, onnx.ErrFile) {
 				return usageError{err}
 			}
 			if err != nil {
@@ -179,7 +180,7 @@ func newBrainImport(g *globals) *cobra.Command {
 	return c
 }
 
-func (g *globals) printImport(r *importer.Report, graph []importer.Operator) error {
+func (g *globals) printImport(r *importer.Report, graph []spec.Operator) error {
 	if !g.json {
 		return g.printf("%snext:  %s\n", r.Text(), afterImport(r))
 	}
@@ -193,7 +194,7 @@ func (g *globals) printImport(r *importer.Report, graph []importer.Operator) err
 }
 
 // printRefusedImport prints the details of a refusal as JSON, if it has any.
-func (g *globals) printRefusedImport(refusal error, graph []importer.Operator) error {
+func (g *globals) printRefusedImport(refusal error, graph []spec.Operator) error {
 	details := make(map[string]any)
 	if graph != nil {
 		details["graph"] = graph
@@ -220,7 +221,7 @@ func afterImport(r *importer.Report) string {
 
 // importUntilDone is [importer.Import], but returns as soon as ctx is done. The compiler's passes
 // take seconds for a large model and cannot be interrupted; they end with the process.
-func importUntilDone(ctx context.Context, o importer.Options) (*importer.Report, error) {
+func importUntilDone(ctx context.Context, o spec.Options) (*importer.Report, error) {
 	var report *importer.Report
 	done := make(chan error, 1)
 	go func() {
@@ -253,8 +254,8 @@ func importProgress(g *globals, p *progress, now func() time.Time) func(string) 
 }
 
 // checkImport refuses invalid flags.
-func checkImport(o importer.Options, isAdditive bool) error {
-	edges := []string{"", importer.EdgesData, importer.EdgesModel, importer.EdgesWalk}
+func checkImport(o spec.Options, isAdditive bool) error {
+	edges := []string{"", spec.EdgesData, spec.EdgesModel, spec.EdgesWalk}
 	switch {
 	case !isAdditive && (len(o.Ranges) > 0 || o.PublicProducts || o.NoReasonCodes):
 		return usagef("--range, --public-products and --no-reason-codes apply only to tariffs and " +
@@ -262,7 +263,7 @@ func checkImport(o importer.Options, isAdditive bool) error {
 	case o.Data == "" && !isAdditive || !(o.Agree >= 0 && o.Agree <= 1) || o.Degree < 0:
 		return usagef("--data FILE is required, --agree must be from 0 to 1, and --degree must not be " +
 			"negative")
-	case o.Pool != "" && o.Pool != importer.PoolAverage:
+	case o.Pool != "" && o.Pool != spec.PoolAverage:
 		return usagef("invalid --pool %.20q: the only choice is average", o.Pool)
 	case !(o.MaxError >= 0 && o.MaxError <= math.MaxFloat32):
 		return usagef("invalid --max-error %v: it must be a positive number", o.MaxError)
@@ -280,14 +281,14 @@ func checkImport(o importer.Options, isAdditive bool) error {
 	case !slices.Contains(edges, o.Edges):
 		return usagef("invalid --edges %.20q: choose data, model or walk", o.Edges)
 	case !slices.Contains([]string{
-		"", importer.OutsideWarn, importer.OutsideRefuse, importer.OutsideClamp,
+		"", spec.OutsideWarn, spec.OutsideRefuse, spec.OutsideClamp,
 	}, o.Outside):
 		return usagef("invalid --outside %.20q: choose warn, refuse or clamp", o.Outside)
 	}
 	return nil
 }
 
-func importFlags(c *cobra.Command, o *importer.Options) {
+func importFlags(c *cobra.Command, o *spec.Options) {
 	f := c.Flags()
 	f.StringVar(&o.Data, "data", "", "held-out rows, as CSV, xlsx or JSON (required for ONNX)")
 	addFileFlags(c, &o.Encoding, &o.Sheet)
@@ -303,7 +304,7 @@ func importFlags(c *cobra.Command, o *importer.Options) {
 	f.StringVarP(&o.Out, "out", "o", ".", "output directory")
 	f.StringSliceVar(&o.Original, "original", nil,
 		"columns with the trained model's own answers (default: compare with the file)")
-	f.Float64Var(&o.Agree, "agree", importer.DefaultAgree,
+	f.Float64Var(&o.Agree, "agree", spec.DefaultAgree,
 		"fraction of rows that must keep their label")
 	f.Float64Var(&o.MaxError, "max-error", 0,
 		"limit on each number's error in 95 % of the rows, in the number's unit")
@@ -325,7 +326,7 @@ func importFlags(c *cobra.Command, o *importer.Options) {
 	tariffImportFlags(c, o)
 }
 
-func tariffImportFlags(c *cobra.Command, o *importer.Options) {
+func tariffImportFlags(c *cobra.Command, o *spec.Options) {
 	f := c.Flags()
 	o.Ranges = make(map[string][2]float64)
 	f.Func("range", "for a tariff: the public `range` COLUMN=LOW,HIGH of a number (default: around --data)",
@@ -346,7 +347,7 @@ func tariffImportFlags(c *cobra.Command, o *importer.Options) {
 		"for a sealed PMML scorecard: answer without its reason codes")
 }
 
-func scoreImportFlags(c *cobra.Command, o *importer.Options) {
+func scoreImportFlags(c *cobra.Command, o *spec.Options) {
 	f := c.Flags()
 	f.StringSliceVar(&o.Scores.Columns, "scores", nil,
 		"columns with the production system's scores, which the model must match")
@@ -368,12 +369,12 @@ func scoreImportFlags(c *cobra.Command, o *importer.Options) {
 	f.Lookup("export").Hidden = true
 }
 
-func sealedImportFlags(c *cobra.Command, o *importer.Options) {
+func sealedImportFlags(c *cobra.Command, o *spec.Options) {
 	f := c.Flags()
 	f.BoolVar(&o.Sealed, "sealed", false, "keep the model secret from clients (experimental)")
 	f.BoolVar(&o.Garbled, "garbled", false,
 		"with --sealed trees: allow fast garbled rows, which are not post-quantum (experimental)")
-	f.IntVar(&o.AnswerBits, "answer-bits", importer.DefaultAnswerBits,
+	f.IntVar(&o.AnswerBits, "answer-bits", spec.DefaultAnswerBits,
 		"for a sealed ONNX model: bits of each score, 8 to 16; most models choose from 12 to 16")
 	f.IntVar(&o.Grid, "grid", 0,
 		"with --sealed trees: approximate them with this many comparisons, up to 4096 (default: exact)")
@@ -391,7 +392,7 @@ func sealedImportFlags(c *cobra.Command, o *importer.Options) {
 			if err != nil || len(fields) < 2 {
 				return errors.New("write a name and its columns, as in 'Size of the loan,amount,term'")
 			}
-			o.Reasons = append(o.Reasons, importer.Reason{Name: fields[0], Columns: fields[1:]})
+			o.Reasons = append(o.Reasons, spec.Reason{Name: fields[0], Columns: fields[1:]})
 			return nil
 		})
 	f.StringVar(&o.TrainingRows, "training-rows", "",
@@ -411,7 +412,7 @@ func sealedImportFlags(c *cobra.Command, o *importer.Options) {
 
 // priceImport adds what a run takes on this machine.
 func priceImport(
-	runs *estimate.Runs, compiled *fhe.Compiled, costs *importer.Costs, sealed bool,
+	runs *estimate.Runs, compiled *fhe.Compiled, costs *spec.Costs, sealed bool,
 ) error {
 	predict := runs.Predict
 	if sealed {

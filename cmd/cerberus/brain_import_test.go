@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 )
 
 // TestImportInterrupted checks that an interrupt does not wait for a step that ignores it.
@@ -15,7 +15,7 @@ func TestImportInterrupted(t *testing.T) {
 	t.Parallel()
 	ctx, interrupt := context.WithCancel(t.Context())
 	defer interrupt()
-	_, err := importUntilDone(ctx, importer.Options{Model: "absent.onnx", Progress: func(string) {
+	_, err := importUntilDone(ctx, spec.Options{Model: "absent.onnx", Progress: func(string) {
 		interrupt()
 		<-t.Context().Done()
 	}})

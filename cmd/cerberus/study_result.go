@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/study/brain"
 	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
 	"github.com/cerberus-host/cerberus/internal/study"
@@ -249,7 +250,7 @@ func (g *globals) importResult(
 ) (*importer.Report, error) {
 	p := newProgress(g)
 	defer p.done()
-	imported, err := model.Import(ctx, studyID, importer.Options{
+	imported, err := model.Import(ctx, studyID, spec.Options{
 		Name: filepath.Base(path), Out: filepath.Dir(path),
 		Compiler: compilerCommand(), Progress: importProgress(g, p, time.Now),
 	})

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/estimate"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/internal/benchfile"
 	"github.com/cerberus-host/cerberus/proofs/identity"
@@ -66,7 +67,7 @@ func (b *bench) importModel(
 		measured time.Duration
 		r        *importer.Report
 	)
-	price := func(compiled *fhe.Compiled, costs *importer.Costs) error {
+	price := func(compiled *fhe.Compiled, costs *spec.Costs) error {
 		_, work, err := worked(func() error {
 			run, err := runs.Measure(ctx, compiled, importedBudget)
 			row.RunMS = millis(run)
@@ -79,9 +80,9 @@ func (b *bench) importModel(
 		return err
 	}
 	_, work, err := worked(func() (err error) {
-		r, err = importer.Import(ctx, importer.Options{
+		r, err = importer.Import(ctx, spec.Options{
 			Model: file, Data: filepath.Join(dir, "rows.csv"), Name: row.Model, Out: b.scratch,
-			Agree: importer.DefaultAgree, Compiler: b.compiler, Price: price,
+			Agree: spec.DefaultAgree, Compiler: b.compiler, Price: price,
 		})
 		return err
 	})

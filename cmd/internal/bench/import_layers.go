@@ -4,14 +4,14 @@ import (
 	"context"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/estimate"
-	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/internal/benchfile"
 )
 
 // measureLayers runs a network once, and says how long each layer took one core.
 func measureLayers(
-	ctx context.Context, runs *estimate.Runs, c *fhe.Compiled, layers []importer.Layer,
+	ctx context.Context, runs *estimate.Runs, c *fhe.Compiled, layers []spec.Layer,
 ) ([]benchfile.Layer, error) {
 	if len(layers) == 0 {
 		return nil, nil

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/estimate"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/encode"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
@@ -29,7 +30,7 @@ const (
 // isSuiteNetwork reports whether a model has the shape of the suite's MNIST network.
 func isSuiteNetwork(r *importer.Report) bool {
 	return r.Columns == 28*28 && slices.EqualFunc(r.Costs.Layers, []string{"128", "64", "10"},
-		func(l importer.Layer, width string) bool { return l.Makes == width })
+		func(l spec.Layer, width string) bool { return l.Makes == width })
 }
 
 // measureSuite measures the node's time for 1,000 packed requests to the Brain in dir.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/estimate"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/internal/benchfile"
 	"github.com/cerberus-host/cerberus/internal/recipe/sample"
 )
@@ -64,7 +65,7 @@ func TestMeasureSuite(t *testing.T) {
 		t.Errorf("measured %+v", suite)
 	}
 	r := &importer.Report{Columns: 784}
-	r.Costs.Layers = []importer.Layer{{Makes: "128"}, {Makes: "64"}, {Makes: "10"}}
+	r.Costs.Layers = []spec.Layer{{Makes: "128"}, {Makes: "64"}, {Makes: "10"}}
 	if !isSuiteNetwork(r) {
 		t.Error("the suite's network is not recognised")
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/internal/benchfile"
 )
@@ -19,13 +20,13 @@ func (b *bench) measureSealedBrains(ctx context.Context, f *benchfile.File) erro
 	for _, file := range files {
 		dir := filepath.Dir(file)
 		name := filepath.Base(dir)
-		r, err := importer.Import(ctx, importer.Options{
+		r, err := importer.Import(ctx, spec.Options{
 			Model: file, Data: filepath.Join(dir, "rows.csv"), Name: name, Out: b.scratch,
-			Agree: importer.DefaultAgree, Compiler: b.compiler, Sealed: true,
-			AnswerBits: importer.DefaultAnswerBits, ChooseBits: true,
+			Agree: spec.DefaultAgree, Compiler: b.compiler, Sealed: true,
+			AnswerBits: spec.DefaultAnswerBits, ChooseBits: true,
 		})
 		switch {
-		case errors.Is(err, importer.ErrModel), errors.Is(err, onnx.ErrFile):
+		case errors.Is(err, spec.ErrModel), errors.Is(err, onnx.ErrFile):
 			f.Add(benchfile.Row{
 				Figure: name + ": refused", Value: 1, Unit: "model",
 				Reference: strings.Join(strings.Fields(err.Error()), " "),

@@ -12,6 +12,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 )
 
 // summary returns the default description of a Brain. It names the first columns, which say more to
@@ -77,7 +78,7 @@ func (c *client) statesRanges() bool {
 // clients must not refuse, nor for pixels or very many columns. A number that is too large for the
 // vector is refused in any case.
 func (c *client) describe(col *column) (in about.Input) {
-	if col.ranged() && c.outside != OutsideClamp && c.statesRanges() {
+	if col.ranged() && c.outside != spec.OutsideClamp && c.statesRanges() {
 		in.Range = about.Range{Min: &col.low, Max: &col.high, Advisory: c.warns()}
 		if v, ok := col.sentinel(); ok {
 			in.Missing = &v

@@ -10,6 +10,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/additive"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 )
 
@@ -23,19 +24,19 @@ type additiveImport struct {
 	*additiveTable
 	model   *additive.Model
 	forest  *additive.Forest
-	options Options
+	options spec.Options
 }
 
 // convertAdditive checks an additive model, reads or generates its rows, and converts its terms to
 // trees. It narrows the model to the rows that it answers.
-func convertAdditive(m *additive.Model, o Options) (*additiveImport, error) {
+func convertAdditive(m *additive.Model, o spec.Options) (*additiveImport, error) {
 	if err := checkAdditiveOptions(o, m); err != nil {
 		return nil, err
 	}
 	if err := m.Verify(); err != nil {
-		return nil, Problem{
-			"the model does not reproduce its own test rows: " + err.Error(),
-			"if those rows are right, the import has misread a term; simplify it, or use a table of bins",
+		return nil, spec.Problem{
+			What: "the model does not reproduce its own test rows: " + err.Error(),
+			Try:  "if those rows are right, the import has misread a term; simplify it, or use a table of bins",
 		}
 	}
 	if err := narrowAdditive(m, o.Ranges); err != nil {
@@ -55,7 +56,10 @@ func convertAdditive(m *additive.Model, o Options) (*additiveImport, error) {
 
 	a.Ensemble = a.ensemble()
 	if len(a.Ensemble.reaches) == 0 {
-		return nil, Problem{"the model gives every row the same result", "check its values"}
+		return nil, spec.Problem{
+			What: "the model gives every row the same result",
+			Try:  "check its values",
+		}
 	}
 	if err := a.prepareJob(v); err != nil {
 		return nil, err
@@ -64,7 +68,7 @@ func convertAdditive(m *additive.Model, o Options) (*additiveImport, error) {
 }
 
 // checkAdditiveOptions refuses the options that do not suit an additive model.
-func checkAdditiveOptions(o Options, m *additive.Model) error {
+func checkAdditiveOptions(o spec.Options, m *additive.Model) error {
 	used := m.Used()
 	var products []string
 	for i, f := range m.Fields {
@@ -74,37 +78,38 @@ func checkAdditiveOptions(o Options, m *additive.Model) error {
 	}
 
 	switch {
-	case o.wantsGrid() || o.Bootstrap || o.Degree != 0 || o.Pool != "" || o.Explain != nil ||
+	case o.WantsGrid() || o.Bootstrap || o.Degree != 0 || o.Pool != "" || o.Explain != nil ||
 		o.Outside != "" || len(o.Columns) > 0:
-		return Problem{
-			"--grid, --params, --bootstrap, --degree, --pool, --explain, --outside and --columns apply " +
+		return spec.Problem{
+			What: "--grid, --params, --bootstrap, --degree, --pool, --explain, --outside and --columns apply " +
 				"only to ONNX files",
-			"omit them",
+			Try: "omit them",
 		}
 	case products != nil && o.Sealed && !o.PublicProducts:
-		return Problem{
-			"members cannot multiply or divide two numbers without bands, so clients would compute the " +
+		return spec.Problem{
+			What: "members cannot multiply or divide two numbers without bands, so clients would compute the " +
 				"public formula " + show.List(products),
-			"allow that with --public-products, which keeps the coefficients secret, or divide one of " +
+			Try: "allow that with --public-products, which keeps the coefficients secret, or divide one of " +
 				"the numbers into bands",
 		}
 	case o.Data == "" && (len(o.Label) > 0 || len(o.Original) > 0 || len(o.Formulas) > 0 ||
-		len(o.checkColumns()) > 0 || o.RoundCuts != 0):
-		return Problem{
-			"--label, --original, --scores, --formula and --round-cuts need rows", "pass those with --data",
+		len(o.CheckedColumns()) > 0 || o.RoundCuts != 0):
+		return spec.Problem{
+			What: "--label, --original, --scores, --formula and --round-cuts need rows",
+			Try:  "pass those with --data",
 		}
 	case m.Points && o.Reasons != nil && o.Adverse == "":
-		return Problem{
-			"reasons need the adverse end of the points",
-			"pass --adverse low if few points lead to a refusal, and otherwise --adverse high",
+		return spec.Problem{
+			What: "reasons need the adverse end of the points",
+			Try:  "pass --adverse low if few points lead to a refusal, and otherwise --adverse high",
 		}
 	case o.Data == "" && o.Reasons != nil && o.TrainingRows == "":
-		return Problem{
-			"reasons compare a row with the average row, which the model does not record",
-			"pass typical rows with --training-rows",
+		return spec.Problem{
+			What: "reasons compare a row with the average row, which the model does not record",
+			Try:  "pass typical rows with --training-rows",
 		}
 	}
-	return o.checkReasons(true)
+	return o.CheckReasons(true)
 }
 
 // narrowAdditive restricts a model to the ranges of the options, and to the rows that it answers.
@@ -114,19 +119,25 @@ func narrowAdditive(m *additive.Model, ranges map[string][2]float64) error {
 			return f.Categories == nil && samePlain(name, f.Name)
 		})
 		if field < 0 {
-			return Problem{fmt.Sprintf("the model has no column of numbers %.80q", name), "correct --range"}
+			return spec.Problem{
+				What: fmt.Sprintf("the model has no column of numbers %.80q", name),
+				Try:  "correct --range",
+			}
 		}
 
 		ends := ranges[name]
 		if !m.Fields[field].Limit(additive.Interval{Low: ends[0], High: ends[1]}) {
-			return Problem{
-				fmt.Sprintf("the model accepts no number in the range of %q", name), "widen --range",
+			return spec.Problem{
+				What: fmt.Sprintf("the model accepts no number in the range of %q", name), Try: "widen --range",
 			}
 		}
 	}
 
 	if err := m.Narrow(); err != nil {
-		return Problem{err.Error(), "give the model a value for that case, or exclude it with --range"}
+		return spec.Problem{
+			What: err.Error(),
+			Try:  "give the model a value for that case, or exclude it with --range",
+		}
 	}
 	return nil
 }
@@ -136,13 +147,14 @@ func (a *additiveImport) lower(rows [][]float64) error {
 	var err error
 	a.forest, err = a.model.Lower(rows)
 	if unbounded, ok := errors.AsType[*additive.RangeError](err); ok {
-		return Problem{
-			err.Error(), fmt.Sprintf("pass typical rows with --data, or state each, as in --range %q",
+		return spec.Problem{
+			What: err.Error(),
+			Try: fmt.Sprintf("pass typical rows with --data, or state each, as in --range %q",
 				unbounded.Fields[0]+"=LOW,HIGH"),
 		}
 	}
 	if err != nil {
-		return Problem{What: err.Error()}
+		return spec.Problem{What: err.Error()}
 	}
 	return nil
 }
@@ -181,10 +193,10 @@ func (a *additiveImport) prepareJob(v *view) error {
 	if at := slices.IndexFunc(v.file.numbers.Values, func(x float64) bool {
 		return !num.Finite(x)
 	}); at >= 0 {
-		return Problem{
-			fmt.Sprintf("the model's result for row %d is %v", t.places[at/v.file.numbers.Cols]+1,
+		return spec.Problem{
+			What: fmt.Sprintf("the model's result for row %d is %v", t.places[at/v.file.numbers.Cols]+1,
 				v.file.numbers.Values[at]),
-			"check its link and its values, or narrow the numbers with --range",
+			Try: "check its link and its values, or narrow the numbers with --range",
 		}
 	}
 	if o.Sealed {
@@ -221,5 +233,8 @@ func (a *additiveImport) imprecise(missed *limitError) error {
 	looser := a.options
 	looser.MaxError = max(looser.MaxError, missed.maxError)
 	looser.Agree = min(looser.Agree, *cmp.Or(missed.agree, &looser.Agree))
-	return Problem{missed.what, fix + ", or accept it with " + looser.limitFlags(a.options)}
+	return spec.Problem{
+		What: missed.what,
+		Try:  fix + ", or accept it with " + looser.LimitFlags(a.options),
+	}
 }

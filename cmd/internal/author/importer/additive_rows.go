@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/additive"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/internal/learn"
 )
 
@@ -15,7 +16,7 @@ const generatedRows = 600
 func (a *additiveImport) readRows() (err error) {
 	var raw []byte
 	if a.options.Data != "" {
-		raw, err = readBounded(a.options.Data, fileMax)
+		raw, err = spec.ReadFile(a.options.Data, spec.TableBytesMax)
 	} else {
 		a.options.Encoding, a.options.Sheet = "", ""
 		raw, err = a.generateRows()
@@ -42,9 +43,9 @@ func (a *additiveImport) generateRows() ([]byte, error) {
 	rows := a.model.Rows(generatedRows, func(n int) int { return int(random.Float64() * float64(n)) })
 	fields := askedFields(a.model)
 	if len(rows) < rowsMin || fields == nil {
-		return nil, Problem{
-			"the model gives all rows the same result, or accepts hardly any",
-			"check its values, or pass typical rows with --data",
+		return nil, spec.Problem{
+			What: "the model gives all rows the same result, or accepts hardly any",
+			Try:  "check its values, or pass typical rows with --data",
 		}
 	}
 

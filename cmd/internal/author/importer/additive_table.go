@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/additive"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
@@ -22,12 +23,12 @@ type additiveTable struct {
 }
 
 // readAdditiveTable is [readTable] for an additive model.
-func readAdditiveTable(raw []byte, m *additive.Model, o Options) (*additiveTable, error) {
+func readAdditiveTable(raw []byte, m *additive.Model, o spec.Options) (*additiveTable, error) {
 	a := &additiveTable{model: m}
 	if err := a.read(raw, o); err != nil {
 		return nil, err
 	}
-	return a, a.table.readCells(o.checkColumns())
+	return a, a.table.readCells(o.CheckedColumns())
 }
 
 // askedFields returns the fields of an additive model that requests must have.
@@ -50,7 +51,7 @@ func unlistedName(names []string) string {
 }
 
 // read matches the columns with the model's fields, and reads the rows as requests.
-func (a *additiveTable) read(raw []byte, o Options) error {
+func (a *additiveTable) read(raw []byte, o spec.Options) error {
 	file, err := ingest.Open(raw, o.Encoding, o.Sheet)
 	if err != nil {
 		return err
@@ -61,11 +62,12 @@ func (a *additiveTable) read(raw []byte, o Options) error {
 		o.Columns = append(o.Columns, a.model.Fields[field].Name)
 	}
 	header, err := readHeader(file, new(onnx.Model), o)
-	if needsSheet(err) && o.choseBins {
-		return Problem{
-			"several of the sheets " + ingest.List(file.Sheets()) + " could have the rows, and --sheet " +
+	if needsSheet(err) && o.ChoseBins {
+		return spec.Problem{
+			What: "several of the sheets " + ingest.List(file.Sheets()) +
+				" could have the rows, and --sheet " +
 				"already chooses the bins",
-			"save the rows in a file of their own",
+			Try: "save the rows in a file of their own",
 		}
 	}
 	if err != nil {
@@ -77,7 +79,7 @@ func (a *additiveTable) read(raw []byte, o Options) error {
 		return err
 	}
 	t.encoding, t.decimal = file.Encoding, o.Decimal
-	if o.withBins {
+	if o.WithBins {
 		header.OtherSheets = sheetsOfRows(raw, file, header.OtherSheets, o.Columns)
 	}
 	t.noteSheets(header, o)
@@ -105,7 +107,7 @@ func (a *additiveTable) read(raw []byte, o Options) error {
 }
 
 // assign matches the table's columns with the options and with some fields.
-func (a *additiveTable) assign(header *ingest.Table, fields []int, o Options) (*table, error) {
+func (a *additiveTable) assign(header *ingest.Table, fields []int, o spec.Options) (*table, error) {
 	c := &client{sealed: o.Sealed, extrapolates: true, front: front{calculator: newCalculator(nil)}}
 	t := &table{client: c}
 	h, err := t.reserve(header, o)
@@ -230,10 +232,11 @@ func (a *additiveTable) dropUndefined() error {
 	})
 
 	if len(t.rows) < rowsMin {
-		return Problem{
-			fmt.Sprintf("the model is defined for only %d of %d rows, and not for %s", len(t.rows), all,
+		return spec.Problem{
+			What: fmt.Sprintf("the model is defined for only %d of %d rows, and not for %s", len(t.rows),
+				all,
 				first),
-			"use the units and the categories of the model",
+			Try: "use the units and the categories of the model",
 		}
 	}
 	return nil

@@ -8,13 +8,14 @@ import (
 	"sync"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/additive"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/tariff"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
 // readTariff reads a table of bins. The encoding is that of the rows, if there are any. So is the
 // sheet, unless it can only be one of bins; readTariff then removes it from the options.
-func readTariff(raw []byte, o *Options) (*additive.Model, error) {
+func readTariff(raw []byte, o *spec.Options) (*additive.Model, error) {
 	vocabularies, err := loadVocabularies(o.Categories)
 	if err != nil {
 		return nil, err
@@ -33,7 +34,7 @@ func readTariff(raw []byte, o *Options) (*additive.Model, error) {
 
 	// The import reports the faults of this file when it reads the rows.
 	data := sync.OnceValue(func() *ingest.File {
-		rows, err := readBounded(o.Data, fileMax)
+		rows, err := spec.ReadFile(o.Data, spec.TableBytesMax)
 		if err != nil {
 			return nil
 		}
@@ -43,7 +44,7 @@ func readTariff(raw []byte, o *Options) (*additive.Model, error) {
 	options.Seen = func(variable string) []string { return textsIn(data(), o.Sheet, variable) }
 
 	if sameFile(o.Model, o.Data) {
-		o.withBins = true
+		o.WithBins = true
 		options.RowsSheet = func(variables []string) string {
 			if data() == nil {
 				return ""
@@ -57,8 +58,8 @@ func readTariff(raw []byte, o *Options) (*additive.Model, error) {
 	}
 
 	hasBins := o.Sheet != "" && tariff.HasBins(raw, o.Sheet)
-	if hasBins && (o.withBins || data() == nil || !data().HasSheet(o.Sheet)) {
-		options.Sheet, o.Sheet, o.choseBins = o.Sheet, "", true
+	if hasBins && (o.WithBins || data() == nil || !data().HasSheet(o.Sheet)) {
+		options.Sheet, o.Sheet, o.ChoseBins = o.Sheet, "", true
 		return tariff.Read(raw, options)
 	}
 

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 )
 
 const cardFile = "../pmml/testdata/card.pmml"
@@ -28,13 +29,13 @@ years,exposure,,,
 `
 
 // additiveOptions returns the options that seal a model with some content.
-func additiveOptions(t *testing.T, name, content string) importer.Options {
+func additiveOptions(t *testing.T, name, content string) spec.Options {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), name)
 	if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	return sealed(importer.Options{Model: path, Agree: importer.DefaultAgree, ChooseBits: true})
+	return sealed(spec.Options{Model: path, Agree: spec.DefaultAgree, ChooseBits: true})
 }
 
 // checkAnswers compares the only number of some answers. NaN stands for a refusal.
@@ -95,7 +96,7 @@ func TestRulesWithReasons(t *testing.T) {
 "sum": [500, {"column": "age", "from": {"18": 10, "25": 40}},
   {"column": "home", "table": {"own":
     {"column": "claims", "from": {"0": 60, "1": 35}, "missing": 20}}, "else": 0}]}`)
-	o.Reasons = []importer.Reason{{Name: "Record", Columns: []string{"home", "claims"}}}
+	o.Reasons = []spec.Reason{{Name: "Record", Columns: []string{"home", "claims"}}}
 	if refusal := treeRefusal(t, o); !strings.Contains(refusal, "--adverse low") {
 		t.Error(refusal)
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/additive"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/internal/forest"
 )
 
@@ -228,16 +229,17 @@ func (a *additiveImport) addReasonCodes(e *ensemble, target string) error {
 
 	codes := a.model.Reasons
 	if len(codes) >= forest.ScoresMax {
-		return Problem{
-			fmt.Sprintf("the scorecard has %d reason codes, but an answer has room for %d", len(codes),
+		return spec.Problem{
+			What: fmt.Sprintf("the scorecard has %d reason codes, but an answer has room for %d", len(codes),
 				forest.ScoresMax-1),
-			"merge some codes, " + others,
+			Try: "merge some codes, " + others,
 		}
 	}
 	for _, code := range codes {
 		if !abi.ValidLabel(code) {
-			return Problem{
-				fmt.Sprintf("the reason code %.80q cannot be displayed safely", code), "rename it, " + others,
+			return spec.Problem{
+				What: fmt.Sprintf("the reason code %.80q cannot be displayed safely", code),
+				Try:  "rename it, " + others,
 			}
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 )
 
 // relaxationsMax bounds how often [Format.advise] loosens the limits.
@@ -14,31 +15,34 @@ const relaxationsMax = 5
 
 // sealedAdvice is for a sealed model that misses the limits by far, or is too large to try again.
 const sealedAdvice = "a sealed network must hold for all requests within the columns' ranges, so " +
-	"use one hidden layer and take the logarithm of skewed columns" + orPublic
+	"use one hidden layer and take the logarithm of skewed columns" + spec.OrPublic
 
 // advise turns a miss of the limits into a refusal whose advice works. Looser limits can lead the
 // search to a cheaper Brain that misses them too, so it imports the model with every flag that it
 // recommends. With bootstrapping there is no search, so the report shows which limits hold.
 // final is the result of [finalReport].
-func (f Format) advise(ctx context.Context, o Options, missed *limitError, final *Report) error {
+func (f Format) advise(
+	ctx context.Context, o spec.Options, missed *limitError, final *Report,
+) error {
 	progress := o.Progress
-	o.Explain, o.Price, o.retry = nil, nil, true
+	o.Explain, o.Price, o.Retry = nil, nil, true
 	o.Progress = func(text string) { progress("the limits are missed; trying other flags: " + text) }
 	try := missed.try
 	if o.RoundCuts != 0 && final != nil && final.Sealed.Moved > 0 {
-		return Problem{
-			"with rounded thresholds, " + missed.what, "raise or omit --round-cuts, bin the columns " +
-				"before training, or accept that with " + accepting(o, final).limitFlags(o),
+		return spec.Problem{
+			What: "with rounded thresholds, " + missed.what,
+			Try: "raise or omit --round-cuts, bin the columns " +
+				"before training, or accept that with " + accepting(o, final).LimitFlags(o),
 		}
 	}
 	if o.Sealed {
 		if missed.what = "as a sealed Brain, " + missed.what; missed.share < anotherModel || missed.slow {
-			return Problem{missed.what, sealedAdvice}
+			return spec.Problem{What: missed.what, Try: sealedAdvice}
 		}
 		finer := o
 		if finer.AnswerBits = abi.AnswerBitsMax; o.AnswerBits < finer.AnswerBits {
 			if _, err := f.attempt(ctx, finer); err == nil {
-				return Problem{missed.what, fmt.Sprint("use --answer-bits ", finer.AnswerBits)}
+				return spec.Problem{What: missed.what, Try: fmt.Sprint("use --answer-bits ", finer.AnswerBits)}
 			}
 		}
 	}
@@ -50,7 +54,7 @@ func (f Format) advise(ctx context.Context, o Options, missed *limitError, final
 	looser, next := o, missed
 	for range relaxationsMax {
 		if final != nil {
-			try = append(try, "accept that with "+accepting(looser, final).limitFlags(o))
+			try = append(try, "accept that with "+accepting(looser, final).LimitFlags(o))
 			break
 		}
 		if next.agree != nil {
@@ -62,7 +66,7 @@ func (f Format) advise(ctx context.Context, o Options, missed *limitError, final
 			return ctx.Err()
 		}
 		if err == nil {
-			try = append(try, "accept that with "+looser.limitFlags(o))
+			try = append(try, "accept that with "+looser.LimitFlags(o))
 			break
 		}
 		if !errors.As(err, &next) {
@@ -73,12 +77,12 @@ func (f Format) advise(ctx context.Context, o Options, missed *limitError, final
 	if try == nil {
 		try = []string{"provide more rows, or train a smaller model"}
 	}
-	return Problem{missed.what, strings.Join(try, ", or ")}
+	return spec.Problem{What: missed.what, Try: strings.Join(try, ", or ")}
 }
 
 // finalReport returns the report of a draft that has missed the limits, if other limits would lead
 // to the same Brain. Otherwise it returns nil, as it does without a draft.
-func finalReport(d *draft, o Options) *Report {
+func finalReport(d *draft, o spec.Options) *Report {
 	if d == nil || !o.Bootstrap && o.RoundCuts == 0 {
 		return nil
 	}
@@ -86,7 +90,7 @@ func finalReport(d *draft, o Options) *Report {
 }
 
 // accepting returns the options with limits that both the held-out rows and all rows meet.
-func accepting(o Options, r *Report) Options {
+func accepting(o spec.Options, r *Report) spec.Options {
 	numbers := max(r.Same.numberExcess(), r.All.numberExcess()) > 1
 	for _, a := range []agreement{r.Same, r.All} {
 		// MaxError replaces the limits of all numbers, including those that hold.
@@ -102,9 +106,9 @@ func accepting(o Options, r *Report) Options {
 }
 
 // unforced returns the options without those that can cost accuracy, and their flags.
-func unforced(o Options) (Options, string) {
+func unforced(o spec.Options) (spec.Options, string) {
 	var flags []string
-	if o.Edges == EdgesData && !o.Sealed {
+	if o.Edges == spec.EdgesData && !o.Sealed {
 		o.Edges, flags = "", append(flags, "--edges")
 	}
 	if o.Degree != 0 {

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
@@ -24,8 +25,8 @@ var (
 // followAdvice applies the flags of one alternative. If it names a flag without a value, the value
 // is the one in known.
 func followAdvice(
-	t *testing.T, o importer.Options, advice string, known map[string]string,
-) importer.Options {
+	t *testing.T, o spec.Options, advice string, known map[string]string,
+) spec.Options {
 	for _, m := range advisedFlag.FindAllStringSubmatch(advice, -1) {
 		text := m[3]
 		if m[1] == "" && text == "" {
@@ -66,7 +67,7 @@ func followAdvice(
 
 // adviceCase is an import that is refused.
 type adviceCase struct {
-	options func(t *testing.T) importer.Options
+	options func(t *testing.T) spec.Options
 	// cause is part of the refusal, and flags is the number of its alternatives that name a flag.
 	cause string
 	flags int
@@ -77,7 +78,7 @@ type adviceCase struct {
 }
 
 // twoScores returns a model without a label whose second class is where 2u + v is positive.
-func twoScores(t *testing.T, columns string, cells func(u, v float64) string) importer.Options {
+func twoScores(t *testing.T, columns string, cells func(u, v float64) string) spec.Options {
 	p := &plane{}
 	return p.options(t, tableOf(scatter(60), columns, cells),
 		p.dense("X", []float32{0, 2, 0, 1}, 0, 0))
@@ -88,7 +89,7 @@ func sideOf(first, second string) func(u, v float64) string {
 }
 
 // bent returns a network with one hidden layer, and limits that any polynomial meets.
-func bent(t *testing.T) importer.Options {
+func bent(t *testing.T) spec.Options {
 	p := &plane{}
 	o := p.options(t, tableOf(scatter(60), "", nil), p.diamond())
 	o.MaxError = 10
@@ -104,7 +105,7 @@ func manyLabels() string {
 }
 
 var adviceCases = map[string]adviceCase{
-	"a degree too low": {cause: "is off by", flags: 2, options: func(t *testing.T) importer.Options {
+	"a degree too low": {cause: "is off by", flags: 2, options: func(t *testing.T) spec.Options {
 		p := &plane{}
 		hidden := p.op("Tanh", p.dense("X", []float32{1, 0.5}, 0))
 		label, probabilities := p.classifier(p.dense(hidden, []float32{3}, 0))
@@ -114,7 +115,7 @@ var adviceCases = map[string]adviceCase{
 	}},
 	"an error too small": {
 		cause: "is off by", flags: 1, regression: true,
-		options: func(t *testing.T) importer.Options {
+		options: func(t *testing.T) spec.Options {
 			p := &plane{}
 			o := p.options(t, tableOf(scatter(60), "", nil), p.diamond())
 			o.MaxError = 0.001
@@ -123,7 +124,7 @@ var adviceCases = map[string]adviceCase{
 	},
 	"a rare label is lost": {
 		cause: `only 0 of the 3 rows with the label "1"`, flags: 1,
-		options: func(t *testing.T) importer.Options {
+		options: func(t *testing.T) spec.Options {
 			row := 0
 			o := slope(t, -9, tableOf(scatter(400), "class", func(_, _ float64) string {
 				row++
@@ -135,7 +136,7 @@ var adviceCases = map[string]adviceCase{
 	},
 	"labels in another order": {
 		cause: "no better than always", flags: 2,
-		options: func(t *testing.T) importer.Options {
+		options: func(t *testing.T) spec.Options {
 			o := twoScores(t, "side", sideOf("west", `"east, far"`))
 			o.Label = []string{"side"}
 			return o
@@ -143,7 +144,7 @@ var adviceCases = map[string]adviceCase{
 	},
 	"unrelated targets": {
 		cause: "less accurate than the mean", flags: 1, regression: true,
-		options: func(t *testing.T) importer.Options {
+		options: func(t *testing.T) spec.Options {
 			p := &plane{}
 			o := p.options(t, tableOf(scatter(60), "height", func(_, v float64) string {
 				return fmt.Sprint(-v)
@@ -155,7 +156,7 @@ var adviceCases = map[string]adviceCase{
 	"targets in the first column": {
 		cause: "mean of the targets in w", flags: 1, regression: true,
 		known: map[string]string{"label": "u"},
-		options: func(t *testing.T) importer.Options {
+		options: func(t *testing.T) spec.Options {
 			p := &plane{}
 			return p.options(t, tableOf(scatter(60), "w", func(u, v float64) string {
 				return fmt.Sprint(v - u)
@@ -164,13 +165,13 @@ var adviceCases = map[string]adviceCase{
 	},
 	"answers of another model": {
 		cause: "the file does not answer as the trained model does",
-		options: func(t *testing.T) importer.Options {
+		options: func(t *testing.T) spec.Options {
 			return withOriginal(t, trainedAnswers(60), "p1", "p0")
 		},
 	},
 	"labels that the file names": {
 		cause: "--labels differs", flags: 1,
-		options: func(t *testing.T) importer.Options {
+		options: func(t *testing.T) spec.Options {
 			o := options(t, file(t, 2, risk()), people(t, 60, header))
 			o.Labels = []string{"well", "ill"}
 			return o
@@ -178,7 +179,7 @@ var adviceCases = map[string]adviceCase{
 	},
 	"a class without rows": {
 		cause: "2 classes, but the labels are west", flags: 1, known: map[string]string{"labels": "west,east"},
-		options: func(t *testing.T) importer.Options {
+		options: func(t *testing.T) spec.Options {
 			p := &plane{}
 			return p.options(t, tableOf(scatter(60), "side", sideOf("west", "west")),
 				p.dense("X", []float32{0, 2, 0, 1}, 9, 0))
@@ -186,19 +187,19 @@ var adviceCases = map[string]adviceCase{
 	},
 	"names for numbered classes": {
 		cause: "but the model predicts 0, 1", flags: 1, known: map[string]string{"labels": "west,east"},
-		options: func(t *testing.T) importer.Options {
+		options: func(t *testing.T) spec.Options {
 			return slope(t, -9, tableOf(scatter(60), "side", sideOf("west", "west")))
 		},
 	},
 	"an extra column": {
 		cause: "expects 2 columns", flags: 2, known: map[string]string{"ignore": "id", "columns": "u,v"},
-		options: func(t *testing.T) importer.Options {
+		options: func(t *testing.T) spec.Options {
 			return slope(t, 0, tableOf(scatter(60), "id,side", sideOf("7,0", "7,1")))
 		},
 	},
 	"a degree too high": {
 		cause: "--degree is at most", flags: 1, regression: true,
-		options: func(t *testing.T) importer.Options {
+		options: func(t *testing.T) spec.Options {
 			o := bent(t)
 			o.Degree = 1 << 20
 			return o
@@ -206,7 +207,7 @@ var adviceCases = map[string]adviceCase{
 	},
 	"a parameter set too small": {
 		cause: "do not fit ckks-13", flags: 1, regression: true,
-		options: func(t *testing.T) importer.Options {
+		options: func(t *testing.T) spec.Options {
 			o := bent(t)
 			o.Degree, o.Params = 4, "ckks-13"
 			return o
@@ -214,7 +215,7 @@ var adviceCases = map[string]adviceCase{
 	},
 	"max pooling": {
 		cause: "MaxPool", flags: 1, regression: true, known: map[string]string{"pool": "average"},
-		options: func(t *testing.T) importer.Options {
+		options: func(t *testing.T) spec.Options {
 			p := &plane{}
 			series := p.op("Reshape", p.dense("X", []float32{1, 1, 1, 0.9}, 0, 0), []int64{-1, 1, 2})
 			pooled := p.op("Flatten", p.op("MaxPool", series, wholes("kernel_shape", 2)))
@@ -223,7 +224,7 @@ var adviceCases = map[string]adviceCase{
 	},
 	"scores of many classes": {
 		cause: "outputs 65 numbers", flags: 1, known: map[string]string{"labels": manyLabels()},
-		options: func(t *testing.T) importer.Options {
+		options: func(t *testing.T) spec.Options {
 			p, weights := &plane{}, make([]float32, 2*65)
 			for i := range weights {
 				weights[i] = float32(math.Sin(float64(i)))
@@ -233,7 +234,7 @@ var adviceCases = map[string]adviceCase{
 	},
 	"another target column": {
 		cause: `column "town" contains`, flags: 1, known: map[string]string{"label": "side"},
-		options: func(t *testing.T) importer.Options {
+		options: func(t *testing.T) spec.Options {
 			o := slope(t, 0, tableOf(scatter(60), "side,town", func(u, v float64) string {
 				return fmt.Sprintf("%s,town %.0f", sideOf("0", "1")(u, v), math.Abs(u))
 			}))
@@ -252,8 +253,8 @@ func TestAdvice(t *testing.T) {
 			t.Parallel()
 			o := c.options(t)
 			_, err := importer.Convert(t.Context(), o)
-			p, ok := errors.AsType[importer.Problem](err)
-			if several, is := errors.AsType[importer.Problems](err); is {
+			p, ok := errors.AsType[spec.Problem](err)
+			if several, is := errors.AsType[spec.Problems](err); is {
 				p, ok = several[0], len(several) == 1
 			}
 			if !ok || !strings.Contains(p.What, c.cause) {

@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 )
 
@@ -159,8 +160,9 @@ func (a *analysis) elementwise(n *onnx.Node, varying []string) bool {
 
 func (a *analysis) product(n *onnx.Node, varying []string) fact {
 	if !slices.Equal(a.shape(varying[0]), a.shape(varying[1])) {
-		a.refused = append(a.refused, unsupported{n, Problem{
-			"it multiplies encrypted tensors of different shapes", "expand both to the same shape",
+		a.refused = append(a.refused, unsupported{n, spec.Problem{
+			What: "it multiplies encrypted tensors of different shapes",
+			Try:  "expand both to the same shape",
 		}})
 		return fact{kind: lost}
 	}
@@ -175,7 +177,7 @@ func (a *analysis) product(n *onnx.Node, varying []string) fact {
 // becomes returns how a node before the scores is computed.
 func (a *analysis) becomes(n *onnx.Node) string {
 	if prepares(n) {
-		return BecomesClient
+		return spec.BecomesClient
 	}
 	produces := func(kind stepKind) bool {
 		return slices.ContainsFunc(a.steps, func(s step) bool {
@@ -184,17 +186,17 @@ func (a *analysis) becomes(n *onnx.Node) string {
 	}
 	switch f := a.facts[n.Outputs[0]]; {
 	case n.Forest != nil:
-		return BecomesTrees
+		return spec.BecomesTrees
 	case f.kind == lost && slices.ContainsFunc(n.Inputs, a.isLost):
-		return BecomesLost
+		return spec.BecomesLost
 	case f.kind == lost:
-		return BecomesNothing
+		return spec.BecomesNothing
 	case f.kind == fixed:
-		return BecomesNumber
+		return spec.BecomesNumber
 	case f.kind == curve || produces(stepCurve):
-		return BecomesCurve
+		return spec.BecomesCurve
 	case produces(stepProduct):
-		return BecomesProduct
+		return spec.BecomesProduct
 	}
-	return BecomesMatrix
+	return spec.BecomesMatrix
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
@@ -25,14 +26,14 @@ type headers struct {
 func (h *headers) take(name, what string) (string, error) {
 	i, err := ingest.FindColumn(name, h.left, samePlain)
 	if e, ok := errors.AsType[*ingest.AmbiguousColumnError](err); ok {
-		return "", Problem{
+		return "", spec.Problem{
 			What: fmt.Sprintf("the columns %q and %q both match %q, which %s", h.left[e.First],
 				h.left[e.Second], name, what),
 			Try: "spell the name as the table does, or rename one of the columns",
 		}
 	}
 	if i < 0 {
-		return "", Problem{
+		return "", spec.Problem{
 			What: fmt.Sprintf("the table has no column %q, which %s", name, what),
 			Try:  "the columns are " + show.List(h.names),
 		}
@@ -62,17 +63,17 @@ func checkInputs(m *onnx.Model) error {
 		count := 1
 		for _, size := range in.Shape {
 			if size < 1 {
-				return Problem{
-					fmt.Sprintf("the file leaves the size of the input %q open", in.Name),
-					"export the model with fixed sizes for all axes but the first",
+				return spec.Problem{
+					What: fmt.Sprintf("the file leaves the size of the input %q open", in.Name),
+					Try:  "export the model with fixed sizes for all axes but the first",
 				}
 			}
 			count = min(count*size, columnsMax+1)
 		}
 		if total += count; total > columnsMax {
-			return Problem{
-				fmt.Sprintf("the model takes more than %d values for a row", columnsMax),
-				"use fewer features or smaller images",
+			return spec.Problem{
+				What: fmt.Sprintf("the model takes more than %d values for a row", columnsMax),
+				Try:  "use fewer features or smaller images",
 			}
 		}
 	}
@@ -81,7 +82,7 @@ func checkInputs(m *onnx.Model) error {
 
 // reserve assigns the columns that the options name, and returns the headers with those that are
 // left.
-func (t *table) reserve(header *ingest.Table, o Options) (*headers, error) {
+func (t *table) reserve(header *ingest.Table, o spec.Options) (*headers, error) {
 	h := &headers{}
 	for _, c := range header.Columns {
 		h.names = append(h.names, strings.TrimSpace(c.Text))
@@ -97,7 +98,7 @@ func (t *table) reserve(header *ingest.Table, o Options) (*headers, error) {
 	if t.ignored, err = h.takeAll(o.Ignore, "--ignore names"); err != nil {
 		return nil, err
 	}
-	checked, err := h.takeAll(o.checkColumns(), "--scores names")
+	checked, err := h.takeAll(o.CheckedColumns(), "--scores names")
 	if err != nil {
 		return nil, err
 	}
@@ -110,7 +111,7 @@ func (t *table) reserve(header *ingest.Table, o Options) (*headers, error) {
 }
 
 // assign determines the meaning of each column.
-func assign(header *ingest.Table, m *onnx.Model, o Options) (*table, error) {
+func assign(header *ingest.Table, m *onnx.Model, o spec.Options) (*table, error) {
 	t := &table{client: &client{inputs: m.Inputs, outside: o.Outside, sealed: o.Sealed}}
 	h, err := t.reserve(header, o)
 	if err != nil {
@@ -169,10 +170,10 @@ func (h *headers) inputNames(m *onnx.Model) ([]string, error) {
 		case len(found) == 1:
 			names = append(names, found[0])
 		case len(found) > 1:
-			return nil, Problem{
-				fmt.Sprintf("the columns %q and %q both match the model's input %q", found[0], found[1],
+			return nil, spec.Problem{
+				What: fmt.Sprintf("the columns %q and %q both match the model's input %q", found[0], found[1],
 					in.Name),
-				"list the feature columns in the model's order with --columns",
+				Try: "list the feature columns in the model's order with --columns",
 			}
 		case len(m.Inputs) == 1:
 			return nil, nil
@@ -196,19 +197,23 @@ func (h *headers) name(columns []column, chosen []string) error {
 			return err
 		}
 		if !abi.ValidLabel(name) {
-			return Problem{
-				fmt.Sprintf("the name of column %q cannot be displayed safely", name),
-				"give it a name of at most 256 bytes without invisible characters",
+			return spec.Problem{
+				What: fmt.Sprintf("the name of column %q cannot be displayed safely", name),
+				Try:  "give it a name of at most 256 bytes without invisible characters",
 			}
 		}
 		if name == numbersField && columns[i].values != nil && len(columns) > 1 {
-			return Problem{
-				fmt.Sprintf("a column of texts is called %q, as is the field for a request's numbers", name),
-				"rename it in the table, and list the feature columns in the model's order with --columns",
+			return spec.Problem{
+				What: fmt.Sprintf("a column of texts is called %q, as is the field for a request's numbers",
+					name),
+				Try: "rename it in the table, and list the feature columns in the model's order with --columns",
 			}
 		}
 		if slices.Contains(h.left, name) {
-			return Problem{fmt.Sprintf("the table has two columns called %q", name), "rename one of them"}
+			return spec.Problem{
+				What: fmt.Sprintf("the table has two columns called %q", name),
+				Try:  "rename one of them",
+			}
 		}
 		columns[i].name = name
 	}
@@ -254,9 +259,9 @@ func (t *table) checkNumbers(header *ingest.Table) error {
 	if texts == nil {
 		return nil
 	}
-	return Problem{
-		fmt.Sprintf("the model expects numbers, but %s", show.List(texts)),
-		"write numbers without units; name the feature columns with --columns and the target column " +
+	return spec.Problem{
+		What: fmt.Sprintf("the model expects numbers, but %s", show.List(texts)),
+		Try: "write numbers without units; name the feature columns with --columns and the target column " +
 			"with --label, or check whether a column is missing",
 	}
 }
@@ -334,11 +339,11 @@ func textIn(rows [][]ingest.Cell, column int) string {
 	return texts[0]
 }
 
-func countProblem(takes, have int, left, labels []string) Problem {
+func countProblem(takes, have int, left, labels []string) spec.Problem {
 	if have == 0 {
 		have = len(left)
 	}
-	p := Problem{
+	p := spec.Problem{
 		What: fmt.Sprintf("the model expects %d columns, but the table has %d: %s",
 			takes, have, show.List(left)),
 		Try: "exclude extra columns with --ignore, or list the feature columns in the model's order " +

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
@@ -134,16 +135,17 @@ func feeds(m *onnx.Model, from *onnx.Node, ops ...string) bool {
 
 // checkCategories refuses a column of texts that the model uses without an encoder.
 func (c *client) checkCategories() error {
-	var problems Problems
+	var problems spec.Problems
 	for i := range c.columns {
 		switch col := &c.columns[i]; {
 		case col.values == nil || len(col.values) > 0:
 		case col.use == columnUnused:
 			col.values = nil
 		default:
-			problems = append(problems, Problem{
-				fmt.Sprintf("column %q is categorical, but the model does not list its categories", col.name),
-				"encode it with a OneHotEncoder or an OrdinalEncoder",
+			problems = append(problems, spec.Problem{
+				What: fmt.Sprintf("column %q is categorical, but the model does not list its categories",
+					col.name),
+				Try: "encode it with a OneHotEncoder or an OrdinalEncoder",
 			})
 		}
 	}

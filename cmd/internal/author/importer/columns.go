@@ -136,12 +136,12 @@ type client struct {
 	// front has the steps that the client computes.
 	front      front
 	engineered []*engineering
-	// outside is as in [Options]. extrapolates is set if the model answers numbers outside the ranges,
-	// and headroom is by how many powers of two they may exceed them.
+	// outside is as in [spec.Options]. extrapolates is set if the model answers numbers outside the
+	// ranges, and headroom is by how many powers of two they may exceed them.
 	outside      string
 	extrapolates bool
 	headroom     int
-	// sealed is as in [Options]. projected is set if a sealed Brain's client projects its vector.
+	// sealed is as in [spec.Options]. projected is set if a sealed Brain's client projects its vector.
 	sealed, projected bool
 	// picture is set if the columns form a picture or a series, whose numbers share ranges.
 	picture bool

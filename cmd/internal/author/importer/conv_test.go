@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/internal/learn"
 	"github.com/cerberus-host/cerberus/internal/slowtest"
 	format "github.com/cerberus-host/cerberus/proto/gen/onnx"
@@ -92,7 +93,7 @@ func TestConvolution(t *testing.T) {
 	slowtest.Heavy(t)
 	t.Parallel()
 	data, right := lines(t)
-	r := keepsAnswers(t, stripes(t, 1, 1), data, right, importer.EdgesData)
+	r := keepsAnswers(t, stripes(t, 1, 1), data, right, spec.EdgesData)
 	if r.Costs.Params != "ckks-13" || len(r.Degrees) != 1 {
 		t.Errorf("%s", r.Text())
 	}
@@ -104,6 +105,6 @@ func TestWrongStrides(t *testing.T) {
 	data, _ := lines(t)
 	_, err := importer.Import(t.Context(), options(t, stripes(t, 1, 1, 1), data))
 	if err == nil || !strings.Contains(err.Error(), "strides or dilations have the wrong length") {
-		t.Errorf("%v, %v", err, errors.Is(err, importer.ErrModel))
+		t.Errorf("%v, %v", err, errors.Is(err, spec.ErrModel))
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
@@ -39,9 +40,10 @@ func (c *client) countWords(m *onnx.Model, rows [][]cell) (*onnx.Model, error) {
 	for _, w := range c.words {
 		counts := gridOf(values[w.made])
 		if counts.Cols != len(w.terms) {
-			return nil, Problem{What: fmt.Sprintf("%s outputs %d term counts, but its vocabulary has %d "+
-				"terms", w.node.Name,
-				counts.Cols, len(w.terms))}
+			return nil,
+				spec.Problem{What: fmt.Sprintf("%s outputs %d term counts, but its vocabulary has %d "+
+					"terms", w.node.Name,
+					counts.Cols, len(w.terms))}
 		}
 		for i, row := range rows {
 			row[w.column].counts = counts.Row(i)
@@ -174,9 +176,10 @@ func (w *words) weigh(m *onnx.Model, to string) error {
 		w.made = from // the node may be able to compute it
 		return nil
 	default:
-		return Problem{
-			fmt.Sprintf("the transformation of the counts of %s before normalisation is not supported",
-				w.node.Name), "use a TfidfVectorizer or a CountVectorizer",
+		return spec.Problem{
+			What: fmt.Sprintf("the transformation of the counts of %s before normalisation is not supported",
+				w.node.Name),
+			Try: "use a TfidfVectorizer or a CountVectorizer",
 		}
 	}
 	weights := slices.Clone(out.Row(0))

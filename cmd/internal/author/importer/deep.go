@@ -11,6 +11,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/packing"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
@@ -37,12 +38,15 @@ var errBudget = errors.New("the network is too large for an estimate")
 
 // lowerDeep returns a draft that bootstraps, or [errBudget].
 func lowerDeep(
-	ctx context.Context, v *view, t *table, o Options, budget deepBudget,
+	ctx context.Context, v *view, t *table, o spec.Options, budget deepBudget,
 ) (*draft, error) {
 	if v.hasTrees() {
-		return nil, Problem{"decision trees do not need bootstrapping", "omit --bootstrap"}
+		return nil, spec.Problem{
+			What: "decision trees do not need bootstrapping",
+			Try:  "omit --bootstrap",
+		}
 	}
-	params, failed := fhe.ParamsByName(cmp.Or(o.Params, bootstrapParams))
+	params, failed := fhe.ParamsByName(cmp.Or(o.Params, spec.BootstrapParams))
 	job, err := NewJob(v, t, o)
 	if err = cmp.Or(failed, err, t.client.readable()); err != nil {
 		return nil, err
@@ -115,19 +119,19 @@ func (s *search) deepDraft(t *table, n *deepNetwork, params *fhe.Params) (*draft
 }
 
 // deepCosts prices a draft without encoding its constants, which can take minutes.
-func (s *search) deepCosts(d *draft) (Costs, error) {
+func (s *search) deepCosts(d *draft) (spec.Costs, error) {
 	var plan *fhe.Plan
 	p, blob, options, err := d.program()
 	if err == nil {
 		plan, err = squeeze.Preview(p, blob, options)
 	}
 	if err != nil {
-		return Costs{}, Problem{
-			fmt.Sprintf("the model does not fit %s: %v", d.manifest.Params, err), smallerNetwork,
+		return spec.Costs{}, spec.Problem{
+			What: fmt.Sprintf("the model does not fit %s: %v", d.manifest.Params, err), Try: smallerNetwork,
 		}
 	}
 	count := squeeze.Count(plan)
-	c := Costs{
+	c := spec.Costs{
 		Params: d.manifest.Params, Levels: count.Depth, Bootstraps: count.Bootstraps,
 		Steps: count.Work / squeeze.StepWork, KeyBytes: squeeze.SharedKeys(plan).Bytes(plan.Params),
 		UploadBytes: count.InputBytes, DownloadBytes: count.OutputBytes, NodeBytes: planmem.Run(plan),

@@ -10,6 +10,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 )
 
 const (
@@ -39,8 +40,9 @@ func (n *deepNetwork) calibrate(
 		for i, a := range l.arguments {
 			reach := num.MaxAbs(arguments[i].Values)
 			if !(reach < num.ErrorMax) {
-				return g, Problem{
-					fmt.Sprintf("the layer %.80q has values that are not finite", l.Name), "check its weights",
+				return g, spec.Problem{
+					What: fmt.Sprintf("the layer %.80q has values that are not finite", l.Name),
+					Try:  "check its weights",
 				}
 			}
 			a.scale = l.uniform(unitFor(reach))
@@ -145,10 +147,10 @@ func (l *deepLayer) approximate(g num.Grid, degree int) error {
 		return err
 	}
 	if slices.ContainsFunc(s.y, func(y float64) bool { return !num.Finite(y) }) {
-		return Problem{
-			fmt.Sprintf("the activation %.80q is not finite everywhere from %.3g to %.3g, which is the "+
+		return spec.Problem{
+			What: fmt.Sprintf("the activation %.80q is not finite everywhere from %.3g to %.3g, which is the "+
 				"range of its inputs with a margin", l.Name, points[0], points[len(points)-1]),
-			"bound its argument with Clip, to a positive minimum for Sqrt or Log",
+			Try: "bound its argument with Clip, to a positive minimum for Sqrt or Log",
 		}
 	}
 	if l.result.scale = a.scale; f.power != 1 {
@@ -158,9 +160,10 @@ func (l *deepLayer) approximate(g num.Grid, degree int) error {
 		s.y[i] /= l.result.scale[0]
 	}
 	if l.series, l.worst = s.lowestSeries(degree, f.power == 1); !(l.worst <= seriesErrorMax) {
-		p := Problem{
-			fmt.Sprintf("no polynomial approximates the activation %.80q from %.3g to %.3g", l.Name,
-				points[0], points[len(points)-1]), "use a continuous activation, and normalise its inputs",
+		p := spec.Problem{
+			What: fmt.Sprintf("no polynomial approximates the activation %.80q from %.3g to %.3g", l.Name,
+				points[0], points[len(points)-1]),
+			Try: "use a continuous activation, and normalise its inputs",
 		}
 		if degree != 0 {
 			p.Try = "omit --degree"

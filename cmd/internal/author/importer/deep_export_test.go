@@ -6,6 +6,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/encode"
@@ -49,7 +50,7 @@ func (d *Draft) EncryptedError(t *testing.T, request []byte) float64 {
 
 // UpperEnds returns the upper end of each column's range.
 func UpperEnds(model, table []byte) (ends []float64) {
-	for _, col := range Must(readTable(table, Must(onnx.Read(model)), Options{})).client.columns {
+	for _, col := range Must(readTable(table, Must(onnx.Read(model)), spec.Options{})).client.columns {
 		ends = append(ends, col.high)
 	}
 	return ends

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/unroll"
 )
@@ -23,17 +24,20 @@ func unrollLayers(ctx context.Context, v *view, c *client, slots int) ([]*unroll
 	case ctx.Err() != nil:
 		return nil, ctx.Err()
 	case unsupported && isRecurrent(node.Node):
-		return nil, Problem{err.Error(), "use one sequence of a fixed length for each row"}
+		return nil, spec.Problem{
+			What: err.Error(),
+			Try:  "use one sequence of a fixed length for each row",
+		}
 	case unsupported:
-		return nil, Problems{problemOf(node.Node)}
+		return nil, spec.Problems{problemOf(node.Node)}
 	case errors.Is(err, unroll.ErrLimit), errors.Is(err, onnx.ErrLimit):
-		return nil, Problem{err.Error(), smallerNetwork}
+		return nil, spec.Problem{What: err.Error(), Try: smallerNetwork}
 	case errors.Is(err, unroll.ErrConstant):
-		return nil, Problem{What: err.Error()}
+		return nil, spec.Problem{What: err.Error()}
 	case err != nil:
-		return nil, Problem{
-			fmt.Sprintf("the model cannot be evaluated for a single row: %v", err),
-			"export it with a batch size of 1, or a dynamic one",
+		return nil, spec.Problem{
+			What: fmt.Sprintf("the model cannot be evaluated for a single row: %v", err),
+			Try:  "export it with a batch size of 1, or a dynamic one",
 		}
 	}
 	return layers, nil

@@ -8,10 +8,11 @@ import (
 	"testing"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 )
 
 // oneLayer returns the options for a network with one hidden layer, whose inputs are within ±3.
-func oneLayer(t *testing.T, activation func(p *plane, x string) string) importer.Options {
+func oneLayer(t *testing.T, activation func(p *plane, x string) string) spec.Options {
 	t.Helper()
 	p := &plane{}
 	y := p.dense(activation(p, p.dense("X", []float32{1, 0.5, -0.5, 1}, 0, 0)), []float32{1, 2}, 0)
@@ -60,7 +61,7 @@ func TestDeepAdvice(t *testing.T) {
 func TestDeepHint(t *testing.T) {
 	t.Parallel()
 	o := deepOptions(t, "gru")
-	o.Params, o.Pool = "ckks-13", importer.PoolAverage
+	o.Params, o.Pool = "ckks-13", spec.PoolAverage
 	_, err := importer.Convert(t.Context(), o)
 	wantRefusal(t, err, "pass --bootstrap without --pool and --params")
 

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/packing"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/unroll"
 	"github.com/cerberus-host/cerberus/internal/learn"
@@ -224,9 +225,9 @@ func (n *deepNetwork) precision(ctx context.Context, x num.Grid) (int, error) {
 	}
 	bits := -num.ShiftFor(worst / scoreSize / n.layers[len(n.layers)-1].result.scale[0])
 	if bits < honestBitsMin {
-		return 0, Problem{
-			errNoise.Error() + ", because the network amplifies small errors",
-			"train it with weight decay, or use fewer layers or time steps",
+		return 0, spec.Problem{
+			What: errNoise.Error() + ", because the network amplifies small errors",
+			Try:  "train it with weight decay, or use fewer layers or time steps",
 		}
 	}
 	return bits, nil

@@ -9,17 +9,18 @@ import (
 	"testing"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
-func bootstrapped(o importer.Options) importer.Options {
+func bootstrapped(o spec.Options) spec.Options {
 	o.Bootstrap, o.Params = true, "insecure-10b"
 	return o
 }
 
 // deepOptions imports a small network with onnxruntime's outputs as the reference.
-func deepOptions(t *testing.T, name string) importer.Options {
+func deepOptions(t *testing.T, name string) spec.Options {
 	t.Helper()
 	o := options(t, "../unroll/testdata/"+name+".onnx", "../unroll/testdata/"+name+".csv")
 	o.Original = []string{"y"}
@@ -103,12 +104,12 @@ func TestDeepRanges(t *testing.T) {
 
 func TestDeepRefusals(t *testing.T) {
 	t.Parallel()
-	for want, change := range map[string]func(*importer.Options){
-		"cannot be sealed": func(o *importer.Options) { o.Sealed, o.AnswerBits = true, 12 },
-		"omit --params":    func(o *importer.Options) { o.Params = "ckks-13" },
-		"omit --pool":      func(o *importer.Options) { o.Pool = importer.PoolAverage },
-		"at most 63":       func(o *importer.Options) { o.Degree = 64 },
-		"omit --bootstrap": func(o *importer.Options) {
+	for want, change := range map[string]func(*spec.Options){
+		"cannot be sealed": func(o *spec.Options) { o.Sealed, o.AnswerBits = true, 12 },
+		"omit --params":    func(o *spec.Options) { o.Params = "ckks-13" },
+		"omit --pool":      func(o *spec.Options) { o.Pool = spec.PoolAverage },
+		"at most 63":       func(o *spec.Options) { o.Degree = 64 },
+		"omit --bootstrap": func(o *spec.Options) {
 			const dir = "testdata/trained/shop/"
 			o.Model, o.Data, o.Original = dir+"model.onnx", dir+"rows.csv", nil
 		},

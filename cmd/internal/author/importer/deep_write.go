@@ -6,6 +6,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/packing"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/internal/recipe"
@@ -42,10 +43,11 @@ func (w *writer) checkModel() error {
 	if len(w.tensors) <= abi.TensorsMax && w.blob.Len() <= abi.ModelBytesMax {
 		return nil
 	}
-	return Problem{
-		fmt.Sprintf("the packed weights exceed the limits of %s and %d tensors",
+	return spec.Problem{
+		What: fmt.Sprintf("the packed weights exceed the limits of %s and %d tensors",
 			show.Bytes(abi.ModelBytesMax),
-			abi.TensorsMax), smallerNetwork,
+			abi.TensorsMax),
+		Try: smallerNetwork,
 	}
 }
 
@@ -74,7 +76,10 @@ func (w *writer) deepArgument(
 		}
 		tables, err := packing.Tables(a.entries(source), source.layout, l.layout)
 		if err != nil {
-			return "", Problem{fmt.Sprintf("the layer %.80q is too large: %v", l.Name, err), smallerNetwork}
+			return "", spec.Problem{
+				What: fmt.Sprintf("the layer %.80q is too large: %v", l.Name, err),
+				Try:  smallerNetwork,
+			}
 		}
 		for _, t := range tables {
 			tensor, result := w.name("w"), w.name("r")
@@ -90,9 +95,10 @@ func (w *writer) deepArgument(
 		}
 	}
 	if !(largest < deepWeightMax) {
-		return "", Problem{
-			fmt.Sprintf("the layer %.80q has a weight %.3g times as large as its values on these rows",
-				l.Name, largest), "provide rows that vary as real requests do, or normalise the layer's inputs",
+		return "", spec.Problem{
+			What: fmt.Sprintf("the layer %.80q has a weight %.3g times as large as its values on these rows",
+				l.Name, largest),
+			Try: "provide rows that vary as real requests do, or normalise the layer's inputs",
 		}
 	}
 	if num.MaxAbs(offset) == 0 {

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 )
 
 func TestDeepModelSize(t *testing.T) {
@@ -21,7 +22,7 @@ func TestDeepModelSize(t *testing.T) {
 		t.Error(err)
 	}
 	for _, err := range []error{finish(abi.TensorsMax+1, 0), finish(1, abi.ModelBytesMax+1)} {
-		if !errors.Is(err, ErrModel) || !strings.Contains(err.Error(), "packed weights exceed") {
+		if !errors.Is(err, spec.ErrModel) || !strings.Contains(err.Error(), "packed weights exceed") {
 			t.Errorf("got %v, want a refusal of the packed weights", err)
 		}
 	}

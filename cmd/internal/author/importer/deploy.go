@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
 	"github.com/cerberus-host/cerberus/proofs/identity"
@@ -16,7 +17,7 @@ type deployment struct {
 	draft    *draft
 	program  *fhe.Program
 	compiled *fhe.Compiled
-	costs    Costs
+	costs    spec.Costs
 }
 
 const (
@@ -161,7 +162,7 @@ func deployDots(ctx context.Context, d *draft, params *fhe.Params, frac int) (de
 			break
 		}
 	}
-	return deployment{}, fmt.Errorf("%w: the scores do not fit at any scale", ErrModel)
+	return deployment{}, fmt.Errorf("%w: the scores do not fit at any scale", spec.ErrModel)
 }
 
 // interruptible returns the result of f, or the context's error as soon as there is one. In that

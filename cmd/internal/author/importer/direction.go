@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 )
 
 // reversedChance is the probability with which a model without any skill is refused as reversed.
@@ -14,7 +15,7 @@ const reversedChance = 0.005
 
 // checkDirection refuses a model that ranks the table's targets backwards, by more than chance
 // explains. If chance can explain it, or the author insists, it only warns.
-func (j *judge) checkDirection(o Options) error {
+func (j *judge) checkDirection(o spec.Options) error {
 	trends, err := j.trends(o.Export.Rising)
 	if err != nil || len(trends) == 0 {
 		return err
@@ -32,7 +33,7 @@ func (j *judge) checkDirection(o Options) error {
 	case chance >= reversedChance:
 		j.warnings = append(j.warnings, what+"; chance can explain that on these rows, but "+worst.fix)
 	default:
-		return Problem{what, worst.fix + "; to import it as it is, pass --allow-reversed"}
+		return spec.Problem{What: what, Try: worst.fix + "; to import it as it is, pass --allow-reversed"}
 	}
 	return nil
 }
@@ -46,13 +47,13 @@ type trend struct {
 }
 
 // trends returns a trend for each number of a regression, or for each pair of classes. rising is
-// [Export.Rising].
+// [spec.Export.Rising].
 func (j *judge) trends(rising string) ([]trend, error) {
 	rows := num.Sequence(j.original.Rows)
 	if rising != "" && j.labels == nil {
 		targets, err := j.table.cells.Numbers(rising)
 		if err != nil {
-			return nil, Problem{What: err.Error()}
+			return nil, spec.Problem{What: err.Error()}
 		}
 		return []trend{{
 			z:    rankTrend(j.values(0, rows), targets),

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
@@ -98,18 +99,18 @@ func (s *search) matrices(
 		case errors.Is(err, errSlots), errors.Is(err, errNoise):
 			reason = err
 		case errors.Is(err, fhe.ErrLimit): // A larger set would need even more.
-			return out, Problem{
-				fmt.Sprintf("the model is too large for a node in %s: %v", params.Name(), err),
-				"use fewer or smaller layers",
+			return out, spec.Problem{
+				What: fmt.Sprintf("the model is too large for a node in %s: %v", params.Name(), err),
+				Try:  "use fewer or smaller layers",
 			}
 		default:
 			return out, err
 		}
 		s.tried = append(s.tried, Tried{Params: params.Name(), Why: reason.Error()})
 	}
-	return deployment{}, Problem{
-		fmt.Sprintf("the model does not fit %s: %v", sets[len(sets)-1].Name(), reason),
-		s.orOtherParams("use fewer or smaller layers"),
+	return deployment{}, spec.Problem{
+		What: fmt.Sprintf("the model does not fit %s: %v", sets[len(sets)-1].Name(), reason),
+		Try:  s.orOtherParams("use fewer or smaller layers"),
 	}
 }
 
@@ -237,7 +238,7 @@ const gridLimits = "Not for exact agreement with the trained model: a value near
 	"take the other branch, which the error bound does not cover."
 
 // totalBytes returns the bytes that a client transfers for its first questions.
-func totalBytes(c Costs) int64 {
+func totalBytes(c spec.Costs) int64 {
 	const questions = 10
 	return c.KeyBytes + questions*(c.UploadBytes+c.DownloadBytes)
 }

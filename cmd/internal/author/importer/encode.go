@@ -6,6 +6,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
@@ -120,10 +121,10 @@ func (c *client) readable() error {
 	if room >= 0 {
 		return nil
 	}
-	p := Problem{
-		fmt.Sprintf("the client's part of the model is %s larger than the limit of %s",
+	p := spec.Problem{
+		What: fmt.Sprintf("the client's part of the model is %s larger than the limit of %s",
 			show.Bytes(int64(-room)), show.Bytes(recipe.BytesMax-restBytes)),
-		"merge rare categories, for example with min_frequency of OneHotEncoder",
+		Try: "merge rare categories, for example with min_frequency of OneHotEncoder",
 	}
 	if c.words != nil {
 		p.Try = smallerVocabulary

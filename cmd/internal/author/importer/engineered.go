@@ -15,6 +15,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
@@ -37,7 +38,7 @@ const (
 		"has spaces or is a keyword, such as type or default"
 )
 
-// parseFormulas reads [Options.Formulas], and adds the columns that they need to the request.
+// parseFormulas reads [spec.Options.Formulas], and adds the columns that they need to the request.
 func (t *table) parseFormulas(texts []string, header *ingest.Table) error {
 	c := t.client
 	p := &formulaParser{algebra: newAlgebra(), table: t, header: header}
@@ -50,14 +51,14 @@ func (t *table) parseFormulas(texts []string, header *ingest.Table) error {
 		name, at := p.results[i], c.columnNamed(p.results[i])
 		switch {
 		case len(text) > formulaBytesMax || slices.Index(p.results, name) < i:
-			return Problem{
-				fmt.Sprintf("the formula for %.80q is repeated or too long", name),
-				fmt.Sprintf("give each column one formula of at most %d bytes", formulaBytesMax),
+			return spec.Problem{
+				What: fmt.Sprintf("the formula for %.80q is repeated or too long", name),
+				Try:  fmt.Sprintf("give each column one formula of at most %d bytes", formulaBytesMax),
 			}
 		case columnIn(header, name) < 0 || at >= 0 && !c.columns[at].numeric():
-			return Problem{
-				fmt.Sprintf("the rows have no column of numbers %.80q to check its formula with", name),
-				"add the column as it was computed for training",
+			return spec.Problem{
+				What: fmt.Sprintf("the rows have no column of numbers %.80q to check its formula with", name),
+				Try:  "add the column as it was computed for training",
 			}
 		case at < 0 || !c.columns[at].asked():
 			continue
@@ -68,7 +69,10 @@ func (t *table) parseFormulas(texts []string, header *ingest.Table) error {
 				&engineering{column: at, text: text, root: p.parse(expression)})
 		}
 		if p.err != nil {
-			return Problem{fmt.Sprintf("the formula %q is invalid: %v", text, p.err), formulaSyntax}
+			return spec.Problem{
+				What: fmt.Sprintf("the formula %q is invalid: %v", text, p.err),
+				Try:  formulaSyntax,
+			}
 		}
 	}
 	return nil
@@ -218,10 +222,10 @@ func (t *table) engineer() error {
 				continue
 			}
 			if e.inexact = true; !(math.Abs(got-want) <= tolerance*max(math.Abs(want), tolerance)) {
-				return Problem{
-					fmt.Sprintf("the formula %q gives %v in row %d, but the column has %v", e.text, got,
+				return spec.Problem{
+					What: fmt.Sprintf("the formula %q gives %v in row %d, but the column has %v", e.text, got,
 						t.places[r]+1, want),
-					"write the formula of training, with its special cases, as in where(b == 0, nan, a / b)",
+					Try: "write the formula of training, with its special cases, as in where(b == 0, nan, a / b)",
 				}
 			}
 		}

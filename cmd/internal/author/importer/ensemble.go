@@ -8,6 +8,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/additive"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/integral"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
@@ -67,7 +68,7 @@ func readEnsemble(ctx context.Context, v *view, c *client) (*ensemble, error) {
 	}
 	for _, n := range nodes {
 		if len(v.shape(n.Inputs[0])) == 0 || v.shape(n.Outputs[0]) == nil {
-			return nil, Problem{What: fmt.Sprintf("the trees of %s do not make one prediction per row",
+			return nil, spec.Problem{What: fmt.Sprintf("the trees of %s do not make one prediction per row",
 				n.Name)}
 		}
 		atoms = append(atoms, n.Outputs[0])
@@ -101,9 +102,9 @@ func readEnsemble(ctx context.Context, v *view, c *client) (*ensemble, error) {
 		}
 	}
 	if len(e.reaches) == 0 {
-		return nil, Problem{
-			"the trees have no splits, so the model answers the same to every request",
-			"train it on more rows, or allow smaller leaves",
+		return nil, spec.Problem{
+			What: "the trees have no splits, so the model answers the same to every request",
+			Try:  "train it on more rows, or allow smaller leaves",
 		}
 	}
 	return e, nil
@@ -111,13 +112,13 @@ func readEnsemble(ctx context.Context, v *view, c *client) (*ensemble, error) {
 
 // nonlinear returns the refusal of trees with a step that is neither affine nor the client's. It
 // names the last operator that is a function of one number, since others combine the trees.
-func nonlinear(v *view, trees *onnx.Node) Problem {
+func nonlinear(v *view, trees *onnx.Node) spec.Problem {
 	for _, n := range slices.Backward(needed(v.model, v.ending.scores)) {
 		if n.Kind() == onnx.Curve && len(forests(v.model, n.Outputs[0])) < 2 &&
 			!slices.Contains([]string{"Sigmoid", "Exp"}, n.Op) {
-			return problemOr(n, Problem{
-				"neither clients nor nodes can apply it exactly before or after trees",
-				"export the model without this step, and apply it to the table or to the answers",
+			return problemOr(n, spec.Problem{
+				What: "neither clients nor nodes can apply it exactly before or after trees",
+				Try:  "export the model without this step, and apply it to the table or to the answers",
 			})
 		}
 	}
@@ -125,10 +126,10 @@ func nonlinear(v *view, trees *onnx.Node) Problem {
 }
 
 // combined is the refusal of a model whose scores are more than a weighted sum of trees.
-func combined(n *onnx.Node) Problem {
-	return Problem{
-		fmt.Sprintf("the prediction is not a weighted sum of trees such as those of %s", n.Name),
-		"import a single forest or boosted model instead of a combination of models",
+func combined(n *onnx.Node) spec.Problem {
+	return spec.Problem{
+		What: fmt.Sprintf("the prediction is not a weighted sum of trees such as those of %s", n.Name),
+		Try:  "import a single forest or boosted model instead of a combination of models",
 	}
 }
 
@@ -158,10 +159,10 @@ func (e *ensemble) add(
 		}
 		s := &from[b.Column]
 		if s.invalid || !num.Finite(s.factor) {
-			return Problem{
-				fmt.Sprintf("the trees of %s split on a value that clients cannot compute from column %q",
+			return spec.Problem{
+				What: fmt.Sprintf("the trees of %s split on a value that clients cannot compute from column %q",
 					n.Name, c.columns[s.column].name),
-				"train the trees on the original columns",
+				Try: "train the trees on the original columns",
 			}
 		}
 		q, inverted := s.question(n.Forest, b, &c.columns[s.column])
@@ -245,9 +246,9 @@ func (e *ensemble) normalise(separate bool) error {
 			reach = max(num.MaxAbs(low), num.MaxAbs(high))
 		}
 		if !num.Finite(reach) || !num.Finite(e.offset[k]) {
-			return Problem{
-				"a leaf of the trees has a value that is not finite",
-				"train the model on finite targets",
+			return spec.Problem{
+				What: "a leaf of the trees has a value that is not finite",
+				Try:  "train the model on finite targets",
 			}
 		}
 		_, exponent := math.Frexp(max(reach, 0x1p-200) * room / scoreSize)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/internal/forest"
 )
 
@@ -61,29 +62,32 @@ func sealExact(ctx context.Context, job *Job, e *ensemble) (*draft, string, erro
 func (s *sealer) refusal(limit inexactError, additive bool) error {
 	switch o := s.options; {
 	case additive:
-		return Problem{limit.What, smallerAdditive}
+		return spec.Problem{What: limit.What, Try: smallerAdditive}
 	case o.PublicCuts || o.RoundCuts != 0 || o.Reasons != nil: // A grid would ignore these options.
-		return Problem{limit.What, limit.Try + orPublic}
+		return spec.Problem{What: limit.What, Try: limit.Try + spec.OrPublic}
 	case o.Garbled:
-		return Problem{"--garbled needs exact trees, but " + limit.What, limit.Try}
+		return spec.Problem{What: "--garbled needs exact trees, but " + limit.What, Try: limit.Try}
 	}
 	return limit
 }
 
 // inexactError is the refusal of trees that an exact Brain cannot hold, although a grid might.
-type inexactError struct{ Problem }
+type inexactError struct{ spec.Problem }
 
 // sealExactly makes the Brain in which members compare keys with the trees' own thresholds.
 func (s *sealer) sealExactly(ctx context.Context, e *ensemble, t *table) (*draft, error) {
 	switch {
 	case e.countsWords(t.client):
-		return nil, inexactError{Problem{"the trees split on counted words", "use a linear model"}}
+		return nil, inexactError{spec.Problem{
+			What: "the trees split on counted words",
+			Try:  "use a linear model",
+		}}
 	case e.depth > forest.HeightMax:
 		return nil, tooHigh(e.depth)
 	case len(e.offset) > forest.ScoresMax:
-		return nil, inexactError{Problem{
-			fmt.Sprintf("the model has %d scores, more than %d", len(e.offset), forest.ScoresMax),
-			"merge rare classes, or train several models",
+		return nil, inexactError{spec.Problem{
+			What: fmt.Sprintf("the model has %d scores, more than %d", len(e.offset), forest.ScoresMax),
+			Try:  "merge rare classes, or train several models",
 		}}
 	}
 	s.options.Progress("choosing the keys of the columns")
@@ -92,9 +96,10 @@ func (s *sealer) sealExactly(ctx context.Context, e *ensemble, t *table) (*draft
 		return nil, err
 	}
 	if len(base.columns) > forest.ColumnsMax {
-		return nil, inexactError{Problem{
-			fmt.Sprintf("the trees test %d columns, more than %d", len(base.columns), forest.ColumnsMax),
-			"train on fewer columns",
+		return nil, inexactError{spec.Problem{
+			What: fmt.Sprintf("the trees test %d columns, more than %d", len(base.columns),
+				forest.ColumnsMax),
+			Try: "train on fewer columns",
 		}}
 	}
 	if s.options.Reasons != nil {
@@ -104,7 +109,8 @@ func (s *sealer) sealExactly(ctx context.Context, e *ensemble, t *table) (*draft
 	}
 	useBins(base.columns, s.options.BinWidths)
 	f := base.keyed(e, listing{s.options.PublicCuts, s.options.RoundCuts}, s.judge.labels == nil)
-	f.Shape.Approximate = f.moved > 0 || len(e.doubtful) > 0 || t.client.outside == OutsideClamp ||
+	f.Shape.Approximate = f.moved > 0 || len(e.doubtful) > 0 ||
+		t.client.outside == spec.OutsideClamp ||
 		e.roundingWarnings(t) != nil || t.client.inexactFormulas() != nil
 	if s.options.Garbled {
 		if err := s.checkGarbledSize(e, base, f); err != nil {
@@ -112,7 +118,7 @@ func (s *sealer) sealExactly(ctx context.Context, e *ensemble, t *table) (*draft
 		}
 	}
 	d, err := s.draftForest(ctx, f, t)
-	if err == nil && !s.options.retry {
+	if err == nil && !s.options.Retry {
 		err = s.advise(ctx, d, e, base, f)
 	}
 	if err == nil {
@@ -122,8 +128,9 @@ func (s *sealer) sealExactly(ctx context.Context, e *ensemble, t *table) (*draft
 }
 
 func tooHigh(depth int) inexactError {
-	return inexactError{Problem{
-		fmt.Sprintf("the trees have depth %d, which is too deep to compare their columns exactly", depth),
-		"train them with max_depth=30",
+	return inexactError{spec.Problem{
+		What: fmt.Sprintf("the trees have depth %d, which is too deep to compare their columns exactly",
+			depth),
+		Try: "train them with max_depth=30",
 	}}
 }

@@ -9,14 +9,15 @@ import (
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
 )
 
 const (
 	// fastLeaves is about the number of leaves that one row takes a second for.
 	fastLeaves = 4000
-	// advisedCuts is the [Options.RoundCuts] that reports suggest, and shallowDepth the depth that
-	// leaves enough levels for the narrowest digits of every key.
+	// advisedCuts is the [spec.Options.RoundCuts] that reports suggest, and shallowDepth the depth
+	// that leaves enough levels for the narrowest digits of every key.
 	advisedCuts, shallowDepth = 256, 16
 	// shorterKeys is the advice for columns with long keys.
 	shorterKeys = "bin the columns before training, or use --round-cuts 256 (approximate) or " +
@@ -189,10 +190,10 @@ func (f *exactForest) fewerLeaves() string {
 // tooLarge returns the refusal of a forest of which only so many trees fit.
 func (f *exactForest) tooLarge(fitting int) inexactError {
 	leaves := sealing.Leaves(f.Trees...)
-	p := Problem{
-		fmt.Sprintf("%s with %d leaves on %s are too large to evaluate exactly",
+	p := spec.Problem{
+		What: fmt.Sprintf("%s with %d leaves on %s are too large to evaluate exactly",
 			show.Count(len(f.Trees)-1, "tree"), leaves, show.Count(len(f.columns), "column")),
-		"train on fewer columns",
+		Try: "train on fewer columns",
 	}
 	if fitting > 0 {
 		p.Try = fmt.Sprintf("train at most %s of this size, or %d leaves in all (n_estimators, "+
@@ -201,7 +202,10 @@ func (f *exactForest) tooLarge(fitting int) inexactError {
 		p.Try += ", or " + f.fewerLeaves()
 	}
 	if columns, share := f.longKeys(); share > 0.5 {
-		p = Problem{p.What + ", mostly because of " + columns, shorterKeys + ", or " + p.Try}
+		p = spec.Problem{
+			What: p.What + ", mostly because of " + columns,
+			Try:  shorterKeys + ", or " + p.Try,
+		}
 	}
 	return inexactError{p}
 }

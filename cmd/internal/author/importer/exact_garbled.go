@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
 	"github.com/cerberus-host/cerberus/internal/seal/face"
 	"github.com/cerberus-host/cerberus/internal/seal/garble"
@@ -45,10 +46,11 @@ func (s *sealer) checkGarbledSize(e *ensemble, base, f *exactForest) error {
 		remedies = append(remedies, "train at most "+show.Count(fitting, "tree")+" of this size")
 	}
 
-	return Problem{
-		fmt.Sprintf("for %s with %d leaves on keys of %d bits in all, %v", show.Count(trees, "tree"),
+	return spec.Problem{
+		What: fmt.Sprintf("for %s with %d leaves on keys of %d bits in all, %v",
+			show.Count(trees, "tree"),
 			sealing.Leaves(f.Trees...), keyBits(f.columns), err),
-		strings.Join(append(remedies, "omit --garbled"), ", or "),
+		Try: strings.Join(append(remedies, "omit --garbled"), ", or "),
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
 	"github.com/cerberus-host/cerberus/internal/recipe/pack"
 	"github.com/cerberus-host/cerberus/internal/seal/face"
@@ -17,7 +18,7 @@ import (
 )
 
 // garbledOptions returns the options for some trees with the consent to garbled rows.
-func garbledOptions(t *testing.T, trees ...*split) importer.Options {
+func garbledOptions(t *testing.T, trees ...*split) spec.Options {
 	t.Helper()
 	o := sealed(treeOptions(t, steppedRows(math.Pi), regressor(trees, "X", "p")))
 	o.Garbled = true
@@ -39,14 +40,14 @@ func TestGarbledRefusals(t *testing.T) {
 		deep = &split{mode: "LT", threshold: float32(64-i) / 2, yes: leafOf(float32(i)), no: deep}
 	}
 
-	for want, o := range map[string]importer.Options{
+	for want, o := range map[string]spec.Options{
 		"add --sealed":                public,
 		"selects a grid":              onGrid(stump),
 		"the model has none":          linear,
 		"but the trees have depth 64": garbledOptions(t, deep),
 	} {
 		_, err := importer.Convert(t.Context(), o)
-		if !errors.Is(err, importer.ErrModel) || !strings.Contains(err.Error(), want) {
+		if !errors.Is(err, spec.ErrModel) || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}
@@ -76,7 +77,7 @@ func TestGarbledTooLarge(t *testing.T) {
 
 	_, err := importer.Convert(t.Context(), garbledOptions(t, trees...))
 	for _, want := range []string{"exceed 64 MiB", "--round-cuts 256", "at most 15 trees"} {
-		if !errors.Is(err, importer.ErrModel) || !strings.Contains(err.Error(), want) {
+		if !errors.Is(err, spec.ErrModel) || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 // A column's lattice can be replaced with a short public list of cuts, in three ways. Only that of
-// [Options.PublicCuts] is made of thresholds.
+// [spec.Options.PublicCuts] is made of thresholds.
 
 const (
 	// binsMax is the most steps that the rows of a binned column may span.
@@ -249,8 +249,8 @@ func (k *keyColumn) keyOf(threshold float64) uint64 {
 	return key - uint64(num.Bit(cmp.Or(down-up, cmp.Compare(t-cuts[key-2], cuts[key-1]-t)) < 0))
 }
 
-// A listing selects a public list of cuts, as [Options.PublicCuts] and [Options.RoundCuts] do. The
-// zero listing selects none.
+// A listing selects a public list of cuts, as [spec.Options.PublicCuts] and
+// [spec.Options.RoundCuts] do. The zero listing selects none.
 type listing struct {
 	public bool
 	round  int

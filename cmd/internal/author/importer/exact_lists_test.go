@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 	"github.com/cerberus-host/cerberus/internal/recipe/pack"
@@ -107,14 +108,14 @@ func TestCutsRefusals(t *testing.T) {
 	t.Parallel()
 	p := &plane{}
 	linear := p.options(t, tenths(), p.dense("X", []float32{2, 3}, 1))
-	for want, change := range map[string]func(*importer.Options){
-		"omit one":         func(o *importer.Options) { o.PublicCuts = true },
-		"add --sealed":     func(o *importer.Options) { o.Sealed = false },
-		"omit --grid":      func(o *importer.Options) { o.Grid = 64 },
-		"outside 4 to":     func(o *importer.Options) { o.RoundCuts = -1 },
-		"has no trees":     func(o *importer.Options) { o.Model, o.Data = linear.Model, linear.Data },
-		"has no column":    func(o *importer.Options) { o.BinWidths = map[string]float64{"age": 5} },
-		"with --max-error": func(o *importer.Options) { o.RoundCuts = 4 },
+	for want, change := range map[string]func(*spec.Options){
+		"omit one":         func(o *spec.Options) { o.PublicCuts = true },
+		"add --sealed":     func(o *spec.Options) { o.Sealed = false },
+		"omit --grid":      func(o *spec.Options) { o.Grid = 64 },
+		"outside 4 to":     func(o *spec.Options) { o.RoundCuts = -1 },
+		"has no trees":     func(o *spec.Options) { o.Model, o.Data = linear.Model, linear.Data },
+		"has no column":    func(o *spec.Options) { o.BinWidths = map[string]float64{"age": 5} },
+		"with --max-error": func(o *spec.Options) { o.RoundCuts = 4 },
 	} {
 		o := sealed(treeOptions(t, steppedRows(math.Pi), regressor(stumpsAt("LT", 1, 20, 50), "X", "p")))
 		o.RoundCuts = 256

@@ -13,6 +13,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/internal/forest"
@@ -59,7 +60,7 @@ func (s *sealer) forestDraft(f sealing.Forest, reasons int) (*draft, error) {
 // choosePlans completes the forest's settings, and returns previews of its Plans. If it has none,
 // the error is an [inexactError].
 func (s *sealer) choosePlans(ctx context.Context, f *exactForest) ([]*sealing.Plan, error) {
-	f.AnswerBits, f.SmallBlock = s.options.AnswerBits, s.options.smallBlock || s.options.retry
+	f.AnswerBits, f.SmallBlock = s.options.AnswerBits, s.options.SmallBlock || s.options.Retry
 	f.Record = func(variant sealing.Forest) (b sealing.Brain, err error) {
 		d, err := s.forestDraft(variant, f.reasons.count())
 		if err = cmp.Or(ctx.Err(), err); err == nil {
@@ -117,9 +118,9 @@ func (s *sealer) draftForest(ctx context.Context, f *exactForest, t *table) (*dr
 	client.columns = slices.Clone(client.columns)
 	lines := f.lines(&client)
 	if recipeBytes(lines) > recipe.BytesMax-restBytes {
-		return nil, inexactError{Problem{
-			"the categories and cuts do not fit into a module",
-			"merge rare categories before training, or use fewer bins or cuts",
+		return nil, inexactError{spec.Problem{
+			What: "the categories and cuts do not fit into a module",
+			Try:  "merge rare categories before training, or use fewer bins or cuts",
 		}}
 	}
 	plans, err := s.choosePlans(ctx, f)
@@ -136,7 +137,7 @@ func (s *sealer) draftForest(ctx context.Context, f *exactForest, t *table) (*dr
 	d.recipe.Encode = lines
 	d.recipe.Decode = s.DecodeLines(scores, slices.Repeat(outputs, 1+num.Bit(f.mirrored)))
 	d.about = t.client.about(s.options.Name, "")
-	d.report = s.NewReport(scores, Costs{})
+	d.report = s.NewReport(scores, spec.Costs{})
 
 	for _, p := range plans {
 		costs, err := s.forestCosts(p)
@@ -152,9 +153,9 @@ func (s *sealer) draftForest(ctx context.Context, f *exactForest, t *table) (*dr
 }
 
 // forestCosts returns the costs of a Plan, without those that [draft.addPlan] adds.
-func (s *sealer) forestCosts(p *sealing.Plan) (*Costs, error) {
+func (s *sealer) forestCosts(p *sealing.Plan) (*spec.Costs, error) {
 	noise := cmp.Or(p.Face.Noise, p.Face.Forest.Noise)
-	costs := &Costs{
+	costs := &spec.Costs{
 		Params: p.Face.Params.Name(), Levels: p.Cost.Depth, KeyBytes: p.Cost.KeyBytes,
 		UploadBytes: p.Cost.InputBytes, NodeBytes: p.Cost.KeyBytes + p.Cost.EncodedBytes + p.Cost.Peak,
 		HonestBits: forest.Frac - num.ShiftFor(float64(noise)/noiseDeviations),

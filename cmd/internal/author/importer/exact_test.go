@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 )
 
 // beside returns, for each threshold of the trees, rows whose number in that column is on it and
@@ -171,7 +171,7 @@ func TestClampedTreesAreApproximate(t *testing.T) {
 	t.Parallel()
 	p := &plane{}
 	o := sealed(p.options(t, tenths(), p.stump(0.35, 3, true)))
-	o.Outside = importer.OutsideClamp
+	o.Outside = spec.OutsideClamp
 	if d := converted(t, o); d.Sealed.Exact {
 		t.Errorf("the Brain claims to be exact: %s", d.Faces())
 	}
@@ -179,7 +179,7 @@ func TestClampedTreesAreApproximate(t *testing.T) {
 
 func TestExactAnswerBits(t *testing.T) {
 	t.Parallel()
-	for choose, want := range map[bool]int{false: importer.DefaultAnswerBits, true: 16} {
+	for choose, want := range map[bool]int{false: spec.DefaultAnswerBits, true: 16} {
 		p := &plane{}
 		o := sealed(p.options(t, tenths(), p.stump(0.35, 3, true)))
 		o.ChooseBits = choose

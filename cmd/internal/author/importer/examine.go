@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 	"github.com/cerberus-host/cerberus/internal/recipe/enclosure"
 	"github.com/cerberus-host/cerberus/internal/rows"
@@ -17,7 +18,7 @@ import (
 type examination struct {
 	*judge
 	twin  *twin
-	costs Costs
+	costs spec.Costs
 	// noise has, for each number, the largest change that the usual error of encryption causes.
 	noise []float64
 	// round, if not nil, adds the error of a sealed answer to the node's results.
@@ -34,11 +35,11 @@ func examineDraft(ctx context.Context, d *draft) error {
 
 	w, err := newTwin(d)
 	if err != nil {
-		return fmt.Errorf("%w: %w", ErrModel, err)
+		return fmt.Errorf("%w: %w", spec.ErrModel, err)
 	}
 	list, err := t.reread(w.manifest, w.texts)
 	if err != nil {
-		return fmt.Errorf("%w: the Brain cannot read the table: %w", ErrModel, err)
+		return fmt.Errorf("%w: the Brain cannot read the table: %w", spec.ErrModel, err)
 	}
 	e := &examination{judge: j, twin: w, costs: r.Costs, noise: make([]float64, len(j.answered()))}
 	e.round, e.simulated = d.rounder(), d.noise > 0
@@ -64,10 +65,11 @@ func examineDraft(ctx context.Context, d *draft) error {
 	r.HeldOut, r.Refused, r.Outside = len(held), len(held)-r.Same.Rows, len(all)-r.All.Rows
 	if 2*r.Refused > r.HeldOut {
 		first := held[slices.IndexFunc(held, func(a reply) bool { return a.refused != nil })]
-		return Problem{
-			fmt.Sprintf("clients would refuse %d of %d held-out rows, the first because: %v", r.Refused,
+		return spec.Problem{
+			What: fmt.Sprintf("clients would refuse %d of %d held-out rows, the first because: %v",
+				r.Refused,
 				r.HeldOut, first.refused),
-			"provide more rows, so that the Brain's ranges cover the data",
+			Try: "provide more rows, so that the Brain's ranges cover the data",
 		}
 	}
 	r.Original = j.quality(j.replies(j.reference, heldOut), heldOut)
@@ -187,7 +189,7 @@ func verdict(r *Report) error {
 // reportInputs adds the published names to the report, and the comparison with the production
 // system. The columns that this comparison has read do not count as ignored.
 func reportInputs(d *draft) {
-	r, checked := d.report, d.job.options.checkColumns()
+	r, checked := d.report, d.job.options.CheckedColumns()
 	r.Scores = d.job.judge.production
 	r.Ignored = slices.DeleteFunc(slices.Clone(r.Ignored), func(name string) bool {
 		return slices.ContainsFunc(checked, func(c string) bool { return samePlain(c, name) })

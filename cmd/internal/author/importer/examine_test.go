@@ -9,18 +9,19 @@ import (
 	"testing"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
 func wantRefusal(t *testing.T, err error, text string) {
 	t.Helper()
-	if !errors.Is(err, importer.ErrModel) || !strings.Contains(err.Error(), text) {
+	if !errors.Is(err, spec.ErrModel) || !strings.Contains(err.Error(), text) {
 		t.Errorf("got %v, want a refusal with %q", err, text)
 	}
 }
 
 // slope returns the options for a logistic regression with the logit 2u + v + bias.
-func slope(t *testing.T, bias float32, table string) importer.Options {
+func slope(t *testing.T, bias float32, table string) spec.Options {
 	p := &plane{}
 	label, probabilities := p.classifier(p.dense("X", []float32{2, 1}, bias))
 	return p.options(t, table, label, probabilities)
@@ -123,7 +124,7 @@ func TestRefusedRows(t *testing.T) {
 	o := slope(t, 0, tableOf(points, "side", func(u, v float64) string {
 		return fmt.Sprint(btoi(2*u+v > 0))
 	}))
-	o.Outside = importer.OutsideRefuse
+	o.Outside = spec.OutsideRefuse
 	d := converted(t, o)
 	if d.Refused != 3 || d.HeldOut != 30 || d.Same.Rows != 27 || *d.Original != 1 ||
 		*d.Imported != 0.9 || len(d.Warnings) != 1 ||
@@ -143,7 +144,7 @@ func trainedAnswers(n int, wrong ...int) string {
 	})
 }
 
-func withOriginal(t *testing.T, table string, columns ...string) importer.Options {
+func withOriginal(t *testing.T, table string, columns ...string) spec.Options {
 	o := slope(t, 0, table)
 	o.Original = columns
 	for _, name := range []string{"class", "p0", "p1", "scaled"} {
@@ -224,7 +225,7 @@ func TestRowsOnThresholds(t *testing.T) {
 	o := p.options(t, tableOf(points, "trained", func(u, _ float64) string {
 		return fmt.Sprint(min(max(math.Round(10*u)+16, 0), 31))
 	}), count)
-	o.Original, o.MaxError, o.Edges = []string{"trained"}, 0.01, importer.EdgesWalk
+	o.Original, o.MaxError, o.Edges = []string{"trained"}, 0.01, spec.EdgesWalk
 	if d := converted(t, o); d.All.Numbers[0].Largest > 0.01 {
 		t.Error(d.Text())
 	}

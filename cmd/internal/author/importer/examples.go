@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 )
 
 // examples are generated requests with the model's scores for them.
@@ -98,9 +99,9 @@ func newExamples(
 		e.add(b)
 	}
 	if len(e.batches) == 0 {
-		return nil, Problem{
-			"the model's scores are not finite for values near the rows",
-			"use an activation that is defined for all numbers, such as ReLU",
+		return nil, spec.Problem{
+			What: "the model's scores are not finite for values near the rows",
+			Try:  "use an activation that is defined for all numbers, such as ReLU",
 		}
 	}
 	e.weigh()
@@ -282,6 +283,6 @@ func unpooledScores(ctx context.Context, v *view, c *client) func(x num.Grid) (n
 	}
 }
 
-// poolNote is the report's note for [PoolAverage].
+// poolNote is the report's note for [spec.PoolAverage].
 const poolNote = "this is another model: it averages where yours takes a maximum, and was refitted " +
 	"to your model's answers. Training with AveragePool gives a better one"

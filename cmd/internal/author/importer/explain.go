@@ -6,11 +6,12 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 )
 
 // graph describes each operator. It uses synthetic rows if the table could not be read.
-func (v *view) graph(ctx context.Context) []Operator {
+func (v *view) graph(ctx context.Context) []spec.Operator {
 	if v.found == nil && len(v.model.Unknown) == 0 && v.values == nil {
 		if other := newView(v.whole); other.look(ctx, syntheticTable(v.whole)) == nil {
 			v = other
@@ -29,25 +30,25 @@ func (v *view) graph(ctx context.Context) []Operator {
 		if became[n] = v.found.becomes(n); v.deep {
 			became[n] = acceptDeep(n, became[n])
 		}
-		if became[n] == BecomesClient { // with all that leads to it
+		if became[n] == spec.BecomesClient { // with all that leads to it
 			for _, earlier := range needed(v.model, n.Inputs...) {
-				became[earlier] = BecomesClient
+				became[earlier] = spec.BecomesClient
 			}
 		}
 	}
 	for _, n := range v.whole.Nodes {
 		if !slices.Contains(v.model.Nodes, n) {
-			became[n] = BecomesClient
+			became[n] = spec.BecomesClient
 		}
 	}
-	var out []Operator
+	var out []spec.Operator
 	for _, n := range needed(v.whole, outputs...) {
-		o := Operator{Operator: cmp.Or(n.From, n.Op), Name: n.Name}
-		becomes := cmp.Or(became[n], BecomesTail)
-		if shape := v.shape(n.Outputs[0]); shape != nil && becomes != BecomesNumber {
+		o := spec.Operator{Operator: cmp.Or(n.From, n.Op), Name: n.Name}
+		becomes := cmp.Or(became[n], spec.BecomesTail)
+		if shape := v.shape(n.Outputs[0]); shape != nil && becomes != spec.BecomesNumber {
 			o.Width = num.Width(shape)
 		}
-		if becomes == BecomesNothing {
+		if becomes == spec.BecomesNothing {
 			o.Why = problemOf(n).Try
 		}
 		last := len(out) - 1
@@ -67,12 +68,12 @@ func (v *view) graph(ctx context.Context) []Operator {
 // bootstrapping, which computes those that the levelled sets cannot.
 func acceptDeep(n *onnx.Node, becomes string) string {
 	switch {
-	case becomes != BecomesNothing && becomes != BecomesLost:
+	case becomes != spec.BecomesNothing && becomes != spec.BecomesLost:
 		return becomes
 	case n.Kind() == onnx.Curve || n.Kind() == onnx.Other:
-		return BecomesCurve
+		return spec.BecomesCurve
 	case n.Op == "Mul":
-		return BecomesProduct
+		return spec.BecomesProduct
 	}
-	return BecomesMatrix
+	return spec.BecomesMatrix
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/host/hostcall"
 	"github.com/cerberus-host/cerberus/internal/forest"
@@ -32,8 +33,8 @@ type Draft struct {
 }
 
 // Convert is [Import] without the build and the larger blocks, which take most of the time.
-func Convert(ctx context.Context, o Options) (*Draft, error) {
-	o.Name, o.Progress, o.smallBlock = "draft", func(string) {}, true
+func Convert(ctx context.Context, o spec.Options) (*Draft, error) {
+	o.Name, o.Progress, o.SmallBlock = "draft", func(string) {}, true
 	f, err := FormatOf(o.Model)
 	if err != nil {
 		return nil, err
@@ -87,7 +88,7 @@ func WriteFront(m *onnx.Model, table []byte) error {
 	if err := checkInputs(m); err != nil {
 		return err
 	}
-	t, err := readTable(table, m, Options{})
+	t, err := readTable(table, m, spec.Options{})
 	if err == nil {
 		t.client.requestLines()
 		t.client.formulaLines()

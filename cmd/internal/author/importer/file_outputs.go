@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 )
 
@@ -50,20 +51,21 @@ func fileInputsOf(t *table) fileInputs {
 }
 
 // invalidOutput returns the problem of a row for which the file computes v.
-func invalidOutput(m *onnx.Model, row int, v float64) Problem {
+func invalidOutput(m *onnx.Model, row int, v float64) spec.Problem {
 	has := func(op string) bool {
 		return slices.ContainsFunc(m.Nodes, func(n *onnx.Node) bool { return n.From == op })
 	}
 	// K-means is exported as sqrt(|x|² - 2x·c + |c|²), and rounding can make the argument negative.
 	if math.IsNaN(v) && has("ReduceSumSquare") && has("Sqrt") {
-		return Problem{
-			fmt.Sprintf("the file's distance for row %d is NaN, as happens when columns are too far "+
+		return spec.Problem{
+			What: fmt.Sprintf("the file's distance for row %d is NaN, as happens when columns are too far "+
 				"from 0 for float32", row),
-			"centre the columns, as StandardScaler() does, and train again",
+			Try: "centre the columns, as StandardScaler() does, and train again",
 		}
 	}
-	return Problem{
-		fmt.Sprintf("the model's output for row %d is %v", row, v), "correct or remove that row",
+	return spec.Problem{
+		What: fmt.Sprintf("the model's output for row %d is %v", row, v),
+		Try:  "correct or remove that row",
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 )
 
 // A node finds the leaves of decision trees with a matrix and a polynomial. The client sends 1 for
@@ -24,7 +25,7 @@ const (
 
 // evaluateTrees makes the Brain in which the node finds the leaves.
 func (s *search) evaluateTrees(ctx context.Context, e *ensemble, t *table) (*draft, error) {
-	if s.options.Edges == EdgesData {
+	if s.options.Edges == spec.EdgesData {
 		var err error
 		if e, err = s.roundThresholds(e, t); err != nil {
 			return nil, err
@@ -32,10 +33,10 @@ func (s *search) evaluateTrees(ctx context.Context, e *ensemble, t *table) (*dra
 	}
 	in := newComparisons(e, t.client)
 	if len(in.slots) > countsMax/e.leaves {
-		return nil, Problem{
-			fmt.Sprintf("the trees need %d comparisons, and with %d leaves a node has room for %d",
+		return nil, spec.Problem{
+			What: fmt.Sprintf("the trees need %d comparisons, and with %d leaves a node has room for %d",
 				len(in.slots), e.leaves, countsMax/e.leaves),
-			walkOr + "train half as many trees",
+			Try: walkOr + "train half as many trees",
 		}
 	}
 	if err := ctx.Err(); err != nil {

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/host/hostcall"
 	format "github.com/cerberus-host/cerberus/proto/gen/onnx"
 )
@@ -157,7 +158,7 @@ func regressor(trees []*split, in, out string) *format.NodeProto {
 }
 
 // treeOptions returns the default options for a model and its rows, which have no true answers.
-func treeOptions(t *testing.T, rows [][]float64, nodes ...*format.NodeProto) importer.Options {
+func treeOptions(t *testing.T, rows [][]float64, nodes ...*format.NodeProto) spec.Options {
 	t.Helper()
 	var table strings.Builder
 	table.WriteString("c0,c1,c2\n")
@@ -180,7 +181,7 @@ type importedTrees struct {
 	t *testing.T
 }
 
-func importTrees(t *testing.T, o importer.Options) importedTrees {
+func importTrees(t *testing.T, o spec.Options) importedTrees {
 	t.Helper()
 	return importedTrees{converted(t, o), t}
 }

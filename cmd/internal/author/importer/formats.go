@@ -11,6 +11,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/additive"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/pmml"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/rules"
@@ -25,7 +26,7 @@ type Format struct {
 	// graph reads a graph of operators, as [onnx.ReadFile] does.
 	graph func(ctx context.Context, path string) (*onnx.Model, error)
 	// terms parses an additive model. It clears an option that it has used up.
-	terms func(raw []byte, o *Options) (*additive.Model, error)
+	terms func(raw []byte, o *spec.Options) (*additive.Model, error)
 	// foreign returns the refusal of a file that the importer only recognises.
 	foreign func(path string) error
 }
@@ -73,7 +74,7 @@ func formatAmong(table []Format, path string) (Format, error) {
 }
 
 // IsAdditive reports whether the format holds an additive model, such as a tariff or a scorecard.
-// Such a model needs no [Options.Data].
+// Such a model needs no [spec.Options.Data].
 func (f Format) IsAdditive() bool { return f.terms != nil }
 
 const (
@@ -108,15 +109,15 @@ func (f Format) readGraph(ctx context.Context, path string) (*onnx.Model, error)
 }
 
 // readTerms returns the additive model in the file of the options.
-func (f Format) readTerms(o *Options) (*additive.Model, error) {
-	raw, err := readBounded(o.Model, additiveBytesMax)
+func (f Format) readTerms(o *spec.Options) (*additive.Model, error) {
+	raw, err := spec.ReadFile(o.Model, additiveBytesMax)
 	if err != nil {
 		return nil, err
 	}
 
 	m, err := f.terms(raw, o)
-	if err != nil && !errors.Is(err, ErrModel) {
-		return nil, Problem{What: filepath.Base(o.Model) + ": " + err.Error()}
+	if err != nil && !errors.Is(err, spec.ErrModel) {
+		return nil, spec.Problem{What: filepath.Base(o.Model) + ": " + err.Error()}
 	}
 	return m, err
 }
@@ -124,8 +125,8 @@ func (f Format) readTerms(o *Options) (*additive.Model, error) {
 // withoutOptions adapts a parser that needs only the file.
 func withoutOptions(
 	parse func(raw []byte) (*additive.Model, error),
-) func([]byte, *Options) (*additive.Model, error) {
-	return func(raw []byte, _ *Options) (*additive.Model, error) { return parse(raw) }
+) func([]byte, *spec.Options) (*additive.Model, error) {
+	return func(raw []byte, _ *spec.Options) (*additive.Model, error) { return parse(raw) }
 }
 
 // The advice for foreign formats. Each takes the file's path.
@@ -148,7 +149,7 @@ func foreign(pattern, what, advice string) Format {
 			return regexp.MustCompile(`(?s)^\x{FEFF}?\s*` + pattern).Match(head)
 		},
 		foreign: func(path string) error {
-			return Problem{
+			return spec.Problem{
 				What: fmt.Sprintf("%q is %s, which this command cannot read", path, what),
 				Try:  fmt.Sprintf(advice, path),
 			}

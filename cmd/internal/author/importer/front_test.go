@@ -13,14 +13,15 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	format "github.com/cerberus-host/cerberus/proto/gen/onnx"
 )
 
 func trial(t *testing.T, model, data, outside string) *importer.Draft {
 	t.Helper()
-	brain, err := importer.Convert(t.Context(), importer.Options{
-		Model: model, Data: data, Agree: importer.DefaultAgree, Outside: outside,
+	brain, err := importer.Convert(t.Context(), spec.Options{
+		Model: model, Data: data, Agree: spec.DefaultAgree, Outside: outside,
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -96,7 +97,7 @@ func TestWhatIsAnswered(t *testing.T) {
 	const usual = `{"features": {"age (years)": 40, "погода": 1, "children": 1}, "town": "York",
 		"sales-channel": "web", "plan": "small", "id": "c1"}`
 	brains := map[string]*importer.Draft{}
-	for _, outside := range []string{"", importer.OutsideRefuse, importer.OutsideClamp} {
+	for _, outside := range []string{"", spec.OutsideRefuse, spec.OutsideClamp} {
 		brains[outside] = pipeline(t, "categories", outside)
 	}
 	ask := func(outside, old, other string) (float64, string) {
@@ -113,9 +114,9 @@ func TestWhatIsAnswered(t *testing.T) {
 		{"", `"plan": "small", `, "", `"plan" is missing`},
 		{"", "40", "4e6", "refused: "},
 		{"", `"town": "York",`, "", "town is missing, so the model answered without it"},
-		{importer.OutsideRefuse, "40", "900", "is 900 but must be"},
-		{importer.OutsideRefuse, `"погода": 1`, `"погода": -50`, "is -50 but must be"},
-		{importer.OutsideRefuse, `"children": 1`, `"children": 7`, "not trained on"},
+		{spec.OutsideRefuse, "40", "900", "is 900 but must be"},
+		{spec.OutsideRefuse, `"погода": 1`, `"погода": -50`, "is -50 but must be"},
+		{spec.OutsideRefuse, `"children": 1`, `"children": 7`, "not trained on"},
 	} {
 		if _, said := ask(c.outside, c.old, c.other); !strings.Contains(said, c.want) {
 			t.Errorf("--outside %q, %s: got %q, want %q", c.outside, c.other, said, c.want)
@@ -131,8 +132,8 @@ func TestWhatIsAnswered(t *testing.T) {
 				sentinel, said, absent)
 		}
 	}
-	far, _ := ask(importer.OutsideClamp, "40", "4e6")
-	if near, _ := ask(importer.OutsideClamp, "40", "900"); far != near {
+	far, _ := ask(spec.OutsideClamp, "40", "4e6")
+	if near, _ := ask(spec.OutsideClamp, "40", "900"); far != near {
 		t.Errorf("two clamped ages give %v and %v", far, near)
 	}
 }
@@ -208,7 +209,7 @@ func TestRangesIgnoreHeldOutRows(t *testing.T) {
 	t.Parallel()
 	model := file(t, 2, node("Identity", "", []string{"X"}, []string{"in"}), summing(1, 0, 0, 1))
 	table := pairs(t, func(i int) string { return fmt.Sprint(i+400*btoi(i == 2), ",", i%17) })
-	for outside, want := range map[string]int{"": 0, importer.OutsideRefuse: 1} {
+	for outside, want := range map[string]int{"": 0, spec.OutsideRefuse: 1} {
 		if r := trial(t, model, table, outside).Report; r.Refused != want {
 			t.Errorf("--outside %q: %s", outside, r.Text())
 		}
@@ -270,7 +271,7 @@ func TestFlatPicture(t *testing.T) {
 	}
 	model := file(t, pixels, node("Identity", "", []string{"X"}, []string{"in"}),
 		summing(slices.Repeat([]float32{1}, 2*pixels)...))
-	brain := trial(t, model, tableFile(t, content), importer.OutsideRefuse)
+	brain := trial(t, model, tableFile(t, content), spec.OutsideRefuse)
 	if _, err := brain.Ask(`{"features": {` + strings.Join(request, ",") + "}}"); err != nil {
 		t.Error(err)
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
@@ -71,11 +72,12 @@ func (c *client) function(at int) (*function, error) {
 		return g, nil
 	}
 	if names := c.readBy(f); len(names) != 1 {
-		return nil, Problem{
-			fmt.Sprintf("clients would combine the columns %s in the steps before the first weights (%s), "+
+		return nil, spec.Problem{
+			What: fmt.Sprintf("clients would combine the columns %s in the steps before the first weights (%s), "+
 				"which makes the trained parameters of those steps public", show.List(names),
 				show.List(c.front.operators)),
-			"combine the raw columns before training, and declare each result with --formula" + orPublic,
+			Try: "combine the raw columns before training, and declare each result with --formula" +
+				spec.OrPublic,
 		}
 	}
 	g.calculator, g.row = newCalculator([]*formula{f}), make([]cell, len(c.columns))

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 )
 
 // fuzzSeeds returns small models of each kind.
@@ -73,7 +74,7 @@ func FuzzImport(f *testing.F) {
 		ctx, stop := context.WithTimeout(t.Context(), 5*time.Second)
 		defer stop()
 		o := writeInputs(t, model, table)
-		o.Agree, o.MaxError, o.Explain = 0, 1e30, func([]importer.Operator) {}
+		o.Agree, o.MaxError, o.Explain = 0, 1e30, func([]spec.Operator) {}
 		if original {
 			o.Original = []string{"side"}
 		}

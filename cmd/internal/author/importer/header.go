@@ -8,12 +8,13 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
 // readHeader reads the table for its columns' names.
-func readHeader(file *ingest.File, m *onnx.Model, o Options) (*ingest.Table, error) {
+func readHeader(file *ingest.File, m *onnx.Model, o spec.Options) (*ingest.Table, error) {
 	named := slices.Concat(o.Columns, o.Label, o.Original)
 	if len(m.Inputs) > 1 {
 		for _, in := range m.Inputs {
@@ -53,9 +54,9 @@ func checkHeader(header *ingest.Table) error {
 		if err != nil || c.Text == strconv.Itoa(i) || c.Text == strconv.Itoa(i-1) {
 			continue
 		}
-		return Problem{
-			fmt.Sprintf("the table has no header: its first line contains the number %.40q", c.Text),
-			"add a first line with the column names",
+		return spec.Problem{
+			What: fmt.Sprintf("the table has no header: its first line contains the number %.40q", c.Text),
+			Try:  "add a first line with the column names",
 		}
 	}
 	return nil

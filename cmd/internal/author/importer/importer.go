@@ -10,11 +10,12 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 )
 
 // Import converts a trained model into a Brain. It writes a directory that people can read and
 // edit, builds it, and returns the report on it.
-func Import(ctx context.Context, o Options) (*Report, error) {
+func Import(ctx context.Context, o spec.Options) (*Report, error) {
 	f, err := FormatOf(o.Model)
 	if err != nil {
 		return nil, err
@@ -23,7 +24,7 @@ func Import(ctx context.Context, o Options) (*Report, error) {
 }
 
 // compile is [Import] for a model in the format.
-func (f Format) compile(ctx context.Context, o Options) (*Report, error) {
+func (f Format) compile(ctx context.Context, o spec.Options) (*Report, error) {
 	var err error
 	o.Name, err = nameOf(o.Name, o.Model)
 	if err != nil {
@@ -41,7 +42,7 @@ func (f Format) compile(ctx context.Context, o Options) (*Report, error) {
 }
 
 // convert is [Format.attempt] with advice for a model that misses the limits.
-func (f Format) convert(ctx context.Context, o Options) (*draft, error) {
+func (f Format) convert(ctx context.Context, o spec.Options) (*draft, error) {
 	d, err := f.attempt(ctx, o)
 	if missed, ok := errors.AsType[*limitError](err); ok {
 		return nil, offering(f.advise(ctx, o, missed, finalReport(d, o)), missed.offer)
@@ -51,7 +52,7 @@ func (f Format) convert(ctx context.Context, o Options) (*draft, error) {
 
 // attempt reads the files, and returns a draft that meets the limits. If a finished draft misses
 // them, attempt returns it with the error.
-func (f Format) attempt(ctx context.Context, o Options) (*draft, error) {
+func (f Format) attempt(ctx context.Context, o spec.Options) (*draft, error) {
 	if err := o.Check(); err != nil {
 		return nil, err
 	}
@@ -64,7 +65,7 @@ func (f Format) attempt(ctx context.Context, o Options) (*draft, error) {
 }
 
 // attemptTerms is [Format.attempt] for an additive model.
-func (f Format) attemptTerms(ctx context.Context, o Options) (*draft, error) {
+func (f Format) attemptTerms(ctx context.Context, o spec.Options) (*draft, error) {
 	m, err := f.readTerms(&o)
 	if err != nil {
 		return nil, err
@@ -88,13 +89,13 @@ func (f Format) attemptTerms(ctx context.Context, o Options) (*draft, error) {
 }
 
 // attemptGraph is [Format.attempt] for a graph of operators.
-func (f Format) attemptGraph(ctx context.Context, o Options) (*draft, error) {
+func (f Format) attemptGraph(ctx context.Context, o spec.Options) (*draft, error) {
 	// A model with unknown operators comes with an error, but its operators can still be explained.
 	model, unknown := f.readGraph(ctx, o.Model)
 	if model == nil {
 		return nil, unknown
 	}
-	raw, err := readBounded(o.Data, fileMax)
+	raw, err := spec.ReadFile(o.Data, spec.TableBytesMax)
 	if err != nil {
 		return nil, err
 	}
@@ -142,9 +143,9 @@ func (f Format) attemptGraph(ctx context.Context, o Options) (*draft, error) {
 func nameOf(given, path string) (string, error) {
 	if given != "" {
 		if !abi.ValidName(given) || strings.Trim(given, ". ") == "" {
-			return "", Problem{
-				fmt.Sprintf("%q is not a valid Brain name", given),
-				"use up to 64 letters from a to z, digits, spaces, _, - and .",
+			return "", spec.Problem{
+				What: fmt.Sprintf("%q is not a valid Brain name", given),
+				Try:  "use up to 64 letters from a to z, digits, spaces, _, - and .",
 			}
 		}
 		return given, nil

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/internal/recipe/follow"
 	"github.com/cerberus-host/cerberus/sdk-wasm/braintest"
 )
@@ -20,7 +21,7 @@ const header = "Alter (Jahre),chol,disease"
 // value in another unit is refused by name, and the same input gives the same bytes.
 func TestImport(t *testing.T) {
 	o := options(t, file(t, 2, risk()), people(t, 900, header))
-	o.Outside = importer.OutsideRefuse
+	o.Outside = spec.OutsideRefuse
 	r, err := importer.Import(t.Context(), o)
 	if err != nil {
 		t.Fatal(err)
@@ -64,7 +65,7 @@ func TestImport(t *testing.T) {
 // TestClamp checks that --outside clamp takes a number outside its range as the nearer end.
 func TestClamp(t *testing.T) {
 	o := options(t, file(t, 2, risk()), people(t, 90, header))
-	o.Outside = importer.OutsideClamp
+	o.Outside = spec.OutsideClamp
 	r, err := importer.Import(t.Context(), o)
 	if err != nil || !strings.Contains(r.Text(), "counts as the nearer end") {
 		t.Fatal(err)
@@ -79,7 +80,7 @@ func TestClamp(t *testing.T) {
 }
 
 // imported returns the test bench of a Brain that was imported.
-func imported(t *testing.T, o importer.Options, name string) *braintest.Bench {
+func imported(t *testing.T, o spec.Options, name string) *braintest.Bench {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(o.Out, name, "recipe.txt"))
 	if err != nil {
@@ -107,7 +108,7 @@ func TestWrongOrder(t *testing.T) {
 		o := options(t, file(t, 2, unnamed()), people(t, 90, c.header))
 		o.Columns, o.Labels = c.columns, c.labels
 		_, err := importer.Import(t.Context(), o)
-		if c.want == "" && err != nil || c.want != "" && !errors.Is(err, importer.ErrModel) ||
+		if c.want == "" && err != nil || c.want != "" && !errors.Is(err, spec.ErrModel) ||
 			err != nil && !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v", c.name, err)
 		}
@@ -120,7 +121,7 @@ func TestNames(t *testing.T) {
 	for _, name := range []string{"..", "../up", "a/b", "größe"} {
 		o := options(t, model, data)
 		o.Name = name
-		if _, err := importer.Import(t.Context(), o); !errors.Is(err, importer.ErrModel) {
+		if _, err := importer.Import(t.Context(), o); !errors.Is(err, spec.ErrModel) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -138,7 +139,7 @@ func TestNames(t *testing.T) {
 func TestFewRows(t *testing.T) {
 	model := file(t, 2, risk())
 	_, err := importer.Import(t.Context(), options(t, model, people(t, 20, header)))
-	if !errors.Is(err, importer.ErrModel) || !strings.Contains(err.Error(), "at least 30") {
+	if !errors.Is(err, spec.ErrModel) || !strings.Contains(err.Error(), "at least 30") {
 		t.Errorf("20 rows: %v", err)
 	}
 	r, err := importer.Import(t.Context(), options(t, model, people(t, 90, header)))
@@ -165,9 +166,9 @@ func TestRefusals(t *testing.T) {
 	)
 	o := options(t, model, people(t, 90, header))
 	var graph string
-	o.Explain = func(g []importer.Operator) { graph = importer.GraphText(g) }
+	o.Explain = func(g []spec.Operator) { graph = importer.GraphText(g) }
 	_, err := importer.Import(t.Context(), o)
-	if !errors.Is(err, importer.ErrModel) {
+	if !errors.Is(err, spec.ErrModel) {
 		t.Fatal(err)
 	}
 	for _, line := range []string{

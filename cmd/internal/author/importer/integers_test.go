@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 )
 
 func TestIntegerScores(t *testing.T) {
@@ -17,9 +17,9 @@ func TestIntegerScores(t *testing.T) {
 		report     string
 	}{
 		"sealed":           {true, "", 37, 5, rounded},
-		"on a grid":        {true, importer.EdgesData, 37, 5, rounded},
+		"on a grid":        {true, spec.EdgesData, 37, 5, rounded},
 		"public":           {false, "", 37, 5, rounded},
-		"walked":           {false, importer.EdgesWalk, 37, 5, rounded},
+		"walked":           {false, spec.EdgesWalk, 37, 5, rounded},
 		"a rare fraction":  {true, "", 37, 5.25, "do not guarantee an integer"},
 		"too wide a range": {true, "", 3701, 5, "use --answer-bits 16"},
 	} {
@@ -28,7 +28,7 @@ func TestIntegerScores(t *testing.T) {
 			sum := p.op("Add", p.op("Mul", p.stumps("X", -1, 1), c.step),
 				p.op("Mul", p.stumps("X", 50), c.rare))
 			o := p.options(t, tableOf(scatter(60), "", nil), p.op("Min", p.op("Add", sum, 563.0), 9000.0))
-			o.Sealed, o.Edges, o.AnswerBits = c.sealed, c.edges, importer.DefaultAnswerBits
+			o.Sealed, o.Edges, o.AnswerBits = c.sealed, c.edges, spec.DefaultAnswerBits
 			d := converted(t, o)
 
 			text := strings.Join(append(d.Notes, d.Warnings...), "\n")

@@ -6,12 +6,13 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
 // A Job holds the facts that every method needs to make a [draft] of a model.
 type Job struct {
-	options Options
+	options spec.Options
 	table   *table
 	judge   *judge
 	// known has the indices of the rows that are not held out. Only these may influence the Brain.
@@ -20,7 +21,7 @@ type Job struct {
 
 // NewJob returns the job for a model that has been evaluated on a table. It refuses a model whose
 // own answers cannot be trusted, as [newJudge] describes.
-func NewJob(v *view, t *table, o Options) (*Job, error) {
+func NewJob(v *view, t *table, o spec.Options) (*Job, error) {
 	j, err := newJudge(v, t, o)
 	if err != nil {
 		return nil, err

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
@@ -52,12 +53,12 @@ func (job *Job) DecodeLines(scores Scores, outputs []abi.Output) []recipe.Line {
 
 // NewReport returns the part of the report that describes the Brain. Package examine adds the part
 // about its answers.
-func (job *Job) NewReport(scores Scores, costs Costs) *Report {
+func (job *Job) NewReport(scores Scores, costs spec.Costs) *Report {
 	t := job.table
 	return &Report{
 		Name: job.options.Name, Columns: t.client.asked(), Regression: job.judge.labels == nil,
 		Kind: scores.Kind, Degrees: scores.Degrees, Bits: scores.WeightBits, Costs: costs,
-		Clamped: t.client.outside == OutsideClamp, Coverage: t.coverage,
+		Clamped: t.client.outside == spec.OutsideClamp, Coverage: t.coverage,
 		Ignored: t.ignored, Unread: t.unread[:min(len(t.unread), 5)], Notes: t.notes(),
 	}
 }

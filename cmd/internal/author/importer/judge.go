@@ -9,6 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/parity"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/internal/recipe"
@@ -41,12 +42,12 @@ type judge struct {
 // newJudge determines the Brain's labels or numbers, and their reference. It refuses a model that
 // differs from the production system or is implausible on the table, or whose file differs from
 // the trained model.
-func newJudge(v *view, t *table, o Options) (*judge, error) {
+func newJudge(v *view, t *table, o spec.Options) (*judge, error) {
 	scores := gridOf(v.values[v.ending.scores])
 	if slices.Equal(scores.Values[scores.Cols:], scores.Values[:len(scores.Values)-scores.Cols]) {
-		return nil, Problem{
-			"the model gives the same scores for all rows",
-			"check that the rows differ in the columns that it uses, and have the units of the " +
+		return nil, spec.Problem{
+			What: "the model gives the same scores for all rows",
+			Try: "check that the rows differ in the columns that it uses, and have the units of the " +
 				"training data",
 		}
 	}
@@ -163,7 +164,7 @@ func (j *judge) faithful(file reference, gaps bool) error {
 		err.try = []string{"train the model with a SimpleImputer"}
 	}
 	if a.Share < anotherModel {
-		return Problem{err.what, err.try[0]}
+		return spec.Problem{What: err.what, Try: err.try[0]}
 	}
 	return err
 }
@@ -180,9 +181,10 @@ func (j *judge) name(v *view, t *table, given []string) error {
 		own = a.names
 	}
 	if len(given) > 0 && own != nil && !slices.Equal(own, given) && !integers(own) {
-		return Problem{
-			"--labels differs in order or names from the model's own classes, which are " + show.List(own),
-			"omit --labels",
+		return spec.Problem{
+			What: "--labels differs in order or names from the model's own classes, which are " +
+				show.List(own),
+			Try: "omit --labels",
 		}
 	}
 	classes := len(j.ending.numbers(gridOf(v.values[j.ending.scores]).Row(0)))
@@ -204,9 +206,10 @@ func (j *judge) name(v *view, t *table, given []string) error {
 		j.guessedOrder = true
 	}
 	if len(j.labels) != classes || len(num.Distinct(j.labels)) != classes {
-		return Problem{
-			fmt.Sprintf("the model has %d classes, but the labels are %s", classes, show.List(j.labels)),
-			fmt.Sprintf("list all %d classes in the model's order with --labels", classes),
+		return spec.Problem{
+			What: fmt.Sprintf("the model has %d classes, but the labels are %s", classes,
+				show.List(j.labels)),
+			Try: fmt.Sprintf("list all %d classes in the model's order with --labels", classes),
 		}
 	}
 	if j.ending.alone {
@@ -222,9 +225,9 @@ const numbersMax = 64
 // nameNumbers names the n numbers of a regression.
 func (j *judge) nameNumbers(a answer, t *table, n int) error {
 	if n > numbersMax {
-		return Problem{
-			fmt.Sprintf("the model outputs %d numbers, but an answer has at most %d", n, numbersMax),
-			"if they are the scores of classes, list those with --labels",
+		return spec.Problem{
+			What: fmt.Sprintf("the model outputs %d numbers, but an answer has at most %d", n, numbersMax),
+			Try:  "if they are the scores of classes, list those with --labels",
 		}
 	}
 	if e := &j.ending; n == 1 && e.endsIn(recipe.Sigmoid) { // There is no first class.
@@ -269,10 +272,10 @@ func (j *judge) findTruth(t *table) (err error) {
 	if slices.Max(j.truth) >= 0 {
 		return nil
 	}
-	p := Problem{
-		fmt.Sprintf("column %q contains %s, but the model predicts %s", t.labels[0],
+	p := spec.Problem{
+		What: fmt.Sprintf("column %q contains %s, but the model predicts %s", t.labels[0],
 			show.List(num.Distinct(texts)), show.List(j.labels)),
-		"write the correct labels as the model does, or name their column with --label",
+		Try: "write the correct labels as the model does, or name their column with --label",
 	}
 	if integers(j.labels) && len(num.Distinct(texts)) <= len(j.labels) {
 		p.Try = "name the classes that these numbers stand for with --labels"

@@ -10,10 +10,11 @@ import (
 	"testing"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 )
 
 // loans returns a scorecard with one step in each column, and rows in which c2 is c0 / c1.
-func loans(t *testing.T) (importer.Options, []*split, [][]float64) {
+func loans(t *testing.T) (spec.Options, []*split, [][]float64) {
 	t.Helper()
 	var trees []*split
 	for c, threshold := range []float32{5, 3, 1.5} {
@@ -68,7 +69,7 @@ func FuzzFormula(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		o, _, _ := loans(t)
 		o.Formulas = []string{text, "c0=c1+0.5"} // The second is wrong for all rows.
-		if _, err := importer.Convert(t.Context(), o); !errors.Is(err, importer.ErrModel) {
+		if _, err := importer.Convert(t.Context(), o); !errors.Is(err, spec.ErrModel) {
 			t.Errorf("got %v, want a refusal", err)
 		}
 	})
@@ -77,7 +78,7 @@ func FuzzFormula(f *testing.F) {
 func TestReasons(t *testing.T) {
 	t.Parallel()
 	o, _, _ := loans(t)
-	o.Reasons, o.Adverse = []importer.Reason{{Name: "Loan", Columns: []string{"c0", "c2"}}}, "low"
+	o.Reasons, o.Adverse = []spec.Reason{{Name: "Loan", Columns: []string{"c0", "c2"}}}, "low"
 	m := importTrees(t, o)
 	low, errLow := m.Effects(requestFor([]float64{0, 1, 0}))
 	high, errHigh := m.Effects(requestFor([]float64{9, 4, 2}))
@@ -101,17 +102,17 @@ func TestReasons(t *testing.T) {
 
 func TestRefusedOptions(t *testing.T) {
 	t.Parallel()
-	for want, change := range map[string]func(*importer.Options){
-		"add --sealed":           func(o *importer.Options) { o.Sealed = false },
-		"omit --grid":            func(o *importer.Options) { o.Grid = 64 },
-		"high or low":            func(o *importer.Options) { o.Adverse = "bad" },
-		"no column of the model": func(o *importer.Options) { o.Reasons[0].Columns[0] = "c9" },
-		"is repeated":            func(o *importer.Options) { o.Reasons = slices.Repeat(o.Reasons, 2) },
-		"gives 0 in row 1":       func(o *importer.Options) { o.Formulas = []string{"c2=c0 > 1"} },
-		"gives 2 in row 3":       func(o *importer.Options) { o.Formulas = []string{"c2=c0 * c1"} },
+	for want, change := range map[string]func(*spec.Options){
+		"add --sealed":           func(o *spec.Options) { o.Sealed = false },
+		"omit --grid":            func(o *spec.Options) { o.Grid = 64 },
+		"high or low":            func(o *spec.Options) { o.Adverse = "bad" },
+		"no column of the model": func(o *spec.Options) { o.Reasons[0].Columns[0] = "c9" },
+		"is repeated":            func(o *spec.Options) { o.Reasons = slices.Repeat(o.Reasons, 2) },
+		"gives 0 in row 1":       func(o *spec.Options) { o.Formulas = []string{"c2=c0 > 1"} },
+		"gives 2 in row 3":       func(o *spec.Options) { o.Formulas = []string{"c2=c0 * c1"} },
 	} {
 		o, _, _ := loans(t)
-		o.Reasons = []importer.Reason{{Name: "Loan", Columns: []string{"c0"}}}
+		o.Reasons = []spec.Reason{{Name: "Loan", Columns: []string{"c0"}}}
 		change(&o)
 		_, err := importer.Convert(t.Context(), o)
 		if err == nil || !strings.Contains(err.Error(), want) {

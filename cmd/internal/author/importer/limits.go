@@ -9,6 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 )
 
 // The default limits on the error of a number.
@@ -74,7 +75,7 @@ type limitError struct {
 
 func (e *limitError) Error() string { return e.what }
 
-func (*limitError) Unwrap() error { return ErrModel }
+func (*limitError) Unwrap() error { return spec.ErrModel }
 
 // refusal describes the limits that are missed when numbers may use only the part margin of theirs.
 func (a agreement) refusal(margin float64) *limitError {

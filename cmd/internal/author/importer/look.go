@@ -10,6 +10,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 )
 
@@ -56,7 +57,7 @@ func (v *view) look(ctx context.Context, t *table) error {
 	v.model = m
 	a := answerOf(m)
 	if len(a.outputs()) == 0 {
-		return Problem{
+		return spec.Problem{
 			What: "the model has no output",
 			Try: "export it with its predictions as " +
 				"outputs",
@@ -119,9 +120,9 @@ func tensorsOf(
 	}
 	for _, name := range a.outputs() {
 		if values[name] != nil && !endsWith(more[name].Values, values[name].Values) {
-			return nil, Problem{
-				fmt.Sprintf("the output %q for one row depends on the other rows", name),
-				"export the model with the rows along the first axis of its inputs and outputs",
+			return nil, spec.Problem{
+				What: fmt.Sprintf("the output %q for one row depends on the other rows", name),
+				Try:  "export the model with the rows along the first axis of its inputs and outputs",
 			}
 		}
 	}
@@ -143,8 +144,9 @@ func unevaluated(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	return Problem{
-		fmt.Sprintf("the model cannot be evaluated: %v", err), "check that onnxruntime can run it",
+	return spec.Problem{
+		What: fmt.Sprintf("the model cannot be evaluated: %v", err),
+		Try:  "check that onnxruntime can run it",
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/internal/seal/blind"
 )
@@ -133,10 +134,10 @@ func (s *search) checkSize(v *view) error {
 	slots := sets[len(sets)-1].Slots()
 	for _, step := range v.found.steps {
 		if n := num.Width(v.shape(step.args[0])); n > slots {
-			return Problem{
-				fmt.Sprintf("the layer that produces %s has %d values, but a ciphertext holds at most %d",
+			return spec.Problem{
+				What: fmt.Sprintf("the layer that produces %s has %d values, but a ciphertext holds at most %d",
 					step.args[0], n, slots),
-				s.orOtherParams("use smaller images, fewer channels or a larger stride"),
+				Try: s.orOtherParams("use smaller images, fewer channels or a larger stride"),
 			}
 		}
 	}
@@ -164,17 +165,20 @@ func checkChain(m *mapper, a *analysis) error {
 	return tooDeep(last + 1)
 }
 
-func tooDeep(levels int) Problem {
-	return Problem{
-		fmt.Sprintf("the network needs %d levels, but at most %d are available", levels, levelsMax),
-		"use fewer hidden layers",
+func tooDeep(levels int) spec.Problem {
+	return spec.Problem{
+		What: fmt.Sprintf("the network needs %d levels, but at most %d are available", levels, levelsMax),
+		Try:  "use fewer hidden layers",
 	}
 }
 
 // checkDepth refuses a network that no parameter set fits even at the first degrees.
 func (s *search) checkDepth() error {
 	if s.options.Degree > abi.PolyDegreeMax && len(s.network.stages()) > 0 {
-		return Problem{fmt.Sprintf("--degree is at most %d", abi.PolyDegreeMax), "omit --degree"}
+		return spec.Problem{
+			What: fmt.Sprintf("--degree is at most %d", abi.PolyDegreeMax),
+			Try:  "omit --degree",
+		}
 	}
 	if len(s.sets(s.lowest())) > 0 {
 		return nil
@@ -257,7 +261,7 @@ func (s *search) choose(ctx context.Context, t *table, good, short []candidate) 
 			return d, nil
 		case err == nil:
 			unproven = cmp.Or(unproven, d)
-		case errors.Is(err, ErrModel):
+		case errors.Is(err, spec.ErrModel):
 			failure = err
 		default:
 			return nil, err
@@ -288,11 +292,11 @@ func (s *search) checkAnswer(scores int, linear bool) error {
 	if !s.options.Sealed || numbers*bits <= blind.AnswerBitsMax {
 		return nil
 	}
-	p := Problem{
-		fmt.Sprintf("the model's %d scores take %d numbers of %d bits, but a sealed answer has at most "+
+	p := spec.Problem{
+		What: fmt.Sprintf("the model's %d scores take %d numbers of %d bits, but a sealed answer has at most "+
 			"%d bits", scores, numbers, bits, blind.AnswerBitsMax),
-		fmt.Sprintf("use a model with at most %d scores",
-			blind.AnswerBitsMax/abi.AnswerBitsMin) + orPublic,
+		Try: fmt.Sprintf("use a model with at most %d scores",
+			blind.AnswerBitsMax/abi.AnswerBitsMin) + spec.OrPublic,
 	}
 	if fit := blind.AnswerBitsMax / numbers; fit >= abi.AnswerBitsMin {
 		p.Try = fmt.Sprintf("use --answer-bits %d", fit)

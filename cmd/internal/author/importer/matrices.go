@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 )
 
@@ -73,11 +74,11 @@ const (
 )
 
 func layerTooLarge(tensor string, rows, cols int) error {
-	return Problem{
-		fmt.Sprintf("the layer that produces %s has %d inputs and %d outputs, too many to extract its "+
+	return spec.Problem{
+		What: fmt.Sprintf("the layer that produces %s has %d inputs and %d outputs, too many to extract its "+
 			"weights",
 			tensor, cols, rows),
-		"use smaller images, fewer channels or a larger stride",
+		Try: "use smaller images, fewer channels or a larger stride",
 	}
 }
 
@@ -159,7 +160,7 @@ func (m *mapper) run(tensor string, atoms []string, unit, first, count int) (num
 	}
 	values, err := m.model.Run(given, tensor)
 	if err != nil {
-		return num.Grid{}, fmt.Errorf("%w: evaluate %s: %w", ErrModel, tensor, err)
+		return num.Grid{}, fmt.Errorf("%w: evaluate %s: %w", spec.ErrModel, tensor, err)
 	}
 	// A Squeeze removes the axis of a single row, so only the number of values is reliable.
 	g := num.Grid{Rows: count, Cols: num.Width(m.shape(tensor)), Values: values[tensor].Values}

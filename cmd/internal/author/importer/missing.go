@@ -8,6 +8,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 )
 
@@ -135,16 +136,17 @@ func (t *table) dropUnanswered() error {
 		if len(t.rows) == before {
 			continue
 		}
-		p := Problem{
-			fmt.Sprintf("%q is empty in %d rows, and the model does not impute missing values", col.name,
+		p := spec.Problem{
+			What: fmt.Sprintf("%q is empty in %d rows, and the model does not impute missing values",
+				col.name,
 				before-len(t.rows)),
-			"fill in the cells, or train the model with a SimpleImputer",
+			Try: "fill in the cells, or train the model with a SimpleImputer",
 		}
 		if col.formula != nil {
-			p = Problem{
-				fmt.Sprintf("the model is not defined for the values of %s in %d rows",
+			p = spec.Problem{
+				What: fmt.Sprintf("the model is not defined for the values of %s in %d rows",
 					show.List(t.client.readBy(col.formula)), before-len(t.rows)),
-				"use the same units and categories as in the training data",
+				Try: "use the same units and categories as in the training data",
 			}
 		}
 		if len(t.rows) < rowsMin {

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	format "github.com/cerberus-host/cerberus/proto/gen/onnx"
 )
 
@@ -25,7 +26,7 @@ func firms(n int) (names []string) {
 // the feature otherwise. last reads that feature as "flag".
 func listModel(
 	t *testing.T, listed []string, otherwise float32, last *format.NodeProto,
-) importer.Options {
+) spec.Options {
 	t.Helper()
 	values := slices.Repeat([]float32{1}, len(listed))
 	if len(listed) == 40 {
@@ -102,7 +103,7 @@ func TestPublishedNames(t *testing.T) {
 func TestVocabularyHidesSpecialNames(t *testing.T) {
 	t.Parallel()
 	listed := []string{"firm 31", "firm 17", "firm 20"}
-	for kind, o := range map[string]importer.Options{
+	for kind, o := range map[string]spec.Options{
 		"trees":           listModel(t, listed, 0, flagStump()),
 		"trees with gaps": listModel(t, listed, float32(math.NaN()), flagStump()),
 		"grid":            onGrid(listModel(t, listed, float32(math.NaN()), flagStump())),

@@ -6,6 +6,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/integral"
 )
 
@@ -41,7 +42,7 @@ func layersOf(m *mapper, a *analysis) (*network, error) {
 				return nil, err
 			}
 			if len(affine.Parts) == 0 {
-				return nil, fmt.Errorf("%w: %s does not depend on the input features", ErrModel, arg)
+				return nil, fmt.Errorf("%w: %s does not depend on the input features", spec.ErrModel, arg)
 			}
 			for i, p := range affine.Parts {
 				if len(a.steps) == 1 || fitsLine(p) {

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/internal/learn"
 	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
@@ -60,7 +61,7 @@ func (p *plane) relu(in string) string { return p.op("Relu", in) }
 func relu(x float64) float64 { return max(x, 0) }
 
 // reluNetwork returns the options for a ReLU regression, without a limit on its errors.
-func reluNetwork(t *testing.T, points [][2]float64, widths ...int) importer.Options {
+func reluNetwork(t *testing.T, points [][2]float64, widths ...int) spec.Options {
 	p := &plane{}
 	out, _ := p.perceptron(p.relu, relu, widths...)
 	o := p.options(t, tableOf(points, "", nil), out)
@@ -233,7 +234,7 @@ func TestMaxPool(t *testing.T) {
 	_, err := importer.Convert(t.Context(), o)
 	wantRefusal(t, err, "MaxPool")
 
-	o.Pool = importer.PoolAverage
+	o.Pool = spec.PoolAverage
 	d := converted(t, o)
 	// The maximum gives 6.4 at this point, and the average without a refit 5.83.
 	got := askAt(t, d, 1.8, -1.5).Numbers[0].Value
@@ -274,9 +275,9 @@ func TestNetworkFigures(t *testing.T) {
 	for dir, keyBytes := range map[string]int64{
 		"cases/models2/mnist-ffnn": 50e6, "models/spam-mlp": 13e6, "models/spam-mlp-deep": 35e6,
 	} {
-		d := converted(t, importer.Options{
+		d := converted(t, spec.Options{
 			Model: filepath.Join(shared, dir, "model.onnx"), Data: filepath.Join(shared, dir, "rows.csv"),
-			Agree: importer.DefaultAgree,
+			Agree: spec.DefaultAgree,
 		})
 		const lostMax = 0.00301 // one of 333 rows
 		if d.Costs.KeyBytes > keyBytes || d.Costs.ProvenBits < 6 || *d.Original-*d.Imported > lostMax {

@@ -7,14 +7,15 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/fhe"
 )
 
 // withOffer adds the cost of bootstrapping to the refusal of a network that may be too deep.
-func withOffer(ctx context.Context, v *view, t *table, o Options, refusal error) error {
+func withOffer(ctx context.Context, v *view, t *table, o spec.Options, refusal error) error {
 	// Two hidden layers have enough levels for the highest degrees.
 	deep := v.found.refusal() != nil || len(v.found.steps) > 3
-	if !deep || !errors.Is(refusal, ErrModel) || o.Bootstrap || o.retry {
+	if !deep || !errors.Is(refusal, spec.ErrModel) || o.Bootstrap || o.Retry {
 		return refusal
 	}
 	offer := bootstrapOffer(ctx, v, t, o)
@@ -29,7 +30,7 @@ func withOffer(ctx context.Context, v *view, t *table, o Options, refusal error)
 }
 
 // bootstrapOffer proposes bootstrapping, or returns "" if that is known to fail.
-func bootstrapOffer(ctx context.Context, v *view, t *table, o Options) string {
+func bootstrapOffer(ctx context.Context, v *view, t *table, o spec.Options) string {
 	var omit []string
 	if o.Pool != "" {
 		o.Pool, omit = "", append(omit, "--pool")
@@ -37,7 +38,7 @@ func bootstrapOffer(ctx context.Context, v *view, t *table, o Options) string {
 	if params, err := fhe.ParamsByName(o.Params); err == nil && !params.Bootstraps() {
 		o.Params, omit = "", append(omit, "--params")
 	}
-	if o.Bootstrap = true; o.checkBootstrap() != nil {
+	if o.Bootstrap = true; o.CheckBootstrap() != nil {
 		return ""
 	}
 	offer, budget := "pass --bootstrap", offerBudget()
@@ -60,7 +61,7 @@ func bootstrapOffer(ctx context.Context, v *view, t *table, o Options) string {
 }
 
 func offering(refusal error, offer string) error {
-	if offer == "" || !errors.Is(refusal, ErrModel) {
+	if offer == "" || !errors.Is(refusal, spec.ErrModel) {
 		return refusal
 	}
 	return fmt.Errorf("%w\nAlternatively, %s", refusal, offer)

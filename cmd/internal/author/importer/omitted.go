@@ -10,6 +10,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/internal/rows"
 )
@@ -163,14 +164,14 @@ func (c *client) gapIn(row []cell) *obstacle {
 
 // noteSheets names the sheets of a workbook that were left out. It warns, unless the author chose
 // the sheet.
-func (t *table) noteSheets(header *ingest.Table, o Options) {
+func (t *table) noteSheets(header *ingest.Table, o spec.Options) {
 	t.sheet, t.otherSheets = header.Sheet, header.SheetNotice()
 	if t.otherSheets == "" || o.Sheet != "" {
 		return
 	}
 
 	fix := "if those have rows too, copy them into that sheet"
-	if !o.choseBins {
+	if !o.ChoseBins {
 		fix += ", and otherwise confirm it with --sheet"
 	}
 	t.omissions = append(t.omissions, "of the workbook of rows, "+t.otherSheets+"; "+fix)

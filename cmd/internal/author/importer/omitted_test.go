@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/internal/ingest/ingesttest"
 )
 
@@ -28,21 +29,21 @@ func policies(n int) []string {
 
 // withRows returns the options that import a table of bins with some rows. A public Brain is the
 // quickest to make.
-func withRows(t *testing.T, model, rows string) importer.Options {
+func withRows(t *testing.T, model, rows string) spec.Options {
 	t.Helper()
 	o := additiveOptions(t, "tariff.xlsx", model)
 	o.Data, o.Sealed = additiveOptions(t, "rows.csv", rows).Model, false
 	return o
 }
 
-func scored(t *testing.T, lines []string) importer.Options {
+func scored(t *testing.T, lines []string) spec.Options {
 	t.Helper()
 	o := withRows(t, zoneTariff, strings.Join(lines, "\n")+"\n")
 	o.Scores.Columns = []string{"premium"}
 	return o
 }
 
-func wantInReport(t *testing.T, o importer.Options, texts ...string) {
+func wantInReport(t *testing.T, o spec.Options, texts ...string) {
 	t.Helper()
 	report := converted(t, o).Text()
 	for _, text := range texts {
@@ -99,7 +100,7 @@ func TestSheetsOfBinsAndRows(t *testing.T) {
 	alike := withRows(t, book(old, current), book(ingesttest.Sheet{Name: "New", Text: rows}))
 	together := withRows(t, book(old, current, policies), "")
 	together.Data = together.Model
-	for _, o := range []importer.Options{apart, alike, together} {
+	for _, o := range []spec.Options{apart, alike, together} {
 		o.Sheet, o.Scores.Columns = "New", []string{"premium"}
 		wantInReport(t, o, "in all 30 rows", `nothing from the sheets "Old"`)
 	}

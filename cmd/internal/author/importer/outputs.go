@@ -8,6 +8,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 )
 
@@ -52,9 +53,9 @@ func outputsOf(a answer, values map[string]*onnx.Tensor, n int) (outputs, error)
 }
 
 func notPerRow(tensor string) error {
-	return Problem{
-		fmt.Sprintf("the tensor %q does not have its own values for each row", tensor),
-		"export the model with the rows along the first axis of its inputs and outputs",
+	return spec.Problem{
+		What: fmt.Sprintf("the tensor %q does not have its own values for each row", tensor),
+		Try:  "export the model with the rows along the first axis of its inputs and outputs",
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 )
 
 // quality returns the accuracy of the answers to some rows, or the smallest R2 of a regression's
@@ -68,8 +69,8 @@ const checkOrder = "check that the columns have the order and the units of the t
 
 // checkTargets compares the reference with the correct answers. A model that ranks them backwards
 // is refused. So is a merely poor one, unless other evidence shows that it was read correctly.
-func (j *judge) checkTargets(t *table, o Options) error {
-	if p, ok := errors.AsType[Problem](j.plausible(t, o)); ok {
+func (j *judge) checkTargets(t *table, o spec.Options) error {
+	if p, ok := errors.AsType[spec.Problem](j.plausible(t, o)); ok {
 		if len(t.originals) == 0 && j.production == nil && !o.AllowReversed {
 			return p
 		}
@@ -81,7 +82,7 @@ func (j *judge) checkTargets(t *table, o Options) error {
 
 // plausible refuses a model that is no better on the table than a constant answer. The usual cause
 // is that columns or labels are in another order than in training.
-func (j *judge) plausible(t *table, o Options) error {
+func (j *judge) plausible(t *table, o spec.Options) error {
 	rows := num.Sequence(j.original.Rows)
 	q := j.quality(j.replies(j.reference, rows), rows)
 	if q == nil || j.labels == nil && *q >= 0 {
@@ -100,7 +101,7 @@ func (j *judge) plausible(t *table, o Options) error {
 			anyway = ", or name the column of the targets with --label"
 		}
 		if *q < undertrained || j.correlation() < correlationMin {
-			return Problem{what, checkOrder + anyway}
+			return spec.Problem{What: what, Try: checkOrder + anyway}
 		}
 		j.warnings = append(j.warnings, what+"; "+checkOrder)
 		return nil
@@ -126,9 +127,10 @@ func (j *judge) plausible(t *table, o Options) error {
 		try = fmt.Sprintf("if that is the order of its classes, pass --labels %s, with which the "+
 			"accuracy is %.1f %%", show.Commas(names), 100*share)
 	}
-	return Problem{
-		fmt.Sprintf("the model has an accuracy of %.1f %% on the rows, no better than always "+
-			"predicting %s (%.1f %%)", 100**q, j.labels[top], 100*usual), try + anyway,
+	return spec.Problem{
+		What: fmt.Sprintf("the model has an accuracy of %.1f %% on the rows, no better than always "+
+			"predicting %s (%.1f %%)", 100**q, j.labels[top], 100*usual),
+		Try: try + anyway,
 	}
 }
 

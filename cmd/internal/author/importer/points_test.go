@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/host/hostcall"
 	"github.com/cerberus-host/cerberus/internal/learn"
 	format "github.com/cerberus-host/cerberus/proto/gen/onnx"
@@ -84,17 +85,17 @@ func (p *plane) bytes(outputs ...string) []byte {
 }
 
 // options writes the model and a table, and returns the default options for them.
-func (p *plane) options(t *testing.T, table string, outputs ...string) importer.Options {
+func (p *plane) options(t *testing.T, table string, outputs ...string) spec.Options {
 	t.Helper()
 	return writeInputs(t, p.bytes(outputs...), table)
 }
 
-func writeInputs(t *testing.T, model []byte, table string) importer.Options {
+func writeInputs(t *testing.T, model []byte, table string) spec.Options {
 	t.Helper()
 	dir := t.TempDir()
-	o := importer.Options{
+	o := spec.Options{
 		Model: filepath.Join(dir, "model.onnx"), Data: filepath.Join(dir, "rows.csv"), Out: dir,
-		Agree: importer.DefaultAgree,
+		Agree: spec.DefaultAgree,
 	}
 	for path, content := range map[string][]byte{o.Model: model, o.Data: []byte(table)} {
 		if err := os.WriteFile(path, content, 0o600); err != nil {
@@ -130,7 +131,7 @@ func tableOf(points [][2]float64, more string, cells func(u, v float64) string) 
 	return strings.ReplaceAll(b.String(), "NaN", "")
 }
 
-func converted(t *testing.T, o importer.Options) *importer.Draft {
+func converted(t *testing.T, o spec.Options) *importer.Draft {
 	t.Helper()
 	d, err := importer.Convert(t.Context(), o)
 	if err != nil {

@@ -5,6 +5,7 @@ import (
 	"runtime"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/encode"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
@@ -54,12 +55,12 @@ func (d *draft) collect() {
 // factorMax bounds the factors of a product, which are scaled to lie in [-1, 1].
 const factorMax = 2
 
-func costsOf(m *abi.Manifest, compiled *fhe.Compiled) (Costs, error) {
+func costsOf(m *abi.Manifest, compiled *fhe.Compiled) (spec.Costs, error) {
 	if len(compiled.Factors) > 0 {
 		compiled.FactorMax = factorMax
 	}
 	cost := compiled.Plan.Cost()
-	c := Costs{
+	c := spec.Costs{
 		Params: m.Params, Levels: cost.Depth, KeyBytes: cost.KeyBytes, UploadBytes: cost.InputBytes,
 		DownloadBytes: cost.OutputBytes, NodeBytes: cost.KeyBytes + cost.EncodedBytes + cost.Peak,
 	}
@@ -74,7 +75,7 @@ func costsOf(m *abi.Manifest, compiled *fhe.Compiled) (Costs, error) {
 	}
 	noise, err := compiled.Noise()
 	if err != nil {
-		return Costs{}, err
+		return spec.Costs{}, err
 	}
 	for i, o := range noise.Outputs {
 		of := 0

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/fhe"
 )
 
@@ -32,7 +33,7 @@ func (e unprojectedError) Error() string { return string(e) }
 func (s *search) checkProjection(c *client) error {
 	n := s.network
 	switch scores := len(n.scores().Offset); {
-	case s.options.Outside != "" && s.options.Outside != OutsideWarn:
+	case s.options.Outside != "" && s.options.Outside != spec.OutsideWarn:
 		return unprojectedError("--outside is " + s.options.Outside)
 	case len(n.layers) > 1 && !n.homogeneous():
 		return unprojectedError("the model is neither linear nor a ReLU network")
@@ -72,7 +73,7 @@ func (s *search) sealProjected(ctx context.Context, t *table) (*draft, error) {
 	}
 	t.client.outside, t.client.extrapolates, t.client.projected = s.options.Outside, true, true
 	d, err := own.draft(ctx, t, f)
-	if errors.Is(err, ErrModel) {
+	if errors.Is(err, spec.ErrModel) {
 		*t.client = c
 		return nil, errInaccurate
 	}
@@ -82,10 +83,11 @@ func (s *search) sealProjected(ctx context.Context, t *table) (*draft, error) {
 // keepRanges tells the author that a sealed model is bounded by its columns' ranges, or refuses it
 // if the options ask for answers outside them.
 func (s *search) keepRanges(reason error) error {
-	if s.options.Outside == OutsideWarn {
-		return Problem{
-			fmt.Sprint("this sealed model cannot answer outside its columns' ranges, because ", reason),
-			"omit --outside, or use --outside clamp",
+	if s.options.Outside == spec.OutsideWarn {
+		return spec.Problem{
+			What: fmt.Sprint("this sealed model cannot answer outside its columns' ranges, because ",
+				reason),
+			Try: "omit --outside, or use --outside clamp",
 		}
 	}
 	s.judge.notes = append(s.judge.notes, fmt.Sprint("approximate: clients must keep to the columns' "+

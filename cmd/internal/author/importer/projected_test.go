@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/internal/level"
 )
 
@@ -90,7 +91,7 @@ func TestUnprojectedModels(t *testing.T) {
 		build   func(p *plane) string
 		outside string
 	}{
-		"--outside refuse": {cornerModels["linear"].build, importer.OutsideRefuse},
+		"--outside refuse": {cornerModels["linear"].build, spec.OutsideRefuse},
 		"a product":        {build: cornerModels["product"].build},
 		"bins":             {build: cornerModels["scorecard"].build},
 		"a limit beyond the rows": {build: func(p *plane) string {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
@@ -47,7 +48,7 @@ func (t *table) measureColumns() (rows [][]cell) {
 	return rows
 }
 
-// declare sets the ranges of [Options.Ranges].
+// declare sets the ranges of [spec.Options.Ranges].
 func (c *client) declare(ranges map[string][2]float64) {
 	for i := range c.columns {
 		col := &c.columns[i]
@@ -255,7 +256,7 @@ func (c *client) unusualRows(rows [][]cell) (rare, extreme [][]cell) {
 func (c *client) allowOutside(trees, linear bool) {
 	c.extrapolates = trees || linear
 	if c.sealed && !trees && c.outside == "" {
-		c.outside = OutsideRefuse
+		c.outside = spec.OutsideRefuse
 	}
 	number := func(s slot) bool { return s.kind == slotNumber }
 	if linear && !trees && c.warns() && !c.picture && slices.ContainsFunc(c.slots, number) {
@@ -280,7 +281,7 @@ func (c *client) allowOutsideSquares() bool {
 
 // warns reports whether clients answer a number outside its range, with a warning.
 func (c *client) warns() bool {
-	return c.outside == OutsideWarn || c.outside == "" && c.extrapolates
+	return c.outside == spec.OutsideWarn || c.outside == "" && c.extrapolates
 }
 
 // numberSlot returns the slot that holds a column's range, and the headroom, within [-1, 1].
@@ -316,8 +317,8 @@ func (c *client) clamped(col *column) bool {
 	if _, sentinel := col.sentinel(); sentinel || !col.ranged() {
 		return false
 	}
-	return c.outside == OutsideClamp ||
-		c.sealed && c.outside == OutsideRefuse && col.asked() && c.statesRanges()
+	return c.outside == spec.OutsideClamp ||
+		c.sealed && c.outside == spec.OutsideRefuse && col.asked() && c.statesRanges()
 }
 
 // clamps returns the lines that clamp numbers to their ranges.

@@ -5,27 +5,31 @@ import (
 	"fmt"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 )
 
 // reasonNames returns the reason of each column that has one. An engineered column without one
 // inherits that of its operands.
-func (c *client) reasonNames(reasons []Reason) (map[string]string, error) {
+func (c *client) reasonNames(reasons []spec.Reason) (map[string]string, error) {
 	names := make(map[string]string)
 	for _, reason := range reasons {
 		for _, name := range reason.Columns {
 			switch {
 			case !abi.ValidLabel(reason.Name):
-				return nil, Problem{
-					fmt.Sprintf("the reason %.80q cannot be displayed safely", reason.Name),
-					"give it a name of at most 256 bytes without invisible characters",
+				return nil, spec.Problem{
+					What: fmt.Sprintf("the reason %.80q cannot be displayed safely", reason.Name),
+					Try:  "give it a name of at most 256 bytes without invisible characters",
 				}
 			case c.columnNamed(name) < 0:
-				return nil, Problem{
-					fmt.Sprintf("%.80q in the reason %q is no column of the model", name, reason.Name),
-					"spell it as the rows do",
+				return nil, spec.Problem{
+					What: fmt.Sprintf("%.80q in the reason %q is no column of the model", name, reason.Name),
+					Try:  "spell it as the rows do",
 				}
 			case names[name] != "":
-				return nil, Problem{fmt.Sprintf("%q is repeated in the reasons", name), "give it one reason"}
+				return nil, spec.Problem{
+					What: fmt.Sprintf("%q is repeated in the reasons", name),
+					Try:  "give it one reason",
+				}
 			}
 			names[name] = reason.Name
 		}
@@ -38,9 +42,9 @@ func (c *client) reasonNames(reasons []Reason) (map[string]string, error) {
 		for _, operand := range c.readBy(e.root) {
 			names[name] = cmp.Or(names[name], names[operand])
 			if cmp.Or(names[operand], names[name]) != names[name] {
-				return nil, Problem{
-					fmt.Sprintf("the formula of %q reads columns of several reasons", name),
-					"add it to one reason",
+				return nil, spec.Problem{
+					What: fmt.Sprintf("the formula of %q reads columns of several reasons", name),
+					Try:  "add it to one reason",
 				}
 			}
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/attribution"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/internal/forest"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
@@ -94,7 +95,7 @@ func weighTrees(r *Reasons, f *attribution.Forest, training, known [][]float64) 
 // groupColumns assigns the tested columns to their groups. A column that no reason names is its own
 // group.
 func groupColumns(
-	r *Reasons, f *attribution.Forest, e *ensemble, c *client, reasons []Reason,
+	r *Reasons, f *attribution.Forest, e *ensemble, c *client, reasons []spec.Reason,
 ) error {
 	names, err := c.reasonNames(reasons)
 	if err != nil {
@@ -114,8 +115,8 @@ func groupColumns(
 				names[name] = name
 			}
 			if names[name] != names[read[0]] {
-				return Problem{
-					"a step before the trees combines " + show.List(read), "give them the same reason",
+				return spec.Problem{
+					What: "a step before the trees combines " + show.List(read), Try: "give them the same reason",
 				}
 			}
 		}
@@ -126,10 +127,10 @@ func groupColumns(
 		f.GroupOf[f.Columns[i]] = slices.Index(r.Groups, names[read[0]])
 	}
 	if f.Groups = len(r.Groups); f.Groups+len(e.offset) > forest.ScoresMax {
-		return Problem{
-			fmt.Sprintf("there are %d reasons, counting each column without one (%s)", f.Groups,
+		return spec.Problem{
+			What: fmt.Sprintf("there are %d reasons, counting each column without one (%s)", f.Groups,
 				show.List(r.Groups)),
-			fmt.Sprintf("put the columns into at most %d groups", forest.ScoresMax-len(e.offset)),
+			Try: fmt.Sprintf("put the columns into at most %d groups", forest.ScoresMax-len(e.offset)),
 		}
 	}
 	return nil
@@ -143,18 +144,21 @@ func (s *sealer) adverseScore(r *Reasons, scores num.Grid) ([]float64, error) {
 	target, sign := findLabel(adverse, j.labels), 1.0
 	switch {
 	case len(j.numbers) > 1:
-		return nil, Problem{"reasons explain a single number", "train one model for each target"}
+		return nil, spec.Problem{
+			What: "reasons explain a single number",
+			Try:  "train one model for each target",
+		}
 	case j.labels == nil && (adverse == "" || adverse == "high" || adverse == "low"):
 		target, r.Target, r.Low = 0, j.numbers[0], adverse == "low"
 		sign = float64(1 - 2*num.Bit(r.Low))
 	case j.labels == nil:
-		return nil, Problem{"--adverse names no direction", "set it to high or low"}
+		return nil, spec.Problem{What: "--adverse names no direction", Try: "set it to high or low"}
 	case adverse == "" && len(j.labels) == 2 && slices.Contains([]string{"0", "False"}, j.labels[0]):
 		target, r.Target = 1, j.labels[1]
 	case adverse == "" || target < 0:
-		return nil, Problem{
-			"reasons need the label of a refusal",
-			"set --adverse to one of " + show.List(j.labels),
+		return nil, spec.Problem{
+			What: "reasons need the label of a refusal",
+			Try:  "set --adverse to one of " + show.List(j.labels),
 		}
 	default:
 		r.Target = j.labels[target]
@@ -174,7 +178,10 @@ func (s *sealer) adverseScore(r *Reasons, scores num.Grid) ([]float64, error) {
 		total += math.Abs(weights[k])
 	}
 	if total == 0 || !num.Finite(total) {
-		return nil, Problem{"the answer hardly changes in these rows", "provide more varied rows"}
+		return nil, spec.Problem{
+			What: "the answer hardly changes in these rows",
+			Try:  "provide more varied rows",
+		}
 	}
 	for k, w := range weights { // Rounding removes the machine's own exponential function.
 		weights[k] = math.Round(1024*sign*w/total) / 1024

@@ -17,6 +17,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/internal/compileonce"
 	"github.com/cerberus-host/cerberus/internal/goldentest"
 	"github.com/cerberus-host/cerberus/internal/slowtest"
@@ -28,14 +29,14 @@ type recording struct {
 	// model is a file, or a directory with model.onnx and rows.csv.
 	model string
 	// options has the options that differ from the defaults of the command line.
-	options importer.Options
+	options spec.Options
 	// slow imports run only with the tag slow, or with -update.
 	slow bool
 }
 
 // recordings has at least one import for each method and each format.
 func recordings() []recording {
-	type options = importer.Options
+	type options = spec.Options
 	const (
 		wine, tumour = "testdata/trained/wine", "testdata/trained/tumour"
 		iris, shop   = "testdata/trained/iris", "testdata/trained/shop"
@@ -46,7 +47,7 @@ func recordings() []recording {
 		quote        = "../../../../examples/quote/model.onnx"
 		quoteRows    = "../../../../examples/quote/held-out.csv"
 	)
-	reasons := []importer.Reason{{Name: "Record", Columns: []string{"age", "claims"}}}
+	reasons := []spec.Reason{{Name: "Record", Columns: []string{"age", "claims"}}}
 
 	return []recording{
 		{name: "linear", model: wine},
@@ -57,10 +58,10 @@ func recordings() []recording {
 		{name: "steps-categories", model: "testdata/steps/categories"},
 		{name: "steps-numbers", model: "testdata/steps/numbers", slow: true},
 		{name: "trees-layers", model: iris},
-		{name: "trees-walked", model: shop, options: options{Edges: importer.EdgesWalk}},
+		{name: "trees-walked", model: shop, options: options{Edges: spec.EdgesWalk}},
 		{
 			name: "trees-round-edges", model: iris, slow: true,
-			options: options{Edges: importer.EdgesData},
+			options: options{Edges: spec.EdgesData},
 		},
 		{name: "factors", model: factors},
 		{name: "rules", model: rules},
@@ -68,7 +69,7 @@ func recordings() []recording {
 		{name: "sealed-projected", model: petal, options: options{Sealed: true}},
 		{
 			name: "sealed-linear", model: petal,
-			options: options{Sealed: true, Outside: importer.OutsideRefuse},
+			options: options{Sealed: true, Outside: spec.OutsideRefuse},
 		},
 		{name: "sealed-network", model: tumour, options: options{Sealed: true}},
 		{name: "sealed-trees", model: shop, options: options{Sealed: true}},
@@ -118,11 +119,11 @@ func TestRecordings(t *testing.T) {
 
 // completed adds the defaults of the command line. It sets neither Price nor Speed, so the report
 // has no measured times.
-func (r recording) completed(t *testing.T) importer.Options {
+func (r recording) completed(t *testing.T) spec.Options {
 	t.Helper()
 	o := r.options
 	o.Name, o.Model, o.Out = "recorded", r.model, t.TempDir()
-	o.Agree, o.AnswerBits, o.ChooseBits = importer.DefaultAgree, importer.DefaultAnswerBits, true
+	o.Agree, o.AnswerBits, o.ChooseBits = spec.DefaultAgree, spec.DefaultAnswerBits, true
 	o.Compiler = compileonce.Command()
 
 	if filepath.Ext(r.model) == "" {
@@ -135,7 +136,7 @@ func (r recording) completed(t *testing.T) importer.Options {
 }
 
 // recordImport returns the report of an import and a digest of each file, or the refusal.
-func recordImport(t *testing.T, o importer.Options) string {
+func recordImport(t *testing.T, o spec.Options) string {
 	t.Helper()
 	report, err := importer.Import(t.Context(), o)
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
@@ -35,9 +36,9 @@ func (j *judge) referToFile(file outputs) (reference, error) {
 		if file.labels != nil {
 			own := slices.Index(j.ending.classes, file.labels[i])
 			if own < 0 {
-				return r, Problem{
-					fmt.Sprintf("the model answers %.80q, which is none of its classes", file.labels[i]),
-					"export the model with its scores or probabilities as the only output",
+				return r, spec.Problem{
+					What: fmt.Sprintf("the model answers %.80q, which is none of its classes", file.labels[i]),
+					Try:  "export the model with its scores or probabilities as the only output",
 				}
 			}
 			// Rounding decides a tie in the file, but not in the library that trained the model.
@@ -70,8 +71,8 @@ func (j *judge) bothClasses(numbers num.Grid) num.Grid {
 	return both
 }
 
-// referToColumns returns the reference in the columns of [Options.Original]. If they have only the
-// label, the numbers remain those of the file.
+// referToColumns returns the reference in the columns of [spec.Options.Original]. If they have only
+// the label, the numbers remain those of the file.
 func (j *judge) referToColumns(t *table, file reference) (reference, error) {
 	r, names := reference{original: file.original}, t.originals
 	complete := func(n int) bool { return n == file.original.Cols || n == 1 && len(j.labels) == 2 }
@@ -83,10 +84,10 @@ func (j *judge) referToColumns(t *table, file reference) (reference, error) {
 		if at := slices.Index(r.label, -1); at < 0 {
 			first = 1
 		} else if _, err := ingest.Number(t.original[at][0], '.'); err != nil || !complete(len(names)) {
-			return r, Problem{
-				fmt.Sprintf("column %q contains %.80q, but the model predicts %s", names[0],
+			return r, spec.Problem{
+				What: fmt.Sprintf("column %q contains %.80q, but the model predicts %s", names[0],
 					t.original[at][0], show.List(j.labels)),
-				"write the trained model's labels as the model names them",
+				Try: "write the trained model's labels as the model names them",
 			}
 		}
 	}
@@ -94,10 +95,11 @@ func (j *judge) referToColumns(t *table, file reference) (reference, error) {
 		return r, nil
 	}
 	if !complete(len(names)-first) || j.ending.alone {
-		return r, Problem{
-			fmt.Sprintf("--original names %s, but the model answers %s", show.Count(len(names), "column"),
+		return r, spec.Problem{
+			What: fmt.Sprintf("--original names %s, but the model answers %s",
+				show.Count(len(names), "column"),
 				show.Count(file.original.Cols, "number")),
-			"name the column of its label, if it has one, and then all its numbers or none",
+			Try: "name the column of its label, if it has one, and then all its numbers or none",
 		}
 	}
 	numbers, err := t.numbersIn(t.original, names, first)

@@ -2,6 +2,7 @@ package importer
 
 import (
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/parity"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
 )
@@ -45,14 +46,14 @@ type Report struct {
 	// other risks that do not prevent the import.
 	Warnings []string `json:"warnings,omitempty"`
 	// Clamped reports that numbers outside a column's range are taken as its nearer end.
-	Clamped bool     `json:"clamped,omitempty"`
-	Degrees []int    `json:"degrees,omitempty"`
-	Bits    int      `json:"weight_bits"`
-	Costs   Costs    `json:"costs"`
-	Ignored []string `json:"ignored_columns,omitempty"`
-	Unread  []string `json:"unread_rows,omitempty"`
-	Notes   []string `json:"notes,omitempty"`
-	Tried   []Tried  `json:"also_tried,omitempty"`
+	Clamped bool       `json:"clamped,omitempty"`
+	Degrees []int      `json:"degrees,omitempty"`
+	Bits    int        `json:"weight_bits"`
+	Costs   spec.Costs `json:"costs"`
+	Ignored []string   `json:"ignored_columns,omitempty"`
+	Unread  []string   `json:"unread_rows,omitempty"`
+	Notes   []string   `json:"notes,omitempty"`
+	Tried   []Tried    `json:"also_tried,omitempty"`
 	// Additive is nil for an ONNX file.
 	Additive *Additive `json:"additive,omitempty"`
 	// Names has the categories that the module publishes.
@@ -62,10 +63,10 @@ type Report struct {
 	// Plans names the Plans of a sealed Brain, and Costs are those of the first. Block and Long have
 	// the costs of a block of rows and of a long block.
 	Plans []sealing.Kind `json:"plans,omitempty"`
-	Block *Costs         `json:"block,omitempty"`
-	Long  *Costs         `json:"long,omitempty"`
-	// Graph is set if [Options.Explain] is.
-	Graph []Operator `json:"graph,omitempty"`
+	Block *spec.Costs    `json:"block,omitempty"`
+	Long  *spec.Costs    `json:"long,omitempty"`
+	// Graph is set if [spec.Options.Explain] is.
+	Graph []spec.Operator `json:"graph,omitempty"`
 	// Module and ModulePath identify the built module.
 	Module     abi.Digest `json:"-"`
 	ModulePath string     `json:"-"`
@@ -99,6 +100,6 @@ type Bounds struct {
 const (
 	// ReferenceFile is the outputs of the ONNX file.
 	ReferenceFile = "file"
-	// ReferenceOriginal is the trained model's answers in the columns of [Options.Original].
+	// ReferenceOriginal is the trained model's answers in the columns of [spec.Options.Original].
 	ReferenceOriginal = "original"
 )

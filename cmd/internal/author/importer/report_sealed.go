@@ -34,7 +34,7 @@ type Sealed struct {
 	// is the largest that their answers state, if that covers the difference from the model.
 	LargestError float64 `json:"largest_error"`
 	StatedError  float64 `json:"stated_error,omitempty"`
-	// Moved is the number of thresholds that [Options.RoundCuts] has moved.
+	// Moved is the number of thresholds that [spec.Options.RoundCuts] has moved.
 	Moved int `json:"moved_thresholds,omitempty"`
 	// Estimates are the costs of one row, a thousand and a million, and Options could lower them.
 	Estimates []Estimate `json:"estimates"`
@@ -82,7 +82,7 @@ type Option struct {
 
 // A Remedy is a change after which exact trees get long blocks. Fields that are 0 need no change.
 type Remedy struct {
-	// RoundCuts is the [Options.RoundCuts] for the import.
+	// RoundCuts is the [spec.Options.RoundCuts] for the import.
 	RoundCuts int `json:"round_cuts,omitempty"`
 	// MaxDepth and Trees are the depth and the number of trees to train.
 	MaxDepth int `json:"max_depth,omitempty"`

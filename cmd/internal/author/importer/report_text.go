@@ -7,6 +7,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 )
 
 // A Line is a part of a report for people. The first has no label.
@@ -107,7 +108,7 @@ func (r *Report) comparedText() string {
 }
 
 // publicCostsText writes the costs of a public Brain.
-func publicCostsText(c Costs, line func(label, format string, args ...any)) {
+func publicCostsText(c spec.Costs, line func(label, format string, args ...any)) {
 	if c.Steps > 0 {
 		line("costs", "%s, %s", c.Params, bootstrapText(c))
 		line("traffic", "%s for each question, %s back", show.Bytes(c.UploadBytes),
@@ -128,7 +129,7 @@ func publicCostsText(c Costs, line func(label, format string, args ...any)) {
 }
 
 // bootstrapText describes the costs of a Plan in a set for bootstrapping.
-func bootstrapText(c Costs) string {
+func bootstrapText(c spec.Costs) string {
 	took := fmt.Sprintf("%.2f million FHE steps", float64(c.Steps)/1e6)
 	if c.RunUS > 0 {
 		took += fmt.Sprintf(" (about %s of one core)", show.Duration(c.RunUS))
@@ -230,7 +231,7 @@ func namesText(n Names) string {
 }
 
 // GraphText formats a graph as a table with a line for each operator.
-func GraphText(operators []Operator) string {
+func GraphText(operators []spec.Operator) string {
 	var b strings.Builder
 	w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	_, _ = fmt.Fprintln(w, "operator\tname\tnumbers\tbecomes")

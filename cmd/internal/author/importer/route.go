@@ -4,17 +4,19 @@ import (
 	"context"
 	"errors"
 	"fmt"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 )
 
 // lowerGraph chooses the method for an evaluated graph, and returns its draft.
-func lowerGraph(ctx context.Context, v *view, t *table, o Options) (*draft, error) {
+func lowerGraph(ctx context.Context, v *view, t *table, o spec.Options) (*draft, error) {
 	if o.Bootstrap {
 		d, err := lowerDeep(ctx, v, t, o, importBudget())
 		v.deep = err == nil
 		return d, err
 	}
 
-	if o.Pool == PoolAverage && v.found.refusal() != nil {
+	if o.Pool == spec.PoolAverage && v.found.refusal() != nil {
 		v.averagePools()
 	}
 	if err := v.found.refusal(); err != nil {
@@ -83,7 +85,7 @@ func lowerTrees(ctx context.Context, job *Job, e *ensemble) (*draft, error) {
 // warning, so that an author never receives a grid unawares. If the grid refuses the model too,
 // the error describes the limit of the exact method, which is the default.
 func sealTrees(ctx context.Context, job *Job, e *ensemble) (*draft, string, error) {
-	if job.options.wantsGrid() {
+	if job.options.WantsGrid() {
 		return draftOnGrid(ctx, job, e)
 	}
 
@@ -94,8 +96,8 @@ func sealTrees(ctx context.Context, job *Job, e *ensemble) (*draft, string, erro
 	}
 
 	d, note, err = draftOnGrid(ctx, job, e)
-	if errors.Is(err, ErrModel) {
-		return nil, "", Problem{limit.What, limit.Try + orPublic}
+	if errors.Is(err, spec.ErrModel) {
+		return nil, "", spec.Problem{What: limit.What, Try: limit.Try + spec.OrPublic}
 	}
 	if err != nil {
 		return nil, "", err

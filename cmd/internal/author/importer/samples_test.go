@@ -10,7 +10,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/internal/compileonce"
 	format "github.com/cerberus-host/cerberus/proto/gen/onnx"
 )
@@ -134,9 +134,9 @@ func people(t *testing.T, n int, header string) string {
 	return path
 }
 
-func options(t *testing.T, model, data string) importer.Options {
+func options(t *testing.T, model, data string) spec.Options {
 	t.Helper()
-	return importer.Options{
+	return spec.Options{
 		Compiler: compileonce.Command(),
 		Model:    model, Data: data, Out: t.TempDir(), Agree: 0.99,
 	}

@@ -4,17 +4,21 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/parity"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
 // checkScores compares the reference with the scores of the production system, if there are any.
-func (j *judge) checkScores(o Options) error {
+func (j *judge) checkScores(o spec.Options) error {
 	if len(o.Scores.Columns) == 0 {
 		return nil
 	}
 	if j.ending.alone {
-		return Problem{"the model answers only a label, so it has no scores to compare", "omit --scores"}
+		return spec.Problem{
+			What: "the model answers only a label, so it has no scores to compare",
+			Try:  "omit --scores",
+		}
 	}
 
 	model, err := j.predictions(o.Export.Classes)
@@ -22,16 +26,16 @@ func (j *judge) checkScores(o Options) error {
 		j.production, err = parity.Compare(j.table.cells, model, o.Scores)
 	}
 	if _, ok := errors.AsType[*parity.MismatchError](err); ok {
-		return fmt.Errorf("%w: %w", ErrModel, err)
+		return fmt.Errorf("%w: %w", spec.ErrModel, err)
 	}
 	if err != nil {
-		return Problem{What: err.Error()}
+		return spec.Problem{What: err.Error()}
 	}
 	return nil
 }
 
 // predictions returns the numbers that the supplied scores should match.
-func (j *judge) predictions(classes []ExportClass) (parity.Model, error) {
+func (j *judge) predictions(classes []spec.ExportClass) (parity.Model, error) {
 	model := parity.Model{Classifier: true, Margin: j.ending.endsIn(recipe.Margin)}
 	for _, class := range classes {
 		values, err := j.table.cells.Numbers(class.Column)

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 )
 
 func TestProductionScores(t *testing.T) {
@@ -39,12 +40,12 @@ func TestProductionScores(t *testing.T) {
 // TestReversed checks that agreeing with the trained model does not excuse a reversed one.
 func TestReversed(t *testing.T) {
 	t.Parallel()
-	classifier := func(first, second string) importer.Options {
+	classifier := func(first, second string) spec.Options {
 		return slope(t, 0, tableOf(scatter(60), "own,target", func(u, v float64) string {
 			return fmt.Sprint(logistic(2*u+v), ",", sideOf(first, second)(u, v))
 		}))
 	}
-	regression := func() importer.Options {
+	regression := func() spec.Options {
 		p := &plane{}
 		return p.options(t, tableOf(scatter(60), "own,target", func(u, v float64) string {
 			return fmt.Sprintf("%.4f,%.4f", 2*u+v, math.Exp(-3*u))
@@ -59,7 +60,7 @@ func TestReversed(t *testing.T) {
 		return fmt.Sprint(class, ",", []string{"a", "c", "b"}[class])
 	}), p.dense("X", []float32{0, 1, 2, 0, 0, 0}, 0, -0.5, -1.75))
 
-	for name, o := range map[string]importer.Options{
+	for name, o := range map[string]spec.Options{
 		"numbers":       classifier("1", "0"),
 		"other numbers": classifier("1", "2"),
 		"names":         classifier("good", "bad"),
@@ -108,7 +109,7 @@ func TestGuessedClasses(t *testing.T) {
 	labelled.Labels = []string{"east", "west"}
 	named.Scores.Outputs = []string{"west"}
 
-	for i, o := range []importer.Options{guessed, labelled, named} {
+	for i, o := range []spec.Options{guessed, labelled, named} {
 		if text := converted(t, o).Text(); strings.Contains(text, "sorted order") != (i == 0) {
 			t.Errorf("import %d:\n%s", i, text)
 		}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
@@ -34,13 +35,13 @@ func (d *draft) dropLargeRow(ctx context.Context) error {
 }
 
 // addDeployed is [draft.addPlan] for a Plan that the search has compiled.
-func (d *draft) addDeployed(out deployment, costs Costs) error {
+func (d *draft) addDeployed(out deployment, costs spec.Costs) error {
 	p, err := sealing.Brain{Manifest: d.manifest, Program: out.program}.Describe(out.compiled)
 	if errors.Is(err, blind.ErrLength) {
-		return Problem{err.Error(), "use fewer --answer-bits"}
+		return spec.Problem{What: err.Error(), Try: "use fewer --answer-bits"}
 	}
 	if err != nil {
-		return fmt.Errorf("%w: %w", ErrModel, err)
+		return fmt.Errorf("%w: %w", spec.ErrModel, err)
 	}
 	d.addPlan(p, &costs)
 	return nil

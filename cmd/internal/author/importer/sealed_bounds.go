@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/internal/learn"
 	"github.com/cerberus-host/cerberus/internal/recipe"
@@ -268,9 +269,9 @@ func (f *fitted) boundScores(d *domain) {
 // checkBounds refuses a finished network that some vector of the domain takes out of its bounds.
 func (f *fitted) checkBounds(d *domain) error {
 	if reach, inside := f.bounds(d); !inside || !(reach <= float64(num.Bound(f.limit))) {
-		return Problem{
-			"the network's values cannot be bounded for all requests within the columns' ranges",
-			"use fewer hidden layers" + orPublic,
+		return spec.Problem{
+			What: "the network's values cannot be bounded for all requests within the columns' ranges",
+			Try:  "use fewer hidden layers" + spec.OrPublic,
 		}
 	}
 	return nil

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/estimate"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
 )
 
@@ -32,7 +33,7 @@ func clientUS(speed estimate.Speed, e Estimate, columns int) int64 {
 
 // addPlan adds a Plan to a sealed draft, and completes its costs. Plans must be added in the order
 // of [sealing.CheckKinds].
-func (d *draft) addPlan(p *sealing.Plan, costs *Costs) {
+func (d *draft) addPlan(p *sealing.Plan, costs *spec.Costs) {
 	r, kind := d.report, sealing.KindOf(p.Face)
 	costs.MemoryBytes, costs.MemberBytes = p.Memory()
 	costs.Rows, costs.DownloadBytes = p.Scheme.Rows(), int64(p.Scheme.AnswerBytes())

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 )
 
 // The steps before a model's first weights can have trained parameters: imputed values, bin edges,
@@ -142,7 +143,7 @@ func (s *search) conceal(t *table) error {
 		}
 	}
 	const stepsPerColumn = 128
-	r.to = newGrids(stepped).choose(r.to, min(stepsPerColumn*len(stepped), stepsMax/2))
+	r.to = newGrids(stepped).choose(r.to, min(stepsPerColumn*len(stepped), spec.GridMax/2))
 	for _, a := range stepped {
 		cells := a.cells()
 		for _, h := range hidden[a] {

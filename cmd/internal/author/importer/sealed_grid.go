@@ -6,6 +6,7 @@ import (
 	"sort"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 )
 
 // The client of a sealed Brain must not know the model's thresholds. It compares a number with all
@@ -233,7 +234,7 @@ func (a *axis) grid(step, growth float64) []float32 {
 		if size := math.Abs(x) * growth; growth > 0 && (size < by || size >= 2*by) {
 			by = max(step, roundBelow(max(size, step)))
 		}
-		if x = math.Floor(x/by+1e-6) + float64(num.Bit(points != nil)); len(points) == stepsMax {
+		if x = math.Floor(x/by+1e-6) + float64(num.Bit(points != nil)); len(points) == spec.GridMax {
 			return nil
 		}
 		x *= by

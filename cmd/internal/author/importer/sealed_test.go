@@ -13,6 +13,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
 	"github.com/cerberus-host/cerberus/internal/recipe/pack"
 	"github.com/cerberus-host/cerberus/internal/seal/face"
@@ -20,14 +21,14 @@ import (
 	format "github.com/cerberus-host/cerberus/proto/gen/onnx"
 )
 
-func sealed(o importer.Options) importer.Options {
-	o.Sealed, o.AnswerBits = true, importer.DefaultAnswerBits
+func sealed(o spec.Options) spec.Options {
+	o.Sealed, o.AnswerBits = true, spec.DefaultAnswerBits
 	return o
 }
 
 // onGrid seals trees on a grid that the importer chooses.
-func onGrid(o importer.Options) importer.Options {
-	o.Edges = importer.EdgesData
+func onGrid(o spec.Options) spec.Options {
+	o.Edges = spec.EdgesData
 	return sealed(o)
 }
 
@@ -159,7 +160,7 @@ func TestSealedCorners(t *testing.T) {
 			t.Parallel()
 			p := &plane{}
 			o := sealed(p.options(t, diagonal(), c.build(p)))
-			o.MaxError, o.Degree, o.Outside = 1000, 8, importer.OutsideRefuse
+			o.MaxError, o.Degree, o.Outside = 1000, 8, spec.OutsideRefuse
 			d := converted(t, o)
 			requests, rows := corners(d, c.missing)
 			largest := 0.0
@@ -338,7 +339,7 @@ func TestSealedSecrets(t *testing.T) {
 			parts := func(x float32, seal bool) (d *importer.Draft, public, secret string) {
 				p := &plane{}
 				o := p.options(t, tableOf(points, "", nil), c.build(p, x))
-				o.MaxError, o.Degree, o.Sealed, o.AnswerBits = 1000, 2, seal, importer.DefaultAnswerBits
+				o.MaxError, o.Degree, o.Sealed, o.AnswerBits = 1000, 2, seal, spec.DefaultAnswerBits
 				if seal { // Exact trees have tests of their own.
 					o = onGrid(o)
 				}
@@ -443,15 +444,15 @@ func TestSealedRefusals(t *testing.T) {
 	linear := func(p *plane) string { return p.dense("X", []float32{40, -39}, 1) }
 	for want, c := range map[string]struct {
 		build  func(p *plane) string
-		change func(o *importer.Options)
+		change func(o *spec.Options)
 	}{
-		"--edges walk puts":  {linear, func(o *importer.Options) { o.Edges = importer.EdgesWalk }},
-		"--edges model puts": {linear, func(o *importer.Options) { o.Edges = importer.EdgesModel }},
-		"--answer-bits is 7": {linear, func(o *importer.Options) { o.AnswerBits = 7 }},
+		"--edges walk puts":  {linear, func(o *spec.Options) { o.Edges = spec.EdgesWalk }},
+		"--edges model puts": {linear, func(o *spec.Options) { o.Edges = spec.EdgesModel }},
+		"--answer-bits is 7": {linear, func(o *spec.Options) { o.AnswerBits = 7 }},
 		"cannot answer outside": {
-			cornerModels["product"].build, func(o *importer.Options) { o.Outside = importer.OutsideWarn },
+			cornerModels["product"].build, func(o *spec.Options) { o.Outside = spec.OutsideWarn },
 		},
-		"use --answer-bits 16": {linear, func(o *importer.Options) { o.MaxError = 0.02 }},
+		"use --answer-bits 16": {linear, func(o *spec.Options) { o.MaxError = 0.02 }},
 		"use --answer-bits 8": {build: func(p *plane) string {
 			weights := make([]float32, 2*17)
 			weights[0] = 1
@@ -469,7 +470,7 @@ func TestSealedRefusals(t *testing.T) {
 			c.change(&o)
 		}
 		_, err := importer.Convert(t.Context(), o)
-		if !errors.Is(err, importer.ErrModel) || !strings.Contains(err.Error(), want) {
+		if !errors.Is(err, spec.ErrModel) || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 )
 
 // A sealed Brain with a grid finds leaves as forest.go describes, but on the cells of public grids.
@@ -66,19 +67,22 @@ func (s *search) sealOnGrid(ctx context.Context, e *ensemble, t *table) (*draft,
 				"in LightGBM) and max_depth=%d", len(e.trees), sealedLeavesMax/len(e.trees),
 				sealedColumnsAdvised)
 		}
-		return nil, Problem{p.What + ", which a sealed Brain does not support", p.Try + orPublic}
+		return nil, spec.Problem{
+			What: p.What + ", which a sealed Brain does not support",
+			Try:  p.Try + spec.OrPublic,
+		}
 	}
 	forest, err := s.newSealedForest(e, t)
 	if err != nil {
 		return nil, err
 	}
 	if depth := forest.columnsOnPath(); depth > sealedColumnsMax {
-		return nil, Problem{
-			fmt.Sprintf("the path to a leaf tests %d columns, more than %d", depth, sealedColumnsMax),
-			fmt.Sprintf("train the trees with max_depth=%d", sealedColumnsAdvised) + orPublic,
+		return nil, spec.Problem{
+			What: fmt.Sprintf("the path to a leaf tests %d columns, more than %d", depth, sealedColumnsMax),
+			Try:  fmt.Sprintf("train the trees with max_depth=%d", sealedColumnsAdvised) + spec.OrPublic,
 		}
 	}
-	room := min(stepsMax, sealedCountsMax/num.Period(e.leaves))
+	room := min(spec.GridMax, sealedCountsMax/num.Period(e.leaves))
 	total := min(room, sealedCountsMax/2/num.Period(e.leaves))
 	if e.depth == 1 { // More inputs would let a seal allow more answers than a copy takes.
 		total = min(room, num.Period(4*e.leaves))
@@ -86,17 +90,17 @@ func (s *search) sealOnGrid(ctx context.Context, e *ensemble, t *table) (*draft,
 	if s.options.Grid != 0 && (e.depth > 1 || s.options.Grid < total) {
 		total = s.options.Grid
 	}
-	for ; ; total = min(2*total, stepsMax) {
+	for ; ; total = min(2*total, spec.GridMax) {
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
 		s.options.Progress(fmt.Sprintf("moving the thresholds to a grid of %d numbers", total))
 		slots := forest.choose(nil, total)
-		if len(slots) > stepsMax {
-			return nil, Problem{
-				fmt.Sprintf("the trees' columns and categories need %d comparisons, but a request has room "+
-					"for %d", len(slots), stepsMax),
-				"train on fewer columns or categories" + orPublic,
+		if len(slots) > spec.GridMax {
+			return nil, spec.Problem{
+				What: fmt.Sprintf("the trees' columns and categories need %d comparisons, but a request has room "+
+					"for %d", len(slots), spec.GridMax),
+				Try: "train on fewer columns or categories" + spec.OrPublic,
 			}
 		}
 		boxes := forest.boxes()
@@ -108,9 +112,9 @@ func (s *search) sealOnGrid(ctx context.Context, e *ensemble, t *table) (*draft,
 			s.blockOnly = e.depth > 1 && len(slots) > room
 			return s.draftBoxes(ctx, t, forest, boxes)
 		}
-		if fixed || total == stepsMax || e.depth == 1 && total >= room {
+		if fixed || total == spec.GridMax || e.depth == 1 && total >= room {
 			refusal := same.refusal(numberMargin)
-			if fixed && total < stepsMax {
+			if fixed && total < spec.GridMax {
 				refusal.try = append(refusal.try, "use a larger --grid")
 			}
 			return nil, refusal

@@ -18,6 +18,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/fhe/native"
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/hosttest"
@@ -71,9 +72,9 @@ func TestSharedModels(t *testing.T) {
 // checkSharedModel tests one model, and returns its cells of the table.
 func checkSharedModel(t *testing.T, dir string, encrypted int) string {
 	name := filepath.Base(dir)
-	o := importer.Options{
+	o := spec.Options{
 		Model: filepath.Join(dir, "model.onnx"), Data: filepath.Join(dir, "rows.csv"), Name: name,
-		Out: t.TempDir(), Agree: importer.DefaultAgree,
+		Out: t.TempDir(), Agree: spec.DefaultAgree,
 	}
 	r, err := importer.Import(t.Context(), o)
 	if cause := refusedModels[name]; cause != "" {
@@ -128,7 +129,7 @@ type laterRows struct {
 }
 
 // readLater reads a model's later rows, or the rows of the import if it has no others.
-func readLater(t *testing.T, dir string, o importer.Options, m *abi.Manifest) laterRows {
+func readLater(t *testing.T, dir string, o spec.Options, m *abi.Manifest) laterRows {
 	data, expected := filepath.Join(dir, "later.csv"), filepath.Join(dir, "later-expected.csv")
 	if _, err := os.Stat(data); err != nil {
 		data, expected = o.Data, filepath.Join(dir, "expected.csv")

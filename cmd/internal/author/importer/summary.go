@@ -8,6 +8,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 )
 
 // describe returns the plain description of a network's scores. Its weights have so many bits.
@@ -102,13 +103,13 @@ func (s *search) describeSeal(d *draft, f *fitted) {
 }
 
 // costs lists the layers of a network. It returns nil for a single layer or parallel branches.
-func (f *fitted) costs() []Layer {
+func (f *fitted) costs() []spec.Layer {
 	for i, l := range f.layers {
 		if len(f.layers) < 2 || i > 0 && !l.follows(f.layers[i-1].out) {
 			return nil
 		}
 	}
-	out, level := make([]Layer, len(f.layers)), 0
+	out, level := make([]spec.Layer, len(f.layers)), 0
 	for i, l := range slices.Backward(f.layers) {
 		level += l.depth() + 1
 		shape := l.arguments[0].Shape
@@ -116,7 +117,7 @@ func (f *fitted) costs() []Layer {
 			shape = []int{len(l.arguments[0].Offset)}
 		}
 		makes := strings.ReplaceAll(fmt.Sprint(shape), " ", "x")
-		out[i] = Layer{Makes: strings.Trim(makes, "[]"), Level: level}
+		out[i] = spec.Layer{Makes: strings.Trim(makes, "[]"), Level: level}
 	}
 	return out
 }

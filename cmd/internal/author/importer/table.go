@@ -12,6 +12,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/parity"
 	"github.com/cerberus-host/cerberus/internal/ingest"
@@ -22,7 +23,7 @@ import (
 type table struct {
 	client *client
 	rows   [][]cell
-	// training has the result of [client.numbers] for each of [Options.TrainingRows].
+	// training has the result of [client.numbers] for each of [spec.Options.TrainingRows].
 	training [][]float64
 	// truth has the cells with the correct answers for each row.
 	truth [][]string
@@ -42,10 +43,10 @@ type table struct {
 	encoding, sheet string
 	// otherSheets names the sheets that the author left out.
 	otherSheets string
-	// decimal is [Options.Decimal].
+	// decimal is [spec.Options.Decimal].
 	decimal ingest.Decimal
 
-	// cells has all cells of the rows if there are any [Options.checkColumns].
+	// cells has all cells of the rows if there are any [spec.Options.CheckedColumns].
 	cells *parity.Table
 	// raw is the file that the table was read from.
 	raw []byte
@@ -57,7 +58,7 @@ type table struct {
 }
 
 // readTable matches the columns with the model's inputs, and reads the rows as requests.
-func readTable(raw []byte, m *onnx.Model, o Options) (*table, error) {
+func readTable(raw []byte, m *onnx.Model, o spec.Options) (*table, error) {
 	file, err := ingest.Open(raw, o.Encoding, o.Sheet)
 	if err != nil {
 		return nil, err
@@ -110,7 +111,7 @@ func readTable(raw []byte, m *onnx.Model, o Options) (*table, error) {
 	if err := t.engineer(); err != nil {
 		return nil, err
 	}
-	return t, t.readCells(o.checkColumns())
+	return t, t.readCells(o.CheckedColumns())
 }
 
 // keep drops the rows for which wanted is false.
@@ -152,8 +153,9 @@ const readMax = 4 * rowsMax
 func (t *table) read(raw []byte, file *ingest.Table) error {
 	m := &abi.Manifest{Request: t.client.request()}
 	if len(m.Request) == 0 {
-		return Problem{
-			"the model's answer does not depend on any column", "check that the model was trained",
+		return spec.Problem{
+			What: "the model's answer does not depend on any column",
+			Try:  "check that the model was trained",
 		}
 	}
 	for _, col := range t.client.columns {
@@ -188,16 +190,16 @@ func (t *table) read(raw []byte, file *ingest.Table) error {
 		t.original = append(t.original, answers(r, t.originals))
 	}
 	if all := len(t.rows) + len(t.unread); len(t.rows) < rowsMin && all >= rowsMin {
-		return Problem{
-			fmt.Sprintf("only %d of %d rows can be read; the first error is: %s",
+		return spec.Problem{
+			What: fmt.Sprintf("only %d of %d rows can be read; the first error is: %s",
 				len(t.rows), all, t.unread[0]),
-			"use the same format as in the training data",
+			Try: "use the same format as in the training data",
 		}
 	}
 	if len(t.rows) < rowsMin {
-		return Problem{
-			fmt.Sprintf("the table has %d rows, but at least %d are needed", len(t.rows), rowsMin),
-			"provide rows that the model was not trained on, 900 or more if you have them",
+		return spec.Problem{
+			What: fmt.Sprintf("the table has %d rows, but at least %d are needed", len(t.rows), rowsMin),
+			Try:  "provide rows that the model was not trained on, 900 or more if you have them",
 		}
 	}
 	return nil
@@ -359,10 +361,10 @@ func (t *table) numbersIn(cells [][]string, names []string, first int) (num.Grid
 		for c, text := range row[first:] {
 			v, err := ingest.Number(text, decimal)
 			if err != nil || !(math.Abs(v) < num.ErrorMax) {
-				return out, Problem{
-					fmt.Sprintf("column %q contains %.80q, but the model predicts numbers",
+				return out, spec.Problem{
+					What: fmt.Sprintf("column %q contains %.80q, but the model predicts numbers",
 						names[first+c], text),
-					"correct that cell, or name another column",
+					Try: "correct that cell, or name another column",
 				}
 			}
 			out.Row(i)[c] = v

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 )
 
 // changed writes the table of [people] after change has edited its lines, the header first.
@@ -54,7 +55,7 @@ func TestTables(t *testing.T) {
 		}},
 	} {
 		_, err := importer.Import(t.Context(), options(t, file(t, 2, risk()), changed(t, c.change)))
-		if !errors.Is(err, importer.ErrModel) || !strings.Contains(err.Error(), c.want) {
+		if !errors.Is(err, spec.ErrModel) || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v", c.name, err)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
@@ -102,9 +103,9 @@ func (v *view) findEnding(n int) error {
 	if err := analyse(v.model, t.answer.outputs()[0], v.shape).refusal(); err != nil {
 		return err
 	}
-	return Problem{
-		"the model's outputs do not follow from one list of scores for each row",
-		"export the model with its scores or probabilities as the only output",
+	return spec.Problem{
+		What: "the model's outputs do not follow from one list of scores for each row",
+		Try:  "export the model with its scores or probabilities as the only output",
 	}
 }
 

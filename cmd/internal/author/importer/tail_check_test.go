@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	format "github.com/cerberus-host/cerberus/proto/gen/onnx"
 )
 
@@ -41,10 +42,10 @@ func TestStepsThatNoRowReaches(t *testing.T) {
 			t.Parallel()
 			p := &plane{}
 			o := p.options(t, tenths(), c.build(p, p.points()))
-			o.Edges = importer.EdgesWalk
+			o.Edges = spec.EdgesWalk
 			secret := sealed(o)
 			secret.Edges, secret.ChooseBits = "", true
-			for _, o := range []importer.Options{o, secret} {
+			for _, o := range []spec.Options{o, secret} {
 				d := converted(t, o)
 				for u, want := range map[float64]float64{-9: c.low, -1: 600, 9: c.high} {
 					if got := askAt(t, d, u, 0).Numbers[0].Value; math.Abs(got-want) > 0.01 {

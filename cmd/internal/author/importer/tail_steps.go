@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
@@ -124,7 +125,7 @@ func (r *tracer) adopt(ends []element, then ...recipe.Line) (bool, error) {
 	}
 	joined, err := m.Run(given, want...)
 	if err != nil {
-		return false, fmt.Errorf("%w: join the scores: %w", ErrModel, err)
+		return false, fmt.Errorf("%w: join the scores: %w", spec.ErrModel, err)
 	}
 	if !r.fits(m, &e, gridOf(joined[name])) {
 		return false, nil

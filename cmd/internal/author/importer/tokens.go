@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 	"github.com/cerberus-host/cerberus/internal/recipe/pytext"
@@ -63,9 +64,9 @@ func splitterOf(n *onnx.Node) (splitter, error) {
 		ok = s.readSeparators(separators) && ok
 	}
 	if !ok || s.least < 1 || s.least > leastMax || s.most > 0 && s.least > s.most {
-		return s, Problem{
-			fmt.Sprintf("%s splits text with the unsupported pattern %.80q", n.Name, pattern),
-			`use the default token_pattern, or one for runs of one class, such as \b[a-z]{3,}\b`,
+		return s, spec.Problem{
+			What: fmt.Sprintf("%s splits text with the unsupported pattern %.80q", n.Name, pattern),
+			Try:  `use the default token_pattern, or one for runs of one class, such as \b[a-z]{3,}\b`,
 		}
 	}
 	return s, nil

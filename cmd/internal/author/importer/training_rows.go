@@ -5,19 +5,20 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/internal/rows"
 )
 
-// readTraining reads all rows of the file [Options.TrainingRows].
-func (t *table) readTraining(o Options) error {
+// readTraining reads all rows of the file [spec.Options.TrainingRows].
+func (t *table) readTraining(o spec.Options) error {
 	if o.TrainingRows == "" {
 		return nil
 	}
 	if o.Reasons == nil {
-		return Problem{"--training-rows applies only to reasons", "omit it"}
+		return spec.Problem{What: "--training-rows applies only to reasons", Try: "omit it"}
 	}
-	raw, err := readBounded(o.TrainingRows, fileMax)
+	raw, err := spec.ReadFile(o.TrainingRows, spec.TableBytesMax)
 	if err != nil {
 		return err
 	}
@@ -26,9 +27,9 @@ func (t *table) readTraining(o Options) error {
 	c := *t.client
 	c.columns = slices.Clone(c.columns)
 	invalid := func(cause any) error {
-		return Problem{
-			fmt.Sprintf("the training rows cannot be read: %v", cause),
-			"give --training-rows the columns and the format of the held-out rows",
+		return spec.Problem{
+			What: fmt.Sprintf("the training rows cannot be read: %v", cause),
+			Try:  "give --training-rows the columns and the format of the held-out rows",
 		}
 	}
 

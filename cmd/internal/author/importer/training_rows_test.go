@@ -5,12 +5,13 @@ import (
 	"testing"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 )
 
 func TestTrainingRows(t *testing.T) {
 	t.Parallel()
 	o, _, _ := loans(t)
-	o.Reasons = []importer.Reason{{Name: "Loan", Columns: []string{"c0", "c2"}}}
+	o.Reasons = []spec.Reason{{Name: "Loan", Columns: []string{"c0", "c2"}}}
 	if d := converted(t, o); !warns(d, `no training weights for "Loan", "c1"`) {
 		t.Error(d.Text())
 	}

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 )
 
 // treeLimits bound the trees that a node evaluates.
@@ -19,28 +21,28 @@ func largestTrees() treeLimits { return treeLimits{leaves: 4096, depth: 12} }
 
 // exceeded describes the first limit that the trees exceed, and how to train trees within it. It
 // returns the zero Problem if there is none.
-func (l treeLimits) exceeded(e *ensemble, c *client) Problem {
+func (l treeLimits) exceeded(e *ensemble, c *client) spec.Problem {
 	switch {
 	case e.countsWords(c):
-		return Problem{"the trees split on counted words", "use a linear model"}
+		return spec.Problem{What: "the trees split on counted words", Try: "use a linear model"}
 	case e.leaves > l.leaves:
-		return Problem{
-			fmt.Sprintf("the trees have %d leaves, more than %d", e.leaves, l.leaves),
-			fmt.Sprintf("train at most %d trees in all with max_depth=4", l.leaves/16),
+		return spec.Problem{
+			What: fmt.Sprintf("the trees have %d leaves, more than %d", e.leaves, l.leaves),
+			Try:  fmt.Sprintf("train at most %d trees in all with max_depth=4", l.leaves/16),
 		}
 	case e.depth > l.depth:
-		return Problem{
-			fmt.Sprintf("the trees have depth %d, more than %d", e.depth, l.depth),
-			fmt.Sprintf("train them with max_depth=%d", l.depth),
+		return spec.Problem{
+			What: fmt.Sprintf("the trees have depth %d, more than %d", e.depth, l.depth),
+			Try:  fmt.Sprintf("train them with max_depth=%d", l.depth),
 		}
 	}
-	return Problem{}
+	return spec.Problem{}
 }
 
 // draftPublicTrees makes a public Brain of a normalised ensemble. It also returns a note that tells
 // the author whether the node or the client finds the leaves, and which parts become public.
 func draftPublicTrees(ctx context.Context, job *Job, e *ensemble) (*draft, string, error) {
-	if job.options.Edges == EdgesData {
+	if job.options.Edges == spec.EdgesData {
 		e.narrow()
 	} else {
 		e.rank(job.table.client)
@@ -65,13 +67,15 @@ func (s *search) placeTrees(
 
 	why := ""
 	switch edges := s.options.Edges; edges {
-	case EdgesWalk:
-	case EdgesModel, EdgesData:
+	case spec.EdgesWalk:
+	case spec.EdgesModel, spec.EdgesData:
 		if p := largestTrees().exceeded(e, t.client); p.What != "" {
 			p.What += ", which --edges " + edges + " does not support"
-			return nil, "", Problem{p.What, walkOr + p.Try}
+			return nil, "", spec.Problem{What: p.What, Try: walkOr + p.Try}
 		}
-		shown := map[string]string{EdgesModel: "their thresholds", EdgesData: "rounded thresholds"}
+		shown := map[string]string{
+			spec.EdgesModel: "their thresholds", spec.EdgesData: "rounded thresholds",
+		}
 		d, err = s.evaluateTrees(ctx, e, t)
 		return d, fmt.Sprintf(onNode, edges, "", shown[edges]), err
 	default:
@@ -82,10 +86,10 @@ func (s *search) placeTrees(
 		}
 		slots := t.client.slots
 		d, err = s.evaluateTrees(ctx, e, t)
-		if err == nil && !d.manifest.NeedsRerun() || err != nil && !errors.Is(err, ErrModel) {
+		if err == nil && !d.manifest.NeedsRerun() || err != nil && !errors.Is(err, spec.ErrModel) {
 			why = fmt.Sprintf(", because they have at most %d leaves and depth %d",
 				small.leaves, small.depth)
-			return d, fmt.Sprintf(onNode, EdgesModel, why, "their thresholds"), err
+			return d, fmt.Sprintf(onNode, spec.EdgesModel, why, "their thresholds"), err
 		}
 		t.client.slots, why = slots, ", because a node cannot evaluate them with a proven precision"
 	}

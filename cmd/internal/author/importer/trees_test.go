@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/internal/slowtest"
 	format "github.com/cerberus-host/cerberus/proto/gen/onnx"
 )
@@ -76,7 +77,7 @@ func TestTreesBehindScaler(t *testing.T) {
 	}
 	o := treeOptions(t, rows, node("Scaler", "ai.onnx.ml", []string{"X"}, []string{"z"},
 		floats("offset", offsets...), floats("scale", scales...)), regressor(trees, "z", "p"))
-	o.Edges, o.MaxError = importer.EdgesWalk, 0.01
+	o.Edges, o.MaxError = spec.EdgesWalk, 0.01
 	m := importTrees(t, o)
 	m.checkNumbers(t, rows, func(row []float64) []float64 { return predict(trees, scaled(row)) }, 10)
 	if !m.noted("the trees test numbers that are computed from c0, c1, c2") {
@@ -167,10 +168,10 @@ func TestManyScores(t *testing.T) {
 }
 
 // treeRefusal returns the message with which a model is refused.
-func treeRefusal(t *testing.T, o importer.Options) string {
+func treeRefusal(t *testing.T, o spec.Options) string {
 	t.Helper()
 	_, err := importer.Convert(t.Context(), o)
-	if !errors.Is(err, importer.ErrModel) {
+	if !errors.Is(err, spec.ErrModel) {
 		t.Fatalf("the error is %v, want ErrModel", err)
 	}
 	return err.Error()
@@ -190,7 +191,7 @@ func TestTreesBeyondNode(t *testing.T) {
 		"the trees have 4160 leaves, more than 4096, which": g.forest(65, 6),
 	} {
 		o := treeOptions(t, g.rows(30), regressor(trees, "X", "p"))
-		o.Edges = importer.EdgesModel
+		o.Edges = spec.EdgesModel
 		got := treeRefusal(t, o)
 		if !strings.Contains(got, want) || !strings.Contains(got, "omit --edges") {
 			t.Errorf("got %q, want %q", got, want)
@@ -210,7 +211,7 @@ func TestLargestTreesOnNode(t *testing.T) {
 	}
 	for _, trees := range [][]*split{append(g.forest(60, 6), deep), g.forest(256, 4)} {
 		o := treeOptions(t, g.rows(30), regressor(trees, "X", "p"))
-		o.Edges = importer.EdgesModel
+		o.Edges = spec.EdgesModel
 		importTrees(t, o).checkNumbers(t, g.rows(3), func(row []float64) []float64 {
 			return predict(trees, row)
 		}, 100)
@@ -226,7 +227,7 @@ func TestTreesBeyondClient(t *testing.T) {
 		want                 string
 	}{{120, 12, 1, "have 491520 leaves and take"}, {70, 10, 17, "have 71680 different leaves"}} {
 		g := newGrower(slices.Repeat([]float32{1}, c.scores)...)
-		optionsFor := func(trees []*split) importer.Options {
+		optionsFor := func(trees []*split) spec.Options {
 			o := treeOptions(t, g.rows(30), regressor(trees, "X", "p"))
 			o.Params = "ckks-13"
 			return o
@@ -262,7 +263,7 @@ func TestRoundThresholds(t *testing.T) {
 	}
 	rows = append(rows, []float64{1000, 0, 0}, []float64{-1000, 0, 0})
 	o := treeOptions(t, rows, regressor(trees, "X", "p"))
-	o.Edges = importer.EdgesData
+	o.Edges = spec.EdgesData
 	if got := treeRefusal(t, o); !strings.Contains(got, "omit --edges") {
 		t.Error(got)
 	}

@@ -7,21 +7,22 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 )
 
 // checkOptions refuses the options that do not suit an evaluated model.
-func (v *view) checkOptions(t *table, o Options) error {
-	return cmp.Or(v.checkCuts(t, o), o.checkReasons(v.hasTrees()), v.checkGarbled(o.Garbled))
+func (v *view) checkOptions(t *table, o spec.Options) error {
+	return cmp.Or(v.checkCuts(t, o), o.CheckReasons(v.hasTrees()), v.checkGarbled(o.Garbled))
 }
 
 // checkSealable refuses a model whose last steps have trained parameters, unless those may be
 // public.
 func (v *view) checkSealable(publicLastSteps bool) error {
 	if shown := v.ending.parameters(); shown != nil && !publicLastSteps {
-		return Problem{
-			"clients would compute the model's last steps, such as a calibration of probabilities or " +
+		return spec.Problem{
+			What: "clients would compute the model's last steps, such as a calibration of probabilities or " +
 				"the weights of a vote, which makes their trained parameters public (" + show.List(shown) + ")",
-			"allow that with --public-last-steps, which keeps the rest of the model secret; " +
+			Try: "allow that with --public-last-steps, which keeps the rest of the model secret; " +
 				"docs/reference/lending.md lists the calibrations that stay secret",
 		}
 	}
@@ -29,13 +30,16 @@ func (v *view) checkSealable(publicLastSteps bool) error {
 }
 
 // checkCuts refuses options for lists of cuts that do not suit the model.
-func (v *view) checkCuts(t *table, o Options) error {
+func (v *view) checkCuts(t *table, o spec.Options) error {
 	if (o.PublicCuts || o.RoundCuts != 0) && !v.hasTrees() {
-		return Problem{"the model has no trees", "omit --public-cuts and --round-cuts"}
+		return spec.Problem{What: "the model has no trees", Try: "omit --public-cuts and --round-cuts"}
 	}
 	for _, name := range slices.Sorted(maps.Keys(o.BinWidths)) {
 		if !slices.ContainsFunc(t.client.columns, func(c column) bool { return c.name == name }) {
-			return Problem{fmt.Sprintf("the model has no column %.80q", name), "correct --bin-width"}
+			return spec.Problem{
+				What: fmt.Sprintf("the model has no column %.80q", name),
+				Try:  "correct --bin-width",
+			}
 		}
 	}
 	return nil
@@ -44,7 +48,10 @@ func (v *view) checkCuts(t *table, o Options) error {
 // checkGarbled refuses garbled rows for a model without trees.
 func (v *view) checkGarbled(garbled bool) error {
 	if garbled && !v.hasTrees() {
-		return Problem{"only decision trees can be garbled, and the model has none", "omit --garbled"}
+		return spec.Problem{
+			What: "only decision trees can be garbled, and the model has none",
+			Try:  "omit --garbled",
+		}
 	}
 	return nil
 }

@@ -8,18 +8,19 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
 const vocabularyFormat = `write a JSON object of lists, as in {"job": ["fixed", "freelance"]}`
 
-// loadVocabularies returns the lists in the file [Options.Categories], if there is one.
+// loadVocabularies returns the lists in the file [spec.Options.Categories], if there is one.
 func loadVocabularies(path string) (map[string][]any, error) {
 	lists := make(map[string][]any)
 	if path == "" {
 		return lists, nil
 	}
-	raw, err := readBounded(path, fileMax)
+	raw, err := spec.ReadFile(path, spec.TableBytesMax)
 	if err != nil {
 		return nil, err
 	}
@@ -27,12 +28,15 @@ func loadVocabularies(path string) (map[string][]any, error) {
 	decoder := json.NewDecoder(bytes.NewReader(raw))
 	decoder.UseNumber()
 	if err := decoder.Decode(&lists); err != nil {
-		return nil, Problem{fmt.Sprintf("--categories cannot be read: %v", err), vocabularyFormat}
+		return nil, spec.Problem{
+			What: fmt.Sprintf("--categories cannot be read: %v", err),
+			Try:  vocabularyFormat,
+		}
 	}
 	return lists, nil
 }
 
-// readVocabularies gives columns the lists of names in the file [Options.Categories].
+// readVocabularies gives columns the lists of names in the file [spec.Options.Categories].
 func (c *client) readVocabularies(path string) error {
 	lists, err := loadVocabularies(path)
 	if err != nil {
@@ -42,9 +46,9 @@ func (c *client) readVocabularies(path string) error {
 	for _, name := range slices.Sorted(maps.Keys(lists)) {
 		at := c.columnNamed(name)
 		if at < 0 {
-			return Problem{
-				fmt.Sprintf("%.80q in --categories is no column of the model", name),
-				"spell it as the rows do",
+			return spec.Problem{
+				What: fmt.Sprintf("%.80q in --categories is no column of the model", name),
+				Try:  "spell it as the rows do",
 			}
 		}
 		if err := c.columns[at].setVocabulary(lists[name]); err != nil {
@@ -62,8 +66,9 @@ func (c *column) setVocabulary(values []any) error {
 		switch value.(type) {
 		case string, json.Number:
 		default:
-			return Problem{
-				fmt.Sprintf("a category of %q is neither a text nor a number", c.name), vocabularyFormat,
+			return spec.Problem{
+				What: fmt.Sprintf("a category of %q is neither a text nor a number", c.name),
+				Try:  vocabularyFormat,
 			}
 		}
 
@@ -75,9 +80,9 @@ func (c *column) setVocabulary(values []any) error {
 	}
 
 	if total > recipe.BytesMax {
-		return Problem{
-			fmt.Sprintf("the %d categories of %q do not fit into a module", len(values), c.name),
-			"give --categories a shorter list, or merge rare categories before training",
+		return spec.Problem{
+			What: fmt.Sprintf("the %d categories of %q do not fit into a module", len(values), c.name),
+			Try:  "give --categories a shorter list, or merge rare categories before training",
 		}
 	}
 	return nil
@@ -112,10 +117,10 @@ func (c *client) padCodes() error {
 		for _, name := range names {
 			code, err := parseNumber(name)
 			if err != nil {
-				return Problem{
-					fmt.Sprintf("the model reads %q as numbers, but its categories include %.40q",
+				return spec.Problem{
+					What: fmt.Sprintf("the model reads %q as numbers, but its categories include %.40q",
 						col.name, name),
-					"give --categories the codes of that column",
+					Try: "give --categories the codes of that column",
 				}
 			}
 			col.codes = append(col.codes, code)

@@ -10,6 +10,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
@@ -158,10 +159,10 @@ func (s *search) walkTrees(ctx context.Context, e *ensemble, t *table) (*draft, 
 	const placeBytes = len("x15 1048576") // The lines have no places yet.
 	need := placeBytes*len(w.trees) + recipeBytes(w.lines())
 	if room := t.client.room(); need > room {
-		return nil, Problem{
-			fmt.Sprintf("the trees have %d leaves and take %s in a recipe, which has room for %s",
+		return nil, spec.Problem{
+			What: fmt.Sprintf("the trees have %d leaves and take %s in a recipe, which has room for %s",
 				e.leaves, show.Bytes(int64(need)), show.Bytes(int64(room))),
-			smallerTrees(e, float64(need)/float64(max(1, room))),
+			Try: smallerTrees(e, float64(need)/float64(max(1, room))),
 		}
 	}
 	sets := s.sets(nil)
@@ -200,9 +201,9 @@ func (s *search) walkWithDots(
 ) (*draft, error) {
 	parts := w.place(abi.VectorLengthMax)
 	if len(parts) != 1 {
-		return nil, Problem{
-			fmt.Sprintf("the trees and their terms need more than %d slots", abi.VectorLengthMax),
-			smallerVocabulary,
+		return nil, spec.Problem{
+			What: fmt.Sprintf("the trees and their terms need more than %d slots", abi.VectorLengthMax),
+			Try:  smallerVocabulary,
 		}
 	}
 	p := parts[0]
@@ -284,9 +285,9 @@ func (s *search) walkWithMatrices(
 		slots, largest = slots+len(values), max(largest, len(values))
 	}
 	room := abi.InputsMax * max(capacity-largest, capacity/2)
-	return nil, Problem{
-		fmt.Sprintf("the trees have %d different leaves, and for %d scores a request has room for "+
+	return nil, spec.Problem{
+		What: fmt.Sprintf("the trees have %d different leaves, and for %d scores a request has room for "+
 			"%d vectors of %d", slots, len(e.offset), abi.InputsMax, capacity),
-		smallerTrees(e, float64(e.leaves)/float64(min(room, capacity*len(e.trees)))),
+		Try: smallerTrees(e, float64(e.leaves)/float64(min(room, capacity*len(e.trees)))),
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
@@ -78,15 +79,16 @@ func (w *words) findTokenizer(m *onnx.Model) (err error) {
 			lower = lower || action == "LOWER"
 			w.normalizers = append(w.normalizers, n)
 		case n.Op == "Tokenizer" || n.Op == "StringNormalizer":
-			return Problem{
-				fmt.Sprintf("%s prepares text in an unsupported way", n.Name),
-				"use a TfidfVectorizer or a CountVectorizer",
+			return spec.Problem{
+				What: fmt.Sprintf("%s prepares text in an unsupported way", n.Name),
+				Try:  "use a TfidfVectorizer or a CountVectorizer",
 			}
 		}
 	}
 	if w.tokenizer == nil {
-		return Problem{
-			fmt.Sprintf("%s has no tokenizer", w.node.Name), "export the vectorizer with its tokenizer",
+		return spec.Problem{
+			What: fmt.Sprintf("%s has no tokenizer", w.node.Name),
+			Try:  "export the vectorizer with its tokenizer",
 		}
 	}
 	w.splitter.lower = lower
@@ -100,16 +102,16 @@ func (w *words) findColumn(m *onnx.Model, c *client) error {
 		return err
 	}
 	if len(columns) != 1 || columns[0] < 0 {
-		return Problem{
-			fmt.Sprintf("%s counts the words of several columns together", w.node.Name),
-			"use one vectorizer per column, in a ColumnTransformer",
+		return spec.Problem{
+			What: fmt.Sprintf("%s counts the words of several columns together", w.node.Name),
+			Try:  "use one vectorizer per column, in a ColumnTransformer",
 		}
 	}
 	col := &c.columns[columns[0]]
 	if col.text {
-		return Problem{
-			fmt.Sprintf("%s is a second vectorizer for column %q", w.node.Name, col.name),
-			"use one vectorizer per column",
+		return spec.Problem{
+			What: fmt.Sprintf("%s is a second vectorizer for column %q", w.node.Name, col.name),
+			Try:  "use one vectorizer per column",
 		}
 	}
 	col.values, col.text, w.column, w.field = nil, true, columns[0], col.name
@@ -121,8 +123,8 @@ func (w *words) list() error {
 	n := w.node
 	pool, starts, places := n.Texts("pool_strings"), n.Ints("ngram_counts"), n.Ints("ngram_indexes")
 	if n.Text("mode", "TF") != "TF" || n.Int("max_skip_count", 0) != 0 || len(pool) == 0 {
-		return Problem{
-			fmt.Sprintf("%s uses an unsupported counting mode", n.Name), "count words one by one",
+		return spec.Problem{
+			What: fmt.Sprintf("%s uses an unsupported counting mode", n.Name), Try: "count words one by one",
 		}
 	}
 	w.terms = make([]string, len(places))
@@ -134,11 +136,11 @@ func (w *words) list() error {
 			end = starts[i+1]
 		}
 		if start < 0 || end > len(pool) || start < end && (i+1 < shortest || i+1 > longest) {
-			return Problem{What: fmt.Sprintf("%s has terms of an invalid length", n.Name)}
+			return spec.Problem{What: fmt.Sprintf("%s has terms of an invalid length", n.Name)}
 		}
 		for at := start; at+i < end; at += i + 1 {
 			if next >= len(places) || places[next] < 0 || places[next] >= len(w.terms) {
-				return Problem{What: fmt.Sprintf("%s has terms without a valid output index", n.Name)}
+				return spec.Problem{What: fmt.Sprintf("%s has terms without a valid output index", n.Name)}
 			}
 			w.terms[places[next]] = strings.Join(pool[at:at+i+1], w.splitter.separator())
 			next++
@@ -153,15 +155,16 @@ const smallerVocabulary = "use a smaller vocabulary, such as TfidfVectorizer(max
 // substitute for scikit-learn's default, it takes that default.
 func (w *words) matchVocabulary() error {
 	if size := len(strings.Join(w.terms, `" "`)); size > recipe.BytesMax {
-		return Problem{
-			fmt.Sprintf("the vocabulary of %q takes %d KB; the limit is %d KB", w.field, size>>10,
-				recipe.BytesMax>>10), smallerVocabulary,
+		return spec.Problem{
+			What: fmt.Sprintf("the vocabulary of %q takes %d KB; the limit is %d KB", w.field, size>>10,
+				recipe.BytesMax>>10),
+			Try: smallerVocabulary,
 		}
 	}
 	if slices.ContainsFunc(w.terms, func(term string) bool { return strings.Count(term, " ") >= 16 }) {
-		return Problem{
-			fmt.Sprintf("the vocabulary of %q has terms of more than 16 words", w.field),
-			"use a smaller ngram_range",
+		return spec.Problem{
+			What: fmt.Sprintf("the vocabulary of %q has terms of more than 16 words", w.field),
+			Try:  "use a smaller ngram_range",
 		}
 	}
 	term, unreachable := w.splitter.unreachable(w.terms)
@@ -182,17 +185,18 @@ func (w *words) matchVocabulary() error {
 		if _, both := w.splitter.unreachable([]string{other}); both && unexplained {
 			term = other
 		}
-		return Problem{
-			fmt.Sprintf("the vocabulary of %q has the term %.80q, which the file's tokenizer cannot "+
+		return spec.Problem{
+			What: fmt.Sprintf("the vocabulary of %q has the term %.80q, which the file's tokenizer cannot "+
 				"produce, and scikit-learn's default one does not explain the vocabulary either", w.field, term),
-			train,
+			Try: train,
 		}
 	}
 	for _, term := range w.terms {
 		if !w.splitter.characters() && !norm.NFC.IsNormalString(term) {
-			return Problem{
-				fmt.Sprintf("the vocabulary of %q has the term %+.80q, which cannot occur, since clients "+
-					"normalise text", w.field, term), train,
+			return spec.Problem{
+				What: fmt.Sprintf("the vocabulary of %q has the term %+.80q, which cannot occur, since clients "+
+					"normalise text", w.field, term),
+				Try: train,
 			}
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"math"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
@@ -47,7 +48,7 @@ func (w *writer) network(f *fitted, slots int) error {
 	w.inputs(f)
 	spreads := f.spreads(slots)
 	if spreads == len(f.layers) {
-		return Problem{
+		return spec.Problem{
 			What: fmt.Sprintf("the model has %d outputs, too many after a layer of this size",
 				len(f.layers[spreads-1].arguments[0].Offset)),
 			Try: "use a model with fewer outputs",

@@ -20,6 +20,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/internal/learn"
 	"github.com/cerberus-host/cerberus/internal/study"
 )
@@ -144,7 +145,7 @@ func (m *Model) intendedUse(studyID string) string {
 // Brain's manifest. The importer refuses a Brain whose answers differ from those of the
 // coefficients.
 func (m *Model) Import(
-	ctx context.Context, studyID string, o importer.Options,
+	ctx context.Context, studyID string, o spec.Options,
 ) (_ *importer.Report, err error) {
 	graph, err := m.onnx()
 	if err != nil {
@@ -160,7 +161,7 @@ func (m *Model) Import(
 	if err != nil {
 		return nil, err
 	}
-	o.Agree, o.Columns, o.Original = importer.DefaultAgree, m.result.Columns, []string{m.outcome.Name}
+	o.Agree, o.Columns, o.Original = spec.DefaultAgree, m.result.Columns, []string{m.outcome.Name}
 	o.IntendedUse = m.intendedUse(studyID)
 	if m.logistic() {
 		o.Labels = m.outcome.Values

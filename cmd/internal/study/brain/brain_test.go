@@ -13,6 +13,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/study/brain"
 	"github.com/cerberus-host/cerberus/fhe/native"
 	"github.com/cerberus-host/cerberus/host"
@@ -110,7 +111,7 @@ func build(t *testing.T, result study.Result) *importer.Report {
 	t.Helper()
 	model, err := brain.Choose(parse(t), &study.Results{Analyses: []study.Result{result}}, 0, false)
 	must(t, err)
-	r, err := model.Import(t.Context(), "heart@00", importer.Options{Name: "risk", Out: t.TempDir()})
+	r, err := model.Import(t.Context(), "heart@00", spec.Options{Name: "risk", Out: t.TempDir()})
 	must(t, err)
 	return r
 }
@@ -195,7 +196,7 @@ func TestCalibratedBrainHasTheSitesIntercept(t *testing.T) {
 	_, err = model.Calibrate(strings.NewReader(table), study.ReadOptions{})
 	must(t, err)
 
-	r, err := model.Import(t.Context(), "heart@00", importer.Options{Name: "risk", Out: t.TempDir()})
+	r, err := model.Import(t.Context(), "heart@00", spec.Options{Name: "risk", Out: t.TempDir()})
 	must(t, err)
 	p := patients()[2]
 	if got := numberOf(serve(t, r)(p.request()), "cost"); !(math.Abs(got-score(p)-surcharge) < 0.01) {

@@ -1,4 +1,4 @@
-package importer
+package spec
 
 // Operator describes how an operator of the model's file is computed. Becomes has several entries
 // if the operator is translated to several nodes.

@@ -1,4 +1,4 @@
-package importer
+package spec
 
 import (
 	"errors"
@@ -47,5 +47,5 @@ func (p Problems) Error() string {
 // Unwrap returns [ErrModel].
 func (Problems) Unwrap() error { return ErrModel }
 
-// orPublic ends the advice for a model that cannot be sealed.
-const orPublic = ", or omit --sealed if the model may be public"
+// OrPublic ends the advice for a model that cannot be sealed.
+const OrPublic = ", or omit --sealed if the model may be public"

@@ -1,4 +1,4 @@
-package importer
+package spec
 
 // Costs describes the resources and the precision of a Brain's Plan.
 type Costs struct {

@@ -1,4 +1,4 @@
-package importer
+package spec
 
 import (
 	"slices"
@@ -115,14 +115,14 @@ type Options struct {
 
 	// The importer sets the other fields itself.
 
-	// choseBins reports that the author's Sheet was that of a table of bins, and is now empty.
-	choseBins bool
-	// withBins reports that Data is also the file of a table of bins.
-	withBins bool
-	// retry is set while the importer tries other options, to find advice that works.
-	retry bool
-	// smallBlock is [sealing.Forest.SmallBlock].
-	smallBlock bool
+	// ChoseBins reports that the author's Sheet was that of a table of bins, and is now empty.
+	ChoseBins bool
+	// WithBins reports that Data is also the file of a table of bins.
+	WithBins bool
+	// Retry is set while the importer tries other options, to find advice that works.
+	Retry bool
+	// SmallBlock is [sealing.Forest.SmallBlock].
+	SmallBlock bool
 }
 
 // DefaultAgree is the usual value of [Options.Agree].
@@ -177,8 +177,8 @@ type ExportClass struct {
 	Column string `json:"column"`
 }
 
-// checkColumns returns the columns that only the checks of scores and of the direction read.
-func (o Options) checkColumns() []string {
+// CheckedColumns returns the columns that only the checks of scores and of the direction read.
+func (o Options) CheckedColumns() []string {
 	columns := slices.Clone(o.Scores.Columns)
 	if o.Export.Rising != "" {
 		columns = append(columns, o.Export.Rising)
@@ -189,12 +189,12 @@ func (o Options) checkColumns() []string {
 	return columns
 }
 
-func (o Options) wantsGrid() bool {
+func (o Options) WantsGrid() bool {
 	return o.Grid != 0 || o.Edges == EdgesData || o.Params != "" && o.Params != abi.ParamsForest
 }
 
-// limitFlags returns the flags that set the limits in which o differs from given.
-func (o Options) limitFlags(given Options) string {
+// LimitFlags returns the flags that set the limits in which o differs from given.
+func (o Options) LimitFlags(given Options) string {
 	var flags []string
 	if o.Agree != given.Agree {
 		flags = append(flags, "--agree "+show.Number(o.Agree))

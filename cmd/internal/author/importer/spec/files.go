@@ -1,14 +1,14 @@
-package importer
+package spec
 
 import (
 	"fmt"
 	"os"
 )
 
-// fileMax bounds the size of a table's file.
-const fileMax = 256 << 20
+// TableBytesMax bounds the size of a table's file.
+const TableBytesMax = 256 << 20
 
-func readBounded(path string, limit int64) ([]byte, error) {
+func ReadFile(path string, limit int64) ([]byte, error) {
 	info, err := os.Stat(path)
 	if err != nil {
 		return nil, err

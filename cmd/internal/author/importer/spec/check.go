@@ -1,4 +1,4 @@
-package importer
+package spec
 
 import (
 	"cmp"
@@ -10,14 +10,14 @@ import (
 
 // Check refuses options that are invalid for every model, or that contradict each other.
 func (o Options) Check() error {
-	return cmp.Or(o.checkBootstrap(), o.checkSealed(), o.checkCuts(), o.checkGarbled())
+	return cmp.Or(o.CheckBootstrap(), o.checkSealed(), o.checkCuts(), o.checkGarbled())
 }
 
-const bootstrapParams = "ckks-16b"
+const BootstrapParams = "ckks-16b"
 
-// checkBootstrap refuses options that do not go with bootstrapping.
-func (o Options) checkBootstrap() error {
-	params, err := fhe.ParamsByName(cmp.Or(o.Params, bootstrapParams))
+// CheckBootstrap refuses options that do not go with bootstrapping.
+func (o Options) CheckBootstrap() error {
+	params, err := fhe.ParamsByName(cmp.Or(o.Params, BootstrapParams))
 	switch {
 	case !o.Bootstrap:
 	case o.Sealed:
@@ -35,15 +35,15 @@ func (o Options) checkBootstrap() error {
 	return nil
 }
 
-// stepsMax bounds the comparisons of a request.
-const stepsMax = 4096
+// GridMax bounds the comparisons of a request.
+const GridMax = 4096
 
 // checkSealed refuses the options that would make a part of a sealed model public.
 func (o Options) checkSealed() error {
 	switch {
-	case o.Grid != 0 && (!o.Sealed || o.Grid < 0 || o.Grid > stepsMax):
+	case o.Grid != 0 && (!o.Sealed || o.Grid < 0 || o.Grid > GridMax):
 		return Problem{
-			fmt.Sprintf("--grid needs --sealed and a number from 1 to %d", stepsMax), "omit --grid",
+			fmt.Sprintf("--grid needs --sealed and a number from 1 to %d", GridMax), "omit --grid",
 		}
 	case !o.Sealed:
 	case o.AnswerBits < abi.AnswerBitsMin || o.AnswerBits > abi.AnswerBitsMax:
@@ -54,7 +54,7 @@ func (o Options) checkSealed() error {
 	case o.Edges == EdgesModel || o.Edges == EdgesWalk:
 		return Problem{
 			"--edges " + o.Edges + " puts the trees' thresholds into the module, which is public",
-			"omit --edges" + orPublic,
+			"omit --edges" + OrPublic,
 		}
 	}
 	return nil
@@ -73,7 +73,7 @@ func (o Options) checkCuts() error {
 		return Problem{"--public-cuts publishes the thresholds, but --round-cuts moves them", "omit one"}
 	case !o.Sealed:
 		return Problem{"--public-cuts and --round-cuts apply only to sealed trees", "add --sealed"}
-	case o.wantsGrid():
+	case o.WantsGrid():
 		return Problem{
 			"--public-cuts and --round-cuts do not apply to a grid", "omit --grid, --edges and --params",
 		}
@@ -92,7 +92,7 @@ func (o Options) checkGarbled() error {
 	case !o.Garbled:
 	case !o.Sealed:
 		return Problem{"--garbled applies only to sealed trees", "add --sealed, or omit --garbled"}
-	case o.wantsGrid():
+	case o.WantsGrid():
 		return Problem{
 			"--garbled needs exact trees, but --grid, --edges or --params selects a grid",
 			"omit those flags, or omit --garbled",
@@ -101,8 +101,8 @@ func (o Options) checkGarbled() error {
 	return nil
 }
 
-// checkReasons refuses reasons for a Brain that cannot have them.
-func (o Options) checkReasons(trees bool) error {
+// CheckReasons refuses reasons for a Brain that cannot have them.
+func (o Options) CheckReasons(trees bool) error {
 	switch {
 	case o.Reasons == nil && o.Adverse != "":
 		return Problem{"--adverse applies only to reasons", "omit it"}
@@ -117,7 +117,7 @@ func (o Options) checkReasons(trees bool) error {
 			"only trees and scorecards give reasons",
 			"omit --reason, or import a linear model as PMML, or with additive=True in Python's export",
 		}
-	case o.wantsGrid():
+	case o.WantsGrid():
 		return Problem{"only exact trees give reasons", "omit --grid, --edges and --params"}
 	}
 	return nil
