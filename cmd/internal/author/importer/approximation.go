@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/fhe"
 )
@@ -62,23 +63,23 @@ func (e *examples) approximate(
 			_, spread := num.Moments(z[k])
 			own.spreads = append(own.spreads, spread)
 		}
-		switch l.kind {
-		case stepCurve:
+		switch l.Kind {
+		case graph.StepCurve:
 			if err := own.fitCurve(ctx, e, z[0], degrees[0], spans); err != nil {
 				return nil, nil, err
 			}
 			degrees = degrees[1:]
 			for b, g := range z[0] {
-				atoms[b][l.out] = own.curve.of(g)
+				atoms[b][l.Out] = own.curve.of(g)
 			}
-		case stepProduct:
+		case graph.StepProduct:
 			if own.reaches = [][]float64{reaches(z[0]), reaches(z[1])}; e.domain != nil {
 				own.boundProduct(e.domain, spans)
 			}
 			for b, g := range z[0] {
-				atoms[b][l.out] = g.Times(z[1][b])
+				atoms[b][l.Out] = g.Times(z[1][b])
 			}
-		case stepScores:
+		case graph.StepScores:
 			a.quality = e.assess(z[0])
 		}
 		a.layers = append(a.layers, own)
@@ -102,7 +103,7 @@ func (l *approximateLayer) fitCurve(
 	if l.activation.square == 0 {
 		l.curve.raiseLeading()
 	}
-	spans[l.out] = l.curve.images(arguments)
+	spans[l.Out] = l.curve.images(arguments)
 	return nil
 }
 
@@ -113,7 +114,7 @@ func (l *approximateLayer) boundProduct(d *domain, spans map[string][]span) {
 		l.reaches[0][i], l.reaches[1][i] = max(left[i].reach(), 0x1p-20), max(right[i].reach(), 0x1p-20)
 		left[i] = left[i].times(right[i])
 	}
-	spans[l.out] = left
+	spans[l.Out] = left
 }
 
 // reaches returns a bound on the size of each element.
@@ -153,12 +154,12 @@ func (a *approximation) forward(b batch) (atoms map[string]num.Grid, z [][]num.G
 		for _, argument := range l.arguments {
 			z[i] = append(z[i], argument.Of(atoms, b.scores.Rows))
 		}
-		switch l.kind {
-		case stepCurve:
-			atoms[l.out] = l.curve.of(z[i][0])
-		case stepProduct:
-			atoms[l.out] = z[i][0].Times(z[i][1])
-		case stepScores:
+		switch l.Kind {
+		case graph.StepCurve:
+			atoms[l.Out] = l.curve.of(z[i][0])
+		case graph.StepProduct:
+			atoms[l.Out] = z[i][0].Times(z[i][1])
+		case graph.StepScores:
 		}
 	}
 	return atoms, z
@@ -201,19 +202,19 @@ func (a *approximation) finish(n *network) *fitted {
 				}
 			}
 		}
-		out := fittedLayer{kind: l.kind, out: l.out}
-		switch l.kind {
-		case stepCurve:
+		out := fittedLayer{kind: l.Kind, out: l.Out}
+		switch l.Kind {
+		case graph.StepCurve:
 			u.curve(&out, arguments[0], l.curve)
-		case stepProduct:
-			u.size[l.out] = slices.Clone(l.reaches[0])
+		case graph.StepProduct:
+			u.size[l.Out] = slices.Clone(l.reaches[0])
 			for j, reach := range l.reaches[1] {
-				u.size[l.out][j] *= reach
+				u.size[l.Out][j] *= reach
 			}
 			for k, argument := range arguments {
 				out.arguments = append(out.arguments, u.node(argument, l.reaches[k]))
 			}
-		case stepScores:
+		case graph.StepScores:
 			out.arguments = []num.Affine{u.node(arguments[0], []float64{f.gain})}
 		}
 		f.layers = append(f.layers, out)

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
@@ -160,7 +161,7 @@ func (h *headers) inputNames(m *onnx.Model) ([]string, error) {
 		outputs = append(outputs, o.Name)
 	}
 	used := make(map[string]bool)
-	for _, n := range needed(m, outputs...) {
+	for _, n := range graph.Needed(m, outputs...) {
 		for _, in := range n.Inputs {
 			used[in] = true
 		}
@@ -222,7 +223,7 @@ func (h *headers) name(columns []column, chosen []string) error {
 
 // labelsIn returns the texts that a model can answer, in no order.
 func labelsIn(m *onnx.Model) (out []string) {
-	if names := answerOf(m).names; names != nil {
+	if names := graph.AnswerOf(m).Names; names != nil {
 		return names
 	}
 	for _, c := range m.Constants {
@@ -289,9 +290,9 @@ func (h *headers) guessLabels(
 	left := h.left
 	more := len(left) - inputs
 	answers := 1
-	if a := answerOf(m); a.label == "" && a.numbers != "" {
+	if a := graph.AnswerOf(m); a.Label == "" && a.Numbers != "" {
 		for _, o := range m.Outputs {
-			if o.Name == a.numbers {
+			if o.Name == a.Numbers {
 				answers = num.Width(o.Shape)
 			}
 		}

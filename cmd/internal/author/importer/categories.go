@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
@@ -38,7 +39,7 @@ func (c *client) findCategories(m *onnx.Model, rows *ingest.Table) error {
 func (c *client) encoders(m *onnx.Model) (map[int][]*onnx.Node, error) {
 	out := make(map[int][]*onnx.Node)
 	for _, n := range m.Nodes {
-		if len(categories(n)) == 0 {
+		if len(graph.Categories(n)) == 0 {
 			continue
 		}
 		columns, err := c.textColumns(m, n.Inputs[0])
@@ -81,12 +82,12 @@ func (c *column) learn(m *onnx.Model, nodes []*onnx.Node, cells []string) {
 	var encoders []*onnx.Node
 	known := make(map[string]bool)
 	for _, n := range nodes {
-		for _, key := range categories(n) {
+		for _, key := range graph.Categories(n) {
 			if !known[key] {
 				c.values, known[key] = append(c.values, key), true
 			}
 		}
-		if keys := categories(n); len(keys) == 1 && feeds(m, n, "Cast", "Where") {
+		if keys := graph.Categories(n); len(keys) == 1 && feeds(m, n, "Cast", "Where") {
 			c.empty, c.absent = true, keys[0] // The node is the test of an imputer.
 		} else {
 			encoders = append(encoders, n)
@@ -109,7 +110,7 @@ func (c *column) learn(m *onnx.Model, nodes []*onnx.Node, cells []string) {
 		c.values, c.open, c.invented = slices.Insert(c.values, 0, unseen), true, true
 	case len(encoders) == 1 && feeds(m, encoders[0], "Split", "ReduceSum"):
 		// The infrequent categories come last and are added up. An unseen one is among them.
-		keys := categories(encoders[0])
+		keys := graph.Categories(encoders[0])
 		at := slices.Index(c.values, keys[len(keys)-1])
 		c.values[0], c.values[at], c.open = c.values[at], c.values[0], true
 	}

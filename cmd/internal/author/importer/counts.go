@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
@@ -38,7 +39,7 @@ func (c *client) countWords(m *onnx.Model, rows [][]cell) (*onnx.Model, error) {
 		return nil, fmt.Errorf("count words: %w", err)
 	}
 	for _, w := range c.words {
-		counts := gridOf(values[w.made])
+		counts := graph.GridOf(values[w.made])
 		if counts.Cols != len(w.terms) {
 			return nil,
 				spec.Problem{What: fmt.Sprintf("%s outputs %d term counts, but its vocabulary has %d "+
@@ -152,7 +153,7 @@ func (w *words) weigh(m *onnx.Model, to string) error {
 	if err != nil {
 		return err
 	}
-	out := gridOf(values[to])
+	out := graph.GridOf(values[to])
 	follows := func(f func(count float64) float64) bool {
 		if out.Rows != 3 || out.Cols != n {
 			return false

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
@@ -23,13 +24,13 @@ func unrollLayers(ctx context.Context, v *view, c *client, slots int) ([]*unroll
 	switch {
 	case ctx.Err() != nil:
 		return nil, ctx.Err()
-	case unsupported && isRecurrent(node.Node):
+	case unsupported && graph.IsRecurrent(node.Node):
 		return nil, spec.Problem{
 			What: err.Error(),
 			Try:  "use one sequence of a fixed length for each row",
 		}
 	case unsupported:
-		return nil, spec.Problems{problemOf(node.Node)}
+		return nil, spec.Problems{graph.ProblemOf(node.Node)}
 	case errors.Is(err, unroll.ErrLimit), errors.Is(err, onnx.ErrLimit):
 		return nil, spec.Problem{What: err.Error(), Try: smallerNetwork}
 	case errors.Is(err, unroll.ErrConstant):
@@ -50,14 +51,14 @@ func deepGraph(v *view, m *mapper) (unroll.Graph, error) {
 		Result: v.ending.scores, Mix: v.ending.mix, Plus: v.ending.plus,
 	}
 	var given, atoms []string
-	for _, s := range v.found.steps[:len(v.found.steps)-1] {
-		atoms = append(atoms, s.out)
+	for _, s := range v.found.Steps[:len(v.found.Steps)-1] {
+		atoms = append(atoms, s.Out)
 	}
 	want := map[string]bool{g.Result: true}
 	for _, n := range slices.Backward(v.model.Nodes) {
 		switch {
 		case !slices.ContainsFunc(n.Outputs, func(name string) bool { return name != "" && want[name] }):
-		case prepares(n) && !v.found.isLost(n.Outputs[0]) &&
+		case graph.Prepares(n) && !v.found.IsLost(n.Outputs[0]) &&
 			slices.Equal(m.reaching(n.Outputs[0], atoms), []string{clientVector}):
 			given = append(given, n.Outputs[0])
 		default:

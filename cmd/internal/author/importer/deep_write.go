@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
@@ -28,9 +29,9 @@ func (w *writer) deepNetwork(n *deepNetwork) error {
 		result := args[0]
 		switch {
 		case l.lastUser == nil:
-			w.activate(fittedLayer{kind: stepScores}, args)
+			w.activate(fittedLayer{kind: graph.StepScores}, args)
 		case len(args) == 2:
-			result = w.activate(fittedLayer{kind: stepProduct}, args)
+			result = w.activate(fittedLayer{kind: graph.StepProduct}, args)
 		case l.series != nil:
 			result = w.weighted(recipe.Curve, l.series, result)
 		}

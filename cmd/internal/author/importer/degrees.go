@@ -5,6 +5,7 @@ import (
 	"math/bits"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/fhe"
 )
@@ -31,10 +32,10 @@ func (n *network) stages() [][]int {
 	stages, before, at := make(map[int][]int), make(map[string]int), 0
 	for _, l := range n.layers {
 		earlier := l.most(before)
-		if before[l.out] = earlier; l.kind != stepCurve {
+		if before[l.Out] = earlier; l.Kind != graph.StepCurve {
 			continue
 		}
-		before[l.out]++
+		before[l.Out]++
 		if l.activation.square == 0 { // A square is exact at degree 2.
 			stages[earlier] = append(stages[earlier], at)
 		}
@@ -52,15 +53,15 @@ func (n *network) stages() [][]int {
 func (n *network) levels(degrees []int) (count int, products []int) {
 	before := make(map[string]int)
 	for _, l := range n.layers {
-		used, more := l.most(before)+1, num.Bit(l.kind == stepProduct)
-		if l.kind == stepCurve {
+		used, more := l.most(before)+1, num.Bit(l.Kind == graph.StepProduct)
+		if l.Kind == graph.StepCurve {
 			more, degrees = depth(degrees[0]), degrees[1:]
 		}
 		for range more {
 			used++
 			products = append(products, used)
 		}
-		before[l.out], count = used, max(count, used)
+		before[l.Out], count = used, max(count, used)
 	}
 	return count, products
 }

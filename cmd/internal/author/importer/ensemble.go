@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/additive"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/integral"
@@ -62,8 +63,8 @@ type treeNode struct {
 // readEnsemble translates the trees of a model. Its scores must be affine in their outputs.
 func readEnsemble(ctx context.Context, v *view, c *client) (*ensemble, error) {
 	m := v.mapper(ctx, c)
-	nodes, atoms := forests(v.model, v.ending.scores), []string{clientVector}
-	if len(v.found.steps) > 1 {
+	nodes, atoms := graph.Forests(v.model, v.ending.scores), []string{clientVector}
+	if len(v.found.Steps) > 1 {
 		return nil, nonlinear(v, nodes[0])
 	}
 	for _, n := range nodes {
@@ -83,7 +84,7 @@ func readEnsemble(ctx context.Context, v *view, c *client) (*ensemble, error) {
 	known := make(map[string][]source)
 	for _, part := range scores.Parts {
 		at := slices.Index(atoms, part.Atom) - 1
-		if at < 0 || len(forests(v.model, nodes[at].Inputs[0])) > 0 {
+		if at < 0 || len(graph.Forests(v.model, nodes[at].Inputs[0])) > 0 {
 			return nil, combined(nodes[0])
 		}
 		n, input, weights := nodes[at], nodes[at].Inputs[0], part.Dense()
@@ -113,10 +114,10 @@ func readEnsemble(ctx context.Context, v *view, c *client) (*ensemble, error) {
 // nonlinear returns the refusal of trees with a step that is neither affine nor the client's. It
 // names the last operator that is a function of one number, since others combine the trees.
 func nonlinear(v *view, trees *onnx.Node) spec.Problem {
-	for _, n := range slices.Backward(needed(v.model, v.ending.scores)) {
-		if n.Kind() == onnx.Curve && len(forests(v.model, n.Outputs[0])) < 2 &&
+	for _, n := range slices.Backward(graph.Needed(v.model, v.ending.scores)) {
+		if n.Kind() == onnx.Curve && len(graph.Forests(v.model, n.Outputs[0])) < 2 &&
 			!slices.Contains([]string{"Sigmoid", "Exp"}, n.Op) {
-			return problemOr(n, spec.Problem{
+			return graph.ProblemOr(n, spec.Problem{
 				What: "neither clients nor nodes can apply it exactly before or after trees",
 				Try:  "export the model without this step, and apply it to the table or to the answers",
 			})

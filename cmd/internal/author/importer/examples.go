@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 )
@@ -40,7 +41,7 @@ func (e *examples) bound(d *domain) {
 // intervals of a later layer rest on their values.
 func (e *examples) fixes(atom string) bool {
 	return e.domain != nil && slices.ContainsFunc(e.layers, func(l layer) bool {
-		return l.kind != stepScores && l.most(map[string]int{atom: 1}) > 0
+		return l.Kind != graph.StepScores && l.most(map[string]int{atom: 1}) > 0
 	})
 }
 
@@ -171,17 +172,17 @@ func (e *examples) add(b batch) {
 func (e *examples) exact(atoms map[string]num.Grid) (z num.Grid, err error) {
 	for _, l := range e.layers {
 		z = l.arguments[0].Of(atoms, batchRows)
-		switch l.kind {
-		case stepCurve:
+		switch l.Kind {
+		case graph.StepCurve:
 			if z.Values, err = l.activation.at(z.Values); err != nil {
 				return z, err
 			}
-		case stepProduct:
+		case graph.StepProduct:
 			z = z.Times(l.arguments[1].Of(atoms, batchRows))
-		case stepScores:
+		case graph.StepScores:
 			z.DivideRows(atoms[factorAtom])
 		}
-		atoms[l.out] = z
+		atoms[l.Out] = z
 	}
 	return z, nil
 }
@@ -191,7 +192,7 @@ func (e *examples) exact(atoms map[string]num.Grid) (z num.Grid, err error) {
 func (e *examples) importance(l *layer) []float64 {
 	out := make([]float64, len(l.arguments[0].Offset))
 	for _, p := range (&network{layers: e.layers}).parts() {
-		if p.Atom == l.out {
+		if p.Atom == l.Out {
 			p.Each(func(_, col int, w *float64) { out[col] += float64(*w * *w) })
 		}
 	}
@@ -274,7 +275,7 @@ func unpooledScores(ctx context.Context, v *view, c *client) func(x num.Grid) (n
 		if err != nil {
 			return num.Grid{}, err
 		}
-		scores := gridOf(values[v.ending.scores])
+		scores := graph.GridOf(values[v.ending.scores])
 		same := num.Affine{
 			Parts:  []num.Matrix{num.UnitMatrix(clientVector, scores.Cols)},
 			Offset: make([]float64, scores.Cols),

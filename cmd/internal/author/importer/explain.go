@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
@@ -17,21 +18,21 @@ func (v *view) graph(ctx context.Context) []spec.Operator {
 			v = other
 		}
 	}
-	outputs := answerOf(v.model).outputs()
+	outputs := graph.AnswerOf(v.model).Outputs()
 	if v.found == nil && len(outputs) > 0 {
-		v.found = analyse(v.model, outputs[0], v.shape)
+		v.found = graph.Analyse(v.model, outputs[0], v.shape)
 	}
 	became := make(map[*onnx.Node]string)
 	scores := outputs
 	if v.ending.scores != "" {
 		scores = []string{v.ending.scores}
 	}
-	for _, n := range needed(v.model, scores...) {
-		if became[n] = v.found.becomes(n); v.deep {
+	for _, n := range graph.Needed(v.model, scores...) {
+		if became[n] = v.found.Becomes(n); v.deep {
 			became[n] = acceptDeep(n, became[n])
 		}
 		if became[n] == spec.BecomesClient { // with all that leads to it
-			for _, earlier := range needed(v.model, n.Inputs...) {
+			for _, earlier := range graph.Needed(v.model, n.Inputs...) {
 				became[earlier] = spec.BecomesClient
 			}
 		}
@@ -42,14 +43,14 @@ func (v *view) graph(ctx context.Context) []spec.Operator {
 		}
 	}
 	var out []spec.Operator
-	for _, n := range needed(v.whole, outputs...) {
+	for _, n := range graph.Needed(v.whole, outputs...) {
 		o := spec.Operator{Operator: cmp.Or(n.From, n.Op), Name: n.Name}
 		becomes := cmp.Or(became[n], spec.BecomesTail)
 		if shape := v.shape(n.Outputs[0]); shape != nil && becomes != spec.BecomesNumber {
 			o.Width = num.Width(shape)
 		}
 		if becomes == spec.BecomesNothing {
-			o.Why = problemOf(n).Try
+			o.Why = graph.ProblemOf(n).Try
 		}
 		last := len(out) - 1
 		if last >= 0 && out[last].Name == o.Name && out[last].Operator == o.Operator {

@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
@@ -23,8 +24,8 @@ type fileInputs struct {
 
 // run evaluates the whole file. It uses no result of the analysis of the graph.
 func (in fileInputs) run(ctx context.Context, m *onnx.Model) (outputs, error) {
-	a := answerOf(m)
-	values, err := widenThresholds(ctx, m, in.probes).RunContext(ctx, in.rows, a.outputs()...)
+	a := graph.AnswerOf(m)
+	values, err := widenThresholds(ctx, m, in.probes).RunContext(ctx, in.rows, a.Outputs()...)
 	if err != nil {
 		return outputs{}, unevaluated(ctx, err)
 	}

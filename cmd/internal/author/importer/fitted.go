@@ -3,6 +3,7 @@ package importer
 import (
 	"math"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/internal/recipe"
@@ -28,7 +29,7 @@ type fitted struct {
 
 // fittedLayer is a layer whose arguments lie in the interval of its polynomials, or in [-1, 1].
 type fittedLayer struct {
-	kind      stepKind
+	kind      graph.StepKind
 	out       string
 	arguments []num.Affine
 	// A curve has either one Chebyshev series, or the table of a [recipe.Curves].
@@ -39,8 +40,8 @@ type fittedLayer struct {
 // depth returns the levels that the layer takes after its matrices.
 func (f *fittedLayer) depth() int {
 	switch {
-	case f.kind != stepCurve:
-		return num.Bit(f.kind == stepProduct)
+	case f.kind != graph.StepCurve:
+		return num.Bit(f.kind == graph.StepProduct)
 	case len(f.series) > 0:
 		return chebyshevDepth(len(f.series) - 1)
 	}
@@ -116,9 +117,9 @@ func (f *fitted) answers(x num.Grid) (scores num.Grid, outside []float64) {
 func (f *fittedLayer) of(atoms map[string]num.Grid, outside []float64) num.Grid {
 	out := f.arguments[0].Of(atoms, len(outside))
 	switch {
-	case f.kind == stepProduct:
+	case f.kind == graph.StepProduct:
 		return out.Times(f.arguments[1].Of(atoms, len(outside)))
-	case f.kind == stepScores:
+	case f.kind == graph.StepScores:
 	case len(f.series) > 0:
 		for at, v := range out.Values {
 			outside[at/out.Cols] = max(outside[at/out.Cols], math.Abs(v))

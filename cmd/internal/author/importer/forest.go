@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 )
@@ -142,11 +143,11 @@ func (in *comparisons) layers(e *ensemble) []fittedLayer {
 	}
 	return []fittedLayer{
 		{
-			kind: stepCurve, out: leavesAtom, series: leafIndicator(e.depth),
+			kind: graph.StepCurve, out: leavesAtom, series: leafIndicator(e.depth),
 			arguments: []num.Affine{{Parts: []num.Matrix{count}, Offset: offset}},
 		},
 		{
-			kind:      stepScores,
+			kind:      graph.StepScores,
 			arguments: []num.Affine{{Parts: []num.Matrix{values}, Offset: make([]float64, scores)}},
 		},
 	}

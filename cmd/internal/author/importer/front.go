@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
@@ -114,7 +115,7 @@ func (t *frontTracer) frontier() []string {
 	for _, in := range t.model.Inputs {
 		dynamic[in.Name] = true
 	}
-	for _, n := range needed(t.model, before...) {
+	for _, n := range graph.Needed(t.model, before...) {
 		varying := slices.DeleteFunc(slices.Clone(n.Inputs), func(in string) bool { return !dynamic[in] })
 		if len(varying) == 0 || n.Op == "Shape" || n.Op == "Size" {
 			continue
@@ -160,7 +161,7 @@ func (t *frontTracer) isStep(n *onnx.Node, varying []string, trees bool) bool {
 	case n.Kind() == onnx.Linear:
 		return trees && (len(varying) > 1 || n.Op == "ReduceSum" || n.Op == "ReduceMean")
 	case n.Op == "Mul" || n.Op == "Div":
-		return len(varying) > 1 || divides(n, varying[0]) || n.Int("whole", 0) == 1
+		return len(varying) > 1 || graph.Divides(n, varying[0]) || n.Int("whole", 0) == 1
 	}
 	return true
 }
@@ -189,7 +190,7 @@ func (t *frontTracer) ends() []*formula {
 		outputs = append(outputs, o.Name)
 	}
 	untraced := func(name string) bool { return name != "" && t.tensors[name] == nil }
-	for _, n := range needed(t.model, outputs...) {
+	for _, n := range graph.Needed(t.model, outputs...) {
 		if slices.ContainsFunc(n.Outputs, untraced) {
 			for _, in := range n.Inputs {
 				take(in)

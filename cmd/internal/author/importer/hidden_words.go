@@ -3,6 +3,7 @@ package importer
 import (
 	"math"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
@@ -56,7 +57,7 @@ func (s *search) hideWeights(t *table) *fitted {
 		f.over.weights[p.Cols+i] = v * v
 	}
 	score := num.Affine{Parts: []num.Matrix{last}, Offset: make([]float64, len(after.Offset))}
-	f.layers = []fittedLayer{{kind: stepScores, arguments: []num.Affine{score}}}
+	f.layers = []fittedLayer{{kind: graph.StepScores, arguments: []num.Affine{score}}}
 	s.x = t.client.vectors(t.rows)
 	f.fitScores(s.x.Select(s.known), 0)
 	return f

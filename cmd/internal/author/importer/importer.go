@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 )
 
@@ -112,7 +113,7 @@ func (f Format) attemptGraph(ctx context.Context, o spec.Options) (*draft, error
 		defer func() { o.Explain(v.graph(ctx)) }()
 	}
 	if unknown != nil {
-		return nil, unknownOperators(model, unknown)
+		return nil, graph.UnknownOperators(model, unknown)
 	}
 
 	t, err := readTable(raw, model, o)

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
@@ -43,7 +44,7 @@ type judge struct {
 // differs from the production system or is implausible on the table, or whose file differs from
 // the trained model.
 func newJudge(v *view, t *table, o spec.Options) (*judge, error) {
-	scores := gridOf(v.values[v.ending.scores])
+	scores := graph.GridOf(v.values[v.ending.scores])
 	if slices.Equal(scores.Values[scores.Cols:], scores.Values[:len(scores.Values)-scores.Cols]) {
 		return nil, spec.Problem{
 			What: "the model gives the same scores for all rows",
@@ -175,10 +176,10 @@ const anotherModel = 0.8
 
 // name decides whether the Brain answers labels or numbers, and names them.
 func (j *judge) name(v *view, t *table, given []string) error {
-	a, truth := answerOf(v.model), t.column()
+	a, truth := graph.AnswerOf(v.model), t.column()
 	own := j.ending.classes
 	if own == nil {
-		own = a.names
+		own = a.Names
 	}
 	if len(given) > 0 && own != nil && !slices.Equal(own, given) && !integers(own) {
 		return spec.Problem{
@@ -187,7 +188,7 @@ func (j *judge) name(v *view, t *table, given []string) error {
 			Try: "omit --labels",
 		}
 	}
-	classes := len(j.ending.numbers(gridOf(v.values[j.ending.scores]).Row(0)))
+	classes := len(j.ending.numbers(graph.GridOf(v.values[j.ending.scores]).Row(0)))
 	if own == nil && len(given) == 0 && (v.numeric || !classifies(truth, classes, v.file.numbers)) {
 		return j.nameNumbers(a, t, v.file.numbers.Cols)
 	}
@@ -223,7 +224,7 @@ func (j *judge) name(v *view, t *table, given []string) error {
 const numbersMax = 64
 
 // nameNumbers names the n numbers of a regression.
-func (j *judge) nameNumbers(a answer, t *table, n int) error {
+func (j *judge) nameNumbers(a graph.Answer, t *table, n int) error {
 	if n > numbersMax {
 		return spec.Problem{
 			What: fmt.Sprintf("the model outputs %d numbers, but an answer has at most %d", n, numbersMax),
@@ -242,10 +243,10 @@ func (j *judge) nameNumbers(a answer, t *table, n int) error {
 			}
 		}
 	case n == 1:
-		j.numbers = []string{a.numbers}
+		j.numbers = []string{a.Numbers}
 	default:
 		for i := range n {
-			j.numbers = append(j.numbers, fmt.Sprintf("%s %d", a.numbers, i+1))
+			j.numbers = append(j.numbers, fmt.Sprintf("%s %d", a.Numbers, i+1))
 		}
 	}
 	return nil

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
@@ -21,7 +22,7 @@ type view struct {
 	// values has the model's tensors, as [tensorsOf] returns them.
 	values map[string]*onnx.Tensor
 	ending ending
-	found  *analysis
+	found  *graph.Analysis
 	// file has the outputs of the whole model, as [fileInputsOf.run] computed them.
 	file outputs
 	// unpooled is nil unless max pooling was replaced. It is then the model with its max pooling.
@@ -55,8 +56,8 @@ func (v *view) look(ctx context.Context, t *table) error {
 	}
 	t.client.layOut()
 	v.model = m
-	a := answerOf(m)
-	if len(a.outputs()) == 0 {
+	a := graph.AnswerOf(m)
+	if len(a.Outputs()) == 0 {
 		return spec.Problem{
 			What: "the model has no output",
 			Try: "export it with its predictions as " +
@@ -69,8 +70,8 @@ func (v *view) look(ctx context.Context, t *table) error {
 	if err := v.findEnding(len(t.rows)); err != nil {
 		return err
 	}
-	v.found = analyse(v.model, v.ending.scores, v.shape)
-	t.client.allowOutside(v.hasTrees(), len(v.found.steps) == 1)
+	v.found = graph.Analyse(v.model, v.ending.scores, v.shape)
+	t.client.allowOutside(v.hasTrees(), len(v.found.Steps) == 1)
 	return nil
 }
 
@@ -85,7 +86,7 @@ func (v *view) shape(tensor string) []int {
 // tensorsOf returns all tensors of the model. To save memory, only those that can belong to the
 // ending have all rows of the table; the others have two.
 func tensorsOf(
-	ctx context.Context, m *onnx.Model, t *table, a answer,
+	ctx context.Context, m *onnx.Model, t *table, a graph.Answer,
 ) (map[string]*onnx.Tensor, error) {
 	run := func(rows [][]cell, want []string) (map[string]*onnx.Tensor, error) {
 		given := t.client.given(rows)
@@ -97,8 +98,8 @@ func tensorsOf(
 		return values, nil
 	}
 	var all []string
-	full := a.outputs()
-	for _, n := range needed(m, a.outputs()...) {
+	full := a.Outputs()
+	for _, n := range graph.Needed(m, a.Outputs()...) {
 		all = append(all, n.Outputs...)
 	}
 	all = slices.DeleteFunc(all, func(t string) bool { return t == "" })
@@ -107,7 +108,7 @@ func tensorsOf(
 	if err != nil {
 		return nil, err
 	}
-	narrow := cuts(m, a.outputs()...)
+	narrow := cuts(m, a.Outputs()...)
 	for _, name := range all {
 		n := len(values[name].Values) / few
 		if n <= chainsMax || n <= abi.LabelsMax && slices.Contains(narrow, name) {
@@ -118,7 +119,7 @@ func tensorsOf(
 	if err != nil {
 		return nil, err
 	}
-	for _, name := range a.outputs() {
+	for _, name := range a.Outputs() {
 		if values[name] != nil && !endsWith(more[name].Values, values[name].Values) {
 			return nil, spec.Problem{
 				What: fmt.Sprintf("the output %q for one row depends on the other rows", name),
@@ -151,7 +152,7 @@ func unevaluated(ctx context.Context, err error) error {
 }
 
 // hasTrees reports whether the scores depend on decision trees.
-func (v *view) hasTrees() bool { return len(forests(v.model, v.ending.scores)) > 0 }
+func (v *view) hasTrees() bool { return len(graph.Forests(v.model, v.ending.scores)) > 0 }
 
 // lostGaps reports whether missing values reach trees that send all of them the same way. skl2onnx
 // writes such trees for forests that learned a direction at each split.

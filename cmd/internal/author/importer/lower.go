@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/fhe"
@@ -132,11 +133,11 @@ func (s *search) checkSize(v *view) error {
 	}
 	sets := s.sets(nil)
 	slots := sets[len(sets)-1].Slots()
-	for _, step := range v.found.steps {
-		if n := num.Width(v.shape(step.args[0])); n > slots {
+	for _, step := range v.found.Steps {
+		if n := num.Width(v.shape(step.Args[0])); n > slots {
 			return spec.Problem{
 				What: fmt.Sprintf("the layer that produces %s has %d values, but a ciphertext holds at most %d",
-					step.args[0], n, slots),
+					step.Args[0], n, slots),
 				Try: s.orOtherParams("use smaller images, fewer channels or a larger stride"),
 			}
 		}
@@ -146,17 +147,17 @@ func (s *search) checkSize(v *view) error {
 
 // checkChain refuses a large network that is too deep, before it takes minutes to recover its
 // weights. Each hidden layer needs at least two levels.
-func checkChain(m *mapper, a *analysis) error {
+func checkChain(m *mapper, a *graph.Analysis) error {
 	var atoms []string
 	levels, units, last := make(map[string]int), 0, 0
-	for _, s := range a.steps {
+	for _, s := range a.Steps {
 		last = 0
-		for _, arg := range s.args {
+		for _, arg := range s.Args {
 			for _, atom := range m.reaching(arg, atoms) {
 				last = max(last, levels[atom])
 			}
 		}
-		levels[s.out], atoms, units = last+2, append(atoms, s.out), units+m.width(s.out)
+		levels[s.Out], atoms, units = last+2, append(atoms, s.Out), units+m.width(s.Out)
 	}
 	// The client may compute a first layer of squares.
 	if units <= slowUnits || last+1 <= levelsMax+2 {
@@ -207,7 +208,7 @@ func (s *search) orOtherParams(advice string) string {
 func (s *search) linear(c *client) *fitted {
 	l := s.network.layers[0]
 	f := &fitted{
-		layers: []fittedLayer{{kind: stepScores, out: l.out, arguments: slices.Clone(l.arguments)}},
+		layers: []fittedLayer{{kind: graph.StepScores, out: l.Out, arguments: slices.Clone(l.arguments)}},
 		gain:   1, limit: math.Inf(1),
 	}
 	if s.domain != nil {

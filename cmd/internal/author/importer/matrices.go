@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
@@ -110,7 +111,7 @@ func (m *mapper) reaching(tensor string, atoms []string) []string {
 		return []string{tensor}
 	}
 	want := map[string]bool{tensor: true}
-	for _, n := range slices.Backward(needed(m.model, tensor)) {
+	for _, n := range slices.Backward(graph.Needed(m.model, tensor)) {
 		for _, out := range n.Outputs {
 			if want[out] && !is[out] {
 				for _, in := range n.Inputs {
@@ -153,7 +154,7 @@ func (m *mapper) run(tensor string, atoms []string, unit, first, count int) (num
 		maps.Copy(given, m.client.given(rows))
 	}
 	if t := given[tensor]; t != nil {
-		return gridOf(t), nil
+		return graph.GridOf(t), nil
 	}
 	if !slices.Contains(atoms, clientVector) { // the number of rows may matter
 		maps.Copy(given, m.client.given(make([][]cell, count)))

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
@@ -97,12 +98,12 @@ func (t *table) handled(base []cell) map[int]bool {
 		}
 	}
 	var answers num.Grid
-	if numbers := answerOf(m).numbers; numbers != "" && rows != nil {
+	if numbers := graph.AnswerOf(m).Numbers; numbers != "" && rows != nil {
 		values, err := m.Run(c.givenTo(m.Inputs, rows), numbers)
 		if err != nil || len(values[numbers].Shape) == 0 || values[numbers].Shape[0] != len(rows) {
 			return nil
 		}
-		answers = gridOf(values[numbers])
+		answers = graph.GridOf(values[numbers])
 	}
 	handled := make(map[int]bool)
 	for row, i := range columns {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
@@ -91,7 +92,7 @@ func (t *table) testsMembership(m *onnx.Model, at int) bool {
 			probes[i] = slices.Clone(t.rows[i])
 			probes[i][at] = value
 		}
-		output := answerOf(m).numbers
+		output := graph.AnswerOf(m).Numbers
 		values, err := m.Run(t.client.given(probes), output)
 		if err != nil || values[output] == nil {
 			return nil // The model rejects the value.

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/integral"
@@ -12,7 +13,7 @@ import (
 
 // layer is a step together with the matrices that compute its arguments.
 type layer struct {
-	step
+	graph.Step
 	// arguments has one map, or two for a product, in the model's own units.
 	arguments []num.Affine
 	// activation is set only for a curve.
@@ -28,13 +29,13 @@ type network struct {
 }
 
 // layersOf recovers the matrices and activations of all steps.
-func layersOf(m *mapper, a *analysis) (*network, error) {
+func layersOf(m *mapper, a *graph.Analysis) (*network, error) {
 	n := &network{}
 	atoms := []string{clientVector}
-	for _, s := range a.steps {
-		l := layer{step: s}
-		for _, arg := range s.args {
-			if err := m.fits(arg, atoms); err != nil && len(a.steps) > 1 {
+	for _, s := range a.Steps {
+		l := layer{Step: s}
+		for _, arg := range s.Args {
+			if err := m.fits(arg, atoms); err != nil && len(a.Steps) > 1 {
 				return nil, err
 			}
 			affine, err := m.affine(arg, atoms)
@@ -45,19 +46,19 @@ func layersOf(m *mapper, a *analysis) (*network, error) {
 				return nil, fmt.Errorf("%w: %s does not depend on the input features", spec.ErrModel, arg)
 			}
 			for i, p := range affine.Parts {
-				if len(a.steps) == 1 || fitsLine(p) {
+				if len(a.Steps) == 1 || fitsLine(p) {
 					affine.Parts[i] = p.Dense()
 				}
 			}
 			l.arguments = append(l.arguments, affine)
 		}
-		if s.kind == stepCurve {
+		if s.Kind == graph.StepCurve {
 			var err error
-			if l.activation, err = activationOf(m, s.args[0], s.out); err != nil {
+			if l.activation, err = activationOf(m, s.Args[0], s.Out); err != nil {
 				return nil, err
 			}
 		}
-		n.layers, atoms = append(n.layers, l), append(atoms, s.out)
+		n.layers, atoms = append(n.layers, l), append(atoms, s.Out)
 	}
 	return n, nil
 }
@@ -90,7 +91,7 @@ func (n *network) parts() (out []num.Matrix) {
 // curves returns the number of layers with an activation.
 func (n *network) curves() (count int) {
 	for _, l := range n.layers {
-		count += num.Bit(l.kind == stepCurve)
+		count += num.Bit(l.Kind == graph.StepCurve)
 	}
 	return count
 }

@@ -14,7 +14,7 @@ import (
 // withOffer adds the cost of bootstrapping to the refusal of a network that may be too deep.
 func withOffer(ctx context.Context, v *view, t *table, o spec.Options, refusal error) error {
 	// Two hidden layers have enough levels for the highest degrees.
-	deep := v.found.refusal() != nil || len(v.found.steps) > 3
+	deep := v.found.Refusal() != nil || len(v.found.Steps) > 3
 	if !deep || !errors.Is(refusal, spec.ErrModel) || o.Bootstrap || o.Retry {
 		return refusal
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
@@ -21,7 +22,7 @@ func indices(n int) []string {
 	return out
 }
 
-// outputs has the values of an [answer] for the rows of a table.
+// outputs has the values of an [graph.Answer] for the rows of a table.
 type outputs struct {
 	// numbers has no columns, and labels is nil, if the model lacks that output.
 	numbers num.Grid
@@ -29,24 +30,24 @@ type outputs struct {
 }
 
 // outputsOf reads an answer's outputs from the tensors that a model computed for n rows.
-func outputsOf(a answer, values map[string]*onnx.Tensor, n int) (outputs, error) {
+func outputsOf(a graph.Answer, values map[string]*onnx.Tensor, n int) (outputs, error) {
 	out := outputs{numbers: num.Grid{Rows: n}}
-	for _, name := range a.outputs() {
+	for _, name := range a.Outputs() {
 		if values[name] == nil {
 			return out, notPerRow(name) // It is a constant.
 		}
 	}
-	if a.numbers != "" {
+	if a.Numbers != "" {
 		// skl2onnx flattens the outputs of a network into one column, so the shape is no guide.
-		v := values[a.numbers].Values
+		v := values[a.Numbers].Values
 		if len(v) == 0 || len(v)%n != 0 {
-			return out, notPerRow(a.numbers)
+			return out, notPerRow(a.Numbers)
 		}
 		out.numbers = num.Grid{Rows: n, Cols: len(v) / n, Values: v}
 	}
-	if a.label != "" {
-		if out.labels = textsOf(values[a.label]); len(out.labels) != n {
-			return out, notPerRow(a.label)
+	if a.Label != "" {
+		if out.labels = graph.TextsOf(values[a.Label]); len(out.labels) != n {
+			return out, notPerRow(a.Label)
 		}
 	}
 	return out, nil
@@ -67,13 +68,13 @@ func settleOutputs(ctx context.Context, m *onnx.Model) (_ *onnx.Model, notes []s
 		notes = append(notes, "the isotonic calibration interpolates between its points, as in "+
 			"scikit-learn; skl2onnx writes the nearest point into the file")
 	}
-	a := answerOf(m)
+	a := graph.AnswerOf(m)
 	var names, others []string
-	scalars := a.label == ""
+	scalars := a.Label == ""
 	for _, o := range m.Outputs {
 		names = append(names, o.Name)
 		scalars = scalars && o.Type == onnx.Number && num.Width(o.Shape) == 1
-		if !slices.Contains(a.outputs(), o.Name) {
+		if !slices.Contains(a.Outputs(), o.Name) {
 			others = append(others, o.Name)
 		}
 	}
@@ -83,7 +84,7 @@ func settleOutputs(ctx context.Context, m *onnx.Model) (_ *onnx.Model, notes []s
 		m, joined = m.Joined(names, num.Sequence(len(names)))
 		m.Outputs = []onnx.Value{{Name: joined, Shape: []int{len(names)}}}
 	case scalars && len(names) == 1:
-		m.Outputs = []onnx.Value{{Name: a.numbers, Shape: []int{trueWidth(ctx, m, a)}}}
+		m.Outputs = []onnx.Value{{Name: a.Numbers, Shape: []int{trueWidth(ctx, m, a)}}}
 	case others != nil:
 		notes = append(notes, "the Brain leaves out these outputs of the file: "+show.List(others))
 	}
@@ -91,12 +92,12 @@ func settleOutputs(ctx context.Context, m *onnx.Model) (_ *onnx.Model, notes []s
 }
 
 // trueWidth returns how many numbers a model computes for a row although it declares one.
-func trueWidth(ctx context.Context, m *onnx.Model, a answer) int {
+func trueWidth(ctx context.Context, m *onnx.Model, a graph.Answer) int {
 	const rows = 2
 	t := syntheticTable(m)
-	values, err := m.RunContext(ctx, t.client.given(t.rows[:rows]), a.numbers)
+	values, err := m.RunContext(ctx, t.client.given(t.rows[:rows]), a.Numbers)
 	if err != nil {
 		return 1 // The model may accept only real rows, which are evaluated later.
 	}
-	return max(1, len(values[a.numbers].Values)/rows)
+	return max(1, len(values[a.Numbers].Values)/rows)
 }

@@ -1,6 +1,10 @@
 package importer
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
+)
 
 // averagePools replaces the max pooling of the view's models. The file's outputs remain the
 // reference.
@@ -17,5 +21,5 @@ func (v *view) averagePools() {
 		}
 	}
 	v.unpooled, v.model, v.whole = v.model, model, &whole
-	v.found = analyse(model, v.ending.scores, v.shape)
+	v.found = graph.Analyse(model, v.ending.scores, v.shape)
 }

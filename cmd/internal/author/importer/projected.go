@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/fhe"
@@ -170,18 +171,18 @@ func (s *search) projected(degrees []int) *fitted {
 	}
 	for i, l := range s.network.layers {
 		a := l.arguments[0].Scaled(sizes, []float64{1})
-		own := fittedLayer{kind: l.kind, out: l.out, arguments: []num.Affine{a}}
-		if l.kind == stepCurve {
+		own := fittedLayer{kind: l.Kind, out: l.Out, arguments: []num.Affine{a}}
+		if l.Kind == graph.StepCurve {
 			for _, v := range s.domain.of(a, values) {
-				sizes[l.out] = append(sizes[l.out], max(v.reach()*sealedMargin, 0x1p-20))
+				sizes[l.Out] = append(sizes[l.Out], max(v.reach()*sealedMargin, 0x1p-20))
 			}
-			own.arguments[0] = a.Scaled(nil, sizes[l.out])
+			own.arguments[0] = a.Scaled(nil, sizes[l.Out])
 			ends, _ := l.activation.at([]float64{-1, 1}) // A homogeneous function cannot fail.
 			var off span
 			own.series, off = bentSeries(ends[0], ends[1], degrees[i])
-			values[l.out] = slices.Repeat([]span{image(own.series, span{-1, 1})}, len(a.Offset))
+			values[l.Out] = slices.Repeat([]span{image(own.series, span{-1, 1})}, len(a.Offset))
 			for _, e := range inherited(own.arguments[0]) {
-				errs[l.out] = append(errs[l.out], e.scaled(-ends[0]).with(e.scaled(ends[1])).plus(off))
+				errs[l.Out] = append(errs[l.Out], e.scaled(-ends[0]).with(e.scaled(ends[1])).plus(off))
 			}
 		}
 		f.layers = append(f.layers, own)

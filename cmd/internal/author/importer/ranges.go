@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
@@ -123,7 +124,7 @@ func (c *client) saturates(rows [][]cell) bool {
 func (c *client) rangeCount(m *onnx.Model, rows [][]cell) int {
 	const widely, tail = 16, 20
 	shape := c.inputs[0].Shape
-	if len(shape) != 2 || shape[1] < 2 || !slices.ContainsFunc(m.Nodes, isRecurrent) {
+	if len(shape) != 2 || shape[1] < 2 || !slices.ContainsFunc(m.Nodes, graph.IsRecurrent) {
 		return 1
 	}
 	features := make([][]float64, shape[1])

@@ -16,10 +16,10 @@ func lowerGraph(ctx context.Context, v *view, t *table, o spec.Options) (*draft,
 		return d, err
 	}
 
-	if o.Pool == spec.PoolAverage && v.found.refusal() != nil {
+	if o.Pool == spec.PoolAverage && v.found.Refusal() != nil {
 		v.averagePools()
 	}
-	if err := v.found.refusal(); err != nil {
+	if err := v.found.Refusal(); err != nil {
 		return nil, err
 	}
 

@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/fhe"
@@ -222,11 +223,11 @@ func (f *fitted) bounds(d *domain) (reach float64, inside bool) {
 	for _, l := range f.layers {
 		values := d.of(l.arguments[0], atoms)
 		switch {
-		case l.kind == stepScores:
+		case l.kind == graph.StepScores:
 			for _, s := range values {
 				reach = max(reach, s.reach())
 			}
-		case l.kind == stepProduct:
+		case l.kind == graph.StepProduct:
 			within(values, factorMax)
 			for i, s := range within(d.of(l.arguments[1], atoms), factorMax) {
 				values[i] = values[i].times(s)

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 )
@@ -300,7 +301,7 @@ func (f *sealedForest) sum(boxes []box, slots int) fittedLayer {
 		}
 	}
 	return fittedLayer{
-		kind: stepScores, arguments: []num.Affine{{Parts: []num.Matrix{scores}, Offset: offset}},
+		kind: graph.StepScores, arguments: []num.Affine{{Parts: []num.Matrix{scores}, Offset: offset}},
 	}
 }
 
@@ -316,7 +317,7 @@ func (f *sealedForest) layers(boxes []box, slots, depth int) (out []fittedLayer)
 	count := (len(boxes)*num.Period(slots)-1)/abi.VectorLengthMax + 1
 	for n := range count {
 		part := boxes[n*len(boxes)/count : (n+1)*len(boxes)/count]
-		l := fittedLayer{kind: stepCurve, out: fmt.Sprint(leavesAtom, n)}
+		l := fittedLayer{kind: graph.StepCurve, out: fmt.Sprint(leavesAtom, n)}
 		wrong := num.Matrix{Atom: clientVector, Rows: len(part)}.Widened(slots)
 		values := num.Matrix{Atom: l.out, Rows: len(f.offset)}.Widened(len(part))
 		offset := make([]float64, len(part))
@@ -340,6 +341,6 @@ func (f *sealedForest) layers(boxes []box, slots, depth int) (out []fittedLayer)
 		out, scores.Parts = append(out, l), append(scores.Parts, values)
 	}
 	return append(out, fittedLayer{
-		kind: stepScores, arguments: []num.Affine{u.node(scores, []float64{1})},
+		kind: graph.StepScores, arguments: []num.Affine{u.node(scores, []float64{1})},
 	})
 }

@@ -4,6 +4,7 @@ import (
 	"reflect"
 	"testing"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 )
 
@@ -16,9 +17,9 @@ func skeleton(layers ...[]string) *search {
 		for _, atom := range names[1:] {
 			a.Parts = append(a.Parts, num.Matrix{Atom: atom})
 		}
-		n.layers = append(n.layers, layer{step: step{out: names[0]}, arguments: []num.Affine{a}})
+		n.layers = append(n.layers, layer{Step: graph.Step{Out: names[0]}, arguments: []num.Affine{a}})
 	}
-	n.layers[len(layers)-1].kind = stepScores
+	n.layers[len(layers)-1].Kind = graph.StepScores
 	return &search{network: n}
 }
 

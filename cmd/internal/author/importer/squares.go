@@ -1,6 +1,9 @@
 package importer
 
-import "github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+import (
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+)
 
 // squares moves the squares of single columns, as in naive Bayes and k-means, from the network into
 // the client's vector. Their layers become affine in that longer vector.
@@ -8,7 +11,7 @@ func (n *network) squares(c *client) {
 	var kept []layer
 	for i := range n.layers {
 		l := &n.layers[i]
-		if l.kind == stepCurve && l.activation.square != 0 && readsSingleSlots(l.arguments[0], c) {
+		if l.Kind == graph.StepCurve && l.activation.square != 0 && readsSingleSlots(l.arguments[0], c) {
 			n.replace(i, sendSquares(c, l.arguments[0], l.activation.square))
 			continue
 		}
@@ -74,7 +77,7 @@ func sendSquares(c *client, a num.Affine, factor float64) num.Affine {
 
 // replace puts an affine map of the client's vector in the place of an atom.
 func (n *network) replace(layer int, by num.Affine) {
-	atom := n.layers[layer].out
+	atom := n.layers[layer].Out
 	for i := layer + 1; i < len(n.layers); i++ {
 		for k := range n.layers[i].arguments {
 			a := &n.layers[i].arguments[k]

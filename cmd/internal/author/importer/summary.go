@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 )
@@ -45,8 +46,8 @@ func (s *search) kind(c *client) string {
 func (s *search) layers() string {
 	curves, products := 0, 0
 	for _, l := range s.network.layers {
-		curves += num.Bit(l.kind == stepCurve)
-		products += num.Bit(l.kind == stepProduct)
+		curves += num.Bit(l.Kind == graph.StepCurve)
+		products += num.Bit(l.Kind == graph.StepProduct)
 	}
 	switch {
 	case curves+products == 0:

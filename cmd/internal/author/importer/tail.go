@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
@@ -29,7 +30,7 @@ func endings() [][]recipe.Line {
 
 // cuts returns, in order, the tensors through which all paths to the outputs lead.
 func cuts(m *onnx.Model, outputs ...string) []string {
-	nodes := needed(m, outputs...)
+	nodes := graph.Needed(m, outputs...)
 	last := make(map[string]int) // the last node that takes a tensor
 	for i, n := range nodes {
 		for _, in := range n.Inputs {
@@ -72,14 +73,14 @@ func cuts(m *onnx.Model, outputs ...string) []string {
 // rows, and then against its graph.
 type tail struct {
 	*view
-	answer answer
+	answer graph.Answer
 	want   outputs
 }
 
 // findEnding sets the view's ending. Its values must be those of n rows. If the scores are spread
 // over several tensors, the view's model gets a tensor that joins them.
 func (v *view) findEnding(n int) error {
-	t := &tail{view: v, answer: answerOf(v.model)}
+	t := &tail{view: v, answer: graph.AnswerOf(v.model)}
 	var err error
 	if t.want, err = outputsOf(t.answer, v.values, n); err != nil {
 		return err
@@ -88,19 +89,19 @@ func (v *view) findEnding(n int) error {
 	if v.ending, ok = t.votes(); ok {
 		return nil
 	}
-	if t.answer.numbers != "" {
+	if t.answer.Numbers != "" {
 		if v.ending, ok = t.search(); ok {
 			return t.extend()
 		}
 	}
-	if t.answer.label != "" {
-		t.answer.numbers, t.want.numbers = "", num.Grid{Rows: n}
+	if t.answer.Label != "" {
+		t.answer.Numbers, t.want.numbers = "", num.Grid{Rows: n}
 		if v.ending, ok = t.search(); ok {
 			v.ending.alone = true
 			return nil
 		}
 	}
-	if err := analyse(v.model, t.answer.outputs()[0], v.shape).refusal(); err != nil {
+	if err := graph.Analyse(v.model, t.answer.Outputs()[0], v.shape).Refusal(); err != nil {
 		return err
 	}
 	return spec.Problem{
@@ -112,22 +113,22 @@ func (v *view) findEnding(n int) error {
 // search returns an ending that reproduces the outputs. It takes the earliest tensor from which one
 // of [endings] does.
 func (t *tail) search() (ending, bool) {
-	all := cuts(t.model, t.answer.outputs()...)
-	if t.answer.numbers == "" {
+	all := cuts(t.model, t.answer.Outputs()...)
+	if t.answer.Numbers == "" {
 		slices.Reverse(all) // A label alone does not show that an offset is still missing.
-	} else if !slices.Contains(all, t.answer.numbers) {
-		all = append(all, t.answer.numbers)
+	} else if !slices.Contains(all, t.answer.Numbers) {
+		all = append(all, t.answer.Numbers)
 	}
 	weighted := func(tensor string) bool {
-		return slices.ContainsFunc(needed(t.model, tensor), hasWeights)
+		return slices.ContainsFunc(graph.Needed(t.model, tensor), hasWeights)
 	}
-	if first := slices.IndexFunc(all, weighted); first > 0 && t.answer.numbers != "" {
+	if first := slices.IndexFunc(all, weighted); first > 0 && t.answer.Numbers != "" {
 		all = all[first:] // Saturated probabilities can follow from the inputs by coincidence.
 	}
 	bias, lastWins := t.labelBias()
 	for _, cut := range all {
 		scores, ok := t.rowsOf(cut)
-		if !ok || t.answer.numbers == "" && !computable(t.model, cut) {
+		if !ok || t.answer.Numbers == "" && !computable(t.model, cut) {
 			continue
 		}
 		for _, mix := range [][]float64{{0, 1}, {-1, 1}, nil} {
@@ -154,8 +155,8 @@ func (t *tail) search() (ending, bool) {
 // the label, or nil. A classifier with a chosen threshold has one. lastWins reports that the last
 // of equal sums is taken.
 func (t *tail) labelBias() (bias []float64, lastWins bool) {
-	made := producers(t.model)
-	choice := made[t.answer.label]
+	made := graph.Producers(t.model)
+	choice := made[t.answer.Label]
 	if choice != nil && choice.Op == "Gather" {
 		choice = made[choice.Inputs[1]]
 	}
@@ -168,13 +169,13 @@ func (t *tail) labelBias() (bias []float64, lastWins bool) {
 		return nil, false
 	}
 	numbers := sum.Inputs[0]
-	if n := made[numbers]; numbers != t.answer.numbers && n != nil &&
+	if n := made[numbers]; numbers != t.answer.Numbers && n != nil &&
 		(n.Op == "Cast" || n.Op == "Identity") {
 		numbers = n.Inputs[0]
 	}
 
 	constant := t.model.Constants[sum.Inputs[1]]
-	if numbers != t.answer.numbers || constant == nil || len(constant.Values) != t.want.numbers.Cols {
+	if numbers != t.answer.Numbers || constant == nil || len(constant.Values) != t.want.numbers.Cols {
 		return nil, false
 	}
 	return constant.Values, choice.Int("select_last_index", 0) == 1
@@ -186,13 +187,13 @@ func (t *tail) rowsOf(tensor string) (num.Grid, bool) {
 	if v == nil || len(v.Values) == 0 || len(v.Shape) == 0 || v.Shape[0] != t.want.numbers.Rows {
 		return num.Grid{}, false
 	}
-	return gridOf(v), true
+	return graph.GridOf(v), true
 }
 
 // computable reports whether the client or the node can compute every operator before a tensor.
 func computable(m *onnx.Model, tensor string) bool {
-	return !slices.ContainsFunc(needed(m, tensor), func(n *onnx.Node) bool {
-		return n.Kind() == onnx.Other && !prepares(n) && n.Forest == nil
+	return !slices.ContainsFunc(graph.Needed(m, tensor), func(n *onnx.Node) bool {
+		return n.Kind() == onnx.Other && !graph.Prepares(n) && n.Forest == nil
 	})
 }
 
@@ -200,8 +201,8 @@ func computable(m *onnx.Model, tensor string) bool {
 // for each pair of them.
 func (t *tail) votes() (ending, bool) {
 	labelOnly := *t
-	labelOnly.answer.numbers, labelOnly.want.numbers = "", num.Grid{Rows: t.want.numbers.Rows}
-	for _, n := range needed(t.model, t.answer.label) {
+	labelOnly.answer.Numbers, labelOnly.want.numbers = "", num.Grid{Rows: t.want.numbers.Rows}
+	for _, n := range graph.Needed(t.model, t.answer.Label) {
 		if classes := n.Int("classes", 0); n.Op == "Votes" && classes > 2 && t.want.labels != nil {
 			steps := []recipe.Line{&recipe.Votes{Classes: classes}}
 			e := ending{scores: n.Inputs[0], steps: steps, alone: true}
@@ -305,11 +306,11 @@ func (e ending) allows(numbers []float64, classes []string, label string, slack 
 // classes returns the file's label for each number. If the graph does not show them, they are the
 // labels that the file outputs when an ending picks that number.
 func (t *tail) classes(e ending, numbers [][]float64) []string {
-	if t.answer.names != nil {
-		return t.answer.names
+	if t.answer.Names != nil {
+		return t.answer.Names
 	}
 	names := indices(len(numbers[0]))
-	if t.answer.indexed {
+	if t.answer.Indexed {
 		return names
 	}
 	for i := range names {

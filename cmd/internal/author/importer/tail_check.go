@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/internal/learn"
@@ -82,9 +83,9 @@ func (t *tail) accounts(m *onnx.Model, e ending) bool {
 // findNodes sets the nodes that the outputs need and the scores do not. If a label branches off
 // before the scores, it adds those that lead from there to the scores.
 func (s *sweep) findNodes() {
-	all := needed(s.model, append(s.answer.outputs(), s.ending.scores)...)
+	all := graph.Needed(s.model, append(s.answer.Outputs(), s.ending.scores)...)
 	before := make(map[*onnx.Node]bool)
-	for _, n := range needed(s.model, s.ending.scores) {
+	for _, n := range graph.Needed(s.model, s.ending.scores) {
 		before[n] = true
 	}
 	read, made := make(map[string]bool), make(map[string]bool)
@@ -117,7 +118,7 @@ func (s *sweep) varies(tensor string) bool {
 // atoms returns the tensors of which the starts are affine functions, and the trees of those that
 // are sums of leaves.
 func (s *sweep) atoms() (atoms []string, trees map[string]*onnx.Forest) {
-	made, seen := producers(s.model), make(map[string]bool)
+	made, seen := graph.Producers(s.model), make(map[string]bool)
 	trees = make(map[string]*onnx.Forest)
 	for open := slices.Clone(s.starts); len(open) > 0; {
 		name := open[len(open)-1]
@@ -136,7 +137,7 @@ func (s *sweep) atoms() (atoms []string, trees map[string]*onnx.Forest) {
 			atoms, trees[name] = append(atoms, name), n.Forest
 		case n != nil && (n.Op == "Shape" || n.Op == "Size" || n.Op == "ConstantOfShape" ||
 			n.Kind() == onnx.Linear ||
-			n.Kind() == onnx.Product && len(varying) == 1 && !divides(n, varying[0])):
+			n.Kind() == onnx.Product && len(varying) == 1 && !graph.Divides(n, varying[0])):
 			open = append(open, varying...)
 		default:
 			atoms = append(atoms, name)
@@ -233,7 +234,7 @@ func (s *sweep) agreesAlong(ends map[string]*onnx.Tensor, at []float64) bool {
 // compare evaluates the graph at positions on a line, and reports whether the ending agrees with it
 // wherever the model has an answer.
 func (s *sweep) compare(ends map[string]*onnx.Tensor, at []float64) (points []stop, ok bool) {
-	want, size := append(s.answer.outputs(), s.ending.scores), 1
+	want, size := append(s.answer.Outputs(), s.ending.scores), 1
 	for _, n := range s.nodes {
 		if conditional(n) {
 			want = append(want, n.Inputs...)
@@ -254,7 +255,7 @@ func (s *sweep) compare(ends map[string]*onnx.Tensor, at []float64) (points []st
 		if err != nil {
 			return nil, false
 		}
-		scores := gridOf(values[s.ending.scores])
+		scores := graph.GridOf(values[s.ending.scores])
 		for i, position := range batch {
 			numbers := s.ending.numbers(scores.Row(i))
 			if !s.agrees(numbers, num.MaxAbs(scores.Row(i)), out, i) {
@@ -273,7 +274,7 @@ func (s *sweep) compare(ends map[string]*onnx.Tensor, at []float64) (points []st
 
 // along returns a row for each position on the line through the two rows of a tensor.
 func along(ends *onnx.Tensor, at []float64) *onnx.Tensor {
-	g, out := gridOf(ends), &onnx.Tensor{Shape: append([]int{len(at)}, ends.Shape[1:]...)}
+	g, out := graph.GridOf(ends), &onnx.Tensor{Shape: append([]int{len(at)}, ends.Shape[1:]...)}
 	for _, position := range at {
 		for i, from := range g.Row(0) {
 			out.Values = append(out.Values, from+float64(position*(g.Row(1)[i]-from)))

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
@@ -43,7 +44,7 @@ func (t *tail) extend() error {
 	if e.mix != nil || scores.Cols > chainsMax {
 		return nil
 	}
-	r := &tracer{tail: t, made: producers(t.model), sources: make(map[*onnx.Node][]*chain)}
+	r := &tracer{tail: t, made: graph.Producers(t.model), sources: make(map[*onnx.Node][]*chain)}
 	if ends := r.calibrators(e.scores, make(map[string]bool)); len(ends) > 0 {
 		group := scores.Cols
 		if group == 2 {
@@ -127,7 +128,7 @@ func (r *tracer) adopt(ends []element, then ...recipe.Line) (bool, error) {
 	if err != nil {
 		return false, fmt.Errorf("%w: join the scores: %w", spec.ErrModel, err)
 	}
-	if !r.fits(m, &e, gridOf(joined[name])) {
+	if !r.fits(m, &e, graph.GridOf(joined[name])) {
 		return false, nil
 	}
 	r.model, r.ending = m, e
@@ -172,7 +173,7 @@ func (r *tracer) voters(tensor string) (ends []element) {
 // logits returns the inputs of the softmax of each boosted member, if the tensor is their mean.
 func (r *tracer) logits(tensor string) (ends []element) {
 	n := r.made[tensor]
-	if n == nil || n.Op != "Sum" || len(forests(r.model, tensor)) == 0 {
+	if n == nil || n.Op != "Sum" || len(graph.Forests(r.model, tensor)) == 0 {
 		return nil
 	}
 	for _, in := range n.Inputs {
@@ -325,7 +326,7 @@ func (r *tracer) probe(n *onnx.Node) []*chain {
 		}
 	}
 	scales := n.Kind() == onnx.Product && len(open) == 1 && n.Inputs[0] != n.Inputs[1] &&
-		!divides(n, open[0])
+		!graph.Divides(n, open[0])
 	cols := num.Width(r.shape(n.Outputs[0]))
 	if n.Kind() != onnx.Linear && !scales || from == nil || max(len(from), cols) > chainsMax {
 		return nil
@@ -337,7 +338,7 @@ func (r *tracer) probe(n *onnx.Node) []*chain {
 		given[in] = &onnx.Tensor{Shape: shape, Values: make([]float64, num.Width(shape))}
 	}
 	for i, e := range from {
-		gridOf(given[e.tensor]).Row(1 + i)[e.at] = 1
+		graph.GridOf(given[e.tensor]).Row(1 + i)[e.at] = 1
 	}
 	values, err := r.model.Run(given, n.Outputs[0])
 	if err != nil || len(values[n.Outputs[0]].Values) != rows*cols {

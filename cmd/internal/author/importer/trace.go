@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/internal/recipe"
@@ -123,7 +124,7 @@ func (t *frontTracer) leadsToWeights(step *onnx.Node) bool {
 			later = append(later, n.Inputs...)
 		}
 	}
-	return slices.Contains(needed(t.model, later...), step)
+	return slices.Contains(graph.Needed(t.model, later...), step)
 }
 
 // moves reports whether a node only selects or rearranges elements.

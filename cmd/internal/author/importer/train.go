@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 )
 
@@ -128,11 +129,11 @@ func newTrainer(a *approximation, atoms []map[string]num.Grid) (t *trainer, work
 			s.offsets = append(s.offsets, newAdam(len(argument.Offset)))
 			s.weights = append(s.weights, weights)
 		}
-		if l.kind != stepScores {
-			s.sizes = describe(l.out)
+		if l.Kind != graph.StepScores {
+			s.sizes = describe(l.Out)
 		}
 		if p := l.curve; p != nil {
-			if work += 2 * p.each * len(p.series.Values); p.shared == nil && !a.examples.fixes(l.out) {
+			if work += 2 * p.each * len(p.series.Values); p.shared == nil && !a.examples.fixes(l.Out) {
 				s.series = newAdam(len(p.series.Values))
 			}
 		}
@@ -150,16 +151,16 @@ func (t *trainer) backward(b batch) {
 	last.DivideRows(factors)
 	byAtom := make(map[string]num.Grid)
 	for _, l := range t.approximation.layers[:len(z)-1] {
-		byAtom[l.out] = num.NewGrid(scores.Rows, atoms[l.out].Cols)
+		byAtom[l.Out] = num.NewGrid(scores.Rows, atoms[l.Out].Cols)
 	}
 	for i, l := range slices.Backward(t.approximation.layers) {
 		s, byArgument := t.layers[i], []num.Grid{last}
-		switch l.kind {
-		case stepCurve:
-			byArgument = []num.Grid{l.curve.backward(z[i][0], byAtom[l.out], s.series)}
-		case stepProduct:
-			byArgument = []num.Grid{byAtom[l.out].Times(z[i][1]), byAtom[l.out].Times(z[i][0])}
-		case stepScores:
+		switch l.Kind {
+		case graph.StepCurve:
+			byArgument = []num.Grid{l.curve.backward(z[i][0], byAtom[l.Out], s.series)}
+		case graph.StepProduct:
+			byArgument = []num.Grid{byAtom[l.Out].Times(z[i][1]), byAtom[l.Out].Times(z[i][0])}
+		case graph.StepScores:
 		}
 		for k, g := range byArgument {
 			for row := range g.Rows {
@@ -223,7 +224,7 @@ func (t *trainer) update(rate float64) {
 		if s.series != nil {
 			l.curve.update(s.series, s.sizes, rate)
 		}
-		if t.examples.domain != nil && l.kind != stepScores { // Its intervals rest on the weights.
+		if t.examples.domain != nil && l.Kind != graph.StepScores { // Its intervals rest on the weights.
 			continue
 		}
 		for k, argument := range l.arguments {

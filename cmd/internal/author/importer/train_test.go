@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/internal/learn"
 )
@@ -20,7 +21,7 @@ func randomGrid(random *learn.Random, rows, cols int) num.Grid {
 
 // branched returns a network of 6 inputs and its examples. Its second layer has the given kind, and
 // its scores also read the first.
-func branched(t *testing.T, second stepKind) (*network, *examples, num.Grid) {
+func branched(t *testing.T, second graph.StepKind) (*network, *examples, num.Grid) {
 	random := learn.NewRandom(2)
 	from := func(rows int, atoms ...string) num.Affine {
 		a := num.Affine{Offset: randomGrid(random, 1, rows).Values}
@@ -33,12 +34,12 @@ func branched(t *testing.T, second stepKind) (*network, *examples, num.Grid) {
 	}
 	relu := homogeneous(1, 0, 1)
 	n := &network{layers: []layer{
-		{step{kind: stepCurve, out: "a"}, []num.Affine{from(6, clientVector)}, relu},
-		{step{kind: second, out: "b"}, []num.Affine{from(6, "a")}, relu},
-		{step{kind: stepScores, out: "s"}, []num.Affine{from(3, "a", "b")}, activation{}},
+		{graph.Step{Kind: graph.StepCurve, Out: "a"}, []num.Affine{from(6, clientVector)}, relu},
+		{graph.Step{Kind: second, Out: "b"}, []num.Affine{from(6, "a")}, relu},
+		{graph.Step{Kind: graph.StepScores, Out: "s"}, []num.Affine{from(3, "a", "b")}, activation{}},
 	}}
 	x := randomGrid(random, 16, 6)
-	if l := &n.layers[1]; second == stepProduct {
+	if l := &n.layers[1]; second == graph.StepProduct {
 		l.arguments, l.activation = append(l.arguments, from(6, clientVector)), activation{}
 	} else {
 		n.project(x)
@@ -53,7 +54,7 @@ func branched(t *testing.T, second stepKind) (*network, *examples, num.Grid) {
 // TestGradients compares the gradients of training with finite differences.
 func TestGradients(t *testing.T) {
 	t.Parallel()
-	for _, kind := range []stepKind{stepCurve, stepProduct} {
+	for _, kind := range []graph.StepKind{graph.StepCurve, graph.StepProduct} {
 		_, e, _ := branched(t, kind)
 		a, atoms, err := e.approximate(t.Context(), []int{4, 8})
 		if err != nil {
@@ -91,9 +92,9 @@ func TestGradients(t *testing.T) {
 func TestTraining(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
-		kind    stepKind
+		kind    graph.StepKind
 		degrees []int
-	}{{stepCurve, []int{2, 4}}, {stepCurve, []int{7, 8}}, {stepProduct, []int{2}}} {
+	}{{graph.StepCurve, []int{2, 4}}, {graph.StepCurve, []int{7, 8}}, {graph.StepProduct, []int{2}}} {
 		n, e, x := branched(t, c.kind)
 		original := slices.Clone(n.layers[0].arguments[0].Parts[0].Weights)
 		a, atoms, err := e.approximate(t.Context(), c.degrees)

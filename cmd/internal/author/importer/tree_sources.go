@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 )
@@ -92,7 +93,7 @@ func sources(ctx context.Context, m *onnx.Model, c *client, tensor string) ([]so
 		if err != nil {
 			return num.Grid{}, fmt.Errorf("evaluate %s: %w", tensor, err)
 		}
-		return gridOf(values[tensor]), nil
+		return graph.GridOf(values[tensor]), nil
 	}
 	g, err := run([][]cell{base, base})
 	if err != nil {

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
@@ -182,7 +183,7 @@ func (s *search) walkFiles(
 	e *ensemble, w *walk, t *table, parts []num.Matrix, node *writer, dots bool,
 ) (*draft, *fitted) {
 	scores := num.Affine{Parts: parts, Offset: make([]float64, len(e.offset))}
-	f := fittedTrees(e, fittedLayer{kind: stepScores, arguments: []num.Affine{scores}})
+	f := fittedTrees(e, fittedLayer{kind: graph.StepScores, arguments: []num.Affine{scores}})
 	node.length = parts[0].Cols
 	d := s.files(t, f, node, dots)
 	for _, p := range parts[1:] {

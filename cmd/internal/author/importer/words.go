@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/internal/recipe"
@@ -66,7 +67,7 @@ func (c *client) findWords(m *onnx.Model) error {
 // findTokenizer reads the nodes that prepare a text for counting.
 func (w *words) findTokenizer(m *onnx.Model) (err error) {
 	lower := false
-	for _, n := range needed(m, w.node.Inputs[0]) {
+	for _, n := range graph.Needed(m, w.node.Inputs[0]) {
 		switch action := n.Text("case_change_action", "NONE"); {
 		case n.Op == "Tokenizer" && w.tokenizer == nil:
 			w.tokenizer = n

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/internal/recipe"
@@ -61,7 +62,7 @@ func (w *writer) network(f *fitted, slots int) error {
 		}
 	}
 	for i, l := range f.layers {
-		if l.kind == stepScores && f.errors != nil {
+		if l.kind == graph.StepScores && f.errors != nil {
 			w.separately(l.arguments[0], false)
 			// In a block, an input cannot be an output.
 			w.results[factorAtom] = w.weighted(recipe.Scale, []float64{1}, factorVector)
@@ -90,10 +91,10 @@ func (w *writer) network(f *fitted, slots int) error {
 // activate writes the lines that follow the matrices of a layer.
 func (w *writer) activate(l fittedLayer, args []string) string {
 	switch {
-	case l.kind == stepScores:
+	case l.kind == graph.StepScores:
 		w.lines = append(w.lines, &recipe.Output{Output: scoreVector, A: args[0]})
 		return args[0]
-	case l.kind == stepProduct:
+	case l.kind == graph.StepProduct:
 		return w.times(args[0], args[1])
 	case len(l.series) > 0:
 		return w.series(l.series, args[0], len(l.arguments[0].Offset))

@@ -1,4 +1,4 @@
-package importer
+package graph
 
 import (
 	"math"
@@ -30,42 +30,42 @@ type fact struct {
 	base string
 }
 
-// stepKind is a kind of [step].
-type stepKind int
+// StepKind is a kind of [Step].
+type StepKind int
 
 const (
-	// stepCurve makes an atom of a curve, stepProduct of the product of two atoms.
-	stepCurve stepKind = iota
-	stepProduct
-	// stepScores is the last step, whose result the client decrypts.
-	stepScores
+	// StepCurve makes an atom of a curve, StepProduct of the product of two atoms.
+	StepCurve StepKind = iota
+	StepProduct
+	// StepScores is the last step, whose result the client decrypts.
+	StepScores
 )
 
-// step is a computation that one matrix cannot do.
-type step struct {
-	kind stepKind
-	// out is the step's result, and args are its arguments, which are affine.
-	out  string
-	args []string
+// Step is a computation that one matrix cannot do.
+type Step struct {
+	Kind StepKind
+	// Out is the step's result, and Args are its arguments, which are affine.
+	Out  string
+	Args []string
 }
 
-// analysis classifies the tensors between the client's vector and the scores.
-type analysis struct {
+// Analysis classifies the tensors between the client's vector and the scores.
+type Analysis struct {
 	model *onnx.Model
 	shape func(tensor string) []int
 	facts map[string]fact
-	steps []step
+	Steps []Step
 	// refused has the nodes that cannot be computed on encrypted values.
 	refused []unsupported
 }
 
-// analyse classifies the part of the graph that computes the scores.
-func analyse(m *onnx.Model, scores string, shape func(string) []int) *analysis {
-	a := &analysis{model: m, shape: shape, facts: make(map[string]fact)}
+// Analyse classifies the part of the graph that computes the scores.
+func Analyse(m *onnx.Model, scores string, shape func(string) []int) *Analysis {
+	a := &Analysis{model: m, shape: shape, facts: make(map[string]fact)}
 	for _, in := range m.Inputs {
 		a.facts[in.Name] = fact{affine, in.Name}
 	}
-	for _, n := range needed(m, scores) {
+	for _, n := range Needed(m, scores) {
 		f := a.node(n)
 		for _, out := range n.Outputs {
 			a.facts[out] = fact{f.kind, out}
@@ -75,12 +75,12 @@ func analyse(m *onnx.Model, scores string, shape func(string) []int) *analysis {
 		}
 	}
 	a.atom(scores)
-	a.steps = append(a.steps, step{kind: stepScores, out: scores, args: []string{scores}})
+	a.Steps = append(a.Steps, Step{Kind: StepScores, Out: scores, Args: []string{scores}})
 	return a
 }
 
-// refusal returns the problems of the operators that a node cannot compute, or nil.
-func (a *analysis) refusal() error {
+// Refusal returns the problems of the operators that a node cannot compute, or nil.
+func (a *Analysis) Refusal() error {
 	if len(a.refused) == 0 {
 		return nil
 	}
@@ -88,17 +88,17 @@ func (a *analysis) refusal() error {
 }
 
 // atom adds the step that computes a curve, so that a matrix can take its result.
-func (a *analysis) atom(tensor string) {
+func (a *Analysis) atom(tensor string) {
 	f := a.facts[tensor]
 	if f.kind != curve {
 		return
 	}
 	a.facts[tensor] = fact{affine, tensor}
-	a.steps = append(a.steps, step{kind: stepCurve, out: tensor, args: []string{f.base}})
+	a.Steps = append(a.Steps, Step{Kind: StepCurve, Out: tensor, Args: []string{f.base}})
 }
 
 // node classifies a node's outputs. An empty base means the output itself.
-func (a *analysis) node(n *onnx.Node) fact {
+func (a *Analysis) node(n *onnx.Node) fact {
 	var varying []string // the inputs that depend on the request
 	single := true       // all constants are one number
 	for _, in := range n.Inputs {
@@ -111,7 +111,7 @@ func (a *analysis) node(n *onnx.Node) fact {
 	if len(varying) == 0 {
 		return fact{kind: fixed}
 	}
-	if slices.ContainsFunc(varying, a.isLost) {
+	if slices.ContainsFunc(varying, a.IsLost) {
 		return fact{kind: lost}
 	}
 	base := a.facts[varying[0]].base
@@ -121,14 +121,14 @@ func (a *analysis) node(n *onnx.Node) fact {
 	switch kind := n.Kind(); {
 	case kind == onnx.Curve && len(varying) == 1 && single:
 		return fact{curve, base}
-	case each && (curved || len(varying) > 1 && kind == onnx.Product || divides(n, varying[0])):
+	case each && (curved || len(varying) > 1 && kind == onnx.Product || Divides(n, varying[0])):
 		return fact{curve, base}
 	case each && kind != onnx.Other:
 		return fact{affine, base}
 	case n.Forest != nil:
 		return fact{kind: affine} // Package ensemble reads the trees.
-	case kind == onnx.Linear || kind == onnx.Product && len(varying) == 1 && !divides(n, varying[0]) ||
-		prepares(n) && (categories(n) != nil || n.Op == "Imputer" && math.IsNaN(n.Float("missing", 0))):
+	case kind == onnx.Linear || kind == onnx.Product && len(varying) == 1 && !Divides(n, varying[0]) ||
+		Prepares(n) && (Categories(n) != nil || n.Op == "Imputer" && math.IsNaN(n.Float("missing", 0))):
 		for _, in := range varying {
 			a.atom(in)
 		}
@@ -140,11 +140,11 @@ func (a *analysis) node(n *onnx.Node) fact {
 	return fact{kind: lost}
 }
 
-func (a *analysis) isLost(tensor string) bool { return a.facts[tensor].kind == lost }
+func (a *Analysis) IsLost(tensor string) bool { return a.facts[tensor].kind == lost }
 
 // elementwise reports whether each element of a node's output depends only on the elements of its
 // inputs with the same index.
-func (a *analysis) elementwise(n *onnx.Node, varying []string) bool {
+func (a *Analysis) elementwise(n *onnx.Node, varying []string) bool {
 	if !slices.Contains([]string{"Add", "Sub", "Mul", "Div", "Neg", "Identity", "Cast", "Sum", "Pow"},
 		n.Op) && n.Kind() != onnx.Curve {
 		return false
@@ -158,7 +158,7 @@ func (a *analysis) elementwise(n *onnx.Node, varying []string) bool {
 	return true
 }
 
-func (a *analysis) product(n *onnx.Node, varying []string) fact {
+func (a *Analysis) product(n *onnx.Node, varying []string) fact {
 	if !slices.Equal(a.shape(varying[0]), a.shape(varying[1])) {
 		a.refused = append(a.refused, unsupported{n, spec.Problem{
 			What: "it multiplies encrypted tensors of different shapes",
@@ -170,32 +170,32 @@ func (a *analysis) product(n *onnx.Node, varying []string) fact {
 		a.atom(in)
 	}
 	out := n.Outputs[0]
-	a.steps = append(a.steps, step{kind: stepProduct, out: out, args: varying})
+	a.Steps = append(a.Steps, Step{Kind: StepProduct, Out: out, Args: varying})
 	return fact{affine, out}
 }
 
-// becomes returns how a node before the scores is computed.
-func (a *analysis) becomes(n *onnx.Node) string {
-	if prepares(n) {
+// Becomes returns how a node before the scores is computed.
+func (a *Analysis) Becomes(n *onnx.Node) string {
+	if Prepares(n) {
 		return spec.BecomesClient
 	}
-	produces := func(kind stepKind) bool {
-		return slices.ContainsFunc(a.steps, func(s step) bool {
-			return s.kind == kind && s.out == n.Outputs[0]
+	produces := func(kind StepKind) bool {
+		return slices.ContainsFunc(a.Steps, func(s Step) bool {
+			return s.Kind == kind && s.Out == n.Outputs[0]
 		})
 	}
 	switch f := a.facts[n.Outputs[0]]; {
 	case n.Forest != nil:
 		return spec.BecomesTrees
-	case f.kind == lost && slices.ContainsFunc(n.Inputs, a.isLost):
+	case f.kind == lost && slices.ContainsFunc(n.Inputs, a.IsLost):
 		return spec.BecomesLost
 	case f.kind == lost:
 		return spec.BecomesNothing
 	case f.kind == fixed:
 		return spec.BecomesNumber
-	case f.kind == curve || produces(stepCurve):
+	case f.kind == curve || produces(StepCurve):
 		return spec.BecomesCurve
-	case produces(stepProduct):
+	case produces(StepProduct):
 		return spec.BecomesProduct
 	}
 	return spec.BecomesMatrix

@@ -1,4 +1,4 @@
-package importer
+package graph
 
 import (
 	"cmp"
@@ -110,16 +110,16 @@ func uncomputable(n *onnx.Node) unsupported {
 	}}
 }
 
-// problemOf returns why a node cannot be imported.
-func problemOf(n *onnx.Node) spec.Problem { return uncomputable(n).problem(0) }
+// ProblemOf returns why a node cannot be imported.
+func ProblemOf(n *onnx.Node) spec.Problem { return uncomputable(n).problem(0) }
 
-// problemOr is [problemOf] with the reason for an operator that has none of its own.
-func problemOr(n *onnx.Node, otherwise spec.Problem) spec.Problem {
+// ProblemOr is [ProblemOf] with the reason for an operator that has none of its own.
+func ProblemOr(n *onnx.Node, otherwise spec.Problem) spec.Problem {
 	return unsupported{n, otherwise}.problem(0)
 }
 
-// unknownOperators returns the refusal of a model that [onnx.ReadFile] returned with an error.
-func unknownOperators(m *onnx.Model, err error) error {
+// UnknownOperators returns the refusal of a model that [onnx.ReadFile] returned with an error.
+func UnknownOperators(m *onnx.Model, err error) error {
 	if len(m.Unknown) == 0 {
 		return err
 	}
