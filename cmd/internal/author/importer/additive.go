@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/additive"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
@@ -21,7 +22,7 @@ type additiveImport struct {
 	Job      *Job
 	Ensemble *ensemble
 
-	*additiveTable
+	*inputs.AdditiveTable
 	model   *additive.Model
 	forest  *additive.Forest
 	options spec.Options
@@ -116,7 +117,7 @@ func checkAdditiveOptions(o spec.Options, m *additive.Model) error {
 func narrowAdditive(m *additive.Model, ranges map[string][2]float64) error {
 	for _, name := range slices.Sorted(maps.Keys(ranges)) {
 		field := slices.IndexFunc(m.Fields, func(f additive.Field) bool {
-			return f.Categories == nil && samePlain(name, f.Name)
+			return f.Categories == nil && inputs.SamePlain(name, f.Name)
 		})
 		if field < 0 {
 			return spec.Problem{
@@ -161,8 +162,8 @@ func (a *additiveImport) lower(rows [][]float64) error {
 
 // knownRows returns the rows that are not held out.
 func (a *additiveImport) knownRows() (rows [][]float64) {
-	for _, at := range cut(len(a.values)).known {
-		rows = append(rows, a.values[at])
+	for _, at := range inputs.HoldOut(len(a.Values)).Known {
+		rows = append(rows, a.Values[at])
 	}
 	return rows
 }
@@ -170,9 +171,9 @@ func (a *additiveImport) knownRows() (rows [][]float64) {
 // evaluate returns a view with the model's own answers to the rows, and a graph without nodes.
 func (a *additiveImport) evaluate() *view {
 	m := a.model
-	scores := &onnx.Tensor{Shape: []int{len(a.values), len(m.Intercepts)}}
-	numbers := num.Grid{Rows: len(a.values), Cols: max(1, len(m.Labels))}
-	for _, row := range a.values {
+	scores := &onnx.Tensor{Shape: []int{len(a.Values), len(m.Intercepts)}}
+	numbers := num.Grid{Rows: len(a.Values), Cols: max(1, len(m.Labels))}
+	for _, row := range a.Values {
 		own := m.Scores(row)
 		scores.Values = append(scores.Values, own...)
 		numbers.Values = append(numbers.Values, m.Answer(own)...)
@@ -189,12 +190,12 @@ func (a *additiveImport) evaluate() *view {
 
 // prepareJob sets the job, and gives the ensemble the model's reason codes.
 func (a *additiveImport) prepareJob(v *view) error {
-	o, t := a.options, a.table
+	o, t := a.options, a.Table
 	if at := slices.IndexFunc(v.file.numbers.Values, func(x float64) bool {
 		return !num.Finite(x)
 	}); at >= 0 {
 		return spec.Problem{
-			What: fmt.Sprintf("the model's result for row %d is %v", t.places[at/v.file.numbers.Cols]+1,
+			What: fmt.Sprintf("the model's result for row %d is %v", t.Places[at/v.file.numbers.Cols]+1,
 				v.file.numbers.Values[at]),
 			Try: "check its link and its values, or narrow the numbers with --range",
 		}
@@ -204,7 +205,7 @@ func (a *additiveImport) prepareJob(v *view) error {
 			return err
 		}
 	}
-	if err := t.readTraining(o); err != nil {
+	if err := t.ReadTraining(o); err != nil {
 		return err
 	}
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/additive"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 )
 
@@ -63,8 +64,8 @@ func acceptedText(f *additive.Field) string {
 // summary returns the default description of the Brain. A client quotes it when the recipe refuses
 // a number, so it names the columns that take only whole steps.
 func (a *additiveImport) summary() string {
-	text := a.table.client.summary(a.options.Name)
-	for _, field := range askedFields(a.model) {
+	text := a.Table.Client.Summary(a.options.Name)
+	for _, field := range inputs.AskedFields(a.model) {
 		f := &a.model.Fields[field]
 		if more := " It takes " + acceptedText(f) + "."; f.Per > 0 && f.Codes == nil &&
 			len(text+more) <= about.ProseBytesMax {

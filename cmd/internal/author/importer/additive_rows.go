@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/additive"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/internal/learn"
 )
@@ -25,7 +26,7 @@ func (a *additiveImport) readRows() (err error) {
 		return err
 	}
 
-	a.additiveTable, err = readAdditiveTable(raw, a.model, a.options)
+	a.AdditiveTable, err = inputs.ReadAdditiveTable(raw, a.model, a.options)
 	return err
 }
 
@@ -41,8 +42,8 @@ func (a *additiveImport) generateRows() ([]byte, error) {
 
 	random := learn.NewRandom(1)
 	rows := a.model.Rows(generatedRows, func(n int) int { return int(random.Float64() * float64(n)) })
-	fields := askedFields(a.model)
-	if len(rows) < rowsMin || fields == nil {
+	fields := inputs.AskedFields(a.model)
+	if len(rows) < inputs.RowsMin || fields == nil {
 		return nil, spec.Problem{
 			What: "the model gives all rows the same result, or accepts hardly any",
 			Try:  "check its values, or pass typical rows with --data",
@@ -67,7 +68,7 @@ func cellFor(f *additive.Field, v float64) any {
 	case f.Categories == nil:
 		return v
 	case v == additive.Other:
-		return unlistedName(f.Categories)
+		return inputs.UnlistedName(f.Categories)
 	default:
 		return f.Categories[int(v)-1]
 	}

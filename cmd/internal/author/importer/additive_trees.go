@@ -9,6 +9,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/additive"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
@@ -18,13 +19,13 @@ import (
 // A translation builds the ensemble of an additive model's forest.
 type translation struct {
 	*additiveImport
-	algebra
+	inputs.Algebra
 
 	ensemble *ensemble
 	// tested has the column that the trees test for each field of the forest, and formulas the
 	// formulas that have been translated.
 	tested   map[int]int
-	formulas map[*additive.Formula]*formula
+	formulas map[*additive.Formula]*inputs.Formula
 	// covers has the weight of the training rows in each leaf of the current tree.
 	covers map[*additive.Node]float64
 }
@@ -35,8 +36,8 @@ func (a *additiveImport) ensemble() *ensemble {
 	e := newEnsemble(f.Intercepts)
 	e.additive = f
 	tr := &translation{
-		additiveImport: a, algebra: newAlgebra(), ensemble: e,
-		tested: make(map[int]int), formulas: make(map[*additive.Formula]*formula),
+		additiveImport: a, Algebra: inputs.NewAlgebra(), ensemble: e,
+		tested: make(map[int]int), formulas: make(map[*additive.Formula]*inputs.Formula),
 	}
 
 	training := tr.trainingRows()
@@ -116,7 +117,7 @@ func (tr *translation) question(field int, cut float64) (q question, inverted bo
 
 	switch {
 	case f.Categories != nil:
-		values := tr.table.client.columns[q.column].values
+		values := tr.Table.Client.Columns[q.column].Values
 		inverted = f.Category(values[0]) > cut
 		for k, name := range values {
 			if yes := f.Category(name) > cut != inverted; yes != (len(q.thresholds)%2 == 1) {
@@ -138,43 +139,43 @@ func (tr *translation) columnFor(field int) int {
 		return at
 	}
 
-	c := tr.table.client
+	c := tr.Table.Client
 	plain := &additive.Formula{Field: field}
 	guarded := tr.forest.Guard(plain)
-	at, isInput := tr.columnOf[field]
+	at, isInput := tr.ColumnOf[field]
 	if !isInput || guarded != plain {
-		at = len(c.columns)
-		c.columns = append(c.columns, column{
-			name: "v" + strconv.Itoa(len(tr.tested)+1), formula: tr.translate(guarded), banded: true,
-			empty: tr.forest.Fields[field].Optional,
+		at = len(c.Columns)
+		c.Columns = append(c.Columns, inputs.Column{
+			Name: "v" + strconv.Itoa(len(tr.tested)+1), Formula: tr.translate(guarded), Banded: true,
+			Empty: tr.forest.Fields[field].Optional,
 		})
 	}
 
-	c.columns[at].use = columnSent
+	c.Columns[at].Use = inputs.ColumnSent
 	tr.tested[field] = at
 	return at
 }
 
 // translate returns the client's formula for one of the forest's.
-func (tr *translation) translate(from *additive.Formula) *formula {
+func (tr *translation) translate(from *additive.Formula) *inputs.Formula {
 	if known := tr.formulas[from]; known != nil {
 		return known
 	}
 
-	var f *formula
+	var f *inputs.Formula
 	switch {
 	case from.Op != "":
-		var operands []*formula
+		var operands []*inputs.Formula
 		for _, operand := range from.Operands {
 			operands = append(operands, tr.translate(operand))
 		}
-		f = tr.apply(from.Op, operands...)
+		f = tr.Apply(from.Op, operands...)
 	case from.Field < 0:
-		f = tr.constant(from.Number)
+		f = tr.Constant(from.Number)
 	case tr.forest.Fields[from.Field].Formula != nil:
 		f = tr.translate(tr.forest.Fields[from.Field].Formula)
 	default:
-		f = tr.input(tr.columnOf[from.Field])
+		f = tr.Input(tr.ColumnOf[from.Field])
 	}
 
 	tr.formulas[from] = f
@@ -183,16 +184,16 @@ func (tr *translation) translate(from *additive.Formula) *formula {
 
 // completeClient gives the columns their public ranges, and computes the new ones for all rows.
 func (tr *translation) completeClient() {
-	t, c := tr.table, tr.table.client
-	for field, at := range tr.columnOf {
-		col := &c.columns[at]
-		col.limits = limitsOf(&tr.forest.Fields[field])
+	t, c := tr.Table, tr.Table.Client
+	for field, at := range tr.ColumnOf {
+		col := &c.Columns[at]
+		col.Limits = limitsOf(&tr.forest.Fields[field])
 
 		// Generated rows lie on the ends of bands, so their range would show two of those.
-		col.unbounded = tr.options.Data == ""
+		col.Unbounded = tr.options.Data == ""
 	}
 
-	t.computeColumns()
+	t.ComputeColumns()
 }
 
 // limitsOf returns the range that a module states for a field of numbers, or nil if it has none. An

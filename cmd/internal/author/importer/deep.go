@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
@@ -38,7 +39,7 @@ var errBudget = errors.New("the network is too large for an estimate")
 
 // lowerDeep returns a draft that bootstraps, or [errBudget].
 func lowerDeep(
-	ctx context.Context, v *view, t *table, o spec.Options, budget deepBudget,
+	ctx context.Context, v *view, t *inputs.Table, o spec.Options, budget deepBudget,
 ) (*draft, error) {
 	if v.hasTrees() {
 		return nil, spec.Problem{
@@ -48,11 +49,11 @@ func lowerDeep(
 	}
 	params, failed := fhe.ParamsByName(cmp.Or(o.Params, spec.BootstrapParams))
 	job, err := NewJob(v, t, o)
-	if err = cmp.Or(failed, err, t.client.readable()); err != nil {
+	if err = cmp.Or(failed, err, t.Client.Readable()); err != nil {
 		return nil, err
 	}
 	o.Progress("reading the weights")
-	layers, err := unrollLayers(ctx, v, t.client, params.Slots())
+	layers, err := unrollLayers(ctx, v, t.Client, params.Slots())
 	if err != nil {
 		return nil, err
 	}
@@ -60,18 +61,20 @@ func lowerDeep(
 	for _, l := range layers {
 		terms += int64(l.Terms())
 	}
-	if terms*rowsMin > budget.products {
+	if terms*inputs.RowsMin > budget.products {
 		return nil, errBudget
 	}
 	o.Progress("arranging the layers")
-	numbers := !slices.ContainsFunc(t.client.slots, func(s slot) bool { return s.kind != slotNumber })
+	numbers := !slices.ContainsFunc(t.Client.Slots, func(s inputs.Slot) bool {
+		return s.Kind != inputs.SlotNumber
+	})
 	layouts, err := packing.Arrange(ctx, layers, params.Slots(), numbers)
 	if err != nil {
 		return nil, err
 	}
 	n := newDeepNetwork(layers, layouts)
 	rows := int(min(budget.values/int64(n.units()), budget.products/terms))
-	x := t.client.vectors(t.rows).Select(job.known).Sample(max(rowsMin, rows))
+	x := t.Client.Vectors(t.Rows).Select(job.known).Sample(max(inputs.RowsMin, rows))
 	if err := n.calibrate(ctx, x, o.Degree, o.Progress); err != nil {
 		return nil, err
 	}
@@ -84,12 +87,12 @@ func lowerDeep(
 		return nil, err
 	}
 	o.Progress("simulating the noise of encryption")
-	d.report.Costs.HonestBits, err = n.precision(ctx, x.Sample(rowsMin))
+	d.report.Costs.HonestBits, err = n.precision(ctx, x.Sample(inputs.RowsMin))
 	return d, err
 }
 
 // deepDraft writes a calibrated network, and begins its report.
-func (s *search) deepDraft(t *table, n *deepNetwork, params *fhe.Params) (*draft, error) {
+func (s *search) deepDraft(t *inputs.Table, n *deepNetwork, params *fhe.Params) (*draft, error) {
 	input, scores := n.layers[0], n.layers[len(n.layers)-1]
 	w := &writer{length: input.layout.Length}
 	if err := w.deepNetwork(n); err != nil {

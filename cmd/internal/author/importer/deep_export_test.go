@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
@@ -38,7 +39,7 @@ func (d *Draft) EncryptedError(t *testing.T, request []byte) float64 {
 	c := Must(squeeze.CompileWith(Must(p, err), blob, encode.New(), options))
 	secret := Must(lattigo.GenerateSecret(p.Params, random))
 	set := Must(lattigo.GenerateKeysFor(ctx, secret, c.Plan.KeyNeed(), random, nil))
-	x := Must(run.Inputs())[inputVector]
+	x := Must(run.Inputs())[inputs.VectorName]
 	in := Must(lattigo.EncryptVector(secret, c.Plan.Inputs[0], x, random))
 	engine := Must(native.New(native.Options{}))
 	plan, keys := Must(engine.LoadPlan(ctx, c)), Must(engine.LoadKeys(ctx, set))
@@ -50,8 +51,9 @@ func (d *Draft) EncryptedError(t *testing.T, request []byte) float64 {
 
 // UpperEnds returns the upper end of each column's range.
 func UpperEnds(model, table []byte) (ends []float64) {
-	for _, col := range Must(readTable(table, Must(onnx.Read(model)), spec.Options{})).client.columns {
-		ends = append(ends, col.high)
+	for _, col := range Must(inputs.ReadTable(table, Must(onnx.Read(model)),
+		spec.Options{})).Client.Columns {
+		ends = append(ends, col.High)
 	}
 	return ends
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
@@ -14,7 +15,9 @@ import (
 )
 
 // unrollLayers returns the layers from the client's vector to the scores.
-func unrollLayers(ctx context.Context, v *view, c *client, slots int) ([]*unroll.Layer, error) {
+func unrollLayers(
+	ctx context.Context, v *view, c *inputs.Client, slots int,
+) ([]*unroll.Layer, error) {
 	g, err := deepGraph(v, v.mapper(ctx, c))
 	if err != nil {
 		return nil, err
@@ -47,7 +50,7 @@ func unrollLayers(ctx context.Context, v *view, c *client, slots int) ([]*unroll
 // deepGraph returns the graph after the encoders and imputers, which the client computes.
 func deepGraph(v *view, m *mapper) (unroll.Graph, error) {
 	g := unroll.Graph{
-		Model: v.model, Given: make(map[string]unroll.Tensor), Inputs: len(m.client.slots),
+		Model: v.model, Given: make(map[string]unroll.Tensor), Inputs: len(m.client.Slots),
 		Result: v.ending.scores, Mix: v.ending.mix, Plus: v.ending.plus,
 	}
 	var given, atoms []string

@@ -5,6 +5,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
@@ -15,7 +16,7 @@ import (
 
 // deepNetwork writes the lines that compute the scores.
 func (w *writer) deepNetwork(n *deepNetwork) error {
-	w.lines = append(w.lines, &recipe.Input{Result: "x", Vector: inputVector})
+	w.lines = append(w.lines, &recipe.Input{Result: "x", Vector: inputs.VectorName})
 	results := map[*deepLayer]string{n.layers[0]: "x"}
 	for _, l := range n.layers[1:] {
 		var args []string

@@ -51,7 +51,7 @@ type trend struct {
 func (j *judge) trends(rising string) ([]trend, error) {
 	rows := num.Sequence(j.original.Rows)
 	if rising != "" && j.labels == nil {
-		targets, err := j.table.cells.Numbers(rising)
+		targets, err := j.table.Cells.Numbers(rising)
 		if err != nil {
 			return nil, spec.Problem{What: err.Error()}
 		}
@@ -70,7 +70,7 @@ func (j *judge) trends(rising string) ([]trend, error) {
 		}
 		trends = append(trends, trend{
 			z:    rankTrend(j.values(c, rows), targets),
-			what: fmt.Sprintf("its predictions fall as %q rises", j.table.labels[c]),
+			what: fmt.Sprintf("its predictions fall as %q rises", j.table.Labels[c]),
 			fix:  "check the order of the columns, and the sign of the targets",
 		})
 	}

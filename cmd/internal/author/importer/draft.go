@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/fhe"
@@ -14,8 +15,8 @@ import (
 )
 
 // draft makes all files of the Brain.
-func (s *search) draft(ctx context.Context, t *table, f *fitted) (*draft, error) {
-	if err := t.client.readable(); err != nil {
+func (s *search) draft(ctx context.Context, t *inputs.Table, f *fitted) (*draft, error) {
+	if err := t.Client.Readable(); err != nil {
 		return nil, err
 	}
 	f, bits, err := s.narrow(ctx, f)
@@ -37,7 +38,7 @@ func (s *search) draft(ctx context.Context, t *table, f *fitted) (*draft, error)
 // finish completes the deployment of a network whose weights have so many bits.
 func (s *search) finish(ctx context.Context, f *fitted, out deployment, bits int) (*draft, error) {
 	if f.errors != nil {
-		if err := f.stateErrors(out, s.table.client.slots); err != nil {
+		if err := f.stateErrors(out, s.table.Client.Slots); err != nil {
 			return nil, err
 		}
 	}
@@ -56,7 +57,9 @@ func (s *search) finish(ctx context.Context, f *fitted, out deployment, bits int
 }
 
 // cheapest deploys the network as matrices or, if that is cheaper, as inner products.
-func (s *search) cheapest(ctx context.Context, t *table, f *fitted, bits int) (deployment, error) {
+func (s *search) cheapest(
+	ctx context.Context, t *inputs.Table, f *fitted, bits int,
+) (deployment, error) {
 	sets := s.sets(f.degrees)
 	if len(sets) == 0 {
 		_, err := fhe.ParamsByName(s.options.Params)
@@ -80,7 +83,7 @@ func (s *search) cheapest(ctx context.Context, t *table, f *fitted, bits int) (d
 
 // matrices deploys the network in the first of the parameter sets that it fits.
 func (s *search) matrices(
-	ctx context.Context, t *table, f *fitted, bits int, sets []*fhe.Params,
+	ctx context.Context, t *inputs.Table, f *fitted, bits int, sets []*fhe.Params,
 ) (deployment, error) {
 	var reason error
 	for _, params := range sets {
@@ -115,7 +118,7 @@ func (s *search) matrices(
 }
 
 // files makes the recipe and the manifest. With dots each score is an output by itself.
-func (s *search) files(t *table, f *fitted, w *writer, dots bool) *draft {
+func (s *search) files(t *inputs.Table, f *fitted, w *writer, dots bool) *draft {
 	d := s.NewDraft(w.tensors, w.length)
 	d.model = w.blob.Bytes()
 	d.forest, d.block = s.options.Sealed && s.network == nil, s.blockOnly
@@ -124,9 +127,9 @@ func (s *search) files(t *table, f *fitted, w *writer, dots bool) *draft {
 	if d.forest {
 		notFor = gridLimits
 	}
-	d.about = t.client.about(s.options.Name, notFor)
-	if !s.options.Sealed && t.client.statesRanges() {
-		t.addReferences(d.about)
+	d.about = t.Client.About(s.options.Name, notFor)
+	if !s.options.Sealed && t.Client.StatesRanges() {
+		t.AddReferences(d.about)
 	}
 	m := d.manifest
 	if m.Outputs = []abi.Output{f.output()}; dots || f.errors != nil {
@@ -145,7 +148,7 @@ func (s *search) files(t *table, f *fitted, w *writer, dots bool) *draft {
 		m.Inputs[0].Length = max(m.Inputs[0].Length, len(f.sphere.Axes)/2)
 	}
 	d.recipe = &recipe.Recipe{
-		Encode: append(t.client.lines(m.Inputs[0].Length), t.client.clamps()...), Infer: w.lines,
+		Encode: append(t.Client.EncodeLines(m.Inputs[0].Length), t.Client.Clamps()...), Infer: w.lines,
 		Decode: s.DecodeLines(f.decoding(), m.Outputs),
 	}
 	if f.sphere != nil {

@@ -5,19 +5,20 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 )
 
 // roundThresholds returns the trees with round thresholds in place of their own, and with as few as
 // keep the answers within the limits. More thresholds need larger keys.
-func (s *search) roundThresholds(e *ensemble, t *table) (*ensemble, error) {
+func (s *search) roundThresholds(e *ensemble, t *inputs.Table) (*ensemble, error) {
 	known := s.known
 	var (
 		ladders []*ladder
 		best    agreement
 	)
-	asked := thresholdsOf(e, t.client)
-	for at := range t.client.columns {
+	asked := thresholdsOf(e, t.Client)
+	for at := range t.Client.Columns {
 		if asked[at] != nil {
 			ladders = append(ladders, newLadder(t, known, at, asked[at], e.reaches[feature{column: at}]))
 		}
@@ -68,8 +69,8 @@ func endShares() []float64 { return []float64{1, 0.5, 0.2, 0.1, 0.05, 0.02, 0.01
 
 // evenEdges returns round numbers at even steps, from the low end of a column over a share of its
 // span.
-func evenEdges(c *column, most int, share float64) []float32 {
-	span := (c.high - c.low) * share
+func evenEdges(c *inputs.Column, most int, share float64) []float32 {
+	span := (c.High - c.Low) * share
 	step := math.Pow(10, math.Floor(math.Log10(max(span, 0x1p-60)/float64(most))))
 	for _, more := range []float64{2, 2.5, 2, 2} {
 		if span/step <= float64(most) {
@@ -77,15 +78,15 @@ func evenEdges(c *column, most int, share float64) []float32 {
 		}
 		step *= more
 	}
-	if c.whole {
+	if c.Whole {
 		step = max(step, 1)
 	}
 	var out []float32
-	for k := math.Ceil(c.low / step); k*step < c.low+span; k++ {
+	for k := math.Ceil(c.Low / step); k*step < c.Low+span; k++ {
 		out = append(out, float32(num.RoundTo(k*step, step)))
 	}
 	if len(out) == 0 {
-		out = []float32{float32(c.low)}
+		out = []float32{float32(c.Low)}
 	}
 	return out
 }
@@ -129,15 +130,15 @@ type ladder struct {
 
 // newLadder returns the ladder of a column whose trees have the asked thresholds. With reaches, a
 // value that equals a round number counts as above it.
-func newLadder(t *table, rows []int, at int, asked []float32, reaches bool) *ladder {
-	k, col := &ladder{column: at}, &t.client.columns[at]
+func newLadder(t *inputs.Table, rows []int, at int, asked []float32, reaches bool) *ladder {
+	k, col := &ladder{column: at}, &t.Client.Columns[at]
 	for _, row := range rows {
-		if v := t.rows[row][at].number; !math.IsNaN(v) {
+		if v := t.Rows[row][at].Number; !math.IsNaN(v) {
 			k.values = append(k.values, float32(v))
 		}
 	}
 	if k.values == nil {
-		k.values = []float32{float32(col.low)}
+		k.values = []float32{float32(col.Low)}
 	}
 	slices.Sort(k.values)
 	for _, share := range endShares() {

@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/internal/recipe"
@@ -155,12 +156,12 @@ func (e ending) parameters() (shown []string) {
 		step, ok := line.(*recipe.Apply)
 		switch {
 		case !ok || step.Function == recipe.ApplyClip:
-		case step.Function == recipe.ApplyPower && usualExponent(step.Numbers[0]):
+		case step.Function == recipe.ApplyPower && inputs.UsualExponent(step.Numbers[0]):
 		case step.Function == recipe.ApplyInterpolate:
 			shown = append(shown, "an isotonic calibration of "+show.Count(len(step.Numbers)/2, "point"))
 		default:
 			for _, v := range step.Numbers {
-				if trained(v) && math.Abs(v*float64(e.members)-1) > tie {
+				if inputs.Trained(v) && math.Abs(v*float64(e.members)-1) > tie {
 					shown = append(shown, fmt.Sprintf("%.4g", v))
 				}
 			}
@@ -169,7 +170,7 @@ func (e ending) parameters() (shown []string) {
 	return shown
 }
 
-// publicParts describes the parameters of the client's last steps.
+// PublicParts describes the parameters of the client's last steps.
 func (e ending) publicParts() (parts []string) {
 	var bounds []string
 	for _, line := range e.steps {

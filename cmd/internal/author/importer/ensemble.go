@@ -8,6 +8,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/additive"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/integral"
@@ -61,7 +62,7 @@ type treeNode struct {
 }
 
 // readEnsemble translates the trees of a model. Its scores must be affine in their outputs.
-func readEnsemble(ctx context.Context, v *view, c *client) (*ensemble, error) {
+func readEnsemble(ctx context.Context, v *view, c *inputs.Client) (*ensemble, error) {
 	m := v.mapper(ctx, c)
 	nodes, atoms := graph.Forests(v.model, v.ending.scores), []string{clientVector}
 	if len(v.found.Steps) > 1 {
@@ -137,7 +138,7 @@ func combined(n *onnx.Node) spec.Problem {
 // add appends a tree of a node, without the branches that send all requests the same way. scores
 // maps the node's output to the scores.
 func (e *ensemble) add(
-	n *onnx.Node, t onnx.Tree, from []source, c *client, scores num.Matrix,
+	n *onnx.Node, t onnx.Tree, from []source, c *inputs.Client, scores num.Matrix,
 ) error {
 	// yesOf is the index of the branch whose subtree for yes begins here, or -1.
 	type visit struct{ at, yesOf, depth int }
@@ -162,11 +163,11 @@ func (e *ensemble) add(
 		if s.invalid || !num.Finite(s.factor) {
 			return spec.Problem{
 				What: fmt.Sprintf("the trees of %s split on a value that clients cannot compute from column %q",
-					n.Name, c.columns[s.column].name),
+					n.Name, c.Columns[s.column].Name),
 				Try: "train the trees on the original columns",
 			}
 		}
-		q, inverted := s.question(n.Forest, b, &c.columns[s.column])
+		q, inverted := s.question(n.Forest, b, &c.Columns[s.column])
 		yes, no := b.Yes, b.No
 		if inverted {
 			yes, no = no, yes
@@ -176,7 +177,7 @@ func (e *ensemble) add(
 			continue
 		}
 		rounded := s.scaled || !n.Forest.Exact && !e.trusted
-		if s.codes == nil && (rounded || c.columns[s.column].calculated()) {
+		if s.codes == nil && (rounded || c.Columns[s.column].Calculated()) {
 			e.narrowed[s.column] = true
 		}
 		if s.doubtful(b) {
@@ -266,18 +267,18 @@ func (e *ensemble) normalise(separate bool) error {
 }
 
 // scores returns the scores of some rows of a table without texts.
-func (e *ensemble) scores(t *table, rows []int) num.Grid {
+func (e *ensemble) scores(t *inputs.Table, rows []int) num.Grid {
 	out := num.NewGrid(len(rows), len(e.offset))
 	for i, at := range rows {
-		row, sums := t.rows[at], out.Row(i)
+		row, sums := t.Rows[at], out.Row(i)
 		copy(sums, e.offset)
 		for _, nodes := range e.trees {
 			n := 0
 			for nodes[n].values == nil {
 				q := &nodes[n].question
-				v := row[q.column].number
-				if values := t.client.columns[q.column].values; values != nil {
-					v = float64(slices.Index(values, row[q.column].text))
+				v := row[q.column].Number
+				if values := t.Client.Columns[q.column].Values; values != nil {
+					v = float64(slices.Index(values, row[q.column].Text))
 				}
 				if q.answer(v) {
 					n = nodes[n].yes
@@ -314,9 +315,9 @@ func (e *ensemble) sums() []integral.Sum {
 	return sums
 }
 
-func (e *ensemble) countsWords(c *client) bool {
+func (e *ensemble) countsWords(c *inputs.Client) bool {
 	for f := range e.reaches {
-		if c.columns[f.column].text {
+		if c.Columns[f.column].Text {
 			return true
 		}
 	}

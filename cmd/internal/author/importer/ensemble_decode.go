@@ -18,11 +18,11 @@ func (e *ensemble) complete(d *draft) {
 	d.warnings = append(d.warnings, e.roundingWarnings(t)...)
 
 	var names []string
-	for i, col := range t.client.columns {
-		if e.doubtful[i] && col.formula != nil {
-			names = append(names, t.client.readBy(col.formula)...)
+	for i, col := range t.Client.Columns {
+		if e.doubtful[i] && col.Formula != nil {
+			names = append(names, t.Client.ReadBy(col.Formula)...)
 		} else if e.doubtful[i] {
-			names = append(names, col.name)
+			names = append(names, col.Name)
 		}
 	}
 	if names != nil {

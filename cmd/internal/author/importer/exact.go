@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/internal/forest"
@@ -75,9 +76,9 @@ func (s *sealer) refusal(limit inexactError, additive bool) error {
 type inexactError struct{ spec.Problem }
 
 // sealExactly makes the Brain in which members compare keys with the trees' own thresholds.
-func (s *sealer) sealExactly(ctx context.Context, e *ensemble, t *table) (*draft, error) {
+func (s *sealer) sealExactly(ctx context.Context, e *ensemble, t *inputs.Table) (*draft, error) {
 	switch {
-	case e.countsWords(t.client):
+	case e.countsWords(t.Client):
 		return nil, inexactError{spec.Problem{
 			What: "the trees split on counted words",
 			Try:  "use a linear model",
@@ -110,8 +111,8 @@ func (s *sealer) sealExactly(ctx context.Context, e *ensemble, t *table) (*draft
 	useBins(base.columns, s.options.BinWidths)
 	f := base.keyed(e, listing{s.options.PublicCuts, s.options.RoundCuts}, s.judge.labels == nil)
 	f.Shape.Approximate = f.moved > 0 || len(e.doubtful) > 0 ||
-		t.client.outside == spec.OutsideClamp ||
-		e.roundingWarnings(t) != nil || t.client.inexactFormulas() != nil
+		t.Client.Outside == spec.OutsideClamp ||
+		e.roundingWarnings(t) != nil || t.Client.InexactFormulas() != nil
 	if s.options.Garbled {
 		if err := s.checkGarbledSize(e, base, f); err != nil {
 			return nil, err

@@ -157,9 +157,9 @@ func (f *exactForest) longKeys() (phrase string, share float64) {
 
 		long += work
 		if k.lattice.Per == 0 && !k.isWhole() {
-			unrounded = append(unrounded, k.col.name)
+			unrounded = append(unrounded, k.col.Name)
 		} else {
-			wide = append(wide, k.col.name)
+			wide = append(wide, k.col.Name)
 		}
 	}
 
@@ -248,7 +248,7 @@ func (f *exactForest) slowRowCause() string {
 	var categorical []string
 	for i, c := range f.Shape.Columns {
 		if c.Lanes >= manyLanes {
-			categorical = append(categorical, f.columns[i].col.name)
+			categorical = append(categorical, f.columns[i].col.Name)
 		}
 	}
 	switch leaves := sealing.Leaves(f.Trees...); {

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/internal/forest/foresttest"
 )
 
@@ -16,9 +17,9 @@ func TestSlowRowCause(t *testing.T) {
 		random, f := foresttest.New(o, 1), new(exactForest)
 		f.Trees, f.Shape = random.Trees, *random.Shape
 		for range tt.columns {
-			f.columns = append(f.columns, &keyColumn{col: &column{name: "age"}})
+			f.columns = append(f.columns, &keyColumn{col: &inputs.Column{Name: "age"}})
 		}
-		f.Shape.Columns[1].Lanes, f.columns[1].col.name = tt.lanes, "airport"
+		f.Shape.Columns[1].Lanes, f.columns[1].col.Name = tt.lanes, "airport"
 		got := f.slowRowCause()
 		if !strings.Contains(got, want) || strings.Contains(got, "airport") != (tt.lanes == 64) {
 			t.Errorf("got %q, want %q", got, want)

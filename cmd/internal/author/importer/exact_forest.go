@@ -43,7 +43,7 @@ func (f *exactForest) keyed(e *ensemble, l listing, separate bool) *exactForest 
 	g := &exactForest{columns: f.listed(l), answers: f.answers, reasons: e.reasons}
 	for _, k := range g.columns {
 		c := forest.Column{Bits: k.lattice.Bits, Lanes: forest.LanesMax}
-		if n := len(k.col.values); n > 1 {
+		if n := len(k.col.Values); n > 1 {
 			c.Lanes = n - 1
 		}
 		g.Shape.Columns = append(g.Shape.Columns, c)

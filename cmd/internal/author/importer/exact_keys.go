@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/internal/forest"
 	"github.com/cerberus-host/cerberus/internal/recipe"
@@ -15,7 +16,7 @@ import (
 // A keyColumn is a column that the client of an exact Brain sends as a key.
 type keyColumn struct {
 	index int
-	col   *column
+	col   *inputs.Column
 	// values has the finite numbers of the known rows, in ascending order.
 	values []float64
 	// cuts has the thresholds of all questions about the column.
@@ -81,10 +82,12 @@ type keyTest struct {
 
 // chooseKeys gives each tested column a lattice that has its thresholds, and translates the
 // questions into functions of the columns.
-func (f *exactForest) chooseKeys(ctx context.Context, e *ensemble, t *table, known []int) error {
-	c, rows := t.client, make([][]cell, len(known))
+func (f *exactForest) chooseKeys(
+	ctx context.Context, e *ensemble, t *inputs.Table, known []int,
+) error {
+	c, rows := t.Client, make([][]inputs.Cell, len(known))
 	for i, at := range known {
-		rows[i] = t.rows[at]
+		rows[i] = t.Rows[at]
 	}
 	features, bySource := make(map[int]*pullback), make(map[int]*keyColumn)
 	// sets has the features that are tested for membership, as the codes of categories are.
@@ -93,20 +96,22 @@ func (f *exactForest) chooseKeys(ctx context.Context, e *ensemble, t *table, kno
 		cuts[q.column] = append(cuts[q.column], stepFunctionOf(q).cuts...)
 		sets[q.column] = sets[q.column] || len(q.thresholds) > 1
 	}
-	for at := range c.columns {
+	for at := range c.Columns {
 		if _, tested := e.reaches[feature{column: at}]; !tested {
 			continue
 		}
-		g, err := c.function(at)
+		g, err := c.FunctionOf(at)
 		if err != nil {
 			return err
 		}
-		if bySource[g.source] == nil {
-			k := &keyColumn{index: g.source, col: &c.columns[g.source], values: finiteIn(rows, g.source)}
+		if bySource[g.Source] == nil {
+			k := &keyColumn{
+				index: g.Source, col: &c.Columns[g.Source], values: inputs.FiniteIn(rows, g.Source),
+			}
 			slices.Sort(k.values)
-			bySource[g.source], f.columns = k, append(f.columns, k)
+			bySource[g.Source], f.columns = k, append(f.columns, k)
 		}
-		features[at] = newPullback(g, bySource[g.source], cuts[at])
+		features[at] = newPullback(g, bySource[g.Source], cuts[at])
 	}
 	f.answers = make(map[*question]columnAnswer)
 	for q := range e.branches {
@@ -115,7 +120,7 @@ func (f *exactForest) chooseKeys(ctx context.Context, e *ensemble, t *table, kno
 		}
 		p := features[q.column]
 		answer := p.of(stepFunctionOf(q))
-		if sets[q.column] && p.key.col.formula.integral() {
+		if sets[q.column] && p.key.col.Formula.Integral() {
 			answer = answer.onIntegers()
 		}
 		f.answers[q] = columnAnswer{answer, slices.Index(f.columns, p.key)}
@@ -130,7 +135,7 @@ func (f *exactForest) chooseKeys(ctx context.Context, e *ensemble, t *table, kno
 // test returns the test of the column's key that has the answers of a step function.
 func (k *keyColumn) test(s stepFunction) keyTest {
 	t := keyTest{inverted: s.first}
-	if k.col.numeric() && k.col.empty && k.col.absent == "" && s.missing != s.first {
+	if k.col.Numeric() && k.col.Empty && k.col.Absent == "" && s.missing != s.first {
 		t.set, t.inverted = forest.Set{0}, s.missing
 	}
 	for _, cut := range s.cuts {
@@ -193,8 +198,8 @@ func (k *keyColumn) chooseLattice() {
 	}
 	k.lattice = recipe.Lattice{Float: float, Bits: float}
 	values, cuts := k.values, make([]float64, len(k.cuts))
-	if k.col.values != nil {
-		values = []float64{float64(len(k.col.values) - 1)}
+	if k.col.Values != nil {
+		values = []float64{float64(len(k.col.Values) - 1)}
 	}
 	for i, t := range k.cuts {
 		cuts[i] = k.compared(t)
@@ -204,7 +209,7 @@ func (k *keyColumn) chooseLattice() {
 		between := func(v float64) bool {
 			return k.lattice.KeyOf(math.Round(v*per)/per) != k.lattice.KeyOf(v)
 		}
-		if !k.col.banded && slices.ContainsFunc(values, between) {
+		if !k.col.Banded && slices.ContainsFunc(values, between) {
 			continue
 		}
 		for _, l := range []recipe.Lattice{
@@ -234,20 +239,22 @@ func spanning(l recipe.Lattice, numbers []float64) recipe.Lattice {
 
 // lines returns the encode section of the recipe. It removes the formulas from the client that the
 // keys do not need, because those have trained parameters.
-func (f *exactForest) lines(c *client) []recipe.Line {
-	var slots []slot
+func (f *exactForest) lines(c *inputs.Client) []recipe.Line {
+	var slots []inputs.Slot
 	for _, k := range f.columns {
-		slots = append(slots, slot{column: k.index})
+		slots = append(slots, inputs.Slot{Column: k.index})
 	}
-	c.send(slots)
-	out := slices.Concat([]recipe.Line{&recipe.Vector{Name: inputVector, Length: f.Shape.Length()}},
-		c.requestLines(), c.formulaLines())
-	to := recipe.Place{Vector: inputVector}
+	c.Send(slots)
+	out := slices.Concat([]recipe.Line{
+		&recipe.Vector{Name: inputs.VectorName, Length: f.Shape.Length()},
+	},
+		c.RequestLines(), c.FormulaLines())
+	to := recipe.Place{Vector: inputs.VectorName}
 	for _, k := range f.columns {
-		value := k.col.value()
-		if k.col.values != nil {
-			l := &recipe.Lookup{Name: "category" + strconv.Itoa(k.index), Field: k.col.name, Otherwise: "0"}
-			for i, v := range k.col.values[1:] {
+		value := k.col.Value()
+		if k.col.Values != nil {
+			l := &recipe.Lookup{Name: "category" + strconv.Itoa(k.index), Field: k.col.Name, Otherwise: "0"}
+			for i, v := range k.col.Values[1:] {
 				l.Cases = append(l.Cases, recipe.Case{Value: v, Number: strconv.Itoa(i + 1)})
 			}
 			out, value = append(out, l), recipe.Computed(l.Name)
@@ -255,5 +262,5 @@ func (f *exactForest) lines(c *client) []recipe.Line {
 		out = append(out, &recipe.Key{To: to, Of: value, Lattice: k.lattice})
 		to.Slot += k.lattice.Elements()
 	}
-	return append(out, c.clamps()...)
+	return append(out, c.Clamps()...)
 }

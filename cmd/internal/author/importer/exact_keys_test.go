@@ -3,6 +3,8 @@ package importer
 import (
 	"math"
 	"testing"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 )
 
 func TestCutsOnIntegers(t *testing.T) {
@@ -17,7 +19,7 @@ func TestCutsOnIntegers(t *testing.T) {
 			}
 		}
 	}
-	k := &keyColumn{col: new(column), cuts: moved.cuts[3:9], values: []float64{0, 9}}
+	k := &keyColumn{col: new(inputs.Column), cuts: moved.cuts[3:9], values: []float64{0, 9}}
 	if k.chooseLattice(); k.lattice.Bits != 4 {
 		t.Errorf("ten codes have the lattice %+v", k.lattice)
 	}

@@ -7,6 +7,7 @@ import (
 	"sort"
 	"strconv"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/internal/learn"
 	"github.com/cerberus-host/cerberus/internal/recipe"
@@ -33,10 +34,10 @@ func keyBits(columns []*keyColumn) (n int) {
 func useBins(columns []*keyColumn, widths map[string]float64) {
 	lists, saved := make(map[*keyColumn]recipe.Lattice), 0
 	for _, k := range columns {
-		if k.col.values != nil || k.col.banded || len(k.values) == 0 {
+		if k.col.Values != nil || k.col.Banded || len(k.values) == 0 {
 			continue
 		}
-		if l := k.binList(cmp.Or(widths[k.col.name], commonStep(k.values))); l.Bits+1 < k.lattice.Bits {
+		if l := k.binList(cmp.Or(widths[k.col.Name], commonStep(k.values))); l.Bits+1 < k.lattice.Bits {
 			lists[k], saved = l, saved+k.lattice.Bits-l.Bits
 		}
 	}
@@ -174,10 +175,10 @@ func (k *keyColumn) within(l recipe.Lattice) bool {
 func (k keyColumn) listed(asked listing) *keyColumn {
 	var cuts []float64
 	switch {
-	case k.col.values != nil:
+	case k.col.Values != nil:
 	case asked.public:
 		cuts = k.paddedThresholds()
-	case asked.round != 0 && k.col.codes == nil && k.lattice.Bits > num.ShiftFor(float64(asked.round)):
+	case asked.round != 0 && k.col.Codes == nil && k.lattice.Bits > num.ShiftFor(float64(asked.round)):
 		cuts = roundNumbers(k.values, asked.round-2)
 	}
 	for i := 0; i < len(cuts) && k.lattice.Float == 32; i++ {
@@ -195,10 +196,10 @@ func (k *keyColumn) paddedThresholds() (cuts []float64) {
 	for _, t := range k.cuts {
 		cuts = append(cuts, k.compared(t))
 	}
-	var ends column
-	ends.measure(k.values)
+	var ends inputs.Column
+	ends.Measure(k.values)
 	for random := learn.NewRandom(1); len(cuts) < max(4, num.Period(len(k.cuts)+2))-2; {
-		cuts = append(cuts, ends.low+float64(random.Float64()*(ends.high-ends.low)))
+		cuts = append(cuts, ends.Low+float64(random.Float64()*(ends.High-ends.Low)))
 	}
 	return cuts
 }
@@ -212,11 +213,11 @@ func roundNumbers(values []float64, n int) (cuts []float64) {
 	for i, parts := 1, min(n/2, len(values)/rowsPerQuantile); i < parts; i++ {
 		marks = append(marks, values[i*len(values)/parts])
 	}
-	var ends column
-	ends.measure(values)
+	var ends inputs.Column
+	ends.Measure(values)
 	marks = slices.Compact(marks)
 	for i, steps := 0, n-len(marks); i <= steps; i++ {
-		marks = append(marks, ends.low+(ends.high-ends.low)*float64(i)/float64(steps))
+		marks = append(marks, ends.Low+(ends.High-ends.Low)*float64(i)/float64(steps))
 	}
 	marks = ascending(marks)
 	for i, high := range marks[1:] {

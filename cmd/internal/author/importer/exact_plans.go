@@ -11,6 +11,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
@@ -38,7 +39,7 @@ func (s *sealer) forestDraft(f sealing.Forest, reasons int) (*draft, error) {
 	m, r := d.manifest, d.recipe
 	m.Params, m.CheckedBy, m.Inputs[0].Length = abi.ParamsForest, abi.CheckRerun, f.Shape.Length()
 	m.Model.Sealed.AnswerBits = f.AnswerBits
-	r.Infer = []recipe.Line{&recipe.Input{Result: "x", Vector: inputVector}}
+	r.Infer = []recipe.Line{&recipe.Input{Result: "x", Vector: inputs.VectorName}}
 	for k := range f.Shape.Scores {
 		name, result := scoreName(k, f.Shape.Scores-reasons), fmt.Sprint("r", k+1)
 		if group := k - (f.Shape.Scores - reasons); group >= 0 {
@@ -112,12 +113,12 @@ func (s *sealer) scoreError() float64 {
 }
 
 // draftForest makes all files of the Brain.
-func (s *sealer) draftForest(ctx context.Context, f *exactForest, t *table) (*draft, error) {
+func (s *sealer) draftForest(ctx context.Context, f *exactForest, t *inputs.Table) (*draft, error) {
 	// The lines are made with a copy of the client, which a grid still needs if the Plans fail.
-	client := *t.client
-	client.columns = slices.Clone(client.columns)
+	client := *t.Client
+	client.Columns = slices.Clone(client.Columns)
 	lines := f.lines(&client)
-	if recipeBytes(lines) > recipe.BytesMax-restBytes {
+	if inputs.RecipeBytes(lines) > recipe.BytesMax-inputs.RestBytes {
 		return nil, inexactError{spec.Problem{
 			What: "the categories and cuts do not fit into a module",
 			Try:  "merge rare categories before training, or use fewer bins or cuts",
@@ -136,7 +137,7 @@ func (s *sealer) draftForest(ctx context.Context, f *exactForest, t *table) (*dr
 	outputs := d.manifest.Outputs[:f.Shape.Scores-f.reasons.count()]
 	d.recipe.Encode = lines
 	d.recipe.Decode = s.DecodeLines(scores, slices.Repeat(outputs, 1+num.Bit(f.mirrored)))
-	d.about = t.client.about(s.options.Name, "")
+	d.about = t.Client.About(s.options.Name, "")
 	d.report = s.NewReport(scores, spec.Costs{})
 
 	for _, p := range plans {
@@ -167,7 +168,7 @@ func (s *sealer) forestCosts(p *sealing.Plan) (*spec.Costs, error) {
 }
 
 // describeForest adds the description of the seal to the report of a draft that has its Plans.
-func (s *sealer) describeForest(d *draft, f *exactForest, c *client) {
+func (s *sealer) describeForest(d *draft, f *exactForest, c *inputs.Client) {
 	r := d.NewSealed(c, f.AnswerBits)
 	r.Numbers, r.Rounding = f.Shape.Scores, slices.Max(f.gains)*d.stated
 	r.Exact, r.Linear = !f.Shape.Approximate, f.Shape.Copies > 0

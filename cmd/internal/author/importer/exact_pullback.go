@@ -5,13 +5,14 @@ import (
 	"math"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 )
 
 // A pullback expresses questions about a feature as questions about the column that the feature is
 // a function of, so that the function's trained parameters stay secret.
 type pullback struct {
-	*function
+	*inputs.Function
 	key *keyColumn
 	// samples are ascending numbers of the column, and images the feature at each, or at each
 	// category.
@@ -22,7 +23,7 @@ type pullback struct {
 // of returns a question about the feature as one about the column. For a number, it finds each
 // change of the answer between two samples by bisection, to the last bit.
 func (p *pullback) of(s stepFunction) (out stepFunction) {
-	if values := p.key.col.values; values != nil {
+	if values := p.key.col.Values; values != nil {
 		out.first = s.at(p.images[0])
 		for i, image := range p.images {
 			if s.at(image) != out.at(float64(i)) {
@@ -31,14 +32,14 @@ func (p *pullback) of(s stepFunction) (out stepFunction) {
 		}
 		return out
 	}
-	if p.isIdentity() {
+	if p.IsIdentity() {
 		return s
 	}
 	text := fmt.Sprint(s)
 	if out, ok := p.known[text]; ok {
 		return out
 	}
-	answer := func(v float64) bool { return s.at(p.at(cell{number: v})) }
+	answer := func(v float64) bool { return s.at(p.At(inputs.Cell{Number: v})) }
 	out.first, out.missing = s.at(p.images[0]), answer(math.NaN())
 	for i, below := 1, out.first; i < len(p.samples); i++ {
 		if s.at(p.images[i]) != below {
@@ -53,29 +54,30 @@ func (p *pullback) of(s stepFunction) (out stepFunction) {
 // newPullback samples the function so that no answer changes twice between two samples. cuts are
 // those of all questions about the feature.
 //
-// Unless the function [formula.rounds], it only passes on the number, its magnitude or an integer
-// beside it, or chooses by comparing those with constants. An answer can then change only at such a
-// constant or a cut, at its negative, or at a multiple of 1/2 beside these. The samples include all
-// those places and a number between any two. For other functions, which make a Brain approximate,
-// they also include the numbers of the rows, and others within and far beyond the column's range.
-func newPullback(g *function, k *keyColumn, cuts []float64) *pullback {
-	p := &pullback{function: g, key: k, known: make(map[string]stepFunction)}
-	for _, category := range k.col.values {
-		p.images = append(p.images, g.at(cell{text: category}))
+// Unless the function [inputs.Formula.Rounds], it only passes on the number, its magnitude or an
+// integer beside it, or chooses by comparing those with constants. An answer can then change only
+// at such a constant or a cut, at its negative, or at a multiple of 1/2 beside these. The samples
+// include all those places and a number between any two. For other functions, which make a Brain
+// approximate, they also include the numbers of the rows, and others within and far beyond the
+// column's range.
+func newPullback(g *inputs.Function, k *keyColumn, cuts []float64) *pullback {
+	p := &pullback{Function: g, key: k, known: make(map[string]stepFunction)}
+	for _, category := range k.col.Values {
+		p.images = append(p.images, g.At(inputs.Cell{Text: category}))
 	}
-	if g.isIdentity() || !k.col.numeric() {
+	if g.IsIdentity() || !k.col.Numeric() {
 		return p
 	}
 	const points, octaves = 512, 40
-	x := slices.Concat(k.values, k.col.codes, []float64{0})
+	x := slices.Concat(k.values, k.col.Codes, []float64{0})
 	for i := range points + 1 {
-		x = append(x, k.col.low+float64((k.col.high-k.col.low)*float64(i)/points))
+		x = append(x, k.col.Low+float64((k.col.High-k.col.Low)*float64(i)/points))
 	}
 	for i := range octaves {
-		far := math.Ldexp(max(1, -k.col.low, k.col.high), i)
+		far := math.Ldexp(max(1, -k.col.Low, k.col.High), i)
 		x = append(x, far, -far)
 	}
-	for _, v := range g.constants() {
+	for _, v := range g.Constants() {
 		cuts = append(cuts, v, num.Shortest(float32(v)))
 	}
 	for _, v := range slices.Compact(slices.Sorted(slices.Values(cuts))) {
@@ -92,7 +94,7 @@ func newPullback(g *function, k *keyColumn, cuts []float64) *pullback {
 	}
 	p.samples = slices.Compact(slices.Sorted(slices.Values(x)))
 	for _, v := range p.samples {
-		p.images = append(p.images, g.at(cell{number: v}))
+		p.images = append(p.images, g.At(inputs.Cell{Number: v}))
 	}
 	return p
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/internal/forest/foresttest"
@@ -64,7 +65,7 @@ func TestRemedy(t *testing.T) {
 
 func TestWholeNumbersAreNotUnrounded(t *testing.T) {
 	keyed := func(name string, l recipe.Lattice, values ...float64) *keyColumn {
-		return &keyColumn{col: &column{name: name}, lattice: l, values: values, cuts: values}
+		return &keyColumn{col: &inputs.Column{Name: name}, lattice: l, values: values, cuts: values}
 	}
 	f := exactForest{columns: []*keyColumn{
 		keyed("ratio", recipe.Lattice{Bits: 64}, 0.3),

@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/internal/recipe"
@@ -37,22 +38,22 @@ func examineDraft(ctx context.Context, d *draft) error {
 	if err != nil {
 		return fmt.Errorf("%w: %w", spec.ErrModel, err)
 	}
-	list, err := t.reread(w.manifest, w.texts)
+	list, err := t.Reread(w.manifest, w.texts)
 	if err != nil {
 		return fmt.Errorf("%w: the Brain cannot read the table: %w", spec.ErrModel, err)
 	}
 	e := &examination{judge: j, twin: w, costs: r.Costs, noise: make([]float64, len(j.answered()))}
 	e.round, e.simulated = d.rounder(), d.noise > 0
-	heldOut := cut(len(t.rows)).report
+	heldOut := inputs.HoldOut(len(t.Rows)).HeldOut
 	var all, held []reply
 	var scores []map[string][]float64
 	settled, proven := 0, j.labels != nil && !w.manifest.NeedsRerun()
-	for i, place := range t.places {
+	for i, place := range t.Places {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
 		if i%progressRows == 0 || w.manifest.Bootstraps() {
-			o.Progress(fmt.Sprintf("asking the Brain row %d of %d", i+1, len(t.places)))
+			o.Progress(fmt.Sprintf("asking the Brain row %d of %d", i+1, len(t.Places)))
 		}
 		answer, results := e.ask(list.Rows[place], i)
 		all, scores = append(all, answer), append(scores, results)
@@ -78,7 +79,7 @@ func examineDraft(ctx context.Context, d *draft) error {
 		r.Settled = new(float64(settled) / float64(r.Same.Rows))
 	}
 	r.Reference, r.NumbersReference, r.Bounds = ReferenceFile, ReferenceFile, e.bounds(r)
-	if len(t.originals) > 0 {
+	if len(t.Originals) > 0 {
 		r.Reference = ReferenceOriginal
 	}
 	if j.trained {
@@ -86,7 +87,7 @@ func examineDraft(ctx context.Context, d *draft) error {
 	}
 	r.Probabilities = j.labels != nil && !j.ending.alone && probabilities(j.original)
 	r.Notes = slices.Concat(j.notes, r.Notes, d.notes)
-	r.Warnings = slices.Concat(t.omissions, j.warnings, d.warnings)
+	r.Warnings = slices.Concat(t.Omissions, j.warnings, d.warnings)
 	if r.Sealed != nil {
 		if err := d.summariseSeal(scores, o.Speed); err != nil {
 			return err
@@ -192,10 +193,10 @@ func reportInputs(d *draft) {
 	r, checked := d.report, d.job.options.CheckedColumns()
 	r.Scores = d.job.judge.production
 	r.Ignored = slices.DeleteFunc(slices.Clone(r.Ignored), func(name string) bool {
-		return slices.ContainsFunc(checked, func(c string) bool { return samePlain(c, name) })
+		return slices.ContainsFunc(checked, func(c string) bool { return inputs.SamePlain(c, name) })
 	})
 
-	names, warnings := d.job.table.client.publishedNames(d.recipe.Encode)
+	names, warnings := d.job.table.Client.PublishedNames(d.recipe.Encode)
 	r.Names = names
 	d.warnings = append(d.warnings, warnings...)
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 )
@@ -262,16 +263,18 @@ func (o objective) gradient(have, want num.Grid) (loss float64, g num.Grid) {
 
 // unpooledScores returns the function that computes the scores of the model with its max pooling,
 // or nil if the pooling was not replaced. The network is fitted to these scores.
-func unpooledScores(ctx context.Context, v *view, c *client) func(x num.Grid) (num.Grid, error) {
+func unpooledScores(
+	ctx context.Context, v *view, c *inputs.Client,
+) func(x num.Grid) (num.Grid, error) {
 	if v.unpooled == nil {
 		return nil
 	}
 	return func(x num.Grid) (num.Grid, error) {
-		rows := make([][]cell, x.Rows)
+		rows := make([][]inputs.Cell, x.Rows)
 		for i := range rows {
-			rows[i] = c.cells(x.Row(i))
+			rows[i] = c.Cells(x.Row(i))
 		}
-		values, err := v.unpooled.RunContext(ctx, c.given(rows), v.ending.scores)
+		values, err := v.unpooled.RunContext(ctx, c.Given(rows), v.ending.scores)
 		if err != nil {
 			return num.Grid{}, err
 		}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
@@ -14,7 +15,7 @@ import (
 // graph describes each operator. It uses synthetic rows if the table could not be read.
 func (v *view) graph(ctx context.Context) []spec.Operator {
 	if v.found == nil && len(v.model.Unknown) == 0 && v.values == nil {
-		if other := newView(v.whole); other.look(ctx, syntheticTable(v.whole)) == nil {
+		if other := newView(v.whole); other.look(ctx, inputs.SyntheticTable(v.whole)) == nil {
 			v = other
 		}
 	}

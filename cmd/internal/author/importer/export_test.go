@@ -8,6 +8,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
@@ -85,13 +86,13 @@ func (d *Draft) Notices(request string) []string {
 
 // WriteFront reads a table for a model, and writes the client's lines.
 func WriteFront(m *onnx.Model, table []byte) error {
-	if err := checkInputs(m); err != nil {
+	if err := inputs.CheckShapes(m); err != nil {
 		return err
 	}
-	t, err := readTable(table, m, spec.Options{})
+	t, err := inputs.ReadTable(table, m, spec.Options{})
 	if err == nil {
-		t.client.requestLines()
-		t.client.formulaLines()
+		t.Client.RequestLines()
+		t.Client.FormulaLines()
 	}
 	return err
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
@@ -41,14 +42,14 @@ func (in fileInputs) run(ctx context.Context, m *onnx.Model) (outputs, error) {
 	return out, nil
 }
 
-func fileInputsOf(t *table) fileInputs {
-	probes := [][]cell{slices.Clone(t.rows[0]), slices.Clone(t.rows[0])}
-	for i, col := range t.client.columns {
-		if col.numeric() {
-			probes[0][i].number, probes[1][i].number = 0, 1
+func fileInputsOf(t *inputs.Table) fileInputs {
+	probes := [][]inputs.Cell{slices.Clone(t.Rows[0]), slices.Clone(t.Rows[0])}
+	for i, col := range t.Client.Columns {
+		if col.Numeric() {
+			probes[0][i].Number, probes[1][i].Number = 0, 1
 		}
 	}
-	return fileInputs{t.client.given(t.rows), t.places, t.client.given(probes)}
+	return fileInputs{t.Client.Given(t.Rows), t.Places, t.Client.Given(probes)}
 }
 
 // invalidOutput returns the problem of a row for which the file computes v.

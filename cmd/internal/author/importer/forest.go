@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 )
@@ -25,14 +26,14 @@ const (
 )
 
 // evaluateTrees makes the Brain in which the node finds the leaves.
-func (s *search) evaluateTrees(ctx context.Context, e *ensemble, t *table) (*draft, error) {
+func (s *search) evaluateTrees(ctx context.Context, e *ensemble, t *inputs.Table) (*draft, error) {
 	if s.options.Edges == spec.EdgesData {
 		var err error
 		if e, err = s.roundThresholds(e, t); err != nil {
 			return nil, err
 		}
 	}
-	in := newComparisons(e, t.client)
+	in := newComparisons(e, t.Client)
 	if len(in.slots) > countsMax/e.leaves {
 		return nil, spec.Problem{
 			What: fmt.Sprintf("the trees need %d comparisons, and with %d leaves a node has room for %d",
@@ -43,23 +44,23 @@ func (s *search) evaluateTrees(ctx context.Context, e *ensemble, t *table) (*dra
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	t.client.slots = in.slots
+	t.Client.Slots = in.slots
 	return s.draft(ctx, t, fittedTrees(e, in.layers(e)...))
 }
 
 // comparisons is the client's vector for trees that the node evaluates.
 type comparisons struct {
-	columns []column
-	slots   []slot
+	columns []inputs.Column
+	slots   []inputs.Slot
 	// index finds a slot by its kind, its column, and its threshold or category.
-	index map[slot]int
+	index map[inputs.Slot]int
 }
 
 // thresholdsOf returns the sorted thresholds of each column of numbers, as often as they occur.
-func thresholdsOf(e *ensemble, c *client) map[int][]float32 {
+func thresholdsOf(e *ensemble, c *inputs.Client) map[int][]float32 {
 	out := make(map[int][]float32)
 	for q := range e.branches {
-		if c.columns[q.column].values == nil && len(q.thresholds) > 0 {
+		if c.Columns[q.column].Values == nil && len(q.thresholds) > 0 {
 			out[q.column] = append(out[q.column], q.thresholds...)
 		}
 	}
@@ -71,23 +72,23 @@ func thresholdsOf(e *ensemble, c *client) map[int][]float32 {
 
 // newComparisons returns a slot for each threshold, and those of the client's slots for categories
 // and missing values that the trees need.
-func newComparisons(e *ensemble, c *client) *comparisons {
-	in := &comparisons{columns: c.columns, index: make(map[slot]int)}
-	add := func(key, s slot) { in.index[key], in.slots = len(in.slots), append(in.slots, s) }
+func newComparisons(e *ensemble, c *inputs.Client) *comparisons {
+	in := &comparisons{columns: c.Columns, index: make(map[inputs.Slot]int)}
+	add := func(key, s inputs.Slot) { in.index[key], in.slots = len(in.slots), append(in.slots, s) }
 	thresholds, missing := thresholdsOf(e, c), make(map[int]bool)
 	for q := range e.branches {
 		missing[q.column] = missing[q.column] || q.missing
 	}
-	for _, s := range c.slots {
-		reaches, tested := e.reaches[feature{column: s.column}]
+	for _, s := range c.Slots {
+		reaches, tested := e.reaches[feature{column: s.Column}]
 		switch {
-		case s.kind == slotNumber:
-			for _, edge := range slices.Compact(thresholds[s.column]) {
-				add(slot{kind: slotStep, column: s.column, edge: edge},
-					slot{kind: slotStep, column: s.column, edge: edge, reached: reaches})
+		case s.Kind == inputs.SlotNumber:
+			for _, edge := range slices.Compact(thresholds[s.Column]) {
+				add(inputs.Slot{Kind: inputs.SlotStep, Column: s.Column, Edge: edge},
+					inputs.Slot{Kind: inputs.SlotStep, Column: s.Column, Edge: edge, Reached: reaches})
 			}
-		case s.kind == slotValue && tested, s.kind == slotEmpty && missing[s.column]:
-			add(slot{kind: s.kind, column: s.column, value: s.value}, s)
+		case s.Kind == inputs.SlotValue && tested, s.Kind == inputs.SlotEmpty && missing[s.Column]:
+			add(inputs.Slot{Kind: s.Kind, Column: s.Column, Value: s.Value}, s)
 		}
 	}
 	return in
@@ -97,19 +98,19 @@ func newComparisons(e *ensemble, c *client) *comparisons {
 // answer is linear in the slots, because it is no when all are 0: for a missing number, one below
 // all thresholds, or the first category.
 func (in *comparisons) addAnswer(row []float64, q *question, by float64) {
-	if values := in.columns[q.column].values; values != nil {
+	if values := in.columns[q.column].Values; values != nil {
 		for k, v := range values {
 			if q.answer(float64(k)) {
-				row[in.index[slot{kind: slotValue, column: q.column, value: v}]] += by
+				row[in.index[inputs.Slot{Kind: inputs.SlotValue, Column: q.column, Value: v}]] += by
 			}
 		}
 		return
 	}
 	if q.missing {
-		row[in.index[slot{kind: slotEmpty, column: q.column}]] += by
+		row[in.index[inputs.Slot{Kind: inputs.SlotEmpty, Column: q.column}]] += by
 	}
 	for _, edge := range q.thresholds {
-		row[in.index[slot{kind: slotStep, column: q.column, edge: edge}]] += by
+		row[in.index[inputs.Slot{Kind: inputs.SlotStep, Column: q.column, Edge: edge}]] += by
 		by = -by
 	}
 }

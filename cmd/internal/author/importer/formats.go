@@ -11,6 +11,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/additive"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/pmml"
@@ -51,7 +52,7 @@ func formats() []Format {
 		{detect: additive.Detect, terms: withoutOptions(additive.Parse)},
 		{detect: rules.Detect, terms: withoutOptions(rules.Additive)},
 		{detect: pmml.Detect, terms: withoutOptions(pmml.Read)},
-		{detect: tariff.Detect, terms: readTariff},
+		{detect: tariff.Detect, terms: inputs.ReadTariff},
 	}
 }
 

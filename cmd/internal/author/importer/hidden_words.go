@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
@@ -33,32 +34,32 @@ func (o *over) divide(x, scores num.Grid) {
 
 // hides reports whether the weights of words can stay on the node: the model is linear in the words
 // of one text alone.
-func (s *search) hides(c *client) bool {
-	return !c.sealed && len(c.columns) == 1 && len(c.words) == 1 &&
-		c.words[0].weights != nil && c.words[0].norm == recipe.NormL2 && len(s.network.layers) == 1
+func (s *search) hides(c *inputs.Client) bool {
+	return !c.Sealed && len(c.Columns) == 1 && len(c.Words) == 1 &&
+		c.Words[0].Weights != nil && c.Words[0].Norm == recipe.NormL2 && len(s.network.layers) == 1
 }
 
 // hideWeights makes the network of the plain counts and their squares.
-func (s *search) hideWeights(t *table) *fitted {
-	w := t.client.words[0]
-	w.hidden = true
+func (s *search) hideWeights(t *inputs.Table) *fitted {
+	w := t.Client.Words[0]
+	w.Hidden = true
 	after := s.network.layers[0].arguments[0]
-	t.client.slots = w.slots()
+	t.Client.Slots = w.Slots()
 	p := after.Parts[0]
-	last := p.Widened(len(t.client.slots))
+	last := p.Widened(len(t.Client.Slots))
 	for i := range last.Weights {
 		if at := i % last.Cols; at < p.Cols {
-			last.Weights[i] *= w.weights[at]
+			last.Weights[i] *= w.Weights[at]
 		}
 	}
 	f := &fitted{gain: 1, limit: math.Inf(1)}
 	f.over = &over{offset: after.Offset, weights: make([]float64, last.Cols)}
-	for i, v := range w.weights {
+	for i, v := range w.Weights {
 		f.over.weights[p.Cols+i] = v * v
 	}
 	score := num.Affine{Parts: []num.Matrix{last}, Offset: make([]float64, len(after.Offset))}
 	f.layers = []fittedLayer{{kind: graph.StepScores, arguments: []num.Affine{score}}}
-	s.x = t.client.vectors(t.rows)
+	s.x = t.Client.Vectors(t.Rows)
 	f.fitScores(s.x.Select(s.known), 0)
 	return f
 }

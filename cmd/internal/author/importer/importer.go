@@ -11,6 +11,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 )
 
@@ -103,7 +104,7 @@ func (f Format) attemptGraph(ctx context.Context, o spec.Options) (*draft, error
 
 	var notes []string
 	if unknown == nil {
-		if err := checkInputs(model); err != nil {
+		if err := inputs.CheckShapes(model); err != nil {
 			return nil, err
 		}
 		model, notes = settleOutputs(ctx, model)
@@ -116,7 +117,7 @@ func (f Format) attemptGraph(ctx context.Context, o spec.Options) (*draft, error
 		return nil, graph.UnknownOperators(model, unknown)
 	}
 
-	t, err := readTable(raw, model, o)
+	t, err := inputs.ReadTable(raw, model, o)
 	if err != nil {
 		return nil, err
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/integral"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
@@ -35,7 +36,7 @@ func (job *Job) roundScores(d *draft, sums []integral.Sum, gains []float64) erro
 			continue
 		}
 
-		worst, err := d.worstError(math.Abs(gains[k]), sum.Magnitude(), job.table.client.slots)
+		worst, err := d.worstError(math.Abs(gains[k]), sum.Magnitude(), job.table.Client.Slots)
 		if err != nil {
 			return err
 		}
@@ -89,7 +90,7 @@ func (job *Job) reportRounding(d *draft, rounded, scores int, tooLarge float64) 
 
 // worstError bounds the error of a score, which is gain times an output and at most magnitude, for
 // all requests and Plans.
-func (d *draft) worstError(gain, magnitude float64, slots []slot) (float64, error) {
+func (d *draft) worstError(gain, magnitude float64, slots []inputs.Slot) (float64, error) {
 	bounds, err := stated.Largest(d.manifest, about.Analysis{}, d.faces...)
 	if err != nil {
 		return 0, err
@@ -129,7 +130,7 @@ func (d *draft) errorBeyondFaces(o abi.Output) float64 {
 
 // leastFactor returns the smallest factor by which a unit sphere projects a vector of zeros and
 // ones. At most one category of each column is 1.
-func leastFactor(sphere *recipe.Sphere, slots []slot) float64 {
+func leastFactor(sphere *recipe.Sphere, slots []inputs.Slot) float64 {
 	squares := 1.0
 	largest := make(map[int]float64) // by column, the most that a category adds to the squares
 	for i, s := range slots {
@@ -138,9 +139,9 @@ func leastFactor(sphere *recipe.Sphere, slots []slot) float64 {
 		set := float64((1 - centre) * (1 - centre) * weight * weight)
 
 		increase := max(0, set-unset)
-		if s.kind == slotValue {
-			increase = max(0, increase-largest[s.column])
-			largest[s.column] += increase
+		if s.Kind == inputs.SlotValue {
+			increase = max(0, increase-largest[s.Column])
+			largest[s.Column] += increase
 		}
 		squares += unset + increase
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
@@ -13,7 +14,7 @@ import (
 // A Job holds the facts that every method needs to make a [draft] of a model.
 type Job struct {
 	options spec.Options
-	table   *table
+	table   *inputs.Table
 	judge   *judge
 	// known has the indices of the rows that are not held out. Only these may influence the Brain.
 	known []int
@@ -21,12 +22,12 @@ type Job struct {
 
 // NewJob returns the job for a model that has been evaluated on a table. It refuses a model whose
 // own answers cannot be trusted, as [newJudge] describes.
-func NewJob(v *view, t *table, o spec.Options) (*Job, error) {
+func NewJob(v *view, t *inputs.Table, o spec.Options) (*Job, error) {
 	j, err := newJudge(v, t, o)
 	if err != nil {
 		return nil, err
 	}
-	return &Job{options: o, table: t, judge: j, known: cut(len(t.rows)).known}, nil
+	return &Job{options: o, table: t, judge: j, known: inputs.HoldOut(len(t.Rows)).Known}, nil
 }
 
 // NewDraft returns a draft with an empty recipe, and a manifest without outputs. The tensors are
@@ -41,13 +42,14 @@ func (job *Job) manifest(tensors []abi.Tensor, length int) *abi.Manifest {
 	t := job.table
 	m := &abi.Manifest{
 		Manifest: abi.ManifestVersion, Name: job.options.Name, Task: abi.TaskClassify,
-		Version: cmp.Or(job.options.Version, "1.0.0"), Request: t.client.request(),
+		Version: cmp.Or(job.options.Version, "1.0.0"), Request: t.Client.Request(),
 		Inputs: []abi.Input{{
-			Name: inputVector, Packing: abi.PackSlots, Length: max(length, len(t.client.slots)), Bound: 1,
+			Name: inputs.VectorName, Packing: abi.PackSlots, Length: max(length, len(t.Client.Slots)),
+			Bound: 1,
 		}},
 		Model:       &abi.Model{File: modelFile, Tensors: tensors},
 		Answer:      abi.Answer{Labels: job.judge.labels, Numbers: job.judge.numbers},
-		IntendedUse: cmp.Or(job.options.IntendedUse, t.client.summary(job.options.Name)),
+		IntendedUse: cmp.Or(job.options.IntendedUse, t.Client.Summary(job.options.Name)),
 	}
 	if job.options.Sealed {
 		m.Model.Sealed = &abi.Sealed{AnswerBits: job.options.AnswerBits}

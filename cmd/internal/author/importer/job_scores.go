@@ -56,10 +56,10 @@ func (job *Job) DecodeLines(scores Scores, outputs []abi.Output) []recipe.Line {
 func (job *Job) NewReport(scores Scores, costs spec.Costs) *Report {
 	t := job.table
 	return &Report{
-		Name: job.options.Name, Columns: t.client.asked(), Regression: job.judge.labels == nil,
+		Name: job.options.Name, Columns: t.Client.Asked(), Regression: job.judge.labels == nil,
 		Kind: scores.Kind, Degrees: scores.Degrees, Bits: scores.WeightBits, Costs: costs,
-		Clamped: t.client.outside == spec.OutsideClamp, Coverage: t.coverage,
-		Ignored: t.ignored, Unread: t.unread[:min(len(t.unread), 5)], Notes: t.notes(),
+		Clamped: t.Client.Outside == spec.OutsideClamp, Coverage: t.Coverage,
+		Ignored: t.Ignored, Unread: t.Unread[:min(len(t.Unread), 5)], Notes: t.Notes(),
 	}
 }
 

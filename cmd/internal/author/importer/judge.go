@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
@@ -19,7 +20,7 @@ import (
 // judge compares answers with the reference, and with the correct answers in the table.
 type judge struct {
 	reference
-	table  *table
+	table  *inputs.Table
 	ending ending
 	// labels are the labels that the Brain answers. They are nil for a regression, and numbers has
 	// the names of its numbers.
@@ -43,7 +44,7 @@ type judge struct {
 // newJudge determines the Brain's labels or numbers, and their reference. It refuses a model that
 // differs from the production system or is implausible on the table, or whose file differs from
 // the trained model.
-func newJudge(v *view, t *table, o spec.Options) (*judge, error) {
+func newJudge(v *view, t *inputs.Table, o spec.Options) (*judge, error) {
 	scores := graph.GridOf(v.values[v.ending.scores])
 	if slices.Equal(scores.Values[scores.Cols:], scores.Values[:len(scores.Values)-scores.Cols]) {
 		return nil, spec.Problem{
@@ -52,7 +53,7 @@ func newJudge(v *view, t *table, o spec.Options) (*judge, error) {
 				"training data",
 		}
 	}
-	j := &judge{table: t, ending: v.ending, warnings: slices.Concat(o.Export.Warnings, t.warnings)}
+	j := &judge{table: t, ending: v.ending, warnings: slices.Concat(o.Export.Warnings, t.Warnings)}
 	j.dropGuessedTruth(v, t, o.Label)
 	if err := j.name(v, t, o.Labels); err != nil {
 		return nil, err
@@ -62,7 +63,7 @@ func newJudge(v *view, t *table, o spec.Options) (*judge, error) {
 		return nil, err
 	}
 	j.reference = file
-	if len(t.originals) > 0 {
+	if len(t.Originals) > 0 {
 		if j.reference, err = j.referToColumns(t, file); err != nil {
 			return nil, err
 		}
@@ -70,13 +71,13 @@ func newJudge(v *view, t *table, o spec.Options) (*judge, error) {
 	if err := j.findTruth(t); err != nil {
 		return nil, err
 	}
-	j.setLimits(o.Agree, o.MaxError, cut(len(t.rows)).known)
+	j.setLimits(o.Agree, o.MaxError, inputs.HoldOut(len(t.Rows)).Known)
 	j.ending.mix = nil // The node computes the mix.
 
 	if err := j.checkScores(o); err != nil {
 		return nil, err
 	}
-	if len(t.originals) > 0 {
+	if len(t.Originals) > 0 {
 		if err := j.faithful(file, v.lostGaps()); err != nil {
 			return nil, err
 		}
@@ -86,7 +87,7 @@ func newJudge(v *view, t *table, o spec.Options) (*judge, error) {
 }
 
 // warnOfGuesses reports the facts that neither the file nor the production system has confirmed.
-func (j *judge) warnOfGuesses(v *view, t *table, given []string) {
+func (j *judge) warnOfGuesses(v *view, t *inputs.Table, given []string) {
 	// Scores confirm the order only if they name all classes but one.
 	p := j.production
 	if j.guessedOrder && (p == nil || !p.Named || len(p.Outputs) < len(j.labels)-1) {
@@ -97,8 +98,8 @@ func (j *judge) warnOfGuesses(v *view, t *table, given []string) {
 	renumbered := len(given) == 0 && j.renumbered(t)
 	if renumbered {
 		j.warnings = append(j.warnings, fmt.Sprintf("column %q contains %s, but the Brain answers %s; "+
-			"name the classes that its numbers stand for with --labels", t.labels[0],
-			show.List(num.Distinct(t.column())), show.List(j.labels)))
+			"name the classes that its numbers stand for with --labels", t.Labels[0],
+			show.List(num.Distinct(t.TruthColumn())), show.List(j.labels)))
 	}
 	if j.production != nil {
 		return
@@ -107,13 +108,13 @@ func (j *judge) warnOfGuesses(v *view, t *table, given []string) {
 	if !renumbered { // The shares of different classes say nothing about an offset.
 		j.warnOfBias()
 	}
-	if len(t.originals) > 0 {
+	if len(t.Originals) > 0 {
 		return
 	}
 	if v.lostGaps() {
 		j.warnings = append(j.warnings, lostGaps+"; pass --scores to check these rows")
 	}
-	if j.truth == nil && j.right.Values == nil && len(t.client.inputs) < t.client.asked() {
+	if j.truth == nil && j.right.Values == nil && len(t.Client.Inputs) < t.Client.Asked() {
 		j.warnings = append(j.warnings, "the table has no correct answers and the file no column "+
 			"names, so a wrong or missing column goes unnoticed; pass --scores, or "+checkOrder)
 	}
@@ -121,29 +122,29 @@ func (j *judge) warnOfGuesses(v *view, t *table, given []string) {
 
 // renumbered reports whether the table numbers the classes differently from the model, such as 1
 // and 2 for 0 and 1. If the number that both use is frequent, the model still seems accurate.
-func (j *judge) renumbered(t *table) bool {
+func (j *judge) renumbered(t *inputs.Table) bool {
 	if j.ending.least || !integers(j.labels) {
 		return false
 	}
 
-	classes := slices.DeleteFunc(num.Distinct(t.column()), func(text string) bool {
+	classes := slices.DeleteFunc(num.Distinct(t.TruthColumn()), func(text string) bool {
 		return text == ""
 	})
-	unknown := func(text string) bool { return findLabel(text, j.labels) < 0 }
+	unknown := func(text string) bool { return inputs.FindLabel(text, j.labels) < 0 }
 	return len(classes) <= len(j.labels) && slices.ContainsFunc(classes, unknown)
 }
 
 // dropGuessedTruth ignores a column that was taken for the correct answers of a clustering only
 // because the model does not read it. The column stays if it has the model's own clusters.
-func (j *judge) dropGuessedTruth(v *view, t *table, named []string) {
-	if !j.ending.least || len(named) > 0 || len(t.labels) == 0 ||
-		slices.Equal(t.column(), v.file.labels) {
+func (j *judge) dropGuessedTruth(v *view, t *inputs.Table, named []string) {
+	if !j.ending.least || len(named) > 0 || len(t.Labels) == 0 ||
+		slices.Equal(t.TruthColumn(), v.file.labels) {
 		return
 	}
 	j.notes = append(j.notes,
-		"the model is a clustering, so "+show.List(t.labels)+" is not compared with "+
+		"the model is a clustering, so "+show.List(t.Labels)+" is not compared with "+
 			"its answers; name a column of expected clusters with --label")
-	t.ignored, t.labels = append(t.ignored, t.labels...), nil
+	t.Ignored, t.Labels = append(t.Ignored, t.Labels...), nil
 }
 
 // lostGaps describes the models for which [view.lostGaps] is true.
@@ -175,8 +176,8 @@ func (j *judge) faithful(file reference, gaps bool) error {
 const anotherModel = 0.8
 
 // name decides whether the Brain answers labels or numbers, and names them.
-func (j *judge) name(v *view, t *table, given []string) error {
-	a, truth := graph.AnswerOf(v.model), t.column()
+func (j *judge) name(v *view, t *inputs.Table, given []string) error {
+	a, truth := graph.AnswerOf(v.model), t.TruthColumn()
 	own := j.ending.classes
 	if own == nil {
 		own = a.Names
@@ -224,7 +225,7 @@ func (j *judge) name(v *view, t *table, given []string) error {
 const numbersMax = 64
 
 // nameNumbers names the n numbers of a regression.
-func (j *judge) nameNumbers(a graph.Answer, t *table, n int) error {
+func (j *judge) nameNumbers(a graph.Answer, t *inputs.Table, n int) error {
 	if n > numbersMax {
 		return spec.Problem{
 			What: fmt.Sprintf("the model outputs %d numbers, but an answer has at most %d", n, numbersMax),
@@ -235,8 +236,8 @@ func (j *judge) nameNumbers(a graph.Answer, t *table, n int) error {
 		e.steps = slices.Concat(e.steps[:len(e.steps)-1], forms(recipe.Sigmoids))
 	}
 	switch {
-	case len(t.labels) == n:
-		j.numbers = slices.Clone(t.labels)
+	case len(t.Labels) == n:
+		j.numbers = slices.Clone(t.Labels)
 		for i, name := range j.numbers {
 			if name == "label" || name == "text" { // An answer reserves these names.
 				j.numbers[i] = "predicted_" + name
@@ -253,16 +254,16 @@ func (j *judge) nameNumbers(a graph.Answer, t *table, n int) error {
 }
 
 // findTruth reads the correct answers.
-func (j *judge) findTruth(t *table) (err error) {
+func (j *judge) findTruth(t *inputs.Table) (err error) {
 	if j.labels == nil {
-		if len(t.labels) == len(j.numbers) {
-			j.right, err = t.numbersIn(t.truth, t.labels, 0)
+		if len(t.Labels) == len(j.numbers) {
+			j.right, err = t.NumbersIn(t.Truth, t.Labels, 0)
 		}
 		return err
 	}
-	texts := t.column()
+	texts := t.TruthColumn()
 	for _, text := range texts {
-		j.truth = append(j.truth, findLabel(text, j.labels))
+		j.truth = append(j.truth, inputs.FindLabel(text, j.labels))
 	}
 	if texts == nil || slices.Max(j.truth) >= 0 {
 		return nil
@@ -274,7 +275,7 @@ func (j *judge) findTruth(t *table) (err error) {
 		return nil
 	}
 	p := spec.Problem{
-		What: fmt.Sprintf("column %q contains %s, but the model predicts %s", t.labels[0],
+		What: fmt.Sprintf("column %q contains %s, but the model predicts %s", t.Labels[0],
 			show.List(num.Distinct(texts)), show.List(j.labels)),
 		Try: "write the correct labels as the model does, or name their column with --label",
 	}
@@ -319,7 +320,7 @@ func classifies(truth []string, classes int, numbers num.Grid) bool {
 	want, errs := make([]float64, len(truth)), make([]float64, len(truth))
 	for i, text := range truth {
 		var err error
-		if want[i], err = parseNumber(text); err != nil {
+		if want[i], err = inputs.ParseNumber(text); err != nil {
 			return classes > 1 || len(names) == 2
 		}
 		errs[i] = numbers.Row(i)[0] - want[i]

@@ -5,11 +5,12 @@ import (
 	"testing"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 )
 
 func TestTargetWithReservedName(t *testing.T) {
 	var j judge
-	err := j.nameNumbers(graph.Answer{}, &table{labels: []string{"label", "price"}}, 2)
+	err := j.nameNumbers(graph.Answer{}, &inputs.Table{Labels: []string{"label", "price"}}, 2)
 	if want := []string{"predicted_label", "price"}; err != nil || !slices.Equal(j.numbers, want) {
 		t.Errorf("got the numbers %q and %v, want %q", j.numbers, err, want)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
@@ -38,7 +39,7 @@ func newView(whole *onnx.Model) *view { return &view{whole: whole, model: whole}
 
 // evaluate runs the graph on all rows, finds its scores, and classifies the operators before them.
 // It adapts the table's client to the part of the model that the node computes.
-func (v *view) evaluate(ctx context.Context, t *table) error {
+func (v *view) evaluate(ctx context.Context, t *inputs.Table) error {
 	given := fileInputsOf(t)
 	err := v.look(ctx, t)
 
@@ -49,12 +50,12 @@ func (v *view) evaluate(ctx context.Context, t *table) error {
 }
 
 // look is [view.evaluate] without the outputs of the whole file.
-func (v *view) look(ctx context.Context, t *table) error {
-	m, err := t.client.countWords(t.client.cutFront(v.whole), t.rows)
+func (v *view) look(ctx context.Context, t *inputs.Table) error {
+	m, err := t.Client.CountWords(t.Client.CutFront(v.whole), t.Rows)
 	if err != nil {
 		return err
 	}
-	t.client.layOut()
+	t.Client.LayOut()
 	v.model = m
 	a := graph.AnswerOf(m)
 	if len(a.Outputs()) == 0 {
@@ -67,11 +68,11 @@ func (v *view) look(ctx context.Context, t *table) error {
 	if v.values, err = tensorsOf(ctx, m, t, a); err != nil {
 		return err
 	}
-	if err := v.findEnding(len(t.rows)); err != nil {
+	if err := v.findEnding(len(t.Rows)); err != nil {
 		return err
 	}
 	v.found = graph.Analyse(v.model, v.ending.scores, v.shape)
-	t.client.allowOutside(v.hasTrees(), len(v.found.Steps) == 1)
+	t.Client.AllowOutside(v.hasTrees(), len(v.found.Steps) == 1)
 	return nil
 }
 
@@ -86,10 +87,10 @@ func (v *view) shape(tensor string) []int {
 // tensorsOf returns all tensors of the model. To save memory, only those that can belong to the
 // ending have all rows of the table; the others have two.
 func tensorsOf(
-	ctx context.Context, m *onnx.Model, t *table, a graph.Answer,
+	ctx context.Context, m *onnx.Model, t *inputs.Table, a graph.Answer,
 ) (map[string]*onnx.Tensor, error) {
-	run := func(rows [][]cell, want []string) (map[string]*onnx.Tensor, error) {
-		given := t.client.given(rows)
+	run := func(rows [][]inputs.Cell, want []string) (map[string]*onnx.Tensor, error) {
+		given := t.Client.Given(rows)
 		values, err := m.RunContext(ctx, given, want...)
 		if err != nil {
 			return nil, unevaluated(ctx, err)
@@ -104,7 +105,7 @@ func tensorsOf(
 	}
 	all = slices.DeleteFunc(all, func(t string) bool { return t == "" })
 	const few = 2
-	values, err := run(t.rows[len(t.rows)-few:], all)
+	values, err := run(t.Rows[len(t.Rows)-few:], all)
 	if err != nil {
 		return nil, err
 	}
@@ -115,7 +116,7 @@ func tensorsOf(
 			full = append(full, name)
 		}
 	}
-	more, err := run(t.rows, num.Distinct(full))
+	more, err := run(t.Rows, num.Distinct(full))
 	if err != nil {
 		return nil, err
 	}

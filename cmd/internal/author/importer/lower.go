@@ -10,6 +10,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/fhe"
@@ -20,11 +21,13 @@ import (
 // levels for it.
 func draftLevelled(ctx context.Context, job *Job, v *view) (*draft, error) {
 	s := &search{Job: *job}
-	return s.lowerNetwork(ctx, v.mapper(ctx, job.table.client), v, job.table)
+	return s.lowerNetwork(ctx, v.mapper(ctx, job.table.Client), v, job.table)
 }
 
 // lowerNetwork recovers the model's layers, and finds a recipe for them.
-func (s *search) lowerNetwork(ctx context.Context, m *mapper, v *view, t *table) (*draft, error) {
+func (s *search) lowerNetwork(
+	ctx context.Context, m *mapper, v *view, t *inputs.Table,
+) (*draft, error) {
 	if err := s.checkSize(v); err != nil {
 		return nil, err
 	}
@@ -37,15 +40,15 @@ func (s *search) lowerNetwork(ctx context.Context, m *mapper, v *view, t *table)
 		return nil, err
 	}
 	*s.network.scores() = v.ending.mixed(*s.network.scores())
-	if s.hides(t.client) {
+	if s.hides(t.Client) {
 		return s.draft(ctx, t, s.hideWeights(t))
 	}
-	s.network.squares(t.client)
-	if len(s.network.layers) == 1 && t.client.allowOutsideSquares() {
+	s.network.squares(t.Client)
+	if len(s.network.layers) == 1 && t.Client.AllowOutsideSquares() {
 		return s.lowerNetwork(ctx, m, v, t) // The weights depend on the slots.
 	}
 
-	sums := s.network.sums(t.client.slots)
+	sums := s.network.sums(t.Client.Slots)
 	d, err := s.lowerLayers(ctx, v, t)
 	if err != nil {
 		return nil, err
@@ -54,14 +57,14 @@ func (s *search) lowerNetwork(ctx context.Context, m *mapper, v *view, t *table)
 }
 
 // lowerLayers finds a recipe for the search's network.
-func (s *search) lowerLayers(ctx context.Context, v *view, t *table) (*draft, error) {
+func (s *search) lowerLayers(ctx context.Context, v *view, t *inputs.Table) (*draft, error) {
 	if s.options.Sealed {
 		err := s.checkAnswer(len(s.network.scores().Offset), len(s.network.layers) == 1)
 		if err = cmp.Or(err, s.conceal(t)); err != nil {
 			return nil, err
 		}
 	}
-	s.x = t.client.vectors(t.rows)
+	s.x = t.Client.Vectors(t.Rows)
 	if s.options.Sealed {
 		d, err := s.sealProjected(ctx, t)
 		reason, ok := errors.AsType[unprojectedError](err)
@@ -71,16 +74,16 @@ func (s *search) lowerLayers(ctx context.Context, v *view, t *table) (*draft, er
 		if err := s.keepRanges(reason); err != nil {
 			return nil, err
 		}
-		s.domain = domainOf(t.client)
+		s.domain = domainOf(t.Client)
 	}
 	if len(s.network.layers) == 1 {
-		return s.draft(ctx, t, s.linear(t.client))
+		return s.draft(ctx, t, s.linear(t.Client))
 	}
 	return s.lowerHidden(ctx, v, t)
 }
 
 // lowerHidden fits polynomials to the activations of a network with hidden layers.
-func (s *search) lowerHidden(ctx context.Context, v *view, t *table) (*draft, error) {
+func (s *search) lowerHidden(ctx context.Context, v *view, t *inputs.Table) (*draft, error) {
 	if err := s.checkDepth(); err != nil {
 		return nil, err
 	}
@@ -89,10 +92,10 @@ func (s *search) lowerHidden(ctx context.Context, v *view, t *table) (*draft, er
 	// The axes of a sphere would show the scaler and the size of each column's weights.
 	if s.network.homogeneous() && known.Cols <= sphereMax && !s.options.Sealed {
 		s.network.project(known)
-		t.client.extrapolates = true
+		t.Client.Extrapolates = true
 	}
-	e, err := newExamples(ctx, s.network, newMixer(known, t.client.slots), s.objective(),
-		unpooledScores(ctx, v, t.client))
+	e, err := newExamples(ctx, s.network, newMixer(known, t.Client.Slots), s.objective(),
+		unpooledScores(ctx, v, t.Client))
 	if err != nil {
 		return nil, err
 	}
@@ -205,7 +208,7 @@ func (s *search) orOtherParams(advice string) string {
 }
 
 // linear returns the network of a model without hidden layers.
-func (s *search) linear(c *client) *fitted {
+func (s *search) linear(c *inputs.Client) *fitted {
 	l := s.network.layers[0]
 	f := &fitted{
 		layers: []fittedLayer{{kind: graph.StepScores, out: l.Out, arguments: slices.Clone(l.arguments)}},
@@ -216,7 +219,7 @@ func (s *search) linear(c *client) *fitted {
 		return f
 	}
 	more := 0.0
-	if c.headroom > 0 { // Any one element may go to the end of its slot.
+	if c.Headroom > 0 { // Any one element may go to the end of its slot.
 		for _, p := range l.arguments[0].Parts {
 			more = max(more, num.MaxAbs(p.Weights))
 		}
@@ -244,7 +247,9 @@ func (s *search) objective() objective {
 
 // choose returns the draft of the first good candidate whose precision can be proven, or else of
 // the first that can be deployed at all.
-func (s *search) choose(ctx context.Context, t *table, good, short []candidate) (*draft, error) {
+func (s *search) choose(
+	ctx context.Context, t *inputs.Table, good, short []candidate,
+) (*draft, error) {
 	var (
 		unproven *draft
 		failure  error

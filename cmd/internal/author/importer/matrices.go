@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
@@ -16,7 +17,7 @@ import (
 // needs a rule of its own.
 type mapper struct {
 	model  *onnx.Model
-	client *client
+	client *inputs.Client
 	shape  func(tensor string) []int
 	// cancelled returns an error once the import is to stop.
 	cancelled func() error
@@ -96,7 +97,7 @@ func (m *mapper) fits(tensor string, atoms []string) error {
 
 func (m *mapper) width(atom string) int {
 	if atom == clientVector {
-		return len(m.client.slots)
+		return len(m.client.Slots)
 	}
 	return num.Width(m.shape(atom))
 }
@@ -147,17 +148,17 @@ func (m *mapper) run(tensor string, atoms []string, unit, first, count int) (num
 			given[atom] = &onnx.Tensor{Shape: append([]int{count}, m.shape(atom)...), Values: g.Values}
 			continue
 		}
-		rows := make([][]cell, count)
+		rows := make([][]inputs.Cell, count)
 		for i := range rows {
-			rows[i] = m.client.cells(g.Row(i))
+			rows[i] = m.client.Cells(g.Row(i))
 		}
-		maps.Copy(given, m.client.given(rows))
+		maps.Copy(given, m.client.Given(rows))
 	}
 	if t := given[tensor]; t != nil {
 		return graph.GridOf(t), nil
 	}
 	if !slices.Contains(atoms, clientVector) { // the number of rows may matter
-		maps.Copy(given, m.client.given(make([][]cell, count)))
+		maps.Copy(given, m.client.Given(make([][]inputs.Cell, count)))
 	}
 	values, err := m.model.Run(given, tensor)
 	if err != nil {
@@ -172,6 +173,6 @@ func (m *mapper) run(tensor string, atoms []string, unit, first, count int) (num
 }
 
 // mapper returns the mapper of the part of the model that follows a client's steps.
-func (v *view) mapper(ctx context.Context, c *client) *mapper {
+func (v *view) mapper(ctx context.Context, c *inputs.Client) *mapper {
 	return &mapper{model: v.model, client: c, shape: v.shape, cancelled: ctx.Err}
 }

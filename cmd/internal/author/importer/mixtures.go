@@ -3,6 +3,7 @@ package importer
 import (
 	"math"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/internal/learn"
 )
@@ -12,14 +13,14 @@ import (
 // recovered from the result. The sequence is the same on every machine.
 type mixer struct {
 	rows   num.Grid
-	slots  []slot
+	slots  []inputs.Slot
 	random *learn.Random
 	// means and deviations describe each element. floors and ceilings are the values at which many
 	// rows end, such as 0 for a count, and are infinite if there is none.
 	means, deviations, floors, ceilings []float64
 }
 
-func newMixer(rows num.Grid, slots []slot) *mixer {
+func newMixer(rows num.Grid, slots []inputs.Slot) *mixer {
 	m := &mixer{rows: rows, slots: slots, random: learn.NewRandom(1)}
 	m.means, m.deviations = num.Moments([]num.Grid{rows})
 	for c := range rows.Cols {
@@ -57,8 +58,8 @@ func (m *mixer) next(count int) num.Grid {
 			x[c] = min(max(v, m.floors[c]), m.ceilings[c])
 		}
 		for c, s := range m.slots {
-			if s.kind == slotSquare {
-				x[c] = x[s.of] * x[s.of]
+			if s.Kind == inputs.SlotSquare {
+				x[c] = x[s.Of] * x[s.Of]
 			}
 		}
 	}

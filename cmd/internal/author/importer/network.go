@@ -6,6 +6,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/integral"
@@ -109,10 +110,10 @@ func (l *layer) most(of map[string]int) int {
 
 // sums describes the results of each score of a linear model whose inputs are all 0 or 1. It
 // returns nil for other networks, and for those whose weights [search.narrow] may shorten.
-func (n *network) sums(slots []slot) []integral.Sum {
+func (n *network) sums(slots []inputs.Slot) []integral.Sum {
 	scores := n.scores()
-	continuous := func(s slot) bool {
-		return s.kind != slotValue && s.kind != slotStep && s.kind != slotEmpty
+	continuous := func(s inputs.Slot) bool {
+		return s.Kind != inputs.SlotValue && s.Kind != inputs.SlotStep && s.Kind != inputs.SlotEmpty
 	}
 	if len(n.layers) > 1 || slices.ContainsFunc(slots, continuous) ||
 		len(slots)*len(scores.Offset) > fewWeights {

@@ -7,12 +7,13 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/fhe"
 )
 
 // withOffer adds the cost of bootstrapping to the refusal of a network that may be too deep.
-func withOffer(ctx context.Context, v *view, t *table, o spec.Options, refusal error) error {
+func withOffer(ctx context.Context, v *view, t *inputs.Table, o spec.Options, refusal error) error {
 	// Two hidden layers have enough levels for the highest degrees.
 	deep := v.found.Refusal() != nil || len(v.found.Steps) > 3
 	if !deep || !errors.Is(refusal, spec.ErrModel) || o.Bootstrap || o.Retry {
@@ -30,7 +31,7 @@ func withOffer(ctx context.Context, v *view, t *table, o spec.Options, refusal e
 }
 
 // bootstrapOffer proposes bootstrapping, or returns "" if that is known to fail.
-func bootstrapOffer(ctx context.Context, v *view, t *table, o spec.Options) string {
+func bootstrapOffer(ctx context.Context, v *view, t *inputs.Table, o spec.Options) string {
 	var omit []string
 	if o.Pool != "" {
 		o.Pool, omit = "", append(omit, "--pool")

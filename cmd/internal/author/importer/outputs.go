@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
@@ -94,8 +95,8 @@ func settleOutputs(ctx context.Context, m *onnx.Model) (_ *onnx.Model, notes []s
 // trueWidth returns how many numbers a model computes for a row although it declares one.
 func trueWidth(ctx context.Context, m *onnx.Model, a graph.Answer) int {
 	const rows = 2
-	t := syntheticTable(m)
-	values, err := m.RunContext(ctx, t.client.given(t.rows[:rows]), a.Numbers)
+	t := inputs.SyntheticTable(m)
+	values, err := m.RunContext(ctx, t.Client.Given(t.Rows[:rows]), a.Numbers)
 	if err != nil {
 		return 1 // The model may accept only real rows, which are evaluated later.
 	}

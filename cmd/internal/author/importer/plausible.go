@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
@@ -69,9 +70,9 @@ const checkOrder = "check that the columns have the order and the units of the t
 
 // checkTargets compares the reference with the correct answers. A model that ranks them backwards
 // is refused. So is a merely poor one, unless other evidence shows that it was read correctly.
-func (j *judge) checkTargets(t *table, o spec.Options) error {
+func (j *judge) checkTargets(t *inputs.Table, o spec.Options) error {
 	if p, ok := errors.AsType[spec.Problem](j.plausible(t, o)); ok {
-		if len(t.originals) == 0 && j.production == nil && !o.AllowReversed {
+		if len(t.Originals) == 0 && j.production == nil && !o.AllowReversed {
 			return p
 		}
 		j.warnings = append(j.warnings, p.What+"; check that the columns and the targets are those of "+
@@ -82,13 +83,13 @@ func (j *judge) checkTargets(t *table, o spec.Options) error {
 
 // plausible refuses a model that is no better on the table than a constant answer. The usual cause
 // is that columns or labels are in another order than in training.
-func (j *judge) plausible(t *table, o spec.Options) error {
+func (j *judge) plausible(t *inputs.Table, o spec.Options) error {
 	rows := num.Sequence(j.original.Rows)
 	q := j.quality(j.replies(j.reference, rows), rows)
 	if q == nil || j.labels == nil && *q >= 0 {
 		return nil
 	}
-	anyway := "; to import the model without this check, pass --ignore " + show.Commas(t.labels)
+	anyway := "; to import the model without this check, pass --ignore " + show.Commas(t.Labels)
 	if j.labels != nil && len(o.Labels) == 0 && !slices.Equal(j.labels, j.ending.classes) {
 		anyway += " --labels " + show.Commas(j.labels)
 	}
@@ -96,7 +97,7 @@ func (j *judge) plausible(t *table, o spec.Options) error {
 		anyway += " and omit --label"
 	}
 	if j.labels == nil {
-		what := "the model is less accurate than the mean of the targets in " + show.List(t.labels)
+		what := "the model is less accurate than the mean of the targets in " + show.List(t.Labels)
 		if len(o.Label) == 0 { // The guessed targets may be a feature, which must not be ignored.
 			anyway = ", or name the column of the targets with --label"
 		}

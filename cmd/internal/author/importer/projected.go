@@ -9,6 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/fhe"
@@ -31,7 +32,7 @@ func (e unprojectedError) Error() string { return string(e) }
 
 // checkProjection returns an [unprojectedError] if the options or the kind of model rule out a
 // projection.
-func (s *search) checkProjection(c *client) error {
+func (s *search) checkProjection(c *inputs.Client) error {
 	n := s.network
 	switch scores := len(n.scores().Offset); {
 	case s.options.Outside != "" && s.options.Outside != spec.OutsideWarn:
@@ -40,9 +41,9 @@ func (s *search) checkProjection(c *client) error {
 		return unprojectedError("the model is neither linear nor a ReLU network")
 	case s.ranged != "":
 		return unprojectedError("a trained step on the column " + s.ranged + " is not linear")
-	case len(c.words) > 0: // The axes would publish the frequencies of the terms.
+	case len(c.Words) > 0: // The axes would publish the frequencies of the terms.
 		return unprojectedError("the model counts words")
-	case len(c.slots) > sphereMax ||
+	case len(c.Slots) > sphereMax ||
 		slices.ContainsFunc(n.parts(), func(p num.Matrix) bool { return p.Sparse() }):
 		return unprojectedError("the model's layers are too wide")
 	case scores >= abi.OutputsMax:
@@ -56,26 +57,26 @@ const errInaccurate = unprojectedError("no polynomials that fit are accurate for
 
 // sealProjected makes the Brain of a sealed model whose client projects its vector. It returns an
 // [unprojectedError] if that is not possible.
-func (s *search) sealProjected(ctx context.Context, t *table) (*draft, error) {
-	if err := s.checkProjection(t.client); err != nil {
+func (s *search) sealProjected(ctx context.Context, t *inputs.Table) (*draft, error) {
+	if err := s.checkProjection(t.Client); err != nil {
 		return nil, err
 	}
 	// A failure must leave the search and the client as they are.
-	own, c := *s, *t.client
-	own.network, own.domain = s.network.clone(), &domain{client: t.client, sphere: true}
+	own, c := *s, *t.Client
+	own.network, own.domain = s.network.clone(), &domain{client: t.Client, sphere: true}
 	if own.options.ChooseBits {
 		own.options.AnswerBits = abi.AnswerBitsMax
 	}
-	own.network.sphere = publicSphere(s.x.Select(s.known), c.slots)
+	own.network.sphere = publicSphere(s.x.Select(s.known), c.Slots)
 	own.network.absorb(len(own.network.layers) > 1 && own.network.hasSpareColumn())
 	f, err := own.fitProjected(ctx)
 	if err != nil {
 		return nil, err
 	}
-	t.client.outside, t.client.extrapolates, t.client.projected = s.options.Outside, true, true
+	t.Client.Outside, t.Client.Extrapolates, t.Client.Projected = s.options.Outside, true, true
 	d, err := own.draft(ctx, t, f)
 	if errors.Is(err, spec.ErrModel) {
-		*t.client = c
+		*t.Client = c
 		return nil, errInaccurate
 	}
 	return d, err
@@ -99,8 +100,8 @@ func (s *search) keepRanges(reason error) error {
 // publicSphere returns axes that depend on the rows alone: each element's standard deviation as a
 // power of two, and its mean in quarters of that. A few hundred rows understate the deviation of a
 // sparse column, so it counts as at least an eighth of the range.
-func publicSphere(x num.Grid, slots []slot) *sphere {
-	s := &sphere{Vector: inputVector, Factor: factorVector, Radius: 1}
+func publicSphere(x num.Grid, slots []inputs.Slot) *sphere {
+	s := &sphere{Vector: inputs.VectorName, Factor: factorVector, Radius: 1}
 	means, deviations := num.Moments([]num.Grid{x})
 	for c, mean := range means {
 		seen := point(x.Values[c])
@@ -109,7 +110,7 @@ func publicSphere(x num.Grid, slots []slot) *sphere {
 		}
 		unit := math.Ldexp(1, num.ShiftFor(max(deviations[c], (seen.high-seen.low)/8)/math.Sqrt2))
 		if seen.low == seen.high { // Other rows may differ by 1, or by the number itself.
-			unit = math.Ldexp(1, max(0, num.ShiftFor(max(1, math.Abs(slots[c].middle)))-slots[c].shift))
+			unit = math.Ldexp(1, max(0, num.ShiftFor(max(1, math.Abs(slots[c].Middle)))-slots[c].Shift))
 		}
 		s.Axes = append(s.Axes, math.Round(4*mean/unit)*unit/4, 1/unit)
 	}
@@ -213,14 +214,14 @@ func bentSeries(left, right float64, degree int) (c []float64, off span) {
 // stateErrors declares the error of each output of a projected Brain. To the error of the
 // polynomials it adds the noise of encryption, the quantisation of a dot product's weights, and the
 // precision of the 32-bit floats in the model's file, whose scaler subtracts the centres.
-func (f *fitted) stateErrors(out deployment, slots []slot) error {
+func (f *fitted) stateErrors(out deployment, slots []inputs.Slot) error {
 	noise, err := out.compiled.Noise()
 	if err != nil {
 		return err
 	}
 	m, centres, weights := out.draft.manifest, make([]float64, len(slots)), 0.0
 	for c, s := range slots {
-		centres[c] = (f.sphere.Axes[2*c] + math.Ldexp(s.middle, -s.shift)) * f.sphere.Axes[2*c+1]
+		centres[c] = (f.sphere.Axes[2*c] + math.Ldexp(s.Middle, -s.Shift)) * f.sphere.Axes[2*c+1]
 	}
 	// terms returns the size of the terms that a score's centres add, and at least its bound.
 	terms := func(score int, bound float64) float64 {

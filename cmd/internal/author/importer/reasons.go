@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/attribution"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
@@ -15,11 +16,11 @@ import (
 )
 
 // findReasons gives each leaf of a normalised ensemble an effect for each group of columns.
-func (s *sealer) findReasons(ctx context.Context, e *ensemble, t *table) error {
+func (s *sealer) findReasons(ctx context.Context, e *ensemble, t *inputs.Table) error {
 	s.options.Progress("fitting the reasons")
 	r := new(Reasons)
 	f := new(attribution.Forest)
-	if err := groupColumns(r, f, e, t.client, s.options.Reasons); err != nil {
+	if err := groupColumns(r, f, e, t.Client, s.options.Reasons); err != nil {
 		return err
 	}
 	weights, err := s.adverseScore(r, e.scores(t, s.known))
@@ -41,17 +42,17 @@ func (s *sealer) findReasons(ctx context.Context, e *ensemble, t *table) error {
 	}
 
 	var rows, known, heldOut [][]float64
-	for _, row := range t.rows {
-		rows = append(rows, t.client.numbers(row))
+	for _, row := range t.Rows {
+		rows = append(rows, t.Client.Numbers(row))
 	}
 	for _, i := range s.known {
 		known = append(known, rows[i])
 	}
-	for _, i := range cut(len(rows)).report {
+	for _, i := range inputs.HoldOut(len(rows)).HeldOut {
 		heldOut = append(heldOut, rows[i])
 	}
 
-	weighTrees(r, f, t.training, known)
+	weighTrees(r, f, t.Training, known)
 	if err := f.Fit(ctx, known); err != nil {
 		return err
 	}
@@ -95,20 +96,20 @@ func weighTrees(r *Reasons, f *attribution.Forest, training, known [][]float64) 
 // groupColumns assigns the tested columns to their groups. A column that no reason names is its own
 // group.
 func groupColumns(
-	r *Reasons, f *attribution.Forest, e *ensemble, c *client, reasons []spec.Reason,
+	r *Reasons, f *attribution.Forest, e *ensemble, c *inputs.Client, reasons []spec.Reason,
 ) error {
-	names, err := c.reasonNames(reasons)
+	names, err := c.ReasonNames(reasons)
 	if err != nil {
 		return err
 	}
-	f.Columns, f.GroupOf = num.Sequence(len(c.columns)), slices.Repeat([]int{-1}, len(c.columns))
-	for i, col := range c.columns {
+	f.Columns, f.GroupOf = num.Sequence(len(c.Columns)), slices.Repeat([]int{-1}, len(c.Columns))
+	for i, col := range c.Columns {
 		if _, tested := e.reaches[feature{column: i}]; !tested {
 			continue
 		}
-		read := []string{col.name}
-		if col.formula != nil {
-			read = c.readBy(col.formula)
+		read := []string{col.Name}
+		if col.Formula != nil {
+			read = c.ReadBy(col.Formula)
 		}
 		for _, name := range read {
 			if names[name] == "" {
@@ -123,7 +124,7 @@ func groupColumns(
 		if !slices.Contains(r.Groups, names[read[0]]) {
 			r.Groups = append(r.Groups, names[read[0]])
 		}
-		f.Columns[i] = c.columnNamed(read[0])
+		f.Columns[i] = c.ColumnNamed(read[0])
 		f.GroupOf[f.Columns[i]] = slices.Index(r.Groups, names[read[0]])
 	}
 	if f.Groups = len(r.Groups); f.Groups+len(e.offset) > forest.ScoresMax {
@@ -141,7 +142,7 @@ func groupColumns(
 // single score gets a sign, and the folds of a mean get about equal shares.
 func (s *sealer) adverseScore(r *Reasons, scores num.Grid) ([]float64, error) {
 	j, adverse := s.judge, s.options.Adverse
-	target, sign := findLabel(adverse, j.labels), 1.0
+	target, sign := inputs.FindLabel(adverse, j.labels), 1.0
 	switch {
 	case len(j.numbers) > 1:
 		return nil, spec.Problem{

@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
@@ -73,20 +74,20 @@ func (j *judge) bothClasses(numbers num.Grid) num.Grid {
 
 // referToColumns returns the reference in the columns of [spec.Options.Original]. If they have only
 // the label, the numbers remain those of the file.
-func (j *judge) referToColumns(t *table, file reference) (reference, error) {
-	r, names := reference{original: file.original}, t.originals
+func (j *judge) referToColumns(t *inputs.Table, file reference) (reference, error) {
+	r, names := reference{original: file.original}, t.Originals
 	complete := func(n int) bool { return n == file.original.Cols || n == 1 && len(j.labels) == 2 }
 	first := 0
 	if j.labels != nil && (len(names) == 1 || complete(len(names)-1)) {
-		for _, row := range t.original {
+		for _, row := range t.Original {
 			r.label = append(r.label, j.findClass(row[0]))
 		}
 		if at := slices.Index(r.label, -1); at < 0 {
 			first = 1
-		} else if _, err := ingest.Number(t.original[at][0], '.'); err != nil || !complete(len(names)) {
+		} else if _, err := ingest.Number(t.Original[at][0], '.'); err != nil || !complete(len(names)) {
 			return r, spec.Problem{
 				What: fmt.Sprintf("column %q contains %.80q, but the model predicts %s", names[0],
-					t.original[at][0], show.List(j.labels)),
+					t.Original[at][0], show.List(j.labels)),
 				Try: "write the trained model's labels as the model names them",
 			}
 		}
@@ -102,7 +103,7 @@ func (j *judge) referToColumns(t *table, file reference) (reference, error) {
 			Try: "name the column of its label, if it has one, and then all its numbers or none",
 		}
 	}
-	numbers, err := t.numbersIn(t.original, names, first)
+	numbers, err := t.NumbersIn(t.Original, names, first)
 	r.original, r.trained = j.bothClasses(numbers), true
 	if first == 0 && j.labels != nil {
 		r.label = nil
@@ -116,11 +117,11 @@ func (j *judge) referToColumns(t *table, file reference) (reference, error) {
 // findClass returns the index of the class that a text names, by the file's label or by the
 // Brain's. It returns -1 if there is none.
 func (j *judge) findClass(text string) int {
-	if at := findLabel(text, j.ending.classes); at >= 0 {
+	if at := inputs.FindLabel(text, j.ending.classes); at >= 0 {
 		return at
 	}
-	if at := findLabel(text, j.labels); at >= 0 || j.ending.classes != nil {
+	if at := inputs.FindLabel(text, j.labels); at >= 0 || j.ending.classes != nil {
 		return at
 	}
-	return findLabel(text, indices(len(j.labels)))
+	return inputs.FindLabel(text, indices(len(j.labels)))
 }

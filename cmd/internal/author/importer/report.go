@@ -2,6 +2,7 @@ package importer
 
 import (
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/parity"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
@@ -32,7 +33,7 @@ type Report struct {
 	Same agreement `json:"same"`
 	All  agreement `json:"all"`
 	// Coverage counts the rows that these figures leave out.
-	Coverage Coverage `json:"coverage"`
+	Coverage inputs.Coverage `json:"coverage"`
 	// HeldOut is the number of held-out rows, of which clients refuse Refused. Outside is the number
 	// of refused rows in the whole table.
 	HeldOut int    `json:"held_out"`
@@ -57,7 +58,7 @@ type Report struct {
 	// Additive is nil for an ONNX file.
 	Additive *Additive `json:"additive,omitempty"`
 	// Names has the categories that the module publishes.
-	Names []Names `json:"names,omitempty"`
+	Names []inputs.Names `json:"names,omitempty"`
 	// Sealed is nil unless the Brain is sealed. Same, All and Bounds then include the rounding.
 	Sealed *Sealed `json:"sealed,omitempty"`
 	// Plans names the Plans of a sealed Brain, and Costs are those of the first. Block and Long have

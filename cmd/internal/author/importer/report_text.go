@@ -5,6 +5,7 @@ import (
 	"strings"
 	"text/tabwriter"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
@@ -225,7 +226,7 @@ func (t Tried) text() string {
 }
 
 // namesText describes the first few names.
-func namesText(n Names) string {
+func namesText(n inputs.Names) string {
 	count := show.Count(len(n.Names), "public name")
 	return fmt.Sprintf("%s of %q: %s", count, n.Column, show.Quoted(n.Names))
 }

@@ -5,11 +5,12 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 )
 
 // lowerGraph chooses the method for an evaluated graph, and returns its draft.
-func lowerGraph(ctx context.Context, v *view, t *table, o spec.Options) (*draft, error) {
+func lowerGraph(ctx context.Context, v *view, t *inputs.Table, o spec.Options) (*draft, error) {
 	if o.Bootstrap {
 		d, err := lowerDeep(ctx, v, t, o, importBudget())
 		v.deep = err == nil
@@ -40,7 +41,7 @@ func lowerGraph(ctx context.Context, v *view, t *table, o spec.Options) (*draft,
 		return draftLevelled(ctx, job, v)
 	}
 	o.Progress("reading the trees")
-	e, err := readEnsemble(ctx, v, t.client)
+	e, err := readEnsemble(ctx, v, t.Client)
 	if err != nil {
 		return nil, err
 	}

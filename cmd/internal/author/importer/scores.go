@@ -23,7 +23,7 @@ func (j *judge) checkScores(o spec.Options) error {
 
 	model, err := j.predictions(o.Export.Classes)
 	if err == nil {
-		j.production, err = parity.Compare(j.table.cells, model, o.Scores)
+		j.production, err = parity.Compare(j.table.Cells, model, o.Scores)
 	}
 	if _, ok := errors.AsType[*parity.MismatchError](err); ok {
 		return fmt.Errorf("%w: %w", spec.ErrModel, err)
@@ -38,7 +38,7 @@ func (j *judge) checkScores(o spec.Options) error {
 func (j *judge) predictions(classes []spec.ExportClass) (parity.Model, error) {
 	model := parity.Model{Classifier: true, Margin: j.ending.endsIn(recipe.Margin)}
 	for _, class := range classes {
-		values, err := j.table.cells.Numbers(class.Column)
+		values, err := j.table.Cells.Numbers(class.Column)
 		if err != nil {
 			return model, err
 		}

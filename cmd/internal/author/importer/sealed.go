@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/internal/learn"
 )
 
@@ -18,7 +19,7 @@ func (job *Job) seal(out deployment, scores Scores) error {
 		return err
 	}
 
-	r := d.NewSealed(job.table.client, job.options.AnswerBits)
+	r := d.NewSealed(job.table.Client, job.options.AnswerBits)
 	r.Numbers = r.Bits / r.AnswerBits
 	r.Rounding = scores.Gain * slices.Max(slices.Collect(maps.Values(d.rounding.Errors())))
 	d.report.Sealed = r
@@ -27,10 +28,10 @@ func (job *Job) seal(out deployment, scores Scores) error {
 
 // NewSealed begins the description of the seal of a draft that has its Plans. It lists the facts
 // that the client's first and last steps make public, to which each method adds its own.
-func (d *draft) NewSealed(c *client, answerBits int) *Sealed {
+func (d *draft) NewSealed(c *inputs.Client, answerBits int) *Sealed {
 	return &Sealed{
 		AnswerBits: answerBits, Bits: d.rounding.Bits(),
-		Public: append(c.publicParts(), d.job.judge.ending.publicParts()...),
+		Public: append(c.PublicParts(), d.job.judge.ending.publicParts()...),
 	}
 }
 

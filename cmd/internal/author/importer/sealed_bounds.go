@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/fhe"
@@ -39,7 +40,7 @@ func point(v float64) span { return span{v, v} }
 
 // domain is the set of all vectors that a client can send.
 type domain struct {
-	client *client
+	client *inputs.Client
 	// spans has the values of each slot for a number, a square or a term.
 	spans []span
 	// With sphere, the vector and its factor have the norm 1 together, and spans is nil.
@@ -47,16 +48,16 @@ type domain struct {
 }
 
 // domainOf returns the vectors of all requests that are not refused.
-func domainOf(c *client) *domain {
-	d := &domain{client: c, spans: make([]span, len(c.slots))}
-	for i, s := range c.slots {
-		switch col := &c.columns[s.column]; {
-		case s.kind == slotSquare:
-			d.spans[i] = span{0, d.spans[s.of].reach() * d.spans[s.of].reach()}
-		case s.kind == slotTerm:
+func domainOf(c *inputs.Client) *domain {
+	d := &domain{client: c, spans: make([]span, len(c.Slots))}
+	for i, s := range c.Slots {
+		switch col := &c.Columns[s.Column]; {
+		case s.Kind == inputs.SlotSquare:
+			d.spans[i] = span{0, d.spans[s.Of].reach() * d.spans[s.Of].reach()}
+		case s.Kind == inputs.SlotTerm:
 			d.spans[i] = span{0, 1}
-		case c.clamped(col):
-			d.spans[i] = span{col.low, col.high}.plus(point(-s.middle)).scaled(math.Ldexp(1, -s.shift))
+		case c.Clamped(col):
+			d.spans[i] = span{col.Low, col.High}.plus(point(-s.Middle)).scaled(math.Ldexp(1, -s.Shift))
 		default:
 			d.spans[i] = span{-1, 1} // The recipe refuses the others.
 		}
@@ -78,21 +79,21 @@ type contribution struct {
 	squares [2]float64
 }
 
-func (p *contribution) add(kind slotKind, values span, w float64) {
+func (p *contribution) add(kind inputs.SlotKind, values span, w float64) {
 	switch kind {
-	case slotStep:
+	case inputs.SlotStep:
 		p.passed += w
 		p.steps = p.steps.with(point(p.passed))
-	case slotEmpty, slotValue:
+	case inputs.SlotEmpty, inputs.SlotValue:
 		if p.instead == nil {
 			p.instead = new(point(w))
 		}
 		*p.instead = p.instead.with(point(w))
-	case slotTerm:
+	case inputs.SlotTerm:
 		p.terms = p.terms.with(point(w))
 		p.squares[num.Bit(w > 0)] += float64(w * w)
 		fallthrough
-	case slotNumber, slotSquare:
+	case inputs.SlotNumber, inputs.SlotSquare:
 		p.sum = p.sum.plus(values.scaled(w))
 	}
 }
@@ -113,12 +114,12 @@ func (p *contribution) total(norm string) span {
 // product returns the values of each element of a matrix's product with the client's vector.
 func (d *domain) product(m num.Matrix) []span {
 	c := d.client
-	norms := make([]string, len(c.columns))
-	for _, w := range c.words {
-		norms[w.column] = w.norm
+	norms := make([]string, len(c.Columns))
+	for _, w := range c.Words {
+		norms[w.Column] = w.Norm
 	}
-	out, parts := make([]span, m.Rows), make([]contribution, len(c.columns))
-	weights := make([]float64, len(c.slots))
+	out, parts := make([]span, m.Rows), make([]contribution, len(c.Columns))
+	weights := make([]float64, len(c.Slots))
 	for r := range out {
 		columns, row := m.Row(r)
 		clear(parts)
@@ -129,8 +130,8 @@ func (d *domain) product(m num.Matrix) []span {
 			}
 			weights[i] = w
 		}
-		for i, s := range c.slots {
-			parts[s.column].add(s.kind, d.spans[i], weights[i])
+		for i, s := range c.Slots {
+			parts[s.Column].add(s.Kind, d.spans[i], weights[i])
 		}
 		for i := range parts {
 			out[r] = out[r].plus(parts[i].total(norms[i]))
@@ -286,13 +287,13 @@ func (e *examples) corners(rows num.Grid) (x, scores num.Grid, err error) {
 	for r := range x.Rows {
 		row := x.Row(r)
 		copy(row, rows.Row(r%rows.Rows))
-		for i, s := range e.domain.client.slots {
-			switch s.kind {
-			case slotSquare:
-				row[i] = row[s.of] * row[s.of]
-			case slotEmpty:
+		for i, s := range e.domain.client.Slots {
+			switch s.Kind {
+			case inputs.SlotSquare:
+				row[i] = row[s.Of] * row[s.Of]
+			case inputs.SlotEmpty:
 				row[i] = 0
-			case slotNumber:
+			case inputs.SlotNumber:
 				ends := e.domain.spans[i]
 				row[i] = [2]float64{ends.low, ends.high}[random.Uint64()%2]
 			default: // Other slots keep the row's value.

@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
@@ -22,22 +23,23 @@ type scan struct {
 }
 
 // scan samples a function on an even grid, and at the numbers of the rows. It skips a sentinel.
-func (a *axis) scan(of func(cell) float64) *scan {
+func (a *axis) scan(of func(inputs.Cell) float64) *scan {
 	const points = 512
 	x := slices.Clone(a.distinct)
 	for i := range points + 1 {
-		x = append(x, float32(a.col.low+float64((a.col.high-a.col.low)*float64(i)/points)))
+		x = append(x, float32(a.col.Low+float64((a.col.High-a.col.Low)*float64(i)/points)))
 	}
-	for _, code := range a.col.codes {
+	for _, code := range a.col.Codes {
 		x = append(x, float32(code))
 	}
-	if a.col.low == a.col.high { // A line needs a second point.
-		x = append(x, float32(a.col.low+max(1, math.Abs(a.col.low))))
+	if a.col.Low == a.col.High { // A line needs a second point.
+		x = append(x, float32(a.col.Low+max(1, math.Abs(a.col.Low))))
 	}
 	slices.Sort(x)
 	s := &scan{}
 	for _, v := range slices.Compact(x) {
-		if y := of(cell{number: float64(v)}); num.Finite(y) && v != float32(a.col.missingNumber()) {
+		if y := of(inputs.Cell{Number: float64(v)}); num.Finite(y) &&
+			v != float32(a.col.MissingNumber()) {
 			s.x, s.y = append(s.x, v), append(s.y, y)
 		}
 	}
@@ -64,8 +66,8 @@ func (s *scan) line() (slope, offset float64, ok bool) {
 // hiddenSlot is a slot of the client's vector that the node computes instead.
 type hiddenSlot struct {
 	index   int
-	formula *formula
-	of      func(cell) float64
+	formula *inputs.Formula
+	of      func(inputs.Cell) float64
 	// scan is nil for a function of a category.
 	scan *scan
 }
@@ -74,30 +76,32 @@ type hiddenSlot struct {
 // stands for a missing value.
 func (h hiddenSlot) bends(sentinel float64) bool {
 	_, _, straight := h.scan.line()
-	return !straight || h.formula.bends(sentinel)
+	return !straight || h.formula.Bends(sentinel)
 }
 
 // hiddenSlots returns the slots with secret formulas by the axes of their sources, which are in the
 // order of the slots.
-func (s *search) hiddenSlots(t *table) (axes []*axis, hidden map[*axis][]hiddenSlot, err error) {
-	c := t.client
-	slots, hidden := c.slots, make(map[*axis][]hiddenSlot)
+func (s *search) hiddenSlots(
+	t *inputs.Table,
+) (axes []*axis, hidden map[*axis][]hiddenSlot, err error) {
+	c := t.Client
+	slots, hidden := c.Slots, make(map[*axis][]hiddenSlot)
 	for i, own := range slots {
-		g, err := c.function(own.column)
+		g, err := c.FunctionOf(own.Column)
 		if err != nil {
 			return nil, nil, err
 		}
-		f := c.columns[own.column].formula
-		if g.isIdentity() || f.indicates() {
+		f := c.Columns[own.Column].Formula
+		if g.IsIdentity() || f.Indicates() {
 			continue
 		}
-		at := slices.IndexFunc(axes, func(a *axis) bool { return a.column == g.source })
+		at := slices.IndexFunc(axes, func(a *axis) bool { return a.column == g.Source })
 		if at < 0 {
-			at, axes = len(axes), append(axes, newAxis(t, s.known, g.source))
+			at, axes = len(axes), append(axes, newAxis(t, s.known, g.Source))
 		}
 		h := hiddenSlot{index: i, formula: f}
-		h.of = func(v cell) float64 { return slotElement(own, g.at(v), slots) }
-		if axes[at].col.numeric() {
+		h.of = func(v inputs.Cell) float64 { return slotElement(own, g.At(v), slots) }
+		if axes[at].col.Numeric() {
 			h.scan = axes[at].scan(h.of)
 		}
 		hidden[axes[at]] = append(hidden[axes[at]], h)
@@ -107,39 +111,39 @@ func (s *search) hiddenSlots(t *table) (axes []*axis, hidden map[*axis][]hiddenS
 
 // slotElement returns the slot's element for a number. An infinite one counts as the end of the
 // slot.
-func slotElement(s slot, v float64, all []slot) float64 {
+func slotElement(s inputs.Slot, v float64, all []inputs.Slot) float64 {
 	switch {
-	case s.kind == slotEmpty:
+	case s.Kind == inputs.SlotEmpty:
 		return float64(num.Bit(math.IsNaN(v)))
-	case s.kind == slotSquare:
-		root := slotElement(all[s.of], v, all)
+	case s.Kind == inputs.SlotSquare:
+		root := slotElement(all[s.Of], v, all)
 		return root * root
 	case math.IsNaN(v):
 		return 0
 	case math.IsInf(v, 0):
 		return math.Copysign(1, v)
 	}
-	return math.Ldexp(v-s.middle, -s.shift)
+	return math.Ldexp(v-s.Middle, -s.Shift)
 }
 
 // conceal rewrites the network for a client's vector without secret formulas. A column whose
 // formulas are affine apart from a missing value is sent as a number, and any other on a grid.
-func (s *search) conceal(t *table) error {
-	c := t.client
+func (s *search) conceal(t *inputs.Table) error {
+	c := t.Client
 	axes, hidden, err := s.hiddenSlots(t)
 	if err != nil || len(axes) == 0 {
 		return err
 	}
-	r := &rewriting{slots: len(c.slots)}
-	r.keep(c.slots, hidden)
+	r := &rewriting{slots: len(c.Slots)}
+	r.keep(c.Slots, hidden)
 	var stepped []*axis
 	for _, a := range axes {
 		if !r.addAffine(c, a, hidden[a]) {
 			stepped = append(stepped, a)
 		}
-		bends := func(h hiddenSlot) bool { return h.bends(a.col.missingNumber()) }
-		if a.col.ranged() && (slices.Contains(stepped, a) || slices.ContainsFunc(hidden[a], bends)) {
-			s.ranged = a.col.name
+		bends := func(h hiddenSlot) bool { return h.bends(a.col.MissingNumber()) }
+		if a.col.Ranged() && (slices.Contains(stepped, a) || slices.ContainsFunc(hidden[a], bends)) {
+			s.ranged = a.col.Name
 		}
 	}
 	const stepsPerColumn = 128
@@ -157,11 +161,11 @@ func (s *search) conceal(t *table) error {
 			}
 		}
 	}
-	if slices.ContainsFunc(r.to, func(s slot) bool { return s.kind == slotStep }) {
-		s.ranged = cmp.Or(s.ranged, stepped[0].col.name)
+	if slices.ContainsFunc(r.to, func(s inputs.Slot) bool { return s.Kind == inputs.SlotStep }) {
+		s.ranged = cmp.Or(s.ranged, stepped[0].col.Name)
 		s.judge.notes = append(s.judge.notes, fmt.Sprintf("the first steps (%s) have trained "+
 			"parameters, so the node computes them on the grid, with one value for each cell",
-			show.List(c.steps())))
+			show.List(c.Steps())))
 		if len(s.network.layers) == 1 {
 			s.judge.warnings = append(s.judge.warnings, "the answers are approximate, because a number "+
 				"near the edge of a bin can get the neighbouring bin's weight; for exact bins, pass "+
@@ -169,14 +173,14 @@ func (s *search) conceal(t *table) error {
 		}
 	}
 	r.apply(s.network)
-	c.send(r.to)
+	c.Send(r.to)
 	return nil
 }
 
 // rewriting expresses each slot of the client's vector as an affine function of a new vector.
 type rewriting struct {
 	slots     int
-	to        []slot
+	to        []inputs.Slot
 	weights   [][]slotWeight
 	constants []float64
 }
@@ -188,7 +192,7 @@ func (r *rewriting) add(old, to int, w float64) {
 }
 
 // keep copies the slots that are not hidden.
-func (r *rewriting) keep(slots []slot, hidden map[*axis][]hiddenSlot) {
+func (r *rewriting) keep(slots []inputs.Slot, hidden map[*axis][]hiddenSlot) {
 	r.weights, r.constants = make([][]slotWeight, r.slots), make([]float64, r.slots)
 	gone := make(map[int]bool)
 	for _, list := range hidden {
@@ -200,8 +204,8 @@ func (r *rewriting) keep(slots []slot, hidden map[*axis][]hiddenSlot) {
 		if gone[i] {
 			continue
 		}
-		if s.kind == slotSquare {
-			s.of = r.weights[s.of][0].slot
+		if s.Kind == inputs.SlotSquare {
+			s.Of = r.weights[s.Of][0].slot
 		}
 		r.add(i, len(r.to), 1)
 		r.to = append(r.to, s)
@@ -210,24 +214,24 @@ func (r *rewriting) keep(slots []slot, hidden map[*axis][]hiddenSlot) {
 
 // addAffine sends the column of an axis as a number if all its functions are affine, and reports
 // whether they are.
-func (r *rewriting) addAffine(c *client, a *axis, hidden []hiddenSlot) bool {
+func (r *rewriting) addAffine(c *inputs.Client, a *axis, hidden []hiddenSlot) bool {
 	curved := func(h hiddenSlot) bool {
 		_, _, ok := h.scan.line()
 		return !ok
 	}
-	if _, ok := a.col.sentinel(); ok || !a.col.ranged() || slices.ContainsFunc(hidden, curved) {
+	if _, ok := a.col.Sentinel(); ok || !a.col.Ranged() || slices.ContainsFunc(hidden, curved) {
 		return false
 	}
-	number, first := c.numberSlot(a.column), len(r.to)
+	number, first := c.NumberSlot(a.column), len(r.to)
 	if r.to = append(r.to, number); a.optional() {
-		r.to = append(r.to, slot{kind: slotEmpty, column: a.column})
+		r.to = append(r.to, inputs.Slot{Kind: inputs.SlotEmpty, Column: a.column})
 	}
 	for _, h := range hidden {
 		slope, offset, _ := h.scan.line()
-		r.constants[h.index] = float64(slope*number.middle) + offset
-		r.add(h.index, first, math.Ldexp(slope, number.shift))
+		r.constants[h.index] = float64(slope*number.Middle) + offset
+		r.add(h.index, first, math.Ldexp(slope, number.Shift))
 		if a.optional() {
-			r.add(h.index, first+1, h.of(cell{number: math.NaN()})-r.constants[h.index])
+			r.add(h.index, first+1, h.of(inputs.Cell{Number: math.NaN()})-r.constants[h.index])
 		}
 	}
 	return true

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sort"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 )
@@ -20,7 +21,7 @@ import (
 // edges of a grid and, last, a missing number.
 type axis struct {
 	column int
-	col    *column
+	col    *inputs.Column
 	// edges ascend. With reached, a number that equals a round one counts as above it, and the edge is
 	// the float32 before.
 	edges   []float32
@@ -39,16 +40,16 @@ type axis struct {
 	first int
 }
 
-func newAxis(t *table, known []int, at int) *axis {
-	a := &axis{column: at, col: &t.client.columns[at], weight: 0x1p-20}
-	if !a.col.numeric() {
+func newAxis(t *inputs.Table, known []int, at int) *axis {
+	a := &axis{column: at, col: &t.Client.Columns[at], weight: 0x1p-20}
+	if !a.col.Numeric() {
 		return a
 	}
-	if v, ok := a.col.sentinel(); ok {
+	if v, ok := a.col.Sentinel(); ok {
 		a.sentinels = []float32{float32(v)}
 	}
 	for _, row := range known {
-		if v := t.rows[row][at].number; num.Finite(v) {
+		if v := t.Rows[row][at].Number; num.Finite(v) {
 			a.values = append(a.values, float32(v))
 		}
 	}
@@ -67,7 +68,7 @@ func newAxis(t *table, known []int, at int) *axis {
 // isolate gives numbers a cell of their own, unless they are categories.
 func (a *axis) isolate(numbers ...float64) {
 	for _, v := range numbers {
-		if num.Finite(v) && !slices.Contains(a.col.codes, v) && !slices.Contains(a.sentinels,
+		if num.Finite(v) && !slices.Contains(a.col.Codes, v) && !slices.Contains(a.sentinels,
 			float32(v)) {
 			a.sentinels = append(a.sentinels, float32(v))
 		}
@@ -75,33 +76,34 @@ func (a *axis) isolate(numbers ...float64) {
 }
 
 // optional reports whether the axis has a cell for a missing number.
-func (a *axis) optional() bool { return a.col.numeric() && a.col.empty && a.col.absent == "" }
+func (a *axis) optional() bool { return a.col.Numeric() && a.col.Empty && a.col.Absent == "" }
 
 // slots returns the slots that tell the cell. They are all 0 for the first.
-func (a *axis) slots() (out []slot) {
-	for _, v := range a.col.values[min(1, len(a.col.values)):] {
-		out = append(out, slot{kind: slotValue, column: a.column, value: v})
+func (a *axis) slots() (out []inputs.Slot) {
+	for _, v := range a.col.Values[min(1, len(a.col.Values)):] {
+		out = append(out, inputs.Slot{Kind: inputs.SlotValue, Column: a.column, Value: v})
 	}
 	for _, edge := range a.edges {
-		out = append(out, slot{kind: slotStep, column: a.column, edge: edge, reached: a.reached})
+		out = append(out,
+			inputs.Slot{Kind: inputs.SlotStep, Column: a.column, Edge: edge, Reached: a.reached})
 	}
 	if a.optional() {
-		out = append(out, slot{kind: slotEmpty, column: a.column})
+		out = append(out, inputs.Slot{Kind: inputs.SlotEmpty, Column: a.column})
 	}
 	return out
 }
 
 // cells returns a typical value of each cell.
-func (a *axis) cells() (out []cell) {
-	for _, v := range a.col.values {
-		out = append(out, cell{text: v})
+func (a *axis) cells() (out []inputs.Cell) {
+	for _, v := range a.col.Values {
+		out = append(out, inputs.Cell{Text: v})
 	}
-	for k := 0; a.col.numeric() && k <= len(a.edges); k++ {
+	for k := 0; a.col.Numeric() && k <= len(a.edges); k++ {
 		typical, _ := a.typical(a.edges, k)
-		out = append(out, cell{number: float64(typical)})
+		out = append(out, inputs.Cell{Number: float64(typical)})
 	}
 	if a.optional() {
-		out = append(out, cell{number: math.NaN()})
+		out = append(out, inputs.Cell{Number: math.NaN()})
 	}
 	return out
 }
@@ -122,11 +124,11 @@ func (a *axis) addFunction(row, values []float64, by float64) float64 {
 // ends returns the ends of cell k of a grid. The cell excludes the lower one. An outer cell ends
 // with the column's range, or else a little beyond its edge.
 func (a *axis) ends(edges []float32, k int) (low, high float32) {
-	room := float32(num.RoundStep(a.col.high - a.col.low))
-	if low = min(num.Before(float32(a.col.low)), edges[0]-room); k > 0 {
+	room := float32(num.RoundStep(a.col.High - a.col.Low))
+	if low = min(num.Before(float32(a.col.Low)), edges[0]-room); k > 0 {
 		low = edges[k-1]
 	}
-	if high = max(float32(a.col.high), edges[len(edges)-1]+room); k < len(edges) {
+	if high = max(float32(a.col.High), edges[len(edges)-1]+room); k < len(edges) {
 		high = edges[k]
 	}
 	return low, high
@@ -167,7 +169,7 @@ func (a *axis) rank(v float32) float64 {
 	if n > 0 && n < len(a.distinct) {
 		rank += (float64(v) - float64(a.distinct[n-1])) / float64(a.distinct[n]-a.distinct[n-1])
 	}
-	position := (float64(v) - a.col.low) / max(a.col.high-a.col.low, 0x1p-60)
+	position := (float64(v) - a.col.Low) / max(a.col.High-a.col.Low, 0x1p-60)
 	return rank + float64(uniformWeight*float64(len(a.distinct)+1)*min(max(position, 0), 1))
 }
 
@@ -198,7 +200,7 @@ func (a *axis) repeats(low, high float32) int {
 func (a *axis) ladder() *ladder {
 	k := &ladder{column: a.column}
 	const decades = 7
-	width := max(a.col.high-a.col.low, 0x1p-60)
+	width := max(a.col.High-a.col.Low, 0x1p-60)
 	for _, growth := range []float64{1.0 / 2, 1.0 / 8, 1.0 / 32, 1.0 / 128, 1.0 / 512, 0} {
 		for step := roundBelow(width); step > width/math.Pow10(decades); step = roundBelow(step * 0.9) {
 			edges := a.grid(max(step, a.resolution), growth)
@@ -230,7 +232,7 @@ func roundBelow(v float64) float64 {
 // their size if that is more. It returns nil if they are too many.
 func (a *axis) grid(step, growth float64) []float32 {
 	var points []float64
-	for x, by := a.col.low, step; len(points) == 0 || points[len(points)-1] < a.col.high; {
+	for x, by := a.col.Low, step; len(points) == 0 || points[len(points)-1] < a.col.High; {
 		if size := math.Abs(x) * growth; growth > 0 && (size < by || size >= 2*by) {
 			by = max(step, roundBelow(max(size, step)))
 		}
@@ -241,7 +243,7 @@ func (a *axis) grid(step, growth float64) []float32 {
 		points = append(points, x)
 	}
 	var edges []float32
-	for _, x := range slices.Concat(points, a.outer(), a.col.codes) {
+	for _, x := range slices.Concat(points, a.outer(), a.col.Codes) {
 		edge := float32(math.Round(x/step*1e3) / 1e3 * step)
 		if a.reached {
 			edge = num.Before(edge)
@@ -258,12 +260,12 @@ func (a *axis) grid(step, growth float64) []float32 {
 // outer returns a few points beyond each end of the column's range that a threshold lies beyond.
 func (a *axis) outer() (points []float64) {
 	for _, steps := range []float64{1, 2, 4, 8, 16, 32} {
-		by := float64(steps * num.RoundStep(a.col.high-a.col.low))
+		by := float64(steps * num.RoundStep(a.col.High-a.col.Low))
 		if a.below {
-			points = append(points, a.col.low-by)
+			points = append(points, a.col.Low-by)
 		}
 		if a.above {
-			points = append(points, a.col.high+by)
+			points = append(points, a.col.High+by)
 		}
 	}
 	return points
@@ -279,7 +281,7 @@ type grids struct {
 func newGrids(axes []*axis) *grids {
 	g := &grids{axes: axes}
 	for _, a := range axes {
-		if a.col.numeric() {
+		if a.col.Numeric() {
 			g.ladders = append(g.ladders, a.ladder())
 		}
 	}
@@ -287,14 +289,14 @@ func newGrids(axes []*axis) *grids {
 }
 
 // choose gives the axes the best grids with about total slots in all, and appends those to slots.
-func (g *grids) choose(slots []slot, total int) []slot {
+func (g *grids) choose(slots []inputs.Slot, total int) []inputs.Slot {
 	for _, a := range g.axes {
-		total -= max(len(a.col.values)-1, num.Bit(a.optional()))
+		total -= max(len(a.col.Values)-1, num.Bit(a.optional()))
 	}
 	refine(g.ladders, 0, total)
 	ladders := g.ladders
 	for _, a := range g.axes {
-		if a.col.numeric() {
+		if a.col.Numeric() {
 			a.edges, ladders = ladders[0].edges[ladders[0].level], ladders[1:]
 		}
 		a.first, slots = len(slots), append(slots, a.slots()...)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 )
@@ -35,7 +36,7 @@ type sealedForest struct {
 	*ensemble
 	*grids
 	// functions and axisOf have the function and the index of the axis of each tested column.
-	functions map[int]*function
+	functions map[int]*inputs.Function
 	axisOf    map[int]int
 }
 
@@ -60,9 +61,9 @@ func draftOnGrid(ctx context.Context, job *Job, e *ensemble) (*draft, string, er
 
 // sealOnGrid makes the Brain in which the node finds the leaves on the coarsest grids that keep the
 // answers.
-func (s *search) sealOnGrid(ctx context.Context, e *ensemble, t *table) (*draft, error) {
+func (s *search) sealOnGrid(ctx context.Context, e *ensemble, t *inputs.Table) (*draft, error) {
 	e.narrow()
-	if p := (treeLimits{sealedLeavesMax, math.MaxInt}).exceeded(e, t.client); p.What != "" {
+	if p := (treeLimits{sealedLeavesMax, math.MaxInt}).exceeded(e, t.Client); p.What != "" {
 		if e.leaves > sealedLeavesMax && len(e.trees) <= sealedLeavesMax/8 {
 			p.Try = fmt.Sprintf("train the %d trees with max_leaf_nodes=%d (max_leaves in XGBoost, num_leaves "+
 				"in LightGBM) and max_depth=%d", len(e.trees), sealedLeavesMax/len(e.trees),
@@ -109,7 +110,7 @@ func (s *search) sealOnGrid(ctx context.Context, e *ensemble, t *table) (*draft,
 		// Grids beyond the room of a Plan for one row are tried only to avoid a refusal.
 		enough, fixed := same.enough(), s.options.Grid != 0
 		if enough && (fixed || total >= room || 1-same.Share <= differMax) {
-			t.client.send(slots)
+			t.Client.Send(slots)
 			s.blockOnly = e.depth > 1 && len(slots) > room
 			return s.draftBoxes(ctx, t, forest, boxes)
 		}
@@ -146,7 +147,7 @@ func (f *sealedForest) columnsOnPath() int {
 }
 
 func (s *search) draftBoxes(
-	ctx context.Context, t *table, forest *sealedForest, boxes []box,
+	ctx context.Context, t *inputs.Table, forest *sealedForest, boxes []box,
 ) (*draft, error) {
 	depth := 0
 	for _, b := range boxes {
@@ -156,30 +157,32 @@ func (s *search) draftBoxes(
 		return nil, err
 	}
 	if depth <= 1 {
-		return s.draft(ctx, t, fittedTrees(forest.ensemble, forest.sum(boxes, len(t.client.slots))))
+		return s.draft(ctx, t, fittedTrees(forest.ensemble, forest.sum(boxes, len(t.Client.Slots))))
 	}
 	return s.draft(ctx, t,
-		fittedTrees(forest.ensemble, forest.layers(boxes, len(t.client.slots), depth)...))
+		fittedTrees(forest.ensemble, forest.layers(boxes, len(t.Client.Slots), depth)...))
 }
 
-func (s *search) newSealedForest(e *ensemble, t *table) (*sealedForest, error) {
-	f := &sealedForest{ensemble: e, functions: make(map[int]*function), axisOf: make(map[int]int)}
+func (s *search) newSealedForest(e *ensemble, t *inputs.Table) (*sealedForest, error) {
+	f := &sealedForest{
+		ensemble: e, functions: make(map[int]*inputs.Function), axisOf: make(map[int]int),
+	}
 	var axes []*axis
-	for at := range t.client.columns {
+	for at := range t.Client.Columns {
 		reaches, tested := e.reaches[feature{column: at}]
 		if !tested {
 			continue
 		}
-		g, err := t.client.function(at)
+		g, err := t.Client.FunctionOf(at)
 		if err != nil {
 			return nil, err
 		}
-		i := slices.IndexFunc(axes, func(a *axis) bool { return a.column == g.source })
+		i := slices.IndexFunc(axes, func(a *axis) bool { return a.column == g.Source })
 		if i < 0 {
-			i, axes = len(axes), append(axes, newAxis(t, s.known, g.source))
+			i, axes = len(axes), append(axes, newAxis(t, s.known, g.Source))
 			axes[i].reached = reaches
 		}
-		axes[i].isolate(g.sentinels()...)
+		axes[i].isolate(g.Sentinels()...)
 		f.functions[at], f.axisOf[at] = g, i
 	}
 	for _, nodes := range e.trees {
@@ -187,13 +190,13 @@ func (s *search) newSealedForest(e *ensemble, t *table) (*sealedForest, error) {
 			a := axes[f.axisOf[q.column]]
 			a.weight += weight
 			for _, v := range q.sentinels {
-				if a.col.numeric() && f.functions[q.column].at(cell{number: v}) == v {
+				if a.col.Numeric() && f.functions[q.column].At(inputs.Cell{Number: v}) == v {
 					a.isolate(v)
 				}
 			}
 			if a.column == q.column && len(q.thresholds) > 0 {
-				a.below = a.below || float64(q.thresholds[0]) < a.col.low
-				a.above = a.above || float64(slices.Max(q.thresholds)) > a.col.high
+				a.below = a.below || float64(q.thresholds[0]) < a.col.Low
+				a.above = a.above || float64(slices.Max(q.thresholds)) > a.col.High
 			}
 		})
 	}
@@ -222,7 +225,7 @@ func (f *sealedForest) boxes() (out []box) {
 	features := make(map[int][]float64)
 	for column, g := range f.functions {
 		for _, v := range f.axes[f.axisOf[column]].cells() {
-			features[column] = append(features[column], g.at(v))
+			features[column] = append(features[column], g.At(v))
 		}
 	}
 	var descend func(t tree, at int, cells map[int][]float64)
@@ -252,11 +255,11 @@ func (f *sealedForest) boxes() (out []box) {
 }
 
 // scores returns the scores that the boxes give some rows of the table.
-func (f *sealedForest) scores(boxes []box, t *table, rows []int) num.Grid {
+func (f *sealedForest) scores(boxes []box, t *inputs.Table, rows []int) num.Grid {
 	out, cells := num.NewGrid(len(rows), len(f.offset)), make([]int, len(f.axes))
 	for r, at := range rows {
 		for i, a := range f.axes {
-			cells[i] = a.cellOf(t.rows[at][a.column])
+			cells[i] = a.cellOf(t.Rows[at][a.column])
 		}
 		copy(out.Row(r), f.offset)
 	next:
@@ -275,14 +278,14 @@ func (f *sealedForest) scores(boxes []box, t *table, rows []int) num.Grid {
 }
 
 // cellOf returns the index of a value's cell.
-func (a *axis) cellOf(v cell) int {
+func (a *axis) cellOf(v inputs.Cell) int {
 	switch {
-	case a.col.values != nil:
-		return max(0, slices.Index(a.col.values, v.text))
-	case math.IsNaN(v.number):
+	case a.col.Values != nil:
+		return max(0, slices.Index(a.col.Values, v.Text))
+	case math.IsNaN(v.Number):
 		return (len(a.edges) + 1) * num.Bit(a.optional())
 	}
-	k, _ := slices.BinarySearch(a.edges, float32(v.number))
+	k, _ := slices.BinarySearch(a.edges, float32(v.Number))
 	return k
 }
 

@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 	"github.com/cerberus-host/cerberus/internal/recipe/follow"
@@ -37,7 +38,7 @@ func (n *network) homogeneous() bool {
 // project rewrites a homogeneous network for projected vectors. x has the client's vectors of the
 // rows that are not held out.
 func (n *network) project(x num.Grid) {
-	n.sphere = &sphere{Vector: inputVector, Factor: factorVector, Radius: 1, Axes: n.axes(x)}
+	n.sphere = &sphere{Vector: inputs.VectorName, Factor: factorVector, Radius: 1, Axes: n.axes(x)}
 	n.sphere.scale(x)
 	n.sphere.enlarge(x)
 	n.absorb(n.hasSpareColumn())

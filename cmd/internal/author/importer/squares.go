@@ -2,12 +2,13 @@ package importer
 
 import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 )
 
 // squares moves the squares of single columns, as in naive Bayes and k-means, from the network into
 // the client's vector. Their layers become affine in that longer vector.
-func (n *network) squares(c *client) {
+func (n *network) squares(c *inputs.Client) {
 	var kept []layer
 	for i := range n.layers {
 		l := &n.layers[i]
@@ -22,7 +23,7 @@ func (n *network) squares(c *client) {
 		for _, a := range l.arguments {
 			for i, p := range a.Parts {
 				if p.Atom == clientVector {
-					a.Parts[i] = p.Widened(len(c.slots))
+					a.Parts[i] = p.Widened(len(c.Slots))
 				}
 			}
 		}
@@ -30,14 +31,14 @@ func (n *network) squares(c *client) {
 }
 
 // readsSingleSlots reports whether each element depends on at most one slot, which holds a number.
-func readsSingleSlots(a num.Affine, c *client) bool {
+func readsSingleSlots(a num.Affine, c *inputs.Client) bool {
 	if len(a.Parts) != 1 || a.Parts[0].Atom != clientVector {
 		return false
 	}
 	single, last := true, -1
 	a.Parts[0].Each(func(row, col int, w *float64) {
 		if *w != 0 {
-			single, last = single && row != last && c.slots[col].kind == slotNumber, row
+			single, last = single && row != last && c.Slots[col].Kind == inputs.SlotNumber, row
 		}
 	})
 	return single
@@ -45,22 +46,22 @@ func readsSingleSlots(a num.Affine, c *client) bool {
 
 // sendSquares returns factor times the squares of elements that each depend on one column. It
 // appends the square of each column to the client's vector.
-func sendSquares(c *client, a num.Affine, factor float64) num.Affine {
+func sendSquares(c *inputs.Client, a num.Affine, factor float64) num.Affine {
 	p := a.Parts[0].Dense()
 	place := make(map[int]int) // the square of each slot
-	for i, s := range c.slots {
-		if s.kind == slotSquare {
-			place[s.of] = i
+	for i, s := range c.Slots {
+		if s.Kind == inputs.SlotSquare {
+			place[s.Of] = i
 		}
 	}
-	for i, s := range c.slots[:p.Cols] {
-		if s.kind == slotNumber && place[i] == 0 {
-			place[i] = len(c.slots)
-			c.slots = append(c.slots, slot{kind: slotSquare, column: s.column, of: i})
+	for i, s := range c.Slots[:p.Cols] {
+		if s.Kind == inputs.SlotNumber && place[i] == 0 {
+			place[i] = len(c.Slots)
+			c.Slots = append(c.Slots, inputs.Slot{Kind: inputs.SlotSquare, Column: s.Column, Of: i})
 		}
 	}
 	out := num.Affine{Offset: make([]float64, len(a.Offset))}
-	m := num.Matrix{Atom: clientVector, Rows: p.Rows, Cols: len(c.slots)}
+	m := num.Matrix{Atom: clientVector, Rows: p.Rows, Cols: len(c.Slots)}
 	m.Weights = make([]float64, m.Rows*m.Cols)
 	for r, b := range a.Offset {
 		out.Offset[r] = factor * b * b

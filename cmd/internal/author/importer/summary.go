@@ -8,6 +8,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 )
@@ -15,7 +16,7 @@ import (
 // describe returns the plain description of a network's scores. Its weights have so many bits.
 func (s *search) describe(f *fitted, bits int) Scores {
 	scores := f.decoding()
-	scores.Kind, scores.WeightBits, scores.Degrees = s.kind(s.table.client), bits, f.degrees
+	scores.Kind, scores.WeightBits, scores.Degrees = s.kind(s.table.Client), bits, f.degrees
 	return scores
 }
 
@@ -29,14 +30,14 @@ func (f *fitted) decoding() Scores {
 }
 
 // kind describes the model in a few words.
-func (s *search) kind(c *client) string {
+func (s *search) kind(c *inputs.Client) string {
 	if s.network == nil {
 		return KindTrees
 	}
-	if len(c.words) == c.asked() && len(s.network.layers) == 1 {
+	if len(c.Words) == c.Asked() && len(s.network.layers) == 1 {
 		return "counted words"
 	}
-	if len(c.words) > 0 {
+	if len(c.Words) > 0 {
 		return s.layers() + ", with counted words"
 	}
 	return s.layers()
@@ -62,7 +63,7 @@ func (s *search) layers() string {
 
 // describeSeal adds the facts about a network to the description of its seal.
 func (s *search) describeSeal(d *draft, f *fitted) {
-	r, c := d.report.Sealed, s.table.client
+	r, c := d.report.Sealed, s.table.Client
 	r.Linear = len(f.layers) == 1
 	if largest := num.MaxAbs(s.atCorners.Values); largest > 0 && num.Finite(largest) {
 		scores, _ := f.answers(s.corners)
@@ -88,7 +89,7 @@ func (s *search) describeSeal(d *draft, f *fitted) {
 	}
 	switch {
 	case r.Linear:
-		r.Public, r.CopyAnswers = append(r.Public, "that the model is linear"), len(c.slots)+1
+		r.Public, r.CopyAnswers = append(r.Public, "that the model is linear"), len(c.Slots)+1
 	case s.network == nil:
 		r.Public = append(r.Public, fmt.Sprintf("%d leaves, each on at most %d columns", units,
 			max(len(f.layers[0].series)-1, f.layers[0].table.Rows+1)))

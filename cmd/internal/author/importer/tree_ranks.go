@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 )
@@ -15,7 +16,7 @@ import (
 // bits. So the client counts how many of a column's thresholds lie below the number, and the trees
 // compare that rank: the number is above threshold i, counted from 0, exactly if its rank is above
 // i. A recipe holds far fewer than 2^24 thresholds, so a float32 represents every rank.
-func (e *ensemble) rank(c *client) {
+func (e *ensemble) rank(c *inputs.Client) {
 	wide := make(map[int]bool)
 	for q := range e.branches {
 		wide[q.column] = wide[q.column] || q.exact != nil
@@ -27,17 +28,17 @@ func (e *ensemble) rank(c *client) {
 		for _, t := range q.thresholds[len(q.exact):] { // other trees of the model have 32 bits
 			q.exact = append(q.exact, num.Widen(t))
 		}
-		c.columns[q.column].cuts = append(c.columns[q.column].cuts, q.exact...)
+		c.Columns[q.column].Cuts = append(c.Columns[q.column].Cuts, q.exact...)
 	}
-	for i := range c.columns {
-		if col := &c.columns[i]; wide[i] {
-			slices.Sort(col.cuts)
-			col.cuts, e.reaches[feature{column: i}] = slices.Compact(col.cuts), false
+	for i := range c.Columns {
+		if col := &c.Columns[i]; wide[i] {
+			slices.Sort(col.Cuts)
+			col.Cuts, e.reaches[feature{column: i}] = slices.Compact(col.Cuts), false
 		}
 	}
 	for q := range e.branches {
 		for k, t := range q.exact {
-			at, _ := slices.BinarySearch(c.columns[q.column].cuts, t)
+			at, _ := slices.BinarySearch(c.Columns[q.column].Cuts, t)
 			q.thresholds[k] = float32(at)
 		}
 	}
@@ -51,17 +52,17 @@ func (e *ensemble) narrow() {
 }
 
 // roundingWarnings names the columns whose values are rounded together before trees test them.
-func (e *ensemble) roundingWarnings(t *table) []string {
+func (e *ensemble) roundingWarnings(t *inputs.Table) []string {
 	var names []string
-	for i, col := range t.client.columns {
-		read := []string{col.name}
-		if col.formula != nil {
-			read = t.client.readBy(col.formula)
+	for i, col := range t.Client.Columns {
+		read := []string{col.Name}
+		if col.Formula != nil {
+			read = t.Client.ReadBy(col.Formula)
 		}
-		for k, source := range t.client.columns {
-			if e.narrowed[i] && source.numeric() && slices.Contains(read, source.name) &&
-				!slices.Contains(names, source.name) && mergesIn32Bits(t.rows, k) {
-				names = append(names, source.name)
+		for k, source := range t.Client.Columns {
+			if e.narrowed[i] && source.Numeric() && slices.Contains(read, source.Name) &&
+				!slices.Contains(names, source.Name) && mergesIn32Bits(t.Rows, k) {
+				names = append(names, source.Name)
 			}
 		}
 	}
@@ -76,11 +77,11 @@ func (e *ensemble) roundingWarnings(t *table) []string {
 
 // mergesIn32Bits reports whether a column has a fixed number of decimals, at most six, and values
 // that are too large for a float32 to hold that many.
-func mergesIn32Bits(rows [][]cell, column int) bool {
+func mergesIn32Bits(rows [][]inputs.Cell, column int) bool {
 	for unit := 1.0; unit <= 1e6; unit *= 10 {
 		largest, fits := 0.0, true
 		for _, row := range rows {
-			if v := row[column].number; num.Finite(v) {
+			if v := row[column].Number; num.Finite(v) {
 				largest, fits = max(largest, math.Abs(v)), fits && math.Round(v*unit)/unit == v
 			}
 		}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 )
@@ -44,25 +45,25 @@ type probe struct {
 
 // probesOf returns the base row and its variations. A number takes a power of two and its negative,
 // which give a column that is only passed on a factor of exactly 1 and an offset of exactly 0.
-func probesOf(c *client) (base []cell, list []probe) {
+func probesOf(c *inputs.Client) (base []inputs.Cell, list []probe) {
 	const between = 0.375 // A third number shows whether the function is affine.
-	base = make([]cell, len(c.columns))
-	for i, col := range c.columns {
+	base = make([]inputs.Cell, len(c.Columns))
+	for i, col := range c.Columns {
 		switch {
-		case col.text && col.use == columnSent:
-			base[i].counts = make([]float64, len(c.wordsOf(i).terms))
-			for term := range base[i].counts {
+		case col.Text && col.Use == inputs.ColumnSent:
+			base[i].Counts = make([]float64, len(c.WordsOf(i).Terms))
+			for term := range base[i].Counts {
 				list = append(list, probe{feature: feature{i, term}, number: 1})
 			}
-		case len(col.values) > 0:
-			base[i].text = col.values[0]
-			for k := 1; k < len(col.values) && col.use == columnSent; k++ {
+		case len(col.Values) > 0:
+			base[i].Text = col.Values[0]
+			for k := 1; k < len(col.Values) && col.Use == inputs.ColumnSent; k++ {
 				list = append(list, probe{feature: feature{column: i}, category: k})
 			}
-		case col.use == columnSent:
-			_, exponent := math.Frexp(max(math.Abs(col.low), math.Abs(col.high)))
-			base[i].number = math.Ldexp(4, exponent)
-			for _, times := range []float64{-1, between, math.NaN()}[:2+num.Bit(col.empty)] {
+		case col.Use == inputs.ColumnSent:
+			_, exponent := math.Frexp(max(math.Abs(col.Low), math.Abs(col.High)))
+			base[i].Number = math.Ldexp(4, exponent)
+			for _, times := range []float64{-1, between, math.NaN()}[:2+num.Bit(col.Empty)] {
 				list = append(list, probe{feature: feature{column: i}, number: times})
 			}
 		}
@@ -71,31 +72,33 @@ func probesOf(c *client) (base []cell, list []probe) {
 }
 
 // row returns the probe's row.
-func (p probe) row(c *client, base []cell) []cell {
+func (p probe) row(c *inputs.Client, base []inputs.Cell) []inputs.Cell {
 	row := slices.Clone(base)
-	switch col, to := &c.columns[p.column], &row[p.column]; {
-	case col.text:
-		to.counts = slices.Clone(to.counts)
-		to.counts[p.term] = p.number
-	case col.values != nil:
-		to.text = col.values[p.category]
+	switch col, to := &c.Columns[p.column], &row[p.column]; {
+	case col.Text:
+		to.Counts = slices.Clone(to.Counts)
+		to.Counts[p.term] = p.number
+	case col.Values != nil:
+		to.Text = col.Values[p.category]
 	default:
-		to.number *= p.number
+		to.Number *= p.number
 	}
 	return row
 }
 
 // sources returns the source of each element of a tensor, by evaluating the model up to there.
-func sources(ctx context.Context, m *onnx.Model, c *client, tensor string) ([]source, error) {
+func sources(
+	ctx context.Context, m *onnx.Model, c *inputs.Client, tensor string,
+) ([]source, error) {
 	base, probes := probesOf(c)
-	run := func(cells [][]cell) (num.Grid, error) {
-		values, err := m.RunContext(ctx, c.given(cells), tensor)
+	run := func(cells [][]inputs.Cell) (num.Grid, error) {
+		values, err := m.RunContext(ctx, c.Given(cells), tensor)
 		if err != nil {
 			return num.Grid{}, fmt.Errorf("evaluate %s: %w", tensor, err)
 		}
 		return graph.GridOf(values[tensor]), nil
 	}
-	g, err := run([][]cell{base, base})
+	g, err := run([][]inputs.Cell{base, base})
 	if err != nil {
 		return nil, err
 	}
@@ -104,7 +107,7 @@ func sources(ctx context.Context, m *onnx.Model, c *client, tensor string) ([]so
 		out[i].offset = v
 	}
 	for batch := range slices.Chunk(probes, max(1, probeValuesMax/(len(probes)+len(out)))) {
-		cells := [][]cell{base} // With two rows or more, a Squeeze cannot remove the batch.
+		cells := [][]inputs.Cell{base} // With two rows or more, a Squeeze cannot remove the batch.
 		for _, p := range batch {
 			cells = append(cells, p.row(c, base))
 		}
@@ -115,7 +118,7 @@ func sources(ctx context.Context, m *onnx.Model, c *client, tensor string) ([]so
 			for i, v := range g.Row(k + 1) {
 				s := &out[i]
 				if !num.Identical(v, first[i]) || s.varies && s.feature == p.feature {
-					s.observe(p, &c.columns[p.column], base[p.column].number, first[i], v)
+					s.observe(p, &c.Columns[p.column], base[p.column].Number, first[i], v)
 				}
 			}
 		}
@@ -123,8 +126,8 @@ func sources(ctx context.Context, m *onnx.Model, c *client, tensor string) ([]so
 	inexact := func(v float64) bool { return !num.Identical(v, float64(float32(v))) }
 	for i := range out {
 		s := &out[i]
-		col := &c.columns[s.column]
-		plain := s.factor == 1 && s.offset == 0 && !col.text && !col.formula.rounds()
+		col := &c.Columns[s.column]
+		plain := s.factor == 1 && s.offset == 0 && !col.Text && !col.Formula.Rounds()
 		s.scaled = s.factor != 0 && !plain || slices.ContainsFunc(s.codes, inexact)
 	}
 	return out, nil
@@ -132,18 +135,18 @@ func sources(ctx context.Context, m *onnx.Model, c *client, tensor string) ([]so
 
 // observe records that the element is v for a probe, and first for the base row, whose number in
 // the probe's column is unit.
-func (s *source) observe(p probe, col *column, unit, first, v float64) {
+func (s *source) observe(p probe, col *inputs.Column, unit, first, v float64) {
 	if !s.varies {
 		s.feature, s.varies, s.missing = p.feature, true, first
 	}
 	switch {
 	case s.feature != p.feature:
 		s.invalid = true
-	case col.text:
+	case col.Text:
 		s.factor = v - first
-	case col.values != nil:
+	case col.Values != nil:
 		if s.codes == nil {
-			s.codes = slices.Repeat([]float64{first}, len(col.values))
+			s.codes = slices.Repeat([]float64{first}, len(col.Values))
 		}
 		s.codes[p.category] = v
 	case math.IsNaN(p.number):
@@ -216,7 +219,9 @@ func (s *source) holds(f *onnx.Forest, b *onnx.Branch, v float64) bool {
 
 // question translates a branch into a test of the source's feature. If inverted is set, the
 // question's no leads to the branch's Yes.
-func (s *source) question(f *onnx.Forest, b *onnx.Branch, col *column) (q question, inverted bool) {
+func (s *source) question(
+	f *onnx.Forest, b *onnx.Branch, col *inputs.Column,
+) (q question, inverted bool) {
 	q.feature = s.feature
 	switch {
 	case s.codes != nil:
@@ -230,13 +235,13 @@ func (s *source) question(f *onnx.Forest, b *onnx.Branch, col *column) (q questi
 	case s.factor == 0:
 		inverted = s.holds(f, b, s.offset)
 	default:
-		inverted = s.setThresholds(&q, f, b, f.Exact && !s.scaled && col.numeric())
+		inverted = s.setThresholds(&q, f, b, f.Exact && !s.scaled && col.Numeric())
 		// Behind other arithmetic, a sentinel would reveal the scaler's parameters.
 		if s.offset == 0 && (s.factor == 1 || slices.Equal(f.Absent, []float64{0})) {
 			q.sentinels = f.Absent
 		}
 	}
-	q.missing = s.varies && col.empty && !col.text && s.holds(f, b, s.missing) != inverted
+	q.missing = s.varies && col.Empty && !col.Text && s.holds(f, b, s.missing) != inverted
 	return q, inverted
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 )
 
@@ -21,7 +22,7 @@ func largestTrees() treeLimits { return treeLimits{leaves: 4096, depth: 12} }
 
 // exceeded describes the first limit that the trees exceed, and how to train trees within it. It
 // returns the zero Problem if there is none.
-func (l treeLimits) exceeded(e *ensemble, c *client) spec.Problem {
+func (l treeLimits) exceeded(e *ensemble, c *inputs.Client) spec.Problem {
 	switch {
 	case e.countsWords(c):
 		return spec.Problem{What: "the trees split on counted words", Try: "use a linear model"}
@@ -45,7 +46,7 @@ func draftPublicTrees(ctx context.Context, job *Job, e *ensemble) (*draft, strin
 	if job.options.Edges == spec.EdgesData {
 		e.narrow()
 	} else {
-		e.rank(job.table.client)
+		e.rank(job.table.Client)
 	}
 
 	s := &search{Job: *job}
@@ -54,7 +55,7 @@ func draftPublicTrees(ctx context.Context, job *Job, e *ensemble) (*draft, strin
 
 // placeTrees decides whether the node or the client finds the leaves.
 func (s *search) placeTrees(
-	ctx context.Context, e *ensemble, t *table,
+	ctx context.Context, e *ensemble, t *inputs.Table,
 ) (d *draft, note string, err error) {
 	const (
 		onNode = "the node evaluates the trees (--edges %s)%s; the recipe shows %s, and the weights " +
@@ -69,7 +70,7 @@ func (s *search) placeTrees(
 	switch edges := s.options.Edges; edges {
 	case spec.EdgesWalk:
 	case spec.EdgesModel, spec.EdgesData:
-		if p := largestTrees().exceeded(e, t.client); p.What != "" {
+		if p := largestTrees().exceeded(e, t.Client); p.What != "" {
 			p.What += ", which --edges " + edges + " does not support"
 			return nil, "", spec.Problem{What: p.What, Try: walkOr + p.Try}
 		}
@@ -80,18 +81,18 @@ func (s *search) placeTrees(
 		return d, fmt.Sprintf(onNode, edges, "", shown[edges]), err
 	default:
 		small := smallTrees()
-		if p := small.exceeded(e, t.client); p.What != "" {
+		if p := small.exceeded(e, t.Client); p.What != "" {
 			why = ", because " + p.What
 			break
 		}
-		slots := t.client.slots
+		slots := t.Client.Slots
 		d, err = s.evaluateTrees(ctx, e, t)
 		if err == nil && !d.manifest.NeedsRerun() || err != nil && !errors.Is(err, spec.ErrModel) {
 			why = fmt.Sprintf(", because they have at most %d leaves and depth %d",
 				small.leaves, small.depth)
 			return d, fmt.Sprintf(onNode, spec.EdgesModel, why, "their thresholds"), err
 		}
-		t.client.slots, why = slots, ", because a node cannot evaluate them with a proven precision"
+		t.Client.Slots, why = slots, ", because a node cannot evaluate them with a proven precision"
 	}
 	d, err = s.walkTrees(ctx, e, t)
 	return d, fmt.Sprintf(onClient, why), err

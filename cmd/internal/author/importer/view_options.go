@@ -6,12 +6,13 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 )
 
 // checkOptions refuses the options that do not suit an evaluated model.
-func (v *view) checkOptions(t *table, o spec.Options) error {
+func (v *view) checkOptions(t *inputs.Table, o spec.Options) error {
 	return cmp.Or(v.checkCuts(t, o), o.CheckReasons(v.hasTrees()), v.checkGarbled(o.Garbled))
 }
 
@@ -30,12 +31,12 @@ func (v *view) checkSealable(publicLastSteps bool) error {
 }
 
 // checkCuts refuses options for lists of cuts that do not suit the model.
-func (v *view) checkCuts(t *table, o spec.Options) error {
+func (v *view) checkCuts(t *inputs.Table, o spec.Options) error {
 	if (o.PublicCuts || o.RoundCuts != 0) && !v.hasTrees() {
 		return spec.Problem{What: "the model has no trees", Try: "omit --public-cuts and --round-cuts"}
 	}
 	for _, name := range slices.Sorted(maps.Keys(o.BinWidths)) {
-		if !slices.ContainsFunc(t.client.columns, func(c column) bool { return c.name == name }) {
+		if !slices.ContainsFunc(t.Client.Columns, func(c inputs.Column) bool { return c.Name == name }) {
 			return spec.Problem{
 				What: fmt.Sprintf("the model has no column %.80q", name),
 				Try:  "correct --bin-width",

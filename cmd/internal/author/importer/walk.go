@@ -9,6 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
@@ -31,9 +32,9 @@ type walk struct {
 }
 
 // newWalk encodes the trees. It leaves the client only the slots that the trees read.
-func newWalk(ctx context.Context, e *ensemble, c *client) (*walk, error) {
-	c.slots = slices.DeleteFunc(c.slots, func(s slot) bool { return s.kind != slotTerm })
-	w, numbers := &walk{first: len(c.slots)}, make(map[feature]int)
+func newWalk(ctx context.Context, e *ensemble, c *inputs.Client) (*walk, error) {
+	c.Slots = slices.DeleteFunc(c.Slots, func(s inputs.Slot) bool { return s.Kind != inputs.SlotTerm })
+	w, numbers := &walk{first: len(c.Slots)}, make(map[feature]int)
 	for _, t := range e.trees {
 		if err := ctx.Err(); err != nil {
 			return nil, err
@@ -70,18 +71,18 @@ func newWalk(ctx context.Context, e *ensemble, c *client) (*walk, error) {
 }
 
 // featureLine returns the recipe's line for the feature.
-func featureLine(f feature, c *client) recipe.Line {
-	switch col := &c.columns[f.column]; {
-	case col.text:
-		at := f.term + slices.IndexFunc(c.slots, func(s slot) bool { return s.column == f.column })
+func featureLine(f feature, c *inputs.Client) recipe.Line {
+	switch col := &c.Columns[f.column]; {
+	case col.Text:
+		at := f.term + slices.IndexFunc(c.Slots, func(s inputs.Slot) bool { return s.Column == f.column })
 		return &recipe.Feature{
-			Kind: recipe.FeatureElement, From: recipe.Place{Vector: inputVector, Slot: at},
-			Shift: c.slots[at].shift,
+			Kind: recipe.FeatureElement, From: recipe.Place{Vector: inputs.VectorName, Slot: at},
+			Shift: c.Slots[at].Shift,
 		}
-	case col.values != nil:
-		return &recipe.Feature{Kind: recipe.FeatureCategory, Of: col.value(), Values: col.values}
+	case col.Values != nil:
+		return &recipe.Feature{Kind: recipe.FeatureCategory, Of: col.Value(), Values: col.Values}
 	default:
-		return &recipe.Feature{Kind: recipe.FeatureNumber, Of: c.comparedValue(f.column)}
+		return &recipe.Feature{Kind: recipe.FeatureNumber, Of: c.ComparedValue(f.column)}
 	}
 }
 
@@ -97,9 +98,9 @@ func (w *walk) lines() []recipe.Line {
 // inputName names the i-th input.
 func inputName(i int) string {
 	if i == 0 {
-		return inputVector
+		return inputs.VectorName
 	}
-	return fmt.Sprint(inputVector, i)
+	return fmt.Sprint(inputs.VectorName, i)
 }
 
 // place distributes the trees over inputs of at most capacity slots, and returns the matrix from
@@ -149,17 +150,17 @@ func smallerTrees(e *ensemble, ratio float64) string {
 }
 
 // walkTrees makes the Brain in which the client finds the leaves.
-func (s *search) walkTrees(ctx context.Context, e *ensemble, t *table) (*draft, error) {
-	w, err := newWalk(ctx, e, t.client)
+func (s *search) walkTrees(ctx context.Context, e *ensemble, t *inputs.Table) (*draft, error) {
+	w, err := newWalk(ctx, e, t.Client)
 	if err != nil {
 		return nil, err
 	}
-	if err := t.client.readable(); err != nil {
+	if err := t.Client.Readable(); err != nil {
 		return nil, err
 	}
 	const placeBytes = len("x15 1048576") // The lines have no places yet.
-	need := placeBytes*len(w.trees) + recipeBytes(w.lines())
-	if room := t.client.room(); need > room {
+	need := placeBytes*len(w.trees) + inputs.RecipeBytes(w.lines())
+	if room := t.Client.Room(); need > room {
 		return nil, spec.Problem{
 			What: fmt.Sprintf("the trees have %d leaves and take %s in a recipe, which has room for %s",
 				e.leaves, show.Bytes(int64(need)), show.Bytes(int64(room))),
@@ -180,7 +181,7 @@ func (s *search) walkTrees(ctx context.Context, e *ensemble, t *table) (*draft, 
 
 // walkFiles makes the files of a Brain whose node multiplies each input by its part.
 func (s *search) walkFiles(
-	e *ensemble, w *walk, t *table, parts []num.Matrix, node *writer, dots bool,
+	e *ensemble, w *walk, t *inputs.Table, parts []num.Matrix, node *writer, dots bool,
 ) (*draft, *fitted) {
 	scores := num.Affine{Parts: parts, Offset: make([]float64, len(e.offset))}
 	f := fittedTrees(e, fittedLayer{kind: graph.StepScores, arguments: []num.Affine{scores}})
@@ -198,19 +199,19 @@ func (s *search) walkFiles(
 
 // walkWithDots computes each score as a dot product, which needs no keys.
 func (s *search) walkWithDots(
-	ctx context.Context, e *ensemble, w *walk, t *table, params *fhe.Params,
+	ctx context.Context, e *ensemble, w *walk, t *inputs.Table, params *fhe.Params,
 ) (*draft, error) {
 	parts := w.place(abi.VectorLengthMax)
 	if len(parts) != 1 {
 		return nil, spec.Problem{
 			What: fmt.Sprintf("the trees and their terms need more than %d slots", abi.VectorLengthMax),
-			Try:  smallerVocabulary,
+			Try:  inputs.SmallerVocabulary,
 		}
 	}
 	p := parts[0]
 	// Fewer bits for the values leave more for the scale, and so a larger proven precision.
 	for frac := walkFraction(p, len(e.trees)); ; frac-- {
-		node := &writer{lines: []recipe.Line{&recipe.Input{Result: "x", Vector: inputVector}}}
+		node := &writer{lines: []recipe.Line{&recipe.Input{Result: "x", Vector: inputs.VectorName}}}
 		node.fracMax = frac
 		node.put("w", p.Weights, offsetBits, p.Rows, p.Cols)
 		for k := range p.Rows {
@@ -254,7 +255,7 @@ func walkFraction(p num.Matrix, trees int) int {
 
 // walkWithMatrices computes more scores than a task has outputs, as one vector.
 func (s *search) walkWithMatrices(
-	ctx context.Context, e *ensemble, w *walk, t *table, sets []*fhe.Params,
+	ctx context.Context, e *ensemble, w *walk, t *inputs.Table, sets []*fhe.Params,
 ) (*draft, error) {
 	capacity := 0
 	for _, params := range sets {

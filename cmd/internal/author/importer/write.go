@@ -6,6 +6,7 @@ import (
 	"math"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/internal/recipe"
@@ -36,7 +37,7 @@ func (w *writer) name(prefix string) string {
 // inputs writes the lines that name the client's vectors.
 func (w *writer) inputs(f *fitted) {
 	w.results = map[string]string{clientVector: "x"}
-	w.lines = append(w.lines, &recipe.Input{Result: "x", Vector: inputVector})
+	w.lines = append(w.lines, &recipe.Input{Result: "x", Vector: inputs.VectorName})
 	if f.sphere != nil {
 		w.results[factorAtom] = factorVector
 		w.lines = append(w.lines, &recipe.Input{Result: factorVector, Vector: factorVector})
