@@ -12,6 +12,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/split"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 )
 
@@ -169,7 +170,7 @@ func (a *additiveImport) knownRows() (rows [][]float64) {
 }
 
 // evaluate returns a view with the model's own answers to the rows, and a graph without nodes.
-func (a *additiveImport) evaluate() *view {
+func (a *additiveImport) evaluate() *split.View {
 	m := a.model
 	scores := &onnx.Tensor{Shape: []int{len(a.Values), len(m.Intercepts)}}
 	numbers := num.Grid{Rows: len(a.Values), Cols: max(1, len(m.Labels))}
@@ -180,28 +181,28 @@ func (a *additiveImport) evaluate() *view {
 	}
 
 	empty := &onnx.Model{Outputs: []onnx.Value{{Name: m.Target, Labels: m.Labels}}}
-	return &view{
-		whole: empty, model: empty, values: map[string]*onnx.Tensor{scoreVector: scores},
-		ending:  ending{scores: scoreVector, steps: m.Steps, classes: m.Labels},
-		file:    outputs{numbers: numbers},
-		numeric: m.Labels == nil,
+	return &split.View{
+		Whole: empty, Model: empty, Values: map[string]*onnx.Tensor{scoreVector: scores},
+		Ending:  split.Ending{Scores: scoreVector, Steps: m.Steps, Classes: m.Labels},
+		File:    split.Outputs{Numbers: numbers},
+		Numeric: m.Labels == nil,
 	}
 }
 
 // prepareJob sets the job, and gives the ensemble the model's reason codes.
-func (a *additiveImport) prepareJob(v *view) error {
+func (a *additiveImport) prepareJob(v *split.View) error {
 	o, t := a.options, a.Table
-	if at := slices.IndexFunc(v.file.numbers.Values, func(x float64) bool {
+	if at := slices.IndexFunc(v.File.Numbers.Values, func(x float64) bool {
 		return !num.Finite(x)
 	}); at >= 0 {
 		return spec.Problem{
-			What: fmt.Sprintf("the model's result for row %d is %v", t.Places[at/v.file.numbers.Cols]+1,
-				v.file.numbers.Values[at]),
+			What: fmt.Sprintf("the model's result for row %d is %v", t.Places[at/v.File.Numbers.Cols]+1,
+				v.File.Numbers.Values[at]),
 			Try: "check its link and its values, or narrow the numbers with --range",
 		}
 	}
 	if o.Sealed {
-		if err := v.checkSealable(o.PublicLastSteps); err != nil {
+		if err := v.CheckSealable(o.PublicLastSteps); err != nil {
 			return err
 		}
 	}

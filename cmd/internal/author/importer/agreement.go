@@ -60,8 +60,8 @@ type reply struct {
 func (j *judge) compare(scores num.Grid, rows []int) agreement {
 	answers := make([]reply, len(rows))
 	for i := range rows {
-		numbers := j.ending.numbers(scores.Row(i))
-		answers[i] = reply{label: j.ending.best(numbers), numbers: j.shown(numbers)}
+		numbers := j.ending.Numbers(scores.Row(i))
+		answers[i] = reply{label: j.ending.Best(numbers), numbers: j.shown(numbers)}
 	}
 	return j.measure(answers, rows)
 }

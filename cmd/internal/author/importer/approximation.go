@@ -8,6 +8,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/split"
 	"github.com/cerberus-host/cerberus/fhe"
 )
 
@@ -197,7 +198,7 @@ func (a *approximation) finish(n *network) *fitted {
 		arguments := num.CloneAffines(l.arguments)
 		for k, original := range n.layers[i].arguments {
 			for at, p := range original.Parts {
-				if p.Atom == clientVector {
+				if p.Atom == split.ClientVector {
 					arguments[k].Parts[at] = p
 				}
 			}

@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/split"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 )
 
@@ -18,14 +19,14 @@ type activation struct {
 }
 
 // activationOf finds the function that leads from one tensor to another.
-func activationOf(m *mapper, from, to string) (activation, error) {
-	shape := m.shape(from)
+func activationOf(m *split.Mapper, from, to string) (activation, error) {
+	shape := m.Shape(from)
 	n := num.Width(shape)
 	return classify(func(x []float64) ([]float64, error) {
 		rows := (len(x) + n - 1) / n
 		t := &onnx.Tensor{Shape: append([]int{rows}, shape...), Values: make([]float64, rows*n)}
 		copy(t.Values, x)
-		out, err := m.model.Run(map[string]*onnx.Tensor{from: t}, to)
+		out, err := m.Model.Run(map[string]*onnx.Tensor{from: t}, to)
 		if err != nil {
 			return nil, err
 		}

@@ -13,7 +13,7 @@ const namedMax = 16
 const confidence = "confidence"
 
 // named reports whether an answer has the number of each label.
-func (j *judge) named() bool { return len(j.labels) <= namedMax && !j.ending.alone }
+func (j *judge) named() bool { return len(j.labels) <= namedMax && !j.ending.Alone }
 
 // answered returns the names of the numbers that are compared with the reference. A confidence is
 // among them unless it repeats another number.
@@ -23,7 +23,7 @@ func (j *judge) answered() []string {
 		return j.numbers
 	case j.named():
 		return j.labels
-	case j.ending.shares() && !j.ending.alone:
+	case j.ending.Shares() && !j.ending.Alone:
 		return []string{confidence}
 	}
 	return nil
@@ -40,24 +40,24 @@ func (j *judge) shown(numbers []float64) []float64 {
 // answerLines returns the lines that lead from the model's scores to the answer.
 func (j *judge) answerLines() []recipe.Line {
 	e := j.ending
-	out := slices.Clone(e.steps)
+	out := slices.Clone(e.Steps)
 	if j.labels == nil {
 		return append(out, &recipe.Numbers{Names: j.numbers})
 	}
 	if j.named() {
 		out = append(out, &recipe.Numbers{Names: j.labels})
 	}
-	if t, ok := e.threshold(); ok {
-		return append(out, e.thresholdLines(t, j.labels)...)
+	if t, ok := e.Threshold(); ok {
+		return append(out, e.ThresholdLines(t, j.labels)...)
 	}
-	if e.bias != nil {
-		out = append(out, &recipe.PlusNumbers{Numbers: e.bias})
+	if e.Bias != nil {
+		out = append(out, &recipe.PlusNumbers{Numbers: e.Bias})
 	}
-	if e.least {
+	if e.Least {
 		out = append(out, &recipe.Form{Form: recipe.Minus})
 	}
 	out = append(out, &recipe.Labels{Labels: j.labels})
-	if e.shares() && !e.alone {
+	if e.Shares() && !e.Alone {
 		out = append(out, &recipe.Confidence{})
 	}
 	return out

@@ -13,6 +13,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/split"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/packing"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
@@ -39,9 +40,9 @@ var errBudget = errors.New("the network is too large for an estimate")
 
 // lowerDeep returns a draft that bootstraps, or [errBudget].
 func lowerDeep(
-	ctx context.Context, v *view, t *inputs.Table, o spec.Options, budget deepBudget,
+	ctx context.Context, v *split.View, t *inputs.Table, o spec.Options, budget deepBudget,
 ) (*draft, error) {
-	if v.hasTrees() {
+	if v.HasTrees() {
 		return nil, spec.Problem{
 			What: "decision trees do not need bootstrapping",
 			Try:  "omit --bootstrap",

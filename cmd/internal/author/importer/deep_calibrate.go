@@ -11,6 +11,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/split"
 )
 
 const (
@@ -170,7 +171,7 @@ func (l *deepLayer) approximate(g num.Grid, degree int) error {
 		}
 		return p
 	}
-	for chunk := range slices.Chunk(g.Values, probeValuesMax) {
+	for chunk := range slices.Chunk(g.Values, split.ProbeValuesMax) {
 		y, err := f.at(chunk)
 		if err != nil {
 			return err

@@ -10,15 +10,16 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/split"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/unroll"
 )
 
 // unrollLayers returns the layers from the client's vector to the scores.
 func unrollLayers(
-	ctx context.Context, v *view, c *inputs.Client, slots int,
+	ctx context.Context, v *split.View, c *inputs.Client, slots int,
 ) ([]*unroll.Layer, error) {
-	g, err := deepGraph(v, v.mapper(ctx, c))
+	g, err := deepGraph(v, v.Mapper(ctx, c))
 	if err != nil {
 		return nil, err
 	}
@@ -48,21 +49,21 @@ func unrollLayers(
 }
 
 // deepGraph returns the graph after the encoders and imputers, which the client computes.
-func deepGraph(v *view, m *mapper) (unroll.Graph, error) {
+func deepGraph(v *split.View, m *split.Mapper) (unroll.Graph, error) {
 	g := unroll.Graph{
-		Model: v.model, Given: make(map[string]unroll.Tensor), Inputs: len(m.client.Slots),
-		Result: v.ending.scores, Mix: v.ending.mix, Plus: v.ending.plus,
+		Model: v.Model, Given: make(map[string]unroll.Tensor), Inputs: len(m.Client.Slots),
+		Result: v.Ending.Scores, Mix: v.Ending.Mix, Plus: v.Ending.Plus,
 	}
 	var given, atoms []string
-	for _, s := range v.found.Steps[:len(v.found.Steps)-1] {
+	for _, s := range v.Analysis.Steps[:len(v.Analysis.Steps)-1] {
 		atoms = append(atoms, s.Out)
 	}
 	want := map[string]bool{g.Result: true}
-	for _, n := range slices.Backward(v.model.Nodes) {
+	for _, n := range slices.Backward(v.Model.Nodes) {
 		switch {
 		case !slices.ContainsFunc(n.Outputs, func(name string) bool { return name != "" && want[name] }):
-		case graph.Prepares(n) && !v.found.IsLost(n.Outputs[0]) &&
-			slices.Equal(m.reaching(n.Outputs[0], atoms), []string{clientVector}):
+		case graph.Prepares(n) && !v.Analysis.IsLost(n.Outputs[0]) &&
+			slices.Equal(m.Reaching(n.Outputs[0], atoms), []string{split.ClientVector}):
 			given = append(given, n.Outputs[0])
 		default:
 			g.Nodes = append(g.Nodes, n)
@@ -72,13 +73,13 @@ func deepGraph(v *view, m *mapper) (unroll.Graph, error) {
 		}
 	}
 	slices.Reverse(g.Nodes)
-	for _, in := range v.model.Inputs {
+	for _, in := range v.Model.Inputs {
 		if want[in.Name] {
 			given = append(given, in.Name)
 		}
 	}
 	for _, name := range given {
-		a, err := m.affine(name, []string{clientVector})
+		a, err := m.Affine(name, []string{split.ClientVector})
 		if err != nil {
 			return g, err
 		}

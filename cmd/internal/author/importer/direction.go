@@ -75,7 +75,7 @@ func (j *judge) trends(rising string) ([]trend, error) {
 		})
 	}
 
-	if j.truth == nil || j.ending.least { // The numbers of clusters are arbitrary.
+	if j.truth == nil || j.ending.Least { // The numbers of clusters are arbitrary.
 		return trends, nil
 	}
 	members := j.classMembers()
@@ -134,7 +134,7 @@ func (j *judge) classTrend(a, b int, members [][]int, relative bool) trend {
 		what: fmt.Sprintf("it takes %q and %q for each other", j.labels[b], j.labels[a]),
 		fix:  "check the order of the columns, and that the targets are coded as in training",
 	}
-	if !namedClasses(j.ending.classes) {
+	if !namedClasses(j.ending.Classes) {
 		t.fix = "check the order of the columns, and list the classes in the order of training with " +
 			"--labels"
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/split"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/integral"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
@@ -62,35 +63,35 @@ type treeNode struct {
 }
 
 // readEnsemble translates the trees of a model. Its scores must be affine in their outputs.
-func readEnsemble(ctx context.Context, v *view, c *inputs.Client) (*ensemble, error) {
-	m := v.mapper(ctx, c)
-	nodes, atoms := graph.Forests(v.model, v.ending.scores), []string{clientVector}
-	if len(v.found.Steps) > 1 {
+func readEnsemble(ctx context.Context, v *split.View, c *inputs.Client) (*ensemble, error) {
+	m := v.Mapper(ctx, c)
+	nodes, atoms := graph.Forests(v.Model, v.Ending.Scores), []string{split.ClientVector}
+	if len(v.Analysis.Steps) > 1 {
 		return nil, nonlinear(v, nodes[0])
 	}
 	for _, n := range nodes {
-		if len(v.shape(n.Inputs[0])) == 0 || v.shape(n.Outputs[0]) == nil {
+		if len(v.Shape(n.Inputs[0])) == 0 || v.Shape(n.Outputs[0]) == nil {
 			return nil, spec.Problem{What: fmt.Sprintf("the trees of %s do not make one prediction per row",
 				n.Name)}
 		}
 		atoms = append(atoms, n.Outputs[0])
 	}
-	scores, err := m.affine(v.ending.scores, atoms)
+	scores, err := m.Affine(v.Ending.Scores, atoms)
 	if err != nil {
 		return nil, err
 	}
-	scores = v.ending.mixed(scores)
+	scores = v.Ending.Mixed(scores)
 	e := newEnsemble(scores.Offset)
-	e.trusted = v.model.Producer == exporter
+	e.trusted = v.Model.Producer == exporter
 	known := make(map[string][]source)
 	for _, part := range scores.Parts {
 		at := slices.Index(atoms, part.Atom) - 1
-		if at < 0 || len(graph.Forests(v.model, nodes[at].Inputs[0])) > 0 {
+		if at < 0 || len(graph.Forests(v.Model, nodes[at].Inputs[0])) > 0 {
 			return nil, combined(nodes[0])
 		}
 		n, input, weights := nodes[at], nodes[at].Inputs[0], part.Dense()
 		if known[input] == nil {
-			if known[input], err = sources(ctx, v.model, c, input); err != nil {
+			if known[input], err = sources(ctx, v.Model, c, input); err != nil {
 				return nil, err
 			}
 		}
@@ -114,9 +115,9 @@ func readEnsemble(ctx context.Context, v *view, c *inputs.Client) (*ensemble, er
 
 // nonlinear returns the refusal of trees with a step that is neither affine nor the client's. It
 // names the last operator that is a function of one number, since others combine the trees.
-func nonlinear(v *view, trees *onnx.Node) spec.Problem {
-	for _, n := range slices.Backward(graph.Needed(v.model, v.ending.scores)) {
-		if n.Kind() == onnx.Curve && len(graph.Forests(v.model, n.Outputs[0])) < 2 &&
+func nonlinear(v *split.View, trees *onnx.Node) spec.Problem {
+	for _, n := range slices.Backward(graph.Needed(v.Model, v.Ending.Scores)) {
+		if n.Kind() == onnx.Curve && len(graph.Forests(v.Model, n.Outputs[0])) < 2 &&
 			!slices.Contains([]string{"Sigmoid", "Exp"}, n.Op) {
 			return graph.ProblemOr(n, spec.Problem{
 				What: "neither clients nor nodes can apply it exactly before or after trees",

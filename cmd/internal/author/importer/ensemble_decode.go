@@ -7,6 +7,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/split"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
@@ -52,7 +53,7 @@ func (e *ensemble) tieWidth(r *Report) float64 {
 // decode completes the lines of a recipe's decode section, which apply only the largest gain. It
 // keeps noise from making a score negative, and from deciding a tie between a forest's votes, or
 // between a probability and its threshold.
-func (e *ensemble) decode(lines []recipe.Line, r *Report, end ending) []recipe.Line {
+func (e *ensemble) decode(lines []recipe.Line, r *Report, end split.Ending) []recipe.Line {
 	var scale []recipe.Line
 	if largest := slices.Max(e.gains); slices.Min(e.gains) < largest {
 		factors := make([]float64, len(e.gains))
@@ -68,17 +69,17 @@ func (e *ensemble) decode(lines []recipe.Line, r *Report, end ending) []recipe.L
 		if _, reads := line.(*recipe.Scores); !reads {
 			out, scale = append(out, scale...), nil
 		}
-		if _, labels := line.(*recipe.Labels); labels && e.positive && end.bias == nil {
+		if _, labels := line.(*recipe.Labels); labels && e.positive && end.Bias == nil {
 			out = append(out, &recipe.Ties{Within: e.tieWidth(r)})
 		}
 		if ties, ok := line.(*recipe.Ties); ok {
-			t, _ := end.threshold()
+			t, _ := end.Threshold()
 			width := e.tieWidth(r)
-			if len(end.steps) > 0 {
+			if len(end.Steps) > 0 {
 				// A sigmoid has the slope t(1-t), and half of the width covers the usual noise.
 				width *= t * (1 - t) / 2
 			}
-			ties.Within = thresholdTies(t, width)
+			ties.Within = split.ThresholdTies(t, width)
 		}
 		out = append(out, line)
 	}

@@ -85,7 +85,7 @@ func examineDraft(ctx context.Context, d *draft) error {
 	if j.trained {
 		r.NumbersReference = ReferenceOriginal
 	}
-	r.Probabilities = j.labels != nil && !j.ending.alone && probabilities(j.original)
+	r.Probabilities = j.labels != nil && !j.ending.Alone && probabilities(j.original)
 	r.Notes = slices.Concat(j.notes, r.Notes, d.notes)
 	r.Warnings = slices.Concat(t.Omissions, j.warnings, d.warnings)
 	if r.Sealed != nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/split"
 )
 
 // examples are generated requests with the model's scores for them.
@@ -86,9 +87,9 @@ func newExamples(
 		b := batch{atoms: n.sphere.atoms(x)}
 		for atom, p := range e.products {
 			b.atoms[atom] = num.NewGrid(batchRows, p.Rows)
-			b.atoms[atom].AddMatrix(b.atoms[clientVector], p)
+			b.atoms[atom].AddMatrix(b.atoms[split.ClientVector], p)
 		}
-		delete(b.atoms, clientVector)
+		delete(b.atoms, split.ClientVector)
 		var err error
 		if reference != nil {
 			b.scores, err = reference(x)
@@ -140,7 +141,7 @@ func (e *examples) split(n *network) map[string]num.Matrix {
 		l.arguments = num.CloneAffines(l.arguments)
 		for _, a := range l.arguments {
 			for i, p := range a.Parts {
-				if p.Atom == clientVector {
+				if p.Atom == split.ClientVector {
 					atom := fmt.Sprint("\x00product ", len(products))
 					products[atom], a.Parts[i] = p, num.UnitMatrix(atom, p.Rows)
 				}
@@ -264,9 +265,9 @@ func (o objective) gradient(have, want num.Grid) (loss float64, g num.Grid) {
 // unpooledScores returns the function that computes the scores of the model with its max pooling,
 // or nil if the pooling was not replaced. The network is fitted to these scores.
 func unpooledScores(
-	ctx context.Context, v *view, c *inputs.Client,
+	ctx context.Context, v *split.View, c *inputs.Client,
 ) func(x num.Grid) (num.Grid, error) {
-	if v.unpooled == nil {
+	if v.Unpooled == nil {
 		return nil
 	}
 	return func(x num.Grid) (num.Grid, error) {
@@ -274,16 +275,16 @@ func unpooledScores(
 		for i := range rows {
 			rows[i] = c.Cells(x.Row(i))
 		}
-		values, err := v.unpooled.RunContext(ctx, c.Given(rows), v.ending.scores)
+		values, err := v.Unpooled.RunContext(ctx, c.Given(rows), v.Ending.Scores)
 		if err != nil {
 			return num.Grid{}, err
 		}
-		scores := graph.GridOf(values[v.ending.scores])
+		scores := graph.GridOf(values[v.Ending.Scores])
 		same := num.Affine{
-			Parts:  []num.Matrix{num.UnitMatrix(clientVector, scores.Cols)},
+			Parts:  []num.Matrix{num.UnitMatrix(split.ClientVector, scores.Cols)},
 			Offset: make([]float64, scores.Cols),
 		}
-		return v.ending.mixed(same).Of(map[string]num.Grid{clientVector: scores}, x.Rows), nil
+		return v.Ending.Mixed(same).Of(map[string]num.Grid{split.ClientVector: scores}, x.Rows), nil
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/split"
 )
 
 // A node finds the leaves of decision trees with a matrix and a polynomial. The client sends 1 for
@@ -118,7 +119,7 @@ func (in *comparisons) addAnswer(row []float64, q *question, by float64) {
 // layers returns the layer that finds the leaves and the one that adds up their values.
 func (in *comparisons) layers(e *ensemble) []fittedLayer {
 	step, scores := 2*inside/float64(e.depth), len(e.offset)
-	count := num.Matrix{Atom: clientVector, Rows: e.leaves, Cols: len(in.slots)}
+	count := num.Matrix{Atom: split.ClientVector, Rows: e.leaves, Cols: len(in.slots)}
 	values := num.Matrix{Atom: leavesAtom, Rows: scores, Cols: e.leaves}
 	values.Weights = make([]float64, scores*e.leaves)
 	var offset []float64

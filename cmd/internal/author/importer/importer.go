@@ -13,6 +13,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/split"
 )
 
 // Import converts a trained model into a Brain. It writes a directory that people can read and
@@ -107,11 +108,11 @@ func (f Format) attemptGraph(ctx context.Context, o spec.Options) (*draft, error
 		if err := inputs.CheckShapes(model); err != nil {
 			return nil, err
 		}
-		model, notes = settleOutputs(ctx, model)
+		model, notes = split.SettleOutputs(ctx, model)
 	}
-	v := newView(model)
+	v := split.NewView(model)
 	if o.Explain != nil {
-		defer func() { o.Explain(v.graph(ctx)) }()
+		defer func() { o.Explain(v.Operators(ctx)) }()
 	}
 	if unknown != nil {
 		return nil, graph.UnknownOperators(model, unknown)
@@ -122,10 +123,10 @@ func (f Format) attemptGraph(ctx context.Context, o spec.Options) (*draft, error
 		return nil, err
 	}
 	o.Progress("evaluating the model")
-	if err := v.evaluate(ctx, t); err != nil {
+	if err := v.Evaluate(ctx, t); err != nil {
 		return nil, err
 	}
-	if err := v.checkOptions(t, o); err != nil {
+	if err := v.CheckOptions(t, o); err != nil {
 		return nil, err
 	}
 

@@ -8,6 +8,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/split"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
@@ -22,7 +23,7 @@ type Job struct {
 
 // NewJob returns the job for a model that has been evaluated on a table. It refuses a model whose
 // own answers cannot be trusted, as [newJudge] describes.
-func NewJob(v *view, t *inputs.Table, o spec.Options) (*Job, error) {
+func NewJob(v *split.View, t *inputs.Table, o spec.Options) (*Job, error) {
 	j, err := newJudge(v, t, o)
 	if err != nil {
 		return nil, err
@@ -60,7 +61,7 @@ func (job *Job) manifest(tensors []abi.Tensor, length int) *abi.Manifest {
 		return strings.Trim(l, "abcdefghijklmnopqrstuvwxyz0123456789_") != ""
 	}) {
 		m.Answer.Numbers = slices.Clone(m.Answer.Labels) // names of any other kind have to be declared
-		if job.judge.ending.shares() {
+		if job.judge.ending.Shares() {
 			m.Answer.Numbers = append(m.Answer.Numbers, confidence)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/split"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/parity"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/internal/recipe"
@@ -21,7 +22,7 @@ import (
 type judge struct {
 	reference
 	table  *inputs.Table
-	ending ending
+	ending split.Ending
 	// labels are the labels that the Brain answers. They are nil for a regression, and numbers has
 	// the names of its numbers.
 	labels, numbers []string
@@ -44,8 +45,8 @@ type judge struct {
 // newJudge determines the Brain's labels or numbers, and their reference. It refuses a model that
 // differs from the production system or is implausible on the table, or whose file differs from
 // the trained model.
-func newJudge(v *view, t *inputs.Table, o spec.Options) (*judge, error) {
-	scores := graph.GridOf(v.values[v.ending.scores])
+func newJudge(v *split.View, t *inputs.Table, o spec.Options) (*judge, error) {
+	scores := graph.GridOf(v.Values[v.Ending.Scores])
 	if slices.Equal(scores.Values[scores.Cols:], scores.Values[:len(scores.Values)-scores.Cols]) {
 		return nil, spec.Problem{
 			What: "the model gives the same scores for all rows",
@@ -53,12 +54,12 @@ func newJudge(v *view, t *inputs.Table, o spec.Options) (*judge, error) {
 				"training data",
 		}
 	}
-	j := &judge{table: t, ending: v.ending, warnings: slices.Concat(o.Export.Warnings, t.Warnings)}
+	j := &judge{table: t, ending: v.Ending, warnings: slices.Concat(o.Export.Warnings, t.Warnings)}
 	j.dropGuessedTruth(v, t, o.Label)
 	if err := j.name(v, t, o.Labels); err != nil {
 		return nil, err
 	}
-	file, err := j.referToFile(v.file)
+	file, err := j.referToFile(v.File)
 	if err != nil {
 		return nil, err
 	}
@@ -72,13 +73,13 @@ func newJudge(v *view, t *inputs.Table, o spec.Options) (*judge, error) {
 		return nil, err
 	}
 	j.setLimits(o.Agree, o.MaxError, inputs.HoldOut(len(t.Rows)).Known)
-	j.ending.mix = nil // The node computes the mix.
+	j.ending.Mix = nil // The node computes the mix.
 
 	if err := j.checkScores(o); err != nil {
 		return nil, err
 	}
 	if len(t.Originals) > 0 {
-		if err := j.faithful(file, v.lostGaps()); err != nil {
+		if err := j.faithful(file, v.LostGaps()); err != nil {
 			return nil, err
 		}
 	}
@@ -87,7 +88,7 @@ func newJudge(v *view, t *inputs.Table, o spec.Options) (*judge, error) {
 }
 
 // warnOfGuesses reports the facts that neither the file nor the production system has confirmed.
-func (j *judge) warnOfGuesses(v *view, t *inputs.Table, given []string) {
+func (j *judge) warnOfGuesses(v *split.View, t *inputs.Table, given []string) {
 	// Scores confirm the order only if they name all classes but one.
 	p := j.production
 	if j.guessedOrder && (p == nil || !p.Named || len(p.Outputs) < len(j.labels)-1) {
@@ -111,7 +112,7 @@ func (j *judge) warnOfGuesses(v *view, t *inputs.Table, given []string) {
 	if len(t.Originals) > 0 {
 		return
 	}
-	if v.lostGaps() {
+	if v.LostGaps() {
 		j.warnings = append(j.warnings, lostGaps+"; pass --scores to check these rows")
 	}
 	if j.truth == nil && j.right.Values == nil && len(t.Client.Inputs) < t.Client.Asked() {
@@ -123,7 +124,7 @@ func (j *judge) warnOfGuesses(v *view, t *inputs.Table, given []string) {
 // renumbered reports whether the table numbers the classes differently from the model, such as 1
 // and 2 for 0 and 1. If the number that both use is frequent, the model still seems accurate.
 func (j *judge) renumbered(t *inputs.Table) bool {
-	if j.ending.least || !integers(j.labels) {
+	if j.ending.Least || !integers(j.labels) {
 		return false
 	}
 
@@ -136,9 +137,9 @@ func (j *judge) renumbered(t *inputs.Table) bool {
 
 // dropGuessedTruth ignores a column that was taken for the correct answers of a clustering only
 // because the model does not read it. The column stays if it has the model's own clusters.
-func (j *judge) dropGuessedTruth(v *view, t *inputs.Table, named []string) {
-	if !j.ending.least || len(named) > 0 || len(t.Labels) == 0 ||
-		slices.Equal(t.TruthColumn(), v.file.labels) {
+func (j *judge) dropGuessedTruth(v *split.View, t *inputs.Table, named []string) {
+	if !j.ending.Least || len(named) > 0 || len(t.Labels) == 0 ||
+		slices.Equal(t.TruthColumn(), v.File.Labels) {
 		return
 	}
 	j.notes = append(j.notes,
@@ -147,7 +148,7 @@ func (j *judge) dropGuessedTruth(v *view, t *inputs.Table, named []string) {
 	t.Ignored, t.Labels = append(t.Ignored, t.Labels...), nil
 }
 
-// lostGaps describes the models for which [view.lostGaps] is true.
+// LostGaps describes the models for which [split.View.LostGaps] is true.
 const lostGaps = "the rows have empty cells, which the file's trees all send the same way: " +
 	"skl2onnx does not export the direction that a forest has learned"
 
@@ -176,9 +177,9 @@ func (j *judge) faithful(file reference, gaps bool) error {
 const anotherModel = 0.8
 
 // name decides whether the Brain answers labels or numbers, and names them.
-func (j *judge) name(v *view, t *inputs.Table, given []string) error {
-	a, truth := graph.AnswerOf(v.model), t.TruthColumn()
-	own := j.ending.classes
+func (j *judge) name(v *split.View, t *inputs.Table, given []string) error {
+	a, truth := graph.AnswerOf(v.Model), t.TruthColumn()
+	own := j.ending.Classes
 	if own == nil {
 		own = a.Names
 	}
@@ -189,16 +190,16 @@ func (j *judge) name(v *view, t *inputs.Table, given []string) error {
 			Try: "omit --labels",
 		}
 	}
-	classes := len(j.ending.numbers(graph.GridOf(v.values[j.ending.scores]).Row(0)))
-	if own == nil && len(given) == 0 && (v.numeric || !classifies(truth, classes, v.file.numbers)) {
-		return j.nameNumbers(a, t, v.file.numbers.Cols)
+	classes := len(j.ending.Numbers(graph.GridOf(v.Values[j.ending.Scores]).Row(0)))
+	if own == nil && len(given) == 0 && (v.Numeric || !classifies(truth, classes, v.File.Numbers)) {
+		return j.nameNumbers(a, t, v.File.Numbers.Cols)
 	}
 	if classes == 1 {
 		var both recipe.Line = &recipe.Form{Form: recipe.Margin}
-		if probabilities(v.file.numbers) {
+		if probabilities(v.File.Numbers) {
 			both = &recipe.Average{Classes: 1}
 		}
-		j.ending.steps, classes = append(slices.Clone(j.ending.steps), both), 2
+		j.ending.Steps, classes = append(slices.Clone(j.ending.Steps), both), 2
 	}
 	switch j.labels = own; {
 	case len(given) > 0:
@@ -214,7 +215,7 @@ func (j *judge) name(v *view, t *inputs.Table, given []string) error {
 			Try: fmt.Sprintf("list all %d classes in the model's order with --labels", classes),
 		}
 	}
-	if j.ending.alone {
+	if j.ending.Alone {
 		j.notes = append(j.notes, "the Brain answers the label alone, because the file has no "+
 			"probabilities that a client could compute from the scores")
 	}
@@ -232,8 +233,8 @@ func (j *judge) nameNumbers(a graph.Answer, t *inputs.Table, n int) error {
 			Try:  "if they are the scores of classes, list those with --labels",
 		}
 	}
-	if e := &j.ending; n == 1 && e.endsIn(recipe.Sigmoid) { // There is no first class.
-		e.steps = slices.Concat(e.steps[:len(e.steps)-1], forms(recipe.Sigmoids))
+	if e := &j.ending; n == 1 && e.EndsIn(recipe.Sigmoid) { // There is no first class.
+		e.Steps = slices.Concat(e.Steps[:len(e.Steps)-1], split.Forms(recipe.Sigmoids))
 	}
 	switch {
 	case len(t.Labels) == n:

@@ -13,33 +13,34 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/split"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/internal/seal/blind"
 )
 
 // draftLevelled makes the Brain of a model without trees, in a parameter set that has enough
 // levels for it.
-func draftLevelled(ctx context.Context, job *Job, v *view) (*draft, error) {
+func draftLevelled(ctx context.Context, job *Job, v *split.View) (*draft, error) {
 	s := &search{Job: *job}
-	return s.lowerNetwork(ctx, v.mapper(ctx, job.table.Client), v, job.table)
+	return s.lowerNetwork(ctx, v.Mapper(ctx, job.table.Client), v, job.table)
 }
 
 // lowerNetwork recovers the model's layers, and finds a recipe for them.
 func (s *search) lowerNetwork(
-	ctx context.Context, m *mapper, v *view, t *inputs.Table,
+	ctx context.Context, m *split.Mapper, v *split.View, t *inputs.Table,
 ) (*draft, error) {
 	if err := s.checkSize(v); err != nil {
 		return nil, err
 	}
-	if err := checkChain(m, v.found); err != nil && s.options.Params == "" {
+	if err := checkChain(m, v.Analysis); err != nil && s.options.Params == "" {
 		return nil, err
 	}
 	s.options.Progress("reading the weights")
 	var err error
-	if s.network, err = layersOf(m, v.found); err != nil {
+	if s.network, err = layersOf(m, v.Analysis); err != nil {
 		return nil, err
 	}
-	*s.network.scores() = v.ending.mixed(*s.network.scores())
+	*s.network.scores() = v.Ending.Mixed(*s.network.scores())
 	if s.hides(t.Client) {
 		return s.draft(ctx, t, s.hideWeights(t))
 	}
@@ -57,7 +58,7 @@ func (s *search) lowerNetwork(
 }
 
 // lowerLayers finds a recipe for the search's network.
-func (s *search) lowerLayers(ctx context.Context, v *view, t *inputs.Table) (*draft, error) {
+func (s *search) lowerLayers(ctx context.Context, v *split.View, t *inputs.Table) (*draft, error) {
 	if s.options.Sealed {
 		err := s.checkAnswer(len(s.network.scores().Offset), len(s.network.layers) == 1)
 		if err = cmp.Or(err, s.conceal(t)); err != nil {
@@ -83,7 +84,7 @@ func (s *search) lowerLayers(ctx context.Context, v *view, t *inputs.Table) (*dr
 }
 
 // lowerHidden fits polynomials to the activations of a network with hidden layers.
-func (s *search) lowerHidden(ctx context.Context, v *view, t *inputs.Table) (*draft, error) {
+func (s *search) lowerHidden(ctx context.Context, v *split.View, t *inputs.Table) (*draft, error) {
 	if err := s.checkDepth(); err != nil {
 		return nil, err
 	}
@@ -112,7 +113,7 @@ func (s *search) lowerHidden(ctx context.Context, v *view, t *inputs.Table) (*dr
 	if missed, ok := errors.AsType[*limitError](err); ok {
 		missed.slow = s.network.units() > slowUnits
 	}
-	if err == nil && v.unpooled != nil {
+	if err == nil && v.Unpooled != nil {
 		d.notes = append(d.notes, poolNote)
 	}
 	return d, err
@@ -130,14 +131,14 @@ func (n *network) units() (count int) {
 }
 
 // checkSize refuses a network that is too wide, before its weights are recovered.
-func (s *search) checkSize(v *view) error {
+func (s *search) checkSize(v *split.View) error {
 	if _, err := fhe.ParamsByName(s.options.Params); err != nil && s.options.Params != "" {
 		return err
 	}
 	sets := s.sets(nil)
 	slots := sets[len(sets)-1].Slots()
-	for _, step := range v.found.Steps {
-		if n := num.Width(v.shape(step.Args[0])); n > slots {
+	for _, step := range v.Analysis.Steps {
+		if n := num.Width(v.Shape(step.Args[0])); n > slots {
 			return spec.Problem{
 				What: fmt.Sprintf("the layer that produces %s has %d values, but a ciphertext holds at most %d",
 					step.Args[0], n, slots),
@@ -150,17 +151,17 @@ func (s *search) checkSize(v *view) error {
 
 // checkChain refuses a large network that is too deep, before it takes minutes to recover its
 // weights. Each hidden layer needs at least two levels.
-func checkChain(m *mapper, a *graph.Analysis) error {
+func checkChain(m *split.Mapper, a *graph.Analysis) error {
 	var atoms []string
 	levels, units, last := make(map[string]int), 0, 0
 	for _, s := range a.Steps {
 		last = 0
 		for _, arg := range s.Args {
-			for _, atom := range m.reaching(arg, atoms) {
+			for _, atom := range m.Reaching(arg, atoms) {
 				last = max(last, levels[atom])
 			}
 		}
-		levels[s.Out], atoms, units = last+2, append(atoms, s.Out), units+m.width(s.Out)
+		levels[s.Out], atoms, units = last+2, append(atoms, s.Out), units+m.Width(s.Out)
 	}
 	// The client may compute a first layer of squares.
 	if units <= slowUnits || last+1 <= levelsMax+2 {
@@ -236,10 +237,10 @@ func (s *search) objective() objective {
 	switch {
 	case s.judge.labels == nil:
 		return objective{}
-	case !s.judge.ending.shares():
+	case !s.judge.ending.Shares():
 		o.squares = 0.02
 	}
-	if s.judge.ending.least {
+	if s.judge.ending.Least {
 		o.logits = -1
 	}
 	return o

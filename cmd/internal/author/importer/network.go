@@ -9,6 +9,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/split"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/integral"
 )
 
@@ -30,16 +31,16 @@ type network struct {
 }
 
 // layersOf recovers the matrices and activations of all steps.
-func layersOf(m *mapper, a *graph.Analysis) (*network, error) {
+func layersOf(m *split.Mapper, a *graph.Analysis) (*network, error) {
 	n := &network{}
-	atoms := []string{clientVector}
+	atoms := []string{split.ClientVector}
 	for _, s := range a.Steps {
 		l := layer{Step: s}
 		for _, arg := range s.Args {
-			if err := m.fits(arg, atoms); err != nil && len(a.Steps) > 1 {
+			if err := m.Fits(arg, atoms); err != nil && len(a.Steps) > 1 {
 				return nil, err
 			}
-			affine, err := m.affine(arg, atoms)
+			affine, err := m.Affine(arg, atoms)
 			if err != nil {
 				return nil, err
 			}

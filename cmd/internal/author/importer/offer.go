@@ -9,13 +9,16 @@ import (
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/split"
 	"github.com/cerberus-host/cerberus/fhe"
 )
 
 // withOffer adds the cost of bootstrapping to the refusal of a network that may be too deep.
-func withOffer(ctx context.Context, v *view, t *inputs.Table, o spec.Options, refusal error) error {
+func withOffer(
+	ctx context.Context, v *split.View, t *inputs.Table, o spec.Options, refusal error,
+) error {
 	// Two hidden layers have enough levels for the highest degrees.
-	deep := v.found.Refusal() != nil || len(v.found.Steps) > 3
+	deep := v.Analysis.Refusal() != nil || len(v.Analysis.Steps) > 3
 	if !deep || !errors.Is(refusal, spec.ErrModel) || o.Bootstrap || o.Retry {
 		return refusal
 	}
@@ -31,7 +34,7 @@ func withOffer(ctx context.Context, v *view, t *inputs.Table, o spec.Options, re
 }
 
 // bootstrapOffer proposes bootstrapping, or returns "" if that is known to fail.
-func bootstrapOffer(ctx context.Context, v *view, t *inputs.Table, o spec.Options) string {
+func bootstrapOffer(ctx context.Context, v *split.View, t *inputs.Table, o spec.Options) string {
 	var omit []string
 	if o.Pool != "" {
 		o.Pool, omit = "", append(omit, "--pool")

@@ -90,7 +90,7 @@ func (j *judge) plausible(t *inputs.Table, o spec.Options) error {
 		return nil
 	}
 	anyway := "; to import the model without this check, pass --ignore " + show.Commas(t.Labels)
-	if j.labels != nil && len(o.Labels) == 0 && !slices.Equal(j.labels, j.ending.classes) {
+	if j.labels != nil && len(o.Labels) == 0 && !slices.Equal(j.labels, j.ending.Classes) {
 		anyway += " --labels " + show.Commas(j.labels)
 	}
 	if len(o.Label) > 0 {
@@ -124,7 +124,7 @@ func (j *judge) plausible(t *inputs.Table, o spec.Options) error {
 		return nil
 	}
 	try := checkOrder
-	if names, share := j.likely(); share > (1+usual)/2 && !namedClasses(j.ending.classes) {
+	if names, share := j.likely(); share > (1+usual)/2 && !namedClasses(j.ending.Classes) {
 		try = fmt.Sprintf("if that is the order of its classes, pass --labels %s, with which the "+
 			"accuracy is %.1f %%", show.Commas(names), 100*share)
 	}
@@ -148,7 +148,7 @@ func (j *judge) warnOfBias() {
 		}
 	}
 
-	if j.truth == nil || j.ending.alone || j.ending.least || !probabilities(j.original) {
+	if j.truth == nil || j.ending.Alone || j.ending.Least || !probabilities(j.original) {
 		return
 	}
 	for c, label := range slices.Backward(j.labels) {
@@ -191,7 +191,7 @@ func namedClasses(classes []string) bool { return classes != nil && !integers(cl
 // ranking returns the area under the ROC curve of one class: the probability that one of its rows
 // has a better score for it than a row of another class. It is 1 if there is no other class.
 func (j *judge) ranking(class int) float64 {
-	merit := func(row int) float64 { return j.ending.merit(j.original.Row(row), class) }
+	merit := func(row int) float64 { return j.ending.Merit(j.original.Row(row), class) }
 	rows := num.Sequence(j.original.Rows)
 	slices.SortFunc(rows, func(a, b int) int { return cmp.Compare(merit(a), merit(b)) })
 	var own, others, wins float64

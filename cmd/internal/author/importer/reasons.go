@@ -168,14 +168,14 @@ func (s *sealer) adverseScore(r *Reasons, scores num.Grid) ([]float64, error) {
 		step, ok := line.(*recipe.Apply)
 		return !ok || step.Function != recipe.ApplyClip
 	}
-	if r.Scale = "score"; len(j.ending.steps) == 1 && j.ending.endsIn(recipe.Sigmoid) {
+	if r.Scale = "score"; len(j.ending.Steps) == 1 && j.ending.EndsIn(recipe.Sigmoid) {
 		r.Scale = "log-odds"
-	} else if j.labels == nil && !slices.ContainsFunc(j.ending.steps, curved) {
+	} else if j.labels == nil && !slices.ContainsFunc(j.ending.Steps, curved) {
 		r.Scale = "number"
 	}
 	weights, total := make([]float64, scores.Cols), 0.0
 	for k := range weights {
-		weights[k] = j.ending.slope(scores, k, target)
+		weights[k] = j.ending.Slope(scores, k, target)
 		total += math.Abs(weights[k])
 	}
 	if total == 0 || !num.Finite(total) {

@@ -9,6 +9,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/split"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
@@ -23,32 +24,32 @@ type reference struct {
 }
 
 // referToFile returns the file's outputs as a reference.
-func (j *judge) referToFile(file outputs) (reference, error) {
-	r := reference{original: j.bothClasses(file.numbers)}
+func (j *judge) referToFile(file split.Outputs) (reference, error) {
+	r := reference{original: j.bothClasses(file.Numbers)}
 	if j.labels == nil {
 		return r, nil
 	}
-	if j.ending.alone {
-		r.original = num.NewGrid(file.numbers.Rows, len(j.labels))
+	if j.ending.Alone {
+		r.original = num.NewGrid(file.Numbers.Rows, len(j.labels))
 	}
 	for i := range r.original.Rows {
 		numbers := r.original.Row(i)
-		at := j.ending.best(numbers)
-		if file.labels != nil {
-			own := slices.Index(j.ending.classes, file.labels[i])
+		at := j.ending.Best(numbers)
+		if file.Labels != nil {
+			own := slices.Index(j.ending.Classes, file.Labels[i])
 			if own < 0 {
 				return r, spec.Problem{
-					What: fmt.Sprintf("the model answers %.80q, which is none of its classes", file.labels[i]),
+					What: fmt.Sprintf("the model answers %.80q, which is none of its classes", file.Labels[i]),
 					Try:  "export the model with its scores or probabilities as the only output",
 				}
 			}
 			// Rounding decides a tie in the file, but not in the library that trained the model.
-			top := j.ending.merit(numbers, at)
-			if j.ending.alone || math.Abs(j.ending.merit(numbers, own)-top) > tie*math.Abs(top) {
+			top := j.ending.Merit(numbers, at)
+			if j.ending.Alone || math.Abs(j.ending.Merit(numbers, own)-top) > split.Tie*math.Abs(top) {
 				at = own
 			}
 		}
-		if j.ending.alone {
+		if j.ending.Alone {
 			numbers[at] = 1
 		}
 		r.label = append(r.label, at)
@@ -62,7 +63,7 @@ func (j *judge) bothClasses(numbers num.Grid) num.Grid {
 		return numbers
 	}
 	sum := 1.0
-	if j.ending.endsIn(recipe.Margin) {
+	if j.ending.EndsIn(recipe.Margin) {
 		sum = 0
 	}
 	both := num.NewGrid(numbers.Rows, 2)
@@ -92,10 +93,10 @@ func (j *judge) referToColumns(t *inputs.Table, file reference) (reference, erro
 			}
 		}
 	}
-	if first == 1 && (len(names) == 1 || j.ending.alone) {
+	if first == 1 && (len(names) == 1 || j.ending.Alone) {
 		return r, nil
 	}
-	if !complete(len(names)-first) || j.ending.alone {
+	if !complete(len(names)-first) || j.ending.Alone {
 		return r, spec.Problem{
 			What: fmt.Sprintf("--original names %s, but the model answers %s",
 				show.Count(len(names), "column"),
@@ -108,7 +109,7 @@ func (j *judge) referToColumns(t *inputs.Table, file reference) (reference, erro
 	if first == 0 && j.labels != nil {
 		r.label = nil
 		for i := range r.original.Rows {
-			r.label = append(r.label, j.ending.best(r.original.Row(i)))
+			r.label = append(r.label, j.ending.Best(r.original.Row(i)))
 		}
 	}
 	return r, err
@@ -117,11 +118,11 @@ func (j *judge) referToColumns(t *inputs.Table, file reference) (reference, erro
 // findClass returns the index of the class that a text names, by the file's label or by the
 // Brain's. It returns -1 if there is none.
 func (j *judge) findClass(text string) int {
-	if at := inputs.FindLabel(text, j.ending.classes); at >= 0 {
+	if at := inputs.FindLabel(text, j.ending.Classes); at >= 0 {
 		return at
 	}
-	if at := inputs.FindLabel(text, j.labels); at >= 0 || j.ending.classes != nil {
+	if at := inputs.FindLabel(text, j.labels); at >= 0 || j.ending.Classes != nil {
 		return at
 	}
-	return inputs.FindLabel(text, indices(len(j.labels)))
+	return inputs.FindLabel(text, split.Indices(len(j.labels)))
 }

@@ -7,20 +7,23 @@ import (
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/split"
 )
 
 // lowerGraph chooses the method for an evaluated graph, and returns its draft.
-func lowerGraph(ctx context.Context, v *view, t *inputs.Table, o spec.Options) (*draft, error) {
+func lowerGraph(
+	ctx context.Context, v *split.View, t *inputs.Table, o spec.Options,
+) (*draft, error) {
 	if o.Bootstrap {
 		d, err := lowerDeep(ctx, v, t, o, importBudget())
-		v.deep = err == nil
+		v.Bootstrapped = err == nil
 		return d, err
 	}
 
-	if o.Pool == spec.PoolAverage && v.found.Refusal() != nil {
-		v.averagePools()
+	if o.Pool == spec.PoolAverage && v.Analysis.Refusal() != nil {
+		v.AveragePools()
 	}
-	if err := v.found.Refusal(); err != nil {
+	if err := v.Analysis.Refusal(); err != nil {
 		return nil, err
 	}
 
@@ -29,7 +32,7 @@ func lowerGraph(ctx context.Context, v *view, t *inputs.Table, o spec.Options) (
 		return nil, err
 	}
 	if o.Sealed {
-		if err := v.checkSealable(o.PublicLastSteps); err != nil {
+		if err := v.CheckSealable(o.PublicLastSteps); err != nil {
 			return nil, err
 		}
 	}
@@ -37,7 +40,7 @@ func lowerGraph(ctx context.Context, v *view, t *inputs.Table, o spec.Options) (
 		return nil, err
 	}
 
-	if !v.hasTrees() {
+	if !v.HasTrees() {
 		return draftLevelled(ctx, job, v)
 	}
 	o.Progress("reading the trees")

@@ -14,7 +14,7 @@ func (j *judge) checkScores(o spec.Options) error {
 	if len(o.Scores.Columns) == 0 {
 		return nil
 	}
-	if j.ending.alone {
+	if j.ending.Alone {
 		return spec.Problem{
 			What: "the model answers only a label, so it has no scores to compare",
 			Try:  "omit --scores",
@@ -36,7 +36,7 @@ func (j *judge) checkScores(o spec.Options) error {
 
 // predictions returns the numbers that the supplied scores should match.
 func (j *judge) predictions(classes []spec.ExportClass) (parity.Model, error) {
-	model := parity.Model{Classifier: true, Margin: j.ending.endsIn(recipe.Margin)}
+	model := parity.Model{Classifier: true, Margin: j.ending.EndsIn(recipe.Margin)}
 	for _, class := range classes {
 		values, err := j.table.Cells.Numbers(class.Column)
 		if err != nil {

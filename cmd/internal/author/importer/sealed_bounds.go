@@ -8,6 +8,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/split"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/internal/learn"
 	"github.com/cerberus-host/cerberus/internal/recipe"
@@ -148,11 +149,11 @@ func (d *domain) of(a num.Affine, atoms map[string][]span) []span {
 	}
 	squares := make([]float64, len(out))
 	for _, p := range a.Parts {
-		if d.sphere && (p.Atom == clientVector || p.Atom == factorAtom) {
+		if d.sphere && (p.Atom == split.ClientVector || p.Atom == factorAtom) {
 			p.Each(func(row, _ int, w *float64) { squares[row] += float64(*w * *w) })
 			continue
 		}
-		if p.Atom == clientVector {
+		if p.Atom == split.ClientVector {
 			for r, s := range d.product(p) {
 				out[r] = out[r].plus(s)
 			}

@@ -10,6 +10,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/split"
 )
 
 // The steps before a model's first weights can have trained parameters: imputed values, bin edges,
@@ -242,10 +243,10 @@ func (r *rewriting) apply(n *network) {
 	for _, l := range n.layers {
 		for _, a := range l.arguments {
 			for i, p := range a.Parts {
-				if p.Atom != clientVector {
+				if p.Atom != split.ClientVector {
 					continue
 				}
-				out := num.Matrix{Atom: clientVector, Rows: p.Rows}.Widened(len(r.to))
+				out := num.Matrix{Atom: split.ClientVector, Rows: p.Rows}.Widened(len(r.to))
 				p.Each(func(row, col int, w *float64) {
 					a.Offset[row] += float64(*w * r.constants[col])
 					for _, to := range r.weights[col] {

@@ -12,6 +12,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/split"
 )
 
 // A sealed Brain with a grid finds leaves as forest.go describes, but on the cells of public grids.
@@ -291,7 +292,7 @@ func (a *axis) cellOf(v inputs.Cell) int {
 
 // sum returns the only layer of boxes that each have one column.
 func (f *sealedForest) sum(boxes []box, slots int) fittedLayer {
-	scores := num.Matrix{Atom: clientVector, Rows: len(f.offset)}.Widened(slots)
+	scores := num.Matrix{Atom: split.ClientVector, Rows: len(f.offset)}.Widened(slots)
 	offset := make([]float64, scores.Rows)
 	for _, b := range boxes {
 		for k, v := range b.values {
@@ -321,7 +322,7 @@ func (f *sealedForest) layers(boxes []box, slots, depth int) (out []fittedLayer)
 	for n := range count {
 		part := boxes[n*len(boxes)/count : (n+1)*len(boxes)/count]
 		l := fittedLayer{kind: graph.StepCurve, out: fmt.Sprint(leavesAtom, n)}
-		wrong := num.Matrix{Atom: clientVector, Rows: len(part)}.Widened(slots)
+		wrong := num.Matrix{Atom: split.ClientVector, Rows: len(part)}.Widened(slots)
 		values := num.Matrix{Atom: l.out, Rows: len(f.offset)}.Widened(len(part))
 		offset := make([]float64, len(part))
 		for r, b := range part {

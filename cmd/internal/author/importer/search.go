@@ -84,7 +84,7 @@ func (s *search) ample(c candidate) bool {
 	if slices.ContainsFunc(c.same.Numbers, func(n NumberError) bool { return n.Over > 0 }) {
 		return false
 	}
-	if !cheap && len(c.same.Numbers) > 0 && s.judge.labels != nil && s.judge.ending.shares() {
+	if !cheap && len(c.same.Numbers) > 0 && s.judge.labels != nil && s.judge.ending.Shares() {
 		return c.same.numberExcess() <= excessMax
 	}
 	return c.relative <= relativeMax

@@ -6,6 +6,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/split"
 )
 
 // skeleton returns a search for a network without weights. Each layer is its name followed by the
@@ -26,7 +27,8 @@ func skeleton(layers ...[]string) *search {
 // TestParallelCurves checks that curves that share their levels have the same degree.
 func TestParallelCurves(t *testing.T) {
 	t.Parallel()
-	s := skeleton([]string{"a", clientVector}, []string{"b", clientVector}, []string{"c", "a", "b"},
+	s := skeleton([]string{"a", split.ClientVector}, []string{"b", split.ClientVector},
+		[]string{"c", "a", "b"},
 		[]string{"s", "b", "c"})
 	if n, _ := s.network.levels([]int{4, 8, 15}); n != 1+3+1+4+1 {
 		t.Errorf("%d levels", n)
@@ -39,7 +41,7 @@ func TestParallelCurves(t *testing.T) {
 
 func TestSets(t *testing.T) {
 	t.Parallel()
-	s := skeleton([]string{"a", clientVector}, []string{"b", "a"}, []string{"s", "b"})
+	s := skeleton([]string{"a", split.ClientVector}, []string{"b", "a"}, []string{"s", "b"})
 	for _, c := range []struct {
 		degrees      []int
 		params, want string

@@ -8,6 +8,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/split"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 	"github.com/cerberus-host/cerberus/internal/recipe/follow"
 )
@@ -54,7 +55,9 @@ func (n *network) absorb(inline bool) {
 	for _, l := range n.layers {
 		for k := range l.arguments {
 			a := &l.arguments[k]
-			first := slices.IndexFunc(a.Parts, func(p num.Matrix) bool { return p.Atom == clientVector })
+			first := slices.IndexFunc(a.Parts, func(p num.Matrix) bool {
+				return p.Atom == split.ClientVector
+			})
 			if first >= 0 {
 				a.Parts[first] = n.sphere.absorb(a.Parts[first], a.Offset)
 			}
@@ -76,7 +79,7 @@ func (n *network) absorb(inline bool) {
 // The factor's own ciphertext is then needed only at lower levels, where it is smaller.
 func (n *network) hasSpareColumn() bool {
 	return !slices.ContainsFunc(n.parts(), func(p num.Matrix) bool {
-		if p.Atom != clientVector {
+		if p.Atom != split.ClientVector {
 			return !fitsLine(p)
 		}
 		diagonals := min(num.Period(p.Rows), num.Period(p.Cols))
@@ -91,7 +94,7 @@ func (n *network) hasSpareColumn() bool {
 func (n *network) axes(x num.Grid) []float64 {
 	axes := make([]float64, 2*x.Cols)
 	for _, p := range n.parts() {
-		if p.Atom == clientVector {
+		if p.Atom == split.ClientVector {
 			p.Each(func(_, col int, w *float64) { axes[2*col+1] += float64(*w * *w) })
 		}
 	}
@@ -129,7 +132,7 @@ func (s *sphere) scale(x num.Grid) {
 // enlarge chooses the radius at which most rows just fit into [-1, 1]. The elements of a long
 // vector would otherwise be small, and lose more to noise.
 func (s *sphere) enlarge(x num.Grid) {
-	projected, largest := s.atoms(x)[clientVector], make([]float64, x.Rows)
+	projected, largest := s.atoms(x)[split.ClientVector], make([]float64, x.Rows)
 	for i := range largest {
 		largest[i] = num.MaxAbs(projected.Row(i))
 	}
@@ -167,12 +170,12 @@ func (s *sphere) declare(d *draft, echo string) {
 func (s *sphere) atoms(x num.Grid) map[string]num.Grid {
 	factors := num.Grid{Rows: x.Rows, Cols: 1, Values: slices.Repeat([]float64{1}, x.Rows)}
 	if s == nil {
-		return map[string]num.Grid{clientVector: x, factorAtom: factors}
+		return map[string]num.Grid{split.ClientVector: x, factorAtom: factors}
 	}
 	projected := num.NewGrid(x.Rows, len(s.Axes)/2)
 	for i := range x.Rows {
 		copy(projected.Row(i), x.Row(i))
 		factors.Values[i] = follow.Project((*recipe.Sphere)(s), projected.Row(i))
 	}
-	return map[string]num.Grid{clientVector: projected, factorAtom: factors}
+	return map[string]num.Grid{split.ClientVector: projected, factorAtom: factors}
 }

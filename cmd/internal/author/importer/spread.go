@@ -7,6 +7,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/split"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
@@ -17,7 +18,7 @@ func (f *fitted) spreads(slots int) int {
 	count := 0
 	for again := true; again; {
 		again = false
-		wide := map[string]bool{clientVector: count > 0}
+		wide := map[string]bool{split.ClientVector: count > 0}
 		for i, l := range f.layers {
 			wide[l.out] = i < count
 			for _, a := range l.arguments {
@@ -40,11 +41,11 @@ func (f *fitted) spreads(slots int) int {
 // element to every channel.
 func (w *writer) spreadInput(elements int) {
 	l := layout{length: w.length, period: num.Period(elements), slots: num.Sequence(elements)}
-	x := w.results[clientVector]
+	x := w.results[split.ClientVector]
 	for by := l.length / 2; by >= l.period; by /= 2 {
 		x = w.plus(x, w.rotated(x, by))
 	}
-	w.results[clientVector], w.layouts[clientVector] = x, l
+	w.results[split.ClientVector], w.layouts[split.ClientVector] = x, l
 }
 
 // spread writes an affine tensor as diagonals, with its result in the layout to.

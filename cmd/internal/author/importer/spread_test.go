@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/split"
 	"github.com/cerberus-host/cerberus/internal/learn"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
@@ -76,9 +77,9 @@ func TestSpread(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			random := learn.NewRandom(5)
-			w := &writer{length: 1024, results: map[string]string{clientVector: "x"}}
+			w := &writer{length: 1024, results: map[string]string{split.ClientVector: "x"}}
 			w.bits, w.layouts, w.rotations = 32, make(map[string]layout), make(map[string]string)
-			first, second := c.first.conv(clientVector, random), c.second.conv("h", random)
+			first, second := c.first.conv(split.ClientVector, random), c.second.conv("h", random)
 			if name == "one dimension" { // all elements matter to all
 				second = c.second.dense(random)
 			}
@@ -102,7 +103,9 @@ func TestSpread(t *testing.T) {
 			for i := range x.Values {
 				x.Values[i] = random.Float64() - 0.5
 			}
-			want := second.Of(map[string]num.Grid{"h": first.Of(map[string]num.Grid{clientVector: x}, 1)}, 1)
+			want := second.Of(map[string]num.Grid{
+				"h": first.Of(map[string]num.Grid{split.ClientVector: x}, 1),
+			}, 1)
 			have := w.run(t, x.Values)[w.results["h"]]
 			for i, slot := range w.layouts["h"].slots {
 				if math.Abs(have[slot]-want.Values[i]) > 1e-4 {

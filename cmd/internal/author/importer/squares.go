@@ -4,6 +4,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/split"
 )
 
 // squares moves the squares of single columns, as in naive Bayes and k-means, from the network into
@@ -22,7 +23,7 @@ func (n *network) squares(c *inputs.Client) {
 	for _, l := range n.layers {
 		for _, a := range l.arguments {
 			for i, p := range a.Parts {
-				if p.Atom == clientVector {
+				if p.Atom == split.ClientVector {
 					a.Parts[i] = p.Widened(len(c.Slots))
 				}
 			}
@@ -32,7 +33,7 @@ func (n *network) squares(c *inputs.Client) {
 
 // readsSingleSlots reports whether each element depends on at most one slot, which holds a number.
 func readsSingleSlots(a num.Affine, c *inputs.Client) bool {
-	if len(a.Parts) != 1 || a.Parts[0].Atom != clientVector {
+	if len(a.Parts) != 1 || a.Parts[0].Atom != split.ClientVector {
 		return false
 	}
 	single, last := true, -1
@@ -61,7 +62,7 @@ func sendSquares(c *inputs.Client, a num.Affine, factor float64) num.Affine {
 		}
 	}
 	out := num.Affine{Offset: make([]float64, len(a.Offset))}
-	m := num.Matrix{Atom: clientVector, Rows: p.Rows, Cols: len(c.Slots)}
+	m := num.Matrix{Atom: split.ClientVector, Rows: p.Rows, Cols: len(c.Slots)}
 	m.Weights = make([]float64, m.Rows*m.Cols)
 	for r, b := range a.Offset {
 		out.Offset[r] = factor * b * b
@@ -83,10 +84,10 @@ func (n *network) replace(layer int, by num.Affine) {
 		for k := range n.layers[i].arguments {
 			a := &n.layers[i].arguments[k]
 			var parts []num.Matrix
-			sum := num.Matrix{Atom: clientVector, Rows: len(a.Offset)}.Widened(by.Parts[0].Cols)
+			sum := num.Matrix{Atom: split.ClientVector, Rows: len(a.Offset)}.Widened(by.Parts[0].Cols)
 			for _, p := range a.Parts {
 				switch p.Atom {
-				case clientVector:
+				case split.ClientVector:
 					p.Each(func(row, col int, w *float64) { sum.Weights[row*sum.Cols+col] += *w })
 				case atom:
 					p.Each(func(row, col int, w *float64) {

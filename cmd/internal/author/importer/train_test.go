@@ -7,6 +7,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/split"
 	"github.com/cerberus-host/cerberus/internal/learn"
 )
 
@@ -34,13 +35,13 @@ func branched(t *testing.T, second graph.StepKind) (*network, *examples, num.Gri
 	}
 	relu := homogeneous(1, 0, 1)
 	n := &network{layers: []layer{
-		{graph.Step{Kind: graph.StepCurve, Out: "a"}, []num.Affine{from(6, clientVector)}, relu},
+		{graph.Step{Kind: graph.StepCurve, Out: "a"}, []num.Affine{from(6, split.ClientVector)}, relu},
 		{graph.Step{Kind: second, Out: "b"}, []num.Affine{from(6, "a")}, relu},
 		{graph.Step{Kind: graph.StepScores, Out: "s"}, []num.Affine{from(3, "a", "b")}, activation{}},
 	}}
 	x := randomGrid(random, 16, 6)
 	if l := &n.layers[1]; second == graph.StepProduct {
-		l.arguments, l.activation = append(l.arguments, from(6, clientVector)), activation{}
+		l.arguments, l.activation = append(l.arguments, from(6, split.ClientVector)), activation{}
 	} else {
 		n.project(x)
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/split"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 )
 
@@ -106,7 +107,7 @@ func sources(
 	for i, v := range first {
 		out[i].offset = v
 	}
-	for batch := range slices.Chunk(probes, max(1, probeValuesMax/(len(probes)+len(out)))) {
+	for batch := range slices.Chunk(probes, max(1, split.ProbeValuesMax/(len(probes)+len(out)))) {
 		cells := [][]inputs.Cell{base} // With two rows or more, a Squeeze cannot remove the batch.
 		for _, p := range batch {
 			cells = append(cells, p.row(c, base))

@@ -9,6 +9,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/split"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
@@ -36,7 +37,7 @@ func (w *writer) name(prefix string) string {
 
 // inputs writes the lines that name the client's vectors.
 func (w *writer) inputs(f *fitted) {
-	w.results = map[string]string{clientVector: "x"}
+	w.results = map[string]string{split.ClientVector: "x"}
 	w.lines = append(w.lines, &recipe.Input{Result: "x", Vector: inputs.VectorName})
 	if f.sphere != nil {
 		w.results[factorAtom] = factorVector
@@ -58,7 +59,8 @@ func (w *writer) network(f *fitted, slots int) error {
 	}
 	if spreads > 0 {
 		w.length = slots
-		if w.spreadInput(f.layers[0].arguments[0].Parts[0].Cols); w.layouts[clientVector].period > slots {
+		if w.spreadInput(f.layers[0].arguments[0].Parts[0].Cols); w.layouts[split.ClientVector].period >
+			slots {
 			return errSlots
 		}
 	}

@@ -1,4 +1,4 @@
-package importer
+package split
 
 import (
 	"context"
@@ -13,7 +13,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 )
 
-// fileInputsOf are the inputs of the whole file. They must be taken from a table before [view.look]
+// fileInputsOf are the inputs of the whole file. They must be taken from a table before [View.look]
 // adapts it to the part of the model that the node computes.
 type fileInputs struct {
 	// rows has the rows of the table, and places their indices in its file.
@@ -24,19 +24,19 @@ type fileInputs struct {
 }
 
 // run evaluates the whole file. It uses no result of the analysis of the graph.
-func (in fileInputs) run(ctx context.Context, m *onnx.Model) (outputs, error) {
+func (in fileInputs) run(ctx context.Context, m *onnx.Model) (Outputs, error) {
 	a := graph.AnswerOf(m)
 	values, err := widenThresholds(ctx, m, in.probes).RunContext(ctx, in.rows, a.Outputs()...)
 	if err != nil {
-		return outputs{}, unevaluated(ctx, err)
+		return Outputs{}, unevaluated(ctx, err)
 	}
 	out, err := outputsOf(a, values, len(in.places))
 	if err != nil {
 		return out, err
 	}
-	for i, v := range out.numbers.Values {
+	for i, v := range out.Numbers.Values {
 		if !(math.Abs(v) < num.ErrorMax) {
-			return out, invalidOutput(m, in.places[i/out.numbers.Cols]+1, v)
+			return out, invalidOutput(m, in.places[i/out.Numbers.Cols]+1, v)
 		}
 	}
 	return out, nil

@@ -1,4 +1,4 @@
-package importer
+package split
 
 import (
 	"context"
@@ -13,34 +13,34 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 )
 
-// mapper finds the matrices of a model. They come from evaluating the graph, so that no operator
+// Mapper finds the matrices of a model. They come from evaluating the graph, so that no operator
 // needs a rule of its own.
-type mapper struct {
-	model  *onnx.Model
-	client *inputs.Client
-	shape  func(tensor string) []int
+type Mapper struct {
+	Model  *onnx.Model
+	Client *inputs.Client
+	Shape  func(tensor string) []int
 	// cancelled returns an error once the import is to stop.
 	cancelled func() error
 }
 
-// clientVector names the client's vector among the atoms.
-const clientVector = ""
+// ClientVector names the client's vector among the atoms.
+const ClientVector = ""
 
-// probeValuesMax bounds the values that the graph is probed with at a time.
-const probeValuesMax = 1 << 20
+// ProbeValuesMax bounds the values that the graph is probed with at a time.
+const ProbeValuesMax = 1 << 20
 
-// affine returns a tensor as a function of the atoms, with sparse matrices.
-func (m *mapper) affine(tensor string, atoms []string) (num.Affine, error) {
-	atoms = m.reaching(tensor, atoms)
+// Affine returns a tensor as a function of the atoms, with sparse matrices.
+func (m *Mapper) Affine(tensor string, atoms []string) (num.Affine, error) {
+	atoms = m.Reaching(tensor, atoms)
 	offset, err := m.run(tensor, atoms, -1, 0, 1)
 	if err != nil {
 		return num.Affine{}, err
 	}
-	out := num.Affine{Offset: offset.Values, Shape: m.shape(tensor)}
+	out := num.Affine{Offset: offset.Values, Shape: m.Shape(tensor)}
 	for at, atom := range atoms {
-		cols := m.width(atom)
+		cols := m.Width(atom)
 		var found []num.Entry
-		step := max(1, probeValuesMax/max(cols, offset.Cols))
+		step := max(1, ProbeValuesMax/max(cols, offset.Cols))
 		for first := 0; first < cols; first += step {
 			if err := m.cancelled(); err != nil {
 				return num.Affine{}, err
@@ -84,26 +84,26 @@ func layerTooLarge(tensor string, rows, cols int) error {
 	}
 }
 
-// fits refuses a layer before it takes minutes to find its weights.
-func (m *mapper) fits(tensor string, atoms []string) error {
-	rows := num.Width(m.shape(tensor))
-	for _, atom := range m.reaching(tensor, atoms) {
-		if cols := m.width(atom); rows > cellsMax/cols {
+// Fits refuses a layer before it takes minutes to find its weights.
+func (m *Mapper) Fits(tensor string, atoms []string) error {
+	rows := num.Width(m.Shape(tensor))
+	for _, atom := range m.Reaching(tensor, atoms) {
+		if cols := m.Width(atom); rows > cellsMax/cols {
 			return layerTooLarge(tensor, rows, cols)
 		}
 	}
 	return nil
 }
 
-func (m *mapper) width(atom string) int {
-	if atom == clientVector {
-		return len(m.client.Slots)
+func (m *Mapper) Width(atom string) int {
+	if atom == ClientVector {
+		return len(m.Client.Slots)
 	}
-	return num.Width(m.shape(atom))
+	return num.Width(m.Shape(atom))
 }
 
-// reaching returns the atoms that a tensor depends on.
-func (m *mapper) reaching(tensor string, atoms []string) []string {
+// Reaching returns the atoms that a tensor depends on.
+func (m *Mapper) Reaching(tensor string, atoms []string) []string {
 	is := make(map[string]bool)
 	for _, a := range atoms {
 		is[a] = true
@@ -112,7 +112,7 @@ func (m *mapper) reaching(tensor string, atoms []string) []string {
 		return []string{tensor}
 	}
 	want := map[string]bool{tensor: true}
-	for _, n := range slices.Backward(graph.Needed(m.model, tensor)) {
+	for _, n := range slices.Backward(graph.Needed(m.Model, tensor)) {
 		for _, out := range n.Outputs {
 			if want[out] && !is[out] {
 				for _, in := range n.Inputs {
@@ -122,11 +122,11 @@ func (m *mapper) reaching(tensor string, atoms []string) []string {
 		}
 	}
 	var out []string
-	if slices.ContainsFunc(m.model.Inputs, func(in onnx.Value) bool { return want[in.Name] }) {
-		out = append(out, clientVector)
+	if slices.ContainsFunc(m.Model.Inputs, func(in onnx.Value) bool { return want[in.Name] }) {
+		out = append(out, ClientVector)
 	}
 	for _, a := range atoms {
-		if want[a] && a != clientVector {
+		if want[a] && a != ClientVector {
 			out = append(out, a)
 		}
 	}
@@ -135,44 +135,44 @@ func (m *mapper) reaching(tensor string, atoms []string) []string {
 
 // run evaluates a tensor for count rows. The atom with the index unit holds the unit vectors from
 // first on, and all others are 0.
-func (m *mapper) run(tensor string, atoms []string, unit, first, count int) (num.Grid, error) {
+func (m *Mapper) run(tensor string, atoms []string, unit, first, count int) (num.Grid, error) {
 	given := make(map[string]*onnx.Tensor)
 	for at, atom := range atoms {
-		g := num.NewGrid(count, m.width(atom))
+		g := num.NewGrid(count, m.Width(atom))
 		if at == unit {
 			for i := range count {
 				g.Row(i)[first+i] = 1
 			}
 		}
-		if atom != clientVector {
-			given[atom] = &onnx.Tensor{Shape: append([]int{count}, m.shape(atom)...), Values: g.Values}
+		if atom != ClientVector {
+			given[atom] = &onnx.Tensor{Shape: append([]int{count}, m.Shape(atom)...), Values: g.Values}
 			continue
 		}
 		rows := make([][]inputs.Cell, count)
 		for i := range rows {
-			rows[i] = m.client.Cells(g.Row(i))
+			rows[i] = m.Client.Cells(g.Row(i))
 		}
-		maps.Copy(given, m.client.Given(rows))
+		maps.Copy(given, m.Client.Given(rows))
 	}
 	if t := given[tensor]; t != nil {
 		return graph.GridOf(t), nil
 	}
-	if !slices.Contains(atoms, clientVector) { // the number of rows may matter
-		maps.Copy(given, m.client.Given(make([][]inputs.Cell, count)))
+	if !slices.Contains(atoms, ClientVector) { // the number of rows may matter
+		maps.Copy(given, m.Client.Given(make([][]inputs.Cell, count)))
 	}
-	values, err := m.model.Run(given, tensor)
+	values, err := m.Model.Run(given, tensor)
 	if err != nil {
 		return num.Grid{}, fmt.Errorf("%w: evaluate %s: %w", spec.ErrModel, tensor, err)
 	}
 	// A Squeeze removes the axis of a single row, so only the number of values is reliable.
-	g := num.Grid{Rows: count, Cols: num.Width(m.shape(tensor)), Values: values[tensor].Values}
+	g := num.Grid{Rows: count, Cols: num.Width(m.Shape(tensor)), Values: values[tensor].Values}
 	if len(g.Values) != g.Rows*g.Cols {
 		return num.Grid{}, notPerRow(tensor)
 	}
 	return g, nil
 }
 
-// mapper returns the mapper of the part of the model that follows a client's steps.
-func (v *view) mapper(ctx context.Context, c *inputs.Client) *mapper {
-	return &mapper{model: v.model, client: c, shape: v.shape, cancelled: ctx.Err}
+// Mapper returns the mapper of the part of the model that follows a client's steps.
+func (v *View) Mapper(ctx context.Context, c *inputs.Client) *Mapper {
+	return &Mapper{Model: v.Model, Client: c, Shape: v.Shape, cancelled: ctx.Err}
 }

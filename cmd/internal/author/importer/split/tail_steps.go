@@ -1,4 +1,4 @@
-package importer
+package split
 
 import (
 	"fmt"
@@ -39,13 +39,13 @@ const chainsMax = 256
 // extend moves to the client the functions that the model applies to single scores after its last
 // weights: calibrations, and the inverse of a transformed target.
 func (t *tail) extend() error {
-	e := t.ending
-	scores, _ := t.rowsOf(e.scores)
-	if e.mix != nil || scores.Cols > chainsMax {
+	e := t.Ending
+	scores, _ := t.rowsOf(e.Scores)
+	if e.Mix != nil || scores.Cols > chainsMax {
 		return nil
 	}
-	r := &tracer{tail: t, made: graph.Producers(t.model), sources: make(map[*onnx.Node][]*chain)}
-	if ends := r.calibrators(e.scores, make(map[string]bool)); len(ends) > 0 {
+	r := &tracer{tail: t, made: graph.Producers(t.Model), sources: make(map[*onnx.Node][]*chain)}
+	if ends := r.calibrators(e.Scores, make(map[string]bool)); len(ends) > 0 {
 		group := scores.Cols
 		if group == 2 {
 			group = 1
@@ -56,26 +56,26 @@ func (t *tail) extend() error {
 			}
 		}
 	}
-	if ends := r.voters(e.scores); len(ends) > 0 {
+	if ends := r.voters(e.Scores); len(ends) > 0 {
 		times := &recipe.TimesNumbers{Numbers: slices.Repeat([]float64{float64(len(ends))}, len(ends))}
 		if ok, err := r.adopt(ends, times, &recipe.Average{Classes: 1}); ok || err != nil {
 			return err
 		}
 	}
-	if ends := r.logits(e.scores); len(ends) > 0 {
+	if ends := r.logits(e.Scores); len(ends) > 0 {
 		average := &recipe.Average{Classes: scores.Cols}
 		if ok, err := r.adopt(ends, &recipe.Form{Form: recipe.Exp}, average); ok || err != nil {
 			return err
 		}
 	}
 	if scores.Cols == 1 {
-		if ok, err := r.adoptSum(element{e.scores, 0}); ok || err != nil {
+		if ok, err := r.adoptSum(element{e.Scores, 0}); ok || err != nil {
 			return err
 		}
 	}
 	ends := make([]element, scores.Cols)
 	for i := range ends {
-		ends[i] = element{e.scores, i}
+		ends[i] = element{e.Scores, i}
 	}
 	_, err := r.adopt(ends)
 	return err
@@ -109,19 +109,19 @@ func (r *tracer) adopt(ends []element, then ...recipe.Line) (bool, error) {
 			steps = append(steps, &step)
 		}
 		if name := c.from.tensor; given[name] == nil {
-			given[name], first[name], tensors = r.values[name], total, append(tensors, name)
-			total += num.Width(r.shape(name))
+			given[name], first[name], tensors = r.Values[name], total, append(tensors, name)
+			total += num.Width(r.Shape(name))
 		}
 		elements = append(elements, first[c.from.tensor]+c.from.at)
 	}
 	if !gained {
 		return false, nil
 	}
-	e := r.ending
-	m, name := r.model.Joined(tensors, elements)
-	e.scores, e.steps, e.members = name, slices.Concat(steps, then, e.steps), len(ends)
+	e := r.Ending
+	m, name := r.Model.Joined(tensors, elements)
+	e.Scores, e.Steps, e.members = name, slices.Concat(steps, then, e.Steps), len(ends)
 	var want []string
-	for _, n := range m.Nodes[len(r.model.Nodes):] {
+	for _, n := range m.Nodes[len(r.Model.Nodes):] {
 		want = append(want, n.Outputs[0])
 	}
 	joined, err := m.Run(given, want...)
@@ -131,8 +131,8 @@ func (r *tracer) adopt(ends []element, then ...recipe.Line) (bool, error) {
 	if !r.fits(m, &e, graph.GridOf(joined[name])) {
 		return false, nil
 	}
-	r.model, r.ending = m, e
-	maps.Copy(r.values, joined)
+	r.Model, r.Ending = m, e
+	maps.Copy(r.Values, joined)
 	return true, nil
 }
 
@@ -145,7 +145,7 @@ func (r *tracer) calibrators(tensor string, seen map[string]bool) (ends []elemen
 	}
 	seen[tensor] = true
 	if g, ok := r.rowsOf(tensor); ok && g.Cols == 1 &&
-		(n.Op == "Interpolate" || n.Op == "Div" && r.model.Constants[n.Inputs[0]] != nil) {
+		(n.Op == "Interpolate" || n.Op == "Div" && r.Model.Constants[n.Inputs[0]] != nil) {
 		return []element{{tensor, 0}}
 	}
 	for _, in := range n.Inputs {
@@ -173,7 +173,7 @@ func (r *tracer) voters(tensor string) (ends []element) {
 // logits returns the inputs of the softmax of each boosted member, if the tensor is their mean.
 func (r *tracer) logits(tensor string) (ends []element) {
 	n := r.made[tensor]
-	if n == nil || n.Op != "Sum" || len(graph.Forests(r.model, tensor)) == 0 {
+	if n == nil || n.Op != "Sum" || len(graph.Forests(r.Model, tensor)) == 0 {
 		return nil
 	}
 	for _, in := range n.Inputs {
@@ -185,7 +185,7 @@ func (r *tracer) logits(tensor string) (ends []element) {
 		if softmax == nil || softmax.Op != "Softmax" || len(ends) > chainsMax {
 			return nil
 		}
-		for class := range num.Width(r.shape(softmax.Inputs[0])) {
+		for class := range num.Width(r.Shape(softmax.Inputs[0])) {
 			ends = append(ends, element{softmax.Inputs[0], class})
 		}
 	}
@@ -202,12 +202,12 @@ func (r *tracer) adoptSum(end element) (bool, error) {
 	}
 	var ends []element
 	for _, in := range n.Inputs {
-		if g, ok := r.rowsOf(in); !ok || g.Cols != num.Width(r.shape(c.from.tensor)) {
+		if g, ok := r.rowsOf(in); !ok || g.Cols != num.Width(r.Shape(c.from.tensor)) {
 			return false, nil
 		}
 		ends = append(ends, element{in, c.from.at})
 	}
-	then := forms(recipe.Sum)
+	then := Forms(recipe.Sum)
 	for _, step := range c.steps {
 		then = append(then, &step)
 	}
@@ -264,7 +264,7 @@ func (r *tracer) function(n *onnx.Node) (argument string, steps []recipe.Apply) 
 		if input >= len(n.Inputs) || n.Inputs[input] == "" {
 			return otherwise
 		}
-		if c := r.model.Constants[n.Inputs[input]]; c != nil && len(c.Values) == 1 {
+		if c := r.Model.Constants[n.Inputs[input]]; c != nil && len(c.Values) == 1 {
 			return max(-math.MaxFloat64, min(c.Values[0], math.MaxFloat64))
 		}
 		return math.NaN()
@@ -285,7 +285,7 @@ func (r *tracer) function(n *onnx.Node) (argument string, steps []recipe.Apply) 
 		steps = call(recipe.ApplyClip, scalar(1, -math.MaxFloat64), scalar(2, math.MaxFloat64))
 	case "Max", "Min":
 		if len(n.Inputs) == 2 {
-			bound := num.Bit(r.model.Constants[argument] == nil)
+			bound := num.Bit(r.Model.Constants[argument] == nil)
 			limits := []float64{-math.MaxFloat64, math.MaxFloat64}
 			limits[num.Bit(n.Op == "Min")] = scalar(bound, 0)
 			argument, steps = n.Inputs[1-bound], call(recipe.ApplyClip, limits...)
@@ -306,7 +306,7 @@ func (r *tracer) function(n *onnx.Node) (argument string, steps []recipe.Apply) 
 		steps = call(recipe.ApplyInterpolate, points...)
 	}
 	if _, ok := r.rowsOf(argument); !ok ||
-		num.Width(r.shape(argument)) != num.Width(r.shape(n.Outputs[0])) {
+		num.Width(r.Shape(argument)) != num.Width(r.Shape(n.Outputs[0])) {
 		return "", nil
 	}
 	return argument, steps
@@ -327,20 +327,20 @@ func (r *tracer) probe(n *onnx.Node) []*chain {
 	}
 	scales := n.Kind() == onnx.Product && len(open) == 1 && n.Inputs[0] != n.Inputs[1] &&
 		!graph.Divides(n, open[0])
-	cols := num.Width(r.shape(n.Outputs[0]))
+	cols := num.Width(r.Shape(n.Outputs[0]))
 	if n.Kind() != onnx.Linear && !scales || from == nil || max(len(from), cols) > chainsMax {
 		return nil
 	}
 	rows := 1 + len(from) // The first row has only zeros.
 	given := make(map[string]*onnx.Tensor)
 	for _, in := range open {
-		shape := append([]int{rows}, r.shape(in)...)
+		shape := append([]int{rows}, r.Shape(in)...)
 		given[in] = &onnx.Tensor{Shape: shape, Values: make([]float64, num.Width(shape))}
 	}
 	for i, e := range from {
 		graph.GridOf(given[e.tensor]).Row(1 + i)[e.at] = 1
 	}
-	values, err := r.model.Run(given, n.Outputs[0])
+	values, err := r.Model.Run(given, n.Outputs[0])
 	if err != nil || len(values[n.Outputs[0]].Values) != rows*cols {
 		return nil
 	}

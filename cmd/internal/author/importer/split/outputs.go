@@ -1,4 +1,4 @@
-package importer
+package split
 
 import (
 	"context"
@@ -14,8 +14,8 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 )
 
-// indices returns the first n natural numbers as texts.
-func indices(n int) []string {
+// Indices returns the first n natural numbers as texts.
+func Indices(n int) []string {
 	out := make([]string, n)
 	for i := range out {
 		out[i] = strconv.Itoa(i)
@@ -23,16 +23,16 @@ func indices(n int) []string {
 	return out
 }
 
-// outputs has the values of an [graph.Answer] for the rows of a table.
-type outputs struct {
-	// numbers has no columns, and labels is nil, if the model lacks that output.
-	numbers num.Grid
-	labels  []string
+// Outputs has the values of an [graph.Answer] for the rows of a table.
+type Outputs struct {
+	// Numbers has no columns, and Labels is nil, if the model lacks that output.
+	Numbers num.Grid
+	Labels  []string
 }
 
 // outputsOf reads an answer's outputs from the tensors that a model computed for n rows.
-func outputsOf(a graph.Answer, values map[string]*onnx.Tensor, n int) (outputs, error) {
-	out := outputs{numbers: num.Grid{Rows: n}}
+func outputsOf(a graph.Answer, values map[string]*onnx.Tensor, n int) (Outputs, error) {
+	out := Outputs{Numbers: num.Grid{Rows: n}}
 	for _, name := range a.Outputs() {
 		if values[name] == nil {
 			return out, notPerRow(name) // It is a constant.
@@ -44,10 +44,10 @@ func outputsOf(a graph.Answer, values map[string]*onnx.Tensor, n int) (outputs, 
 		if len(v) == 0 || len(v)%n != 0 {
 			return out, notPerRow(a.Numbers)
 		}
-		out.numbers = num.Grid{Rows: n, Cols: len(v) / n, Values: v}
+		out.Numbers = num.Grid{Rows: n, Cols: len(v) / n, Values: v}
 	}
 	if a.Label != "" {
-		if out.labels = graph.TextsOf(values[a.Label]); len(out.labels) != n {
+		if out.Labels = graph.TextsOf(values[a.Label]); len(out.Labels) != n {
 			return out, notPerRow(a.Label)
 		}
 	}
@@ -61,9 +61,9 @@ func notPerRow(tensor string) error {
 	}
 }
 
-// settleOutputs returns the model with the outputs that a Brain will reproduce, and notes on how
+// SettleOutputs returns the model with the outputs that a Brain will reproduce, and notes on how
 // they differ from those of the file.
-func settleOutputs(ctx context.Context, m *onnx.Model) (_ *onnx.Model, notes []string) {
+func SettleOutputs(ctx context.Context, m *onnx.Model) (_ *onnx.Model, notes []string) {
 	m, isotonic := m.Interpolated()
 	if isotonic {
 		notes = append(notes, "the isotonic calibration interpolates between its points, as in "+

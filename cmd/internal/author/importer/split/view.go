@@ -1,4 +1,4 @@
-package importer
+package split
 
 import (
 	"cmp"
@@ -16,47 +16,47 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 )
 
-// view holds a model's graph and the results of analysing it.
-type view struct {
-	// whole is the model of the file, and model the part after the client's steps.
-	whole, model *onnx.Model
-	// values has the model's tensors, as [tensorsOf] returns them.
-	values map[string]*onnx.Tensor
-	ending ending
-	found  *graph.Analysis
-	// file has the outputs of the whole model, as [fileInputsOf.run] computed them.
-	file outputs
-	// unpooled is nil unless max pooling was replaced. It is then the model with its max pooling.
-	unpooled *onnx.Model
-	// deep reports that the model was lowered with bootstrapping.
-	deep bool
-	// numeric reports that the model is known to answer a number, whatever its targets look like.
-	numeric bool
+// View holds a model's graph and the results of analysing it.
+type View struct {
+	// Whole is the model of the file, and Model the part after the client's steps.
+	Whole, Model *onnx.Model
+	// Values has the model's tensors, as [tensorsOf] returns them.
+	Values   map[string]*onnx.Tensor
+	Ending   Ending
+	Analysis *graph.Analysis
+	// File has the outputs of the whole model, as [fileInputsOf.run] computed them.
+	File Outputs
+	// Unpooled is nil unless max pooling was replaced. It is then the model with its max pooling.
+	Unpooled *onnx.Model
+	// Bootstrapped reports that the model was lowered with bootstrapping.
+	Bootstrapped bool
+	// Numeric reports that the model is known to answer a number, whatever its targets look like.
+	Numeric bool
 }
 
-// newView returns the view of a graph that has not been evaluated yet.
-func newView(whole *onnx.Model) *view { return &view{whole: whole, model: whole} }
+// NewView returns the view of a graph that has not been evaluated yet.
+func NewView(whole *onnx.Model) *View { return &View{Whole: whole, Model: whole} }
 
-// evaluate runs the graph on all rows, finds its scores, and classifies the operators before them.
+// Evaluate runs the graph on all rows, finds its scores, and classifies the operators before them.
 // It adapts the table's client to the part of the model that the node computes.
-func (v *view) evaluate(ctx context.Context, t *inputs.Table) error {
+func (v *View) Evaluate(ctx context.Context, t *inputs.Table) error {
 	given := fileInputsOf(t)
 	err := v.look(ctx, t)
 
 	// The file's own failure is the truer cause, so it comes first.
-	file, failed := given.run(ctx, v.whole)
-	v.file = file
+	file, failed := given.run(ctx, v.Whole)
+	v.File = file
 	return cmp.Or(failed, err)
 }
 
-// look is [view.evaluate] without the outputs of the whole file.
-func (v *view) look(ctx context.Context, t *inputs.Table) error {
-	m, err := t.Client.CountWords(t.Client.CutFront(v.whole), t.Rows)
+// look is [View.Evaluate] without the outputs of the whole file.
+func (v *View) look(ctx context.Context, t *inputs.Table) error {
+	m, err := t.Client.CountWords(t.Client.CutFront(v.Whole), t.Rows)
 	if err != nil {
 		return err
 	}
 	t.Client.LayOut()
-	v.model = m
+	v.Model = m
 	a := graph.AnswerOf(m)
 	if len(a.Outputs()) == 0 {
 		return spec.Problem{
@@ -65,20 +65,20 @@ func (v *view) look(ctx context.Context, t *inputs.Table) error {
 				"outputs",
 		}
 	}
-	if v.values, err = tensorsOf(ctx, m, t, a); err != nil {
+	if v.Values, err = tensorsOf(ctx, m, t, a); err != nil {
 		return err
 	}
 	if err := v.findEnding(len(t.Rows)); err != nil {
 		return err
 	}
-	v.found = graph.Analyse(v.model, v.ending.scores, v.shape)
-	t.Client.AllowOutside(v.hasTrees(), len(v.found.Steps) == 1)
+	v.Analysis = graph.Analyse(v.Model, v.Ending.Scores, v.Shape)
+	t.Client.AllowOutside(v.HasTrees(), len(v.Analysis.Steps) == 1)
 	return nil
 }
 
-// shape returns the shape of a tensor without its batch axis, or nil if it is unknown.
-func (v *view) shape(tensor string) []int {
-	if t := v.values[tensor]; t != nil && len(t.Shape) > 0 {
+// Shape returns the shape of a tensor without its batch axis, or nil if it is unknown.
+func (v *View) Shape(tensor string) []int {
+	if t := v.Values[tensor]; t != nil && len(t.Shape) > 0 {
 		return t.Shape[1:]
 	}
 	return nil
@@ -152,20 +152,20 @@ func unevaluated(ctx context.Context, err error) error {
 	}
 }
 
-// hasTrees reports whether the scores depend on decision trees.
-func (v *view) hasTrees() bool { return len(graph.Forests(v.model, v.ending.scores)) > 0 }
+// HasTrees reports whether the scores depend on decision trees.
+func (v *View) HasTrees() bool { return len(graph.Forests(v.Model, v.Ending.Scores)) > 0 }
 
-// lostGaps reports whether missing values reach trees that send all of them the same way. skl2onnx
+// LostGaps reports whether missing values reach trees that send all of them the same way. skl2onnx
 // writes such trees for forests that learned a direction at each split.
-func (v *view) lostGaps() bool {
+func (v *View) LostGaps() bool {
 	sendsYes := func(tree onnx.Tree) bool {
 		return slices.ContainsFunc(tree, func(b onnx.Branch) bool { return b.MissingYes })
 	}
-	return slices.ContainsFunc(v.model.Nodes, func(n *onnx.Node) bool {
+	return slices.ContainsFunc(v.Model.Nodes, func(n *onnx.Node) bool {
 		if n.Forest == nil || slices.ContainsFunc(n.Forest.Trees, sendsYes) {
 			return false
 		}
-		features := v.values[n.Inputs[0]]
+		features := v.Values[n.Inputs[0]]
 		return features != nil && slices.ContainsFunc(features.Values, math.IsNaN)
 	})
 }

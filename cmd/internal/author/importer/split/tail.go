@@ -1,4 +1,4 @@
-package importer
+package split
 
 import (
 	"maps"
@@ -16,15 +16,15 @@ import (
 func endings() [][]recipe.Line {
 	return [][]recipe.Line{
 		nil,
-		forms(recipe.Softmax),
-		forms(recipe.Sigmoid),
-		forms(recipe.Sigmoids),
-		forms(recipe.Sigmoids, recipe.Shares),
-		forms(recipe.LogSoftmax),
-		forms(recipe.Margin),
-		forms(recipe.Roots),
-		forms(recipe.Exp),
-		forms(recipe.Positive),
+		Forms(recipe.Softmax),
+		Forms(recipe.Sigmoid),
+		Forms(recipe.Sigmoids),
+		Forms(recipe.Sigmoids, recipe.Shares),
+		Forms(recipe.LogSoftmax),
+		Forms(recipe.Margin),
+		Forms(recipe.Roots),
+		Forms(recipe.Exp),
+		Forms(recipe.Positive),
 	}
 }
 
@@ -72,36 +72,36 @@ func cuts(m *onnx.Model, outputs ...string) []string {
 // tail searches for the ending of a model. It tests candidates against the model's outputs for the
 // rows, and then against its graph.
 type tail struct {
-	*view
+	*View
 	answer graph.Answer
-	want   outputs
+	want   Outputs
 }
 
 // findEnding sets the view's ending. Its values must be those of n rows. If the scores are spread
 // over several tensors, the view's model gets a tensor that joins them.
-func (v *view) findEnding(n int) error {
-	t := &tail{view: v, answer: graph.AnswerOf(v.model)}
+func (v *View) findEnding(n int) error {
+	t := &tail{View: v, answer: graph.AnswerOf(v.Model)}
 	var err error
-	if t.want, err = outputsOf(t.answer, v.values, n); err != nil {
+	if t.want, err = outputsOf(t.answer, v.Values, n); err != nil {
 		return err
 	}
 	var ok bool
-	if v.ending, ok = t.votes(); ok {
+	if v.Ending, ok = t.votes(); ok {
 		return nil
 	}
 	if t.answer.Numbers != "" {
-		if v.ending, ok = t.search(); ok {
+		if v.Ending, ok = t.search(); ok {
 			return t.extend()
 		}
 	}
 	if t.answer.Label != "" {
-		t.answer.Numbers, t.want.numbers = "", num.Grid{Rows: n}
-		if v.ending, ok = t.search(); ok {
-			v.ending.alone = true
+		t.answer.Numbers, t.want.Numbers = "", num.Grid{Rows: n}
+		if v.Ending, ok = t.search(); ok {
+			v.Ending.Alone = true
 			return nil
 		}
 	}
-	if err := graph.Analyse(v.model, t.answer.Outputs()[0], v.shape).Refusal(); err != nil {
+	if err := graph.Analyse(v.Model, t.answer.Outputs()[0], v.Shape).Refusal(); err != nil {
 		return err
 	}
 	return spec.Problem{
@@ -112,15 +112,15 @@ func (v *view) findEnding(n int) error {
 
 // search returns an ending that reproduces the outputs. It takes the earliest tensor from which one
 // of [endings] does.
-func (t *tail) search() (ending, bool) {
-	all := cuts(t.model, t.answer.Outputs()...)
+func (t *tail) search() (Ending, bool) {
+	all := cuts(t.Model, t.answer.Outputs()...)
 	if t.answer.Numbers == "" {
 		slices.Reverse(all) // A label alone does not show that an offset is still missing.
 	} else if !slices.Contains(all, t.answer.Numbers) {
 		all = append(all, t.answer.Numbers)
 	}
 	weighted := func(tensor string) bool {
-		return slices.ContainsFunc(graph.Needed(t.model, tensor), hasWeights)
+		return slices.ContainsFunc(graph.Needed(t.Model, tensor), hasWeights)
 	}
 	if first := slices.IndexFunc(all, weighted); first > 0 && t.answer.Numbers != "" {
 		all = all[first:] // Saturated probabilities can follow from the inputs by coincidence.
@@ -128,7 +128,7 @@ func (t *tail) search() (ending, bool) {
 	bias, lastWins := t.labelBias()
 	for _, cut := range all {
 		scores, ok := t.rowsOf(cut)
-		if !ok || t.answer.Numbers == "" && !computable(t.model, cut) {
+		if !ok || t.answer.Numbers == "" && !computable(t.Model, cut) {
 			continue
 		}
 		for _, mix := range [][]float64{{0, 1}, {-1, 1}, nil} {
@@ -137,8 +137,8 @@ func (t *tail) search() (ending, bool) {
 			}
 			for _, steps := range endings() {
 				for _, least := range []bool{false, true} {
-					e := ending{scores: cut, mix: mix, steps: steps, least: least, bias: bias, lastWins: lastWins}
-					if t.fits(t.model, &e, scores) {
+					e := Ending{Scores: cut, Mix: mix, Steps: steps, Least: least, Bias: bias, lastWins: lastWins}
+					if t.fits(t.Model, &e, scores) {
 						return e, true
 					}
 				}
@@ -148,14 +148,14 @@ func (t *tail) search() (ending, bool) {
 			return e, true
 		}
 	}
-	return ending{}, false
+	return Ending{}, false
 }
 
 // labelBias returns the constant that the file adds to its numbers before it takes the largest as
 // the label, or nil. A classifier with a chosen threshold has one. lastWins reports that the last
 // of equal sums is taken.
 func (t *tail) labelBias() (bias []float64, lastWins bool) {
-	made := graph.Producers(t.model)
+	made := graph.Producers(t.Model)
 	choice := made[t.answer.Label]
 	if choice != nil && choice.Op == "Gather" {
 		choice = made[choice.Inputs[1]]
@@ -174,8 +174,8 @@ func (t *tail) labelBias() (bias []float64, lastWins bool) {
 		numbers = n.Inputs[0]
 	}
 
-	constant := t.model.Constants[sum.Inputs[1]]
-	if numbers != t.answer.Numbers || constant == nil || len(constant.Values) != t.want.numbers.Cols {
+	constant := t.Model.Constants[sum.Inputs[1]]
+	if numbers != t.answer.Numbers || constant == nil || len(constant.Values) != t.want.Numbers.Cols {
 		return nil, false
 	}
 	return constant.Values, choice.Int("select_last_index", 0) == 1
@@ -183,8 +183,8 @@ func (t *tail) labelBias() (bias []float64, lastWins bool) {
 
 // rowsOf returns the values of a tensor that has numbers for each row.
 func (t *tail) rowsOf(tensor string) (num.Grid, bool) {
-	v := t.values[tensor]
-	if v == nil || len(v.Values) == 0 || len(v.Shape) == 0 || v.Shape[0] != t.want.numbers.Rows {
+	v := t.Values[tensor]
+	if v == nil || len(v.Values) == 0 || len(v.Shape) == 0 || v.Shape[0] != t.want.Numbers.Rows {
 		return num.Grid{}, false
 	}
 	return graph.GridOf(v), true
@@ -199,29 +199,29 @@ func computable(m *onnx.Model, tensor string) bool {
 
 // votes finds the label of a support vector machine with more than two classes, which has a score
 // for each pair of them.
-func (t *tail) votes() (ending, bool) {
+func (t *tail) votes() (Ending, bool) {
 	labelOnly := *t
-	labelOnly.answer.Numbers, labelOnly.want.numbers = "", num.Grid{Rows: t.want.numbers.Rows}
-	for _, n := range graph.Needed(t.model, t.answer.Label) {
-		if classes := n.Int("classes", 0); n.Op == "Votes" && classes > 2 && t.want.labels != nil {
+	labelOnly.answer.Numbers, labelOnly.want.Numbers = "", num.Grid{Rows: t.want.Numbers.Rows}
+	for _, n := range graph.Needed(t.Model, t.answer.Label) {
+		if classes := n.Int("classes", 0); n.Op == "Votes" && classes > 2 && t.want.Labels != nil {
 			steps := []recipe.Line{&recipe.Votes{Classes: classes}}
-			e := ending{scores: n.Inputs[0], steps: steps, alone: true}
-			scores, ok := t.rowsOf(e.scores)
-			ok = ok && labelOnly.fits(t.model, &e, scores)
+			e := Ending{Scores: n.Inputs[0], Steps: steps, Alone: true}
+			scores, ok := t.rowsOf(e.Scores)
+			ok = ok && labelOnly.fits(t.Model, &e, scores)
 			return e, ok
 		}
 	}
-	return ending{}, false
+	return Ending{}, false
 }
 
 // platt finds the probabilities of a support vector machine with two classes, which are a sigmoid
 // of an affine function of its score. The label follows the sign of the score, so it is not always
 // that of the larger probability.
-func (t *tail) platt(cut string, scores num.Grid) (ending, bool) {
-	p := t.want.numbers
+func (t *tail) platt(cut string, scores num.Grid) (Ending, bool) {
+	p := t.want.Numbers
 	svm := func(n *onnx.Node) bool { return n.From == "SVMClassifier" }
-	if scores.Cols != 1 || p.Cols != 2 || !slices.ContainsFunc(t.model.Nodes, svm) {
-		return ending{}, false
+	if scores.Cols != 1 || p.Cols != 2 || !slices.ContainsFunc(t.Model.Nodes, svm) {
+		return Ending{}, false
 	}
 	// Fit a line to the logits. Those of confident answers are imprecise, and weigh little.
 	var all, x, y, xx, xy float64
@@ -233,17 +233,17 @@ func (t *tail) platt(cut string, scores num.Grid) (ending, bool) {
 		}
 	}
 	factor := (all*xy - x*y) / (all*xx - x*x)
-	e := ending{
-		scores: cut, steps: forms(recipe.Sigmoid), mix: []float64{factor}, plus: (y - factor*x) / all,
+	e := Ending{
+		Scores: cut, Steps: Forms(recipe.Sigmoid), Mix: []float64{factor}, Plus: (y - factor*x) / all,
 		coupled: true,
 	}
 	unbiased := e
-	atZero := e.numbers([]float64{0})
-	e.bias = []float64{atZero[1], atZero[0]}
-	if t.fits(t.model, &e, scores) {
+	atZero := e.Numbers([]float64{0})
+	e.Bias = []float64{atZero[1], atZero[0]}
+	if t.fits(t.Model, &e, scores) {
 		return e, true
 	}
-	ok := t.fits(t.model, &unbiased, scores)
+	ok := t.fits(t.Model, &unbiased, scores)
 	return unbiased, ok
 }
 
@@ -254,41 +254,41 @@ const (
 
 // fits reports whether an ending reproduces the outputs of a model, on the rows and on all others.
 // It may set the ending's classes.
-func (t *tail) fits(m *onnx.Model, e *ending, scores num.Grid) bool {
+func (t *tail) fits(m *onnx.Model, e *Ending, scores num.Grid) bool {
 	var numbers [][]float64
 	for i := range scores.Rows {
-		numbers = append(numbers, e.numbers(scores.Row(i)))
-		if !e.reproduces(numbers[i], t.want.numbers.Row(i), 1) {
+		numbers = append(numbers, e.Numbers(scores.Row(i)))
+		if !e.reproduces(numbers[i], t.want.Numbers.Row(i), 1) {
 			return false
 		}
 	}
-	if t.want.labels == nil {
-		return !e.least && t.accounts(m, *e)
+	if t.want.Labels == nil {
+		return !e.Least && t.accounts(m, *e)
 	}
 	classes := t.classes(*e, numbers)
 	if len(classes) < 2 || len(classes) != len(numbers[0]) {
 		return false
 	}
 	for i, row := range numbers {
-		if !e.allows(row, classes, t.want.labels[i], 0) {
+		if !e.allows(row, classes, t.want.Labels[i], 0) {
 			return false
 		}
 	}
-	e.classes = classes
+	e.Classes = classes
 	return t.accounts(m, *e)
 }
 
 // reproduces reports whether the ending's numbers for a row are those of the model, if it has any.
 // The error of a number below unit is relative to unit.
-func (e ending) reproduces(numbers, want []float64, unit float64) bool {
+func (e Ending) reproduces(numbers, want []float64, unit float64) bool {
 	tolerance := num.Tolerance
 	if e.coupled {
 		tolerance = coupled
 	}
-	if numbers == nil || e.bias != nil && len(e.bias) != len(numbers) {
+	if numbers == nil || e.Bias != nil && len(e.Bias) != len(numbers) {
 		return false
 	}
-	if len(want) == 1 && len(numbers) == 2 && e.endsIn(recipe.Sigmoid, recipe.Margin) {
+	if len(want) == 1 && len(numbers) == 2 && e.EndsIn(recipe.Sigmoid, recipe.Margin) {
 		numbers = numbers[1:] // The second of two classes stands for both.
 	}
 	return len(want) == 0 || slices.EqualFunc(numbers, want, func(have, want float64) bool {
@@ -298,18 +298,18 @@ func (e ending) reproduces(numbers, want []float64, unit float64) bool {
 
 // allows reports whether a label is the one that the ending picks, or is tied with it up to
 // rounding and a further slack.
-func (e ending) allows(numbers []float64, classes []string, label string, slack float64) bool {
-	at, top := slices.Index(classes, label), e.merit(numbers, e.best(numbers))
-	return at >= 0 && top-e.merit(numbers, at) <= num.Tolerance*max(1, math.Abs(top))+slack
+func (e Ending) allows(numbers []float64, classes []string, label string, slack float64) bool {
+	at, top := slices.Index(classes, label), e.Merit(numbers, e.Best(numbers))
+	return at >= 0 && top-e.Merit(numbers, at) <= num.Tolerance*max(1, math.Abs(top))+slack
 }
 
 // classes returns the file's label for each number. If the graph does not show them, they are the
 // labels that the file outputs when an ending picks that number.
-func (t *tail) classes(e ending, numbers [][]float64) []string {
+func (t *tail) classes(e Ending, numbers [][]float64) []string {
 	if t.answer.Names != nil {
 		return t.answer.Names
 	}
-	names := indices(len(numbers[0]))
+	names := Indices(len(numbers[0]))
 	if t.answer.Indexed {
 		return names
 	}
@@ -317,7 +317,7 @@ func (t *tail) classes(e ending, numbers [][]float64) []string {
 		names[i] = "class " + names[i]
 	}
 	for i, row := range numbers {
-		names[e.best(row)] = t.want.labels[i]
+		names[e.Best(row)] = t.want.Labels[i]
 	}
 	return names
 }

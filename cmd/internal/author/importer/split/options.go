@@ -1,4 +1,4 @@
-package importer
+package split
 
 import (
 	"cmp"
@@ -11,15 +11,15 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 )
 
-// checkOptions refuses the options that do not suit an evaluated model.
-func (v *view) checkOptions(t *inputs.Table, o spec.Options) error {
-	return cmp.Or(v.checkCuts(t, o), o.CheckReasons(v.hasTrees()), v.checkGarbled(o.Garbled))
+// CheckOptions refuses the options that do not suit an evaluated model.
+func (v *View) CheckOptions(t *inputs.Table, o spec.Options) error {
+	return cmp.Or(v.checkCuts(t, o), o.CheckReasons(v.HasTrees()), v.checkGarbled(o.Garbled))
 }
 
-// checkSealable refuses a model whose last steps have trained parameters, unless those may be
+// CheckSealable refuses a model whose last steps have trained parameters, unless those may be
 // public.
-func (v *view) checkSealable(publicLastSteps bool) error {
-	if shown := v.ending.parameters(); shown != nil && !publicLastSteps {
+func (v *View) CheckSealable(publicLastSteps bool) error {
+	if shown := v.Ending.Parameters(); shown != nil && !publicLastSteps {
 		return spec.Problem{
 			What: "clients would compute the model's last steps, such as a calibration of probabilities or " +
 				"the weights of a vote, which makes their trained parameters public (" + show.List(shown) + ")",
@@ -31,8 +31,8 @@ func (v *view) checkSealable(publicLastSteps bool) error {
 }
 
 // checkCuts refuses options for lists of cuts that do not suit the model.
-func (v *view) checkCuts(t *inputs.Table, o spec.Options) error {
-	if (o.PublicCuts || o.RoundCuts != 0) && !v.hasTrees() {
+func (v *View) checkCuts(t *inputs.Table, o spec.Options) error {
+	if (o.PublicCuts || o.RoundCuts != 0) && !v.HasTrees() {
 		return spec.Problem{What: "the model has no trees", Try: "omit --public-cuts and --round-cuts"}
 	}
 	for _, name := range slices.Sorted(maps.Keys(o.BinWidths)) {
@@ -47,8 +47,8 @@ func (v *view) checkCuts(t *inputs.Table, o spec.Options) error {
 }
 
 // checkGarbled refuses garbled rows for a model without trees.
-func (v *view) checkGarbled(garbled bool) error {
-	if garbled && !v.hasTrees() {
+func (v *View) checkGarbled(garbled bool) error {
+	if garbled && !v.HasTrees() {
 		return spec.Problem{
 			What: "only decision trees can be garbled, and the model has none",
 			Try:  "omit --garbled",

@@ -1,4 +1,4 @@
-package importer
+package split
 
 import (
 	"cmp"
@@ -12,42 +12,42 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 )
 
-// graph describes each operator. It uses synthetic rows if the table could not be read.
-func (v *view) graph(ctx context.Context) []spec.Operator {
-	if v.found == nil && len(v.model.Unknown) == 0 && v.values == nil {
-		if other := newView(v.whole); other.look(ctx, inputs.SyntheticTable(v.whole)) == nil {
+// Operators describes each operator. It uses synthetic rows if the table could not be read.
+func (v *View) Operators(ctx context.Context) []spec.Operator {
+	if v.Analysis == nil && len(v.Model.Unknown) == 0 && v.Values == nil {
+		if other := NewView(v.Whole); other.look(ctx, inputs.SyntheticTable(v.Whole)) == nil {
 			v = other
 		}
 	}
-	outputs := graph.AnswerOf(v.model).Outputs()
-	if v.found == nil && len(outputs) > 0 {
-		v.found = graph.Analyse(v.model, outputs[0], v.shape)
+	outputs := graph.AnswerOf(v.Model).Outputs()
+	if v.Analysis == nil && len(outputs) > 0 {
+		v.Analysis = graph.Analyse(v.Model, outputs[0], v.Shape)
 	}
 	became := make(map[*onnx.Node]string)
 	scores := outputs
-	if v.ending.scores != "" {
-		scores = []string{v.ending.scores}
+	if v.Ending.Scores != "" {
+		scores = []string{v.Ending.Scores}
 	}
-	for _, n := range graph.Needed(v.model, scores...) {
-		if became[n] = v.found.Becomes(n); v.deep {
+	for _, n := range graph.Needed(v.Model, scores...) {
+		if became[n] = v.Analysis.Becomes(n); v.Bootstrapped {
 			became[n] = acceptDeep(n, became[n])
 		}
 		if became[n] == spec.BecomesClient { // with all that leads to it
-			for _, earlier := range graph.Needed(v.model, n.Inputs...) {
+			for _, earlier := range graph.Needed(v.Model, n.Inputs...) {
 				became[earlier] = spec.BecomesClient
 			}
 		}
 	}
-	for _, n := range v.whole.Nodes {
-		if !slices.Contains(v.model.Nodes, n) {
+	for _, n := range v.Whole.Nodes {
+		if !slices.Contains(v.Model.Nodes, n) {
 			became[n] = spec.BecomesClient
 		}
 	}
 	var out []spec.Operator
-	for _, n := range graph.Needed(v.whole, outputs...) {
+	for _, n := range graph.Needed(v.Whole, outputs...) {
 		o := spec.Operator{Operator: cmp.Or(n.From, n.Op), Name: n.Name}
 		becomes := cmp.Or(became[n], spec.BecomesTail)
-		if shape := v.shape(n.Outputs[0]); shape != nil && becomes != spec.BecomesNumber {
+		if shape := v.Shape(n.Outputs[0]); shape != nil && becomes != spec.BecomesNumber {
 			o.Width = num.Width(shape)
 		}
 		if becomes == spec.BecomesNothing {
@@ -66,7 +66,7 @@ func (v *view) graph(ctx context.Context) []spec.Operator {
 	return out
 }
 
-// acceptDeep updates the operators of [view.graph] for a model that was imported with
+// acceptDeep updates the operators of [View.Operators] for a model that was imported with
 // bootstrapping, which computes those that the levelled sets cannot.
 func acceptDeep(n *onnx.Node, becomes string) string {
 	switch {

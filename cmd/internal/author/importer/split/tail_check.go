@@ -1,4 +1,4 @@
-package importer
+package split
 
 import (
 	"cmp"
@@ -25,7 +25,7 @@ const (
 type sweep struct {
 	*tail
 	model  *onnx.Model
-	ending ending
+	ending Ending
 	// nodes are those operators, and starts the tensors that they read.
 	nodes  []*onnx.Node
 	starts []string
@@ -45,7 +45,7 @@ type sweep struct {
 // neighbouring points differ in a condition, the interval between them is halved down to adjacent
 // floats. So every piece of a piecewise function is visited however narrow it is, at both its ends.
 // With several scores this covers each condition, but not each combination of conditions.
-func (t *tail) accounts(m *onnx.Model, e ending) bool {
+func (t *tail) accounts(m *onnx.Model, e Ending) bool {
 	s := &sweep{tail: t, model: m, ending: e}
 	s.findNodes()
 	if slices.ContainsFunc(s.nodes, func(n *onnx.Node) bool { return n.Forest != nil }) {
@@ -60,7 +60,7 @@ func (t *tail) accounts(m *onnx.Model, e ending) bool {
 	for line := range lines {
 		ends := make(map[string]*onnx.Tensor)
 		for _, atom := range atoms {
-			shape := append([]int{2}, s.shape(atom)...)
+			shape := append([]int{2}, s.Shape(atom)...)
 			values := make([]float64, num.Width(shape))
 			if f := trees[atom]; f != nil {
 				sign := math.Copysign(1, random.Float64()-0.5)
@@ -83,9 +83,9 @@ func (t *tail) accounts(m *onnx.Model, e ending) bool {
 // findNodes sets the nodes that the outputs need and the scores do not. If a label branches off
 // before the scores, it adds those that lead from there to the scores.
 func (s *sweep) findNodes() {
-	all := graph.Needed(s.model, append(s.answer.Outputs(), s.ending.scores)...)
+	all := graph.Needed(s.model, append(s.answer.Outputs(), s.ending.Scores)...)
 	before := make(map[*onnx.Node]bool)
-	for _, n := range graph.Needed(s.model, s.ending.scores) {
+	for _, n := range graph.Needed(s.model, s.ending.Scores) {
 		before[n] = true
 	}
 	read, made := make(map[string]bool), make(map[string]bool)
@@ -105,7 +105,7 @@ func (s *sweep) findNodes() {
 			made[out] = out != ""
 		}
 	}
-	s.starts = slices.DeleteFunc(num.Distinct(append(s.starts, s.ending.scores)),
+	s.starts = slices.DeleteFunc(num.Distinct(append(s.starts, s.ending.Scores)),
 		func(name string) bool {
 			return made[name] || !s.varies(name)
 		})
@@ -234,12 +234,12 @@ func (s *sweep) agreesAlong(ends map[string]*onnx.Tensor, at []float64) bool {
 // compare evaluates the graph at positions on a line, and reports whether the ending agrees with it
 // wherever the model has an answer.
 func (s *sweep) compare(ends map[string]*onnx.Tensor, at []float64) (points []stop, ok bool) {
-	want, size := append(s.answer.Outputs(), s.ending.scores), 1
+	want, size := append(s.answer.Outputs(), s.ending.Scores), 1
 	for _, n := range s.nodes {
 		if conditional(n) {
 			want = append(want, n.Inputs...)
 		}
-		size += num.Width(s.shape(n.Outputs[0]))
+		size += num.Width(s.Shape(n.Outputs[0]))
 	}
 	for batch := range slices.Chunk(at, max(1, pointValuesMax/size)) {
 		rows := len(batch) + 1 // With two rows or more, a Squeeze cannot remove the batch.
@@ -255,16 +255,16 @@ func (s *sweep) compare(ends map[string]*onnx.Tensor, at []float64) (points []st
 		if err != nil {
 			return nil, false
 		}
-		scores := graph.GridOf(values[s.ending.scores])
+		scores := graph.GridOf(values[s.ending.Scores])
 		for i, position := range batch {
-			numbers := s.ending.numbers(scores.Row(i))
+			numbers := s.ending.Numbers(scores.Row(i))
 			if !s.agrees(numbers, num.MaxAbs(scores.Row(i)), out, i) {
 				return nil, false
 			}
 			p := stop{position, s.conditions(values, i, rows)}
-			if out.labels != nil {
-				p.conditions = append(p.conditions, s.ending.best(numbers),
-					slices.Index(s.ending.classes, out.labels[i]))
+			if out.Labels != nil {
+				p.conditions = append(p.conditions, s.ending.Best(numbers),
+					slices.Index(s.ending.Classes, out.Labels[i]))
 			}
 			points = append(points, p)
 		}
@@ -317,16 +317,16 @@ func (s *sweep) conditions(values map[string]*onnx.Tensor, row, rows int) (out [
 
 // agrees reports whether an ending's numbers are those of a row of the outputs, or the model has no
 // answer there. Ties decide no label, and a file compares scores of the given size as float32s.
-func (s *sweep) agrees(numbers []float64, size float64, out outputs, row int) bool {
-	if !num.Finite(num.MaxAbs(out.numbers.Row(row))) || out.numbers.Cols == 0 &&
+func (s *sweep) agrees(numbers []float64, size float64, out Outputs, row int) bool {
+	if !num.Finite(num.MaxAbs(out.Numbers.Row(row))) || out.Numbers.Cols == 0 &&
 		!num.Finite(num.MaxAbs(numbers)) {
 		return true
 	}
 	// The unit of small numbers, such as rates of claims, is that of the rows.
-	unit := min(1, num.MaxAbs(s.want.numbers.Values))
+	unit := min(1, num.MaxAbs(s.want.Numbers.Values))
 	if s.ending.coupled { // A sweep finds libsvm's largest error, which adds to that of the fit.
 		unit = 2
 	}
-	return s.ending.reproduces(numbers, out.numbers.Row(row), unit) && (out.labels == nil ||
-		s.ending.allows(numbers, s.ending.classes, out.labels[row], size*0x1p-22))
+	return s.ending.reproduces(numbers, out.Numbers.Row(row), unit) && (out.Labels == nil ||
+		s.ending.allows(numbers, s.ending.Classes, out.Labels[row], size*0x1p-22))
 }
