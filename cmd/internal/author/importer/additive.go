@@ -9,6 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/additive"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/judge"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
@@ -215,7 +216,7 @@ func (a *additiveImport) prepareJob(v *split.View) error {
 		return err
 	}
 	if a.givesCodes() {
-		if err := a.addReasonCodes(a.Ensemble, job.judge.numbers[0]); err != nil {
+		if err := a.addReasonCodes(a.Ensemble, job.judge.Numbers[0]); err != nil {
 			return err
 		}
 	}
@@ -226,17 +227,17 @@ func (a *additiveImport) prepareJob(v *split.View) error {
 }
 
 // imprecise returns the refusal of a Brain that misses the limits on its errors.
-func (a *additiveImport) imprecise(missed *limitError) error {
+func (a *additiveImport) imprecise(missed *judge.LimitError) error {
 	fix := "the error grows with the range of all possible scores, so cap extreme values"
 	if wide := slices.Concat(a.forest.Lines, a.forest.Curves); wide != nil {
 		fix += ", narrow " + show.List(num.Distinct(wide)) + " with --range"
 	}
 
 	looser := a.options
-	looser.MaxError = max(looser.MaxError, missed.maxError)
-	looser.Agree = min(looser.Agree, *cmp.Or(missed.agree, &looser.Agree))
+	looser.MaxError = max(looser.MaxError, missed.MaxError)
+	looser.Agree = min(looser.Agree, *cmp.Or(missed.Agree, &looser.Agree))
 	return spec.Problem{
-		What: missed.what,
+		What: missed.What,
 		Try:  fix + ", or accept it with " + looser.LimitFlags(a.options),
 	}
 }

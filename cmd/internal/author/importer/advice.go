@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/judge"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 )
 
@@ -22,27 +23,28 @@ const sealedAdvice = "a sealed network must hold for all requests within the col
 // recommends. With bootstrapping there is no search, so the report shows which limits hold.
 // final is the result of [finalReport].
 func (f Format) advise(
-	ctx context.Context, o spec.Options, missed *limitError, final *Report,
+	ctx context.Context, o spec.Options, missed *judge.LimitError, final *Report,
 ) error {
 	progress := o.Progress
 	o.Explain, o.Price, o.Retry = nil, nil, true
 	o.Progress = func(text string) { progress("the limits are missed; trying other flags: " + text) }
-	try := missed.try
+	try := missed.Try
 	if o.RoundCuts != 0 && final != nil && final.Sealed.Moved > 0 {
 		return spec.Problem{
-			What: "with rounded thresholds, " + missed.what,
+			What: "with rounded thresholds, " + missed.What,
 			Try: "raise or omit --round-cuts, bin the columns " +
 				"before training, or accept that with " + accepting(o, final).LimitFlags(o),
 		}
 	}
 	if o.Sealed {
-		if missed.what = "as a sealed Brain, " + missed.what; missed.share < anotherModel || missed.slow {
-			return spec.Problem{What: missed.what, Try: sealedAdvice}
+		if missed.What = "as a sealed Brain, " + missed.What; missed.Share < judge.AnotherModel ||
+			missed.Slow {
+			return spec.Problem{What: missed.What, Try: sealedAdvice}
 		}
 		finer := o
 		if finer.AnswerBits = abi.AnswerBitsMax; o.AnswerBits < finer.AnswerBits {
 			if _, err := f.attempt(ctx, finer); err == nil {
-				return spec.Problem{What: missed.what, Try: fmt.Sprint("use --answer-bits ", finer.AnswerBits)}
+				return spec.Problem{What: missed.What, Try: fmt.Sprint("use --answer-bits ", finer.AnswerBits)}
 			}
 		}
 	}
@@ -57,10 +59,10 @@ func (f Format) advise(
 			try = append(try, "accept that with "+accepting(looser, final).LimitFlags(o))
 			break
 		}
-		if next.agree != nil {
-			looser.Agree = min(looser.Agree, *next.agree)
+		if next.Agree != nil {
+			looser.Agree = min(looser.Agree, *next.Agree)
 		}
-		looser.MaxError = max(looser.MaxError, next.maxError)
+		looser.MaxError = max(looser.MaxError, next.MaxError)
 		d, err := f.attempt(ctx, looser)
 		if ctx.Err() != nil {
 			return ctx.Err()
@@ -70,14 +72,14 @@ func (f Format) advise(
 			break
 		}
 		if !errors.As(err, &next) {
-			return fmt.Errorf("%s; with looser limits: %w", missed.what, err)
+			return fmt.Errorf("%s; with looser limits: %w", missed.What, err)
 		}
 		final = finalReport(d, looser)
 	}
 	if try == nil {
 		try = []string{"provide more rows, or train a smaller model"}
 	}
-	return spec.Problem{What: missed.what, Try: strings.Join(try, ", or ")}
+	return spec.Problem{What: missed.What, Try: strings.Join(try, ", or ")}
 }
 
 // finalReport returns the report of a draft that has missed the limits, if other limits would lead
@@ -91,15 +93,15 @@ func finalReport(d *draft, o spec.Options) *Report {
 
 // accepting returns the options with limits that both the held-out rows and all rows meet.
 func accepting(o spec.Options, r *Report) spec.Options {
-	numbers := max(r.Same.numberExcess(), r.All.numberExcess()) > 1
-	for _, a := range []agreement{r.Same, r.All} {
+	numbers := max(r.Same.NumberExcess(), r.All.NumberExcess()) > 1
+	for _, a := range []judge.Agreement{r.Same, r.All} {
 		// MaxError replaces the limits of all numbers, including those that hold.
-		met := a.refusal(0)
+		met := a.Refusal(0)
 		if numbers {
-			o.MaxError = max(o.MaxError, met.maxError)
+			o.MaxError = max(o.MaxError, met.MaxError)
 		}
-		if met.agree != nil {
-			o.Agree = min(o.Agree, *met.agree)
+		if met.Agree != nil {
+			o.Agree = min(o.Agree, *met.Agree)
 		}
 	}
 	return o

@@ -79,7 +79,7 @@ func lowerDeep(
 	if err := n.calibrate(ctx, x, o.Degree, o.Progress); err != nil {
 		return nil, err
 	}
-	job.judge.warnings = append(job.judge.warnings, n.warnings()...)
+	job.judge.Warnings = append(job.judge.Warnings, n.warnings()...)
 	n.placeBounds()
 	o.Progress("compiling for " + params.Name())
 	s := &search{Job: *job}

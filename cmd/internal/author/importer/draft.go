@@ -196,7 +196,7 @@ func (s *search) narrow(ctx context.Context, full *fitted) (*fitted, int, error)
 		after := s.agreement(have, refused)
 		num.AddScaled(have.Values, -1, want.Values)
 		if num.MaxAbs(have.Values) <= near*f.limit*f.gain && after.Differ <= before.Differ &&
-			after.enough() {
+			after.Enough() {
 			return f, bits, nil
 		}
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/judge"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 )
 
@@ -15,7 +16,7 @@ func (s *search) roundThresholds(e *ensemble, t *inputs.Table) (*ensemble, error
 	known := s.known
 	var (
 		ladders []*ladder
-		best    agreement
+		best    judge.Agreement
 	)
 	asked := thresholdsOf(e, t.Client)
 	for at := range t.Client.Columns {
@@ -26,15 +27,15 @@ func (s *search) roundThresholds(e *ensemble, t *inputs.Table) (*ensemble, error
 	for i, slots := range []int{256, 512, 1024} {
 		refine(ladders, len(known), min(slots, abi.VectorLengthMax/e.leaves))
 		rounded := withLadders(e, ladders)
-		same := s.judge.compare(rounded.scores(t, known), known)
-		if same.enough() {
+		same := s.judge.Compare(rounded.scores(t, known), known)
+		if same.Enough() {
 			return rounded, nil
 		}
 		if i == 0 || same.Excess() < best.Excess() {
 			best = same
 		}
 	}
-	return nil, best.refusal(numberMargin)
+	return nil, best.Refusal(judge.NumberMargin)
 }
 
 // withLadders returns a copy of the trees in which each threshold is replaced by one of its ladder.

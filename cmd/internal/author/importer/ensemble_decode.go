@@ -15,7 +15,7 @@ import (
 // their offsets and gains, and the notes on rows that may take another branch.
 func (e *ensemble) complete(d *draft) {
 	t := d.job.table
-	d.recipe.Decode = e.decode(d.recipe.Decode, d.report, d.job.judge.ending)
+	d.recipe.Decode = e.decode(d.recipe.Decode, d.report, d.job.judge.Ending)
 	d.warnings = append(d.warnings, e.roundingWarnings(t)...)
 
 	var names []string

@@ -109,7 +109,7 @@ func (s *sealer) sealExactly(ctx context.Context, e *ensemble, t *inputs.Table) 
 		}
 	}
 	useBins(base.columns, s.options.BinWidths)
-	f := base.keyed(e, listing{s.options.PublicCuts, s.options.RoundCuts}, s.judge.labels == nil)
+	f := base.keyed(e, listing{s.options.PublicCuts, s.options.RoundCuts}, s.judge.Labels == nil)
 	f.Shape.Approximate = f.moved > 0 || len(e.doubtful) > 0 ||
 		t.Client.Outside == spec.OutsideClamp ||
 		e.roundingWarnings(t) != nil || t.Client.InexactFormulas() != nil

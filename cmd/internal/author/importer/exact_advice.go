@@ -46,7 +46,7 @@ func (s *sealer) advise(ctx context.Context, d *draft, e *ensemble, base, f *exa
 	}
 
 	withCuts := func(l listing) *exactForest {
-		g := base.keyed(e, l, s.judge.labels == nil)
+		g := base.keyed(e, l, s.judge.Labels == nil)
 		g.AnswerBits, g.Record = f.AnswerBits, f.Record
 		return g
 	}

@@ -28,7 +28,7 @@ func (s *sealer) checkGarbledSize(e *ensemble, base, f *exactForest) error {
 
 	var remedies []string
 	fitsWith := func(l listing) bool {
-		return check(base.keyed(e, l, s.judge.labels == nil).Forest) == nil
+		return check(base.keyed(e, l, s.judge.Labels == nil).Forest) == nil
 	}
 	if !s.options.PublicCuts && s.options.RoundCuts == 0 {
 		if fitsWith(listing{round: 256}) {

@@ -97,12 +97,12 @@ func (s *sealer) scoreError() float64 {
 	if !s.options.ChooseBits {
 		return math.Inf(1)
 	}
-	if s.judge.labels == nil || !s.judge.ending.Shares() || s.judge.ending.Parameters() != nil {
+	if s.judge.Labels == nil || !s.judge.Ending.Shares() || s.judge.Ending.Parameters() != nil {
 		return 0
 	}
 	// slope bounds the change of a probability if all scores move by 1.
 	slope := 2.0
-	if steps := s.judge.ending.Steps; len(steps) == 1 {
+	if steps := s.judge.Ending.Steps; len(steps) == 1 {
 		if form, ok := steps[0].(*recipe.Form); ok && form.Form == recipe.Sigmoid {
 			slope = 0.25
 		} else if ok && form.Form == recipe.Softmax {

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/judge"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/internal/recipe"
@@ -17,7 +18,7 @@ import (
 // examination asks a finished Brain every row of a table, and compares its answers with the
 // reference.
 type examination struct {
-	*judge
+	*judge.Judge
 	twin  *twin
 	costs spec.Costs
 	// noise has, for each number, the largest change that the usual error of encryption causes.
@@ -42,12 +43,12 @@ func examineDraft(ctx context.Context, d *draft) error {
 	if err != nil {
 		return fmt.Errorf("%w: the Brain cannot read the table: %w", spec.ErrModel, err)
 	}
-	e := &examination{judge: j, twin: w, costs: r.Costs, noise: make([]float64, len(j.answered()))}
+	e := &examination{Judge: j, twin: w, costs: r.Costs, noise: make([]float64, len(j.Answered()))}
 	e.round, e.simulated = d.rounder(), d.noise > 0
 	heldOut := inputs.HoldOut(len(t.Rows)).HeldOut
-	var all, held []reply
+	var all, held []judge.Reply
 	var scores []map[string][]float64
-	settled, proven := 0, j.labels != nil && !w.manifest.NeedsRerun()
+	settled, proven := 0, j.Labels != nil && !w.manifest.NeedsRerun()
 	for i, place := range t.Places {
 		if err := ctx.Err(); err != nil {
 			return err
@@ -59,22 +60,22 @@ func examineDraft(ctx context.Context, d *draft) error {
 		all, scores = append(all, answer), append(scores, results)
 		if _, ok := slices.BinarySearch(heldOut, i); ok {
 			held = append(held, answer)
-			settled += num.Bit(answer.refused == nil && proven && e.settles(d.recipe.Decode, results))
+			settled += num.Bit(answer.Refused == nil && proven && e.settles(d.recipe.Decode, results))
 		}
 	}
-	r.All, r.Same = j.measure(all, num.Sequence(len(all))), j.measure(held, heldOut)
+	r.All, r.Same = j.Measure(all, num.Sequence(len(all))), j.Measure(held, heldOut)
 	r.HeldOut, r.Refused, r.Outside = len(held), len(held)-r.Same.Rows, len(all)-r.All.Rows
 	if 2*r.Refused > r.HeldOut {
-		first := held[slices.IndexFunc(held, func(a reply) bool { return a.refused != nil })]
+		first := held[slices.IndexFunc(held, func(a judge.Reply) bool { return a.Refused != nil })]
 		return spec.Problem{
 			What: fmt.Sprintf("clients would refuse %d of %d held-out rows, the first because: %v",
 				r.Refused,
-				r.HeldOut, first.refused),
+				r.HeldOut, first.Refused),
 			Try: "provide more rows, so that the Brain's ranges cover the data",
 		}
 	}
-	r.Original = j.quality(j.replies(j.reference, heldOut), heldOut)
-	r.Imported = j.quality(held, heldOut)
+	r.Original = j.Quality(j.Replies(j.Reference, heldOut), heldOut)
+	r.Imported = j.Quality(held, heldOut)
 	if proven {
 		r.Settled = new(float64(settled) / float64(r.Same.Rows))
 	}
@@ -82,12 +83,12 @@ func examineDraft(ctx context.Context, d *draft) error {
 	if len(t.Originals) > 0 {
 		r.Reference = ReferenceOriginal
 	}
-	if j.trained {
+	if j.Trained {
 		r.NumbersReference = ReferenceOriginal
 	}
-	r.Probabilities = j.labels != nil && !j.ending.Alone && probabilities(j.original)
-	r.Notes = slices.Concat(j.notes, r.Notes, d.notes)
-	r.Warnings = slices.Concat(t.Omissions, j.warnings, d.warnings)
+	r.Probabilities = j.Labels != nil && !j.Ending.Alone && judge.Probabilities(j.Original)
+	r.Notes = slices.Concat(j.Notes, r.Notes, d.notes)
+	r.Warnings = slices.Concat(t.Omissions, j.Warnings, d.warnings)
 	if r.Sealed != nil {
 		if err := d.summariseSeal(scores, o.Speed); err != nil {
 			return err
@@ -101,38 +102,38 @@ const progressRows = 100
 
 // ask returns the answer to a row, which is row at of the reference, and the node's results. The
 // answer is the worst that the usual error of encryption makes of those results.
-func (e *examination) ask(row rows.Row, at int) (reply, map[string][]float64) {
+func (e *examination) ask(row rows.Row, at int) (judge.Reply, map[string][]float64) {
 	if row.Err != nil {
-		return reply{refused: row.Err}, nil
+		return judge.Reply{Refused: row.Err}, nil
 	}
 	results, err := e.twin.results(row.Request)
 	if err != nil {
-		return reply{refused: err}, nil
+		return judge.Reply{Refused: err}, nil
 	}
 	plain := e.decode(results)
-	if plain.refused != nil {
+	if plain.Refused != nil {
 		return plain, nil
 	}
-	worst, want := plain, e.shown(e.original.Row(at))
+	worst, want := plain, e.Shown(e.Original.Row(at))
 	if e.round != nil {
 		results = e.round(results)
-		if worst = e.decode(results); worst.refused != nil {
+		if worst = e.decode(results); worst.Refused != nil {
 			return worst, nil
 		}
 	}
-	worst.numbers = slices.Clone(worst.numbers)
-	for _, variant := range e.twin.disturbed(results, e.costs.HonestBits, plain.label) {
+	worst.Numbers = slices.Clone(worst.Numbers)
+	for _, variant := range e.twin.disturbed(results, e.costs.HonestBits, plain.Label) {
 		noisy := e.decode(variant)
-		if noisy.refused != nil {
+		if noisy.Refused != nil {
 			return noisy, nil
 		}
-		if e.label != nil && noisy.label != e.label[at] {
-			worst.label = noisy.label
+		if e.Label != nil && noisy.Label != e.Label[at] {
+			worst.Label = noisy.Label
 		}
-		for c, v := range noisy.numbers {
-			e.noise[c] = max(e.noise[c], num.Distance(v, plain.numbers[c]))
-			if !e.simulated && num.Distance(v, want[c]) > num.Distance(worst.numbers[c], want[c]) {
-				worst.numbers[c] = v
+		for c, v := range noisy.Numbers {
+			e.noise[c] = max(e.noise[c], num.Distance(v, plain.Numbers[c]))
+			if !e.simulated && num.Distance(v, want[c]) > num.Distance(worst.Numbers[c], want[c]) {
+				worst.Numbers[c] = v
 			}
 		}
 	}
@@ -140,18 +141,18 @@ func (e *examination) ask(row rows.Row, at int) (reply, map[string][]float64) {
 }
 
 // decode returns the client's answer to the node's results.
-func (e *examination) decode(results map[string][]float64) reply {
+func (e *examination) decode(results map[string][]float64) judge.Reply {
 	answer, err := e.twin.decode(results)
 	if err != nil {
-		return reply{refused: err}
+		return judge.Reply{Refused: err}
 	}
-	r := reply{label: max(0, slices.Index(e.labels, answer.Label))}
-	for _, name := range e.answered() {
+	r := judge.Reply{Label: max(0, slices.Index(e.Labels, answer.Label))}
+	for _, name := range e.Answered() {
 		v, ok := answer.Get(name)
 		if !ok {
 			v = math.NaN()
 		}
-		r.numbers = append(r.numbers, v)
+		r.Numbers = append(r.Numbers, v)
 	}
 	return r
 }
@@ -172,12 +173,12 @@ const refusedUsual = 0.05
 // miss.
 func verdict(r *Report) error {
 	switch {
-	case r.Same.missed():
-		return r.Same.refusal(numberMargin)
-	case r.All.missed():
-		return r.All.refusal(numberMargin)
+	case r.Same.Missed():
+		return r.Same.Refusal(judge.NumberMargin)
+	case r.All.Missed():
+		return r.All.Refusal(judge.NumberMargin)
 	case r.Same.Excess() > 1:
-		r.Warnings = append(r.Warnings, r.Same.refusal(1).what+
+		r.Warnings = append(r.Warnings, r.Same.Refusal(1).What+
 			"; chance can explain that on so few rows, and more rows would tell")
 	}
 	if float64(r.Refused) > refusedUsual*float64(r.HeldOut) {
@@ -191,7 +192,7 @@ func verdict(r *Report) error {
 // system. The columns that this comparison has read do not count as ignored.
 func reportInputs(d *draft) {
 	r, checked := d.report, d.job.options.CheckedColumns()
-	r.Scores = d.job.judge.production
+	r.Scores = d.job.judge.Production
 	r.Ignored = slices.DeleteFunc(slices.Clone(r.Ignored), func(name string) bool {
 		return slices.ContainsFunc(checked, func(c string) bool { return inputs.SamePlain(c, name) })
 	})
@@ -210,16 +211,16 @@ func (e *examination) bounds(r *Report) Bounds {
 		Confidence: boundsConfidence, Refused: num.UpperShare(r.Refused, r.HeldOut, boundsConfidence),
 		Beyond: num.UpperShare(0, r.Same.Rows, boundsConfidence), Errors: make(map[string]float64),
 	}
-	if e.labels != nil {
+	if e.Labels != nil {
 		b.Differ = num.UpperShare(r.Same.Differ, r.Same.Rows, boundsConfidence)
 	}
-	largest := e.original.Largest()
+	largest := e.Original.Largest()
 	for c, n := range r.Same.Numbers {
 		size := largest[c]
-		if e.labels != nil {
+		if e.Labels != nil {
 			size = slices.Max(largest)
 		}
-		b.Errors[n.Name] = num.RoundUp(n.Largest + noiseDeviations*e.noise[c] + float32Error*size)
+		b.Errors[n.Name] = num.RoundUp(n.Largest + noiseDeviations*e.noise[c] + judge.Float32Error*size)
 	}
 	return b
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/judge"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/split"
 )
@@ -47,8 +48,8 @@ func (f Format) compile(ctx context.Context, o spec.Options) (*Report, error) {
 // convert is [Format.attempt] with advice for a model that misses the limits.
 func (f Format) convert(ctx context.Context, o spec.Options) (*draft, error) {
 	d, err := f.attempt(ctx, o)
-	if missed, ok := errors.AsType[*limitError](err); ok {
-		return nil, offering(f.advise(ctx, o, missed, finalReport(d, o)), missed.offer)
+	if missed, ok := errors.AsType[*judge.LimitError](err); ok {
+		return nil, offering(f.advise(ctx, o, missed, finalReport(d, o)), missed.Offer)
 	}
 	return d, err
 }
@@ -85,7 +86,7 @@ func (f Format) attemptTerms(ctx context.Context, o spec.Options) (*draft, error
 	converted.describe(d)
 
 	err = examineDraft(ctx, d)
-	if missed, ok := errors.AsType[*limitError](err); ok {
+	if missed, ok := errors.AsType[*judge.LimitError](err); ok {
 		return nil, converted.imprecise(missed)
 	}
 	return d, err

@@ -49,7 +49,7 @@ func (job *Job) roundScores(d *draft, sums []integral.Sum, gains []float64) erro
 	}
 
 	if rounded > 0 {
-		at := len(d.recipe.Decode) - len(job.judge.answerLines())
+		at := len(d.recipe.Decode) - len(job.judge.AnswerLines())
 		d.recipe.Decode = slices.Insert[[]recipe.Line, recipe.Line](d.recipe.Decode, at,
 			&recipe.PlusNumbers{Numbers: up}, &recipe.PlusNumbers{Numbers: down})
 	}
@@ -81,7 +81,7 @@ func (job *Job) reportRounding(d *draft, rounded, scores int, tooLarge float64) 
 		}
 		d.warnings = append(d.warnings, fmt.Sprintf("the model's integers are not rounded, because "+
 			"their error can reach %s, and rounding needs less than 0.5; %s", show.Brief(tooLarge), fix))
-	case rounded == 0 && job.judge.suggestsIntegers():
+	case rounded == 0 && job.judge.SuggestsIntegers():
 		d.notes = append(d.notes, "the answers are not rounded, because the model's leaves or weights "+
 			"do not guarantee an integer for every request; a score that equals a cut-off can fall on "+
 			"either side of it")

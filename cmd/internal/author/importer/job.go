@@ -7,6 +7,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/judge"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/split"
 	"github.com/cerberus-host/cerberus/internal/recipe"
@@ -16,15 +17,15 @@ import (
 type Job struct {
 	options spec.Options
 	table   *inputs.Table
-	judge   *judge
+	judge   *judge.Judge
 	// known has the indices of the rows that are not held out. Only these may influence the Brain.
 	known []int
 }
 
 // NewJob returns the job for a model that has been evaluated on a table. It refuses a model whose
-// own answers cannot be trusted, as [newJudge] describes.
+// own answers cannot be trusted, as [judge.New] describes.
 func NewJob(v *split.View, t *inputs.Table, o spec.Options) (*Job, error) {
-	j, err := newJudge(v, t, o)
+	j, err := judge.New(v, t, o)
 	if err != nil {
 		return nil, err
 	}
@@ -49,20 +50,20 @@ func (job *Job) manifest(tensors []abi.Tensor, length int) *abi.Manifest {
 			Bound: 1,
 		}},
 		Model:       &abi.Model{File: modelFile, Tensors: tensors},
-		Answer:      abi.Answer{Labels: job.judge.labels, Numbers: job.judge.numbers},
+		Answer:      abi.Answer{Labels: job.judge.Labels, Numbers: job.judge.Numbers},
 		IntendedUse: cmp.Or(job.options.IntendedUse, t.Client.Summary(job.options.Name)),
 	}
 	if job.options.Sealed {
 		m.Model.Sealed = &abi.Sealed{AnswerBits: job.options.AnswerBits}
 	}
-	if job.judge.labels == nil {
+	if job.judge.Labels == nil {
 		m.Task = abi.TaskRegress
-	} else if job.judge.named() && slices.ContainsFunc(m.Answer.Labels, func(l string) bool {
+	} else if job.judge.Named() && slices.ContainsFunc(m.Answer.Labels, func(l string) bool {
 		return strings.Trim(l, "abcdefghijklmnopqrstuvwxyz0123456789_") != ""
 	}) {
 		m.Answer.Numbers = slices.Clone(m.Answer.Labels) // names of any other kind have to be declared
-		if job.judge.ending.Shares() {
-			m.Answer.Numbers = append(m.Answer.Numbers, confidence)
+		if job.judge.Ending.Shares() {
+			m.Answer.Numbers = append(m.Answer.Numbers, judge.Confidence)
 		}
 	}
 	return m

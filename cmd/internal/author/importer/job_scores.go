@@ -48,7 +48,7 @@ func (job *Job) DecodeLines(scores Scores, outputs []abi.Output) []recipe.Line {
 		lines = append(lines, &recipe.Over{Output: sumVector, Gain: by.Gain, Least: by.Least},
 			&recipe.PlusNumbers{Numbers: by.Offset})
 	}
-	return append(lines, job.judge.answerLines()...)
+	return append(lines, job.judge.AnswerLines()...)
 }
 
 // NewReport returns the part of the report that describes the Brain. Package examine adds the part
@@ -56,7 +56,7 @@ func (job *Job) DecodeLines(scores Scores, outputs []abi.Output) []recipe.Line {
 func (job *Job) NewReport(scores Scores, costs spec.Costs) *Report {
 	t := job.table
 	return &Report{
-		Name: job.options.Name, Columns: t.Client.Asked(), Regression: job.judge.labels == nil,
+		Name: job.options.Name, Columns: t.Client.Asked(), Regression: job.judge.Labels == nil,
 		Kind: scores.Kind, Degrees: scores.Degrees, Bits: scores.WeightBits, Costs: costs,
 		Clamped: t.Client.Outside == spec.OutsideClamp, Coverage: t.Coverage,
 		Ignored: t.Ignored, Unread: t.Unread[:min(len(t.Unread), 5)], Notes: t.Notes(),

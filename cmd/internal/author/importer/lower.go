@@ -11,6 +11,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/judge"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/split"
@@ -110,8 +111,8 @@ func (s *search) lowerHidden(ctx context.Context, v *split.View, t *inputs.Table
 		return nil, err
 	}
 	d, err := s.choose(ctx, t, good, short)
-	if missed, ok := errors.AsType[*limitError](err); ok {
-		missed.slow = s.network.units() > slowUnits
+	if missed, ok := errors.AsType[*judge.LimitError](err); ok {
+		missed.Slow = s.network.units() > slowUnits
 	}
 	if err == nil && v.Unpooled != nil {
 		d.notes = append(d.notes, poolNote)
@@ -235,12 +236,12 @@ func (s *search) objective() objective {
 	// answers the scores themselves.
 	o := objective{squares: 0.002, logits: 1}
 	switch {
-	case s.judge.labels == nil:
+	case s.judge.Labels == nil:
 		return objective{}
-	case !s.judge.ending.Shares():
+	case !s.judge.Ending.Shares():
 		o.squares = 0.02
 	}
-	if s.judge.ending.Least {
+	if s.judge.Ending.Least {
 		o.logits = -1
 	}
 	return o
@@ -286,7 +287,7 @@ func (s *search) choose(
 	}
 	return nil, slices.MinFunc(short, func(a, b candidate) int {
 		return cmp.Compare(a.same.Excess(), b.same.Excess())
-	}).same.refusal(numberMargin)
+	}).same.Refusal(judge.NumberMargin)
 }
 
 // checkAnswer refuses a sealed model with too many scores for one answer.

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/judge"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/split"
 	"github.com/cerberus-host/cerberus/fhe"
@@ -26,8 +27,8 @@ func withOffer(
 	if offer == "" {
 		return cmp.Or(ctx.Err(), refusal)
 	}
-	if missed, ok := errors.AsType[*limitError](refusal); ok {
-		missed.offer = offer
+	if missed, ok := errors.AsType[*judge.LimitError](refusal); ok {
+		missed.Offer = offer
 		return refusal
 	}
 	return offering(refusal, offer)

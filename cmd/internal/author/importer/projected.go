@@ -10,6 +10,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/judge"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/fhe"
@@ -92,7 +93,7 @@ func (s *search) keepRanges(reason error) error {
 			Try: "omit --outside, or use --outside clamp",
 		}
 	}
-	s.judge.notes = append(s.judge.notes, fmt.Sprint("approximate: clients must keep to the columns' "+
+	s.judge.Notes = append(s.judge.Notes, fmt.Sprint("approximate: clients must keep to the columns' "+
 		"ranges, and the stated error covers only the rounding, because ", reason))
 	return nil
 }
@@ -144,11 +145,11 @@ func (s *search) fitProjected(ctx context.Context) (*fitted, error) {
 			return nil, err
 		}
 		same := s.agreement(scores, refused)
-		if !same.enough() || slices.Max(f.errors) > f.limit/2 {
+		if !same.Enough() || slices.Max(f.errors) > f.limit/2 {
 			continue
 		}
 		best = f
-		rough := func(n NumberError) bool { return margin*n.Largest > n.Limit }
+		rough := func(n judge.NumberError) bool { return margin*n.Largest > n.Limit }
 		if !slices.ContainsFunc(same.Numbers, rough) {
 			break
 		}

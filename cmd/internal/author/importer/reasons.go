@@ -142,40 +142,40 @@ func groupColumns(
 // single score gets a sign, and the folds of a mean get about equal shares.
 func (s *sealer) adverseScore(r *Reasons, scores num.Grid) ([]float64, error) {
 	j, adverse := s.judge, s.options.Adverse
-	target, sign := inputs.FindLabel(adverse, j.labels), 1.0
+	target, sign := inputs.FindLabel(adverse, j.Labels), 1.0
 	switch {
-	case len(j.numbers) > 1:
+	case len(j.Numbers) > 1:
 		return nil, spec.Problem{
 			What: "reasons explain a single number",
 			Try:  "train one model for each target",
 		}
-	case j.labels == nil && (adverse == "" || adverse == "high" || adverse == "low"):
-		target, r.Target, r.Low = 0, j.numbers[0], adverse == "low"
+	case j.Labels == nil && (adverse == "" || adverse == "high" || adverse == "low"):
+		target, r.Target, r.Low = 0, j.Numbers[0], adverse == "low"
 		sign = float64(1 - 2*num.Bit(r.Low))
-	case j.labels == nil:
+	case j.Labels == nil:
 		return nil, spec.Problem{What: "--adverse names no direction", Try: "set it to high or low"}
-	case adverse == "" && len(j.labels) == 2 && slices.Contains([]string{"0", "False"}, j.labels[0]):
-		target, r.Target = 1, j.labels[1]
+	case adverse == "" && len(j.Labels) == 2 && slices.Contains([]string{"0", "False"}, j.Labels[0]):
+		target, r.Target = 1, j.Labels[1]
 	case adverse == "" || target < 0:
 		return nil, spec.Problem{
 			What: "reasons need the label of a refusal",
-			Try:  "set --adverse to one of " + show.List(j.labels),
+			Try:  "set --adverse to one of " + show.List(j.Labels),
 		}
 	default:
-		r.Target = j.labels[target]
+		r.Target = j.Labels[target]
 	}
 	curved := func(line recipe.Line) bool {
 		step, ok := line.(*recipe.Apply)
 		return !ok || step.Function != recipe.ApplyClip
 	}
-	if r.Scale = "score"; len(j.ending.Steps) == 1 && j.ending.EndsIn(recipe.Sigmoid) {
+	if r.Scale = "score"; len(j.Ending.Steps) == 1 && j.Ending.EndsIn(recipe.Sigmoid) {
 		r.Scale = "log-odds"
-	} else if j.labels == nil && !slices.ContainsFunc(j.ending.Steps, curved) {
+	} else if j.Labels == nil && !slices.ContainsFunc(j.Ending.Steps, curved) {
 		r.Scale = "number"
 	}
 	weights, total := make([]float64, scores.Cols), 0.0
 	for k := range weights {
-		weights[k] = j.ending.Slope(scores, k, target)
+		weights[k] = j.Ending.Slope(scores, k, target)
 		total += math.Abs(weights[k])
 	}
 	if total == 0 || !num.Finite(total) {

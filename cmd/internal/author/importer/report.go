@@ -3,6 +3,7 @@ package importer
 import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/judge"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/parity"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
@@ -30,8 +31,8 @@ type Report struct {
 	Probabilities bool `json:"probabilities,omitempty"`
 	// Same compares the answers to the held-out rows with the reference, and All those to all rows.
 	// Both include the usual error of encryption.
-	Same agreement `json:"same"`
-	All  agreement `json:"all"`
+	Same judge.Agreement `json:"same"`
+	All  judge.Agreement `json:"all"`
 	// Coverage counts the rows that these figures leave out.
 	Coverage inputs.Coverage `json:"coverage"`
 	// HeldOut is the number of held-out rows, of which clients refuse Refused. Outside is the number

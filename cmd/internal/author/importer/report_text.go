@@ -6,6 +6,7 @@ import (
 	"text/tabwriter"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/judge"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
@@ -168,7 +169,7 @@ func (r *Report) answersText(line func(label, format string, args ...any)) {
 	}
 	numbers := same.Numbers
 	if !r.Regression && len(numbers) > 0 {
-		all := NumberError{Name: "a score"}
+		all := judge.NumberError{Name: "a score"}
 		if r.Probabilities {
 			all.Name = "a probability"
 		}
@@ -179,7 +180,7 @@ func (r *Report) answersText(line func(label, format string, args ...any)) {
 			all.Typical, all.P95 = max(all.Typical, n.Typical), max(all.P95, n.P95)
 			all.Largest = max(all.Largest, n.Largest)
 		}
-		numbers = []NumberError{all}
+		numbers = []judge.NumberError{all}
 	}
 	for _, n := range numbers {
 		line("error", "of %s: typically %s, within %s in 95 %% of the rows, at most %s", n.Name,

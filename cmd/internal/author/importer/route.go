@@ -54,7 +54,7 @@ func lowerGraph(
 // lowerTrees chooses the method for trees that have not been normalised, and returns its draft.
 func lowerTrees(ctx context.Context, job *Job, e *ensemble) (*draft, error) {
 	sums := e.sums()
-	if err := e.normalise(job.judge.labels == nil); err != nil {
+	if err := e.normalise(job.judge.Labels == nil); err != nil {
 		return nil, err
 	}
 

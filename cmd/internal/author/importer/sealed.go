@@ -31,7 +31,7 @@ func (job *Job) seal(out deployment, scores Scores) error {
 func (d *draft) NewSealed(c *inputs.Client, answerBits int) *Sealed {
 	return &Sealed{
 		AnswerBits: answerBits, Bits: d.rounding.Bits(),
-		Public: append(c.PublicParts(), d.job.judge.ending.PublicParts()...),
+		Public: append(c.PublicParts(), d.job.judge.Ending.PublicParts()...),
 	}
 }
 

@@ -164,11 +164,11 @@ func (s *search) conceal(t *inputs.Table) error {
 	}
 	if slices.ContainsFunc(r.to, func(s inputs.Slot) bool { return s.Kind == inputs.SlotStep }) {
 		s.ranged = cmp.Or(s.ranged, stepped[0].col.Name)
-		s.judge.notes = append(s.judge.notes, fmt.Sprintf("the first steps (%s) have trained "+
+		s.judge.Notes = append(s.judge.Notes, fmt.Sprintf("the first steps (%s) have trained "+
 			"parameters, so the node computes them on the grid, with one value for each cell",
 			show.List(c.Steps())))
 		if len(s.network.layers) == 1 {
-			s.judge.warnings = append(s.judge.warnings, "the answers are approximate, because a number "+
+			s.judge.Warnings = append(s.judge.Warnings, "the answers are approximate, because a number "+
 				"near the edge of a bin can get the neighbouring bin's weight; for exact bins, pass "+
 				"additive=True to Python's export, or import the model as PMML or as a table of bins")
 		}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi/about"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/judge"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/internal/recipe/enclosure"
@@ -52,7 +53,8 @@ func (d *draft) stateErrors(results []map[string][]float64) error {
 
 	r := d.report
 	for _, name := range slices.Sorted(maps.Keys(errs)) {
-		bound, median := summarise(name, errs[name], 0), summarise(name, sizes[name], 0).Typical
+		bound, median := judge.Summarise(name, errs[name], 0), judge.Summarise(name, sizes[name],
+			0).Typical
 		r.Sealed.StatedError = max(r.Sealed.StatedError, bound.Largest)
 		if d.stated > 0 && r.Regression && bound.Typical > largeShare*median {
 			r.Warnings = append(r.Warnings, fmt.Sprintf("the stated error of %s is typically %s, but its "+

@@ -10,6 +10,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/judge"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/split"
@@ -107,18 +108,18 @@ func (s *search) sealOnGrid(ctx context.Context, e *ensemble, t *inputs.Table) (
 			}
 		}
 		boxes := forest.boxes()
-		same := s.judge.compare(forest.scores(boxes, t, s.known), s.known)
+		same := s.judge.Compare(forest.scores(boxes, t, s.known), s.known)
 		// Grids beyond the room of a Plan for one row are tried only to avoid a refusal.
-		enough, fixed := same.enough(), s.options.Grid != 0
+		enough, fixed := same.Enough(), s.options.Grid != 0
 		if enough && (fixed || total >= room || 1-same.Share <= differMax) {
 			t.Client.Send(slots)
 			s.blockOnly = e.depth > 1 && len(slots) > room
 			return s.draftBoxes(ctx, t, forest, boxes)
 		}
 		if fixed || total == spec.GridMax || e.depth == 1 && total >= room {
-			refusal := same.refusal(numberMargin)
+			refusal := same.Refusal(judge.NumberMargin)
 			if fixed && total < spec.GridMax {
-				refusal.try = append(refusal.try, "use a larger --grid")
+				refusal.Try = append(refusal.Try, "use a larger --grid")
 			}
 			return nil, refusal
 		}

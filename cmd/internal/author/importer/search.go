@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/judge"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 	"github.com/cerberus-host/cerberus/internal/learn"
 )
@@ -34,7 +35,7 @@ type search struct {
 // candidate is a fitted network, and its agreement with the model on the known rows.
 type candidate struct {
 	*fitted
-	same agreement
+	same judge.Agreement
 	quality
 }
 
@@ -50,7 +51,7 @@ func (s *search) candidates(ctx context.Context, e *examples) (good, short []can
 		if err != nil {
 			return nil, nil, err
 		}
-		if !c.same.enough() {
+		if !c.same.Enough() {
 			short = append(short, c)
 		} else if good = append(good, c); s.ample(c) {
 			return append([]candidate{c}, byLoss(good[:len(good)-1])...), short, nil
@@ -81,21 +82,23 @@ func (s *search) ample(c candidate) bool {
 	if cheap && s.ring(next[0]) == s.ring(c.degrees) {
 		return false
 	}
-	if slices.ContainsFunc(c.same.Numbers, func(n NumberError) bool { return n.Over > 0 }) {
+	if slices.ContainsFunc(c.same.Numbers, func(n judge.NumberError) bool { return n.Over > 0 }) {
 		return false
 	}
-	if !cheap && len(c.same.Numbers) > 0 && s.judge.labels != nil && s.judge.ending.Shares() {
-		return c.same.numberExcess() <= excessMax
+	if !cheap && len(c.same.Numbers) > 0 && s.judge.Labels != nil && s.judge.Ending.Shares() {
+		return c.same.NumberExcess() <= excessMax
 	}
 	return c.relative <= relativeMax
 }
 
 // negligible reports whether no label differs and even the largest error of every number is a small
 // fraction of its limit.
-func negligible(a agreement) bool {
+func negligible(a judge.Agreement) bool {
 	const margin = 50
 	return a.Differ == 0 && len(a.Numbers) > 0 &&
-		!slices.ContainsFunc(a.Numbers, func(n NumberError) bool { return margin*n.Largest > n.Limit })
+		!slices.ContainsFunc(a.Numbers, func(n judge.NumberError) bool {
+			return margin*n.Largest > n.Limit
+		})
 }
 
 // rejected describes a candidate that was not taken.
@@ -155,14 +158,14 @@ func (s *search) answers(ctx context.Context, f *fitted) (all num.Grid, refused 
 }
 
 // agreement judges the result of [search.answers]. A refused row counts as a changed label.
-func (s *search) agreement(scores num.Grid, refused []bool) agreement {
+func (s *search) agreement(scores num.Grid, refused []bool) judge.Agreement {
 	var answered, rows []int
 	for i, row := range s.known[:len(refused)] {
 		if !refused[i] {
 			answered, rows = append(answered, i), append(rows, row)
 		}
 	}
-	a := s.judge.compare(scores.Select(answered), rows)
+	a := s.judge.Compare(scores.Select(answered), rows)
 	a.Rows, a.Differ = len(refused), a.Differ+len(refused)-len(rows)
 	a.Share *= float64(len(rows)) / float64(max(1, a.Rows))
 	return a

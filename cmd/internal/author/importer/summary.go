@@ -98,7 +98,7 @@ func (s *search) describeSeal(d *draft, f *fitted) {
 		r.Public = append(r.Public, "layers of "+strings.Join(widths, ", ")+" units, and their degrees")
 		r.CopyAnswers = roughly(weights / len(f.layers[len(f.layers)-1].arguments[0].Offset))
 	}
-	if s.network == nil || s.judge.ending.Bias != nil {
+	if s.network == nil || s.judge.Ending.Bias != nil {
 		r.Public = append(r.Public, "the offsets of the scores")
 	}
 	r.Public = append(r.Public, "the size of the weights as powers of two")

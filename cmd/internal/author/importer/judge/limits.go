@@ -1,4 +1,4 @@
-package importer
+package judge
 
 import (
 	"cmp"
@@ -24,10 +24,10 @@ const (
 )
 
 // setLimits chooses the limit on the error of each number from the rows that are not held out.
-func (j *judge) setLimits(agree, maxError float64, known []int) {
+func (j *Judge) setLimits(agree, maxError float64, known []int) {
 	j.agree = agree
-	all := j.original.Select(known)
-	j.limits = make([]float64, len(j.answered()))
+	all := j.Original.Select(known)
+	j.limits = make([]float64, len(j.Answered()))
 	for c := range j.limits {
 		values := j.values(c, known)
 		limit := deviationShare * math.Sqrt(num.Variance(values))
@@ -35,57 +35,57 @@ func (j *judge) setLimits(agree, maxError float64, known []int) {
 		case maxError > 0:
 			j.limits[c] = maxError
 			continue
-		case j.labels != nil && probabilities(all):
+		case j.Labels != nil && Probabilities(all):
 			limit = min(probabilityError, max(limit, probabilityError/10))
-		case j.labels != nil:
+		case j.Labels != nil:
 			limit = spanShare * (slices.Max(all.Values) - slices.Min(all.Values))
 		}
 
 		// A number that is nearly 0 in all known rows says nothing about the model's scale.
-		floor := num.Tolerance * min(1, num.MaxAbs(j.original.Values))
-		j.limits[c] = num.RoundUp(cmp.Or(max(limit, float32Error*num.MaxAbs(values), floor),
+		floor := num.Tolerance * min(1, num.MaxAbs(j.Original.Values))
+		j.limits[c] = num.RoundUp(cmp.Or(max(limit, Float32Error*num.MaxAbs(values), floor),
 			num.Tolerance))
 	}
 }
 
-// numberMargin is the part of a number's limit that the search may use. Errors are larger on
+// NumberMargin is the part of a number's limit that the search may use. Errors are larger on
 // held-out rows than on the rows that the polynomials were fitted to.
-const numberMargin = 0.85
+const NumberMargin = 0.85
 
-// enough reports whether the limits hold with a margin for the held-out rows.
-func (a agreement) enough() bool {
-	return a.labelExcess() <= 1 && a.numberExcess() <= numberMargin
+// Enough reports whether the limits hold with a margin for the held-out rows.
+func (a Agreement) Enough() bool {
+	return a.labelExcess() <= 1 && a.NumberExcess() <= NumberMargin
 }
 
-// limitError reports that a Brain misses the limits on its answers.
-type limitError struct {
-	// what names the labels or numbers that fail, and try has advice other than looser limits.
-	what string
-	try  []string
-	// agree and maxError are limits that the rows meet. They are unset where the given limit holds.
-	agree    *float64
-	maxError float64
-	// share is [agreement.Share].
-	share float64
-	// slow reports that the search takes minutes, so that other flags should not be tried.
-	slow bool
-	// offer, if not empty, proposes bootstrapping.
-	offer string
+// LimitError reports that a Brain misses the limits on its answers.
+type LimitError struct {
+	// What names the labels or numbers that fail, and Try has advice other than looser limits.
+	What string
+	Try  []string
+	// Agree and MaxError are limits that the rows meet. They are unset where the given limit holds.
+	Agree    *float64
+	MaxError float64
+	// Share is [Agreement.Share].
+	Share float64
+	// Slow reports that the search takes minutes, so that other flags should not be tried.
+	Slow bool
+	// Offer, if not empty, proposes bootstrapping.
+	Offer string
 }
 
-func (e *limitError) Error() string { return e.what }
+func (e *LimitError) Error() string { return e.What }
 
-func (*limitError) Unwrap() error { return spec.ErrModel }
+func (*LimitError) Unwrap() error { return spec.ErrModel }
 
-// refusal describes the limits that are missed when numbers may use only the part margin of theirs.
-func (a agreement) refusal(margin float64) *limitError {
-	e := &limitError{share: a.Share}
+// Refusal describes the limits that are missed when numbers may use only the part margin of theirs.
+func (a Agreement) Refusal(margin float64) *LimitError {
+	e := &LimitError{Share: a.Share}
 	var what []string
 	if a.labelExcess() > 1 {
 		what = append(what, a.lostLabels())
-		e.agree = new(math.Floor((1-a.loss())*1000) / 1000)
+		e.Agree = new(math.Floor((1-a.loss())*1000) / 1000)
 	}
-	if a.numberExcess() > margin {
+	if a.NumberExcess() > margin {
 		worst := slices.MaxFunc(a.Numbers, func(m, n NumberError) int {
 			return cmp.Compare(ratio(m.P95, m.Limit), ratio(n.P95, n.Limit))
 		})
@@ -96,15 +96,15 @@ func (a agreement) refusal(margin float64) *limitError {
 		what = append(what, fmt.Sprintf("the number %q is off by %s or more in 5 %% of %d rows, %s %s",
 			worst.Name, show.Brief(worst.P95), a.Rows, relation, show.Number(worst.Limit)))
 		for _, n := range a.Numbers {
-			e.maxError = max(e.maxError, num.RoundUp(n.P95/numberMargin))
+			e.MaxError = max(e.MaxError, num.RoundUp(n.P95/NumberMargin))
 		}
 	}
-	e.what = strings.Join(what, "; ")
+	e.What = strings.Join(what, "; ")
 	return e
 }
 
 // lostLabels describes the share of labels that misses its limit by the most.
-func (a agreement) lostLabels() string {
+func (a Agreement) lostLabels() string {
 	if t := a.weakest(); t.loss()/labelFactor > 1-a.Share {
 		return fmt.Sprintf("only %d of the %d rows with the label %q keep it, and the limit for one "+
 			"label is %s", t.rows-t.differ, t.rows, t.label, show.Percent(1-labelFactor*(1-a.agree)))
@@ -114,6 +114,6 @@ func (a agreement) lostLabels() string {
 		a.Rows, show.Percent(a.agree))
 }
 
-// float32Error allows for a trained model that computes with 32 bits. It is relative to the
+// Float32Error allows for a trained model that computes with 32 bits. It is relative to the
 // largest value of a number.
-const float32Error = 1e-4
+const Float32Error = 1e-4

@@ -1,4 +1,4 @@
-package importer
+package judge
 
 import (
 	"cmp"
@@ -13,14 +13,14 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 )
 
-// quality returns the accuracy of the answers to some rows, or the smallest R2 of a regression's
+// Quality returns the accuracy of the answers to some rows, or the smallest R2 of a regression's
 // numbers. It returns nil if the table has no correct answers. A refused row counts as a wrong
 // label, and is left out of R2.
-func (j *judge) quality(answers []reply, rows []int) *float64 {
+func (j *Judge) Quality(answers []Reply, rows []int) *float64 {
 	if j.truth != nil {
 		right := 0
 		for i, at := range rows {
-			right += num.Bit(answers[i].refused == nil && answers[i].label == j.truth[at])
+			right += num.Bit(answers[i].Refused == nil && answers[i].Label == j.truth[at])
 		}
 		return new(float64(right) / float64(len(rows)))
 	}
@@ -31,9 +31,9 @@ func (j *judge) quality(answers []reply, rows []int) *float64 {
 	for c := range j.right.Cols {
 		var errs, want []float64
 		for i, at := range rows {
-			if answers[i].refused == nil {
+			if answers[i].Refused == nil {
 				want = append(want, j.right.Row(at)[c])
-				errs = append(errs, num.Distance(answers[i].numbers[c], j.right.Row(at)[c]))
+				errs = append(errs, num.Distance(answers[i].Numbers[c], j.right.Row(at)[c]))
 			}
 		}
 		worst = min(worst, explained(errs, want))
@@ -41,13 +41,13 @@ func (j *judge) quality(answers []reply, rows []int) *float64 {
 	return &worst
 }
 
-// replies returns the reference's answers to some rows.
-func (j *judge) replies(r reference, rows []int) []reply {
-	out := make([]reply, len(rows))
+// Replies returns the reference's answers to some rows.
+func (j *Judge) Replies(r Reference, rows []int) []Reply {
+	out := make([]Reply, len(rows))
 	for i, at := range rows {
-		out[i].numbers = j.shown(r.original.Row(at))
-		if r.label != nil {
-			out[i].label = r.label[at]
+		out[i].Numbers = j.Shown(r.Original.Row(at))
+		if r.Label != nil {
+			out[i].Label = r.Label[at]
 		}
 	}
 	return out
@@ -70,12 +70,12 @@ const checkOrder = "check that the columns have the order and the units of the t
 
 // checkTargets compares the reference with the correct answers. A model that ranks them backwards
 // is refused. So is a merely poor one, unless other evidence shows that it was read correctly.
-func (j *judge) checkTargets(t *inputs.Table, o spec.Options) error {
+func (j *Judge) checkTargets(t *inputs.Table, o spec.Options) error {
 	if p, ok := errors.AsType[spec.Problem](j.plausible(t, o)); ok {
-		if len(t.Originals) == 0 && j.production == nil && !o.AllowReversed {
+		if len(t.Originals) == 0 && j.Production == nil && !o.AllowReversed {
 			return p
 		}
-		j.warnings = append(j.warnings, p.What+"; check that the columns and the targets are those of "+
+		j.Warnings = append(j.Warnings, p.What+"; check that the columns and the targets are those of "+
 			"training")
 	}
 	return j.checkDirection(o)
@@ -83,20 +83,20 @@ func (j *judge) checkTargets(t *inputs.Table, o spec.Options) error {
 
 // plausible refuses a model that is no better on the table than a constant answer. The usual cause
 // is that columns or labels are in another order than in training.
-func (j *judge) plausible(t *inputs.Table, o spec.Options) error {
-	rows := num.Sequence(j.original.Rows)
-	q := j.quality(j.replies(j.reference, rows), rows)
-	if q == nil || j.labels == nil && *q >= 0 {
+func (j *Judge) plausible(t *inputs.Table, o spec.Options) error {
+	rows := num.Sequence(j.Original.Rows)
+	q := j.Quality(j.Replies(j.Reference, rows), rows)
+	if q == nil || j.Labels == nil && *q >= 0 {
 		return nil
 	}
 	anyway := "; to import the model without this check, pass --ignore " + show.Commas(t.Labels)
-	if j.labels != nil && len(o.Labels) == 0 && !slices.Equal(j.labels, j.ending.Classes) {
-		anyway += " --labels " + show.Commas(j.labels)
+	if j.Labels != nil && len(o.Labels) == 0 && !slices.Equal(j.Labels, j.Ending.Classes) {
+		anyway += " --labels " + show.Commas(j.Labels)
 	}
 	if len(o.Label) > 0 {
 		anyway += " and omit --label"
 	}
-	if j.labels == nil {
+	if j.Labels == nil {
 		what := "the model is less accurate than the mean of the targets in " + show.List(t.Labels)
 		if len(o.Label) == 0 { // The guessed targets may be a feature, which must not be ignored.
 			anyway = ", or name the column of the targets with --label"
@@ -104,14 +104,14 @@ func (j *judge) plausible(t *inputs.Table, o spec.Options) error {
 		if *q < undertrained || j.correlation() < correlationMin {
 			return spec.Problem{What: what, Try: checkOrder + anyway}
 		}
-		j.warnings = append(j.warnings, what+"; "+checkOrder)
+		j.Warnings = append(j.Warnings, what+"; "+checkOrder)
 		return nil
 	}
-	count, right := make([]int, len(j.labels)), make([]int, len(j.labels))
+	count, right := make([]int, len(j.Labels)), make([]int, len(j.Labels))
 	for i, at := range j.truth {
 		if at >= 0 {
 			count[at]++
-			right[at] += num.Bit(j.label[i] == at)
+			right[at] += num.Bit(j.Label[i] == at)
 		}
 	}
 	recalls := 0.0 // Guessing gives a sum of 1.
@@ -124,39 +124,39 @@ func (j *judge) plausible(t *inputs.Table, o spec.Options) error {
 		return nil
 	}
 	try := checkOrder
-	if names, share := j.likely(); share > (1+usual)/2 && !namedClasses(j.ending.Classes) {
+	if names, share := j.likely(); share > (1+usual)/2 && !namedClasses(j.Ending.Classes) {
 		try = fmt.Sprintf("if that is the order of its classes, pass --labels %s, with which the "+
 			"accuracy is %.1f %%", show.Commas(names), 100*share)
 	}
 	return spec.Problem{
 		What: fmt.Sprintf("the model has an accuracy of %.1f %% on the rows, no better than always "+
-			"predicting %s (%.1f %%)", 100**q, j.labels[top], 100*usual),
+			"predicting %s (%.1f %%)", 100**q, j.Labels[top], 100*usual),
 		Try: try + anyway,
 	}
 }
 
 // warnOfBias warns if the mean of the model's numbers is far from that of its targets. A model that
 // was trained with an offset does not record that.
-func (j *judge) warnOfBias() {
+func (j *Judge) warnOfBias() {
 	const advice = "if it was trained with an offset, such as a base_margin, an init_score or the " +
 		"logarithm of an exposure, state that with offset= in Python's export"
 
 	for c := range j.right.Cols {
 		if have, want, far := j.means(c, func(row int) float64 { return j.right.Row(row)[c] }); far {
-			j.warnings = append(j.warnings, fmt.Sprintf("the model's mean prediction of %s is %.3g, but "+
-				"the mean target is %.3g; %s", j.numbers[c], have, want, advice))
+			j.Warnings = append(j.Warnings, fmt.Sprintf("the model's mean prediction of %s is %.3g, but "+
+				"the mean target is %.3g; %s", j.Numbers[c], have, want, advice))
 		}
 	}
 
-	if j.truth == nil || j.ending.Alone || j.ending.Least || !probabilities(j.original) {
+	if j.truth == nil || j.Ending.Alone || j.Ending.Least || !Probabilities(j.Original) {
 		return
 	}
-	for c, label := range slices.Backward(j.labels) {
+	for c, label := range slices.Backward(j.Labels) {
 		have, want, far := j.means(c, func(row int) float64 {
 			return float64(num.Bit(j.truth[row] == c))
 		})
 		if far {
-			j.warnings = append(j.warnings, fmt.Sprintf("the model's mean probability of %q is %.3g, but "+
+			j.Warnings = append(j.Warnings, fmt.Sprintf("the model's mean probability of %q is %.3g, but "+
 				"that class's share of the rows is %.3g; class weights or sampling can explain that, but %s",
 				label, have, want, advice))
 			return
@@ -166,18 +166,18 @@ func (j *judge) warnOfBias() {
 
 // means returns the means of the reference's number c and of its targets, and reports whether they
 // are far apart, by more than chance explains.
-func (j *judge) means(c int, target func(row int) float64) (have, want float64, far bool) {
+func (j *Judge) means(c int, target func(row int) float64) (have, want float64, far bool) {
 	const deviations, share = 3, 0.2
-	n := float64(j.original.Rows)
-	errs := make([]float64, j.original.Rows)
+	n := float64(j.Original.Rows)
+	errs := make([]float64, j.Original.Rows)
 	for row := range errs {
-		have += j.original.Row(row)[c] / n
+		have += j.Original.Row(row)[c] / n
 		want += target(row) / n
-		errs[row] = j.original.Row(row)[c] - target(row)
+		errs[row] = j.Original.Row(row)[c] - target(row)
 	}
 
 	spread := num.Variance(errs)
-	if j.labels != nil {
+	if j.Labels != nil {
 		// The errors understate the variance for a rare class, of which the table may have no row.
 		spread = max(spread, have*(1-have))
 	}
@@ -190,9 +190,9 @@ func namedClasses(classes []string) bool { return classes != nil && !integers(cl
 
 // ranking returns the area under the ROC curve of one class: the probability that one of its rows
 // has a better score for it than a row of another class. It is 1 if there is no other class.
-func (j *judge) ranking(class int) float64 {
-	merit := func(row int) float64 { return j.ending.Merit(j.original.Row(row), class) }
-	rows := num.Sequence(j.original.Rows)
+func (j *Judge) ranking(class int) float64 {
+	merit := func(row int) float64 { return j.Ending.Merit(j.Original.Row(row), class) }
+	rows := num.Sequence(j.Original.Rows)
 	slices.SortFunc(rows, func(a, b int) int { return cmp.Compare(merit(a), merit(b)) })
 	var own, others, wins float64
 	for len(rows) > 0 {
@@ -211,7 +211,7 @@ func (j *judge) ranking(class int) float64 {
 }
 
 // correlation returns the smallest correlation between a number of a regression and its target.
-func (j *judge) correlation() float64 {
+func (j *Judge) correlation() float64 {
 	rows, least := num.Sequence(j.right.Rows), 1.0
 	for c := range j.right.Cols {
 		have, want, sums := j.values(c, rows), make([]float64, len(rows)), make([]float64, len(rows))
@@ -230,16 +230,16 @@ func (j *judge) correlation() float64 {
 
 // likely returns the order of the labels with which the model would be right most often, and its
 // accuracy then.
-func (j *judge) likely() (names []string, share float64) {
-	for at := range j.labels {
-		count := make([]int, len(j.labels))
+func (j *Judge) likely() (names []string, share float64) {
+	for at := range j.Labels {
+		count := make([]int, len(j.Labels))
 		for i, t := range j.truth {
-			if t >= 0 && j.label[i] == at {
+			if t >= 0 && j.Label[i] == at {
 				count[t]++
 			}
 		}
 		best := slices.Max(count)
-		name := j.labels[slices.Index(count, best)]
+		name := j.Labels[slices.Index(count, best)]
 		if slices.Contains(names, name) {
 			return nil, 0
 		}

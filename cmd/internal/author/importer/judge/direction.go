@@ -1,4 +1,4 @@
-package importer
+package judge
 
 import (
 	"cmp"
@@ -15,7 +15,7 @@ const reversedChance = 0.005
 
 // checkDirection refuses a model that ranks the table's targets backwards, by more than chance
 // explains. If chance can explain it, or the author insists, it only warns.
-func (j *judge) checkDirection(o spec.Options) error {
+func (j *Judge) checkDirection(o spec.Options) error {
 	trends, err := j.trends(o.Export.Rising)
 	if err != nil || len(trends) == 0 {
 		return err
@@ -29,9 +29,9 @@ func (j *judge) checkDirection(o spec.Options) error {
 	switch {
 	case chance >= 0.5:
 	case o.AllowReversed:
-		j.warnings = append(j.warnings, what)
+		j.Warnings = append(j.Warnings, what)
 	case chance >= reversedChance:
-		j.warnings = append(j.warnings, what+"; chance can explain that on these rows, but "+worst.fix)
+		j.Warnings = append(j.Warnings, what+"; chance can explain that on these rows, but "+worst.fix)
 	default:
 		return spec.Problem{What: what, Try: worst.fix + "; to import it as it is, pass --allow-reversed"}
 	}
@@ -48,9 +48,9 @@ type trend struct {
 
 // trends returns a trend for each number of a regression, or for each pair of classes. rising is
 // [spec.Export.Rising].
-func (j *judge) trends(rising string) ([]trend, error) {
-	rows := num.Sequence(j.original.Rows)
-	if rising != "" && j.labels == nil {
+func (j *Judge) trends(rising string) ([]trend, error) {
+	rows := num.Sequence(j.Original.Rows)
+	if rising != "" && j.Labels == nil {
 		targets, err := j.table.Cells.Numbers(rising)
 		if err != nil {
 			return nil, spec.Problem{What: err.Error()}
@@ -75,11 +75,11 @@ func (j *judge) trends(rising string) ([]trend, error) {
 		})
 	}
 
-	if j.truth == nil || j.ending.Least { // The numbers of clusters are arbitrary.
+	if j.truth == nil || j.Ending.Least { // The numbers of clusters are arbitrary.
 		return trends, nil
 	}
 	members := j.classMembers()
-	relative := probabilities(j.original)
+	relative := Probabilities(j.Original)
 	for a := range members {
 		for b := range a {
 			if len(members[a]) > 1 && len(members[b]) > 1 {
@@ -92,8 +92,8 @@ func (j *judge) trends(rising string) ([]trend, error) {
 
 // classMembers returns the rows of each class. If one of two classes has none, it gets the rows
 // with unknown targets, as when a model of 0 and 1 is given targets of 1 and 2.
-func (j *judge) classMembers() [][]int {
-	members := make([][]int, len(j.labels))
+func (j *Judge) classMembers() [][]int {
+	members := make([][]int, len(j.Labels))
 	var unknown []int
 	for row, class := range j.truth {
 		if class < 0 {
@@ -117,10 +117,10 @@ func (j *judge) classMembers() [][]int {
 // Probabilities are compared relative to their sum, which orders the rows by the odds of a against
 // b. Their plain difference also depends on the other classes: for a rare class it only mirrors the
 // common one, and can rank a correct model backwards.
-func (j *judge) classTrend(a, b int, members [][]int, relative bool) trend {
+func (j *Judge) classTrend(a, b int, members [][]int, relative bool) trend {
 	var preferences, targets []float64
 	for i, row := range slices.Concat(members[a], members[b]) {
-		numbers := j.original.Row(row)
+		numbers := j.Original.Row(row)
 		preference := numbers[a] - numbers[b]
 		if sum := numbers[a] + numbers[b]; relative && sum > 0 {
 			preference /= sum
@@ -131,10 +131,10 @@ func (j *judge) classTrend(a, b int, members [][]int, relative bool) trend {
 
 	t := trend{
 		z:    rankTrend(preferences, targets),
-		what: fmt.Sprintf("it takes %q and %q for each other", j.labels[b], j.labels[a]),
+		what: fmt.Sprintf("it takes %q and %q for each other", j.Labels[b], j.Labels[a]),
 		fix:  "check the order of the columns, and that the targets are coded as in training",
 	}
-	if !namedClasses(j.ending.Classes) {
+	if !namedClasses(j.Ending.Classes) {
 		t.fix = "check the order of the columns, and list the classes in the order of training with " +
 			"--labels"
 	}

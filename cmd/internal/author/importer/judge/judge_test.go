@@ -1,4 +1,4 @@
-package importer
+package judge
 
 import (
 	"slices"
@@ -9,9 +9,9 @@ import (
 )
 
 func TestTargetWithReservedName(t *testing.T) {
-	var j judge
+	var j Judge
 	err := j.nameNumbers(graph.Answer{}, &inputs.Table{Labels: []string{"label", "price"}}, 2)
-	if want := []string{"predicted_label", "price"}; err != nil || !slices.Equal(j.numbers, want) {
-		t.Errorf("got the numbers %q and %v, want %q", j.numbers, err, want)
+	if want := []string{"predicted_label", "price"}; err != nil || !slices.Equal(j.Numbers, want) {
+		t.Errorf("got the numbers %q and %v, want %q", j.Numbers, err, want)
 	}
 }

@@ -1,4 +1,4 @@
-package importer
+package judge
 
 import (
 	"cmp"
@@ -18,34 +18,34 @@ import (
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
-// judge compares answers with the reference, and with the correct answers in the table.
-type judge struct {
-	reference
+// Judge compares answers with the reference, and with the correct answers in the table.
+type Judge struct {
+	Reference
 	table  *inputs.Table
-	ending split.Ending
-	// labels are the labels that the Brain answers. They are nil for a regression, and numbers has
+	Ending split.Ending
+	// Labels are the labels that the Brain answers. They are nil for a regression, and Numbers has
 	// the names of its numbers.
-	labels, numbers []string
+	Labels, Numbers []string
 	// truth has the index of each row's correct label, or -1 if the model does not know it. right has
 	// the correct numbers of a regression. Both are empty if the table has no correct answers.
 	truth []int
 	right num.Grid
 	// agree is the share of rows that must keep their label, and limits has the limit on the error of
-	// each number that [judge.answered] names.
+	// each number that [Judge.Answered] names.
 	agree  float64
 	limits []float64
-	// production is nil unless the reference matches scores of the production system.
-	production *parity.Result
+	// Production is nil unless the reference matches scores of the production system.
+	Production *parity.Result
 	// guessedOrder reports that the labels are those of the rows in sorted order.
 	guessedOrder bool
-	// notes and warnings are for the report.
-	notes, warnings []string
+	// Notes and Warnings are for the report.
+	Notes, Warnings []string
 }
 
-// newJudge determines the Brain's labels or numbers, and their reference. It refuses a model that
+// New determines the Brain's labels or numbers, and their reference. It refuses a model that
 // differs from the production system or is implausible on the table, or whose file differs from
 // the trained model.
-func newJudge(v *split.View, t *inputs.Table, o spec.Options) (*judge, error) {
+func New(v *split.View, t *inputs.Table, o spec.Options) (*Judge, error) {
 	scores := graph.GridOf(v.Values[v.Ending.Scores])
 	if slices.Equal(scores.Values[scores.Cols:], scores.Values[:len(scores.Values)-scores.Cols]) {
 		return nil, spec.Problem{
@@ -54,7 +54,7 @@ func newJudge(v *split.View, t *inputs.Table, o spec.Options) (*judge, error) {
 				"training data",
 		}
 	}
-	j := &judge{table: t, ending: v.Ending, warnings: slices.Concat(o.Export.Warnings, t.Warnings)}
+	j := &Judge{table: t, Ending: v.Ending, Warnings: slices.Concat(o.Export.Warnings, t.Warnings)}
 	j.dropGuessedTruth(v, t, o.Label)
 	if err := j.name(v, t, o.Labels); err != nil {
 		return nil, err
@@ -63,9 +63,9 @@ func newJudge(v *split.View, t *inputs.Table, o spec.Options) (*judge, error) {
 	if err != nil {
 		return nil, err
 	}
-	j.reference = file
+	j.Reference = file
 	if len(t.Originals) > 0 {
-		if j.reference, err = j.referToColumns(t, file); err != nil {
+		if j.Reference, err = j.referToColumns(t, file); err != nil {
 			return nil, err
 		}
 	}
@@ -73,7 +73,7 @@ func newJudge(v *split.View, t *inputs.Table, o spec.Options) (*judge, error) {
 		return nil, err
 	}
 	j.setLimits(o.Agree, o.MaxError, inputs.HoldOut(len(t.Rows)).Known)
-	j.ending.Mix = nil // The node computes the mix.
+	j.Ending.Mix = nil // The node computes the mix.
 
 	if err := j.checkScores(o); err != nil {
 		return nil, err
@@ -88,21 +88,21 @@ func newJudge(v *split.View, t *inputs.Table, o spec.Options) (*judge, error) {
 }
 
 // warnOfGuesses reports the facts that neither the file nor the production system has confirmed.
-func (j *judge) warnOfGuesses(v *split.View, t *inputs.Table, given []string) {
+func (j *Judge) warnOfGuesses(v *split.View, t *inputs.Table, given []string) {
 	// Scores confirm the order only if they name all classes but one.
-	p := j.production
-	if j.guessedOrder && (p == nil || !p.Named || len(p.Outputs) < len(j.labels)-1) {
-		j.warnings = append(j.warnings, "the model does not name its classes, so they were taken in "+
-			"sorted order ("+show.List(j.labels)+"); state the order of training with --labels")
+	p := j.Production
+	if j.guessedOrder && (p == nil || !p.Named || len(p.Outputs) < len(j.Labels)-1) {
+		j.Warnings = append(j.Warnings, "the model does not name its classes, so they were taken in "+
+			"sorted order ("+show.List(j.Labels)+"); state the order of training with --labels")
 	}
 
 	renumbered := len(given) == 0 && j.renumbered(t)
 	if renumbered {
-		j.warnings = append(j.warnings, fmt.Sprintf("column %q contains %s, but the Brain answers %s; "+
+		j.Warnings = append(j.Warnings, fmt.Sprintf("column %q contains %s, but the Brain answers %s; "+
 			"name the classes that its numbers stand for with --labels", t.Labels[0],
-			show.List(num.Distinct(t.TruthColumn())), show.List(j.labels)))
+			show.List(num.Distinct(t.TruthColumn())), show.List(j.Labels)))
 	}
-	if j.production != nil {
+	if j.Production != nil {
 		return
 	}
 
@@ -113,36 +113,36 @@ func (j *judge) warnOfGuesses(v *split.View, t *inputs.Table, given []string) {
 		return
 	}
 	if v.LostGaps() {
-		j.warnings = append(j.warnings, lostGaps+"; pass --scores to check these rows")
+		j.Warnings = append(j.Warnings, lostGaps+"; pass --scores to check these rows")
 	}
 	if j.truth == nil && j.right.Values == nil && len(t.Client.Inputs) < t.Client.Asked() {
-		j.warnings = append(j.warnings, "the table has no correct answers and the file no column "+
+		j.Warnings = append(j.Warnings, "the table has no correct answers and the file no column "+
 			"names, so a wrong or missing column goes unnoticed; pass --scores, or "+checkOrder)
 	}
 }
 
 // renumbered reports whether the table numbers the classes differently from the model, such as 1
 // and 2 for 0 and 1. If the number that both use is frequent, the model still seems accurate.
-func (j *judge) renumbered(t *inputs.Table) bool {
-	if j.ending.Least || !integers(j.labels) {
+func (j *Judge) renumbered(t *inputs.Table) bool {
+	if j.Ending.Least || !integers(j.Labels) {
 		return false
 	}
 
 	classes := slices.DeleteFunc(num.Distinct(t.TruthColumn()), func(text string) bool {
 		return text == ""
 	})
-	unknown := func(text string) bool { return inputs.FindLabel(text, j.labels) < 0 }
-	return len(classes) <= len(j.labels) && slices.ContainsFunc(classes, unknown)
+	unknown := func(text string) bool { return inputs.FindLabel(text, j.Labels) < 0 }
+	return len(classes) <= len(j.Labels) && slices.ContainsFunc(classes, unknown)
 }
 
 // dropGuessedTruth ignores a column that was taken for the correct answers of a clustering only
 // because the model does not read it. The column stays if it has the model's own clusters.
-func (j *judge) dropGuessedTruth(v *split.View, t *inputs.Table, named []string) {
-	if !j.ending.Least || len(named) > 0 || len(t.Labels) == 0 ||
+func (j *Judge) dropGuessedTruth(v *split.View, t *inputs.Table, named []string) {
+	if !j.Ending.Least || len(named) > 0 || len(t.Labels) == 0 ||
 		slices.Equal(t.TruthColumn(), v.File.Labels) {
 		return
 	}
-	j.notes = append(j.notes,
+	j.Notes = append(j.Notes,
 		"the model is a clustering, so "+show.List(t.Labels)+" is not compared with "+
 			"its answers; name a column of expected clusters with --label")
 	t.Ignored, t.Labels = append(t.Ignored, t.Labels...), nil
@@ -153,33 +153,33 @@ const lostGaps = "the rows have empty cells, which the file's trees all send the
 	"skl2onnx does not export the direction that a forest has learned"
 
 // faithful refuses a file whose own outputs miss the limits against the trained model's answers.
-func (j *judge) faithful(file reference, gaps bool) error {
-	rows := num.Sequence(file.original.Rows)
-	a := j.measure(j.replies(file, rows), rows)
-	if !a.missed() {
+func (j *Judge) faithful(file Reference, gaps bool) error {
+	rows := num.Sequence(file.Original.Rows)
+	a := j.Measure(j.Replies(file, rows), rows)
+	if !a.Missed() {
 		return nil
 	}
-	err := a.refusal(1)
-	err.what = "the file does not answer as the trained model does: " + err.what
-	err.try = []string{"check the order and the units of the columns, or export the model again"}
+	err := a.Refusal(1)
+	err.What = "the file does not answer as the trained model does: " + err.What
+	err.Try = []string{"check the order and the units of the columns, or export the model again"}
 	if gaps {
-		err.what += "; " + lostGaps
-		err.try = []string{"train the model with a SimpleImputer"}
+		err.What += "; " + lostGaps
+		err.Try = []string{"train the model with a SimpleImputer"}
 	}
-	if a.Share < anotherModel {
-		return spec.Problem{What: err.what, Try: err.try[0]}
+	if a.Share < AnotherModel {
+		return spec.Problem{What: err.What, Try: err.Try[0]}
 	}
 	return err
 }
 
-// anotherModel is the [agreement.Share] below which a file computes another function than the
+// AnotherModel is the [Agreement.Share] below which a file computes another function than the
 // trained model, so that looser limits would be bad advice.
-const anotherModel = 0.8
+const AnotherModel = 0.8
 
 // name decides whether the Brain answers labels or numbers, and names them.
-func (j *judge) name(v *split.View, t *inputs.Table, given []string) error {
+func (j *Judge) name(v *split.View, t *inputs.Table, given []string) error {
 	a, truth := graph.AnswerOf(v.Model), t.TruthColumn()
-	own := j.ending.Classes
+	own := j.Ending.Classes
 	if own == nil {
 		own = a.Names
 	}
@@ -190,33 +190,33 @@ func (j *judge) name(v *split.View, t *inputs.Table, given []string) error {
 			Try: "omit --labels",
 		}
 	}
-	classes := len(j.ending.Numbers(graph.GridOf(v.Values[j.ending.Scores]).Row(0)))
+	classes := len(j.Ending.Numbers(graph.GridOf(v.Values[j.Ending.Scores]).Row(0)))
 	if own == nil && len(given) == 0 && (v.Numeric || !classifies(truth, classes, v.File.Numbers)) {
 		return j.nameNumbers(a, t, v.File.Numbers.Cols)
 	}
 	if classes == 1 {
 		var both recipe.Line = &recipe.Form{Form: recipe.Margin}
-		if probabilities(v.File.Numbers) {
+		if Probabilities(v.File.Numbers) {
 			both = &recipe.Average{Classes: 1}
 		}
-		j.ending.Steps, classes = append(slices.Clone(j.ending.Steps), both), 2
+		j.Ending.Steps, classes = append(slices.Clone(j.Ending.Steps), both), 2
 	}
-	switch j.labels = own; {
+	switch j.Labels = own; {
 	case len(given) > 0:
-		j.labels = given
+		j.Labels = given
 	case own == nil || standFor(truth, own):
-		j.labels = sortedLabels(truth)
+		j.Labels = sortedLabels(truth)
 		j.guessedOrder = true
 	}
-	if len(j.labels) != classes || len(num.Distinct(j.labels)) != classes {
+	if len(j.Labels) != classes || len(num.Distinct(j.Labels)) != classes {
 		return spec.Problem{
 			What: fmt.Sprintf("the model has %d classes, but the labels are %s", classes,
-				show.List(j.labels)),
+				show.List(j.Labels)),
 			Try: fmt.Sprintf("list all %d classes in the model's order with --labels", classes),
 		}
 	}
-	if j.ending.Alone {
-		j.notes = append(j.notes, "the Brain answers the label alone, because the file has no "+
+	if j.Ending.Alone {
+		j.Notes = append(j.Notes, "the Brain answers the label alone, because the file has no "+
 			"probabilities that a client could compute from the scores")
 	}
 	return nil
@@ -226,45 +226,45 @@ func (j *judge) name(v *split.View, t *inputs.Table, given []string) error {
 const numbersMax = 64
 
 // nameNumbers names the n numbers of a regression.
-func (j *judge) nameNumbers(a graph.Answer, t *inputs.Table, n int) error {
+func (j *Judge) nameNumbers(a graph.Answer, t *inputs.Table, n int) error {
 	if n > numbersMax {
 		return spec.Problem{
 			What: fmt.Sprintf("the model outputs %d numbers, but an answer has at most %d", n, numbersMax),
 			Try:  "if they are the scores of classes, list those with --labels",
 		}
 	}
-	if e := &j.ending; n == 1 && e.EndsIn(recipe.Sigmoid) { // There is no first class.
+	if e := &j.Ending; n == 1 && e.EndsIn(recipe.Sigmoid) { // There is no first class.
 		e.Steps = slices.Concat(e.Steps[:len(e.Steps)-1], split.Forms(recipe.Sigmoids))
 	}
 	switch {
 	case len(t.Labels) == n:
-		j.numbers = slices.Clone(t.Labels)
-		for i, name := range j.numbers {
+		j.Numbers = slices.Clone(t.Labels)
+		for i, name := range j.Numbers {
 			if name == "label" || name == "text" { // An answer reserves these names.
-				j.numbers[i] = "predicted_" + name
+				j.Numbers[i] = "predicted_" + name
 			}
 		}
 	case n == 1:
-		j.numbers = []string{a.Numbers}
+		j.Numbers = []string{a.Numbers}
 	default:
 		for i := range n {
-			j.numbers = append(j.numbers, fmt.Sprintf("%s %d", a.Numbers, i+1))
+			j.Numbers = append(j.Numbers, fmt.Sprintf("%s %d", a.Numbers, i+1))
 		}
 	}
 	return nil
 }
 
 // findTruth reads the correct answers.
-func (j *judge) findTruth(t *inputs.Table) (err error) {
-	if j.labels == nil {
-		if len(t.Labels) == len(j.numbers) {
+func (j *Judge) findTruth(t *inputs.Table) (err error) {
+	if j.Labels == nil {
+		if len(t.Labels) == len(j.Numbers) {
 			j.right, err = t.NumbersIn(t.Truth, t.Labels, 0)
 		}
 		return err
 	}
 	texts := t.TruthColumn()
 	for _, text := range texts {
-		j.truth = append(j.truth, inputs.FindLabel(text, j.labels))
+		j.truth = append(j.truth, inputs.FindLabel(text, j.Labels))
 	}
 	if texts == nil || slices.Max(j.truth) >= 0 {
 		return nil
@@ -277,17 +277,17 @@ func (j *judge) findTruth(t *inputs.Table) (err error) {
 	}
 	p := spec.Problem{
 		What: fmt.Sprintf("column %q contains %s, but the model predicts %s", t.Labels[0],
-			show.List(num.Distinct(texts)), show.List(j.labels)),
+			show.List(num.Distinct(texts)), show.List(j.Labels)),
 		Try: "write the correct labels as the model does, or name their column with --label",
 	}
-	if integers(j.labels) && len(num.Distinct(texts)) <= len(j.labels) {
+	if integers(j.Labels) && len(num.Distinct(texts)) <= len(j.Labels) {
 		p.Try = "name the classes that these numbers stand for with --labels"
 	}
 	return p
 }
 
-// probabilities reports whether all numbers lie between 0 and 1, up to rounding.
-func probabilities(numbers num.Grid) bool {
+// Probabilities reports whether all numbers lie between 0 and 1, up to rounding.
+func Probabilities(numbers num.Grid) bool {
 	return !slices.ContainsFunc(numbers.Values, func(v float64) bool {
 		return v < -num.Tolerance || v > 1+num.Tolerance
 	})
@@ -346,12 +346,12 @@ func sortedLabels(truth []string) []string {
 	return labels
 }
 
-// suggestsIntegers reports whether a regression answers points, or integers for most rows.
-func (j *judge) suggestsIntegers() bool {
+// SuggestsIntegers reports whether a regression answers points, or integers for most rows.
+func (j *Judge) SuggestsIntegers() bool {
 	integers := 0
-	for _, v := range j.original.Values {
+	for _, v := range j.Original.Values {
 		integers += num.Bit(v == math.Round(v))
 	}
-	return j.labels == nil &&
-		(2*integers > len(j.original.Values) || slices.Contains(j.numbers, "points"))
+	return j.Labels == nil &&
+		(2*integers > len(j.Original.Values) || slices.Contains(j.Numbers, "points"))
 }

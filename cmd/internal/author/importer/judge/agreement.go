@@ -1,4 +1,4 @@
-package importer
+package judge
 
 import (
 	"math"
@@ -7,8 +7,8 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
 )
 
-// agreement compares a Brain's answers to some rows with the reference.
-type agreement struct {
+// Agreement compares a Brain's answers to some rows with the reference.
+type Agreement struct {
 	// Share is the share of rows with the reference's label. For a regression it is the share of the
 	// reference's variance that the Brain reproduces.
 	Share float64 `json:"share"`
@@ -46,59 +46,59 @@ type NumberError struct {
 // would depend on the size of the table more than on the Brain.
 const overMax = 0.05
 
-// reply is the answer to one row.
-type reply struct {
-	// label is an index into the judge's labels, and numbers are those that [judge.answered] names.
-	label   int
-	numbers []float64
-	// refused, if not nil, is the reason why there is no answer.
-	refused error
+// Reply is the answer to one row.
+type Reply struct {
+	// Label is an index into the judge's labels, and Numbers are those that [Judge.Answered] names.
+	Label   int
+	Numbers []float64
+	// Refused, if not nil, is the reason why there is no answer.
+	Refused error
 }
 
-// compare measures the answers that follow from scores against the reference. Row i of scores
+// Compare measures the answers that follow from scores against the reference. Row i of scores
 // belongs to row rows[i] of the table.
-func (j *judge) compare(scores num.Grid, rows []int) agreement {
-	answers := make([]reply, len(rows))
+func (j *Judge) Compare(scores num.Grid, rows []int) Agreement {
+	answers := make([]Reply, len(rows))
 	for i := range rows {
-		numbers := j.ending.Numbers(scores.Row(i))
-		answers[i] = reply{label: j.ending.Best(numbers), numbers: j.shown(numbers)}
+		numbers := j.Ending.Numbers(scores.Row(i))
+		answers[i] = Reply{Label: j.Ending.Best(numbers), Numbers: j.Shown(numbers)}
 	}
-	return j.measure(answers, rows)
+	return j.Measure(answers, rows)
 }
 
-// measure is like [judge.compare] for finished answers. It leaves out refused rows.
-func (j *judge) measure(all []reply, places []int) agreement {
-	var answers []reply
+// Measure is like [Judge.Compare] for finished answers. It leaves out refused rows.
+func (j *Judge) Measure(all []Reply, places []int) Agreement {
+	var answers []Reply
 	var rows []int
 	for i, answer := range all {
-		if answer.refused == nil {
+		if answer.Refused == nil {
 			answers, rows = append(answers, answer), append(rows, places[i])
 		}
 	}
-	a := agreement{Share: 1, Rows: len(rows), agree: j.agree}
+	a := Agreement{Share: 1, Rows: len(rows), agree: j.agree}
 	if len(rows) == 0 {
 		return a
 	}
-	for c, name := range j.answered() {
+	for c, name := range j.Answered() {
 		errs, want := make([]float64, len(rows)), j.values(c, rows)
 		for i, answer := range answers {
-			errs[i] = num.Distance(answer.numbers[c], want[i])
+			errs[i] = num.Distance(answer.Numbers[c], want[i])
 		}
-		a.Numbers = append(a.Numbers, summarise(name, errs, j.limits[c]))
-		if j.labels == nil {
+		a.Numbers = append(a.Numbers, Summarise(name, errs, j.limits[c]))
+		if j.Labels == nil {
 			a.Share = min(a.Share, explained(errs, want))
 		}
 	}
-	if j.labels == nil {
+	if j.Labels == nil {
 		return a
 	}
-	for _, label := range j.labels {
+	for _, label := range j.Labels {
 		a.labels = append(a.labels, tally{label: label})
 	}
 	for i, at := range rows {
-		t := &a.labels[j.label[at]]
+		t := &a.labels[j.Label[at]]
 		t.rows++
-		if answers[i].label != j.label[at] {
+		if answers[i].Label != j.Label[at] {
 			t.differ++
 			a.Differ++
 		}
@@ -107,17 +107,17 @@ func (j *judge) measure(all []reply, places []int) agreement {
 	return a
 }
 
-// values returns the reference's values in some rows of number c of [judge.answered].
-func (j *judge) values(c int, rows []int) []float64 {
+// values returns the reference's values in some rows of number c of [Judge.Answered].
+func (j *Judge) values(c int, rows []int) []float64 {
 	out := make([]float64, len(rows))
 	for i, at := range rows {
-		out[i] = j.shown(j.original.Row(at))[c]
+		out[i] = j.Shown(j.Original.Row(at))[c]
 	}
 	return out
 }
 
-// summarise returns the statistics of errors, of which there is at least one.
-func summarise(name string, errs []float64, limit float64) NumberError {
+// Summarise returns the statistics of errors, of which there is at least one.
+func Summarise(name string, errs []float64, limit float64) NumberError {
 	sorted := slices.Sorted(slices.Values(errs))
 	n := len(sorted)
 	e := NumberError{
@@ -145,13 +145,13 @@ func explained(errs, want []float64) float64 {
 
 // Excess returns the largest ratio of a measured error to its limit. The limits hold if it is at
 // most 1.
-func (a agreement) Excess() float64 {
-	return max(a.labelExcess(), a.numberExcess())
+func (a Agreement) Excess() float64 {
+	return max(a.labelExcess(), a.NumberExcess())
 }
 
-func (a agreement) labelExcess() float64 { return ratio(a.loss(), 1-a.agree+slack) }
+func (a Agreement) labelExcess() float64 { return ratio(a.loss(), 1-a.agree+slack) }
 
-func (a agreement) numberExcess() (excess float64) {
+func (a Agreement) NumberExcess() (excess float64) {
 	for _, n := range a.Numbers {
 		excess = max(excess, ratio(n.P95, n.Limit))
 	}
@@ -161,8 +161,8 @@ func (a agreement) numberExcess() (excess float64) {
 // significance is the probability below which a miss of a limit is not attributed to chance.
 const significance = 0.05
 
-// missed reports whether the rows miss a limit by more than chance explains.
-func (a agreement) missed() bool {
+// Missed reports whether the rows miss a limit by more than chance explains.
+func (a Agreement) Missed() bool {
 	unlikely := func(k, n int, share float64) bool {
 		return num.ChanceAtLeast(k, n, share) < significance
 	}
@@ -190,12 +190,12 @@ func ratio(measured, limit float64) float64 {
 const labelFactor = 10
 
 // loss returns the smallest value of 1 - agree that the labels satisfy.
-func (a agreement) loss() float64 {
+func (a Agreement) loss() float64 {
 	return max(float64(a.Differ)/float64(max(1, a.Rows)), a.weakest().loss()/labelFactor)
 }
 
 // weakest returns the label that loses the largest share of its rows.
-func (a agreement) weakest() (worst tally) {
+func (a Agreement) weakest() (worst tally) {
 	for _, t := range a.labels {
 		if t.loss() > worst.loss() {
 			worst = t

@@ -1,4 +1,4 @@
-package importer
+package judge
 
 import (
 	"errors"
@@ -10,11 +10,11 @@ import (
 )
 
 // checkScores compares the reference with the scores of the production system, if there are any.
-func (j *judge) checkScores(o spec.Options) error {
+func (j *Judge) checkScores(o spec.Options) error {
 	if len(o.Scores.Columns) == 0 {
 		return nil
 	}
-	if j.ending.Alone {
+	if j.Ending.Alone {
 		return spec.Problem{
 			What: "the model answers only a label, so it has no scores to compare",
 			Try:  "omit --scores",
@@ -23,7 +23,7 @@ func (j *judge) checkScores(o spec.Options) error {
 
 	model, err := j.predictions(o.Export.Classes)
 	if err == nil {
-		j.production, err = parity.Compare(j.table.Cells, model, o.Scores)
+		j.Production, err = parity.Compare(j.table.Cells, model, o.Scores)
 	}
 	if _, ok := errors.AsType[*parity.MismatchError](err); ok {
 		return fmt.Errorf("%w: %w", spec.ErrModel, err)
@@ -35,8 +35,8 @@ func (j *judge) checkScores(o spec.Options) error {
 }
 
 // predictions returns the numbers that the supplied scores should match.
-func (j *judge) predictions(classes []spec.ExportClass) (parity.Model, error) {
-	model := parity.Model{Classifier: true, Margin: j.ending.EndsIn(recipe.Margin)}
+func (j *Judge) predictions(classes []spec.ExportClass) (parity.Model, error) {
+	model := parity.Model{Classifier: true, Margin: j.Ending.EndsIn(recipe.Margin)}
 	for _, class := range classes {
 		values, err := j.table.Cells.Numbers(class.Column)
 		if err != nil {
@@ -48,15 +48,15 @@ func (j *judge) predictions(classes []spec.ExportClass) (parity.Model, error) {
 		return model, nil
 	}
 
-	names := j.labels
+	names := j.Labels
 	if names == nil {
 		model.Classifier = false
-		names = j.numbers
+		names = j.Numbers
 	}
 	for c, name := range names {
-		values := make([]float64, j.original.Rows)
+		values := make([]float64, j.Original.Rows)
 		for i := range values {
-			values[i] = j.original.Row(i)[c]
+			values[i] = j.Original.Row(i)[c]
 		}
 		model.Outputs = append(model.Outputs, parity.Output{Name: name, Values: values})
 	}
