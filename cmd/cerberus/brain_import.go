@@ -19,6 +19,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/estimate"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/parity"
@@ -154,13 +155,13 @@ func newBrainImport(g *globals) *cobra.Command {
 			if explain {
 				o.Explain = func(g []spec.Operator) { graph = g }
 			}
-			report, err := importUntilDone(c.Context(), o)
+			result, err := importUntilDone(c.Context(), o)
 			p.done()
 			if err != nil && c.Context().Err() != nil {
 				return err
 			}
 			if graph != nil && !g.json {
-				err = errors.Join(err, g.printf("%s\n", importer.GraphText(graph)))
+				err = errors.Join(err, g.printf("%s\n", report.GraphText(graph)))
 			}
 			if g.json && err != nil {
 				err = errors.Join(err, g.printRefusedImport(err, graph))
@@ -171,7 +172,7 @@ func newBrainImport(g *globals) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return g.printImport(report, graph)
+			return g.printImport(result, graph)
 		},
 	}
 	importFlags(c, &o)
@@ -180,16 +181,16 @@ func newBrainImport(g *globals) *cobra.Command {
 	return c
 }
 
-func (g *globals) printImport(r *importer.Report, graph []spec.Operator) error {
+func (g *globals) printImport(r *report.Report, graph []spec.Operator) error {
 	if !g.json {
 		return g.printf("%snext:  %s\n", r.Text(), afterImport(r))
 	}
 	r.Graph = graph
 	return g.printJSON(struct {
-		*importer.Report
+		*report.Report
 
-		Path  string          `json:"module_path"`
-		Lines []importer.Line `json:"lines"`
+		Path  string        `json:"module_path"`
+		Lines []report.Line `json:"lines"`
 	}{r, r.ModulePath, r.Lines()})
 }
 
@@ -212,7 +213,7 @@ func (g *globals) printRefusedImport(refusal error, graph []spec.Operator) error
 }
 
 // afterImport returns the command that puts an imported Brain on a cluster.
-func afterImport(r *importer.Report) string {
+func afterImport(r *report.Report) string {
 	if r.Sealed != nil {
 		return "cerberus seal publish " + r.ModulePath
 	}
@@ -221,17 +222,17 @@ func afterImport(r *importer.Report) string {
 
 // importUntilDone is [importer.Import], but returns as soon as ctx is done. The compiler's passes
 // take seconds for a large model and cannot be interrupted; they end with the process.
-func importUntilDone(ctx context.Context, o spec.Options) (*importer.Report, error) {
-	var report *importer.Report
+func importUntilDone(ctx context.Context, o spec.Options) (*report.Report, error) {
+	var result *report.Report
 	done := make(chan error, 1)
 	go func() {
 		var err error
-		report, err = importer.Import(ctx, o)
+		result, err = importer.Import(ctx, o)
 		done <- err
 	}()
 	select {
 	case err := <-done:
-		return report, err
+		return result, err
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}

@@ -12,7 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/study/brain"
 	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
@@ -180,7 +180,7 @@ func (g *globals) showResult(ctx context.Context, name string, file []byte, f re
 			return err
 		}
 	}
-	var imported *importer.Report
+	var imported *report.Report
 	if model != nil {
 		if imported, err = g.importResult(ctx, model, result.Study, f.brain); err != nil {
 			return err
@@ -247,7 +247,7 @@ func fileHolds(name string, data []byte) bool {
 
 func (g *globals) importResult(
 	ctx context.Context, model *brain.Model, studyID, path string,
-) (*importer.Report, error) {
+) (*report.Report, error) {
 	p := newProgress(g)
 	defer p.done()
 	imported, err := model.Import(ctx, studyID, spec.Options{

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/estimate"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/internal/benchfile"
@@ -65,7 +66,7 @@ func (b *bench) importModel(
 	row := benchfile.Import{Model: filepath.Base(dir)}
 	var (
 		measured time.Duration
-		r        *importer.Report
+		r        *report.Report
 	)
 	price := func(compiled *fhe.Compiled, costs *spec.Costs) error {
 		_, work, err := worked(func() error {

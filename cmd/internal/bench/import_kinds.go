@@ -1,6 +1,9 @@
 package bench
 
-import "github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+import (
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
+)
 
 // The kinds of models without trees that others published figures for, as reports call them.
 const (
@@ -26,7 +29,7 @@ func published() map[string]between {
 }
 
 // kindOf says what a model is, more closely than its report.
-func kindOf(file string, r *importer.Report) (string, error) {
+func kindOf(file string, r *report.Report) (string, error) {
 	if r.Regression || r.Kind == kindLinear {
 		return r.Kind, nil
 	}

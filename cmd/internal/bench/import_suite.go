@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/estimate"
-	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/encode"
@@ -28,7 +28,7 @@ const (
 )
 
 // isSuiteNetwork reports whether a model has the shape of the suite's MNIST network.
-func isSuiteNetwork(r *importer.Report) bool {
+func isSuiteNetwork(r *report.Report) bool {
 	return r.Columns == 28*28 && slices.EqualFunc(r.Costs.Layers, []string{"128", "64", "10"},
 		func(l spec.Layer, width string) bool { return l.Makes == width })
 }

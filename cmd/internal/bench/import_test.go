@@ -9,6 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/estimate"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/internal/benchfile"
 	"github.com/cerberus-host/cerberus/internal/recipe/sample"
@@ -64,7 +65,7 @@ func TestMeasureSuite(t *testing.T) {
 	if suite.Packed < 1000 || suite.ThousandMS <= 0 || suite.PackedKeyBytes == 0 {
 		t.Errorf("measured %+v", suite)
 	}
-	r := &importer.Report{Columns: 784}
+	r := &report.Report{Columns: 784}
 	r.Costs.Layers = []spec.Layer{{Makes: "128"}, {Makes: "64"}, {Makes: "10"}}
 	if !isSuiteNetwork(r) {
 		t.Error("the suite's network is not recognised")
@@ -79,7 +80,7 @@ func TestKinds(t *testing.T) {
 	const file = "../author/importer/testdata/trained/iris/model.onnx"
 	kinds := map[string]string{"trees": importer.KindBoosted, kindLinear: kindLinear}
 	for reported, want := range kinds {
-		if got, err := kindOf(file, &importer.Report{Kind: reported}); err != nil || got != want {
+		if got, err := kindOf(file, &report.Report{Kind: reported}); err != nil || got != want {
 			t.Errorf("%s: %q, error %v; want %q", reported, got, err, want)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/internal/benchfile"
@@ -45,7 +46,7 @@ func (b *bench) measureSealedBrains(ctx context.Context, f *benchfile.File) erro
 	return nil
 }
 
-func addSealedBrain(f *benchfile.File, r *importer.Report) {
+func addSealedBrain(f *benchfile.File, r *report.Report) {
 	stay := benchfile.Row{
 		Figure: r.Name + ": answers that stay", Value: 100 * r.All.Share, Unit: "%", Answers: r.All.Rows,
 		Reference: "the same label as the file",

@@ -8,13 +8,14 @@ import (
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/additive"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 )
 
 // describe adds the facts about the additive model to the report of its draft.
 func (a *additiveImport) describe(d *draft) {
 	f := a.forest
-	r := &Additive{
+	r := &report.Additive{
 		Source: f.Source, Parameters: f.Parameters, Verified: len(f.Checks),
 		Generated: a.options.Data == "", Lines: f.Lines, Curves: f.Curves, Error: f.Error,
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/additive"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/internal/forest"
@@ -245,7 +246,7 @@ func (a *additiveImport) addReasonCodes(e *ensemble, target string) error {
 		}
 	}
 
-	e.reasons = &Reasons{Weights: weightsOfBaselines, Reasons: about.Reasons{
+	e.reasons = &report.Reasons{Weights: report.WeightsOfBaselines, Reasons: about.Reasons{
 		Target: target, Low: a.model.LowIsAdverse, Scale: "number", Groups: codes, Ordered: true,
 	}}
 	e.chooseReasonGain()

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/judge"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 )
 
@@ -23,7 +24,7 @@ const sealedAdvice = "a sealed network must hold for all requests within the col
 // recommends. With bootstrapping there is no search, so the report shows which limits hold.
 // final is the result of [finalReport].
 func (f Format) advise(
-	ctx context.Context, o spec.Options, missed *judge.LimitError, final *Report,
+	ctx context.Context, o spec.Options, missed *judge.LimitError, final *report.Report,
 ) error {
 	progress := o.Progress
 	o.Explain, o.Price, o.Retry = nil, nil, true
@@ -84,7 +85,7 @@ func (f Format) advise(
 
 // finalReport returns the report of a draft that has missed the limits, if other limits would lead
 // to the same Brain. Otherwise it returns nil, as it does without a draft.
-func finalReport(d *draft, o spec.Options) *Report {
+func finalReport(d *draft, o spec.Options) *report.Report {
 	if d == nil || !o.Bootstrap && o.RoundCuts == 0 {
 		return nil
 	}
@@ -92,7 +93,7 @@ func finalReport(d *draft, o spec.Options) *Report {
 }
 
 // accepting returns the options with limits that both the held-out rows and all rows meet.
-func accepting(o spec.Options, r *Report) spec.Options {
+func accepting(o spec.Options, r *report.Report) spec.Options {
 	numbers := max(r.Same.NumberExcess(), r.All.NumberExcess()) > 1
 	for _, a := range []judge.Agreement{r.Same, r.All} {
 		// MaxError replaces the limits of all numbers, including those that hold.

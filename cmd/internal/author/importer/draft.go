@@ -9,6 +9,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/internal/recipe"
@@ -109,7 +110,7 @@ func (s *search) matrices(
 		default:
 			return out, err
 		}
-		s.tried = append(s.tried, Tried{Params: params.Name(), Why: reason.Error()})
+		s.tried = append(s.tried, report.Tried{Params: params.Name(), Why: reason.Error()})
 	}
 	return deployment{}, spec.Problem{
 		What: fmt.Sprintf("the model does not fit %s: %v", sets[len(sets)-1].Name(), reason),

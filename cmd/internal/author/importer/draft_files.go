@@ -11,6 +11,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
 	"github.com/cerberus-host/cerberus/internal/recipe"
@@ -24,7 +25,7 @@ type draft struct {
 	about    *about.Section
 	recipe   *recipe.Recipe
 	model    []byte
-	report   *Report
+	report   *report.Report
 	// notes and warnings are added to those of the report.
 	notes, warnings []string
 	// factorMax is that of the compiled Plan, see [fhe.Compiled].
@@ -63,7 +64,7 @@ func (d *draft) files() (map[string][]byte, error) {
 }
 
 // write writes the Brain's directory, and builds it.
-func (d *draft) write(ctx context.Context) (*Report, error) {
+func (d *draft) write(ctx context.Context) (*report.Report, error) {
 	o := d.job.options
 	o.Progress("building")
 	files, err := d.files()

@@ -10,6 +10,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/split"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/integral"
@@ -35,7 +36,7 @@ type ensemble struct {
 	// whether the feature reaches a number, as XGBoost does, and not whether it exceeds one.
 	reaches map[feature]bool
 	// reasons is nil unless the leaves have effects.
-	reasons *Reasons
+	reasons *report.Reasons
 	// additive is nil unless the trees are those of an additive model.
 	additive *additive.Forest
 }
@@ -328,7 +329,7 @@ func (e *ensemble) countsWords(c *inputs.Client) bool {
 // chooseReasonGain sets the gain of the leaves' effects. All groups share it, so that the module
 // does not show which of them matter most.
 func (e *ensemble) chooseReasonGain() {
-	groups := e.reasons.count()
+	groups := e.reasons.Count()
 	bounds := make([]float64, 2*groups)
 	for _, t := range e.trees {
 		largest := make([]float64, len(bounds))

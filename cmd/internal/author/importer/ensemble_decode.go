@@ -6,6 +6,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/split"
 	"github.com/cerberus-host/cerberus/internal/recipe"
@@ -37,7 +38,7 @@ func (e *ensemble) complete(d *draft) {
 // tieWidth returns the distance within which the votes for two classes are a tie. It covers the
 // rounding of the leaves and, several times over, the usual error of encryption. The
 // rounding errors of many sealed numbers hardly ever add up to their bound.
-func (e *ensemble) tieWidth(r *Report) float64 {
+func (e *ensemble) tieWidth(r *report.Report) float64 {
 	const spareBits = 3
 	if r.Costs.Params == abi.ParamsForest {
 		return 2 * r.Sealed.Rounding
@@ -53,7 +54,7 @@ func (e *ensemble) tieWidth(r *Report) float64 {
 // decode completes the lines of a recipe's decode section, which apply only the largest gain. It
 // keeps noise from making a score negative, and from deciding a tie between a forest's votes, or
 // between a probability and its threshold.
-func (e *ensemble) decode(lines []recipe.Line, r *Report, end split.Ending) []recipe.Line {
+func (e *ensemble) decode(lines []recipe.Line, r *report.Report, end split.Ending) []recipe.Line {
 	var scale []recipe.Line
 	if largest := slices.Max(e.gains); slices.Min(e.gains) < largest {
 		factors := make([]float64, len(e.gains))

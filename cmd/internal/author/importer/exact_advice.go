@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
@@ -56,7 +57,7 @@ func (s *sealer) advise(ctx context.Context, d *draft, e *ensemble, base, f *exa
 		return err
 	}
 	if f.shallowerSavesUpload() {
-		option := Option{
+		option := report.Option{
 			Name:   fmt.Sprint("train with max_depth=", shallowDepth),
 			Effect: "exact, and nothing more becomes public",
 		}
@@ -73,7 +74,7 @@ func (s *sealer) advise(ctx context.Context, d *draft, e *ensemble, base, f *exa
 	}
 
 	s.options.Progress("finding a change that allows long blocks")
-	r.LongRemedy, err = interruptible(ctx, func() (*Remedy, error) {
+	r.LongRemedy, err = interruptible(ctx, func() (*report.Remedy, error) {
 		return findRemedy(f.Forest, withCuts(listing{round: advisedCuts}).Forest)
 	})
 	if err == nil {
@@ -86,7 +87,7 @@ func (s *sealer) advise(ctx context.Context, d *draft, e *ensemble, base, f *exa
 // thresholds stand in for those of binned columns.
 func (s *sealer) cutOptions(
 	ctx context.Context, base, f *exactForest, withCuts func(listing) *exactForest,
-) (options []Option, _ error) {
+) (options []report.Option, _ error) {
 	const savedBitsMin, bins = 32, 64
 	for _, l := range []listing{{round: bins}, {round: advisedCuts}, {public: true}} {
 		if keyBits(f.columns)-keyBits(base.listed(l)) < max(savedBitsMin, keyBits(f.columns)/8) {
@@ -94,7 +95,7 @@ func (s *sealer) cutOptions(
 		}
 
 		g := withCuts(l)
-		option := Option{Name: "--public-cuts", Effect: "exact, but " + g.publication()}
+		option := report.Option{Name: "--public-cuts", Effect: "exact, but " + g.publication()}
 		if l.round == bins {
 			option.Name = "round the columns to 60 equal steps, in training and in these rows"
 			option.Effect = "exact, and only the steps become public"
@@ -114,7 +115,7 @@ func (s *sealer) cutOptions(
 }
 
 // priceOption sets the costs of an option to those of a forest, if that has a long block.
-func (s *sealer) priceOption(ctx context.Context, option *Option, f sealing.Forest) error {
+func (s *sealer) priceOption(ctx context.Context, option *report.Option, f sealing.Forest) error {
 	s.options.Progress("estimating the option " + option.Name)
 	p, err := interruptible(ctx, func() (*sealing.Plan, error) { return f.Preview(sealing.Long) })
 	if sealing.BeyondLimits(err) {

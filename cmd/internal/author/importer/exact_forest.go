@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
 	"github.com/cerberus-host/cerberus/internal/forest"
 )
@@ -24,7 +25,7 @@ type exactForest struct {
 	offsets, gains []float64
 	mirrored       bool
 	// reasons, if not nil, describes the scores that follow those of the model.
-	reasons *Reasons
+	reasons *report.Reasons
 	// additive is set for the trees of an additive model.
 	additive bool
 }
@@ -59,7 +60,7 @@ func (f *exactForest) keyed(e *ensemble, l listing, separate bool) *exactForest 
 		g.Approximation = e.additive.Error / math.Abs(slices.MinFunc(g.gains, byMagnitude))
 	}
 	g.Measure()
-	if n := g.reasons.count(); n > 0 { // An answer reveals a step of each group.
+	if n := g.reasons.Count(); n > 0 { // An answer reveals a step of each group.
 		g.Shape.Copies = (g.Shape.Copies + n - 1) / n
 	}
 	return g
@@ -121,7 +122,7 @@ func (f *exactForest) convert(e *ensemble, separate bool) {
 		f.gains = append(f.gains, sealing.PublicGain(span))
 	}
 	leaf := func(values, effects []float64) *forest.Tree {
-		out := make([]int64, n+f.reasons.count())
+		out := make([]int64, n+f.reasons.Count())
 		for g, v := range effects {
 			out[n+g] = int64(math.Round(math.Ldexp(v/f.reasons.Gain, forest.Frac)))
 		}
@@ -149,7 +150,7 @@ func (f *exactForest) convert(e *ensemble, separate bool) {
 		f.Trees = append(f.Trees, subtree(t, 0))
 	}
 	f.Trees = append(f.Trees, leaf(middles, nil))
-	f.Shape.Scores = n - num.Bit(f.mirrored) + f.reasons.count()
+	f.Shape.Scores = n - num.Bit(f.mirrored) + f.reasons.Count()
 	if f.mirrored {
 		f.gains[0] = -f.gains[1]
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
@@ -63,7 +64,7 @@ func (s *sealer) forestDraft(f sealing.Forest, reasons int) (*draft, error) {
 func (s *sealer) choosePlans(ctx context.Context, f *exactForest) ([]*sealing.Plan, error) {
 	f.AnswerBits, f.SmallBlock = s.options.AnswerBits, s.options.SmallBlock || s.options.Retry
 	f.Record = func(variant sealing.Forest) (b sealing.Brain, err error) {
-		d, err := s.forestDraft(variant, f.reasons.count())
+		d, err := s.forestDraft(variant, f.reasons.Count())
 		if err = cmp.Or(ctx.Err(), err); err == nil {
 			b.Manifest, b.Model = d.manifest, fhe.ReadModel(d.model)
 			b.Manifest.Model.Digest = b.Model.Digest()
@@ -128,13 +129,13 @@ func (s *sealer) draftForest(ctx context.Context, f *exactForest, t *inputs.Tabl
 	if err != nil {
 		return nil, err
 	}
-	d, err := s.forestDraft(f.Forest, f.reasons.count())
+	d, err := s.forestDraft(f.Forest, f.reasons.Count())
 	if err != nil {
 		return nil, err
 	}
 
 	scores := Scores{Gain: slices.Max(f.gains), Kind: KindTrees, WeightBits: forest.Frac}
-	outputs := d.manifest.Outputs[:f.Shape.Scores-f.reasons.count()]
+	outputs := d.manifest.Outputs[:f.Shape.Scores-f.reasons.Count()]
 	d.recipe.Encode = lines
 	d.recipe.Decode = s.DecodeLines(scores, slices.Repeat(outputs, 1+num.Bit(f.mirrored)))
 	d.about = t.Client.About(s.options.Name, "")
@@ -172,7 +173,7 @@ func (s *sealer) describeForest(d *draft, f *exactForest, c *inputs.Client) {
 	r := d.NewSealed(c, f.AnswerBits)
 	r.Numbers, r.Rounding = f.Shape.Scores, slices.Max(f.gains)*d.stated
 	r.Exact, r.Linear = !f.Shape.Approximate, f.Shape.Copies > 0
-	r.CopyAnswers = roughly(sealing.Leaves(f.Trees...))
+	r.CopyAnswers = report.Roughly(sealing.Leaves(f.Trees...))
 	r.Garbled = f.garbling(d.faces[0], s.options.Garbled)
 	r.Public = append(r.Public,
 		"each tested column's decimals or step, magnitude and kind of threshold",
@@ -199,6 +200,6 @@ func (s *sealer) describeForest(d *draft, f *exactForest, c *inputs.Client) {
 	if r.Moved, r.Reasons = f.moved, f.reasons; f.reasons != nil {
 		d.about.Reasons = &f.reasons.Reasons
 		r.Public = append(r.Public, "the names of the reasons, and roughly their range and error")
-		d.warnings = append(d.warnings, f.reasons.warnings()...)
+		d.warnings = append(d.warnings, f.reasons.Warnings()...)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"math"
 	"strings"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
 )
@@ -14,15 +15,16 @@ import (
 //
 // A flag is cheaper than training again, and shallower trees usually lose less accuracy than fewer
 // ones. Each candidate is compiled, with the forest's own trees standing in for retrained ones.
-func findRemedy(f, rounded sealing.Forest) (*Remedy, error) {
+func findRemedy(f, rounded sealing.Forest) (*report.Remedy, error) {
 	type candidate struct {
-		Remedy
+		report.Remedy
 
 		forest sealing.Forest
 	}
-	candidates := []candidate{{Remedy{RoundCuts: advisedCuts}, rounded}}
+	candidates := []candidate{{report.Remedy{RoundCuts: advisedCuts}, rounded}}
 	if f.Height() > shallowDepth {
-		candidates = append(candidates, candidate{Remedy{MaxDepth: shallowDepth}, f.Pruned(shallowDepth)})
+		candidates = append(candidates,
+			candidate{report.Remedy{MaxDepth: shallowDepth}, f.Pruned(shallowDepth)})
 	}
 
 	for _, c := range candidates {
@@ -32,7 +34,7 @@ func findRemedy(f, rounded sealing.Forest) (*Remedy, error) {
 	}
 
 	// The keys may be too long for any number of trees.
-	remedy := new(Remedy)
+	remedy := new(report.Remedy)
 	if f.LongCiphertexts(f.Height()) == math.MaxInt {
 		f, remedy.RoundCuts = rounded, advisedCuts
 	}
@@ -46,7 +48,7 @@ func findRemedy(f, rounded sealing.Forest) (*Remedy, error) {
 }
 
 // noLongWarning tells the author why the forest has no long block, and how to get one.
-func (f *exactForest) noLongWarning(r *Remedy) string {
+func (f *exactForest) noLongWarning(r *report.Remedy) string {
 	cause := fmt.Sprintf("%d leaves on %s", sealing.Leaves(f.Trees...),
 		show.Count(len(f.columns), "column"))
 	if columns, share := f.longKeys(); share > 0.5 {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/internal/forest/foresttest"
@@ -45,11 +46,11 @@ func TestRemedy(t *testing.T) {
 	wide := deepForest(t, 64)
 	for _, tt := range []struct {
 		rounded sealing.Forest
-		want    Remedy
+		want    report.Remedy
 		text    string
 	}{
-		{deepForest(t, 9), Remedy{RoundCuts: 256}, "is to import with --round-cuts 256"},
-		{wide, Remedy{MaxDepth: 16}, "is to train with max_depth=16"},
+		{deepForest(t, 9), report.Remedy{RoundCuts: 256}, "is to import with --round-cuts 256"},
+		{wide, report.Remedy{MaxDepth: 16}, "is to train with max_depth=16"},
 	} {
 		got, err := findRemedy(wide, tt.rounded)
 		if err != nil || got == nil || *got != tt.want {

@@ -9,6 +9,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/judge"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 	"github.com/cerberus-host/cerberus/internal/recipe/enclosure"
@@ -79,12 +80,12 @@ func examineDraft(ctx context.Context, d *draft) error {
 	if proven {
 		r.Settled = new(float64(settled) / float64(r.Same.Rows))
 	}
-	r.Reference, r.NumbersReference, r.Bounds = ReferenceFile, ReferenceFile, e.bounds(r)
+	r.Reference, r.NumbersReference, r.Bounds = report.ReferenceFile, report.ReferenceFile, e.bounds(r)
 	if len(t.Originals) > 0 {
-		r.Reference = ReferenceOriginal
+		r.Reference = report.ReferenceOriginal
 	}
 	if j.Trained {
-		r.NumbersReference = ReferenceOriginal
+		r.NumbersReference = report.ReferenceOriginal
 	}
 	r.Probabilities = j.Labels != nil && !j.Ending.Alone && judge.Probabilities(j.Original)
 	r.Notes = slices.Concat(j.Notes, r.Notes, d.notes)
@@ -171,7 +172,7 @@ const refusedUsual = 0.05
 
 // verdict refuses a Brain that misses a limit by more than chance explains, and warns of a smaller
 // miss.
-func verdict(r *Report) error {
+func verdict(r *report.Report) error {
 	switch {
 	case r.Same.Missed():
 		return r.Same.Refusal(judge.NumberMargin)
@@ -206,8 +207,8 @@ const (
 	boundsConfidence = 0.999
 )
 
-func (e *examination) bounds(r *Report) Bounds {
-	b := Bounds{
+func (e *examination) bounds(r *report.Report) report.Bounds {
+	b := report.Bounds{
 		Confidence: boundsConfidence, Refused: num.UpperShare(r.Refused, r.HeldOut, boundsConfidence),
 		Beyond: num.UpperShare(0, r.Same.Rows, boundsConfidence), Errors: make(map[string]float64),
 	}

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
@@ -168,7 +169,7 @@ func TestOriginalColumns(t *testing.T) {
 		switch {
 		case want != "":
 			wantRefusal(t, err, want)
-		case err != nil || d.Reference != importer.ReferenceOriginal || d.All.Share != 1:
+		case err != nil || d.Reference != report.ReferenceOriginal || d.All.Share != 1:
 			t.Errorf("%s: %+v, %v", columns, d, err)
 		case strings.Contains(d.Text(), "against the file") != (columns == "class"):
 			t.Errorf("%s: the errors have the wrong reference:\n%s", columns, d.Text())

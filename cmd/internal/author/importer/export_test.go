@@ -10,6 +10,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
@@ -28,7 +29,7 @@ var (
 
 // Draft is a Brain that has been examined, but not built.
 type Draft struct {
-	*Report
+	*report.Report
 
 	draft *draft
 }

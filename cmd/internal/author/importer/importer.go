@@ -13,13 +13,14 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/judge"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/split"
 )
 
 // Import converts a trained model into a Brain. It writes a directory that people can read and
 // edit, builds it, and returns the report on it.
-func Import(ctx context.Context, o spec.Options) (*Report, error) {
+func Import(ctx context.Context, o spec.Options) (*report.Report, error) {
 	f, err := FormatOf(o.Model)
 	if err != nil {
 		return nil, err
@@ -28,7 +29,7 @@ func Import(ctx context.Context, o spec.Options) (*Report, error) {
 }
 
 // compile is [Import] for a model in the format.
-func (f Format) compile(ctx context.Context, o spec.Options) (*Report, error) {
+func (f Format) compile(ctx context.Context, o spec.Options) (*report.Report, error) {
 	var err error
 	o.Name, err = nameOf(o.Name, o.Model)
 	if err != nil {

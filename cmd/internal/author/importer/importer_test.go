@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/internal/recipe/follow"
 	"github.com/cerberus-host/cerberus/sdk-wasm/braintest"
@@ -166,7 +167,7 @@ func TestRefusals(t *testing.T) {
 	)
 	o := options(t, model, people(t, 90, header))
 	var graph string
-	o.Explain = func(g []spec.Operator) { graph = importer.GraphText(g) }
+	o.Explain = func(g []spec.Operator) { graph = report.GraphText(g) }
 	_, err := importer.Import(t.Context(), o)
 	if !errors.Is(err, spec.ErrModel) {
 		t.Fatal(err)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
@@ -53,9 +54,9 @@ func (job *Job) DecodeLines(scores Scores, outputs []abi.Output) []recipe.Line {
 
 // NewReport returns the part of the report that describes the Brain. Package examine adds the part
 // about its answers.
-func (job *Job) NewReport(scores Scores, costs spec.Costs) *Report {
+func (job *Job) NewReport(scores Scores, costs spec.Costs) *report.Report {
 	t := job.table
-	return &Report{
+	return &report.Report{
 		Name: job.options.Name, Columns: t.Client.Asked(), Regression: job.judge.Labels == nil,
 		Kind: scores.Kind, Degrees: scores.Degrees, Bits: scores.WeightBits, Costs: costs,
 		Clamped: t.Client.Outside == spec.OutsideClamp, Coverage: t.Coverage,

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/judge"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/split"
 	"github.com/cerberus-host/cerberus/fhe"
@@ -61,7 +62,7 @@ func bootstrapOffer(ctx context.Context, v *split.View, t *inputs.Table, o spec.
 	case err != nil:
 		return ""
 	}
-	return offer + ", which takes " + bootstrapText(d.report.Costs) +
+	return offer + ", which takes " + report.BootstrapText(d.report.Costs) +
 		". Its accuracy has not been tested"
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/attribution"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/show"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/internal/forest"
@@ -18,7 +19,7 @@ import (
 // findReasons gives each leaf of a normalised ensemble an effect for each group of columns.
 func (s *sealer) findReasons(ctx context.Context, e *ensemble, t *inputs.Table) error {
 	s.options.Progress("fitting the reasons")
-	r := new(Reasons)
+	r := new(report.Reasons)
 	f := new(attribution.Forest)
 	if err := groupColumns(r, f, e, t.Client, s.options.Reasons); err != nil {
 		return err
@@ -72,21 +73,21 @@ func (s *sealer) findReasons(ctx context.Context, e *ensemble, t *inputs.Table) 
 
 // weighTrees gives weights to the trees that record none: those of the training rows or, if there
 // are none, those of the import's rows.
-func weighTrees(r *Reasons, f *attribution.Forest, training, known [][]float64) {
+func weighTrees(r *report.Reasons, f *attribution.Forest, training, known [][]float64) {
 	// A sample misses rare leaves, so each leaf then starts with a part of a row.
 	const samplePrior = 0.25
 
 	var groups []int
 	if training != nil {
-		r.Weights = weightsOfTraining
+		r.Weights = report.WeightsOfTraining
 		groups = f.Weigh(training, 0)
 	} else {
-		r.Weights = weightsOfImport
+		r.Weights = report.WeightsOfImport
 		groups = f.Weigh(known, samplePrior)
 	}
 
 	if len(groups) == 0 {
-		r.Weights = weightsOfModel
+		r.Weights = report.WeightsOfModel
 	}
 	for _, g := range groups {
 		r.Unrecorded = append(r.Unrecorded, r.Groups[g])
@@ -96,7 +97,7 @@ func weighTrees(r *Reasons, f *attribution.Forest, training, known [][]float64) 
 // groupColumns assigns the tested columns to their groups. A column that no reason names is its own
 // group.
 func groupColumns(
-	r *Reasons, f *attribution.Forest, e *ensemble, c *inputs.Client, reasons []spec.Reason,
+	r *report.Reasons, f *attribution.Forest, e *ensemble, c *inputs.Client, reasons []spec.Reason,
 ) error {
 	names, err := c.ReasonNames(reasons)
 	if err != nil {
@@ -140,7 +141,7 @@ func groupColumns(
 // adverseScore sets the target of the reasons, and returns the weights of the sum of scores that
 // they divide. A weight is the mean slope of the adverse number in that score over the rows, so a
 // single score gets a sign, and the folds of a mean get about equal shares.
-func (s *sealer) adverseScore(r *Reasons, scores num.Grid) ([]float64, error) {
+func (s *sealer) adverseScore(r *report.Reasons, scores num.Grid) ([]float64, error) {
 	j, adverse := s.judge, s.options.Adverse
 	target, sign := inputs.FindLabel(adverse, j.Labels), 1.0
 	switch {

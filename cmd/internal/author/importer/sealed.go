@@ -7,6 +7,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
 	"github.com/cerberus-host/cerberus/internal/learn"
 )
 
@@ -28,8 +29,8 @@ func (job *Job) seal(out deployment, scores Scores) error {
 
 // NewSealed begins the description of the seal of a draft that has its Plans. It lists the facts
 // that the client's first and last steps make public, to which each method adds its own.
-func (d *draft) NewSealed(c *inputs.Client, answerBits int) *Sealed {
-	return &Sealed{
+func (d *draft) NewSealed(c *inputs.Client, answerBits int) *report.Sealed {
+	return &report.Sealed{
 		AnswerBits: answerBits, Bits: d.rounding.Bits(),
 		Public: append(c.PublicParts(), d.job.judge.Ending.PublicParts()...),
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/estimate"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/sealing"
 )
@@ -26,7 +27,7 @@ func memberUS(speed estimate.Speed, upload, download int64) int64 {
 }
 
 // clientUS returns a client's time for some traffic and rows, without the encryption.
-func clientUS(speed estimate.Speed, e Estimate, columns int) int64 {
+func clientUS(speed estimate.Speed, e report.Estimate, columns int) int64 {
 	rows := int64(e.Rows) * int64(rowUS+columnUS*columns)
 	return speed.Microseconds(2*e.UploadBytes, sendNS*e.UploadBytes+openNS*e.DownloadBytes+1000*rows)
 }
@@ -56,7 +57,9 @@ func (d *draft) addPlan(p *sealing.Plan, costs *spec.Costs) {
 // results has the node's results for each row, or nil for a refused one.
 func (d *draft) summariseSeal(results []map[string][]float64, speed estimate.Speed) error {
 	s := d.report.Sealed
-	s.Estimates = []Estimate{d.estimate(1, speed), d.estimate(1000, speed), d.estimate(million, speed)}
+	s.Estimates = []report.Estimate{
+		d.estimate(1, speed), d.estimate(1000, speed), d.estimate(million, speed),
+	}
 	for _, n := range d.report.All.Numbers {
 		s.LargestError = max(s.LargestError, n.Largest)
 	}
@@ -67,8 +70,8 @@ func (d *draft) summariseSeal(results []map[string][]float64, speed estimate.Spe
 
 // estimate returns the cost of a table. Like a client, it fills the largest blocks first, and gives
 // the rest a block of its own only if it has enough rows.
-func (d *draft) estimate(rows int, speed estimate.Speed) Estimate {
-	r, e := d.report, Estimate{Rows: rows}
+func (d *draft) estimate(rows int, speed estimate.Speed) report.Estimate {
+	r, e := d.report, report.Estimate{Rows: rows}
 	for i, kind := range slices.Backward(r.Plans) {
 		c, least := &r.Costs, 1
 		switch {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/judge"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
 	"github.com/cerberus-host/cerberus/internal/learn"
 )
 
@@ -25,7 +26,7 @@ type search struct {
 	// corners of the domain, and atCorners the model's scores for them.
 	domain             *domain
 	corners, atCorners num.Grid
-	tried              []Tried
+	tried              []report.Tried
 	// ranged names a column for which a sealed model's first steps are known only within its range.
 	ranged string
 	// blockOnly is set for sealed trees with too many weights for a Plan for one row.
@@ -102,8 +103,8 @@ func negligible(a judge.Agreement) bool {
 }
 
 // rejected describes a candidate that was not taken.
-func (c candidate) rejected() Tried {
-	t := Tried{Degrees: c.degrees, Share: c.same.Share}
+func (c candidate) rejected() report.Tried {
+	t := report.Tried{Degrees: c.degrees, Share: c.same.Share}
 	for _, n := range c.same.Numbers {
 		t.Largest = max(t.Largest, n.Largest)
 	}

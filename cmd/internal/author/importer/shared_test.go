@@ -18,6 +18,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/fhe/native"
 	"github.com/cerberus-host/cerberus/host"
@@ -173,7 +174,7 @@ func (o outcome) String() string {
 
 // compare asks the first n rows, and fails the test if the answers contradict the report's bounds.
 func (l laterRows) compare(
-	t *testing.T, r *importer.Report, n int, ask func([]byte) (client.Answer, error),
+	t *testing.T, r *report.Report, n int, ask func([]byte) (client.Answer, error),
 ) outcome {
 	o, beyond := outcome{rows: min(n, len(l.rows))}, make(map[string]int)
 	for i, row := range l.rows[:o.rows] {
@@ -225,7 +226,7 @@ func (l laterRows) compare(
 }
 
 // serve registers a Brain on a new node, and returns a function that asks it encrypted.
-func serve(t *testing.T, r *importer.Report) func([]byte) (client.Answer, error) {
+func serve(t *testing.T, r *report.Report) func([]byte) (client.Answer, error) {
 	must := func(err error) {
 		t.Helper()
 		if err != nil {

@@ -8,6 +8,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/split"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 	"github.com/cerberus-host/cerberus/internal/recipe/follow"
@@ -106,8 +107,8 @@ func (n *network) axes(x num.Grid) []float64 {
 	return axes
 }
 
-// scale scales the weights of x's elements so that the median row has [typicalSquares], and rounds
-// them to two digits.
+// scale scales the weights of x's elements so that the median row has [report.TypicalSquares], and
+// rounds them to two digits.
 func (s *sphere) scale(x num.Grid) {
 	squares := make([]float64, x.Rows)
 	for i := range squares {
@@ -122,7 +123,7 @@ func (s *sphere) scale(x num.Grid) {
 	if typical == 0 {
 		typical = 1
 	}
-	gain := math.Sqrt(typicalSquares / coarse(typical))
+	gain := math.Sqrt(report.TypicalSquares / coarse(typical))
 	for c := range x.Cols {
 		weight := strconv.FormatFloat(s.Axes[2*c+1]*gain, 'e', 1, 64)
 		s.Axes[2*c+1], _ = strconv.ParseFloat(weight, 64)

@@ -10,6 +10,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/graph"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/inputs"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/num"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 )
 
@@ -93,10 +94,10 @@ func (s *search) describeSeal(d *draft, f *fitted) {
 	case s.network == nil:
 		r.Public = append(r.Public, fmt.Sprintf("%d leaves, each on at most %d columns", units,
 			max(len(f.layers[0].series)-1, f.layers[0].table.Rows+1)))
-		r.CopyAnswers = roughly(units)
+		r.CopyAnswers = report.Roughly(units)
 	default:
 		r.Public = append(r.Public, "layers of "+strings.Join(widths, ", ")+" units, and their degrees")
-		r.CopyAnswers = roughly(weights / len(f.layers[len(f.layers)-1].arguments[0].Offset))
+		r.CopyAnswers = report.Roughly(weights / len(f.layers[len(f.layers)-1].arguments[0].Offset))
 	}
 	if s.network == nil || s.judge.Ending.Bias != nil {
 		r.Public = append(r.Public, "the offsets of the scores")

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
 	"github.com/cerberus-host/cerberus/internal/learn"
 	"github.com/cerberus-host/cerberus/internal/recipe/follow"
 	"github.com/cerberus-host/cerberus/internal/rows"
@@ -118,7 +119,7 @@ func exported(t *testing.T, net *learn.ClassNet) string {
 // --agree, and to say truly how many answers differ from those of the original.
 func keepsAnswers(
 	t *testing.T, model, data string, answers []string, edges string,
-) *importer.Report {
+) *report.Report {
 	t.Helper()
 	o := options(t, model, data)
 	o.Edges = edges

@@ -20,6 +20,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/internal/learn"
 	"github.com/cerberus-host/cerberus/internal/study"
@@ -146,7 +147,7 @@ func (m *Model) intendedUse(studyID string) string {
 // coefficients.
 func (m *Model) Import(
 	ctx context.Context, studyID string, o spec.Options,
-) (_ *importer.Report, err error) {
+) (_ *report.Report, err error) {
 	graph, err := m.onnx()
 	if err != nil {
 		return nil, err

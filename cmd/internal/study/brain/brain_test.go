@@ -12,7 +12,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/client"
-	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/report"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer/spec"
 	"github.com/cerberus-host/cerberus/cmd/internal/study/brain"
 	"github.com/cerberus-host/cerberus/fhe/native"
@@ -107,7 +107,7 @@ func patients() []patient {
 	}
 }
 
-func build(t *testing.T, result study.Result) *importer.Report {
+func build(t *testing.T, result study.Result) *report.Report {
 	t.Helper()
 	model, err := brain.Choose(parse(t), &study.Results{Analyses: []study.Result{result}}, 0, false)
 	must(t, err)
@@ -117,7 +117,7 @@ func build(t *testing.T, result study.Result) *importer.Report {
 }
 
 // serve registers a Brain on a new node, and returns a function that asks it under encryption.
-func serve(t *testing.T, r *importer.Report) func([]byte) client.Answer {
+func serve(t *testing.T, r *report.Report) func([]byte) client.Answer {
 	t.Helper()
 	engine, err := native.New(native.Options{})
 	must(t, err)

@@ -1,4 +1,4 @@
-package importer
+package report
 
 import (
 	"github.com/cerberus-host/cerberus/abi"

@@ -1,4 +1,4 @@
-package importer
+package report
 
 import (
 	"fmt"
@@ -112,7 +112,7 @@ func (r *Report) comparedText() string {
 // publicCostsText writes the costs of a public Brain.
 func publicCostsText(c spec.Costs, line func(label, format string, args ...any)) {
 	if c.Steps > 0 {
-		line("costs", "%s, %s", c.Params, bootstrapText(c))
+		line("costs", "%s, %s", c.Params, BootstrapText(c))
 		line("traffic", "%s for each question, %s back", show.Bytes(c.UploadBytes),
 			show.Bytes(c.DownloadBytes))
 		return
@@ -130,8 +130,8 @@ func publicCostsText(c spec.Costs, line func(label, format string, args ...any))
 	}
 }
 
-// bootstrapText describes the costs of a Plan in a set for bootstrapping.
-func bootstrapText(c spec.Costs) string {
+// BootstrapText describes the costs of a Plan in a set for bootstrapping.
+func BootstrapText(c spec.Costs) string {
 	took := fmt.Sprintf("%.2f million FHE steps", float64(c.Steps)/1e6)
 	if c.RunUS > 0 {
 		took += fmt.Sprintf(" (about %s of one core)", show.Duration(c.RunUS))

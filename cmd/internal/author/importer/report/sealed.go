@@ -1,4 +1,4 @@
-package importer
+package report
 
 import (
 	"fmt"
@@ -89,8 +89,8 @@ type Remedy struct {
 	Trees    int `json:"trees,omitempty"`
 }
 
-// roughly rounds a count down to one significant digit.
-func roughly(n int) int {
+// Roughly rounds a count down to one significant digit.
+func Roughly(n int) int {
 	unit := int(math.Pow10(len(strconv.Itoa(n)) - 1))
 	return max(1, n/unit*unit)
 }
@@ -142,8 +142,8 @@ func (r *Report) decisionText(line func(label, format string, args ...any)) {
 	}
 }
 
-// typicalSquares is a typical row's sum of squares, to which the projection adds 1.
-const typicalSquares = 5
+// TypicalSquares is a typical row's sum of squares, to which the projection adds 1.
+const TypicalSquares = 5
 
 // text writes the lines of a report that only a sealed Brain has.
 func (r *Sealed) text(line func(label, format string, args ...any)) {
@@ -164,7 +164,7 @@ func (r *Sealed) text(line func(label, format string, args ...any)) {
 			show.Brief(r.Rounding)
 	} else if r.Error > 0 {
 		effect = fmt.Sprintf("the stated error of a score is %s for a typical row, and grows with a "+
-			"row's distance from the others", show.Brief(r.Error*math.Sqrt(typicalSquares+1)))
+			"row's distance from the others", show.Brief(r.Error*math.Sqrt(TypicalSquares+1)))
 	}
 	line("an answer", "%s of %d bits; %s", show.Count(r.Numbers, "number"), r.AnswerBits, effect)
 	if r.Linear {

@@ -1,4 +1,4 @@
-package importer
+package report
 
 import (
 	"fmt"
@@ -25,24 +25,24 @@ type Reasons struct {
 
 // The values of [Reasons.Weights].
 const (
-	weightsOfModel    = "model"
-	weightsOfTraining = "training rows"
-	weightsOfImport   = "import rows"
+	WeightsOfModel    = "model"
+	WeightsOfTraining = "training rows"
+	WeightsOfImport   = "import rows"
 	// A scorecard with reason codes has a baseline for each term instead of weights.
-	weightsOfBaselines = "baselines"
+	WeightsOfBaselines = "baselines"
 )
 
-// count returns the number of groups. r may be nil.
-func (r *Reasons) count() int {
+// Count returns the number of groups. r may be nil.
+func (r *Reasons) Count() int {
 	if r == nil {
 		return 0
 	}
 	return len(r.Groups)
 }
 
-// warnings returns the report's warnings about the reasons.
-func (r *Reasons) warnings() (out []string) {
-	if r.Weights == weightsOfImport {
+// Warnings returns the report's warnings about the reasons.
+func (r *Reasons) Warnings() (out []string) {
+	if r.Weights == WeightsOfImport {
 		out = append(out, fmt.Sprintf("the model records no training weights for %s, so the import's "+
 			"rows stand in for the average row, and another import can give other reasons; pass the "+
 			"rows of training with --training-rows", show.Quoted(r.Unrecorded)))
@@ -63,7 +63,7 @@ func (r *Reasons) text(line func(label, format string, args ...any)) {
 	if r.Low {
 		target = "low " + target
 	}
-	if r.Weights == weightsOfBaselines {
+	if r.Weights == WeightsOfBaselines {
 		line("reasons", "for %s: the scorecard's own codes %s, ranked by their distance from its "+
 			"baselines. Every answer has them, which makes the model easier to copy; --no-reason-codes "+
 			"omits them", target, strings.Join(r.Groups, "; "))
